@@ -31,6 +31,7 @@ type delivery struct {
 
 	state    state // now and slots are those of the current step
 	alone    bool  // the next turn offers empty slots only, one unit each
+	widest   int   // limit of the window, by the last turn that offered places
 	received bool  // a turn has received something
 	contact  time.Time
 	ended    chan outcome // holds one
@@ -47,7 +48,7 @@ type outcome struct {
 
 func newDelivery(r *reader, rd broker.Reader) *delivery {
 	now := time.Now()
-	d := &delivery{r: r, rd: rd, timer: time.NewTimer(time.Hour), ended: make(chan outcome, 1)}
+	d := &delivery{r: r, rd: rd, widest: windowUsual, timer: time.NewTimer(time.Hour), ended: make(chan outcome, 1)}
 	d.state.mayHaveMore = true
 	d.setIdleEnd(now)
 	d.leaseRenewed(now)
@@ -107,7 +108,7 @@ func (d *delivery) step() (end ending, over bool, err error) {
 
 // observe brings state up to date. Units that ran longer than the loop waits for are slow from now on.
 func (d *delivery) observe(now time.Time) {
-	s, window := &d.state, d.r.m.latency.window()
+	s, window := &d.state, d.window()
 	s.now = now
 	s.slots = d.slots.inspect(window, d.alone)
 	if s.slots.fast > 0 && !now.Before(s.batchEnd) {
@@ -122,6 +123,9 @@ func (d *delivery) observe(now time.Time) {
 		d.r.phase.Store(int32(phaseIdle))
 	}
 }
+
+// window returns how many units a slot may hold now.
+func (d *delivery) window() int { return min(d.r.m.latency.window(), d.widest) }
 
 // stop ends the session, unless somebody woke the reader in this very moment.
 func (d *delivery) stop() (end ending, over bool, err error) {

@@ -28,7 +28,7 @@ func TestASlowUnitDelaysNoOther(t *testing.T) {
 		if got := len(b.done("q")); got < 450 {
 			// Units behind a slow one in its own slot wait: at most three for each of the ten.
 			t.Logf("%d fast units wait in the windows of slow slots", 490-got)
-			if got < 490-10*(windowMax-1) {
+			if got < 490-10*(windowUsual-1) {
 				t.Errorf("done while ten slow ones run: got %d, want 490 less those in the same slots", got)
 			}
 		}
@@ -47,7 +47,7 @@ func TestWindowFollowsTheSpeed(t *testing.T) {
 		for _, c := range []struct {
 			takes time.Duration
 			want  int
-		}{{100 * time.Microsecond, 16}, {900 * time.Microsecond, 2}, {5 * time.Millisecond, 1}, {300 * time.Microsecond, 6}} {
+		}{{10 * time.Microsecond, 32}, {100 * time.Microsecond, 20}, {900 * time.Microsecond, 2}, {5 * time.Millisecond, 1}, {300 * time.Microsecond, 6}} {
 			takes.Store(int64(c.takes))
 			before := len(b.done("q"))
 			b.send("q", "", 200)

@@ -23,7 +23,7 @@
 //
 // A delivery makes one call at a time, a turn, which settles everything that has finished and offers every free slot. While units run that take
 // microseconds it waits up to a millisecond for them, so that 32 to 128 go into a turn. It never waits for a unit that takes longer. A slot of a
-// fast plugin holds up to 16 announced units, that of a slow one a single one, which keeps the count of crashes exact.
+// fast plugin holds up to 32 announced units, that of a slow one a single one, which keeps the count of crashes exact.
 //
 // The broker wakes readers only after a receive that found nothing. So a reader that has received something may have more to receive
 // (mayHaveMore), and receives again until it finds nothing or is full; then another reader looks.

@@ -26,7 +26,7 @@ func TestTheLoopLeavesWhatTurnsSlow(t *testing.T) {
 		for round := range 5 {
 			b.send("q", "", every) // its last one is slow
 			time.Sleep(slow / 2)
-			if got, want := len(b.done("q")), (round+1)*every-1-round; got < want-windowMax {
+			if got, want := len(b.done("q")), (round+1)*every-1-round; got < want-windowUsual {
 				t.Errorf("round %d: %d are done, want %d less those behind the slow one in its slot", round, got, want)
 			}
 		}

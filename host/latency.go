@@ -5,13 +5,6 @@ import (
 	"time"
 )
 
-// How many units a slot may hold. The number of units in a turn decides the speed: two readers of 8 slots
-// spend a sixth less of Redis a message with 8 a slot than with 4, and a tenth less again with 16. A slow handler has one announced unit only, so that a crash counts exactly.
-const (
-	windowSpan = 2 * time.Millisecond // a slot gets as many units as it should finish in this time
-	windowMax  = 16
-)
-
 // slowUnit is how long a unit runs before the loop settles others without it.
 const slowUnit = time.Millisecond
 
@@ -40,13 +33,4 @@ func (e *latencyEstimate) add(d time.Duration) {
 func (e *latencyEstimate) expected() (time.Duration, bool) {
 	d := time.Duration(e.mean.Load())
 	return d, d > 0
-}
-
-// window returns how many announced units a slot may hold.
-func (e *latencyEstimate) window() int {
-	d, ok := e.expected()
-	if !ok {
-		return 1
-	}
-	return int(min(max(windowSpan/d, 1), windowMax))
 }

@@ -43,7 +43,7 @@ func endingOf(err error) (ending, bool, error) {
 
 func (d *delivery) buildRequest() {
 	offer := !d.state.queueOff && !d.state.retired
-	d.sent, d.req.Free, d.req.Empty = d.slots.collect(d.sent, d.req.Free, d.r.m.latency.window(), offer, d.alone)
+	d.sent, d.req.Free, d.req.Empty = d.slots.collect(d.sent, d.req.Free, d.window(), offer, d.alone)
 	d.req.Top = d.r.m.top
 	d.req.Settle = d.req.Settle[:0]
 	for i := range d.sent {
@@ -56,6 +56,9 @@ func (d *delivery) applyReply(reply *broker.TurnReply, now time.Time) {
 	m, s, offered, got := d.r.m, &d.state, len(d.req.Free), len(reply.Units)
 	m.count.turn(got, reply.Waiting)
 	d.alone = reply.Alone
+	if offered > 0 {
+		d.widest = widest(d.rd.Slots(), offered, reply.Units)
+	}
 	s.delegated = false
 	if reply.Off && !s.queueOff {
 		s.queueOff = true

@@ -48,8 +48,8 @@ const (
 )
 
 const (
-	// parleySlots slots, two readers of half of them each, hold up to 16 units:
-	// 256 in flight.
+	// parleySlots slots, two readers of half of them each, hold up to 32 units:
+	// 512 in flight.
 	parleySlots         = 16
 	parleyConversations = 1000
 	parleyFill          = 500
@@ -60,7 +60,7 @@ const (
 var ParleyConditions = []string{
 	"Parley: a whole host in this process, with its housekeeping and real lease; Go plugins built with the SDK, metered, " +
 		"with every limit at its default; exporters off; queues with default settings; every message has its id and is settled exactly once",
-	fmt.Sprintf("Parley: max_queue_readers %d, so 2 readers of %d slots; handlers as fast as these get 16 units a slot: 256 in flight", parleySlots, parleySlots/2),
+	fmt.Sprintf("Parley: max_queue_readers %d, so 2 readers of %d slots; handlers as fast as these get up to 32 units a slot: 512 in flight, 256 with bodies over 1 KiB", parleySlots, parleySlots/2),
 }
 
 // Parley returns the workloads of Parley for so many messages at full speed.

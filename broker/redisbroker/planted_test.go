@@ -25,8 +25,8 @@ var planted = map[string]struct {
 		"call('RPUSH', key, unpack(t,", 8, "",
 	},
 	"a group that I hold is given to me again": {
-		"if g == '' or lock[g] or closed[s] then",
-		"if g == '' or lock[g] and lock[g] ~= me or closed[s] then", 1, "",
+		"if g == '' or was[i] or lock[g] then",
+		"if g == '' or was[i] and was[i] ~= me then", 1, "",
 	},
 	"hand over although the queue is off": {
 		"local receive = on and A.nfree > 0",

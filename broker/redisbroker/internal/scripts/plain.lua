@@ -11,8 +11,9 @@
 --   the greatest number that is ours. Or, when what
 --   was read is filed and nothing was settled: NO, this turn needs the script turn; FENCED; NOENT.
 -- It is written out, without the functions of scripts/lib: to make these would cost an idle queue's turn three times what it does.
-local call, floor, fmt = redis.call, math.floor, string.format
-local P, me, nrefs, nfree = string.sub(KEYS[1], 1, -5), ARGV[2], tonumber(ARGV[8]), tonumber(ARGV[9])
+-- It reads numbers by + 0: tonumber parses a text twice.
+local call, fmt = redis.call, string.format
+local P, me, nrefs, nfree = string.sub(KEYS[1], 1, -5), ARGV[2], ARGV[8] + 0, ARGV[9] + 0
 
 -- aside does what few of these turns need. short: messages were settled that were not pending. Else it files what was read; what the
 -- reader holds otherwise is in its record and stays.
@@ -42,13 +43,14 @@ end
 
 local meta = call('HMGET', KEYS[1], 'status', 'plain', 'ready', 'locked', 'bytes', 'nextdue', 'chg', 'asleep', 'pcount', 'seq', 'tops', 'minexp')
 if not meta[1] then return 'NOENT' end
-local now = tonumber(ARGV[1])
-if not now then
+local time = ARGV[1]
+if time == '' then
   local t = call('TIME')
-  now = t[1] * 1000 + floor(t[2] / 1000)
+  time = t[1] .. string.sub('00000' .. t[2], -6, -4)
 end
-local lease = call('ZSCORE', P .. 'rd', me)
-if not lease or tonumber(lease) < now then return decline('FENCED', lease) end
+local now, lease = time + 0, call('ZSCORE', P .. 'rd', me)
+local rest = lease and lease - now
+if not rest or rest < 0 then return decline('FENCED', lease) end
 if string.sub(call('HGET', P .. 'win', me) or '#0\n', 1, #ARGV[5] + 2) ~= '#' .. ARGV[5] .. '\n' then return decline('FENCED', true) end
 -- What is ours ends at top (see lazy/foreign.lua); where it has gaps every entry must be looked at.
 local top = meta[10]
@@ -66,8 +68,8 @@ end
 if meta[2] ~= '1' or (meta[1] ~= 'active' and meta[1] ~= 'send_disabled') or call('EXISTS', P .. 'bp') == 1 then
   return decline('NO', true)
 end
-local ready, key = tonumber(meta[3]), P .. 's:5'
-local got = math.min(nfree, math.max(ready, 0))
+local ready, key = meta[3] + 0, P .. 's:5'
+local got = ready < 0 and 0 or ready < nfree and ready or nfree
 -- The first write is one that Redis allows when it is full.
 local short = nrefs
 for i = 11, 10 + nrefs, 4000 do
@@ -75,8 +77,8 @@ for i = 11, 10 + nrefs, 4000 do
   call('XDEL', key, unpack(ARGV, i, math.min(i + 3999, 10 + nrefs)))
   if ex then call('ZREM', P .. 'ex', unpack(ARGV, i, math.min(i + 3999, 10 + nrefs))) end
 end
-local ms = tonumber(ARGV[3])
-local renew, sleep = lease - now < ms / 2, nfree > 0 and got == 0 and meta[8] ~= '1'
+local ms = ARGV[3] + 0
+local renew, sleep = rest < ms / 2, nfree > 0 and got == 0 and meta[8] ~= '1'
 if nrefs == 0 and (got > 0 or renew or sleep or bound) then call('HDEL', KEYS[1], '_') end
 if bound then call('HSET', KEYS[1], 'minexp', fmt('%d', bound)) end
 if renew then call('ZADD', P .. 'rd', fmt('%d', now + ms), me) end
@@ -94,9 +96,9 @@ end
 local left = fmt('%d', ready - got)
 if nrefs > 0 or got > 0 then
   call('HSET', KEYS[1], 'chg', fmt('%d', meta[7] + 1), 'ready', left, 'locked', fmt('%d', meta[4] + got - nrefs),
-    'bytes', fmt('%d', meta[5] - ARGV[7]))
+    'bytes', nrefs == 0 and meta[5] or fmt('%d', meta[5] - ARGV[7]))
 end
 if nrefs > 0 and meta[9] ~= '0' then call('HSET', KEYS[1], 'pcount', '0') end
 if sleep then call('HSET', KEYS[1], 'asleep', '1') end
 if short > 0 then aside(short) end
-return table.concat({'OK', fmt('%d', now), got == nfree and got > 0 and '1' or '0', left, meta[6], fmt('%d', got), top}, '\n')
+return 'OK\n' .. time .. (got == nfree and got > 0 and '\n1\n' or '\n0\n') .. left .. '\n' .. meta[6] .. fmt('\n%d\n', got) .. top

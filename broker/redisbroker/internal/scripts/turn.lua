@@ -51,6 +51,29 @@ A.others = A.effects -- when there are none of these
 local groups, gn, bad, anybad, results, freed = {}, {}, {}, false, {}, {}
 local X = {ns = ARGV[9], direct = c.direct, now = now, sh = {}}
 
+-- set_apart is for a turn that only commits, without effects. If all groups are ours, it notes in T.idle those in which nothing waits, which need
+-- no more than to be unlocked, and in freed the others. locks: that of each.
+function T.set_apart(locks)
+  local busy, idle, n, me = {}, groups, #locks, me
+  for i = 1, n do
+    if locks[i] ~= me then
+      if lock_parse(locks[i]) ~= me then return false end
+      busy[#busy + 1] = i
+    end
+  end
+  for k, i in ipairs(busy) do
+    freed[k] = groups[i]
+    c.lock[groups[i]] = locks[i]
+  end
+  if #busy > 0 then idle = copy_of(groups, 1, n) end
+  for k = #busy, 1, -1 do
+    idle[busy[k]] = idle[n]
+    n = n - 1
+  end
+  T.idle, T.nidle = idle, n
+  return true
+end
+
 -- look reads the locks of the groups that settle and checks every effect. Nothing is written before.
 function T.look()
   local lost, np, n, lock = {}, A.nplain, A.ngroups, c.lock
@@ -63,11 +86,7 @@ function T.look()
     end
   end
   local locks = hmget(P .. 'lock', groups, n)
-  -- Without effects, groups that are ours and in which nothing waits need no more than to be unlocked.
-  local ours = 0
-  while locks[ours + 1] == me do ours = ours + 1 end
-  T.only_unlock = ours == n and A.neffects + A.nothers == 0
-  if T.only_unlock then return end
+  if A.neffects + A.nothers == 0 and T.set_apart(locks) then return end
   for i = 1, n do
     local v = locks[i]
     lock[groups[i]] = v
@@ -332,8 +351,8 @@ T.commit()
 T.keep_lease()
 local answers = A.neffects > 0 and apply_all(c, X, A.effects, A.neffects, bad) or {}
 if X.dead then T.bury_singles() end
-if T.only_unlock then
-  hdel(P .. 'lock', groups, A.ngroups)
+if T.idle then
+  hdel(P .. 'lock', T.idle, T.nidle)
 elseif anybad or c.parking then
   for i = 1, A.ngroups do if bad[A.nplain + i] == nil then T.let_go(groups[i]) end end
 else

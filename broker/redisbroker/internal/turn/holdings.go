@@ -10,7 +10,8 @@ type holdings struct {
 	held    map[uint64]*held
 	nextID  uint64
 	autoEnd bool
-	runs    map[string]int // units in a row of a group, for fairness
+	runs    map[string]int  // units in a row of a group, for fairness
+	settled map[string]bool // empty between turns: countRuns keeps its room
 	// returns are units that were handed out to this reader and not by it, because what belongs to them could not be looked up.
 	returns []*broker.Unit
 	aside   []broker.Settlement // units that no handler may see
@@ -100,7 +101,13 @@ func (h *holdings) sortOut(pending []broker.Settlement, still map[uint64]bool, c
 
 // countRuns remembers how often in a row a group was handed over.
 func (h *holdings) countRuns(units []*broker.Unit, settle []broker.Settlement) {
-	settled := groupsOf(settle)
+	settled := h.settled
+	defer clear(settled)
+	for i := range settle {
+		if g := settle[i].Unit.Group; g != "" {
+			settled[g] = true
+		}
+	}
 	if len(settled) == 0 && len(h.runs) == 0 {
 		return
 	}
@@ -116,20 +123,6 @@ func (h *holdings) countRuns(units []*broker.Unit, settle []broker.Settlement) {
 		}
 	}
 	h.runs = next
-}
-
-// groupsOf returns the groups of settled units, nil when all of them are plain.
-func groupsOf(settle []broker.Settlement) map[string]bool {
-	var groups map[string]bool
-	for i := range settle {
-		if g := settle[i].Unit.Group; g != "" {
-			if groups == nil {
-				groups = make(map[string]bool, len(settle))
-			}
-			groups[g] = true
-		}
-	}
-	return groups
 }
 
 // allPlain reports whether all of settle are commits without effects of plain messages that were never handed out before.

@@ -115,7 +115,7 @@ func (rs *Readers) ReaderNamed(name, prefix, path string, lease time.Duration) *
 	p := broker.ParsePath(path)
 	r := &Reader{
 		readers: rs, Prefix: prefix, key: prefix + "meta", entity: p.Entity, dead: p.Sub != broker.SubNone, lease: lease, wantsEps: true,
-		identity: identity{queue: path, current: name}, holdings: holdings{held: map[uint64]*held{}},
+		identity: identity{queue: path, current: name}, holdings: holdings{held: map[uint64]*held{}, settled: map[string]bool{}},
 	}
 	r.decode = func(m *broker.Message, ref, head string, body []byte) bool {
 		return rs.dir.DecodeOf(p.Entity, m, ref, head, body)

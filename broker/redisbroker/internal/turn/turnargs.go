@@ -86,13 +86,21 @@ func (q *Request) joinedSlots() []byte {
 	return text
 }
 
+// sized returns vector, or for its first values a new one with room for so many a unit.
+func (q *Request) sized(vector []any, perUnit int) []any {
+	if vector == nil {
+		return make([]any, 0, perUnit*len(q.settle))
+	}
+	return vector
+}
+
 // commit adds a unit that commits. hot: its group is not to be handed over.
 func (q *Request) commit(u *broker.Unit, h *held, hot bool) {
 	grouped := u.Group != ""
 	q.Bytes += h.size
 	if grouped {
 		q.Ngroups++
-		q.Groups = append(q.Groups, &u.Group, len(u.Messages))
+		q.Groups = append(q.sized(q.Groups, 2), &u.Group, len(u.Messages))
 		q.several = q.several || len(u.Messages) > 1
 		if hot {
 			q.Hot = append(q.Hot, u.Group)
@@ -107,9 +115,9 @@ func (q *Request) commit(u *broker.Unit, h *held, hot bool) {
 func (q *Request) consume(m *broker.Message, atts, grouped bool) {
 	q.lanes = q.lanes || !record.InUsualLane(m.Ref)
 	if !grouped {
-		q.Plain = append(q.Plain, &m.Ref)
+		q.Plain = append(q.sized(q.Plain, 1), &m.Ref)
 	} else {
-		q.Refs = append(q.Refs, &m.Ref)
+		q.Refs = append(q.sized(q.Refs, 1), &m.Ref)
 	}
 	if atts {
 		q.Att = append(q.Att, m.Ref, "e"+m.Ref)
@@ -119,7 +127,7 @@ func (q *Request) consume(m *broker.Message, atts, grouped bool) {
 	}
 	sequenced := m.Kind == broker.KindApp || m.Kind == broker.KindEndDialog
 	if sequenced && m.Resubmitted == 0 {
-		q.Dc = append(q.Dc, &m.Conversation, m.MessageSeq+1)
+		q.Dc = append(q.sized(q.Dc, 2), &m.Conversation, m.MessageSeq+1)
 	} else {
 		q.Sys = append(q.Sys, m.Conversation)
 	}

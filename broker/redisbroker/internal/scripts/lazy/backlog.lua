@@ -27,15 +27,12 @@ function pop(c, g, top)
     local owner = g
     if several then owner = best_line(c, g) end
     if not owner then break end
-    local key = line(c, g, owner)
-    for _, l in ipairs({'t', 'e', 's'}) do
-      local want = top - #refs
-      if want > 0 then
-        local r = call('LPOP', key .. l, int(want))
-        if r then for _, x in ipairs(r) do refs[#refs + 1] = x end end
-      end
+    local key, lists = line(c, g, owner), lists_of(g)
+    for l = 1, #lists do
+      local r = #refs < top and call('LPOP', key .. lists[l], int(top - #refs))
+      for i = 1, r and #r or 0 do refs[#refs + 1] = r[i] end
     end
-    stand(c, g, owner)
+    if several then stand(c, g, owner) end
   until not several or #refs >= top
   return refs
 end
@@ -43,20 +40,22 @@ end
 -- claim moves refs to consumer me and returns ref → {header, body, fields}; what is missing is gone from the stream.
 function claim(c, me, refs)
   local got = {}
-  local function one(key, ids, n)
-    local a = {key, 'w', me, 0}
-    for k = 1, n do a[k + 4] = ids[k] end
-    for _, e in ipairs(call('XCLAIM', unpack(a, 1, n + 4))) do
-      if e and e[2] and #e[2] > 0 then got[key .. e[1]] = e[2] end
+  bylane(c, refs, 1, #refs, function(key, ids, n)
+    local list, by_id = call('XCLAIM', key, 'w', me, '0', unpack(ids, 1, n)), got[key] or {}
+    for i = 1, #list do
+      local e = list[i]
+      if e and e[2] and #e[2] > 0 then by_id[e[1]] = e[2] end
     end
-  end
-  bylane(c, refs, 1, #refs, one)
-  local out = {}
+    got[key] = by_id
+  end)
+  local only, by_ref = next(got)
+  if only == c.P .. 's:5' and not next(got, only) then return by_ref end -- there an id is the ref
+  by_ref = {}
   for _, r in ipairs(refs) do
     local key, id = lane_of(c, r)
-    out[r] = got[key .. id]
+    by_ref[r] = got[key][id]
   end
-  return out
+  return by_ref
 end
 
 -- unslot takes back a slot whose unit turned out dead.
@@ -81,7 +80,8 @@ end
 -- sift turns claimed refs of one group (or one plain ref) into items, dropping what is dead.
 function sift(H, g, refs, got, counts)
   local c, items = H.c, {}
-  for _, r in ipairs(refs) do
+  for i = 1, #refs do
+    local r = refs[i]
     local f = got[r]
     if not f then
       c.lost = c.lost + 1
@@ -157,7 +157,7 @@ function unsure_in(counts, refs)
   return false
 end
 
--- groups hands out units of groups whose waiting entries are popped now: list of {g, mine} where mine says that the lock is ours
+-- hand_groups hands out units of groups whose waiting entries are popped now: list of {g}, each free or ours
 -- already (hand-over). Groups whose entries turn out dead are tried again until a unit is found or nothing waits.
 function hand_groups(H, list)
   local c = H.c
@@ -165,10 +165,10 @@ function hand_groups(H, list)
     local all, again = {}, {}
     for _, x in ipairs(list) do
       x.refs = pop(c, x.g, H.top)
-      for _, r in ipairs(x.refs) do all[#all + 1] = r end
+      for i = 1, #x.refs do all[#all + 1] = x.refs[i] end
     end
     local counts, unsure = counts_of(c, all)
-    local take_now = {}
+    local take_now, need = {}, {}
     for _, x in ipairs(list) do
       if counts and #x.refs > 1 then shorten(c, x, counts) end
       local _, _, w = lock_parse(lock_get(c, x.g))
@@ -185,10 +185,9 @@ function hand_groups(H, list)
         x.slot = s
         lock_set(c, x.g, lock_value(H.me, w))
         take_now[#take_now + 1] = x
+        for i = 1, #x.refs do need[#need + 1] = x.refs[i] end
       end
     end
-    local need = {}
-    for _, x in ipairs(take_now) do for _, r in ipairs(x.refs) do need[#need + 1] = r end end
     local got = claim(c, H.me, need)
     for _, x in ipairs(take_now) do
       local items = sift(H, x.g, x.refs, got, counts)

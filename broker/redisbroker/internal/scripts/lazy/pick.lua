@@ -74,15 +74,15 @@ function file_all(c, now, count)
       local list = r[1][2]
       total = total + #list
       if not surely_ours(c, lane, list) then list = ours_of(c, lane, list) end
-      local E, plain = parse_entries(H, list, lane == '5' and '' or '/' .. lane)
-      if not plain then lookup(c, E) end
+      local E = parse_entries(H, list, lane == '5' and '' or '/' .. lane)
+      if not E.plain then look_at_locks(c, E) end
       local filed, plain = {order = {}, several = c.shared}, {}
       for i = 1, E.n do
-        local ref, g = E.ref[i], E.group[i]
+        local ref, g = E.entry[i][1], E.group[i]
         if E.owner[i] == '' then
           plain[#plain + 1] = int(seq_of(ref)); plain[#plain + 1] = ref
         elseif g == '' then
-          drop(c, ref, E.head[i], E.body[i])
+          drop(c, entry_at(E, i))
         else
           file_add(filed, g, ref, E.owner[i])
         end

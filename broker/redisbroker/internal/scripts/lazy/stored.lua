@@ -25,7 +25,6 @@ function list_of(ref)
 end
 
 function seq_of(ref)
-  local p = find(ref, '/', 1, true)
   return tonumber(sub(ref, 1, find(ref, '-', 1, true) - 1))
 end
 

@@ -31,7 +31,8 @@ local function plain_text(s)
   return (string.gsub(s, '%%(%x%x)', function(h) return string.char(tonumber(h, 16)) end))
 end
 
-local function int(n) return fmt('%d', n) end
+-- int writes a whole number. Most counts of a group are 1 or 2, and formatting is slow.
+local function int(n) return n == 1 and '1' or n == 2 and '2' or fmt('%d', n) end
 
 -- What few calls need of meta, read when the first of these is asked for.
 local rest_of = {__index = function(c, field)
@@ -64,7 +65,7 @@ local function open(P)
   end
   local seq, ready, locked = tonumber(v[2] or 0), tonumber(v[3] or 0), tonumber(v[4] or 0)
   local bytes, due, tx = tonumber(v[5] or 0), tonumber(v[6] or 0), tonumber(v[20] or 0)
-  local minexp, deferred = tonumber(v[22] or 0), v[23] and tonumber(v[23]) or nil
+  local minexp, deferred = tonumber(v[22] or 0), v[23] and tonumber(v[23]) -- false, not nil: to ask for that reads the rest
   c = {P = P, status = v[1], seq = seq, ready = ready, locked = locked, bytes = bytes, nextdue = due, tx = tx, chg = v[7] or 0,
     seq_was = seq, ready_was = ready, locked_was = locked, bytes_was = bytes, due_was = due, tx_was = tx, was = false,
     deferred = deferred, deferred_was = deferred, asleep = v[8] == '1', ttlf = v[9] == '1', hasstate = v[10] == '1', shared = v[11] == '1', lanes = v[12] or '5', kind = v[13] or 'q',
@@ -130,7 +131,7 @@ local function event(c, now, kind, ...)
   publish(c, 'e ' .. c.P)
 end
 
--- batched HMGET, HSET and HDEL: Lua's unpack stops near 8,000 values.
+-- batched HMGET, HSET and HDEL: Lua's unpack stops near 8,000 values. hset returns how many fields are new.
 local function hmget(key, t, n)
   local all = n > 0 and call('HMGET', key, unpack(t, 1, math.min(4000, n))) or {}
   for i = 4001, n, 4000 do
@@ -140,7 +141,9 @@ local function hmget(key, t, n)
   return all
 end
 local function hset(key, t, n)
-  for i = 1, n, 4000 do call('HSET', key, unpack(t, i, math.min(i + 3999, n))) end
+  local new = 0
+  for i = 1, n, 4000 do new = new + call('HSET', key, unpack(t, i, math.min(i + 3999, n))) end
+  return new
 end
 local function hdel(key, t, n)
   for i = 1, n, 4000 do call('HDEL', key, unpack(t, i, math.min(i + 3999, n))) end
@@ -149,6 +152,13 @@ end
 -- PAD is longer than what Redis keeps in a small hash. A small hash is searched from its start for every field, so one with the locks
 -- of a whole turn is made a real one: writing a long value does that, and it stays so while the key exists.
 local PAD = '.................................................................'
+
+-- write_locks writes the n / 2 groups and locks of set, and returns how many of these groups had none.
+local function write_locks(c, set, n)
+  if n < 16 then return hset(c.P .. 'lock', set, n) end
+  set[n + 1], set[n + 2] = '', PAD
+  return hset(c.P .. 'lock', set, n + 2) - call('HDEL', c.P .. 'lock', '')
+end
 
 -- flush_locks writes the locks that lockd lists. It may name a group twice: to add to a list costs less than to add to a set.
 local function flush_locks(c)
@@ -162,13 +172,9 @@ local function flush_locks(c)
       nd = nd + 1; del[nd] = g
     end
   end
-  if ns >= 16 then
-    set[ns + 1] = ''; set[ns + 2] = PAD; ns = ns + 2
-    nd = nd + 1; del[nd] = ''
-  end
-  if ns > 0 then hset(c.P .. 'lock', set, ns) end
-  if nd > 0 then hdel(c.P .. 'lock', del, nd) end
-  c.nlockd = 0
+  write_locks(c, set, ns)
+  hdel(c.P .. 'lock', del, nd)
+  c.nlockd, c.dirty = 0, true
 end
 
 local function flush_conversations(c)
@@ -235,7 +241,7 @@ local function flush()
         for i = 1, #c.expiries, 4000 do call('ZADD', c.P .. 'ex', unpack(c.expiries, i, math.min(i + 3999, #c.expiries))) end
         c.expiries = false
       end
-      if c.nlockd > 0 then flush_locks(c); c.dirty = true end
+      if c.nlockd > 0 then flush_locks(c) end
       if next(c.cvd) then flush_conversations(c); c.dirty = true end
       if c.dirty then
         flush_counters(c)

@@ -2,29 +2,25 @@
 -- are locked, everything of a group that anybody holds (we too), that is parked or has a backlog is filed, in order.
 -- conversations finds the group and the state of those entries that belong to a dialog. The group of one whose dialog has ended is ''.
 local function conversations(c, E)
-  local owner, changed = E.owner, next(c.cv) and c.cv
-  local group, state = copy_of(owner, 1, E.n), hmget(c.P .. 'cv', owner, E.n)
+  local owner, changed, find, sub = E.owner, next(c.cv) and c.cv, find, sub
+  local group, state = hmget(c.P .. 'cv', owner, E.n), E.state
   for i = 1, E.n do
-    local s = state[i]
+    local s = group[i]
     if changed and changed[owner[i]] ~= nil then
       local k = changed[owner[i]]
-      group[i] = k and k.g or ''
-      state[i] = k and k.st
+      group[i], state[i] = k and k.g or '', k and k.st
     elseif s then
       local p = find(s, '|5|CO|', 1, true) -- as most are; a pattern costs more
-      if p then group[i], state[i] = sub(s, 1, p - 1), 'CO' else group[i], state[i] = string.match(s, '^([^|]*)|[^|]*|(..)') end
-    elseif byte(owner[i], 2) ~= 58 then
-      group[i] = ''
+      if p then group[i] = sub(s, 1, p - 1) else group[i], state[i] = string.match(s, '^([^|]*)|[^|]*|(..)') end
+    else
+      group[i], state[i] = byte(owner[i], 2) == 58 and owner[i] or '', ''
     end
   end
-  E.group = group
-  E.state = state
+  E.group, E.usual = group, 'CO'
 end
 
--- lookup finds, for the entries read (see parse_entries), the conversation of each and the lock of each group. It asks once for each entry, also
--- where several are of one group.
-local function lookup(c, E)
-  if E.dialogs then conversations(c, E) end
+-- look_at_locks reads the locks of the entries' groups into the context. It asks once for each entry, also where several are of one group.
+local function look_at_locks(c, E)
   local group, lock = E.group, c.lock
   local v = hmget(c.P .. 'lock', group, E.n)
   for i = 1, E.n do
@@ -58,90 +54,146 @@ local function file_add(filed, g, ref, owner)
   if t.owner then t.owner[#t] = owner end
 end
 
--- parse_entries splits what XREADGROUP gave, behind the first skip entries, into columns of n values (a table for each entry costs more); broken
--- entries are set aside. Until lookup, the group of each is its owner.
-local function parse_entries(H, raw_entries, suffix, skip)
-  local all, n, plain, dialogs = #raw_entries, 0, true, false
-  local ref, head, body, owner = copy_of(raw_entries, 1, all), copy_of(raw_entries, 1, all), copy_of(raw_entries, 1, all), copy_of(raw_entries, 1, all)
-  for i = 1 + (skip or 0), all do
-    local e = raw_entries[i]
+-- parse_entries returns what XREADGROUP gave, behind the first skip entries, as columns of n values (a table for each entry costs more): entry, with its ref
+-- for its id; owner; group; and the state of its endpoint where that is not the usual one. plain: none has an owner. Broken entries are set aside.
+local function parse_entries(H, list, suffix, skip)
+  local owner, n, plain, dialogs = copy_of(list, 1, #list), 0, true, false
+  local find, sub, starts = find, sub, starts
+  for i = 1 + (skip or 0), #list do
+    local e = list[i]
     local id, f = e[1], e[2]
-    local h = f[1]
-    local p = h and find(h, '|', 1, true)
-    local b = f[2]
-    -- The reader of the reply trusts the length; the rest of the header it checks itself.
-    if not p or not b or f[3] or sub(id, -2) ~= '-0' or find(h, starts[#b] or start_of(#b), p, true) ~= p then
-      H.broken[#H.broken + 1] = {suffix == '' and id or id .. suffix, f or {}}
+    local h, b = f[1], f[2]
+    -- The length stands behind the owner. The reader of the reply checks the rest of the header.
+    local p = b and find(h, '|', 1, true)
+    if suffix ~= '' then e[1] = id .. suffix end
+    if not p or f[3] or sub(id, -2) ~= '-0' or find(h, starts[#b] or start_of(#b), p, true) ~= p then
+      H.broken[#H.broken + 1] = e
     else
       n = n + 1
-      ref[n] = suffix == '' and id or id .. suffix
-      head[n], body[n] = h, b
-      if p > 1 then
-        plain = false
-        dialogs = dialogs or byte(h, 2) ~= 58
-        owner[n] = sub(h, 1, p - 1)
-      else
-        owner[n] = ''
-      end
+      if n < i then list[n] = e end
+      owner[n] = sub(h, 1, p - 1)
+      if not dialogs and p > 1 then plain, dialogs = false, byte(h, 2) ~= 58 end
     end
   end
-  local level = tonumber(sub(suffix, 2)) or 5
-  return {n = n, ref = ref, head = head, body = body, owner = owner, group = owner, state = {}, dialogs = dialogs, level = level}, plain
+  local E = {n = n, entry = list, owner = owner, group = owner, state = {}, usual = '', plain = plain, level = tonumber(sub(suffix, 2)) or 5}
+  if dialogs then conversations(H.c, E) end
+  return E
 end
 
--- item is the i-th entry as a message of a unit (see sift).
-local function item(E, i)
-  return {E.ref[i], E.head[i], E.body[i], nil, E.state[i], owner = E.owner[i], prio = E.level}
+-- entry_at returns ref, header and body of the i-th entry.
+local function entry_at(E, i)
+  local e = E.entry[i]
+  return e[1], e[2][1], e[2][2]
 end
 
--- hand_singles makes a unit of each entry from the i-th to the last-th, while their groups are free and there are open slots, and returns how many
--- they are. It writes out what slot, lock_set and emit do.
-local function hand_singles(H, E, i, last)
-  local c, me, tokens, closed, stateful = H.c, H.me, H.tokens, H.closed, H.state
-  local lock, lockd, out, no, w, nw, reply = c.lock, c.lockd, H.out, H.no, H.win, H.nw, H.reply
-  local group, refs, state, head, body = E.group, E.ref, E.state, E.head, E.body
-  local nlockd, nr, used, n = c.nlockd, H.nr, H.used, 0
-  for k = i, math.min(last, i + left(H) - 1) do
-    local g, s = group[k], tokens[used + n + 1]
-    if g == '' or lock[g] or closed[s] then break end
-    n, no, nr = n + 1, no + 1, nr + 2
-    lock[g] = me; lockd[nlockd + n] = g
-    reply[nr - 1] = head[k]; reply[nr] = body[k]
-    out[no] = state[k] or ''
-    w[nw + n] = s .. ' ' .. refs[k] .. ' ' .. g .. '\n'
-    if stateful then
-      H.no = no
-      emit_state(H, g)
-      no = H.no
+-- lock_free locks the free groups of the entries for me. It returns, in order, the places of the entries that get no lock: those without a group, and
+-- those behind a holder, whose lock the context then has. The new locks go to Redis at once: to keep them in the context costs more than to write them.
+local function lock_free(c, E, me)
+  if c.nlockd > 0 then flush_locks(c) end
+  local group, n, others = E.group, 0, {}
+  local was, set = hmget(c.P .. 'lock', group, E.n), copy_of(group, 1, 2 * E.n + 2)
+  for i = 1, E.n do
+    local g = group[i]
+    if not was[i] and g ~= '' then
+      n = n + 2
+      set[n - 1], set[n] = g, me
     end
   end
-  c.nlockd, H.nr, H.used, H.no, H.nw = nlockd + n, nr, used + n, no, nw + n
-  H.units, H.msgs = H.units + n, H.msgs + n
-  return n
+  local lock = c.lock
+  for g, v in pairs(lock) do if not v then lock[g] = nil end end -- what was free may be so no more
+  if write_locks(c, set, n) == E.n then return others end
+  for i = 1, E.n do
+    local g = group[i]
+    if g == '' or was[i] or lock[g] then others[#others + 1] = i end
+    if g ~= '' then lock[g] = was[i] or me end
+  end
+  return others
 end
 
--- hand_entry decides about the i-th new entry, of a group; it becomes, or joins, a unit of ours, or is filed. It may hand out those that follow
--- too, up to the last-th, and returns the number of entries that it is done with.
-local function hand_entry(H, E, i, last, filed)
-  local c, g = H.c, E.group[i]
-  local lv = c.lock[g]
-  if not lv then
-    local s = slot(H, false)
-    if s and H.top == 1 then
-      H.used = H.used - 1 -- the slot is open: hand_singles takes it
-      return hand_singles(H, E, i, last)
-    elseif s then
-      lock_set(c, g, H.me)
-      keep(H, s, g, {item(E, i)})
-      return 1
+-- file_others files the entries at the places others, drops those whose dialog has ended, and takes both out of the columns. Plain ones stay.
+local function file_others(c, E, others, filed)
+  local entry, group, state, n, k = E.entry, E.group, next(E.state) and E.state, others[1] - 1, 1
+  for i = others[1], E.n do
+    local owner = ''
+    if others[k] == i then owner, k = E.owner[i], k + 1 end
+    if owner == '' then
+      n = n + 1
+      entry[n], group[n] = entry[i], group[i]
+      if state then state[n] = state[i] end
+    elseif group[i] == '' then
+      drop(c, entry_at(E, i))
+    else
+      file_add(filed, group[i], entry[i][1], owner)
     end
-  elseif H.top > 1 and lv == H.me and H.open[g] and not filed[g] and #H.open[g][3] < H.top then
-    local t = H.open[g][3]
-    t[#t + 1] = item(E, i)
-    return 1
   end
-  file_add(filed, g, E.ref[i], E.owner[i])
-  return 1
+  E.n = n
+end
+
+-- emit_singles hands out the entries, a unit each; there is an open slot for each. It writes out what slot and emit do.
+local function emit_singles(H, E)
+  local entry, group, n, tokens, used, nw, nr = E.entry, E.group, E.n, H.tokens, H.used, H.nw, H.nr
+  local w, reply = copy_of(H.win, 1, nw + n), copy_of(H.reply, 1, nr + 2 * n)
+  for i = 1, n do
+    local e = entry[i]
+    local f = e[2]
+    nr = nr + 2
+    reply[nr - 1], reply[nr] = f[1], f[2]
+    w[nw + i] = tokens[used + i] .. ' ' .. e[1] .. ' ' .. group[i] .. '\n'
+  end
+  H.win, H.reply, H.used, H.nw, H.nr, H.units, H.msgs = w, reply, used + n, nw + n, nr, H.units + n, H.msgs + n
+  if H.state or next(E.state) then
+    for i = 1, n do
+      H.no = H.no + 1
+      H.out[H.no] = E.state[i] or E.usual
+      if H.state then emit_state(H, group[i]) end
+    end
+  elseif n > 0 then -- all notes are the same line
+    H.no = H.no + 1
+    H.out[H.no] = string.rep(E.usual .. '\n', n - 1) .. E.usual
+  end
+end
+
+-- hand_singles makes a unit of each plain entry and of the first of each free group, and files the others.
+local function hand_singles(H, E, filed)
+  local others = lock_free(H.c, E, H.me)
+  if #others > 0 then file_others(H.c, E, others, filed) end
+  emit_singles(H, E)
+end
+
+-- hand_member decides about a new message m of group g (see sift): it becomes, or joins, a unit of ours, or is filed.
+local function hand_member(H, g, m, filed)
+  local lv, open = H.c.lock[g], H.open[g]
+  local s = not lv and slot(H, false)
+  if s then
+    lock_set(H.c, g, H.me)
+    if H.top == 1 then emit(H, s, g, {m}) else keep(H, s, g, {m}) end
+  elseif lv == H.me and open and not filed[g] and #open[3] < H.top then
+    table.insert(open[3], m)
+  else
+    file_add(filed, g, m[1], m.owner)
+  end
+end
+
+-- hand_each decides about the entries one by one. lapsed: some may have expired.
+local function hand_each(H, E, filed, lapsed)
+  local c, late = H.c, {}
+  if not E.plain then look_at_locks(c, E) end
+  for i = 1, E.n do
+    local g, ref, h, b = E.group[i], entry_at(E, i)
+    local m = {ref, h, b, nil, E.state[i] or E.usual, owner = E.owner[i], prio = E.level}
+    if lapsed and expired(c, h, H.now, g) then
+      lapse(c, H.now, ref, h, b, g)
+      c.ready = c.ready - 1
+    elseif m.owner == '' then
+      local s = slot(H, false)
+      if s then emit(H, s, '', {m}) else late[#late + 1] = ref end
+    elseif g == '' then
+      drop(c, ref, h, b)
+    else
+      hand_member(H, g, m, filed)
+    end
+  end
+  if #late > 0 then back_plain(c, late) end
 end
 
 -- hand_plain_entries hands out the plain messages at the start of what was read while there are slots, and returns how many they
@@ -184,26 +236,8 @@ local function hand_lane(H, lane, count)
   local lapsed = c.minexp > 0 and may_lapse(c, H.now)
   local skip = suffix == '' and not lapsed and hand_plain_entries(H, list) or 0
   if skip == #list then return got end
-  local E, plain = parse_entries(H, list, suffix, skip)
-  if not plain then lookup(c, E) end
-  local filed = {order = {}, claim = true, several = c.shared}
-  local late, i = {}, 1
-  while i <= E.n do
-    local ref, o, g, done = E.ref[i], E.owner[i], E.group[i], 1
-    if lapsed and expired(c, E.head[i], H.now, g) then
-      lapse(c, H.now, ref, E.head[i], E.body[i], g)
-      c.ready = c.ready - 1
-    elseif o == '' then
-      local s = slot(H, false)
-      if s then emit(H, s, '', {item(E, i)}) else late[#late + 1] = ref end
-    elseif g == '' then
-      drop(c, ref, E.head[i], E.body[i])
-    else
-      done = hand_entry(H, E, i, lapsed and i or E.n, filed)
-    end
-    i = i + done
-  end
-  if #late > 0 then back_plain(c, late) end
+  local E, filed = parse_entries(H, list, suffix, skip), {order = {}, claim = true, several = c.shared}
+  if H.top == 1 and E.n <= left(H) and not (lapsed or E.plain or next(H.closed)) then hand_singles(H, E, filed) else hand_each(H, E, filed, lapsed) end
   if #filed.order > 0 then file(c, filed) end
   for _, b in ipairs(H.broken) do note_malformed(H, b[1], b[2]) end
   H.broken = {}

@@ -59,12 +59,15 @@ local function line(c, g, owner)
   return c.P .. 'b:' .. g .. '/' .. owner .. ':', true
 end
 
+-- lists_of names the lists of a line of g, in the order in which they are received (G6). A session has neither timers nor errors.
+local function lists_of(g) return byte(g, 1) == 103 and {'t', 'e', 's'} or {'s'} end
+
 -- standing orders lines, and groups by their best: priority first, then the oldest message (RC-2, RC-3). What is left of a conversation that
 -- has ended comes last: it must not lift others. nil: nothing waits there.
 local function standing(c, g, owner)
   local key, oldest, level = line(c, g, owner), nil, 5
-  for _, l in ipairs({'t', 'e', 's'}) do
-    local r = call('LINDEX', key .. l, 0)
+  for _, l in ipairs(lists_of(g)) do
+    local r = call('LINDEX', key .. l, '0')
     if r then
       local s = place_of(r)
       if not oldest or s < oldest then oldest = s end

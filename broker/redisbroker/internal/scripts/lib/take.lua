@@ -1,5 +1,6 @@
 -- take: handing out. A hand collects the units of one turn: it takes slots, claims bodies, drops what ended or expired on sight.
--- copy_of returns n values of t from t[at] on. A list that is made in one step costs less than one that grows, also where its values are replaced.
+-- copy_of returns n values of t from t[at] on. A list that is made in one step costs less than one that grows, also where its values are replaced, or are nil
+-- and only make room.
 local function copy_of(t, at, n)
   local list = {unpack(t, at, at + math.min(n, 2000) - 1)}
   for i = 2001, n do list[i] = t[at + i - 1] end
@@ -44,7 +45,7 @@ end
 -- emit hands out one unit. To the reader's record it adds a line, as win_line in lib/readers.lua does; to the reply header and body of each message; to the
 -- notes a line for each message, the state of its endpoint and behind a blank its counts, then the group's state.
 local function emit(H, s, g, items)
-  local out, no, reply, nr, n, refs = H.out, H.no, H.reply, H.nr, #items, {}
+  local out, no, reply, nr, n, refs = H.out, H.no, H.reply, H.nr, #items, {items[1][1]}
   for i = 1, n do
     local m = items[i]
     refs[i] = m[1]
@@ -53,7 +54,7 @@ local function emit(H, s, g, items)
     nr = nr + 2
   end
   H.no, H.nr, H.nw = no + n, nr, H.nw + 1
-  H.win[H.nw] = s .. ' ' .. table.concat(refs, ',') .. ' ' .. g .. '\n'
+  H.win[H.nw] = s .. ' ' .. (n == 1 and refs[1] or table.concat(refs, ',')) .. ' ' .. g .. '\n'
   if H.state then emit_state(H, g) end
   H.units = H.units + 1
   H.msgs = H.msgs + n

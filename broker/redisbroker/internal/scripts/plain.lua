@@ -29,7 +29,7 @@ local function aside(short, registered)
   for _, u in ipairs(units(c, me)) do
     for _, r in ipairs(u.refs) do recorded[r] = true end
   end
-  for _, e in ipairs(pcall_('XPENDING', P .. 's:5', 'w', '-', '+', '10000', me)) do
+  for _, e in ipairs(pending_in(c, '5', me)) do
     if not recorded[e[1]] then read_now[#read_now + 1] = e[1] end
   end
   if #read_now > 0 then strays(c, read_now) end

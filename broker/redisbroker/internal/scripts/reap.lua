@@ -35,7 +35,7 @@ for _, u in ipairs(list) do
   local refs = innocent and {} or present(have, u.refs)
   if #refs > 0 then
     local counted = per[u.slot] == 1
-    local atts = call('HMGET', c.P .. 'att', unpack(refs))
+    local atts = hmget(c.P .. 'att', refs, #refs)
     local at = #out
     for i, r in ipairs(refs) do
       local d, p = att_parse(atts[i], c.epoch)

@@ -204,7 +204,7 @@ function T.uncommit()
       local h, b, f = read(c, r)
       rows[k] = {h, b, f}
     end
-    local atts, errors = call('HMGET', P .. 'att', unpack(refs)), errors_of(c, refs)
+    local atts, errors = hmget(P .. 'att', refs, #refs), errors_of(c, refs)
     consume(c, refs, 1, #refs)
     c.locked = c.locked - #refs
     for k, r in ipairs(refs) do

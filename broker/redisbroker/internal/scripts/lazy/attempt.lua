@@ -186,7 +186,7 @@ end
 function fail(c, now, g, refs, why, ask, rnd, counted, died, changes)
   local keep, trip, turned, worst, gonerefs, dead = {}, nil, false, 1, {}, {}
   local trial = counted == 'trial'
-  local atts, errors, several = call('HMGET', c.P .. 'att', unpack(refs)), errors_of(c, refs), #refs > 1 or trial
+  local atts, errors, several = hmget(c.P .. 'att', refs, #refs), errors_of(c, refs), #refs > 1 or trial
   local sets, text = {}, error_in(why)
   if counted and not trial and c.pscope == 'q' and c.poison > 0 then
     c.pcount = c.pcount + 1

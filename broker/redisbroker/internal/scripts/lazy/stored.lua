@@ -54,9 +54,9 @@ function bylane(c, t, i, j, f)
       l = {n = 0}; lanes[key] = l; order[#order + 1] = key
     end
     l.n = l.n + 1; l[l.n] = id
-    if l.n == 4000 then f(key, l, l.n); lanes[key] = nil; order[#order] = nil end
+    if l.n == 4000 then f(key, l, l.n); lanes[key] = {n = 0} end
   end
-  for _, key in ipairs(order) do if lanes[key] then f(key, lanes[key], lanes[key].n) end end
+  for _, key in ipairs(order) do if lanes[key].n > 0 then f(key, lanes[key], lanes[key].n) end end
 end
 
 -- list_dead enters a dead letter, stored as id, in the index of its sub-queue, and counts its reason there.

@@ -1,9 +1,12 @@
 -- readers: what a reader name holds, and giving it back.
--- pending returns, lane by lane, the refs that consumer name holds: ref → true. Bounded by what one reader may hold.
+-- pending_in returns all that consumer name has pending in a lane, however much: forget_reader would lose what is overlooked.
+local function pending_in(c, lane, name) return pcall_('XPENDING', c.P .. 's:' .. lane, 'w', '-', '+', '2147483647', name) end
+
+-- pending returns, lane by lane, the refs that consumer name holds.
 local function pending(c, name)
   local t = {}
   for lane in string.gmatch(lanes_of(c), '[^,]+') do
-    local r = pcall_('XPENDING', c.P .. 's:' .. lane, 'w', '-', '+', '10000', name)
+    local r = pending_in(c, lane, name)
     if type(r) == 'table' and not r.err then
       for _, e in ipairs(r) do
         t[#t + 1] = ref_of(lane, e[1], lane == 'sys' and read(c, e[1] .. '/t') or nil)
@@ -40,7 +43,7 @@ local function units(c, name)
   if not new then return list end
   local recorded = {}
   for _, u in ipairs(list) do for _, r in ipairs(u.refs) do recorded[r] = true end end
-  local r = pcall_('XPENDING', c.P .. 's:5', 'w', '-', '+', '10000', name)
+  local r = pending_in(c, '5', name)
   local i = 0
   for k = #r, 1, -1 do -- what others wrote was never counted in
     if strange(c, '5', r[k][1]) then expel_ref(c, table.remove(r, k)[1]) end

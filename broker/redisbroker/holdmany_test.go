@@ -1,0 +1,107 @@
+package redisbroker
+
+import (
+	"strconv"
+	"testing"
+	"time"
+
+	"github.com/google/go-cmp/cmp"
+
+	"parley/broker"
+	"parley/broker/redisbroker/internal/scripts"
+	"parley/internal/redistest"
+)
+
+// manyHeld is more than Lua passes to one call, which is about 8,000 values. Nothing limits what a reader holds: it is slots × window × top.
+const manyHeld = 10_100
+
+// sendMany sends manyHeld messages, of so many sessions by turns, or of none.
+func (x *lost) sendMany(sessions int) {
+	x.t.Helper()
+	all := make([]broker.Outgoing, manyHeld)
+	for i := 0; sessions > 0 && i < len(all); i++ {
+		all[i].SessionID = strconv.Itoa(i % sessions)
+	}
+	if _, err := x.b.Send(x.t.Context(), "q", all...); err != nil {
+		x.t.Fatal(err)
+	}
+}
+
+// takeMany has a new reader receive all of them in one turn, top to a unit.
+func (x *lost) takeMany(top int) (broker.Reader, []*broker.Unit) {
+	x.t.Helper()
+	r, err := x.b.OpenReader(x.t.Context(), "q", broker.ReaderOptions{Slots: 1, Lease: time.Minute})
+	if err != nil {
+		x.t.Fatal(err)
+	}
+	rep, err := r.Turn(x.t.Context(), broker.TurnRequest{Free: make([]int, manyHeld/top), Empty: 1, Top: top})
+	if err != nil || len(rep.Units) != manyHeld/top {
+		x.t.Fatalf("received %d units, %v; want %d", len(rep.Units), err, manyHeld/top)
+	}
+	return r, rep.Units
+}
+
+// settlingAll is the end of units that all get one verdict.
+func settlingAll(v broker.Verdict) func(*lost, broker.Reader, []*broker.Unit) error {
+	return func(x *lost, r broker.Reader, units []*broker.Unit) error {
+		var req broker.TurnRequest
+		for _, u := range units {
+			req.Settle = append(req.Settle, broker.Settlement{Unit: u, Verdict: v, Reason: "Many"})
+		}
+		_, err := r.Turn(x.t.Context(), req)
+		return err
+	}
+}
+
+// The ways in which a reader lets go of all that it holds, and how many messages are ready then.
+var lettingGo = map[string]struct {
+	end   func(*lost, broker.Reader, []*broker.Unit) error
+	ready int64
+}{
+	"commits":      {settlingAll(broker.VerdictCommit), 0},
+	"rolls back":   {settlingAll(broker.VerdictRollback), manyHeld},
+	"dead-letters": {settlingAll(broker.VerdictDeadLetter), 0},
+	"closes":       {func(x *lost, r broker.Reader, _ []*broker.Unit) error { return r.Close(x.t.Context()) }, manyHeld},
+	"dies": {func(x *lost, _ broker.Reader, _ []*broker.Unit) error {
+		x.clock.Add(60_001)
+		_, err := x.b.Maintain(x.t.Context())
+		return err
+	}, manyHeld},
+}
+
+func TestAReaderThatHoldsManyLosesNone(t *testing.T) {
+	for shape, c := range map[string]struct{ sessions, top int }{"plain": {0, 1}, "many units": {101, 100}, "one unit": {1, manyHeld}} {
+		for name, way := range lettingGo {
+			t.Run(shape+", "+name, func(t *testing.T) {
+				x := newLost(t)
+				x.sendMany(c.sessions)
+				r, units := x.takeMany(c.top)
+				if err := way.end(x, r, units); err != nil {
+					t.Fatal(err)
+				}
+				if q, err := x.b.Queue(t.Context(), "q"); err != nil || q.Counts.Ready != way.ready || q.Counts.Locked != 0 {
+					t.Errorf("the queue has %+v, %v; want %d ready and none locked", q.Counts, err, way.ready)
+				}
+				x.clean()
+			})
+		}
+	}
+}
+
+// One ref of another lane stands among more than a chunk of the usual one.
+func TestManyRefsReachAllTheirLanes(t *testing.T) {
+	script, err := scripts.JoinParts([]string{"names", "base", "stored"}, `
+local refs, seen = {'1-0', '2-0/7'}, {}
+for i = 3, 4002 do refs[i] = i .. '-0' end
+bylane({P = ''}, refs, 1, #refs, function(key, _, n) seen[#seen + 1] = key .. ' ' .. n end)
+table.sort(seen)
+return seen`)
+	if err != nil {
+		t.Fatal(err)
+	}
+	_, fx := newHarness(t, redistest.Start(t).URL(), nil)
+	got, err := fx.b.conn.Redis().Eval(t.Context(), script, nil).StringSlice()
+	if d := cmp.Diff([]string{"s:5 1", "s:5 4000", "s:7 1"}, got); err != nil || d != "" {
+		t.Errorf("lanes and their numbers of refs: %v (-want +got):\n%s", err, d)
+	}
+}

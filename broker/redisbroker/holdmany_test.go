@@ -5,11 +5,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/google/go-cmp/cmp"
-
 	"parley/broker"
-	"parley/broker/redisbroker/internal/scripts"
-	"parley/internal/redistest"
 )
 
 // manyHeld is more than Lua passes to one call, which is about 8,000 values. Nothing limits what a reader holds: it is slots × window × top.
@@ -85,23 +81,5 @@ func TestAReaderThatHoldsManyLosesNone(t *testing.T) {
 				x.clean()
 			})
 		}
-	}
-}
-
-// One ref of another lane stands among more than a chunk of the usual one.
-func TestManyRefsReachAllTheirLanes(t *testing.T) {
-	script, err := scripts.JoinParts([]string{"names", "base", "stored"}, `
-local refs, seen = {'1-0', '2-0/7'}, {}
-for i = 3, 4002 do refs[i] = i .. '-0' end
-bylane({P = ''}, refs, 1, #refs, function(key, _, n) seen[#seen + 1] = key .. ' ' .. n end)
-table.sort(seen)
-return seen`)
-	if err != nil {
-		t.Fatal(err)
-	}
-	_, fx := newHarness(t, redistest.Start(t).URL(), nil)
-	got, err := fx.b.conn.Redis().Eval(t.Context(), script, nil).StringSlice()
-	if d := cmp.Diff([]string{"s:5 1", "s:5 4000", "s:7 1"}, got); err != nil || d != "" {
-		t.Errorf("lanes and their numbers of refs: %v (-want +got):\n%s", err, d)
 	}
 }

@@ -5,6 +5,8 @@ import (
 	"os"
 	"sync"
 	"testing"
+
+	"github.com/redis/go-redis/v9/logging"
 )
 
 // shared is the test binary's own server; started by the first test that asks.
@@ -51,6 +53,7 @@ func startShared() (*Server, error) {
 // process id. Use it as the body of TestMain; on Linux it may be left out, since
 // the kernel ends the server with the test process.
 func Main(m *testing.M) {
+	logging.Disable() // tests stop servers on purpose, and go-redis would log every failed dial
 	code := m.Run()
 	shared.mu.Lock()
 	if shared.server != nil {

@@ -59,7 +59,7 @@ test-slow: tools ## the tests that make test skips: those marked with tier.Slow
 test-libxml2: tools ## XML Schema validation, which only the build with libxml2 has
 	@.ci/tools libxml2
 	$(GOTEST) -tags libxml2 ./broker/validate
-	@PACKAGES=./cmd/... .ci/select libxml2 env $(GOTEST)
+	@PACKAGES=./internal/cli/... .ci/select libxml2 env $(GOTEST)
 
 random: tools ## the random tests at their full length: 10,000 steps on each server, 2,000 with losses of its last writes
 	PARLEY_RANDOM_STEPS=10000 go test -timeout 60m -run '^TestConformance(Real|Embedded)$$/^Random$$' ./broker/redisbroker
@@ -130,4 +130,4 @@ bench-guest: ## what metering costs guests, when they are stopped, and how fast 
 	go test -run '^$$' -bench '^Benchmark($(GUEST))$$' -benchtime $(ROUNDS)x -timeout 30m ./host/guest
 
 reference: ## regenerate the CLI, config and error references under docs/reference
-	go test ./cmd/runtime -run TestReferencePages -update
+	go test ./internal/cli -run TestReferencePages -update

@@ -41,7 +41,11 @@ func newBuild(name string, source func() (string, error)) *build {
 	b := &build{name: name, source: sync.OnceValues(source)}
 	b.binary = sync.OnceValues(func() (string, error) { return b.compile("parley", "go", "build", "-buildvcs=false", "./cmd/runtime") })
 	b.plugin = sync.OnceValues(func() (string, error) {
-		return b.compile("forward.wasm", "env", "GOOS=wasip1", "GOARCH=wasm", "go", "build", "-buildvcs=false", "-buildmode=c-shared", "./cmd/runtime/testdata/forward")
+		testdata, err := b.cliTestdata()
+		if err != nil {
+			return "", err
+		}
+		return b.compile("forward.wasm", "env", "GOOS=wasip1", "GOARCH=wasm", "go", "build", "-buildvcs=false", "-buildmode=c-shared", testdata+"/forward")
 	})
 	return b
 }
@@ -112,4 +116,13 @@ func eachRelease(t *testing.T, test func(t *testing.T, old *build)) {
 			test(t, old)
 		})
 	}
+}
+
+// cliTestdata is the testdata folder of the command line, relative to the source. Releases up to eba9ce2 had it beside main.
+func (b *build) cliTestdata() (string, error) {
+	dir, err := b.source()
+	if _, missing := os.Stat(filepath.Join(dir, "internal/cli")); missing != nil {
+		return "./cmd/runtime/testdata", err
+	}
+	return "./internal/cli/testdata", err
 }

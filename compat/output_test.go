@@ -66,7 +66,7 @@ func TestJSONOfCommands(t *testing.T) {
 }
 
 func jsonShapes(t *testing.T, b *build) (shapes [][]string) {
-	text, err := os.ReadFile(filepath.Join(need(t, b.source), "cmd/runtime/testdata/fields.golden"))
+	text, err := os.ReadFile(filepath.Join(need(t, b.source), need(t, b.cliTestdata), "fields.golden"))
 	check(t, err)
 	for _, row := range parseRows(t, text) {
 		var fields []string
@@ -82,19 +82,23 @@ func jsonShapes(t *testing.T, b *build) (shapes [][]string) {
 
 // TestJSONTags covers the optional fields that no example has.
 func TestJSONTags(t *testing.T) {
-	compareNames(t, "tag", inSource("cmd/runtime", regexp.MustCompile("`json:\"(\\w+)")))
+	compareNames(t, "tag", inSource(regexp.MustCompile("`json:\"(\\w+)"), "cmd/runtime", "api", "admin", "client", "server", "host/deploy", "internal/cli", "internal/cli/*"))
 }
 
 // TestTelemetryNames covers span attributes, and the metrics that one attempt does not produce.
 func TestTelemetryNames(t *testing.T) {
-	compareNames(t, "telemetry", inSource("tracing", regexp.MustCompile(`[(:] *"(parley\.[a-z_.]+)"`)))
+	compareNames(t, "telemetry", inSource(regexp.MustCompile(`[(:] *"(parley\.[a-z_.]+)"`), "tracing"))
 }
 
 // inSource finds the first group of a pattern in the files of a package.
-func inSource(dir string, pattern *regexp.Regexp) func(*testing.T, *build) []string {
+func inSource(pattern *regexp.Regexp, dirs ...string) func(*testing.T, *build) []string {
 	return func(t *testing.T, b *build) (names []string) {
-		files, err := filepath.Glob(filepath.Join(need(t, b.source), dir, "*.go"))
-		check(t, err)
+		var files []string
+		for _, dir := range dirs {
+			found, err := filepath.Glob(filepath.Join(need(t, b.source), dir, "*.go"))
+			check(t, err)
+			files = append(files, found...)
+		}
 		for _, file := range slices.DeleteFunc(files, func(f string) bool { return strings.HasSuffix(f, "_test.go") }) {
 			text, err := os.ReadFile(file)
 			check(t, err)

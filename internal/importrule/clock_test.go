@@ -34,19 +34,19 @@ var timeOfDay = map[string]string{
 	"broker/redisbroker/internal/turn/receive.go":      "how long a call may wait",
 	"broker/redisbroker/internal/send/sender.go":       "how long a call without an answer is repeated",
 	"broker/redisbroker/internal/maintain/sweep.go":    "how long a node is passed over that did not answer",
-	"cmd/runtime/deadselect.go":                        "which instant somebody means who says how long ago",
-	"cmd/runtime/devbuild.go":                          "how long a build takes, to be shown",
-	"cmd/runtime/devclock.go":                          "what the embedded server's clock shows, which is the broker's",
-	"cmd/runtime/events.go":                            "which day a time of day is of, that somebody asks for",
-	"cmd/runtime/follow.go":                            "backoff between starts of a plugin",
-	"cmd/runtime/startretry.go":                        "backoff between starts of a plugin",
-	"cmd/runtime/modulestore.go":                       "since when a file on the disk of this host is unused",
-	"cmd/runtime/ndjson.go":                            "the time to live of a line that has only expires_at",
-	"cmd/runtime/monitor.go":                           "how old what is shown is",
-	"cmd/runtime/pluginreplay.go":                      "what time it is for a handler",
-	"cmd/runtime/publish.go":                           "how often monitors are published",
-	"cmd/runtime/trace.go":                             "how far back somebody looks",
-	"cmd/runtime/send.go":                              "whether to say that an instant has passed, which the broker decides",
+	"internal/cli/deadselect.go":                        "which instant somebody means who says how long ago",
+	"internal/cli/devbuild.go":                          "how long a build takes, to be shown",
+	"internal/cli/devclock.go":                          "what the embedded server's clock shows, which is the broker's",
+	"internal/cli/events.go":                            "which day a time of day is of, that somebody asks for",
+	"internal/cli/follow.go":                            "backoff between starts of a plugin",
+	"internal/cli/startretry.go":                        "backoff between starts of a plugin",
+	"internal/cli/modulestore.go":                       "since when a file on the disk of this host is unused",
+	"internal/cli/ndjson.go":                            "the time to live of a line that has only expires_at",
+	"internal/cli/monitor.go":                           "how old what is shown is",
+	"internal/cli/pluginreplay.go":                      "what time it is for a handler",
+	"internal/cli/publish.go":                           "how often monitors are published",
+	"internal/cli/trace.go":                             "how far back somebody looks",
+	"internal/cli/send.go":                              "whether to say that an instant has passed, which the broker decides",
 	"host/attempt.go":                                  "when an attempt began, for its span",
 	"host/circuitbreaker.go":                           "pauses",
 	"host/delivery.go":                                 "how long calls take, and since when nothing was heard",
@@ -65,7 +65,7 @@ var timeOfDay = map[string]string{
 }
 
 // clocked are the folders that the rule is about, and those inside of redisbroker.
-var clocked = append([]string{"broker/redisbroker", "broker/cronspec", "broker/filter", "host", "cmd/runtime"}, redisPackages()...)
+var clocked = append([]string{"broker/redisbroker", "broker/cronspec", "broker/filter", "host", "internal/cli", "api", "admin", "client"}, redisPackages()...)
 
 // looksAtTheClock are the places where a file reads this host's clock.
 func looksAtTheClock(f source) (places []string) {

@@ -16,7 +16,7 @@ type layer struct {
 }
 
 // layers are the directions of imports:
-// cmd/runtime → {redisbroker, guest, tracing} → host → broker → standard library.
+// internal/cli → {server, admin} → {client, host/…, tracing} → {redisbroker, api, host} → broker → standard library.
 // The packages inside of redisbroker have an order of their own: redisLayers.
 // Tests may import anything of the module.
 var layers = append([]layer{
@@ -41,7 +41,21 @@ var layers = append([]layer{
 	{"plugins", []string{"sdk"}, "a plugin sees the SDK alone"},
 	{"plugins/examples/internal", []string{"broker", "host", "host/guest", "sdk"}, "what the tests of the examples share runs plugins as a host does"},
 	{"tracing", []string{"broker", "host"}, "tracing watches the host; nothing watches tracing"},
-	{"cmd/runtime", append(brokerParts(), "broker/redisbroker", "docs", "host", "host/guest", "host/guest/meter", "host/outbound", "host/push", "host/rollout", "plugins", "sdk", "tracing"), "the binary wires everything that is no test helper"},
+	{"host/config", uses(hostParts()), "the config file describes hosts and their runners"},
+	{"host/manifest", uses(hostParts()), "a plugin's own description"},
+	{"host/signature", uses(), "signatures of modules"},
+	{"host/registry", uses(hostParts()), "OCI registries"},
+	{"host/pluginbuild", uses(hostParts(), []string{"sdk"}), "compiles plugin folders"},
+	{"host/cases", uses(hostParts()), "runs plugins against test cases"},
+	{"api", uses(), "every front end shares these types, so they link no runtime and no Redis"},
+	{"client", uses([]string{"broker/redisbroker"}), "a producer links neither wazero nor cobra"},
+	{"admin", uses(hostParts(), []string{"broker/redisbroker", "client"}), "use cases know no front end"},
+	{"server/health", nil, "probes are plain HTTP"},
+	{"internal/english", nil, "it only formats text"},
+	{"internal/buildinfo", []string{"api"}, "it only identifies the build"},
+	{"internal/cli", uses(hostParts(), []string{"admin", "broker/redisbroker", "client", "cmd/runtime", "docs", "host/guest/meter", "sdk", "server/health", "tracing"}), "commands call use cases"},
+	{"cmd/parley", []string{"internal/cli"}, "main only starts the command line"},
+	{"cmd/runtime", uses(hostParts(), []string{"broker/redisbroker", "internal/cli", "plugins", "sdk", "server/health", "tracing"}), "the binary wires everything that is no test helper"},
 	{"internal", append(brokerParts(), "broker/redisbroker", "host", "host/guest", "host/guest/meter", "sdk", "tracing"), "test helpers know everything below the binary"},
 }, redisLayers()...)
 
@@ -50,7 +64,17 @@ func brokerParts() []string {
 	return []string{"broker", "broker/cronspec", "broker/filter", "broker/invariant", "broker/near", "broker/sbxml", "broker/validate"}
 }
 
-// testOnly are packages that no binary may contain.
+// hostParts are package host and the packages that run, describe and distribute plugins.
+func hostParts() []string {
+	return []string{"host", "host/cases", "host/config", "host/guest", "host/manifest", "host/outbound", "host/pluginbuild", "host/push", "host/registry", "host/rollout", "host/signature"}
+}
+
+// uses returns the given layers and those that everything above the broker may import.
+func uses(layers ...[]string) []string {
+	return slices.Concat(brokerParts(), []string{"api", "internal/buildinfo", "internal/english"}, slices.Concat(layers...))
+}
+
+// testOnly are layers that no binary may contain.
 var testOnly = []string{"internal", "broker/brokertest", "plugins/examples/internal"}
 
 // layerOf is the innermost layer that holds a folder.
@@ -78,7 +102,7 @@ func wrongDirections(files []source) []string {
 		}
 		for _, imported := range f.imports() {
 			target, ours := strings.CutPrefix(imported, module+"/")
-			if ours && !mayImport(f.dir, target, l) {
+			if ours && !mayImport(target, l) {
 				bad = append(bad, fmt.Sprintf("%s imports %s, which %s may not: %s", f.path, imported, l.dir, l.reason))
 			}
 		}
@@ -86,11 +110,11 @@ func wrongDirections(files []source) []string {
 	return bad
 }
 
-func mayImport(from, target string, l layer) bool {
-	if slices.ContainsFunc(testOnly, func(dir string) bool { return under(target, dir) }) {
-		return slices.ContainsFunc(testOnly, func(dir string) bool { return under(from, dir) })
-	}
+func mayImport(target string, l layer) bool {
 	other, _ := layerOf(target)
+	if slices.Contains(testOnly, other.dir) {
+		return slices.Contains(testOnly, l.dir)
+	}
 	return other.dir == l.dir || slices.Contains(l.imports, other.dir)
 }
 
@@ -125,8 +149,8 @@ func TestWrongDirectionsAreFound(t *testing.T) {
 		{"the meter knows nobody", "host/guest/meter/x.go", "parley/broker", true},
 		{"a plugin sees the SDK", "plugins/examples/echo/main.go", "parley/sdk", false},
 		{"a plugin sees no host", "plugins/examples/echo/main.go", "parley/host", true},
-		{"the binary holds no test helper", "cmd/runtime/x.go", "parley/internal/redistest", true},
-		{"the binary holds no conformance suite", "cmd/runtime/x.go", "parley/broker/brokertest", true},
+		{"the binary holds no test helper", "internal/cli/x.go", "parley/internal/redistest", true},
+		{"the binary holds no conformance suite", "internal/cli/x.go", "parley/broker/brokertest", true},
 		{"nobody imports the binary", "tracing/x.go", "parley/cmd/runtime", true},
 		{"a new folder needs a layer", "newfolder/x.go", "fmt", true},
 	} {

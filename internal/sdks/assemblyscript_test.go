@@ -9,8 +9,8 @@ import (
 	"testing"
 
 	"parley/broker"
-	"parley/cmd/runtime/pluginbuild"
 	"parley/host/guest"
+	"parley/host/pluginbuild"
 )
 
 // tolerant does what may leave behind that a refusal is tolerated.

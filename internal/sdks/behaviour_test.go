@@ -15,9 +15,9 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"parley/broker"
-	"parley/cmd/runtime/pluginbuild"
 	"parley/host"
 	"parley/host/guest"
+	"parley/host/pluginbuild"
 )
 
 const newHandle = "00000001-0000-4000-8000-000000000001"

@@ -8,7 +8,7 @@ import (
 	"strings"
 	"testing"
 
-	"parley/cmd/runtime/pluginbuild"
+	"parley/host/pluginbuild"
 )
 
 // compileC makes a plugin of the SDK for C and a handler's text.

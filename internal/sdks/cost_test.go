@@ -18,9 +18,9 @@ import (
 	"time"
 
 	"parley/broker"
-	"parley/cmd/runtime/pluginbuild"
 	"parley/host"
 	"parley/host/guest"
+	"parley/host/pluginbuild"
 	"parley/internal/sdks/testdata/cost/go/triage"
 )
 

@@ -10,8 +10,8 @@ import (
 	"sync"
 	"testing"
 
-	"parley/cmd/runtime/pluginbuild"
 	"parley/host/guest"
+	"parley/host/pluginbuild"
 	"parley/internal/compiled"
 )
 

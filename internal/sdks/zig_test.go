@@ -7,8 +7,8 @@ import (
 	"path/filepath"
 	"testing"
 
-	"parley/cmd/runtime/pluginbuild"
 	"parley/host/guest"
+	"parley/host/pluginbuild"
 )
 
 // TestErrorsOfAHandlerInZigHaveAName: those of the SDK are the same values, whoever returns them.

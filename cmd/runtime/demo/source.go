@@ -14,7 +14,7 @@ import (
 	"strings"
 	"time"
 
-	"parley/cmd/runtime/pluginbuild"
+	"parley/host/pluginbuild"
 	"parley/plugins/examples"
 )
 

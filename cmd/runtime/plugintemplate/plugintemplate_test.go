@@ -10,10 +10,10 @@ import (
 	"testing"
 
 	"parley/broker"
-	"parley/cmd/runtime/cases"
-	"parley/cmd/runtime/config"
-	"parley/cmd/runtime/manifest"
+	"parley/host/cases"
+	"parley/host/config"
 	"parley/host/guest"
+	"parley/host/manifest"
 	"parley/internal/compiled"
 	"parley/internal/tier"
 )

@@ -11,7 +11,7 @@ import (
 	"strings"
 
 	"parley/broker"
-	"parley/cmd/runtime/pluginbuild"
+	"parley/host/pluginbuild"
 	"parley/sdk/build"
 )
 

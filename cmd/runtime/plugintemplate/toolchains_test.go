@@ -6,7 +6,7 @@ import (
 	"path/filepath"
 	"testing"
 
-	"parley/cmd/runtime/pluginbuild"
+	"parley/host/pluginbuild"
 )
 
 // TestNewPluginsRun: a new plugin in each language builds as it stands, and its cases hold.

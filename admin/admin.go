@@ -1,0 +1,22 @@
+// Package admin has the operator's use cases: queues, topics, definitions, dead letters, plugins and hosts.
+//
+// A use case takes a context and a request and returns a result. It prints nothing; long ones report progress through a callback.
+// Destructive ones come in two steps: PlanX says what would happen, so that a front end can ask for confirmation, and X executes that plan.
+package admin
+
+import (
+	"parley/broker/redisbroker"
+	"parley/client"
+)
+
+// Admin operates one namespace. It is safe for concurrent use.
+type Admin struct {
+	client *client.Client
+	broker *redisbroker.Broker
+}
+
+// New returns an Admin that uses c's connections.
+func New(c *client.Client) *Admin { return &Admin{client: c, broker: c.Broker()} }
+
+// Client returns the client that a was created with.
+func (a *Admin) Client() *client.Client { return a.client }

@@ -1,0 +1,72 @@
+package api
+
+import (
+	"strings"
+
+	"parley/broker"
+)
+
+// Change is one step of an apply.
+type Change struct {
+	Action string `json:"action"` // create, alter or none
+	Kind   string `json:"kind"`
+	Name   string `json:"name"`
+	Detail string `json:"detail"`
+}
+
+// Definition is a message type, contract, service, priority rule or notification, with the keys of the config file.
+type Definition map[string]any
+
+// NewDefinition converts d.
+func NewDefinition(d broker.Definition) Definition {
+	j := Definition{}
+	if d.Ref().Kind != broker.KindNotification {
+		j["name"] = d.Ref().Name
+	}
+	switch d := d.(type) {
+	case broker.Contract:
+		j["message_types"] = d.Messages
+	case broker.Service:
+		j["queue"], j["contracts"] = d.Queue, append([]string{}, d.Contracts...)
+	case broker.PriorityRule:
+		j["contract"], j["local_service"], j["remote_service"], j["priority"] = d.Contract, d.Local, d.Remote, d.Level
+	case broker.MessageType:
+		j["validation"], j["schemas"] = d.Validation, len(d.Schemas)
+	default:
+		for _, s := range d.Words() {
+			j[strings.ToLower(s.Key)] = s.Value
+		}
+	}
+	return j
+}
+
+// Schedule is a cron schedule with its last and next runs.
+type Schedule struct {
+	Name    string `json:"name"`
+	Cron    string `json:"cron"`
+	Zone    string `json:"time_zone"`
+	To      string `json:"to"`
+	Type    string `json:"type"`
+	Queue   string `json:"queue"`
+	Paused  bool   `json:"paused"`
+	LastRun Time   `json:"last_run"`
+	NextRun Time   `json:"next_run"`
+	Runs    []Time `json:"next_runs"` // the next one and some after it
+	Body    string `json:"body"`
+}
+
+// NewSchedule converts s.
+func NewSchedule(s *broker.ScheduleInfo) Schedule {
+	runs := []Time{}
+	for _, at := range s.Runs {
+		runs = append(runs, Time(at))
+	}
+	return Schedule{s.Name, s.Cron, s.Zone, s.To, s.Type, s.Queue, s.Paused, Time(s.Last), Time(s.Next), runs, s.Body}
+}
+
+// DefinitionRemoved is the result of removing a definition, or of pausing or resuming a schedule.
+type DefinitionRemoved struct {
+	Kind   string `json:"kind"`
+	Name   string `json:"name"`
+	Status string `json:"status"`
+}

@@ -1,0 +1,51 @@
+package api
+
+import "parley/broker"
+
+// ACL is the Redis ACL rule that Parley needs.
+type ACL struct {
+	User     string   `json:"user"`
+	Line     string   `json:"line"`
+	Commands []string `json:"commands"`
+	Keys     []string `json:"keys"`
+	Channels []string `json:"channels"`
+	Advised  []string `json:"advised"`
+}
+
+// Finding is the result of one health check of Redis.
+type Finding struct {
+	Check  string `json:"check"`
+	Level  string `json:"level"` // ok, warning or error
+	Value  string `json:"value"`
+	Advice string `json:"advice"`
+}
+
+// AuditDifference is a mismatch between stored messages and counters.
+type AuditDifference struct {
+	Queue string `json:"queue"`
+	Rule  string `json:"rule"`
+	Want  string `json:"want"`
+	Got   string `json:"got"`
+
+	Outcome string `json:"outcome"` // wrong, or repaired
+}
+
+// AuditSummary says how much an audit compared and what it found.
+type AuditSummary struct {
+	Queues        int64    `json:"queues"`
+	Messages      int64    `json:"messages"`
+	Conversations int64    `json:"conversations"`
+	Differences   int      `json:"differences"`
+	Repaired      int      `json:"repaired"`
+	Unsettled     []string `json:"unsettled"`
+}
+
+// NewAuditSummary summarizes r.
+func NewAuditSummary(r broker.AuditReport) AuditSummary {
+	return AuditSummary{r.Queues, r.Messages, r.Conversations, len(r.Differences), len(r.Repaired), append([]string{}, r.Unsettled...)}
+}
+
+// NewAuditDifference converts d. outcome is "wrong" or "repaired".
+func NewAuditDifference(d broker.Difference, outcome string) AuditDifference {
+	return AuditDifference{d.Queue, d.Rule, d.Want, d.Got, outcome}
+}

@@ -1,0 +1,9 @@
+package api
+
+// Error is an error in a form that scripts can act on.
+type Error struct {
+	Code    string `json:"code"`    // the name in the catalogue, such as MessagingEntityNotFound; Failed or Interrupted for what has none
+	Number  int    `json:"number"`  // Service Broker's, 0 where it has none
+	Message string `json:"message"` // what people read
+	Exit    int    `json:"exit"`    // the exit code that it leads to
+}

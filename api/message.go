@@ -1,0 +1,191 @@
+package api
+
+import (
+	"encoding/base64"
+	"strings"
+	"unicode/utf8"
+
+	"parley/broker"
+)
+
+// What scripts read. Field names and their order are stated here only;
+// testdata/fields.golden holds an example of each.
+
+// Message is a stored, received or dead-lettered message.
+type Message struct {
+	SequenceNumber        int64             `json:"sequence_number"`
+	MessageID             string            `json:"message_id"`
+	SessionID             string            `json:"session_id"`
+	MessageType           string            `json:"message_type"`
+	ConversationHandle    string            `json:"conversation_handle"`
+	ConversationGroupID   string            `json:"conversation_group_id"`
+	MessageSequenceNumber int64             `json:"message_sequence_number"` // -1: not in a sequence
+	ServiceName           string            `json:"service"`
+	FarServiceName        string            `json:"far_service"`
+	Contract              string            `json:"contract"`
+	Validation            string            `json:"validation"`
+	Priority              int               `json:"priority"`
+	Status                string            `json:"status"`
+	EnqueuedTime          Time              `json:"enqueued_time"`
+	ExpiresAt             Time              `json:"expires_at"`
+	ScheduledTime         Time              `json:"scheduled_time"`
+	DeliveryCount         int               `json:"delivery_count"` // those that failed; of a received message this one too
+	RollbackCount         int               `json:"rollback_count"`
+	LastError             string            `json:"last_error"`        // of the last failed attempt; filled in by peek and deadletter list
+	Properties            map[string]any    `json:"properties"`        // numbers and booleans as such, times as text
+	PropertiesBase64      map[string][]byte `json:"properties_base64"` // those whose value is not UTF-8; they are not in properties
+	PropertyTypes         map[string]string `json:"property_types"`    // of those that are no text
+	Body                  *string           `json:"body,omitempty"`    // absent when it is not UTF-8
+	BodyBase64            string            `json:"body_base64"`
+	HeldBy                *Holder           `json:"held_by,omitempty"`         // peek: who has it, or has its group; with this it waits for them
+	Parked                bool              `json:"is_parked,omitempty"`       // peek: dead letters hold up its group (on_dead_letter: park)
+	AttemptHistory        []Attempt         `json:"attempt_history,omitempty"` // the last ten that failed, oldest first; filled in as last_error is
+	StandardProperties
+	*DeadLetter
+	*Lock
+}
+
+// DeadLetter holds the fields that only a dead letter has.
+type DeadLetter struct {
+	Reason           string     `json:"reason"`
+	Description      string     `json:"description"`
+	Source           string     `json:"source"`
+	Target           string     `json:"target,omitempty"` // of a transfer dead letter: the queue that did not take it
+	DeadLetteredTime Time       `json:"dead_lettered_time"`
+	TimeToLive       string     `json:"time_to_live,omitempty"` // that its sender gave it, and a resubmit begins anew
+	RawFields        []RawField `json:"raw_fields,omitempty"`   // of what was no message, in order: name and value of each
+	Parks            bool       `json:"parks,omitempty"`        // it holds up its conversation or session (on_dead_letter: park)
+}
+
+// Attempt is one failed attempt. Handlers see the same fields in parley.attempts.
+type Attempt struct {
+	Time    Time   `json:"time"`
+	Host    string `json:"host"`
+	Outcome string `json:"outcome"`
+	Text    string `json:"text"`
+	Digest  string `json:"sha256"`
+	TraceID string `json:"trace_id"`
+}
+
+// newAttempts converts a message's attempt history.
+func newAttempts(all []broker.Attempt) []Attempt {
+	var out []Attempt
+	for _, a := range all {
+		out = append(out, Attempt{Time(a.At), a.Host, a.Outcome, a.Text, a.Digest, a.TraceID})
+	}
+	return out
+}
+
+// RawField is one field of a stream entry that another program wrote.
+type RawField struct {
+	Name  []byte `json:"name_base64"`
+	Value []byte `json:"value_base64"`
+}
+
+// rawFields pairs the names and values of the raw fields.
+func rawFields(raw [][]byte) []RawField {
+	var out []RawField
+	for i := 1; i < len(raw); i += 2 {
+		out = append(out, RawField{raw[i-1], raw[i]})
+	}
+	return out
+}
+
+// Lock holds the fields of a message that is received and not yet settled.
+type Lock struct {
+	LockToken   string `json:"lock_token"`
+	LockedUntil Time   `json:"locked_until"`
+}
+
+// NewMessage converts m. The body is always present as base64, and also as text if it is valid UTF-8.
+func NewMessage(m *broker.Message) Message {
+	j := Message{
+		SequenceNumber: m.SequenceNumber, MessageID: m.MessageID, SessionID: m.SessionID, MessageType: m.Type,
+		ConversationHandle: m.Conversation, ConversationGroupID: m.Group, MessageSequenceNumber: m.MessageSeq,
+		ServiceName: m.Service, FarServiceName: m.FarService, Contract: m.Contract, Validation: m.Validation,
+		Priority: m.Priority, Status: string(m.Status), EnqueuedTime: Time(m.EnqueuedAt), ExpiresAt: Time(m.ExpiresAt),
+		ScheduledTime: Time(m.ScheduledAt), DeliveryCount: m.DeliveryCount, RollbackCount: m.PoisonCount, LastError: m.LastError,
+		StandardProperties: StandardProperties(m.StandardProperties), BodyBase64: base64.StdEncoding.EncodeToString(m.Body),
+	}
+	j.addProperties(m)
+	if m.Holder != nil {
+		h := newHolder(m.Holder)
+		j.HeldBy = &h
+	}
+	j.Parked = m.Parked
+	if utf8.Valid(m.Body) {
+		body := string(m.Body)
+		j.Body = &body
+	}
+	j.AttemptHistory = newAttempts(m.Attempts)
+	if d := m.Dead; d != nil {
+		j.AttemptHistory = newAttempts(d.Attempts)
+		j.DeadLetter, j.LastError = &DeadLetter{d.Reason, d.Description, d.Source, d.Target, Time(d.At), "", rawFields(d.Raw), d.Parks}, d.LastError
+		if d.TTL > 0 {
+			j.TimeToLive = d.TTL.String()
+		}
+	}
+	return j
+}
+
+// RetainedMessage is a message that a conversation retains, with Service Broker's status number.
+type RetainedMessage struct {
+	Status int `json:"retained_status"` // 0 received, 1 ready to receive, 3 sent
+	Message
+}
+
+// TraceID returns the trace id in m's traceparent property, or "".
+func TraceID(m *broker.Message) string {
+	if parts := strings.Split(m.Properties["traceparent"], "-"); len(parts) >= 4 && len(parts[1]) == 32 {
+		return parts[1]
+	}
+	return ""
+}
+
+// Holder is a host or receiver that has locked messages.
+type Holder struct {
+	Name     string `json:"name"`
+	Kind     string `json:"kind"` // host or client
+	Messages int64  `json:"messages"`
+	Since    Time   `json:"since"`
+	Until    Time   `json:"until"` // a host renews it as long as it lives
+}
+
+// newHolder converts h.
+func newHolder(h *broker.Holder) Holder {
+	return Holder{h.Name, HolderKind(h), h.Messages, Time(h.Since), Time(h.Until)}
+}
+
+// HolderKind returns "host" for a host, and "client" for a receiver with lock tokens.
+func HolderKind(h *broker.Holder) string {
+	if h.Host {
+		return "host"
+	}
+	return "client"
+}
+
+// StandardProperties are the Service Bus header fields. Unset ones are empty.
+type StandardProperties struct {
+	ContentType      string `json:"content_type"`
+	CorrelationID    string `json:"correlation_id"`
+	PartitionKey     string `json:"partition_key"`
+	ReplyTo          string `json:"reply_to"`
+	ReplyToSessionID string `json:"reply_to_session_id"`
+	Subject          string `json:"subject"`
+	To               string `json:"to"`
+}
+
+// addProperties gives j the properties that the sender named, and those of the system.
+func (j *Message) addProperties(m *broker.Message) {
+	j.Properties, j.PropertiesBase64, j.PropertyTypes = map[string]any{}, map[string][]byte{}, map[string]string{}
+	for k, text := range m.Properties {
+		if t := m.PropertyTypes[k]; t != broker.PropertyText {
+			j.PropertyTypes[k] = t.String()
+		}
+		if v, ok := m.PropertyJSON(k); ok {
+			j.Properties[k] = v
+		} else {
+			j.PropertiesBase64[k] = []byte(text)
+		}
+	}
+}

@@ -1,0 +1,82 @@
+package api
+
+import (
+	"parley/broker"
+)
+
+// QueueMonitor is a sample of one queue's counts and activation.
+type QueueMonitor struct {
+	Time      Time     `json:"time"`
+	Name      string   `json:"queue"`
+	Status    string   `json:"status"`
+	Readers   int      `json:"readers"`
+	Counts    Counts   `json:"counts"`
+	PerSecond *float64 `json:"total_change_per_second"` // null at the first look
+
+	Activation *Activation `json:"activation"` // null: no host activates a plugin on it
+}
+
+// Activation is the activation of one queue on all hosts.
+type Activation struct {
+	State    string        `json:"state"` // the liveliest of its monitors
+	Running  int           `json:"running"`
+	Recess   string        `json:"recess"` // why a plugin cannot handle messages; "": all can
+	Monitors []HostMonitor `json:"monitors"`
+}
+
+// HostMonitor is the activation of one queue on one host. Counters start when the host does.
+type HostMonitor struct {
+	Host            string `json:"host"`
+	Name            string `json:"queue"`
+	Plugin          string `json:"plugin"`
+	SHA256          string `json:"sha256"`
+	Refused         string `json:"refused_sha256"` // that is deployed and cannot run on this host; "": none
+	Refusal         string `json:"refusal"`
+	OnTrial         string `json:"trial_sha256"` // of the canary or shadow beside it; "": none
+	CanaryUnits     int64  `json:"canary_units"`
+	CanaryFailed    int64  `json:"canary_failed"`
+	KeptUnits       int64  `json:"kept_units"`
+	KeptFailed      int64  `json:"kept_failed"`
+	State           string `json:"state"`
+	QueueOff        bool   `json:"queue_off"`
+	Paused          bool   `json:"paused"`
+	MaxQueueReaders int    `json:"max_queue_readers"`
+	Readers         int    `json:"readers"`
+	Slots           int    `json:"slots"`
+	Running         int    `json:"running"`
+	Waiting         int64  `json:"waiting"`
+	ReadersStarted  int64  `json:"readers_started"`
+	ReadersStopped  int64  `json:"readers_stopped"`
+	LimitReached    int64  `json:"limit_reached"`
+	Errors          int64  `json:"errors"`
+	LeaseLosses     int64  `json:"lease_losses"`
+	Attempts        int64  `json:"attempts"`
+	Committed       int64  `json:"committed"`
+	RolledBack      int64  `json:"rolled_back"`
+	DeadLettered    int64  `json:"dead_lettered"`
+	Lost            int64  `json:"lost"`
+	Postponed       int64  `json:"postponed"`
+	Recess          string `json:"recess"`
+	RecessEnds      Time   `json:"recess_ends_time"`
+	LastError       string `json:"last_error"`
+	LastActivated   Time   `json:"last_activated_time"`
+	LastEmpty       Time   `json:"last_empty_time"`
+}
+
+// StateText says beside the state that a plugin cannot handle messages.
+func (a *Activation) StateText() string {
+	return MonitorStateText(&broker.MonitorReport{State: a.State, Recess: a.Recess})
+}
+
+// MonitorStateText says beside the state why nothing is started.
+func MonitorStateText(m *broker.MonitorReport) string {
+	switch {
+	case m.Off:
+		return m.State + " (queue off)"
+	case m.Paused:
+		return m.State + " (activation off)"
+	case m.Recess != "":
+		return m.State + " (plugin cannot run)"
+	}
+	return m.State
+}

@@ -1,0 +1,145 @@
+package api
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"strconv"
+	"strings"
+
+	"parley/broker"
+)
+
+// Deployed is the result of a deploy or rollback.
+type Deployed struct {
+	Plugin string        `json:"plugin"`
+	SHA256 string        `json:"sha256"`
+	Before string        `json:"before_sha256"` // "": it was never deployed
+	Status string        `json:"status"`        // deployed, unchanged, rolled_back, trial_ended or refused
+	Hosts  []HostVersion `json:"plugin_hosts"`
+
+	Added   []string `json:"added_capabilities"` // that the version before did not ask for
+	Dropped []string `json:"dropped_capabilities"`
+
+	Module string `json:"module"` // with its digest if it came from a registry; "" after a rollback
+}
+
+// HostVersion is the version of a plugin that one host runs.
+type HostVersion struct {
+	Host    string `json:"host"`
+	SHA256  string `json:"sha256"`
+	Refused string `json:"refused_sha256"` // "": it runs what is deployed, or will
+	Refusal string `json:"refusal"`
+}
+
+// PluginVersion is one entry of a plugin's deployment history.
+type PluginVersion struct {
+	Plugin   string `json:"plugin"`
+	SHA256   string `json:"sha256"`
+	Status   string `json:"status"` // runs, canary, shadow, refused or kept
+	Deployed Time   `json:"deployed_time"`
+	Client   string `json:"client"`
+	Bytes    int    `json:"bytes"`
+	Module   string `json:"module"`
+	Before   string `json:"before_sha256"`
+}
+
+// NewPluginVersion converts version v of deployment d.
+func NewPluginVersion(d *broker.Deployment, v *broker.DeployedVersion) PluginVersion {
+	status := "kept"
+	switch v.Digest {
+	case d.Digest:
+		status = "runs"
+	case d.Canary.Digest:
+		status = "canary"
+	case d.Shadow:
+		status = "shadow"
+	}
+	return PluginVersion{d.Plugin, v.Digest, status, Time(v.Time), v.Client, v.Bytes, v.From, v.Before}
+}
+
+// Plugin is a plugin with its deployed version and its hosts.
+type Plugin struct {
+	Plugin   string        `json:"plugin"`
+	SHA256   string        `json:"sha256"` // "": it was never deployed, so that each host runs what its file names
+	Deployed Time          `json:"deployed_time"`
+	Client   string        `json:"client"`
+	Versions int           `json:"versions"`
+	Hosts    []HostVersion `json:"plugin_hosts"`
+	Trial    *Trial        `json:"trial"` // null: none, and no canary was given up
+}
+
+// Trial is a canary or shadow deployment with its counts.
+type Trial struct {
+	Plugin      string            `json:"plugin"`
+	SHA256      string            `json:"sha256"`
+	Status      string            `json:"status"` // canary, shadow, given_up or refused
+	Share       float64           `json:"share"`  // of the work, 0 to 1; 0 of a shadow
+	Units       int64             `json:"canary_units"`
+	Failed      int64             `json:"canary_failed"`
+	Kept        string            `json:"kept_sha256"` // the version beside it
+	KeptUnits   int64             `json:"kept_units"`
+	KeptFailed  int64             `json:"kept_failed"`
+	Compared    int64             `json:"compared"`
+	Different   int64             `json:"different"`
+	LeftOut     int64             `json:"left_out"`
+	Differences []FieldDifference `json:"different_fields"`
+
+	// Of plugin deploy only.
+	Added   []string `json:"added_capabilities,omitzero"`
+	Dropped []string `json:"dropped_capabilities,omitzero"`
+}
+
+// FieldDifference is a field in which a shadow's result differed from the stable version's.
+type FieldDifference struct {
+	Field          string `json:"field"`
+	Count          int64  `json:"different"`
+	Queue          string `json:"queue"`
+	SequenceNumber int64  `json:"sequence_number"`
+}
+
+// NewTrial is the trial of d with its counts, the most frequent difference
+// first.
+func NewTrial(d *broker.Deployment, counts *broker.Trial) *Trial {
+	j := Trial{
+		Plugin: d.Plugin, SHA256: d.OnTrial(), Status: "canary", Share: d.Canary.Share, Units: counts.Canary.Units, Failed: counts.Canary.Failed,
+		Kept: d.Digest, KeptUnits: counts.Current.Units, KeptFailed: counts.Current.Failed,
+		Compared: counts.Compared, Different: counts.Different, LeftOut: counts.LeftOut, Differences: []FieldDifference{},
+	}
+	switch {
+	case j.SHA256 == "":
+		j.Status, j.SHA256 = "given_up", d.GivenUp.Digest
+	case d.Shadow != "":
+		j.Status = "shadow"
+	}
+	for _, name := range slices.Sorted(maps.Keys(counts.Differences)) {
+		f := counts.Differences[name]
+		j.Differences = append(j.Differences, FieldDifference{name, f.Count, f.Queue, f.SequenceNumber})
+	}
+	slices.SortStableFunc(j.Differences, func(a, b FieldDifference) int { return int(b.Count - a.Count) })
+	return &j
+}
+
+// Text is j in some words, "" for none.
+func (j *Trial) Text() string {
+	switch {
+	case j == nil:
+		return ""
+	case j.Status == "shadow":
+		return fmt.Sprintf("shadow %s: %d of %d differ", broker.ShortDigest(j.SHA256), j.Different, j.Compared)
+	case j.Status == "given_up":
+		return fmt.Sprintf("canary %s aborted: %s failed, versus %s", broker.ShortDigest(j.SHA256), Failures(j.Units, j.Failed), Failures(j.KeptUnits, j.KeptFailed))
+	}
+	return fmt.Sprintf("canary %s, %s: %s failed, versus %s", broker.ShortDigest(j.SHA256), Percent(j.Share), Failures(j.Units, j.Failed), Failures(j.KeptUnits, j.KeptFailed))
+}
+
+// Percent shows a share, 0 to 1, with at most one digit behind the point.
+func Percent(share float64) string {
+	return strings.TrimSuffix(strconv.FormatFloat(100*share, 'f', 1, 64), ".0") + " %"
+}
+
+// Failures is a number of failures with its share.
+func Failures(units, failed int64) string {
+	t := broker.Tally{Units: units, Failed: failed}
+	return fmt.Sprintf("%d of %d (%s)", failed, units, Percent(t.FailureShare()))
+}

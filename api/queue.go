@@ -1,0 +1,225 @@
+package api
+
+import "parley/broker"
+
+// BlockedTask is a maintenance task that cannot make progress.
+type BlockedTask struct {
+	Task   string `json:"task"`
+	Reason string `json:"reason"`
+	Since  Time   `json:"since"`
+}
+
+func newBlockedTasks(q *broker.QueueInfo) []BlockedTask {
+	var tasks []BlockedTask
+	for _, t := range q.Blocked {
+		tasks = append(tasks, BlockedTask{t.Task, t.Reason, Time(t.Since)})
+	}
+	return tasks
+}
+
+// Queue is a queue or subscription with its settings and counts.
+type Queue struct {
+	Name           string               `json:"queue"`
+	Status         string               `json:"status"`
+	Counts         Counts               `json:"counts"`
+	Retention      bool                 `json:"retention"`
+	Archive        bool                 `json:"archive"`
+	Poison         PoisonHandling       `json:"poison_message_handling"`
+	MaxDelivery    int                  `json:"max_delivery_count"`
+	Retry          RetryPolicy          `json:"retry"`
+	LockDuration   string               `json:"lock_duration"`
+	MaxMessageSize int                  `json:"max_message_size"`
+	MaxSize        int                  `json:"max_size"`
+	DefaultTTL     string               `json:"default_message_time_to_live"`
+	DeadLetterTTL  bool                 `json:"dead_lettering_on_message_expiration"`
+	ExpireSessions bool                 `json:"expire_whole_sessions"`
+	OnDeadLetter   string               `json:"on_dead_letter"`
+	AutoEnd        bool                 `json:"auto_end"`
+	Durable        int                  `json:"durable"`
+	PriorityAging  string               `json:"priority_aging"`
+	KeepDead       string               `json:"dead_letter_retention"`
+	Validate       bool                 `json:"validate_messages"`
+	Session        bool                 `json:"requires_session"`
+	Duplicates     bool                 `json:"requires_duplicate_detection"`
+	Window         string               `json:"duplicate_detection_history_time_window"`
+	Dropped        *int64               `json:"duplicates,omitempty"` // of queue show, where duplicates are detected
+	ForwardDeadTo  string               `json:"forward_dead_letters_to"`
+	ForwardTo      string               `json:"forward_to"`
+	Reasons        []ReasonCount        `json:"dead_letter_reasons,omitempty"` // of queue show
+	Acting         FailureLimit         `json:"acting_limit"`
+	Services       []string             `json:"services"`
+	Readers        int                  `json:"readers"`
+	Bytes          int64                `json:"bytes"`
+	QuotaBytes     *int64               `json:"quota_bytes,omitempty"`
+	CreatedTime    Time                 `json:"created_time,omitzero"` // of queue show, as the next
+	UpdatedTime    Time                 `json:"updated_time,omitzero"`
+	EntriesLost    int64                `json:"entries_lost"`
+	Open           int64                `json:"open_conversations"`
+	Ended          int64                `json:"ended_conversations"`
+	Transmission   []TransmissionTarget `json:"transmission_targets"`
+	MaxStateSize   int                  `json:"max_state_size,omitempty"`
+	FilterErrors   *int64               `json:"filter_errors,omitempty"`
+	Blocked        []BlockedTask        `json:"blocked_tasks,omitempty"`
+	ParkedGroups   int64                `json:"parked_groups"`
+	Parked         []ParkedGroup        `json:"parked"` // the first of them
+	*QueueState
+	Rules []Rule `json:"rules,omitempty"` // of a subscription
+}
+
+// ParkedGroup is a session or conversation group that dead letters block (on_dead_letter: park).
+type ParkedGroup struct {
+	SessionID   string  `json:"session_id"`
+	Group       string  `json:"conversation_group_id"`
+	DeadLetters []int64 `json:"parked_by"`
+	Waiting     int64   `json:"waiting"`
+}
+
+// Counts are the numbers of messages in each state.
+type Counts struct {
+	Ready              int64 `json:"ready"`
+	Locked             int64 `json:"locked"`
+	Deferred           int64 `json:"deferred"`
+	Scheduled          int64 `json:"scheduled"`
+	Retrying           int64 `json:"retrying"`
+	DeadLetter         int64 `json:"dead_letter"`
+	Transmission       int64 `json:"transmission"`
+	TransferDeadLetter int64 `json:"transfer_dead_letter"`
+	Retained           int64 `json:"retained"`
+	Total              int64 `json:"total"`
+}
+
+// PoisonHandling says after how many rollbacks a queue turns OFF.
+type PoisonHandling struct {
+	Status    string `json:"status"`
+	Rollbacks int    `json:"rollbacks"`
+	Scope     string `json:"scope"`
+}
+
+// RetryPolicy is the backoff between failed attempts.
+type RetryPolicy struct {
+	Initial    string  `json:"initial"`
+	Max        string  `json:"max"`
+	Multiplier float64 `json:"multiplier"`
+	Jitter     float64 `json:"jitter"`
+}
+
+// FailureLimit says which limit a failing message reaches first.
+type FailureLimit struct {
+	Rule string `json:"rule"` // poison_message_handling or max_delivery_count
+	At   int    `json:"failures"`
+}
+
+// TransmissionTarget is a destination for which messages wait in the transmission queue.
+type TransmissionTarget struct {
+	Target  string `json:"target"`
+	Waiting int64  `json:"waiting"`
+	Status  string `json:"status"` // "": not tried yet
+	NextTry Time   `json:"next_try"`
+}
+
+// NewQueue converts q. It leaves QueueState nil; see NewQueueState.
+func NewQueue(q *broker.QueueInfo) Queue {
+	j := Queue{
+		Name: q.Name, Status: string(q.Status), Counts: Counts(q.Counts), Retention: q.Retention, Archive: q.Archive,
+		Poison:       PoisonHandling{OnOff(q.Poison.On), q.Poison.Rollbacks, q.Poison.Scope},
+		MaxDelivery:  q.MaxDelivery,
+		Retry:        RetryPolicy{q.Retry.Initial.String(), q.Retry.Max.String(), q.Retry.Multiplier, q.Retry.Jitter},
+		LockDuration: q.LockDuration.String(), MaxMessageSize: q.MaxMessageSize, MaxSize: q.MaxSize, DefaultTTL: q.DefaultTTL.String(),
+		DeadLetterTTL: q.DeadLetterTTL, OnDeadLetter: q.OnDeadLetter, AutoEnd: q.AutoEnd, Durable: q.Durable, PriorityAging: q.PriorityAging.String(), KeepDead: q.KeepDead.String(),
+		ExpireSessions: q.ExpireSessions, Validate: q.ValidateMessages,
+		Session: q.RequiresSession, Duplicates: q.DetectDuplicates, Window: q.DuplicateWindow.String(), ForwardTo: q.ForwardTo, ForwardDeadTo: q.ForwardDeadTo,
+		Acting: FirstFailureLimit(&q.QueueSettings), Services: append([]string{}, q.Services...), Readers: q.Readers, Bytes: q.Bytes,
+		EntriesLost: q.EntriesLost, Open: q.Open, Ended: q.Ended, Transmission: []TransmissionTarget{}, ParkedGroups: q.Parked, Parked: []ParkedGroup{},
+	}
+	if q.Subscription != nil {
+		j.Rules = []Rule{}
+		for _, r := range q.Subscription.Rules {
+			j.Rules = append(j.Rules, NewRule(r))
+		}
+	}
+	for _, g := range q.ParkedFirst {
+		j.Parked = append(j.Parked, ParkedGroup(g))
+	}
+	for _, r := range q.DeadReasons {
+		j.Reasons = append(j.Reasons, ReasonCount(r))
+	}
+	j.Blocked, j.MaxStateSize = newBlockedTasks(q), q.MaxStateSize
+	for _, t := range q.Transmit {
+		j.Transmission = append(j.Transmission, TransmissionTarget{t.Target, t.Waiting, t.Status, Time(t.NextTry)})
+	}
+	return j
+}
+
+// FirstFailureLimit returns the limit that acts first. On a tie dead-lettering wins, because it keeps the queue running.
+func FirstFailureLimit(q *broker.QueueSettings) FailureLimit {
+	if q.Poison.On && q.Poison.Rollbacks < q.MaxDelivery {
+		return FailureLimit{"poison_message_handling", q.Poison.Rollbacks}
+	}
+	return FailureLimit{"max_delivery_count", q.MaxDelivery}
+}
+
+// OnOff spells a switch as the config file does.
+func OnOff(on bool) string {
+	if on {
+		return "on"
+	}
+	return "off"
+}
+
+// Purged is the result of a purge.
+type Purged struct {
+	Queue  string `json:"queue"`
+	Path   string `json:"path"` // the queue's own, or that of its dead-letter queue
+	Purged int64  `json:"purged"`
+}
+
+// QueueStatus is the result of enabling, disabling or deleting a queue.
+type QueueStatus struct {
+	Name   string `json:"queue"`
+	Status string `json:"status"`
+}
+
+// ReasonCount is how many dead letters with one reason a queue has, and has had.
+type ReasonCount struct {
+	Reason string `json:"reason"`
+	Now    int64  `json:"dead_letter"`
+	Ever   int64  `json:"ever"`
+}
+
+// QueueState says which hosts serve a queue, who holds its messages and why it is not active.
+type QueueState struct {
+	Disabled *Disabled `json:"disabled"`             // null: it is active
+	Oldest   Time      `json:"oldest_enqueued_time"` // of the messages that wait or are held; null: there is none
+	Hosts    []string  `json:"hosts"`                // that have a plugin for it, whether readers are open or not
+	DeadBy   []string  `json:"dead_letter_hosts"`    // that have a plugin for its dead letters
+	HeldBy   []Holder  `json:"holders"`              // always empty in queue list
+}
+
+// Disabled says since when and why a queue is not active. The message fields are null unless a poison message caused it.
+type Disabled struct {
+	Since          Time    `json:"since"`  // null: not recorded
+	Reason         string  `json:"reason"` // poison or operator
+	Client         string  `json:"client"` // who switched it
+	Failures       int     `json:"failures"`
+	SequenceNumber *int64  `json:"sequence_number"`
+	MessageID      *string `json:"message_id"`
+	LastError      *string `json:"last_error"`
+}
+
+// NewQueueState builds the state of q. serving lists the hosts for each path.
+func NewQueueState(q *broker.QueueInfo, serving map[string][]string) *QueueState {
+	s := QueueState{
+		Oldest: Time(q.Oldest), Hosts: append([]string{}, serving[q.Name]...), DeadBy: append([]string{}, serving[broker.FormatDeadLetterPath(q.Name)]...),
+		HeldBy: []Holder{},
+	}
+	if d := q.Disabled; d != nil {
+		s.Disabled = &Disabled{Since: Time(d.Since), Reason: d.Reason, Client: d.Client, Failures: d.Failures}
+		if d.Reason == broker.DisabledByPoison {
+			s.Disabled.SequenceNumber, s.Disabled.MessageID, s.Disabled.LastError = &d.SequenceNumber, &d.MessageID, &d.LastError
+		}
+	}
+	for i := range q.Holders {
+		s.HeldBy = append(s.HeldBy, newHolder(&q.Holders[i]))
+	}
+	return &s
+}

@@ -1,0 +1,64 @@
+package api
+
+import "parley/broker"
+
+// Receipt confirms that a message is stored.
+type Receipt struct {
+	SequenceNumber int64  `json:"sequence_number"`
+	MessageID      string `json:"message_id"`
+	Duplicate      bool   `json:"duplicate,omitempty"`            // the queue has had a message with this id, and dropped this one
+	Count          int    `json:"count,omitempty"`                // with --count above 1: how many were sent
+	Last           int64  `json:"last_sequence_number,omitempty"` // with --count above 1: of the last of them
+}
+
+// Settled is the result of settling a message or renewing its lock.
+type Settled struct {
+	LockToken   string `json:"lock_token"`
+	Outcome     string `json:"outcome"` // completed, abandoned, deferred, dead_lettered, queue_disabled or renewed
+	LockedUntil Time   `json:"locked_until"`
+}
+
+// MessageRemoved is the result of dead-lettering, deleting or cancelling one message.
+type MessageRemoved struct {
+	Path           string `json:"path"`
+	SequenceNumber int64  `json:"sequence_number"`
+	Outcome        string `json:"outcome"` // dead_lettered, deleted or cancelled
+}
+
+// Edited is the result of editing a message or dead letter.
+type Edited struct {
+	Path              string `json:"path"`
+	SequenceNumber    int64  `json:"sequence_number"`     // of the old one
+	NewSequenceNumber int64  `json:"new_sequence_number"` // of the one that stands for it
+	MessageID         string `json:"message_id"`          // of the new one
+}
+
+// BatchReceipt summarizes a stream of sends.
+type BatchReceipt struct {
+	Queue      string `json:"queue"`
+	Count      int    `json:"count"`
+	Duplicates int    `json:"duplicates"` // that the queue dropped, since it has had their ids
+	First      int64  `json:"sequence_number"`
+	Last       int64  `json:"last_sequence_number"`
+}
+
+// Outcome names the result of a settlement.
+func Outcome(c broker.Consequence) string {
+	switch c {
+	case broker.Committed:
+		return "completed"
+	case broker.RolledBack:
+		return "abandoned"
+	case broker.DeadLettered:
+		return "dead_lettered"
+	case broker.QueueTurned:
+		return "queue_disabled"
+	case broker.Released:
+		return "released"
+	case broker.Refused:
+		return "refused"
+	case broker.Deferred:
+		return "deferred"
+	}
+	return "lost"
+}

@@ -1,0 +1,46 @@
+package api
+
+import "parley/broker"
+
+// Topic is a topic with its subscriptions and counts.
+type Topic struct {
+	Topic         string   `json:"topic"`
+	Status        string   `json:"status"`
+	Counts        Counts   `json:"counts"`
+	Subscriptions []string `json:"subscriptions"`
+	Unrouted      int64    `json:"unrouted"`
+	UnroutedTo    string   `json:"unrouted_to"` // "": nowhere
+	Duplicates    int64    `json:"duplicates"`  // that the topic dropped
+
+	Blocked []BlockedTask `json:"blocked_tasks,omitempty"`
+	Dialect string        `json:"filter_dialect,omitempty"`
+}
+
+// NewTopic converts q, which must be a topic.
+func NewTopic(q *broker.QueueInfo, subscriptions []string) Topic {
+	return Topic{q.Name, string(q.Status), Counts(q.Counts), append([]string{}, subscriptions...), q.Unrouted, q.Topic.Unrouted, q.Duplicates, newBlockedTasks(q), q.Topic.FilterDialect}
+}
+
+// Rule is a subscription rule.
+type Rule struct {
+	Rule   string `json:"rule"`
+	Filter string `json:"filter"`
+	Action string `json:"rule_action"`
+}
+
+// NewRule converts r.
+func NewRule(r broker.Rule) Rule { return Rule{r.Name, FilterText(r), r.Action} }
+
+// RuleVerdict is the result of evaluating one rule against a message.
+type RuleVerdict struct {
+	Rule
+	Verdict     string `json:"verdict"`     // true, false, unknown or error
+	Explanation string `json:"explanation"` // a line for each part of the filter
+	Result      string `json:"result"`      // what becomes of the message by this rule
+}
+
+// FilterText returns the rule's condition without its action.
+func FilterText(r broker.Rule) string {
+	r.Action = ""
+	return r.String()
+}

@@ -1,0 +1,342 @@
+package cases
+
+import (
+	"bytes"
+	"encoding/json"
+	"fmt"
+	"io"
+	"maps"
+	"math/big"
+	"reflect"
+	"slices"
+	"strconv"
+	"strings"
+
+	"parley/broker"
+	"parley/host/config"
+)
+
+// Difference is one field in which a step did not end as the case wants.
+type Difference struct {
+	Step  int    // from 1
+	Line  int    // of what is wanted
+	Field string // such as effects[0].body.left
+	Want  string
+	Got   string
+}
+
+// comparison collects the differences of one step.
+type comparison struct {
+	doc   config.Document
+	step  int
+	at    []any // the step's want
+	found []Difference
+}
+
+func (c *comparison) differ(field, want, got string, path ...any) {
+	c.found = append(c.found, Difference{c.step, c.doc.Line(append(slices.Clone(c.at), path...)...), field, want, got})
+}
+
+// nothing stands for what is not there.
+const nothing = "nothing"
+
+// matches reports whether got is the text that is wanted. One that ends with …
+// stands for every text that begins so.
+func matches(want, got string) bool {
+	start, open := strings.CutSuffix(want, "…")
+	return want == got || open && strings.HasPrefix(got, start)
+}
+
+// want compares what is stated.
+func (c *comparison) want(want, got *Want) {
+	if outcome := first(want.Outcome, Committed); outcome != got.Outcome {
+		why := got.Outcome
+		for _, more := range []string{got.LastError, got.Reason, got.Description} {
+			if more != "" {
+				why += ": " + more
+			}
+		}
+		why, _, _ = strings.Cut(why, "\n") // a trap goes on with its stack
+		c.differ("outcome", outcome, why, "outcome")
+		return // the rest follows from it
+	}
+	for _, t := range []struct{ key, want, got string }{
+		{"last_error", want.LastError, got.LastError}, {"reason", want.Reason, got.Reason}, {"description", want.Description, got.Description},
+	} {
+		if t.want != "" && !matches(t.want, t.got) {
+			w, g := apart(t.want, t.got)
+			c.differ(t.key, w, g, t.key)
+		}
+	}
+	if want.RetryAfter != nil && (got.RetryAfter == nil || *got.RetryAfter != *want.RetryAfter) {
+		asked := nothing
+		if got.RetryAfter != nil {
+			asked = got.RetryAfter.String()
+		}
+		c.differ("retry_after", want.RetryAfter.String(), asked, "retry_after")
+	}
+	c.effects(want.Effects, got.Effects)
+	if want.State != nil || want.StateBase64 != nil {
+		c.state(valuesOf(want.State, want.StateBase64), valuesOf(got.State, got.StateBase64))
+	}
+	c.logs(want.Logs, got.Logs)
+}
+
+func (c *comparison) state(want, got map[string][]byte) {
+	both := maps.Clone(want)
+	maps.Copy(both, got)
+	for _, key := range slices.Sorted(maps.Keys(both)) {
+		w, wanted := want[key]
+		g, there := got[key]
+		switch {
+		case !wanted:
+			c.differ("state "+key, nothing, quote(g), "state")
+		case !there:
+			c.differ("state "+key, quote(w), nothing, "state", key)
+		default:
+			c.body("state "+key, w, g, "state", key)
+		}
+	}
+}
+
+func (c *comparison) logs(want, got Logs) {
+	if want == nil {
+		return
+	}
+	for i := range max(len(want), len(got)) {
+		field := fmt.Sprintf("logs[%d]", i)
+		switch {
+		case i >= len(want):
+			c.differ(field, nothing, strconv.Quote(got[i]), "logs")
+		case i >= len(got):
+			c.differ(field, strconv.Quote(want[i]), nothing, "logs", i)
+		case !matches(want[i], got[i]):
+			c.differ(field, strconv.Quote(want[i]), strconv.Quote(got[i]), "logs", i)
+		}
+	}
+}
+
+func (c *comparison) effects(want, got Effects) {
+	if want == nil {
+		return
+	}
+	for i := range max(len(want), len(got)) {
+		field := fmt.Sprintf("effects[%d]", i)
+		switch {
+		case i >= len(want):
+			c.differ(field, nothing, got[i].String(), "effects")
+		case i >= len(got):
+			c.differ(field, want[i].String(), nothing, "effects", i)
+		case want[i].Effect != got[i].Effect:
+			c.differ(field+".effect", want[i].Effect, got[i].String(), "effects", i, "effect")
+		default:
+			c.effect(field, &want[i], &got[i], i)
+		}
+	}
+}
+
+// effect compares every field: one that is not stated must have its zero value.
+func (c *comparison) effect(field string, want, got *Effect, i int) {
+	w, g := reflect.ValueOf(want).Elem(), reflect.ValueOf(got).Elem()
+	for _, f := range reflect.VisibleFields(w.Type()) {
+		key, _, _ := strings.Cut(f.Tag.Get("yaml"), ",")
+		switch key {
+		case "", "body_base64", "body_file":
+			continue
+		case "body":
+			c.body(field+".body", want.body(), got.body(), "effects", i, "body")
+			continue
+		}
+		c.value(field+"."+key, w.FieldByIndex(f.Index), g.FieldByIndex(f.Index), "effects", i, key)
+	}
+}
+
+// value compares one field of an effect.
+func (c *comparison) value(field string, want, got reflect.Value, path ...any) {
+	if want.Kind() == reflect.Map {
+		keys := map[string]bool{}
+		for _, k := range slices.Concat(want.MapKeys(), got.MapKeys()) {
+			keys[k.String()] = true
+		}
+		for _, k := range slices.Sorted(maps.Keys(keys)) {
+			w, g := want.MapIndex(reflect.ValueOf(k)), got.MapIndex(reflect.ValueOf(k))
+			if show(w) != show(g) && !(w.IsValid() && g.IsValid() && sameText(w.Interface(), g.Interface())) {
+				c.differ(field+"."+k, show(w), show(g), append(path, k)...)
+			}
+		}
+		return
+	}
+	if want.Kind() == reflect.String && matches(want.String(), got.String()) {
+		return
+	}
+	if w, g := show(want), show(got); w != g {
+		c.differ(field, w, g, path...)
+	}
+}
+
+// sameText reports whether got is a property with the text that is wanted, or begins
+// with it.
+func sameText(want, got any) bool {
+	w, _ := want.(config.Value)
+	g, ok := got.(config.Value)
+	return ok && w.Type == broker.PropertyText && g.Type == w.Type && matches(w.Text, g.Text)
+}
+
+// show writes a value for people.
+func show(v reflect.Value) string {
+	if !v.IsValid() || v.IsZero() && v.Type() != reflect.TypeFor[config.Value]() {
+		return nothing
+	}
+	if v.Kind() == reflect.Pointer {
+		v = v.Elem()
+	}
+	switch v := v.Interface().(type) {
+	case string:
+		return strconv.Quote(v)
+	case config.Value:
+		if v.Type == 0 {
+			return strconv.Quote(v.Text)
+		}
+		return v.Text + " (" + v.Type.String() + ")"
+	case Bytes:
+		return quote(v)
+	}
+	return fmt.Sprint(v.Interface())
+}
+
+// body compares bytes, and JSON by its values: what a member is called, and what
+// it is.
+func (c *comparison) body(field string, want, got []byte, path ...any) {
+	if bytes.Equal(want, got) || matches(string(want), string(got)) {
+		return
+	}
+	w, wok := parseJSON(want)
+	g, gok := parseJSON(got)
+	if wok && gok {
+		c.json(field, w, g, path)
+		return
+	}
+	a, b := apart(string(want), string(got))
+	c.differ(field, a, b, path...)
+}
+
+// json compares two values of JSON.
+func (c *comparison) json(field string, want, got any, path []any) {
+	switch w := want.(type) {
+	case map[string]any:
+		g, ok := got.(map[string]any)
+		if !ok {
+			break
+		}
+		both := maps.Clone(w)
+		maps.Copy(both, g)
+		for _, k := range slices.Sorted(maps.Keys(both)) {
+			wv, wok := w[k]
+			gv, gok := g[k]
+			if wok && gok {
+				c.json(field+"."+k, wv, gv, path)
+			} else {
+				c.differ(field+"."+k, textOf(wv, wok), textOf(gv, gok), path...)
+			}
+		}
+		return
+	case []any:
+		g, ok := got.([]any)
+		if !ok {
+			break
+		}
+		for i := range max(len(w), len(g)) {
+			name := fmt.Sprintf("%s[%d]", field, i)
+			if i < len(w) && i < len(g) {
+				c.json(name, w[i], g[i], path)
+				continue
+			}
+			c.differ(name, textOf(at(w, i), i < len(w)), textOf(at(g, i), i < len(g)), path...)
+		}
+		return
+	}
+	if !alike(want, got) {
+		c.differ(field, textOf(want, true), textOf(got, true), path...)
+	}
+}
+
+// alike reports whether a text is one that is wanted, and anything else the same:
+// also a number that is written otherwise, as 30 and 30.0 are.
+func alike(want, got any) bool {
+	switch w := want.(type) {
+	case string:
+		g, ok := got.(string)
+		return ok && matches(w, g)
+	case json.Number:
+		const bits = 1000 // 300 digits: no more of them are compared
+		g, _ := got.(json.Number)
+		x, _, err := big.ParseFloat(w.String(), 10, bits, big.ToNearestEven)
+		y, _, other := big.ParseFloat(g.String(), 10, bits, big.ToNearestEven)
+		return err == nil && other == nil && x.Cmp(y) == 0
+	}
+	return reflect.DeepEqual(want, got)
+}
+
+func at(list []any, i int) any {
+	if i < len(list) {
+		return list[i]
+	}
+	return nil
+}
+
+// parseJSON reads a document that is an object or a list: a lone text or number is
+// compared by its bytes.
+func parseJSON(text []byte) (v any, ok bool) {
+	d := json.NewDecoder(bytes.NewReader(text))
+	d.UseNumber()
+	if d.Decode(&v) != nil {
+		return nil, false
+	}
+	if _, err := d.Token(); err != io.EOF {
+		return nil, false
+	}
+	switch v.(type) {
+	case map[string]any, []any:
+		return v, true
+	}
+	return nil, false
+}
+
+func textOf(v any, there bool) string {
+	if !there {
+		return nothing
+	}
+	text, err := json.Marshal(v)
+	if err != nil {
+		return fmt.Sprint(v)
+	}
+	return string(text)
+}
+
+// shown is how much of a long text stands in a difference.
+const shown = 80
+
+// apart are two texts from shortly before the place where they part.
+func apart(want, got string) (a, b string) {
+	same := 0
+	for same < min(len(want), len(got)) && want[same] == got[same] {
+		same++
+	}
+	from := max(same-shown/4, 0)
+	cut := func(s string) string {
+		if len(s) <= shown {
+			return quote([]byte(s))
+		}
+		end := min(from+shown, len(s))
+		text := strconv.Quote(s[min(from, end):end])
+		return fmt.Sprintf("%s (from byte %d of %d)", text, from, len(s))
+	}
+	return cut(want), cut(got)
+}
+
+func quote(b []byte) string {
+	if len(b) == 0 {
+		return nothing
+	}
+	return strconv.Quote(string(b))
+}

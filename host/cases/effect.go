@@ -1,0 +1,146 @@
+package cases
+
+import (
+	"fmt"
+	"strings"
+	"time"
+
+	"parley/broker"
+	"parley/host/config"
+)
+
+// Effect is one thing that a handler asked for, called as the function of the ABI
+// that asks for it. Its other keys are those of messages where there are such.
+type Effect struct {
+	Effect              string          `yaml:"effect"`
+	Queue               string          `yaml:"queue,omitempty"`
+	ConversationHandle  string          `yaml:"conversation_handle,omitempty"`
+	ConversationGroupID string          `yaml:"conversation_group_id,omitempty"` // of dialog_move, and of dialog_begin
+	Service             string          `yaml:"service,omitempty"`               // of dialog_begin: the one it is from
+	FarService          string          `yaml:"far_service,omitempty"`           // of dialog_begin: the one it is to
+	Contract            string          `yaml:"contract,omitempty"`
+	Lifetime            Lifetime        `yaml:"lifetime,omitempty"`
+	After               config.Duration `yaml:"after,omitempty"` // of timer_after
+	Cron                string          `yaml:"cron,omitempty"`
+	TimeZone            string          `yaml:"time_zone,omitempty"`
+	ErrorCode           int             `yaml:"error_code,omitempty"`  // of dialog_end_error and conversation_end
+	Description         string          `yaml:"description,omitempty"` // of the error, or of the dead letter
+	Message             *int            `yaml:"message,omitempty"`     // of message_dead_letter and message_defer: which of the unit, from 0
+	Reason              string          `yaml:"reason,omitempty"`      // of message_dead_letter
+	Epoch               int             `yaml:"epoch,omitempty"`       // of queue_enable
+	Content             `yaml:",inline"`
+	TimeToLive          config.Duration `yaml:"time_to_live,omitempty"`
+	Delay               config.Duration `yaml:"delay,omitempty"`
+}
+
+// Lifetime is the lifetime of a dialog: a duration, or forever.
+type Lifetime time.Duration
+
+const forever = "forever"
+
+// UnmarshalText reads a lifetime.
+func (l *Lifetime) UnmarshalText(text []byte) error {
+	if string(text) == forever {
+		*l = Lifetime(broker.Forever)
+		return nil
+	}
+	d, err := config.ParseDuration(string(text))
+	*l = Lifetime(d)
+	return err
+}
+
+// MarshalText writes a lifetime.
+func (l Lifetime) MarshalText() ([]byte, error) { return []byte(l.String()), nil }
+
+// String is the lifetime as it is read.
+func (l Lifetime) String() string {
+	if time.Duration(l) == broker.Forever {
+		return forever
+	}
+	return config.Duration(l).String()
+}
+
+// functions are the names of effects. A commit shows changes of the state by what
+// they lead to.
+var functions = map[broker.EffectKind]string{
+	broker.EffectSend: "dialog_send", broker.EffectBegin: "dialog_begin", broker.EffectEnd: "dialog_end", broker.EffectSendTo: "queue_send",
+	broker.EffectTimer: "timer_after", broker.EffectCancelTimer: "timer_cancel", broker.EffectMove: "dialog_move",
+	broker.EffectPutState: "state_put", broker.EffectDeleteState: "state_delete",
+	broker.EffectCommandEnd: "conversation_end", broker.EffectCommandEnable: "queue_enable",
+	broker.EffectDeadLetter: "message_dead_letter", broker.EffectDefer: "message_defer",
+}
+
+// variants are names of functions whose effect has a kind in common with another.
+const (
+	endError  = "dialog_end_error"
+	timerCron = "timer_cron"
+)
+
+// nameOf is the function that stages e.
+func nameOf(e *broker.Effect) string {
+	switch {
+	case e.Kind == broker.EffectEnd && e.Code != 0:
+		return endError
+	case e.Kind == broker.EffectTimer && e.Cron != "":
+		return timerCron
+	}
+	if name := functions[e.Kind]; name != "" {
+		return name
+	}
+	return fmt.Sprintf("effect %d", e.Kind)
+}
+
+// about is the name that a case can tell e from others of its function by: a
+// queue, a service, a conversation or a key of the state.
+func about(e *broker.Effect) string { return first(e.Queue, e.To, e.Key, e.Conversation) }
+
+// effectOf is e as cases have it.
+func effectOf(e *broker.Effect) Effect {
+	out := Effect{
+		Effect: nameOf(e), Queue: e.Queue, ConversationHandle: e.Conversation, ConversationGroupID: e.Group,
+		Service: e.From, FarService: e.To, Contract: e.Contract, Lifetime: Lifetime(e.Lifetime),
+		After: config.Duration(e.After), Cron: e.Cron, TimeZone: e.Zone, ErrorCode: e.Code, Description: e.Text,
+		Reason: e.Reason, Epoch: int(e.Epoch), TimeToLive: config.Duration(e.Message.TTL), Delay: config.Duration(e.Message.Delay),
+	}
+	if e.Kind == broker.EffectDeadLetter || e.Kind == broker.EffectDefer {
+		out.Message = &e.Index
+	}
+	m := &e.Message
+	out.MessageID, out.SessionID, out.MessageType = m.MessageID, m.SessionID, typeSaid(m.Type)
+	out.setBody(m.Body)
+	out.setProperties(m.Properties, m.PropertyTypes, m.StandardProperties)
+	return out
+}
+
+// typeSaid is a message type, or "" for the one that a message has without.
+func typeSaid(name string) string {
+	if name == broker.TypeDefault {
+		return ""
+	}
+	return name
+}
+
+// effectsOf are the effects of a commit, without changes of the state.
+func effectsOf(all []broker.Effect) Effects {
+	list := Effects{}
+	for i := range all {
+		if k := all[i].Kind; k != broker.EffectPutState && k != broker.EffectDeleteState {
+			list = append(list, effectOf(&all[i]))
+		}
+	}
+	return list
+}
+
+// String is the effect on one line: its function and what it is about.
+func (e *Effect) String() string {
+	text := e.Effect
+	for _, more := range []string{e.Queue, e.FarService, e.ConversationHandle, e.MessageType, e.Body} {
+		if more != "" {
+			text += " " + more
+		}
+	}
+	if len(text) > shown {
+		text = strings.ToValidUTF8(text[:shown], "") + "…"
+	}
+	return text
+}

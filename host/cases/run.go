@@ -1,0 +1,189 @@
+package cases
+
+import (
+	"context"
+	"fmt"
+	"log/slog"
+	"slices"
+	"strings"
+	"time"
+	"unicode/utf8"
+
+	"parley/broker"
+	"parley/host"
+	"parley/host/config"
+	"parley/host/guest"
+)
+
+// Runner runs cases with one module.
+type Runner struct {
+	module   []byte
+	cacheDir string
+	options  Options
+	compiled *guest.Plugin // holds the compiled code from one case to the next
+}
+
+// Options is what serve makes of a plugin of the configuration file.
+type Options func(*config.Plugin) (guest.Options, error)
+
+// Open makes a runner of a module. Compiled code is kept in cacheDir, unless that is
+// "". The error is that of guest.Check. The caller closes the runner.
+func Open(module []byte, cacheDir string, options Options) (*Runner, error) {
+	p, err := guest.Check(module, guest.Options{CacheDir: cacheDir})
+	if err != nil {
+		return nil, err
+	}
+	return &Runner{module, cacheDir, options, p}, nil
+}
+
+// Close frees compiled code. No case may run.
+func (r *Runner) Close() { _ = r.compiled.Close(context.Background()) } // nothing runs in it
+
+// Result is how a case ended.
+type Result struct {
+	Case        *Case
+	Steps       []Want       // what each step led to
+	Differences []Difference // to what the case wants; none: it holds
+}
+
+// Each runs every case of f that wanted says yes to, and calls done for each. It
+// ends with the error of the first one that could not be run at all: the module
+// is refused, or ctx has ended.
+func (r *Runner) Each(ctx context.Context, f *File, wanted func(name string) bool, done func(*Result)) error {
+	for i := range f.Cases {
+		if !wanted(f.Cases[i].Name) {
+			continue
+		}
+		res, err := r.run(ctx, f, i)
+		if err != nil {
+			return err
+		}
+		done(res)
+	}
+	return nil
+}
+
+// run makes the units of case i one after the other. Each case has a plugin of its
+// own, so that nothing of another one is in its memory.
+func (r *Runner) run(ctx context.Context, f *File, i int) (*Result, error) {
+	c := &f.Cases[i]
+	setup := f.setup(c)
+	w := newWorld(c, &setup)
+	o, err := r.options(&config.Plugin{Name: c.Name, Config: setup.Config, Capabilities: setup.Capabilities, Limits: setup.Limits})
+	if err != nil {
+		return nil, f.doc.Refuse(err, "cases", i)
+	}
+	if setup.Capabilities == nil && !o.Confined {
+		o.Capabilities = append(o.Capabilities, c.httpGrants()...)
+	}
+	o.Secrets = guest.NewSecrets(setup.Secrets)
+	o.CacheDir, o.Peeker, o.Retainer, o.Deterministic, o.Seed = r.cacheDir, w, w, true, uint64(setup.Seed)
+	p, err := guest.Load(ctx, r.module, o)
+	if err != nil {
+		return nil, f.doc.Refuse(err, "cases", i)
+	}
+	defer func() { _ = p.Close(context.WithoutCancel(ctx)) }() // nothing runs in it
+	p.CloseIdle(0)                                             // the instance that showed that it starts knew the real time
+
+	res := &Result{Case: c}
+	for j := range c.Steps {
+		s := &c.Steps[j]
+		at := []any{"cases", i, "steps", j}
+		if err := w.begin(s, j == 0); err != nil {
+			return nil, f.doc.Refuse(err, append(at, "timer")...)
+		}
+		calls := &remote{comparison: comparison{doc: f.doc, step: j + 1, at: append(slices.Clone(at), "http")}, calls: s.HTTP, made: map[int]bool{}}
+		got := w.attempt(ctx, p, calls.intercept)
+		if ctx.Err() != nil {
+			return nil, ctx.Err()
+		}
+		res.Steps = append(res.Steps, got)
+		if res.Differences = append(res.Differences, calls.differences()...); calls.stopped {
+			res.Steps = res.Steps[:j] // this outcome is the runner's doing, so --update must not record it
+			break
+		}
+		found := comparison{doc: f.doc, step: j + 1, at: append(at, "want")}
+		found.want(first(s.Want, &Want{}), &got)
+		res.Differences = append(res.Differences, found.found...)
+	}
+	return res, nil
+}
+
+// attempt runs the unit, and says what came of it.
+func (w *world) attempt(ctx context.Context, p host.Runner, calls host.HTTPInterceptor) Want {
+	number := 1
+	for i := range w.unit.Messages {
+		number = max(number, w.unit.Messages[i].Delivery())
+	}
+	now := w.now
+	res := p.Run(ctx, &host.Invocation{Queue: w.queue, Unit: w.unit, Attempt: number, Now: func() time.Time { return now }, Effects: w, HTTP: calls})
+	if res.Settlement.Verdict == broker.VerdictCommit && !late(&res.Settlement) {
+		w.commit(res.Settlement)
+	}
+	got := WantOf(&res)
+	if w.unit.Group != "" {
+		got.SetState(w.state())
+	}
+	return got
+}
+
+// WantOf is what came of an attempt, but the state.
+func WantOf(res *host.Result) Want {
+	s := &res.Settlement
+	got := Want{Logs: linesOf(res.Logs)}
+	switch s.Verdict {
+	case broker.VerdictCommit:
+		got.Outcome, got.Effects = Committed, effectsOf(s.Effects)
+	case broker.VerdictDeadLetter:
+		got.Outcome, got.Reason, got.Description = DeadLettered, s.Reason, s.Description
+	case broker.VerdictPostpone:
+		got.Outcome, got.LastError = Postponed, s.FailReason+": "+s.FailText // without the pause, which has jitter
+	case broker.VerdictRollback:
+		got.Outcome, got.LastError = RolledBack, s.FailReason+": "+s.FailText
+		if s.Pause >= 0 {
+			pause := config.Duration(s.Pause)
+			got.RetryAfter = &pause
+		}
+	default:
+		got.Outcome = Released
+		if res.Fault != nil {
+			got.LastError = res.Fault.Error()
+		}
+	}
+	return got
+}
+
+// SetState has w want that state.
+func (w *Want) SetState(state map[string][]byte) { w.State, w.StateBase64 = textsOf(state) }
+
+// Values is the state that w wants.
+func (w *Want) Values() map[string][]byte { return valuesOf(w.State, w.StateBase64) }
+
+// textsOf parts the values of a state that are texts from those that are none.
+func textsOf(state map[string][]byte) (texts State, others map[string]Bytes) {
+	texts = State{}
+	for k, v := range state {
+		if utf8.Valid(v) {
+			texts[k] = string(v)
+			continue
+		}
+		if others == nil {
+			others = make(map[string]Bytes)
+		}
+		others[k] = v
+	}
+	return texts, others
+}
+
+// linesOf are a handler's lines as cases have them.
+func linesOf(all []host.LogLine) Logs {
+	lines := Logs{}
+	for _, l := range all {
+		level := l.Stream
+		if level == "log" {
+			level = strings.ToLower(slog.Level(l.Level).String())
+		}
+		lines = append(lines, fmt.Sprintf("%s %s", level, l.Text))
+	}
+	return lines
+}

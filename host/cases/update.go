@@ -1,0 +1,148 @@
+package cases
+
+import (
+	"bytes"
+	"errors"
+	"slices"
+	"strings"
+
+	"go.yaml.in/yaml/v3"
+
+	"parley/broker"
+	"parley/host/config"
+)
+
+// Update returns the text of the file in which each step of results that ended
+// otherwise than wanted, or wants nothing in particular, wants what happened. Of a
+// want that is there, only those keys are kept that it had, and what must be told
+// of another outcome; the rest of the file stays as it is.
+func (f *File) Update(results []*Result) ([]byte, error) {
+	var root yaml.Node
+	if err := yaml.Unmarshal(f.data, &root); err != nil {
+		return nil, f.doc.Refuse(err)
+	}
+	lines := bytes.SplitAfter(f.data, []byte("\n"))
+	for _, r := range slices.Backward(results) { // from the end, so that line numbers stay true
+		i := slices.IndexFunc(f.Cases, func(c Case) bool { return c.Name == r.Case.Name })
+		for j := range slices.Backward(r.Steps) {
+			want := r.Case.Steps[j].Want
+			fails := slices.ContainsFunc(r.Differences, func(d Difference) bool { return d.Step == j+1 })
+			if want != nil && !fails {
+				continue
+			}
+			step := child(child(child(child(root.Content[0], "cases"), i), "steps"), j)
+			if step != nil && step.Style&yaml.FlowStyle != 0 && !fails {
+				continue // there is no place for more, and it holds
+			}
+			if step == nil || step.Style&yaml.FlowStyle != 0 {
+				return nil, f.doc.Refuse(errors.New("cannot update a step in flow style ({ }): write it in block style"), "cases", i, "steps", j)
+			}
+			text, err := Text(map[string]any{"want": r.Steps[j].keys(want)})
+			if err != nil {
+				return nil, err
+			}
+			lines = replaceKey(lines, step, "want", text)
+		}
+	}
+	text := bytes.Join(lines, nil)
+	if _, err := Parse(f.path, text); err != nil { // rather none than one that is broken
+		return nil, broker.ErrInvalid.With("%s cannot be updated, since a string or list in it is indented less than its key: indent it, and try again (%v)", f.path, err)
+	}
+	return text, nil
+}
+
+// keys are those of w that a step should want which wanted old.
+func (w *Want) keys(old *Want) *Want {
+	n := *w
+	if len(n.Logs) == 0 || old != nil && old.Logs == nil {
+		n.Logs = nil
+	}
+	if old == nil || first(old.Outcome, Committed) != w.Outcome {
+		return &n
+	}
+	if old.Effects == nil {
+		n.Effects = nil
+	}
+	if old.State == nil && old.StateBase64 == nil {
+		n.State, n.StateBase64 = nil, nil
+	}
+	n.LastError, n.Reason, n.Description = kept(old.LastError, w.LastError), kept(old.Reason, w.Reason), kept(old.Description, w.Description)
+	if old.RetryAfter == nil {
+		n.RetryAfter = (*config.Duration)(nil)
+	}
+	return &n
+}
+
+// kept is what a text that was wanted becomes: itself while it matches.
+func kept(old, now string) string {
+	if old == "" || matches(old, now) {
+		return old
+	}
+	return now
+}
+
+// child is the value of a key or at an index of n, nil when there is none.
+func child(n *yaml.Node, step any) *yaml.Node {
+	if n != nil && n.Kind == yaml.AliasNode {
+		n = n.Alias
+	}
+	switch step := step.(type) {
+	case string:
+		for i := 0; n != nil && n.Kind == yaml.MappingNode && i+1 < len(n.Content); i += 2 {
+			if n.Content[i].Value == step {
+				return n.Content[i+1]
+			}
+		}
+	case int:
+		if n != nil && n.Kind == yaml.SequenceNode && step < len(n.Content) {
+			return n.Content[step]
+		}
+	}
+	return nil
+}
+
+// replaceKey writes text, which begins with key, in the place of the key and its
+// value in a mapping that has lines of its own, or behind its last key.
+func replaceKey(lines [][]byte, mapping *yaml.Node, key string, text []byte) [][]byte {
+	last := mapping.Content[len(mapping.Content)-2]
+	from, indent := endOf(lines, last), strings.Repeat(" ", last.Column-1)
+	to, start := from, indent
+	for i := 0; i < len(mapping.Content); i += 2 {
+		if k := mapping.Content[i]; k.Value == key {
+			from, to = k.Line-1, endOf(lines, k)
+			start = string(lines[from][:k.Column-1]) // it may begin an entry of a list
+		}
+	}
+	var written [][]byte
+	for line := range bytes.Lines(text) {
+		if len(bytes.TrimSpace(line)) > 0 {
+			line = append([]byte(start), line...)
+		}
+		written, start = append(written, line), indent
+	}
+	if from > 0 && !bytes.HasSuffix(lines[from-1], []byte("\n")) { // the file ends without one
+		lines[from-1] = append(slices.Clone(lines[from-1]), '\n')
+	}
+	return slices.Concat(lines[:from], written, lines[to:])
+}
+
+// endOf is the index of the first line behind the value of a key: what belongs to
+// it is indented further, unless it closes a bracket. Comments that stand further
+// left belong to it when more of it follows.
+func endOf(lines [][]byte, key *yaml.Node) int {
+	end := key.Line
+	for i := key.Line; i < len(lines); i++ {
+		text := bytes.TrimLeft(lines[i], " ")
+		indent := len(lines[i]) - len(text)
+		switch {
+		case len(bytes.TrimSpace(text)) == 0, indent < key.Column && text[0] == '#':
+			continue
+		case indent >= key.Column, bytes.ContainsAny(text[:1], "]}"):
+		case indent == key.Column-1 && bytes.HasPrefix(text, []byte("- ")): // a list may stand as far left as its key
+		default:
+			return end
+		}
+		end = i + 1
+	}
+	return end
+}

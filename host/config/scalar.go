@@ -1,0 +1,173 @@
+package config
+
+import (
+	"fmt"
+	"math"
+	"reflect"
+	"strconv"
+	"strings"
+	"time"
+
+	"parley/api"
+
+	"go.yaml.in/yaml/v3"
+)
+
+// Switch is on or off; true and false are accepted for the same.
+type Switch bool
+
+// UnmarshalText reads on, off, true or false, in any case.
+func (s *Switch) UnmarshalText(text []byte) error {
+	switch strings.ToLower(string(text)) {
+	case "on", "true":
+		*s = true
+	case "off", "false":
+		*s = false
+	default:
+		return fmt.Errorf("must be on or off (true or false), got %q", text)
+	}
+	return nil
+}
+
+// String is "on" or "off", as the documents spell it.
+func (s Switch) String() string {
+	if s {
+		return "on"
+	}
+	return "off"
+}
+
+// MarshalText writes what UnmarshalText reads.
+func (s Switch) MarshalText() ([]byte, error) { return []byte(s.String()), nil }
+
+// Size is a number of bytes, written with or without one of the units B, KiB,
+// MiB and GiB.
+type Size int64
+
+// UnmarshalText reads a size.
+func (s *Size) UnmarshalText(text []byte) (err error) {
+	*s, err = ParseSize(string(text))
+	return err
+}
+
+// String is the size in the greatest unit that leaves no rest, as the documents
+// spell it.
+func (s Size) String() string {
+	text := strconv.FormatInt(int64(s), 10)
+	for _, u := range sizeUnits {
+		if s > 0 && u.bytes > 1 && int64(s)%u.bytes == 0 {
+			text = strconv.FormatInt(int64(s)/u.bytes, 10) + u.suffix
+		}
+	}
+	return text
+}
+
+// MarshalText writes what UnmarshalText reads.
+func (s Size) MarshalText() ([]byte, error) { return []byte(s.String()), nil }
+
+var sizeUnits = []struct {
+	suffix string
+	bytes  int64
+}{{"KiB", 1 << 10}, {"MiB", 1 << 20}, {"GiB", 1 << 30}, {"B", 1}}
+
+// ParseSize reads a size such as 64MiB, 512 KiB or 262144. It refuses a
+// negative one, a fraction, and any other unit.
+func ParseSize(text string) (Size, error) {
+	digits, unit := text, int64(1)
+	for _, u := range sizeUnits {
+		if rest, ok := strings.CutSuffix(text, u.suffix); ok {
+			digits, unit = strings.TrimSpace(rest), u.bytes
+			break
+		}
+	}
+	v, err := strconv.ParseUint(digits, 10, 63)
+	if err != nil || int64(v) > math.MaxInt64/unit {
+		return 0, fmt.Errorf("must be a size such as 64MiB, 512KiB or 262144, got %q", text)
+	}
+	return Size(int64(v) * unit), nil
+}
+
+// Duration is a span of time, written as 500ms, 5s, 1m30s, 2h or 7d.
+type Duration time.Duration
+
+// UnmarshalText reads a duration.
+func (d *Duration) UnmarshalText(text []byte) error {
+	v, err := ParseDuration(string(text))
+	*d = Duration(v)
+	return err
+}
+
+// String is the duration as the documents spell it.
+func (d Duration) String() string { return spanText(time.Duration(d)) }
+
+// MarshalText writes what UnmarshalText reads.
+func (d Duration) MarshalText() ([]byte, error) { return []byte(d.String()), nil }
+
+// spanText writes a duration as people do: 5m, where Go has 5m0s.
+func spanText(d time.Duration) string {
+	text := d.String()
+	if strings.HasSuffix(text, "m0s") {
+		text = strings.TrimSuffix(text, "0s")
+	}
+	if strings.HasSuffix(text, "h0m") {
+		text = strings.TrimSuffix(text, "0m")
+	}
+	return text
+}
+
+// parseWhole reads a whole number: 1000000, 1_000_000 or 1e6. One that begins
+// with 0 is refused, since some read it as octal.
+func parseWhole(text string) (int, error) {
+	digits := strings.TrimLeft(text, "+-")
+	if len(digits) < 2 || digits[0] != '0' || digits[1] < '0' || digits[1] > '9' {
+		if v, err := strconv.ParseInt(text, 0, 0); err == nil {
+			return int(v), nil
+		}
+		if v, err := strconv.ParseFloat(text, 64); err == nil && v == math.Trunc(v) && math.Abs(v) < 1<<53 {
+			return int(v), nil
+		}
+	}
+	return 0, fmt.Errorf("must be a whole number such as 10, got %q", text)
+}
+
+// parseNumber reads a number that may have a fraction.
+func parseNumber(text string) (float64, error) {
+	v, err := strconv.ParseFloat(text, 64)
+	if err != nil || math.IsNaN(v) || math.IsInf(v, 0) {
+		return 0, fmt.Errorf("must be a number such as 0.5, got %q", text)
+	}
+	return v, nil
+}
+
+// wanted says what a scalar of that type is.
+func wanted(t reflect.Type) string {
+	switch t {
+	case reflect.TypeFor[Switch]():
+		return "on or off"
+	case reflect.TypeFor[Size]():
+		return "a size such as 64MiB"
+	case reflect.TypeFor[Duration]():
+		return "a duration such as 5s"
+	case reflect.TypeFor[time.Time]():
+		return "a timestamp such as 2026-11-30T00:00:00Z"
+	case reflect.TypeFor[Secret]():
+		return "env:VARIABLE or file:PATH"
+	case reflect.TypeFor[string]():
+		return "a string"
+	}
+	return "a number"
+}
+
+// kindOf says what n is, in the words of YAML.
+func kindOf(n *yaml.Node) string {
+	switch n.Kind {
+	case yaml.SequenceNode:
+		return "a sequence (a list)"
+	case yaml.MappingNode:
+		return "a mapping (key: value)"
+	}
+	return strconv.Quote(n.Value)
+}
+
+// ParseDuration reads a duration such as 500ms, 2h or 7d; see api.ParseDuration.
+func ParseDuration(text string) (time.Duration, error) { return api.ParseDuration(text) }

@@ -1,0 +1,70 @@
+// Package pluginbuild compiles plugin folders for commands: what a compiler refuses is the user's to mend, so it is a
+// broker.ErrInvalid here.
+//
+// What is in a folder tells its language, and each language has a file of this package, which knows its compiler. A folder's
+// plugin.yaml goes into its module. It is called by the commands plugin build, serve, dev and demo.
+package pluginbuild
+
+import (
+	"context"
+	"os"
+	"path/filepath"
+
+	"parley/broker"
+	"parley/host/config"
+	"parley/host/manifest"
+	"parley/sdk/build"
+)
+
+// Build compiles the plugin in dir and writes the module to out, at once when it is complete. Errors are ErrInvalid,
+// on one line, or those of ctx.
+func Build(ctx context.Context, dir, out string) error {
+	code, err := Compile(ctx, dir)
+	if err != nil {
+		return err
+	}
+	if err := build.Replace(out, code); err != nil {
+		return broker.ErrInvalid.With("%s cannot be written: %v", out, err)
+	}
+	return nil
+}
+
+// Compile is Build with the module as its result.
+func Compile(ctx context.Context, dir string) ([]byte, error) {
+	m, err := Manifest(dir) // before the compiler has taken its time
+	if err != nil {
+		return nil, err
+	}
+	code, err := compile(ctx, dir)
+	if err != nil || m == nil {
+		return code, invalid(ctx, err)
+	}
+	return manifest.Embed(code, m)
+}
+
+// Manifest reads the plugin.yaml of a plugin's folder, nil when it has none. Errors are ErrInvalid with the line.
+func Manifest(dir string) (*manifest.Manifest, error) {
+	path := filepath.Join(dir, manifest.File)
+	if _, err := os.Lstat(path); err != nil {
+		other := filepath.Join(dir, "plugin.yml")
+		if _, err := os.Lstat(other); err == nil { // without it the plugin could do more than its author wants
+			return nil, broker.ErrInvalid.With("%s is ignored: rename it to %s", other, manifest.File)
+		}
+		return nil, nil // the compiler says what is wrong with the folder
+	}
+	text, err := config.ReadText(path, config.MaxFileBytes)
+	if err != nil {
+		return nil, broker.ErrInvalid.With("%s cannot be read: %v", path, err)
+	}
+	return manifest.Parse(path, text)
+}
+
+func invalid(ctx context.Context, err error) error {
+	switch {
+	case err == nil:
+		return nil
+	case ctx.Err() != nil:
+		return ctx.Err()
+	}
+	return broker.ErrInvalid.With("%v", err)
+}

@@ -1,0 +1,2 @@
+// Package buildinfo identifies the running build.
+package buildinfo

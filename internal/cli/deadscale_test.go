@@ -1,0 +1,293 @@
+package cli
+
+import (
+	"bytes"
+	"cmp"
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+	"sync/atomic"
+	"syscall"
+	"testing"
+	"time"
+
+	"github.com/redis/go-redis/v9"
+
+	"parley/broker"
+	"parley/broker/redisbroker"
+	"parley/internal/redistest"
+	"parley/internal/tier"
+)
+
+// What commands on any number of dead letters may take: memory of the process, and time of one command of Redis.
+const (
+	mostMemory = 200 << 20
+	mostHeld   = 50 * time.Millisecond
+)
+
+// deadScale is a queue with many dead letters, on a server of its own, from which somebody receives all the time.
+type deadScale struct {
+	t      *testing.T
+	s      cli
+	server *redistest.Server
+	b      *redisbroker.Broker
+	n      int
+	moved  atomic.Int64 // messages that were received and committed meanwhile
+}
+
+func newDeadScale(t *testing.T, n int) *deadScale {
+	server := redistest.Start(t)
+	f := &deadScale{t: t, s: cli{t, server.URL(), "scale"}, server: server, n: n}
+	f.s.apply(plainQueues)
+	b, err := redisbroker.Open(t.Context(), redisbroker.Options{URL: f.s.redis, Namespace: f.s.ns})
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { _ = b.Close() })
+	f.b = b
+	f.die(n)
+	return f
+}
+
+// die makes n dead letters of some kinds, each with an error of its own.
+func (f *deadScale) die(n int) {
+	f.t.Helper()
+	r, err := f.b.OpenReader(f.t.Context(), "hooks", broker.ReaderOptions{Slots: 200, Limit: 1000, HostName: "dying"})
+	if err != nil {
+		f.t.Fatal(err)
+	}
+	defer func() { _ = r.Close(f.t.Context()) }()
+	free := make([]int, r.Slots())
+	for i := range free {
+		free[i] = i
+	}
+	body := []byte(strings.Repeat("x", 200))
+	for died := 0; died < n; {
+		msgs := make([]broker.Outgoing, min(len(free), n-died))
+		for i := range msgs {
+			msgs[i] = broker.Outgoing{Body: body}
+			if err := msgs[i].SetProperty("n", died+i); err != nil {
+				f.t.Fatal(err)
+			}
+		}
+		if _, err := f.b.Send(f.t.Context(), "hooks", msgs...); err != nil {
+			f.t.Fatal(err)
+		}
+		rep, err := r.Turn(f.t.Context(), broker.TurnRequest{Free: free, Empty: len(free), Top: 1})
+		if err != nil {
+			f.t.Fatal(err)
+		}
+		settle := make([]broker.Settlement, len(rep.Units))
+		for i, u := range rep.Units {
+			settle[i] = broker.Settlement{
+				Unit: u, Verdict: broker.VerdictDeadLetter, Reason: []string{"NoPrice", "NoAddress", "Refused"}[(died+i)%3],
+				Description: fmt.Sprintf("article %d of order %d", i, died), Ran: &broker.Ran{Digest: strings.Repeat("ab", 32)},
+			}
+		}
+		if _, err := r.Turn(f.t.Context(), broker.TurnRequest{Settle: settle}); err != nil {
+			f.t.Fatal(err)
+		}
+		died += len(settle)
+	}
+}
+
+// deliver sends and commits messages of the same queue until stop is called, which returns the longest time that one took.
+func (f *deadScale) deliver() (stop func() time.Duration) {
+	r, err := f.b.OpenReader(f.t.Context(), "hooks", broker.ReaderOptions{Slots: 1, Limit: 1000, HostName: "going-on"})
+	if err != nil {
+		f.t.Fatal(err)
+	}
+	end, done := make(chan struct{}), make(chan time.Duration)
+	go func() {
+		worst := time.Duration(0)
+		defer func() { done <- worst }()
+		var settle []broker.Settlement
+		for {
+			select {
+			case <-end:
+				_ = r.Close(f.t.Context())
+				return
+			default:
+			}
+			began := time.Now()
+			if len(settle) == 0 {
+				if _, err := f.b.Send(f.t.Context(), "hooks", broker.Outgoing{Type: "live"}); err != nil {
+					f.t.Errorf("send beside it: %v", err)
+					return
+				}
+			}
+			rep, err := r.Turn(f.t.Context(), broker.TurnRequest{Settle: settle, Free: []int{0}, Empty: 1, Top: 1})
+			if err != nil {
+				f.t.Errorf("receive beside it: %v", err)
+				return
+			}
+			f.moved.Add(int64(len(settle)))
+			settle = settle[:0]
+			for _, u := range rep.Units {
+				settle = append(settle, broker.Settlement{Unit: u, Verdict: broker.VerdictCommit})
+			}
+			worst = max(worst, time.Since(began))
+		}
+	}()
+	return func() time.Duration { close(end); return <-done }
+}
+
+// run runs a command as a process of its own, holds it to its memory, and returns its output.
+func (f *deadScale) run(args ...string) (out string, took time.Duration) {
+	f.t.Helper()
+	cmd, stdout, errs := command(f.t, append(args, "--redis", f.s.redis, "--namespace", f.s.ns, "-o", "json")...)
+	began := time.Now()
+	if err := cmd.Run(); err != nil {
+		f.t.Fatalf("%s: %v: %s", strings.Join(args, " "), err, errs)
+	}
+	took = time.Since(began)
+	f.spent(cmd, took, args)
+	return stdout.String(), took
+}
+
+// runTo is run with the output in a file, of which it returns the number of lines.
+func (f *deadScale) runTo(file string, args ...string) (lines int) {
+	f.t.Helper()
+	cmd, _, errs := command(f.t, append(args, "--redis", f.s.redis, "--namespace", f.s.ns)...)
+	out, err := os.Create(file)
+	if err != nil {
+		f.t.Fatal(err)
+	}
+	cmd.Stdout = out
+	began := time.Now()
+	if err := cmd.Run(); err != nil {
+		f.t.Fatalf("%s: %v: %s", strings.Join(args, " "), err, errs)
+	}
+	f.spent(cmd, time.Since(began), args)
+	in, err := os.Open(file)
+	if err != nil {
+		f.t.Fatal(err)
+	}
+	defer func() { _ = in.Close() }()
+	// Not all at once: the next process is a copy of this one first, and Linux counts what it had then.
+	for part := make([]byte, 1<<20); ; {
+		n, err := in.Read(part)
+		lines += bytes.Count(part[:n], []byte("\n"))
+		if err != nil {
+			return lines
+		}
+	}
+}
+
+// spent holds a process that has ended to its memory.
+func (f *deadScale) spent(cmd *exec.Cmd, took time.Duration, args []string) {
+	f.t.Helper()
+	memory := cmd.ProcessState.SysUsage().(*syscall.Rusage).Maxrss << 10
+	f.t.Logf("%-50s %6d ms  %4d MiB", strings.Join(args, " "), took.Milliseconds(), memory>>20)
+	if memory > mostMemory {
+		f.t.Errorf("%s took %d MiB", strings.Join(args, " "), memory>>20)
+	}
+}
+
+// outliers is how many commands may take longer than they should, and one in oneIn besides: a busy machine stops Redis now and then in whatever it does.
+const outliers, oneIn = 4, 200
+
+// quick fails when commands held Redis up since the last call.
+func (f *deadScale) quick(what string) {
+	f.t.Helper()
+	c := f.server.Client(f.t)
+	slow, err := c.SlowLogGet(f.t.Context(), -1).Result()
+	if err != nil {
+		f.t.Fatal(err)
+	}
+	slices.SortFunc(slow, func(a, b redis.SlowLog) int { return cmp.Compare(b.Duration, a.Duration) })
+	if len(slow) > 0 {
+		f.t.Logf("%s: %d commands of Redis took more than 2 ms, half of them more than %v, the longest %v", what, len(slow), slow[len(slow)/2].Duration, slow[0].Duration)
+	}
+	if n := outliers + len(slow)/oneIn; len(slow) > n && slow[n].Duration > mostHeld {
+		f.t.Errorf("%s: Redis was held for %v by %.200q", what, slow[n].Duration, slow[n].Args)
+	}
+	if err := c.Do(f.t.Context(), "slowlog", "reset").Err(); err != nil {
+		f.t.Fatal(err)
+	}
+}
+
+// TestManyDeadLettersHoldNobodyUp: with 200,000 failed messages the pages of other tools took half a minute, the last ones could not be reached, and to count or
+// delete them stopped the server. Here a command takes bounded memory whatever their number, Redis is never held up, and deliveries of the same queue go
+// on. PARLEY_DEAD_LETTERS=200000 makes it the full size.
+func TestManyDeadLettersHoldNobodyUp(t *testing.T) {
+	tier.Slow(t)
+	tier.NoRace(t)
+	n := 3000
+	if text := os.Getenv("PARLEY_DEAD_LETTERS"); text != "" {
+		n, _ = strconv.Atoi(text)
+	}
+	f := newDeadScale(t, n)
+	for _, set := range []string{"slowlog-log-slower-than 2000", "slowlog-max-len 10000"} {
+		if err := f.server.Client(t).Do(t.Context(), anyWords("config set "+set)...).Err(); err != nil {
+			t.Fatal(err)
+		}
+	}
+	if err := f.server.Client(t).Do(t.Context(), "slowlog", "reset").Err(); err != nil {
+		t.Fatal(err)
+	}
+	stop := f.deliver()
+	f.s.wantCount("hooks", "dead_letter", n)
+	if out, took := f.run("deadletter", "show", "hooks", fmt.Sprint(3*n/4)); strings.Count(out, "\n") != 1 || took > 10*time.Second {
+		t.Errorf("one of them was shown in %v as\n%s", took, out)
+	}
+	groups, _ := f.run("deadletter", "groups", "hooks")
+	if out := groups; strings.Count(out, "\n") != 3 || !strings.Contains(out, fmt.Sprintf(`"dead_letters":%d`, (n+2)/3)) {
+		t.Errorf("groups are\n%s", out)
+	}
+	if out, _ := f.run("deadletter", "list", "hooks", "--where", fmt.Sprintf("n >= %d", n-10)); strings.Count(out, "\n") != 10 {
+		t.Errorf("a filter found\n%s", out)
+	}
+	f.quick("to look at them")
+	file := filepath.Join(t.TempDir(), "dead.ndjson")
+	if f.runTo(file, "deadletter", "export", "hooks") != n {
+		t.Error("the export has not as many lines as there are dead letters")
+	}
+	f.quick("to export them")
+	first, last := f.page(0), f.page(int64(n-100))
+	t.Logf("the first page took %v, the last %v", first, last)
+	if last > 2*first+time.Millisecond {
+		t.Errorf("the last page took %v, the first %v", last, first)
+	}
+	before := f.moved.Load()
+	group := regexp.MustCompile(`"dead_letter_group":"(\w+)"`).FindStringSubmatch(groups)[1]
+	if out, _ := f.run("deadletter", "purge", "hooks", "--group", group, "--yes"); !strings.Contains(out, fmt.Sprintf(`"purged":%d`, (n+2)/3)) {
+		t.Errorf("to delete a group printed %s", out)
+	}
+	f.quick("to delete a group")
+	f.run("deadletter", "resubmit", "hooks", "--all", "--yes")
+	f.quick("to resubmit them")
+	redistest.Eventually(t, "deliveries go on", func() bool { return f.moved.Load() > before })
+	if q, err := f.b.Queue(t.Context(), "hooks"); err != nil || q.Counts.DeadLetter != 0 {
+		t.Errorf("%d dead letters are left: %v", q.Counts.DeadLetter, err)
+	}
+	t.Logf("%d messages were delivered meanwhile, none took longer than %v", f.moved.Load(), stop())
+}
+
+// page is how long a page takes that begins with a number: the best of some tries, since others run beside it.
+func (f *deadScale) page(from int64) time.Duration {
+	f.t.Helper()
+	var tries []time.Duration
+	for range 15 {
+		began, told := time.Now(), 0
+		err := f.b.WalkDead(f.t.Context(), "hooks", broker.DeadLetterWalk{From: from, Most: 100, Bodies: true}, func(*broker.Message) bool { told++; return true })
+		if err != nil || told != 100 {
+			f.t.Fatalf("%d dead letters from %d on: %v", told, from, err)
+		}
+		tries = append(tries, time.Since(began))
+	}
+	return slices.Min(tries)
+}
+
+func anyWords(line string) []any {
+	var all []any
+	for _, w := range strings.Fields(line) {
+		all = append(all, w)
+	}
+	return all
+}

@@ -1,0 +1,209 @@
+package cli
+
+import (
+	"context"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"parley/api"
+	"parley/broker"
+	"parley/broker/near"
+)
+
+// kindCommand has the commands that every kind of definition but queues has:
+// list, show and delete.
+type kindCommand struct {
+	use, short string
+	kind       broker.EntityKind
+	args       []string // what names one
+	heads      []string // columns, each a word of the file
+	removes    string   // what else a removal does, for its question; "": it needs none
+}
+
+var (
+	typeKind     = kindCommand{"type", "Inspect message types, or remove them", broker.KindMessageType, []string{"NAME"}, []string{"validation"}, ""}
+	contractKind = kindCommand{"contract", "Inspect contracts, or remove them", broker.KindContract, []string{"NAME"}, []string{"messages"}, ""}
+	serviceKind  = kindCommand{
+		"service", "Inspect services, or remove them", broker.KindService,
+		[]string{"NAME"},
+		[]string{"queue", "contracts"},
+		"ends its conversations: their messages are deleted, and the far sides receive an Error",
+	}
+	priorityKind = kindCommand{
+		"priority", "Inspect priority rules, or remove them", broker.KindPriority,
+		[]string{"NAME"},
+		[]string{"contract", "local_service", "remote_service", "level"},
+		"",
+	}
+	notificationKind = kindCommand{
+		"notification", "Inspect event notifications, or remove them", broker.KindNotification,
+		[]string{"EVENT", "QUEUE", "SERVICE"},
+		[]string{"event", "queue", "to"},
+		"",
+	}
+)
+
+// command makes the group, with more commands behind its own.
+func (k kindCommand) command(d deps, more ...*cobra.Command) *cobra.Command {
+	return group(k.use, k.short, append([]*cobra.Command{k.list(d), k.show(d), k.remove(d)}, more...)...)
+}
+
+// of returns the definitions of the kind.
+func (k kindCommand) of(ctx context.Context, c *connection) ([]broker.Definition, error) {
+	defs, err := c.admin.Defined(ctx)
+	var list []broker.Definition
+	for _, d := range defs.All() {
+		if d.Ref().Kind == k.kind {
+			list = append(list, d)
+		}
+	}
+	return list, err
+}
+
+// ref is the definition that arguments name.
+func (k kindCommand) ref(args []string) broker.Ref {
+	if k.kind == broker.KindNotification {
+		return broker.EventNotification{Event: args[0], Queue: args[1], To: args[2]}.Ref()
+	}
+	return broker.Ref{Kind: k.kind, Name: args[0]}
+}
+
+// words are the columns of one definition. What has several settings below one
+// word, such as messages, is joined.
+func (k kindCommand) words(d broker.Definition) []any {
+	cells := make([]any, 0, len(k.heads)+1)
+	if k.kind != broker.KindNotification {
+		cells = append(cells, d.Ref().Name)
+	}
+	for _, head := range k.heads {
+		var parts []string
+		for _, s := range d.Words() {
+			if s.Key == head {
+				parts = append(parts, strings.Trim(s.Value, "[]"))
+			} else if name, ok := strings.CutPrefix(s.Key, head+"."); ok {
+				parts = append(parts, name+" by "+s.Value)
+			}
+		}
+		cells = append(cells, strings.Join(parts, ", "))
+	}
+	return cells
+}
+
+// list makes the command that prints every definition of the kind, a row each.
+func (k kindCommand) list(d deps) *cobra.Command {
+	return &cobra.Command{
+		Use:   "list",
+		Short: "List all " + k.plural() + " with their settings",
+		Args:  exactly(),
+		RunE: d.conn.action(func(cmd *cobra.Command, c *connection, _ []string) error {
+			all, err := k.of(cmd.Context(), c)
+			if err != nil {
+				return err
+			}
+			var heads []string
+			if k.kind != broker.KindNotification {
+				heads = append(heads, "NAME")
+			}
+			for _, h := range k.heads {
+				heads = append(heads, strings.ToUpper(strings.ReplaceAll(h, "_", " ")))
+			}
+			p := d.out.rows(cmd, heads...)
+			for _, d := range all {
+				p.row(api.NewDefinition(d), k.words(d)...)
+			}
+			return p.end("none in namespace " + c.opt.namespace)
+		}),
+	}
+}
+
+// show makes the command that prints one definition and what refers to it.
+func (k kindCommand) show(d deps) *cobra.Command {
+	return &cobra.Command{
+		Use:   "show " + strings.Join(k.args, " "),
+		Short: "Show one of the " + k.plural() + " and the entities that refer to it",
+		Args:  exactly(k.args...),
+		RunE: d.conn.action(func(cmd *cobra.Command, c *connection, args []string) error {
+			defs, err := c.admin.Defined(cmd.Context())
+			if err != nil {
+				return err
+			}
+			def, users := lookUp(&defs, k.ref(args))
+			if def == nil {
+				return k.missing(args, c.opt.namespace, &defs)
+			}
+			j := api.NewDefinition(def)
+			j["used_by"] = users
+			pairs := []any{"name", def.Ref().Name}
+			for _, s := range def.Words() {
+				pairs = append(pairs, s.Key, s.Value)
+			}
+			return d.out.object(cmd, j, append(pairs, "used by", strings.Join(users, ", "))...)
+		}),
+	}
+}
+
+// missing is the error for arguments that name nothing.
+func (k kindCommand) missing(args []string, namespace string, defs *broker.Definitions) error {
+	var names []string
+	for _, d := range defs.All() {
+		if r := d.Ref(); r.Kind == k.kind {
+			names = append(names, r.Name)
+		}
+	}
+	return broker.ErrUnknownEntity.With("%s", near.Missing(k.ref(args), namespace, names))
+}
+
+// lookUp returns a definition, nil when there is none, and what refers to it.
+func lookUp(defs *broker.Definitions, r broker.Ref) (found broker.Definition, users []string) {
+	users = []string{}
+	for _, d := range defs.All() {
+		if d.Ref() == r {
+			found = d
+		}
+		for _, use := range d.Uses() {
+			if use == r {
+				users = append(users, d.Ref().String())
+			}
+		}
+	}
+	return found, users
+}
+
+// remove makes the command that removes a definition. It asks first where more
+// goes than the definition.
+func (k kindCommand) remove(d deps) *cobra.Command {
+	sure := confirmation{out: d.out}
+	names := strings.Join(k.args, " ")
+	cmd := &cobra.Command{
+		Use:   "delete " + names,
+		Short: "Remove one of the " + k.plural() + "; rejected while other entities refer to it",
+		Args:  exactly(k.args...),
+		RunE: d.conn.action(func(cmd *cobra.Command, c *connection, args []string) error {
+			r := k.ref(args)
+			if k.removes != "" {
+				if err := sure.ask("removes %s and %s", r, k.removes); err != nil {
+					return err
+				}
+			}
+			if err := c.admin.Remove(cmd.Context(), r); err != nil {
+				return err
+			}
+			return d.out.object(cmd, api.DefinitionRemoved{Kind: string(r.Kind), Name: r.Name, Status: "deleted"}, strings.ReplaceAll(string(r.Kind), "_", " "), r.Name, "status", "deleted")
+		}),
+	}
+	if k.removes != "" {
+		cmd.Use += " [--yes]"
+		cmd.PreRunE = func(_ *cobra.Command, args []string) error {
+			return sure.possible("removes " + k.ref(args).String() + " and " + k.removes)
+		}
+		sure.flag(cmd)
+	}
+	return cmd
+}
+
+// plural is what the kind's short text calls several of it.
+func (k kindCommand) plural() string {
+	names, _, _ := strings.Cut(strings.TrimPrefix(k.short, "Inspect "), ",")
+	return names
+}

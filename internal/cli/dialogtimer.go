@@ -1,0 +1,114 @@
+package cli
+
+import (
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"parley/api"
+	"parley/broker"
+	"parley/host/config"
+)
+
+// timer is one run of dialog timer.
+type timer struct {
+	after, cron, zone string
+	cancel            bool
+	wait              time.Duration
+
+	due time.Duration // what after says
+}
+
+// timer prints the timer as the broker has it afterwards, not as it was asked for.
+func (g dialogCommands) timer() *cobra.Command {
+	t := timer{wait: groupWait}
+	cmd := &cobra.Command{
+		Use:   "timer HANDLE --after D | --cron SPEC [--time-zone Z] | --cancel",
+		Short: "Set or cancel the timer of this side of a conversation",
+		Long: `Set or cancel the timer of this side of a conversation. A new timer replaces the existing one.
+
+When it fires, this side receives a DialogTimer message; the far side is not notified. With --cron it fires repeatedly.
+A timer that came due while no host was running fires once when a host starts.`,
+		Args:    exactly("HANDLE"),
+		PreRunE: func(cmd *cobra.Command, _ []string) error { return t.check(cmd) },
+		RunE: g.conn.action(func(cmd *cobra.Command, c *connection, args []string) error {
+			if err := c.Timer(cmd.Context(), args[0], t.due, t.cron, t.zone, t.wait); err != nil {
+				return err
+			}
+			e, err := c.Endpoint(cmd.Context(), args[0])
+			if err != nil {
+				return err
+			}
+			return g.out.object(cmd, api.NewTimer(&e), "handle", e.Handle, "timer due", e.TimerDue, "timer repeats", e.TimerCron)
+		}),
+	}
+	f := cmd.Flags()
+	f.StringVar(&t.after, "after", "", "fire once after this duration; 0s cancels")
+	f.StringVar(&t.cron, "cron", "", "fire on a cron schedule: five fields, six with seconds, or a macro such as @hourly")
+	f.StringVar(&t.zone, "time-zone", "", "time zone of --cron, such as Europe/Stockholm (default UTC)")
+	f.BoolVar(&t.cancel, "cancel", false, "cancel the timer")
+	f.Var(span{&t.wait}, "wait", "how long to wait for the conversation group lock")
+	return cmd
+}
+
+// groupWait is how long a verb waits for a reader that holds the conversation
+// group, unless --wait says otherwise.
+const groupWait = 5 * time.Second
+
+// check refuses flags that contradict each other, and reads --after.
+func (t *timer) check(cmd *cobra.Command) error {
+	given := 0
+	for _, on := range []bool{cmd.Flags().Changed("after"), cmd.Flags().Changed("cron"), t.cancel} {
+		if on {
+			given++
+		}
+	}
+	switch {
+	case given != 1:
+		return usage("give one of --after, --cron and --cancel")
+	case t.zone != "" && t.cron == "":
+		return usage("--time-zone requires --cron")
+	case cmd.Flags().Changed("cron") && t.cron == "":
+		return broker.ErrTimerValue.With("--cron is empty")
+	case t.after == "":
+		return nil
+	}
+	d, err := config.ParseDuration(t.after)
+	if err != nil {
+		return broker.ErrTimerValue.With("--after must be a duration of 0s or more, such as 1.5s, 30m or 7d, got %q", t.after)
+	}
+	t.due = d
+	return nil
+}
+
+// move waits for a reader that holds the group, as every verb on a conversation does.
+func (g dialogCommands) move() *cobra.Command {
+	var group string
+	wait := groupWait
+	cmd := &cobra.Command{
+		Use:   "move HANDLE --to-group G",
+		Short: "Move a conversation to another conversation group of the same service",
+		Long: `Move a conversation to another conversation group of the same service, so that it shares that group's lock. The group is
+created if it does not exist. State stays with the old group.`,
+		Args: exactly("HANDLE"),
+		PreRunE: func(*cobra.Command, []string) error {
+			if group == "" {
+				return usage("--to-group is missing: a UUID")
+			}
+			return nil
+		},
+		RunE: g.conn.action(func(cmd *cobra.Command, c *connection, args []string) error {
+			if err := c.Move(cmd.Context(), args[0], group, wait); err != nil {
+				return err
+			}
+			e, err := c.Endpoint(cmd.Context(), args[0])
+			if err != nil {
+				return err
+			}
+			return g.out.object(cmd, api.NewEndpoint(&e), "handle", e.Handle, "group", e.Group)
+		}),
+	}
+	cmd.Flags().StringVar(&group, "to-group", "", "the conversation group, a UUID in lower case")
+	cmd.Flags().Var(span{&wait}, "wait", "how long to wait for the conversation group lock")
+	return cmd
+}

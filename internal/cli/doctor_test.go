@@ -1,0 +1,65 @@
+package cli
+
+import (
+	"os"
+	"strings"
+	"testing"
+
+	"parley/internal/redistest"
+	"parley/internal/tier"
+)
+
+// testedProduct is the name that the server under test should report.
+func testedProduct() string {
+	if strings.Contains(os.Getenv(redistest.BinaryVariable), "valkey") {
+		return "valkey"
+	}
+	return "redis"
+}
+
+func TestDoctorNamesWhatIsUnavailable(t *testing.T) {
+	server := redistest.Start(t, redistest.Persistent(), redistest.Config(`rename-command XSETID ""`))
+	for url, wants := range map[string][]string{
+		server.URL() + "/1": {"appendfsync always", "xsetid is not supported"},
+		server.User(t, "app", "+@all", "-@dangerous", "-wait", "~*", "&*"): {"info is denied", "durable queues do not work", "ACL SETUSER app +wait"},
+	} {
+		out := cli{t, url, "shop"}.must("doctor").out
+		for _, want := range wants {
+			if !strings.Contains(out, want) {
+				t.Errorf("%s: want %q in\n%s", url, want, out)
+			}
+		}
+	}
+	unfit := redistest.Start(t, redistest.Config(`rename-command XACK ""`))
+	cli{t, unfit.URL(), "shop"}.refused(2, []string{"doctor"}, "xack is not supported")
+}
+
+func TestDoctorAcceptsAClusterOverTLS(t *testing.T) {
+	tier.NoRace(t)
+	ca := redistest.NewAuthority(t)
+	c := redistest.StartCluster(t, redistest.TLS(t, ca))
+	cli{t, "rediss-cluster://" + c.Nodes[0].TLSAddr(), "shop"}.must("doctor", "--redis-ca", ca.File)
+}
+
+func TestReadinessNeedsWrites(t *testing.T) {
+	server := redistest.Start(t)
+	admin := server.Client(t)
+	p := cli{t, server.URL(), "shop"}.start("serve", "-f", writeFile(t, "f.yaml", "host: {http: '127.0.0.1:0'}\nqueues: [{name: q}]\n"))
+	p.ready()
+	_, port, _ := strings.Cut(server.Addr(), ":")
+	for _, step := range []struct {
+		command []any
+		status  int
+		text    string
+	}{
+		{[]any{"CONFIG", "SET", "min-replicas-to-write", 1}, 503, "writes are rejected"},
+		{[]any{"CONFIG", "SET", "min-replicas-to-write", 0, "maxmemory", 1}, 200, "ready"},
+		{[]any{"REPLICAOF", "127.0.0.1", port}, 503, "writes are rejected"},
+	} {
+		if err := admin.Do(t.Context(), step.command...).Err(); err != nil {
+			t.Fatal(step.command, err)
+		}
+		awaitPage(t, httpOf(t, p)+"/readyz", step.status, step.text)
+	}
+	p.end()
+}

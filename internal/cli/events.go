@@ -1,0 +1,106 @@
+package cli
+
+import (
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"parley/api"
+	"parley/broker"
+	"parley/broker/near"
+	"parley/host/config"
+)
+
+// events keeps the id of the last event, with which the next call can go on.
+func (g watchCommands) events() *cobra.Command {
+	var q broker.EventQuery
+	var since string
+	cmd := &cobra.Command{
+		Use:   "events [--since D] [--queue Q] [--type T] [--last N] [--after ID] [--follow]",
+		Short: "Show queue and host events, oldest first",
+		Long: `Show queue and host events, oldest first. About 10,000 events are kept per queue.
+
+--follow streams new events until interrupted, and waits out Redis outages. Each event has an id, shown by -o json and
+after the table. Pass it to --after to resume without gaps or duplicates. --queue and --type may be repeated or
+comma-separated.`,
+		Example: `  parley events --since 1h --type queue_disabled,host_lost
+  parley events --queue shop --last 10 --follow
+  parley events --since 02:30 -o json`,
+		Args: exactly(),
+		PreRunE: func(cmd *cobra.Command, _ []string) (err error) {
+			if cmd.Flags().Changed("last") {
+				if err := positive("--last", q.Last); err != nil {
+					return err
+				}
+			}
+			for _, t := range q.Types {
+				if eventTexts[t] == nil {
+					types := slices.Sorted(maps.Keys(eventTexts))
+					return usage("unknown event type %q; %s", t, near.Hint(t, types, "use one of "+strings.Join(types, ", ")))
+				}
+			}
+			q.Within, q.Since, err = pastTime("--since", since, time.Now())
+			return err
+		},
+		RunE: g.conn.action(func(cmd *cobra.Command, c *connection, _ []string) error {
+			p := g.out.rows(cmd, "TIME", "TYPE", "QUEUE", "WHAT HAPPENED")
+			p.live = q.Follow
+			var last string
+			err := c.admin.Events(cmd.Context(), q, func(e broker.Event) bool {
+				last = e.ID
+				p.row(api.Event{Event: e}, e.Time, e.Type, e.Queue, eventText(&e))
+				return p.err == nil
+			})
+			if err != nil {
+				return err
+			}
+			if q.Follow {
+				return p.err
+			}
+			if err := p.end("no events"); err != nil || p.json || last == "" {
+				return err
+			}
+			return printf(cmd.OutOrStdout(), "\nfor later events: parley events --after %s\n", visible(last))
+		}),
+	}
+	f := cmd.Flags()
+	f.StringVar(&since, "since", "", "only events since this time: a duration (15m, 2d), a time of day (02:30) or a timestamp (2026-01-31T02:00:00Z)")
+	f.StringSliceVar(&q.Queues, "queue", nil, "only those of this queue")
+	f.StringSliceVar(&q.Types, "type", nil, "only those of this type, such as queue_disabled")
+	f.IntVar(&q.Last, "last", 0, "only the newest N events")
+	f.StringVar(&q.After, "after", "", "only events after the one with this id")
+	f.BoolVar(&q.Follow, "follow", false, "stream new events until interrupted")
+	return cmd
+}
+
+// pastTime reads how long ago, or when. A time without a zone is one of this
+// machine; one that would be later today was yesterday.
+func pastTime(flag, text string, now time.Time) (ago time.Duration, at time.Time, err error) {
+	if text == "" {
+		return 0, at, nil
+	}
+	if ago, err = config.ParseDuration(text); err == nil && ago > 0 {
+		return ago, at, nil
+	}
+	if at, err = time.Parse(time.RFC3339Nano, text); err == nil {
+		return 0, at, nil
+	}
+	day := strings.Replace(text, "T", " ", 1)
+	for _, form := range []string{"2006-01-02 15:04:05", "2006-01-02 15:04", time.DateOnly} {
+		if at, err = time.ParseInLocation(form, day, now.Location()); err == nil {
+			return 0, at, nil
+		}
+	}
+	for _, form := range []string{"15:04:05", "15:04"} {
+		if at, err = time.ParseInLocation(time.DateOnly+" "+form, now.Format(time.DateOnly)+" "+text, now.Location()); err == nil {
+			if at.After(now) {
+				at = at.AddDate(0, 0, -1)
+			}
+			return 0, at, nil
+		}
+	}
+	return 0, at, usage("%s must be a duration such as 15m, a time such as 02:30 or a timestamp such as 2026-01-31T02:00:00Z, got %q", flag, text)
+}

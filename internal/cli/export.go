@@ -1,0 +1,45 @@
+package cli
+
+import (
+	"github.com/spf13/cobra"
+
+	"parley/api"
+	"parley/broker"
+)
+
+// export writes whole dead letters, whatever their number: only a page of them is in memory.
+func (g deadletterCommands) export() *cobra.Command {
+	var s selection
+	cmd := &cobra.Command{
+		Use:   "export PATH [--since T] [--until T] [--where CONDITION] [--group G]",
+		Short: "Export dead letters in full as NDJSON",
+		Long: `Export dead letters in full as NDJSON (one JSON object per line), regardless of --output. They are not removed.
+
+The format is that of deadletter list -o json. To send the lines as new messages, run parley send QUEUE --from-ndjson
+FILE.`,
+		Args:    exactly("PATH"),
+		PreRunE: func(*cobra.Command, []string) error { return s.read() },
+		RunE: g.conn.action(func(cmd *cobra.Command, c *connection, args []string) error {
+			far := g.out.progress("writing the dead letters of "+args[0], 0)
+			defer far.end()
+			w := buffered(cmd.OutOrStdout())
+			var writeErr error
+			err := c.many.WalkDead(cmd.Context(), args[0], broker.DeadLetterWalk{Wanted: s.wanted(), Bodies: true}, func(m *broker.Message) bool {
+				writeErr = writeJSON(w, api.NewMessage(m))
+				return writeErr == nil
+			})
+			if writeErr == nil {
+				writeErr = w.Flush()
+			}
+			if err != nil {
+				return err
+			}
+			far.end()
+			s.where.warn()
+			return writeErr
+		}),
+	}
+	s.flags(g.out, cmd)
+	s.groupFlag(cmd)
+	return cmd
+}

@@ -1,0 +1,207 @@
+package cli
+
+import (
+	"fmt"
+	"io"
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"parley/api"
+	"parley/broker"
+)
+
+// messagePrinter prints messages, dead or alive.
+type messagePrinter struct {
+	*printer
+	dead  bool // with the columns of dead letters
+	lock  bool // they stay locked: with what settles them
+	brief bool // without a status: they are settled next
+	whole bool // they are consumed next, so a line of a table would lose most of them
+}
+
+// messageRows makes a printer of messages. Dead letters have columns of their own.
+func (c *console) messageRows(cmd *cobra.Command, dead bool) *messagePrinter {
+	if dead {
+		return &messagePrinter{printer: c.rows(cmd, "SEQ", "REASON", "DESCRIPTION", "SOURCE", "DELIVERIES", "DEAD SINCE", "LAST ERROR", "BODY"), dead: true}
+	}
+	return &messagePrinter{printer: c.rows(cmd, "SEQ", "STATUS", "TYPE", "GROUP", "DELIVERIES", "ENQUEUED", "WAITS FOR", "BODY")}
+}
+
+// withLocks adds the columns of messages that stay locked.
+func (p *messagePrinter) withLocks() *messagePrinter {
+	p.lock = true
+	p.head = append(p.head, "LOCKED UNTIL", "LOCK TOKEN")
+	return p
+}
+
+// settling has p print messages that are settled with v next.
+func (p *messagePrinter) settling(v broker.Verdict) {
+	p.whole = v == broker.VerdictCommit
+	if !p.dead {
+		p.brief = true
+		p.head = slices.Delete(p.head, 1, 2)
+	}
+}
+
+// message prints m, which d delivered, or nobody.
+func (p *messagePrinter) message(m *broker.Message, d *broker.Delivery) {
+	j := api.NewMessage(m)
+	if d != nil {
+		j.DeliveryCount = m.Delivery()
+	}
+	if p.lock {
+		j.Lock = &api.Lock{LockToken: d.Token, LockedUntil: api.Time(d.LockedUntil)}
+	}
+	if p.whole && !p.json {
+		p.block(m)
+		return
+	}
+	cells := []any{m.SequenceNumber, string(m.Status), shortType(m.Type), groupOf(m), j.DeliveryCount, m.EnqueuedAt, waitsFor(m), byValidation(m)}
+	if p.dead {
+		dead := broker.DeadLetter{}
+		if m.Dead != nil {
+			dead = *m.Dead
+		}
+		cells = []any{m.SequenceNumber, dead.Reason, preview([]byte(dead.Description)), dead.Source, j.DeliveryCount, dead.At, preview([]byte(firstLine(dead.LastError))), m.Body}
+	}
+	if p.brief {
+		cells = slices.Delete(cells, 1, 2)
+	}
+	if p.lock {
+		cells = append(cells, d.LockedUntil, d.Token)
+	}
+	p.row(j, cells...)
+}
+
+// block prints all of m on lines of its own, behind an empty one when it is not
+// the first.
+func (p *messagePrinter) block(m *broker.Message) {
+	if p.err == nil && p.rows > 0 {
+		p.err = printf(p.w, "\n")
+	}
+	p.rows++
+	if p.err == nil {
+		p.err = writeMessage(p.w, m, !p.whole)
+	}
+}
+
+// startsWith reports whether the first of what was found from seq on has that number.
+func startsWith(found []broker.Message, seq int64) bool {
+	return len(found) > 0 && found[0].SequenceNumber == seq
+}
+
+// wholeMessage prints all of one message that was looked at.
+func (c *console) wholeMessage(cmd *cobra.Command, m *broker.Message) error {
+	if c.settings.json() {
+		return writeJSON(cmd.OutOrStdout(), api.NewMessage(m))
+	}
+	return writeMessage(cmd.OutOrStdout(), m, true)
+}
+
+// writeMessage prints all of one message for people; nothing of it is lost.
+func writeMessage(w io.Writer, m *broker.Message, status bool) error {
+	if err := writePairs(w, messageDetail(m, status)); err != nil || m.Dead != nil && m.Dead.Raw != nil {
+		return err
+	}
+	return writeBody(w, m.Body)
+}
+
+// groupOf is what a message is ordered by: its session or its conversation.
+func groupOf(m *broker.Message) string {
+	if m.SessionID != "" {
+		return m.SessionID
+	}
+	return m.Conversation
+}
+
+// shortType leaves the namespace of the three system types out, which would
+// fill the line.
+func shortType(name string) string {
+	switch name {
+	case broker.TypeError:
+		return "Error"
+	case broker.TypeEndDialog:
+		return "EndDialog"
+	case broker.TypeDialogTimer:
+		return "DialogTimer"
+	}
+	return name
+}
+
+// messageDetail is all of one message but its body, for people: with its status of one that was looked at, else of one that was received.
+func messageDetail(m *broker.Message, status bool) []any {
+	pairs := []any{"sequence number", m.SequenceNumber}
+	if status {
+		pairs = append(pairs, "status", string(m.Status), "waits for", waitsFor(m), "last error", m.LastError)
+	}
+	pairs = append(pairs,
+		"message id", m.MessageID, "type", m.Type,
+		"session", m.SessionID, "conversation", m.Conversation, "group", m.Group, "service", m.Service, "contract", m.Contract,
+		"enqueued", m.EnqueuedAt,
+	)
+	if status {
+		pairs = append(pairs, "failed deliveries", m.DeliveryCount)
+	} else {
+		pairs = append(pairs, "delivery", m.Delivery())
+	}
+	if d := m.Dead; d != nil {
+		pairs = append(pairs, "dead since", d.At, "reason", d.Reason, "description", d.Description, "source", d.Source, "target", d.Target, "last error", d.LastError)
+		if d.Parks {
+			pairs = append(pairs, "parks", "its conversation or session is blocked until it is resubmitted or purged")
+		}
+	}
+	pairs = append(pairs, historyRows(m)...)
+	pairs = append(pairs, propertyPairs(m)...)
+	if m.Dead == nil {
+		return pairs
+	}
+	for i, f := range m.Dead.Raw {
+		what := "raw field %d"
+		if i%2 == 1 {
+			what = "raw value %d"
+		}
+		pairs = append(pairs, fmt.Sprintf(what, i/2+1), faithful(string(f)))
+	}
+	return pairs
+}
+
+// shownDigest is how much of a plugin's SHA-256 people get to see; JSON has all of it.
+const shownDigest = 12
+
+// historyRows are the attempts at a message that are kept, a row each. An error that is the last one, which has a row of its own, is not told again.
+func historyRows(m *broker.Message) []any {
+	all, last := m.Attempts, m.LastError
+	if m.Dead != nil {
+		all, last = m.Dead.Attempts, m.Dead.LastError
+	}
+	var pairs []any
+	for _, a := range all {
+		text := cell(a.At)
+		for _, part := range [][2]string{{" on ", a.Host}, {", plugin ", a.Digest[:min(len(a.Digest), shownDigest)]}, {", trace ", a.TraceID}} {
+			if part[1] != "" {
+				text += part[0] + part[1]
+			}
+		}
+		why := a.Outcome
+		if a.Text != "" {
+			why += ": " + a.Text
+		}
+		if !strings.HasPrefix(last, why) {
+			text += ": " + preview([]byte(why))
+		}
+		pairs = append(pairs, "attempt", text)
+	}
+	return pairs
+}
+
+// firstLine is what a table has of an error: the stack of a guest that panicked
+// is for deadletter show.
+func firstLine(text string) string {
+	first, _, more := strings.Cut(text, "\n")
+	if more {
+		first += " …"
+	}
+	return first
+}

@@ -1,0 +1,182 @@
+package cli
+
+import (
+	"bytes"
+	"cmp"
+	"encoding/json"
+	"maps"
+	"reflect"
+	"slices"
+	"strings"
+	"time"
+
+	"parley/api"
+	"parley/broker"
+	"parley/broker/near"
+	"parley/host/config"
+)
+
+// messageLine is what a line of a file says of a message that is to be sent: the fields of messageJSON that a sender can give.
+type messageLine struct {
+	MessageID        string                     `json:"message_id"`
+	SessionID        string                     `json:"session_id"`
+	MessageType      string                     `json:"message_type"`
+	Properties       map[string]json.RawMessage `json:"properties"`
+	PropertiesBase64 map[string][]byte          `json:"properties_base64"`
+	PropertyTypes    map[string]string          `json:"property_types"`
+	Body             *string                    `json:"body"`
+	BodyBase64       *[]byte                    `json:"body_base64"`
+	TimeToLive       string                     `json:"time_to_live"`
+	EnqueuedTime     timestampText              `json:"enqueued_time"`
+	ScheduledTime    timestampText              `json:"scheduled_time"`
+	ExpiresAt        timestampText              `json:"expires_at"`
+	Status           string                     `json:"status"`
+	Conversation     string                     `json:"conversation_handle"`
+	Priority         int                        `json:"priority"`
+	RawFields        []api.RawField             `json:"raw_fields"`
+	api.StandardProperties
+}
+
+// timestampText is a timestamp that is parsed after decoding, so that an error can name its field.
+type timestampText = string
+
+// lineFields are the fields that a line may have. Those that a sender cannot give are passed over.
+var lineFields = func() map[string]bool {
+	names := map[string]bool{}
+	var add func(t reflect.Type)
+	add = func(t reflect.Type) {
+		for i := range t.NumField() {
+			f := t.Field(i)
+			name, _, _ := strings.Cut(f.Tag.Get("json"), ",")
+			switch {
+			case name != "":
+				names[name] = true
+			case f.Anonymous && f.Type.Kind() == reflect.Pointer:
+				add(f.Type.Elem())
+			case f.Anonymous:
+				add(f.Type)
+			}
+		}
+	}
+	add(reflect.TypeFor[aliasedMessage]())
+	return names
+}()
+
+// plainPriority is the priority of every message outside a dialog.
+const plainPriority = 5
+
+// parse fills l from a line and returns its message.
+func (l *messageLine) parse(text []byte) (broker.Outgoing, error) {
+	if err := checkLineSyntax(text); err != nil {
+		return broker.Outgoing{}, err
+	}
+	all := map[string]json.RawMessage{}
+	if err := json.Unmarshal(text, &all); err != nil {
+		return broker.Outgoing{}, usage("it is not a JSON object: %v", err)
+	}
+	for _, name := range slices.Sorted(maps.Keys(all)) {
+		if !lineFields[name] {
+			known := slices.Sorted(maps.Keys(lineFields))
+			return broker.Outgoing{}, usage("a message has no field %q; %s", name, near.Hint(name, known, "parley docs json lists the fields"))
+		}
+	}
+	if err := json.Unmarshal(text, l); err != nil {
+		return broker.Outgoing{}, lineFieldError(err)
+	}
+	return l.message()
+}
+
+// message is what is sent of a line.
+func (l *messageLine) message() (m broker.Outgoing, err error) {
+	if l.RawFields != nil {
+		return m, usage("this entry is not a message (another program wrote it to the queue's stream); remove the line")
+	}
+	if l.Conversation == "" && l.Priority != 0 && l.Priority != plainPriority {
+		return m, usage("priority %d cannot be kept, because only dialogs have priorities: remove the field", l.Priority)
+	}
+	m = broker.Outgoing{MessageID: l.MessageID, SessionID: l.SessionID, Type: l.MessageType, StandardProperties: broker.StandardProperties(l.StandardProperties)}
+	if l.Body != nil {
+		m.Body = []byte(*l.Body)
+	}
+	if l.BodyBase64 != nil {
+		if l.Body != nil && !bytes.Equal(m.Body, *l.BodyBase64) {
+			return m, usage("body and body_base64 differ: remove one of them")
+		}
+		m.Body = *l.BodyBase64
+	}
+	if err := l.setTimes(&m); err != nil {
+		return m, err
+	}
+	for name, raw := range l.Properties {
+		if broker.SystemProperty(name) { // what the system said of the old message
+			continue
+		}
+		v, err := l.property(name, raw)
+		if err != nil {
+			return m, err
+		}
+		if err := m.SetProperty(name, v); err != nil {
+			return m, err
+		}
+	}
+	for name, value := range l.PropertiesBase64 {
+		if err := m.SetProperty(name, value); err != nil {
+			return m, err
+		}
+	}
+	return m, nil
+}
+
+// setTimes gives m the line's schedule and time to live. As with a resubmit, the time to live starts again.
+func (l *messageLine) setTimes(m *broker.Outgoing) (err error) {
+	timestamp := func(field, text string) time.Time {
+		t, bad := time.Parse(time.RFC3339Nano, text)
+		if text != "" && bad != nil {
+			err = usage("%s must be a timestamp such as 2026-01-31T02:00:00Z, not %.100q", field, text)
+		}
+		return t
+	}
+	if l.Status != string(broker.StatusRetrying) { // there it is the end of the old message's backoff
+		m.At = timestamp("scheduled_time", l.ScheduledTime)
+	}
+	enqueued, expires := timestamp("enqueued_time", l.EnqueuedTime), timestamp("expires_at", l.ExpiresAt)
+	switch {
+	case err != nil:
+		return err
+	case l.TimeToLive != "":
+		if m.TTL, err = config.ParseDuration(l.TimeToLive); err != nil {
+			return usage("time_to_live %v", err)
+		}
+	case !expires.IsZero():
+		if m.TTL = expires.Sub(cmp.Or(enqueued, m.At, time.Now())); m.TTL <= 0 {
+			return usage("with expires_at %s the message would expire before it is delivered: remove the field, or set time_to_live", l.ExpiresAt)
+		}
+	}
+	return nil
+}
+
+// asDeclared converts the text of a property to the type of that name.
+func asDeclared(typeName, text string) (any, error) {
+	for t := broker.PropertyText; t <= broker.PropertyTime; t++ {
+		if t.String() == typeName {
+			return t.Value(text)
+		}
+	}
+	return nil, usage("unknown type %q: use text, integer, float, boolean or time", typeName)
+}
+
+// property is the value of a property, with the type that the line says or that its JSON has.
+func (l *messageLine) property(name string, raw json.RawMessage) (any, error) {
+	v, err := literal(string(raw))
+	if declared := l.PropertyTypes[name]; declared != "" {
+		text, isText := v.(string)
+		if !isText {
+			text = string(raw)
+		}
+		v, err = asDeclared(declared, text)
+	}
+	if err != nil {
+		return nil, usage("the property %q: %v", name, err)
+	}
+	return v, nil
+}

@@ -1,0 +1,69 @@
+package cli
+
+import (
+	"cmp"
+
+	"github.com/spf13/cobra"
+
+	"parley/broker"
+)
+
+// peek goes through pages until it has shown enough, which may be all of the queue.
+func (g messageCommands) peek() *cobra.Command {
+	var from int64
+	var most int
+	var handle string
+	where := condition{out: g.out}
+	cmd := &cobra.Command{
+		Use:     "peek PATH [--from SEQ] [--max N] [--handle H] [--where CONDITION]",
+		Short:   "Inspect messages without locking them or counting a delivery",
+		Args:    exactly("PATH"),
+		PreRunE: func(*cobra.Command, []string) error { return cmp.Or(positive("--max", most), where.compile()) },
+		RunE: g.conn.action(func(cmd *cobra.Command, c *connection, args []string) error {
+			p := g.out.messageRows(cmd, isDeadLetter(args[0]))
+			wanted := where.selects
+			if handle != "" {
+				wanted = func(m *broker.Message) bool { return m.Conversation == handle && where.selects(m) }
+			}
+			err := pages(from, most, wanted, func(from int64, n int) ([]broker.Message, error) {
+				return c.Peek(cmd.Context(), args[0], from, n)
+			}, func(m *broker.Message) { p.message(m, nil) })
+			if err != nil {
+				return err
+			}
+			where.warn()
+			return p.end("no messages on " + args[0])
+		}),
+	}
+	cmd.Flags().Int64Var(&from, "from", 0, "first sequence number to show")
+	cmd.Flags().IntVar(&most, "max", 32, "maximum number of messages to show")
+	cmd.Flags().StringVar(&handle, "handle", "", "only messages of this conversation")
+	where.flag(cmd)
+	return cmd
+}
+
+// pageSize is how many messages one call asks for.
+const pageSize = 100
+
+// pages walks a list in ascending sequence numbers, a page a call, until each had most of those that are wanted or there are no more.
+func pages(from int64, most int, wanted func(*broker.Message) bool, page func(from int64, n int) ([]broker.Message, error), each func(*broker.Message)) error {
+	for n := min(most, pageSize); ; n = pageSize { // after the first page, a filter may have many more to pass over
+		msgs, err := page(from, n)
+		if err != nil {
+			return err
+		}
+		for i := range msgs {
+			if !wanted(&msgs[i]) {
+				continue
+			}
+			each(&msgs[i])
+			if most--; most == 0 {
+				return nil
+			}
+		}
+		if len(msgs) < n {
+			return nil
+		}
+		from = msgs[len(msgs)-1].SequenceNumber + 1
+	}
+}

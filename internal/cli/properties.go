@@ -1,0 +1,114 @@
+package cli
+
+import (
+	"bytes"
+	"encoding/json"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"parley/broker"
+)
+
+// standardProperties are the flags of the standard properties, and where their values go.
+var standardProperties = []struct {
+	flag, usage string
+	of          func(*broker.StandardProperties) *string
+}{
+	{"subject", "message subject", func(p *broker.StandardProperties) *string { return &p.Subject }},
+	{"content-type", "content type of the body, such as application/json", func(p *broker.StandardProperties) *string { return &p.ContentType }},
+	{"correlation-id", "correlation id, such as the id of the request that this message answers", func(p *broker.StandardProperties) *string { return &p.CorrelationID }},
+	{"to", "intended recipient; interpreted by the handler", func(p *broker.StandardProperties) *string { return &p.To }},
+	{"reply-to", "reply address, such as a queue", func(p *broker.StandardProperties) *string { return &p.ReplyTo }},
+	{"reply-to-session", "session id for replies", func(p *broker.StandardProperties) *string { return &p.ReplyToSessionID }},
+	{"partition-key", "kept for other systems; Parley has no partitions", func(p *broker.StandardProperties) *string { return &p.PartitionKey }},
+}
+
+// standardFlags adds the flags of the standard properties.
+func standardFlags(cmd *cobra.Command, p *broker.StandardProperties) {
+	for _, s := range standardProperties {
+		cmd.Flags().StringVar(s.of(p), s.flag, "", s.usage)
+	}
+}
+
+// overrule puts what was given of from in the place of what to has, and reports whether anything was.
+func overrule(cmd *cobra.Command, from, to *broker.StandardProperties) (given bool) {
+	for _, s := range standardProperties {
+		if cmd.Flags().Changed(s.flag) {
+			*s.of(to), given = *s.of(from), true
+		}
+	}
+	return given
+}
+
+// setProperty gives m the property of one --prop: key=text, key:=JSON or key:=@time.
+func setProperty(m *broker.Outgoing, given string) error {
+	k, v, ok := strings.Cut(given, "=")
+	k, typed := strings.CutSuffix(k, ":")
+	if !ok || k == "" {
+		return usage("--prop must be key=value, got %q", given)
+	}
+	if _, twice := m.Properties[k]; twice {
+		return usage("--prop gives %q twice: a property has one value", k)
+	}
+	if !typed {
+		return m.SetProperty(k, v)
+	}
+	value, err := literal(v)
+	if err != nil {
+		return usage("--prop %q: %v", k, err)
+	}
+	return m.SetProperty(k, value)
+}
+
+// literal is the value of a JSON literal, or of an instant behind @.
+func literal(text string) (any, error) {
+	if at, ok := strings.CutPrefix(text, "@"); ok {
+		return broker.PropertyTime.Value(at)
+	}
+	in := json.NewDecoder(strings.NewReader(text))
+	in.UseNumber()
+	var v any
+	if err := in.Decode(&v); err != nil || in.More() || len(bytes.TrimSpace([]byte(text[in.InputOffset():]))) > 0 {
+		return nil, usage("the value after := must be a number, true, false, a quoted string or @timestamp, not %.100q; for a string write key=text", text)
+	}
+	switch v := v.(type) {
+	case json.Number:
+		if strings.ContainsAny(string(v), ".eE") {
+			return broker.PropertyFloat.Value(string(v))
+		}
+		return broker.PropertyInteger.Value(string(v))
+	case bool, string:
+		return v, nil
+	}
+	return nil, usage("%.100s is not a scalar: put lists and objects into the body, and omit null values", text)
+}
+
+// propertyPairs is the properties of a message for people.
+func propertyPairs(m *broker.Message) (pairs []any) {
+	for _, name := range broker.StandardNames {
+		if v := *m.Standard(name); v != "" {
+			pairs = append(pairs, spaced(name), faithful(v))
+		}
+	}
+	for _, k := range sortedKeys(m.Properties) {
+		v := faithful(m.Properties[k])
+		if t := m.PropertyTypes[k]; t != broker.PropertyText {
+			v += " (" + t.String() + ")"
+		}
+		pairs = append(pairs, "property "+faithful(k), v)
+	}
+	return pairs
+}
+
+// spaced is a name such as ReplyTo in words: reply to.
+func spaced(name string) string {
+	var s strings.Builder
+	for i, r := range name {
+		if i > 0 && r >= 'A' && r <= 'Z' {
+			s.WriteByte(' ')
+		}
+		s.WriteRune(r)
+	}
+	return strings.ToLower(s.String())
+}

@@ -1,0 +1,321 @@
+package cli
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"parley/api"
+	"parley/broker"
+	"parley/internal/english"
+)
+
+// inspectQueues looks at every queue. Those that cannot be looked at are in its
+// error, and take nothing from the others.
+func inspectQueues(ctx context.Context, c *connection) ([]broker.QueueInfo, error) {
+	var infos []broker.QueueInfo
+	var failed []string
+	var first error
+	err := c.admin.EachQueue(ctx, func(name string, q broker.QueueInfo, err error) bool {
+		if err == nil {
+			infos = append(infos, q)
+			return true
+		}
+		if first == nil {
+			first = err
+		}
+		failed = append(failed, name)
+		return true
+	})
+	if err == nil && first != nil {
+		err = fmt.Errorf("%d of %s cannot be read (%s): %w", len(failed), english.Plural(len(failed)+len(infos), "queue"), english.FirstFew(failed), first)
+	}
+	return infos, err
+}
+
+// list joins what Redis has of each queue with what hosts say of theirs.
+func (g queueCommands) list() *cobra.Command {
+	return g.listOf("queues", func(*broker.QueueInfo) bool { return true })
+}
+
+// listOf makes the command that lists some queues, which have that name.
+func (g queueCommands) listOf(what string, shown func(*broker.QueueInfo) bool) *cobra.Command {
+	return &cobra.Command{
+		Use:   "list",
+		Short: "List all " + what + " with their counts",
+		Long: "List all " + what + ` with their counts, the age of the oldest waiting or locked message, and their open readers. With no open reader,
+READERS shows "idle" if a host has a plugin for the queue (or the status that blocks it), and "no host" otherwise. Notes
+below the table say since when and why a queue is not active.`,
+		Args: exactly(),
+		RunE: g.conn.action(func(cmd *cobra.Command, c *connection, _ []string) error {
+			infos, failed := inspectQueues(cmd.Context(), c)
+			if failed != nil && len(infos) == 0 {
+				return failed
+			}
+			serving, err := servingHosts(cmd.Context(), c)
+			if err != nil {
+				return err
+			}
+			p := g.out.rows(cmd, "NAME", "STATUS", "READY", "LOCKED", "RETRYING", "SCHEDULED", "DEFERRED", "DEAD", "TRANSMISSION", "OLDEST", "READERS")
+			infos = slices.DeleteFunc(infos, func(q broker.QueueInfo) bool { return !shown(&q) })
+			for i := range infos {
+				q, n := &infos[i], infos[i].Counts
+				j := api.NewQueue(q)
+				j.QueueState = api.NewQueueState(q, serving)
+				p.row(j, q.Name, string(q.Status), n.Ready, n.Locked, n.Retrying, n.Scheduled, n.Deferred, n.DeadLetter, n.Transmission, age(q), readersCell(q, serving[q.Name]))
+			}
+			if err := p.end("no " + what + " in namespace " + c.opt.namespace); err != nil {
+				return err
+			}
+			if !p.json {
+				err = writeDisabled(cmd, infos)
+			}
+			return cmp.Or(err, failed)
+		}),
+	}
+}
+
+// writeDisabled says behind a list why queues are not active.
+func writeDisabled(cmd *cobra.Command, infos []broker.QueueInfo) error {
+	begun := false
+	for i := range infos {
+		q := &infos[i]
+		if q.Disabled == nil {
+			continue
+		}
+		if !begun {
+			_ = printf(cmd.OutOrStdout(), "\n")
+			begun = true
+		}
+		if err := printf(cmd.OutOrStdout(), "%s\n", visible(q.Name+": "+statusText(q))); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// show prints everything about one queue on one screen.
+func (g queueCommands) show() *cobra.Command {
+	return &cobra.Command{
+		Use:   "show QUEUE",
+		Short: "Show a queue's status, counts, readers, locks, settings and transmission queue",
+		Args:  exactly("QUEUE"),
+		RunE: g.conn.action(func(cmd *cobra.Command, c *connection, args []string) error {
+			q, err := c.admin.Queue(cmd.Context(), args[0])
+			if err != nil {
+				return err
+			}
+			serving, err := servingHosts(cmd.Context(), c)
+			if err != nil {
+				return err
+			}
+			j := api.NewQueue(&q)
+			j.QueueState = api.NewQueueState(&q, serving)
+			j.CreatedTime, j.UpdatedTime = api.Time(q.Created), api.Time(q.Updated)
+			if q.MaxSize > 0 {
+				j.QuotaBytes = &q.QuotaBytes
+			}
+			if q.Subscription != nil && q.Subscription.DropFailures {
+				j.FilterErrors = &q.FilterErrors
+			}
+			if q.DetectDuplicates {
+				j.Dropped = &q.Duplicates
+			}
+			return g.out.object(cmd, j, queueDetail(&q, serving)...)
+		}),
+	}
+}
+
+// servingHosts names the hosts that have a plugin for each queue, or for the
+// dead letters of one, by its path.
+func servingHosts(ctx context.Context, c *connection) (map[string][]string, error) {
+	reports, err := c.hosts.ListHosts(ctx)
+	if err != nil {
+		return nil, err
+	}
+	serving := map[string][]string{}
+	for queue, monitors := range byQueue(reports) {
+		for i := range monitors {
+			serving[queue] = append(serving[queue], monitors[i].host)
+		}
+	}
+	return serving, nil
+}
+
+// statusText says what a status means, since when it is so, why, and what ends it.
+func statusText(q *broker.QueueInfo) string {
+	text, d := string(q.Status), q.Disabled
+	if d == nil {
+		return text
+	}
+	if !d.Since.IsZero() {
+		text += " since " + cell(d.Since)
+	}
+	switch {
+	case d.Reason == broker.DisabledByPoison && d.Together:
+		text += fmt.Sprintf(": %s in a row on the queue, the last of message %d: %s", english.Plural(d.Failures, "failed attempt"), d.SequenceNumber, preview([]byte(d.LastError)))
+	case d.Reason == broker.DisabledByPoison:
+		text += fmt.Sprintf(": message %d failed %s in a row, last: %s", d.SequenceNumber, times(d.Failures), preview([]byte(d.LastError)))
+	case d.Client != "":
+		text += " by " + d.Client
+	}
+	return text + "; parley queue enable " + q.Name
+}
+
+// times is how often something happened.
+func times(n int) string {
+	if n == 1 {
+		return "once"
+	}
+	return fmt.Sprintf("%d times", n)
+}
+
+// age is how long the oldest message has been there.
+func age(q *broker.QueueInfo) string {
+	if q.Oldest.IsZero() {
+		return ""
+	}
+	return roughly(q.At.Sub(q.Oldest))
+}
+
+// roughly is a duration in its two greatest units, as 3d4h or 12m5s.
+func roughly(d time.Duration) string {
+	s := max(0, int64(d/time.Second))
+	switch {
+	case s < 60:
+		return fmt.Sprintf("%ds", s)
+	case s < 3600:
+		return fmt.Sprintf("%dm%ds", s/60, s%60)
+	case s < 86400:
+		return fmt.Sprintf("%dh%dm", s/3600, s%3600/60)
+	}
+	return fmt.Sprintf("%dd%dh", s/86400, s%86400/3600)
+}
+
+// readersCell is how many readers are open, or why none is.
+func readersCell(q *broker.QueueInfo, hosts []string) string {
+	switch {
+	case q.Readers > 0:
+		return fmt.Sprint(q.Readers)
+	case len(hosts) > 0 && !q.Status.CanReceive():
+		return string(q.Status)
+	case len(hosts) > 0:
+		return "idle"
+	}
+	return "no host"
+}
+
+// readersText is readersCell with the hosts.
+func readersText(q *broker.QueueInfo, hosts []string) string {
+	served := "served by " + english.Plural(len(hosts), "host") + " (" + english.FirstFew(hosts) + ")"
+	switch {
+	case len(hosts) > 0 && !q.Status.CanReceive():
+		return "none while it is " + string(q.Status) + ", " + served
+	case q.Readers > 0 && len(hosts) > 0:
+		return fmt.Sprintf("%d, %s", q.Readers, served)
+	case q.Readers > 0:
+		return fmt.Sprint(q.Readers)
+	case len(hosts) > 0:
+		return "none open: idle, " + served
+	}
+	return "none: no host serves it"
+}
+
+// holderText says who has messages, since when, and when that ends.
+func holderText(h *broker.Holder) string {
+	text := api.HolderKind(h) + " " + h.Name
+	if !h.Since.IsZero() {
+		text += ", since " + cell(h.Since)
+	}
+	switch {
+	case h.Host:
+		return text + ", as long as it lives"
+	case !h.Until.IsZero():
+		return text + ", until " + cell(h.Until)
+	}
+	return text
+}
+
+// queueDetail is all of one queue, for people. serving are hosts by paths.
+func queueDetail(q *broker.QueueInfo, serving map[string][]string) []any {
+	n := q.Counts
+	limit := api.FirstFailureLimit(&q.QueueSettings)
+	pairs := append([]any{"name", q.Name, "status", statusText(q)}, blockedPairs(q)...)
+	if !q.Oldest.IsZero() {
+		pairs = append(pairs, "oldest message", age(q)+" old, enqueued "+cell(q.Oldest))
+	}
+	pairs = append(pairs, "readers", readersText(q, serving[q.Name]))
+	if hosts := serving[broker.FormatDeadLetterPath(q.Name)]; len(hosts) > 0 {
+		pairs = append(pairs, "dead letters", "handled by "+english.Plural(len(hosts), "host")+" ("+english.FirstFew(hosts)+")")
+	}
+	for i := range q.Holders {
+		h := &q.Holders[i]
+		pairs = append(pairs, "  "+english.Plural(h.Messages, "message")+" held by", holderText(h))
+	}
+	pairs = append(pairs,
+		"ready", n.Ready, "locked", n.Locked, "retrying", n.Retrying, "scheduled", n.Scheduled, "deferred", n.Deferred,
+		"dead-letter", n.DeadLetter, "in transmission", n.Transmission, "transfer dead-letter", n.TransferDeadLetter,
+		"retained", n.Retained, "total", n.Total, "bytes", q.Bytes, "entries lost", q.EntriesLost, "open conversations", q.Open, "ended conversations", q.Ended,
+		"services", strings.Join(q.Services, ", "),
+		"poison handling", api.OnOff(q.Poison.On)+" (off after "+english.Plural(q.Poison.Rollbacks, "rollback")+", counted per "+q.Poison.Scope+")",
+		"max delivery count", q.MaxDelivery, "acts first", limit.Rule+" at "+english.Plural(limit.At, "failure"),
+		"retry pause", q.Retry.Initial.String()+" to "+q.Retry.Max.String(),
+		"lock duration", q.LockDuration, "max message size", q.MaxMessageSize, "time to live", orForever(q.DefaultTTL), "dead letters are kept", keptFor(q.KeepDead),
+		"expired to dead-letter", api.OnOff(q.DeadLetterTTL), "on dead letter", q.OnDeadLetter, "auto end", api.OnOff(q.AutoEnd),
+		"durable", durableText(q.Durable), "forwards to", q.ForwardTo, "forwards dead letters to", q.ForwardDeadTo,
+		"retention", api.OnOff(q.Retention), "archive", api.OnOff(q.Archive),
+	)
+	for _, r := range q.DeadReasons {
+		pairs = append(pairs, "  dead-letter "+r.Reason, fmt.Sprintf("%d, %d ever", r.Now, r.Ever))
+	}
+	if q.MaxSize > 0 {
+		pairs = append(pairs, "max size", fmt.Sprintf("%d bytes, of which %d are used, dead letters included", q.MaxSize, q.QuotaBytes))
+	}
+	if q.MaxStateSize > 0 {
+		pairs = append(pairs, "max state size", q.MaxStateSize)
+	}
+	if q.ValidateMessages {
+		pairs = append(pairs, "validate messages", "on")
+	}
+	if q.ExpireSessions {
+		pairs = append(pairs, "expire whole sessions", "on")
+	}
+	if q.DetectDuplicates {
+		pairs = append(pairs, "duplicates", fmt.Sprintf("%d dropped; an id is known for %v after the first", q.Duplicates, q.DuplicateWindow))
+	}
+	pairs = append(pairs, rulePairs(q)...)
+	if q.Parked > 0 {
+		pairs = append(pairs, "parked", english.Plural(q.Parked, "group")+", until their dead letters are resubmitted or purged, or their conversations end")
+	}
+	for _, g := range q.ParkedFirst {
+		pairs = append(pairs, "  "+parkedName(&g), english.Plural(len(g.DeadLetters), "dead letter")+" "+numbers(g.DeadLetters)+", "+english.Plural(g.Waiting, "message")+" behind")
+	}
+	for _, t := range q.Transmit {
+		status := cmp.Or(t.Status, "not tried yet")
+		pairs = append(pairs, "waits for "+t.Target, english.Plural(t.Waiting, "message")+", "+status+", next try "+cell(t.NextTry))
+	}
+	return pairs
+}
+
+// waitsFor is what has to come before a message is handed out (again); "" when
+// a reader is all that it needs.
+func waitsFor(m *broker.Message) string {
+	switch {
+	case m.Status == broker.StatusLocked && m.Holder != nil:
+		return holderText(m.Holder)
+	case m.Holder != nil:
+		return "its group, held by " + m.Holder.Name
+	case m.Parked:
+		return "a dead letter that parks its group"
+	case m.ScheduledAt.IsZero():
+		return ""
+	case m.Status == broker.StatusRetrying:
+		return "its retry at " + cell(m.ScheduledAt)
+	}
+	return cell(m.ScheduledAt)
+}

@@ -1,0 +1,165 @@
+package cli
+
+import (
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"parley/broker"
+)
+
+// receive takes messages with lock tokens, as receivers do that are no host.
+func (g messageCommands) receive() *cobra.Command {
+	r := receiver{out: g.out}
+	cmd := &cobra.Command{
+		Use:   "receive PATH",
+		Short: "Receive messages from a queue or dead-letter queue",
+		Long: `Receive messages from a queue or dead-letter queue, print them, and settle them according to --settle.
+
+Messages are settled after the output is written. If it cannot be written, they are released without counting a
+delivery. Completed messages are printed in full, others as table rows; the JSON status is the one before settling.
+--mode receive-and-delete is the Service Bus name for --settle complete.
+
+With --settle none, messages stay locked: pass each lock token to parley settle before the lock expires.
+
+With --settle defer, messages can afterwards be received only by sequence number, with --seq (all or none). Abandoning
+such a message defers it again. parley peek shows deferred messages. A dialog message cannot be deferred and returns to
+the queue.`,
+		Args: exactly("PATH"),
+		PreRunE: func(cmd *cobra.Command, args []string) error {
+			r.path = args[0]
+			for _, flag := range []string{"max", "wait"} {
+				if len(r.seqs) > 0 && cmd.Flags().Changed(flag) {
+					return usage("--seq already selects the messages: remove --%s", flag)
+				}
+			}
+			return r.check()
+		},
+		RunE: g.conn.action(func(cmd *cobra.Command, c *connection, _ []string) error {
+			r.client = c
+			return r.run(cmd)
+		}),
+	}
+	f := cmd.Flags()
+	f.StringVar(&r.mode, "mode", modePeekLock, "peek-lock or receive-and-delete")
+	f.IntVar(&r.max, "max", 1, "maximum number of messages to receive")
+	f.Var(span{&r.wait}, "wait", "how long to wait for the first message (default: do not wait)")
+	f.StringVar(&r.verb, "settle", settleComplete, "how to settle them: complete, abandon, defer, dead-letter or none")
+	f.StringSliceVar(&r.seqs, "seq", nil, "receive these deferred messages, all or none (comma-separated sequence numbers)")
+	f.StringVar(&r.session, "session", "", "receive only from this session")
+	f.BoolVar(&r.next, "next-session", false, "receive from the next available session")
+	r.flags(cmd)
+	return cmd
+}
+
+// Values of --mode and --settle, and of the verb of the command settle.
+const (
+	modePeekLock     = "peek-lock"
+	modeDelete       = "receive-and-delete"
+	settleComplete   = "complete"
+	settleAbandon    = "abandon"
+	settleDefer      = "defer"
+	settleDeadLetter = "dead-letter"
+	settleNone       = "none"
+	settleRenew      = "renew"
+)
+
+// receiver is one run of receive.
+type receiver struct {
+	settling
+	out        *console
+	client     *connection
+	path, mode string
+	max        int
+	wait       time.Duration
+	seqs       []string
+	numbers    []int64 // of deferred messages; nil: any that wait
+	session    string  // "": any
+	next       bool    // any, but one
+}
+
+// check refuses what cannot be done before anything is taken.
+func (r *receiver) check() error {
+	if err := positive("--max", r.max); err != nil {
+		return err
+	}
+	if n := len(r.seqs); r.session != "" && r.next || n > 0 && (r.session != "" || r.next) {
+		return usage("--session, --next-session and --seq are mutually exclusive: give one")
+	}
+	if len(r.seqs) > 0 {
+		var err error
+		if r.numbers, err = sequences(r.seqs); err != nil {
+			return err
+		}
+	}
+	switch r.mode {
+	case modePeekLock:
+	case modeDelete:
+		if r.verb != settleComplete {
+			return usage("--mode receive-and-delete leaves nothing to settle: remove --settle")
+		}
+	default:
+		return usage("--mode must be peek-lock or receive-and-delete, got %q", r.mode)
+	}
+	if r.verb == settleNone {
+		if r.reason+r.description != "" || r.delay >= 0 || r.changes() {
+			return usage("--settle none does not settle: pass --reason, --description, --delay, --prop and --prop-remove to parley settle instead")
+		}
+		return nil
+	}
+	_, err := r.settlement(r.path)
+	return err
+}
+
+// run takes up to max messages, also several of one session, a call at a time
+// until there are no more. Those that are put back are taken in one call, since
+// another would bring the same ones again.
+func (r *receiver) run(cmd *cobra.Command) error {
+	p := r.out.messageRows(cmd, isDeadLetter(r.path))
+	s := broker.Settlement{}
+	if r.verb == settleNone {
+		p.withLocks()
+	} else {
+		var err error
+		if s, err = r.settlement(r.path); err != nil {
+			return err
+		}
+		p.settling(s.Verdict)
+	}
+	if r.numbers != nil {
+		taken, err := r.client.Receive(cmd.Context(), r.path, broker.ReceiveOptions{Numbers: r.numbers})
+		if err != nil {
+			return err
+		}
+		if err := r.client.showAndSettle(cmd.Context(), p, r.path, taken, s); err != nil {
+			return err
+		}
+		return p.end("")
+	}
+	wait := r.wait
+	for left := r.max; left > 0; wait = 0 {
+		n := left
+		if r.verb != settleAbandon {
+			n = min(left, receiveBatch)
+		}
+		taken, err := r.client.Receive(cmd.Context(), r.path, broker.ReceiveOptions{Max: n, Top: n, Wait: wait, Session: r.session, NextSession: r.next})
+		if err != nil {
+			return err
+		}
+		if err := r.client.showAndSettle(cmd.Context(), p, r.path, taken, s); err != nil {
+			return err
+		}
+		if r.next && len(taken) > 0 { // the others are to be of the same
+			r.session, r.next = taken[0].Unit.Messages[0].SessionID, false
+		}
+		left -= len(taken)
+		if len(taken) == 0 || r.verb == settleAbandon || r.verb == settleNone && len(taken) < n {
+			break
+		}
+	}
+	return p.end("no messages on " + r.path)
+}
+
+// receiveBatch is how many messages are taken and settled at once: what waits
+// to be printed does not wait long under its lock.
+const receiveBatch = 250

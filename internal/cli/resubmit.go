@@ -1,0 +1,117 @@
+package cli
+
+import (
+	"cmp"
+
+	"github.com/spf13/cobra"
+
+	"parley/api"
+	"parley/broker"
+	"parley/internal/english"
+)
+
+// resubmission is what deadletter resubmit was asked for.
+type resubmission struct {
+	out         *console
+	seqs        []int64 // by their numbers, or
+	choice      selection
+	all, dryRun bool
+	resume      string // name of a job; anyJob: the only one
+	rate        rate
+	sure        confirmation
+}
+
+// resubmit asks for several only: one alone is easily put right.
+func (g deadletterCommands) resubmit() *cobra.Command {
+	r := resubmission{out: g.out, sure: confirmation{out: g.out}}
+	cmd := &cobra.Command{
+		Use:   "resubmit PATH [SEQ... | --all | --group G | --where CONDITION | --since T | --until T | --resume] [--rate N/s] [--dry-run] [--yes]",
+		Short: "Resubmit dead letters to their queue",
+		Long: `Resubmit dead letters to the tail of their queue, each once. One that parks its conversation returns to its original
+position.
+
+Several sequence numbers require confirmation or --yes. Each is tried and reported, and the exit code is the highest of
+the results. The command is safe to repeat: an already resubmitted message is reported with its new number (exit code
+3), and the others are tried.
+
+--all and the filter flags select the dead letters that exist when the command starts, in sequence order. Only rejected
+ones are listed. If the command is interrupted or killed, --resume continues without duplicates. A queue that is OFF
+accepts nothing (exit code 3): enable it first.
+
+Transfer dead letters (PATH/$Transfer/$DeadLetterQueue) go to their original target queues. One that is rejected again
+stays and is listed.`,
+		Args:    cobra.ArbitraryArgs,
+		PreRunE: r.read,
+		RunE: g.conn.action(func(cmd *cobra.Command, c *connection, args []string) error {
+			if r.many() {
+				return r.run(cmd, c, args[0])
+			}
+			if len(r.seqs) > 1 {
+				if err := r.sure.ask("resubmits %s of %s", english.Plural(len(r.seqs), "dead letter"), args[0]); err != nil {
+					return err
+				}
+			}
+			return g.resubmitEach(cmd, c, args[0], r.seqs)
+		}),
+	}
+	f := cmd.Flags()
+	f.BoolVar(&r.all, "all", false, "resubmit all current dead letters")
+	r.choice.flags(g.out, cmd)
+	r.choice.groupFlag(cmd)
+	f.Var(&r.rate, "rate", "rate limit, such as 50/s (default: unlimited)")
+	f.BoolVar(&r.dryRun, "dry-run", false, "only print how many would be resubmitted")
+	f.StringVar(&r.resume, "resume", "", "resume an interrupted resubmit; use --resume=JOB if there are several")
+	f.Lookup("resume").NoOptDefVal = anyJob
+	r.sure.flag(cmd)
+	return cmd
+}
+
+// many reports whether a job is wanted, not single dead letters.
+func (r *resubmission) many() bool { return len(r.seqs) == 0 }
+
+// read refuses what cannot be meant together before anything is asked of the broker.
+func (r *resubmission) read(cmd *cobra.Command, args []string) (err error) {
+	chosen := r.all || r.choice.given()
+	switch {
+	case len(args) == 0 || len(args) == 1 && !chosen && r.resume == "":
+		return usage("name the path and at least one sequence number, or choose with --all, --group, --where, --since or --until: %s", cmd.UseLine())
+	case r.resume != "" && (chosen || r.dryRun || len(args) > 1):
+		return usage("--resume continues with the original selection: remove the other arguments, or start a new resubmit without --resume")
+	case len(args) > 1 && (chosen || r.dryRun || r.rate.n > 0):
+		return usage("sequence numbers cannot be combined with --all, --dry-run, --rate or filter flags")
+	case r.all && r.choice.given():
+		return usage("--all means every dead letter: remove it to use filter flags")
+	}
+	if err := r.choice.read(); err != nil {
+		return err
+	}
+	if r.seqs, err = sequences(args[1:]); err != nil || len(r.seqs) == 1 || r.dryRun || r.resume != "" {
+		return err
+	}
+	if r.many() {
+		return r.sure.possible("resubmits multiple dead letters")
+	}
+	return r.sure.possible("resubmits " + english.Plural(len(r.seqs), "dead letter"))
+}
+
+// resubmitEach tries each, with a line for each.
+func (g deadletterCommands) resubmitEach(cmd *cobra.Command, c *connection, path string, seqs []int64) error {
+	p := g.out.rows(cmd, "DEAD LETTER", "NEW SEQ", "MESSAGE ID", "ERROR")
+	t := tally{all: len(seqs), noun: "dead letter", verb: "resubmitted"}
+	err := c.dead.ResubmitEach(cmd.Context(), path, seqs, func(seq int64, r broker.Receipt, err error) {
+		t.note(err)
+		resubmitRow(g.out, p, seq, r, err)
+	})
+	writeErr := p.end("")
+	return cmp.Or(t.result(cmd.Context(), err), writeErr)
+}
+
+// resubmitRow says what became of one dead letter.
+func resubmitRow(out *console, p *printer, seq int64, r broker.Receipt, err error) {
+	row, text := api.Resubmitted{SequenceNumber: r.SequenceNumber, MessageID: r.MessageID, DeadLetter: seq}, ""
+	if err != nil {
+		why := out.newErrorJSON(err)
+		row.Error, text = &why, why.Message
+	}
+	p.row(row, seq, r.SequenceNumber, r.MessageID, text)
+}

@@ -1,0 +1,24 @@
+// Package english formats counts and lists for messages.
+package english
+
+import (
+	"fmt"
+	"strings"
+)
+
+// Plural returns n with its noun, such as "1 queue" or "2 queues".
+func Plural[N int | int64](n N, noun string) string {
+	if n == 1 {
+		return "1 " + noun
+	}
+	return fmt.Sprintf("%d %ss", n, noun)
+}
+
+// FirstFew joins the first five names, and marks that there are more.
+func FirstFew(names []string) string {
+	const few = 5
+	if len(names) > few {
+		return strings.Join(names[:few], ", ") + ", …"
+	}
+	return strings.Join(names, ", ")
+}

@@ -10,7 +10,7 @@ import (
 
 // peeker has plugins peek at queues through a connection that is made after
 // their modules are loaded.
-type peeker struct{ client atomic.Pointer[client] }
+type peeker struct{ client atomic.Pointer[connection] }
 
 // use has every call from now on go through c.
 func (p *peeker) use(c *connection) { p.client.Store(c) }

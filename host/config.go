@@ -46,6 +46,10 @@ type Config struct {
 	Waker broker.Waker
 	// Maintainer does the housekeeping; nil: this host does none.
 	Maintainer broker.Maintainer
+	// Hosts receives the host's heartbeat. Without it, operators do not see the host and an idle queue looks unused. Defaults to none.
+	Hosts broker.Hosts
+	// Report may add to each monitor of a heartbeat what the host does not know, such as a rejected version. Defaults to none.
+	Report func(*broker.MonitorReport)
 	// Plugins says what runs on which queue; at most one plugin a queue.
 	Plugins []PluginConfig
 	// Drain is how long Run lets running attempts finish after its context ended. Defaults to 30 s; <0: not at all.

@@ -11,6 +11,7 @@
 //	poller       looks at idle queues for lost wake-ups, every 5 s     one a host
 //	maintenance  has the broker do what is due, about once a second    one a host
 //	restorer     defines entities again that a flush took              one a host
+//	heartbeat    publishes the queue monitors, once a second           one a host
 //	reader       opens a broker.Reader, again after an error           up to two a queue, none while it is idle
 //	delivery     settles what finished and receives what comes next    the inside of a reader
 //	worker       runs the units of slots                               as few as keep up with a reader's slots

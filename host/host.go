@@ -25,6 +25,7 @@ type Host struct {
 	maintenance maintenance
 	restorer    restorer
 	spares      spares
+	heartbeat   heartbeat
 	opening     chan struct{} // holds one for each reader that is being opened
 	ran         atomic.Bool
 	started     atomic.Bool // the contexts below are set, so readers may start
@@ -48,6 +49,7 @@ func New(cfg Config) (*Host, error) {
 	h.poller.init(h)
 	h.maintenance.init(h)
 	h.restorer.init(h)
+	h.heartbeat.init(h)
 	h.spares.wanted = make(chan *monitor, maxSpareRequests)
 	for i := range cfg.Plugins {
 		m := newMonitor(h, &cfg.Plugins[i])
@@ -72,6 +74,7 @@ func (h *Host) Run(ctx context.Context) error {
 	h.receiving, h.calls, h.guests = ctx, calls, guests
 	h.started.Store(true)
 	h.warnUnread()
+	defer h.heartbeat.start(ctx)()
 	h.tasks.start(func() { h.listen(ctx) })
 	h.tasks.start(func() { h.poller.run(ctx) })
 	h.tasks.start(func() { h.maintenance.run(ctx) })

@@ -57,6 +57,18 @@ type TraceContext interface {
 	Traceparent() string
 }
 
+// ContextCarrier is implemented by a TraceContext that can put its span into a context.Context, for handlers written in Go.
+type ContextCarrier interface {
+	// Context returns ctx with the attempt's span and the baggage of its messages.
+	Context(ctx context.Context) context.Context
+}
+
+// LateSpanIDs is implemented by a TraceContext whose child spans may get their ids only after the attempt.
+type LateSpanIDs interface {
+	// AssignsSpanIDs reports whether they do. An outbound call then names the attempt's span as its parent.
+	AssignsSpanIDs() bool
+}
+
 // Traceparent is a TraceContext that is known already, such as one that must outlive its attempt.
 type Traceparent string
 

@@ -206,7 +206,7 @@ func (c *clock) nextSlice() {
 	c.counter.Set(uint64(n))
 	c.resumed = c.shareProcessor(now)
 	if c.givesWay() {
-		runtime.Gosched()
+		yield()
 		c.resumed = mono()
 	}
 }

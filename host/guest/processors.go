@@ -1,17 +1,20 @@
 package guest
 
 import (
+	"os"
 	"runtime"
 	"sync"
+	"sync/atomic"
 	"time"
 )
 
-// Guests that run for long share all processors of the Go runtime but one. Go's scheduler looks at the network when a processor has nothing else
-// to do, and every 10 ms otherwise. If spinning guests held every processor, each answer of the broker would reach everybody that late.
+// Long-running guests take turns on the processors of the Go runtime. Go's scheduler polls the network when a processor has nothing else to do, and
+// every 10 ms otherwise, so guests that spin on every processor would delay each reply of the broker by that much. There are two remedies:
 //
-// So a host sets GOMAXPROCS to one more than it has cores (cmd/runtime does). Guests then get all cores, and the system's scheduler shares these with
-// whoever wakes up. A guest must not call sched_yield to speed that up: Linux takes the rest of its time slice each time, so it starves beside any
-// busy process.
+//   - By default, guests that occupy every processor yield through the network poller at each checkpoint (see yield).
+//   - After [ReserveProcessor], one processor stays free and the system's scheduler shares the cores with whoever wakes up.
+//
+// A guest must not call sched_yield to speed that up: Linux takes the rest of its time slice each time, so it starves beside any busy process.
 const (
 	// shortRun is how long a guest runs before it needs a processor of its own. Most have ended by then.
 	shortRun = int64(2 * time.Millisecond)
@@ -19,9 +22,20 @@ const (
 	processorShare = int64(5 * time.Millisecond)
 )
 
+// reserved is 1 after ReserveProcessor.
+var reserved atomic.Int32
+
+// ReserveProcessor keeps one of Go's processors free of long-running guests, and raises GOMAXPROCS by one unless the environment sets it. That saves
+// busy guests a few system calls per checkpoint. It affects the whole process, so only a main package should call it, and guests do not need it.
+func ReserveProcessor() {
+	if reserved.Swap(1) == 0 && os.Getenv("GOMAXPROCS") == "" {
+		runtime.GOMAXPROCS(runtime.GOMAXPROCS(0) + 1)
+	}
+}
+
 // processors is a semaphore that serves guests in the order in which they asked.
 type processors struct {
-	half bool // it gives out half of them, not all but one
+	half bool // it gives out only half of them
 
 	mu      sync.Mutex
 	used    int             // protected by mu
@@ -45,7 +59,7 @@ func (p *processors) most() int {
 	if p.half {
 		return max(1, runtime.GOMAXPROCS(0)/2)
 	}
-	return max(1, runtime.GOMAXPROCS(0)-1)
+	return max(1, runtime.GOMAXPROCS(0)-int(reserved.Load()))
 }
 
 // acquire waits for a processor.

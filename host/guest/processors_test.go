@@ -10,11 +10,11 @@ import (
 	"parley/internal/redistest"
 )
 
-// TestTurnsAreForAllProcessorsButOne: as many are out at once, and who waits gets one in the order of waiting.
-func TestTurnsAreForAllProcessorsButOne(t *testing.T) {
+// TestGuestsUseEveryProcessor checks that they need no spare one, and that waiting guests are served in order.
+func TestGuestsUseEveryProcessor(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var all processors
-		most := max(1, runtime.GOMAXPROCS(0)-1)
+		most := runtime.GOMAXPROCS(0)
 		for range most {
 			all.acquire()
 		}
@@ -106,7 +106,7 @@ func TestAGuestTakesATurnWhenItRunsForLong(t *testing.T) {
 
 // TestALongTurnGoesToWhoWaits, and comes back when that one is done.
 func TestALongTurnGoesToWhoWaits(t *testing.T) {
-	for range max(1, runtime.GOMAXPROCS(0)-1) - 1 { // all turns but one
+	for range allProcessors.most() - 1 { // all turns but one
 		allProcessors.acquire()
 		defer allProcessors.release()
 	}

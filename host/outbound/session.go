@@ -102,8 +102,10 @@ var traceparentForm = regexp.MustCompile(`^00-[0-9a-f]{32}-[0-9a-f]{16}-[0-9a-f]
 func (s *Session) propagateTrace(req *host.HTTPRequest, span *host.HTTPCall) {
 	parent := s.inv.Traceparent()
 	if parts := strings.Split(parent, "-"); len(parts) == 4 {
-		binary.BigEndian.PutUint64(span.SpanID[:], rand.Uint64()|1)
-		parts[2] = hex.EncodeToString(span.SpanID[:])
+		if late, ok := s.inv.Trace.(host.LateSpanIDs); !ok || !late.AssignsSpanIDs() {
+			binary.BigEndian.PutUint64(span.SpanID[:], rand.Uint64()|1)
+			parts[2] = hex.EncodeToString(span.SpanID[:])
+		}
 		req.Header.Set("Traceparent", strings.Join(parts, "-"))
 	} else if parent = s.inv.Unit.Messages[0].Properties["traceparent"]; req.Header.Get("Traceparent") == "" && traceparentForm.MatchString(parent) {
 		req.Header.Set("Traceparent", parent)

@@ -31,6 +31,7 @@ var layers = append([]layer{
 	{"broker/redisbroker", append(brokerParts(), redisPackages()...), "an implementation knows the broker, never who uses it"},
 	{"host", []string{"broker"}, "activation and delivery know no Redis and no wasm"},
 	{"host/guest", []string{"broker", "host", "host/guest/meter", "host/guest/projection", "host/outbound", "sdk"}, "a runner of plugins is given to the host; the ABI is shared with the SDK"},
+	{"host/native", []string{"broker", "broker/sbxml", "host", "host/guest/projection", "sdk"}, "a runner of Go functions; it links no WebAssembly runtime"},
 	{"host/outbound", []string{"broker", "host"}, "every kind of runner makes its HTTP calls by the same rules"},
 	{"host/push", []string{"broker", "host", "host/outbound"}, "a runner without WebAssembly"},
 	{"host/rollout", []string{"broker", "host", "host/outbound"}, "it shares work between runners, whatever they run and whoever adds up what it counts"},

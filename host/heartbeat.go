@@ -1,0 +1,138 @@
+package host
+
+import (
+	"context"
+	"log/slog"
+	"sync"
+	"time"
+
+	"parley/broker"
+)
+
+// HeartbeatInterval is how often a host with Config.Hosts publishes the monitors that changed.
+const HeartbeatInterval = time.Second
+
+const (
+	heartbeatKeepAlive = 5 * time.Second // longest silence when nothing changes
+	heartbeatResync    = time.Minute     // all monitors are sent again, in case Redis lost them
+	heartbeatTTL       = 15 * time.Second
+)
+
+// heartbeat publishes the host's queue monitors, which is how operators and the in-use guards know that it exists.
+type heartbeat struct {
+	h         *Host
+	requested chan struct{} // holds one
+
+	mu         sync.Mutex                      // guards the fields below
+	published  map[string]broker.MonitorReport // by queue
+	lastResync time.Time
+	lastSent   time.Time
+	failing    bool // the last attempt failed and was logged
+}
+
+func (b *heartbeat) init(h *Host) { b.h, b.requested = h, make(chan struct{}, 1) }
+
+// Heartbeat publishes the host's monitors and waits for the broker. Call it before Run if the host must be listed as soon as it reports ready.
+// A failure is logged, and Run retries. Without Config.Hosts it does nothing.
+func (h *Host) Heartbeat(ctx context.Context) {
+	if h.cfg.Hosts != nil {
+		h.heartbeat.publish(ctx, time.Now())
+	}
+}
+
+// RequestHeartbeat has a running host publish its changes now instead of at the next interval. It never blocks.
+func (h *Host) RequestHeartbeat() {
+	select {
+	case h.heartbeat.requested <- struct{}{}:
+	default:
+	}
+}
+
+// start publishes until stop is called, which also unregisters the host. It outlives ctx because a draining host still holds messages.
+func (b *heartbeat) start(ctx context.Context) (stop func()) {
+	cfg := &b.h.cfg
+	if cfg.Hosts == nil {
+		return func() {}
+	}
+	ctx, cancel := context.WithCancel(context.WithoutCancel(ctx))
+	var loop sync.WaitGroup
+	loop.Go(func() { b.run(ctx) })
+	return func() {
+		cancel()
+		loop.Wait()
+		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), settleLimit)
+		defer cancel()
+		_ = cfg.Hosts.ForgetHost(ctx, cfg.Name) // the entry expires if this fails
+	}
+}
+
+func (b *heartbeat) run(ctx context.Context) {
+	tick := time.NewTicker(HeartbeatInterval)
+	defer tick.Stop()
+	for {
+		b.publish(ctx, time.Now())
+		select {
+		case <-tick.C:
+		case <-b.requested:
+		case <-ctx.Done():
+			return
+		}
+	}
+}
+
+// publish sends the monitors that changed since the last call.
+func (b *heartbeat) publish(ctx context.Context, now time.Time) {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	cfg := &b.h.cfg
+	resync := now.Sub(b.lastResync) >= heartbeatResync
+	r := broker.HostReport{Name: cfg.Name}
+	for _, info := range b.h.Monitors() {
+		m := newMonitorReport(&info)
+		if cfg.Report != nil {
+			cfg.Report(&m)
+		}
+		m.RecessEnds, m.LastActivated, m.LastEmpty = asStored(m.RecessEnds), asStored(m.LastActivated), asStored(m.LastEmpty)
+		if before, known := b.published[m.Queue]; resync || !known || before != m {
+			r.Monitors = append(r.Monitors, m)
+		}
+	}
+	if len(r.Monitors) == 0 && now.Sub(b.lastSent) < heartbeatKeepAlive {
+		return
+	}
+	if err := cfg.Hosts.PublishHost(ctx, r, heartbeatTTL); err != nil {
+		if !b.failing && ctx.Err() == nil {
+			cfg.Log.Warn("failed to publish the queue monitors", slog.Any("error", err))
+		}
+		b.failing, b.lastResync = true, time.Time{}
+		return
+	}
+	if resync {
+		b.published, b.lastResync = make(map[string]broker.MonitorReport, len(r.Monitors)), now
+	}
+	for _, m := range r.Monitors {
+		b.published[m.Queue] = m
+	}
+	b.failing, b.lastSent = false, now
+}
+
+func newMonitorReport(i *MonitorInfo) broker.MonitorReport {
+	s := i.Settled
+	return broker.MonitorReport{
+		Queue: i.Queue, Plugin: i.Plugin, Digest: i.Digest, State: string(i.State), Off: i.Off, Paused: i.Paused, MaxReaders: i.MaxReaders,
+		Readers: i.Readers, Slots: i.Slots, Running: i.Running, Waiting: i.Waiting,
+		ReadersStarted: i.ReadersStarted, ReadersStopped: i.ReadersStopped, LimitReached: i.LimitReached, Errors: i.Errors,
+		LeaseLosses: i.LeaseLosses, Units: i.Units, Committed: s[broker.Committed],
+		RolledBack:   s[broker.RolledBack] + s[broker.QueueTurned] + s[broker.Refused],
+		DeadLettered: s[broker.DeadLettered], Lost: s[broker.Lost], Postponed: s[broker.Postponed],
+		Recess: i.Fault, RecessEnds: i.RetryAt, LastError: i.LastError, LastActivated: i.LastActivated, LastEmpty: i.LastEmpty,
+	}
+}
+
+// asStored truncates t to the stored precision, so that an unchanged report compares equal.
+func asStored(t time.Time) time.Time {
+	if t.IsZero() {
+		return t
+	}
+	return t.UTC().Truncate(time.Second)
+}

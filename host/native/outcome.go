@@ -1,0 +1,81 @@
+package native
+
+import (
+	"errors"
+	"fmt"
+	"log/slog"
+	"strings"
+	"time"
+
+	"parley/broker"
+	"parley/host"
+)
+
+// crash is a panic or a runtime.Goexit in the handler.
+type crash struct{ text, stack string }
+
+func (c *crash) Error() string { return c.text }
+
+// handlerError is what a handler's error asks for.
+type handlerError struct {
+	text      string
+	dead      *deadLetter
+	postponed bool
+	pause     time.Duration // <0: the queue's backoff
+}
+
+func (e *handlerError) Error() string { return e.text }
+
+func classify(err error) *handlerError {
+	e := &handlerError{text: err.Error(), pause: -1}
+	e.dead, _ = errors.AsType[*deadLetter](err)
+	if retry, ok := errors.AsType[*retryAfter](err); ok {
+		e.pause = retry.pause
+	}
+	if p, ok := errors.AsType[*postponement](err); ok {
+		e.postponed, e.pause = true, p.pause
+	}
+	return e
+}
+
+// fail settles an attempt that does not commit. res starts as a release. err is nil if only staging failed.
+func (r *Runner) fail(res *host.Result, a *attempt, err error, interrupted, timedOut bool) {
+	s := &res.Settlement
+	rollback := func(reason, text string) {
+		s.Verdict, s.FailReason, s.FailText, s.Pause = broker.VerdictRollback, reason, truncate(text), -1
+	}
+	asked, _ := err.(*handlerError)
+	crashed, _ := err.(*crash)
+	switch {
+	case errors.Is(a.failure, host.ErrNoAnswer) && !interrupted: // not the message's fault, whatever the handler made of it
+		res.Fault = a.failure
+	case errors.Is(a.failure, ErrEffectLimit):
+		rollback(broker.ReasonEffectLimit, a.failure.Error())
+	case asked != nil && asked.dead != nil && !interrupted:
+		s.Verdict, s.Reason, s.Description = broker.VerdictDeadLetter, truncate(asked.dead.reason), truncate(asked.dead.description)
+	case interrupted:
+	case crashed != nil:
+		res.Trap = truncate(crashed.text + "\n" + crashed.stack)
+		rollback(broker.ReasonHandlerError, crashed.text)
+		a.messages[0].Logger().Error("a handler crashed; its attempt is rolled back", slog.String("error", s.FailText), slog.String("stack", crashed.stack))
+	case asked != nil && asked.postponed:
+		rollback(broker.ReasonRemoteUnavailable, asked.text)
+		s.Verdict, s.Pause = broker.VerdictPostpone, asked.pause
+	case timedOut || asked == nil:
+		text := fmt.Sprintf("timed out after %v", r.opts.Timeout)
+		if err != nil {
+			text += ": " + err.Error()
+		}
+		rollback(broker.ReasonDeadlineExceeded, text)
+	default:
+		rollback(broker.ReasonHandlerError, asked.text)
+		s.Pause = asked.pause
+	}
+}
+
+// maxText bounds the texts that an attempt passes to logs and spans. The broker stores less.
+const maxText = 16 << 10
+
+func truncate(text string) string {
+	return strings.ToValidUTF8(text[:min(len(text), maxText)], "\uFFFD")
+}

@@ -26,8 +26,9 @@ type attempt struct {
 	links     []trace.SpanContext // producers
 	previous  trace.SpanContext   // the attempt before; not valid for the first
 	context   trace.SpanContext
-	baggage   string   // passed on to what the handler sends; "" when there is none, or its messages differ in it
-	malformed []string // context of its messages that is none
+	live      trace.Span // of Options.TracerProvider; nil without one
+	baggage   string     // passed on to what the handler sends; "" when there is none, or its messages differ in it
+	malformed []string   // context of its messages that is none
 	start     time.Time
 	ended     time.Time // of the handler; zero when it never ran to an end
 	result    host.Result
@@ -85,7 +86,8 @@ type send struct {
 	kind    string // broker.StepEnd or StepTimer; "" of a message
 	to      peer
 	id      trace.SpanID
-	message string // its id, "" when the client will make one
+	live    trace.Span // of Options.TracerProvider; it is ended only if the attempt commits
+	message string     // its id, "" when the client will make one
 }
 
 // spare holds attempts that are over, to be used again: they are large, and a host makes a hundred thousand a second.
@@ -162,6 +164,10 @@ func (at *attempt) addProducer(sc trace.SpanContext) {
 
 // place finds the attempt's own context, its parent and the attempt before.
 func (at *attempt) place() {
+	if at.t.tracer != nil {
+		at.placeLive()
+		return
+	}
 	at.parent, at.context = at.parentOf(at.number), at.contextOf(at.number)
 	at.traced = at.context.IsSampled()
 	if at.number > 1 {
@@ -238,6 +244,10 @@ func (at *attempt) injectInto(u *broker.Unit, effects []broker.Effect) {
 			continue
 		}
 		s := send{kind: kind, id: childID(at.context, i), message: e.Message.MessageID}
+		if at.live != nil {
+			s.live = at.t.startLive(at.context, s.operation(), trace.SpanKindProducer, at.ended)
+			s.id = s.live.SpanContext().SpanID()
+		}
 		sc := contextOf(ids{at.context.TraceID(), s.id}, at.context.TraceFlags(), at.context.TraceState())
 		e.Message.Properties = inject(e.Message.Properties, sc, at.baggage)
 		if at.traced {

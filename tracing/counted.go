@@ -16,14 +16,28 @@ import (
 // collects: counted is one of its producers.
 type counted struct {
 	start                             time.Time
-	attempts, fuel, losses            family[*atomic.Int64]
+	attempts, fuel, losses            family[*counter]
 	process, handler, settle, scripts family[*histogram]
+}
+
+// counter is one series of a sum.
+type counter struct {
+	atomic.Int64
+	mirror func(int64) // adds to Options.MeterProvider too; nil without one
+}
+
+// Add adds n.
+func (c *counter) Add(n int64) {
+	c.Int64.Add(n)
+	if c.mirror != nil && n != 0 {
+		c.mirror(n)
+	}
 }
 
 // family is a metric with its series.
 type family[T any] struct {
 	name, what string
-	create     func() T
+	create     func(attribute.Set) T
 
 	mu  sync.Mutex // guards all
 	all map[attribute.Distinct]series[T]
@@ -42,13 +56,13 @@ func (f *family[T]) of(attributes ...attribute.KeyValue) T {
 	defer f.mu.Unlock()
 	s, ok := f.all[set.Equivalent()]
 	if !ok {
-		s = series[T]{set, f.create()}
+		s = series[T]{set, f.create(set)}
 		f.all[set.Equivalent()] = s
 	}
 	return s.value
 }
 
-func newFamily[T any](name, what string, create func() T) family[T] {
+func newFamily[T any](name, what string, create func(attribute.Set) T) family[T] {
 	return family[T]{name: name, what: what, create: create, all: map[attribute.Distinct]series[T]{}}
 }
 
@@ -59,8 +73,8 @@ var (
 )
 
 func newCounted() *counted {
-	number := func() *atomic.Int64 { return new(atomic.Int64) }
-	usual := func() *histogram { return newHistogram(durations) }
+	number := func(attribute.Set) *counter { return new(counter) }
+	usual := func(attribute.Set) *histogram { return newHistogram(durations) }
 	return &counted{
 		start:    time.Now(),
 		attempts: newFamily(metricNames.Attempts, "Delivery attempts that have ended, by outcome and reason", number),
@@ -70,24 +84,32 @@ func newCounted() *counted {
 		handler:  newFamily(metricNames.HandlerDuration, "Duration of handlers", usual),
 		settle:   newFamily(metricNames.SettleDuration, "Duration of the calls that settled attempts", usual),
 		scripts: newFamily(metricNames.ScriptDuration, "Duration of the calls of the broker's scripts, network included",
-			func() *histogram { return newHistogram(scriptDurations) }),
+			func(attribute.Set) *histogram { return newHistogram(scriptDurations) }),
 	}
+}
+
+func (c *counted) counters() []*family[*counter] {
+	return []*family[*counter]{&c.attempts, &c.fuel, &c.losses}
+}
+
+func (c *counted) histograms() []*family[*histogram] {
+	return []*family[*histogram]{&c.process, &c.handler, &c.settle, &c.scripts}
 }
 
 // Produce implements metric.Producer of the SDK.
 func (c *counted) Produce(context.Context) ([]metricdata.ScopeMetrics, error) {
 	now := time.Now()
 	all := metricdata.ScopeMetrics{Scope: instrumentation.Scope{Name: scope}}
-	for _, f := range []*family[*atomic.Int64]{&c.attempts, &c.fuel, &c.losses} {
+	for _, f := range c.counters() {
 		sum := metricdata.Sum[int64]{Temporality: metricdata.CumulativeTemporality, IsMonotonic: true}
-		f.each(func(set attribute.Set, n *atomic.Int64) {
+		f.each(func(set attribute.Set, n *counter) {
 			sum.DataPoints = append(sum.DataPoints, metricdata.DataPoint[int64]{Attributes: set, StartTime: c.start, Time: now, Value: n.Load()})
 		})
 		if len(sum.DataPoints) > 0 {
 			all.Metrics = append(all.Metrics, metricdata.Metrics{Name: f.name, Description: f.what, Data: sum})
 		}
 	}
-	for _, f := range []*family[*histogram]{&c.process, &c.handler, &c.settle, &c.scripts} {
+	for _, f := range c.histograms() {
 		h := metricdata.Histogram[float64]{Temporality: metricdata.CumulativeTemporality}
 		f.each(func(set attribute.Set, x *histogram) { h.DataPoints = append(h.DataPoints, x.point(set, c.start, now)) })
 		if len(h.DataPoints) > 0 {

@@ -26,11 +26,11 @@ func (at *attempt) emit() {
 		return // it is kept as a step only
 	}
 	own := at.context
-	if c := at.settled.Consequence; c == broker.Released || c == broker.Lost || at.uncertain {
+	if c := at.settled.Consequence; at.live == nil && (c == broker.Released || c == broker.Lost || at.uncertain) {
 		own = own.WithSpanID(randomIDs().span) // the counted attempt of the same number has the derived one, whichever host makes its span
 	}
 	s := &span{
-		t: at.t, name: clean("process " + at.queue), kind: trace.SpanKindConsumer, context: own, parent: at.parent, start: at.start, end: at.end(),
+		t: at.t, live: at.live, name: clean("process " + at.queue), kind: trace.SpanKindConsumer, context: own, parent: at.parent, start: at.start, end: at.end(),
 		attributes: at.attributes(), links: at.linkList(),
 	}
 	within := at.addLogs(s)
@@ -200,7 +200,7 @@ func (at *attempt) emitSettle(s *span) {
 		return
 	}
 	for _, sent := range at.sends {
-		s.below(sent.to.spanName(sent.operation()), trace.SpanKindProducer, sent.id, start, end, sent.attributes()...).export()
+		s.child(sent.live, sent.to.spanName(sent.operation()), trace.SpanKindProducer, sent.id, start, end, sent.attributes()...).export()
 	}
 }
 

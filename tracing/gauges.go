@@ -73,8 +73,17 @@ func (t *Telemetry) observe(meter metric.Meter, m *metrics) error {
 	g := &gauges{t: t, m: m, hostGauges: makeHostGauges(k), queueGauges: makeQueueGauges(k), storeGauges: makeStoreGauges(k)}
 	g.dropped = k.counter(metricNames.Dropped, "Attempts and spans that were not exported")
 	g.build = k.gauge(metricNames.Build, "1, and the version that runs")
-	_, err := meter.RegisterCallback(g.read, k.all...)
+	err := t.register(meter, g.read, k.all...)
 	return errors.Join(append(k.errs, err)...)
+}
+
+// register registers a callback until Shutdown, because a caller's meter outlives t.
+func (t *Telemetry) register(meter metric.Meter, read metric.Callback, instruments ...metric.Observable) error {
+	r, err := meter.RegisterCallback(read, instruments...)
+	if err == nil {
+		t.callbacks = append(t.callbacks, r)
+	}
+	return err
 }
 
 func makeHostGauges(k *maker) hostGauges {

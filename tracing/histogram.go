@@ -16,6 +16,8 @@ type histogram struct {
 	counts    []atomic.Uint64            // of each bucket; the last one has no bound
 	exemplars []atomic.Pointer[exemplar] // of each bucket, nil for none
 	sum       atomic.Int64               // in nanoseconds
+
+	mirror func(time.Duration, trace.SpanContext) // records in Options.MeterProvider too; nil without one
 }
 
 // exemplar leads from a bucket to the trace of an attempt in it.
@@ -38,6 +40,9 @@ func (h *histogram) record(d time.Duration, span trace.SpanContext, at time.Time
 	i := sort.SearchFloat64s(h.bounds, d.Seconds())
 	h.counts[i].Add(1)
 	h.sum.Add(int64(d))
+	if h.mirror != nil {
+		h.mirror(d, span)
+	}
 	if !span.IsValid() {
 		return
 	}

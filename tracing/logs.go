@@ -33,6 +33,10 @@ type logs struct {
 }
 
 func (t *Telemetry) setupLogs(ctx context.Context, e *endpoint, res *resource.Resource) (err error) {
+	if provider := t.opt.LoggerProvider; provider != nil {
+		t.logs = &logs{t: t, logger: provider.Logger(scope)}
+		return nil
+	}
 	if e == nil {
 		return nil
 	}
@@ -95,6 +99,9 @@ func (l *logs) export(life context.Context, records []sdklog.Record) {
 
 // end exports the records that wait, as long as ctx lasts.
 func (l *logs) end(ctx context.Context) error {
+	if l.exporter == nil {
+		return nil // the provider is the caller's
+	}
 	close(l.pipe.stop)
 	select {
 	case <-l.pipe.ended:

@@ -2,8 +2,8 @@ package tracing
 
 import (
 	"context"
+	"errors"
 	"sync"
-	"sync/atomic"
 	"time"
 
 	"go.opentelemetry.io/otel/attribute"
@@ -30,14 +30,20 @@ type attemptKey struct{ queue, plugin, outcome, reason string }
 
 // attemptSeries are those that attempts of one attemptKey add to.
 type attemptSeries struct {
-	attempts, fuel           *atomic.Int64
+	attempts, fuel           *counter
 	process, handler, settle *histogram
 }
 
 func (t *Telemetry) setupMetrics(ctx context.Context, e *endpoint, res *resource.Resource) error {
 	m := &metrics{counted: newCounted()}
 	var readers []sdkmetric.Option
-	if e != nil {
+	if provider := t.opt.MeterProvider; provider != nil {
+		meter := provider.Meter(scope)
+		if err := errors.Join(m.mirror(meter), t.observe(meter, m)); err != nil {
+			return err
+		}
+		t.metrics = m
+	} else if e != nil {
 		exp, err := e.metricExporter(ctx)
 		if err != nil {
 			return err

@@ -9,7 +9,10 @@ import (
 	"net/url"
 	"time"
 
+	"go.opentelemetry.io/otel/log"
+	"go.opentelemetry.io/otel/metric"
 	sdktrace "go.opentelemetry.io/otel/sdk/trace"
+	"go.opentelemetry.io/otel/trace"
 
 	"parley/broker"
 )
@@ -68,6 +71,16 @@ type Options struct {
 	Version string
 	// Log gets trouble of exporters, at most a line a minute. Defaults to slog.Default().
 	Log *slog.Logger
+
+	// TracerProvider gets the spans instead of OTLP and Exporter, and decides on sampling. The caller shuts it down, after Telemetry.Shutdown.
+	TracerProvider trace.TracerProvider
+	// MeterProvider gets the metrics instead of OTLP. The Prometheus endpoint is not affected.
+	MeterProvider metric.MeterProvider
+	// LoggerProvider gets the records of a LogHandler instead of OTLP.
+	LoggerProvider log.LoggerProvider
+	// GlobalErrorHandler replaces OpenTelemetry's process-wide logger and error handler, which write to standard error and may quote credentials, with
+	// ones that write to Log. Only a main package should set it.
+	GlobalErrorHandler bool
 }
 
 func (o Options) withDefaults() Options {

@@ -1,6 +1,7 @@
 package tracing
 
 import (
+	"context"
 	"time"
 
 	"go.opentelemetry.io/otel/trace"
@@ -18,6 +19,7 @@ type Production struct {
 	parent  trace.SpanContext
 	baggage string // of whoever started this process
 	ids     ids
+	live    trace.Span // of Options.TracerProvider; nil without one
 	start   time.Time
 	end     time.Time
 	receipt broker.Receipt
@@ -28,19 +30,29 @@ type Production struct {
 // span which End makes. A context that m carries already, from whoever caused it, becomes its parent. Without an exporter
 // m stays as it is.
 func (t *Telemetry) Produce(to string, m *broker.Outgoing) *Production {
+	return t.produce(context.Background(), to, m)
+}
+
+// produce is Produce with the span and baggage of ctx as the parent of a message that carries none.
+func (t *Telemetry) produce(ctx context.Context, to string, m *broker.Outgoing) *Production {
 	if !t.traces {
 		return nil
 	}
 	p := &Production{t: t, to: peer{destination: to}, message: m.MessageID, ids: randomIDs(), start: time.Now()}
 	c := carriedBy(m.Properties)
 	if c.parent == "" {
-		c = t.ambient()
+		if c = carriedByContext(ctx); c.parent == "" {
+			c = t.ambient()
+		}
 		if properBaggage(c.baggage) {
 			p.baggage = c.baggage
 		}
 	}
 	if p.parent = c.context(); p.parent.IsValid() {
 		p.ids.trace = p.parent.TraceID()
+	}
+	if t.tracer != nil {
+		p.live = t.startLive(p.parent, p.to.spanName("send"), trace.SpanKindProducer, p.start)
 	}
 	p.add(m)
 	return p
@@ -50,7 +62,9 @@ func (t *Telemetry) Produce(to string, m *broker.Outgoing) *Production {
 func (p *Production) add(m *broker.Outgoing) {
 	p.count++
 	p.size += len(m.Body)
-	m.Properties = inject(m.Properties, p.context(), p.baggage)
+	if sc := p.context(); sc.IsValid() { // a no-op TracerProvider gives a root no ids
+		m.Properties = inject(m.Properties, sc, p.baggage)
+	}
 }
 
 // free implements ended: who produced may still ask.
@@ -58,6 +72,9 @@ func (p *Production) free() {}
 
 // context is that of the span.
 func (p *Production) context() trace.SpanContext {
+	if p.live != nil {
+		return p.live.SpanContext()
+	}
 	return contextOf(p.ids, p.t.flags(p.ids.trace, p.parent), p.parent.TraceState())
 }
 
@@ -89,7 +106,7 @@ func (p *Production) messageID() string {
 // emit makes the span.
 func (p *Production) emit() {
 	s := &span{
-		t: p.t, name: clean(p.to.spanName("send")), kind: trace.SpanKindProducer, context: p.context(), parent: p.parent, start: p.start, end: p.end,
+		t: p.t, live: p.live, name: clean(p.to.spanName("send")), kind: trace.SpanKindProducer, context: p.context(), parent: p.parent, start: p.start, end: p.end,
 		attributes: append(p.to.attributes("send", "send", p.messageID()), attr.BodySize.Int(p.size)),
 	}
 	if p.count > 1 {

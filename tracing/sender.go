@@ -31,7 +31,7 @@ func (s tracedSender) Send(ctx context.Context, queue string, msgs ...broker.Out
 			p.add(&msgs[i])
 			continue
 		}
-		shared[c] = &production{s.t.Produce(queue, &msgs[i]), i}
+		shared[c] = &production{s.t.produce(ctx, queue, &msgs[i]), i}
 	}
 	receipts, err := s.Sender.Send(ctx, queue, msgs...)
 	for _, p := range shared {
@@ -65,7 +65,7 @@ type tracedDialogs struct {
 
 // SendOn implements broker.Dialogs.
 func (d tracedDialogs) SendOn(ctx context.Context, handle string, m broker.Outgoing) (broker.Receipt, error) {
-	p := d.t.Produce("", &m)
+	p := d.t.produce(ctx, "", &m)
 	p.to.conversation = handle
 	if p.context().IsSampled() {
 		e, _ := d.Dialogs.Endpoint(ctx, handle) // SendOn reports the error

@@ -10,6 +10,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"go.opentelemetry.io/otel/metric"
 	sdkmetric "go.opentelemetry.io/otel/sdk/metric"
 	"go.opentelemetry.io/otel/sdk/resource"
 	sdktrace "go.opentelemetry.io/otel/sdk/trace"
@@ -36,6 +37,9 @@ type Telemetry struct {
 	trouble  trouble
 	limit    uint64 // a trace is kept when the first 63 bits of its id's second half are below; see keeps
 	follow   bool   // a producer's decision counts instead
+
+	tracer    trace.Tracer // of Options.TracerProvider; nil without one
+	callbacks []metric.Registration
 
 	exporters   []sdktrace.SpanExporter
 	spansTo     *endpoint // that of the OTLP exporter; nil without one
@@ -74,7 +78,9 @@ func Setup(ctx context.Context, o Options) (*Telemetry, error) {
 	if t.env.disabled() {
 		return t, nil
 	}
-	t.trouble.hearLibrary()
+	if o.GlobalErrorHandler {
+		t.trouble.hearLibrary()
+	}
 	t.res = t.resource(ctx)
 	t.life, t.abandon = context.WithCancel(context.WithoutCancel(ctx))
 	if err := t.setupSpans(ctx, t.env.endpoint(signalTraces, otlp)); err != nil {
@@ -127,17 +133,19 @@ func (t *Telemetry) MetricsAddr() string { return t.pageAddr }
 func (t *Telemetry) Dropped() (noRoom, notExported int64) { return t.full.Load(), t.failed.Load() }
 
 func (t *Telemetry) setupSpans(ctx context.Context, e *endpoint) error {
-	if e != nil {
+	if provider := t.opt.TracerProvider; provider != nil {
+		t.tracer = provider.Tracer(scope)
+	} else if e != nil {
 		exp, err := e.spanExporter(ctx, !t.opt.NoRetry)
 		if err != nil {
 			return err
 		}
 		t.exporters, t.spansTo = append(t.exporters, exp), e
 	}
-	if t.opt.Exporter != nil {
+	if t.opt.Exporter != nil && t.tracer == nil {
 		t.exporters = append(t.exporters, t.opt.Exporter)
 	}
-	observes := len(t.exporters) > 0 || t.opt.Keep != nil && t.env.value("OTEL_TRACES_SAMPLER") != ""
+	observes := t.tracer != nil || len(t.exporters) > 0 || t.opt.Keep != nil && t.env.value("OTEL_TRACES_SAMPLER") != ""
 	if !observes && (t.opt.Keep == nil || t.opt.SpansOnly) {
 		return nil
 	}
@@ -229,6 +237,9 @@ func (t *Telemetry) Shutdown(ctx context.Context) error {
 			all.Go(func() { meters = errors.Join(meters, t.meters.Shutdown(ctx)) })
 		}
 		all.Wait()
+		for _, r := range t.callbacks {
+			meters = errors.Join(meters, r.Unregister())
+		}
 		if attempts, spans := t.Dropped(); attempts+spans+t.unlogged.Load() > 0 {
 			t.opt.Log.Warn("some telemetry was dropped", slog.Int64("attempts", attempts), slog.Int64("spans", spans), slog.Int64("log_records", t.unlogged.Load()))
 		}

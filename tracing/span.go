@@ -17,6 +17,7 @@ type span struct {
 	sdktrace.ReadOnlySpan // nil: it is here for a method that only the SDK can write, and that nobody calls
 
 	t          *Telemetry
+	live       trace.Span // the same span in Options.TracerProvider; nil without one
 	name       string
 	kind       trace.SpanKind
 	context    trace.SpanContext
@@ -62,14 +63,28 @@ func (s *span) fail(why string) {
 
 // below makes a span of the same trace inside s.
 func (s *span) below(name string, kind trace.SpanKind, id trace.SpanID, start, end time.Time, attributes ...attribute.KeyValue) *span {
+	var live trace.Span
+	if s.live != nil {
+		live = s.t.startLive(s.context, name, kind, start)
+		id = live.SpanContext().SpanID()
+	}
+	return s.child(live, name, kind, id, start, end, attributes...)
+}
+
+// child is below for a span that a TracerProvider, if there is one, has started already.
+func (s *span) child(live trace.Span, name string, kind trace.SpanKind, id trace.SpanID, start, end time.Time, attributes ...attribute.KeyValue) *span {
 	s.children++
 	return &span{
-		t: s.t, name: clean(name), kind: kind, context: s.context.WithSpanID(id), parent: s.context, start: start, end: end, attributes: attributes,
+		t: s.t, live: live, name: clean(name), kind: kind, context: s.context.WithSpanID(id), parent: s.context, start: start, end: end, attributes: attributes,
 	}
 }
 
 // export hands an ended span to the exporters. It blocks while they are slow: then attempts pile up in jobs, where they are dropped and counted.
 func (s *span) export() {
+	if s.live != nil {
+		s.endLive()
+		return
+	}
 	s.t.spanLimits.apply(s)
 	s.t.pipe.items <- piped[sdktrace.ReadOnlySpan]{item: s}
 }

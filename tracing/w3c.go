@@ -40,6 +40,15 @@ func carriedBy(props map[string]string) (c carried) {
 	return c
 }
 
+// carriedByContext is the span and baggage of a Go caller.
+func carriedByContext(ctx context.Context) carried {
+	sc := trace.SpanContextFromContext(ctx)
+	if !sc.IsValid() {
+		return carried{}
+	}
+	return carried{traceparent(sc), stateOf(sc), baggage.FromContext(ctx).String()}
+}
+
 // context returns what c says in trace terms, which is not valid when c has none or a malformed one. A malformed tracestate costs only itself.
 func (c *carried) context() trace.SpanContext {
 	if c.parent == "" {

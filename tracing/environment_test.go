@@ -140,7 +140,7 @@ func TestWhatCannotBeObeyedIsOneWarning(t *testing.T) {
 			t.Setenv(c[0], c[1])
 			log, collector := &lines{}, (&receiver{}).serveHTTP(t)
 			setup(t, func(o *Options) {
-				o.Getenv, o.OTLP, o.Log = os.Getenv, collector, slog.New(slog.NewTextHandler(log, nil))
+				o.Getenv, o.OTLP, o.Log, o.GlobalErrorHandler = os.Getenv, collector, slog.New(slog.NewTextHandler(log, nil)), true
 			})
 			if log.count(c[2]) != 1 || log.count("s3cret") != 0 {
 				t.Errorf("want one line with %q and no secret: %s", c[2], log.String())

@@ -4,19 +4,19 @@ import (
 	"context"
 	"os"
 	"os/signal"
-	"runtime"
 	"runtime/debug"
 	"syscall"
 
+	"parley/broker/redisbroker"
+	"parley/host/guest"
 	"parley/internal/buildinfo"
 )
 
 // Main sets up the process, runs its command line and exits. version and commit are what the linker stamped, or empty.
 func Main(version, commit string) {
 	buildinfo.Version, buildinfo.Commit = version, commit
-	if os.Getenv("GOMAXPROCS") == "" {
-		runtime.GOMAXPROCS(runtime.GOMAXPROCS(0) + 1) // guests leave one free (package guest, turns)
-	}
+	guest.ReserveProcessor()
+	redisbroker.DisableClientLog()
 	if os.Getenv("GOTRACEBACK") == "" {
 		// Die by SIGABRT on a panic or a fatal signal. Go's default is exit 2, which here means invalid input and is never restarted.
 		debug.SetTraceback("crash")

@@ -20,10 +20,10 @@ func (s *server) telemetry(ctx context.Context, c *connection) (*tracing.Telemet
 	t := s.file.Host.Telemetry
 	opt := tracing.Options{
 		OTLP: t.OTLP, Prometheus: t.Prometheus, Namespace: s.opt.namespace, Log: s.log, Version: buildinfo.Current().String(), Getenv: s.settings.getenv, OneTrace: t.Attempts == "child",
-		Instance: hostName(),
-		Keep:     c.trail.KeepSteps,
-		Measure:  c.meter.Measure,
-		Check:    c.checkReady,
+		Instance: hostName(), GlobalErrorHandler: true,
+		Keep:    c.trail.KeepSteps,
+		Measure: c.meter.Measure,
+		Check:   c.checkReady,
 	}
 	if s.probes != nil {
 		opt.Page = s.probes.ShowMetrics
@@ -57,7 +57,7 @@ func (s *server) endTelemetry(tel *tracing.Telemetry) {
 func (c *connector) traced(ctx context.Context, b *connection) (end func(), err error) {
 	log := slog.New(logHandler(c.out.stderr, slog.LevelInfo, c.settings.json()))
 	tel, err := tracing.Setup(ctx, tracing.Options{
-		Namespace: b.opt.namespace, Log: log, Version: buildinfo.Current().String(), Getenv: c.settings.getenv, SpansOnly: true, NoRetry: true, Keep: b.trail.KeepSteps,
+		Namespace: b.opt.namespace, Log: log, Version: buildinfo.Current().String(), Getenv: c.settings.getenv, SpansOnly: true, NoRetry: true, GlobalErrorHandler: true, Keep: b.trail.KeepSteps,
 	})
 	if err != nil {
 		return nil, err

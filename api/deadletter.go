@@ -1,11 +1,15 @@
 package api
 
+import "parley/broker"
+
 // Resubmitted is the result for one dead letter of a resubmit.
 type Resubmitted struct {
 	SequenceNumber int64  `json:"sequence_number"` // 0: it has none, or that is not known
 	MessageID      string `json:"message_id"`
 	DeadLetter     int64  `json:"dead_letter_sequence_number"`
 	Error          *Error `json:"error"` // why it was not resubmitted now; null: it was
+
+	Err error `json:"-"`
 }
 
 // DeadLetterGroup counts dead letters with the same reason, plugin version, message type and error pattern.
@@ -28,4 +32,65 @@ type ResubmitSummary struct {
 	Moved   int64  `json:"resubmitted"`
 	Refused int64  `json:"refused"`
 	DryRun  bool   `json:"dry_run,omitempty"` // nothing was resubmitted
+
+	Skipped Skipped `json:"-"`
+}
+
+// DeadLettersRequest lists dead letters in sequence order.
+type DeadLettersRequest struct {
+	Path   string // a queue, or one of its dead-letter queues
+	From   int64  // first sequence number
+	Max    int    // 0 is DefaultPageSize for a page, and no limit for a walk
+	Filter DeadLetterFilter
+}
+
+// DeadLetterGroupsRequest counts dead letters by cause.
+type DeadLetterGroupsRequest struct {
+	Path     string
+	Filter   DeadLetterFilter
+	Progress Progress
+}
+
+// DeadLetterGroups are the causes of a queue's dead letters, most frequent first.
+type DeadLetterGroups struct {
+	Groups  []DeadLetterGroup `json:"groups"`
+	Skipped Skipped           `json:"skipped,omitzero"`
+}
+
+// ResubmitRequest resubmits dead letters by sequence number.
+type ResubmitRequest struct {
+	Path            string
+	SequenceNumbers []int64
+	Progress        Progress
+}
+
+// ResubmitJob is a bulk resubmit. Once it has started, Redis keeps its filter and position for a week, and any client can resume it.
+type ResubmitJob struct {
+	Name    string           `json:"job"`
+	Path    string           `json:"path"`
+	Filter  DeadLetterFilter `json:"filter,omitzero"`
+	Letters int64            `json:"dead_letters"`
+	Moved   int64            `json:"resubmitted"`
+	Refused int64            `json:"refused"`
+	Began   Time             `json:"started_time"` // null until the job has moved something
+	Latest  Time             `json:"updated_time"`
+	Client  string           `json:"client"` // who started it
+
+	Stored broker.ResubmitJob `json:"-"`
+}
+
+// ResubmitOptions controls a running ResubmitJob.
+type ResubmitOptions struct {
+	Rate float64           // messages per second; 0 is unlimited
+	Each func(Resubmitted) // receives the result for each dead letter; may be nil
+}
+
+// NewResubmitted is the result for dead letter seq.
+func NewResubmitted(seq int64, r broker.Receipt, err error) Resubmitted {
+	result := Resubmitted{SequenceNumber: r.SequenceNumber, MessageID: r.MessageID, DeadLetter: seq, Err: err}
+	if err != nil {
+		e := NewError(err)
+		result.Error = &e
+	}
+	return result
 }

@@ -53,6 +53,8 @@ type Schedule struct {
 	NextRun Time   `json:"next_run"`
 	Runs    []Time `json:"next_runs"` // the next one and some after it
 	Body    string `json:"body"`
+
+	Info *broker.ScheduleInfo `json:"-"`
 }
 
 // NewSchedule converts s.
@@ -61,7 +63,7 @@ func NewSchedule(s *broker.ScheduleInfo) Schedule {
 	for _, at := range s.Runs {
 		runs = append(runs, Time(at))
 	}
-	return Schedule{s.Name, s.Cron, s.Zone, s.To, s.Type, s.Queue, s.Paused, Time(s.Last), Time(s.Next), runs, s.Body}
+	return Schedule{s.Name, s.Cron, s.Zone, s.To, s.Type, s.Queue, s.Paused, Time(s.Last), Time(s.Next), runs, s.Body, s}
 }
 
 // DefinitionRemoved is the result of removing a definition, or of pausing or resuming a schedule.

@@ -68,6 +68,8 @@ type Dialog struct {
 	Attempts  int         `json:"delivery_count"` // of the most often failed message that waits
 	LastError string      `json:"last_error"`
 	TraceID   string      `json:"trace_id"`
+
+	Sides []broker.DialogSide `json:"-"`
 }
 
 // DialogSide is one side of a conversation with its pending messages.
@@ -103,7 +105,7 @@ type WaitingMessage struct {
 
 // NewDialog converts a conversation. The requested side comes first in sides.
 func NewDialog(sides []broker.DialogSide) Dialog {
-	j := Dialog{DialogSide: newDialogSide(&sides[0])}
+	j := Dialog{DialogSide: newDialogSide(&sides[0]), Sides: sides}
 	if len(sides) > 1 {
 		far := newDialogSide(&sides[1])
 		j.FarSide = &far

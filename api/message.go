@@ -8,9 +8,6 @@ import (
 	"parley/broker"
 )
 
-// What scripts read. Field names and their order are stated here only;
-// testdata/fields.golden holds an example of each.
-
 // Message is a stored, received or dead-lettered message.
 type Message struct {
 	SequenceNumber        int64             `json:"sequence_number"`
@@ -43,6 +40,8 @@ type Message struct {
 	StandardProperties
 	*DeadLetter
 	*Lock
+
+	Stored *broker.Message `json:"-"`
 }
 
 // DeadLetter holds the fields that only a dead letter has.
@@ -95,6 +94,8 @@ func rawFields(raw [][]byte) []RawField {
 type Lock struct {
 	LockToken   string `json:"lock_token"`
 	LockedUntil Time   `json:"locked_until"`
+
+	Path string `json:"-"` // where the message was received
 }
 
 // NewMessage converts m. The body is always present as base64, and also as text if it is valid UTF-8.
@@ -107,6 +108,7 @@ func NewMessage(m *broker.Message) Message {
 		ScheduledTime: Time(m.ScheduledAt), DeliveryCount: m.DeliveryCount, RollbackCount: m.PoisonCount, LastError: m.LastError,
 		StandardProperties: StandardProperties(m.StandardProperties), BodyBase64: base64.StdEncoding.EncodeToString(m.Body),
 	}
+	j.Stored = m
 	j.addProperties(m)
 	if m.Holder != nil {
 		h := newHolder(m.Holder)
@@ -126,6 +128,15 @@ func NewMessage(m *broker.Message) Message {
 		}
 	}
 	return j
+}
+
+// Bytes returns the body.
+func (j *Message) Bytes() []byte {
+	if j.Stored != nil {
+		return j.Stored.Body
+	}
+	body, _ := base64.StdEncoding.DecodeString(j.BodyBase64) // NewMessage encoded it
+	return body
 }
 
 // RetainedMessage is a message that a conversation retains, with Service Broker's status number.

@@ -64,6 +64,8 @@ type Queue struct {
 	Parked         []ParkedGroup        `json:"parked"` // the first of them
 	*QueueState
 	Rules []Rule `json:"rules,omitempty"` // of a subscription
+
+	Info *broker.QueueInfo `json:"-"`
 }
 
 // ParkedGroup is a session or conversation group that dead letters block (on_dead_letter: park).
@@ -120,6 +122,7 @@ type TransmissionTarget struct {
 // NewQueue converts q. It leaves QueueState nil; see NewQueueState.
 func NewQueue(q *broker.QueueInfo) Queue {
 	j := Queue{
+		Info: q,
 		Name: q.Name, Status: string(q.Status), Counts: Counts(q.Counts), Retention: q.Retention, Archive: q.Archive,
 		Poison:       PoisonHandling{OnOff(q.Poison.On), q.Poison.Rollbacks, q.Poison.Scope},
 		MaxDelivery:  q.MaxDelivery,

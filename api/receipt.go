@@ -40,6 +40,8 @@ type BatchReceipt struct {
 	Duplicates int    `json:"duplicates"` // that the queue dropped, since it has had their ids
 	First      int64  `json:"sequence_number"`
 	Last       int64  `json:"last_sequence_number"`
+
+	Lines int `json:"-"` // every line up to this one was accepted
 }
 
 // Outcome names the result of a settlement.
@@ -61,4 +63,9 @@ func Outcome(c broker.Consequence) string {
 		return "deferred"
 	}
 	return "lost"
+}
+
+// NewReceipt converts r.
+func NewReceipt(r broker.Receipt) Receipt {
+	return Receipt{SequenceNumber: r.SequenceNumber, MessageID: r.MessageID, Duplicate: r.Duplicate}
 }

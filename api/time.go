@@ -40,3 +40,31 @@ func ParseDuration(text string) (time.Duration, error) {
 	}
 	return d, nil
 }
+
+// ParsePastTime parses a duration (how long ago), a timestamp, or a time of day in now's zone. A time later today means yesterday. Errors begin with name.
+func ParsePastTime(name, text string, now time.Time) (ago time.Duration, at time.Time, err error) {
+	if text == "" {
+		return 0, at, nil
+	}
+	if ago, err = ParseDuration(text); err == nil && ago > 0 {
+		return ago, at, nil
+	}
+	if at, err = time.Parse(time.RFC3339Nano, text); err == nil {
+		return 0, at, nil
+	}
+	day := strings.Replace(text, "T", " ", 1)
+	for _, form := range []string{"2006-01-02 15:04:05", "2006-01-02 15:04", time.DateOnly} {
+		if at, err = time.ParseInLocation(form, day, now.Location()); err == nil {
+			return 0, at, nil
+		}
+	}
+	for _, form := range []string{"15:04:05", "15:04"} {
+		if at, err = time.ParseInLocation(time.DateOnly+" "+form, now.Format(time.DateOnly)+" "+text, now.Location()); err == nil {
+			if at.After(now) {
+				at = at.AddDate(0, 0, -1)
+			}
+			return 0, at, nil
+		}
+	}
+	return 0, at, invalid("%s must be a duration such as 15m, a time such as 02:30 or a timestamp such as 2026-01-31T02:00:00Z, got %q", name, text)
+}

@@ -14,11 +14,13 @@ type Topic struct {
 
 	Blocked []BlockedTask `json:"blocked_tasks,omitempty"`
 	Dialect string        `json:"filter_dialect,omitempty"`
+
+	Info *broker.QueueInfo `json:"-"`
 }
 
 // NewTopic converts q, which must be a topic.
 func NewTopic(q *broker.QueueInfo, subscriptions []string) Topic {
-	return Topic{q.Name, string(q.Status), Counts(q.Counts), append([]string{}, subscriptions...), q.Unrouted, q.Topic.Unrouted, q.Duplicates, newBlockedTasks(q), q.Topic.FilterDialect}
+	return Topic{q.Name, string(q.Status), Counts(q.Counts), append([]string{}, subscriptions...), q.Unrouted, q.Topic.Unrouted, q.Duplicates, newBlockedTasks(q), q.Topic.FilterDialect, q}
 }
 
 // Rule is a subscription rule.

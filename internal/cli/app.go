@@ -10,6 +10,7 @@ import (
 	"strings"
 	"syscall"
 
+	"parley/api"
 	"parley/broker"
 )
 
@@ -57,7 +58,7 @@ func (a *app) run(ctx context.Context, args []string) int {
 		return broker.ExitDone
 	}
 	if ctx.Err() != nil && errors.Is(err, context.Canceled) {
-		err = errInterrupted
+		err = api.ErrInterrupted
 	}
 	var file *fs.PathError
 	if errors.As(err, &file) && errors.Is(file, syscall.EPIPE) { // as by "| head": whoever closed our output has seen enough
@@ -76,10 +77,6 @@ func (a *app) run(ctx context.Context, args []string) int {
 	d.out.report(cmd.CommandPath(), args, err)
 	return broker.ExitCode(err)
 }
-
-// errInterrupted is what an interrupt leads to; how far the command came stands
-// before it.
-var errInterrupted = errors.New("interrupted before it was done")
 
 // isOurs tells errors of Parley, which have a code and a remedy, from those of
 // libraries.

@@ -2,7 +2,6 @@ package cli
 
 import (
 	"context"
-	"errors"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -66,16 +65,12 @@ func (p *applying) run(cmd *cobra.Command, _ []string) error {
 		return err
 	}
 	defer c.close()
-	defs, err := definitions(cmd.Context(), c, f)
+	defs, err := c.Admin.ResolveDefinitions(cmd.Context(), f)
 	if err != nil {
 		return err
 	}
-	if defs.Origin.Prune = p.prune; p.prune && !p.dryRun {
-		if err := p.mayPrune(cmd.Context(), c, &defs); err != nil {
-			return err
-		}
-	}
-	changes, err := c.admin.Apply(cmd.Context(), defs, p.dryRun)
+	defs.Origin.Prune = p.prune
+	changes, err := p.apply(cmd.Context(), c, defs)
 	if err != nil {
 		return err
 	}
@@ -100,7 +95,7 @@ func (p *applying) check(f *config.File) error {
 
 // print says which namespace was meant, on standard error, and prints a row for
 // each definition.
-func (p *applying) print(cmd *cobra.Command, f *config.File, opt connectOptions, changes []broker.Change) error {
+func (p *applying) print(cmd *cobra.Command, f *config.File, opt connectOptions, changes []api.Change) error {
 	if !p.settings.json() {
 		done := "Applied to"
 		if p.dryRun {
@@ -112,48 +107,12 @@ func (p *applying) print(cmd *cobra.Command, f *config.File, opt connectOptions,
 	}
 	out := p.out.rows(cmd, "ACTION", "KIND", "NAME", "DETAIL")
 	for _, ch := range changes {
-		out.row(api.Change(ch), ch.Action, strings.ReplaceAll(ch.Kind, "_", " "), ch.Name, ch.Detail)
+		out.row(ch, ch.Action, strings.ReplaceAll(ch.Kind, "_", " "), ch.Name, ch.Detail)
 	}
 	if f.Empty() {
 		return out.end("the file defines no entities")
 	}
 	return out.end("nothing to do: every list of the file is empty, and it has defined nothing before")
-}
-
-// mayPrune asks for what would be removed, and refuses a queue that somebody
-// reads. What comes to a queue from then on saves it.
-func (p *applying) mayPrune(ctx context.Context, c *connection, defs *broker.Definitions) error {
-	changes, err := c.admin.Apply(ctx, *defs, true)
-	if err != nil {
-		return err
-	}
-	var gone []string
-	defs.Origin.Purge = map[string]broker.PurgePlan{}
-	for _, ch := range changes {
-		if ch.Action != broker.ActionRemove {
-			continue
-		}
-		r := broker.Ref{Kind: broker.EntityKind(ch.Kind), Name: ch.Name}
-		what := r.String()
-		if r.Kind == broker.KindQueue {
-			q, err := c.admin.Queue(ctx, ch.Name)
-			if err != nil {
-				return err
-			}
-			if err := unread(ctx, c, &q, "use parley queue delete --force"); err != nil {
-				return err
-			}
-			if defs.Origin.Purge[ch.Name], err = c.admin.PlanPurge(ctx, ch.Name); err != nil {
-				return err
-			}
-			what += " and its " + english.Plural(q.Counts.Total, "message")
-		}
-		gone = append(gone, what)
-	}
-	if len(gone) == 0 {
-		return nil
-	}
-	return p.sure.ask("permanently removes %s", strings.Join(gone, ", "))
 }
 
 // noneButFile takes no arguments; who gives one has left out -f.
@@ -169,22 +128,29 @@ func fileFlag(cmd *cobra.Command, file *string) {
 	cmd.Flags().StringVarP(file, "file", "f", "", "configuration file (YAML)")
 }
 
-// definitions are those of the file, with the defaults that suit the namespace.
-func definitions(ctx context.Context, c *connection, f *config.File) (broker.Definitions, error) {
-	var failed error
-	defs, err := f.Definitions(func(queue string) bool {
-		info, err := c.admin.Queue(ctx, queue)
-		if err != nil && !errors.Is(err, broker.ErrUnknownEntity) {
-			failed = errors.Join(failed, err)
-		}
-		return len(info.Services) > 0
-	})
-	if err := errors.Join(err, failed); err != nil {
-		return defs, err
+// apply previews defs, or applies them after confirming any removals.
+func (p *applying) apply(ctx context.Context, c *connection, defs broker.Definitions) ([]api.Change, error) {
+	if p.dryRun {
+		return c.Admin.PreviewApply(ctx, defs)
 	}
-	known, err := c.admin.Defined(ctx)
+	plan, err := c.Admin.PlanApply(ctx, defs)
 	if err != nil {
-		return defs, err
+		return nil, err
 	}
-	return defs, f.CheckUses(&defs, &known)
+	var removed []string
+	for _, r := range plan.Removals {
+		ref := broker.Ref{Kind: broker.EntityKind(r.Kind), Name: r.Name}
+		what := ref.String()
+		if ref.Kind == broker.KindQueue {
+			what += " and its " + english.Plural(r.Messages, "message")
+		}
+		removed = append(removed, what)
+	}
+	if len(removed) > 0 {
+		if err := p.sure.ask("permanently removes %s", strings.Join(removed, ", ")); err != nil {
+			return nil, err
+		}
+	}
+	defer p.out.progress("applying", 0).end()
+	return c.Admin.Apply(ctx, plan)
 }

@@ -30,11 +30,13 @@ drops references to missing messages. It skips a queue that changes during the r
 each queue it fixes.`,
 		Args: cobra.ArbitraryArgs,
 		RunE: g.conn.action(func(cmd *cobra.Command, c *connection, args []string) error {
-			audit := c.audit.Audit
+			audit, what := c.Admin.Audit, "comparing"
 			if repair {
-				audit = c.audit.Repair
+				audit, what = c.Admin.Repair, "comparing and repairing"
 			}
+			progress := g.out.progress(what, 0)
 			rep, err := audit(cmd.Context(), args...)
+			progress.end()
 			if err != nil {
 				return err
 			}

@@ -130,21 +130,21 @@ func (c completion) names(cmd *cobra.Command, kind string) []string {
 	var names []string
 	switch kind {
 	case "queue", "path":
-		names, _ = b.admin.Queues(ctx)
+		names, _ = b.Admin.QueueNames(ctx)
 		if kind == "path" {
 			for _, q := range slices.Clone(names) {
 				names = append(names, broker.Path{Entity: q, Sub: broker.SubDeadLetter}.String())
 			}
 		}
 	case "topic", "subscription":
-		defs, _ := b.admin.Defined(ctx)
+		defs, _ := b.Admin.AllDefinitions(ctx)
 		for i := range defs.Queues {
 			if q := &defs.Queues[i]; kind == "topic" && q.Topic != nil || kind == "subscription" && q.Subscription != nil {
 				names = append(names, q.Name)
 			}
 		}
 	case "service":
-		queues, _ := inspectQueues(ctx, b)
+		queues, _ := b.Admin.Queues(ctx)
 		for i := range queues {
 			names = append(names, queues[i].Services...)
 		}

@@ -42,14 +42,9 @@ func (c *connector) action(do func(cmd *cobra.Command, c *connection, args []str
 	}
 }
 
-// open connects to a broker whose long calls say how far they are.
+// open connects to the broker.
 func (c *connector) open(ctx context.Context, opt connectOptions) (*connection, error) {
-	b, err := c.dial(ctx, opt)
-	if err != nil {
-		return nil, err
-	}
-	b.admin, b.audit, b.dead = longAdmin{b.admin, c.out}, longAudit{b.audit, c.out}, longDeadLetters{b.dead, c.out}
-	return b, nil
+	return c.dial(ctx, opt)
 }
 
 // connect opens the broker on a Redis server.

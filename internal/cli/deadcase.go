@@ -1,8 +1,6 @@
 package cli
 
 import (
-	"context"
-	"errors"
 	"slices"
 
 	"github.com/spf13/cobra"
@@ -12,38 +10,12 @@ import (
 	"parley/host/config"
 )
 
-// deadLetter reads one dead letter.
-func (c *connection) deadLetter(ctx context.Context, path string, seq int64) (*broker.Message, error) {
-	found, err := c.dead.List(ctx, path, seq, 1)
-	if err != nil {
-		return nil, err
-	}
-	if !startsWith(found, seq) {
-		return nil, broker.ErrUnknownMessage.With("%s has no dead letter %d: see parley deadletter list", path, seq)
-	}
-	return &found[0], nil
-}
-
-// stateOf is the state that the handler of a dead letter would find now: that of its session, or of its conversation, which may have ended.
-func (c *connection) stateOf(ctx context.Context, m *broker.Message) (state broker.GroupState, err error) {
-	switch {
-	case m.Conversation != "":
-		state, err = c.DialogState(ctx, m.Conversation)
-		if errors.Is(err, broker.ErrUnknownConversation) {
-			return nil, nil
-		}
-	case m.SessionID != "":
-		state, err = c.SessionState(ctx, m.Dead.Source, m.SessionID)
-	}
-	return state, err
-}
-
-// showCase prints the file of a case that makes the last attempt at a dead letter again.
-func (c *connection) showCase(cmd *cobra.Command, m *broker.Message, file string) error {
+// printAsCase prints the file of a case that makes the last attempt at a dead letter again.
+func printAsCase(cmd *cobra.Command, c *connection, m *broker.Message, file string) error {
 	if m.Dead.Raw != nil {
 		return broker.ErrResubmitMalformed
 	}
-	state, err := c.stateOf(cmd.Context(), m)
+	state, err := c.Admin.DeadLetterState(cmd.Context(), m)
 	if err != nil {
 		return err
 	}

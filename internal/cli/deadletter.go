@@ -6,14 +6,14 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"parley/broker"
+	"parley/api"
 )
 
 // command is the group.
 func (g deadletterCommands) command() *cobra.Command {
 	return group("deadletter", "Inspect, resubmit and purge dead letters",
 		g.list(), g.groups(), g.export(), g.show(), g.resubmit(), g.purge(),
-		editCommand(deps(g), "Resubmit a dead letter with a changed body or properties", deadLetterPath),
+		editCommand(deps(g), "Resubmit a dead letter with a changed body or properties", api.DeadLetterPath),
 	)
 }
 
@@ -31,21 +31,17 @@ func (g deadletterCommands) list() *cobra.Command {
 		},
 		RunE: g.conn.action(func(cmd *cobra.Command, c *connection, args []string) error {
 			p := g.out.messageRows(cmd, true)
-			w := broker.DeadLetterWalk{From: from, Most: most, Wanted: s.wanted(), Bodies: true}
-			err := c.many.WalkDead(cmd.Context(), args[0], w, func(m *broker.Message) bool {
-				p.message(m, nil)
-				return p.err == nil
-			})
+			skipped, err := c.Admin.EachDeadLetter(cmd.Context(), api.DeadLettersRequest{Path: args[0], From: from, Max: most, Filter: s.filter}, p.yield)
 			if err != nil {
 				return err
 			}
-			s.where.warn()
+			g.out.warnSkipped(skipped)
 			return p.end("no dead letters on " + args[0])
 		}),
 	}
 	cmd.Flags().Int64Var(&from, "from", 0, "first sequence number to show")
 	cmd.Flags().IntVar(&most, "max", 100, "maximum number of dead letters to show")
-	s.flags(g.out, cmd)
+	s.flags(cmd)
 	s.groupFlag(cmd)
 	return cmd
 }
@@ -63,12 +59,12 @@ uses the current state of the session or conversation.`,
 		Args:    exactly("PATH", "SEQ"),
 		PreRunE: readSequence(&seq),
 		RunE: g.conn.action(func(cmd *cobra.Command, c *connection, args []string) error {
-			m, err := c.deadLetter(cmd.Context(), args[0], seq)
+			m, err := c.Admin.DeadLetter(cmd.Context(), args[0], seq)
 			switch {
 			case err != nil:
 				return err
 			case asCase || file != "":
-				return c.showCase(cmd, m, file)
+				return printAsCase(cmd, c, m.Stored, file)
 			}
 			return g.out.wholeMessage(cmd, m)
 		}),

@@ -1,13 +1,16 @@
 package cli
 
-import "parley/broker"
+import (
+	"parley/api"
+	"parley/broker"
+)
 
 // withHandledDead puts behind each queue its dead-letter queue, when a host has
 // a plugin for that: it has readers and counts of its own.
-func withHandledDead(queues []broker.QueueInfo, monitors map[string][]hostMonitor) []broker.QueueInfo {
+func withHandledDead(queues []api.Queue, monitors map[string][]hostMonitor) []broker.QueueInfo {
 	all := make([]broker.QueueInfo, 0, len(queues))
 	for i := range queues {
-		q := &queues[i]
+		q := queues[i].Info
 		all = append(all, *q)
 		path := broker.FormatDeadLetterPath(q.Name)
 		if len(monitors[path]) == 0 {

@@ -1,14 +1,12 @@
 package cli
 
 import (
-	"context"
 	"strings"
 
 	"github.com/spf13/cobra"
 
 	"parley/api"
 	"parley/broker"
-	"parley/broker/near"
 )
 
 // kindCommand has the commands that every kind of definition but queues has:
@@ -49,18 +47,6 @@ func (k kindCommand) command(d deps, more ...*cobra.Command) *cobra.Command {
 	return group(k.use, k.short, append([]*cobra.Command{k.list(d), k.show(d), k.remove(d)}, more...)...)
 }
 
-// of returns the definitions of the kind.
-func (k kindCommand) of(ctx context.Context, c *connection) ([]broker.Definition, error) {
-	defs, err := c.admin.Defined(ctx)
-	var list []broker.Definition
-	for _, d := range defs.All() {
-		if d.Ref().Kind == k.kind {
-			list = append(list, d)
-		}
-	}
-	return list, err
-}
-
 // ref is the definition that arguments name.
 func (k kindCommand) ref(args []string) broker.Ref {
 	if k.kind == broker.KindNotification {
@@ -97,7 +83,7 @@ func (k kindCommand) list(d deps) *cobra.Command {
 		Short: "List all " + k.plural() + " with their settings",
 		Args:  exactly(),
 		RunE: d.conn.action(func(cmd *cobra.Command, c *connection, _ []string) error {
-			all, err := k.of(cmd.Context(), c)
+			all, err := c.Admin.Definitions(cmd.Context(), k.kind)
 			if err != nil {
 				return err
 			}
@@ -124,13 +110,9 @@ func (k kindCommand) show(d deps) *cobra.Command {
 		Short: "Show one of the " + k.plural() + " and the entities that refer to it",
 		Args:  exactly(k.args...),
 		RunE: d.conn.action(func(cmd *cobra.Command, c *connection, args []string) error {
-			defs, err := c.admin.Defined(cmd.Context())
+			def, users, err := c.Admin.Definition(cmd.Context(), k.ref(args))
 			if err != nil {
 				return err
-			}
-			def, users := lookUp(&defs, k.ref(args))
-			if def == nil {
-				return k.missing(args, c.opt.namespace, &defs)
 			}
 			j := api.NewDefinition(def)
 			j["used_by"] = users
@@ -141,33 +123,6 @@ func (k kindCommand) show(d deps) *cobra.Command {
 			return d.out.object(cmd, j, append(pairs, "used by", strings.Join(users, ", "))...)
 		}),
 	}
-}
-
-// missing is the error for arguments that name nothing.
-func (k kindCommand) missing(args []string, namespace string, defs *broker.Definitions) error {
-	var names []string
-	for _, d := range defs.All() {
-		if r := d.Ref(); r.Kind == k.kind {
-			names = append(names, r.Name)
-		}
-	}
-	return broker.ErrUnknownEntity.With("%s", near.Missing(k.ref(args), namespace, names))
-}
-
-// lookUp returns a definition, nil when there is none, and what refers to it.
-func lookUp(defs *broker.Definitions, r broker.Ref) (found broker.Definition, users []string) {
-	users = []string{}
-	for _, d := range defs.All() {
-		if d.Ref() == r {
-			found = d
-		}
-		for _, use := range d.Uses() {
-			if use == r {
-				users = append(users, d.Ref().String())
-			}
-		}
-	}
-	return found, users
 }
 
 // remove makes the command that removes a definition. It asks first where more
@@ -186,10 +141,11 @@ func (k kindCommand) remove(d deps) *cobra.Command {
 					return err
 				}
 			}
-			if err := c.admin.Remove(cmd.Context(), r); err != nil {
+			removed, err := c.Admin.RemoveDefinition(cmd.Context(), r)
+			if err != nil {
 				return err
 			}
-			return d.out.object(cmd, api.DefinitionRemoved{Kind: string(r.Kind), Name: r.Name, Status: "deleted"}, strings.ReplaceAll(string(r.Kind), "_", " "), r.Name, "status", "deleted")
+			return d.out.object(cmd, removed, strings.ReplaceAll(string(r.Kind), "_", " "), r.Name, "status", "deleted")
 		}),
 	}
 	if k.removes != "" {

@@ -129,7 +129,7 @@ func (d *developer) createTarget(ctx context.Context, name, definition string) e
 	if err != nil {
 		return err
 	}
-	defs, err := definitions(ctx, d.client, f)
+	defs, err := d.client.Admin.ResolveDefinitions(ctx, f)
 	if err == nil {
 		_, err = d.client.admin.Apply(ctx, defs, false)
 	}

@@ -39,12 +39,12 @@ func (g dialogCommands) begin() *cobra.Command {
 			return err
 		},
 		RunE: g.conn.action(func(cmd *cobra.Command, c *connection, _ []string) error {
-			e, err := c.Begin(cmd.Context(), d)
+			e, err := c.Client.BeginDialog(cmd.Context(), d)
 			if err != nil {
 				return err
 			}
 			g.warnOfNobody(cmd.Context(), c, d.To)
-			return g.out.object(cmd, api.NewEndpoint(&e), "handle", e.Handle, "conversation", e.ConversationID, "group", e.Group)
+			return g.out.object(cmd, e, "handle", e.ConversationHandle, "conversation", e.ConversationID, "group", e.ConversationGroupID)
 		}),
 	}
 	f := cmd.Flags()
@@ -59,7 +59,7 @@ func (g dialogCommands) begin() *cobra.Command {
 // warnOfNobody says that a service is not there: messages wait for it, and who
 // misspelt its name would wait too.
 func (g dialogCommands) warnOfNobody(ctx context.Context, c *connection, service string) {
-	defs, err := c.admin.Defined(ctx)
+	defs, err := c.Admin.AllDefinitions(ctx)
 	if err != nil {
 		return // the dialog has begun
 	}
@@ -100,12 +100,11 @@ func (g dialogCommands) send() *cobra.Command {
 			return err
 		},
 		RunE: g.conn.action(func(cmd *cobra.Command, c *connection, args []string) error {
-			r, err := c.SendOn(cmd.Context(), args[0], m)
+			r, err := c.Client.SendOnDialog(cmd.Context(), args[0], m)
 			if err != nil {
 				return err
 			}
-			return g.out.object(cmd, api.Receipt{SequenceNumber: r.SequenceNumber, MessageID: r.MessageID},
-				"sequence number", r.SequenceNumber, "message id", r.MessageID)
+			return g.out.object(cmd, r, "sequence number", r.SequenceNumber, "message id", r.MessageID)
 		}),
 	}
 	o.flags(g.out, cmd)
@@ -114,7 +113,7 @@ func (g dialogCommands) send() *cobra.Command {
 
 // receive takes messages as a reader would, one conversation group at a time.
 func (g dialogCommands) receive() *cobra.Command {
-	var opt broker.ReceiveOptions
+	req := api.ReceiveRequest{OneGroup: true}
 	var rollback bool
 	cmd := &cobra.Command{
 		Use:   "receive QUEUE [--handle H | --group G] [--wait D] [--rollback]",
@@ -126,61 +125,45 @@ output cannot be written, the messages are released without counting a delivery.
 to inspect messages without side effects.`,
 		Args: between(0, "QUEUE"),
 		PreRunE: func(_ *cobra.Command, args []string) error {
-			if opt.Top < 1 {
-				return usage("--top must be at least 1, got %d", opt.Top)
+			if req.Max < 1 {
+				return usage("--top must be at least 1, got %d", req.Max)
 			}
-			if len(args) == 0 && opt.Conversation == "" {
+			if len(args) == 0 && req.Conversation == "" {
 				return usage("QUEUE is missing: give it, or --handle")
 			}
-			if opt.Conversation != "" && opt.Group != "" {
+			if req.Conversation != "" && req.Group != "" {
 				return usage("both --handle and --group are given: give one")
 			}
 			return nil
 		},
 		RunE: g.conn.action(func(cmd *cobra.Command, c *connection, args []string) error {
 			if len(args) == 0 {
-				e, err := c.Endpoint(cmd.Context(), opt.Conversation)
+				e, err := c.Client.Endpoint(cmd.Context(), req.Conversation)
 				if err != nil {
 					return err
 				}
 				args = []string{e.Queue}
 			}
-			return g.receiveOnce(cmd, c, args[0], opt, rollback)
+			req.Path = args[0]
+			s := api.Settlement{Action: api.ActionComplete}
+			if rollback {
+				s = api.Settlement{Action: api.ActionAbandon, Description: "rolled back by dialog receive --rollback"}
+			}
+			return g.out.printAndSettle(cmd, c, req, s)
 		}),
 	}
-	opt.Max = 1
 	f := cmd.Flags()
-	f.IntVar(&opt.Top, "top", 1, "maximum number of messages to receive")
-	f.Var(span{&opt.Wait}, "wait", "how long to wait for the first message (default: do not wait)")
-	f.StringVar(&opt.Conversation, "handle", "", "only this conversation")
-	f.StringVar(&opt.Group, "group", "", "only this conversation group, a UUID")
+	f.IntVar(&req.Max, "top", 1, "maximum number of messages to receive")
+	f.Var(span{&req.Wait}, "wait", "how long to wait for the first message (default: do not wait)")
+	f.StringVar(&req.Conversation, "handle", "", "only this conversation")
+	f.StringVar(&req.Group, "group", "", "only this conversation group, a UUID")
 	f.BoolVar(&rollback, "rollback", false, "roll back instead of committing; counts as a failed delivery")
 	return cmd
 }
 
-// receiveOnce prints what one call received, and then commits it or puts it back.
-func (g dialogCommands) receiveOnce(cmd *cobra.Command, c *connection, queue string, opt broker.ReceiveOptions, rollback bool) error {
-	taken, err := c.Receive(cmd.Context(), queue, opt)
-	if err != nil {
-		return err
-	}
-	s := broker.Settlement{}
-	if rollback {
-		s.Verdict, s.Pause = broker.VerdictRollback, -1
-		s.FailReason, s.FailText = broker.ReasonHandlerError, "rolled back by dialog receive --rollback"
-	}
-	p := g.out.messageRows(cmd, isDeadLetter(queue))
-	p.settling(s.Verdict)
-	if err := c.showAndSettle(cmd.Context(), p, queue, taken, s); err != nil {
-		return err
-	}
-	return p.end("no messages on " + queue)
-}
-
 // end refuses what would lose messages silently: --cleanup needs --force.
 func (g dialogCommands) end() *cobra.Command {
-	var e broker.Ending
-	var wait time.Duration
+	e := api.EndDialogRequest{Wait: api.DefaultGroupWait}
 	var force bool
 	cmd := &cobra.Command{
 		Use:   "end HANDLE... [--error CODE --description TEXT] [--cleanup --force]",
@@ -189,11 +172,11 @@ func (g dialogCommands) end() *cobra.Command {
 		PreRunE: func(cmd *cobra.Command, _ []string) error {
 			withError := cmd.Flags().Changed("error")
 			switch {
-			case withError && e.Code <= 0:
-				return broker.ErrErrorCode.With("--error has %d", e.Code)
-			case withError && e.Text == "":
+			case withError && e.ErrorCode <= 0:
+				return broker.ErrErrorCode.With("--error has %d", e.ErrorCode)
+			case withError && e.Description == "":
 				return broker.ErrErrorText.With("--error needs --description")
-			case !withError && e.Text != "":
+			case !withError && e.Description != "":
 				return broker.ErrErrorText.With("--description needs --error")
 			case e.Cleanup && withError:
 				return usage("--cleanup and --error are mutually exclusive: a cleanup does not notify the far side")
@@ -204,17 +187,18 @@ func (g dialogCommands) end() *cobra.Command {
 		},
 		RunE: g.conn.action(func(cmd *cobra.Command, c *connection, args []string) error {
 			return g.out.each(cmd, tally{noun: "conversation", verb: "ended"}, "handle", "status", args, func(handle string) (any, any, error) {
-				return api.DialogEnded{ConversationHandle: handle, Ended: true}, "ended", c.End(cmd.Context(), handle, e, wait)
+				e.Handle = handle
+				ended, err := c.Client.EndDialog(cmd.Context(), e)
+				return ended, "ended", err
 			})
 		}),
 	}
 	f := cmd.Flags()
-	f.IntVar(&e.Code, "error", 0, "end with this error code (greater than 0)")
-	f.StringVar(&e.Text, "description", "", "error description, at most 3,000 characters")
+	f.IntVar(&e.ErrorCode, "error", 0, "end with this error code (greater than 0)")
+	f.StringVar(&e.Description, "description", "", "error description, at most 3,000 characters")
 	f.BoolVar(&e.Cleanup, "cleanup", false, "drop this side without notifying the far side")
 	f.BoolVar(&force, "force", false, "confirm --cleanup, which discards pending messages")
-	wait = groupWait
-	f.Var(span{&wait}, "wait", "how long to wait for the conversation group lock")
+	f.Var(span{&e.Wait}, "wait", "how long to wait for the conversation group lock")
 	return cmd
 }
 
@@ -233,9 +217,9 @@ handler that never ends its conversations.`,
 		RunE: g.conn.action(func(cmd *cobra.Command, c *connection, _ []string) error {
 			p := g.out.rows(cmd, "HANDLE", "STATE", "QUEUE", "SERVICE", "FAR SERVICE", "WAITING", "IN TRANSMISSION", "EXPIRES")
 			n := 0
-			err := c.Endpoints(cmd.Context(), queue, state, func(e broker.Endpoint) bool {
+			err := c.Admin.EachEndpoint(cmd.Context(), queue, state, func(e api.Endpoint) bool {
 				n++
-				p.row(api.NewEndpoint(&e), e.Handle, string(e.State), e.Queue, e.Service, e.FarService, e.Waiting, e.InTransmission, e.ExpiresAt)
+				p.row(e, e.ConversationHandle, e.State, e.Queue, e.ServiceName, e.FarServiceName, e.Waiting, e.InTransmission, e.ExpiresAt)
 				return p.err == nil
 			})
 			if err != nil {

@@ -26,11 +26,11 @@ func (g dialogCommands) show() *cobra.Command {
 HANDLE is the handle of either side, or the conversation id that both sides share. All other commands require a handle.`,
 		Args: exactly("HANDLE"),
 		RunE: g.conn.action(func(cmd *cobra.Command, c *connection, args []string) error {
-			sides, err := c.InspectDialog(cmd.Context(), args[0], shownMessages)
+			j, err := c.Admin.Dialog(cmd.Context(), args[0], shownMessages)
 			if err != nil {
 				return err
 			}
-			j := api.NewDialog(sides)
+			sides := j.Sides
 			near := &sides[0]
 			pairs := []any{"conversation id", near.ConversationID, "contract", near.Contract, "created", near.CreatedAt, "expires", orNever(near.ExpiresAt)}
 			for i := range sides {
@@ -128,15 +128,14 @@ func (g dialogCommands) retained() *cobra.Command {
 They are deleted when this side ends the conversation.`,
 		Args: exactly("HANDLE"),
 		RunE: g.conn.action(func(cmd *cobra.Command, c *connection, args []string) error {
-			rows, err := c.Retained(cmd.Context(), args[0])
+			rows, err := c.Admin.RetainedMessages(cmd.Context(), args[0])
 			if err != nil {
 				return err
 			}
 			p := g.out.rows(cmd, "STATUS", "SEQ", "MESSAGE", "TYPE", "ENQUEUED", "BODY")
-			for i := range rows {
-				m := &rows[i].Message
-				p.row(api.RetainedMessage{Status: rows[i].RetainedStatus, Message: api.NewMessage(m)},
-					retainedText(rows[i].RetainedStatus), m.SequenceNumber, m.MessageSeq, shortType(m.Type), m.EnqueuedAt, byValidation(m))
+			for _, row := range rows {
+				m := row.Stored
+				p.row(row, retainedText(row.Status), m.SequenceNumber, m.MessageSeq, shortType(m.Type), m.EnqueuedAt, byValidation(m))
 			}
 			return p.end("nothing is kept of " + args[0])
 		}),

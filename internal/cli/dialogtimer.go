@@ -21,7 +21,7 @@ type timer struct {
 
 // timer prints the timer as the broker has it afterwards, not as it was asked for.
 func (g dialogCommands) timer() *cobra.Command {
-	t := timer{wait: groupWait}
+	t := timer{wait: api.DefaultGroupWait}
 	cmd := &cobra.Command{
 		Use:   "timer HANDLE --after D | --cron SPEC [--time-zone Z] | --cancel",
 		Short: "Set or cancel the timer of this side of a conversation",
@@ -32,14 +32,11 @@ A timer that came due while no host was running fires once when a host starts.`,
 		Args:    exactly("HANDLE"),
 		PreRunE: func(cmd *cobra.Command, _ []string) error { return t.check(cmd) },
 		RunE: g.conn.action(func(cmd *cobra.Command, c *connection, args []string) error {
-			if err := c.Timer(cmd.Context(), args[0], t.due, t.cron, t.zone, t.wait); err != nil {
-				return err
-			}
-			e, err := c.Endpoint(cmd.Context(), args[0])
+			set, err := c.Client.SetTimer(cmd.Context(), api.TimerRequest{Handle: args[0], After: t.due, Cron: t.cron, TimeZone: t.zone, Wait: t.wait})
 			if err != nil {
 				return err
 			}
-			return g.out.object(cmd, api.NewTimer(&e), "handle", e.Handle, "timer due", e.TimerDue, "timer repeats", e.TimerCron)
+			return g.out.object(cmd, set, "handle", set.ConversationHandle, "timer due", set.TimerDue, "timer repeats", set.TimerCron)
 		}),
 	}
 	f := cmd.Flags()
@@ -50,10 +47,6 @@ A timer that came due while no host was running fires once when a host starts.`,
 	f.Var(span{&t.wait}, "wait", "how long to wait for the conversation group lock")
 	return cmd
 }
-
-// groupWait is how long a verb waits for a reader that holds the conversation
-// group, unless --wait says otherwise.
-const groupWait = 5 * time.Second
 
 // check refuses flags that contradict each other, and reads --after.
 func (t *timer) check(cmd *cobra.Command) error {
@@ -84,7 +77,7 @@ func (t *timer) check(cmd *cobra.Command) error {
 // move waits for a reader that holds the group, as every verb on a conversation does.
 func (g dialogCommands) move() *cobra.Command {
 	var group string
-	wait := groupWait
+	wait := api.DefaultGroupWait
 	cmd := &cobra.Command{
 		Use:   "move HANDLE --to-group G",
 		Short: "Move a conversation to another conversation group of the same service",
@@ -98,14 +91,11 @@ created if it does not exist. State stays with the old group.`,
 			return nil
 		},
 		RunE: g.conn.action(func(cmd *cobra.Command, c *connection, args []string) error {
-			if err := c.Move(cmd.Context(), args[0], group, wait); err != nil {
-				return err
-			}
-			e, err := c.Endpoint(cmd.Context(), args[0])
+			e, err := c.Client.MoveDialog(cmd.Context(), api.MoveDialogRequest{Handle: args[0], Group: group, Wait: wait})
 			if err != nil {
 				return err
 			}
-			return g.out.object(cmd, api.NewEndpoint(&e), "handle", e.Handle, "group", e.Group)
+			return g.out.object(cmd, e, "handle", e.ConversationHandle, "group", e.ConversationGroupID)
 		}),
 	}
 	cmd.Flags().StringVar(&group, "to-group", "", "the conversation group, a UUID in lower case")

@@ -1,7 +1,6 @@
 package cli
 
 import (
-	"errors"
 	"io"
 	"log/slog"
 	"strings"
@@ -9,7 +8,6 @@ import (
 	"github.com/spf13/cobra"
 
 	"parley/api"
-	"parley/broker"
 )
 
 // errorLine is what a command that failed prints on standard error under -o
@@ -28,14 +26,8 @@ type warningLine struct {
 // newErrorJSON is err without secrets, with the code and exit code that scripts
 // go by.
 func (c *console) newErrorJSON(err error) api.Error {
-	j := api.Error{Code: "Failed", Message: oneLine(c.settings.secrets.hide(err.Error())), Exit: broker.ExitCode(err)}
-	var known *broker.Error
-	switch {
-	case errors.As(err, &known):
-		j.Code, j.Number = known.Reason, known.Number
-	case errors.Is(err, errInterrupted):
-		j.Code = "Interrupted"
-	}
+	j := api.NewError(err)
+	j.Message = oneLine(c.settings.secrets.hide(j.Message))
 	return j
 }
 

@@ -11,7 +11,6 @@ import (
 	"parley/api"
 	"parley/broker"
 	"parley/broker/near"
-	"parley/host/config"
 )
 
 // events keeps the id of the last event, with which the next call can go on.
@@ -42,16 +41,16 @@ comma-separated.`,
 					return usage("unknown event type %q; %s", t, near.Hint(t, types, "use one of "+strings.Join(types, ", ")))
 				}
 			}
-			q.Within, q.Since, err = pastTime("--since", since, time.Now())
+			q.Within, q.Since, err = api.ParsePastTime("--since", since, time.Now())
 			return err
 		},
 		RunE: g.conn.action(func(cmd *cobra.Command, c *connection, _ []string) error {
 			p := g.out.rows(cmd, "TIME", "TYPE", "QUEUE", "WHAT HAPPENED")
 			p.live = q.Follow
 			var last string
-			err := c.admin.Events(cmd.Context(), q, func(e broker.Event) bool {
+			err := c.Admin.Events(cmd.Context(), q, func(e api.Event) bool {
 				last = e.ID
-				p.row(api.Event{Event: e}, e.Time, e.Type, e.Queue, eventText(&e))
+				p.row(e, e.Time, e.Type, e.Queue, eventText(&e.Event))
 				return p.err == nil
 			})
 			if err != nil {
@@ -74,33 +73,4 @@ comma-separated.`,
 	f.StringVar(&q.After, "after", "", "only events after the one with this id")
 	f.BoolVar(&q.Follow, "follow", false, "stream new events until interrupted")
 	return cmd
-}
-
-// pastTime reads how long ago, or when. A time without a zone is one of this
-// machine; one that would be later today was yesterday.
-func pastTime(flag, text string, now time.Time) (ago time.Duration, at time.Time, err error) {
-	if text == "" {
-		return 0, at, nil
-	}
-	if ago, err = config.ParseDuration(text); err == nil && ago > 0 {
-		return ago, at, nil
-	}
-	if at, err = time.Parse(time.RFC3339Nano, text); err == nil {
-		return 0, at, nil
-	}
-	day := strings.Replace(text, "T", " ", 1)
-	for _, form := range []string{"2006-01-02 15:04:05", "2006-01-02 15:04", time.DateOnly} {
-		if at, err = time.ParseInLocation(form, day, now.Location()); err == nil {
-			return 0, at, nil
-		}
-	}
-	for _, form := range []string{"15:04:05", "15:04"} {
-		if at, err = time.ParseInLocation(time.DateOnly+" "+form, now.Format(time.DateOnly)+" "+text, now.Location()); err == nil {
-			if at.After(now) {
-				at = at.AddDate(0, 0, -1)
-			}
-			return 0, at, nil
-		}
-	}
-	return 0, at, usage("%s must be a duration such as 15m, a time such as 02:30 or a timestamp such as 2026-01-31T02:00:00Z, got %q", flag, text)
 }

@@ -4,7 +4,6 @@ import (
 	"github.com/spf13/cobra"
 
 	"parley/api"
-	"parley/broker"
 )
 
 // export writes whole dead letters, whatever their number: only a page of them is in memory.
@@ -24,8 +23,8 @@ FILE.`,
 			defer far.end()
 			w := buffered(cmd.OutOrStdout())
 			var writeErr error
-			err := c.many.WalkDead(cmd.Context(), args[0], broker.DeadLetterWalk{Wanted: s.wanted(), Bodies: true}, func(m *broker.Message) bool {
-				writeErr = writeJSON(w, api.NewMessage(m))
+			skipped, err := c.Admin.EachDeadLetter(cmd.Context(), api.DeadLettersRequest{Path: args[0], Filter: s.filter}, func(m api.Message) bool {
+				writeErr = writeJSON(w, m)
 				return writeErr == nil
 			})
 			if writeErr == nil {
@@ -35,11 +34,11 @@ FILE.`,
 				return err
 			}
 			far.end()
-			s.where.warn()
+			g.out.warnSkipped(skipped)
 			return writeErr
 		}),
 	}
-	s.flags(g.out, cmd)
+	s.flags(cmd)
 	s.groupFlag(cmd)
 	return cmd
 }

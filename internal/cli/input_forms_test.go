@@ -7,7 +7,6 @@ import (
 	"testing"
 	"time"
 
-	"parley/broker"
 	"parley/host/cases"
 	"parley/host/config"
 )
@@ -87,18 +86,5 @@ func TestBothSpellingsRemoveAProperty(t *testing.T) {
 	s.must(words("receive q --settle abandon --remove-prop b")...)
 	if out := s.text("peek", "q", "--where", "a IS NULL AND b IS NULL"); !strings.Contains(out, "kept") {
 		t.Errorf("the message still has a property:\n%s", out)
-	}
-}
-
-func TestAFilteredWalkReadsFullPages(t *testing.T) {
-	calls := 0
-	err := pages(1, 1, func(m *broker.Message) bool { return m.SequenceNumber == 2000 }, func(from int64, n int) (page []broker.Message, _ error) {
-		for calls++; len(page) < n; from++ {
-			page = append(page, broker.Message{SequenceNumber: from})
-		}
-		return page, nil
-	}, func(*broker.Message) {})
-	if err != nil || calls > 21 {
-		t.Errorf("%d calls to find one message among 2,000, %v", calls, err)
 	}
 }

@@ -9,6 +9,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"parley/api"
 	"parley/broker"
 )
 
@@ -18,7 +19,7 @@ func TestATableHasNoStacks(t *testing.T) {
 	cmd := &cobra.Command{}
 	cmd.SetOut(&out)
 	p := (&app{stdout: &out}).deps().out.messageRows(cmd, true)
-	p.message(&broker.Message{Dead: &broker.DeadLetter{LastError: "Trap: panic: divide by zero\n\ngoroutine 1 [running]:"}}, nil)
+	p.message(api.NewMessage(&broker.Message{Dead: &broker.DeadLetter{LastError: "Trap: panic: divide by zero\n\ngoroutine 1 [running]:"}}))
 	if err := p.end(""); err != nil {
 		t.Fatal(err)
 	}

@@ -4,7 +4,6 @@ import (
 	"github.com/spf13/cobra"
 
 	"parley/api"
-	"parley/broker"
 )
 
 // command is the group for one message that is named by its sequence number.
@@ -22,14 +21,11 @@ func (g messageCommands) show() *cobra.Command {
 		Args:    exactly("PATH", "SEQ"),
 		PreRunE: readSequence(&seq),
 		RunE: g.conn.action(func(cmd *cobra.Command, c *connection, args []string) error {
-			found, err := c.Peek(cmd.Context(), args[0], seq, 1)
+			m, err := c.Client.Message(cmd.Context(), args[0], seq)
 			if err != nil {
 				return err
 			}
-			if !startsWith(found, seq) {
-				return broker.ErrUnknownMessage.With("%s has no message %d: list its messages with parley peek", args[0], seq)
-			}
-			return g.out.wholeMessage(cmd, &found[0])
+			return g.out.wholeMessage(cmd, m)
 		}),
 	}
 }
@@ -49,11 +45,11 @@ conversation. An event records who ran the command.`,
 		Args:    exactly("QUEUE", "SEQ"),
 		PreRunE: readSequence(&seq),
 		RunE: g.conn.action(func(cmd *cobra.Command, c *connection, args []string) error {
-			err := onceFree(cmd.Context(), func() error { return c.DeadLetterMessage(cmd.Context(), args[0], seq, reason, description) })
+			removed, err := c.Admin.DeadLetterMessage(cmd.Context(), api.DeadLetterMessageRequest{Path: args[0], SequenceNumber: seq, Reason: reason, Description: description})
 			if err != nil {
 				return err
 			}
-			return g.tookOut(cmd, args[0], seq, api.Outcome(broker.DeadLettered))
+			return g.printRemoved(cmd, removed)
 		}),
 	}
 	cmd.Flags().StringVar(&reason, "reason", "", "dead-letter reason")
@@ -84,10 +80,11 @@ message instead. An event records who ran the command.`,
 			if err := sure.ask("permanently deletes message %d of %s", seq, args[0]); err != nil {
 				return err
 			}
-			if err := onceFree(cmd.Context(), func() error { return c.DeleteMessage(cmd.Context(), args[0], seq) }); err != nil {
+			removed, err := c.Admin.DeleteMessage(cmd.Context(), args[0], seq)
+			if err != nil {
 				return err
 			}
-			return g.tookOut(cmd, args[0], seq, "deleted")
+			return g.printRemoved(cmd, removed)
 		}),
 	}
 	sure.flag(cmd)
@@ -111,21 +108,17 @@ new number and can no longer be cancelled; the error names it, and nothing is ca
 			return err
 		},
 		RunE: g.conn.action(func(cmd *cobra.Command, c *connection, args []string) error {
-			if err := c.Cancel(cmd.Context(), args[0], seqs...); err != nil {
+			cancelled, err := c.Client.CancelScheduled(cmd.Context(), args[0], seqs...)
+			if err != nil {
 				return err
 			}
 			p := g.out.rows(cmd, "SEQ", "OUTCOME")
-			for _, seq := range seqs {
-				p.row(api.MessageRemoved{Path: args[0], SequenceNumber: seq, Outcome: "cancelled"}, seq, "cancelled")
+			for _, m := range cancelled {
+				p.row(m, m.SequenceNumber, m.Outcome)
 			}
 			return p.end("")
 		}),
 	}
-}
-
-// tookOut says what became of a message.
-func (g messageCommands) tookOut(cmd *cobra.Command, path string, seq int64, came string) error {
-	return g.out.object(cmd, api.MessageRemoved{Path: path, SequenceNumber: seq, Outcome: came}, "path", path, "sequence number", seq, "outcome", came)
 }
 
 // readSequence is the PreRunE of a command whose second argument is a sequence number.
@@ -134,4 +127,8 @@ func readSequence(seq *int64) func(*cobra.Command, []string) error {
 		*seq, err = sequence(args[1])
 		return err
 	}
+}
+
+func (g messageCommands) printRemoved(cmd *cobra.Command, m api.MessageRemoved) error {
+	return g.out.object(cmd, m, "path", m.Path, "sequence number", m.SequenceNumber, "outcome", m.Outcome)
 }

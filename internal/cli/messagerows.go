@@ -29,30 +29,23 @@ func (c *console) messageRows(cmd *cobra.Command, dead bool) *messagePrinter {
 	return &messagePrinter{printer: c.rows(cmd, "SEQ", "STATUS", "TYPE", "GROUP", "DELIVERIES", "ENQUEUED", "WAITS FOR", "BODY")}
 }
 
-// withLocks adds the columns of messages that stay locked.
-func (p *messagePrinter) withLocks() *messagePrinter {
-	p.lock = true
-	p.head = append(p.head, "LOCKED UNTIL", "LOCK TOKEN")
-	return p
-}
-
-// settling has p print messages that are settled with v next.
-func (p *messagePrinter) settling(v broker.Verdict) {
-	p.whole = v == broker.VerdictCommit
-	if !p.dead {
+// settling chooses the columns for received messages that are settled with action next, or stay locked if it is empty.
+func (p *messagePrinter) settling(action api.Action) {
+	p.whole, p.lock = action == api.ActionComplete, action == ""
+	switch {
+	case p.lock:
+		p.head = append(p.head, "LOCKED UNTIL", "LOCK TOKEN")
+	case !p.dead:
 		p.brief = true
 		p.head = slices.Delete(p.head, 1, 2)
 	}
 }
 
-// message prints m, which d delivered, or nobody.
-func (p *messagePrinter) message(m *broker.Message, d *broker.Delivery) {
-	j := api.NewMessage(m)
-	if d != nil {
-		j.DeliveryCount = m.Delivery()
-	}
-	if p.lock {
-		j.Lock = &api.Lock{LockToken: d.Token, LockedUntil: api.Time(d.LockedUntil)}
+// message prints one message.
+func (p *messagePrinter) message(j api.Message) {
+	m := j.Stored
+	if !p.lock {
+		j.Lock = nil
 	}
 	if p.whole && !p.json {
 		p.block(m)
@@ -70,9 +63,15 @@ func (p *messagePrinter) message(m *broker.Message, d *broker.Delivery) {
 		cells = slices.Delete(cells, 1, 2)
 	}
 	if p.lock {
-		cells = append(cells, d.LockedUntil, d.Token)
+		cells = append(cells, j.LockedUntil.Time(), j.LockToken)
 	}
 	p.row(j, cells...)
+}
+
+// yield prints m, and reports whether printing can go on.
+func (p *messagePrinter) yield(m api.Message) bool {
+	p.message(m)
+	return p.err == nil
 }
 
 // block prints all of m on lines of its own, behind an empty one when it is not
@@ -87,17 +86,12 @@ func (p *messagePrinter) block(m *broker.Message) {
 	}
 }
 
-// startsWith reports whether the first of what was found from seq on has that number.
-func startsWith(found []broker.Message, seq int64) bool {
-	return len(found) > 0 && found[0].SequenceNumber == seq
-}
-
 // wholeMessage prints all of one message that was looked at.
-func (c *console) wholeMessage(cmd *cobra.Command, m *broker.Message) error {
+func (c *console) wholeMessage(cmd *cobra.Command, m api.Message) error {
 	if c.settings.json() {
-		return writeJSON(cmd.OutOrStdout(), api.NewMessage(m))
+		return writeJSON(cmd.OutOrStdout(), m)
 	}
-	return writeMessage(cmd.OutOrStdout(), m, true)
+	return writeMessage(cmd.OutOrStdout(), m.Stored, true)
 }
 
 // writeMessage prints all of one message for people; nothing of it is lost.

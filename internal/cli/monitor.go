@@ -90,13 +90,13 @@ func (m *monitor) pass(now time.Time) error {
 		m.at = now
 		return m.perHost(now, reports)
 	}
-	infos, failed := inspectQueues(ctx, m.client)
-	if failed != nil && len(infos) == 0 {
+	queues, failed := m.client.Admin.Queues(ctx)
+	if failed != nil && len(queues) == 0 {
 		return failed
 	}
 	m.top(now)
 	active := byQueue(reports)
-	infos = withHandledDead(infos, active)
+	infos := withHandledDead(queues, active)
 	p := m.out.rows(m.cmd, "QUEUE", "STATUS", "ACTIVATION", "RUNNING", "READERS", "READY", "LOCKED", "RETRYING", "SCHEDULED", "DEAD", "TRANSMISSION", "TOTAL", "PER SECOND")
 	next := make(map[string]int64, len(infos))
 	for i := range infos {

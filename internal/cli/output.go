@@ -10,6 +10,8 @@ import (
 
 	"github.com/rivo/uniseg"
 	"github.com/spf13/cobra"
+
+	"parley/api"
 )
 
 // printer prints what a command found: JSON documents one a line, or a table
@@ -136,6 +138,8 @@ func cell(v any) string {
 	switch v := v.(type) {
 	case nil:
 		return "-"
+	case api.Time:
+		return cell(v.Time())
 	case time.Time:
 		if v.IsZero() {
 			return "-"

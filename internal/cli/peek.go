@@ -5,6 +5,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"parley/api"
 	"parley/broker"
 )
 
@@ -13,25 +14,19 @@ func (g messageCommands) peek() *cobra.Command {
 	var from int64
 	var most int
 	var handle string
-	where := condition{out: g.out}
+	var where condition
 	cmd := &cobra.Command{
 		Use:     "peek PATH [--from SEQ] [--max N] [--handle H] [--where CONDITION]",
 		Short:   "Inspect messages without locking them or counting a delivery",
 		Args:    exactly("PATH"),
-		PreRunE: func(*cobra.Command, []string) error { return cmp.Or(positive("--max", most), where.compile()) },
+		PreRunE: func(*cobra.Command, []string) error { return cmp.Or(positive("--max", most), where.check()) },
 		RunE: g.conn.action(func(cmd *cobra.Command, c *connection, args []string) error {
-			p := g.out.messageRows(cmd, isDeadLetter(args[0]))
-			wanted := where.selects
-			if handle != "" {
-				wanted = func(m *broker.Message) bool { return m.Conversation == handle && where.selects(m) }
-			}
-			err := pages(from, most, wanted, func(from int64, n int) ([]broker.Message, error) {
-				return c.Peek(cmd.Context(), args[0], from, n)
-			}, func(m *broker.Message) { p.message(m, nil) })
+			p := g.out.messageRows(cmd, api.IsDeadLetterPath(args[0]))
+			skipped, err := c.Client.PeekEach(cmd.Context(), api.PeekRequest{Path: args[0], From: from, Max: most, Conversation: handle, Condition: where.Condition}, p.yield)
 			if err != nil {
 				return err
 			}
-			where.warn()
+			g.out.warnSkipped(skipped)
 			return p.end("no messages on " + args[0])
 		}),
 	}

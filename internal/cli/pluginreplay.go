@@ -88,10 +88,11 @@ func (r *replay) run(cmd *cobra.Command, c *connection, args []string) error {
 	if err != nil {
 		return err
 	}
-	m, err := c.deadLetter(ctx, r.path, seq)
+	found, err := c.Admin.DeadLetter(ctx, r.path, seq)
 	if err != nil {
 		return err
 	}
+	m := found.Stored
 	if m.Dead.Raw != nil {
 		return broker.ErrResubmitMalformed
 	}
@@ -226,7 +227,7 @@ func (r *replay) granted(f *config.File, i int, module []byte) (o guest.Options,
 
 // unitOf is the unit of work in which a handler would get a dead letter if it came back now.
 func (c *connection) unitOf(ctx context.Context, m *broker.Message) (*broker.Unit, error) {
-	state, err := c.stateOf(ctx, m)
+	state, err := c.Admin.DeadLetterState(ctx, m)
 	if err != nil {
 		return nil, err
 	}

@@ -1,13 +1,9 @@
 package cli
 
 import (
-	"context"
 	"fmt"
 	"sync"
 	"time"
-
-	"parley/broker"
-	"parley/internal/english"
 )
 
 // progressAfter is how long a command may be silent; from then on it says every
@@ -86,55 +82,4 @@ func (p *progress) end() {
 		p.say("")
 	}
 	p.ended = true
-}
-
-// longAdmin, longAudit and longDeadLetters say how far the calls are that may
-// take long.
-type longAdmin struct {
-	broker.Admin
-	out *console
-}
-
-// Apply implements broker.EntityAdmin.
-func (l longAdmin) Apply(ctx context.Context, defs broker.Definitions, dryRun bool) ([]broker.Change, error) {
-	defer l.out.progress("applying", 0).end()
-	return l.Admin.Apply(ctx, defs, dryRun)
-}
-
-// PurgePlanned implements broker.QueueAdmin.
-func (l longAdmin) PurgePlanned(ctx context.Context, plan broker.PurgePlan) (int64, error) {
-	defer l.out.progress("deleting "+english.Plural(plan.Messages, "message")+" of "+plan.Path, 0).end()
-	return l.Admin.PurgePlanned(ctx, plan)
-}
-
-type longAudit struct {
-	broker.Auditor
-	out *console
-}
-
-// Audit implements broker.Auditor.
-func (l longAudit) Audit(ctx context.Context, queues ...string) (broker.AuditReport, error) {
-	defer l.out.progress("comparing", 0).end()
-	return l.Auditor.Audit(ctx, queues...)
-}
-
-// Repair implements broker.Auditor.
-func (l longAudit) Repair(ctx context.Context, queues ...string) (broker.AuditReport, error) {
-	defer l.out.progress("comparing and repairing", 0).end()
-	return l.Auditor.Repair(ctx, queues...)
-}
-
-type longDeadLetters struct {
-	broker.DeadLetters
-	out *console
-}
-
-// ResubmitEach implements broker.DeadLetters.
-func (l longDeadLetters) ResubmitEach(ctx context.Context, path string, seqs []int64, each func(int64, broker.Receipt, error)) error {
-	p := l.out.progress("resubmitting", len(seqs))
-	defer p.end()
-	return l.DeadLetters.ResubmitEach(ctx, path, seqs, func(seq int64, r broker.Receipt, err error) {
-		p.add(1)
-		each(seq, r, err)
-	})
 }

@@ -1,12 +1,11 @@
 package cli
 
 import (
-	"bytes"
-	"encoding/json"
 	"strings"
 
 	"github.com/spf13/cobra"
 
+	"parley/api"
 	"parley/broker"
 )
 
@@ -31,14 +30,27 @@ func standardFlags(cmd *cobra.Command, p *broker.StandardProperties) {
 	}
 }
 
-// overrule puts what was given of from in the place of what to has, and reports whether anything was.
-func overrule(cmd *cobra.Command, from, to *broker.StandardProperties) (given bool) {
+// changedStandard returns the standard properties whose flags were given, by name.
+func changedStandard(cmd *cobra.Command, p *broker.StandardProperties) map[string]string {
+	changed := map[string]string{}
 	for _, s := range standardProperties {
-		if cmd.Flags().Changed(s.flag) {
-			*s.of(to), given = *s.of(from), true
+		for _, name := range broker.StandardNames {
+			if p.Standard(name) == s.of(p) && cmd.Flags().Changed(s.flag) {
+				changed[name] = *s.of(p)
+			}
 		}
 	}
-	return given
+	return changed
+}
+
+// setProperties applies the values of --prop to m.
+func setProperties(m *broker.Outgoing, given []string) error {
+	for _, p := range given {
+		if err := setProperty(m, p); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // setProperty gives m the property of one --prop: key=text, key:=JSON or key:=@time.
@@ -54,34 +66,11 @@ func setProperty(m *broker.Outgoing, given string) error {
 	if !typed {
 		return m.SetProperty(k, v)
 	}
-	value, err := literal(v)
+	value, err := api.ParseLiteral(v)
 	if err != nil {
 		return usage("--prop %q: %v", k, err)
 	}
 	return m.SetProperty(k, value)
-}
-
-// literal is the value of a JSON literal, or of an instant behind @.
-func literal(text string) (any, error) {
-	if at, ok := strings.CutPrefix(text, "@"); ok {
-		return broker.PropertyTime.Value(at)
-	}
-	in := json.NewDecoder(strings.NewReader(text))
-	in.UseNumber()
-	var v any
-	if err := in.Decode(&v); err != nil || in.More() || len(bytes.TrimSpace([]byte(text[in.InputOffset():]))) > 0 {
-		return nil, usage("the value after := must be a number, true, false, a quoted string or @timestamp, not %.100q; for a string write key=text", text)
-	}
-	switch v := v.(type) {
-	case json.Number:
-		if strings.ContainsAny(string(v), ".eE") {
-			return broker.PropertyFloat.Value(string(v))
-		}
-		return broker.PropertyInteger.Value(string(v))
-	case bool, string:
-		return v, nil
-	}
-	return nil, usage("%.100s is not a scalar: put lists and objects into the body, and omit null values", text)
 }
 
 // propertyPairs is the properties of a message for people.

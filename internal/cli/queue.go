@@ -6,7 +6,6 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"parley/api"
 	"parley/broker"
 )
 
@@ -60,7 +59,8 @@ func (g queueCommands) disable() *cobra.Command {
 // switchAll gives each queue the status, whatever becomes of the others.
 func (g queueCommands) switchAll(cmd *cobra.Command, c *connection, names []string, s broker.QueueStatus) error {
 	return g.out.each(cmd, tally{noun: "queue", verb: "switched"}, "queue", "status", names, func(name string) (any, any, error) {
-		return api.QueueStatus{Name: name, Status: string(s)}, string(s), c.admin.SetStatus(cmd.Context(), name, s)
+		set, err := c.Admin.SetQueueStatus(cmd.Context(), name, s)
+		return set, set.Status, err
 	})
 }
 

@@ -2,9 +2,7 @@ package cli
 
 import (
 	"cmp"
-	"context"
 	"fmt"
-	"slices"
 	"strings"
 	"time"
 
@@ -14,29 +12,6 @@ import (
 	"parley/broker"
 	"parley/internal/english"
 )
-
-// inspectQueues looks at every queue. Those that cannot be looked at are in its
-// error, and take nothing from the others.
-func inspectQueues(ctx context.Context, c *connection) ([]broker.QueueInfo, error) {
-	var infos []broker.QueueInfo
-	var failed []string
-	var first error
-	err := c.admin.EachQueue(ctx, func(name string, q broker.QueueInfo, err error) bool {
-		if err == nil {
-			infos = append(infos, q)
-			return true
-		}
-		if first == nil {
-			first = err
-		}
-		failed = append(failed, name)
-		return true
-	})
-	if err == nil && first != nil {
-		err = fmt.Errorf("%d of %s cannot be read (%s): %w", len(failed), english.Plural(len(failed)+len(infos), "queue"), english.FirstFew(failed), first)
-	}
-	return infos, err
-}
 
 // list joins what Redis has of each queue with what hosts say of theirs.
 func (g queueCommands) list() *cobra.Command {
@@ -53,27 +28,21 @@ READERS shows "idle" if a host has a plugin for the queue (or the status that bl
 below the table say since when and why a queue is not active.`,
 		Args: exactly(),
 		RunE: g.conn.action(func(cmd *cobra.Command, c *connection, _ []string) error {
-			infos, failed := inspectQueues(cmd.Context(), c)
-			if failed != nil && len(infos) == 0 {
+			queues, failed := c.Admin.Queues(cmd.Context())
+			if failed != nil && len(queues) == 0 {
 				return failed
 			}
-			serving, err := servingHosts(cmd.Context(), c)
-			if err != nil {
-				return err
-			}
 			p := g.out.rows(cmd, "NAME", "STATUS", "READY", "LOCKED", "RETRYING", "SCHEDULED", "DEFERRED", "DEAD", "TRANSMISSION", "OLDEST", "READERS")
-			infos = slices.DeleteFunc(infos, func(q broker.QueueInfo) bool { return !shown(&q) })
-			for i := range infos {
-				q, n := &infos[i], infos[i].Counts
-				j := api.NewQueue(q)
-				j.QueueState = api.NewQueueState(q, serving)
-				p.row(j, q.Name, string(q.Status), n.Ready, n.Locked, n.Retrying, n.Scheduled, n.Deferred, n.DeadLetter, n.Transmission, age(q), readersCell(q, serving[q.Name]))
+			var listed []broker.QueueInfo
+			for _, q := range queues {
+				if n := q.Counts; shown(q.Info) {
+					listed = append(listed, *q.Info)
+					p.row(q, q.Name, q.Status, n.Ready, n.Locked, n.Retrying, n.Scheduled, n.Deferred, n.DeadLetter, n.Transmission, age(q.Info), readersCell(q.Info, q.Hosts))
+				}
 			}
-			if err := p.end("no " + what + " in namespace " + c.opt.namespace); err != nil {
-				return err
-			}
-			if !p.json {
-				err = writeDisabled(cmd, infos)
+			err := p.end("no " + what + " in namespace " + c.opt.namespace)
+			if err == nil && !p.json {
+				err = writeDisabled(cmd, listed)
 			}
 			return cmp.Or(err, failed)
 		}),
@@ -106,45 +75,13 @@ func (g queueCommands) show() *cobra.Command {
 		Short: "Show a queue's status, counts, readers, locks, settings and transmission queue",
 		Args:  exactly("QUEUE"),
 		RunE: g.conn.action(func(cmd *cobra.Command, c *connection, args []string) error {
-			q, err := c.admin.Queue(cmd.Context(), args[0])
+			q, err := c.Admin.Queue(cmd.Context(), args[0])
 			if err != nil {
 				return err
 			}
-			serving, err := servingHosts(cmd.Context(), c)
-			if err != nil {
-				return err
-			}
-			j := api.NewQueue(&q)
-			j.QueueState = api.NewQueueState(&q, serving)
-			j.CreatedTime, j.UpdatedTime = api.Time(q.Created), api.Time(q.Updated)
-			if q.MaxSize > 0 {
-				j.QuotaBytes = &q.QuotaBytes
-			}
-			if q.Subscription != nil && q.Subscription.DropFailures {
-				j.FilterErrors = &q.FilterErrors
-			}
-			if q.DetectDuplicates {
-				j.Dropped = &q.Duplicates
-			}
-			return g.out.object(cmd, j, queueDetail(&q, serving)...)
+			return g.out.object(cmd, q, queueDetail(q.Info, q.QueueState)...)
 		}),
 	}
-}
-
-// servingHosts names the hosts that have a plugin for each queue, or for the
-// dead letters of one, by its path.
-func servingHosts(ctx context.Context, c *connection) (map[string][]string, error) {
-	reports, err := c.hosts.ListHosts(ctx)
-	if err != nil {
-		return nil, err
-	}
-	serving := map[string][]string{}
-	for queue, monitors := range byQueue(reports) {
-		for i := range monitors {
-			serving[queue] = append(serving[queue], monitors[i].host)
-		}
-	}
-	return serving, nil
 }
 
 // statusText says what a status means, since when it is so, why, and what ends it.
@@ -241,16 +178,16 @@ func holderText(h *broker.Holder) string {
 	return text
 }
 
-// queueDetail is all of one queue, for people. serving are hosts by paths.
-func queueDetail(q *broker.QueueInfo, serving map[string][]string) []any {
+// queueDetail is all of one queue, for people.
+func queueDetail(q *broker.QueueInfo, state *api.QueueState) []any {
 	n := q.Counts
 	limit := api.FirstFailureLimit(&q.QueueSettings)
 	pairs := append([]any{"name", q.Name, "status", statusText(q)}, blockedPairs(q)...)
 	if !q.Oldest.IsZero() {
 		pairs = append(pairs, "oldest message", age(q)+" old, enqueued "+cell(q.Oldest))
 	}
-	pairs = append(pairs, "readers", readersText(q, serving[q.Name]))
-	if hosts := serving[broker.FormatDeadLetterPath(q.Name)]; len(hosts) > 0 {
+	pairs = append(pairs, "readers", readersText(q, state.Hosts))
+	if hosts := state.DeadBy; len(hosts) > 0 {
 		pairs = append(pairs, "dead letters", "handled by "+english.Plural(len(hosts), "host")+" ("+english.FirstFew(hosts)+")")
 	}
 	for i := range q.Holders {

@@ -5,7 +5,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"parley/broker"
+	"parley/api"
 )
 
 // receive takes messages with lock tokens, as receivers do that are no host.
@@ -36,8 +36,7 @@ the queue.`,
 			return r.check()
 		},
 		RunE: g.conn.action(func(cmd *cobra.Command, c *connection, _ []string) error {
-			r.client = c
-			return r.run(cmd)
+			return r.run(cmd, c)
 		}),
 	}
 	f := cmd.Flags()
@@ -68,7 +67,6 @@ const (
 type receiver struct {
 	settling
 	out        *console
-	client     *connection
 	path, mode string
 	max        int
 	wait       time.Duration
@@ -111,55 +109,13 @@ func (r *receiver) check() error {
 	return err
 }
 
-// run takes up to max messages, also several of one session, a call at a time
-// until there are no more. Those that are put back are taken in one call, since
-// another would bring the same ones again.
-func (r *receiver) run(cmd *cobra.Command) error {
-	p := r.out.messageRows(cmd, isDeadLetter(r.path))
-	s := broker.Settlement{}
-	if r.verb == settleNone {
-		p.withLocks()
-	} else {
-		var err error
+func (r *receiver) run(cmd *cobra.Command, c *connection) (err error) {
+	var s api.Settlement
+	if r.verb != settleNone {
 		if s, err = r.settlement(r.path); err != nil {
 			return err
 		}
-		p.settling(s.Verdict)
 	}
-	if r.numbers != nil {
-		taken, err := r.client.Receive(cmd.Context(), r.path, broker.ReceiveOptions{Numbers: r.numbers})
-		if err != nil {
-			return err
-		}
-		if err := r.client.showAndSettle(cmd.Context(), p, r.path, taken, s); err != nil {
-			return err
-		}
-		return p.end("")
-	}
-	wait := r.wait
-	for left := r.max; left > 0; wait = 0 {
-		n := left
-		if r.verb != settleAbandon {
-			n = min(left, receiveBatch)
-		}
-		taken, err := r.client.Receive(cmd.Context(), r.path, broker.ReceiveOptions{Max: n, Top: n, Wait: wait, Session: r.session, NextSession: r.next})
-		if err != nil {
-			return err
-		}
-		if err := r.client.showAndSettle(cmd.Context(), p, r.path, taken, s); err != nil {
-			return err
-		}
-		if r.next && len(taken) > 0 { // the others are to be of the same
-			r.session, r.next = taken[0].Unit.Messages[0].SessionID, false
-		}
-		left -= len(taken)
-		if len(taken) == 0 || r.verb == settleAbandon || r.verb == settleNone && len(taken) < n {
-			break
-		}
-	}
-	return p.end("no messages on " + r.path)
+	req := api.ReceiveRequest{Path: r.path, Max: r.max, Wait: r.wait, Session: r.session, NextSession: r.next, SequenceNumbers: r.numbers}
+	return r.out.printAndSettle(cmd, c, req, s)
 }
-
-// receiveBatch is how many messages are taken and settled at once: what waits
-// to be printed does not wait long under its lock.
-const receiveBatch = 250

@@ -6,7 +6,6 @@ import (
 	"github.com/spf13/cobra"
 
 	"parley/api"
-	"parley/broker"
 	"parley/internal/english"
 )
 
@@ -56,7 +55,7 @@ stays and is listed.`,
 	}
 	f := cmd.Flags()
 	f.BoolVar(&r.all, "all", false, "resubmit all current dead letters")
-	r.choice.flags(g.out, cmd)
+	r.choice.flags(cmd)
 	r.choice.groupFlag(cmd)
 	f.Var(&r.rate, "rate", "rate limit, such as 50/s (default: unlimited)")
 	f.BoolVar(&r.dryRun, "dry-run", false, "only print how many would be resubmitted")
@@ -98,20 +97,23 @@ func (r *resubmission) read(cmd *cobra.Command, args []string) (err error) {
 func (g deadletterCommands) resubmitEach(cmd *cobra.Command, c *connection, path string, seqs []int64) error {
 	p := g.out.rows(cmd, "DEAD LETTER", "NEW SEQ", "MESSAGE ID", "ERROR")
 	t := tally{all: len(seqs), noun: "dead letter", verb: "resubmitted"}
-	err := c.dead.ResubmitEach(cmd.Context(), path, seqs, func(seq int64, r broker.Receipt, err error) {
-		t.note(err)
-		resubmitRow(g.out, p, seq, r, err)
-	})
+	progress := g.out.progress("resubmitting", len(seqs))
+	results, err := c.Admin.Resubmit(cmd.Context(), api.ResubmitRequest{Path: path, SequenceNumbers: seqs, Progress: progress.add})
+	progress.end()
+	for _, result := range results {
+		t.note(result.Err)
+		resubmitRow(g.out, p, result)
+	}
 	writeErr := p.end("")
 	return cmp.Or(t.result(cmd.Context(), err), writeErr)
 }
 
-// resubmitRow says what became of one dead letter.
-func resubmitRow(out *console, p *printer, seq int64, r broker.Receipt, err error) {
-	row, text := api.Resubmitted{SequenceNumber: r.SequenceNumber, MessageID: r.MessageID, DeadLetter: seq}, ""
-	if err != nil {
-		why := out.newErrorJSON(err)
-		row.Error, text = &why, why.Message
+// resubmitRow prints the result for one dead letter.
+func resubmitRow(out *console, p *printer, result api.Resubmitted) {
+	text := ""
+	if result.Err != nil {
+		redacted := out.newErrorJSON(result.Err)
+		result.Error, text = &redacted, redacted.Message
 	}
-	p.row(row, seq, r.SequenceNumber, r.MessageID, text)
+	p.row(result, result.DeadLetter, result.SequenceNumber, result.MessageID, text)
 }

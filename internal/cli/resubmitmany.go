@@ -2,11 +2,9 @@ package cli
 
 import (
 	"cmp"
-	"encoding/json"
 	"fmt"
 	"strconv"
 	"strings"
-	"time"
 
 	"github.com/spf13/cobra"
 
@@ -41,30 +39,6 @@ func (r *rate) Set(text string) error {
 // Type says what it is in the help.
 func (r *rate) Type() string { return "rate" }
 
-// choiceJSON is how a job keeps what its dead letters were chosen by, in instants that mean the same later.
-type choiceJSON struct {
-	Where, Group string
-	Since, Until time.Time
-	Params       []string
-}
-
-// text is what a job keeps of s.
-func (s *selection) text() string {
-	text, _ := json.Marshal(choiceJSON{s.where.text, s.group, s.notBefore, s.notAfter, s.where.params}) // of texts and times
-	return string(text)
-}
-
-// again makes s choose what a job was begun with.
-func (s *selection) again(text string) error {
-	var j choiceJSON
-	if err := json.Unmarshal([]byte(text), &j); err != nil {
-		return fmt.Errorf("the resubmit was started by another version or program: start a new one: %w", err)
-	}
-	s.where.text, s.group, s.notBefore, s.notAfter = j.Where, j.Group, j.Since, j.Until
-	s.where.params = j.Params
-	return s.where.compile()
-}
-
 // run begins a job, or goes on with one, until it has ended.
 func (r *resubmission) run(cmd *cobra.Command, c *connection, path string) error {
 	job, err := r.job(cmd, c, path)
@@ -83,67 +57,46 @@ func (r *resubmission) run(cmd *cobra.Command, c *connection, path string) error
 	t := tally{all: int(job.Letters), done: int(job.Moved), refused: int(job.Refused), noun: "dead letter", verb: "resubmitted"}
 	far := r.out.progress("resubmitting the dead letters of "+path, t.all)
 	far.add(t.done + t.refused)
-	err = c.many.ResubmitMany(cmd.Context(), &job, broker.ResubmitOptions{Wanted: r.choice.wanted(), Rate: r.rate.n}, func(seq int64, receipt broker.Receipt, err error) {
+	done, err := c.Admin.RunResubmit(cmd.Context(), &job, api.ResubmitOptions{Rate: r.rate.n, Each: func(result api.Resubmitted) {
 		far.add(1)
-		if t.note(err); err != nil {
-			resubmitRow(r.out, p, seq, receipt, err)
+		if t.note(result.Err); result.Err != nil {
+			resubmitRow(r.out, p, result)
 		}
-	})
+	}})
 	far.end()
-	r.choice.where.warn()
+	r.out.warnSkipped(done.Skipped)
 	writeErr := p.end("")
 	if err != nil {
 		err = t.result(cmd.Context(), err)
-		if !job.Began.IsZero() {
+		if !job.Began.Time().IsZero() {
 			err = fmt.Errorf("%w; then resume with parley deadletter resubmit %s --resume=%s", err, path, job.Name)
 		}
 		return err
 	}
-	done := api.ResubmitSummary{Path: path, Letters: job.Letters, Moved: job.Moved, Refused: job.Refused}
+	done.Path = path
 	writeErr = cmp.Or(writeErr, r.out.object(cmd, done, "path", path, "resubmitted", job.Moved, "rejected", job.Refused))
 	return cmp.Or(t.result(cmd.Context(), nil), writeErr)
 }
 
-// job is the one that was cut short, or a new one that knows how many dead letters it is about.
-func (r *resubmission) job(cmd *cobra.Command, c *connection, path string) (broker.ResubmitJob, error) {
-	if r.resume != "" {
-		return r.cutShort(cmd, c, path)
+// job returns the job that --resume names, or plans a new one.
+func (r *resubmission) job(cmd *cobra.Command, c *connection, path string) (api.ResubmitJob, error) {
+	if r.resume == "" {
+		defer r.out.progress("reading the dead letters of "+path, 0).end()
+		return c.Admin.PlanResubmit(cmd.Context(), path, r.choice.filter)
 	}
-	job, err := c.many.PlanResubmit(cmd.Context(), path)
-	if err != nil || r.all {
-		return job, err
-	}
-	job.Letters, job.Choice = 0, r.choice.text()
-	looks := r.out.progress("reading the dead letters of "+path, 0)
-	defer looks.end()
-	err = c.many.WalkDead(cmd.Context(), path, broker.DeadLetterWalk{Last: job.Last, Wanted: r.choice.wanted()}, func(m *broker.Message) bool {
-		if m.Dead == nil || m.Dead.Reason != broker.ReasonEdited {
-			job.Letters++
-		}
-		return true
-	})
-	r.choice.where.failed = 0 // it is told behind the resubmit
-	return job, err
-}
-
-// cutShort finds the job that --resume means.
-func (r *resubmission) cutShort(cmd *cobra.Command, c *connection, path string) (job broker.ResubmitJob, err error) {
-	jobs, err := c.many.ResubmitJobs(cmd.Context(), path)
+	jobs, err := c.Admin.ResubmitJobs(cmd.Context(), path)
 	if err != nil {
-		return job, err
+		return api.ResubmitJob{}, err
 	}
-	var names []string
-	for _, one := range jobs {
-		if one.Name == r.resume || r.resume == anyJob && len(jobs) == 1 {
-			if one.Choice == "" {
-				return one, nil
-			}
-			return one, r.choice.again(one.Choice)
+	var choices []string
+	for _, job := range jobs {
+		if job.Name == r.resume || r.resume == anyJob && len(jobs) == 1 {
+			return job, nil
 		}
-		names = append(names, fmt.Sprintf("--resume=%s (%d of %d, begun %s by %s)", one.Name, one.Moved+one.Refused, one.Letters, cell(one.Began), one.Client))
+		choices = append(choices, fmt.Sprintf("--resume=%s (%d of %d, begun %s by %s)", job.Name, job.Moved+job.Refused, job.Letters, cell(job.Began), job.Client))
 	}
 	if len(jobs) == 0 {
-		return job, broker.ErrUnknownMessage.With("no resubmit of %s was interrupted: start a new one without --resume", path)
+		return api.ResubmitJob{}, broker.ErrUnknownMessage.With("no resubmit of %s was interrupted: start a new one without --resume", path)
 	}
-	return job, usage("choose which resubmit of %s to resume: %s", path, strings.Join(names, ", "))
+	return api.ResubmitJob{}, usage("choose which resubmit of %s to resume: %s", path, strings.Join(choices, ", "))
 }

@@ -1,17 +1,12 @@
 package cli
 
 import (
-	"cmp"
-	"context"
-	"fmt"
 	"strings"
 
 	"github.com/spf13/cobra"
 
 	"parley/api"
 	"parley/broker"
-	"parley/broker/filter"
-	"parley/broker/near"
 	"parley/internal/english"
 )
 
@@ -37,40 +32,19 @@ func rulePairs(q *broker.QueueInfo) (pairs []any) {
 	return pairs
 }
 
-// subscribed is a subscription with its rules.
-func subscribed(ctx context.Context, c *connection, path string) (*broker.QueueSettings, error) {
-	defs, err := c.admin.Defined(ctx)
-	if err != nil {
-		return nil, err
-	}
-	var names []string
-	for i := range defs.Queues {
-		q := &defs.Queues[i]
-		if q.Subscription == nil {
-			continue
-		}
-		if q.Name == broker.EntityName(path) {
-			return q, nil
-		}
-		names = append(names, q.Name)
-	}
-	return nil, broker.ErrUnknownEntity.With("there is no subscription %q in namespace %q; %s", path, c.opt.namespace,
-		near.Hint(path, names, "its path is TOPIC/Subscriptions/NAME: see parley subscription list"))
-}
-
 func (g topicCommands) listRules() *cobra.Command {
 	return &cobra.Command{
 		Use:   "list SUBSCRIPTION",
 		Short: "List the rules of a subscription",
 		Args:  exactly("SUBSCRIPTION"),
 		RunE: g.conn.action(func(cmd *cobra.Command, c *connection, args []string) error {
-			q, err := subscribed(cmd.Context(), c, args[0])
+			rules, err := c.Admin.Rules(cmd.Context(), args[0])
 			if err != nil {
 				return err
 			}
 			p := g.out.rows(cmd, "NAME", "FILTER", "ACTION")
-			for _, r := range q.Subscription.Rules {
-				p.row(api.NewRule(r), r.Name, api.FilterText(r), r.Action)
+			for _, r := range rules {
+				p.row(r, r.Rule, r.Filter, r.Action)
 			}
 			return p.end("no rules: no message matches")
 		}),
@@ -83,18 +57,11 @@ func (g topicCommands) showRule() *cobra.Command {
 		Short: "Show one rule of a subscription",
 		Args:  exactly("SUBSCRIPTION", "RULE"),
 		RunE: g.conn.action(func(cmd *cobra.Command, c *connection, args []string) error {
-			q, err := subscribed(cmd.Context(), c, args[0])
+			r, err := c.Admin.Rule(cmd.Context(), args[0], args[1])
 			if err != nil {
 				return err
 			}
-			var names []string
-			for _, r := range q.Subscription.Rules {
-				if strings.EqualFold(r.Name, args[1]) {
-					return g.out.object(cmd, api.NewRule(r), "name", r.Name, "filter", api.FilterText(r), "action", r.Action)
-				}
-				names = append(names, r.Name)
-			}
-			return broker.ErrUnknownEntity.With("%s has no rule %q; %s", q.Name, args[1], near.Hint(args[1], names, "parley rule list shows those there are"))
+			return g.out.object(cmd, r, "name", r.Rule, "filter", r.Filter, "action", r.Action)
 		}),
 	}
 }
@@ -111,28 +78,17 @@ of each part of each filter, with the values and types that it compared.`,
 		Args: exactly("SUBSCRIPTION"),
 		PreRunE: func(*cobra.Command, []string) error {
 			out = broker.Outgoing{MessageID: m.id, SessionID: m.session, TTL: m.ttl, StandardProperties: m.standard}
-			for _, p := range m.props {
-				if err := setProperty(&out, p); err != nil {
-					return err
-				}
+			if err := setProperties(&out, m.props); err != nil {
+				return err
 			}
 			return broker.CheckOutgoing(&out, broker.GreatestMessageSize)
 		},
 		RunE: g.conn.action(func(cmd *cobra.Command, c *connection, args []string) error {
-			q, err := subscribed(cmd.Context(), c, args[0])
+			verdicts, err := c.Admin.TestRules(cmd.Context(), args[0], out)
 			if err != nil {
 				return err
 			}
-			topic, _, _ := broker.SplitSubscription(q.Name)
-			now, err := c.admin.Queue(cmd.Context(), topic)
-			if err != nil {
-				return err
-			}
-			seen := filter.Sent(&out, now.At)
-			if now.Topic != nil && now.Topic.FilterDialect == broker.DialectAzure {
-				seen.UseAzureDialect(1) // it is not sent, so it has no number of its own
-			}
-			return g.explain(cmd, q, seen)
+			return g.printVerdicts(cmd, verdicts)
 		}),
 	}
 	f := cmd.Flags()
@@ -144,19 +100,14 @@ of each part of each filter, with the values and types that it compared.`,
 	return cmd
 }
 
-// explain prints what each rule says of a message.
-func (g topicCommands) explain(cmd *cobra.Command, q *broker.QueueSettings, m *filter.Message) error {
+func (g topicCommands) printVerdicts(cmd *cobra.Command, verdicts []api.RuleVerdict) error {
 	p := g.out.rows(cmd)
-	for _, r := range q.Subscription.Rules {
-		v, err := judged(q, r, m)
-		if err != nil {
-			return err
-		}
+	for _, v := range verdicts {
 		if p.json {
 			p.row(v)
 			continue
 		}
-		if err := printf(cmd.OutOrStdout(), "%s: %s\n", r.Name, v.Result); err != nil {
+		if err := printf(cmd.OutOrStdout(), "%s: %s\n", v.Rule.Rule, v.Result); err != nil {
 			return err
 		}
 		for line := range strings.Lines(v.Explanation) {
@@ -165,40 +116,8 @@ func (g topicCommands) explain(cmd *cobra.Command, q *broker.QueueSettings, m *f
 			}
 		}
 	}
-	if len(q.Subscription.Rules) == 0 && !p.json {
+	if len(verdicts) == 0 && !p.json {
 		return printf(cmd.OutOrStdout(), "no rules: no message matches\n")
 	}
 	return p.flush()
-}
-
-// judged is what one rule makes of a message.
-func judged(q *broker.QueueSettings, r broker.Rule, m *filter.Message) (api.RuleVerdict, error) {
-	v := api.RuleVerdict{Rule: api.NewRule(r)}
-	rule, err := filter.Compile(r)
-	if err != nil {
-		return v, err
-	}
-	verdict, failed := rule.Filter.Evaluate(m)
-	v.Verdict, v.Explanation = verdict.String(), rule.Filter.Explain(m).String()
-	copies, refused := filter.Route([]filter.Rule{rule}, m)
-	switch {
-	case len(refused) > 0 && q.Subscription.DropFailures:
-		v.Result = "nothing, since it fails: " + refused[0].Failure.Error()
-	case len(refused) > 0:
-		v.Result = "a dead letter: " + refused[0].Failure.Error()
-	case len(copies) == 0:
-		v.Result = "nothing"
-	case rule.Action == nil:
-		v.Result = "a copy, which it shares with other rules that have no action"
-	default:
-		var props []string
-		for name, value := range copies[0].Message.All() {
-			props = append(props, name+" = "+value.String())
-		}
-		v.Result = fmt.Sprintf("a copy of its own, with %s", cmp.Or(strings.Join(props, ", "), "no properties"))
-	}
-	if failed != nil {
-		v.Verdict = "error"
-	}
-	return v, nil
 }

@@ -5,9 +5,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"parley/api"
 	"parley/broker"
-	"parley/broker/near"
 )
 
 var scheduleKind = kindCommand{
@@ -28,14 +26,14 @@ func (g scheduleCommands) list() *cobra.Command {
 		Short: "List all schedules with their last and next runs",
 		Args:  exactly(),
 		RunE: g.conn.action(func(cmd *cobra.Command, c *connection, _ []string) error {
-			all, err := c.admin.Schedules(cmd.Context())
+			all, err := c.Admin.Schedules(cmd.Context())
 			if err != nil {
 				return err
 			}
 			p := g.out.rows(cmd, "NAME", "CRON", "TO", "LAST RUN", "NEXT RUN")
-			for i := range all {
-				s := &all[i]
-				p.row(api.NewSchedule(s), s.Name, cronText(s), cmp.Or(s.To, s.ToQueue), orNever(s.Last), nextRun(s))
+			for _, schedule := range all {
+				s := schedule.Info
+				p.row(schedule, s.Name, cronText(s), cmp.Or(s.To, s.ToQueue), orNever(s.Last), nextRun(s))
 			}
 			return p.end("no schedules in namespace " + c.opt.namespace)
 		}),
@@ -49,49 +47,42 @@ func (g scheduleCommands) show() *cobra.Command {
 		Short: "Show one schedule with its last and next runs",
 		Args:  exactly("NAME"),
 		RunE: g.conn.action(func(cmd *cobra.Command, c *connection, args []string) error {
-			all, err := c.admin.Schedules(cmd.Context())
+			schedule, err := c.Admin.Schedule(cmd.Context(), args[0])
 			if err != nil {
 				return err
 			}
-			for i := range all {
-				if s := &all[i]; s.Name == args[0] {
-					pairs := []any{
-						"name", s.Name, "cron", s.Cron, "time_zone", s.Zone, "to", s.To, "type", s.Type,
-						"queue", s.Queue, "last run", orNever(s.Last), "next run", nextRun(s),
-					}
-					if s.Body != "" {
-						pairs = append(pairs, "body", preview([]byte(s.Body)))
-					}
-					for _, at := range s.Runs[min(1, len(s.Runs)):] {
-						pairs = append(pairs, "then", at)
-					}
-					return g.out.object(cmd, api.NewSchedule(s), pairs...)
-				}
+			s := schedule.Info
+			pairs := []any{
+				"name", s.Name, "cron", s.Cron, "time_zone", s.Zone, "to", s.To, "type", s.Type,
+				"queue", s.Queue, "last run", orNever(s.Last), "next run", nextRun(s),
 			}
-			var names []string
-			for i := range all {
-				names = append(names, all[i].Name)
+			if s.Body != "" {
+				pairs = append(pairs, "body", preview([]byte(s.Body)))
 			}
-			return broker.ErrUnknownEntity.With("%s", near.Missing(scheduleKind.ref(args), c.opt.namespace, names))
+			for _, at := range s.Runs[min(1, len(s.Runs)):] {
+				pairs = append(pairs, "then", at)
+			}
+			return g.out.object(cmd, schedule, pairs...)
 		}),
 	}
 }
 
 // pause makes the commands pause and resume.
 func (g scheduleCommands) pause(use string, paused bool) *cobra.Command {
-	short, status := "Resume a paused schedule from its next run", "active"
+	short := "Resume a paused schedule from its next run"
 	if paused {
-		short, status = "Pause a schedule until it is resumed; apply does not resume it", "paused"
+		short = "Pause a schedule until it is resumed; apply does not resume it"
 	}
 	return &cobra.Command{
 		Use:   use + " NAME",
 		Short: short,
 		Args:  exactly("NAME"),
 		RunE: g.conn.action(func(cmd *cobra.Command, c *connection, args []string) error {
-			if err := c.admin.PauseSchedule(cmd.Context(), args[0], paused); err != nil {
+			result, err := c.Admin.PauseSchedule(cmd.Context(), args[0], paused)
+			if err != nil {
 				return err
 			}
-			return g.out.object(cmd, api.DefinitionRemoved{Kind: string(broker.KindSchedule), Name: args[0], Status: status}, "schedule", args[0], "status", status)
+			return g.out.object(cmd, result, "schedule", result.Name, "status", result.Status)
 		}),
 	}
 }

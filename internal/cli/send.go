@@ -1,9 +1,7 @@
 package cli
 
 import (
-	"context"
 	"errors"
-	"fmt"
 	"io"
 	"os"
 	"time"
@@ -14,18 +12,8 @@ import (
 	"parley/broker"
 )
 
-// What one call to the broker carries when --count asks for many, and the most
-// that is read as a body: far above any limit a queue may have, so that the
-// broker is the one to refuse it.
-const (
-	sendBatch    = 200
-	sendBytes    = 1 << 20
-	maxBodyBytes = 128 << 20
-)
-
-// sendPatience is how long an interrupted command waits for the answer that
-// says what was accepted.
-const sendPatience = 3 * time.Second
+// maxBodyBytes bounds reading a body. It is far above any queue's limit, so that the broker's error, which names that limit, comes first.
+const maxBodyBytes = 128 << 20
 
 // send prints what was accepted also when not all was.
 func (g messageCommands) send() *cobra.Command {
@@ -67,7 +55,7 @@ how many.`,
 				return file.send(cmd, c, args[0])
 			}
 			p := g.out.progress("sending", count)
-			r, err := sendMany(cmd.Context(), c, args[0], out, count, p)
+			r, err := c.Client.SendCopies(cmd.Context(), api.SendCopiesRequest{Queue: args[0], Message: out, Count: count, Progress: p.add})
 			p.end()
 			if err != nil && r.Count == 0 {
 				return err
@@ -133,10 +121,8 @@ func (o *outgoing) message(cmd *cobra.Command, rest []string) (broker.Outgoing, 
 		}
 		m.At = at
 	}
-	for _, p := range o.props {
-		if err := setProperty(&m, p); err != nil {
-			return m, err
-		}
+	if err := setProperties(&m, o.props); err != nil {
+		return m, err
 	}
 	body, err := o.readBody(cmd)
 	m.Body = body
@@ -174,52 +160,4 @@ func (o *outgoing) readBody(cmd *cobra.Command) ([]byte, error) {
 		return nil, broker.ErrMessageSize.With("the body has more than %d bytes", maxBodyBytes)
 	}
 	return body, nil
-}
-
-// sendMany sends count copies of m, in order, a batch a call. An interrupt
-// comes between two calls when there is an answer in time, so that it is known
-// how many were accepted.
-func sendMany(ctx context.Context, c *connection, queue string, m broker.Outgoing, count int, p *progress) (api.Receipt, error) {
-	batch := max(1, min(sendBatch, sendBytes/(m.Size()+1)))
-	var r api.Receipt
-	for sent := 0; sent < count; {
-		msgs := make([]broker.Outgoing, min(batch, count-sent))
-		for i := range msgs {
-			msgs[i] = m
-		}
-		receipts, err := sendPatiently(ctx, c, queue, msgs)
-		if err != nil {
-			if count > 1 {
-				err = fmt.Errorf("%d of %d messages were accepted; %w", sent, count, err)
-			}
-			return r, err
-		}
-		if sent == 0 {
-			r = api.Receipt{SequenceNumber: receipts[0].SequenceNumber, MessageID: receipts[0].MessageID, Duplicate: receipts[0].Duplicate}
-		}
-		sent += len(msgs)
-		p.add(len(msgs))
-		if count > 1 {
-			r.Count, r.Last = sent, receipts[len(receipts)-1].SequenceNumber
-		}
-	}
-	return r, nil
-}
-
-// sendPatiently sends nothing once ctx has ended, and gives a call that is out
-// then some time for its answer.
-func sendPatiently(ctx context.Context, c *connection, queue string, msgs []broker.Outgoing) ([]broker.Receipt, error) {
-	if ctx.Err() != nil {
-		return nil, errInterrupted
-	}
-	call, cancel := withSendGrace(ctx)
-	defer cancel()
-	return c.Send(call, queue, msgs...)
-}
-
-// withSendGrace returns a context that ends sendPatience after ctx does.
-func withSendGrace(ctx context.Context) (context.Context, context.CancelFunc) {
-	call, cancel := context.WithCancel(context.WithoutCancel(ctx))
-	stop := context.AfterFunc(ctx, func() { time.AfterFunc(sendPatience, cancel) })
-	return call, func() { stop(); cancel() }
 }

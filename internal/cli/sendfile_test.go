@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"parley/api"
 	"parley/internal/redistest"
 )
 
@@ -52,7 +53,7 @@ func TestNDJSONThatCannotBeKeptIsRejected(t *testing.T) {
 		`{"priority":9}`:                        "priority",
 		`{"properties":{"k":"x"},"property_types":{"k":"integer"}}`: `the property "k"`,
 	} {
-		if _, err := new(messageLine).parse([]byte(line)); err == nil || !strings.Contains(err.Error(), want) {
+		if _, err := new(api.MessageInput).Parse([]byte(line)); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%s: got %v, want %q", line, err, want)
 		}
 	}
@@ -60,7 +61,7 @@ func TestNDJSONThatCannotBeKeptIsRejected(t *testing.T) {
 
 // jq rewrites 2.0 as 2, so the declared type has to win.
 func TestNDJSONKeepsDeclaredPropertyTypes(t *testing.T) {
-	m, err := new(messageLine).parse([]byte(`{"properties":{"price":2},"property_types":{"price":"float"}}`))
+	m, err := new(api.MessageInput).Parse([]byte(`{"properties":{"price":2},"property_types":{"price":"float"}}`))
 	if err != nil || m.PropertyTypes["price"].String() != "float" {
 		t.Errorf("got %v, %v", m.PropertyTypes, err)
 	}

@@ -16,7 +16,7 @@ func (s *server) apply(ctx context.Context, c *connection) error {
 	if s.noApply {
 		return nil
 	}
-	defs, err := definitions(ctx, c, s.file)
+	defs, err := c.Admin.ResolveDefinitions(ctx, s.file)
 	if err != nil {
 		return err
 	}

@@ -1,13 +1,11 @@
 package cli
 
 import (
-	"cmp"
 	"time"
 
 	"github.com/spf13/cobra"
 
 	"parley/api"
-	"parley/broker"
 )
 
 // settle ends what receive --settle none began. It knows the delivery by its
@@ -29,25 +27,21 @@ func (g messageCommands) settle() *cobra.Command {
 		RunE: g.conn.action(func(cmd *cobra.Command, c *connection, args []string) error {
 			path, token, verb := args[0], args[1], args[2]
 			if verb == settleRenew {
-				until, err := c.Renew(cmd.Context(), path, token)
+				renewed, err := c.Client.Renew(cmd.Context(), path, token)
 				if err != nil {
 					return err
 				}
-				return g.out.object(cmd, api.Settled{LockToken: token, Outcome: "renewed", LockedUntil: api.Time(until)}, "outcome", "renewed", "locked until", until)
+				return g.out.object(cmd, renewed, "outcome", renewed.Outcome, "locked until", renewed.LockedUntil)
 			}
 			s, err := how.settlement(path)
 			if err != nil {
 				return err
 			}
-			res, err := c.Settle(cmd.Context(), path, token, s)
-			if err == nil {
-				err = res.Err
-			}
+			settled, err := c.Client.Settle(cmd.Context(), api.SettleRequest{Path: path, LockToken: token, Settlement: s})
 			if err != nil {
 				return err
 			}
-			j := api.Settled{LockToken: token, Outcome: api.Outcome(res.Consequence)}
-			return g.out.object(cmd, j, "outcome", j.Outcome)
+			return g.out.object(cmd, settled, "outcome", settled.Outcome)
 		}),
 	}
 	how.flags(cmd)
@@ -73,55 +67,33 @@ func (s *settling) flags(cmd *cobra.Command) {
 	aliasFlag(f, "remove-prop", "prop-remove")
 }
 
-// settlement is what the verb does to a delivery of path. What cannot be done
-// there is refused here, before anything is taken.
-func (s *settling) settlement(path string) (broker.Settlement, error) {
-	if s.reason != "" && s.verb != settleDeadLetter {
-		return broker.Settlement{}, usage("--reason is only valid with dead-letter")
-	}
-	if (s.delay >= 0 || s.changes()) && s.verb != settleAbandon {
-		return broker.Settlement{}, usage("--delay, --prop and --prop-remove are only valid with abandon")
-	}
-	switch s.verb {
-	case settleComplete:
-		return broker.Settlement{Verdict: broker.VerdictCommit}, nil
-	case settleAbandon:
-		return s.abandon(path)
-	case settleDeadLetter:
-		if isDeadLetter(path) {
-			return broker.Settlement{}, broker.ErrDeadLetterAgain.With("%s keeps its messages until they are completed, resubmitted or purged", path)
-		}
-		return broker.Settlement{Verdict: broker.VerdictDeadLetter, Reason: s.reason, Description: s.description}, nil
-	case settleDefer:
-		if isDeadLetter(path) {
-			return broker.Settlement{}, broker.ErrDeferDead.With("%s keeps its messages until they are completed, resubmitted or purged", path)
-		}
-		return broker.Settlement{Verdict: broker.VerdictDefer}, nil
-	}
-	return broker.Settlement{}, usage("unknown settle action %q: use complete, abandon, defer or dead-letter", s.verb)
-}
-
 // changes reports whether the message is to have other properties.
 func (s *settling) changes() bool { return len(s.props)+len(s.removed) > 0 }
 
-// abandon is a failed delivery, with what the message is to have for the next.
-func (s *settling) abandon(path string) (broker.Settlement, error) {
-	if s.changes() && isDeadLetter(path) {
-		return broker.Settlement{}, usage("messages in %s cannot be modified: remove --prop and --prop-remove", path)
+// settlement builds and validates the settlement before anything is received.
+func (s *settling) settlement(path string) (api.Settlement, error) {
+	result := api.Settlement{Action: api.Action(s.verb), Reason: s.reason, Description: s.description, RemoveProperties: s.removed}
+	switch {
+	case s.reason != "" && s.verb != settleDeadLetter:
+		return result, usage("--reason is only valid with dead-letter")
+	case (s.delay >= 0 || s.changes()) && s.verb != settleAbandon:
+		return result, usage("--delay, --prop and --prop-remove are only valid with abandon")
+	case s.changes() && api.IsDeadLetterPath(path):
+		return result, usage("messages in %s cannot be modified: remove --prop and --prop-remove", path)
 	}
-	var m broker.Outgoing
-	for _, p := range s.props {
-		if err := setProperty(&m, p); err != nil {
-			return broker.Settlement{}, err
-		}
+	var changed api.Outgoing
+	if err := setProperties(&changed, s.props); err != nil {
+		return result, err
 	}
 	for _, name := range s.removed {
-		if _, has := m.Properties[name]; has || name == "" {
-			return broker.Settlement{}, usage("--prop-remove must name a property that --prop does not set, got %q", name)
+		if _, has := changed.Properties[name]; has || name == "" {
+			return result, usage("--prop-remove must name a property that --prop does not set, got %q", name)
 		}
 	}
-	return broker.Settlement{
-		Verdict: broker.VerdictRollback, FailReason: broker.ReasonHandlerError, FailText: cmp.Or(s.description, "abandoned by its receiver"),
-		Pause: s.delay, Properties: m.Properties, PropertyTypes: m.PropertyTypes, Removed: s.removed,
-	}, nil
+	result.Properties, result.PropertyTypes = changed.Properties, changed.PropertyTypes
+	if s.delay >= 0 {
+		result.Delay = &s.delay
+	}
+	_, err := result.Broker(path)
+	return result, err
 }

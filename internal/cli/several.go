@@ -36,7 +36,7 @@ func (t *tally) note(err error) {
 // result sums up why not all was done; stopped is why the rest was not tried.
 func (t *tally) result(ctx context.Context, stopped error) error {
 	if stopped != nil && ctx.Err() != nil {
-		stopped = errInterrupted
+		stopped = api.ErrInterrupted
 	}
 	err := cmp.Or(stopped, t.worst)
 	if err == nil || t.all == 1 {

@@ -1,11 +1,6 @@
 package cli
 
-import (
-	"errors"
-	"testing"
-
-	"parley/broker"
-)
+import "testing"
 
 // TestTakingOutOneMessage: a poison message without a conversation turns its queue off. It is looked at, taken out alone, and deleted.
 func TestTakingOutOneMessage(t *testing.T) {
@@ -43,24 +38,6 @@ queues: [{name: hooks, max_delivery_count: 9, retry: {initial: 0s}, poison_messa
 	s.must("settle", "hooks", held[0]["lock_token"].(string), "complete")
 	s.wantCount("hooks", "total", 0)
 	s.must("audit")
-}
-
-// TestWhatIsHeldForAMomentIsWaitedFor: a handler that tries a dead letter again has it while it does, which an operator's command waits for.
-func TestWhatIsHeldForAMomentIsWaitedFor(t *testing.T) {
-	tries := 0
-	err := onceFree(t.Context(), func() error {
-		if tries++; tries < 3 {
-			return broker.ErrMessageHeld.With("for the test")
-		}
-		return nil
-	})
-	if err != nil || tries != 3 {
-		t.Errorf("%d tries ended with %v", tries, err)
-	}
-	other := errors.New("another")
-	if err := onceFree(t.Context(), func() error { tries++; return other }); !errors.Is(err, other) || tries != 4 {
-		t.Errorf("another error was tried %d times and ended with %v", tries-3, err)
-	}
 }
 
 // TestDeliveriesAreShownAsReceiversAndPeekersExpect: the first delivery is 1 to who receives it, and 0 have failed then (DC-2).

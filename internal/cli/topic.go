@@ -1,12 +1,10 @@
 package cli
 
 import (
-	"context"
 	"strings"
 
 	"github.com/spf13/cobra"
 
-	"parley/api"
 	"parley/broker"
 )
 
@@ -23,39 +21,19 @@ func (g topicCommands) subscription() *cobra.Command {
 		queueCommands(g).listOf("subscriptions", func(q *broker.QueueInfo) bool { return q.Subscription != nil }), show)
 }
 
-// topics are the names of all topics, in order, and those of the subscriptions of each.
-func topics(ctx context.Context, c *connection) (names []string, subscriptions map[string][]string, err error) {
-	defs, err := c.admin.Defined(ctx)
-	subscriptions = map[string][]string{}
-	for i := range defs.Queues {
-		q := &defs.Queues[i]
-		if q.Topic != nil {
-			names = append(names, q.Name)
-		}
-		if topic, name, ok := broker.SplitSubscription(q.Name); ok {
-			subscriptions[topic] = append(subscriptions[topic], name)
-		}
-	}
-	return names, subscriptions, err
-}
-
 func (g topicCommands) listTopics() *cobra.Command {
 	return &cobra.Command{
 		Use:   "list",
 		Short: "List all topics with their subscriptions and unrouted message counts",
 		Args:  exactly(),
 		RunE: g.conn.action(func(cmd *cobra.Command, c *connection, _ []string) error {
-			names, subs, err := topics(cmd.Context(), c)
+			topics, err := c.Admin.Topics(cmd.Context())
 			if err != nil {
 				return err
 			}
 			p := g.out.rows(cmd, "NAME", "STATUS", "SCHEDULED", "UNROUTED", "SUBSCRIPTIONS")
-			for _, name := range names {
-				q, err := c.admin.Queue(cmd.Context(), name)
-				if err != nil {
-					return err
-				}
-				p.row(api.NewTopic(&q, subs[name]), name, string(q.Status), q.Counts.Scheduled, q.Unrouted, strings.Join(subs[name], ", "))
+			for _, t := range topics {
+				p.row(t, t.Topic, t.Status, t.Counts.Scheduled, t.Unrouted, strings.Join(t.Subscriptions, ", "))
 			}
 			return p.end("no topics in namespace " + c.opt.namespace)
 		}),
@@ -68,19 +46,13 @@ func (g topicCommands) showTopic() *cobra.Command {
 		Short: "Show a topic's status, subscriptions, settings and pending messages",
 		Args:  exactly("TOPIC"),
 		RunE: g.conn.action(func(cmd *cobra.Command, c *connection, args []string) error {
-			q, err := c.admin.Queue(cmd.Context(), args[0])
+			t, err := c.Admin.Topic(cmd.Context(), args[0])
 			if err != nil {
 				return err
 			}
-			if q.Topic == nil {
-				return broker.ErrUnknownEntity.With("%q is not a topic: see parley topic list", args[0])
-			}
-			_, subs, err := topics(cmd.Context(), c)
-			if err != nil {
-				return err
-			}
+			q := t.Info
 			pairs := []any{
-				"name", q.Name, "status", statusText(&q), "subscriptions", strings.Join(subs[q.Name], ", "), "scheduled", q.Counts.Scheduled,
+				"name", q.Name, "status", statusText(q), "subscriptions", strings.Join(t.Subscriptions, ", "), "scheduled", q.Counts.Scheduled,
 				"awaiting fan-out", q.Counts.Ready, "dead letters", q.Counts.DeadLetter,
 				"unrouted", q.Unrouted, "unrouted messages go to", q.Topic.Unrouted, "duplicates dropped", q.Duplicates,
 				"max message size", q.MaxMessageSize, "time to live", orForever(q.DefaultTTL), "durable", durableText(q.Durable),
@@ -88,7 +60,7 @@ func (g topicCommands) showTopic() *cobra.Command {
 			if q.Topic.FilterDialect != "" {
 				pairs = append(pairs, "filter dialect", q.Topic.FilterDialect)
 			}
-			return g.out.object(cmd, api.NewTopic(&q, subs[q.Name]), append(pairs, blockedPairs(&q)...)...)
+			return g.out.object(cmd, t, append(pairs, blockedPairs(q)...)...)
 		}),
 	}
 }

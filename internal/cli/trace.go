@@ -228,3 +228,8 @@ func (l *life) search(ctx context.Context) error {
 
 // searchedMost is how many messages of one queue search finds.
 const searchedMost = 100
+
+// startsWith reports whether the first of what was found from seq on has that number.
+func startsWith(found []broker.Message, seq int64) bool {
+	return len(found) > 0 && found[0].SequenceNumber == seq
+}

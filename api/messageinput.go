@@ -1,4 +1,4 @@
-package cli
+package api
 
 import (
 	"bytes"
@@ -10,14 +10,12 @@ import (
 	"strings"
 	"time"
 
-	"parley/api"
 	"parley/broker"
 	"parley/broker/near"
-	"parley/host/config"
 )
 
-// messageLine is what a line of a file says of a message that is to be sent: the fields of messageJSON that a sender can give.
-type messageLine struct {
+// MessageInput is a message to send, in JSON: the fields of Message that a sender can set. An exported dead letter is valid input.
+type MessageInput struct {
 	MessageID        string                     `json:"message_id"`
 	SessionID        string                     `json:"session_id"`
 	MessageType      string                     `json:"message_type"`
@@ -33,22 +31,23 @@ type messageLine struct {
 	Status           string                     `json:"status"`
 	Conversation     string                     `json:"conversation_handle"`
 	Priority         int                        `json:"priority"`
-	RawFields        []api.RawField             `json:"raw_fields"`
-	api.StandardProperties
+	RawFields        []RawField                 `json:"raw_fields"`
+	StandardProperties
 }
 
 // timestampText is a timestamp that is parsed after decoding, so that an error can name its field.
 type timestampText = string
 
-// lineFields are the fields that a line may have. Those that a sender cannot give are passed over.
+// lineFields are the fields that a line may have. Those that a sender cannot set are ignored.
 var lineFields = func() map[string]bool {
-	names := map[string]bool{}
+	names := map[string]bool{"service_name": true, "far_service_name": true} // the names in release 0b9ef68
 	var add func(t reflect.Type)
 	add = func(t reflect.Type) {
 		for i := range t.NumField() {
 			f := t.Field(i)
 			name, _, _ := strings.Cut(f.Tag.Get("json"), ",")
 			switch {
+			case name == "-":
 			case name != "":
 				names[name] = true
 			case f.Anonymous && f.Type.Kind() == reflect.Pointer:
@@ -58,41 +57,41 @@ var lineFields = func() map[string]bool {
 			}
 		}
 	}
-	add(reflect.TypeFor[aliasedMessage]())
+	add(reflect.TypeFor[Message]())
 	return names
 }()
 
 // plainPriority is the priority of every message outside a dialog.
 const plainPriority = 5
 
-// parse fills l from a line and returns its message.
-func (l *messageLine) parse(text []byte) (broker.Outgoing, error) {
+// Parse fills l from one JSON object and returns its message.
+func (l *MessageInput) Parse(text []byte) (broker.Outgoing, error) {
 	if err := checkLineSyntax(text); err != nil {
 		return broker.Outgoing{}, err
 	}
 	all := map[string]json.RawMessage{}
 	if err := json.Unmarshal(text, &all); err != nil {
-		return broker.Outgoing{}, usage("it is not a JSON object: %v", err)
+		return broker.Outgoing{}, invalid("it is not a JSON object: %v", err)
 	}
 	for _, name := range slices.Sorted(maps.Keys(all)) {
 		if !lineFields[name] {
 			known := slices.Sorted(maps.Keys(lineFields))
-			return broker.Outgoing{}, usage("a message has no field %q; %s", name, near.Hint(name, known, "parley docs json lists the fields"))
+			return broker.Outgoing{}, invalid("a message has no field %q; %s", name, near.Hint(name, known, "parley docs json lists the fields"))
 		}
 	}
 	if err := json.Unmarshal(text, l); err != nil {
 		return broker.Outgoing{}, lineFieldError(err)
 	}
-	return l.message()
+	return l.Outgoing()
 }
 
-// message is what is sent of a line.
-func (l *messageLine) message() (m broker.Outgoing, err error) {
+// Outgoing converts l.
+func (l *MessageInput) Outgoing() (m broker.Outgoing, err error) {
 	if l.RawFields != nil {
-		return m, usage("this entry is not a message (another program wrote it to the queue's stream); remove the line")
+		return m, invalid("this entry is not a message (another program wrote it to the queue's stream); remove the line")
 	}
 	if l.Conversation == "" && l.Priority != 0 && l.Priority != plainPriority {
-		return m, usage("priority %d cannot be kept, because only dialogs have priorities: remove the field", l.Priority)
+		return m, invalid("priority %d cannot be kept, because only dialogs have priorities: remove the field", l.Priority)
 	}
 	m = broker.Outgoing{MessageID: l.MessageID, SessionID: l.SessionID, Type: l.MessageType, StandardProperties: broker.StandardProperties(l.StandardProperties)}
 	if l.Body != nil {
@@ -100,7 +99,7 @@ func (l *messageLine) message() (m broker.Outgoing, err error) {
 	}
 	if l.BodyBase64 != nil {
 		if l.Body != nil && !bytes.Equal(m.Body, *l.BodyBase64) {
-			return m, usage("body and body_base64 differ: remove one of them")
+			return m, invalid("body and body_base64 differ: remove one of them")
 		}
 		m.Body = *l.BodyBase64
 	}
@@ -128,11 +127,11 @@ func (l *messageLine) message() (m broker.Outgoing, err error) {
 }
 
 // setTimes gives m the line's schedule and time to live. As with a resubmit, the time to live starts again.
-func (l *messageLine) setTimes(m *broker.Outgoing) (err error) {
+func (l *MessageInput) setTimes(m *broker.Outgoing) (err error) {
 	timestamp := func(field, text string) time.Time {
 		t, bad := time.Parse(time.RFC3339Nano, text)
 		if text != "" && bad != nil {
-			err = usage("%s must be a timestamp such as 2026-01-31T02:00:00Z, not %.100q", field, text)
+			err = invalid("%s must be a timestamp such as 2026-01-31T02:00:00Z, not %.100q", field, text)
 		}
 		return t
 	}
@@ -144,12 +143,12 @@ func (l *messageLine) setTimes(m *broker.Outgoing) (err error) {
 	case err != nil:
 		return err
 	case l.TimeToLive != "":
-		if m.TTL, err = config.ParseDuration(l.TimeToLive); err != nil {
-			return usage("time_to_live %v", err)
+		if m.TTL, err = ParseDuration(l.TimeToLive); err != nil {
+			return invalid("time_to_live %v", err)
 		}
 	case !expires.IsZero():
 		if m.TTL = expires.Sub(cmp.Or(enqueued, m.At, time.Now())); m.TTL <= 0 {
-			return usage("with expires_at %s the message would expire before it is delivered: remove the field, or set time_to_live", l.ExpiresAt)
+			return invalid("with expires_at %s the message would expire before it is delivered: remove the field, or set time_to_live", l.ExpiresAt)
 		}
 	}
 	return nil
@@ -162,12 +161,12 @@ func asDeclared(typeName, text string) (any, error) {
 			return t.Value(text)
 		}
 	}
-	return nil, usage("unknown type %q: use text, integer, float, boolean or time", typeName)
+	return nil, invalid("unknown type %q: use text, integer, float, boolean or time", typeName)
 }
 
 // property is the value of a property, with the type that the line says or that its JSON has.
-func (l *messageLine) property(name string, raw json.RawMessage) (any, error) {
-	v, err := literal(string(raw))
+func (l *MessageInput) property(name string, raw json.RawMessage) (any, error) {
+	v, err := ParseLiteral(string(raw))
 	if declared := l.PropertyTypes[name]; declared != "" {
 		text, isText := v.(string)
 		if !isText {
@@ -176,7 +175,7 @@ func (l *messageLine) property(name string, raw json.RawMessage) (any, error) {
 		v, err = asDeclared(declared, text)
 	}
 	if err != nil {
-		return nil, usage("the property %q: %v", name, err)
+		return nil, invalid("the property %q: %v", name, err)
 	}
 	return v, nil
 }

@@ -1,9 +1,11 @@
-package cli
+package client
 
 import (
 	"context"
 	"io"
 	"time"
+
+	"parley/api"
 )
 
 // flushEvery is how long a line from a pipe may wait for its batch to fill.
@@ -21,7 +23,7 @@ type flushingReader struct {
 // Read implements io.Reader.
 func (r flushingReader) Read(p []byte) (int, error) {
 	if r.ctx.Err() != nil {
-		return 0, errInterrupted
+		return 0, api.ErrInterrupted
 	}
 	// A read of standard input cannot be cancelled and may outlive this call, so it has its own buffer.
 	buf, done := make([]byte, len(p)), make(chan error, 1)
@@ -43,7 +45,7 @@ func (r flushingReader) Read(p []byte) (int, error) {
 			case err := <-done:
 				return copy(p, buf), err
 			case <-time.After(5 * flushEvery):
-				return 0, errInterrupted
+				return 0, api.ErrInterrupted
 			}
 		}
 	}

@@ -1,4 +1,4 @@
-package cli
+package api
 
 import (
 	"bytes"
@@ -16,14 +16,14 @@ import (
 // unpaired surrogates, and keeps the last of two equal names.
 func checkLineSyntax(text []byte) error {
 	if !utf8.Valid(text) {
-		return usage("it is not UTF-8: convert the file, and put binary data into body_base64")
+		return invalid("it is not UTF-8: convert the file, and put binary data into body_base64")
 	}
 	value, err := jsontext.NewDecoder(bytes.NewBuffer(text)).ReadValue()
 	switch {
 	case err != nil:
-		return usage("it is not a JSON object: %s", strings.TrimPrefix(err.Error(), "jsontext: "))
+		return invalid("it is not a JSON object: %s", strings.TrimPrefix(err.Error(), "jsontext: "))
 	case value.Kind() != '{':
-		return usage(`it is not a JSON object: write one object per line, such as {"body":"text"}; jq -c '.[]' converts an array`)
+		return invalid(`it is not a JSON object: write one object per line, such as {"body":"text"}; jq -c '.[]' converts an array`)
 	}
 	return nil
 }
@@ -34,14 +34,14 @@ func lineFieldError(err error) error {
 	var corrupt base64.CorruptInputError
 	switch {
 	case errors.As(err, &corrupt):
-		return usage("body_base64 or a value of properties_base64 is not valid base64: use the standard alphabet with padding")
+		return invalid("body_base64 or a value of properties_base64 is not valid base64: use the standard alphabet with padding")
 	case !errors.As(err, &mismatch):
-		return usage("%v", err)
+		return invalid("%v", err)
 	}
-	field, want := strings.TrimPrefix(mismatch.Field, "standardJSON."), "a string"
+	field, want := strings.TrimPrefix(mismatch.Field, "StandardProperties."), "a string"
 	switch kind := mismatch.Type.Kind(); {
 	case field == "body":
-		return usage("body must be a string, not a JSON %s: encode it first, for example with jq -c '.body |= tojson'", mismatch.Value)
+		return invalid("body must be a string, not a JSON %s: encode it first, for example with jq -c '.body |= tojson'", mismatch.Value)
 	case field == "raw_fields":
 		want = "left out"
 	case kind == reflect.Map:
@@ -49,5 +49,5 @@ func lineFieldError(err error) error {
 	case kind == reflect.Int:
 		want = "an integer"
 	}
-	return usage("%s must be %s, not a JSON %s", field, want, mismatch.Value)
+	return invalid("%s must be %s, not a JSON %s", field, want, mismatch.Value)
 }

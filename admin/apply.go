@@ -1,0 +1,96 @@
+package admin
+
+import (
+	"context"
+	"errors"
+
+	"parley/api"
+	"parley/broker"
+	"parley/host/config"
+)
+
+// ResolveDefinitions returns the entities of a config file, with the defaults that suit the namespace, and checks what they refer to.
+func (a *Admin) ResolveDefinitions(ctx context.Context, f *config.File) (broker.Definitions, error) {
+	var failed error
+	defs, err := f.Definitions(func(queue string) bool {
+		info, err := a.broker.Queue(ctx, queue)
+		if err != nil && !errors.Is(err, broker.ErrUnknownEntity) {
+			failed = errors.Join(failed, err)
+		}
+		return len(info.Services) > 0
+	})
+	if err := errors.Join(err, failed); err != nil {
+		return defs, err
+	}
+	known, err := a.broker.Defined(ctx)
+	if err != nil {
+		return defs, err
+	}
+	return defs, f.CheckUses(&defs, &known)
+}
+
+// PreviewApply returns the changes that applying defs would make.
+func (a *Admin) PreviewApply(ctx context.Context, defs broker.Definitions) ([]api.Change, error) {
+	return changesResult(a.broker.Apply(ctx, defs, true))
+}
+
+// PlanApply lists what applying defs would remove, which is nothing unless defs.Origin.Prune is set. It rejects the removal of a queue
+// that has readers. A queue that gets a message after the plan is made is not removed.
+func (a *Admin) PlanApply(ctx context.Context, defs broker.Definitions) (api.ApplyPlan, error) {
+	plan := api.ApplyPlan{Definitions: defs, Removals: []api.Removal{}}
+	if !defs.Origin.Prune {
+		return plan, nil
+	}
+	changes, err := a.broker.Apply(ctx, defs, true)
+	if err != nil {
+		return api.ApplyPlan{}, err
+	}
+	purges := map[string]broker.PurgePlan{}
+	for _, change := range changes {
+		if change.Action != broker.ActionRemove {
+			continue
+		}
+		removal := api.Removal{Kind: change.Kind, Name: change.Name}
+		if broker.EntityKind(change.Kind) == broker.KindQueue {
+			if removal.Messages, purges[change.Name], err = a.planPrune(ctx, change.Name); err != nil {
+				return api.ApplyPlan{}, err
+			}
+		}
+		plan.Removals = append(plan.Removals, removal)
+	}
+	plan.Definitions.Origin.Purge = purges
+	return plan, nil
+}
+
+func (a *Admin) planPrune(ctx context.Context, queue string) (messages int64, purge broker.PurgePlan, err error) {
+	q, err := a.broker.Queue(ctx, queue)
+	if err == nil {
+		err = a.checkUnused(ctx, &q, "use parley queue delete --force")
+	}
+	if err == nil {
+		purge, err = a.broker.PlanPurge(ctx, queue)
+	}
+	return q.Counts.Total, purge, err
+}
+
+// Apply executes plan: it creates, updates and removes entities, and returns the changes.
+func (a *Admin) Apply(ctx context.Context, plan api.ApplyPlan) ([]api.Change, error) {
+	return changesResult(a.broker.Apply(ctx, plan.Definitions, false))
+}
+
+// CreateQueue creates a plain queue with default settings. An existing queue is left as it is.
+func (a *Admin) CreateQueue(ctx context.Context, name string) error {
+	if _, err := a.broker.Queue(ctx, name); !errors.Is(err, broker.ErrUnknownEntity) {
+		return err
+	}
+	_, err := a.broker.Apply(ctx, broker.Definitions{Queues: []broker.QueueSettings{broker.DefaultQueue(name, false)}}, false)
+	return err
+}
+
+func changesResult(changes []broker.Change, err error) ([]api.Change, error) {
+	results := make([]api.Change, len(changes))
+	for i, change := range changes {
+		results[i] = api.Change(change)
+	}
+	return results, err
+}

@@ -1,0 +1,90 @@
+package admin
+
+import (
+	"context"
+	"slices"
+
+	"parley/api"
+	"parley/broker"
+	"parley/broker/near"
+)
+
+// AllDefinitions returns every definition of the namespace, each kind sorted by name.
+func (a *Admin) AllDefinitions(ctx context.Context) (broker.Definitions, error) {
+	return a.broker.Defined(ctx)
+}
+
+// Definitions returns the definitions of one kind. api.NewDefinition gives their JSON form.
+func (a *Admin) Definitions(ctx context.Context, kind broker.EntityKind) ([]broker.Definition, error) {
+	defs, err := a.broker.Defined(ctx)
+	return slices.DeleteFunc(defs.All(), func(d broker.Definition) bool { return d.Ref().Kind != kind }), err
+}
+
+// Definition returns one definition and the names of those that refer to it.
+func (a *Admin) Definition(ctx context.Context, ref broker.Ref) (found broker.Definition, usedBy []string, err error) {
+	defs, err := a.broker.Defined(ctx)
+	if err != nil {
+		return nil, nil, err
+	}
+	usedBy = []string{}
+	var sameKind []string
+	for _, d := range defs.All() {
+		if d.Ref() == ref {
+			found = d
+		}
+		if d.Ref().Kind == ref.Kind {
+			sameKind = append(sameKind, d.Ref().Name)
+		}
+		if slices.Contains(d.Uses(), ref) {
+			usedBy = append(usedBy, d.Ref().String())
+		}
+	}
+	if found == nil {
+		return nil, nil, a.notFound(ref, sameKind)
+	}
+	return found, usedBy, nil
+}
+
+func (a *Admin) notFound(ref broker.Ref, known []string) error {
+	return broker.ErrUnknownEntity.With("%s", near.Missing(ref, a.client.Namespace(), known))
+}
+
+// RemoveDefinition removes a definition other than a queue, unless others refer to it. Removing a service ends its conversations.
+func (a *Admin) RemoveDefinition(ctx context.Context, ref broker.Ref) (api.DefinitionRemoved, error) {
+	return api.DefinitionRemoved{Kind: string(ref.Kind), Name: ref.Name, Status: "deleted"}, a.broker.Remove(ctx, ref)
+}
+
+// Schedules returns all schedules, sorted by name.
+func (a *Admin) Schedules(ctx context.Context) ([]api.Schedule, error) {
+	infos, err := a.broker.Schedules(ctx)
+	schedules := make([]api.Schedule, len(infos))
+	for i := range infos {
+		schedules[i] = api.NewSchedule(&infos[i])
+	}
+	return schedules, err
+}
+
+// Schedule returns one schedule.
+func (a *Admin) Schedule(ctx context.Context, name string) (api.Schedule, error) {
+	schedules, err := a.Schedules(ctx)
+	if err != nil {
+		return api.Schedule{}, err
+	}
+	var names []string
+	for _, s := range schedules {
+		if s.Name == name {
+			return s, nil
+		}
+		names = append(names, s.Name)
+	}
+	return api.Schedule{}, a.notFound(broker.Ref{Kind: broker.KindSchedule, Name: name}, names)
+}
+
+// PauseSchedule pauses a schedule, or resumes it from its next run. An apply does not resume it.
+func (a *Admin) PauseSchedule(ctx context.Context, name string, paused bool) (api.DefinitionRemoved, error) {
+	result := api.DefinitionRemoved{Kind: string(broker.KindSchedule), Name: name, Status: "active"}
+	if paused {
+		result.Status = "paused"
+	}
+	return result, a.broker.PauseSchedule(ctx, name, paused)
+}

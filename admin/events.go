@@ -1,0 +1,14 @@
+package admin
+
+import (
+	"context"
+
+	"parley/api"
+	"parley/broker"
+)
+
+// Events passes events to yield, oldest first, until it returns false. With q.Follow it continues until ctx ends.
+// Resuming with q.After set to the last id misses and repeats nothing.
+func (a *Admin) Events(ctx context.Context, q api.EventQuery, yield func(api.Event) bool) error {
+	return a.broker.Events(ctx, q, func(e broker.Event) bool { return yield(api.Event{Event: e}) })
+}

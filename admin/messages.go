@@ -1,0 +1,86 @@
+package admin
+
+import (
+	"cmp"
+	"context"
+	"maps"
+	"slices"
+
+	"parley/api"
+	"parley/broker"
+)
+
+// DeadLetterMessage moves a waiting message to the dead-letter queue, even if the queue is OFF.
+func (a *Admin) DeadLetterMessage(ctx context.Context, req api.DeadLetterMessageRequest) (api.MessageRemoved, error) {
+	err := retryWhileLocked(ctx, func() error {
+		return a.broker.DeadLetterMessage(ctx, req.Path, req.SequenceNumber, req.Reason, req.Description)
+	})
+	return api.MessageRemoved{Path: req.Path, SequenceNumber: req.SequenceNumber, Outcome: api.Outcome(broker.DeadLettered)}, err
+}
+
+// DeleteMessage permanently deletes one waiting message or dead letter.
+func (a *Admin) DeleteMessage(ctx context.Context, path string, seq int64) (api.MessageRemoved, error) {
+	err := retryWhileLocked(ctx, func() error { return a.broker.DeleteMessage(ctx, path, seq) })
+	return api.MessageRemoved{Path: path, SequenceNumber: seq, Outcome: "deleted"}, err
+}
+
+// EditMessage enqueues a changed copy of a waiting message or dead letter. The original stays as a dead letter that names the copy
+// and cannot be resubmitted, so a repeated request fails with broker.ErrResubmitted.
+func (a *Admin) EditMessage(ctx context.Context, req api.EditRequest) (api.Edited, error) {
+	old, err := a.client.Message(ctx, req.Path, req.SequenceNumber)
+	if err != nil {
+		return api.Edited{}, err
+	}
+	m, err := editedCopy(old.Stored, &req)
+	if err != nil {
+		return api.Edited{}, err
+	}
+	var r broker.Receipt
+	err = retryWhileLocked(ctx, func() (err error) {
+		r, err = a.broker.EditMessage(ctx, req.Path, req.SequenceNumber, m)
+		return err
+	})
+	return api.Edited{Path: req.Path, SequenceNumber: req.SequenceNumber, NewSequenceNumber: r.SequenceNumber, MessageID: r.MessageID}, err
+}
+
+func editedCopy(old *broker.Message, req *api.EditRequest) (api.Outgoing, error) {
+	m := api.Outgoing{
+		SessionID: cmp.Or(req.SessionID, old.SessionID), Type: cmp.Or(req.Type, old.Type), Body: old.Body, StandardProperties: old.StandardProperties,
+		Properties: maps.Clone(old.Properties), PropertyTypes: maps.Clone(old.PropertyTypes),
+	}
+	if req.Body != nil {
+		m.Body = *req.Body
+	}
+	for name := range m.Properties {
+		if broker.SystemProperty(name) {
+			delete(m.Properties, name)
+			delete(m.PropertyTypes, name)
+		}
+	}
+	for _, name := range req.RemoveProperties {
+		if _, changed := req.Properties[name]; changed {
+			return m, broker.ErrInvalid.With("the property %q is both changed and removed", name)
+		}
+		if _, has := m.Properties[name]; !has {
+			return m, broker.ErrInvalid.With("message %d has no property %q to be removed; it has %q", old.SequenceNumber, name, slices.Sorted(maps.Keys(m.Properties)))
+		}
+		delete(m.Properties, name)
+		delete(m.PropertyTypes, name)
+	}
+	for name, text := range req.Properties {
+		value, err := req.PropertyTypes[name].Value(text)
+		if err == nil {
+			err = m.SetProperty(name, value)
+		}
+		if err != nil {
+			return m, err
+		}
+	}
+	for name, value := range req.Standard {
+		if !slices.Contains(broker.StandardNames[:], name) {
+			return m, broker.ErrInvalid.With("%q is not a standard property: use one of %q", name, broker.StandardNames)
+		}
+		*m.Standard(name) = value
+	}
+	return m, nil
+}

@@ -1,0 +1,58 @@
+package admin
+
+import (
+	"context"
+	"fmt"
+
+	"parley/api"
+	"parley/broker"
+	"parley/internal/english"
+)
+
+// PlanPurge counts the messages that a purge would delete now.
+func (a *Admin) PlanPurge(ctx context.Context, req api.PurgeRequest) (api.PurgePlan, error) {
+	matcher, err := purgeMatcher(req.Path, req.Filter)
+	if err != nil {
+		return api.PurgePlan{}, err
+	}
+	counted, err := a.broker.PlanPurge(ctx, req.Path)
+	plan := api.PurgePlan{Path: counted.Path, Messages: counted.Messages, Last: counted.Last, Filter: req.Filter}
+	if err != nil || req.Filter.IsZero() || plan.Messages == 0 {
+		return plan, err
+	}
+	plan.Messages = 0
+	err = a.broker.WalkDead(ctx, req.Path, broker.DeadLetterWalk{Last: plan.Last, Wanted: matcher.Func()}, func(*broker.Message) bool {
+		plan.Messages++
+		return true
+	})
+	plan.Skipped = matcher.Skipped
+	return plan, err
+}
+
+// Purge executes plan in short steps. After an error the result says how many messages were deleted.
+func (a *Admin) Purge(ctx context.Context, plan api.PurgePlan) (api.Purged, error) {
+	result := api.Purged{Queue: broker.ParsePath(plan.Path).Entity, Path: plan.Path}
+	matcher, err := purgeMatcher(plan.Path, plan.Filter)
+	if err != nil {
+		return result, err
+	}
+	noun := "message"
+	switch {
+	case plan.Filter.IsZero():
+		result.Purged, err = a.broker.PurgePlanned(ctx, broker.PurgePlan{Path: plan.Path, Messages: plan.Messages, Last: plan.Last})
+	case plan.Messages > 0:
+		noun = "dead letter"
+		result.Purged, err = a.broker.Discard(ctx, plan.Path, broker.DeadLetterWalk{Last: plan.Last, Wanted: matcher.Func()}, plan.Messages)
+	}
+	if err != nil {
+		err = fmt.Errorf("%d of %s were deleted: %w", result.Purged, english.Plural(plan.Messages, noun), err)
+	}
+	return result, err
+}
+
+func purgeMatcher(path string, f api.DeadLetterFilter) (*api.Matcher, error) {
+	if !f.IsZero() && !api.IsDeadLetterPath(path) {
+		return nil, broker.ErrInvalid.With("only dead letters can be purged by a filter: use the path %s, or no filter", api.DeadLetterPath(path))
+	}
+	return f.Compile()
+}

@@ -1,0 +1,146 @@
+package admin
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+
+	"parley/api"
+	"parley/broker"
+	"parley/internal/english"
+)
+
+// QueueNames returns the names of all queues, topics and subscriptions, sorted. It is much cheaper than Queues.
+func (a *Admin) QueueNames(ctx context.Context) ([]string, error) { return a.broker.Queues(ctx) }
+
+// Queues returns all queues, topics and subscriptions with their counts. If some cannot be read, it returns the others and an error.
+func (a *Admin) Queues(ctx context.Context) ([]api.Queue, error) {
+	infos, failed := a.queueInfos(ctx)
+	if failed != nil && len(infos) == 0 {
+		return nil, failed
+	}
+	serving, err := a.servingHosts(ctx)
+	if err != nil {
+		return nil, err
+	}
+	queues := make([]api.Queue, len(infos))
+	for i := range infos {
+		queues[i] = api.NewQueue(&infos[i])
+		queues[i].QueueState = api.NewQueueState(&infos[i], serving)
+	}
+	return queues, failed
+}
+
+func (a *Admin) queueInfos(ctx context.Context) ([]broker.QueueInfo, error) {
+	var infos []broker.QueueInfo
+	var unreadable []string
+	var first error
+	err := a.broker.EachQueue(ctx, func(name string, q broker.QueueInfo, err error) bool {
+		if err == nil {
+			infos = append(infos, q)
+		} else {
+			first, unreadable = cmp.Or(first, err), append(unreadable, name)
+		}
+		return true
+	})
+	if err == nil && first != nil {
+		err = fmt.Errorf("%d of %s cannot be read (%s): %w", len(unreadable), english.Plural(len(unreadable)+len(infos), "queue"), english.FirstFew(unreadable), first)
+	}
+	return infos, err
+}
+
+// Queue returns one queue in full.
+func (a *Admin) Queue(ctx context.Context, name string) (api.Queue, error) {
+	info, err := a.broker.Queue(ctx, name)
+	if err != nil {
+		return api.Queue{}, err
+	}
+	serving, err := a.servingHosts(ctx)
+	if err != nil {
+		return api.Queue{}, err
+	}
+	q := api.NewQueue(&info)
+	q.QueueState = api.NewQueueState(&info, serving)
+	q.CreatedTime, q.UpdatedTime = api.Time(info.Created), api.Time(info.Updated)
+	if info.MaxSize > 0 {
+		q.QuotaBytes = &info.QuotaBytes
+	}
+	if info.Subscription != nil && info.Subscription.DropFailures {
+		q.FilterErrors = &info.FilterErrors
+	}
+	if info.DetectDuplicates {
+		q.Dropped = &info.Duplicates
+	}
+	return q, nil
+}
+
+// servingHosts maps each path that has a plugin to the names of its hosts.
+func (a *Admin) servingHosts(ctx context.Context) (map[string][]string, error) {
+	hosts, err := a.broker.ListHosts(ctx)
+	serving := map[string][]string{}
+	for _, h := range hosts {
+		for _, m := range h.Monitors {
+			serving[m.Queue] = append(serving[m.Queue], h.Name)
+		}
+	}
+	return serving, err
+}
+
+// SetQueueStatus enables or disables a queue. Enabling also resets its poison counters.
+func (a *Admin) SetQueueStatus(ctx context.Context, name string, status broker.QueueStatus) (api.QueueStatus, error) {
+	if !slices.Contains([]broker.QueueStatus{broker.QueueActive, broker.QueueDisabled, broker.QueueSendDisabled, broker.QueueReceiveDisabled}, status) {
+		return api.QueueStatus{}, broker.ErrInvalid.With("status must be %s, %s, %s or %s, got %q", broker.QueueActive, broker.QueueDisabled, broker.QueueSendDisabled, broker.QueueReceiveDisabled, status)
+	}
+	return api.QueueStatus{Name: name, Status: string(status)}, a.broker.SetStatus(ctx, name, status)
+}
+
+// PlanDeleteQueue counts what deleting a queue would remove. Unless forced, it returns broker.ErrQueueInUse for a queue that has readers.
+func (a *Admin) PlanDeleteQueue(ctx context.Context, req api.DeleteQueueRequest) (api.DeleteQueuePlan, error) {
+	plan := api.DeleteQueuePlan{Name: req.Name, Force: req.Force, Last: broker.AnyNumber}
+	q, err := a.broker.Queue(ctx, req.Name)
+	if plan.Missing = errors.Is(err, broker.ErrUnknownEntity); plan.Missing {
+		return plan, nil
+	}
+	if err == nil && !req.Force {
+		err = a.checkUnused(ctx, &q, "pass --force")
+	}
+	if plan.Messages = q.Counts.Total; err != nil || req.IncludeNewMessages {
+		return plan, err
+	}
+	counted, err := a.broker.PlanPurge(ctx, req.Name)
+	plan.Last = counted.Last
+	return plan, err
+}
+
+// DeleteQueue executes plan. Running hosts do not recreate the queue.
+func (a *Admin) DeleteQueue(ctx context.Context, plan api.DeleteQueuePlan) (api.QueueStatus, error) {
+	deleted := api.QueueStatus{Name: plan.Name, Status: "deleted"}
+	if plan.Missing {
+		if _, err := a.broker.Queue(ctx, plan.Name); err == nil {
+			return api.QueueStatus{}, broker.ErrQueueInUse.With("queue %q was created after its deletion was planned: plan it again", plan.Name)
+		}
+		return deleted, a.broker.DeleteQueue(ctx, plan.Name)
+	}
+	return deleted, a.broker.DeletePlanned(ctx, broker.PurgePlan{Path: plan.Name, Messages: plan.Messages, Last: plan.Last}, plan.Force)
+}
+
+// checkUnused rejects a queue that a live host serves, or whose messages a receiver holds. override says how to delete it anyway.
+func (a *Admin) checkUnused(ctx context.Context, q *broker.QueueInfo, override string) error {
+	hosts, err := a.broker.ListHosts(ctx)
+	if err != nil {
+		return err
+	}
+	for _, h := range hosts {
+		for _, m := range h.Monitors {
+			if broker.ParsePath(m.Queue).Entity == q.Name {
+				return broker.ErrQueueInUse.With("host %s serves queue %q with plugin %q; stop the host or remove the queue from its config file first, or %s", h.Name, m.Queue, m.Plugin, override)
+			}
+		}
+	}
+	if q.Counts.Locked > 0 {
+		return broker.ErrQueueInUse.With("receivers hold %s of queue %q; wait for them, or %s", english.Plural(q.Counts.Locked, "message"), q.Name, override)
+	}
+	return nil
+}

@@ -1,0 +1,56 @@
+package admin
+
+import (
+	"context"
+	"maps"
+	"slices"
+	"unicode/utf8"
+
+	"parley/api"
+	"parley/broker"
+)
+
+// Sessions returns the sessions of a queue that have messages or state.
+func (a *Admin) Sessions(ctx context.Context, queue string) ([]api.Session, error) {
+	infos, err := a.broker.Sessions(ctx, queue)
+	sessions := make([]api.Session, len(infos))
+	for i, s := range infos {
+		sessions[i] = api.Session{Session: s.ID, Ready: s.Ready, Locked: s.Locked, Retrying: s.Retrying, Deferred: s.Deferred, Oldest: api.Time(s.Oldest), StateKeys: s.StateKeys}
+	}
+	return sessions, err
+}
+
+// SessionState returns the state of a session, sorted by key.
+func (a *Admin) SessionState(ctx context.Context, queue, session string) ([]api.SessionState, error) {
+	state, err := a.broker.SessionState(ctx, queue, session)
+	values := make([]api.SessionState, len(state))
+	for i, key := range slices.Sorted(maps.Keys(state)) {
+		values[i] = api.SessionState{Key: key, ValueBase64: state[key]}
+		if text := string(state[key]); utf8.ValidString(text) {
+			values[i].Value = &text
+		}
+	}
+	return values, err
+}
+
+// SetSessionState sets one state value of an unlocked session.
+func (a *Admin) SetSessionState(ctx context.Context, queue, session, key string, value []byte) (api.SessionStateChanged, error) {
+	change := broker.GroupState{key: append([]byte{}, value...)} // nil would delete the key
+	return api.SessionStateChanged{Queue: queue, Session: session, Outcome: "set"}, a.broker.SetSessionState(ctx, queue, session, change)
+}
+
+// ClearSessionState deletes the given keys of an unlocked session, or all of its state if there are none.
+func (a *Admin) ClearSessionState(ctx context.Context, queue, session string, keys ...string) (api.SessionStateChanged, error) {
+	if len(keys) == 0 {
+		state, err := a.broker.SessionState(ctx, queue, session)
+		if err != nil {
+			return api.SessionStateChanged{}, err
+		}
+		keys = slices.Collect(maps.Keys(state))
+	}
+	change := broker.GroupState{}
+	for _, key := range keys {
+		change[key] = nil
+	}
+	return api.SessionStateChanged{Queue: queue, Session: session, Outcome: "cleared"}, a.broker.SetSessionState(ctx, queue, session, change)
+}

@@ -1,0 +1,53 @@
+package admin
+
+import (
+	"context"
+
+	"parley/api"
+	"parley/broker"
+)
+
+// Topics returns all topics, sorted by name.
+func (a *Admin) Topics(ctx context.Context) ([]api.Topic, error) {
+	names, subscriptions, err := a.topicNames(ctx)
+	if err != nil {
+		return nil, err
+	}
+	topics := make([]api.Topic, len(names))
+	for i, name := range names {
+		q, err := a.broker.Queue(ctx, name)
+		if err != nil {
+			return nil, err
+		}
+		topics[i] = api.NewTopic(&q, subscriptions[name])
+	}
+	return topics, nil
+}
+
+// Topic returns one topic.
+func (a *Admin) Topic(ctx context.Context, name string) (api.Topic, error) {
+	q, err := a.broker.Queue(ctx, name)
+	if err != nil {
+		return api.Topic{}, err
+	}
+	if q.Topic == nil {
+		return api.Topic{}, broker.ErrUnknownEntity.With("%q is not a topic: see parley topic list", name)
+	}
+	_, subscriptions, err := a.topicNames(ctx)
+	return api.NewTopic(&q, subscriptions[q.Name]), err
+}
+
+// topicNames returns the names of all topics, and of each topic's subscriptions.
+func (a *Admin) topicNames(ctx context.Context) (names []string, subscriptions map[string][]string, err error) {
+	defs, err := a.broker.Defined(ctx)
+	subscriptions = map[string][]string{}
+	for _, q := range defs.Queues {
+		if q.Topic != nil {
+			names = append(names, q.Name)
+		}
+		if topic, name, ok := broker.SplitSubscription(q.Name); ok {
+			subscriptions[topic] = append(subscriptions[topic], name)
+		}
+	}
+	return names, subscriptions, err
+}

@@ -1,0 +1,88 @@
+package api
+
+import (
+	"cmp"
+	"time"
+
+	"parley/broker"
+)
+
+// Action is how a received message is settled.
+type Action string
+
+// The settle actions.
+const (
+	ActionComplete   Action = "complete"    // remove the message
+	ActionAbandon    Action = "abandon"     // redeliver it, and count a failed delivery
+	ActionDefer      Action = "defer"       // keep it for a receive by sequence number
+	ActionDeadLetter Action = "dead-letter" // move it to the dead-letter queue
+	ActionRelease    Action = "release"     // redeliver it without counting a delivery
+)
+
+// Settlement is an action with its options.
+type Settlement struct {
+	Action      Action
+	Reason      string // for ActionDeadLetter
+	Description string // for ActionDeadLetter, or the error of ActionAbandon
+
+	// The remaining fields are for ActionAbandon.
+	Delay            *time.Duration // nil uses the queue's retry backoff
+	Properties       map[string]string
+	PropertyTypes    map[string]broker.PropertyType // of the Properties that are not text
+	RemoveProperties []string
+}
+
+// SettleRequest settles a message by its lock token. Any client that knows the token may do so.
+type SettleRequest struct {
+	Path, LockToken string
+	Settlement
+}
+
+// Broker validates s for a message of path, and converts it.
+func (s Settlement) Broker(path string) (broker.Settlement, error) {
+	const deadLettersStay = "%s keeps its messages until they are completed, resubmitted or purged"
+	changesProperties := len(s.Properties)+len(s.RemoveProperties) > 0
+	switch dead := IsDeadLetterPath(path); {
+	case s.Reason != "" && s.Action != ActionDeadLetter:
+		return broker.Settlement{}, invalid("a reason is only valid with dead-letter")
+	case (s.Delay != nil || changesProperties) && s.Action != ActionAbandon:
+		return broker.Settlement{}, invalid("a delay and property changes are only valid with abandon")
+	case s.Delay != nil && *s.Delay < 0:
+		return broker.Settlement{}, invalid("the delay must not be negative, got %v", *s.Delay)
+	case dead && s.Action == ActionDeadLetter:
+		return broker.Settlement{}, broker.ErrDeadLetterAgain.With(deadLettersStay, path)
+	case dead && s.Action == ActionDefer:
+		return broker.Settlement{}, broker.ErrDeferDead.With(deadLettersStay, path)
+	case dead && changesProperties:
+		return broker.Settlement{}, invalid("messages in %s cannot be modified: abandon without property changes", path)
+	}
+	switch s.Action {
+	case ActionComplete:
+		return broker.Settlement{Verdict: broker.VerdictCommit}, nil
+	case ActionAbandon:
+		return s.abandon()
+	case ActionDeadLetter:
+		return broker.Settlement{Verdict: broker.VerdictDeadLetter, Reason: s.Reason, Description: s.Description}, nil
+	case ActionDefer:
+		return broker.Settlement{Verdict: broker.VerdictDefer}, nil
+	case ActionRelease:
+		return broker.Settlement{Verdict: broker.VerdictRelease}, nil
+	}
+	return broker.Settlement{}, invalid("unknown settle action %q: use complete, abandon, defer or dead-letter", s.Action)
+}
+
+func (s Settlement) abandon() (broker.Settlement, error) {
+	for _, name := range s.RemoveProperties {
+		if _, set := s.Properties[name]; set || name == "" {
+			return broker.Settlement{}, invalid("a property to remove needs a name, and must not also be set; got %q", name)
+		}
+	}
+	pause := time.Duration(-1)
+	if s.Delay != nil {
+		pause = *s.Delay
+	}
+	return broker.Settlement{
+		Verdict: broker.VerdictRollback, FailReason: broker.ReasonHandlerError, FailText: cmp.Or(s.Description, "abandoned by its receiver"),
+		Pause: pause, Properties: s.Properties, PropertyTypes: s.PropertyTypes, Removed: s.RemoveProperties,
+	}, nil
+}

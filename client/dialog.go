@@ -1,0 +1,57 @@
+package client
+
+import (
+	"context"
+
+	"parley/api"
+	"parley/broker"
+)
+
+// BeginDialog starts a conversation and returns the initiator's side. Messages wait if the target service does not exist yet.
+func (c *Client) BeginDialog(ctx context.Context, req api.BeginDialogRequest) (api.Endpoint, error) {
+	return endpointResult(c.dialogs.Begin(ctx, req))
+}
+
+// SendOnDialog sends m to the far side of the conversation. Receive replies with api.ReceiveRequest.Conversation.
+func (c *Client) SendOnDialog(ctx context.Context, handle string, m api.Outgoing) (api.Receipt, error) {
+	r, err := c.dialogs.SendOn(ctx, handle, m)
+	return api.NewReceipt(r), err
+}
+
+// EndDialog ends one side of a conversation.
+func (c *Client) EndDialog(ctx context.Context, req api.EndDialogRequest) (api.DialogEnded, error) {
+	if req.Cleanup && req.ErrorCode != 0 {
+		return api.DialogEnded{}, broker.ErrInvalid.With("a cleanup does not notify the far side, so it cannot carry an error: choose one")
+	}
+	err := c.dialogs.End(ctx, req.Handle, broker.Ending{Code: req.ErrorCode, Text: req.Description, Cleanup: req.Cleanup}, req.Wait)
+	return api.DialogEnded{ConversationHandle: req.Handle, Ended: err == nil}, err
+}
+
+// SetTimer sets, replaces or cancels the timer of one side, and returns it as stored.
+func (c *Client) SetTimer(ctx context.Context, req api.TimerRequest) (api.Timer, error) {
+	if err := c.broker.Timer(ctx, req.Handle, req.After, req.Cron, req.TimeZone, req.Wait); err != nil {
+		return api.Timer{}, err
+	}
+	e, err := c.broker.Endpoint(ctx, req.Handle)
+	return api.NewTimer(&e), err
+}
+
+// MoveDialog moves a conversation to another conversation group. State stays with the old group.
+func (c *Client) MoveDialog(ctx context.Context, req api.MoveDialogRequest) (api.Endpoint, error) {
+	if err := c.broker.Move(ctx, req.Handle, req.Group, req.Wait); err != nil {
+		return api.Endpoint{}, err
+	}
+	return c.Endpoint(ctx, req.Handle)
+}
+
+// Endpoint returns one side of a conversation.
+func (c *Client) Endpoint(ctx context.Context, handle string) (api.Endpoint, error) {
+	return endpointResult(c.broker.Endpoint(ctx, handle))
+}
+
+func endpointResult(e broker.Endpoint, err error) (api.Endpoint, error) {
+	if err != nil {
+		return api.Endpoint{}, err
+	}
+	return api.NewEndpoint(&e), nil
+}

@@ -1,0 +1,89 @@
+package client
+
+import (
+	"cmp"
+	"context"
+
+	"parley/api"
+	"parley/broker"
+)
+
+// peekBatch is how many messages one broker call reads.
+const peekBatch = 100
+
+// Peek returns one page of messages, whatever their state.
+func (c *Client) Peek(ctx context.Context, req api.PeekRequest) (api.MessagePage, error) {
+	size := cmp.Or(req.Max, api.DefaultPageSize)
+	if size < 0 {
+		return api.MessagePage{}, broker.ErrInvalid.With("max must be at least 1, got %d", size)
+	}
+	req.Max = size + 1
+	var messages []api.Message
+	skipped, err := c.PeekEach(ctx, req, func(m api.Message) bool {
+		messages = append(messages, m)
+		return true
+	})
+	return api.NewMessagePage(messages, size, skipped), err
+}
+
+// PeekEach passes up to req.Max messages to yield until it returns false. It keeps only one batch in memory.
+func (c *Client) PeekEach(ctx context.Context, req api.PeekRequest, yield func(api.Message) bool) (api.Skipped, error) {
+	matcher, err := req.Condition.Compile()
+	if err != nil {
+		return api.Skipped{}, err
+	}
+	left := cmp.Or(req.Max, api.DefaultPageSize)
+	read := func(from int64, n int) ([]broker.Message, error) { return c.broker.Peek(ctx, req.Path, from, n) }
+	err = scan(req.From, left, read, func(m *broker.Message) bool {
+		if req.Conversation != "" && m.Conversation != req.Conversation || !matcher.Match(m) {
+			return true
+		}
+		left--
+		return yield(api.NewMessage(m)) && left > 0
+	})
+	return matcher.Skipped, err
+}
+
+// scan reads messages in batches until visit returns false. Only the first batch is sized by wanted: after it, a filter may skip many.
+func scan(from int64, wanted int, read func(from int64, n int) ([]broker.Message, error), visit func(*broker.Message) bool) error {
+	for n := min(wanted, peekBatch); n > 0; n = peekBatch {
+		messages, err := read(from, n)
+		if err != nil {
+			return err
+		}
+		for i := range messages {
+			if !visit(&messages[i]) {
+				return nil
+			}
+		}
+		if len(messages) < n {
+			break
+		}
+		from = messages[n-1].SequenceNumber + 1
+	}
+	return nil
+}
+
+// Message returns the message with a sequence number, without locking it.
+func (c *Client) Message(ctx context.Context, path string, seq int64) (api.Message, error) {
+	found, err := c.broker.Peek(ctx, path, seq, 1)
+	if err != nil {
+		return api.Message{}, err
+	}
+	if len(found) == 0 || found[0].SequenceNumber != seq {
+		return api.Message{}, broker.ErrUnknownMessage.With("%s has no message %d: list its messages with parley peek", path, seq)
+	}
+	return api.NewMessage(&found[0]), nil
+}
+
+// CancelScheduled deletes scheduled messages by the sequence numbers of their receipts, all or none.
+func (c *Client) CancelScheduled(ctx context.Context, queue string, seqs ...int64) ([]api.MessageRemoved, error) {
+	if err := c.broker.Cancel(ctx, queue, seqs...); err != nil {
+		return nil, err
+	}
+	removed := make([]api.MessageRemoved, len(seqs))
+	for i, seq := range seqs {
+		removed[i] = api.MessageRemoved{Path: queue, SequenceNumber: seq, Outcome: "cancelled"}
+	}
+	return removed, nil
+}

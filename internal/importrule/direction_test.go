@@ -48,6 +48,7 @@ var layers = append([]layer{
 	{"host/registry", uses(hostParts()), "OCI registries"},
 	{"host/pluginbuild", uses(hostParts(), []string{"sdk"}), "compiles plugin folders"},
 	{"host/cases", uses(hostParts()), "runs plugins against test cases"},
+	{"host/deploy", uses(hostParts()), "chooses the version of each plugin, against the broker interfaces"},
 	{"api", uses(), "every front end shares these types, so they link no runtime and no Redis"},
 	{"client", uses([]string{"broker/redisbroker"}), "a producer links neither wazero nor cobra"},
 	{"admin", uses(hostParts(), []string{"broker/redisbroker", "client"}), "use cases know no front end"},
@@ -67,7 +68,7 @@ func brokerParts() []string {
 
 // hostParts are package host and the packages that run, describe and distribute plugins.
 func hostParts() []string {
-	return []string{"host", "host/cases", "host/config", "host/guest", "host/manifest", "host/outbound", "host/pluginbuild", "host/push", "host/registry", "host/rollout", "host/signature"}
+	return []string{"host", "host/cases", "host/config", "host/deploy", "host/guest", "host/manifest", "host/native", "host/outbound", "host/pluginbuild", "host/push", "host/registry", "host/rollout", "host/signature"}
 }
 
 // uses returns the given layers and those that everything above the broker may import.

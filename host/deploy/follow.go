@@ -1,0 +1,198 @@
+package deploy
+
+import (
+	"context"
+	"errors"
+	"log/slog"
+	"maps"
+	"sync"
+	"time"
+
+	"parley/broker"
+)
+
+// followBackoff is the pause after a failure to read a deployment or fetch its module.
+const followBackoff = 2 * time.Second
+
+// changeSet collects the plugins whose deployments may have changed.
+type changeSet struct {
+	mu      sync.Mutex // guards plugins
+	plugins map[string]bool
+	ready   chan struct{} // holds one while plugins is not empty
+}
+
+// add marks a plugin; "" marks all.
+func (n *changeSet) add(plugin string) {
+	n.mu.Lock()
+	n.plugins[plugin] = true
+	n.mu.Unlock()
+	select {
+	case n.ready <- struct{}{}:
+	default:
+	}
+}
+
+// take returns the marked plugins and clears the set.
+func (n *changeSet) take() map[string]bool {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	changed := maps.Clone(n.plugins)
+	clear(n.plugins)
+	return changed
+}
+
+// follow switches plugins to new deployments until ctx ends, skipping versions that were replaced meanwhile. It also retries plugins that
+// failed to start, and calls allStarted whenever there are none.
+func (mgr *Manager) follow(ctx context.Context, allStarted func()) {
+	n := changeSet{plugins: map[string]bool{}, ready: make(chan struct{}, 1)}
+	var watch sync.WaitGroup
+	defer watch.Wait()
+	watch.Go(func() { _ = mgr.store.WatchDeployments(ctx, n.add) })
+	for ctx.Err() == nil {
+		var retry <-chan time.Time
+		if at, pending := mgr.nextStartRetry(); pending {
+			retry = time.After(time.Until(at))
+		} else {
+			allStarted()
+		}
+		select {
+		case <-n.ready:
+		case <-retry:
+			mgr.retryStarts(ctx)
+			continue
+		case <-mgr.recheck:
+			n.add("")
+			continue
+		case <-ctx.Done():
+			return
+		}
+		for plugin, err := range mgr.followAll(ctx, n.take()) {
+			if ctx.Err() != nil {
+				return
+			}
+			mgr.Log.Warn("failed to fetch deployments; retrying", slog.String("plugin", plugin), slog.Any("error", err))
+			time.AfterFunc(followBackoff, func() { n.add(plugin) })
+		}
+	}
+}
+
+// followAll brings the changed plugins up to date. It returns those that must be retried; "" stands for all.
+func (mgr *Manager) followAll(ctx context.Context, changed map[string]bool) map[string]error {
+	failed := map[string]error{}
+	all, err := mgr.deployed(ctx, changed[""])
+	if err != nil {
+		failed[""] = err
+		return failed
+	}
+	for _, v := range mgr.all {
+		if !changed[""] && !changed[v.name] {
+			continue
+		}
+		d, err := all[v.name], error(nil)
+		if !changed[""] {
+			d, err = mgr.store.Deployment(ctx, v.name)
+		}
+		if err == nil {
+			err = mgr.followOne(ctx, v, d)
+		}
+		if err != nil {
+			failed[v.name] = err
+		}
+	}
+	return failed
+}
+
+// deployed returns all deployments by plugin name, or nothing unless wanted.
+func (mgr *Manager) deployed(ctx context.Context, wanted bool) (map[string]broker.Deployment, error) {
+	if !wanted {
+		return nil, nil
+	}
+	list, err := mgr.store.Deployments(ctx)
+	all := make(map[string]broker.Deployment, len(list))
+	for _, d := range list {
+		all[d.Plugin] = d
+	}
+	return all, err
+}
+
+// followOne makes one plugin run what is deployed. An error is temporary: Redis or the module is unavailable.
+func (mgr *Manager) followOne(ctx context.Context, v *pluginState, d broker.Deployment) error {
+	if v.runner == nil {
+		mgr.rejectUnmanaged(ctx, v, &d)
+		return nil
+	}
+	d, err := mgr.registerSource(ctx, v, d)
+	if err != nil {
+		return err
+	}
+	if t := v.trial; t != nil && d.Revision < t.number { // a trial's number is the revision that began it
+		mgr.Log.Warn("Redis has no record of the trial of a plugin version; the trial ends", slog.String("plugin", v.name), slog.String("sha256", t.next.Digest()))
+	}
+	mgr.endTrial(v, &d) // before the stable version changes
+	mgr.clearRejection(v, &d)
+	if d.Revision == 0 {
+		v.skippedTrial = 0 // trial numbers start again
+		return nil
+	}
+	if err = mgr.followVersion(ctx, v, &d); err != nil {
+		return err
+	}
+	return mgr.startTrial(ctx, v, &d)
+}
+
+func (mgr *Manager) followVersion(ctx context.Context, v *pluginState, d *broker.Deployment) error {
+	if mgr.resolved(v, d.Digest) {
+		return nil
+	}
+	next, err := mgr.load(ctx, v, d.Digest, false)
+	if err == nil {
+		mgr.switchTo(v, next)
+		return mgr.resume(v)
+	}
+	if mgr.resolved(v, d.Digest) {
+		return nil // it was rejected and reported
+	}
+	return err
+}
+
+// resume activates a plugin that was paused because its previous version did not start.
+func (mgr *Manager) resume(v *pluginState) error {
+	for _, m := range mgr.host.Load().Monitors() {
+		if m.Queue == v.queue && m.Paused {
+			return mgr.host.Load().Activate(v.queue, true)
+		}
+	}
+	return nil
+}
+
+// registerSource records the config file's module in the deployment of v if it is new there, and returns the deployment.
+func (mgr *Manager) registerSource(ctx context.Context, v *pluginState, d broker.Deployment) (broker.Deployment, error) {
+	for {
+		to, changed := d.Meet(v.source, !v.registered)
+		if !changed {
+			v.registered = true
+			return d, nil
+		}
+		code, err := mgr.cache.get(ctx, mgr.store, v.source.Digest)
+		if errors.Is(err, broker.ErrUnknownModule) { // the cache folder was emptied
+			v.registered = true
+			return d, nil
+		}
+		if err == nil {
+			_, err = mgr.store.StoreModule(ctx, code)
+		}
+		if err == nil {
+			to, err = mgr.store.ChangeDeployment(ctx, d, to)
+		}
+		if err == nil {
+			v.registered = true
+			return to, nil
+		}
+		if !errors.Is(err, broker.ErrDeployedMeanwhile) {
+			return d, err
+		}
+		if d, err = mgr.store.Deployment(ctx, v.name); err != nil {
+			return d, err
+		}
+	}
+}

@@ -1,0 +1,140 @@
+package deploy
+
+import (
+	"errors"
+	"os"
+	"path/filepath"
+	"time"
+
+	"parley/broker"
+	"parley/host"
+	"parley/host/config"
+	"parley/host/guest"
+	"parley/host/manifest"
+	"parley/host/pluginbuild"
+)
+
+// Grant returns plugin i of f as a module with manifest m would run. It warns about settings that the plugin does not read.
+func Grant(f *config.File, i int, m *manifest.Manifest, warn func(string, ...any)) (config.Plugin, error) {
+	p, spare, err := m.Grant(f, i)
+	if err != nil {
+		return p, err
+	}
+	for _, text := range spare {
+		warn(text)
+	}
+	return p, nil
+}
+
+// CheckGrants rejects a plugin of f that asks for more than f grants. It builds nothing and skips sources that are not on this machine.
+func CheckGrants(f *config.File, warn func(string, ...any)) error {
+	for i := range f.Plugins {
+		if f.Plugins[i].Push != nil {
+			continue
+		}
+		m, err := manifestAt(f.Path(f.Plugins[i].Source))
+		if errors.Is(err, os.ErrNotExist) {
+			continue
+		}
+		if err != nil {
+			return f.Refuse(err, "plugins", i, "source")
+		}
+		if _, err := Grant(f, i, m, warn); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// manifestAt returns the manifest of a plugin folder or module, or nil if it has none.
+func manifestAt(source string) (*manifest.Manifest, error) {
+	info, err := os.Stat(source)
+	if err != nil {
+		return nil, err
+	}
+	if info.IsDir() {
+		return pluginbuild.Manifest(source)
+	}
+	code, err := config.ReadFile(source, config.MaxModuleBytes)
+	if err != nil {
+		return nil, err
+	}
+	return manifest.Of(code)
+}
+
+// CheckModuleGrants checks the module at path against the plugins of a config file that have it as their source, or else its name.
+func CheckModuleGrants(file, path string, m *manifest.Manifest, warn func(string, ...any)) error {
+	f, err := config.Load(file)
+	if err != nil {
+		return err
+	}
+	var same, named []int
+	for i, p := range f.Plugins {
+		if p.Push != nil {
+			continue
+		}
+		if absolute(f.Path(p.Source)) == absolute(path) {
+			same = append(same, i)
+		}
+		if m != nil && p.Name == m.Name {
+			named = append(named, i)
+		}
+	}
+	if len(same) == 0 {
+		same = named
+	}
+	if len(same) == 0 {
+		return broker.ErrInvalid.With("%s has no plugin with the source %s, nor one of its name", file, path)
+	}
+	for _, i := range same {
+		if _, err := Grant(f, i, m, warn); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func absolute(path string) string {
+	if abs, err := filepath.Abs(path); err == nil {
+		return abs
+	}
+	return path
+}
+
+// GuestOptions converts a plugin of a config file to the options of guest.Load.
+func GuestOptions(p *config.Plugin) guest.Options {
+	o := guest.Options{Name: p.Name, Config: p.Config, Instances: guest.Instances(p.Instances), Confined: p.Confined}
+	for _, c := range p.Capabilities {
+		o.Capabilities = append(o.Capabilities, guest.Capability(c))
+	}
+	if p.MaxInvocations != nil {
+		o.MaxInvocations = *p.MaxInvocations
+	}
+	l := p.Limits
+	o.Limits = guest.Limits{
+		Memory: int64(orZero(l.Memory)), Time: time.Duration(orZero(l.Time)), Fuel: uint64(orZero(l.Fuel)),
+		Output: int(orZero(l.Output)), Reply: int(orZero(l.Reply)), Effects: orZero(l.Effects),
+		EffectBytes: int(orZero(l.EffectBytes)), HostCalls: orZero(l.HostCalls), HTTP: l.HTTP(),
+	}
+	return o
+}
+
+// Activation returns how a host runs r as the plugin p of a config file.
+func Activation(p *config.Plugin, r host.Runner) host.PluginConfig {
+	c := host.PluginConfig{
+		Name: p.Name, Queue: p.Queue, Runner: r, MaxReaders: orZero(p.MaxReaders), Top: orZero(p.Top),
+		MaxPostponement: time.Duration(orZero(p.MaxPostponement)), FailWhenUnavailable: p.OnUnavailable == "fail",
+	}
+	if p.MaxReaders != nil && *p.MaxReaders == 0 {
+		c.MaxReaders = host.NoReaders
+	}
+	return c
+}
+
+// orZero returns the value of an optional key.
+func orZero[T any](v *T) (value T) {
+	if v != nil {
+		value = *v
+	}
+	return value
+}

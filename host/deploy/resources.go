@@ -1,0 +1,88 @@
+package deploy
+
+import (
+	"crypto/x509"
+	"fmt"
+	"maps"
+	"net/netip"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"parley/host/config"
+	"parley/host/outbound"
+)
+
+// Size limits of the files that a config file names.
+const (
+	maxSecretBytes = 64 << 10
+	maxCABytes     = 4 << 20
+)
+
+// CacheDir returns the folder for modules and compiled code: the configured one, else one in the user's cache folder, else "".
+func CacheDir(configured string) string {
+	if configured != "" {
+		return configured
+	}
+	dir, err := os.UserCacheDir()
+	if err != nil {
+		return ""
+	}
+	return filepath.Join(dir, "parley")
+}
+
+// ReadSecrets returns the secrets of plugin i of f by name. The caller must keep the values out of its output.
+func ReadSecrets(f *config.File, i int, getenv func(string) string) (map[string]string, error) {
+	p := &f.Plugins[i]
+	values := map[string]string{}
+	for _, name := range slices.Sorted(maps.Keys(p.Secrets)) {
+		value, err := ReadSecret(f, p.Secrets[name], getenv)
+		if err != nil {
+			return nil, f.Refuse(fmt.Errorf("the secret %s of plugin %s %w", name, p.Name, err), "plugins", i, "secrets", name)
+		}
+		values[name] = value
+	}
+	return values, nil
+}
+
+// ReadSecret reads one secret of f. The error is a predicate, to be put after the secret's name.
+func ReadSecret(f *config.File, at config.Secret, getenv func(string) string) (string, error) {
+	if at.Variable != "" {
+		value := getenv(at.Variable)
+		if value == "" {
+			return "", fmt.Errorf("is missing: set the variable %s for this process", at.Variable)
+		}
+		return value, nil
+	}
+	text, err := config.ReadText(f.Path(at.File), maxSecretBytes)
+	if err != nil {
+		return "", fmt.Errorf("cannot be read from %s: %w", at.File, err)
+	}
+	value := strings.TrimRight(string(text), "\r\n")
+	if value == "" {
+		return "", fmt.Errorf("is missing: the file %s is empty", at.File)
+	}
+	return value, nil
+}
+
+// Network returns how the plugins of a file reach other services. brokers gives the addresses that they must never dial.
+func Network(f *config.File, brokers func() []netip.AddrPort) (*outbound.Network, error) {
+	o, n := &f.Host.Outbound, &outbound.Network{Broker: brokers}
+	n.Proxy, _ = o.ProxyURL() // loading the file has checked both
+	n.Allowed, _ = o.Networks()
+	if o.CA == "" {
+		return n, nil
+	}
+	pem, err := config.ReadText(f.Path(o.CA), maxCABytes)
+	if err != nil {
+		return nil, f.Refuse(fmt.Errorf("cannot read %s: %w", o.CA, err), "host", "outbound", "ca")
+	}
+	if n.RootCAs, err = x509.SystemCertPool(); err != nil {
+		n.RootCAs = x509.NewCertPool()
+	}
+	if !n.RootCAs.AppendCertsFromPEM(pem) {
+		return nil, f.Refuse(fmt.Errorf("%s has no certificate; it must be PEM, with a BEGIN CERTIFICATE line", o.CA), "host", "outbound", "ca")
+	}
+	return n, nil
+}

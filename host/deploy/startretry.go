@@ -1,0 +1,84 @@
+package deploy
+
+import (
+	"context"
+	"log/slog"
+	"time"
+
+	"parley/host"
+)
+
+// Backoff between attempts to start a plugin whose first start failed.
+const (
+	startRetryFirst = time.Second
+	startRetryLast  = 30 * time.Second
+)
+
+// startFault is why a plugin has not started yet. The zero value means that it has.
+type startFault struct {
+	cause   string
+	backoff time.Duration
+	retryAt time.Time
+}
+
+// startFailed records that plugin i of the file did not start, and schedules the next attempt.
+func (mgr *Manager) startFailed(i int, err error) {
+	v := mgr.plugins[i]
+	mgr.mu.Lock()
+	backoff := min(max(2*v.fault.backoff, startRetryFirst), startRetryLast)
+	isNew := v.fault.cause != errorText(err)
+	v.fault = startFault{errorText(err), backoff, time.Now().Add(backoff)}
+	mgr.mu.Unlock()
+	mgr.reportChange()
+	if isNew {
+		mgr.Log.Error("a plugin failed to start; retrying, and its messages wait without counting attempts", slog.String("plugin", v.name), slog.String("queue", v.queue), slog.Any("error", err))
+	}
+}
+
+// nextStartRetry returns when the next plugin is due for another start. ok is false if all have started.
+func (mgr *Manager) nextStartRetry() (at time.Time, ok bool) {
+	mgr.mu.Lock()
+	defer mgr.mu.Unlock()
+	for _, v := range mgr.plugins {
+		if v.fault.cause != "" && (!ok || v.fault.retryAt.Before(at)) {
+			at, ok = v.fault.retryAt, true
+		}
+	}
+	return at, ok
+}
+
+// retryStarts starts the plugins that are due. Only follow calls it, so no version is replaced and closed meanwhile.
+func (mgr *Manager) retryStarts(ctx context.Context) {
+	for i, v := range mgr.plugins {
+		if v.fault.cause == "" || time.Now().Before(v.fault.retryAt) {
+			continue
+		}
+		err := v.runner.Start(ctx)
+		if ctx.Err() != nil {
+			return
+		}
+		if err != nil {
+			mgr.startFailed(i, err)
+			continue
+		}
+		mgr.mu.Lock()
+		v.fault = startFault{}
+		mgr.mu.Unlock()
+		_ = mgr.host.Load().Activate(v.queue, true) // the host has the queue
+		mgr.reportChange()
+		mgr.Log.Info("a plugin is ready", slog.String("plugin", v.name), slog.String("queue", v.queue))
+	}
+}
+
+// Monitors returns the host's monitors with start failures added. To the host such a plugin is only paused.
+func (mgr *Manager) Monitors() []host.MonitorInfo {
+	all := mgr.host.Load().Monitors()
+	mgr.mu.Lock()
+	defer mgr.mu.Unlock()
+	for i := range all {
+		if v := mgr.queues[all[i].Queue]; v != nil && v.fault.cause != "" {
+			all[i].Fault, all[i].LastError, all[i].RetryAt = v.fault.cause, v.fault.cause, v.fault.retryAt
+		}
+	}
+	return all
+}

@@ -1,0 +1,138 @@
+package deploy
+
+import (
+	"context"
+	"errors"
+	"log/slog"
+
+	"parley/broker"
+	"parley/host/guest"
+)
+
+// logOverride explains how to run the config file's source when another version is deployed. If files have named several sources, somebody may have
+// restored this one on purpose, so that is a warning.
+func (mgr *Manager) logOverride(ctx context.Context, v *pluginState, d *broker.Deployment) {
+	if d.Digest == "" || d.Digest == v.source.Digest {
+		return
+	}
+	level := slog.LevelInfo
+	if len(d.OtherSources) > 0 {
+		level = slog.LevelWarn
+	}
+	remedy := "parley plugin deploy " + v.name + ", with the source as --file, --dir or --from"
+	if _, kept := d.Version(v.source.Digest); kept {
+		remedy = "parley plugin rollback " + v.name + " --to " + broker.ShortDigest(v.source.Digest)
+	}
+	mgr.Log.Log(ctx, level, "the deployed version overrides the config file's unchanged source", slog.String("plugin", v.name), slog.String("sha256", d.Digest),
+		slog.String("source", v.source.From), slog.String("to_run_the_source", remedy))
+}
+
+// deployedStarter starts the deployed version of a plugin, or else the config file's.
+type deployedStarter struct {
+	mgr    *Manager
+	v      *pluginState
+	d      broker.Deployment // at startup
+	source *guest.Plugin
+}
+
+// Info implements starter. The config file's module is a good enough estimate.
+func (s *deployedStarter) Info() guest.Info { return s.source.Info() }
+
+// Start implements starter. A canary must be up before the first attempt, so that its groups stay with it. A shadow can come later.
+func (s *deployedStarter) Start(ctx context.Context) error {
+	if err := s.startLatest(ctx); err != nil {
+		return err
+	}
+	if s.d.Canary.Digest != "" {
+		_ = s.mgr.startTrial(ctx, s.v, &s.d) // follow retries and reports
+	}
+	return nil
+}
+
+// startLatest starts the newest deployed version that can run here, or else the config file's. It leaves the rejection event to follow, which knows
+// what runs instead.
+func (s *deployedStarter) startLatest(ctx context.Context) error {
+	for _, digest := range s.d.WayBack() {
+		if digest == s.v.source.Digest {
+			break
+		}
+		var next *guest.Plugin
+		code, err := s.mgr.cache.get(ctx, s.mgr.store, digest)
+		if err == nil {
+			next, err = s.v.compile(ctx, code, false)
+		}
+		if err == nil {
+			s.mgr.switchTo(s.v, next)
+			return nil
+		}
+		if ctx.Err() != nil {
+			return ctx.Err()
+		}
+		s.mgr.Log.Warn("a version failed to start; trying the previous one", slog.String("plugin", s.v.name), slog.String("sha256", digest), slog.Any("error", err))
+	}
+	return s.source.Start(ctx)
+}
+
+// switchTo makes next the running version of v and frees the previous one.
+func (mgr *Manager) switchTo(v *pluginState, next *guest.Plugin) {
+	before := mgr.install(v, next)
+	mgr.reportChange()
+	mgr.Log.Info("a plugin switched versions", slog.String("plugin", v.name), slog.String("queue", v.queue), slog.String("sha256", next.Digest()),
+		slog.String("before", before.Digest()))
+	mgr.closeLater(v, before)
+}
+
+// load compiles a version of v, and reports it as rejected if it cannot run here. A silent version does not log.
+func (mgr *Manager) load(ctx context.Context, v *pluginState, digest string, silent bool) (*guest.Plugin, error) {
+	code, err := mgr.cache.get(ctx, mgr.store, digest)
+	if err != nil {
+		if errors.Is(err, broker.ErrUnknownModule) || errors.Is(err, broker.ErrCorrupt) {
+			mgr.reject(ctx, v, digest, err, true)
+		}
+		return nil, err
+	}
+	next, err := v.compile(ctx, code, silent)
+	switch {
+	case ctx.Err() != nil:
+		if next != nil {
+			_ = next.Close(context.WithoutCancel(ctx)) // nothing runs in it
+		}
+		return nil, ctx.Err()
+	case err != nil:
+		mgr.reject(ctx, v, digest, err, false)
+		return nil, err
+	}
+	return next, nil
+}
+
+func (v *pluginState) compile(ctx context.Context, code []byte, silent bool) (*guest.Plugin, error) {
+	o, err := v.options(code)
+	if err != nil {
+		return nil, err
+	}
+	if silent {
+		o.Log = nil
+	}
+	return guest.Load(ctx, code, o)
+}
+
+// closeLater frees a replaced version once its attempts have ended.
+func (mgr *Manager) closeLater(v *pluginState, old *guest.Plugin) {
+	mgr.closing.Go(func() {
+		if err := old.Close(context.Background()); err != nil {
+			mgr.Log.Warn("failed to close a plugin version", slog.String("plugin", v.name), slog.Any("error", err))
+		}
+	})
+}
+
+// install makes next the running version of v and returns the previous one.
+func (mgr *Manager) install(v *pluginState, next *guest.Plugin) (before *guest.Plugin) {
+	mgr.mu.Lock()
+	defer mgr.mu.Unlock()
+	before, v.runner, v.rejected, v.rejection = v.runner, next, "", ""
+	v.fault = startFault{}
+	if mgr.host.Load() != nil {
+		_, _ = mgr.host.Load().SetRunner(v.queue, next) // the host has the queue
+	}
+	return before
+}

@@ -1,0 +1,240 @@
+package deploy
+
+import (
+	"context"
+	"errors"
+	"log/slog"
+	"sync"
+	"time"
+
+	"parley/broker"
+	"parley/host"
+	"parley/host/guest"
+	"parley/host/rollout"
+)
+
+// How often a host reports a trial's counters: normally, and at most while a canary fails.
+const (
+	trialReportInterval    = time.Second
+	trialReportMinInterval = 50 * time.Millisecond
+)
+
+// Shadow differences are redacted with the plugin's secrets.
+var _ rollout.Hider = (*guest.Plugin)(nil)
+
+// trial is a canary or a shadow beside the stable version.
+type trial struct {
+	plugin  string
+	store   broker.Deployments
+	log     *slog.Logger
+	number  int64
+	share   float64
+	next    *guest.Plugin
+	canary  *rollout.Canary // nil for a shadow
+	shadow  *rollout.Shadow // nil for a canary
+	updated chan struct{}   // holds one when another host has reported
+	stale   chan<- struct{} // makes the host read its deployments again
+	end     context.CancelFunc
+	loops   sync.WaitGroup
+
+	// Only run uses these.
+	reported   broker.TrialReport // by this host so far
+	unreported broker.Trial       // counters of a shadow
+	known      int                // buckets of groups that any host has sent back to the stable version
+}
+
+func newTrial(mgr *Manager, d *broker.Deployment, current, next *guest.Plugin) *trial {
+	t := &trial{
+		plugin: d.Plugin, store: mgr.store, log: mgr.Log, number: d.Trial, share: d.Canary.Share, next: next, updated: make(chan struct{}, 1), stale: mgr.recheck,
+	}
+	if d.Canary.Digest != "" {
+		t.canary = rollout.NewCanary(current, next, d.Canary.Share)
+	} else {
+		t.shadow = rollout.NewShadow(current, next)
+	}
+	return t
+}
+
+func (t *trial) runner() host.Runner {
+	if t.canary != nil {
+		return t.canary
+	}
+	return t.shadow
+}
+
+// continues reports whether d still describes t.
+func (t *trial) continues(d *broker.Deployment, current string) bool {
+	return t.recordedIn(d) && t.share == d.Canary.Share && current == d.Digest
+}
+
+// recordedIn compares the digest too, because trial numbers repeat after Redis has lost data.
+func (t *trial) recordedIn(d *broker.Deployment) bool {
+	return t.number == d.Trial && t.next.Digest() == d.OnTrial()
+}
+
+// checkRecord has the trial ended if Redis no longer records it. Lost data sends no notification, and without the record nobody could
+// see, promote or abort the trial.
+func (t *trial) checkRecord(ctx context.Context) {
+	if d, err := t.store.Deployment(ctx, t.plugin); err == nil && !t.recordedIn(&d) {
+		select {
+		case t.stale <- struct{}{}:
+		default:
+		}
+	}
+}
+
+func (t *trial) start(ctx context.Context) {
+	ctx, t.end = context.WithCancel(ctx)
+	t.loops.Go(func() { t.run(ctx) })
+	if t.shadow != nil {
+		t.loops.Go(func() { t.shadow.Rehearse(ctx) })
+	}
+}
+
+func (t *trial) stop() {
+	t.end()
+	t.loops.Wait()
+}
+
+// run reports counters and evaluates the canary until ctx ends.
+func (t *trial) run(ctx context.Context) {
+	var alarm <-chan struct{}
+	if t.canary != nil {
+		alarm = t.canary.Alarm()
+	}
+	usual := time.NewTicker(trialReportInterval)
+	defer usual.Stop()
+	throttle := time.NewTicker(trialReportMinInterval)
+	defer throttle.Stop()
+	for failed := false; ctx.Err() == nil; {
+		select {
+		case <-ctx.Done():
+			return
+		case <-usual.C:
+			t.checkRecord(ctx)
+		case <-alarm:
+		case <-t.updated:
+		}
+		err := t.exchange(ctx)
+		if err != nil && !failed && ctx.Err() == nil && !errors.Is(err, broker.ErrDeployedMeanwhile) {
+			t.log.Warn("failed to report trial counters; keeping them for the next report", slog.String("plugin", t.plugin), slog.Any("error", err))
+		}
+		failed = err != nil
+		select { // however often the canary fails
+		case <-throttle.C:
+		case <-ctx.Done():
+		}
+	}
+}
+
+// exchange reports this host's counters, reads the totals of all hosts, and aborts a canary that fails too often.
+func (t *trial) exchange(ctx context.Context) error {
+	own := broker.TrialReport{Known: t.known}
+	if t.canary != nil {
+		canary, current := t.canary.Counts()
+		own.Canary, own.Current = canary.Less(t.reported.Canary), current.Less(t.reported.Current)
+		own.WentBack = t.canary.WentBack(len(t.reported.WentBack))
+	} else {
+		counted := t.shadow.Take()
+		t.unreported.Add(&counted)
+		own.Trial = t.unreported
+	}
+	sum, back, err := t.store.CountTrial(ctx, t.plugin, t.number, own)
+	if err != nil {
+		return err
+	}
+	t.known += len(back)
+	if t.canary == nil {
+		t.unreported = broker.Trial{}
+		return nil
+	}
+	t.reported.Canary, t.reported.Current = t.reported.Canary.Plus(own.Canary), t.reported.Current.Plus(own.Current)
+	t.reported.WentBack = append(t.reported.WentBack, own.WentBack...)
+	t.canary.SendBack(back)
+	if rollout.Worse(sum.Canary, sum.Current) {
+		return t.abort(ctx, &sum)
+	}
+	return nil
+}
+
+// abort ends a canary on all hosts, unless another host already has.
+func (t *trial) abort(ctx context.Context, counts *broker.Trial) error {
+	t.canary.Stop()
+	d, err := t.store.Deployment(ctx, t.plugin)
+	if err != nil || !t.recordedIn(&d) {
+		return err
+	}
+	if _, err = t.store.ChangeDeployment(ctx, d, d.GiveUp(counts)); err != nil {
+		return err
+	}
+	t.log.Warn("a canary was aborted after too many failures", slog.String("plugin", t.plugin), slog.String("sha256", t.next.Digest()), slog.String("kept", d.Digest),
+		slog.Int64("units", counts.Canary.Units), slog.Int64("failed", counts.Canary.Failed),
+		slog.Int64("kept_units", counts.Current.Units), slog.Int64("kept_failed", counts.Current.Failed))
+	return nil
+}
+
+func (t *trial) report(m *broker.MonitorReport) {
+	m.OnTrial = t.next.Digest()
+	if t.canary != nil {
+		m.Canary, m.Current = t.canary.Counts()
+	}
+}
+
+// endTrial stops the trial of v unless d still describes it. A nil d means that the host has stopped.
+func (mgr *Manager) endTrial(v *pluginState, d *broker.Deployment) {
+	t := v.trial
+	if t == nil {
+		return
+	}
+	if d != nil && t.continues(d, v.runner.Digest()) {
+		select {
+		case t.updated <- struct{}{}:
+		default:
+		}
+		return
+	}
+	t.stop()
+	mgr.mu.Lock()
+	v.trial = nil
+	if d != nil {
+		_, _ = mgr.host.Load().SetRunner(v.queue, v.runner) // the host has the queue
+	}
+	mgr.mu.Unlock()
+	mgr.reportChange()
+	mgr.closeLater(v, t.next)
+}
+
+// startTrial starts the trial that d describes. If its version cannot run here, that is reported once and the stable version keeps all messages.
+func (mgr *Manager) startTrial(ctx context.Context, v *pluginState, d *broker.Deployment) error {
+	digest := d.OnTrial()
+	if digest == "" || v.trial != nil || v.skippedTrial == d.Trial || v.runner.Digest() != d.Digest {
+		return nil
+	}
+	next, err := mgr.load(ctx, v, digest, d.Shadow != "") // a shadow's log lines would pass for the stable version's
+	if err != nil {
+		if mgr.resolved(v, digest) {
+			v.skippedTrial = d.Trial
+			return nil
+		}
+		return err
+	}
+	t := newTrial(mgr, d, v.runner, next)
+	if err := t.exchange(ctx); err != nil { // the canary must not get groups that were sent back
+		mgr.closeLater(v, next)
+		if errors.Is(err, broker.ErrDeployedMeanwhile) {
+			return nil // a notification follows
+		}
+		return err
+	}
+	mgr.mu.Lock()
+	v.trial, v.rejected, v.rejection = t, "", ""
+	if mgr.host.Load() != nil {
+		_, _ = mgr.host.Load().SetRunner(v.queue, t.runner()) // the host has the queue
+	}
+	mgr.mu.Unlock()
+	t.start(ctx)
+	mgr.reportChange()
+	mgr.Log.Info("a version of a plugin is on trial", slog.String("plugin", v.name), slog.String("queue", v.queue), slog.String("sha256", digest),
+		slog.String("beside", d.Digest), slog.Float64("share", d.Canary.Share))
+	return nil
+}

@@ -34,6 +34,8 @@ type Step struct {
 	Plugin    string    `json:"plugin,omitempty"`
 	Reader    string    `json:"reader,omitempty"`
 
+	Took time.Duration `json:"took,omitempty"` // how long before At it began; 0 unless its trace was sampled
+
 	Hops        string `json:"hops,omitempty"`        // how often the message had been forwarded, as PropertyHops has it
 	Resubmitted int64  `json:"resubmitted,omitempty"` // the number that it had as a dead letter
 

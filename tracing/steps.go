@@ -81,6 +81,9 @@ func (at *attempt) step() broker.Step {
 	if s.At.IsZero() {
 		s.At = time.Now()
 	}
+	if !at.start.IsZero() {
+		s.Took = s.At.Sub(at.start)
+	}
 	if at.context.IsValid() {
 		s.TraceID, s.SpanID = at.context.TraceID().String(), at.context.SpanID().String()
 	}
@@ -95,7 +98,7 @@ func (at *attempt) step() broker.Step {
 
 // step implements stepper.
 func (p *Production) step() broker.Step {
-	s := broker.Step{Kind: broker.StepSend, At: p.end, Queue: p.to.address(), MessageID: p.messageID(), Number: p.receipt.SequenceNumber}
+	s := broker.Step{Kind: broker.StepSend, At: p.end, Took: p.end.Sub(p.start), Queue: p.to.address(), MessageID: p.messageID(), Number: p.receipt.SequenceNumber}
 	s.TraceID, s.SpanID = namesOf(p.context())
 	s.Origin, s.Sender = namesOf(p.parent)
 	if p.err != nil {

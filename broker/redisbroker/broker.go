@@ -20,6 +20,7 @@ import (
 	"parley/broker/redisbroker/internal/publish"
 	"parley/broker/redisbroker/internal/send"
 	"parley/broker/redisbroker/internal/server"
+	"parley/broker/redisbroker/internal/timeseries"
 	"parley/broker/redisbroker/internal/trail"
 	"parley/broker/redisbroker/internal/transmit"
 	"parley/broker/redisbroker/internal/turn"
@@ -49,6 +50,7 @@ type Broker struct {
 	hosts         *hosts.Hosts
 	deployments   *deployment.Deployments
 	trail         *trail.Trail
+	history       *timeseries.History
 	store         *audit.Store
 	auditor       *audit.Auditor
 	status        *define.Status
@@ -89,6 +91,7 @@ func assemble(c *conn.Client) *Broker {
 	b.deadletters = deadletter.New(c, b.dir, b.messages, b.topics)
 	b.events, b.hosts = events.New(b.hub, c, b.dir, events.NewTail()), hosts.New(c)
 	b.deployments, b.trail = deployment.New(b.hub, c), trail.New(c, b.dir)
+	b.history = timeseries.New(c, b.dir, b.hosts)
 	b.store = audit.NewStore(c, b.dir, b.messages)
 	b.auditor = audit.NewAuditor(c, b.dir, b.store)
 	b.administer()

@@ -21,6 +21,7 @@ var redisOrder = []struct{ name, imports, reason string }{
 	{"deployment", "broker conn record server wake", "modules and their versions are what hosts run: no queue is touched by them"},
 	{"catalog", "broker broker/near broker/validate record server conn", "what is defined is known before any queue is touched"},
 	{"trail", "broker record conn catalog", "what happened to messages is for people, and no queue needs it to work"},
+	{"timeseries", "broker record server conn hosts catalog", "traffic is sampled from counters that exist anyway, and no queue depends on it"},
 	{"publish", "broker broker/filter record server conn catalog", "messages are shared out by rules that are known, whoever sent them"},
 	{"promote", "broker broker/cronspec record server conn catalog publish", "what is due becomes deliverable without anybody who reads"},
 	{"effect", "broker record server conn catalog promote", "an effect is checked and written the same way, whoever asks for it"},

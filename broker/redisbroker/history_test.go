@@ -1,0 +1,135 @@
+package redisbroker
+
+import (
+	"errors"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"github.com/google/go-cmp/cmp"
+
+	"parley/broker"
+	"parley/internal/redistest"
+)
+
+// historyRig is two clients of one namespace with a shared fake clock, which starts at the top of an hour.
+type historyRig struct {
+	t     *testing.T
+	a, b  *Broker
+	clock atomic.Int64
+}
+
+func newHistoryRig(t *testing.T, url string) *historyRig {
+	x := &historyRig{t: t}
+	x.clock.Store(time.Now().Truncate(time.Hour).UnixMilli())
+	opt := Options{URL: url, Namespace: redistest.Namespace(t), Now: x.clock.Load}
+	for _, client := range []**Broker{&x.a, &x.b} {
+		b, err := Open(t.Context(), opt)
+		x.ok(err)
+		t.Cleanup(func() { _ = b.Close() })
+		*client = b
+	}
+	applyDefinitions(t, x.a, queuesNamed("orders", "idle"))
+	return x
+}
+
+func (x *historyRig) ok(err error) {
+	x.t.Helper()
+	if err != nil {
+		x.t.Fatal(err)
+	}
+}
+
+// sampleAfter lets both clients try to sample, each time in the other order.
+func (x *historyRig) sampleAfter(d time.Duration) {
+	x.t.Helper()
+	x.clock.Add(d.Milliseconds())
+	x.a, x.b = x.b, x.a
+	x.ok(x.a.RecordHistory(x.t.Context()))
+	x.ok(x.b.RecordHistory(x.t.Context()))
+}
+
+func (x *historyRig) send(n int) {
+	x.t.Helper()
+	_, err := x.a.Send(x.t.Context(), "orders", make([]broker.Outgoing, n)...)
+	x.ok(err)
+}
+
+func (x *historyRig) heartbeat(committed, rolledBack int64) {
+	x.t.Helper()
+	monitors := []broker.MonitorReport{{Queue: "orders", Committed: committed, RolledBack: rolledBack}}
+	x.ok(x.a.PublishHost(x.t.Context(), broker.HostReport{Name: "web1", Monitors: monitors}, time.Minute))
+}
+
+func (x *historyRig) want(step time.Duration, want ...broker.Traffic) broker.TrafficHistory {
+	x.t.Helper()
+	h, err := x.a.ReadHistory(x.t.Context(), broker.HistoryResolution{Step: step, Points: len(want)}, "orders", "idle", "unknown")
+	x.ok(err)
+	if d := cmp.Diff(map[string][]broker.Traffic{"orders": want}, h.Queues) + cmp.Diff(want, h.Total); d != "" {
+		x.t.Errorf("points of %v (-want +got):\n%s", step, d)
+	}
+	return h
+}
+
+func TestHistoryCountsTrafficOnce(t *testing.T) {
+	const step = broker.HistoryInterval
+	for server, url := range map[string]string{"real": redistest.Shared(t).URL(), "embedded": redistest.StartEmbedded(t).URL()} {
+		t.Run(server, func(t *testing.T) {
+			x := newHistoryRig(t, url)
+			x.send(2) // before the first sample, so it shows only as backlog
+			x.heartbeat(100, 10)
+			x.sampleAfter(0)
+
+			x.send(5)
+			x.heartbeat(104, 11)
+			x.sampleAfter(step)
+			x.ok(x.a.DeadLetterMessage(t.Context(), "orders", 1, "Bad", ""))
+			x.ok(x.a.ForgetHost(t.Context(), "web1"))
+			x.sampleAfter(step)
+			x.heartbeat(106, 11) // it returns with its counters
+			x.sampleAfter(step)
+			x.heartbeat(1, 0) // it restarted
+			x.sampleAfter(step)
+
+			x.want(step, broker.Traffic{Enqueued: 5, Committed: 4, Failed: 1, Backlog: 7}, broker.Traffic{DeadLettered: 1, Backlog: 6},
+				broker.Traffic{Committed: 2, Backlog: 6}, broker.Traffic{Committed: 1, Backlog: 6})
+			minute := broker.Traffic{Enqueued: 5, Committed: 7, Failed: 1, DeadLettered: 1, Backlog: 7}
+			if h := x.want(time.Minute, broker.Traffic{}, minute); h.Sampled[0] != 0 || h.Sampled[1] != time.Minute {
+				t.Errorf("sampled %v, want nothing and a minute", h.Sampled)
+			}
+
+			x.send(1000) // while nobody records
+			x.sampleAfter(5 * time.Minute)
+			x.want(15*time.Minute, minute)
+		})
+	}
+}
+
+func TestHistoryIsBounded(t *testing.T) {
+	x := newHistoryRig(t, redistest.Shared(t).URL())
+	x.sampleAfter(0)
+	x.send(3)
+	x.sampleAfter(broker.HistoryInterval)
+	found := 0
+	x.ok(x.a.conn.EachKey(t.Context(), x.a.conn.Keys().Key("history:"), func(keys []string) error {
+		for _, key := range keys {
+			found++
+			if ttl := x.a.conn.Redis().PTTL(t.Context(), key).Val(); ttl <= 0 || ttl > 25*time.Hour {
+				t.Errorf("%s expires in %v", key, ttl)
+			}
+		}
+		return nil
+	}))
+	if found == 0 {
+		t.Error("no history keys were found")
+	}
+
+	x.ok(x.a.DeleteQueue(t.Context(), "orders"))
+	applyDefinitions(t, x.a, queuesNamed("orders"))
+	if h, err := x.a.ReadHistory(t.Context(), broker.HistoryResolutions()[0], "orders"); err != nil || len(h.Queues) != 0 {
+		t.Errorf("a recreated queue has the history %v, %v", h.Queues, err)
+	}
+	if _, err := x.a.ReadHistory(t.Context(), broker.HistoryResolution{Step: time.Minute, Points: 61}); !errors.Is(err, broker.ErrInvalid) {
+		t.Errorf("more points than are kept: %v", err)
+	}
+}

@@ -38,7 +38,7 @@ func CheckDirection(c Contract, initiator bool, typ string) error {
 	d, ok := c.Messages[typ]
 	switch {
 	case !ok:
-		return ErrTypeNotInContract.With("contract %q has no type %q: parley contract show tells those it has", c.Name, typ)
+		return ErrTypeNotInContract.With("contract %q has no type %q", c.Name, typ).WithHint(": parley contract show tells those it has")
 	case initiator && d == ByTarget:
 		return ErrTargetOnly.With("type %q, contract %q", typ, c.Name)
 	case !initiator && d == ByInitiator:

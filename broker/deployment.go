@@ -203,7 +203,7 @@ func (d Deployment) RollBack(to string) (Deployment, error) {
 	if to == "" {
 		now, _ := d.Version(d.Digest)
 		if now.Before == "" {
-			return d, ErrUnknownModule.With("plugin %s had no version before %s: name one of parley plugin history %s with --to", d.Plugin, ShortDigest(d.Digest), d.Plugin)
+			return d, ErrUnknownModule.With("plugin %s had no version before %s", d.Plugin, ShortDigest(d.Digest)).WithHint(": name one of parley plugin history %s with --to", d.Plugin)
 		}
 		to = now.Before
 	}
@@ -215,7 +215,7 @@ func (d Deployment) RollBack(to string) (Deployment, error) {
 	}
 	switch len(found) {
 	case 0:
-		return d, ErrUnknownModule.With("of plugin %s no version %s is kept: parley plugin history %s lists those that are", d.Plugin, ShortDigest(to), d.Plugin)
+		return d, ErrUnknownModule.With("of plugin %s no version %s is kept", d.Plugin, ShortDigest(to)).WithHint(": parley plugin history %s lists those that are", d.Plugin)
 	case 1:
 		d = d.endTrial()
 		d.Digest = found[0].Digest

@@ -87,7 +87,7 @@ func checkEntry(t *testing.T, v *ast.ValueSpec, seen map[string]string) {
 			got[kv.Key.(*ast.Ident).Name] = x.Name
 		}
 	}
-	for _, f := range []string{"Reason", "Exit", "Text"} {
+	for _, f := range []string{"Reason", "Kind", "Exit", "Text"} {
 		if got[f] == "" {
 			t.Errorf("%s has no %s", name, f)
 		}

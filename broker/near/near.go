@@ -42,15 +42,26 @@ var lists = map[broker.EntityKind]string{
 
 // Missing says that a namespace has no r, and what to do: known are the names of that kind that it has.
 func Missing(r broker.Ref, namespace string, known []string) string {
+	fact, hint := missing(r, namespace, known)
+	return fact + hint
+}
+
+// NotFound is Missing as an error like base. The remedy, which may name another definition, is its hint.
+func NotFound(base *broker.Error, r broker.Ref, namespace string, known []string) *broker.Error {
+	fact, hint := missing(r, namespace, known)
+	return base.With("%s", fact).WithHint("%s", hint)
+}
+
+func missing(r broker.Ref, namespace string, known []string) (fact, hint string) {
 	kind := strings.ReplaceAll(string(r.Kind), "_", " ")
 	otherwise := "parley " + lists[r.Kind] + " list shows what it has"
 	switch {
 	case len(known) == 0:
-		return fmt.Sprintf("there is no %s in namespace %q, nor any other %s: check --namespace, or define it with parley apply", r, namespace, kind)
+		return fmt.Sprintf("there is no %s in namespace %q, nor any other %s", r, namespace, kind), ": check --namespace, or define it with parley apply"
 	case r.Kind == broker.KindQueue && strings.HasSuffix(r.Name, "/"): // a shell took $DeadLetterQueue for a variable
-		return fmt.Sprintf("there is no %s; put a path that holds a $ in quotes: '%s'", r, broker.Path{Entity: strings.TrimSuffix(r.Name, "/"), Sub: broker.SubDeadLetter})
+		return fmt.Sprintf("there is no %s", r), fmt.Sprintf("; put a path that holds a $ in quotes: '%s'", broker.Path{Entity: strings.TrimSuffix(r.Name, "/"), Sub: broker.SubDeadLetter})
 	case r.Kind == broker.KindQueue && strings.Contains(r.Name, "/$"):
 		otherwise = fmt.Sprintf("the path of dead letters is '%s'", broker.Path{Entity: "QUEUE", Sub: broker.SubDeadLetter})
 	}
-	return fmt.Sprintf("there is no %s in namespace %q; %s", r, namespace, Hint(r.Name, known, otherwise))
+	return fmt.Sprintf("there is no %s in namespace %q", r, namespace), "; " + Hint(r.Name, known, otherwise)
 }

@@ -3,6 +3,7 @@ package redisbroker
 import (
 	"context"
 
+	"parley/broker/redisbroker/internal/access"
 	"parley/broker/redisbroker/internal/audit"
 	"parley/broker/redisbroker/internal/catalog"
 	"parley/broker/redisbroker/internal/conn"
@@ -49,6 +50,7 @@ type Broker struct {
 	events        *events.Events
 	hosts         *hosts.Hosts
 	deployments   *deployment.Deployments
+	access        *access.Tokens
 	trail         *trail.Trail
 	history       *timeseries.History
 	store         *audit.Store
@@ -92,6 +94,7 @@ func assemble(c *conn.Client) *Broker {
 	b.events, b.hosts = events.New(b.hub, c, b.dir, events.NewTail()), hosts.New(c)
 	b.deployments, b.trail = deployment.New(b.hub, c), trail.New(c, b.dir)
 	b.history = timeseries.New(c, b.dir, b.hosts)
+	b.access = access.New(c)
 	b.store = audit.NewStore(c, b.dir, b.messages)
 	b.auditor = audit.NewAuditor(c, b.dir, b.store)
 	b.administer()

@@ -32,6 +32,8 @@ var timeOfDay = map[string]string{
 	"broker/redisbroker/internal/catalog/replicas.go":  "how often something is said",
 	"broker/redisbroker/internal/maintain/pass.go":     "how long ago every queue was looked at",
 	"broker/redisbroker/internal/turn/receive.go":      "how long a call may wait",
+	"broker/redisbroker/internal/turn/await.go":        "how long a call may wait",
+	"broker/redisbroker/internal/turn/waitline.go":     "how long a call may wait, and how old a probe is",
 	"broker/redisbroker/internal/send/sender.go":       "how long a call without an answer is repeated",
 	"broker/redisbroker/internal/maintain/sweep.go":    "how long a node is passed over that did not answer",
 	"internal/cli/deadselect.go":                        "which instant somebody means who says how long ago",

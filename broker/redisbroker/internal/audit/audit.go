@@ -59,7 +59,7 @@ func (au *Auditor) auditAll(ctx context.Context, queues []string, repair bool) (
 			return a.rep, err
 		}
 		if len(queues) == 0 {
-			return a.rep, broker.ErrUnknownEntity.With("namespace %q has no entities: nothing can be compared; check --namespace, or apply a file first", au.conn.Keys())
+			return a.rep, broker.ErrUnknownEntity.With("namespace %q has no entities: nothing can be compared", au.conn.Keys()).WithHint("; check --namespace, or apply a file first")
 		}
 	}
 	for _, q := range queues {

@@ -174,7 +174,7 @@ func (d *Directory) QueueEntry(ctx context.Context, name string) (QueueEntry, er
 	}
 	e, ok, err := seek(ctx, d, func(k *Known) (QueueEntry, bool) { return k.Queue(name) })
 	if err == nil && !ok {
-		err = broker.ErrUnknownEntity.With("%s", d.Missing(broker.KindQueue, name))
+		err = d.NotFound(broker.ErrUnknownEntity, broker.KindQueue, name)
 	}
 	return e, err
 }
@@ -201,11 +201,11 @@ func (d *Directory) QueueOfHandle(ctx context.Context, handle string) (string, e
 		return "", broker.ErrHandleMissing
 	}
 	if !record.IsHandle(handle) {
-		return "", broker.ErrUnknownConversation.With("%q is no conversation handle, which is a UUID: parley dialog list shows those there are", handle)
+		return "", broker.ErrUnknownConversation.With("%q is no conversation handle, which is a UUID", handle).WithHint(": parley dialog list shows those there are")
 	}
 	q, ok, err := seek(ctx, d, func(k *Known) (string, bool) { return k.queueNumbered(handle[:8]) })
 	if err == nil && !ok {
-		err = broker.ErrUnknownConversation.With("%s is not known in namespace %q: parley dialog list shows those there are", handle, d.conn.Namespace())
+		err = broker.ErrUnknownConversation.With("%s is not known in namespace %q", handle, d.conn.Namespace()).WithHint(": parley dialog list shows those there are")
 	}
 	return q, err
 }

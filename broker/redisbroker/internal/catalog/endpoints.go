@@ -102,7 +102,7 @@ func (es *Endpoints) NewHandle(path string) (string, error) {
 	queue := broker.ParsePath(path).Entity
 	e, ok := es.dir.Now().Queue(queue)
 	if !ok {
-		return "", broker.ErrUnknownEntity.With("%s", es.dir.Missing(broker.KindQueue, queue))
+		return "", es.dir.NotFound(broker.ErrUnknownEntity, broker.KindQueue, queue)
 	}
 	u, err := uuid.NewRandom()
 	if err != nil {

@@ -17,7 +17,7 @@ func (d *Directory) accept(version string) error {
 		return nil
 	}
 	d.refuse(broker.ErrFormat.With(
-		"the namespace %q is in format %d, by Parley %s, and this is Parley %s, which supports formats up to %d: use a build of format %d, or another namespace; see parley docs upgrading",
-		d.conn.Namespace(), format, build, d.conn.Build(), record.LatestFormat, format))
+		"the namespace %q is in format %d, by Parley %s, and this is Parley %s, which supports formats up to %d: use a build of format %d, or another namespace",
+		d.conn.Namespace(), format, build, d.conn.Build(), record.LatestFormat, format).WithHint("; see parley docs upgrading"))
 	return context.Cause(d.foreign)
 }

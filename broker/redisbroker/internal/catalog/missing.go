@@ -28,9 +28,9 @@ func (d *Known) Names(kind broker.EntityKind) []string {
 	return names
 }
 
-// Missing says that the namespace has no such definition, and which one may have been meant.
-func (d *Directory) Missing(kind broker.EntityKind, name string) string {
-	return near.Missing(broker.Ref{Kind: kind, Name: name}, d.conn.Namespace(), d.Now().Names(kind))
+// NotFound returns an error like base: the namespace has no such definition. Its hint says which one may have been meant.
+func (d *Directory) NotFound(base *broker.Error, kind broker.EntityKind, name string) *broker.Error {
+	return near.NotFound(base, broker.Ref{Kind: kind, Name: name}, d.conn.Namespace(), d.Now().Names(kind))
 }
 
 // LostToken is what a lock token says that holds nothing (any more).

@@ -40,7 +40,7 @@ func (d *DeadLetters) PlanResubmit(ctx context.Context, path string) (broker.Res
 		}
 	}
 	plan, err := d.PlanPurge(ctx, where)
-	return broker.ResubmitJob{Name: strings.ToLower(rand.Text()[:8]), Path: path, Letters: plan.Messages, Last: plan.Last, Client: d.conn.ClientName()}, err
+	return broker.ResubmitJob{Name: strings.ToLower(rand.Text()[:8]), Path: path, Letters: plan.Messages, Last: plan.Last, Client: d.conn.Actor(ctx)}, err
 }
 
 // part is dead letters that come back in one step.

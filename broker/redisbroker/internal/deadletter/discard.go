@@ -21,7 +21,7 @@ func (d *DeadLetters) Discard(ctx context.Context, path string, w broker.DeadLet
 		if len(numbers) == 0 {
 			return true
 		}
-		args := append([]any{d.conn.Now(), d.conn.CallNumber(), tell, w.Last, record.Escape(where), record.Escape(d.conn.ClientName())}, numbers...)
+		args := append([]any{d.conn.Now(), d.conn.CallNumber(), tell, w.Last, record.Escape(where), record.Escape(d.conn.Actor(ctx))}, numbers...)
 		a, err := d.conn.RepeatStrings(ctx, "discard", prefix+"meta", args...)
 		if err != nil {
 			stopped = err

@@ -28,7 +28,7 @@ func (d *DeadLetters) EditMessage(ctx context.Context, path string, seq int64, m
 		return broker.Receipt{}, err
 	}
 	if len(list) == 0 || list[0].SequenceNumber != seq {
-		return broker.Receipt{}, broker.ErrUnknownMessage.With("%s has no message %d: parley peek shows those it has", path, seq)
+		return broker.Receipt{}, broker.ErrUnknownMessage.With("%s has no message %d", path, seq).WithHint(": parley peek shows those it has")
 	}
 	if err := cmp.Or(unlocked(path, &list[0], &m), broker.CheckOutgoing(&m, e.Settings.MaxMessageSize)); err != nil {
 		return broker.Receipt{}, err
@@ -72,7 +72,7 @@ func (d *DeadLetters) replace(ctx context.Context, queue string, seq int64, m *b
 		owner = record.SessionGroup(m.SessionID)
 	}
 	a, err := d.conn.RepeatStrings(ctx, "edit", d.conn.Keys().Prefix(queue)+"meta", d.conn.Now(), d.conn.CallNumber(), seq,
-		record.WithUID(record.RestOf(m, id), record.NewUID()), m.Body, record.Escape(d.conn.ClientName()), owner)
+		record.WithUID(record.RestOf(m, id), record.NewUID()), m.Body, record.Escape(d.conn.Actor(ctx)), owner)
 	if err != nil {
 		return broker.Receipt{}, err
 	}

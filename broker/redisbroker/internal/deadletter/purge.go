@@ -33,7 +33,7 @@ func (d *DeadLetters) PurgePlanned(ctx context.Context, plan broker.PurgePlan) (
 	if plan.Messages == 0 {
 		tell = ""
 	}
-	path, client := record.Escape(plan.Path), record.Escape(d.conn.ClientName())
+	path, client := record.Escape(plan.Path), record.Escape(d.conn.Actor(ctx))
 	for {
 		a, err := d.conn.RepeatStrings(ctx, "purge", prefix+"meta", d.conn.Now(), purgeStep, after, plan.Last, pass, tell, path, client)
 		if err != nil {

@@ -89,7 +89,7 @@ func (d *DeadLetters) resubmit(ctx context.Context, queue string, seq int64, tel
 	if err := d.catchUp(ctx, queue, seq); err != nil {
 		return broker.Receipt{}, err
 	}
-	a, err := d.conn.RepeatStrings(ctx, "resubmit", d.conn.Keys().Prefix(queue)+"meta", d.conn.Now(), seq, tell, record.Escape(d.conn.ClientName()))
+	a, err := d.conn.RepeatStrings(ctx, "resubmit", d.conn.Keys().Prefix(queue)+"meta", d.conn.Now(), seq, tell, record.Escape(d.conn.Actor(ctx)))
 	if err != nil {
 		return broker.Receipt{}, err
 	}
@@ -168,15 +168,15 @@ func stays(where string, seq int64, a []string) error {
 	case "LOCKED":
 		return broker.ErrGroupLocked.With("dead letter %d of %s is held by a receiver: try again when it has settled it", seq, where)
 	}
-	return broker.ErrUnknownMessage.With("%s has no message %d: parley deadletter list shows those it has", where, seq)
+	return broker.ErrUnknownMessage.With("%s has no message %d", where, seq).WithHint(": parley deadletter list shows those it has")
 }
 
 // off is the refusal of a queue with that status, which takes nothing.
 func off(queue, status, so string) error {
-	return broker.ErrQueueDisabled.With("%s, since queue %q is %s: turn it on with parley queue enable %s", so, queue, status, queue)
+	return broker.ErrQueueDisabled.With("%s, since queue %q is %s", so, queue, status).WithHint(": turn it on with parley queue enable %s", queue)
 }
 
 // noSession is the refusal of a queue with requires_session.
 func noSession(where string, seq int64, queue string) error {
-	return broker.ErrResubmitNoSession.With("dead letter %d of %s stays where it is, since queue %q requires a session id: give it one with parley deadletter edit --session", seq, where, queue)
+	return broker.ErrResubmitNoSession.With("dead letter %d of %s stays where it is, since queue %q requires a session id", seq, where, queue).WithHint(": give it one with parley deadletter edit --session")
 }

@@ -54,7 +54,7 @@ func (d *DeadLetters) Cancel(ctx context.Context, queue string, seqs ...int64) e
 	if a[0] == "NOENT" {
 		return broker.ErrUnknownEntity.With("queue %q is gone from Redis", queue)
 	}
-	return broker.ErrUnknownMessage.With("nothing was cancelled, since these are not scheduled on %s (any more): %s; parley peek shows what is", queue, strings.Join(a[1:], ", "))
+	return broker.ErrUnknownMessage.With("nothing was cancelled, since these are not scheduled on %s (any more): %s", queue, strings.Join(a[1:], ", ")).WithHint("; parley peek shows what is")
 }
 
 // takeOut makes one call of the script. One whose reply was lost is repeated as it was, and answers what it did before.
@@ -64,7 +64,7 @@ func (d *DeadLetters) takeOut(ctx context.Context, path string, seq int64, becom
 		return err
 	}
 	a, err := d.conn.RepeatStrings(ctx, "takeout", prefix+"meta", d.conn.Now(), d.conn.Direct(), d.conn.CallNumber(), seq, becomes,
-		record.EscapeReason(reason), record.EscapeReason(description), record.Escape(path), record.Escape(d.conn.ClientName()))
+		record.EscapeReason(reason), record.EscapeReason(description), record.Escape(path), record.Escape(d.conn.Actor(ctx)))
 	if err != nil {
 		return err
 	}
@@ -75,14 +75,14 @@ func (d *DeadLetters) takeOut(ctx context.Context, path string, seq int64, becom
 		return heldError(path, seq, a[1:])
 	case "SEQUENCE":
 		return broker.ErrInSequence.With(
-			"message %d of %s cannot be deleted, since conversation %s would miss it: make a dead letter of it (parley message dead-letter), or end the conversation (parley dialog end)",
-			seq, path, a[1])
+			"message %d of %s cannot be deleted, since conversation %s would miss it",
+			seq, path, a[1]).WithHint(": make a dead letter of it (parley message dead-letter), or end the conversation (parley dialog end)")
 	case "EARLIER":
 		return broker.ErrInSequence.With(
-			"message %d of %s is number %s of conversation %s, of which number %s comes next: deal with what is before it first (parley dialog show tells what waits), or end the conversation",
-			seq, path, a[2], a[1], a[3])
+			"message %d of %s is number %s of conversation %s, of which number %s comes next",
+			seq, path, a[2], a[1], a[3]).WithHint(": deal with what is before it first (parley dialog show tells what waits), or end the conversation")
 	}
-	return broker.ErrUnknownMessage.With("%s has no message %d that waits: parley peek shows those it has", path, seq)
+	return broker.ErrUnknownMessage.With("%s has no message %d that waits", path, seq).WithHint(": parley peek shows those it has")
 }
 
 // heldError says who has a message, or its group, and until when, of the reader's name, the end of its lease and its record.

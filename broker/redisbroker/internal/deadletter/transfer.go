@@ -25,7 +25,7 @@ func (d *DeadLetters) resend(ctx context.Context, queue string, seq int64, tell 
 		return broker.Receipt{}, err
 	}
 	a, err := d.conn.RepeatStrings(ctx, "resend", d.conn.Keys().Prefix(queue)+"meta", d.conn.Now(), d.conn.Direct(), seq, tell,
-		record.Escape(d.conn.ClientName()))
+		record.Escape(d.conn.Actor(ctx)))
 	if err != nil {
 		return broker.Receipt{}, err
 	}
@@ -78,7 +78,7 @@ func (d *DeadLetters) takes(ctx context.Context, where string, m *broker.Message
 		status[target] = s
 	}
 	if !s.CanSend() {
-		return broker.ErrQueueDisabled.With("dead letter %d of %s stays where it is, since queue %q is %s: turn it on with parley queue enable", m.SequenceNumber, where, target, s)
+		return broker.ErrQueueDisabled.With("dead letter %d of %s stays where it is, since queue %q is %s", m.SequenceNumber, where, target, s).WithHint(": turn it on with parley queue enable")
 	}
 	return d.wants(ctx, where, m, &e.Settings)
 }
@@ -95,5 +95,5 @@ func (d *DeadLetters) wants(ctx context.Context, where string, m *broker.Message
 	if wanted, err := d.topics.Wants(ctx, target, m); err != nil || wanted {
 		return err
 	}
-	return broker.ErrNoSubscription.With("dead letter %d of %s stays where it is, since no subscription of topic %q wants it now: parley rule test tells why, and unrouted of a topic names one that gets the rest", m.SequenceNumber, where, target)
+	return broker.ErrNoSubscription.With("dead letter %d of %s stays where it is, since no subscription of topic %q wants it now", m.SequenceNumber, where, target).WithHint(": parley rule test tells why, and unrouted of a topic names one that gets the rest")
 }

@@ -25,7 +25,7 @@ func (df *Definer) change(ctx context.Context, origin broker.Origin, dryRun bool
 		if err := df.dir.Load(ctx); err != nil {
 			return nil, err
 		}
-		p := &plan{was: df.dir.Now(), origin: origin, client: df.conn.ClientName(), now: now.UnixMilli(), named: map[broker.Ref]broker.Definition{}}
+		p := &plan{was: df.dir.Now(), origin: origin, client: df.conn.Actor(ctx), now: now.UnixMilli(), named: map[broker.Ref]broker.Definition{}}
 		p.purge = origin.Purge
 		err := fill(p)
 		if err == nil {

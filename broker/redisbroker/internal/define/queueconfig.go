@@ -47,7 +47,7 @@ func (df *Definer) Configure(ctx context.Context, name string, known *catalog.Kn
 	for _, pairs := range [][]any{c.settings, c.services, c.priorities} {
 		args = append(append(args, len(pairs)/2), pairs...)
 	}
-	args = append(args, record.Escape(df.conn.ClientName()))
+	args = append(args, record.Escape(df.conn.Actor(ctx)))
 	_, err := df.conn.Repeat(ctx, "configure", df.conn.Keys().Prefix(name)+"meta", args...)
 	return df.conn.Fault("configure queue "+name, err)
 }

@@ -76,7 +76,7 @@ func (df *Definer) remove(ctx context.Context, r broker.Ref, how func(*plan)) er
 		p.gone = append(p.gone, r)
 		err = df.carryOut(ctx, p, nil)
 	}
-	return errors.Join(err, broker.ErrUnknownEntity.With("%s", df.dir.Missing(r.Kind, r.Name)))
+	return errors.Join(err, df.dir.NotFound(broker.ErrUnknownEntity, r.Kind, r.Name))
 }
 
 // retire disables the queues that are to be removed, so that nothing comes to them any more, and notes in retired what they were. It refuses

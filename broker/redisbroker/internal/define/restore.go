@@ -31,7 +31,7 @@ func (r *Restorer) Restore(ctx context.Context) error {
 	removed, err := r.restore(ctx, &rep)
 	r.applied.broughtBack(rep.Repaired)
 	if err == nil && len(rep.Repaired) == 0 && len(removed) > 0 {
-		return broker.ErrUnknownEntity.With("queue %q was removed on purpose; parley apply makes it again", removed[0])
+		return broker.ErrUnknownEntity.With("queue %q was removed on purpose", removed[0]).WithHint("; parley apply makes it again")
 	}
 	return err
 }

@@ -120,7 +120,7 @@ func (df *Definer) PauseSchedule(ctx context.Context, name string, paused bool) 
 	r := broker.Ref{Kind: broker.KindSchedule, Name: name}
 	_, err := df.change(ctx, broker.Origin{}, false, func(p *plan) error {
 		if p.was.Get(r) == nil {
-			return broker.ErrUnknownEntity.With("%s", near.Missing(r, df.conn.Namespace(), p.was.Names(r.Kind)))
+			return near.NotFound(broker.ErrUnknownEntity, r, df.conn.Namespace(), p.was.Names(r.Kind))
 		}
 		m := p.was.Mark(r)
 		if m.Paused == paused {

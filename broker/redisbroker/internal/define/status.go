@@ -38,7 +38,7 @@ func (st *Status) SetStatus(ctx context.Context, name string, s broker.QueueStat
 
 // Enable switches a queue, only if its epoch is still epoch ("": whatever it is), and has what waits to be sent there tried at once.
 func (st *Status) Enable(ctx context.Context, name string, s broker.QueueStatus, epoch string) error {
-	v, err := st.conn.Repeat(ctx, "status", st.conn.Keys().Prefix(name)+"meta", st.conn.Now(), string(s), epoch, record.Escape(st.conn.ClientName()))
+	v, err := st.conn.Repeat(ctx, "status", st.conn.Keys().Prefix(name)+"meta", st.conn.Now(), string(s), epoch, record.Escape(st.conn.Actor(ctx)))
 	if err != nil {
 		return st.conn.Fault("switch queue "+name, err)
 	}

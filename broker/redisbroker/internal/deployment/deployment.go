@@ -78,13 +78,13 @@ func (ds *Deployments) ChangeDeployment(ctx context.Context, was, to broker.Depl
 	if err != nil {
 		return was, err
 	}
-	ds.sign(&to, now)
+	ds.sign(ctx, &to, now)
 	text, err := json.Marshal(to)
 	if err != nil {
 		return was, broker.ErrInvalid.With("deployment of plugin %s: %v", to.Plugin, err)
 	}
 	args := []any{ds.conn.Now(), record.Escape(to.Plugin), was.Revision, ds.conn.CallNumber(), strings.Join(to.Modules(), ","), text}
-	args = append(args, ds.event(&was, &to)...)
+	args = append(args, ds.event(ctx, &was, &to)...)
 	v, err := ds.conn.RepeatStrings(ctx, "deploy", ds.conn.Keys().Key("version"), args...)
 	switch {
 	case err != nil:
@@ -101,21 +101,21 @@ func (ds *Deployments) ChangeDeployment(ctx context.Context, was, to broker.Depl
 }
 
 // sign says of each new version when it was deployed, and by whom.
-func (ds *Deployments) sign(d *broker.Deployment, now time.Time) {
+func (ds *Deployments) sign(ctx context.Context, d *broker.Deployment, now time.Time) {
 	d.History = slices.Clone(d.History)
 	for i := range d.History {
 		if v := &d.History[i]; v.Time.IsZero() {
 			v.Time = now.UTC()
 		}
 		if v := &d.History[i]; v.Client == "" {
-			v.Client = ds.conn.ClientName()
+			v.Client = ds.conn.Actor(ctx)
 		}
 	}
 }
 
 // event is what people are told of a change, which is nothing when the same version goes on.
-func (ds *Deployments) event(was, to *broker.Deployment) []any {
-	by := record.Escape(ds.conn.ClientName())
+func (ds *Deployments) event(ctx context.Context, was, to *broker.Deployment) []any {
+	by := record.Escape(ds.conn.Actor(ctx))
 	switch {
 	case was.Digest != to.Digest:
 	case to.GivenUp != nil && was.GivenUp == nil:

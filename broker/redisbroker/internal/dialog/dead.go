@@ -25,7 +25,7 @@ func (ds *Dialogs) CommitDead(ctx context.Context, path string, m *broker.Messag
 		return err
 	}
 	c := &effect.List{Neffects: 1}
-	c.Effects = []any{1, "R", m.SequenceNumber, lock, stateText(state), record.Escape(ds.conn.ClientName())}
+	c.Effects = []any{1, "R", m.SequenceNumber, lock, stateText(state), record.Escape(ds.conn.Actor(ctx))}
 	for i := range effects {
 		if effects[i].Kind == broker.EffectBegin {
 			c.Ids = append(c.Ids, effects[i].Conversation)

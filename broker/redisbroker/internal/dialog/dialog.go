@@ -78,7 +78,7 @@ func (ds *Dialogs) Begin(ctx context.Context, d broker.Dialog) (broker.Endpoint,
 		return broker.Endpoint{}, err
 	}
 	if !ok {
-		return broker.Endpoint{}, broker.ErrUnknownService.With("%s", ds.dir.Missing(broker.KindService, d.From))
+		return broker.Endpoint{}, ds.dir.NotFound(broker.ErrUnknownService, broker.KindService, d.From)
 	}
 	h, err := ds.endpoints.NewHandle(s.Queue)
 	if err != nil {
@@ -161,7 +161,7 @@ func (ds *Dialogs) Endpoint(ctx context.Context, handle string) (broker.Endpoint
 	}
 	e, ok, err := ds.Lookup(ctx, q, handle)
 	if err == nil && !ok {
-		err = broker.ErrUnknownConversation.With("%s is not known on queue %q, or has ended: parley dialog list shows those there are", handle, q)
+		err = broker.ErrUnknownConversation.With("%s is not known on queue %q, or has ended", handle, q).WithHint(": parley dialog list shows those there are")
 	}
 	return e, err
 }

@@ -38,7 +38,7 @@ func (ds *Dialogs) group(ctx context.Context, handle string) (prefix, lock strin
 	prefix = ds.conn.Keys().Prefix(queue)
 	conv, err := ds.conn.Redis().HGet(ctx, prefix+"cv", handle).Result()
 	if server.IsNil(err) {
-		return "", "", broker.ErrUnknownConversation.With("%s is none of queue %q: parley dialog list shows those there are", handle, queue)
+		return "", "", broker.ErrUnknownConversation.With("%s is none of queue %q", handle, queue).WithHint(": parley dialog list shows those there are")
 	}
 	if err != nil {
 		return "", "", ds.conn.Fault("look at conversation "+handle, err)

@@ -311,7 +311,7 @@ func (en *Encoder) NewMessageID() string {
 // CheckPlain refuses what may not be sent to queue q, before anything is.
 func CheckPlain(m *broker.Outgoing, q *broker.QueueSettings) error {
 	if q.RequiresSession && m.SessionID == "" {
-		return broker.ErrNoSession.With("queue %q has requires_session: give each message a session id (send --session)", q.Name)
+		return broker.ErrNoSession.With("queue %q has requires_session: give each message a session id", q.Name).WithHint(" (send --session)")
 	}
 	if err := broker.CheckPlainType(m.Type); err != nil {
 		return err

@@ -113,7 +113,7 @@ func (en *Encoder) checkBegin(ctx context.Context, eff *broker.Effect) error {
 		return err
 	}
 	if !ok {
-		return broker.ErrUnknownService.With("%s", en.dir.Missing(broker.KindService, eff.From))
+		return en.dir.NotFound(broker.ErrUnknownService, broker.KindService, eff.From)
 	}
 	if eff.Conversation != "" {
 		if q, err := en.dir.QueueOfHandle(ctx, eff.Conversation); err != nil || q != s.Queue {
@@ -134,7 +134,7 @@ func (en *Encoder) checkBegin(ctx context.Context, eff *broker.Effect) error {
 			return err
 		}
 		if !ok {
-			return broker.ErrUnknownContract.With("%s", en.dir.Missing(broker.KindContract, eff.Contract))
+			return en.dir.NotFound(broker.ErrUnknownContract, broker.KindContract, eff.Contract)
 		}
 	}
 	return broker.CheckLifetime(eff.Lifetime)

@@ -109,6 +109,12 @@ func (es *Events) Events(ctx context.Context, q broker.EventQuery, yield func(br
 	return err
 }
 
+// Cursor returns an ID that precedes the events from now on and follows those of earlier milliseconds.
+func (es *Events) Cursor(ctx context.Context) (string, error) {
+	now, _, err := es.settledTime(ctx)
+	return place{ms: now - 1, n: math.MaxUint64}.String(), err
+}
+
 // wasDeleted reports whether the namespace has an event of a queue that is not there.
 func (es *Events) wasDeleted(ctx context.Context, queue string) bool {
 	x, err := es.conn.Redis().XRange(ctx, es.conn.Keys().Key("events"), "-", "+").Result()

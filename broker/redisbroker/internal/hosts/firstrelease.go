@@ -42,8 +42,8 @@ func (old FirstRelease) CheckMix(defs []broker.Definition, clustered bool) error
 			cause = "a Redis Cluster"
 		}
 		if cause != "" {
-			return broker.ErrFormat.With("%s uses %s, which is unsafe while hosts of release 0b9ef68 run beside this build. Stop these hosts first: %s. See parley docs upgrading",
-				d.Ref(), cause, strings.Join(old.Hosts, ", "))
+			return broker.ErrFormat.With("%s uses %s, which is unsafe while hosts of release 0b9ef68 run beside this build. Stop these hosts first: %s",
+				d.Ref(), cause, strings.Join(old.Hosts, ", ")).WithHint(". See parley docs upgrading")
 		}
 	}
 	return nil

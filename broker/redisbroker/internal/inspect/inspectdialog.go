@@ -46,7 +46,7 @@ func (c *Conversations) InspectDialog(ctx context.Context, handle string, limit 
 	near, ok, err := c.dialogSide(ctx, q, handle, limit)
 	if err != nil || !ok {
 		if err == nil {
-			err = broker.ErrUnknownConversation.With("%s is not known on queue %q, or has ended: parley dialog list shows those there are", handle, q)
+			err = broker.ErrUnknownConversation.With("%s is not known on queue %q, or has ended", handle, q).WithHint(": parley dialog list shows those there are")
 		}
 		return nil, err
 	}
@@ -171,7 +171,7 @@ func (c *Conversations) sideOf(ctx context.Context, id string) (string, error) {
 		}
 	}
 	if target == "" {
-		return "", broker.ErrUnknownConversation.With("neither side of %s is known: parley dialog list shows those there are", id)
+		return "", broker.ErrUnknownConversation.With("neither side of %s is known", id).WithHint(": parley dialog list shows those there are")
 	}
 	return target, nil
 }

@@ -23,7 +23,7 @@ func (c *Conversations) Retained(ctx context.Context, handle string) ([]broker.R
 	e, ok, err := c.dialogs.Lookup(ctx, q, handle)
 	if err != nil || !ok {
 		if err == nil {
-			err = broker.ErrUnknownConversation.With("%s is not known on queue %q, or has ended: parley dialog list shows those there are", handle, q)
+			err = broker.ErrUnknownConversation.With("%s is not known on queue %q, or has ended", handle, q).WithHint(": parley dialog list shows those there are")
 		}
 		return nil, err
 	}

@@ -2,9 +2,11 @@
 -- lib: chunks budget
 -- KEYS 1: meta of the queue.
 -- ARGV 1: now in ms, '' for the server's  2: producer name  3: counter of the first message of this call  4: number of messages
---   5: size of the senders' own properties of all  6: t when a message has times, else ''; then for each: owner ('' or s:<session>), rest, body,
---   and with t also ttl ms or '', delay ms or '', absolute due ms or ''.
+--   5: size of the senders' own properties of all  6: t when a message has times or an idempotency key, o to store while the queue is off, else '';
+--   then for each: owner ('' or s:<session>), rest, body, and with t or o also ttl ms or '', delay ms or '', absolute due ms or ''. Then for each
+--   send with an idempotency key: its digest, window ms, a note to keep with it, place of its first message (from 0), number of its messages.
 -- RETURNS OK and the sequence number of the first that is stored, behind it a comma and the place (from 0) of each that was dropped as a duplicate,
+--   then &place=record for each send whose idempotency key is known (its messages count as dropped; see lazy/idempotency.lua),
 --   and 'behind' when a queue that forwards has kept them behind its backlog; for a
 --   repeat SAME and the same again; OFF; FULL, a text and the size of the messages; NOENT; DUP when the counter
 --   is older than the last call of this producer.
@@ -15,7 +17,7 @@ local P, producer, first, n = string.sub(KEYS[1], 1, -5), ARGV[2], tonumber(ARGV
 
 -- anything does any call.
 local function anything()
-  -- parts here: names base entry producers stored scheduled foreign waits notify reach gate
+  -- parts here: names base entry producers stored scheduled foreign waits notify reach gate idempotency
   local now = clock(ARGV[1])
   local c = open(P)
   if not c then return {'NOENT'} end
@@ -28,19 +30,25 @@ local function anything()
     end
     if tonumber(f[1]) > first then return {'DUP'} end
   end
-  if not can_send(c) then return {'OFF', c.status} end
-  local each, dropped = ARGV[6] == 't' and 6 or 3, {}
+  local each, dropped = ARGV[6] ~= '' and 6 or 3, {}
+  local keyed = #ARGV > 6 + each * n and keyed_sends(c, now, 7 + each * n, dropped)
+  if not can_send(c) and not (ARGV[6] == 'o' and c.status == 'off') then
+    for i = 1, n do
+      if not dropped[i] then return {'OFF', c.status} end -- repeats are answered whatever the status
+    end
+  end
   if c.gate then
     local rests, size = {}, 0
-    for i = 1, n do rests[i] = ARGV[8 + each * (i - 1)] end
-    dropped = duplicates(c, now, rests)
+    for i = 1, n do rests[i] = dropped[i] and '' or ARGV[8 + each * (i - 1)] end
+    local known = duplicates(c, now, rests)
+    for i in pairs(known) do dropped[i] = true end
     for i = 1, n do size = size + (dropped[i] and 0 or bytes_of(rests[i], ARGV[9 + each * (i - 1)])) end
     local full = size > 0 and no_room(c, now, size)
     if full then return {'FULL', full, int(size)} end
-    remember(c, now, rests, dropped)
+    remember(c, now, rests, known)
   end
   if not last then forget_producers(c, now) end
-  local from, places = nil, ''
+  local from, places, numbers = nil, '', {}
   for i = 1, n do
     local at = 7 + each * (i - 1)
     local owner, rest, body, ttl, delay, due = ARGV[at], ARGV[at + 1], ARGV[at + 2], '', '', ''
@@ -54,9 +62,9 @@ local function anything()
     else -- an instant that has passed is now: the number that is answered stays that of the message
       id = append_plain(c, now, owner, ttl, rest, body)
     end
-    from = from or id
+    from, numbers[i] = from or id, id
   end
-  local answer = (from or int(c.seq)) .. places
+  local answer = (from or int(c.seq)) .. places .. (keyed and record_keys(keyed, now, numbers) or '')
   call('HSET', c.P .. 'pc', producer, int(first) .. '|' .. answer .. '|' .. int(now))
   flush()
   return {'OK', answer, c.gate and c.fwd and c.ready > c.ready_was and 'behind' or nil}

@@ -2,6 +2,8 @@ package send
 
 import (
 	"context"
+	"errors"
+	"fmt"
 	"strconv"
 	"sync"
 	"time"
@@ -43,6 +45,37 @@ func (ss *Senders) Send(ctx context.Context, queue string, msgs ...broker.Outgoi
 	if len(msgs) == 0 {
 		return nil, nil
 	}
+	return ss.send(ctx, queue, &sendJob{}, msgs)
+}
+
+// SendWith implements broker.OptionSender.
+func (ss *Senders) SendWith(ctx context.Context, queue string, opt broker.SendOptions, msgs ...broker.Outgoing) (broker.SendResult, error) {
+	key, err := ss.newIdempotency(&opt, msgs)
+	if err != nil || len(msgs) == 0 {
+		return broker.SendResult{}, err
+	}
+	job := &sendJob{key: key, whileOff: opt.StoreWhileOff}
+	receipts, err := ss.send(ctx, queue, job, msgs)
+	if key != nil && (errors.Is(err, broker.ErrQueueDisabled) || errors.Is(err, broker.ErrQuota)) && job.joined {
+		// The call was rejected as a whole. This job may be a repeat, which needs neither room nor an active queue.
+		job = &sendJob{key: key, whileOff: opt.StoreWhileOff, alone: true}
+		receipts, err = ss.send(ctx, queue, job, msgs)
+	}
+	switch {
+	case key != nil && errors.Is(err, broker.ErrUnknownStored):
+		unknown := broker.ErrUnknownStored.With("repeat the send to %q with the same idempotency key", queue)
+		if ctx.Err() != nil {
+			return broker.SendResult{}, fmt.Errorf("%w: %w", unknown, ctx.Err())
+		}
+		return broker.SendResult{}, unknown
+	case err == nil && job.replay != "":
+		return key.replay(queue, job.replay, msgs)
+	}
+	return broker.SendResult{Receipts: receipts}, err
+}
+
+// send encodes msgs into job, which has only its options yet, and stores them.
+func (ss *Senders) send(ctx context.Context, queue string, job *sendJob, msgs []broker.Outgoing) ([]broker.Receipt, error) {
 	if p := broker.ParsePath(queue); p.Sub != broker.SubNone {
 		return nil, broker.ErrDeadLetterSend.With("%s takes only what could not be processed: send to %s", queue, broker.ParsePath(queue).Entity)
 	}
@@ -50,7 +83,7 @@ func (ss *Senders) Send(ctx context.Context, queue string, msgs ...broker.Outgoi
 	if err != nil {
 		return nil, err
 	}
-	job := &sendJob{done: make(chan struct{}), args: make([]any, 0, 6*len(msgs)), ids: make([]string, 0, len(msgs)), n: len(msgs)}
+	job.done, job.args, job.ids, job.n = make(chan struct{}), make([]any, 0, 6*len(msgs)), make([]string, 0, len(msgs)), len(msgs)
 	out := make([]broker.Receipt, len(msgs))
 	for i := range msgs {
 		if err := ss.encodeOutgoing(job, &msgs[i], &e.Settings, &out[i]); err != nil {
@@ -90,8 +123,12 @@ func (ss *Senders) encodeOutgoing(job *sendJob, m *broker.Outgoing, q *broker.Qu
 	if err := effect.CheckPlain(m, q); err != nil {
 		return err
 	}
-	r.MessageID = m.MessageID
-	if r.MessageID == "" {
+	switch {
+	case m.MessageID != "":
+		r.MessageID = m.MessageID
+	case job.key != nil:
+		r.MessageID = generatedID(job.key.firstID, len(job.ids))
+	default:
 		r.MessageID = ss.effects.NewMessageID()
 	}
 	rest := record.WithUID(record.RestOf(m, r.MessageID), record.NewUID())

@@ -39,15 +39,20 @@ type sender struct {
 
 // sendJob is one Send call.
 type sendJob struct {
-	args   []any // six of each message, as append takes them with flag t; of a job that is shared out the message and five times nothing
-	timed  bool  // one of them has times
-	share  bool  // the messages go to the subscriptions of a topic at once, in so many copies
-	copies int
-	ids    []string
-	n      int
-	bytes  int
-	props  int           // size of the senders' own properties
-	done   chan struct{} // closed when the caller can be told
+	args     []any // six of each message, as append takes them with flag t; of a job that is shared out the message and five times nothing
+	timed    bool  // one of them has times
+	share    bool  // the messages go to the subscriptions of a topic at once, in so many copies
+	copies   int
+	key      *idempotency // nil: none
+	replay   string       // the record of the key, if the server knew it
+	whileOff bool         // it is stored in a queue that is off, too
+	alone    bool         // no other job may join its call
+	joined   bool         // others were in its call
+	ids      []string
+	n        int
+	bytes    int
+	props    int           // size of the senders' own properties
+	done     chan struct{} // closed when the caller can be told
 	answer
 	err   error
 	taken bool // it is, or was, in a call
@@ -94,8 +99,8 @@ func (s *sender) Waiting() int {
 // unknown is the error of a call of which nobody knows whether it was done, with the ids of its messages; why says what became of it.
 func (s *sender) unknown(ids []string, why error) error {
 	e := broker.ErrUnknownStored.With("queue %q, ids %s; resending these ids is safe from the same running client, or if the queue has requires_duplicate_detection and "+
-		"you chose the ids; otherwise a new command may store them twice, so check with parley peek first",
-		s.queue, strings.Join(ids, ", "))
+		"you chose the ids; otherwise a new command may store them twice",
+		s.queue, strings.Join(ids, ", ")).WithHint(", so check with parley peek first")
 	if why == nil {
 		return e
 	}
@@ -106,7 +111,7 @@ func (s *sender) unknown(ids []string, why error) error {
 // are stored. It leaves the others in job and returns which they are; nil when nothing was in doubt.
 func (s *sender) recall(ctx context.Context, job *sendJob, out []broker.Receipt) (rest []int, err error) {
 	found := s.found(job.ids)
-	if len(found) == 0 {
+	if len(found) == 0 || job.key != nil { // the server recognises a key itself
 		return nil, nil
 	}
 	wait := time.NewTimer(sendTimeout)
@@ -172,6 +177,9 @@ func (s *sender) forget(out []broker.Receipt) {
 
 // doubt notes that the caller of job is told that its fate is unknown.
 func (s *sender) doubt(job *sendJob) {
+	if job.key != nil { // the server recognises its repeat
+		return
+	}
 	if job.known == nil {
 		job.known = make(chan struct{})
 	}
@@ -265,7 +273,7 @@ func (s *sender) next() *flight {
 		return nil
 	}
 	for _, j := range jobs {
-		j.taken = true
+		j.taken, j.joined = true, len(jobs) > 1
 	}
 	f := &flight{jobs: jobs, since: time.Now(), count: s.counter}
 	if !jobs[0].share {
@@ -277,13 +285,13 @@ func (s *sender) next() *flight {
 
 // arguments are those of the script append. Most messages have no times: then a call is half as long.
 func (s *sender) arguments(jobs []*sendJob) []any {
-	n, props, each, flag := 0, 0, 3, ""
+	n, props, each, flag := 0, 0, 3, flags(jobs)
 	for _, j := range jobs {
 		n += j.n
 		props += j.props
-		if j.timed {
-			each, flag = 6, "t"
-		}
+	}
+	if flag != "" {
+		each = 6
 	}
 	args := make([]any, 0, 6+each*n)
 	args = append(args, s.senders.conn.Now(), s.senders.conn.Producer(), s.counter, n, props, flag)
@@ -292,7 +300,12 @@ func (s *sender) arguments(jobs []*sendJob) []any {
 			args = append(args, j.args[i:i+each]...)
 		}
 	}
-	return args
+	return appendKeys(args, jobs)
+}
+
+// joins reports whether j may be in one call with first.
+func (j *sendJob) joins(first *sendJob) bool {
+	return j.share == first.share && j.whileOff == first.whileOff && !j.alone && !first.alone
 }
 
 // cut takes the next batch off the pending jobs.
@@ -300,7 +313,7 @@ func (s *sender) cut() []*sendJob {
 	n, bytes, copies, i := 0, 0, 0, 0
 	for ; i < len(s.pending); i++ {
 		j := s.pending[i]
-		if i > 0 && (n+j.n > maxBatch || bytes+j.bytes > maxBatchBytes || copies+j.copies > publish.MaxCopies || j.share != s.pending[0].share) {
+		if i > 0 && (n+j.n > maxBatch || bytes+j.bytes > maxBatchBytes || copies+j.copies > publish.MaxCopies || !j.joins(s.pending[0])) {
 			break
 		}
 		n, bytes, copies = n+j.n, bytes+j.bytes, copies+j.copies
@@ -315,6 +328,7 @@ func (s *sender) finish(f *flight, a answer, err error) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	unknown := errors.Is(err, conn.ErrNoAnswer)
+	replays, place := a.replays, 0
 	for _, j := range f.jobs {
 		if unknown {
 			if !j.told {
@@ -324,7 +338,8 @@ func (s *sender) finish(f *flight, a answer, err error) bool {
 			continue
 		}
 		j.answer, a = a.cut(j.n)
-		j.stored = err == nil
+		j.stored, j.replay = err == nil, replays[place]
+		place += j.n
 		if !j.told {
 			j.tell(err)
 		}
@@ -372,7 +387,7 @@ func (s *sender) call(f *flight) (answer, error) {
 		}
 		return parseAnswer(r[1])
 	case "OFF":
-		return answer{}, broker.ErrQueueDisabled.With("nothing can be sent to %q, which is %s: parley queue show tells why, parley queue enable turns it on", s.queue, r[1])
+		return answer{}, broker.ErrQueueDisabled.With("nothing can be sent to %q, which is %s", s.queue, r[1]).WithHint(": parley queue show tells why, parley queue enable turns it on")
 	case "FULL":
 		return answer{}, broker.ErrQuota.With("nothing is stored: queue %s, and this has %s: receive or purge some of it, or of its dead letters, or raise its max_size", r[1], r[2])
 	case "NOENT":

@@ -9,7 +9,7 @@ import (
 	"parley/broker/redisbroker/internal/record"
 )
 
-// sendToTopic stores messages in the subscriptions of a topic at once, all or none. Those with a time that has not come, those that may be duplicates, and more copies than
+// sendToTopic stores messages in the subscriptions of a topic at once, all or none. Those with a time that has not come, those that may be duplicates or wait while it is off, and more copies than
 // one call should make, are stored at the topic first, all or none too.
 func (ss *Senders) sendToTopic(ctx context.Context, settings *broker.QueueSettings, job *sendJob, msgs []broker.Outgoing, out []broker.Receipt) ([]broker.Receipt, error) {
 	topic := settings.Name
@@ -26,7 +26,7 @@ func (ss *Senders) sendToTopic(ctx context.Context, settings *broker.QueueSettin
 			later++
 		}
 	}
-	if later == 0 && !settings.DetectDuplicates {
+	if later == 0 && !settings.DetectDuplicates && job.key == nil && !job.whileOff {
 		b, err := ss.topics.Accept(ctx, topic, clock, now)
 		if err != nil {
 			return nil, err

@@ -1,5 +1,12 @@
 package server
 
+import (
+	"cmp"
+	"context"
+
+	"parley/broker"
+)
+
 // Log says something to whoever runs the client.
 func (s *Server) Log(msg string, args ...any) {
 	if s.opt.Log != nil {
@@ -9,6 +16,11 @@ func (s *Server) Log(msg string, args ...any) {
 
 // ClientName is what this client is called in CLIENT LIST and in events.
 func (s *Server) ClientName() string { return s.opt.ClientName }
+
+// Actor is who is recorded as having made a call: the actor of ctx, or else this client.
+func (s *Server) Actor(ctx context.Context) string {
+	return cmp.Or(broker.Actor(ctx), s.opt.ClientName)
+}
 
 // URL returns the server's URL without credentials.
 func (s *Server) URL() string { return redact(s.opt.URL) }

@@ -126,7 +126,7 @@ func (s *Server) judge(n *node) error {
 	case n.policy == "":
 		s.Log("the eviction policy could not be checked: see that maxmemory-policy is noeviction", "server", at)
 	default:
-		return broker.ErrEviction.With("Redis at %s may evict keys, and so lose messages: set its maxmemory-policy, which is %s, to noeviction, or pass --allow-eviction", at, n.policy)
+		return broker.ErrEviction.With("Redis at %s may evict keys, and so lose messages: set its maxmemory-policy, which is %s, to noeviction", at, n.policy).WithHint(", or pass --allow-eviction")
 	}
 	return nil
 }

@@ -210,7 +210,7 @@ func (o Options) deniedBy(op, msg string) error {
 	if m := deniedCommand.FindStringSubmatch(msg); m != nil {
 		return refuseRights(Rights{User: user, Commands: m[1:]}, redact(o.URL))
 	}
-	return broker.ErrRights.With("%s: user %s at %s: %s; parley doctor --acl prints what it needs", op, user, redact(o.URL), msg)
+	return broker.ErrRights.With("%s: user %s at %s: %s", op, user, redact(o.URL), msg).WithHint("; parley doctor --acl prints what it needs")
 }
 
 // isDenial reports whether a call was refused for want of a right, or since the user or its password is not valid any more.

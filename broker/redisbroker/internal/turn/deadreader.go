@@ -14,7 +14,7 @@ func (rs *Readers) readable(ctx context.Context, path string) (catalog.QueueEntr
 	case broker.SubDeadLetter:
 		return rs.dir.QueueEntry(ctx, p.Entity)
 	case broker.SubTransfer:
-		return catalog.QueueEntry{}, broker.ErrInvalid.With("%s has no readers of hosts: parley receive takes its messages, parley deadletter resubmit sends them again", path)
+		return catalog.QueueEntry{}, broker.ErrInvalid.With("%s has no readers of hosts", path).WithHint(": parley receive takes its messages, parley deadletter resubmit sends them again")
 	}
 	e, err := rs.dir.Readable(ctx, path)
 	if err != nil {

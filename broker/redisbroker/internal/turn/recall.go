@@ -28,7 +28,7 @@ func (rc *Receiver) recall(ctx context.Context, prefix, path string, opt *broker
 	for {
 		q := &Request{}
 		tokens := q.tokens(len(numbers))
-		args := []any{rc.conn.Now(), opt.Lock.Milliseconds(), record.Escape(rc.conn.ClientName())}
+		args := []any{rc.conn.Now(), opt.Lock.Milliseconds(), record.Escape(rc.conn.Actor(ctx))}
 		for i, n := range numbers {
 			args = append(args, n, q.Free[i])
 		}

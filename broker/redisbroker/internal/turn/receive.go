@@ -26,6 +26,7 @@ type Receiver struct {
 	promoter *promote.Promoter
 	effects  *effect.Encoder
 	readers  *Readers
+	lines    waitLines
 }
 
 // NewReceiver returns one that waits for messages by the hints of hub.
@@ -66,21 +67,13 @@ func (rc *Receiver) Receive(ctx context.Context, path string, opt broker.Receive
 	if err != nil {
 		return nil, err
 	}
-	wake, stop := rc.hub.Watch(prefix)
-	defer stop()
-	deadline := time.Now().Add(opt.Wait)
-	for {
-		d, err := rc.receiveMany(ctx, prefix, path, group, opt)
-		if err != nil || len(d) > 0 {
-			return d, err
-		}
-		if !time.Now().Before(deadline) {
-			return nil, nil
-		}
-		if err := rc.awaitWork(ctx, prefix, wake, deadline); err != nil {
-			return nil, err
-		}
+	receive := func() ([]broker.Delivery, error) { return rc.receiveMany(ctx, prefix, path, group, opt) }
+	if opt.Wait <= 0 {
+		return receive()
 	}
+	oneGroup := group != "" && !opt.NextSession
+	poll := longPoll{rc: rc, prefix: prefix, oneGroup: oneGroup, deadline: time.Now().Add(opt.Wait), receive: receive}
+	return poll.run(ctx, group+"|"+opt.Conversation)
 }
 
 // wantSession checks what a receive says of sessions, and has one that names a session take messages of one group.
@@ -94,51 +87,9 @@ func wantSession(path string, required bool, opt *broker.ReceiveOptions) error {
 	case wants:
 		opt.Max = 1
 	case required && !sub && opt.Group+opt.Conversation == "":
-		return broker.ErrNoSession.With("queue %q has requires_session: say which session, or that the next one will do (receive --session or --next-session)", path)
+		return broker.ErrNoSession.With("queue %q has requires_session: say which session, or that the next one will do", path).WithHint(" (receive --session or --next-session)")
 	}
 	return nil
-}
-
-// How long a lost wake-up, or something that becomes due while no host runs, can go unnoticed; and what only a whole receive notices: what others
-// wrote, and that it was woken for something that another one did not want.
-const (
-	receivePoll  = 500 * time.Millisecond
-	receiveWhole = 5 * time.Second
-)
-
-// awaitWork waits until there may be something to receive, or until the deadline.
-func (rc *Receiver) awaitWork(ctx context.Context, prefix string, wake <-chan struct{}, deadline time.Time) error {
-	for whole := time.Now().Add(receiveWhole); ; {
-		left := min(time.Until(deadline), time.Until(whole))
-		if left <= 0 {
-			return nil
-		}
-		t := time.NewTimer(min(left, receivePoll))
-		select {
-		case <-wake:
-			t.Stop()
-			return nil
-		case <-t.C:
-		case <-ctx.Done():
-			t.Stop()
-			return ctx.Err()
-		}
-		if !rc.atRest(ctx, prefix) {
-			return nil
-		}
-	}
-}
-
-// atRest reports whether nothing became deliverable since somebody found nothing, and nothing is due: one command, where a receive is dozens.
-func (rc *Receiver) atRest(ctx context.Context, prefix string) bool {
-	v, err := rc.conn.Redis().HMGet(ctx, prefix+"meta", "asleep", "nextdue", "status").Result()
-	if err != nil || v[0] != "1" {
-		return false
-	}
-	due, _ := v[1].(string)
-	status, _ := v[2].(string)
-	now, err := rc.conn.Time(ctx, prefix)
-	return err == nil && broker.QueueStatus(status).CanReceive() && (record.Int(due) == 0 || record.Int(due) > now.UnixMilli())
 }
 
 // receiveGroup finds the lock name that a receive by conversation or group is for; unknown ones are errors (RC-5).
@@ -150,7 +101,7 @@ func (rc *Receiver) receiveGroup(ctx context.Context, queue, prefix string, opt 
 		}
 		v, err := rc.conn.Redis().HGet(ctx, prefix+"cv", opt.Conversation).Result()
 		if q != queue || server.IsNil(err) {
-			return "", broker.ErrUnknownConversation.With("%s is none of queue %q: parley dialog list shows those there are", opt.Conversation, queue)
+			return "", broker.ErrUnknownConversation.With("%s is none of queue %q", opt.Conversation, queue).WithHint(": parley dialog list shows those there are")
 		}
 		if err != nil {
 			return "", rc.conn.Fault("receive", err)
@@ -214,7 +165,7 @@ func countGroups(d []broker.Delivery) int {
 func (rc *Receiver) receiveOnce(ctx context.Context, prefix, path, group string, n, groups int, opt broker.ReceiveOptions) ([]broker.Delivery, bool, error) {
 	q := &Request{
 		Now: rc.conn.Now(), Flags: rc.conn.Direct(), Lease: opt.Lock.Milliseconds(), Most: groups, Top: opt.Top, Group: group, Conversation: opt.Conversation,
-		Client: record.Escape(rc.conn.ClientName()),
+		Client: record.Escape(rc.conn.Actor(ctx)),
 	}
 	tokens := q.tokens(n)
 	v, err := rc.conn.Run(ctx, "receive", prefix+"meta", q.Args(&ReceiveLayout)...)
@@ -273,11 +224,11 @@ func nothingFrom(path, word string) error {
 	switch word {
 	case "MISSING":
 		return broker.ErrUnknownMessage.With(
-			"nothing was received, since these are not deferred on %s, or somebody has them: %s; parley peek shows what is", path, strings.ReplaceAll(numbers, " ", ", "))
+			"nothing was received, since these are not deferred on %s, or somebody has them: %s", path, strings.ReplaceAll(numbers, " ", ", ")).WithHint("; parley peek shows what is")
 	case "NOENT":
 		return broker.ErrUnknownEntity.With("%q is gone from Redis", path)
 	case "OFF":
-		return broker.ErrQueueDisabled.With("nothing can be received from %q: parley queue show tells why, parley queue enable turns it on", path)
+		return broker.ErrQueueDisabled.With("nothing can be received from %q", path).WithHint(": parley queue show tells why, parley queue enable turns it on")
 	}
 	return nil
 }

@@ -82,7 +82,7 @@ func (rc *Receiver) settleTokens(ctx context.Context, prefix, queue string, many
 	q := &Request{Now: rc.conn.Now(), Flags: rc.conn.Direct(), Namespace: record.Escape(rc.conn.Namespace()), Number: rc.conn.CallNumber(), Others: make([]any, 0, 7*len(many))}
 	for i := range many {
 		s := &many[i]
-		q.token(s, rc.conn.ClientName())
+		q.token(s, rc.conn.Actor(ctx))
 		if s.Verdict != broker.VerdictCommit || len(s.Effects) == 0 {
 			continue
 		}

@@ -1,0 +1,37 @@
+package broker
+
+import (
+	"context"
+	"time"
+)
+
+// MaxAccessTokens is how many access tokens a namespace may have, including expired ones that were not revoked.
+const MaxAccessTokens = 1000
+
+// AccessToken is the stored form of a bearer token. The broker never sees the secret and does not interpret roles or scopes.
+type AccessToken struct {
+	Name      string    `json:"name"`
+	SHA256    string    `json:"sha256"` // of the secret, in hex
+	Role      string    `json:"role"`
+	Scopes    []string  `json:"scopes,omitempty"`
+	CreatedAt time.Time `json:"created_at"`
+	CreatedBy string    `json:"created_by"`
+	ExpiresAt time.Time `json:"expires_at,omitzero"` // by the broker's clock; zero: never
+}
+
+// AccessTokenSet is the tokens of a namespace at one moment.
+type AccessTokenSet struct {
+	Tokens   []AccessToken // sorted by name
+	Revision string        // changes whenever a token is created or revoked
+	Now      time.Time     // the broker's clock
+}
+
+// AccessTokenStore keeps the access tokens of a namespace. Each change is an event.
+type AccessTokenStore interface {
+	// CreateAccessToken stores t and returns it with its creator and times. A ttl of 0 never expires. Errors: ErrTokenExists, ErrQuota, ErrName.
+	CreateAccessToken(ctx context.Context, t AccessToken, ttl time.Duration) (AccessToken, error)
+	// RevokeAccessToken deletes a token, or returns ErrUnknownToken.
+	RevokeAccessToken(ctx context.Context, name string) error
+	// AccessTokens returns all tokens. While they are still those of known, an earlier result or the zero value, it costs one small read.
+	AccessTokens(ctx context.Context, known AccessTokenSet) (AccessTokenSet, error)
+}

@@ -1,0 +1,108 @@
+package access
+
+import (
+	"context"
+	"encoding/json"
+	"slices"
+	"strings"
+	"time"
+
+	"parley/broker"
+	"parley/broker/redisbroker/internal/conn"
+	"parley/broker/redisbroker/internal/record"
+	"parley/broker/redisbroker/internal/server"
+)
+
+// revisionField is the field of the tokens hash that names the call that last changed it. No token has an empty name.
+const revisionField = ""
+
+// Tokens implements broker.AccessTokenStore.
+type Tokens struct{ conn *conn.Client }
+
+// New returns the tokens of the namespace of conn.
+func New(conn *conn.Client) *Tokens { return &Tokens{conn: conn} }
+
+// Create stores a token.
+func (ts *Tokens) Create(ctx context.Context, t broker.AccessToken, ttl time.Duration) (broker.AccessToken, error) {
+	if err := broker.CheckTypeName("token", t.Name); err != nil {
+		return t, err
+	}
+	now, err := ts.now(ctx)
+	if err != nil {
+		return t, err
+	}
+	t.CreatedAt, t.CreatedBy, t.ExpiresAt = now.UTC().Truncate(time.Millisecond), ts.conn.Actor(ctx), time.Time{}
+	if ttl > 0 {
+		t.ExpiresAt = t.CreatedAt.Add(ttl)
+	}
+	text, err := json.Marshal(t)
+	if err != nil {
+		return t, broker.ErrInvalid.With("token %q: %v", t.Name, err)
+	}
+	return t, ts.change(ctx, t.Name, string(text), t.Role)
+}
+
+// Revoke deletes a token.
+func (ts *Tokens) Revoke(ctx context.Context, name string) error {
+	if err := broker.CheckTypeName("token", name); err != nil {
+		return err
+	}
+	return ts.change(ctx, name, "", "")
+}
+
+func (ts *Tokens) change(ctx context.Context, name, text, role string) error {
+	a, err := ts.conn.RepeatStrings(ctx, "token", ts.conn.Keys().Key("version"),
+		ts.conn.Now(), ts.conn.CallNumber(), record.Escape(name), text, record.Escape(role), record.Escape(ts.conn.Actor(ctx)), broker.MaxAccessTokens)
+	if err != nil {
+		return err
+	}
+	switch a[0] {
+	case "EXISTS":
+		return broker.ErrTokenExists.With("a token named %q exists: choose another name, or revoke it first", name)
+	case "NOENT":
+		return broker.ErrUnknownToken.With("there is no token %q in namespace %q", name, ts.conn.Namespace()).WithHint("; parley token list shows the tokens")
+	case "FULL":
+		return broker.ErrQuota.With("a namespace has at most %d tokens: revoke expired or unused ones", broker.MaxAccessTokens)
+	}
+	return nil
+}
+
+// List returns all tokens, and reads them only if they have changed since known.
+func (ts *Tokens) List(ctx context.Context, known broker.AccessTokenSet) (broker.AccessTokenSet, error) {
+	key := ts.conn.Keys().Key("tokens")
+	revision, err := ts.conn.Redis().HGet(ctx, key, revisionField).Result()
+	if err != nil && !server.IsNil(err) {
+		return broker.AccessTokenSet{}, ts.conn.Fault("read tokens", err)
+	}
+	if revision != known.Revision {
+		stored, err := ts.conn.Redis().HGetAll(ctx, key).Result()
+		if err != nil {
+			return broker.AccessTokenSet{}, ts.conn.Fault("read tokens", err)
+		}
+		if known, err = decode(stored); err != nil {
+			return broker.AccessTokenSet{}, err
+		}
+	}
+	known.Now, err = ts.now(ctx)
+	return known, err
+}
+
+func (ts *Tokens) now(ctx context.Context) (time.Time, error) {
+	return ts.conn.TimeWithin(ctx, ts.conn.Keys().Key(""), conn.FreshClock)
+}
+
+func decode(stored map[string]string) (broker.AccessTokenSet, error) {
+	set := broker.AccessTokenSet{Revision: stored[revisionField]}
+	for name, text := range stored {
+		if name == revisionField {
+			continue
+		}
+		var t broker.AccessToken
+		if err := json.Unmarshal([]byte(text), &t); err != nil {
+			return set, broker.ErrCorrupt.With("token %q: %v", record.Unescape(name), err)
+		}
+		set.Tokens = append(set.Tokens, t)
+	}
+	slices.SortFunc(set.Tokens, func(a, b broker.AccessToken) int { return strings.Compare(a.Name, b.Name) })
+	return set, nil
+}

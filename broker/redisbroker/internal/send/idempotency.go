@@ -1,0 +1,113 @@
+package send
+
+import (
+	"cmp"
+	"crypto/sha256"
+	"encoding/base64"
+	"encoding/binary"
+	"maps"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"parley/broker"
+	"parley/broker/redisbroker/internal/record"
+)
+
+// idempotency is the idempotency key of a job, as scripts/lazy/idempotency.lua takes it.
+type idempotency struct {
+	digest      string
+	window      time.Duration
+	fingerprint string // of the messages
+	firstID     string // generated message ids derive from it, so that a repeat can report those of the first send
+}
+
+// newIdempotency returns nil for a send without a key.
+func (ss *Senders) newIdempotency(opt *broker.SendOptions, msgs []broker.Outgoing) (*idempotency, error) {
+	if opt.IdempotencyKey == "" {
+		return nil, nil
+	}
+	window := cmp.Or(opt.IdempotencyWindow, broker.DefaultIdempotencyWindow)
+	if window < time.Millisecond || window > broker.MaxIdempotencyWindow {
+		return nil, broker.ErrInvalid.With("the idempotency window is %v; it must be between 1ms and %v", window, broker.MaxIdempotencyWindow)
+	}
+	sum := sha256.Sum256([]byte(opt.IdempotencyKey))
+	k := &idempotency{digest: base64.RawURLEncoding.EncodeToString(sum[:18]), window: window, firstID: ss.effects.NewMessageID()}
+	if k.fingerprint = strconv.Itoa(len(msgs)); !opt.AnyContent {
+		k.fingerprint = fingerprint(msgs)
+	}
+	return k, nil
+}
+
+// fingerprint hashes what the sender chose of msgs, except for trace context, which differs between the tries of one request.
+func fingerprint(msgs []broker.Outgoing) string {
+	h := sha256.New()
+	var head []byte
+	add := func(s string) { head = append(binary.AppendUvarint(head, uint64(len(s))), s...) }
+	for _, m := range msgs {
+		m.Properties = maps.Clone(m.Properties)
+		maps.DeleteFunc(m.Properties, func(name, _ string) bool { return broker.TraceProperty(name) })
+		add(record.RestOf(&m, m.MessageID))
+		add(m.SessionID)
+		for _, n := range []int64{int64(m.TTL), int64(m.Delay), m.At.UnixMilli(), int64(len(m.Body))} {
+			head = binary.AppendVarint(head, n)
+		}
+		h.Write(head)
+		h.Write(m.Body)
+		head = head[:0]
+	}
+	return base64.RawURLEncoding.EncodeToString(h.Sum(nil)[:9])
+}
+
+// generatedID is the id of the message at place i of a keyed send that did not choose one.
+func generatedID(firstID string, i int) string {
+	if i == 0 {
+		return firstID
+	}
+	return firstID + "-" + strconv.Itoa(i)
+}
+
+// appendKeys adds the idempotency keys of jobs to the arguments of the script append.
+func appendKeys(args []any, jobs []*sendJob) []any {
+	place := 0
+	for _, j := range jobs {
+		if k := j.key; k != nil {
+			args = append(args, k.digest, k.window.Milliseconds(), k.fingerprint+" "+k.firstID, place, j.n)
+		}
+		place += j.n
+	}
+	return args
+}
+
+// replay returns the receipts of the first send with this key, from its record: end of the window, fingerprint, first id, answer.
+func (k *idempotency) replay(queue, stored string, msgs []broker.Outgoing) (broker.SendResult, error) {
+	f := strings.Fields(stored)
+	if len(f) != 4 {
+		return broker.SendResult{}, broker.ErrCorrupt.With("idempotency record %q of %q", stored, queue)
+	}
+	if f[1] != k.fingerprint {
+		return broker.SendResult{}, broker.ErrIdempotencyKeyReused.With("nothing was stored in %q; use a new key for each distinct message", queue)
+	}
+	first, err := parseAnswer(f[3])
+	if err != nil {
+		return broker.SendResult{}, broker.ErrCorrupt.With("idempotency record %q of %q", stored, queue)
+	}
+	out := make([]broker.Receipt, len(msgs))
+	for i := range out {
+		out[i].MessageID = cmp.Or(msgs[i].MessageID, generatedID(f[2], i))
+		first.write(i, &out[i])
+	}
+	return broker.SendResult{Receipts: out, Replayed: true}, nil
+}
+
+// flags are what the script append must know about all jobs of a call.
+func flags(jobs []*sendJob) string {
+	switch {
+	case jobs[0].whileOff:
+		return "o"
+	case slices.ContainsFunc(jobs, func(j *sendJob) bool { return j.timed || j.key != nil }):
+		return "t"
+	}
+	return ""
+}

@@ -1,0 +1,36 @@
+package redisbroker
+
+import (
+	"context"
+	"time"
+
+	"parley/broker"
+)
+
+var (
+	_ broker.AccessTokenStore = (*Broker)(nil)
+	_ broker.OptionSender     = (*Broker)(nil)
+)
+
+// CreateAccessToken implements broker.AccessTokenStore.
+func (b *Broker) CreateAccessToken(ctx context.Context, t broker.AccessToken, ttl time.Duration) (broker.AccessToken, error) {
+	return b.access.Create(ctx, t, ttl)
+}
+
+// RevokeAccessToken implements broker.AccessTokenStore.
+func (b *Broker) RevokeAccessToken(ctx context.Context, name string) error {
+	return b.access.Revoke(ctx, name)
+}
+
+// AccessTokens implements broker.AccessTokenStore.
+func (b *Broker) AccessTokens(ctx context.Context, known broker.AccessTokenSet) (broker.AccessTokenSet, error) {
+	return b.access.List(ctx, known)
+}
+
+// SendWith implements broker.OptionSender.
+func (b *Broker) SendWith(ctx context.Context, queue string, opt broker.SendOptions, msgs ...broker.Outgoing) (broker.SendResult, error) {
+	return b.senders.SendWith(ctx, queue, opt, msgs...)
+}
+
+// EventCursor returns a value for broker.EventQuery.After that selects the events from now on.
+func (b *Broker) EventCursor(ctx context.Context) (string, error) { return b.events.Cursor(ctx) }

@@ -1,0 +1,38 @@
+package broker
+
+import (
+	"context"
+	"time"
+)
+
+// Bounds of idempotency keys.
+const (
+	DefaultIdempotencyWindow = 24 * time.Hour
+	MaxIdempotencyWindow     = 7 * 24 * time.Hour
+)
+
+// SendOptions changes how one send is stored. With the zero value it is a plain Send.
+type SendOptions struct {
+	// IdempotencyKey makes the send happen once per queue or topic, whichever client repeats it within IdempotencyWindow. The key covers all
+	// messages of the send and is stored atomically with them. Only its hash is stored, so it may have any length.
+	IdempotencyKey string
+	// IdempotencyWindow counts from the first send. It defaults to DefaultIdempotencyWindow and is at most MaxIdempotencyWindow.
+	IdempotencyWindow time.Duration
+	// AnyContent accepts a repeat whose messages differ from those of the first send. Otherwise that is ErrIdempotencyKeyReused.
+	// Trace context is never compared.
+	AnyContent bool
+	// StoreWhileOff stores the messages in a queue that is off, where they wait. A queue that is disabled for sends still rejects them.
+	StoreWhileOff bool
+}
+
+// SendResult is the result of a send with options.
+type SendResult struct {
+	Receipts []Receipt
+	Replayed bool // the idempotency key was known: nothing was stored, and Receipts are those of the first send
+}
+
+// OptionSender is a Sender that takes options.
+type OptionSender interface {
+	// SendWith is Send with options. After ErrUnknownStored, repeating the call with the same idempotency key is safe from any client.
+	SendWith(ctx context.Context, queue string, opt SendOptions, msgs ...Outgoing) (SendResult, error)
+}

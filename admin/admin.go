@@ -13,6 +13,8 @@ import (
 type Admin struct {
 	client *client.Client
 	broker *redisbroker.Broker
+	tokens cached[tokenIndex]
+	routes cached[routes]
 }
 
 // New returns an Admin that uses c's connections.

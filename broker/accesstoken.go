@@ -35,3 +35,8 @@ type AccessTokenStore interface {
 	// AccessTokens returns all tokens. While they are still those of known, an earlier result or the zero value, it costs one small read.
 	AccessTokens(ctx context.Context, known AccessTokenSet) (AccessTokenSet, error)
 }
+
+// Expired reports whether t has expired at now, which should be the broker's clock.
+func (t *AccessToken) Expired(now time.Time) bool {
+	return !t.ExpiresAt.IsZero() && !now.Before(t.ExpiresAt)
+}

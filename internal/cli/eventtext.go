@@ -32,6 +32,10 @@ var eventTexts = map[string]func(facts) string{
 	"definition_removed": func(f facts) string { return f.text("kind") + " " + f.text("name") + " removed" + by(f) },
 	"schedule_paused":    func(f facts) string { return "schedule " + f.text("name") + " paused" + by(f) },
 	"schedule_resumed":   func(f facts) string { return "schedule " + f.text("name") + " resumed" + by(f) },
+	"token_created": func(f facts) string {
+		return "token " + f.text("name") + " created with role " + f.text("role") + by(f)
+	},
+	"token_revoked": func(f facts) string { return "token " + f.text("name") + " revoked" + by(f) },
 	"plugin_deployed": func(f facts) string {
 		return "plugin " + f.text("plugin") + " runs version " + f.digest("digest") + by(f) + ", before " + f.digest("before")
 	},

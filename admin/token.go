@@ -1,0 +1,78 @@
+package admin
+
+import (
+	"context"
+	"crypto/rand"
+	"crypto/sha256"
+	"encoding/hex"
+	"regexp"
+	"slices"
+	"strings"
+
+	"parley/api"
+	"parley/broker"
+)
+
+// secretPrefix lets people and secret scanners recognize a token.
+const secretPrefix = "parley_"
+
+// maxScopes is how many entity patterns one token may have.
+const maxScopes = 32
+
+var tokenName = regexp.MustCompile(`^[A-Za-z0-9][A-Za-z0-9._@-]{0,63}$`)
+
+// CreateToken creates an access token and returns its secret. Only the secret's SHA-256 is stored.
+func (a *Admin) CreateToken(ctx context.Context, req api.CreateTokenRequest) (api.CreatedToken, error) {
+	if err := checkTokenRequest(&req); err != nil {
+		return api.CreatedToken{}, err
+	}
+	secret := secretPrefix + strings.ToLower(rand.Text())
+	t, err := a.broker.CreateAccessToken(ctx, broker.AccessToken{Name: req.Name, SHA256: hashSecret(secret), Role: string(req.Role), Scopes: req.Scopes}, req.TTL)
+	if err != nil {
+		return api.CreatedToken{}, err
+	}
+	return api.CreatedToken{Secret: secret, Token: api.NewToken(&t, t.CreatedAt)}, nil
+}
+
+// hashSecret needs neither salt nor stretching, because a secret has 128 random bits.
+func hashSecret(secret string) string {
+	sum := sha256.Sum256([]byte(secret))
+	return hex.EncodeToString(sum[:])
+}
+
+func checkTokenRequest(req *api.CreateTokenRequest) error {
+	switch {
+	case !tokenName.MatchString(req.Name):
+		return broker.ErrName.With("the token name %.80q must have 1 to 64 letters, digits or . _ @ - and start with a letter or digit", req.Name)
+	case !slices.Contains(api.Roles(), req.Role):
+		return broker.ErrInvalid.With("the role must be send, listen, read or manage, got %q", req.Role)
+	case req.TTL < 0:
+		return broker.ErrInvalid.With("the token's time to live is negative")
+	case len(req.Scopes) > maxScopes:
+		return broker.ErrInvalid.With("a token has at most %d entities: use * to match several", maxScopes)
+	}
+	for _, scope := range req.Scopes {
+		if path := broker.ParsePath(scope); path.Sub != broker.SubNone {
+			return broker.ErrName.With("the entity %q is a dead-letter queue: name %q, which includes it", scope, path.Entity)
+		}
+		if broker.CheckEntityName(strings.ReplaceAll(scope, "*", "x")) != nil {
+			return broker.ErrName.With("the entity %.300q cannot match a queue, topic or subscription: use a name, with * as the only wildcard", scope)
+		}
+	}
+	return nil
+}
+
+// Tokens returns all access tokens, sorted by name.
+func (a *Admin) Tokens(ctx context.Context) ([]api.Token, error) {
+	set, err := a.broker.AccessTokens(ctx, broker.AccessTokenSet{})
+	tokens := make([]api.Token, len(set.Tokens))
+	for i := range set.Tokens {
+		tokens[i] = api.NewToken(&set.Tokens[i], set.Now)
+	}
+	return tokens, err
+}
+
+// RevokeToken deletes an access token. Every host rejects it within two seconds.
+func (a *Admin) RevokeToken(ctx context.Context, name string) error {
+	return a.broker.RevokeAccessToken(ctx, name)
+}

@@ -1,0 +1,168 @@
+package api
+
+import (
+	"slices"
+	"strings"
+	"time"
+
+	"parley/broker"
+)
+
+// Role is the set of permissions that an access token allows.
+type Role string
+
+// The roles.
+const (
+	RoleSend   Role = "send"   // enqueues
+	RoleListen Role = "listen" // receives, settles and peeks
+	RoleRead   Role = "read"   // views everything and changes nothing
+	RoleManage Role = "manage" // does everything
+)
+
+// Roles returns all roles.
+func Roles() []Role { return []Role{RoleSend, RoleListen, RoleRead, RoleManage} }
+
+// Permission is what a class of requests needs.
+type Permission string
+
+// The permissions.
+const (
+	PermissionSend   Permission = "send"   // enqueue, and drive a dialog
+	PermissionListen Permission = "listen" // receive, settle and renew
+	PermissionPeek   Permission = "peek"   // read a queue's messages without locking them
+	PermissionRead   Permission = "read"   // any other view
+	PermissionManage Permission = "manage" // any other change
+)
+
+// Allows reports whether the role includes the permission. An unknown role includes none.
+func (r Role) Allows(need Permission) bool {
+	switch r {
+	case RoleSend:
+		return need == PermissionSend
+	case RoleListen:
+		return need == PermissionListen || need == PermissionPeek
+	case RoleRead:
+		return need == PermissionRead || need == PermissionPeek
+	}
+	return r == RoleManage
+}
+
+// Principal is an authenticated caller. The zero value may do nothing.
+type Principal struct {
+	Name string `json:"name"`
+	Role Role   `json:"role"`
+	// Scopes are names of queues, topics or subscriptions, in which * matches any characters. None means the whole namespace.
+	Scopes []string `json:"entities"`
+}
+
+// Actor is the name under which the principal's changes are recorded; see broker.WithActor.
+func (p Principal) Actor() string { return "token:" + p.Name }
+
+// Unscoped reports whether the principal is not limited to some entities.
+func (p Principal) Unscoped() bool { return len(p.Scopes) == 0 }
+
+// InScope reports whether the scopes cover path, whatever the role. A dead-letter queue is covered with its entity, and a subscription with
+// its topic. The path "" stands for the namespace itself, which only an unscoped principal covers.
+func (p Principal) InScope(path string) bool {
+	if p.Unscoped() {
+		return true
+	}
+	entity := broker.ParsePath(path).Entity
+	return entity != "" && slices.ContainsFunc(p.Scopes, func(scope string) bool { return covers(scope, entity) })
+}
+
+// covers matches a subscription's two names separately, so that the scope *-dev does not cover a subscription x-dev of any topic.
+func covers(scope, entity string) bool {
+	topic, subscription, isSubscription := broker.SplitSubscription(entity)
+	if topicScope, subscriptionScope, ok := broker.SplitSubscription(scope); ok {
+		return isSubscription && matches(topicScope, topic) && matches(subscriptionScope, subscription)
+	}
+	if isSubscription {
+		return matches(scope, topic)
+	}
+	return matches(scope, entity)
+}
+
+// matches reports whether name matches pattern, in which * stands for any characters, slashes included.
+func matches(pattern, name string) bool {
+	first, rest, wild := strings.Cut(pattern, "*")
+	name, ok := strings.CutPrefix(name, first)
+	if !ok || !wild {
+		return ok && name == ""
+	}
+	for {
+		part, more, wild := strings.Cut(rest, "*")
+		if !wild {
+			return strings.HasSuffix(name, part)
+		}
+		if _, name, ok = strings.Cut(name, part); !ok {
+			return false
+		}
+		rest = more
+	}
+}
+
+// Can reports whether the principal has the permission on path; "" stands for the whole namespace.
+// It does not follow forwards: for requests that put messages somewhere, see admin.Admin.AuthorizeEnqueue.
+func (p Principal) Can(need Permission, path string) bool {
+	return p.Role.Allows(need) && p.InScope(path)
+}
+
+// Check is Can with an error, broker.ErrForbidden, that says what is missing.
+func (p Principal) Check(need Permission, path string) error {
+	switch err := p.CheckRole(need); {
+	case err != nil:
+		return err
+	case p.InScope(path):
+		return nil
+	case path == "":
+		return broker.ErrForbidden.With("token %q is limited to %s, and this request needs an unscoped token", p.Name, strings.Join(p.Scopes, ", "))
+	}
+	return broker.ErrForbidden.With("token %q is limited to %s, which does not cover %q", p.Name, strings.Join(p.Scopes, ", "), path)
+}
+
+// CheckRole returns broker.ErrForbidden unless the principal's role includes the permission. It suits lists, which InScope then filters.
+func (p Principal) CheckRole(need Permission) error {
+	if p.Role.Allows(need) {
+		return nil
+	}
+	var roles []string
+	for _, r := range Roles() {
+		if r.Allows(need) {
+			roles = append(roles, string(r))
+		}
+	}
+	return broker.ErrForbidden.With("token %q has the role %s, and this request needs %s", p.Name, p.Role, strings.Join(roles, " or "))
+}
+
+// CreateTokenRequest describes a new access token.
+type CreateTokenRequest struct {
+	Name   string
+	Role   Role
+	Scopes []string      // see Principal.Scopes
+	TTL    time.Duration // 0: it never expires
+}
+
+// Token is an access token without its secret.
+type Token struct {
+	Principal
+	CreatedTime Time   `json:"created_time"`
+	CreatedBy   string `json:"client"`
+	ExpiresAt   Time   `json:"expires_at"` // null: never
+	Status      string `json:"status"`     // active, expired or revoked
+}
+
+// CreatedToken is a new access token. Its secret cannot be shown again.
+type CreatedToken struct {
+	Secret string `json:"token"`
+	Token
+}
+
+// NewToken converts t. now is the broker's clock.
+func NewToken(t *broker.AccessToken, now time.Time) Token {
+	j := Token{Principal{t.Name, Role(t.Role), append([]string{}, t.Scopes...)}, Time(t.CreatedAt), t.CreatedBy, Time(t.ExpiresAt), "active"}
+	if t.Expired(now) {
+		j.Status = "expired"
+	}
+	return j
+}

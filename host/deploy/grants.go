@@ -6,6 +6,7 @@ import (
 	"path/filepath"
 	"time"
 
+	"parley/api"
 	"parley/broker"
 	"parley/host"
 	"parley/host/config"
@@ -129,6 +130,14 @@ func Activation(p *config.Plugin, r host.Runner) host.PluginConfig {
 		c.MaxReaders = host.NoReaders
 	}
 	return c
+}
+
+// Limits returns the limits that a module runs under.
+func Limits(i *guest.Info) api.PluginLimits {
+	l := &i.Limits
+	return api.PluginLimits{
+		Memory: l.Memory, Time: l.Time.String(), Fuel: l.Fuel, Output: l.Output, Reply: l.Reply, Effects: l.Effects, EffectBytes: l.EffectBytes, HostCalls: l.HostCalls,
+	}
 }
 
 // orZero returns the value of an optional key.

@@ -1,4 +1,5 @@
-package cli
+// Package redact keeps passwords and other secrets out of logs and error messages.
+package redact
 
 import (
 	"net/url"
@@ -10,19 +11,17 @@ import (
 	"parley/host/config"
 )
 
-// secrets are words that are never printed. Safe for concurrent use: a host may
-// learn new ones while it logs.
-type secrets struct {
+// Redactor replaces known secrets with ***. The zero value is ready to use, and it is safe for concurrent use.
+type Redactor struct {
 	mu    sync.RWMutex // guards words
 	words []string
 }
 
-// credentials are the user and password of any address: one may stand where
-// nobody expects it.
+// credentials matches the user and password of any URL.
 var credentials = regexp.MustCompile(`(?:\boci)?://[^\s/@\[\]]*(?:/[^\s@\[\]]*)?@(?:sha256:)?`)
 
-// hide takes out of text whatever is known to be a password, or looks like one.
-func (s *secrets) hide(text string) string {
+// Redact removes known secrets, and the credentials of URLs, from text.
+func (s *Redactor) Redact(text string) string {
 	text = credentials.ReplaceAllStringFunc(text, func(found string) string {
 		name, pinned := strings.CutSuffix(found, "@sha256:")
 		if pinned && strings.HasPrefix(found, config.RegistryScheme) && strings.Count(name, "/") > 2 {
@@ -39,28 +38,27 @@ func (s *secrets) hide(text string) string {
 	return text
 }
 
-// learn remembers what must never be printed of a Redis address. It works on
-// the text, since an address that cannot be parsed may hold a password too.
-func (s *secrets) learn(address string) {
+// AddURL adds the passwords in a URL. It does not parse the URL, because an invalid one can contain a password too.
+func (s *Redactor) AddURL(address string) {
 	_, rest, ok := strings.Cut(address, "://")
 	if !ok {
 		rest = address
 	}
 	if _, query, ok := strings.Cut(rest, "password="); ok {
 		query, _, _ = strings.Cut(query, "&")
-		s.keep(query)
+		s.Add(query)
 	}
-	password := passwordIn(address)
+	password := URLPassword(address)
 	if password == "" {
 		return
 	}
-	s.keep(":" + password + "@")
-	s.keep(password)
-	s.keep(unescaped(password))
+	s.Add(":" + password + "@")
+	s.Add(password)
+	s.Add(unescaped(password))
 }
 
-// passwordIn is the password of an address, as it stands there.
-func passwordIn(address string) string {
+// URLPassword returns the password of a URL as it is written there, or "".
+func URLPassword(address string) string {
 	_, rest, ok := strings.Cut(address, "://")
 	if !ok {
 		rest = address
@@ -73,9 +71,8 @@ func passwordIn(address string) string {
 	return password
 }
 
-// keep makes a word a secret, unless it is so short that hiding it would garble
-// every other word, and so give it away.
-func (s *secrets) keep(word string) {
+// Add adds a secret, unless it has fewer than four bytes: redacting that would garble other words and so reveal it.
+func (s *Redactor) Add(word string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if len(word) >= 4 && !slices.Contains(s.words, word) {
@@ -83,7 +80,6 @@ func (s *secrets) keep(word string) {
 	}
 }
 
-// unescaped is s as the server gets it: a password in an address may be escaped.
 func unescaped(s string) string {
 	u, err := url.PathUnescape(s)
 	if err != nil {

@@ -1,4 +1,4 @@
-package cli
+package server
 
 import (
 	"log/slog"
@@ -20,7 +20,7 @@ func TestLeaseOutsideTheAdvisedRange(t *testing.T) {
 			t.Fatal(err)
 		}
 		var log strings.Builder
-		s := &server{file: f, log: slog.New(slog.NewTextHandler(&log, nil))}
+		s := &Server{opt: Options{Config: f}, log: slog.New(slog.NewTextHandler(&log, nil))}
 		if got := s.lease(); got != want.lease || strings.Contains(log.String(), "host.lease") != want.warns {
 			t.Errorf("%s: got %v and the log %q, want %+v", text, got, &log, want)
 		}

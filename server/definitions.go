@@ -1,0 +1,117 @@
+package server
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"log/slog"
+	"slices"
+
+	"parley/admin"
+	"parley/broker"
+	"parley/broker/near"
+	"parley/host/config"
+	"parley/internal/english"
+)
+
+// checkQueues rejects a plugin or handler whose queue neither exists nor will be created.
+func (s *Server) checkQueues(ctx context.Context) error {
+	f := s.opt.Config
+	for i, p := range f.Plugins {
+		queue, missing, err := s.isMissing(ctx, p.Queue)
+		if missing {
+			hint := near.Hint(queue, f.QueueNames(), "define it in the file")
+			err = f.Refuse(fmt.Errorf("queue %q is neither in this file nor in namespace %s; %s", queue, s.broker.Namespace(), hint), "plugins", i, "queue")
+		}
+		if err != nil {
+			return err
+		}
+	}
+	for _, h := range s.opt.Handlers {
+		queue, missing, err := s.isMissing(ctx, h.Queue)
+		if missing {
+			err = s.planQueue(queue, h.Queue)
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// isMissing returns the entity of a path, and whether it is undefined even after the config file is applied.
+func (s *Server) isMissing(ctx context.Context, path string) (entity string, missing bool, err error) {
+	entity = broker.ParsePath(path).Entity
+	if !s.opt.NoApply && slices.Contains(s.opt.Config.QueueNames(), entity) {
+		return entity, false, nil
+	}
+	_, err = s.broker.Queue(ctx, entity)
+	return entity, errors.Is(err, broker.ErrUnknownEntity), err
+}
+
+// planQueue has apply create the missing queue of a native handler. A dead-letter handler creates none, but may rely on another handler's.
+func (s *Server) planQueue(queue, path string) error {
+	_, _, isSubscription := broker.SplitSubscription(queue)
+	if s.opt.NoApply || isSubscription || !slices.ContainsFunc(s.opt.Handlers, func(h Handler) bool { return h.Queue == queue }) {
+		return broker.ErrUnknownEntity.With("%q has a handler but is not defined in namespace %s: define %q in a config file and apply it", path, s.broker.Namespace(), queue)
+	}
+	if path != queue {
+		return nil
+	}
+	hasService := slices.ContainsFunc(s.opt.Config.Services, func(service config.Service) bool { return service.Queue == queue })
+	s.newQueues = append(s.newQueues, broker.DefaultQueue(queue, hasService))
+	return broker.CheckQueueName(queue)
+}
+
+// apply applies the config file and logs what that changed, because other hosts may run with other settings. It keeps what a higher revision has set,
+// so that a host with an old file can restart in the middle of a rollout.
+func (s *Server) apply(ctx context.Context) error {
+	if s.opt.NoApply {
+		return nil
+	}
+	if err := s.createQueues(ctx); err != nil || !s.hasConfig {
+		return err
+	}
+	defs, err := admin.New(s.client).ResolveDefinitions(ctx, s.opt.Config)
+	if err != nil {
+		return err
+	}
+	for _, text := range s.opt.Config.Warnings() {
+		s.log.Warn(text)
+	}
+	defs.Origin.Yield = true
+	changes, err := s.broker.Apply(ctx, defs, false)
+	if err != nil {
+		return err
+	}
+	created := 0
+	for _, ch := range changes {
+		r := broker.Ref{Kind: broker.EntityKind(ch.Kind), Name: ch.Name}.String()
+		switch ch.Action {
+		case broker.ActionCreate:
+			created++
+		case broker.ActionAlter:
+			s.log.Warn("the config file updated "+r, slog.String("change", ch.Detail))
+		case broker.ActionKeep:
+			s.log.Warn("the config file did not update "+r, slog.String("reason", ch.Detail))
+		}
+	}
+	if created > 0 {
+		s.log.Info("the config file created " + english.Plural(created, "definition"))
+	}
+	return nil
+}
+
+// createQueues applies the queues of native handlers separately from the config file, so that pruning the file does not delete them.
+func (s *Server) createQueues(ctx context.Context) error {
+	if len(s.newQueues) == 0 {
+		return nil
+	}
+	if _, err := s.broker.Apply(ctx, broker.Definitions{Queues: s.newQueues}, false); err != nil {
+		return err
+	}
+	for i := range s.newQueues {
+		s.log.Info("created a handler's queue with default settings", slog.String("queue", s.newQueues[i].Name))
+	}
+	return nil
+}

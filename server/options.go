@@ -1,0 +1,106 @@
+package server
+
+import (
+	"cmp"
+	"fmt"
+	"log/slog"
+	"os"
+	"sync/atomic"
+	"time"
+
+	"parley/client"
+	"parley/host"
+	"parley/host/config"
+	"parley/host/native"
+	"parley/host/redact"
+	"parley/host/registry"
+	"parley/tracing"
+)
+
+// Options configures Open. Every field is optional.
+type Options struct {
+	// Config has the definitions, the plugins and the host's settings. Its host.redis keys are not used: see Client and Redis.
+	Config *config.File
+	// Handlers are native Go handlers. Their queues are created with default settings if they are not defined.
+	Handlers []Handler
+	// Runners are any other runners. The caller closes them.
+	Runners []host.PluginConfig
+	// NoApply only runs the plugins; no entity is created, updated or restored.
+	NoApply bool
+
+	// Client is the connection to use. The caller closes it. With nil, the server connects with Redis once its modules are validated.
+	Client *client.Client
+	// Redis configures the server's own connection. Its Name and Logger are replaced with the server's.
+	Redis client.Options
+	// RefreshRedis returns current credentials, for Reload and after Redis has rejected the old ones.
+	RefreshRedis func() (client.Options, error)
+	// Registries pulls oci:// sources.
+	Registries registry.Client
+
+	// Name identifies the host to operators, and must be unique in the namespace. Defaults to ProcessName, with a number from the second server on.
+	Name string
+	// Description names the namespace and the Redis server in the first log line.
+	Description string
+	// Logger defaults to slog.Default().
+	Logger *slog.Logger
+	// PluginLogger gets what WebAssembly plugins log. Defaults to Logger.
+	PluginLogger *slog.Logger
+	// Redactor learns the passwords and secrets that the server reads. Pass one to redact other output with it too.
+	Redactor *redact.Redactor
+	// Getenv reads env: secrets and the OTEL_ variables. Defaults to os.Getenv.
+	Getenv func(string) string
+	// Telemetry can set providers, an exporter and sampling. The server fills in what comes from Config and the connection.
+	Telemetry tracing.Options
+	// Profiles serves /debug/pprof/ on host.http to local clients.
+	Profiles bool
+
+	// Observer sees every attempt in place of telemetry, which is then off.
+	Observer host.Observer
+	// ManualModules leaves the modules of Config to the caller, who passes a placeholder for each in Runners and replaces it with the result of
+	// Server.CheckModule.
+	ManualModules bool
+	// NoHeartbeat hides the host from operators and from the in-use guards.
+	NoHeartbeat bool
+}
+
+// Handler puts a native Go handler on a queue.
+type Handler struct {
+	Queue           string // a queue, a subscription, or the dead-letter queue of one
+	Handler         native.Handler
+	Name            string        // shown where a plugin's name is; default Queue
+	Concurrency     int           // attempts at once on all hosts together (max_queue_readers); default 4
+	Timeout         time.Duration // of one attempt; default 30 s
+	MaxPostponement time.Duration // default 24 h
+}
+
+// ProcessName returns HOSTNAME:PID.
+func ProcessName() string {
+	name, err := os.Hostname()
+	if err != nil {
+		name = "host"
+	}
+	return fmt.Sprintf("%s:%d", name, os.Getpid())
+}
+
+// unnamed counts servers with a default name. Two with one name would overwrite each other's heartbeat.
+var unnamed atomic.Int64
+
+func (o Options) withDefaults() Options {
+	if o.Name == "" {
+		o.Name = ProcessName()
+		if n := unnamed.Add(1); n > 1 {
+			o.Name += fmt.Sprintf("-%d", n)
+		}
+	}
+	if o.Getenv == nil {
+		o.Getenv = os.Getenv
+	}
+	if o.Client != nil {
+		o.Redis = o.Client.Options()
+	}
+	o.Config, o.Redactor, o.Logger = cmp.Or(o.Config, &config.File{}), cmp.Or(o.Redactor, &redact.Redactor{}), cmp.Or(o.Logger, slog.Default())
+	o.Redis.URL = cmp.Or(o.Redis.URL, client.DefaultURL)
+	o.Redactor.AddURL(o.Redis.URL)
+	o.Redactor.Add(o.Redis.Credentials.Password)
+	return o
+}

@@ -1,0 +1,210 @@
+package server
+
+import (
+	"context"
+	"errors"
+	"log/slog"
+	"slices"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"parley/broker"
+	"parley/broker/redisbroker"
+	"parley/client"
+	"parley/host"
+	"parley/host/deploy"
+	"parley/host/guest"
+	"parley/server/health"
+	"parley/tracing"
+)
+
+// closeTimeout bounds each step of Close that waits for something.
+const closeTimeout = 5 * time.Second
+
+// Server is a host that is ready to run.
+type Server struct {
+	opt     Options
+	log     *slog.Logger
+	records *tracing.LogHandler // the part of log that is exported
+
+	hasConfig bool                   // opt.Config is the caller's
+	newQueues []broker.QueueSettings // of native handlers, to be created
+
+	probes    *health.Server // nil without host.http
+	resources *resources
+	plugins   *deploy.Manager
+	runners   []host.PluginConfig // all but the modules that plugins manages
+	client    *client.Client      // traces its sends
+	broker    *redisbroker.Broker
+	telemetry *tracing.Telemetry
+	host      *host.Host
+
+	life    context.Context // of what Open leaves running, such as compilation
+	endLife context.CancelFunc
+	tasks   []func(context.Context) // run beside the host, and return when it begins to drain
+	closers []func()                // called in reverse order
+
+	reloading sync.Mutex // held while Redis credentials are replaced
+	ran       atomic.Bool
+	abandoned bool // an attempt outlived the drain
+	closeOnce sync.Once
+}
+
+// Open validates and compiles the plugins, connects, applies the definitions and announces the host. Nothing is applied unless every module is valid.
+// Messages are handled from Run on. ctx bounds only the start-up.
+func Open(ctx context.Context, opt Options) (*Server, error) {
+	s := &Server{opt: opt.withDefaults(), hasConfig: opt.Config != nil, records: tracing.NewLogHandler()}
+	s.log = slog.New(slog.NewMultiHandler(s.opt.Logger.Handler(), s.records))
+	s.life, s.endLife = context.WithCancel(context.WithoutCancel(ctx))
+	defer context.AfterFunc(ctx, s.endLife)()
+	for _, step := range []func(context.Context) error{
+		s.listen, s.load, s.connect, s.checkQueues, s.compile, s.startTelemetry, s.newHost, s.apply, s.announce,
+	} {
+		if err := step(ctx); err != nil {
+			s.Close()
+			return nil, err
+		}
+	}
+	return s, nil
+}
+
+// load makes every runner, without a broker.
+func (s *Server) load(ctx context.Context) (err error) {
+	if s.resources, err = newResources(&s.opt, s.log); err != nil {
+		return err
+	}
+	s.tasks = append(s.tasks, s.resources.recordCircuits)
+	pushes, err := s.resources.pushPlugins()
+	if err != nil {
+		return err
+	}
+	handlers, err := s.nativeHandlers()
+	if err != nil {
+		return err
+	}
+	s.runners = slices.Concat(s.opt.Runners, pushes, handlers)
+	s.plugins = deploy.NewManager(deploy.Options{
+		File: s.opt.Config, Log: s.log, Registries: s.opt.Registries, Redact: s.opt.Redactor.Redact, Provide: s.resources.provide,
+	})
+	s.onClose(func(ctx context.Context) {
+		if !s.abandoned { // closing a plugin would wait for its attempts
+			s.plugins.Close(ctx)
+		}
+	})
+	if s.opt.ManualModules {
+		return nil
+	}
+	return s.plugins.Load(ctx)
+}
+
+func (s *Server) connect(ctx context.Context) (err error) {
+	if s.client = s.opt.Client; s.client == nil {
+		opt := s.opt.Redis
+		opt.Name, opt.Logger = s.opt.Name, s.log
+		if s.client, err = client.Open(ctx, opt); err != nil {
+			return err
+		}
+		s.onClose(func(context.Context) {
+			if err := s.broker.Close(); err != nil {
+				s.log.Debug("failed to close the broker connections", slog.Any("error", err))
+			}
+		})
+	}
+	s.broker = s.client.Broker()
+	s.resources.broker.Store(s.broker)
+	s.probes.MeetConnected(s.checkRedis)
+	return nil
+}
+
+func (s *Server) compile(context.Context) error {
+	s.tasks = append(s.tasks, func(ctx context.Context) { s.plugins.Run(ctx, func() { s.probes.Meet(health.Compiled) }) })
+	return s.plugins.Start(s.life, s.broker)
+}
+
+// announce makes the host visible, so that it is listed as soon as Open returns.
+func (s *Server) announce(ctx context.Context) error {
+	s.probes.Meet(health.Applied)
+	s.logStart()
+	s.telemetry.Watch(s.plugins.Monitors)
+	s.host.Heartbeat(ctx)
+	s.onClose(func(ctx context.Context) {
+		if !s.ran.Swap(true) { // otherwise the host has done this
+			_ = s.broker.ForgetHost(ctx, s.opt.Name) // the entry expires if this fails
+		}
+	})
+	if s.plugins.Started() {
+		s.probes.Meet(health.Compiled)
+	}
+	return nil
+}
+
+// Run handles messages until ctx ends, shuts down gracefully, and closes s. It also stops, with an error, if the Redis user loses a permission that
+// the host needs. It returns host.ErrAbandoned if an attempt outlasts the drain timeout.
+func (s *Server) Run(ctx context.Context) error {
+	if s.ran.Swap(true) {
+		return host.ErrRan
+	}
+	defer s.Close()
+	ctx, stop := context.WithCancel(ctx)
+	defer stop()
+	context.AfterFunc(ctx, s.probes.Drain)
+	context.AfterFunc(ctx, s.endLife)
+	var tasks sync.WaitGroup
+	var denied error
+	tasks.Go(func() {
+		if denied = s.watchPermissions(ctx); denied != nil {
+			s.log.Error("the host is exiting: it lost permissions that it requires", slog.String("error", s.opt.Redactor.Redact(denied.Error())))
+			stop()
+		}
+	})
+	for _, task := range s.tasks {
+		tasks.Go(func() { task(ctx) })
+	}
+	err := s.host.Run(ctx)
+	stop()
+	s.abandoned = errors.Is(err, host.ErrAbandoned)
+	tasks.Wait()
+	if denied != nil {
+		return denied
+	}
+	return err
+}
+
+// Close frees a server that will not be run. To stop a running one, end the context of Run.
+func (s *Server) Close() {
+	s.closeOnce.Do(func() {
+		s.endLife()
+		for _, closer := range slices.Backward(s.closers) {
+			closer()
+		}
+	})
+}
+
+// onClose registers a step of Close. It gets a context of its own, because that of Run has ended.
+func (s *Server) onClose(step func(context.Context)) {
+	s.closers = append(s.closers, func() {
+		ctx, cancel := context.WithTimeout(context.Background(), closeTimeout)
+		defer cancel()
+		step(ctx)
+	})
+}
+
+// Client returns the server's connection. Its sends are traced.
+func (s *Server) Client() *client.Client { return s.client }
+
+// Host returns the host, for its monitors and to pause or replace runners. Do not call its Run.
+func (s *Server) Host() *host.Host { return s.host }
+
+// Telemetry returns the server's exporters.
+func (s *Server) Telemetry() *tracing.Telemetry { return s.telemetry }
+
+// Logger returns Options.Logger, extended to export log records.
+func (s *Server) Logger() *slog.Logger { return s.log }
+
+// CheckModule validates m as plugin i of the config file and gives it the host's resources; see Options.ManualModules. The caller closes the plugin.
+func (s *Server) CheckModule(i int, m deploy.Module) (*guest.Plugin, error) {
+	return s.plugins.Check(i, m)
+}
+
+func invalid(format string, args ...any) error { return broker.ErrInvalid.With(format, args...) }

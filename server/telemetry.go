@@ -1,0 +1,46 @@
+package server
+
+import (
+	"cmp"
+	"context"
+	"log/slog"
+
+	"parley/internal/buildinfo"
+	"parley/tracing"
+)
+
+func (s *Server) startTelemetry(ctx context.Context) (err error) {
+	if s.telemetry, err = tracing.Setup(ctx, s.telemetryOptions()); err != nil {
+		return s.opt.Config.Refuse(err, "host", "telemetry", "otlp")
+	}
+	s.onClose(func(ctx context.Context) {
+		if err := s.telemetry.Shutdown(ctx); err != nil {
+			s.log.Warn("telemetry shutdown failed", slog.Any("error", err))
+		}
+	})
+	s.records.Use(s.telemetry)
+	s.client = s.client.WithTracer(s.telemetry)
+	if observe := s.telemetry.ScriptObserver(); observe != nil {
+		s.broker.ObserveScripts(observe)
+	}
+	return nil
+}
+
+func (s *Server) telemetryOptions() tracing.Options {
+	if s.opt.Observer != nil {
+		return tracing.Options{Log: s.log}
+	}
+	opt, h := s.opt.Telemetry, &s.opt.Config.Host
+	opt.OTLP, opt.Prometheus = cmp.Or(opt.OTLP, h.Telemetry.OTLP), cmp.Or(opt.Prometheus, h.Telemetry.Prometheus)
+	opt.OneTrace = opt.OneTrace || h.Telemetry.Attempts == "child"
+	opt.Namespace, opt.Instance, opt.Version = s.broker.Namespace(), s.opt.Name, buildinfo.Current().String()
+	opt.Log, opt.Getenv = s.log, s.opt.Getenv
+	opt.Keep, opt.Measure, opt.Check = s.broker.KeepSteps, s.broker.Measure, s.checkRedis
+	if s.probes != nil {
+		opt.Page = s.probes.ShowMetrics
+		if samePort(h.HTTP, opt.Prometheus) {
+			opt.Prometheus = "" // the probes' listener serves /metrics already
+		}
+	}
+	return opt
+}

@@ -6,9 +6,12 @@ import (
 	"slices"
 	"strings"
 
+	"parley/host/deploy"
+	"parley/host/redact"
+
 	"github.com/spf13/pflag"
 
-	"parley/broker/redisbroker"
+	"parley/client"
 	"parley/host/config"
 )
 
@@ -30,7 +33,7 @@ func (s *settings) addAccess(f *pflag.FlagSet) {
 
 // accessOf joins what flags and environment say with what the file does where
 // they say nothing. A password in the address wins over any other.
-func (s *settings) accessOf(f *config.File, address string) (redisbroker.Credentials, error) {
+func (s *settings) accessOf(f *config.File, address string) (client.Credentials, error) {
 	h, a := &f.Host, s.access
 	path := func(p string) string {
 		if p == "" {
@@ -54,9 +57,9 @@ func (s *settings) accessOf(f *config.File, address string) (redisbroker.Credent
 			}
 			*secret.to = word
 		}
-		s.secrets.keep(*secret.to)
+		s.secrets.Add(*secret.to)
 	}
-	if passwordIn(address) != "" {
+	if redact.URLPassword(address) != "" {
 		a.Password = ""
 	}
 	return a, nil
@@ -110,4 +113,13 @@ func (s *settings) renewed(f *config.File) (connectOptions, error) {
 		*to = value
 	}
 	return s.connectOptions(f)
+}
+
+// readSecrets returns the secrets of plugin i of the file by name, and has the console redact them.
+func (s *settings) readSecrets(f *config.File, i int) (map[string]string, error) {
+	values, err := deploy.ReadSecrets(f, i, s.getenv)
+	for _, value := range values {
+		s.secrets.Add(value)
+	}
+	return values, err
 }

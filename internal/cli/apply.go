@@ -4,6 +4,8 @@ import (
 	"context"
 	"strings"
 
+	"parley/host/deploy"
+
 	"github.com/spf13/cobra"
 
 	"parley/api"
@@ -87,7 +89,7 @@ func (p *applying) check(f *config.File) error {
 	for _, text := range f.Warnings() {
 		warn(text)
 	}
-	if err := checkGrants(f, warn); err != nil || !p.strict || warnings == 0 {
+	if err := deploy.CheckGrants(f, warn); err != nil || !p.strict || warnings == 0 {
 		return err
 	}
 	return usage("%s has %s, so nothing was applied; fix the file, or leave out --strict", p.file, english.Plural(warnings, "warning"))

@@ -1,12 +1,8 @@
 package cli
 
 import (
-	"context"
-	"net/netip"
-
 	"parley/admin"
 	"parley/broker"
-	"parley/broker/redisbroker"
 	"parley/client"
 )
 
@@ -31,25 +27,14 @@ type connection struct {
 	trail broker.Trail
 	plugs broker.Deployments
 
-	// What a host needs.
-	readers    broker.Readers
-	waker      broker.Waker
-	maintainer broker.Maintainer
-	pinger     broker.Pinger
-	rights     broker.RightsWatcher
-	meter      broker.Meter
-	circuits   broker.CircuitReporter
-	addresses  func() []netip.AddrPort // of the servers
-
 	opt   connectOptions
-	renew func(context.Context, connectOptions) error // takes the credentials of other options from now on
 	close func()
 }
 
 // connectOptions says which broker to connect to.
 type connectOptions struct {
 	url           string // may hold a password: never printed
-	access        redisbroker.Credentials
+	access        client.Credentials
 	namespace     string
 	name          string // of this process, for people who look at events and locks
 	urlFrom       string // who said the url: see origin

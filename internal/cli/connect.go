@@ -7,9 +7,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"parley/admin"
-	"parley/broker/redisbroker"
 	"parley/client"
-	"parley/internal/buildinfo"
 )
 
 // connector connects commands with the broker that flags, environment and file name.
@@ -49,28 +47,48 @@ func (c *connector) open(ctx context.Context, opt connectOptions) (*connection, 
 
 // connect opens the broker on a Redis server.
 func connect(ctx context.Context, opt connectOptions) (*connection, error) {
-	b, err := redisbroker.Open(ctx, opt.broker())
+	c, err := client.Open(ctx, opt.client())
 	if err != nil {
 		return nil, err
 	}
-	return newConnection(b, opt), nil
+	return newConnection(c, opt), nil
 }
 
-// broker is the same in the words of the broker.
-func (o *connectOptions) broker() redisbroker.Options {
-	return redisbroker.Options{URL: o.url, Credentials: o.access, Namespace: o.namespace, AllowEviction: o.allowEviction, Log: o.log, ClientName: o.name, Build: buildinfo.Current().Version}
+func (o *connectOptions) client() client.Options {
+	opt := client.Options{URL: o.url, Credentials: o.access, Namespace: o.namespace, Name: o.name, AllowEviction: o.allowEviction}
+	if o.log != nil {
+		opt.Logger = slog.New(warningHandler(o.log))
+	}
+	return opt
 }
 
-// newClient gives every role of the broker its place.
-func newConnection(b *redisbroker.Broker, opt connectOptions) *connection {
-	c := client.New(b, client.Options{URL: opt.url, Credentials: opt.access, Namespace: opt.namespace, Name: opt.name, AllowEviction: opt.allowEviction})
+// warningHandler passes the broker's warnings to a function with the signature of slog.Warn.
+type warningHandler func(msg string, args ...any)
+
+func (warningHandler) Enabled(_ context.Context, level slog.Level) bool {
+	return level >= slog.LevelWarn
+}
+func (h warningHandler) WithGroup(string) slog.Handler      { return h }
+func (h warningHandler) WithAttrs([]slog.Attr) slog.Handler { return h } // the broker adds none
+
+func (h warningHandler) Handle(_ context.Context, r slog.Record) error {
+	var args []any
+	r.Attrs(func(a slog.Attr) bool {
+		args = append(args, a.Key, a.Value.Any())
+		return true
+	})
+	h(r.Message, args...)
+	return nil
+}
+
+func newConnection(c *client.Client, opt connectOptions) *connection {
+	b := c.Broker()
 	return &connection{
 		Client: c, Admin: admin.New(c),
-		Sender: b, Receiver: b, Peeker: b, Dialogs: b, DialogVerbs: b, DialogInspector: b, MessageAdmin: b, Sessions: b, dead: b, many: b, admin: b, audit: b, hosts: b, trail: b, plugs: b, readers: b, waker: b, maintainer: b, pinger: b, rights: b, meter: b,
-		renew: func(ctx context.Context, opt connectOptions) error { return b.Reconnect(ctx, opt.broker()) },
-		opt:   opt, circuits: b, addresses: b.ServerAddresses,
+		Sender: b, Receiver: b, Peeker: b, Dialogs: b, DialogVerbs: b, DialogInspector: b, MessageAdmin: b, Sessions: b, dead: b, many: b, admin: b, audit: b, hosts: b, trail: b, plugs: b,
+		opt: opt,
 		close: func() {
-			if err := b.Close(); err != nil {
+			if err := c.Close(); err != nil {
 				slog.Debug("failed to close the broker connections", slog.Any("error", err))
 			}
 		},

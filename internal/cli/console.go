@@ -23,7 +23,7 @@ func (c *console) warn(msg string, args ...any) {
 	for i := 0; i+1 < len(args); i += 2 {
 		msg += fmt.Sprintf(" (%v %v)", args[i], args[i+1])
 	}
-	msg = oneLine(c.settings.secrets.hide(msg))
+	msg = oneLine(c.settings.secrets.Redact(msg))
 	if c.settings.json() {
 		var line warningLine
 		line.Warning.Message = msg

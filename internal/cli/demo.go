@@ -2,6 +2,7 @@ package cli
 
 import (
 	"github.com/spf13/cobra"
+	"parley/host/deploy"
 
 	"parley/cmd/runtime/demo"
 )
@@ -15,7 +16,7 @@ func demoCommand() *cobra.Command {
 toolchain, but no Redis. Exits with 0 only if all of the demo's checks pass.`,
 		Args: exactly(),
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			return demo.Run(cmd.Context(), cmd.OutOrStdout(), cacheFolder(""))
+			return demo.Run(cmd.Context(), cmd.OutOrStdout(), deploy.CacheDir(""))
 		},
 	}
 }

@@ -18,7 +18,7 @@ func TestDemo(t *testing.T) {
 	}
 	for _, want := range []string{
 		"235 sorted", "40 dead letters", "rolled back 5 times in a row → queue inventory is OFF, 1 event", "Error 127: Unable to process message.",
-		"38 NoRepository", "last error FuelExhausted", "triaged 235 → 236", "└─ process inventory", "differences found: 0", "checks right",
+		"38 NoRepository", "last error FuelExhausted", "triaged 235 → 236", "└─ process inventory", "differences found: 0", "checks passed",
 	} {
 		if !strings.Contains(out.String(), want) {
 			t.Errorf("the story does not tell %q", want)

@@ -5,6 +5,8 @@ import (
 	"strings"
 	"testing"
 
+	"parley/server"
+
 	"parley/internal/redistest"
 )
 
@@ -53,7 +55,7 @@ func TestAQueueInUseIsNotDeleted(t *testing.T) {
 	file := writeFile(t, "f.yaml", "queues: [{name: hooks}, {name: held}]\nplugins: [{name: triage, source: "+exampleModule(t, "github-triage")+", queue: hooks}]\n")
 	p := s.start("serve", "-f", file)
 	p.ready()
-	s.refused(3, words("queue delete hooks --yes"), "QueueInUse", hostName(), "triage", "--force")
+	s.refused(3, words("queue delete hooks --yes"), "QueueInUse", server.ProcessName(), "triage", "--force")
 	p.end()
 	s.must("queue", "delete", "hooks", "--yes")
 	s.must("send", "held", "--body", "x")

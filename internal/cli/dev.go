@@ -14,11 +14,11 @@ import (
 	"github.com/spf13/cobra"
 
 	"parley/broker"
-	"parley/broker/redisbroker"
+	"parley/client"
 	"parley/host"
 	"parley/host/config"
-	"parley/host/guest"
 	"parley/host/pluginbuild"
+	"parley/server"
 )
 
 // dev is serve for who writes a plugin.
@@ -59,10 +59,9 @@ Handlers see the same clock.`,
 			if file != "" && len(values) > 0 {
 				return usage("--config is for dev DIR: with -f, write config: under the plugin in %s", file)
 			}
-			d := &developer{clocked: clock, generous: file == "", values: values, provided: map[string]bool{}}
+			d := &developer{deps: deps(g), file: f, clocked: clock, generous: file == "", values: values, provided: map[string]bool{}}
 			d.tell = &devPrinter{out: g.out, w: cmd.OutOrStdout(), now: d.now}
-			d.server = &server{deps: deps(g), file: f, handed: map[int]*guest.Secrets{}, log: slog.New(logHandler(cmd.ErrOrStderr(), slog.LevelError, g.settings.json()))}
-			d.opt.namespace = cmp.Or(g.settings.namespace, f.Namespace, defaultNamespace)
+			d.log = slog.New(logHandler(cmd.ErrOrStderr(), slog.LevelError, g.settings.json()))
 			return d.run(cmd.Context())
 		},
 	}
@@ -119,15 +118,15 @@ func withoutReplicas(f *config.File) {
 
 // developer is one run of dev: a server whose plugins change, on a broker of its own.
 type developer struct {
-	*server
+	deps
+	file     *config.File
+	log      *slog.Logger
 	tell     *devPrinter
 	clocked  bool              // --clock
 	generous bool              // no file says what the plugin may do: it may what it asks for
 	values   map[string]string // --config
 	provided map[string]bool   // capabilities whose targets were dealt with
-	client   *connection
-	b        *redisbroker.Broker
-	host     *host.Host
+	server   *server.Server
 	sources  []*devSource
 	ahead    atomic.Int64   // of the machine's clock, in nanoseconds
 	closing  sync.WaitGroup // plugins that were replaced
@@ -136,50 +135,41 @@ type developer struct {
 // devDrain is how long an attempt may go on when its author ends the command.
 const devDrain = 2 * time.Second
 
-// run has everything that the file defines before the first plugin is built, so that messages can be sent meanwhile.
+// run applies the definitions before the first build, so that messages can be sent meanwhile.
 func (d *developer) run(ctx context.Context) error {
-	var err error
-	if d.b, err = redisbroker.OpenEmbedded(ctx, redisbroker.Options{Namespace: d.opt.namespace, Log: d.out.warn}); err != nil {
+	opt := connectOptions{namespace: cmp.Or(d.settings.namespace, d.file.Namespace, defaultNamespace), log: d.out.warn}
+	c, err := client.OpenEmbedded(ctx, opt.client())
+	if err != nil {
 		return err
 	}
-	d.opt.url = d.b.URL()
-	c := newConnection(d.b, d.opt)
-	defer c.close()
-	d.client = c
-	d.peeker.use(c)
-	if err := d.queuesExist(ctx, c); err != nil {
+	defer func() { _ = c.Close() }() // its data is discarded anyway
+	opt.url = c.Options().URL
+	drain := config.Duration(devDrain)
+	d.file.Host.Drain, d.file.Host.HTTP = &drain, "" // the file's port belongs to the real host
+	o := d.settings.serverOptions(d.file, d.log)
+	o.Client, o.Runners, o.ManualModules = c, d.openSources(), true
+	o.Observer, o.PluginLogger = d.tell, slog.New(slog.DiscardHandler) // each attempt prints its own log lines
+	o.NoHeartbeat = d.clocked                                          // a jump of the clock would expire it
+	if d.server, err = server.Open(ctx, o); err != nil {
 		return err
 	}
-	if err := d.apply(ctx, c); err != nil {
-		return err
+	for _, p := range o.Runners {
+		_ = d.server.Host().Activate(broker.ParsePath(p.Queue).String(), false) // until it is built; the host has the queue
 	}
-	if err := d.openCallers(); err != nil {
-		return err
-	}
-	d.openSources()
-	cfg := d.config(c)
-	cfg.Observer, cfg.Drain = d.tell, devDrain
-	if d.host, err = host.New(cfg); err != nil {
-		return usage("%v", err)
-	}
-	for _, p := range d.plugins {
-		_ = d.host.Activate(p.Queue, false) // until it is built; the host has the queue
-	}
-	d.tell.ready(d.opt, cfg.Plugins)
-	return d.runHost(ctx, c)
+	d.tell.ready(opt, d.file.Plugins)
+	return d.runServer(ctx)
 }
 
-// runHost ends when ctx does, and leaves nothing running.
-func (d *developer) runHost(ctx context.Context, c *connection) error {
+// runServer returns when ctx ends, and leaves nothing running.
+func (d *developer) runServer(ctx context.Context) error {
 	ctx, end := context.WithCancel(ctx)
 	defer end()
 	var others sync.WaitGroup
 	others.Go(func() { d.follow(ctx) })
-	others.Go(func() { d.recordCircuits(ctx, c) })
 	if d.clocked {
-		others.Go(func() { d.skip(ctx, c) })
+		others.Go(func() { d.skip(ctx) })
 	}
-	err := d.host.Run(ctx)
+	err := d.server.Run(ctx)
 	end()
 	others.Wait()
 	if errors.Is(err, host.ErrAbandoned) {

@@ -2,8 +2,6 @@ package cli
 
 import (
 	"context"
-	"crypto/sha256"
-	"encoding/hex"
 	"errors"
 	"log/slog"
 	"time"
@@ -12,6 +10,7 @@ import (
 	"parley/cmd/runtime/watch"
 	"parley/host"
 	"parley/host/config"
+	"parley/host/deploy"
 	"parley/host/guest"
 )
 
@@ -31,8 +30,8 @@ type devSource struct {
 	failure string          // why what there is now cannot run; "": it runs
 }
 
-// openSources has each plugin of the file wait for its first build.
-func (d *developer) openSources() {
+// openSources returns a placeholder for each module of the file, until its first build.
+func (d *developer) openSources() (placeholders []host.PluginConfig) {
 	known := map[string]*devSource{}
 	for i := range d.file.Plugins {
 		p := &d.file.Plugins[i]
@@ -42,13 +41,14 @@ func (d *developer) openSources() {
 		path := d.file.Path(p.Source)
 		s := known[path]
 		if s == nil {
-			s = &devSource{path: path, files: watch.New(path), signed: watch.New(signatureFile(path)), bundle: watch.New(bundleFile(path))}
+			s = &devSource{path: path, files: watch.New(path), signed: watch.New(deploy.SignatureFile(path)), bundle: watch.New(deploy.BundleFile(path))}
 			known[path] = s
 			d.sources = append(d.sources, s)
 		}
 		s.plugins, s.places = append(s.plugins, p), append(s.places, i)
-		d.plugins = append(d.plugins, activation(p, unbuilt{}))
+		placeholders = append(placeholders, deploy.Activation(p, unbuilt{}))
 	}
+	return placeholders
 }
 
 // closeSources frees every plugin, also those that were replaced. No attempt runs any more.
@@ -110,8 +110,9 @@ func (d *developer) renew(ctx context.Context, s *devSource) {
 		return
 	}
 	for i, p := range s.plugins {
-		_, _ = d.host.SetRunner(p.Queue, devRunner{fresh[i], d.now}) // the host has the queue
-		_ = d.host.Activate(p.Queue, true)
+		queue := broker.ParsePath(p.Queue).String()
+		_, _ = d.server.Host().SetRunner(queue, devRunner{fresh[i], d.now}) // the host has the queue
+		_ = d.server.Host().Activate(queue, true)
 	}
 	d.close(s.running)
 	s.running, s.digest, s.failure = fresh, digest, ""
@@ -129,29 +130,21 @@ func textOf(err error) string {
 
 // build makes plugins that are ready to run, or none when the module is the one that runs.
 func (d *developer) build(ctx context.Context, s *devSource) (fresh []*guest.Plugin, digest string, err error) {
-	m, err := d.settings.moduleOf(ctx, s.path)
+	m, err := deploy.Load(ctx, d.settings.registries, s.path)
 	if err != nil {
 		return nil, "", err
 	}
-	code := m.code
-	sum := sha256.Sum256(code)
-	if digest = hex.EncodeToString(sum[:]); digest == s.digest {
+	if digest = deploy.Digest(m.Code); digest == s.digest {
 		return nil, digest, nil
 	}
-	d.trust.learn(digest, m.signatures)
 	for i, p := range s.plugins {
 		if d.generous {
-			if err := d.provide(ctx, p, code); err != nil {
+			if err := d.provide(ctx, p, m.Code); err != nil {
 				d.close(fresh)
 				return nil, "", err
 			}
 		}
-		options, err := d.options(s.places[i])
-		if err != nil {
-			d.close(fresh)
-			return nil, "", err
-		}
-		loaded, err := d.check(s.places[i], options, code)
+		loaded, err := d.server.CheckModule(s.places[i], m)
 		if err == nil {
 			fresh = append(fresh, loaded)
 			err = loaded.Start(ctx)

@@ -20,7 +20,7 @@ func (d *developer) now() time.Time { return time.Now().Add(time.Duration(d.ahea
 
 // skip has the clock jump to what is due next whenever nothing runs, until ctx ends. No reader may be open then: its lease would end with the
 // jump. An idle one closes after a second, so that there is a jump every other second at most.
-func (d *developer) skip(ctx context.Context, c *connection) {
+func (d *developer) skip(ctx context.Context) {
 	tick := time.NewTicker(devSkipLook)
 	defer tick.Stop()
 	for {
@@ -32,7 +32,7 @@ func (d *developer) skip(ctx context.Context, c *connection) {
 		if !d.idle() {
 			continue
 		}
-		next, err := d.nextDue(ctx, c)
+		next, err := d.nextDue(ctx)
 		if err != nil {
 			if ctx.Err() == nil {
 				d.log.Error("cannot advance the clock: " + err.Error())
@@ -41,7 +41,7 @@ func (d *developer) skip(ctx context.Context, c *connection) {
 		}
 		if by := next.Sub(d.now()); by >= devLeastSkip && d.idle() {
 			ahead := d.ahead.Add(int64(by + time.Millisecond))
-			d.b.SetClockAhead(time.Duration(ahead))
+			d.server.Client().Broker().SetClockAhead(time.Duration(ahead))
 			d.tell.jumped(by, next)
 		}
 	}
@@ -49,7 +49,7 @@ func (d *developer) skip(ctx context.Context, c *connection) {
 
 // idle reports whether no plugin has anything to do.
 func (d *developer) idle() bool {
-	for _, m := range d.host.Monitors() {
+	for _, m := range d.server.Host().Monitors() {
 		if m.Readers > 0 || m.Running > 0 || m.Paused {
 			return false
 		}
@@ -59,29 +59,30 @@ func (d *developer) idle() bool {
 
 // nextDue is when the next timer, retry, schedule or scheduled message is due; the zero time when there is none. Lifetimes do not count:
 // nobody waits for the end of one.
-func (d *developer) nextDue(ctx context.Context, c *connection) (next time.Time, err error) {
+func (d *developer) nextDue(ctx context.Context) (next time.Time, err error) {
+	b := d.server.Client().Broker()
 	stuck := d.now().Add(-devStuck)
 	sooner := func(at time.Time) {
 		if at.After(stuck) && (next.IsZero() || at.Before(next)) {
 			next = at
 		}
 	}
-	if err := c.Endpoints(ctx, "", "", func(e broker.Endpoint) bool { sooner(e.TimerDue); return true }); err != nil {
+	if err := b.Endpoints(ctx, "", "", func(e broker.Endpoint) bool { sooner(e.TimerDue); return true }); err != nil {
 		return next, err
 	}
-	schedules, err := c.admin.Schedules(ctx)
+	schedules, err := b.Schedules(ctx)
 	if err != nil {
 		return next, err
 	}
 	for i := range schedules {
 		sooner(schedules[i].Next)
 	}
-	paths, err := d.waiting(ctx, c)
+	paths, err := d.waiting(ctx)
 	if err != nil {
 		return next, err
 	}
 	for _, path := range paths {
-		messages, err := c.Peek(ctx, path, 0, devPeeked)
+		messages, err := b.Peek(ctx, path, 0, devPeeked)
 		if err != nil {
 			return next, err
 		}
@@ -95,13 +96,14 @@ func (d *developer) nextDue(ctx context.Context, c *connection) (next time.Time,
 }
 
 // waiting are the queues with messages that wait for a time, and the dead-letter queues that plugins serve.
-func (d *developer) waiting(ctx context.Context, c *connection) (paths []string, err error) {
-	names, err := c.admin.Queues(ctx)
+func (d *developer) waiting(ctx context.Context) (paths []string, err error) {
+	b := d.server.Client().Broker()
+	names, err := b.Queues(ctx)
 	if err != nil {
 		return nil, err
 	}
 	for _, name := range names {
-		q, err := c.admin.Queue(ctx, name)
+		q, err := b.Queue(ctx, name)
 		if errors.Is(err, broker.ErrUnknownEntity) {
 			continue // it went meanwhile
 		}
@@ -112,7 +114,7 @@ func (d *developer) waiting(ctx context.Context, c *connection) (paths []string,
 			paths = append(paths, name)
 		}
 	}
-	for _, p := range d.plugins {
+	for _, p := range d.file.Plugins {
 		if path := broker.ParsePath(p.Queue); path.String() != path.Entity {
 			paths = append(paths, path.String())
 		}

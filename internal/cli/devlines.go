@@ -10,6 +10,7 @@ import (
 	"parley/api"
 	"parley/broker"
 	"parley/host"
+	"parley/host/config"
 	"parley/tracing"
 )
 
@@ -53,7 +54,7 @@ func (p *devPrinter) line(j *devJSON, text string) {
 }
 
 // ready says how another terminal gets at the broker.
-func (p *devPrinter) ready(opt connectOptions, plugins []host.PluginConfig) {
+func (p *devPrinter) ready(opt connectOptions, plugins []config.Plugin) {
 	for _, plugin := range plugins {
 		p.line(&devJSON{Step: "ready", Time: api.Time(p.now()), Redis: opt.url, Plugin: plugin.Name, Queue: plugin.Queue}, plugin.Name+" gets the messages of queue "+plugin.Queue)
 	}

@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strings"
 
+	"parley/admin"
 	"parley/broker"
 	"parley/host/config"
 	"parley/host/guest"
@@ -122,16 +123,17 @@ func (d *developer) createTargets(ctx context.Context, capabilities []string) er
 
 // createTarget applies the definition of a queue or topic, unless the name is taken.
 func (d *developer) createTarget(ctx context.Context, name, definition string) error {
-	if _, err := d.client.admin.Queue(ctx, name); !errors.Is(err, broker.ErrUnknownEntity) {
+	c := d.server.Client()
+	if _, err := c.Broker().Queue(ctx, name); !errors.Is(err, broker.ErrUnknownEntity) {
 		return err
 	}
 	f, err := config.Parse(manifest.File, []byte(definition))
 	if err != nil {
 		return err
 	}
-	defs, err := d.client.Admin.ResolveDefinitions(ctx, f)
+	defs, err := admin.New(c).ResolveDefinitions(ctx, f)
 	if err == nil {
-		_, err = d.client.admin.Apply(ctx, defs, false)
+		_, err = c.Broker().Apply(ctx, defs, false)
 	}
 	return err
 }

@@ -35,7 +35,7 @@ Exits with 0 if there are no errors (warnings are allowed), and with 2 if a sett
 				return err
 			}
 			opt.log = g.out.warn
-			at := opt.broker()
+			at := opt.client().Broker()
 			if acl {
 				return g.printRights(cmd, at)
 			}

@@ -27,7 +27,7 @@ type warningLine struct {
 // go by.
 func (c *console) newErrorJSON(err error) api.Error {
 	j := api.NewError(err)
-	j.Message = oneLine(c.settings.secrets.hide(j.Message))
+	j.Message = oneLine(c.settings.secrets.Redact(j.Message))
 	return j
 }
 

@@ -60,7 +60,7 @@ type aliasedMessage struct {
 }
 
 type aliasedLimits struct {
-	limitsJSON
+	api.PluginLimits
 	Memory int64  `json:"memory"`
 	Time   string `json:"time"`
 	Output int    `json:"output"`

@@ -1,6 +1,8 @@
 package cli
 
 import (
+	"parley/api"
+	"parley/host/deploy"
 	"parley/host/guest"
 	"parley/host/manifest"
 )
@@ -29,14 +31,14 @@ type builtJSON struct {
 
 // inspectJSON is plugin inspect.
 type inspectJSON struct {
-	SHA256  string       `json:"sha256"`
-	Bytes   int          `json:"bytes"`
-	Kind    string       `json:"kind"` // handler or command
-	Memory  memoryJSON   `json:"memory"`
-	Imports []importJSON `json:"imports"`
-	Exports []exportJSON `json:"exports"`
-	Limits  limitsJSON   `json:"limits"`
-	Needs   []string     `json:"needs_capabilities"`
+	SHA256  string           `json:"sha256"`
+	Bytes   int              `json:"bytes"`
+	Kind    string           `json:"kind"` // handler or command
+	Memory  memoryJSON       `json:"memory"`
+	Imports []importJSON     `json:"imports"`
+	Exports []exportJSON     `json:"exports"`
+	Limits  api.PluginLimits `json:"limits"`
+	Needs   []string         `json:"needs_capabilities"`
 
 	Manifest *manifest.Manifest `json:"manifest"` // null for a module without one
 }
@@ -57,23 +59,6 @@ type exportJSON struct {
 	Kind string `json:"kind"`
 }
 
-type limitsJSON struct {
-	Memory      int64  `json:"memory_bytes"`
-	Time        string `json:"duration"`
-	Fuel        uint64 `json:"fuel"` // 0: not limited
-	Output      int    `json:"output_bytes"`
-	Reply       int    `json:"reply_bytes"`
-	Effects     int    `json:"effects"`
-	EffectBytes int    `json:"effect_bytes"`
-	HostCalls   int    `json:"host_calls"`
-}
-
-// newLimitsJSON is what attempts of a plugin may cost.
-func newLimitsJSON(i *guest.Info) limitsJSON {
-	l := &i.Limits
-	return limitsJSON{l.Memory, l.Time.String(), l.Fuel, l.Output, l.Reply, l.Effects, l.EffectBytes, l.HostCalls}
-}
-
 const wasmPage = 64 << 10
 
 // newInspectJSON counts memory in bytes, where WebAssembly counts pages.
@@ -82,7 +67,7 @@ func newInspectJSON(i *guest.Info) inspectJSON {
 		SHA256: i.Digest, Bytes: i.Size, Kind: "handler",
 		Memory:  memoryJSON{int64(i.Memory.Min) * wasmPage, int64(i.Memory.Max) * wasmPage},
 		Imports: []importJSON{}, Exports: []exportJSON{}, Needs: []string{},
-		Limits: newLimitsJSON(i),
+		Limits: deploy.Limits(i),
 	}
 	for _, c := range i.Needs {
 		j.Needs = append(j.Needs, string(c))

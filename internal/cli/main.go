@@ -7,16 +7,14 @@ import (
 	"runtime/debug"
 	"syscall"
 
-	"parley/broker/redisbroker"
-	"parley/host/guest"
 	"parley/internal/buildinfo"
+	"parley/server"
 )
 
 // Main sets up the process, runs its command line and exits. version and commit are what the linker stamped, or empty.
 func Main(version, commit string) {
 	buildinfo.Version, buildinfo.Commit = version, commit
-	guest.ReserveProcessor()
-	redisbroker.DisableClientLog()
+	server.ConfigureProcess()
 	if os.Getenv("GOTRACEBACK") == "" {
 		// Die by SIGABRT on a panic or a fatal signal. Go's default is exit 2, which here means invalid input and is never restarted.
 		debug.SetTraceback("crash")

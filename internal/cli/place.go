@@ -31,7 +31,7 @@ func (s *settings) agree(f *config.File) error {
 		return f.Refuse(usage("the file is for namespace %s, and %s says %s; change one of them, or pass --namespace", f.Namespace, envName("namespace"), env), "namespace")
 	}
 	if env := s.redis; s.fromEnv["redis"] && f.Host.Redis != "" && !sameServer(f.Host.Redis, env) {
-		return f.Refuse(usage("the file is for %s, and %s says %s; change one of them, or pass --redis", s.secrets.hide(f.Host.Redis), envName("redis"), s.secrets.hide(env)), "host", "redis")
+		return f.Refuse(usage("the file is for %s, and %s says %s; change one of them, or pass --redis", s.secrets.Redact(f.Host.Redis), envName("redis"), s.secrets.Redact(env)), "host", "redis")
 	}
 	return nil
 }
@@ -65,7 +65,7 @@ func (s *settings) load(file string) (*config.File, connectOptions, error) {
 	if err != nil {
 		return nil, connectOptions{}, err
 	}
-	s.secrets.learn(f.Host.Redis)
+	s.secrets.AddURL(f.Host.Redis)
 	if err := s.agree(f); err != nil {
 		return nil, connectOptions{}, err
 	}
@@ -75,5 +75,5 @@ func (s *settings) load(file string) (*config.File, connectOptions, error) {
 
 // where says which namespace on which server is meant, and who said so.
 func (s *settings) where(opt connectOptions) string {
-	return fmt.Sprintf("namespace %s (%s) on %s (%s)", opt.namespace, opt.namespaceFrom, s.secrets.hide(opt.url), opt.urlFrom)
+	return fmt.Sprintf("namespace %s (%s) on %s (%s)", opt.namespace, opt.namespaceFrom, s.secrets.Redact(opt.url), opt.urlFrom)
 }

@@ -3,12 +3,15 @@ package cli
 import (
 	"errors"
 	"fmt"
-	"time"
+	"maps"
+	"slices"
+	"strings"
 
 	"github.com/spf13/cobra"
 
 	"parley/broker"
 	"parley/host/config"
+	"parley/host/deploy"
 	"parley/host/guest"
 	"parley/host/manifest"
 	"parley/host/pluginbuild"
@@ -95,7 +98,7 @@ prints the reason and exits with 2. With -f, also checks the module against the 
 				return nameFile(args[0], refused)
 			}
 			if file != "" && !g.settings.fromEnv["file"] { // what the environment names is for serve
-				if err := grantedBy(file, args[0], m, g.out.warn); err != nil {
+				if err := deploy.CheckModuleGrants(file, args[0], m, g.out.warn); err != nil {
 					return err
 				}
 			}
@@ -184,30 +187,30 @@ func fuelText(n uint64) string {
 	return fmt.Sprint(n)
 }
 
-// guestOptions turns one plugin of the file into what Load takes; what is not
-// stated stays zero, the default there.
-func guestOptions(p *config.Plugin) guest.Options {
-	o := guest.Options{Name: p.Name, Config: p.Config, Instances: guest.Instances(p.Instances), Confined: p.Confined}
-	for _, c := range p.Capabilities {
-		o.Capabilities = append(o.Capabilities, guest.Capability(c))
+// manifestRows are what people see of a manifest.
+func manifestRows(m *manifest.Manifest) []any {
+	if m == nil {
+		return nil
 	}
-	if p.MaxInvocations != nil {
-		o.MaxInvocations = *p.MaxInvocations
+	rows := []any{"name", m.Name, "abi", m.ABI}
+	add := func(key string, values []string) {
+		for _, v := range values {
+			rows = append(rows, key, v)
+		}
 	}
-	l := p.Limits
-	o.Limits = guest.Limits{
-		Memory: int64(stated(l.Memory)), Time: time.Duration(stated(l.Time)), Fuel: uint64(stated(l.Fuel)),
-		Output: int(stated(l.Output)), Reply: int(stated(l.Reply)), Effects: stated(l.Effects),
-		EffectBytes: int(stated(l.EffectBytes)), HostCalls: stated(l.HostCalls), HTTP: l.HTTP(),
+	add("handles queue", m.Queues)
+	add("handles type", m.Types)
+	add("asks for", m.Capabilities)
+	for _, key := range slices.Sorted(maps.Keys(m.Config)) {
+		s := m.Config[key]
+		says := []string{s.Type}
+		switch {
+		case bool(s.Required):
+			says = append(says, "required")
+		case s.Default != nil:
+			says = append(says, fmt.Sprintf("default %q", *s.Default))
+		}
+		rows = append(rows, "config "+key, strings.Join(says, ", "))
 	}
-	return o
-}
-
-// stated is *v, or zero for a key that is not stated.
-func stated[T any](v *T) T {
-	if v == nil {
-		var zero T
-		return zero
-	}
-	return *v
+	return rows
 }

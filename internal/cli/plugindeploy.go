@@ -8,6 +8,8 @@ import (
 	"os"
 	"time"
 
+	"parley/host/deploy"
+
 	"github.com/spf13/cobra"
 
 	"parley/api"
@@ -138,11 +140,11 @@ func (m *moduleFlags) name() string { return m.file + m.dir + m.ref }
 func (m *moduleFlags) module(ctx context.Context, out *console) ([]byte, error) {
 	if m.ref != "" {
 		defer out.progress("pulling "+m.ref, 0).end()
-		pulled, err := out.settings.pull(ctx, m.ref)
+		pulled, err := deploy.Pull(ctx, out.settings.registries, m.ref)
 		if err == nil {
-			m.ref, m.signatures = pulled.from, pulled.signatures
+			m.ref, m.signatures = pulled.From, pulled.Signatures
 		}
-		return pulled.code, err
+		return pulled.Code, err
 	}
 	info, err := os.Stat(m.name())
 	switch {
@@ -155,9 +157,9 @@ func (m *moduleFlags) module(ctx context.Context, out *console) ([]byte, error) 
 	case m.dir != "":
 		defer out.progress("compiling "+m.dir, 0).end()
 	}
-	read, err := out.settings.moduleOf(ctx, m.name())
-	m.signatures = read.signatures
-	return read.code, err
+	read, err := deploy.Load(ctx, out.settings.registries, m.name())
+	m.signatures = read.Signatures
+	return read.Code, err
 }
 
 // servedOrDeployed returns what hosts serve, and refuses the name of a plugin
@@ -234,7 +236,7 @@ func (g pluginCommands) printDeployed(cmd *cobra.Command, c *connection, j api.D
 		hosts = "none; those that start run it"
 	}
 	before, module := any(nil), any(nil)
-	if inRegistry(j.Module) { // whose tag may mean another one tomorrow
+	if deploy.InRegistry(j.Module) { // whose tag may mean another one tomorrow
 		module = j.Module
 	}
 	if j.Before != "" && j.Before != j.SHA256 {

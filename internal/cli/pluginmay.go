@@ -7,6 +7,8 @@ import (
 	"slices"
 	"strings"
 
+	"parley/host/deploy"
+
 	"parley/broker"
 	"parley/host/guest"
 	"parley/host/manifest"
@@ -84,7 +86,7 @@ func (f *deployFlags) may(ctx context.Context, c *connection, served pluginHosts
 	if len(served[plugin]) > 0 {
 		may = served.difference(plugin, m)
 	} else {
-		may, err = differenceWithoutHosts(ctx, c, plugin, sha256Of(code), m)
+		may, err = differenceWithoutHosts(ctx, c, plugin, deploy.Digest(code), m)
 	}
 	if err != nil || len(may.added) == 0 || f.allow {
 		return may, err

@@ -5,6 +5,8 @@ import (
 	"context"
 	"fmt"
 
+	"parley/host/deploy"
+
 	"parley/broker"
 	"parley/host/manifest"
 )
@@ -17,7 +19,7 @@ func (g pluginCommands) warnOfAnotherName(ctx context.Context, c *connection, pl
 	if err != nil || name == "" {
 		return
 	}
-	digest, previous := sha256Of(code), d.Digest
+	digest, previous := deploy.Digest(code), d.Digest
 	if v, _ := d.Version(digest); previous == digest {
 		previous = v.Before
 	}

@@ -3,11 +3,12 @@ package cli
 import (
 	"context"
 	"os"
-	"path/filepath"
 
+	"github.com/moby/sys/atomicwriter"
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
+	"parley/host/deploy"
 	"parley/host/guest"
 	"parley/host/registry"
 	"parley/host/signature"
@@ -40,7 +41,7 @@ sign.`,
 				return err
 			}
 			p := g.out.progress("pushing "+args[0], 0)
-			ref, err = g.settings.registries.Push(cmd.Context(), ref, m.code)
+			ref, err = g.settings.registries.Push(cmd.Context(), ref, m.Code)
 			if p.end(); err != nil {
 				return err
 			}
@@ -52,13 +53,13 @@ sign.`,
 }
 
 // pluginOf returns the module of a source, and refuses what is no plugin.
-func (g pluginCommands) pluginOf(ctx context.Context, source string) (sourced, guest.Info, error) {
+func (g pluginCommands) pluginOf(ctx context.Context, source string) (deploy.Module, guest.Info, error) {
 	p := g.out.progress("reading "+source, 0)
-	m, err := g.settings.moduleOf(ctx, source)
+	m, err := deploy.Load(ctx, g.settings.registries, source)
 	if p.end(); err != nil {
 		return m, guest.Info{}, asUsage(err)
 	}
-	info, err := guest.Inspect(m.code, guest.Limits{})
+	info, err := guest.Inspect(m.Code, guest.Limits{})
 	if err != nil {
 		return m, info, nameFile(source, err)
 	}
@@ -87,16 +88,16 @@ too large or does not match its digest is rejected, and nothing is written.`,
 				return usage("--out FILE.wasm is missing")
 			}
 			p := g.out.progress("pulling "+args[0], 0)
-			m, err := g.settings.pull(cmd.Context(), args[0])
+			m, err := deploy.Pull(cmd.Context(), g.settings.registries, args[0])
 			if p.end(); err != nil {
 				return err
 			}
-			if err := m.write(out); err != nil {
+			if err := writeModule(out, m); err != nil {
 				return err
 			}
-			digest := sha256Of(m.code)
-			return g.out.object(cmd, pulledJSON{m.from, out, digest, len(m.code), len(m.signatures)},
-				"reference", m.from, "module", out, "sha256", digest, "bytes", len(m.code), "signatures", len(m.signatures))
+			digest := deploy.Digest(m.Code)
+			return g.out.object(cmd, pulledJSON{m.From, out, digest, len(m.Code), len(m.Signatures)},
+				"reference", m.From, "module", out, "sha256", digest, "bytes", len(m.Code), "signatures", len(m.Signatures))
 		},
 	}
 	cmd.Flags().StringVar(&out, "out", "", "output file for the module")
@@ -104,39 +105,27 @@ too large or does not match its digest is rejected, and nothing is written.`,
 	return cmd
 }
 
-// write makes a file of the module, and one of its signatures beside it. One of an
+// writeModule makes a file of the module, and one of its signatures beside it. One of an
 // earlier module is taken away.
-func (m *sourced) write(file string) error {
-	if err := replaceFile(file, m.code); err != nil {
+func writeModule(file string, m deploy.Module) error {
+	if err := replaceFile(file, m.Code); err != nil {
 		return err
 	}
-	if len(m.signatures) > 0 {
-		return replaceFile(signatureFile(file), signature.Format(m.signatures))
+	if len(m.Signatures) > 0 {
+		return replaceFile(deploy.SignatureFile(file), signature.Format(m.Signatures))
 	}
-	if err := os.Remove(signatureFile(file)); err != nil && !os.IsNotExist(err) {
+	if err := os.Remove(deploy.SignatureFile(file)); err != nil && !os.IsNotExist(err) {
 		return usage("the signature of an earlier module cannot be removed: %v", err)
 	}
 	return nil
 }
 
-// replaceFile writes a file whole or not at all.
+// replaceFile writes a file atomically. A symbolic link is replaced, not followed.
 func replaceFile(path string, data []byte) error {
-	f, err := os.CreateTemp(filepath.Dir(path), "."+filepath.Base(path)+".*")
-	if err != nil {
-		return usage("%s cannot be written: %v", path, err)
+	if _, err := os.Readlink(path); err == nil {
+		_ = os.Remove(path) // WriteFile reports a link that remains
 	}
-	_, err = f.Write(data)
-	if err == nil {
-		err = f.Chmod(0o644)
-	}
-	if closed := f.Close(); err == nil {
-		err = closed
-	}
-	if err == nil {
-		err = os.Rename(f.Name(), path)
-	}
-	if err != nil {
-		_ = os.Remove(f.Name())
+	if err := atomicwriter.WriteFile(path, data, 0o644); err != nil {
 		return usage("%s cannot be written: %v", path, err)
 	}
 	return nil

@@ -9,6 +9,8 @@ import (
 	"strings"
 	"time"
 
+	"parley/host/deploy"
+
 	"github.com/spf13/cobra"
 
 	"parley/api"
@@ -104,7 +106,7 @@ func (r *replay) run(cmd *cobra.Command, c *connection, args []string) error {
 	if err != nil {
 		return err
 	}
-	options.Peeker, options.Retainer, options.CacheDir = c, c, cacheFolder("")
+	options.Peeker, options.Retainer, options.CacheDir = c, c, deploy.CacheDir("")
 	res, digest, err := c.attempt(ctx, module, options, unit, m.Dead.Source, r.interceptor(options.Secrets.Redact))
 	if err != nil {
 		return err
@@ -157,12 +159,12 @@ func (r *replay) version(cmd *cobra.Command, c *connection, name, queue string) 
 	}
 	found, err := r.module(cmd, c, name, source)
 	if err == nil && f != nil {
-		err = trusted(f, f.Plugins[i].Name, &found)
+		err = deploy.Verify(f, f.Plugins[i].Name, &found)
 	}
 	if err != nil {
 		return nil, o, err
 	}
-	module = found.code
+	module = found.Code
 	if f != nil {
 		if o, err = r.granted(f, i, module); err == nil {
 			o.HTTP, err = liveClient(c, f, i)
@@ -178,11 +180,11 @@ func (r *replay) version(cmd *cobra.Command, c *connection, name, queue string) 
 }
 
 // module is that of source, or without one a version that was deployed.
-func (r *replay) module(cmd *cobra.Command, c *connection, name, source string) (sourced, error) {
+func (r *replay) module(cmd *cobra.Command, c *connection, name, source string) (deploy.Module, error) {
 	if source == "" {
 		return deployedModule(cmd, c, name, r.to)
 	}
-	found, err := r.out.settings.moduleOf(cmd.Context(), source)
+	found, err := deploy.Load(cmd.Context(), r.out.settings.registries, source)
 	if err != nil {
 		return found, asUsage(err)
 	}
@@ -190,7 +192,7 @@ func (r *replay) module(cmd *cobra.Command, c *connection, name, source string) 
 }
 
 // deployedModule is a version of a plugin that was deployed: the one whose digest begins with to, or without that the one that runs.
-func deployedModule(cmd *cobra.Command, c *connection, name, to string) (m sourced, err error) {
+func deployedModule(cmd *cobra.Command, c *connection, name, to string) (m deploy.Module, err error) {
 	d, err := deploymentOf(cmd, c, name)
 	if err != nil {
 		return m, err
@@ -201,8 +203,8 @@ func deployedModule(cmd *cobra.Command, c *connection, name, to string) (m sourc
 		}
 	}
 	v, _ := d.Version(d.Digest)
-	m.from, m.signatures = v.From, v.Signatures
-	m.code, err = c.plugs.Module(cmd.Context(), d.Digest)
+	m.From, m.Signatures = v.From, v.Signatures
+	m.Code, err = c.plugs.Module(cmd.Context(), d.Digest)
 	return m, err
 }
 
@@ -220,7 +222,7 @@ func (r *replay) granted(f *config.File, i int, module []byte) (o guest.Options,
 	if err != nil {
 		return o, err
 	}
-	o = guestOptions(&p)
+	o = deploy.GuestOptions(&p)
 	o.Secrets = guest.NewSecrets(secrets)
 	return o, nil
 }
@@ -249,7 +251,7 @@ func (c *connection) attempt(ctx context.Context, module []byte, o guest.Options
 	}
 	defer func() { _ = plugin.Close(context.WithoutCancel(ctx)) }() // nothing runs in it
 	res = plugin.Run(ctx, &host.Invocation{
-		Queue: queue, Unit: unit, Attempt: unit.Messages[0].Delivery(), Now: time.Now, Effects: c.readers,
+		Queue: queue, Unit: unit, Attempt: unit.Messages[0].Delivery(), Now: time.Now, Effects: c.Client.Broker(),
 		Namespace: c.opt.namespace, HTTP: calls,
 	})
 	return res, plugin.Digest(), ctx.Err()

@@ -2,6 +2,7 @@ package cli
 
 import (
 	"github.com/spf13/cobra"
+	"parley/host/deploy"
 
 	"parley/broker"
 	"parley/host/config"
@@ -32,7 +33,7 @@ PARLEY_KEY_PASSWORD_FILE.`,
 			if err != nil {
 				return err
 			}
-			if inRegistry(args[0]) {
+			if deploy.InRegistry(args[0]) {
 				ref, err := registry.Parse(args[0])
 				if err != nil {
 					return err
@@ -74,10 +75,10 @@ func (g pluginCommands) signFile(cmd *cobra.Command, file string, signer *signat
 	if err != nil {
 		return err
 	}
-	if err := replaceFile(signatureFile(file), signature.Format([]broker.ModuleSignature{{Signature: made}})); err != nil {
+	if err := replaceFile(deploy.SignatureFile(file), signature.Format([]broker.ModuleSignature{{Signature: made}})); err != nil {
 		return err
 	}
-	return g.printSigned(cmd, signedJSON{file, sha256Of(code), signer.Key().Name()})
+	return g.printSigned(cmd, signedJSON{file, deploy.Digest(code), signer.Key().Name()})
 }
 
 func (g pluginCommands) printSigned(cmd *cobra.Command, j signedJSON) error {
@@ -121,12 +122,12 @@ Otherwise the command prints the reason and exits with 2.`,
 // signedModule returns what signatures there are of a module, and what they have to
 // be for. One in a registry is not fetched: its manifest names it.
 func (g pluginCommands) signedModule(cmd *cobra.Command, source string) (name string, m signature.Module, all []broker.ModuleSignature, err error) {
-	if !inRegistry(source) {
+	if !deploy.InRegistry(source) {
 		if m.Code, err = config.ReadFile(source, config.MaxModuleBytes); err != nil {
 			return source, m, nil, usage("the module %s cannot be read: %v", source, err)
 		}
-		m.SHA256 = sha256Of(m.Code)
-		all, err = signaturesBeside(source)
+		m.SHA256 = deploy.Digest(m.Code)
+		all, err = deploy.ReadSignatures(source)
 		return source, m, all, err
 	}
 	ref, err := registry.Parse(source)

@@ -7,6 +7,8 @@ import (
 	"path/filepath"
 	"strings"
 
+	"parley/host/deploy"
+
 	"github.com/spf13/cobra"
 
 	"parley/host/cases"
@@ -57,15 +59,15 @@ func (t *pluginTest) run(cmd *cobra.Command, source string) error {
 		return err
 	}
 	p := t.out.progress("building "+source, 0)
-	module, err := t.out.settings.moduleOf(cmd.Context(), source)
+	module, err := deploy.Load(cmd.Context(), t.out.settings.registries, source)
 	if p.end(); err != nil {
 		return usage("%v", err)
 	}
-	options, err := allowed(module.code)
+	options, err := allowed(module.Code)
 	if err != nil {
 		return nameFile(source, err)
 	}
-	r, err := cases.Open(module.code, cacheFolder(""), options)
+	r, err := cases.Open(module.Code, deploy.CacheDir(""), options)
 	if err != nil {
 		return nameFile(source, err)
 	}
@@ -91,7 +93,7 @@ func allowed(module []byte) (cases.Options, error) {
 	m, err := manifest.Of(module)
 	return func(p *config.Plugin) (guest.Options, error) {
 		err := m.Allow(p)
-		return guestOptions(p), err
+		return deploy.GuestOptions(p), err
 	}, err
 }
 

@@ -115,4 +115,3 @@ func TestAddressesOfPages(t *testing.T) {
 		t.Errorf("serve ended with %d: %s", r.code, r.err)
 	}
 }
-

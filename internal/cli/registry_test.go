@@ -204,4 +204,3 @@ func TestDevWantsSignatures(t *testing.T) {
 		t.Errorf("once it was signed it tells %v", second)
 	}
 }
-

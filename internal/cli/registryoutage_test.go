@@ -12,6 +12,8 @@ import (
 	"sync/atomic"
 	"testing"
 
+	"parley/host/deploy"
+
 	"github.com/google/go-containerregistry/pkg/registry"
 )
 
@@ -133,7 +135,7 @@ func TestServeNeedsSignaturesOnlyIfItRequiresThem(t *testing.T) {
 	}
 	f.wantStart(f.tag)
 	file := filepath.Join(f.dir, "m.wasm")
-	if err := os.Mkdir(signatureFile(file), 0o700); err != nil {
+	if err := os.Mkdir(deploy.SignatureFile(file), 0o700); err != nil {
 		t.Fatal(err)
 	}
 	f.wantStart(file)

@@ -5,6 +5,8 @@ import (
 	"strings"
 	"testing"
 
+	"parley/server"
+
 	"parley/internal/redistest"
 	"parley/internal/tier"
 )
@@ -204,7 +206,7 @@ plugins: [{name: triage, source: `+exampleModule(t, "github-triage")+`, queue: h
 	if m["plugin"] != "triage" || m["max_queue_readers"] != 3.0 || m["readers_started"].(float64) < 1 || m["last_activated_time"] == nil || m["attempts"] != 3.0 {
 		t.Errorf("the monitor is %v", m)
 	}
-	if got := s.must("monitor", "--once", "--hosts").object(t); got["queue"] != "hooks" || got["host"] != hostName() {
+	if got := s.must("monitor", "--once", "--hosts").object(t); got["queue"] != "hooks" || got["host"] != server.ProcessName() {
 		t.Errorf("monitor --hosts printed %v", got)
 	}
 	s.must("send", "hooks", "--body", "x") // it fails each time, and stays

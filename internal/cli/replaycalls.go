@@ -3,6 +3,8 @@ package cli
 import (
 	"fmt"
 
+	"parley/host/deploy"
+
 	"parley/api"
 	"parley/host"
 	"parley/host/config"
@@ -11,7 +13,7 @@ import (
 
 // liveClient returns the client with which a replay calls out as plugin i of the file would.
 func liveClient(c *connection, f *config.File, i int) (*outbound.Client, error) {
-	network, err := networkOf(f, c.addresses)
+	network, err := deploy.Network(f, c.Client.Broker().ServerAddresses)
 	return outbound.NewClient(outbound.Options{Network: network, Unavailable: f.Plugins[i].UnavailableStatuses}), err
 }
 

@@ -8,11 +8,13 @@ import (
 	"strings"
 	"time"
 
+	"parley/host/redact"
+
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
 	"parley/broker"
-	"parley/broker/redisbroker"
+	"parley/client"
 	"parley/host/config"
 	"parley/host/registry"
 )
@@ -28,7 +30,7 @@ type settings struct {
 	redis         string // --redis; "": not given
 	namespace     string // --namespace; "": not given
 	output        string // --output: table or json
-	access        redisbroker.Credentials
+	access        client.Credentials
 	registries    registry.Client
 	allowEviction bool // --allow-eviction
 	wide          bool // --wide
@@ -37,7 +39,7 @@ type settings struct {
 	getenv  func(string) string
 	known   bool            // the flags were read
 	fromEnv map[string]bool // flags that the environment gave
-	secrets secrets         // what was given as a password
+	secrets redact.Redactor // what was given as a password
 }
 
 // json reports whether a program reads what is printed.
@@ -84,7 +86,7 @@ func (s *settings) prepare(cmd *cobra.Command) error {
 		}
 		s.fromEnv[f.Name] = true
 	})
-	s.secrets.learn(s.redis)
+	s.secrets.AddURL(s.redis)
 	if err != nil {
 		return err
 	}
@@ -133,7 +135,7 @@ func (s *settings) connectOptions(f *config.File) (opt connectOptions, err error
 		urlFrom:       s.origin("redis", s.redis, fileRedis),
 		namespaceFrom: s.origin("namespace", s.namespace, fileNamespace),
 	}
-	s.secrets.learn(opt.url)
+	s.secrets.AddURL(opt.url)
 	if opt.access, err = s.accessOf(f, opt.url); err != nil {
 		return opt, err
 	}

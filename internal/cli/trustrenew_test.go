@@ -7,9 +7,6 @@ import (
 	"syscall"
 	"testing"
 
-	"parley/broker"
-	"parley/host/config"
-	"parley/host/signature"
 	"parley/internal/redistest"
 )
 
@@ -68,40 +65,4 @@ func TestHangupReadsTrustedKeys(t *testing.T) {
 	s.hangup("a running plugin is no longer signed by a trusted key")
 	s.wantRuns(third)
 	s.refused(1, []string{"plugin", "rollback", "shop"}, "cannot run there", "not as it is by a trusted key")
-}
-
-// TestKeysAreReadWholly: one file that cannot be read leaves none of the others as all that counts.
-func TestKeysAreReadWholly(t *testing.T) {
-	dir := t.TempDir()
-	keyPair(t, dir, "anna")
-	path := filepath.Join(dir, "f.yaml")
-	f, err := config.Parse(path, []byte("host: {require_signature: on, trusted_keys: [anna.pub, ben.pub]}\n"))
-	if err != nil {
-		t.Fatal(err)
-	}
-	var own trust
-	if err := own.open(f); err == nil || !strings.Contains(err.Error(), "ben.pub") {
-		t.Fatalf("without a file of ben: got %v", err)
-	}
-	keyPair(t, dir, "ben")
-	if err := own.open(f); err != nil {
-		t.Fatal(err)
-	}
-	text, err := os.ReadFile(filepath.Join(dir, "ben.key"))
-	if err != nil {
-		t.Fatal(err)
-	}
-	ben, err := signature.ParseSigner("ben.key", text, "")
-	if err != nil {
-		t.Fatal(err)
-	}
-	module := []byte("\x00asm")
-	made, err := ben.Sign(module)
-	if err != nil {
-		t.Fatal(err)
-	}
-	own.learn(sha256Of(module), []broker.ModuleSignature{{Signature: made}})
-	if err := own.check("p", module); err != nil {
-		t.Errorf("what ben has signed: %v", err)
-	}
 }

@@ -1,5 +1,9 @@
 package cli
 
+import "parley/host/deploy"
+
+var sha256Of = deploy.Digest
+
 // handlerModule is the smallest handler: it exports memory, with so many pages at the start, and a function of that name (13
 // characters, as parley_handle has), which answers 0, a commit. It imports nothing.
 func handlerModule(pages byte, name string) []byte { return answeringModule(pages, name, 0) }

@@ -43,13 +43,12 @@ var timeOfDay = map[string]string{
 	"internal/cli/devbuild.go":                         "how long a build takes, to be shown",
 	"internal/cli/devclock.go":                         "what the embedded server's clock shows, which is the broker's",
 	"internal/cli/events.go":                           "which day a time of day is of, that somebody asks for",
-	"internal/cli/follow.go":                           "backoff between starts of a plugin",
-	"internal/cli/startretry.go":                       "backoff between starts of a plugin",
-	"internal/cli/modulestore.go":                      "since when a file on the disk of this host is unused",
+	"host/deploy/follow.go":                            "backoff between starts of a plugin",
+	"host/deploy/startretry.go":                        "backoff between starts of a plugin",
+	"host/deploy/cache.go":                             "since when a file on the disk of this host is unused",
 	"internal/cli/ndjson.go":                           "the time to live of a line that has only expires_at",
 	"internal/cli/monitor.go":                          "how old what is shown is",
 	"internal/cli/pluginreplay.go":                     "what time it is for a handler",
-	"internal/cli/publish.go":                          "how often monitors are published",
 	"internal/cli/trace.go":                            "how far back somebody looks",
 	"internal/cli/send.go":                             "whether to say that an instant has passed, which the broker decides",
 	"host/attempt.go":                                  "when an attempt began, for its span",
@@ -71,7 +70,7 @@ var timeOfDay = map[string]string{
 }
 
 // clocked are the folders that the rule is about, and those inside of redisbroker.
-var clocked = append([]string{"broker/redisbroker", "broker/cronspec", "broker/filter", "host", "internal/cli", "api", "admin", "client"}, redisPackages()...)
+var clocked = append([]string{"broker/redisbroker", "broker/cronspec", "broker/filter", "host", "host/deploy", "server", "internal/cli", "api", "admin", "client"}, redisPackages()...)
 
 // looksAtTheClock are the places where a file reads this host's clock.
 func looksAtTheClock(f source) (places []string) {

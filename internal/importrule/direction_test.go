@@ -52,12 +52,14 @@ var layers = append([]layer{
 	{"api", uses(), "every front end shares these types, so they link no runtime and no Redis"},
 	{"client", uses([]string{"broker/redisbroker"}), "a producer links neither wazero nor cobra"},
 	{"admin", uses(hostParts(), []string{"broker/redisbroker", "client"}), "use cases know no front end"},
+	{"host/redact", []string{"host/config"}, "it only edits text"},
+	{"server", uses(hostParts(), []string{"admin", "broker/redisbroker", "client", "server/health", "tracing"}), "one start-up wires the parts of a host"},
 	{"server/health", nil, "probes are plain HTTP"},
 	{"internal/english", nil, "it only formats text"},
 	{"internal/buildinfo", []string{"api"}, "it only identifies the build"},
-	{"internal/cli", uses(hostParts(), []string{"admin", "broker/redisbroker", "client", "cmd/runtime", "docs", "host/guest/meter", "sdk", "server/health", "tracing"}), "commands call use cases"},
+	{"internal/cli", uses(hostParts(), []string{"admin", "broker/redisbroker", "client", "cmd/runtime", "docs", "host/guest/meter", "sdk", "server", "tracing"}), "commands call use cases"},
 	{"cmd/parley", []string{"internal/cli"}, "main only starts the command line"},
-	{"cmd/runtime", uses(hostParts(), []string{"broker/redisbroker", "internal/cli", "plugins", "sdk", "server/health", "tracing"}), "the binary wires everything that is no test helper"},
+	{"cmd/runtime", uses(hostParts(), []string{"broker/redisbroker", "client", "internal/cli", "plugins", "sdk", "server", "server/health", "tracing"}), "the binary wires everything that is no test helper"},
 	{"internal", append(brokerParts(), "broker/redisbroker", "host", "host/guest", "host/guest/meter", "sdk", "tracing"), "test helpers know everything below the binary"},
 }, redisLayers()...)
 
@@ -68,7 +70,7 @@ func brokerParts() []string {
 
 // hostParts are package host and the packages that run, describe and distribute plugins.
 func hostParts() []string {
-	return []string{"host", "host/cases", "host/config", "host/deploy", "host/guest", "host/manifest", "host/native", "host/outbound", "host/pluginbuild", "host/push", "host/registry", "host/rollout", "host/signature"}
+	return []string{"host", "host/cases", "host/config", "host/deploy", "host/guest", "host/manifest", "host/native", "host/outbound", "host/pluginbuild", "host/push", "host/redact", "host/registry", "host/rollout", "host/signature"}
 }
 
 // uses returns the given layers and those that everything above the broker may import.

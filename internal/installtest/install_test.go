@@ -47,7 +47,7 @@ func TestInstalledParleyWorksWithoutTheCheckout(t *testing.T) {
 				"GOPROXY=off", // a new plugin must need no download
 				"PARLEY_REDIS=" + redistest.Start(t).URL(),
 			}}
-			if story := user.run(t, "parley demo"); !strings.Contains(story, "checks right") {
+			if story := user.run(t, "parley demo"); !strings.Contains(story, "checks passed") {
 				t.Errorf("parley demo printed:\n%s", story)
 			}
 			user.run(t, "parley docs cli | grep -q sample-config")

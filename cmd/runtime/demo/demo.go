@@ -17,8 +17,11 @@ import (
 
 	"parley/broker"
 	"parley/broker/redisbroker"
+	"parley/client"
 	"parley/host"
+	"parley/host/config"
 	"parley/host/guest"
+	"parley/server"
 	"parley/tracing"
 )
 
@@ -47,10 +50,10 @@ const patience = 30 * time.Second
 // demo is one telling.
 type demo struct {
 	story
-	b      *redisbroker.Broker  // embedded, and closed at the end
-	tel    *tracing.Telemetry   // exports to tree
+	client *client.Client       // closed at the end
+	b      *redisbroker.Broker  // of client
 	tree   *tracing.TreePrinter // shows the trace of act 7
-	host   *host.Host           // runs both plugins
+	server *server.Server       // runs the plugins, and exports spans to tree
 	triage []byte               // the module of github-triage
 	loaded []*guest.Plugin      // to be closed at the end
 	api    *flakyAPI            // what the push plugin calls
@@ -64,24 +67,24 @@ type demo struct {
 // Run tells the story on out. cache is where compiled plugins are kept, "" for
 // nowhere. It returns an error if anything failed or any number was wrong.
 func Run(ctx context.Context, out io.Writer, cache string) error {
-	b, err := redisbroker.OpenEmbedded(ctx, redisbroker.Options{Namespace: namespace})
+	c, err := client.OpenEmbedded(ctx, client.Options{Namespace: namespace})
 	if err != nil {
 		return err
 	}
-	return runOn(ctx, b, out, cache)
+	return runOn(ctx, c, out, cache)
 }
 
 // runOn tells the story on a broker, and closes it.
-func runOn(ctx context.Context, b *redisbroker.Broker, out io.Writer, cache string) error {
+func runOn(ctx context.Context, c *client.Client, out io.Writer, cache string) error {
 	start := time.Now()
-	d := &demo{story: story{w: out}, b: b, tree: &tracing.TreePrinter{}, cache: cache}
+	d := &demo{story: story{w: out}, client: c, b: c.Broker(), tree: &tracing.TreePrinter{}, cache: cache}
 	defer d.close()
 	if err := d.prepare(ctx); err != nil {
 		return err
 	}
 	running, stop := context.WithCancel(ctx)
 	ended := make(chan error, 1)
-	go func() { ended <- d.host.Run(running) }()
+	go func() { ended <- d.server.Run(running) }()
 	err := d.tell(ctx)
 	stop()
 	if e := <-ended; err == nil {
@@ -107,11 +110,7 @@ func (d *demo) tell(ctx context.Context) error {
 
 // prepare builds and loads the plugins and makes the host.
 func (d *demo) prepare(ctx context.Context) (err error) {
-	silent := slog.New(slog.DiscardHandler)
-	if d.tel, err = tracing.Setup(ctx, tracing.Options{Exporter: d.tree, Namespace: namespace, Log: silent}); err != nil {
-		return err
-	}
-	d.say("Parley: an embedded broker (it keeps nothing), two plugins built from Go source, real webhook bodies.")
+	d.say("Parley: an embedded in-memory broker, two plugins built from Go source, and real webhook bodies.")
 	if _, err = d.b.Apply(ctx, entities(), false); err != nil {
 		return err
 	}
@@ -140,8 +139,11 @@ func (d *demo) prepare(ctx context.Context) (err error) {
 		}
 		plugins = append(plugins, host.PluginConfig{Name: p.name, Queue: p.queue, Runner: loaded})
 	}
-	d.host, err = host.New(host.Config{
-		Readers: d.b, Waker: d.b, Maintainer: d.b, Plugins: plugins, Observer: d.tel.Observer(), Log: silent, Drain: 5 * time.Second,
+	drain := config.Duration(5 * time.Second)
+	d.server, err = server.Open(ctx, server.Options{
+		Client: d.client, Runners: plugins, Config: &config.File{Host: config.Host{Cache: d.cache, Drain: &drain}}, NoApply: true,
+		Logger: slog.New(slog.DiscardHandler), Telemetry: tracing.Options{Exporter: d.tree},
+		Getenv: func(string) string { return "" }, // OTEL_ variables must not redirect or sample the demo's spans
 	})
 	return err
 }
@@ -182,12 +184,7 @@ func (d *demo) close() {
 	if d.api != nil {
 		d.note("the mock API did not close", d.api.server.Close())
 	}
-	if d.tel != nil {
-		d.note("telemetry shutdown failed", d.tel.Shutdown(ctx))
-	}
-	if d.b != nil {
-		d.note("failed to close the embedded broker", d.b.Close())
-	}
+	d.note("failed to close the embedded broker", d.client.Close())
 }
 
 // until polls until holds says so. What it waits for leads to a number that is

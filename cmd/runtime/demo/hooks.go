@@ -45,9 +45,9 @@ func (d *demo) webhooks(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	d.head("1. %d webhook bodies, a broken one and one that names its repository %d times were sent to queue hooks.", len(d.bodies), names)
-	d.say("   %4d sorted: handled and sent on to queue triaged, each in one transaction", sorted.Ready)
-	d.say("   %4d dead letters: without a repository, broken, or too dear (below)", dead.DeadLetter)
+	d.head("1. Sent %d webhooks to queue hooks, plus a malformed one and one that repeats a field %d times.", len(d.bodies), names)
+	d.say("   %4d sorted: consumed and forwarded to queue triaged, each in one transaction", sorted.Ready)
+	d.say("   %4d dead letters: no repository, malformed, or out of fuel (see 5)", dead.DeadLetter)
 	d.check("messages on triaged", sorted.Ready, good)
 	d.check("all of triaged", sorted.Total, good)
 	d.check("dead letters of hooks", dead.DeadLetter, len(d.bodies)-good+2)
@@ -79,7 +79,7 @@ func (d *demo) deadLetters(ctx context.Context) error {
 			break
 		}
 	}
-	d.head("5. Dead letters of hooks, by reason and last error (nothing is ever lost, nothing blocks the queue):")
+	d.head("5. The dead-letter queue of hooks, by reason and last error (no message is lost or blocks the queue):")
 	for _, r := range sortedKeys(byReason) {
 		d.say("   %4d %s", byReason[r], r)
 	}
@@ -108,7 +108,7 @@ func (d *demo) resubmit(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	if _, err := d.host.SetRunner(hooks, more); err != nil {
+	if _, err := d.server.Host().SetRunner(hooks, more); err != nil {
 		return err
 	}
 	r, err := d.b.Resubmit(ctx, hooks, d.dear)

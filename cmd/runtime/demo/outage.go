@@ -77,7 +77,7 @@ func (d *demo) outage(ctx context.Context) error {
 	for _, n := range d.api.calls {
 		calls += n
 	}
-	d.head("8. An API answers 503 to %d outgoing webhooks. They are postponed, not failed: %d calls, %d idempotency keys, %d dead letters.",
+	d.head("8. An API answers 503 to %d outgoing webhooks. They are postponed without counting a failure: %d calls, %d idempotency keys, %d dead letters.",
 		webhooks, calls, len(d.api.calls), counts.DeadLetter)
 	d.check("idempotency keys", len(d.api.calls), webhooks)
 	d.check("calls of the API", calls, 2*webhooks)

@@ -7,12 +7,12 @@ import (
 
 // spanTree shows the trace of the withdrawal that was granted.
 func (d *demo) spanTree(ctx context.Context) error {
-	if err := d.tel.Flush(ctx); err != nil {
+	if err := d.server.Telemetry().Flush(ctx); err != nil {
 		return err
 	}
 	traces := d.tree.Traces(d.grantID)
 	d.check("traces of the granted withdrawal", len(traces), 1)
-	d.head("7. Every delivery attempt is an OpenTelemetry span; this is the trace of act 2:")
+	d.head("7. Every delivery attempt is an OpenTelemetry span; this is the trace of step 2:")
 	for _, id := range traces {
 		var b strings.Builder
 		if err := d.tree.Print(&b, id); err != nil {

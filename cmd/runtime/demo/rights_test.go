@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"parley/broker/redisbroker"
+	"parley/client"
 	"parley/internal/compiled"
 	"parley/internal/redistest"
 	"parley/internal/tier"
@@ -21,12 +22,12 @@ func TestTheStoryNeedsTheLeastRights(t *testing.T) {
 		t.Fatal(err)
 	}
 	opt.URL = s.User(t, "app", strings.Fields(rights.Line())[3:]...)
-	b, err := redisbroker.Open(t.Context(), opt)
+	c, err := client.Open(t.Context(), client.Options{URL: opt.URL, Namespace: namespace})
 	if err != nil {
 		t.Fatal(err)
 	}
 	var out bytes.Buffer
-	if err := runOn(t.Context(), b, &out, compiled.Dir()); err != nil {
+	if err := runOn(t.Context(), c, &out, compiled.Dir()); err != nil {
 		t.Errorf("%v\n%s", err, out.String())
 	}
 	if refused := s.Client(t).ACLLog(t.Context(), 10).Val(); len(refused) != 0 {

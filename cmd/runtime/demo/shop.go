@@ -25,8 +25,8 @@ func (d *demo) withdrawal(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	d.head("2. A workstation asked service %s for two gears, on a dialog:", stock)
-	d.say("   the answer is %s", reply.Body)
+	d.head("2. A workstation asked service %s for two gears in a dialog:", stock)
+	d.say("   the reply is %s", reply.Body)
 	d.check("the answer", string(reply.Body), `{"part":"gear-7","granted":true,"left":8}`)
 	return nil
 }
@@ -71,11 +71,11 @@ func (d *demo) poison(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	d.head("3. Before its withdrawal arrived, an order change made part shaft-2 obsolete. The request is valid and can never succeed:")
+	d.head("3. Part shaft-2 became obsolete just before a request for it arrived. The request is valid but can never succeed:")
 	for _, m := range poison {
-		d.say("   rolled back %d times in a row → queue inventory is OFF, %d event; message still there: %s", m.PoisonCount, len(events), m.Body)
+		d.say("   rolled back %d times in a row → queue inventory is OFF, %d event; the poison message is kept: %s", m.PoisonCount, len(events), m.Body)
 	}
-	d.say("   %d new request waits in the transmission queue of its sender", waiting.Transmission)
+	d.say("   %d new request waits in its sender's transmission queue (outbox)", waiting.Transmission)
 	d.check("events", strings.Join(events, ","), "queue_disabled")
 	d.check("messages left on the queue", len(poison), 1)
 	d.check("requests in transmission", waiting.Transmission, 1)
@@ -111,7 +111,7 @@ func (d *demo) clean(ctx context.Context) error {
 		}
 		if m.Type != broker.TypeError {
 			reply = string(m.Body)
-			d.say("   the request that had waited is handled: %s", reply)
+			d.say("   the waiting request was delivered and handled: %s", reply)
 			continue
 		}
 		c, text, err := sbxml.Parse(m.Body)
@@ -142,7 +142,7 @@ func (d *demo) begin(ctx context.Context) (broker.Endpoint, error) {
 // sendOn sends on a dialog, traced, and returns the message id.
 func (d *demo) sendOn(ctx context.Context, e broker.Endpoint, body string) (string, error) {
 	m := broker.Outgoing{Body: []byte(body)}
-	p := d.tel.Produce(stock, &m)
+	p := d.server.Telemetry().Produce(stock, &m)
 	r, err := d.b.SendOn(ctx, e.Handle, m)
 	p.End(r, err)
 	return r.MessageID, err

@@ -47,11 +47,11 @@ func (s *story) check(what string, got, want any) {
 // conclude tells whether all of it was right.
 func (s *story) conclude(took time.Duration) error {
 	if s.err != nil {
-		return fmt.Errorf("the story could not be written: %w", s.err)
+		return fmt.Errorf("cannot write the demo's output: %w", s.err)
 	}
 	if len(s.wrong) > 0 {
 		return fmt.Errorf("%d of %d checks failed: %s", len(s.wrong), s.checked, strings.Join(s.wrong, "; "))
 	}
-	s.head("All %d checks right, in %.1f s.", s.checked, took.Seconds())
+	s.head("All %d checks passed in %.1f s.", s.checked, took.Seconds())
 	return s.err
 }

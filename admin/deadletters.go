@@ -34,11 +34,54 @@ func (a *Admin) EachDeadLetter(ctx context.Context, req api.DeadLettersRequest, 
 		return api.Skipped{}, err
 	}
 	walk := broker.DeadLetterWalk{From: req.From, Most: req.Max, Wanted: matcher.Func(), Bodies: true}
+	if matcher.NeedsBodies() {
+		walk.Most = 0 // the broker cannot count the matches
+	}
+	left := req.Max
 	err = a.broker.WalkDead(ctx, req.Path, walk, func(m *broker.Message) bool {
+		if !matcher.MatchBody(m) {
+			return true
+		}
 		kept := *m // the result may outlive this callback
-		return yield(api.NewMessage(&kept))
+		left--
+		return yield(api.NewMessage(&kept)) && left != 0
 	})
 	return matcher.Skipped, err
+}
+
+// ScanDeadLetters calls visit with every dead letter that the filter selects. Bodies are read only to search them, and m is valid only during
+// the call. req.Progress counts all dead letters, selected or not.
+func (a *Admin) ScanDeadLetters(ctx context.Context, req api.DeadLetterGroupsRequest, visit func(m *broker.Message)) (api.Skipped, error) {
+	matcher, err := req.Filter.Compile()
+	if err != nil {
+		return api.Skipped{}, err
+	}
+	wanted := func(m *broker.Message) bool {
+		req.Progress.Add(1)
+		return matcher.Match(m)
+	}
+	err = a.broker.WalkDead(ctx, req.Path, broker.DeadLetterWalk{Wanted: wanted, Bodies: matcher.NeedsBodies()}, func(m *broker.Message) bool {
+		if matcher.MatchBody(m) {
+			visit(m)
+		}
+		return true
+	})
+	return matcher.Skipped, err
+}
+
+// selector returns the predicate for a bulk operation, which sees only headers. A search of bodies is therefore done first.
+func (a *Admin) selector(ctx context.Context, path string, matcher *api.Matcher) (func(*broker.Message) bool, error) {
+	if !matcher.NeedsBodies() {
+		return matcher.Func(), nil
+	}
+	found := map[int64]bool{}
+	err := a.broker.WalkDead(ctx, path, broker.DeadLetterWalk{Wanted: matcher.Func(), Bodies: true}, func(m *broker.Message) bool {
+		if matcher.MatchBody(m) {
+			found[m.SequenceNumber] = true
+		}
+		return true
+	})
+	return func(m *broker.Message) bool { return found[m.SequenceNumber] }, err
 }
 
 // DeadLetter returns one dead letter of a queue.
@@ -70,27 +113,21 @@ func (a *Admin) DeadLetterState(ctx context.Context, m *broker.Message) (broker.
 
 // DeadLetterGroups counts dead letters by cause. It reads the header of every dead letter.
 func (a *Admin) DeadLetterGroups(ctx context.Context, req api.DeadLetterGroupsRequest) (api.DeadLetterGroups, error) {
-	matcher, err := req.Filter.Compile()
-	if err != nil {
-		return api.DeadLetterGroups{}, err
-	}
 	byID := map[string]*broker.DeadLetterGroup{}
-	err = a.broker.WalkDead(ctx, req.Path, broker.DeadLetterWalk{Wanted: matcher.Func()}, func(m *broker.Message) bool {
-		req.Progress.Add(1)
+	skipped, err := a.ScanDeadLetters(ctx, req, func(m *broker.Message) {
 		g := broker.GroupOf(m)
 		if known := byID[g.ID]; known != nil {
 			known.Add(g)
-			return true
+			return
 		}
 		// Cloning keeps a group from pinning the whole batch in memory.
 		g.Reason, g.Digest, g.Type = strings.Clone(g.Reason), strings.Clone(g.Digest), strings.Clone(g.Type)
 		byID[g.ID] = &g
-		return true
 	})
 	if err != nil {
 		return api.DeadLetterGroups{}, err
 	}
-	result := api.DeadLetterGroups{Groups: []api.DeadLetterGroup{}, Skipped: matcher.Skipped}
+	result := api.DeadLetterGroups{Groups: []api.DeadLetterGroup{}, Skipped: skipped}
 	for _, g := range slices.SortedFunc(maps.Values(byID), mostFrequentFirst) {
 		result.Groups = append(result.Groups, api.DeadLetterGroup{
 			Group: g.ID, Count: g.Count, Reason: g.Reason, Pattern: g.Error, MessageType: g.Type, Digest: g.Digest,

@@ -21,7 +21,11 @@ func (a *Admin) PlanPurge(ctx context.Context, req api.PurgeRequest) (api.PurgeP
 		return plan, err
 	}
 	plan.Messages = 0
-	err = a.broker.WalkDead(ctx, req.Path, broker.DeadLetterWalk{Last: plan.Last, Wanted: matcher.Func()}, func(*broker.Message) bool {
+	wanted, err := a.selector(ctx, req.Path, matcher)
+	if err != nil {
+		return plan, err
+	}
+	err = a.broker.WalkDead(ctx, req.Path, broker.DeadLetterWalk{Last: plan.Last, Wanted: wanted}, func(*broker.Message) bool {
 		plan.Messages++
 		return true
 	})
@@ -36,13 +40,17 @@ func (a *Admin) Purge(ctx context.Context, plan api.PurgePlan) (api.Purged, erro
 	if err != nil {
 		return result, err
 	}
+	wanted, err := a.selector(ctx, plan.Path, matcher)
+	if err != nil {
+		return result, err
+	}
 	noun := "message"
 	switch {
 	case plan.Filter.IsZero():
 		result.Purged, err = a.broker.PurgePlanned(ctx, broker.PurgePlan{Path: plan.Path, Messages: plan.Messages, Last: plan.Last})
 	case plan.Messages > 0:
 		noun = "dead letter"
-		result.Purged, err = a.broker.Discard(ctx, plan.Path, broker.DeadLetterWalk{Last: plan.Last, Wanted: matcher.Func()}, plan.Messages)
+		result.Purged, err = a.broker.Discard(ctx, plan.Path, broker.DeadLetterWalk{Last: plan.Last, Wanted: wanted}, plan.Messages)
 	}
 	if err != nil {
 		err = fmt.Errorf("%d of %s were deleted: %w", result.Purged, english.Plural(plan.Messages, noun), err)

@@ -30,12 +30,19 @@ func (a *Admin) PlanResubmit(ctx context.Context, path string, f api.DeadLetterF
 	if err != nil || f.IsZero() {
 		return newResubmitJob(job), err
 	}
+	wanted, err := a.selector(ctx, path, matcher)
+	if err != nil {
+		return api.ResubmitJob{}, err
+	}
 	choice, err := json.Marshal(f)
 	if err != nil {
 		return api.ResubmitJob{}, broker.ErrInvalid.With("the filter cannot be stored: %v", err)
 	}
 	job.Letters, job.Choice = 0, string(choice)
-	err = a.broker.WalkDead(ctx, path, broker.DeadLetterWalk{Last: job.Last, Wanted: matcher.Func()}, func(m *broker.Message) bool {
+	if f.Extended() {
+		job.Choice = extendedFilterMark + job.Choice
+	}
+	err = a.broker.WalkDead(ctx, path, broker.DeadLetterWalk{Last: job.Last, Wanted: wanted}, func(m *broker.Message) bool {
 		if m.Dead == nil || m.Dead.Reason != broker.ReasonEdited {
 			job.Letters++
 		}
@@ -54,8 +61,12 @@ func (a *Admin) RunResubmit(ctx context.Context, job *api.ResubmitJob, opt api.R
 	if err != nil {
 		return api.ResubmitSummary{}, err
 	}
+	wanted, err := a.selector(ctx, job.Stored.Path, matcher)
+	if err != nil {
+		return api.ResubmitSummary{}, err
+	}
 	stored := job.Stored
-	err = a.broker.ResubmitMany(ctx, &stored, broker.ResubmitOptions{Wanted: matcher.Func(), Rate: opt.Rate}, func(seq int64, r broker.Receipt, err error) {
+	err = a.broker.ResubmitMany(ctx, &stored, broker.ResubmitOptions{Wanted: wanted, Rate: opt.Rate}, func(seq int64, r broker.Receipt, err error) {
 		if opt.Each != nil {
 			opt.Each(api.NewResubmitted(seq, r, err))
 		}
@@ -82,13 +93,16 @@ func newResubmitJob(job broker.ResubmitJob) api.ResubmitJob {
 	}
 }
 
+// extendedFilterMark makes a stored filter invalid JSON, so that release eba9ce2 refuses to resume its job instead of ignoring some fields.
+const extendedFilterMark = "v2 "
+
 // storedFilter decodes a job's filter. It rejects unknown fields, because ignoring one would resubmit too much.
 func storedFilter(choice string) (api.DeadLetterFilter, error) {
 	var f api.DeadLetterFilter
 	if choice == "" {
 		return f, nil
 	}
-	decoder := json.NewDecoder(strings.NewReader(choice))
+	decoder := json.NewDecoder(strings.NewReader(strings.TrimPrefix(choice, extendedFilterMark)))
 	decoder.DisallowUnknownFields()
 	if err := decoder.Decode(&f); err != nil {
 		return api.DeadLetterFilter{}, broker.ErrJobElsewhere.With("the resubmit was started by another version or program, with a filter that this one cannot read: start a new one")

@@ -1,8 +1,12 @@
 package api
 
 import (
+	"bytes"
+	"cmp"
 	"fmt"
 	"regexp"
+	"slices"
+	"strings"
 	"time"
 
 	"parley/broker"
@@ -75,18 +79,36 @@ func (s *Matcher) Func() func(*broker.Message) bool {
 
 // DeadLetterFilter selects dead letters. The zero value selects all.
 //
-// A resubmit job stores its filter as JSON, and release eba9ce2 ignores fields that it does not know. A new field therefore needs a
-// stored form that the release rejects.
+// A resubmit job stores its filter as JSON, and release eba9ce2 ignores fields that it does not know. Add a new field to Extended, which selects
+// a stored form that the release rejects.
 type DeadLetterFilter struct {
 	Condition
 	Group string    `json:"group,omitempty"` // the id of a DeadLetterGroup
 	Since time.Time `json:"since,omitzero"`  // dead-lettered at or after this time
 	Until time.Time `json:"until,omitzero"`  // dead-lettered before this time
+
+	// These equal the fields of a DeadLetterGroup. NoValue selects an empty one.
+	Reason string `json:"reason,omitempty"`
+	Type   string `json:"message_type,omitempty"`
+	SHA256 string `json:"sha256,omitempty"`
+	Error  string `json:"error_pattern,omitempty"`
+
+	// Text must occur, ignoring case, in an id, the type, the reason, an error or a property; with InBodies, the body counts too.
+	Text     string `json:"text,omitempty"`
+	InBodies bool   `json:"in_bodies,omitempty"`
+}
+
+// NoValue stands for an empty field in a DeadLetterFilter, where "" means any value.
+const NoValue = "-"
+
+// Extended reports whether f uses a field that release eba9ce2 does not know.
+func (f DeadLetterFilter) Extended() bool {
+	return cmp.Or(f.Reason, f.Type, f.SHA256, f.Error, f.Text) != ""
 }
 
 // IsZero reports whether f selects every dead letter.
 func (f DeadLetterFilter) IsZero() bool {
-	return f.Where == "" && len(f.Params) == 0 && f.Group == "" && f.Since.IsZero() && f.Until.IsZero()
+	return f.Where == "" && len(f.Params) == 0 && f.Group == "" && f.Since.IsZero() && f.Until.IsZero() && !f.Extended()
 }
 
 var groupID = regexp.MustCompile(`^[0-9a-f]{10}$`)
@@ -104,6 +126,7 @@ func (f DeadLetterFilter) Compile() (*Matcher, error) {
 	}
 	matcher, err := f.Condition.Compile()
 	if err == nil && !f.IsZero() {
+		f.Text = strings.ToLower(f.Text)
 		matcher.dead = &f
 	}
 	return matcher, err
@@ -113,5 +136,37 @@ func (f *DeadLetterFilter) matchDeath(m *broker.Message) bool {
 	if d := m.Dead; d == nil || d.At.Before(f.Since) || !f.Until.IsZero() && !d.At.Before(f.Until) {
 		return false
 	}
-	return f.Group == "" || broker.GroupOf(m).ID == f.Group
+	if f.Text != "" && !f.InBodies && !f.inHeader(m) {
+		return false
+	}
+	is := func(wanted, value string) bool { return wanted == "" || wanted == cmp.Or(value, NoValue) }
+	if !is(f.Reason, m.Dead.Reason) || !is(f.Type, m.Type) {
+		return false
+	}
+	if cmp.Or(f.Group, f.SHA256, f.Error) == "" {
+		return true
+	}
+	g := broker.GroupOf(m)
+	return is(f.Group, g.ID) && is(f.SHA256, g.Digest) && is(f.Error, g.Error)
+}
+
+// inHeader reports whether f.Text, which is in lower case, occurs in m outside its body.
+func (f *DeadLetterFilter) inHeader(m *broker.Message) bool {
+	has := func(text string) bool { return strings.Contains(strings.ToLower(text), f.Text) }
+	for _, value := range m.Properties {
+		if has(value) {
+			return true
+		}
+	}
+	return slices.ContainsFunc([]string{
+		m.MessageID, m.SessionID, m.Conversation, m.CorrelationID, m.Subject, m.Type, m.Dead.Reason, m.Dead.Description, m.Dead.LastError,
+	}, has)
+}
+
+// NeedsBodies reports whether a message that passes Match must also pass MatchBody.
+func (s *Matcher) NeedsBodies() bool { return s.dead != nil && s.dead.Text != "" && s.dead.InBodies }
+
+// MatchBody completes Match, for a message that was read with its body.
+func (s *Matcher) MatchBody(m *broker.Message) bool {
+	return !s.NeedsBodies() || s.dead.inHeader(m) || bytes.Contains(bytes.ToLower(m.Body), []byte(s.dead.Text))
 }

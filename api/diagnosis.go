@@ -1,6 +1,10 @@
 package api
 
-import "parley/broker"
+import (
+	"strings"
+
+	"parley/broker"
+)
 
 // ACL is the Redis ACL rule that Parley needs.
 type ACL struct {
@@ -48,4 +52,31 @@ func NewAuditSummary(r broker.AuditReport) AuditSummary {
 // NewAuditDifference converts d. outcome is "wrong" or "repaired".
 func NewAuditDifference(d broker.Difference, outcome string) AuditDifference {
 	return AuditDifference{d.Queue, d.Rule, d.Want, d.Got, outcome}
+}
+
+// Levels of a Finding.
+const (
+	LevelOK      = "ok"
+	LevelWarning = "warning"
+	LevelError   = "error"
+)
+
+// Diagnosis is the result of checking a Redis server.
+type Diagnosis struct {
+	URL      string    `json:"url"` // without credentials
+	Findings []Finding `json:"findings"`
+}
+
+// Err returns an error that lists the findings of LevelError, or nil if there are none.
+func (d Diagnosis) Err() error {
+	var problems []string
+	for _, f := range d.Findings {
+		if f.Level == LevelError {
+			problems = append(problems, f.Check+" is "+f.Value+": "+f.Advice)
+		}
+	}
+	if len(problems) == 0 {
+		return nil
+	}
+	return broker.ErrInvalid.With("%s is not usable: %s", d.URL, strings.Join(problems, "; "))
 }

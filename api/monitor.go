@@ -14,6 +14,8 @@ type QueueMonitor struct {
 	PerSecond *float64 `json:"total_change_per_second"` // null at the first look
 
 	Activation *Activation `json:"activation"` // null: no host activates a plugin on it
+
+	Info *broker.QueueInfo `json:"-"` // nil for a dead-letter queue
 }
 
 // Activation is the activation of one queue on all hosts.

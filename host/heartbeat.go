@@ -57,6 +57,9 @@ func (b *heartbeat) start(ctx context.Context) (stop func()) {
 	ctx, cancel := context.WithCancel(context.WithoutCancel(ctx))
 	var loop sync.WaitGroup
 	loop.Go(func() { b.run(ctx) })
+	if history, ok := cfg.Hosts.(broker.History); ok {
+		loop.Go(func() { b.h.recordHistory(ctx, history) })
+	}
 	return func() {
 		cancel()
 		loop.Wait()

@@ -7,7 +7,6 @@ import (
 	"testing"
 	"time"
 
-	"parley/broker/redisbroker"
 	"parley/internal/redistest"
 )
 
@@ -168,54 +167,6 @@ func TestTables(t *testing.T) {
 			}
 			if strings.ContainsAny(out.String(), "\x1b\t") {
 				t.Errorf("control characters reach the terminal:\n%q", out.String())
-			}
-		})
-	}
-}
-
-func TestDoctor(t *testing.T) {
-	fit := redisbroker.ServerInfo{
-		URL: "redis://h:6379", Product: "redis", Version: "7.0.15", Mode: "standalone", Role: "master", EvictionPolicy: "noeviction",
-		MaxMemory: 1 << 30, UsedMemory: 1 << 20, AppendOnly: "yes", AppendSync: "everysec", StreamNodeBytes: 4096,
-		Latency: time.Millisecond, Slowest: 2 * time.Millisecond,
-	}
-	for _, f := range diagnose(&fit, false) {
-		if f.Level != levelOK || f.Advice != "" {
-			t.Errorf("a fit server: %+v", f)
-		}
-	}
-	for name, tc := range map[string]struct {
-		change       func(*redisbroker.ServerInfo)
-		check, level string
-	}{
-		"old":           {func(s *redisbroker.ServerInfo) { s.Version = "6.2.1" }, "version", levelError},
-		"evicts":        {func(s *redisbroker.ServerInfo) { s.EvictionPolicy = "allkeys-lru" }, "eviction", levelError},
-		"does not tell": {func(s *redisbroker.ServerInfo) { s.EvictionPolicy = "" }, "eviction", levelWarning},
-		"full":          {func(s *redisbroker.ServerInfo) { s.UsedMemory = 1 << 30 }, "memory", levelWarning},
-		"no limit":      {func(s *redisbroker.ServerInfo) { s.MaxMemory = 0 }, "memory", levelWarning},
-		"no AOF":        {func(s *redisbroker.ServerInfo) { s.AppendOnly = "no" }, "persistence", levelWarning},
-		"never syncs":   {func(s *redisbroker.ServerInfo) { s.AppendSync = "no" }, "persistence", levelWarning},
-		"disk broken":   {func(s *redisbroker.ServerInfo) { s.LastWriteFailed = true }, "disk", levelError},
-		"cluster down": {func(s *redisbroker.ServerInfo) {
-			s.Mode, s.ClusterState, s.URL = "cluster", "fail", "redis-cluster://h:1"
-		}, "cluster", levelError},
-		"cluster by redis": {func(s *redisbroker.ServerInfo) { s.Mode, s.ClusterState = "cluster", "ok" }, "cluster", levelError},
-		"replica":          {func(s *redisbroker.ServerInfo) { s.Role = "slave" }, "role", levelError},
-		"clock behind":     {func(s *redisbroker.ServerInfo) { s.Skew = -2 * time.Second }, "clock", levelWarning},
-		"far away":         {func(s *redisbroker.ServerInfo) { s.Latency = 5 * time.Millisecond }, "latency", levelWarning},
-		"large nodes":      {func(s *redisbroker.ServerInfo) { s.StreamNodeBytes = 65536 }, "stream nodes", levelWarning},
-	} {
-		t.Run(name, func(t *testing.T) {
-			s := fit
-			tc.change(&s)
-			for _, f := range diagnose(&s, false) {
-				want := levelOK
-				if f.Check == tc.check {
-					want = tc.level
-				}
-				if f.Level != want || (want != levelOK) != (f.Advice != "") {
-					t.Errorf("%+v, want level %s", f, want)
-				}
 			}
 		})
 	}

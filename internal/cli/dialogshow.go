@@ -58,7 +58,7 @@ func sidePairs(title string, s *broker.DialogSide) []any {
 		"  handle", s.Handle, "  group", s.Group, "  state", string(s.State) + " " + s.State.Description(), "  priority", s.Priority,
 	}
 	if len(s.ParkedBy) > 0 {
-		pairs = append(pairs, "  parked", "until "+english.Plural(len(s.ParkedBy), "dead letter")+" "+numbers(s.ParkedBy)+" of queue "+s.Queue+" is dealt with, or the conversation ends")
+		pairs = append(pairs, "  parked", "until "+english.Plural(len(s.ParkedBy), "dead letter")+" "+english.Numbers(s.ParkedBy)+" of queue "+s.Queue+" is dealt with, or the conversation ends")
 	}
 	if !s.ClosedAt.IsZero() {
 		pairs = append(pairs, "  closed", s.ClosedAt)

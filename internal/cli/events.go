@@ -1,13 +1,13 @@
 package cli
 
 import (
-	"maps"
 	"slices"
 	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
 
+	"parley/admin"
 	"parley/api"
 	"parley/broker"
 	"parley/broker/near"
@@ -36,8 +36,7 @@ comma-separated.`,
 				}
 			}
 			for _, t := range q.Types {
-				if eventTexts[t] == nil {
-					types := slices.Sorted(maps.Keys(eventTexts))
+				if types := admin.EventTypes(); !slices.Contains(types, t) {
 					return usage("unknown event type %q; %s", t, near.Hint(t, types, "use one of "+strings.Join(types, ", ")))
 				}
 			}
@@ -50,7 +49,7 @@ comma-separated.`,
 			var last string
 			err := c.Admin.Events(cmd.Context(), q, func(e api.Event) bool {
 				last = e.ID
-				p.row(e, e.Time, e.Type, e.Queue, eventText(&e.Event))
+				p.row(e, e.Time, e.Type, e.Queue, admin.EventText(&e.Event))
 				return p.err == nil
 			})
 			if err != nil {

@@ -108,7 +108,10 @@ func examplesOfActions(at time.Time) []any {
 		api.DefinitionRemoved{Kind: "schedule", Name: "nightly", Status: "deleted"},
 		api.Purged{Queue: "inventory", Path: "inventory/$DeadLetterQueue", Purged: 3},
 		api.MessageRemoved{Path: "inventory", SequenceNumber: 7, Outcome: "dead_lettered"},
-		traceJSON{1, "attempt", api.Time(at), "inventory", "id-7", 7, 2, "rolled_back", "ready", "Trap: unreachable", "p", "4bf92f3577b34da6a3ce929d0e0e4736", "parley message show inventory 7", ""},
+		api.TraceStep{
+			Depth: 1, Step: "attempt", Time: api.Time(at), Queue: "inventory", ID: "id-7", Number: 7, Delivery: 2, Outcome: "rolled_back", Status: "ready",
+			Text: "Trap: unreachable", Plugin: "p", TraceID: "4bf92f3577b34da6a3ce929d0e0e4736", Command: "parley message show inventory 7",
+		},
 		api.Session{Session: "customer-7", Ready: 1, Locked: 2, Retrying: 3, Deferred: 4, Oldest: api.Time(at), StateKeys: 5},
 		api.SessionState{Key: "step", Value: new(string), ValueBase64: nil},
 		api.SessionStateChanged{Queue: "inventory", Session: "customer-7", Outcome: "set"},
@@ -124,13 +127,13 @@ func examplesOfHosts(at time.Time) []any {
 	rate := -1.5
 	return []any{
 		api.Finding{Check: "eviction", Level: "ok", Value: "noeviction", Advice: ""},
-		api.QueueMonitor{Time: api.Time(at), Name: "inventory", Status: "active", Readers: 4, Counts: api.Counts{Ready: 1}, PerSecond: &rate, Activation: newActivationJSON([]hostMonitor{
-			{"one:1", broker.MonitorReport{Queue: "inventory", Plugin: "p", State: "NOTIFIED", MaxReaders: 4, Readers: 1, LastActivated: at}},
-			{"two:2", broker.MonitorReport{
+		api.QueueMonitor{Time: api.Time(at), Name: "inventory", Status: "active", Readers: 4, Counts: api.Counts{Ready: 1}, PerSecond: &rate, Activation: api.NewActivation([]api.HostMonitor{
+			api.NewHostMonitor("one:1", &broker.MonitorReport{Queue: "inventory", Plugin: "p", State: "NOTIFIED", MaxReaders: 4, Readers: 1, LastActivated: at}),
+			api.NewHostMonitor("two:2", &broker.MonitorReport{
 				Queue: "inventory", Plugin: "p", State: "RECEIVES_OCCURRING", Off: true, Paused: true, MaxReaders: 4, Readers: 2, Slots: 3, Running: 3,
 				Waiting: 9, ReadersStarted: 5, ReadersStopped: 3, LimitReached: 1, Errors: 2, LeaseLosses: 1, Units: 10, Committed: 4, RolledBack: 3,
 				DeadLettered: 2, Lost: 1, LastError: "x", LastActivated: at, LastEmpty: at, Digest: "00", Refused: "01", Refusal: "it does not start",
-			}},
+			}),
 		})},
 		newPluginJSON{"orders", "go", "orders", []string{"README.md"}},
 		sdkJSON{"orders", "c", []string{"parley.h"}},

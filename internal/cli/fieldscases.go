@@ -1,9 +1,6 @@
 package cli
 
-import (
-	"parley/api"
-	"parley/host/cases"
-)
+import "parley/host/cases"
 
 // caseJSON is one line of plugin test.
 type caseJSON struct {
@@ -41,20 +38,4 @@ func newCaseJSON(f *cases.File, r *cases.Result) caseJSON {
 		}
 	}
 	return j
-}
-
-// newReplayJSON is what a version made of a dead letter.
-func newReplayJSON(w *cases.Want, digest string) (api.Replay, error) {
-	j := api.Replay{
-		Digest: digest, Outcome: w.Outcome, LastError: w.LastError, Reason: w.Reason, Description: w.Description,
-		Staged: []any{}, State: w.Values(), Logs: w.Logs,
-	}
-	for i := range w.Effects {
-		e, err := cases.Plain(&w.Effects[i])
-		if err != nil {
-			return j, err
-		}
-		j.Staged = append(j.Staged, e)
-	}
-	return j, nil
 }

@@ -8,6 +8,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"parley/api"
+	"parley/broker"
 )
 
 // monitor makes one pass with --once, and else one each interval.
@@ -81,41 +82,41 @@ func (m *monitor) run(interval time.Duration) error {
 // pass shows every queue once.
 func (m *monitor) pass(now time.Time) error {
 	ctx := m.cmd.Context()
-	reports, err := m.client.hosts.ListHosts(ctx)
-	if err != nil {
-		return err
-	}
 	if m.hosts {
+		hosts, err := m.client.Admin.Hosts(ctx)
+		if err != nil {
+			return err
+		}
 		m.top(now)
 		m.at = now
-		return m.perHost(now, reports)
+		return m.perHost(now, hosts)
 	}
-	queues, failed := m.client.Admin.Queues(ctx)
-	if failed != nil && len(queues) == 0 {
+	samples, failed := m.client.Admin.Monitor(ctx)
+	if failed != nil && len(samples) == 0 {
 		return failed
 	}
 	m.top(now)
-	active := byQueue(reports)
-	infos := withHandledDead(queues, active)
 	p := m.out.rows(m.cmd, "QUEUE", "STATUS", "ACTIVATION", "RUNNING", "READERS", "READY", "LOCKED", "RETRYING", "SCHEDULED", "DEAD", "TRANSMISSION", "TOTAL", "PER SECOND")
-	next := make(map[string]int64, len(infos))
-	for i := range infos {
-		q, n := &infos[i], infos[i].Counts
-		next[q.Name] = n.Total
-		rate := m.rate(q.Name, n.Total, now)
-		j := api.QueueMonitor{Time: api.Time(now), Name: q.Name, Status: string(q.Status), Readers: q.Readers, Counts: api.Counts(n), PerSecond: rate, Activation: newActivationJSON(active[q.Name])}
+	next := make(map[string]int64, len(samples))
+	var infos []broker.QueueInfo
+	for _, q := range samples {
+		n := q.Counts
+		q.Time, q.PerSecond, next[q.Name] = api.Time(now), m.rate(q.Name, n.Total, now), n.Total
 		change := "-"
-		if rate != nil {
-			change = fmt.Sprintf("%+.1f", *rate)
+		if q.PerSecond != nil {
+			change = fmt.Sprintf("%+.1f", *q.PerSecond)
 		}
 		state, running := any(nil), any(nil)
-		if j.Activation != nil {
-			state, running = j.Activation.StateText(), j.Activation.Running
+		if q.Activation != nil {
+			state, running = q.Activation.StateText(), q.Activation.Running
 		}
-		p.row(j, q.Name, string(q.Status), state, running, q.Readers, n.Ready, n.Locked, n.Retrying, n.Scheduled, n.DeadLetter, n.Transmission, n.Total, change)
+		p.row(q, q.Name, q.Status, state, running, q.Readers, n.Ready, n.Locked, n.Retrying, n.Scheduled, n.DeadLetter, n.Transmission, n.Total, change)
+		if q.Info != nil {
+			infos = append(infos, *q.Info)
+		}
 	}
 	m.last, m.at = next, now
-	err = p.end("no queues in namespace " + m.client.opt.namespace)
+	err := p.end("no queues in namespace " + m.client.opt.namespace)
 	if err == nil && !p.json {
 		err = writeDisabled(m.cmd, infos)
 	}

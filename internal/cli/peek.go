@@ -6,7 +6,6 @@ import (
 	"github.com/spf13/cobra"
 
 	"parley/api"
-	"parley/broker"
 )
 
 // peek goes through pages until it has shown enough, which may be all of the queue.
@@ -35,30 +34,4 @@ func (g messageCommands) peek() *cobra.Command {
 	cmd.Flags().StringVar(&handle, "handle", "", "only messages of this conversation")
 	where.flag(cmd)
 	return cmd
-}
-
-// pageSize is how many messages one call asks for.
-const pageSize = 100
-
-// pages walks a list in ascending sequence numbers, a page a call, until each had most of those that are wanted or there are no more.
-func pages(from int64, most int, wanted func(*broker.Message) bool, page func(from int64, n int) ([]broker.Message, error), each func(*broker.Message)) error {
-	for n := min(most, pageSize); ; n = pageSize { // after the first page, a filter may have many more to pass over
-		msgs, err := page(from, n)
-		if err != nil {
-			return err
-		}
-		for i := range msgs {
-			if !wanted(&msgs[i]) {
-				continue
-			}
-			each(&msgs[i])
-			if most--; most == 0 {
-				return nil
-			}
-		}
-		if len(msgs) < n {
-			return nil
-		}
-		from = msgs[len(msgs)-1].SequenceNumber + 1
-	}
 }

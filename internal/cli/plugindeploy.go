@@ -4,23 +4,19 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"fmt"
+	"maps"
 	"os"
+	"slices"
+	"strings"
 	"time"
-
-	"parley/host/deploy"
 
 	"github.com/spf13/cobra"
 
 	"parley/api"
 	"parley/broker"
-	"parley/broker/near"
-	"parley/host/guest"
+	"parley/host/deploy"
+	"parley/internal/english"
 )
-
-// deployPatience is how long a command waits for hosts to switch, unless it is
-// told otherwise.
-const deployPatience = 30 * time.Second
 
 const deployHelp = `Deploy a new version of a plugin to all hosts, from a module, a registry, or a folder that is built first.
 
@@ -50,7 +46,7 @@ type deployFlags struct {
 
 // deploy stores a module that was checked, and has all hosts run it.
 func (g pluginCommands) deploy() *cobra.Command {
-	f := deployFlags{wait: deployPatience}
+	f := deployFlags{wait: api.DefaultRolloutWait}
 	cmd := &cobra.Command{
 		Use:     "deploy PLUGIN --file FILE.wasm | --dir DIR | --from oci://HOST/REPOSITORY:TAG [--allow] [--canary 10% | --shadow]",
 		Short:   "Deploy a new version of a plugin to all hosts",
@@ -73,40 +69,18 @@ func (g pluginCommands) deploy() *cobra.Command {
 
 func (g pluginCommands) runDeploy(cmd *cobra.Command, c *connection, f *deployFlags, name string) error {
 	ctx := cmd.Context()
-	served, err := servedOrDeployed(ctx, c, name)
-	if err != nil {
+	if err := c.Admin.CheckPluginName(ctx, name); err != nil {
 		return err
 	}
 	code, err := f.from.module(ctx, g.out)
 	if err != nil {
 		return err
 	}
-	info, refused := guest.Inspect(code, guest.Limits{Memory: served.memory(name)})
-	if refused != nil {
-		return nameFile(f.from.name(), refused)
+	req := api.DeployRequest{
+		Plugin: name, Module: code, Source: f.from.name(), Signatures: f.from.signatures,
+		Allow: f.allow, Canary: f.trial.share, Shadow: f.trial.shadow, Wait: f.wait,
 	}
-	may, err := f.may(ctx, c, served, name, code)
-	if err != nil {
-		return err
-	}
-	v := broker.DeployedVersion{Digest: info.Digest, Bytes: info.Size, From: f.from.name(), Signatures: f.from.signatures}
-	if err := addSignatures(ctx, c, name, &v); err != nil {
-		return err
-	}
-	if f.trial.tries() {
-		return g.try(cmd, c, served, f, name, v, code, may)
-	}
-	was, err := deployVersion(ctx, c, served, name, v, code)
-	if err != nil {
-		return err
-	}
-	status := "deployed"
-	if was == v.Digest {
-		status = "unchanged"
-	} else {
-		defer g.warnOfAnotherName(ctx, c, name, code)
-	}
-	return g.printDeployed(cmd, c, api.Deployed{Plugin: name, SHA256: v.Digest, Before: was, Status: status, Added: may.added, Dropped: may.dropped, Module: v.From}, f.wait)
+	return runRollout(g, cmd, name, c.Admin.DeployPlugin, req)
 }
 
 // moduleFlags say which module is meant.
@@ -162,101 +136,66 @@ func (m *moduleFlags) module(ctx context.Context, out *console) ([]byte, error) 
 	return read.Code, err
 }
 
-// servedOrDeployed returns what hosts serve, and refuses the name of a plugin
-// that none of them has and nobody has deployed, unless no host runs at all.
-func servedOrDeployed(ctx context.Context, c *connection, name string) (pluginHosts, error) {
-	served, err := pluginsOnHosts(ctx, c)
-	if err != nil || len(served) == 0 || len(served[name]) > 0 {
-		return served, err
+// runRollout calls a use case that changes a plugin's version, and prints its result.
+func runRollout[R any](g pluginCommands, cmd *cobra.Command, plugin string, do func(context.Context, R, func(api.RolloutProgress)) (api.Rollout, error), req R) error {
+	waiting := g.out.progress("waiting for the hosts of "+plugin, 0)
+	result, err := do(cmd.Context(), req, nil)
+	waiting.end()
+	for _, warning := range result.Warnings {
+		g.out.warn(warning)
 	}
-	d, err := c.plugs.Deployment(ctx, name)
-	if err == nil && d.Revision == 0 {
-		err = broker.ErrUnknownEntity.With("no host serves a plugin %q; %s", name, near.Hint(name, served.names(), "parley plugin list shows those there are"))
+	if err == nil && result.Incomplete != "" {
+		err = errors.New(result.Incomplete)
 	}
-	return served, err
-}
-
-// deployVersion stores a module and has it run, unless it does. It returns the
-// digest of what was deployed, or ran everywhere, before.
-func deployVersion(ctx context.Context, c *connection, served pluginHosts, name string, v broker.DeployedVersion, code []byte) (was string, err error) {
-	d, err := c.plugs.Deployment(ctx, name)
-	if err != nil {
-		return "", err
-	}
-	if d.Revision == 0 && served.allRun(name, v.Digest) {
-		return v.Digest, nil // by the files of the hosts
-	}
-	if d.Digest == v.Digest {
-		if _, err = c.plugs.Module(ctx, v.Digest); err != nil { // it is damaged, so that this heals it
-			_, err = c.plugs.StoreModule(ctx, code)
-		}
-		return v.Digest, err
-	}
-	if _, err = c.plugs.StoreModule(ctx, code); err != nil {
-		return "", err
-	}
-	_, err = changeDeployment(ctx, c, d, func(d broker.Deployment) (broker.Deployment, error) { return served.actual(d).Deploy(v), nil })
-	return d.Digest, err
-}
-
-// changeDeployment changes what is deployed. What hosts note there of their
-// files stands in nobody's way; another version that came meanwhile does.
-func changeDeployment(ctx context.Context, c *connection, was broker.Deployment, change func(broker.Deployment) (broker.Deployment, error)) (broker.Deployment, error) {
-	for {
-		to, err := change(was)
-		if err != nil {
-			return was, err
-		}
-		to, err = c.plugs.ChangeDeployment(ctx, was, to)
-		if !errors.Is(err, broker.ErrDeployedMeanwhile) {
-			return to, err
-		}
-		now, failed := c.plugs.Deployment(ctx, was.Plugin)
-		if failed != nil {
-			return was, failed
-		}
-		if now.Digest != was.Digest || now.Revision == was.Revision {
-			return now, err
-		}
-		was = now
-	}
-}
-
-// printDeployed waits for the hosts, and says what they run.
-func (g pluginCommands) printDeployed(cmd *cobra.Command, c *connection, j api.Deployed, wait time.Duration) error {
-	p := g.out.progress("waiting for the hosts of "+j.Plugin, 0)
-	served, late := awaitHosts(cmd.Context(), c, j.Plugin, j.SHA256, wait)
-	p.end()
-	j.Hosts = served.json(j.Plugin)
-	if served.allRefuse(j.Plugin, j.SHA256) {
-		j.Status = statusRefused
-	}
-	hosts := served.text(j.Plugin, j.SHA256)
-	if hosts == "" {
-		hosts = "none; those that start run it"
-	}
-	before, module := any(nil), any(nil)
-	if deploy.InRegistry(j.Module) { // whose tag may mean another one tomorrow
-		module = j.Module
-	}
-	if j.Before != "" && j.Before != j.SHA256 {
-		before = broker.ShortDigest(j.Before)
-	}
-	err := g.out.object(cmd, j, "plugin", j.Plugin, "module", module, "version", broker.ShortDigest(j.SHA256), "status", deployedText[j.Status], "before", before,
-		"may now", orNone(j.Added), "may no more", orNone(j.Dropped), "runs on", hosts)
-	if err == nil && late != nil {
-		return fmt.Errorf("plugin %s: %w", j.Plugin, late)
+	switch {
+	case result.Deployed != nil:
+		return cmp.Or(g.printDeployed(cmd, result.Deployed), err)
+	case result.Trial != nil:
+		return cmp.Or(g.printTrial(cmd, result.Trial), err)
 	}
 	return err
 }
 
-// The status of a version that no host can run, in JSON and in a table.
-const (
-	statusRefused = "refused"
-	refusedText   = "rejected by every host"
-)
+func (g pluginCommands) printDeployed(cmd *cobra.Command, d *api.Deployed) error {
+	before, module := any(nil), any(nil)
+	if deploy.InRegistry(d.Module) { // its tag may mean another module tomorrow
+		module = d.Module
+	}
+	if d.Before != "" && d.Before != d.SHA256 {
+		before = broker.ShortDigest(d.Before)
+	}
+	return g.out.object(cmd, d, "plugin", d.Plugin, "module", module, "version", broker.ShortDigest(d.SHA256), "status", rolloutText[d.Status], "before", before,
+		"may now", orNone(d.Added), "may no more", orNone(d.Dropped), "runs on", cmp.Or(hostsText(d.Hosts, d.SHA256), "none; those that start run it"))
+}
 
-// deployedText says what was done.
-var deployedText = map[string]string{
-	"deployed": "deployed", "unchanged": "unchanged: this version runs already", "rolled_back": "rolled back", "trial_ended": "the trial has ended", statusRefused: refusedText,
+// rolloutText is the status of a deploy or a trial in a table.
+var rolloutText = map[string]string{
+	api.RolloutDeployed: "deployed", api.RolloutUnchanged: "unchanged: this version runs already", api.RolloutRolledBack: "rolled back",
+	api.RolloutTrialEnded: "the trial has ended", api.RolloutRefused: "rejected by every host",
+	api.TrialCanary: "canary", api.TrialShadow: "shadow", api.TrialAborted: "aborted: too many failures",
+}
+
+// hostsText counts hosts by version, and names the versions other than digest.
+func hostsText(hosts []api.HostVersion, digest string) string {
+	running := map[string]int{}
+	for _, h := range hosts {
+		running[h.SHA256]++
+	}
+	var parts []string
+	for _, version := range slices.Sorted(maps.Keys(running)) {
+		text := english.Plural(running[version], "host")
+		if version != digest {
+			text += " with " + broker.ShortDigest(version)
+		}
+		parts = append(parts, text)
+	}
+	return strings.Join(parts, ", ")
+}
+
+// orNone is a list on one line, or nil for an empty one.
+func orNone(list []string) any {
+	if len(list) == 0 {
+		return nil
+	}
+	return strings.Join(list, ", ")
 }

@@ -1,25 +1,22 @@
 package cli
 
 import (
-	"bytes"
 	"cmp"
-	"context"
 	"fmt"
-	"maps"
 	"strings"
-	"time"
 
 	"parley/host/deploy"
 
 	"github.com/spf13/cobra"
 
+	"parley/admin"
 	"parley/api"
 	"parley/broker"
-	"parley/host"
 	"parley/host/cases"
 	"parley/host/config"
 	"parley/host/guest"
 	"parley/host/manifest"
+	"parley/host/outbound"
 )
 
 // replay is what plugin replay was asked for.
@@ -32,8 +29,6 @@ type replay struct {
 
 	commit bool // do what the version would do
 	live   bool // send its HTTP calls
-
-	stopped *api.StoppedCall // the call that was not sent; nil: none
 }
 
 // replay runs a dead letter where nobody sees it.
@@ -85,55 +80,21 @@ func (r *replay) read(cmd *cobra.Command, args []string) error {
 }
 
 func (r *replay) run(cmd *cobra.Command, c *connection, args []string) error {
-	ctx := cmd.Context()
 	seq, err := sequence(args[len(args)-1])
 	if err != nil {
 		return err
 	}
-	found, err := c.Admin.DeadLetter(ctx, r.path, seq)
-	if err != nil {
+	req := api.ReplayRequest{Path: r.path, SequenceNumber: seq, Live: r.live, Commit: r.commit}
+	result, err := c.Admin.ReplayDeadLetter(cmd.Context(), req, admin.ReplayOptions{
+		CacheDir: deploy.CacheDir(""),
+		Load: func(queue string) ([]byte, guest.Options, error) {
+			return r.version(cmd, c, strings.Join(args[:len(args)-1], ""), queue)
+		},
+	})
+	if result.Outcome == "" {
 		return err
 	}
-	m := found.Stored
-	if m.Dead.Raw != nil {
-		return broker.ErrResubmitMalformed
-	}
-	module, options, err := r.version(cmd, c, strings.Join(args[:len(args)-1], ""), m.Dead.Source)
-	if err != nil {
-		return err
-	}
-	unit, err := c.unitOf(ctx, m)
-	if err != nil {
-		return err
-	}
-	options.Peeker, options.Retainer, options.CacheDir = c, c, deploy.CacheDir("")
-	res, digest, err := c.attempt(ctx, module, options, unit, m.Dead.Source, r.interceptor(options.Secrets.Redact))
-	if err != nil {
-		return err
-	}
-	want := cases.WantOf(&res)
-	if unit.Group != "" {
-		want.SetState(stateAfter(unit.State, res.Settlement.Effects))
-	}
-	if !r.commit {
-		return r.print(cmd, &want, digest)
-	}
-	var refused error
-	if want.Outcome == cases.Committed {
-		refused = r.settle(ctx, c, m, &res.Settlement)
-	} else {
-		refused = fmt.Errorf("the dead letter %d of %s stays, since this version does not commit it", seq, r.path)
-	}
-	return cmp.Or(r.print(cmd, &want, digest), refused)
-}
-
-// settle does what the version did, and takes the dead letter away.
-func (r *replay) settle(ctx context.Context, c *connection, m *broker.Message, s *broker.Settlement) error {
-	if broker.Buries(s) || broker.Defers(s) {
-		return broker.ErrDeadLetterAgain.With("this version has the message dead-lettered or deferred, so %d of %s stays", m.SequenceNumber, r.path)
-	}
-	broker.AutoEnd(s)
-	return c.dead.CommitDead(ctx, r.path, m, s.Unit.State, s.Effects)
+	return cmp.Or(r.print(cmd, &result), err)
 }
 
 // version is the module that is meant, with its options.
@@ -149,7 +110,7 @@ func (r *replay) version(cmd *cobra.Command, c *connection, name, queue string) 
 		if f.Plugins[i].Push != nil {
 			return nil, o, usage("%s is a push plugin and has no module to replay: resubmit the dead letter instead", name)
 		}
-		d, err := c.plugs.Deployment(cmd.Context(), name)
+		d, err := c.Client.Broker().Deployment(cmd.Context(), name)
 		if err != nil {
 			return nil, o, err
 		}
@@ -182,30 +143,14 @@ func (r *replay) version(cmd *cobra.Command, c *connection, name, queue string) 
 // module is that of source, or without one a version that was deployed.
 func (r *replay) module(cmd *cobra.Command, c *connection, name, source string) (deploy.Module, error) {
 	if source == "" {
-		return deployedModule(cmd, c, name, r.to)
+		stored, err := c.Admin.PluginModule(cmd.Context(), name, r.to)
+		return deploy.Module{Code: stored.Code, From: stored.Source, Signatures: stored.Signatures}, err
 	}
 	found, err := deploy.Load(cmd.Context(), r.out.settings.registries, source)
 	if err != nil {
 		return found, asUsage(err)
 	}
 	return found, nil
-}
-
-// deployedModule is a version of a plugin that was deployed: the one whose digest begins with to, or without that the one that runs.
-func deployedModule(cmd *cobra.Command, c *connection, name, to string) (m deploy.Module, err error) {
-	d, err := deploymentOf(cmd, c, name)
-	if err != nil {
-		return m, err
-	}
-	if to != "" {
-		if d, err = d.RollBack(to); err != nil {
-			return m, err
-		}
-	}
-	v, _ := d.Version(d.Digest)
-	m.From, m.Signatures = v.From, v.Signatures
-	m.Code, err = c.plugs.Module(cmd.Context(), d.Digest)
-	return m, err
 }
 
 // granted are the options of plugin i of a file for that module, as serve has them.
@@ -227,66 +172,24 @@ func (r *replay) granted(f *config.File, i int, module []byte) (o guest.Options,
 	return o, nil
 }
 
-// unitOf is the unit of work in which a handler would get a dead letter if it came back now.
-func (c *connection) unitOf(ctx context.Context, m *broker.Message) (*broker.Unit, error) {
-	state, err := c.Admin.DeadLetterState(ctx, m)
-	if err != nil {
-		return nil, err
-	}
-	u := &broker.Unit{ID: 1, Messages: []broker.Message{cases.Undead(m)}, State: state, AutoEnd: true}
-	switch {
-	case m.Conversation != "":
-		u.Group = "g:" + m.Group
-	case m.SessionID != "":
-		u.Group = "s:" + m.SessionID
-	}
-	return u, nil
+// liveClient returns the client with which a replay calls out as plugin i of the file would.
+func liveClient(c *connection, f *config.File, i int) (*outbound.Client, error) {
+	network, err := deploy.Network(f, c.Client.Broker().ServerAddresses)
+	return outbound.NewClient(outbound.Options{Network: network, Unavailable: f.Plugins[i].UnavailableStatuses}), err
 }
 
-// attempt runs a unit with a module, and tells what came of it. The broker says what it would refuse, and gets nothing.
-func (c *connection) attempt(ctx context.Context, module []byte, o guest.Options, unit *broker.Unit, queue string, calls host.HTTPInterceptor) (res host.Result, digest string, err error) {
-	plugin, err := guest.Load(ctx, module, o)
-	if err != nil {
-		return res, "", err
-	}
-	defer func() { _ = plugin.Close(context.WithoutCancel(ctx)) }() // nothing runs in it
-	res = plugin.Run(ctx, &host.Invocation{
-		Queue: queue, Unit: unit, Attempt: unit.Messages[0].Delivery(), Now: time.Now, Effects: c.Client.Broker(),
-		Namespace: c.opt.namespace, HTTP: calls,
-	})
-	return res, plugin.Digest(), ctx.Err()
-}
-
-// stateAfter is what a commit makes of the state of its group.
-func stateAfter(state broker.GroupState, effects []broker.Effect) map[string][]byte {
-	after := maps.Clone(map[string][]byte(state))
-	if after == nil {
-		after = make(map[string][]byte)
-	}
-	for i := range effects {
-		switch e := &effects[i]; e.Kind {
-		case broker.EffectPutState:
-			after[e.Key] = bytes.Clone(e.Value)
-		case broker.EffectDeleteState:
-			delete(after, e.Key)
-		}
-	}
-	return after
-}
-
-// print shows people what a case would want, which they can copy into one.
-func (r *replay) print(cmd *cobra.Command, want *cases.Want, digest string) error {
+// print shows the result in the form of a plugin test's expectation, so that it can be copied into one.
+func (r *replay) print(cmd *cobra.Command, result *admin.Replayed) error {
 	if r.out.settings.json() {
-		j, err := newReplayJSON(want, digest)
-		if err != nil {
-			return err
-		}
-		j.StoppedCall = r.stopped
-		return writeJSON(cmd.OutOrStdout(), j)
+		return writeJSON(cmd.OutOrStdout(), result.Replay)
 	}
-	text, err := cases.Text(want)
+	text, err := cases.Text(&result.Case)
 	if err != nil {
 		return err
 	}
-	return writeText(cmd.OutOrStdout(), "# version "+broker.ShortDigest(digest)+"\n"+r.stoppedText()+string(text))
+	head := "# version " + broker.ShortDigest(result.Digest) + "\n"
+	if call := result.StoppedCall; call != nil {
+		head += fmt.Sprintf("# not sent: %s %q\n# body: %q\n", call.Method, call.URL, call.Body)
+	}
+	return writeText(cmd.OutOrStdout(), head+string(text))
 }

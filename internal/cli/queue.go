@@ -1,9 +1,6 @@
 package cli
 
 import (
-	"strconv"
-	"strings"
-
 	"github.com/spf13/cobra"
 
 	"parley/broker"
@@ -70,13 +67,4 @@ func parkedName(g *broker.ParkedGroup) string {
 		return "group " + g.Group
 	}
 	return "session " + g.SessionID
-}
-
-// numbers are sequence numbers, joined by commas.
-func numbers(list []int64) string {
-	text := make([]string, len(list))
-	for i, n := range list {
-		text[i] = strconv.FormatInt(n, 10)
-	}
-	return strings.Join(text, ", ")
 }

@@ -230,7 +230,7 @@ func queueDetail(q *broker.QueueInfo, state *api.QueueState) []any {
 		pairs = append(pairs, "parked", english.Plural(q.Parked, "group")+", until their dead letters are resubmitted or purged, or their conversations end")
 	}
 	for _, g := range q.ParkedFirst {
-		pairs = append(pairs, "  "+parkedName(&g), english.Plural(len(g.DeadLetters), "dead letter")+" "+numbers(g.DeadLetters)+", "+english.Plural(g.Waiting, "message")+" behind")
+		pairs = append(pairs, "  "+parkedName(&g), english.Plural(len(g.DeadLetters), "dead letter")+" "+english.Numbers(g.DeadLetters)+", "+english.Plural(g.Waiting, "message")+" behind")
 	}
 	for _, t := range q.Transmit {
 		status := cmp.Or(t.Status, "not tried yet")

@@ -3,6 +3,7 @@ package english
 
 import (
 	"fmt"
+	"strconv"
 	"strings"
 )
 
@@ -21,4 +22,13 @@ func FirstFew(names []string) string {
 		return strings.Join(names[:few], ", ") + ", …"
 	}
 	return strings.Join(names, ", ")
+}
+
+// Numbers joins numbers with commas.
+func Numbers(list []int64) string {
+	text := make([]string, len(list))
+	for i, n := range list {
+		text[i] = strconv.FormatInt(n, 10)
+	}
+	return strings.Join(text, ", ")
 }

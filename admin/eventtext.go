@@ -1,6 +1,7 @@
-package cli
+package admin
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"slices"
@@ -14,122 +15,124 @@ import (
 
 // eventTexts says what happened, for each type of event. docs/reference/events.md has the
 // same types; a test compares both with what is written.
-var eventTexts = map[string]func(facts) string{
-	"queue_disabled": func(f facts) string {
+var eventTexts = map[string]func(eventFields) string{
+	"queue_disabled": func(f eventFields) string {
 		if f.has("client") {
-			return f.text("status") + by(f)
+			return f.text("status") + f.by()
 		}
-		return fmt.Sprintf("off: message %d failed, the %s failure in a row, last: %s", f.number("sequence_number"), ordinal(f.number("rollbacks")), preview([]byte(f.text("last_error"))))
+		return fmt.Sprintf("off: message %d failed, the %s failure in a row, last: %s", f.number("sequence_number"), ordinal(f.number("rollbacks")), cmp.Or(f.text("last_error"), "-"))
 	},
-	"queue_enabled": func(f facts) string { return "active again" + by(f) + ", was " + f.text("before") },
-	"queue_filling": func(f facts) string {
+	"queue_enabled": func(f eventFields) string { return "active again" + f.by() + ", was " + f.text("before") },
+	"queue_filling": func(f eventFields) string {
 		return fmt.Sprintf("fills up: %d of %d bytes", f.number("bytes"), f.number("max_size"))
 	},
-	"queue_deleted": func(f facts) string { return "deleted with " + f.count("messages", "message") + by(f) },
-	"definition_altered": func(f facts) string {
-		return f.text("kind") + " " + f.text("name") + " altered" + by(f) + ": " + f.text("detail")
+	"queue_deleted": func(f eventFields) string { return "deleted with " + f.count("messages", "message") + f.by() },
+	"definition_altered": func(f eventFields) string {
+		return f.text("kind") + " " + f.text("name") + " altered" + f.by() + ": " + f.text("detail")
 	},
-	"definition_removed": func(f facts) string { return f.text("kind") + " " + f.text("name") + " removed" + by(f) },
-	"schedule_paused":    func(f facts) string { return "schedule " + f.text("name") + " paused" + by(f) },
-	"schedule_resumed":   func(f facts) string { return "schedule " + f.text("name") + " resumed" + by(f) },
-	"token_created": func(f facts) string {
-		return "token " + f.text("name") + " created with role " + f.text("role") + by(f)
+	"definition_removed": func(f eventFields) string { return f.text("kind") + " " + f.text("name") + " removed" + f.by() },
+	"schedule_paused":    func(f eventFields) string { return "schedule " + f.text("name") + " paused" + f.by() },
+	"schedule_resumed":   func(f eventFields) string { return "schedule " + f.text("name") + " resumed" + f.by() },
+	"token_created": func(f eventFields) string {
+		return "token " + f.text("name") + " created with role " + f.text("role") + f.by()
 	},
-	"token_revoked": func(f facts) string { return "token " + f.text("name") + " revoked" + by(f) },
-	"plugin_deployed": func(f facts) string {
-		return "plugin " + f.text("plugin") + " runs version " + f.digest("digest") + by(f) + ", before " + f.digest("before")
+	"token_revoked": func(f eventFields) string { return "token " + f.text("name") + " revoked" + f.by() },
+	"plugin_deployed": func(f eventFields) string {
+		return "plugin " + f.text("plugin") + " runs version " + f.digest("digest") + f.by() + ", before " + f.digest("before")
 	},
-	"plugin_tried": func(f facts) string {
+	"plugin_tried": func(f eventFields) string {
 		as := "shadow"
 		if share, _ := strconv.ParseFloat(f.text("share"), 64); share > 0 {
 			as = "canary of " + api.Percent(share)
 		}
-		return fmt.Sprintf("plugin %s has version %s as a %s%s", f.text("plugin"), f.digest("digest"), as, by(f))
+		return fmt.Sprintf("plugin %s has version %s as a %s%s", f.text("plugin"), f.digest("digest"), as, f.by())
 	},
-	"canary_given_up": func(f facts) string {
+	"canary_given_up": func(f eventFields) string {
 		return fmt.Sprintf("the canary %s of plugin %s was aborted: %d of %d failed, and %d of %d of version %s", f.digest("digest"), f.text("plugin"), f.number("failed"),
 			f.number("units"), f.number("kept_failed"), f.number("kept_units"), f.digest("kept"))
 	},
-	"plugin_refused": func(f facts) string {
+	"plugin_refused": func(f eventFields) string {
 		return fmt.Sprintf("host %s keeps version %s of plugin %s, since %s does not run there: %s", f.text("client"), f.digest("kept"), f.text("plugin"), f.digest("digest"), f.text("reason"))
 	},
-	"circuit_opened": func(f facts) string {
+	"circuit_opened": func(f eventFields) string {
 		return fmt.Sprintf("plugin %s on %s stopped calling %s: %s", f.text("plugin"), f.text("client"), f.text("destination"), f.text("reason"))
 	},
-	"circuit_closed": func(f facts) string {
+	"circuit_closed": func(f eventFields) string {
 		return fmt.Sprintf("plugin %s on %s calls %s again", f.text("plugin"), f.text("client"), f.text("destination"))
 	},
-	"purged": func(f facts) string {
-		return f.count("messages", "message") + " of " + f.text("path") + " deleted" + by(f)
+	"purged": func(f eventFields) string {
+		return f.count("messages", "message") + " of " + f.text("path") + " deleted" + f.by()
 	},
-	"dead_letters_forgotten": func(f facts) string {
+	"dead_letters_forgotten": func(f eventFields) string {
 		return f.count("messages", "dead letter") + " deleted: dead_letter_retention expired"
 	},
-	"maintenance_blocked": func(f facts) string { return f.text("task") + " is blocked: " + f.text("reason") },
-	"maintenance_resumed": func(f facts) string { return f.text("task") + " is no longer blocked" },
-	"message_deleted": func(f facts) string {
-		return fmt.Sprintf("message %d of %s deleted", f.number("sequence_number"), f.text("path")) + by(f)
+	"maintenance_blocked": func(f eventFields) string { return f.text("task") + " is blocked: " + f.text("reason") },
+	"maintenance_resumed": func(f eventFields) string { return f.text("task") + " is no longer blocked" },
+	"message_deleted": func(f eventFields) string {
+		return fmt.Sprintf("message %d of %s deleted", f.number("sequence_number"), f.text("path")) + f.by()
 	},
-	"message_edited": func(f facts) string {
-		return fmt.Sprintf("message %d edited: replaced by message %d", f.number("sequence_number"), f.number("new_sequence_number")) + by(f)
+	"message_edited": func(f eventFields) string {
+		return fmt.Sprintf("message %d edited: replaced by message %d", f.number("sequence_number"), f.number("new_sequence_number")) + f.by()
 	},
-	"message_dead_lettered": func(f facts) string {
-		return fmt.Sprintf("message %d dead-lettered", f.number("sequence_number")) + by(f)
+	"message_dead_lettered": func(f eventFields) string {
+		return fmt.Sprintf("message %d dead-lettered", f.number("sequence_number")) + f.by()
 	},
-	"dead_letters": func(f facts) string {
+	"dead_letters": func(f eventFields) string {
 		return fmt.Sprintf("message %d is in %s: %s, the first for ten minutes", f.number("sequence_number"), f.text("path"), f.text("reason"))
 	},
-	"resubmitted": func(f facts) string {
-		return f.count("messages", "dead letter") + " resubmitted" + by(f) + f.maybe(", first %d", "sequence_number")
+	"resubmitted": func(f eventFields) string {
+		return f.count("messages", "dead letter") + " resubmitted" + f.by() + f.maybe(", first %d", "sequence_number")
 	},
 	"host_lost": hostLostText,
-	"ghost_reader": func(f facts) string {
+	"ghost_reader": func(f eventFields) string {
 		return f.count("messages", "message") + " of " + f.text("path") + " released without counting an attempt: no live owner for " + f.text("reader")
 	},
-	"ghost_lock": func(f facts) string {
+	"ghost_lock": func(f eventFields) string {
 		return "the lock of " + f.owner() + " in " + f.text("path") + " is free again, with " + f.count("messages", "message") + " that waited: no live owner for " + f.text("reader")
 	},
-	"stream_lost": func(f facts) string {
+	"stream_lost": func(f eventFields) string {
 		return "a stream or its group was lost and recreated with " + f.count("messages", "message")
 	},
-	"entries_lost": func(f facts) string { return fmt.Sprintf("message %d is gone from Redis", f.number("sequence_number")) },
-	"messages_lost": func(f facts) string {
+	"entries_lost": func(f eventFields) string {
+		return fmt.Sprintf("message %d is gone from Redis", f.number("sequence_number"))
+	},
+	"messages_lost": func(f eventFields) string {
 		return fmt.Sprintf("messages %d to %d of %s were lost on the way: Redis lost its last writes", f.number("from"), f.number("to"), f.owner())
 	},
-	"sequence_repeated": func(f facts) string {
+	"sequence_repeated": func(f eventFields) string {
 		return fmt.Sprintf("message %d of %s came with a number that was given before, and is dropped: Redis lost the sender's last writes", f.number("message_sequence_number"), f.owner())
 	},
-	"transmission_repeats": func(f facts) string {
+	"transmission_repeats": func(f eventFields) string {
 		return "what waits for " + f.text("target") + " is sent again: Redis lost its last writes"
 	},
-	"settled_unheld": func(f facts) string {
+	"settled_unheld": func(f eventFields) string {
 		return f.count("messages", "message") + " settled that " + f.text("reader") + " did not hold; the counters were set right"
 	},
-	"conversation_cleaned": func(f facts) string { return f.owner() + " was ended WITH CLEANUP" },
-	"conversation_parked": func(f facts) string {
+	"conversation_cleaned": func(f eventFields) string { return f.owner() + " was ended WITH CLEANUP" },
+	"conversation_parked": func(f eventFields) string {
 		return fmt.Sprintf("%s is parked behind dead letter %d", f.owner(), f.number("sequence_number"))
 	},
-	"queue_activation": func(f facts) string {
+	"queue_activation": func(f eventFields) string {
 		return f.count("ready", "message") + " ready and nobody receives: a reader is needed"
 	},
-	"repaired": func(f facts) string {
+	"repaired": func(f eventFields) string {
 		return "audit --repair made " + f.count("steps", "repair") + " in the " + f.text("entity")
 	},
-	"not_durable": func(f facts) string {
+	"not_durable": func(f eventFields) string {
 		return fmt.Sprintf("%d of %s confirmed a turn: a failover may undo it", f.number("confirmed"), english.Plural(int(f.number("wanted")), "replica"))
 	},
 }
 
 // hostLostText says what a host held when it died, and how much of that counts
 // as a failure.
-func hostLostText(f facts) string {
+func hostLostText(f eventFields) string {
 	text := "host " + f.text("host") + " died or stalled"
 	if !f.has("messages") {
 		return text + ": its heartbeat stopped"
 	}
 	text += " with " + f.count("messages", "message")
 	if list, _ := f.Fields["sequence_numbers"].([]int64); len(list) > 0 {
-		text += " (" + numbers(list)
+		text += " (" + english.Numbers(list)
 		if int64(len(list)) < f.number("messages") {
 			text += ", …"
 		}
@@ -138,14 +141,14 @@ func hostLostText(f facts) string {
 	return text + ": " + f.count("attempts", "failed attempt") + f.maybe(", and %d that may not have begun and are not counted", "uncertain")
 }
 
-// facts is an event with what its text needs.
-type facts struct{ *broker.Event }
+// eventFields is an event with what its text needs.
+type eventFields struct{ *broker.Event }
 
 // has reports whether the event has the field.
-func (f facts) has(name string) bool { return f.Fields[name] != nil }
+func (f eventFields) has(name string) bool { return f.Fields[name] != nil }
 
 // text is a field as text.
-func (f facts) text(name string) string {
+func (f eventFields) text(name string) string {
 	if !f.has(name) {
 		return "?"
 	}
@@ -153,13 +156,13 @@ func (f facts) text(name string) string {
 }
 
 // number is a field as a number, 0 when it is none.
-func (f facts) number(name string) int64 {
+func (f eventFields) number(name string) int64 {
 	n, _ := f.Fields[name].(int64)
 	return n
 }
 
 // digest is the beginning of a field that is one.
-func (f facts) digest(name string) string {
+func (f eventFields) digest(name string) string {
 	if !f.has(name) {
 		return "none"
 	}
@@ -167,10 +170,12 @@ func (f facts) digest(name string) string {
 }
 
 // count is a field as a number of things.
-func (f facts) count(name, noun string) string { return english.Plural(int(f.number(name)), noun) }
+func (f eventFields) count(name, noun string) string {
+	return english.Plural(int(f.number(name)), noun)
+}
 
 // maybe is format with a number, or nothing when there is none.
-func (f facts) maybe(format, name string) string {
+func (f eventFields) maybe(format, name string) string {
 	if f.number(name) == 0 {
 		return ""
 	}
@@ -178,7 +183,7 @@ func (f facts) maybe(format, name string) string {
 }
 
 // owner is the session, conversation or group that it happened to.
-func (f facts) owner() string {
+func (f eventFields) owner() string {
 	for _, k := range [][2]string{{"session_id", "session "}, {"conversation_handle", "conversation "}, {"conversation_group_id", "conversation group "}} {
 		if f.has(k[0]) {
 			return k[1] + f.text(k[0])
@@ -188,7 +193,7 @@ func (f facts) owner() string {
 }
 
 // by names who did it, where that is known.
-func by(f facts) string {
+func (f eventFields) by() string {
 	if !f.has("client") {
 		return ""
 	}
@@ -211,11 +216,11 @@ func ordinal(n int64) string {
 	return fmt.Sprint(n) + suffix
 }
 
-// eventText says in a sentence what happened. One of a type that this version
+// EventText says in a sentence what happened. One of a type that this version
 // does not know shows its fields.
-func eventText(e *broker.Event) string {
+func EventText(e *broker.Event) string {
 	if text := eventTexts[e.Type]; text != nil {
-		return text(facts{e})
+		return text(eventFields{e})
 	}
 	var all []string
 	for _, k := range slices.Sorted(maps.Keys(e.Fields)) {
@@ -223,3 +228,6 @@ func eventText(e *broker.Event) string {
 	}
 	return strings.Join(all, ", ")
 }
+
+// EventTypes returns the types of all events, sorted.
+func EventTypes() []string { return slices.Sorted(maps.Keys(eventTexts)) }

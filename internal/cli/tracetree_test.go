@@ -3,12 +3,14 @@ package cli
 import (
 	"strings"
 	"testing"
+
+	"parley/api"
 )
 
 func TestBranchesJoinWhatIsBelowTheSame(t *testing.T) {
-	var lines []traceJSON
+	var lines []api.TraceStep
 	for _, depth := range []int{0, 1, 2, 2, 1, 2, 0} {
-		lines = append(lines, traceJSON{Depth: depth})
+		lines = append(lines, api.TraceStep{Depth: depth})
 	}
 	var got []string
 	for i := range lines {

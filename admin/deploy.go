@@ -1,0 +1,249 @@
+package admin
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"time"
+
+	"parley/api"
+	"parley/broker"
+	"parley/broker/near"
+	"parley/host/guest"
+	"parley/host/manifest"
+	"parley/internal/english"
+)
+
+// DeployPlugin validates a module, stores it, and waits until all hosts run it, as the stable version or on trial. Nothing changes if the module
+// is invalid, or has new capabilities that req does not allow. progress may be nil.
+func (a *Admin) DeployPlugin(ctx context.Context, req api.DeployRequest, progress func(api.RolloutProgress)) (api.Rollout, error) {
+	if err := checkTrialRequest(&req); err != nil {
+		return api.Rollout{}, err
+	}
+	req.Source = cmp.Or(req.Source, "upload")
+	hosts, err := a.hostsOfKnownPlugin(ctx, req.Plugin)
+	if err != nil {
+		return api.Rollout{}, err
+	}
+	info, invalid := guest.Inspect(req.Module, guest.Limits{Memory: hosts.memoryLimit()})
+	if invalid != nil {
+		return api.Rollout{}, withSource(req.Source, invalid)
+	}
+	change, err := a.checkCapabilities(ctx, &req, info.Digest, hosts)
+	if err != nil {
+		return api.Rollout{}, err
+	}
+	d := rollout{a, req, hosts, change, progress, broker.DeployedVersion{Digest: info.Digest, Bytes: info.Size, From: req.Source, Signatures: req.Signatures}}
+	if err := d.addSignatures(ctx); err != nil {
+		return api.Rollout{}, err
+	}
+	if req.Shadow || req.Canary > 0 {
+		return d.startTrial(ctx)
+	}
+	return d.replaceStable(ctx)
+}
+
+func checkTrialRequest(req *api.DeployRequest) error {
+	switch {
+	case req.Canary != 0 && req.Shadow:
+		return broker.ErrInvalid.With("a version runs either as a canary or as a shadow: choose one")
+	case req.Canary != 0 && !(req.Canary >= 0.01 && req.Canary <= 0.99):
+		return broker.ErrInvalid.With("a canary's share must be between 0.01 and 0.99, got %v", req.Canary)
+	}
+	return nil
+}
+
+// CheckPluginName rejects a plugin that no host serves and nobody has deployed, unless no host is up at all. DeployPlugin checks this too;
+// call it first if getting the module is slow.
+func (a *Admin) CheckPluginName(ctx context.Context, plugin string) error {
+	_, err := a.hostsOfKnownPlugin(ctx, plugin)
+	return err
+}
+
+func (a *Admin) hostsOfKnownPlugin(ctx context.Context, plugin string) (pluginHosts, error) {
+	byPlugin, err := a.hostsByPlugin(ctx)
+	if err != nil || len(byPlugin) == 0 || len(byPlugin[plugin]) > 0 {
+		return byPlugin[plugin], err
+	}
+	d, err := a.broker.Deployment(ctx, plugin)
+	if err == nil && d.Revision == 0 {
+		hint := near.Hint(plugin, slices.Sorted(maps.Keys(byPlugin)), "parley plugin list shows those there are")
+		err = broker.ErrUnknownEntity.With("no host serves a plugin %q", plugin).WithHint("; %s", hint)
+	}
+	return nil, err
+}
+
+// withSource puts the name of a module in front of the reason for rejecting it.
+func withSource(source string, err error) error {
+	e, ok := errors.AsType[*broker.Error](err)
+	if !ok {
+		return fmt.Errorf("%s: %w", source, err)
+	}
+	named := *e
+	named.Text = source + ": " + e.Text
+	return &named
+}
+
+// rollout is a deploy request that has passed validation.
+type rollout struct {
+	*Admin
+	req          api.DeployRequest
+	hosts        pluginHosts
+	capabilities capabilityChange
+	progress     func(api.RolloutProgress)
+	version      broker.DeployedVersion
+}
+
+// signatureWait is how long hosts get to reconsider a version that has new signatures: three heartbeats.
+const signatureWait = 3 * time.Second
+
+// addSignatures adds the request's signatures to a version that is already stored, and lets hosts that rejected it check again.
+func (d *rollout) addSignatures(ctx context.Context) error {
+	v := &d.version
+	current, err := d.broker.Deployment(ctx, d.req.Plugin)
+	if _, more := current.Sign(v.Digest, v.Signatures); err != nil || !more {
+		return err
+	}
+	_, err = d.changeDeployment(ctx, current, func(current broker.Deployment) (broker.Deployment, error) {
+		signed, _ := current.Sign(v.Digest, v.Signatures)
+		return signed, nil
+	})
+	if err != nil {
+		return err
+	}
+	_, _, err = d.awaitHosts(ctx, hostWait{d.req.Plugin, signatureWait, nil, func(h *pluginHost) (bool, string) { return h.Refused != v.Digest, "" }})
+	return err
+}
+
+func (d *rollout) replaceStable(ctx context.Context) (api.Rollout, error) {
+	before, err := d.store(ctx)
+	if err != nil {
+		return api.Rollout{}, err
+	}
+	deployed := api.Deployed{
+		Plugin: d.req.Plugin, SHA256: d.version.Digest, Before: before, Status: api.RolloutUnchanged,
+		Added: d.capabilities.added, Dropped: d.capabilities.dropped, Module: d.req.Source,
+	}
+	if before == d.version.Digest {
+		return d.awaitDeployed(ctx, deployed, d.req.Wait, d.progress)
+	}
+	deployed.Status = api.RolloutDeployed
+	result, err := d.awaitDeployed(ctx, deployed, d.req.Wait, d.progress)
+	result.Warnings = d.nameWarnings(ctx)
+	return result, err
+}
+
+// store makes the version the stable one, unless it already is. It returns the digest that was deployed, or ran everywhere, before.
+func (d *rollout) store(ctx context.Context) (before string, err error) {
+	digest := d.version.Digest
+	current, err := d.broker.Deployment(ctx, d.req.Plugin)
+	if err != nil {
+		return "", err
+	}
+	if current.Revision == 0 && d.hosts.allRun(digest) {
+		return digest, nil // from the hosts' config files
+	}
+	if current.Digest == digest {
+		if _, err = d.broker.Module(ctx, digest); err != nil { // the stored copy is damaged, and this repairs it
+			_, err = d.broker.StoreModule(ctx, d.req.Module)
+		}
+		return digest, err
+	}
+	if _, err = d.broker.StoreModule(ctx, d.req.Module); err != nil {
+		return "", err
+	}
+	_, err = d.changeDeployment(ctx, current, func(current broker.Deployment) (broker.Deployment, error) {
+		return d.hosts.effective(current).Deploy(d.version), nil
+	})
+	return current.Digest, err
+}
+
+func (d *rollout) startTrial(ctx context.Context) (result api.Rollout, err error) {
+	plugin, digest := d.req.Plugin, d.version.Digest
+	current, err := d.broker.Deployment(ctx, plugin)
+	if err != nil {
+		return result, err
+	}
+	if current.Digest == digest || current.Revision == 0 && d.hosts.allRun(digest) {
+		return result, broker.ErrNoTrial.With("version %s of plugin %s runs already: there is nothing to try", broker.ShortDigest(digest), plugin)
+	}
+	if _, err = d.broker.StoreModule(ctx, d.req.Module); err != nil {
+		return result, err
+	}
+	_, err = d.changeDeployment(ctx, current, func(current broker.Deployment) (broker.Deployment, error) {
+		return current.Try(d.version, d.req.Canary), nil
+	})
+	if err != nil {
+		return result, err
+	}
+	_, result.Incomplete, err = d.awaitHosts(ctx, hostWait{plugin, d.req.Wait, d.progress, func(h *pluginHost) (bool, string) {
+		if h.Refused == digest {
+			return true, fmt.Sprintf("plugin %s: host %s cannot try version %s, and keeps %s: %s", plugin, h.name, broker.ShortDigest(digest), broker.ShortDigest(h.Digest), h.Refusal)
+		}
+		return h.OnTrial == digest, ""
+	}})
+	if err != nil {
+		return result, err
+	}
+	result.Warnings = d.nameWarnings(ctx)
+	trial, err := d.PluginTrial(ctx, plugin)
+	if err == nil {
+		trial.Added, trial.Dropped = d.capabilities.added, d.capabilities.dropped
+		result.Trial = &trial
+	}
+	return result, err
+}
+
+// nameWarnings warns if the module's manifest has another name than that of the version it replaces or runs beside, which suggests the wrong
+// file. Call it after the hosts have switched: only then does Redis hold the source that they ran before the first deploy.
+func (d *rollout) nameWarnings(ctx context.Context) []string {
+	current, err := d.broker.Deployment(ctx, d.req.Plugin)
+	name := manifestName(d.req.Module)
+	if err != nil || name == "" {
+		return nil
+	}
+	previous := current.Digest
+	if v, _ := current.Version(d.version.Digest); previous == d.version.Digest {
+		previous = v.Before
+	}
+	previousCode, _ := d.broker.Module(ctx, previous) // without one, the plugin's own name is compared
+	want := cmp.Or(manifestName(previousCode), d.req.Plugin)
+	if name == want {
+		return nil
+	}
+	return []string{fmt.Sprintf("the manifest of version %s is named %q, not %q; if this is the wrong module, run parley plugin rollback %s",
+		broker.ShortDigest(d.version.Digest), name, want, english.ShellWord(d.req.Plugin))}
+}
+
+// manifestName returns "" for a module without a readable manifest.
+func manifestName(code []byte) string {
+	if m, err := manifest.Of(code); err == nil && m != nil {
+		return m.Name
+	}
+	return ""
+}
+
+// changeDeployment applies change with compare-and-set. It retries after hosts' own updates of the record, but not after another version was deployed.
+func (a *Admin) changeDeployment(ctx context.Context, was broker.Deployment, change func(broker.Deployment) (broker.Deployment, error)) (broker.Deployment, error) {
+	for {
+		to, err := change(was)
+		if err != nil {
+			return was, err
+		}
+		to, err = a.broker.ChangeDeployment(ctx, was, to)
+		if !errors.Is(err, broker.ErrDeployedMeanwhile) {
+			return to, err
+		}
+		now, failed := a.broker.Deployment(ctx, was.Plugin)
+		if failed != nil {
+			return was, failed
+		}
+		if now.Digest != was.Digest || now.Revision == was.Revision {
+			return now, err
+		}
+		was = now
+	}
+}

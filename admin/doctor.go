@@ -1,0 +1,224 @@
+package admin
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"parley/api"
+	"parley/broker/redisbroker"
+	"parley/client"
+)
+
+// Doctor checks whether a Redis server is suitable, and changes nothing. It needs no open client, because Open rejects an unsuitable server.
+func Doctor(ctx context.Context, opt client.Options) (api.Diagnosis, error) {
+	info, err := redisbroker.Inspect(ctx, opt.Broker())
+	if err != nil {
+		return api.Diagnosis{}, err
+	}
+	return api.Diagnosis{URL: info.URL, Findings: diagnose(&info, opt.AllowEviction)}, nil
+}
+
+// MinimumACL returns the permissions that the user of opt.URL needs for opt.Namespace. It does not connect.
+func MinimumACL(opt client.Options) (api.ACL, error) {
+	r, err := redisbroker.LeastRights(opt.Broker())
+	if err != nil {
+		return api.ACL{}, err
+	}
+	return api.ACL{User: r.User, Line: r.Line(), Commands: r.Commands, Keys: r.Keys, Channels: r.Channels, Advised: redisbroker.Wishes()}, nil
+}
+
+// What doctor compares with.
+const (
+	leastMajor     = 7
+	greatestSkew   = time.Second
+	slowLatency    = 2 * time.Millisecond
+	slowestLatency = 50 * time.Millisecond
+	streamNodeMax  = 4 << 10 // the default; at 16 times it, plain delivery was measured 30 % slower
+	fullShare      = 0.8
+)
+
+// diagnose judges what was found. It is pure.
+func diagnose(s *redisbroker.ServerInfo, allowEviction bool) []api.Finding {
+	return []api.Finding{
+		versionFinding(s), evictionFinding(s, allowEviction), rightsFinding(s), memoryFinding(s), persistenceFinding(s), diskFinding(s),
+		clusterFinding(s), roleFinding(s), clockFinding(s), latencyFinding(s), streamFinding(s), commandsFinding(s),
+	}
+}
+
+// versionFinding: scripts need commands that older servers lack.
+func versionFinding(s *redisbroker.ServerInfo) api.Finding {
+	f := api.Finding{Check: "version", Level: api.LevelOK, Value: s.Product + " " + s.Version, Advice: ""}
+	major, _, _ := strings.Cut(s.Version, ".")
+	if n, err := strconv.Atoi(major); err != nil || n < leastMajor {
+		f.Level, f.Advice = api.LevelError, "use Redis 7 or later, or Valkey"
+	}
+	for _, node := range s.Nodes {
+		major, _, _ := strings.Cut(node.Version, ".")
+		if n, err := strconv.Atoi(major); f.Level == api.LevelOK && err == nil && n < leastMajor {
+			f.Value, f.Level, f.Advice = node.Version+" at "+node.Addr, api.LevelError, "use Redis 7 or later, or Valkey, on every node"
+		}
+	}
+	return f
+}
+
+// rightsFinding names what the user may not do, on the first node where it
+// lacks something.
+func rightsFinding(s *redisbroker.ServerInfo) api.Finding {
+	for _, n := range s.Nodes {
+		if lacks := n.Lacks.String(); lacks != "" {
+			return api.Finding{Check: "rights", Level: api.LevelError, Value: "user " + n.Lacks.User + " lacks " + lacks + " at " + n.Addr, Advice: "add: " + n.Lacks.Line()}
+		}
+	}
+	return api.Finding{Check: "rights", Level: api.LevelOK, Value: "all that Parley needs", Advice: ""}
+}
+
+// commandsFinding names commands that the server lacks, and optional ones that the ACL denies.
+func commandsFinding(s *redisbroker.ServerInfo) api.Finding {
+	var causes, advice []string
+	for _, n := range s.Nodes {
+		if len(n.Unsupported) > 0 {
+			return api.Finding{Check: "commands", Level: api.LevelError, Value: "incomplete at " + n.Addr, Advice: strings.Join(n.Unsupported, ", ") + " is not supported: check rename-command, or use another server"}
+		}
+		for _, u := range n.Unavailable {
+			cause, remedy := u.Command+" is denied", " (ACL SETUSER "+n.Lacks.User+" +"+u.Command+")"
+			if u.Unsupported {
+				cause, remedy = u.Command+" is not supported", ""
+			}
+			if !slices.Contains(causes, cause) {
+				causes, advice = append(causes, cause), append(advice, u.Consequence+remedy)
+			}
+		}
+	}
+	if len(causes) == 0 {
+		return api.Finding{Check: "commands", Level: api.LevelOK, Value: "all supported", Advice: ""}
+	}
+	return api.Finding{Check: "commands", Level: api.LevelWarning, Value: strings.Join(causes, "; "), Advice: strings.Join(advice, "; ")}
+}
+
+// evictionFinding: a server that evicts keys loses messages without a word.
+func evictionFinding(s *redisbroker.ServerInfo, allowed bool) api.Finding {
+	policy := s.EvictionPolicy
+	f := api.Finding{Check: "eviction", Level: api.LevelOK, Value: policy, Advice: ""}
+	for _, n := range s.Nodes { // the worst of all
+		if len(s.Nodes) > 1 && n.EvictionPolicy != "noeviction" && (policy == "noeviction" || policy == "") {
+			policy = n.EvictionPolicy
+			f.Value = policy + " at " + n.Addr
+		}
+	}
+	switch {
+	case policy == "":
+		f.Value, f.Level, f.Advice = "unknown", api.LevelWarning, "it could not be checked: make sure that maxmemory-policy is noeviction, or grant the user +info"
+	case policy != "noeviction" && allowed:
+		f.Level, f.Advice = api.LevelWarning, "messages may be lost; allowed by --allow-eviction"
+	case policy != "noeviction":
+		f.Level, f.Advice = api.LevelError, "Redis may evict messages: set maxmemory-policy noeviction"
+	}
+	return f
+}
+
+// memoryFinding: a server without a limit is ended by its machine when memory
+// is short.
+func memoryFinding(s *redisbroker.ServerInfo) api.Finding {
+	f := api.Finding{Check: "memory", Level: api.LevelOK, Value: fmt.Sprintf("%d MiB used, limit %d MiB", s.UsedMemory>>20, s.MaxMemory>>20), Advice: ""}
+	switch {
+	case s.MaxMemory < 0:
+		f.Value, f.Level, f.Advice = "unknown", api.LevelWarning, "it could not be checked: grant the user +info"
+	case s.MaxMemory == 0:
+		f.Value, f.Level = fmt.Sprintf("%d MiB used, no limit", s.UsedMemory>>20), api.LevelWarning
+		f.Advice = "set maxmemory below the machine's memory: at the limit Redis rejects writes, but without one it may be OOM-killed"
+	case float64(s.UsedMemory) > fullShare*float64(s.MaxMemory):
+		f.Level, f.Advice = api.LevelWarning, "Redis is nearly full: raise maxmemory, or drain queues and dead letters"
+	}
+	return f
+}
+
+// persistenceFinding: how much is lost with the server depends on when it
+// writes to disk.
+func persistenceFinding(s *redisbroker.ServerInfo) api.Finding {
+	f := api.Finding{Check: "persistence", Level: api.LevelOK, Value: "append-only file, appendfsync " + cmp.Or(s.AppendSync, "unknown"), Advice: ""}
+	switch {
+	case s.AppendOnly == "":
+		f.Value, f.Level, f.Advice = "unknown", api.LevelWarning, "it could not be checked: the server does not report it"
+	case s.AppendOnly != "yes":
+		f.Value, f.Level = "no append-only file", api.LevelWarning
+		f.Advice = "accepted messages are lost when Redis restarts: set appendonly yes"
+		if s.Snapshots != "" {
+			f.Value = "snapshots only (" + s.Snapshots + ")"
+		}
+	case s.AppendSync == "no":
+		f.Level, f.Advice = api.LevelWarning, "a machine crash may lose 30 seconds of messages: set appendfsync everysec or always"
+	}
+	return f
+}
+
+// diskFinding: a server whose disk fails may refuse every write.
+func diskFinding(s *redisbroker.ServerInfo) api.Finding {
+	if s.LastWriteFailed {
+		return api.Finding{Check: "disk", Level: api.LevelError, Value: "the last write to disk failed", Advice: "check the disk and the Redis log: Redis may reject writes"}
+	}
+	if s.AppendOnly == "" {
+		return api.Finding{Check: "disk", Level: api.LevelWarning, Value: "unknown", Advice: "it could not be checked: grant the user +info"}
+	}
+	return api.Finding{Check: "disk", Level: api.LevelOK, Value: "the last write to disk succeeded", Advice: ""}
+}
+
+// clusterFinding: a Cluster must serve all slots, since the queues are spread
+// over them.
+func clusterFinding(s *redisbroker.ServerInfo) api.Finding {
+	f := api.Finding{Check: "cluster", Level: api.LevelOK, Value: s.Mode, Advice: ""}
+	if s.Mode != "cluster" {
+		return f
+	}
+	f.Value = "cluster, state " + cmp.Or(s.ClusterState, "unknown")
+	if s.ClusterState != "ok" {
+		f.Level, f.Advice = api.LevelError, "the cluster does not serve all slots: check CLUSTER INFO"
+	}
+	if !strings.HasPrefix(s.URL, "redis-cluster://") && !strings.HasPrefix(s.URL, "rediss-cluster://") {
+		f.Level, f.Advice = api.LevelError, "use a URL of the form redis-cluster://host:port"
+	}
+	return f
+}
+
+// roleFinding: a replica takes no writes.
+func roleFinding(s *redisbroker.ServerInfo) api.Finding {
+	if s.Role != "" && s.Role != "master" {
+		return api.Finding{Check: "role", Level: api.LevelError, Value: "replica", Advice: "a replica is read-only: connect to its master, or through Sentinel"}
+	}
+	return api.Finding{Check: "role", Level: api.LevelOK, Value: cmp.Or(s.Role, "unknown"), Advice: ""}
+}
+
+// clockFinding: everything goes by the clock of Redis, and logs by that of the
+// machine.
+func clockFinding(s *redisbroker.ServerInfo) api.Finding {
+	f := api.Finding{Check: "clock", Level: api.LevelOK, Value: fmt.Sprintf("%+d ms from this machine's", s.Skew.Milliseconds()), Advice: ""}
+	if s.Skew.Abs() > greatestSkew {
+		f.Level, f.Advice = api.LevelWarning, "this machine's logs and traces will not match the Redis clock, which drives messages, timers, schedules and locks: synchronize the clocks"
+	}
+	return f
+}
+
+// latencyFinding: a host makes a round trip for each turn of a reader.
+func latencyFinding(s *redisbroker.ServerInfo) api.Finding {
+	f := api.Finding{Check: "latency", Level: api.LevelOK, Value: fmt.Sprintf("%v median, %v at most", s.Latency.Round(time.Microsecond), s.Slowest.Round(time.Microsecond)), Advice: ""}
+	if s.Latency > slowLatency || s.Slowest > slowestLatency {
+		f.Level, f.Advice = api.LevelWarning, "run the host closer to Redis, and check SLOWLOG GET for slow commands from other clients"
+	}
+	return f
+}
+
+// streamFinding: Redis reads a whole node of a stream for one entry of it.
+func streamFinding(s *redisbroker.ServerInfo) api.Finding {
+	f := api.Finding{Check: "stream nodes", Level: api.LevelOK, Value: fmt.Sprintf("stream-node-max-bytes %d", s.StreamNodeBytes), Advice: ""}
+	switch {
+	case s.StreamNodeBytes < 0:
+		f.Value = "unknown"
+	case s.StreamNodeBytes == 0 || s.StreamNodeBytes > streamNodeMax:
+		f.Level, f.Advice = api.LevelWarning, "large nodes make every delivery slower: set stream-node-max-bytes 4096"
+	}
+	return f
+}

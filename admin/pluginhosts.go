@@ -1,0 +1,145 @@
+package admin
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"time"
+
+	"parley/api"
+	"parley/broker"
+)
+
+// hostPollInterval is how often a rollout checks whether hosts have switched.
+const hostPollInterval = 100 * time.Millisecond
+
+// pluginHost is one host's monitor of a plugin.
+type pluginHost struct {
+	name string
+	broker.MonitorReport
+}
+
+// pluginHosts are the hosts that serve one plugin.
+type pluginHosts []pluginHost
+
+func (a *Admin) hostsByPlugin(ctx context.Context) (map[string]pluginHosts, error) {
+	reports, err := a.broker.ListHosts(ctx)
+	byPlugin := map[string]pluginHosts{}
+	for _, h := range reports {
+		for _, m := range h.Monitors {
+			byPlugin[m.Plugin] = append(byPlugin[m.Plugin], pluginHost{h.Name, m})
+		}
+	}
+	return byPlugin, err
+}
+
+func (a *Admin) hostsOfPlugin(ctx context.Context, plugin string) (pluginHosts, error) {
+	byPlugin, err := a.hostsByPlugin(ctx)
+	return byPlugin[plugin], err
+}
+
+// memoryLimit is the highest limit that a host gives the plugin, or 0 without hosts.
+func (hosts pluginHosts) memoryLimit() (limit int64) {
+	for _, h := range hosts {
+		limit = max(limit, h.MemoryLimit)
+	}
+	return limit
+}
+
+// allRun reports whether there are hosts, and all of them run the version.
+func (hosts pluginHosts) allRun(digest string) bool {
+	return len(hosts) > 0 && !slices.ContainsFunc(hosts, func(h pluginHost) bool { return h.Digest != digest })
+}
+
+// allReject reports whether there are hosts, and none of them can run the version.
+func (hosts pluginHosts) allReject(digest string) bool {
+	return digest != "" && len(hosts) > 0 && !slices.ContainsFunc(hosts, func(h pluginHost) bool { return h.Refused != digest })
+}
+
+// effective is d with the version that hosts fell back to, if all of them reject the deployed one.
+func (hosts pluginHosts) effective(d broker.Deployment) broker.Deployment {
+	if !hosts.allReject(d.Digest) {
+		return d
+	}
+	for _, h := range hosts {
+		if back, err := d.RollBack(h.Digest); err == nil {
+			return back
+		}
+	}
+	return d
+}
+
+func (hosts pluginHosts) versions() []api.HostVersion {
+	all := []api.HostVersion{}
+	for _, h := range hosts {
+		all = append(all, api.HostVersion{Host: h.name, SHA256: h.Digest, Refused: h.Refused, Refusal: h.Refusal})
+	}
+	return all
+}
+
+// hostWait waits for the hosts of a plugin to switch.
+type hostWait struct {
+	plugin   string
+	timeout  time.Duration
+	progress func(api.RolloutProgress)                     // may be nil
+	check    func(*pluginHost) (done bool, failure string) // a host that is done with a failure will never switch
+}
+
+// awaitHosts polls until every host is done. incomplete names a host that failed or was too slow.
+func (a *Admin) awaitHosts(ctx context.Context, w hostWait) (hosts pluginHosts, incomplete string, err error) {
+	deadline := time.NewTimer(w.timeout)
+	defer deadline.Stop()
+	poll := time.NewTicker(hostPollInterval)
+	defer poll.Stop()
+	for {
+		if hosts, err = a.hostsOfPlugin(ctx, w.plugin); err != nil {
+			return hosts, "", err
+		}
+		slow, failure, switched := "", "", 0
+		for i := range hosts {
+			switch done, failed := w.check(&hosts[i]); {
+			case failed != "":
+				failure = failed
+			case done:
+				switched++
+			default:
+				slow = hosts[i].name
+			}
+		}
+		if w.progress != nil {
+			w.progress(api.RolloutProgress{Switched: switched, Hosts: len(hosts)})
+		}
+		if slow == "" {
+			return hosts, failure, nil
+		}
+		select {
+		case <-poll.C:
+		case <-deadline.C:
+			return hosts, fmt.Sprintf("the version is deployed, but host %s is not running it after %v: check progress with parley plugin list", slow, w.timeout), nil
+		case <-ctx.Done():
+			return hosts, "", ctx.Err()
+		}
+	}
+}
+
+// awaitDeployed waits for the hosts to run the deployed version, and completes the result.
+func (a *Admin) awaitDeployed(ctx context.Context, d api.Deployed, timeout time.Duration, progress func(api.RolloutProgress)) (api.Rollout, error) {
+	hosts, incomplete, err := a.awaitHosts(ctx, hostWait{d.Plugin, timeout, progress, func(h *pluginHost) (bool, string) {
+		if h.Digest != d.SHA256 && h.Refused == d.SHA256 {
+			return true, fmt.Sprintf("host %s keeps version %s, since %s cannot run there: %s; run parley plugin rollback %s to revert all hosts",
+				h.name, broker.ShortDigest(h.Digest), broker.ShortDigest(d.SHA256), h.Refusal, d.Plugin)
+		}
+		return h.Digest == d.SHA256, ""
+	}})
+	d.Hosts, d.Added, d.Dropped = hosts.versions(), sortedSet(d.Added), sortedSet(d.Dropped)
+	if hosts.allReject(d.SHA256) {
+		d.Status = api.RolloutRefused
+	}
+	if incomplete != "" {
+		incomplete = "plugin " + d.Plugin + ": " + incomplete
+	}
+	if err != nil {
+		err = fmt.Errorf("plugin %s: %w", d.Plugin, err)
+	}
+	return api.Rollout{Deployed: &d, Incomplete: incomplete}, err
+}

@@ -1,0 +1,137 @@
+package admin
+
+import (
+	"context"
+	"maps"
+	"slices"
+
+	"parley/api"
+	"parley/broker"
+	"parley/broker/near"
+)
+
+// Plugins returns the plugins that a host serves or that were deployed, by name.
+func (a *Admin) Plugins(ctx context.Context) ([]api.Plugin, error) {
+	stored, err := a.broker.Deployments(ctx)
+	if err != nil {
+		return nil, err
+	}
+	hosts, err := a.hostsByPlugin(ctx)
+	if err != nil {
+		return nil, err
+	}
+	deployments := map[string]broker.Deployment{}
+	for name := range hosts {
+		deployments[name] = broker.Deployment{Plugin: name}
+	}
+	for _, d := range stored {
+		deployments[d.Plugin] = d
+	}
+	plugins := make([]api.Plugin, 0, len(deployments))
+	for _, name := range slices.Sorted(maps.Keys(deployments)) {
+		d := deployments[name]
+		trial, err := a.trialOf(ctx, &d)
+		if err != nil {
+			return nil, err
+		}
+		v, _ := d.Version(d.Digest)
+		plugins = append(plugins, api.Plugin{
+			Plugin: name, SHA256: d.Digest, Deployed: api.Time(v.Time), Client: v.Client, Versions: len(d.History), Hosts: hosts[name].versions(), Trial: trial,
+		})
+	}
+	return plugins, nil
+}
+
+// PluginVersions returns the stored versions of a plugin, most recently deployed first.
+func (a *Admin) PluginVersions(ctx context.Context, plugin string) ([]api.PluginVersion, error) {
+	d, err := a.deployment(ctx, plugin)
+	if err != nil {
+		return nil, err
+	}
+	hosts, err := a.hostsOfPlugin(ctx, plugin)
+	if err != nil {
+		return nil, err
+	}
+	d.Digest = hosts.effective(d).Digest
+	versions := make([]api.PluginVersion, len(d.History))
+	for i := range d.History {
+		versions[i] = api.NewPluginVersion(&d, &d.History[i])
+		if hosts.allReject(versions[i].SHA256) {
+			versions[i].Status = api.RolloutRefused
+		}
+	}
+	return versions, nil
+}
+
+// PluginTrial returns the results of a plugin's canary or shadow, or of the canary that was aborted last. Without one it returns broker.ErrNoTrial.
+func (a *Admin) PluginTrial(ctx context.Context, plugin string) (api.Trial, error) {
+	d, err := a.deployment(ctx, plugin)
+	if err != nil {
+		return api.Trial{}, err
+	}
+	trial, err := a.trialOf(ctx, &d)
+	if err != nil {
+		return api.Trial{}, err
+	}
+	if trial == nil {
+		return api.Trial{}, broker.ErrNoTrial.With("plugin %s has no canary and no shadow", plugin)
+	}
+	hosts, err := a.hostsOfPlugin(ctx, plugin)
+	if hosts.allReject(d.OnTrial()) {
+		trial.Status = api.RolloutRefused
+	}
+	return *trial, err
+}
+
+// trialOf returns nil if d has no trial and no aborted canary.
+func (a *Admin) trialOf(ctx context.Context, d *broker.Deployment) (*api.Trial, error) {
+	if d.OnTrial() == "" {
+		if d.GivenUp == nil {
+			return nil, nil
+		}
+		return api.NewTrial(d, &broker.Trial{Canary: d.GivenUp.Canary, Current: d.GivenUp.Current}), nil
+	}
+	counts, err := a.broker.Trial(ctx, d.Plugin, d.Trial)
+	if err != nil {
+		return nil, err
+	}
+	return api.NewTrial(d, &counts), nil
+}
+
+// deployment returns the deployment of a plugin, or broker.ErrUnknownEntity if it was never deployed.
+func (a *Admin) deployment(ctx context.Context, plugin string) (broker.Deployment, error) {
+	d, err := a.broker.Deployment(ctx, plugin)
+	if err != nil || d.Revision > 0 {
+		return d, err
+	}
+	all, err := a.broker.Deployments(ctx)
+	if err != nil {
+		return d, err
+	}
+	names := make([]string, len(all))
+	for i := range all {
+		names[i] = all[i].Plugin
+	}
+	return d, broker.ErrUnknownEntity.With("plugin %q was never deployed; %s", plugin, near.Hint(plugin, names, "its hosts run the source in their config files"))
+}
+
+// StoredModule is a version of a plugin as it is stored in Redis.
+type StoredModule struct {
+	Code       []byte
+	Source     string
+	Signatures []broker.ModuleSignature
+}
+
+// PluginModule returns the stored version of a plugin whose SHA-256 starts with prefix, or with "" the deployed one.
+func (a *Admin) PluginModule(ctx context.Context, plugin, prefix string) (StoredModule, error) {
+	d, err := a.deployment(ctx, plugin)
+	if err == nil && prefix != "" {
+		d, err = d.RollBack(prefix)
+	}
+	if err != nil {
+		return StoredModule{}, err
+	}
+	v, _ := d.Version(d.Digest)
+	code, err := a.broker.Module(ctx, d.Digest)
+	return StoredModule{code, v.From, v.Signatures}, err
+}

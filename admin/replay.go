@@ -1,0 +1,181 @@
+package admin
+
+import (
+	"bytes"
+	"context"
+	"fmt"
+	"maps"
+	"time"
+
+	"parley/api"
+	"parley/broker"
+	"parley/host"
+	"parley/host/cases"
+	"parley/host/config"
+	"parley/host/deploy"
+	"parley/host/guest"
+	"parley/host/manifest"
+)
+
+// ReplayOptions is the part of a replay that only a local caller can supply.
+type ReplayOptions struct {
+	// Load returns the module for a dead letter of queue, with its grants, config, secrets and limits as a host has them. A live or committed
+	// replay requires it. Without it, the module is the request's, and gets what its manifest asks for.
+	Load     func(queue string) (module []byte, options guest.Options, err error)
+	CacheDir string // for compiled code; "" for none
+}
+
+// Replayed is the result of a replay.
+type Replayed struct {
+	api.Replay
+	Case cases.Want `json:"-"` // the same in the form of a plugin test's expectation
+}
+
+// ReplayDeadLetter runs a dead letter through a plugin version. Unless req.Commit is set, the dead letter stays and no effect happens.
+// If the attempt ran but could not be committed, the result has its Outcome beside the error.
+func (a *Admin) ReplayDeadLetter(ctx context.Context, req api.ReplayRequest, opt ReplayOptions) (Replayed, error) {
+	if (req.Commit || req.Live) && opt.Load == nil {
+		return Replayed{}, broker.ErrInvalid.With("a live or committed replay needs the plugin's grants from a host's config file").
+			WithHint(": run parley plugin replay --config FILE")
+	}
+	letter, err := a.DeadLetter(ctx, req.Path, req.SequenceNumber)
+	if err != nil {
+		return Replayed{}, err
+	}
+	m := letter.Stored
+	if m.Dead.Raw != nil {
+		return Replayed{}, broker.ErrResubmitMalformed
+	}
+	if opt.Load == nil {
+		opt.Load = func(string) ([]byte, guest.Options, error) { return a.loadUnconfigured(ctx, &req) }
+	}
+	module, options, err := opt.Load(m.Dead.Source)
+	if err != nil {
+		return Replayed{}, err
+	}
+	options.Peeker, options.Retainer, options.CacheDir = a.broker, a.broker, opt.CacheDir
+	result, settlement, err := a.attempt(ctx, m, module, options, req.Commit || req.Live)
+	if err != nil || !req.Commit {
+		return result, err
+	}
+	switch {
+	case result.Outcome != cases.Committed:
+		return result, conflict{fmt.Errorf("the dead letter %d of %s stays, since this version does not commit it", m.SequenceNumber, req.Path)}
+	case broker.Buries(settlement) || broker.Defers(settlement):
+		return result, broker.ErrDeadLetterAgain.With("this version has the message dead-lettered or deferred, so %d of %s stays", m.SequenceNumber, req.Path)
+	}
+	broker.AutoEnd(settlement)
+	return result, a.broker.CommitDead(ctx, req.Path, m, settlement.Unit.State, settlement.Effects)
+}
+
+// loadUnconfigured returns the request's module with everything that its manifest asks for.
+func (a *Admin) loadUnconfigured(ctx context.Context, req *api.ReplayRequest) ([]byte, guest.Options, error) {
+	module := req.Module
+	if module == nil {
+		stored, err := a.PluginModule(ctx, req.Plugin, req.SHA256)
+		if err != nil {
+			return nil, guest.Options{}, err
+		}
+		module = stored.Code
+	}
+	m, err := manifest.Of(module)
+	if err != nil {
+		return nil, guest.Options{}, err
+	}
+	plugin := config.Plugin{Name: req.Plugin}
+	err = m.Allow(&plugin)
+	return module, deploy.GuestOptions(&plugin), err
+}
+
+// attempt runs a module on a dead letter as if it had been resubmitted. The broker checks the effects, but applies none.
+func (a *Admin) attempt(ctx context.Context, m *broker.Message, module []byte, options guest.Options, live bool) (Replayed, *broker.Settlement, error) {
+	unit, err := a.replayUnit(ctx, m)
+	if err != nil {
+		return Replayed{}, nil, err
+	}
+	plugin, err := guest.Load(ctx, module, options)
+	if err != nil {
+		return Replayed{}, nil, err
+	}
+	defer func() { _ = plugin.Close(context.WithoutCancel(ctx)) }() // nothing runs in it
+	invocation := &host.Invocation{
+		Queue: m.Dead.Source, Unit: unit, Attempt: unit.Messages[0].Delivery(), Now: time.Now, Effects: a.broker, Namespace: a.broker.Namespace(),
+	}
+	var stopped *api.StoppedCall
+	if !live {
+		invocation.HTTP = stopAtFirstCall(&stopped, options.Secrets.Redact)
+	}
+	ran := plugin.Run(ctx, invocation)
+	if err := ctx.Err(); err != nil {
+		return Replayed{}, nil, err
+	}
+	want := cases.WantOf(&ran)
+	if unit.Group != "" {
+		want.SetState(stateAfter(unit.State, ran.Settlement.Effects))
+	}
+	replay, err := NewReplay(&want, plugin.Digest())
+	if err != nil {
+		return Replayed{}, nil, err
+	}
+	replay.StoppedCall = stopped
+	return Replayed{replay, want}, &ran.Settlement, nil
+}
+
+// NewReplay converts the result of an attempt by the version digest.
+func NewReplay(w *cases.Want, digest string) (api.Replay, error) {
+	r := api.Replay{
+		Digest: digest, Outcome: w.Outcome, LastError: w.LastError, Reason: w.Reason, Description: w.Description,
+		Staged: []any{}, State: w.Values(), Logs: w.Logs,
+	}
+	for i := range w.Effects {
+		effect, err := cases.Plain(&w.Effects[i])
+		if err != nil {
+			return r, err
+		}
+		r.Staged = append(r.Staged, effect)
+	}
+	return r, nil
+}
+
+// maxShownBody is how much of a stopped call's body is returned.
+const maxShownBody = 4 << 10
+
+// stopAtFirstCall fails the handler's HTTP call and records it in stopped. redact removes the plugin's secrets.
+func stopAtFirstCall(stopped **api.StoppedCall, redact func(text string, truncated bool) string) host.HTTPInterceptor {
+	return func(req *host.HTTPRequest, _ host.HTTPTransport) (host.HTTPTransport, error) {
+		body := redact(string(req.Body[:min(len(req.Body), maxShownBody)]), len(req.Body) > maxShownBody)
+		call := api.StoppedCall{Method: req.Method, URL: redact(req.URL.Redacted(), false), Body: body}
+		*stopped = &call
+		return nil, fmt.Errorf("replay stopped at the call %s %s; --live sends it", call.Method, call.URL)
+	}
+}
+
+func (a *Admin) replayUnit(ctx context.Context, m *broker.Message) (*broker.Unit, error) {
+	state, err := a.DeadLetterState(ctx, m)
+	if err != nil {
+		return nil, err
+	}
+	unit := &broker.Unit{ID: 1, Messages: []broker.Message{cases.Undead(m)}, State: state, AutoEnd: true}
+	switch {
+	case m.Conversation != "":
+		unit.Group = "g:" + m.Group
+	case m.SessionID != "":
+		unit.Group = "s:" + m.SessionID
+	}
+	return unit, nil
+}
+
+// stateAfter is a group's state after the effects are committed.
+func stateAfter(state broker.GroupState, effects []broker.Effect) map[string][]byte {
+	after := map[string][]byte{}
+	maps.Copy(after, state)
+	for i := range effects {
+		switch e := &effects[i]; e.Kind {
+		case broker.EffectPutState:
+			after[e.Key] = bytes.Clone(e.Value)
+		case broker.EffectDeleteState:
+			delete(after, e.Key)
+		}
+	}
+	return after
+}

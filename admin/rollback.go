@@ -1,0 +1,112 @@
+package admin
+
+import (
+	"context"
+	"fmt"
+
+	"parley/api"
+	"parley/broker"
+	"parley/internal/english"
+)
+
+// RollBackPlugin ends a trial or returns to an earlier version, and waits for the hosts. After a canary was aborted, it changes nothing unless
+// req.To is set. progress may be nil.
+func (a *Admin) RollBackPlugin(ctx context.Context, req api.RollbackRequest, progress func(api.RolloutProgress)) (api.Rollout, error) {
+	was, err := a.deploymentAsSeen(ctx, req.Plugin, req.Seen)
+	if err != nil {
+		return api.Rollout{}, err
+	}
+	d, err := a.changeDeployment(ctx, was, rollBackFrom(&was, req.To))
+	if err != nil {
+		return api.Rollout{}, err
+	}
+	deployed := api.Deployed{Plugin: d.Plugin, SHA256: d.Digest, Before: was.Digest, Status: api.RolloutRolledBack}
+	var warnings []string
+	switch {
+	case d.Digest != was.Digest:
+	case d.GivenUp != nil:
+		deployed.Status, warnings = api.RolloutTrialEnded, []string{abortedCanaryText(&d)}
+	case was.OnTrial() != "":
+		deployed.Status = api.RolloutTrialEnded
+	default:
+		deployed.Status = api.RolloutUnchanged
+	}
+	result, err := a.awaitDeployed(ctx, deployed, req.Wait, progress)
+	result.Warnings = warnings
+	return result, err
+}
+
+// rollBackFrom returns the change for a rollback that was decided on seen. If that ends a trial, and somebody else ends it first, the running
+// version stays.
+func rollBackFrom(seen *broker.Deployment, to string) func(broker.Deployment) (broker.Deployment, error) {
+	return func(d broker.Deployment) (broker.Deployment, error) {
+		if to == "" && seen.OnTrial() != "" && d.OnTrial() == "" {
+			return d, nil
+		}
+		return d.RollBack(to)
+	}
+}
+
+// abortedCanaryText explains why a rollback changed nothing.
+func abortedCanaryText(d *broker.Deployment) string {
+	text := fmt.Sprintf("canary %s was already aborted after it failed %s; version %s keeps running",
+		broker.ShortDigest(d.GivenUp.Digest), api.Failures(d.GivenUp.Canary.Units, d.GivenUp.Canary.Failed), broker.ShortDigest(d.Digest))
+	if v, _ := d.Version(d.Digest); v.Before != "" {
+		text += fmt.Sprintf("; to go further back, run parley plugin rollback %s --to %s", english.ShellWord(d.Plugin), broker.ShortDigest(v.Before))
+	}
+	return text
+}
+
+// PromotePlugin makes the canary or shadow the stable version, and waits for the hosts. A version that every host rejects is not promoted.
+// progress may be nil.
+func (a *Admin) PromotePlugin(ctx context.Context, req api.PromoteRequest, progress func(api.RolloutProgress)) (api.Rollout, error) {
+	was, err := a.deploymentAsSeen(ctx, req.Plugin, req.Seen)
+	if err != nil {
+		return api.Rollout{}, err
+	}
+	hosts, err := a.hostsOfPlugin(ctx, req.Plugin)
+	if err != nil {
+		return api.Rollout{}, err
+	}
+	if hosts.allReject(was.OnTrial()) {
+		return api.Rollout{}, conflict{fmt.Errorf("version %s is not promoted, since no host can run it: %s; parley plugin rollback %s ends its trial",
+			broker.ShortDigest(was.OnTrial()), hosts[0].Refusal, was.Plugin)}
+	}
+	d, err := a.changeDeployment(ctx, was, promoteFrom(&was))
+	if err != nil {
+		return api.Rollout{}, err
+	}
+	return a.awaitDeployed(ctx, api.Deployed{Plugin: d.Plugin, SHA256: d.Digest, Before: was.Digest, Status: api.RolloutDeployed}, req.Wait, progress)
+}
+
+// promoteFrom returns the change that promotes the version on trial in seen, and no other that has replaced it since.
+func promoteFrom(seen *broker.Deployment) func(broker.Deployment) (broker.Deployment, error) {
+	return func(d broker.Deployment) (broker.Deployment, error) {
+		if now := d.OnTrial(); now != "" && now != seen.OnTrial() {
+			return d, broker.ErrDeployedMeanwhile.With("version %s of plugin %s was put on trial meanwhile", broker.ShortDigest(now), d.Plugin).
+				WithHint("; check it with parley plugin trial")
+		}
+		return d.Promote()
+	}
+}
+
+// deploymentAsSeen returns the deployment of a plugin, unless it differs from what the caller saw.
+func (a *Admin) deploymentAsSeen(ctx context.Context, plugin string, seen *api.PluginState) (broker.Deployment, error) {
+	d, err := a.deployment(ctx, plugin)
+	if err == nil && seen != nil && *seen != (api.PluginState{SHA256: d.Digest, Trial: d.OnTrial()}) {
+		err = broker.ErrDeployedMeanwhile.With("the versions of plugin %s have changed since you looked; check them and decide again", plugin)
+	}
+	return d, err
+}
+
+// conflict gives a kind to an error that has no entry in the catalogue, and so keeps the code Failed and exit code 1.
+type conflict struct{ error }
+
+// As lets errors.As find a broker.Error with the kind.
+func (c conflict) As(target any) bool {
+	known, ok := target.(**broker.Error)
+	if ok {
+		*known = &broker.Error{Reason: "Failed", Kind: broker.ErrorConflict, Exit: broker.ExitFailed, Text: c.Error()}
+	}
+	return ok
+}

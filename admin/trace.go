@@ -1,0 +1,216 @@
+package admin
+
+import (
+	"context"
+	"slices"
+	"strings"
+	"time"
+
+	"parley/api"
+	"parley/broker"
+)
+
+// Bounds of a trace.
+const (
+	tracePage       = 100 // messages per peek
+	maxFoundInQueue = 100
+)
+
+// Trace returns the sends and attempts of a message or a trace, what its handlers sent, and where those messages are now. It returns
+// broker.ErrUnknownMessage if nothing is known. visible, unless nil, restricts it to some queues.
+func (a *Admin) Trace(ctx context.Context, req api.TraceRequest, visible func(queue string) bool) ([]api.TraceStep, error) {
+	if req.ID == "" {
+		return nil, broker.ErrInvalid.With("a trace needs a message id or a trace id")
+	}
+	if visible == nil {
+		visible = func(string) bool { return true }
+	}
+	t := &trace{
+		Admin: a, id: req.ID, visible: visible,
+		stored: map[messageKey]broker.Message{}, sendSpans: map[string]bool{}, senderSpans: map[string]bool{}, messages: map[messageKey]bool{},
+	}
+	if err := t.gather(ctx, &req); err != nil {
+		return nil, err
+	}
+	if len(t.steps) == 0 && len(t.stored) == 0 {
+		return nil, broker.ErrUnknownMessage.With("nothing is known of %s: it committed unsampled, or that was more than 24 hours ago", req.ID).
+			WithHint("; parley trace --help says what is kept")
+	}
+	return t.rows(), nil
+}
+
+// trace collects what is known about causally related messages.
+type trace struct {
+	*Admin
+	id      string // of a message or a trace
+	visible func(queue string) bool
+	steps   []broker.Step
+	stored  map[messageKey]broker.Message // the messages that are still in a queue or DLQ
+
+	sendSpans   map[string]bool // the spans of sends among steps
+	senderSpans map[string]bool // the spans that sent the messages of attempts among steps
+	messages    map[messageKey]bool
+}
+
+// messageKey identifies a message across resubmits, which change its sequence number.
+type messageKey struct{ queue, id string }
+
+// gather finds the steps that belong to the id, transitively, and then their messages.
+func (t *trace) gather(ctx context.Context, req *api.TraceRequest) error {
+	since := time.Now().Add(-broker.KeptFor)
+	for found := -1; found < len(t.steps); {
+		found, t.steps = len(t.steps), t.steps[:0]
+		err := t.broker.Steps(ctx, since, func(s *broker.Step) bool {
+			if t.belongs(s) && t.sees(s.Queue) {
+				t.add(s)
+			}
+			return true
+		})
+		if err != nil {
+			return err
+		}
+	}
+	if req.Queue != "" && t.sees(req.Queue) {
+		if err := t.locate(ctx, messageKey{req.Queue, req.ID}, req.SequenceNumber); err != nil {
+			return err
+		}
+	}
+	if len(t.steps) == 0 && len(t.stored) == 0 {
+		return t.search(ctx)
+	}
+	for _, s := range t.steps {
+		if err := t.locate(ctx, messageKey{s.Queue, s.MessageID}, s.Number); err != nil {
+			return err
+		}
+		for _, sent := range s.Sent {
+			if err := t.locateSent(ctx, sent); err != nil {
+				return err
+			}
+		}
+	}
+	if slices.ContainsFunc(t.steps, func(s broker.Step) bool { return s.Origin == t.id && !t.sendSpans[s.Sender] }) {
+		return t.search(ctx) // the sender recorded no step, so other messages of its trace may wait without any
+	}
+	return nil
+}
+
+func (t *trace) sees(path string) bool { return t.visible(broker.ParsePath(path).Entity) }
+
+// belongs reports whether s is of the id, or related to a step that is.
+func (t *trace) belongs(s *broker.Step) bool {
+	if s.MessageID == t.id || s.TraceID == t.id || s.Origin == t.id || s.MessageID != "" && t.messages[messageKey{s.Queue, s.MessageID}] {
+		return true
+	}
+	if s.Sender != "" && t.sendSpans[s.Sender] || s.Kind == broker.StepSend && t.senderSpans[s.SpanID] {
+		return true
+	}
+	return slices.ContainsFunc(s.Sent, func(sent broker.SentStep) bool { return t.senderSpans[sent.SpanID] })
+}
+
+func (t *trace) add(s *broker.Step) {
+	s.Sent = slices.DeleteFunc(s.Sent, func(sent broker.SentStep) bool { return !t.sees(sent.To) })
+	t.steps = append(t.steps, *s)
+	if s.Sender != "" && s.Kind == broker.StepAttempt {
+		t.senderSpans[s.Sender] = true
+	}
+	if s.Kind == broker.StepSend {
+		t.sendSpans[s.SpanID] = true
+	} else if s.MessageID != "" {
+		t.messages[messageKey{s.Queue, s.MessageID}] = true
+	}
+	for _, sent := range s.Sent {
+		t.sendSpans[sent.SpanID] = true
+	}
+}
+
+// locate checks whether a message is still in its queue or its DLQ. One of a deleted queue, or of a topic, is nowhere.
+func (t *trace) locate(ctx context.Context, key messageKey, seq int64) error {
+	if _, known := t.stored[key]; known || seq == 0 || looksLikeHandle(key.queue) {
+		return nil
+	}
+	for _, read := range []func(context.Context, string, int64, int) ([]broker.Message, error){t.broker.Peek, t.broker.List} {
+		found, err := read(ctx, key.queue, seq, 1)
+		if err != nil {
+			return ifUnreachable(err)
+		}
+		if len(found) > 0 && found[0].SequenceNumber == seq {
+			if found[0].MessageID == key.id {
+				t.stored[key] = found[0]
+			}
+			break
+		}
+	}
+	return nil
+}
+
+func ifUnreachable(err error) error {
+	if broker.ExitCode(err) == broker.ExitUnreachable {
+		return err
+	}
+	return nil
+}
+
+// locateSent looks for a message that a handler sent and nobody has attempted yet, among the first messages of its target.
+func (t *trace) locateSent(ctx context.Context, sent broker.SentStep) error {
+	if looksLikeHandle(sent.To) || slices.ContainsFunc(t.steps, func(s broker.Step) bool { return s.Sender == sent.SpanID }) {
+		return nil
+	}
+	waiting, err := t.broker.Peek(ctx, sent.To, 0, tracePage)
+	for i := range waiting {
+		if sentInSpan(&waiting[i], sent.SpanID) {
+			t.stored[messageKey{sent.To, waiting[i].MessageID}] = waiting[i]
+		}
+	}
+	return ifUnreachable(err)
+}
+
+func sentInSpan(m *broker.Message, span string) bool {
+	return span != "" && strings.Contains(m.Properties[broker.PropertyTraceparent], "-"+span+"-")
+}
+
+// looksLikeHandle tells a conversation from a queue as the target of a send.
+func looksLikeHandle(to string) bool { return len(to) == 36 && strings.Count(to, "-") == 4 }
+
+// search scans all queues for a message without steps: one that never failed, or did so long ago.
+func (t *trace) search(ctx context.Context) error {
+	queues, err := t.broker.Queues(ctx)
+	if err != nil {
+		return err
+	}
+	for _, queue := range queues {
+		if !t.visible(queue) {
+			continue
+		}
+		if err := t.searchQueue(ctx, queue); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (t *trace) searchQueue(ctx context.Context, queue string) error {
+	wanted := func(m *broker.Message) bool {
+		return m.MessageID == t.id || len(t.id) == 32 && strings.Contains(m.Properties[broker.PropertyTraceparent], t.id)
+	}
+	keep := func(m *broker.Message) bool {
+		t.stored[messageKey{queue, m.MessageID}] = *m
+		return true
+	}
+	for from, found := int64(0), 0; found < maxFoundInQueue; {
+		page, err := t.broker.Peek(ctx, queue, from, tracePage)
+		if err != nil {
+			return err
+		}
+		for i := range page {
+			if found < maxFoundInQueue && wanted(&page[i]) {
+				keep(&page[i])
+				found++
+			}
+		}
+		if len(page) < tracePage {
+			break
+		}
+		from = page[len(page)-1].SequenceNumber + 1
+	}
+	return t.broker.WalkDead(ctx, queue, broker.DeadLetterWalk{Wanted: wanted, Most: maxFoundInQueue}, keep)
+}

@@ -1,0 +1,179 @@
+package admin
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"parley/api"
+	"parley/broker"
+	"parley/internal/english"
+)
+
+// rows flattens the tree of sends, their messages, the attempts at these, and what those sent.
+func (t *trace) rows() []api.TraceStep {
+	tree := traceTree{trace: t, done: map[messageKey]bool{}}
+	slices.SortStableFunc(t.steps, func(a, b broker.Step) int { return a.At.Compare(b.At) })
+	for i := range t.steps {
+		if s := &t.steps[i]; s.Kind == broker.StepSend {
+			tree.send(0, s)
+		}
+	}
+	for i := range t.steps { // what nobody is known to have sent
+		if s := &t.steps[i]; s.Kind == broker.StepAttempt && !t.sendSpans[s.Sender] {
+			tree.message(0, messageKey{s.Queue, s.MessageID})
+		}
+	}
+	for _, key := range t.storedKeys() {
+		tree.message(0, key)
+	}
+	return tree.all
+}
+
+// traceTree collects the rows.
+type traceTree struct {
+	*trace
+	all  []api.TraceStep
+	done map[messageKey]bool
+}
+
+// send shows a send from outside of a handler, and its messages below.
+func (t *traceTree) send(depth int, s *broker.Step) {
+	t.all = append(t.all, api.TraceStep{
+		Depth: depth, Step: broker.StepSend, Time: api.Time(s.At), Queue: s.Queue, ID: s.MessageID, Number: s.Number, Outcome: s.Outcome, Text: s.Text,
+		TraceID: s.TraceID, Duration: s.Took, Summary: "sent to " + s.Queue,
+	})
+	t.sentBy(depth+1, s.SpanID)
+	if _, there := t.stored[messageKey{s.Queue, s.MessageID}]; there {
+		t.message(depth+1, messageKey{s.Queue, s.MessageID})
+	}
+}
+
+// sentBy shows the messages that a span sent.
+func (t *traceTree) sentBy(depth int, span string) {
+	for i := range t.steps {
+		if s := &t.steps[i]; s.Kind == broker.StepAttempt && s.Sender == span {
+			t.message(depth, messageKey{s.Queue, s.MessageID})
+		}
+	}
+	for _, key := range t.storedKeys() {
+		if m := t.stored[key]; sentInSpan(&m, span) {
+			t.message(depth, key)
+		}
+	}
+}
+
+// storedKeys are sorted by queue and id.
+func (t *trace) storedKeys() []messageKey {
+	return slices.SortedFunc(maps.Keys(t.stored), func(a, b messageKey) int {
+		return cmp.Or(strings.Compare(a.queue, b.queue), strings.Compare(a.id, b.id))
+	})
+}
+
+// message shows a message once, the attempts at it, and where it is.
+func (t *traceTree) message(depth int, key messageKey) {
+	if t.done[key] {
+		return
+	}
+	t.done[key] = true
+	m, there := t.stored[key]
+	line := api.TraceStep{Depth: depth, Step: "message", Queue: key.queue, ID: key.id, Summary: fmt.Sprintf("message %s on %s", key.id, key.queue)}
+	line.TraceID = t.senderTrace(key)
+	if there {
+		line.Number, line.Status, line.Time = m.SequenceNumber, string(m.Status), api.Time(m.EnqueuedAt)
+		line.Text, line.Command = m.LastError, "parley message show "+english.ShellWord(key.queue)+fmt.Sprint(" ", m.SequenceNumber)
+		if m.Dead != nil {
+			line.Time, line.Text = api.Time(m.Dead.At), m.Dead.Reason+": "+m.Dead.Description
+			line.Command = "parley deadletter resubmit " + english.ShellWord(key.queue) + fmt.Sprint(" ", m.SequenceNumber)
+		}
+	}
+	t.all = append(t.all, line)
+	var shown route
+	found := t.attempts(depth+1, key, &shown)
+	if !there {
+		return
+	}
+	t.addRoute(depth+1, key, &shown, route{m.Properties[broker.PropertyHops], m.Resubmitted})
+	if !found {
+		t.history(depth+1, key, &m)
+	}
+}
+
+// senderTrace returns the trace id in the traceparent of a message, or "" if it has none.
+func (t *trace) senderTrace(key messageKey) string {
+	if m, there := t.stored[key]; there {
+		return api.TraceID(&m)
+	}
+	for i := range t.steps {
+		if s := &t.steps[i]; s.Kind == broker.StepAttempt && s.Queue == key.queue && s.MessageID == key.id {
+			return s.Origin
+		}
+	}
+	return ""
+}
+
+// route is how a message came to its queue.
+type route struct {
+	hops        string // how often it was forwarded; "" is never
+	resubmitted int64  // the number that it had as a dead letter; 0 is none
+}
+
+// addRoute adds rows for the forwards and resubmits that have none yet.
+func (t *traceTree) addRoute(depth int, key messageKey, shown *route, now route) {
+	line := api.TraceStep{Depth: depth, Queue: key.queue, ID: key.id, TraceID: t.senderTrace(key)}
+	if now.hops != "" && now.hops != shown.hops {
+		line.Step, line.Summary = "forward", "forwarded here, hop "+now.hops
+		t.all = append(t.all, line)
+	}
+	if now.resubmitted != 0 && now.resubmitted != shown.resubmitted {
+		line.Step, line.Number, line.Summary = "resubmit", now.resubmitted, fmt.Sprint("resubmitted, was dead letter ", now.resubmitted)
+		t.all = append(t.all, line)
+	}
+	*shown = now
+}
+
+// attempts shows the steps of a message; false when there are none.
+func (t *traceTree) attempts(depth int, key messageKey, shown *route) (found bool) {
+	for i := range t.steps {
+		s := &t.steps[i]
+		if s.Kind != broker.StepAttempt || s.Queue != key.queue || s.MessageID != key.id {
+			continue
+		}
+		found = true
+		t.addRoute(depth, key, shown, route{s.Hops, s.Resubmitted})
+		text := s.Reason
+		if s.Text != "" {
+			text += ": " + s.Text
+		}
+		t.all = append(t.all, api.TraceStep{
+			Depth: depth, Step: broker.StepAttempt, Time: api.Time(s.At), Queue: s.Queue, ID: s.MessageID, Number: s.Number, Delivery: s.Attempt,
+			Outcome: s.Outcome, Text: text, Plugin: s.Plugin, Duration: s.Took, TraceID: cmp.Or(s.TraceID, s.Origin), Summary: fmt.Sprint("attempt ", s.Attempt),
+		})
+		for _, sent := range s.Sent {
+			t.all = append(t.all, api.TraceStep{
+				Depth: depth + 1, Step: cmp.Or(sent.Kind, broker.StepSend), Time: api.Time(s.At), Queue: sent.To, TraceID: s.TraceID, Summary: effectVerbs[sent.Kind] + sent.To,
+			})
+			t.sentBy(depth+2, sent.SpanID)
+		}
+	}
+	return found
+}
+
+// effectVerbs precede the queue or conversation in the summary of an effect.
+var effectVerbs = map[string]string{"": "sent to ", broker.StepEnd: "ended ", broker.StepTimer: "set the timer of "}
+
+// history shows the failures that a message itself remembers.
+func (t *traceTree) history(depth int, key messageKey, m *broker.Message) {
+	all := m.Attempts
+	if m.Dead != nil {
+		all = m.Dead.Attempts
+	}
+	for i, a := range all {
+		t.all = append(t.all, api.TraceStep{
+			Depth: depth, Step: broker.StepAttempt, Time: api.Time(a.At), ID: m.MessageID, Number: m.SequenceNumber, Delivery: m.DeliveryCount - len(all) + i + 1,
+			Text: strings.TrimSuffix(a.Outcome+": "+a.Text, ": "), TraceID: cmp.Or(a.TraceID, t.senderTrace(key)), Summary: "attempt on " + a.Host,
+		})
+	}
+}

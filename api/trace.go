@@ -1,0 +1,32 @@
+package api
+
+import "time"
+
+// TraceRequest asks what became of a message.
+type TraceRequest struct {
+	ID string // a message id or a trace id
+
+	// Queue and SequenceNumber optionally say where the message is, which saves a search of all queues.
+	Queue          string
+	SequenceNumber int64
+}
+
+// TraceStep is one row of a message's trace. Its parent is the last row before it with a smaller Depth.
+type TraceStep struct {
+	Depth    int    `json:"depth"`
+	Step     string `json:"step"` // send, end, timer, attempt, forward, resubmit or message
+	Time     Time   `json:"time"`
+	Queue    string `json:"queue"`
+	ID       string `json:"message_id"`
+	Number   int64  `json:"sequence_number"`
+	Delivery int    `json:"delivery_count"`
+	Outcome  string `json:"outcome"` // of an attempt
+	Status   string `json:"status"`  // of a message that is still stored
+	Text     string `json:"text"`
+	Plugin   string `json:"plugin"`
+	TraceID  string `json:"trace_id"`
+	Command  string `json:"command"`
+
+	Summary  string        `json:"-"` // such as "sent to orders"
+	Duration time.Duration `json:"-"` // how long before Time it began; 0 if unknown
+}

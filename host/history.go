@@ -1,0 +1,26 @@
+package host
+
+import (
+	"context"
+	"log/slog"
+	"time"
+
+	"parley/broker"
+)
+
+// recordHistory competes with the other hosts for each sample of the traffic history, until ctx ends.
+func (h *Host) recordHistory(ctx context.Context, history broker.History) {
+	tick := time.NewTicker(time.Second)
+	defer tick.Stop()
+	for {
+		select {
+		case <-tick.C:
+		case <-ctx.Done():
+			return
+		}
+		// A lost sample is only a gap in a chart, and the heartbeat already warns when the broker fails.
+		if err := history.RecordHistory(ctx); err != nil && ctx.Err() == nil {
+			h.cfg.Log.Debug("failed to record the traffic history", slog.Any("error", err))
+		}
+	}
+}

@@ -45,6 +45,8 @@ var allRows = []row{
 	{flag: "send", work: "receive + one send", ours: contenders.ParleySend, theirs: contenders.BareSend, limit: 0.28},
 	{flag: "bodies", work: "plain queue, bodies of 16 KiB", ours: contenders.ParleyBodies, theirs: contenders.AsynqBodies, limit: 3},
 	{flag: "triage", work: "sort webhooks of 12 KB", ours: contenders.ParleyTriage, theirs: contenders.AsynqTriage, limit: 1.5},
+	{flag: "triage", work: "sort webhooks of 12 KB, native handler", ours: contenders.ParleyTriageNative, theirs: contenders.AsynqTriage, limit: 4},
+	{flag: "triage", work: "the same with encoding/json", ours: contenders.ParleyTriageNativeStd, theirs: contenders.AsynqTriage, limit: 1},
 	{flag: "triage-c", work: "sort webhooks of 12 KB, plugin in C", ours: contenders.ParleyTriageC, theirs: contenders.AsynqTriage, limit: 3},
 	{flag: "http", work: "1,000 concurrent calls of 100 ms, push", ours: contenders.ParleyHTTPPush, theirs: contenders.AsynqHTTP, limit: 1.3},
 	{flag: "http", work: "1,000 concurrent calls of 100 ms, plugin in C", ours: contenders.ParleyHTTPC, theirs: contenders.AsynqHTTP, limit: 1.3},

@@ -39,6 +39,8 @@ const (
 	ParleyTriage              = "parley-triage"
 	ParleyBurst               = "parley-beside-rollbacks"
 	ParleyTriageC             = "parley-triage-c"
+	ParleyTriageNative        = "parley-triage-native"
+	ParleyTriageNativeStd     = "parley-triage-native-std"
 	ParleyPublish1            = "parley-publish-1"
 	ParleyPublish10           = "parley-publish-10"
 	ParleyPublish100          = "parley-publish-100"

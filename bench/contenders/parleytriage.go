@@ -2,6 +2,7 @@ package contenders
 
 import (
 	"context"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"log/slog"
@@ -9,6 +10,7 @@ import (
 
 	"parley/bench/measure"
 	"parley/broker"
+	"parley/host/native"
 )
 
 // parleyTriage is a host whose plugin sorts webhooks.
@@ -30,6 +32,37 @@ func openParleyTriage(guests *Guests, plugin string) func(context.Context, strin
 			return nil, err
 		}
 		p.level = slog.LevelError // one message in seven is a dead letter, on purpose
+		p.activate(parleySource, runner, parleySlots)
+		return &parleyTriage{parley: p, hooks: hooks}, nil
+	}
+}
+
+// openNativeTriage opens a host with a native handler that decodes bodies with decode.
+func openNativeTriage(decode func(*native.Message, any) error) func(context.Context, string) (measure.Side, error) {
+	handle := func(_ context.Context, m *native.Message) error {
+		body, err := received{event: m.Properties[triageEvent]}.triageWith(func(v any) error { return decode(m, v) })
+		if errors.Is(err, errNoRepository) {
+			return native.DeadLetter("NoRepository", err.Error())
+		}
+		if err != nil {
+			return err
+		}
+		return m.Send(triageTarget, native.Outgoing{Type: m.Type, Body: body})
+	}
+	return func(ctx context.Context, addr string) (measure.Side, error) {
+		hooks, err := loadWebhooks(ctx)
+		if err != nil {
+			return nil, err
+		}
+		runner, err := native.New(native.HandlerFunc(handle), native.Options{})
+		if err != nil {
+			return nil, err
+		}
+		p, err := openParley(ctx, addr)
+		if err != nil {
+			return nil, err
+		}
+		p.level = slog.LevelError
 		p.activate(parleySource, runner, parleySlots)
 		return &parleyTriage{parley: p, hooks: hooks}, nil
 	}
@@ -90,6 +123,15 @@ func parleyLarge(messages int, guests *Guests) []measure.Workload {
 			Name: ParleyTriage, Kind: measure.Rate, Count: share(messages, asynqLargeShare), Open: openParleyTriage(guests, guestTriage),
 			Does: "webhooks of GitHub (273 bodies in turn, 12 KB on average), the example plugin github-triage: decodes three fields, sends them to a second queue " +
 				"in the same transaction; one without a repository is dead-lettered; until the last of them is acknowledged",
+		},
+		{
+			Name: ParleyTriageNative, Kind: measure.Rate, Count: share(messages, asynqLargeShare), Open: openNativeTriage((*native.Message).JSON),
+			Does: "the same by a native Go handler that decodes with Message.JSON",
+		},
+		{
+			Name: ParleyTriageNativeStd, Kind: measure.Rate, Count: share(messages, asynqLargeShare),
+			Open: openNativeTriage(func(m *native.Message, v any) error { return json.Unmarshal(m.Body, v) }),
+			Does: "the same by a native Go handler that decodes with encoding/json, as asynq's does",
 		},
 		{
 			Name: ParleyTriageC, Kind: measure.Rate, Count: share(messages, parleyLargeShare), Open: openParleyTriage(guests, guestTriageC),

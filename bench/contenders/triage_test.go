@@ -32,7 +32,7 @@ func TestTriage(t *testing.T) {
 		}
 	})
 	for _, work := range append(Peers(100, &Node{}), parleyLarge(100, guests)...) {
-		if !slices.Contains([]string{AsynqTriage, ParleyTriage, ParleyTriageC}, work.Name) {
+		if !slices.Contains([]string{AsynqTriage, ParleyTriage, ParleyTriageC, ParleyTriageNative, ParleyTriageNativeStd}, work.Name) {
 			continue
 		}
 		work.Count = 273

@@ -54,6 +54,7 @@ var layers = append([]layer{
 	{"admin", uses(hostParts(), []string{"broker/redisbroker", "client"}), "use cases know no front end"},
 	{"host/redact", []string{"host/config"}, "it only edits text"},
 	{"server", uses(hostParts(), []string{"admin", "broker/redisbroker", "client", "server/health", "tracing"}), "one start-up wires the parts of a host"},
+	{".", []string{"broker", "client", "host/config", "host/native", "server", "tracing"}, "the library's entry point only simplifies client and server"},
 	{"server/health", nil, "probes are plain HTTP"},
 	{"internal/english", nil, "it only formats text"},
 	{"internal/buildinfo", []string{"api"}, "it only identifies the build"},

@@ -44,7 +44,7 @@ var dependencies = []dependency{
 	},
 	{
 		"go.opentelemetry.io/",
-		[]string{"tracing"},
+		[]string{"tracing", "."}, // the root package takes the caller's providers
 		[]string{"internal/cli"},
 		"one package knows telemetry; tests of the binary decode what it exports",
 	},

@@ -1,0 +1,222 @@
+package parley
+
+import (
+	"context"
+	"errors"
+	"log/slog"
+	"sync"
+	"time"
+
+	"go.opentelemetry.io/otel/log"
+	"go.opentelemetry.io/otel/metric"
+	"go.opentelemetry.io/otel/trace"
+
+	"parley/broker"
+	"parley/host/config"
+	"parley/server"
+	"parley/tracing"
+)
+
+// ServerOptions configures NewServer. Every field is optional.
+type ServerOptions struct {
+	// ConfigFile is a file as for parley serve: queues, topics, services, schedules, WebAssembly plugins and host settings. The client decides which
+	// Redis is used, so host.redis and its credentials are ignored.
+	ConfigFile string
+	// Config is the text of such a file, in place of ConfigFile. Its paths are relative to the working directory.
+	Config string
+	// NoApply leaves all definitions as they are, and creates no queue.
+	NoApply bool
+	// Name identifies the host to operators, and must be unique in the namespace. Defaults to HOSTNAME:PID.
+	Name string
+	// Logger defaults to slog.Default().
+	Logger *slog.Logger
+
+	// The program's OpenTelemetry providers. A signal without one is exported as the config file and the OTEL_ variables say, and by default not at all.
+	TracerProvider trace.TracerProvider
+	MeterProvider  metric.MeterProvider
+	LoggerProvider log.LoggerProvider
+}
+
+// Server is a host inside this process. Register handlers, then call Run, or Start and Shutdown. It runs once, and is safe for concurrent use.
+type Server struct {
+	client *Client
+	opt    ServerOptions
+	done   chan struct{} // closed when a started server has stopped
+	err    error         // why; valid once done is closed
+
+	mu       sync.Mutex // guards the fields below
+	handlers []server.Handler
+	stop     context.CancelFunc // nil before Start
+	running  *server.Server     // nil until Start has succeeded
+}
+
+// Errors of a Server that is used out of order.
+var (
+	ErrServerStarted    = errors.New("parley: the server was started before; a server runs once")
+	ErrServerNotStarted = errors.New("parley: the server has not been started")
+)
+
+// NewServer returns a server that uses c. Close c after the server has stopped.
+func NewServer(c *Client, opt ServerOptions) *Server {
+	return &Server{client: c, opt: opt, done: make(chan struct{})}
+}
+
+// HandlerOption configures one handler.
+type HandlerOption func(*server.Handler)
+
+// Concurrency sets how many attempts may run at once on all hosts together, like a plugin's max_queue_readers. The default is 4.
+func Concurrency(n int) HandlerOption { return func(h *server.Handler) { h.Concurrency = n } }
+
+// Timeout sets when the context of an attempt ends. The default is 30 s.
+func Timeout(d time.Duration) HandlerOption { return func(h *server.Handler) { h.Timeout = d } }
+
+// MaxPostponement sets how long a message may be postponed before it is dead-lettered. The default is 24 h.
+func MaxPostponement(d time.Duration) HandlerOption {
+	return func(h *server.Handler) { h.MaxPostponement = d }
+}
+
+// Name sets the name under which logs, spans and parley monitor show the handler. The default is its queue.
+func Name(name string) HandlerOption { return func(h *server.Handler) { h.Name = name } }
+
+// Handle registers the handler of a queue, a subscription or a dead-letter queue. A queue that is not defined is created with default settings.
+// Start reports an invalid handler. Handle panics if it is called after Start.
+func (s *Server) Handle(queue string, h Handler, options ...HandlerOption) {
+	handler := server.Handler{Queue: queue, Handler: h}
+	for _, option := range options {
+		option(&handler)
+	}
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.stop != nil {
+		panic("parley: Handle was called after Start; register all handlers first")
+	}
+	s.handlers = append(s.handlers, handler)
+}
+
+// HandleFunc is Handle for a function.
+func (s *Server) HandleFunc(queue string, f HandlerFunc, options ...HandlerOption) {
+	s.Handle(queue, f, options...)
+}
+
+// Run starts the server and handles messages until ctx ends or Shutdown is called. It returns nil after a graceful shutdown.
+func (s *Server) Run(ctx context.Context) error {
+	if err := s.Start(ctx); err != nil {
+		return err
+	}
+	defer context.AfterFunc(ctx, s.stop)()
+	<-s.done
+	return s.err
+}
+
+// Start loads the plugins, applies the definitions, and handles messages in the background until Shutdown. When it returns, the queues exist and
+// operators see the host. ctx bounds only the start-up.
+func (s *Server) Start(ctx context.Context) error {
+	life, handlers, err := s.begin(ctx)
+	if err != nil {
+		return err
+	}
+	startup, cancel := context.WithCancel(ctx)
+	defer cancel()
+	defer context.AfterFunc(life, cancel)()
+	running, err := s.open(startup, handlers)
+	if err != nil {
+		s.finish(err)
+		return err
+	}
+	s.mu.Lock()
+	s.running = running
+	s.mu.Unlock()
+	go func() { s.finish(running.Run(life)) }()
+	return nil
+}
+
+// begin marks s as started, and returns the context that Shutdown ends.
+func (s *Server) begin(ctx context.Context) (life context.Context, handlers []server.Handler, err error) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.stop != nil {
+		return nil, nil, ErrServerStarted
+	}
+	life, s.stop = context.WithCancel(context.WithoutCancel(ctx))
+	return life, s.handlers, nil
+}
+
+func (s *Server) finish(err error) {
+	s.err = err
+	s.stop()
+	close(s.done)
+}
+
+func (s *Server) open(ctx context.Context, handlers []server.Handler) (*server.Server, error) {
+	if s.client == nil {
+		return nil, broker.ErrInvalid.With("NewServer needs a client from Open or OpenEmbedded, got nil")
+	}
+	f, err := s.loadConfig()
+	if err != nil {
+		return nil, err
+	}
+	if namespace := s.client.Namespace(); f != nil && f.Namespace != "" && f.Namespace != namespace {
+		return nil, f.Refuse(broker.ErrInvalid.With("the config is for namespace %s, but the client uses %s: set Options.Namespace", f.Namespace, namespace), "namespace")
+	}
+	return server.Open(ctx, server.Options{
+		Client: s.client, Config: f, Handlers: handlers, NoApply: s.opt.NoApply, Name: s.opt.Name, Logger: s.opt.Logger,
+		Telemetry: tracing.Options{TracerProvider: s.opt.TracerProvider, MeterProvider: s.opt.MeterProvider, LoggerProvider: s.opt.LoggerProvider},
+	})
+}
+
+// loadConfig returns nil if there is none.
+func (s *Server) loadConfig() (*config.File, error) {
+	switch {
+	case s.opt.Config != "" && s.opt.ConfigFile != "":
+		return nil, broker.ErrInvalid.With("ServerOptions has both Config and ConfigFile: set one of them")
+	case s.opt.Config != "":
+		return config.Parse("ServerOptions.Config", []byte(s.opt.Config))
+	case s.opt.ConfigFile != "":
+		return config.Load(s.opt.ConfigFile)
+	}
+	return nil, nil
+}
+
+// Shutdown stops receiving, lets running attempts finish within host.drain (30 s by default), and returns the result of the run. If ctx ends first, it
+// returns that error and the shutdown continues.
+func (s *Server) Shutdown(ctx context.Context) error {
+	s.mu.Lock()
+	stop := s.stop
+	s.mu.Unlock()
+	if stop == nil {
+		return ErrServerNotStarted
+	}
+	stop()
+	select {
+	case <-s.done:
+		return s.err
+	case <-ctx.Done():
+		return ctx.Err()
+	}
+}
+
+// Done is closed when the server has stopped, which it also does by itself if Redis revokes its permissions. Shutdown then returns the reason.
+func (s *Server) Done() <-chan struct{} { return s.done }
+
+// Reload reads plugin secrets, trusted keys and Redis certificates again, as parley serve does on SIGHUP.
+func (s *Server) Reload(ctx context.Context) error {
+	running := s.started()
+	if running == nil {
+		return ErrServerNotStarted
+	}
+	return running.Reload(ctx)
+}
+
+// Client returns the server's client. After Start, its sends are traced as children of the span in their context.
+func (s *Server) Client() *Client {
+	if running := s.started(); running != nil {
+		return running.Client()
+	}
+	return s.client
+}
+
+func (s *Server) started() *server.Server {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.running
+}

@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"encoding/json"
 	"fmt"
-	"io"
 	"maps"
 	"math/big"
 	"reflect"
@@ -14,6 +13,7 @@ import (
 
 	"parley/broker"
 	"parley/host/config"
+	"parley/host/jsondiff"
 )
 
 // Difference is one field in which a step did not end as the case wants.
@@ -210,54 +210,15 @@ func (c *comparison) body(field string, want, got []byte, path ...any) {
 	if bytes.Equal(want, got) || matches(string(want), string(got)) {
 		return
 	}
-	w, wok := parseJSON(want)
-	g, gok := parseJSON(got)
+	w, wok := jsondiff.Parse(want)
+	g, gok := jsondiff.Parse(got)
 	if wok && gok {
-		c.json(field, w, g, path)
+		walker := jsondiff.Walker{Equal: alike, Report: func(at string, want, got any) { c.differ(at, textOf(want), textOf(got), path...) }}
+		walker.Walk(field, w, g)
 		return
 	}
 	a, b := apart(string(want), string(got))
 	c.differ(field, a, b, path...)
-}
-
-// json compares two values of JSON.
-func (c *comparison) json(field string, want, got any, path []any) {
-	switch w := want.(type) {
-	case map[string]any:
-		g, ok := got.(map[string]any)
-		if !ok {
-			break
-		}
-		both := maps.Clone(w)
-		maps.Copy(both, g)
-		for _, k := range slices.Sorted(maps.Keys(both)) {
-			wv, wok := w[k]
-			gv, gok := g[k]
-			if wok && gok {
-				c.json(field+"."+k, wv, gv, path)
-			} else {
-				c.differ(field+"."+k, textOf(wv, wok), textOf(gv, gok), path...)
-			}
-		}
-		return
-	case []any:
-		g, ok := got.([]any)
-		if !ok {
-			break
-		}
-		for i := range max(len(w), len(g)) {
-			name := fmt.Sprintf("%s[%d]", field, i)
-			if i < len(w) && i < len(g) {
-				c.json(name, w[i], g[i], path)
-				continue
-			}
-			c.differ(name, textOf(at(w, i), i < len(w)), textOf(at(g, i), i < len(g)), path...)
-		}
-		return
-	}
-	if !alike(want, got) {
-		c.differ(field, textOf(want, true), textOf(got, true), path...)
-	}
 }
 
 // alike reports whether a text is one that is wanted, and anything else the same:
@@ -277,33 +238,8 @@ func alike(want, got any) bool {
 	return reflect.DeepEqual(want, got)
 }
 
-func at(list []any, i int) any {
-	if i < len(list) {
-		return list[i]
-	}
-	return nil
-}
-
-// parseJSON reads a document that is an object or a list: a lone text or number is
-// compared by its bytes.
-func parseJSON(text []byte) (v any, ok bool) {
-	d := json.NewDecoder(bytes.NewReader(text))
-	d.UseNumber()
-	if d.Decode(&v) != nil {
-		return nil, false
-	}
-	if _, err := d.Token(); err != io.EOF {
-		return nil, false
-	}
-	switch v.(type) {
-	case map[string]any, []any:
-		return v, true
-	}
-	return nil, false
-}
-
-func textOf(v any, there bool) string {
-	if !there {
+func textOf(v any) string {
+	if v == (jsondiff.Absent{}) {
 		return nothing
 	}
 	text, err := json.Marshal(v)

@@ -2,15 +2,14 @@ package rollout
 
 import (
 	"bytes"
-	"encoding/json"
 	"fmt"
-	"maps"
 	"reflect"
 	"slices"
 	"strings"
 	"unicode"
 
 	"parley/broker"
+	"parley/host/jsondiff"
 )
 
 // maxFields is how many differences of one attempt are named.
@@ -83,7 +82,7 @@ func (d *differences) values(at string, a, b reflect.Value) {
 		d.bodies(at, va, b.Interface().([]byte))
 		return
 	case map[string]string:
-		d.members(at, anyMap(va), anyMap(b.Interface().(map[string]string)))
+		d.documents(at, anyMap(va), anyMap(b.Interface().(map[string]string)))
 		return
 	}
 	if _, opaque := a.Interface().(fmt.Stringer); a.Kind() == reflect.Struct && !opaque {
@@ -98,57 +97,18 @@ func (d *differences) bodies(at string, a, b []byte) {
 	if bytes.Equal(a, b) {
 		return
 	}
-	va, vb := document(a), document(b)
-	if va == nil || vb == nil {
+	va, isJSON := jsondiff.Parse(a)
+	vb, alsoJSON := jsondiff.Parse(b)
+	if !isJSON || !alsoJSON {
 		d.add(at)
 		return
 	}
 	d.documents(at, va, vb)
 }
 
-// document is the value of a JSON object or array, nil when data is none.
-func document(data []byte) any {
-	if data = bytes.TrimSpace(data); len(data) == 0 || data[0] != '{' && data[0] != '[' {
-		return nil
-	}
-	var v any
-	in := json.NewDecoder(bytes.NewReader(data))
-	in.UseNumber()
-	if in.Decode(&v) != nil || in.More() {
-		return nil
-	}
-	return v
-}
-
 func (d *differences) documents(at string, a, b any) {
-	ma, aIsMap := a.(map[string]any)
-	mb, bIsMap := b.(map[string]any)
-	la, aIsList := a.([]any)
-	lb, bIsList := b.([]any)
-	switch {
-	case aIsMap && bIsMap:
-		d.members(at, ma, mb)
-	case aIsList && bIsList && len(la) == len(lb):
-		for i := range la {
-			d.documents(at+"[]", la[i], lb[i])
-		}
-	case !reflect.DeepEqual(a, b):
-		d.add(at)
-	}
-}
-
-func (d *differences) members(at string, a, b map[string]any) {
-	names := slices.AppendSeq(slices.Collect(maps.Keys(a)), maps.Keys(b))
-	slices.Sort(names)
-	for _, name := range slices.Compact(names) {
-		va, inA := a[name]
-		vb, inB := b[name]
-		if inA != inB {
-			d.add(at + "." + name)
-		} else {
-			d.documents(at+"."+name, va, vb)
-		}
-	}
+	w := jsondiff.Walker{Equal: reflect.DeepEqual, WholeArrays: true, Report: func(path string, _, _ any) { d.add(path) }}
+	w.Walk(at, a, b)
 }
 
 func anyMap(m map[string]string) map[string]any {

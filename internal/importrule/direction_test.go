@@ -34,7 +34,8 @@ var layers = append([]layer{
 	{"host/native", []string{"broker", "broker/sbxml", "host", "host/guest/projection", "sdk"}, "a runner of Go functions; it links no WebAssembly runtime"},
 	{"host/outbound", []string{"broker", "host"}, "every kind of runner makes its HTTP calls by the same rules"},
 	{"host/push", []string{"broker", "host", "host/outbound"}, "a runner without WebAssembly"},
-	{"host/rollout", []string{"broker", "host", "host/outbound"}, "it shares work between runners, whatever they run and whoever adds up what it counts"},
+	{"host/jsondiff", nil, "a pure comparison"},
+	{"host/rollout", []string{"broker", "host", "host/jsondiff", "host/outbound"}, "it shares work between runners, whatever they run and whoever adds up what it counts"},
 	{"host/guest/meter", nil, "a rewriter of modules is pure: bytes in, bytes out"},
 	{"host/guest/projection", nil, "what is cut out of a document is a pure rule: bytes in, bytes out"},
 	{"docs", nil, "it only embeds the manual"},
@@ -71,7 +72,7 @@ func brokerParts() []string {
 
 // hostParts are package host and the packages that run, describe and distribute plugins.
 func hostParts() []string {
-	return []string{"host", "host/cases", "host/config", "host/deploy", "host/guest", "host/manifest", "host/native", "host/outbound", "host/pluginbuild", "host/push", "host/redact", "host/registry", "host/rollout", "host/signature"}
+	return []string{"host", "host/cases", "host/config", "host/deploy", "host/guest", "host/jsondiff", "host/manifest", "host/native", "host/outbound", "host/pluginbuild", "host/push", "host/redact", "host/registry", "host/rollout", "host/signature"}
 }
 
 // uses returns the given layers and those that everything above the broker may import.

@@ -63,14 +63,18 @@ func buildShop(t *testing.T) shell {
 	here.run("git", "--git-dir", repo, "--work-tree", ".", "-c", "commit.gpgsign=false", "commit", "-qm", "snapshot")
 
 	sh := shell{t: t, dir: t.TempDir(), env: []string{
-		"GOPRIVATE=git.example.test", "GOWORK=off", "GIT_ALLOW_PROTOCOL=file",
+		"GOPRIVATE=git.example.test", "GOWORK=off", "GIT_ALLOW_PROTOCOL=file:https",
 		"GIT_CONFIG_COUNT=1", "GIT_CONFIG_KEY_0=url.file://" + repo + ".insteadOf", "GIT_CONFIG_VALUE_0=https://" + remote,
 	}}
 	sh.write("main.go", string(must(os.ReadFile("testdata/shop/main.go"))))
+	_, documented, _ := strings.Cut(string(must(os.ReadFile("docs/operations/embedding.md"))), "// worker/main.go\n")
+	documented, _, _ = strings.Cut(documented, "```")
+	check(os.Mkdir(filepath.Join(sh.dir, "worker"), 0o700))
+	sh.write("worker/main.go", documented)
 	sh.run("go", "mod", "init", "shop")
 	sh.run("go", "mod", "edit", "-replace", "parley="+remote+".git@main")
 	sh.run("go", "mod", "tidy")
-	sh.run("go", "build", "-o", "shop")
+	sh.run("go", "build", "-o", "bin/", "./...")
 	return sh
 }
 
@@ -85,7 +89,7 @@ func TestAnotherModuleEmbedsAFullHost(t *testing.T) {
 	sh.write("fails.wasm", strings.TrimSuffix(committingModule, "\x00\x0b")+"\x01\x0b")
 
 	var log bytes.Buffer
-	shop := sh.command("./shop")
+	shop := sh.command("./bin/shop")
 	shop.Stderr = &log
 	stdout := must(shop.StdoutPipe())
 	check(shop.Start())

@@ -14,6 +14,7 @@ import (
 	"parley/broker/near"
 	"parley/host/guest"
 	"parley/host/manifest"
+	"parley/host/native"
 	"parley/internal/english"
 )
 
@@ -27,6 +28,9 @@ func (a *Admin) DeployPlugin(ctx context.Context, req api.DeployRequest, progres
 	hosts, err := a.hostsOfKnownPlugin(ctx, req.Plugin)
 	if err != nil {
 		return api.Rollout{}, err
+	}
+	if len(hosts) > 0 && !slices.ContainsFunc(hosts, func(h pluginHost) bool { return h.Digest != native.Digest }) {
+		return api.Rollout{}, broker.ErrInvalid.With("%s is a native handler, which a module cannot replace", req.Plugin).WithHint(": release the program that contains it")
 	}
 	info, invalid := guest.Inspect(req.Module, guest.Limits{Memory: hosts.memoryLimit()})
 	if invalid != nil {

@@ -23,6 +23,8 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+
+	"github.com/moby/sys/atomicwriter"
 )
 
 // ErrNoToolchain is returned when no go command is on PATH.
@@ -108,17 +110,10 @@ func folder(dir string) (string, error) {
 
 // Replace writes a file so that nobody ever sees half of it.
 func Replace(path string, data []byte) error {
-	f, err := os.CreateTemp(filepath.Dir(path), ".parley-*")
-	if err != nil {
-		return err
+	if _, err := os.Readlink(path); err == nil {
+		_ = os.Remove(path) // a link is replaced, not followed; WriteFile reports one that remains
 	}
-	defer os.Remove(f.Name()) // gone when it was renamed
-	_, err = f.Write(data)
-	err = errors.Join(err, f.Chmod(0o644), f.Close())
-	if err != nil {
-		return err
-	}
-	return os.Rename(f.Name(), path)
+	return atomicwriter.WriteFile(path, data, 0o644)
 }
 
 // compile runs the Go toolchain in dir, which sees what is shown to it. Symbol

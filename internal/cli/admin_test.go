@@ -7,6 +7,9 @@ import (
 	"testing"
 	"time"
 
+	"parley/client"
+	"parley/internal/cli/cmdutil"
+	"parley/internal/cli/monitorcmd"
 	"parley/internal/redistest"
 )
 
@@ -47,7 +50,7 @@ func TestPrecedence(t *testing.T) {
 	file := writeFile(t, "f.yaml", "namespace: "+ns+"-file\nhost: {redis: '"+server.URL()+"'}\nqueues: [{name: from-file}]\n")
 	exec := func(env map[string]string, args ...string) result {
 		var out, errs bytes.Buffer
-		a := &app{stdout: &out, stderr: &errs, stdin: strings.NewReader(""), connect: connect, getenv: func(k string) string { return env[k] }}
+		a := &app{stdout: &out, stderr: &errs, stdin: strings.NewReader(""), getenv: func(k string) string { return env[k] }}
 		return result{a.run(t.Context(), args), out.String(), errs.String()}
 	}
 	want := func(r result, text string) {
@@ -70,8 +73,8 @@ func TestPrecedence(t *testing.T) {
 	r = exec(bad, "peek", "q")
 	checkRefusal(t, r, 2, []string{"peek"}, "PARLEY_MAX")
 	// The default is used where nobody says anything.
-	opt, err := new(settings).connectOptions(nil)
-	if err != nil || opt.url != defaultRedis || opt.namespace != defaultNamespace {
+	opt, err := new(cmdutil.Settings).ConnectOptions(nil)
+	if err != nil || opt.URL != client.DefaultURL || opt.Namespace != client.DefaultNamespace {
 		t.Errorf("defaults are %+v (%v)", opt, err)
 	}
 }
@@ -104,8 +107,8 @@ func TestMonitor(t *testing.T) {
 	if r := p.end(); r.code != 0 || r.err != "" {
 		t.Errorf("monitor ended with %d: %q", r.code, r.err)
 	}
-	m := monitor{last: map[string]int64{"q": 10}, at: time.Unix(100, 0)}
-	if got := m.rate("q", 4, time.Unix(102, 0)); got == nil || *got != -3 {
+	m := monitorcmd.Monitor{Last: map[string]int64{"q": 10}, At: time.Unix(100, 0)}
+	if got := m.Rate("q", 4, time.Unix(102, 0)); got == nil || *got != -3 {
 		t.Errorf("rate is %v, want -3", got)
 	}
 }

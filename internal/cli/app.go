@@ -7,11 +7,12 @@ import (
 	"io"
 	"io/fs"
 	"os"
-	"strings"
 	"syscall"
 
 	"parley/api"
 	"parley/broker"
+	"parley/internal/cli/cmdutil"
+	"parley/internal/cli/term"
 )
 
 // app is one run of the binary: what the system gave it. Tests give something else.
@@ -19,27 +20,19 @@ type app struct {
 	stdout, stderr io.Writer
 	stdin          io.Reader
 	getenv         func(string) string
-	connect        func(context.Context, connectOptions) (*connection, error)
-}
-
-// deps is what a group of commands works with.
-type deps struct {
-	settings *settings  // what the command line and the environment say
-	out      *console   // prints
-	conn     *connector // opens the broker
 }
 
 // deps makes the parts that all groups of commands share in this run.
-func (a *app) deps() deps {
-	s := &settings{getenv: a.getenv}
-	out := &console{settings: s, stdout: a.stdout, stderr: a.stderr, stdin: a.stdin}
-	return deps{s, out, &connector{settings: s, out: out, dial: a.connect}}
+func (a *app) deps() cmdutil.Deps {
+	s := &cmdutil.Settings{OutputOptions: term.OutputOptions{Getenv: a.getenv}}
+	out := &term.Console{Settings: &s.OutputOptions, Stdout: a.stdout, Stderr: a.stderr, Stdin: a.stdin}
+	return cmdutil.Deps{Settings: s, Out: out, Conn: &cmdutil.Connector{Settings: s, Out: out}}
 }
 
 // run executes the command line args and returns its exit code. An error is one
 // line on stderr. It may be called any number of times, also at once.
 func run(ctx context.Context, args []string, stdout, stderr io.Writer, stdin io.Reader) int {
-	a := &app{stdout: stdout, stderr: stderr, stdin: stdin, getenv: os.Getenv, connect: connect}
+	a := &app{stdout: stdout, stderr: stderr, stdin: stdin, getenv: os.Getenv}
 	return a.run(ctx, args)
 }
 
@@ -66,38 +59,14 @@ func (a *app) run(ctx context.Context, args []string) int {
 	}
 	// An error that is not ours comes from cobra itself before any command ran:
 	// a command that does not exist.
-	if cmd == root && !isOurs(err) {
+	if cmd == root && !cmdutil.IsParleyError(err) {
 		var name string
 		if _, none := fmt.Sscanf(err.Error(), "unknown command %q", &name); none == nil {
-			err = unknownCommand(root, name)
+			err = cmdutil.UnknownCommand(root, name)
 		} else {
-			err = usage("%v", err)
+			err = cmdutil.Usagef("%v", err)
 		}
 	}
-	d.out.report(cmd.CommandPath(), args, err)
+	d.Out.Report(cmd.CommandPath(), d.Settings.WantsJSON(args), err)
 	return broker.ExitCode(err)
-}
-
-// isOurs tells errors of Parley, which have a code and a remedy, from those of
-// libraries.
-func isOurs(err error) bool {
-	var e *broker.Error
-	return errors.As(err, &e)
-}
-
-// usage is an error of the command line itself.
-func usage(format string, args ...any) error {
-	return broker.ErrInvalid.With("%s", fmt.Sprintf(format, args...))
-}
-
-// maxErrorBytes is how much of an error is printed.
-const maxErrorBytes = 16 << 10
-
-// oneLine puts text on one line, so that a script can rely on one error being
-// one line.
-func oneLine(text string) string {
-	if len(text) > maxErrorBytes { // it may quote what a file or a sender wrote
-		text = strings.ToValidUTF8(text[:maxErrorBytes], "") + fmt.Sprintf("… (%d bytes)", len(text))
-	}
-	return strings.Join(strings.FieldsFunc(text, func(r rune) bool { return r == '\n' || r == '\r' }), "; ")
 }

@@ -11,6 +11,7 @@ import (
 	"sync"
 	"testing"
 
+	"parley/internal/cli/term"
 	"parley/internal/redistest"
 )
 
@@ -95,7 +96,7 @@ func checkRefusal(t *testing.T, r result, code int, args []string, texts ...stri
 	}
 	said := r.err
 	if strings.HasPrefix(said, "{") {
-		var line errorLine
+		var line term.ErrorLine
 		if err := json.Unmarshal([]byte(said), &line); err != nil || line.Error.Exit != code || line.Error.Code == "" {
 			t.Errorf("parley %s: stderr is no error of exit %d: %q", strings.Join(args, " "), code, said)
 		}

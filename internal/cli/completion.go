@@ -11,6 +11,8 @@ import (
 	"github.com/spf13/pflag"
 
 	"parley/broker"
+	"parley/internal/cli/cmdutil"
+	"parley/internal/cli/term"
 )
 
 // completionPatience is how long somebody who pressed Tab waits for names from
@@ -29,7 +31,7 @@ var (
 )
 
 // completion answers what a shell asks when somebody presses Tab.
-type completion deps
+type completion cmdutil.Deps
 
 // completing reports whether a shell asks how the command line could go on.
 func completing(args []string) bool {
@@ -38,11 +40,11 @@ func completing(args []string) bool {
 
 // addCompletion adds the command that prints a shell's script, and answers what
 // that script asks.
-func addCompletion(d deps, root *cobra.Command, args []string) {
+func addCompletion(d cmdutil.Deps, root *cobra.Command, args []string) {
 	root.InitDefaultCompletionCmd(args...)
 	for _, cmd := range root.Commands() {
 		if cmd.Name() == "completion" {
-			onlyHolds(cmd)
+			cmdutil.RequireSubcommand(cmd)
 		}
 	}
 	if completing(args) {
@@ -105,7 +107,7 @@ func (c completion) complete(cmd *cobra.Command, kind, choices string, given []s
 		names = strings.Split(choices, "|")
 	}
 	names = slices.DeleteFunc(names, func(name string) bool {
-		return !strings.HasPrefix(name, typed) || slices.Contains(given, name) || visible(name) != name
+		return !strings.HasPrefix(name, typed) || slices.Contains(given, name) || term.Visible(name) != name
 	})
 	return names, cobra.ShellCompDirectiveNoFileComp
 }
@@ -115,18 +117,18 @@ func (c completion) complete(cmd *cobra.Command, kind, choices string, given []s
 func (c completion) names(cmd *cobra.Command, kind string) []string {
 	ctx, cancel := context.WithTimeout(cmd.Context(), completionPatience)
 	defer cancel()
-	if c.settings.prepare(cmd) != nil {
+	if c.Settings.Prepare(cmd) != nil {
 		return nil
 	}
-	opt, err := c.settings.connectOptions(nil)
+	opt, err := c.Settings.ConnectOptions(nil)
 	if err != nil {
 		return nil
 	}
-	b, err := c.conn.open(ctx, opt)
+	b, err := cmdutil.Connect(ctx, opt)
 	if err != nil {
 		return nil
 	}
-	defer b.close()
+	defer b.Close()
 	var names []string
 	switch kind {
 	case "queue", "path":
@@ -149,11 +151,9 @@ func (c completion) names(cmd *cobra.Command, kind string) []string {
 			names = append(names, queues[i].Services...)
 		}
 	case "plugin":
-		hosts, _ := b.hosts.ListHosts(ctx)
-		for i := range hosts {
-			for k := range hosts[i].Monitors {
-				names = append(names, hosts[i].Monitors[k].Plugin)
-			}
+		plugins, _ := b.Admin.Plugins(ctx)
+		for _, p := range plugins {
+			names = append(names, p.Plugin)
 		}
 	}
 	slices.Sort(names)

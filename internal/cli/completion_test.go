@@ -10,6 +10,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"parley/broker"
+	"parley/internal/cli/cmdutil"
 )
 
 // completed is what a shell is told when Tab is pressed at the end of line.
@@ -63,12 +64,12 @@ func TestCompletionKnowsTheNames(t *testing.T) {
 // publish tells of a host that serves a queue, without one.
 func (s cli) publish(m broker.MonitorReport) {
 	s.t.Helper()
-	c, err := connect(s.t.Context(), connectOptions{url: s.redis, namespace: s.ns})
+	c, err := cmdutil.Connect(s.t.Context(), cmdutil.ConnectOptions{URL: s.redis, Namespace: s.ns})
 	if err != nil {
 		s.t.Fatal(err)
 	}
-	defer c.close()
-	if err := c.hosts.PublishHost(s.t.Context(), broker.HostReport{Name: "one:1", Monitors: []broker.MonitorReport{m}}, time.Hour); err != nil {
+	defer c.Close()
+	if err := c.Client.Broker().PublishHost(s.t.Context(), broker.HostReport{Name: "one:1", Monitors: []broker.MonitorReport{m}}, time.Hour); err != nil {
 		s.t.Fatal(err)
 	}
 }
@@ -79,7 +80,7 @@ func TestCompletionKnowsPlugins(t *testing.T) {
 	s.publish(broker.MonitorReport{Queue: "hooks", Plugin: "triage"})
 	t.Setenv("PARLEY_REDIS", s.redis)
 	t.Setenv("PARLEY_NAMESPACE", s.ns)
-	d := (&app{getenv: os.Getenv, connect: connect}).deps()
+	d := (&app{getenv: os.Getenv}).deps()
 	root, cmd := rootCommand(d), &cobra.Command{Use: "look PLUGIN", Run: func(*cobra.Command, []string) {}}
 	root.AddCommand(cmd)
 	cmd.SetContext(t.Context())

@@ -194,7 +194,7 @@ func TestTheFileAndTheEnvironmentDisagree(t *testing.T) {
 	file := writeFile(t, "f.yaml", "namespace: "+ns+"\nhost: {redis: '"+redis+"'}\nqueues: [{name: q}]\n")
 	exec := func(env map[string]string, args ...string) result {
 		var out, errs bytes.Buffer
-		a := &app{stdout: &out, stderr: &errs, stdin: strings.NewReader(""), connect: connect, getenv: func(k string) string { return env[k] }}
+		a := &app{stdout: &out, stderr: &errs, stdin: strings.NewReader(""), getenv: func(k string) string { return env[k] }}
 		ctx, cancel := context.WithTimeout(t.Context(), time.Minute) // a host that is not refused would go on for ever
 		defer cancel()
 		return result{a.run(ctx, args), out.String(), errs.String()}

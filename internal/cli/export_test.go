@@ -9,6 +9,8 @@ import (
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
+
+	"parley/internal/cli/term"
 )
 
 // TestExportedDeadLettersAreSentAgain: a file has all of them, byte for byte, and send makes new messages of it.
@@ -74,7 +76,7 @@ func TestBadLinesOfAFile(t *testing.T) {
 	} {
 		file := writeFile(t, "m.ndjson", good+"\n"+good+bad+"\n"+good)
 		r := s.run("send", "hooks", "--from-ndjson", file)
-		var line errorLine
+		var line term.ErrorLine
 		if err := json.Unmarshal([]byte(r.err), &line); err != nil || r.code != 2 || !strings.Contains(line.Error.Message, "line 4 of") ||
 			!strings.Contains(line.Error.Message, why) || !strings.Contains(line.Error.Message, "nothing was sent") {
 			t.Errorf("%s: exit %d, %s", bad, r.code, r.err)

@@ -17,6 +17,9 @@ import (
 	"parley/host/guest"
 	"parley/host/guest/meter"
 	"parley/host/manifest"
+	"parley/internal/cli/hostcmd"
+	"parley/internal/cli/plugincmd"
+	"parley/internal/cli/term"
 )
 
 var update = flag.Bool("update", false, "write testdata/fields.golden anew")
@@ -135,12 +138,12 @@ func examplesOfHosts(at time.Time) []any {
 				DeadLettered: 2, Lost: 1, LastError: "x", LastActivated: at, LastEmpty: at, Digest: "00", Refused: "01", Refusal: "it does not start",
 			}),
 		})},
-		newPluginJSON{"orders", "go", "orders", []string{"README.md"}},
-		sdkJSON{"orders", "c", []string{"parley.h"}},
-		builtJSON{"p.wasm", "00", 8},
-		pulledJSON{"oci://localhost:5000/p:1@sha256:00", "p.wasm", "00", 8, 1},
-		signedJSON{"p.wasm", "00", "anna.key"},
-		devJSON{"attempt", api.Time(at), "", "p", "00", "inventory", 7, "id-7", 2, "committed", "", []string{"sent to billing"}, []string{"hello"}},
+		plugincmd.NewPluginJSON{Plugin: "orders", Language: "go", Folder: "orders", Files: []string{"README.md"}},
+		plugincmd.SDKJSON{Folder: "orders", Language: "c", Files: []string{"parley.h"}},
+		plugincmd.BuiltJSON{Module: "p.wasm", SHA256: "00", Bytes: 8},
+		plugincmd.PulledJSON{Reference: "oci://localhost:5000/p:1@sha256:00", Module: "p.wasm", SHA256: "00", Bytes: 8, Signatures: 1},
+		plugincmd.SignedJSON{Module: "p.wasm", SHA256: "00", Key: "anna.key"},
+		hostcmd.DevJSON{Step: "attempt", Time: api.Time(at), Redis: "", Plugin: "p", SHA256: "00", Queue: "inventory", Number: 7, ID: "id-7", Delivery: 2, Outcome: "committed", Text: "", Staged: []string{"sent to billing"}, Logs: []string{"hello"}},
 		api.Deployed{Plugin: "p", SHA256: "01", Before: "00", Status: "deployed", Hosts: []api.HostVersion{{Host: "one:1", SHA256: "00", Refused: "01", Refusal: "it does not start"}}, Added: []string{"queue:a"}, Dropped: []string{}, Module: "p.wasm"},
 		api.NewPluginVersion(&broker.Deployment{Plugin: "p", Digest: "01"}, &broker.DeployedVersion{Digest: "01", Bytes: 8, From: "p.wasm", Before: "00", Time: at, Client: "anna@web1"}),
 		api.Plugin{Plugin: "p", SHA256: "01", Deployed: api.Time(at), Client: "anna@web1", Versions: 2, Hosts: []api.HostVersion{}, Trial: api.NewTrial(&broker.Deployment{
@@ -156,8 +159,8 @@ func examplesOfHosts(at time.Time) []any {
 	}
 }
 
-func exampleInspect(i guest.Info) inspectJSON {
-	j := newInspectJSON(&i)
+func exampleInspect(i guest.Info) term.InspectJSON {
+	j := plugincmd.NewInspectJSON(&i)
 	j.Manifest = &manifest.Manifest{Name: "p", ABI: 1, Capabilities: []string{"state"}}
 	return j
 }
@@ -166,7 +169,7 @@ func exampleInspect(i guest.Info) inspectJSON {
 func TestFieldNames(t *testing.T) {
 	var got bytes.Buffer
 	for _, v := range examples() {
-		if err := writeJSON(&got, v); err != nil {
+		if err := term.WriteJSON(&got, v); err != nil {
 			t.Fatal(err)
 		}
 	}

@@ -6,6 +6,9 @@ import (
 	"strings"
 
 	"github.com/spf13/cobra"
+
+	"parley/internal/cli/cmdutil"
+	"parley/internal/cli/term"
 )
 
 // globalFlagsNote replaces the list of global flags in a subcommand's help, where it would crowd out the command's own flags.
@@ -22,10 +25,10 @@ func help(cmd *cobra.Command, _ []string) {
 	if cmd.HasAvailableSubCommands() { // alone it is a usage error
 		usage = strings.Replace(usage, "\n  "+cmd.UseLine()+"\n", "\n", 1)
 	}
-	if width := widthOf(w); width > 0 {
+	if width := term.WidthOf(w); width > 0 {
 		text, usage = wrapLines(paragraphs(text), width), wrapLines(usage, width)
 	}
-	_ = writeText(w, text+"\n\n"+usage)
+	_ = term.WriteText(w, text+"\n\n"+usage)
 }
 
 // helpCommand is cobra's, but for a command that there is not.
@@ -36,10 +39,10 @@ func helpCommand() *cobra.Command {
 		RunE: func(cmd *cobra.Command, args []string) error {
 			found, rest, err := cmd.Root().Find(args)
 			if err != nil {
-				return unknownCommand(cmd.Root(), args[0])
+				return cmdutil.UnknownCommand(cmd.Root(), args[0])
 			}
 			if len(rest) > 0 && found.HasSubCommands() {
-				return unknownCommand(found, rest[0])
+				return cmdutil.UnknownCommand(found, rest[0])
 			}
 			found.InitDefaultHelpFlag()
 			return found.Help()
@@ -60,10 +63,10 @@ func wrapLines(text string, width int) string {
 	var b strings.Builder
 	for _, line := range strings.Split(strings.TrimSuffix(text, "\n"), "\n") {
 		indent := len(described.FindString(line))
-		if indent == 0 || width-indent < leastText {
+		if indent == 0 || width-indent < term.LeastText {
 			indent = len(line) - len(strings.TrimLeft(line, " "))
 		}
-		for i, part := range wrapWords(line[indent:], width-indent) {
+		for i, part := range term.WrapWords(line[indent:], width-indent) {
 			if i == 0 {
 				b.WriteString(line[:indent])
 			} else {

@@ -10,6 +10,7 @@ import (
 	"parley/host/cases"
 	"parley/host/config"
 	"parley/host/deploy"
+	"parley/internal/cli/cmdutil"
 )
 
 func savedAs(t *testing.T, path, text string) string {
@@ -26,7 +27,7 @@ func savedAs(t *testing.T, path, text string) string {
 func TestAByteOrderMarkIsNoPartOfASecret(t *testing.T) {
 	for _, text := range []string{"\ufeffkey\r\n", "\xff\xfek\x00e\x00y\x00\r\x00\n\x00"} {
 		path := savedAs(t, filepath.Join(t.TempDir(), "secret"), text)
-		password, _ := readSecret(path)
+		password, _ := cmdutil.ReadSecret(path)
 		secret, err := deploy.ReadSecret(&config.File{}, config.Secret{File: path}, nil)
 		if password != "key" || secret != "key" {
 			t.Errorf("%q is read as %q and %q, %v", text, password, secret, err)

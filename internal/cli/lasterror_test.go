@@ -11,6 +11,7 @@ import (
 
 	"parley/api"
 	"parley/broker"
+	"parley/internal/cli/term"
 )
 
 // TestATableHasNoStacks: of the last error of a dead letter a table shows the first line.
@@ -18,9 +19,9 @@ func TestATableHasNoStacks(t *testing.T) {
 	var out bytes.Buffer
 	cmd := &cobra.Command{}
 	cmd.SetOut(&out)
-	p := (&app{stdout: &out}).deps().out.messageRows(cmd, true)
-	p.message(api.NewMessage(&broker.Message{Dead: &broker.DeadLetter{LastError: "Trap: panic: divide by zero\n\ngoroutine 1 [running]:"}}))
-	if err := p.end(""); err != nil {
+	p := (&app{stdout: &out}).deps().Out.MessageRows(cmd, true)
+	p.Message(api.NewMessage(&broker.Message{Dead: &broker.DeadLetter{LastError: "Trap: panic: divide by zero\n\ngoroutine 1 [running]:"}}))
+	if err := p.End(""); err != nil {
 		t.Fatal(err)
 	}
 	if got := out.String(); !strings.Contains(got, "divide by zero …") || strings.Contains(got, "goroutine") {
@@ -33,7 +34,7 @@ func TestTheLogHasTheFirstFrame(t *testing.T) {
 	const panicked = "Trap: panic: divide by zero\n\ngoroutine 1 [running]:\nmain.handle(0x24c008)\n\tshop/main.go:11 +0x20\n" +
 		"parley/sdk.run(0x24c008)\n\tparley/sdk/handler.go:56 +0x3"
 	var out bytes.Buffer
-	log := slog.New(logHandler(&out, slog.LevelInfo, false))
+	log := slog.New(term.LogHandler(&out, slog.LevelInfo, false))
 	log.Warn("rolled back", slog.String("error", panicked))
 	if got := out.String(); !strings.Contains(got, `error="Trap: panic: divide by zero, in main.handle(0x24c008) at shop/main.go:11"`) {
 		t.Errorf("a failed attempt is logged as %s", got)

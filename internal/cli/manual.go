@@ -11,6 +11,8 @@ import (
 	"parley/broker/near"
 	"parley/docs"
 	"parley/host/config"
+	"parley/internal/cli/cmdutil"
+	"parley/internal/cli/term"
 )
 
 // sampleConfigCommand prints the commented sample file.
@@ -18,9 +20,9 @@ func sampleConfigCommand() *cobra.Command {
 	return &cobra.Command{
 		Use:   "sample-config",
 		Short: "Print a sample config file that explains every key",
-		Args:  exactly(),
+		Args:  cmdutil.Exactly(),
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			return writeText(cmd.OutOrStdout(), config.Sample)
+			return term.WriteText(cmd.OutOrStdout(), config.Sample)
 		},
 	}
 }
@@ -31,7 +33,7 @@ func docsCommand() *cobra.Command {
 		Use:   "docs [PAGE]",
 		Short: "Print a page of the manual, or list the pages",
 		Long:  "Print a page of the manual as Markdown, or list the pages. PAGE is a name such as filters or a path such as reference/filters.md.",
-		Args:  between(0, "PAGE"),
+		Args:  cmdutil.Between(0, "PAGE"),
 		ValidArgsFunction: func(_ *cobra.Command, args []string, _ string) ([]string, cobra.ShellCompDirective) {
 			if len(args) > 0 {
 				return nil, cobra.ShellCompDirectiveNoFileComp
@@ -46,7 +48,7 @@ func docsCommand() *cobra.Command {
 			if err != nil {
 				return err
 			}
-			return writeText(cmd.OutOrStdout(), text)
+			return term.WriteText(cmd.OutOrStdout(), text)
 		},
 	}
 }
@@ -88,12 +90,12 @@ func manualPage(name string) (string, error) {
 	}
 	switch len(found) {
 	case 0:
-		return "", usage("the manual has no page %q; %s", name, near.Hint(path.Base(wanted), manualNames(), "parley docs lists the pages"))
+		return "", cmdutil.Usagef("the manual has no page %q; %s", name, near.Hint(path.Base(wanted), manualNames(), "parley docs lists the pages"))
 	case 1:
 		text, err := docs.Pages.ReadFile(found[0] + ".md")
 		return string(text), err
 	}
-	return "", usage("several pages are named %q: use %s", name, strings.Join(found, " or "))
+	return "", cmdutil.Usagef("several pages are named %q: use %s", name, strings.Join(found, " or "))
 }
 
 // listManual prints the path and title of each page.
@@ -111,5 +113,5 @@ func listManual(w io.Writer) error {
 		title, _, _ := strings.Cut(text, "\n")
 		list.WriteString(page + strings.Repeat(" ", width+2-len(page)) + strings.TrimLeft(title, "# ") + "\n")
 	}
-	return writeText(w, list.String())
+	return term.WriteText(w, list.String())
 }

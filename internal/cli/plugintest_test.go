@@ -8,14 +8,15 @@ import (
 
 	"parley/api"
 	"parley/host/cases"
+	"parley/internal/cli/plugincmd"
 	"parley/internal/tier"
 )
 
 // examplesOfCases are what plugin test prints.
 func examplesOfCases() []any {
 	return []any{
-		caseJSON{"cases/orders.yaml", 2, "a price", false, []caseDifference{{1, 8, "effects[0].body.each", "35", "30"}}, []string{"info x"}},
-		updatedJSON{"cases/orders.yaml"},
+		plugincmd.CaseJSON{File: "cases/orders.yaml", Line: 2, Case: "a price", Holds: false, Differences: []plugincmd.CaseDifference{{Step: 1, Line: 8, Field: "effects[0].body.each", Want: "35", Got: "30"}}, Logs: []string{"info x"}},
+		plugincmd.UpdatedJSON{File: "cases/orders.yaml"},
 		api.Replay{Digest: "00", Outcome: "committed", LastError: "", Reason: "", Description: "", Staged: []any{map[string]any{"effect": "queue_send", "queue": "q"}}, State: map[string][]byte{"k": []byte("v")}, Logs: []string{"info x"}, StoppedCall: &api.StoppedCall{Method: "POST", URL: "https://api.example.com/charges", Body: "{}"}},
 	}
 }

@@ -9,6 +9,8 @@ import (
 	"time"
 
 	"parley/broker"
+	"parley/internal/cli/cmdutil"
+	"parley/internal/cli/queuecmd"
 	"parley/internal/redistest"
 )
 
@@ -76,10 +78,10 @@ func TestAQueueThatSomebodyDisabledSaysWho(t *testing.T) {
 		first := s.must("queue", "show", "shop").object(t)["disabled"].(map[string]any)
 		s.must("queue", "disable", "shop", "--what", what) // again changes nothing
 		d := s.must("queue", "show", "shop").object(t)["disabled"].(map[string]any)
-		if d["reason"] != "operator" || d["client"] != callerName() || d["since"] != first["since"] || d["sequence_number"] != nil {
+		if d["reason"] != "operator" || d["client"] != cmdutil.CallerName() || d["since"] != first["since"] || d["sequence_number"] != nil {
 			t.Errorf("%s: %v, first %v", what, d, first)
 		}
-		shows(t, s.text("queue", "list"), `(?m)^shop: `+status+` since \S.* by `+regexp.QuoteMeta(callerName())+`; parley queue enable shop$`)
+		shows(t, s.text("queue", "list"), `(?m)^shop: `+status+` since \S.* by `+regexp.QuoteMeta(cmdutil.CallerName())+`; parley queue enable shop$`)
 		s.must("queue", "enable", "shop")
 	}
 }
@@ -101,10 +103,10 @@ func TestWhoReadsAQueue(t *testing.T) {
 		{&busy, nil, "3", "3"},
 		{&off, two[:1], "off", "none while it is off, served by 1 host (web1:7)"},
 	} {
-		if got := readersCell(c.q, c.hosts); got != c.cell {
+		if got := queuecmd.ReadersCell(c.q, c.hosts); got != c.cell {
 			t.Errorf("cell %q, want %q", got, c.cell)
 		}
-		if got := readersText(c.q, c.hosts); got != c.text {
+		if got := queuecmd.ReadersText(c.q, c.hosts); got != c.text {
 			t.Errorf("text %q, want %q", got, c.text)
 		}
 	}
@@ -128,10 +130,10 @@ func TestWhoHoldsAMessageAndHowOldTheOldestIs(t *testing.T) {
 		t.Fatalf("held by %v", held)
 	}
 	h := held[0].(map[string]any)
-	if h["name"] != callerName() || h["kind"] != "client" || h["messages"] != 1.0 || h["until"] != taken["locked_until"] || h["since"] == nil {
+	if h["name"] != cmdutil.CallerName() || h["kind"] != "client" || h["messages"] != 1.0 || h["until"] != taken["locked_until"] || h["since"] == nil {
 		t.Errorf("held by %v, received %v", h, taken)
 	}
-	shows(t, s.text("queue", "show", "shop"), `(?m)^oldest message +\d+s old, enqueued `, `(?m)^  1 message held by +client `+regexp.QuoteMeta(callerName())+`, since \S.*, until \S`)
+	shows(t, s.text("queue", "show", "shop"), `(?m)^oldest message +\d+s old, enqueued `, `(?m)^  1 message held by +client `+regexp.QuoteMeta(cmdutil.CallerName())+`, since \S.*, until \S`)
 }
 
 // TestOneQueueThatFailsHidesNoOther: what is stored of one cannot be read.

@@ -4,6 +4,8 @@ import (
 	"regexp"
 	"strings"
 	"testing"
+
+	"parley/internal/cli/cmdutil"
 )
 
 const jsonDialog = `
@@ -27,10 +29,10 @@ func TestStatesReadRight(t *testing.T) {
 		t.Errorf("JSON is told as binary:\n%s", shop)
 	}
 	taken := s.must("receive", "shop", "--settle", "none").object(t)
-	me := regexp.QuoteMeta(callerName())
+	me := regexp.QuoteMeta(cmdutil.CallerName())
 	shows(t, s.text("peek", "shop"), `(?m)^1 +locked .* client `+me+`, since \S.*, until \S`, `(?m)^2 +ready .* its group, held by `+me)
 	m := s.must("peek", "shop").lines(t)
-	if h := m[0]["held_by"].(map[string]any); h["name"] != callerName() || h["until"] != taken["locked_until"] || h["since"] == nil {
+	if h := m[0]["held_by"].(map[string]any); h["name"] != cmdutil.CallerName() || h["until"] != taken["locked_until"] || h["since"] == nil {
 		t.Errorf("peek: held by %v", h)
 	}
 	s.must("settle", "shop", taken["lock_token"].(string), "complete")

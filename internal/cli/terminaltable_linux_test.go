@@ -8,10 +8,12 @@ import (
 	"time"
 
 	"github.com/rivo/uniseg"
+
 	"github.com/spf13/cobra"
 	"golang.org/x/sys/unix"
 
 	"parley/broker"
+	"parley/internal/cli/term"
 	"parley/internal/tier"
 )
 
@@ -80,7 +82,7 @@ func TestCommandsFitTheTerminal(t *testing.T) {
 		for _, width := range []uint16{0, 80, 60, 133} {
 			text := strings.TrimPrefix(s.seen(width, words(line)...), "\x1b[H\x1b[2J")
 			if width == 0 {
-				width = defaultWidth
+				width = term.DefaultWidth
 			}
 			text, _, _ = strings.Cut(text, "for later events: ") // a command is copied whole
 			if wide := widest(text); uniseg.StringWidth(wide) > int(width) && strings.Contains(strings.TrimSpace(wide), " ") {
@@ -131,7 +133,7 @@ func TestColoursAreForTerminals(t *testing.T) {
 	}{{"xterm", "", true}, {"xterm", "1", false}, {"dumb", "", false}} {
 		t.Setenv("TERM", tc.term)
 		t.Setenv("NO_COLOR", tc.no)
-		if text := s.seen(80, "queue", "list"); strings.Contains(text, colorBad+"disabled"+colorReset) != tc.colored || strings.Contains(text, "\x1b") != tc.colored {
+		if text := s.seen(80, "queue", "list"); strings.Contains(text, term.ColorBad+"disabled"+term.ColorReset) != tc.colored || strings.Contains(text, "\x1b") != tc.colored {
 			t.Errorf("TERM=%s NO_COLOR=%s: %q", tc.term, tc.no, text)
 		}
 		if text := s.table("queue", "list") + s.table("monitor", "--once"); strings.Contains(text, "\x1b") {
@@ -164,4 +166,14 @@ func TestTimesAreLocal(t *testing.T) {
 			t.Errorf("%s -o %s: exit %d, %s%s, want %s", tc.flag, tc.form, code, out.String(), errs.String(), tc.want)
 		}
 	}
+}
+
+// widest is the width of the widest line of a text.
+func widest(text string) (line string) {
+	for l := range strings.Lines(text) {
+		if l = strings.TrimSuffix(l, "\n"); uniseg.StringWidth(l) > uniseg.StringWidth(line) {
+			line = l
+		}
+	}
+	return line
 }

@@ -10,6 +10,7 @@ import (
 	"testing"
 	"unicode"
 
+	"parley/internal/cli/term"
 	"parley/internal/tier"
 )
 
@@ -34,15 +35,15 @@ func wantVisible(t *testing.T, what, text string) {
 
 func TestVisible(t *testing.T) {
 	want := `a\u001b[2Jb\u007f\u009b31mc\u202ed\u200be\u2028f\u2029g\ufeffh\udb40\udc41i reason  forged  j`
-	if got := visible(hostile); got != want {
+	if got := term.Visible(hostile); got != want {
 		t.Errorf("got  %s\nwant %s", got, want)
 	}
-	for _, text := range []string{"", "Förråd 値段 👍 a\\u001b", visible(hostile)} {
-		if got := visible(text); got != text {
+	for _, text := range []string{"", "Förråd 値段 👍 a\\u001b", term.Visible(hostile)} {
+		if got := term.Visible(text); got != text {
 			t.Errorf("%q became %q", text, got)
 		}
 	}
-	if got := visible("a\x9bb"); got != "a\ufffdb" {
+	if got := term.Visible("a\x9bb"); got != "a\ufffdb" {
 		t.Errorf("a byte that is no text became %q", got)
 	}
 }
@@ -51,7 +52,7 @@ func TestVisible(t *testing.T) {
 func TestLogIsVisible(t *testing.T) {
 	for _, form := range []string{"table", "json"} {
 		var out strings.Builder
-		slog.New(logHandler(&out, slog.LevelInfo, form == "json")).Info("x", "text", hostile)
+		slog.New(term.LogHandler(&out, slog.LevelInfo, form == "json")).Info("x", "text", hostile)
 		wantVisible(t, form, out.String())
 		var line struct {
 			Text string `json:"text"`
@@ -92,7 +93,7 @@ func TestTextOfOthersIsVisible(t *testing.T) {
 	if err := os.WriteFile(file, []byte("queues: "+strings.Repeat("k", 1<<20)), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	if r := s.refused(2, []string{"apply", "-f", file}, "queues must be a sequence", "bytes)"); len(r.err) > maxErrorBytes+100 {
+	if r := s.refused(2, []string{"apply", "-f", file}, "queues must be a sequence", "bytes)"); len(r.err) > term.MaxErrorBytes+100 {
 		t.Errorf("%d bytes of an error are printed", len(r.err))
 	}
 	wantVisible(t, "an unknown queue", s.refused(4, []string{"peek", "q\u202e"}).err)
@@ -100,11 +101,13 @@ func TestTextOfOthersIsVisible(t *testing.T) {
 
 // TestNothingPrintsElsewhere: a printer that goes around visible.go would print the text of others as it is.
 func TestNothingPrintsElsewhere(t *testing.T) {
-	around := regexp.MustCompile(`fmt\.(Fp|P)rint|io\.(WriteString|Copy)|json\.NewEncoder|(OutOrStdout|ErrOrStderr)\(\)\.|\.(stdout|stderr)\.|\bprintln\(|bufio\.NewWriter|\btemplate\.`)
+	around := regexp.MustCompile(`fmt\.(Fp|P)rint|io\.(WriteString|Copy)|json\.NewEncoder|(OutOrStdout|ErrOrStderr)\(\)\.|\.([sS]tdout|[sS]tderr)\.|\bprintln\(|bufio\.NewWriter|\btemplate\.`)
 	files, err := filepath.Glob("*.go")
 	if err != nil {
 		t.Fatal(err)
 	}
+	nested, _ := filepath.Glob("*/*.go")
+	files = append(files, nested...)
 	found := 0
 	for _, file := range files {
 		if strings.HasSuffix(file, "_test.go") {
@@ -117,7 +120,7 @@ func TestNothingPrintsElsewhere(t *testing.T) {
 		for n, line := range strings.Split(string(text), "\n") {
 			switch {
 			case !around.MatchString(line):
-			case file == "visible.go":
+			case filepath.ToSlash(file) == "term/visible.go":
 				found++
 			default:
 				t.Errorf("%s:%d prints by itself, use printf, writeJSON or a table: %s", file, n+1, strings.TrimSpace(line))

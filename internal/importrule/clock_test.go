@@ -39,18 +39,18 @@ var timeOfDay = map[string]string{
 	"broker/redisbroker/internal/turn/waitline.go":     "how long a call may wait, and how old a probe is",
 	"broker/redisbroker/internal/send/sender.go":       "how long a call without an answer is repeated",
 	"broker/redisbroker/internal/maintain/sweep.go":    "how long a node is passed over that did not answer",
-	"internal/cli/deadselect.go":                       "which instant somebody means who says how long ago",
-	"internal/cli/devbuild.go":                         "how long a build takes, to be shown",
-	"internal/cli/devclock.go":                         "what the embedded server's clock shows, which is the broker's",
-	"internal/cli/events.go":                           "which day a time of day is of, that somebody asks for",
+	"internal/cli/cmdutil/deadletterfilter.go":                       "which instant somebody means who says how long ago",
+	"internal/cli/hostcmd/devbuild.go":                         "how long a build takes, to be shown",
+	"internal/cli/hostcmd/devclock.go":                         "what the embedded server's clock shows, which is the broker's",
+	"internal/cli/monitorcmd/events.go":                           "which day a time of day is of, that somebody asks for",
 	"host/deploy/follow.go":                            "backoff between starts of a plugin",
 	"host/deploy/startretry.go":                        "backoff between starts of a plugin",
 	"host/deploy/cache.go":                             "since when a file on the disk of this host is unused",
-	"internal/cli/ndjson.go":                           "the time to live of a line that has only expires_at",
-	"internal/cli/monitor.go":                          "how old what is shown is",
+	"api/messageinput.go":                           "the time to live of a line that has only expires_at",
+	"internal/cli/monitorcmd/monitor.go":                          "how old what is shown is",
 	"admin/replay.go":                                  "what time it is for a handler",
 	"admin/trace.go":                                   "how far back somebody looks",
-	"internal/cli/send.go":                             "whether to say that an instant has passed, which the broker decides",
+	"internal/cli/messagecmd/send.go":                             "whether to say that an instant has passed, which the broker decides",
 	"host/attempt.go":                                  "when an attempt began, for its span",
 	"host/circuitbreaker.go":                           "pauses",
 	"host/delivery.go":                                 "how long calls take, and since when nothing was heard",
@@ -90,7 +90,7 @@ func wrongClocks(files []source, known map[string]string) []string {
 	var bad []string
 	looks := map[string]bool{}
 	for _, f := range files {
-		if f.test || !slices.Contains(clocked, f.dir) {
+		if f.test || !slices.Contains(clocked, f.dir) && !under(f.dir, "internal/cli") {
 			continue
 		}
 		places := looksAtTheClock(f)

@@ -1,0 +1,64 @@
+package cmdutil
+
+import (
+	"cmp"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"parley/api"
+)
+
+// DeadLetterFlags is the flags that choose dead letters: by when they died, by their properties, and by their group.
+type DeadLetterFlags struct {
+	where               ConditionFlags
+	since, until, group string
+
+	Filter api.DeadLetterFilter // set by read
+}
+
+// Flags adds them to cmd.
+func (s *DeadLetterFlags) Flags(cmd *cobra.Command) {
+	f := cmd.Flags()
+	f.StringVar(&s.since, "since", "", "only those dead-lettered since this time: a duration (15m), a time of day (02:30) or a timestamp (2026-01-31T02:00:00Z)")
+	f.StringVar(&s.until, "until", "", "only those dead-lettered before this time; same formats as --since")
+	s.where.Flag(cmd)
+}
+
+// GroupFlag adds --group.
+func (s *DeadLetterFlags) GroupFlag(cmd *cobra.Command) {
+	cmd.Flags().StringVar(&s.group, "group", "", "only those in this group (see parley deadletter groups)")
+}
+
+// Read compiles them before anything is asked of the broker.
+func (s *DeadLetterFlags) Read() (err error) {
+	if s.group != "" && !api.IsGroupID(s.group) {
+		return Usagef("--group must be a ten-digit group id such as 3f09a1c2d4 (see parley deadletter groups), got %q", s.group)
+	}
+	now := time.Now()
+	if s.Filter.Since, err = instantOf("--since", s.since, now); err != nil {
+		return err
+	}
+	if s.Filter.Until, err = instantOf("--until", s.until, now); err != nil {
+		return err
+	}
+	if !s.Filter.Until.IsZero() && !s.Filter.Until.After(s.Filter.Since) {
+		return Usagef("--until %s is not after --since %s, so the time range is empty", s.until, s.since)
+	}
+	s.Filter.Condition, s.Filter.Group = s.where.Condition, s.group
+	return s.where.Check()
+}
+
+// instantOf is the instant that a flag says; zero when it says none.
+func instantOf(flag, text string, now time.Time) (time.Time, error) {
+	ago, at, err := api.ParsePastTime(flag, text, now)
+	if err == nil && ago > 0 {
+		at = now.Add(-ago)
+	}
+	return at, err
+}
+
+// Given reports whether a flag chooses, read or not.
+func (s *DeadLetterFlags) Given() bool {
+	return cmp.Or(s.where.Where, s.group, s.since, s.until) != "" || len(s.where.Params) > 0
+}

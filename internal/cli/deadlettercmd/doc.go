@@ -1,0 +1,2 @@
+// Package deadlettercmd has the command deadletter.
+package deadlettercmd

@@ -1,0 +1,2 @@
+// Package dialogcmd has the command dialog.
+package dialogcmd

@@ -1,0 +1,146 @@
+package hostcmd
+
+import (
+	"context"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"parley/api"
+	"parley/broker"
+	"parley/host/config"
+	"parley/host/deploy"
+	"parley/internal/cli/cmdutil"
+	"parley/internal/cli/term"
+	"parley/internal/english"
+)
+
+// apply is broker.EntityAdmin's Apply for people: it prints the plan as it was
+// carried out.
+func (g commands) apply() *cobra.Command {
+	p := &applying{Deps: cmdutil.Deps(g), sure: cmdutil.Confirmation{Out: g.Out}}
+	cmd := &cobra.Command{
+		Use:   "apply -f FILE [--dry-run] [--strict] [--prune [--yes]]",
+		Short: "Create and update entities from a config file; only --prune removes any",
+		Long: `Create and update entities from a config file, and print the changes.
+
+Entities defined by other files are kept. So are entities that this file no longer lists, unless you pass --prune, which
+asks for confirmation (or takes --yes) and removes those that no other file defines. A file is identified by its name:
+key, or else by its path. A file with a revision: key never overwrites settings from a higher revision.`,
+		Args: cmdutil.NoArgsButFile,
+		PreRunE: func(*cobra.Command, []string) error {
+			if !p.prune || p.dryRun {
+				return nil
+			}
+			return p.sure.Require("may permanently remove definitions, and queues with their messages")
+		},
+		RunE: p.run,
+	}
+	cmdutil.FileFlag(cmd, &p.file)
+	cmd.Flags().BoolVar(&p.dryRun, "dry-run", false, "print the plan and change nothing")
+	cmd.Flags().BoolVar(&p.prune, "prune", false, "remove entities that this file defined earlier and no longer lists")
+	cmd.Flags().BoolVar(&p.strict, "strict", false, "treat warnings about the file as errors: change nothing and exit with 2")
+	p.sure.Flag(cmd)
+	return cmd
+}
+
+// applying is one run of apply.
+type applying struct {
+	cmdutil.Deps
+	sure          cmdutil.Confirmation
+	file          string
+	dryRun, prune bool
+	strict        bool
+}
+
+// run reads the file, connects where it belongs, and applies it.
+func (p *applying) run(cmd *cobra.Command, _ []string) error {
+	f, opt, err := p.Settings.Load(p.file)
+	if err != nil {
+		return err
+	}
+	if err := p.check(f); err != nil {
+		return err
+	}
+	opt.Log = p.Out.Warn
+	c, err := cmdutil.Connect(cmd.Context(), opt)
+	if err != nil {
+		return err
+	}
+	defer c.Close()
+	defs, err := c.Admin.ResolveDefinitions(cmd.Context(), f)
+	if err != nil {
+		return err
+	}
+	defs.Origin.Prune = p.prune
+	changes, err := p.apply(cmd.Context(), c, defs)
+	if err != nil {
+		return err
+	}
+	return p.print(cmd, f, opt, changes)
+}
+
+// check prints the warnings about the file, and with --strict rejects a file that has any.
+func (p *applying) check(f *config.File) error {
+	warnings := 0
+	warn := func(text string, args ...any) {
+		warnings++
+		p.Out.Warn(text, args...)
+	}
+	for _, text := range f.Warnings() {
+		warn(text)
+	}
+	if err := deploy.CheckGrants(f, warn); err != nil || !p.strict || warnings == 0 {
+		return err
+	}
+	return cmdutil.Usagef("%s has %s, so nothing was applied; fix the file, or leave out --strict", p.file, english.Plural(warnings, "warning"))
+}
+
+// print says which namespace was meant, on standard error, and prints a row for
+// each definition.
+func (p *applying) print(cmd *cobra.Command, f *config.File, opt cmdutil.ConnectOptions, changes []api.Change) error {
+	if !p.Settings.JSON() {
+		done := "Applied to"
+		if p.dryRun {
+			done = "Plan (dry run) for"
+		}
+		if err := term.Printf(p.Out.Stderr, "%s %s\n", done, p.Settings.Where(opt)); err != nil {
+			return err
+		}
+	}
+	out := p.Out.Rows(cmd, "ACTION", "KIND", "NAME", "DETAIL")
+	for _, ch := range changes {
+		out.Row(ch, ch.Action, strings.ReplaceAll(ch.Kind, "_", " "), ch.Name, ch.Detail)
+	}
+	if f.Empty() {
+		return out.End("the file defines no entities")
+	}
+	return out.End("nothing to do: every list of the file is empty, and it has defined nothing before")
+}
+
+// apply previews defs, or applies them after confirming any removals.
+func (p *applying) apply(ctx context.Context, c *cmdutil.Connection, defs broker.Definitions) ([]api.Change, error) {
+	if p.dryRun {
+		return c.Admin.PreviewApply(ctx, defs)
+	}
+	plan, err := c.Admin.PlanApply(ctx, defs)
+	if err != nil {
+		return nil, err
+	}
+	var removed []string
+	for _, r := range plan.Removals {
+		ref := broker.Ref{Kind: broker.EntityKind(r.Kind), Name: r.Name}
+		what := ref.String()
+		if ref.Kind == broker.KindQueue {
+			what += " and its " + english.Plural(r.Messages, "message")
+		}
+		removed = append(removed, what)
+	}
+	if len(removed) > 0 {
+		if err := p.sure.Ask("permanently removes %s", strings.Join(removed, ", ")); err != nil {
+			return nil, err
+		}
+	}
+	defer p.Out.Progress("applying", 0).End()
+	return c.Admin.Apply(ctx, plan)
+}

@@ -1,0 +1,20 @@
+package hostcmd
+
+import (
+	"github.com/spf13/cobra"
+
+	"parley/internal/cli/cmdutil"
+)
+
+// commands are the commands that take a config file.
+type commands cmdutil.Deps
+
+// DevelopCommands returns the commands demo and dev.
+func DevelopCommands(d cmdutil.Deps) []*cobra.Command {
+	return []*cobra.Command{demoCommand(), commands(d).dev()}
+}
+
+// RunCommands returns the commands serve and apply.
+func RunCommands(d cmdutil.Deps) []*cobra.Command {
+	return []*cobra.Command{commands(d).serve(), commands(d).apply()}
+}

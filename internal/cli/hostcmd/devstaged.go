@@ -1,0 +1,63 @@
+package hostcmd
+
+import (
+	"fmt"
+	"time"
+
+	"parley/broker"
+)
+
+// stagedTexts says what a handler asked for, in its order; what it asked for several times in a row stands there once.
+func stagedTexts(s *broker.Settlement) []string {
+	var all []string
+	last, times := "", 0
+	for i := range s.Effects {
+		text := stagedText(s.Unit, &s.Effects[i])
+		if text == last {
+			times++
+			all[len(all)-1] = fmt.Sprintf("%s (%d times)", text, times)
+			continue
+		}
+		all, last, times = append(all, text), text, 1
+	}
+	return all
+}
+
+// stagedText is one effect in words.
+func stagedText(u *broker.Unit, e *broker.Effect) string {
+	switch e.Kind {
+	case broker.EffectSend:
+		return "answered with " + e.Message.Type
+	case broker.EffectBegin:
+		return "began a dialog with " + e.To
+	case broker.EffectEnd:
+		if e.Code > 0 {
+			return fmt.Sprintf("ended the dialog with error %d: %s", e.Code, e.Text)
+		}
+		return "ended the dialog"
+	case broker.EffectSendTo:
+		return "sent to " + e.Queue
+	case broker.EffectTimer:
+		if e.Cron != "" {
+			return "set a timer for " + e.Cron
+		}
+		return "set a timer for " + e.After.Round(time.Millisecond).String()
+	case broker.EffectCancelTimer:
+		return "cancelled the timer"
+	case broker.EffectMove:
+		return "moved the dialog to group " + e.Group
+	case broker.EffectPutState:
+		return "state " + e.Key + " set"
+	case broker.EffectDeleteState:
+		return "state " + e.Key + " deleted"
+	case broker.EffectCommandEnd:
+		return "ended a dialog of " + e.Queue
+	case broker.EffectCommandEnable:
+		return "turned queue " + e.Queue + " on"
+	case broker.EffectDeadLetter:
+		return fmt.Sprintf("message %d dead-lettered: %s: %s", u.Messages[e.Index].SequenceNumber, e.Reason, e.Text)
+	case broker.EffectDefer:
+		return fmt.Sprintf("message %d deferred", u.Messages[e.Index].SequenceNumber)
+	}
+	return "asked for something"
+}

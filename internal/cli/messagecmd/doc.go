@@ -1,0 +1,2 @@
+// Package messagecmd has the commands send, receive, peek, settle and message.
+package messagecmd

@@ -1,0 +1,2 @@
+// Package monitorcmd has the commands events, monitor, trace, audit and doctor.
+package monitorcmd

@@ -1,0 +1,63 @@
+package monitorcmd
+
+import (
+	"cmp"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"parley/admin"
+	"parley/client"
+	"parley/internal/cli/cmdutil"
+	"parley/internal/cli/term"
+)
+
+// doctor opens no broker: a server that is not fit would refuse it.
+func (g commands) doctor() *cobra.Command {
+	var acl bool
+	cmd := &cobra.Command{
+		Use:   "doctor",
+		Short: "Check a Redis server: version, eviction, ACL permissions, persistence, cluster, clock, latency",
+		Long: `Check whether a Redis server is suitable: version, eviction policy, ACL permissions, persistence, cluster, clock and
+latency. On a Cluster, every master is checked. Nothing is changed.
+
+--acl skips the checks and needs no Redis: it prints an ACL SETUSER command that grants the URL's user the minimum
+permissions for the namespace. Add the password yourself (>password, or a hash).
+
+Exits with 0 if there are no errors (warnings are allowed), and with 2 if a setting must be changed.`,
+		Args: cmdutil.Exactly(),
+		RunE: func(cmd *cobra.Command, _ []string) error {
+			opt, err := g.Settings.ConnectOptions(nil)
+			if err != nil {
+				return err
+			}
+			at := opt.Client()
+			if acl {
+				return g.printACL(cmd, at)
+			}
+			diagnosis, err := admin.Doctor(cmd.Context(), at)
+			if err != nil {
+				return err
+			}
+			p := g.Out.Rows(cmd, "CHECK", "LEVEL", "VALUE", "ADVICE")
+			for _, f := range diagnosis.Findings {
+				p.Row(f, f.Check, f.Level, f.Value, f.Advice)
+			}
+			return cmp.Or(p.End(""), diagnosis.Err())
+		},
+	}
+	cmd.Flags().BoolVar(&acl, "acl", false, "print an ACL SETUSER command with the minimum permissions that Parley needs")
+	return cmd
+}
+
+// printACL prints the minimum permissions as a command for redis-cli.
+func (g commands) printACL(cmd *cobra.Command, opt client.Options) error {
+	acl, err := admin.MinimumACL(opt)
+	if err != nil {
+		return err
+	}
+	if g.Settings.JSON() {
+		return term.WriteJSON(cmd.OutOrStdout(), acl)
+	}
+	return term.Printf(cmd.OutOrStdout(), "%s\n# to enable all doctor checks, add: +%s\n", acl.Line, strings.Join(acl.Advised, " +"))
+}

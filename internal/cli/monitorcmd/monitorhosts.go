@@ -1,0 +1,39 @@
+package monitorcmd
+
+import (
+	"fmt"
+	"time"
+
+	"parley/api"
+	"parley/broker"
+)
+
+// perHost shows every monitor of every host.
+func (m *Monitor) perHost(now time.Time, hosts []api.Host) error {
+	p := m.out.Rows(m.cmd, "HOST", "QUEUE", "PLUGIN", "VERSION", "STATE", "MAX", "READERS", "RUNNING", "STARTED", "LIMITED", "ERRORS", "LOST",
+		"ATTEMPTS", "COMMITTED", "ROLLED BACK", "DEAD", "LAST ACTIVATED", "LAST EMPTY", "LAST ERROR")
+	for _, h := range hosts {
+		for _, r := range h.Monitors {
+			p.Row(struct {
+				Time api.Time `json:"time"`
+				api.HostMonitor
+			}{api.Time(now), r}, h.Name, r.Name, r.Plugin, versionText(&r), r.StateText(), r.MaxQueueReaders, r.Readers, r.Running, r.ReadersStarted, r.LimitReached,
+				r.Errors, r.Lost, r.Attempts, r.Committed, r.RolledBack, r.DeadLettered, r.LastActivated.Time(), r.LastEmpty.Time(), r.LastError)
+		}
+	}
+	return p.End("no host publishes a queue monitor in namespace " + m.client.Opt.Namespace)
+}
+
+// versionText is the running version, with the one on trial or the one that the host rejects.
+func versionText(m *api.HostMonitor) string {
+	version := broker.ShortDigest(m.SHA256)
+	switch {
+	case m.Refused != "":
+		return version + " (" + broker.ShortDigest(m.Refused) + " cannot run)"
+	case m.OnTrial == "":
+		return version
+	case m.CanaryUnits+m.KeptUnits == 0:
+		return version + " (on trial: " + broker.ShortDigest(m.OnTrial) + ")"
+	}
+	return fmt.Sprintf("%s failed %s (canary %s: %s)", version, api.Failures(m.KeptUnits, m.KeptFailed), broker.ShortDigest(m.OnTrial), api.Failures(m.CanaryUnits, m.CanaryFailed))
+}

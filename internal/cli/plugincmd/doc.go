@@ -1,0 +1,2 @@
+// Package plugincmd has the command plugin.
+package plugincmd

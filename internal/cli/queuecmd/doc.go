@@ -1,0 +1,2 @@
+// Package queuecmd has the commands queue and subscription.
+package queuecmd

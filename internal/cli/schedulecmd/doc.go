@@ -1,0 +1,2 @@
+// Package schedulecmd has the command schedule.
+package schedulecmd

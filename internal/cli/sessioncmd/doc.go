@@ -1,0 +1,2 @@
+// Package sessioncmd has the command session.
+package sessioncmd

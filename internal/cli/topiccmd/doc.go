@@ -1,0 +1,2 @@
+// Package topiccmd has the commands topic and rule.
+package topiccmd

@@ -91,7 +91,7 @@ func (a *Admin) DeadLetter(ctx context.Context, path string, seq int64) (api.Mes
 		return api.Message{}, err
 	}
 	if len(found) == 0 || found[0].SequenceNumber != seq {
-		return api.Message{}, broker.ErrUnknownMessage.With("%s has no dead letter %d: see parley deadletter list", path, seq)
+		return api.Message{}, broker.ErrUnknownMessage.With("%s has no dead letter %d", path, seq).WithHint(": see parley deadletter list")
 	}
 	return api.NewMessage(&found[0]), nil
 }

@@ -46,7 +46,7 @@ func (a *Admin) Definition(ctx context.Context, ref broker.Ref) (found broker.De
 }
 
 func (a *Admin) notFound(ref broker.Ref, known []string) error {
-	return broker.ErrUnknownEntity.With("%s", near.Missing(ref, a.client.Namespace(), known))
+	return near.NotFound(broker.ErrUnknownEntity, ref, a.client.Namespace(), known)
 }
 
 // RemoveDefinition removes a definition other than a queue, unless others refer to it. Removing a service ends its conversations.

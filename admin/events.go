@@ -12,3 +12,6 @@ import (
 func (a *Admin) Events(ctx context.Context, q api.EventQuery, yield func(api.Event) bool) error {
 	return a.broker.Events(ctx, q, func(e broker.Event) bool { return yield(api.Event{Event: e}) })
 }
+
+// EventCursor returns a value for api.EventQuery.After that selects the events from now on.
+func (a *Admin) EventCursor(ctx context.Context) (string, error) { return a.broker.EventCursor(ctx) }

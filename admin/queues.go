@@ -135,12 +135,13 @@ func (a *Admin) checkUnused(ctx context.Context, q *broker.QueueInfo, override s
 	for _, h := range hosts {
 		for _, m := range h.Monitors {
 			if broker.ParsePath(m.Queue).Entity == q.Name {
-				return broker.ErrQueueInUse.With("host %s serves queue %q with plugin %q; stop the host or remove the queue from its config file first, or %s", h.Name, m.Queue, m.Plugin, override)
+				return broker.ErrQueueInUse.With("host %s serves queue %q with plugin %q; stop the host or remove the queue from its config file first", h.Name, m.Queue, m.Plugin).
+					WithHint(", or %s", override)
 			}
 		}
 	}
 	if q.Counts.Locked > 0 {
-		return broker.ErrQueueInUse.With("receivers hold %s of queue %q; wait for them, or %s", english.Plural(q.Counts.Locked, "message"), q.Name, override)
+		return broker.ErrQueueInUse.With("receivers hold %s of queue %q; wait for them", english.Plural(q.Counts.Locked, "message"), q.Name).WithHint(", or %s", override)
 	}
 	return nil
 }

@@ -37,7 +37,7 @@ func (a *Admin) Rule(ctx context.Context, subscription, name string) (api.Rule, 
 		}
 		names = append(names, r.Rule)
 	}
-	return api.Rule{}, broker.ErrUnknownEntity.With("%s has no rule %q; %s", broker.EntityName(subscription), name, near.Hint(name, names, "parley rule list shows those there are"))
+	return api.Rule{}, broker.ErrUnknownEntity.With("%s has no rule %q", broker.EntityName(subscription), name).WithHint("; %s", near.Hint(name, names, "parley rule list shows those there are"))
 }
 
 // TestRules evaluates each rule of a subscription against m, without sending it.
@@ -83,7 +83,7 @@ func (a *Admin) subscription(ctx context.Context, path string) (*broker.QueueSet
 		}
 		names = append(names, q.Name)
 	}
-	return nil, broker.ErrUnknownEntity.With("there is no subscription %q in namespace %q; %s", path, a.client.Namespace(),
+	return nil, broker.ErrUnknownEntity.With("there is no subscription %q in namespace %q", path, a.client.Namespace()).WithHint("; %s",
 		near.Hint(path, names, "its path is TOPIC/Subscriptions/NAME: see parley subscription list"))
 }
 

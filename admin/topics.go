@@ -31,7 +31,7 @@ func (a *Admin) Topic(ctx context.Context, name string) (api.Topic, error) {
 		return api.Topic{}, err
 	}
 	if q.Topic == nil {
-		return api.Topic{}, broker.ErrUnknownEntity.With("%q is not a topic: see parley topic list", name)
+		return api.Topic{}, broker.ErrUnknownEntity.With("%q is not a topic", name).WithHint(": see parley topic list")
 	}
 	_, subscriptions, err := a.topicNames(ctx)
 	return api.NewTopic(&q, subscriptions[q.Name]), err

@@ -149,7 +149,7 @@ type Token struct {
 	CreatedTime Time   `json:"created_time"`
 	CreatedBy   string `json:"client"`
 	ExpiresAt   Time   `json:"expires_at"` // null: never
-	Status      string `json:"status"`     // active, expired or revoked
+	Status      string `json:"status"`     // active or expired
 }
 
 // CreatedToken is a new access token. Its secret cannot be shown again.

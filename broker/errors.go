@@ -247,6 +247,10 @@ var (
 	ErrUnknownStored = &Error{Reason: "UnknownWhetherStored", Kind: ErrorOutcomeUnknown, Exit: ExitFailed, Text: "it is unknown whether the message was stored"}
 	// ErrIdempotencyKeyReused is returned by a send whose idempotency key was used for different messages within its window.
 	ErrIdempotencyKeyReused = &Error{Reason: "IdempotencyKeyReused", Kind: ErrorConflict, Exit: ExitConflict, Text: "the idempotency key was already used for different content"}
+	// ErrCallFailed is returned by a request-reply call whose dialog ended with an error.
+	ErrCallFailed = &Error{Reason: "CallFailed", Kind: ErrorConflict, Exit: ExitFailed, Text: "the called service ended the dialog with an error", vague: true}
+	// ErrCallTimeout is returned by a request-reply call that got no answer in time.
+	ErrCallTimeout = &Error{Reason: "CallTimeout", Kind: ErrorOutcomeUnknown, Exit: ExitFailed, Text: "the called service did not answer in time", vague: true}
 	// ErrTokenExists is returned when the name of a new access token is taken.
 	ErrTokenExists = &Error{Reason: "TokenExists", Kind: ErrorConflict, Exit: ExitConflict, Text: "a token with this name exists", vague: true}
 	// ErrUnknownToken is returned for the name of an access token that does not exist.

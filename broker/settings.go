@@ -179,6 +179,8 @@ type Origin struct {
 	Prune    bool   // remove what this source alone has brought and does not name any more
 	// Purge are queues that Prune may delete with their messages, as PlanPurge found them. Others are only deleted when they are empty.
 	Purge map[string]PurgePlan
+	// Relayed definitions are applied on behalf of somebody else. They do not replace those that this client restores after a data loss.
+	Relayed bool
 }
 
 // EventNotification sends events as ordinary messages to a service.

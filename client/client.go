@@ -60,6 +60,7 @@ type Client struct {
 	options Options
 	sender  broker.Sender
 	dialogs broker.Dialogs
+	tracer  Tracer // nil: sends are not traced
 }
 
 // Open connects to Redis and checks that the server is suitable.
@@ -97,7 +98,7 @@ type Tracer interface {
 // WithTracer returns a client that shares c's connections and traces its sends.
 func (c *Client) WithTracer(t Tracer) *Client {
 	traced := *c
-	traced.sender, traced.dialogs = t.Sender(c.broker), t.Dialogs(c.broker)
+	traced.sender, traced.dialogs, traced.tracer = t.Sender(c.broker), t.Dialogs(c.broker), t
 	return &traced
 }
 

@@ -71,7 +71,7 @@ func (c *Client) Message(ctx context.Context, path string, seq int64) (api.Messa
 		return api.Message{}, err
 	}
 	if len(found) == 0 || found[0].SequenceNumber != seq {
-		return api.Message{}, broker.ErrUnknownMessage.With("%s has no message %d: list its messages with parley peek", path, seq)
+		return api.Message{}, broker.ErrUnknownMessage.With("%s has no message %d", path, seq).WithHint(": list its messages with parley peek")
 	}
 	return api.NewMessage(&found[0]), nil
 }

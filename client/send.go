@@ -48,11 +48,7 @@ func (c *Client) SendBatch(ctx context.Context, queue string, messages []api.Out
 	if err != nil {
 		return nil, err
 	}
-	receipts := make([]api.Receipt, len(stored))
-	for i, r := range stored {
-		receipts[i] = api.NewReceipt(r)
-	}
-	return receipts, nil
+	return newReceipts(stored), nil
 }
 
 // SendCopies sends one message req.Count times, in batches. After an error the receipt covers the copies that were stored.

@@ -18,12 +18,7 @@ import (
 func (s *Server) checkQueues(ctx context.Context) error {
 	f := s.opt.Config
 	for i, p := range f.Plugins {
-		queue, missing, err := s.isMissing(ctx, p.Queue)
-		if missing {
-			hint := near.Hint(queue, f.QueueNames(), "define it in the file")
-			err = f.Refuse(fmt.Errorf("queue %q is neither in this file nor in namespace %s; %s", queue, s.broker.Namespace(), hint), "plugins", i, "queue")
-		}
-		if err != nil {
+		if err := s.requireQueue(ctx, p.Queue, "plugins", i, "queue"); err != nil {
 			return err
 		}
 	}
@@ -37,6 +32,17 @@ func (s *Server) checkQueues(ctx context.Context) error {
 		}
 	}
 	return nil
+}
+
+// requireQueue rejects the key of the config file that names path, if its queue neither exists nor will be created.
+func (s *Server) requireQueue(ctx context.Context, path string, key ...any) error {
+	queue, missing, err := s.isMissing(ctx, path)
+	if !missing {
+		return err
+	}
+	f := s.opt.Config
+	hint := near.Hint(queue, f.QueueNames(), "define it in the file")
+	return f.Refuse(fmt.Errorf("queue %q is neither in this file nor in namespace %s; %s", queue, s.broker.Namespace(), hint), key...)
 }
 
 // isMissing returns the entity of a path, and whether it is undefined even after the config file is applied.

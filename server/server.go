@@ -16,6 +16,7 @@ import (
 	"parley/host/deploy"
 	"parley/host/guest"
 	"parley/server/health"
+	"parley/server/httpapi"
 	"parley/tracing"
 )
 
@@ -31,7 +32,8 @@ type Server struct {
 	hasConfig bool                   // opt.Config is the caller's
 	newQueues []broker.QueueSettings // of native handlers, to be created
 
-	probes    *health.Server // nil without host.http
+	probes    *health.Server    // nil without host.http
+	api       *httpapi.Listener // nil without host.api.listen
 	resources *resources
 	plugins   *deploy.Manager
 	runners   []host.PluginConfig // all but the modules that plugins manages
@@ -59,7 +61,7 @@ func Open(ctx context.Context, opt Options) (*Server, error) {
 	s.life, s.endLife = context.WithCancel(context.WithoutCancel(ctx))
 	defer context.AfterFunc(ctx, s.endLife)()
 	for _, step := range []func(context.Context) error{
-		s.listen, s.load, s.connect, s.checkQueues, s.compile, s.startTelemetry, s.newHost, s.apply, s.announce,
+		s.listen, s.listenAPI, s.load, s.connect, s.checkQueues, s.compile, s.startTelemetry, s.newHost, s.newAPI, s.apply, s.announce,
 	} {
 		if err := step(ctx); err != nil {
 			s.Close()

@@ -27,6 +27,9 @@ func (s *Server) logStart() {
 	if s.probes != nil {
 		attrs = append(attrs, slog.String("http", s.probes.Addr()))
 	}
+	if s.api != nil {
+		attrs = append(attrs, slog.String("api", s.api.URL()))
+	}
 	attrs = append(attrs, slog.Any("queues", newNameList(s.opt.Config.QueueNames())), slog.Any("plugins", s.served()),
 		slog.String("lease", max(s.configuredLease(), broker.MinLease).String()), slog.String("drain", s.drain().String()))
 	s.log.Info("serves "+cmp.Or(s.opt.Description, "namespace "+namespace+" on "+url), attrs...)

@@ -18,6 +18,7 @@ type counted struct {
 	start                             time.Time
 	attempts, fuel, losses            family[*counter]
 	process, handler, settle, scripts family[*histogram]
+	requests                          family[*histogram]
 }
 
 // counter is one series of a sum.
@@ -83,6 +84,7 @@ func newCounted() *counted {
 		process:  newFamily(metricNames.ProcessDuration, "Duration of attempts, from the start of the handler until they were settled", usual),
 		handler:  newFamily(metricNames.HandlerDuration, "Duration of handlers", usual),
 		settle:   newFamily(metricNames.SettleDuration, "Duration of the calls that settled attempts", usual),
+		requests: newFamily(metricNames.RequestDuration, "Duration of requests to the HTTP API, long polls and streams included", usual),
 		scripts: newFamily(metricNames.ScriptDuration, "Duration of the calls of the broker's scripts, network included",
 			func(attribute.Set) *histogram { return newHistogram(scriptDurations) }),
 	}
@@ -93,7 +95,7 @@ func (c *counted) counters() []*family[*counter] {
 }
 
 func (c *counted) histograms() []*family[*histogram] {
-	return []*family[*histogram]{&c.process, &c.handler, &c.settle, &c.scripts}
+	return []*family[*histogram]{&c.process, &c.handler, &c.settle, &c.scripts, &c.requests}
 }
 
 // Produce implements metric.Producer of the SDK.

@@ -15,7 +15,9 @@ var metricNames = struct {
 	QueueReady, Readers, ReadersMax, ReadersStarted, ReadersLimited, Running                   string
 	Turns, Activation, Instances, Spares, CompileDuration                                      string
 	Hosts, RedisUp, RedisMemory, RedisLimit, ScriptDuration, Dropped, Build                    string
+	RequestDuration                                                                            string
 }{
+	RequestDuration:    "http.server.request.duration",
 	Attempts:           "parley.attempts",
 	ProcessDuration:    "messaging.process.duration",
 	HandlerDuration:    "parley.handler.duration",
@@ -66,7 +68,7 @@ var attr = struct {
 	Reader, Plugin, PluginDigest, LinesLeftOut, Link, State, Reason attribute.Key
 	LogMessage, LogSeverity, LogStream                              attribute.Key
 	Server, Script, Version                                         attribute.Key
-	Method, Scheme, Port, HTTPStatus                                attribute.Key
+	Method, Scheme, Port, HTTPStatus, Route                         attribute.Key
 }{
 	ServiceName:      semconv.ServiceNameKey,
 	ServiceInstance:  semconv.ServiceInstanceIDKey,
@@ -105,6 +107,7 @@ var attr = struct {
 	Scheme:           semconv.URLSchemeKey,
 	Method:           semconv.HTTPRequestMethodKey,
 	HTTPStatus:       semconv.HTTPResponseStatusCodeKey,
+	Route:            semconv.HTTPRouteKey,
 	Script:           "parley.script",
 	Version:          "parley.version",
 	LogMessage:       "log.message",

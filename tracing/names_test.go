@@ -7,6 +7,7 @@ import (
 	"go/parser"
 	"go/token"
 	"maps"
+	"net/http/httptest"
 	"os"
 	"path/filepath"
 	"reflect"
@@ -38,6 +39,7 @@ func everything(t *testing.T) *bundle {
 		return []host.MonitorInfo{{Queue: "orders", Plugin: "stock", Compilation: &host.Compilation{}}}
 	})
 	b.ScriptObserver()("turn", time.Millisecond)
+	b.ObserveRequest(httptest.NewRequest("GET", "/v1/queues/orders", nil), "/v1/queues/{queue}")(503)
 	sent := broker.Outgoing{}
 	b.Produce("orders", &sent).End(broker.Receipt{MessageID: "m1", SequenceNumber: 7}, nil)
 	two := b.Produce("orders", &broker.Outgoing{})
@@ -145,7 +147,7 @@ func TestOperationsTellsEveryAttribute(t *testing.T) {
 	b := everything(t)
 	for _, s := range b.spans() {
 		note("all", s.Resource.Attributes())
-		what, _, _ := strings.Cut(strings.Replace(s.Name, "POST", "call", 1), " ")
+		what, _, _ := strings.Cut(strings.NewReplacer("POST", "call", "GET", "request").Replace(s.Name), " ")
 		note(what, s.Attributes)
 		for _, e := range s.Events {
 			note(map[bool]string{true: "log line", false: "event"}[e.Name == "log"], e.Attributes)

@@ -9,13 +9,12 @@ import (
 
 // job is something for the goroutine that makes spans.
 type job struct {
-	of      ended         // an attempt or a Production
+	of      ended         // an attempt, a Production or a request
 	flushed chan struct{} // closed when everything before has been exported
 }
 
-// ended is what spans are made of, and steps.
+// ended is what spans are made of. One that is a stepper is kept as a step too.
 type ended interface {
-	stepper
 	emit()
 	free() // says that nobody needs it any more
 }
@@ -91,7 +90,9 @@ func (t *Telemetry) do(j job) {
 	case t.life.Err() != nil:
 		t.drop(j.of)
 	default:
-		t.note(j.of)
+		if s, ok := j.of.(stepper); ok {
+			t.note(s)
+		}
 		if t.traces {
 			j.of.emit()
 		}

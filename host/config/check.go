@@ -115,6 +115,8 @@ func (f *File) check() error {
 	c.address(f.Host.HTTP, "host", "http")
 	c.oneOf(f.Host.Telemetry.Attempts, []string{"link", "child"}, "host", "telemetry", "attempts")
 	c.outbound()
+	c.api()
+	c.webhooks()
 	c.messageTypes()
 	c.contracts()
 	c.queues()

@@ -17,10 +17,7 @@ func (f *File) Definitions(serves func(queue string) bool) (broker.Definitions, 
 		return d, err
 	}
 	d.MessageTypes = types
-	d.Origin = broker.Origin{Source: f.path()}
-	if f.Name != "" {
-		d.Origin.Source, d.Origin.Was = f.Name, f.path()
-	}
+	d.Origin = f.origin()
 	if f.Revision != nil {
 		d.Origin.Revision = int64(*f.Revision)
 	}

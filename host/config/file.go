@@ -17,8 +17,11 @@ type File struct {
 	Notify       []Notification `yaml:"event_notifications"`
 	Schedules    []Schedule     `yaml:"schedules"`
 
+	Webhooks []Webhook `yaml:"webhooks"`
+
 	Document
-	dir string // relative paths start here
+	dir    string // relative paths start here
+	remote bool   // it came from another machine; see ParseEntities
 }
 
 // Host is what concerns the process, not the namespace.
@@ -32,6 +35,7 @@ type Host struct {
 
 	MemoryBudget *Size    `yaml:"memory_budget"` // no limit when nil
 	Outbound     Outbound `yaml:"outbound"`
+	API          API      `yaml:"api"`
 
 	RequireSignature Switch   `yaml:"require_signature"` // run only modules that a trusted key has signed
 	TrustedKeys      []string `yaml:"trusted_keys"`      // files with public keys, relative to the YAML file

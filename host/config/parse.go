@@ -35,12 +35,7 @@ func Parse(name string, data []byte) (*File, error) {
 		return nil, err
 	}
 	f := &File{Document: d, dir: filepath.Dir(name)}
-	if d.root != nil {
-		if err := typeTwice(name, d.root); err != nil {
-			return nil, err
-		}
-	}
-	if err := d.into(f); err != nil {
+	if err := f.decode(); err != nil {
 		return nil, err
 	}
 	if f.Host.Cache != "" {
@@ -50,6 +45,16 @@ func Parse(name string, data []byte) (*File, error) {
 		return nil, err
 	}
 	return f, nil
+}
+
+// decode fills f from its document.
+func (f *File) decode() error {
+	if f.root != nil {
+		if err := typeTwice(f.name, f.root); err != nil {
+			return err
+		}
+	}
+	return f.into(f)
 }
 
 // RegistryScheme begins the source of a plugin that is in a registry.

@@ -39,6 +39,14 @@ host:
   # Listen address for /livez, /readyz, /version and /metrics: 127.0.0.1:9465, or :9465 for all interfaces. The host exits if the
   # port is in use. Default: none.
   http: ""
+  api:
+    listen: ""               # Listen address of the HTTP API and webhooks: 127.0.0.1:8080, or :8080 for all interfaces. Default: none (off).
+    tls_cert: ""             # PEM file with the certificate chain; a renewed one is picked up within a minute. Default: none (plain HTTP).
+    tls_key: ""              # PEM file with the certificate's private key. Default: none.
+    max_body: 4MiB           # Size of a request body, except a plugin upload. At most 64MiB. Default: 4MiB.
+    max_requests: 1024       # Concurrent requests, and as many webhook deliveries; further ones get 503. Default: 1024.
+    max_streams: 10000       # Concurrent long polls, calls and event streams; further ones get 503. Default: 10000.
+    idempotency_window: 24h  # How long an Idempotency-Key is remembered, 1s to 7d. Default: 24h.
   telemetry:
     otlp: ""         # OTLP endpoint for spans, such as http://localhost:4318. OTEL_EXPORTER_OTLP_ENDPOINT overrides it. Default: none.
     # link: a retry starts a new trace that links to the previous attempt. child: all attempts join the sender's trace. Default: link.
@@ -198,6 +206,29 @@ plugins:
       url: https://hooks.example.com/orders         # Required. ${NAME} in its path or query is replaced with that secret.
       headers: {Authorization: "Bearer ${TOKEN}"}   # Extra headers. ${NAME} is replaced with that secret. Default: none.
       signing_secrets: [SIGNING_KEY]                # Names of secrets that sign requests by Standard Webhooks. Default: none.
+
+# An incoming webhook is served at POST /hooks/NAME on host.api.listen. A delivery with a valid signature becomes a message.
+webhooks:
+  - name: gh                       # Required. Letters, digits and . _ -.
+    provider: github               # Required. github, stripe, standard-webhooks or hmac.
+    secret: env:GH_SECRET          # Required. The signing secret, as env:VARIABLE or file:PATH. Read when the host starts.
+    previous_secret: env:GH_OLD    # Also accepted, while you rotate the secret. Default: none.
+    queue: hooks                   # Required. A queue or topic.
+    # Drop repeats for 72 hours by the delivery's id, by a hash of its body, or not at all: id, body or off. Default: id, if there is one.
+    deduplicate: id
+  - name: payments
+    provider: stripe
+    secret: file:stripe.secret
+    queue: hooks
+    tolerance: 5m                  # For stripe and standard-webhooks: how far the signed timestamp may be from now. Default: 5m.
+  - name: shop
+    provider: hmac
+    secret: env:SHOP_SECRET
+    queue: hooks
+    signature_header: X-Signature  # For hmac: header with the HMAC of the body, in hex or base64. Default: X-Signature.
+    algorithm: sha256              # For hmac: sha256, sha512 or sha1. Default: sha256.
+    id_header: X-Delivery          # For hmac: header with the delivery's id. Default: none.
+    event_header: X-Event          # For hmac: header that becomes the property event. Default: none.
 
 # An event notification sends an event to a service as an ordinary message, for a plugin or your own program to handle.
 event_notifications:

@@ -60,6 +60,7 @@ var commandExamples = map[string][]string{
 	"plugin history":  {"parley plugin history orders"},
 	"plugin rollback": {"parley plugin rollback orders", "parley plugin rollback orders --to 3f09a1c2d4"},
 	"plugin replay":   {"parley plugin replay orders --deadletter orders 17 --digest 3f09a1c2d4", "parley plugin replay --deadletter orders 17 --file ./plugins/orders"},
+	"token create":    {"parley token create shop --role send --entity 'orders*' --ttl 90d", "parley token create oncall --role manage"},
 	"schedule show":   {"parley schedule show nightly"},
 }
 

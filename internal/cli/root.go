@@ -19,6 +19,7 @@ import (
 	"parley/internal/cli/queuecmd"
 	"parley/internal/cli/schedulecmd"
 	"parley/internal/cli/sessioncmd"
+	"parley/internal/cli/tokencmd"
 	"parley/internal/cli/topiccmd"
 )
 
@@ -63,7 +64,7 @@ state; 4 entity, handle or sequence number not found; 5 Redis is unreachable.`,
 	f.BoolVar(&d.Settings.Wide, "wide", false, "show all columns and full values, regardless of terminal width")
 	f.BoolVar(&d.Settings.UTC, "utc", false, "show times in UTC instead of the local time zone (JSON always has UTC)")
 	addSection(root, "Develop", append(hostcmd.DevelopCommands(d), plugincmd.Command(d))...)
-	addSection(root, "Run", append(hostcmd.RunCommands(d), sampleConfigCommand())...)
+	addSection(root, "Run", append(hostcmd.RunCommands(d), tokencmd.Command(d), sampleConfigCommand())...)
 	addSection(root, "Messages", append(messagecmd.Commands(d), deadlettercmd.Command(d))...)
 	addSection(root, "Queues and topics", append([]*cobra.Command{queuecmd.Command(d), sessioncmd.Command(d)}, topiccmd.Commands(d)...)...)
 	addSection(root, "Dialogs and schedules", append([]*cobra.Command{dialogcmd.Command(d), schedulecmd.Command(d)}, definitioncmd.Commands(d)...)...)

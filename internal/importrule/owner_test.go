@@ -67,6 +67,7 @@ var dependencies = []dependency{
 	{"github.com/robfig/cron/v3", []string{"broker/cronspec"}, nil, "its odd specs are checked before they reach it"},
 	{"github.com/santhosh-tekuri/jsonschema/v6", []string{"broker/validate"}, nil, "one package validates bodies"},
 	{"github.com/terminalstatic/go-xsd-validate", []string{"broker/validate"}, nil, "one package validates bodies; in builds with libxml2 only"},
+	{"github.com/danielgtaylor/huma/v2", []string{"server/httpapi"}, nil, "it derives the OpenAPI document, and validates requests by it"},
 	{"github.com/spf13/", []string{"internal/cli"}, nil, "flags are the binary's"},
 	{"github.com/rivo/uniseg", []string{"internal/cli"}, nil, "how wide text is matters to who prints it"},
 	{"go.yaml.in/yaml/", []string{"host/config", "host/cases"}, []string{"internal/cli"}, "only these packages read YAML files"},

@@ -13,6 +13,8 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"parley/admin"
+	"parley/api"
 	"parley/broker"
 	"parley/client"
 	"parley/host"
@@ -25,17 +27,17 @@ import (
 
 // dev is serve for who writes a plugin.
 func (g commands) dev() *cobra.Command {
-	var file string
+	var file, apiAddr string
 	var clock bool
 	var pairs []string
 	cmd := &cobra.Command{
-		Use:   "dev [DIR [--config KEY=VALUE]… | -f FILE] [--clock]",
+		Use:   "dev [DIR [--config KEY=VALUE]… | -f FILE] [--clock] [--api ADDRESS]",
 		Short: "Run a plugin with live reload on an embedded broker; needs no Redis",
 		Long: `Run a plugin with live reload on an embedded in-memory broker. No Redis is needed.
 
 Builds the plugin in DIR (default: the current directory) and creates a queue of the same name. With -f, runs all
 plugins and definitions of a config file. Paste the printed export line into another terminal to use any parley command
-with this broker.
+with this broker. The HTTP API listens on loopback, and the printed curl line has a token for it.
 
 Without -f, the plugin gets what its plugin.yaml asks for. The queues and topics in its capabilities are created, each
 topic with a subscription named dev. Each secret is read from the environment variable of its name, and config values
@@ -61,6 +63,7 @@ Handlers see the same clock.`,
 			if file != "" && len(values) > 0 {
 				return cmdutil.Usagef("--config is for dev DIR: with -f, write config: under the plugin in %s", file)
 			}
+			f.Host.API.Listen, f.Host.API.TLSCert, f.Host.API.TLSKey = apiAddr, "", "" // the file's belong to the real host
 			d := &developer{Deps: cmdutil.Deps(g), file: f, clocked: clock, generous: file == "", values: values, provided: map[string]bool{}}
 			d.tell = &devPrinter{out: g.Out, w: cmd.OutOrStdout(), now: d.now}
 			d.log = slog.New(term.LogHandler(cmd.ErrOrStderr(), slog.LevelError, g.Settings.JSON()))
@@ -71,6 +74,7 @@ Handlers see the same clock.`,
 	g.Settings.RegistryFlags(cmd.Flags())
 	cmd.Flags().StringArrayVar(&pairs, "config", nil, "a config value of the plugin in DIR, as KEY=VALUE; may be repeated")
 	_ = cmd.Flags().SetAnnotation("config", cmdutil.NoVariable, []string{}) // PARLEY_CONFIG names a file
+	cmd.Flags().StringVar(&apiAddr, "api", "127.0.0.1:0", "listen address of the HTTP API; port 0 picks a free one")
 	cmd.Flags().BoolVar(&clock, "clock", false, "when idle, advance the clock to the next timer, retry or schedule")
 	return cmd
 }
@@ -152,13 +156,17 @@ func (d *developer) run(ctx context.Context) error {
 	o.Client, o.Runners, o.ManualModules = c, d.openSources(), true
 	o.Observer, o.PluginLogger = d.tell, slog.New(slog.DiscardHandler) // each attempt prints its own log lines
 	o.NoHeartbeat = d.clocked                                          // a jump of the clock would expire it
+	token, err := admin.New(c).CreateToken(ctx, api.CreateTokenRequest{Name: "dev", Role: api.RoleManage})
+	if err != nil {
+		return err
+	}
 	if d.server, err = server.Open(ctx, o); err != nil {
 		return err
 	}
 	for _, p := range o.Runners {
 		_ = d.server.Host().Activate(broker.ParsePath(p.Queue).String(), false) // until it is built; the host has the queue
 	}
-	d.tell.ready(opt, d.file.Plugins)
+	d.tell.ready(opt, d.file.Plugins, d.server.APIURL(), token.Secret)
 	return d.runServer(ctx)
 }
 

@@ -3,6 +3,7 @@ package hostcmd
 import (
 	"fmt"
 	"io"
+	"net/url"
 	"strings"
 	"sync"
 	"time"
@@ -13,6 +14,7 @@ import (
 	"parley/host/config"
 	"parley/internal/cli/cmdutil"
 	"parley/internal/cli/term"
+	"parley/internal/english"
 	"parley/tracing"
 )
 
@@ -31,6 +33,8 @@ type DevJSON struct {
 	Text     string   `json:"text"`
 	Staged   []string `json:"staged"`
 	Logs     []string `json:"logs"`
+	API      string   `json:"api,omitempty"` // of ready: the base URL of the HTTP API
+	Token    string   `json:"token,omitempty"`
 }
 
 // devPrinter prints what happens in dev, and observes its attempts. Who holds up the terminal holds up the plugins, as with any program that prints.
@@ -56,13 +60,23 @@ func (p *devPrinter) line(j *DevJSON, text string) {
 }
 
 // ready says how another terminal gets at the broker.
-func (p *devPrinter) ready(opt cmdutil.ConnectOptions, plugins []config.Plugin) {
+func (p *devPrinter) ready(opt cmdutil.ConnectOptions, plugins []config.Plugin, apiURL, token string) {
 	for _, plugin := range plugins {
-		p.line(&DevJSON{Step: "ready", Time: api.Time(p.now()), Redis: opt.URL, Plugin: plugin.Name, Queue: plugin.Queue}, plugin.Name+" gets the messages of queue "+plugin.Queue)
+		p.line(&DevJSON{Step: "ready", Time: api.Time(p.now()), Redis: opt.URL, API: apiURL, Token: token, Plugin: plugin.Name, Queue: plugin.Queue}, plugin.Name+" gets the messages of queue "+plugin.Queue)
 	}
-	if !p.out.Settings.JSON() {
-		_ = term.Printf(p.w, "\nIn another terminal:\n  export PARLEY_REDIS=%s PARLEY_NAMESPACE=%s\n  parley send %s --body hello\n\n", opt.URL, opt.Namespace, broker.ParsePath(plugins[0].Queue).Entity)
+	if p.out.Settings.JSON() {
+		return
 	}
+	queue := broker.ParsePath(plugins[0].Queue).Entity
+	_ = term.Printf(p.w, "\nIn another terminal:\n  export PARLEY_REDIS=%s PARLEY_NAMESPACE=%s\n  parley send %s --body hello\n\n", opt.URL, opt.Namespace, queue)
+	if apiURL == "" {
+		return
+	}
+	path := "/v1/queues/" + url.PathEscape(queue)
+	if topic, _, ok := broker.SplitSubscription(queue); ok {
+		path = "/v1/topics/" + url.PathEscape(topic)
+	}
+	_ = term.Printf(p.w, "Or over HTTP:\n  curl -H 'Authorization: Bearer %s' -d hello %s\n\n", token, english.ShellWord(apiURL+path+"/messages"))
 }
 
 // built tells of a source that can run.

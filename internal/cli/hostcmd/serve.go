@@ -43,7 +43,8 @@ attempt outlasts the drain timeout, the host names it and exits with 1.
 SIGHUP reloads Redis and plugin secret files, certificates and trusted_keys. If that fails, the error is logged and the
 current values stay in use.
 
-If host.http is set, the host serves /livez, /readyz, /version and /metrics there from startup.`,
+If host.http is set, the host serves /livez, /readyz, /version and /metrics there from startup. If host.api.listen is
+set, it serves the HTTP API and the file's webhooks there, also without plugins.`,
 		Args: cmdutil.NoArgsButFile,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			log, err := logs.Logger(cmdutil.Deps(g), cmd)

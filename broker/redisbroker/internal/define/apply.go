@@ -53,7 +53,9 @@ func (df *Definer) Apply(ctx context.Context, defs broker.Definitions, dryRun bo
 	if dryRun {
 		return p.changes, df.retirer.weigh(ctx, p)
 	}
-	df.applied.set(defs)
+	if !defs.Origin.Relayed {
+		df.applied.set(defs)
+	}
 	if err := df.carryOut(ctx, p, nil); err != nil {
 		return nil, err
 	}

@@ -1,0 +1,44 @@
+package client
+
+import (
+	"context"
+
+	"parley/api"
+	"parley/broker"
+)
+
+// SendWith stores messages in order, all or none, with options. With an idempotency key it is safe to repeat from any process, also after
+// broker.ErrUnknownStored.
+func (c *Client) SendWith(ctx context.Context, queue string, opt api.SendOptions, messages ...api.Outgoing) (api.Sent, error) {
+	call := &sendWithOptions{to: c.broker, options: opt}
+	var sender broker.Sender = call
+	if c.tracer != nil {
+		sender = c.tracer.Sender(call)
+	}
+	stored, err := sender.Send(ctx, queue, messages...)
+	if err != nil {
+		return api.Sent{}, err
+	}
+	return api.Sent{Receipts: newReceipts(stored), Replayed: call.replayed}, nil
+}
+
+// sendWithOptions is one send as a broker.Sender, so that a Tracer can wrap it.
+type sendWithOptions struct {
+	to       broker.OptionSender
+	options  api.SendOptions
+	replayed bool
+}
+
+func (s *sendWithOptions) Send(ctx context.Context, queue string, messages ...broker.Outgoing) ([]broker.Receipt, error) {
+	result, err := s.to.SendWith(ctx, queue, s.options, messages...)
+	s.replayed = result.Replayed
+	return result.Receipts, err
+}
+
+func newReceipts(stored []broker.Receipt) []api.Receipt {
+	receipts := make([]api.Receipt, len(stored))
+	for i, r := range stored {
+		receipts[i] = api.NewReceipt(r)
+	}
+	return receipts
+}

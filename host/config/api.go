@@ -1,0 +1,105 @@
+package config
+
+import (
+	"fmt"
+	"regexp"
+	"time"
+
+	"parley/broker"
+)
+
+// API configures the HTTP API. A nil limit has the default of package httpapi.
+type API struct {
+	Listen            string    `yaml:"listen"`   // "": the API is off
+	TLSCert           string    `yaml:"tls_cert"` // PEM files, relative to the YAML file
+	TLSKey            string    `yaml:"tls_key"`
+	MaxBody           *Size     `yaml:"max_body"`
+	MaxRequests       *int      `yaml:"max_requests"`
+	MaxStreams        *int      `yaml:"max_streams"`
+	IdempotencyWindow *Duration `yaml:"idempotency_window"`
+}
+
+// Webhook is one entry of webhooks.
+type Webhook struct {
+	Name           string    `yaml:"name"`
+	Provider       string    `yaml:"provider"`
+	Secret         *Secret   `yaml:"secret"`
+	PreviousSecret *Secret   `yaml:"previous_secret"`
+	Queue          string    `yaml:"queue"`
+	Deduplicate    string    `yaml:"deduplicate"`
+	Tolerance      *Duration `yaml:"tolerance"`
+
+	// For the provider hmac only.
+	SignatureHeader string `yaml:"signature_header"`
+	Algorithm       string `yaml:"algorithm"`
+	IDHeader        string `yaml:"id_header"`
+	EventHeader     string `yaml:"event_header"`
+}
+
+// maxAPIBody keeps one atomic send from blocking Redis for long.
+const maxAPIBody = 64 << 20
+
+func (c *checker) api() {
+	a := &c.f.Host.API
+	c.address(a.Listen, "host", "api", "listen")
+	if (a.TLSCert == "") != (a.TLSKey == "") {
+		c.bad("tls_cert and tls_key go together: name both files, or neither", "host", "api")
+	}
+	if a.MaxBody != nil && (*a.MaxBody < 1<<10 || *a.MaxBody > maxAPIBody) {
+		c.bad(fmt.Sprintf("max_body must be 1KiB to %v", Size(maxAPIBody)), "host", "api", "max_body")
+	}
+	c.atLeast(a.MaxRequests, 1, "host", "api", "max_requests")
+	c.atLeast(a.MaxStreams, 1, "host", "api", "max_streams")
+	if w := a.IdempotencyWindow; w != nil && (time.Duration(*w) < time.Second || time.Duration(*w) > broker.MaxIdempotencyWindow) {
+		c.bad("idempotency_window must be 1s to 7d", "host", "api", "idempotency_window")
+	}
+}
+
+var (
+	webhookName = regexp.MustCompile(`^[A-Za-z0-9][A-Za-z0-9._-]{0,63}$`)
+	headerName  = regexp.MustCompile(`^[A-Za-z0-9_-]*$`)
+)
+
+func (c *checker) webhooks() {
+	seen := map[string]bool{}
+	for i := range c.f.Webhooks {
+		w := &c.f.Webhooks[i]
+		if !webhookName.MatchString(w.Name) {
+			c.bad("a webhook needs a name of 1 to 64 letters, digits or . _ -, which becomes its path /hooks/NAME", "webhooks", i, "name")
+		}
+		c.unique("webhooks", i, w.Name, seen)
+		if w.Provider == "" {
+			c.bad("webhook: provider is missing; use github, stripe, standard-webhooks or hmac", "webhooks", i)
+		}
+		c.oneOf(w.Provider, []string{"github", "stripe", "standard-webhooks", "hmac"}, "webhooks", i, "provider")
+		if w.Secret == nil {
+			c.bad("webhook: secret is missing; write env:VARIABLE or file:PATH", "webhooks", i)
+		}
+		c.queueName("webhooks", i, "queue", w.Queue)
+		c.oneOf(w.Deduplicate, []string{"id", "body", "off"}, "webhooks", i, "deduplicate")
+		c.webhookProvider(i, w)
+	}
+}
+
+// webhookProvider checks the keys that apply to some providers only.
+func (c *checker) webhookProvider(i int, w *Webhook) {
+	switch {
+	case w.Tolerance == nil:
+	case w.Provider == "github" || w.Provider == "hmac":
+		c.bad("tolerance does not apply to "+w.Provider+", which signs no timestamp; use deduplicate: body to limit replays", "webhooks", i, "tolerance")
+	case time.Duration(*w.Tolerance) < time.Second || time.Duration(*w.Tolerance) > 24*time.Hour:
+		c.bad("tolerance must be 1s to 24h", "webhooks", i, "tolerance")
+	}
+	for _, key := range [][2]string{{"signature_header", w.SignatureHeader}, {"algorithm", w.Algorithm}, {"id_header", w.IDHeader}, {"event_header", w.EventHeader}} {
+		if key[1] != "" && w.Provider != "hmac" {
+			c.bad(key[0]+" applies only to the provider hmac; remove it", "webhooks", i, key[0])
+		}
+		if !headerName.MatchString(key[1]) {
+			c.bad(fmt.Sprintf("%s must have only letters, digits, - and _, got %q", key[0], key[1]), "webhooks", i, key[0])
+		}
+	}
+	c.oneOf(w.Algorithm, []string{"sha256", "sha512", "sha1"}, "webhooks", i, "algorithm")
+	if w.Provider == "hmac" && w.Deduplicate == "id" && w.IDHeader == "" {
+		c.bad("deduplicate: id needs id_header, the header with the delivery's id", "webhooks", i, "deduplicate")
+	}
+}

@@ -1,0 +1,50 @@
+package config
+
+import (
+	"cmp"
+	"reflect"
+
+	"parley/broker"
+)
+
+// ParseEntities is Parse for a document from another machine. It accepts broker entities only, and rejects every key that would make this
+// process read a file or a variable, or fetch a URL. name stands in front of errors, and identifies a document without a name key.
+func ParseEntities(name string, data []byte) (*File, error) {
+	if len(data) > MaxFileBytes {
+		return nil, broker.ErrInvalid.With("%s is larger than %v", name, Size(MaxFileBytes))
+	}
+	d, err := read(name, data)
+	if err != nil {
+		return nil, err
+	}
+	f := &File{Document: d, remote: true}
+	if err := f.decode(); err != nil {
+		return nil, err
+	}
+	c := &checker{f: f}
+	for key, stated := range map[string]bool{"host": !reflect.ValueOf(f.Host).IsZero(), "plugins": f.Plugins != nil, "webhooks": f.Webhooks != nil} {
+		if stated {
+			c.bad(key+" belongs in a host's own config file; only broker entities can be applied remotely", key)
+		}
+	}
+	for i, t := range f.MessageTypes {
+		if len(t.Schemas) > 0 {
+			c.bad("schemas names files, which a remote apply never reads; apply this message type with parley apply", "message_types", i, "schemas")
+		}
+	}
+	if c.err != nil {
+		return nil, c.err
+	}
+	return f, f.check()
+}
+
+// origin identifies the file among those that define entities in a namespace.
+func (f *File) origin() broker.Origin {
+	switch {
+	case f.remote:
+		return broker.Origin{Source: cmp.Or(f.Name, f.name), Relayed: true}
+	case f.Name != "":
+		return broker.Origin{Source: f.Name, Was: f.path()}
+	}
+	return broker.Origin{Source: f.path()}
+}

@@ -1,0 +1,118 @@
+package server
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"log/slog"
+	"slices"
+	"syscall"
+	"time"
+
+	"parley/admin"
+	"parley/host/config"
+	"parley/host/deploy"
+	"parley/server/httpapi"
+)
+
+// listenAPI takes host.api.listen, if set, before anything is applied. Connections wait until Run.
+func (s *Server) listenAPI(context.Context) (err error) {
+	f := s.opt.Config
+	a := &f.Host.API
+	if a.Listen == "" {
+		if len(f.Webhooks) > 0 {
+			s.log.Warn("this host serves no webhooks, because host.api.listen is not set")
+		}
+		return nil
+	}
+	var cert, key string
+	if a.TLSCert != "" {
+		cert, key = f.Path(a.TLSCert), f.Path(a.TLSKey)
+	}
+	s.api, err = httpapi.Listen(a.Listen, cert, key)
+	switch {
+	case errors.Is(err, syscall.EADDRINUSE):
+		return fmt.Errorf("api %s: address already in use: stop the other program, or change the port in host.api.listen", a.Listen)
+	case err != nil:
+		return f.Refuse(err, "host", "api")
+	}
+	s.onClose(func(ctx context.Context) { _ = s.api.Shutdown(ctx) }) // for a server that never ran
+	return nil
+}
+
+// newAPI makes the handler that Run serves.
+func (s *Server) newAPI(ctx context.Context) error {
+	if s.api == nil {
+		return nil
+	}
+	webhooks, err := s.webhooks(ctx)
+	if err != nil {
+		return err
+	}
+	a := &s.opt.Config.Host.API
+	opt := httpapi.Options{
+		Admin: admin.New(s.client), Webhooks: webhooks, Observer: s.telemetry, Logger: s.log, IdempotencyWindow: time.Duration(stated(a.IdempotencyWindow)),
+		Limits: httpapi.Limits{MaxBody: int64(stated(a.MaxBody)), MaxRequests: stated(a.MaxRequests), MaxStreams: stated(a.MaxStreams)},
+	}
+	handler, err := httpapi.New(opt)
+	if err != nil {
+		return s.opt.Config.Refuse(err, "webhooks")
+	}
+	s.tasks = append(s.tasks, func(ctx context.Context) { s.serveAPI(ctx, handler) })
+	return nil
+}
+
+// serveAPI serves until ctx ends, and then gives the requests under way as long as the handlers get.
+func (s *Server) serveAPI(ctx context.Context, handler *httpapi.Handler) {
+	s.api.Serve(handler)
+	<-ctx.Done()
+	drain, cancel := context.WithTimeout(context.WithoutCancel(ctx), s.drain())
+	defer cancel()
+	if err := s.api.Shutdown(drain); err != nil {
+		s.log.Warn("API requests outlasted the drain timeout, and were cut off", slog.Any("error", err))
+	}
+}
+
+// webhooks reads the secrets of the config file's webhooks, and checks their queues.
+func (s *Server) webhooks(ctx context.Context) ([]httpapi.Webhook, error) {
+	f := s.opt.Config
+	all := make([]httpapi.Webhook, len(f.Webhooks))
+	for i, w := range f.Webhooks {
+		hasHandler := slices.ContainsFunc(s.opt.Handlers, func(h Handler) bool { return h.Queue == w.Queue }) // then it will be created
+		if err := s.requireQueue(ctx, w.Queue, "webhooks", i, "queue"); err != nil && !hasHandler {
+			return nil, err
+		}
+		all[i] = httpapi.Webhook{Name: w.Name, Queue: w.Queue, Deduplicate: w.Deduplicate, Signing: httpapi.Signing{
+			Provider: w.Provider, Tolerance: time.Duration(stated(w.Tolerance)),
+			SignatureHeader: w.SignatureHeader, Algorithm: w.Algorithm, IDHeader: w.IDHeader, EventHeader: w.EventHeader,
+		}}
+		for _, source := range []*config.Secret{w.Secret, w.PreviousSecret} {
+			if source == nil {
+				continue
+			}
+			secret, err := deploy.ReadSecret(f, *source, s.opt.Getenv)
+			if err != nil {
+				return nil, f.Refuse(fmt.Errorf("the secret of webhook %s %w", w.Name, err), "webhooks", i, "secret")
+			}
+			s.opt.Redactor.Add(secret)
+			all[i].Signing.Secrets = append(all[i].Signing.Secrets, secret)
+		}
+	}
+	return all, nil
+}
+
+// APIURL returns the base URL of the HTTP API, or "" if it is off.
+func (s *Server) APIURL() string {
+	if s.api == nil {
+		return ""
+	}
+	return s.api.URL()
+}
+
+// stated returns the value of an optional config key, or zero.
+func stated[T any](v *T) (zero T) {
+	if v == nil {
+		return zero
+	}
+	return *v
+}

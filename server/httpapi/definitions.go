@@ -1,0 +1,127 @@
+package httpapi
+
+import (
+	"context"
+	"slices"
+
+	"github.com/danielgtaylor/huma/v2"
+
+	"parley/api"
+	"parley/broker"
+)
+
+type applyInput struct {
+	Prune bool `query:"prune" doc:"Remove what a document with this name defined earlier and no longer lists, queues with their messages"`
+}
+
+// applied is the result of planning or applying definitions.
+type applied struct {
+	Changes  []api.Change  `json:"changes" nullable:"false"`
+	Removals []api.Removal `json:"removals" nullable:"false"`
+	Warnings []string      `json:"warnings,omitempty"`
+}
+
+var definitionKinds = []broker.EntityKind{
+	broker.KindMessageType, broker.KindContract, broker.KindService, broker.KindPriority, broker.KindNotification, broker.KindSchedule,
+}
+
+func (h *Handler) definitionRoutes() {
+	g := group{h, "definitions"}
+	document := map[string]*huma.Schema{
+		"application/json": {Type: huma.TypeObject, AdditionalProperties: true}, "application/yaml": {Type: huma.TypeString},
+	}
+	const entitiesOnly = "The body has the keys of a config file, except host, plugins, webhooks and schemas."
+	add(g, "POST /v1/plan", route{
+		id: "plan", summary: "Show what applying definitions would change", description: entitiesOnly, need: api.PermissionManage, scope: scopeNamespace, rawBody: document,
+	}, func(ctx context.Context, c *call, in *applyInput) (applied, error) { return h.apply(ctx, c, in, true) })
+	add(g, "POST /v1/apply", route{
+		id: "apply", summary: "Create and update definitions", description: entitiesOnly, need: api.PermissionManage, scope: scopeNamespace, rawBody: document,
+	}, func(ctx context.Context, c *call, in *applyInput) (applied, error) { return h.apply(ctx, c, in, false) })
+	add(g, "GET /v1/definitions/{kind}", route{id: "listDefinitions", summary: "List the definitions of one kind", need: api.PermissionRead, scope: scopeNamespace}, h.listDefinitions)
+	add(g, "DELETE /v1/definitions/{kind}/{name}", route{id: "removeDefinition", summary: "Remove a definition", need: api.PermissionManage, scope: scopeNamespace},
+		func(ctx context.Context, c *call, _ *none) (api.DefinitionRemoved, error) {
+			kind, err := c.definitionKind()
+			if err != nil {
+				return api.DefinitionRemoved{}, err
+			}
+			return h.admin.RemoveDefinition(ctx, broker.Ref{Kind: kind, Name: c.param("name")})
+		})
+	add(g, "GET /v1/schedules", route{id: "listSchedules", summary: "List schedules with their last and next runs", need: api.PermissionRead, scope: scopeHandler}, h.listSchedules)
+	add(g, "GET /v1/schedules/{name}", route{id: "getSchedule", summary: "Show a schedule", need: api.PermissionRead, scope: scopeHandler},
+		func(ctx context.Context, c *call, _ *none) (api.Schedule, error) { return h.scheduleInScope(ctx, c) })
+	add(g, "POST /v1/schedules/{name}/pause", route{id: "pauseSchedule", summary: "Pause a schedule", need: api.PermissionManage, scope: scopeHandler}, h.pauseSchedule(true))
+	add(g, "POST /v1/schedules/{name}/resume", route{id: "resumeSchedule", summary: "Resume a schedule", need: api.PermissionManage, scope: scopeHandler}, h.pauseSchedule(false))
+}
+
+func (h *Handler) apply(ctx context.Context, c *call, in *applyInput, dryRun bool) (applied, error) {
+	defs, warnings, err := h.admin.ParseDefinitions(ctx, c.body, in.Prune)
+	if err != nil {
+		return applied{}, err
+	}
+	plan, err := h.admin.PlanApply(ctx, defs)
+	if err != nil {
+		return applied{}, err
+	}
+	result := applied{Removals: plan.Removals, Warnings: warnings}
+	if dryRun {
+		result.Changes, err = h.admin.PreviewApply(ctx, defs)
+	} else {
+		result.Changes, err = h.admin.Apply(context.WithoutCancel(ctx), plan) // a disconnect must not leave it half done
+	}
+	return result, err
+}
+
+func (c *call) definitionKind() (broker.EntityKind, error) {
+	kind := broker.EntityKind(c.param("kind"))
+	if !slices.Contains(definitionKinds, kind) {
+		return "", invalid("kind must be one of %q, got %.100q", definitionKinds, kind)
+	}
+	return kind, nil
+}
+
+func (h *Handler) listDefinitions(ctx context.Context, c *call, in *pageInput) (page[api.Definition], error) {
+	kind, err := c.definitionKind()
+	if err != nil {
+		return page[api.Definition]{}, err
+	}
+	found, err := h.admin.Definitions(ctx, kind)
+	if err != nil {
+		return page[api.Definition]{}, err
+	}
+	definitions := make([]api.Definition, len(found))
+	for i, d := range found {
+		definitions[i] = api.NewDefinition(d)
+		definitions[i]["name"] = d.Ref().Name // a notification has none of its own, and removing one needs it
+	}
+	return pageOf(in.Page, definitions, func(d *api.Definition) string { return (*d)["name"].(string) }, nil)
+}
+
+func (h *Handler) listSchedules(ctx context.Context, c *call, in *pageInput) (page[api.Schedule], error) {
+	schedules, err := h.admin.Schedules(ctx)
+	if err != nil {
+		return page[api.Schedule]{}, err
+	}
+	return pageOf(in.Page, schedules, func(s *api.Schedule) string { return s.Name }, func(s *api.Schedule) bool { return c.principal.InScope(s.Queue) })
+}
+
+// scheduleInScope returns the schedule in the path. A scoped token cannot tell one outside its scope from one that does not exist.
+func (h *Handler) scheduleInScope(ctx context.Context, c *call) (api.Schedule, error) {
+	s, err := h.admin.Schedule(ctx, c.param("name"))
+	if (err == nil || broker.KindOf(err) == broker.ErrorNotFound) && !c.principal.InScope(s.Queue) {
+		return api.Schedule{}, broker.ErrForbidden.With("no schedule in the scope of token %q is named %q", c.principal.Name, c.param("name"))
+	}
+	return s, err
+}
+
+func (h *Handler) pauseSchedule(paused bool) func(context.Context, *call, *none) (api.DefinitionRemoved, error) {
+	return func(ctx context.Context, c *call, _ *none) (api.DefinitionRemoved, error) {
+		s, err := h.scheduleInScope(ctx, c)
+		if err == nil && !paused {
+			err = h.admin.AuthorizeEnqueue(ctx, c.principal, api.PermissionManage, s.Queue)
+		}
+		if err != nil {
+			return api.DefinitionRemoved{}, err
+		}
+		return h.admin.PauseSchedule(ctx, s.Name, paused)
+	}
+}

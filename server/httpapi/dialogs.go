@@ -1,0 +1,170 @@
+package httpapi
+
+import (
+	"context"
+	"net/http"
+	"time"
+
+	"parley/api"
+	"parley/server/httpapi/internal/param"
+)
+
+const (
+	defaultCallWait = 30 * time.Second
+	dialogMessages  = 100 // pending messages shown for each side
+)
+
+type beginDialogRequest struct {
+	From     string         `json:"from" minLength:"1" doc:"The initiating service"`
+	To       string         `json:"to" minLength:"1" doc:"The target service"`
+	Contract string         `json:"contract,omitempty" doc:"Default DEFAULT"`
+	Group    string         `json:"conversation_group_id,omitempty" doc:"Join or create this conversation group, a UUID"`
+	Lifetime param.Duration `json:"lifetime,omitzero" doc:"Default 7d"`
+}
+
+type endDialogRequest struct {
+	ErrorCode   int    `json:"error_code,omitempty" minimum:"1" doc:"End with this error"`
+	Description string `json:"description,omitempty" doc:"Required with error_code"`
+	Cleanup     bool   `json:"cleanup,omitempty" doc:"Drop this side without telling the other; needs the role manage"`
+}
+
+type timerRequest struct {
+	After    param.Duration `json:"after,omitzero" doc:"Fire once, after this duration"`
+	Cron     string         `json:"cron,omitempty" doc:"Or fire repeatedly, by this cron expression"`
+	TimeZone string         `json:"time_zone,omitempty" doc:"Of cron; default UTC"`
+}
+
+type moveDialogRequest struct {
+	Group string `json:"conversation_group_id" minLength:"1"`
+}
+
+type callInput struct {
+	From     string         `query:"from" required:"true" doc:"The calling service. No plugin may serve its queue"`
+	To       string         `query:"to" required:"true" doc:"The called service"`
+	Contract string         `query:"contract" doc:"Default DEFAULT"`
+	Wait     param.Duration `query:"wait" doc:"How long to wait for the answer; default 30s, at most 5m"`
+}
+
+type dialogsInput struct {
+	param.Page
+	Queue string `query:"queue" doc:"Only the endpoints of this queue"`
+	State string `query:"state" enum:"SO,CO,DI,DO,ER,CD" doc:"Only those in this state"`
+}
+
+func (h *Handler) dialogRoutes() {
+	g := group{h, "dialogs"}
+	add(g, "POST /v1/calls", route{
+		id: "call", summary: "Send a request and wait for a handler's reply", need: api.PermissionSend, scope: scopeHandler, waits: true,
+		description: "Begins a dialog, sends the body, returns the first reply and ends the dialog. 502 CallFailed: the handler ended it with an error. " +
+			"504 CallTimeout: no reply came in time, and the request may still be handled.",
+		rawBody: anyBody, headers: messageParameters(), also: map[int]string{http.StatusNoContent: "The handler ended the dialog without a reply"},
+	}, h.call)
+	add(g, "POST /v1/dialogs", route{id: "beginDialog", summary: "Begin a dialog", need: api.PermissionSend, scope: scopeHandler, status: http.StatusCreated}, h.beginDialog)
+	add(g, "GET /v1/dialogs", route{id: "listDialogs", summary: "List conversation endpoints", need: api.PermissionRead, scope: scopeHandler}, h.listDialogs)
+	const dialog = " /v1/dialogs/{handle}"
+	add(g, "GET"+dialog, route{id: "getDialog", summary: "Show both sides of a conversation", need: api.PermissionRead, scope: scopeDialog}, h.getDialog)
+	add(g, "GET"+dialog+"/messages", route{id: "listRetained", summary: "List the messages that a side retains", need: api.PermissionRead, scope: scopeDialog},
+		func(ctx context.Context, c *call, _ *none) (list[api.RetainedMessage], error) {
+			return listOf(h.admin.RetainedMessages(ctx, c.param("handle")))
+		})
+	add(g, "POST"+dialog+"/messages", route{
+		id: "sendOnDialog", summary: "Send a message to the far side", need: api.PermissionSend, scope: scopeDialog, status: http.StatusCreated,
+		description: "Receive the replies from this side's queue, with the parameter conversation.", rawBody: anyBody, headers: messageParameters(),
+	}, h.sendOnDialog)
+	add(g, "POST"+dialog+"/end", route{id: "endDialog", summary: "End one side", need: api.PermissionSend, scope: scopeDialog}, h.endDialog)
+	add(g, "PUT"+dialog+"/timer", route{id: "setTimer", summary: "Set or replace a side's timer", need: api.PermissionSend, scope: scopeDialog}, h.setTimer)
+	add(g, "DELETE"+dialog+"/timer", route{id: "cancelTimer", summary: "Cancel a side's timer", need: api.PermissionSend, scope: scopeDialog},
+		func(ctx context.Context, c *call, _ *none) (api.Timer, error) {
+			return h.client.SetTimer(ctx, api.TimerRequest{Handle: c.param("handle"), Wait: api.DefaultGroupWait})
+		})
+	add(g, "POST"+dialog+"/move", route{id: "moveDialog", summary: "Move a side to another conversation group", need: api.PermissionManage, scope: scopeDialog},
+		func(ctx context.Context, c *call, in *body[moveDialogRequest]) (api.Endpoint, error) {
+			return h.client.MoveDialog(ctx, api.MoveDialogRequest{Handle: c.param("handle"), Group: in.Body.Group, Wait: api.DefaultGroupWait})
+		})
+}
+
+// dialogMessage is call.message for a conversation. It rejects an Idempotency-Key, so that nobody relies on one.
+func (c *call) dialogMessage() (api.Outgoing, error) {
+	if c.r.Header["Idempotency-Key"] != nil {
+		return api.Outgoing{}, invalid("Idempotency-Key applies to queues and topics, not to dialogs: remove it")
+	}
+	return c.message()
+}
+
+func (h *Handler) call(ctx context.Context, c *call, in *callInput) (*api.Message, error) {
+	if err := h.admin.AuthorizeServices(ctx, c.principal, c.route.need, in.From, in.To); err != nil {
+		return nil, err
+	}
+	wait, err := waitOf(in.Wait, defaultCallWait)
+	if err != nil {
+		return nil, err
+	}
+	m, err := c.dialogMessage()
+	if err != nil {
+		return nil, err
+	}
+	answer, err := h.client.Call(ctx, api.CallRequest{From: in.From, To: in.To, Contract: in.Contract, Message: m, Wait: wait})
+	if answer == nil {
+		c.respondWith = http.StatusNoContent
+	}
+	return answer, err
+}
+
+func (h *Handler) beginDialog(ctx context.Context, c *call, in *body[beginDialogRequest]) (api.Endpoint, error) {
+	req := &in.Body
+	if err := h.admin.AuthorizeServices(ctx, c.principal, c.route.need, req.From, req.To); err != nil {
+		return api.Endpoint{}, err
+	}
+	return h.client.BeginDialog(ctx, api.BeginDialogRequest{From: req.From, To: req.To, Contract: req.Contract, Group: req.Group, Lifetime: req.Lifetime.Value})
+}
+
+func (h *Handler) listDialogs(ctx context.Context, c *call, in *dialogsInput) (page[api.Endpoint], error) {
+	pager, err := newPager(in.Page, func(e *api.Endpoint) string { return e.ConversationHandle })
+	if err == nil && in.Queue != "" {
+		err = c.principal.Check(c.route.need, in.Queue)
+	}
+	if err != nil {
+		return page[api.Endpoint]{}, err
+	}
+	err = h.admin.EachEndpoint(ctx, in.Queue, in.State, func(e api.Endpoint) bool {
+		if c.principal.InScope(e.Queue) {
+			pager.add(e)
+		}
+		return true
+	})
+	return pager.page(), err
+}
+
+func (h *Handler) getDialog(ctx context.Context, c *call, _ *none) (api.Dialog, error) {
+	dialog, err := h.admin.Dialog(ctx, c.param("handle"), dialogMessages)
+	if err == nil && dialog.FarSide != nil && !c.principal.InScope(dialog.FarSide.Queue) {
+		dialog = api.Dialog{DialogSide: dialog.DialogSide} // the summary may come from the far side too
+	}
+	return dialog, err
+}
+
+func (h *Handler) sendOnDialog(ctx context.Context, c *call, _ *none) (api.Receipt, error) {
+	m, err := c.dialogMessage()
+	if err != nil {
+		return api.Receipt{}, err
+	}
+	return h.client.SendOnDialog(ctx, c.param("handle"), m)
+}
+
+func (h *Handler) endDialog(ctx context.Context, c *call, in *optionalBody[endDialogRequest]) (api.DialogEnded, error) {
+	req := in.value()
+	if err := c.principal.CheckRole(api.PermissionManage); err != nil && req.Cleanup {
+		return api.DialogEnded{}, err
+	}
+	return h.client.EndDialog(ctx, api.EndDialogRequest{
+		Handle: c.param("handle"), ErrorCode: req.ErrorCode, Description: req.Description, Cleanup: req.Cleanup, Wait: api.DefaultGroupWait,
+	})
+}
+
+func (h *Handler) setTimer(ctx context.Context, c *call, in *body[timerRequest]) (api.Timer, error) {
+	req := &in.Body
+	if (req.After.Value == 0) == (req.Cron == "") {
+		return api.Timer{}, invalid("a timer needs either after or cron")
+	}
+	return h.client.SetTimer(ctx, api.TimerRequest{Handle: c.param("handle"), After: req.After.Value, Cron: req.Cron, TimeZone: req.TimeZone, Wait: api.DefaultGroupWait})
+}

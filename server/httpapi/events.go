@@ -1,0 +1,167 @@
+package httpapi
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"fmt"
+	"strings"
+	"sync"
+	"time"
+	"unicode"
+
+	"github.com/danielgtaylor/huma/v2"
+
+	"parley/api"
+	"parley/server/httpapi/internal/param"
+)
+
+// heartbeatEvery keeps proxies from closing an idle stream. It must stay below writeTimeout, which ends an HTTP/2 stream without writes.
+const heartbeatEvery = 15 * time.Second
+
+type eventsInput struct {
+	param.Page
+	param.Events
+}
+
+type streamInput struct {
+	param.Events
+	After       string `query:"after" doc:"Start after the event with this id. Without it or since, the stream starts now"`
+	LastEventID string `header:"Last-Event-ID" doc:"As after, and overrides it; EventSource sends it when it reconnects"`
+}
+
+func (h *Handler) eventRoutes() {
+	g := group{h, "events"}
+	add(g, "GET /v1/events", route{id: "listEvents", summary: "List events, oldest first", need: api.PermissionRead, scope: scopeHandler}, h.listEvents)
+	stream := route{
+		id: "streamEvents", summary: "Follow events as server-sent events", need: api.PermissionRead, scope: scopeHandler, waits: true,
+		description: "The first event has the type ready. Each further one has the default type, and an Event as its data. Reconnecting with the last id misses nothing.",
+	}
+	op := g.operation("GET /v1/events/stream", &stream)
+	op.Responses = map[string]*huma.Response{"200": {
+		Description: "The stream", Content: map[string]*huma.MediaType{"text/event-stream": {Schema: &huma.Schema{Type: huma.TypeString}}},
+	}}
+	op.DefaultStatus = 200
+	huma.Register(h.api, op, func(ctx context.Context, in *streamInput) (*huma.StreamResponse, error) {
+		c := callOf(ctx)
+		query, err := h.streamQuery(ctx, c, in)
+		if err != nil {
+			return nil, c.problem(err)
+		}
+		return &huma.StreamResponse{Body: func(huma.Context) { h.stream(ctx, c, query) }}, nil
+	})
+	h.document(&stream)
+}
+
+func (c *call) eventQuery(in *param.Events, after string) (api.EventQuery, error) {
+	for _, queue := range in.Queues {
+		if err := c.principal.Check(api.PermissionRead, queue); err != nil {
+			return api.EventQuery{}, err
+		}
+	}
+	return api.EventQuery{After: after, Since: in.Since, Queues: in.Queues, Types: in.Types}, nil
+}
+
+func (h *Handler) listEvents(ctx context.Context, c *call, in *eventsInput) (page[api.Event], error) {
+	result := page[api.Event]{Items: []api.Event{}}
+	after, err := decodeCursor(in.Cursor)
+	if err != nil {
+		return result, err
+	}
+	query, err := c.eventQuery(&in.Events, after)
+	if err != nil {
+		return result, err
+	}
+	err = h.admin.Events(ctx, query, func(e api.Event) bool {
+		switch {
+		case !c.principal.InScope(e.Queue):
+		case len(result.Items) == in.Limit:
+			result.Next = encodeCursor(result.Items[in.Limit-1].ID)
+		default:
+			result.Items = append(result.Items, e)
+		}
+		return result.Next == ""
+	})
+	return result, err
+}
+
+// streamQuery returns the query of a stream, with a position to start from. It fails now if the stream would, while a status can still be sent.
+func (h *Handler) streamQuery(ctx context.Context, c *call, in *streamInput) (api.EventQuery, error) {
+	query, err := c.eventQuery(&in.Events, cmp.Or(in.LastEventID, in.After))
+	if err == nil && query.After == "" && query.Since.IsZero() {
+		query.After, err = h.admin.EventCursor(ctx)
+	}
+	if err == nil {
+		err = h.admin.Events(ctx, query, func(api.Event) bool { return false })
+	}
+	query.Follow = true
+	return query, err
+}
+
+func (h *Handler) stream(ctx context.Context, c *call, query api.EventQuery) {
+	ctx, cancel := h.untilDrained(ctx)
+	defer cancel()
+	c.Header().Set("Content-Type", "text/event-stream")
+	c.Header().Set("X-Accel-Buffering", "no") // for nginx
+	s := &eventStream{call: c, end: cancel}
+	defer s.close()
+	// The id lets a client that is cut off before the first event resume from where it started.
+	s.write("retry: 1000\nevent: ready\nid: " + eventID(cmp.Or(query.After, "0-0")) + "\ndata: {}\n\n")
+	// After an error the client reconnects, and then gets it with a status.
+	_ = h.admin.Events(ctx, query, func(e api.Event) bool {
+		if !c.principal.InScope(e.Queue) {
+			return true
+		}
+		data, err := json.Marshal(e)
+		return err == nil && ctx.Err() == nil && s.write("id: "+eventID(e.ID)+"\ndata: "+string(data)+"\n\n")
+	})
+}
+
+// eventID makes an id safe for a header. The broker reads percent-encoding in the queue's name.
+func eventID(id string) string {
+	var b strings.Builder
+	for _, c := range []byte(id) {
+		if c <= ' ' || c >= unicode.MaxASCII {
+			fmt.Fprintf(&b, "%%%02X", c)
+		} else {
+			b.WriteByte(c)
+		}
+	}
+	return b.String()
+}
+
+// eventStream writes events, and a comment whenever there has been none for a while.
+type eventStream struct {
+	call *call
+	end  func() // called when a write fails
+
+	mu        sync.Mutex // guards the fields below, and writes
+	heartbeat *time.Timer
+	closed    bool
+}
+
+func (s *eventStream) write(text string) bool {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.closed {
+		return false
+	}
+	_, _ = s.call.Write([]byte(text))
+	if !s.call.flush() {
+		s.end()
+		return false
+	}
+	if s.heartbeat == nil {
+		s.heartbeat = time.AfterFunc(heartbeatEvery, func() { s.write(":\n\n") })
+	}
+	s.heartbeat.Reset(heartbeatEvery)
+	return true
+}
+
+func (s *eventStream) close() {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.closed = true; s.heartbeat != nil {
+		s.heartbeat.Stop()
+	}
+}

@@ -1,0 +1,106 @@
+package httpapi
+
+import (
+	"context"
+	"net/http"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/danielgtaylor/huma/v2"
+
+	"parley/admin"
+	"parley/client"
+)
+
+// Handler serves the API. It is safe for concurrent use.
+type Handler struct {
+	options  Options
+	admin    *admin.Admin
+	client   *client.Client
+	mux      *http.ServeMux
+	api      huma.API
+	webhooks map[string]*endpoint
+
+	requests, streams, deliveries gauge // under way
+	bodies, deliveryBodies        gauge // bytes in memory
+
+	draining context.Context // ends with Drain
+	drain    context.CancelFunc
+}
+
+// New returns the API of opt.Admin's namespace. It fails only for an invalid webhook.
+func New(opt Options) (*Handler, error) {
+	opt = opt.withDefaults()
+	h := &Handler{options: opt, admin: opt.Admin, client: opt.Admin.Client(), mux: http.NewServeMux()}
+	h.requests.limit, h.streams.limit, h.deliveries.limit = int64(opt.Limits.MaxRequests), int64(opt.Limits.MaxStreams), int64(opt.Limits.MaxRequests)
+	h.bodies.limit, h.deliveryBodies.limit = maxBodyMemory, maxBodyMemory
+	if err := h.addWebhooks(opt.Webhooks); err != nil {
+		return nil, err
+	}
+	h.draining, h.drain = context.WithCancel(context.Background())
+	h.api = huma.NewAPI(humaConfig(), adapter{h})
+	for _, add := range []func(){
+		h.sendRoutes, h.receiveRoutes, h.dialogRoutes, h.queueRoutes, h.messageRoutes, h.deadLetterRoutes, h.jobRoutes, h.sessionRoutes,
+		h.definitionRoutes, h.pluginRoutes, h.diagnosisRoutes, h.eventRoutes, h.webhookRoutes,
+	} {
+		add()
+	}
+	document := sync.OnceValues(h.openAPI)
+	h.mux.HandleFunc("GET /openapi.json", func(w http.ResponseWriter, r *http.Request) {
+		h.serve(&route{path: "/openapi.json", scope: scopePublic}, w, r, func(c *call) { c.writeDocument(document()) })
+	})
+	for _, prefix := range []string{"/v1/", "/hooks/"} {
+		h.mux.HandleFunc(prefix, func(w http.ResponseWriter, r *http.Request) {
+			h.serve(&route{path: prefix, scope: scopePublic}, w, r, h.noRoute)
+		})
+	}
+	h.mux.HandleFunc("/", h.fallback)
+	return h, nil
+}
+
+// ServeHTTP implements http.Handler.
+func (h *Handler) ServeHTTP(w http.ResponseWriter, r *http.Request) {
+	if r.ContentLength != 0 {
+		// Set for every request, because net/http reads the rest of a rejected body too.
+		_ = http.NewResponseController(w).SetReadDeadline(time.Now().Add(h.options.Limits.BodyTimeout))
+	}
+	h.mux.ServeHTTP(w, r)
+}
+
+// Drain ends event streams, makes long polls return without messages and pauses resubmit jobs, now and from now on. Other requests run to
+// their end. Call it when the server starts to shut down.
+func (h *Handler) Drain() { h.drain() }
+
+// untilDrained returns a context that also ends with Drain.
+func (h *Handler) untilDrained(ctx context.Context) (context.Context, context.CancelFunc) {
+	ctx, cancel := context.WithCancel(ctx)
+	stop := context.AfterFunc(h.draining, cancel)
+	return ctx, func() { stop(); cancel() }
+}
+
+func (h *Handler) fallback(w http.ResponseWriter, r *http.Request) {
+	if h.options.Fallback != nil {
+		h.options.Fallback.ServeHTTP(w, r)
+		return
+	}
+	h.serve(&route{path: "/", scope: scopePublic}, w, r, h.noRoute)
+}
+
+// noRoute answers 405 if the path has other methods, and else 404.
+func (h *Handler) noRoute(c *call) {
+	var allowed []string
+	for _, method := range []string{http.MethodGet, http.MethodPost, http.MethodPut, http.MethodDelete} {
+		other := *c.r
+		other.Method = method
+		if _, pattern := h.mux.Handler(&other); strings.HasPrefix(pattern, method) {
+			allowed = append(allowed, method)
+		}
+	}
+	if len(allowed) == 0 {
+		c.fail(newProblem(http.StatusNotFound, "RouteNotFound", "there is no such route: /openapi.json lists them; write a slash in a name as %2F"))
+		return
+	}
+	c.Header().Set("Allow", strings.Join(allowed, ", "))
+	c.fail(newProblem(http.StatusMethodNotAllowed, "MethodNotAllowed", "this path takes "+strings.Join(allowed, " or ")))
+}

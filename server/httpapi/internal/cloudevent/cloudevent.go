@@ -1,0 +1,179 @@
+// Package cloudevent converts CloudEvents 1.0 in their HTTP binding to messages.
+package cloudevent
+
+import (
+	"bytes"
+	"encoding/base64"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"mime"
+	"net/http"
+	"net/url"
+	"regexp"
+	"strings"
+	"time"
+	"unicode/utf8"
+
+	"parley/api"
+	"parley/broker"
+)
+
+// Media types of the structured and the batch mode. Any other type means binary mode.
+const (
+	Structured = "application/cloudevents+json"
+	Batch      = "application/cloudevents-batch+json"
+)
+
+// ErrFormat is returned for a structured event in a format other than JSON.
+var ErrFormat = errors.New("only the JSON event format is supported: use " + Structured + ", " + Batch + " or binary mode")
+
+// propertyPrefix precedes an attribute's name in a property, as in the Kafka binding. With an underscore, filters need no quoting.
+const propertyPrefix = "ce_"
+
+// Parse returns the events of a request, each as a message. It accepts at most limit events.
+func Parse(header http.Header, body []byte, limit int) ([]api.Outgoing, error) {
+	mediaType, _, _ := mime.ParseMediaType(header.Get("Content-Type"))
+	var events []json.RawMessage
+	switch {
+	case mediaType == Structured:
+		events = append(events, body)
+	case mediaType == Batch:
+		if err := json.Unmarshal(body, &events); err != nil {
+			return nil, invalid("a batch must be a JSON array of events: %v", err)
+		}
+	case strings.HasPrefix(mediaType, "application/cloudevents"):
+		return nil, ErrFormat
+	default:
+		m, err := binary(header, body)
+		return []api.Outgoing{m}, err
+	}
+	if len(events) > limit {
+		return nil, broker.ErrMessageSize.With("the batch has %d events, and the limit is %d: split it", len(events), limit)
+	}
+	messages := make([]api.Outgoing, len(events))
+	for i, text := range events {
+		var err error
+		if messages[i], err = structured(text); err != nil {
+			return nil, fmt.Errorf("event %d: %w", i, err)
+		}
+	}
+	return messages, nil
+}
+
+// Identity is what makes m's event unique: its source and its id.
+func Identity(m *api.Outgoing) string {
+	return fmt.Sprintf("%q%q", m.Properties[propertyPrefix+"source"], m.Properties[propertyPrefix+"id"])
+}
+
+func invalid(format string, args ...any) error { return broker.ErrInvalid.With(format, args...) }
+
+func binary(header http.Header, body []byte) (api.Outgoing, error) {
+	attributes := map[string]any{}
+	for name, values := range header {
+		name, ok := strings.CutPrefix(strings.ToLower(name), "ce-")
+		if !ok {
+			continue
+		}
+		// The binding requires percent-encoding, but not every SDK applies it.
+		if attributes[name] = values[0]; strings.Contains(values[0], "%") {
+			if decoded, err := url.PathUnescape(values[0]); err == nil && utf8.ValidString(decoded) {
+				attributes[name] = decoded
+			}
+		}
+	}
+	if contentType := header.Get("Content-Type"); contentType != "" {
+		attributes["datacontenttype"] = contentType
+	}
+	return message(attributes, body)
+}
+
+func structured(text []byte) (api.Outgoing, error) {
+	var members map[string]json.RawMessage
+	if err := json.Unmarshal(text, &members); err != nil || !utf8.Valid(text) {
+		return api.Outgoing{}, invalid("an event must be a JSON object in UTF-8")
+	}
+	attributes := map[string]any{}
+	for name, raw := range members {
+		if name == "data" || name == "data_base64" || isNull(raw) {
+			continue
+		}
+		value, err := api.ParseLiteral(string(raw))
+		if err != nil {
+			return api.Outgoing{}, invalid("the attribute %.100q must be a string, a number or a boolean", name)
+		}
+		attributes[name] = value
+	}
+	body, err := data(members["data"], members["data_base64"], attributes)
+	if err != nil {
+		return api.Outgoing{}, err
+	}
+	return message(attributes, body)
+}
+
+func isNull(raw json.RawMessage) bool { return raw == nil || bytes.Equal(raw, []byte("null")) }
+
+// data returns the payload of a structured event as binary mode would carry it, and fills in the implied datacontenttype.
+func data(plain, encoded json.RawMessage, attributes map[string]any) ([]byte, error) {
+	var text string
+	if !isNull(encoded) {
+		err := json.Unmarshal(encoded, &text)
+		body, notBase64 := base64.StdEncoding.DecodeString(text)
+		if err != nil || notBase64 != nil || !isNull(plain) {
+			return nil, invalid("data_base64 must be a base64 string, in an event without data")
+		}
+		return body, nil
+	}
+	if plain == nil {
+		return nil, nil
+	}
+	if attributes["datacontenttype"] == nil {
+		attributes["datacontenttype"] = "application/json"
+	}
+	mediaType, _, _ := mime.ParseMediaType(fmt.Sprint(attributes["datacontenttype"]))
+	if !strings.HasSuffix(mediaType, "/json") && !strings.HasSuffix(mediaType, "+json") && json.Unmarshal(plain, &text) == nil {
+		return []byte(text), nil
+	}
+	return plain, nil
+}
+
+var attributeName = regexp.MustCompile(`^[a-z0-9]+$`)
+
+func message(attributes map[string]any, body []byte) (api.Outgoing, error) {
+	m := api.Outgoing{Body: body}
+	if err := checkAttributes(attributes); err != nil {
+		return m, err
+	}
+	m.Subject, _ = attributes["subject"].(string)
+	m.ContentType, _ = attributes["datacontenttype"].(string)
+	delete(attributes, "datacontenttype")
+	for name, value := range attributes {
+		if !attributeName.MatchString(name) {
+			return m, invalid("the attribute name %.100q must have only lower-case letters and digits", name)
+		}
+		if !broker.TraceProperty(name) {
+			name = propertyPrefix + name
+		}
+		if err := m.SetProperty(name, value); err != nil {
+			return m, err
+		}
+	}
+	return m, m.SetProperty("event", attributes["type"])
+}
+
+func checkAttributes(attributes map[string]any) error {
+	for _, name := range []string{"specversion", "id", "source", "type"} {
+		if text, _ := attributes[name].(string); text == "" {
+			return invalid("the event needs the attribute %s, a string; in binary mode, send the header ce-%[1]s", name)
+		}
+	}
+	if attributes["specversion"] != "1.0" {
+		return invalid("specversion must be 1.0, got %.20q", attributes["specversion"])
+	}
+	if at, stated := attributes["time"]; stated {
+		if _, err := time.Parse(time.RFC3339Nano, strings.ToUpper(fmt.Sprint(at))); err != nil {
+			return invalid("the attribute time must be a timestamp such as 2026-01-31T02:00:00Z")
+		}
+	}
+	return nil
+}

@@ -1,0 +1,72 @@
+package httpapi
+
+import (
+	"cmp"
+	"log/slog"
+	"net/http"
+	"time"
+
+	"parley/admin"
+	"parley/broker"
+)
+
+// Defaults of Limits.
+const (
+	DefaultMaxBody     = 4 << 20
+	DefaultMaxRequests = 1024
+	DefaultMaxStreams  = 10000
+	DefaultBodyTimeout = 30 * time.Second
+)
+
+// Fixed limits.
+const (
+	maxModuleBytes = 128 << 20 // of a plugin upload, as for a module on disk
+	maxBodyMemory  = 256 << 20 // of all request bodies under way; webhooks have as much again
+	maxHeaderBytes = 96 << 10  // leaves room for 64 KiB of properties
+	maxBatch       = 1000      // messages in one atomic send
+	maxPageBytes   = 8 << 20   // of the bodies in one page of messages
+	maxKeyBytes    = 255       // of an Idempotency-Key
+	maxWait        = 300 * time.Second
+	headerTimeout  = 10 * time.Second
+	uploadTimeout  = 300 * time.Second
+	writeTimeout   = 30 * time.Second // for each write of a response
+	idleTimeout    = 120 * time.Second
+)
+
+// Options configures New. Only Admin is required.
+type Options struct {
+	Admin    *admin.Admin // its client sends, so give it a traced one to get spans for sends
+	Webhooks []Webhook
+	Limits   Limits
+	// IdempotencyWindow is how long an Idempotency-Key is remembered. The default is broker.DefaultIdempotencyWindow.
+	IdempotencyWindow time.Duration
+	Observer          Observer     // nil: no metrics or spans
+	Logger            *slog.Logger // gets failures that are not the caller's fault; nil discards them
+	// Fallback serves every path outside /v1, /hooks and /openapi.json. It must do its own authentication.
+	Fallback http.Handler
+}
+
+// Limits protects a host from its clients. A zero field has its default.
+type Limits struct {
+	MaxBody     int64         // bytes of a request body, except a plugin upload
+	MaxRequests int           // concurrent requests; webhook deliveries have as many again
+	MaxStreams  int           // concurrent requests that wait: long polls, calls, event streams, jobs and rollouts
+	BodyTimeout time.Duration // to read a request body
+}
+
+// Observer measures requests. *tracing.Telemetry implements it.
+type Observer interface {
+	// ObserveRequest is called with each request and its route pattern, and end with its status. It may replace the traceparent header.
+	ObserveRequest(r *http.Request, route string) (end func(status int))
+}
+
+func (o Options) withDefaults() Options {
+	l := &o.Limits
+	l.MaxBody, l.BodyTimeout = cmp.Or(l.MaxBody, DefaultMaxBody), cmp.Or(l.BodyTimeout, DefaultBodyTimeout)
+	l.MaxRequests, l.MaxStreams = cmp.Or(l.MaxRequests, DefaultMaxRequests), cmp.Or(l.MaxStreams, DefaultMaxStreams)
+	o.IdempotencyWindow = cmp.Or(o.IdempotencyWindow, broker.DefaultIdempotencyWindow)
+	if o.Logger == nil {
+		o.Logger = slog.New(slog.DiscardHandler)
+	}
+	return o
+}

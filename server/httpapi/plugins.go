@@ -1,0 +1,97 @@
+package httpapi
+
+import (
+	"context"
+	"net/http"
+
+	"github.com/danielgtaylor/huma/v2"
+
+	"parley/api"
+	"parley/host/signature"
+	"parley/server/httpapi/internal/param"
+)
+
+var moduleBody = map[string]*huma.Schema{"application/wasm": binarySchema}
+
+type deployInput struct {
+	param.Rollout
+	Allow     bool    `query:"allow" doc:"Permit capabilities that the running version does not have"`
+	Canary    float64 `query:"canary" minimum:"0.01" maximum:"0.99" doc:"Run it as a canary on this share of the work"`
+	Shadow    bool    `query:"shadow" doc:"Run it as a shadow"`
+	Source    string  `query:"source" maxLength:"256" doc:"A label for the history, such as a commit; never read or fetched"`
+	Signature string  `header:"Parley-Signature" doc:"The content of the module's .sig file"`
+}
+
+type rollbackInput struct {
+	param.Rollout
+	To string `query:"to" doc:"Prefix of a stored version's SHA-256. Without it, a trial ends, or else the previous version runs"`
+}
+
+type promoteInput struct{ param.Rollout }
+
+func (h *Handler) pluginRoutes() {
+	g := group{h, "plugins"}
+	const plugin = " /v1/plugins/{plugin}"
+	incomplete := map[int]string{http.StatusAccepted: "The change is stored, but not every host runs the version; incomplete says why"}
+	add(g, "GET /v1/plugins", route{id: "listPlugins", summary: "List plugins", need: api.PermissionRead, scope: scopeNamespace},
+		func(ctx context.Context, _ *call, in *pageInput) (page[api.Plugin], error) {
+			plugins, err := h.admin.Plugins(ctx)
+			if err != nil {
+				return page[api.Plugin]{}, err
+			}
+			return pageOf(in.Page, plugins, func(p *api.Plugin) string { return p.Plugin }, nil)
+		})
+	add(g, "GET"+plugin+"/versions", route{id: "listPluginVersions", summary: "List a plugin's stored versions", need: api.PermissionRead, scope: scopeNamespace},
+		func(ctx context.Context, c *call, _ *none) (list[api.PluginVersion], error) {
+			return listOf(h.admin.PluginVersions(ctx, c.param("plugin")))
+		})
+	add(g, "GET"+plugin+"/trial", route{id: "getPluginTrial", summary: "Show the results of a canary or shadow", need: api.PermissionRead, scope: scopeNamespace},
+		func(ctx context.Context, c *call, _ *none) (api.Trial, error) {
+			return h.admin.PluginTrial(ctx, c.param("plugin"))
+		})
+	add(g, "POST"+plugin+"/versions", route{
+		id: "deployPlugin", summary: "Upload a module and deploy it", need: api.PermissionManage, scope: scopeNamespace, waits: true, upload: true,
+		rawBody: moduleBody, also: incomplete,
+	}, h.deploy)
+	add(g, "POST"+plugin+"/rollback", route{
+		id: "rollBackPlugin", summary: "End a trial, or return to an earlier version", need: api.PermissionManage, scope: scopeNamespace, waits: true, also: incomplete,
+		description: "Name the version with to if you may repeat the request: without it, a repeat goes back once more.",
+	}, func(ctx context.Context, c *call, in *rollbackInput) (api.Rollout, error) {
+		wait, err := waitOf(in.Wait, api.DefaultRolloutWait)
+		if err != nil {
+			return api.Rollout{}, err
+		}
+		return c.rollout(h.admin.RollBackPlugin(ctx, api.RollbackRequest{Plugin: c.param("plugin"), To: in.To, Wait: wait}, nil))
+	})
+	add(g, "POST"+plugin+"/promote", route{
+		id: "promotePlugin", summary: "Make the canary or shadow the stable version", need: api.PermissionManage, scope: scopeNamespace, waits: true, also: incomplete,
+	}, func(ctx context.Context, c *call, in *promoteInput) (api.Rollout, error) {
+		wait, err := waitOf(in.Wait, api.DefaultRolloutWait)
+		if err != nil {
+			return api.Rollout{}, err
+		}
+		return c.rollout(h.admin.PromotePlugin(ctx, api.PromoteRequest{Plugin: c.param("plugin"), Wait: wait}, nil))
+	})
+}
+
+func (h *Handler) deploy(ctx context.Context, c *call, in *deployInput) (api.Rollout, error) {
+	req := api.DeployRequest{Plugin: c.param("plugin"), Module: c.body, Source: in.Source, Allow: in.Allow, Canary: in.Canary, Shadow: in.Shadow}
+	var err error
+	if req.Wait, err = waitOf(in.Wait, api.DefaultRolloutWait); err != nil {
+		return api.Rollout{}, err
+	}
+	if in.Signature != "" {
+		if req.Signatures, err = signature.Parse([]byte(in.Signature)); err != nil {
+			return api.Rollout{}, invalid("the header Parley-Signature: %v", err)
+		}
+	}
+	return c.rollout(h.admin.DeployPlugin(ctx, req, nil))
+}
+
+// rollout answers 202 for a change that not every host has taken up.
+func (c *call) rollout(result api.Rollout, err error) (api.Rollout, error) {
+	if result.Incomplete != "" {
+		c.respondWith = http.StatusAccepted
+	}
+	return result, err
+}

@@ -1,0 +1,144 @@
+package httpapi
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"log/slog"
+	"net/http"
+	"strings"
+
+	"github.com/danielgtaylor/huma/v2"
+
+	"parley/api"
+	"parley/broker"
+)
+
+const problemMediaType = "application/problem+json"
+
+// statusClientGone is nginx's status for a client that closed its connection first. Only metrics see it.
+const statusClientGone = 499
+
+// problem is an error as RFC 9457 describes it.
+type problem struct {
+	Type   string `json:"type" doc:"urn:parley:error: followed by the code"`
+	Title  string `json:"title"`
+	Status int    `json:"status"`
+	Detail string `json:"detail" doc:"What happened, for people"`
+	Code   string `json:"code" doc:"The reason, for programs, such as MessagingEntityNotFound"`
+	Number int    `json:"number,omitempty" doc:"Service Broker's error number, if there is one"`
+	Hint   string `json:"hint,omitempty" doc:"What an operator can do with the command line; only for unscoped tokens"`
+}
+
+func newProblem(status int, code, detail string) *problem {
+	return &problem{Type: "urn:parley:error:" + code, Title: http.StatusText(status), Status: status, Detail: detail, Code: code}
+}
+
+// Error implements error.
+func (p *problem) Error() string { return p.Detail }
+
+// GetStatus implements huma.StatusError.
+func (p *problem) GetStatus() int { return p.Status }
+
+// ContentType implements huma.ContentTypeFilter.
+func (*problem) ContentType(string) string { return problemMediaType }
+
+var statusOfKind = map[broker.ErrorKind]int{
+	broker.ErrorInvalid:         http.StatusUnprocessableEntity,
+	broker.ErrorNotFound:        http.StatusNotFound,
+	broker.ErrorConflict:        http.StatusConflict,
+	broker.ErrorTooLarge:        http.StatusRequestEntityTooLarge,
+	broker.ErrorQuota:           http.StatusTooManyRequests,
+	broker.ErrorUnavailable:     http.StatusServiceUnavailable,
+	broker.ErrorOutcomeUnknown:  http.StatusGatewayTimeout,
+	broker.ErrorUnauthenticated: http.StatusUnauthorized,
+	broker.ErrorForbidden:       http.StatusForbidden,
+	broker.ErrorCanceled:        statusClientGone,
+	broker.ErrorInternal:        http.StatusInternalServerError,
+}
+
+func statusOf(err error) int {
+	switch {
+	case errors.Is(err, broker.ErrIdempotencyKeyReused):
+		return http.StatusUnprocessableEntity // as the IETF draft on Idempotency-Key has it
+	case errors.Is(err, broker.ErrCallFailed):
+		return http.StatusBadGateway
+	}
+	return statusOfKind[broker.KindOf(err)]
+}
+
+// problem converts err for this caller, and sets the response headers that go with it.
+func (c *call) problem(err error) *problem {
+	if cause := context.Cause(c.ctx); errors.Is(cause, broker.ErrUnauthenticated) {
+		err = cause // the token was revoked while the request waited
+	}
+	p, ok := errors.AsType[*problem](err)
+	if !ok {
+		p = c.describe(err)
+	}
+	switch p.Status {
+	case http.StatusUnauthorized:
+		if c.route.scope != scopeSignature {
+			c.Header().Set("WWW-Authenticate", `Bearer realm="parley"`)
+		}
+	case http.StatusServiceUnavailable:
+		c.Header().Set("Retry-After", "1")
+	case http.StatusTooManyRequests:
+		c.Header().Set("Retry-After", "5")
+	}
+	return p
+}
+
+// describe converts an error of a use case. Hints can name other entities, and failures of the store name its address, so only unscoped
+// tokens see those.
+func (c *call) describe(err error) *problem {
+	e, status := api.NewError(err), statusOf(err)
+	if status == statusClientGone && c.r.Context().Err() == nil {
+		status = http.StatusGatewayTimeout // a deadline of the use case, not the client
+	}
+	detail, hint := broker.Explain(err)
+	if status == http.StatusInternalServerError {
+		c.h.options.Logger.Error("an API request failed", slog.String("operation", c.route.id), slog.Any("error", err))
+	}
+	if trusted := c.principal.Role != "" && c.principal.Unscoped(); !trusted {
+		switch hint = ""; {
+		case status == http.StatusInternalServerError:
+			detail = "the request failed; the host's log has the reason"
+		case errors.Is(err, broker.ErrUnreachable), errors.Is(err, broker.ErrRights):
+			detail = "the broker is unavailable; retry later"
+		case errors.Is(err, broker.ErrUnknownStored):
+			detail = "it is unknown whether the message was stored"
+		case errors.Is(err, broker.ErrQuota):
+			detail = "nothing was stored, because the queue, a subscription or the broker is full"
+		}
+	}
+	p := newProblem(status, e.Code, detail)
+	p.Number, p.Hint = e.Number, hint
+	return p
+}
+
+// fail writes err as the response.
+func (c *call) fail(err error) {
+	p := c.problem(err)
+	c.Header().Set("Content-Type", problemMediaType)
+	c.WriteHeader(p.Status)
+	_ = json.NewEncoder(c).Encode(p) // it has only strings and numbers
+}
+
+// ownErrors gives huma's validation errors the form of all others. Replacing huma.NewError instead would affect every user of huma in the process.
+func ownErrors(_ huma.Context, _ string, v any) (any, error) {
+	model, ok := v.(*huma.ErrorModel)
+	if !ok {
+		return v, nil
+	}
+	var faults []string
+	for _, e := range model.Errors[:min(len(model.Errors), 10)] {
+		if e != nil {
+			faults = append(faults, strings.TrimPrefix(e.Location+": "+e.Message, ": "))
+		}
+	}
+	if len(faults) == 0 {
+		faults = []string{model.Detail}
+	}
+	return newProblem(model.Status, broker.ErrInvalid.Reason, strings.Join(faults, "; ")), nil
+}

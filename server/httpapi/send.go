@@ -1,0 +1,145 @@
+package httpapi
+
+import (
+	"bytes"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"net/http"
+	"strings"
+
+	"github.com/danielgtaylor/huma/v2"
+
+	"parley/api"
+	"parley/broker"
+	"parley/server/httpapi/internal/cloudevent"
+)
+
+var anyBody = map[string]*huma.Schema{"application/octet-stream": binarySchema, "*/*": {}}
+
+// batchRequest documents the body of a batch. api.MessageInput parses each message.
+type batchRequest struct {
+	Messages []messageInput `json:"messages" nullable:"false" minItems:"1" maxItems:"1000"`
+}
+
+type messageInput struct {
+	_             struct{}       `additionalProperties:"true"`
+	Body          string         `json:"body,omitempty"`
+	BodyBase64    []byte         `json:"body_base64,omitempty"`
+	MessageID     string         `json:"message_id,omitempty"`
+	SessionID     string         `json:"session_id,omitempty"`
+	MessageType   string         `json:"message_type,omitempty"`
+	Properties    map[string]any `json:"properties,omitempty" doc:"Strings, numbers and booleans"`
+	ScheduledTime string         `json:"scheduled_time,omitempty" format:"date-time"`
+	TimeToLive    string         `json:"time_to_live,omitempty" example:"2h"`
+	ContentType   string         `json:"content_type,omitempty"`
+	CorrelationID string         `json:"correlation_id,omitempty"`
+	Subject       string         `json:"subject,omitempty"`
+}
+
+func (h *Handler) sendRoutes() {
+	g := group{h, "send"}
+	object := &huma.Schema{Type: huma.TypeObject}
+	for _, to := range []struct{ path, noun, id string }{{"/v1/queues/{queue}", "queue", "ToQueue"}, {"/v1/topics/{topic}", "topic", "ToTopic"}} {
+		add(g, "POST "+to.path+"/messages", route{
+			id: "send" + to.id, summary: "Send a message to a " + to.noun, need: api.PermissionSend, scope: scopeEnqueue, status: http.StatusCreated,
+			description: "The body is the message, and Content-Type is stored with it. The answer comes once it is stored.",
+			rawBody:     anyBody, headers: append(messageParameters(), keyHeader),
+		}, h.send)
+		add(g, "POST "+to.path+"/batch", route{
+			id: "sendBatch" + to.id, summary: "Send messages to a " + to.noun + ", all or none", need: api.PermissionSend, scope: scopeEnqueue, status: http.StatusCreated,
+			description: "Each message has the fields of a line of parley send --ndjson, so a peeked message is valid input.",
+			rawBody:     map[string]*huma.Schema{"application/json": schemaOf[batchRequest](h)}, headers: append([]*huma.Param{keyHeader}, traceHeaders...),
+		}, h.sendBatch)
+		add(g, "POST "+to.path+"/cloudevents", route{
+			id: "sendCloudEvents" + to.id, summary: "Send CloudEvents to a " + to.noun, need: api.PermissionSend, scope: scopeEnqueue, status: http.StatusCreated,
+			description: "Takes CloudEvents 1.0 in binary, structured or batch mode. Without an Idempotency-Key, the events' sources and ids are the key.",
+			rawBody:     map[string]*huma.Schema{cloudevent.Structured: object, cloudevent.Batch: {Type: huma.TypeArray, Items: object}, "*/*": {}},
+			headers:     append(messageParameters(), keyHeader),
+		}, h.sendCloudEvents)
+	}
+}
+
+func (h *Handler) send(ctx context.Context, c *call, _ *none) (api.Receipt, error) {
+	m, err := c.message()
+	if err != nil {
+		return api.Receipt{}, err
+	}
+	sent, err := h.storeWithKey(ctx, c, api.SendOptions{}, m)
+	if err != nil {
+		return api.Receipt{}, err
+	}
+	return sent.Receipts[0], nil
+}
+
+func (h *Handler) sendBatch(ctx context.Context, c *call, _ *none) (api.Sent, error) {
+	for name := range c.r.Header {
+		if strings.HasPrefix(name, headerPrefix) {
+			return api.Sent{}, invalid("the header %.100s does not apply to a batch: set the field in each message", name)
+		}
+	}
+	var batch struct {
+		Messages []json.RawMessage `json:"messages"`
+	}
+	decoder := json.NewDecoder(bytes.NewReader(c.body))
+	decoder.DisallowUnknownFields()
+	if err := decoder.Decode(&batch); err != nil || decoder.More() || len(batch.Messages) == 0 {
+		return api.Sent{}, invalid(`the body must be one JSON object such as {"messages":[{"body":"text"}]}`)
+	}
+	if len(batch.Messages) > maxBatch {
+		return api.Sent{}, broker.ErrMessageSize.With("the batch has %d messages, and the limit is %d: split it", len(batch.Messages), maxBatch)
+	}
+	messages := make([]api.Outgoing, len(batch.Messages))
+	for i, text := range batch.Messages {
+		var err error
+		if messages[i], err = new(api.MessageInput).Parse(text); err != nil {
+			return api.Sent{}, fmt.Errorf("messages[%d]: %w", i, err)
+		}
+		addTraceContext(c.r.Header, &messages[i])
+	}
+	return h.storeWithKey(ctx, c, api.SendOptions{}, messages...)
+}
+
+func (h *Handler) sendCloudEvents(ctx context.Context, c *call, _ *none) (api.Sent, error) {
+	messages, err := cloudevent.Parse(c.r.Header, c.body, maxBatch)
+	if errors.Is(err, cloudevent.ErrFormat) {
+		err = newProblem(http.StatusUnsupportedMediaType, "UnsupportedMediaType", err.Error())
+	}
+	if err != nil {
+		return api.Sent{}, err
+	}
+	key := []byte("cloudevents/")
+	for i := range messages {
+		if err := readMessageHeaders(c.r.Header, &messages[i]); err != nil {
+			return api.Sent{}, err
+		}
+		key = append(key, cloudevent.Identity(&messages[i])...)
+	}
+	return h.storeWithKey(ctx, c, api.SendOptions{IdempotencyKey: string(key), AnyContent: true}, messages...)
+}
+
+// storeWithKey sends to the entity in the path. The request's Idempotency-Key, if it has one, replaces the key of opt.
+func (h *Handler) storeWithKey(ctx context.Context, c *call, opt api.SendOptions, messages ...api.Outgoing) (api.Sent, error) {
+	if keys := c.r.Header["Idempotency-Key"]; keys != nil {
+		key := strings.Trim(keys[0], `"`) // the IETF draft quotes it, and most clients do not
+		if len(keys) > 1 || key == "" || len(key) > maxKeyBytes {
+			return api.Sent{}, invalid("send one Idempotency-Key of 1 to %d bytes, such as a UUID", maxKeyBytes)
+		}
+		// Each kind of key has its own prefix, so that a token holder cannot suppress a webhook delivery.
+		opt = api.SendOptions{IdempotencyKey: "request/" + key}
+	}
+	opt.IdempotencyWindow = h.options.IdempotencyWindow
+	return h.store(ctx, c, c.entity(), opt, messages...)
+}
+
+func (h *Handler) store(ctx context.Context, c *call, queue string, opt api.SendOptions, messages ...api.Outgoing) (api.Sent, error) {
+	sent, err := h.client.SendWith(ctx, queue, opt, messages...)
+	if errors.Is(err, broker.ErrUnknownStored) && opt.IdempotencyKey == "" {
+		err = broker.ErrUnknownStored.With("a repeat may store it twice; send an Idempotency-Key to make repeats safe")
+	}
+	if sent.Replayed {
+		c.Header().Set("Idempotent-Replayed", "true")
+	}
+	return sent, err
+}

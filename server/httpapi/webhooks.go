@@ -1,0 +1,106 @@
+package httpapi
+
+import (
+	"context"
+	"crypto/sha256"
+	"log/slog"
+	"net/http"
+	"time"
+
+	"parley/api"
+	"parley/broker"
+	"parley/server/httpapi/internal/webhook"
+)
+
+// webhookWindow is how long a delivery is remembered: as long as Stripe retries, and GitHub offers to redeliver.
+const webhookWindow = 72 * time.Hour
+
+// Signing describes how the sender of a webhook signs its deliveries.
+type Signing = webhook.Options
+
+// Webhook is served at POST /hooks/NAME.
+type Webhook struct {
+	Name    string
+	Queue   string // or topic
+	Signing Signing
+	// Deduplicate drops repeats by "id" or by "body", or is "off". The default is "id" if the sender's deliveries have one, else "off".
+	Deduplicate string
+}
+
+type endpoint struct {
+	Webhook
+	verifier *webhook.Verifier
+}
+
+func (h *Handler) addWebhooks(webhooks []Webhook) error {
+	h.webhooks = map[string]*endpoint{}
+	for _, w := range webhooks {
+		verifier, err := webhook.New(w.Signing)
+		if err != nil {
+			return invalid("webhook %s: %v", w.Name, err)
+		}
+		switch w.Deduplicate {
+		case "id", "body", "off":
+		case "":
+			if w.Deduplicate = "off"; verifier.HasIDs() {
+				w.Deduplicate = "id"
+			}
+		default:
+			return invalid("webhook %s: deduplicate must be id, body or off, got %q", w.Name, w.Deduplicate)
+		}
+		if h.webhooks[w.Name] != nil {
+			return invalid("webhook %s is defined twice", w.Name)
+		}
+		h.webhooks[w.Name] = &endpoint{w, verifier}
+	}
+	return nil
+}
+
+func (h *Handler) webhookRoutes() {
+	add(group{h, "webhooks"}, "POST /hooks/{name}", route{
+		id: "deliverWebhook", summary: "Deliver a signed webhook", scope: scopeSignature, status: http.StatusCreated, rawBody: anyBody,
+		description: "Served for each entry of webhooks in the host's config file. The provider's signature takes the place of a token.",
+	}, h.deliver)
+}
+
+func (h *Handler) deliver(ctx context.Context, c *call, _ *none) (api.Receipt, error) {
+	hook := h.webhooks[c.param("name")]
+	if hook == nil {
+		return api.Receipt{}, newProblem(http.StatusNotFound, "WebhookNotFound", "this host has no webhook with that name")
+	}
+	delivery, err := hook.verifier.Verify(c.r.Header, c.body, time.Now())
+	if err != nil {
+		return api.Receipt{}, broker.ErrUnauthenticated.With("%v", err)
+	}
+	// A sender that has given up may never retry, so the delivery is stored even then.
+	sent, err := h.storeDelivery(context.WithoutCancel(ctx), c, hook, delivery)
+	if err != nil {
+		h.options.Logger.Warn("a webhook delivery was not stored", slog.String("webhook", hook.Name), slog.String("delivery", delivery.ID), slog.Any("error", err))
+		return api.Receipt{}, err
+	}
+	return sent.Receipts[0], nil
+}
+
+func (h *Handler) storeDelivery(ctx context.Context, c *call, hook *endpoint, delivery webhook.Delivery) (api.Sent, error) {
+	opt := api.SendOptions{IdempotencyWindow: webhookWindow, AnyContent: true, StoreWhileOff: true}
+	switch hook.Deduplicate {
+	case "id":
+		if delivery.ID == "" {
+			return api.Sent{}, invalid("the delivery has no id; if this sender gives none, set deduplicate to body or off")
+		}
+		opt.IdempotencyKey = "webhook/" + hook.Name + "/id/" + delivery.ID
+	case "body":
+		sum := sha256.Sum256(c.body)
+		opt.IdempotencyKey = "webhook/" + hook.Name + "/body/" + string(sum[:])
+	}
+	m := api.Outgoing{Body: c.body, Properties: map[string]string{"webhook": hook.Name}}
+	m.ContentType = c.r.Header.Get("Content-Type")
+	if broker.CheckID("delivery id", delivery.ID, broker.MaxIDChars) == nil {
+		m.MessageID = delivery.ID
+	}
+	if delivery.Event != "" {
+		m.Properties["event"] = delivery.Event
+	}
+	addTraceContext(c.r.Header, &m)
+	return h.store(ctx, c, hook.Queue, opt, m)
+}

@@ -68,6 +68,7 @@ func (s *Server) nativeHandlers() ([]host.PluginConfig, error) {
 		if err != nil {
 			return nil, invalid("the handler of queue %q: %v", h.Queue, err)
 		}
+		s.onClose(func(context.Context) { runner.CloseIdle(0) })
 		all = append(all, host.PluginConfig{Name: name, Queue: h.Queue, Runner: runner, MaxReaders: h.Concurrency, MaxPostponement: h.MaxPostponement})
 	}
 	return all, nil

@@ -32,6 +32,7 @@ func runner(t *testing.T, o native.Options, f native.HandlerFunc) *native.Runner
 	if err != nil {
 		t.Fatal(err)
 	}
+	t.Cleanup(func() { _ = r.Close(context.Background()) }) // synctest fails a test that leaks a goroutine
 	return r
 }
 

@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
-	"runtime/debug"
 	"sync/atomic"
 	"time"
 
@@ -43,10 +42,14 @@ type Options struct {
 type Runner struct {
 	handler   Handler
 	opts      Options
+	workers   workerPool
 	abandoned atomic.Int32 // goroutines that outlived their attempt and still run
 }
 
-var _ host.Runner = (*Runner)(nil)
+var (
+	_ host.Runner     = (*Runner)(nil)
+	_ host.IdleCloser = (*Runner)(nil)
+)
 
 // New returns a Runner for h.
 func New(h Handler, o Options) (*Runner, error) {
@@ -64,8 +67,14 @@ func New(h Handler, o Options) (*Runner, error) {
 // Digest implements host.Runner.
 func (*Runner) Digest() string { return Digest }
 
-// Close implements host.Runner. There is nothing to free.
-func (*Runner) Close(context.Context) error { return nil }
+// CloseIdle implements host.IdleCloser.
+func (r *Runner) CloseIdle(keep int) { r.workers.shrink(keep) }
+
+// Close implements host.Runner. It ends the idle goroutines, so call it after the host has stopped.
+func (r *Runner) Close(context.Context) error {
+	r.CloseIdle(0)
+	return nil
+}
 
 // Run implements host.Runner. If the unit has several messages, the handler is called for each in turn, in one transaction.
 func (r *Runner) Run(ctx context.Context, inv *host.Invocation) (res host.Result) {
@@ -80,10 +89,7 @@ func (r *Runner) Run(ctx context.Context, inv *host.Invocation) (res host.Result
 	start := time.Now()
 	limited, cancel := context.WithDeadline(ctx, start.Add(r.opts.Timeout))
 	a := newAttempt(limited, &r.opts, inv)
-	// A goroutine of its own lets the host outlive a handler that hangs or calls runtime.Goexit.
-	returned := make(chan error, 1)
-	go r.invoke(a, returned)
-	err := r.await(a, returned)
+	err := r.invoke(a)
 	timedOut := errors.Is(limited.Err(), context.DeadlineExceeded)
 	a.finish()
 	cancel()
@@ -96,48 +102,22 @@ func (r *Runner) Run(ctx context.Context, inv *host.Invocation) (res host.Result
 	return res
 }
 
-// invoke calls the handler and sends exactly one result.
-func (r *Runner) invoke(a *attempt, returned chan<- error) {
-	var err error = &crash{text: "the handler called runtime.Goexit"}
-	defer func() {
-		if value := recover(); value != nil {
-			err = &crash{fmt.Sprintf("panic: %v", value), string(debug.Stack())}
-		}
-		returned <- err
-	}()
-	err = r.handleAll(a)
-}
-
-func (r *Runner) handleAll(a *attempt) error {
-	for i := range a.messages {
-		if err := r.handler.Handle(a.ctx, &a.messages[i]); err != nil {
-			return classify(err) // here, because the methods of the handler's error can panic too
-		}
+// invoke runs a on a worker.
+func (r *Runner) invoke(a *attempt) error {
+	w := r.workers.take(r.handler)
+	w.attempts <- a
+	err := w.await(a)
+	_, crashed := err.(*crash)
+	switch {
+	case err == errAbandoned:
+		close(w.attempts)
+		r.abandoned.Add(1)
+		go func() {
+			<-w.results
+			r.abandoned.Add(-1)
+		}()
+	case !crashed:
+		r.workers.put(w)
 	}
-	return nil
-}
-
-// errAbandoned stands for the result of a handler that did not return in time.
-var errAbandoned = errors.New("the handler ignored its context and is still running")
-
-// await returns the handler's result, or errAbandoned.
-func (r *Runner) await(a *attempt, returned <-chan error) error {
-	select {
-	case err := <-returned:
-		return err
-	case <-a.ctx.Done():
-	}
-	grace := time.NewTimer(gracePeriod)
-	defer grace.Stop()
-	select {
-	case err := <-returned:
-		return err
-	case <-grace.C:
-	}
-	r.abandoned.Add(1)
-	go func() {
-		<-returned
-		r.abandoned.Add(-1)
-	}()
-	return errAbandoned
+	return err
 }

@@ -63,7 +63,7 @@ func openNativeTriage(decode func(*native.Message, any) error) func(context.Cont
 			return nil, err
 		}
 		p.level = slog.LevelError
-		p.activate(parleySource, runner, parleySlots)
+		p.activate(parleySource, runner, asynqConcurrency)
 		return &parleyTriage{parley: p, hooks: hooks}, nil
 	}
 }
@@ -126,7 +126,7 @@ func parleyLarge(messages int, guests *Guests) []measure.Workload {
 		},
 		{
 			Name: ParleyTriageNative, Kind: measure.Rate, Count: share(messages, asynqLargeShare), Open: openNativeTriage((*native.Message).JSON),
-			Does: "the same by a native Go handler that decodes with Message.JSON",
+			Does: "the same by a native Go handler, with asynq's concurrency, that decodes with Message.JSON",
 		},
 		{
 			Name: ParleyTriageNativeStd, Kind: measure.Rate, Count: share(messages, asynqLargeShare),

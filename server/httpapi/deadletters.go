@@ -30,7 +30,7 @@ func (h *Handler) deadLetterRoutes() {
 			return h.admin.DeadLetterGroups(ctx, api.DeadLetterGroupsRequest{Path: c.deadLetters(), Filter: in.API()})
 		})
 	add(g, "POST"+all+"/purge", route{id: "purgeDeadLetters", summary: "Delete all dead letters, or those of a filter", need: api.PermissionManage, scope: scopeEntity},
-		func(ctx context.Context, c *call, in *purgeInput) (removal, error) {
+		func(ctx context.Context, c *call, in *purgeInput) (deletion, error) {
 			return h.purge(ctx, c.deadLetters(), in)
 		})
 	add(g, "GET"+one, route{id: "getDeadLetter", summary: "Show a dead letter", need: api.PermissionPeek, scope: scopeEntity},

@@ -19,8 +19,8 @@ type deleteQueueInput struct {
 	DryRun bool `query:"dry_run" doc:"Only count its messages"`
 }
 
-// removal is the result of deleting a queue, or its messages.
-type removal struct {
+// deletion is the result of deleting a queue, or its messages.
+type deletion struct {
 	Path     string `json:"path"`
 	Messages int64  `json:"messages" doc:"How many were deleted, or would be"`
 	DryRun   bool   `json:"dry_run"`
@@ -45,7 +45,7 @@ func (h *Handler) queueRoutes() {
 	add(g, "POST"+queue+"/purge", route{
 		id: "purge", summary: "Delete the waiting messages of a queue or dead-letter queue", need: api.PermissionManage, scope: scopeEntity,
 		description: "Locked messages and later arrivals stay. The filter applies only to a dead-letter queue.",
-	}, func(ctx context.Context, c *call, in *purgeInput) (removal, error) {
+	}, func(ctx context.Context, c *call, in *purgeInput) (deletion, error) {
 		return h.purge(ctx, c.entity(), in)
 	})
 	add(g, "GET"+queue+"/rules", route{id: "listRules", summary: "List a subscription's rules", need: api.PermissionRead, scope: scopeEntity},
@@ -77,24 +77,24 @@ func (h *Handler) listTopics(ctx context.Context, c *call, in *pageInput) (page[
 	return pageOf(in.Page, topics, func(t *api.Topic) string { return t.Topic }, func(t *api.Topic) bool { return c.principal.InScope(t.Topic) })
 }
 
-func (h *Handler) deleteQueue(ctx context.Context, c *call, in *deleteQueueInput) (removal, error) {
+func (h *Handler) deleteQueue(ctx context.Context, c *call, in *deleteQueueInput) (deletion, error) {
 	if api.IsDeadLetterPath(c.entity()) {
-		return removal{}, invalid("a dead-letter queue cannot be deleted: purge it")
+		return deletion{}, invalid("a dead-letter queue cannot be deleted: purge it")
 	}
 	plan, err := h.admin.PlanDeleteQueue(ctx, api.DeleteQueueRequest{Name: c.entity(), Force: in.Force, IncludeNewMessages: in.Force})
 	if err == nil && !in.DryRun {
 		_, err = h.admin.DeleteQueue(ctx, plan)
 	}
-	return removal{plan.Name, plan.Messages, in.DryRun}, err
+	return deletion{plan.Name, plan.Messages, in.DryRun}, err
 }
 
-func (h *Handler) purge(ctx context.Context, path string, in *purgeInput) (removal, error) {
+func (h *Handler) purge(ctx context.Context, path string, in *purgeInput) (deletion, error) {
 	plan, err := h.admin.PlanPurge(ctx, api.PurgeRequest{Path: path, Filter: in.API()})
 	if err != nil || in.DryRun {
-		return removal{plan.Path, plan.Messages, true}, err
+		return deletion{plan.Path, plan.Messages, true}, err
 	}
 	purged, err := h.admin.Purge(ctx, plan)
-	return removal{Path: purged.Path, Messages: purged.Purged}, err
+	return deletion{Path: purged.Path, Messages: purged.Purged}, err
 }
 
 func (h *Handler) testRules(ctx context.Context, c *call, _ *none) (list[api.RuleVerdict], error) {

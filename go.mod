@@ -5,6 +5,7 @@ go 1.26.8
 require (
 	github.com/agnivade/levenshtein v1.2.2
 	github.com/alicebob/miniredis/v2 v2.40.0
+	github.com/aymanbagabas/go-udiff v0.4.2
 	github.com/cespare/xxhash/v2 v2.3.0
 	github.com/go-json-experiment/json v1.27.2
 	github.com/go-logr/logr v1.4.4
@@ -52,7 +53,9 @@ require (
 
 require github.com/standard-webhooks/standard-webhooks/libraries v1.3.0
 
-require github.com/moby/sys/sequential v0.6.0 // indirect
+require (
+	github.com/moby/sys/sequential v0.6.0 // indirect
+)
 
 require (
 	github.com/BurntSushi/toml v1.4.1-0.20240526193622-a339e1f7089c // indirect

@@ -9,6 +9,7 @@ import (
 	"parley/client"
 	"parley/internal/buildinfo"
 	"parley/internal/cli/cmdutil"
+	"parley/internal/cli/consolecmd"
 	"parley/internal/cli/deadlettercmd"
 	"parley/internal/cli/definitioncmd"
 	"parley/internal/cli/dialogcmd"
@@ -68,7 +69,7 @@ state; 4 entity, handle or sequence number not found; 5 Redis is unreachable.`,
 	addSection(root, "Messages", append(messagecmd.Commands(d), deadlettercmd.Command(d))...)
 	addSection(root, "Queues and topics", append([]*cobra.Command{queuecmd.Command(d), sessioncmd.Command(d)}, topiccmd.Commands(d)...)...)
 	addSection(root, "Dialogs and schedules", append([]*cobra.Command{dialogcmd.Command(d), schedulecmd.Command(d)}, definitioncmd.Commands(d)...)...)
-	addSection(root, "Monitor and diagnose", monitorcmd.Commands(d)...)
+	addSection(root, "Monitor and diagnose", append([]*cobra.Command{consolecmd.Command(d)}, monitorcmd.Commands(d)...)...)
 	addSection(root, helpSection, docsCommand())
 	root.SetHelpCommandGroupID(helpSection)
 	root.SetCompletionCommandGroupID(helpSection)

@@ -54,6 +54,7 @@ var dependencies = []dependency{
 		[]string{"internal/cli"},
 		"one package knows metrics",
 	},
+	{"github.com/aymanbagabas/go-udiff", []string{"server/console"}, nil, "the console shows an edit as a diff"},
 	{"github.com/go-logr/logr", []string{"tracing"}, nil, "OpenTelemetry says by it what it cannot use"},
 	{"github.com/cespare/xxhash/v2", []string{"tracing"}, nil, "it decides which traces are kept, alike on every host"},
 	{"google.golang.org/", []string{"tracing"}, []string{"internal/cli"}, "it carries OTLP and nothing else"},

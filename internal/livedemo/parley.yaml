@@ -1,0 +1,24 @@
+# The namespace of parley demo --console. Retention and times to live keep its memory bounded.
+host: {drain: 2s}
+queues:
+  - {name: payments, max_delivery_count: 3, retry: {initial: 500ms, max: 2s}, dead_letter_retention: 1h, default_message_time_to_live: 1h}
+  - {name: emails, max_delivery_count: 2, dead_letter_retention: 1h, default_message_time_to_live: 1h}
+  - {name: reports, default_message_time_to_live: 1h}
+  - {name: hooks, max_delivery_count: 3, dead_letter_retention: 15m, default_message_time_to_live: 15m}
+  - {name: triaged, default_message_time_to_live: 1h}
+  - {name: inventory, retention: on, dead_letter_retention: 1h}
+  - {name: workstations, retention: on}
+services:
+  - {name: //shop/Inventory, queue: inventory, contracts: [DEFAULT]}
+  - {name: //shop/Workstation, queue: workstations}
+topics:
+  - name: orders
+    subscriptions:
+      - {name: billing, forward_to: payments, rules: [{name: paid, sql: "amount > 0"}]}
+      - {name: shipping, default_message_time_to_live: 1h, rules: [{name: physical, sql: "digital = FALSE"}]}
+      - {name: fraud-review, default_message_time_to_live: 1h, rules: [{name: large, sql: "amount > 470 AND region <> 'eu'"}]}
+schedules:
+  - {name: sales-report, cron: "* * * * *", queue: reports, body: '{"report":"sales"}'}
+  - {name: nightly-export, cron: "0 2 * * *", time_zone: Europe/Stockholm, queue: reports, body: '{"report":"export"}'}
+plugins:
+  - {name: github-triage, source: stable, queue: hooks}

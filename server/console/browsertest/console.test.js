@@ -1,0 +1,236 @@
+// Drives the console in headless Chromium. The tests run in order, and share one namespace.
+// With SCREENSHOTS=DIR, the test of all pages also saves each of them there.
+import assert from "node:assert/strict";
+import { execFileSync } from "node:child_process";
+import { join } from "node:path";
+import { after, afterEach, before, test } from "node:test";
+import axe from "axe-core";
+import { chromium } from "playwright-core";
+import { eventually, MARKUP, Stack } from "./stack.js";
+
+const BIG_NUMBER = "9007199254740993"; // 2^53 + 1, which a JavaScript number cannot hold
+const stack = new Stack();
+let browser;
+let page;
+let errors = [];
+let conversation;
+
+async function newContext() {
+  const context = await browser.newContext({ baseURL: stack.url, viewport: { width: 1280, height: 800 } });
+  context.setDefaultTimeout(30_000);
+  context.on("console", (message) => message.type() === "error" && errors.push(`${message.location().url}: ${message.text()}`));
+  context.on("weberror", (event) => errors.push(String(event.error())));
+  return context;
+}
+
+async function logIn(role) {
+  const [{ token }] = stack.parley("token", "create", role, "--role", role);
+  const tab = await (await newContext()).newPage();
+  await tab.goto("/");
+  await tab.getByLabel("Access token").fill(token);
+  await tab.keyboard.press("Enter");
+  await tab.getByRole("heading", { name: "Overview" }).waitFor();
+  return tab;
+}
+
+const link = (name, within = page) => within.getByRole("link", { name }).first();
+const button = (name) => page.getByRole("button", { name, exact: typeof name === "string" });
+const shows = (text, tab = page) => tab.getByText(text).filter({ visible: true }).first().waitFor();
+
+before(async () => {
+  await stack.start();
+  stack.deadLetter("payments", 30, "Timeout", "the gateway timed out after 3000 ms", "--type", "Charge", "--body", '<charge id="7"><amount>5</amount></charge>');
+  stack.deadLetter("refunds", 12, "Timeout", "the gateway timed out after 3007 ms", "--type", "Charge", "--body", "{}");
+  stack.deadLetter("payments", 1, "BadCurrency", "no rate for EURO", "--id", "order-7", "--body", `{"id":${BIG_NUMBER},"currency":"EURO"}`);
+  stack.deadLetter("refunds", 1, MARKUP, MARKUP, "--type", MARKUP, "--id", MARKUP, "--prop", `note=${MARKUP}`, "--body", MARKUP);
+  [{ conversation_handle: conversation }] = stack.parley("dialog", "begin", "--from", "//shop/Workstation", "--to", "//shop/Inventory");
+  stack.parley("dialog", "send", conversation, "--body", '{"part":"shaft-2"}');
+  stack.parley("plugin", "deploy", "shop", "--file", "canary.wasm", "--canary", "50%");
+  stack.parley("plugin", "deploy", "auditor", "--file", "fails.wasm", "--shadow");
+  for (const queue of ["orders", "audit"]) stack.parley("send", queue, "--count", "20", "--body", "x");
+  await eventually("the poison message", () => stack.queue("inventory").status === "off");
+
+  const executablePath = execFileSync("sh", ["-c", "command -v chromium"], { encoding: "utf8" }).trim();
+  browser = await chromium.launch({ executablePath });
+  page = await logIn("manage");
+});
+
+afterEach(() => {
+  const seen = errors;
+  errors = [];
+  assert.deepEqual(seen, [], "the browser logged errors");
+});
+
+after(async () => {
+  await browser?.close();
+  await stack.stop();
+});
+
+const PAGES = {
+  overview: "/",
+  queues: "/queues",
+  off: "/queue?name=inventory",
+  send: "/queue?name=payments&tab=send",
+  settings: "/queue?name=payments&tab=settings",
+  groups: "/deadletters",
+  letters: "/deadletters?by=none&queue=refunds",
+  json: "/message?path=payments&seq=31",
+  xml: "/message?path=payments&seq=1",
+  markup: "/message?path=refunds&seq=13",
+  edit: "/message/edit?path=refunds&seq=13",
+  resubmit: "/deadletters/resubmit",
+  purge: "/deadletters/purge",
+  jobs: "/jobs",
+  trace: "/trace?id=order-7",
+  map: "/map",
+  topics: "/topics",
+  rules: "/topic?name=sales&test=1&properties=amount:%3D500",
+  conversations: "/conversations",
+  schedules: "/schedules",
+  plugins: "/plugins",
+  canary: "/plugin?name=shop",
+  shadow: "/plugin?name=auditor",
+  hosts: "/hosts",
+  events: "/events",
+  login: "/login",
+};
+
+/** Checks the current page wide in the light theme, and narrow in the dark one. */
+async function checkPage(name) {
+  await page.locator("[data-busy]").first().waitFor({ state: "detached" });
+  assert.equal(await page.locator("xss").count(), 0, `${name} shows markup as HTML`);
+  await page.evaluate(axe.source);
+  for (const [width, colorScheme] of [
+    [390, "dark"],
+    [1280, "light"],
+  ]) {
+    await page.setViewportSize({ width, height: 800 });
+    await page.emulateMedia({ colorScheme });
+    const { violations, overflow } = await page.evaluate(async () => ({
+      violations: (await window.axe.run({ resultTypes: ["violations"] })).violations,
+      overflow: document.documentElement.scrollWidth - innerWidth,
+    }));
+    const serious = violations.filter((v) => v.impact === "serious" || v.impact === "critical").map((v) => `${v.id}: ${v.nodes[0].html}`);
+    assert.deepEqual({ serious, overflow }, { serious: [], overflow: 0 }, `${name}, ${width} px, ${colorScheme}: ${JSON.stringify({ serious, overflow })}`);
+    if (process.env.SCREENSHOTS) await page.screenshot({ path: join(process.env.SCREENSHOTS, `${name}-${colorScheme}.png`), fullPage: true });
+  }
+}
+
+test("every page is accessible, fits a phone, and keeps markup as text", async () => {
+  for (const [name, path] of Object.entries({ ...PAGES, conversation: `/conversation?handle=${conversation}` })) {
+    await page.goto(path);
+    await checkPage(name);
+  }
+  await page.goto(PAGES.markup);
+  assert.equal(await page.locator("pre.body").textContent(), MARKUP);
+  await page.goto(PAGES.edit);
+  assert.equal(await page.getByLabel("Body").inputValue(), MARKUP);
+});
+
+test("a read token gets no write controls", async () => {
+  const tab = await logIn("read");
+  for (const path of [PAGES.off, PAGES.letters, PAGES.json, PAGES.canary, PAGES.schedules]) {
+    await tab.goto(path);
+    await tab.locator("[data-busy]").first().waitFor({ state: "detached" });
+    assert.equal(await tab.locator('main form[method=post], main a:text-matches("Resubmit|Purge|Edit|Delete|Send")').count(), 0, path);
+  }
+  await tab.context().close();
+});
+
+test("poison recovery", async () => {
+  await page.goto("/");
+  await link("Recover").click();
+  await shows("failed 5 times in a row");
+  await shows('{"part":"shaft-2"}');
+  await page.getByLabel("Error description").fill("shaft-2 is obsolete");
+  await button("End with error").click();
+  await shows("The message is out of the way");
+  await button("Turn ON").click();
+  await shows("inventory is ON.");
+  assert.equal(stack.queue("inventory").status, "active");
+  const [error] = stack.parley("receive", "workstations", "--wait", "20s");
+  assert.match(Buffer.from(error.body_base64, "base64").toString().replaceAll("\0", ""), /127.*shaft-2 is obsolete/);
+});
+
+test("a group is resubmitted once, despite a double click", async () => {
+  await page.goto("/deadletters");
+  await link("Resubmit…", page.getByRole("row", { name: "timed out after # ms" })).click();
+  await page.getByLabel("Rate").fill("40");
+  await button("Resubmit 42 dead letters").dblclick();
+  await shows("Resubmitted 42 of 42");
+  await checkPage("job");
+  assert.deepEqual([stack.queue("payments").counts.ready, stack.queue("refunds").counts.ready], [30, 12]);
+  assert.equal(await page.locator("tbody .badge").first().textContent(), "resubmitted");
+  stack.parley("receive", "payments", "--max", "30");
+  await shows("left the queue");
+});
+
+test("an edit shows its diff and keeps large numbers exact", async () => {
+  await page.goto("/deadletters");
+  await link("no rate for EURO").click();
+  await link("payments #31").click();
+  await shows(BIG_NUMBER);
+  await link("Edit and resubmit").click();
+  const body = page.getByLabel("Body");
+  await body.fill((await body.inputValue()).replace("EURO", "EUR"));
+  await button("Review changes").click();
+  assert.match(await page.locator(".diff del").textContent(), /"EURO"$/);
+  assert.match(await page.locator(".diff ins").textContent(), /"EUR"$/);
+  await checkPage("diff");
+  await button("Resubmit with these changes").click();
+  await shows("Resubmitted as message");
+  assert.equal(stack.parley("receive", "payments")[0].body, `{"id":${BIG_NUMBER},"currency":"EUR"}`);
+});
+
+test("a canary is compared and rolled back", async () => {
+  await page.goto("/plugins");
+  await link("shop").click();
+  await shows("Canary on 50 % of the work");
+  await page.locator(".tile", { hasText: /Canary.*0 of [1-9]/s }).waitFor();
+  await button("Roll back").click();
+  await shows("The trial has ended");
+  assert.equal(stack.parley("plugin", "list").find((p) => p.plugin === "shop").trial, null);
+});
+
+test("the keyboard navigates, selects and purges", async () => {
+  await page.goto("/");
+  await page.keyboard.type("gd");
+  await page.waitForURL("/deadletters");
+  await page.keyboard.press("/");
+  await page.keyboard.type("xss\n");
+  await page.waitForURL(/q=xss/);
+  await link("No grouping").press("Enter");
+  await link("refunds #13").waitFor();
+  await page.waitForLoadState();
+  await page.keyboard.type("jx");
+  await button("Purge selected…").press("Enter");
+  await page.getByLabel("to confirm").fill("purge 1");
+  await page.keyboard.press("Enter");
+  await shows("Deleted 1 of 1");
+  assert.equal(stack.queue("refunds").counts.dead_letter, 0);
+});
+
+test("seven tabs all stay live", async () => {
+  const tabs = await Promise.all(Array.from({ length: 7 }, () => page.context().newPage()));
+  await Promise.all(tabs.map((tab) => tab.goto("/queues?q=payments")));
+  for (const total of ["1,234", "2,468"]) {
+    stack.parley("send", "payments", "--count", "1234", "--body", "x");
+    await Promise.all(tabs.map((tab) => shows(total, tab)));
+  }
+  await Promise.all(tabs.map((tab) => tab.close()));
+});
+
+test("parley console logs in by link, remembers the theme, and outlasts an outage", async () => {
+  const tab = await (await newContext()).newPage();
+  await tab.goto(await stack.localConsole());
+  await tab.getByRole("button", { name: "light and dark" }).click();
+  await tab.reload();
+  assert.equal(await tab.locator("html").getAttribute("data-theme"), "dark");
+  await page.goto("about:blank");
+  await stack.stopRedis();
+  await shows("Redis is unreachable", tab);
+  if (process.env.SCREENSHOTS) await tab.screenshot({ path: join(process.env.SCREENSHOTS, "outage.png") });
+  await stack.startRedis();
+  await tab.locator("#outage").waitFor({ state: "hidden" });
+  errors = errors.filter((text) => !text.includes("status of 503"));
+});

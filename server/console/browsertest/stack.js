@@ -1,0 +1,140 @@
+// Starts what the browser tests run against: a real Redis, and `parley serve` with the console on its API listener.
+import { execFileSync, spawn } from "node:child_process";
+import { once } from "node:events";
+import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { createServer } from "node:net";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { setTimeout as sleep } from "node:timers/promises";
+
+/** Tries to leave every HTML context. If it ever does, the page gets an <xss> element. */
+export const MARKUP = `"'></textarea><xss a=1>`;
+
+const CONFIG = `
+host:
+  api: {listen: "127.0.0.1:0"}
+  console: {trace_url: "https://traces.example/trace/{trace_id}"}
+  cache: cache
+queues:
+  - {name: orders}
+  - {name: payments}
+  - {name: refunds}
+  - {name: audit}
+  - {name: inventory, retention: on}
+  - {name: workstations}
+services:
+  - {name: //shop/Inventory, queue: inventory, contracts: [DEFAULT]}
+  - {name: //shop/Workstation, queue: workstations}
+topics:
+  - name: sales
+    subscriptions:
+      - {name: large, forward_to: orders, rules: [{name: amount, sql: "amount > 100"}]}
+schedules:
+  - {name: nightly, cron: "0 2 * * *", queue: orders}
+plugins:
+  - {name: shop, source: commits.wasm, queue: orders}
+  - {name: auditor, source: commits.wasm, queue: audit}
+  - {name: stock, source: fails.wasm, queue: inventory}
+`;
+
+/** Returns the smallest plugin: its handler returns `status`. `label` only changes its digest. */
+function plugin(status, label) {
+  const text = (s) => [s.length, ...Buffer.from(s)];
+  const section = (id, ...body) => [id, body.length, ...body];
+  return Buffer.from([
+    ...Buffer.from("\0asm\x01\0\0\0"),
+    ...section(1, 1, 0x60, 0, 1, 0x7f), // one type: () -> i32
+    ...section(3, 1, 0), // one function
+    ...section(5, 1, 0, 1), // one page of memory
+    ...section(7, 2, ...text("memory"), 2, 0, ...text("parley_handle"), 0, 0),
+    ...section(10, 1, 4, 0, 0x41, status, 0x0b), // i32.const status
+    ...section(0, ...text(label)),
+  ]);
+}
+
+export async function eventually(what, check) {
+  for (const deadline = Date.now() + 60_000; Date.now() < deadline; await sleep(100)) {
+    const result = await check();
+    if (result) return result;
+  }
+  throw new Error(`timed out waiting for ${what}`);
+}
+
+async function freePort() {
+  const server = createServer().listen(0, "127.0.0.1");
+  await once(server, "listening");
+  const { port } = server.address();
+  await once(server.close(), "close");
+  return port;
+}
+
+export class Stack {
+  #dir = mkdtempSync(join(tmpdir(), "parley-console-"));
+  #children = new Set();
+  #binary = process.env.PARLEY_BINARY;
+  #env;
+  #redisPort;
+  #redis;
+
+  async start() {
+    if (!this.#binary) throw new Error("PARLEY_BINARY must name the parley command: run make test-console");
+    this.#redisPort = await freePort();
+    this.#env = { PATH: process.env.PATH, HOME: this.#dir, PARLEY_REDIS: `redis://127.0.0.1:${this.#redisPort}`, OTEL_TRACES_SAMPLER: "always_on" };
+    await this.startRedis();
+    const files = { "parley.yaml": CONFIG, "commits.wasm": plugin(0, "v1"), "canary.wasm": plugin(0, "v2"), "fails.wasm": plugin(1, "v1") };
+    for (const [name, content] of Object.entries(files)) writeFileSync(join(this.#dir, name), content);
+    [, this.url] = await this.#spawn(this.#binary, ["serve", "-f", "parley.yaml", "--log-format", "json"], /"api":"([^"]+)"/).match;
+  }
+
+  /** Starts a process, and resolves `match` once its output matches `ready`. */
+  #spawn(command, args, ready) {
+    const child = spawn(command, args, { cwd: this.#dir, env: this.#env, stdio: ["ignore", "pipe", "pipe"] });
+    this.#children.add(child);
+    child.on("close", () => this.#children.delete(child));
+    let output = "";
+    for (const stream of [child.stdout, child.stderr]) stream.on("data", (data) => (output += data));
+    const match = eventually(`${command} to start`, () => {
+      if (child.exitCode !== null) throw new Error(`${command} exited: ${output}`);
+      return output.match(ready);
+    });
+    return { child, match };
+  }
+
+  async startRedis() {
+    const args = ["--port", this.#redisPort, "--bind", "127.0.0.1", "--appendonly", "yes", "--save", ""];
+    const { child, match } = this.#spawn("redis-server", args, /Ready to accept connections/);
+    this.#redis = child;
+    await match;
+  }
+
+  async stopRedis() {
+    this.#redis.kill();
+    await once(this.#redis, "close");
+  }
+
+  /** Starts `parley console`, and returns its login link. */
+  async localConsole() {
+    const [link] = await this.#spawn(this.#binary, ["console", "--port", "0"], /http:\S+(?=\n)/).match;
+    return link;
+  }
+
+  /** Runs a parley command, and returns its JSON lines. */
+  parley(...args) {
+    const output = execFileSync(this.#binary, [...args, "-o", "json"], { cwd: this.#dir, env: this.#env, encoding: "utf8", stdio: ["ignore", "pipe", "pipe"] });
+    return output.split("\n").filter(Boolean).map(JSON.parse);
+  }
+
+  queue(name) {
+    return this.parley("queue", "show", name)[0];
+  }
+
+  deadLetter(queue, count, reason, description, ...sendFlags) {
+    this.parley("send", queue, "--count", String(count), ...sendFlags);
+    this.parley("receive", queue, "--max", String(count), "--settle", "dead-letter", "--reason", reason, "--description", description);
+  }
+
+  async stop() {
+    await Promise.all([...this.#children].map((child) => child.kill("SIGKILL") && once(child, "close")));
+    rmSync(this.#dir, { recursive: true, force: true });
+  }
+}

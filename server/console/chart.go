@@ -1,0 +1,199 @@
+package console
+
+import (
+	"fmt"
+	"math"
+	"slices"
+	"strings"
+	"time"
+
+	"parley/api"
+	"parley/broker"
+)
+
+// chartSpans are the values of the parameter "span".
+var chartSpans = map[string]time.Duration{"": 15 * time.Minute, "1h": time.Hour, "24h": 24 * time.Hour}
+
+// plotHeight is the height of a plot's SVG coordinates. Its width is one unit per point; the stylesheet stretches both.
+const plotHeight = 100
+
+type chart struct {
+	Title, Unit string
+	Series      []series
+	Width       int
+	Top, Middle string      // labels of the y axis
+	Ticks       []time.Time // labels of the x axis
+	Readouts    []readout
+}
+
+type series struct {
+	Name, Class string
+	Line, Area  string // SVG paths
+	Latest      string
+}
+
+// readout has the values that the legend shows while the pointer is over a point.
+type readout struct {
+	X      float64
+	Time   time.Time
+	Values string
+}
+
+// measure picks one series out of the traffic.
+type measure struct {
+	name, class string
+	value       func(broker.Traffic) int64
+}
+
+var (
+	enqueued     = measure{"enqueued", "series-accent", func(t broker.Traffic) int64 { return t.Enqueued }}
+	committed    = measure{"committed", "series-ok", func(t broker.Traffic) int64 { return t.Committed }}
+	failed       = measure{"attempts", "series-warn", func(t broker.Traffic) int64 { return t.Failed }}
+	deadLettered = measure{"dead-lettered", "series-bad", func(t broker.Traffic) int64 { return t.DeadLettered }}
+	backlog      = measure{"waiting or locked", "series-accent", func(t broker.Traffic) int64 { return t.Backlog }}
+)
+
+// charts returns the charts of the sum of some queues, or with nil of the whole namespace.
+func (v *visit) charts(queues []string) ([]chart, error) {
+	span, ok := chartSpans[v.Param("span")]
+	if !ok {
+		return nil, broker.ErrInvalid.With("span must be 1h or 24h, or absent for 15 minutes")
+	}
+	history, err := v.admin.History(v.ctx, api.HistoryRequest{Span: span, Queues: queues})
+	if err != nil {
+		return nil, err
+	}
+	points := history.Total
+	if queues != nil {
+		points = sumTraffic(&history)
+	}
+	return []chart{
+		newChart("Throughput", "per second", &history, points, time.Second, enqueued, committed),
+		newChart("Failures", "per minute", &history, points, time.Minute, failed),
+		newChart("Backlog", "messages", &history, points, 0, backlog),
+		newChart("Dead-letter inflow", "per minute", &history, points, time.Minute, deadLettered),
+	}, nil
+}
+
+func sumTraffic(history *broker.TrafficHistory) []broker.Traffic {
+	sums := make([]broker.Traffic, len(history.Sampled))
+	for _, points := range history.Queues {
+		for i, p := range points {
+			s := &sums[i]
+			s.Enqueued, s.Committed, s.Failed = s.Enqueued+p.Enqueued, s.Committed+p.Committed, s.Failed+p.Failed
+			s.DeadLettered, s.Backlog = s.DeadLettered+p.DeadLettered, s.Backlog+p.Backlog
+		}
+	}
+	return sums
+}
+
+// values returns the measure as a rate per unit of time, or as it is if that is 0. A point that nobody sampled is NaN.
+func (m measure) values(history *broker.TrafficHistory, points []broker.Traffic, per time.Duration) []float64 {
+	values := make([]float64, len(history.Sampled))
+	for i, sampled := range history.Sampled {
+		switch {
+		case sampled == 0:
+			values[i] = math.NaN()
+		case points == nil:
+		case per == 0:
+			values[i] = float64(m.value(points[i]))
+		default:
+			values[i] = float64(m.value(points[i])) * float64(per) / float64(sampled)
+		}
+	}
+	return values
+}
+
+func newChart(title, unit string, history *broker.TrafficHistory, points []broker.Traffic, per time.Duration, measures ...measure) chart {
+	c := chart{Title: title, Unit: unit, Width: len(points) - 1}
+	endOf := func(point int) time.Time { return history.Start.Add(time.Duration(point+1) * history.Step) }
+	c.Ticks = []time.Time{endOf(0), endOf(c.Width / 2)}
+	all := make([][]float64, len(measures))
+	for i, m := range measures {
+		all[i] = m.values(history, points, per)
+	}
+	top := axisTop(slices.Concat(all...))
+	c.Top, c.Middle = compact(top), compact(top/2)
+	for i, m := range measures {
+		c.Series = append(c.Series, newSeries(m, all[i], top))
+	}
+	for point := range points {
+		if history.Sampled[point] == 0 {
+			continue
+		}
+		var texts []string
+		for _, values := range all {
+			texts = append(texts, compact(values[point]))
+		}
+		c.Readouts = append(c.Readouts, readout{float64(point) - 0.5, endOf(point), strings.Join(texts, " ")})
+	}
+	return c
+}
+
+// axisTop returns a round number at or above all values, whose half is round too.
+func axisTop(values []float64) float64 {
+	highest := 2.0
+	for _, x := range values {
+		if x > highest {
+			highest = x
+		}
+	}
+	magnitude := math.Pow(10, math.Floor(math.Log10(highest)))
+	for _, factor := range []float64{1, 2, 4, 6, 8} {
+		if highest <= factor*magnitude {
+			return factor * magnitude
+		}
+	}
+	return 10 * magnitude
+}
+
+// newSeries draws a line that breaks at points without a sample.
+func newSeries(m measure, values []float64, top float64) series {
+	s := series{Name: m.name, Class: m.class, Latest: "–"}
+	var line, area strings.Builder
+	for start := 0; start < len(values); start++ {
+		end := start
+		var run strings.Builder
+		for ; end < len(values) && !math.IsNaN(values[end]); end++ {
+			fmt.Fprintf(&run, " %d %.1f", end, plotHeight*(1-values[end]/top))
+		}
+		if end == start {
+			continue
+		}
+		fmt.Fprintf(&line, "M%sh0", run.String()) // h0 makes a single point visible
+		fmt.Fprintf(&area, "M%d %d%sV%[2]dz", start, plotHeight, run.String())
+		if end >= len(values)-1 { // the newest sample may be a moment away
+			s.Latest = compact(values[end-1])
+		}
+		start = end
+	}
+	s.Line, s.Area = line.String(), area.String()
+	return s
+}
+
+// sparkline is the recent enqueue rate of one queue.
+type sparkline struct {
+	series
+	Width int
+}
+
+func (v *visit) sparklines(rows []*queueRow) (map[string]sparkline, error) {
+	names := make([]string, len(rows))
+	for i, q := range rows {
+		names[i] = q.Name
+	}
+	history, err := v.admin.History(v.ctx, api.HistoryRequest{Span: chartSpans[""], Queues: names})
+	if err != nil {
+		return nil, err
+	}
+	lines := make(map[string]sparkline, len(names))
+	for _, name := range names {
+		m := enqueued
+		if history.Queues[name] == nil {
+			m.class = "series-muted"
+		}
+		values := m.values(&history, history.Queues[name], time.Second)
+		lines[name] = sparkline{newSeries(m, values, axisTop(values)), len(values) - 1}
+	}
+	return lines, nil
+}

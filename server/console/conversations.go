@@ -1,0 +1,114 @@
+package console
+
+import (
+	"cmp"
+	"fmt"
+	"strings"
+
+	"parley/api"
+	"parley/broker"
+)
+
+// Limits of the conversation pages.
+const (
+	maxConversationPages = 40 // a list is read from its start for every page
+	maxSideMessages      = 20
+	maxRetainedShown     = 100 // the newest
+)
+
+type conversationsPage struct {
+	Queues    []string // that have conversations
+	Endpoints []api.Endpoint
+	Pager     pager
+	Capped    bool
+}
+
+func showConversations(v *visit) error {
+	s, err := v.snapshot()
+	if err != nil {
+		return err
+	}
+	var p conversationsPage
+	var endpoints []api.Endpoint
+	wanted := min(v.pageNumber(), maxConversationPages)*pageSize + 1
+	for _, q := range v.visibleQueues(s) {
+		if q.Open+q.Ended == 0 {
+			continue
+		}
+		p.Queues = append(p.Queues, q.Name)
+		if only := v.Param("queue"); only != "" && only != q.Name || len(endpoints) == wanted {
+			continue
+		}
+		err := v.admin.EachEndpoint(v.ctx, q.Name, v.Param("state"), func(e api.Endpoint) bool {
+			endpoints = append(endpoints, e)
+			return len(endpoints) < wanted
+		})
+		if err != nil && broker.KindOf(err) != broker.ErrorNotFound {
+			return err
+		}
+	}
+	if p.Capped = len(endpoints) > maxConversationPages*pageSize; p.Capped {
+		endpoints = endpoints[:maxConversationPages*pageSize]
+	}
+	if p.Endpoints, p.Pager = paginate(v, endpoints); len(endpoints) == wanted || p.Capped {
+		p.Pager.Total = 0 // unknown
+	}
+	return v.render("conversations", "conversations", "Conversations", p)
+}
+
+type conversationPage struct {
+	api.Dialog
+	Shown    []*api.DialogSide // those in the user's scope, the initiator first
+	Retained []api.RetainedMessage
+	Earlier  int // retained messages that are not shown
+}
+
+func showConversation(v *visit) error {
+	dialog, err := v.admin.Dialog(v.ctx, strings.TrimSpace(v.Param("handle")), maxSideMessages)
+	if err != nil {
+		return err
+	}
+	if !v.Sees(dialog.Queue) {
+		return errOutOfScope
+	}
+	p := conversationPage{Dialog: dialog, Shown: []*api.DialogSide{&dialog.DialogSide}}
+	if far := dialog.FarSide; far != nil && v.Sees(far.Queue) {
+		if p.Shown = append(p.Shown, far); far.IsInitiator {
+			p.Shown[0], p.Shown[1] = p.Shown[1], p.Shown[0]
+		}
+	}
+	s, err := v.snapshot()
+	if err != nil {
+		return err
+	}
+	if q := s.byName[dialog.Queue]; q != nil && q.Retention {
+		retained, err := v.admin.RetainedMessages(v.ctx, dialog.ConversationHandle)
+		if err != nil && broker.KindOf(err) != broker.ErrorNotFound { // this side has ended
+			return err
+		}
+		p.Earlier = max(len(retained)-maxRetainedShown, 0)
+		p.Retained = retained[p.Earlier:]
+	}
+	return v.render("conversation", "conversations", "Conversation", p)
+}
+
+func endConversation(v *visit) error {
+	code, err := v.number("code")
+	if err = cmp.Or(err, v.admin.AuthorizeDialog(v.ctx, *v.user, api.PermissionManage, v.Param("handle"))); err != nil {
+		return err
+	}
+	endpoint, err := v.admin.Client().Endpoint(v.ctx, v.Param("handle"))
+	if err != nil {
+		return err
+	}
+	if code == 0 {
+		return broker.ErrErrorCode
+	}
+	_, err = v.admin.Client().EndDialog(v.ctx, api.EndDialogRequest{
+		Handle: endpoint.ConversationHandle, ErrorCode: int(code), Description: v.Param("description"), Wait: api.DefaultGroupWait,
+	})
+	if err != nil {
+		return err
+	}
+	return v.done(v.returnURL(), fmt.Sprintf("The conversation has ended. %s receives error %d.", endpoint.FarServiceName, code))
+}

@@ -1,0 +1,202 @@
+package console
+
+import (
+	"bytes"
+	"cmp"
+	"crypto/sha256"
+	"encoding/base64"
+	"fmt"
+	"net/http"
+	"strings"
+	"unicode/utf8"
+
+	"github.com/aymanbagabas/go-udiff"
+
+	"parley/api"
+	"parley/broker"
+)
+
+// maxEditableBytes is the largest body that the editor opens.
+const maxEditableBytes = 1 << 20
+
+type editorPage struct {
+	*api.Message
+	Path             string
+	Text, Properties string // the content of the form
+	Base64           bool   // Text is encoded, because a textarea would alter the body
+	IsJSON           bool
+	Problem          *problem
+
+	Reviewed                 string // identifies the content that the diffs show; "" before the review
+	BodyDiff, PropertiesDiff []diffLine
+	Warning                  string
+}
+
+type diffLine struct {
+	Op   string // "+", "-", " ", or "@" for skipped lines
+	Text string
+}
+
+// whyNotEditable returns "" for a message that the editor can replace.
+func whyNotEditable(m *broker.Message) string {
+	switch {
+	case m.Conversation != "":
+		return "a message of a conversation cannot be edited"
+	case m.Status == broker.StatusScheduled || m.Status == broker.StatusDeferred:
+		return "a scheduled or deferred message cannot be edited"
+	case m.Dead != nil && m.Dead.Reason == broker.ReasonEdited:
+		return "this message has already been edited and resubmitted"
+	case m.Dead != nil && (m.Dead.Raw != nil || m.Dead.Target != ""):
+		return "a malformed entry or a transfer dead letter cannot be edited"
+	case len(m.Body) > maxEditableBytes:
+		return "the editor opens bodies of up to " + byteSize(maxEditableBytes) + "; use parley deadletter edit --body-file"
+	}
+	return ""
+}
+
+func (v *visit) openEditor() (*editorPage, error) {
+	m, path, err := v.requestedMessage()
+	if err != nil {
+		return nil, err
+	}
+	if err := v.checkSends(broker.ParsePath(path).Entity); err != nil {
+		return nil, err
+	}
+	if reason := whyNotEditable(m.Stored); reason != "" {
+		return nil, broker.ErrLockedHeader.With("%s", reason)
+	}
+	p := &editorPage{Message: &m, Path: path, Properties: propertyLines(m.Stored.Properties, m.Stored.PropertyTypes)}
+	body := m.Bytes()
+	if p.Base64 = !utf8.Valid(body) || bytes.ContainsRune(body, 0) || hasMixedLineEndings(string(body)); p.Base64 {
+		p.Text = base64.StdEncoding.EncodeToString(body)
+	} else {
+		p.Text = unixLines(string(body))
+		_, p.IsJSON = indentJSON(p.Text)
+	}
+	return p, nil
+}
+
+// hasMixedLineEndings reports whether text has carriage returns, other than in a consistent CRLF.
+func hasMixedLineEndings(text string) bool {
+	returns := strings.Count(text, "\r")
+	return returns > 0 && (returns != strings.Count(text, "\r\n") || returns != strings.Count(text, "\n"))
+}
+
+func (v *visit) renderEditor(p *editorPage, err error) error {
+	status := http.StatusOK
+	if err != nil {
+		p.Problem = newProblem(err)
+		status = p.Problem.Status
+	}
+	return v.renderStatus(status, "edit", "deadletters", fmt.Sprintf("Edit message %d", p.SequenceNumber), p)
+}
+
+func showEditor(v *visit) error {
+	p, err := v.openEditor()
+	if err != nil {
+		return err
+	}
+	return v.renderEditor(p, nil)
+}
+
+// editMessage shows the diff of the form's content, and applies it once the user has confirmed exactly that content.
+func editMessage(v *visit) error {
+	p, err := v.openEditor()
+	if err != nil {
+		return err
+	}
+	p.Text, p.Properties = unixLines(v.Param("body")), unixLines(v.Param("properties"))
+	if v.Param("action") == "indent" {
+		indented, ok := indentJSON(p.Text)
+		if !ok {
+			return v.renderEditor(p, broker.ErrInvalid.With("the body is not valid JSON, so it was left as it is"))
+		}
+		p.Text = indented
+		return v.renderEditor(p, nil)
+	}
+	req, err := p.request()
+	if err != nil {
+		return v.renderEditor(p, err)
+	}
+	p.review(&req)
+	if len(p.BodyDiff)+len(p.PropertiesDiff) == 0 {
+		return v.renderEditor(p, broker.ErrInvalid.With("nothing has changed: edit the body or a property"))
+	}
+	p.Reviewed = fmt.Sprintf("%x", sha256.Sum256([]byte(p.Text+"\x00"+p.Properties)))
+	if v.Param("action") != "apply" || v.Param("reviewed") != p.Reviewed {
+		return v.renderEditor(p, nil)
+	}
+	edited, err := v.admin.EditMessage(v.ctx, req)
+	if err != nil {
+		return v.renderEditor(p, err)
+	}
+	return v.done(v.messageURL(broker.ParsePath(p.Path).Entity, edited.NewSequenceNumber),
+		fmt.Sprintf("Resubmitted as message %d. The original stays in the dead-letter queue, marked as edited.", edited.NewSequenceNumber))
+}
+
+// request converts the content of the form.
+func (p *editorPage) request() (api.EditRequest, error) {
+	req := api.EditRequest{Path: p.Path, SequenceNumber: p.SequenceNumber}
+	body := []byte(p.Text)
+	if p.Base64 {
+		var err error
+		if body, err = base64.StdEncoding.DecodeString(strings.Join(strings.Fields(p.Text), "")); err != nil {
+			return req, broker.ErrInvalid.With("the body is not valid base64: %v", err)
+		}
+	} else if bytes.Contains(p.Bytes(), []byte("\r\n")) {
+		body = bytes.ReplaceAll(body, []byte("\n"), []byte("\r\n"))
+	}
+	var edited api.Outgoing
+	if err := parseProperties(&edited, p.Properties); err != nil {
+		return req, err
+	}
+	req.Body, req.Properties, req.PropertyTypes = &body, edited.Properties, edited.PropertyTypes
+	for _, name := range editableProperties(p.Stored.Properties) {
+		if _, kept := edited.Properties[name]; !kept {
+			req.RemoveProperties = append(req.RemoveProperties, name)
+		}
+	}
+	return req, nil
+}
+
+// review fills in the diffs. JSON is compared indented, so that a change in a one-line document stands out.
+func (p *editorPage) review(req *api.EditRequest) {
+	before, after := string(p.Bytes()), string(*req.Body)
+	indentedBefore, wasJSON := indentJSON(before)
+	indentedAfter, isJSON := indentJSON(after)
+	switch {
+	case p.Base64:
+		before, after = hexLines(p.Bytes()), hexLines(*req.Body)
+	case wasJSON && isJSON && indentedBefore != indentedAfter:
+		before, after = indentedBefore, indentedAfter
+	case wasJSON && !isJSON:
+		p.Warning = "The body was JSON, and no longer is."
+	}
+	p.BodyDiff = diffLines(before, after)
+	p.PropertiesDiff = diffLines(propertyLines(p.Stored.Properties, p.Stored.PropertyTypes), propertyLines(req.Properties, req.PropertyTypes))
+}
+
+func hexLines(data []byte) string {
+	var lines strings.Builder
+	for ; len(data) > 0; data = data[min(len(data), 16):] {
+		fmt.Fprintf(&lines, "% x\n", data[:min(len(data), 16)])
+	}
+	return lines.String()
+}
+
+// diffLines returns the hunks of a unified diff, or nothing if the texts are equal.
+func diffLines(before, after string) []diffLine {
+	if before == after {
+		return nil
+	}
+	if !strings.HasSuffix(before, "\n") || !strings.HasSuffix(after, "\n") {
+		before, after = before+"\n", after+"\n"
+	}
+	const headerLines = 2
+	var lines []diffLine
+	for _, line := range strings.Split(strings.TrimSuffix(udiff.Unified("before", "after", before, after), "\n"), "\n")[headerLines:] {
+		line = cmp.Or(line, " ")
+		lines = append(lines, diffLine{line[:1], line[1:]})
+	}
+	return lines
+}

@@ -1,0 +1,52 @@
+package console
+
+import (
+	"slices"
+	"strings"
+
+	"parley/admin"
+	"parley/api"
+)
+
+// maxEventPages bounds the list, which is read from its newest event for every page.
+const maxEventPages = 20
+
+type eventsPage struct {
+	Types  []string
+	Events []api.Event
+	Pager  pager
+}
+
+func showEvents(v *visit) error {
+	p := eventsPage{Types: admin.EventTypes()}
+	query := api.EventQuery{Last: min(v.pageNumber()*pageSize+1, maxEventPages*pageSize)}
+	if kind := v.Param("type"); kind != "" {
+		query.Types = []string{kind}
+	}
+	if queue := strings.TrimSpace(v.Param("queue")); queue != "" {
+		if err := v.checkSees(queue); err != nil {
+			return err
+		}
+		query.Queues = []string{queue}
+	} else if !v.Unscoped() {
+		names, err := v.admin.QueueNames(v.ctx)
+		if err != nil {
+			return err
+		}
+		if query.Queues = slices.DeleteFunc(names, func(name string) bool { return !v.Sees(name) }); len(query.Queues) == 0 {
+			return v.render("events", "events", "Events", p) // an empty list would select all queues
+		}
+	}
+	err := v.admin.Events(v.ctx, query, func(e api.Event) bool {
+		p.Events = append(p.Events, e)
+		return true
+	})
+	if err != nil {
+		return err
+	}
+	slices.Reverse(p.Events)
+	if p.Events, p.Pager = paginate(v, p.Events); p.Pager.Total == query.Last {
+		p.Pager.Total = 0 // unknown
+	}
+	return v.render("events", "events", "Events", p)
+}

@@ -1,0 +1,46 @@
+package console
+
+import (
+	"slices"
+
+	"parley/api"
+)
+
+// visibleHosts returns the hosts with their monitors of queues in the user's scope.
+func (v *visit) visibleHosts(s *snapshot) []api.Host {
+	if v.Unscoped() {
+		return s.hosts
+	}
+	var hosts []api.Host
+	for _, h := range s.hosts {
+		h.Monitors = slices.DeleteFunc(slices.Clone(h.Monitors), func(m api.HostMonitor) bool { return !v.Sees(m.Name) })
+		if len(h.Monitors) > 0 {
+			hosts = append(hosts, h)
+		}
+	}
+	return hosts
+}
+
+type hostsPage struct {
+	Hosts    int
+	Monitors []*api.HostMonitor
+	Pager    pager
+}
+
+func showHosts(v *visit) error {
+	s, err := v.snapshot()
+	if err != nil {
+		return err
+	}
+	hosts := v.visibleHosts(s)
+	p := hostsPage{Hosts: len(hosts)}
+	for _, h := range hosts {
+		for i := range h.Monitors {
+			if m := &h.Monitors[i]; v.matchesSearch(m.Host, m.Name, m.Plugin) {
+				p.Monitors = append(p.Monitors, m)
+			}
+		}
+	}
+	p.Monitors, p.Pager = paginate(v, p.Monitors)
+	return v.render("hosts", "hosts", "Hosts", p)
+}

@@ -1,0 +1,116 @@
+package console
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"strconv"
+	"unicode/utf8"
+
+	"parley/api"
+	"parley/broker"
+)
+
+type messagePage struct {
+	*api.Message // nil if it is gone
+	Path         string
+	Seq          int64
+	View         bodyView
+	Headers      []broker.Setting // the standard properties that are set
+	Own          []property
+	TraceID      string
+	Group        string // of a dead letter
+
+	Resubmittable, Editable bool
+}
+
+type property struct{ Name, Value, Type string }
+
+// rank puts the sender's properties before those of the system.
+func (p property) rank() int {
+	if broker.SystemProperty(p.Name) || p.Name == broker.PropertyTraceparent {
+		return 1
+	}
+	return 0
+}
+
+// requestedMessage returns the message that the parameters path and seq name, and where it is. A message that was dead-lettered keeps its
+// number, so a link to it keeps working.
+func (v *visit) requestedMessage() (m api.Message, path string, err error) {
+	path = v.Param("path")
+	seq, err := v.number("seq")
+	if err = cmp.Or(err, v.checkSees(path)); err != nil {
+		return m, path, err
+	}
+	m, err = v.admin.Client().Message(v.ctx, path, seq)
+	if errors.Is(err, broker.ErrUnknownMessage) && !api.IsDeadLetterPath(path) {
+		if dead, deadErr := v.admin.DeadLetter(v.ctx, path, seq); !errors.Is(deadErr, broker.ErrUnknownMessage) {
+			return dead, api.DeadLetterPath(path), deadErr
+		}
+	}
+	return m, path, err
+}
+
+func showMessage(v *visit) error {
+	m, path, err := v.requestedMessage()
+	p := messagePage{Path: path}
+	p.Seq, _ = v.number("seq")
+	section := "queues"
+	if api.IsDeadLetterPath(path) {
+		section = "deadletters"
+	}
+	title := fmt.Sprintf("Message %d of %s", p.Seq, broker.ParsePath(path).Entity)
+	if errors.Is(err, broker.ErrUnknownMessage) {
+		return v.render("message", section, title, p)
+	}
+	if err != nil {
+		return err
+	}
+	stored := m.Stored
+	p.Message, p.View, p.TraceID = &m, newBodyView(stored.Body, v.Param("view")), api.TraceID(stored)
+	for _, name := range broker.StandardNames {
+		if value := *stored.Standard(name); value != "" {
+			p.Headers = append(p.Headers, broker.Setting{Key: name, Value: value})
+		}
+	}
+	for _, name := range slices.Sorted(maps.Keys(stored.Properties)) {
+		value := stored.Properties[name]
+		if !utf8.ValidString(value) {
+			value = strconv.QuoteToASCII(value)
+		}
+		p.Own = append(p.Own, property{name, value, m.PropertyTypes[name]})
+	}
+	slices.SortStableFunc(p.Own, func(a, b property) int { return cmp.Compare(a.rank(), b.rank()) })
+	p.Group = broker.GroupOf(stored).ID
+	p.Resubmittable = stored.Dead != nil && stored.Dead.Raw == nil && stored.Dead.Reason != broker.ReasonEdited
+	p.Editable = whyNotEditable(stored) == ""
+	return v.render("message", section, title, p)
+}
+
+func downloadBody(v *visit) error {
+	m, _, err := v.requestedMessage()
+	if err != nil {
+		return err
+	}
+	v.w.Header().Set("Content-Type", "application/octet-stream")
+	v.w.Header().Set("Content-Disposition", fmt.Sprintf(`attachment; filename="message-%d.bin"`, m.SequenceNumber))
+	_, _ = v.w.Write(m.Bytes()) // the browser has gone
+	return nil
+}
+
+func deadLetterMessage(v *visit) error {
+	path := v.Param("path")
+	seq, err := v.number("seq")
+	if err = cmp.Or(err, v.admin.AuthorizeDeadLetter(v.ctx, *v.user, api.PermissionManage, path)); err != nil {
+		return err
+	}
+	_, err = v.admin.DeadLetterMessage(v.ctx, api.DeadLetterMessageRequest{
+		Path: path, SequenceNumber: seq, Reason: v.Param("reason"), Description: v.Param("description"),
+	})
+	if err != nil {
+		return err
+	}
+	return v.done(v.returnURL(), fmt.Sprintf("Message %d is in the dead-letter queue.", seq))
+}

@@ -1,0 +1,89 @@
+package console
+
+import (
+	"slices"
+
+	"parley/broker"
+)
+
+// How much the overview lists.
+const (
+	overviewQueues = 12
+	overviewAlarms = 3
+)
+
+// queueTable is the data of the shared template "queue-table".
+type queueTable struct {
+	Rows       []*queueRow
+	Sparklines map[string]sparkline
+	Pager      pager
+	Sortable   bool
+	Partial    *problem // why some queues are missing
+}
+
+func (v *visit) newQueueTable(s *snapshot, rows []*queueRow) (t queueTable, err error) {
+	t.Rows = rows
+	if s.partial != nil && v.Unscoped() { // it names queues
+		t.Partial = newProblem(s.partial)
+	}
+	t.Sparklines, err = v.sparklines(rows)
+	return t, err
+}
+
+type overview struct {
+	Queues, Troubled, Hosts int
+	Backlog, Dead           int64
+	Off                     []*queueRow
+	Charts                  []chart
+	Table                   queueTable
+}
+
+func showOverview(v *visit) error {
+	s, err := v.snapshot()
+	if err != nil {
+		return err
+	}
+	rows := v.visibleQueues(s)
+	slices.SortStableFunc(rows, byTrouble)
+	o := overview{Queues: len(rows), Hosts: len(v.visibleHosts(s))}
+	scope := []string{}
+	for _, q := range rows {
+		o.Backlog, o.Dead, scope = o.Backlog+q.Backlog, o.Dead+q.Dead, append(scope, q.Name)
+		if q.severity > healthy {
+			o.Troubled++
+		}
+		if q.severity == off && len(o.Off) < overviewAlarms {
+			o.Off = append(o.Off, q)
+		}
+	}
+	if v.Unscoped() {
+		scope = nil
+	}
+	if o.Charts, err = v.charts(scope); err != nil {
+		return err
+	}
+	if o.Table, err = v.newQueueTable(s, rows[:min(len(rows), overviewQueues)]); err != nil {
+		return err
+	}
+	return v.render("overview", "overview", "Overview", o)
+}
+
+func showQueues(v *visit) error {
+	order, ok := queueOrders[v.Param("sort")]
+	if !ok {
+		return broker.ErrInvalid.With("sort must be name, backlog, oldest or dead, or absent to sort by trouble")
+	}
+	s, err := v.snapshot()
+	if err != nil {
+		return err
+	}
+	rows := slices.DeleteFunc(v.visibleQueues(s), func(q *queueRow) bool { return !v.matchesSearch(q.Name) })
+	slices.SortStableFunc(rows, order)
+	rows, pager := paginate(v, rows)
+	table, err := v.newQueueTable(s, rows)
+	if err != nil {
+		return err
+	}
+	table.Pager, table.Sortable = pager, true
+	return v.render("queues", "queues", "Queues", table)
+}

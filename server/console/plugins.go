@@ -1,0 +1,137 @@
+package console
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	"parley/api"
+	"parley/broker"
+)
+
+// rolloutWait is how long a promotion or rollback waits for the hosts before the page shows how far they are.
+const rolloutWait = 5 * time.Second
+
+type pluginRow struct {
+	api.Plugin
+	Queues            []string
+	Running           string // the deployed version, or else the one that the hosts run
+	Committed, Failed int64  // since the hosts started
+	Rejected          bool   // by some host
+}
+
+// OnTrial returns the digest of the canary or shadow, or "".
+func (p pluginRow) OnTrial() string {
+	if p.Trial == nil || p.Trial.Status == api.TrialAborted {
+		return ""
+	}
+	return p.Trial.SHA256
+}
+
+// visiblePlugins returns the plugins whose queues are all in the user's scope.
+func (v *visit) visiblePlugins() ([]pluginRow, error) {
+	s, err := v.snapshot()
+	if err != nil {
+		return nil, err
+	}
+	plugins, err := v.admin.Plugins(v.ctx)
+	if err != nil {
+		return nil, err
+	}
+	rows, byName := make([]pluginRow, len(plugins)), map[string]*pluginRow{}
+	for i, p := range plugins {
+		rows[i] = pluginRow{Plugin: p, Running: p.SHA256, Rejected: slices.ContainsFunc(p.Hosts, func(h api.HostVersion) bool { return h.Refused != "" })}
+		if p.SHA256 == "" && len(p.Hosts) > 0 {
+			rows[i].Running = p.Hosts[0].SHA256
+		}
+		byName[p.Plugin] = &rows[i]
+	}
+	for _, h := range s.hosts {
+		for i := range h.Monitors {
+			m := &h.Monitors[i]
+			if row := byName[m.Plugin]; row != nil {
+				row.Committed, row.Failed = row.Committed+m.Committed, row.Failed+m.RolledBack+m.DeadLettered
+				if !slices.Contains(row.Queues, m.Name) {
+					row.Queues = append(row.Queues, m.Name)
+				}
+			}
+		}
+	}
+	return slices.DeleteFunc(rows, func(p pluginRow) bool {
+		return !v.Unscoped() && (len(p.Queues) == 0 || slices.ContainsFunc(p.Queues, func(q string) bool { return !v.Sees(q) }))
+	}), nil
+}
+
+type pluginsPage struct {
+	Plugins []pluginRow
+	Pager   pager
+}
+
+func showPlugins(v *visit) error {
+	rows, err := v.visiblePlugins()
+	if err != nil {
+		return err
+	}
+	var p pluginsPage
+	p.Plugins, p.Pager = paginate(v, rows)
+	return v.render("plugins", "plugins", "Plugins", p)
+}
+
+type pluginPage struct {
+	pluginRow
+	History []api.PluginVersion
+}
+
+func showPlugin(v *visit) error {
+	rows, err := v.visiblePlugins()
+	if err != nil {
+		return err
+	}
+	name := v.Param("name")
+	i := slices.IndexFunc(rows, func(p pluginRow) bool { return p.Plugin.Plugin == name })
+	if i < 0 {
+		return broker.ErrUnknownEntity.With("no host serves a plugin %q, and none was deployed", name)
+	}
+	p := pluginPage{pluginRow: rows[i]}
+	if p.Versions > 0 {
+		if p.History, err = v.admin.PluginVersions(v.ctx, name); err != nil {
+			return err
+		}
+	}
+	return v.render("plugin", "plugins", name, p)
+}
+
+// seenState is the deployment that the form's page showed. Sending it along makes a repeated click fail instead of acting again.
+func (v *visit) seenState() *api.PluginState {
+	return &api.PluginState{SHA256: v.Param("stable"), Trial: v.Param("trial")}
+}
+
+func promotePlugin(v *visit) error {
+	if err := v.checkManages(""); err != nil {
+		return err
+	}
+	return v.finishRollout(v.admin.PromotePlugin(v.ctx, api.PromoteRequest{Plugin: v.Param("name"), Seen: v.seenState(), Wait: rolloutWait}, nil))
+}
+
+func rollBackPlugin(v *visit) error {
+	if err := v.checkManages(""); err != nil {
+		return err
+	}
+	req := api.RollbackRequest{Plugin: v.Param("name"), To: v.Param("to"), Seen: v.seenState(), Wait: rolloutWait}
+	return v.finishRollout(v.admin.RollBackPlugin(v.ctx, req, nil))
+}
+
+func (v *visit) finishRollout(result api.Rollout, err error) error {
+	if err != nil {
+		return err
+	}
+	d := result.Deployed
+	text := fmt.Sprintf("Version %s is the stable version.", broker.ShortDigest(d.SHA256))
+	if d.Status == api.RolloutTrialEnded {
+		text = fmt.Sprintf("The trial has ended. Version %s handles all work.", broker.ShortDigest(d.SHA256))
+	}
+	if result.Incomplete != "" {
+		text += " Not every host has switched: see the list of hosts below."
+	}
+	return v.done(v.url("plugin", "name", d.Plugin), text)
+}

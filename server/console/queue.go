@@ -1,0 +1,216 @@
+package console
+
+import (
+	"errors"
+	"fmt"
+	"net/http"
+	"slices"
+	"strings"
+
+	"parley/api"
+	"parley/broker"
+)
+
+// maxPeeked bounds how many messages one page reads to find those in a state, or those that match a condition.
+const maxPeeked = 2000
+
+type queuePage struct {
+	*queueRow
+	Tab      string
+	Topic    string // of a subscription
+	Recovery *recovery
+	Charts   []chart
+	States   []stateTab
+	Messages []messageRow
+	Next     int64 // where the next page starts; 0 after the last
+	Settings []broker.Setting
+	Problem  *problem // with the condition or the sent message
+}
+
+type stateTab struct {
+	State string
+	Count int64
+}
+
+// messageRow is a message in a list. It does not keep the body.
+type messageRow struct {
+	Seq                       int64
+	ID, Type, Status, Preview string
+	LastError                 string
+	Deliveries                int
+	Enqueued, Due             api.Time
+}
+
+// recovery is what the page of a queue that is OFF offers.
+type recovery struct {
+	*broker.Disabled
+	Message *api.Message // nil once it has been removed
+}
+
+func showQueue(v *visit) error { return v.renderQueue(v.Param("tab"), nil) }
+
+func (v *visit) renderQueue(tab string, sendErr error) error {
+	name := broker.ParsePath(v.Param("name")).Entity
+	if err := v.checkSees(name); err != nil {
+		return err
+	}
+	q, err := v.admin.Queue(v.ctx, name)
+	if err != nil {
+		return err
+	}
+	if q.Info.Topic != nil && tab != "send" {
+		return v.redirect(v.url("topic", "name", name))
+	}
+	s, err := v.snapshot()
+	if err != nil {
+		return err
+	}
+	p := queuePage{queueRow: newQueueRow(&q, s.monitors[name], nil), Tab: tab}
+	if listed := s.byName[name]; listed != nil {
+		p.Inflow = listed.Inflow
+		p.severity, p.Label, p.Detail = p.diagnose()
+	}
+	p.Topic, _, _ = broker.SplitSubscription(name)
+	switch tab {
+	case "":
+		err = v.fillMessages(&p)
+	case "settings":
+		p.Settings = slices.DeleteFunc(q.Info.Words(), func(s broker.Setting) bool { return s.Value == "" })
+	case "send":
+		err = v.checkSends(name)
+	default:
+		err = broker.ErrInvalid.With("tab must be send or settings, or absent for the messages")
+	}
+	if err != nil {
+		return err
+	}
+	if sendErr != nil {
+		p.Problem = newProblem(sendErr)
+	}
+	status := http.StatusOK
+	if p.Problem != nil {
+		status = p.Problem.Status
+	}
+	return v.renderStatus(status, "queue", "queues", name, p)
+}
+
+func (v *visit) fillMessages(p *queuePage) (err error) {
+	if p.Recovery, err = v.recovery(p.Queue); err != nil {
+		return err
+	}
+	if p.Charts, err = v.charts([]string{p.Name}); err != nil {
+		return err
+	}
+	n := p.Counts
+	p.States = []stateTab{
+		{"", p.Backlog + n.Scheduled + n.Deferred}, {"ready", n.Ready}, {"locked", n.Locked}, {"retrying", n.Retrying}, {"scheduled", n.Scheduled}, {"deferred", n.Deferred},
+	}
+	state := slices.IndexFunc(p.States, func(t stateTab) bool { return t.State == v.Param("state") })
+	if state < 0 {
+		return broker.ErrInvalid.With("state must be ready, locked, retrying, scheduled or deferred")
+	}
+	matcher, err := api.Condition{Where: strings.TrimSpace(v.Param("where"))}.Compile()
+	if err != nil {
+		p.Problem = newProblem(err)
+		return nil
+	}
+	if p.States[state].Count == 0 {
+		return nil
+	}
+	return v.peekMessages(p, p.States[state], matcher)
+}
+
+// peekMessages fills one page. It locks nothing and counts no delivery.
+func (v *visit) peekMessages(p *queuePage, tab stateTab, matcher *api.Matcher) error {
+	from, err := v.number("from")
+	if err != nil {
+		return err
+	}
+	peeked, inState := 0, int64(0)
+	_, err = v.admin.Client().PeekEach(v.ctx, api.PeekRequest{Path: p.Name, From: from, Max: maxPeeked + 1}, func(m api.Message) bool {
+		if peeked++; len(p.Messages) == pageSize || peeked > maxPeeked {
+			p.Next = m.SequenceNumber
+			return false
+		}
+		if tab.State != "" && m.Status != tab.State {
+			return true
+		}
+		if matcher.Match(m.Stored) {
+			p.Messages = append(p.Messages, messageRow{
+				Seq: m.SequenceNumber, ID: m.MessageID, Type: m.MessageType, Status: m.Status, Preview: preview(m.Bytes()),
+				LastError: truncate(m.LastError, 300), Deliveries: m.DeliveryCount, Enqueued: m.EnqueuedTime, Due: m.ScheduledTime,
+			})
+		}
+		inState++
+		return tab.State == "" || inState < tab.Count
+	})
+	return err
+}
+
+// recovery returns nil unless a poison message has turned q OFF.
+func (v *visit) recovery(q *api.Queue) (*recovery, error) {
+	if q.Info.Status != broker.QueueOff {
+		return nil, nil
+	}
+	r := &recovery{Disabled: q.Info.Disabled}
+	if r.Disabled == nil {
+		r.Disabled = &broker.Disabled{}
+	}
+	seq := r.SequenceNumber
+	m, err := v.admin.Client().Message(v.ctx, q.Name, seq)
+	if errors.Is(err, broker.ErrUnknownMessage) {
+		return r, nil
+	}
+	r.Message = &m
+	return r, err
+}
+
+func setQueueStatus(v *visit) error {
+	name, status := v.Param("name"), broker.QueueStatus(v.Param("status"))
+	if err := v.checkManages(name); err != nil {
+		return err
+	}
+	if _, err := v.admin.SetQueueStatus(v.ctx, name, status); err != nil {
+		return err
+	}
+	if status == broker.QueueActive {
+		return v.done(v.queueURL(name), name+" is ON.")
+	}
+	return v.done(v.queueURL(name), fmt.Sprintf("%s is now %s.", name, strings.ReplaceAll(string(status), "_", " ")))
+}
+
+func sendMessage(v *visit) error {
+	name := v.Param("name")
+	if err := v.checkSends(name); err != nil {
+		return err
+	}
+	m, err := v.outgoing()
+	if err != nil {
+		return v.renderQueue("send", err)
+	}
+	receipt, err := v.admin.Client().Send(v.ctx, name, m)
+	if err != nil {
+		return v.renderQueue("send", err)
+	}
+	text := fmt.Sprintf("Sent message %d with the id %s.", receipt.SequenceNumber, receipt.MessageID)
+	if receipt.Duplicate {
+		text = fmt.Sprintf("%s has already had a message with the id %s, and dropped this one.", name, receipt.MessageID)
+	}
+	return v.done(v.url("queue", "name", name, "tab", "send"), text)
+}
+
+// outgoing reads a message from the send form or the rule tester.
+func (v *visit) outgoing() (api.Outgoing, error) {
+	m := api.Outgoing{MessageID: v.Param("id"), SessionID: v.Param("session"), Type: v.Param("type"), Body: []byte(unixLines(v.Param("body")))}
+	m.ContentType, m.Subject, m.CorrelationID = v.Param("content_type"), v.Param("subject"), v.Param("correlation_id")
+	if delay := strings.TrimSpace(v.Param("delay")); delay != "" {
+		var err error
+		if m.Delay, err = api.ParseDuration(delay); err != nil {
+			return m, broker.ErrInvalid.With("the delay %v", err)
+		}
+	}
+	return m, parseProperties(&m, v.Param("properties"))
+}
+
+// unixLines undoes the CRLF line endings that browsers give the content of a textarea.
+func unixLines(text string) string { return strings.ReplaceAll(text, "\r\n", "\n") }

@@ -1,0 +1,153 @@
+package console
+
+import (
+	"bytes"
+	"crypto/sha256"
+	"embed"
+	"encoding/hex"
+	"errors"
+	"fmt"
+	"html/template"
+	"io/fs"
+	"net/http"
+	"net/url"
+	"path"
+	"strings"
+	"sync"
+
+	"parley/broker"
+)
+
+//go:embed static templates
+var files embed.FS
+
+// assetVersion changes with the static files, so that browsers can cache them for good.
+var assetVersion = sync.OnceValue(func() string {
+	sum := sha256.New()
+	names, _ := fs.Glob(files, "static/*") // the pattern is valid
+	for _, name := range names {
+		content, _ := files.ReadFile(name)
+		sum.Write(content)
+	}
+	return hex.EncodeToString(sum.Sum(nil)[:6])
+})
+
+var assetTypes = map[string]string{".css": "text/css; charset=utf-8", ".js": "text/javascript; charset=utf-8", ".svg": "image/svg+xml"}
+
+func serveAsset(w http.ResponseWriter, r *http.Request) {
+	name := r.PathValue("file")
+	content, err := files.ReadFile("static/" + name)
+	if err != nil {
+		http.NotFound(w, r)
+		return
+	}
+	if r.URL.Query().Get("v") == assetVersion() { // during a rolling upgrade, a page may come from another build
+		w.Header().Set("Cache-Control", "max-age=31536000, immutable")
+	}
+	w.Header().Set("Content-Type", assetTypes[path.Ext(name)])
+	_, _ = w.Write(content)
+}
+
+// parsePages combines each page with the layout and the shared fragments.
+func (h *Handler) parsePages() map[string]*template.Template {
+	shared := template.Must(template.New("").Funcs(h.templateFuncs()).ParseFS(files, "templates/shared/*.html"))
+	pages := map[string]*template.Template{}
+	names, _ := fs.Glob(files, "templates/*.html") // the pattern is valid
+	for _, name := range names {
+		pages[strings.TrimSuffix(path.Base(name), ".html")] = template.Must(template.Must(shared.Clone()).ParseFS(files, name))
+	}
+	return pages
+}
+
+// page is what a template receives.
+type page struct {
+	*visit
+	Title   string
+	Section string // the item of the navigation that is current
+	Flash   string
+	Data    any
+}
+
+// render writes the template name with the status 200.
+func (v *visit) render(name, section, title string, data any) error {
+	return v.renderStatus(http.StatusOK, name, section, title, data)
+}
+
+func (v *visit) renderStatus(status int, name, section, title string, data any) error {
+	var out bytes.Buffer
+	if err := v.pages[name].ExecuteTemplate(&out, "layout", page{v, title, section, v.takeFlash(), data}); err != nil {
+		return fmt.Errorf("render the page %s: %w", name, err)
+	}
+	v.w.Header().Set("Content-Type", "text/html; charset=utf-8")
+	v.w.WriteHeader(status)
+	_, _ = v.w.Write(out.Bytes()) // the browser has gone
+	return nil
+}
+
+// problem is an error as a page shows it.
+type problem struct {
+	Status  int
+	Heading string
+	Detail  string
+	Hint    string // for the command line
+	Outage  bool
+}
+
+func newProblem(err error) *problem {
+	p := &problem{Status: http.StatusInternalServerError, Heading: "Something went wrong"}
+	p.Detail, p.Hint = broker.Explain(err)
+	switch broker.KindOf(err) {
+	case broker.ErrorInvalid:
+		p.Status, p.Heading = http.StatusBadRequest, "That is not valid"
+	case broker.ErrorUnauthenticated:
+		p.Status, p.Heading = http.StatusUnauthorized, "Not logged in"
+	case broker.ErrorForbidden:
+		p.Status, p.Heading = http.StatusForbidden, "Not allowed"
+	case broker.ErrorNotFound:
+		p.Status, p.Heading = http.StatusNotFound, "Not found"
+	case broker.ErrorConflict, broker.ErrorQuota:
+		p.Status, p.Heading = http.StatusConflict, "Not possible right now"
+	case broker.ErrorTooLarge:
+		p.Status, p.Heading = http.StatusRequestEntityTooLarge, "Too large"
+	case broker.ErrorOutcomeUnknown:
+		p.Status, p.Heading = http.StatusServiceUnavailable, "The outcome is unknown"
+	case broker.ErrorCanceled:
+		p.Status, p.Heading, p.Detail, p.Outage = http.StatusServiceUnavailable, "Redis is unreachable", "it did not answer in time", true
+	case broker.ErrorUnavailable:
+		p.Status, p.Heading, p.Outage = http.StatusServiceUnavailable, "Redis is unreachable", true
+	}
+	return p
+}
+
+// fail shows an error as a page of its own.
+func (v *visit) fail(err error) {
+	if errors.Is(err, errNoSession) && !v.isRefresh() && !v.Posted() {
+		_ = v.redirect(v.url("login", "back", v.Here()))
+		return
+	}
+	p := newProblem(err)
+	if v.user != nil && !v.Unscoped() { // errors may suggest similar names, which may be out of scope
+		if p.Hint = ""; errors.Is(err, broker.ErrUnknownEntity) {
+			p.Detail = "it does not exist, or is outside the scope of your token"
+		}
+	}
+	if p.Status == http.StatusInternalServerError {
+		v.opt.Logger.Error("a console request failed", "path", v.r.URL.Path, "error", err)
+	}
+	if err := v.renderStatus(p.Status, "problem", "", p.Heading, p); err != nil {
+		http.Error(v.w, p.Detail, p.Status)
+	}
+}
+
+// url returns the address of a page, with pairs of parameter names and values.
+func (h *Handler) url(page string, pairs ...any) string { return h.link(page, url.Values{}, pairs) }
+
+func (h *Handler) link(page string, query url.Values, pairs []any) string {
+	for i := 0; i+1 < len(pairs); i += 2 {
+		name, value := fmt.Sprint(pairs[i]), fmt.Sprint(pairs[i+1])
+		if query.Del(name); value != "" {
+			query.Set(name, value)
+		}
+	}
+	return (&url.URL{Path: h.opt.Prefix + "/" + page, RawQuery: query.Encode()}).String()
+}

@@ -1,0 +1,242 @@
+package console
+
+import (
+	"encoding/json"
+	"fmt"
+	"html"
+	"net/http"
+	"net/url"
+	"regexp"
+	"strings"
+	"sync"
+	"testing"
+
+	"github.com/google/go-cmp/cmp"
+
+	"parley/api"
+	"parley/broker"
+	"parley/internal/redistest"
+)
+
+// withFailures has 12 timeouts on orders, 8 on refunds, and 5 other dead letters on orders.
+func withFailures(t *testing.T) *site {
+	s := withQueues(t, "orders", "refunds")
+	for i := range 25 {
+		queue, reason, description := "orders", "Timeout", fmt.Sprintf("no answer after %d ms", i)
+		if i >= 20 {
+			reason, description = "Declined", "card declined"
+		} else if i >= 12 {
+			queue = "refunds"
+		}
+		s.deadLetter(queue, api.Outgoing{Type: "Payment", Body: fmt.Appendf(nil, `{"customer":"c-%d"}`, i)}, reason, description)
+	}
+	return s
+}
+
+func TestDeadLettersAreGroupedAcrossQueues(t *testing.T) {
+	b := withFailures(t).login(api.RoleRead)
+	for page, texts := range map[string][]string{
+		"":                       {"25 in 2 queues", "no answer after # ms Timeout Payment 20 2 queues", "card declined Declined Payment 5 orders"},
+		"by=queue":               {"orders 17", "refunds 8"},
+		"by=type":                {"Payment 25"},
+		"by=version":             {"(none) 25"},
+		"by=none&reason=Timeout": {"20 of 25", "refunds #8"},
+		"q=DECLINED":             {"5 of 25"},
+		"q=c-13":                 {"No dead letter matches"},
+		"q=c-13&bodies=1":        {"1 of 25"},
+		"until=1h":               {"No dead letter matches"},
+	} {
+		b.get("deadletters?"+page).want(http.StatusOK, texts...)
+	}
+	lines := strings.Split(strings.TrimSpace(b.get("deadletters/export?reason=Declined").body), "\n")
+	var first api.MessageInput
+	if m, err := first.Parse([]byte(lines[0])); err != nil || len(lines) != 5 || string(m.Body) != `{"customer":"c-20"}` {
+		t.Errorf("the export has %d lines, the first with %q, %v", len(lines), m.Body, err)
+	}
+}
+
+func TestAResubmitHappensOnce(t *testing.T) {
+	s := withFailures(t)
+	one, other := s.login(api.RoleManage), s.login(api.RoleManage)
+	const page, action = "deadletters/resubmit?reason=Timeout", "deadletters/resubmit"
+	form, otherForm, lateForm := one.get(page).form(action), other.get(page).form(action), other.get(page).form(action)
+	var clicks sync.WaitGroup
+	clicks.Go(func() { one.finish(action, form) })
+	clicks.Go(func() { one.finish(action, form) })
+	clicks.Go(func() { other.finish(action, otherForm) })
+	clicks.Wait()
+	s.wantCounts("orders", 12, 5)
+	s.wantCounts("refunds", 8, 0)
+	jobs := s.handler.jobs.all()
+	if len(jobs) != 2 || jobs[0].view().Done+jobs[1].view().Done != 20 {
+		t.Errorf("%d jobs, want two that resubmitted 20 together", len(jobs))
+	}
+
+	// One fails again before a third operator confirms what they saw earlier.
+	_, err := s.admin.DeadLetterMessage(s.ctx, api.DeadLetterMessageRequest{Path: "refunds", SequenceNumber: 9, Reason: "Timeout"})
+	s.ok(err)
+	s.handler.invalidate()
+	other.finish(action, lateForm).want(http.StatusOK, "Resubmitted 0 of 20", "already been resubmitted")
+	s.wantCounts("refunds", 7, 1)
+}
+
+func TestAJobSaysResubmittedUntilTheOutcomeIsKnown(t *testing.T) {
+	s := withQueues(t, "orders")
+	s.deadLetter("orders", api.Outgoing{}, "Timeout", "")
+	s.deadLetter("orders", api.Outgoing{}, "Timeout", "")
+	b, c := s.login(api.RoleManage), s.admin.Client()
+	dead := url.QueryEscape(api.DeadLetterPath("orders"))
+	job := b.finish("deadletters/resubmit", b.get("deadletters/resubmit?item=1:"+dead+"&item=2:"+dead).form("deadletters/resubmit"))
+	job.want(http.StatusOK, "was #1 resubmitted", "was #2 resubmitted")
+	got, err := c.Receive(s.ctx, api.ReceiveRequest{Path: "orders", Max: 2})
+	s.ok(err)
+	s.ok(c.Complete(s.ctx, got[0]))
+	s.ok(c.DeadLetter(s.ctx, got[1], "Timeout", "still down"))
+	b.get(job.Request.URL.RequestURI()).want(http.StatusOK, "was #1 left the queue", "was #2 dead-lettered again still down")
+}
+
+func TestACancelledResubmitResumesWithItsFilter(t *testing.T) {
+	s := withFailures(t)
+	b := s.login(api.RoleManage)
+	form := b.get("deadletters/resubmit?queue=orders&reason=Timeout").form("deadletters/resubmit")
+	form.Set("rate", "0.1")
+	b.post("deadletters/resubmit", form)
+	redistest.Eventually(t, "the first message", func() bool { return s.handler.jobs.all()[0].view().Done == 1 })
+	b.finish("job/cancel", url.Values{"id": form["id"]}).want(http.StatusOK, "cancelled", "Resubmitted 1 of 12")
+	s.wantCounts("orders", 1, 16)
+	b.finish("job/resume", b.get("jobs").want(http.StatusOK, "1 of 12").form("job/resume")).want(http.StatusOK, "Resubmitted 11 of 11")
+	s.wantCounts("orders", 12, 5)
+}
+
+func TestAPurgeNeedsItsPhraseAndSparesLaterFailures(t *testing.T) {
+	s := withFailures(t)
+	b := s.login(api.RoleManage)
+	form := b.get("deadletters/purge?reason=Declined").want(http.StatusOK, "Type purge 5").form("deadletters/purge")
+	form.Set("confirm", "yes")
+	b.post("deadletters/purge", form).want(http.StatusBadRequest, "Nothing was deleted")
+	s.wantCounts("orders", 0, 17)
+	s.deadLetter("orders", api.Outgoing{}, "Declined", "")
+	form.Set("confirm", "purge 5")
+	b.finish("deadletters/purge", form).want(http.StatusOK, "Deleted 5 of 5")
+	s.wantCounts("orders", 0, 13)
+}
+
+var textareaPattern = regexp.MustCompile(`(?s)<textarea name="(\w+)"[^>]*>\n(.*?)</textarea>`)
+
+// editor returns the edit form as a browser would post it.
+func (r response) editor() url.Values {
+	form := r.form("message/edit")
+	for _, area := range textareaPattern.FindAllStringSubmatch(r.body, -1) {
+		form.Set(area[1], strings.ReplaceAll(html.UnescapeString(area[2]), "\n", "\r\n"))
+	}
+	return form
+}
+
+func TestAnEditChangesOnlyWhatWasEdited(t *testing.T) {
+	s := withQueues(t, "orders")
+	b := s.login(api.RoleManage)
+	for _, body := range []string{`{"id":9007199254740993,"ratio":1.10}`, "\nunix\nlines\n", "dos\r\nlines\r\n", "mixed\r\nlines\n", "\x00\xff"} {
+		m := api.Outgoing{Body: []byte(body)}
+		for name, value := range map[string]any{"big": int64(1<<53 + 1), "whole": 2.0, "ok": true, "two lines": "a\nb", "a=b": "c", "raw": []byte{0xff}, "gone": "x"} {
+			s.ok(m.SetProperty(name, value))
+		}
+		seq := s.deadLetter("orders", m, "Bad", "")
+		form := b.get(fmt.Sprint("message/edit?path=orders&seq=", seq)).editor()
+		b.post("message/edit", form).want(http.StatusBadRequest, "Nothing has changed")
+
+		form.Set("properties", strings.Replace(form.Get("properties"), "gone=x", "region=eu", 1))
+		form.Set("action", "apply") // without a review it only shows the diff
+		form = b.post("message/edit", form).want(http.StatusOK, "Changes to the properties").editor()
+		form.Set("action", "apply")
+		b.post("message/edit", form).want(http.StatusOK, "Resubmitted as message")
+		b.post("message/edit", form).want(http.StatusConflict, "already been edited")
+
+		edited, err := s.admin.Client().Message(s.ctx, "orders", seq+1)
+		s.ok(err)
+		delete(m.Properties, "gone")
+		m.Properties["region"] = "eu"
+		for name := range edited.Stored.Properties {
+			if broker.SystemProperty(name) {
+				delete(edited.Stored.Properties, name)
+				delete(edited.Stored.PropertyTypes, name)
+			}
+		}
+		if d := cmp.Diff(body, string(edited.Bytes())) + cmp.Diff(m.Properties, edited.Stored.Properties) + cmp.Diff(m.PropertyTypes, edited.Stored.PropertyTypes); d != "" {
+			t.Errorf("the edited copy differs (-want +got):\n%s", d)
+		}
+	}
+}
+
+func TestPoisonRecovery(t *testing.T) {
+	for _, remedy := range []string{"conversation/end", "message/deadletter"} {
+		s := withQueues(t)
+		shop := s.addShop("shop-")
+		b := s.login(api.RoleManage)
+		form := b.get("queue?name=shop-stock").want(http.StatusOK, "failed 5 times in a row", "shop-error").form(remedy)
+		form.Set("code", "127")
+		form.Set("description", "cannot be done")
+		form = b.post(remedy, form).want(http.StatusOK, "The message is out of the way").form("queue/status")
+		form.Set("status", "active")
+		b.post("queue/status", form).want(http.StatusOK, "shop-stock is ON", "The queue is empty")
+		b.get("events?queue="+shop.stock).want(http.StatusOK, "active again by token:user1")
+	}
+}
+
+func TestARepeatedRollbackDoesNotGoFurtherBack(t *testing.T) {
+	s := withQueues(t)
+	shop := s.addShop("shop-")
+	b := s.login(api.RoleManage)
+	form := b.get("plugin?name="+shop.plugin).want(http.StatusOK, "Canary on 10 %").form("plugin/rollback")
+	b.post("plugin/rollback", form).want(http.StatusOK, "The trial has ended")
+	b.post("plugin/rollback", form).want(http.StatusConflict, "have changed since you looked")
+	if d, err := s.broker.Deployment(s.ctx, shop.plugin); err != nil || d.Digest != form.Get("stable") || d.OnTrial() != "" {
+		t.Errorf("the deployment is %+v, %v", d, err)
+	}
+}
+
+func TestTheRuleTesterSendsNothing(t *testing.T) {
+	s := withQueues(t)
+	s.addShop("shop-")
+	b := s.login(api.RoleRead)
+	b.get("topic?name=shop-topic&test=1&properties=note%3Dshop-").want(http.StatusOK, "gets the message")
+	b.get("topic?name=shop-topic&test=1&properties=note%3Dother").want(http.StatusOK, "no match")
+	s.wantCounts("shop-topic/Subscriptions/shop-sub", 0, 0)
+}
+
+func TestBodyViews(t *testing.T) {
+	deep := strings.Repeat("[", 5000) + strings.Repeat("]", 5000)
+	for _, c := range []struct{ body, format, want string }{
+		{`{"b":12345678901234567890.10,"a":["\"x\":"]}`, "json", "{\n  \"b\": 12345678901234567890.10,\n  \"a\": [\n    \"\\\"x\\\":\"\n  ]\n}"},
+		{`<a x='1'><b>1 &amp; 2</b><c/></a>`, "xml", "<a x='1'>\n  <b>1 &amp; 2</b>\n  <c/>\n</a>"},
+		{"\xff\xfe<\x00a\x00/\x00>\x00", "xml", "<a/>"},
+		{`<a><b></a>`, "text", `<a><b></a>`},
+		{`{"cut":`, "text", `{"cut":`},
+		{deep, "text", deep},
+		{"\x00\xff", "hex", "00000000  00 ff                                             |..|\n"},
+	} {
+		view, got := newBodyView([]byte(c.body), ""), ""
+		for _, token := range view.Tokens {
+			got += token.Text
+		}
+		if view.Format != c.format || got != c.want {
+			t.Errorf("%.40q is shown as %s:\n%.200s", c.body, view.Format, got)
+		}
+	}
+}
+
+func FuzzBodyView(f *testing.F) {
+	for _, seed := range []string{`{"a":[1,"b"]}`, `<?xml version="1.0"?><a><b c="d">e</b></a>`, "\xfe\xff\x00a"} {
+		f.Add([]byte(seed))
+	}
+	f.Fuzz(func(t *testing.T, body []byte) {
+		view, shown := newBodyView(body, ""), ""
+		for _, token := range view.Tokens {
+			shown += token.Text
+		}
+		text, _ := asText(body)
+		bare := func(s string) string { return strings.Join(strings.Fields(strings.ReplaceAll(s, "\ufeff", "")), "") }
+		if view.Format != "hex" && !view.Truncated && bare(shown) != bare(text) || view.Format == "json" && !view.Truncated && !json.Valid([]byte(shown)) {
+			t.Errorf("%q is shown as %q", body, shown)
+		}
+	})
+}

@@ -1,0 +1,106 @@
+package console
+
+import (
+	"context"
+	"net/http"
+	"time"
+
+	"parley/broker"
+)
+
+// access is what a route requires of its caller.
+type access int
+
+const (
+	public access = iota
+	reader        // the role read or manage
+	writer        // the role manage; the handler checks the scope
+)
+
+type route struct {
+	pattern string
+	access  access
+	serve   func(*visit) error
+}
+
+// Entity names may contain slashes and dots, so they travel in the query, where no proxy normalizes them.
+var routes = []route{
+	{"GET /login", public, showLogin},
+	{"POST /login", public, login},
+	{"POST /logout", reader, logout},
+
+	{"GET /{$}", reader, showOverview},
+	{"GET /queues", reader, showQueues},
+	{"GET /map", reader, showMap},
+	{"GET /queue", reader, showQueue},
+	{"POST /queue/status", writer, setQueueStatus},
+	{"POST /queue/send", writer, sendMessage},
+
+	{"GET /message", reader, showMessage},
+	{"GET /message/body", reader, downloadBody},
+	{"POST /message/deadletter", writer, deadLetterMessage},
+	{"GET /message/edit", writer, showEditor},
+	{"POST /message/edit", writer, editMessage},
+
+	{"GET /deadletters", reader, showDeadLetters},
+	{"GET /deadletters/export", reader, exportDeadLetters},
+	{"POST /deadletters/scan", reader, controlScan},
+	{"GET /deadletters/resubmit", writer, confirmResubmit},
+	{"POST /deadletters/resubmit", writer, startResubmit},
+	{"GET /deadletters/purge", writer, confirmPurge},
+	{"POST /deadletters/purge", writer, startPurge},
+	{"GET /jobs", reader, showJobs},
+	{"GET /job", reader, showJob},
+	{"POST /job/cancel", writer, cancelJob},
+	{"POST /job/resume", writer, resumeJob},
+
+	{"GET /conversations", reader, showConversations},
+	{"GET /conversation", reader, showConversation},
+	{"POST /conversation/end", writer, endConversation},
+	{"GET /schedules", reader, showSchedules},
+	{"POST /schedule/pause", writer, pauseSchedule},
+	{"GET /topics", reader, showTopics},
+	{"GET /topic", reader, showTopic},
+	{"GET /plugins", reader, showPlugins},
+	{"GET /plugin", reader, showPlugin},
+	{"POST /plugin/promote", writer, promotePlugin},
+	{"POST /plugin/rollback", writer, rollBackPlugin},
+	{"GET /hosts", reader, showHosts},
+	{"GET /events", reader, showEvents},
+	{"GET /trace", reader, showTrace},
+	{"POST /trace/search", reader, controlTrace},
+
+	{"GET /", reader, func(*visit) error { return broker.ErrUnknownEntity.With("the console has no such page") }},
+}
+
+// Limits of a request.
+const (
+	readTimeout   = 5 * time.Second  // after it, a page says that Redis does not answer
+	writeTimeout  = 20 * time.Second // a change may wait for locks or hosts
+	maxLoginBytes = 4 << 10
+	maxFormBytes  = 5 << 20 // an editable body, percent-encoded
+)
+
+func (h *Handler) newMux() *http.ServeMux {
+	mux := http.NewServeMux()
+	mux.HandleFunc("GET /static/{file}", serveAsset)
+	for _, rt := range routes {
+		mux.HandleFunc(rt.pattern, func(w http.ResponseWriter, r *http.Request) {
+			timeout := readTimeout
+			if r.Method == http.MethodPost {
+				timeout = writeTimeout
+			}
+			ctx, cancel := context.WithTimeout(r.Context(), timeout)
+			defer cancel()
+			v := &visit{Handler: h, ctx: ctx, w: w, r: r}
+			err := v.admit(rt.access)
+			if err == nil {
+				err = rt.serve(v)
+			}
+			if err != nil {
+				v.fail(err)
+			}
+		})
+	}
+	return mux
+}

@@ -1,0 +1,101 @@
+package console
+
+import (
+	"net/http"
+	"slices"
+
+	"parley/api"
+	"parley/broker"
+)
+
+type topicRow struct {
+	*queueRow
+	Subscriptions int
+	Waiting, Lost int64 // in all subscriptions: their backlog and their dead letters
+}
+
+type topicsPage struct {
+	Topics []*topicRow
+	Pager  pager
+}
+
+func showTopics(v *visit) error {
+	s, err := v.snapshot()
+	if err != nil {
+		return err
+	}
+	var rows []*topicRow
+	byName := map[string]*topicRow{}
+	for _, q := range s.queues { // a topic sorts before its subscriptions
+		if !v.Sees(q.Name) {
+			continue
+		}
+		if q.IsTopic() {
+			byName[q.Name] = &topicRow{queueRow: q}
+			rows = append(rows, byName[q.Name])
+		}
+		if topic, _, ok := broker.SplitSubscription(q.Name); ok && byName[topic] != nil {
+			t := byName[topic]
+			t.Subscriptions, t.Waiting, t.Lost = t.Subscriptions+1, t.Waiting+q.Backlog, t.Lost+q.Dead
+		}
+	}
+	var p topicsPage
+	p.Topics, p.Pager = paginate(v, rows)
+	return v.render("topics", "topics", "Topics", p)
+}
+
+type topicPage struct {
+	api.Topic
+	Rows    []subscriptionRow
+	Pager   pager
+	Tested  bool
+	Problem *problem // with the test message
+}
+
+type subscriptionRow struct {
+	*queueRow
+	Short    string
+	Verdicts []api.RuleVerdict
+	Matches  bool
+}
+
+func showTopic(v *visit) error {
+	name := v.Param("name")
+	if err := v.checkSees(name); err != nil {
+		return err
+	}
+	topic, err := v.admin.Topic(v.ctx, name)
+	if err != nil {
+		return err
+	}
+	s, err := v.snapshot()
+	if err != nil {
+		return err
+	}
+	p := topicPage{Topic: topic}
+	for _, short := range topic.Subscriptions {
+		if q := s.byName[broker.FormatSubscriptionPath(topic.Topic, short)]; q != nil && v.Sees(q.Name) {
+			p.Rows = append(p.Rows, subscriptionRow{queueRow: q, Short: short})
+		}
+	}
+	p.Rows, p.Pager = paginate(v, p.Rows)
+	status := http.StatusOK
+	if v.Param("test") != "" {
+		err := v.testRules(p.Rows)
+		if p.Tested = err == nil; err != nil {
+			p.Problem = newProblem(err)
+			status = p.Problem.Status
+		}
+	}
+	return v.renderStatus(status, "topic", "topics", name, p)
+}
+
+// testRules evaluates the rules of the subscriptions against the message in the URL. Nothing is sent.
+func (v *visit) testRules(rows []subscriptionRow) error {
+	m, err := v.outgoing()
+	for i := 0; i < len(rows) && err == nil; i++ {
+		rows[i].Verdicts, err = v.admin.TestRules(v.ctx, rows[i].Name, m)
+		rows[i].Matches = slices.ContainsFunc(rows[i].Verdicts, func(r api.RuleVerdict) bool { return r.Verdict == "true" })
+	}
+	return err
+}

@@ -7,7 +7,7 @@ GOTEST   := GOGC=400 go test -vet=off -p 2 -parallel 4 -timeout 25m
 FUZZTIME ?= 30s
 
 .PHONY: help build install dist reference tools test check test-long test-slow test-libxml2 race test-servers test-sdks test-bench \
-	test-deploy test-compat lint fuzz test-install test-oci test-vendors test-jaeger random failovers chaos bench bench-guest bench-sdks
+	test-console test-deploy test-compat lint fuzz test-install test-oci test-vendors test-jaeger random failovers chaos bench bench-guest bench-sdks
 
 help: ## list the targets
 	@awk -F ':.*## ' '/^[a-z0-9-]+:.*## / {printf "%-13s %s\n", $$1, $$2}' $(MAKEFILE_LIST)
@@ -90,6 +90,11 @@ test-oci: ## oras and cosign push, pull, sign and check what parley does, and th
 
 test-vendors: ## unmodified stripe-go and go-github work inside a plugin
 	cd sdk/http/vendortest && GOOS=wasip1 GOARCH=wasm go vet ./plugin && $(GOTEST) -count=1 .
+
+test-console: tools ## the web console in headless Chromium with axe-core, and type checks and lint for its JavaScript
+	@.ci/tools chromium npm
+	GOGC=400 go build -o bin/parley-console-test ./cmd/parley
+	cd server/console/browsertest && npm ci --no-audit --no-fund --silent && npm run --silent check && PARLEY_BINARY='$(CURDIR)/bin/parley-console-test' npm test --silent
 
 test-bench: tools ## tests of the bench module
 	@.ci/tools clang wasm-ld

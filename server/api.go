@@ -54,6 +54,9 @@ func (s *Server) newAPI(ctx context.Context) error {
 		Admin: admin.New(s.client), Webhooks: webhooks, Observer: s.telemetry, Logger: s.log, IdempotencyWindow: time.Duration(stated(a.IdempotencyWindow)),
 		Limits: httpapi.Limits{MaxBody: int64(stated(a.MaxBody)), MaxRequests: stated(a.MaxRequests), MaxStreams: stated(a.MaxStreams)},
 	}
+	if err := s.mountConsole(&opt); err != nil {
+		return err
+	}
 	handler, err := httpapi.New(opt)
 	if err != nil {
 		return s.opt.Config.Refuse(err, "webhooks")

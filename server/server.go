@@ -15,6 +15,7 @@ import (
 	"parley/host"
 	"parley/host/deploy"
 	"parley/host/guest"
+	"parley/server/console"
 	"parley/server/health"
 	"parley/server/httpapi"
 	"parley/tracing"
@@ -34,6 +35,7 @@ type Server struct {
 
 	probes    *health.Server    // nil without host.http
 	api       *httpapi.Listener // nil without host.api.listen
+	console   *console.Handler  // nil without the API, or if it is turned off
 	resources *resources
 	plugins   *deploy.Manager
 	runners   []host.PluginConfig // all but the modules that plugins manages

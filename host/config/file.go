@@ -36,6 +36,7 @@ type Host struct {
 	MemoryBudget *Size    `yaml:"memory_budget"` // no limit when nil
 	Outbound     Outbound `yaml:"outbound"`
 	API          API      `yaml:"api"`
+	Console      Console  `yaml:"console"`
 
 	RequireSignature Switch   `yaml:"require_signature"` // run only modules that a trusted key has signed
 	TrustedKeys      []string `yaml:"trusted_keys"`      // files with public keys, relative to the YAML file

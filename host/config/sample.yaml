@@ -47,6 +47,10 @@ host:
     max_requests: 1024       # Concurrent requests, and as many webhook deliveries; further ones get 503. Default: 1024.
     max_streams: 10000       # Concurrent long polls, calls and event streams; further ones get 503. Default: 10000.
     idempotency_window: 24h  # How long an Idempotency-Key is remembered, 1s to 7d. Default: 24h.
+  console:
+    enabled: on        # Serve the web console at / on host.api.listen. Default: on.
+    trace_url: ""      # Link from traces to Jaeger or Tempo, such as http://localhost:16686/trace/{trace_id}. Default: none.
+    allowed_hosts: []  # Host names, besides localhost, that a listener on loopback answers to, as behind a reverse proxy. Default: none.
   telemetry:
     otlp: ""         # OTLP endpoint for spans, such as http://localhost:4318. OTEL_EXPORTER_OTLP_ENDPOINT overrides it. Default: none.
     # link: a retry starts a new trace that links to the previous attempt. child: all attempts join the sender's trace. Default: link.

@@ -37,7 +37,8 @@ func (g commands) dev() *cobra.Command {
 
 Builds the plugin in DIR (default: the current directory) and creates a queue of the same name. With -f, runs all
 plugins and definitions of a config file. Paste the printed export line into another terminal to use any parley command
-with this broker. The HTTP API listens on loopback, and the printed curl line has a token for it.
+with this broker. The HTTP API listens on loopback, and the printed curl line has a token for it. The printed link logs
+you in to the web console once.
 
 Without -f, the plugin gets what its plugin.yaml asks for. The queues and topics in its capabilities are created, each
 topic with a subscription named dev. Each secret is read from the environment variable of its name, and config values
@@ -64,6 +65,7 @@ Handlers see the same clock.`,
 				return cmdutil.Usagef("--config is for dev DIR: with -f, write config: under the plugin in %s", file)
 			}
 			f.Host.API.Listen, f.Host.API.TLSCert, f.Host.API.TLSKey = apiAddr, "", "" // the file's belong to the real host
+			f.Host.Console.Enabled = nil
 			d := &developer{Deps: cmdutil.Deps(g), file: f, clocked: clock, generous: file == "", values: values, provided: map[string]bool{}}
 			d.tell = &devPrinter{out: g.Out, w: cmd.OutOrStdout(), now: d.now}
 			d.log = slog.New(term.LogHandler(cmd.ErrOrStderr(), slog.LevelError, g.Settings.JSON()))
@@ -166,7 +168,8 @@ func (d *developer) run(ctx context.Context) error {
 	for _, p := range o.Runners {
 		_ = d.server.Host().Activate(broker.ParsePath(p.Queue).String(), false) // until it is built; the host has the queue
 	}
-	d.tell.ready(opt, d.file.Plugins, d.server.APIURL(), token.Secret)
+	login := d.server.ConsoleLoginURL(api.Principal{Name: cmdutil.CallerName(), Role: api.RoleManage})
+	d.tell.ready(opt, d.file.Plugins, d.server.APIURL(), token.Secret, login)
 	return d.runServer(ctx)
 }
 

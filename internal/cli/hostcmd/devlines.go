@@ -35,6 +35,7 @@ type DevJSON struct {
 	Logs     []string `json:"logs"`
 	API      string   `json:"api,omitempty"` // of ready: the base URL of the HTTP API
 	Token    string   `json:"token,omitempty"`
+	Console  string   `json:"console,omitempty"` // of ready: a link that logs in once
 }
 
 // devPrinter prints what happens in dev, and observes its attempts. Who holds up the terminal holds up the plugins, as with any program that prints.
@@ -60,9 +61,9 @@ func (p *devPrinter) line(j *DevJSON, text string) {
 }
 
 // ready says how another terminal gets at the broker.
-func (p *devPrinter) ready(opt cmdutil.ConnectOptions, plugins []config.Plugin, apiURL, token string) {
+func (p *devPrinter) ready(opt cmdutil.ConnectOptions, plugins []config.Plugin, apiURL, token, consoleURL string) {
 	for _, plugin := range plugins {
-		p.line(&DevJSON{Step: "ready", Time: api.Time(p.now()), Redis: opt.URL, API: apiURL, Token: token, Plugin: plugin.Name, Queue: plugin.Queue}, plugin.Name+" gets the messages of queue "+plugin.Queue)
+		p.line(&DevJSON{Step: "ready", Time: api.Time(p.now()), Redis: opt.URL, API: apiURL, Token: token, Console: consoleURL, Plugin: plugin.Name, Queue: plugin.Queue}, plugin.Name+" gets the messages of queue "+plugin.Queue)
 	}
 	if p.out.Settings.JSON() {
 		return
@@ -77,6 +78,7 @@ func (p *devPrinter) ready(opt cmdutil.ConnectOptions, plugins []config.Plugin, 
 		path = "/v1/topics/" + url.PathEscape(topic)
 	}
 	_ = term.Printf(p.w, "Or over HTTP:\n  curl -H 'Authorization: Bearer %s' -d hello %s\n\n", token, english.ShellWord(apiURL+path+"/messages"))
+	_ = term.Printf(p.w, "Web console (the link logs you in once):\n  %s\n\n", consoleURL)
 }
 
 // built tells of a source that can run.

@@ -94,8 +94,10 @@ export class Stack {
     let output = "";
     for (const stream of [child.stdout, child.stderr]) stream.on("data", (data) => (output += data));
     const match = eventually(`${command} to start`, () => {
-      if (child.exitCode !== null) throw new Error(`${command} exited: ${output}`);
+      if (!this.#children.has(child)) throw new Error(`it exited with ${child.exitCode ?? child.signalCode}`);
       return output.match(ready);
+    }).catch((cause) => {
+      throw new Error(`${command} did not start: ${output}`, { cause });
     });
     return { child, match };
   }

@@ -12,7 +12,7 @@ const BIG_NUMBER = "9007199254740993"; // 2^53 + 1, which a JavaScript number ca
 const stack = new Stack();
 let browser;
 let page;
-let errors = [];
+let errors = []; // of the browser's console and of checkPage; any fails the current test
 let conversation;
 
 async function newContext() {
@@ -58,7 +58,7 @@ before(async () => {
 afterEach(() => {
   const seen = errors;
   errors = [];
-  assert.deepEqual(seen, [], "the browser logged errors");
+  assert.equal(seen.join("\n"), "");
 });
 
 after(async () => {
@@ -110,8 +110,9 @@ async function checkPage(name) {
       violations: (await window.axe.run({ resultTypes: ["violations"] })).violations,
       overflow: document.documentElement.scrollWidth - innerWidth,
     }));
-    const serious = violations.filter((v) => v.impact === "serious" || v.impact === "critical").map((v) => `${v.id}: ${v.nodes[0].html}`);
-    assert.deepEqual({ serious, overflow }, { serious: [], overflow: 0 }, `${name}, ${width} px, ${colorScheme}: ${JSON.stringify({ serious, overflow })}`);
+    const where = `${name}, ${width} px, ${colorScheme}`;
+    for (const v of violations) if (v.impact === "serious" || v.impact === "critical") errors.push(`${where}: ${v.id}: ${v.nodes[0].html}`);
+    if (overflow > 0) errors.push(`${where}: ${overflow} px too wide`);
     if (process.env.SCREENSHOTS) await page.screenshot({ path: join(process.env.SCREENSHOTS, `${name}-${colorScheme}.png`), fullPage: true });
   }
 }

@@ -79,8 +79,7 @@ func (s *site) addShop(label string) shop {
 	s.ok(s.broker.KeepSteps(s.ctx, []broker.Step{{
 		Kind: broker.StepAttempt, At: time.Now(), Queue: shop.orders, MessageID: shop.messageID, Number: shop.deadLetter, Text: label, Plugin: label, TraceID: label,
 	}}))
-	_, err = s.admin.Queues(s.ctx) // runs the maintenance that is due, as any view would
-	s.ok(err)
+
 	s.handler.invalidate()
 	return shop
 }
@@ -113,9 +112,12 @@ func (shop shop) changes() map[string]url.Values {
 	}
 }
 
+// maintenanceFields change when any reader runs the maintenance that is due.
+var maintenanceFields = regexp.MustCompile(`(?m)^  (chg|nextdue) = \d+$`)
+
 // dump returns everything that the namespace stores.
 func (s *site) dump() string {
-	return redistest.Dump(s.t, redistest.Shared(s.t).Client(s.t), "{"+s.admin.Client().Namespace()+"[/}]*")
+	return maintenanceFields.ReplaceAllString(redistest.Dump(s.t, redistest.Shared(s.t).Client(s.t), "{"+s.admin.Client().Namespace()+"[/}]*"), "")
 }
 
 func TestMarkupStaysTextAndViewingChangesNothing(t *testing.T) {

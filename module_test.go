@@ -101,6 +101,9 @@ func TestAnotherModuleEmbedsAFullHost(t *testing.T) {
 	if strings.Count(hosts, `"host":"shop-1"`) != 2 || !strings.Contains(hosts, `"queue":"orders"`) {
 		t.Errorf("monitor --hosts:\n%s", hosts)
 	}
+	if table := sh.run(cli, "monitor", "--once", "--hosts"); !strings.Contains(table, " native ") {
+		t.Errorf("the native handler has a version:\n%s", table)
+	}
 	sh.rejects("shop-1", cli, "queue", "delete", "orders", "--yes")
 
 	sh.run(cli, "send", "orders", "--body", "first")

@@ -93,7 +93,7 @@ func (h *Host) drain(endCalls context.CancelFunc, endGuests context.CancelCauseF
 		running += int(m.count.running.Load())
 		m.drain()
 	}
-	h.cfg.Log.Info("host drains", slog.Int("running", running), slog.Duration("at_most", max(h.cfg.Drain, 0)))
+	h.cfg.Log.Info("host is draining", slog.Int("running", running), slog.Duration("at_most", max(h.cfg.Drain, 0)))
 	calls := time.AfterFunc(settleLimit, endCalls)
 	guests := time.AfterFunc(max(h.cfg.Drain, 0), func() {
 		endGuests(fmt.Errorf("host: the drain timed out after %v: %w", h.cfg.Drain, context.Canceled))

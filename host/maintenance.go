@@ -96,7 +96,7 @@ func (m *maintenance) pass(ctx context.Context, pauses *backoff) {
 		if errors.Is(err, broker.ErrUnknownEntity) {
 			m.h.restorer.request()
 		}
-		m.h.limitedLog.write(slog.LevelError, "keep", 1, "housekeeping failed", slog.Any("error", err))
+		m.h.limitedLog.write(slog.LevelError, "keep", 1, "maintenance failed", slog.Any("error", err))
 		m.schedule(time.Now().Add(pauses.pause()))
 	}
 }

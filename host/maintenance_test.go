@@ -98,7 +98,7 @@ func TestMaintenanceReportsAndBacksOff(t *testing.T) {
 		if got := b.count("keep") - before; got < 5 || got > 25 {
 			t.Errorf("failing passes in 20 s: got %d, want 5 to 25", got)
 		}
-		if got := r.log.count("housekeeping failed"); got > 21 {
+		if got := r.log.count("maintenance failed"); got > 21 {
 			t.Errorf("lines in 20 s: got %d, want at most one a second", got)
 		}
 	})

@@ -125,7 +125,7 @@ func (m *monitor) logDeadLetters(s *broker.Settlement) {
 	}
 }
 
-const singleText = "a message of a unit that committed was dead-lettered"
+const singleText = "a message was dead-lettered as part of a commit"
 
 var failureText = [...]string{
 	broker.Committed:    "attempt committed",

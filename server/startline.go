@@ -32,7 +32,7 @@ func (s *Server) logStart() {
 	}
 	attrs = append(attrs, slog.Any("queues", newNameList(s.opt.Config.QueueNames())), slog.Any("plugins", s.served()),
 		slog.String("lease", max(s.configuredLease(), broker.MinLease).String()), slog.String("drain", s.drain().String()))
-	s.log.Info("serves "+cmp.Or(s.opt.Description, "namespace "+namespace+" on "+url), attrs...)
+	s.log.Info("serving "+cmp.Or(s.opt.Description, "namespace "+namespace+" on "+url), attrs...)
 }
 
 func (s *Server) served() servedPlugins {

@@ -31,9 +31,9 @@ func (e *endpoint) advice(ctx context.Context) string {
 	case found == "" || found == said:
 		return ""
 	case found == "other":
-		return fmt.Sprintf("what listens at %s is no collector: it speaks neither HTTP nor gRPC", host)
+		return fmt.Sprintf("the server at %s is not a collector: it speaks neither HTTP nor gRPC", host)
 	}
-	return fmt.Sprintf("what listens at %s speaks %s, not %s: write %s://%s, or give the port for %s", host, protocolNames[found], protocolNames[said], found, host, protocolNames[said])
+	return fmt.Sprintf("the server at %s speaks %s, not %s: use %s://%s, or the port for %s", host, protocolNames[found], protocolNames[said], found, host, protocolNames[said])
 }
 
 // protocolNames are for people.

@@ -45,7 +45,7 @@ func (e environment) of(signal, name string) (value, from string) {
 
 // ignored says that a variable is not obeyed.
 func (e environment) ignored(name, value, wants string) {
-	e.log.Warn(name+" is ignored: it wants "+wants, slog.String("value", value))
+	e.log.Warn(name+" is ignored: expected "+wants, slog.String("value", value))
 }
 
 // fixed are the variables of what Parley does in one way only, with the values that say so.
@@ -66,7 +66,7 @@ var fixed = []struct {
 func (e environment) tellFixed() {
 	for _, f := range fixed {
 		if v := e.value(f.name); v != "" && !slices.Contains(f.values, strings.ToLower(strings.ReplaceAll(v, " ", ""))) {
-			e.ignored(f.name, v, cmp.Or(strings.Join(f.values, " or "), "to be unset"))
+			e.ignored(f.name, v, cmp.Or(strings.Join(f.values, " or "), "no value"))
 		}
 	}
 }
@@ -108,7 +108,7 @@ func (e environment) sampler(ratio float64) (share float64, follow bool) {
 	case "traceidratio":
 		return e.ratio(), follow
 	}
-	e.ignored(name, v, "always_on, always_off or traceidratio, or one of them behind parentbased_")
+	e.ignored(name, v, "always_on, always_off or traceidratio, or one of them with the prefix parentbased_")
 	return ratio, true
 }
 
@@ -121,7 +121,7 @@ func (e environment) ratio() float64 {
 	}
 	r, err := strconv.ParseFloat(v, 64)
 	if err != nil || !(r >= 0 && r <= 1) {
-		e.ignored(name, v, "a share from 0 to 1")
+		e.ignored(name, v, "a ratio from 0 to 1")
 		return 1
 	}
 	if r == 0 {
@@ -161,7 +161,7 @@ func (e environment) endpoint(signal string, otlp *endpoint) *endpoint {
 		return nil
 	}
 	if protocol == "http/json" && signal != signalTraces {
-		e.ignored(from, protocol, "grpc or http/protobuf for "+signal+", which go as http/protobuf")
+		e.ignored(from, protocol, "grpc or http/protobuf for "+signal+"; using http/protobuf")
 	}
 	return to.speaking(protocol, func() { e.ignored(from, protocol, "grpc, http/protobuf or http/json") })
 }

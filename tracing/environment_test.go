@@ -127,10 +127,10 @@ func TestTheVariablesAreObeyed(t *testing.T) {
 // TestWhatCannotBeObeyedIsOneWarning, in the log of the host, and without a header.
 func TestWhatCannotBeObeyedIsOneWarning(t *testing.T) {
 	for _, c := range [][3]string{
-		{"OTEL_EXPORTER_OTLP_HEADERS", "Authorization: Bearer s3cret", "want name=value"},
-		{"OTEL_EXPORTER_OTLP_HEADERS", "Authorization: Basic s3cret==", "want name=value"},
-		{"OTEL_EXPORTER_OTLP_LOGS_HEADERS", "key=s3cret%", "want name=value"},
-		{"OTEL_EXPORTER_OTLP_TRACES_HEADERS", "key=s3cret%", "want name=value"},
+		{"OTEL_EXPORTER_OTLP_HEADERS", "Authorization: Bearer s3cret", "must be comma-separated name=value"},
+		{"OTEL_EXPORTER_OTLP_HEADERS", "Authorization: Basic s3cret==", "must be comma-separated name=value"},
+		{"OTEL_EXPORTER_OTLP_LOGS_HEADERS", "key=s3cret%", "must be comma-separated name=value"},
+		{"OTEL_EXPORTER_OTLP_TRACES_HEADERS", "key=s3cret%", "must be comma-separated name=value"},
 		{"OTEL_EXPORTER_OTLP_TRACES_TIMEOUT", "5s", "cannot use a setting"},
 		{"OTEL_EXPORTER_OTLP_LOGS_PROTOCOL", "http/json", "is ignored"},
 		{"OTEL_PROPAGATORS", "b3", "is ignored"},

@@ -155,7 +155,7 @@ func TestATakenMetricsPortIsOneWarning(t *testing.T) {
 	}
 	defer l.Close()
 	b := setup(t, func(o *Options) { o.Prometheus = l.Addr().String() })
-	if got := b.log.count("there is no metrics page"); got != 1 {
+	if got := b.log.count("failed to serve the metrics endpoint"); got != 1 {
 		t.Errorf("warnings: got %d, want 1", got)
 	}
 	b.deliver([]broker.Message{message("m1", 0, nil)}, host.Result{}, broker.Committed)

@@ -95,10 +95,10 @@ func makeHostGauges(k *maker) hostGauges {
 		ready:      k.gauge(metricNames.QueueReady, "Messages ready at the last turn of this host"),
 		activation: k.gauge(metricNames.Activation, "1 for the state in which the queue monitor of this host is, 0 for the others"),
 		started:    k.counter(metricNames.ReadersStarted, "Readers started"),
-		limited:    k.counter(metricNames.ReadersLimited, "Starts that max_queue_readers refused"),
+		limited:    k.counter(metricNames.ReadersLimited, "Reader starts rejected by max_queue_readers"),
 		turns:      k.counter(metricNames.Turns, "Calls that settled and received"),
 		spares:     k.counter(metricNames.Spares, "Instances made ready after an attempt had cost one, and those taken"),
-		compiled:   k.seconds(metricNames.CompileDuration, "Time until there was native code of the plugin's module, by where it came from"),
+		compiled:   k.seconds(metricNames.CompileDuration, "Time to compile the plugin's module or load it from the cache"),
 	}
 }
 

@@ -14,7 +14,7 @@ import (
 var badVariable = regexp.MustCompile(`^invalid (OTEL_\w+) value `)
 
 // errHeaders stands for any error about headers: they hold credentials.
-var errHeaders = errors.New("OTEL_EXPORTER_OTLP_HEADERS, and that of one signal, want name=value, with commas between")
+var errHeaders = errors.New("OTEL_EXPORTER_OTLP_HEADERS and its per-signal variants must be comma-separated name=value pairs")
 
 // hearLibrary has what OpenTelemetry says become lines of the log. By itself it writes to standard error, in a form of its own and with the values of
 // variables. It has one listener in a process: the last one.
@@ -25,7 +25,7 @@ func (t *trouble) hearLibrary() {
 			t.setting(found[1], err)
 			return
 		}
-		t.say("telemetry trouble", err)
+		t.say("telemetry error", err)
 	}))
 }
 

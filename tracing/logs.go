@@ -90,7 +90,7 @@ func (l *logs) export(life context.Context, records []sdklog.Record) {
 	case err == nil:
 	case status.Code(err) == codes.Unimplemented || strings.Contains(err.Error(), ": 404 "):
 		l.off.Store(true)
-		l.t.opt.Log.Info("the collector takes no log records, so it gets none", slog.String("endpoint", l.to.of(signalLogs)))
+		l.t.opt.Log.Info("the collector does not accept log records; log export is off", slog.String("endpoint", l.to.of(signalLogs)))
 	default:
 		l.t.unlogged.Add(int64(len(records)))
 		l.t.trouble.export(life, "log records could not be exported and are dropped", err, l.to)

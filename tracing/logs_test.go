@@ -57,7 +57,7 @@ func TestACollectorWithoutLogsIsAskedOnce(t *testing.T) {
 	if err := b.Shutdown(t.Context()); err != nil {
 		t.Fatal(err)
 	}
-	if b.log.count("takes no log records") != 1 || b.log.count("dropped") != 0 {
+	if b.log.count("does not accept log records") != 1 || b.log.count("dropped") != 0 {
 		t.Errorf("the log says %s", b.log)
 	}
 }

@@ -22,15 +22,15 @@ func makeQueueGauges(k *maker) queueGauges {
 	return queueGauges{
 		messages:      k.gauge(metricNames.QueueMessages, "Messages by state"),
 		age:           k.seconds(metricNames.QueueAge, "Age of the oldest message that waits or is held, 0 without one"),
-		arrivals:      k.counter(metricNames.QueueArrivals, "Messages that ever came to the queue, those that came back included"),
+		arrivals:      k.counter(metricNames.QueueArrivals, "Total messages enqueued, including resubmitted ones"),
 		conversations: k.gauge(metricNames.QueueConversations, "Conversation endpoints, open and ended; open ones that only grow are never ended"),
 		off:           k.gauge(metricNames.QueueOff, "1 while the queue is off"),
 		queueReaders:  k.gauge(metricNames.QueueReaders, "Slots of the readers of all hosts"),
-		transmission:  k.gauge(metricNames.QueueTransmission, "Messages that wait for their target, by what kept the first from going"),
+		transmission:  k.gauge(metricNames.QueueTransmission, "Messages in the transmission queue, by the reason that blocks the first"),
 		blocked:       k.gauge(metricNames.QueueBlocked, "Maintenance tasks that cannot make progress; parley queue show has the reasons"),
 		timers:        k.gauge(metricNames.QueueTimers, "Timers, schedules and scheduled messages that wait for their time, and those that are late"),
 		dead:          k.gauge(metricNames.DeadLetters, "Dead letters by reason"),
-		deadAge:       k.seconds(metricNames.DeadAge, "Time since the oldest dead letter died, 0 without one"),
+		deadAge:       k.seconds(metricNames.DeadAge, "Age of the oldest dead letter, 0 without one"),
 		deadAdded:     k.counter(metricNames.DeadAdded, "Messages that ever became dead letters"),
 		deadReasons:   k.counter(metricNames.DeadReasons, "Messages that ever became dead letters, by reason"),
 	}

@@ -24,7 +24,7 @@ func (t *Telemetry) servePage(also sdkmetric.Producer) sdkmetric.Reader {
 	reader, err := otelprom.New(otelprom.WithRegisterer(registry), otelprom.WithProducer(also), otelprom.WithTranslationStrategy(otlptranslator.UnderscoreEscapingWithSuffixes),
 		otelprom.WithoutScopeInfo(), otelprom.WithResourceAsConstantLabels(attribute.NewAllowKeysFilter(attr.ServiceNamespace)))
 	if err != nil {
-		t.opt.Log.Warn("there are no metrics for Prometheus; everything else works", slog.Any("error", err))
+		t.opt.Log.Warn("failed to create the Prometheus exporter; continuing without it", slog.Any("error", err))
 		return nil
 	}
 	page := promhttp.HandlerFor(registry, promhttp.HandlerOpts{ErrorHandling: promhttp.ContinueOnError, EnableOpenMetrics: true})
@@ -35,7 +35,7 @@ func (t *Telemetry) servePage(also sdkmetric.Producer) sdkmetric.Reader {
 		return reader
 	}
 	if err := t.listen(page); err != nil {
-		t.opt.Log.Warn("there is no metrics page; everything else works", slog.String("address", t.opt.Prometheus), slog.Any("error", err))
+		t.opt.Log.Warn("failed to serve the metrics endpoint; continuing without it", slog.String("address", t.opt.Prometheus), slog.Any("error", err))
 		if t.opt.Page == nil {
 			return nil
 		}
@@ -54,7 +54,7 @@ func (t *Telemetry) listen(page http.Handler) error {
 	t.pageAddr = l.Addr().String()
 	go func() {
 		if err := t.page.Serve(l); !errors.Is(err, http.ErrServerClosed) {
-			t.trouble.say("the metrics page ended", err)
+			t.trouble.say("the metrics endpoint stopped", err)
 		}
 	}()
 	return nil

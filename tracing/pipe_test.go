@@ -146,8 +146,8 @@ func TestAWrongProtocolIsTold(t *testing.T) {
 		{"http", "https", "speaks HTTP with TLS, not HTTP: write https://"},
 		{"grpcs", "grpc", "speaks gRPC, not gRPC with TLS: write grpc://"},
 		{"grpc", "https", "speaks HTTP with TLS, not gRPC: write https://"},
-		{"http", "redis", "is no collector"},
-		{"grpc", "redis", "is no collector"},
+		{"http", "redis", "is not a collector"},
+		{"grpc", "redis", "is not a collector"},
 	} {
 		e, err := parseEndpoint(c.said + "://" + at[c.there])
 		if err != nil {
@@ -164,7 +164,7 @@ func TestTheFirstWarningHasTheAdvice(t *testing.T) {
 	t.Setenv("OTEL_EXPORTER_OTLP_TIMEOUT", "300") // how long gRPC tries
 	at := servers(t)
 	for _, c := range []struct{ said, there, want string }{
-		{"http", "grpc", "write grpc://"}, {"grpc", "http", "write http://"}, {"http", "redis", "is no collector"},
+		{"http", "grpc", "use grpc://"}, {"grpc", "http", "use http://"}, {"http", "redis", "is not a collector"},
 	} {
 		b := setup(t, func(o *Options) { o.OTLP, o.Exporter = c.said+"://"+at[c.there], nil })
 		b.deliver([]broker.Message{message("m", 0, nil)}, host.Result{}, broker.Committed)

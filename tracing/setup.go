@@ -109,7 +109,7 @@ func (t *Telemetry) resource(ctx context.Context) *resource.Resource {
 	}
 	said, err := resource.New(ctx, resource.WithFromEnv())
 	if err != nil {
-		t.opt.Log.Warn("a part of OTEL_RESOURCE_ATTRIBUTES is ignored: it wants name=value, with commas between", slog.Any("error", err))
+		t.opt.Log.Warn("part of OTEL_RESOURCE_ATTRIBUTES is ignored: expected comma-separated name=value pairs", slog.Any("error", err))
 	}
 	all, err := resource.Merge(own, said)
 	if err != nil {

@@ -35,7 +35,7 @@ func (t *Telemetry) keep(life context.Context, steps []broker.Step) {
 	ctx, cancel := context.WithTimeout(life, keepLimit)
 	defer cancel()
 	if err := t.opt.Keep(ctx, steps); err != nil {
-		t.opt.Log.Debug("what happened to messages was not kept", slog.Any("error", err))
+		t.opt.Log.Debug("failed to store message history", slog.Any("error", err))
 	}
 }
 

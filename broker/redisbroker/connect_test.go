@@ -104,19 +104,19 @@ func TestConnectSaysWhatIsWrong(t *testing.T) {
 	}{
 		{"nobody listens", "redis://127.0.0.1:1", broker.ErrUnreachable, "is Redis running there?"},
 		{"no such host", "redis://no-such-host.invalid:1", broker.ErrUnreachable, "no host of that name"},
-		{"no password", "redis://" + secret.Addr(), broker.ErrUnreachable, "wants a password"},
-		{"a wrong password", "redis://:wrong@" + secret.Addr(), broker.ErrUnreachable, "refuses the credentials"},
-		{"a replica", replica.URL(), broker.ErrUnreachable, "is a replica, which cannot be written to: connect to its master"},
+		{"no password", "redis://" + secret.Addr(), broker.ErrUnreachable, "requires a password"},
+		{"a wrong password", "redis://:wrong@" + secret.Addr(), broker.ErrUnreachable, "rejected the credentials"},
+		{"a replica", replica.URL(), broker.ErrUnreachable, "is a replica, which is read-only: connect to its master"},
 		{"a replica without its master", stale.URL(), broker.ErrUnreachable, "replica"},
 		{"no such database", plain.URL() + "/99", broker.ErrUnreachable, "has no such database"},
-		{"TLS to a plain port", "rediss://" + plain.Addr(), broker.ErrUnreachable, "speaks no TLS: use redis://"},
+		{"TLS to a plain port", "rediss://" + plain.Addr(), broker.ErrUnreachable, "does not speak TLS: use redis://"},
 		{"plain to a TLS port", "redis://" + serve(t, tlsListener(t), refuses("ERR x")), broker.ErrUnreachable, "speaks TLS: use rediss://"},
 		{"a certificate nobody trusts", "rediss://" + serve(t, tlsListener(t), refuses("ERR x")), broker.ErrUnreachable, "certificate that this machine does not trust"},
-		{"a web server", "redis://" + strings.TrimPrefix(web.URL, "http://"), broker.ErrUnreachable, "is a web server, no Redis"},
+		{"a web server", "redis://" + strings.TrimPrefix(web.URL, "http://"), broker.ErrUnreachable, "is a web server, not Redis"},
 		{"another protocol", "redis://" + stranger(t, func(string) string { return "220 mail.example ESMTP\r\n" }), broker.ErrUnreachable, "220 mail.example"},
 		{"protected mode", "redis://" + stranger(t, refuses("DENIED Redis is running in protected mode because protected mode is enabled")), broker.ErrUnreachable, "is in protected mode"},
 		{"a server that goes on loading", "redis://" + loading, broker.ErrUnreachable, "still loading its data after 200ms"},
-		{"no Cluster", "redis-cluster://" + plain.Addr(), broker.ErrInvalid, "is no Cluster: use redis://"},
+		{"no Cluster", "redis-cluster://" + plain.Addr(), broker.ErrInvalid, "is not a Cluster: use redis://"},
 	} {
 		t.Run(tc.name, func(t *testing.T) {
 			t.Parallel()

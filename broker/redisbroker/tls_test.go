@@ -69,11 +69,11 @@ func TestCertificates(t *testing.T) {
 		{"the right authority", right, Credentials{CA: a.File}, ""},
 		{"the right name", right, Credentials{CA: a.File, ServerName: "localhost"}, ""},
 		{"no authority", right, Credentials{}, "that this machine does not trust"},
-		{"a strange authority", right, Credentials{CA: stranger.File}, "name its authority with --redis-ca"},
-		{"another name", right, Credentials{CA: a.File, ServerName: "redis.shop"}, "made for another name"},
+		{"a strange authority", right, Credentials{CA: stranger.File}, "pass its CA certificate with --redis-ca"},
+		{"another name", right, Credentials{CA: a.File, ServerName: "redis.shop"}, "a certificate for another name"},
 		{"an expired server", expired, Credentials{CA: a.File}, "renew it"},
 		{"a client's certificate", mutual, client(a, nil), ""},
-		{"no client's certificate", mutual, Credentials{CA: a.File}, "asks for a certificate of the client: name one with --redis-cert"},
+		{"no client's certificate", mutual, Credentials{CA: a.File}, "requires a client certificate: pass one with --redis-cert"},
 		{"a client's of a stranger", mutual, client(stranger, nil), "does not accept the client's certificate (unknown certificate authority)"},
 		{"an expired client's", mutual, client(a, redistest.Expired), "does not accept the client's certificate (expired certificate)"},
 	} {
@@ -115,16 +115,16 @@ func TestReconnect(t *testing.T) {
 	if err := s.Client(t).Do(t.Context(), "ACL", "SETUSER", "app", "resetpass", ">new").Err(); err != nil {
 		t.Fatal(err)
 	}
-	if err := again(); !errors.Is(err, broker.ErrUnreachable) || !strings.Contains(err.Error(), "refuses the credentials") {
+	if err := again(); !errors.Is(err, broker.ErrUnreachable) || !strings.Contains(err.Error(), "rejected the credentials") {
 		t.Errorf("with the old password: %v", err)
 	}
 	for _, tc := range []struct {
 		change func(*Options)
 		want   string
 	}{
-		{func(o *Options) { o.Credentials.Password = "wrong" }, "refuses the credentials"},
+		{func(o *Options) { o.Credentials.Password = "wrong" }, "rejected the credentials"},
 		{func(o *Options) { o.Credentials.Password, o.Credentials.CA = "new", redistest.NewAuthority(t).File }, "does not trust"},
-		{func(o *Options) { o.URL = "rediss://app@127.0.0.1:1" }, "start anew to use another server"},
+		{func(o *Options) { o.URL = "rediss://app@127.0.0.1:1" }, "restart to use another server"},
 	} {
 		bad := opt
 		tc.change(&bad)
@@ -159,13 +159,13 @@ func TestSentinelsOverTLS(t *testing.T) {
 		change func(*Options)
 		want   string
 	}{
-		{"no password", func(o *Options) { o.Credentials.SentinelPassword = "" }, "wants a password: set PARLEY_REDIS_SENTINEL_PASSWORD"},
-		{"a wrong one", func(o *Options) { o.Credentials.SentinelPassword = "wr0ng" }, "refuses the credentials: check --redis-sentinel-user"},
+		{"no password", func(o *Options) { o.Credentials.SentinelPassword = "" }, "requires a password: set PARLEY_REDIS_SENTINEL_PASSWORD"},
+		{"a wrong one", func(o *Options) { o.Credentials.SentinelPassword = "wr0ng" }, "rejected the credentials: check --redis-sentinel-user"},
 		{"no TLS", func(o *Options) { o.URL, o.Credentials.CA = strings.Replace(o.URL, "rediss", "redis", 1), "" }, "speaks TLS: use rediss"},
 		{"a stranger's certificate", func(o *Options) { o.Credentials.CA = "" }, "does not trust"},
-		{"another master", func(o *Options) { o.URL += "x" }, "watches no master"},
-		{"no Sentinel", func(o *Options) { o.URL = "rediss-sentinel://" + master.TLSAddr() + "/main" }, "is no Sentinel"},
-		{"a user of the master that is off", func(o *Options) { o.URL = strings.Replace(o.URL, "://", "://off:pw@", 1) }, "refuses the credentials: check the user in the URL, whether it is on"},
+		{"another master", func(o *Options) { o.URL += "x" }, "does not monitor a master"},
+		{"no Sentinel", func(o *Options) { o.URL = "rediss-sentinel://" + master.TLSAddr() + "/main" }, "is not a Sentinel"},
+		{"a user of the master that is off", func(o *Options) { o.URL = strings.Replace(o.URL, "://", "://off:pw@", 1) }, "rejected the credentials: check the user in the URL, that it is enabled"},
 	} {
 		t.Run(tc.name, func(t *testing.T) {
 			bad := opt
@@ -206,7 +206,7 @@ func TestThePasswordOfSentinelsIsRenewed(t *testing.T) {
 	do(sentinel, "ACL", "SETUSER", "default", ">n3xt")
 	reached("with the old password")
 	opt.Credentials.SentinelPassword = "wr0ng"
-	if err := b.Reconnect(t.Context(), opt); err == nil || !strings.Contains(err.Error(), "refuses the credentials: check --redis-sentinel-user") {
+	if err := b.Reconnect(t.Context(), opt); err == nil || !strings.Contains(err.Error(), "rejected the credentials: check --redis-sentinel-user") {
 		t.Errorf("a wrong password: got %v", err)
 	}
 	reached("after a wrong password")

@@ -85,7 +85,7 @@ func CheckModuleGrants(file, path string, m *manifest.Manifest, warn func(string
 		same = named
 	}
 	if len(same) == 0 {
-		return broker.ErrInvalid.With("%s has no plugin with the source %s, nor one of its name", file, path)
+		return broker.ErrInvalid.With("%s has no plugin with the source %s or with that module's name", file, path)
 	}
 	for _, i := range same {
 		if _, err := Grant(f, i, m, warn); err != nil {

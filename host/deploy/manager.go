@@ -98,7 +98,7 @@ func (mgr *Manager) Load(ctx context.Context) error {
 			return err
 		}
 		if InRegistry(source) {
-			mgr.Log.Info("a plugin comes from a registry", slog.String("plugin", p.Name), slog.String("module", m.From))
+			mgr.Log.Info("loaded a plugin from a registry", slog.String("plugin", p.Name), slog.String("module", m.From))
 		}
 		mgr.plugins = append(mgr.plugins, v)
 		mgr.track(v)

@@ -234,7 +234,7 @@ func (mgr *Manager) startTrial(ctx context.Context, v *pluginState, d *broker.De
 	mgr.mu.Unlock()
 	t.start(ctx)
 	mgr.reportChange()
-	mgr.Log.Info("a version of a plugin is on trial", slog.String("plugin", v.name), slog.String("queue", v.queue), slog.String("sha256", digest),
+	mgr.Log.Info("started a canary or shadow", slog.String("plugin", v.name), slog.String("queue", v.queue), slog.String("sha256", digest),
 		slog.String("beside", d.Digest), slog.Float64("share", d.Canary.Share))
 	return nil
 }

@@ -59,7 +59,7 @@ func callStack(f api.Function) reflect.Value {
 
 // Why an attempt was stopped by its host, besides the two reasons of package meter.
 var (
-	errReleased    = errors.New("the host takes the unit back")
+	errReleased    = errors.New("the host released the unit")
 	errEffectLimit = errors.New("too many staged effects")
 	errHostCalls   = errors.New("too many host calls")
 	errDenied      = errors.New("a capability is missing")

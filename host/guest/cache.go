@@ -68,9 +68,9 @@ func secure(dir string, user int) error {
 		owner, known := ownerOf(st)
 		switch {
 		case known && owner != user && (at == real || owner != 0):
-			return fmt.Errorf("compile cache %s: %s belongs to user %d, and this process runs as user %d: state a folder of its own", dir, at, owner, user)
+			return fmt.Errorf("compile cache %s: %s belongs to user %d, but this process runs as user %d: set host.cache to a folder that this user owns", dir, at, owner, user)
 		case st.Mode().Perm()&0o022 != 0 && (at == real || st.Mode()&fs.ModeSticky == 0):
-			return fmt.Errorf("compile cache %s: others may write to %s (mode %#o): run chmod go-w %s", dir, at, st.Mode().Perm(), at)
+			return fmt.Errorf("compile cache %s: other users can write to %s (mode %#o): run chmod go-w %s", dir, at, st.Mode().Perm(), at)
 		}
 		if at == filepath.Dir(at) {
 			return nil

@@ -155,7 +155,7 @@ func TestCacheOfSomebodyElse(t *testing.T) {
 	if err := os.Chmod(parent, 0o777); err != nil {
 		t.Fatal(err)
 	}
-	if err := secure(dir, os.Geteuid()); err == nil || !strings.Contains(err.Error(), "others may write to "+parent) {
+	if err := secure(dir, os.Geteuid()); err == nil || !strings.Contains(err.Error(), "other users can write to "+parent) {
 		t.Errorf("in a folder that others may write to: got %v", err)
 	}
 	if err := os.Chmod(parent, 0o777|os.ModeSticky); err != nil {

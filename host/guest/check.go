@@ -27,14 +27,14 @@ func isComponent(wasm []byte) bool {
 func decode(wasm []byte) (meter.Module, error) {
 	switch {
 	case isComponent(wasm):
-		return meter.Module{}, errors.New("it is a WebAssembly component (WASI 0.2), and a handler is a core module: build it for WASI preview 1, " +
+		return meter.Module{}, errors.New("it is a WebAssembly component (WASI 0.2), but a handler must be a core module: build it for WASI preview 1, " +
 			"with --target wasm32-wasip1 in Rust, -target=wasip1 in TinyGo, GOOS=wasip1 in Go, or with `parley plugin build`")
 	case !bytes.HasPrefix(wasm, magic):
-		return meter.Module{}, errors.New("it is no WebAssembly module (the first bytes are not \\0asm): give the .wasm file that `parley plugin build` or a compiler made")
+		return meter.Module{}, errors.New("it is not a WebAssembly module (it does not start with \\0asm): pass the .wasm output of `parley plugin build` or a compiler")
 	}
 	module, err := meter.Rewrite(wasm, meter.Options{})
 	if err != nil {
-		return meter.Module{}, fmt.Errorf("it is refused: %w", err)
+		return meter.Module{}, fmt.Errorf("it is rejected: %w", err)
 	}
 	return module, nil
 }
@@ -52,7 +52,7 @@ func check(m meter.Module, info Info, limits Limits) error {
 	e, ok := m.Export(entry)
 	switch {
 	case !ok:
-		return fmt.Errorf("it exports no function %s: export %s as () -> i32, or be a WASI command that exports %s", abi.Handle, abi.Handle, abi.Start)
+		return fmt.Errorf("it exports no function %s: export %s as () -> i32, or build a WASI command that exports %s", abi.Handle, abi.Handle, abi.Start)
 	case e.Kind != meter.Func || e.Func.String() != want:
 		return fmt.Errorf("its export %s is %s: it must be a function %s", entry, shape(e.Kind, e.Func), want)
 	}
@@ -82,9 +82,9 @@ func checkMemory(m meter.Module, limits Limits) error {
 	case !ok || e.Kind != meter.Mem || len(m.Memories) == 0:
 		return fmt.Errorf("it exports no memory named %q: the host reads and writes messages there", abi.Memory)
 	case m.Memories[0].Imported:
-		return fmt.Errorf("it imports its memory: let it have its own and export it as %q", abi.Memory)
+		return fmt.Errorf("it imports its memory: define the memory in the module and export it as %q", abi.Memory)
 	case m.Memories[0].Min > limits.pages():
-		return fmt.Errorf("it wants %s of memory at its start, its limit is %s: raise limits.memory, or build it with less",
+		return fmt.Errorf("its initial memory of %s exceeds the limit of %s: raise limits.memory, or build it with less",
 			mib(m.Memories[0].Min), mib(limits.pages()))
 	}
 	return nil
@@ -105,13 +105,13 @@ func checkImport(i meter.Import) error {
 	case i.Kind == meter.Func && known && want == i.Func.String():
 		return nil
 	case i.Kind == meter.Func && known:
-		return fmt.Errorf("it imports %s.%s as %s, here it is %s: build it with an SDK of this version", i.Module, i.Name, i.Func, want)
+		return fmt.Errorf("it imports %s.%s as %s, but the host provides %s: build it with an SDK of this version", i.Module, i.Name, i.Func, want)
 	case i.Module == abi.Module:
 		return fmt.Errorf("it imports %s.%s, which this version does not have: see parley docs abi, or update Parley", i.Module, i.Name)
 	case strings.HasPrefix(i.Module, "parley_"):
-		return fmt.Errorf("it imports from %s, this version has %s only: update Parley", i.Module, abi.Module)
+		return fmt.Errorf("it imports from %s, but this version supports only %s: update Parley", i.Module, abi.Module)
 	case i.Module == wasiModule:
-		return fmt.Errorf("it imports %s.%s, which is no function of WASI preview 1", i.Module, i.Name)
+		return fmt.Errorf("it imports %s.%s, which is not a WASI preview 1 function", i.Module, i.Name)
 	}
 	return fmt.Errorf("it imports %s %s.%s: a handler may import functions of %s, %s and %s.abort only",
 		i.Kind, i.Module, i.Name, abi.Module, wasiModule, abortModule)

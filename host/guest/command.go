@@ -94,7 +94,7 @@ func (in *instance) reply(res *host.Result, m *broker.Message) {
 	case stop != nil:
 		in.settleError(res, stop)
 	case n < 0:
-		in.rollback(res, broker.ReasonHandlerError, fmt.Sprintf("the reply is refused: %s", in.said))
+		in.rollback(res, broker.ReasonHandlerError, fmt.Sprintf("the reply was rejected: %s", in.said))
 	}
 	if stop != nil || n < 0 {
 		res.Settlement.Effects = nil

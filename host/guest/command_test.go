@@ -160,7 +160,7 @@ func TestCommandReplyRefused(t *testing.T) {
 	inv.Effects = effects{check: func(context.Context, *broker.Effect) error { return broker.ErrTypeNotInContract }}
 	r := p.Run(t.Context(), inv)
 	wantRollback(t, r, broker.ReasonHandlerError, "8431")
-	if !strings.Contains(r.Settlement.FailText, "the reply is refused") {
+	if !strings.Contains(r.Settlement.FailText, "the reply was rejected") {
 		t.Errorf("%q", r.Settlement.FailText)
 	}
 }

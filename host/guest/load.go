@@ -121,7 +121,7 @@ func (p *Plugin) start(ctx context.Context) error {
 	in, err := p.instantiate(ctx, nil, deadline, nil)
 	if err != nil {
 		res := in.giveUp(&host.Invocation{Unit: &broker.Unit{}}, err)
-		text := "the host takes it back"
+		text := "the host interrupted it"
 		if res.Fault != nil {
 			text = strings.TrimPrefix(res.Fault.Error(), host.ErrNotStarted.Error()+": ")
 		}

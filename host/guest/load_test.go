@@ -44,8 +44,8 @@ func TestRefusedAtLoad(t *testing.T) {
 		opts Options
 		want []string
 	}{
-		{"empty file", nil, Options{}, []string{"no WebAssembly module"}},
-		{"text", []byte("package main"), Options{}, []string{"no WebAssembly module", "plugin build"}},
+		{"empty file", nil, Options{}, []string{"not a WebAssembly module"}},
+		{"text", []byte("package main"), Options{}, []string{"not a WebAssembly module", "plugin build"}},
 		{"component", []byte("\x00asm\x0d\x00\x01\x00"), Options{}, []string{"component", "core module"}},
 		{"cut short", wat(t, "trouble")[:100], Options{}, []string{"malformed"}},
 		{"huge count", killer, Options{}, []string{"imports"}},

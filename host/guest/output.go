@@ -43,7 +43,7 @@ func (o *output) forward(level int, stream, text string, size int) (told bool) {
 		defer o.in.endWait(o.in.beginWait())
 	}
 	if skipped > 0 {
-		s.log.Warn("guest log lines were left out", "lines", skipped, "lines_per_second", linesPerSecond, "bytes_per_second", bytesPerSecond)
+		s.log.Warn("guest log lines were dropped by the rate limit", "lines", skipped, "lines_per_second", linesPerSecond, "bytes_per_second", bytesPerSecond)
 	}
 	if !allowed {
 		return false

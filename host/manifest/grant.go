@@ -26,7 +26,7 @@ func (m *Manifest) Grant(f *config.File, i int) (p config.Plugin, spare []string
 		m = &Manifest{Name: p.Name}
 	}
 	if len(m.Queues) > 0 && !named(m.Queues, p.Queue) {
-		return p, nil, f.Refuse(fmt.Errorf("plugin %s handles the queue %s, not %s: attach it to that queue, or add this one to queues: in its %s",
+		return p, nil, f.Refuse(fmt.Errorf("plugin %s handles the queue %s, not %s: attach it to that queue, or add this queue to queues: in its %s",
 			p.Name, strings.Join(m.Queues, " or "), p.Queue, File), "plugins", i, "queue")
 	}
 	if err := m.typesOf(f, p.Queue); err != nil {
@@ -34,7 +34,7 @@ func (m *Manifest) Grant(f *config.File, i int) (p config.Plugin, spare []string
 	}
 	spare = m.spareSecrets(&p)
 	if missing, lines := m.missing(&p); len(missing) > 0 {
-		return p, nil, f.Refuse(fmt.Errorf("plugin %s asks for %s, which the file does not grant; write %s", p.Name, strings.Join(missing, ", "), strings.Join(lines, ", ")), "plugins", i)
+		return p, nil, f.Refuse(fmt.Errorf("plugin %s asks for %s, which the config file does not grant; add %s", p.Name, strings.Join(missing, ", "), strings.Join(lines, ", ")), "plugins", i)
 	}
 	all, unread, key, err := m.configure(p.Config)
 	for _, key := range unread {
@@ -60,11 +60,11 @@ func (m *Manifest) Grant(f *config.File, i int) (p config.Plugin, spare []string
 func (m *Manifest) spareSecrets(p *config.Plugin) (spare []string) {
 	asked, whole := m.secrets(), ""
 	if m.Capabilities == nil { // whoever begins that list takes away all that is not in it
-		whole = ", beside all else that it may do"
+		whole = ", along with every other capability that it needs"
 	}
 	for _, name := range slices.Sorted(maps.Keys(p.Secrets)) {
 		if !slices.Contains(asked, name) {
-			remedy := near.Hint(name, asked, fmt.Sprintf("it would with %s%s in capabilities: of its %s%s", guest.SecretOf, name, File, whole))
+			remedy := near.Hint(name, asked, fmt.Sprintf("add %s%s to capabilities: in its %s%s", guest.SecretOf, name, File, whole))
 			spare = append(spare, fmt.Sprintf("secrets has %s, which plugin %s does not ask for; %s", name, p.Name, remedy))
 		}
 	}

@@ -18,7 +18,7 @@ func TestAPluginGetsOnlyOriginsThatAreBothRequestedAndGranted(t *testing.T) {
 		{asks: `[]`, says: both},
 		{asks: `["http:https://a.test"]`, says: both, refusal: "asks for http:https://a.test"},
 		{asks: `["http:https://*.b.test"]`, says: both, refusal: "asks for http:https://*.b.test"},
-		{asks: `[http]`, says: `, config: {api: "https://c.test/v1"}`, refusal: "write capabilities: [http:https://c.test]"},
+		{asks: `[http]`, says: `, config: {api: "https://c.test/v1"}`, refusal: "add capabilities: [http:https://c.test]"},
 	} {
 		got, _, err := mustParse(t, "name: p\ncapabilities: "+c.asks).Grant(entry(t, c.says), 0)
 		switch {

@@ -46,7 +46,7 @@ func Parse(name string, text []byte) (*Manifest, error) {
 // check refuses what no host could grant.
 func (m *Manifest) check(d config.Document) error {
 	if m.Name == "" {
-		return d.Refuse(fmt.Errorf("name is missing: the plugin's name"))
+		return d.Refuse(fmt.Errorf("name is missing: set it to the plugin's name"))
 	}
 	if err := broker.CheckTypeName("plugin", m.Name); err != nil {
 		return d.Refuse(err, "name")
@@ -91,7 +91,7 @@ func otherABI(version int) error {
 	if version < ABI {
 		remedy = "build it with an SDK of this version"
 	}
-	return broker.ErrInvalid.With("the plugin is made for version %d of the ABI, and this parley has version %d: %s", version, ABI, remedy)
+	return broker.ErrInvalid.With("the plugin needs ABI version %d, but this parley supports version %d: %s", version, ABI, remedy)
 }
 
 // named reports whether one of patterns is name, or ends with * and begins as

@@ -91,15 +91,15 @@ func TestModulesWithoutManifest(t *testing.T) {
 // TestAnotherABI: its keys may be others, so the version is what the error is about.
 func TestAnotherABI(t *testing.T) {
 	_, err := Of(module("\x0fparley.manifest" + `{"name":"a","abi":2,"new":1}`))
-	if !errors.Is(err, broker.ErrInvalid) || !strings.Contains(err.Error(), "made for version 2 of the ABI, and this parley has version 1: update Parley") {
+	if !errors.Is(err, broker.ErrInvalid) || !strings.Contains(err.Error(), "needs ABI version 2, but this parley supports version 1: update Parley") {
 		t.Errorf("got %v", err)
 	}
 }
 
 func TestRefusals(t *testing.T) {
 	for _, c := range []struct{ text, want string }{
-		{"", "plugin.yaml:1: name is missing: the plugin's name"},
-		{"name: a\nabi: 2", "plugin.yaml:2: the plugin is made for version 2 of the ABI, and this parley has version 1: update Parley"},
+		{"", "plugin.yaml:1: name is missing: set it to the plugin's name"},
+		{"name: a\nabi: 2", "plugin.yaml:2: the plugin needs ABI version 2, but this parley supports version 1: update Parley"},
 		{"name: a\ncapabilites: []", `plugin.yaml:2: unknown key "capabilites"; did you mean "capabilities"?`},
 		{"name: a\nconfig:\n  x: {typ: string}", `plugin.yaml:3: unknown key "typ"; did you mean "type"?`},
 		{"name: a\nconfig:\n  x: {type: text}", `plugin.yaml:3: type of x must be one of boolean, integer, number, string, got "text"`},
@@ -135,12 +135,12 @@ func entry(t *testing.T, says string) *config.File {
 func TestGrant(t *testing.T) {
 	m := mustParse(t, "name: p\ncapabilities: [state, queue:copies, queue_peek, secret:KEY]\nlimits: {memory: 128MiB, time: 5s}\nconfig: {a: {default: x}, b: {required: true}}")
 	_, _, err := m.Grant(entry(t, ", capabilities: [queue_peek]"), 0)
-	const want = "InvalidValue: parley.yaml:3: plugin p asks for state, queue:copies, secret:KEY, a limit of 128MiB for memory, which the file does not grant; " +
-		"write capabilities: [queue_peek, state, queue:copies], secrets: {KEY: env:KEY}, limits: {memory: 128MiB}"
+	const want = "InvalidValue: parley.yaml:3: plugin p asks for state, queue:copies, secret:KEY, a limit of 128MiB for memory, which the config file does not grant; " +
+		"add capabilities: [queue_peek, state, queue:copies], secrets: {KEY: env:KEY}, limits: {memory: 128MiB}"
 	if err == nil || err.Error() != want {
 		t.Fatalf("got  %v\nwant %s", err, want)
 	}
-	_, lines, _ := strings.Cut(want, "; write ")
+	_, lines, _ := strings.Cut(want, "; add ")
 	got, _, err := m.Grant(entry(t, ", "+lines+", config: {b: 5}"), 0)
 	if err != nil {
 		t.Fatal(err)
@@ -159,12 +159,12 @@ func TestGrant(t *testing.T) {
 func TestGrantRefuses(t *testing.T) {
 	for _, c := range []struct{ name, asks, says, want string }{
 		{"another queue", "queues: [orders]", "", "parley.yaml:3: plugin p handles the queue orders, not q: "},
-		{"a setting that is missing", "config: {a: {required: true, description: where}}", "", "config lacks a, which the plugin needs: write config: {a: …} (where)"},
+		{"a setting that is missing", "config: {a: {required: true, description: where}}", "", "config is missing a, which the plugin requires: add config: {a: …} (where)"},
 		{"a setting that is written otherwise", "config: {region: {required: true}}", ", config: {regin: x}", `config has regin, which the plugin does not read; did you mean "region"?`},
 		{"a setting of another type", "config: {n: {type: integer}}", ", config: {n: many}", `config: n must be a whole number, got "many"`},
 		{"a number with spaces", "config: {n: {type: integer}}", ", config: {n: ' 5'}", `config: n must be a whole number, got " 5"`},
 		{"a setting out of bounds", "config: {n: {type: integer, maximum: 5}}", ", config: {n: 6}", `config: n is refused: `},
-		{"less than it needs", "limits: {effects: 10}", ", limits: {effects: 9}", "plugin p asks for a limit of 10 for effects, which the file does not grant; write limits: {effects: 10}"},
+		{"less than it needs", "limits: {effects: 10}", ", limits: {effects: 9}", "plugin p asks for a limit of 10 for effects, which the config file does not grant; add limits: {effects: 10}"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			_, _, err := mustParse(t, "name: p\n"+c.asks).Grant(entry(t, c.says), 0)
@@ -187,7 +187,7 @@ func TestSpareGrants(t *testing.T) {
 		t.Errorf("%v\n%s", err, diff)
 	}
 	_, spare, err = mustParse(t, "name: p").Grant(entry(t, ", secrets: {KEY: env:K}"), 0)
-	const whole = "secrets has KEY, which plugin p does not ask for; it would with secret:KEY in capabilities: of its plugin.yaml, beside all else that it may do"
+	const whole = "secrets has KEY, which plugin p does not ask for; add secret:KEY to capabilities: in its plugin.yaml, along with every other capability that it needs"
 	if err != nil || len(spare) != 1 || spare[0] != whole {
 		t.Errorf("without a list: got %q, %v", spare, err)
 	}

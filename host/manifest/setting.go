@@ -173,7 +173,7 @@ func (m *Manifest) configure(stated map[string]string) (all map[string]string, u
 			return nil, nil, meant, fmt.Errorf("config has %s, which the plugin does not read; did you mean %q?", meant, key)
 		}
 		if s.Required {
-			return nil, nil, "", fmt.Errorf("config lacks %s, which the plugin needs: write config: {%[1]s: …}%s", key, inBrackets(s.Description))
+			return nil, nil, "", fmt.Errorf("config is missing %s, which the plugin requires: add config: {%[1]s: …}%s", key, inBrackets(s.Description))
 		}
 		if s.Default != nil {
 			all[key] = *s.Default

@@ -22,7 +22,7 @@ import (
 const MaxKeyBytes = 64 << 10
 
 // How to make a pair of keys, for whoever has none that counts.
-const remedy = "make one with openssl genpkey -algorithm ed25519 -out parley.key, and its public key with openssl pkey -in parley.key -pubout -out parley.pub"
+const remedy = "generate one with openssl genpkey -algorithm ed25519 -out parley.key, and its public key with openssl pkey -in parley.key -pubout -out parley.pub"
 
 // Key is a public key.
 type Key struct {
@@ -38,11 +38,11 @@ func ParseKeys(name string, text []byte) ([]Key, error) {
 	var keys []Key
 	for block, rest := pem.Decode(text); block != nil; block, rest = pem.Decode(rest) {
 		if strings.Contains(block.Type, "PRIVATE KEY") {
-			return nil, broker.ErrInvalid.With("%s has a private key, which is for signing alone: give the public one, as openssl pkey -in %s -pubout prints it", name, name)
+			return nil, broker.ErrInvalid.With("%s contains a private key, but a public key is required: extract it with openssl pkey -in %s -pubout", name, name)
 		}
 		public, err := x509.ParsePKIXPublicKey(block.Bytes)
 		if err != nil {
-			return nil, broker.ErrInvalid.With("%s has no public key in its part %q: %v", name, block.Type, err)
+			return nil, broker.ErrInvalid.With("%s has no valid public key in its PEM block %q: %v", name, block.Type, err)
 		}
 		if err := usable(name, public); err != nil {
 			return nil, err
@@ -113,7 +113,7 @@ func ParseSigner(name string, text []byte, password string) (*Signer, error) {
 		}
 		key, err = x509.ParsePKCS8PrivateKey(der)
 	case "ENCRYPTED PRIVATE KEY":
-		return nil, broker.ErrInvalid.With("%s is encrypted in a way that only openssl reads: openssl pkey -in %s -out FILE writes it in plain", name, name)
+		return nil, broker.ErrInvalid.With("%s uses an unsupported encryption: decrypt it with openssl pkey -in %s -out FILE", name, name)
 	default:
 		return nil, broker.ErrInvalid.With("%s has a %s, but a private key is required", name, strings.ToLower(block.Type))
 	}
@@ -139,7 +139,7 @@ func (s *Signer) Sign(message []byte) ([]byte, error) {
 	}
 	signature, err := s.key.Sign(rand.Reader, signed, options)
 	if err != nil {
-		return nil, fmt.Errorf("the key %s does not sign: %w", s.name, err)
+		return nil, fmt.Errorf("cannot sign with the key %s: %w", s.name, err)
 	}
 	return signature, nil
 }

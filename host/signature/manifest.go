@@ -22,10 +22,10 @@ func ModuleIn(manifest []byte) (ocispec.Descriptor, error) {
 		Manifests []ocispec.Descriptor `json:"manifests"` // of an index
 	}
 	if err := json.Unmarshal(manifest, &m); err != nil {
-		return ocispec.Descriptor{}, fmt.Errorf("the manifest is no JSON: %v", err)
+		return ocispec.Descriptor{}, fmt.Errorf("the manifest is not valid JSON: %v", err)
 	}
 	if len(m.Manifests) > 0 {
-		return ocispec.Descriptor{}, errors.New("it is an index of several artifacts: name one of them by its digest")
+		return ocispec.Descriptor{}, errors.New("it is an index of several artifacts: select one by its digest")
 	}
 	var found []ocispec.Descriptor
 	var others []string
@@ -38,11 +38,11 @@ func ModuleIn(manifest []byte) (ocispec.Descriptor, error) {
 	}
 	switch {
 	case len(found) == 0:
-		return ocispec.Descriptor{}, fmt.Errorf("it has no module: a layer of the type %s is wanted, and there are %d others (%s)", ModuleType, len(others), strings.Join(others, ", "))
+		return ocispec.Descriptor{}, fmt.Errorf("it has no module: expected a layer of type %s, found %d others (%s)", ModuleType, len(others), strings.Join(others, ", "))
 	case len(found) > 1:
-		return ocispec.Descriptor{}, fmt.Errorf("it has %d modules, and one is wanted", len(found))
+		return ocispec.Descriptor{}, fmt.Errorf("it has %d modules; expected one", len(found))
 	case found[0].Digest.Validate() != nil || found[0].Digest.Algorithm() != "sha256":
-		return ocispec.Descriptor{}, fmt.Errorf("it names its module by %q, and a sha256 is wanted", found[0].Digest)
+		return ocispec.Descriptor{}, fmt.Errorf("its module has the digest %q; expected a sha256", found[0].Digest)
 	}
 	return found[0], nil
 }

@@ -96,7 +96,7 @@ func Check(m Module, signatures []broker.ModuleSignature, keys []Key) (Key, erro
 	for _, k := range keys {
 		names = append(names, k.name)
 	}
-	return Key{}, broker.ErrUntrusted.With("module %s is signed, but not as it is by a trusted key (%s): it was signed by another key, or has changed since",
+	return Key{}, broker.ErrUntrusted.With("module %s has no valid signature from a trusted key (%s): it was signed with another key, or has changed since",
 		broker.ShortDigest(m.SHA256), strings.Join(slices.Compact(names), ", "))
 }
 
@@ -136,7 +136,7 @@ func Parse(text []byte) ([]broker.ModuleSignature, error) {
 			s.Signature, err = base64.StdEncoding.DecodeString(string(line))
 		}
 		if err != nil || len(s.Signature) == 0 {
-			return nil, fmt.Errorf("line %d is no signature", n)
+			return nil, fmt.Errorf("line %d is not a signature", n)
 		}
 		all = append(all, s)
 	}

@@ -208,8 +208,8 @@ func TestKeys(t *testing.T) {
 		want string
 	}{
 		{"no PEM", []byte("hello"), "k has no public key in PEM"},
-		{"a private key", privatePEM(t, small), "k has a private key, which is for signing alone"},
-		{"half a key", block("PUBLIC KEY", []byte{1}), "k has no public key in its part"},
+		{"a private key", privatePEM(t, small), "k contains a private key, but a public key is required"},
+		{"half a key", block("PUBLIC KEY", []byte{1}), "k has no valid public key in its PEM block"},
 		{"RSA", publicPEM(t, newKey(t, "RSA")), "unsupported key type"},
 	} {
 		if _, err := ParseKeys("k", tc.text); !errors.Is(err, broker.ErrInvalid) || !strings.Contains(err.Error(), tc.want) {
@@ -236,7 +236,7 @@ func TestModuleIn(t *testing.T) {
 		`{"layers":null}`: "it has no module",
 		`{"layers":[{"mediaType":"application/vnd.oci.image.layer.v1.tar+gzip"}]}`:    "1 others (application/vnd.oci.image.layer.v1.tar+gzip)",
 		`{"manifests":[{"digest":"sha256:00"}]}`:                                      "an index",
-		`{"layers":[{"mediaType":"application/wasm","digest":"sha256:00","size":1}]}`: "a sha256 is wanted",
+		`{"layers":[{"mediaType":"application/wasm","digest":"sha256:00","size":1}]}`: "expected a sha256",
 		string(manifest([]byte("a"), []byte("b"))):                                    "2 modules",
 	} {
 		if _, err := ModuleIn([]byte(text)); err == nil || !strings.Contains(err.Error(), want) {

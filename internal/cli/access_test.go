@@ -70,10 +70,10 @@ func TestAccessToRedis(t *testing.T) {
 		{map[string]string{"PARLEY_REDIS_PASSWORD": "x", "PARLEY_REDIS_PASSWORD_FILE": secret}, nil, 2, "PARLEY_REDIS_PASSWORD and PARLEY_REDIS_PASSWORD_FILE are both set"},
 		{map[string]string{"PARLEY_REDIS_PASSWORD_FILE": "none"}, nil, 2, "PARLEY_REDIS_PASSWORD_FILE: the secret none cannot be read: no such file"},
 		{map[string]string{"PARLEY_REDIS_PASSWORD_FILE": file}, nil, 2, "must contain exactly one line"},
-		{nil, files[:2], 5, "asks for a certificate of the client"},
-		{nil, files, 5, "wants a password: set PARLEY_REDIS"},
-		{nil, files[2:], 5, "name its authority with --redis-ca"},
-		{nil, []string{"--redis-cert", cert}, 2, "--redis-cert and --redis-key go together"},
+		{nil, files[:2], 5, "requires a client certificate"},
+		{nil, files, 5, "requires a password: set PARLEY_REDIS"},
+		{nil, files[2:], 5, "pass its CA certificate with --redis-ca"},
+		{nil, []string{"--redis-cert", cert}, 2, "--redis-cert and --redis-key must be used together"},
 		{nil, []string{"--redis", "redis://127.0.0.1:1", "--redis-ca", a.File}, 2, "--redis-ca is for TLS"},
 	} {
 		args := append(append([]string{"--redis", url}, tc.args...), list...)

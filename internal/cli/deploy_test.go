@@ -137,7 +137,7 @@ func TestVersionsThatCannotRun(t *testing.T) {
 	d := deployments(t)
 	source := handlerModule(1, "parley_handle")
 	d.refused(2, []string{"plugin", "deploy", "shop", "--file", d.module("bad", handlerModule(1, "parley_handlf"))}, "bad.wasm", "parley_handle")
-	d.refused(2, []string{"plugin", "deploy", "shop", "--file", d.module("text", []byte("hello"))}, "text.wasm", "no WebAssembly module")
+	d.refused(2, []string{"plugin", "deploy", "shop", "--file", d.module("text", []byte("hello"))}, "text.wasm", "not a WebAssembly module")
 	d.refused(2, []string{"plugin", "deploy", "shop", "--file", d.module("large", handlerModule(32, "parley_handle"))}, "its limit is 1 MiB")
 	d.refused(2, []string{"plugin", "deploy", "shop"}, "--file")
 	d.refused(2, []string{"plugin", "deploy", "shop", "--file", d.dir}, "--dir")
@@ -237,7 +237,7 @@ func TestNewCapabilities(t *testing.T) {
 	if got := lists(d.must("plugin", "deploy", "shop", "--file", more, "--allow")); got != "[queue:copies] []" {
 		t.Errorf("more: got %s", got)
 	}
-	d.refused(1, []string{"plugin", "deploy", "shop", "--file", d.asks("beyond", "[state, clock]"), "--allow"}, "asks for clock, which the file does not grant")
+	d.refused(1, []string{"plugin", "deploy", "shop", "--file", d.asks("beyond", "[state, clock]"), "--allow"}, "asks for clock, which the config file does not grant")
 }
 
 // refusing is a host that runs a version which was deployed, and has refused the next.

@@ -34,7 +34,7 @@ func TestWhatIsNotGranted(t *testing.T) {
 	module := filepath.Join(t.TempDir(), "leaky.wasm")
 	s.must("plugin", "build", leaky(t), "--out", module)
 	const entry = "queues: [{name: q}]\nplugins:\n- {name: p, queue: q, source: "
-	const missing = "plugin p asks for secret:TOKEN, queue:sink, which the file does not grant; write capabilities: [queue:sink], secrets: {TOKEN: env:TOKEN}"
+	const missing = "plugin p asks for secret:TOKEN, queue:sink, which the config file does not grant; add capabilities: [queue:sink], secrets: {TOKEN: env:TOKEN}"
 	lacks := writeFile(t, "lacks.yaml", entry+module+"}\n")
 	s.refused(2, []string{"apply", "-f", lacks}, "lacks.yaml:3: "+missing)
 	s.refused(2, []string{"apply", "-f", writeFile(t, "folder.yaml", entry+leaky(t)+"}\n")}, "folder.yaml:3: "+missing)

@@ -38,7 +38,7 @@ func TestTheStartLine(t *testing.T) {
 	}
 	var line map[string]any
 	for _, r := range records(t, start("--log-format", "json")) {
-		if strings.HasPrefix(r["msg"].(string), "serves namespace "+s.ns) {
+		if strings.HasPrefix(r["msg"].(string), "serving namespace "+s.ns) {
 			line = r
 		}
 	}

@@ -35,9 +35,9 @@ var mistakes = []struct {
 	{"newcomer", "a body too large", "send orders --body {large}", 1, `1025 bytes|takes 1024|raise its max_message_size`},
 	{"newcomer", "the file without -f", "apply shop.yaml", 2, `missing -f|parley apply -f shop.yaml`},
 	{"newcomer", "Redis is down", "queue list --redis redis://127.0.0.1:1", 5, `no answer from redis://127.0.0.1:1|is Redis running there?`},
-	{"newcomer", "the port of a web server", "queue list --redis redis://{web}", 5, `is a web server, no Redis|check the port in the URL`},
+	{"newcomer", "the port of a web server", "queue list --redis redis://{web}", 5, `is a web server, not Redis|check the port in the URL`},
 	{"newcomer", "an address without redis://", "queue list --redis localhost:6379", 2, `does not begin with redis://|redis://host:port`},
-	{"newcomer", "no password", "queue list --redis redis://{locked}", 5, `wants a password|PARLEY_REDIS`},
+	{"newcomer", "no password", "queue list --redis redis://{locked}", 5, `requires a password|PARLEY_REDIS`},
 
 	{"operator", "sending to a queue that is off", "send off --body x", 3, `"off", which is disabled|parley queue enable`},
 	{"operator", "sending to a dead-letter queue", "send orders/$DeadLetterQueue --body x", 2, `takes only what could not be processed|send to orders`},

@@ -75,5 +75,5 @@ func TestPluginTest(t *testing.T) {
 	s.must("plugin", "test", module)
 
 	write(filepath.Join(dir, "no.wasm"), "text")
-	s.refused(2, []string{"plugin", "test", filepath.Join(dir, "no.wasm"), "--cases", file}, "no.wasm", "it is no WebAssembly module")
+	s.refused(2, []string{"plugin", "test", filepath.Join(dir, "no.wasm"), "--cases", file}, "no.wasm", "it is not a WebAssembly module")
 }

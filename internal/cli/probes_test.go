@@ -74,7 +74,7 @@ plugins: [{name: p, source: `+module+`, queue: q, limits: {time: 4s, memory: 1Mi
 	s.must("send", "q", "--body", "l")
 	awaitPage(t, at+"/metrics", 200, `parley_state="busy",service_namespace="shop"} 1`) // what is only locked is given back at once
 	p.stop()
-	awaitPage(t, at+"/readyz", 503, "not ready: it drains")
+	awaitPage(t, at+"/readyz", 503, "not ready: draining")
 	awaitPage(t, at+"/livez", 200, "alive")
 	if r := p.end(); r.code != 0 {
 		t.Errorf("serve ended with %d: %s", r.code, r.err)
@@ -111,7 +111,7 @@ func TestAddressesOfPages(t *testing.T) {
 	p.ready()
 	awaitPage(t, httpOf(t, p)+"/metrics", 200, "parley_queue_messages")
 	awaitPage(t, httpOf(t, p)+"/debug/pprof/", 200, "goroutine")
-	if r := p.end(); r.code != 0 || strings.Contains(r.err, "no metrics page") {
+	if r := p.end(); r.code != 0 || strings.Contains(r.err, "failed to serve the metrics endpoint") {
 		t.Errorf("serve ended with %d: %s", r.code, r.err)
 	}
 }

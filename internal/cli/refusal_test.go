@@ -307,7 +307,7 @@ func TestBadModulesAreRefusedBeforeAnythingIsApplied(t *testing.T) {
 		limits string
 		want   string
 	}{
-		"not wasm":          {[]byte("#!/bin/sh\n"), "", "no WebAssembly module"},
+		"not wasm":          {[]byte("#!/bin/sh\n"), "", "not a WebAssembly module"},
 		"lacks the export":  {handlerModule(1, "somebody_else"), "", "parley_handle"},
 		"memory over limit": {handlerModule(32, "parley_handle"), "limits: {memory: 1MiB}", "memory"},
 	} {

@@ -86,7 +86,7 @@ func TestOnlySignedPluginsRun(t *testing.T) {
 	file := filepath.Join(s.dir, "source.wasm")
 	s.refused(2, []string{"serve", "-f", s.yaml}, "f.yaml:1: plugin shop: module "+sha256Of(source)[:12]+" is not signed", "ModuleNotTrusted")
 	s.sign(file, "ben")
-	s.refused(2, []string{"serve", "-f", s.yaml}, "not as it is by a trusted key (anna.pub)")
+	s.refused(2, []string{"serve", "-f", s.yaml}, "no valid signature from a trusted key (anna.pub)")
 	s.sign(file, "anna")
 	s.start()
 	s.wantRuns(source)
@@ -95,7 +95,7 @@ func TestOnlySignedPluginsRun(t *testing.T) {
 	deploy := []string{"plugin", "deploy", "shop", "--file", two}
 	s.refused(1, deploy, "cannot run there", "is not signed")
 	s.sign(two, "ben")
-	s.refused(1, deploy, "cannot run there", "not as it is by a trusted key")
+	s.refused(1, deploy, "cannot run there", "no valid signature from a trusted key")
 	s.wantRuns(source)
 	s.sign(two, "anna")
 	s.must(deploy...)
@@ -133,7 +133,7 @@ func TestPluginsInARegistry(t *testing.T) {
 	second, third := variant(handlerModule(1, "parley_handle"), "2"), variant(handlerModule(1, "parley_handle"), "3")
 	at, end := newRegistry(t)
 	tag := at + "shop/orders:1"
-	s.refused(2, []string{"plugin", "push", s.module("text", []byte("hello")), tag}, "text.wasm", "no WebAssembly module")
+	s.refused(2, []string{"plugin", "push", s.module("text", []byte("hello")), tag}, "text.wasm", "not a WebAssembly module")
 	pinned := s.must("plugin", "push", s.module("two", second), tag).object(t)["module"].(string)
 	if !strings.HasPrefix(pinned, tag+"@sha256:") {
 		t.Fatalf("it was pushed as %s", pinned)
@@ -155,7 +155,7 @@ func TestPluginsInARegistry(t *testing.T) {
 	}
 	for _, module := range []string{out, tag, pinned} {
 		s.must("plugin", "verify", module, "--key", filepath.Join(s.dir, "anna.pub"))
-		s.refused(2, []string{"plugin", "verify", module, "--key", filepath.Join(s.dir, "ben.pub")}, "not as it is by a trusted key")
+		s.refused(2, []string{"plugin", "verify", module, "--key", filepath.Join(s.dir, "ben.pub")}, "no valid signature from a trusted key")
 	}
 
 	s.must("plugin", "push", s.module("three", third), tag)

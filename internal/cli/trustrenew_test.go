@@ -48,7 +48,7 @@ func TestHangupReadsTrustedKeys(t *testing.T) {
 	two, three := s.module("two", second), s.module("three", third)
 	s.sign(two, "ben")
 	s.sign(three, "ben")
-	s.refused(1, []string{"plugin", "deploy", "shop", "--file", two}, "cannot run there", "not as it is by a trusted key")
+	s.refused(1, []string{"plugin", "deploy", "shop", "--file", two}, "cannot run there", "no valid signature from a trusted key")
 	s.wantRuns(source)
 
 	s.hold("anna", "ben")
@@ -64,5 +64,5 @@ func TestHangupReadsTrustedKeys(t *testing.T) {
 	s.hold("anna")
 	s.hangup("a running plugin is no longer signed by a trusted key")
 	s.wantRuns(third)
-	s.refused(1, []string{"plugin", "rollback", "shop"}, "cannot run there", "not as it is by a trusted key")
+	s.refused(1, []string{"plugin", "rollback", "shop"}, "cannot run there", "no valid signature from a trusted key")
 }

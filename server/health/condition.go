@@ -22,13 +22,13 @@ const (
 // lacking says what is wrong while a condition is not met.
 var lacking = [conditions]string{
 	Connected: "not connected to Redis",
-	Applied:   "the definitions of its file are not applied",
-	Compiled:  "not all of its plugins are compiled",
+	Applied:   "the config file is not applied yet",
+	Compiled:  "not all plugins are compiled",
 }
 
 const (
 	// draining is what is wrong with a host that ends.
-	draining = "it drains, and receives nothing more"
+	draining = "draining for shutdown"
 	// silent is what is wrong with a host that has lost its Redis.
 	silent = "Redis does not answer"
 )

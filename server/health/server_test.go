@@ -52,15 +52,15 @@ func TestReadySaysWhatIsMissing(t *testing.T) {
 			t.Errorf("it is not alive: %d %q", got, body)
 		}
 	}
-	want(503, "not ready: not connected to Redis; the definitions of its file are not applied; not all of its plugins are compiled")
+	want(503, "not ready: not connected to Redis; the config file is not applied yet; not all plugins are compiled")
 	s.MeetConnected(func(context.Context) error { return nil })
-	want(503, "not ready: the definitions of its file are not applied; not all of its plugins are compiled")
+	want(503, "not ready: the config file is not applied yet; not all plugins are compiled")
 	s.Meet(Applied)
-	want(503, "not ready: not all of its plugins are compiled")
+	want(503, "not ready: not all plugins are compiled")
 	s.Meet(Compiled)
 	want(200, "ready")
 	s.Drain()
-	want(503, "not ready: it drains, and receives nothing more")
+	want(503, "not ready: draining for shutdown")
 }
 
 // TestRedisIsAskedOnceASecond however often somebody probes, and its silence makes the host not ready until it answers again.

@@ -77,7 +77,7 @@ func (d *decoder) readBody(f int, b *body) {
 	b.stretches = append(b.stretches, stretch{pos: b.code})
 	d.readInstructions(f, b)
 	if d.err == nil && d.pos != b.end {
-		d.fail(ErrMalformed, d.pos, "%d bytes behind the end of the body", b.end-d.pos)
+		d.fail(ErrMalformed, d.pos, "%d bytes after the end of the body", b.end-d.pos)
 	}
 	if b.calls {
 		rest := int64(0)

@@ -41,7 +41,7 @@ func (d *declarations) readTypes() {
 	d.types = make([]Signature, 0, n)
 	for range n {
 		if form := d.byte(); d.err == nil && form != 0x60 {
-			d.fail(ErrUnsupported, d.pos-1, "type form %#x is no function type", form)
+			d.fail(ErrUnsupported, d.pos-1, "type form %#x is not a function type", form)
 		}
 		params := d.valueTypes()
 		results := d.valueTypes()

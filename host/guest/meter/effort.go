@@ -133,12 +133,12 @@ func (d *decoder) judge() {
 	d.section = sectionNames[secCode]
 	switch {
 	case w.costly >= 0:
-		d.fail(ErrCostly, w.at, "function %s would take %s: split it into smaller ones, or have it optimized for size", d.functionName(w.costly), w.tooMuch)
+		d.fail(ErrCostly, w.at, "function %s would take %s: split it into smaller ones, or optimize it for size", d.functionName(w.costly), w.tooMuch)
 	case w.seconds > maxModuleSeconds:
-		d.fail(ErrCostly, d.spans[secCode].start, "all functions together would take about %.0f s of processor time, at most %d s are allowed: leave out what is not needed, or make several modules of it",
+		d.fail(ErrCostly, d.spans[secCode].start, "all functions together would take about %.0f s of processor time, at most %d s are allowed: remove unused code, or split it into several modules",
 			math.Ceil(w.seconds), maxModuleSeconds)
 	case w.workers() < 1:
-		d.fail(ErrCostly, d.spans[secCode].start, "it would take more than %d MiB of memory, most of it for about %.0f MiB of machine code: leave out what is not needed, or make several modules of it",
+		d.fail(ErrCostly, d.spans[secCode].start, "it would take more than %d MiB of memory, most of it for about %.0f MiB of machine code: remove unused code, or split it into several modules",
 			maxModuleBytes>>20, math.Ceil(w.code/(1<<20)))
 	}
 }

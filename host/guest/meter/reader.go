@@ -37,7 +37,7 @@ func (r *reader) byte() byte {
 
 func (r *reader) skip(n int) {
 	if n > r.left() {
-		r.fail(ErrMalformed, r.pos, "unexpected end: %d bytes wanted, %d left", n, r.left())
+		r.fail(ErrMalformed, r.pos, "unexpected end: %d bytes needed, %d left", n, r.left())
 		return
 	}
 	r.pos += n
@@ -156,7 +156,7 @@ func (r *reader) valueType() ValueType {
 func (r *reader) refType() ValueType {
 	t := r.valueType()
 	if r.err == nil && t != FuncRef && t != ExternRef {
-		r.fail(ErrMalformed, r.pos-1, "%s is no reference type", t)
+		r.fail(ErrMalformed, r.pos-1, "%s is not a reference type", t)
 	}
 	return t
 }

@@ -35,7 +35,7 @@ var refusals = []struct {
 	{"section longer than the file", wasm([]byte{secType, 5, 0}), meter.ErrMalformed, "header", 9, "do not fit"},
 	{"section longer than its content", wasm(section(secType, 0, 0)), meter.ErrMalformed, "type", 11, "1 bytes too many"},
 	{"section shorter than its content", wasm(section(secType, 1, 0x60, 0)), meter.ErrMalformed, "type", 10, "do not fit"},
-	{"body longer than its code", wasm(voidType, oneFunc, section(secCode, 1, 3, 0, 0x0b, 0x0b)), meter.ErrMalformed, "code", -1, "behind the end"},
+	{"body longer than its code", wasm(voidType, oneFunc, section(secCode, 1, 3, 0, 0x0b, 0x0b)), meter.ErrMalformed, "code", -1, "after the end"},
 	{"body without end", wasm(voidType, oneFunc, section(secCode, 1, 2, 0, 0x01)), meter.ErrMalformed, "code", -1, "unexpected end"},
 	{"section twice", wasm(voidType, voidType), meter.ErrMalformed, "header", 14, "type section twice or out of order"},
 	{"sections out of order", wasm(section(secMemory, 1, 0, 1), voidType), meter.ErrMalformed, "header", -1, "out of order"},

@@ -105,7 +105,7 @@ func (d *developer) renew(ctx context.Context, s *devSource) {
 	case fresh == nil:
 		if s.failure != "" {
 			s.failure = ""
-			d.tell.built(s, "builds again, and is what runs already")
+			d.tell.built(s, "builds again; unchanged")
 		}
 		return
 	}

@@ -102,7 +102,7 @@ func (p *devPrinter) failed(s *devSource) {
 // jumped tells of a step of the clock.
 func (p *devPrinter) jumped(by time.Duration, to time.Time) {
 	by = by.Round(time.Second)
-	p.line(&DevJSON{Step: "clock", Time: api.Time(to), Text: by.String()}, "the clock jumped here, by "+by.String())
+	p.line(&DevJSON{Step: "clock", Time: api.Time(to), Text: by.String()}, "clock advanced by "+by.String())
 }
 
 // Attempt implements host.Observer.
@@ -164,13 +164,13 @@ func (a *devAttempt) Settled(s host.Settled) {
 // devOutcomes are the consequences as people read them.
 var devOutcomes = [...]string{
 	broker.Committed:    "done",
-	broker.RolledBack:   "failed, comes again",
+	broker.RolledBack:   "failed, will retry",
 	broker.DeadLettered: "dead letter",
 	broker.QueueTurned:  "failed, and the queue is OFF",
-	broker.Released:     "given back",
+	broker.Released:     "released",
 	broker.Refused:      "effects were rejected, will retry",
 	broker.Lost:         "timed out, will retry",
-	broker.Postponed:    "postponed, comes again",
+	broker.Postponed:    "postponed, will retry",
 }
 
 // why is the reason of an attempt that did not commit.

@@ -6,6 +6,7 @@ import (
 
 	"parley/api"
 	"parley/broker"
+	"parley/host/native"
 )
 
 // perHost shows every monitor of every host.
@@ -27,6 +28,9 @@ func (m *Monitor) perHost(now time.Time, hosts []api.Host) error {
 // versionText is the running version, with the one on trial or the one that the host rejects.
 func versionText(m *api.HostMonitor) string {
 	version := broker.ShortDigest(m.SHA256)
+	if m.SHA256 == native.Digest {
+		version = "native"
+	}
 	switch {
 	case m.Refused != "":
 		return version + " (" + broker.ShortDigest(m.Refused) + " cannot run)"

@@ -4,7 +4,6 @@ import (
 	"context"
 	"os"
 
-	"github.com/moby/sys/atomicwriter"
 	"github.com/spf13/cobra"
 
 	"parley/host/deploy"
@@ -12,6 +11,7 @@ import (
 	"parley/host/registry"
 	"parley/host/signature"
 	"parley/internal/cli/cmdutil"
+	"parley/sdk/build"
 )
 
 // push stores a plugin in a registry.
@@ -117,10 +117,7 @@ func writeModule(file string, m deploy.Module) error {
 
 // replaceFile writes a file atomically. A symbolic link is replaced, not followed.
 func replaceFile(path string, data []byte) error {
-	if _, err := os.Readlink(path); err == nil {
-		_ = os.Remove(path) // WriteFile reports a link that remains
-	}
-	if err := atomicwriter.WriteFile(path, data, 0o644); err != nil {
+	if err := build.Replace(path, data); err != nil {
 		return cmdutil.Usagef("%s cannot be written: %v", path, err)
 	}
 	return nil

@@ -23,13 +23,13 @@ var remedies = []struct {
 }{
 	{regexp.MustCompile(`READONLY|read only replica`), broker.ErrUnreachable, replicaText},
 	{regexp.MustCompile(`MASTERDOWN`), broker.ErrUnreachable, "%s is a replica that has lost its master, and does not answer: connect to the new master, or through Sentinel (redis-sentinel://)"},
-	{regexp.MustCompile(`LOADING `), broker.ErrUnreachable, "Redis at %s is loading its data: try again when it has"},
-	{regexp.MustCompile(`DENIED .*protected mode`), broker.ErrUnreachable, "Redis at %s is in protected mode and takes connections of its own machine only: give its user a password, or bind it to an address that only this machine reaches"},
-	{regexp.MustCompile(`DB index is out of range|invalid DB index`), broker.ErrUnreachable, "Redis at %s has no such database: write a lower number behind the last / of the URL, or none"},
-	{regexp.MustCompile(`SELECT is not allowed in cluster mode`), broker.ErrInvalid, "the server at %s is a Cluster, which has one database: use redis-cluster:// in the URL, and no number behind the last /"},
+	{regexp.MustCompile(`LOADING `), broker.ErrUnreachable, "Redis at %s is loading its data: try again when it has finished"},
+	{regexp.MustCompile(`DENIED .*protected mode`), broker.ErrUnreachable, "Redis at %s is in protected mode and accepts only local connections: set a password for its user, or bind it to an address that only this machine can reach"},
+	{regexp.MustCompile(`DB index is out of range|invalid DB index`), broker.ErrUnreachable, "Redis at %s has no such database: use a lower database number at the end of the URL, or none"},
+	{regexp.MustCompile(`SELECT is not allowed in cluster mode`), broker.ErrInvalid, "the server at %s is a Cluster, which has one database: use redis-cluster:// in the URL, without a database number"},
 	{regexp.MustCompile(`^(MOVED|ASK) |CROSSSLOT`), broker.ErrInvalid, "the server at %s is a Cluster: use redis-cluster:// in the URL"},
-	{regexp.MustCompile(`cluster support disabled|ERR unknown command .(CLUSTER|cluster)`), broker.ErrInvalid, "the server at %s is no Cluster: use redis:// in the URL"},
-	{regexp.MustCompile(`ERR unknown command .(SENTINEL|sentinel)`), broker.ErrInvalid, "the server at %s is no Sentinel: use redis:// in the URL, or the addresses of Sentinels"},
+	{regexp.MustCompile(`cluster support disabled|ERR unknown command .(CLUSTER|cluster)`), broker.ErrInvalid, "the server at %s is not a Cluster: use redis:// in the URL"},
+	{regexp.MustCompile(`ERR unknown command .(SENTINEL|sentinel)`), broker.ErrInvalid, "the server at %s is not a Sentinel: use redis:// in the URL, or the addresses of Sentinels"},
 }
 
 // during names what was tried, in front of what went wrong; a connect needs no name.
@@ -40,7 +40,7 @@ func during(op string) string {
 	return op + ": "
 }
 
-const replicaText = "%s is a replica, which cannot be written to: connect to its master, or through Sentinel (redis-sentinel://)"
+const replicaText = "%s is a replica, which is read-only: connect to its master, or through Sentinel (redis-sentinel://)"
 
 func isReplica(at string) error { return broker.ErrUnreachable.With(replicaText, at) }
 
@@ -51,9 +51,9 @@ func (s *Server) remedied(op, msg string) error {
 	case denial.MatchString(msg):
 		return s.opt.deniedBy(op, msg)
 	case badCredentials.MatchString(msg) && s.opt.Credentials.Password == "" && !strings.Contains(s.opt.URL, "@"):
-		return broker.ErrUnreachable.With("%s%s wants a password: set PARLEY_REDIS to redis://[user:password@]host:port, or PARLEY_REDIS_PASSWORD", during(op), at)
+		return broker.ErrUnreachable.With("%s%s requires a password: set PARLEY_REDIS to redis://[user:password@]host:port, or PARLEY_REDIS_PASSWORD", during(op), at)
 	case badCredentials.MatchString(msg):
-		return broker.ErrUnreachable.With("%s%s refuses the credentials: check the user in the URL, whether it is on, and its password", during(op), at)
+		return broker.ErrUnreachable.With("%s%s rejected the credentials: check the user in the URL, that it is enabled, and its password", during(op), at)
 	}
 	for _, r := range remedies {
 		if r.says.MatchString(msg) && !(s.cluster && strings.HasPrefix(r.says.String(), "^(MOVED")) {

@@ -80,7 +80,7 @@ func (s *Server) admit(ctx context.Context) error {
 			}
 			continue
 		}
-		s.Log("a node of the Cluster does not answer: its version, rights and eviction policy could not be checked", "node", nodes[i].addr)
+		s.Log("a node of the Cluster does not answer: its version, ACL permissions and eviction policy could not be checked", "node", nodes[i].addr)
 	}
 	return nil
 }
@@ -124,7 +124,7 @@ func (s *Server) judge(n *node) error {
 	switch {
 	case s.opt.AllowEviction, n.policy == "noeviction", n.product == embeddedProduct:
 	case n.policy == "":
-		s.Log("the eviction policy could not be checked: see that maxmemory-policy is noeviction", "server", at)
+		s.Log("the eviction policy could not be checked: make sure that maxmemory-policy is noeviction", "server", at)
 	default:
 		return broker.ErrEviction.With("Redis at %s may evict keys, and so lose messages: set its maxmemory-policy, which is %s, to noeviction", at, n.policy).WithHint(", or pass --allow-eviction")
 	}
@@ -179,7 +179,7 @@ func (s *Server) patientLoading() func(ctx context.Context, call func() error) e
 				s.Log("Redis is loading its data: waiting for it", "server", redact(s.opt.URL), "at_most", limit)
 			})
 			if PauseFor(ctx, loadingPoll); ctx.Err() != nil || time.Now().After(until) {
-				return broker.ErrUnreachable.With("Redis at %s is still loading its data after %v; try again when it has", redact(s.opt.URL), limit)
+				return broker.ErrUnreachable.With("Redis at %s is still loading its data after %v; try again when it has finished", redact(s.opt.URL), limit)
 			}
 		}
 	}

@@ -50,14 +50,14 @@ func (c *Credentials) tls() (*tls.Config, error) {
 		}
 		conf.RootCAs = x509.NewCertPool()
 		if !conf.RootCAs.AppendCertsFromPEM(text) {
-			return nil, broker.ErrInvalid.With("--redis-ca: %s holds no certificate: it has to begin with -----BEGIN CERTIFICATE-----", c.CA)
+			return nil, broker.ErrInvalid.With("--redis-ca: %s contains no certificate: it must begin with -----BEGIN CERTIFICATE-----", c.CA)
 		}
 	}
 	if c.Cert == "" && c.Key == "" {
 		return conf, nil
 	}
 	if c.Cert == "" || c.Key == "" {
-		return nil, broker.ErrInvalid.With("--redis-cert and --redis-key go together: name the client's certificate and its key")
+		return nil, broker.ErrInvalid.With("--redis-cert and --redis-key must be used together: pass the client certificate and its key")
 	}
 	pair, err := tls.LoadX509KeyPair(c.Cert, c.Key)
 	if err != nil {

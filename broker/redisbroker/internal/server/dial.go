@@ -44,7 +44,7 @@ func Dial(opt Options) (*Line, error) {
 // stays as it was.
 func (l *Line) Renew(ctx context.Context, opt Options) error {
 	if was, is := redact(l.opt.URL), redact(opt.URL); was != is {
-		return broker.ErrInvalid.With("the address of Redis is %s now, and was %s: start anew to use another server", is, was)
+		return broker.ErrInvalid.With("the Redis address is now %s, but was %s: restart to use another server", is, was)
 	}
 	opt.ClientName = l.opt.ClientName
 	trial, err := Dial(opt)

@@ -23,7 +23,7 @@ func (s *Server) Fault(op string, err error) error {
 	msg := err.Error()
 	switch {
 	case strings.HasPrefix(msg, "OOM ") || strings.Contains(msg, "used memory > 'maxmemory'"):
-		return broker.ErrQuota.With("Redis at %s is full: raise its maxmemory, or make room: receiving, purging, ending dialogs and deleting queues work meanwhile", redact(s.opt.URL))
+		return broker.ErrQuota.With("Redis at %s is full: raise its maxmemory, or free memory; receiving, purging, ending dialogs and deleting queues still work", redact(s.opt.URL))
 	}
 	if e := s.remedied(op, msg); e != nil { // what a server refuses at the start of a connection is wrapped
 		return e
@@ -33,7 +33,7 @@ func (s *Server) Fault(op string, err error) error {
 	case Migrating(err):
 		return fmt.Errorf("%w: %w", broker.ErrUnreachable.With("%sa hash slot of %s is migrating", during(op), redact(s.opt.URL)), errMigrating)
 	case refused && PassesBy(err):
-		return broker.ErrUnreachable.With("%s%s takes no commands for now: %s", during(op), redact(s.opt.URL), msg)
+		return broker.ErrUnreachable.With("%s%s is temporarily rejecting commands: %s", during(op), redact(s.opt.URL), msg)
 	case !refused && !errors.Is(err, redis.ErrClosed):
 		return broker.ErrUnreachable.With("%sno answer from %s: is Redis running there?", during(op), redact(s.opt.URL))
 	}

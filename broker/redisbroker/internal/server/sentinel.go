@@ -46,7 +46,7 @@ func (s *Server) unlead(ctx context.Context, t *target, err error) error {
 				return nil
 			}
 			if why == "" {
-				why = "does not answer: is it running, and does this machine reach it?"
+				why = "does not answer: is it running, and reachable from this machine?"
 			}
 			return broker.ErrUnreachable.With("the master %q, which the Sentinel at %s says is at %s, %s", t.MasterName, addr, master, why)
 		}
@@ -70,13 +70,13 @@ func askSentinel(ctx context.Context, t *target, addr string) (master, why strin
 	case err == nil && len(at) == 2:
 		return net.JoinHostPort(at[0], at[1]), ""
 	case err == nil, errors.Is(err, redis.Nil):
-		return "", "watches no master " + t.MasterName + ": check the name behind the / of the URL"
+		return "", "does not monitor a master " + t.MasterName + ": check the master name at the end of the URL"
 	case badCredentials.MatchString(err.Error()) && t.SentinelPassword == "":
-		return "", "wants a password: set PARLEY_REDIS_SENTINEL_PASSWORD; the one in the URL is for the master"
+		return "", "requires a password: set PARLEY_REDIS_SENTINEL_PASSWORD; the one in the URL is for the master"
 	case badCredentials.MatchString(err.Error()):
-		return "", "refuses the credentials: check --redis-sentinel-user and PARLEY_REDIS_SENTINEL_PASSWORD"
+		return "", "rejected the credentials: check --redis-sentinel-user and PARLEY_REDIS_SENTINEL_PASSWORD"
 	case strings.Contains(strings.ToLower(err.Error()), "unknown command 'sentinel'"):
-		return "", "is no Sentinel: use redis:// in the URL, or the addresses of Sentinels"
+		return "", "is not a Sentinel: use redis:// in the URL, or the addresses of Sentinels"
 	}
 	if why = whoAnswers(context.WithoutCancel(ctx), addr, t.TLSConfig); why == "" {
 		why = "does not answer: is it running there?"

@@ -54,12 +54,12 @@ func parseTarget(opt Options) (*target, error) {
 		t.Password = c.Password
 	}
 	if t.MasterName == "" && c.SentinelUser+c.SentinelPassword != "" {
-		return nil, broker.ErrInvalid.With("a user or password for Sentinels needs an address of Sentinels: use %s", formOf("redis-sentinel"))
+		return nil, broker.ErrInvalid.With("a Sentinel user or password requires a Sentinel URL: use %s", formOf("redis-sentinel"))
 	}
 	t.SentinelUsername, t.SentinelPassword = c.SentinelUser, c.SentinelPassword
 	if t.TLSConfig == nil {
 		if flag := c.forTLS(); flag != "" {
-			return nil, broker.ErrInvalid.With("%s is for TLS, which the URL %s does not ask for: write rediss in place of redis", flag, redact(opt.URL))
+			return nil, broker.ErrInvalid.With("%s is for TLS, which the URL %s does not use: change its scheme from redis to rediss", flag, redact(opt.URL))
 		}
 	} else if t.TLSConfig, err = c.tls(); err != nil {
 		return nil, err
@@ -138,13 +138,13 @@ func unknownOption(rest, scheme string) string {
 func refuseOption(name string, bad error) error {
 	switch {
 	case name == "skip_verify":
-		return broker.ErrInvalid.With("the Redis URL has the option skip_verify, and Parley trusts no stranger: leave it out, and name the authority of the certificate with --redis-ca")
+		return broker.ErrInvalid.With("the Redis URL has the option skip_verify, but Parley always verifies certificates: remove it, and pass the CA certificate with --redis-ca")
 	case name == "sharded":
 		return broker.ErrInvalid.With("the option sharded of the Redis URL needs a boolean: write sharded=true")
 	case name == "db":
-		return broker.ErrInvalid.With("the Redis URL has the option db, and a Cluster has one database: leave it out")
+		return broker.ErrInvalid.With("the Redis URL has the option db, but a Cluster has only one database: remove it")
 	case optionName.MatchString(name):
-		return broker.ErrInvalid.With("the Redis URL has the option %s, which Parley does not obey: leave it out; db and sharded are the only ones, and timeouts, retries and connections are Parley's own matter", name)
+		return broker.ErrInvalid.With("the Redis URL has the option %s, which Parley does not support: remove it; only db and sharded are supported, and Parley manages timeouts, retries and connections itself", name)
 	}
 	return bad
 }

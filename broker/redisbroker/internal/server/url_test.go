@@ -91,10 +91,10 @@ func TestARefusedURLNamesTheFormOfItsScheme(t *testing.T) {
 // TestOptionsAreObeyedOrRefused by their names, but for what may be a part of a password.
 func TestOptionsAreObeyedOrRefused(t *testing.T) {
 	for _, c := range [][2]string{
-		{"redis://host?read_timeout=3s", "the option read_timeout, which Parley does not obey"},
+		{"redis://host?read_timeout=3s", "the option read_timeout, which Parley does not support"},
 		{"redis://host/1?db=1&pool_size=5", "the option pool_size"},
-		{"rediss://host?skip_verify=true", "name the authority of the certificate with --redis-ca"},
-		{"redis-cluster://a:1?db=1", "a Cluster has one database"},
+		{"rediss://host?skip_verify=true", "pass the CA certificate with --redis-ca"},
+		{"redis-cluster://a:1?db=1", "a Cluster has only one database"},
 		{"redis-cluster://a:1?addr=b:2", "the option addr"},
 		{"redis-sentinel://a:1/main?client_name=x", "the option client_name"},
 		{"redis://ann:top?s3cr3t@host", "is not understood"},
@@ -117,8 +117,8 @@ func TestCredentialsGoWithTheirURL(t *testing.T) {
 		{"redis-cluster://a:1", Credentials{ServerName: "redis.shop"}, "--redis-server-name is for TLS"},
 		{"redis://host", Credentials{SentinelPassword: "s3cr3t"}, "use redis-sentinel://"},
 		{"rediss://host", Credentials{CA: "none.pem"}, "--redis-ca: open none.pem: no such file"},
-		{"rediss://host", Credentials{CA: "url_test.go"}, "url_test.go holds no certificate"},
-		{"rediss://host", Credentials{Cert: "a.pem"}, "--redis-cert and --redis-key go together"},
+		{"rediss://host", Credentials{CA: "url_test.go"}, "url_test.go contains no certificate"},
+		{"rediss://host", Credentials{Cert: "a.pem"}, "--redis-cert and --redis-key must be used together"},
 		{"rediss://host", Credentials{Cert: "a.pem", Key: "b.pem"}, "--redis-cert a.pem with --redis-key b.pem: "},
 	} {
 		_, err := parseTarget(Options{URL: c.url, Credentials: c.with})

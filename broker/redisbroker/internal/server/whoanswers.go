@@ -17,7 +17,7 @@ import (
 const askWait = time.Second
 
 // protectedText is what a server in protected mode is told of.
-const protectedText = "is in protected mode and takes connections of its own machine only: give its user a password, or bind it to an address that only this machine reaches"
+const protectedText = "is in protected mode and accepts only local connections: set a password for its user, or bind it to an address that only this machine can reach"
 
 // whoAnswers says what listens at addr and is no Redis that can be spoken to as the URL says, with the remedy; "" when nobody knows, or nobody listens. conf is
 // nil without TLS.
@@ -28,7 +28,7 @@ func whoAnswers(ctx context.Context, addr string, conf *tls.Config) string {
 	case errors.As(err, &dns) && dns.IsNotFound:
 		return "is unknown: there is no host of that name; check the name in the URL"
 	case errors.As(err, &dns):
-		return "is unknown: its name cannot be looked up (" + dns.Err + "); check the name in the URL, and the name servers of this machine"
+		return "is unknown: its name cannot be looked up (" + dns.Err + "); check the name in the URL, and this machine's DNS settings"
 	case err != nil:
 		return ""
 	}
@@ -42,11 +42,11 @@ func whoAnswers(ctx context.Context, addr string, conf *tls.Config) string {
 	case bytes.HasPrefix(said, []byte("-DENIED")):
 		return protectedText
 	case plain && conf != nil:
-		return "speaks no TLS: use redis:// in the URL, or the port that has TLS"
+		return "does not speak TLS: use redis:// in the URL, or the port that has TLS"
 	case plain:
 		return ""
 	case bytes.HasPrefix(said, []byte("HTTP/")):
-		return "is a web server, no Redis: check the port in the URL"
+		return "is a web server, not Redis: check the port in the URL"
 	case speaksTLS(ctx, addr):
 		if conf == nil {
 			return "speaks TLS: use rediss:// in the URL, or the port without TLS"
@@ -54,9 +54,9 @@ func whoAnswers(ctx context.Context, addr string, conf *tls.Config) string {
 		return ""
 	case len(said) > 0:
 		line, _, _ := bytes.Cut(said, []byte("\n"))
-		return "is no Redis: what listens there says " + quoted(line) + "; check the port in the URL"
+		return "is not Redis: it answered " + quoted(line) + "; check the port in the URL"
 	}
-	return "accepts connections and says nothing: Redis may hang, or something else listens there"
+	return "accepts connections but does not answer: Redis may be hung, or another program is listening there"
 }
 
 // refusedTLS says why a connection over TLS is refused by this side or by the other, with the remedy; "" when err is about something else. shown says whether
@@ -70,9 +70,9 @@ func refusedTLS(err error, shown bool) string {
 		return fmt.Sprintf("has a certificate that is valid from %s to %s only: renew it, or set the clock of this machine",
 			invalid.Cert.NotBefore.UTC().Format(time.DateTime), invalid.Cert.NotAfter.UTC().Format(time.DateTime))
 	case errors.As(err, &host):
-		return "has a certificate that is made for another name (" + host.Error() + "): use that name in the URL, or name it with --redis-server-name"
+		return "has a certificate for another name (" + host.Error() + "): use that name in the URL, or pass it with --redis-server-name"
 	case errors.As(err, &untrusted):
-		return "has a certificate that this machine does not trust (" + untrusted.Err.Error() + "): name its authority with --redis-ca"
+		return "has a certificate that this machine does not trust (" + untrusted.Err.Error() + "): pass its CA certificate with --redis-ca"
 	case err == nil:
 		return ""
 	}
@@ -82,9 +82,9 @@ func refusedTLS(err error, shown bool) string {
 	case alert == nil:
 		return ""
 	case !shown:
-		return "asks for a certificate of the client: name one with --redis-cert and --redis-key"
+		return "requires a client certificate: pass one with --redis-cert and --redis-key"
 	}
-	return "does not accept the client's certificate (" + alert[1] + "): name another with --redis-cert and --redis-key"
+	return "does not accept the client's certificate (" + alert[1] + "): pass another with --redis-cert and --redis-key"
 }
 
 // certificateAlert is what a server answers to the certificate of a client, or to none.

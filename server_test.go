@@ -13,8 +13,10 @@ import (
 	"go.opentelemetry.io/otel"
 
 	"parley"
+	"parley/admin"
 	"parley/api"
 	"parley/broker"
+	"parley/internal/redistest"
 )
 
 // committingModule is the smallest plugin: its handler returns 0.
@@ -137,6 +139,22 @@ func TestAHandlerKeepsTheSettingsOfAnExistingQueue(t *testing.T) {
 	if got := must(c.Broker().Queue(t.Context(), "q")).MaxDelivery; got != 3 {
 		t.Errorf("max_delivery_count is %d", got)
 	}
+}
+
+func TestTheConfigIsRestoredAfterTheProgramCreatedAQueue(t *testing.T) {
+	redis := redistest.Start(t)
+	c := must(parley.Open(t.Context(), parley.Options{URL: redis.URL()}))
+	defer c.Close()
+	s := parley.NewServer(c, parley.ServerOptions{Config: "queues: [{name: q}]", Logger: quiet})
+	s.HandleFunc("q", commit)
+	check(s.Start(t.Context()))
+	defer func() { check(s.Shutdown(t.Context())) }()
+	check(admin.New(c).CreateQueue(t.Context(), "other"))
+	check(redis.Client(t).FlushAll(t.Context()).Err())
+	redistest.Eventually(t, "the queue to be restored", func() bool {
+		_, err := c.Send(t.Context(), "q", parley.Outgoing{})
+		return err == nil
+	})
 }
 
 type ownErrorHandler struct{}

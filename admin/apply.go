@@ -83,7 +83,9 @@ func (a *Admin) CreateQueue(ctx context.Context, name string) error {
 	if _, err := a.broker.Queue(ctx, name); !errors.Is(err, broker.ErrUnknownEntity) {
 		return err
 	}
-	_, err := a.broker.Apply(ctx, broker.Definitions{Queues: []broker.QueueSettings{broker.DefaultQueue(name, false)}}, false)
+	// Relayed, because a host that shares this connection must go on restoring its own definitions.
+	defs := broker.Definitions{Queues: []broker.QueueSettings{broker.DefaultQueue(name, false)}, Origin: broker.Origin{Relayed: true}}
+	_, err := a.broker.Apply(ctx, defs, false)
 	return err
 }
 

@@ -58,7 +58,7 @@ func TestRefusedAtLoad(t *testing.T) {
 		{"over a small limit", handler(nil, 17, memory, handle), Options{Limits: Limits{Memory: 1 << 20}}, []string{"1088 KiB", "1 MiB"}},
 		{"unknown function", handler([][]byte{importFunc(abi.Module, "teleport", 0)}, 1, memory, shifted), Options{}, []string{"parley_v1.teleport", "parley docs abi"}},
 		{"wrong type", handler([][]byte{importFunc(abi.Module, "message_body", 0)}, 1, memory, shifted), Options{}, []string{"parley_v1.message_body as () -> (i32)", "(i32, i32, i32) -> (i32)"}},
-		{"next version", handler([][]byte{importFunc("parley_v2", "message_body", 0)}, 1, memory, shifted), Options{}, []string{"parley_v2", "parley_v1 only"}},
+		{"next version", handler([][]byte{importFunc("parley_v2", "message_body", 0)}, 1, memory, shifted), Options{}, []string{"parley_v2", "only parley_v1"}},
 		{"unknown WASI", handler([][]byte{importFunc(wasiModule, "fly", 0)}, 1, memory, shifted), Options{}, []string{"wasi_snapshot_preview1.fly"}},
 		{"unknown module", handler([][]byte{importFunc("js", "eval", 0)}, 1, memory, shifted), Options{}, []string{"js.eval", "only"}},
 		{"reserved name", handler(nil, 1, memory, handle, export("__rt.counter", 0, 0)), Options{}, []string{"reserved name"}},

@@ -231,7 +231,7 @@ func TestFilesOfSignatures(t *testing.T) {
 
 func TestModuleIn(t *testing.T) {
 	for text, want := range map[string]string{
-		"x":               "no JSON",
+		"x":               "not valid JSON",
 		`{"layers":[]}`:   "it has no module",
 		`{"layers":null}`: "it has no module",
 		`{"layers":[{"mediaType":"application/vnd.oci.image.layer.v1.tar+gzip"}]}`:    "1 others (application/vnd.oci.image.layer.v1.tar+gzip)",

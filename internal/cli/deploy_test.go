@@ -138,7 +138,7 @@ func TestVersionsThatCannotRun(t *testing.T) {
 	source := handlerModule(1, "parley_handle")
 	d.refused(2, []string{"plugin", "deploy", "shop", "--file", d.module("bad", handlerModule(1, "parley_handlf"))}, "bad.wasm", "parley_handle")
 	d.refused(2, []string{"plugin", "deploy", "shop", "--file", d.module("text", []byte("hello"))}, "text.wasm", "not a WebAssembly module")
-	d.refused(2, []string{"plugin", "deploy", "shop", "--file", d.module("large", handlerModule(32, "parley_handle"))}, "its limit is 1 MiB")
+	d.refused(2, []string{"plugin", "deploy", "shop", "--file", d.module("large", handlerModule(32, "parley_handle"))}, "exceeds the limit of 1 MiB")
 	d.refused(2, []string{"plugin", "deploy", "shop"}, "--file")
 	d.refused(2, []string{"plugin", "deploy", "shop", "--file", d.dir}, "--dir")
 	d.refused(4, []string{"plugin", "deploy", "shup", "--file", d.module("two", source)}, `did you mean "shop"`)

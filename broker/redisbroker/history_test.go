@@ -10,6 +10,7 @@ import (
 
 	"parley/broker"
 	"parley/internal/redistest"
+	"parley/internal/tier"
 )
 
 // historyRig is two clients of one namespace with a shared fake clock, which starts at the top of an hour.
@@ -132,4 +133,13 @@ func TestHistoryIsBounded(t *testing.T) {
 	if _, err := x.a.ReadHistory(t.Context(), broker.HistoryResolution{Step: time.Minute, Points: 61}); !errors.Is(err, broker.ErrInvalid) {
 		t.Errorf("more points than are kept: %v", err)
 	}
+}
+
+func TestHistoryOnACluster(t *testing.T) {
+	tier.Slow(t)
+	x := newHistoryRig(t, redistest.StartCluster(t).URL())
+	x.sampleAfter(0)
+	x.send(3)
+	x.sampleAfter(broker.HistoryInterval)
+	x.want(broker.HistoryInterval, broker.Traffic{Enqueued: 3, Backlog: 3})
 }

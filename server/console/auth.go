@@ -209,7 +209,7 @@ func (v *visit) renderLogin(err error) error {
 	if err == nil {
 		return v.render("login", "", "Log in", nil)
 	}
-	p := newProblem(err)
+	p := v.problem(err)
 	return v.renderStatus(p.Status, "login", "", "Log in", p)
 }
 

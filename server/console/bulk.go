@@ -114,7 +114,7 @@ func (v *visit) renderConfirmation(purge bool, rejected error) error {
 	p.Phrase = purgePhrase(p.Count)
 	status := http.StatusOK
 	if rejected != nil {
-		p.Problem = newProblem(rejected)
+		p.Problem = v.problem(rejected)
 		status = p.Problem.Status
 	}
 	return v.renderStatus(status, "confirm", "deadletters", title, p)

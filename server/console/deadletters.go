@@ -45,7 +45,7 @@ func showDeadLetters(v *visit) error {
 	}
 	q, s, err := v.deadLetterQuery()
 	if broker.KindOf(err) == broker.ErrorInvalid {
-		p.Problem = newProblem(err)
+		p.Problem = v.problem(err)
 		return v.renderStatus(p.Problem.Status, "deadletters", "deadletters", "Dead letters", p)
 	}
 	if err != nil {

@@ -85,7 +85,7 @@ func hasMixedLineEndings(text string) bool {
 func (v *visit) renderEditor(p *editorPage, err error) error {
 	status := http.StatusOK
 	if err != nil {
-		p.Problem = newProblem(err)
+		p.Problem = v.problem(err)
 		status = p.Problem.Status
 	}
 	return v.renderStatus(status, "edit", "deadletters", fmt.Sprintf("Edit message %d", p.SequenceNumber), p)

@@ -36,7 +36,8 @@ func (h *Handler) templateFuncs() template.FuncMap {
 		"sentence":   sentence,
 		"words":      func(s string) string { return strings.ReplaceAll(strings.ToLower(s), "_", " ") },
 		"entity":     func(path string) string { return broker.ParsePath(path).Entity },
-		"eventText":  func(e api.Event) string { return admin.EventText(&e.Event) },
+		"eventText":  func(e api.Event) string { return truncate(admin.EventText(&e.Event), 400) },
+		"elapsed":    elapsed,
 		"preview":    preview,
 		"tone":       func(status string) string { return tones[status] },
 		"stateName": func(state string) string {
@@ -133,6 +134,14 @@ func shortDuration(d time.Duration) string {
 		return fmt.Sprintf("%d h", d/time.Hour)
 	}
 	return fmt.Sprintf("%d days", d/(24*time.Hour))
+}
+
+// elapsed is shortDuration with fractions of a second, for the steps of a trace.
+func elapsed(d time.Duration) string {
+	if d >= time.Second && d < 100*time.Second {
+		return fmt.Sprintf("%.2f s", d.Seconds())
+	}
+	return shortDuration(d)
 }
 
 // moment is a timestamp in the forms that pages use.

@@ -11,8 +11,11 @@ import (
 	"parley/broker"
 )
 
-// maxPeeked bounds how many messages one page reads to find those in a state, or those that match a condition.
-const maxPeeked = 2000
+// How much one page reads to find the messages in a state, or those that match a condition.
+const (
+	maxPeeked      = 2000
+	maxPeekedBytes = 8 << 20
+)
 
 type queuePage struct {
 	*queueRow
@@ -85,7 +88,7 @@ func (v *visit) renderQueue(tab string, sendErr error) error {
 		return err
 	}
 	if sendErr != nil {
-		p.Problem = newProblem(sendErr)
+		p.Problem = v.problem(sendErr)
 	}
 	status := http.StatusOK
 	if p.Problem != nil {
@@ -111,7 +114,7 @@ func (v *visit) fillMessages(p *queuePage) (err error) {
 	}
 	matcher, err := api.Condition{Where: strings.TrimSpace(v.Param("where"))}.Compile()
 	if err != nil {
-		p.Problem = newProblem(err)
+		p.Problem = v.problem(err)
 		return nil
 	}
 	if p.States[state].Count == 0 {
@@ -126,12 +129,17 @@ func (v *visit) peekMessages(p *queuePage, tab stateTab, matcher *api.Matcher) e
 	if err != nil {
 		return err
 	}
-	peeked, inState := 0, int64(0)
-	_, err = v.admin.Client().PeekEach(v.ctx, api.PeekRequest{Path: p.Name, From: from, Max: maxPeeked + 1}, func(m api.Message) bool {
-		if peeked++; len(p.Messages) == pageSize || peeked > maxPeeked {
+	limit := maxPeeked
+	if tab.State == "" && matcher.Func() == nil {
+		limit = pageSize
+	}
+	peeked, bytes, inState := 0, 0, int64(0)
+	_, err = v.admin.Client().PeekEach(v.ctx, api.PeekRequest{Path: p.Name, From: from, Max: limit + 1}, func(m api.Message) bool {
+		if len(p.Messages) == pageSize || peeked == limit || bytes > maxPeekedBytes {
 			p.Next = m.SequenceNumber
 			return false
 		}
+		peeked, bytes = peeked+1, bytes+len(m.Bytes())
 		if tab.State != "" && m.Status != tab.State {
 			return true
 		}

@@ -119,18 +119,27 @@ func newProblem(err error) *problem {
 	return p
 }
 
+// problem is newProblem without what the caller may not learn: the address of Redis, or similar names that are out of scope.
+func (v *visit) problem(err error) *problem {
+	p := newProblem(err)
+	switch {
+	case v.user == nil && p.Status >= http.StatusInternalServerError:
+		p.Detail, p.Hint = "the console cannot check your token right now", ""
+	case v.user != nil && !v.Unscoped():
+		if p.Hint = ""; errors.Is(err, broker.ErrUnknownEntity) {
+			p.Detail = "it does not exist, or is outside the scope of your token"
+		}
+	}
+	return p
+}
+
 // fail shows an error as a page of its own.
 func (v *visit) fail(err error) {
 	if errors.Is(err, errNoSession) && !v.isRefresh() && !v.Posted() {
 		_ = v.redirect(v.url("login", "back", v.Here()))
 		return
 	}
-	p := newProblem(err)
-	if v.user != nil && !v.Unscoped() { // errors may suggest similar names, which may be out of scope
-		if p.Hint = ""; errors.Is(err, broker.ErrUnknownEntity) {
-			p.Detail = "it does not exist, or is outside the scope of your token"
-		}
-	}
+	p := v.problem(err)
 	if p.Status == http.StatusInternalServerError {
 		v.opt.Logger.Error("a console request failed", "path", v.r.URL.Path, "error", err)
 	}

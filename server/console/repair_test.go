@@ -240,3 +240,16 @@ func FuzzBodyView(f *testing.F) {
 		}
 	})
 }
+
+func TestAQueuePagesItsMessagesByState(t *testing.T) {
+	s := withQueues(t, "orders")
+	c, b := s.admin.Client(), s.login(api.RoleManage)
+	_, err := c.SendBatch(s.ctx, "orders", make([]api.Outgoing, pageSize+1))
+	s.ok(err)
+	b.post("queue/send", url.Values{"name": {"orders"}, "body": {"later"}, "delay": {"1h"}, "properties": {"qty:=9"}}).want(http.StatusOK, "Sent message 52")
+	for query, want := range map[string]int{"": pageSize, "from=51": 2, "state=scheduled": 1, "state=locked": 0, "where=qty+%3E+8": 1} {
+		if got := strings.Count(b.get("queue?name=orders&"+query).want(http.StatusOK, "all 52").body, "/message?"); got != want {
+			t.Errorf("%q lists %d messages, want %d", query, got, want)
+		}
+	}
+}

@@ -310,6 +310,9 @@ func TestAnOutageShowsABanner(t *testing.T) {
 	b.get(s.handler.LoginPath(api.Principal{Name: "operator", Role: api.RoleRead})).want(http.StatusOK, "orders")
 	redis.Kill(t)
 	b.get("").want(http.StatusServiceUnavailable, "Redis is unreachable")
+	if r := s.anonymous().post("login", url.Values{"token": {"parley_x"}}).want(http.StatusServiceUnavailable); strings.Contains(r.body, redis.Addr()) {
+		t.Error("the login page names the Redis server")
+	}
 	redis.Restart(t)
 	redistest.Eventually(t, "the console to recover", func() bool { return b.get("").StatusCode == http.StatusOK })
 }

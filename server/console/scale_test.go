@@ -109,6 +109,18 @@ func BenchmarkScale(b *testing.B) {
 			}
 		}
 	}
+	var cold []time.Duration // the first view after a pause or a change waits for a snapshot of all queues
+	for range 9 {
+		s.handler.snapshots.invalidate()
+		start := time.Now()
+		user.do(http.MethodGet, "", nil)
+		cold = append(cold, time.Since(start))
+	}
+	slices.Sort(cold)
+	b.ReportMetric(cold[len(cold)/2].Seconds()*1000, "ms/cold-overview")
+	start := time.Now()
+	s.ok(s.admin.RecordHistory(s.ctx))
+	b.ReportMetric(time.Since(start).Seconds()*1000, "ms/history-sample")
 	close(measured)
 	watcher.Wait()
 

@@ -8,7 +8,7 @@ import (
 
 // Limits of background searches, per kind.
 const (
-	maxSearches     = 24                      // kept; a new one replaces the least recently viewed
+	maxSearches     = 16                      // kept; a new one replaces the least recently viewed
 	searchAbandoned = 45 * time.Second        // a search that no page asks for stops; hidden tabs ask every 15 s
 	searchPatience  = 80 * time.Millisecond   // a page waits this long for the result before it shows progress
 	searchMinAge    = 1500 * time.Millisecond // a result is reused at least this long

@@ -83,7 +83,7 @@ func showTopic(v *visit) error {
 	if v.Param("test") != "" {
 		err := v.testRules(p.Rows)
 		if p.Tested = err == nil; err != nil {
-			p.Problem = newProblem(err)
+			p.Problem = v.problem(err)
 			status = p.Problem.Status
 		}
 	}

@@ -86,7 +86,7 @@ async function refresh() {
     return;
   }
   if (!response.ok) {
-    showOutage(page.querySelector("[data-error]")?.textContent ?? `The console answered with status ${response.status}.`);
+    showOutage(`${page.querySelector("[data-error]")?.textContent ?? `The console answered with status ${response.status}`}.`);
     return;
   }
   showOutage("");

@@ -137,7 +137,7 @@ func TestHistoryIsBounded(t *testing.T) {
 
 func TestHistoryOnACluster(t *testing.T) {
 	tier.Slow(t)
-	x := newHistoryRig(t, redistest.StartCluster(t).URL())
+	x := newHistoryRig(t, "redis-cluster://"+redistest.StartCluster(t).Addrs()[0])
 	x.sampleAfter(0)
 	x.send(3)
 	x.sampleAfter(broker.HistoryInterval)

@@ -15,3 +15,8 @@ func (a *Admin) Events(ctx context.Context, q api.EventQuery, yield func(api.Eve
 
 // EventCursor returns a value for api.EventQuery.After that selects the events from now on.
 func (a *Admin) EventCursor(ctx context.Context) (string, error) { return a.broker.EventCursor(ctx) }
+
+// RecordChange emits the event api_change with the actor of ctx, for a change that has no event of its own. queue may be empty.
+func (a *Admin) RecordChange(ctx context.Context, queue, operation, path string) error {
+	return a.broker.RecordChange(ctx, queue, operation, path)
+}

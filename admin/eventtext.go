@@ -36,6 +36,7 @@ var eventTexts = map[string]func(eventFields) string{
 	"token_created": func(f eventFields) string {
 		return "token " + f.text("name") + " created with role " + f.text("role") + f.by()
 	},
+	"api_change":    func(f eventFields) string { return f.text("operation") + " at " + f.text("path") + f.by() },
 	"token_revoked": func(f eventFields) string { return "token " + f.text("name") + " revoked" + f.by() },
 	"plugin_deployed": func(f eventFields) string {
 		return "plugin " + f.text("plugin") + " runs version " + f.digest("digest") + f.by() + ", before " + f.digest("before")

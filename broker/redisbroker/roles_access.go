@@ -34,3 +34,8 @@ func (b *Broker) SendWith(ctx context.Context, queue string, opt broker.SendOpti
 
 // EventCursor returns a value for broker.EventQuery.After that selects the events from now on.
 func (b *Broker) EventCursor(ctx context.Context) (string, error) { return b.events.Cursor(ctx) }
+
+// RecordChange emits the event api_change with the actor of ctx.
+func (b *Broker) RecordChange(ctx context.Context, queue, operation, path string) error {
+	return b.access.RecordChange(ctx, queue, operation, path)
+}

@@ -156,9 +156,13 @@ func (h *Handler) endDialog(ctx context.Context, c *call, in *optionalBody[endDi
 	if err := c.principal.CheckRole(api.PermissionManage); err != nil && req.Cleanup {
 		return api.DialogEnded{}, err
 	}
-	return h.client.EndDialog(ctx, api.EndDialogRequest{
+	ended, err := h.client.EndDialog(ctx, api.EndDialogRequest{
 		Handle: c.param("handle"), ErrorCode: req.ErrorCode, Description: req.Description, Cleanup: req.Cleanup, Wait: api.DefaultGroupWait,
 	})
+	if err == nil && req.Cleanup {
+		c.record()
+	}
+	return ended, err
 }
 
 func (h *Handler) setTimer(ctx context.Context, c *call, in *body[timerRequest]) (api.Timer, error) {

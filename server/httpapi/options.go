@@ -30,6 +30,7 @@ const (
 	headerTimeout  = 10 * time.Second
 	uploadTimeout  = 300 * time.Second
 	writeTimeout   = 30 * time.Second // for each write of a response
+	cleanupTimeout = 10 * time.Second // of work that goes on after the client has gone
 	idleTimeout    = 120 * time.Second
 )
 

@@ -4,14 +4,10 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
-	"time"
 
 	"parley/api"
 	"parley/server/httpapi/internal/param"
 )
-
-// releaseTimeout bounds returning messages that a client never got. After a failure their locks expire instead.
-const releaseTimeout = 10 * time.Second
 
 type receiveInput struct {
 	Max             int            `query:"max" default:"1" minimum:"1" maximum:"100" doc:"Largest number of messages"`
@@ -89,9 +85,9 @@ func (h *Handler) receive(ctx context.Context, c *call, in *receiveInput) (list[
 	return listOf(messages, err)
 }
 
-// release returns messages to their queue at once, without counting the delivery.
+// release returns messages to their queue at once, without counting the delivery. If that fails, their locks expire.
 func (h *Handler) release(ctx context.Context, messages []api.Message) {
-	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), releaseTimeout)
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), cleanupTimeout)
 	defer cancel()
 	for _, m := range messages {
 		_ = h.client.Release(ctx, m)

@@ -80,6 +80,7 @@ func add[I, O any](g group, pattern string, rt route, handle func(ctx context.Co
 		if err != nil {
 			return nil, c.problem(err)
 		}
+		c.recordIfAdministrative()
 		return &output[O]{c.successStatus(), result}, nil
 	})
 	g.document(&rt)

@@ -106,3 +106,9 @@ func decode(stored map[string]string) (broker.AccessTokenSet, error) {
 	slices.SortFunc(set.Tokens, func(a, b broker.AccessToken) int { return strings.Compare(a.Name, b.Name) })
 	return set, nil
 }
+
+// RecordChange emits the event api_change. It goes to the namespace's stream, which outlives the queue.
+func (ts *Tokens) RecordChange(ctx context.Context, queue, operation, path string) error {
+	return ts.conn.Fault("record a change", ts.conn.NamespaceEvent(ctx, "type", "api_change", "queue", record.Escape(queue),
+		"operation", record.Escape(operation), "path", record.Escape(broker.Truncate(path)), "client", record.Escape(ts.conn.Actor(ctx))))
+}

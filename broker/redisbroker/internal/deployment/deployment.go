@@ -9,8 +9,6 @@ import (
 	"strings"
 	"time"
 
-	"github.com/redis/go-redis/v9"
-
 	"parley/broker"
 	"parley/broker/redisbroker/internal/conn"
 	"parley/broker/redisbroker/internal/record"
@@ -150,12 +148,6 @@ func (ds *Deployments) WatchDeployments(ctx context.Context, changed func(plugin
 
 // TellUndeployed implements broker.Deployments.
 func (ds *Deployments) TellUndeployed(ctx context.Context, plugin, digest, kept, reason string) error {
-	now, err := ds.conn.TimeWithin(ctx, ds.conn.Keys().Key(""), conn.FreshClock)
-	if err != nil {
-		return err
-	}
 	e := []any{"type", "plugin_refused", "queue", "", "plugin", record.Escape(plugin), "digest", digest, "kept", kept, "reason", record.Escape(broker.Truncate(reason)), "client", record.Escape(ds.conn.ClientName())}
-	err = ds.conn.Redis().XAdd(ctx, &redis.XAddArgs{Stream: ds.conn.Keys().Key("events"), MaxLen: 10_000, Approx: true, Values: append(e, "time", now.UnixMilli())}).Err()
-	ds.publish(ctx, "e "+ds.conn.Keys().Key("events"))
-	return ds.conn.Fault("tell that plugin "+plugin+" was refused", err)
+	return ds.conn.Fault("tell that plugin "+plugin+" was refused", ds.conn.NamespaceEvent(ctx, e...))
 }

@@ -1,0 +1,35 @@
+package httpapi
+
+import (
+	"context"
+	"log/slog"
+	"net/http"
+	"slices"
+
+	"parley/api"
+	"parley/broker"
+)
+
+// notRecorded are the manage operations that change nothing, or whose use case emits an event with the actor.
+var notRecorded = []string{
+	"plan", "replay",
+	"deleteQueue", "setQueueStatus", "purge", "deleteMessage", "deadLetterMessage", "editMessage", "purgeDeadLetters", "deleteDeadLetter", "resubmit",
+	"editDeadLetter", "startResubmitJob", "removeDefinition", "pauseSchedule", "resumeSchedule", "deployPlugin",
+}
+
+// recordIfAdministrative records who made a request that has succeeded. By default that is every manage request, so a new route is covered.
+func (c *call) recordIfAdministrative() {
+	if c.route.need == api.PermissionManage && c.r.Method != http.MethodGet && !slices.Contains(notRecorded, c.route.id) {
+		c.record()
+	}
+}
+
+// record emits the event api_change. The change has happened, so a failure only goes to the log.
+func (c *call) record() {
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(c.ctx), cleanupTimeout)
+	defer cancel()
+	if err := c.h.admin.RecordChange(ctx, broker.ParsePath(c.entity()).Entity, c.route.id, c.r.URL.EscapedPath()); err != nil {
+		c.h.options.Logger.Warn("a change was made, but its event was not stored",
+			slog.String("token", c.principal.Name), slog.String("operation", c.route.id), slog.String("path", c.r.URL.EscapedPath()), slog.Any("error", err))
+	}
+}

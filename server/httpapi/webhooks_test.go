@@ -1,0 +1,127 @@
+package httpapi_test
+
+import (
+	"crypto/hmac"
+	"crypto/sha256"
+	"encoding/base64"
+	"encoding/hex"
+	"fmt"
+	"strings"
+	"testing"
+	"time"
+
+	"parley/broker"
+	"parley/server/httpapi"
+)
+
+func mac(key, text string) []byte {
+	h := hmac.New(sha256.New, []byte(key))
+	h.Write([]byte(text))
+	return h.Sum(nil)
+}
+
+func github(key, id, body string) []string {
+	return []string{"X-Hub-Signature-256: sha256=" + hex.EncodeToString(mac(key, body)), "X-GitHub-Delivery: " + id, "X-GitHub-Event: push"}
+}
+
+func hooks() httpapi.Options {
+	hook := func(name, provider, deduplicate string, secrets ...string) httpapi.Webhook {
+		return httpapi.Webhook{Name: name, Queue: "shop", Deduplicate: deduplicate, Signing: httpapi.Signing{Provider: provider, Secrets: secrets}}
+	}
+	return httpapi.Options{Webhooks: []httpapi.Webhook{
+		hook("gh", "github", "", "new", "old"), hook("gh-body", "github", "body", "new"), hook("plain", "hmac", "", "key"), hook("stripe", "stripe", "", "whsec_key"),
+		hook("standard", "standard-webhooks", "", "whsec_"+base64.StdEncoding.EncodeToString([]byte("key"))),
+	}}
+}
+
+func TestGitHubDeliveries(t *testing.T) {
+	x := newRig(t, hooks())
+	anybody := x.as("")
+	anybody.want(201, "POST /hooks/gh?from=github", "a", github("new", "d1", "a")...)
+	anybody.want(201, "POST /hooks/gh", "b", github("old", "d2", "b")...)
+	anybody.want(201, "POST /hooks/gh", "a", github("new", "d1", "a")...)
+	anybody.rejects(401, "Unauthenticated", "does not match", "POST /hooks/gh", "a ", github("new", "d3", "a")...)
+	anybody.rejects(401, "Unauthenticated", "does not match", "POST /hooks/gh", "a", github("other", "d3", "a")...)
+	x.rejects(401, "Unauthenticated", "no signature", "POST /hooks/gh", "a") // a token is no substitute
+	anybody.rejects(422, "InvalidValue", "no id", "POST /hooks/gh", "a", github("new", "", "a")...)
+	anybody.rejects(404, "WebhookNotFound", "", "POST /hooks/other", "a")
+	x.equal("stored", x.bodies("shop"), "a b")
+	m := x.want(200, "GET /v1/queues/shop/messages/1", "")
+	x.equal("message", m.get("message_id")+m.get("properties"), `d1{"event":"push","webhook":"gh"}`)
+
+	// GitHub does not sign the id, so only the body's hash stops a replay under another one.
+	for _, id := range []string{"d4", "d5"} {
+		anybody.want(201, "POST /hooks/gh", "c", github("new", id, "c")...)
+		anybody.want(201, "POST /hooks/gh-body", "d", github("new", id, "d")...)
+	}
+	x.equal("stored", x.bodies("shop"), "a b c d c")
+}
+
+func TestATokenHolderCannotSuppressADelivery(t *testing.T) {
+	x := newRig(t, hooks())
+	x.want(201, sendToShop, "a", "Idempotency-Key: webhook/gh/id/d1")
+	x.want(201, "POST /hooks/gh", "b", github("new", "d1", "b")...)
+	x.equal("stored", x.bodies("shop"), "a b")
+}
+
+func TestADeliveryWaitsInAQueueThatIsOff(t *testing.T) {
+	x := newRig(t, hooks())
+	must(t, x.client.Broker().SetStatus(t.Context(), "shop", broker.QueueOff))
+	x.rejects(409, "QueueDisabled", "off", sendToShop, "a")
+	x.want(201, "POST /hooks/gh", "b", github("new", "d1", "b")...)
+	x.want(200, "PUT /v1/queues/shop/status", `{"status":"active"}`)
+	x.equal("received", x.want(200, "POST /v1/queues/shop/receive?max=9", "").column("body"), "b")
+}
+
+func TestSignedTimestampsMustBeRecent(t *testing.T) {
+	x := newRig(t, hooks())
+	const body = `{"id":"evt_1","type":"invoice.paid"}`
+	for age, status := range map[time.Duration]int{0: 201, 4 * time.Minute: 201, 6 * time.Minute: 401, -6 * time.Minute: 401} {
+		at := fmt.Sprint(time.Now().Add(-age).Unix())
+		x.want(status, "POST /hooks/stripe", body, "Stripe-Signature: t="+at+",v1=00,v1="+hex.EncodeToString(mac("whsec_key", at+"."+body)))
+		signature := "webhook-signature: v1a,AAAA v1," + base64.StdEncoding.EncodeToString(mac("key", "msg_1."+at+"."+body))
+		x.want(status, "POST /hooks/standard", body, "webhook-id: msg_1", "webhook-timestamp: "+at, signature)
+		x.want(401, "POST /hooks/standard", body, "webhook-id: msg_2", "webhook-timestamp: "+at, signature)
+	}
+	x.equal("stored", x.want(200, "GET /v1/queues/shop/messages?where=event%3D'invoice.paid'", "").column("message_id"), "evt_1 msg_1")
+}
+
+func TestGenericHMACTakesHexAndBase64(t *testing.T) {
+	x := newRig(t, hooks())
+	for _, signature := range []string{hex.EncodeToString(mac("key", "a")), "sha256=" + hex.EncodeToString(mac("key", "a")), base64.StdEncoding.EncodeToString(mac("key", "a"))} {
+		x.want(201, "POST /hooks/plain", "a", "X-Signature: "+signature)
+		x.want(401, "POST /hooks/plain", "a", "X-Signature: "+signature[:len(signature)-4])
+	}
+	x.equal("stored, without ids to deduplicate by", x.bodies("shop"), "a a a")
+}
+
+func TestAnUnusableSecretIsRejectedAndNotRepeated(t *testing.T) {
+	x := newRig(t, httpapi.Options{})
+	for provider, secret := range map[string]string{"standard-webhooks": "not base64!", "github": ""} {
+		_, err := httpapi.New(httpapi.Options{Admin: x.admin, Webhooks: []httpapi.Webhook{{Name: "w", Signing: httpapi.Signing{Provider: provider, Secrets: []string{secret}}}}})
+		if err == nil || strings.Contains(err.Error(), "base64!") {
+			t.Errorf("%s: got %v", provider, err)
+		}
+	}
+}
+
+func TestCloudEvents(t *testing.T) {
+	x := newRig(t, httpapi.Options{})
+	const post, structured, batch = "POST /v1/queues/shop/cloudevents", "Content-Type: application/cloudevents+json; charset=utf-8", "Content-Type: application/cloudevents-batch+json"
+	event := func(id, more string) string {
+		return `{"specversion":"1.0","source":"/a b","type":"t","id":"` + id + `"` + more + `}`
+	}
+	x.want(201, post, "one", "ce-specversion: 1.0", "ce-source: /a%20b", "ce-type: t", "ce-id: 1", "ce-subject: s", "Content-Type: text/plain")
+	x.equal("the same event in another mode", x.want(201, post, event("1", ""), structured).get("replayed"), "true")
+	x.want(201, post, event("2", `,"data":{"a":1},"size":7,"absent":null`), structured)
+	x.want(201, post, "["+event("3", `,"datacontenttype":"text/plain","data":"three"`)+","+event("4", `,"data_base64":"Zm91cg=="`)+"]", batch)
+	x.equal("an empty batch", x.want(201, post, "[]", batch).get("receipts"), "[]")
+	x.rejects(422, "InvalidValue", "event 1: the event needs the attribute id", post, "["+event("5", "")+","+event("", "")+"]", batch)
+	x.rejects(422, "InvalidValue", "ce-specversion", post, "plain")
+	x.rejects(422, "InvalidValue", "lower-case", post, event("6", `,"Bad":"x"`), structured)
+	x.rejects(422, "InvalidValue", "time", post, event("6", `,"time":"today"`), structured)
+	x.rejects(415, "UnsupportedMediaType", "JSON", post, "x", "Content-Type: application/cloudevents+avro")
+	x.equal("bodies", x.bodies("shop"), `one {"a":1} three four`)
+	m := x.want(200, "GET /v1/queues/shop/messages/2", "")
+	x.equal("message", m.get("content_type")+m.get("properties"), `application/json{"ce_id":"2","ce_size":7,"ce_source":"/a b","ce_specversion":"1.0","ce_type":"t","event":"t"}`)
+}

@@ -6,7 +6,7 @@
 GOTEST   := GOGC=400 go test -vet=off -p 2 -parallel 4 -timeout 25m
 FUZZTIME ?= 30s
 
-.PHONY: help build install dist reference tools test check test-long test-slow test-libxml2 race test-servers test-sdks test-bench \
+.PHONY: help build install dist reference tools test check test-long test-slow test-libxml2 race test-servers test-sdks test-api test-bench \
 	test-console test-deploy test-compat lint fuzz test-install test-oci test-vendors test-jaeger random failovers chaos bench bench-guest bench-sdks
 
 help: ## list the targets
@@ -53,7 +53,7 @@ test-long: ## tier 3: packages, OCI tools, Jaeger, and the random and chaos test
 
 # -short scales down two parts of the conformance suite. ALSO runs them at full size.
 test-slow: tools ## the tests that make test skips: those marked with tier.Slow
-	@.ci/tools wat2wasm clang wasm-ld promtool curl openssl
+	@.ci/tools wat2wasm clang wasm-ld promtool curl openssl npm python3
 	@ALSO='^TestConformanceReal$$/^Random$$|^TestConformanceReal$$/^dialogs$$/never_ended' .ci/select slow env $(GOTEST)
 
 test-libxml2: tools ## XML Schema validation, which only the build with libxml2 has
@@ -95,6 +95,10 @@ test-console: tools ## the web console in headless Chromium with axe-core, and t
 	@.ci/tools chromium npm
 	GOGC=400 go build -o bin/parley-console-test ./cmd/parley
 	cd server/console/browsertest && npm ci --no-audit --no-fund --silent && npm run --silent check && PARLEY_BINARY='$(CURDIR)/bin/parley-console-test' npm test --silent
+
+test-api: tools ## clients that others wrote use the HTTP API: generated TypeScript, CloudEvents, webhook signers, SSE behind nginx
+	@.ci/tools npm nginx
+	cd server/httpapi/clienttest && npm ci --ignore-scripts --no-audit --no-fund && $(GOTEST) -count=1 .
 
 test-bench: tools ## tests of the bench module
 	@.ci/tools clang wasm-ld

@@ -23,7 +23,7 @@ type row struct {
 }
 
 // defaultRows leaves out what takes minutes: backlog, idle, late and timers; and traces, which is about one part of Parley.
-const defaultRows = "plain,ttl,conversations,groupmq,send,bodies,triage,triage-c,append,publish,sends,latency,memory"
+const defaultRows = "plain,ttl,conversations,groupmq,send,bodies,triage,triage-c,append,publish,sends,api,latency,memory"
 
 // allRows is the table of targets. Where it says bare, the workload's own
 // description in the output says exactly which commands that means.
@@ -57,6 +57,8 @@ var allRows = []row{
 	{flag: "publish", work: "copies for 10 subscriptions", ours: contenders.ParleyPublish10, theirs: contenders.BarePublish10, limit: 0.3},
 	{flag: "publish", work: "copies for 100 subscriptions", ours: contenders.ParleyPublish100, theirs: contenders.BarePublish100, limit: 0.3},
 	{flag: "sends", work: "32 concurrent single sends", ours: contenders.ParleySends, theirs: contenders.AsynqEnqueue, limit: 1},
+	{flag: "api", work: "single sends over 64 HTTP connections", ours: contenders.ParleyAPI, theirs: contenders.AsynqAPI, limit: 1.5},
+	{flag: "api", work: "the same, each with an Idempotency-Key", ours: contenders.ParleyAPIKeyed, theirs: contenders.AsynqAPI, limit: 1},
 	{flag: "durable", work: "32 concurrent single sends that a replica confirms", ours: contenders.ParleySendsDurable, theirs: contenders.ParleySends, limit: 0.2},
 	{flag: "latency", work: "idle latency, p50", ours: contenders.ParleyLatency, theirs: contenders.BareLatency, limit: 3, upper: true},
 	{flag: "memory", work: "memory, plain", ours: contenders.ParleyMemory, theirs: contenders.BareMemory, limit: 1.3, upper: true},

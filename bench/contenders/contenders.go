@@ -125,6 +125,7 @@ func peerWorkloads(messages int, node *Node) []measure.Workload {
 			Does: fmt.Sprintf("asynq Enqueue from %d goroutines, one task a call", asynqSenders),
 		},
 		asynqHTTPWorkload(messages),
+		asynqAPIWorkload(messages),
 		{
 			Name: Watermill, Kind: measure.Rate, Count: share(messages, watermillShare), Open: openWatermill,
 			Does: fmt.Sprintf("watermill-redisstream, %d subscribers in one consumer group, native handler that acks; "+

@@ -68,7 +68,7 @@ var ParleyConditions = []string{
 // Parley returns the workloads of Parley for so many messages at full speed.
 func Parley(messages int, guests *Guests) []measure.Workload {
 	return slices.Concat(parleyDrains(messages, guests), parleyTraces(messages, guests), parleyLarge(messages, guests), parleySenders(messages, guests),
-		parleyPublishers(messages), parleyWaiters(messages), parleyHosts(guests), parleyTimers(messages, guests), parleyHTTPWorkloads(messages, guests))
+		parleyPublishers(messages), parleyWaiters(messages), parleyHosts(guests), parleyTimers(messages, guests), parleyHTTPWorkloads(messages, guests), parleyAPIWorkloads(messages))
 }
 
 // parleyDrains measure how fast waiting messages are handled.

@@ -104,7 +104,7 @@ func TestRefusals(t *testing.T) {
 		{"name: a\nconfig:\n  x: {typ: string}", `plugin.yaml:3: unknown key "typ"; did you mean "type"?`},
 		{"name: a\nconfig:\n  x: {type: text}", `plugin.yaml:3: type of x must be one of boolean, integer, number, string, got "text"`},
 		{"name: a\nconfig:\n  x: {type: integer, default: 1.5}", `plugin.yaml:3: the default of x must be a whole number, got "1.5"`},
-		{"name: a\nconfig:\n  x: {enum: [a], default: b}", `plugin.yaml:3: the default of x is refused: `},
+		{"name: a\nconfig:\n  x: {enum: [a], default: b}", `plugin.yaml:3: the default of x is invalid: `},
 		{"name: a\nconfig:\n  x: {required: true, default: b}", `plugin.yaml:3: x is required and has a default; remove one of them`},
 		{"name: a\nconfig:\n  x: {pattern: '('}", `plugin.yaml:3: x: `},
 		{"name: a\ncapabilities:\n- stat", `plugin.yaml:3: unknown capability "stat"; did you mean "state"?`},
@@ -163,7 +163,7 @@ func TestGrantRefuses(t *testing.T) {
 		{"a setting that is written otherwise", "config: {region: {required: true}}", ", config: {regin: x}", `config has regin, which the plugin does not read; did you mean "region"?`},
 		{"a setting of another type", "config: {n: {type: integer}}", ", config: {n: many}", `config: n must be a whole number, got "many"`},
 		{"a number with spaces", "config: {n: {type: integer}}", ", config: {n: ' 5'}", `config: n must be a whole number, got " 5"`},
-		{"a setting out of bounds", "config: {n: {type: integer, maximum: 5}}", ", config: {n: 6}", `config: n is refused: `},
+		{"a setting out of bounds", "config: {n: {type: integer, maximum: 5}}", ", config: {n: 6}", `config: n is invalid: `},
 		{"less than it needs", "limits: {effects: 10}", ", limits: {effects: 9}", "plugin p asks for a limit of 10 for effects, which the config file does not grant; add limits: {effects: 10}"},
 	} {
 		t.Run(c.name, func(t *testing.T) {

@@ -136,7 +136,7 @@ func (s *Setting) accepts(text string) error {
 	var wrong *validate.Error
 	switch err := schema.Check(context.Background(), body); {
 	case errors.As(err, &wrong):
-		return fmt.Errorf("is refused: %s", wrong.Reason)
+		return fmt.Errorf("is invalid: %s", wrong.Reason)
 	default:
 		return err
 	}

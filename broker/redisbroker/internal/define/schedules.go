@@ -65,24 +65,54 @@ func (sc *Schedules) armSchedules(ctx context.Context, removed bool, only []stri
 
 // ArmQueueSchedules gives one queue its schedules. A paused one has no first instant.
 func (sc *Schedules) ArmQueueSchedules(ctx context.Context, queue string, known *catalog.Known) error {
-	var each []any
-	n := 0
+	prefix := sc.conn.Keys().Prefix(queue)
+	stored, err := sc.conn.Redis().HKeys(ctx, prefix+"sdr").Result()
+	if err != nil {
+		return sc.conn.Fault("read the schedules of queue "+queue, err)
+	}
+	var changes []scheduleChange
+	wanted := map[string]bool{}
 	for _, s := range known.Schedules() {
 		if known.QueueArming(s.Name) != queue {
 			continue
 		}
 		first := ""
 		if !known.Mark(s.Ref()).Paused {
-			var err error
-			if first, err = sc.promoter.FirstInstant(ctx, sc.conn.Keys().Prefix(queue), s.Cron, s.Zone); err != nil {
+			if first, err = sc.promoter.FirstInstant(ctx, prefix, s.Cron, s.Zone); err != nil {
 				return broker.ErrInvalid.With("schedule %q: %v", s.Name, err)
 			}
 		}
-		n++
-		each = append(each, record.Escape(s.Name), scheduleRecord(s), first)
+		wanted[record.Escape(s.Name)] = true
+		changes = append(changes, scheduleChange{record.Escape(s.Name), scheduleRecord(s), first})
 	}
-	_, err := sc.conn.Repeat(ctx, "schedule", sc.conn.Keys().Prefix(queue)+"meta", append([]any{sc.conn.Now(), n}, each...)...)
-	return sc.conn.Fault("arm the schedules of queue "+queue, err)
+	for _, name := range stored {
+		if !wanted[name] {
+			changes = append(changes, scheduleChange{name: name})
+		}
+	}
+	return sc.conn.Fault("arm the schedules of queue "+queue, sc.store(ctx, prefix, changes))
+}
+
+// scheduleChange is one entry of the script schedule. An empty record removes the schedule.
+type scheduleChange struct{ name, record, first string }
+
+// schedulesPerCall is the entry budget of a script call, divided by the commands that one schedule takes.
+const schedulesPerCall = record.BudgetEntries / 5
+
+// store makes the changes in calls that each stay within the budget of a script.
+func (sc *Schedules) store(ctx context.Context, prefix string, changes []scheduleChange) error {
+	for len(changes) > 0 {
+		args, n := []any{sc.conn.Now(), 0}, 0
+		for size := 0; n < min(len(changes), schedulesPerCall) && size < record.BudgetBytes/2; n++ {
+			args = append(args, changes[n].name, changes[n].record, changes[n].first)
+			size += len(changes[n].record)
+		}
+		args[1], changes = n, changes[n:]
+		if _, err := sc.conn.Repeat(ctx, "schedule", prefix+"meta", args...); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // Schedules implements broker.EntityAdmin.

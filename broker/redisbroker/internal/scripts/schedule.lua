@@ -3,19 +3,22 @@
 -- lib: names base instant
 -- KEYS 1: meta of the queue.
 -- ARGV 1: now in ms, '' for the server's  2: number of schedules, then name, record (spec|zone|to|type|key|body; to is '' for the queue itself), first instant (see
---   instant; '' while it is paused) of each.
+--   instant; '' while it is paused) of each. An empty record removes the schedule. The caller keeps each call within the budget.
 -- RETURNS how many were made, altered, paused or removed.
 local now = clock(ARGV[1])
 local c = open(sub(KEYS[1], 1, -5))
 if not c then return 0 end
-local want, changed = {}, 0
+local changed = 0
 local at = 3
 for _ = 1, tonumber(ARGV[2]) do
   local name, record, first = ARGV[at], ARGV[at + 1], ARGV[at + 2]
   at = at + 3
-  want[name] = true
   local armed = call('ZSCORE', c.P .. 'sd', name)
-  if first == '' then
+  if record == '' then
+    changed = changed + call('HDEL', c.P .. 'sdr', name)
+    for _, k in ipairs({'sdn', 'sdh', 'sdl'}) do call('HDEL', c.P .. k, name) end
+    call('ZREM', c.P .. 'sd', name)
+  elseif first == '' then
     call('HSET', c.P .. 'sdr', name, record)
     if armed then
       call('ZREM', c.P .. 'sd', name)
@@ -25,13 +28,6 @@ for _ = 1, tonumber(ARGV[2]) do
   elseif not armed or call('HGET', c.P .. 'sdr', name) ~= record then
     call('HSET', c.P .. 'sdr', name, record)
     arm_cron(c, 'sd', name, first_instant(now, first))
-    changed = changed + 1
-  end
-end
-for _, name in ipairs(call('HKEYS', c.P .. 'sdr')) do
-  if not want[name] then
-    for _, k in ipairs({'sdr', 'sdn', 'sdh', 'sdl'}) do call('HDEL', c.P .. k, name) end
-    call('ZREM', c.P .. 'sd', name)
     changed = changed + 1
   end
 end

@@ -110,6 +110,9 @@ var eventTexts = map[string]func(eventFields) string{
 		return f.count("messages", "message") + " settled that " + f.text("reader") + " did not hold; the counters were set right"
 	},
 	"conversation_cleaned": func(f eventFields) string { return f.owner() + " was ended WITH CLEANUP" },
+	"effect_dropped": func(f eventFields) string {
+		return "the committed effect " + f.text("effect") + " on " + f.owner() + " had become impossible (" + f.text("reason") + ")"
+	},
 	"conversation_parked": func(f eventFields) string {
 		return fmt.Sprintf("%s is parked behind dead letter %d", f.owner(), f.number("sequence_number"))
 	},

@@ -259,6 +259,10 @@ var (
 	ErrUnauthenticated = &Error{Reason: "Unauthenticated", Kind: ErrorUnauthenticated, Exit: ExitUnreachable, Text: "the token or signature is missing, wrong, expired or revoked", vague: true}
 	// ErrForbidden is returned when the role or the scope of an access token does not allow a request.
 	ErrForbidden = &Error{Reason: "Forbidden", Kind: ErrorForbidden, Exit: ExitUnreachable, Text: "the token's role or scope does not allow the request", vague: true}
+	// ErrDatabaseSchema is returned for a PostgreSQL database whose Parley schema is missing, too old or that of another namespace.
+	ErrDatabaseSchema = &Error{Reason: "DatabaseSchema", Kind: ErrorConflict, Exit: ExitConflict, Text: "the database has no usable Parley schema"}
+	// ErrDatabaseUnreachable is returned when PostgreSQL does not answer, or rejects the credentials.
+	ErrDatabaseUnreachable = &Error{Reason: "DatabaseUnreachable", Kind: ErrorUnavailable, Exit: ExitUnreachable, Text: "PostgreSQL is unreachable or rejected the credentials"}
 	// ErrReaderClosed is returned by a call on a reader that was closed.
 	ErrReaderClosed = &Error{Reason: "ReaderClosed", Kind: ErrorInternal, Exit: ExitFailed, Text: "the reader is closed"}
 	// ErrCorrupt is returned when a stored record cannot be decoded.

@@ -10,6 +10,8 @@ type Measures struct {
 	Queues  []QueueMeasures
 	Hosts   int            // that publish queue monitors
 	Servers []ServerMemory // the server, or each master of a Cluster
+
+	Databases []DatabaseReport
 }
 
 // QueueMeasures is what is known of a queue in few words, and what only Measure tells.

@@ -56,6 +56,7 @@ const (
 	ReasonForwardQuota    = "ForwardDestinationQuotaExceeded" // it has no room for the message by its max_size
 	ReasonNoSession       = "Session ID is null."             // it requires a session, and the message has none
 	ReasonNoSubscription  = "NoMatchingSubscription"          // it is a topic, and no subscription wants this dead letter of another queue
+	ReasonNoConversation  = "ConversationUnavailable"         // its conversation ended after the database transaction that sent it had committed
 	ReasonHops            = "MaxTransferHopCountExceeded"     // it was forwarded MaxHops times before
 )
 
@@ -157,6 +158,7 @@ const (
 	EffectCommandEnable                       // after the commit: turn Queue ON if its epoch is still Epoch, so that ON happens once
 	EffectDeadLetter                          // message Index of the unit becomes a dead letter with Reason and Text; the others are consumed
 	EffectDefer                               // message Index of the unit is set aside, to be received by its number; of no conversation
+	EffectReceipt                             // last of a unit, added by the host: Receipt replaces all effects but EffectDeadLetter and EffectDefer
 )
 
 // Effect is one staged effect. Which fields count is said at its kind.
@@ -179,6 +181,8 @@ type Effect struct {
 	Epoch        int64 // of the queue, as its queue_disabled event tells it
 	Key          string
 	Value        []byte
+	UID          string // of the message of an EffectSendTo; "": a new one
+	Receipt      *DatabaseReceipt
 }
 
 // DefaultLifetime is the lifetime of a dialog that states none.

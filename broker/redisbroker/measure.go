@@ -10,10 +10,11 @@ import (
 
 // Measure implements broker.Meter.
 func (b *Broker) Measure(ctx context.Context) (m broker.Measures, err error) {
-	var errs [3]error
+	var errs [4]error
 	m.Queues, errs[0] = b.queues.Measure(ctx)
 	m.Hosts, errs[1] = b.hosts.Count(ctx)
 	m.Servers, errs[2] = b.conn.Memory(ctx)
+	m.Databases, errs[3] = b.hosts.Databases(ctx)
 	return m, errors.Join(errs[:]...)
 }
 

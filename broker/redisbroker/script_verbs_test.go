@@ -24,6 +24,7 @@ import (
 //	recall QUEUE LOCK CLIENT NUMBER TOKEN…   printed likewise
 //	settle QUEUE CALL, with "+ effect UNIT KIND …" and "+ token TOKEN KIND", behind which may stand pause, random, error, reason, description
 //	work QUEUE FLAGS PRODUCER COUNTER, with "+ effect UNIT KIND …"
+//	receipt QUEUE FLAGS, with "+ effect UNIT KIND …"
 //	chunk QUEUE STREAM FROM MOST BYTES
 //	heads QUEUE FROM LAST MOST BYTES
 //	trial - PLUGIN NUMBER KNOWN N, with N times NAME COUNT, and the parts that went back
@@ -63,6 +64,9 @@ func (p *play) do(w, more []string) ([]string, error) {
 		effects, n := p.effects(more)
 		args := append([]any{p.b.conn.Now(), w[2], p.b.Namespace(), w[3], w[4], n}, effects...)
 		return p.call("apply_effects", w[1], args)
+	case "receipt":
+		effects, n := p.effects(more)
+		return p.call("receipt", w[1], append([]any{p.b.conn.Now(), w[2], p.b.Namespace(), n}, effects...))
 	case "chunk", "heads", "trial": // they take no clock
 		return p.call(w[0], w[1], anys(w[2:]))
 	}

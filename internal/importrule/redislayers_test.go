@@ -26,6 +26,7 @@ var redisOrder = []struct{ name, imports, reason string }{
 	{"publish", "broker broker/filter record server conn catalog", "messages are shared out by rules that are known, whoever sent them"},
 	{"promote", "broker broker/cronspec record server conn catalog publish", "what is due becomes deliverable without anybody who reads"},
 	{"effect", "broker record server conn catalog promote", "an effect is checked and written the same way, whoever asks for it"},
+	{"receipts", "broker record server conn effect", "a receipt is a list of effects that a database has committed"},
 	{"send", "broker record server conn catalog publish effect", "a send is one effect without a handler"},
 	{"dialog", "broker record server conn catalog effect send", "a conversation from outside needs effects, and no reader"},
 	{"turn", "broker record server conn wake catalog promote effect", "a reader settles by effects; views are for people"},

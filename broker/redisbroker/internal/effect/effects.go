@@ -45,6 +45,12 @@ func (c *List) OnTrial(u int) {
 
 // EncodeEffects adds the effects of unit number u to a call.
 func (en *Encoder) EncodeEffects(ctx context.Context, c *List, u int, queue string, unit *broker.Unit, effects []broker.Effect) error {
+	if last := len(effects) - 1; last >= 0 && effects[last].Kind == broker.EffectReceipt {
+		if err := c.AddReceipt(u, effects[last].Receipt); err != nil {
+			return err
+		}
+		effects = slices.DeleteFunc(slices.Clone(effects), func(e broker.Effect) bool { return !single(&e) })
+	}
 	var handles []string
 	for i := range effects {
 		if effects[i].Kind == broker.EffectSend {
@@ -202,7 +208,11 @@ func checkSingle(unit *broker.Unit, e *broker.Effect) error {
 
 func (en *Encoder) encodeSendTo(e *broker.Effect) []any {
 	m := &e.Message
-	rest := record.WithUID(en.rest(m, m.MessageID, e.Queue), record.NewUID())
+	uid := e.UID
+	if uid == "" {
+		uid = record.NewUID()
+	}
+	rest := record.WithUID(en.rest(m, m.MessageID, e.Queue), uid)
 	owner := ""
 	if m.SessionID != "" {
 		owner = record.SessionGroup(m.SessionID)

@@ -11,7 +11,8 @@
 -- L limit on the state of the groups that the unit has changed so far: bytes
 -- N nothing: the unit is on trial (Settlement.Trial), should it be refused
 -- R take the dead letter away that the others are done for, from outside only: number, group or '', the group's state as they read it, who asked
-local ARITY = {R = 4, S = 5, Q = 6, q = 3, B = 7, E = 5, T = 4, X = 1, M = 2, P = 3, Z = 2, D = 3, F = 1, C = 6, N = 0, L = 1}
+-- A the effects that follow are a database receipt (see receipts): source, number, deadline, numbers that must be applied first, group
+local ARITY = {A = 5, R = 4, S = 5, Q = 6, q = 3, B = 7, E = 5, T = 4, X = 1, M = 2, P = 3, Z = 2, D = 3, F = 1, C = 6, N = 0, L = 1}
 
 -- Checking works on shadows: the state each handle would have after the effects before.
 -- A unit that is refused takes its shadows with it (undo), so that it leaves no trace in the check of the next.
@@ -202,7 +203,12 @@ function check_all(c, X, at, n, own)
       X.undo, X.staged = {}, nil
     end
     if not bad[u] then
-      bad[u] = check[k]((k == 'D' or k == 'F') and c or q, X, own[u], ARGV[at + 2], ARGV[at + 3], ARGV[at + 4], ARGV[at + 5], ARGV[at + 6])
+      local on = (k == 'D' or k == 'F') and c or q
+      if X.receipts and X.receipts[u] then
+        bad[u] = check_in_receipt(on, X, own[u], at, check[k])
+      else
+        bad[u] = check[k](on, X, own[u], ARGV[at + 2], ARGV[at + 3], ARGV[at + 4], ARGV[at + 5], ARGV[at + 6])
+      end
       if bad[u] then for h, old in pairs(X.undo) do X.sh[h] = old end end
     end
     at = at + 2 + ARITY[k]
@@ -255,6 +261,7 @@ local function move_conversation(c, h, conv, g2)
   if n > 0 then added(c, g2, n) end
 end
 
+function check.A(c, X, own, source, number, deadline, earlier, group) begin_receipt(c, X, own, source, number, deadline, earlier, group) end
 function check.C() end
 function check.N(c, X)
   X.trial = X.trial or {}
@@ -356,7 +363,8 @@ function apply_all(c, X, at, n, bad)
   c = home(c, X)
   for i = 1, n do
     local k = ARGV[at + 1]
-    if all or not bad[tonumber(ARGV[at])] then
+    local receipt = X.receipts and X.receipts[tonumber(ARGV[at])]
+    if (all or not bad[tonumber(ARGV[at])]) and not (receipt and receipt_handles(c, X, receipt, at)) then
       answers[i] = apply[k](c, X, ARGV[at + 2], ARGV[at + 3], ARGV[at + 4], ARGV[at + 5], ARGV[at + 6], ARGV[at + 7], ARGV[at + 8])
     end
     at = at + 2 + ARITY[k]

@@ -1,0 +1,59 @@
+package broker
+
+import (
+	"context"
+	"time"
+)
+
+// DatabaseReceipt holds the broker effects of a database transaction. It is stored in that transaction, so the commit there decides,
+// and the broker applies the effects afterwards: once, and after those of the receipts in After.
+type DatabaseReceipt struct {
+	Source   string    // identifies the database
+	Number   int64     // unique within Source
+	After    []int64   // the previous receipts of its session or conversation group that the database still has
+	Group    string    // Unit.Group of the transaction
+	Deadline time.Time // by the broker's clock; after it, the broker may have forgotten Number and so does not apply the effects
+	Effects  []byte    // from Receipts.EncodeEffects
+}
+
+// Receipts applies database receipts. queue is never the path of a sub-queue.
+type Receipts interface {
+	// EncodeEffects fixes the ids in effects and returns their stored form; nil if there is nothing to store. It leaves out EffectDeadLetter
+	// and EffectDefer. unit may be nil. It returns ErrStateSize if the state would outgrow its limit.
+	EncodeEffects(ctx context.Context, queue string, unit *Unit, effects []Effect) ([]byte, error)
+	// ApplyReceipt reports whether r is applied now or was before. It is not after its deadline, while an earlier receipt is not applied,
+	// and while a reader has locked a group that r changes.
+	ApplyReceipt(ctx context.Context, queue string, r *DatabaseReceipt) (applied bool, err error)
+	// AppliedAt returns when each receipt was applied, or zero if it was not.
+	AppliedAt(ctx context.Context, queue, source string, numbers []int64) ([]time.Time, error)
+	// GroupIsCurrent reports whether reader has locked group, and the given receipts are applied. An empty reader asks whether nobody has.
+	GroupIsCurrent(ctx context.Context, queue, reader, group, source string, numbers []int64) (holds, applied bool, err error)
+	// ForgetReceipts drops the numbers of the receipts that were applied before a time.
+	ForgetReceipts(ctx context.Context, queue, source string, before time.Time) error
+	// QueueClock estimates the clock of the server that has queue. The estimate is never ahead.
+	QueueClock(ctx context.Context, queue string) (time.Time, error)
+}
+
+// DatabaseReport is the state of a database's receipts and outbox, as a host last saw it.
+type DatabaseReport struct {
+	Name  string    `json:"name"`
+	Time  time.Time `json:"time"` // of the report, set by the broker
+	Error string    `json:"error,omitempty"`
+
+	PendingReceipts int64         `json:"pending_receipts"` // committed, and not yet applied
+	OutboxLag       time.Duration `json:"outbox_lag"`       // age of the oldest unsent row
+	StuckRows       int64         `json:"stuck_rows"`
+	Stuck           []StuckRow    `json:"stuck,omitempty"` // the first MaxStuckRows
+}
+
+// StuckRow is an outbox row that the broker rejected.
+type StuckRow struct {
+	ID        string    `json:"id"`
+	Queue     string    `json:"queue"`
+	SessionID string    `json:"session_id"`
+	Created   time.Time `json:"created"`
+	Error     string    `json:"error"`
+}
+
+// MaxStuckRows is how many stuck outbox rows a DatabaseReport lists.
+const MaxStuckRows = 20

@@ -1,0 +1,124 @@
+package effect
+
+import (
+	"context"
+	"encoding/binary"
+	"fmt"
+	"maps"
+	"slices"
+	"strconv"
+	"strings"
+
+	"parley/broker"
+	"parley/broker/redisbroker/internal/record"
+)
+
+// receiptFormat is the first byte of stored effects. The number of effects follows, then the arguments of lazy/effects.lua without unit
+// numbers, each behind its length. Databases hold these across upgrades, so a change to an effect's arguments needs a new format.
+const receiptFormat = 1
+
+// storedArity is the number of arguments of each kind of effect that a receipt can hold.
+var storedArity = map[string]int{"S": 5, "Q": 6, "q": 3, "B": 7, "E": 5, "T": 4, "X": 1, "M": 2, "P": 3, "Z": 2, "C": 6}
+
+// EncodeReceipt implements broker.Receipts.EncodeEffects.
+func (en *Encoder) EncodeReceipt(ctx context.Context, queue string, unit *broker.Unit, effects []broker.Effect) ([]byte, error) {
+	effects = slices.DeleteFunc(slices.Clone(effects), func(e broker.Effect) bool { return single(&e) })
+	if len(effects) == 0 {
+		return nil, nil
+	}
+	if err := en.checkStateSize(queue, unit, effects); err != nil {
+		return nil, err
+	}
+	var list List
+	if err := en.EncodeEffects(ctx, &list, 1, queue, unit, effects); err != nil {
+		return nil, err
+	}
+	stored := binary.AppendUvarint([]byte{receiptFormat}, uint64(len(effects)))
+	args := list.Effects
+	for range effects { // only the limit on the state can follow them, and a receipt is never refused
+		end := 2 + storedArity[args[1].(string)]
+		for _, arg := range args[1:end] {
+			text, isBytes := arg.([]byte)
+			if !isBytes {
+				text = fmt.Append(nil, arg)
+			}
+			stored = append(binary.AppendUvarint(stored, uint64(len(text))), text...)
+		}
+		args = args[end:]
+	}
+	return stored, nil
+}
+
+// checkStateSize is the check L of lazy/effects.lua, made before the database commits.
+func (en *Encoder) checkStateSize(queue string, unit *broker.Unit, effects []broker.Effect) error {
+	q, _ := en.dir.Now().Queue(queue)
+	if q.Settings.MaxStateSize == 0 || unit == nil {
+		return nil
+	}
+	after := map[string][]byte{}
+	maps.Copy(after, unit.State)
+	for _, e := range effects {
+		switch e.Kind {
+		case broker.EffectPutState:
+			after[e.Key] = e.Value
+		case broker.EffectDeleteState:
+			delete(after, e.Key)
+		}
+	}
+	if stateSize(after) > max(stateSize(unit.State), q.Settings.MaxStateSize) {
+		return broker.ErrStateSize
+	}
+	return nil
+}
+
+func stateSize(state map[string][]byte) (size int) {
+	for key, value := range state {
+		size += len(record.Escape(key)) + len(value)
+	}
+	return size
+}
+
+// AddReceipt adds the effects of r as those of unit number u.
+func (c *List) AddReceipt(u int, r *broker.DatabaseReceipt) error {
+	effects, ok := decodeEffects(r.Effects)
+	if !ok {
+		return broker.ErrCorrupt.With("receipt %d of the database is damaged, or a newer version of Parley wrote it", r.Number)
+	}
+	earlier := make([]string, len(r.After))
+	for i, n := range r.After {
+		earlier[i] = strconv.FormatInt(n, 10)
+	}
+	c.Effects = append(c.Effects, u, "A", r.Source, r.Number, r.Deadline.UnixMilli(), strings.Join(earlier, " "), r.Group)
+	for _, args := range effects {
+		c.Effects = append(append(c.Effects, u), args...)
+	}
+	c.Neffects += 1 + len(effects)
+	return nil
+}
+
+// decodeEffects returns the kind and arguments of each stored effect.
+func decodeEffects(stored []byte) (effects [][]any, ok bool) {
+	if len(stored) == 0 || stored[0] != receiptFormat {
+		return nil, false
+	}
+	count, width := binary.Uvarint(stored[1:])
+	if width <= 0 {
+		return nil, false
+	}
+	var values []any
+	for rest := stored[1+width:]; len(rest) > 0; {
+		size, width := binary.Uvarint(rest)
+		if width <= 0 || size > uint64(len(rest)-width) {
+			return nil, false
+		}
+		values, rest = append(values, rest[width:width+int(size)]), rest[width+int(size):]
+	}
+	for len(values) > 0 {
+		arity, known := storedArity[string(values[0].([]byte))]
+		if !known || len(values) <= arity {
+			return nil, false
+		}
+		effects, values = append(effects, values[:1+arity]), values[1+arity:]
+	}
+	return effects, uint64(len(effects)) == count
+}

@@ -1,0 +1,102 @@
+// Package receipts applies the effects that database transactions committed, and remembers which it has applied.
+package receipts
+
+import (
+	"context"
+	"slices"
+	"strconv"
+	"time"
+
+	"github.com/redis/go-redis/v9"
+
+	"parley/broker"
+	"parley/broker/redisbroker/internal/conn"
+	"parley/broker/redisbroker/internal/effect"
+	"parley/broker/redisbroker/internal/record"
+	"parley/broker/redisbroker/internal/server"
+)
+
+// Receipts does the work of broker.Receipts.
+type Receipts struct {
+	conn *conn.Client
+}
+
+// New returns the receipts of the namespace of conn.
+func New(conn *conn.Client) *Receipts { return &Receipts{conn: conn} }
+
+func (rs *Receipts) appliedKey(queue, source string) string {
+	return rs.conn.Keys().Prefix(queue) + "ap:" + source
+}
+
+// Apply implements broker.Receipts.ApplyReceipt.
+func (rs *Receipts) Apply(ctx context.Context, queue string, r *broker.DatabaseReceipt) (bool, error) {
+	var list effect.List
+	if err := list.AddReceipt(1, r); err != nil {
+		return false, err
+	}
+	args := append([]any{rs.conn.Now(), rs.conn.Direct(), record.Escape(rs.conn.Namespace()), list.Neffects}, list.Effects...)
+	reply, err := rs.conn.Repeat(ctx, "receipt", rs.conn.Keys().Prefix(queue)+"meta", args...)
+	if reply == "NOENT" {
+		return false, broker.ErrUnknownEntity.With("queue %q has committed receipts but does not exist: create it again", queue)
+	}
+	return reply == "OK" || reply == "APPLIED", rs.conn.Fault("apply a receipt on queue "+queue, err)
+}
+
+// AppliedAt implements broker.Receipts.
+func (rs *Receipts) AppliedAt(ctx context.Context, queue, source string, numbers []int64) ([]time.Time, error) {
+	times := make([]time.Time, 0, len(numbers))
+	for page := range slices.Chunk(numbers, record.BudgetEntries) {
+		members := make([]string, len(page))
+		for i, n := range page {
+			members[i] = strconv.FormatInt(n, 10)
+		}
+		scores, err := rs.conn.Redis().ZMScore(ctx, rs.appliedKey(queue, source), members...).Result()
+		if err != nil {
+			return nil, rs.conn.Fault("read the applied receipts of queue "+queue, err)
+		}
+		for _, ms := range scores {
+			var at time.Time
+			if ms > 0 {
+				at = time.UnixMilli(int64(ms))
+			}
+			times = append(times, at)
+		}
+	}
+	return times, nil
+}
+
+// GroupIsCurrent implements broker.Receipts. It needs no script: the lock is read last, and a reader that still has it has had it throughout.
+func (rs *Receipts) GroupIsCurrent(ctx context.Context, queue, reader, group, source string, numbers []int64) (holds, applied bool, err error) {
+	var lock *redis.StringCmd
+	commands, _ := rs.conn.Redis().Pipelined(ctx, func(pipe redis.Pipeliner) error {
+		for _, n := range numbers {
+			pipe.ZScore(ctx, rs.appliedKey(queue, source), strconv.FormatInt(n, 10))
+		}
+		lock = pipe.HGet(ctx, rs.conn.Keys().Prefix(queue)+"lock", group)
+		return nil
+	})
+	applied = true
+	for i, command := range commands {
+		if err := command.Err(); server.IsNil(err) {
+			applied = applied && i == len(numbers)
+		} else if err != nil {
+			return false, false, rs.conn.Fault("check the lock of a group on queue "+queue, err)
+		}
+	}
+	return record.ParseLock(lock.Val()).Holder == reader, applied, nil
+}
+
+// Forget implements broker.Receipts.ForgetReceipts.
+func (rs *Receipts) Forget(ctx context.Context, queue, source string, before time.Time) error {
+	key := rs.appliedKey(queue, source)
+	old := redis.ZRangeArgs{Key: key, ByScore: true, Start: "-inf", Stop: "(" + strconv.FormatInt(before.UnixMilli(), 10), Count: record.BudgetEntries}
+	for {
+		numbers, err := rs.conn.Redis().ZRangeArgs(ctx, old).Result()
+		if err == nil && len(numbers) > 0 {
+			err = rs.conn.Redis().ZRem(ctx, key, numbers).Err()
+		}
+		if err != nil || len(numbers) < record.BudgetEntries {
+			return rs.conn.Fault("forget the receipts of queue "+queue, err)
+		}
+	}
+}

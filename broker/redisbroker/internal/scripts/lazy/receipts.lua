@@ -1,0 +1,59 @@
+-- receipts: effects that a database transaction has already committed. They are applied once and in order, and never refused as a whole.
+-- ap:<source> has the numbers of the applied receipts, scored by time. X.receipts[u] is the receipt of unit u: skipped says why none of its
+-- effects is applied now, and dropped maps the ARGV position of each effect that has become impossible to its error code.
+-- These kinds settle the unit's own messages, so they apply even when the receipt is skipped.
+local SETTLES = {D = true, F = true, N = true, R = true}
+
+local function why_skipped(c, X, own, key, number, deadline, earlier, group)
+  if call('ZSCORE', key, number) then return 'APPLIED' end
+  if X.now > tonumber(deadline) then return 'LATE' end -- its number may have been forgotten since it was read
+  for n in string.gmatch(earlier, '%d+') do
+    if not call('ZSCORE', key, n) then return 'EARLY' end
+  end
+  if group ~= '' and group ~= own and lock_parse(lock_get(c, group)) ~= '' then return 'LOCKED' end
+end
+
+-- begin_receipt checks effect A, which says that the unit's following effects are a receipt.
+function begin_receipt(c, X, own, source, number, deadline, earlier, group)
+  local key = c.P .. 'ap:' .. source
+  X.receipts = X.receipts or {}
+  X.receipts[X.unit] = {key = key, number = number, dropped = {}, skipped = why_skipped(c, X, own, key, number, deadline, earlier, group)}
+end
+
+-- check_in_receipt runs check on the effect at ARGV[at]. It returns an error code only for the kinds that may refuse the unit.
+function check_in_receipt(c, X, own, at, check)
+  local receipt, settles = X.receipts[X.unit], SETTLES[ARGV[at + 1]]
+  if receipt.skipped and not settles then return nil end
+  local code = check(c, X, own, ARGV[at + 2], ARGV[at + 3], ARGV[at + 4], ARGV[at + 5], ARGV[at + 6])
+  if settles then return code end
+  if code ~= 'GroupLocked' then
+    receipt.dropped[at] = code
+    return nil
+  end
+  receipt.skipped = 'LOCKED' -- a later sweep finds the group free
+  for h, old in pairs(X.undo) do X.sh[h] = old end
+end
+
+local function drop_effect(c, X, receipt, at)
+  local kind, code = ARGV[at + 1], receipt.dropped[at]
+  if kind == 'S' then
+    local message = {owner = '', ttl = '', rest = ARGV[at + 3], body = ARGV[at + 4]}
+    undelivered(c, X.now, '', message, 'ConversationUnavailable', code .. ': conversation ' .. ARGV[at + 2] .. ' no longer takes messages')
+    return
+  end
+  local names = {B = 'begin', E = 'end', T = 'timer', X = 'cancel_timer', M = 'move', P = 'put_state', Z = 'delete_state'}
+  event(c, X.now, 'effect_dropped', 'effect', names[kind] or kind, 'conversation_handle', ARGV[at + 2], 'reason', code)
+end
+
+-- receipt_handles does the receipt's part of applying the effect at ARGV[at], and reports whether that was all.
+function receipt_handles(c, X, receipt, at)
+  local kind = ARGV[at + 1]
+  if SETTLES[kind] then return false end
+  if receipt.skipped then return true end
+  if kind == 'A' then
+    call('ZADD', receipt.key, int(X.now), receipt.number)
+    return true
+  end
+  if receipt.dropped[at] then drop_effect(c, X, receipt, at) end
+  return receipt.dropped[at] ~= nil
+end

@@ -1,0 +1,17 @@
+-- receipt: apply the effects that a database transaction committed, when no turn has: its host died, or Redis lost the turn.
+-- lib: names base entry lock stored foreign waits notify park attempt dead giveback dialog retain transmit instant scheduled reach effects receipts gate
+-- KEYS 1: meta of the queue.
+-- ARGV 1: now in ms, '' for the server's  2: flags (d direct writes)  3: namespace  4: number of effects, then the effects; the first is an A.
+-- RETURNS OK; APPLIED when that happened before; LATE after its deadline; EARLY while an earlier receipt is not applied; LOCKED while a reader
+--   has a group that it changes; NOENT.
+local now = clock(ARGV[1])
+local c = open(sub(KEYS[1], 1, -5))
+if not c then return 'NOENT' end
+c.direct = find(ARGV[2], 'd', 1, true) ~= nil
+local X = {ns = ARGV[3], direct = c.direct, now = now, sh = {}, outside = true}
+local effects, n = 5, tonumber(ARGV[4])
+local bad = check_all(c, X, effects, n, {''})
+if X.receipts[1].skipped then return X.receipts[1].skipped end
+apply_all(c, X, effects, n, bad)
+flush()
+return 'OK'

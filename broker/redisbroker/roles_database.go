@@ -1,0 +1,56 @@
+package redisbroker
+
+import (
+	"context"
+	"time"
+
+	"parley/broker"
+	"parley/broker/redisbroker/internal/receipts"
+)
+
+var _ broker.Receipts = (*Broker)(nil)
+
+// EncodeEffects implements broker.Receipts.
+func (b *Broker) EncodeEffects(ctx context.Context, queue string, unit *broker.Unit, effects []broker.Effect) ([]byte, error) {
+	return b.effects.EncodeReceipt(ctx, queue, unit, effects)
+}
+
+// ApplyReceipt implements broker.Receipts.
+func (b *Broker) ApplyReceipt(ctx context.Context, queue string, r *broker.DatabaseReceipt) (bool, error) {
+	applied, err := receipts.New(b.conn).Apply(ctx, queue, r)
+	if applied && b.dir.Now().Topics.Is(queue) {
+		b.maintainer.Published(queue)
+	}
+	return applied, err
+}
+
+// AppliedAt implements broker.Receipts.
+func (b *Broker) AppliedAt(ctx context.Context, queue, source string, numbers []int64) ([]time.Time, error) {
+	return receipts.New(b.conn).AppliedAt(ctx, queue, source, numbers)
+}
+
+// GroupIsCurrent implements broker.Receipts.
+func (b *Broker) GroupIsCurrent(ctx context.Context, queue, reader, group, source string, numbers []int64) (holds, applied bool, err error) {
+	return receipts.New(b.conn).GroupIsCurrent(ctx, queue, reader, group, source, numbers)
+}
+
+// ForgetReceipts implements broker.Receipts.
+func (b *Broker) ForgetReceipts(ctx context.Context, queue, source string, before time.Time) error {
+	return receipts.New(b.conn).Forget(ctx, queue, source, before)
+}
+
+// QueueClock implements broker.Receipts.
+func (b *Broker) QueueClock(ctx context.Context, queue string) (time.Time, error) {
+	const resync = 5 * time.Second // a failover can bring another clock
+	return b.conn.TimeWithin(ctx, b.conn.Keys().Prefix(queue), resync)
+}
+
+// ReportDatabase stores the latest report about a database, for metrics and operators.
+func (b *Broker) ReportDatabase(ctx context.Context, r broker.DatabaseReport) error {
+	return b.hosts.ReportDatabase(ctx, r)
+}
+
+// Databases returns the reports that hosts made in the last five minutes, sorted by name.
+func (b *Broker) Databases(ctx context.Context) ([]broker.DatabaseReport, error) {
+	return b.hosts.Databases(ctx)
+}

@@ -62,6 +62,9 @@ func tryAll(t *testing.T, v reflect.Value) {
 		for k := range args {
 			args[k] = reflect.Zero(method.Type().In(k))
 		}
+		if method.Type().IsVariadic() {
+			args = args[:len(args)-1]
+		}
 		results := method.Call(args)
 		for _, r := range results {
 			switch err, isError := r.Interface().(error); {

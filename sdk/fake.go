@@ -28,10 +28,15 @@ type Fake struct {
 	// HTTP answers the handler's calls, also those of net/http. A Status of 0 is 200; an error that is no abi.Errno is abi.ErrUnreachable. nil: calls are denied.
 	HTTP func(Request) (*Response, error)
 
-	calls   []fakeCall
-	handles int
-	staged  Outcome
-	seen    []FakeMessage // of the last Peek or Retained
+	// SQL answers the handler's statements, also those of database/sql. A nil result has no rows. nil: statements are denied.
+	SQL      func(SQLStatement) (*SQLResult, error)
+	Database string // the name that sql.Open must use; "": any
+
+	sqlOutcome []byte
+	calls      []fakeCall
+	handles    int
+	staged     Outcome
+	seen       []FakeMessage // of the last Peek or Retained
 }
 
 // FakeMessage is one message of a Fake. Empty fields have the meaning they have in a real message.
@@ -105,6 +110,8 @@ type Outcome struct {
 	Spans       []string      // names of the spans, in the order they were opened
 	Calls       []Request     // HTTP calls, made whatever the result
 	Postponed   bool          // the handler returned Postpone, with Pause. A host also postpones by itself; see Unit.HTTP
+
+	Statements []SQLStatement // that the handler ran, whatever the result
 }
 
 // Run makes one attempt with h, or with the handler that was registered when h is nil.
@@ -158,10 +165,11 @@ type host struct {
 	fakeState
 	fakeAttempt
 	fakeHTTP
+	fakeSQL
 }
 
 func (f *Fake) host() host {
-	return host{fakeMessages{f}, fakeDialogs{f}, fakeQueues{f}, fakeState{f}, fakeAttempt{f}, fakeHTTP{f}}
+	return host{fakeMessages{f}, fakeDialogs{f}, fakeQueues{f}, fakeState{f}, fakeAttempt{f}, fakeHTTP{f}, fakeSQL{f}}
 }
 
 // stage keeps an effect until the end of the attempt, unless the test has it refused.

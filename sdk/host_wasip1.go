@@ -133,6 +133,7 @@ type host struct {
 	stateImports
 	attemptImports
 	httpImports
+	sqlImports
 }
 
 type (

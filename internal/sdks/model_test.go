@@ -46,7 +46,7 @@ type function struct {
 }
 
 // texts are the functions whose value is a text; those of the others are bytes.
-var texts = []string{"message_field", "dialog_begin", "config", "traceparent", "message_key"}
+var texts = []string{"message_field", "dialog_begin", "config", "traceparent", "message_key", "sql_database"}
 
 // functions reads what each function of the ABI takes, returns and means.
 func functions(t *testing.T) []function {
@@ -113,7 +113,7 @@ func read(a abi.Function, section string) function {
 // take adds a parameter that has a length, or the value that the host writes.
 func (f *function) take(name string) {
 	switch {
-	case name != "buf" && slices.Contains([]string{"props", "headers", "body", "value"}, name):
+	case name != "buf" && slices.Contains([]string{"props", "headers", "body", "value", "params"}, name):
 		f.params = append(f.params, param{name, data})
 	case name != "buf":
 		f.params = append(f.params, param{name, text})

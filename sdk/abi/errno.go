@@ -28,6 +28,7 @@ const (
 	ErrTooDeep             Errno = -19 // the body is nested deeper than the host reads
 	ErrUnreachable         Errno = -20 // the HTTP request was not sent
 	ErrNoAnswer            Errno = -21 // the HTTP request got no complete response, and may have taken effect
+	ErrSQL                 Errno = -22 // the SQL statement failed
 )
 
 var errnoText = [...]string{
@@ -52,6 +53,7 @@ var errnoText = [...]string{
 	19: "ERR_TOO_DEEP: the body is nested deeper than the host reads",
 	20: "ERR_UNREACHABLE: the request was not sent",
 	21: "ERR_NO_ANSWER: the request got no complete response, and may have taken effect",
+	22: "ERR_SQL: the SQL statement failed",
 }
 
 // Error returns the code's name and what it means.

@@ -65,6 +65,10 @@ var Functions = [...]Function{
 	{"http_close", "call:i32", "i32"},
 	{"message_key", "index:i32 label:i32 label_len:i32 buf:i32 buf_len:i32", "i32"},
 	{"postpone", "pause_ms:i64", "i32"},
+
+	{"sql_database", "buf:i32 buf_len:i32", "i32"},
+	{"sql_run", "text:i32 text_len:i32 params:i32 params_len:i32", "i32"},
+	{"sql_read", "buf:i32 buf_len:i32", "i32"},
 }
 
 // Lookup returns the function of that name.

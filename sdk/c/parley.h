@@ -129,6 +129,41 @@ static inline parley_response parley_http(parley_bytes method, parley_bytes url,
 	return response;
 }
 
+// parley_add_value returns a list of SQL parameters with one more, in PostgreSQL's text form. PARLEY_NONE is the empty list, and as a value NULL.
+static inline parley_bytes parley_add_value(parley_bytes list, parley_bytes value) {
+	uint32_t len = list.len + 4 + value.len, prefix = value.at ? value.len : UINT32_MAX;
+	uint8_t *all = parley_alloc(len);
+	if (list.len) __builtin_memcpy(all, list.at, list.len);
+	__builtin_memcpy(all + list.len, &prefix, 4);
+	if (value.len) __builtin_memcpy(all + list.len + 4, value.at, value.len);
+	return parley_of(all, len);
+}
+
+// parley_cut_value takes the next value off the result of a statement. Its member at is 0 for NULL, and its error is set at the end.
+static inline parley_bytes parley_cut_value(parley_bytes *list) {
+	if (list->len < 4 || !parley_same(parley_of(list->at, 4), PARLEY_TEXT("\xff\xff\xff\xff"))) return parley_cut(list);
+	*list = parley_of(list->at + 4, list->len - 4);
+	return PARLEY_NONE;
+}
+
+// parley_rows is the outcome of parley_query.
+typedef struct {
+	int32_t count;       // rows returned or affected, or below 0 an error such as PARLEY_ERR_SQL
+	uint32_t columns;    // values in a row
+	parley_bytes values; // row by row, for parley_cut_value; after PARLEY_ERR_SQL, the SQLSTATE and the message
+} parley_rows;
+
+static inline int32_t parley_sql_run(parley_bytes text, parley_bytes params);
+static inline parley_bytes parley_sql_read(void);
+
+// parley_query runs one SQL statement in the attempt's transaction, with params as $1, $2 and so on.
+static inline parley_rows parley_query(parley_bytes text, parley_bytes params) {
+	parley_rows rows = {parley_sql_run(text, params), 0, PARLEY_NONE};
+	rows.values = parley_sql_read();
+	for (; rows.count >= 0 && parley_cut_value(&rows.values).at; rows.columns++) parley_cut_value(&rows.values); // a name and a type
+	return rows;
+}
+
 #define PARLEY_HOST(name) __attribute__((import_module("parley_v1"), import_name(#name))) parley_v1_##name
 #define PARLEY_CHECKED __attribute__((warn_unused_result)) static inline
 
@@ -214,6 +249,7 @@ static inline parley_response parley_http(parley_bytes method, parley_bytes url,
 #define PARLEY_ERR_TOO_DEEP (-19) // the body is nested deeper than the host reads
 #define PARLEY_ERR_UNREACHABLE (-20) // the HTTP request was not sent
 #define PARLEY_ERR_NO_ANSWER (-21) // the HTTP request got no complete response, and may have taken effect
+#define PARLEY_ERR_SQL (-22) // the SQL statement failed
 
 int32_t PARLEY_HOST(message_count)(void);
 int32_t PARLEY_HOST(message_field)(uint32_t index, uint32_t field, void *buf, uint32_t buf_len);
@@ -262,6 +298,9 @@ int32_t PARLEY_HOST(http_read)(uint32_t call, uint32_t part, void *buf, uint32_t
 int32_t PARLEY_HOST(http_close)(uint32_t call);
 int32_t PARLEY_HOST(message_key)(uint32_t index, const void *label, uint32_t label_len, void *buf, uint32_t buf_len);
 int32_t PARLEY_HOST(postpone)(int64_t pause_ms);
+int32_t PARLEY_HOST(sql_database)(void *buf, uint32_t buf_len);
+int32_t PARLEY_HOST(sql_run)(const void *text, uint32_t text_len, const void *params, uint32_t params_len);
+int32_t PARLEY_HOST(sql_read)(void *buf, uint32_t buf_len);
 
 // The number of messages in this unit of work, 1 or more. It is 0 inside `_initialize`, where there is no unit yet.
 static inline int32_t parley_message_count(void) {
@@ -612,6 +651,25 @@ static inline parley_bytes parley_message_key(uint32_t index, parley_bytes label
 // pause_ms: how long until the next attempt, bounded as for `retry_after`; 0 is a backoff of 1 s doubling to 5 min
 PARLEY_CHECKED int32_t parley_postpone(int64_t pause_ms) {
 	return parley_v1_postpone(pause_ms);
+}
+
+// The name of the plugin's database; empty if it has none.
+static inline parley_bytes parley_sql_database(void) {
+	PARLEY_READ(parley_v1_sql_database(buf, buf_len));
+}
+
+// Runs one statement in the attempt's transaction and waits for its whole result. A statement that is not allowed, such as
+// COMMIT, ends the attempt as a rollback, and so does a result above 4 MiB.
+// text: the statement, with `$1`, `$2` and so on for its parameters
+// params: a value list
+PARLEY_CHECKED int32_t parley_sql_run(parley_bytes text, parley_bytes params) {
+	return parley_v1_sql_run(text.at, text.len, params.at, params.len);
+}
+
+// The outcome of the last `sql_run`, as a value list: the name and the type OID (in decimal) of each column, then NULL, then the
+// values row by row. After ERR_SQL it is the SQLSTATE and the error message, and after any other error it is empty.
+static inline parley_bytes parley_sql_read(void) {
+	PARLEY_READ(parley_v1_sql_read(buf, buf_len));
 }
 
 #endif

@@ -20,6 +20,7 @@ import (
 	"strconv"
 
 	"parley/sdk"
+	"parley/sdk/internal/current"
 )
 
 func init() { http.DefaultTransport = transport{} }
@@ -38,7 +39,7 @@ func (t transport) RoundTrip(req *http.Request) (*http.Response, error) {
 	}
 	u := t.unit
 	if u == nil {
-		if u = currentUnit(); u == nil {
+		if u = current.Unit(); u == nil {
 			return nil, fmt.Errorf("this goroutine was not started by the running handler: %w", sdk.ErrUnitDone)
 		}
 	}

@@ -86,6 +86,34 @@ pub fn http(method: []const u8, url: []const u8, headers: []const u8, body: []co
     };
 }
 
+/// The result of an SQL statement. `values` has them row by row, in PostgreSQL's text form.
+pub const Rows = struct { count: u32, columns: []const []const u8, values: []const ?[]const u8 };
+
+const null_length = "\xff\xff\xff\xff";
+
+/// Runs one SQL statement in the attempt's transaction, with `params` as $1, $2 and so on. After error.Sql, `sqlRead` has the SQLSTATE.
+pub fn query(statement: []const u8, params: []const ?[]const u8) !Rows {
+    var list: std.ArrayList(u8) = .empty;
+    for (params) |param| {
+        const length: u32 = if (param) |value| @intCast(value.len) else std.math.maxInt(u32);
+        try list.appendSlice(allocator, std.mem.asBytes(&length));
+        try list.appendSlice(allocator, param orelse "");
+    }
+    const count = try sqlRun(statement, list.items);
+    var rest = try sqlRead();
+    var columns: std.ArrayList([]const u8) = .empty;
+    while (cutValue(&rest)) |name| : (_ = cutValue(&rest)) try columns.append(allocator, name);
+    var values: std.ArrayList(?[]const u8) = .empty;
+    while (rest.len > 0) try values.append(allocator, cutValue(&rest));
+    return .{ .count = count, .columns = columns.items, .values = values.items };
+}
+
+fn cutValue(list: *[]const u8) ?[]const u8 {
+    if (!std.mem.startsWith(u8, list.*, null_length)) return cut(list);
+    list.* = list.*[null_length.len..];
+    return null;
+}
+
 /// Has the text of a panic become the message's last error: `pub const panic = parley.panic;` in main.zig.
 pub const panic = std.debug.FullPanic(struct {
     fn panic(text: []const u8, _: ?usize) noreturn {
@@ -193,6 +221,7 @@ pub const Error = error{
     TooDeep, // the body is nested deeper than the host reads
     Unreachable, // the HTTP request was not sent
     NoAnswer, // the HTTP request got no complete response, and may have taken effect
+    Sql, // the SQL statement failed
     OutOfMemory,
     Unknown, // a later version of Parley has more
 };
@@ -221,6 +250,7 @@ fn check(answer: i32) Error!u32 {
         -19 => error.TooDeep,
         -20 => error.Unreachable,
         -21 => error.NoAnswer,
+        -22 => error.Sql,
         else => error.Unknown,
     };
     refused = err;
@@ -275,6 +305,9 @@ const host = struct {
     extern "parley_v1" fn http_close(u32) i32;
     extern "parley_v1" fn message_key(u32, [*]const u8, usize, [*]u8, usize) i32;
     extern "parley_v1" fn postpone(i64) i32;
+    extern "parley_v1" fn sql_database([*]u8, usize) i32;
+    extern "parley_v1" fn sql_run([*]const u8, usize, [*]const u8, usize) i32;
+    extern "parley_v1" fn sql_read([*]u8, usize) i32;
 };
 
 /// The number of messages in this unit of work, 1 or more. It is 0 inside `_initialize`, where there is no unit yet.
@@ -674,4 +707,31 @@ pub fn messageKey(index: usize, label: []const u8) Error![]const u8 {
 /// pause_ms: how long until the next attempt, bounded as for `retry_after`; 0 is a backoff of 1 s doubling to 5 min
 pub fn postpone(pause_ms: i64) Error!void {
     _ = try check(host.postpone(pause_ms));
+}
+
+/// The name of the plugin's database; empty if it has none.
+pub fn sqlDatabase() Error![]const u8 {
+    const n = try check(host.sql_database(&scratch, scratch.len));
+    if (n <= scratch.len) return try allocator.dupe(u8, scratch[0..n]);
+    const buf = try allocator.alloc(u8, n);
+    _ = host.sql_database(buf.ptr, buf.len);
+    return buf;
+}
+
+/// Runs one statement in the attempt's transaction and waits for its whole result. A statement that is not allowed, such as
+/// COMMIT, ends the attempt as a rollback, and so does a result above 4 MiB.
+/// text: the statement, with `$1`, `$2` and so on for its parameters
+/// params: a value list
+pub fn sqlRun(text: []const u8, params: []const u8) Error!u32 {
+    return check(host.sql_run(at(text), text.len, at(params), params.len));
+}
+
+/// The outcome of the last `sql_run`, as a value list: the name and the type OID (in decimal) of each column, then NULL, then the
+/// values row by row. After ERR_SQL it is the SQLSTATE and the error message, and after any other error it is empty.
+pub fn sqlRead() Error![]const u8 {
+    const n = try check(host.sql_read(&scratch, scratch.len));
+    if (n <= scratch.len) return try allocator.dupe(u8, scratch[0..n]);
+    const buf = try allocator.alloc(u8, n);
+    _ = host.sql_read(buf.ptr, buf.len);
+    return buf;
 }

@@ -84,6 +84,40 @@ export function http(method: string, url: string, headers: ArrayBuffer, body: Ar
   return response;
 }
 
+/** The result of an SQL statement. `values` has them row by row, in PostgreSQL's text form. */
+export class Rows {
+  count: i32 = 0;
+  columns: string[] = [];
+  values: (string | null)[] = [];
+}
+
+/** Runs one SQL statement in the attempt's transaction, with `params` as $1, $2 and so on. After `attempt`, a failed one returns no rows. */
+export function query(statement: string, params: (string | null)[] = []): Rows {
+  let size = 0;
+  for (let i = 0; i < params.length; i++) size += 4 + (params[i] === null ? 0 : String.UTF8.byteLength(params[i]!));
+  const list = new ArrayBuffer(size);
+  for (let i = 0, to = at(list); i < params.length; i++) {
+    const value = params[i] === null ? NONE : bytes(params[i]!);
+    store<i32>(to, params[i] === null ? -1 : value.byteLength);
+    memory.copy(to + 4, at(value), value.byteLength);
+    to += 4 + value.byteLength;
+  }
+  const rows = new Rows();
+  const tolerate = tolerant;
+  rows.count = sqlRun(statement, list);
+  if (tolerate && refused != 0) return rows;
+  const outcome = sqlRead();
+  const values: (string | null)[] = [];
+  for (let from = 0; from < outcome.byteLength; ) {
+    const length = load<i32>(at(outcome) + from);
+    values.push(length < 0 ? null : text(outcome.slice(from + 4, from + 4 + length)));
+    from += 4 + max(length, 0);
+  }
+  while (values[rows.columns.length * 2] !== null) rows.columns.push(values[rows.columns.length * 2]!);
+  rows.values = values.slice(rows.columns.length * 2 + 1);
+  return rows;
+}
+
 /** Has the next call that may be refused go on instead of ending the attempt. What came of it says `refusal`. */
 export function attempt(): void {
   tolerant = true;
@@ -223,6 +257,7 @@ export const ERR_FORMAT: i32 = -18; // the body is not of the format that it was
 export const ERR_TOO_DEEP: i32 = -19; // the body is nested deeper than the host reads
 export const ERR_UNREACHABLE: i32 = -20; // the HTTP request was not sent
 export const ERR_NO_ANSWER: i32 = -21; // the HTTP request got no complete response, and may have taken effect
+export const ERR_SQL: i32 = -22; // the SQL statement failed
 
 // @ts-ignore: decorator
 @external("parley_v1", "message_count")
@@ -365,6 +400,15 @@ declare function host_message_key(index: u32, label: usize, label_len: i32, buf:
 // @ts-ignore: decorator
 @external("parley_v1", "postpone")
 declare function host_postpone(pause_ms: i64): i32;
+// @ts-ignore: decorator
+@external("parley_v1", "sql_database")
+declare function host_sql_database(buf: usize, buf_len: i32): i32;
+// @ts-ignore: decorator
+@external("parley_v1", "sql_run")
+declare function host_sql_run(text: usize, text_len: i32, params: usize, params_len: i32): i32;
+// @ts-ignore: decorator
+@external("parley_v1", "sql_read")
+declare function host_sql_read(buf: usize, buf_len: i32): i32;
 
 /**
  * The number of messages in this unit of work, 1 or more. It is 0 inside `_initialize`, where there is no unit yet.
@@ -945,4 +989,43 @@ export function messageKey(index: u32, label: string): string {
  */
 export function postpone(pause_ms: i64): void {
   check(host_postpone(pause_ms));
+}
+
+/**
+ * The name of the plugin's database; empty if it has none.
+ */
+export function sqlDatabase(): string {
+  let buf = scratch;
+  let len = host_sql_database(at(buf), buf.byteLength);
+  if (len > buf.byteLength) {
+    buf = new ArrayBuffer(len);
+    host_sql_database(at(buf), buf.byteLength);
+  }
+  return String.UTF8.decodeUnsafe(at(buf), len);
+}
+
+/**
+ * Runs one statement in the attempt's transaction and waits for its whole result. A statement that is not allowed, such as
+ * COMMIT, ends the attempt as a rollback, and so does a result above 4 MiB.
+ * text: the statement, with `$1`, `$2` and so on for its parameters
+ * params: a value list
+ */
+export function sqlRun(text: string, params: ArrayBuffer): i32 {
+  const text_ = bytes(text);
+  return check(host_sql_run(at(text_), text_.byteLength, at(params), params.byteLength));
+}
+
+/**
+ * The outcome of the last `sql_run`, as a value list: the name and the type OID (in decimal) of each column, then NULL, then the
+ * values row by row. After ERR_SQL it is the SQLSTATE and the error message, and after any other error it is empty.
+ */
+export function sqlRead(): ArrayBuffer {
+  let buf = scratch;
+  let len = host_sql_read(at(buf), buf.byteLength);
+  len = check(len);
+  if (len > buf.byteLength) {
+    buf = new ArrayBuffer(len);
+    host_sql_read(at(buf), buf.byteLength);
+  }
+  return taken(buf, len);
 }

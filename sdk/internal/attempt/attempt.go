@@ -1,6 +1,6 @@
-// Package attempt lets package sdk/http learn of each attempt without package sdk importing it.
+// Package attempt lets package current learn of each attempt without package sdk importing it.
 package attempt
 
 // Begin is called on the handler's goroutine with the *sdk.Unit of an attempt, and what it returns is called when the handler has returned.
-// It is nil in a plugin that does not import sdk/http.
+// It is nil in a plugin that imports neither sdk/http nor sdk/sql.
 var Begin func(unit any) (end func())

@@ -138,6 +138,36 @@ pub fn http(method: &str, url: &str, headers: impl AsRef<[u8]>, body: impl AsRef
     response
 }
 
+/// The result of an SQL statement. Values are in PostgreSQL's text form, and `None` is NULL.
+#[derive(Debug)]
+pub struct Rows {
+    pub count: u32,
+    pub columns: Vec<String>,
+    pub rows: Vec<Vec<Option<String>>>,
+}
+
+/// Runs one SQL statement in the attempt's transaction, with `params` as $1, $2 and so on. After `ERR_SQL`, `sql_read` has the SQLSTATE.
+pub fn query(statement: &str, params: &[Option<&str>]) -> Result<Rows> {
+    let mut list = Vec::new();
+    for param in params {
+        list.extend_from_slice(&param.map_or(-1, |value| value.len() as i32).to_le_bytes());
+        list.extend_from_slice(param.unwrap_or_default().as_bytes());
+    }
+    let count = sql_run(statement, list)?;
+    let outcome = sql_read();
+    let mut rest = &outcome[..];
+    let mut values = std::iter::from_fn(|| {
+        let length = usize::try_from(i32::from_le_bytes(rest.get(..4)?.try_into().ok()?)).ok();
+        let value = length.map(|length| text(rest[4..4 + length].to_vec()));
+        rest = &rest[4 + length.unwrap_or(0)..];
+        Some(value)
+    });
+    let names_and_types: Vec<String> = values.by_ref().map_while(|value| value).collect();
+    let columns: Vec<String> = names_and_types.into_iter().step_by(2).collect();
+    let rows = values.collect::<Vec<_>>().chunks(columns.len().max(1)).map(<[_]>::to_vec).collect();
+    Ok(Rows { count, columns, rows })
+}
+
 /// Returned by a handler, it rolls back without counting a failure: `return parley::postponed(0)`. A pause of 0 is the default backoff.
 pub fn postponed(pause_ms: i64) -> Outcome {
     postpone(pause_ms)?;
@@ -246,6 +276,7 @@ pub const ERR_FORMAT: Error = Error(-18); // the body is not of the format that 
 pub const ERR_TOO_DEEP: Error = Error(-19); // the body is nested deeper than the host reads
 pub const ERR_UNREACHABLE: Error = Error(-20); // the HTTP request was not sent
 pub const ERR_NO_ANSWER: Error = Error(-21); // the HTTP request got no complete response, and may have taken effect
+pub const ERR_SQL: Error = Error(-22); // the SQL statement failed
 
 fn name_of(error: Error) -> &'static str {
     match error {
@@ -270,6 +301,7 @@ fn name_of(error: Error) -> &'static str {
         ERR_TOO_DEEP => "ERR_TOO_DEEP",
         ERR_UNREACHABLE => "ERR_UNREACHABLE",
         ERR_NO_ANSWER => "ERR_NO_ANSWER",
+        ERR_SQL => "ERR_SQL",
         _ => "an error that this SDK does not know",
     }
 }
@@ -324,6 +356,9 @@ mod host {
         pub fn http_close(call: u32) -> i32;
         pub fn message_key(index: u32, label: *const u8, label_len: usize, buf: *mut u8, buf_len: usize) -> i32;
         pub fn postpone(pause_ms: i64) -> i32;
+        pub fn sql_database(buf: *mut u8, buf_len: usize) -> i32;
+        pub fn sql_run(text: *const u8, text_len: usize, params: *const u8, params_len: usize) -> i32;
+        pub fn sql_read(buf: *mut u8, buf_len: usize) -> i32;
     }
 }
 
@@ -686,4 +721,24 @@ pub fn message_key(index: u32, label: &str) -> Result<String> {
 /// pause_ms: how long until the next attempt, bounded as for `retry_after`; 0 is a backoff of 1 s doubling to 5 min
 pub fn postpone(pause_ms: i64) -> Result<()> {
     check(unsafe { host::postpone(pause_ms) }).map(drop)
+}
+
+/// The name of the plugin's database; empty if it has none.
+pub fn sql_database() -> String {
+    value(|buf, buf_len| unsafe { host::sql_database(buf, buf_len) }).map(text).unwrap_or_default()
+}
+
+/// Runs one statement in the attempt's transaction and waits for its whole result. A statement that is not allowed, such as
+/// COMMIT, ends the attempt as a rollback, and so does a result above 4 MiB.
+/// text: the statement, with `$1`, `$2` and so on for its parameters
+/// params: a value list
+pub fn sql_run(text: &str, params: impl AsRef<[u8]>) -> Result<u32> {
+    let params = params.as_ref();
+    check(unsafe { host::sql_run(text.as_ptr(), text.len(), params.as_ptr(), params.len()) })
+}
+
+/// The outcome of the last `sql_run`, as a value list: the name and the type OID (in decimal) of each column, then NULL, then the
+/// values row by row. After ERR_SQL it is the SQLSTATE and the error message, and after any other error it is empty.
+pub fn sql_read() -> Result<Vec<u8>> {
+    value(|buf, buf_len| unsafe { host::sql_read(buf, buf_len) })
 }

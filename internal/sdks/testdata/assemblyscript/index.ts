@@ -13,6 +13,7 @@ function handle(): i32 {
   else if (type == "facts") facts();
   else if (type == "sort") sort();
   else if (type == "call") call();
+  else if (type == "query") query();
   else if (type == "postpone") parley.postponed(1500);
   else if (type == "refused") nowhere();
   else if (type == "handled") {
@@ -91,6 +92,12 @@ function call(): void {
     if (parley.text(items[i]) == "A-Kind") kind = parley.text(items[i + 1]);
   }
   parley.queueSend("own", kind, "", "", parley.NONE, response.body, 0, 0);
+}
+
+function query(): void {
+  const rows = parley.query(parley.text(parley.messageBody(0)), ["é", null, ""]);
+  own(parley.bytes(rows.count.toString() + rows.columns.length.toString()));
+  for (let i = 0; i < rows.values.length; i++) own(parley.bytes(rows.values[i] === null ? "null" : rows.values[i]!));
 }
 
 function sort(): void {

@@ -92,12 +92,22 @@ static int32_t call(void) {
 	return PARLEY_COMMIT;
 }
 
+static int32_t query(void) {
+	parley_bytes params = parley_add_value(parley_add_value(parley_add_value(NONE, T("é")), NONE), T(""));
+	parley_rows rows = parley_query(parley_message_body(0), params);
+	PARLEY_TRY(rows.count);
+	PARLEY_TRY(own(decimal(rows.count * 10 + (int32_t)rows.columns)));
+	for (parley_bytes value; value = parley_cut_value(&rows.values), !value.error;) PARLEY_TRY(own(value.at ? value : T("null")));
+	return PARLEY_COMMIT;
+}
+
 static int32_t handle(void) {
 	parley_bytes type = parley_message_field(0, PARLEY_FIELD_TYPE);
 	if (parley_same(type, T("everything"))) return everything();
 	if (parley_same(type, T("facts"))) return facts();
 	if (parley_same(type, T("sort"))) return sort();
 	if (parley_same(type, T("call"))) return call();
+	if (parley_same(type, T("query"))) return query();
 	if (parley_same(type, T("postpone"))) {
 		PARLEY_TRY(parley_postpone(1500));
 		return PARLEY_ROLLBACK;

@@ -27,6 +27,8 @@ func handle(u *sdk.Unit) error {
 		return sort(u)
 	case "call":
 		return call(u, m)
+	case "query":
+		return query(u, m)
 	case "postpone":
 		return sdk.Postpone(1500 * time.Millisecond)
 	case "refused":
@@ -105,6 +107,23 @@ func call(u *sdk.Unit, m sdk.Message) error {
 		return errors.New("not accepted")
 	}
 	return u.Send("own", sdk.Outgoing{Type: resp.Header.Get("A-Kind"), Body: resp.Body})
+}
+
+func query(u *sdk.Unit, m sdk.Message) error {
+	result, err := u.SQL(string(m.Body()), sdk.SQLParam{Data: []byte("é")}, sdk.SQLParam{}, sdk.SQLParam{Data: []byte{}})
+	if err != nil {
+		return err
+	}
+	err = u.Send("own", sdk.Outgoing{Body: fmt.Appendf(nil, "%d%d", result.Count, len(result.Columns))})
+	for _, row := range result.Rows {
+		for _, value := range row {
+			if value == nil {
+				value = []byte("null")
+			}
+			err = errors.Join(err, u.Send("own", sdk.Outgoing{Body: value}))
+		}
+	}
+	return err
 }
 
 func sort(u *sdk.Unit) error {

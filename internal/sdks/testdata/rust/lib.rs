@@ -16,6 +16,7 @@ fn handle() -> Outcome {
         "facts" => facts()?,
         "sort" => sort()?,
         "call" => call()?,
+        "query" => query()?,
         "postpone" => return parley::postponed(1500),
         "refused" => nowhere()?,
         "handled" => own(nowhere().unwrap_err().0.to_string())?,
@@ -97,6 +98,15 @@ fn call() -> Outcome {
     }
     let (_, kind) = response.headers.into_iter().find(|(name, _)| name == "A-Kind").unwrap_or_default();
     Ok(parley::queue_send("own", &String::from_utf8(kind)?, "", "", "", response.body, 0, 0)?)
+}
+
+fn query() -> Outcome {
+    let result = parley::query(&String::from_utf8(parley::message_body(0)?)?, &[Some("é"), None, Some("")])?;
+    own(format!("{}{}", result.count, result.columns.len()))?;
+    for value in result.rows.into_iter().flatten() {
+        own(value.unwrap_or("null".into()))?;
+    }
+    Ok(())
 }
 
 fn sort() -> Outcome {

@@ -9,7 +9,7 @@ export fn parley_handle() i32 {
     return parley.run(handle);
 }
 
-const Verb = enum { everything, facts, sort, call, postpone, refused, handled, fail, later, dead, crash, spin, allocate, flood };
+const Verb = enum { everything, facts, sort, call, query, postpone, refused, handled, fail, later, dead, crash, spin, allocate, flood };
 
 fn handle() !void {
     const typ = try parley.messageField(0, parley.field_type);
@@ -20,6 +20,7 @@ fn handle() !void {
         .facts => try facts(),
         .sort => try sort(),
         .call => try call(),
+        .query => try query(),
         .postpone => return parley.postponed(1500),
         .refused => try nowhere(),
         .handled => nowhere() catch |err| try own(if (err == error.UnknownQueue) "-10" else @errorName(err)),
@@ -97,6 +98,12 @@ fn call() !void {
         if (std.mem.eql(u8, name, "A-Kind")) kind = value;
     }
     try parley.queueSend("own", kind, "", "", "", response.body, 0, 0);
+}
+
+fn query() !void {
+    const rows = try parley.query(try parley.messageBody(0), &.{ "é", null, "" });
+    try parley.queueSend("own", "", "", "", "", try std.fmt.allocPrint(parley.allocator, "{d}{d}", .{ rows.count, rows.columns.len }), 0, 0);
+    for (rows.values) |value| try parley.queueSend("own", "", "", "", "", value orelse "null", 0, 0);
 }
 
 fn sort() !void {

@@ -1,4 +1,5 @@
-package http
+// Package current finds the attempt that a goroutine belongs to, for libraries whose calls carry no unit.
+package current
 
 import (
 	"sync"
@@ -35,8 +36,8 @@ func init() {
 	}
 }
 
-// currentUnit returns the unit of the running attempt that the calling goroutine descends from, or nil.
-func currentUnit() *sdk.Unit {
+// Unit returns the unit of the running attempt that the calling goroutine descends from, or nil.
+func Unit() *sdk.Unit {
 	unit, _ := running.Load(getLabels())
 	u, _ := unit.(*sdk.Unit)
 	return u

@@ -1,0 +1,27 @@
+package abi
+
+import (
+	"bytes"
+	"testing"
+)
+
+// FuzzValues: whatever parses is written back byte for byte, so NULL, empty values and the marker stay apart.
+func FuzzValues(f *testing.F) {
+	f.Add(AppendBytes(AppendValue(AppendValue(AppendValue(nil, nil), []byte{}), []byte("7")), []byte{0, 255}))
+	f.Add([]byte("\xfe\xff\xff\xff"))
+	f.Add([]byte("\xfe\xff\xff\xff\xfe\xff\xff\xff\x00\x00\x00\x00"))
+	f.Add([]byte("\x02\x00\x00\x00a"))
+	f.Fuzz(func(t *testing.T, list []byte) {
+		var again []byte
+		wellFormed := ParseValues(list, func(value []byte, isBytes bool) {
+			if isBytes {
+				again = AppendBytes(again, value)
+			} else {
+				again = AppendValue(again, value)
+			}
+		})
+		if wellFormed != bytes.Equal(again, list) {
+			t.Errorf("%q: well-formed is %v, and it is written back as %q", list, wellFormed, again)
+		}
+	})
+}

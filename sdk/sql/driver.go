@@ -1,0 +1,161 @@
+// Package sql makes database/sql work inside a plugin, and with it libraries such as sqlx:
+//
+//	import (
+//		"database/sql"
+//
+//		_ "parley/sdk/sql"
+//	)
+//
+//	var db, _ = sql.Open("parley", "shop")
+//
+// The plugin needs the capability database:shop. Every statement runs in the transaction of the attempt, which the host commits together with
+// the messages. DB.Begin starts a savepoint inside it. A failed statement returns an *sdk.SQLError.
+//
+// Write parameters as $1, $2. A statement that has arguments and no $1 may use ? instead. A slice other than []byte is sent as an array.
+//
+// A statement belongs to the attempt whose handler started the calling goroutine, as a call of package parley/sdk/http does.
+package sql
+
+import (
+	"context"
+	"database/sql"
+	"database/sql/driver"
+	"errors"
+	"fmt"
+	"strconv"
+	"sync/atomic"
+
+	"parley/sdk"
+	"parley/sdk/abi"
+	"parley/sdk/internal/current"
+)
+
+func init() { sql.Register("parley", parleyDriver{}) }
+
+type parleyDriver struct{}
+
+// Open implements driver.Driver.
+func (parleyDriver) Open(name string) (driver.Conn, error) { return &conn{database: name}, nil }
+
+// conn is no real connection: all of them lead to the transaction of the current attempt.
+type conn struct {
+	database string
+	checked  bool // database is the one that the plugin was granted
+}
+
+func (c *conn) unit() (*sdk.Unit, error) {
+	u := current.Unit()
+	if u == nil {
+		return nil, fmt.Errorf("SQL works only in the running handler and the goroutines that it started, not in init: %w", sdk.ErrUnitDone)
+	}
+	if !c.checked {
+		if granted := u.Database(); granted != "" && c.database != "" && granted != c.database {
+			return nil, fmt.Errorf("sql.Open names the database %q, but the plugin has the capability database:%s: %w", c.database, granted, abi.ErrDenied)
+		}
+		c.checked = true
+	}
+	return u, nil
+}
+
+func (c *conn) run(ctx context.Context, text string, args []driver.NamedValue) (*sdk.SQLResult, error) {
+	if err := ctx.Err(); err != nil {
+		return nil, err
+	}
+	u, err := c.unit()
+	if err != nil {
+		return nil, err
+	}
+	params := make([]sdk.SQLParam, len(args))
+	for i, arg := range args {
+		params[i] = paramOf(arg.Value)
+	}
+	return u.SQL(numberPlaceholders(text, len(args)), params...)
+}
+
+// ExecContext implements driver.ExecerContext.
+func (c *conn) ExecContext(ctx context.Context, text string, args []driver.NamedValue) (driver.Result, error) {
+	result, err := c.run(ctx, text, args)
+	if err != nil {
+		return nil, err
+	}
+	return driver.RowsAffected(result.Count), nil
+}
+
+// QueryContext implements driver.QueryerContext.
+func (c *conn) QueryContext(ctx context.Context, text string, args []driver.NamedValue) (driver.Rows, error) {
+	result, err := c.run(ctx, text, args)
+	if err != nil {
+		return nil, err
+	}
+	return &rows{result}, nil
+}
+
+// CheckNamedValue implements driver.NamedValueChecker.
+func (*conn) CheckNamedValue(arg *driver.NamedValue) (err error) {
+	if arg.Name != "" {
+		return errors.New("PostgreSQL has no named parameters: use $1, $2")
+	}
+	arg.Value, err = convert(arg.Value)
+	return err
+}
+
+// Prepare implements driver.Conn. The host prepares statements by itself.
+func (c *conn) Prepare(text string) (driver.Stmt, error) { return statement{c, text}, nil }
+
+// Close implements driver.Conn.
+func (*conn) Close() error { return nil }
+
+var savepoints atomic.Int64
+
+// Begin implements driver.Conn. database/sql rejects isolation levels and read-only transactions, because conn has no BeginTx.
+func (c *conn) Begin() (driver.Tx, error) {
+	u, err := c.unit()
+	if err != nil {
+		return nil, err
+	}
+	// The names repeat, so that the host's prepared statements do. A repeated name hides the earlier savepoint only until it is released.
+	s := savepoint{u, "SAVEPOINT parley_" + strconv.FormatInt(savepoints.Add(1)%8, 10)}
+	_, err = u.SQL(s.name)
+	return s, err
+}
+
+type savepoint struct {
+	unit *sdk.Unit
+	name string
+}
+
+// Commit implements driver.Tx.
+func (s savepoint) Commit() error {
+	_, err := s.unit.SQL("RELEASE " + s.name)
+	return err
+}
+
+// Rollback implements driver.Tx.
+func (s savepoint) Rollback() error {
+	if _, err := s.unit.SQL("ROLLBACK TO " + s.name); err != nil {
+		return err
+	}
+	return s.Commit()
+}
+
+type statement struct {
+	conn *conn
+	text string
+}
+
+var errOldInterface = errors.New("use the methods that take a context")
+
+func (statement) Close() error                               { return nil }
+func (statement) NumInput() int                              { return -1 }
+func (statement) Exec([]driver.Value) (driver.Result, error) { return nil, errOldInterface }
+func (statement) Query([]driver.Value) (driver.Rows, error)  { return nil, errOldInterface }
+
+// ExecContext implements driver.StmtExecContext.
+func (s statement) ExecContext(ctx context.Context, args []driver.NamedValue) (driver.Result, error) {
+	return s.conn.ExecContext(ctx, s.text, args)
+}
+
+// QueryContext implements driver.StmtQueryContext.
+func (s statement) QueryContext(ctx context.Context, args []driver.NamedValue) (driver.Rows, error) {
+	return s.conn.QueryContext(ctx, s.text, args)
+}

@@ -7,7 +7,7 @@ GOTEST   := GOGC=400 go test -vet=off -p 2 -parallel 4 -timeout 25m
 FUZZTIME ?= 30s
 
 .PHONY: help build install dist reference tools test check test-long test-slow test-libxml2 race test-servers test-sdks test-api test-bench \
-	test-console test-deploy test-compat lint fuzz test-install test-oci test-vendors test-jaeger random failovers chaos bench bench-guest bench-sdks
+	test-console test-deploy test-compat lint fuzz test-install test-oci test-vendors test-jaeger random failovers chaos bench bench-postgres bench-guest bench-sdks
 
 help: ## list the targets
 	@awk -F ':.*## ' '/^[a-z0-9-]+:.*## / {printf "%-13s %s\n", $$1, $$2}' $(MAKEFILE_LIST)
@@ -53,7 +53,7 @@ test-long: ## tier 3: packages, OCI tools, Jaeger, and the random and chaos test
 
 # -short scales down two parts of the conformance suite. ALSO runs them at full size.
 test-slow: tools ## the tests that make test skips: those marked with tier.Slow
-	@.ci/tools wat2wasm clang wasm-ld promtool curl openssl npm python3
+	@.ci/tools wat2wasm clang wasm-ld promtool curl openssl npm python3 postgresql pgbouncer
 	@ALSO='^TestConformanceReal$$/^Random$$|^TestConformanceReal$$/^dialogs$$/never_ended' .ci/select slow env $(GOTEST)
 
 test-libxml2: tools ## XML Schema validation, which only the build with libxml2 has
@@ -101,8 +101,8 @@ test-api: tools ## clients that others wrote use the HTTP API: generated TypeScr
 	cd server/httpapi/clienttest && npm ci --ignore-scripts --no-audit --no-fund && $(GOTEST) -count=1 .
 
 test-bench: tools ## tests of the bench module
-	@.ci/tools clang wasm-ld
-	cd bench && $(GOTEST) ./...
+	@.ci/tools clang wasm-ld postgresql
+	cd bench && ./with-postgres env $(GOTEST) ./...
 
 test-deploy: ## the image, put together as the Dockerfile says and run, and the unit of systemd; as root
 	@.ci/tools redis-server systemd-analyze
@@ -126,11 +126,16 @@ fuzz: tools ## each fuzz target for FUZZTIME
 CHAOS ?=
 
 chaos: tools ## load under 30 kinds of faults, 40 s each, with a checker; CHAOS passes flags, such as CHAOS="-for 5s -only killed"
+	@.ci/tools postgresql
 	go run ./internal/chaos $(CHAOS)
 
 bench: tools ## the table of speeds against peers; BENCH passes flags, such as BENCH="-o json"
 	@.ci/tools clang wasm-ld
 	cd bench && go run . $(BENCH)
+
+bench-postgres: tools ## the rows that compare Parley with River on a private PostgreSQL
+	@.ci/tools postgresql
+	cd bench && ./with-postgres go run . -rows postgres $(BENCH)
 
 GUEST ?= Metering|Stops|Triage|Decode
 ROUNDS ?= 25

@@ -78,6 +78,10 @@ func MaxPostponement(d time.Duration) HandlerOption {
 // Name sets the name under which logs, spans and parley monitor show the handler. The default is its queue.
 func Name(name string) HandlerOption { return func(h *server.Handler) { h.Name = name } }
 
+// Database runs each attempt in a transaction of that database of the config file, which commits together with the message. The handler gets it
+// from Message.Tx.
+func Database(name string) HandlerOption { return func(h *server.Handler) { h.Database = name } }
+
 // Handle registers the handler of a queue, a subscription or a dead-letter queue. A queue that is not defined is created with default settings.
 // Start reports an invalid handler. Handle panics if it is called after Start.
 func (s *Server) Handle(queue string, h Handler, options ...HandlerOption) {

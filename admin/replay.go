@@ -2,9 +2,11 @@ package admin
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"fmt"
 	"maps"
+	"slices"
 	"time"
 
 	"parley/api"
@@ -23,6 +25,8 @@ type ReplayOptions struct {
 	// replay requires it. Without it, the module is the request's, and gets what its manifest asks for.
 	Load     func(queue string) (module []byte, options guest.Options, err error)
 	CacheDir string // for compiled code; "" for none
+	// Database returns the transactions of the plugin that Load returned. It returns nil if that has no database.
+	Database func() (host.Database, error)
 }
 
 // Replayed is the result of a replay.
@@ -54,7 +58,13 @@ func (a *Admin) ReplayDeadLetter(ctx context.Context, req api.ReplayRequest, opt
 		return Replayed{}, err
 	}
 	options.Peeker, options.Retainer, options.CacheDir = a.broker, a.broker, opt.CacheDir
-	result, settlement, err := a.attempt(ctx, m, module, options, req.Commit || req.Live)
+	run := replayRun{live: req.Commit || req.Live, commit: req.Commit}
+	if run.live && opt.Database != nil {
+		if run.database, err = opt.Database(); err != nil {
+			return Replayed{}, err
+		}
+	}
+	result, settlement, err := a.attempt(ctx, m, module, options, run)
 	if err != nil || !req.Commit {
 		return result, err
 	}
@@ -87,8 +97,14 @@ func (a *Admin) loadUnconfigured(ctx context.Context, req *api.ReplayRequest) ([
 	return module, deploy.GuestOptions(&plugin), err
 }
 
+// replayRun says how real a replay is.
+type replayRun struct {
+	live, commit bool
+	database     host.Database // nil unless it is live and the plugin has one
+}
+
 // attempt runs a module on a dead letter as if it had been resubmitted. The broker checks the effects, but applies none.
-func (a *Admin) attempt(ctx context.Context, m *broker.Message, module []byte, options guest.Options, live bool) (Replayed, *broker.Settlement, error) {
+func (a *Admin) attempt(ctx context.Context, m *broker.Message, module []byte, options guest.Options, run replayRun) (Replayed, *broker.Settlement, error) {
 	unit, err := a.replayUnit(ctx, m)
 	if err != nil {
 		return Replayed{}, nil, err
@@ -102,14 +118,21 @@ func (a *Admin) attempt(ctx context.Context, m *broker.Message, module []byte, o
 		Queue: m.Dead.Source, Unit: unit, Attempt: unit.Messages[0].Delivery(), Now: time.Now, Effects: a.broker, Namespace: a.broker.Namespace(),
 	}
 	var stopped *api.StoppedCall
-	if !live {
-		invocation.HTTP = stopAtFirstCall(&stopped, options.Secrets.Redact)
+	if !run.live {
+		invocation.HTTP, invocation.SQL = stopAtFirstCall(&stopped, options.Secrets.Redact), sqlStop{&stopped}
 	}
-	ran := plugin.Run(ctx, invocation)
-	if err := ctx.Err(); err != nil {
+	var ran host.Result
+	if run.database == nil {
+		ran = plugin.Run(ctx, invocation)
+	} else {
+		ran, err = a.runInTransaction(ctx, run.database, plugin, invocation, m, run.commit)
+	}
+	if err := cmp.Or(ctx.Err(), err); err != nil {
 		return Replayed{}, nil, err
 	}
-	want := cases.WantOf(&ran)
+	shown := ran
+	shown.Settlement.Effects = slices.DeleteFunc(slices.Clone(ran.Settlement.Effects), func(e broker.Effect) bool { return e.Kind == broker.EffectReceipt })
+	want := cases.WantOf(&shown)
 	if unit.Group != "" {
 		want.SetState(stateAfter(unit.State, ran.Settlement.Effects))
 	}

@@ -14,6 +14,8 @@ type attempts struct {
 	reader  string
 	retired <-chan struct{} // closed when the reader stops receiving; nil: never
 	slots   []attemptSlot
+
+	currentName func() string // of the reader, which changes when it recovers from a lost reply
 }
 
 // attemptSlot is what the attempts in one slot use again and again.
@@ -50,11 +52,16 @@ func (a *attempts) run(ctx context.Context, slot int, u *broker.Unit) finished {
 	span := a.startSpan(own)
 	m.count.running.Add(1)
 	res := &own.ran
-	*res = p.runner.Run(ctx, inv)
+	var tx Transaction
+	if m.database == nil {
+		*res = p.runner.Run(ctx, inv)
+	} else {
+		tx = a.runInTransaction(ctx, p, inv, res)
+	}
 	m.count.running.Add(-1)
 	res.Settlement.Unit = u
 	m.throttle.ended(res, throttled)
-	m.applyPostponementRules(&res.Settlement)
+	m.applyPostponementRules(&res.Settlement, m.database == nil || tx != nil)
 	if res.InstanceLost {
 		m.host.spares.request(m)
 	}
@@ -62,11 +69,14 @@ func (a *attempts) run(ctx context.Context, slot int, u *broker.Unit) finished {
 		m.attemptEnded(res, before)
 	}
 	broker.AutoEnd(&res.Settlement)
-	if v := res.Settlement.Verdict; v == broker.VerdictRollback || v == broker.VerdictDeadLetter || v == broker.VerdictPostpone {
-		res.Settlement.Ran = &broker.Ran{Digest: inv.Digest, TraceID: traceOf(inv.Traceparent())}
-	}
 	if span != nil {
 		span.Ran(res)
+	}
+	if tx != nil {
+		a.endTransaction(ctx, p, tx, res, span)
+	}
+	if v := res.Settlement.Verdict; v == broker.VerdictRollback || v == broker.VerdictDeadLetter || v == broker.VerdictPostpone {
+		res.Settlement.Ran = &broker.Ran{Digest: inv.Digest, TraceID: traceOf(inv.Traceparent())}
 	}
 	f := finished{settlement: res.Settlement, span: span}
 	*res = Result{}

@@ -103,6 +103,8 @@ type PluginConfig struct {
 	MaxPostponement time.Duration
 	// FailWhenUnavailable makes every postponement a failure that counts (on_unavailable: fail).
 	FailWhenUnavailable bool
+	// Database runs each attempt in a database transaction. Defaults to none.
+	Database Database
 }
 
 func (c Config) withDefaults() Config {

@@ -60,7 +60,7 @@ func newDelivery(r *reader, rd broker.Reader) *delivery {
 		d.sharer, d.state.shareAt, most = sharer, now.Add(shareInterval), max(most, r.wantedSlots)
 	}
 	attempts := newAttempts(r.m, rd.Name(), most)
-	attempts.retired = r.retired
+	attempts.retired, attempts.currentName = r.retired, rd.Name
 	d.slots = newSlots(&r.m.host.tasks, most, &r.m.latency, func(slot int, u *broker.Unit) finished {
 		return attempts.run(d.guests, slot, u)
 	})

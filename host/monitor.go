@@ -41,6 +41,7 @@ type monitor struct {
 	throttle            throttle
 	maxPostponement     time.Duration
 	failWhenUnavailable bool
+	database            Database
 
 	spareWanted atomic.Bool // the plugin waits for a spare, or it is being made
 
@@ -71,7 +72,7 @@ type plugin struct {
 
 func newMonitor(h *Host, p *PluginConfig) *monitor {
 	m := &monitor{host: h, name: p.Name, queue: p.Queue, top: p.Top, noState: p.NoState, max: max(p.MaxReaders, 0)}
-	m.maxPostponement, m.failWhenUnavailable = p.MaxPostponement, p.FailWhenUnavailable
+	m.maxPostponement, m.failWhenUnavailable, m.database = p.MaxPostponement, p.FailWhenUnavailable, p.Database
 	m.breaker.base = time.Now()
 	m.mayHaveIdleInstance, m.idleSince = true, m.breaker.base // a Runner may start with an instance
 	m.runner.Store(newPlugin(p.Runner))

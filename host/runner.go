@@ -36,6 +36,7 @@ type Invocation struct {
 
 	Namespace string          // part of idempotency keys
 	HTTP      HTTPInterceptor // nil: calls are sent
+	SQL       SQL             // the attempt's database transaction; nil: it has none
 }
 
 // Key returns the idempotency key for an action of message i of the unit. See broker.IdempotencyKey.
@@ -92,6 +93,7 @@ type Result struct {
 	Logs       []LogLine     // what the guest logged, bounded
 	Spans      []GuestSpan   // custom spans the guest opened
 	Calls      []HTTPCall    // outbound calls, in the order of their start
+	Statements []SQLCall     // that the handler ran in its database transaction
 	// CircuitOpen says that the attempt was postponed by an open circuit breaker, without a call.
 	CircuitOpen bool
 	// InstanceLost says that the attempt's instance is not used again: a Spared runner makes another one ready.

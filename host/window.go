@@ -28,7 +28,7 @@ func (e *latencyEstimate) window() int {
 
 // window is that of the latency estimate, or 1 for a plugin that calls out: a fast unit must not wait behind a slow call.
 func (m *monitor) window() int {
-	if m.runner.Load().callsOut {
+	if m.runner.Load().callsOut || m.database != nil {
 		return 1
 	}
 	return m.latency.window()

@@ -60,7 +60,7 @@ func (s *Server) lease() time.Duration {
 func (s *Server) nativeHandlers() ([]host.PluginConfig, error) {
 	var all []host.PluginConfig
 	for _, h := range s.opt.Handlers {
-		name := cmp.Or(h.Name, h.Queue)
+		name := h.name()
 		if h.Concurrency < 0 {
 			return nil, invalid("the handler of queue %q: concurrency must not be negative, got %d", h.Queue, h.Concurrency)
 		}

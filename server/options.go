@@ -71,7 +71,10 @@ type Handler struct {
 	Concurrency     int           // attempts at once on all hosts together (max_queue_readers); default 4
 	Timeout         time.Duration // of one attempt; default 30 s
 	MaxPostponement time.Duration // default 24 h
+	Database        string        // the name of one of Config.Databases, for Message.Tx; "": none
 }
+
+func (h *Handler) name() string { return cmp.Or(h.Name, h.Queue) }
 
 // ProcessName returns HOSTNAME:PID.
 func ProcessName() string {

@@ -63,7 +63,7 @@ func Open(ctx context.Context, opt Options) (*Server, error) {
 	s.life, s.endLife = context.WithCancel(context.WithoutCancel(ctx))
 	defer context.AfterFunc(ctx, s.endLife)()
 	for _, step := range []func(context.Context) error{
-		s.listen, s.listenAPI, s.load, s.connect, s.checkQueues, s.compile, s.startTelemetry, s.newHost, s.newAPI, s.apply, s.announce,
+		s.listen, s.listenAPI, s.load, s.connect, s.checkQueues, s.openDatabases, s.compile, s.startTelemetry, s.newHost, s.newAPI, s.apply, s.announce,
 	} {
 		if err := step(ctx); err != nil {
 			s.Close()

@@ -226,8 +226,14 @@ func (at *attempt) Ran(res *host.Result) {
 	at.result.Settlement.Effects = nil // not kept alive by a span that waits
 	at.result.Settlement.Unit = nil
 	if !at.traced {
-		at.result.Logs, at.result.Spans, at.result.Calls = nil, nil, nil
+		at.result.Logs, at.result.Spans, at.result.Calls, at.result.Statements = nil, nil, nil, nil
 	}
+}
+
+// Revise implements host.Revised.
+func (at *attempt) Revise(res *host.Result) {
+	at.sends, at.apart = at.sends[:0], at.apart[:0]
+	at.Ran(res)
 }
 
 // injectInto puts the context of its own PRODUCER span into each staged message, and into what makes the broker write one. A context that the handler

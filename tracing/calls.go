@@ -37,3 +37,15 @@ func emitCall(parent *span, c *host.HTTPCall) {
 	}
 	parent.below(name, trace.SpanKindClient, c.SpanID, c.Start, c.End, attributes...).export()
 }
+
+// emitStatement makes the client span of an SQL statement. Its parameter values are never recorded.
+func emitStatement(parent *span, c *host.SQLCall) {
+	verb := host.SQLVerb(c.Text)
+	attributes := []attribute.KeyValue{
+		attr.DBSystem.String("postgresql"), attr.Database.String(c.Database), attr.DBOperation.String(verb), attr.DBQuery.String(clean(c.Text)),
+	}
+	if c.State != "" {
+		attributes = append(attributes, attr.DBStatus.String(c.State), attr.ErrorType.String(c.State))
+	}
+	parent.below(verb+" "+c.Database, trace.SpanKindClient, randomIDs().span, c.Start, c.End, attributes...).export()
+}

@@ -184,6 +184,9 @@ func (at *attempt) emitGuest(s *span, within map[int][]sdktrace.Event) {
 	for i := range at.result.Calls {
 		emitCall(guest, &at.result.Calls[i])
 	}
+	for i := range at.result.Statements {
+		emitStatement(guest, &at.result.Statements[i])
+	}
 	guest.export()
 }
 

@@ -37,7 +37,11 @@ func makeQueueGauges(k *maker) queueGauges {
 }
 
 // storeGauges are those of the namespace and of the servers that keep it.
-type storeGauges struct{ up, hosts, memory, memoryLimit metric.Int64ObservableGauge }
+type storeGauges struct {
+	up, hosts, memory, memoryLimit  metric.Int64ObservableGauge
+	databaseUp, receipts, stuckRows metric.Int64ObservableGauge
+	outboxLag                       metric.Float64ObservableGauge
+}
 
 func makeStoreGauges(k *maker) storeGauges {
 	return storeGauges{
@@ -45,6 +49,10 @@ func makeStoreGauges(k *maker) storeGauges {
 		hosts:       k.gauge(metricNames.Hosts, "Hosts that run plugins in the namespace"),
 		memory:      k.bytes(metricNames.RedisMemory, "Memory that the server uses"),
 		memoryLimit: k.bytes(metricNames.RedisLimit, "Memory that the server may use (maxmemory); none without a limit"),
+		databaseUp:  k.gauge(metricNames.DatabaseUp, "1 while the sweep of the database's receipts works"),
+		receipts:    k.gauge(metricNames.PendingReceipts, "Committed transactions whose effects the last sweep could not apply"),
+		outboxLag:   k.seconds(metricNames.OutboxLag, "Age of the oldest unsent outbox row, 0 without one"),
+		stuckRows:   k.gauge(metricNames.OutboxStuck, "Outbox rows that the broker rejected"),
 	}
 }
 
@@ -114,6 +122,13 @@ func (g *storeGauges) readStore(m *reading, o metric.Observer) {
 	o.ObserveInt64(g.up, oneIf(m.up))
 	if !m.partial || m.Hosts > 0 { // otherwise 0 may mean unknown
 		o.ObserveInt64(g.hosts, int64(m.Hosts))
+	}
+	for _, d := range m.Databases {
+		set := metric.WithAttributes(attr.Database.String(label(d.Name)))
+		o.ObserveInt64(g.databaseUp, oneIf(d.Error == ""), set)
+		o.ObserveInt64(g.receipts, d.PendingReceipts, set)
+		o.ObserveFloat64(g.outboxLag, d.OutboxLag.Seconds(), set)
+		o.ObserveInt64(g.stuckRows, d.StuckRows, set)
 	}
 	for _, s := range m.Servers {
 		set := metric.WithAttributes(attr.Server.String(label(s.Addr)))

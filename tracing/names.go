@@ -15,6 +15,7 @@ var metricNames = struct {
 	QueueReady, Readers, ReadersMax, ReadersStarted, ReadersLimited, Running                   string
 	Turns, Activation, Instances, Spares, CompileDuration                                      string
 	Hosts, RedisUp, RedisMemory, RedisLimit, ScriptDuration, Dropped, Build                    string
+	DatabaseUp, PendingReceipts, OutboxLag, OutboxStuck                                        string
 	RequestDuration                                                                            string
 }{
 	RequestDuration:    "http.server.request.duration",
@@ -54,6 +55,10 @@ var metricNames = struct {
 	RedisLimit:         "parley.redis.memory.limit",
 	ScriptDuration:     "parley.redis.script.duration",
 	Dropped:            "parley.telemetry.dropped",
+	DatabaseUp:         "parley.database.up",
+	PendingReceipts:    "parley.database.receipts.pending",
+	OutboxLag:          "parley.outbox.lag",
+	OutboxStuck:        "parley.outbox.stuck",
 	Build:              "parley.build.info",
 }
 
@@ -69,6 +74,7 @@ var attr = struct {
 	LogMessage, LogSeverity, LogStream                              attribute.Key
 	Server, Script, Version                                         attribute.Key
 	Method, Scheme, Port, HTTPStatus, Route                         attribute.Key
+	Database, DBSystem, DBOperation, DBQuery, DBStatus              attribute.Key
 }{
 	ServiceName:      semconv.ServiceNameKey,
 	ServiceInstance:  semconv.ServiceInstanceIDKey,
@@ -108,6 +114,11 @@ var attr = struct {
 	Method:           semconv.HTTPRequestMethodKey,
 	HTTPStatus:       semconv.HTTPResponseStatusCodeKey,
 	Route:            semconv.HTTPRouteKey,
+	Database:         "parley.database",
+	DBSystem:         semconv.DBSystemNameKey,
+	DBOperation:      semconv.DBOperationNameKey,
+	DBQuery:          semconv.DBQueryTextKey,
+	DBStatus:         semconv.DBResponseStatusCodeKey,
 	Script:           "parley.script",
 	Version:          "parley.version",
 	LogMessage:       "log.message",

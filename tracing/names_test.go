@@ -32,7 +32,7 @@ func everything(t *testing.T) *bundle {
 		o.Prometheus = "127.0.0.1:0"
 		o.Measure = func(context.Context) (broker.Measures, error) {
 			q := broker.QueueInfo{Transmit: []broker.TransmitInfo{{Waiting: 1}}, DeadReasons: []broker.ReasonCount{{Reason: "NoPrice", Ever: 1}}}
-			return broker.Measures{Queues: []broker.QueueMeasures{{QueueInfo: q}}, Servers: []broker.ServerMemory{{Addr: "redis:6379", Limit: 1}}}, nil
+			return broker.Measures{Queues: []broker.QueueMeasures{{QueueInfo: q}}, Servers: []broker.ServerMemory{{Addr: "redis:6379", Limit: 1}}, Databases: []broker.DatabaseReport{{Name: "shop"}}}, nil
 		}
 	})
 	b.Watch(func() []host.MonitorInfo {
@@ -51,6 +51,7 @@ func everything(t *testing.T) *bundle {
 	res := failed(broker.ReasonTrap, "unreachable")
 	res.Trap, res.Fuel, res.Logs = "unreachable", 10, make([]host.LogLine, maxEvents+1)
 	res.Calls = []host.HTTPCall{{Method: "POST", Scheme: "https", Host: "api.test", Port: 443, Status: 503, SpanID: [8]byte{1}}}
+	res.Statements = []host.SQLCall{{Database: "shop", Text: "update parts set n = $1", State: "23514"}}
 	b.deliver([]broker.Message{m}, res, broker.RolledBack)
 	m.DeliveryCount = 1
 	b.deliver([]broker.Message{m, m}, host.Result{Settlement: broker.Settlement{Effects: []broker.Effect{{Kind: broker.EffectDeadLetter, Index: 1, Reason: "Unwanted"}}}}, broker.Committed)
@@ -147,7 +148,7 @@ func TestOperationsTellsEveryAttribute(t *testing.T) {
 	b := everything(t)
 	for _, s := range b.spans() {
 		note("all", s.Resource.Attributes())
-		what, _, _ := strings.Cut(strings.NewReplacer("POST", "call", "GET", "request").Replace(s.Name), " ")
+		what, _, _ := strings.Cut(strings.NewReplacer("POST", "call", "GET", "request", "UPDATE", "statement").Replace(s.Name), " ")
 		note(what, s.Attributes)
 		for _, e := range s.Events {
 			note(map[bool]string{true: "log line", false: "event"}[e.Name == "log"], e.Attributes)

@@ -61,6 +61,9 @@ func (u *untraced) Ran(res *host.Result) {
 	}
 }
 
+// Revise implements host.Revised.
+func (u *untraced) Revise(res *host.Result) { u.attempt().Revise(res) }
+
 // Settled implements host.AttemptSpan.
 func (u *untraced) Settled(s host.Settled) {
 	switch m := u.t.metrics; {

@@ -87,6 +87,11 @@ func (f *File) checkStep(s *Step, at []any) error {
 			return f.refuse(err, at, "http", i)
 		}
 	}
+	for i := range s.SQL {
+		if err := s.SQL[i].check(); err != nil {
+			return f.refuse(err, at, "sql", i)
+		}
+	}
 	if s.Want == nil {
 		return nil
 	}

@@ -57,6 +57,7 @@ type Step struct {
 	Timer    string            `yaml:"timer,omitempty"`    // conversation whose timer fires now; the clock moves to when it is due
 	Refuse   map[string]string `yaml:"refuse,omitempty"`   // what the broker refuses: function, or function and name, to error code
 	HTTP     []Call            `yaml:"http,omitempty"`     // all calls that the handler makes, with their answers
+	SQL      []Statement       `yaml:"sql,omitempty"`      // all statements that it runs, with their answers
 	Want     *Want             `yaml:"want,omitempty"`     // nil: it commits
 }
 

@@ -1,6 +1,7 @@
 package cases
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"log/slog"
@@ -17,6 +18,9 @@ import (
 
 // Runner runs cases with one module.
 type Runner struct {
+	// OpenDatabase, if set, is called for each case.
+	OpenDatabase func(context.Context) (Database, error)
+
 	module   []byte
 	cacheDir string
 	options  Options
@@ -33,7 +37,7 @@ func Open(module []byte, cacheDir string, options Options) (*Runner, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &Runner{module, cacheDir, options, p}, nil
+	return &Runner{module: module, cacheDir: cacheDir, options: options, compiled: p}, nil
 }
 
 // Close frees compiled code. No case may run.
@@ -85,6 +89,40 @@ func (r *Runner) run(ctx context.Context, f *File, i int) (*Result, error) {
 	defer func() { _ = p.Close(context.WithoutCancel(ctx)) }() // nothing runs in it
 	p.CloseIdle(0)                                             // the instance that showed that it starts knew the real time
 
+	mayQuery := setup.Capabilities == nil || guest.DatabaseOf(o.Capabilities) != ""
+	var db Database
+	if mayQuery && r.OpenDatabase != nil {
+		if db, err = r.OpenDatabase(ctx); err != nil {
+			return nil, err
+		}
+		defer db.Close(context.WithoutCancel(ctx))
+	}
+	return w.steps(ctx, f, i, stepRunner{p, db, mayQuery})
+}
+
+// stepRunner runs the attempts of one case.
+type stepRunner struct {
+	plugin   host.Runner
+	database Database // nil: the steps list the answers
+	mayQuery bool
+}
+
+func (r stepRunner) run(ctx context.Context, inv *host.Invocation, scripted *scriptedSQL) (host.Result, error) {
+	if r.database != nil {
+		inv.SQL, scripted.statements = r.database, nil
+		res := r.plugin.Run(ctx, inv)
+		err := r.database.EndStep(ctx, &res)
+		return res, err
+	}
+	if r.mayQuery {
+		inv.SQL = scripted
+	}
+	return r.plugin.Run(ctx, inv), nil
+}
+
+// steps runs the steps of case i.
+func (w *world) steps(ctx context.Context, f *File, i int, runner stepRunner) (*Result, error) {
+	c := &f.Cases[i]
 	res := &Result{Case: c}
 	for j := range c.Steps {
 		s := &c.Steps[j]
@@ -92,35 +130,45 @@ func (r *Runner) run(ctx context.Context, f *File, i int) (*Result, error) {
 		if err := w.begin(s, j == 0); err != nil {
 			return nil, f.doc.Refuse(err, append(at, "timer")...)
 		}
-		calls := &remote{comparison: comparison{doc: f.doc, step: j + 1, at: append(slices.Clone(at), "http")}, calls: s.HTTP, made: map[int]bool{}}
-		got := w.attempt(ctx, p, calls.intercept)
-		if ctx.Err() != nil {
-			return nil, ctx.Err()
+		under := func(key string) comparison {
+			return comparison{doc: f.doc, step: j + 1, at: append(slices.Clone(at), key)}
 		}
+		calls := &remote{comparison: under("http"), calls: s.HTTP, made: map[int]bool{}}
+		statements := &scriptedSQL{comparison: under("sql"), statements: s.SQL, ran: map[int]bool{}}
+		ran, err := runner.run(ctx, w.invocation(calls.intercept), statements)
+		if err = cmp.Or(ctx.Err(), err); err != nil {
+			return nil, err
+		}
+		got := w.settle(&ran)
 		res.Steps = append(res.Steps, got)
-		if res.Differences = append(res.Differences, calls.differences()...); calls.stopped {
+		calls.stopped = calls.stopped || statements.stopped // either keeps the handler from the rest of both
+		statements.stopped = calls.stopped
+		if res.Differences = slices.Concat(res.Differences, calls.differences(), statements.differences()); calls.stopped {
 			res.Steps = res.Steps[:j] // this outcome is the runner's doing, so --update must not record it
 			break
 		}
-		found := comparison{doc: f.doc, step: j + 1, at: append(at, "want")}
+		found := under("want")
 		found.want(first(s.Want, &Want{}), &got)
 		res.Differences = append(res.Differences, found.found...)
 	}
 	return res, nil
 }
 
-// attempt runs the unit, and says what came of it.
-func (w *world) attempt(ctx context.Context, p host.Runner, calls host.HTTPInterceptor) Want {
+func (w *world) invocation(calls host.HTTPInterceptor) *host.Invocation {
 	number := 1
 	for i := range w.unit.Messages {
 		number = max(number, w.unit.Messages[i].Delivery())
 	}
 	now := w.now
-	res := p.Run(ctx, &host.Invocation{Queue: w.queue, Unit: w.unit, Attempt: number, Now: func() time.Time { return now }, Effects: w, HTTP: calls})
+	return &host.Invocation{Queue: w.queue, Unit: w.unit, Attempt: number, Now: func() time.Time { return now }, Effects: w, HTTP: calls}
+}
+
+// settle commits what an attempt staged, and says what came of it.
+func (w *world) settle(res *host.Result) Want {
 	if res.Settlement.Verdict == broker.VerdictCommit && !late(&res.Settlement) {
 		w.commit(res.Settlement)
 	}
-	got := WantOf(&res)
+	got := WantOf(res)
 	if w.unit.Group != "" {
 		got.SetState(w.state())
 	}

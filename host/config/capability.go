@@ -18,7 +18,7 @@ func CheckCapability(text string) error {
 	if origin, isHTTP := strings.CutPrefix(text, string(guest.ToHTTP)); isHTTP || strings.HasPrefix(text, "https://") {
 		return checkHTTPGrant(origin, isHTTP)
 	}
-	kinds := []guest.Capability{guest.ToQueue, guest.ToTopic, guest.ToService, guest.SecretOf}
+	kinds := []guest.Capability{guest.ToQueue, guest.ToTopic, guest.ToService, guest.SecretOf, guest.ToDatabase}
 	known := []string{}
 	for _, c := range append(guest.Capabilities(), guest.State, guest.Clock, guest.Random) {
 		known = append(known, string(c))
@@ -39,6 +39,8 @@ func CheckCapability(text string) error {
 			hint = near.Hint(kind+":NAME", known, "expected one of: "+strings.Join(known, ", "))
 		}
 		return fmt.Errorf("unknown capability %q; %s", text, hint)
+	case name == "" && kinds[i] == guest.ToDatabase:
+		return fmt.Errorf("the capability %q lacks a name: write database:NAME", text)
 	case name == "":
 		return fmt.Errorf("the capability %q lacks a name: write %sNAME, or %s* for all", text, kinds[i], kinds[i])
 	case name != strings.TrimSpace(name):
@@ -65,6 +67,8 @@ func checkNamed(kind guest.Capability, name string) error {
 	switch {
 	case kind == guest.SecretOf:
 		return checkSecretName(name)
+	case kind == guest.ToDatabase:
+		return checkDatabaseName(name)
 	case start == "":
 		return nil
 	case kind == guest.ToService:

@@ -117,6 +117,7 @@ func (f *File) check() error {
 	c.outbound()
 	c.api()
 	c.webhooks()
+	c.databases()
 	c.messageTypes()
 	c.contracts()
 	c.queues()

@@ -22,7 +22,7 @@ func ParseEntities(name string, data []byte) (*File, error) {
 		return nil, err
 	}
 	c := &checker{f: f}
-	for key, stated := range map[string]bool{"host": !reflect.ValueOf(f.Host).IsZero(), "plugins": f.Plugins != nil, "webhooks": f.Webhooks != nil} {
+	for key, stated := range map[string]bool{"host": !reflect.ValueOf(f.Host).IsZero(), "plugins": f.Plugins != nil, "webhooks": f.Webhooks != nil, "databases": f.Databases != nil} {
 		if stated {
 			c.bad(key+" belongs in a host's own config file; only broker entities can be applied remotely", key)
 		}

@@ -17,7 +17,8 @@ type File struct {
 	Notify       []Notification `yaml:"event_notifications"`
 	Schedules    []Schedule     `yaml:"schedules"`
 
-	Webhooks []Webhook `yaml:"webhooks"`
+	Webhooks  []Webhook  `yaml:"webhooks"`
+	Databases []Database `yaml:"databases"`
 
 	Document
 	dir    string // relative paths start here

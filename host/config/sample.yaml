@@ -194,8 +194,8 @@ plugins:
       http_response: 4MiB          # Size of a response body after decompression. Default: 4MiB.
       http_time: 10s               # Timeout of a call; at most limits.time. Default: 10s.
     config: {currency: SEK}        # String keys and values that the plugin can read. Default: none.
-    # Extra permissions: http:https://HOST, queue_peek, conversation_end, queue_enable. Listing any of state, clock, random, queue:NAME,
-    # topic:NAME or service:NAME makes this an allowlist that denies everything else. See parley docs manifest. Default: none.
+    # Extra permissions: http:https://HOST, database:NAME, queue_peek, conversation_end, queue_enable. Listing any of state, clock, random,
+    # queue:NAME, topic:NAME or service:NAME makes this an allowlist that denies everything else. See parley docs manifest. Default: none.
     capabilities: []
     secrets: {}                    # Source of each secret that plugin.yaml requests: {API_KEY: env:VARIABLE} or file:PATH. Default: none.
     # postpone: a failure after an unreachable or overloaded destination does not count. fail: it counts like any other. Default: postpone.
@@ -210,6 +210,15 @@ plugins:
       url: https://hooks.example.com/orders         # Required. ${NAME} in its path or query is replaced with that secret.
       headers: {Authorization: "Bearer ${TOKEN}"}   # Extra headers. ${NAME} is replaced with that secret. Default: none.
       signing_secrets: [SIGNING_KEY]                # Names of secrets that sign requests by Standard Webhooks. Default: none.
+
+# A PostgreSQL database. A plugin with the capability database:NAME commits its SQL and its messages together. See parley docs postgres.
+databases:
+  - name: shop                     # Required. Letters, digits and . _ -.
+    url: env:SHOP_DB               # Required. Where its postgres:// URL is: env:VARIABLE or file:PATH. Read when the host starts.
+    outbox: on                     # Send the rows that applications insert into parley.outbox. Default: off.
+    outbox_queues: [hooks, "mail*"]  # The queues and topics that those rows may go to; * ends a prefix. Default: all.
+    horizon: 1m                    # How many of its last writes Redis may lose; at least twice host.lease. Default: 1m, or that if longer.
+    inbox_retention: 7d            # How long a handled message is recognized; at least twice the horizon. Default: 7d.
 
 # An incoming webhook is served at POST /hooks/NAME on host.api.listen. A delivery with a valid signature becomes a message.
 webhooks:

@@ -25,6 +25,8 @@ type Options struct {
 	// Provide is called before plugin i of File is loaded. It returns a function that adds the host's resources (secrets, HTTP client, log) to the
 	// options of each version.
 	Provide func(i int) (func(*guest.Options), error)
+	// Databases has the transactions of the plugins and other runners that have a database, by name. Set it before NewHost.
+	Databases map[string]host.Database
 }
 
 // Manager runs the deployed version of each plugin of one host. Call Load, Start, NewHost, Run and Close in that order.
@@ -200,6 +202,11 @@ func (mgr *Manager) NewHost(cfg host.Config) (*host.Host, error) {
 	}
 	others := cfg.Plugins
 	cfg.Plugins, cfg.Report = slices.Concat(managed, others), mgr.report
+	for i := range cfg.Plugins {
+		if db := mgr.Databases[cfg.Plugins[i].Name]; db != nil {
+			cfg.Plugins[i].Database = db
+		}
+	}
 	h, err := host.New(cfg)
 	if err != nil {
 		return nil, err

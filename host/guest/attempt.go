@@ -35,6 +35,9 @@ type attempt struct {
 	startError    string            // of the last http_start that failed
 	deniedAddress string            // why the address guard denied a call; "": it did not
 	postponed     bool              // the handler called postpone
+
+	sqlOutcome  []byte // of the last statement, as sql_read returns it
+	inStatement bool   // the guest waits for the database
 }
 
 // reset forgets the attempt before. Field by field: assigning the whole struct costs more than a short guest call.
@@ -44,6 +47,7 @@ func (t *attempt) reset(inv *host.Invocation) {
 	t.reason, t.description, t.failText, t.said, t.unanswered = "", "", "", "", ""
 	t.pause, t.spans, t.denied, t.seen, t.next, t.refusal.call = -1, nil, "", nil, nil, ""
 	t.startError, t.deniedAddress, t.postponed = "", "", false
+	t.sqlOutcome, t.inStatement = nil, false
 	if !t.logs.empty() {
 		t.logs.reset()
 	}

@@ -20,6 +20,7 @@ const (
 	QueueEnable     Capability = "queue_enable"     // turn another queue ON
 	SecretOf        Capability = "secret:"          // read the secret of that name
 	ToHTTP          Capability = "http:"            // call that origin; see outbound.ParseGrant
+	ToDatabase      Capability = "database:"        // run SQL in that database; a plugin has at most one
 )
 
 // What a plugin may do anyway, unless it is confined: see Options.Confined.
@@ -62,6 +63,9 @@ func (c Capability) known() bool {
 	if _, ok := c.httpGrant(); ok {
 		return true
 	}
+	if Capability(kind+":") == ToDatabase {
+		return name != "" && !strings.Contains(name, "*")
+	}
 	if named {
 		return name != "" && slices.Contains([]Capability{SecretOf, ToQueue, ToTopic, ToService}, Capability(kind+":"))
 	}
@@ -74,7 +78,8 @@ func (c Capability) confines() bool {
 	case QueuePeek, ConversationEnd, QueueEnable, SecretOf:
 		return false
 	}
-	return !strings.HasPrefix(string(c), string(SecretOf)) && !strings.HasPrefix(string(c), string(ToHTTP))
+	has := func(kind Capability) bool { return strings.HasPrefix(string(c), string(kind)) }
+	return !has(SecretOf) && !has(ToHTTP) && !has(ToDatabase)
 }
 
 // httpGrant reads a valid capability of the kind ToHTTP.

@@ -66,6 +66,10 @@ var functions = map[string]function{
 	"http_close":  httpClose,
 	"message_key": messageKey,
 	"postpone":    postpone,
+
+	"sql_database": sqlDatabase,
+	"sql_run":      sqlRun,
+	"sql_read":     sqlRead,
 }
 
 // unitless holds the functions that may be called where there is no unit of work. Of a message they say then that there is none.

@@ -60,6 +60,9 @@ func (in *instance) settleError(res *host.Result, err error) {
 		res.Settlement.Verdict = broker.VerdictRelease
 	case errors.Is(err, errNoAnswer):
 		res.Settlement.Verdict, res.Fault = broker.VerdictRelease, in.noAnswer()
+	case errors.Is(err, meter.ErrDeadlineExceeded) && in.inStatement:
+		in.rollback(res, broker.ReasonDeadlineExceeded, fmt.Sprintf("stopped after its time limit of %v, during an SQL statement", limits.Time))
+		in.postponeTimedOut(res)
 	case errors.Is(err, meter.ErrDeadlineExceeded):
 		in.rollback(res, broker.ReasonDeadlineExceeded, fmt.Sprintf("stopped after its time limit of %v", limits.Time))
 		in.postponeTimedOut(res)

@@ -32,7 +32,7 @@ func TestNothingActsWithoutAUnit(t *testing.T) {
 			"dialog_begin", "dialog_send", "dialog_end", "dialog_end_error", "dialog_move", "dialog_retained", "timer_after", "timer_cron",
 			"timer_cancel", "state_get", "state_put", "state_delete", "queue_send", "topic_publish", "send_property", "send_field",
 			"queue_peek", "conversation_end", "queue_enable", "dead_letter", "message_dead_letter", "message_defer", "retry_after",
-			"http_start", "http_wait", "http_read", "http_close", "message_key", "postpone",
+			"http_start", "http_wait", "http_read", "http_close", "message_key", "postpone", "sql_database", "sql_run", "sql_read",
 		}
 		if !slices.Equal(acts, want) {
 			t.Errorf("%s: ERR_NO_UNIT of %v, want it of %v", name, acts, want)

@@ -16,6 +16,7 @@ type attempt struct {
 	opts      *Options
 	namespace string
 	messages  []Message
+	sql       host.SQL // nil without a database
 
 	mu          sync.Mutex       // guards the fields below
 	inv         *host.Invocation // nil after finish
@@ -30,7 +31,7 @@ func newAttempt(ctx context.Context, opts *Options, inv *host.Invocation) *attem
 	if carrier, ok := inv.Trace.(host.ContextCarrier); ok {
 		ctx = carrier.Context(ctx)
 	}
-	a := &attempt{ctx: ctx, opts: opts, namespace: inv.Namespace, inv: inv, traceparent: inv.Traceparent(), messages: make([]Message, len(inv.Unit.Messages))}
+	a := &attempt{ctx: ctx, opts: opts, namespace: inv.Namespace, sql: inv.SQL, inv: inv, traceparent: inv.Traceparent(), messages: make([]Message, len(inv.Unit.Messages))}
 	for i := range a.messages {
 		a.messages[i] = Message{Message: inv.Unit.Messages[i], Queue: inv.Queue, Attempt: inv.Attempt, attempt: a, index: i}
 	}

@@ -13,14 +13,15 @@ import (
 // maxRecorded is how many bytes of requests and responses are kept of one attempt. A shadow does not repeat one with more.
 const maxRecorded = 1 << 20
 
-// recording has the HTTP calls of the attempt that counts, and answers a shadow from them. A shadow never calls out.
+// recording has the HTTP calls and SQL statements of the attempt that counts, and answers a shadow from them. A shadow never calls out.
 type recording struct {
-	next  host.HTTPInterceptor // of the original invocation; may be nil
-	calls []*recordedCall
-	bytes atomic.Int64
+	next       host.HTTPInterceptor // of the original invocation; may be nil
+	calls      []*recordedCall
+	statements []*recordedStatement
+	bytes      atomic.Int64
 
 	found   differences
-	stopped bool // the shadow made a call that has no record
+	stopped string // http or sql, if the shadow made such a call that has no record
 }
 
 type recordedCall struct {
@@ -65,7 +66,7 @@ func (r *recording) replay(req *host.HTTPRequest, _ host.HTTPTransport) (host.HT
 		i = slices.IndexFunc(r.calls, matches)
 	}
 	if i < 0 {
-		r.stopped = true
+		r.stopped = "http"
 		return nil, fmt.Errorf("the running version made no such %s call", req.Method)
 	}
 	c := r.calls[i]
@@ -82,10 +83,17 @@ func (c *recordedCall) answer(ctx context.Context) (*host.HTTPResponse, error) {
 	return c.resp, c.err
 }
 
-// differences names the request bodies that differ, and http if the shadow made a call more or less.
+// differences names the request bodies that differ, and http or sql if the shadow made a call more or less.
 func (r *recording) differences() []string {
-	if r.stopped || slices.ContainsFunc(r.calls, func(c *recordedCall) bool { return !c.replayed }) {
+	if r.stopped != "" { // it had no chance to make the others
+		r.found.add(r.stopped)
+		return r.found.fields
+	}
+	if slices.ContainsFunc(r.calls, func(c *recordedCall) bool { return !c.replayed }) {
 		r.found.add("http")
+	}
+	if slices.ContainsFunc(r.statements, func(s *recordedStatement) bool { return !s.replayed }) {
+		r.found.add("sql")
 	}
 	return r.found.fields
 }

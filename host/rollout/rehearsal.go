@@ -40,6 +40,9 @@ func record(inv *host.Invocation) *rehearsal {
 	r.inv.Clock = r.clock
 	r.inv.Effects = recorder{r}
 	r.calls.next, r.inv.HTTP = inv.HTTP, r.calls.record
+	if inv.SQL != nil {
+		r.inv.SQL = sqlRecorder{&r.calls, inv.SQL}
+	}
 	if inv.Trace != nil {
 		r.inv.Trace = host.Traceparent(inv.Traceparent()) // it outlives the attempt
 	}
@@ -72,6 +75,9 @@ func (r *rehearsal) again() *host.Invocation {
 	inv.Clock = (&clockOf{now: inv.Now, times: r.times}).read
 	inv.Effects = &player{r: r, handles: r.handles}
 	inv.HTTP = r.calls.replay
+	if inv.SQL != nil {
+		inv.SQL = sqlPlayer{&r.calls}
+	}
 	return &inv
 }
 

@@ -86,7 +86,7 @@ func (s *Shadow) compare(r *rehearsal, res *host.Result) {
 		return
 	}
 	fields := r.calls.differences()
-	if !r.calls.stopped { // else the shadow had no chance to reach an outcome
+	if r.calls.stopped == "" { // else the shadow had no chance to reach an outcome
 		fields = append(fields, Differences(&r.did, &res.Settlement)...)
 	}
 	fields = s.shown(fields)

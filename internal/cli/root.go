@@ -5,11 +5,11 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"parley/broker/redisbroker"
 	"parley/client"
 	"parley/internal/buildinfo"
 	"parley/internal/cli/cmdutil"
 	"parley/internal/cli/consolecmd"
+	"parley/internal/cli/databasecmd"
 	"parley/internal/cli/deadlettercmd"
 	"parley/internal/cli/definitioncmd"
 	"parley/internal/cli/dialogcmd"
@@ -65,7 +65,7 @@ state; 4 entity, handle or sequence number not found; 5 Redis is unreachable.`,
 	f.BoolVar(&d.Settings.Wide, "wide", false, "show all columns and full values, regardless of terminal width")
 	f.BoolVar(&d.Settings.UTC, "utc", false, "show times in UTC instead of the local time zone (JSON always has UTC)")
 	addSection(root, "Develop", append(hostcmd.DevelopCommands(d), plugincmd.Command(d))...)
-	addSection(root, "Run", append(hostcmd.RunCommands(d), tokencmd.Command(d), sampleConfigCommand())...)
+	addSection(root, "Run", append(hostcmd.RunCommands(d), tokencmd.Command(d), databasecmd.Command(d), sampleConfigCommand())...)
 	addSection(root, "Messages", append(messagecmd.Commands(d), deadlettercmd.Command(d))...)
 	addSection(root, "Queues and topics", append([]*cobra.Command{queuecmd.Command(d), sessioncmd.Command(d)}, topiccmd.Commands(d)...)...)
 	addSection(root, "Dialogs and schedules", append([]*cobra.Command{dialogcmd.Command(d), schedulecmd.Command(d)}, definitioncmd.Commands(d)...)...)
@@ -98,8 +98,8 @@ func flagsWithoutVariable() string {
 // redisForms are the forms of --redis, a line each.
 func redisForms() string {
 	var lines []string
-	for _, f := range redisbroker.Forms() {
-		lines = append(lines, "  "+f[1])
+	for _, form := range client.URLForms() {
+		lines = append(lines, "  "+form)
 	}
 	return strings.Join(lines, "\n")
 }

@@ -31,8 +31,9 @@ var layers = append([]layer{
 	{"broker/redisbroker", append(brokerParts(), redisPackages()...), "an implementation knows the broker, never who uses it"},
 	{"host", []string{"broker"}, "activation and delivery know no Redis and no wasm"},
 	{"host/guest", []string{"broker", "host", "host/guest/meter", "host/guest/projection", "host/outbound", "sdk"}, "a runner of plugins is given to the host; the ABI is shared with the SDK"},
-	{"host/native", []string{"broker", "broker/sbxml", "host", "host/guest/projection", "sdk"}, "a runner of Go functions; it links no WebAssembly runtime"},
+	{"host/native", []string{"broker", "broker/sbxml", "host", "host/guest/projection", "host/postgres", "sdk"}, "a runner of Go functions; it links no WebAssembly runtime"},
 	{"host/outbound", []string{"broker", "host"}, "every kind of runner makes its HTTP calls by the same rules"},
+	{"host/postgres", []string{"broker", "host"}, "the protocol needs only the broker's interfaces"},
 	{"host/push", []string{"broker", "host", "host/outbound"}, "a runner without WebAssembly"},
 	{"host/jsondiff", nil, "a pure comparison"},
 	{"host/rollout", []string{"broker", "host", "host/jsondiff", "host/outbound"}, "it shares work between runners, whatever they run and whoever adds up what it counts"},
@@ -65,7 +66,7 @@ var layers = append([]layer{
 	{"internal/cli", uses(hostParts(), []string{"admin", "client", "cmd/runtime", "docs", "host/guest/meter", "internal/livedemo", "sdk", "server", "server/console", "tracing"}), "commands call use cases"},
 	{"cmd/parley", []string{"internal/cli"}, "main only starts the command line"},
 	{"cmd/runtime", uses(hostParts(), []string{"broker/redisbroker", "client", "internal/cli", "plugins", "sdk", "server", "server/health", "tracing"}), "the binary wires everything that is no test helper"},
-	{"internal", append(brokerParts(), "broker/redisbroker", "host", "host/guest", "host/guest/meter", "sdk", "tracing"), "test helpers know everything below the binary"},
+	{"internal", append(brokerParts(), "host/postgres", "broker/redisbroker", "host", "host/guest", "host/guest/meter", "sdk", "tracing"), "test helpers know everything below the binary"},
 }, redisLayers()...)
 
 // brokerParts are the broker's vocabulary and pure rules.
@@ -75,7 +76,7 @@ func brokerParts() []string {
 
 // hostParts are package host and the packages that run, describe and distribute plugins.
 func hostParts() []string {
-	return []string{"host", "host/cases", "host/config", "host/deploy", "host/guest", "host/jsondiff", "host/manifest", "host/native", "host/outbound", "host/pluginbuild", "host/push", "host/redact", "host/registry", "host/rollout", "host/signature"}
+	return []string{"host", "host/cases", "host/config", "host/deploy", "host/guest", "host/jsondiff", "host/manifest", "host/native", "host/outbound", "host/pluginbuild", "host/postgres", "host/push", "host/redact", "host/registry", "host/rollout", "host/signature"}
 }
 
 // uses returns the given layers and those that everything above the broker may import.

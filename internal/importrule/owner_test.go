@@ -25,6 +25,12 @@ var dependencies = []dependency{
 		"one package knows the sandbox; the meter's tests run what it rewrote",
 	},
 	{
+		"github.com/jackc/pgx/v5",
+		[]string{"host/postgres", "internal/pgtest", "internal/chaos"},
+		nil,
+		"one package speaks to PostgreSQL",
+	},
+	{
 		"github.com/redis/go-redis/v9",
 		[]string{"broker/redisbroker", "internal/redistest", "internal/chaos"},
 		[]string{"internal", "admin", "client", "server"},

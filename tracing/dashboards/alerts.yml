@@ -112,6 +112,27 @@ groups:
         annotations:
           summary: "Readers of queue {{ $labels.messaging_destination_name }} lost their lease; what they held is handled again"
           runbook: docs/operations/runbook.md#a-host-was-lost
+      - alert: ParleyDatabaseDown
+        expr: max by (service_namespace, parley_database) (parley_database_up) == 0
+        for: 2m
+        labels: {severity: critical}
+        annotations:
+          summary: "Hosts cannot use database {{ $labels.parley_database }}; messages of its plugins are postponed"
+          runbook: docs/operations/runbook.md#a-database-is-in-trouble
+      - alert: ParleyReceiptsPending
+        expr: max by (service_namespace, parley_database) (parley_database_receipts_pending) > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $value }} transactions committed in database {{ $labels.parley_database }}, and their effects are not yet applied"
+          runbook: docs/operations/runbook.md#a-database-is-in-trouble
+      - alert: ParleyOutboxLag
+        expr: max by (service_namespace, parley_database) (parley_outbox_lag_seconds) > 60
+        for: 2m
+        labels: {severity: warning}
+        annotations:
+          summary: "An outbox row of database {{ $labels.parley_database }} has waited {{ $value | humanizeDuration }}"
+          runbook: docs/operations/runbook.md#a-database-is-in-trouble
       - alert: ParleyRedisMemory
         expr: |
           max by (server_address) (parley_redis_memory_bytes)

@@ -226,6 +226,60 @@ tests:
       - {series: 'parley_lease_losses_total{service_namespace="shop",messaging_destination_name="orders"}', values: '3x20'}
     alert_rule_test:
       - {eval_time: 8m, alertname: ParleyHostStalls, exp_alerts: []}
+  - name: ParleyDatabaseDown fires
+    interval: 1m
+    input_series:
+      - {series: 'parley_database_up{service_namespace="live",parley_database="shop"}', values: '0x20'}
+    alert_rule_test:
+      - eval_time: 8m
+        alertname: ParleyDatabaseDown
+        exp_alerts:
+          - exp_labels: {service_namespace: live, parley_database: shop, severity: critical}
+            exp_annotations:
+              summary: "Hosts cannot use database shop; messages of its plugins are postponed"
+              runbook: docs/operations/runbook.md#a-database-is-in-trouble
+  - name: "ParleyDatabaseDown is silent: one sweep failed"
+    interval: 1m
+    input_series:
+      - {series: 'parley_database_up{service_namespace="live",parley_database="shop"}', values: '1x5 0 1x20'}
+    alert_rule_test:
+      - {eval_time: 8m, alertname: ParleyDatabaseDown, exp_alerts: []}
+  - name: ParleyReceiptsPending fires
+    interval: 1m
+    input_series:
+      - {series: 'parley_database_receipts_pending{service_namespace="live",parley_database="shop"}', values: '3x20'}
+    alert_rule_test:
+      - eval_time: 8m
+        alertname: ParleyReceiptsPending
+        exp_alerts:
+          - exp_labels: {service_namespace: live, parley_database: shop, severity: warning}
+            exp_annotations:
+              summary: "3 transactions committed in database shop, and their effects are not yet applied"
+              runbook: docs/operations/runbook.md#a-database-is-in-trouble
+  - name: "ParleyReceiptsPending is silent: the sweep catches up"
+    interval: 1m
+    input_series:
+      - {series: 'parley_database_receipts_pending{service_namespace="live",parley_database="shop"}', values: '3 3 0 3 3 0 3 3 3 0'}
+    alert_rule_test:
+      - {eval_time: 8m, alertname: ParleyReceiptsPending, exp_alerts: []}
+  - name: ParleyOutboxLag fires
+    interval: 1m
+    input_series:
+      - {series: 'parley_outbox_lag_seconds{service_namespace="live",parley_database="shop"}', values: '120x20'}
+    alert_rule_test:
+      - eval_time: 8m
+        alertname: ParleyOutboxLag
+        exp_alerts:
+          - exp_labels: {service_namespace: live, parley_database: shop, severity: warning}
+            exp_annotations:
+              summary: "An outbox row of database shop has waited 2m 0s"
+              runbook: docs/operations/runbook.md#a-database-is-in-trouble
+  - name: "ParleyOutboxLag is silent: the relay keeps up"
+    interval: 1m
+    input_series:
+      - {series: 'parley_outbox_lag_seconds{service_namespace="live",parley_database="shop"}', values: '5x20'}
+    alert_rule_test:
+      - {eval_time: 8m, alertname: ParleyOutboxLag, exp_alerts: []}
   - name: ParleyRedisMemory fires
     interval: 1m
     input_series:

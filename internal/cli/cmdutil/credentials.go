@@ -11,6 +11,7 @@ import (
 	"parley/client"
 	"parley/host/config"
 	"parley/host/deploy"
+	"parley/host/postgres"
 	"parley/host/redact"
 )
 
@@ -121,4 +122,9 @@ func (s *Settings) ReadSecrets(f *config.File, i int) (map[string]string, error)
 		s.Secrets.Add(value)
 	}
 	return values, err
+}
+
+// Database returns the options of database i of the file, and has the console redact its password.
+func (s *Settings) Database(f *config.File, i int, namespace string) (postgres.Options, error) {
+	return deploy.DatabaseOptions(f, i, namespace, s.Getenv, &s.Secrets)
 }

@@ -8,6 +8,7 @@ import (
 
 	"parley/admin"
 	"parley/client"
+	"parley/host/config"
 	"parley/internal/cli/cmdutil"
 	"parley/internal/cli/term"
 )
@@ -15,11 +16,15 @@ import (
 // doctor opens no broker: a server that is not fit would refuse it.
 func (g commands) doctor() *cobra.Command {
 	var acl bool
+	var file string
 	cmd := &cobra.Command{
-		Use:   "doctor",
+		Use:   "doctor [-f FILE]",
 		Short: "Check a Redis server: version, eviction, ACL permissions, persistence, cluster, clock, latency",
 		Long: `Check whether a Redis server is suitable: version, eviction policy, ACL permissions, persistence, cluster, clock and
 latency. On a Cluster, every master is checked. Nothing is changed.
+
+With -f, the server is the one of that config file, and its PostgreSQL databases are checked too: version, schema,
+durability, and whether the role is too powerful for a plugin.
 
 --acl skips the checks and needs no Redis: it prints an ACL SETUSER command that grants the URL's user the minimum
 permissions for the namespace. Add the password yourself (>password, or a hash).
@@ -27,7 +32,7 @@ permissions for the namespace. Add the password yourself (>password, or a hash).
 Exits with 0 if there are no errors (warnings are allowed), and with 2 if a setting must be changed.`,
 		Args: cmdutil.Exactly(),
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			opt, err := g.Settings.ConnectOptions(nil)
+			f, opt, err := g.doctorTarget(file)
 			if err != nil {
 				return err
 			}
@@ -39,6 +44,13 @@ Exits with 0 if there are no errors (warnings are allowed), and with 2 if a sett
 			if err != nil {
 				return err
 			}
+			for i := range f.Databases {
+				database, err := g.Settings.Database(f, i, opt.Namespace)
+				if err != nil {
+					return err
+				}
+				diagnosis.Findings = append(diagnosis.Findings, admin.DiagnoseDatabase(cmd.Context(), database)...)
+			}
 			p := g.Out.Rows(cmd, "CHECK", "LEVEL", "VALUE", "ADVICE")
 			for _, f := range diagnosis.Findings {
 				p.Row(f, f.Check, f.Level, f.Value, f.Advice)
@@ -47,7 +59,16 @@ Exits with 0 if there are no errors (warnings are allowed), and with 2 if a sett
 		},
 	}
 	cmd.Flags().BoolVar(&acl, "acl", false, "print an ACL SETUSER command with the minimum permissions that Parley needs")
+	cmd.Flags().StringVarP(&file, "file", "f", "", "config file whose Redis server and databases to check")
 	return cmd
+}
+
+func (g commands) doctorTarget(file string) (*config.File, cmdutil.ConnectOptions, error) {
+	if file != "" {
+		return g.Settings.Load(file)
+	}
+	opt, err := g.Settings.ConnectOptions(nil)
+	return &config.File{}, opt, err
 }
 
 // printACL prints the minimum permissions as a command for redis-cli.

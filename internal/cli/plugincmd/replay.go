@@ -10,12 +10,14 @@ import (
 	"parley/admin"
 	"parley/api"
 	"parley/broker"
+	"parley/host"
 	"parley/host/cases"
 	"parley/host/config"
 	"parley/host/deploy"
 	"parley/host/guest"
 	"parley/host/manifest"
 	"parley/host/outbound"
+	"parley/host/postgres"
 	"parley/internal/cli/cmdutil"
 	"parley/internal/cli/term"
 )
@@ -31,6 +33,9 @@ type replay struct {
 
 	commit bool // do what the version would do
 	live   bool // send its HTTP calls
+
+	config *config.File // of --config, once the version is loaded
+	plugin *config.Plugin
 }
 
 // replay runs a dead letter where nobody sees it.
@@ -48,7 +53,8 @@ module with --file. --config names the host's config file: its plugin of that na
 grants, config, secrets and limits, and the source if nothing is deployed. --commit requires --config, so that the
 replay has the same permissions as on a host.
 
-A replay stops at the handler's first HTTP call and prints it. With --live or --commit the calls are sent, and are not rolled back.`,
+A replay stops at the handler's first HTTP call or SQL statement and prints it. With --live or --commit, HTTP calls are sent
+and are not rolled back. SQL is rolled back with --live, and committed with --commit.`,
 		Args:    cmdutil.Between(1, "PLUGIN", "SEQ"),
 		PreRunE: r.read,
 		RunE:    g.Conn.Action(r.run),
@@ -56,7 +62,7 @@ A replay stops at the handler's first HTTP call and prints it. With --live or --
 	f := cmd.Flags()
 	f.StringVar(&r.path, "deadletter", "", "queue that owns the dead letter")
 	f.BoolVar(&r.commit, "commit", false, "commit the effects and remove the dead letter; requires --config")
-	f.BoolVar(&r.live, "live", false, "send the handler's HTTP calls, but commit nothing; needs --config")
+	f.BoolVar(&r.live, "live", false, "send the handler's HTTP calls and run its SQL, but commit nothing; needs --config")
 	f.StringVar(&r.to, "digest", "", "version to run, as a SHA-256 prefix (default: the deployed version)")
 	f.StringVar(&r.file, "file", "", "plugin folder or module to run")
 	f.StringVar(&r.with, "config", "", "host config file that defines the plugin")
@@ -87,12 +93,22 @@ func (r *replay) run(cmd *cobra.Command, c *cmdutil.Connection, args []string) e
 		return err
 	}
 	req := api.ReplayRequest{Path: r.path, SequenceNumber: seq, Live: r.live, Commit: r.commit}
+	var db *postgres.Database
 	result, err := c.Admin.ReplayDeadLetter(cmd.Context(), req, admin.ReplayOptions{
 		CacheDir: deploy.CacheDir(""),
 		Load: func(queue string) ([]byte, guest.Options, error) {
 			return r.version(cmd, c, strings.Join(args[:len(args)-1], ""), queue)
 		},
+		Database: func() (inbox host.Database, err error) {
+			if db, err = r.openDatabase(c); db == nil {
+				return nil, err
+			}
+			return db.Inbox(deploy.InboxOptions(r.plugin))
+		},
 	})
+	if db != nil {
+		db.Close()
+	}
 	if result.Outcome == "" {
 		return err
 	}
@@ -108,7 +124,7 @@ func (r *replay) version(cmd *cobra.Command, c *cmdutil.Connection, name, queue 
 		if f, i, err = cmdutil.FindPlugin(r.with, name, queue); err != nil {
 			return nil, o, err
 		}
-		name = f.Plugins[i].Name
+		name, r.config, r.plugin = f.Plugins[i].Name, f, &f.Plugins[i]
 		if f.Plugins[i].Push != nil {
 			return nil, o, cmdutil.Usagef("%s is a push plugin and has no module to replay: resubmit the dead letter instead", name)
 		}
@@ -174,6 +190,19 @@ func (r *replay) granted(f *config.File, i int, module []byte) (o guest.Options,
 	return o, nil
 }
 
+// openDatabase returns the plugin's database, or nil if it has none.
+func (r *replay) openDatabase(c *cmdutil.Connection) (*postgres.Database, error) {
+	if r.plugin.Database() == "" {
+		return nil, nil
+	}
+	i, _ := r.config.FindDatabase(r.plugin.Database()) // loading the file has checked it
+	opt, err := r.settings.Database(r.config, i, c.Opt.Namespace)
+	if err != nil {
+		return nil, err
+	}
+	return postgres.Open(c.Client.Broker(), opt)
+}
+
 // liveClient returns the client with which a replay calls out as plugin i of the file would.
 func liveClient(c *cmdutil.Connection, f *config.File, i int) (*outbound.Client, error) {
 	network, err := deploy.Network(f, c.Client.Broker().ServerAddresses)
@@ -190,7 +219,9 @@ func (r *replay) print(cmd *cobra.Command, result *admin.Replayed) error {
 		return err
 	}
 	head := "# version " + broker.ShortDigest(result.Digest) + "\n"
-	if call := result.StoppedCall; call != nil {
+	if call := result.StoppedCall; call != nil && call.URL == "" {
+		head += fmt.Sprintf("# not run: %q\n", call.Body)
+	} else if call != nil {
 		head += fmt.Sprintf("# not sent: %s %q\n# body: %q\n", call.Method, call.URL, call.Body)
 	}
 	return term.WriteText(cmd.OutOrStdout(), head+string(text))

@@ -2,6 +2,7 @@ package plugincmd
 
 import (
 	"cmp"
+	"context"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -14,6 +15,7 @@ import (
 	"parley/host/deploy"
 	"parley/host/guest"
 	"parley/host/manifest"
+	"parley/host/postgres"
 	"parley/internal/cli/cmdutil"
 	"parley/internal/cli/term"
 	"parley/internal/english"
@@ -26,6 +28,7 @@ type pluginTest struct {
 	where    string // of the cases
 	only     string
 	update   bool
+	database string // URL
 
 	held, failed int
 }
@@ -34,11 +37,14 @@ type pluginTest struct {
 func (g commands) test() *cobra.Command {
 	t := pluginTest{out: g.Out, settings: g.Settings}
 	cmd := &cobra.Command{
-		Use:   "test DIR|FILE.wasm [--cases PATH] [--run NAME] [--update]",
+		Use:   "test DIR|FILE.wasm [--cases PATH] [--run NAME] [--update] [--database URL]",
 		Short: "Run a plugin's test cases in the sandbox",
 		Long: `Run a plugin's test cases in the sandbox. A case supplies messages, state and time, and checks the outcome, effects,
 state and logs. Each case has its own broker, which delivers nothing. Exits with 1 if a case fails, and with 2 if a case
 file or the plugin is invalid.
+
+A step lists the SQL statements that it expects, with their answers. With --database they run on a real PostgreSQL server
+instead, each case in a transaction that is rolled back.
 
 Cases are read from DIR/cases/*.yaml, or from the cases folder next to FILE.wasm. For their format, see parley docs
 plugin-tests.`,
@@ -48,6 +54,7 @@ plugin-tests.`,
 	cmd.Flags().StringVar(&t.where, "cases", "", "case file or folder (default: the plugin's cases folder)")
 	cmd.Flags().StringVar(&t.only, "run", "", "only cases whose name contains this text")
 	cmd.Flags().BoolVar(&t.update, "update", false, "overwrite expected results with actual ones, and add missing ones")
+	cmd.Flags().StringVar(&t.database, "database", "", "run SQL on this PostgreSQL URL, and roll it back")
 	return cmd
 }
 
@@ -74,6 +81,10 @@ func (t *pluginTest) run(cmd *cobra.Command, source string) error {
 		return nameFile(source, err)
 	}
 	defer r.Close()
+	if t.database != "" {
+		t.settings.Secrets.AddURL(t.database)
+		r.OpenDatabase = func(ctx context.Context) (cases.Database, error) { return postgres.OpenScratch(ctx, t.database) }
+	}
 	for _, f := range files {
 		if err := t.file(cmd, r, f); err != nil {
 			return err

@@ -1,0 +1,44 @@
+package admin
+
+import (
+	"context"
+	"fmt"
+	"strings"
+
+	"parley/api"
+	"parley/host/postgres"
+)
+
+// Databases returns the databases that hosts have reported in the last five minutes, by name.
+func (a *Admin) Databases(ctx context.Context) ([]api.Database, error) {
+	reports, err := a.broker.Databases(ctx)
+	all := make([]api.Database, len(reports))
+	for i, r := range reports {
+		all[i] = api.Database{
+			Name: r.Name, ReportedAt: api.Time(r.Time), Error: r.Error, PendingReceipts: r.PendingReceipts,
+			OutboxLagSeconds: r.OutboxLag.Seconds(), StuckRows: r.StuckRows, Stuck: []api.StuckRow{},
+		}
+		for _, row := range r.Stuck {
+			all[i].Stuck = append(all[i].Stuck, api.StuckRow{ID: row.ID, Queue: row.Queue, SessionID: row.SessionID, CreatedAt: api.Time(row.Created), Error: row.Error})
+		}
+	}
+	return all, err
+}
+
+// DiagnoseDatabase checks the version and schema of a database, and the privileges of the role that hosts connect as. It changes nothing.
+func DiagnoseDatabase(ctx context.Context, opt postgres.Options) []api.Finding {
+	d, check := postgres.Diagnose(ctx, opt.URL, opt.Namespace), "database "+opt.Name
+	if d.Problem != nil {
+		return []api.Finding{{Check: check, Level: api.LevelError, Value: "unusable", Advice: d.Problem.Error()}}
+	}
+	server := api.Finding{Check: check, Level: api.LevelOK, Value: "PostgreSQL " + d.ServerVersion + ", schema up to date"}
+	if d.AsyncCommit {
+		server.Level, server.Advice = api.LevelWarning, "a crash can lose commits whose messages are already consumed: turn on synchronous_commit and fsync"
+	}
+	role := api.Finding{Check: check + " role", Level: api.LevelOK, Value: d.Role + " cannot reach Parley's tables"}
+	if len(d.Exposed) > 0 {
+		role.Level, role.Value = api.LevelWarning, fmt.Sprintf("%s can reach parley.%s", d.Role, strings.Join(d.Exposed, ", parley."))
+		role.Advice = "a plugin's SQL could forge receipts or send past its grants: let hosts connect as a role that is no superuser and has no privilege on these tables, and migrate with --owner-url"
+	}
+	return []api.Finding{server, role}
+}

@@ -1,0 +1,71 @@
+package host
+
+import (
+	"context"
+
+	"parley/broker"
+)
+
+// Database runs every attempt of a plugin inside a database transaction. Package postgres implements it.
+type Database interface {
+	// Begin starts the transaction and claims the messages of inv.Unit for reader. If the handler must not run, because the messages
+	// were handled before or the database is unavailable, it returns no transaction and the attempt's result.
+	Begin(ctx context.Context, inv *Invocation, reader string) (Transaction, Result)
+}
+
+// Transaction is the database transaction of one attempt. The host calls Handled and then End, once each.
+type Transaction interface {
+	SQL
+	// Unit returns the messages that the handler gets: those that no earlier transaction has handled.
+	Unit() *broker.Unit
+	// Handled takes the handler's result. It makes it a result for the whole unit, and a failure if a statement failed.
+	Handled(res *Result)
+	// End commits if the verdict is VerdictCommit, and otherwise rolls back. If the commit fails, it changes the verdict.
+	End(ctx context.Context, res *Result)
+}
+
+// Revised is implemented by an AttemptSpan that can learn, after Ran, that the database did not commit.
+type Revised interface {
+	// Revise replaces the result that Ran was given.
+	Revise(res *Result)
+}
+
+// runInTransaction makes an attempt of a plugin that has a database. It returns the transaction if it is still open.
+func (a *attempts) runInTransaction(ctx context.Context, p *plugin, inv *Invocation, res *Result) Transaction {
+	unit := inv.Unit
+	tx, skipped := a.m.database.Begin(ctx, inv, a.currentName())
+	if tx == nil {
+		*res = skipped
+		return nil
+	}
+	inv.Unit, inv.SQL = tx.Unit(), tx
+	*res = p.runner.Run(ctx, inv)
+	inv.Unit, inv.SQL = unit, nil
+	committing := res.Settlement.Verdict == broker.VerdictCommit
+	tx.Handled(res)
+	if committing {
+		p.commitFailed(&res.Settlement)
+	}
+	return tx
+}
+
+// endTransaction runs after the span has added trace context to the effects, because the transaction stores them.
+func (a *attempts) endTransaction(ctx context.Context, p *plugin, tx Transaction, res *Result, span AttemptSpan) {
+	committing := res.Settlement.Verdict == broker.VerdictCommit
+	tx.End(ctx, res)
+	if !committing || res.Settlement.Verdict == broker.VerdictCommit {
+		return
+	}
+	res.Settlement.MaxPostponement = a.m.maxPostponement
+	p.commitFailed(&res.Settlement)
+	if revised, ok := span.(Revised); ok {
+		revised.Revise(res)
+	}
+}
+
+// commitFailed corrects a canary's count if the database turned its commit into a rollback.
+func (p *plugin) commitFailed(s *broker.Settlement) {
+	if s.Trial && s.Verdict == broker.VerdictRollback && p.versions != nil {
+		p.versions.Refused(s.Unit)
+	}
+}

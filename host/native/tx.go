@@ -1,0 +1,7 @@
+package native
+
+import "parley/host/postgres"
+
+// Tx returns the attempt's PostgreSQL transaction, which the host commits together with the message. The handler must have been given a
+// database; otherwise every statement fails with postgres.ErrNoTransaction.
+func (m *Message) Tx() postgres.Tx { return postgres.TxOf(m.attempt.sql) }

@@ -1,0 +1,154 @@
+package postgres
+
+import (
+	"cmp"
+	"context"
+	"log/slog"
+	"sync"
+	"time"
+
+	"github.com/jackc/pgx/v5/pgxpool"
+
+	"parley/broker"
+	"parley/host"
+)
+
+// Defaults of Options.
+const (
+	DefaultHorizon        = time.Minute
+	DefaultInboxRetention = 7 * 24 * time.Hour
+)
+
+// Broker is what the protocol needs of the broker. *redisbroker.Broker implements it.
+type Broker interface {
+	broker.Receipts
+	host.EffectChecker
+	broker.Peeker
+	// Queue is that of broker.QueueAdmin.
+	Queue(ctx context.Context, name string) (broker.QueueInfo, error)
+	// ReportDatabase publishes the state of the receipts and the outbox.
+	ReportDatabase(ctx context.Context, r broker.DatabaseReport) error
+}
+
+// Options describes one database.
+type Options struct {
+	Name      string
+	URL       string
+	Namespace string
+
+	Outbox       bool     // relay parley.outbox
+	OutboxQueues []string // the queues and topics that it may send to, each a name or a prefix with *; empty allows all
+
+	// Horizon is how long a receipt is kept after Redis has applied it, and so how many of its last writes Redis may lose.
+	// It must be at least twice the hosts' lease.
+	Horizon time.Duration
+	// InboxRetention is how long a handled message is recognized.
+	InboxRetention time.Duration
+	Log            *slog.Logger // nil discards
+}
+
+// Database is one PostgreSQL database of a host.
+type Database struct {
+	opt    Options
+	broker Broker
+	pool   *pgxpool.Pool // for sweeps, cleanup and the relay
+	hurry  chan struct{} // asks for a sweep now
+
+	mu         sync.Mutex
+	inboxPools []*pgxpool.Pool
+}
+
+// maintenanceConnections are one each for the sweep, the cleanup and the relay.
+const maintenanceConnections = 3
+
+// Open returns a Database without connecting to it, so that a host can start during an outage.
+func Open(b Broker, opt Options) (*Database, error) {
+	opt.Horizon, opt.InboxRetention = cmp.Or(opt.Horizon, DefaultHorizon), cmp.Or(opt.InboxRetention, DefaultInboxRetention)
+	opt.Log = cmp.Or(opt.Log, slog.New(slog.DiscardHandler)).With("database", opt.Name)
+	d := &Database{opt: opt, broker: b, hurry: make(chan struct{}, 1)}
+	var err error
+	if d.pool, err = d.newPool(maintenanceConnections, nil); err != nil {
+		return nil, err
+	}
+	return d, nil
+}
+
+// Ping connects, and returns broker.ErrDatabaseSchema if the schema is missing, too old or that of another namespace.
+func (d *Database) Ping(ctx context.Context) error { return d.pool.Ping(ctx) }
+
+// Run sweeps receipts, deletes old inbox keys and relays the outbox until ctx ends. Any number of hosts may run it at once.
+func (d *Database) Run(ctx context.Context) {
+	var tasks sync.WaitGroup
+	tasks.Go(func() { newSweeper(d).run(ctx) })
+	tasks.Go(func() { newCleaner(d).run(ctx) })
+	if d.opt.Outbox {
+		tasks.Go(func() { d.runRelay(ctx) })
+	}
+	tasks.Wait()
+}
+
+// Close closes all connections, including those of the inboxes. Run and all attempts must have ended.
+func (d *Database) Close() {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	for _, pool := range append(d.inboxPools, d.pool) {
+		pool.Close()
+	}
+}
+
+// hurrySweep asks for a sweep soon, because a receipt is known or likely to be waiting.
+func (d *Database) hurrySweep() {
+	select {
+	case d.hurry <- struct{}{}:
+	default:
+	}
+}
+
+// callTimeout bounds each step of maintenance, so that a silent server cannot stop it for good.
+const callTimeout = 30 * time.Second
+
+// eachQueue calls do with each queue that has rows in the outbox, or else in the inbox.
+func (d *Database) eachQueue(ctx context.Context, inOutbox bool, do func(ctx context.Context, queue string) error) error {
+	var queue *string
+	var first error
+	for ctx.Err() == nil {
+		step, cancel := context.WithTimeout(ctx, callTimeout)
+		err := d.pool.QueryRow(step, "SELECT parley.next_queue($1, $2)", inOutbox, queue).Scan(&queue)
+		if err == nil && queue != nil {
+			first = cmp.Or(first, do(step, *queue)) // one failing queue must not starve the others
+		}
+		if cancel(); err != nil || queue == nil {
+			return cmp.Or(err, first)
+		}
+	}
+	return ctx.Err()
+}
+
+// pause waits for d, and reports whether ctx is still running.
+func pause(ctx context.Context, d time.Duration) bool {
+	timer := time.NewTimer(d)
+	defer timer.Stop()
+	select {
+	case <-timer.C:
+	case <-ctx.Done():
+	}
+	return ctx.Err() == nil
+}
+
+// troubleLog logs when a repeated task starts failing, and when it recovers.
+type troubleLog struct {
+	log     *slog.Logger
+	task    string
+	failing bool
+}
+
+func (t *troubleLog) note(ctx context.Context, err error) {
+	switch {
+	case ctx.Err() != nil:
+	case err != nil && !t.failing:
+		t.log.Warn(t.task+" failed; retrying", "error", oneLine(err))
+	case err == nil && t.failing:
+		t.log.Info(t.task + " works again")
+	}
+	t.failing = err != nil
+}

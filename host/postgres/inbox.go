@@ -1,0 +1,199 @@
+package postgres
+
+import (
+	"cmp"
+	"context"
+	"crypto/sha256"
+	"encoding/binary"
+	"encoding/json"
+	"fmt"
+	"io"
+	"slices"
+	"time"
+
+	"github.com/jackc/pgx/v5"
+	"github.com/jackc/pgx/v5/pgproto3"
+	"github.com/jackc/pgx/v5/pgxpool"
+
+	"parley/broker"
+	"parley/host"
+)
+
+// InboxOptions describes the plugin that an Inbox serves.
+type InboxOptions struct {
+	Connections int           // one per concurrent attempt; default host.DefaultMaxReaders
+	TimeLimit   time.Duration // of an attempt; default 30 s
+	Native      bool          // the handler is Go code, so a row of a result may exceed host.MaxSQLResult
+}
+
+// Inbox runs the attempts of one plugin in transactions that claim their messages. It implements host.Database.
+// Each plugin has its own pool, because a handler can change the settings of its session.
+type Inbox struct {
+	db        *Database
+	pool      *pgxpool.Pool
+	timeLimit time.Duration
+}
+
+// Inbox returns a new Inbox. Closing d closes it.
+func (d *Database) Inbox(opt InboxOptions) (*Inbox, error) {
+	pool, err := d.newPool(cmp.Or(max(opt.Connections, 0), host.DefaultMaxReaders), func(config *pgx.ConnConfig) {
+		if opt.Native {
+			return
+		}
+		config.BuildFrontend = func(r io.Reader, w io.Writer) *pgproto3.Frontend {
+			frontend := pgproto3.NewFrontend(r, w)
+			frontend.SetMaxBodyLen(host.MaxSQLResult)
+			return frontend
+		}
+	})
+	if err != nil {
+		return nil, err
+	}
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	d.inboxPools = append(d.inboxPools, pool)
+	return &Inbox{db: d, pool: pool, timeLimit: cmp.Or(opt.TimeLimit, 30*time.Second)}, nil
+}
+
+// lockTimeout is below the time limit, so that waiting for a lock postpones an attempt and does not fail it.
+func (in *Inbox) lockTimeout() time.Duration {
+	return max(min(in.timeLimit/2, 5*time.Second), time.Millisecond)
+}
+
+// serverTimeout is when PostgreSQL ends a statement or an idle transaction, should the host have frozen.
+func (in *Inbox) serverTimeout() time.Duration { return 2*in.timeLimit + time.Second } // an attempt may first have to start an instance
+
+const (
+	// READ COMMITTED lets the claim see the receipt of the transaction that it waited for.
+	beginSQL = "BEGIN ISOLATION LEVEL READ COMMITTED"
+	claimSQL = "SELECT token, earlier, handled FROM parley.claim($1, $2, $3, $4, $5, $6)"
+)
+
+// claimTimeout bounds connecting, claiming and the check in Redis.
+const claimTimeout = 20 * time.Second
+
+// Begin implements host.Database. An empty reader claims a dead letter, whose group nobody may hold.
+func (in *Inbox) Begin(ctx context.Context, inv *host.Invocation, reader string) (host.Transaction, host.Result) {
+	claiming, cancel := context.WithTimeout(ctx, claimTimeout)
+	defer cancel()
+	pooled, err := in.pool.Acquire(claiming)
+	if err != nil {
+		return nil, in.unavailable(ctx, err)
+	}
+	tx := newTransaction(in, pooled, inv)
+	result, proceed := in.begin(ctx, claiming, tx, reader)
+	if !proceed {
+		tx.rollBack(ctx)
+		return nil, result
+	}
+	return tx, host.Result{}
+}
+
+// begin claims the unit, and returns the attempt's result if the handler must not run.
+func (in *Inbox) begin(attempt, ctx context.Context, tx *transaction, reader string) (result host.Result, proceed bool) {
+	handled, err := in.claim(ctx, tx)
+	if err != nil {
+		return in.unavailable(attempt, err), false
+	}
+	if tx.unit.Group != "" {
+		// The transaction now excludes others on this group. The state that came with the unit is current only if the reader has held
+		// the group ever since, and Redis has applied the group's latest receipt.
+		holds, applied, err := in.db.broker.GroupIsCurrent(ctx, tx.queue, reader, tx.unit.Group, tx.source, tx.earlier)
+		switch {
+		case err != nil && attempt.Err() == nil:
+			result.Fault = fmt.Errorf("%w: %w", host.ErrNoAnswer, err)
+			fallthrough
+		case err != nil || !holds:
+			result.Settlement.Verdict = broker.VerdictRelease
+			return result, false
+		case !applied:
+			in.db.hurrySweep()
+			postpone(&result.Settlement, "database "+in.db.opt.Name+": waiting for the effects of an earlier commit")
+			return result, false
+		}
+	}
+	if tx.skipHandled(handled); len(handled) > 0 {
+		in.db.hurrySweep() // the host that handled them may have died before it applied their receipt
+	}
+	result.Settlement = broker.Settlement{Verdict: broker.VerdictCommit, Effects: tx.repeatedFates}
+	return result, len(tx.fresh) > 0
+}
+
+// claim returns the fate of each message that an earlier transaction handled, by key.
+func (in *Inbox) claim(ctx context.Context, tx *transaction) (handled map[string]*fate, err error) {
+	conn := tx.pooled.Conn()
+	for _, text := range []string{beginSQL, claimSQL, sealSQL, commitSQL} {
+		if _, err := prepare(ctx, conn, text); err != nil {
+			return nil, err
+		}
+	}
+	var keys []messageKey
+	var resubmits []int32
+	for i, key := range tx.keys {
+		if !slices.Contains(keys, key) {
+			keys, resubmits = append(keys, key), append(resubmits, int32(tx.unit.Messages[i].ResubmitCount))
+		}
+	}
+	var batch pgx.Batch
+	var handledJSON []byte
+	batch.Queue(beginSQL)
+	batch.Queue(claimSQL, tx.path, keys, resubmits, tx.scopes, milliseconds(in.lockTimeout()), milliseconds(in.serverTimeout())).
+		QueryRow(func(row pgx.Row) error { return row.Scan(&tx.token, &tx.earlier, &handledJSON) })
+	if err := conn.SendBatch(ctx, &batch).Close(); err != nil || handledJSON == nil {
+		return nil, err
+	}
+	return handled, json.Unmarshal(handledJSON, &handled)
+}
+
+func milliseconds(d time.Duration) int32 { return int32(min(d.Milliseconds(), 1<<31-1)) }
+
+// unavailable is the result of an attempt that could not claim its messages. That is never their fault.
+func (in *Inbox) unavailable(attempt context.Context, err error) (result host.Result) {
+	if attempt.Err() != nil {
+		result.Settlement.Verdict = broker.VerdictRelease
+		return result
+	}
+	postpone(&result.Settlement, "database "+in.db.opt.Name+": "+oneLine(err))
+	result.CircuitOpen = sqlState(err) == stateNoConnection // slows the plugin down to one attempt at a time
+	return result
+}
+
+func postpone(s *broker.Settlement, text string) {
+	s.Verdict, s.FailReason, s.FailText, s.Effects, s.Pause = broker.VerdictPostpone, broker.ReasonRemoteUnavailable, text, nil, 0
+}
+
+// messageKey identifies a message in the inbox. pgx sends it as a uuid.
+type messageKey = [16]byte
+
+// keyOf uses the uid, because sequence numbers change at a resubmit and repeat after Redis lost writes, and senders can repeat message ids.
+func keyOf(namespace, path string, m *broker.Message) messageKey {
+	sum := sha256.Sum256([]byte(namespace + "\n" + path + "\n" + m.UID(path)))
+	return messageKey(sum[:16])
+}
+
+func keyText(k messageKey) string {
+	return fmt.Sprintf("%x-%x-%x-%x-%x", k[:4], k[4:6], k[6:8], k[8:10], k[10:])
+}
+
+// scopeOf names something whose receipts are applied in order. It is also its advisory lock, and never 0.
+func scopeOf(queue, name string) int64 {
+	sum := sha256.Sum256([]byte("parley\n" + queue + "\n" + name))
+	return int64(binary.BigEndian.Uint64(sum[:]) | 1)
+}
+
+// scopesOf returns the unit's group and each of its conversations, which can move to another group while a receipt is pending.
+// They are sorted, so that claims cannot deadlock.
+func scopesOf(queue string, unit *broker.Unit) []int64 {
+	scopes := []int64{}
+	if unit.Group == "" {
+		return scopes
+	}
+	scopes = append(scopes, scopeOf(queue, unit.Group))
+	for i := range unit.Messages {
+		if handle := unit.Messages[i].Conversation; handle != "" {
+			scopes = append(scopes, scopeOf(queue, "g:"+handle)) // the group named after a conversation is the same scope
+		}
+	}
+	slices.Sort(scopes)
+	return slices.Compact(scopes)
+}

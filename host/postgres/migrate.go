@@ -1,0 +1,133 @@
+package postgres
+
+import (
+	"context"
+	_ "embed"
+	"errors"
+	"fmt"
+	"strings"
+
+	"github.com/jackc/pgx/v5"
+	"github.com/jackc/pgx/v5/pgconn"
+
+	"parley/broker"
+)
+
+//go:embed schema1.sql
+var schema1 string
+
+// migrations[i] upgrades the schema from version i. A released one never changes, and a later one must keep the functions that hosts
+// of earlier releases call.
+var migrations = []string{schema1}
+
+// SchemaVersion is the version of the schema that this build needs.
+const SchemaVersion = 1
+
+// Migration describes an upgrade of Parley's schema in one database.
+type Migration struct {
+	Namespace string // the only one that may use the database
+	Role      string // that hosts connect as
+	From      int    // the current version; 0 if there is no schema
+}
+
+// SQL returns the script that performs m in one transaction. It is only a grant if the schema is up to date.
+func (m Migration) SQL() string {
+	var script strings.Builder
+	script.WriteString("BEGIN;\n")
+	if m.From == 0 {
+		script.WriteString("CREATE SCHEMA IF NOT EXISTS parley;\n")
+	}
+	for _, step := range migrations[min(m.From, SchemaVersion):] {
+		script.WriteString("\n" + step + "\n")
+	}
+	if m.From < SchemaVersion {
+		fmt.Fprintf(&script, "INSERT INTO parley.installation (version, namespace) VALUES (%d, %s)\n    ON CONFLICT (only_row) DO UPDATE SET version = excluded.version;\n",
+			SchemaVersion, quoteLiteral(m.Namespace))
+	}
+	fmt.Fprintf(&script, "GRANT EXECUTE ON ALL FUNCTIONS IN SCHEMA parley TO %s;\nCOMMIT;\n", pgx.Identifier{m.Role}.Sanitize())
+	return script.String()
+}
+
+// quoteLiteral quotes text whatever standard_conforming_strings says.
+func quoteLiteral(text string) string {
+	return "E'" + strings.NewReplacer(`\`, `\\`, `'`, `''`).Replace(text) + "'"
+}
+
+// LoginOf returns the role that a connection URL logs in as, and its password.
+func LoginOf(url string) (role, password string, err error) {
+	config, err := parseURL(url)
+	if err != nil {
+		return "", "", err
+	}
+	return config.ConnConfig.User, config.ConnConfig.Password, nil
+}
+
+// Unreachable reports whether err says that no connection could be made.
+func Unreachable(err error) bool { return errors.Is(err, broker.ErrDatabaseUnreachable) }
+
+// Migrate connects to ownerURL, creates or upgrades the schema, and lets role use it. With dryRun it only returns what it would do.
+func Migrate(ctx context.Context, ownerURL, namespace, role string, dryRun bool) (Migration, error) {
+	m := Migration{Namespace: namespace, Role: role}
+	conn, err := connect(ctx, ownerURL)
+	if err != nil {
+		return m, err
+	}
+	defer func() { _ = conn.Close(ctx) }()
+	if err := checkServerVersion(conn); err != nil {
+		return m, err
+	}
+	// The script's COMMIT ends this transaction, and with it the lock that keeps concurrent migrations apart.
+	if _, err := conn.Exec(ctx, "BEGIN; SELECT pg_advisory_xact_lock(hashtext('parley.migrate'))"); err != nil {
+		return m, err
+	}
+	var exists bool
+	if err := conn.QueryRow(ctx, "SELECT EXISTS (SELECT FROM pg_tables WHERE schemaname = 'parley' AND tablename = 'installation')").Scan(&exists); err != nil {
+		return m, err
+	}
+	if exists {
+		installed, err := describe(ctx, conn)
+		if m.From = installed.version; err == nil {
+			err = installed.checkNamespace(namespace)
+		}
+		if err != nil {
+			return m, err
+		}
+	}
+	if dryRun {
+		return m, nil
+	}
+	if _, err := conn.Exec(ctx, m.SQL()); err != nil {
+		return m, fmt.Errorf("the migration failed and changed nothing; it needs a role that may create a schema in the database: %w", err)
+	}
+	return m, nil
+}
+
+// installation is the identity of the schema in one database.
+type installation struct {
+	version           int
+	namespace, source string
+}
+
+func describe(ctx context.Context, conn *pgx.Conn) (i installation, err error) {
+	err = conn.QueryRow(ctx, "SELECT version, namespace, source FROM parley.describe()").Scan(&i.version, &i.namespace, &i.source)
+	const noSchema, noFunction, noPrivilege = "3F000", "42883", "42501"
+	if failure, ok := errors.AsType[*pgconn.PgError](err); ok && (failure.Code == noSchema || failure.Code == noFunction || failure.Code == noPrivilege) {
+		err = broker.ErrDatabaseSchema.With("%s", failure.Message).WithHint(": run parley database migrate")
+	}
+	return i, err
+}
+
+func (i installation) check(namespace string) error {
+	if i.version < SchemaVersion {
+		return broker.ErrDatabaseSchema.With("it has version %d, and this build needs %d", i.version, SchemaVersion).WithHint(": run parley database migrate")
+	}
+	return i.checkNamespace(namespace)
+}
+
+// checkNamespace keeps, for example, a staging host from relaying the outbox of production.
+func (i installation) checkNamespace(namespace string) error {
+	if i.namespace != namespace {
+		return broker.ErrDatabaseSchema.With("it belongs to namespace %q, not %q: give each namespace its own database", i.namespace, namespace)
+	}
+	return nil
+}

@@ -1,0 +1,155 @@
+package postgres
+
+import (
+	"bytes"
+	"context"
+	"encoding/hex"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/jackc/pgx/v5"
+	"github.com/jackc/pgx/v5/pgconn"
+	"github.com/jackc/pgx/v5/pgproto3"
+	"github.com/jackc/pgx/v5/pgtype"
+
+	"parley/host"
+)
+
+// Errors of a handler's statements.
+var (
+	// ErrTransactionDone is returned once the handler has returned or was abandoned.
+	ErrTransactionDone = errors.New("the attempt is over: run statements before the handler returns")
+	// ErrBusy is returned while another statement of the attempt is running or has open rows.
+	ErrBusy = errors.New("the transaction is busy: run one statement at a time, and close its rows first")
+	// ErrResultTooLarge ends an attempt whose result exceeds host.MaxSQLResult.
+	ErrResultTooLarge = fmt.Errorf("the result of a statement exceeds %d MiB: add a LIMIT, or select fewer columns", host.MaxSQLResult>>20)
+)
+
+// What is kept of an attempt's statements for its trace.
+const (
+	maxTracedStatements = 100
+	maxTracedText       = 2 << 10
+)
+
+// acquire checks a handler's statement, and reserves the connection for it.
+func (tx *transaction) acquire(text string) (*pgx.Conn, error) {
+	tx.mu.Lock()
+	defer tx.mu.Unlock()
+	switch {
+	case tx.closed:
+		return nil, ErrTransactionDone
+	case tx.inUse:
+		return nil, ErrBusy
+	}
+	if err := host.CheckSQL(text); err != nil {
+		tx.fatal = err
+		return nil, err
+	}
+	tx.inUse = true
+	return tx.pooled.Conn(), nil
+}
+
+// release frees the connection, and records how the statement ended.
+func (tx *transaction) release(ctx context.Context, text string, start time.Time, err error) {
+	tx.mu.Lock()
+	defer tx.mu.Unlock()
+	if tx.closed {
+		return
+	}
+	tx.inUse = false
+	call := host.SQLCall{Database: tx.inbox.db.opt.Name, Text: text[:min(len(text), maxTracedText)], Start: start, End: time.Now()}
+	_, fromServer := errors.AsType[*pgconn.PgError](err)
+	if fromServer || err != nil && tx.pooled.Conn().IsClosed() { // other errors are the handler's own, such as a failed Scan
+		if call.State = sqlState(err); call.State != stateInFailedTransaction {
+			tx.lastError = err
+		}
+		if errors.Is(err, ErrResultTooLarge) {
+			tx.fatal = err
+		} else if transient(err) && ctx.Err() == nil {
+			tx.outage = err
+		}
+	}
+	if len(tx.statements) < maxTracedStatements {
+		tx.statements = append(tx.statements, call)
+	}
+}
+
+// Query implements host.SQL.
+func (tx *transaction) Query(ctx context.Context, s *host.SQLStatement) (*host.SQLResult, error) {
+	conn, err := tx.acquire(s.Text)
+	if err != nil {
+		return nil, err
+	}
+	start := time.Now()
+	result, err := query(ctx, conn, s)
+	traced := s.Text
+	if s.Redact != nil {
+		traced = s.Redact(traced)
+	}
+	tx.release(ctx, traced, start, err)
+	return result, handlerError(err)
+}
+
+// handlerError turns what the database said into an error for a guest, which must not learn the database's address.
+func handlerError(err error) error {
+	if err == nil || errors.Is(err, ErrResultTooLarge) {
+		return err
+	}
+	if failure, ok := errors.AsType[*pgconn.PgError](err); ok {
+		return &host.SQLError{State: failure.Code, Text: failure.Message}
+	}
+	return &host.SQLError{State: stateNoConnection, Text: "the connection to the database was lost"}
+}
+
+// query uses the extended protocol, which takes only one statement and keeps the parameters apart from it.
+func query(ctx context.Context, conn *pgx.Conn, s *host.SQLStatement) (*host.SQLResult, error) {
+	described, err := prepare(ctx, conn, s.Text)
+	if described == nil && err == nil && slices.ContainsFunc(s.Params, func(v host.SQLValue) bool { return v.Raw }) {
+		described, err = conn.PgConn().Prepare(ctx, "", s.Text, nil) // for the types of the parameters
+	}
+	if err != nil {
+		return nil, err
+	}
+	values := make([][]byte, len(s.Params))
+	for i, v := range s.Params {
+		if values[i] = v.Data; v.Raw && v.Data != nil && i < len(described.ParamOIDs) && described.ParamOIDs[i] == pgtype.ByteaOID {
+			values[i] = hex.AppendEncode([]byte(`\x`), v.Data)
+		}
+	}
+	if described != nil {
+		return readResult(conn.PgConn(), conn.PgConn().ExecPrepared(ctx, described.Name, values, nil, nil))
+	}
+	return readResult(conn.PgConn(), conn.PgConn().ExecParams(ctx, s.Text, values, nil, nil, nil))
+}
+
+// valueOverhead is what a value or a row counts beside its bytes, so that a result of empty values is bounded too.
+const valueOverhead = 8
+
+func readResult(conn *pgconn.PgConn, rows *pgconn.ResultReader) (*host.SQLResult, error) {
+	result, size := &host.SQLResult{}, 0
+	for _, field := range rows.FieldDescriptions() {
+		result.Columns = append(result.Columns, host.SQLColumn{Name: field.Name, Type: field.DataTypeOID})
+	}
+	for size <= host.MaxSQLResult && rows.NextRow() {
+		row := make([][]byte, len(rows.Values()))
+		for i, value := range rows.Values() {
+			row[i], size = bytes.Clone(value), size+len(value)+valueOverhead
+		}
+		result.Rows, size = append(result.Rows, row), size+valueOverhead
+	}
+	if size > host.MaxSQLResult {
+		_ = conn.Conn().Close() // reading the rest could take for ever
+	}
+	tag, err := rows.Close()
+	if _, oneHugeRow := errors.AsType[*pgproto3.ExceededMaxBodyLenErr](err); oneHugeRow || size > host.MaxSQLResult {
+		_ = conn.Close(context.Background())
+		return nil, ErrResultTooLarge
+	}
+	if err != nil {
+		return nil, err
+	}
+	result.Count = tag.RowsAffected()
+	return result, nil
+}

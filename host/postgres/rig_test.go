@@ -1,0 +1,247 @@
+package postgres
+
+import (
+	"os"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"parley/broker"
+	"parley/broker/redisbroker"
+	"parley/host"
+	"parley/host/config"
+	"parley/internal/pgtest"
+	"parley/internal/redistest"
+)
+
+func TestMain(m *testing.M) {
+	redisbroker.DisableClientLog()
+	code := m.Run()
+	pgtest.StopShared()
+	os.Exit(code)
+}
+
+const definitions = `
+queues: [{name: in, retry: {initial: 0s}}, {name: out}, {name: home}, {name: ordered, requires_session: true}]
+topics: [{name: news, subscriptions: [{name: all}]}]
+services: [{name: //t/In, queue: in, contracts: [DEFAULT]}, {name: //t/Home, queue: home, contracts: [DEFAULT]}]
+`
+
+// rig plays the hosts by hand, so that a test can stop one between any two steps of the protocol.
+type rig struct {
+	*testing.T
+	redis *redistest.Server
+	b     *redisbroker.Broker
+	pg    pgtest.Database
+	db    *Database
+	inbox *Inbox
+}
+
+func newRig(t *testing.T, adjust ...func(*Options, pgtest.Database)) *rig {
+	t.Helper()
+	t.Parallel()
+	r := &rig{T: t, redis: redistest.Start(t, redistest.Persistent()), pg: pgtest.Shared(t).NewDatabase(t, "CREATE TABLE log (n serial, body text)")}
+	r.b = must(redisbroker.Open(t.Context(), redisbroker.Options{URL: r.redis.URL(), Namespace: "shop"}))
+	t.Cleanup(func() { _ = r.b.Close() })
+	must(r.b.Apply(t.Context(), must(must(config.Parse("test", []byte(definitions))).Definitions(func(string) bool { return false })), false))
+	must(Migrate(t.Context(), r.pg.OwnerURL, "shop", r.pg.Name, false))
+	opt := Options{Name: "db", URL: r.pg.URL, Namespace: "shop"}
+	for _, f := range adjust {
+		f(&opt, r.pg)
+	}
+	r.db = must(Open(r.b, opt))
+	t.Cleanup(r.db.Close)
+	r.inbox = must(r.db.Inbox(InboxOptions{}))
+	return r
+}
+
+func must[T any](value T, err error) T {
+	if err != nil {
+		panic(err)
+	}
+	return value
+}
+
+func (r *rig) check(err error) {
+	r.Helper()
+	if err != nil {
+		r.Fatal(err)
+	}
+}
+
+func (r *rig) send(session string, bodies ...string) {
+	for _, body := range bodies {
+		must(r.b.Send(r.Context(), "in", broker.Outgoing{SessionID: session, MessageID: "same id", Body: []byte(body)}))
+	}
+}
+
+// delivery is a unit that one host holds.
+type delivery struct {
+	*rig
+	reader broker.Reader
+	unit   *broker.Unit
+	tx     host.Transaction
+	result host.Result
+}
+
+// receive has a new host take up to top messages of one group.
+func (r *rig) receive(top int) *delivery {
+	r.Helper()
+	d := &delivery{rig: r}
+	redistest.Eventually(r, "a message", func() bool {
+		_, _ = r.b.Maintain(r.Context())
+		reader, err := r.b.OpenReader(r.Context(), "in", broker.ReaderOptions{Slots: 1, Limit: 100, Lease: time.Minute})
+		if err != nil { // Redis may be restarting
+			return false
+		}
+		reply := must(reader.Turn(r.Context(), broker.TurnRequest{Free: []int{0}, Empty: 1, Top: top}))
+		if len(reply.Units) == 0 {
+			r.check(reader.Close(r.Context()))
+			return false
+		}
+		d.reader, d.unit = reader, reply.Units[0]
+		return true
+	})
+	return d
+}
+
+// claim begins the transaction. Afterwards tx is nil if the handler must not run.
+func (d *delivery) claim() *delivery {
+	d.tx, d.result = d.inbox.Begin(d.Context(), &host.Invocation{Queue: "in", Unit: d.unit}, d.reader.Name())
+	d.result.Settlement.Unit = d.unit
+	return d
+}
+
+func (d *delivery) query(text string, params ...string) (*host.SQLResult, error) {
+	s := &host.SQLStatement{Text: text}
+	for _, p := range params {
+		s.Params = append(s.Params, host.SQLValue{Data: []byte(p)})
+	}
+	return d.tx.Query(d.Context(), s)
+}
+
+// commit runs the usual handler and commits in PostgreSQL: it logs each message, sends it on to out, and appends it to the state.
+func (d *delivery) commit(more ...broker.Effect) *delivery {
+	d.Helper()
+	if d.tx == nil {
+		d.Fatalf("the handler may not run: %+v", d.result.Settlement)
+	}
+	var effects []broker.Effect
+	state := string(d.unit.State["seen"])
+	for _, m := range d.tx.Unit().Messages {
+		must(d.query("INSERT INTO log (body) VALUES ($1)", string(m.Body)))
+		effects, state = append(effects, broker.Effect{Kind: broker.EffectSendTo, Queue: "out", Message: broker.Outgoing{Body: m.Body}}), state+string(m.Body)
+	}
+	if d.unit.Group != "" {
+		effects = append(effects, broker.Effect{Kind: broker.EffectPutState, Key: "seen", Value: []byte(state)})
+	}
+	return d.end(broker.Settlement{Verdict: broker.VerdictCommit, Effects: append(effects, more...)})
+}
+
+// end ends the transaction after a handler that asked for s.
+func (d *delivery) end(s broker.Settlement) *delivery {
+	d.result = host.Result{Settlement: s}
+	d.tx.Handled(&d.result)
+	d.tx.End(d.Context(), &d.result)
+	return d
+}
+
+// settle tells Redis the outcome, and ends the host.
+func (d *delivery) settle() {
+	d.Helper()
+	d.result.Settlement.Pause = min(d.result.Settlement.Pause, time.Millisecond)
+	reply := must(d.reader.Turn(d.Context(), broker.TurnRequest{Settle: []broker.Settlement{d.result.Settlement}, Top: 1}))
+	d.check(reply.Results[0].Err)
+	d.die()
+}
+
+// die gives the unit back, as the end of its lease would.
+func (d *delivery) die() { d.check(d.reader.Close(d.Context())) }
+
+func (d *delivery) wantSkipped(verdict broker.Verdict) *delivery {
+	d.Helper()
+	if d.tx != nil {
+		d.end(broker.Settlement{Verdict: broker.VerdictRelease})
+		d.Fatal("the handler was allowed to run")
+	}
+	return d.wantVerdict(verdict, "")
+}
+
+func (d *delivery) wantVerdict(verdict broker.Verdict, text string) *delivery {
+	d.Helper()
+	if s := &d.result.Settlement; s.Verdict != verdict || !strings.Contains(s.FailText, text) {
+		d.Fatalf("got verdict %d (%s), want %d (%s)", s.Verdict, s.FailText, verdict, text)
+	}
+	return d
+}
+
+func (d *delivery) receipt() *broker.DatabaseReceipt {
+	effects := d.result.Settlement.Effects
+	return effects[len(effects)-1].Receipt
+}
+
+// sweep makes one sweep, and returns how many receipts it could not apply.
+func (r *rig) sweep() int64 {
+	r.Helper()
+	return must(newSweeper(r.db).sweep(r.Context()))
+}
+
+// loseWrites sets Redis back to a moment of redis.Written.
+func (r *rig) loseWrites(since int64) {
+	r.redis.Lose(r, since)
+	redistest.Eventually(r, "Redis to answer", func() bool {
+		_, err := r.b.Queue(r.Context(), "in")
+		return err == nil
+	})
+}
+
+func (r *rig) sql(statements string) string { return pgtest.Exec(r, r.pg.OwnerURL, statements) }
+
+func (r *rig) messages(path string) []broker.Message {
+	for range 3 { // a message may need a hop to a topic, and one to its subscription
+		_, _ = r.b.Maintain(r.Context())
+	}
+	return must(r.b.Peek(r.Context(), path, 0, 100))
+}
+
+func (r *rig) bodies(path string) string {
+	var bodies []string
+	for _, m := range r.messages(path) {
+		bodies = append(bodies, string(m.Body))
+	}
+	return strings.Join(bodies, " ")
+}
+
+func (r *rig) wantBodies(path, want string) {
+	r.Helper()
+	redistest.Eventually(r, path+" to have "+want, func() bool { return len(r.bodies(path)) >= len(want) })
+	if got := r.bodies(path); got != want {
+		r.Fatalf("%s has %q, want %q", path, got, want)
+	}
+}
+
+// want checks the bodies in the table and in the queue out.
+func (r *rig) want(logged, sent string) {
+	r.Helper()
+	if got := r.sql("SELECT body FROM log ORDER BY n"); got != logged {
+		r.Fatalf("the table has %q, want %q", got, logged)
+	}
+	r.wantBodies("out", sent)
+}
+
+func (r *rig) wantState(session, want string) {
+	r.Helper()
+	if got := string(must(r.b.SessionState(r.Context(), "in", session))["seen"]); got != want {
+		r.Fatalf("the state is %q, want %q", got, want)
+	}
+}
+
+func (r *rig) hasEvent(kind string) bool {
+	var kinds []string
+	r.check(r.b.Events(r.Context(), broker.EventQuery{}, func(e broker.Event) bool {
+		kinds = append(kinds, e.Type)
+		return true
+	}))
+	return slices.Contains(kinds, kind)
+}

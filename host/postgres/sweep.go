@@ -1,0 +1,224 @@
+package postgres
+
+import (
+	"cmp"
+	"context"
+	"crypto/rand"
+	"errors"
+	"time"
+
+	"github.com/jackc/pgx/v5"
+
+	"parley/broker"
+)
+
+const (
+	sweepPage = 2000
+	// sweepDelay lets the host give back the unit that asked for a sweep: a locked group gets no receipts. It also spaces such sweeps.
+	sweepDelay = 200 * time.Millisecond
+)
+
+// sweeper applies the receipts that Redis lacks, and deletes those that it has had for a horizon. Each sweep reads all receipts,
+// because Redis can lose one that an earlier sweep saw applied.
+type sweeper struct {
+	*Database
+	name  string
+	began time.Time // of the current sweep
+	// forgettable says, for each queue, what Redis may forget once a horizon has passed. Until then somebody may still try to apply a
+	// receipt that was read before its deletion.
+	forgettable map[string]forgetting
+}
+
+type forgetting struct {
+	source        string
+	appliedBefore time.Time // every receipt that was applied before this is deleted
+	due           time.Time // by Redis's clock
+}
+
+// queueSweep is what one sweep learns about one queue.
+type queueSweep struct {
+	start    time.Time // by Redis's clock
+	earliest time.Time // every receipt that was applied before this is deleted; zero after an error
+	waiting  int64     // receipts that could not be applied
+}
+
+func newSweeper(d *Database) *sweeper {
+	return &sweeper{Database: d, name: rand.Text(), forgettable: map[string]forgetting{}}
+}
+
+func (s *sweeper) interval() time.Duration { return min(s.opt.Horizon/6, 10*time.Second) }
+
+func (s *sweeper) run(ctx context.Context) {
+	trouble := troubleLog{log: s.opt.Log, task: "the sweep of receipts"}
+	tick := time.NewTicker(s.interval())
+	defer tick.Stop()
+	for hurried := false; ; {
+		trouble.note(ctx, s.sweepIfDue(ctx, hurried))
+		select {
+		case <-tick.C:
+			hurried = false
+		case <-s.hurry:
+			hurried = pause(ctx, sweepDelay)
+		case <-ctx.Done():
+			return
+		}
+	}
+}
+
+// sweepIfDue sweeps if this host leads, or has met a waiting receipt, and publishes the result.
+func (s *sweeper) sweepIfDue(ctx context.Context, hurried bool) error {
+	step, cancel := context.WithTimeout(ctx, callTimeout)
+	defer cancel()
+	var leads bool
+	err := s.pool.QueryRow(step, "SELECT parley.lead_sweep($1, $2)", s.name, milliseconds(3*s.interval())).Scan(&leads)
+	if err == nil && !leads && !hurried {
+		return nil
+	}
+	report := broker.DatabaseReport{Name: s.opt.Name}
+	if err == nil {
+		report.PendingReceipts, err = s.sweep(ctx)
+		err = cmp.Or(err, s.measureOutbox(ctx, &report))
+	}
+	if err != nil {
+		report.Error = oneLine(err)
+	}
+	return cmp.Or(err, s.broker.ReportDatabase(ctx, report))
+}
+
+// sweep returns the number of receipts that are still not applied.
+func (s *sweeper) sweep(ctx context.Context) (waiting int64, err error) {
+	s.began = time.Now()
+	queues := map[string]*queueSweep{}
+	for queue := range s.forgettable { // these may have no receipts left
+		if _, err := s.begin(ctx, queues, queue); err != nil {
+			return 0, err
+		}
+	}
+	var failed error // of single receipts
+	var source string
+	for after, more := int64(0), true; more; {
+		var page []listedReceipt
+		if page, source, err = s.list(ctx, after); err != nil {
+			return 0, err
+		}
+		if more = len(page) == sweepPage; more {
+			after = page[sweepPage-1].Number
+		}
+		byQueue := map[string][]int64{}
+		for _, r := range page {
+			byQueue[r.Queue] = append(byQueue[r.Queue], r.Number)
+		}
+		for queue, numbers := range byQueue {
+			failed = cmp.Or(failed, s.sweepQueue(ctx, queues, source, queue, numbers))
+		}
+	}
+	for queue, q := range queues {
+		waiting += q.waiting
+		failed = cmp.Or(failed, s.forget(ctx, source, queue, q))
+	}
+	return waiting, failed
+}
+
+type listedReceipt struct {
+	Number int64
+	Queue  string
+}
+
+func (s *sweeper) list(ctx context.Context, after int64) (page []listedReceipt, source string, err error) {
+	ctx, cancel := context.WithTimeout(ctx, callTimeout)
+	defer cancel()
+	conn, err := s.pool.Acquire(ctx)
+	if err != nil {
+		return nil, "", err
+	}
+	defer conn.Release()
+	rows, _ := conn.Query(ctx, "SELECT n, queue FROM parley.list_receipts($1, $2)", after, sweepPage)
+	page, err = pgx.CollectRows(rows, pgx.RowToStructByPos[listedReceipt])
+	return page, sessionOf(conn.Conn()).source, err
+}
+
+func (s *sweeper) begin(ctx context.Context, queues map[string]*queueSweep, queue string) (*queueSweep, error) {
+	if queues[queue] == nil {
+		now, err := s.broker.QueueClock(ctx, queue)
+		if err != nil {
+			return nil, err
+		}
+		start := now.Add(-time.Since(s.began))
+		queues[queue] = &queueSweep{start: start, earliest: start.Add(-s.opt.Horizon)}
+	}
+	return queues[queue], nil
+}
+
+// sweepQueue handles some receipts of one queue, in the order of their numbers.
+func (s *sweeper) sweepQueue(ctx context.Context, queues map[string]*queueSweep, source, queue string, numbers []int64) (failed error) {
+	q, err := s.begin(ctx, queues, queue)
+	if err != nil {
+		queues[queue] = &queueSweep{} // nothing of it is deleted or forgotten in this sweep
+		return err
+	}
+	appliedAt, err := s.broker.AppliedAt(ctx, queue, source, numbers)
+	if err != nil {
+		q.earliest = time.Time{}
+		return err
+	}
+	var old []int64
+	for i, at := range appliedAt {
+		switch {
+		case at.IsZero():
+			applied, err := s.apply(ctx, source, queue, numbers[i])
+			if failed = cmp.Or(failed, err); !applied {
+				q.waiting++
+			}
+		case at.Before(q.start.Add(-s.opt.Horizon)):
+			old = append(old, numbers[i])
+		}
+	}
+	if len(old) > 0 {
+		step, cancel := context.WithTimeout(ctx, callTimeout)
+		defer cancel()
+		if _, err := s.pool.Exec(step, "SELECT parley.delete_receipts($1)", old); err != nil {
+			q.earliest = time.Time{}
+			return err
+		}
+	}
+	return failed
+}
+
+// apply reads a receipt and applies it. The deadline is taken first, so it has passed before Redis can forget a receipt deleted since.
+func (d *Database) apply(ctx context.Context, source, queue string, number int64) (bool, error) {
+	ctx, cancel := context.WithTimeout(ctx, callTimeout)
+	defer cancel()
+	now, err := d.broker.QueueClock(ctx, queue)
+	if err != nil {
+		return false, err
+	}
+	r := broker.DatabaseReceipt{Source: source, Number: number, Deadline: now.Add(d.opt.Horizon)}
+	err = d.pool.QueryRow(ctx, "SELECT grp, effects, earlier FROM parley.read_receipt($1)", number).Scan(&r.Group, &r.Effects, &r.After)
+	if errors.Is(err, pgx.ErrNoRows) { // another sweep has deleted it
+		return true, nil
+	}
+	if err != nil {
+		return false, err
+	}
+	return d.broker.ApplyReceipt(ctx, queue, &r)
+}
+
+// forget lets Redis drop what an earlier sweep deleted, and notes what this one did.
+func (s *sweeper) forget(ctx context.Context, source, queue string, q *queueSweep) error {
+	if q.earliest.IsZero() {
+		return nil
+	}
+	if f, noted := s.forgettable[queue]; noted {
+		if q.start.Before(f.due) {
+			return nil
+		}
+		if err := s.broker.ForgetReceipts(ctx, queue, f.source, f.appliedBefore); err != nil {
+			return err
+		}
+	}
+	now, err := s.broker.QueueClock(ctx, queue)
+	if err == nil {
+		s.forgettable[queue] = forgetting{source, q.earliest, now.Add(s.opt.Horizon)}
+	}
+	return err
+}

@@ -1,0 +1,241 @@
+package postgres
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/jackc/pgx/v5"
+	"github.com/jackc/pgx/v5/pgconn"
+	"github.com/jackc/pgx/v5/pgxpool"
+
+	"parley/broker"
+	"parley/host"
+)
+
+// transaction implements host.Transaction.
+type transaction struct {
+	inbox       *Inbox
+	pooled      *pgxpool.Conn
+	source      string
+	path, queue string // where the unit is from, and that entity
+	unit        *broker.Unit
+	keys        []messageKey // of each message of unit
+	scopes      []int64
+
+	token         []byte
+	earlier       []int64         // the latest receipts of its scopes
+	fresh         []int           // indexes of the messages that the handler gets
+	repeatedFates []broker.Effect // of messages that an earlier transaction handled
+
+	mu         sync.Mutex // guards the fields below: a native handler can outlive its attempt
+	closed     bool       // the handler may no longer use the connection
+	inUse      bool       // a statement of the handler is running, or its rows are open
+	statements []host.SQLCall
+	lastError  error // of the handler's statements
+	outage     error // the last transient one
+	fatal      error // rules out a commit, whatever the handler does
+}
+
+// fate is what a handler did with a message other than consume it.
+type fate struct {
+	Deferred    bool   `json:"deferred,omitempty"`
+	Reason      []byte `json:"reason,omitempty"` // bytes, because jsonb rejects some characters
+	Description []byte `json:"description,omitempty"`
+}
+
+func newTransaction(in *Inbox, pooled *pgxpool.Conn, inv *host.Invocation) *transaction {
+	tx := &transaction{inbox: in, pooled: pooled, source: sessionOf(pooled.Conn()).source, path: inv.Queue, queue: broker.ParsePath(inv.Queue).Entity, unit: inv.Unit}
+	for i := range inv.Unit.Messages {
+		tx.keys = append(tx.keys, keyOf(in.db.opt.Namespace, inv.Queue, &inv.Unit.Messages[i]))
+	}
+	tx.scopes = scopesOf(tx.queue, inv.Unit)
+	return tx
+}
+
+// skipHandled chooses the messages for the handler. The others are consumed, or meet the fate that their handler gave them.
+func (tx *transaction) skipHandled(handled map[string]*fate) {
+	for i, key := range tx.keys {
+		var f *fate
+		was := slices.Index(tx.keys, key) < i // a second copy, after Redis lost writes
+		if !was && len(handled) > 0 {
+			f, was = handled[keyText(key)]
+		}
+		switch {
+		case !was:
+			tx.fresh = append(tx.fresh, i)
+		case f == nil:
+		case f.Deferred:
+			tx.repeatedFates = append(tx.repeatedFates, broker.Effect{Kind: broker.EffectDefer, Index: i})
+		default:
+			tx.repeatedFates = append(tx.repeatedFates, broker.Effect{Kind: broker.EffectDeadLetter, Index: i, Reason: string(f.Reason), Text: string(f.Description)})
+		}
+	}
+}
+
+// Unit implements host.Transaction.
+func (tx *transaction) Unit() *broker.Unit {
+	if len(tx.fresh) == len(tx.unit.Messages) {
+		return tx.unit
+	}
+	part := *tx.unit
+	part.Messages = make([]broker.Message, len(tx.fresh))
+	for i, index := range tx.fresh {
+		part.Messages[i] = tx.unit.Messages[index]
+	}
+	return &part
+}
+
+// Handled implements host.Transaction.
+func (tx *transaction) Handled(res *host.Result) {
+	tx.mu.Lock()
+	defer tx.mu.Unlock()
+	s := &res.Settlement
+	tx.closed, s.Unit, res.Statements = true, tx.unit, tx.statements
+	if s.Verdict == broker.VerdictCommit {
+		if err := tx.whyNoCommit(); err != nil {
+			rollBackFor(s, err)
+		}
+	}
+	switch {
+	case s.Verdict == broker.VerdictCommit:
+		for i := range s.Effects {
+			if e := &s.Effects[i]; settlesMessage(e) {
+				e.Index = tx.fresh[e.Index]
+			}
+		}
+		s.Effects = append(s.Effects, tx.repeatedFates...)
+	case s.Verdict == broker.VerdictRollback && tx.outage != nil && tx.fatal == nil && s.FailReason != broker.ReasonDeadlineExceeded:
+		postpone(s, "database "+tx.inbox.db.opt.Name+": "+oneLine(tx.outage))
+	}
+}
+
+func settlesMessage(e *broker.Effect) bool {
+	return e.Kind == broker.EffectDeadLetter || e.Kind == broker.EffectDefer
+}
+
+// whyNoCommit catches a handler that ignored an error. The caller holds mu.
+func (tx *transaction) whyNoCommit() error {
+	switch {
+	case tx.fatal != nil:
+		return tx.fatal
+	case tx.inUse:
+		return errors.New("the handler returned while a statement was running or its rows were open: close them first")
+	case tx.pooled.Conn().IsClosed() || tx.pooled.Conn().PgConn().TxStatus() != inTransaction:
+		return ignoredFailure(tx.lastError)
+	}
+	return nil
+}
+
+func ignoredFailure(err error) error {
+	return fmt.Errorf("the handler ignored a failed statement, so its transaction cannot commit; use a savepoint to recover from one: %w", err)
+}
+
+// inTransaction is the status of a connection whose transaction is open and has not failed.
+const inTransaction = 'T'
+
+func rollBackFor(s *broker.Settlement, err error) {
+	s.Verdict, s.FailReason, s.FailText, s.Effects, s.Pause = broker.VerdictRollback, broker.ReasonHandlerError, oneLine(err), nil, -1
+}
+
+const (
+	sealSQL   = "SELECT parley.seal($1, $2, $3, $4, $5, $6)"
+	commitSQL = "COMMIT"
+)
+
+// endTimeout bounds a commit or rollback. Neither is cut short by a shutdown.
+const endTimeout = 20 * time.Second
+
+// End implements host.Transaction.
+func (tx *transaction) End(ctx context.Context, res *host.Result) {
+	defer tx.rollBack(ctx)
+	s := &res.Settlement
+	if s.Verdict != broker.VerdictCommit {
+		return
+	}
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), endTimeout)
+	defer cancel()
+	receipt, err := tx.newReceipt(ctx, s.Effects)
+	switch {
+	case broker.Unanswered(err):
+		s.Verdict, s.Effects = broker.VerdictRelease, nil
+		return
+	case err != nil:
+		rollBackFor(s, err)
+		return
+	}
+	switch err := tx.commit(ctx, receipt, tx.fates(s.Effects)); {
+	case err != nil && transient(err): // it may have committed; the next claim finds out
+		postpone(s, "database "+tx.inbox.db.opt.Name+": "+oneLine(err))
+	case err != nil:
+		rollBackFor(s, fmt.Errorf("the commit failed: %w", err))
+	case receipt.Effects != nil:
+		s.Effects = append(s.Effects, broker.Effect{Kind: broker.EffectReceipt, Receipt: receipt})
+	}
+}
+
+// newReceipt encodes the effects. The receipt has none if they only settle messages.
+func (tx *transaction) newReceipt(ctx context.Context, effects []broker.Effect) (*broker.DatabaseReceipt, error) {
+	r := &broker.DatabaseReceipt{Source: tx.source, Group: tx.unit.Group}
+	stored, err := tx.inbox.db.broker.EncodeEffects(ctx, tx.queue, tx.unit, effects)
+	if err != nil || stored == nil {
+		return r, err
+	}
+	now, err := tx.inbox.db.broker.QueueClock(ctx, tx.queue)
+	r.Effects, r.Deadline = stored, now.Add(tx.inbox.db.opt.Horizon)
+	return r, err
+}
+
+// fates returns what the handler did with the messages that it did not consume, by key; nil if there are none.
+func (tx *transaction) fates(effects []broker.Effect) any {
+	fates := map[string]fate{}
+	for i := range effects {
+		if e := &effects[i]; settlesMessage(e) && slices.Contains(tx.fresh, e.Index) {
+			fates[keyText(tx.keys[e.Index])] = fate{Deferred: e.Kind == broker.EffectDefer, Reason: []byte(e.Reason), Description: []byte(e.Text)}
+		}
+	}
+	if len(fates) == 0 {
+		return nil
+	}
+	return fates
+}
+
+// commit stores the receipt and the fates, and commits, in one round trip.
+func (tx *transaction) commit(ctx context.Context, r *broker.DatabaseReceipt, fates any) error {
+	var batch pgx.Batch
+	if r.Effects != nil || fates != nil {
+		batch.Queue(sealSQL, tx.token, tx.queue, r.Group, tx.scopes, r.Effects, fates).QueryRow(func(row pgx.Row) error { return row.Scan(&r.Number) })
+	}
+	batch.Queue(commitSQL).Exec(func(tag pgconn.CommandTag) error {
+		if tag.String() != commitSQL { // COMMIT of a failed transaction reports no error
+			return &pgconn.PgError{Severity: "ERROR", Code: "25P02", Message: "the transaction had failed and was rolled back"}
+		}
+		return nil
+	})
+	return tx.pooled.SendBatch(ctx, &batch).Close()
+}
+
+// rollBack ends the transaction if it is open, and gives the connection up.
+func (tx *transaction) rollBack(ctx context.Context) {
+	tx.mu.Lock()
+	tx.closed = true
+	abandoned, stale := tx.inUse, stalePlan(tx.outage)
+	tx.mu.Unlock()
+	if abandoned { // only the socket may be touched while another goroutine has the connection
+		_ = tx.pooled.Hijack().PgConn().Conn().Close()
+		return
+	}
+	defer tx.pooled.Release() // it closes a connection that is still in a transaction
+	if conn := tx.pooled.Conn(); stale || !conn.IsClosed() && conn.PgConn().TxStatus() != 'I' {
+		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), endTimeout)
+		defer cancel()
+		if stale {
+			_ = conn.Close(ctx)
+		} else {
+			_, _ = conn.Exec(ctx, "ROLLBACK")
+		}
+	}
+}

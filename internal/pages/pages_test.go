@@ -6,11 +6,13 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 	"time"
 
 	"parley/internal/compiled"
+	"parley/internal/pgtest"
 	"parley/internal/redistest"
 	"parley/internal/tier"
 )
@@ -18,7 +20,7 @@ import (
 var update = flag.Bool("update", false, "write what the commands print into the pages, where it differs")
 
 // looks are commands that change nothing, so that a reader would repeat them until he sees what he waits for.
-var looks = regexp.MustCompile(`^(cat|tail|grep|curl|parley (audit|doctor|events|peek|monitor|trace|plugin trial|(queue|deadletter|dialog|schedule|service|type|contract|plugin) (list|show|history)))\b`)
+var looks = regexp.MustCompile(`^(cat|tail|grep|curl|show$|parley (audit|doctor|events|peek|monitor|trace|plugin trial|(queue|deadletter|dialog|schedule|service|type|contract|plugin) (list|show|history)))\b`)
 
 // A reader's Redis is the default one.
 var (
@@ -50,7 +52,11 @@ func TestPages(t *testing.T) {
 		if name, _ := filepath.Rel(tree, path); len(p.steps) > 0 {
 			t.Run(name, func(t *testing.T) {
 				t.Parallel()
-				follow(t, p, startShell(t, folder(t, tree, name), append(env, "PARLEY_REDIS="+redistest.Start(t).URL())...))
+				servers := []string{"PARLEY_REDIS=" + redistest.Start(t).URL()}
+				if strings.Contains(read(t, path), "$SHOP_DB") {
+					servers = append(servers, "SHOP_DB="+pgtest.Start(t).URL("postgres", "postgres"))
+				}
+				follow(t, p, startShell(t, folder(t, tree, name), slices.Concat(env, servers)...))
 			})
 		}
 	}

@@ -76,7 +76,7 @@ func wanted(name, parts string) bool {
 
 // prepare builds the command and the plugin. The working folder is one of the module's.
 func prepare(ctx context.Context, dir string) (tools, error) {
-	with := tools{plugin: filepath.Join(dir, "ledger.wasm"), cache: filepath.Join(dir, "cache")}
+	with := tools{plugin: filepath.Join(dir, "ledger.wasm"), bank: filepath.Join(dir, "bank.wasm"), cache: filepath.Join(dir, "cache")}
 	if err := os.Mkdir(with.cache, 0o700); err != nil {
 		return with, err
 	}
@@ -88,7 +88,8 @@ func prepare(ctx context.Context, dir string) (tools, error) {
 	if with.command, err = compiled.Parley(ctx); err != nil {
 		return with, err
 	}
-	return with, build.Build(ctx, filepath.Join(at, "internal", "chaos", "testdata", "ledger"), with.plugin)
+	plugins := filepath.Join(at, "internal", "chaos", "testdata")
+	return with, errors.Join(build.Build(ctx, filepath.Join(plugins, "ledger"), with.plugin), build.Build(ctx, filepath.Join(plugins, "bank"), with.bank))
 }
 
 // table runs scenarios one after the other and prints a row of each as soon as it is known.
@@ -143,6 +144,12 @@ func play(ctx context.Context, s *scenario, with tools, length time.Duration) (v
 			panic(f)
 		}
 	}()
+	if s.transfers {
+		if err := playTransfers(t, s, with, length, v); err != nil {
+			v.note("%v", err)
+		}
+		return v
+	}
 	w, err := newWorld(t, s, with)
 	if err != nil {
 		v.note("set-up: %v", err)

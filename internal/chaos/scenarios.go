@@ -24,6 +24,9 @@ type scenario struct {
 	shape    shape         // zero: normal
 	every    time.Duration // between the end of one fault and the next
 	fault    func(w *world, i int) error
+
+	transfers bool // it has a load and faults of its own; see playTransfers
+	noInbox   bool
 }
 
 var always = []redistest.Option{redistest.Persistent()}
@@ -33,7 +36,7 @@ var everysec = []redistest.Option{redistest.Config("appendonly yes"), redistest.
 
 // scenarios returns all of them, kind by kind.
 func scenarios() []scenario {
-	return slices.Concat(hostFaults(), serverFaults(), refusals(), networkFaults(), unusualLoads(), clusterFaults(), topologyFaults())
+	return slices.Concat(hostFaults(), serverFaults(), refusals(), networkFaults(), unusualLoads(), clusterFaults(), topologyFaults(), transferScenarios())
 }
 
 // errNoFault says that a scenario has none: it only waits.

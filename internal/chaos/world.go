@@ -45,6 +45,7 @@ type world struct {
 type tools struct {
 	command string // the released command
 	plugin  string // ledger, compiled
+	bank    string // the plugin of that name, compiled
 	cache   string // of compiled plugins
 }
 
@@ -89,14 +90,8 @@ func newWorld(t *tb, s *scenario, with tools) (*world, error) {
 	if err := os.WriteFile(file, fmt.Appendf(nil, definitions, lease, with.cache, with.plugin, s.durable), 0o600); err != nil {
 		return nil, err
 	}
-	for range hostCount {
-		w.hosts = append(w.hosts, &hostProcess{binary: with.command, args: []string{"serve", "-f", file, "--redis", url, "--namespace", namespace}})
-	}
-	for _, h := range w.hosts {
-		if err := h.start(t.ctx); err != nil {
-			return nil, err
-		}
-		t.Cleanup(h.kill)
+	if err := w.startHosts(with.command, file, url); err != nil {
+		return nil, err
 	}
 	var err error
 	if w.b, err = w.open(url); err != nil {
@@ -107,6 +102,18 @@ func newWorld(t *tb, s *scenario, with tools) (*world, error) {
 	}
 	w.check, err = w.open(url)
 	return w, err
+}
+
+func (w *world) startHosts(binary, file, url string) error {
+	for range hostCount {
+		h := &hostProcess{binary: binary, args: []string{"serve", "-f", file, "--redis", url, "--namespace", namespace}}
+		if err := h.start(w.t.ctx); err != nil {
+			return err
+		}
+		w.hosts = append(w.hosts, h)
+		w.t.Cleanup(h.kill)
+	}
+	return nil
 }
 
 func addresses(c *redistest.Cluster) string {

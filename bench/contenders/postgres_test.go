@@ -1,0 +1,19 @@
+package contenders
+
+import (
+	"testing"
+	"time"
+
+	"parley/bench/measure"
+)
+
+// TestPostgresWorkloadsRun needs the server of bench/with-postgres, which make test-bench starts.
+func TestPostgresWorkloadsRun(t *testing.T) {
+	server, guests := startServer(t), &Guests{}
+	t.Cleanup(func() { _ = guests.Close() })
+	for _, work := range Postgres(500, guests) {
+		if result, err := measure.Run(t.Context(), server, work, time.Minute); err != nil || result.Value <= 0 {
+			t.Errorf("%s: %+v, %v", work.Name, result, err)
+		}
+	}
+}

@@ -206,6 +206,24 @@ func TestTheListsOfAnEarlierVersion(t *testing.T) {
 	})
 }
 
+func TestRelayedDefinitionsDoNotReplaceWhatAHostRestores(t *testing.T) {
+	clients(t, func(t *testing.T, open func() *Broker) {
+		host := open()
+		changesOf(t, host, queues("own"))
+		relayed := queues("relayed")
+		relayed.Origin.Relayed = true
+		changesOf(t, host, relayed)
+		must(t, host.conn.Redis().Del(t.Context(), host.conn.Keys().Key("entities"), host.conn.Keys().Key("version")).Err())
+		lose(t, host, "own")
+		lose(t, host, "relayed")
+		_, err := host.Maintain(t.Context())
+		must(t, err)
+		if got := defined(t, open()); got != "own" {
+			t.Errorf("restored %q, want own", got)
+		}
+	})
+}
+
 // TestAFlushBringsNothingBackThatWasRemoved, although the marks of what was removed go with it. Whenever a subscription comes to stand the client
 // forgets the version of what it knows: here between its look at the definitions and what it makes of them.
 func TestAFlushBringsNothingBackThatWasRemoved(t *testing.T) {

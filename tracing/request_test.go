@@ -1,0 +1,27 @@
+package tracing
+
+import (
+	"net/http/httptest"
+	"testing"
+
+	"go.opentelemetry.io/otel/codes"
+	"go.opentelemetry.io/otel/trace"
+)
+
+func TestARequestIsTheChildOfItsCallerAndTheParentOfItsMessages(t *testing.T) {
+	b := setup(t, nil)
+	r := httptest.NewRequest("POST", "/v1/queues/orders/messages", nil)
+	r.Header.Set(Traceparent, producer)
+	b.ObserveRequest(r, "/v1/queues/{queue}/messages")(503)
+
+	s := b.named("POST /v1/queues/{queue}/messages")
+	if got := traceparent(s.Parent); got != producer {
+		t.Errorf("parent: got %s, want the caller", got)
+	}
+	if got, want := r.Header.Get(Traceparent), traceparent(s.SpanContext); got != want {
+		t.Errorf("messages would carry %s, want %s", got, want)
+	}
+	if s.SpanKind != trace.SpanKindServer || s.Status.Code != codes.Error {
+		t.Errorf("got kind %v and status %v, want a failed server span", s.SpanKind, s.Status.Code)
+	}
+}

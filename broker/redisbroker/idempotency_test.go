@@ -11,6 +11,7 @@ import (
 
 	"parley/broker"
 	"parley/internal/redistest"
+	"parley/internal/tier"
 )
 
 func keyed(key string) broker.SendOptions { return broker.SendOptions{IdempotencyKey: key} }
@@ -122,4 +123,34 @@ func TestStoreWhileOff(t *testing.T) {
 	x.ok(x.b.SetStatus(t.Context(), "q", broker.QueueActive))
 	x.wantOrder("q", "kept")
 	x.audit()
+}
+
+func TestIdempotencyKeysAndTokensOnACluster(t *testing.T) {
+	tier.Slow(t)
+	t.Parallel()
+	b, err := Open(t.Context(), Options{URL: clusterURL(redistest.StartCluster(t)), Namespace: "shop"})
+	must(t, err)
+	defer b.Close()
+	defs := queues("q")
+	defs.Queues = append(defs.Queues, broker.DefaultTopic("news"), broker.DefaultSubscription("news", "all"))
+	changesOf(t, b, defs)
+	for _, target := range []string{"q", "news"} {
+		for _, replayed := range []bool{false, true} {
+			if r, err := b.SendWith(t.Context(), target, keyed("k"), plainMessage("a")); err != nil || r.Replayed != replayed {
+				t.Errorf("send to %s: %+v, %v; want replayed=%v", target, r, err, replayed)
+			}
+		}
+	}
+	_, err = b.Maintain(t.Context())
+	must(t, err)
+	wantReadyCount(t, b, "q", 1)
+	wantReadyCount(t, b, defs.Queues[2].Name, 1)
+
+	_, err = b.CreateAccessToken(t.Context(), broker.AccessToken{Name: "ci", SHA256: "aa"}, 0)
+	must(t, err)
+	if set, err := b.AccessTokens(t.Context(), broker.AccessTokenSet{}); err != nil || len(set.Tokens) != 1 {
+		t.Errorf("tokens: %+v, %v", set, err)
+	}
+	must(t, b.RecordChange(t.Context(), "q", "purge", "/v1/queues/q/purge"))
+	must(t, b.RevokeAccessToken(t.Context(), "ci"))
 }

@@ -126,9 +126,9 @@ func shortDuration(d time.Duration) string {
 	switch {
 	case d < time.Second:
 		return compact(float64(max(d, 0))/float64(time.Millisecond)) + " ms"
-	case d < 100*time.Second:
+	case d < 2*time.Minute:
 		return fmt.Sprintf("%d s", d/time.Second)
-	case d < 100*time.Minute:
+	case d < 2*time.Hour:
 		return fmt.Sprintf("%d min", d/time.Minute)
 	case d < 48*time.Hour:
 		return fmt.Sprintf("%d h", d/time.Hour)
@@ -138,7 +138,7 @@ func shortDuration(d time.Duration) string {
 
 // elapsed is shortDuration with fractions of a second, for the steps of a trace.
 func elapsed(d time.Duration) string {
-	if d >= time.Second && d < 100*time.Second {
+	if d >= time.Second && d < 2*time.Minute {
 		return fmt.Sprintf("%.2f s", d.Seconds())
 	}
 	return shortDuration(d)

@@ -87,7 +87,8 @@ func BenchmarkScale(b *testing.B) {
 		for tick := time.Tick(500 * time.Millisecond); strings.Contains(user.do(http.MethodGet, search.page, nil).body, "data-busy"); {
 			<-tick // as often as a browser polls
 		}
-		defer func(took time.Duration) { b.ReportMetric(took.Seconds(), search.metric) }(time.Since(start))
+		seconds := time.Since(start).Seconds()
+		defer b.ReportMetric(seconds, search.metric) // b.Loop discards what is reported before it
 		user.get(search.page).want(http.StatusOK, search.text)
 	}
 	stop := user.do(http.MethodGet, "deadletters?q=none", nil).form("deadletters/scan")

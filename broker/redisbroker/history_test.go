@@ -143,3 +143,24 @@ func TestHistoryOnACluster(t *testing.T) {
 	x.sampleAfter(broker.HistoryInterval)
 	x.want(broker.HistoryInterval, broker.Traffic{Enqueued: 3, Backlog: 3})
 }
+
+func TestTheEmbeddedBrokerDropsOldHistory(t *testing.T) {
+	var clock atomic.Int64
+	clock.Store(time.Now().Truncate(time.Hour).UnixMilli())
+	b, err := OpenEmbedded(t.Context(), Options{Now: clock.Load})
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer b.Close()
+	const samples = 160
+	for range samples {
+		clock.Add(broker.HistoryInterval.Milliseconds())
+		if err := b.RecordHistory(t.Context()); err != nil {
+			t.Fatal(err)
+		}
+	}
+	// 61 points of 15 s, 40 of a minute and 3 of 15 minutes; 3 claims; the counters.
+	if keys := b.conn.Redis().Keys(t.Context(), "*:history:*").Val(); len(keys) != 108 {
+		t.Errorf("%d samples left %d keys, want 108", samples, len(keys))
+	}
+}

@@ -148,7 +148,11 @@ func (h *History) addToPoints(ctx context.Context, now time.Time, covered time.D
 			for chunk := range slices.Chunk(values, 2*fieldsPerCall) {
 				pipe.HSet(ctx, keys[i], chunk...)
 			}
-			pipe.PExpire(ctx, keys[i], time.Duration(r.Points+1)*r.Step)
+			kept := time.Duration(r.Points+1) * r.Step
+			pipe.PExpire(ctx, keys[i], kept)
+			if h.conn.Embedded() { // its keys never expire
+				pipe.Del(ctx, h.pointKey(r.Step, latestPoint(now, r.Step).Add(-kept)), h.claimKey(now.Add(-maxGap)))
+			}
 		}
 		return nil
 	})

@@ -75,8 +75,12 @@ func (h *History) claim(ctx context.Context, now time.Time) (bool, error) {
 	if h.lastTried.Swap(interval) == interval {
 		return false, nil
 	}
-	won, err := h.conn.Redis().SetNX(ctx, h.key("claim:"+strconv.FormatInt(interval, 10)), 1, maxGap).Result()
+	won, err := h.conn.Redis().SetNX(ctx, h.claimKey(now), 1, maxGap).Result()
 	return won, h.conn.Fault("record the traffic history", err)
+}
+
+func (h *History) claimKey(at time.Time) string {
+	return h.key("claim:" + strconv.FormatInt(at.Truncate(broker.HistoryInterval).Unix(), 10))
 }
 
 // previous returns the counters of the last sample. Missing or unreadable ones are zero, which makes this sample the first.

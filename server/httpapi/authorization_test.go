@@ -34,7 +34,7 @@ var access = []struct {
 	{"listen read manage", rejectsForeign, "peek getMessage listDeadLetters getDeadLetter"},
 	{"read manage", rejectsForeign, "getQueue getTopic listRules testRules groupDeadLetters listResubmitJobs listSessions getSessionState getDialog listRetained getSchedule"},
 	{"read manage", filters, "listQueues listTopics listDialogs listSchedules listHosts getTrace listEvents streamEvents"},
-	{"read manage", needsUnscoped, "listDefinitions listPlugins listPluginVersions getPluginTrial audit"},
+	{"read manage", needsUnscoped, "listDefinitions listPlugins listPluginVersions getPluginTrial listDatabases audit"},
 	{"manage", rejectsForeign, "deleteQueue setQueueStatus purge deleteMessage cancelMessage deadLetterMessage editMessage purgeDeadLetters deleteDeadLetter " +
 		"resubmit editDeadLetter startResubmitJob resumeResubmitJob clearSessionState setSessionValue deleteSessionValue moveDialog pauseSchedule resumeSchedule"},
 	{"manage", needsUnscoped, "plan apply removeDefinition deployPlugin rollBackPlugin promotePlugin replay repair"},

@@ -32,6 +32,10 @@ func (h *Handler) diagnosisRoutes() {
 			return p, nil
 		})
 	add(g, "GET /v1/hosts", route{id: "listHosts", summary: "List the hosts that run plugins", need: api.PermissionRead, scope: scopeHandler}, h.listHosts)
+	add(g, "GET /v1/databases", route{id: "listDatabases", summary: "List the PostgreSQL databases that hosts report", need: api.PermissionRead, scope: scopeNamespace},
+		func(ctx context.Context, _ *call, _ *none) (list[api.Database], error) {
+			return listOf(h.admin.Databases(ctx))
+		})
 	add(g, "GET /v1/traces/{id}", route{id: "getTrace", summary: "Show what became of a message", need: api.PermissionRead, scope: scopeHandler},
 		func(ctx context.Context, c *call, in *traceInput) (list[api.TraceStep], error) {
 			return listOf(h.admin.Trace(ctx, api.TraceRequest{ID: c.param("id"), Queue: in.Queue, SequenceNumber: in.SequenceNumber}, c.principal.InScope))

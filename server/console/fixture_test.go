@@ -42,6 +42,7 @@ type brokerOfSite interface {
 	broker.Hosts
 	broker.Deployments
 	broker.Trail
+	ReportDatabase(context.Context, broker.DatabaseReport) error
 }
 
 func newSite(t testing.TB, redisURL string) *site {

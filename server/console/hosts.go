@@ -22,9 +22,10 @@ func (v *visit) visibleHosts(s *snapshot) []api.Host {
 }
 
 type hostsPage struct {
-	Hosts    int
-	Monitors []*api.HostMonitor
-	Pager    pager
+	Hosts     int
+	Monitors  []*api.HostMonitor
+	Pager     pager
+	Databases []databaseRow
 }
 
 func showHosts(v *visit) error {
@@ -40,6 +41,9 @@ func showHosts(v *visit) error {
 				p.Monitors = append(p.Monitors, m)
 			}
 		}
+	}
+	if p.Databases, err = v.databases(); err != nil {
+		return err
 	}
 	p.Monitors, p.Pager = paginate(v, p.Monitors)
 	return v.render("hosts", "hosts", "Hosts", p)

@@ -34,6 +34,7 @@ type overview struct {
 	Queues, Troubled, Hosts int
 	Backlog, Dead           int64
 	Off                     []*queueRow
+	Databases               []databaseRow
 	Charts                  []chart
 	Table                   queueTable
 }
@@ -58,6 +59,9 @@ func showOverview(v *visit) error {
 	}
 	if v.Unscoped() {
 		scope = nil
+	}
+	if o.Databases, err = v.databases(); err != nil {
+		return err
 	}
 	if o.Charts, err = v.charts(scope); err != nil {
 		return err

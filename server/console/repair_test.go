@@ -10,6 +10,7 @@ import (
 	"strings"
 	"sync"
 	"testing"
+	"time"
 
 	"github.com/google/go-cmp/cmp"
 
@@ -251,5 +252,27 @@ func TestAQueuePagesItsMessagesByState(t *testing.T) {
 		if got := strings.Count(b.get("queue?name=orders&"+query).want(http.StatusOK, "all 52").body, "/message?"); got != want {
 			t.Errorf("%q lists %d messages, want %d", query, got, want)
 		}
+	}
+}
+
+func TestDatabaseTroubleIsFlagged(t *testing.T) {
+	s := withQueues(t, "orders")
+	for _, r := range []broker.DatabaseReport{
+		{Name: "down", Error: "connection refused"},
+		{Name: "fine", PendingReceipts: 3, OutboxLag: time.Second},
+		{Name: "slow", OutboxLag: 5 * time.Minute},
+		{Name: "stuck", StuckRows: 30, Stuck: []broker.StuckRow{{ID: "17", Queue: "ordrs", Error: "there is no such queue"}}},
+	} {
+		s.ok(s.broker.ReportDatabase(s.ctx, r))
+	}
+	b := s.login(api.RoleRead)
+	overview := b.get("").want(http.StatusOK, "Database down needs attention. connection refused", "has waited 5 min", "rejects 30 rows")
+	if strings.Contains(overview.text(), "Database fine") {
+		t.Error("the overview flags a healthy database")
+	}
+	b.get("hosts").want(http.StatusOK, "Database fine healthy", "Database slow lagging", "ordrs17there is no such queue", "These are the first 1.")
+	scoped := s.login(api.RoleRead, "orders")
+	if text := scoped.get("").text() + scoped.get("hosts").text(); strings.Contains(text, "Database") {
+		t.Errorf("a scoped token sees databases: %s", text)
 	}
 }

@@ -80,6 +80,8 @@ func (s *site) addShop(label string) shop {
 		Kind: broker.StepAttempt, At: time.Now(), Queue: shop.orders, MessageID: shop.messageID, Number: shop.deadLetter, Text: label, Plugin: label, TraceID: label,
 	}}))
 
+	stuck := broker.StuckRow{ID: label + "row", Queue: label + "missing", SessionID: label, Created: time.Now(), Error: label + "rejected"}
+	s.ok(s.broker.ReportDatabase(s.ctx, broker.DatabaseReport{Name: label + "db", Error: label, StuckRows: 1, Stuck: []broker.StuckRow{stuck}}))
 	s.handler.invalidate()
 	return shop
 }

@@ -2,9 +2,9 @@ package api
 
 // Database is the state of a database's receipts and outbox, as a host last reported it.
 type Database struct {
-	Name             string     `json:"name"`
-	ReportedAt       Time       `json:"reported_at"`
-	Error            string     `json:"error"`            // why the host's last sweep failed; "" if it worked
+	Name             string     `json:"database"`
+	ReportedAt       Time       `json:"time"`
+	Error            string     `json:"last_error"`       // why the host's last sweep failed; "" if it worked
 	PendingReceipts  int64      `json:"pending_receipts"` // committed in PostgreSQL, and not yet applied in Redis
 	OutboxLagSeconds float64    `json:"outbox_lag_seconds"`
 	StuckRows        int64      `json:"stuck_rows"`
@@ -16,15 +16,15 @@ type StuckRow struct {
 	ID        string `json:"id"`
 	Queue     string `json:"queue"`
 	SessionID string `json:"session_id"`
-	CreatedAt Time   `json:"created_at"`
-	Error     string `json:"error"`
+	CreatedAt Time   `json:"created_time"`
+	Error     string `json:"last_error"`
 }
 
 // DatabaseMigration is the result of migrating one database.
 type DatabaseMigration struct {
-	Name        string `json:"name"`
-	FromVersion int    `json:"from_version"` // 0 if it had no schema
-	Version     int    `json:"version"`
+	Name        string `json:"database"`
+	FromVersion int    `json:"previous_schema_version"` // 0 if it had no schema
+	Version     int    `json:"schema_version"`
 	Role        string `json:"role"`          // that hosts connect as
 	SQL         string `json:"sql,omitempty"` // of a migration that was only printed
 }

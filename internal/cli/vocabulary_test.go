@@ -61,10 +61,14 @@ func fieldKind(t ast.Expr) string {
 			return "base64"
 		}
 		return "array"
+	case *ast.SelectorExpr:
+		return fieldKind(t.Sel)
 	case *ast.Ident:
 		switch {
-		case t.Name == "timestampText":
+		case t.Name == "timestampText" || t.Name == "Time":
 			return "time"
+		case t.Name == "Role":
+			return "string"
 		case t.Name == "string" || t.Name == "instant" || t.Name == "bool":
 			return map[string]string{"string": "string", "instant": "time", "bool": "boolean"}[t.Name]
 		case regexp.MustCompile(`^(u?int|float)\d*$`).MatchString(t.Name):
@@ -85,7 +89,7 @@ var synonyms = map[string]string{
 }
 
 // defined are the objects that may have a name alone: the command that lists them says of what.
-var defined = []string{"definitionJSON", "scheduleJSON"}
+var defined = []string{"definitionJSON", "Schedule", "Principal"}
 
 // definedFields are the fields of definitions, which are the words of the file.
 func definedFields() (all []field) {
@@ -151,17 +155,21 @@ func describedFields(text string) map[string]string {
 	return table
 }
 
+// notPrinted are the types of package api that only Go programs and the HTTP API see.
+var notPrinted = regexp.MustCompile(`(Request|Plan|Page|Filter)$|^(Sent|Skipped|DeadLetterGroups|ResubmitJob|Diagnosis|Rollout|Condition)$`)
+
 // TestOneNameForOneThing walks everything that any command prints under -o json.
 func TestOneNameForOneThing(t *testing.T) {
-	files, err := filepath.Glob("*.go")
-	if err != nil {
+	files, err := filepath.Glob("*/*.go")
+	shared, _ := filepath.Glob("../../api/*.go")
+	if files = append(files, shared...); err != nil {
 		t.Fatal(err)
 	}
 	// What eventJSON makes by hand.
 	all := []field{{"eventJSON", "type", "string"}, {"eventJSON", "queue", "string"}, {"eventJSON", "time", "time"}, {"eventJSON", "id", "string"}}
 	all = append(all, definedFields()...)
 	for _, name := range files {
-		if strings.HasSuffix(name, "_test.go") || name == "fieldsdeprecated.go" {
+		if strings.HasSuffix(name, "_test.go") || name == "term/deprecated.go" {
 			continue
 		}
 		file, err := parser.ParseFile(token.NewFileSet(), name, nil, parser.SkipObjectResolution)
@@ -170,6 +178,7 @@ func TestOneNameForOneThing(t *testing.T) {
 		}
 		all = append(all, fieldsIn(file)...)
 	}
+	all = slices.DeleteFunc(all, func(f field) bool { return notPrinted.MatchString(f.object) })
 	text, err := os.ReadFile("../../docs/reference/json.md")
 	if err != nil {
 		t.Fatal(err)

@@ -6,6 +6,11 @@
 GOTEST   := GOGC=400 go test -vet=off -p 2 -parallel 4 -timeout 25m
 FUZZTIME ?= 30s
 
+# Each package that imports go-redis compiles its generic wrappers, which takes a third of the time without inlining and debug
+# information. The variable is exported so that the binaries that tests build share these packages. Benchmarks do not use it.
+test test-slow test-libxml2 test-servers test-sdks test-console test-api test-bench test-compat race lint chaos: \
+	export GOFLAGS += -trimpath -ldflags=-w '-gcflags=parley/...=-l -dwarf=false'
+
 .PHONY: help build install dist reference tools test check test-long test-slow test-libxml2 race test-servers test-sdks test-api test-bench \
 	test-console test-deploy test-compat lint fuzz test-install test-oci test-vendors test-jaeger random failovers chaos bench bench-postgres bench-guest bench-sdks
 
@@ -64,6 +69,7 @@ test-libxml2: tools ## XML Schema validation, which only the build with libxml2 
 random: tools ## the random tests at their full length: 10,000 steps on each server, 2,000 with losses of its last writes
 	PARLEY_RANDOM_STEPS=10000 go test -timeout 60m -run '^TestConformance(Real|Embedded)$$/^Random$$' ./broker/redisbroker
 	PARLEY_RANDOM_STEPS=2000 go test -timeout 60m -run '^TestRandomLosses$$' ./broker/redisbroker
+	PARLEY_MODEL=full go test -timeout 60m -run '^TestTheModel' ./host/postgres
 
 failovers: tools ## ten failovers of each kind under load, with handlers of up to 0.7 s
 	PARLEY_FAILOVERS=10 go test -timeout 60m -v -run '^Test(AFailoverToALaggingReplica|ATakeoverOnACluster|ASentinelFailover|ADeadMasterBehindASentinel)' ./broker/redisbroker

@@ -73,7 +73,11 @@ func pluginKey(folder string) (key [sha256.Size]byte, err error) {
 		return key, err
 	}
 	inputs := fmt.Appendln(nil, runtime.Version(), os.Getenv("GOEXPERIMENT"), folder)
-	for _, dir := range []string{folder, root, filepath.Join(root, "sdk"), filepath.Join(root, "sdk", "abi"), filepath.Join(root, "sdk", "build")} {
+	dirs := []string{folder, root}
+	for _, part := range []string{"", "abi", "build", "http", "sql", "internal/attempt", "internal/current"} {
+		dirs = append(dirs, filepath.Join(root, "sdk", part))
+	}
+	for _, dir := range dirs {
 		entries, err := os.ReadDir(dir)
 		if err != nil {
 			return key, err

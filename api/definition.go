@@ -51,7 +51,7 @@ type Schedule struct {
 	Paused  bool   `json:"paused"`
 	LastRun Time   `json:"last_run"`
 	NextRun Time   `json:"next_run"`
-	Runs    []Time `json:"next_runs"` // the next one and some after it
+	Runs    []Time `json:"next_runs"` // the next few runs
 	Body    string `json:"body"`
 
 	Info *broker.ScheduleInfo `json:"-"`

@@ -21,7 +21,7 @@ type Endpoint struct {
 	ClosedTime          Time   `json:"closed_time"`
 	TimerDue            Time   `json:"timer_due"`
 	TimerCron           string `json:"timer_cron"`
-	NextSend            *int64 `json:"next_send"` // null, as the next: this side has ended
+	NextSend            *int64 `json:"next_send"` // this and the next field are null once this side has ended
 	NextReceive         *int64 `json:"next_receive"`
 	Waiting             int64  `json:"waiting"`
 	InTransmission      int64  `json:"transmission"`
@@ -64,8 +64,8 @@ func NewTimer(e *broker.Endpoint) Timer {
 // Dialog is a conversation: the requested side, the far side, and the worst failure on either.
 type Dialog struct {
 	DialogSide
-	FarSide   *DialogSide `json:"far_side"`       // null: not known or gone
-	Attempts  int         `json:"delivery_count"` // of the most often failed message that waits
+	FarSide   *DialogSide `json:"far_side"`       // null if unknown or removed
+	Attempts  int         `json:"delivery_count"` // the highest count among waiting messages
 	LastError string      `json:"last_error"`
 	TraceID   string      `json:"trace_id"`
 
@@ -76,7 +76,7 @@ type Dialog struct {
 type DialogSide struct {
 	Endpoint
 	QueueStatus  string           `json:"queue_status"`
-	ParkedBy     []int64          `json:"parked_by"` // dead letters that hold it up (on_dead_letter: park)
+	ParkedBy     []int64          `json:"parked_by"` // dead letters that block it (on_dead_letter: park)
 	Messages     []WaitingMessage `json:"waiting_messages"`
 	Transmission Transmission     `json:"transmission_queue"`
 }

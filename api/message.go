@@ -26,16 +26,16 @@ type Message struct {
 	EnqueuedTime          Time              `json:"enqueued_time"`
 	ExpiresAt             Time              `json:"expires_at"`
 	ScheduledTime         Time              `json:"scheduled_time"`
-	DeliveryCount         int               `json:"delivery_count"` // those that failed; of a received message this one too
+	DeliveryCount         int               `json:"delivery_count"` // failed deliveries, plus the current one for a received message
 	RollbackCount         int               `json:"rollback_count"`
 	LastError             string            `json:"last_error"`        // of the last failed attempt; filled in by peek and deadletter list
-	Properties            map[string]any    `json:"properties"`        // numbers and booleans as such, times as text
-	PropertiesBase64      map[string][]byte `json:"properties_base64"` // those whose value is not UTF-8; they are not in properties
-	PropertyTypes         map[string]string `json:"property_types"`    // of those that are no text
+	Properties            map[string]any    `json:"properties"`        // numbers and booleans keep their type; times are text
+	PropertiesBase64      map[string][]byte `json:"properties_base64"` // values that are not UTF-8; absent from Properties
+	PropertyTypes         map[string]string `json:"property_types"`    // types of the properties that are not strings
 	Body                  *string           `json:"body,omitempty"`    // absent when it is not UTF-8
 	BodyBase64            string            `json:"body_base64"`
-	HeldBy                *Holder           `json:"held_by,omitempty"`         // peek: who has it, or has its group; with this it waits for them
-	Parked                bool              `json:"is_parked,omitempty"`       // peek: dead letters hold up its group (on_dead_letter: park)
+	HeldBy                *Holder           `json:"held_by,omitempty"`         // peek only: who has locked it or its group
+	Parked                bool              `json:"is_parked,omitempty"`       // peek only: dead letters block its group (on_dead_letter: park)
 	AttemptHistory        []Attempt         `json:"attempt_history,omitempty"` // the last ten that failed, oldest first; filled in as last_error is
 	StandardProperties
 	*DeadLetter
@@ -49,11 +49,11 @@ type DeadLetter struct {
 	Reason           string     `json:"reason"`
 	Description      string     `json:"description"`
 	Source           string     `json:"source"`
-	Target           string     `json:"target,omitempty"` // of a transfer dead letter: the queue that did not take it
+	Target           string     `json:"target,omitempty"` // of a transfer dead letter: the queue that rejected it
 	DeadLetteredTime Time       `json:"dead_lettered_time"`
-	TimeToLive       string     `json:"time_to_live,omitempty"` // that its sender gave it, and a resubmit begins anew
-	RawFields        []RawField `json:"raw_fields,omitempty"`   // of what was no message, in order: name and value of each
-	Parks            bool       `json:"parks,omitempty"`        // it holds up its conversation or session (on_dead_letter: park)
+	TimeToLive       string     `json:"time_to_live,omitempty"` // as sent; a resubmit restarts it
+	RawFields        []RawField `json:"raw_fields,omitempty"`   // the fields of a malformed stream entry, in order
+	Parks            bool       `json:"parks,omitempty"`        // it blocks its conversation or session (on_dead_letter: park)
 }
 
 // Attempt is one failed attempt. Handlers see the same fields in parley.attempts.
@@ -159,7 +159,7 @@ type Holder struct {
 	Kind     string `json:"kind"` // host or client
 	Messages int64  `json:"messages"`
 	Since    Time   `json:"since"`
-	Until    Time   `json:"until"` // a host renews it as long as it lives
+	Until    Time   `json:"until"` // a running host keeps renewing it
 }
 
 // newHolder converts h.
@@ -186,7 +186,7 @@ type StandardProperties struct {
 	To               string `json:"to"`
 }
 
-// addProperties gives j the properties that the sender named, and those of the system.
+// addProperties copies user and system properties to j.
 func (j *Message) addProperties(m *broker.Message) {
 	j.Properties, j.PropertiesBase64, j.PropertyTypes = map[string]any{}, map[string][]byte{}, map[string]string{}
 	for k, text := range m.Properties {

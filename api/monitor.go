@@ -11,18 +11,18 @@ type QueueMonitor struct {
 	Status    string   `json:"status"`
 	Readers   int      `json:"readers"`
 	Counts    Counts   `json:"counts"`
-	PerSecond *float64 `json:"total_change_per_second"` // null at the first look
+	PerSecond *float64 `json:"total_change_per_second"` // null in the first sample
 
-	Activation *Activation `json:"activation"` // null: no host activates a plugin on it
+	Activation *Activation `json:"activation"` // null if no host runs a plugin on it
 
 	Info *broker.QueueInfo `json:"-"` // nil for a dead-letter queue
 }
 
 // Activation is the activation of one queue on all hosts.
 type Activation struct {
-	State    string        `json:"state"` // the liveliest of its monitors
+	State    string        `json:"state"` // the most active state among its monitors
 	Running  int           `json:"running"`
-	Recess   string        `json:"recess"` // why a plugin cannot handle messages; "": all can
+	Recess   string        `json:"recess"` // why a plugin cannot handle messages, if so
 	Monitors []HostMonitor `json:"monitors"`
 }
 
@@ -32,9 +32,9 @@ type HostMonitor struct {
 	Name            string `json:"queue"`
 	Plugin          string `json:"plugin"`
 	SHA256          string `json:"sha256"`
-	Refused         string `json:"refused_sha256"` // that is deployed and cannot run on this host; "": none
+	Refused         string `json:"refused_sha256"` // the deployed version, if this host cannot run it
 	Refusal         string `json:"refusal"`
-	OnTrial         string `json:"trial_sha256"` // of the canary or shadow beside it; "": none
+	OnTrial         string `json:"trial_sha256"` // the version of the canary or shadow, if any
 	CanaryUnits     int64  `json:"canary_units"`
 	CanaryFailed    int64  `json:"canary_failed"`
 	KeptUnits       int64  `json:"kept_units"`
@@ -65,12 +65,12 @@ type HostMonitor struct {
 	LastEmpty       Time   `json:"last_empty_time"`
 }
 
-// StateText says beside the state that a plugin cannot handle messages.
+// StateText returns the state, with the reason if the plugin cannot handle messages.
 func (a *Activation) StateText() string {
 	return MonitorStateText(&broker.MonitorReport{State: a.State, Recess: a.Recess})
 }
 
-// MonitorStateText says beside the state why nothing is started.
+// MonitorStateText returns the state, with the reason if no attempt can start.
 func MonitorStateText(m *broker.MonitorReport) string {
 	switch {
 	case m.Off:

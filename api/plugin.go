@@ -14,11 +14,11 @@ import (
 type Deployed struct {
 	Plugin string        `json:"plugin"`
 	SHA256 string        `json:"sha256"`
-	Before string        `json:"before_sha256"` // "": it was never deployed
+	Before string        `json:"before_sha256"` // "" on the first deploy
 	Status string        `json:"status"`        // deployed, unchanged, rolled_back, trial_ended or refused
 	Hosts  []HostVersion `json:"plugin_hosts"`
 
-	Added   []string `json:"added_capabilities"` // that the version before did not ask for
+	Added   []string `json:"added_capabilities"` // capabilities that the previous version did not request
 	Dropped []string `json:"dropped_capabilities"`
 
 	Module string `json:"module"` // with its digest if it came from a registry; "" after a rollback
@@ -28,7 +28,7 @@ type Deployed struct {
 type HostVersion struct {
 	Host    string `json:"host"`
 	SHA256  string `json:"sha256"`
-	Refused string `json:"refused_sha256"` // "": it runs what is deployed, or will
+	Refused string `json:"refused_sha256"` // why the host cannot run the deployed version, if so
 	Refusal string `json:"refusal"`
 }
 
@@ -61,12 +61,12 @@ func NewPluginVersion(d *broker.Deployment, v *broker.DeployedVersion) PluginVer
 // Plugin is a plugin with its deployed version and its hosts.
 type Plugin struct {
 	Plugin   string        `json:"plugin"`
-	SHA256   string        `json:"sha256"` // "": it was never deployed, so that each host runs what its file names
+	SHA256   string        `json:"sha256"` // "" if it was never deployed; each host then runs its configured source
 	Deployed Time          `json:"deployed_time"`
 	Client   string        `json:"client"`
 	Versions int           `json:"versions"`
 	Hosts    []HostVersion `json:"plugin_hosts"`
-	Trial    *Trial        `json:"trial"` // null: none, and no canary was given up
+	Trial    *Trial        `json:"trial"` // null without a current or aborted trial
 }
 
 // Trial is a canary or shadow deployment with its counts.
@@ -74,10 +74,10 @@ type Trial struct {
 	Plugin      string            `json:"plugin"`
 	SHA256      string            `json:"sha256"`
 	Status      string            `json:"status"` // canary, shadow, given_up or refused
-	Share       float64           `json:"share"`  // of the work, 0 to 1; 0 of a shadow
+	Share       float64           `json:"share"`  // share of traffic, 0 to 1; 0 for a shadow
 	Units       int64             `json:"canary_units"`
 	Failed      int64             `json:"canary_failed"`
-	Kept        string            `json:"kept_sha256"` // the version beside it
+	Kept        string            `json:"kept_sha256"` // the stable version
 	KeptUnits   int64             `json:"kept_units"`
 	KeptFailed  int64             `json:"kept_failed"`
 	Compared    int64             `json:"compared"`
@@ -85,7 +85,7 @@ type Trial struct {
 	LeftOut     int64             `json:"left_out"`
 	Differences []FieldDifference `json:"different_fields"`
 
-	// Of plugin deploy only.
+	// Set only by a deploy.
 	Added   []string `json:"added_capabilities,omitzero"`
 	Dropped []string `json:"dropped_capabilities,omitzero"`
 }
@@ -98,8 +98,7 @@ type FieldDifference struct {
 	SequenceNumber int64  `json:"sequence_number"`
 }
 
-// NewTrial is the trial of d with its counts, the most frequent difference
-// first.
+// NewTrial returns the trial of d, with the most frequent difference first.
 func NewTrial(d *broker.Deployment, counts *broker.Trial) *Trial {
 	j := Trial{
 		Plugin: d.Plugin, SHA256: d.OnTrial(), Status: "canary", Share: d.Canary.Share, Units: counts.Canary.Units, Failed: counts.Canary.Failed,
@@ -120,7 +119,7 @@ func NewTrial(d *broker.Deployment, counts *broker.Trial) *Trial {
 	return &j
 }
 
-// Text is j in some words, "" for none.
+// Text summarizes j; "" for nil.
 func (j *Trial) Text() string {
 	switch {
 	case j == nil:
@@ -133,7 +132,7 @@ func (j *Trial) Text() string {
 	return fmt.Sprintf("canary %s, %s: %s failed, versus %s", broker.ShortDigest(j.SHA256), Percent(j.Share), Failures(j.Units, j.Failed), Failures(j.KeptUnits, j.KeptFailed))
 }
 
-// Percent shows a share, 0 to 1, with at most one digit behind the point.
+// Percent formats a share of 0 to 1 with at most one decimal.
 func Percent(share float64) string {
 	return strings.TrimSuffix(strconv.FormatFloat(100*share, 'f', 1, 64), ".0") + " %"
 }

@@ -42,16 +42,16 @@ type Queue struct {
 	Session        bool                 `json:"requires_session"`
 	Duplicates     bool                 `json:"requires_duplicate_detection"`
 	Window         string               `json:"duplicate_detection_history_time_window"`
-	Dropped        *int64               `json:"duplicates,omitempty"` // of queue show, where duplicates are detected
+	Dropped        *int64               `json:"duplicates,omitempty"` // queue show only: duplicates dropped, if detection is on
 	ForwardDeadTo  string               `json:"forward_dead_letters_to"`
 	ForwardTo      string               `json:"forward_to"`
-	Reasons        []ReasonCount        `json:"dead_letter_reasons,omitempty"` // of queue show
+	Reasons        []ReasonCount        `json:"dead_letter_reasons,omitempty"` // queue show only
 	Acting         FailureLimit         `json:"acting_limit"`
 	Services       []string             `json:"services"`
 	Readers        int                  `json:"readers"`
 	Bytes          int64                `json:"bytes"`
 	QuotaBytes     *int64               `json:"quota_bytes,omitempty"`
-	CreatedTime    Time                 `json:"created_time,omitzero"` // of queue show, as the next
+	CreatedTime    Time                 `json:"created_time,omitzero"` // queue show only, like the next field
 	UpdatedTime    Time                 `json:"updated_time,omitzero"`
 	EntriesLost    int64                `json:"entries_lost"`
 	Open           int64                `json:"open_conversations"`
@@ -61,7 +61,7 @@ type Queue struct {
 	FilterErrors   *int64               `json:"filter_errors,omitempty"`
 	Blocked        []BlockedTask        `json:"blocked_tasks,omitempty"`
 	ParkedGroups   int64                `json:"parked_groups"`
-	Parked         []ParkedGroup        `json:"parked"` // the first of them
+	Parked         []ParkedGroup        `json:"parked"` // the first few
 	*QueueState
 	Rules []Rule `json:"rules,omitempty"` // of a subscription
 
@@ -172,7 +172,7 @@ func OnOff(on bool) string {
 // Purged is the result of a purge.
 type Purged struct {
 	Queue  string `json:"queue"`
-	Path   string `json:"path"` // the queue's own, or that of its dead-letter queue
+	Path   string `json:"path"` // the queue or its dead-letter queue
 	Purged int64  `json:"purged"`
 }
 
@@ -191,10 +191,10 @@ type ReasonCount struct {
 
 // QueueState says which hosts serve a queue, who holds its messages and why it is not active.
 type QueueState struct {
-	Disabled *Disabled `json:"disabled"`             // null: it is active
-	Oldest   Time      `json:"oldest_enqueued_time"` // of the messages that wait or are held; null: there is none
-	Hosts    []string  `json:"hosts"`                // that have a plugin for it, whether readers are open or not
-	DeadBy   []string  `json:"dead_letter_hosts"`    // that have a plugin for its dead letters
+	Disabled *Disabled `json:"disabled"`             // null while active
+	Oldest   Time      `json:"oldest_enqueued_time"` // enqueue time of the oldest waiting or locked message; null if empty
+	Hosts    []string  `json:"hosts"`                // hosts with a plugin on it, even idle ones
+	DeadBy   []string  `json:"dead_letter_hosts"`    // hosts with a plugin on its dead-letter queue
 	HeldBy   []Holder  `json:"holders"`              // always empty in queue list
 }
 
@@ -202,7 +202,7 @@ type QueueState struct {
 type Disabled struct {
 	Since          Time    `json:"since"`  // null: not recorded
 	Reason         string  `json:"reason"` // poison or operator
-	Client         string  `json:"client"` // who switched it
+	Client         string  `json:"client"` // who changed the status
 	Failures       int     `json:"failures"`
 	SequenceNumber *int64  `json:"sequence_number"`
 	MessageID      *string `json:"message_id"`

@@ -6,9 +6,9 @@ import "parley/broker"
 type Receipt struct {
 	SequenceNumber int64  `json:"sequence_number"`
 	MessageID      string `json:"message_id"`
-	Duplicate      bool   `json:"duplicate,omitempty"`            // the queue has had a message with this id, and dropped this one
+	Duplicate      bool   `json:"duplicate,omitempty"`            // dropped by duplicate detection
 	Count          int    `json:"count,omitempty"`                // with --count above 1: how many were sent
-	Last           int64  `json:"last_sequence_number,omitempty"` // with --count above 1: of the last of them
+	Last           int64  `json:"last_sequence_number,omitempty"` // with --count above 1: the last sequence number
 }
 
 // Settled is the result of settling a message or renewing its lock.
@@ -28,16 +28,16 @@ type MessageRemoved struct {
 // Edited is the result of editing a message or dead letter.
 type Edited struct {
 	Path              string `json:"path"`
-	SequenceNumber    int64  `json:"sequence_number"`     // of the old one
-	NewSequenceNumber int64  `json:"new_sequence_number"` // of the one that stands for it
-	MessageID         string `json:"message_id"`          // of the new one
+	SequenceNumber    int64  `json:"sequence_number"`     // of the original
+	NewSequenceNumber int64  `json:"new_sequence_number"` // of the replacement
+	MessageID         string `json:"message_id"`          // of the replacement
 }
 
 // BatchReceipt summarizes a stream of sends.
 type BatchReceipt struct {
 	Queue      string `json:"queue"`
 	Count      int    `json:"count"`
-	Duplicates int    `json:"duplicates"` // that the queue dropped, since it has had their ids
+	Duplicates int    `json:"duplicates"` // dropped by duplicate detection
 	First      int64  `json:"sequence_number"`
 	Last       int64  `json:"last_sequence_number"`
 

@@ -10,7 +10,7 @@ type Topic struct {
 	Subscriptions []string `json:"subscriptions"`
 	Unrouted      int64    `json:"unrouted"`
 	UnroutedTo    string   `json:"unrouted_to"` // "": nowhere
-	Duplicates    int64    `json:"duplicates"`  // that the topic dropped
+	Duplicates    int64    `json:"duplicates"`  // dropped by duplicate detection
 
 	Blocked []BlockedTask `json:"blocked_tasks,omitempty"`
 	Dialect string        `json:"filter_dialect,omitempty"`
@@ -38,7 +38,7 @@ type RuleVerdict struct {
 	Rule
 	Verdict     string `json:"verdict"`     // true, false, unknown or error
 	Explanation string `json:"explanation"` // a line for each part of the filter
-	Result      string `json:"result"`      // what becomes of the message by this rule
+	Result      string `json:"result"`      // what this rule does with the message
 }
 
 // FilterText returns the rule's condition without its action.

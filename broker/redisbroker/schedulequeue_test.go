@@ -2,6 +2,7 @@ package redisbroker
 
 import (
 	"errors"
+	"strconv"
 	"strings"
 	"testing"
 	"time"
@@ -42,5 +43,20 @@ func TestAScheduleSendsItsBodyToAQueueATopicOrAService(t *testing.T) {
 		if _, err := x.b.Apply(t.Context(), broker.Definitions{Schedules: []broker.Schedule{bad}}, false); !errors.Is(err, broker.ErrInvalid) {
 			t.Errorf("%.80v: got %v", bad, err)
 		}
+	}
+}
+
+func TestMoreSchedulesThanOneScriptCallTakesAreAllArmed(t *testing.T) {
+	t.Parallel()
+	x := newRig(t, nil)
+	var defs broker.Definitions
+	for i := range 250 {
+		defs.Schedules = append(defs.Schedules, broker.Schedule{Name: "s" + strconv.Itoa(i), Cron: "@every 1m", ToQueue: "q", Body: strings.Repeat("x", 8<<10)})
+	}
+	_, err := x.b.Apply(t.Context(), defs, false)
+	x.ok(err)
+	armed, err := x.b.conn.Redis().ZCard(t.Context(), x.b.conn.Keys().Prefix("q")+"sd").Result()
+	if err != nil || int(armed) != len(defs.Schedules) {
+		t.Errorf("%d of %d schedules are armed: %v", armed, len(defs.Schedules), err)
 	}
 }

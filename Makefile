@@ -7,9 +7,10 @@ GOTEST   := GOGC=400 go test -vet=off -p 2 -parallel 4 -timeout 25m
 FUZZTIME ?= 30s
 
 # Each package that imports go-redis compiles its generic wrappers, which takes a third of the time without inlining and debug
-# information. The variable is exported so that the binaries that tests build share these packages. Benchmarks do not use it.
+# information. The variable is exported so that the binaries that tests build share these packages. Benchmarks do not use it,
+# and projection is inlined because a test counts its allocations.
 test test-slow test-libxml2 test-servers test-sdks test-console test-api test-bench test-compat race lint chaos: \
-	export GOFLAGS += -trimpath -ldflags=-w '-gcflags=parley/...=-l -dwarf=false'
+	export GOFLAGS += -trimpath -ldflags=-w '-gcflags=parley/...=-l -dwarf=false' -gcflags=parley/host/guest/projection=
 
 .PHONY: help build install dist reference tools test check test-long test-slow test-libxml2 race test-servers test-sdks test-api test-bench \
 	test-console test-deploy test-compat lint fuzz test-install test-oci test-vendors test-jaeger random failovers chaos bench bench-postgres bench-guest bench-sdks

@@ -11,7 +11,7 @@ import (
 
 func TestALuaErrorNamesItsFileAndLine(t *testing.T) {
 	for file, statement := range map[string]string{
-		"append.lua":         "local from, places = nil, ''",
+		"append.lua":         "local from, places, numbers = nil, '', {}",
 		"lib/entry.lua":      "c.seq = c.seq + 1",
 		"lazy/scheduled.lua": "c.scheduled = c.scheduled + 1",
 	} {

@@ -2,5 +2,5 @@
 //
 // The commit in PostgreSQL decides, and Redis follows. An [Inbox] claims each message in the handler's transaction and stores the broker
 // effects there as a receipt. A [Database] applies the receipts that no host did, deletes old ones, and relays the outbox.
-// docs/internals/postgres.md explains the protocol.
+// docs/internals/receipts.md explains the protocol.
 package postgres

@@ -8,7 +8,7 @@ import (
 	"parley/internal/tier"
 )
 
-// A model of docs/internals/postgres.md: two hosts, a sweeper and two messages of one conversation. Hosts crash and lose leases any
+// A model of docs/internals/receipts.md: two hosts, a sweeper and two messages of one conversation. Hosts crash and lose leases any
 // number of times. Time is abstract: a horizon has passed whenever the rules allow it.
 
 type place uint8

@@ -10,7 +10,7 @@ import (
 	"parley/internal/tier"
 )
 
-// Each test here fails if one rule of docs/internals/postgres.md is weakened.
+// Each test here fails if one rule of docs/internals/receipts.md is weakened.
 
 const deadLetters = "in/$DeadLetterQueue"
 

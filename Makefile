@@ -84,7 +84,8 @@ test-servers: ## the short conformance suite and doctor on Redis 8 and Valkey; i
 	@.ci/servers
 
 test-sdks: tools ## plugins in every language do the same; installs Rust, Zig and AssemblyScript
-	@.ci/tools clang wasm-ld wasi-libc rust-wasm zig asc
+	@.ci/tools clang wasm-ld wasi-libc rust-wasm zig asc npm
+	cd sdk/typescript && npm ci --ignore-scripts --no-audit --no-fund --silent && npm run --silent check
 	@.ci/select sdks env $(GOTEST)
 
 bench-sdks: ## what a handler costs in each language: the table of docs/performance.md

@@ -94,6 +94,10 @@ func (in *instance) settleError(res *host.Result, err error) {
 		if strings.HasSuffix(firstLine(res.Trap), "stack overflow") { // the interpreter's own limit; "start function: " may be in front
 			reason = broker.ReasonStackOverflow
 		}
+		if strings.HasPrefix(in.failText, "stack overflow") { // a script engine reaches its own limit first
+			in.rollback(res, broker.ReasonStackOverflow, in.failText)
+			return
+		}
 		text := firstLine(res.Trap)
 		if said := cmp.Or(in.failText, lastWords(in.stderr.said())); said != "" {
 			text += ": " + said

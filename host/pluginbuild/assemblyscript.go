@@ -29,7 +29,7 @@ func compileAssemblyScript(ctx context.Context, dir, temp string) ([]byte, error
 			entry = "index.ts"
 		}
 		if _, err := os.Stat(filepath.Join(dir, entry)); err != nil {
-			return nil, errors.New("found no asconfig.json, assembly/index.ts or index.ts: add one of them")
+			return nil, errors.New("found no asconfig.json, assembly/index.ts or index.ts: add one of them for AssemblyScript, or handler.ts for TypeScript")
 		}
 		args = append(args, entry, "--optimize")
 	}

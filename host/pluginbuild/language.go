@@ -28,12 +28,16 @@ var languages = []language{
 	{"Rust", []string{"Cargo.toml"}, compileRust},
 	{"Zig", []string{"*.zig", "src/*.zig"}, compileZig},
 	{"C", []string{"*.c"}, compileC},
+	{"TypeScript", scriptEntries, compileTypeScript},
 	{"AssemblyScript", []string{"asconfig.json", "package.json"}, compileAssemblyScript},
 }
 
 // languageOf is the language of a folder; false when it holds none of their files.
 func languageOf(dir string) (language, bool) {
 	for _, l := range languages {
+		if l.name == "TypeScript" && isAssemblyScript(dir) {
+			continue
+		}
 		for _, pattern := range l.files {
 			if found, err := filepath.Glob(filepath.Join(escape(dir), pattern)); err == nil && len(found) > 0 {
 				return l, true
@@ -63,7 +67,7 @@ func compile(ctx context.Context, dir string) ([]byte, error) {
 	}
 	l, found := languageOf(dir)
 	if !found {
-		return nil, fmt.Errorf("plugin folder %s: it contains no plugin: give a folder with Go files, Cargo.toml, main.zig, .c files or asconfig.json", dir)
+		return nil, fmt.Errorf("plugin folder %s: it contains no plugin: give a folder with Go files, Cargo.toml, main.zig, .c files, handler.ts, handler.js or asconfig.json", dir)
 	}
 	if l.name == languages[0].name {
 		return l.compile(ctx, dir, "")

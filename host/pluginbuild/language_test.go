@@ -44,9 +44,30 @@ func TestMissingToolchains(t *testing.T) {
 		{"main.c", "a plugin in C needs clang and lld", "`apt-get install clang lld`"},
 		{"src/main.zig", "a plugin in Zig needs zig 0.15", "`micromamba install -c conda-forge zig=0.15`"},
 		{"asconfig.json", "a plugin in AssemblyScript needs asc", "`npm install --global assemblyscript`"},
+		{"handler.ts", "needs Node.js 18 or later", "`apt-get install nodejs npm`"},
+		{"src/handler.js", "needs Node.js 18 or later", "`apt-get install nodejs npm`"},
 		{"main.go", "there is no go command on PATH", "`micromamba install -c conda-forge go`"},
 	} {
 		refused(t, folder(t, map[string]string{c.file: ""}), c.what, c.install)
+	}
+}
+
+// TestAssemblyScriptMayHaveAHandlerFile: a folder that built with asc before there was TypeScript still does.
+func TestAssemblyScriptMayHaveAHandlerFile(t *testing.T) {
+	for files, want := range map[string]string{
+		"package.json":                      "typescript",
+		"package.json index.ts parley.d.ts": "typescript",
+		"package.json index.ts":             "assemblyscript",
+		"package.json assembly/index.ts":    "assemblyscript",
+		"asconfig.json":                     "assemblyscript",
+	} {
+		content := map[string]string{"handler.ts": ""}
+		for name := range strings.FieldsSeq(files) {
+			content[name] = ""
+		}
+		if got := Language(folder(t, content)); got != want {
+			t.Errorf("handler.ts with %s: got %s, want %s", files, got, want)
+		}
 	}
 }
 

@@ -37,6 +37,7 @@ var costs = []costly{
 	{"rust", "../../sdk/rust", []string{"rustc", "--edition=2021", "-O", "-o", "OUT", "native/main.rs"}},
 	{"assemblyscript", "../../sdk/assemblyscript", nil},
 	{"zig", "../../sdk/zig", []string{"zig", "build-exe", "native.zig", "-O", "ReleaseSafe", "-femit-bin=OUT"}},
+	{"typescript", "../../sdk/typescript/example", nil},
 }
 
 // webhooks is real JSON, 220 KB of it.

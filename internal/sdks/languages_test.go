@@ -31,6 +31,7 @@ var languages = []*language{
 	{name: "rust", sdk: "../../sdk/rust", main: "src/lib.rs"},
 	{name: "zig", sdk: "../../sdk/zig", main: "main.zig"},
 	{name: "assemblyscript", sdk: "../../sdk/assemblyscript", main: "assembly/index.ts"},
+	{name: "typescript", sdk: "../../sdk/typescript/example", main: "handler.ts"},
 }
 
 var built string // a folder for what is built

@@ -31,7 +31,7 @@ const standIn = "newplugin"
 // maxName is the greatest length of a plugin's name here, in bytes. It becomes a folder, a queue and a package.
 const maxName = 64
 
-//go:embed all:go all:rust all:c all:assemblyscript all:zig
+//go:embed all:go all:rust all:c all:assemblyscript all:zig all:typescript all:javascript
 var templates embed.FS
 
 //go:embed shared
@@ -50,6 +50,8 @@ var languages = []language{
 	{"c", fileSDK("c", "parley.h")},
 	{"assemblyscript", fileSDK("assemblyscript", "assembly/parley.ts")},
 	{"zig", fileSDK("zig", "parley.zig")},
+	{"typescript", fileSDK("typescript", "parley.d.ts")},
+	{"javascript", fileSDK("typescript", "parley.d.ts")},
 }
 
 // fileSDK is an SDK of one file, which has the same place in its own folder and in a plugin's.

@@ -46,7 +46,7 @@ func (g commands) build() *cobra.Command {
 	var out string
 	cmd := &cobra.Command{
 		Use:   "build DIR --out FILE.wasm",
-		Short: "Compile a plugin folder: Go, Rust, C, AssemblyScript or Zig",
+		Short: "Compile a plugin folder: Go, TypeScript, JavaScript, Rust, C, AssemblyScript or Zig",
 		Args:  cmdutil.Exactly("DIR"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if out == "" {

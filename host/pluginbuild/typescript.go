@@ -1,0 +1,145 @@
+package pluginbuild
+
+import (
+	"context"
+	"crypto/sha256"
+	"encoding/hex"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io/fs"
+	"maps"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+
+	"parley/sdk"
+	"parley/sdk/abi"
+)
+
+// scriptEntries are the names that the main file of a TypeScript or JavaScript plugin can have.
+var scriptEntries = []string{"handler.ts", "handler.js", "src/handler.ts", "src/handler.js"}
+
+var (
+	complaintsScript = regexp.MustCompile(`(?m)^error: .*$|^\w*Error\b.*$`)
+	complaintsNPM    = regexp.MustCompile(`(?m)^npm (error|ERR!) .*$`)
+)
+
+// firstFile returns the first of names that exists in dir, or "".
+func firstFile(dir string, names ...string) string {
+	for _, name := range names {
+		if _, err := os.Stat(filepath.Join(dir, filepath.FromSlash(name))); err == nil {
+			return name
+		}
+	}
+	return ""
+}
+
+// isAssemblyScript reports whether dir builds with asc. Such a folder may have a handler.ts too.
+func isAssemblyScript(dir string) bool {
+	if firstFile(dir, "asconfig.json", "assembly/index.ts") != "" {
+		return true
+	}
+	return firstFile(dir, "index.ts") != "" && firstFile(dir, "package.json") != "" && firstFile(dir, "parley.d.ts") == ""
+}
+
+// compileTypeScript bundles a plugin with its npm packages and links it with the JavaScript engine. The work is done by sdk/typescript/build.
+func compileTypeScript(ctx context.Context, dir, temp string) ([]byte, error) {
+	if _, err := exec.LookPath("node"); err != nil {
+		return nil, &missingError{"a plugin in TypeScript or JavaScript needs Node.js 18 or later to build, and there is no node on PATH", "apt-get install nodejs npm"}
+	}
+	toolchain, err := installToolchain(ctx, temp)
+	if err != nil {
+		return nil, err
+	}
+	out := filepath.Join(temp, "plugin.wasm")
+	node := tool{program: "node", dir: dir, errors: complaintsScript}
+	if err := node.run(ctx, filepath.Join(toolchain, "build", "build.mjs"), dir, firstFile(dir, scriptEntries...), out); err != nil {
+		return nil, errors.New(strings.ReplaceAll(strings.TrimPrefix(err.Error(), "error: "), "; error: ", "; "))
+	}
+	return os.ReadFile(out)
+}
+
+// installToolchain returns the folder of the SDK's sources in the user's cache, below the npm packages that they need. Without a writable cache it
+// installs both in temp.
+func installToolchain(ctx context.Context, temp string) (string, error) {
+	packages, sources, err := toolchainFiles()
+	if err != nil {
+		return "", err
+	}
+	cache, err := os.UserCacheDir()
+	if cache = filepath.Join(cache, "parley-typescript"); err != nil || os.MkdirAll(cache, 0o700) != nil {
+		cache = temp
+	}
+	installed, err := ensureFolder(cache, packages, func(dir string) error { return installPackages(ctx, dir) })
+	if err != nil {
+		return "", err
+	}
+	return ensureFolder(installed, sources, func(string) error { return nil })
+}
+
+// installPackages installs exactly the versions of the lock file, which npm checks against their integrity hashes. No install script runs.
+func installPackages(ctx context.Context, dir string) error {
+	if _, err := exec.LookPath("npm"); err != nil {
+		return &missingError{"the first build of a plugin in TypeScript or JavaScript needs npm, and there is none on PATH", "apt-get install npm"}
+	}
+	npm := tool{program: "npm", dir: dir, errors: complaintsNPM}
+	if err := npm.run(ctx, "ci", "--omit=dev", "--include=optional", "--ignore-scripts", "--prefer-offline", "--no-audit", "--no-fund"); err != nil {
+		return fmt.Errorf("the first build installs quickjs-wasi, esbuild and polyfills from the npm registry, and npm ci failed: %w", err)
+	}
+	return nil
+}
+
+// toolchainFiles returns the files that describe the npm packages, and the SDK's sources, each by path.
+func toolchainFiles() (packages, sources map[string][]byte, err error) {
+	packages, sources = map[string][]byte{}, map[string][]byte{}
+	if sources["build/abi.json"], err = json.Marshal(abi.Functions); err != nil {
+		return nil, nil, err
+	}
+	err = fs.WalkDir(sdk.TypeScriptToolchain, ".", func(path string, entry fs.DirEntry, err error) error {
+		if err != nil || entry.IsDir() {
+			return err
+		}
+		name, into := strings.TrimPrefix(path, "typescript/"), sources
+		if strings.HasPrefix(name, "package") {
+			into = packages
+		}
+		into[name], err = sdk.TypeScriptToolchain.ReadFile(path)
+		return err
+	})
+	return packages, sources, err
+}
+
+// ensureFolder returns a folder in parent that has files and is named by their digest. A new one is completed by finish and then renamed into
+// place, so concurrent and interrupted builds never see half of it.
+func ensureFolder(parent string, files map[string][]byte, finish func(dir string) error) (string, error) {
+	sum := sha256.New()
+	for _, name := range slices.Sorted(maps.Keys(files)) {
+		fmt.Fprintf(sum, "%q %d %s", name, len(files[name]), files[name])
+	}
+	dir := filepath.Join(parent, hex.EncodeToString(sum.Sum(nil)[:8]))
+	if _, err := os.Stat(dir); err == nil {
+		return dir, nil
+	}
+	draft, err := os.MkdirTemp(parent, "incomplete-")
+	if err != nil {
+		return "", err
+	}
+	defer os.RemoveAll(draft)
+	for name, text := range files {
+		to := filepath.Join(draft, filepath.FromSlash(name))
+		if err := errors.Join(os.MkdirAll(filepath.Dir(to), 0o700), os.WriteFile(to, text, 0o600)); err != nil {
+			return "", err
+		}
+	}
+	if err := finish(draft); err != nil {
+		return "", err
+	}
+	if err := os.Rename(draft, dir); err != nil && !errors.Is(err, fs.ErrExist) { // another build may have been first
+		return "", err
+	}
+	return dir, nil
+}

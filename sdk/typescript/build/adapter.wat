@@ -1,0 +1,164 @@
+;; The adapter makes the QuickJS library an ABI v1 handler. engine.mjs links these fields with the engine, together with one
+;; binding for each function of the ABI.
+;;
+;; A JSValue is an i64 whose upper half is its tag: 0 integer, 1 boolean, 3 undefined, 6 exception, -1 object.
+;; A function named $native.NAME has the signature of a JSCFunction, and runtime/host.ts calls it as host.NAME.
+
+(global $rt (mut i32) (i32.const 0))
+(global $ctx (mut i32) (i32.const 0))
+(global $onHandle (mut i64) (i64.const 0))
+(global $onRejection (mut i64) (i64.const 0))
+(global $cell (mut i32) (i32.const 0))    ;; 128 bytes for out parameters
+(global $scratch (mut i32) (i32.const 0)) ;; for short values from the host
+(global $length (mut i32) (i32.const 0))  ;; the second result of $bytesOf and $part
+(global $SCRATCH i32 (i32.const 2048))
+(global $UNDEFINED i64 (i64.const 0x300000000))
+(global $EXCEPTION i64 (i64.const 0x600000000))
+
+;; The engine's imports, in its order, and then $growOrTrap: engine.mjs counts on these being the first functions.
+;; The time zone is UTC, and the adapter enables none of the other callbacks.
+(func $env.host_get_timezone_offset (param i32 i32) (result i32) (i32.const 0))
+(func $env.host_interrupt (result i32) (i32.const 0))
+(func $env.host_promise_rejection (param i32 i32 i32) (unreachable))
+(func $env.host_module_normalize (param i32 i32) (result i32) (unreachable))
+(func $env.host_module_load (param i32 i32) (result i32) (unreachable))
+(func $env.host_call (param i32 i32 i32 i32 i32) (result i32) (unreachable))
+
+;; Replaces memory.grow. The host reports a trap after a rejected growth as MemoryLimitExceeded, and a script cannot catch it.
+(func $growOrTrap (param $pages i32) (result i32)
+  (local.set $pages (memory.grow (local.get $pages)))
+  (if (i32.eq (local.get $pages) (i32.const -1)) (then (unreachable)))
+  (local.get $pages))
+
+(func $tagOf (param $value i64) (result i32) (i32.wrap_i64 (i64.shr_s (local.get $value) (i64.const 32))))
+(func $integer (param $n i32) (result i64) (i64.extend_i32_u (local.get $n)))
+
+(func $orTrap (param $value i64) (result i64)
+  (if (i64.eq (local.get $value) (global.get $EXCEPTION)) (then (unreachable)))
+  (local.get $value))
+
+(func $int64Of (param $value i64) (result i64)
+  (if (i32.eqz (call $tagOf (local.get $value))) (then (return (i64.extend_i32_s (i32.wrap_i64 (local.get $value))))))
+  (if (call $JS_ToInt64Ext (global.get $ctx) (global.get $cell) (local.get $value)) (then (unreachable)))
+  (i64.load (global.get $cell)))
+
+;; Returns the address of a Uint8Array's bytes or of a string as UTF-8, and sets $length. Undefined is empty. 0 means that it has thrown.
+(func $bytesOf (param $value i64) (result i32) (local $at i32)
+  (if (i64.eq (local.get $value) (global.get $UNDEFINED)) (then
+    (global.set $length (i32.const 0))
+    (return (global.get $cell))))
+  (local.set $at (if (result i32) (i32.eq (call $tagOf (local.get $value)) (i32.const -1))
+    (then (call $JS_GetUint8Array (global.get $ctx) (global.get $cell) (local.get $value)))
+    (else (call $JS_ToCStringLen2 (global.get $ctx) (global.get $cell) (local.get $value) (i32.const 0)))))
+  (global.set $length (i32.load (global.get $cell)))
+  (local.get $at))
+
+;; Frees what $bytesOf returned for a value.
+(func $release (param $value i64) (param $at i32)
+  (if (i32.eqz (local.get $at)) (then (return)))
+  (if (i64.eq (local.get $value) (global.get $UNDEFINED)) (then (return)))
+  (if (i32.ne (call $tagOf (local.get $value)) (i32.const -1)) (then (call $JS_FreeCString (global.get $ctx) (local.get $at)))))
+
+;; Makes a result of the host a JSValue: its error code, or the bytes as a Uint8Array or a string.
+(func $valueOf (param $at i32) (param $n i32) (param $asBytes i32) (result i64)
+  (if (i32.lt_s (local.get $n) (i32.const 0)) (then (return (call $integer (local.get $n)))))
+  (if (result i64) (local.get $asBytes)
+    (then (call $JS_NewUint8ArrayCopy (global.get $ctx) (local.get $at) (local.get $n)))
+    (else (call $JS_NewStringLen (global.get $ctx) (local.get $at) (local.get $n)))))
+
+;; Copies a part of the payload to the heap, and sets $length. The payload is a passive segment, so unused parts cost an instance nothing.
+;; It begins with the offset and length of each part.
+(func $part (param $index i32) (result i32) (local $at i32)
+  (memory.init $payload (global.get $cell) (i32.shl (local.get $index) (i32.const 3)) (i32.const 8))
+  (global.set $length (i32.load offset=4 (global.get $cell)))
+  (local.set $at (call $malloc (i32.add (global.get $length) (i32.const 1))))
+  (memory.init $payload (local.get $at) (i32.load (global.get $cell)) (global.get $length))
+  (local.get $at))
+
+;; Runs a part that is bytecode. The result of a module is a promise.
+(func $evaluate (param $index i32) (result i64) (local $at i32) (local $code i64)
+  (local.set $at (call $part (local.get $index)))
+  (local.set $code (call $orTrap (call $JS_ReadObject (global.get $ctx) (local.get $at) (global.get $length) (i32.const 1))))
+  (call $free (local.get $at))
+  (if (call $JS_ResolveModule (global.get $ctx) (local.get $code)) (then (return (global.get $EXCEPTION))))
+  (call $JS_EvalFunction (global.get $ctx) (local.get $code)))
+
+(func $native.evaluatePart (param i32 i64 i32) (param $argv i32) (result i64)
+  (call $evaluate (i32.load (local.get $argv))))
+
+(func $native.readPart (param i32 i64 i32) (param $argv i32) (result i64) (local $at i32)
+  (local.set $at (call $part (i32.load (local.get $argv))))
+  (call $valueOf (local.get $at) (global.get $length) (i32.const 1))
+  (call $free (local.get $at)))
+
+;; Converts between a string and its UTF-8 bytes.
+(func $native.transcode (param i32 i64 i32) (param $argv i32) (result i64) (local $value i64) (local $at i32)
+  (local.set $value (i64.load (local.get $argv)))
+  (local.set $at (call $bytesOf (local.get $value)))
+  (if (i32.eqz (local.get $at)) (then (return (global.get $EXCEPTION))))
+  (call $valueOf (local.get $at) (global.get $length) (i32.ne (call $tagOf (local.get $value)) (i32.const -1)))
+  (call $release (local.get $value) (local.get $at)))
+
+(func $native.runJobs (param i32 i64 i32 i32) (result i64) (local $ran i32)
+  (loop $next
+    (local.set $ran (call $JS_ExecutePendingJob (global.get $rt) (global.get $cell)))
+    (br_if $next (i32.gt_s (local.get $ran) (i32.const 0))))
+  (select (global.get $EXCEPTION) (global.get $UNDEFINED) (local.get $ran)))
+
+;; Sleeps for a number of milliseconds, with one relative subscription to the monotonic clock.
+(func $native.sleep (param i32 i64 i32) (param $argv i32) (result i64) (local $ms i64)
+  (local.set $ms (call $int64Of (i64.load (local.get $argv))))
+  (memory.fill (global.get $cell) (i32.const 0) (i32.const 48))
+  (i32.store offset=16 (global.get $cell) (i32.const 1))
+  (i64.store offset=24 (global.get $cell) (i64.mul (local.get $ms) (i64.const 1000000)))
+  (call $integer (call $poll_oneoff
+    (global.get $cell) (i32.add (global.get $cell) (i32.const 48)) (i32.const 1) (i32.add (global.get $cell) (i32.const 80)))))
+
+(func $native.trap (param i32 i64 i32 i32) (result i64) (unreachable))
+
+;; JS_Call copies its arguments before it runs a script, so they can be passed in $cell.
+(func $callWith (param $function i64) (param $count i32) (result i64)
+  (call $orTrap (call $JS_Call (global.get $ctx) (local.get $function) (global.get $UNDEFINED) (local.get $count) (global.get $cell))))
+
+;; The callback may fail at the end of the stack, where there is no room to run it: the limit is lifted meanwhile.
+(func $trackRejection (param i32) (param $promise i64) (param $reason i64) (param $handled i32) (param i32)
+  (i64.store (global.get $cell) (local.get $promise))
+  (i64.store offset=8 (global.get $cell) (local.get $reason))
+  (i64.store offset=16 (global.get $cell) (call $integer (local.get $handled)))
+  (call $JS_SetMaxStackSize (global.get $rt) (i32.const 0))
+  (drop (call $callWith (global.get $onRejection) (i32.const 3)))
+  (call $limitStack))
+
+;; The engine has 1 MiB of stack. It throws a RangeError at this depth, which leaves room to build the error.
+(func $limitStack (call $JS_SetMaxStackSize (global.get $rt) (i32.const 917504)))
+
+(func $start (export "_initialize") (local $natives i64) (local $hooks i64) (local $i i32)
+  (call $_initialize)
+  (if (call $qjs_init) (then (unreachable)))
+  (global.set $rt (call $qjs_get_runtime_ptr))
+  (global.set $ctx (call $qjs_get_context_ptr))
+  (global.set $cell (call $calloc (i32.const 1) (i32.const 128)))
+  (global.set $scratch (call $malloc (global.get $SCRATCH)))
+  (call $limitStack)
+
+  ;; The zeroed $cell serves as the empty name. The engine pads calls with undefined to the declared 8 parameters.
+  (local.set $natives (call $JS_NewArray (global.get $ctx)))
+  (loop $next
+    (drop (call $JS_SetPropertyUint32 (global.get $ctx) (local.get $natives) (local.get $i)
+      (call $JS_NewCFunction2 (global.get $ctx) (i32.add (global.get $FIRST_NATIVE) (local.get $i)) (global.get $cell) (i32.const 8) (i32.const 0) (i32.const 0))))
+    (br_if $next (i32.lt_u (local.tee $i (i32.add (local.get $i) (i32.const 1))) (global.get $NATIVES))))
+
+  ;; Part 0 is the runtime: a function from the natives to the hooks of runtime/main.ts.
+  (local.set $hooks (call $orTrap (call $evaluate (i32.const 0))))
+  (i64.store (global.get $cell) (local.get $natives))
+  (local.set $hooks (call $callWith (local.get $hooks) (i32.const 1)))
+  (global.set $onHandle (call $JS_GetPropertyUint32 (global.get $ctx) (local.get $hooks) (i32.const 1)))
+  (global.set $onRejection (call $JS_GetPropertyUint32 (global.get $ctx) (local.get $hooks) (i32.const 2)))
+  (call $JS_SetHostPromiseRejectionTracker (global.get $rt) (i32.add (global.get $FIRST_NATIVE) (global.get $NATIVES)) (i32.const 0))
+  (drop (call $callWith (call $JS_GetPropertyUint32 (global.get $ctx) (local.get $hooks) (i32.const 0)) (i32.const 0))))
+
+(func $handle (export "parley_handle") (result i32)
+  (i32.wrap_i64 (call $callWith (global.get $onHandle) (i32.const 0))))
+
+;; build.mjs fills it in. It must be the last segment.
+(data $payload "")

@@ -1,0 +1,50 @@
+// Usage: node build.mjs DIR ENTRY OUT. Compiles the plugin in DIR to the module OUT. `parley plugin build` runs it.
+import { randomUUID } from "node:crypto";
+import { existsSync, readFileSync, realpathSync, renameSync, writeFileSync } from "node:fs";
+import { BuildError, bundlePlugin, bundleSdk } from "./bundle.mjs";
+import { link, nativeNames, toBytecode } from "./engine.mjs";
+import { withPayload } from "./payload.mjs";
+
+/** `plugin inspect` lists the capability of each of these imports, so a module has one only if its code names the method. */
+const privileged = { queue_peek: /\bpeekQueue\b/, conversation_end: /\bendConversation\b/, queue_enable: /\benableQueue\b/ };
+
+/**
+ * Caches what is the same for all plugins beside this script, whose folder is specific to one version of the SDK.
+ * @param {string} name
+ * @param {() => Promise<Buffer>} make
+ */
+async function cached(name, make) {
+  const file = new URL(`${name}.cache`, import.meta.url);
+  if (!existsSync(file)) {
+    const temp = new URL(`${randomUUID()}.tmp`, import.meta.url);
+    writeFileSync(temp, await make());
+    renameSync(temp, file);
+  }
+  return readFileSync(file);
+}
+
+async function compileRuntime() {
+  const runtime = await bundleSdk("runtime/main.ts", { NATIVE_NAMES: JSON.stringify(nativeNames) });
+  return toBytecode(`(NATIVES) => ${runtime}.hooks`, "parley", "script");
+}
+
+/** @param {string} name */
+const compilePolyfill = async (name) => toBytecode(await bundleSdk(`web/${name}.ts`), "parley", "script");
+
+const [dir, entry, out] = process.argv.slice(2);
+try {
+  const { code, lines, files } = await bundlePlugin(realpathSync(dir), entry);
+  const bytecode = await toBytecode(code, "<bundle>", "module").catch((error) => {
+    throw new BuildError(`the engine cannot compile the bundle: ${error.message}`);
+  });
+  const parts = [await cached("runtime", compileRuntime), bytecode, lines, files];
+  for (const name of Object.keys(JSON.parse(readFileSync(new URL("../web/globals.json", import.meta.url), "utf8")))) {
+    parts.push(await cached(name, () => compilePolyfill(name)));
+  }
+  const omitted = Object.entries(privileged).flatMap(([name, method]) => (method.test(code) ? [] : [name]));
+  writeFileSync(out, withPayload(await cached(["engine", ...omitted].join("-"), () => link(omitted)), parts));
+} catch (error) {
+  if (!(error instanceof BuildError)) throw error;
+  for (const line of error.message.split("\n")) console.error(`error: ${line}`);
+  process.exitCode = 1;
+}

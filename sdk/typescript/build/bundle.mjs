@@ -1,0 +1,105 @@
+// Bundles a plugin, the runtime and the polyfills with esbuild.
+import { createRequire, isBuiltin } from "node:module";
+import { fileURLToPath } from "node:url";
+import { decode } from "@jridgewell/sourcemap-codec";
+import { build } from "esbuild";
+
+/** @satisfies {import("esbuild").BuildOptions} */
+const common = {
+  bundle: true,
+  write: false,
+  platform: "browser",
+  conditions: ["worker"],
+  target: "es2023",
+  legalComments: "none",
+  logLevel: "silent",
+  define: { "process.env.NODE_ENV": '"production"' },
+};
+
+/**
+ * Bundles a file of the SDK into an expression whose value is the file's exports.
+ * @param {string} file
+ * @param {Record<string, string>} define
+ */
+export async function bundleSdk(file, define = {}) {
+  const { outputFiles } = await build({
+    ...common,
+    absWorkingDir: fileURLToPath(new URL("..", import.meta.url)),
+    entryPoints: [file],
+    format: "iife",
+    globalName: "exported",
+    // This package's browser entry only re-exports the globals. Its Node entry is the implementation, and imports nothing.
+    alias: { "formdata-node": createRequire(import.meta.url).resolve("formdata-node") },
+    minifyWhitespace: true,
+    minifySyntax: true,
+    define: { ...common.define, ...define },
+  });
+  return `(() => { "use strict"; ${outputFiles[0].text}; return exported; })()`;
+}
+
+const BRIDGE = 'globalThis[Symbol.for("parley")]';
+
+/** @type {import("esbuild").Plugin} Resolves "parley" to the exports of runtime/api.ts, which the instance has loaded already. */
+const sdkModule = {
+  name: "parley",
+  setup(bundler) {
+    bundler.onResolve({ filter: /^parley$/ }, () => ({ path: "sdk", namespace: "parley" }));
+    bundler.onLoad({ filter: /^/, namespace: "parley" }, () => ({
+      contents: `export const { config, secret, DeadLetter, Postpone, RetryAfter, HostError, SqlError } = ${BRIDGE}.api;`,
+    }));
+  },
+};
+
+/** A mistake in the plugin. Each line of the message is one error. */
+export class BuildError extends Error {}
+
+/** @param {import("esbuild").Message} error */
+function explain({ text, location }) {
+  const place = location ? `${location.file}:${location.line}:${location.column + 1}: ` : "";
+  const missing = /^Could not resolve "(.*)"/.exec(text)?.[1];
+  if (missing === undefined || missing.startsWith(".")) return place + text;
+  if (isBuiltin(missing) || missing.startsWith("node:")) {
+    return `${place}imports the Node module "${missing}", which plugins do not have: use a web API, or a package that supports browsers or workers`;
+  }
+  return `${place}cannot find the package "${missing}": run npm install in the plugin folder`;
+}
+
+/**
+ * Returns the plugin as one ES module, and the tables that map its positions to the source.
+ * @param {string} dir
+ * @param {string} entry
+ */
+export async function bundlePlugin(dir, entry) {
+  const { outputFiles } = await build({
+    ...common,
+    absWorkingDir: dir,
+    stdin: { contents: `import * as plugin from ${JSON.stringify(`./${entry}`)}; ${BRIDGE}.register(plugin);`, resolveDir: dir, sourcefile: "parley:entry" },
+    format: "esm",
+    outfile: "bundle.js",
+    sourcemap: "external",
+    sourcesContent: false,
+    plugins: [sdkModule],
+  }).catch((/** @type {import("esbuild").BuildFailure} */ failure) => {
+    throw failure.errors ? new BuildError(failure.errors.map(explain).join("\n")) : failure;
+  });
+  const [map, code] = [".map", ".js"].map((suffix) => outputFiles.find((file) => file.path.endsWith(suffix))?.text ?? "");
+  const { sources, mappings } = JSON.parse(map);
+  return { code, files: Buffer.from(JSON.stringify(sources)), lines: lineTable(mappings) };
+}
+
+/**
+ * Flattens a source map into rows of four uint32 that runtime/stack.ts can search without decoding: bundle line, bundle column, file and
+ * source line. Lines count from 1.
+ * @param {string} mappings
+ */
+function lineTable(mappings) {
+  /** @type {number[]} */
+  const rows = [];
+  decode(mappings).forEach((segments, bundleLine) => {
+    for (const [column, file, line] of segments) {
+      if (file === undefined || line === undefined || (rows.at(-2) === file && rows.at(-1) === line + 1)) continue;
+      rows.push(bundleLine + 1, rows.at(-4) === bundleLine + 1 ? column : 0, file, line + 1);
+    }
+  });
+  return Buffer.from(Uint32Array.from(rows).buffer);
+}

@@ -1,0 +1,100 @@
+// Links the QuickJS library with the adapter into one module, and compiles scripts to that engine's bytecode.
+import { readFileSync } from "node:fs";
+import { createRequire } from "node:module";
+import { CompileFlags, EvalFlags, QuickJS } from "quickjs-wasi";
+import { bindingOf, importOf, placeholderOf } from "./bindings.mjs";
+import { leb128, Module, Reader, relocate, SECTION, sized } from "./wasm.mjs";
+
+const library = readFileSync(createRequire(import.meta.url).resolve("quickjs-wasi/quickjs.wasm"));
+const adapter = readFileSync(new URL("adapter.wat", import.meta.url), "utf8");
+
+/** @type {import("./bindings.mjs").AbiFunction[]} parley writes this file from its own table of the ABI. */
+const abi = JSON.parse(readFileSync(new URL("abi.json", import.meta.url), "utf8"));
+
+/** The functions that the adapter hands to the runtime, in order. */
+export const nativeNames = [...abi.map((f) => f.Name), ...Array.from(adapter.matchAll(/^\(func \$native\.(\w+)/gm), (match) => match[1])];
+
+/** @type {Record<number, string>} */
+const VALUE_TYPES = { 127: "i32", 126: "i64", 125: "f32", 124: "f64" };
+const EMPTY_PASSIVE_SEGMENT = Buffer.from([1, 0]);
+
+/** @param {Module} engine */
+function declarationsOf(engine) {
+  const valueTypes = (/** @type {Reader} */ r) => r.vector(() => VALUE_TYPES[r.byte()]).join(" ");
+  const initialSize = (/** @type {Reader} */ r) => [r.byte(), r.number()][1];
+  const constant = (/** @type {Reader} */ r) => [r.byte(), r.number(), r.byte()][1];
+  const first = (/** @type {number} */ id, /** @type {number} */ skippedBytes) => new Reader(engine.section(id).rest().subarray(1 + skippedBytes));
+  const elements = first(SECTION.element, 1);
+  return {
+    types: engine.section(SECTION.type).vector((r) => [r.byte(), `(type (func (param ${valueTypes(r)}) (result ${valueTypes(r)})))`][1]),
+    imports: engine.section(SECTION.import).vector((r) => ({ module: r.sized().toString(), name: r.sized().toString(), kind: r.byte(), type: r.number() })),
+    functions: engine.section(SECTION.function).vector((r) => r.number()),
+    exports: engine.section(SECTION.export).vector((r) => ({ name: r.sized().toString(), kind: r.byte(), index: r.number() })),
+    tableSize: initialSize(first(SECTION.table, 1)),
+    pages: initialSize(first(SECTION.memory, 0)),
+    stackTop: constant(first(SECTION.global, 2)),
+    firstElement: constant(elements),
+    elements: elements.vector((r) => r.number()),
+    segments: engine.section(SECTION.data).number(),
+  };
+}
+
+/**
+ * Returns the module, with an empty payload. The adapter is assembled around empty stand-ins for the engine's functions and data, which
+ * are then replaced with the real ones.
+ * @param {string[]} omitted functions of the ABI that it must not import
+ */
+export async function link(omitted) {
+  const engine = new Module(library);
+  const { types, imports, functions, exports, tableSize, pages, stackTop, firstElement, elements, segments } = declarationsOf(engine);
+  const callbacks = imports.filter((i) => i.module === "env"); // they come first, and the adapter begins with them
+  const newImports = [
+    ...imports.slice(callbacks.length).map((i) => `(import "${i.module}" "${i.name}" (func (type ${i.type})))`),
+    '(import "wasi_snapshot_preview1" "poll_oneoff" (func $poll_oneoff (param i32 i32 i32 i32) (result i32)))',
+    ...abi.filter((f) => !omitted.includes(f.Name)).map(importOf),
+  ];
+  const firstOfAdapter = newImports.length + functions.length;
+  const renumber = (/** @type {number} */ index) => {
+    if (index < callbacks.length) return firstOfAdapter + index;
+    return index < imports.length ? index - callbacks.length : index - imports.length + newImports.length;
+  };
+  const exported = new Map(exports.filter((e) => e.kind === 0).map((e) => [e.name, renumber(e.index)]));
+  const fields = [
+    ...types,
+    ...newImports,
+    ...functions.map((type) => `(func (type ${type}) unreachable)`),
+    `(table ${tableSize + nativeNames.length + 1} funcref) (memory (export "memory") ${pages}) (global (mut i32) (i32.const ${stackTop}))`,
+    `(elem (i32.const ${firstElement}) func ${elements.map(renumber).join(" ")})`,
+    `(elem (i32.const ${tableSize}) func ${nativeNames.map((name) => `$native.${name}`).join(" ")} $trackRejection)`,
+    `(global $FIRST_NATIVE i32 (i32.const ${tableSize})) (global $NATIVES i32 (i32.const ${nativeNames.length}))`,
+    '(data "")'.repeat(segments),
+    adapter,
+    ...abi.filter((f) => omitted.includes(f.Name)).map(placeholderOf),
+    ...abi.map(bindingOf),
+  ];
+  // A function can be exported under several names, so the adapter's calls are resolved here.
+  const text = fields.join("\n").replace(/\(call \$(\w+)/g, (call, name) => (exported.has(name) ? `(call ${exported.get(name)}` : call));
+  const wabt = await (await import("wabt")).default();
+  const linked = new Module(Buffer.from(wabt.parseWat("adapter.wat", `(module ${text})`).toBinary({}).buffer));
+
+  const bodies = linked.section(SECTION.code).vector((r) => r.sized());
+  const growOrTrap = firstOfAdapter + callbacks.length;
+  bodies.splice(0, functions.length, ...engine.section(SECTION.code).vector((r) => relocate(r.sized(), renumber, growOrTrap)));
+  linked.sections.set(SECTION.code, Buffer.concat([leb128(bodies.length), ...bodies.map(sized)]));
+  const data = engine.section(SECTION.data);
+  linked.sections.set(SECTION.data, Buffer.concat([leb128(data.number() + 1), data.rest(), EMPTY_PASSIVE_SEGMENT]));
+  return linked.toBuffer();
+}
+
+/** @type {Promise<QuickJS> | undefined} */
+let compiler;
+
+/**
+ * @param {string} code
+ * @param {string} name the file name in stack traces
+ * @param {"script" | "module"} kind
+ */
+export async function toBytecode(code, name, kind) {
+  compiler ??= QuickJS.create({ wasm: library });
+  return Buffer.from((await compiler).compile(code, name, kind === "module" ? EvalFlags.TYPE_MODULE : 0, CompileFlags.STRIP_SOURCE));
+}

@@ -1,0 +1,214 @@
+// Types of the Parley SDK for TypeScript and JavaScript. `parley plugin build` supplies the implementation, and `parley plugin sdk .`
+// updates this file. All durations are in milliseconds.
+
+declare module "parley" {
+  /**
+   * The default export of handler.ts. It is called for each message of a unit of work, in order. When all calls have returned, the unit
+   * commits: its messages are consumed, and its sends, state and SQL take effect together. If one throws, the unit rolls back.
+   */
+  export type Handler<T = unknown> = (message: Message<T>, unit: Unit<T>) => unknown;
+
+  /** Export a function named `batch` instead of a default to get all messages of a unit in one call. */
+  export type BatchHandler<T = unknown> = (unit: Unit<T>) => unknown;
+
+  /** A string is sent as UTF-8, bytes as they are, undefined as an empty body, and anything else as JSON. */
+  export type Body = string | ArrayBuffer | ArrayBufferView | object | number | boolean | null | undefined;
+
+  /** A received integer is a bigint only if a number cannot hold it. Text that is not UTF-8 is a Uint8Array. */
+  export type PropertyValue = string | number | bigint | boolean | Date | Uint8Array;
+
+  /** Standard properties. On a received message, those that the sender did not set are empty. */
+  export interface StandardProperties {
+    contentType: string;
+    correlationId: string;
+    partitionKey: string;
+    replyTo: string;
+    replyToSessionId: string;
+    subject: string;
+    to: string;
+  }
+
+  export interface MessageOptions extends Partial<StandardProperties> {
+    /** The message type; DEFAULT if omitted. */
+    type?: string;
+    properties?: Readonly<Record<string, PropertyValue | undefined>>;
+  }
+
+  export interface SendOptions extends MessageOptions {
+    /** The message ID, for duplicate detection. The host makes one if it is omitted. */
+    id?: string;
+    sessionId?: string;
+    /** How long after the commit the message becomes ready. */
+    delay?: number;
+    /** How long after it became ready the message expires. */
+    ttl?: number;
+  }
+
+  /** A message whose JSON body has the type T. It can be used until its attempt ends. */
+  export interface Message<T = unknown> extends Readonly<StandardProperties> {
+    readonly id: string;
+    /** Identifies the message across retries, forwarding and resubmits. */
+    readonly uid: string;
+    readonly type: string;
+    readonly kind: "application" | "end" | "error" | "timer";
+    readonly queue: string;
+    /** Empty without a session. */
+    readonly sessionId: string;
+    /** The conversation group. It is empty for a plain message, as are service, farService and contract. */
+    readonly group: string;
+    readonly service: string;
+    readonly farService: string;
+    readonly contract: string;
+    /** "locked" for a message of the unit. Peeked messages can also be ready, retrying, deferred, scheduled, dead or retained. */
+    readonly status: string;
+    /** Of a message from Conversation.retained: whether it was received, is still waiting, or was sent. */
+    readonly retention: "received" | "waiting" | "sent";
+    readonly sequenceNumber: number;
+    /** The position in the conversation, from 0; -1 for a plain message. */
+    readonly conversationSequence: number;
+    readonly priority: number;
+    readonly enqueuedAt: Date;
+    readonly expiresAt: Date | undefined;
+    /** Failed deliveries so far. */
+    readonly deliveryCount: number;
+    /** The number of this attempt, from 1. Postponed attempts count too. */
+    readonly attempt: number;
+    /** The sender's properties, which can be sent on as they are. */
+    readonly properties: Record<string, PropertyValue>;
+    /** For a plain message, the conversation's methods throw. */
+    readonly conversation: Conversation;
+
+    /** One property as text. It also finds the system's, such as parley.last_error. */
+    property(name: string): string | undefined;
+    bytes(): Uint8Array<ArrayBuffer>;
+    text(): string;
+    /**
+     * Parses the body, without checking it against T. With `fields`, such as "{action repository{full_name}}", the host drops all other
+     * members first, which is many times faster for a large body.
+     */
+    json<Result = T>(fields?: string): Result;
+    /** An idempotency key for one action that this message causes. It is the same at every attempt. */
+    key(label: string): string;
+    /** Sends a message on this message's conversation. */
+    reply(body?: Body, options?: MessageOptions): void;
+    /** Dead-letters this message when the unit commits. The other messages are consumed, and the unit's effects happen. */
+    deadLetter(reason: string, description?: string): void;
+    /** Defers this plain message when the unit commits. It can then be received only by its sequence number. */
+    defer(): void;
+  }
+
+  /** One side of a dialog. Everything takes effect when the unit commits. */
+  export interface Conversation {
+    readonly handle: string;
+    send(body?: Body, options?: MessageOptions): void;
+    /** Ends this side. With an error, whose code is above 0, the far side receives it in an Error message. */
+    end(error?: { code: number; description: string }): void;
+    /** Sets the conversation's one timer. This side receives a message of the kind "timer" when it fires. */
+    setTimer(after: number): void;
+    /** Sets a repeating timer. The zone is an IANA name, and UTC if omitted. */
+    setCronTimer(cron: string, zone?: string): void;
+    cancelTimer(): void;
+    moveTo(group: string): void;
+    /** The retained messages, oldest first. They can be read until the next call of this or of peekQueue. */
+    retained(): Message[];
+  }
+
+  export interface DialogOptions {
+    from: string;
+    to: string;
+    contract?: string;
+    /** The conversation group to join; a new one if omitted. */
+    group?: string;
+    /** Seven days if omitted. Infinity is allowed. */
+    lifetime?: number;
+  }
+
+  /** The state of the unit's conversation group or session. Changes commit with the unit. */
+  export interface State {
+    /** Reads a value that was stored with set. */
+    get<Value = unknown>(key: string): Value | undefined;
+    /** Stores a value as JSON. */
+    set(key: string, value: NonNullable<unknown> | null): void;
+    getBytes(key: string): Uint8Array<ArrayBuffer> | undefined;
+    setBytes(key: string, value: string | Uint8Array): void;
+    delete(key: string): void;
+  }
+
+  /** An array is bound as a PostgreSQL array, a Uint8Array as bytea, and any other object as JSON. */
+  export type SqlValue = string | number | bigint | boolean | null | Date | Uint8Array | object;
+
+  export type Rows<Row> = Row[] & {
+    /** The number of rows returned or affected. */
+    readonly count: number;
+    readonly columns: readonly string[];
+  };
+
+  export type Sql = <Row = Record<string, unknown>>(text: TemplateStringsArray, ...values: SqlValue[]) => Promise<Rows<Row>>;
+
+  /** One attempt at a unit of work: one plain message, or messages of one conversation group or session. */
+  export interface Unit<T = unknown> {
+    readonly messages: readonly Message<T>[];
+    readonly state: State;
+    /** The W3C trace context of the attempt; empty when tracing is off. */
+    readonly traceparent: string;
+    /** Runs a statement in the attempt's transaction. Each ${value} is bound as a parameter, and never becomes part of the text. */
+    readonly sql: Sql;
+
+    /** Like sql, for a statement with $1, $2 and so on, such as one from a query builder. */
+    query<Row = Record<string, unknown>>(this: Unit<T>, text: string, values?: readonly SqlValue[]): Promise<Rows<Row>>;
+    /** Sends a message to a queue when the unit commits. */
+    send(this: Unit<T>, queue: string, body?: Body, options?: SendOptions): void;
+    /** Publishes a message to a topic when the unit commits. */
+    publish(this: Unit<T>, topic: string, body?: Body, options?: SendOptions): void;
+    beginDialog(this: Unit<T>, options: DialogOptions): Conversation;
+    /** The conversation with a handle that an earlier attempt stored. */
+    conversation(this: Unit<T>, handle: string): Conversation;
+    /** Runs work in a span, which ends when work returns or its promise settles. */
+    span<Result>(this: Unit<T>, name: string, work: () => Result): Result;
+    /** Reads up to 100 messages of any queue without locking them. Needs the capability queue_peek. */
+    peekQueue(this: Unit<T>, queue: string, options?: { from?: number; max?: number }): Message[];
+    /** Ends a conversation of another queue after the commit. Needs the capability conversation_end. */
+    endConversation(this: Unit<T>, queue: string, handle: string, error: { code: number; description: string }): void;
+    /** Turns a queue ON after the commit, if it still has the epoch of its queue_disabled event. Needs the capability queue_enable. */
+    enableQueue(this: Unit<T>, queue: string, epoch: number): void;
+  }
+
+  /** A value of the plugin's configuration. It can be read at the top level of a module. */
+  export function config(key: string): string | undefined;
+
+  /** A secret, which plugin.yaml requests with the capability secret:NAME. It can be read at the top level of a module. */
+  export function secret(name: string): string;
+
+  /** Throw it to dead-letter all messages of the unit and drop its effects. */
+  export class DeadLetter extends Error {
+    constructor(reason: string, description?: string);
+    readonly reason: string;
+  }
+
+  /** Throw it to roll back without counting a failure. Without a delay, the backoff is 1 s doubling to 5 min. */
+  export class Postpone extends Error {
+    constructor(delay?: number);
+    readonly delay: number;
+  }
+
+  /** Throw it to roll back, count a failure, and retry after a delay other than the queue's backoff. */
+  export class RetryAfter extends Error {
+    constructor(delay: number, message?: string, options?: ErrorOptions);
+    readonly delay: number;
+  }
+
+  /** The host rejected a call, such as a send to an unknown queue. The call had no effect. */
+  export class HostError extends Error {
+    private constructor();
+    /** The ABI's name for the error, such as ERR_UNKNOWN_QUEUE. */
+    readonly code: string;
+    readonly errno: number;
+  }
+
+  /** The database rejected a statement. The unit can commit only after a rollback to a savepoint. */
+  export class SqlError extends Error {
+    private constructor();
+    /** The SQLSTATE, such as 23505 for a duplicate key. */
+    readonly code: string;
+  }
+}

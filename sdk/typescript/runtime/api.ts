@@ -1,0 +1,9 @@
+// The exports of the module "parley". build/bundle.mjs lists the same names.
+import { optional, required } from "./errors";
+import { host } from "./host";
+
+export { DeadLetter, HostError, Postpone, RetryAfter, SqlError } from "./errors";
+
+export const config = (key: string): string | undefined => optional(host.config(key), `read the config value ${key}`);
+
+export const secret = (name: string): string => required(host.secret(name), `read the secret ${name}`);

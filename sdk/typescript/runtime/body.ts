@@ -1,0 +1,118 @@
+// The body of a Request or Response. The host does not stream, so it is complete before it is sent or read.
+import { concat, decode, encode, viewOf } from "./bytes";
+import type { Bytes } from "./host";
+
+/** A body, or a function that collects one from a Blob, FormData or stream. */
+export type Content = string | Uint8Array | (() => Promise<Uint8Array>) | null;
+
+async function readAll(source: AsyncIterable<unknown>): Promise<Bytes> {
+  const chunks: Uint8Array[] = [];
+  for await (const chunk of source) chunks.push(viewOf(chunk) ?? encode(String(chunk)));
+  return concat(chunks);
+}
+
+async function encodeMultipart(form: FormData, boundary: string): Promise<Bytes> {
+  const quoted = (name: string) => `"${name.replace(/["\r\n]/g, encodeURIComponent)}"`;
+  const parts: Uint8Array[] = [];
+  for (const [name, value] of form) {
+    const head = `--${boundary}\r\nContent-Disposition: form-data; name=${quoted(name)}`;
+    if (typeof value === "string") {
+      parts.push(encode(`${head}\r\n\r\n${value.replace(/\r\n?|\n/g, "\r\n")}\r\n`));
+    } else {
+      parts.push(encode(`${head}; filename=${quoted(value.name)}\r\nContent-Type: ${value.type || "application/octet-stream"}\r\n\r\n`));
+      parts.push(new Uint8Array(await value.arrayBuffer()), encode("\r\n"));
+    }
+  }
+  return concat([...parts, encode(`--${boundary}--\r\n`)]);
+}
+
+/** Returns a body's content and its default Content-Type. It goes by tags, because instanceof would load each polyfill. */
+export function extractBody(body: unknown): [content: Content, type?: string] {
+  if (body === undefined || body === null) return [null];
+  if (typeof body === "string") return [body.toWellFormed(), "text/plain;charset=UTF-8"];
+  const bytes = viewOf(body);
+  if (bytes) return [new Uint8Array(bytes)];
+  const tag = Object(body)[Symbol.toStringTag];
+  if (tag === "URLSearchParams") return [String(body), "application/x-www-form-urlencoded;charset=UTF-8"];
+  if (tag === "Blob" || tag === "File") return [async () => new Uint8Array(await (body as Blob).arrayBuffer()), (body as Blob).type];
+  if (tag === "FormData") {
+    const boundary = `parley-${Math.random().toString(36).slice(2)}${Math.random().toString(36).slice(2)}`;
+    return [() => encodeMultipart(body as FormData, boundary), `multipart/form-data; boundary=${boundary}`];
+  }
+  if (Symbol.asyncIterator in Object(body)) {
+    let all: Promise<Bytes> | undefined;
+    return [() => (all ??= readAll(body as AsyncIterable<unknown>))];
+  }
+  return extractBody(String(body));
+}
+
+async function bytesOf(content: Content): Promise<Bytes> {
+  if (typeof content === "string") return encode(content);
+  return new Uint8Array(typeof content === "function" ? await content() : (content ?? []));
+}
+
+/** Marks a body as used and returns it. */
+export let takeContent: (body: Body) => Content;
+
+/** Returns an unused body for a clone. */
+export let shareContent: (body: Body) => Content;
+
+export abstract class Body {
+  readonly #content: Content;
+  #used = false;
+  #stream: ReadableStream<Bytes> | undefined;
+  abstract readonly headers: Headers;
+
+  static {
+    shareContent = (body) => {
+      if (body.#used) throw new TypeError("the body has already been read");
+      return body.#content;
+    };
+    takeContent = (body) => {
+      const content = shareContent(body);
+      body.#used = content !== null;
+      return content;
+    };
+  }
+
+  constructor(content: Content) {
+    this.#content = content;
+  }
+
+  get bodyUsed() {
+    return this.#used;
+  }
+
+  get body() {
+    if (this.#content === null) return null;
+    const pull = async (controller: ReadableStreamDefaultController<Bytes>) => {
+      const bytes = await this.bytes();
+      if (bytes.length > 0) controller.enqueue(bytes);
+      controller.close();
+    };
+    this.#stream ??= new ReadableStream<Bytes>({ pull }, { highWaterMark: 0 });
+    return this.#stream;
+  }
+
+  async bytes() {
+    return bytesOf(takeContent(this));
+  }
+
+  async arrayBuffer() {
+    return (await this.bytes()).buffer;
+  }
+
+  async blob() {
+    return new Blob([await this.bytes()], { type: this.headers.get("content-type") ?? "" });
+  }
+
+  async text() {
+    const content = takeContent(this) ?? "";
+    const text = typeof content === "string" ? content : decode(typeof content === "function" ? await content() : content);
+    return text.startsWith("\ufeff") ? text.slice(1) : text;
+  }
+
+  async json() {
+    return JSON.parse(await this.text());
+  }
+}

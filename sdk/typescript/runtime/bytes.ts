@@ -1,0 +1,87 @@
+// Conversions between JavaScript values and the byte formats of the ABI.
+import { type Bytes, host } from "./host";
+
+export const encode = (text: string): Bytes => host.transcode(text.toWellFormed());
+
+/** Invalid UTF-8 becomes U+FFFD. */
+export const decode = (bytes: Uint8Array): string => host.transcode(bytes);
+
+/** Returns undefined for invalid UTF-8. */
+export function decodeStrictly(bytes: Uint8Array): string | undefined {
+  const text = decode(bytes);
+  if (!text.isWellFormed()) return undefined;
+  if (!text.includes("\ufffd")) return text;
+  const again = encode(text);
+  return again.length === bytes.length && again.every((byte, i) => byte === bytes[i]) ? text : undefined;
+}
+
+/** Returns the bytes of a buffer or view without copying them, and undefined for any other value. */
+export function viewOf(value: unknown): Uint8Array | undefined {
+  if (value instanceof Uint8Array) return value;
+  if (ArrayBuffer.isView(value)) return new Uint8Array(value.buffer, value.byteOffset, value.byteLength);
+  return value instanceof ArrayBuffer ? new Uint8Array(value) : undefined;
+}
+
+export function concat(parts: readonly Uint8Array[]): Bytes {
+  const all = new Uint8Array(parts.reduce((size, part) => size + part.length, 0));
+  let at = 0;
+  for (const part of parts) {
+    all.set(part, at);
+    at += part.length;
+  }
+  return all;
+}
+
+/** JSON.stringify, except that it rejects what has no JSON form, and a forgotten await. */
+export function toJson(value: unknown): string {
+  if (value instanceof Promise) throw new TypeError("a promise cannot be converted to JSON: await it first");
+  const json = JSON.stringify(value);
+  if (json === undefined) throw new TypeError(`a value of type ${typeof value} cannot be converted to JSON`);
+  return json;
+}
+
+export const NULL_LENGTH = -1;
+export const BYTES_MARKER = -2;
+
+/** Builds a property list or a value list. Each item gets its length in front, and a number stands for a length alone. */
+export function packList(items: readonly (string | Uint8Array | number)[]): Bytes {
+  const encoded: (Uint8Array | number)[] = [];
+  let size = 4 * items.length;
+  for (let i = 0; i < items.length; i++) {
+    const given = items[i];
+    const item = typeof given === "string" ? encode(given) : given;
+    if (typeof item !== "number") size += item.length;
+    encoded.push(item);
+  }
+  const list = new Uint8Array(size);
+  const view = new DataView(list.buffer);
+  for (let i = 0, at = 0; i < encoded.length; i++) {
+    const item = encoded[i];
+    view.setInt32(at, typeof item === "number" ? item : item.length, true);
+    at += 4;
+    if (typeof item === "number") continue;
+    list.set(item, at);
+    at += item.length;
+  }
+  return list;
+}
+
+/** Splits a property list or a value list. Only a value list has nulls. */
+export function unpackList(list: Bytes): (Bytes | null)[] {
+  const view = new DataView(list.buffer, list.byteOffset, list.length);
+  const items: (Bytes | null)[] = [];
+  for (let at = 0; at < list.length; ) {
+    const length = view.getInt32(at, true);
+    at += 4;
+    items.push(length === NULL_LENGTH ? null : list.subarray(at, at + length));
+    at += Math.max(length, 0);
+  }
+  return items;
+}
+
+export function unpackPairs(list: Bytes): [name: string, value: Bytes][] {
+  const items = unpackList(list) as Bytes[];
+  const pairs: [string, Bytes][] = [];
+  for (let i = 0; i < items.length; i += 2) pairs.push([decode(items[i]), items[i + 1]]);
+  return pairs;
+}

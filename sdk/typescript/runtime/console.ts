@@ -1,0 +1,82 @@
+// The console, which writes to the attempt's log.
+import { host, LEVEL_DEBUG, LEVEL_ERROR, LEVEL_INFO, LEVEL_WARN } from "./host";
+import { framesOf, mapPositions } from "./stack";
+
+const MAX_DEPTH = 4;
+const MAX_ITEMS = 100;
+
+function list<Item>(items: readonly Item[], count: number, show: (item: Item) => string): string {
+  const shown = items.slice(0, MAX_ITEMS).map(show);
+  if (count > MAX_ITEMS) shown.push(`… ${count - MAX_ITEMS} more`);
+  return shown.length > 0 ? ` ${shown.join(", ")} ` : "";
+}
+
+/** Formats a value for people. Only a string at the top level goes without quotes. */
+export function inspect(value: unknown, parents: readonly unknown[] = []): string {
+  if (typeof value === "string") return parents.length > 0 ? JSON.stringify(value) : value;
+  if (typeof value === "bigint") return `${value}n`;
+  if (typeof value === "function") return `[Function ${value.name}]`;
+  if (typeof value !== "object" || value === null || value instanceof RegExp) return String(value);
+  if (parents.includes(value)) return "[Circular]";
+  if (parents.length > MAX_DEPTH) return "[…]";
+  const inner = (item: unknown) => inspect(item, [...parents, value]);
+  if (value instanceof Error) {
+    const cause = value.cause === undefined ? [] : [`caused by ${inner(value.cause)}`];
+    return [`${value.name}: ${value.message}`, ...framesOf(value), ...cause].join("\n");
+  }
+  if ("toJSON" in value && typeof value.toJSON === "function") return inner(value.toJSON());
+  if (Array.isArray(value)) return `[${list(value, value.length, inner)}]`;
+  if (value instanceof Uint8Array) return `Uint8Array [${list([...value.subarray(0, MAX_ITEMS)], value.length, String)}]`;
+  if (value instanceof Set) return `Set {${list([...value], value.size, inner)}}`;
+  if (value instanceof Map) return `Map {${list([...value], value.size, ([key, item]) => `${inner(key)} => ${inner(item)}`)}}`;
+  if (value instanceof Promise) return "[Promise]";
+  const entries = Object.entries(value);
+  return `{${list(entries, entries.length, ([key, item]) => `${key}: ${inner(item)}`)}}`;
+}
+
+function format(args: unknown[]): string {
+  if (typeof args[0] === "string" && args.length > 1) {
+    args[0] = args[0].replace(/%[sdifoOjc%]/g, (directive) => {
+      if (directive === "%%") return "%";
+      if (args.length === 1) return directive;
+      const [value] = args.splice(1, 1);
+      return directive === "%c" ? "" : inspect(value);
+    });
+  }
+  return mapPositions(args.map((value) => inspect(value)).join(" "));
+}
+
+const logAt =
+  (level: number) =>
+  (...args: unknown[]): void => {
+    host.log(level, format(args));
+  };
+
+const info = logAt(LEVEL_INFO);
+const debug = logAt(LEVEL_DEBUG);
+const error = logAt(LEVEL_ERROR);
+const startTimes = new Map<string, number>();
+
+export const console = {
+  log: info,
+  info,
+  debug,
+  error,
+  warn: logAt(LEVEL_WARN),
+  trace: debug,
+  dir: (value: unknown) => info(value),
+  table: (value: unknown) => info(value),
+  group: info,
+  groupEnd() {}, // log lines are not indented
+  assert(condition: unknown, ...args: unknown[]) {
+    if (!condition) error("Assertion failed:", ...args);
+  },
+  time(label = "default") {
+    startTimes.set(label, performance.now());
+  },
+  timeEnd(label = "default") {
+    const start = startTimes.get(label);
+    if (start !== undefined) info(`${label}: ${(performance.now() - start).toFixed(3)} ms`);
+    startTimes.delete(label);
+  },
+};

@@ -1,0 +1,63 @@
+// Installs the web globals that the engine lacks.
+import polyfills from "../web/globals.json";
+import { viewOf } from "./bytes";
+import { console } from "./console";
+import { TextDecoder, TextEncoder } from "./encoding";
+import { checked } from "./errors";
+import { fetch } from "./fetch";
+import { host, PART_FIRST_POLYFILL } from "./host";
+import { clearTimeout, setInterval, setTimeout } from "./loop";
+import { Request, Response } from "./request";
+
+const MAX_RANDOM_BYTES = 65536;
+
+function define(name: string, value: unknown): void {
+  Object.defineProperty(globalThis, name, { value, writable: true, configurable: true });
+}
+
+/** Defines globals that load their polyfill on first use, which keeps instances small and quick to start. */
+function defineLazily(names: string[], part: number): void {
+  const load = () => {
+    // A polyfill looks for the globals that it provides, and must not find these getters.
+    const missing = names.filter((name) => Object.getOwnPropertyDescriptor(globalThis, name)?.get);
+    for (const name of missing) Reflect.deleteProperty(globalThis, name);
+    const exported = host.evaluatePart(part) as Record<string, unknown>;
+    for (const name of missing) define(name, exported[name]);
+    return exported;
+  };
+  for (const name of names) {
+    Object.defineProperty(globalThis, name, { configurable: true, get: () => load()[name], set: (value) => define(name, value) });
+  }
+}
+
+let subtle: unknown;
+
+const crypto = {
+  getRandomValues<View extends ArrayBufferView>(array: View): View {
+    const bytes = ArrayBuffer.isView(array) && viewOf(array);
+    if (!bytes) throw new TypeError("getRandomValues needs a typed array");
+    if (bytes.length > MAX_RANDOM_BYTES) throw new DOMException(`getRandomValues fills at most ${MAX_RANDOM_BYTES} bytes`, "QuotaExceededError");
+    checked(host.random(bytes), "get random bytes");
+    return array;
+  },
+
+  randomUUID(): string {
+    const bytes = crypto.getRandomValues(new Uint8Array(16));
+    bytes[6] = (bytes[6] & 0x0f) | 0x40;
+    bytes[8] = (bytes[8] & 0x3f) | 0x80;
+    return bytes.toHex().replace(/^(.{8})(.{4})(.{4})(.{4})/, "$1-$2-$3-$4-");
+  },
+
+  get subtle() {
+    subtle ??= new SubtleCrypto();
+    return subtle;
+  },
+};
+
+export function installGlobals(): void {
+  const timers = { setTimeout, setInterval, clearTimeout, clearInterval: clearTimeout };
+  Object.assign(globalThis, timers, { self: globalThis, navigator: { userAgent: "Parley" }, console, crypto, fetch, Request, Response, TextEncoder, TextDecoder });
+  Object.values(polyfills).forEach((names, i) => {
+    defineLazily(names, PART_FIRST_POLYFILL + i);
+  });
+}

@@ -1,0 +1,81 @@
+// The event loop: timers, and HTTP calls in flight. Both belong to one attempt.
+import { host } from "./host";
+
+interface Timer {
+  due: number;
+  interval: number | undefined;
+  run: () => void;
+}
+
+const MAX_DELAY = 2 ** 31 - 1;
+const UNTIL_DONE = -1;
+
+const timers = new Map<number, Timer>();
+let lastTimer = 0;
+
+/** What to do when a call has ended, by its number. The argument is its HTTP status or error code. */
+export const calls = new Map<number, (status: number) => void>();
+
+function addTimer(repeats: boolean, callback: unknown, delay: unknown, args: unknown[]): number {
+  if (typeof callback !== "function") throw new TypeError("the callback of a timer must be a function");
+  const ms = Math.min(Math.max(Number(delay) || 0, 0), MAX_DELAY);
+  timers.set(++lastTimer, { due: performance.now() + ms, interval: repeats ? Math.max(ms, 1) : undefined, run: () => callback(...args) });
+  return lastTimer;
+}
+
+export const setTimeout = (callback: unknown, delay?: number, ...args: unknown[]) => addTimer(false, callback, delay, args);
+export const setInterval = (callback: unknown, delay?: number, ...args: unknown[]) => addTimer(true, callback, delay, args);
+
+export function clearTimeout(id: number): void {
+  timers.delete(id);
+}
+
+function earliestTimer(): [number, Timer] | undefined {
+  let earliest: [number, Timer] | undefined;
+  for (const entry of timers) {
+    if (!earliest || entry[1].due < earliest[1].due) earliest = entry;
+  }
+  return earliest;
+}
+
+/** Completes the calls that have ended, after waiting up to `wait` for one. */
+function completeCalls(wait: number): void {
+  let patience = wait;
+  for (const [call, complete] of [...calls]) {
+    const status = host.http_wait(call, patience);
+    patience = 0;
+    if (status === 0) continue;
+    calls.delete(call);
+    complete(status);
+  }
+}
+
+/** Waits for the next timer or response and runs its callback. Returns false if there is nothing to wait for. */
+export function runNextEvent(): boolean {
+  const earliest = timers.size > 0 ? earliestTimer() : undefined;
+  if (!earliest) {
+    if (calls.size === 0) return false;
+    // Only a positive wait also ends when another call does.
+    completeCalls(calls.size === 1 ? UNTIL_DONE : MAX_DELAY);
+    return true;
+  }
+  const [id, timer] = earliest;
+  const wait = Math.max(Math.ceil(timer.due - performance.now()), 0);
+  if (calls.size > 0) {
+    completeCalls(wait);
+    host.runJobs();
+    if (wait > 0 || !timers.has(id)) return true;
+  } else if (wait > 0) {
+    host.sleep(wait);
+  }
+  if (timer.interval === undefined) timers.delete(id);
+  else timer.due = performance.now() + timer.interval;
+  timer.run();
+  return true;
+}
+
+/** Forgets all timers and calls, so that their callbacks never run. The host cancels the calls. */
+export function dropEvents(): void {
+  if (timers.size > 0) timers.clear();
+  if (calls.size > 0) calls.clear();
+}

@@ -1,0 +1,102 @@
+// Starts the plugin and runs its attempts. build/adapter.wat calls the hooks at the end.
+import type * as declared from "parley";
+import * as api from "./api";
+import { endAttempt } from "./attempt";
+import { dropWaitingCalls } from "./fetch";
+import { installGlobals } from "./globals";
+import { host, PART_PLUGIN } from "./host";
+import { dropEvents, runNextEvent } from "./loop";
+import { COMMIT, crash, outcomeOf, ROLLBACK } from "./outcome";
+import { Unit } from "./unit";
+
+interface Plugin {
+  default?: declared.Handler;
+  batch?: declared.BatchHandler;
+}
+
+type Ending = { state: "fulfilled" | "stuck" } | { state: "rejected"; reason: unknown };
+
+const FULFILLED: Ending = { state: "fulfilled" };
+const STUCK: Ending = { state: "stuck" };
+
+let plugin: Plugin = {};
+
+/** Rejected promises without a handler. They are judged when the attempt ends, because an await may come late. */
+const unhandled = new Map<Promise<unknown>, unknown>();
+
+function trackRejection(promise: Promise<unknown>, reason: unknown, handled: number): void {
+  if (handled) unhandled.delete(promise);
+  else unhandled.set(promise, reason);
+}
+
+/** Runs the event loop until work has settled. No job is left in the queue afterwards. */
+function settle(work: Promise<unknown>): Ending {
+  let ending = STUCK;
+  work.then(
+    () => {
+      ending = FULFILLED;
+    },
+    (reason) => {
+      ending = { state: "rejected", reason };
+    },
+  );
+  try {
+    do host.runJobs();
+    while (ending === STUCK && runNextEvent());
+  } catch (error) {
+    crash("uncaught exception in a callback: ", error);
+  }
+  return ending;
+}
+
+function cleanUp(): void {
+  endAttempt();
+  dropEvents();
+  dropWaitingCalls();
+  if (unhandled.size > 0) unhandled.clear();
+}
+
+function start(): void {
+  Error.stackTraceLimit = 30; // enough to get from inside a package to the handler
+  installGlobals();
+  const bridge = {
+    api: api satisfies Omit<typeof declared, "HostError" | "SqlError">,
+    register(exported: Plugin) {
+      plugin = exported;
+    },
+  };
+  Reflect.set(globalThis, Symbol.for("parley"), bridge);
+  const ending = settle((async () => host.evaluatePart(PART_PLUGIN))());
+  if (ending.state === "rejected") crash("", ending.reason);
+  if (ending.state === "stuck") refuseToStart("a top-level await never settles");
+  if ((typeof plugin.default === "function") === (typeof plugin.batch === "function")) {
+    refuseToStart("the plugin must export either a default function or a function named batch");
+  }
+  cleanUp();
+}
+
+function refuseToStart(text: string): never {
+  host.fail(text);
+  return host.trap();
+}
+
+async function dispatch(unit: Unit): Promise<void> {
+  if (plugin.batch) await plugin.batch(unit);
+  else for (let i = 0; i < unit.messages.length; i++) await plugin.default?.(unit.messages[i], unit);
+}
+
+function resultOf(ending: Ending): number {
+  if (ending.state === "rejected") return outcomeOf(ending.reason);
+  if (unhandled.size > 0) return outcomeOf(unhandled.values().next().value, "unhandled promise rejection: ");
+  if (ending.state === "fulfilled") return COMMIT;
+  host.fail("the handler's promise never settles: no timer or fetch is left that could resolve it");
+  return ROLLBACK;
+}
+
+function handle(): number {
+  const result = resultOf(settle(dispatch(new Unit())));
+  cleanUp();
+  return result;
+}
+
+export const hooks = [start, handle, trackRejection];

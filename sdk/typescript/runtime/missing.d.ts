@@ -1,0 +1,13 @@
+// What the engine has and TypeScript's libraries do not declare yet.
+
+interface Uint8Array {
+  toHex(): string;
+}
+
+interface Uint8ArrayConstructor {
+  fromHex(hex: string): Uint8Array<ArrayBuffer>;
+}
+
+interface ErrorConstructor {
+  stackTraceLimit: number;
+}

@@ -1,0 +1,55 @@
+// Reports to the host why an attempt failed.
+import { inspect } from "./console";
+import { DeadLetter, Postpone, RetryAfter } from "./errors";
+import { host, LEVEL_ERROR } from "./host";
+import { placeOf } from "./stack";
+
+export const COMMIT = 0;
+export const ROLLBACK = 1;
+const DEAD_LETTER = 2;
+const MAX_CAUSES = 10;
+
+/** An error and its causes, outermost first. */
+function chainOf(thrown: unknown): Error[] {
+  const chain: Error[] = [];
+  for (let error = thrown; error instanceof Error && chain.length < MAX_CAUSES; error = error.cause) chain.push(error);
+  return chain;
+}
+
+/** Sets the message's last error, which also reaches the span and the dead letter, and logs the stack trace. */
+function report(prefix: string, thrown: unknown): void {
+  let summary = `a value that is not an Error was thrown: ${inspect(thrown)}`;
+  if (thrown instanceof Error) {
+    const place = chainOf(thrown).map(placeOf).find(Boolean);
+    summary = `${thrown.name}${place ? ` at ${place}` : ""}: ${thrown.message}`;
+  }
+  host.fail(prefix + summary);
+  host.log(LEVEL_ERROR, prefix + inspect(thrown));
+}
+
+/** Ends the instance, as an uncaught exception ends a Node process. */
+export function crash(prefix: string, thrown: unknown): never {
+  report(prefix, thrown);
+  return host.trap();
+}
+
+/** Returns the result of parley_handle for what a handler threw. */
+export function outcomeOf(thrown: unknown, prefix = ""): number {
+  if (thrown instanceof RangeError && thrown.message === "Maximum call stack size exceeded") crash("stack overflow: ", thrown);
+  for (const error of chainOf(thrown)) {
+    if (error instanceof DeadLetter) {
+      host.dead_letter(String(error.reason), error.message);
+      return DEAD_LETTER;
+    }
+    if (error instanceof Postpone) {
+      host.postpone(error.delay);
+      return ROLLBACK;
+    }
+    if (error instanceof RetryAfter) {
+      host.retry_after(error.delay);
+      break;
+    }
+  }
+  report(prefix, thrown);
+  return ROLLBACK;
+}

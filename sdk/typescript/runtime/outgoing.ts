@@ -1,0 +1,57 @@
+// Prepares the body and the properties of a message for a send.
+import type { Body, MessageOptions, PropertyValue } from "parley";
+import { packList, toJson, viewOf } from "./bytes";
+import { host, type Input } from "./host";
+
+export const STANDARD_FIELDS = { contentType: 20, correlationId: 21, partitionKey: 22, replyTo: 23, replyToSessionId: 24, subject: 25, to: 26 } as const;
+
+export const PROPERTY_INTEGER = 1;
+export const PROPERTY_FLOAT = 2;
+export const PROPERTY_BOOLEAN = 3;
+export const PROPERTY_TIME = 4;
+
+export function encodeBody(body: Body): Input {
+  if (body === undefined) return undefined;
+  return typeof body === "string" ? body.toWellFormed() : (viewOf(body) ?? toJson(body));
+}
+
+/** Validates an optional name, such as an ID. A number is accepted, because IDs often are numbers in JSON. */
+export function optionalText(value: unknown, name: string): string | undefined {
+  if (value === undefined || typeof value === "string") return value;
+  if (typeof value === "number" || typeof value === "bigint") return String(value);
+  throw new TypeError(`${name} must be a string, but is ${value === null ? "null" : `of type ${typeof value}`}`);
+}
+
+function typedProperty(name: string, value: PropertyValue): [name: string, type: number, text: string] {
+  if (typeof value === "bigint" || Number.isSafeInteger(value)) return [name, PROPERTY_INTEGER, String(value)];
+  if (typeof value === "number") return [name, PROPERTY_FLOAT, String(value)];
+  if (typeof value === "boolean") return [name, PROPERTY_BOOLEAN, String(value)];
+  if (value instanceof Date) return [name, PROPERTY_TIME, value.toISOString()];
+  throw new TypeError(`the property ${name} must be a string, number, bigint, boolean, Date or Uint8Array`);
+}
+
+/**
+ * Gives the host the typed and standard properties of the next send, and returns the list of the others. Nothing may throw between this
+ * and the send, or a later message would get them.
+ */
+export function stageProperties(options: MessageOptions): Input {
+  const plain: (string | Uint8Array)[] = [];
+  const typed: ReturnType<typeof typedProperty>[] = [];
+  const fields: [field: number, text: string][] = [];
+  if (options.properties) {
+    for (const [name, value] of Object.entries(options.properties)) {
+      if (typeof value === "string" || value instanceof Uint8Array) plain.push(name, value);
+      else if (value !== undefined) typed.push(typedProperty(name, value));
+    }
+  }
+  for (const key in options) {
+    if (!Object.hasOwn(STANDARD_FIELDS, key)) continue;
+    const name = key as keyof typeof STANDARD_FIELDS;
+    const text = optionalText(options[name], name);
+    if (text) fields.push([STANDARD_FIELDS[name], text]);
+  }
+  const list = plain.length > 0 ? packList(plain) : undefined;
+  for (const property of typed) host.send_property(...property);
+  for (const field of fields) host.send_field(...field);
+  return list;
+}

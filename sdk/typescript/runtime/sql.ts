@@ -1,0 +1,81 @@
+// Runs SQL statements, and converts between JavaScript values and PostgreSQL's text forms.
+import type { Rows, SqlValue } from "parley";
+import { hostFor } from "./attempt";
+import { BYTES_MARKER, decode, NULL_LENGTH, packList, toJson, unpackList, viewOf } from "./bytes";
+import { checked, ERR_SQL, required, SqlError } from "./errors";
+import type { Bytes } from "./host";
+
+/** Joins the literal parts of a tagged template with $1, $2 and so on. */
+export function templateText(parts: TemplateStringsArray): string {
+  if (!Array.isArray(parts?.raw)) throw new TypeError("sql is a template tag: write sql`SELECT …` without parentheses, so that values are bound");
+  return parts.map((part, i) => (i === 0 ? "" : `$${i}`) + (part ?? parts.raw[i])).join("");
+}
+
+function textOf(value: SqlValue): string {
+  if (value === undefined) throw new TypeError("an SQL parameter is undefined: pass null for NULL");
+  if (value instanceof Date) return value.toISOString();
+  if (Array.isArray(value)) return `{${Array.from(value, arrayElement).join(",")}}`;
+  return typeof value === "object" || typeof value === "function" ? toJson(value) : String(value);
+}
+
+function arrayElement(value: SqlValue): string {
+  if (value === null) return "NULL";
+  if (Array.isArray(value)) return textOf(value);
+  const bytes = viewOf(value);
+  return `"${(bytes ? `\\x${bytes.toHex()}` : textOf(value)).replace(/["\\]/g, "\\$&")}"`;
+}
+
+function parameterItems(value: SqlValue): (string | Uint8Array | number)[] {
+  if (value === null) return [NULL_LENGTH];
+  const bytes = viewOf(value);
+  return bytes ? [BYTES_MARKER, bytes] : [textOf(value)];
+}
+
+/** A timestamp without a zone is read as UTC. One that has no four-digit year, such as infinity, stays a string. */
+function parseTimestamp(text: string): Date | string {
+  const parts = /^(\d{4}-\d\d-\d\d) ([\d:.]+)(?:([+-])(\d\d)(?::(\d\d))?(?::(\d\d))?)?$/.exec(text);
+  if (!parts) return text;
+  const [, day, time, sign, hours = 0, minutes = 0, seconds = 0] = parts;
+  const offset = 1000 * (3600 * Number(hours) + 60 * Number(minutes) + Number(seconds));
+  return new Date(Date.parse(`${day}T${time}Z`) + (sign === "-" ? offset : -offset));
+}
+
+/** Parsers by type OID. Other types stay strings, among them bigint and numeric, which a number would round. */
+const PARSERS: Record<string, ((text: string) => unknown) | undefined> = {
+  16: (text) => text === "t",
+  17: (text) => Uint8Array.fromHex(text.slice(2)),
+  21: Number,
+  23: Number,
+  114: JSON.parse,
+  700: Number,
+  701: Number,
+  1114: parseTimestamp,
+  1184: parseTimestamp,
+  3802: JSON.parse,
+};
+
+export function runStatement<Row>(attempt: number, text: string, values: readonly SqlValue[]): Rows<Row> {
+  const host = hostFor(attempt);
+  const count = host.sql_run(text, packList(Array.from(values, parameterItems).flat()));
+  if (count !== ERR_SQL) checked(count, "run the statement");
+  const items = unpackList(required(host.sql_read(true), "read the result"));
+  const textAt = (i: number) => decode(items[i] as Bytes);
+  if (count === ERR_SQL) throw new SqlError(textAt(0), textAt(1));
+
+  const columns: string[] = [];
+  const parsers: (typeof PARSERS)[string][] = [];
+  let at = 0;
+  for (; items[at] !== null; at += 2) {
+    columns.push(textAt(at));
+    parsers.push(PARSERS[textAt(at + 1)]);
+  }
+  const cell = (i: number, parse: (typeof PARSERS)[string]) => {
+    if (items[i] === null) return null;
+    return parse ? parse(textAt(i)) : textAt(i);
+  };
+  const rows: Row[] = [];
+  for (at++; at < items.length; at += columns.length) {
+    rows.push(Object.fromEntries(columns.map((name, i) => [name, cell(at + i, parsers[i])])) as Row);
+  }
+  return Object.defineProperties(rows, { count: { value: count }, columns: { value: columns } }) as Rows<Row>;
+}

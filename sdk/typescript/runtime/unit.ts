@@ -1,0 +1,128 @@
+// The unit of work and its state. parley.d.ts documents the members.
+import type * as api from "parley";
+import { currentAttempt, hostFor } from "./attempt";
+import { toJson } from "./bytes";
+import { checked, HostError, integer, milliseconds, optional, required } from "./errors";
+import { host } from "./host";
+import { Conversation, Message, peekedMessages } from "./message";
+import { encodeBody, optionalText, stageProperties } from "./outgoing";
+import { runStatement, templateText } from "./sql";
+
+const FOREVER = -1;
+
+class State implements api.State {
+  readonly #attempt: number;
+
+  constructor(attempt: number) {
+    this.#attempt = attempt;
+  }
+
+  get<Value>(key: string): Value | undefined {
+    const json = optional(hostFor(this.#attempt).state_get(key), "read the state");
+    return json === undefined ? undefined : JSON.parse(json);
+  }
+
+  set(key: string, value: unknown) {
+    this.setBytes(key, toJson(value));
+  }
+
+  getBytes(key: string) {
+    return optional(hostFor(this.#attempt).state_get(key, true), "read the state");
+  }
+
+  setBytes(key: string, value: string | Uint8Array) {
+    checked(hostFor(this.#attempt).state_put(key, encodeBody(value)), "write the state");
+  }
+
+  delete(key: string) {
+    checked(hostFor(this.#attempt).state_delete(key), "write the state");
+  }
+}
+
+export class Unit implements api.Unit {
+  readonly #attempt = currentAttempt();
+  readonly messages: Message[] = [];
+
+  constructor() {
+    for (let i = 0, count = host.message_count(); i < count; i++) this.messages.push(new Message(this.#attempt, i));
+  }
+
+  get state() {
+    return new State(this.#attempt);
+  }
+
+  get traceparent() {
+    return required(hostFor(this.#attempt).traceparent(), "read the trace context");
+  }
+
+  get sql(): api.Sql {
+    return async (text, ...values) => runStatement(this.#attempt, templateText(text), values);
+  }
+
+  async query<Row>(text: string, values: readonly api.SqlValue[] = []) {
+    return runStatement<Row>(this.#attempt, text, values);
+  }
+
+  send(queue: string, body?: api.Body, options?: api.SendOptions) {
+    this.#send(hostFor(this.#attempt).queue_send, queue, body, options);
+  }
+
+  publish(topic: string, body?: api.Body, options?: api.SendOptions) {
+    this.#send(hostFor(this.#attempt).topic_publish, topic, body, options);
+  }
+
+  #send(send: typeof host.queue_send, target: string, body: api.Body, options: api.SendOptions | undefined) {
+    const to = optionalText(target, "the queue or topic");
+    const encoded = encodeBody(body);
+    let result: number;
+    if (options) {
+      const type = optionalText(options.type, "type");
+      const id = optionalText(options.id, "id");
+      const session = optionalText(options.sessionId, "sessionId");
+      const delay = options.delay === undefined ? 0 : milliseconds(options.delay);
+      const ttl = options.ttl === undefined ? 0 : milliseconds(options.ttl);
+      result = send(to, type, id, session, stageProperties(options), encoded, delay, ttl);
+    } else {
+      result = send(to, undefined, undefined, undefined, undefined, encoded, 0, 0);
+    }
+    if (result < 0) throw new HostError(result, `send to ${to}`);
+  }
+
+  beginDialog({ from, to, contract, group, lifetime = 0 }: api.DialogOptions) {
+    const handle = hostFor(this.#attempt).dialog_begin(from, to, contract, group, lifetime === Infinity ? FOREVER : milliseconds(lifetime));
+    return this.conversation(required(handle, `begin a dialog from ${from} to ${to}`));
+  }
+
+  conversation(handle: string) {
+    // To the host, an empty handle means the conversation of the first message.
+    if (!handle) throw new TypeError("the conversation handle is empty");
+    return new Conversation(this.#attempt, handle);
+  }
+
+  span<Result>(name: string, work: () => Result): Result {
+    const span = hostFor(this.#attempt).span_start(name);
+    const end = () => {
+      if (this.#attempt === currentAttempt()) host.span_end(span);
+    };
+    let result: Result | undefined;
+    try {
+      result = work();
+      return result instanceof Promise ? (Promise.resolve(result).finally(end) as Result) : result;
+    } finally {
+      if (!(result instanceof Promise)) end();
+    }
+  }
+
+  peekQueue(queue: string, { from = 0, max = 100 } = {}) {
+    const count = hostFor(this.#attempt).queue_peek(queue, integer(from, "from", Number.MAX_SAFE_INTEGER), integer(max, "max"));
+    return peekedMessages(this.#attempt, checked(count, `peek at ${queue}`));
+  }
+
+  endConversation(queue: string, handle: string, error: { code: number; description: string }) {
+    checked(hostFor(this.#attempt).conversation_end(queue, handle, integer(error.code, "code"), error.description), `end a conversation of ${queue}`);
+  }
+
+  enableQueue(queue: string, epoch: number) {
+    checked(hostFor(this.#attempt).queue_enable(queue, integer(epoch, "epoch", Number.MAX_SAFE_INTEGER)), `enable ${queue}`);
+  }
+}

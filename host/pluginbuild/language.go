@@ -28,14 +28,15 @@ var languages = []language{
 	{"Rust", []string{"Cargo.toml"}, compileRust},
 	{"Zig", []string{"*.zig", "src/*.zig"}, compileZig},
 	{"C", []string{"*.c"}, compileC},
-	{"TypeScript", scriptEntries, compileTypeScript},
+	{"TypeScript", typeScriptEntries, compileTypeScript},
+	{"JavaScript", javaScriptEntries, compileTypeScript},
 	{"AssemblyScript", []string{"asconfig.json", "package.json"}, compileAssemblyScript},
 }
 
 // languageOf is the language of a folder; false when it holds none of their files.
 func languageOf(dir string) (language, bool) {
 	for _, l := range languages {
-		if l.name == "TypeScript" && isAssemblyScript(dir) {
+		if (l.name == "TypeScript" || l.name == "JavaScript") && isAssemblyScript(dir) {
 			continue
 		}
 		for _, pattern := range l.files {

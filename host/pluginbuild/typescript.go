@@ -20,8 +20,11 @@ import (
 	"parley/sdk/abi"
 )
 
-// scriptEntries are the names that the main file of a TypeScript or JavaScript plugin can have.
-var scriptEntries = []string{"handler.ts", "handler.js", "src/handler.ts", "src/handler.js"}
+// The names that the main file of a plugin can have.
+var (
+	typeScriptEntries = []string{"handler.ts", "src/handler.ts"}
+	javaScriptEntries = []string{"handler.js", "src/handler.js"}
+)
 
 var (
 	complaintsScript = regexp.MustCompile(`(?m)^error: .*$|^\w*Error\b.*$`)
@@ -57,7 +60,7 @@ func compileTypeScript(ctx context.Context, dir, temp string) ([]byte, error) {
 	}
 	out := filepath.Join(temp, "plugin.wasm")
 	node := tool{program: "node", dir: dir, errors: complaintsScript}
-	if err := node.run(ctx, filepath.Join(toolchain, "build", "build.mjs"), dir, firstFile(dir, scriptEntries...), out); err != nil {
+	if err := node.run(ctx, filepath.Join(toolchain, "build", "build.mjs"), dir, firstFile(dir, slices.Concat(typeScriptEntries, javaScriptEntries)...), out); err != nil {
 		return nil, errors.New(strings.ReplaceAll(strings.TrimPrefix(err.Error(), "error: "), "; error: ", "; "))
 	}
 	return os.ReadFile(out)

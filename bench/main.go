@@ -101,7 +101,8 @@ func run(ctx context.Context, o options, out, progress io.Writer) (err error) {
 	}
 	defer func() { err = errors.Join(err, server.Stop(), node.Close(), guests.Close()) }()
 
-	works := slices.Concat(contenders.Peers(o.messages, node), contenders.Parley(o.messages, guests), contenders.Postgres(o.messages, guests))
+	works := slices.Concat(contenders.Peers(o.messages, node), contenders.Parley(o.messages, guests), contenders.Postgres(o.messages, guests),
+		contenders.TypeScript(o.messages, guests, node))
 	names := needed(o.rows)
 	works = slices.DeleteFunc(works, func(w measure.Workload) bool { return !names[w.Name] })
 	for i := range works {

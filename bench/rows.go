@@ -51,6 +51,8 @@ var allRows = []row{
 	{flag: "http", work: "1,000 concurrent calls of 100 ms, push", ours: contenders.ParleyHTTPPush, theirs: contenders.AsynqHTTP, limit: 1.3},
 	{flag: "http", work: "1,000 concurrent calls of 100 ms, plugin in C", ours: contenders.ParleyHTTPC, theirs: contenders.AsynqHTTP, limit: 1.3},
 	{flag: "http", work: "1,000 concurrent calls of 100 ms, plugin in Go", ours: contenders.ParleyHTTPGo, theirs: contenders.AsynqHTTP, limit: 1},
+	{flag: "triage-ts", work: "sort webhooks of 12 KB, plugin in TypeScript", ours: contenders.ParleyTriageTS, theirs: contenders.BullMQTriage, limit: 1},
+	{flag: "http-ts", work: "1,000 concurrent calls of 100 ms, plugin in TypeScript", ours: contenders.ParleyHTTPTS, theirs: contenders.BullMQHTTP, limit: 1},
 	{flag: "postgres", work: "one UPDATE in the message's transaction", ours: contenders.ParleyPostgres, theirs: contenders.RiverUpdate, limit: 1},
 	{flag: "postgres", work: "the same, native handler", ours: contenders.ParleyPostgresNative, theirs: contenders.RiverUpdate, limit: 1},
 	{flag: "postgres", work: "outbox backlog against empty jobs", ours: contenders.ParleyRelay, theirs: contenders.RiverEmpty, limit: 1},

@@ -71,6 +71,9 @@ func (g *Guests) build(ctx context.Context, name string) ([]byte, error) {
 	if strings.HasSuffix(name, "-c") {
 		return buildC(ctx, name, out)
 	}
+	if strings.HasSuffix(name, "-ts") {
+		return buildTypeScript(ctx, name)
+	}
 	source := "parley/bench/guests/" + name
 	if name == guestTriage {
 		source = triagePackage

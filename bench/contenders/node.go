@@ -76,7 +76,7 @@ func (n *Node) open(p npmPackage) func(context.Context, string) (measure.Side, e
 		if i.failed != nil {
 			return nil, i.failed
 		}
-		return &nodeDrain{folder: i.folder, addr: addr}, nil
+		return &nodeDrain{folder: i.folder, addr: addr, script: "drain.mjs"}, nil
 	}
 }
 
@@ -109,10 +109,18 @@ func (p npmPackage) install(ctx context.Context) (string, error) {
 // nodeDrain talks to one node process line by line.
 type nodeDrain struct {
 	folder, addr string
+	script       string
+	args         []string // after those that every script gets
 	process      *exec.Cmd
 	input        io.WriteCloser
 	lines        chan string
 	errors       bytes.Buffer
+}
+
+// use replaces the package's own script.
+func (d *nodeDrain) use(script []byte, args []string) error {
+	d.script, d.args = "other.mjs", args
+	return os.WriteFile(filepath.Join(d.folder, d.script), script, 0o600)
 }
 
 // Prepare starts the process, which adds the jobs and says when it has.
@@ -121,8 +129,9 @@ func (d *nodeDrain) Prepare(ctx context.Context, n int) error {
 	if err != nil {
 		return err
 	}
-	d.process = exec.Command("node", "drain.mjs", host, port, strconv.Itoa(n), strconv.Itoa(nodeConcurrency),
+	d.process = exec.Command("node", d.script, host, port, strconv.Itoa(n), strconv.Itoa(nodeConcurrency),
 		measure.Body(), strconv.Itoa(parleyConversations))
+	d.process.Args = append(d.process.Args, d.args...)
 	d.process.Dir = d.folder
 	d.process.Stderr = &d.errors
 	if d.input, err = d.process.StdinPipe(); err != nil {

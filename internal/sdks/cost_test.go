@@ -87,7 +87,11 @@ func (c costly) row(b *testing.B, text []byte, file string) {
 	first, later := loads(b, wasm)
 	p := load(b, wasm, guest.Options{})
 	idle := least(3000, func() { attempt(b, p, nil, "") })
-	busy := least(200, func() { attempt(b, p, text, want) })
+	rounds := 200
+	if c.name == "typescript" { // an interpreted round takes hundreds of milliseconds
+		rounds = 10
+	}
+	busy := least(rounds, func() { attempt(b, p, text, want) })
 	kb := float64(len(text)) / 1000
 	work := (busy - idle) / kb
 	native, ratio := "–", "–"

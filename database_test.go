@@ -50,14 +50,14 @@ plugins: [%s]`, compiled.Dir(), urlFile, plugins)})
 // outcome sends a message through the outbox, and returns why it failed, or "".
 func (s shop) outcome(kind, body string) string {
 	s.Helper()
-	arrived := must(s.Broker().Measure(s.Context())).Queues[0].Arrived // "in" sorts first
+	const deadLetters, countCommits = "in/$DeadLetterQueue", "SELECT count(*) FROM parley.inbox"
+	commits := pgtest.Exec(s, s.pg.OwnerURL, countCommits)
 	must(pgtest.Connect(s, s.pg.OwnerURL).Exec(s.Context(), "INSERT INTO parley.outbox (queue, message_type, body) VALUES ('in', $1, $2)", kind, body))
-	redistest.Eventually(s, "the message to be settled", func() bool {
-		q := must(s.Broker().Measure(s.Context())).Queues[0]
-		return q.Arrived > arrived && q.Counts.Ready+q.Counts.Locked+q.Counts.Retrying == 0
+	var dead []broker.Message
+	redistest.Eventually(s, "a commit or a dead letter", func() bool {
+		dead = must(s.Broker().Peek(s.Context(), deadLetters, 0, 1))
+		return len(dead) > 0 || pgtest.Exec(s, s.pg.OwnerURL, countCommits) != commits
 	})
-	const deadLetters = "in/$DeadLetterQueue"
-	dead := must(s.Broker().Peek(s.Context(), deadLetters, 0, 1))
 	if len(dead) == 0 {
 		return ""
 	}

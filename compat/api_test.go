@@ -3,6 +3,7 @@
 package compat
 
 import (
+	"go/token"
 	"go/types"
 	"reflect"
 	"regexp"
@@ -47,14 +48,49 @@ func TestGoAPI(t *testing.T) {
 				breaks = append(breaks, path+": removed")
 				continue
 			}
-			for _, c := range apidiff.Changes(was, now[path]).Changes {
-				if !c.Compatible && !(path == "parley/sdk/abi" && grew(c.Message)) {
+			home := now[path]
+			if moved := now[newPaths.Replace(path)]; moved != home { // apidiff does not follow an alias into another package
+				breaks, home = append(breaks, wrongAliases(was, home, moved)...), moved
+			}
+			for _, c := range apidiff.Changes(was, home).Changes {
+				if !c.Compatible && !onlyMoved(c.Message) && !(path == "parley/sdk/abi" && grew(c.Message)) {
 					breaks = append(breaks, path+" "+c.Message)
 				}
 			}
 		}
 		wantOnlyKnownBreaks(t, old, "go", breaks)
 	})
+}
+
+// newPaths maps the packages that have moved to their new homes. The old paths have aliases.
+var newPaths = strings.NewReplacer(
+	"parley/cmd/runtime/cases", "parley/host/cases", "parley/cmd/runtime/config", "parley/host/config", "parley/cmd/runtime/health", "parley/server/health",
+	"parley/cmd/runtime/manifest", "parley/host/manifest", "parley/cmd/runtime/pluginbuild", "parley/host/pluginbuild",
+	"parley/cmd/runtime/registry", "parley/host/registry", "parley/cmd/runtime/signature", "parley/host/signature",
+)
+
+// wrongAliases returns the released names that the old path lacks, or that differ there from the moved package.
+func wrongAliases(released, aliases, moved *types.Package) (wrong []string) {
+	for _, name := range released.Scope().Names() {
+		alias, target := aliases.Scope().Lookup(name), moved.Scope().Lookup(name)
+		if !token.IsExported(name) || target == nil { // apidiff reports a missing target
+			continue
+		}
+		_, isFunc := target.(*types.Func)
+		_, isVar := alias.(*types.Var)
+		sameKind := reflect.TypeOf(alias) == reflect.TypeOf(target) || isFunc && isVar // apidiff allows that too
+		if !sameKind || !types.Identical(alias.Type(), target.Type()) {
+			wrong = append(wrong, released.Path()+" "+name+": no alias of the same kind and type")
+		}
+	}
+	return wrong
+}
+
+// onlyMoved reports whether a message of apidiff only says that a type of another package has its new path.
+func onlyMoved(message string) bool {
+	_, change, _ := strings.Cut(message, ": changed from ")
+	from, to, found := strings.Cut(change, " to ")
+	return found && from != to && newPaths.Replace(from) == to
 }
 
 var resized = regexp.MustCompile(`^(?:\w+: changed from \[|Errnos: value changed from )(\d+)(\S*) to \[?(\d+)(\S*)$`)

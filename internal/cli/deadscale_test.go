@@ -184,7 +184,11 @@ func (f *deadScale) spent(cmd *exec.Cmd, took time.Duration, args []string) {
 	f.t.Helper()
 	memory := cmd.ProcessState.SysUsage().(*syscall.Rusage).Maxrss << 10
 	f.t.Logf("%-50s %6d ms  %4d MiB", strings.Join(args, " "), took.Milliseconds(), memory>>20)
-	if memory > mostMemory {
+	var own syscall.Rusage
+	if err := syscall.Getrusage(syscall.RUSAGE_SELF, &own); err != nil {
+		f.t.Fatal(err)
+	}
+	if memory > max(mostMemory, own.Maxrss<<10) { // on Linux, a child's peak starts at that of its parent
 		f.t.Errorf("%s took %d MiB", strings.Join(args, " "), memory>>20)
 	}
 }

@@ -174,6 +174,9 @@ func load(t *testing.T, url string) {
 	if err == nil {
 		_, err = b.Send(t.Context(), "shop", broker.Outgoing{Delay: time.Hour})
 	}
+	if err == nil {
+		err = b.ReportDatabase(t.Context(), broker.DatabaseReport{Name: "shop"})
+	}
 	if err != nil {
 		t.Fatal(err)
 	}

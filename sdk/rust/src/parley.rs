@@ -154,7 +154,7 @@ pub fn query(statement: &str, params: &[Option<&str>]) -> Result<Rows> {
         list.extend_from_slice(param.unwrap_or_default().as_bytes());
     }
     let count = sql_run(statement, list)?;
-    let outcome = sql_read();
+    let outcome = sql_read()?;
     let mut rest = &outcome[..];
     let mut values = std::iter::from_fn(|| {
         let length = usize::try_from(i32::from_le_bytes(rest.get(..4)?.try_into().ok()?)).ok();

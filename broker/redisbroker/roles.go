@@ -237,7 +237,7 @@ func (b *Broker) PlanResubmit(ctx context.Context, path string) (broker.Resubmit
 // ResubmitMany implements broker.ManyDeadLetters.
 func (b *Broker) ResubmitMany(ctx context.Context, job *broker.ResubmitJob, o broker.ResubmitOptions, each func(seq int64, r broker.Receipt, err error)) error {
 	if o.Wanted != nil && job.Choice == "" {
-		// An empty Choice means all dead letters to whoever resumes the job. This one is not a stored filter, so admin rejects it.
+		// An empty Choice means all dead letters to a client that resumes the job. This one is not a stored filter, so admin rejects it.
 		job.Choice = "a function of the program that started the job"
 	}
 	return b.deadletters.ResubmitMany(ctx, job, o, each)

@@ -12,7 +12,7 @@ import (
 // every 10 ms otherwise, so guests that spin on every processor would delay each reply of the broker by that much. There are two remedies:
 //
 //   - By default, guests that occupy every processor yield through the network poller at each checkpoint (see yield).
-//   - After [ReserveProcessor], one processor stays free and the system's scheduler shares the cores with whoever wakes up.
+//   - After [ReserveProcessor], one processor stays free and the system's scheduler shares the cores with goroutines that wake up.
 //
 // A guest must not call sched_yield to speed that up: Linux takes the rest of its time slice each time, so it starves beside any busy process.
 const (

@@ -218,7 +218,7 @@ func (m *model) commit(w *world, h *modelHost, fated uint8) {
 	}
 	h.step, h.fated, h.call.receipt = committed, h.fated|fated, 1<<number
 	w.sealed, w.pending, w.groupOf[number] = w.sealed|h.call.receipt, w.pending|h.call.receipt, h.group
-	w.mustDie, w.sqlAllowed[0] = w.mustDie&^h.fresh|fated, w.sqlAllowed[0]+fated // a resubmit may run it anew
+	w.mustDie, w.sqlAllowed[0] = w.mustDie&^h.fresh|fated, w.sqlAllowed[0]+fated // a resubmit may run it again
 }
 
 func (m *model) turn(w *world, h *modelHost) {

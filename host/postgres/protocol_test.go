@@ -256,7 +256,7 @@ func TestAMovedConversationStillWaitsForItsReceipt(t *testing.T) {
 	r.wantBodies("home", "1 2")
 }
 
-func TestAFateIsRepeatedAndAResubmitRunsAnew(t *testing.T) {
+func TestAFateIsRepeatedAndAResubmitRunsAgain(t *testing.T) {
 	tier.Slow(t)
 	r := newRig(t)
 	r.send("", "a")

@@ -27,7 +27,7 @@ var (
 	errOutOfScope = broker.ErrForbidden.With("that is outside the scope of your token")
 )
 
-// localLogins are the sessions of whoever started this process. They need no token, because that person has the Redis credentials anyway.
+// localLogins are the sessions of the user who started this process. They need no token, because that person has the Redis credentials anyway.
 type localLogins struct {
 	mu       sync.Mutex
 	codes    map[[sha256.Size]byte]api.Principal // unused login links

@@ -255,7 +255,7 @@ func startPurge(v *visit) error {
 	})
 }
 
-// resumeJob continues a bulk resubmit that Redis remembers, whoever started it.
+// resumeJob continues a bulk resubmit stored in Redis, even if another client started it.
 func resumeJob(v *visit) error {
 	path := v.Param("path")
 	rate, err := v.rate()

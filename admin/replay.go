@@ -1,11 +1,9 @@
 package admin
 
 import (
-	"bytes"
 	"cmp"
 	"context"
 	"fmt"
-	"maps"
 	"slices"
 	"time"
 
@@ -134,7 +132,7 @@ func (a *Admin) attempt(ctx context.Context, m *broker.Message, module []byte, o
 	shown.Settlement.Effects = slices.DeleteFunc(slices.Clone(ran.Settlement.Effects), func(e broker.Effect) bool { return e.Kind == broker.EffectReceipt })
 	want := cases.WantOf(&shown)
 	if unit.Group != "" {
-		want.SetState(stateAfter(unit.State, ran.Settlement.Effects))
+		want.SetState(broker.StateAfter(unit.State, ran.Settlement.Effects))
 	}
 	replay, err := NewReplay(&want, plugin.Digest())
 	if err != nil {
@@ -186,19 +184,4 @@ func (a *Admin) replayUnit(ctx context.Context, m *broker.Message) (*broker.Unit
 		unit.Group = "s:" + m.SessionID
 	}
 	return unit, nil
-}
-
-// stateAfter is a group's state after the effects are committed.
-func stateAfter(state broker.GroupState, effects []broker.Effect) map[string][]byte {
-	after := map[string][]byte{}
-	maps.Copy(after, state)
-	for i := range effects {
-		switch e := &effects[i]; e.Kind {
-		case broker.EffectPutState:
-			after[e.Key] = bytes.Clone(e.Value)
-		case broker.EffectDeleteState:
-			delete(after, e.Key)
-		}
-	}
-	return after
 }

@@ -124,7 +124,7 @@ func NewQueue(q *broker.QueueInfo) Queue {
 	j := Queue{
 		Info: q,
 		Name: q.Name, Status: string(q.Status), Counts: Counts(q.Counts), Retention: q.Retention, Archive: q.Archive,
-		Poison:       PoisonHandling{OnOff(q.Poison.On), q.Poison.Rollbacks, q.Poison.Scope},
+		Poison:       PoisonHandling{broker.OnOff(q.Poison.On), q.Poison.Rollbacks, q.Poison.Scope},
 		MaxDelivery:  q.MaxDelivery,
 		Retry:        RetryPolicy{q.Retry.Initial.String(), q.Retry.Max.String(), q.Retry.Multiplier, q.Retry.Jitter},
 		LockDuration: q.LockDuration.String(), MaxMessageSize: q.MaxMessageSize, MaxSize: q.MaxSize, DefaultTTL: q.DefaultTTL.String(),
@@ -159,14 +159,6 @@ func FirstFailureLimit(q *broker.QueueSettings) FailureLimit {
 		return FailureLimit{"poison_message_handling", q.Poison.Rollbacks}
 	}
 	return FailureLimit{"max_delivery_count", q.MaxDelivery}
-}
-
-// OnOff spells a switch as the config file does.
-func OnOff(on bool) string {
-	if on {
-		return "on"
-	}
-	return "off"
 }
 
 // Purged is the result of a purge.

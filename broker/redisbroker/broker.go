@@ -19,6 +19,7 @@ import (
 	"parley/broker/redisbroker/internal/migrate"
 	"parley/broker/redisbroker/internal/promote"
 	"parley/broker/redisbroker/internal/publish"
+	"parley/broker/redisbroker/internal/receipts"
 	"parley/broker/redisbroker/internal/send"
 	"parley/broker/redisbroker/internal/server"
 	"parley/broker/redisbroker/internal/timeseries"
@@ -51,6 +52,7 @@ type Broker struct {
 	hosts         *hosts.Hosts
 	deployments   *deployment.Deployments
 	access        *access.Tokens
+	receipts      *receipts.Receipts
 	trail         *trail.Trail
 	history       *timeseries.History
 	store         *audit.Store
@@ -95,6 +97,7 @@ func assemble(c *conn.Client) *Broker {
 	b.deployments, b.trail = deployment.New(b.hub, c), trail.New(c, b.dir)
 	b.history = timeseries.New(c, b.dir, b.hosts)
 	b.access = access.New(c)
+	b.receipts = receipts.New(c)
 	b.store = audit.NewStore(c, b.dir, b.messages)
 	b.auditor = audit.NewAuditor(c, b.dir, b.store)
 	b.administer()

@@ -5,7 +5,6 @@ import (
 	"time"
 
 	"parley/broker"
-	"parley/broker/redisbroker/internal/receipts"
 )
 
 var _ broker.Receipts = (*Broker)(nil)
@@ -17,7 +16,7 @@ func (b *Broker) EncodeEffects(ctx context.Context, queue string, unit *broker.U
 
 // ApplyReceipt implements broker.Receipts.
 func (b *Broker) ApplyReceipt(ctx context.Context, queue string, r *broker.DatabaseReceipt) (bool, error) {
-	applied, err := receipts.New(b.conn).Apply(ctx, queue, r)
+	applied, err := b.receipts.Apply(ctx, queue, r)
 	if applied && b.dir.Now().Topics.Is(queue) {
 		b.maintainer.Published(queue)
 	}
@@ -26,17 +25,17 @@ func (b *Broker) ApplyReceipt(ctx context.Context, queue string, r *broker.Datab
 
 // AppliedAt implements broker.Receipts.
 func (b *Broker) AppliedAt(ctx context.Context, queue, source string, numbers []int64) ([]time.Time, error) {
-	return receipts.New(b.conn).AppliedAt(ctx, queue, source, numbers)
+	return b.receipts.AppliedAt(ctx, queue, source, numbers)
 }
 
 // GroupIsCurrent implements broker.Receipts.
 func (b *Broker) GroupIsCurrent(ctx context.Context, queue, reader, group, source string, numbers []int64) (holds, applied bool, err error) {
-	return receipts.New(b.conn).GroupIsCurrent(ctx, queue, reader, group, source, numbers)
+	return b.receipts.GroupIsCurrent(ctx, queue, reader, group, source, numbers)
 }
 
 // ForgetReceipts implements broker.Receipts.
 func (b *Broker) ForgetReceipts(ctx context.Context, queue, source string, before time.Time) error {
-	return receipts.New(b.conn).Forget(ctx, queue, source, before)
+	return b.receipts.Forget(ctx, queue, source, before)
 }
 
 // QueueClock implements broker.Receipts.

@@ -23,14 +23,7 @@ type Database struct {
 }
 
 // Database returns the name of the database that p is granted, or "".
-func (p *Plugin) Database() string {
-	for _, c := range p.Capabilities {
-		if name, ok := strings.CutPrefix(c, string(guest.ToDatabase)); ok {
-			return name
-		}
-	}
-	return ""
-}
+func (p *Plugin) Database() string { return guest.DatabaseOf(p.Capabilities) }
 
 // FindDatabase returns the index of a database in f.Databases.
 func (f *File) FindDatabase(name string) (int, error) {

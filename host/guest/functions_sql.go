@@ -19,7 +19,7 @@ import (
 const maxSQLParams = 65535
 
 // DatabaseOf returns the name of the database that the capabilities grant, or "".
-func DatabaseOf(capabilities []Capability) string {
+func DatabaseOf[C ~string](capabilities []C) string {
 	for _, c := range capabilities {
 		if name, ok := strings.CutPrefix(string(c), string(ToDatabase)); ok {
 			return name

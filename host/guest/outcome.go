@@ -60,11 +60,12 @@ func (in *instance) settleError(res *host.Result, err error) {
 		res.Settlement.Verdict = broker.VerdictRelease
 	case errors.Is(err, errNoAnswer):
 		res.Settlement.Verdict, res.Fault = broker.VerdictRelease, in.noAnswer()
-	case errors.Is(err, meter.ErrDeadlineExceeded) && in.inStatement:
-		in.rollback(res, broker.ReasonDeadlineExceeded, fmt.Sprintf("stopped after its time limit of %v, during an SQL statement", limits.Time))
-		in.postponeTimedOut(res)
 	case errors.Is(err, meter.ErrDeadlineExceeded):
-		in.rollback(res, broker.ReasonDeadlineExceeded, fmt.Sprintf("stopped after its time limit of %v", limits.Time))
+		text := fmt.Sprintf("stopped after its time limit of %v", limits.Time)
+		if in.inStatement {
+			text += ", during an SQL statement"
+		}
+		in.rollback(res, broker.ReasonDeadlineExceeded, text)
 		in.postponeTimedOut(res)
 	case errors.Is(err, meter.ErrFuelExhausted):
 		in.rollback(res, broker.ReasonFuelExhausted, fmt.Sprintf("stopped after its limit of %d work units", limits.Fuel))

@@ -96,6 +96,16 @@ func (d *Database) Close() {
 	}
 }
 
+// fillReceipt sets the effects and the deadline of r. It leaves both unset if no effect needs storing. unit may be nil.
+func (d *Database) fillReceipt(ctx context.Context, r *broker.DatabaseReceipt, queue string, unit *broker.Unit, effects []broker.Effect) (err error) {
+	if r.Effects, err = d.broker.EncodeEffects(ctx, queue, unit, effects); err != nil || r.Effects == nil {
+		return err
+	}
+	now, err := d.broker.QueueClock(ctx, queue)
+	r.Deadline = now.Add(d.opt.Horizon)
+	return err
+}
+
 // hurrySweep asks for a sweep soon, because a receipt is known or likely to be waiting.
 func (d *Database) hurrySweep() {
 	select {

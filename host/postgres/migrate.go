@@ -62,9 +62,6 @@ func LoginOf(url string) (role, password string, err error) {
 	return config.ConnConfig.User, config.ConnConfig.Password, nil
 }
 
-// Unreachable reports whether err says that no connection could be made.
-func Unreachable(err error) bool { return errors.Is(err, broker.ErrDatabaseUnreachable) }
-
 // Migrate connects to ownerURL, creates or upgrades the schema, and lets role use it. With dryRun it only returns what it would do.
 func Migrate(ctx context.Context, ownerURL, namespace, role string, dryRun bool) (Migration, error) {
 	m := Migration{Namespace: namespace, Role: role}

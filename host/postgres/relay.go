@@ -59,15 +59,8 @@ func (d *Database) relay(ctx context.Context, queue string) (sent bool, err erro
 		return false, err
 	}
 	r := broker.DatabaseReceipt{Source: sessionOf(conn.Conn()).source}
-	if len(batch.effects) > 0 {
-		if r.Effects, err = d.broker.EncodeEffects(ctx, queue, nil, batch.effects); err != nil {
-			return false, err
-		}
-		now, err := d.broker.QueueClock(ctx, queue)
-		if err != nil {
-			return false, err
-		}
-		r.Deadline = now.Add(d.opt.Horizon)
+	if err := d.fillReceipt(ctx, &r, queue, nil, batch.effects); err != nil {
+		return false, err
 	}
 	var commit pgx.Batch
 	commit.Queue("SELECT number, earlier FROM parley.relay_outbox($1, $2, $3, $4, $5, $6, $7)",

@@ -38,7 +38,7 @@ type forgetting struct {
 // queueSweep is what one sweep learns about one queue.
 type queueSweep struct {
 	start    time.Time // by Redis's clock
-	earliest time.Time // every receipt that was applied before this is deleted; zero after an error
+	complete bool      // every receipt that was applied a horizon before start is deleted
 	waiting  int64     // receipts that could not be applied
 }
 
@@ -143,8 +143,7 @@ func (s *sweeper) begin(ctx context.Context, queues map[string]*queueSweep, queu
 		if err != nil {
 			return nil, err
 		}
-		start := now.Add(-time.Since(s.began))
-		queues[queue] = &queueSweep{start: start, earliest: start.Add(-s.opt.Horizon)}
+		queues[queue] = &queueSweep{start: now.Add(-time.Since(s.began)), complete: true}
 	}
 	return queues[queue], nil
 }
@@ -158,7 +157,7 @@ func (s *sweeper) sweepQueue(ctx context.Context, queues map[string]*queueSweep,
 	}
 	appliedAt, err := s.broker.AppliedAt(ctx, queue, source, numbers)
 	if err != nil {
-		q.earliest = time.Time{}
+		q.complete = false
 		return err
 	}
 	var old []int64
@@ -177,7 +176,7 @@ func (s *sweeper) sweepQueue(ctx context.Context, queues map[string]*queueSweep,
 		step, cancel := context.WithTimeout(ctx, callTimeout)
 		defer cancel()
 		if _, err := s.pool.Exec(step, "SELECT parley.delete_receipts($1)", old); err != nil {
-			q.earliest = time.Time{}
+			q.complete = false
 			return err
 		}
 	}
@@ -205,7 +204,7 @@ func (d *Database) apply(ctx context.Context, source, queue string, number int64
 
 // forget lets Redis drop what an earlier sweep deleted, and notes what this one did.
 func (s *sweeper) forget(ctx context.Context, source, queue string, q *queueSweep) error {
-	if q.earliest.IsZero() {
+	if !q.complete {
 		return nil
 	}
 	if f, noted := s.forgettable[queue]; noted {
@@ -218,7 +217,7 @@ func (s *sweeper) forget(ctx context.Context, source, queue string, q *queueSwee
 	}
 	now, err := s.broker.QueueClock(ctx, queue)
 	if err == nil {
-		s.forgettable[queue] = forgetting{source, q.earliest, now.Add(s.opt.Horizon)}
+		s.forgettable[queue] = forgetting{source, q.start.Add(-s.opt.Horizon), now.Add(s.opt.Horizon)}
 	}
 	return err
 }

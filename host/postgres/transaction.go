@@ -158,7 +158,8 @@ func (tx *transaction) End(ctx context.Context, res *host.Result) {
 	}
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), endTimeout)
 	defer cancel()
-	receipt, err := tx.newReceipt(ctx, s.Effects)
+	receipt := &broker.DatabaseReceipt{Source: tx.source, Group: tx.unit.Group}
+	err := tx.inbox.db.fillReceipt(ctx, receipt, tx.queue, tx.unit, s.Effects)
 	switch {
 	case broker.Unanswered(err):
 		s.Verdict, s.Effects = broker.VerdictRelease, nil
@@ -175,18 +176,6 @@ func (tx *transaction) End(ctx context.Context, res *host.Result) {
 	case receipt.Effects != nil:
 		s.Effects = append(s.Effects, broker.Effect{Kind: broker.EffectReceipt, Receipt: receipt})
 	}
-}
-
-// newReceipt encodes the effects. The receipt has none if they only settle messages.
-func (tx *transaction) newReceipt(ctx context.Context, effects []broker.Effect) (*broker.DatabaseReceipt, error) {
-	r := &broker.DatabaseReceipt{Source: tx.source, Group: tx.unit.Group}
-	stored, err := tx.inbox.db.broker.EncodeEffects(ctx, tx.queue, tx.unit, effects)
-	if err != nil || stored == nil {
-		return r, err
-	}
-	now, err := tx.inbox.db.broker.QueueClock(ctx, tx.queue)
-	r.Effects, r.Deadline = stored, now.Add(tx.inbox.db.opt.Horizon)
-	return r, err
 }
 
 // fates returns what the handler did with the messages that it did not consume, by key; nil if there are none.

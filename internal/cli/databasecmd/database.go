@@ -3,6 +3,7 @@ package databasecmd
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
 	"strconv"
 	"time"
@@ -10,6 +11,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"parley/api"
+	"parley/broker"
 	"parley/host/postgres"
 	"parley/internal/cli/cmdutil"
 	"parley/internal/cli/term"
@@ -118,7 +120,7 @@ func (m *migration) chosen(args []string) ([]postgres.Options, error) {
 func (m *migration) printSQL(cmd *cobra.Command, d postgres.Options) error {
 	role, _, _ := postgres.LoginOf(d.URL)
 	planned, err := postgres.Migrate(cmd.Context(), cmp.Or(m.ownerURL, d.URL), d.Namespace, role, true)
-	if err != nil && !postgres.Unreachable(err) {
+	if err != nil && !errors.Is(err, broker.ErrDatabaseUnreachable) {
 		return fmt.Errorf("database %s: %w", d.Name, err)
 	}
 	if m.Settings.JSON() {

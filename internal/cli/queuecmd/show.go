@@ -186,13 +186,13 @@ func queueDetail(q *broker.QueueInfo, state *api.QueueState) []any {
 		"dead-letter", n.DeadLetter, "in transmission", n.Transmission, "transfer dead-letter", n.TransferDeadLetter,
 		"retained", n.Retained, "total", n.Total, "bytes", q.Bytes, "entries lost", q.EntriesLost, "open conversations", q.Open, "ended conversations", q.Ended,
 		"services", strings.Join(q.Services, ", "),
-		"poison handling", api.OnOff(q.Poison.On)+" (off after "+english.Plural(q.Poison.Rollbacks, "rollback")+", counted per "+q.Poison.Scope+")",
+		"poison handling", broker.OnOff(q.Poison.On)+" (off after "+english.Plural(q.Poison.Rollbacks, "rollback")+", counted per "+q.Poison.Scope+")",
 		"max delivery count", q.MaxDelivery, "acts first", limit.Rule+" at "+english.Plural(limit.At, "failure"),
 		"retry pause", q.Retry.Initial.String()+" to "+q.Retry.Max.String(),
 		"lock duration", q.LockDuration, "max message size", q.MaxMessageSize, "time to live", term.OrForever(q.DefaultTTL), "dead letters are kept", term.KeptFor(q.KeepDead),
-		"expired to dead-letter", api.OnOff(q.DeadLetterTTL), "on dead letter", q.OnDeadLetter, "auto end", api.OnOff(q.AutoEnd),
+		"expired to dead-letter", broker.OnOff(q.DeadLetterTTL), "on dead letter", q.OnDeadLetter, "auto end", broker.OnOff(q.AutoEnd),
 		"durable", term.DurableText(q.Durable), "forwards to", q.ForwardTo, "forwards dead letters to", q.ForwardDeadTo,
-		"retention", api.OnOff(q.Retention), "archive", api.OnOff(q.Archive),
+		"retention", broker.OnOff(q.Retention), "archive", broker.OnOff(q.Archive),
 	)
 	for _, r := range q.DeadReasons {
 		pairs = append(pairs, "  dead-letter "+r.Reason, fmt.Sprintf("%d, %d ever", r.Now, r.Ever))

@@ -4,7 +4,6 @@ import (
 	"context"
 	"encoding/binary"
 	"fmt"
-	"maps"
 	"slices"
 	"strconv"
 	"strings"
@@ -55,17 +54,7 @@ func (en *Encoder) checkStateSize(queue string, unit *broker.Unit, effects []bro
 	if q.Settings.MaxStateSize == 0 || unit == nil {
 		return nil
 	}
-	after := map[string][]byte{}
-	maps.Copy(after, unit.State)
-	for _, e := range effects {
-		switch e.Kind {
-		case broker.EffectPutState:
-			after[e.Key] = e.Value
-		case broker.EffectDeleteState:
-			delete(after, e.Key)
-		}
-	}
-	if stateSize(after) > max(stateSize(unit.State), q.Settings.MaxStateSize) {
+	if stateSize(broker.StateAfter(unit.State, effects)) > max(stateSize(unit.State), q.Settings.MaxStateSize) {
 		return broker.ErrStateSize
 	}
 	return nil

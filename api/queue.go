@@ -58,6 +58,11 @@ type Queue struct {
 	Ended          int64                `json:"ended_conversations"`
 	Transmission   []TransmissionTarget `json:"transmission_targets"`
 	MaxStateSize   int                  `json:"max_state_size,omitempty"`
+	RateLimit      *RateLimit           `json:"rate_limit,omitempty"`
+	Fairness       *Fairness            `json:"fairness,omitempty"`
+	FairKeys       int64                `json:"fair_keys,omitempty"`    // fairness keys with waiting messages
+	LargestKeys    []KeyBacklog         `json:"largest_keys,omitempty"` // queue show only
+	Compression    string               `json:"compression,omitempty"`
 	FilterErrors   *int64               `json:"filter_errors,omitempty"`
 	Blocked        []BlockedTask        `json:"blocked_tasks,omitempty"`
 	ParkedGroups   int64                `json:"parked_groups"`
@@ -146,6 +151,7 @@ func NewQueue(q *broker.QueueInfo) Queue {
 	for _, r := range q.DeadReasons {
 		j.Reasons = append(j.Reasons, ReasonCount(r))
 	}
+	j.setFlowControl(q)
 	j.Blocked, j.MaxStateSize = newBlockedTasks(q), q.MaxStateSize
 	for _, t := range q.Transmit {
 		j.Transmission = append(j.Transmission, TransmissionTarget{t.Target, t.Waiting, t.Status, Time(t.NextTry)})

@@ -12,15 +12,16 @@ type Topic struct {
 	UnroutedTo    string   `json:"unrouted_to"` // "": nowhere
 	Duplicates    int64    `json:"duplicates"`  // dropped by duplicate detection
 
-	Blocked []BlockedTask `json:"blocked_tasks,omitempty"`
-	Dialect string        `json:"filter_dialect,omitempty"`
+	Blocked     []BlockedTask `json:"blocked_tasks,omitempty"`
+	Dialect     string        `json:"filter_dialect,omitempty"`
+	Compression string        `json:"compression,omitempty"`
 
 	Info *broker.QueueInfo `json:"-"`
 }
 
 // NewTopic converts q, which must be a topic.
 func NewTopic(q *broker.QueueInfo, subscriptions []string) Topic {
-	return Topic{q.Name, string(q.Status), Counts(q.Counts), append([]string{}, subscriptions...), q.Unrouted, q.Topic.Unrouted, q.Duplicates, newBlockedTasks(q), q.Topic.FilterDialect, q}
+	return Topic{q.Name, string(q.Status), Counts(q.Counts), append([]string{}, subscriptions...), q.Unrouted, q.Topic.Unrouted, q.Duplicates, newBlockedTasks(q), q.Topic.FilterDialect, q.Compression, q}
 }
 
 // Rule is a subscription rule.

@@ -61,7 +61,7 @@ func CheckDefinitions(d *Definitions) error {
 // CheckQueueSettings returns what is wrong with the settings of one queue.
 func CheckQueueSettings(q *QueueSettings) error {
 	bad := func(what string, v any) error { return ErrInvalid.With("queue %q: %s %v", q.Name, what, v) }
-	errs := []error{checkTopic(q)}
+	errs := []error{checkTopic(q), q.CheckRateLimit(), q.CheckFairness(), q.CheckCompression()}
 	if q.MaxDelivery < 1 {
 		errs = append(errs, bad("max_delivery_count is at least 1, not", q.MaxDelivery))
 	}

@@ -64,6 +64,12 @@ type QueueSettings struct {
 	// ValidateMessages (validate_messages) rejects a send outside a dialog whose body fails the validation of its message type.
 	ValidateMessages bool `json:",omitempty"`
 
+	RateLimit RateLimit `json:",omitzero"` // rate_limit
+	Fairness  Fairness  `json:",omitzero"` // fairness
+
+	// Compression (compression) is CompressionZstd to store bodies compressed, or "". A subscription follows its topic.
+	Compression string `json:",omitempty"`
+
 	// Said is the status that a file states: active, disabled, send_disabled, receive_disabled, or "" for none. It acts when another one was stated
 	// before, and never on a queue that poison handling turned OFF.
 	Said QueueStatus
@@ -267,6 +273,9 @@ type QueueInfo struct {
 	Duplicates  int64         // messages that it dropped, since it has had their ids; only of Queue
 
 	FilterErrors int64 // of a subscription with DropFailures: messages for which a rule failed, ever; only of Queue
+
+	LargestKeys []KeyBacklog // fairness keys with the most waiting messages, largest first; only Queue fills it in, with at most MaxLargestKeys
+	FairKeys    int64        // fairness keys with waiting messages
 }
 
 // AdvisedStateSize is the size of a group's state, in bytes, above which hosts warn.

@@ -99,7 +99,8 @@ func checkTopic(q *QueueSettings) error {
 	plain := DefaultTopic(q.Name)
 	plain.DefaultTTL, plain.MaxMessageSize, plain.Durable = q.DefaultTTL, q.MaxMessageSize, q.Durable
 	plain.DetectDuplicates, plain.DuplicateWindow = q.DetectDuplicates, q.DuplicateWindow
-	plain.ValidateMessages = q.ValidateMessages
+	plain.ValidateMessages, plain.Compression = q.ValidateMessages, q.Compression
+	plain.RateLimit, plain.Fairness = q.RateLimit, q.Fairness // rejected by their own checks
 	if diff := Altered(plain, bare(*q)); diff != "" {
 		errs = append(errs, ErrInvalid.With("topic %q: nobody receives from it, so it has no such setting: %s; give it to the subscriptions", q.Name, diff))
 	}

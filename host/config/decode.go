@@ -157,6 +157,9 @@ func (d *decoder) fields(n *yaml.Node, to reflect.Value, key string) error {
 	}
 	for _, p := range pairs {
 		i, ok := field[p.name]
+		if !ok && to.Type() == reflect.TypeFor[Topic]() && (p.name == "rate_limit" || p.name == "fairness") {
+			return d.wrong(p.key, "%s applies to deliveries, and nobody receives from a topic; set it on the subscriptions", p.name)
+		}
 		if !ok {
 			return d.wrong(p.key, "unknown key %q; %s", p.name, near.Hint(p.name, known, "expected one of: "+strings.Join(known, ", ")))
 		}

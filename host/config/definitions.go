@@ -125,6 +125,7 @@ func (q *Queue) settings(serves bool) broker.QueueSettings {
 	setSwitch(&s.DetectDuplicates, q.DetectDuplicates)
 	setDuration(&s.KeepDead, q.KeepDead)
 	setDuration(&s.DuplicateWindow, q.DuplicateWindow)
+	s.RateLimit, s.Fairness, s.Compression = q.RateLimit.settings(), q.Fairness.settings(), compression(q.Compression)
 	s.ForwardTo, s.ForwardDeadTo = q.ForwardTo, q.ForwardDeadTo
 	return s
 }

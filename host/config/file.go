@@ -100,6 +100,10 @@ type Queue struct {
 	DuplicateWindow  *Duration `yaml:"duplicate_detection_history_time_window"`
 	ForwardDeadTo    string    `yaml:"forward_dead_letters_to"`
 	ForwardTo        string    `yaml:"forward_to"`
+
+	RateLimit   RateLimit `yaml:"rate_limit"`
+	Fairness    Fairness  `yaml:"fairness"`
+	Compression string    `yaml:"compression"` // none (the default) or zstd
 }
 
 // Poison is the poison_message_handling of a queue.
@@ -143,6 +147,7 @@ type Topic struct {
 	DetectDuplicates *Switch        `yaml:"requires_duplicate_detection"`
 	DuplicateWindow  *Duration      `yaml:"duplicate_detection_history_time_window"`
 	ValidateMessages *Switch        `yaml:"validate_messages"`
+	Compression      string         `yaml:"compression"`    // none (the default) or zstd
 	FilterDialect    string         `yaml:"filter_dialect"` // parley (the default) or azure
 	Unrouted         string         `yaml:"unrouted"`       // the subscription that gets what no other one gets; "": none
 	Subscriptions    []Subscription `yaml:"subscriptions"`

@@ -114,6 +114,15 @@ queues:
     # Replicas that must acknowledge each send and commit within 1 s. An unacknowledged send fails with UnknownWhetherStored. Default: 0.
     durable: 0
     priority_aging: 0s             # A waiting group gains one priority level per interval. Default: 0s (never).
+    rate_limit:
+      rate: ""                     # Deliveries across all hosts and receivers, such as 50/s, 100/m or 5/10s. Needs storage format 2. Default: no limit.
+      burst: 0                     # Deliveries that may start at once; with a rate, 1 to 1000000. Default: a tenth of a second's worth, at least 1.
+    fairness:
+      key: ""                      # Message property whose values, such as tenants, are served round robin. Needs storage format 2. Default: none (off).
+      max_concurrency: 0           # Messages in flight per key. Default: 0 (no limit).
+      rate: ""                     # Deliveries per key, such as 10/s. Default: no limit.
+      burst: 0                     # As in rate_limit, per key. Default: a tenth of a second's worth, at least 1.
+    compression: none              # zstd stores bodies compressed; handlers and receivers see the original. Needs storage format 2. Default: none.
     dead_letter_retention: 0s      # Delete dead letters at this age, at least 1m, and emit an event with their count. Default: 0s (never).
     # Reject a send whose body is invalid for its message type. Dialog messages are always validated. Needs storage format 2. Default: off.
     validate_messages: off
@@ -150,6 +159,7 @@ topics:
     requires_duplicate_detection: off   # As for a queue. Not allowed on a subscription. Default: off.
     duplicate_detection_history_time_window: 10m   # As for a queue. Default: 10m.
     validate_messages: off         # As for a queue. Not allowed on a subscription. Default: off.
+    compression: none              # As for a queue. Applies to all subscriptions, and is not allowed on one. Default: none.
     filter_dialect: parley         # parley, or azure to evaluate filters as Azure Service Bus does. Default: parley.
     unrouted: others               # Subscription for messages that match no other. Default: none (they are only counted).
     # A subscription is a queue with a path such as github/Subscriptions/pushes. It also takes the keys of a queue, except

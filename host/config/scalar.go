@@ -148,6 +148,8 @@ func wanted(t reflect.Type) string {
 		return "a size such as 64MiB"
 	case reflect.TypeFor[Duration]():
 		return "a duration such as 5s"
+	case reflect.TypeFor[Rate]():
+		return "a rate such as 50/s"
 	case reflect.TypeFor[time.Time]():
 		return "a timestamp such as 2026-11-30T00:00:00Z"
 	case reflect.TypeFor[Secret]():

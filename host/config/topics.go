@@ -24,6 +24,7 @@ func (c *checker) topics() {
 		c.atLeast(t.Durable, 0, "topics", i, "durable")
 		c.oneOf(t.FilterDialect, []string{"parley", broker.DialectAzure}, "topics", i, "filter_dialect")
 		all := t.settings()
+		c.flowControl(&all[0], "topics", i)
 		c.refuse(broker.CheckQueueSettings(&all[0]), "topics", i)
 		subs := map[string]bool{}
 		for j := range t.Subscriptions {
@@ -90,7 +91,7 @@ func (c *checker) rule(stated Rule, r broker.Rule, at []any) {
 // filled in.
 func (t *Topic) settings() []broker.QueueSettings {
 	q := broker.DefaultTopic(t.Name)
-	q.Topic.Unrouted = t.Unrouted
+	q.Topic.Unrouted, q.Compression = t.Unrouted, compression(t.Compression)
 	if t.FilterDialect == broker.DialectAzure {
 		q.Topic.FilterDialect = t.FilterDialect
 	}

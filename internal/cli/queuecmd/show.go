@@ -203,6 +203,7 @@ func queueDetail(q *broker.QueueInfo, state *api.QueueState) []any {
 	if q.MaxStateSize > 0 {
 		pairs = append(pairs, "max state size", q.MaxStateSize)
 	}
+	pairs = append(pairs, flowControlPairs(q)...)
 	if q.ValidateMessages {
 		pairs = append(pairs, "validate messages", "on")
 	}

@@ -51,6 +51,7 @@ func (g commands) showTopic() *cobra.Command {
 				"unrouted", q.Unrouted, "unrouted messages go to", q.Topic.Unrouted, "duplicates dropped", q.Duplicates,
 				"max message size", q.MaxMessageSize, "time to live", term.OrForever(q.DefaultTTL), "durable", term.DurableText(q.Durable),
 			}
+			pairs = append(pairs, "compression", q.Compression)
 			if q.Topic.FilterDialect != "" {
 				pairs = append(pairs, "filter dialect", q.Topic.FilterDialect)
 			}

@@ -23,6 +23,9 @@ type gatedFeature struct {
 var gatedFeatures = []gatedFeature{
 	{"validate_messages", 2, queueWith(func(q broker.QueueSettings) bool { return q.ValidateMessages })},
 	{"max_state_size", 2, queueWith(func(q broker.QueueSettings) bool { return q.MaxStateSize > 0 })},
+	{"rate_limit", 2, queueWith(func(q broker.QueueSettings) bool { return q.RateLimit != broker.RateLimit{} })},
+	{"fairness", 2, queueWith(func(q broker.QueueSettings) bool { return q.Fairness.Key != "" })},
+	{"compression", 2, queueWith(func(q broker.QueueSettings) bool { return q.Compression != "" })},
 	{"filter_dialect", 2, queueWith(func(q broker.QueueSettings) bool { return q.Topic != nil && q.Topic.FilterDialect != "" })},
 	{"queue", 2, scheduleWith(func(s broker.Schedule) bool { return s.ToQueue != "" })},
 	{"body", 2, scheduleWith(func(s broker.Schedule) bool { return s.Body != "" })},

@@ -34,7 +34,7 @@ func TestParseDefaultsLeaveOutWhatTakesMinutes(t *testing.T) {
 }
 
 func TestParseRefuses(t *testing.T) {
-	for _, args := range []string{"-rows nonsense", "-rows plain,", "-o xml", "-rounds 0", "-messages -1", "stray", "-unknown"} {
+	for _, args := range []string{"-rows nonsense", "-rows plain,", "-o xml", "-aof yes", "-rounds 0", "-messages -1", "stray", "-unknown"} {
 		if _, err := parse(strings.Fields(args)); err == nil {
 			t.Errorf("parse(%q) succeeded", args)
 		}

@@ -1,7 +1,7 @@
 // Command bench measures Parley beside its peers and beside bare Redis commands,
 // in one run on one machine against one private redis-server.
 //
-//	go run . [-rounds 5] [-o text|json] [-rows plain,send,...|all] [-messages N] [-redis-server PATH]
+//	go run . [-rounds 5] [-o text|json] [-rows plain,send,...|all] [-messages N] [-aof everysec|always|off] [-redis-server PATH]
 //
 // It exits 0 when every measurement ran and lost nothing, whatever the ratios;
 // with -check also only when every target that was run is met. It exits 1
@@ -38,6 +38,7 @@ type options struct {
 	messages    int           // of a measurement at full speed
 	output      string        // text or json
 	redisServer string        // path of the server's binary
+	aof         string        // appendfsync, or off
 	profiles    string        // folder for profiles; "": none
 	limit       time.Duration // of each step of a measurement
 	check       bool          // exit 1 when a target is not met
@@ -71,6 +72,7 @@ func parse(args []string) (options, error) {
 	flags.IntVar(&o.messages, "messages", 100_000, "messages a measurement at full speed; slower contenders get a share")
 	flags.StringVar(&o.output, "o", "text", "text or json")
 	flags.StringVar(&o.redisServer, "redis-server", "redis-server", "the server's binary")
+	flags.StringVar(&o.aof, "aof", "everysec", "Redis persistence: everysec, always or off")
 	flags.DurationVar(&o.limit, "limit", 5*time.Minute, "time limit of each step of a measurement")
 	flags.StringVar(&o.profiles, "profiles", "", "folder for a CPU profile and command statistics of each workload's last round")
 	flags.BoolVar(&o.check, "check", false, "exit 1 when a target is not met")
@@ -85,6 +87,8 @@ func parse(args []string) (options, error) {
 		return options{}, errors.New("-rounds and -messages must be at least 1")
 	case o.output != "text" && o.output != "json":
 		return options{}, fmt.Errorf("-o: %q is neither text nor json", o.output)
+	case !slices.Contains([]string{"everysec", "always", measure.AOFOff}, o.aof):
+		return options{}, fmt.Errorf("-aof: %q is not everysec, always or off", o.aof)
 	}
 	var err error
 	o.rows, err = chooseRows(*rows)
@@ -95,7 +99,7 @@ func parse(args []string) (options, error) {
 // when that was asked for.
 func run(ctx context.Context, o options, out, progress io.Writer) (err error) {
 	node, guests := &contenders.Node{}, &contenders.Guests{}
-	server, err := measure.StartServer(ctx, o.redisServer)
+	server, err := measure.StartServer(ctx, o.redisServer, measure.AOF(o.aof)...)
 	if err != nil {
 		return err
 	}
@@ -125,9 +129,10 @@ func run(ctx context.Context, o options, out, progress io.Writer) (err error) {
 // build compiles the guests before anything is measured.
 func build(o options, redis string, works []measure.Workload, results []measure.Result, missing map[string]string) report {
 	r := report{
-		Machine: machine{runtime.Version(), redis, runtime.GOMAXPROCS(0), o.rounds, o.messages},
+		Machine: machine{runtime.Version(), redis, runtime.GOMAXPROCS(0), o.rounds, o.messages, o.aof},
 		Conditions: append([]string{
-			fmt.Sprintf("one private redis-server on the loopback interface, no persistence, emptied before each measurement; bodies of %d bytes unless it says otherwise below", measure.BodySize),
+			fmt.Sprintf("one private redis-server on the loopback interface, AOF %s, no snapshots or AOF rewrites during a measurement, emptied before each; "+
+				"bodies of %d bytes unless it says otherwise below", o.aof, measure.BodySize),
 			"every drain starts with all its messages waiting; filling is not timed; after each measurement the server is checked: a lost or doubled message fails the run",
 			"Redis CPU is used_cpu_user + used_cpu_sys of the server, host CPU is getrusage of this process (BullMQ, GroupMQ: of their node process), both over the timed part only",
 		}, contenders.ParleyConditions...),

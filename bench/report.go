@@ -23,6 +23,7 @@ type machine struct {
 	Cores    int    `json:"cores"`
 	Rounds   int    `json:"rounds"`
 	Messages int    `json:"messages"`
+	AOF      string `json:"aof"`
 }
 
 // comparison is one row of the targets. Ours and Theirs are medians in the unit

@@ -89,7 +89,7 @@ func (r *run) prepare(ctx context.Context) error {
 	}
 	filled, err := r.server.UsedMemory(ctx)
 	r.memory = filled - empty
-	return err
+	return errors.Join(err, SyncFolder(r.server.folder))
 }
 
 // time starts from a collected heap, so that no side pays for the garbage of

@@ -18,8 +18,8 @@ const startLimit = 10 * time.Second
 // flushLimit is how long it may take to forget a million conversations.
 const flushLimit = time.Minute
 
-// Server is a private redis-server without persistence, on a free port of the
-// loopback interface, with its working folder in a temporary place.
+// Server is a private redis-server on a free port of the loopback interface,
+// with its working folder in a temporary place.
 type Server struct {
 	// Addr is host:port.
 	Addr string
@@ -33,7 +33,8 @@ type Server struct {
 }
 
 // StartServer starts binary (a path, or a name on PATH) and waits until it answers.
-func StartServer(ctx context.Context, binary string) (*Server, error) {
+// It persists nothing unless settings, which are further arguments such as [AOF]'s, say so.
+func StartServer(ctx context.Context, binary string, settings ...string) (*Server, error) {
 	folder, err := os.MkdirTemp("", "parley-bench-")
 	if err != nil {
 		return nil, err
@@ -43,8 +44,10 @@ func StartServer(ctx context.Context, binary string) (*Server, error) {
 		return nil, err
 	}
 	s := &Server{Addr: fmt.Sprintf("127.0.0.1:%d", port), folder: folder, exited: make(chan struct{})}
-	s.process = exec.Command(binary, "--port", fmt.Sprint(port), "--bind", "127.0.0.1",
-		"--save", "", "--appendonly", "no", "--dir", folder, "--logfile", "redis.log")
+	s.process = exec.Command(binary, append([]string{
+		"--port", fmt.Sprint(port), "--bind", "127.0.0.1",
+		"--save", "", "--appendonly", "no", "--dir", folder, "--logfile", "redis.log",
+	}, settings...)...)
 	if err := s.process.Start(); err != nil {
 		return nil, errors.Join(fmt.Errorf("start redis-server: %w", err), os.RemoveAll(folder))
 	}
@@ -90,9 +93,12 @@ func (s *Server) awaitReady(ctx context.Context) error {
 	return err
 }
 
-// Flush removes all keys.
+// Flush removes all keys, and empties the append-only file.
 func (s *Server) Flush(ctx context.Context) error {
-	return s.client.FlushAll(ctx).Err()
+	if err := s.client.FlushAll(ctx).Err(); err != nil {
+		return err
+	}
+	return s.rewriteAOF(ctx)
 }
 
 // CPU returns user plus system time the server has used since it started.

@@ -107,7 +107,6 @@ func (in *instance) query(s *host.SQLStatement) (result *host.SQLResult, err err
 		cancel()
 		<-done
 	}()
-	in.hostCalls-- // a guest that waits does not spin
 	for in.inStatement = true; in.inStatement; {
 		in.ticks += int64(in.block(in.plugin.opts.Limits.Time, done))
 		select {

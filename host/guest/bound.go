@@ -22,6 +22,8 @@ const (
 	firstSlice   = longestSlice / 64
 	leastSlice   = 1_000
 	late         = int64(200 * time.Microsecond)
+
+	minYieldInterval = late / 2
 )
 
 // sliceAfter returns the next slice after one that took so long.
@@ -82,6 +84,7 @@ type clock struct {
 	plugin         *Plugin
 	started        int64 // mono
 	resumed        int64 // mono: when the guest got its last slice
+	yielded        int64 // mono: when it came back from its last yield
 	slice          int64 // how long the next one is; it stays from attempt to attempt
 	deadline       int64 // mono
 	excess         int64 // how much longer than promptly the broker took to answer
@@ -208,6 +211,7 @@ func (c *clock) nextSlice() {
 	if c.givesWay() {
 		yield()
 		c.resumed = mono()
+		c.yielded = c.resumed
 	}
 }
 
@@ -215,8 +219,11 @@ func (c *clock) nextSlice() {
 // collection of the host needs many turns. While a processor is free it gets them there; giving up this one would wake the free one and move the guest
 // to it, away from its caches, which costs a third of a slice. A handler in its shortRun goes on to its end: else the attempts of all slots
 // would run by turns, each on an instance of its own and each several times as long.
+//
+// A guest runs for minYieldInterval between yields, however short its slices are. An interpreter pays for its whole dispatch loop at every
+// instruction and uses up a slice in a microsecond, so on a busy host it would do little else but yield.
 func (c *clock) givesWay() bool {
-	return (c.processorSince != 0 || c.startsOn != nil) && int(busy.Load()) >= runtime.GOMAXPROCS(0)
+	return (c.processorSince != 0 || c.startsOn != nil) && c.resumed-c.yielded >= minYieldInterval && int(busy.Load()) >= runtime.GOMAXPROCS(0)
 }
 
 // bytesPerUnit is how many bytes the host copies or looks at for one work unit.

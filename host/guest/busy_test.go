@@ -38,4 +38,7 @@ func TestOnlyAGuestThatRunsForLongGivesWay(t *testing.T) {
 	if c.shareProcessor(c.started + shortRun); !c.givesWay() {
 		t.Error("it does not give way after its short run")
 	}
+	if c.yielded = c.resumed - minYieldInterval + 1; c.givesWay() {
+		t.Error("it gives way again before minYieldInterval has passed")
+	}
 }

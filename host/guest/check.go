@@ -32,7 +32,7 @@ func decode(wasm []byte) (meter.Module, error) {
 	case !bytes.HasPrefix(wasm, magic):
 		return meter.Module{}, errors.New("it is not a WebAssembly module (it does not start with \\0asm): pass the .wasm output of `parley plugin build` or a compiler")
 	}
-	module, err := meter.Rewrite(wasm, meter.Options{})
+	module, err := meter.Rewrite(wasm, meter.Options{DetachPassiveData: canAttachData()})
 	if err != nil {
 		return meter.Module{}, fmt.Errorf("it is rejected: %w", err)
 	}

@@ -10,6 +10,7 @@
 // # Parts
 //
 //	load, check, program, cache    from the bytes of a module to compiled code, which plugins share
+//	passive                        data that is kept out of the compiled code
 //	plugin, pool, instance         who runs an attempt
 //	attempt, functions, errno      what the handler asks for, function by function of the ABI
 //	capability, secret             what a plugin may do, and what no text of it may show

@@ -127,6 +127,7 @@ func (in *instance) start(ctx context.Context, inv *host.Invocation, deadline in
 		return err
 	}
 	in.module = mod
+	p.program.attachData(mod)
 	in.counter, _ = mod.ExportedGlobal(meter.CounterExport).(api.MutableGlobal) // always there, except in benchmarks
 	in.supply(0)
 	in.handle = mod.ExportedFunction(abi.Handle)

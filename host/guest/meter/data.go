@@ -9,6 +9,9 @@ import (
 // 27,000 segments, and placing one takes a runtime as long as copying hundreds of bytes: it was half of what an instance cost.
 const longestGap = 32
 
+// maxDetached bounds the memory that a module of many tiny passive segments takes. Further ones stay in the module.
+const maxDetached = 64
+
 // segment is a data segment whose place in memory is a plain number.
 type segment struct {
 	at      uint64
@@ -56,6 +59,10 @@ func separateSegments(d *declarations) []segment {
 
 // encodeData writes the data section with as few segments as it needs.
 func (e *encoder) encodeData() {
+	if e.d.options.DetachPassiveData && e.d.dataCount >= 0 { // without a data count, no instruction can read a segment
+		e.detachPassiveData()
+		return
+	}
 	all := separateSegments(&e.d.declarations)
 	if all == nil {
 		e.copyTo(e.d.end)
@@ -74,6 +81,30 @@ func (e *encoder) encodeData() {
 		e.encodeSegment(parts)
 	}
 	e.mark = e.d.end
+}
+
+// detachPassiveData copies the data section without the content of its passive segments.
+func (e *encoder) detachPassiveData() {
+	const passive, withMemoryIndex = 1, 2
+	e.passiveData = map[int][]byte{}
+	e.d.rewrite = nil // offsets are copied as they are
+	for i := range int(e.d.u32()) {
+		flags := e.d.u32()
+		if flags == withMemoryIndex {
+			e.d.u32()
+		}
+		if flags != passive {
+			e.d.constant(e.d.globals)
+		}
+		start := e.d.pos
+		size := int(e.d.u32())
+		e.d.skip(size)
+		if flags == passive && size > 0 && len(e.passiveData) < maxDetached {
+			e.passiveData[i] = slices.Clone(e.source[e.d.pos-size : e.d.pos])
+			e.replace(start, e.d.pos, 0)
+		}
+	}
+	e.copyTo(e.d.end)
 }
 
 // encodeSegment writes one segment with the data of several.

@@ -13,6 +13,8 @@ type encoder struct {
 
 	pieces   []uint8          // instructions that are made in pieces
 	piecesOf map[uint8]uint32 // function of each
+
+	passiveData map[int][]byte
 }
 
 func newEncoder(d *decoder) *encoder {

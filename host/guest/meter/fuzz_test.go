@@ -56,7 +56,7 @@ func FuzzRewrite(f *testing.F) {
 			}
 			return
 		}
-		m, err := meter.Rewrite(module, meter.Options{})
+		m, err := meter.Rewrite(module, meter.Options{DetachPassiveData: true})
 		if err != nil {
 			return // a table that only the unlimited options of allocatedBy allow
 		}
@@ -85,7 +85,7 @@ func FuzzRewriteThenCompile(f *testing.F) {
 		if len(module) >= 1<<16 {
 			return // the compiler takes long for it
 		}
-		m, err := meter.Rewrite(module, meter.Options{})
+		m, err := meter.Rewrite(module, meter.Options{DetachPassiveData: true})
 		if err != nil {
 			return
 		}

@@ -21,7 +21,7 @@ const (
 // 64-bit host. The largest tables of real modules (one element per function) hold some ten thousands.
 const DefaultTableElements = 1 << 20
 
-// Options of a rewriting. The zero value is what production uses.
+// Options of a rewriting. Hosts set only DetachPassiveData.
 type Options struct {
 	// TableElements bounds the number of elements of all own tables of the module together, now and after any table.grow, because
 	// a memory limit does not count them. A module that declares more is refused; growth beyond it fails as the specification
@@ -31,6 +31,10 @@ type Options struct {
 	// DropNames leaves the function names out, so that the runtime keeps none: traps then show indices only. Defaults to keeping
 	// them.
 	DropNames bool
+
+	// DetachPassiveData leaves passive data segments empty, and returns their content as [Module.PassiveData]. The embedder must put it
+	// into each instance before calling it.
+	DetachPassiveData bool
 }
 
 func (o Options) withDefaults() Options {
@@ -43,7 +47,11 @@ func (o Options) withDefaults() Options {
 // CacheKey names the options and the version of the rewriter: with the digest of the input it identifies the output.
 func (o Options) CacheKey() string {
 	o = o.withDefaults()
-	return fmt.Sprintf("meter%d/tables=%d/names=%t", Version, o.TableElements, !o.DropNames)
+	key := fmt.Sprintf("meter%d/tables=%d/names=%t", Version, o.TableElements, !o.DropNames)
+	if o.DetachPassiveData {
+		key += "/detached"
+	}
+	return key
 }
 
 // Rewrite decodes module completely and returns it with metering added. The same module and options always give the same
@@ -71,5 +79,6 @@ func Rewrite(module []byte, options Options) (Module, error) {
 		Options:  options,
 
 		CompileWorkers: d.work.workers(),
+		PassiveData:    e.passiveData,
 	}, nil
 }

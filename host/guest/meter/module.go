@@ -14,6 +14,9 @@ type Module struct {
 
 	// CompileWorkers is how many goroutines can compile the module at the same time within 512 MiB. It is 1 at least.
 	CompileWorkers int
+
+	// PassiveData is the content of the passive data segments by their index, if [Options.DetachPassiveData] took it out of Bytes.
+	PassiveData map[int][]byte
 }
 
 // Export returns the export of that name.

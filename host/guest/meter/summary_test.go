@@ -92,12 +92,12 @@ func TestInputIsNotChanged(t *testing.T) {
 
 func TestCacheKeyTellsApartWhatGivesOtherBytes(t *testing.T) {
 	keys := map[string]bool{}
-	for _, o := range []meter.Options{{}, {TableElements: 5}, {DropNames: true}} {
+	for _, o := range []meter.Options{{}, {TableElements: 5}, {DropNames: true}, {DetachPassiveData: true}} {
 		keys[o.CacheKey()] = true
 	}
 	keys[meter.Options{TableElements: meter.DefaultTableElements}.CacheKey()] = true // the same as the zero value
-	if len(keys) != 3 {
-		t.Errorf("got keys %v, want 3", keys)
+	if len(keys) != 4 {
+		t.Errorf("got keys %v, want 4", keys)
 	}
 }
 

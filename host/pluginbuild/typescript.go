@@ -59,7 +59,8 @@ func compileTypeScript(ctx context.Context, dir, temp string) ([]byte, error) {
 		return nil, err
 	}
 	out := filepath.Join(temp, "plugin.wasm")
-	node := tool{program: "node", dir: dir, errors: complaintsScript}
+	// The script opens no connection, and loading extra certificates would take a third of its time.
+	node := tool{program: "node", dir: dir, env: []string{"NODE_EXTRA_CA_CERTS="}, errors: complaintsScript}
 	if err := node.run(ctx, filepath.Join(toolchain, "build", "build.mjs"), dir, firstFile(dir, slices.Concat(typeScriptEntries, javaScriptEntries)...), out); err != nil {
 		return nil, errors.New(strings.ReplaceAll(strings.TrimPrefix(err.Error(), "error: "), "; error: ", "; "))
 	}

@@ -4,8 +4,11 @@
 ;; A JSValue is an i64 whose upper half is its tag: 0 integer, 1 boolean, 3 undefined, 6 exception, -1 object.
 ;; A function named $native.NAME has the signature of a JSCFunction, and runtime/host.ts calls it as host.NAME.
 
+;; The snapshot sets the initial values of the mutable globals.
 (global $rt (mut i32) (i32.const 0))
 (global $ctx (mut i32) (i32.const 0))
+(global $seeds (mut i32) (i32.const 0))   ;; see findSeeds in snapshot.mjs
+(global $onStart (mut i64) (i64.const 0))
 (global $onHandle (mut i64) (i64.const 0))
 (global $onRejection (mut i64) (i64.const 0))
 (global $cell (mut i32) (i32.const 0))    ;; 128 bytes for out parameters
@@ -132,7 +135,8 @@
 ;; The engine has 1 MiB of stack. It throws a RangeError at this depth, which leaves room to build the error.
 (func $limitStack (call $JS_SetMaxStackSize (global.get $rt) (i32.const 917504)))
 
-(func $start (export "_initialize") (local $natives i64) (local $hooks i64) (local $i i32)
+;; Runs only at build time, in snapshot.mjs.
+(func $prepare (local $natives i64) (local $hooks i64) (local $i i32)
   (call $_initialize)
   (if (call $qjs_init) (then (unreachable)))
   (global.set $rt (call $qjs_get_runtime_ptr))
@@ -148,14 +152,22 @@
       (call $JS_NewCFunction2 (global.get $ctx) (i32.add (global.get $FIRST_NATIVE) (local.get $i)) (global.get $cell) (i32.const 8) (i32.const 0) (i32.const 0))))
     (br_if $next (i32.lt_u (local.tee $i (i32.add (local.get $i) (i32.const 1))) (global.get $NATIVES))))
 
-  ;; Part 0 is the runtime: a function from the natives to the hooks of runtime/main.ts.
+  ;; At build time the only part is the runtime: a function from the natives to the hooks of runtime/main.ts.
   (local.set $hooks (call $orTrap (call $evaluate (i32.const 0))))
   (i64.store (global.get $cell) (local.get $natives))
   (local.set $hooks (call $callWith (local.get $hooks) (i32.const 1)))
+  (global.set $onStart (call $JS_GetPropertyUint32 (global.get $ctx) (local.get $hooks) (i32.const 0)))
   (global.set $onHandle (call $JS_GetPropertyUint32 (global.get $ctx) (local.get $hooks) (i32.const 1)))
   (global.set $onRejection (call $JS_GetPropertyUint32 (global.get $ctx) (local.get $hooks) (i32.const 2)))
-  (call $JS_SetHostPromiseRejectionTracker (global.get $rt) (i32.add (global.get $FIRST_NATIVE) (global.get $NATIVES)) (i32.const 0))
-  (drop (call $callWith (call $JS_GetPropertyUint32 (global.get $ctx) (local.get $hooks) (i32.const 0)) (i32.const 0))))
+  (call $JS_SetHostPromiseRejectionTracker (global.get $rt) (i32.add (global.get $FIRST_NATIVE) (global.get $NATIVES)) (i32.const 0)))
+
+;; Replaces what the engine derived from the clock of the snapshot: its seeds and the origin of performance.now. Then it runs the
+;; plugin's top level.
+(func $start (export "_initialize")
+  (if (call $random_get (global.get $seeds) (i32.const 12)) (then (unreachable)))
+  (i64.store (global.get $seeds) (i64.or (i64.load (global.get $seeds)) (i64.const 1))) ;; a state of 0 would stay 0
+  (if (call $JS_AddPerformance (global.get $ctx)) (then (unreachable)))
+  (drop (call $callWith (global.get $onStart) (i32.const 0))))
 
 (func $handle (export "parley_handle") (result i32)
   (i32.wrap_i64 (call $callWith (global.get $onHandle) (i32.const 0))))

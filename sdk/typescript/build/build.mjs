@@ -2,7 +2,7 @@
 import { randomUUID } from "node:crypto";
 import { existsSync, readFileSync, realpathSync, renameSync, writeFileSync } from "node:fs";
 import { BuildError, bundlePlugin, bundleSdk } from "./bundle.mjs";
-import { link, nativeNames, toBytecode } from "./engine.mjs";
+import { buildEngine, nativeNames, toBytecode } from "./engine.mjs";
 import { withPayload } from "./payload.mjs";
 
 /** `plugin inspect` lists the capability of each of these imports, so a module has one only if its code names the method. */
@@ -37,12 +37,13 @@ try {
   const bytecode = await toBytecode(code, "<bundle>", "module").catch((error) => {
     throw new BuildError(`the engine cannot compile the bundle: ${error.message}`);
   });
-  const parts = [await cached("runtime", compileRuntime), bytecode, lines, files];
+  const parts = [bytecode, lines, files];
   for (const name of Object.keys(JSON.parse(readFileSync(new URL("../web/globals.json", import.meta.url), "utf8")))) {
     parts.push(await cached(name, () => compilePolyfill(name)));
   }
   const omitted = Object.entries(privileged).flatMap(([name, method]) => (method.test(code) ? [] : [name]));
-  writeFileSync(out, withPayload(await cached(["engine", ...omitted].join("-"), () => link(omitted)), parts));
+  const engine = await cached(["engine", ...omitted].join("-"), async () => buildEngine(await compileRuntime(), omitted));
+  writeFileSync(out, withPayload(engine, parts));
 } catch (error) {
   if (!(error instanceof BuildError)) throw error;
   for (const line of error.message.split("\n")) console.error(`error: ${line}`);

@@ -3,7 +3,9 @@ import { readFileSync } from "node:fs";
 import { createRequire } from "node:module";
 import { CompileFlags, EvalFlags, QuickJS } from "quickjs-wasi";
 import { bindingOf, importOf, placeholderOf } from "./bindings.mjs";
-import { leb128, Module, Reader, relocate, SECTION, sized } from "./wasm.mjs";
+import { withPayload } from "./payload.mjs";
+import { takeSnapshot } from "./snapshot.mjs";
+import { activeSegment, leb128, Module, Reader, relocate, SECTION, sized } from "./wasm.mjs";
 
 const library = readFileSync(createRequire(import.meta.url).resolve("quickjs-wasi/quickjs.wasm"));
 const adapter = readFileSync(new URL("adapter.wat", import.meta.url), "utf8");
@@ -35,21 +37,47 @@ function declarationsOf(engine) {
     stackTop: constant(first(SECTION.global, 2)),
     firstElement: constant(elements),
     elements: elements.vector((r) => r.number()),
-    segments: engine.section(SECTION.data).number(),
   };
 }
 
+/** @typedef {import("./snapshot.mjs").Snapshot} Snapshot */
+
+const MUTABLE_GLOBAL = /^\(global \$(\w+) \(mut (i\d+)\) \(i\d+\.const 0\)\)/gm;
+
 /**
- * Returns the module, with an empty payload. The adapter is assembled around empty stand-ins for the engine's functions and data, which
- * are then replaced with the real ones.
+ * Returns the adapter with the globals of a snapshot, or without one with the exports that takeSnapshot needs.
+ * @param {Snapshot} [snapshot]
+ */
+function adapterFor(snapshot) {
+  if (snapshot) return adapter.replace(MUTABLE_GLOBAL, (_, name, type) => `(global $${name} (mut ${type}) (${type}.const ${snapshot.globals[name]}))`);
+  return `${adapter.replace(MUTABLE_GLOBAL, '$& (export "$1" (global $$$1))')} (export "prepare" (func $prepare))`;
+}
+
+/**
+ * Returns the module in which the runtime has been loaded, with an empty payload.
+ * @param {Buffer} runtime as bytecode
  * @param {string[]} omitted functions of the ABI that it must not import
  */
-export async function link(omitted) {
+export async function buildEngine(runtime, omitted) {
+  const { stackTop } = declarationsOf(new Module(library));
+  return link(omitted, takeSnapshot(withPayload(await link(omitted), [runtime]), stackTop));
+}
+
+/**
+ * Assembles the adapter around empty stand-ins for the engine's functions and data, and then replaces them with the real ones.
+ * @param {string[]} omitted
+ * @param {Snapshot} [snapshot] takes the place of the engine's data
+ */
+async function link(omitted, snapshot) {
   const engine = new Module(library);
-  const { types, imports, functions, exports, tableSize, pages, stackTop, firstElement, elements, segments } = declarationsOf(engine);
+  const { types, imports, functions, exports, tableSize, pages, stackTop, firstElement, elements } = declarationsOf(engine);
+  const data = engine.section(SECTION.data);
+  const ownSegments = data.number();
+  const segmentCount = snapshot?.segments.length ?? ownSegments;
+  const segments = snapshot?.segments.map(({ at, bytes }) => activeSegment(at, bytes)) ?? [data.rest()];
   const callbacks = imports.filter((i) => i.module === "env"); // they come first, and the adapter begins with them
   const newImports = [
-    ...imports.slice(callbacks.length).map((i) => `(import "${i.module}" "${i.name}" (func (type ${i.type})))`),
+    ...imports.slice(callbacks.length).map((i) => `(import "${i.module}" "${i.name}" (func $${i.name} (type ${i.type})))`),
     '(import "wasi_snapshot_preview1" "poll_oneoff" (func $poll_oneoff (param i32 i32 i32 i32) (result i32)))',
     ...abi.filter((f) => !omitted.includes(f.Name)).map(importOf),
   ];
@@ -63,12 +91,12 @@ export async function link(omitted) {
     ...types,
     ...newImports,
     ...functions.map((type) => `(func (type ${type}) unreachable)`),
-    `(table ${tableSize + nativeNames.length + 1} funcref) (memory (export "memory") ${pages}) (global (mut i32) (i32.const ${stackTop}))`,
+    `(table ${tableSize + nativeNames.length + 1} funcref) (memory (export "memory") ${snapshot?.pages ?? pages}) (global (mut i32) (i32.const ${stackTop}))`,
     `(elem (i32.const ${firstElement}) func ${elements.map(renumber).join(" ")})`,
     `(elem (i32.const ${tableSize}) func ${nativeNames.map((name) => `$native.${name}`).join(" ")} $trackRejection)`,
     `(global $FIRST_NATIVE i32 (i32.const ${tableSize})) (global $NATIVES i32 (i32.const ${nativeNames.length}))`,
-    '(data "")'.repeat(segments),
-    adapter,
+    '(data "")'.repeat(segmentCount),
+    adapterFor(snapshot),
     ...abi.filter((f) => omitted.includes(f.Name)).map(placeholderOf),
     ...abi.map(bindingOf),
   ];
@@ -81,8 +109,7 @@ export async function link(omitted) {
   const growOrTrap = firstOfAdapter + callbacks.length;
   bodies.splice(0, functions.length, ...engine.section(SECTION.code).vector((r) => relocate(r.sized(), renumber, growOrTrap)));
   linked.sections.set(SECTION.code, Buffer.concat([leb128(bodies.length), ...bodies.map(sized)]));
-  const data = engine.section(SECTION.data);
-  linked.sections.set(SECTION.data, Buffer.concat([leb128(data.number() + 1), data.rest(), EMPTY_PASSIVE_SEGMENT]));
+  linked.sections.set(SECTION.data, Buffer.concat([leb128(segmentCount + 1), ...segments, EMPTY_PASSIVE_SEGMENT]));
   return linked.toBuffer();
 }
 

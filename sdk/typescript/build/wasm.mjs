@@ -14,6 +14,18 @@ export function leb128(n) {
 /** @param {Buffer} content */
 export const sized = (content) => Buffer.concat([leb128(content.length), content]);
 
+/**
+ * Returns a data segment that is placed at an address.
+ * @param {number} at
+ * @param {Buffer} content
+ */
+export function activeSegment(at, content) {
+  const address = leb128(at);
+  // i32.const takes a signed LEB128, so one more byte keeps the address positive.
+  address[address.length - 1] |= 128;
+  return Buffer.concat([Buffer.from([0, 0x41, ...address, 0, 0x0b]), sized(content)]);
+}
+
 export class Reader {
   at = 0;
 

@@ -80,11 +80,11 @@ NATIVE_NAMES.forEach((name, i) => {
   Reflect.set(host, name, NATIVES[i]);
 });
 
-/** The parts of the payload, in the order of build/build.mjs. Part 0 is this runtime. */
-export const PART_PLUGIN = 1;
-export const PART_LINES = 2;
-export const PART_FILES = 3;
-export const PART_FIRST_POLYFILL = 4;
+/** The parts of the payload, in the order of build/build.mjs. */
+export const PART_PLUGIN = 0;
+export const PART_LINES = 1;
+export const PART_FILES = 2;
+export const PART_FIRST_POLYFILL = 3;
 
 export const LEVEL_DEBUG = -4;
 export const LEVEL_INFO = 0;

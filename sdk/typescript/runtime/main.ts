@@ -56,7 +56,11 @@ function cleanUp(): void {
   if (unhandled.size > 0) unhandled.clear();
 }
 
-function start(): void {
+/**
+ * Runs at build time, as the top level of every runtime file does. Such code cannot call the host, and must leave each Map and Set empty,
+ * because an instance changes the seed of their hashes.
+ */
+function prepare(): void {
   Error.stackTraceLimit = 30; // enough to get from inside a package to the handler
   installGlobals();
   const bridge = {
@@ -66,6 +70,9 @@ function start(): void {
     },
   };
   Reflect.set(globalThis, Symbol.for("parley"), bridge);
+}
+
+function start(): void {
   const ending = settle((async () => host.evaluatePart(PART_PLUGIN))());
   if (ending.state === "rejected") crash("", ending.reason);
   if (ending.state === "stuck") refuseToStart("a top-level await never settles");
@@ -98,5 +105,7 @@ function handle(): number {
   cleanUp();
   return result;
 }
+
+prepare();
 
 export const hooks = [start, handle, trackRejection];

@@ -1,0 +1,77 @@
+// Starts the engine and the runtime at build time, and records their state. Instances begin with that state instead of computing it.
+
+/** @typedef {{pages: number, segments: {at: number, bytes: Buffer}[], globals: Record<string, number | bigint>}} Snapshot */
+
+const PAGE_BYTES = 65536;
+const ENOSYS = 52;
+
+/** A shorter run of zeros stays inside a segment, because each segment costs an instance time and memory. */
+const LONGEST_GAP = 256;
+
+/** The clock stands still, so that every build gives the same bytes. */
+const NOW_MICROSECONDS = 1_234_567_890_123_457n;
+
+/**
+ * Returns the parts of memory from `start` on that are not zero.
+ * @param {Buffer} memory
+ * @param {number} start
+ */
+function segmentsOf(memory, start) {
+  /** @type {[number, number][]} */
+  const ranges = [];
+  for (let at = start; at < memory.length; at++) {
+    if (memory[at] === 0) continue;
+    const last = ranges.at(-1);
+    if (last && at - last[1] <= LONGEST_GAP) last[1] = at + 1;
+    else ranges.push([at, at + 1]);
+  }
+  return ranges.map(([at, end]) => ({ at, bytes: memory.subarray(at, end) }));
+}
+
+/**
+ * Returns the address of the engine's seeds, which its API does not expose: 8 bytes of state for Math.random, and then 4 bytes for the
+ * hashes of Map and Set. The engine derives both from the clock by one step of xorshift64*.
+ * @param {Buffer} memory
+ */
+function findSeeds(memory) {
+  let state = NOW_MICROSECONDS;
+  state ^= state >> 12n;
+  state ^= BigInt.asUintN(64, state << 25n);
+  state ^= state >> 27n;
+  const seeds = Buffer.from(BigUint64Array.of(state, state * 0x2545f4914f6cdd1dn).buffer, 0, 12);
+  const at = memory.indexOf(seeds);
+  if (at < 0 || memory.includes(seeds, at + 1)) throw new Error("cannot find the engine's random seeds");
+  return at;
+}
+
+/**
+ * @param {Buffer} wasm a module that exports $prepare and its mutable globals, with the runtime as its payload
+ * @param {number} stackTop the stack is below it, and is unused between calls
+ * @returns {Snapshot}
+ */
+export function takeSnapshot(wasm, stackTop) {
+  const module = new WebAssembly.Module(new Uint8Array(wasm));
+  /** @type {Record<string, Record<string, Function>>} */
+  const imports = {};
+  for (const { module: from, name } of WebAssembly.Module.imports(module)) {
+    imports[from] ??= {};
+    imports[from][name] = () => {
+      throw new Error(`${name} was called before the snapshot, so all instances would share its result`);
+    };
+  }
+  imports.wasi_snapshot_preview1.clock_time_get = (/** @type {number} */ _clock, /** @type {bigint} */ _precision, /** @type {number} */ out) => {
+    memory().writeBigUInt64LE(NOW_MICROSECONDS * 1000n, out);
+    return 0;
+  };
+  // libc asks once, for a stack canary that the engine never reads, and accepts an error.
+  const reject = imports.wasi_snapshot_preview1.random_get;
+  let randomCalls = 0;
+  imports.wasi_snapshot_preview1.random_get = () => (++randomCalls === 1 ? ENOSYS : reject());
+  const { exports } = new WebAssembly.Instance(module, imports);
+  const memory = () => Buffer.from(/** @type {WebAssembly.Memory} */ (exports.memory).buffer);
+  /** @type {Function} */ (exports.prepare)();
+
+  const globals = Object.fromEntries(Object.entries(exports).flatMap(([name, item]) => (item instanceof WebAssembly.Global ? [[name, item.value]] : [])));
+  globals.seeds = findSeeds(memory());
+  return { pages: memory().length / PAGE_BYTES, segments: segmentsOf(memory(), stackTop), globals };
+}

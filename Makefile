@@ -84,7 +84,7 @@ test-servers: ## the short conformance suite and doctor on Redis 8 and Valkey; i
 	@.ci/servers
 
 test-sdks: tools ## plugins in every language do the same; installs Rust, Zig and AssemblyScript
-	@.ci/tools clang wasm-ld wasi-libc rust-wasm zig asc npm
+	@.ci/tools clang wasm-ld wasi-libc rust-wasm zig asc npm postgresql
 	cd sdk/typescript && npm ci --ignore-scripts --no-audit --no-fund --silent && npm run --silent check
 	@.ci/select sdks env $(GOTEST)
 

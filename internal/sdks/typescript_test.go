@@ -4,6 +4,8 @@ package sdks
 
 import (
 	"bytes"
+	"context"
+	"errors"
 	"fmt"
 	"io"
 	"net/http"
@@ -20,10 +22,13 @@ import (
 	"parley/host/guest"
 	"parley/host/outbound"
 	"parley/host/pluginbuild"
+	"parley/host/postgres"
+	"parley/internal/pgtest"
+	"parley/tracing"
 )
 
 // loadCaller builds a folder and loads it with access to a mock API, whose URL it returns.
-func loadCaller(t *testing.T, dir string, mock http.Handler, limits guest.Limits) (*guest.Plugin, string) {
+func loadCaller(t *testing.T, dir string, mock http.Handler, opts guest.Options) (*guest.Plugin, string) {
 	t.Helper()
 	wasm, err := pluginbuild.Compile(t.Context(), dir)
 	if err != nil {
@@ -33,8 +38,8 @@ func loadCaller(t *testing.T, dir string, mock http.Handler, limits guest.Limits
 	t.Cleanup(api.Close)
 	client := outbound.NewClient(outbound.Options{NoBreaker: true})
 	t.Cleanup(client.Close)
-	grants := []guest.Capability{guest.ToHTTP + guest.Capability(api.URL), guest.ToDatabase + "shop"}
-	return load(t, wasm, guest.Options{HTTP: client, Capabilities: grants, Limits: limits}), api.URL
+	opts.HTTP, opts.Capabilities = client, append(opts.Capabilities, guest.ToHTTP+guest.Capability(api.URL))
+	return load(t, wasm, opts), api.URL
 }
 
 // wantSent fails unless an attempt committed sends with these bodies, joined by |.
@@ -62,15 +67,63 @@ func webMock() http.Handler {
 	return mux
 }
 
+// stock answers a peek or a request for retained messages with bodies that repeat the question.
+type stock struct{}
+
+func (stock) Peek(_ context.Context, path string, from int64, limit int) (found []broker.Message, _ error) {
+	for i := range int64(limit) {
+		found = append(found, broker.Message{SequenceNumber: from + i, Status: broker.StatusReady, Body: []byte(path)})
+	}
+	return found, nil
+}
+
+func (stock) Retained(_ context.Context, handle string) (kept []broker.RetainedMessage, _ error) {
+	for _, status := range []int{0, 1, 3} {
+		kept = append(kept, broker.RetainedMessage{Message: broker.Message{Body: []byte(handle)}, RetainedStatus: status})
+	}
+	return kept, nil
+}
+
+// traced returns the spans of an attempt that rolled back, as text.
+func traced(t *testing.T, r host.Result) string {
+	t.Helper()
+	printer := &tracing.TreePrinter{}
+	telemetry, err := tracing.Setup(t.Context(), tracing.Options{Exporter: printer, SpansOnly: true})
+	if err != nil {
+		t.Fatal(err)
+	}
+	span := telemetry.Observer().Attempt(&host.Attempt{Queue: "orders", Number: 1, Unit: r.Settlement.Unit, Start: instant})
+	span.Ran(&r)
+	span.Settled(host.Settled{Consequence: broker.RolledBack, Start: instant, End: instant})
+	var text strings.Builder
+	err = telemetry.Shutdown(t.Context())
+	for _, id := range printer.Traces(r.Settlement.Unit.Messages[0].MessageID) {
+		err = errors.Join(err, printer.Print(&text, id))
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
+	return text.String()
+}
+
 func TestTypeScriptRuntime(t *testing.T) {
 	t.Parallel()
-	p, api := loadCaller(t, "testdata/typescript/runtime", webMock(), guest.Limits{Time: 4 * time.Second, Memory: 32 << 20})
+	p, api := loadCaller(t, "testdata/typescript/runtime", webMock(), guest.Options{
+		Limits:       guest.Limits{Time: 4 * time.Second, Memory: 32 << 20},
+		Capabilities: []guest.Capability{guest.ToDatabase + "shop", guest.QueuePeek, guest.SecretOf + "TOKEN"},
+		Secrets:      guest.NewSecrets(map[string]string{"TOKEN": "swordfish-42"}),
+		Peeker:       stock{}, Retainer: stock{},
+	})
+	query := func(verb string, db host.SQL) host.Result {
+		unit := &broker.Unit{ID: 1, Messages: []broker.Message{plain(verb, "")}}
+		return p.Run(t.Context(), &host.Invocation{Queue: "orders", Unit: unit, Attempt: 1, Effects: shop{}, SQL: db})
+	}
 
 	t.Run("each failure has its own reason", func(t *testing.T) {
 		for _, c := range []struct{ verb, reason, text string }{
-			{"throws", broker.ReasonHandlerError, "TypeError at handler.ts:15: no stock"},
+			{"throws", broker.ReasonHandlerError, "TypeError at handler.ts:16: no stock"},
 			{"recursion", broker.ReasonStackOverflow, "stack overflow"},
-			{"rejection", broker.ReasonHandlerError, "unhandled promise rejection: Error at handler.ts:19: forgotten"},
+			{"rejection", broker.ReasonHandlerError, "unhandled promise rejection: Error at handler.ts:20: forgotten"},
 			{"stuck", broker.ReasonHandlerError, "never settles"},
 			{"loop", broker.ReasonDeadlineExceeded, "4s"},
 			{"memory", broker.ReasonMemoryLimit, "32 MiB"},
@@ -80,7 +133,7 @@ func TestTypeScriptRuntime(t *testing.T) {
 				t.Errorf("%s: got verdict %d, %q, %q, want a rollback with %q, %q", c.verb, s.Verdict, s.FailReason, s.FailText, c.reason, c.text)
 			}
 		}
-		if logs := run(t, p, plain("throws", api)).Logs; len(logs) != 1 || !strings.Contains(logs[0].Text, "at throws (handler.ts:15)") {
+		if logs := run(t, p, plain("throws", api)).Logs; len(logs) != 1 || !strings.Contains(logs[0].Text, "at throws (handler.ts:16)") {
 			t.Errorf("logged %+v, want the stack trace", logs)
 		}
 	})
@@ -103,9 +156,53 @@ func TestTypeScriptRuntime(t *testing.T) {
 		}
 	})
 	t.Run("the SQL tag binds every value", func(t *testing.T) {
-		unit := &broker.Unit{ID: 1, Messages: []broker.Message{plain("sql", "")}}
-		r := p.Run(t.Context(), &host.Invocation{Queue: "orders", Unit: unit, Attempt: 1, Effects: shop{}, SQL: echoDatabase{}})
-		wantSent(t, r, `{"a":"'; --","b":null,"c":"{\"1\",\"a\\\"\"}"}`)
+		wantSent(t, query("sql", echoDatabase{}), `{"a":"'; --","b":null,"c":"{\"1\",\"a\\\"\"}"}`)
+	})
+	t.Run("SQL types", func(t *testing.T) {
+		db, err := postgres.OpenScratch(t.Context(), pgtest.Start(t).URL("postgres", "postgres"))
+		if err != nil {
+			t.Fatal(err)
+		}
+		defer db.Close(t.Context())
+		wantSent(t, query("types", db), "TypeError\nSqlError 22012")
+	})
+	t.Run("the span names the line of an exception", func(t *testing.T) {
+		if spans, want := traced(t, run(t, p, plain("throws", api))), "TypeError at handler.ts:16: no stock"; !strings.Contains(spans, want) {
+			t.Errorf("the spans lack %q:\n%s", want, spans)
+		}
+	})
+	t.Run("secrets", func(t *testing.T) {
+		wantSent(t, run(t, p, plain("secret", "")), "swordfish-42 ERR_DENIED")
+		r := run(t, p, plain("leak", ""))
+		if told := fmt.Sprint(r.Settlement.FailText, r.Logs); strings.Contains(told, "swordfish") || strings.Count(told, "rejected ***") != 2 {
+			t.Errorf("the error and the log must redact the secret: %s", told)
+		}
+	})
+	t.Run("publish", func(t *testing.T) {
+		event := broker.Outgoing{
+			Type: "//t", MessageID: "m", SessionID: "s", Delay: time.Second, TTL: 2 * time.Second, Body: []byte(`{"n":1}`),
+			Properties: map[string]string{"qty": "9", "by": "é"}, PropertyTypes: map[string]broker.PropertyType{"qty": broker.PropertyInteger},
+		}
+		event.Subject = "order"
+		want(t, run(t, p, plain("publish", "")),
+			broker.Effect{Kind: broker.EffectSendTo, Queue: "news", Message: event},
+			broker.Effect{Kind: broker.EffectSendTo, Queue: "own", Message: broker.Outgoing{Body: []byte("published")}})
+	})
+	t.Run("peeked and retained messages", func(t *testing.T) {
+		wantSent(t, run(t, p, said("peek", nil)), "stock 7 ready stock,stock 8 ready stock,received c-1,waiting c-1,sent c-1,ERR_INDEX")
+	})
+	t.Run("instances have their own seed and time origin", func(t *testing.T) {
+		seen := map[float64]bool{}
+		for range 3 {
+			p.CloseIdle(0)
+			var random, age float64
+			start := time.Now()
+			r := run(t, p, plain("instance", ""))
+			if _, err := fmt.Sscan(string(r.Settlement.Effects[0].Message.Body), &random, &age); err != nil || seen[random] || age < 0 || age > 1000*time.Since(start).Seconds() {
+				t.Errorf("Math.random gave %v after %v, and performance.now %v: %v", random, seen, age, err)
+			}
+			seen[random] = true
+		}
 	})
 }
 
@@ -161,7 +258,7 @@ func TestTypeScriptPackages(t *testing.T) {
 		w.Header().Set("Content-Type", "application/json")
 		_, _ = fmt.Fprintf(w, `{"choices": [{"message": {"content": %q}}]}`, r.Header.Get("Authorization"))
 	})
-	p, api := loadCaller(t, dir, mux, guest.Limits{})
+	p, api := loadCaller(t, dir, mux, guest.Options{})
 	wantSent(t, run(t, p, plain("", fmt.Sprintf(`{"api": %q, "day": "2026-03-06"}`, api))), "Monday, 9 March 2026|cus_36 Ada Ö|Bearer mock")
 	if text := run(t, p, plain("", `{"api": 7}`)).Settlement.FailText; !strings.Contains(text, "ZodError") {
 		t.Errorf("an invalid order failed with %q", text)

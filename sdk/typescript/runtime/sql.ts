@@ -40,10 +40,16 @@ function parseTimestamp(text: string): Date | string {
   return new Date(Date.parse(`${day}T${time}Z`) + (sign === "-" ? offset : -offset));
 }
 
+/** Reads both formats of the server's setting bytea_output: hex, and escape with its octal numbers. */
+function parseBytes(text: string): Uint8Array {
+  if (text.startsWith("\\x")) return Uint8Array.fromHex(text.slice(2));
+  return Uint8Array.from(text.match(/\\\d{3}|\\\\|./gs) ?? [], (item) => (item.length === 4 ? Number.parseInt(item.slice(1), 8) : item.charCodeAt(0)));
+}
+
 /** Parsers by type OID. Other types stay strings, among them bigint and numeric, which a number would round. */
 const PARSERS: Record<string, ((text: string) => unknown) | undefined> = {
   16: (text) => text === "t",
-  17: (text) => Uint8Array.fromHex(text.slice(2)),
+  17: parseBytes,
   21: Number,
   23: Number,
   114: JSON.parse,

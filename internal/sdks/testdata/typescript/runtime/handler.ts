@@ -1,5 +1,6 @@
 // Exercises what only TypeScript has. A message's type names a function, and its body is the URL of a mock API.
-import type { Message, Unit } from "parley";
+import { type Message, secret, type Unit } from "parley";
+import { codeOf, mismatchedTypes } from "./types";
 
 let earlier: Unit | undefined;
 let leftovers = 0;
@@ -83,6 +84,22 @@ const verbs: Record<string, (api: string, unit: Unit) => unknown> = {
     return responses.filter((response) => response.ok).length;
   },
   abort: (api) => fetch(`${api}/hang`, { signal: AbortSignal.timeout(20) }).catch((error) => error.name),
+  instance: () => `${Math.random()} ${performance.now()}`,
+  secret: () => `${secret("TOKEN")} ${codeOf(() => secret("OTHER"))}`,
+  leak() {
+    throw new Error(`rejected ${secret("TOKEN")}`);
+  },
+  publish(_, unit) {
+    unit.publish("news", { n: 1 }, { type: "//t", id: "m", sessionId: "s", delay: 1000, ttl: 2000, subject: "order", properties: { qty: 9, by: "é" } });
+    return "published";
+  },
+  peek(_, unit) {
+    const peeked = unit.peekQueue("stock", { from: 7, max: 2 });
+    const lines = peeked.map((m) => `${m.queue} ${m.sequenceNumber} ${m.status} ${m.text()}`);
+    const retained = unit.conversation("c-1").retained();
+    return [...lines, ...retained.map((m) => `${m.retention} ${m.text()}`), codeOf(() => peeked[0].text())].join();
+  },
+  types: (_, unit) => mismatchedTypes(unit),
   sql: (_, { sql }) => sql`SELECT ${"'; --"}, ${null}, ${[1, 'a"']}`.then(([row]) => row),
 };
 

@@ -109,7 +109,7 @@ test-api: tools ## clients that others wrote use the HTTP API: generated TypeScr
 	cd server/httpapi/clienttest && npm ci --ignore-scripts --no-audit --no-fund && $(GOTEST) -count=1 .
 
 test-bench: tools ## tests of the bench module
-	@.ci/tools clang wasm-ld postgresql
+	@.ci/tools clang wasm-ld postgresql nats-server
 	cd bench && ./with-postgres env $(GOTEST) ./...
 
 test-deploy: ## the image, put together as the Dockerfile says and run, and the unit of systemd; as root
@@ -138,7 +138,7 @@ chaos: tools ## load under 30 kinds of faults, 40 s each, with a checker; CHAOS 
 	go run ./internal/chaos $(CHAOS)
 
 bench: tools ## the table of speeds against peers; BENCH passes flags, such as BENCH="-o json"
-	@.ci/tools clang wasm-ld
+	@.ci/tools clang wasm-ld nats-server
 	cd bench && go run . $(BENCH)
 
 bench-postgres: tools ## the rows that compare Parley with River on a private PostgreSQL

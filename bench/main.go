@@ -40,6 +40,8 @@ type options struct {
 	redisServer string        // path of the server's binary
 	aof         string        // appendfsync, or off
 	profiles    string        // folder for profiles; "": none
+	chart       string        // path of an SVG file to write; "": none
+	from        string        // path of a JSON report to print in place of measuring
 	limit       time.Duration // of each step of a measurement
 	check       bool          // exit 1 when a target is not met
 	rows        []row         // what is compared
@@ -75,6 +77,8 @@ func parse(args []string) (options, error) {
 	flags.StringVar(&o.aof, "aof", "everysec", "Redis persistence: everysec, always or off")
 	flags.DurationVar(&o.limit, "limit", 5*time.Minute, "time limit of each step of a measurement")
 	flags.StringVar(&o.profiles, "profiles", "", "folder for a CPU profile and command statistics of each workload's last round")
+	flags.StringVar(&o.chart, "chart", "", "also write a chart to this SVG file")
+	flags.StringVar(&o.from, "from", "", "measure nothing, and use this output of -o json")
 	flags.BoolVar(&o.check, "check", false, "exit 1 when a target is not met")
 	rows := flags.String("rows", defaultRows, "rows to run, or all; backlog, idle, late and timers take minutes")
 	if err := flags.Parse(args); err != nil {
@@ -98,15 +102,47 @@ func parse(args []string) (options, error) {
 // run measures what was chosen, prints it, and compares it with the targets
 // when that was asked for.
 func run(ctx context.Context, o options, out, progress io.Writer) (err error) {
+	var r report
+	if o.from != "" {
+		r, err = readReport(o.from)
+	} else {
+		r, err = measureAll(ctx, o, progress)
+	}
+	if err == nil {
+		err = write(out, o.output, r)
+	}
+	if err == nil && o.chart != "" {
+		err = writeChart(o.chart, r)
+	}
+	if err == nil && o.check && slices.ContainsFunc(r.Rows, func(c comparison) bool { return c.Ratios != nil && !c.Met }) {
+		return errTargets
+	}
+	return err
+}
+
+func readReport(path string) (r report, err error) {
+	content, err := os.ReadFile(path)
+	if err == nil {
+		err = json.Unmarshal(content, &r)
+	}
+	if err != nil {
+		return report{}, fmt.Errorf("-from needs the output of -o json: %w", err)
+	}
+	return r, nil
+}
+
+// measureAll runs the workloads of the chosen rows.
+func measureAll(ctx context.Context, o options, progress io.Writer) (_ report, err error) {
 	node, guests := &contenders.Node{}, &contenders.Guests{}
 	server, err := measure.StartServer(ctx, o.redisServer, measure.AOF(o.aof)...)
 	if err != nil {
-		return err
+		return report{}, err
 	}
 	defer func() { err = errors.Join(err, server.Stop(), node.Close(), guests.Close()) }()
 
 	works := slices.Concat(contenders.Peers(o.messages, node), contenders.Parley(o.messages, guests), contenders.Postgres(o.messages, guests),
-		contenders.TypeScript(o.messages, guests, node))
+		contenders.TypeScript(o.messages, guests, node), contenders.Steady(o.messages, guests), contenders.Sweep(o.messages, node),
+		contenders.ScaleOut(o.messages, guests, o.redisServer, measure.AOF(o.aof)...))
 	names := needed(o.rows)
 	works = slices.DeleteFunc(works, func(w measure.Workload) bool { return !names[w.Name] })
 	for i := range works {
@@ -114,19 +150,12 @@ func run(ctx context.Context, o options, out, progress io.Writer) (err error) {
 	}
 	results, missing, err := rounds{server, o.rounds, o.limit, progress}.run(ctx, works)
 	if err != nil {
-		return err
+		return report{}, err
 	}
-	report := build(o, server.Version, works, results, missing)
-	if err := write(out, o.output, report); err != nil {
-		return err
-	}
-	if o.check && slices.ContainsFunc(report.Rows, func(c comparison) bool { return c.Ratios != nil && !c.Met }) {
-		return errTargets
-	}
-	return nil
+	return build(o, server.Version, works, results, missing), nil
 }
 
-// build compiles the guests before anything is measured.
+// build makes the report from the results of all rounds.
 func build(o options, redis string, works []measure.Workload, results []measure.Result, missing map[string]string) report {
 	r := report{
 		Machine: machine{runtime.Version(), redis, runtime.GOMAXPROCS(0), o.rounds, o.messages, o.aof},
@@ -134,7 +163,7 @@ func build(o options, redis string, works []measure.Workload, results []measure.
 			fmt.Sprintf("one private redis-server on the loopback interface, AOF %s, no snapshots or AOF rewrites during a measurement, emptied before each; "+
 				"bodies of %d bytes unless it says otherwise below", o.aof, measure.BodySize),
 			"every drain starts with all its messages waiting; filling is not timed; after each measurement the server is checked: a lost or doubled message fails the run",
-			"Redis CPU is used_cpu_user + used_cpu_sys of the server, host CPU is getrusage of this process (BullMQ, GroupMQ: of their node process), both over the timed part only",
+			"server CPU is used_cpu_user + used_cpu_sys of Redis, host CPU is getrusage of this process (BullMQ, GroupMQ: of their node process), both over the timed part only",
 		}, contenders.ParleyConditions...),
 		Results: results,
 	}

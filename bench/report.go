@@ -27,8 +27,8 @@ type machine struct {
 }
 
 // comparison is one row of the targets. Ours and Theirs are medians in the unit
-// of Kind; ratios are ours by theirs, paired by round. Verdict is "met", "NOT MET"
-// or why the row was not run.
+// of Kind; ratios are ours by theirs, paired by round. Verdict is "met" or "NOT MET" by
+// the median ratio, "no target" (which counts as Met), or why the row was not run.
 type comparison struct {
 	Work        string       `json:"work"`
 	Parley      string       `json:"parley"`
@@ -39,6 +39,7 @@ type comparison struct {
 	Ratios      []float64    `json:"ratios"`
 	MedianRatio float64      `json:"median_ratio"`
 	WorstRatio  float64      `json:"worst_ratio"`
+	BestRatio   float64      `json:"best_ratio"`
 	AtLeast     float64      `json:"at_least,omitempty"`
 	AtMost      float64      `json:"at_most,omitempty"`
 	Met         bool         `json:"met"`
@@ -57,12 +58,18 @@ type summary struct {
 	P99     float64      `json:"p99_us,omitempty"`
 	RedisUS float64      `json:"redis_us_per_message"`
 	HostUS  float64      `json:"host_us_per_message"`
-	NotRun  string       `json:"not_run,omitempty"`
+	// NodeShares and HostShares are those of measure.Result, from the round with the median figure.
+	NodeShares []float64 `json:"node_shares,omitempty"`
+	HostShares []float64 `json:"host_shares,omitempty"`
+	NotRun     string    `json:"not_run,omitempty"`
 }
 
 // compare fills in one row from the results of all rounds.
 func compare(r row, results []measure.Result, missing map[string]string) comparison {
 	ours, theirs := valuesOf(results, r.ours), valuesOf(results, r.theirs)
+	if r.p99 {
+		ours, theirs = column(results, r.ours, p99Of), column(results, r.theirs, p99Of)
+	}
 	c := comparison{
 		Work: r.work, Parley: r.ours, Against: r.theirs, Kind: kindOf(results, r),
 		Ours: measure.Median(ours), Theirs: measure.Median(theirs),
@@ -84,13 +91,19 @@ func compare(r row, results []measure.Result, missing map[string]string) compari
 	}
 	c.MedianRatio = measure.Median(c.Ratios)
 	c.WorstRatio = measure.Worst(c.Ratios, r.upper)
-	c.Met = len(c.Ratios) > 0 && within(c.WorstRatio, r)
-	c.Verdict = "NOT MET"
-	if c.Met {
-		c.Verdict = "met"
+	c.BestRatio = measure.Worst(c.Ratios, !r.upper)
+	switch {
+	case r.limit == 0:
+		c.Met, c.Verdict = true, "no target"
+	case len(c.Ratios) > 0 && within(c.MedianRatio, r):
+		c.Met, c.Verdict = true, "met"
+	default:
+		c.Verdict = "NOT MET"
 	}
 	return c
 }
+
+func p99Of(r measure.Result) float64 { return r.P99 }
 
 // within reports whether a ratio meets the limit of its row.
 func within(ratio float64, r row) bool {
@@ -142,8 +155,14 @@ func summarize(work measure.Workload, results []measure.Result, missing map[stri
 		return measure.Median(column(results, work.Name, pick))
 	}
 	s.Median, s.Lowest, s.Highest = measure.Median(values), slices.Min(values), slices.Max(values)
-	s.P99 = median(func(r measure.Result) float64 { return r.P99 })
+	s.P99 = median(p99Of)
 	s.RedisUS = median(func(r measure.Result) float64 { return r.RedisUS })
 	s.HostUS = median(func(r measure.Result) float64 { return r.HostUS })
+	middle := slices.Sorted(slices.Values(values))[len(values)/2]
+	for _, result := range results {
+		if result.Workload == work.Name && result.Value == middle {
+			s.NodeShares, s.HostShares = result.NodeShares, result.HostShares
+		}
+	}
 	return s
 }

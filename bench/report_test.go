@@ -17,24 +17,32 @@ func resultsOf(kind measure.Kind, name string, values ...float64) []measure.Resu
 	return results
 }
 
-func TestCompareJudgesTheWorstPairedRound(t *testing.T) {
+func TestCompareJudgesTheMedianOfPairedRounds(t *testing.T) {
 	results := append(resultsOf(measure.Rate, "us", 100, 90, 120), resultsOf(measure.Rate, "them", 10, 5, 20)...)
 	for _, tt := range []struct {
 		limit float64
 		met   bool
-	}{{6, true}, {6.01, false}} {
+	}{{10, true}, {10.01, false}, {0, true}} {
 		got := compare(row{work: "w", ours: "us", theirs: "them", limit: tt.limit}, results, nil)
-		if got.MedianRatio != 10 || got.WorstRatio != 6 || got.Met != tt.met {
+		if got.MedianRatio != 10 || got.WorstRatio != 6 || got.BestRatio != 18 || got.Met != tt.met {
 			t.Errorf("limit %v: median %v worst %v met %v, want 10, 6, %v", tt.limit, got.MedianRatio, got.WorstRatio, got.Met, tt.met)
 		}
 	}
 }
 
-func TestCompareWithAnUpperLimitJudgesTheLargest(t *testing.T) {
+func TestCompareWithAnUpperLimit(t *testing.T) {
 	results := append(resultsOf(measure.Latency, "us", 200, 300), resultsOf(measure.Latency, "them", 100, 100)...)
-	got := compare(row{ours: "us", theirs: "them", limit: 2.9, upper: true}, results, nil)
+	got := compare(row{ours: "us", theirs: "them", limit: 2.4, upper: true}, results, nil)
 	if got.WorstRatio != 3 || got.Met || got.Verdict != "NOT MET" {
 		t.Errorf("worst %v met %v verdict %q, want 3, false, NOT MET", got.WorstRatio, got.Met, got.Verdict)
+	}
+}
+
+func TestCompareOfTailsUsesP99(t *testing.T) {
+	results := []measure.Result{{Workload: "us", Value: 1, P99: 30}, {Workload: "them", Value: 1, P99: 10}}
+	got := compare(row{ours: "us", theirs: "them", upper: true, p99: true}, results, nil)
+	if got.MedianRatio != 3 || got.Verdict != "no target" {
+		t.Errorf("median %v verdict %q, want 3, no target", got.MedianRatio, got.Verdict)
 	}
 }
 

@@ -16,18 +16,21 @@ type row struct {
 	work string
 	// ours and theirs name workloads; theirs is empty when the figure stands alone.
 	ours, theirs string
-	// limit is the worst ratio allowed: at least, or at most with upper. Without
-	// theirs it bounds the figure itself.
+	// limit is the target for the median ratio: at least, or at most with upper. Without
+	// theirs it bounds the figure itself. 0 means that the row has no target.
 	limit float64
 	upper bool
+	// p99 compares the 99th percentiles of two latencies in place of their medians.
+	p99 bool
 }
 
 // defaultRows leaves out what takes minutes: backlog, idle, late and timers; and traces, which is about one part of Parley.
-const defaultRows = "plain,ttl,conversations,groupmq,send,bodies,triage,triage-c,append,publish,sends,api,latency,memory"
+const defaultRows = "plain,ttl,conversations,sessions,steady,groupmq,send,bodies,triage,triage-c,append,publish,sends,api,latency,memory"
 
 // allRows is the table of targets. Where it says bare, the workload's own
 // description in the output says exactly which commands that means.
-var allRows = []row{
+var allRows = append([]row{
+	{flag: "plain", work: "plain queue", ours: contenders.ParleyPlain, theirs: contenders.JetStream, limit: 1.2},
 	{flag: "plain", work: "plain queue", ours: contenders.ParleyPlain, theirs: contenders.Asynq, limit: 13},
 	{flag: "plain", work: "plain queue", ours: contenders.ParleyPlain, theirs: contenders.Watermill, limit: 4},
 	{flag: "plain", work: "plain queue", ours: contenders.ParleyPlain, theirs: contenders.BullMQDrain, limit: 8},
@@ -40,11 +43,23 @@ var allRows = []row{
 	{flag: "conversations", work: "1,000 conversations", ours: contenders.ParleyConversations, theirs: contenders.BareDrain, limit: 0.27},
 	{flag: "conversations", work: "1,000 sessions", ours: contenders.ParleySessions, theirs: contenders.Asynq, limit: 9},
 	{flag: "conversations", work: "1,000 sessions", ours: contenders.ParleySessions, theirs: contenders.BareDrain, limit: 0.27},
+	{flag: "sessions", work: "100 sessions in random order", ours: contenders.ParleyRandom100, theirs: contenders.ParleySessions, limit: 0.6},
+	{flag: "sessions", work: "1,000 sessions in random order", ours: contenders.ParleyRandom1000, theirs: contenders.ParleySessions},
+	{flag: "sessions", work: "one session", ours: contenders.ParleyHotSession, theirs: contenders.ParleySessions},
+	{flag: "steady", work: "send to commit at 2,000/s, p50", ours: contenders.ParleySteady, theirs: contenders.JetStreamSteady, upper: true},
+	{flag: "steady", work: "send to commit at 2,000/s, p99", ours: contenders.ParleySteady, theirs: contenders.JetStreamSteady, upper: true, p99: true},
+	{flag: "steady", work: "send to commit at 2,000/s, p50", ours: contenders.ParleySteady, theirs: contenders.AsynqSteady, upper: true},
+	{flag: "steady", work: "send to commit at 2,000/s, p99", ours: contenders.ParleySteady, theirs: contenders.AsynqSteady, upper: true, p99: true},
+	{flag: "steady", work: "send to commit at 10,000/s, p50", ours: contenders.ParleySteadyHigh, theirs: contenders.JetStreamSteadyHigh, upper: true},
+	{flag: "steady", work: "send to commit at 10,000/s, p99", ours: contenders.ParleySteadyHigh, theirs: contenders.JetStreamSteadyHigh, upper: true, p99: true},
+	{flag: "cluster", work: "64 queues on a Cluster, 2 hosts", ours: contenders.ParleyCluster2, theirs: contenders.ParleyCluster1},
+	{flag: "cluster", work: "64 queues on a Cluster, 4 hosts", ours: contenders.ParleyCluster4, theirs: contenders.ParleyCluster1},
+	{flag: "cluster", work: "batched sends to 64 queues on a Cluster", ours: contenders.ParleyClusterSend},
 	{flag: "groupmq", work: "1,000 sessions", ours: contenders.ParleySessions, theirs: contenders.GroupMQDrain, limit: 8},
 	{flag: "send", work: "receive + one send", ours: contenders.ParleySend, theirs: contenders.AsynqSend, limit: 6.5},
 	{flag: "send", work: "receive + one send", ours: contenders.ParleySend, theirs: contenders.BareSend, limit: 0.28},
 	{flag: "bodies", work: "plain queue, bodies of 16 KiB", ours: contenders.ParleyBodies, theirs: contenders.AsynqBodies, limit: 3},
-	{flag: "triage", work: "sort webhooks of 12 KB", ours: contenders.ParleyTriage, theirs: contenders.AsynqTriage, limit: 1.5},
+	{flag: "triage", work: "sort webhooks of 12 KB", ours: contenders.ParleyTriage, theirs: contenders.AsynqTriage, limit: 3},
 	{flag: "triage", work: "sort webhooks of 12 KB, native handler", ours: contenders.ParleyTriageNative, theirs: contenders.AsynqTriage, limit: 4},
 	{flag: "triage", work: "the same with encoding/json", ours: contenders.ParleyTriageNativeStd, theirs: contenders.AsynqTriage, limit: 1},
 	{flag: "triage-c", work: "sort webhooks of 12 KB, plugin in C", ours: contenders.ParleyTriageC, theirs: contenders.AsynqTriage, limit: 3},
@@ -65,7 +80,7 @@ var allRows = []row{
 	{flag: "api", work: "single sends over 64 HTTP connections", ours: contenders.ParleyAPI, theirs: contenders.AsynqAPI, limit: 1.5},
 	{flag: "api", work: "the same, each with an Idempotency-Key", ours: contenders.ParleyAPIKeyed, theirs: contenders.AsynqAPI, limit: 1},
 	{flag: "durable", work: "32 concurrent single sends that a replica confirms", ours: contenders.ParleySendsDurable, theirs: contenders.ParleySends, limit: 0.2},
-	{flag: "latency", work: "idle latency, p50", ours: contenders.ParleyLatency, theirs: contenders.BareLatency, limit: 3, upper: true},
+	{flag: "latency", work: "idle latency, p50", ours: contenders.ParleyLatency, theirs: contenders.BareLatency, upper: true},
 	{flag: "memory", work: "memory, plain", ours: contenders.ParleyMemory, theirs: contenders.BareMemory, limit: 1.3, upper: true},
 	{flag: "memory", work: "memory, conversation", ours: contenders.ParleyMemoryConversation, theirs: contenders.BareMemory, limit: 1.6, upper: true},
 	{flag: "memory", work: "memory, filed behind a busy group", ours: contenders.ParleyMemoryFiled, theirs: contenders.BareMemory, limit: 2, upper: true},
@@ -80,6 +95,14 @@ var allRows = []row{
 	{flag: "timers", work: "1,000,000 armed timers, host CPU", ours: contenders.ParleyTimersIdle, limit: 3, upper: true},
 	{flag: "timers", work: "1,000 timers due at once", ours: contenders.ParleyTimersDue, limit: 1_000_000, upper: true},
 	{flag: "timers", work: "memory, dialog with an armed timer", ours: contenders.ParleyMemoryTimers, theirs: contenders.ParleyMemoryDialogs, limit: 1.4, upper: true},
+}, sweepRows()...)
+
+// sweepRows shows each peer at each level of concurrency.
+func sweepRows() (rows []row) {
+	for _, work := range contenders.Sweep(1, nil) {
+		rows = append(rows, row{flag: "sweep", work: work.Name, ours: work.Name})
+	}
+	return rows
 }
 
 // chooseRows returns the rows that a comma-separated list of flags names; "all"

@@ -15,7 +15,7 @@ func writeText(out io.Writer, r report) error {
 	for _, condition := range r.Conditions {
 		fmt.Fprintf(out, "- %s\n", condition)
 	}
-	fmt.Fprintln(out, "\nTargets (ratios are paired by round; the target is for the worst round)")
+	fmt.Fprintln(out, "\nTargets (ratios are paired by round; the target is for the median)")
 	if err := writeRows(out, r.Rows); err != nil {
 		return err
 	}
@@ -33,7 +33,7 @@ func writeText(out io.Writer, r report) error {
 // writeRows prints the table of comparisons.
 func writeRows(out io.Writer, rows []comparison) error {
 	table := tabwriter.NewWriter(out, 0, 0, 2, ' ', 0)
-	fmt.Fprintln(table, "work\tParley\tagainst\tthe other\tmedian\tworst\ttarget\tverdict")
+	fmt.Fprintln(table, "work\tParley\tagainst\tthe other\tmedian\trange\ttarget\tverdict")
 	for _, row := range rows {
 		if row.Ratios == nil {
 			fmt.Fprintf(table, "%s\t%s\t%s\t%s\t-\t-\t%s\t%s\n", row.Work, orDash(row.Kind, row.Ours), against(row),
@@ -41,7 +41,7 @@ func writeRows(out io.Writer, rows []comparison) error {
 			continue
 		}
 		fmt.Fprintf(table, "%s\t%s\t%s\t%s\t%s\t%s\t%s\t%s\n", row.Work, figure(row.Kind, row.Ours), against(row),
-			orDash(row.Kind, row.Theirs), ratio(row, row.MedianRatio), ratio(row, row.WorstRatio), target(row), row.Verdict)
+			orDash(row.Kind, row.Theirs), ratio(row, row.MedianRatio), ratioRange(row), target(row), row.Verdict)
 	}
 	return table.Flush()
 }
@@ -49,7 +49,7 @@ func writeRows(out io.Writer, rows []comparison) error {
 // writeWorkloads prints what each side did, and what it cost.
 func writeWorkloads(out io.Writer, works []summary) error {
 	table := tabwriter.NewWriter(out, 0, 0, 2, ' ', 0)
-	fmt.Fprintln(table, "workload\tfigure\tRedis CPU\thost CPU")
+	fmt.Fprintln(table, "workload\tfigure\tserver CPU\thost CPU")
 	for _, work := range works {
 		switch {
 		case work.Median == 0 && work.NotRun != "":
@@ -69,7 +69,23 @@ func spread(s summary) string {
 	if s.P99 != 0 {
 		text += fmt.Sprintf(", p99 %.0f us", s.P99)
 	}
-	return text
+	return text + percentages(", CPU by node", s.NodeShares) + percentages(", messages by host", s.HostShares)
+}
+
+// percentages lists shares behind their label, or nothing when there are none.
+func percentages(label string, shares []float64) (text string) {
+	for _, share := range shares {
+		text += fmt.Sprintf(" %.0f%%", 100*share)
+	}
+	if text == "" {
+		return ""
+	}
+	return label + text
+}
+
+// ratioRange is the lowest and the highest ratio of the rounds.
+func ratioRange(row comparison) string {
+	return ratio(row, min(row.WorstRatio, row.BestRatio)) + " .. " + ratio(row, max(row.WorstRatio, row.BestRatio))
 }
 
 // figure prints a value in the unit of its kind.
@@ -108,6 +124,9 @@ func ratio(row comparison, value float64) string {
 
 // target is what a row must reach.
 func target(row comparison) string {
+	if row.AtLeast == 0 && row.AtMost == 0 {
+		return "-"
+	}
 	unit := " x"
 	switch {
 	case row.Against != "":

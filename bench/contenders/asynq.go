@@ -12,11 +12,12 @@ import (
 )
 
 const (
-	asynqConcurrency = 64
-	asynqSenders     = 32
-	asynqPool        = 2 * asynqConcurrency
-	asynqType        = "measured"
-	asynqTarget      = "target"
+	// asynqPoll replaces the default of a second, which would be all of asynq's latency.
+	asynqPoll    = time.Millisecond
+	asynqSenders = 32
+	asynqPool    = 1024
+	asynqType    = "measured"
+	asynqTarget  = "target"
 )
 
 // asynqDrain is an asynq server with a native handler.
@@ -32,9 +33,9 @@ type asynqDrain struct {
 
 // openAsynq returns a drain of such payloads whose handler does nothing or, with
 // enqueue, enqueues the payload on a second queue.
-func openAsynq(payload string, enqueue bool) func(context.Context, string) (measure.Side, error) {
+func openAsynq(payload string, enqueue bool, concurrency int) func(context.Context, string) (measure.Side, error) {
 	return func(_ context.Context, addr string) (measure.Side, error) {
-		drain := newAsynqDrain(addr, asynqConcurrency)
+		drain := newAsynqDrain(addr, concurrency)
 		drain.payload, drain.enqueue = []byte(payload), enqueue
 		return drain, nil
 	}
@@ -47,8 +48,9 @@ func newAsynqDrain(addr string, concurrency int) *asynqDrain {
 		client:    asynq.NewClient(connect),
 		inspector: asynq.NewInspector(connect),
 		server: asynq.NewServer(connect, asynq.Config{
-			Concurrency: concurrency,
-			LogLevel:    asynq.FatalLevel,
+			Concurrency:       concurrency,
+			TaskCheckInterval: asynqPoll,
+			LogLevel:          asynq.FatalLevel,
 		}),
 	}
 }

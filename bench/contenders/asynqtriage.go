@@ -19,13 +19,19 @@ type asynqTriage struct {
 	sorted, dead int
 }
 
-// openAsynqTriage reads the webhooks too.
-func openAsynqTriage(ctx context.Context, addr string) (measure.Side, error) {
-	hooks, err := loadWebhooks(ctx)
-	if err != nil {
-		return nil, err
+func asynqTriageWorkload(messages, concurrency int) measure.Workload {
+	return measure.Workload{
+		Name: AsynqTriage, Kind: measure.Rate, Count: share(messages, asynqLargeShare),
+		Does: fmt.Sprintf("asynq, concurrency %d, the same webhooks, native handler: json.Unmarshal into the same struct, json.Marshal of the same answer, "+
+			"Enqueue on a second queue (not atomic); one without a repository is archived (SkipRetry)", concurrency),
+		Open: func(ctx context.Context, addr string) (measure.Side, error) {
+			hooks, err := loadWebhooks(ctx)
+			if err != nil {
+				return nil, err
+			}
+			return &asynqTriage{asynqDrain: newAsynqDrain(addr, concurrency), hooks: hooks}, nil
+		},
 	}
-	return &asynqTriage{asynqDrain: newAsynqDrain(addr, asynqConcurrency), hooks: hooks}, nil
 }
 
 // Prepare enqueues the webhooks in turn while no server runs.

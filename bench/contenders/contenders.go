@@ -1,6 +1,7 @@
 package contenders
 
 import (
+	"context"
 	"fmt"
 	"slices"
 
@@ -23,9 +24,20 @@ const (
 	AsynqEnqueue   = "asynq-enqueue"
 	AsynqBodies    = "asynq-bodies"
 	AsynqTriage    = "asynq-triage"
+	JetStream      = "jetstream"
 	Watermill      = "watermill"
 	BullMQDrain    = "bullmq"
 	GroupMQDrain   = "groupmq"
+)
+
+// Each peer runs at the concurrency that was fastest in [Sweep].
+const (
+	asynqConcurrency       = 64
+	asynqTriageConcurrency = 64
+	jetstreamPrefetch      = 512
+	watermillSubscribers   = 8
+	bullmqConcurrency      = 64
+	groupmqConcurrency     = 64
 )
 
 // The slower a contender, the fewer messages it gets: shares of the messages
@@ -103,42 +115,56 @@ func barePublishers(messages int) (all []measure.Workload) {
 // peerWorkloads are the same work with other libraries.
 func peerWorkloads(messages int, node *Node) []measure.Workload {
 	return []measure.Workload{
+		asynqWorkload(messages, asynqConcurrency),
 		{
-			Name: Asynq, Kind: measure.Rate, Count: share(messages, asynqShare), Open: openAsynq(measure.Body(), false),
-			Does: fmt.Sprintf("asynq, concurrency %d, native handler that does nothing, %d connections", asynqConcurrency, asynqPool),
-		},
-		{
-			Name: AsynqSend, Kind: measure.Rate, Count: share(messages, asynqSendShare), Open: openAsynq(measure.Body(), true),
+			Name: AsynqSend, Kind: measure.Rate, Count: share(messages, asynqSendShare), Open: openAsynq(measure.Body(), true, asynqConcurrency),
 			Does: fmt.Sprintf("asynq, concurrency %d, native handler that enqueues the payload on a second queue (not atomic)", asynqConcurrency),
 		},
 		{
-			Name: AsynqBodies, Kind: measure.Rate, Count: share(messages, asynqLargeShare), Open: openAsynq(measure.BodyOf(largeBody), false),
+			Name: AsynqBodies, Kind: measure.Rate, Count: share(messages, asynqLargeShare), Open: openAsynq(measure.BodyOf(largeBody), false, asynqConcurrency),
 			Does: fmt.Sprintf("asynq, concurrency %d, payloads of %d bytes, native handler that does nothing", asynqConcurrency, largeBody),
 		},
-		{
-			Name: AsynqTriage, Kind: measure.Rate, Count: share(messages, asynqLargeShare), Open: openAsynqTriage,
-			Does: fmt.Sprintf("asynq, concurrency %d, the same webhooks, native handler: json.Unmarshal into the same struct, json.Marshal of the same answer, "+
-				"Enqueue on a second queue (not atomic); one without a repository is archived (SkipRetry)", asynqConcurrency),
-		},
+		asynqTriageWorkload(messages, asynqTriageConcurrency),
 		{
 			Name: AsynqEnqueue, Kind: measure.Rate, Count: share(messages, asynqShare), Open: openAsynqEnqueue,
 			Does: fmt.Sprintf("asynq Enqueue from %d goroutines, one task a call", asynqSenders),
 		},
 		asynqHTTPWorkload(messages),
 		asynqAPIWorkload(messages),
-		{
-			Name: Watermill, Kind: measure.Rate, Count: share(messages, watermillShare), Open: openWatermill,
-			Does: fmt.Sprintf("watermill-redisstream, %d subscribers in one consumer group, native handler that acks; "+
-				"reads COUNT 1, 3 fields an entry, never deletes an entry", watermillSubscribers),
-		},
-		{
-			Name: BullMQDrain, Kind: measure.Rate, Count: share(messages, bullmqShare), Open: node.open(npmPackage{"bullmq", bullmqVersion, bullmqScript}),
-			Does: fmt.Sprintf("BullMQ %s on node, 1 worker, concurrency %d, empty handler, removeOnComplete", bullmqVersion, nodeConcurrency),
-		},
-		{
-			Name: GroupMQDrain, Kind: measure.Rate, Count: share(messages, groupmqShare), Open: node.open(npmPackage{"groupmq", groupmqVersion, groupmqScript}),
-			Does: fmt.Sprintf("GroupMQ %s on node, %d groups, round robin, one job of a group at a time, in order; 1 worker, concurrency %d, empty handler, "+
-				"keeps no completed job", groupmqVersion, parleyConversations, nodeConcurrency),
-		},
+		jetstreamWorkload(messages, jetstreamPrefetch),
+		watermillWorkload(messages, watermillSubscribers),
+		bullmqWorkload(messages, node, bullmqConcurrency),
+		groupmqWorkload(messages, node, groupmqConcurrency),
+	}
+}
+
+func asynqWorkload(messages, concurrency int) measure.Workload {
+	return measure.Workload{
+		Name: Asynq, Kind: measure.Rate, Count: share(messages, asynqShare), Open: openAsynq(measure.Body(), false, concurrency),
+		Does: fmt.Sprintf("asynq, concurrency %d, native handler that does nothing, up to %d connections", concurrency, asynqPool),
+	}
+}
+
+func watermillWorkload(messages, subscribers int) measure.Workload {
+	return measure.Workload{
+		Name: Watermill, Kind: measure.Rate, Count: share(messages, watermillShare),
+		Open: func(_ context.Context, addr string) (measure.Side, error) { return openWatermill(addr, subscribers) },
+		Does: fmt.Sprintf("watermill-redisstream, %d subscribers in one consumer group, native handler that acks; "+
+			"reads COUNT 1, 3 fields an entry, never deletes an entry", subscribers),
+	}
+}
+
+func bullmqWorkload(messages int, node *Node, concurrency int) measure.Workload {
+	return measure.Workload{
+		Name: BullMQDrain, Kind: measure.Rate, Count: share(messages, bullmqShare), Open: node.openAt(npmPackage{"bullmq", bullmqVersion, bullmqScript}, concurrency),
+		Does: fmt.Sprintf("BullMQ %s on node, 1 worker, concurrency %d, empty handler, removeOnComplete", bullmqVersion, concurrency),
+	}
+}
+
+func groupmqWorkload(messages int, node *Node, concurrency int) measure.Workload {
+	return measure.Workload{
+		Name: GroupMQDrain, Kind: measure.Rate, Count: share(messages, groupmqShare), Open: node.openAt(npmPackage{"groupmq", groupmqVersion, groupmqScript}, concurrency),
+		Does: fmt.Sprintf("GroupMQ %s on node, %d groups, round robin, one job of a group at a time, in order; 1 worker, concurrency %d, empty handler, "+
+			"keeps no completed job", groupmqVersion, parleyConversations, concurrency),
 	}
 }

@@ -98,3 +98,22 @@ func workload(t *testing.T, name string) measure.Workload {
 	t.Fatalf("no workload %q", name)
 	return measure.Workload{}
 }
+
+func TestSteadyAndClusterRun(t *testing.T) {
+	server, guests := startServer(t), &Guests{}
+	t.Cleanup(func() { _ = guests.Close() })
+	for _, work := range append(Steady(1000, guests)[:3], ScaleOut(100, guests, "redis-server")[1]) {
+		t.Run(work.Name, func(t *testing.T) {
+			result, err := measure.Run(t.Context(), server, work, time.Minute)
+			if err != nil {
+				t.Fatal(err)
+			}
+			if work.Kind == measure.Latency && (result.P50 <= 0 || result.P99 < result.P50) {
+				t.Errorf("p50 %v, p99 %v", result.P50, result.P99)
+			}
+			if work.Kind == measure.Rate && (len(result.NodeShares) != 3 || len(result.HostShares) != 2) {
+				t.Errorf("shares of nodes %v and of hosts %v, want 3 and 2", result.NodeShares, result.HostShares)
+			}
+		})
+	}
+}

@@ -61,6 +61,17 @@ func (n *Node) Close() error {
 	return failed
 }
 
+// openAt is open with another concurrency than nodeConcurrency.
+func (n *Node) openAt(p npmPackage, concurrency int) func(context.Context, string) (measure.Side, error) {
+	return func(ctx context.Context, addr string) (measure.Side, error) {
+		side, err := n.open(p)(ctx, addr)
+		if err == nil {
+			side.(*nodeDrain).concurrency = concurrency
+		}
+		return side, err
+	}
+}
+
 // open returns a drain by p, which is installed before its first use; that is
 // tried once.
 func (n *Node) open(p npmPackage) func(context.Context, string) (measure.Side, error) {
@@ -76,7 +87,7 @@ func (n *Node) open(p npmPackage) func(context.Context, string) (measure.Side, e
 		if i.failed != nil {
 			return nil, i.failed
 		}
-		return &nodeDrain{folder: i.folder, addr: addr, script: "drain.mjs"}, nil
+		return &nodeDrain{folder: i.folder, addr: addr, script: "drain.mjs", concurrency: nodeConcurrency}, nil
 	}
 }
 
@@ -110,6 +121,7 @@ func (p npmPackage) install(ctx context.Context) (string, error) {
 type nodeDrain struct {
 	folder, addr string
 	script       string
+	concurrency  int
 	args         []string // after those that every script gets
 	process      *exec.Cmd
 	input        io.WriteCloser
@@ -129,7 +141,7 @@ func (d *nodeDrain) Prepare(ctx context.Context, n int) error {
 	if err != nil {
 		return err
 	}
-	d.process = exec.Command("node", d.script, host, port, strconv.Itoa(n), strconv.Itoa(nodeConcurrency),
+	d.process = exec.Command("node", d.script, host, port, strconv.Itoa(n), strconv.Itoa(d.concurrency),
 		measure.Body(), strconv.Itoa(parleyConversations))
 	d.process.Args = append(d.process.Args, d.args...)
 	d.process.Dir = d.folder
@@ -190,8 +202,11 @@ func (d *nodeDrain) ask(ctx context.Context, want string) error {
 }
 
 // CPU implements measure.Burner for the node process.
-func (d *nodeDrain) CPU() (time.Duration, error) {
-	stat, err := os.ReadFile(fmt.Sprintf("/proc/%d/stat", d.process.Process.Pid))
+func (d *nodeDrain) CPU() (time.Duration, error) { return processCPU(d.process) }
+
+// processCPU is the user plus system time of a running process.
+func processCPU(process *exec.Cmd) (time.Duration, error) {
+	stat, err := os.ReadFile(fmt.Sprintf("/proc/%d/stat", process.Process.Pid))
 	if err != nil {
 		return 0, err
 	}

@@ -14,6 +14,9 @@ const (
 	ParleyTTL                 = "parley-ttl"
 	ParleyConversations       = "parley-conversations"
 	ParleySessions            = "parley-sessions"
+	ParleyRandom100           = "parley-random-100"
+	ParleyRandom1000          = "parley-random-1000"
+	ParleyHotSession          = "parley-hot-session"
 	ParleySend                = "parley-send"
 	ParleyAppend              = "parley-append"
 	ParleyAppendConversations = "parley-append-conversations"
@@ -56,6 +59,7 @@ const (
 	parleyConversations = 1000
 	parleyFill          = 500
 	parleyQueues        = 10_000
+	hotSessionShare     = 0.2
 )
 
 // ParleyConditions say how Parley runs in all its workloads.
@@ -89,6 +93,9 @@ func parleyDrains(messages int, guests *Guests) []measure.Workload {
 			guestNoop, messages, fillDialogs),
 		drain(ParleySessions, fmt.Sprintf("%d sessions, round robin, each in order under its lock%s", parleyConversations, noop),
 			guestNoop, messages, fillSessions),
+		drain(ParleyRandom100, "100 sessions in random order"+noop, guestNoop, messages, fillRandomSessions(100)),
+		drain(ParleyRandom1000, "1000 sessions in random order"+noop, guestNoop, messages, fillRandomSessions(1000)),
+		drain(ParleyHotSession, "one session"+noop, guestNoop, share(messages, hotSessionShare), fillRandomSessions(1)),
 		drain(ParleySend, "plain messages, Go plugin that sends each body to a second queue, in the same transaction as the receive",
 			guestForward, messages, fillPlain),
 		drain(ParleyBacklogLarge, "plain messages"+noop, guestNoop, 1_000_000, fillPlain),

@@ -3,6 +3,7 @@ package contenders
 import (
 	"context"
 	"fmt"
+	"math/rand/v2"
 	"time"
 
 	"golang.org/x/sync/errgroup"
@@ -46,6 +47,17 @@ func fillLarge(ctx context.Context, p *parley, n int) error {
 // fillSessions sends messages of many sessions.
 func fillSessions(ctx context.Context, p *parley, n int) error {
 	return fillQueue(ctx, p, n, sessionNames())
+}
+
+// fillRandomSessions sends each message to one of so many sessions, in the same random order every time.
+func fillRandomSessions(sessions int) fillFunc {
+	return func(ctx context.Context, p *parley, n int) error {
+		names, order, random := sessionNames(), make([]string, n), rand.New(rand.NewPCG(1, 2))
+		for i := range order {
+			order[i] = names[random.IntN(sessions)]
+		}
+		return fillQueue(ctx, p, n, order)
+	}
 }
 
 // fillQueue defines the queues and fills the first.

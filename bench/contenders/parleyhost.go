@@ -44,7 +44,11 @@ func openParley(ctx context.Context, addr string) (*parley, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &parley{addr: addr, broker: connection, level: slog.LevelWarn}, nil
+	return newParley(addr, connection), nil
+}
+
+func newParley(addr string, connection *redisbroker.Broker) *parley {
+	return &parley{addr: addr, broker: connection, level: slog.LevelWarn}
 }
 
 // define creates queues with default settings. With services, source serves

@@ -13,6 +13,9 @@ import (
 	"parley/host/native"
 )
 
+// nativeSlots is the number of workers of a native handler.
+const nativeSlots = 64
+
 // parleyTriage is a host whose plugin sorts webhooks.
 type parleyTriage struct {
 	*parley
@@ -63,7 +66,7 @@ func openNativeTriage(decode func(*native.Message, any) error) func(context.Cont
 			return nil, err
 		}
 		p.level = slog.LevelError
-		p.activate(parleySource, runner, asynqConcurrency)
+		p.activate(parleySource, runner, nativeSlots)
 		return &parleyTriage{parley: p, hooks: hooks}, nil
 	}
 }
@@ -126,7 +129,7 @@ func parleyLarge(messages int, guests *Guests) []measure.Workload {
 		},
 		{
 			Name: ParleyTriageNative, Kind: measure.Rate, Count: share(messages, asynqLargeShare), Open: openNativeTriage((*native.Message).JSON),
-			Does: "the same by a native Go handler, with asynq's concurrency, that decodes with Message.JSON",
+			Does: "the same by a native Go handler with 64 workers, which decodes with Message.JSON",
 		},
 		{
 			Name: ParleyTriageNativeStd, Kind: measure.Rate, Count: share(messages, asynqLargeShare),

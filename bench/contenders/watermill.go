@@ -15,10 +15,9 @@ import (
 )
 
 const (
-	watermillTopic       = "watermill"
-	watermillGroup       = "g"
-	watermillSubscribers = 8
-	watermillPublishers  = 32
+	watermillTopic      = "watermill"
+	watermillGroup      = "g"
+	watermillPublishers = 32
 )
 
 // watermillDrain reads one topic with several subscribers of one consumer group.
@@ -30,9 +29,9 @@ type watermillDrain struct {
 }
 
 // openWatermill makes subscribers that share the topic as one consumer group.
-func openWatermill(_ context.Context, addr string) (measure.Side, error) {
+func openWatermill(addr string, subscribers int) (measure.Side, error) {
 	w := &watermillDrain{client: newClient(addr)}
-	for i := range watermillSubscribers {
+	for i := range subscribers {
 		// Closing a subscriber closes its client, so each has its own.
 		subscriber, err := redisstream.NewSubscriber(redisstream.SubscriberConfig{
 			Client:                        redis.NewClient(&redis.Options{Addr: addr}),

@@ -24,6 +24,9 @@ type Result struct {
 	P99     float64 `json:"p99_us,omitempty"`
 	RedisUS float64 `json:"redis_us_per_message"`
 	HostUS  float64 `json:"host_us_per_message"`
+	// NodeShares is each node's fraction of a Cluster's CPU time, and HostShares each host's fraction of the messages.
+	NodeShares []float64 `json:"node_shares,omitempty"`
+	HostShares []float64 `json:"host_shares,omitempty"`
 }
 
 // Run measures one workload on an emptied server. Each step of the side may take
@@ -44,7 +47,10 @@ func Run(ctx context.Context, server *Server, work Workload, limit time.Duration
 			err = errors.Join(err, fmt.Errorf("%s: close: %w", work.Name, closing))
 		}
 	}()
-	run := &run{server: server, work: work, side: side, limit: limit}
+	run := &run{server: server, work: work, side: side, backend: server, limit: limit}
+	if own, ok := side.(Backend); ok {
+		run.backend = own
+	}
 	for _, step := range []struct {
 		name string
 		do   func(context.Context) error
@@ -58,10 +64,11 @@ func Run(ctx context.Context, server *Server, work Workload, limit time.Duration
 
 // run is one measurement under way.
 type run struct {
-	server *Server
-	work   Workload
-	side   Side
-	limit  time.Duration
+	server  *Server
+	work    Workload
+	side    Side
+	backend Backend
+	limit   time.Duration
 
 	before, after cost
 	elapsed       time.Duration
@@ -71,6 +78,7 @@ type run struct {
 // cost is CPU time used so far.
 type cost struct {
 	redis, host time.Duration
+	nodes       []time.Duration // redis is their sum
 }
 
 func (r *run) within(ctx context.Context, step func(context.Context) error) error {
@@ -89,7 +97,7 @@ func (r *run) prepare(ctx context.Context) error {
 	}
 	filled, err := r.server.UsedMemory(ctx)
 	r.memory = filled - empty
-	return errors.Join(err, SyncFolder(r.server.folder))
+	return errors.Join(err, r.backend.Sync())
 }
 
 // time starts from a collected heap, so that no side pays for the garbage of
@@ -115,7 +123,7 @@ func (r *run) time(ctx context.Context) (err error) {
 }
 
 func (r *run) read(ctx context.Context) (cost, error) {
-	redis, err := r.server.CPU(ctx)
+	nodes, err := r.backend.ServerCPU(ctx)
 	if err != nil {
 		return cost{}, err
 	}
@@ -123,7 +131,24 @@ func (r *run) read(ctx context.Context) (cost, error) {
 	if burner, ok := r.side.(Burner); ok {
 		host, err = burner.CPU()
 	}
-	return cost{redis: redis, host: host}, err
+	return cost{redis: sum(nodes), host: host, nodes: nodes}, err
+}
+
+func sum[N int | time.Duration](parts []N) (total N) {
+	for _, part := range parts {
+		total += part
+	}
+	return total
+}
+
+// shares returns each part's fraction of the whole, or nil unless there are several.
+func shares[N int | time.Duration](parts []N) (fractions []float64) {
+	if total := sum(parts); len(parts) > 1 && total > 0 {
+		for _, part := range parts {
+			fractions = append(fractions, float64(part)/float64(total))
+		}
+	}
+	return fractions
 }
 
 func (r *run) result() Result {
@@ -136,6 +161,14 @@ func (r *run) result() Result {
 		Seconds:  r.elapsed.Seconds(),
 		RedisUS:  microseconds(r.after.redis-r.before.redis) / count,
 		HostUS:   microseconds(host) / count,
+	}
+	used := slices.Clone(r.after.nodes)
+	for i := range used {
+		used[i] -= r.before.nodes[i]
+	}
+	result.NodeShares = shares(used)
+	if fleet, ok := r.side.(Fleet); ok {
+		result.HostShares = shares(fleet.HandledByHost())
 	}
 	if sampler, ok := r.side.(Sampler); ok {
 		samples := sampler.Samples()

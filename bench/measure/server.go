@@ -110,6 +110,15 @@ func (s *Server) CPU(ctx context.Context) (time.Duration, error) {
 	return parseCPU(info)
 }
 
+// ServerCPU implements [Backend].
+func (s *Server) ServerCPU(ctx context.Context) ([]time.Duration, error) {
+	used, err := s.CPU(ctx)
+	return []time.Duration{used}, err
+}
+
+// Sync implements [Backend].
+func (s *Server) Sync() error { return SyncFolder(s.folder) }
+
 // UsedMemory returns the bytes the server has allocated for data and buffers.
 func (s *Server) UsedMemory(ctx context.Context) (int64, error) {
 	info, err := s.client.Info(ctx, "memory").Result()

@@ -47,6 +47,20 @@ type Burner interface {
 	CPU() (time.Duration, error)
 }
 
+// Backend is a Side with servers of its own, which are measured in place of the shared one.
+type Backend interface {
+	// ServerCPU returns what each server has used so far.
+	ServerCPU(ctx context.Context) ([]time.Duration, error)
+	// Sync writes the servers' files to disk.
+	Sync() error
+}
+
+// Fleet is a Side with several hosts.
+type Fleet interface {
+	// HandledByHost returns how many messages each host committed.
+	HandledByHost() []int
+}
+
 // Kind says which figure of a measurement counts.
 type Kind string
 

@@ -20,6 +20,9 @@ const (
 // CompressionZstd is the value of QueueSettings.Compression that stores bodies compressed with Zstandard.
 const CompressionZstd = "zstd"
 
+// PropertyCorruptBody marks a message whose Body is the stored bytes, because they cannot be decompressed. Its value says why.
+const PropertyCorruptBody = "parley.corrupt_body"
+
 // Rate is Count messages in the period Per. The zero value is no limit.
 type Rate struct {
 	Count int

@@ -69,7 +69,7 @@ type Message struct {
 	Holder         *Holder           // who has it, when Status is StatusLocked, or has its group, so that it waits; only Peek and InspectDialog fill it in
 	Parked         bool              // dead letters hold up its group (on_dead_letter: park); told as Holder is
 	Body           []byte            // opaque; empty and absent are the same (MT-7)
-	Omitted        int               // bytes of the body where it was left out, as WalkDead does
+	Omitted        int               // bytes of the body where it was left out, as WalkDead does; with PropertyCorruptBody, what Body lacks of its original size
 	Attempts       []Attempt         // that failed, the last MaxAttempts of them, oldest first; filled in as LastError is
 	Dead           *DeadLetter       // set in a dead-letter queue only
 

@@ -7,7 +7,7 @@ var systemReasons = []string{
 	ReasonHandlerError, ReasonTrap, ReasonStackOverflow, ReasonDeadlineExceeded, ReasonFuelExhausted, ReasonMemoryLimit, ReasonOutputLimit,
 	ReasonEffectLimit, ReasonHostCallLimit, ReasonCapabilityDenied, ReasonHostCrash, ReasonLeaseLost, ReasonMaxDeliveryCount, ReasonTTLExpired,
 	ReasonMalformedEnvelope, ReasonEffectsRefused, ReasonForwardNotFound, ReasonForwardDisabled, ReasonForwardQuota, ReasonHops, ReasonEdited,
-	ReasonBeingEdited, ReasonNoSession, ReasonNoSubscription, ReasonRemoteUnavailable, ReasonNoConversation,
+	ReasonBeingEdited, ReasonNoSession, ReasonNoSubscription, ReasonRemoteUnavailable, ReasonNoConversation, ReasonCorruptBody,
 }
 
 // SystemReason reports whether the system itself gives that reason to failed attempts or dead letters. All others are invented by handlers

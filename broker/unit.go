@@ -45,6 +45,7 @@ const (
 	ReasonMaxDeliveryCount  = "MaxDeliveryCountExceeded"
 	ReasonTTLExpired        = "TTLExpiredException"
 	ReasonMalformedEnvelope = "MalformedEnvelope"
+	ReasonCorruptBody       = "CorruptBody" // its compressed body cannot be decompressed
 	ReasonEffectsRefused    = "EffectsRefused"
 	ReasonRemoteUnavailable = "RemoteUnavailable" // of a postponement, and of the dead letter after Settlement.MaxPostponement
 )

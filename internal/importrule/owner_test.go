@@ -61,6 +61,7 @@ var dependencies = []dependency{
 		"one package knows metrics",
 	},
 	{"github.com/aymanbagabas/go-udiff", []string{"server/console"}, nil, "the console shows an edit as a diff"},
+	{"github.com/klauspost/compress/", []string{"broker/redisbroker/internal/record"}, nil, "compression is part of the stored form of a message"},
 	{"github.com/go-logr/logr", []string{"tracing"}, nil, "OpenTelemetry says by it what it cannot use"},
 	{"github.com/cespare/xxhash/v2", []string{"tracing"}, nil, "it decides which traces are kept, alike on every host"},
 	{"google.golang.org/", []string{"tracing"}, []string{"internal/cli"}, "it carries OTLP and nothing else"},
@@ -117,7 +118,7 @@ func foreign(f source, imported string) string {
 		if f.test && (owned || slices.ContainsFunc(d.tests, holds)) {
 			return ""
 		}
-		if owned && !slices.ContainsFunc(pure, holds) {
+		if owned && !slices.ContainsFunc(pure, holds) || slices.Contains(d.owners, f.dir) {
 			return ""
 		}
 		return fmt.Sprintf(", which belongs to %s: %s", strings.Join(d.owners, ", "), d.reason)

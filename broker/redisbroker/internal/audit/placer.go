@@ -176,10 +176,14 @@ func (p *placer) stored(lane string, e *lookedAt) *broker.StoredMessage {
 	if len(p.scratch) < e.size {
 		p.scratch = make([]byte, e.size)
 	}
-	m := &broker.StoredMessage{Message: p.store.dir.DecodeIn(lane, e.id, e.head, p.scratch[:e.size])}
+	m := &broker.StoredMessage{}
+	body, ok := record.DecodeStored(&m.Message, e.id, e.head, p.scratch[:e.size])
+	if m.Ref = record.RefIn(lane, e.id, m.Kind).String(); ok {
+		m.Validation = p.store.dir.Letter(&m.Message)
+	}
 	record.Expire(&m.Message, time.Duration(record.Int(p.r.meta["ttl"]))*time.Millisecond)
-	p.size += m.Size()
 	m.Body = nil
+	p.size += m.Size() + body.Size()
 	m.Holder = e.holder
 	if lane == record.BackLane {
 		m.OldNumber = record.FirstSeqOf(e.id)

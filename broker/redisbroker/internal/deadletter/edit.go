@@ -71,8 +71,13 @@ func (d *DeadLetters) replace(ctx context.Context, queue string, seq int64, m *b
 	if m.SessionID != "" {
 		owner = record.SessionGroup(m.SessionID)
 	}
+	sentTo := queue
+	if topic, _, ok := broker.SplitSubscription(queue); ok {
+		sentTo = topic // it has the compression setting
+	}
+	body := d.dir.Now().StoredBody(sentTo, m.Body)
 	a, err := d.conn.RepeatStrings(ctx, "edit", d.conn.Keys().Prefix(queue)+"meta", d.conn.Now(), d.conn.CallNumber(), seq,
-		record.WithUID(record.RestOf(m, id), record.NewUID()), m.Body, record.Escape(d.conn.Actor(ctx)), owner)
+		body.Mark(record.WithUID(record.RestOf(m, id), record.NewUID())), body.Bytes, record.Escape(d.conn.Actor(ctx)), owner)
 	if err != nil {
 		return broker.Receipt{}, err
 	}

@@ -118,11 +118,16 @@ func (en *Encoder) encodeEffect(ctx context.Context, prefix string, e *broker.Ef
 	}
 	switch e.Kind {
 	case broker.EffectSend:
-		code, text, err := en.dir.Now().Arrival(ctx, info[e.Conversation], &e.Message)
+		known, endpoint := en.dir.Now(), info[e.Conversation]
+		code, text, err := known.Arrival(ctx, endpoint, &e.Message)
 		if err != nil {
 			return nil, err
 		}
-		return []any{"S", e.Conversation, record.WithUID(record.RestOf(&e.Message, e.Message.MessageID), record.NewUID()), e.Message.Body, code, text}, nil
+		body := record.Body{Bytes: e.Message.Body}
+		if endpoint != nil && len(body.Bytes) >= record.MinCompressed {
+			body = known.StoredBody(known.QueueServing(endpoint.FarService), body.Bytes)
+		}
+		return []any{"S", e.Conversation, body.Mark(record.WithUID(record.RestOf(&e.Message, e.Message.MessageID), record.NewUID())), body.Bytes, code, text}, nil
 	case broker.EffectSendTo:
 		return en.encodeSendTo(e), nil
 	case broker.EffectBegin:
@@ -212,15 +217,16 @@ func (en *Encoder) encodeSendTo(e *broker.Effect) []any {
 	if uid == "" {
 		uid = record.NewUID()
 	}
-	rest := record.WithUID(en.rest(m, m.MessageID, e.Queue), uid)
+	body := en.dir.Now().StoredBody(e.Queue, m.Body)
+	rest := body.Mark(record.WithUID(en.rest(m, m.MessageID, e.Queue), uid))
 	owner := ""
 	if m.SessionID != "" {
 		owner = record.SessionGroup(m.SessionID)
 	}
 	if owner == "" && m.TTL == 0 && m.Delay == 0 {
-		return []any{"q", record.Escape(e.Queue), rest, m.Body}
+		return []any{"q", record.Escape(e.Queue), rest, body.Bytes}
 	}
-	return []any{"Q", record.Escape(e.Queue), owner, record.Duration(m.TTL), record.Duration(m.Delay), rest, m.Body}
+	return []any{"Q", record.Escape(e.Queue), owner, record.Duration(m.TTL), record.Duration(m.Delay), rest, body.Bytes}
 }
 
 // rest is the rest of the header of a message to a queue; id "": the sender gave none.

@@ -125,7 +125,7 @@ func (c *Conversations) inTransit(s *broker.DialogSide, f func(string) string) b
 	}
 	if rest, ok := record.ParseRest(f("rest")); ok {
 		m.MessageID, m.Type = record.Unescape(rest.ID), record.Unescape(rest.Type)
-		record.DecodeProperties(&m, rest.Properties)
+		record.DecodeContent(&m, rest.Properties, m.Body)
 	} else {
 		m.Type = record.Unescape(f("rest"))
 	}

@@ -37,11 +37,11 @@ func (c *call) add(p part) {
 	s := c.topic.share(p.Message)
 	c.n++
 	if c.alike(p, s) {
-		c.parts = append(c.parts, "=", &s.forms[0].rest, p.Body) // a pointer costs no allocation
+		c.parts = append(c.parts, "=", &s.forms[0].rest, p.storedBytes()) // a pointer costs no allocation
 		return
 	}
 	at := len(c.parts) + 5
-	c.parts = append(c.parts, p.ref, p.done, p.next, record.Flag(s.unrouted && p.done == ""), p.Body, 0)
+	c.parts = append(c.parts, p.ref, p.done, p.next, record.Flag(s.unrouted && p.done == ""), p.storedBytes(), 0)
 	forms := 0
 	for i := range s.forms {
 		f := &s.forms[i]

@@ -97,7 +97,7 @@ func (p *Publisher) appendArguments(counter int64, msgs []*Message) []any {
 	args := []any{p.conn.Now(), p.conn.Producer(), counter, len(msgs), 0, "t"}
 	for _, m := range msgs {
 		f := new(topic).form(m, &m.Outgoing, "")
-		args = append(args, f.owner, f.rest, m.Body, f.ttl, "", "")
+		args = append(args, f.owner, f.rest, m.storedBytes(), f.ttl, "", "")
 	}
 	return args
 }

@@ -18,11 +18,21 @@ type Message struct {
 	Unnamed         bool      // its id is not the sender's, so no queue further on may drop a copy as a duplicate
 	UID             string    // stored with every copy; each subscription derives its own from it
 
+	Stored record.Body // takes the place of Body in every copy if it is compressed; rules see only the size of Body
+
 	number int64  // at the topic; 0 when it does not wait there
 	ref    string // where it waits at the topic; "" when it does not
 	done   string // the last subscription that has its copy already; "" none
 
 	shared *sharing // by the rules that were known last; nil: it was not judged yet
+}
+
+// storedBytes is the body of each copy.
+func (m *Message) storedBytes() []byte {
+	if m.Stored.IsCompressed() {
+		return m.Stored.Bytes
+	}
+	return m.Body
 }
 
 // sharing is who gets what of a message.
@@ -156,6 +166,7 @@ func (t *topic) form(m *Message, out *broker.Outgoing, rule string) form {
 	if m.Unnamed && out.MessageID == m.MessageID || out.Properties[broker.PropertyDeadLetterSource] != "" { // no queue further on may drop it as a duplicate
 		f.rest = record.Unnamed(f.rest)
 	}
+	f.rest = m.Stored.Mark(f.rest)
 	if out.SessionID != "" {
 		f.owner = record.SessionGroup(out.SessionID)
 	}

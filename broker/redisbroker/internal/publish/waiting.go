@@ -7,6 +7,7 @@ import (
 
 	"github.com/redis/go-redis/v9"
 
+	"parley/broker"
 	"parley/broker/redisbroker/internal/catalog"
 	"parley/broker/redisbroker/internal/record"
 )
@@ -76,16 +77,22 @@ func (p *Publisher) waiting(ctx context.Context, name string, list []redis.XMess
 	var msgs []*Message
 	for _, x := range list {
 		head, body := catalog.EntryFields(x.Values)
-		m, ok := record.Decode(x.ID, head, body)
+		var m broker.Message
+		stored, ok := record.DecodeStored(&m, x.ID, head, body)
 		if !ok || !m.ExpiresAt.IsZero() && !m.ExpiresAt.After(now) {
 			continue
 		}
 		out := outgoing(&m)
+		if stored.IsCompressed() { // it is copied as it is, so a corrupt one is dead-lettered by the subscriptions and cannot block the topic
+			out.Body = make([]byte, min(stored.Size(), broker.GreatestMessageSize))
+		} else {
+			stored = p.dir.Now().StoredBody(name, body)
+		}
 		if !m.ExpiresAt.IsZero() {
 			out.TTL = max(m.ExpiresAt.Sub(now), time.Millisecond)
 		}
-		stored, _ := record.ParseHeader(head)
-		msgs = append(msgs, &Message{Outgoing: out, at: m.EnqueuedAt, Unnamed: stored.Again != "", UID: m.UID(name), number: m.SequenceNumber, ref: x.ID})
+		header, _ := record.ParseHeader(head)
+		msgs = append(msgs, &Message{Outgoing: out, Stored: stored, at: m.EnqueuedAt, Unnamed: header.Again != "", UID: m.UID(name), number: m.SequenceNumber, ref: x.ID})
 	}
 	return msgs, p.progress(ctx, name, msgs)
 }

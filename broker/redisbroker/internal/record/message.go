@@ -16,15 +16,23 @@ func Decode(ref, head string, body []byte) (m broker.Message, ok bool) {
 }
 
 // DecodeInto is Decode into a message that is zero. Messages are large: a turn has them written once, where they stay.
+// It rejects a body that cannot be decompressed, except that of a dead letter, which has nowhere else to go.
 func DecodeInto(m *broker.Message, ref, head string, body []byte) bool {
+	stored, ok := DecodeStored(m, ref, head, body)
+	return ok && (stored.restore(m) || m.Dead != nil)
+}
+
+// DecodeStored is DecodeInto without decompression: m gets the stored bytes as its body.
+func DecodeStored(m *broker.Message, ref, head string, body []byte) (stored Body, ok bool) {
+	stored.Bytes = body
 	m.Ref, m.SequenceNumber, m.Body = ref, SeqOf(ref), body
 	h, ok := ParseHeader(head)
 	if n, err := strconv.Atoi(h.Size); !ok || err != nil || n != len(body) {
-		return false
+		return stored, false
 	}
 	m.MessageID, m.Kind, m.Type = Unescape(h.ID), broker.Kind(h.Kind[0]), Unescape(h.Type)
 	m.MessageSeq, m.Priority, m.EnqueuedAt, m.ExpiresAt = -1, 5, Time(h.Enqueued), Time(h.Expires)
-	DecodeProperties(m, h.Properties)
+	stored.size = decodeProperties(m, h.Properties)
 	if m.Type == "" {
 		m.Type = broker.TypeDefault
 	}
@@ -48,7 +56,7 @@ func DecodeInto(m *broker.Message, ref, head string, body []byte) bool {
 	if h.ID == "" && m.Conversation != "" {
 		m.MessageID = m.Conversation + "/" + strconv.FormatInt(m.SequenceNumber, 10)
 	}
-	return true
+	return stored, true
 }
 
 // Expire has m expire when the default of its queue ends it before its sender's own time to live does.
@@ -107,8 +115,8 @@ func DecodeHead(ref, head string) (m broker.Message, ok bool) {
 	if n > len(blank) {
 		body = make([]byte, n)
 	}
-	m, ok = Decode(ref, head, body)
-	m.Body, m.Omitted = nil, n
+	stored, ok := DecodeStored(&m, ref, head, body)
+	m.Body, m.Omitted = nil, stored.Size()
 	return m, ok
 }
 

@@ -94,14 +94,21 @@ func writeProperty(s *strings.Builder, name, mark, value string) {
 }
 
 // DecodeProperties gives m the properties that a list has. A mark that is none of ours stays part of the name, and the value a text.
-func DecodeProperties(m *broker.Message, list string) {
+func DecodeProperties(m *broker.Message, list string) { decodeProperties(m, list) }
+
+// decodeProperties also returns the value of compressedMark, which is not a property of the message.
+func decodeProperties(m *broker.Message, list string) (originalSize string) {
 	if list == "" {
-		return
+		return ""
 	}
 	for part := range strings.SplitSeq(list, "&") {
 		k, v, _ := strings.Cut(part, "=")
 		if k == uidProperty {
 			m.StoredUID = v
+			continue
+		}
+		if k == compressedMark {
+			originalSize = v
 			continue
 		}
 		v = Unescape(v)
@@ -134,6 +141,7 @@ func DecodeProperties(m *broker.Message, list string) {
 			m.PropertyTypes[name] = t
 		}
 	}
+	return originalSize
 }
 
 // typed returns name and type of a property with that mark and value.

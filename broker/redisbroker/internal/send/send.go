@@ -144,8 +144,12 @@ func (ss *Senders) encodeOutgoing(job *sendJob, m *broker.Outgoing, q *broker.Qu
 	if !m.At.IsZero() {
 		due = strconv.FormatInt(m.At.UnixMilli(), 10)
 	}
-	job.args = append(job.args, owner, rest, m.Body, record.Duration(m.TTL), record.Duration(m.Delay), due)
-	job.timed = job.timed || m.TTL > 0 || m.Delay > 0 || due != ""
+	body := ss.dir.Now().StoredBody(q.Name, m.Body)
+	if q.Topic != nil && q.Compression != "" {
+		job.bodies = append(job.bodies, body)
+	}
+	job.args = append(job.args, owner, body.Mark(rest), body.Bytes, record.Duration(m.TTL), record.Duration(m.Delay), due)
+	job.timed = job.timed || m.TTL > 0 || m.Delay > 0 || due != "" || body.IsCompressed()
 	size := m.Size()
 	job.props += size - len(m.Body)
 	job.bytes += size + 100

@@ -12,6 +12,7 @@ import (
 	"parley/broker"
 	"parley/broker/redisbroker/internal/conn"
 	"parley/broker/redisbroker/internal/publish"
+	"parley/broker/redisbroker/internal/record"
 	"parley/broker/redisbroker/internal/server"
 )
 
@@ -39,9 +40,10 @@ type sender struct {
 
 // sendJob is one Send call.
 type sendJob struct {
-	args     []any // six of each message, as append takes them with flag t; of a job that is shared out the message and five times nothing
-	timed    bool  // one of them has times
-	share    bool  // the messages go to the subscriptions of a topic at once, in so many copies
+	args     []any         // six of each message, as append takes them with flag t; of a job that is shared out the message and five times nothing
+	timed    bool          // one of them has times or a compressed body, so the fast path of append, which counts stored sizes, is not for them
+	bodies   []record.Body // as they are stored; only for a topic with compression
+	share    bool          // the messages go to the subscriptions of a topic at once, in so many copies
 	copies   int
 	key      *idempotency // nil: none
 	replay   string       // the record of the key, if the server knew it

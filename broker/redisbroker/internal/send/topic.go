@@ -22,6 +22,9 @@ func (ss *Senders) sendToTopic(ctx context.Context, settings *broker.QueueSettin
 		m := &now[i] // the caller may change its own when it has given up waiting
 		m.Outgoing, m.Unnamed, m.UID = msgs[i], msgs[i].MessageID == "", record.NewUID()
 		m.MessageID, m.Properties, m.PropertyTypes = out[i].MessageID, maps.Clone(m.Properties), maps.Clone(m.PropertyTypes)
+		if i < len(job.bodies) {
+			m.Stored = job.bodies[i]
+		}
 		if m.Delay > 0 || m.At.After(clock) {
 			later++
 		}

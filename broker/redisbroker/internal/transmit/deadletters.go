@@ -144,8 +144,8 @@ func (t *Transmitter) adopt(ctx context.Context, to, number string, got []broker
 			owner = record.SessionGroup(m.SessionID)
 		}
 		name := number + "/" + m.Ref + "/" + strconv.FormatInt(m.Dead.At.UnixMilli(), 10)
-		out := asForwarded(m)
-		args = append(args, name, owner, record.Unnamed(record.WithUID(record.RestOf(&out, m.MessageID), m.UID(m.Dead.Source))), m.Body)
+		out, body := asForwarded(m), t.dir.Now().StoredBody(to, m.Body)
+		args = append(args, name, owner, body.Mark(record.Unnamed(record.WithUID(record.RestOf(&out, m.MessageID), m.UID(m.Dead.Source)))), body.Bytes)
 	}
 	ctx, sure := t.replicas.Confirming(ctx, to)
 	a, err := t.conn.RepeatStrings(ctx, "adopt", t.conn.Keys().Prefix(to)+"meta", args...)

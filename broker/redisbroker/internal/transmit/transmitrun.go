@@ -83,7 +83,11 @@ func (t *Transmitter) checkArrival(ctx context.Context, e *Transmission) (err er
 	}
 	rest, _ := record.ParseRest(m["rest"])
 	ep := &record.Endpoint{Role: m["role"], FarService: record.Unescape(m["to"]), Contract: record.Unescape(m["contract"])}
-	m["code"], m["text"], err = t.dir.Now().Arrival(ctx, ep, &broker.Outgoing{Type: record.Unescape(rest.Type), Body: []byte(m["body"])})
+	var sent broker.Message
+	if !record.DecodeContent(&sent, rest.Properties, []byte(m["body"])) {
+		return nil // the target dead-letters it with its bytes, which a bounce would lose
+	}
+	m["code"], m["text"], err = t.dir.Now().Arrival(ctx, ep, &broker.Outgoing{Type: record.Unescape(rest.Type), Body: sent.Body})
 	return err
 }
 

@@ -1,6 +1,7 @@
 package turn
 
 import (
+	"cmp"
 	"context"
 
 	"parley/broker"
@@ -24,6 +25,10 @@ func (h *holdings) setAside(units []*broker.Unit, broken map[string]bool) []*bro
 			left = append(left, u)
 			continue
 		}
+		if cause := corruptBodies(bad.Messages); cause != "" {
+			h.aside = append(h.aside, rejectCorrupt(u, cause))
+			continue
+		}
 		h.held[u.ID].unit, h.held[u.ID].aside = &bad, true
 		h.aside = append(h.aside, broker.Settlement{Unit: &bad, Verdict: broker.VerdictDeadLetter})
 		if len(good.Messages) > 0 {
@@ -36,13 +41,32 @@ func (h *holdings) setAside(units []*broker.Unit, broken map[string]bool) []*bro
 	return left
 }
 
+// corruptBodies returns why the bodies of msgs cannot be decompressed, or "" if one of them is broken in another way.
+func corruptBodies(msgs []broker.Message) (cause string) {
+	for i := range msgs {
+		if cause = msgs[i].Properties[broker.PropertyCorruptBody]; cause == "" {
+			break
+		}
+	}
+	return cause
+}
+
+// rejectCorrupt dead-letters a message with a corrupt body like any other, so that on_dead_letter applies and it can be edited.
+// A unit of several is rolled back first, towards no limit: its messages then come one at a time.
+func rejectCorrupt(u *broker.Unit, cause string) broker.Settlement {
+	if len(u.Messages) > 1 {
+		return broker.Settlement{Unit: u, Verdict: broker.VerdictRollback, Trial: true, FailReason: broker.ReasonCorruptBody, FailText: cause}
+	}
+	return broker.Settlement{Unit: u, Verdict: broker.VerdictDeadLetter, Reason: broker.ReasonCorruptBody, Description: cause}
+}
+
 // buryTokens dead-letters units of a receive that no receiver may see.
 func (rc *Receiver) buryTokens(ctx context.Context, prefix string, tokens []string, aside []broker.Settlement) error {
 	var all []broker.TokenSettlement
 	for _, s := range aside {
 		if s.Verdict == broker.VerdictDeadLetter && s.Unit.Slot < len(tokens) {
 			all = append(all, broker.TokenSettlement{Token: tokens[s.Unit.Slot], Settlement: broker.Settlement{
-				Verdict: broker.VerdictDeadLetter, Reason: broker.ReasonMalformedEnvelope, Description: "the message cannot be decoded",
+				Verdict: broker.VerdictDeadLetter, Reason: cmp.Or(s.Reason, broker.ReasonMalformedEnvelope), Description: cmp.Or(s.Description, "the message cannot be decoded"),
 			}})
 		}
 	}

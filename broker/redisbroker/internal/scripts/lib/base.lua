@@ -53,6 +53,8 @@ local rest_of = {__index = function(c, field)
 end}
 local ctxs = {}
 
+local has_large = false -- an open queue has messages above SMALL
+
 -- open reads what nearly every call needs of meta. gate says what few queues want of whoever sends to them, a letter each (Gate in package define);
 -- what a letter stands for is in fields of its own, read when it is asked for. Without a gate, a message is just stored.
 local function open(P)
@@ -64,6 +66,7 @@ local function open(P)
     ctxs[P] = false
     return false
   end
+  if v[24] and v[24] ~= '0' then has_large = true end
   local seq, ready, locked = tonumber(v[2] or 0), tonumber(v[3] or 0), tonumber(v[4] or 0)
   local bytes, due, tx = tonumber(v[5] or 0), tonumber(v[6] or 0), tonumber(v[20] or 0)
   local minexp, deferred = tonumber(v[22] or 0), v[23] and tonumber(v[23]) -- false, not nil: to ask for that reads the rest
@@ -84,12 +87,13 @@ local function size_bound_of(c) return size_bound(c.P, c.largest, c.bytes, c.rea
 -- page_size is how many entries of at most that size one command may read.
 local function page_size(bound) return math.max(1, floor(PAGE_BYTES / math.max(bound, SMALL))) end
 
--- charge_entries charges the entries that a stream command returned.
+-- charge_entries charges the entries that a stream command returned. A compressed body counts with its original size, which bounds the
+-- memory that one reply needs in the client; the number of entries does that for small messages.
 local function charge_entries(list)
   local bytes = 0
   for i = 1, #list do
     local f = list[i] and list[i][2]
-    if f and f[2] then bytes = bytes + #f[1] + #f[2] end
+    if f and f[2] then bytes = bytes + #f[1] + (has_large and tonumber(string.match(f[1], '|parley%.size,zstd=(%d+)') or '') or #f[2]) end
   end
   charge(#list, bytes)
 end

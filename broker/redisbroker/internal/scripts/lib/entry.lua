@@ -44,7 +44,7 @@ local function number(c, lane)
 end
 
 -- size_of is what counts of a message (Size in package broker): its body and its sender's own properties as they were given, not what belongs to
--- the system.
+-- the system. A compressed body counts with its original size, which its mark holds (record/body.go), so reads are sized by what they expand to.
 local function size_of(h, b)
   if find(h, '|parley.uid=', -28, true) or byte(h, -1) == 124 then return #b end -- no property but a uid of 16 characters
   local n, props = #b, string.match(h, '^[^|]*|[^|]*|[^|]*|[^|]*|[^|]*|[^|]*|[^|]*|[^|]*|([^|]*)') or ''
@@ -54,6 +54,8 @@ local function size_of(h, b)
       local _, escapes = '', 0
       if escaped then _, escapes = string.gsub(k .. v, '%%', '') end
       n = n + #k + #v - 2 * escapes
+    elseif k == 'parley.size,zstd' and #b > 0 and #v < 10 and find(v, '^%d+$') then
+      n = n + v - #b
     end
   end
   return n

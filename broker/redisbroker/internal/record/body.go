@@ -1,0 +1,127 @@
+package record
+
+import (
+	"fmt"
+	"runtime"
+	"strconv"
+	"strings"
+	"sync"
+
+	"github.com/klauspost/compress/zstd"
+
+	"parley/broker"
+)
+
+// compressedMark is the header property of a compressed body; its value is the original size. Senders cannot write it, because a comma in
+// a property name is always escaped. size_of in scripts/lib/entry.lua reads it too.
+const compressedMark = "parley.size,zstd"
+
+const (
+	// MinCompressed is the size of the smallest body worth compressing. From this size on, a frame also states its content size.
+	MinCompressed = 256
+	// compressWindow bounds an encoder's memory. It exceeds the default max_message_size.
+	compressWindow = 1 << 20
+	// maxCoders bounds the memory of all encoders on a machine with many cores.
+	maxCoders = 8
+	// maxSizeDigits covers broker.GreatestMessageSize.
+	maxSizeDigits = 9
+)
+
+var encoder = sync.OnceValue(func() *zstd.Encoder {
+	e, err := zstd.NewWriter(nil, zstd.WithWindowSize(compressWindow), zstd.WithLowerEncoderMem(true), zstd.WithEncoderCRC(true),
+		zstd.WithEncoderConcurrency(min(runtime.GOMAXPROCS(0), maxCoders)))
+	if err != nil {
+		panic(err) // the options are constants
+	}
+	return e
+})
+
+// The decoder stops at the capacity of the buffer that it is given, whatever the frame claims or contains.
+var decoder = sync.OnceValue(func() *zstd.Decoder {
+	d, err := zstd.NewReader(nil, zstd.WithDecodeAllCapLimit(true), zstd.WithDecoderMaxMemory(broker.GreatestMessageSize), zstd.WithDecoderConcurrency(0))
+	if err != nil {
+		panic(err) // the options are constants
+	}
+	return d
+})
+
+// Body is a message body as it is stored: the sender's bytes, or one zstd frame of them. Scripts move it without looking into it.
+type Body struct {
+	Bytes []byte
+	size  string // value of compressedMark; "" if Bytes are not compressed
+}
+
+// Compress compresses body, unless it is small or that would save less than an eighth.
+func Compress(body []byte) Body {
+	if len(body) < MinCompressed {
+		return Body{Bytes: body}
+	}
+	b := Body{encoder().EncodeAll(body, make([]byte, 0, len(body)/4)), strconv.Itoa(len(body))}
+	if len(b.Bytes)+len(compressedMark)+len("=&")+len(b.size) > len(body)-len(body)/8 {
+		return Body{Bytes: body}
+	}
+	return b
+}
+
+// IsCompressed reports whether the body needs its mark in the header.
+func (b Body) IsCompressed() bool { return b.size != "" }
+
+// Mark adds the mark of a compressed body to the rest of a header, which has a uid already.
+// The mark goes first among the properties, because the forwarding notes must stay last.
+func (b Body) Mark(rest string) string {
+	if b.size == "" {
+		return rest
+	}
+	at := strings.LastIndexByte(rest, '|') + 1
+	return rest[:at] + compressedMark + "=" + b.size + "&" + rest[at:]
+}
+
+// Size is the size of the original body. With a damaged mark it is that of the stored bytes, as in the scripts.
+func (b Body) Size() int {
+	if len(b.Bytes) == 0 || len(b.size) > maxSizeDigits || !digits(b.size) {
+		return len(b.Bytes)
+	}
+	return int(Int(b.size))
+}
+
+// original decompresses the body. It allocates only when the mark and the frame agree on the size, and then no more than that.
+func (b Body) original() ([]byte, error) {
+	var frame zstd.Header
+	if err := frame.Decode(b.Bytes); err != nil {
+		return nil, err
+	}
+	size := b.Size()
+	if !frame.HasFCS || frame.FrameContentSize != uint64(size) || size > broker.GreatestMessageSize {
+		return nil, fmt.Errorf("the frame holds %d bytes, and the header says %.20s", frame.FrameContentSize, b.size)
+	}
+	const slack = 16 // lets the decoder copy in whole words
+	body, err := decoder().DecodeAll(b.Bytes, make([]byte, 0, size+slack))
+	if err == nil && len(body) != size {
+		err = fmt.Errorf("it expands to %d bytes instead of %d", len(body), size)
+	}
+	return body[:len(body):len(body)], err
+}
+
+// restore gives m its original body. If that fails, m keeps the stored bytes and gets broker.PropertyCorruptBody.
+// Its Size stays what the queue's counters have.
+func (b Body) restore(m *broker.Message) bool {
+	if b.size == "" {
+		return true
+	}
+	body, err := b.original()
+	if err == nil {
+		m.Body = body
+		return true
+	}
+	if m.Properties == nil {
+		m.Properties = map[string]string{}
+	}
+	m.Properties[broker.PropertyCorruptBody], m.Omitted = "the stored zstd frame cannot be decompressed: "+err.Error(), b.Size()-len(b.Bytes)
+	return false
+}
+
+// DecodeContent gives m the properties and the body of a message in transit. It reports whether the body is intact.
+func DecodeContent(m *broker.Message, properties string, stored []byte) bool {
+	m.Body = stored
+	return Body{stored, decodeProperties(m, properties)}.restore(m)
+}

@@ -1,12 +1,16 @@
 package redisbroker
 
 import (
+	"context"
 	"errors"
+	"fmt"
+	"strings"
 	"sync/atomic"
 	"testing"
 	"time"
 
 	"github.com/google/go-cmp/cmp"
+	"github.com/redis/go-redis/v9"
 
 	"parley/broker"
 	"parley/internal/redistest"
@@ -162,5 +166,67 @@ func TestTheEmbeddedBrokerDropsOldHistory(t *testing.T) {
 	// 61 points of 15 s, 40 of a minute and 3 of 15 minutes; 3 claims; the counters.
 	if keys := b.conn.Redis().Keys(t.Context(), "*:history:*").Val(); len(keys) != 108 {
 		t.Errorf("%d samples left %d keys, want 108", samples, len(keys))
+	}
+}
+
+// largestCall is a hook that notes the most bytes of arguments in one command or transaction, and can fail the writes of counters.
+type largestCall struct {
+	bytes        int
+	countersLeft int // writes that go through; negative: all
+}
+
+func (*largestCall) DialHook(next redis.DialHook) redis.DialHook { return next }
+
+func (l *largestCall) ProcessHook(next redis.ProcessHook) redis.ProcessHook {
+	return func(ctx context.Context, cmd redis.Cmder) error {
+		l.bytes = max(l.bytes, len(cmd.String()))
+		return next(ctx, cmd)
+	}
+}
+
+func (l *largestCall) ProcessPipelineHook(next redis.ProcessPipelineHook) redis.ProcessPipelineHook {
+	return func(ctx context.Context, cmds []redis.Cmder) error {
+		if text := fmt.Sprint(cmds); cmds[0].Name() == "multi" {
+			l.bytes = max(l.bytes, len(text))
+			if strings.Contains(text, "history:counters:") {
+				if l.countersLeft--; l.countersLeft == -1 {
+					return errors.New("cut short")
+				}
+			}
+		}
+		return next(ctx, cmds)
+	}
+}
+
+func TestALargeSampleIsWrittenInParts(t *testing.T) {
+	x := newHistoryRig(t, redistest.Shared(t).URL())
+	report := func(committed int64) {
+		monitors := []broker.MonitorReport{{Queue: "orders", Committed: committed}}
+		for i := range 500 {
+			monitors = append(monitors, broker.MonitorReport{Queue: fmt.Sprint("other|", i), Committed: committed})
+		}
+		for host := range 10 {
+			x.ok(x.a.PublishHost(t.Context(), broker.HostReport{Name: fmt.Sprint("web|", host), Monitors: monitors}, time.Minute))
+		}
+	}
+	sampler, calls := x.b, &largestCall{countersLeft: -1}
+	sampler.conn.Redis().AddHook(calls)
+	sample := func() error {
+		x.clock.Add(broker.HistoryInterval.Milliseconds())
+		return sampler.RecordHistory(t.Context())
+	}
+	report(100)
+	x.ok(sample())
+	report(101)
+	x.ok(sample())
+	report(103)
+	if calls.countersLeft = 2; sample() == nil {
+		t.Fatal("5,000 counters took fewer than three calls")
+	}
+	report(107)
+	x.ok(sample())
+	x.want(broker.HistoryInterval, broker.Traffic{Committed: 10}, broker.Traffic{}, broker.Traffic{Committed: 60})
+	if calls.bytes > 40_000 {
+		t.Errorf("one call had %d bytes", calls.bytes)
 	}
 }

@@ -24,7 +24,7 @@ const (
 	sampledField = "sampled" // milliseconds
 )
 
-// fieldsPerCall bounds the size of one command.
+// fieldsPerCall bounds the size of one command or transaction. A field has at most the names of a host and a queue, and five numbers.
 const fieldsPerCall = 1000
 
 // History records and reads the traffic history of a namespace.
@@ -138,25 +138,37 @@ func (h *History) addToPoints(ctx context.Context, now time.Time, covered time.D
 	if err := h.eachField(ctx, keys, fields, func(i int, field, value string) { stored[i][field] = value }); err != nil {
 		return err
 	}
-	// A transaction, so that no point is ever left without its expiry.
-	_, err := h.conn.Redis().TxPipelined(ctx, func(pipe redis.Pipeliner) error {
-		for i, r := range resolutions {
-			values := []any{sampledField, record.Int(stored[i][sampledField]) + covered.Milliseconds()}
-			for field, traffic := range sample {
-				values = append(values, field, encode(merge(decode(stored[i][field]), traffic)))
-			}
-			for chunk := range slices.Chunk(values, 2*fieldsPerCall) {
-				pipe.HSet(ctx, keys[i], chunk...)
-			}
-			kept := time.Duration(r.Points+1) * r.Step
-			pipe.PExpire(ctx, keys[i], kept)
-			if h.conn.Embedded() { // its keys never expire
-				pipe.Del(ctx, h.pointKey(r.Step, latestPoint(now, r.Step).Add(-kept)), h.claimKey(now.Add(-maxGap)))
-			}
+	for i, r := range resolutions {
+		// The covered time goes first, so that a sample that is cut short shows too little traffic and not too much.
+		values := []any{sampledField, record.Int(stored[i][sampledField]) + covered.Milliseconds()}
+		for field, traffic := range sample {
+			values = append(values, field, encode(merge(decode(stored[i][field]), traffic)))
 		}
-		return nil
-	})
-	return h.conn.Fault("record the traffic history", err)
+		kept := time.Duration(r.Points+1) * r.Step
+		err := h.setFields(ctx, keys[i], values, kept)
+		if err == nil && h.conn.Embedded() { // its keys never expire
+			err = h.conn.Redis().Del(ctx, h.pointKey(r.Step, latestPoint(now, r.Step).Add(-kept)), h.claimKey(now.Add(-maxGap))).Err()
+		}
+		if err != nil {
+			return h.conn.Fault("record the traffic history", err)
+		}
+	}
+	return nil
+}
+
+// setFields writes pairs of field and value to a hash. Each part is a transaction with the expiry, so that no key is ever left without one.
+func (h *History) setFields(ctx context.Context, key string, pairs []any, ttl time.Duration) error {
+	for part := range slices.Chunk(pairs, 2*fieldsPerCall) {
+		_, err := h.conn.Redis().TxPipelined(ctx, func(pipe redis.Pipeliner) error {
+			pipe.HSet(ctx, key, part...)
+			pipe.PExpire(ctx, key, ttl)
+			return nil
+		})
+		if err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // merge combines consecutive samples of one queue.

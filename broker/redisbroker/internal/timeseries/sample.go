@@ -2,7 +2,6 @@ package timeseries
 
 import (
 	"context"
-	"encoding/json"
 	"slices"
 	"strconv"
 	"time"
@@ -12,7 +11,6 @@ import (
 	"parley/broker"
 	"parley/broker/redisbroker/internal/conn"
 	"parley/broker/redisbroker/internal/record"
-	"parley/broker/redisbroker/internal/server"
 )
 
 const (
@@ -23,18 +21,6 @@ const (
 	// queuesPerTrip is how many queues are read in one round trip.
 	queuesPerTrip = 500
 )
-
-// counters are the cumulative counters at one sample. Zero counters are omitted.
-type counters struct {
-	At     int64                   `json:"at"`     // Unix milliseconds
-	Queues map[string][2]int64     `json:"queues"` // by queue number: enqueued, dead-lettered
-	Hosts  map[string]hostCounters `json:"hosts"`
-}
-
-type hostCounters struct {
-	Seen   int64               `json:"seen"`   // Unix milliseconds
-	Queues map[string][2]int64 `json:"queues"` // by queue name: committed, failed
-}
 
 // Record implements broker.History.
 func (h *History) Record(ctx context.Context) error {
@@ -49,7 +35,7 @@ func (h *History) Record(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	current := counters{At: now.UnixMilli(), Queues: map[string][2]int64{}, Hosts: map[string]hostCounters{}}
+	current := newCounters(now.UnixMilli())
 	sample := map[string]broker.Traffic{}
 	if err := h.sampleQueues(ctx, &previous, &current, sample); err != nil {
 		return err
@@ -58,8 +44,7 @@ func (h *History) Record(ctx context.Context) error {
 		return err
 	}
 	// The counters are stored first: a failure in between leaves a gap, where the other order would count traffic twice.
-	text, _ := json.Marshal(current) // only strings and numbers
-	if err := h.conn.Redis().Set(ctx, h.key("counters"), text, hostMemory).Err(); err != nil {
+	if err := h.replaceCounters(ctx, previous.At, &current); err != nil {
 		return h.conn.Fault("record the traffic history", err)
 	}
 	covered := now.Sub(time.UnixMilli(previous.At))
@@ -81,18 +66,6 @@ func (h *History) claim(ctx context.Context, now time.Time) (bool, error) {
 
 func (h *History) claimKey(at time.Time) string {
 	return h.key("claim:" + strconv.FormatInt(at.Truncate(broker.HistoryInterval).Unix(), 10))
-}
-
-// previous returns the counters of the last sample. Missing or unreadable ones are zero, which makes this sample the first.
-func (h *History) previous(ctx context.Context) (c counters, err error) {
-	text, err := h.conn.Redis().Get(ctx, h.key("counters")).Bytes()
-	if err != nil && !server.IsNil(err) {
-		return c, h.conn.Fault("read the traffic history", err)
-	}
-	if json.Unmarshal(text, &c) != nil {
-		return counters{}, nil
-	}
-	return c, nil
 }
 
 // sampleQueues adds what the queues' own counters say to sample.

@@ -63,14 +63,49 @@ func (sc *Schedules) armSchedules(ctx context.Context, removed bool, only []stri
 	return nil
 }
 
-// ArmQueueSchedules gives one queue its schedules. A paused one has no first instant.
+// armTries bounds the repeats while the catalog keeps changing. Reconcile follows every change, and completes what is left.
+const armTries = 5
+
+// ArmQueueSchedules gives one queue the schedules of the current catalog; known is the caller's copy of it.
+//
+// That takes several script calls, and must not undo a newer apply. Catalog versions have no order, so the queue keeps the version that last
+// wrote its schedules. That is read before the catalog is, and the script rejects a call once another version has taken its place.
 func (sc *Schedules) ArmQueueSchedules(ctx context.Context, queue string, known *catalog.Known) error {
 	prefix := sc.conn.Keys().Prefix(queue)
-	stored, err := sc.conn.Redis().HKeys(ctx, prefix+"sdr").Result()
-	if err != nil {
-		return sc.conn.Fault("read the schedules of queue "+queue, err)
+	for range armTries {
+		pipe := sc.conn.Redis().Pipeline()
+		writer, stored := pipe.HMGet(ctx, prefix+"meta", "sdv"), pipe.HKeys(ctx, prefix+"sdr")
+		if _, err := pipe.Exec(ctx); err != nil {
+			return sc.conn.Fault("read the schedules of queue "+queue, err)
+		}
+		if len(stored.Val()) == 0 && !slices.ContainsFunc(known.Schedules(), func(s broker.Schedule) bool { return known.QueueArming(s.Name) == queue }) {
+			return nil
+		}
+		if err := sc.dir.Load(ctx); err != nil {
+			return err
+		}
+		known = sc.dir.Now()
+		changes, err := sc.changes(ctx, queue, known, stored.Val())
+		if err != nil {
+			return err
+		}
+		complete, err := sc.store(ctx, prefix, conn.ToStrings(writer.Val())[0], known.Version, changes)
+		if err != nil {
+			return sc.conn.Fault("arm the schedules of queue "+queue, err)
+		}
+		// A newer apply that looked before these calls has not removed what they added.
+		if err := sc.dir.Load(ctx); err != nil || complete && sc.dir.Now().Version == known.Version {
+			return err
+		}
 	}
-	var changes []scheduleChange
+	return nil
+}
+
+// scheduleChange is one entry of the script schedule. An empty record removes the schedule, and a paused one has no first instant.
+type scheduleChange struct{ name, record, first string }
+
+// changes lists the schedules that known has for a queue, and the removal of the other stored ones.
+func (sc *Schedules) changes(ctx context.Context, queue string, known *catalog.Known, stored []string) (changes []scheduleChange, err error) {
 	wanted := map[string]bool{}
 	for _, s := range known.Schedules() {
 		if known.QueueArming(s.Name) != queue {
@@ -78,8 +113,8 @@ func (sc *Schedules) ArmQueueSchedules(ctx context.Context, queue string, known 
 		}
 		first := ""
 		if !known.Mark(s.Ref()).Paused {
-			if first, err = sc.promoter.FirstInstant(ctx, prefix, s.Cron, s.Zone); err != nil {
-				return broker.ErrInvalid.With("schedule %q: %v", s.Name, err)
+			if first, err = sc.promoter.FirstInstant(ctx, sc.conn.Keys().Prefix(queue), s.Cron, s.Zone); err != nil {
+				return nil, broker.ErrInvalid.With("schedule %q: %v", s.Name, err)
 			}
 		}
 		wanted[record.Escape(s.Name)] = true
@@ -90,29 +125,27 @@ func (sc *Schedules) ArmQueueSchedules(ctx context.Context, queue string, known 
 			changes = append(changes, scheduleChange{name: name})
 		}
 	}
-	return sc.conn.Fault("arm the schedules of queue "+queue, sc.store(ctx, prefix, changes))
+	return changes, nil
 }
-
-// scheduleChange is one entry of the script schedule. An empty record removes the schedule.
-type scheduleChange struct{ name, record, first string }
 
 // schedulesPerCall is the entry budget of a script call, divided by the commands that one schedule takes.
 const schedulesPerCall = record.BudgetEntries / 5
 
-// store makes the changes in calls that each stay within the budget of a script.
-func (sc *Schedules) store(ctx context.Context, prefix string, changes []scheduleChange) error {
+// store makes the changes of a catalog version in calls that each stay within the budget of a script. It stops, and returns false,
+// when the last writer is neither that version nor the one that the caller has read.
+func (sc *Schedules) store(ctx context.Context, prefix, lastWriter, version string, changes []scheduleChange) (complete bool, err error) {
 	for len(changes) > 0 {
-		args, n := []any{sc.conn.Now(), 0}, 0
+		args, n := []any{sc.conn.Now(), lastWriter, version, 0}, 0
 		for size := 0; n < min(len(changes), schedulesPerCall) && size < record.BudgetBytes/2; n++ {
 			args = append(args, changes[n].name, changes[n].record, changes[n].first)
 			size += len(changes[n].record)
 		}
-		args[1], changes = n, changes[n:]
-		if _, err := sc.conn.Repeat(ctx, "schedule", prefix+"meta", args...); err != nil {
-			return err
+		args[3], changes = n, changes[n:]
+		if answer, err := sc.conn.Repeat(ctx, "schedule", prefix+"meta", args...); err != nil || answer == "MOVED" {
+			return false, err
 		}
 	}
-	return nil
+	return true, nil
 }
 
 // Schedules implements broker.EntityAdmin.

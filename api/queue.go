@@ -60,7 +60,7 @@ type Queue struct {
 	MaxStateSize   int                  `json:"max_state_size,omitempty"`
 	RateLimit      *RateLimit           `json:"rate_limit,omitempty"`
 	Fairness       *Fairness            `json:"fairness,omitempty"`
-	FairKeys       int64                `json:"fair_keys,omitempty"`    // fairness keys with waiting messages
+	FairKeys       int64                `json:"fair_keys,omitempty"`    // fairness keys with messages
 	LargestKeys    []KeyBacklog         `json:"largest_keys,omitempty"` // queue show only
 	Compression    string               `json:"compression,omitempty"`
 	FilterErrors   *int64               `json:"filter_errors,omitempty"`

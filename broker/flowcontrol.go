@@ -38,7 +38,7 @@ type RateLimit struct {
 // Fairness serves the values of one message property, the keys, round robin. The zero value is off.
 type Fairness struct {
 	Key            string // name of the property
-	MaxConcurrency int    `json:",omitempty"` // messages of one key in flight; 0: no limit
+	MaxConcurrency int    `json:",omitempty"` // units of work of one key in flight; 0: no limit
 	Rate           Rate   `json:",omitzero"`  // per key
 	Burst          int    `json:",omitempty"` // per key, with Rate
 }

@@ -274,8 +274,8 @@ type QueueInfo struct {
 
 	FilterErrors int64 // of a subscription with DropFailures: messages for which a rule failed, ever; only of Queue
 
-	LargestKeys []KeyBacklog // fairness keys with the most waiting messages, largest first; only Queue fills it in, with at most MaxLargestKeys
-	FairKeys    int64        // fairness keys with waiting messages
+	LargestKeys []KeyBacklog // fairness keys with the most messages, largest first; only Queue fills it in, with at most MaxLargestKeys
+	FairKeys    int64        // fairness keys with messages
 }
 
 // AdvisedStateSize is the size of a group's state, in bytes, above which hosts warn.

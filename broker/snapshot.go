@@ -12,6 +12,8 @@ type Snapshot struct {
 	Status QueueStatus
 	Now    time.Time // the broker's clock when it was taken
 	Asleep bool      // a receive found nothing: whatever becomes deliverable must wake the readers
+	// Throttled says that a rate or a max_concurrency may be holding ready messages back. Readers are woken when it no longer does.
+	Throttled bool
 
 	// Messages has one row for each place a message was found in, so a message that is in two places has two rows, and
 	// each row says in which. Dead letters and what waits in this queue's transmission streams are rows too. Rows of one

@@ -135,6 +135,9 @@ func newDriver(t testing.TB, r *rapid.T, open New) *driver {
 	for _, q := range []*broker.QueueSettings{&home, &sink} { // the others have the shorter ways
 		q.DetectDuplicates, q.DuplicateWindow = true, broker.LongestDuplicateWindow // longer than a run
 	}
+	if rapid.Bool().Draw(r, "fairness") { // the other two may come to forward, which a fair queue cannot
+		work.Fairness.Key, home.Fairness.Key = tenantKey, tenantKey
+	}
 	defs := broker.Definitions{
 		Priorities: levels,
 		Queues:     []broker.QueueSettings{plain, work, home, sink},

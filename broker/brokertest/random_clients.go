@@ -76,7 +76,7 @@ func (d clients) sendTo(q *modelQueue) {
 	n := 1 + d.number("messages", 3)
 	msgs := make([]broker.Outgoing, n)
 	for i := range msgs {
-		msgs[i] = message(d.name())
+		msgs[i] = ofTenant(flowKeys[d.names%len(flowKeys)], d.name())
 		msgs[i].SessionID = d.session(q.Name, "a", "b")
 		msgs[i].Delay, msgs[i].TTL = d.delay(), d.ttl()
 	}

@@ -217,7 +217,7 @@ func (w *wholeCheck) attempts() {
 
 // awake: readers are not left asleep while something can be delivered.
 func (w *wholeCheck) awake(m *broker.StoredMessage) {
-	if !w.s.Asleep || !w.s.Status.CanReceive() || m.Ended {
+	if !w.s.Asleep || w.s.Throttled || !w.s.Status.CanReceive() || m.Ended {
 		return
 	}
 	l, locked := w.s.Locks[m.LockName]

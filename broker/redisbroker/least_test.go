@@ -36,7 +36,7 @@ func least(t testing.TB, ns string, on ...*redistest.Server) (url string, rights
 func leastHarness(t testing.TB, on ...*redistest.Server) (brokertest.Harness, *fixture) {
 	t.Helper()
 	ns := redistest.Namespace(t)
-	fx := &fixture{opt: Options{Namespace: ns}}
+	fx := &fixture{opt: Options{Namespace: ns, PatchScript: failOnReindex}}
 	fx.opt.URL, _ = least(t, ns, on...)
 	for _, s := range on {
 		t.Cleanup(func() { wantNothingRefused(t, s, ns) })

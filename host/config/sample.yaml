@@ -119,7 +119,7 @@ queues:
       burst: 0                     # Deliveries that may start at once; with a rate, 1 to 1000000. Default: a tenth of a second's worth, at least 1.
     fairness:
       key: ""                      # Message property whose values, such as tenants, are served round robin. Needs storage format 2. Default: none (off).
-      max_concurrency: 0           # Messages in flight per key. Default: 0 (no limit).
+      max_concurrency: 0           # Units of work in flight per key. Default: 0 (no limit).
       rate: ""                     # Deliveries per key, such as 10/s. Default: no limit.
       burst: 0                     # As in rate_limit, per key. Default: a tenth of a second's worth, at least 1.
     compression: none              # zstd stores bodies compressed; handlers and receivers see the original. Needs storage format 2. Default: none.

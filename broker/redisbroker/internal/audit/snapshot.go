@@ -65,6 +65,11 @@ func (st *Store) Snapshot(ctx context.Context, queue string) (broker.Snapshot, e
 	if err == nil && names[p] != nil {
 		s.States, err = st.groupStates(ctx, p, names[p].states)
 	}
+	if err == nil {
+		var limits int64
+		limits, err = st.conn.Redis().Exists(ctx, p+"fair:throttled", p+"fair:running").Result()
+		s.Throttled, err = limits > 0 || r.meta["throttled"] != "", st.conn.Fault("read the limits of keys", err)
+	}
 	if err == nil && len(r.sch) > 0 {
 		err = st.fillScheduled(ctx, p, s.Messages)
 	}

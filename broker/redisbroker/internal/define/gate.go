@@ -13,6 +13,8 @@ const (
 	gateDuplicates = "d" // ddw: messages with a known id are dropped
 	gateQuota      = "q" // maxsize: what does not fit is refused
 	gateForwarding = "f" // fwd: all goes on to another queue
+	gateRateLimit  = "r" // rate: sends do not wake readers that wait for a token
+	gateFairness   = "k" // fair: each message is indexed by its key as it arrives
 	gateSessions   = "x" // sessions expire whole; it asks nothing of senders, but here other queues read no more for it
 )
 
@@ -33,6 +35,12 @@ func Gate(q *broker.QueueSettings, actq string) string {
 	}
 	if q.ExpireSessions {
 		g.WriteString(gateSessions)
+	}
+	if q.RateLimit.Rate.Count > 0 {
+		g.WriteString(gateRateLimit)
+	}
+	if q.Fairness.Key != "" {
+		g.WriteString(gateFairness)
 	}
 	return g.String()
 }

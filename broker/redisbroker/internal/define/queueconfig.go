@@ -3,6 +3,7 @@ package define
 import (
 	"context"
 	"strconv"
+	"strings"
 
 	"parley/broker"
 	"parley/broker/redisbroker/internal/catalog"
@@ -23,6 +24,7 @@ func (df *Definer) configOf(name string, known *catalog.Known, services []string
 		"retention", record.Flag(q.Retention), "archive", record.Flag(q.Archive), "odl", q.OnDeadLetter, "age", q.PriorityAging.Milliseconds(), "notify", known.Notified(broker.EventQueueDisabled, name),
 		"actq", actq, "gate", Gate(&q, actq), "ddw", q.DuplicateWindow.Milliseconds(), "maxsize", q.MaxSize, "keep", q.KeepDead.Milliseconds(),
 		"fwd", forwarding(&q, df.conn.Clustered()), "ndl", df.schedules.told(known, broker.EventDeadLetters, name), "said", string(q.Said),
+		"rate", rateField(q.RateLimit.Rate, q.RateLimit.Burst), "fair", fairField(q.Fairness),
 	}
 	if q.RequiresSession { // it is never altered
 		set = append(set, "sess", "1")
@@ -50,6 +52,23 @@ func (df *Definer) Configure(ctx context.Context, name string, known *catalog.Kn
 	args = append(args, record.Escape(df.conn.Actor(ctx)))
 	_, err := df.conn.Repeat(ctx, "configure", df.conn.Keys().Prefix(name)+"meta", args...)
 	return df.conn.Fault("configure queue "+name, err)
+}
+
+// rateField is a token bucket as parse_rate of lazy/ratelimit.lua reads it: milliseconds per token, and the burst. It is empty for no limit.
+func rateField(r broker.Rate, burst int) string {
+	if r.Count == 0 {
+		return ""
+	}
+	interval := float64(r.Per.Milliseconds()) / float64(r.Count)
+	return strconv.FormatFloat(interval, 'f', -1, 64) + " " + strconv.Itoa(burst)
+}
+
+// fairField is what fair_settings of lazy/fairindex.lua reads. It is empty for a queue that is not fair.
+func fairField(f broker.Fairness) string {
+	if f.Key == "" {
+		return ""
+	}
+	return strings.TrimSpace(record.Escape(f.Key) + " " + strconv.Itoa(f.MaxConcurrency) + " " + rateField(f.Rate, f.Burst))
 }
 
 func poisonLimit(p broker.Poison) int {

@@ -55,6 +55,11 @@ func (qs *Queues) Queue(ctx context.Context, name string) (broker.QueueInfo, err
 	if i.Holders, err = qs.holders(ctx, p, i.At, i.Counts.Locked); err != nil {
 		return i, err
 	}
+	if i.Fairness.Key != "" {
+		if err := qs.fillLargestKeys(ctx, p, &i); err != nil {
+			return i, qs.conn.Fault("count the messages of each key of queue "+name, err)
+		}
+	}
 	i.DeadReasons, err = qs.reasons(ctx, p)
 	return i, err
 }

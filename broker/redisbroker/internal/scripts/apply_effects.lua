@@ -1,6 +1,6 @@
 -- apply_effects: effects of a caller outside a handler, as one unit of work that received nothing: begin, send, end, timer, move, state of a
 --   session; or what a handler did with a dead letter, which goes.
--- lib: names base entry lock producers stored foreign waits notify park attempt dead giveback dialog retain transmit instant scheduled reach effects receipts gate
+-- lib: names base entry lock producers stored foreign waits notify park attempt dead giveback dialog retain transmit instant scheduled reach effects receipts gate fairindex
 -- KEYS 1: meta of the queue whose conversations are meant.
 -- ARGV 1: now in ms, '' for the server's  2: flags (d direct writes)  3: namespace  4: producer  5: its counter
 --   6: number of effects, then the effects.

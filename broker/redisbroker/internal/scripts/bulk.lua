@@ -1,6 +1,6 @@
 -- bulk: one part of a job that brings many dead letters back: some of them, each as lazy/back.lua says, or as lazy/again.lua says of transfer dead letters,
 -- and in the same step a note of how far the job is. So a job that was cut short goes on where it was, and none comes back twice.
--- lib: names base entry lock stored scheduled foreign waits notify park giveback dialog transmit reach back again gate
+-- lib: names base entry lock stored scheduled foreign waits notify park giveback dialog transmit reach back again gate fairindex
 -- KEYS 1: meta of the queue.
 -- ARGV 1: now in ms, '' for the server's  2: flags (e the last part of the job, t transfer dead letters, d direct writes)  3: name of the job  4: number of
 --   this call, never the same twice  5: number that the job has reached, '' when it begins  6: number that it reaches by this part  7: how many dead

@@ -1,5 +1,5 @@
 -- cancel: delete messages whose time has not come, by their numbers: all of them, or none.
--- lib: names base entry lock stored scheduled foreign waits notify park giveback dialog transmit gate
+-- lib: names base entry lock stored scheduled foreign waits notify park giveback dialog transmit gate fairindex
 -- KEYS 1: meta of the queue.
 -- ARGV 1: now in ms, '' for the server's  2: number of this call, never the same twice; then the numbers of the messages, each once.
 -- RETURNS OK, the same again when the call is repeated within a minute; MISSING and the numbers that are not scheduled; NOENT.

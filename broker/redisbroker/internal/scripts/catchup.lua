@@ -1,6 +1,6 @@
 -- catchup: before dead letters come back, what is unread up to their numbers is filed, so that one that held up its session (on_dead_letter: park) can
 -- stand behind what came before it: it may have been taken out of the middle of what nobody had read. What is read stays so.
--- lib: names base entry lock stored foreign waits notify park attempt dead giveback lists dialog transmit take backlog fresh pick lapse
+-- lib: names base entry lock stored foreign waits notify park attempt dead giveback lists dialog transmit fairindex take backlog fresh pick lapse
 -- KEYS 1: meta of the queue.
 -- ARGV 1: now in ms, '' for the server's  2: the greatest number that one of them had in the queue  3: how many entries to file at most.
 -- RETURNS OK; MORE when the call is to be repeated, since more are unread; NOENT.

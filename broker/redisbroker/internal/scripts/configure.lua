@@ -1,5 +1,5 @@
 -- configure: create a queue with its sub-queues, or alter it. Streams get their group from 0, so nothing is missed.
--- lib: names base history relist switch
+-- lib: names base history relist switch fairreset
 -- KEYS 1: meta of the queue.
 -- ARGV 1: now in ms, '' for the server's  2: queue number, 8 hex digits  3: number of settings, then name and value of each
 --   then number of services, name and contracts of each (each contract between commas); number of priority rules, key and level of each; who asked.
@@ -34,7 +34,8 @@ else
   call('HDEL', P .. 'meta', '_') -- a host can start on a full Redis, and so drain it; a new queue is refused there
 end
 call('HSET', P .. 'meta', 'note', 'kept by the scripts of Parley, several fields at a time: look, and change nothing by hand')
-local calls_before, ttl_before, said_before, forwards_before = unpack(call('HMGET', P .. 'meta', 'actq', 'ttl', 'said', 'fwd'))
+local calls_before, ttl_before, said_before, forwards_before, rate_before, fair_before =
+  unpack(call('HMGET', P .. 'meta', 'actq', 'ttl', 'said', 'fwd', 'rate', 'fair'))
 local n = tonumber(ARGV[3])
 local at = 4
 local set = {}
@@ -61,7 +62,8 @@ for _, k in ipairs({'d', 't'}) do
   group(S .. 's:sys')
 end
 local c = open(P)
-if c.actq then not_plain(c) end
+if c.actq or c.limited or c.fair then not_plain(c) end
+reconfigure_flow(c, rate_before or '', fair_before or '')
 if c.actq and c.actq ~= calls_before then -- what waits already may need a reader: due finds out
   call('HDEL', P .. 'meta', 'act')
   setdue(c, now)

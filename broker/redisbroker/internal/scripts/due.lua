@@ -1,6 +1,6 @@
 -- due: end what has expired; delete dead letters that are kept no longer; promote what is due: retries, timers, scheduled messages, lifetimes, closed endpoints; clean up ended conversations; call for a reader where that is due
 -- (external activation); name the readers whose lease ended.
--- lib: names base history entry lock stored foreign waits notify park attempt dead giveback lists dialog transmit instant lapse gate scheduled forget reach cleanup
+-- lib: names base history entry lock stored foreign waits notify park attempt dead giveback lists dialog transmit instant lapse gate scheduled forget reach cleanup fairlimits fairrepair
 -- KEYS 1: meta of the queue.
 -- ARGV 1: now in ms, '' for the server's  2: flags (d direct writes)  3: how many of each kind at most
 -- RETURNS next due ms (0: none), number promoted, 1 when more of it is due, number of expired readers, now, 1 when the clock was set
@@ -151,6 +151,25 @@ for h in each_due('cl') do
 end
 next_task()
 if call('EXISTS', P .. 'gc') == 1 then more = clean_ended(c) or more end
+
+-- flow_control wakes the readers that a limit no longer holds back, and maintains the index of a fair queue. It returns when to look again, 0 for never.
+local function flow_control()
+  local soonest = 0
+  local function note(at, woke)
+    if at > 0 and (soonest == 0 or at < soonest) then soonest = at end
+    if woke then promoted = promoted + 1 end
+  end
+  if c.limited then note(end_throttling(c, now)) end
+  if c.fair then
+    next_task()
+    if (check_index(c) or fair_settings(c).reindex) and reindex_some(c) then note(now) end
+    note(maintain_key_rates(c, now))
+    note(check_slots(c, now))
+  end
+  more = more or soonest == now
+  return soonest
+end
+local flow_again = (c.limited or c.fair) and flow_control() or 0
 local call_again = c.actq and activate(c)
 local ids_go, more_ids = 0, false
 if c.gate and find(c.gate, 'd', 1, true) then ids_go, more_ids = forget_ids(c, now, 4000) end
@@ -173,6 +192,7 @@ end
 if c.minexp > 0 and (next_due == 0 or c.minexp < next_due) then next_due = c.minexp end
 if c.gate and c.fwd and c.ready + c.retrying + c.locked > 0 and (next_due == 0 or next_due > now + 1000) then next_due = now + 1000 end
 if call_again and (next_due == 0 or call_again < next_due) then next_due = call_again end
+if flow_again > 0 and (next_due == 0 or flow_again < next_due) then next_due = flow_again end
 if ids_go > 0 and (next_due == 0 or ids_go < next_due) then next_due = ids_go end
 if letters_go > 0 and (next_due == 0 or letters_go < next_due) then next_due = letters_go end
 if more and (next_due == 0 or next_due > now) then next_due = now end -- for the next host, should this caller die

@@ -1,5 +1,5 @@
 -- edit: a new message in the place of a dead letter, which stays and names it, as lazy/back.lua says. The queue may have any status.
--- lib: names base entry lock stored scheduled foreign waits notify park giveback dialog transmit reach back gate
+-- lib: names base entry lock stored scheduled foreign waits notify park giveback dialog transmit reach back gate fairindex
 -- KEYS 1: meta of the queue.
 -- ARGV 1: now in ms, '' for the server's  2: number of this call, never the same twice  3: sequence number that the dead letter had
 --   4: rest of the header of the new message  5: its body  6: who asked  7: s:<session> for one that has none, or ''.

@@ -1,6 +1,6 @@
 -- migrate: one bounded step of bringing a queue or sub-queue that release 0b9ef68 wrote up to date. The hash migration holds the phase and
 -- its cursors, so that any client continues where another stopped. Every phase leaves current data as it is.
--- lib: names base entry lock stored foreign waits notify giveback relist
+-- lib: names base entry lock stored foreign waits notify giveback relist fairindex
 -- KEYS 1: meta of the queue or sub-queue.
 -- ARGV 1: now in ms, '' for the server's  2: generation: a queue that was migrated for it, or has not changed since its migration, is skipped
 --   3: 1 to migrate it all the same

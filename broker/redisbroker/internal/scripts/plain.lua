@@ -17,7 +17,7 @@ local P, me, nrefs, nfree = string.sub(KEYS[1], 1, -5), ARGV[2], tonumber(ARGV[8
 -- aside does what few of these turns need. short: messages were settled that were not pending. Else it files what was read; what the
 -- reader holds otherwise is in its record and stays.
 local function aside(short, registered)
-  -- parts here: names base entry lock readers stored foreign waits notify giveback
+  -- parts here: names base entry lock readers stored foreign waits notify giveback fairindex
   local now, c, recorded, read_now = clock(ARGV[1]), open(P), {}, {}
   if short then
     c.short = short

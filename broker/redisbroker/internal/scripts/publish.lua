@@ -1,6 +1,6 @@
 -- publish: store copies of messages in subscriptions of a topic, as the client has shared them out by the topic's rules, all or none. Messages that waited
 -- at the topic leave it with their last copy.
--- lib: names base entry lock producers stored scheduled foreign waits notify park giveback dialog transmit reach gate
+-- lib: names base entry lock producers stored scheduled foreign waits notify park giveback dialog transmit reach gate fairindex
 -- KEYS 1: meta of the topic; its subscriptions are in the same slot.
 -- ARGV 1: now in ms, '' for the server's  2: producer name, '' when the messages waited at the topic  3: counter of the call  4: number of messages
 --   5: version of the rules  6: number up to which the caller has fanned out what waited at the topic, 0 none  7: number of subscriptions, then the name of each; then for each message: where it waited (its reference) or '', the last
@@ -108,7 +108,7 @@ local function copy(to, owner, rest, ttl, body)
   local list, head, size = lists[to] or named(to), nil, nil
   for i = 1, #list do
     local s = list[i]
-    if ttl ~= '' or s.ttl > 0 or s.tops or s.lanes ~= '5' or s.gate and s.fwd then
+    if ttl ~= '' or s.ttl > 0 or s.tops or s.lanes ~= '5' or s.gate and (s.fwd or s.fair) then
       append_plain(s, now, owner, ttl, rest, body)
     else
       head = head or owner .. (starts[#body] or start_of(#body)) .. '||' .. the_time_text .. '|S|' .. rest

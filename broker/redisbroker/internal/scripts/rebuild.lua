@@ -1,7 +1,7 @@
 -- rebuild: a lane lost its consumer group (XGROUP DESTROY, a partial flush). Everything is put back as if unread: lists, locks, ready
 -- sets, retries and readers are dropped, groups are made from 0, system messages and those put back are filed again. Attempt counts
 -- are kept, and so is what dead letters hold up, and what is deferred.
--- lib: names base entry lock stored foreign waits notify park attempt dead giveback lists dialog transmit take backlog fresh pick lapse relist
+-- lib: names base entry lock stored foreign waits notify park attempt dead giveback lists dialog transmit fairindex take backlog fresh pick lapse relist fairreset
 -- KEYS 1: meta of the queue or sub-queue.
 -- ARGV 1: now in ms, '' for the server's
 -- RETURNS whole when no lane lacks its group, else rebuilt.
@@ -22,6 +22,10 @@ for _, g in ipairs(call('HKEYS', c.P .. 'lock')) do
   call('DEL', c.P .. 'tk:' .. g, c.P .. 'bw:' .. g)
 end
 call('DEL', c.P .. 'lock', c.P .. 'ready', c.P .. 'bp', c.P .. 'retry', c.P .. 'win', c.P .. 'rd', c.P .. 'sl', c.P .. 'lr', c.P .. 'tkr')
+if c.fair then
+  reset_index(c)
+  reset_slots(c)
+end
 -- Entries of ended conversations lie in the lanes too, uncounted; when entries are gone there are fewer than the counters say.
 local n, live = 0, c.ready + c.locked + c.retrying + (c.deferred or 0)
 for lane in string.gmatch(lanes_of(c), '[^,]+') do

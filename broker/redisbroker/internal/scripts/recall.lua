@@ -1,6 +1,6 @@
 -- recall: hand out messages that are deferred, by their numbers, each under a lock token of its own: all of them, or none (ST-6). One whose time to
 -- live is over ends instead (TL-8), and then none is handed out.
--- lib: names base entry lock stored foreign waits notify park attempt dead giveback dialog transmit take backlog fresh pick lists lapse
+-- lib: names base entry lock stored foreign waits notify park attempt dead giveback dialog transmit fairindex take backlog fresh pick lists lapse
 -- KEYS 1: meta of the queue.
 -- ARGV 1: now in ms, '' for the server's  2: lease ms, of each token  3: who receives, for people; then for each message its number and its
 --   token, never used before.

@@ -1,5 +1,5 @@
 -- receipt: apply the effects that a database transaction committed, when no turn has: its host died, or Redis lost the turn.
--- lib: names base entry lock stored foreign waits notify park attempt dead giveback dialog retain transmit instant scheduled reach effects receipts gate
+-- lib: names base entry lock stored foreign waits notify park attempt dead giveback dialog retain transmit instant scheduled reach effects receipts gate fairindex
 -- KEYS 1: meta of the queue.
 -- ARGV 1: now in ms, '' for the server's  2: flags (d direct writes)  3: namespace  4: number of effects, then the effects; the first is an A.
 -- RETURNS OK; APPLIED when that happened before; LATE after its deadline; EARLY while an earlier receipt is not applied; LOCKED while a reader

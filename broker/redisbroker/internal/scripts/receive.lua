@@ -1,6 +1,6 @@
 -- receive: hand out messages under lock tokens. A token is a reader of its own that holds one message, so each has its own end in rd;
 -- those of one group share its lock (lazy/tokens.lua).
--- lib: names base entry lock stored foreign waits notify park attempt dead giveback dialog transmit take backlog fresh pick lists lapse
+-- lib: names base entry lock stored foreign waits notify park attempt dead giveback dialog transmit fairlimits fairrepair take fairpick backlog fresh pick lists lapse
 -- KEYS 1: meta of the queue or sub-queue.
 -- ARGV 1: now in ms, '' for the server's  2: flags (d direct writes)  3: lease ms, of each token  4: groups and plain messages at most
 --   5: messages of one group at most  6: group to receive from, '' any, s: any session  7: conversation to receive from, '' any  8: who
@@ -27,16 +27,25 @@ call('HDEL', P .. 'meta', '_')
 local me = ARGV[tokens]
 local H = hand_new(c, me, now, 1, slots, most, false, '')
 H.places = math.min(most, ngroups)
+if c.limited then most = math.min(most, limit_hand(H)) end
 open_round(H)
-local again
--- Of a few groups several messages are wanted: they are found once what is unread is filed.
-if group == '' and H.places < most then file_all(c, now, most) end
-if group == 's:' then group, again = next_session(c, now) end
-if group == '' then
-  again = receive_any(H)
-elseif group ~= 's:' then
-  again = receive_group(H, group, conversation)
+
+-- first_of_each hands out the first message of each group, and reports whether more may be there.
+local function first_of_each()
+  local again
+  -- Of a few groups several messages are wanted: they are found once what is unread is filed.
+  if group == '' and H.places < most and not c.fair then file_all(c, now, most) end
+  if group == 's:' and c.fair then
+    local session, unfinished = next_fair_session(H)
+    if unfinished then return true end
+    group = session or group
+  end
+  if group == 's:' then group, again = next_session(c, now) end
+  if group == '' then return receive_any(H) end
+  if group ~= 's:' then return receive_group(H, group, conversation) end
+  return again
 end
+local again = most > 0 and first_of_each()
 emit_kept(H)
 H.n = most
 
@@ -49,6 +58,10 @@ end
 local function more(g)
   local _, _, w = lock_parse(lock_get(c, g))
   local n = math.min(unit_limit(top, H.bound) - 1, left(H), w)
+  if n > 0 and c.fair then
+    local allowed = group_allowance(H, g)
+    n = math.min(n, allowed.slots, allowed.tokens)
+  end
   if n <= 0 then return end
   local refs = conversation == '' and pop(c, g, n) or pick_conversation(c, g, conversation, n, true)
   lock_set(c, g, lock_value(me, w - #refs))
@@ -63,6 +76,8 @@ if top > 1 then
   end
 end
 
+if c.fair then charge_keys(H) end
+if c.limited then again = spend_tokens(H) and again end
 if H.units > 0 then emit_endpoints(H) end
 
 local order, of, win, ends, lane = {}, {}, {}, {}, nil

@@ -1,5 +1,5 @@
 -- resend: one transfer dead letter to the queue that did not take it, as lazy/again.lua says.
--- lib: names base entry lock stored scheduled foreign waits notify park giveback dialog transmit reach again gate
+-- lib: names base entry lock stored scheduled foreign waits notify park giveback dialog transmit reach again gate fairindex
 -- KEYS 1: meta of the queue that sent it.
 -- ARGV 1: now in ms, '' for the server's  2: flags (d direct writes)  3: its sequence number in the transfer dead-letter queue
 --   4: for an event: how many are asked for together, '' none  5: who asked.

@@ -1,5 +1,5 @@
 -- resubmit: one dead letter back to its queue, as lazy/back.lua says.
--- lib: names base entry lock stored scheduled foreign waits notify park giveback dialog transmit reach back gate
+-- lib: names base entry lock stored scheduled foreign waits notify park giveback dialog transmit reach back gate fairindex
 -- KEYS 1: meta of the queue.
 -- ARGV 1: now in ms, '' for the server's  2: sequence number it had  3: for an event: how many are asked for together,
 --   '' none  4: who asked.

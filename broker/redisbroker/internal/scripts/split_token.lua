@@ -1,6 +1,6 @@
 -- split_token: convert a lock token of release 0b9ef68, <reader>~<slot>, which stands for one unit of a reader, into one token for each
 -- message of that unit (lazy/tokens.lua). The first keeps the old text; the others add .2, .3 and so on. The reader's other units stay as they are.
--- lib: names base entry lock stored foreign waits notify giveback
+-- lib: names base entry lock stored foreign waits notify giveback fairindex
 -- KEYS 1: meta of the queue or sub-queue.
 -- ARGV 1: now in ms, '' for the server's  2: the old token
 -- RETURNS the new tokens, also when repeated; none for a token that holds nothing.

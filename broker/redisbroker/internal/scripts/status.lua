@@ -1,5 +1,5 @@
 -- status: switch a queue (see lazy/switch.lua).
--- lib: names base entry stored foreign waits notify switch
+-- lib: names base entry stored foreign waits notify switch fairindex
 -- KEYS 1: meta of the queue.
 -- ARGV 1: now in ms, '' for the server's  2: status  3: epoch that must still hold, '' any. With one, only a queue that poison turned off is
 --   switched: what an operator switched since stays as it is.  4: who switches it, for people

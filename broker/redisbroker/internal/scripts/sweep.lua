@@ -11,17 +11,17 @@ local call, pcall_ = redis.call, redis.pcall
 
 -- sweep looks at what there is.
 local function sweep()
-  -- parts here: names base entry stored foreign waits
+  -- parts here: names base entry stored foreign waits fairindex
   local c = open(sub(KEYS[1], 1, -5))
   if not c then return 'NOENT' end
   clock(ARGV[1])
   local more = expel_some(c)
   flush()
   if not can_receive(c) then return 'OFF' end
-  if more or c.ready > 0 and (not c.parked or deliverable(c)) or c.ready <= 0 and anything_waits(c) then return 'WORK' end
+  if more or c.ready > 0 and (not (c.parked or c.limited) or deliverable(c)) or c.ready <= 0 and anything_waits(c) then return 'WORK' end
   call('HDEL', c.P .. 'meta', '_') -- a sweep is no reason to fail when Redis is full
   -- A queue in which nothing is left of conversations, sessions and times to live is one of plain messages again.
-  if c.kind == 'q' and not c.plain and c.lanes == '5' and not c.actq and call('EXISTS', c.P .. 'cv', c.P .. 'lock') == 0 and
+  if c.kind == 'q' and not c.plain and c.lanes == '5' and not (c.actq or c.limited or c.fair) and call('EXISTS', c.P .. 'cv', c.P .. 'lock') == 0 and
     call('XLEN', c.P .. 's:5') + call('XLEN', c.P .. 's:sys') == 0 then
     call('HSET', c.P .. 'meta', 'plain', '1')
   end

@@ -1,7 +1,7 @@
 -- takeout: take one waiting message out of a queue or sub-queue, whatever its status: delete it, or make a dead letter of it. Its neighbours keep
 -- their places and their counts. What nothing in a conversation's sequence can do without is refused (G2): only the message that comes next may
 -- become a dead letter, and none is deleted.
--- lib: names base entry lock stored foreign waits notify park attempt dead giveback lists dialog transmit gate scheduled
+-- lib: names base entry lock stored foreign waits notify park attempt dead giveback lists dialog transmit gate scheduled fairindex
 -- KEYS 1: meta of the queue or sub-queue.
 -- ARGV 1: now in ms, '' for the server's  2: flags (d direct writes)  3: number of this call, never the same twice  4: sequence number  5: what
 --   becomes of it: X nothing, D a dead letter  6: reason  7: description  8: for the event: the path  9: who asked.

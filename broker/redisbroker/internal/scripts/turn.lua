@@ -1,5 +1,5 @@
 -- turn: settle what a reader finished, then receive what comes next.
--- lib: names base entry lock stored foreign waits notify park attempt postpone dead giveback dialog retain transmit instant scheduled reach effects receipts lists lapse gate take backlog fresh pick
+-- lib: names base entry lock stored foreign waits notify park attempt postpone dead giveback dialog retain transmit instant scheduled reach effects receipts lists lapse gate fairlimits fairrepair take fairpick backlog fresh pick
 -- KEYS 1: meta of the queue or sub-queue. All other keys are derived from its prefix and share its slot; direct writes to other
 --   queues happen on servers that are no cluster only.
 -- ARGV 1: reader  2: now in ms, '' for the server's  3: lease ms  4: flags: d direct writes, s fetch state, r stop
@@ -318,12 +318,16 @@ function T.receive(receive)
   local top, nempty, held = tonumber(ARGV[5]), tonumber(ARGV[7]), ARGV[8]
   local tokens = copy_of(ARGV, A.free, A.nfree)
   local H = hand_new(c, me, now, top, tokens, nempty, T.has('s'), '#' .. A.call_number .. '\n' .. held)
-  T.hand_over(H, receive)
+  local limited = receive and c.limited
+  if limited then receive = limit_hand(H) > 0 end
+  T.hand_over(H, receive and not c.fair)
   local again = false
   if receive then
     if A.group == '' then again = receive_any(H) else again = receive_group(H, A.group, A.conversation) end
   end
+  if c.fair then charge_keys(H) end
   emit_kept(H)
+  if limited then again = spend_tokens(H) and again end
   if H.units > 0 and T.has('e') then emit_endpoints(H) end
   return H, again
 end

@@ -1,5 +1,5 @@
 -- txdone: the first entries of a transmission stream have arrived (or are known, or the only one bounced): remove them at the source.
--- lib: names base entry lock ids stored scheduled foreign waits notify park giveback dialog transmit reach gate
+-- lib: names base entry lock ids stored scheduled foreign waits notify park giveback dialog transmit reach gate fairindex
 -- KEYS 1: meta of the source queue.
 -- ARGV 1: now in ms, '' for the server's  2: target  3: transmitter  4: what has become of them: done; bounce; bury: they are plain and
 --   become transfer dead letters; lost: the target does not know the conversation  5: code  6: text  then id and digest of each (txhead): another may have its id now, when

@@ -23,6 +23,7 @@ type longPoll struct {
 	rc       *Receiver
 	prefix   string
 	oneGroup bool
+	paced    bool // the queue has a rate, so the next token may come long before the next poll
 	deadline time.Time
 	receive  func() ([]broker.Delivery, error)
 
@@ -59,8 +60,14 @@ func (p *longPoll) run(ctx context.Context, selector string) ([]broker.Delivery,
 
 // awaitWork waits until there may be something to receive, or until the deadline.
 func (p *longPoll) awaitWork(ctx context.Context) error {
+	end := p.deadline
+	if p.paced {
+		if dueAt := p.rc.probe(ctx, p.prefix).dueAt; !dueAt.IsZero() && dueAt.Before(end) {
+			end = dueAt
+		}
+	}
 	for began := time.Now(); ; {
-		left := time.Until(p.deadline)
+		left := time.Until(end)
 		if left <= 0 {
 			return nil
 		}
@@ -96,5 +103,9 @@ func (rc *Receiver) probe(ctx context.Context, prefix string) probe {
 	changes, _ := v[3].(string)
 	now, err := rc.conn.Time(ctx, prefix)
 	nothingDue := record.Int(due) == 0 || record.Int(due) > now.UnixMilli()
-	return probe{atRest: err == nil && broker.QueueStatus(status).CanReceive() && nothingDue, changes: changes}
+	state := probe{atRest: err == nil && broker.QueueStatus(status).CanReceive() && nothingDue, changes: changes}
+	if err == nil && record.Int(due) != 0 {
+		state.dueAt = time.Now().Add(max(record.Time(due).Sub(now), time.Millisecond))
+	}
+	return state
 }

@@ -73,6 +73,7 @@ func (rc *Receiver) Receive(ctx context.Context, path string, opt broker.Receive
 	}
 	oneGroup := group != "" && !opt.NextSession
 	poll := longPoll{rc: rc, prefix: prefix, oneGroup: oneGroup, deadline: time.Now().Add(opt.Wait), receive: receive}
+	poll.paced = e.Settings.RateLimit.Rate.Count > 0 || e.Settings.Fairness.Rate.Count > 0
 	return poll.run(ctx, group+"|"+opt.Conversation)
 }
 

@@ -31,8 +31,9 @@ type waitLine struct {
 
 // probe is what a queue's meta says to waiting receives.
 type probe struct {
-	atRest  bool   // nothing became deliverable since a receive found nothing, and nothing is due
-	changes string // the queue's change counter
+	atRest  bool      // nothing became deliverable since a receive found nothing, and nothing is due
+	changes string    // the queue's change counter
+	dueAt   time.Time // of the next retry, timer or token, by this host's clock; zero for none
 }
 
 // join returns the line of those who want selector from the queue at prefix, and the function that leaves it.

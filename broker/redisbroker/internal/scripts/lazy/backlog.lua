@@ -98,6 +98,7 @@ function note_lost(c, now, ref)
   call('HSET', c.P .. 'meta', 'lost', int(c.lost))
   local key, id = lane_of(c, ref)
   call('XACK', key, 'w', id)
+  if c.fair then unregister_keys(c, {ref}, 1, 1) end
   if c.minexp > 0 then call('ZREM', c.P .. 'ex', ref) end
   forget_counts(c, {ref})
   event(c, now, 'entries_lost', 'sequence_number', int(seq_of(ref)))
@@ -184,7 +185,7 @@ function hand_groups(H, list)
     local all, again = {}, {}
     charge(#list, 0)
     for _, x in ipairs(list) do
-      x.refs = pop(c, x.g, next_top(c, x.g, nil, H.top))
+      x.refs = pop(c, x.g, next_top(c, x.g, nil, x.top or H.top))
       for i = 1, #x.refs do all[#all + 1] = x.refs[i] end
     end
     local counts, unsure = counts_of(c, all)
@@ -242,6 +243,7 @@ function hand_plain_once(H, r)
     else
       if must_alone then H.alone = true end
       call('ZADD', c.P .. 'bp', int(seq_of(ref)), ref)
+      if c.fair then index_plain(c, {ref}) end
     end
   end
   local got = claim(c, H.me, mine)

@@ -90,6 +90,7 @@ function back_plain(c, refs)
     a[2 * i - 1] = int(seq_of(r)); a[2 * i] = r
   end
   call_chunked('ZADD', c.P .. 'bp', a, 1, #a)
+  if c.fair then index_plain(c, refs) end
   wake(c)
 end
 

@@ -18,7 +18,7 @@ end
 -- when the lists of g do not have it.
 function unfile(c, g, owner, ref)
   if g == '' then
-    call('ZREM', c.P .. 'bp', ref)
+    if call('ZREM', c.P .. 'bp', ref) == 1 and c.fair then unindex_plain(c, {ref}) end
     call('ZREM', c.P .. 'retry', ref)
     return true
   end

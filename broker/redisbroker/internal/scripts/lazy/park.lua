@@ -104,6 +104,7 @@ function park()
     local number = put(c, 'back', head, body, place)
     local id = number .. '-' .. place
     file_own(c, 'back', id)
+    if c.fair then register_keys(c, {ref_of('back', id)}, {head}) end
     p.in_place(c, g, owner, ref_of('back', id))
     c.ready = c.ready + 1
     added(c, g, 1)

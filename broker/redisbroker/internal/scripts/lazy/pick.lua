@@ -41,6 +41,11 @@ function receive_group(H, g, conv)
   local again = file_all(c, H.now, FILE_AT_ONCE)
   local holder, mark, w = lock_parse(lock_get(c, g))
   if holder ~= '' or mark ~= '-' then return again end
+  if c.fair then
+    local allowed = lazy.group_allowance(H, g, conv ~= '' and call('LINDEX', line(c, g, conv) .. 's', '0') or nil)
+    if allowed.slots == 0 or allowed.tokens == 0 then return false end
+    H.top = math.min(H.top, allowed.tokens)
+  end
   call('ZREM', c.P .. 'ready', g)
   if conv == '' then
     hand_groups(H, {{g = g}})
@@ -97,6 +102,7 @@ end
 
 -- file_all files what is unread, at most count entries of each lane, so that one group can be picked (RC-5). It reports whether there may be more.
 function file_all(c, now, count)
+  if c.fair then return (file_fairly(c)) end
   local more, page = false, page_size(size_bound_of(c))
   for lane in string.gmatch(c.lanes, '[^,]+') do
     local rest, full = count, false

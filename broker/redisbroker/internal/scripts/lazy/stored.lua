@@ -108,6 +108,7 @@ function consume(c, t, i, j, reasons)
   if i > j then return end
   if c.minexp > 0 then call_chunked('ZREM', c.P .. 'ex', t, i, j) end
   if c.deferred then call_chunked('ZREM', c.P .. 'df', t, i, j) end
+  if c.fair then lazy.unregister_keys(c, t, i, j) end
   bylane(c, t, i, j, function(key, ids, n)
     if c.kind == 'd' and lazy.park then lazy.park().settled(c, ids, 1, n) end
     if c.kind ~= 'q' then unlist(c, key, ids, 1, n, reasons) end
@@ -136,6 +137,7 @@ end
 
 -- rename gives entries to another consumer name without counting a delivery.
 function rename(c, t, i, j, name)
+  if c.fair and byte(name, 2) ~= 58 then lazy.release_slots(c, t, i, j) end -- readers and tokens have a colon there
   bylane(c, t, i, j, function(key, ids, n)
     local a = {key, 'w', name, 0}
     for k = 1, n do a[k + 4] = ids[k] end

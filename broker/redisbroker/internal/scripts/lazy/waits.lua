@@ -23,7 +23,7 @@ end
 
 -- deliverable reports whether something of c can be handed out. Of what is unread it looks at the next few of each lane.
 function deliverable(c)
-  if c.ready <= 0 then return false end
+  if c.ready <= 0 or c.limited and c.throttled > the_time then return false end
   if call('ZCARD', c.P .. 'ready') > 0 or call('ZCARD', c.P .. 'bp') > 0 then return true end
   local looks = math.min(50, page_size(size_bound_of(c)))
 

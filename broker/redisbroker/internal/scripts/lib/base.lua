@@ -38,7 +38,7 @@ local function int(n) return n == 1 and '1' or n == 2 and '2' or fmt('%d', n) en
 -- What few calls need of meta, read when the first of these is asked for.
 local rest_of = {__index = function(c, field)
   local v = call('HMGET', c.P .. 'meta', 'epoch', 'retrying', 'scheduled', 'retained', 'maxdel', 'poison', 'pscope', 'ri', 'rm', 'rx',
-    'rj', 'dttl', 'qn', 'lost', 'odl', 'name', 'archive', 'notify', 'parked', 'act', 'actq', 'ddw', 'maxsize', 'keep', 'fwd', 'ndl')
+    'rj', 'dttl', 'qn', 'lost', 'odl', 'name', 'archive', 'notify', 'parked', 'act', 'actq', 'ddw', 'maxsize', 'keep', 'fwd', 'ndl', 'throttled')
   local retrying, scheduled, retained = tonumber(v[2] or 0), tonumber(v[3] or 0), tonumber(v[4] or 0)
   c.was = {retrying = retrying, scheduled = scheduled, retained = retained}
   -- They are a table of their own, made in one step: in c they would have that grow, which costs more than reading them.
@@ -47,7 +47,7 @@ local rest_of = {__index = function(c, field)
     ri = tonumber(v[8] or 0), rm = tonumber(v[9] or 0), rx = tonumber(v[10] or 2), rj = tonumber(v[11] or 0), lost = tonumber(v[14] or 0),
     archive = v[17] == '1', notify = v[18], parked = v[19] and tonumber(v[19]), act = v[20], actq = v[21] ~= '' and v[21],
     ddw = tonumber(v[22] or 0), maxsize = tonumber(v[23] or 0), keep = tonumber(v[24] or 0), fwd = (v[25] or '') ~= '' and v[25],
-    ndl = (v[26] or '') ~= '' and v[26]}
+    ndl = (v[26] or '') ~= '' and v[26], throttled = tonumber(v[27] or 0)}
   setmetatable(c, {__index = rest})
   return rest[field]
 end}
@@ -76,7 +76,8 @@ local function open(P)
     pcount = tonumber(v[14] or 0), ttl = tonumber(v[15] or 0), age = tonumber(v[16] or 0), retention = v[17] == '1', gate = v[18] ~= '' and v[18],
     minexp = v[9] == '1' and 1 or minexp, minexp_was = minexp, expiries = false, plain = v[19] == '1', tops = v[21] ~= '' and v[21], top = false, tops_moved = false, parking = false, passing = false, short = 0,
     largest = v[24] and math.min(tonumber(v[24]), bytes) or 0, largest_was = v[24] and tonumber(v[24]) or 0,
-    lock = {}, lockd = {}, nlockd = 0, cv = {}, cvd = {}, eps = {}, dirty = false, direct = false}
+    lock = {}, lockd = {}, nlockd = 0, cv = {}, cvd = {}, eps = {}, dirty = false, direct = false, limited = false, fair = false}
+  if c.gate then c.limited, c.fair = find(c.gate, 'r', 1, true) ~= nil, find(c.gate, 'k', 1, true) ~= nil end
   if v[18] == '' then c.actq = false end -- the usual queue; one that an earlier version wrote has no gate, and is asked
   ctxs[P] = setmetatable(c, rest_of)
   return c
@@ -128,9 +129,9 @@ local function stir(c)
   stirred[#stirred + 1] = c
 end
 
--- wake tells sleeping readers that something became deliverable. Costs nothing on a busy queue.
+-- wake tells sleeping readers that something became deliverable. Costs nothing on a busy queue. Readers that wait for a token sleep on.
 local function wake(c)
-  if c.asleep then
+  if c.asleep and not (c.limited and c.throttled > the_time) then
     call('HSET', c.P .. 'meta', 'asleep', '0')
     c.asleep = false
     publish(c, 'w ' .. c.P)
@@ -171,6 +172,7 @@ end
 -- flush_locks writes the locks that lockd lists. It may name a group twice: to add to a list costs less than to add to a set.
 local function flush_locks(c)
   local set, ns, del, nd, lock, changed = {}, 0, {}, 0, c.lock, c.lockd
+  if c.fair then lazy.index_groups(c, changed, c.nlockd) end
   for i = 1, c.nlockd do
     local g = changed[i]
     local v = lock[g]
@@ -241,9 +243,12 @@ local function activations()
   stirred = nil
 end
 
+local before_flush -- set while a fair queue has arrivals to file (lazy/fairfile.lua)
+
 -- flush writes everything the script changed in its contexts.
 local function flush()
   if stirred then activations() end
+  if before_flush then before_flush() end
   for _, c in pairs(ctxs) do
     if c then
       if c.expiries then

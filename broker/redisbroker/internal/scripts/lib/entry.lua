@@ -27,6 +27,7 @@ local function consume_range(c, i, j, first)
   local key = c.P .. 's:5'
   if c.kind == 'd' and lazy.park then lazy.park().settled(c, ARGV, i, j) end
   if c.kind ~= 'q' then unlist(c, key, ARGV, i, j) end
+  if c.fair then unregister_keys(c, ARGV, i, j) end
   local n = call_chunked('XACK', key, ARGV, i, j, 'w')
   c.short = c.short + j - i + 1 - n
   if first == 0 or n <= j - i or not cut_off(key, first, n) then call_chunked('XDEL', key, ARGV, i, j) end
@@ -77,6 +78,7 @@ local function put(c, lane, header, body, place)
   local size = size_of(header, body)
   c.bytes = c.bytes + size
   if size > c.largest then c.largest = size end
+  if c.fair then note_arrival(c, lane) end
   return id
 end
 

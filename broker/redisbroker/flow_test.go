@@ -1,0 +1,126 @@
+package redisbroker
+
+import (
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"parley/broker"
+	"parley/internal/redistest"
+)
+
+// failOnReindex makes an index that disagrees with its queue an error. Otherwise its repair would hide a script that forgets to update it.
+func failOnReindex(_, source string) string {
+	return strings.Replace(source, "call('HINCRBY', c.P .. 'meta', 'reindexed', 1)", "error('the index of a fair queue is wrong')", 1)
+}
+
+func TestADamagedFairIndexIsRebuilt(t *testing.T) {
+	for _, lost := range []string{"fair:waiting", "fair:ring", "fair:keys"} {
+		t.Run(lost, func(t *testing.T) {
+			x, prefix := fairRig(t)
+			x.send("q", 300, broker.Outgoing{Properties: map[string]string{"tenant": "a"}})
+			x.send("q", 2, broker.Outgoing{Properties: map[string]string{"tenant": "b"}, SessionID: "s"})
+			x.do(t, "DEL", prefix+lost)
+			if got := x.drain("q", 8, 1, alwaysCommit); len(got) != 302 {
+				t.Errorf("%d messages were delivered, want 302", len(got))
+			}
+			x.after(time.Minute)
+			if keys := x.info("q").FairKeys; keys != 0 {
+				t.Errorf("%d keys are left in an empty queue", keys)
+			}
+			x.audit()
+		})
+	}
+}
+
+func TestAStaleFairIndexDeliversNothingTwice(t *testing.T) {
+	x, prefix := fairRig(t)
+	x.send("q", 1, broker.Outgoing{})
+	x.send("q", 1, broker.Outgoing{SessionID: "s"})
+	x.send("q", 1, broker.Outgoing{SessionID: "s"})
+	for _, key := range []string{"fair:waiting", "fair:ring"} {
+		x.do(t, "COPY", prefix+key, prefix+key+"-before")
+	}
+	if got := x.receive("q", broker.ReceiveOptions{Max: 2}); len(got) != 2 {
+		t.Fatalf("received %d messages, want 2", len(got))
+	}
+	for _, key := range []string{"fair:waiting", "fair:ring"} {
+		x.do(t, "RENAME", prefix+key+"-before", prefix+key)
+	}
+	if got, err := x.b.Receive(t.Context(), "q", broker.ReceiveOptions{Max: 2}); err != nil || len(got) != 0 {
+		t.Errorf("received %d messages that are locked, or behind a locked one: %v", len(got), err)
+	}
+	x.audit()
+}
+
+func TestALongBacklogIsIndexedInSteps(t *testing.T) {
+	x := newRig(t, failOnReindex)
+	x.send("q", 1500, broker.Outgoing{Properties: map[string]string{"tenant": "a"}})
+	x.file("q")
+	x.send("q", 1500, broker.Outgoing{Properties: map[string]string{"tenant": "b"}})
+	x.configure("q", func(q *broker.QueueSettings) { q.Fairness.Key = "tenant" })
+	x.send("q", 1, broker.Outgoing{Properties: map[string]string{"tenant": "c"}})
+	want := []broker.KeyBacklog{{Key: "a", Waiting: 1500}, {Key: "b", Waiting: 1500}, {Key: "c", Waiting: 1}}
+	if got := x.info("q").LargestKeys; !slices.Equal(got, want) {
+		t.Errorf("largest keys: got %v, want %v", got, want)
+	}
+	var first []int64
+	for _, d := range x.receive("q", broker.ReceiveOptions{Max: 3}) {
+		first = append(first, d.Unit.Messages[0].SequenceNumber)
+	}
+	if want := []int64{1, 1501, 3001}; !slices.Equal(first, want) {
+		t.Errorf("first deliveries: got %v, want %v", first, want)
+	}
+}
+
+func fairRig(t *testing.T) (x *rig, prefix string) {
+	x = newRig(t, nil)
+	x.configure("q", func(q *broker.QueueSettings) { q.Fairness.Key = "tenant" })
+	return x, x.b.conn.Keys().Prefix("q")
+}
+
+// Without a host, nobody announces the next token. The receive sleeps until then: it makes few calls, and not one of its half-second polls.
+func TestAWaitingReceiveSleepsUntilTheNextToken(t *testing.T) {
+	s := redistest.Shared(t)
+	b, err := Open(t.Context(), Options{URL: s.URL(), Namespace: redistest.Namespace(t)})
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer b.Close()
+	q := broker.DefaultQueue("q", false)
+	q.RateLimit = broker.RateLimit{Rate: broker.Rate{Count: 20, Per: time.Second}, Burst: 1}
+	if _, err := b.Apply(t.Context(), broker.Definitions{Queues: []broker.QueueSettings{q}}, false); err != nil {
+		t.Fatal(err)
+	}
+	const messages = 10
+	if _, err := b.Send(t.Context(), "q", make([]broker.Outgoing, messages)...); err != nil {
+		t.Fatal(err)
+	}
+	var gaps []time.Duration
+	lines := monitor(t, s, func() {
+		var last time.Time
+		for i := range messages {
+			got, err := b.Receive(t.Context(), "q", broker.ReceiveOptions{Wait: time.Minute})
+			if err != nil || len(got) != 1 {
+				t.Fatalf("received %v, %v", got, err)
+			}
+			if i > 0 {
+				gaps = append(gaps, got[0].LockedUntil.Sub(last))
+			}
+			last = got[0].LockedUntil
+		}
+	})
+	if shortest := slices.Min(gaps); shortest < 50*time.Millisecond || shortest >= 500*time.Millisecond {
+		t.Errorf("gaps between deliveries at 20/s: %v", gaps)
+	}
+	scripts := 0
+	for _, l := range lines {
+		if w := monitorWords(l); len(w) > 3 && w[0] == "evalsha" && w[3] == b.conn.Keys().Prefix("q")+"meta" {
+			scripts++
+		}
+	}
+	if scripts > 10*messages {
+		t.Errorf("%d script calls for %d messages", scripts, messages)
+	}
+}

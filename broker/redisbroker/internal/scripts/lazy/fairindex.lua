@@ -1,0 +1,197 @@
+-- fairindex: the index of a fair queue. What can be delivered stays in bp and ready, as in any queue; the index orders the same items by key, and can
+-- be rebuilt from them (fairrepair.lua). A flow is the items of one key at one priority, named by a letter for the priority and the key.
+-- fair:waiting has a member "flow order item" for each, sorted as text. fair:ring has the flows in the order in which they are served.
+-- fair:groups: ready group → its member. fair:keys: ref → key, of each stored message. fair:sizes: key → how many these are.
+-- lib: lock stored foreign giveback fairfile fairslots
+local KEY_BYTES = 256 -- MaxFairKeySize in package broker
+local FIRST_RANK = 97 -- the letter of priority 10
+local RANK_SCORE = 1e14
+
+-- fair_settings reads meta.fair: the property, max_concurrency or 0, and the rate of a key, if any.
+function fair_settings(c)
+  if not rawget(c, 'fairness') then
+    local stored = call('HMGET', c.P .. 'meta', 'fair', 'reindex')
+    local property, concurrency, rate = string.match(stored[1], '^(%S+) (%d+) ?(.*)$')
+    local name = '[|&]' .. string.gsub(property, '%p', '%%%0')
+    c.fairness = {text = name .. '=([^&]*)', typed = name .. ',%a=([^&]*)', concurrency = tonumber(concurrency), rate = rate ~= '' and rate,
+      reindex = stored[2]}
+  end
+  return c.fairness
+end
+
+local function escape_byte(b) return fmt('%%%02X', byte(b)) end
+
+-- key_in is the escaped key of a message with that header; '' when it lacks the property.
+local function key_in(settings, header)
+  local key = string.match(header, settings.text) or string.match(header, settings.typed) or ''
+  if #key <= KEY_BYTES then return key end
+  return (string.gsub(sub(plain_text(key), 1, KEY_BYTES), '[%c %%|&=,{}]', escape_byte))
+end
+
+function flow_name(priority, key) return string.char(FIRST_RANK + 10 - priority) .. key end
+
+-- flow_items returns the first n members of a flow.
+function flow_items(c, flow, n)
+  return call('ZRANGE', c.P .. 'fair:waiting', '[' .. flow .. ' ', '(' .. flow .. '!', 'BYLEX', 'LIMIT', '0', int(n))
+end
+
+-- ring_front is the score that puts a flow ahead of all others of its priority.
+function ring_front(flow) return (byte(flow) - FIRST_RANK) * RANK_SCORE end
+
+-- join_ring puts flows at the end of the ring; with mode NX only those that are not in it. It returns how many are new.
+function join_ring(c, flows, mode)
+  if #flows == 0 then return 0 end
+  local last, scored = call('HINCRBY', c.P .. 'meta', 'turns', int(#flows)) - #flows, {}
+  for i, flow in ipairs(flows) do scored[2 * i - 1], scored[2 * i] = int(ring_front(flow) + last + i), flow end
+  return call_chunked('ZADD', c.P .. 'fair:ring', scored, 1, #scored, mode)
+end
+
+-- resize_keys adds sign for each of keys to its size. A false key is skipped.
+local function resize_keys(c, keys, sign)
+  local distinct, change, n = {}, {}, 0
+  for i = 1, #keys do
+    local key = keys[i]
+    if change[key] then
+      change[key] = change[key] + sign
+    elseif key then
+      n = n + 1
+      distinct[n], change[key] = key, sign
+    end
+  end
+  local sizes, scored, emptied = call_chunked('ZMSCORE', c.P .. 'fair:sizes', distinct, 1, n), {}, {}
+  for i = 1, n do
+    local size = (sizes[i] or 0) + change[distinct[i]]
+    if size > 0 then
+      scored[#scored + 1] = int(size); scored[#scored + 1] = distinct[i]
+    else
+      emptied[#emptied + 1] = distinct[i]
+    end
+  end
+  call_chunked('ZADD', c.P .. 'fair:sizes', scored, 1, #scored)
+  call_chunked('ZREM', c.P .. 'fair:sizes', emptied, 1, #emptied)
+end
+
+-- register_keys records the keys of messages that have none recorded yet, and returns them.
+function register_keys(c, refs, headers)
+  local settings, keys, record = fair_settings(c), {}, {}
+  for i, ref in ipairs(refs) do
+    keys[i] = key_in(settings, headers[i])
+    record[2 * i - 1], record[2 * i] = ref, keys[i]
+  end
+  hset(c.P .. 'fair:keys', record, #record)
+  resize_keys(c, keys, 1)
+  return keys
+end
+
+-- unregister_keys is for refs[first..last], which leave the queue.
+function unregister_keys(c, refs, first, last)
+  release_slots(c, refs, first, last)
+  resize_keys(c, call_chunked('HMGET', c.P .. 'fair:keys', refs, first, last), -1)
+  call_chunked('HDEL', c.P .. 'fair:keys', refs, first, last)
+end
+
+-- keys_of returns the keys of stored messages. It reads those that were filed before the queue became fair, or by another way than file_fairly.
+function keys_of(c, refs)
+  local keys = hmget(c.P .. 'fair:keys', refs, #refs)
+  for i, ref in ipairs(refs) do
+    if not keys[i] then
+      local header = read(c, ref)
+      keys[i] = header and register_keys(c, {ref}, {header})[1] or ''
+    end
+  end
+  return keys
+end
+
+local function member_of(flow, order, item) return flow .. fmt(' %016d ', order) .. item end
+local function flow_in(member) return sub(member, 1, find(member, ' ', 1, true) - 1) end
+
+-- item_in returns the ref of a plain message or the group that a member of a flow stands for.
+function item_in(flow, member) return sub(member, #flow + 19) end
+
+local function plain_members(c, refs, keys)
+  local members = {}
+  for i, key in ipairs(keys or keys_of(c, refs)) do members[i] = member_of(flow_name(5, key), seq_of(refs[i]), refs[i]) end
+  return members
+end
+
+local function add_members(c, members)
+  local scored, flows, seen = {}, {}, {}
+  for i, member in ipairs(members) do
+    scored[2 * i - 1], scored[2 * i] = '0', member
+    local flow = flow_in(member)
+    if not seen[flow] then flows[#flows + 1], seen[flow] = flow, true end
+  end
+  call_chunked('ZADD', c.P .. 'fair:waiting', scored, 1, #scored)
+  join_ring(c, flows, 'NX')
+end
+
+local function remove_members(c, members)
+  call_chunked('ZREM', c.P .. 'fair:waiting', members, 1, #members)
+  for _, member in ipairs(members) do
+    local flow = flow_in(member)
+    if #flow_items(c, flow, 1) == 0 then
+      call('ZREM', c.P .. 'fair:ring', flow)
+      call('ZREM', c.P .. 'fair:throttled', flow)
+    end
+  end
+end
+
+-- index_plain and unindex_plain follow each change of bp. keys may be nil.
+function index_plain(c, refs, keys) add_members(c, plain_members(c, refs, keys)) end
+function unindex_plain(c, refs) remove_members(c, plain_members(c, refs)) end
+
+-- next_of_group returns the ref that a group delivers next, and its priority; nil when nothing waits.
+function next_of_group(c, g)
+  local owner, priority = g, 5
+  if byte(g, 1) == 103 then
+    local at
+    owner, at = best_line(c, g)
+    if not owner then return nil end
+    priority = 10 - floor(at / 1e14)
+  end
+  for _, list in ipairs(lists_of(g)) do
+    local ref = call('LINDEX', line(c, g, owner) .. list, '0')
+    if ref then return ref, priority end
+  end
+end
+
+-- group_members returns group → member for those of groups that are ready. A group has the key of its next message.
+local function group_members(c, groups)
+  local ready, refs, priorities, members = {}, {}, {}, {}
+  for _, g in ipairs(groups) do
+    local lock = lock_get(c, g)
+    if lock and byte(lock, 1) == 45 then
+      local ref, priority = next_of_group(c, g)
+      local n = #ready + 1
+      ready[n], refs[n], priorities[n] = g, ref or '0-0', priority or 5 -- the reader that gets an empty group unlocks it
+    end
+  end
+  for i, key in ipairs(keys_of(c, refs)) do members[ready[i]] = member_of(flow_name(priorities[i], key), place_of(refs[i]), ready[i]) end
+  return members
+end
+
+-- index_groups follows each change of the locks of changed[1..n], which may name a group twice. Whether a group is ready is part of its lock.
+function index_groups(c, changed, n)
+  local groups, seen = {}, {}
+  for i = 1, n do
+    if not seen[changed[i]] then groups[#groups + 1], seen[changed[i]] = changed[i], true end
+  end
+  local before, after = hmget(c.P .. 'fair:groups', groups, #groups), group_members(c, groups)
+  local new, old, record, unlisted = {}, {}, {}, {}
+  for i, g in ipairs(groups) do
+    local member = after[g] or false
+    if member ~= before[i] then
+      if before[i] then old[#old + 1] = before[i] end
+      if member then
+        new[#new + 1] = member
+        record[#record + 1] = g; record[#record + 1] = member
+      else
+        unlisted[#unlisted + 1] = g
+      end
+    end
+  end
+  add_members(c, new) -- first, so that a flow whose only item changes keeps its place in the ring
+  remove_members(c, old)
+  hset(c.P .. 'fair:groups', record, #record)
+  hdel(c.P .. 'fair:groups', unlisted, #unlisted)
+end

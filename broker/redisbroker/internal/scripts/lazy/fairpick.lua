@@ -1,0 +1,131 @@
+-- fairpick: handing out from a fair queue: the best priority first, its flows round robin, and within a flow the oldest item.
+-- lib: fairlimits fairrepair
+-- next_flows returns up to n flows from the front of the ring, all of the best priority.
+local function next_flows(c, n)
+  local flows = call('ZRANGE', c.P .. 'fair:ring', '0', int(n - 1))
+  while #flows > 1 and byte(flows[#flows]) ~= byte(flows[1]) do flows[#flows] = nil end
+  return flows
+end
+
+-- take_shares takes an equal share of the open places from each of flows, or what its key is allowed, and moves the flows to the end of the ring.
+-- It returns the members taken of each, and how many messages a unit of each may have.
+local function take_shares(H, flows)
+  local c, share = H.c, floor(left(H) / #flows)
+  local allowed = keys_limited(c) and allowances(c, flows, H.now)
+  if H.top > 1 and fair_settings(c).rate then share = 1 end -- how many tokens a unit takes is known only afterwards
+  local taken, tops, all, staying, emptied = {}, {}, {}, {}, {}
+  for i, flow in ipairs(flows) do
+    local want = allowed and math.min(share, allowed[i].slots, allowed[i].tokens) or share
+    local members = want > 0 and flow_items(c, flow, want + 1) or {}
+    if #members > want then
+      members[want + 1] = nil
+      staying[#staying + 1] = flow
+    elseif want > 0 then
+      emptied[#emptied + 1] = flow
+    end
+    for k = 1, #members do all[#all + 1] = members[k] end
+    taken[i], tops[i] = members, allowed and math.min(H.top, allowed[i].tokens)
+  end
+  charge(#flows / 2, 0)
+  call_chunked('ZREM', c.P .. 'fair:waiting', all, 1, #all)
+  call_chunked('ZREM', c.P .. 'fair:ring', emptied, 1, #emptied)
+  join_ring(c, staying)
+  return taken, tops
+end
+
+-- hand_plain_items hands out plain messages. One that bp did not have is stale in the index, and may be in somebody's hands.
+local function hand_plain_items(H, refs)
+  local c, popped = H.c, {}
+  local stale = call_chunked('ZREM', c.P .. 'bp', refs, 1, #refs) < #refs
+  for _, ref in ipairs(refs) do
+    if not stale or (call('XPENDING', c.P .. 's:5', 'w', ref, ref, '1')[1] or {})[2] == 'backlog' then
+      popped[#popped + 1] = ref; popped[#popped + 1] = 0
+    end
+  end
+  hand_plain_once(H, popped)
+end
+
+local function hand_group_items(H, items)
+  local c, names, free_groups = H.c, {}, {}
+  for i, item in ipairs(items) do names[i] = item.g end
+  call_chunked('ZREM', c.P .. 'ready', names, 1, #names)
+  hdel(c.P .. 'fair:groups', names, #names)
+  for i, lock in ipairs(hmget(c.P .. 'lock', names, #names)) do
+    c.lock[names[i]] = lock
+    if lock and byte(lock, 1) == 45 then free_groups[#free_groups + 1] = items[i] end
+  end
+  hand_groups(H, free_groups)
+end
+
+-- serve hands out the shares of flows, interleaved.
+local function serve(H, flows)
+  local c, plain, groups, pass = H.c, {}, {}, 1
+  local taken, tops = take_shares(H, flows)
+  repeat
+    local longer = false
+    for i, members in ipairs(taken) do
+      if members[pass] then
+        local item = item_in(flows[i], members[pass])
+        if byte(item, 2) == 58 then groups[#groups + 1] = {g = item, top = tops[i]} else plain[#plain + 1] = item end
+        longer = longer or members[pass + 1]
+      end
+    end
+    pass = pass + 1
+  until not longer
+  if #plain > 0 then hand_plain_items(H, plain) end
+  if #groups > 0 then hand_group_items(H, groups) end
+  if c.nlockd > 0 then flush_locks(c) end
+  charge_keys(H)
+  for i = 1, H.alone and #flows or 0 do -- a unit that found no empty slot is first when the reader offers some
+    for _, member in ipairs(taken[i]) do
+      if call('ZSCORE', c.P .. 'fair:waiting', member) then call('ZADD', c.P .. 'fair:ring', int(ring_front(flows[i])), flows[i]) end
+    end
+  end
+end
+
+-- update_ring brings the index up to date with what this script has done and with the time. It reports whether that is unfinished.
+local function update_ring(H)
+  local c, unread = H.c, false
+  local reindexing = fair_settings(c).reindex and reindex_some(c)
+  if may_file(c) then unread, H.nogroup = file_fairly(c) end
+  if c.nlockd > 0 then flush_locks(c) end
+  return resume_flows(c, H.now) >= PAGE_ENTRIES or reindexing or unread
+end
+
+-- receive_fairly is receive_any for a fair queue.
+function receive_fairly(H)
+  local unfinished = update_ring(H)
+  if H.nogroup then return false end
+  repeat
+    local flows = next_flows(H.c, math.max(left(H), 1))
+    if #flows == 0 then return unfinished or H.used == 0 and check_index(H.c) end
+    if left(H) == 0 then return true end
+    serve(H, flows)
+    if H.alone then return false end
+    if left(H) == 0 then open_round(H) end
+  until exhausted()
+  return true
+end
+
+local SESSION_SEARCH = 32 -- flows, and items of each, in which a session is looked for
+
+-- next_fair_session returns the session that is next in the ring, and moves its flow to the end; nil when none is near the front. It also reports
+-- whether the search goes on in the next call.
+function next_fair_session(H)
+  local c, unfinished = H.c, update_ring(H)
+  local flows = call('ZRANGE', c.P .. 'fair:ring', '0', int(SESSION_SEARCH - 1))
+  local allowed = #flows > 0 and keys_limited(c) and allowances(c, flows, H.now)
+  for i, flow in ipairs(flows) do
+    if allowed and math.min(allowed[i].slots, allowed[i].tokens) == 0 then
+      unfinished = true -- it has left the ring, and others have moved up
+    else
+      for _, member in ipairs(flow_items(c, flow, SESSION_SEARCH)) do
+        if byte(item_in(flow, member), 1) == 115 then
+          join_ring(c, {flow})
+          return item_in(flow, member)
+        end
+      end
+    end
+  end
+  return nil, unfinished
+end

@@ -11,11 +11,11 @@ import (
 
 // Names of the workloads of fair queues.
 const (
-	ParleyFair100      = "parley-fair-100"
-	ParleyFair100000   = "parley-fair-100000"
-	ParleyFairLimited  = "parley-fair-limited"
-	ParleyRateLimited  = "parley-rate-limited"
-	fairnessProperty   = "tenant"
+	ParleyFair100     = "parley-fair-100"
+	ParleyFair100000  = "parley-fair-100000"
+	ParleyFairLimited = "parley-fair-limited"
+	ParleyRateLimited = "parley-rate-limited"
+	fairnessProperty  = "tenant"
 )
 
 // unreachedRate costs what any rate does, and holds nothing back.

@@ -270,8 +270,13 @@ func TestCorruptBodyParksItsSession(t *testing.T) {
 
 // All 200 bodies together are stored in a few kilobytes, and expand to 50 MB.
 func TestReadsAreSizedByOriginalBytes(t *testing.T) {
+	t.Run("plain", func(t *testing.T) { wantBoundedReads(t, "") })
+	t.Run("fair", func(t *testing.T) { wantBoundedReads(t, "tenant") })
+}
+
+func wantBoundedReads(t *testing.T, fairnessKey string) {
 	x := newRig(t, nil)
-	x.configure("q", withZstd)
+	x.configure("q", func(q *broker.QueueSettings) { withZstd(q); q.Fairness.Key = fairnessKey })
 	m := broker.Outgoing{Body: make([]byte, 250_000)}
 	x.send("q", 1, m) // the next sends are those of a known producer, which may take the fast path
 	x.send("q", 199, m)

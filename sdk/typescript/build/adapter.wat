@@ -102,6 +102,34 @@
   (call $valueOf (local.get $at) (global.get $length) (i32.ne (call $tagOf (local.get $value)) (i32.const -1)))
   (call $release (local.get $value) (local.get $at)))
 
+;; Joins an array's items, each with its length in front. An integer item is written as a length without content.
+(func $native.packList (param i32 i64 i32) (param $argv i32) (result i64)
+  (local $items i64) (local $item i64) (local $i i32) (local $at i32) (local $n i32) (local $prefix i32) (local $list i32) (local $size i32)
+  (local.set $items (i64.load (local.get $argv)))
+  (local.set $list (call $malloc (i32.const 1)))
+  (block $done (loop $next
+    (local.set $item (call $JS_GetPropertyUint32 (global.get $ctx) (local.get $items) (local.get $i)))
+    (br_if $done (i64.eq (local.get $item) (global.get $UNDEFINED)))
+    (if (call $tagOf (local.get $item))
+      (then
+        (if (i32.eqz (local.tee $at (call $bytesOf (local.get $item)))) (then
+          (call $JS_FreeValue (global.get $ctx) (local.get $item))
+          (call $free (local.get $list))
+          (return (global.get $EXCEPTION))))
+        (local.set $prefix (local.tee $n (global.get $length))))
+      (else (local.set $at (i32.const 0)) (local.set $n (i32.const 0)) (local.set $prefix (i32.wrap_i64 (local.get $item)))))
+    (local.set $list (call $realloc (local.get $list) (i32.add (local.get $size) (i32.add (local.get $n) (i32.const 4)))))
+    (i32.store (i32.add (local.get $list) (local.get $size)) (local.get $prefix))
+    (local.set $size (i32.add (local.get $size) (i32.const 4)))
+    (memory.copy (i32.add (local.get $list) (local.get $size)) (local.get $at) (local.get $n))
+    (local.set $size (i32.add (local.get $size) (local.get $n)))
+    (call $release (local.get $item) (local.get $at))
+    (call $JS_FreeValue (global.get $ctx) (local.get $item))
+    (local.set $i (i32.add (local.get $i) (i32.const 1)))
+    (br $next)))
+  (call $valueOf (local.get $list) (local.get $size) (i32.const 1))
+  (call $free (local.get $list)))
+
 (func $native.runJobs (param i32 i64 i32 i32) (result i64) (local $ran i32)
   (loop $next
     (local.set $ran (call $JS_ExecutePendingJob (global.get $rt) (global.get $cell)))

@@ -26,22 +26,28 @@ async function encodeMultipart(form: FormData, boundary: string): Promise<Bytes>
   return concat([...parts, encode(`--${boundary}--\r\n`)]);
 }
 
-/** Returns a body's content and its default Content-Type. It goes by tags, because instanceof would load each polyfill. */
-export function extractBody(body: unknown): [content: Content, type?: string] {
-  if (body === undefined || body === null) return [null];
-  if (typeof body === "string") return [body.toWellFormed(), "text/plain;charset=UTF-8"];
+/** A body's content and its default Content-Type. */
+export interface Extracted {
+  content: Content;
+  type?: string;
+}
+
+/** It goes by tags, because instanceof would load each polyfill. */
+export function extractBody(body: unknown): Extracted {
+  if (body === undefined || body === null) return { content: null };
+  if (typeof body === "string") return { content: body.toWellFormed(), type: "text/plain;charset=UTF-8" };
   const bytes = viewOf(body);
-  if (bytes) return [new Uint8Array(bytes)];
+  if (bytes) return { content: new Uint8Array(bytes) };
   const tag = Object(body)[Symbol.toStringTag];
-  if (tag === "URLSearchParams") return [String(body), "application/x-www-form-urlencoded;charset=UTF-8"];
-  if (tag === "Blob" || tag === "File") return [async () => new Uint8Array(await (body as Blob).arrayBuffer()), (body as Blob).type];
+  if (tag === "URLSearchParams") return { content: String(body), type: "application/x-www-form-urlencoded;charset=UTF-8" };
+  if (tag === "Blob" || tag === "File") return { content: async () => new Uint8Array(await (body as Blob).arrayBuffer()), type: (body as Blob).type };
   if (tag === "FormData") {
     const boundary = `parley-${Math.random().toString(36).slice(2)}${Math.random().toString(36).slice(2)}`;
-    return [() => encodeMultipart(body as FormData, boundary), `multipart/form-data; boundary=${boundary}`];
+    return { content: () => encodeMultipart(body as FormData, boundary), type: `multipart/form-data; boundary=${boundary}` };
   }
   if (Symbol.asyncIterator in Object(body)) {
     let all: Promise<Bytes> | undefined;
-    return [() => (all ??= readAll(body as AsyncIterable<unknown>))];
+    return { content: () => (all ??= readAll(body as AsyncIterable<unknown>)) };
   }
   return extractBody(String(body));
 }

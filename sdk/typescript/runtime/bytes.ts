@@ -43,29 +43,6 @@ export function toJson(value: unknown): string {
 export const NULL_LENGTH = -1;
 export const BYTES_MARKER = -2;
 
-/** Builds a property list or a value list. Each item gets its length in front, and a number stands for a length alone. */
-export function packList(items: readonly (string | Uint8Array | number)[]): Bytes {
-  const encoded: (Uint8Array | number)[] = [];
-  let size = 4 * items.length;
-  for (let i = 0; i < items.length; i++) {
-    const given = items[i];
-    const item = typeof given === "string" ? encode(given) : given;
-    if (typeof item !== "number") size += item.length;
-    encoded.push(item);
-  }
-  const list = new Uint8Array(size);
-  const view = new DataView(list.buffer);
-  for (let i = 0, at = 0; i < encoded.length; i++) {
-    const item = encoded[i];
-    view.setInt32(at, typeof item === "number" ? item : item.length, true);
-    at += 4;
-    if (typeof item === "number") continue;
-    list.set(item, at);
-    at += item.length;
-  }
-  return list;
-}
-
 /** Splits a property list or a value list. Only a value list has nulls. */
 export function unpackList(list: Bytes): (Bytes | null)[] {
   const view = new DataView(list.buffer, list.byteOffset, list.length);

@@ -1,10 +1,9 @@
 // fetch, on top of the host's HTTP calls.
 import { currentAttempt, hostFor } from "./attempt";
-import { extractBody, takeContent } from "./body";
-import { packList } from "./bytes";
+import { type Extracted, extractBody, takeContent } from "./body";
 import { ERR_NO_UNIT, ERR_TOO_LARGE, HostError, required } from "./errors";
 import { host, type Input } from "./host";
-import { calls } from "./loop";
+import { type Call, calls } from "./loop";
 import { checkMethod, isRedirect, Received, Request, Response } from "./request";
 
 const PART_HEADERS = 0;
@@ -26,7 +25,7 @@ interface Outgoing {
 }
 
 /** Calls that wait because the attempt has as many open as it may. */
-let waiting: (() => void)[] = [];
+let waiting: Exchange[] = [];
 
 export function dropWaitingCalls(): void {
   if (waiting.length > 0) waiting = [];
@@ -35,7 +34,7 @@ export function dropWaitingCalls(): void {
 function close(call: number): void {
   calls.delete(call);
   host.http_close(call);
-  for (const start of waiting.splice(0)) start();
+  if (waiting.length > 0) for (const next of waiting.splice(0)) next.start();
 }
 
 function failure(request: Outgoing, text: string, cause?: HostError): TypeError {
@@ -49,44 +48,64 @@ function hostFailure(request: Outgoing, call: number, code: number): TypeError {
   return failure(request, typeof text === "string" && text ? text : cause.message, cause);
 }
 
-function exchange(request: Outgoing): Promise<Received> {
-  const { signal } = request;
-  const attempt = currentAttempt();
-  return new Promise((resolve, reject) => {
-    let call = 0;
-    const abort = () => {
-      // A signal can outlive the attempt, and the next one uses the same call numbers.
-      if (attempt !== currentAttempt()) return;
-      reject(signal?.reason);
-      if (call > 0) close(call);
-    };
-    const complete = (status: number) => {
-      signal?.removeEventListener("abort", abort);
-      if (status < 0) reject(hostFailure(request, Math.max(call, 0), status));
-      else resolve(new Received(status, required(host.http_read(call, PART_HEADERS, true), "read the response"), required(host.http_read(call, PART_BODY, true), "read the response")));
-      if (call > 0) close(call);
-    };
-    const start = () => {
-      if (signal?.aborted) return reject(signal.reason);
-      call = host.http_start(request.method, request.url, packList(request.headers), request.body);
-      if (call > 0) calls.set(call, complete);
-      else if (call === ERR_TOO_LARGE && calls.size > 0) waiting.push(start);
-      else complete(call);
-    };
-    signal?.addEventListener("abort", abort, { once: true });
-    start();
-  });
+/** One call of the host. It is a class because closures that refer to each other would stay in memory until the next garbage collection. */
+class Exchange implements Call {
+  private readonly attempt = currentAttempt();
+  private call = 0;
+
+  constructor(
+    private readonly request: Outgoing,
+    private readonly resolve: (response: Received) => void,
+    private readonly reject: (reason: unknown) => void,
+  ) {
+    request.signal?.addEventListener("abort", this, { once: true });
+  }
+
+  start(): void {
+    const request = this.request;
+    if (request.signal?.aborted) {
+      this.reject(request.signal.reason);
+      return;
+    }
+    const result = host.http_start(request.method, request.url, host.packList(request.headers), request.body);
+    if (result > 0) {
+      this.call = result;
+      calls.set(result, this);
+    } else if (result === ERR_TOO_LARGE && calls.size > 0) {
+      waiting.push(this);
+    } else {
+      this.complete(result);
+    }
+  }
+
+  complete(status: number): void {
+    const call = this.call;
+    this.request.signal?.removeEventListener("abort", this);
+    if (status < 0) this.reject(hostFailure(this.request, call, status));
+    else this.resolve(new Received(status, required(host.http_read(call, PART_HEADERS, true), "read the response"), required(host.http_read(call, PART_BODY, true), "read the response")));
+    if (call > 0) close(call);
+  }
+
+  /** Called when the signal aborts. A signal can outlive the attempt, and the next one uses the same call numbers. */
+  handleEvent(): void {
+    if (this.attempt !== currentAttempt()) return;
+    this.reject(this.request.signal?.reason);
+    if (this.call > 0) close(this.call);
+  }
 }
+
+const exchange = (request: Outgoing) => new Promise<Received>((resolve, reject) => new Exchange(request, resolve, reject).start());
 
 function flattenHeaders(init: HeadersInit | undefined, defaultType: string | undefined): string[] {
   const headers: string[] = [];
   let type = defaultType;
-  const pairs = init && Symbol.iterator in init ? (init as Iterable<[string, string]>) : Object.entries(init ?? {});
-  for (const pair of pairs) {
+  const pairs = init && Symbol.iterator in init ? [...(init as Iterable<[string, string]>)] : Object.entries(init ?? {});
+  for (let i = 0; i < pairs.length; i++) {
+    const pair = pairs[i];
     const name = String(pair[0]).toLowerCase();
     if (name === "content-type") type = undefined;
     // The host negotiates compression, and decompresses only if it did.
-    if (name !== "accept-encoding") headers.push(name, String(pair[1]).trim());
+    if (name !== "accept-encoding") headers.push(name, String(pair[1]).trim().toWellFormed());
   }
   if (type) headers.push("content-type", type);
   return headers;
@@ -110,7 +129,7 @@ export async function fetch(input: string | URL | Request, init?: RequestInit): 
   const attempt = currentAttempt();
   const whole = input instanceof Request ? new Request(input, init) : undefined;
   const options = whole ?? init ?? {};
-  const [content, type] = whole ? [takeContent(whole)] : extractBody(init?.body);
+  const { content, type }: Extracted = whole ? { content: takeContent(whole) } : extractBody(init?.body);
   const url = whole?.url ?? String(input);
   const request: Outgoing = {
     method: options.method?.toUpperCase() ?? "GET",

@@ -13,8 +13,13 @@ const UNTIL_DONE = -1;
 const timers = new Map<number, Timer>();
 let lastTimer = 0;
 
-/** What to do when a call has ended, by its number. The argument is its HTTP status or error code. */
-export const calls = new Map<number, (status: number) => void>();
+export interface Call {
+  /** Called with the HTTP status or the error code when the call has ended. */
+  complete(status: number): void;
+}
+
+/** The calls in flight, by their numbers. */
+export const calls = new Map<number, Call>();
 
 function addTimer(repeats: boolean, callback: unknown, delay: unknown, args: unknown[]): number {
   if (typeof callback !== "function") throw new TypeError("the callback of a timer must be a function");
@@ -40,14 +45,15 @@ function earliestTimer(): [number, Timer] | undefined {
 
 /** Completes the calls that have ended, after waiting up to `wait` for one. */
 function completeCalls(wait: number): void {
-  let patience = wait;
-  for (const [call, complete] of [...calls]) {
-    const status = host.http_wait(call, patience);
-    patience = 0;
-    if (status === 0) continue;
-    calls.delete(call);
-    complete(status);
-  }
+  // Iterators are slow in the engine. A call that starts meanwhile is polled too.
+  let timeout = wait;
+  calls.forEach((call, number) => {
+    const status = host.http_wait(number, timeout);
+    timeout = 0;
+    if (status === 0) return;
+    calls.delete(number);
+    call.complete(status);
+  });
 }
 
 /** Waits for the next timer or response and runs its callback. Returns false if there is nothing to wait for. */

@@ -1,6 +1,6 @@
 // Prepares the body and the properties of a message for a send.
 import type { Body, MessageOptions, PropertyValue } from "parley";
-import { packList, toJson, viewOf } from "./bytes";
+import { toJson, viewOf } from "./bytes";
 import { host, type Input } from "./host";
 
 export const STANDARD_FIELDS = { contentType: 20, correlationId: 21, partitionKey: 22, replyTo: 23, replyToSessionId: 24, subject: 25, to: 26 } as const;
@@ -40,7 +40,8 @@ export function stageProperties(options: MessageOptions): Input {
   const fields: [field: number, text: string][] = [];
   if (options.properties) {
     for (const [name, value] of Object.entries(options.properties)) {
-      if (typeof value === "string" || value instanceof Uint8Array) plain.push(name, value);
+      if (typeof value === "string") plain.push(name.toWellFormed(), value.toWellFormed());
+      else if (value instanceof Uint8Array) plain.push(name.toWellFormed(), value);
       else if (value !== undefined) typed.push(typedProperty(name, value));
     }
   }
@@ -50,7 +51,7 @@ export function stageProperties(options: MessageOptions): Input {
     const text = optionalText(options[name], name);
     if (text) fields.push([STANDARD_FIELDS[name], text]);
   }
-  const list = plain.length > 0 ? packList(plain) : undefined;
+  const list = plain.length > 0 ? host.packList(plain) : undefined;
   for (const property of typed) host.send_property(...property);
   for (const field of fields) host.send_field(...field);
   return list;

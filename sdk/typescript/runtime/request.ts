@@ -1,5 +1,5 @@
 // Request and Response of the Fetch standard.
-import { Body, type Content, extractBody, shareContent, takeContent } from "./body";
+import { Body, type Content, type Extracted, extractBody, shareContent, takeContent } from "./body";
 import { decode, decodeStrictly, toJson, unpackPairs } from "./bytes";
 import type { Bytes } from "./host";
 
@@ -26,7 +26,7 @@ export class Request extends Body {
 
   constructor(input: string | URL | Request, init: RequestInit = {}) {
     const base = input instanceof Request ? input : undefined;
-    const [content, type] = base && init.body == null ? [takeContent(base)] : extractBody(init.body);
+    const { content, type }: Extracted = base && init.body == null ? { content: takeContent(base) } : extractBody(init.body);
     super(content);
     this.url = base?.url ?? new URL(String(input)).href;
     this.method = (init.method ?? base?.method ?? "GET").toUpperCase();
@@ -66,7 +66,7 @@ export class Response extends Body {
 
   constructor(body?: BodyInit | Received | null, init?: ResponseInit) {
     const received = body instanceof Received ? body : undefined;
-    const [content, type] = received ? [hasNoBody(received.status) ? null : received.body] : extractBody(body);
+    const { content, type }: Extracted = received ? { content: hasNoBody(received.status) ? null : received.body } : extractBody(body);
     super(content);
     this.status = received?.status ?? init?.status ?? 200;
     this.statusText = init?.statusText ?? "";

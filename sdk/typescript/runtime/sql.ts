@@ -1,7 +1,7 @@
 // Runs SQL statements, and converts between JavaScript values and PostgreSQL's text forms.
 import type { Rows, SqlValue } from "parley";
 import { hostFor } from "./attempt";
-import { BYTES_MARKER, decode, NULL_LENGTH, packList, toJson, unpackList, viewOf } from "./bytes";
+import { BYTES_MARKER, decode, NULL_LENGTH, toJson, unpackList, viewOf } from "./bytes";
 import { checked, ERR_SQL, required, SqlError } from "./errors";
 import type { Bytes } from "./host";
 
@@ -28,7 +28,7 @@ function arrayElement(value: SqlValue): string {
 function parameterItems(value: SqlValue): (string | Uint8Array | number)[] {
   if (value === null) return [NULL_LENGTH];
   const bytes = viewOf(value);
-  return bytes ? [BYTES_MARKER, bytes] : [textOf(value)];
+  return bytes ? [BYTES_MARKER, bytes] : [textOf(value).toWellFormed()];
 }
 
 /** A timestamp without a zone is read as UTC. One that has no four-digit year, such as infinity, stays a string. */
@@ -62,7 +62,7 @@ const PARSERS: Record<string, ((text: string) => unknown) | undefined> = {
 
 export function runStatement<Row>(attempt: number, text: string, values: readonly SqlValue[]): Rows<Row> {
   const host = hostFor(attempt);
-  const count = host.sql_run(text, packList(Array.from(values, parameterItems).flat()));
+  const count = host.sql_run(text, host.packList(Array.from(values, parameterItems).flat()));
   if (count !== ERR_SQL) checked(count, "run the statement");
   const items = unpackList(required(host.sql_read(true), "read the result"));
   const textAt = (i: number) => decode(items[i] as Bytes);

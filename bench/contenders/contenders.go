@@ -32,12 +32,12 @@ const (
 
 // Each peer runs at the concurrency that was fastest in [Sweep].
 const (
-	asynqConcurrency       = 64
-	asynqTriageConcurrency = 64
-	jetstreamPrefetch      = 512
-	watermillSubscribers   = 8
+	asynqConcurrency       = 512
+	asynqTriageConcurrency = 512
+	jetstreamPrefetch      = 8192
+	watermillSubscribers   = 128
 	bullmqConcurrency      = 64
-	groupmqConcurrency     = 64
+	groupmqConcurrency     = 16
 )
 
 // The slower a contender, the fewer messages it gets: shares of the messages

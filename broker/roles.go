@@ -40,6 +40,8 @@ type TurnRequest struct {
 	Free   []int        // slot numbers that may get a unit, one entry a unit; slots that hold none come first
 	Empty  int          // how many entries at the start of Free are slots that hold no unit
 	Top    int          // greatest number of messages in a unit (TOP); at least 1
+	// Run allows up to so many consecutive units of one session (Unit.Following) if Top is 1. Each uses up an entry of Free. A broker may ignore it.
+	Run int
 }
 
 // TurnReply is what a turn did.

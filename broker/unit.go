@@ -13,6 +13,10 @@ type Unit struct {
 	// at once; "" for plain messages and sessions.
 	EndpointState State
 	AutoEnd       bool // the queue ends conversations whose EndDialog or Error a handler leaves
+	// Following are the next units of the same session, in order, if TurnRequest.Run allowed any. They run after this one in its slot. Each may start only
+	// if the one before it ended with VerdictCommit, and gets its State from that one; the rest must be released. One Turn must settle them all, in order.
+	// If the broker rejects a commit, it releases the units after it.
+	Following []*Unit
 }
 
 // Verdict is how a unit of work ended.

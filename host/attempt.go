@@ -44,7 +44,12 @@ func (a *attempts) run(ctx context.Context, slot int, u *broker.Unit) finished {
 	if !admitted {
 		return released(u)
 	}
-	p := m.runner.Load()
+	return a.attempt(ctx, slot, u, m.runner.Load(), before, throttled)
+}
+
+// attempt is run once u is admitted. before is the breaker's openUntil from then, and throttled what admit said.
+func (a *attempts) attempt(ctx context.Context, slot int, u *broker.Unit, p *plugin, before int64, throttled bool) finished {
+	m := a.m
 	own := &a.slots[slot]
 	inv := &own.inv
 	inv.Unit, inv.Attempt, inv.Trace = u, attemptNumber(u), nil

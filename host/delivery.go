@@ -62,7 +62,7 @@ func newDelivery(r *reader, rd broker.Reader) *delivery {
 	attempts := newAttempts(r.m, rd.Name(), most)
 	attempts.retired, attempts.currentName = r.retired, rd.Name
 	d.slots = newSlots(&r.m.host.tasks, most, &r.m.latency, func(slot int, u *broker.Unit) finished {
-		return attempts.run(d.guests, slot, u)
+		return attempts.runAll(d.guests, slot, u)
 	})
 	d.slots.setOpen(rd.Slots())
 	d.owner.timer = time.AfterFunc(time.Hour, d.takeOver)

@@ -35,6 +35,7 @@ type monitor struct {
 	noState bool // fetch no state
 	runner  atomic.Pointer[plugin]
 	latency latencyEstimate
+	streak  runStreak
 	count   counters
 	breaker circuitBreaker
 
@@ -68,6 +69,7 @@ type plugin struct {
 	digest   string
 	versions Versioned // runner, when it has several
 	callsOut bool      // see Caller
+	isolated bool      // see Isolated
 }
 
 func newMonitor(h *Host, p *PluginConfig) *monitor {

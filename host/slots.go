@@ -47,6 +47,7 @@ type slot struct {
 type finished struct {
 	settlement broker.Settlement
 	span       AttemptSpan
+	following  []finished // the rest of its run, which the same turn must settle
 }
 
 // condition says when the slots signal the loop.
@@ -91,8 +92,9 @@ func (s *slots) assign(units []*broker.Unit, alone bool) bool {
 			s.queue = append(s.queue, u.Slot)
 		}
 	}
-	if s.inline = known && time.Duration(len(units))*expected <= inlineSpan; !s.inline {
-		s.wakeWorkers(s.workersFor(len(units), expected, known))
+	n := countUnits(units)
+	if s.inline = known && time.Duration(n)*expected <= inlineSpan; !s.inline {
+		s.wakeWorkers(s.workersFor(n, expected, known))
 	}
 	return true
 }
@@ -201,6 +203,9 @@ func (s *slots) release() {
 
 func (s *slots) releaseUnit(l *slot, u *broker.Unit) {
 	s.done = append(s.done, released(u))
+	for _, follower := range u.Following {
+		s.done = append(s.done, released(follower))
+	}
 	s.unfinished--
 	l.held--
 	if !l.slow {

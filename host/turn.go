@@ -44,7 +44,7 @@ func endingOf(err error) (ending, bool, error) {
 func (d *delivery) buildRequest() {
 	offer := !d.state.queueOff && !d.state.retired
 	d.sent, d.req.Free, d.req.Empty = d.slots.collect(d.sent, d.req.Free, d.window(), offer, d.alone)
-	d.req.Top = d.r.m.top
+	d.req.Top, d.req.Run = d.r.m.top, d.runLength()
 	d.req.Settle = d.req.Settle[:0]
 	for i := range d.sent {
 		d.req.Settle = append(d.req.Settle, d.sent[i].settlement)
@@ -54,10 +54,13 @@ func (d *delivery) buildRequest() {
 
 // applyReply takes over what a reply says about the queue.
 func (d *delivery) applyReply(reply *broker.TurnReply, now time.Time) {
-	m, s, offered, got := d.r.m, &d.state, len(d.req.Free), len(reply.Units)
+	m, s, offered, got := d.r.m, &d.state, len(d.req.Free), countUnits(reply.Units)
 	m.count.turn(got, reply.Waiting)
 	for _, u := range reply.Units {
 		d.holding.add(u, 1)
+		for _, follower := range u.Following {
+			d.holding.add(follower, 1)
+		}
 	}
 	d.alone = reply.Alone
 	if offered > 0 {

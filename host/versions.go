@@ -22,6 +22,9 @@ func newPlugin(r Runner) *plugin {
 	if c, ok := r.(Caller); ok {
 		p.callsOut = c.CallsOut()
 	}
+	if i, ok := r.(Isolated); ok {
+		p.isolated = i.IsIsolated()
+	}
 	return p
 }
 

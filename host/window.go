@@ -39,7 +39,7 @@ func (m *monitor) window() int {
 // A turn that falls short has found the queue empty, or messages of groups that are held. Redis must file those, which costs it several times as
 // much, and a wider window would hold more groups. Large bodies gain nothing from a larger turn.
 func widest(slots, offered int, units []*broker.Unit) int {
-	if len(units) < offered {
+	if countUnits(units) < offered {
 		return windowUsual
 	}
 	bytes := 0

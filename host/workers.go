@@ -84,7 +84,7 @@ func (s *slots) runSlot(i int) {
 		f := s.run(i, u)
 		now := time.Since(s.base)
 		s.mu.Lock()
-		s.latency.add(now - l.began)
+		s.latency.add((now - l.began) / time.Duration(f.attempts()))
 		l.began = now
 		s.finish(l, f)
 	}
@@ -93,7 +93,7 @@ func (s *slots) runSlot(i int) {
 
 // finish notes that a unit of l ended. The caller holds mu.
 func (s *slots) finish(l *slot, f finished) {
-	s.done = append(s.done, f)
+	s.done = append(append(s.done, f), f.following...)
 	s.unfinished--
 	l.held--
 	if l.slow {

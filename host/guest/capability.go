@@ -104,6 +104,13 @@ func httpGrants(capabilities []Capability) (grants []outbound.Grant) {
 // CallsOut reports whether the plugin has a grant for HTTP. See host.Caller.
 func (p *Plugin) CallsOut() bool { return len(p.httpRules.Grants) > 0 }
 
+// IsIsolated reports whether the plugin has no grant to call out, use a database or peek at queues. See host.Isolated.
+func (p *Plugin) IsIsolated() bool {
+	return !p.CallsOut() && !slices.ContainsFunc(p.opts.Capabilities, func(c Capability) bool {
+		return c == QueuePeek || strings.HasPrefix(string(c), string(ToDatabase))
+	})
+}
+
 // Grants reports whether who has c may do what asked says.
 func (c Capability) Grants(asked Capability) bool {
 	kind, name, named := strings.Cut(string(asked), ":")

@@ -62,6 +62,7 @@ var timeOfDay = map[string]string{
 	"host/poller.go":                                   "pauses",
 	"host/ratelimitedlog.go":                           "lines a second",
 	"host/reader.go":                                   "how long a reader lives",
+	"host/sessionruns.go":                              "how long a run has taken",
 	"host/share.go":                                    "how often slots are shared",
 	"host/throttle.go":                                 "how long attempts have met open circuit breakers",
 	"host/slots.go":                                    "how long attempts take",

@@ -33,7 +33,8 @@ for i = 1, n do
   local all = {}
   for r in string.gmatch(joined, '[^,]+') do all[#all + 1] = r end
   local refs = present(have, all)
-  if #refs == #all and #refs > 0 and not settled and (g == '' or lock_parse(lock_get(c, g)) == holder_name) then
+  local holder = g ~= '' and lock_parse(lock_get(c, g)) -- new, once another unit of the same run has moved
+  if #refs == #all and #refs > 0 and not settled and (g == '' or holder == holder_name or holder == new) then
     out[#out + 1] = int(i)
     for _, r in ipairs(refs) do mine[r] = true end
     if not repeated then

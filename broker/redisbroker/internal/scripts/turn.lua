@@ -1,10 +1,10 @@
 -- turn: settle what a reader finished, then receive what comes next.
--- lib: names base entry lock stored foreign waits notify park attempt postpone dead giveback dialog retain transmit instant scheduled reach effects receipts lists lapse gate fairlimits fairrepair take fairpick backlog fresh pick
+-- lib: names base entry lock stored foreign waits notify park attempt postpone dead giveback dialog retain transmit instant scheduled reach effects receipts lists lapse gate fairlimits fairrepair take fairpick backlog fresh pick runs
 -- KEYS 1: meta of the queue or sub-queue. All other keys are derived from its prefix and share its slot; direct writes to other
 --   queues happen on servers that are no cluster only.
 -- ARGV 1: reader  2: now in ms, '' for the server's  3: lease ms  4: flags: d direct writes, s fetch state, r stop
 --   after settling, l all refs are of lane 5, o every group has one ref and stands alone in its vector, e send what never changes of
---   the endpoints  5: TOP
+--   the endpoints, n TOP is the length of a run (lazy/runs.lua), f some settled units are followers in a run  5: TOP
 --   6: number of free slots  7: of these, empty ones  8: record of units still held after this call  9: namespace
 --   10: size of the committed messages (size_of)  11: plain refs committed  12: group refs committed  13: groups committed
 --   14: dc pairs  15: att fields to drop  16: handles of system messages committed  17: hot groups (no hand-over)
@@ -151,7 +151,7 @@ function T.uncommon()
   function T.refuse(u, g, refs)
     if bad[u] == 'GroupLocked' and c.kind == 'q' then
       back(c, g, refs)
-    elseif bad[u] ~= 'LOST' then
+    elseif bad[u] ~= 'LOST' and bad[u] ~= 'back' then
       fail(c, now, g, refs, 'HandlerError: ' .. bad[u] .. ': an effect was refused at commit' .. by, rest_dead(c, now, refs, -1), 0, X.trial and X.trial[u] or true)
     end
   end
@@ -164,6 +164,30 @@ function T.uncommon()
       at = at + gn[i]
     end
     for u = 1, A.nplain + A.ngroups do if bad[u] then results[#results + 1] = int(u) .. ' ' .. bad[u] end end
+  end
+
+  -- stop_runs marks as 'back' the units of a run that were released, or that follow one that does not commit. It returns their refs by group.
+  function T.stop_runs()
+    local refs, begun, stopped, at = {}, {}, {}, A.refs
+    local function put_back(u, g, first, n)
+      bad[u], refs[g] = 'back', refs[g] or {}
+      for k = first, first + n - 1 do table.insert(refs[g], ARGV[k]) end
+    end
+    for i = 1, A.ngroups do
+      local u, g = A.nplain + i, groups[i]
+      if stopped[g] then put_back(u, g, at, gn[i]) else stopped[g] = bad[u] and bad[u] ~= 'LOST' end
+      begun[g], at = true, at + gn[i]
+    end
+    at = A.others
+    for i = 1, A.nothers do
+      local kind, g, n = ARGV[at], ARGV[at + 1], tonumber(ARGV[at + 2])
+      if g ~= '' and lock_parse(lock_get(c, g)) == me then
+        if stopped[g] or begun[g] and kind == 'G' then put_back(A.nplain + A.ngroups + i, g, at + 3, n) end
+        stopped[g] = true
+      end
+      at = at + 8 + n
+    end
+    return refs
   end
 
   -- let_go is for a group whose unit is settled: it is released (hand_over), or stands still when a dead letter parks it.
@@ -240,7 +264,9 @@ function T.uncommit()
       for k = 1, n do refs[k] = ARGV[o + 2 + k] end
       o = o + 3 + n
       local code
-      if g ~= '' and lock_parse(lock_get(c, g)) ~= me then
+      if bad[A.nplain + A.ngroups + i] then -- see stop_runs
+        code = 'back'
+      elseif g ~= '' and lock_parse(lock_get(c, g)) ~= me then
         code = 'LOST'
       elseif counted[kind] ~= nil then
         code = fail(c, now, g, refs, ARGV[o + 2], rest_dead(c, now, refs, tonumber(ARGV[o])), tonumber(ARGV[o + 1]), counted[kind])
@@ -317,7 +343,9 @@ end
 function T.receive(receive)
   local top, nempty, held = tonumber(ARGV[5]), tonumber(ARGV[7]), ARGV[8]
   local tokens = copy_of(ARGV, A.free, A.nfree)
-  local H = hand_new(c, me, now, top, tokens, nempty, T.has('s'), '#' .. A.call_number .. '\n' .. held)
+  local runs = T.has('n')
+  local H = hand_new(c, me, now, runs and 1 or top, tokens, nempty, T.has('s'), '#' .. A.call_number .. '\n' .. held)
+  if runs and c.kind == 'q' and not (c.limited or c.fair) then H.run = top end
   local limited = receive and c.limited
   if limited then receive = limit_hand(H) > 0 end
   T.hand_over(H, receive and not c.fair)
@@ -352,8 +380,12 @@ function T.reply(H, on, again, answers)
 end
 
 T.look()
-if anybad or X.dead or A.nothers > 0 then T.uncommon() end
+if anybad or X.dead or A.nothers > 0 then
+  T.uncommon()
+  T.followers = T.has('f') and T.stop_runs()
+end
 T.commit()
+if T.followers then return_followers(c, me, T.followers) end
 T.keep_lease()
 local answers = A.neffects > 0 and apply_all(c, X, A.effects, A.neffects, bad) or {}
 if X.dead then T.bury_singles() end

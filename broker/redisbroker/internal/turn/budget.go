@@ -78,7 +78,7 @@ func (r *Reader) turnInBatches(ctx context.Context, req broker.TurnRequest) (bro
 	for rest := req.Settle; len(rest) > 0; {
 		var cost batch
 		n := 0
-		for n < len(rest) && cost.add(&rest[n]) {
+		for n < len(rest) && (cost.add(&rest[n]) || sameRun(rest, n)) { // the host bounds what a run stages
 			n++
 		}
 		part := req

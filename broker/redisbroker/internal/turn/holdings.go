@@ -1,6 +1,8 @@
 package turn
 
 import (
+	"slices"
+
 	"parley/broker"
 	"parley/broker/redisbroker/internal/record"
 )
@@ -15,6 +17,8 @@ type holdings struct {
 	// returns are units that were handed out to this reader and not by it, because what belongs to them could not be looked up.
 	returns []*broker.Unit
 	aside   []broker.Settlement // units that no handler may see
+
+	runsPaused int // turns left; see runsPause
 }
 
 // hotRun is how many units of one group a reader takes in a row before it lets others have a turn.
@@ -22,17 +26,25 @@ const hotRun = 64
 
 // describe adds to q what it settles, and the record of what stays. It returns the slots that a unit which stays has for itself.
 func (h *holdings) describe(q *Request) (closed map[int]bool) {
+	followers := false
 	eachUnit(q.settle, func(_, i int) {
 		s, has := &q.settle[i], h.held[q.settle[i].Unit.ID]
 		if has == nil {
 			has = &held{}
 		}
-		if s.Verdict == broker.VerdictCommit {
-			q.commit(s.Unit, has, h.runs[s.Unit.Group] >= hotRun)
-		} else {
+		followers = followers || has.follows
+		switch {
+		case s.Verdict != broker.VerdictCommit:
 			q.other(s, has.aside)
+		case joinsPrevious(q.settle, i):
+			q.join(s.Unit, has)
+		default:
+			q.commit(s.Unit, has, !has.follows && h.runs[s.Unit.Group] >= hotRun)
 		}
 	})
+	if followers {
+		q.Flags += "f"
+	}
 	q.Held, closed = h.kept(q.settle)
 	return closed
 }
@@ -55,7 +67,10 @@ func (h *holdings) kept(settle []broker.Settlement) (string, map[int]bool) {
 	var line []byte
 	closed := map[int]bool{}
 	for id, has := range h.held {
-		if !settling[id] {
+		if !settling[id] && !has.follows {
+			for _, follower := range slices.Backward(has.unit.Following) { // see emit_run in lazy/runs.lua
+				line = record.AppendUnit(line, follower)
+			}
 			line = record.AppendUnit(line, has.unit)
 			if has.alone {
 				closed[has.unit.Slot] = true
@@ -70,14 +85,17 @@ func (h *holdings) exchange(settle []broker.Settlement, t *turnReply) []*broker.
 	for i := range settle {
 		delete(h.held, settle[i].Unit.ID)
 	}
-	units := make([]*broker.Unit, len(t.units))
-	for i, has := range t.units {
+	units := make([]*broker.Unit, 0, len(t.units))
+	for _, has := range t.units {
 		h.nextID++
 		has.unit.ID, has.unit.AutoEnd = h.nextID, h.autoEnd
-		h.held[h.nextID], units[i] = has, has.unit
+		h.held[h.nextID] = has
+		if !has.follows {
+			units = append(units, has.unit)
+		}
 	}
 	if len(t.broken) > 0 {
-		units = h.setAside(units, t.broken)
+		units = h.setAside(h.releaseBrokenRuns(units, t.broken), t.broken)
 	}
 	h.countRuns(units, settle)
 	return units
@@ -104,7 +122,7 @@ func (h *holdings) countRuns(units []*broker.Unit, settle []broker.Settlement) {
 	settled := h.settled
 	defer clear(settled)
 	for i := range settle {
-		if g := settle[i].Unit.Group; g != "" {
+		if g := settle[i].Unit.Group; g != "" && !sameRun(settle, i) {
 			settled[g] = true
 		}
 	}
@@ -114,7 +132,11 @@ func (h *holdings) countRuns(units []*broker.Unit, settle []broker.Settlement) {
 	next := map[string]int{}
 	for _, u := range units {
 		if u.Group != "" && settled[u.Group] {
-			next[u.Group] = h.runs[u.Group] + 1
+			before := h.runs[u.Group]
+			if before >= hotRun { // the others have had their chance
+				before = 0
+			}
+			next[u.Group] = before + 1 + len(u.Following)
 		}
 	}
 	for _, has := range h.held {

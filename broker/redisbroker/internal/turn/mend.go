@@ -39,6 +39,9 @@ func (r *Reader) withReturns(settle []broker.Settlement) []broker.Settlement {
 	r.aside = nil
 	for _, u := range r.returns {
 		all = append(all, broker.Settlement{Unit: u, Verdict: broker.VerdictRelease})
+		for _, follower := range u.Following {
+			all = append(all, broker.Settlement{Unit: follower, Verdict: broker.VerdictRelease})
+		}
 	}
 	r.returns = nil
 	return all

@@ -250,6 +250,7 @@ func (r *Reader) request(req *broker.TurnRequest, settle []broker.Settlement) *R
 		Namespace: record.Escape(r.readers.conn.Namespace()), Last: r.lastNumber(), settle: settle,
 	}
 	q.offer(req, r.describe(q))
+	r.askForRuns(q, req)
 	return q
 }
 
@@ -270,7 +271,7 @@ func (r *Reader) once(ctx context.Context, q *Request) (rep broker.TurnReply, er
 		rep, err = r.accept(q, t)
 	}
 	if err == nil && r.complete(ctx, t, rep.Units) != nil {
-		r.returns, rep.Units, rep.Again = rep.Units, nil, true
+		r.returns, rep.Units, rep.Again = append(r.returns, rep.Units...), nil, true
 	}
 	return rep, err
 }
@@ -325,6 +326,9 @@ func (r *Reader) accept(q *Request, t *turnReply) (broker.TurnReply, error) {
 		}
 	}
 	r.Plain = t.plain
+	if q.runs {
+		t.units = splitRuns(t.units)
+	}
 	r.observe(t)
 	if len(q.settle)+len(t.units) > 0 {
 		r.answered()

@@ -24,7 +24,7 @@ func (r *Reader) resume(ctx context.Context, settle []broker.Settlement) (map[ui
 	for id := range r.held {
 		ids = append(ids, id)
 	}
-	sort.Slice(ids, func(i, j int) bool { return ids[i] < ids[j] })
+	sort.Slice(ids, func(i, j int) bool { return ids[i] > ids[j] }) // the record lists a run backwards (lazy/runs.lua)
 	next := r.readers.nextName()
 	r.mu.Lock()
 	r.next = next

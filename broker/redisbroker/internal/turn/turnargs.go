@@ -36,17 +36,20 @@ type Request struct {
 	Others                                 []any // units that do not commit, or tokens
 	Bytes, Ngroups, Nothers                int
 	lanes, several                         bool // some ref is of another lane than 5; some group has several refs
+	runs                                   bool // Top is the length of a run
 	effect.List
 }
 
 // eachUnit calls f(n, i) for each settlement i, in the order in which the script turn numbers their units n from 1: plain commits,
-// commits of groups, then the others.
+// commits of groups, then the others. Commits of a run that have no effects share a number.
 func eachUnit(settle []broker.Settlement, f func(n, i int)) {
 	n := 0
 	for pass := range 3 {
 		for i := range settle {
 			if passOf(&settle[i]) == pass {
-				n++
+				if !joinsPrevious(settle, i) {
+					n++
+				}
 				f(n, i)
 			}
 		}
@@ -108,6 +111,15 @@ func (q *Request) commit(u *broker.Unit, h *held, hot bool) {
 	}
 	for k := range u.Messages {
 		q.consume(&u.Messages[k], h.atts, grouped)
+	}
+}
+
+// join adds a unit that commits as part of the one added before it.
+func (q *Request) join(u *broker.Unit, h *held) {
+	q.Bytes += h.size
+	q.Groups[len(q.Groups)-1], q.several = q.Groups[len(q.Groups)-1].(int)+len(u.Messages), true
+	for k := range u.Messages {
+		q.consume(&u.Messages[k], h.atts, true)
 	}
 }
 

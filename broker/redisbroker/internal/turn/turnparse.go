@@ -34,11 +34,12 @@ type turnReply struct {
 
 // held is a unit that was handed out, with what settling it needs.
 type held struct {
-	unit  *broker.Unit
-	atts  bool // its messages have stored counts, to be dropped at commit
-	alone bool // uncertain: nothing else may go into its slot
-	aside bool // its messages are no messages of ours
-	size  int  // of its messages
+	unit    *broker.Unit
+	atts    bool // its messages have stored counts, to be dropped at commit
+	alone   bool // uncertain: nothing else may go into its slot
+	aside   bool // its messages are no messages of ours
+	follows bool // another unit of its run comes before it
+	size    int  // of its messages
 }
 
 // decode makes m, which is zero, the message of an entry: where it is stored, its header and its body. It reports whether that is one of ours.

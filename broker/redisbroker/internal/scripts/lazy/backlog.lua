@@ -106,7 +106,7 @@ end
 
 -- sift turns claimed refs of one group (or one plain ref) into items, dropping what is dead.
 function sift(H, g, refs, got, counts)
-  local c, items = H.c, {}
+  local c, items, session = H.c, {}, byte(g, 1) == 115
   for i = 1, #refs do
     local r = refs[i]
     local f = got[r]
@@ -116,9 +116,9 @@ function sift(H, g, refs, got, counts)
       note_malformed(H, r, f)
     else
       local h, b = f[1], f[2]
-      local owner = owner_of(h)
+      local owner = session and g or owner_of(h)
       local conv = nil
-      if owner ~= '' and sub(owner, 1, 2) ~= 's:' then conv = conv_get(c, owner) end
+      if not session and owner ~= '' and sub(owner, 1, 2) ~= 's:' then conv = conv_get(c, owner) end
       if conv == false then
         drop(c, r, h, b)
       elseif c.minexp > 0 and expired(c, h, H.now, g) then
@@ -133,7 +133,7 @@ function sift(H, g, refs, got, counts)
       end
     end
   end
-  order(items)
+  if not session then order(items) end -- a session has one list, which is in order
   return items
 end
 
@@ -179,8 +179,10 @@ end
 
 -- hand_groups hands out units of groups whose waiting entries are popped now: list of {g}, each free or ours
 -- already (hand-over). Groups whose entries turn out dead are tried again until a unit is found, nothing waits or the budget is exhausted.
-function hand_groups(H, list)
+-- places bounds the runs, if it is fewer than are left.
+function hand_groups(H, list, places)
   local c = H.c
+  if H.run > 1 then list = lazy.plan_runs(H, list, places or left(H)) end
   while #list > 0 do
     local all, again = {}, {}
     charge(#list, 0)
@@ -214,6 +216,7 @@ function hand_groups(H, list)
       local items = sift(H, x.g, x.refs, got, counts)
       if #items > 0 then
         keep(H, x.slot, x.g, items, counts and counts[x.refs[1]])
+        if H.run > 1 then lazy.place_followers(H, #items - 1) end
       else
         local _, _, w = lock_parse(lock_get(c, x.g))
         unslot(H, x.slot)

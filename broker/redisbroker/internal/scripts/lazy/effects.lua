@@ -197,10 +197,11 @@ function check_all(c, X, at, n, own)
   for _ = 1, n do
     local k = ARGV[at + 1]
     if ARGV[at] ~= text then
+      local previous = u
       text = ARGV[at]
       u = tonumber(text)
-      X.unit = u
-      X.undo, X.staged = {}, nil
+      X.unit, X.undo = u, {}
+      if not (previous and (own[u] or '') ~= '' and own[u] == own[previous] and not bad[previous]) then X.staged = nil end -- a run's state adds up
     end
     if not bad[u] then
       local on = (k == 'D' or k == 'F') and c or q

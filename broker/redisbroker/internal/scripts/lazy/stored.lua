@@ -47,9 +47,10 @@ end
 
 -- bylane calls f(stream key, ids, n) once a lane for the refs of t[i..j], in chunks that unpack can take.
 function bylane(c, t, i, j, f)
-  local lanes, order = {}, {}
+  local lanes, order, usual = {}, {}, c.P .. 's:5'
   for k = i, j do
-    local key, id = lane_of(c, t[k])
+    local key, id = usual, t[k]
+    if byte(id, -2) ~= 45 then key, id = lane_of(c, id) end -- it does not end with -0
     local l = lanes[key]
     if not l then
       l = {n = 0}; lanes[key] = l; order[#order + 1] = key

@@ -175,23 +175,33 @@ local function hand_member(H, g, m, filed)
   end
 end
 
+-- hand_entry decides about the i-th entry. late collects plain messages for which there is no slot.
+local function hand_entry(H, E, i, filed, lapsed, late)
+  local c, g, ref, h, b = H.c, E.group[i], entry_at(E, i)
+  local m = {ref, h, b, nil, E.state[i] or E.usual, owner = E.owner[i], prio = E.level}
+  if lapsed and expired(c, h, H.now, g) then
+    lapse(c, H.now, ref, h, b, g)
+    c.ready = c.ready - 1
+  elseif m.owner == '' then
+    local s = slot(H, false)
+    if s then emit(H, s, '', {m}) else late[#late + 1] = ref end
+  elseif g == '' then
+    drop(c, ref, h, b)
+  else
+    hand_member(H, g, m, filed)
+  end
+end
+
 -- hand_each decides about the entries one by one. lapsed: some may have expired.
 local function hand_each(H, E, filed, lapsed)
   local c, late = H.c, {}
   if not E.plain then look_at_locks(c, E) end
   for i = 1, E.n do
-    local g, ref, h, b = E.group[i], entry_at(E, i)
-    local m = {ref, h, b, nil, E.state[i] or E.usual, owner = E.owner[i], prio = E.level}
-    if lapsed and expired(c, h, H.now, g) then
-      lapse(c, H.now, ref, h, b, g)
-      c.ready = c.ready - 1
-    elseif m.owner == '' then
-      local s = slot(H, false)
-      if s then emit(H, s, '', {m}) else late[#late + 1] = ref end
-    elseif g == '' then
-      drop(c, ref, h, b)
+    local g = E.group[i]
+    if H.top == 1 and not lapsed and g ~= '' and c.lock[g] then -- as hand_member would, without making m
+      file_add(filed, g, E.entry[i][1], E.owner[i])
     else
-      hand_member(H, g, m, filed)
+      hand_entry(H, E, i, filed, lapsed, late)
     end
   end
   if #late > 0 then back_plain(c, late) end
@@ -255,6 +265,8 @@ local function new_ones(H, lane)
   repeat
     got = hand_lane(H, lane, want)
     n = n + got
+    local mostly_filed = got == want and 2 * (l - left(H)) < got
+    if mostly_filed and H.run > 1 and H.c.lanes == '5' and not exhausted() then return lazy.read_ahead(H) end
   until got < want or l == 0 or left(H) < l or n >= 100 or exhausted()
   return got == want
 end

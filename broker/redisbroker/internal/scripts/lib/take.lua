@@ -19,7 +19,7 @@ local function open_round(H) H.n = math.min(H.places, H.used + math.max(1, floor
 local function hand_new(c, me, now, top, tokens, nempty, withstate, record)
   local bound = size_bound_of(c)
   local H = {c = c, me = me, now = now, top = unit_limit(top, bound), tokens = tokens, places = #tokens, n = 0, nempty = nempty, used = 0,
-    bound = bound, page = page_size(bound), closed = {}, out = {}, no = 0,
+    run = 1, followers = 0, bound = bound, page = page_size(bound), closed = {}, out = {}, no = 0,
     reply = {'', '', ''}, nr = 3, win = {record}, nw = 1, units = 0, alone = false, more = false, broken = {}, open = {}, state = withstate and c.hasstate, msgs = 0}
   open_round(H)
   return H
@@ -116,8 +116,12 @@ end
 local function emit_kept(H)
   for i = 1, #H.open do
     local u = H.open[i]
-    if #u[3] > 1 then order(u[3]) end
-    emit(H, u[1], u[2], u[3])
+    if #u[3] > 1 and H.run > 1 then
+      lazy.emit_run(H, u[1], u[2], u[3])
+    else
+      if #u[3] > 1 then order(u[3]) end
+      emit(H, u[1], u[2], u[3])
+    end
   end
 end
 
@@ -140,13 +144,15 @@ end
 -- hide nobody: the next ones are tried, at most LOOKS times in one script.
 local LOOKS = 50
 local function hand_ready(H, n, level)
+  local length = H.run -- expected of the next runs
   for _ = 1, LOOKS do
     if n <= 0 then return end
-    local list = best_ready(H.c, n, level)
+    local list = best_ready(H.c, math.ceil(n / length), level)
     if not list then return end
-    local before = #H.open
-    hand_groups(H, list)
-    n = n - (#H.open - before)
+    local before = #H.open + H.followers
+    hand_groups(H, list, n)
+    local taken = #H.open + H.followers - before
+    n, length = n - taken, math.max(1, floor(taken / #list))
     if H.alone then return end
     if exhausted() then break end
   end

@@ -1,0 +1,189 @@
+package redisbroker
+
+import (
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"parley/broker"
+)
+
+// runRig has a reader that holds a run of the messages 1 to 4 of a session, while 5 to 7 wait.
+type runRig struct {
+	*rig
+	r   broker.Reader
+	req broker.TurnRequest
+	run []*broker.Unit
+}
+
+func newRunRig(t *testing.T, change func(*broker.QueueSettings)) *runRig {
+	x := &runRig{rig: newRig(t, nil)}
+	x.configure("q", change)
+	x.send("q", 8, broker.Outgoing{SessionID: "s"})
+	x.r, x.req = x.reader("q", 8, 1)
+	x.req.Run = 4
+	head := x.turn(broker.Settlement{Unit: x.turn().Units[0]}).Units[0]
+	x.run = append([]*broker.Unit{head}, head.Following...)
+	return x
+}
+
+func (x *runRig) turn(settle ...broker.Settlement) broker.TurnReply {
+	x.t.Helper()
+	x.req.Settle = settle
+	rep, err := x.r.Turn(x.t.Context(), x.req)
+	x.ok(err)
+	return rep
+}
+
+// end settles the run, receives nothing, and closes the reader.
+func (x *runRig) end(settle []broker.Settlement) (got []broker.Consequence) {
+	x.t.Helper()
+	for i := range settle {
+		settle[i].Unit = x.run[i]
+	}
+	x.req.Free, x.req.Empty = nil, 0
+	for _, res := range x.turn(settle...).Results {
+		got = append(got, res.Consequence)
+	}
+	x.audit()
+	x.ok(x.r.Close(x.t.Context()))
+	return got
+}
+
+// wantWaiting drains the queue. A message is written as its id, and a star for each counted delivery.
+func (x *runRig) wantWaiting(want string) {
+	x.t.Helper()
+	x.after(time.Hour)
+	var got []string
+	x.drain("q", 1, 1, func(u *broker.Unit) broker.Settlement {
+		got = append(got, u.Messages[0].MessageID+strings.Repeat("*", u.Messages[0].DeliveryCount))
+		return broker.Settlement{}
+	})
+	if waiting := strings.Join(got, " "); waiting != want {
+		x.t.Errorf("waiting: %q, want %q", waiting, want)
+	}
+	x.audit()
+}
+
+func TestARunStopsAtItsFirstUnitThatDoesNotCommit(t *testing.T) {
+	type settlements = []broker.Settlement
+	type results = []broker.Consequence
+	const done, back = broker.Committed, broker.Released
+	var commit broker.Settlement
+	release := broker.Settlement{Verdict: broker.VerdictRelease}
+	rollback := broker.Settlement{Verdict: broker.VerdictRollback, Pause: time.Second}
+	with := func(e broker.Effect) broker.Settlement { return broker.Settlement{Effects: []broker.Effect{e}} }
+	send := with(broker.Effect{Kind: broker.EffectSendTo, Queue: "out"})
+	put := func(key string) broker.Settlement {
+		return with(broker.Effect{Kind: broker.EffectPutState, Key: key, Value: make([]byte, 60)})
+	}
+	for name, c := range map[string]struct {
+		settle  settlements
+		want    results
+		waiting string
+	}{
+		"all commit":        {settlements{commit, send, commit, commit}, results{done, done, done, done}, "5 6 7"},
+		"none started":      {settlements{release, release, release, release}, results{back, back, back, back}, "1 2 3 4 5 6 7"},
+		"cut short":         {settlements{commit, commit, release, release}, results{done, done, back, back}, "3 4 5 6 7"},
+		"the head fails":    {settlements{rollback, release, release, release}, results{broker.RolledBack, back, back, back}, "1* 2 3 4 5 6 7"},
+		"a follower fails":  {settlements{commit, rollback, release, release}, results{done, broker.RolledBack, back, back}, "2* 3 4 5 6 7"},
+		"a dead letter":     {settlements{commit, {Verdict: broker.VerdictDeadLetter, Reason: "Bad"}, release, release}, results{done, broker.DeadLettered, back, back}, ""},
+		"a commit parks":    {settlements{commit, with(broker.Effect{Kind: broker.EffectDeadLetter, Reason: "Bad"}), release, release}, results{done, done, back, back}, ""},
+		"the state adds up": {settlements{put("a"), put("b"), send, rollback}, results{done, broker.Refused, back, back}, "2* 3 4 5 6 7"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			x := newRunRig(t, func(q *broker.QueueSettings) { q.MaxStateSize, q.OnDeadLetter = 100, "park" })
+			same(t, "results", x.end(c.settle), c.want)
+			sent := 0
+			for i, s := range c.settle {
+				if c.want[i] == done && len(s.Effects) > 0 && s.Effects[0].Kind == broker.EffectSendTo {
+					sent++
+				}
+			}
+			x.wantCounts("out", broker.Counts{Ready: int64(sent)})
+			x.wantWaiting(c.waiting)
+		})
+	}
+}
+
+func TestARunOfADeadReaderReturnsInOrderAndUncounted(t *testing.T) {
+	for name, meanwhile := range map[string]func(*runRig){
+		"as handed out":      func(*runRig) {},
+		"after another turn": func(x *runRig) { x.send("q", 1, broker.Outgoing{}); x.turn(broker.Settlement{Unit: x.turn().Units[0]}) },
+		"after a lost reply": func(x *runRig) { x.wire.loseReply(0, 1); x.turn() },
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			x := newRunRig(t, func(*broker.QueueSettings) {})
+			meanwhile(x)
+			x.wantCounts("q", broker.Counts{Ready: 3, Locked: 4})
+			x.wantWaiting("1 2 3 4 5 6 7")
+		})
+	}
+}
+
+func TestARunIsSettledOnceWhenItsCallIsLost(t *testing.T) {
+	for name, lose := range map[string]func(*wire, int, int){"call": (*wire).loseCall, "reply": (*wire).loseReply} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			x := newRunRig(t, func(*broker.QueueSettings) {})
+			lose(x.wire, 0, 1)
+			got := x.end([]broker.Settlement{{}, {}, {Verdict: broker.VerdictRollback}, {Verdict: broker.VerdictRelease}})
+			same(t, "results", got, []broker.Consequence{broker.Committed, broker.Committed, broker.RolledBack, broker.Released})
+			x.wantWaiting("3* 4 5 6 7")
+		})
+	}
+}
+
+func TestARunUsesUpTheOfferedPlaces(t *testing.T) {
+	x := newRunRig(t, func(*broker.QueueSettings) {})
+	x.req.Free, x.req.Empty = x.req.Free[:2], 2
+	var settle []broker.Settlement
+	for _, u := range x.run {
+		settle = append(settle, broker.Settlement{Unit: u})
+	}
+	if units := x.turn(settle...).Units; len(units) != 1 || len(units[0].Following) != 1 {
+		t.Errorf("two places got %d runs, the first with %d followers", len(units), len(units[0].Following))
+	}
+}
+
+func TestARunIsNotSplitByTheBudgetOfACall(t *testing.T) {
+	x := newRunRig(t, func(*broker.QueueSettings) {})
+	many := broker.Settlement{Effects: slices.Repeat([]broker.Effect{{Kind: broker.EffectSendTo, Queue: "out"}}, 400)}
+	same(t, "results", x.end([]broker.Settlement{many, many, many, many}), slices.Repeat([]broker.Consequence{broker.Committed}, 4))
+	x.wantWaiting("5 6 7")
+}
+
+func TestRateLimitedQueuesHaveNoRuns(t *testing.T) {
+	x := newRunRig(t, func(q *broker.QueueSettings) {
+		q.RateLimit = broker.RateLimit{Rate: broker.Rate{Count: 1000, Per: time.Second}, Burst: 100}
+	})
+	if len(x.run) != 1 {
+		t.Errorf("a run of %d", len(x.run))
+	}
+}
+
+func TestACorruptBodyInARunIsDeadLetteredAlone(t *testing.T) {
+	x := &runRig{rig: newRig(t, nil)}
+	x.configure("q", withZstd)
+	x.send("q", 3, broker.Outgoing{SessionID: "s"})
+	raw := x.sendCorrupt("q", "s")
+	x.send("q", 1, broker.Outgoing{SessionID: "s", MessageID: "after"})
+	x.r, x.req = x.reader("q", 8, 1)
+	x.req.Run = 4
+	var ids []string
+	var settle []broker.Settlement
+	for range 10 {
+		units := x.turn(settle...).Units
+		settle = nil
+		for _, head := range units {
+			for _, u := range append([]*broker.Unit{head}, head.Following...) {
+				ids, settle = append(ids, u.Messages[0].MessageID), append(settle, broker.Settlement{Unit: u})
+			}
+		}
+	}
+	same(t, "delivered", ids, []string{"0", "1", "2", "after"})
+	x.wantCorruptDeadLetter("q", raw)
+}

@@ -1,0 +1,120 @@
+package host
+
+import (
+	"context"
+	"sync/atomic"
+	"time"
+
+	"parley/broker"
+)
+
+// A run is consecutive units of one session that are fetched, and later settled, by one call each (broker.Unit.Following). Without runs, a session
+// advances by one message per round trip.
+
+// Isolated is implemented by a Runner whose attempts may be unable to affect or observe anything but their unit and its staged effects. A host can
+// then start a session's next message before the commit of the previous one is confirmed, because discarding an attempt leaves no trace.
+type Isolated interface {
+	// IsIsolated reports whether the plugin is confined in this way.
+	IsIsolated() bool
+}
+
+// A run stops, and releases its remaining units, once it has taken this long or staged this much. That bounds the delay of its commits, and
+// the script that settles it.
+const (
+	runSpan    = 10 * time.Millisecond
+	runEffects = 128
+	runBytes   = 1 << 20
+)
+
+// runStreak counts the consecutive attempts in sessions after which a run could continue. Runs grow with it, so a plugin that keeps
+// ending them does not fetch messages only to release them.
+type runStreak struct{ attempts atomic.Int32 }
+
+func (s *runStreak) add(continues bool) {
+	switch n := s.attempts.Load(); {
+	case !continues && n > 0:
+		s.attempts.Store(0)
+	case continues && n < 2*windowMax:
+		s.attempts.Add(1)
+	}
+}
+
+// runLength is how many units of one session the next turn may fetch.
+func (d *delivery) runLength() int {
+	m := d.r.m
+	if !m.runner.Load().isolated || d.alone || d.holding.full() {
+		return 1
+	}
+	return min(m.window(), 1+int(m.streak.attempts.Load())/2)
+}
+
+// runAll makes the attempts of head and of the units that follow it.
+func (a *attempts) runAll(ctx context.Context, slot int, head *broker.Unit) finished {
+	if len(head.Following) == 0 {
+		f := a.run(ctx, slot, head)
+		if head.Messages[0].SessionID != "" {
+			a.m.streak.add(continuesRun(&f.settlement))
+		}
+		return f
+	}
+	start := time.Now()
+	f := a.run(ctx, slot, head)
+	f.following = make([]finished, 0, len(head.Following))
+	last, effects, bytes := &f.settlement, 0, 0
+	for _, u := range head.Following {
+		for i := range last.Effects {
+			effects, bytes = effects+1, bytes+last.Effects[i].Message.Size()+len(last.Effects[i].Value)
+		}
+		continues := continuesRun(last) && effects < runEffects && bytes < runBytes && time.Since(start) < runSpan
+		p := a.m.runner.Load() // a deploy may have replaced it
+		a.m.streak.add(continues)
+		if !continues || !p.isolated || ctx.Err() != nil {
+			break
+		}
+		u.State = stateAfter(last)
+		f.following = append(f.following, a.attempt(ctx, slot, u, p, 0, false))
+		last = &f.following[len(f.following)-1].settlement
+	}
+	for _, u := range head.Following[len(f.following):] {
+		f.following = append(f.following, released(u))
+	}
+	return f
+}
+
+// continuesRun reports whether the session's next message may start before s is settled.
+func continuesRun(s *broker.Settlement) bool {
+	for i := range s.Effects {
+		if kind := s.Effects[i].Kind; kind != broker.EffectSendTo && kind != broker.EffectPutState && kind != broker.EffectDeleteState {
+			return false
+		}
+	}
+	return s.Verdict == broker.VerdictCommit && !s.Trial
+}
+
+// stateAfter is the session's state once s has committed.
+func stateAfter(s *broker.Settlement) map[string][]byte {
+	for i := range s.Effects {
+		if s.Effects[i].Kind != broker.EffectSendTo {
+			return broker.StateAfter(s.Unit.State, s.Effects)
+		}
+	}
+	return s.Unit.State
+}
+
+// attempts counts the units of f's run that ran, and at least 1.
+func (f *finished) attempts() int {
+	n := 1
+	for n <= len(f.following) && f.following[n-1].settlement.Verdict != broker.VerdictRelease {
+		n++
+	}
+	return n
+}
+
+// countUnits counts units with those that follow them.
+func countUnits(units []*broker.Unit) int {
+	n := len(units)
+	for _, u := range units {
+		n += len(u.Following)
+	}
+	return n
+}

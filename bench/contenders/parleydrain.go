@@ -9,6 +9,9 @@ import (
 	"parley/bench/measure"
 )
 
+// drainPoll is how often the end of a drain is checked for. Each check takes CPU time from the host.
+const drainPoll = 5 * time.Millisecond
+
 // parleyDrain is a host whose plugin handles what waits on source.
 type parleyDrain struct {
 	*parley
@@ -38,7 +41,7 @@ func (d *parleyDrain) Run(ctx context.Context) error {
 	if err := d.start(); err != nil {
 		return err
 	}
-	return measure.Until(ctx, time.Millisecond, d.handled)
+	return measure.Until(ctx, drainPoll, d.handled)
 }
 
 // handled fails until all messages are committed.

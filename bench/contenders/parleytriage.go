@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
-	"time"
 
 	"parley/bench/measure"
 	"parley/broker"
@@ -91,7 +90,7 @@ func (t *parleyTriage) Run(ctx context.Context) error {
 	if err := t.start(); err != nil {
 		return err
 	}
-	return measure.Until(ctx, time.Millisecond, func() error {
+	return measure.Until(ctx, drainPoll, func() error {
 		committed, dead, err := t.outcomes()
 		if err == nil && committed+dead < t.want {
 			err = fmt.Errorf("%d of %d messages are handled", committed+dead, t.want)

@@ -130,6 +130,7 @@ func (p *play) plainly(queue string, words []string) ([]string, error) {
 		Reader: words[0], Now: p.b.conn.Now(), Lease: 10000, Number: o["call"], Last: p.last(queue, words[0], "", o), Held: o["win"],
 		Bytes: int(record.Int(o["bytes"])), Plain: list(o["plain"]),
 	}
+	q.First = record.Int(o["first"])
 	for _, slot := range list(o["free"]) {
 		q.Free = append(q.Free, int(record.Int(slot.(string))))
 	}

@@ -1,12 +1,12 @@
 -- plain: the turn of a queue that only plain messages are in. An XREADGROUP ahead of it in the same transaction has handed new ones to
 -- the reader, so that no body is read by a script (that is most of what a message costs); this settles commits of plain units and
 -- counts in what was read: as many as were ready, up to the COUNT of that XREADGROUP. The two are one step, the one that turn makes.
--- lib: chunks budget
+-- lib: chunks budget trim
 -- KEYS 1: meta of the queue.
 -- ARGV 1: now in ms, '' for the server's  2: reader  3: lease ms  4: number of this call  5: number of the last answered one that
 --   settled or handed out something (both as in turn)  6: record of units still held after this call  7: size of the committed messages
 --   8: plain refs committed, all of lane 5  9: number of free slots, the COUNT (nothing was read when there are none)  10: the free slots,
---   each behind a blank (each argument costs time, also in a turn that finds one message); then the refs.
+--   each behind a blank (each argument costs time, also in a turn that finds one message)  11: least number of the committed messages, as in turn; then the refs.
 -- RETURNS lines: OK, now, again, ready, next due, number of messages counted in; the i-th read is for the i-th free slot;
 --   the size bound of entries (lib/budget.lua), which limits the next read; the greatest number that is ours. Or, when what
 --   was read is filed and nothing was settled: NO, this turn needs the script turn; FENCED; NOENT.
@@ -71,9 +71,9 @@ local got = math.min(nfree, math.max(ready, 0))
 -- The first write is one that Redis allows when it is full.
 local short = 0
 if nrefs > 0 then
-  short = nrefs - call_chunked('XACK', key, ARGV, 11, 10 + nrefs, 'w')
-  call_chunked('XDEL', key, ARGV, 11, 10 + nrefs)
-  if ex then call_chunked('ZREM', P .. 'ex', ARGV, 11, 10 + nrefs) end
+  short = nrefs - call_chunked('XACK', key, ARGV, 12, 11 + nrefs, 'w')
+  if ARGV[11] == '0' or short > 0 or not cut_off(key, tonumber(ARGV[11]), nrefs) then call_chunked('XDEL', key, ARGV, 12, 11 + nrefs) end
+  if ex then call_chunked('ZREM', P .. 'ex', ARGV, 12, 11 + nrefs) end
 end
 local ms = tonumber(ARGV[3])
 local renew, sleep = lease - now < ms / 2, nfree > 0 and got == 0 and meta[8] ~= '1'

@@ -18,7 +18,7 @@ func readsPlain(ctx context.Context, r *Reader) bool {
 // plainTurn makes a turn whose bodies no script reads: XREADGROUP and the script plain in one transaction (see the script's
 // header). It returns nothing when the script declined: then nothing was settled or handed out.
 func (r *Reader) plainTurn(ctx context.Context, q *Request) (*turnReply, error) {
-	q.Number = r.callNumber()
+	q.Number, q.First = r.callNumber(), firstOfRow(q.Plain)
 	a, err := r.ReadAhead(ctx, evaluates(r, "plain", q, &PlainLayout), len(q.Free))
 	if redis.HasErrorPrefix(err, "OOM") { // a full Redis queues nothing of a transaction; it runs the script turn
 		r.Plain = false

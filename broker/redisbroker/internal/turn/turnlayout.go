@@ -35,6 +35,7 @@ var (
 	argConversation = argument{"conversation", "conversation to receive from", func(q *Request) any { return &q.Conversation }}
 	argNumber       = argument{"call_number", "number of this call", func(q *Request) any { return q.Number }}
 	argLast         = argument{"last", "number of the last answered", func(q *Request) any { return &q.Last }}
+	argFirst        = argument{"first", "least number of the committed messages", func(q *Request) any { return &q.First }}
 
 	freeSlots  = vector{"free", func(q *Request) []any { return q.Free }}
 	plainRefs  = vector{"plain", func(q *Request) []any { return q.Plain }}
@@ -59,7 +60,7 @@ var (
 			argEffects,
 			{"nothers", "other units", func(q *Request) any { return q.Nothers }},
 			argGroup, argConversation, argNumber, argLast,
-			{"first", "least number of the committed messages", func(q *Request) any { return &q.First }},
+			argFirst,
 		},
 		[]vector{
 			freeSlots, plainRefs,
@@ -77,6 +78,7 @@ var (
 		[]argument{
 			argNow, argReader, argLease, argNumber, argLast, argHeld, argBytes, argPlain, argFree,
 			{"slots", "the free slots", func(q *Request) any { return q.joinedSlots() }},
+			argFirst,
 		},
 		[]vector{plainRefs},
 	}

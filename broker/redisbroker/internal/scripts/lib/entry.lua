@@ -1,4 +1,5 @@
 -- entry: stored messages: storing them, and consuming most of them; lazy/stored.lua has the rest.
+-- lib: trim
 -- A reference names a stored message: its stream id for lane 5, else id/lane; system messages are id/t (timer) and id/e (error)
 -- in the lane sys; what was put back in its old place is id/b in the lane back. A stream id is <sequence number>-0, in the lane back
 -- <sequence number>-<number it had first>, so no index from one to the other is needed.
@@ -9,16 +10,6 @@
 local T_ERROR = '|http://schemas.microsoft.com/SQL/ServiceBroker/Error|'
 local T_END = '|http://schemas.microsoft.com/SQL/ServiceBroker/EndDialog|'
 local T_TIMER = '|http://schemas.microsoft.com/SQL/ServiceBroker/DialogTimer|'
-
--- cut_off deletes n entries that were acknowledged just now and have the numbers from first on, if the stream has nothing else before or among them, and
--- reports whether it did. XDEL looks for each entry from the start of its node; XTRIM drops whole nodes.
-local function cut_off(key, first, n)
-  local last = int(first + n - 1)
-  if #call('XPENDING', key, 'w', '-', last .. '-0', '1') > 0 then return false end
-  if #call('XRANGE', key, '-', '(' .. int(first) .. '-0', 'COUNT', '1') > 0 then return false end
-  call('XTRIM', key, 'MINID', last .. '-1')
-  return true
-end
 
 -- consume_range is consume for a range of ARGV whose refs are all of lane 5 (flag l): no table is built. first: their least number when the others follow
 -- it without a gap, else 0.

@@ -145,9 +145,9 @@ func (e *env) receive(queue string, opt broker.ReceiveOptions) []string {
 
 func keyIsTheProperty(e *env) {
 	e.fair(plainQueue, broker.Fairness{Key: "a.b-c"})
-	long := strings.Repeat("&", broker.MaxFairKeySize)
+	long := strings.Repeat("&", broker.MaxFairKeySize-1) // the cut would split the character behind it
 	for _, properties := range []map[string]string{
-		{"a.b-c": "7"}, {"a.b-c": "7", "0": "x", "z": "y"}, {"aXb-c": "7"}, {"a.b-cd": "7", "x": "a.b-c=7"}, {"a.b-c": long + "1"}, {"a.b-c": long + "2"},
+		{"a.b-c": "7"}, {"a.b-c": "7", "0": "x", "z": "y"}, {"aXb-c": "7"}, {"a.b-cd": "7", "x": "a.b-c=7"}, {"a.b-c": long + "é1"}, {"a.b-c": long + "é2"},
 	} {
 		e.sendAll(plainQueue, broker.Outgoing{Properties: properties})
 	}

@@ -44,6 +44,9 @@ func TestThePageNamesEveryKey(t *testing.T) {
 func keyStem(key string) string {
 	key, _, _ = strings.Cut(key, "<")
 	key, _, _ = strings.Cut(key, "…")
+	if strings.HasPrefix(key, "fair:") {
+		return "fair:"
+	}
 	return key
 }
 

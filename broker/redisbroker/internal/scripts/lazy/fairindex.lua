@@ -25,7 +25,9 @@ local function escape_byte(b) return fmt('%%%02X', byte(b)) end
 local function key_in(settings, header)
   local key = string.match(header, settings.text) or string.match(header, settings.typed) or ''
   if #key <= KEY_BYTES then return key end
-  return (string.gsub(sub(plain_text(key), 1, KEY_BYTES), '[%c %%|&=,{}]', escape_byte))
+  local text, length = plain_text(key), KEY_BYTES
+  while length > KEY_BYTES - 3 and floor((byte(text, length + 1) or 0) / 64) == 2 do length = length - 1 end -- not inside a UTF-8 character
+  return (string.gsub(sub(text, 1, length), '[%c %%|&=,{}]', escape_byte))
 end
 
 function flow_name(priority, key) return string.char(FIRST_RANK + 10 - priority) .. key end

@@ -37,31 +37,46 @@ function flow_items(c, flow, n)
   return call('ZRANGE', c.P .. 'fair:waiting', '[' .. flow .. ' ', '(' .. flow .. '!', 'BYLEX', 'LIMIT', '0', int(n))
 end
 
+-- add_many is ZADD, or HSET, of a list of pairs. Redis searches a small collection from its start for each of them, so a long member first makes it
+-- a large one, as in write_locks. No key or flow has a blank.
+function add_many(command, key, pairs_list)
+  if #pairs_list < 32 then return call_chunked(command, key, pairs_list, 1, #pairs_list) end
+  local long = ' ' .. PAD
+  call(command, key, command == 'ZADD' and '0' or long, long)
+  call_chunked(command, key, pairs_list, 1, #pairs_list)
+  call(command == 'ZADD' and 'ZREM' or 'HDEL', key, long)
+end
+
 -- ring_front is the score that puts a flow ahead of all others of its priority.
 function ring_front(flow) return (byte(flow) - FIRST_RANK) * RANK_SCORE end
 
--- join_ring puts flows at the end of the ring; with mode NX only those that are not in it. It returns how many are new.
+-- join_ring puts flows at the end of the ring. With mode NX it leaves those that are in it, and returns how many were not.
 function join_ring(c, flows, mode)
   if #flows == 0 then return 0 end
   local last, scored = call('HINCRBY', c.P .. 'meta', 'turns', int(#flows)) - #flows, {}
   for i, flow in ipairs(flows) do scored[2 * i - 1], scored[2 * i] = int(ring_front(flow) + last + i), flow end
-  return call_chunked('ZADD', c.P .. 'fair:ring', scored, 1, #scored, mode)
+  if mode then return call_chunked('ZADD', c.P .. 'fair:ring', scored, 1, #scored, mode) end
+  add_many('ZADD', c.P .. 'fair:ring', scored)
 end
 
--- resize_keys adds sign for each of keys to its size. A false key is skipped.
-local function resize_keys(c, keys, sign)
-  local distinct, change, n = {}, {}, 0
+-- sum_by_key returns each of keys once, and key → the sum of its amounts, or of each where there are none. A false key is skipped.
+function sum_by_key(keys, each, amounts)
+  local distinct, sums = {}, {}
   for i = 1, #keys do
     local key = keys[i]
-    if change[key] then
-      change[key] = change[key] + sign
-    elseif key then
-      n = n + 1
-      distinct[n], change[key] = key, sign
+    if key then
+      if not sums[key] then distinct[#distinct + 1] = key end
+      sums[key] = (sums[key] or 0) + (amounts and amounts[i] or each)
     end
   end
-  local sizes, scored, emptied = call_chunked('ZMSCORE', c.P .. 'fair:sizes', distinct, 1, n), {}, {}
-  for i = 1, n do
+  return distinct, sums
+end
+
+-- resize_keys adds sign for each of keys to its size.
+local function resize_keys(c, keys, sign)
+  local distinct, change = sum_by_key(keys, sign)
+  local sizes, scored, emptied = call_chunked('ZMSCORE', c.P .. 'fair:sizes', distinct, 1, #distinct), {}, {}
+  for i = 1, #distinct do
     local size = (sizes[i] or 0) + change[distinct[i]]
     if size > 0 then
       scored[#scored + 1] = int(size); scored[#scored + 1] = distinct[i]
@@ -69,7 +84,7 @@ local function resize_keys(c, keys, sign)
       emptied[#emptied + 1] = distinct[i]
     end
   end
-  call_chunked('ZADD', c.P .. 'fair:sizes', scored, 1, #scored)
+  add_many('ZADD', c.P .. 'fair:sizes', scored)
   call_chunked('ZREM', c.P .. 'fair:sizes', emptied, 1, #emptied)
 end
 
@@ -80,7 +95,7 @@ function register_keys(c, refs, headers)
     keys[i] = key_in(settings, headers[i])
     record[2 * i - 1], record[2 * i] = ref, keys[i]
   end
-  hset(c.P .. 'fair:keys', record, #record)
+  add_many('HSET', c.P .. 'fair:keys', record)
   resize_keys(c, keys, 1)
   return keys
 end

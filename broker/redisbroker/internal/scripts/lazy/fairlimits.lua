@@ -51,13 +51,14 @@ local function uncharged_units(H)
 end
 
 local function spend_key_tokens(c, rate, keys, sizes, now)
-  local buckets, after, scored = buckets_of(c, rate, keys, now), {}, {}
-  for i, key in ipairs(keys) do
-    after[key] = (after[key] or buckets[i]) + sizes[i] * rate.interval
-    scored[2 * i - 1], scored[2 * i] = bucket_text(after[key]), key -- the last score of a key wins
+  local distinct, spent = sum_by_key(keys, 1, sizes)
+  local buckets, scored = buckets_of(c, rate, distinct, now), {}
+  for i, key in ipairs(distinct) do
+    buckets[i] = buckets[i] + spent[key] * rate.interval
+    scored[2 * i - 1], scored[2 * i] = bucket_text(buckets[i]), key
   end
-  call_chunked('ZADD', c.P .. 'fair:buckets', scored, 1, #scored)
-  setdue(c, math.ceil(after[keys[1]]) + SLACK)
+  add_many('ZADD', c.P .. 'fair:buckets', scored)
+  setdue(c, math.ceil(buckets[1]) + SLACK)
 end
 
 -- charge_keys charges the keys for what a hand has got since the last call. A unit counts for the key of its first message.

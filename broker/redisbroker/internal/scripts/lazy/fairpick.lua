@@ -10,12 +10,14 @@ end
 -- take_shares takes an equal share of the open places from each of flows, or what its key is allowed, and moves the flows to the end of the ring.
 -- It returns the members taken of each, and how many messages a unit of each may have.
 local function take_shares(H, flows)
-  local c, share = H.c, floor(left(H) / #flows)
+  local c, share, extra = H.c, floor(left(H) / #flows), left(H) % #flows -- the first extra flows get one more, and so go last
   local allowed = keys_limited(c) and allowances(c, flows, H.now)
-  if H.top > 1 and fair_settings(c).rate then share = 1 end -- how many tokens a unit takes is known only afterwards
+  if H.top > 1 and fair_settings(c).rate then share, extra = 1, 0 end -- how many tokens a unit takes is known only afterwards
   local taken, tops, all, staying, emptied = {}, {}, {}, {}, {}
-  for i, flow in ipairs(flows) do
-    local want = allowed and math.min(share, allowed[i].slots, allowed[i].tokens) or share
+  for step = 0, #flows - 1 do
+    local i = (extra + step) % #flows + 1
+    local flow, want = flows[i], i <= extra and share + 1 or share
+    if allowed then want = math.min(want, allowed[i].slots, allowed[i].tokens) end
     local members = want > 0 and flow_items(c, flow, want + 1) or {}
     if #members > want then
       members[want + 1] = nil
@@ -33,16 +35,29 @@ local function take_shares(H, flows)
   return taken, tops
 end
 
+-- hand_first_deliveries is the short way for plain messages that have not failed before and cannot have expired. It returns how many it handed out.
+local function hand_first_deliveries(H, refs)
+  local c = H.c
+  if H.state or next(H.closed) or c.minexp > 0 and may_lapse(c, H.now) or next(counts_of(c, refs) or {}) then return 0 end
+  local entries = call('XCLAIM', c.P .. 's:5', 'w', H.me, '0', unpack(refs))
+  charge_entries(entries)
+  for i = 1, #refs do
+    if not entries[i] or entries[i][1] ~= refs[i] then return 0 end -- others deleted it
+  end
+  return H.hand_entries(H, entries)
+end
+
 -- hand_plain_items hands out plain messages. One that bp did not have is stale in the index, and may be in somebody's hands.
 local function hand_plain_items(H, refs)
   local c, popped = H.c, {}
   local stale = call_chunked('ZREM', c.P .. 'bp', refs, 1, #refs) < #refs
-  for _, ref in ipairs(refs) do
+  for i = stale and 1 or hand_first_deliveries(H, refs) + 1, #refs do
+    local ref = refs[i]
     if not stale or (call('XPENDING', c.P .. 's:5', 'w', ref, ref, '1')[1] or {})[2] == 'backlog' then
       popped[#popped + 1] = ref; popped[#popped + 1] = 0
     end
   end
-  hand_plain_once(H, popped)
+  if #popped > 0 then hand_plain_once(H, popped) end
 end
 
 local function hand_group_items(H, items)
@@ -92,8 +107,9 @@ local function update_ring(H)
   return resume_flows(c, H.now) >= PAGE_ENTRIES or reindexing or unread
 end
 
--- receive_fairly is receive_any for a fair queue.
-function receive_fairly(H)
+-- receive_fairly is receive_any for a fair queue. hand_entries is hand_plain_entries, which is linked later (lib/fresh.lua).
+function receive_fairly(H, hand_entries)
+  H.hand_entries = hand_entries
   local unfinished = update_ring(H)
   if H.nogroup then return false end
   repeat

@@ -10,23 +10,30 @@ function resume_key(c, key)
   if join_ring(c, flows, 'NX') > 0 then wake(c) end
 end
 
--- count_running adds sign for each of keys to its units in flight, and returns each key once.
+-- count_running adds sign for each of keys to its units in flight. It returns the keys that may have left the ring: those that were at the limit, and
+-- those that have no slot left for check_slots to find them by, in case the limit was raised.
 local function count_running(c, keys, sign)
-  local distinct, change = {}, {}
-  for _, key in ipairs(keys) do
-    if not change[key] then distinct[#distinct + 1] = key end
-    change[key] = (change[key] or 0) + sign
+  local distinct, change = sum_by_key(keys, sign)
+  local record, idle, held_back = {}, {}, {}
+  for i, stored in ipairs(hmget(c.P .. 'fair:running', distinct, #distinct)) do
+    local key, before = distinct[i], tonumber(stored or 0)
+    local after = before + change[key]
+    if after > 0 then
+      record[#record + 1] = key; record[#record + 1] = int(after)
+    else
+      idle[#idle + 1] = key
+    end
+    if after <= 0 or before >= fair_settings(c).concurrency then held_back[#held_back + 1] = key end
   end
-  for _, key in ipairs(distinct) do
-    if call('HINCRBY', c.P .. 'fair:running', key, int(change[key])) <= 0 then call('HDEL', c.P .. 'fair:running', key) end
-  end
-  return distinct
+  add_many('HSET', c.P .. 'fair:running', record)
+  hdel(c.P .. 'fair:running', idle, #idle)
+  return held_back
 end
 
 function take_slots(c, refs, keys)
   local record = {}
   for i, ref in ipairs(refs) do record[2 * i - 1], record[2 * i] = ref, keys[i] end
-  hset(c.P .. 'fair:held', record, #record)
+  add_many('HSET', c.P .. 'fair:held', record)
   count_running(c, keys, 1)
 end
 

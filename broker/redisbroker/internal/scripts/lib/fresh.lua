@@ -304,7 +304,7 @@ end
 
 -- receive_any fills the free slots, a page at a time while the budget lasts, and reports whether more may be deliverable.
 local function receive_any(H)
-  if H.c.fair then return lazy.receive_fairly(H) end
+  if H.c.fair then return lazy.receive_fairly(H, hand_plain_entries) end
   repeat
     local again = receive_round(H)
     if left(H) > 0 or H.n == H.places then return again end

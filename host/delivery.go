@@ -12,6 +12,10 @@ import (
 // batchWindow is how long the loop waits, once there is something to settle, for units that should end soon.
 const batchWindow = time.Millisecond
 
+// batchExtension bounds what is added to batchWindow for the expected work of a fetch. A fetch that is settled whole is trimmed off its stream,
+// which costs Redis less than deleting each message.
+const batchExtension = 3 * time.Millisecond
+
 // renewShare is the share of the lease after which a reader without a turn renews it.
 const renewShare = 0.4
 

@@ -26,7 +26,8 @@ func (d *delivery) turn() (end ending, over bool, err error) {
 	if len(reply.Units) > 0 && !d.slots.assign(reply.Units, d.req.Empty == len(d.req.Free)) {
 		return endFailed, true, fmt.Errorf("host: reader %s was handed a unit for a slot it does not have", d.rd.Name())
 	}
-	d.state.batchEnd = now.Add(batchWindow)
+	expected, _ := d.r.m.latency.expected()
+	d.state.batchEnd = now.Add(batchWindow + min(time.Duration(countUnits(reply.Units))*expected, batchExtension))
 	return 0, false, nil
 }
 

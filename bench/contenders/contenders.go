@@ -43,15 +43,16 @@ const (
 // The slower a contender, the fewer messages it gets: shares of the messages
 // that bare Redis and Parley drain, so that all run for about as long.
 const (
-	asynqShare       = 0.16
-	asynqSendShare   = 0.10
-	asynqLargeShare  = 0.10
-	parleyLargeShare = 0.20
-	watermillShare   = 0.32
-	bullmqShare      = 0.12
-	groupmqShare     = 0.12
-	sendsShare       = 0.40
-	leastMessages    = 64
+	asynqShare        = 0.16
+	asynqSendShare    = 0.10
+	asynqLargeShare   = 0.10
+	parleyLargeShare  = 0.20
+	parleyTriageShare = 0.30
+	watermillShare    = 0.32
+	bullmqShare       = 0.12
+	groupmqShare      = 0.12
+	sendsShare        = 0.40
+	leastMessages     = 64
 	// largeBody is the size of the bodies of the two rows that are about size.
 	largeBody = 16 << 10
 	// latencyShare makes 1,000 samples of 100,000 messages.

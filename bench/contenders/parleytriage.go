@@ -122,16 +122,16 @@ func parleyLarge(messages int, guests *Guests) []measure.Workload {
 			},
 		},
 		{
-			Name: ParleyTriage, Kind: measure.Rate, Count: share(messages, asynqLargeShare), Open: openParleyTriage(guests, guestTriage),
+			Name: ParleyTriage, Kind: measure.Rate, Count: share(messages, parleyTriageShare), Open: openParleyTriage(guests, guestTriage),
 			Does: "webhooks of GitHub (273 bodies in turn, 12 KB on average), the example plugin github-triage: decodes three fields, sends them to a second queue " +
 				"in the same transaction; one without a repository is dead-lettered; until the last of them is acknowledged",
 		},
 		{
-			Name: ParleyTriageNative, Kind: measure.Rate, Count: share(messages, asynqLargeShare), Open: openNativeTriage((*native.Message).JSON),
+			Name: ParleyTriageNative, Kind: measure.Rate, Count: share(messages, parleyTriageShare), Open: openNativeTriage((*native.Message).JSON),
 			Does: "the same by a native Go handler with 64 workers, which decodes with Message.JSON",
 		},
 		{
-			Name: ParleyTriageNativeStd, Kind: measure.Rate, Count: share(messages, asynqLargeShare),
+			Name: ParleyTriageNativeStd, Kind: measure.Rate, Count: share(messages, parleyTriageShare),
 			Open: openNativeTriage(func(m *native.Message, v any) error { return json.Unmarshal(m.Body, v) }),
 			Does: "the same by a native Go handler that decodes with encoding/json, as asynq's does",
 		},

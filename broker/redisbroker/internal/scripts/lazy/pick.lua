@@ -73,8 +73,8 @@ function note_malformed(H, ref, f)
   forget_counts(H.c, {ref})
 end
 
--- file_page files up to count unread entries of a lane, and returns how many it read.
-local function file_page(c, now, lane, count)
+-- file_page reads up to count unread entries of a lane, adds those of groups to filed and files the others. It returns how many it read.
+local function file_page(c, now, lane, count, filed)
   local r = call('XREADGROUP', 'GROUP', 'w', 'backlog', 'COUNT', int(count), 'STREAMS', c.P .. 's:' .. lane, '>')
   if not r then return 0 end
   local H, list = {c = c, now = now, broken = {}}, r[1][2]
@@ -82,8 +82,7 @@ local function file_page(c, now, lane, count)
   charge_entries(list)
   if not surely_ours(c, lane, list) then list = ours_of(c, lane, list) end
   local E = parse_entries(H, list, lane == '5' and '' or '/' .. lane)
-  if not E.plain then look_at_locks(c, E) end
-  local filed, plain = {order = {}, several = c.shared}, {}
+  local plain = {}
   for i = 1, E.n do
     local ref, g = E.entry[i][1], E.group[i]
     if E.owner[i] == '' then
@@ -95,7 +94,6 @@ local function file_page(c, now, lane, count)
     end
   end
   call_chunked('ZADD', c.P .. 'bp', plain, 1, #plain)
-  file(c, filed)
   for _, b in ipairs(H.broken) do note_malformed(H, b[1], b[2]) end
   return got
 end
@@ -105,11 +103,13 @@ function file_all(c, now, count)
   if c.fair then return (file_fairly(c)) end
   local more, page = false, page_size(size_bound_of(c))
   for lane in string.gmatch(c.lanes, '[^,]+') do
-    local rest, full = count, false
+    local rest, full, filed = count, false, {order = {}, several = c.shared}
     repeat
       local want = math.min(rest, exhausted() and math.ceil(page / 8) or page)
-      full, rest = file_page(c, now, lane, want) == want, rest - want
+      full, rest = file_page(c, now, lane, want, filed) == want, rest - want
     until not full or rest == 0 or exhausted()
+    look_at_locks(c, {group = filed.order, n = #filed.order})
+    file(c, filed)
     more = more or full
   end
   return more

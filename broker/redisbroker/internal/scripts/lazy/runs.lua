@@ -24,10 +24,10 @@ function place_followers(H, n)
   H.followers = H.followers + n
 end
 
--- read_ahead files a whole page of unread entries, after a read whose entries were mostly filed, and reports whether there may be more. That costs less
+-- read_ahead files three pages of unread entries, after a read whose entries were mostly filed, and reports whether there may be more. That costs less
 -- per message than small reads, and longer backlogs make longer runs. The place for new arrivals goes to the group that became ready last.
 function read_ahead(H)
-  local more = file_all(H.c, H.now, H.page)
+  local more = file_all(H.c, H.now, 3 * H.page)
   local newest = left(H) > 0 and call('ZRANGE', H.c.P .. 'ready', '-1', '-1')[1]
   if newest then
     call('ZREM', H.c.P .. 'ready', newest)

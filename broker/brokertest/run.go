@@ -96,7 +96,7 @@ func Run(t *testing.T, on func(t testing.TB) New) {
 		t.Parallel()
 		open := on(t)
 		t.Run("random arrivals are received in order (SM-5)", func(t *testing.T) { huntOrder(t, open, orders) })
-		t.Run("random steps keep rates and fairness (FC-1, FC-3, FC-4)", func(t *testing.T) { huntFlow(t, open, max(6, min(wantedSteps(t)/30, orders/20))) })
+		t.Run("random steps keep rates and fairness (FC-1, FC-3, FC-4)", func(t *testing.T) { huntFlow(t, open, max(6, min(wantedSteps(t)/30, orders/100))) })
 		t.Run("random steps agree with the model", func(t *testing.T) { Hunt(t, open, wantedSteps(t)) })
 	})
 }

@@ -412,14 +412,14 @@ PARLEY_CHECKED int32_t parley_dialog_retained(parley_bytes conversation) {
 	return parley_v1_dialog_retained(conversation.at, conversation.len);
 }
 
-// Sets the timer, replacing the one there is.
+// Sets or replaces the timer.
 // conversation: the handle; empty is that of the first message
 // after_ms: how long after the commit it fires; 0 cancels
 PARLEY_CHECKED int32_t parley_timer_after(parley_bytes conversation, int64_t after_ms) {
 	return parley_v1_timer_after(conversation.at, conversation.len, after_ms);
 }
 
-// Sets a timer that fires again and again.
+// Sets a repeating timer.
 // conversation: the handle; empty is that of the first message
 // spec: a cron specification, not empty
 // zone: an IANA time zone; empty is UTC
@@ -427,7 +427,7 @@ PARLEY_CHECKED int32_t parley_timer_cron(parley_bytes conversation, parley_bytes
 	return parley_v1_timer_cron(conversation.at, conversation.len, spec.at, spec.len, zone.at, zone.len);
 }
 
-// Takes the timer away. It is no error when there is none.
+// Cancels the timer. It is not an error when there is none.
 // conversation: the handle; empty is that of the first message
 PARLEY_CHECKED int32_t parley_timer_cancel(parley_bytes conversation) {
 	return parley_v1_timer_cancel(conversation.at, conversation.len);
@@ -446,7 +446,7 @@ PARLEY_CHECKED int32_t parley_state_put(parley_bytes key, parley_bytes value) {
 	return parley_v1_state_put(key.at, key.len, value.at, value.len);
 }
 
-// Removes a key. It is no error when it is not there.
+// Removes a key. It is not an error when it is not there.
 // key: the key, UTF-8, not empty
 PARLEY_CHECKED int32_t parley_state_delete(parley_bytes key) {
 	return parley_v1_state_delete(key.at, key.len);
@@ -465,14 +465,14 @@ PARLEY_CHECKED int32_t parley_queue_send(parley_bytes queue, parley_bytes type, 
 	return parley_v1_queue_send(queue.at, queue.len, type.at, type.len, id.at, id.len, session.at, session.len, props.at, props.len, body.at, body.len, delay_ms, ttl_ms);
 }
 
-// Publishes a message to a topic; parameters, result and errors as for `queue_send`, which takes topics too. The rules of its
-// subscriptions judge the message when the unit has committed.
+// Publishes a message to a topic; parameters, result and errors as for `queue_send`, which takes topics too. Subscription rules
+// are evaluated after the commit.
 PARLEY_CHECKED int32_t parley_topic_publish(parley_bytes topic, parley_bytes type, parley_bytes id, parley_bytes session, parley_bytes props, parley_bytes body, int64_t delay_ms, int64_t ttl_ms) {
 	return parley_v1_topic_publish(topic.at, topic.len, type.at, type.len, id.at, id.len, session.at, session.len, props.at, props.len, body.at, body.len, delay_ms, ttl_ms);
 }
 
 // A property with a type for the next message: that of the next call of `dialog_send` or `queue_send`, whether it succeeds or
-// not. It takes the place of a property of the same name in that call's list. What is text only needs none of this.
+// not. It takes the place of a property of the same name in that call's list. Text properties do not need it.
 // name: the property's name
 // type: its type, as `message_property_type` returns it
 // value: its value as text; `1.50` and times of other zones are taken too
@@ -497,7 +497,7 @@ PARLEY_CHECKED int32_t parley_queue_peek(parley_bytes queue, int64_t from, uint3
 }
 
 // Ends a conversation of another queue with an error. It happens after the unit's commit, at least once; a conversation that has
-// ended by then is no error. Commands to one queue happen in the order they were staged.
+// ended by then is not an error. Commands to one queue happen in the order they were staged.
 // queue: the queue the conversation belongs to
 // conversation: the handle on that queue's side
 // code: above 0
@@ -540,15 +540,15 @@ PARLEY_CHECKED int32_t parley_message_defer(uint32_t index) {
 	return parley_v1_message_defer(index);
 }
 
-// How long to wait before the next attempt, for when the attempt rolls back, instead of the queue's own pause. More than a day is
-// cut to a day, or to the queue's greatest pause (`retry`) when that is longer. `peek` shows until when a message rests.
+// How long to wait before the next attempt, for when the attempt rolls back, instead of the queue's backoff. It is capped at one
+// day, or at the queue's longest backoff (`retry`) if that is longer. `peek` shows when the backoff ends.
 // pause_ms: the pause
 PARLEY_CHECKED int32_t parley_retry_after(int64_t pause_ms) {
 	return parley_v1_retry_after(pause_ms);
 }
 
 // The text of the error, for when the attempt rolls back. It is shown as the message's last error. Without it the error says what
-// the handler returned and which of its calls was refused last.
+// the handler returned and which of its calls failed last.
 // text: the text
 static inline void parley_fail(parley_bytes text) {
 	parley_v1_fail(text.at, text.len);
@@ -569,21 +569,21 @@ static inline parley_bytes parley_config(parley_bytes key) {
 }
 
 // A secret of the plugin, such as a key with which it signs what it sends. The plugin's manifest asks for it as the capability
-// `secret:NAME`, and the operator's file says where it is. It may be called inside `_initialize`. What a guest says for people
-// (log, output, errors, reasons, names of spans) leaves it without its secrets.
+// `secret:NAME`, and the operator's file says where it is. It may be called inside `_initialize`. Secrets are redacted from the
+// guest's log, output, errors, reasons and span names.
 // name: the secret's name
 static inline parley_bytes parley_secret(parley_bytes name) {
 	PARLEY_READ(parley_v1_secret(name.at, name.len, buf, buf_len));
 }
 
 // The host's clock, Unix nanoseconds. Errors: none. A plugin that is confined and lacks the capability `clock` is stopped here,
-// with the outcome CapabilityDenied. The clocks of WASI show it 1970.
+// with the outcome CapabilityDenied. For such a plugin, WASI's clocks show 1970.
 static inline int64_t parley_now(void) {
 	return parley_v1_now();
 }
 
 // Fills a buffer with random bytes. A plugin that is confined and lacks the capability `random` is stopped here, with the outcome
-// CapabilityDenied, and so it is at `random_get` of WASI; while an instance starts both are free.
+// CapabilityDenied, as it is at WASI's `random_get`. Both are allowed while an instance starts.
 // buf: what to fill, at most 65,536 bytes
 PARLEY_CHECKED int32_t parley_random(void *buf, uint32_t buf_len) {
 	return parley_v1_random(buf, buf_len);

@@ -444,14 +444,14 @@ pub fn dialogRetained(conversation: []const u8) Error!u32 {
     return check(host.dialog_retained(at(conversation), conversation.len));
 }
 
-/// Sets the timer, replacing the one there is.
+/// Sets or replaces the timer.
 /// conversation: the handle; empty is that of the first message
 /// after_ms: how long after the commit it fires; 0 cancels
 pub fn timerAfter(conversation: []const u8, after_ms: i64) Error!void {
     _ = try check(host.timer_after(at(conversation), conversation.len, after_ms));
 }
 
-/// Sets a timer that fires again and again.
+/// Sets a repeating timer.
 /// conversation: the handle; empty is that of the first message
 /// spec: a cron specification, not empty
 /// zone: an IANA time zone; empty is UTC
@@ -459,7 +459,7 @@ pub fn timerCron(conversation: []const u8, spec: []const u8, zone: []const u8) E
     _ = try check(host.timer_cron(at(conversation), conversation.len, at(spec), spec.len, at(zone), zone.len));
 }
 
-/// Takes the timer away. It is no error when there is none.
+/// Cancels the timer. It is not an error when there is none.
 /// conversation: the handle; empty is that of the first message
 pub fn timerCancel(conversation: []const u8) Error!void {
     _ = try check(host.timer_cancel(at(conversation), conversation.len));
@@ -482,7 +482,7 @@ pub fn statePut(key: []const u8, value: []const u8) Error!void {
     _ = try check(host.state_put(at(key), key.len, at(value), value.len));
 }
 
-/// Removes a key. It is no error when it is not there.
+/// Removes a key. It is not an error when it is not there.
 /// key: the key, UTF-8, not empty
 pub fn stateDelete(key: []const u8) Error!void {
     _ = try check(host.state_delete(at(key), key.len));
@@ -501,14 +501,14 @@ pub fn queueSend(queue: []const u8, typ: []const u8, id: []const u8, session: []
     _ = try check(host.queue_send(at(queue), queue.len, at(typ), typ.len, at(id), id.len, at(session), session.len, at(props), props.len, at(body), body.len, delay_ms, ttl_ms));
 }
 
-/// Publishes a message to a topic; parameters, result and errors as for `queue_send`, which takes topics too. The rules of its
-/// subscriptions judge the message when the unit has committed.
+/// Publishes a message to a topic; parameters, result and errors as for `queue_send`, which takes topics too. Subscription rules
+/// are evaluated after the commit.
 pub fn topicPublish(topic: []const u8, typ: []const u8, id: []const u8, session: []const u8, props: []const u8, body: []const u8, delay_ms: i64, ttl_ms: i64) Error!void {
     _ = try check(host.topic_publish(at(topic), topic.len, at(typ), typ.len, at(id), id.len, at(session), session.len, at(props), props.len, at(body), body.len, delay_ms, ttl_ms));
 }
 
 /// A property with a type for the next message: that of the next call of `dialog_send` or `queue_send`, whether it succeeds or
-/// not. It takes the place of a property of the same name in that call's list. What is text only needs none of this.
+/// not. It takes the place of a property of the same name in that call's list. Text properties do not need it.
 /// name: the property's name
 /// type: its type, as `message_property_type` returns it
 /// value: its value as text; `1.50` and times of other zones are taken too
@@ -533,7 +533,7 @@ pub fn queuePeek(queue: []const u8, from: i64, max: u32) Error!u32 {
 }
 
 /// Ends a conversation of another queue with an error. It happens after the unit's commit, at least once; a conversation that has
-/// ended by then is no error. Commands to one queue happen in the order they were staged.
+/// ended by then is not an error. Commands to one queue happen in the order they were staged.
 /// queue: the queue the conversation belongs to
 /// conversation: the handle on that queue's side
 /// code: above 0
@@ -576,15 +576,15 @@ pub fn messageDefer(index: usize) Error!void {
     _ = try check(host.message_defer(@intCast(index)));
 }
 
-/// How long to wait before the next attempt, for when the attempt rolls back, instead of the queue's own pause. More than a day
-/// is cut to a day, or to the queue's greatest pause (`retry`) when that is longer. `peek` shows until when a message rests.
+/// How long to wait before the next attempt, for when the attempt rolls back, instead of the queue's backoff. It is capped at one
+/// day, or at the queue's longest backoff (`retry`) if that is longer. `peek` shows when the backoff ends.
 /// pause_ms: the pause
 pub fn retryAfter(pause_ms: i64) Error!void {
     _ = try check(host.retry_after(pause_ms));
 }
 
 /// The text of the error, for when the attempt rolls back. It is shown as the message's last error. Without it the error says
-/// what the handler returned and which of its calls was refused last.
+/// what the handler returned and which of its calls failed last.
 /// text: the text
 pub fn fail(text: []const u8) void {
     _ = host.fail(at(text), text.len);
@@ -609,8 +609,8 @@ pub fn config(key: []const u8) Error!?[]const u8 {
 }
 
 /// A secret of the plugin, such as a key with which it signs what it sends. The plugin's manifest asks for it as the capability
-/// `secret:NAME`, and the operator's file says where it is. It may be called inside `_initialize`. What a guest says for people
-/// (log, output, errors, reasons, names of spans) leaves it without its secrets.
+/// `secret:NAME`, and the operator's file says where it is. It may be called inside `_initialize`. Secrets are redacted from the
+/// guest's log, output, errors, reasons and span names.
 /// name: the secret's name
 pub fn secret(name: []const u8) Error!?[]const u8 {
     const n = check(host.secret(at(name), name.len, &scratch, scratch.len)) catch |err| return absent(err);
@@ -621,13 +621,13 @@ pub fn secret(name: []const u8) Error!?[]const u8 {
 }
 
 /// The host's clock, Unix nanoseconds. Errors: none. A plugin that is confined and lacks the capability `clock` is stopped here,
-/// with the outcome CapabilityDenied. The clocks of WASI show it 1970.
+/// with the outcome CapabilityDenied. For such a plugin, WASI's clocks show 1970.
 pub fn now() i64 {
     return host.now();
 }
 
 /// Fills a buffer with random bytes. A plugin that is confined and lacks the capability `random` is stopped here, with the
-/// outcome CapabilityDenied, and so it is at `random_get` of WASI; while an instance starts both are free.
+/// outcome CapabilityDenied, as it is at WASI's `random_get`. Both are allowed while an instance starts.
 /// buf: what to fill, at most 65,536 bytes
 pub fn random(buf: []u8) Error!void {
     _ = try check(host.random(buf.ptr, buf.len));

@@ -608,7 +608,7 @@ export function dialogRetained(conversation: string): i32 {
 }
 
 /**
- * Sets the timer, replacing the one there is.
+ * Sets or replaces the timer.
  * conversation: the handle; empty is that of the first message
  * after_ms: how long after the commit it fires; 0 cancels
  */
@@ -618,7 +618,7 @@ export function timerAfter(conversation: string, after_ms: i64): void {
 }
 
 /**
- * Sets a timer that fires again and again.
+ * Sets a repeating timer.
  * conversation: the handle; empty is that of the first message
  * spec: a cron specification, not empty
  * zone: an IANA time zone; empty is UTC
@@ -631,7 +631,7 @@ export function timerCron(conversation: string, spec: string, zone: string): voi
 }
 
 /**
- * Takes the timer away. It is no error when there is none.
+ * Cancels the timer. It is not an error when there is none.
  * conversation: the handle; empty is that of the first message
  */
 export function timerCancel(conversation: string): void {
@@ -667,7 +667,7 @@ export function statePut(key: string, value: ArrayBuffer): void {
 }
 
 /**
- * Removes a key. It is no error when it is not there.
+ * Removes a key. It is not an error when it is not there.
  * key: the key, UTF-8, not empty
  */
 export function stateDelete(key: string): void {
@@ -695,8 +695,8 @@ export function queueSend(queue: string, type: string, id: string, session: stri
 }
 
 /**
- * Publishes a message to a topic; parameters, result and errors as for `queue_send`, which takes topics too. The rules of its
- * subscriptions judge the message when the unit has committed.
+ * Publishes a message to a topic; parameters, result and errors as for `queue_send`, which takes topics too. Subscription rules
+ * are evaluated after the commit.
  */
 export function topicPublish(topic: string, type: string, id: string, session: string, props: ArrayBuffer, body: ArrayBuffer, delay_ms: i64, ttl_ms: i64): void {
   const topic_ = bytes(topic);
@@ -708,7 +708,7 @@ export function topicPublish(topic: string, type: string, id: string, session: s
 
 /**
  * A property with a type for the next message: that of the next call of `dialog_send` or `queue_send`, whether it succeeds or
- * not. It takes the place of a property of the same name in that call's list. What is text only needs none of this.
+ * not. It takes the place of a property of the same name in that call's list. Text properties do not need it.
  * name: the property's name
  * type: its type, as `message_property_type` returns it
  * value: its value as text; `1.50` and times of other zones are taken too
@@ -742,7 +742,7 @@ export function queuePeek(queue: string, from: i64, max: u32): i32 {
 
 /**
  * Ends a conversation of another queue with an error. It happens after the unit's commit, at least once; a conversation that has
- * ended by then is no error. Commands to one queue happen in the order they were staged.
+ * ended by then is not an error. Commands to one queue happen in the order they were staged.
  * queue: the queue the conversation belongs to
  * conversation: the handle on that queue's side
  * code: above 0
@@ -803,8 +803,8 @@ export function messageDefer(index: u32): void {
 }
 
 /**
- * How long to wait before the next attempt, for when the attempt rolls back, instead of the queue's own pause. More than a day is
- * cut to a day, or to the queue's greatest pause (`retry`) when that is longer. `peek` shows until when a message rests.
+ * How long to wait before the next attempt, for when the attempt rolls back, instead of the queue's backoff. It is capped at one
+ * day, or at the queue's longest backoff (`retry`) if that is longer. `peek` shows when the backoff ends.
  * pause_ms: the pause
  */
 export function retryAfter(pause_ms: i64): void {
@@ -813,7 +813,7 @@ export function retryAfter(pause_ms: i64): void {
 
 /**
  * The text of the error, for when the attempt rolls back. It is shown as the message's last error. Without it the error says what
- * the handler returned and which of its calls was refused last.
+ * the handler returned and which of its calls failed last.
  * text: the text
  */
 export function fail(text: string): void {
@@ -850,8 +850,8 @@ export function config(key: string): string | null {
 
 /**
  * A secret of the plugin, such as a key with which it signs what it sends. The plugin's manifest asks for it as the capability
- * `secret:NAME`, and the operator's file says where it is. It may be called inside `_initialize`. What a guest says for people
- * (log, output, errors, reasons, names of spans) leaves it without its secrets.
+ * `secret:NAME`, and the operator's file says where it is. It may be called inside `_initialize`. Secrets are redacted from the
+ * guest's log, output, errors, reasons and span names.
  * name: the secret's name
  */
 export function secret(name: string): ArrayBuffer | null {
@@ -869,7 +869,7 @@ export function secret(name: string): ArrayBuffer | null {
 
 /**
  * The host's clock, Unix nanoseconds. Errors: none. A plugin that is confined and lacks the capability `clock` is stopped here,
- * with the outcome CapabilityDenied. The clocks of WASI show it 1970.
+ * with the outcome CapabilityDenied. For such a plugin, WASI's clocks show 1970.
  */
 export function now(): i64 {
   return host_now();
@@ -877,7 +877,7 @@ export function now(): i64 {
 
 /**
  * Fills a buffer with random bytes. A plugin that is confined and lacks the capability `random` is stopped here, with the outcome
- * CapabilityDenied, and so it is at `random_get` of WASI; while an instance starts both are free.
+ * CapabilityDenied, as it is at WASI's `random_get`. Both are allowed while an instance starts.
  * buf: what to fill, at most 65,536 bytes
  */
 export function random(buf: ArrayBuffer): void {

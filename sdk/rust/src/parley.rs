@@ -474,14 +474,14 @@ pub fn dialog_retained(conversation: &str) -> Result<u32> {
     check(unsafe { host::dialog_retained(conversation.as_ptr(), conversation.len()) })
 }
 
-/// Sets the timer, replacing the one there is.
+/// Sets or replaces the timer.
 /// conversation: the handle; empty is that of the first message
 /// after_ms: how long after the commit it fires; 0 cancels
 pub fn timer_after(conversation: &str, after_ms: i64) -> Result<()> {
     check(unsafe { host::timer_after(conversation.as_ptr(), conversation.len(), after_ms) }).map(drop)
 }
 
-/// Sets a timer that fires again and again.
+/// Sets a repeating timer.
 /// conversation: the handle; empty is that of the first message
 /// spec: a cron specification, not empty
 /// zone: an IANA time zone; empty is UTC
@@ -489,7 +489,7 @@ pub fn timer_cron(conversation: &str, spec: &str, zone: &str) -> Result<()> {
     check(unsafe { host::timer_cron(conversation.as_ptr(), conversation.len(), spec.as_ptr(), spec.len(), zone.as_ptr(), zone.len()) }).map(drop)
 }
 
-/// Takes the timer away. It is no error when there is none.
+/// Cancels the timer. It is not an error when there is none.
 /// conversation: the handle; empty is that of the first message
 pub fn timer_cancel(conversation: &str) -> Result<()> {
     check(unsafe { host::timer_cancel(conversation.as_ptr(), conversation.len()) }).map(drop)
@@ -509,7 +509,7 @@ pub fn state_put(key: &str, value: impl AsRef<[u8]>) -> Result<()> {
     check(unsafe { host::state_put(key.as_ptr(), key.len(), value.as_ptr(), value.len()) }).map(drop)
 }
 
-/// Removes a key. It is no error when it is not there.
+/// Removes a key. It is not an error when it is not there.
 /// key: the key, UTF-8, not empty
 pub fn state_delete(key: &str) -> Result<()> {
     check(unsafe { host::state_delete(key.as_ptr(), key.len()) }).map(drop)
@@ -530,8 +530,8 @@ pub fn queue_send(queue: &str, typ: &str, id: &str, session: &str, props: impl A
     check(unsafe { host::queue_send(queue.as_ptr(), queue.len(), typ.as_ptr(), typ.len(), id.as_ptr(), id.len(), session.as_ptr(), session.len(), props.as_ptr(), props.len(), body.as_ptr(), body.len(), delay_ms, ttl_ms) }).map(drop)
 }
 
-/// Publishes a message to a topic; parameters, result and errors as for `queue_send`, which takes topics too. The rules of its
-/// subscriptions judge the message when the unit has committed.
+/// Publishes a message to a topic; parameters, result and errors as for `queue_send`, which takes topics too. Subscription rules
+/// are evaluated after the commit.
 pub fn topic_publish(topic: &str, typ: &str, id: &str, session: &str, props: impl AsRef<[u8]>, body: impl AsRef<[u8]>, delay_ms: i64, ttl_ms: i64) -> Result<()> {
     let props = props.as_ref();
     let body = body.as_ref();
@@ -539,7 +539,7 @@ pub fn topic_publish(topic: &str, typ: &str, id: &str, session: &str, props: imp
 }
 
 /// A property with a type for the next message: that of the next call of `dialog_send` or `queue_send`, whether it succeeds or
-/// not. It takes the place of a property of the same name in that call's list. What is text only needs none of this.
+/// not. It takes the place of a property of the same name in that call's list. Text properties do not need it.
 /// name: the property's name
 /// type: its type, as `message_property_type` returns it
 /// value: its value as text; `1.50` and times of other zones are taken too
@@ -565,7 +565,7 @@ pub fn queue_peek(queue: &str, from: i64, max: u32) -> Result<u32> {
 }
 
 /// Ends a conversation of another queue with an error. It happens after the unit's commit, at least once; a conversation that has
-/// ended by then is no error. Commands to one queue happen in the order they were staged.
+/// ended by then is not an error. Commands to one queue happen in the order they were staged.
 /// queue: the queue the conversation belongs to
 /// conversation: the handle on that queue's side
 /// code: above 0
@@ -608,15 +608,15 @@ pub fn message_defer(index: u32) -> Result<()> {
     check(unsafe { host::message_defer(index) }).map(drop)
 }
 
-/// How long to wait before the next attempt, for when the attempt rolls back, instead of the queue's own pause. More than a day
-/// is cut to a day, or to the queue's greatest pause (`retry`) when that is longer. `peek` shows until when a message rests.
+/// How long to wait before the next attempt, for when the attempt rolls back, instead of the queue's backoff. It is capped at one
+/// day, or at the queue's longest backoff (`retry`) if that is longer. `peek` shows when the backoff ends.
 /// pause_ms: the pause
 pub fn retry_after(pause_ms: i64) -> Result<()> {
     check(unsafe { host::retry_after(pause_ms) }).map(drop)
 }
 
 /// The text of the error, for when the attempt rolls back. It is shown as the message's last error. Without it the error says
-/// what the handler returned and which of its calls was refused last.
+/// what the handler returned and which of its calls failed last.
 /// text: the text
 pub fn fail(text: &str) {
     unsafe { host::fail(text.as_ptr(), text.len()); }
@@ -637,21 +637,21 @@ pub fn config(key: &str) -> Option<String> {
 }
 
 /// A secret of the plugin, such as a key with which it signs what it sends. The plugin's manifest asks for it as the capability
-/// `secret:NAME`, and the operator's file says where it is. It may be called inside `_initialize`. What a guest says for people
-/// (log, output, errors, reasons, names of spans) leaves it without its secrets.
+/// `secret:NAME`, and the operator's file says where it is. It may be called inside `_initialize`. Secrets are redacted from the
+/// guest's log, output, errors, reasons and span names.
 /// name: the secret's name
 pub fn secret(name: &str) -> Result<Option<Vec<u8>>> {
     present(value(|buf, buf_len| unsafe { host::secret(name.as_ptr(), name.len(), buf, buf_len) }))
 }
 
 /// The host's clock, Unix nanoseconds. Errors: none. A plugin that is confined and lacks the capability `clock` is stopped here,
-/// with the outcome CapabilityDenied. The clocks of WASI show it 1970.
+/// with the outcome CapabilityDenied. For such a plugin, WASI's clocks show 1970.
 pub fn now() -> i64 {
     unsafe { host::now() }
 }
 
 /// Fills a buffer with random bytes. A plugin that is confined and lacks the capability `random` is stopped here, with the
-/// outcome CapabilityDenied, and so it is at `random_get` of WASI; while an instance starts both are free.
+/// outcome CapabilityDenied, as it is at WASI's `random_get`. Both are allowed while an instance starts.
 /// buf: what to fill, at most 65,536 bytes
 pub fn random(buf: &mut [u8]) -> Result<()> {
     check(unsafe { host::random(buf.as_mut_ptr(), buf.len()) }).map(drop)

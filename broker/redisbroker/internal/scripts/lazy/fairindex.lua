@@ -37,14 +37,20 @@ function flow_items(c, flow, n)
   return call('ZRANGE', c.P .. 'fair:waiting', '[' .. flow .. ' ', '(' .. flow .. '!', 'BYLEX', 'LIMIT', '0', int(n))
 end
 
--- add_many is ZADD, or HSET, of a list of pairs. Redis searches a small collection from its start for each of them, so a long member first makes it
+-- zadd_many and hset_many add a list of pairs. Redis searches a small collection from its start for each of them, so a long member first makes it
 -- a large one, as in write_locks. No key or flow has a blank.
-function add_many(command, key, pairs_list)
-  if #pairs_list < 32 then return call_chunked(command, key, pairs_list, 1, #pairs_list) end
-  local long = ' ' .. PAD
-  call(command, key, command == 'ZADD' and '0' or long, long)
-  call_chunked(command, key, pairs_list, 1, #pairs_list)
-  call(command == 'ZADD' and 'ZREM' or 'HDEL', key, long)
+local MANY, LONG = 32, ' ' .. PAD
+
+function zadd_many(key, scored)
+  if #scored >= MANY then call('ZADD', key, '0', LONG) end
+  call_chunked('ZADD', key, scored, 1, #scored)
+  if #scored >= MANY then call('ZREM', key, LONG) end
+end
+
+function hset_many(key, record)
+  if #record >= MANY then call('HSET', key, LONG, LONG) end
+  hset(key, record, #record)
+  if #record >= MANY then call('HDEL', key, LONG) end
 end
 
 -- ring_front is the score that puts a flow ahead of all others of its priority.
@@ -56,7 +62,7 @@ function join_ring(c, flows, mode)
   local last, scored = call('HINCRBY', c.P .. 'meta', 'turns', int(#flows)) - #flows, {}
   for i, flow in ipairs(flows) do scored[2 * i - 1], scored[2 * i] = int(ring_front(flow) + last + i), flow end
   if mode then return call_chunked('ZADD', c.P .. 'fair:ring', scored, 1, #scored, mode) end
-  add_many('ZADD', c.P .. 'fair:ring', scored)
+  zadd_many(c.P .. 'fair:ring', scored)
 end
 
 -- sum_by_key returns each of keys once, and key → the sum of its amounts, or of each where there are none. A false key is skipped.
@@ -84,7 +90,7 @@ local function resize_keys(c, keys, sign)
       emptied[#emptied + 1] = distinct[i]
     end
   end
-  add_many('ZADD', c.P .. 'fair:sizes', scored)
+  zadd_many(c.P .. 'fair:sizes', scored)
   call_chunked('ZREM', c.P .. 'fair:sizes', emptied, 1, #emptied)
 end
 
@@ -95,7 +101,7 @@ function register_keys(c, refs, headers)
     keys[i] = key_in(settings, headers[i])
     record[2 * i - 1], record[2 * i] = ref, keys[i]
   end
-  add_many('HSET', c.P .. 'fair:keys', record)
+  hset_many(c.P .. 'fair:keys', record)
   resize_keys(c, keys, 1)
   return keys
 end

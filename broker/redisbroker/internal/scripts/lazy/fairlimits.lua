@@ -57,7 +57,7 @@ local function spend_key_tokens(c, rate, keys, sizes, now)
     buckets[i] = buckets[i] + spent[key] * rate.interval
     scored[2 * i - 1], scored[2 * i] = bucket_text(buckets[i]), key
   end
-  add_many('ZADD', c.P .. 'fair:buckets', scored)
+  zadd_many(c.P .. 'fair:buckets', scored)
   setdue(c, math.ceil(buckets[1]) + SLACK)
 end
 

@@ -25,7 +25,7 @@ local function count_running(c, keys, sign)
     end
     if after <= 0 or before >= fair_settings(c).concurrency then held_back[#held_back + 1] = key end
   end
-  add_many('HSET', c.P .. 'fair:running', record)
+  hset_many(c.P .. 'fair:running', record)
   hdel(c.P .. 'fair:running', idle, #idle)
   return held_back
 end
@@ -33,7 +33,7 @@ end
 function take_slots(c, refs, keys)
   local record = {}
   for i, ref in ipairs(refs) do record[2 * i - 1], record[2 * i] = ref, keys[i] end
-  add_many('HSET', c.P .. 'fair:held', record)
+  hset_many(c.P .. 'fair:held', record)
   count_running(c, keys, 1)
 end
 

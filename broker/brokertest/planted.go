@@ -46,7 +46,7 @@ func Play(t testing.TB, open New, seed int, often string) Catch {
 				c.Said, _, _ = strings.Cut(fmt.Sprint(p), "\nafter:")
 			}
 		}()
-		d = newDriver(t, r, open)
+		d = newDriver(t, r, open, false)
 		defer d.stop()
 		d.prefer(often)
 		for range plantedRun {

@@ -34,7 +34,7 @@ func Hunt(t testing.TB, open New, steps int) {
 			if enough() {
 				return
 			}
-			d := newDriver(t, r, open)
+			d := newDriver(t, r, open, rapid.Bool().Draw(r, "fairness"))
 			defer d.stop()
 			d.prefer("")
 			r.Repeat(map[string]func(*rapid.T){"": func(*rapid.T) { d.compare() }, "step": d.step})
@@ -115,8 +115,9 @@ type driver struct {
 	kept  bool            // housekeeping was done just now: nothing is overdue
 }
 
-// newDriver opens a broker with settings drawn at random.
-func newDriver(t testing.TB, r *rapid.T, open New) *driver {
+// newDriver opens a broker with settings drawn at random. The caller decides on fair queues, since one more draw here would change the runs
+// of the seeds that find planted faults.
+func newDriver(t testing.TB, r *rapid.T, open New, fair bool) *driver {
 	ctx, cancel := context.WithTimeout(t.Context(), runLimit)
 	plain, work, home := broker.DefaultQueue(plainQueue, false), broker.DefaultQueue(workQueue, true), broker.DefaultQueue(homeQueue, true)
 	sink := broker.DefaultQueue(sinkQueue, false)
@@ -135,7 +136,7 @@ func newDriver(t testing.TB, r *rapid.T, open New) *driver {
 	for _, q := range []*broker.QueueSettings{&home, &sink} { // the others have the shorter ways
 		q.DetectDuplicates, q.DuplicateWindow = true, broker.LongestDuplicateWindow // longer than a run
 	}
-	if rapid.Bool().Draw(r, "fairness") { // the other two may come to forward, which a fair queue cannot
+	if fair { // the other two may come to forward, which a fair queue cannot
 		work.Fairness.Key, home.Fairness.Key = tenantKey, tenantKey
 	}
 	defs := broker.Definitions{

@@ -168,6 +168,7 @@ func undefined(t *testing.T, name string, parts []string) []string {
 		text, err := scripts.ScriptFiles.ReadFile(path.Join("lib", part+".lua"))
 		if err != nil {
 			text, err = scripts.ScriptFiles.ReadFile(path.Join("lazy", part+".lua"))
+			text = []byte("do\n" + string(text) + "\nend") // as when it is linked, its locals are its own
 		}
 		if err != nil {
 			t.Fatal(err)

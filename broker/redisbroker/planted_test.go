@@ -42,8 +42,8 @@ var planted = map[string]struct {
 		"else call('RPUSH', key, ref) end", 91, "take out",
 	},
 	"sleeping readers are not woken": {
-		"local function wake(c)\n  if c.asleep then",
-		"local function wake(c)\n  if false then", 2, "",
+		"local function wake(c)\n  if c.asleep and",
+		"local function wake(c)\n  if false and", 2, "",
 	},
 	"a dialog joins the group of another service": {
 		"[1] ~= from then return '8414' end", "[1] == '' then return '8414' end", 13, "",

@@ -42,7 +42,7 @@ func TestFakeCutsLikeTheHost(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		body := jsonDocument(t)
 		for _, name := range everyTarget() {
-			likeTheHost(t, body, jsonSpec(jsonTargets[name]()))
+			likeTheHost(t, body, JSONSpec(jsonTargets[name]()))
 		}
 		likeTheHost(t, body, "{"+strings.Join(rapid.SliceOf(rapid.SampledFrom(parts)).Draw(t, "parts"), " ")+"}")
 	})

@@ -13,11 +13,14 @@ import (
 //
 // The host checks the body and hands over the members alone that the type of v has room for, so what the handler does not want costs it
 // next to nothing. That pays for large bodies of which little is wanted. Where all of a body is wanted, as by a map or an any, it is as
-// fast as json.Unmarshal.
+// fast as json.Unmarshal. It is fastest for a struct that holds only strings, numbers, booleans and such structs.
 func (m Message) JSON(v any) error {
-	if spec := jsonSpec(v); spec != everything {
-		doc, n := m.unit.bytes(func(h host, buf []byte) int32 { return h.messageJSON(m.index, spec, buf) })
+	if plan := jsonPlanFor(v); plan.spec != everything {
+		doc, n := m.unit.bytes(func(h host, buf []byte) int32 { return h.messageJSON(m.index, plan.spec, buf) })
 		if n >= 0 {
+			if plan.scalars.decode(doc, v) {
+				return nil
+			}
 			return json.Unmarshal(doc, v)
 		}
 	}

@@ -37,7 +37,7 @@ func sameAsUnmarshal(t failer, body []byte, targets ...string) {
 			return nil
 		})
 		if !reflect.DeepEqual(got, want) || !sameError(gotErr, wantErr) {
-			t.Errorf("%s, with the spec %s, of %.900q:\ngot  %#v, %v\nwant %#v, %v", name, jsonSpec(got), body, got, gotErr, want, wantErr)
+			t.Errorf("%s, with the spec %s, of %.900q:\ngot  %#v, %v\nwant %#v, %v", name, JSONSpec(got), body, got, gotErr, want, wantErr)
 		}
 	}
 }
@@ -112,6 +112,31 @@ func TestJSONIsUnmarshal(t *testing.T) {
 	})
 }
 
+// TestJSONOfEachValueInEachField covers what random documents rarely reach: a single member that fits, or nearly fits, its field.
+func TestJSONOfEachValueInEachField(t *testing.T) {
+	tier.NoRace(t)
+	for _, text := range append([]string{`"a,}"`, `"\\"`, `"é"`, "[1,2]", `{"a":1}`, "1e2", "3.5e38", "127", "128", "-129", "255"}, jsonTexts...) {
+		for _, name := range jsonNames {
+			member := `"` + name + `":` + text
+			for _, body := range []string{`{` + member + `}`, `{"sender":{` + member + `},"size":9}`, `{"size":9,` + member + `,"action":"z"}`} {
+				sameAsUnmarshal(t, []byte(body), "scalars", "scalars, filled", "a quoted scalar", "a json.Number", "a text reader", "a reader inside",
+					"embedded scalars", "one name twice")
+			}
+		}
+	}
+}
+
+func TestScalarsAreFilledWithoutEncodingJSON(t *testing.T) {
+	doc := []byte(`{"action":"é\n","id":-3,"size":null,"items":1.5,"labels":true,"sender":{"login":"b","owner":{"name":"c"}},"repository":{}}`)
+	var got, want scalars
+	if err := json.Unmarshal(doc, &want); err != nil {
+		t.Fatal(err)
+	}
+	if ok := jsonPlanFor(&got).scalars.decode(doc, &got); !ok || got != want {
+		t.Errorf("got %+v, %v; want %+v", got, ok, want)
+	}
+}
+
 func TestJSONOfWebhooks(t *testing.T) {
 	tier.Slow(t)
 	files, err := filepath.Glob("../plugins/examples/github-triage/testdata/*.json")
@@ -169,7 +194,7 @@ func TestJSONSpecs(t *testing.T) {
 		{nil, everything},
 		{hookPlain{}, everything},
 	} {
-		if got := jsonSpec(c.v); got != c.want {
+		if got := JSONSpec(c.v); got != c.want {
 			t.Errorf("%T: got %s, want %s", c.v, got, c.want)
 		}
 	}
@@ -178,6 +203,7 @@ func TestJSONSpecs(t *testing.T) {
 func FuzzJSON(f *testing.F) {
 	for _, seed := range []string{
 		`{"action":"a","repository":{"full_name":"b/c","id":1e400},"sender":{"login":"d"}}`, `[{"Name":{"id":1}},null,[{"ID":2}]]`, `{"\u017fize":"1","x":`,
+		`{"action":"a\"b","id":-3,"size":null,"items":1.5,"labels":true,"sender":{"id":7,"owner":{"name":"c"}}}`,
 	} {
 		f.Add([]byte(seed))
 	}

@@ -20,21 +20,28 @@ const everything = ""
 // maxSpec is how long a spec may be that the host takes.
 const maxSpec = 64 << 10
 
-// jsonSpecs keeps the spec of each type that was decoded into.
-var jsonSpecs sync.Map // reflect.Type → string
+// jsonPlan says how to decode into a pointer type.
+type jsonPlan struct {
+	spec    string
+	scalars scalarFields // nil when only encoding/json can fill it
+}
 
-// jsonSpec returns the spec of what v points to.
-func jsonSpec(v any) string {
+var jsonPlans sync.Map // reflect.Type → *jsonPlan
+
+func jsonPlanFor(v any) *jsonPlan {
 	t := reflect.TypeOf(v)
 	if t == nil || t.Kind() != reflect.Pointer {
-		return everything // there is nothing to decode into
+		return &jsonPlan{spec: everything} // there is nothing to decode into
 	}
-	if spec, ok := jsonSpecs.Load(t); ok {
-		return spec.(string)
+	if plan, ok := jsonPlans.Load(t); ok {
+		return plan.(*jsonPlan)
 	}
-	spec := typeSpecs{}.of(t)
-	jsonSpecs.Store(t, spec)
-	return spec
+	plan := &jsonPlan{spec: typeSpecs{}.of(t)}
+	if plan.spec != everything {
+		plan.scalars = scalarFieldsOf(t.Elem())
+	}
+	jsonPlans.Store(t, plan)
+	return plan
 }
 
 // typeSpecs holds the specs of the types that were met. A type that is still being looked at has everything, which ends recursion.

@@ -5,6 +5,7 @@ package sdk
 import (
 	"encoding/json"
 	"errors"
+	"reflect"
 	"strings"
 	"time"
 )
@@ -154,11 +155,67 @@ type collections struct {
 	Error  error                `json:"action"`
 }
 
+type label string
+
+// scalars has every kind of field that is filled without encoding/json.
+type scalars struct {
+	Action  label   `json:"action,omitempty"`
+	Shouted string  `json:"ACTION"`
+	ID      int8    `json:"id"`
+	Size    uint8   `json:"size"`
+	Items   float32 `json:"items"`
+	Labels  bool    `json:"labels"`
+	Ignored string  `json:"-"`
+	name    string
+	Sender  struct {
+		Login string  `json:"login"`
+		ID    int64   `json:"id"`
+		Size  float64 `json:"size"`
+		Owner struct {
+			Name string `json:"name"`
+		} `json:"owner"`
+	} `json:"sender"`
+	Repository struct{} `json:"repository"`
+}
+
+// Each of these looks like a struct of scalars, but encoding/json has a rule of its own for it.
+type (
+	quotedScalar struct {
+		ID int `json:"id,string"`
+	}
+	numberScalar struct {
+		Name json.Number `json:"name"`
+	}
+	textScalar struct {
+		Name upper `json:"name"`
+	}
+	readerInside struct {
+		Sender verbatim `json:"sender"`
+	}
+	embeddedScalars struct {
+		hookPlain
+		Size int `json:"size"`
+	}
+)
+
+// sameName has two fields named id, so that neither gets a value. It is made by reflection because vet rejects it.
+var sameName = reflect.StructOf([]reflect.StructField{
+	{Name: "A", Type: reflect.TypeFor[int](), Tag: `json:"id"`}, {Name: "B", Type: reflect.TypeFor[int](), Tag: `json:"id"`},
+})
+
 func number(n int) *int { return &n }
 
 // jsonTargets make what a body is decoded into, some of it filled before.
 var jsonTargets = map[string]func() any{
 	"three fields":       func() any { return new(hookPlain) },
+	"scalars":            func() any { return new(scalars) },
+	"scalars, filled":    func() any { return &scalars{Action: "a", ID: 1, Size: 2, Items: 3, Labels: true, name: "b"} },
+	"a quoted scalar":    func() any { return new(quotedScalar) },
+	"a json.Number":      func() any { return new(numberScalar) },
+	"a text reader":      func() any { return new(textScalar) },
+	"a reader inside":    func() any { return new(readerInside) },
+	"embedded scalars":   func() any { return new(embeddedScalars) },
+	"one name twice":     func() any { return reflect.New(sameName).Interface() },
 	"embedded":           func() any { return new(embeds) },
 	"embedded, set":      func() any { return &embeds{rival: &rival{Name: 3}, Base: Base{Sender: &owner{ID: 7}}, private: 1} },
 	"conflicting":        func() any { return new(conflicts) },

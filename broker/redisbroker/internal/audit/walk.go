@@ -71,19 +71,8 @@ func lookedEntry(a []string) lookedAt {
 
 // hashOf reads a hash, some fields at a time.
 func (st *Store) hashOf(ctx context.Context, key string) (map[string]string, error) {
-	out := map[string]string{}
-	for cursor := uint64(0); ; {
-		kv, next, err := st.conn.Redis().HScan(ctx, key, cursor, "", lookFields).Result()
-		if err != nil {
-			return nil, st.conn.Fault("read "+key, err)
-		}
-		for i := 0; i+1 < len(kv); i += 2 {
-			out[kv[i]] = kv[i+1]
-		}
-		if cursor = next; cursor == 0 {
-			return out, nil
-		}
-	}
+	fields, err := st.conn.ScanHash(ctx, key, lookFields)
+	return fields, st.conn.Fault("read "+key, err)
 }
 
 // sortedSet reads a sorted set, some members at a time.

@@ -39,21 +39,19 @@ func (qs *Queues) fillLargestKeys(ctx context.Context, prefix string, i *broker.
 
 // inFlightByKey counts the messages in the records of all readers and lock tokens, by escaped key.
 func (qs *Queues) inFlightByKey(ctx context.Context, prefix string) (map[string]int64, error) {
+	windows, err := qs.conn.ScanHash(ctx, prefix+"win", fairPage)
+	if err != nil {
+		return nil, err
+	}
 	var refs []string
-	for cursor, first := uint64(0), true; first || cursor != 0; first = false {
-		page, next, err := qs.conn.Redis().HScan(ctx, prefix+"win", cursor, "", fairPage).Result()
-		if err != nil {
-			return nil, err
-		}
-		for cursor = next; len(page) >= 2; page = page[2:] {
-			for _, unit := range record.ParseWindow(page[1]).Units {
-				refs = append(refs, unit.Refs...)
-			}
+	for _, window := range windows {
+		for _, unit := range record.ParseWindow(window).Units {
+			refs = append(refs, unit.Refs...)
 		}
 	}
 	slices.Sort(refs)
 	counts := map[string]int64{}
-	for some := range slices.Chunk(slices.Compact(refs), fairPage) { // a scan may return a record twice
+	for some := range slices.Chunk(slices.Compact(refs), fairPage) { // a message may change readers during the scan
 		keys, err := qs.conn.Redis().HMGet(ctx, prefix+"fair:keys", some...).Result()
 		if err != nil {
 			return nil, err

@@ -77,19 +77,12 @@ func (h *History) previous(ctx context.Context) (counters, error) {
 	}
 	at, size, _ := strings.Cut(latest, ",")
 	c := newCounters(record.Int(at))
-	seen := map[string]bool{} // a scan may return a field twice
-	for cursor, more := uint64(0), true; more; more = cursor != 0 {
-		var page []string
-		if page, cursor, err = h.conn.Redis().HScan(ctx, h.countersKey(c.At), cursor, "", fieldsPerCall).Result(); err != nil {
-			return counters{}, h.conn.Fault("read the traffic history", err)
-		}
-		for i := 1; i < len(page); i += 2 {
-			seen[page[i-1]] = true
-			c.set(page[i-1], page[i])
-		}
+	fields, err := h.conn.ScanHash(ctx, h.countersKey(c.At), fieldsPerCall)
+	if err != nil || int64(len(fields)) != record.Int(size) {
+		return counters{}, h.conn.Fault("read the traffic history", err)
 	}
-	if int64(len(seen)) != record.Int(size) {
-		return counters{}, nil
+	for field, value := range fields {
+		c.set(field, value)
 	}
 	return c, nil
 }

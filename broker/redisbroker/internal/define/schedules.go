@@ -52,46 +52,46 @@ func (sc *Schedules) armSchedules(ctx context.Context, removed bool, only []stri
 	if len(known.Schedules()) == 0 && !removed {
 		return nil
 	}
-	for _, q := range known.QueueNames() {
-		if only != nil && !slices.Contains(only, q) {
-			continue
-		}
-		if err := sc.ArmQueueSchedules(ctx, q, known); err != nil {
-			return err
-		}
+	queues := known.QueueNames()
+	if only != nil {
+		queues = slices.DeleteFunc(slices.Clone(queues), func(q string) bool { return !slices.Contains(only, q) })
 	}
-	return nil
+	return sc.arm(ctx, queues, known)
+}
+
+// ArmQueueSchedules gives one queue the schedules of the current catalog; known is the caller's copy of it.
+func (sc *Schedules) ArmQueueSchedules(ctx context.Context, queue string, known *catalog.Known) error {
+	return sc.arm(ctx, []string{queue}, known)
 }
 
 // armTries bounds the repeats while the catalog keeps changing. Reconcile follows every change, and completes what is left.
 const armTries = 5
 
-// ArmQueueSchedules gives one queue the schedules of the current catalog; known is the caller's copy of it.
+// arm gives queues the schedules of the current catalog, which it checks once before and once after writing to all of them.
 //
-// That takes several script calls, and must not undo a newer apply. Catalog versions have no order, so the queue keeps the version that last
+// That takes several script calls, and must not undo a newer apply. Catalog versions have no order, so a queue keeps the version that last
 // wrote its schedules. That is read before the catalog is, and the script rejects a call once another version has taken its place.
-func (sc *Schedules) ArmQueueSchedules(ctx context.Context, queue string, known *catalog.Known) error {
-	prefix := sc.conn.Keys().Prefix(queue)
+func (sc *Schedules) arm(ctx context.Context, queues []string, known *catalog.Known) error {
 	for range armTries {
-		pipe := sc.conn.Redis().Pipeline()
-		writer, stored := pipe.HMGet(ctx, prefix+"meta", "sdv"), pipe.HKeys(ctx, prefix+"sdr")
-		if _, err := pipe.Exec(ctx); err != nil {
-			return sc.conn.Fault("read the schedules of queue "+queue, err)
-		}
-		if len(stored.Val()) == 0 && !slices.ContainsFunc(known.Schedules(), func(s broker.Schedule) bool { return known.QueueArming(s.Name) == queue }) {
-			return nil
+		found, err := sc.readStored(ctx, queues, known)
+		if err != nil || len(found) == 0 {
+			return err
 		}
 		if err := sc.dir.Load(ctx); err != nil {
 			return err
 		}
 		known = sc.dir.Now()
-		changes, err := sc.changes(ctx, queue, known, stored.Val())
-		if err != nil {
-			return err
-		}
-		complete, err := sc.store(ctx, prefix, conn.ToStrings(writer.Val())[0], known.Version, changes)
-		if err != nil {
-			return sc.conn.Fault("arm the schedules of queue "+queue, err)
+		complete := true
+		for _, q := range found {
+			changes, err := sc.changes(ctx, q.queue, known, q.names)
+			if err != nil {
+				return err
+			}
+			stored, err := sc.store(ctx, sc.conn.Keys().Prefix(q.queue), q.lastWriter, known.Version, changes)
+			if err != nil {
+				return sc.conn.Fault("arm the schedules of queue "+q.queue, err)
+			}
+			complete = complete && stored
 		}
 		// A newer apply that looked before these calls has not removed what they added.
 		if err := sc.dir.Load(ctx); err != nil || complete && sc.dir.Now().Version == known.Version {
@@ -99,6 +99,27 @@ func (sc *Schedules) ArmQueueSchedules(ctx context.Context, queue string, known 
 		}
 	}
 	return nil
+}
+
+// storedSchedules are the escaped names of a queue's schedules in Redis, and the catalog version that last wrote them.
+type storedSchedules struct {
+	queue, lastWriter string
+	names             []string
+}
+
+// readStored reads the schedules of those queues that have some, in Redis or in known.
+func (sc *Schedules) readStored(ctx context.Context, queues []string, known *catalog.Known) (found []storedSchedules, err error) {
+	for _, queue := range queues {
+		prefix, pipe := sc.conn.Keys().Prefix(queue), sc.conn.Redis().Pipeline()
+		writer, names := pipe.HMGet(ctx, prefix+"meta", "sdv"), pipe.HKeys(ctx, prefix+"sdr")
+		if _, err := pipe.Exec(ctx); err != nil {
+			return nil, sc.conn.Fault("read the schedules of queue "+queue, err)
+		}
+		if len(names.Val()) > 0 || slices.ContainsFunc(known.Schedules(), func(s broker.Schedule) bool { return known.QueueArming(s.Name) == queue }) {
+			found = append(found, storedSchedules{queue, conn.ToStrings(writer.Val())[0], names.Val()})
+		}
+	}
+	return found, nil
 }
 
 // scheduleChange is one entry of the script schedule. An empty record removes the schedule, and a paused one has no first instant.

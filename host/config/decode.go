@@ -149,25 +149,46 @@ func (d *decoder) fields(n *yaml.Node, to reflect.Value, key string) error {
 	if err != nil {
 		return err
 	}
-	field, known := map[string][]int{}, []string{}
-	for _, f := range reflect.VisibleFields(to.Type()) { // also of what is embedded
-		if tag, _, _ := strings.Cut(f.Tag.Get("yaml"), ","); tag != "" {
-			field[tag], known = f.Index, append(known, tag)
-		}
-	}
+	field, _ := keysOf(to.Type())
 	for _, p := range pairs {
 		i, ok := field[p.name]
-		if !ok && to.Type() == reflect.TypeFor[Topic]() && (p.name == "rate_limit" || p.name == "fairness") {
-			return d.wrong(p.key, "%s applies to deliveries, and nobody receives from a topic; set it on the subscriptions", p.name)
-		}
 		if !ok {
-			return d.wrong(p.key, "unknown key %q; %s", p.name, near.Hint(p.name, known, "expected one of: "+strings.Join(known, ", ")))
+			return d.wrong(p.key, "unknown key %q; %s", p.name, keyHint(to.Type(), p.name))
 		}
 		if err := d.value(p.value, to.FieldByIndex(i), p.name); err != nil {
 			return err
 		}
 	}
 	return nil
+}
+
+// keysOf returns the field of each key of a struct type, embedded ones included, and the keys in order.
+func keysOf(t reflect.Type) (field map[string][]int, keys []string) {
+	field = map[string][]int{}
+	for _, f := range reflect.VisibleFields(t) {
+		if tag, _, _ := strings.Cut(f.Tag.Get("yaml"), ","); tag != "" {
+			field[tag], keys = f.Index, append(keys, tag)
+		}
+	}
+	return field, keys
+}
+
+// keyHint is the remedy for a key that the struct type t lacks. If the entries of exactly one of its lists have the key, as a topic's
+// subscriptions have rate_limit, it is one level too high.
+func keyHint(t reflect.Type, key string) string {
+	field, known := keysOf(t)
+	var lists []string
+	for _, list := range known {
+		if of := t.FieldByIndex(field[list]).Type; of.Kind() == reflect.Slice && of.Elem().Kind() == reflect.Struct {
+			if inner, _ := keysOf(of.Elem()); inner[key] != nil {
+				lists = append(lists, list)
+			}
+		}
+	}
+	if len(lists) == 1 {
+		return near.Hint(key, known, "set it on the entries of "+lists[0])
+	}
+	return near.Hint(key, known, "expected one of: "+strings.Join(known, ", "))
 }
 
 type pair struct {

@@ -51,7 +51,8 @@ func TestWrongFlowControlNamesItsLine(t *testing.T) {
 		queue + "forward_to: r\n    rate_limit: {rate: 1/s}":    `f.yaml:4: queue "q": rate_limit applies to deliveries`,
 		queue + "compression: gzip":                             "f.yaml:3: compression must be",
 		topic + "compression: on":                               "f.yaml:3: compression must be",
-		topic + "fairness: {key: k}":                            "f.yaml:3: fairness applies to deliveries",
+		topic + "fairness: {key: k}":                            `f.yaml:3: unknown key "fairness"; set it on the entries of subscriptions`,
+		topic + "rate_limit: {rate: 1/s}":                       `f.yaml:3: unknown key "rate_limit"; set it on the entries of subscriptions`,
 		topic + "subscriptions: [{name: s, compression: zstd}]": "set compression on its topic",
 	} {
 		if _, err := config.Parse("f.yaml", []byte(text)); err == nil || !strings.Contains(err.Error(), want) {

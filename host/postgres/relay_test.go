@@ -8,6 +8,7 @@ import (
 
 	"parley/broker"
 	"parley/internal/pgtest"
+	"parley/internal/redistest"
 	"parley/internal/tier"
 )
 
@@ -104,4 +105,22 @@ func TestARejectedRowHoldsUpOnlyItsSession(t *testing.T) {
 	r.sql("UPDATE parley.outbox SET properties = NULL, retry_at = NULL WHERE body = 's1'")
 	r.relayAll()
 	r.wantBodies("out", "t1 plain s1 s2")
+}
+
+func TestARowIsStoredCompressed(t *testing.T) {
+	tier.Slow(t)
+	r := newRig(t)
+	out := broker.DefaultQueue("out", false)
+	out.Compression = broker.CompressionZstd
+	must(r.b.Apply(t.Context(), broker.Definitions{Queues: []broker.QueueSettings{out}}, false))
+	body := strings.Repeat("an order line,", 1000)
+	r.sql("INSERT INTO parley.outbox (queue, body) VALUES ('out', '" + body + "')")
+	r.relayAll()
+	r.wantBodies("out", body)
+	if stored := redistest.Dump(t, r.redis.Client(t), "*"); strings.Contains(stored, body) || !strings.Contains(stored, "parley.size,zstd=14000") {
+		t.Errorf("Redis holds the body uncompressed")
+	}
+	if got := must(r.b.Receive(t.Context(), "out", broker.ReceiveOptions{})); len(got) != 1 || string(got[0].Unit.Messages[0].Body) != body {
+		t.Errorf("received %d messages, or another body", len(got))
+	}
 }

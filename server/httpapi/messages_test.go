@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"parley/api"
+	"parley/internal/redistest"
 	"parley/server/httpapi"
 )
 
@@ -270,4 +271,23 @@ func TestAnEventStreamResumesAndIsFiltered(t *testing.T) {
 		x.equal("the next event", e.get("queue"), want)
 	}
 	shop.rejects(422, "InvalidValue", "id of an event", "GET /v1/events/stream", "", "Last-Event-ID: nonsense")
+}
+
+func TestSendsAreStoredCompressed(t *testing.T) {
+	x, body := newRig(t, httpapi.Options{}), strings.Repeat("an order line,", 1000)
+	x.want(200, "POST /v1/apply", "queues: [{name: zip, compression: zstd}]\ntopics: [{name: zip-news, compression: zstd, subscriptions: [{name: all}]}]")
+	for _, entity := range []string{"/v1/queues/zip", "/v1/topics/zip-news"} {
+		x.want(201, "POST "+entity+"/messages", body)
+		x.want(201, "POST "+entity+"/messages", body, "Idempotency-Key: k")
+		x.want(201, "POST "+entity+"/batch", `{"messages":[{"body":"`+body+`"}]}`)
+	}
+	stored := redistest.Dump(t, redistest.Shared(t).Client(t), "*"+x.client.Namespace()+"*")
+	if n := strings.Count(stored, "parley.size,zstd=14000"); n != 6 || strings.Contains(stored, body) {
+		t.Errorf("Redis holds %d of 6 bodies compressed", n)
+	}
+	for _, queue := range []string{"zip", "zip-news%2Fsubscriptions%2Fall"} {
+		if got := x.want(200, "POST /v1/queues/"+queue+"/receive?max=3", "").column("body"); got != body+" "+body+" "+body {
+			t.Errorf("%s delivered %d bytes: %.60q", queue, len(got), got)
+		}
+	}
 }

@@ -155,13 +155,12 @@ func (t *trace) locateSent(ctx context.Context, sent broker.SentStep) error {
 	if looksLikeHandle(sent.To) || slices.ContainsFunc(t.steps, func(s broker.Step) bool { return s.Sender == sent.SpanID }) {
 		return nil
 	}
-	waiting, err := t.broker.Peek(ctx, sent.To, 0, tracePage)
-	for i := range waiting {
-		if sentInSpan(&waiting[i], sent.SpanID) {
-			t.stored[messageKey{sent.To, waiting[i].MessageID}] = waiting[i]
+	return ifUnreachable(t.broker.PeekEach(ctx, sent.To, 0, tracePage, func(m *broker.Message) bool {
+		if sentInSpan(m, sent.SpanID) {
+			t.stored[messageKey{sent.To, m.MessageID}] = *m
 		}
-	}
-	return ifUnreachable(err)
+		return true
+	}))
 }
 
 func sentInSpan(m *broker.Message, span string) bool {
@@ -196,21 +195,18 @@ func (t *trace) searchQueue(ctx context.Context, queue string) error {
 		t.stored[messageKey{queue, m.MessageID}] = *m
 		return true
 	}
-	for from, found := int64(0), 0; found < maxFoundInQueue; {
-		page, err := t.broker.Peek(ctx, queue, from, tracePage)
+	for from, found, seen := int64(0), 0, tracePage; found < maxFoundInQueue && seen == tracePage; {
+		seen = 0
+		err := t.broker.PeekEach(ctx, queue, from, tracePage, func(m *broker.Message) bool {
+			if seen, from = seen+1, m.SequenceNumber+1; wanted(m) {
+				keep(m)
+				found++
+			}
+			return found < maxFoundInQueue
+		})
 		if err != nil {
 			return err
 		}
-		for i := range page {
-			if found < maxFoundInQueue && wanted(&page[i]) {
-				keep(&page[i])
-				found++
-			}
-		}
-		if len(page) < tracePage {
-			break
-		}
-		from = page[len(page)-1].SequenceNumber + 1
 	}
 	return t.broker.WalkDead(ctx, queue, broker.DeadLetterWalk{Wanted: wanted, Most: maxFoundInQueue}, keep)
 }

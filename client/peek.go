@@ -26,14 +26,16 @@ func (c *Client) Peek(ctx context.Context, req api.PeekRequest) (api.MessagePage
 	return api.NewMessagePage(messages, size, skipped), err
 }
 
-// PeekEach passes up to req.Max messages to yield until it returns false. It keeps only one batch in memory.
+// PeekEach passes up to req.Max messages to yield until it returns false. It keeps only one batch in memory, and decompresses one body at a time.
 func (c *Client) PeekEach(ctx context.Context, req api.PeekRequest, yield func(api.Message) bool) (api.Skipped, error) {
 	matcher, err := req.Condition.Compile()
 	if err != nil {
 		return api.Skipped{}, err
 	}
 	left := cmp.Or(req.Max, api.DefaultPageSize)
-	read := func(from int64, n int) ([]broker.Message, error) { return c.broker.Peek(ctx, req.Path, from, n) }
+	read := func(from int64, n int, visit func(*broker.Message) bool) error {
+		return c.broker.PeekEach(ctx, req.Path, from, n, visit)
+	}
 	err = scan(req.From, left, read, func(m *broker.Message) bool {
 		if req.Conversation != "" && m.Conversation != req.Conversation || !matcher.Match(m) {
 			return true
@@ -45,21 +47,17 @@ func (c *Client) PeekEach(ctx context.Context, req api.PeekRequest, yield func(a
 }
 
 // scan reads messages in batches until visit returns false. Only the first batch is sized by wanted: after it, a filter may skip many.
-func scan(from int64, wanted int, read func(from int64, n int) ([]broker.Message, error), visit func(*broker.Message) bool) error {
+func scan(from int64, wanted int, read func(from int64, n int, visit func(*broker.Message) bool) error, visit func(*broker.Message) bool) error {
 	for n := min(wanted, peekBatch); n > 0; n = peekBatch {
-		messages, err := read(from, n)
-		if err != nil {
+		seen, more := 0, true
+		err := read(from, n, func(m *broker.Message) bool {
+			seen, from = seen+1, m.SequenceNumber+1
+			more = visit(m)
+			return more
+		})
+		if err != nil || !more || seen < n {
 			return err
 		}
-		for i := range messages {
-			if !visit(&messages[i]) {
-				return nil
-			}
-		}
-		if len(messages) < n {
-			break
-		}
-		from = messages[n-1].SequenceNumber + 1
 	}
 	return nil
 }

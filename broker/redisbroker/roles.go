@@ -149,6 +149,12 @@ func (b *Broker) Peek(ctx context.Context, path string, from int64, limit int) (
 	return b.messages.Peek(ctx, path, from, limit)
 }
 
+// PeekEach passes the messages that Peek would return to visit, until it returns false. It decompresses one body at a time, so it needs
+// far less memory than Peek for a page of large compressed messages.
+func (b *Broker) PeekEach(ctx context.Context, path string, from int64, limit int, visit func(*broker.Message) bool) error {
+	return b.messages.PeekEach(ctx, path, from, limit, visit)
+}
+
 // EachQueue implements broker.QueueLister.
 func (b *Broker) EachQueue(ctx context.Context, yield func(name string, q broker.QueueInfo, err error) bool) error {
 	return b.queues.EachQueue(ctx, yield)

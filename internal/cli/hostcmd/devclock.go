@@ -82,14 +82,14 @@ func (d *developer) nextDue(ctx context.Context) (next time.Time, err error) {
 		return next, err
 	}
 	for _, path := range paths {
-		messages, err := b.Peek(ctx, path, 0, devPeeked)
+		err := b.PeekEach(ctx, path, 0, devPeeked, func(m *broker.Message) bool {
+			if m.Status == broker.StatusScheduled || m.Status == broker.StatusRetrying {
+				sooner(m.ScheduledAt)
+			}
+			return true
+		})
 		if err != nil {
 			return next, err
-		}
-		for i := range messages {
-			if s := messages[i].Status; s == broker.StatusScheduled || s == broker.StatusRetrying {
-				sooner(messages[i].ScheduledAt)
-			}
 		}
 	}
 	return next, nil

@@ -78,9 +78,8 @@ func (st *Store) Snapshot(ctx context.Context, queue string) (broker.Snapshot, e
 
 // fillScheduled says which messages the rows are whose time has not come, and when it comes.
 func (st *Store) fillScheduled(ctx context.Context, p string, rows []broker.StoredMessage) error {
-	all, err := st.messages.PeekScheduled(ctx, p, 0, len(rows))
+	all, err := st.messages.ScheduledHeads(ctx, p, len(rows))
 	for _, m := range all {
-		m.Body = nil
 		i := slices.IndexFunc(rows, func(o broker.StoredMessage) bool {
 			return o.Place == broker.PlaceScheduled && o.SequenceNumber == m.SequenceNumber
 		})

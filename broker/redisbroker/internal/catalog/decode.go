@@ -29,11 +29,20 @@ func (d *Directory) DecodeOf(queue string, m *broker.Message, ref, head string, 
 	return ok
 }
 
-// DecodeIn decodes an entry of a lane.
-func (d *Directory) DecodeIn(lane, id, head string, body []byte) broker.Message {
-	m, _ := d.Decode(id, head, body)
+// DecodeStored is Decode without decompression: the message has the stored bytes until stored.Restore is called.
+func (d *Directory) DecodeStored(ref, head string, body []byte) (m broker.Message, stored record.Body) {
+	stored, ok := record.DecodeStored(&m, ref, head, body)
+	if ok {
+		m.Validation = d.Letter(&m)
+	}
+	return m, stored
+}
+
+// DecodeIn is DecodeStored for an entry of a lane.
+func (d *Directory) DecodeIn(lane, id, head string, body []byte) (broker.Message, record.Body) {
+	m, stored := d.DecodeStored(id, head, body)
 	m.Ref = record.RefIn(lane, id, m.Kind).String()
-	return m
+	return m, stored
 }
 
 // Letter is how the body of a message is validated, as Service Broker writes it.

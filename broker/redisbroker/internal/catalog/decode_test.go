@@ -23,7 +23,7 @@ func TestValidationLetters(t *testing.T) {
 			t.Errorf("%s: got %q, want %q", c.what, m.Validation, c.want)
 		}
 	}
-	if m := d.DecodeIn("sys", "7-0", h+"|0|||1000|T|||", nil); m.Ref != "7-0/t" || m.Kind != broker.KindDialogTimer {
+	if m, _ := d.DecodeIn("sys", "7-0", h+"|0|||1000|T|||", nil); m.Ref != "7-0/t" || m.Kind != broker.KindDialogTimer {
 		t.Errorf("got %+v", m)
 	}
 }

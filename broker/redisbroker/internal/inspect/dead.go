@@ -13,6 +13,14 @@ import (
 
 // List implements broker.DeadLetters: by number through the index, so that every page costs the same.
 func (ms *Messages) List(ctx context.Context, path string, from int64, limit int) ([]broker.Message, error) {
+	bodies := compressedBodies{}
+	msgs, err := ms.listStored(ctx, path, from, limit, bodies)
+	bodies.restoreAll(msgs)
+	return msgs, err
+}
+
+// listStored is List without decompression.
+func (ms *Messages) listStored(ctx context.Context, path string, from int64, limit int, bodies compressedBodies) ([]broker.Message, error) {
 	prefix, queue := ms.conn.Keys().DeadPrefix(path)
 	if _, err := ms.dir.QueueEntry(ctx, queue); err != nil {
 		return nil, err
@@ -21,11 +29,11 @@ func (ms *Messages) List(ctx context.Context, path string, from int64, limit int
 	if err != nil || len(ids) == 0 {
 		return nil, ms.conn.Fault("list dead letters of "+queue, err)
 	}
-	return ms.whole(ctx, path, ids)
+	return ms.whole(ctx, path, ids, bodies)
 }
 
 // whole reads the dead letters with these ids in the dead-letter queue of path. Those that have gone meanwhile are left out.
-func (ms *Messages) whole(ctx context.Context, path string, ids []string) ([]broker.Message, error) {
+func (ms *Messages) whole(ctx context.Context, path string, ids []string, bodies compressedBodies) ([]broker.Message, error) {
 	prefix, queue := ms.conn.Keys().DeadPrefix(path)
 	rows := make([]*redis.XMessageSliceCmd, len(ids))
 	_, err := ms.conn.Redis().Pipelined(ctx, func(pipe redis.Pipeliner) error {
@@ -41,7 +49,8 @@ func (ms *Messages) whole(ctx context.Context, path string, ids []string) ([]bro
 	for i, id := range ids {
 		if x := rows[i].Val(); len(x) == 1 {
 			head, body := catalog.EntryFields(x[0].Values)
-			m, _ := ms.dir.Decode(id, head, body)
+			m, stored := ms.dir.DecodeStored(id, head, body)
+			bodies.add(&m, stored)
 			out = append(out, m)
 		}
 	}

@@ -34,25 +34,43 @@ func NewMessages(conn *conn.Client, dir *catalog.Directory, endpoints *catalog.E
 // Peek implements broker.Peeker. What is due is promoted first; then each lane is read by number, so a page costs the same
 // wherever it starts.
 func (ms *Messages) Peek(ctx context.Context, path string, from int64, limit int) ([]broker.Message, error) {
+	bodies := compressedBodies{}
+	msgs, err := ms.peekStored(ctx, path, from, limit, bodies)
+	bodies.restoreAll(msgs)
+	return msgs, err
+}
+
+// PeekEach passes the messages of Peek to visit until it returns false, and decompresses them one at a time.
+func (ms *Messages) PeekEach(ctx context.Context, path string, from int64, limit int, visit func(*broker.Message) bool) error {
+	bodies := compressedBodies{}
+	msgs, err := ms.peekStored(ctx, path, from, limit, bodies)
+	if err == nil {
+		bodies.each(msgs, visit)
+	}
+	return err
+}
+
+// peekStored is Peek without decompression.
+func (ms *Messages) peekStored(ctx context.Context, path string, from int64, limit int, bodies compressedBodies) ([]broker.Message, error) {
 	prefix, queue := ms.conn.Keys().PathPrefix(path)
 	e, err := ms.dir.QueueEntry(ctx, queue)
 	if err != nil {
 		return nil, err
 	}
 	if broker.ParsePath(path).Sub != broker.SubNone {
-		return ms.List(ctx, path, from, limit)
+		return ms.listStored(ctx, path, from, limit, bodies)
 	}
 	if err := ms.promoter.Promote(ctx, prefix); err != nil {
 		return nil, err
 	}
-	msgs, err := ms.peekLanes(ctx, prefix, from, limit)
+	msgs, err := ms.peekLanes(ctx, prefix, from, limit, bodies)
 	if err != nil {
 		return nil, err
 	}
 	for i := range msgs {
 		record.Expire(&msgs[i], e.Settings.DefaultTTL)
 	}
-	sched, err := ms.PeekScheduled(ctx, prefix, from, limit)
+	sched, err := ms.peekScheduled(ctx, prefix, from, limit, bodies)
 	if err != nil {
 		return nil, err
 	}
@@ -76,7 +94,7 @@ func (ms *Messages) lanes(ctx context.Context, prefix string) ([]string, record.
 	return record.Lanes(lanes, v[1] != nil), record.ParseTops(seq, text), nil
 }
 
-func (ms *Messages) peekLanes(ctx context.Context, prefix string, from int64, limit int) ([]broker.Message, error) {
+func (ms *Messages) peekLanes(ctx context.Context, prefix string, from int64, limit int, bodies compressedBodies) ([]broker.Message, error) {
 	lanes, ours, err := ms.lanes(ctx, prefix)
 	if err != nil {
 		return nil, err
@@ -89,7 +107,7 @@ func (ms *Messages) peekLanes(ctx context.Context, prefix string, from int64, li
 	for _, lane := range lanes {
 		got := 0 // entries of ended conversations are passed over
 		err := ms.eachPage(ctx, prefix+"s:"+lane, strconv.FormatInt(max(from, 0), 10), count, func(page []redis.XMessage) (bool, error) {
-			live, err := ms.peekEntries(ctx, prefix, lane, page, &ours)
+			live, err := ms.peekEntries(ctx, prefix, lane, page, &ours, bodies)
 			msgs, got = append(msgs, live...), got+len(live)
 			return got < limit, err
 		})
@@ -102,7 +120,7 @@ func (ms *Messages) peekLanes(ctx context.Context, prefix string, from int64, li
 
 // peekEntries decodes entries, finds out where each is from its consumer's name, and leaves out those of ended conversations and what
 // others wrote.
-func (ms *Messages) peekEntries(ctx context.Context, prefix, lane string, x []redis.XMessage, ours *record.Tops) ([]broker.Message, error) {
+func (ms *Messages) peekEntries(ctx context.Context, prefix, lane string, x []redis.XMessage, ours *record.Tops, bodies compressedBodies) ([]broker.Message, error) {
 	if len(x) == 0 {
 		return nil, nil
 	}
@@ -114,7 +132,9 @@ func (ms *Messages) peekEntries(ctx context.Context, prefix, lane string, x []re
 			id := x[i].ID
 			where[i] = pipe.XPendingExt(ctx, &redis.XPendingExtArgs{Stream: prefix + "s:" + lane, Group: record.ConsumerGroup, Start: id, End: id, Count: 1})
 			head, body := catalog.EntryFields(x[i].Values)
-			msgs[i] = ms.dir.DecodeIn(lane, id, head, body)
+			var stored record.Body
+			msgs[i], stored = ms.dir.DecodeIn(lane, id, head, body)
+			bodies.add(&msgs[i], stored)
 			if h := msgs[i].Conversation; h != "" {
 				cvs[i] = pipe.HGet(ctx, prefix+"cv", h)
 			}
@@ -148,8 +168,17 @@ func (ms *Messages) peekEntries(ctx context.Context, prefix, lane string, x []re
 	return out, nil
 }
 
-// PeekScheduled reads messages whose enqueue time has not come, by their numbers.
-func (ms *Messages) PeekScheduled(ctx context.Context, prefix string, from int64, limit int) ([]broker.Message, error) {
+// ScheduledHeads returns the first limit scheduled messages, without their bodies.
+func (ms *Messages) ScheduledHeads(ctx context.Context, prefix string, limit int) ([]broker.Message, error) {
+	msgs, err := ms.peekScheduled(ctx, prefix, 0, limit, compressedBodies{})
+	for i := range msgs {
+		msgs[i].Body = nil
+	}
+	return msgs, err
+}
+
+// peekScheduled reads messages whose enqueue time has not come, by their numbers.
+func (ms *Messages) peekScheduled(ctx context.Context, prefix string, from int64, limit int, bodies compressedBodies) ([]broker.Message, error) {
 	ids, err := ms.scheduledFrom(ctx, prefix, from, limit)
 	if err != nil || len(ids) == 0 {
 		return nil, err
@@ -169,11 +198,12 @@ func (ms *Messages) PeekScheduled(ctx context.Context, prefix string, from int64
 		if stored[i].Err() != nil || due[i].Err() != nil { // its time has come since
 			continue
 		}
-		m, ok := record.DecodeScheduled(id, stored[i].Val(), record.ScoreTime(due[i].Val()))
+		m, body, ok := record.DecodeScheduled(id, stored[i].Val(), record.ScoreTime(due[i].Val()))
 		if !ok {
 			return nil, broker.ErrCorrupt.With("scheduled message %s", id)
 		}
 		m.Validation = ms.dir.Letter(&m)
+		bodies.add(&m, body)
 		out = append(out, m)
 	}
 	return out, nil

@@ -69,6 +69,7 @@ func (c *Conversations) waitingOf(ctx context.Context, prefix, handle string, li
 		return nil, err
 	}
 	var out []broker.Message
+	bodies := compressedBodies{}
 	for _, lane := range lanes {
 		if int64(len(out)) >= limit {
 			break
@@ -80,7 +81,7 @@ func (c *Conversations) waitingOf(ctx context.Context, prefix, handle string, li
 					own = append(own, e)
 				}
 			}
-			found, err := c.messages.peekEntries(ctx, prefix, lane, own, &ours)
+			found, err := c.messages.peekEntries(ctx, prefix, lane, own, &ours, bodies)
 			out = append(out, found...)
 			return int64(len(out)) < limit, err
 		})
@@ -88,6 +89,7 @@ func (c *Conversations) waitingOf(ctx context.Context, prefix, handle string, li
 			return nil, err
 		}
 	}
+	bodies.restoreAll(out)
 	return out, nil
 }
 

@@ -77,9 +77,11 @@ func (ms *Messages) tellHeads(ctx context.Context, path string, heads []broker.M
 			for i := range some {
 				ids[i] = some[i].Ref
 			}
-			if some, err = ms.whole(ctx, path, ids); err != nil {
+			compressed := compressedBodies{}
+			if some, err = ms.whole(ctx, path, ids, compressed); err != nil {
 				return false, err
 			}
+			compressed.restoreAll(some) // readTogether counted their original sizes
 		}
 		for i := range some {
 			if !tell(&some[i]) {

@@ -56,7 +56,7 @@ func (p *Publisher) Accept(ctx context.Context, name string, at time.Time, msgs 
 		m := &msgs[i]
 		m.at = at
 		n := t.share(m).copies
-		b.Messages[i], b.Copies, b.Bytes = m, b.Copies+n, b.Bytes+n*(m.Size()+100)
+		b.Messages[i], b.Copies, b.Bytes = m, b.Copies+n, b.Bytes+n*(m.size()+100)
 	}
 	return b, nil
 }

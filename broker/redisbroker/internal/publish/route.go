@@ -18,7 +18,8 @@ type Message struct {
 	Unnamed         bool      // its id is not the sender's, so no queue further on may drop a copy as a duplicate
 	UID             string    // stored with every copy; each subscription derives its own from it
 
-	Stored record.Body // takes the place of Body in every copy if it is compressed; rules see only the size of Body
+	Stored  record.Body // takes the place of Body in every copy if it is compressed
+	omitted int         // size of the original body if Body is left out; rules and limits need no more than that
 
 	number int64  // at the topic; 0 when it does not wait there
 	ref    string // where it waits at the topic; "" when it does not
@@ -26,6 +27,9 @@ type Message struct {
 
 	shared *sharing // by the rules that were known last; nil: it was not judged yet
 }
+
+// size is what limits and rules count of m.
+func (m *Message) size() int { return m.Size() + m.omitted }
 
 // storedBytes is the body of each copy.
 func (m *Message) storedBytes() []byte {
@@ -63,6 +67,9 @@ func (t *topic) share(m *Message) *sharing {
 	}
 	s := &sharing{version: t.version, forms: []form{t.form(m, &m.Outgoing, "")}}
 	seen := filter.Sent(&m.Outgoing, m.at)
+	if m.omitted > 0 {
+		seen.SetSystem(filter.Size, filter.Int(int64(m.size())))
+	}
 	if t.azure {
 		seen.UseAzureDialect(m.number)
 	}
@@ -121,7 +128,7 @@ func (p *Publisher) Wants(ctx context.Context, name string, m *broker.Message) (
 		one.TTL = m.Dead.TTL
 	}
 	if m.Body == nil {
-		one.Body = make([]byte, m.Omitted) // rules see its size only
+		one.omitted = m.Omitted
 	}
 	return t.share(&one).copies > 0, nil
 }
@@ -202,5 +209,12 @@ func (t *topic) check(m *Message, out broker.Outgoing) error {
 			return had && was == value && broker.SystemProperty(name)
 		})
 	}
-	return broker.CheckOutgoing(&out, t.settings.MaxMessageSize)
+	limit := t.settings.MaxMessageSize
+	if err := broker.CheckOutgoing(&out, limit); err != nil || m.omitted == 0 {
+		return err
+	}
+	if size := out.Size() + m.omitted; size > limit {
+		return broker.ErrMessageSize.With("body and properties have %d bytes, and the queue takes %d: send less, or raise its max_message_size", size, limit)
+	}
+	return nil
 }

@@ -74,6 +74,10 @@ func (p *Publisher) waiting(ctx context.Context, name string, list []redis.XMess
 	if err != nil {
 		return nil, err
 	}
+	t, err := p.topic(ctx, name)
+	if err != nil {
+		return nil, err
+	}
 	var msgs []*Message
 	for _, x := range list {
 		head, body := catalog.EntryFields(x.Values)
@@ -82,9 +86,10 @@ func (p *Publisher) waiting(ctx context.Context, name string, list []redis.XMess
 		if !ok || !m.ExpiresAt.IsZero() && !m.ExpiresAt.After(now) {
 			continue
 		}
-		out := outgoing(&m)
+		out, omitted := outgoing(&m), 0
 		if stored.IsCompressed() { // it is copied as it is, so a corrupt one is dead-lettered by the subscriptions and cannot block the topic
-			out.Body = make([]byte, min(stored.Size(), broker.GreatestMessageSize))
+			stored = stored.CapDamagedSize(t.settings.MaxMessageSize)
+			out.Body, omitted = nil, stored.Size()
 		} else {
 			stored = p.dir.Now().StoredBody(name, body)
 		}
@@ -92,7 +97,7 @@ func (p *Publisher) waiting(ctx context.Context, name string, list []redis.XMess
 			out.TTL = max(m.ExpiresAt.Sub(now), time.Millisecond)
 		}
 		header, _ := record.ParseHeader(head)
-		msgs = append(msgs, &Message{Outgoing: out, Stored: stored, at: m.EnqueuedAt, Unnamed: header.Again != "", UID: m.UID(name), number: m.SequenceNumber, ref: x.ID})
+		msgs = append(msgs, &Message{Outgoing: out, Stored: stored, omitted: omitted, at: m.EnqueuedAt, Unnamed: header.Again != "", UID: m.UID(name), number: m.SequenceNumber, ref: x.ID})
 	}
 	return msgs, p.progress(ctx, name, msgs)
 }
@@ -126,7 +131,7 @@ func (p *Publisher) some(ctx context.Context, name string, msgs []*Message) (ans
 		for len(rest) > 0 {
 			m := rest[0]
 			n := t.share(m).copies
-			size := m.Size() + 100
+			size := m.size() + 100
 			if c.n > 0 && (copies+n > MaxCopies || bytes+n*size > MaxCopyBytes) {
 				break
 			}

@@ -25,6 +25,8 @@ const (
 	maxCoders = 8
 	// maxSizeDigits covers broker.GreatestMessageSize.
 	maxSizeDigits = 9
+	// maxExpansion is the best ratio that a frame can have: a run-length block takes 4 bytes for 128 KiB.
+	maxExpansion = 128 << 10 / 4
 )
 
 var encoder = sync.OnceValue(func() *zstd.Encoder {
@@ -77,23 +79,46 @@ func (b Body) Mark(rest string) string {
 }
 
 // Size is the size of the original body. With a damaged mark it is that of the stored bytes, as in the scripts.
-func (b Body) Size() int {
-	if len(b.Bytes) == 0 || len(b.size) > maxSizeDigits || !digits(b.size) {
-		return len(b.Bytes)
+func (b Body) Size() int { return originalSize(b.size, len(b.Bytes)) }
+
+func originalSize(mark string, stored int) int {
+	if stored == 0 || len(mark) > maxSizeDigits || !digits(mark) {
+		return stored
 	}
-	return int(Int(b.size))
+	return int(Int(mark))
+}
+
+// checkSize returns an error unless the frame confirms the size in the mark.
+func (b Body) checkSize() error {
+	var frame zstd.Header
+	if err := frame.Decode(b.Bytes); err != nil {
+		return err
+	}
+	size := b.Size()
+	if !frame.HasFCS || frame.FrameContentSize != uint64(size) {
+		return fmt.Errorf("the frame holds %d bytes, and the header says %.20s", frame.FrameContentSize, b.size)
+	}
+	if size > broker.GreatestMessageSize || size/maxExpansion > len(b.Bytes) {
+		return fmt.Errorf("a frame of %d bytes cannot expand to %d", len(b.Bytes), size)
+	}
+	return nil
+}
+
+// CapDamagedSize returns b with a mark of at most limit, unless the frame confirms a greater one. A copy of a corrupt body then
+// takes no more of a queue's max_size than a valid message could.
+func (b Body) CapDamagedSize(limit int) Body {
+	if b.IsCompressed() && b.Size() > limit && b.checkSize() != nil {
+		b.size = strconv.Itoa(limit)
+	}
+	return b
 }
 
 // original decompresses the body. It allocates only when the mark and the frame agree on the size, and then no more than that.
 func (b Body) original() ([]byte, error) {
-	var frame zstd.Header
-	if err := frame.Decode(b.Bytes); err != nil {
+	if err := b.checkSize(); err != nil {
 		return nil, err
 	}
 	size := b.Size()
-	if !frame.HasFCS || frame.FrameContentSize != uint64(size) || size > broker.GreatestMessageSize {
-		return nil, fmt.Errorf("the frame holds %d bytes, and the header says %.20s", frame.FrameContentSize, b.size)
-	}
 	const slack = 16 // lets the decoder copy in whole words
 	body, err := decoder().DecodeAll(b.Bytes, make([]byte, 0, size+slack))
 	if err == nil && len(body) != size {
@@ -102,9 +127,9 @@ func (b Body) original() ([]byte, error) {
 	return body[:len(body):len(body)], err
 }
 
-// restore gives m its original body. If that fails, m keeps the stored bytes and gets broker.PropertyCorruptBody.
+// Restore gives m its original body. If that fails, m keeps the stored bytes and gets broker.PropertyCorruptBody.
 // Its Size stays what the queue's counters have.
-func (b Body) restore(m *broker.Message) bool {
+func (b Body) Restore(m *broker.Message) bool {
 	if b.size == "" {
 		return true
 	}
@@ -123,5 +148,5 @@ func (b Body) restore(m *broker.Message) bool {
 // DecodeContent gives m the properties and the body of a message in transit. It reports whether the body is intact.
 func DecodeContent(m *broker.Message, properties string, stored []byte) bool {
 	m.Body = stored
-	return Body{stored, decodeProperties(m, properties)}.restore(m)
+	return Body{stored, decodeProperties(m, properties)}.Restore(m)
 }

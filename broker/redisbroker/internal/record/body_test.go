@@ -50,11 +50,12 @@ func TestDecompressionIsBounded(t *testing.T) {
 	small, large := Compress(make([]byte, 1000)), Compress(make([]byte, 32<<20))
 	Decode("1-0", entryOf(small), small.Bytes) // starts the decoder
 	for name, b := range map[string]Body{
-		"a frame larger than its mark": {large.Bytes, "1000"},
-		"a mark larger than its frame": {small.Bytes, "400000000"},
-		"a second frame":               {append(bytes.Clone(small.Bytes), large.Bytes...), "1000"},
-		"a cut frame":                  {small.Bytes[:len(small.Bytes)-1], "1000"},
-		"a mark that is no number":     {small.Bytes, "1e3"},
+		"a frame larger than its mark":  {large.Bytes, "1000"},
+		"a mark larger than its frame":  {small.Bytes, "400000000"},
+		"a size that no frame can hold": {[]byte("\x28\xb5\x2f\xfd\xa0\x00\x00\x00\x10\x0b\x00\x00x"), "268435456"},
+		"a second frame":                {append(bytes.Clone(small.Bytes), large.Bytes...), "1000"},
+		"a cut frame":                   {small.Bytes[:len(small.Bytes)-1], "1000"},
+		"a mark that is no number":      {small.Bytes, "1e3"},
 	} {
 		var before, after runtime.MemStats
 		runtime.ReadMemStats(&before)
@@ -65,6 +66,22 @@ func TestDecompressionIsBounded(t *testing.T) {
 		}
 		if n := after.TotalAlloc - before.TotalAlloc; n > 1<<20 {
 			t.Errorf("%s: %d bytes were allocated", name, n)
+		}
+	}
+}
+
+func TestAHeaderAloneAllocatesNoBody(t *testing.T) {
+	const size = 1 << 50 // allocating it would panic
+	if m, ok := DecodeHead("1-0", "|"+strconv.Itoa(size)+"|||1000|S|id||"); !ok || m.Body != nil || m.Omitted != size {
+		t.Errorf("decoded %t with the size %d", ok, m.Omitted)
+	}
+}
+
+func TestOnlyADamagedSizeIsCapped(t *testing.T) {
+	intact := Compress(make([]byte, 5000))
+	for want, b := range map[int]Body{5000: intact, 1000: {intact.Bytes, "400000000"}, 700: {intact.Bytes, "700"}, 2000: {Bytes: make([]byte, 2000)}} {
+		if got := b.CapDamagedSize(1000); got.Size() != want || got.IsCompressed() != b.IsCompressed() {
+			t.Errorf("the mark %q became %q, want the size %d", b.size, got.size, want)
 		}
 	}
 }

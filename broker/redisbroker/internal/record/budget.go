@@ -8,6 +8,8 @@ const (
 	MaxUnitBytes = 8 << 20
 	// ReadBytes bounds a read that bypasses Lua, which costs Redis a fraction of what a script pays for the same bytes.
 	ReadBytes = 8 << 20
+	// MaxExpandedBytes is how much decompression may add to the messages of one receive before it takes no more.
+	MaxExpandedBytes = 64 << 20
 )
 
 // Fitting is how many entries of at most size bytes fit in budget: at least one, and no more than most.

@@ -19,20 +19,26 @@ func Decode(ref, head string, body []byte) (m broker.Message, ok bool) {
 // It rejects a body that cannot be decompressed, except that of a dead letter, which has nowhere else to go.
 func DecodeInto(m *broker.Message, ref, head string, body []byte) bool {
 	stored, ok := DecodeStored(m, ref, head, body)
-	return ok && (stored.restore(m) || m.Dead != nil)
+	return ok && (stored.Restore(m) || m.Dead != nil)
 }
 
 // DecodeStored is DecodeInto without decompression: m gets the stored bytes as its body.
 func DecodeStored(m *broker.Message, ref, head string, body []byte) (stored Body, ok bool) {
-	stored.Bytes = body
-	m.Ref, m.SequenceNumber, m.Body = ref, SeqOf(ref), body
+	m.Body = body
+	mark, ok := decodeHeader(m, ref, head, len(body))
+	return Body{body, mark}, ok
+}
+
+// decodeHeader fills in m from the header of a body that is stored in size bytes, and returns the value of compressedMark.
+func decodeHeader(m *broker.Message, ref, head string, size int) (mark string, ok bool) {
+	m.Ref, m.SequenceNumber = ref, SeqOf(ref)
 	h, ok := ParseHeader(head)
-	if n, err := strconv.Atoi(h.Size); !ok || err != nil || n != len(body) {
-		return stored, false
+	if n, err := strconv.Atoi(h.Size); !ok || err != nil || n != size {
+		return "", false
 	}
 	m.MessageID, m.Kind, m.Type = Unescape(h.ID), broker.Kind(h.Kind[0]), Unescape(h.Type)
 	m.MessageSeq, m.Priority, m.EnqueuedAt, m.ExpiresAt = -1, 5, Time(h.Enqueued), Time(h.Expires)
-	stored.size = decodeProperties(m, h.Properties)
+	mark = decodeProperties(m, h.Properties)
 	if m.Type == "" {
 		m.Type = broker.TypeDefault
 	}
@@ -56,7 +62,7 @@ func DecodeStored(m *broker.Message, ref, head string, body []byte) (stored Body
 	if h.ID == "" && m.Conversation != "" {
 		m.MessageID = m.Conversation + "/" + strconv.FormatInt(m.SequenceNumber, 10)
 	}
-	return stored, true
+	return mark, true
 }
 
 // Expire has m expire when the default of its queue ends it before its sender's own time to live does.
@@ -105,18 +111,11 @@ func (h *Header) decodeDead(m *broker.Message) {
 	}
 }
 
-// blank stands for bodies that nobody reads.
-var blank = make([]byte, 1<<16)
-
 // DecodeHead decodes a header without its body.
 func DecodeHead(ref, head string) (m broker.Message, ok bool) {
-	n := max(0, bodySize(head))
-	body := blank[:min(n, len(blank))]
-	if n > len(blank) {
-		body = make([]byte, n)
-	}
-	stored, ok := DecodeStored(&m, ref, head, body)
-	m.Body, m.Omitted = nil, stored.Size()
+	stored := max(0, bodySize(head))
+	mark, ok := decodeHeader(&m, ref, head, stored)
+	m.Omitted = originalSize(mark, stored)
 	return m, ok
 }
 
@@ -137,20 +136,20 @@ func IsPlain(head string, size int) bool {
 }
 
 // DecodeScheduled makes a message of what schm keeps of one whose time has not come: owner, time to live, rest of the header and body, a line
-// each. ok is false when v is something else.
-func DecodeScheduled(number, v string, due time.Time) (m broker.Message, ok bool) {
+// each. Like DecodeStored, it does not decompress. ok is false when v is something else.
+func DecodeScheduled(number, v string, due time.Time) (m broker.Message, stored Body, ok bool) {
 	f := strings.SplitN(v, "\n", 4)
 	if len(f) != 4 {
-		return m, false
+		return m, stored, false
 	}
 	head := Header{Owner: f[0], Size: strconv.Itoa(len(f[3])), Enqueued: "0", Kind: "S"}
 	head.Rest, _ = ParseRest(f[2])
-	m, _ = Decode(number, head.String(), []byte(f[3]))
+	stored, _ = DecodeStored(&m, number, head.String(), []byte(f[3]))
 	m.Status, m.EnqueuedAt, m.ScheduledAt = broker.StatusScheduled, time.Time{}, due
 	if ttl := Int(f[1]); ttl > 0 {
 		m.ExpiresAt = due.Add(time.Duration(ttl) * time.Millisecond)
 	}
-	return m, true
+	return m, stored, true
 }
 
 // rawFields reads the netstrings in which a dead letter keeps the fields of an entry that was no message. ok is false when body

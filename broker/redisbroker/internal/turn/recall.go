@@ -33,7 +33,7 @@ func (rc *Receiver) recall(ctx context.Context, prefix, path string, opt *broker
 			args = append(args, n, q.Free[i])
 		}
 		v, err := rc.conn.Run(ctx, "recall", prefix+"meta", args...)
-		d, again, err := rc.deliveries(ctx, prefix, path, opt.Lock, q, tokens, v, err)
+		d, again, err := rc.deliveries(ctx, prefix, path, opt.Lock, q, tokens, rc.dir.DecodeInto, v, err)
 		if err != nil || !again {
 			return d, err
 		}

@@ -127,15 +127,22 @@ func (rc *Receiver) receiveGroup(ctx context.Context, queue, prefix string, opt 
 }
 
 // receiveMany takes what is there, in calls of bounded size. What was taken before a call that fails is returned without its error.
+// Redis's memory does not limit what compressed bodies expand to, so it also stops at record.MaxExpandedBytes.
 func (rc *Receiver) receiveMany(ctx context.Context, prefix, path, group string, opt broker.ReceiveOptions) ([]broker.Delivery, error) {
 	if err := rc.promoter.Promote(ctx, prefix); err != nil {
 		return nil, err
 	}
 	var out []broker.Delivery
 	groups, messages := opt.Max, max(opt.Max, opt.Top)
-	for groups > 0 && messages > 0 {
+	expanded := 0
+	measuring := func(m *broker.Message, ref, head string, body []byte) bool {
+		ok := rc.dir.DecodeInto(m, ref, head, body)
+		expanded += len(m.Body) - len(body)
+		return ok
+	}
+	for groups > 0 && messages > 0 && expanded < record.MaxExpandedBytes {
 		n := min(messages, maxTokens)
-		d, again, err := rc.receiveOnce(ctx, prefix, path, group, n, min(groups, n), opt)
+		d, again, err := rc.receiveOnce(ctx, prefix, path, group, n, min(groups, n), measuring, opt)
 		if err != nil && len(out) == 0 {
 			return nil, err
 		}
@@ -163,14 +170,14 @@ func countGroups(d []broker.Delivery) int {
 
 // receiveOnce takes up to n messages of up to that many groups, and says whether more may be there. When it cannot tell what it took, or not
 // show it, all of it goes back uncounted.
-func (rc *Receiver) receiveOnce(ctx context.Context, prefix, path, group string, n, groups int, opt broker.ReceiveOptions) ([]broker.Delivery, bool, error) {
+func (rc *Receiver) receiveOnce(ctx context.Context, prefix, path, group string, n, groups int, messages decode, opt broker.ReceiveOptions) ([]broker.Delivery, bool, error) {
 	q := &Request{
 		Now: rc.conn.Now(), Flags: rc.conn.Direct(), Lease: opt.Lock.Milliseconds(), Most: groups, Top: opt.Top, Group: group, Conversation: opt.Conversation,
 		Client: record.Escape(rc.conn.Actor(ctx)),
 	}
 	tokens := q.tokens(n)
 	v, err := rc.conn.Run(ctx, "receive", prefix+"meta", q.Args(&ReceiveLayout)...)
-	return rc.deliveries(ctx, prefix, path, opt.Lock, q, tokens, v, err)
+	return rc.deliveries(ctx, prefix, path, opt.Lock, q, tokens, messages, v, err)
 }
 
 // tokens offers n new lock tokens for messages, and returns them.
@@ -184,7 +191,7 @@ func (q *Request) tokens(n int) []string {
 }
 
 // deliveries are what a script handed out under tokens when it answered v to q, and whether more may be there.
-func (rc *Receiver) deliveries(ctx context.Context, prefix, path string, lock time.Duration, q *Request, tokens []string, v any, err error) ([]broker.Delivery, bool, error) {
+func (rc *Receiver) deliveries(ctx context.Context, prefix, path string, lock time.Duration, q *Request, tokens []string, messages decode, v any, err error) ([]broker.Delivery, bool, error) {
 	if server.Infrastructure(err) {
 		if err := rc.giveBackTokens(ctx, prefix, lock, tokens); err != nil {
 			return nil, false, rc.conn.Fault("receive from "+path, err)
@@ -194,7 +201,7 @@ func (rc *Receiver) deliveries(ctx context.Context, prefix, path string, lock ti
 	if err != nil {
 		return nil, false, rc.conn.Fault("receive from "+path, err)
 	}
-	t, ok := readTurn(v, rc.dir.DecodeInto, true)
+	t, ok := readTurn(v, messages, true)
 	if err := nothingFrom(path, t.refusal); err != nil {
 		return nil, false, err
 	}

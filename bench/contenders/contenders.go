@@ -157,14 +157,14 @@ func watermillWorkload(messages, subscribers int) measure.Workload {
 
 func bullmqWorkload(messages int, node *Node, concurrency int) measure.Workload {
 	return measure.Workload{
-		Name: BullMQDrain, Kind: measure.Rate, Count: share(messages, bullmqShare), Open: node.openAt(npmPackage{"bullmq", bullmqVersion, bullmqScript}, concurrency),
+		Name: BullMQDrain, Kind: measure.Rate, Count: share(messages, bullmqShare), Open: node.open(npmPackage{"bullmq", bullmqVersion, bullmqScript}, concurrency),
 		Does: fmt.Sprintf("BullMQ %s on node, 1 worker, concurrency %d, empty handler, removeOnComplete", bullmqVersion, concurrency),
 	}
 }
 
 func groupmqWorkload(messages int, node *Node, concurrency int) measure.Workload {
 	return measure.Workload{
-		Name: GroupMQDrain, Kind: measure.Rate, Count: share(messages, groupmqShare), Open: node.openAt(npmPackage{"groupmq", groupmqVersion, groupmqScript}, concurrency),
+		Name: GroupMQDrain, Kind: measure.Rate, Count: share(messages, groupmqShare), Open: node.open(npmPackage{"groupmq", groupmqVersion, groupmqScript}, concurrency),
 		Does: fmt.Sprintf("GroupMQ %s on node, %d groups, round robin, one job of a group at a time, in order; 1 worker, concurrency %d, empty handler, "+
 			"keeps no completed job", groupmqVersion, parleyConversations, concurrency),
 	}

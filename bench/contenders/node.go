@@ -61,20 +61,9 @@ func (n *Node) Close() error {
 	return failed
 }
 
-// openAt is open with another concurrency than nodeConcurrency.
-func (n *Node) openAt(p npmPackage, concurrency int) func(context.Context, string) (measure.Side, error) {
-	return func(ctx context.Context, addr string) (measure.Side, error) {
-		side, err := n.open(p)(ctx, addr)
-		if err == nil {
-			side.(*nodeDrain).concurrency = concurrency
-		}
-		return side, err
-	}
-}
-
 // open returns a drain by p, which is installed before its first use; that is
 // tried once.
-func (n *Node) open(p npmPackage) func(context.Context, string) (measure.Side, error) {
+func (n *Node) open(p npmPackage, concurrency int) func(context.Context, string) (measure.Side, error) {
 	return func(ctx context.Context, addr string) (measure.Side, error) {
 		i, tried := n.installed[p.name]
 		if !tried {
@@ -87,7 +76,7 @@ func (n *Node) open(p npmPackage) func(context.Context, string) (measure.Side, e
 		if i.failed != nil {
 			return nil, i.failed
 		}
-		return &nodeDrain{folder: i.folder, addr: addr, script: "drain.mjs", concurrency: nodeConcurrency}, nil
+		return &nodeDrain{folder: i.folder, addr: addr, script: "drain.mjs", concurrency: concurrency}, nil
 	}
 }
 

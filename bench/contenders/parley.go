@@ -41,6 +41,7 @@ const (
 	ParleyBodies              = "parley-bodies"
 	ParleyTriage              = "parley-triage"
 	ParleyBurst               = "parley-beside-rollbacks"
+	ParleyTriageZstd          = "parley-triage-zstd"
 	ParleyTriageC             = "parley-triage-c"
 	ParleyTriageNative        = "parley-triage-native"
 	ParleyTriageNativeStd     = "parley-triage-native-std"
@@ -72,7 +73,8 @@ var ParleyConditions = []string{
 // Parley returns the workloads of Parley for so many messages at full speed.
 func Parley(messages int, guests *Guests) []measure.Workload {
 	return slices.Concat(parleyDrains(messages, guests), parleyTraces(messages, guests), parleyLarge(messages, guests), parleySenders(messages, guests),
-		parleyPublishers(messages), parleyWaiters(messages), parleyHosts(guests), parleyTimers(messages, guests), parleyHTTPWorkloads(messages, guests), parleyAPIWorkloads(messages))
+		parleyPublishers(messages), parleyWaiters(messages), parleyHosts(guests), parleyTimers(messages, guests), parleyHTTPWorkloads(messages, guests), parleyAPIWorkloads(messages),
+		parleyFairCosts(messages))
 }
 
 // parleyDrains measure how fast waiting messages are handled.

@@ -2,6 +2,7 @@ package contenders
 
 import (
 	"context"
+	"fmt"
 	"strconv"
 	"time"
 
@@ -11,11 +12,15 @@ import (
 
 // Names of the workloads of fair queues.
 const (
-	ParleyFair100     = "parley-fair-100"
-	ParleyFair100000  = "parley-fair-100000"
-	ParleyFairLimited = "parley-fair-limited"
-	ParleyRateLimited = "parley-rate-limited"
-	fairnessProperty  = "tenant"
+	ParleyFair100      = "parley-fair-100"
+	ParleyFair100000   = "parley-fair-100000"
+	ParleyFairLimited  = "parley-fair-limited"
+	ParleyRateLimited  = "parley-rate-limited"
+	ParleyTenantSends  = "parley-tenant-sends"
+	ParleyFairSends    = "parley-fair-sends"
+	ParleyTenantMemory = "parley-tenant-memory"
+	ParleyFairMemory   = "parley-fair-memory"
+	fairnessProperty   = "tenant"
 )
 
 // unreachedRate costs what any rate does, and holds nothing back.
@@ -37,7 +42,38 @@ func fillTenants(tenants int, fairness broker.Fairness, limit broker.RateLimit) 
 	}
 }
 
+// parleyFairCosts compare sending and storing the same messages in a fair queue and in a plain one.
+func parleyFairCosts(messages int) []measure.Workload {
+	sends := fmt.Sprintf("1 goroutine, Send of %d messages of 100 tenants a call, to a ", parleyFill)
+	return []measure.Workload{
+		{Name: ParleyTenantSends, Kind: measure.Rate, Count: messages, Open: openParleyFilling(fillUnfair100), Does: sends + "plain queue"},
+		{Name: ParleyFairSends, Kind: measure.Rate, Count: messages, Open: openParleyFilling(fillFair100), Does: sends + "fair queue"},
+		{Name: ParleyTenantMemory, Kind: measure.Memory, Count: messages, Open: openParleyWaiting(fillUnfair100), Does: "messages of 100 tenants in a plain queue"},
+		{Name: ParleyFairMemory, Kind: measure.Memory, Count: messages, Open: openParleyWaiting(fillFair100), Does: "the same in a fair queue, with its index"},
+	}
+}
+
+// parleyFilling times the fill.
+type parleyFilling struct{ parleyWaiting }
+
+func openParleyFilling(fill fillFunc) func(context.Context, string) (measure.Side, error) {
+	return func(ctx context.Context, addr string) (measure.Side, error) {
+		p, err := openParley(ctx, addr)
+		return &parleyFilling{parleyWaiting{parley: p, fill: fill}}, err
+	}
+}
+
+// Prepare implements measure.Side.
+func (f *parleyFilling) Prepare(_ context.Context, n int) error {
+	f.want = n
+	return nil
+}
+
+// Run implements measure.Side.
+func (f *parleyFilling) Run(ctx context.Context) error { return f.fill(ctx, f.parley, f.want) }
+
 var (
+	fillUnfair100   = fillTenants(100, broker.Fairness{}, broker.RateLimit{})
 	fillFair100     = fillTenants(100, broker.Fairness{Key: fairnessProperty}, broker.RateLimit{})
 	fillFair100000  = fillTenants(100_000, broker.Fairness{Key: fairnessProperty}, broker.RateLimit{})
 	fillRateLimited = fillTenants(100, broker.Fairness{}, unreachedRate)

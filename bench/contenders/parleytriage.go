@@ -20,10 +20,11 @@ type parleyTriage struct {
 	*parley
 	hooks        []received
 	sorted, dead int
+	compression  string // of the source queue
 }
 
 // openParleyTriage opens a host with a plugin that does what the example github-triage does.
-func openParleyTriage(guests *Guests, plugin string) func(context.Context, string) (measure.Side, error) {
+func openParleyTriage(guests *Guests, plugin, compression string) func(context.Context, string) (measure.Side, error) {
 	return func(ctx context.Context, addr string) (measure.Side, error) {
 		hooks, err := loadWebhooks(ctx)
 		if err != nil {
@@ -35,7 +36,7 @@ func openParleyTriage(guests *Guests, plugin string) func(context.Context, strin
 		}
 		p.level = slog.LevelError // one message in seven is a dead letter, on purpose
 		p.activate(parleySource, runner, parleySlots)
-		return &parleyTriage{parley: p, hooks: hooks}, nil
+		return &parleyTriage{parley: p, hooks: hooks, compression: compression}, nil
 	}
 }
 
@@ -76,7 +77,10 @@ func (t *parleyTriage) Prepare(ctx context.Context, n int) (err error) {
 	if t.sorted, t.dead, err = countSorted(t.hooks, n); err != nil {
 		return err
 	}
-	if err := t.define(ctx, false, parleySource, triageTarget); err != nil {
+	source := broker.DefaultQueue(parleySource, false)
+	source.Compression = t.compression
+	queues := []broker.QueueSettings{source, broker.DefaultQueue(triageTarget, false)}
+	if _, err := t.broker.Apply(ctx, broker.Definitions{Queues: queues}, false); err != nil {
 		return err
 	}
 	return t.sendEach(ctx, n, largeFill, func(i int) broker.Outgoing {
@@ -122,9 +126,13 @@ func parleyLarge(messages int, guests *Guests) []measure.Workload {
 			},
 		},
 		{
-			Name: ParleyTriage, Kind: measure.Rate, Count: share(messages, parleyTriageShare), Open: openParleyTriage(guests, guestTriage),
+			Name: ParleyTriage, Kind: measure.Rate, Count: share(messages, parleyTriageShare), Open: openParleyTriage(guests, guestTriage, ""),
 			Does: "webhooks of GitHub (273 bodies in turn, 12 KB on average), the example plugin github-triage: decodes three fields, sends them to a second queue " +
 				"in the same transaction; one without a repository is dead-lettered; until the last of them is acknowledged",
+		},
+		{
+			Name: ParleyTriageZstd, Kind: measure.Rate, Count: share(messages, parleyTriageShare),
+			Open: openParleyTriage(guests, guestTriage, broker.CompressionZstd), Does: "the same from a queue with compression: zstd",
 		},
 		{
 			Name: ParleyTriageNative, Kind: measure.Rate, Count: share(messages, parleyTriageShare), Open: openNativeTriage((*native.Message).JSON),
@@ -136,7 +144,7 @@ func parleyLarge(messages int, guests *Guests) []measure.Workload {
 			Does: "the same by a native Go handler that decodes with encoding/json, as asynq's does",
 		},
 		{
-			Name: ParleyTriageC, Kind: measure.Rate, Count: share(messages, parleyLargeShare), Open: openParleyTriage(guests, guestTriageC),
+			Name: ParleyTriageC, Kind: measure.Rate, Count: share(messages, parleyLargeShare), Open: openParleyTriage(guests, guestTriageC, ""),
 			Does: "the same by a plugin in C without a library: message_json, and the three strings copied as they are escaped",
 		},
 	}

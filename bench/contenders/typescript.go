@@ -29,7 +29,7 @@ var bullmqHandlersScript []byte
 // TypeScript returns the workloads that compare TypeScript plugins with BullMQ on Node.
 func TypeScript(messages int, guests *Guests, node *Node) []measure.Workload {
 	openBullMQ := func(ctx context.Context, addr string, args ...string) (*nodeDrain, error) {
-		side, err := node.open(npmPackage{"bullmq", bullmqVersion, bullmqScript})(ctx, addr)
+		side, err := node.open(npmPackage{"bullmq", bullmqVersion, bullmqScript}, nodeConcurrency)(ctx, addr)
 		if err != nil {
 			return nil, err
 		}
@@ -39,7 +39,7 @@ func TypeScript(messages int, guests *Guests, node *Node) []measure.Workload {
 	webhooks, calls := share(messages, asynqLargeShare), share(messages, typeScriptHTTPShare)
 	return []measure.Workload{
 		{
-			Name: ParleyTriageTS, Kind: measure.Rate, Count: webhooks, Open: openParleyTriage(guests, "triage-ts"),
+			Name: ParleyTriageTS, Kind: measure.Rate, Count: webhooks, Open: openParleyTriage(guests, "triage-ts", ""),
 			Does: "GitHub webhooks of 12 KB on average, TypeScript plugin: reads three fields with message.json(fields) and sends them in the same transaction",
 		},
 		{

@@ -9,7 +9,7 @@ FUZZTIME ?= 30s
 # Each package that imports go-redis compiles its generic wrappers, which takes a third of the time without inlining and debug
 # information. The variable is exported so that the binaries that tests build share these packages. Benchmarks do not use it,
 # and projection is inlined because a test counts its allocations.
-test test-slow test-libxml2 test-servers test-sdks test-console test-api test-bench test-compat race lint chaos: \
+test test-slow test-libxml2 test-servers test-sdks test-console test-api test-bench test-deploy test-compat race lint fuzz chaos: \
 	export GOFLAGS += -trimpath -ldflags=-w '-gcflags=parley/...=-l -dwarf=false' -gcflags=parley/host/guest/projection=
 
 .PHONY: help build install dist reference tools test check test-long test-slow test-libxml2 race test-servers test-sdks test-api test-bench \

@@ -53,7 +53,7 @@ func runBuild(t *testing.T, stage []instruction) string {
 		case "RUN":
 			cmd := exec.Command("sh", "-c", strings.ReplaceAll(i.rest, built, out+"/"))
 			cmd.Dir = tree
-			cmd.Env = append(os.Environ(), "VERSION=v0-image", "COMMIT=c0ffee", "GOFLAGS=-buildvcs=false")
+			cmd.Env = append(os.Environ(), "VERSION=v0-image", "COMMIT=c0ffee", "GOFLAGS="+os.Getenv("GOFLAGS")+" -buildvcs=false")
 			if said, err := cmd.CombinedOutput(); err != nil {
 				t.Fatalf("RUN %s: %v\n%s", i.rest, err, said)
 			}

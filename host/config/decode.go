@@ -143,8 +143,17 @@ func (d *decoder) texts(n *yaml.Node, to reflect.Value, key string) error {
 	return nil
 }
 
+// mappingExamples are for the settings that people tend to write as a single value.
+var mappingExamples = map[reflect.Type]string{
+	reflect.TypeFor[RateLimit](): "{rate: 50/s}",
+	reflect.TypeFor[Fairness]():  "{key: tenant}",
+}
+
 // fields reads a mapping of which the keys are ours.
 func (d *decoder) fields(n *yaml.Node, to reflect.Value, key string) error {
+	if example, ok := mappingExamples[to.Type()]; ok && n.Kind != yaml.MappingNode {
+		return d.wrong(n, "%s must be a mapping such as %s, got %s", key, example, kindOf(n))
+	}
 	pairs, err := d.pairs(n, key)
 	if err != nil {
 		return err
@@ -173,20 +182,28 @@ func keysOf(t reflect.Type) (field map[string][]int, keys []string) {
 	return field, keys
 }
 
-// keyHint is the remedy for a key that the struct type t lacks. If the entries of exactly one of its lists have the key, as a topic's
-// subscriptions have rate_limit, it is one level too high.
+// keyHint is the remedy for a key that the struct type t lacks. The key may be one level too high, as rate_limit is on a topic
+// and max_concurrency on a queue.
 func keyHint(t reflect.Type, key string) string {
 	field, known := keysOf(t)
-	var lists []string
-	for _, list := range known {
-		if of := t.FieldByIndex(field[list]).Type; of.Kind() == reflect.Slice && of.Elem().Kind() == reflect.Struct {
-			if inner, _ := keysOf(of.Elem()); inner[key] != nil {
-				lists = append(lists, list)
-			}
+	var parents []string
+	for _, parent := range known {
+		of := t.FieldByIndex(field[parent]).Type
+		if of.Kind() == reflect.Slice {
+			parent = "an entry of " + parent
+		}
+		if of.Kind() == reflect.Slice || of.Kind() == reflect.Pointer {
+			of = of.Elem()
+		}
+		if of.Kind() != reflect.Struct {
+			continue
+		}
+		if inner, _ := keysOf(of); inner[key] != nil {
+			parents = append(parents, parent)
 		}
 	}
-	if len(lists) == 1 {
-		return near.Hint(key, known, "set it on the entries of "+lists[0])
+	if n := len(parents); n == 1 || n == 2 { // a key such as name fits nearly anywhere
+		return near.Hint(key, known, "it belongs in "+strings.Join(parents, " or "))
 	}
 	return near.Hint(key, known, "expected one of: "+strings.Join(known, ", "))
 }

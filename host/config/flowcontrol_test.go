@@ -49,10 +49,13 @@ func TestWrongFlowControlNamesItsLine(t *testing.T) {
 		queue + "fairness: {max_concurrency: 2}":                `f.yaml:3: queue "q": fairness: key is missing`,
 		queue + "priority_aging: 1m\n    fairness: {key: k}":    `f.yaml:4: queue "q": fairness: it cannot be combined with priority_aging`,
 		queue + "forward_to: r\n    rate_limit: {rate: 1/s}":    `f.yaml:4: queue "q": rate_limit applies to deliveries`,
+		queue + "rate_limit: 50/s":                              `f.yaml:3: rate_limit must be a mapping such as {rate: 50/s}, got "50/s"`,
+		queue + "fairness: tenant":                              `f.yaml:3: fairness must be a mapping such as {key: tenant}, got "tenant"`,
+		queue + "rate: 5/s":                                     `f.yaml:3: unknown key "rate"; it belongs in rate_limit or fairness`,
 		queue + "compression: gzip":                             "f.yaml:3: compression must be",
 		topic + "compression: on":                               "f.yaml:3: compression must be",
-		topic + "fairness: {key: k}":                            `f.yaml:3: unknown key "fairness"; set it on the entries of subscriptions`,
-		topic + "rate_limit: {rate: 1/s}":                       `f.yaml:3: unknown key "rate_limit"; set it on the entries of subscriptions`,
+		topic + "fairness: {key: k}":                            `f.yaml:3: unknown key "fairness"; it belongs in an entry of subscriptions`,
+		topic + "rate_limit: {rate: 1/s}":                       `f.yaml:3: unknown key "rate_limit"; it belongs in an entry of subscriptions`,
 		topic + "subscriptions: [{name: s, compression: zstd}]": "set compression on its topic",
 	} {
 		if _, err := config.Parse("f.yaml", []byte(text)); err == nil || !strings.Contains(err.Error(), want) {

@@ -29,6 +29,11 @@ func located(name string, data []byte, err error) error {
 	if len(data) <= maxSearched {
 		line = badLine(data)
 	}
+	for at := max(1, line-1); at <= line; at++ { // the parser takes such a key for a string, and may fail only in the next line
+		if bytes.Contains(lineOf(data, at), []byte(":\u00a0")) {
+			return refuse(name, at, "a non-breaking space (U+00A0) follows the colon; replace it with a plain space")
+		}
+	}
 	anchor, unknown := strings.CutPrefix(text, "unknown anchor '")
 	switch {
 	case strings.Contains(text, "exceeded max depth"):
@@ -48,12 +53,17 @@ func located(name string, data []byte, err error) error {
 }
 
 func indentedByTab(data []byte, line int) bool {
+	return bytes.HasPrefix(bytes.TrimLeft(lineOf(data, line), " -"), []byte("\t"))
+}
+
+// lineOf returns a line of data, counted from 1, or nil.
+func lineOf(data []byte, line int) []byte {
 	for text := range bytes.Lines(data) {
 		if line--; line == 0 {
-			return bytes.HasPrefix(bytes.TrimLeft(text, " -"), []byte("\t"))
+			return text
 		}
 	}
-	return false
+	return nil
 }
 
 // remedies say what to do about the mistakes that people make most, in the

@@ -133,6 +133,7 @@ func TestRefusalsInFull(t *testing.T) {
 		{"cron without quotes", "schedules:\n- name: a\n  to: //s\n  cron: */5 * * * *\n- name: b\n", `InvalidValue: f.yaml:4: a string that begins with * or & must be in quotes, such as "* * * * *"`},
 		{"a key without a colon", "queues:\n- name: a\n  retention on\n  durable: 1\n", "InvalidValue: f.yaml:3: a key must be followed by a colon and a space"},
 		{"a colon without a space", "queues:\n- name:a\n", `InvalidValue: f.yaml:2: an entry of queues must be a mapping (key: value), got "name:a"; put a space after the colon`},
+		{"a non-breaking space", "queues:\n- name:\u00a0a\n  durable: 1\n", "InvalidValue: f.yaml:2: a non-breaking space (U+00A0) follows the colon; replace it with a plain space"},
 		{"a bracket that does not end", "queues: [{name: a}\nservices: []\n", "InvalidValue: f.yaml:1: the bracket opened here is never closed, or a comma is missing"},
 		{"no level", "priorities: [{name: a}]\n", "InvalidValue: f.yaml:1: priority: level is missing, or 0: a number from 1 (low) to 10 (high)"},
 		{"a tag", "namespace: !!binary YQ==\n", "InvalidValue: f.yaml:1: namespace has the unsupported tag !!binary; remove it"},

@@ -1,6 +1,11 @@
 package api
 
-import "parley/broker"
+import (
+	"strconv"
+	"strings"
+
+	"parley/broker"
+)
 
 // RateLimit limits the deliveries of a queue across all hosts and receivers.
 type RateLimit struct {
@@ -34,4 +39,19 @@ func (j *Queue) setFlowControl(q *broker.QueueInfo) {
 	for _, k := range q.LargestKeys {
 		j.LargestKeys = append(j.LargestKeys, KeyBacklog(k))
 	}
+}
+
+// DeliveryLimits describes the settings that hold back ready messages, such as "50/s and 5 in flight per key", or returns "".
+func (j *Queue) DeliveryLimits() string {
+	var limits []string
+	if j.RateLimit != nil {
+		limits = append(limits, j.RateLimit.Rate)
+	}
+	if f := j.Fairness; f != nil && f.Rate != "" {
+		limits = append(limits, f.Rate+" per key")
+	}
+	if f := j.Fairness; f != nil && f.MaxConcurrency > 0 {
+		limits = append(limits, strconv.Itoa(f.MaxConcurrency)+" in flight per key")
+	}
+	return strings.Join(limits, " and ")
 }

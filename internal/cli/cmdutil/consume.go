@@ -1,12 +1,14 @@
 package cmdutil
 
 import (
+	"context"
 	"errors"
 	"fmt"
 
 	"github.com/spf13/cobra"
 
 	"parley/api"
+	"parley/broker"
 	"parley/client"
 	"parley/internal/cli/term"
 )
@@ -16,7 +18,9 @@ import (
 func PrintAndSettle(c *term.Console, cmd *cobra.Command, conn *Connection, req api.ReceiveRequest, s api.Settlement) error {
 	p := c.MessageRows(cmd, api.IsDeadLetterPath(req.Path))
 	p.Settling(s.Action)
+	received := false
 	err := conn.Client.Consume(cmd.Context(), req, s, func(messages []api.Message) error {
+		received = true
 		for _, m := range messages {
 			p.Message(m)
 		}
@@ -32,5 +36,20 @@ func PrintAndSettle(c *term.Console, cmd *cobra.Command, conn *Connection, req a
 	if err != nil {
 		return err
 	}
-	return p.End("no messages on " + req.Path)
+	if received || p.JSON {
+		return p.End("")
+	}
+	return p.End(nothingReceived(cmd.Context(), conn, req.Path))
+}
+
+// nothingReceived is the line for an empty result. A throttled queue must not look empty.
+func nothingReceived(ctx context.Context, conn *Connection, path string) string {
+	if !api.IsDeadLetterPath(path) {
+		info, err := conn.Client.Broker().Queue(ctx, broker.ParsePath(path).Entity)
+		q := api.NewQueue(&info)
+		if limits := q.DeliveryLimits(); err == nil && limits != "" && q.Counts.Ready > 0 {
+			return fmt.Sprintf("no messages received from %s: %d ready, but deliveries are limited to %s; --wait waits for the next", path, q.Counts.Ready, limits)
+		}
+	}
+	return "no messages on " + path
 }

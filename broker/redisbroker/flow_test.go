@@ -124,3 +124,70 @@ func TestAWaitingReceiveSleepsUntilTheNextToken(t *testing.T) {
 		t.Errorf("%d script calls for %d messages", scripts, messages)
 	}
 }
+
+func TestAFairQueueDeliversNothingThatExpiredWhileLocked(t *testing.T) {
+	x, _ := fairRig(t)
+	x.send("q", 1, broker.Outgoing{TTL: time.Second})
+	r, req := x.reader("q", 1, 1)
+	rep, err := r.Turn(t.Context(), req)
+	x.ok(err)
+	x.after(time.Second)
+	req.Settle = []broker.Settlement{{Unit: rep.Units[0], Verdict: broker.VerdictRelease}}
+	if rep, err = r.Turn(t.Context(), req); err != nil || len(rep.Units) != 0 {
+		t.Errorf("received %d expired messages, %v", len(rep.Units), err)
+	}
+	x.wantCounts("q", broker.Counts{})
+	x.audit()
+}
+
+func ofTenant(tenant, session string) broker.Outgoing {
+	return broker.Outgoing{SessionID: session, Properties: map[string]string{"tenant": tenant}}
+}
+
+func TestAFairKeyAtItsLimitHidesNoSessionOfAnother(t *testing.T) {
+	x := newRig(t, failOnReindex)
+	x.configure("q", func(q *broker.QueueSettings) { q.Fairness = broker.Fairness{Key: "tenant", MaxConcurrency: 1} })
+	x.send("q", 1, ofTenant("a", "running"))
+	x.receive("q", broker.ReceiveOptions{})
+	x.send("q", 1, ofTenant("a", "held back"))
+	x.send("q", 40, ofTenant("b", "")) // more than are searched for a session
+	x.send("q", 1, ofTenant("b", "wanted"))
+	if got := x.receive("q", broker.ReceiveOptions{NextSession: true})[0].Unit.Messages[0].SessionID; got != "wanted" {
+		t.Errorf("received the session %q", got)
+	}
+	x.audit()
+}
+
+func TestAFairTurnThatResumesKeysWakesOtherReaders(t *testing.T) {
+	x := newRig(t, failOnReindex)
+	x.configure("q", func(q *broker.QueueSettings) {
+		q.Fairness = broker.Fairness{Key: "tenant", Rate: broker.Rate{Count: 1, Per: time.Second}, Burst: 1}
+	})
+	x.send("q", 2, ofTenant("a", ""))
+	x.send("q", 2, ofTenant("b", ""))
+	x.drain("q", 2, 1, alwaysCommit)
+	asleep := func() bool {
+		return x.server().HGet(t.Context(), x.b.conn.Keys().Prefix("q")+"meta", "asleep").Val() == "1"
+	}
+	r, req := x.reader("q", 1, 1)
+	for want := range 2 { // the second turn comes after the tokens, and before maintenance
+		if rep, err := r.Turn(t.Context(), req); err != nil || len(rep.Units) != want || want == 0 && !asleep() {
+			t.Fatalf("received %d units, %v; want %d", len(rep.Units), err, want)
+		}
+		x.clock.Add(1000)
+	}
+	x.after(0)
+	if asleep() {
+		t.Error("the readers sleep, although a key has a message and a token")
+	}
+}
+
+func TestAFairQueueCountsATimerBehindALockedMessage(t *testing.T) {
+	x := newRig(t, failOnReindex)
+	x.configure("to", byTenant)
+	e := x.dialog(1)
+	x.ok(x.b.Timer(t.Context(), e.FarHandle, time.Second, "", "", 0))
+	x.receive("to", broker.ReceiveOptions{})
+	x.after(time.Second)
+	same(t, "largest keys", x.info("to").LargestKeys, []broker.KeyBacklog{{Waiting: 1, InFlight: 1}})
+}

@@ -204,28 +204,33 @@ server.call('RPUSH', 'meter', string.format('` + name + ` %d %d', values, bytes)
 return reply`
 }
 
+// wantBoundedCalls runs work on a rig with metered scripts, checks each call against the budget, and returns how many values they exchanged.
+func (x *rig) wantBoundedCalls(work func()) (total int) {
+	x.t.Helper()
+	const (
+		valuesPerCall = 20_000
+		bytesPerCall  = 6 << 20 // the budget and a page, read and written
+	)
+	x.ok(x.server().Del(x.t.Context(), "meter").Err())
+	work()
+	for _, call := range x.server().LRange(x.t.Context(), "meter", 0, -1).Val() {
+		var script string
+		var values, bytes int
+		_, err := fmt.Sscan(call, &script, &values, &bytes)
+		if total += values; err != nil || values > valuesPerCall || bytes > bytesPerCall {
+			x.t.Fatalf("one call of %s exchanged %d values and %d bytes (%v)", script, values, bytes, err)
+		}
+	}
+	return total
+}
+
 func TestScriptsKeepTheirBudget(t *testing.T) {
 	tier.Slow(t)
-	const (
-		valuesPerCall  = 20_000
-		bytesPerCall   = 6 << 20 // the budget and a page, read and written
-		valuesPerEntry = 300     // of rows with many small entries: more is quadratic
-	)
+	const valuesPerEntry = 300 // of rows with many small entries: more is quadratic
 	for _, row := range growthRows {
 		t.Run(row.name, func(t *testing.T) {
 			x := newRig(t, metered)
-			work := row.prepare(x, row.testSize)
-			x.do(t, "DEL", "meter")
-			work()
-			total := 0
-			for _, call := range x.server().LRange(t.Context(), "meter", 0, -1).Val() {
-				var script string
-				var values, bytes int
-				_, err := fmt.Sscan(call, &script, &values, &bytes)
-				if total += values; err != nil || values > valuesPerCall || bytes > bytesPerCall {
-					t.Fatalf("one call of %s exchanged %d values and %d bytes (%v)", script, values, bytes, err)
-				}
-			}
+			total := x.wantBoundedCalls(row.prepare(x, row.testSize))
 			if row.testSize >= 500 && total > valuesPerEntry*row.testSize {
 				t.Errorf("%d values for each of %d entries", total/row.testSize, row.testSize)
 			}

@@ -70,7 +70,7 @@ if producer ~= '' and c.ready > 0 and ARGV[6] == '0' then return {'BEHIND', int(
 
 -- dead_letters returns a function that makes a dead letter of a message that a rule of s could not judge. It never waited there, and has a number of its own.
 local function dead_letters()
-  -- parts here: lock park attempt dead giveback dialog transmit
+  -- parts here: lock park dead giveback dialog transmit
   return function(s, owner, rest, ttl, reason, text, body)
     local id = number(s, nil)
     local till = ttl ~= '' and int(now + tonumber(ttl)) or ''

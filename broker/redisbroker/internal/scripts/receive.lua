@@ -36,11 +36,10 @@ local function first_of_each()
   -- Of a few groups several messages are wanted: they are found once what is unread is filed.
   if group == '' and H.places < most and not c.fair then file_all(c, now, most) end
   if group == 's:' and c.fair then
-    local session, unfinished = next_fair_session(H)
-    if unfinished then return true end
-    group = session or group
+    group, again = next_fair_session(H)
+  elseif group == 's:' then
+    group, again = next_session(c, now)
   end
-  if group == 's:' then group, again = next_session(c, now) end
   if group == '' then return receive_any(H) end
   if group ~= 's:' then return receive_group(H, group, conversation) end
   return again

@@ -1,4 +1,4 @@
--- dead: what becomes a dead letter, or is dropped when it would be handed out.
+-- dead: what becomes a dead letter.
 -- count_reason counts for good that a message of c died of reason. Handlers invent reasons: beside 100 of them the others are one.
 local function count_reason(c, reason)
   local key = c.P .. 'reasons'
@@ -18,13 +18,4 @@ function bury(c, now, ref, header, body, reason, desc, d, p, last, group)
   if c.keep > 0 then setdue(c, now + c.keep) end
   wake(dl)
   first_dead(c, now, dl, reason, int(n), string.match(fields(header)[7] or '', '^[^,]*'))
-end
-
--- drop consumes one message for good, with what is kept of its attempts. ready and retrying are the caller's: they do not have one of a conversation
--- that has ended.
-function drop(c, ref, h, b)
-  charge(SINGLY, 0)
-  consume(c, {ref}, 1, 1)
-  forget_counts(c, {ref})
-  c.bytes = c.bytes - size_of(h, b)
 end

@@ -91,10 +91,13 @@ end
 function append_system(c, now, h, conv, k, rest, body, cseq)
   if k == 'T' and conv.tp > 0 then return end
   charge(SINGLY, 0)
-  local id = put(c, 'sys', header_of(h, #body, cseq or '', '', int(now), k, rest), body)
+  local header = header_of(h, #body, cseq or '', '', int(now), k, rest)
+  local id = put(c, 'sys', header, body)
   file_own(c, 'sys', id .. '-0')
   local l = k == 'T' and 't' or 'e'
-  line_up(c, conv.g, h, l, id .. '-0/' .. l)
+  local ref = id .. '-0/' .. l
+  if c.fair then register_keys(c, {ref}, {header}) end
+  line_up(c, conv.g, h, l, ref)
   conv.w = conv.w + 1
   if k == 'T' then conv.tp = 1 end
   if k == 'E' then conv.st = 'ER' end

@@ -14,15 +14,12 @@ local function sort_entries(c, lane, entries)
   for _, entry in ipairs(entries) do
     if well_formed(entry) then
       local ref, header = ref_of(lane, entry[1]), entry[2][1]
-      local g = owner_of(header)
-      if g ~= '' and byte(g, 2) ~= 58 then g = (conv_get(c, g) or {}).g end
+      local g = group_of(c, header)
       if g then
         local n = #refs + 1
         refs[n], headers[n], groups[n] = ref, header, g
-      else -- the end of its conversation took it off the other counters
-        consume(c, {ref}, 1, 1)
-        call('HDEL', c.P .. 'att', ref, 'e' .. ref)
-        c.bytes = c.bytes - size_of(header, entry[2][2])
+      else
+        drop(c, ref, header, entry[2][2])
       end
     else
       expel(c, lane, {entry})
@@ -67,12 +64,15 @@ local function file_lane(c, lane, at_least)
   return true
 end
 
--- file_fairly files unread entries. It reports whether some may be left, and whether a lane has lost its consumer group.
+-- file_fairly files unread entries. It reports whether some may be left, and whether a lane has lost its consumer group. Mostly they are what this
+-- script stored, and all are filed. During a reindex older entries of any size come first, so it stops at the budget once it has filed some.
 function file_fairly(c)
   local arrived, more, lost = rawget(c, 'arrived') or {}, false, false
+  local reindexing, entries_before = fair_settings(c).reindex, entries_left
   c.arrived = nil
   for lane in string.gmatch(c.lanes, '[^,]+') do
-    local unfinished = file_lane(c, lane, not fair_settings(c).reindex and arrived[lane] or 0) -- else older entries, of any size, come first
+    if reindexing and exhausted() and entries_left < entries_before then return true, lost end
+    local unfinished = file_lane(c, lane, not reindexing and arrived[lane] or 0)
     more, lost = more or unfinished or false, lost or unfinished == nil
   end
   return more, lost
@@ -93,7 +93,8 @@ local function file_arrivals()
   local i = 1
   while arrivals[i] do -- a foreign entry that is dead-lettered may send an event to another fair queue
     local c = arrivals[i]
-    if rawget(c, 'arrived') and may_file(c) and file_fairly(c) then reindex_from(c, 'unread') end
+    local left_to_reindex = fair_settings(c).reindex and exhausted() -- else a fan-out would read a page of each subscription
+    if rawget(c, 'arrived') and may_file(c) and not left_to_reindex and file_fairly(c) then reindex_from(c, 'unread') end
     c.arrived, i = nil, i + 1
   end
   arrivals, before_flush = nil, nil

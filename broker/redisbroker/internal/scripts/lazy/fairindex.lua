@@ -2,10 +2,13 @@
 -- be rebuilt from them (fairrepair.lua). A flow is the items of one key at one priority, named by a letter for the priority and the key.
 -- fair:waiting has a member "flow order item" for each, sorted as text. fair:ring has the flows in the order in which they are served.
 -- fair:groups: ready group → its member. fair:keys: ref → key, of each stored message. fair:sizes: key → how many these are.
+-- Only a read of the whole body tells the key of a message that was filed before the queue became fair, and a script may return any number of these.
+-- So such an item waits in the flow UNKEYED, which is never in the ring, until index_unkeyed reads it within the budget.
 -- lib: lock stored foreign giveback fairfile fairslots
 local KEY_BYTES = 256 -- MaxFairKeySize in package broker
 local FIRST_RANK = 97 -- the letter of priority 10
 local RANK_SCORE = 1e14
+local UNKEYED = '?'
 
 -- fair_settings reads meta.fair: the property, max_concurrency or 0, and the rate of a key, if any.
 function fair_settings(c)
@@ -113,9 +116,16 @@ function unregister_keys(c, refs, first, last)
   call_chunked('HDEL', c.P .. 'fair:keys', refs, first, last)
 end
 
--- keys_of returns the keys of stored messages. It reads those that were filed before the queue became fair, or by another way than file_fairly.
+-- register_key is register_keys for one message that may have its key recorded already.
+function register_key(c, ref, header)
+  if call('HEXISTS', c.P .. 'fair:keys', ref) == 0 then register_keys(c, {ref}, {header}) end
+end
+
+local function recorded_keys(c, refs) return hmget(c.P .. 'fair:keys', refs, #refs) end
+
+-- keys_of returns the keys of stored messages. It reads those that have none recorded, so refs must be at most a page, or what a call delivers.
 function keys_of(c, refs)
-  local keys = hmget(c.P .. 'fair:keys', refs, #refs)
+  local keys = recorded_keys(c, refs)
   for i, ref in ipairs(refs) do
     if not keys[i] then
       local header = read(c, ref)
@@ -125,7 +135,7 @@ function keys_of(c, refs)
   return keys
 end
 
-local function member_of(flow, order, item) return flow .. fmt(' %016d ', order) .. item end
+local function member_of(priority, key, order, item) return (key and flow_name(priority, key) or UNKEYED) .. fmt(' %016d ', order) .. item end
 local function flow_in(member) return sub(member, 1, find(member, ' ', 1, true) - 1) end
 
 -- item_in returns the ref of a plain message or the group that a member of a flow stands for.
@@ -133,19 +143,19 @@ function item_in(flow, member) return sub(member, #flow + 19) end
 
 local function plain_members(c, refs, keys)
   local members = {}
-  for i, key in ipairs(keys or keys_of(c, refs)) do members[i] = member_of(flow_name(5, key), seq_of(refs[i]), refs[i]) end
+  for i, key in ipairs(keys or recorded_keys(c, refs)) do members[i] = member_of(5, key, seq_of(refs[i]), refs[i]) end
   return members
 end
 
 local function add_members(c, members)
-  local scored, flows, seen = {}, {}, {}
+  local scored, flows = {}, {}
   for i, member in ipairs(members) do
-    scored[2 * i - 1], scored[2 * i] = '0', member
     local flow = flow_in(member)
-    if not seen[flow] then flows[#flows + 1], seen[flow] = flow, true end
+    scored[2 * i - 1], scored[2 * i], flows[i] = '0', member, flow ~= UNKEYED and flow
+    if flow == UNKEYED and not fair_settings(c).reindex then reindex_from(c, 'unread') end -- every step begins with index_unkeyed
   end
   call_chunked('ZADD', c.P .. 'fair:waiting', scored, 1, #scored)
-  join_ring(c, flows, 'NX')
+  join_ring(c, (sum_by_key(flows, 1)), 'NX')
 end
 
 local function remove_members(c, members)
@@ -179,7 +189,7 @@ function next_of_group(c, g)
 end
 
 -- group_members returns group → member for those of groups that are ready. A group has the key of its next message.
-local function group_members(c, groups)
+local function group_members(c, groups, look_up_keys)
   local ready, refs, priorities, members = {}, {}, {}, {}
   for _, g in ipairs(groups) do
     local lock = lock_get(c, g)
@@ -189,17 +199,15 @@ local function group_members(c, groups)
       ready[n], refs[n], priorities[n] = g, ref or '0-0', priority or 5 -- the reader that gets an empty group unlocks it
     end
   end
-  for i, key in ipairs(keys_of(c, refs)) do members[ready[i]] = member_of(flow_name(priorities[i], key), place_of(refs[i]), ready[i]) end
+  for i, key in ipairs(look_up_keys(c, refs)) do members[ready[i]] = member_of(priorities[i], key, place_of(refs[i]), ready[i]) end
   return members
 end
 
--- index_groups follows each change of the locks of changed[1..n], which may name a group twice. Whether a group is ready is part of its lock.
-function index_groups(c, changed, n)
-  local groups, seen = {}, {}
-  for i = 1, n do
-    if not seen[changed[i]] then groups[#groups + 1], seen[changed[i]] = changed[i], true end
-  end
-  local before, after = hmget(c.P .. 'fair:groups', groups, #groups), group_members(c, groups)
+-- index_groups follows each change of the locks of changed, which may name a group twice. Whether a group is ready is part of its lock.
+-- look_up_keys is nil, or keys_of for at most a page of groups.
+function index_groups(c, changed, look_up_keys)
+  local groups = sum_by_key(changed, 1)
+  local before, after = hmget(c.P .. 'fair:groups', groups, #groups), group_members(c, groups, look_up_keys or recorded_keys)
   local new, old, record, unlisted = {}, {}, {}, {}
   for i, g in ipairs(groups) do
     local member = after[g] or false
@@ -217,4 +225,22 @@ function index_groups(c, changed, n)
   remove_members(c, old)
   hset(c.P .. 'fair:groups', record, #record)
   hdel(c.P .. 'fair:groups', unlisted, #unlisted)
+end
+
+function has_unkeyed(c) return #flow_items(c, UNKEYED, 1) > 0 end
+
+-- index_unkeyed moves the oldest page of the items whose key is unknown to their flows, and reports whether there were any.
+function index_unkeyed(c)
+  local members, refs, groups = flow_items(c, UNKEYED, page_size(size_bound_of(c))), {}, {}
+  if #members == 0 then return false end
+  for _, member in ipairs(members) do
+    local item = item_in(UNKEYED, member)
+    table.insert(byte(item, 2) == 58 and groups or refs, item)
+  end
+  call_chunked('ZREM', c.P .. 'fair:waiting', members, 1, #members)
+  hdel(c.P .. 'fair:groups', groups, #groups)
+  index_plain(c, refs, keys_of(c, refs))
+  index_groups(c, groups, lazy.keys_of)
+  charge(#members * SINGLY, 0)
+  return true
 end

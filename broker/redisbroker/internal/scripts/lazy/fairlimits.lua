@@ -80,8 +80,8 @@ function group_allowance(H, g, ref)
   return allowances(H.c, {flow_name(priority, keys_of(H.c, {ref or next_ref})[1])}, H.now)[1]
 end
 
--- resume_flows returns a page of the flows that have a token again to the ring, and reports how many. One that would wait longer than a token
--- takes was throttled at a lower rate, or before the clock was set back.
+-- resume_flows returns a page of the flows that have a token again to the ring, wakes the readers for them, and reports how many. One that would
+-- wait longer than a token takes was throttled at a lower rate, or before the clock was set back.
 function resume_flows(c, now)
   local key = c.P .. 'fair:throttled'
   if call('EXISTS', key) == 0 then return 0 end
@@ -91,13 +91,13 @@ function resume_flows(c, now)
   for _, flow in ipairs(call('ZRANGEBYSCORE', key, '(' .. int(latest), '+inf', 'LIMIT', '0', int(PAGE_ENTRIES))) do flows[#flows + 1] = flow end
   call_chunked('ZREM', key, flows, 1, #flows)
   join_ring(c, flows, 'NX')
+  if #flows > 0 then wake(c) end
   return #flows
 end
 
 -- maintain_key_rates resumes flows and deletes full buckets. It returns when to look again, 0 for never, and whether it woke the readers.
 function maintain_key_rates(c, now)
   local resumed = resume_flows(c, now)
-  if resumed > 0 then wake(c) end
   local full = call('ZRANGEBYSCORE', c.P .. 'fair:buckets', '-inf', int(now), 'LIMIT', '0', int(BUDGET_ENTRIES))
   call_chunked('ZREM', c.P .. 'fair:buckets', full, 1, #full)
   if resumed >= PAGE_ENTRIES or #full == BUDGET_ENTRIES then return now, resumed > 0 end

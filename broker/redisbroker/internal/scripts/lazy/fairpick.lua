@@ -35,10 +35,13 @@ local function take_shares(H, flows)
   return taken, tops
 end
 
+-- any_expired is may_lapse for returned messages too: meta.minexp moves past one that expires while it is locked.
+local function any_expired(c, now) return may_lapse(c, now) or call('ZCOUNT', c.P .. 'ex', '-inf', int(now)) > 0 end
+
 -- hand_first_deliveries is the short way for plain messages that have not failed before and cannot have expired. It returns how many it handed out.
 local function hand_first_deliveries(H, refs)
   local c = H.c
-  if H.state or next(H.closed) or c.minexp > 0 and may_lapse(c, H.now) or next(counts_of(c, refs) or {}) then return 0 end
+  if H.state or next(H.closed) or c.minexp > 0 and any_expired(c, H.now) or next(counts_of(c, refs) or {}) then return 0 end
   local entries = call('XCLAIM', c.P .. 's:5', 'w', H.me, '0', unpack(refs))
   charge_entries(entries)
   for i = 1, #refs do
@@ -98,23 +101,28 @@ local function serve(H, flows)
   end
 end
 
--- update_ring brings the index up to date with what this script has done and with the time. It reports whether that is unfinished.
+-- update_ring brings the index up to date with what this script has done and with the time. It reports whether that is unfinished, and whether
+-- deliveries must wait for the next call.
 local function update_ring(H)
-  local c, unread = H.c, false
-  local reindexing = fair_settings(c).reindex and reindex_some(c)
-  if may_file(c) then unread, H.nogroup = file_fairly(c) end
+  local c, unfinished, must_wait = H.c, false, false
+  if fair_settings(c).reindex then
+    if c.nlockd > 0 then flush_locks(c) end
+    unfinished, must_wait = reindex_some(c)
+  end
+  if not unfinished then unfinished, H.nogroup = file_fairly(c) end
   if c.nlockd > 0 then flush_locks(c) end
-  return resume_flows(c, H.now) >= PAGE_ENTRIES or reindexing or unread
+  return resume_flows(c, H.now) >= PAGE_ENTRIES or unfinished, must_wait
 end
 
 -- receive_fairly is receive_any for a fair queue. hand_entries is hand_plain_entries, which is linked later (lib/fresh.lua).
 function receive_fairly(H, hand_entries)
   H.hand_entries = hand_entries
-  local unfinished = update_ring(H)
+  local unfinished, must_wait = update_ring(H)
   if H.nogroup then return false end
+  if must_wait then return true end
   repeat
     local flows = next_flows(H.c, math.max(left(H), 1))
-    if #flows == 0 then return unfinished or H.used == 0 and check_index(H.c) end
+    if #flows == 0 then return unfinished or fair_settings(H.c).reindex and true or H.used == 0 and check_index(H.c) end
     if left(H) == 0 then return true end
     serve(H, flows)
     if H.alone then return false end
@@ -125,17 +133,31 @@ end
 
 local SESSION_SEARCH = 32 -- flows, and items of each, in which a session is looked for
 
--- next_fair_session returns the session that is next in the ring, and moves its flow to the end; nil when none is near the front. It also reports
--- whether the search goes on in the next call.
+-- oldest_allowed_session is next_session among the keys that are not at a limit.
+local function oldest_allowed_session(H)
+  return next_session(H.c, H.now, keys_limited(H.c) and function(g)
+    charge(1, 0)
+    local flow = string.match(call('HGET', H.c.P .. 'fair:groups', g) or '', '^%S+')
+    local allowed = flow and allowances(H.c, {flow}, H.now)[1]
+    return not allowed or allowed.slots > 0 and allowed.tokens > 0
+  end)
+end
+
+-- next_fair_session is next_session for a fair queue. It takes the session that is next in the ring, and moves its flow to the end. If other items
+-- fill the front of the ring, it takes the oldest.
 function next_fair_session(H)
-  local c, unfinished = H.c, update_ring(H)
+  local c, unfinished, must_wait = H.c, update_ring(H)
+  if must_wait then return 's:', true end
   local flows = call('ZRANGE', c.P .. 'fair:ring', '0', int(SESSION_SEARCH - 1))
+  local searched_all = #flows < SESSION_SEARCH
   local allowed = #flows > 0 and keys_limited(c) and allowances(c, flows, H.now)
   for i, flow in ipairs(flows) do
     if allowed and math.min(allowed[i].slots, allowed[i].tokens) == 0 then
       unfinished = true -- it has left the ring, and others have moved up
     else
-      for _, member in ipairs(flow_items(c, flow, SESSION_SEARCH)) do
+      local members = flow_items(c, flow, SESSION_SEARCH)
+      searched_all = searched_all and #members < SESSION_SEARCH
+      for _, member in ipairs(members) do
         if byte(item_in(flow, member), 1) == 115 then
           join_ring(c, {flow})
           return item_in(flow, member)
@@ -143,5 +165,6 @@ function next_fair_session(H)
       end
     end
   end
-  return nil, unfinished
+  if unfinished or searched_all then return 's:', unfinished or check_index(c) end
+  return oldest_allowed_session(H)
 end

@@ -6,17 +6,18 @@ local SLOT_CHECK = 5000 -- ms between two checks of the slots
 
 local function index_bp(c)
   local page = call('ZRANGEBYSCORE', c.P .. 'bp', take_cursor(c, TASK) or '-inf', '+inf', 'LIMIT', '0', int(page_size(size_bound_of(c))))
-  index_plain(c, page)
+  index_plain(c, page, keys_of(c, page))
   charge(#page * SINGLY, 0)
   if #page > 0 then save_cursor(c, TASK, '(' .. int(seq_of(page[#page]))) end
   return #page > 0
 end
 
+-- index_ready reads no message, since HSCAN returns a small hash whole, whatever the COUNT.
 local function index_ready(c)
   local cursor, page = unpack(call('HSCAN', c.P .. 'lock', take_cursor(c, TASK) or '0', 'COUNT', int(page_size(size_bound_of(c)))))
   local groups = {}
   for i = 1, #page, 2 do groups[#groups + 1] = page[i] end
-  index_groups(c, groups, #groups)
+  index_groups(c, groups)
   charge(#groups * SINGLY + 1, 0)
   if cursor ~= '0' then save_cursor(c, TASK, cursor) end
   return cursor ~= '0'
@@ -27,31 +28,38 @@ local function count_lane(c, lane)
   return (scan(c, TASK, lane, function(id, header)
     if strange(c, lane, id) then return end
     if not pcall_('XPENDING', c.P .. 's:' .. lane, 'w', id, id, '1')[1] then return 'stop' end
-    local ref = ref_of(lane, id, header)
-    if call('HEXISTS', c.P .. 'fair:keys', ref) == 0 then register_keys(c, {ref}, {header}) end
+    register_key(c, ref_of(lane, id, header), header)
     charge(SINGLY, 0)
   end))
 end
 
--- reindex_some works on the index while the budget lasts, and reports whether there is more to do.
+local function continue_first_step(c)
+  local step, rest = string.match(fair_settings(c).reindex, '^([^,]+),?(.*)$')
+  local more
+  if step == 'bp' then
+    more = index_bp(c)
+  elseif step == 'ready' then
+    more = index_ready(c)
+  elseif step == 'unread' then
+    more = file_fairly(c)
+  else
+    more = count_lane(c, step)
+  end
+  if not more then reindex_from(c, rest ~= '' and rest or nil) end
+end
+
+-- reindex_some works on the index while the budget lasts, and reports whether there is more to do. It also reports whether items whose key was
+-- unknown before the call are still so: they were returned to the front of the queue, and nothing may overtake them.
 function reindex_some(c)
-  local settings = fair_settings(c)
+  local settings, caught_up = fair_settings(c), false
   repeat
-    local step, rest = string.match(settings.reindex, '^([^,]+),?(.*)$')
-    local more
-    if step == 'bp' then
-      more = index_bp(c)
-    elseif step == 'ready' then
-      more = index_ready(c)
-    elseif step == 'unread' then
-      more = file_fairly(c)
-    else
-      more = count_lane(c, step)
+    if not index_unkeyed(c) then
+      caught_up = true
+      continue_first_step(c)
     end
-    if not more then reindex_from(c, rest ~= '' and rest or nil) end
   until not settings.reindex or exhausted()
   wake(c)
-  return settings.reindex and true or false
+  return settings.reindex and true or false, not caught_up and has_unkeyed(c)
 end
 
 local function index_agrees(c)

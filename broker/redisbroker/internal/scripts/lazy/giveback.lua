@@ -1,4 +1,4 @@
--- giveback: putting units back where they waited.
+-- giveback: putting units back where they waited, or dropping messages that have no place any more.
 -- raise moves a group that waits to the place that what was added to it gives it. It never falls back.
 function raise(c, g)
   local old, new = call('ZSCORE', c.P .. 'ready', g), score(c, g)
@@ -62,6 +62,23 @@ function front(c, g, refs)
     end
   end
   for owner in pairs(owners) do stand(c, g, owner) end
+end
+
+-- group_of is the group of a stored message by its header: '' of a plain one, nil when its conversation has ended.
+function group_of(c, head)
+  local owner = owner_of(head)
+  if owner == '' or sub(owner, 1, 2) == 's:' then return owner end
+  local conv = conv_get(c, owner)
+  return conv and conv.g or nil
+end
+
+-- drop consumes one message for good, with what is kept of its attempts. ready and retrying are the caller's: they do not have one of a conversation
+-- that has ended.
+function drop(c, ref, h, b)
+  charge(SINGLY, 0)
+  consume(c, {ref}, 1, 1)
+  call('HDEL', c.P .. 'att', ref, 'e' .. ref)
+  c.bytes = c.bytes - size_of(h, b)
 end
 
 -- overdue has housekeeping come at once when one of refs, which come back, has expired in somebody's hands.

@@ -21,13 +21,13 @@ function pick_conversation(c, g, h, top, each)
 end
 
 -- next_session is the first session that is free and has something waiting, s: when there is none. It also reports whether the search goes on in
--- the next call: there may be more unread entries, or more conversation groups in front, than one call looks at.
-function next_session(c, now)
+-- the next call: there may be more unread entries, or more conversation groups in front, than one call looks at. eligible, if given, rules out sessions.
+function next_session(c, now, eligible)
   local unread = file_all(c, now, FILE_AT_ONCE)
   local at, page = tonumber(take_cursor(c, 'next session') or 0), nil
   repeat
     page = call('ZRANGE', c.P .. 'ready', int(at), int(at + 99))
-    for _, g in ipairs(page) do if byte(g, 1) == 115 then return g end end
+    for _, g in ipairs(page) do if byte(g, 1) == 115 and (not eligible or eligible(g)) then return g end end
     at = at + 100
     charge(10, 0)
   until #page < 100 or exhausted()

@@ -172,7 +172,10 @@ end
 -- flush_locks writes the locks that lockd lists. It may name a group twice: to add to a list costs less than to add to a set.
 local function flush_locks(c)
   local set, ns, del, nd, lock, changed = {}, 0, {}, 0, c.lock, c.lockd
-  if c.fair then lazy.index_groups(c, changed, c.nlockd) end
+  if c.fair then
+    lazy.index_groups(c, changed)
+    c.lockd = {} -- index_groups takes the whole list
+  end
   for i = 1, c.nlockd do
     local g = changed[i]
     local v = lock[g]

@@ -59,14 +59,6 @@ local function units(c, name)
   return list
 end
 
--- group_of is the group of a stored message by its header: '' of a plain one, nil when its conversation has ended.
-local function group_of(c, head)
-  local owner = owner_of(head)
-  if owner == '' or sub(owner, 1, 2) == 's:' then return owner end
-  local conv = conv_get(c, owner)
-  return conv and conv.g or nil
-end
-
 -- strays files what was read ahead of a script that did not count it in (see plain.lua), as a script that reads would have.
 local function strays(c, refs)
   local plain = {}
@@ -75,12 +67,14 @@ local function strays(c, refs)
     local g = head and group_of(c, head)
     if strange_ref(c, r) then
       expel_ref(c, r)
-    elseif not g then -- its end took it off the counters
+    elseif not head then
       consume(c, {r}, 1, 1)
-      c.bytes = c.bytes - (head and size_of(head, body or '') or 0)
+    elseif not g then
+      drop(c, r, head, body or '')
     elseif g == '' then
       plain[#plain + 1] = r
     else
+      if c.fair then register_key(c, r, head) end
       rename(c, {r}, 1, 1, 'backlog')
       line_up(c, g, owner_of(head), 's', r)
       added(c, g, 1)

@@ -49,15 +49,17 @@ type KeyBacklog struct {
 	Waiting, InFlight int64
 }
 
-// ParseRate reads a rate such as 50/s, 100/m, 1000/h or 5/10s. It returns ErrInvalid for anything else, or one out of bounds.
+// periodWords are the periods that time.ParseDuration does not know.
+var periodWords = map[string]string{"sec": "1s", "second": "1s", "min": "1m", "minute": "1m", "hour": "1h", "d": "24h", "1d": "24h", "day": "24h"}
+
+// ParseRate reads a rate such as 50/s, 100/min, 1000/h or 5/10s. It returns ErrInvalid for anything else, or one out of bounds.
 func ParseRate(text string) (Rate, error) {
 	count, period, _ := strings.Cut(text, "/")
 	count, period = strings.TrimSpace(count), strings.TrimSpace(period)
-	if period != "" && unicode.IsLetter(rune(period[0])) {
+	if length, ok := periodWords[period]; ok {
+		period = length
+	} else if period != "" && unicode.IsLetter(rune(period[0])) {
 		period = "1" + period
-	}
-	if period == "1d" {
-		period = "24h"
 	}
 	n, countErr := strconv.ParseUint(count, 10, 31)
 	per, periodErr := time.ParseDuration(period)

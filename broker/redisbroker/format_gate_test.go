@@ -90,3 +90,19 @@ func TestFormatGate(t *testing.T) {
 	}
 	wantFormat("after the feature was turned off", 2, "v4")
 }
+
+func TestFlowControlAndCompressionNeedFormat2(t *testing.T) {
+	limited, fair, compressed, topic := broker.DefaultQueue("q", false), broker.DefaultQueue("q", false), broker.DefaultQueue("q", false), broker.DefaultTopic("t")
+	limited.RateLimit = broker.RateLimit{Rate: broker.Rate{Count: 5, Per: time.Second}, Burst: 1}
+	fair.Fairness.Key = "tenant"
+	compressed.Compression, topic.Compression = broker.CompressionZstd, broker.CompressionZstd
+	b := newSharedNamespace(t).open(redisbroker.Options{})
+	for cause, q := range map[string]broker.QueueSettings{
+		`rate_limit of queue "q"`: limited, `fairness of queue "q"`: fair, `compression of queue "q"`: compressed, `compression of topic "t"`: topic,
+	} {
+		plan, err := b.Apply(t.Context(), broker.Definitions{Queues: []broker.QueueSettings{q}}, true)
+		if err != nil || !strings.HasPrefix(plan[len(plan)-1].Detail, "format 1 → 2, for "+cause) {
+			t.Errorf("%s: planned %v, %v", cause, plan, err)
+		}
+	}
+}

@@ -56,11 +56,19 @@ func (p *plan) requiredFormat() (format int, cause string) {
 	for _, r := range slices.SortedFunc(maps.Keys(p.named), usersFirst) {
 		for _, f := range gatedFeatures {
 			if f.format > format && f.usedBy(p.named[r]) {
-				format, cause = f.format, f.key+" of "+r.String()
+				format, cause = f.format, f.key+" of "+describe(p.named[r])
 			}
 		}
 	}
 	return format, cause
+}
+
+// describe names a definition as the config file does. Its Ref would call a topic a queue.
+func describe(d broker.Definition) string {
+	if q, ok := d.(broker.QueueSettings); ok && q.Topic != nil {
+		return fmt.Sprintf("topic %q", q.Name)
+	}
+	return d.Ref().String()
 }
 
 // planFormat adds a format change to the plan. It rejects the change while an older host is live; a dry run names the host instead.

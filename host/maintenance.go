@@ -133,7 +133,7 @@ func (m *maintenance) tell(ctx context.Context, report *broker.MaintenanceReport
 		dead[a.Queue]++
 	}
 	for q, n := range dead {
-		m.h.cfg.Log.Warn("attempts were lost when their host died", slog.String("queue", q), slog.Int("attempts", n))
+		m.h.cfg.Log.Warn("attempts were lost: their host died or their lock expired", slog.String("queue", q), slog.Int("attempts", n))
 		m.h.wake(q)
 	}
 	m.h.poller.pollReady(ctx, report.Ready)

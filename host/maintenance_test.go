@@ -82,7 +82,7 @@ func TestMaintenanceReportsAndBacksOff(t *testing.T) {
 		if got := o.all(); !slices.Equal(got, []string{"died m1"}) {
 			t.Errorf("observed: got %v, want the dead attempt", got)
 		}
-		if got := r.log.count("attempts were lost when their host died"); got != 1 {
+		if got := r.log.count("attempts were lost: their host died or their lock expired"); got != 1 {
 			t.Errorf("lines: got %d, want 1", got)
 		}
 		b.mu.Lock()

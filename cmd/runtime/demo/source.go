@@ -86,8 +86,8 @@ const names = 5000
 
 // dearHook is a webhook that is in order, and dearer than the plugin's fuel
 // limit allows: a decoder takes the last of many members of one name, so it has
-// to read them all.
+// to read them all. The escaped slash makes each one slow to decode.
 func dearHook() []byte {
-	name := `"full_name": "octo/import"`
+	name := `"full_name": "octo\/import"`
 	return []byte(`{"ref": "refs/heads/import", "repository": {` + strings.Repeat(name+", ", names-1) + name + `}, "sender": {"login": "bot"}}`)
 }

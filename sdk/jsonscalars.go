@@ -22,7 +22,6 @@ type scalarFields []scalarField
 type scalarField struct {
 	prefix []byte // the member's name in quotes, and the colon
 	index  int
-	kind   reflect.Kind
 	fields scalarFields // of a nested struct
 }
 
@@ -34,18 +33,17 @@ func scalarFieldsOf(t reflect.Type) scalarFields {
 	fields, taken := scalarFields{}, map[string]bool{}
 	for i := range t.NumField() {
 		f := t.Field(i)
-		tag := f.Tag.Get("json")
-		if tag == "-" || !f.IsExported() && !f.Anonymous {
+		name, options, ignored := jsonTag(f)
+		if ignored {
 			continue
 		}
-		name, options, _ := strings.Cut(tag, ",")
 		if f.Anonymous || !plainTag(name, options) || strings.Contains(options, "string") {
 			return nil
 		}
 		if name == "" {
 			name = f.Name
 		}
-		field := scalarField{prefix: []byte(`"` + name + `":`), index: i, kind: f.Type.Kind(), fields: scalarFieldsOf(f.Type)}
+		field := scalarField{prefix: []byte(`"` + name + `":`), index: i, fields: scalarFieldsOf(f.Type)}
 		if taken[name] || field.fields == nil && !isScalar(f.Type) {
 			return nil
 		}
@@ -107,9 +105,9 @@ func (f *scalarField) fill(v reflect.Value, doc []byte) (rest []byte, ok bool) {
 	switch {
 	case doc[0] == 'n':
 		return doc[len("null"):], true
-	case f.kind == reflect.Struct:
+	case v.Kind() == reflect.Struct:
 		return f.fields.fill(v, doc)
-	case f.kind == reflect.String:
+	case v.Kind() == reflect.String:
 		return fillString(v, doc)
 	}
 	end := 0

@@ -115,11 +115,10 @@ func (m *members) add(t reflect.Type, s typeSpecs) bool {
 	m.embedded[t] = true
 	for i := range t.NumField() {
 		f := t.Field(i)
-		tag := f.Tag.Get("json")
-		if tag == "-" || !f.IsExported() && !f.Anonymous {
+		name, options, ignored := jsonTag(f)
+		if ignored {
 			continue
 		}
-		name, options, _ := strings.Cut(tag, ",")
 		if !plainTag(name, options) {
 			return false
 		}
@@ -149,6 +148,13 @@ func (m *members) addOne(name, spec string) {
 	}
 	m.names = append(m.names, name)
 	m.specs[key] = spec
+}
+
+// jsonTag returns the parts of a field's json tag, and whether encoding/json ignores the field.
+func jsonTag(f reflect.StructField) (name, options string, ignored bool) {
+	tag := f.Tag.Get("json")
+	name, options, _ = strings.Cut(tag, ",")
+	return name, options, tag == "-" || !f.IsExported() && !f.Anonymous
 }
 
 // plainTag reports whether encoding/json takes a name from a tag as it stands, and whether its options change nothing of what is read.

@@ -31,8 +31,7 @@ func fillTenants(tenants int, fairness broker.Fairness, limit broker.RateLimit) 
 	return func(ctx context.Context, p *parley, n int) error {
 		source := broker.DefaultQueue(parleySource, false)
 		source.Fairness, source.RateLimit = fairness, limit
-		queues := []broker.QueueSettings{source, broker.DefaultQueue(parleyTarget, false)}
-		if _, err := p.broker.Apply(ctx, broker.Definitions{Queues: queues}, false); err != nil {
+		if err := p.defineSource(ctx, source, parleyTarget); err != nil {
 			return err
 		}
 		body := []byte(measure.Body())

@@ -69,6 +69,12 @@ func (p *parley) define(ctx context.Context, services bool, queues ...string) er
 	return err
 }
 
+// defineSource creates a queue with settings of its own, and a target with the defaults.
+func (p *parley) defineSource(ctx context.Context, source broker.QueueSettings, target string) error {
+	_, err := p.broker.Apply(ctx, broker.Definitions{Queues: []broker.QueueSettings{source, broker.DefaultQueue(target, false)}}, false)
+	return err
+}
+
 // activate puts runner on a queue of the host that start starts.
 func (p *parley) activate(queue string, runner host.Runner, readers int) {
 	p.plugins = append(p.plugins, host.PluginConfig{Name: queue, Queue: queue, Runner: runner, MaxReaders: readers})

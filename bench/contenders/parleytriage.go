@@ -79,8 +79,7 @@ func (t *parleyTriage) Prepare(ctx context.Context, n int) (err error) {
 	}
 	source := broker.DefaultQueue(parleySource, false)
 	source.Compression = t.compression
-	queues := []broker.QueueSettings{source, broker.DefaultQueue(triageTarget, false)}
-	if _, err := t.broker.Apply(ctx, broker.Definitions{Queues: queues}, false); err != nil {
+	if err := t.defineSource(ctx, source, triageTarget); err != nil {
 		return err
 	}
 	return t.sendEach(ctx, n, largeFill, func(i int) broker.Outgoing {

@@ -40,7 +40,7 @@ const (
 	stockConfig = "gear-7=10 shaft-2=4" // what inventory has at the start
 )
 
-// fuelLimit is ten times what the dearest of the real webhook bodies needs, and
+// fuelLimit is over ten times what the dearest of the real webhook bodies needs, and
 // less than half of what the dear one does.
 const fuelLimit = 500_000_000
 

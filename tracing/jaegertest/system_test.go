@@ -84,7 +84,7 @@ func start(t *testing.T, definitions string) *system {
 		}
 		return resp.Body.Close() == nil && resp.StatusCode == http.StatusOK
 	})
-	acts := filepath.Join(root, "cmd", "runtime", "testdata", "acts")
+	acts := filepath.Join(root, "internal", "cli", "testdata", "acts")
 	file := store(t, dir, "parley.yaml", strings.ReplaceAll(definitions, "ACTS", acts))
 	said := s.run(exec.Command(s.bin, "serve", "-f", file))
 	s.eventually("the host to be ready", func() bool { return strings.Contains(said.String(), "ready") })

@@ -77,7 +77,7 @@ failovers: tools ## ten failovers of each kind under load, with handlers of up t
 
 # atexit_sleep_ms: by default every process that a test starts waits a second before it exits.
 race: tools ## every test under the race detector, except those marked with tier.NoRace
-	@.ci/tools promtool
+	@.ci/tools promtool clang wasm-ld
 	GORACE=atexit_sleep_ms=0 $(GOTEST) -race -short ./...
 
 test-servers: ## the short conformance suite and doctor on Redis 8 and Valkey; installs them with micromamba

@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"parley/internal/redistest"
+	"parley/internal/tier"
 )
 
 // devOnFolder runs dev on a folder named shop that holds a C handler without a library, which compiles in milliseconds.
@@ -28,6 +29,7 @@ func devOnFolder(t *testing.T, manifest string, flags ...string) *author {
 }
 
 func TestDevProvidesWhatTheManifestNeeds(t *testing.T) {
+	tier.Slow(t)
 	t.Setenv("SHOP_TOKEN", "sesame")
 	const manifest = "name: shop\nqueues: [orders]\nconfig: {region: {required: true}}\ncapabilities: ['secret:SHOP_TOKEN', 'queue:invoices', 'topic:news'"
 	a := devOnFolder(t, manifest+"]", "--config", "region=eu,west")
@@ -47,6 +49,7 @@ func TestDevProvidesWhatTheManifestNeeds(t *testing.T) {
 }
 
 func TestDevNamesWhatOnlyTheAuthorCanProvide(t *testing.T) {
+	tier.Slow(t)
 	for manifest, want := range map[string]string{
 		"config: {region: {required: true, description: where}}": "--config region=VALUE (where)",
 		"capabilities: ['secret:SHOP_UNSET']":                    "set the variable SHOP_UNSET",

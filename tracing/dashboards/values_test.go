@@ -6,6 +6,8 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"parley/internal/tier"
 )
 
 // dashboard is the part of a dashboard that decides which values it shows.
@@ -50,6 +52,7 @@ func panelQuery(t *testing.T, file, title string) string {
 
 // TestPanelValues evaluates panels at minute 70 of series with one sample a minute.
 func TestPanelValues(t *testing.T) {
+	tier.Slow(t)
 	const (
 		orders    = `service_namespace="ns",instance="a",messaging_destination_name="orders"`
 		host      = `parley_build_info{service_namespace="ns",instance="a"}`

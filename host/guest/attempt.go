@@ -13,6 +13,7 @@ import (
 type attempt struct {
 	inv         *host.Invocation // nil between attempts
 	starting    bool             // the instance starts: there is no unit yet, although inv may be there for its clock
+	frozenTime  time.Time        // see freezeTime
 	hostCalls   int
 	effects     []broker.Effect
 	effectBytes int

@@ -81,11 +81,6 @@ func TestNoClockAndNoChance(t *testing.T) {
 	wantRollback(t, attemptOf(t, p, "random"), broker.ReasonCapabilityDenied, "the plugin lacks the capability random: it was stopped there")
 	wantRollback(t, attemptOf(t, p, "rand"), broker.ReasonCapabilityDenied, "the plugin lacks the capability random: it was stopped there")
 	wantRollback(t, attemptOf(t, p, "secret"), broker.ReasonCapabilityDenied, "the plugin lacks the capability secret:TOKEN: ERR_DENIED")
-	r := attemptOf(t, p, "year")
-	wantCommit(t, r)
-	if lines := of(r.Logs, "log"); len(lines) != 1 || lines[0] != "1970" {
-		t.Errorf("the year is %q, want 1970", lines)
-	}
 	free := load(t, code, Options{Capabilities: []Capability{Clock, Random}})
 	for _, verb := range []string{"now", "random", "rand", "year"} {
 		wantCommit(t, attemptOf(t, free, verb))

@@ -55,6 +55,7 @@ func (p *Plugin) runMessage(ctx context.Context, inv *host.Invocation, m *broker
 		in.replies, in.stdout.limit = true, p.opts.Limits.Reply
 	}
 	in.stdin = m.Body
+	in.freezeTime()
 	main := in.module.ExportedFunction(abi.Start)
 	in.calls = callStack(main)
 	in.begin(ctx, p.opts.Limits.Fuel, mono()+int64(left))

@@ -120,6 +120,7 @@ func (in *instance) start(ctx context.Context, inv *host.Invocation, deadline in
 	p := in.plugin
 	in.reset(inv)
 	in.starting = true
+	in.freezeTime()
 	in.begin(ctx, 0, deadline)
 	defer in.endBusy()
 	mod, err := p.program.runtime.InstantiateModule(experimental.WithMemoryAllocator(&in.call, &in.memory), p.program.code, p.moduleConfig(in))
@@ -167,13 +168,19 @@ func (p *Plugin) moduleConfig(in *instance) wazero.ModuleConfig {
 		WithOsyield(func() {})
 }
 
-// walltime is the clock that WASI shows. It stands at 1970 for who may not know the time: runtimes read it for purposes of their own, such as
-// collecting garbage, so that reading it cannot be an error.
+// walltime is the clock that WASI shows. Runtimes read it for purposes of their own, such as collecting garbage, so reading it cannot be an error.
 func (in *instance) walltime() time.Time {
 	if in.plugin.opts.timeless {
-		return time.Unix(0, 0)
+		return in.frozenTime
 	}
 	return in.reading()
+}
+
+// freezeTime sets the wall clock of a plugin without the capability clock, which gets the right date but cannot measure time.
+func (in *instance) freezeTime() {
+	if in.plugin.opts.timeless {
+		in.frozenTime = in.reading()
+	}
 }
 
 // nanotime is the guest's monotonic clock. That of a deterministic instance, or of one without a clock, moves by 1 µs at each reading, and by what the
@@ -197,6 +204,7 @@ func (f readerFunc) Read(b []byte) (int, error) { return f(b) }
 func (in *instance) run(ctx context.Context, inv *host.Invocation, res *host.Result) (keep bool) {
 	in.runs++
 	in.reset(inv)
+	in.freezeTime()
 	in.begin(ctx, in.plugin.opts.Limits.Fuel, 0)
 	err := in.handle.CallWithStack(&in.call, in.stack[:])
 	res.Fuel, res.Elapsed = in.end()

@@ -577,7 +577,7 @@ static inline parley_bytes parley_secret(parley_bytes name) {
 }
 
 // The host's clock, Unix nanoseconds. Errors: none. A plugin that is confined and lacks the capability `clock` is stopped here,
-// with the outcome CapabilityDenied. For such a plugin, WASI's clocks show 1970.
+// with the outcome CapabilityDenied. For such a plugin, WASI's wall clock stands still at the start of the attempt.
 static inline int64_t parley_now(void) {
 	return parley_v1_now();
 }

@@ -1,4 +1,4 @@
 name: mail
-capabilities: [http, secret:MAIL_TOKEN, queue:sent]
+capabilities: [clock, random, http, secret:MAIL_TOKEN, queue:sent]
 config:
   api: {default: "https://api.resend.com"}

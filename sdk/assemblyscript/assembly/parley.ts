@@ -869,7 +869,7 @@ export function secret(name: string): ArrayBuffer | null {
 
 /**
  * The host's clock, Unix nanoseconds. Errors: none. A plugin that is confined and lacks the capability `clock` is stopped here,
- * with the outcome CapabilityDenied. For such a plugin, WASI's clocks show 1970.
+ * with the outcome CapabilityDenied. For such a plugin, WASI's wall clock stands still at the start of the attempt.
  */
 export function now(): i64 {
   return host_now();

@@ -645,7 +645,7 @@ pub fn secret(name: &str) -> Result<Option<Vec<u8>>> {
 }
 
 /// The host's clock, Unix nanoseconds. Errors: none. A plugin that is confined and lacks the capability `clock` is stopped here,
-/// with the outcome CapabilityDenied. For such a plugin, WASI's clocks show 1970.
+/// with the outcome CapabilityDenied. For such a plugin, WASI's wall clock stands still at the start of the attempt.
 pub fn now() -> i64 {
     unsafe { host::now() }
 }

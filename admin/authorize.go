@@ -111,6 +111,31 @@ func (a *Admin) AuthorizeResubmit(ctx context.Context, p api.Principal, path str
 	return nil
 }
 
+// AuthorizeEdit checks an edit of a waiting message or a dead letter. The scope must cover where the copy goes, and where a waiting original
+// goes as a dead letter.
+func (a *Admin) AuthorizeEdit(ctx context.Context, p api.Principal, path string, sequenceNumber int64) error {
+	if err := a.AuthorizeResubmit(ctx, p, path, sequenceNumber); err != nil || api.IsDeadLetterPath(path) {
+		return err
+	}
+	return a.AuthorizeDeadLetter(ctx, p, api.PermissionManage, path)
+}
+
+// AuthorizeSchedule checks a request on a schedule: the scope must cover its queue, and to resume it, everything that this forwards to. A
+// schedule that does not exist is outside every scope.
+func (a *Admin) AuthorizeSchedule(ctx context.Context, p api.Principal, permission api.Permission, name string, resume bool) error {
+	if err := p.CheckRole(permission); err != nil || p.Unscoped() {
+		return err
+	}
+	s, err := a.Schedule(ctx, name)
+	switch {
+	case broker.KindOf(err) == broker.ErrorNotFound, err == nil && !p.InScope(s.Queue):
+		return broker.ErrForbidden.With("no schedule in the scope of token %q is named %q", p.Name, name)
+	case err != nil, !resume:
+		return err
+	}
+	return a.AuthorizeEnqueue(ctx, p, permission, s.Queue)
+}
+
 // AuthorizeServices checks a request that involves services: the scope must cover the queue of each. A service that does not exist is outside
 // every scope.
 func (a *Admin) AuthorizeServices(ctx context.Context, p api.Principal, permission api.Permission, services ...string) error {

@@ -171,6 +171,11 @@ func startResubmit(v *visit) error {
 	if err != nil {
 		return v.renderConfirmation(false, err)
 	}
+	for path := range s.byPath { // the job checks again when it reaches the path, and reports other errors
+		if err := v.admin.AuthorizeResubmit(v.ctx, *v.user, path, s.numbers[path]...); broker.KindOf(err) == broker.ErrorForbidden {
+			return err
+		}
+	}
 	h, user := v.Handler, v.user
 	return v.startJob(&job{paths: s.paths(), rate: rate}, func(ctx context.Context, j *job, path string) error {
 		if err := h.admin.AuthorizeResubmit(ctx, *user, path, s.numbers[path]...); err != nil {
@@ -259,14 +264,11 @@ func startPurge(v *visit) error {
 func resumeJob(v *visit) error {
 	path := v.Param("path")
 	rate, err := v.rate()
-	if err = cmp.Or(err, v.checkManages(path)); err != nil {
+	if err = cmp.Or(err, v.admin.AuthorizeResubmit(v.ctx, *v.user, path)); err != nil {
 		return err
 	}
-	h, user, name := v.Handler, v.user, v.Param("job")
+	h, name := v.Handler, v.Param("job")
 	return v.startJob(&job{paths: []string{path}, rate: rate}, func(ctx context.Context, j *job, path string) error {
-		if err := h.admin.AuthorizeResubmit(ctx, *user, path); err != nil {
-			return err
-		}
 		stored, err := h.admin.ResubmitJobs(ctx, path)
 		if err != nil {
 			return err

@@ -65,11 +65,11 @@ type conversationPage struct {
 
 func showConversation(v *visit) error {
 	dialog, err := v.admin.Dialog(v.ctx, strings.TrimSpace(v.Param("handle")), maxSideMessages)
+	if broker.KindOf(err) == broker.ErrorNotFound && !v.Unscoped() || err == nil && !v.Sees(dialog.Queue) {
+		return errOutOfScope
+	}
 	if err != nil {
 		return err
-	}
-	if !v.Sees(dialog.Queue) {
-		return errOutOfScope
 	}
 	p := conversationPage{Dialog: dialog, Shown: []*api.DialogSide{&dialog.DialogSide}}
 	if far := dialog.FarSide; far != nil && v.Sees(far.Queue) {

@@ -59,7 +59,7 @@ func (v *visit) openEditor() (*editorPage, error) {
 	if err != nil {
 		return nil, err
 	}
-	if err := v.checkSends(broker.ParsePath(path).Entity); err != nil {
+	if err := v.admin.AuthorizeEdit(v.ctx, *v.user, path, m.SequenceNumber); err != nil {
 		return nil, err
 	}
 	if reason := whyNotEditable(m.Stored); reason != "" {

@@ -27,14 +27,15 @@ func showSchedules(v *visit) error {
 }
 
 func pauseSchedule(v *visit) error {
-	schedule, err := v.admin.Schedule(v.ctx, v.Param("name"))
-	if !v.Unscoped() && (err != nil || !v.Sees(schedule.Queue)) { // the error would suggest the names of other schedules
-		return errOutOfScope
+	paused := v.Param("paused") == "true"
+	if err := v.admin.AuthorizeSchedule(v.ctx, *v.user, api.PermissionManage, v.Param("name"), !paused); err != nil {
+		return err
 	}
+	schedule, err := v.admin.Schedule(v.ctx, v.Param("name"))
 	if err != nil {
 		return err
 	}
-	result, err := v.admin.PauseSchedule(v.ctx, schedule.Name, v.Param("paused") == "true")
+	result, err := v.admin.PauseSchedule(v.ctx, schedule.Name, paused)
 	if err != nil {
 		return err
 	}

@@ -47,8 +47,7 @@ func (h *Handler) definitionRoutes() {
 			return h.admin.RemoveDefinition(ctx, broker.Ref{Kind: kind, Name: c.param("name")})
 		})
 	add(g, "GET /v1/schedules", route{id: "listSchedules", summary: "List schedules with their last and next runs", need: api.PermissionRead, scope: scopeHandler}, h.listSchedules)
-	add(g, "GET /v1/schedules/{name}", route{id: "getSchedule", summary: "Show a schedule", need: api.PermissionRead, scope: scopeHandler},
-		func(ctx context.Context, c *call, _ *none) (api.Schedule, error) { return h.scheduleInScope(ctx, c) })
+	add(g, "GET /v1/schedules/{name}", route{id: "getSchedule", summary: "Show a schedule", need: api.PermissionRead, scope: scopeHandler}, h.getSchedule)
 	add(g, "POST /v1/schedules/{name}/pause", route{id: "pauseSchedule", summary: "Pause a schedule", need: api.PermissionManage, scope: scopeHandler}, h.pauseSchedule(true))
 	add(g, "POST /v1/schedules/{name}/resume", route{id: "resumeSchedule", summary: "Resume a schedule", need: api.PermissionManage, scope: scopeHandler}, h.pauseSchedule(false))
 }
@@ -104,21 +103,19 @@ func (h *Handler) listSchedules(ctx context.Context, c *call, in *pageInput) (pa
 	return pageOf(in.Page, schedules, func(s *api.Schedule) string { return s.Name }, func(s *api.Schedule) bool { return c.principal.InScope(s.Queue) })
 }
 
-// scheduleInScope returns the schedule in the path. A scoped token cannot tell one outside its scope from one that does not exist.
-func (h *Handler) scheduleInScope(ctx context.Context, c *call) (api.Schedule, error) {
-	s, err := h.admin.Schedule(ctx, c.param("name"))
-	if (err == nil || broker.KindOf(err) == broker.ErrorNotFound) && !c.principal.InScope(s.Queue) {
-		return api.Schedule{}, broker.ErrForbidden.With("no schedule in the scope of token %q is named %q", c.principal.Name, c.param("name"))
+func (h *Handler) getSchedule(ctx context.Context, c *call, _ *none) (api.Schedule, error) {
+	if err := h.admin.AuthorizeSchedule(ctx, c.principal, c.route.need, c.param("name"), false); err != nil {
+		return api.Schedule{}, err
 	}
-	return s, err
+	return h.admin.Schedule(ctx, c.param("name"))
 }
 
 func (h *Handler) pauseSchedule(paused bool) func(context.Context, *call, *none) (api.DefinitionRemoved, error) {
 	return func(ctx context.Context, c *call, _ *none) (api.DefinitionRemoved, error) {
-		s, err := h.scheduleInScope(ctx, c)
-		if err == nil && !paused {
-			err = h.admin.AuthorizeEnqueue(ctx, c.principal, api.PermissionManage, s.Queue)
+		if err := h.admin.AuthorizeSchedule(ctx, c.principal, c.route.need, c.param("name"), !paused); err != nil {
+			return api.DefinitionRemoved{}, err
 		}
+		s, err := h.admin.Schedule(ctx, c.param("name"))
 		if err != nil {
 			return api.DefinitionRemoved{}, err
 		}

@@ -72,7 +72,7 @@ func (h *Handler) cancel(ctx context.Context, c *call, _ *none) (api.MessageRemo
 }
 
 func (h *Handler) edit(ctx context.Context, c *call, path string, in *editRequest) (api.Edited, error) {
-	if err := h.authorizeEdit(ctx, c, path); err != nil {
+	if err := h.admin.AuthorizeEdit(ctx, c.principal, path, c.sequenceNumber()); err != nil {
 		return api.Edited{}, err
 	}
 	req := api.EditRequest{
@@ -96,12 +96,4 @@ func (h *Handler) edit(ctx context.Context, c *call, path string, in *editReques
 		}
 	}
 	return h.admin.EditMessage(ctx, req)
-}
-
-// authorizeEdit checks where the copy goes, and where a waiting original goes as a dead letter.
-func (h *Handler) authorizeEdit(ctx context.Context, c *call, path string) error {
-	if err := h.admin.AuthorizeResubmit(ctx, c.principal, path, c.sequenceNumber()); err != nil || api.IsDeadLetterPath(path) {
-		return err
-	}
-	return h.admin.AuthorizeDeadLetter(ctx, c.principal, api.PermissionManage, path)
 }

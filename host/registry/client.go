@@ -127,6 +127,25 @@ var query = regexp.MustCompile(`(https?://[^\s"?]*)\?[^\s"]*`)
 
 // explain names the artifact in an error, what was asked for, and what to do.
 func (r *repository) explain(err error, what string) error {
+	explained := r.describe(err, what)
+	if answer, ok := errors.AsType[*errcode.ErrorResponse](err); ok && answer.StatusCode/100 == 4 &&
+		answer.StatusCode != http.StatusRequestTimeout && answer.StatusCode != http.StatusTooManyRequests {
+		return clientError{explained}
+	}
+	return explained
+}
+
+// clientError is a 4xx response that will not change with time. Many registries give 400, 401 or 403 for what they do not have.
+type clientError struct{ error }
+
+func (e clientError) Unwrap() error { return e.error }
+
+// absent reports whether err means that an optional part of a readable artifact, such as a signature, does not exist.
+func absent(err error) bool {
+	return errors.Is(err, broker.ErrUnknownModule) || errors.As(err, &clientError{})
+}
+
+func (r *repository) describe(err error, what string) error {
 	said := query.ReplaceAllString(err.Error(), "$1?…")
 	var answer *errcode.ErrorResponse
 	var call *url.Error

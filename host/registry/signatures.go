@@ -4,7 +4,6 @@ import (
 	"context"
 	"encoding/base64"
 	"encoding/json"
-	"errors"
 
 	ocispec "github.com/opencontainers/image-spec/specs-go/v1"
 	"oras.land/oras-go/v2/content"
@@ -60,7 +59,7 @@ func (r *repository) tagged(ctx context.Context, manifest []byte) ([]broker.Modu
 // signed are the layers under the tag of the signatures, none when there is no such tag.
 func (r *repository) signed(ctx context.Context) ([]ocispec.Descriptor, error) {
 	text, _, err := r.manifest(ctx, r.ref.signatures(), maxSignaturesManifest)
-	if errors.Is(err, broker.ErrUnknownModule) {
+	if absent(err) {
 		return nil, nil
 	}
 	if err != nil {

@@ -33,13 +33,16 @@ const (
 	idleConnections  = 4096                   // of a plugin: one for each of thousands of workers
 	idleConnTimeout  = 90 * time.Second
 	maxResponseHeads = 64 << 10
+	// All calls to an HTTP/2 origin share a connection, and one that times out does not close it. Only a ping finds a dead one.
+	pingAfter   = 15 * time.Second
+	pingTimeout = 10 * time.Second
 )
 
 func (n *Network) transport() *http.Transport {
 	t := &http.Transport{
 		DialContext: n.dialGuarded, TLSClientConfig: &tls.Config{RootCAs: n.RootCAs, MinVersion: tls.VersionTLS12}, TLSHandshakeTimeout: connectTimeout,
 		ForceAttemptHTTP2: true, MaxIdleConns: idleConnections, MaxIdleConnsPerHost: idleConnections, IdleConnTimeout: idleConnTimeout,
-		MaxResponseHeaderBytes: maxResponseHeads,
+		MaxResponseHeaderBytes: maxResponseHeads, HTTP2: &http.HTTP2Config{SendPingTimeout: pingAfter, PingTimeout: pingTimeout},
 	}
 	if n.Proxy != nil { // the operator chose the proxy, and the proxy resolves names
 		t.Proxy, t.DialContext = n.viaProxy, (&net.Dialer{Timeout: connectTimeout}).DialContext

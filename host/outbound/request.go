@@ -5,11 +5,13 @@ import (
 	"fmt"
 	"net/http"
 	"net/url"
+	"regexp"
 	"strings"
 
 	"golang.org/x/net/http/httpguts"
 
 	"parley/host"
+	"parley/sdk/abi"
 )
 
 // hostOwned are the headers that describe the connection or the framing. Client libraries set some of them, so they are dropped and not rejected.
@@ -17,6 +19,9 @@ var hostOwned = map[string]bool{
 	"Host": true, "Connection": true, "Keep-Alive": true, "Proxy-Connection": true, "Proxy-Authorization": true, "Te": true, "Trailer": true,
 	"Transfer-Encoding": true, "Upgrade": true, "Content-Length": true, "Expect": true,
 }
+
+// nonASCII is what many servers reject in a request line.
+var nonASCII = regexp.MustCompile(`[^[:ascii:]]+`)
 
 // NewRequest checks the method and URL of a request. An empty method is GET. The error is an ErrInvalid.
 func NewRequest(method, rawURL string, body []byte) (*host.HTTPRequest, error) {
@@ -34,6 +39,8 @@ func NewRequest(method, rawURL string, body []byte) (*host.HTTPRequest, error) {
 	if strings.Contains(u.RawQuery, " ") { // it would split the request line
 		return nil, fmt.Errorf("%w: the query has a space; percent-encode it", ErrInvalid)
 	}
+	u.RawPath = abi.EscapePath(u.RawPath)
+	u.RawQuery = nonASCII.ReplaceAllStringFunc(u.RawQuery, abi.EscapePath)
 	return &host.HTTPRequest{Method: method, URL: u, Header: http.Header{}, Body: body}, nil
 }
 

@@ -12,6 +12,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"parley/broker"
 	"parley/host"
 )
 
@@ -100,16 +101,26 @@ var traceparentForm = regexp.MustCompile(`^00-[0-9a-f]{32}-[0-9a-f]{16}-[0-9a-f]
 
 // propagateTrace makes the call's span the parent of the server's. Without tracing, the context of the message passes through.
 func (s *Session) propagateTrace(req *host.HTTPRequest, span *host.HTTPCall) {
-	parent := s.inv.Traceparent()
+	parent, properties := s.inv.Traceparent(), s.inv.Unit.Messages[0].Properties
 	if parts := strings.Split(parent, "-"); len(parts) == 4 {
 		if late, ok := s.inv.Trace.(host.LateSpanIDs); !ok || !late.AssignsSpanIDs() {
 			binary.BigEndian.PutUint64(span.SpanID[:], rand.Uint64()|1)
 			parts[2] = hex.EncodeToString(span.SpanID[:])
 		}
 		req.Header.Set("Traceparent", strings.Join(parts, "-"))
-	} else if parent = s.inv.Unit.Messages[0].Properties["traceparent"]; req.Header.Get("Traceparent") == "" && traceparentForm.MatchString(parent) {
+	} else if parent = properties[broker.PropertyTraceparent]; req.Header.Get("Traceparent") == "" && traceparentForm.MatchString(parent) {
 		req.Header.Set("Traceparent", parent)
 	}
+	state := properties[broker.PropertyTracestate]
+	if state != "" && req.Header.Get("Tracestate") == "" && sameTrace(req.Header.Get("Traceparent"), properties[broker.PropertyTraceparent]) {
+		_ = AddHeader(req, "Tracestate", state) // a malformed one is dropped
+	}
+}
+
+// sameTrace reports whether two traceparent values have the same trace id.
+func sameTrace(a, b string) bool {
+	const from, to = len("00-"), len("00-") + 32
+	return len(a) > to && len(b) > to && a[from:to] == b[from:to]
 }
 
 func (s *Session) perform(ctx context.Context, c *Call, perform host.HTTPTransport) {

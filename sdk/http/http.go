@@ -17,9 +17,11 @@ import (
 	"fmt"
 	"io"
 	"net/http"
+	"net/url"
 	"strconv"
 
 	"parley/sdk"
+	"parley/sdk/abi"
 	"parley/sdk/internal/current"
 )
 
@@ -47,16 +49,39 @@ func (t transport) RoundTrip(req *http.Request) (*http.Response, error) {
 	if err := ctx.Err(); err != nil {
 		return nil, err
 	}
-	resp, err := u.HTTP(sdk.Request{Method: req.Method, URL: req.URL.String(), Header: sdk.Header(req.Header), Body: body, Cancel: ctx.Done()})
+	resp, err := u.HTTP(sdk.Request{Method: req.Method, URL: withEscapes(req.URL).String(), Header: sdk.Header(req.Header), Body: body, Cancel: ctx.Done()})
 	if err != nil && ctx.Err() != nil {
 		return nil, ctx.Err()
 	} else if err != nil {
 		return nil, err
 	}
+	keepEscapesInRedirect(req.URL, resp)
 	return &http.Response{
 		Status: strconv.Itoa(resp.Status) + " " + http.StatusText(resp.Status), StatusCode: resp.Status, Proto: "HTTP/1.1", ProtoMajor: 1, ProtoMinor: 1,
 		Header: http.Header(resp.Header), Body: io.NopCloser(bytes.NewReader(resp.Body)), ContentLength: contentLength(req, resp), Request: req,
 	}, nil
+}
+
+// withEscapes returns a copy of u whose String keeps the escapes of its path.
+func withEscapes(u *url.URL) *url.URL {
+	kept := *u
+	kept.RawPath = abi.EscapePath(u.RawPath)
+	return &kept
+}
+
+// keepEscapesInRedirect resolves the Location of a redirect if http.Client would lose escapes in doing so.
+func keepEscapesInRedirect(from *url.URL, resp *sdk.Response) {
+	location := resp.Header.Get("Location")
+	if resp.Status/100 != 3 || location == "" {
+		return
+	}
+	to, err := url.Parse(location)
+	if err != nil {
+		return // the client reports it
+	}
+	if kept := withEscapes(from).ResolveReference(withEscapes(to)); kept.EscapedPath() != from.ResolveReference(to).EscapedPath() {
+		http.Header(resp.Header).Set("Location", kept.String())
+	}
 }
 
 func readBody(req *http.Request) ([]byte, error) {

@@ -3,6 +3,8 @@ package config
 import (
 	"fmt"
 	"regexp"
+	"strconv"
+	"strings"
 	"time"
 
 	"parley/broker"
@@ -28,6 +30,8 @@ type Webhook struct {
 	Queue          string    `yaml:"queue"`
 	Deduplicate    string    `yaml:"deduplicate"`
 	Tolerance      *Duration `yaml:"tolerance"`
+	KeepHeaders    []string  `yaml:"keep_headers"`
+	Status         *int      `yaml:"status"`
 
 	// For the provider hmac only.
 	SignatureHeader string `yaml:"signature_header"`
@@ -48,6 +52,7 @@ func (c *checker) api() {
 	if a.MaxBody != nil && (*a.MaxBody < 1<<10 || *a.MaxBody > maxAPIBody) {
 		c.bad(fmt.Sprintf("max_body must be 1KiB to %v", Size(maxAPIBody)), "host", "api", "max_body")
 	}
+	c.consolePath()
 	c.atLeast(a.MaxRequests, 1, "host", "api", "max_requests")
 	c.atLeast(a.MaxStreams, 1, "host", "api", "max_streams")
 	if w := a.IdempotencyWindow; w != nil && (time.Duration(*w) < time.Second || time.Duration(*w) > broker.MaxIdempotencyWindow) {
@@ -78,6 +83,31 @@ func (c *checker) webhooks() {
 		c.queueName("webhooks", i, "queue", w.Queue)
 		c.oneOf(w.Deduplicate, []string{"id", "body", "off"}, "webhooks", i, "deduplicate")
 		c.webhookProvider(i, w)
+		if w.Status != nil {
+			c.oneOf(strconv.Itoa(*w.Status), []string{"200", "201", "202", "204"}, "webhooks", i, "status")
+		}
+		c.keepHeaders(i, w.KeepHeaders)
+	}
+}
+
+// keepHeaders checks the names of the headers that become properties.
+func (c *checker) keepHeaders(i int, names []string) {
+	seen := map[string]bool{}
+	for j, name := range names {
+		lower, problem := strings.ToLower(name), ""
+		switch {
+		case name == "" || !headerName.MatchString(name):
+			problem = "is not a header name: use letters, digits, - and _, and list each header in full"
+		case seen[lower]:
+			problem = "is listed twice"
+		case lower == "webhook" || lower == "event" || broker.TraceProperty(lower):
+			problem = "is the name of a property that a webhook sets itself: remove it"
+		case lower == "authorization" || lower == "proxy-authorization" || lower == "cookie":
+			problem = "holds credentials, which everyone who reads the queue would see: remove it"
+		}
+		if seen[lower] = true; problem != "" {
+			c.bad(fmt.Sprintf("keep_headers: %q %s", name, problem), "webhooks", i, "keep_headers", j)
+		}
 	}
 }
 

@@ -68,7 +68,7 @@ func checkBytes(name string, data []byte) error {
 
 // checkText refuses data that would take too much memory, by the marks that
 // divide values.
-func checkText(name string, data []byte) error {
+func checkText(name string, data []byte, maxMarks int) error {
 	marks := 0
 	for _, c := range data {
 		switch c {
@@ -76,8 +76,8 @@ func checkText(name string, data []byte) error {
 			marks++
 		}
 	}
-	if marks > MaxValues {
-		return broker.ErrInvalid.With("%s: the file has more than %d lines, commas and brackets; split it into several files", name, MaxValues)
+	if marks > maxMarks {
+		return broker.ErrInvalid.With("%s: the file has more than %d lines, commas and brackets; split it into several files", name, maxMarks)
 	}
 	return nil
 }

@@ -21,7 +21,7 @@ type Document struct {
 // configuration file: the tag yaml of each field is its key, and any other key
 // is an error. name stands in front of errors, which are ErrInvalid.
 func Decode(name string, data []byte, to any) (Document, error) {
-	d, err := read(name, data)
+	d, err := read(name, data, MaxValues)
 	if err != nil {
 		return d, err
 	}
@@ -29,7 +29,7 @@ func Decode(name string, data []byte, to any) (Document, error) {
 }
 
 // read parses data. Nothing is decoded yet.
-func read(name string, data []byte) (d Document, err error) {
+func read(name string, data []byte, maxMarks int) (d Document, err error) {
 	// The parser is somebody else's: whatever bytes make it panic are a refused
 	// file, not a crash.
 	defer func() {
@@ -41,10 +41,10 @@ func read(name string, data []byte) (d Document, err error) {
 	if err := checkBytes(name, data); err != nil {
 		return d, err
 	}
-	if err := checkText(name, data); err != nil {
+	if err := checkText(name, data, maxMarks); err != nil {
 		return d, err
 	}
-	d.root, err = document(name, data)
+	d.root, err = parseDocument(name, data)
 	return d, err
 }
 

@@ -4,7 +4,15 @@ import (
 	"cmp"
 	"reflect"
 
+	"go.yaml.in/yaml/v3"
+
 	"parley/broker"
+)
+
+// Bounds of a document from another machine. They are below those of a file, because decoding it takes a host's memory.
+const (
+	maxRemoteMarks   = 200_000
+	maxRemoteEntries = 25_000
 )
 
 // ParseEntities is Parse for a document from another machine. It accepts broker entities only, and rejects every key that would make this
@@ -13,9 +21,12 @@ func ParseEntities(name string, data []byte) (*File, error) {
 	if len(data) > MaxFileBytes {
 		return nil, broker.ErrInvalid.With("%s is larger than %v", name, Size(MaxFileBytes))
 	}
-	d, err := read(name, data)
+	d, err := read(name, data, maxRemoteMarks)
 	if err != nil {
 		return nil, err
+	}
+	if d.root != nil && listEntries(d.root) > maxRemoteEntries {
+		return nil, broker.ErrInvalid.With("%s has more than %d list entries; split it, or use parley apply", name, maxRemoteEntries)
 	}
 	f := &File{Document: d, remote: true}
 	if err := f.decode(); err != nil {
@@ -36,6 +47,20 @@ func ParseEntities(name string, data []byte) (*File, error) {
 		return nil, c.err
 	}
 	return f, f.check()
+}
+
+// listEntries counts the entries of all lists, with aliases expanded. checkExtent has bounded that work.
+func listEntries(n *yaml.Node) (entries int) {
+	switch n.Kind {
+	case yaml.AliasNode:
+		return listEntries(n.Alias)
+	case yaml.SequenceNode:
+		entries = len(n.Content)
+	}
+	for _, child := range n.Content {
+		entries += listEntries(child)
+	}
+	return entries
 }
 
 // origin identifies the file among those that define entities in a namespace.

@@ -30,7 +30,7 @@ func Load(path string) (*File, error) {
 // Parse reads and checks data. name stands in front of errors, and its folder
 // is where relative paths start.
 func Parse(name string, data []byte) (*File, error) {
-	d, err := read(name, data)
+	d, err := read(name, data, MaxValues)
 	if err != nil {
 		return nil, err
 	}

@@ -48,7 +48,8 @@ host:
     max_streams: 10000       # Concurrent long polls, calls and event streams; further ones get 503. Default: 10000.
     idempotency_window: 24h  # How long an Idempotency-Key is remembered, 1s to 7d. Default: 24h.
   console:
-    enabled: on        # Serve the web console at / on host.api.listen. Default: on.
+    enabled: on        # Serve the web console on host.api.listen. Default: on.
+    path: /            # URL path of the console, such as /parley behind a reverse proxy. The API stays at /v1 and /hooks. Default: /.
     trace_url: ""      # Link from traces to Jaeger or Tempo, such as http://localhost:16686/trace/{trace_id}. Default: none.
     allowed_hosts: []  # Host names, besides localhost, that a listener on loopback answers to, as behind a reverse proxy. Default: none.
   telemetry:
@@ -233,12 +234,15 @@ databases:
 # An incoming webhook is served at POST /hooks/NAME on host.api.listen. A delivery with a valid signature becomes a message.
 webhooks:
   - name: gh                       # Required. Letters, digits and . _ -.
-    provider: github               # Required. github, stripe, standard-webhooks or hmac.
+    provider: github               # Required. github, stripe, standard-webhooks (also for Svix) or hmac.
     secret: env:GH_SECRET          # Required. The signing secret, as env:VARIABLE or file:PATH. Read when the host starts.
     previous_secret: env:GH_OLD    # Also accepted, while you rotate the secret. Default: none.
     queue: hooks                   # Required. A queue or topic.
     # Drop repeats for 72 hours by the delivery's id, by a hash of its body, or not at all: id, body or off. Default: id, if there is one.
     deduplicate: id
+    # Request headers to store as properties, under the names as written here. One can be the fairness key. Default: none.
+    keep_headers: [X-GitHub-Hook-ID]
+    status: 201                    # HTTP status of a stored or repeated delivery: 200, 201, 202 or 204. Default: 201.
   - name: payments
     provider: stripe
     secret: file:stripe.secret

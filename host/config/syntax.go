@@ -70,6 +70,7 @@ func lineOf(data []byte, line int) []byte {
 // place of what the YAML package says.
 var remedies = []struct{ said, remedy string }{
 	{"alphabetic or numeric character", "a string that begins with * or & must be in quotes, such as \"* * * * *\""},
+	{"unknown escape character", "a backslash in double quotes starts an escape: use single quotes, or write \\\\ for a backslash and / for \\/"},
 	{"tab character", "tabs are not allowed in indentation: indent with spaces"},
 	{"cannot start any token", "a value that begins with %, @ or ` has to be in quotes, such as \"@daily\""},
 	{"mapping values are not allowed", "extra colon, or the line is indented too far; quote a string that contains a colon and a space"},

@@ -15,8 +15,17 @@ import (
 
 // Warnings describes what the file says that is valid but probably a mistake. Each begins with the file and the line.
 func (f *File) Warnings() (warnings []string) {
+	fairness := func(key string, at ...any) {
+		if text := f.lintFairnessKey(key); text != "" {
+			warnings = append(warnings, fmt.Sprintf("%s:%d: %s", f.name, f.line(append(at, "fairness", "key")...), text))
+		}
+	}
+	for i := range f.Queues {
+		fairness(f.Queues[i].Fairness.Key, "queues", i)
+	}
 	for i, t := range f.Topics {
 		for j, s := range t.Subscriptions {
+			fairness(s.Fairness.Key, "topics", i, "subscriptions", j)
 			for k, r := range s.Rules {
 				at := []any{"topics", i, "subscriptions", j, "rules", k}
 				node := func(path ...any) *yaml.Node { return f.node(slices.Concat(at, path)) }
@@ -27,6 +36,25 @@ func (f *File) Warnings() (warnings []string) {
 		}
 	}
 	return warnings
+}
+
+// lintFairnessKey describes why messages from HTTP would lack the property key, or returns "". Fairness compares names case-sensitively.
+func (f *File) lintFairnessKey(key string) string {
+	const consequence = "; messages without the property share one key"
+	kept := false
+	for _, w := range f.Webhooks {
+		for _, header := range w.KeepHeaders {
+			if header != key && strings.EqualFold(header, key) {
+				return fmt.Sprintf("webhook %s keeps the header as %q, which is not the fairness key %q: spell both alike%s", w.Name, header, key, consequence)
+			}
+			kept = kept || header == key
+		}
+	}
+	if lower := strings.ToLower(key); lower != key && !kept {
+		return fmt.Sprintf("the header Parley-Property-%s sets the property %q, which is not the fairness key %[1]q: use a lower-case key, or send it in Parley-Properties%[3]s",
+			key, lower, consequence)
+	}
+	return ""
 }
 
 // node returns the value that path leads to, or nil.

@@ -65,7 +65,7 @@ var dependencies = []dependency{
 	{"github.com/go-logr/logr", []string{"tracing"}, nil, "OpenTelemetry says by it what it cannot use"},
 	{"github.com/cespare/xxhash/v2", []string{"tracing"}, nil, "it decides which traces are kept, alike on every host"},
 	{"google.golang.org/", []string{"tracing"}, []string{"internal/cli"}, "it carries OTLP and nothing else"},
-	{"github.com/go-json-experiment/json", []string{"host/guest/projection", "api"}, nil, "it reads JSON for guests and validates NDJSON strictly; whoever decodes into Go values has encoding/json"},
+	{"github.com/go-json-experiment/json", []string{"host/guest/projection", "api", "host/config", "server/httpapi/internal/jsonlimit"}, nil, "it reads JSON as tokens, and strictly; whoever decodes into Go values has encoding/json"},
 	{"oras.land/oras-go/v2", []string{"host/registry"}, nil, "one package speaks to registries"},
 	{"github.com/google/go-containerregistry", nil, []string{"internal/cli", "host/registry"}, "tests have a registry in their process"},
 	{"github.com/opencontainers/", []string{"host/registry", "host/signature"}, nil, "manifests of registries, and what is signed of them"},
@@ -85,6 +85,7 @@ var dependencies = []dependency{
 	{"pgregory.net/rapid", []string{"broker/brokertest", "internal"}, []string{""}, "random tests are tests"},
 	{"golang.org/x/text/unicode/norm", []string{"broker"}, nil, "what is one name is a rule of the broker, and the standard library normalises nothing"},
 	{"golang.org/x/net/http/httpguts", []string{"host/outbound"}, nil, "it knows which headers net/http accepts"},
+	{"golang.org/x/sync/semaphore", []string{"broker/redisbroker", "server/httpapi"}, nil, "it bounds the memory for decoding JSON"},
 	{"golang.org/x/", []string{"broker/redisbroker", "client", "internal/cli", "host/config", "host/guest", "tracing"}, []string{""}, "vocabulary and pure rules use the standard library"},
 }
 

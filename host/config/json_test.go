@@ -1,0 +1,63 @@
+package config
+
+import (
+	"strings"
+	"testing"
+)
+
+func TestJSONKeepsItsMeaning(t *testing.T) {
+	t.Parallel()
+	type document struct {
+		Text   string            `yaml:"text"`
+		Number *int              `yaml:"number"`
+		Map    map[string]string `yaml:"map"`
+	}
+	for text, want := range map[string]string{
+		`{"text":"Europe\/Berlin"}`:                                       "Europe/Berlin",
+		`{"text":"\ud83d\ude00 \u00fc"}`:                                  "😀 ü",
+		"{\"text\":\"a\u0085b \u2028 c\u007f\ufffe\"}":                    "a\u0085b \u2028 c\u007f\ufffe",
+		"\t{\n\t\"text\"\n\t:\n\t\"tabs\"\r}\t":                           "tabs",
+		"\ufeff" + `{"text":"\/"}`:                                        "/",
+		`{"text":null,"number":null,"map":null}`:                          "",
+		`{"text":"null","number":1E2}`:                                    "null",
+		`{"map":{"<<":"a","` + strings.Repeat("k", 2000) + `":"b"}}`:      "",
+		`{text: flow style, map: {"is": "still YAML"},} # with a comment`: "flow style",
+	} {
+		var got document
+		if _, err := Decode("f.json", []byte(text), &got); err != nil || got.Text != want {
+			t.Errorf("%.80q: got %q, %v; want %q", text, got.Text, err, want)
+		}
+	}
+	for text, want := range map[string]string{
+		"{\n\"text\":\"\\/\",\n\"txet\":1}":                                 `f.json:3: unknown key "txet"`,
+		"{\"text\":\"\\/\",\n\"text\":\"b\"}":                               `f.json:2: the file has the key "text" twice`,
+		"{\n\"text\":\"\\ud83d\"}":                                          "f.json:2: a string has half of a surrogate pair",
+		"{\"text\":\"\\/\",\n\n\"number\":1 \"map\":{}}":                    "f.json:3: invalid JSON",
+		`{"map":` + strings.Repeat("[", 99) + strings.Repeat("]", 99) + "}": "nested more than",
+	} {
+		if _, err := Decode("f.json", []byte(text), new(document)); err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("%.80q: got %v, want %q", text, err, want)
+		}
+	}
+}
+
+func TestAFairnessKeyThatNoHeaderCanSetIsAWarning(t *testing.T) {
+	t.Parallel()
+	const hook = "\nwebhooks: [{name: w, provider: hmac, secret: 'env:S', queue: q, keep_headers: [X-Shop]}]"
+	for text, want := range map[string]string{
+		"queues: [{name: q, fairness: {key: tenantId}}]":                           `f.yaml:1: the header Parley-Property-tenantId sets the property "tenantid"`,
+		"topics: [{name: t, subscriptions: [{name: s, fairness: {key: Tenant}}]}]": `the property "tenant"`,
+		"queues: [{name: q, fairness: {key: x-shop}}]" + hook:                      `webhook w keeps the header as "X-Shop"`,
+		"queues: [{name: q, fairness: {key: X-Shop}}]" + hook:                      "",
+		"queues: [{name: q, fairness: {key: tenant_id}}]":                          "",
+	} {
+		f, err := Parse("f.yaml", []byte(text))
+		if err != nil {
+			t.Errorf("%s: %v", text, err)
+			continue
+		}
+		if got := strings.Join(f.Warnings(), "\n"); !strings.Contains(got, want) || want == "" && got != "" {
+			t.Errorf("%s: got %q, want %q", text, got, want)
+		}
+	}
+}

@@ -18,6 +18,9 @@ func Name(got string, known []string) string {
 	n := len([]rune(got))
 	best, least := "", min(max(1, n/3), n-1)
 	for _, k := range known {
+		if n-len(k) > least { // the distance is at least that, and computing it for a huge name takes seconds
+			continue
+		}
 		d := levenshtein.ComputeDistance(strings.ToLower(got), strings.ToLower(k))
 		if k != got && (d < least || d == least && (best == "" || k < best)) {
 			best, least = k, d

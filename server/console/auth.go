@@ -121,6 +121,9 @@ func (v *visit) admit(need access) error {
 	if err := v.user.CheckRole(permission); err != nil {
 		return err
 	}
+	if err := v.awaitFormMemory(); err != nil {
+		return err
+	}
 	if err := v.parseForm(maxFormBytes); err != nil {
 		return err
 	}
@@ -147,6 +150,26 @@ func (v *visit) authenticate() error {
 	}
 	v.user, v.credential, v.local, v.ctx = &user, cookie.Value, local, broker.WithActor(v.ctx, actor)
 	return nil
+}
+
+// awaitFormMemory makes a large form wait until few others are in memory, because parsing one takes several times its size.
+func (v *visit) awaitFormMemory() error {
+	if n := v.r.ContentLength; n >= 0 && n <= smallFormBytes {
+		return nil
+	}
+	select {
+	case v.largeForms <- struct{}{}:
+		v.largeForm = true
+		return nil
+	case <-v.ctx.Done():
+		return broker.ErrQuota.With("the console is handling too many large forms; nothing was done, so try again")
+	}
+}
+
+func (v *visit) releaseForm() {
+	if v.largeForm {
+		<-v.largeForms
+	}
 }
 
 func (v *visit) parseForm(limit int64) error {

@@ -44,6 +44,8 @@ type Handler struct {
 	traces    searches[traceSearch]
 	jobs      jobList
 
+	largeForms chan struct{} // holds a value for each one in memory
+
 	life       context.Context // ends at Close
 	end        context.CancelFunc
 	closing    sync.Mutex // orders the start of background work with Close
@@ -65,7 +67,7 @@ func New(opt Options) (*Handler, error) {
 	if err := CheckTraceURL(opt.TraceURL); err != nil {
 		return nil, err
 	}
-	h := &Handler{opt: opt, admin: opt.Admin}
+	h := &Handler{opt: opt, admin: opt.Admin, largeForms: make(chan struct{}, maxLargeForms)}
 	h.life, h.end = context.WithCancel(context.Background())
 	h.pages = h.parsePages()
 	h.routes = http.StripPrefix(opt.Prefix, h.newMux())

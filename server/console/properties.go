@@ -14,13 +14,17 @@ import (
 
 // parseProperties reads one property per line, in the syntax of parley send --prop: name=text, or name:=literal for other types.
 func parseProperties(m *api.Outgoing, text string) error {
-	for i, line := range strings.Split(unixLines(text), "\n") {
-		if strings.TrimSpace(line) == "" {
+	number := 0
+	for line := range strings.SplitSeq(unixLines(text), "\n") {
+		if len(m.Properties) > 2*broker.MaxProperties { // closer to the limit, the broker counts exactly
+			return broker.ErrPropertyCount.With("the limit is %d properties; put them into the body", broker.MaxProperties)
+		}
+		if number++; strings.TrimSpace(line) == "" {
 			continue
 		}
 		if err := parseProperty(m, line); err != nil {
 			detail, _ := broker.Explain(err)
-			return broker.ErrInvalid.With("line %d of the properties: %s", i+1, detail)
+			return broker.ErrInvalid.With("line %d of the properties: %s", number, detail)
 		}
 	}
 	return nil

@@ -75,10 +75,12 @@ var routes = []route{
 
 // Limits of a request.
 const (
-	readTimeout   = 5 * time.Second  // after it, a page says that Redis does not answer
-	writeTimeout  = 20 * time.Second // a change may wait for locks or hosts
-	maxLoginBytes = 4 << 10
-	maxFormBytes  = 5 << 20 // an editable body, percent-encoded
+	readTimeout    = 5 * time.Second  // after it, a page says that Redis does not answer
+	writeTimeout   = 20 * time.Second // a change may wait for locks or hosts
+	maxLoginBytes  = 4 << 10
+	maxFormBytes   = 5 << 20 // an editable body, percent-encoded
+	smallFormBytes = 64 << 10
+	maxLargeForms  = 4 // at once; further ones wait
 )
 
 func (h *Handler) newMux() *http.ServeMux {
@@ -93,6 +95,7 @@ func (h *Handler) newMux() *http.ServeMux {
 			ctx, cancel := context.WithTimeout(r.Context(), timeout)
 			defer cancel()
 			v := &visit{Handler: h, ctx: ctx, w: w, r: r}
+			defer v.releaseForm()
 			err := v.admit(rt.access)
 			if err == nil {
 				err = rt.serve(v)

@@ -23,6 +23,7 @@ type visit struct {
 	user       *api.Principal // nil before login
 	credential string         // from the session cookie
 	local      bool           // the credential is from a login link, not a token
+	largeForm  bool           // it counts towards maxLargeForms
 }
 
 // Param returns a value of the query or the posted form.

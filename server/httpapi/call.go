@@ -23,6 +23,8 @@ type call struct {
 	principal api.Principal
 	secret    string
 	body      []byte
+	// decoded, if set, returns the memory for decoding the body. The response calls it first, so that a slow reader holds none.
+	decoded func()
 
 	respondWith int   // overrides the route's status
 	status      int   // as written
@@ -40,7 +42,9 @@ func (c *call) successStatus() int { return cmp.Or(c.respondWith, c.route.status
 // WriteHeader implements http.ResponseWriter.
 func (c *call) WriteHeader(status int) {
 	if c.status == 0 {
-		c.status = status
+		if c.status = status; c.decoded != nil {
+			c.decoded()
+		}
 		c.ResponseWriter.WriteHeader(status)
 	}
 }

@@ -33,9 +33,11 @@ func (h *Handler) definitionRoutes() {
 	const entitiesOnly = "The body has the keys of a config file, except host, plugins, webhooks and schemas."
 	add(g, "POST /v1/plan", route{
 		id: "plan", summary: "Show what applying definitions would change", description: entitiesOnly, need: api.PermissionManage, scope: scopeNamespace, rawBody: document,
+		format: formatDocument,
 	}, func(ctx context.Context, c *call, in *applyInput) (applied, error) { return h.apply(ctx, c, in, true) })
 	add(g, "POST /v1/apply", route{
 		id: "apply", summary: "Create and update definitions", description: entitiesOnly, need: api.PermissionManage, scope: scopeNamespace, rawBody: document,
+		format: formatDocument,
 	}, func(ctx context.Context, c *call, in *applyInput) (applied, error) { return h.apply(ctx, c, in, false) })
 	add(g, "GET /v1/definitions/{kind}", route{id: "listDefinitions", summary: "List the definitions of one kind", need: api.PermissionRead, scope: scopeNamespace}, h.listDefinitions)
 	add(g, "DELETE /v1/definitions/{kind}/{name}", route{id: "removeDefinition", summary: "Remove a definition", need: api.PermissionManage, scope: scopeNamespace},

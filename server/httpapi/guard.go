@@ -1,15 +1,10 @@
 package httpapi
 
 import (
-	"errors"
 	"fmt"
-	"io"
 	"net/http"
-	"os"
-	"slices"
 	"strings"
 	"sync/atomic"
-	"time"
 
 	"parley/broker"
 )
@@ -78,6 +73,15 @@ func (c *call) guard(next func(*call)) error {
 	if err != nil {
 		return err
 	}
+	if err := c.checkBody(); err != nil {
+		return err
+	}
+	if err := c.awaitDecoding(); err != nil {
+		return err
+	}
+	if c.decoded != nil {
+		defer c.decoded()
+	}
 	if c.route.waits {
 		ctx, cancel := c.h.admin.WhileAuthenticated(c.ctx, c.secret)
 		defer cancel()
@@ -116,57 +120,6 @@ func (c *call) authorize() error {
 		return c.h.admin.AuthorizeDialog(c.ctx, p, need, c.param("handle"))
 	}
 	return p.Check(need, "") // also for a route that forgot its scope
-}
-
-// firstBodyBuffer bounds what a client can make the host allocate by its Content-Length alone.
-const firstBodyBuffer = 32 << 10
-
-// readBody fills c.body, and returns how much of memory it took.
-func (c *call) readBody(memory *gauge) (held int64, err error) {
-	length, limit := c.r.ContentLength, c.h.options.Limits.MaxBody
-	if length == 0 {
-		return 0, nil
-	}
-	if encoding := c.r.Header.Get("Content-Encoding"); encoding != "" && encoding != "identity" {
-		return 0, newProblem(http.StatusUnsupportedMediaType, "UnsupportedEncoding", "Content-Encoding is not supported: send the body uncompressed")
-	}
-	if c.route.upload {
-		limit = maxModuleBytes
-		_ = http.NewResponseController(c.ResponseWriter).SetReadDeadline(time.Now().Add(uploadTimeout))
-	}
-	if length > limit {
-		return 0, bodyTooLarge(limit)
-	}
-	if length < 0 {
-		length = limit
-	}
-	for err == nil && int64(len(c.body)) <= limit {
-		if int64(len(c.body)) == held {
-			more := min(max(held, firstBodyBuffer), length+1-held) // one more byte finds the end, or an excess
-			if !memory.take(more) {
-				return held, overloaded("this host is receiving too many large requests")
-			}
-			c.body, held = slices.Grow(c.body, int(more)), held+more
-		}
-		var n int
-		n, err = c.r.Body.Read(c.body[len(c.body):held])
-		c.body = c.body[:len(c.body)+n]
-	}
-	switch {
-	case int64(len(c.body)) > limit:
-		return held, bodyTooLarge(limit)
-	case errors.Is(err, os.ErrDeadlineExceeded):
-		return held, newProblem(http.StatusRequestTimeout, "RequestTimeout", "the body did not arrive in time; nothing was done")
-	case err != io.EOF:
-		return held, newProblem(http.StatusBadRequest, "IncompleteBody", "the body ended early; nothing was done")
-	}
-	// The deadline would end a long poll too.
-	_ = http.NewResponseController(c.ResponseWriter).SetReadDeadline(time.Time{})
-	return held, nil
-}
-
-func bodyTooLarge(limit int64) error {
-	return newProblem(http.StatusRequestEntityTooLarge, "BodyTooLarge", fmt.Sprintf("the body is larger than %d bytes: send less, or raise host.api.max_body", limit))
 }
 
 func overloaded(detail string) error {

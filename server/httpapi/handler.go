@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/danielgtaylor/huma/v2"
+	"golang.org/x/sync/semaphore"
 
 	"parley/admin"
 	"parley/client"
@@ -25,6 +26,9 @@ type Handler struct {
 	requests, streams, deliveries gauge // under way
 	bodies, deliveryBodies        gauge // bytes in memory
 
+	decoding  *semaphore.Weighted // bytes of decoded JSON
+	documents *semaphore.Weighted // one at a time
+
 	draining context.Context // ends with Drain
 	drain    context.CancelFunc
 }
@@ -34,7 +38,8 @@ func New(opt Options) (*Handler, error) {
 	opt = opt.withDefaults()
 	h := &Handler{options: opt, admin: opt.Admin, client: opt.Admin.Client(), mux: http.NewServeMux()}
 	h.requests.limit, h.streams.limit, h.deliveries.limit = int64(opt.Limits.MaxRequests), int64(opt.Limits.MaxStreams), int64(opt.Limits.MaxRequests)
-	h.bodies.limit, h.deliveryBodies.limit = maxBodyMemory, maxBodyMemory
+	h.bodies.limit, h.deliveryBodies.limit = maxBodyMemory-maxDecodingMemory, maxBodyMemory-maxDecodingMemory
+	h.decoding, h.documents = semaphore.NewWeighted(maxDecodingMemory), semaphore.NewWeighted(1)
 	if err := h.addWebhooks(opt.Webhooks); err != nil {
 		return nil, err
 	}

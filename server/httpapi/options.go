@@ -20,18 +20,22 @@ const (
 
 // Fixed limits.
 const (
-	maxModuleBytes = 128 << 20 // of a plugin upload, as for a module on disk
-	maxBodyMemory  = 256 << 20 // of all request bodies under way; webhooks have as much again
-	maxHeaderBytes = 96 << 10  // leaves room for 64 KiB of properties
-	maxBatch       = 1000      // messages in one atomic send
-	maxPageBytes   = 8 << 20   // of the bodies in one page of messages
-	maxKeyBytes    = 255       // of an Idempotency-Key
-	maxWait        = 300 * time.Second
-	headerTimeout  = 10 * time.Second
-	uploadTimeout  = 300 * time.Second
-	writeTimeout   = 30 * time.Second // for each write of a response
-	cleanupTimeout = 10 * time.Second // of work that goes on after the client has gone
-	idleTimeout    = 120 * time.Second
+	maxModuleBytes     = 128 << 20 // of a plugin upload, as for a module on disk
+	maxBodyMemory      = 256 << 20 // of all request bodies under way; webhooks have as much again
+	maxDecodingMemory  = 96 << 20  // the part of that for decoding JSON
+	maxDetailBytes     = 4 << 10   // of an error, which may quote the request
+	maxHeaderBytes     = 96 << 10  // leaves room for 64 KiB of properties
+	maxBatch           = 1000      // messages in one atomic send
+	maxBatchProperties = 200_000   // of all its messages together
+	maxPageBytes       = 8 << 20   // of the bodies in one page of messages
+	maxKeyBytes        = 255       // of an Idempotency-Key
+	maxWait            = 300 * time.Second
+	headerTimeout      = 10 * time.Second
+	decodingTimeout    = 10 * time.Second // to wait for the memory to decode a body
+	uploadTimeout      = 300 * time.Second
+	writeTimeout       = 30 * time.Second // for each write of a response
+	cleanupTimeout     = 10 * time.Second // of work that goes on after the client has gone
+	idleTimeout        = 120 * time.Second
 )
 
 // Options configures New. Only Admin is required.

@@ -31,6 +31,9 @@ type problem struct {
 }
 
 func newProblem(status int, code, detail string) *problem {
+	if len(detail) > maxDetailBytes { // the remedy comes last
+		detail = strings.ToValidUTF8(detail[:maxDetailBytes/4]+"…"+detail[len(detail)-maxDetailBytes/4:], "")
+	}
 	return &problem{Type: "urn:parley:error:" + code, Title: http.StatusText(status), Status: status, Detail: detail, Code: code}
 }
 

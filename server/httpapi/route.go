@@ -37,6 +37,7 @@ type route struct {
 	status                   int  // on success; default 200
 	waits                    bool // it may stay open for long: it counts as a stream, and ends when its token is revoked
 	upload                   bool // its body is a plugin
+	format                   format
 
 	// rawBody documents a body that huma does not parse, by media type. The handler finds it in call.body.
 	rawBody map[string]*huma.Schema
@@ -44,6 +45,8 @@ type route struct {
 	// also documents further successful statuses with the usual body, or with none for 204.
 	also map[int]string
 }
+
+func (rt *route) takesBody() bool { return rt.format == formatJSON || rt.rawBody != nil }
 
 // group is the routes under one tag.
 type group struct {
@@ -103,10 +106,12 @@ type adapter struct{ *Handler }
 // Handle implements huma.Adapter.
 func (a adapter) Handle(op *huma.Operation, handle func(huma.Context)) {
 	rt := op.Metadata["route"].(*route)
-	takesJSON := op.RequestBody != nil
+	if op.RequestBody != nil {
+		rt.format = formatJSON
+	}
 	next := func(c *call) {
 		r := c.r.WithContext(context.WithValue(c.ctx, callKey{}, c))
-		if takesJSON {
+		if rt.format == formatJSON {
 			// Tokens are never sent implicitly, so nothing is gained by rejecting curl's default media type.
 			r.Header.Set("Content-Type", "application/json")
 			r.Body = io.NopCloser(bytes.NewReader(c.body))

@@ -14,6 +14,7 @@ import (
 	"parley/api"
 	"parley/broker"
 	"parley/server/httpapi/internal/cloudevent"
+	"parley/server/httpapi/internal/jsonlimit"
 )
 
 var anyBody = map[string]*huma.Schema{"application/octet-stream": binarySchema, "*/*": {}}
@@ -49,12 +50,14 @@ func (h *Handler) sendRoutes() {
 		}, h.send)
 		add(g, "POST "+to.path+"/batch", route{
 			id: "sendBatch" + to.id, summary: "Send messages to a " + to.noun + ", all or none", need: api.PermissionSend, scope: scopeEnqueue, status: http.StatusCreated,
-			description: "Each message has the fields of a line of parley send --ndjson, so a peeked message is valid input.",
+			description: "Each message has the fields of a line of parley send --from-ndjson, so a peeked message is valid input.",
+			format:      formatMessages,
 			rawBody:     map[string]*huma.Schema{"application/json": schemaOf[batchRequest](h)}, headers: append([]*huma.Param{keyHeader}, traceHeaders...),
 		}, h.sendBatch)
 		add(g, "POST "+to.path+"/cloudevents", route{
 			id: "sendCloudEvents" + to.id, summary: "Send CloudEvents to a " + to.noun, need: api.PermissionSend, scope: scopeEnqueue, status: http.StatusCreated,
 			description: "Takes CloudEvents 1.0 in binary, structured or batch mode. Without an Idempotency-Key, the events' sources and ids are the key.",
+			format:      formatMessages,
 			rawBody:     map[string]*huma.Schema{cloudevent.Structured: object, cloudevent.Batch: {Type: huma.TypeArray, Items: object}, "*/*": {}},
 			headers:     append(messageParameters(), keyHeader),
 		}, h.sendCloudEvents)
@@ -79,30 +82,46 @@ func (h *Handler) sendBatch(ctx context.Context, c *call, _ *none) (api.Sent, er
 			return api.Sent{}, invalid("the header %.100s does not apply to a batch: set the field in each message", name)
 		}
 	}
-	var batch struct {
-		Messages []json.RawMessage `json:"messages"`
+	batch, err := splitBatch(withoutBOM(c.body))
+	if err != nil {
+		return api.Sent{}, err
 	}
-	decoder := json.NewDecoder(bytes.NewReader(c.body))
-	decoder.DisallowUnknownFields()
-	if err := decoder.Decode(&batch); err != nil || decoder.More() || len(batch.Messages) == 0 {
-		return api.Sent{}, invalid(`the body must be one JSON object such as {"messages":[{"body":"text"}]}`)
-	}
-	if len(batch.Messages) > maxBatch {
-		return api.Sent{}, broker.ErrMessageSize.With("the batch has %d messages, and the limit is %d: split it", len(batch.Messages), maxBatch)
-	}
-	messages := make([]api.Outgoing, len(batch.Messages))
-	for i, text := range batch.Messages {
-		var err error
+	messages := make([]api.Outgoing, len(batch))
+	properties := 0
+	for i, text := range batch {
+		if err := checkJSON(fmt.Sprintf("messages[%d]", i), text, http.StatusUnprocessableEntity); err != nil {
+			return api.Sent{}, err
+		}
 		if messages[i], err = new(api.MessageInput).Parse(text); err != nil {
 			return api.Sent{}, fmt.Errorf("messages[%d]: %w", i, err)
+		}
+		if properties += len(messages[i].Properties); properties > maxBatchProperties {
+			return api.Sent{}, broker.ErrMessageSize.With("the batch has more than %d properties: split it", maxBatchProperties)
 		}
 		addTraceContext(c.r.Header, &messages[i])
 	}
 	return h.storeWithKey(ctx, c, api.SendOptions{}, messages...)
 }
 
+// splitBatch returns the JSON of each message. It counts them first, so that a long list takes no memory.
+func splitBatch(body []byte) (messages []json.RawMessage, err error) {
+	var batch struct {
+		Messages json.RawMessage `json:"messages"`
+	}
+	if jsonlimit.Entries(body) == 1 && json.Unmarshal(body, &batch) == nil && bytes.HasPrefix(batch.Messages, []byte("[")) {
+		if n := jsonlimit.Entries(batch.Messages); n > maxBatch {
+			return nil, broker.ErrMessageSize.With("the batch has %d messages, and the limit is %d: split it", n, maxBatch)
+		}
+		err = json.Unmarshal(batch.Messages, &messages)
+	}
+	if err != nil || len(messages) == 0 {
+		return nil, invalid(`the body must be one JSON object such as {"messages":[{"body":"text"}]}`)
+	}
+	return messages, nil
+}
+
 func (h *Handler) sendCloudEvents(ctx context.Context, c *call, _ *none) (api.Sent, error) {
-	messages, err := cloudevent.Parse(c.r.Header, c.body, maxBatch)
+	messages, err := cloudevent.Parse(c.r.Header, c.body, maxBatch, maxBatchProperties)
 	if errors.Is(err, cloudevent.ErrFormat) {
 		err = newProblem(http.StatusUnsupportedMediaType, "UnsupportedMediaType", err.Error())
 	}

@@ -4,6 +4,8 @@ import (
 	"context"
 	"errors"
 
+	"golang.org/x/sync/semaphore"
+
 	"parley/broker"
 	"parley/broker/redisbroker/internal/record"
 	"parley/broker/validate"
@@ -23,7 +25,34 @@ func NewChecker(t broker.MessageType) (checker, error) {
 		return checker{}, err
 	}
 	xml := t.Validation == "well_formed_xml" || t.Validation == "valid_xml"
-	return checker{letter: v.Letter(), xml: xml, check: v.Check}, nil
+	c := checker{letter: v.Letter(), xml: xml, check: v.Check}
+	if t.Validation == validate.JSONSchema {
+		c.check = withinDecodingMemory(c.check)
+	}
+	return c, nil
+}
+
+// A check against a JSON schema decodes the whole body. Unbounded, concurrent sends of ordinary size could take gigabytes.
+const (
+	decodingMemory = 128 << 20 // of all checks under way
+	decodedPerByte = 64        // a list of tiny objects takes the most
+	smallBody      = 4 << 10   // is checked without waiting
+)
+
+var decoding = semaphore.NewWeighted(decodingMemory)
+
+// withinDecodingMemory makes check wait until there is memory for its body.
+func withinDecodingMemory(check func(context.Context, []byte) error) func(context.Context, []byte) error {
+	return func(ctx context.Context, body []byte) error {
+		if len(body) > smallBody {
+			cost := min(decodedPerByte*int64(len(body)), decodingMemory)
+			if err := decoding.Acquire(ctx, cost); err != nil {
+				return err
+			}
+			defer decoding.Release(cost)
+		}
+		return check(ctx, body)
+	}
 }
 
 // storedChecker is the checker of a type that is defined already. One with schemas that are refused by now (an older version took them) fits no

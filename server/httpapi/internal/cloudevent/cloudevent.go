@@ -17,6 +17,7 @@ import (
 
 	"parley/api"
 	"parley/broker"
+	"parley/server/httpapi/internal/jsonlimit"
 )
 
 // Media types of the structured and the batch mode. Any other type means binary mode.
@@ -31,14 +32,17 @@ var ErrFormat = errors.New("only the JSON event format is supported: use " + Str
 // propertyPrefix precedes an attribute's name in a property, as in the Kafka binding. With an underscore, filters need no quoting.
 const propertyPrefix = "ce_"
 
-// Parse returns the events of a request, each as a message. It accepts at most limit events.
-func Parse(header http.Header, body []byte, limit int) ([]api.Outgoing, error) {
+// Parse returns the events of a request, each as a message. It accepts at most limit events, with maxProperties properties in all.
+func Parse(header http.Header, body []byte, limit, maxProperties int) ([]api.Outgoing, error) {
 	mediaType, _, _ := mime.ParseMediaType(header.Get("Content-Type"))
 	var events []json.RawMessage
 	switch {
 	case mediaType == Structured:
 		events = append(events, body)
 	case mediaType == Batch:
+		if n := jsonlimit.Entries(body); n > limit {
+			return nil, broker.ErrMessageSize.With("the batch has %d events, and the limit is %d: split it", n, limit)
+		}
 		if err := json.Unmarshal(body, &events); err != nil {
 			return nil, invalid("a batch must be a JSON array of events: %v", err)
 		}
@@ -48,14 +52,15 @@ func Parse(header http.Header, body []byte, limit int) ([]api.Outgoing, error) {
 		m, err := binary(header, body)
 		return []api.Outgoing{m}, err
 	}
-	if len(events) > limit {
-		return nil, broker.ErrMessageSize.With("the batch has %d events, and the limit is %d: split it", len(events), limit)
-	}
 	messages := make([]api.Outgoing, len(events))
+	properties := 0
 	for i, text := range events {
 		var err error
 		if messages[i], err = structured(text); err != nil {
 			return nil, fmt.Errorf("event %d: %w", i, err)
+		}
+		if properties += len(messages[i].Properties); properties > maxProperties {
+			return nil, broker.ErrMessageSize.With("the batch has more than %d attributes: split it", maxProperties)
 		}
 	}
 	return messages, nil
@@ -89,6 +94,9 @@ func binary(header http.Header, body []byte) (api.Outgoing, error) {
 }
 
 func structured(text []byte) (api.Outgoing, error) {
+	if n := jsonlimit.Entries(text); n > 2*broker.MaxProperties { // closer to the limit, the broker counts exactly
+		return api.Outgoing{}, broker.ErrPropertyCount.With("the event has %d attributes, the limit is %d; put them into data", n, broker.MaxProperties)
+	}
 	var members map[string]json.RawMessage
 	if err := json.Unmarshal(text, &members); err != nil || !utf8.Valid(text) {
 		return api.Outgoing{}, invalid("an event must be a JSON object in UTF-8")
@@ -97,6 +105,9 @@ func structured(text []byte) (api.Outgoing, error) {
 	for name, raw := range members {
 		if name == "data" || name == "data_base64" || isNull(raw) {
 			continue
+		}
+		if err := jsonlimit.Check(raw); err != nil {
+			return api.Outgoing{}, invalid("the attribute %.100q: %v", name, err)
 		}
 		value, err := api.ParseLiteral(string(raw))
 		if err != nil {
@@ -132,6 +143,9 @@ func data(plain, encoded json.RawMessage, attributes map[string]any) ([]byte, er
 	}
 	mediaType, _, _ := mime.ParseMediaType(fmt.Sprint(attributes["datacontenttype"]))
 	if !strings.HasSuffix(mediaType, "/json") && !strings.HasSuffix(mediaType, "+json") && json.Unmarshal(plain, &text) == nil {
+		if err := jsonlimit.Check(plain); err != nil {
+			return nil, invalid("data: %v; send binary data in data_base64", err)
+		}
 		return []byte(text), nil
 	}
 	return plain, nil

@@ -43,7 +43,7 @@ func TestCompare(t *testing.T) {
 func TestScenarioNames(t *testing.T) {
 	seen := map[string]bool{}
 	for _, s := range scenarios() {
-		if seen[s.name] || s.name == "" || !s.transfers && (s.every <= 0 || s.fault == nil) {
+		if seen[s.name] || s.name == "" || (s.every > 0) != (s.fault != nil) {
 			t.Errorf("scenario %q is not whole, or twice there", s.name)
 		}
 		seen[s.name] = true

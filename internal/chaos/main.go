@@ -10,6 +10,7 @@ import (
 	"os/exec"
 	"os/signal"
 	"path/filepath"
+	"slices"
 	"strings"
 	"syscall"
 	"time"
@@ -34,6 +35,12 @@ func run(ctx context.Context, args []string, out, errs io.Writer) int {
 	if err := flags.Parse(args); err != nil {
 		return 2
 	}
+	for part := range strings.SplitSeq(*only, ",") {
+		if !slices.ContainsFunc(scenarios(), func(s scenario) bool { return wanted(s.name, part) }) {
+			_, _ = fmt.Fprintf(errs, "chaos: no scenario's name contains %q; -list prints them\n", part)
+			return 2
+		}
+	}
 	var chosen []scenario
 	for _, s := range scenarios() {
 		if wanted(s.name, *only) {
@@ -45,10 +52,6 @@ func run(ctx context.Context, args []string, out, errs io.Writer) int {
 			_, _ = fmt.Fprintln(out, s.name)
 		}
 		return 0
-	}
-	if len(chosen) == 0 {
-		_, _ = fmt.Fprintf(errs, "chaos: no scenario's name holds %q; -list prints them\n", *only)
-		return 2
 	}
 	dir, err := os.MkdirTemp("", "parley-chaos-")
 	if err != nil {
@@ -98,6 +101,7 @@ func table(ctx context.Context, list []scenario, with tools, length time.Duratio
 	head := true
 	for i := range list {
 		v := play(ctx, &list[i], with, length)
+		list[i].requireFault(v)
 		if v.failed() {
 			code = 1
 		}
@@ -108,6 +112,13 @@ func table(ctx context.Context, list []scenario, with tools, length time.Duratio
 		}
 	}
 	return code
+}
+
+// requireFault fails a scenario that ended without injecting its fault, because it has proved nothing.
+func (s *scenario) requireFault(v *verdict) {
+	if v.faults == 0 && (s.fault != nil || s.transfers) {
+		v.note("no fault was injected")
+	}
 }
 
 const rowForm = "| %-54s | %8s | %6s | %10s | %5s | %7s | %12s | %8s | %7s | %12s | %12s |\n"
@@ -186,12 +197,16 @@ func play(ctx context.Context, s *scenario, with tools, length time.Duration) (v
 	return v
 }
 
-// harm makes faults until length is over.
+// harm injects faults until length is over. The first comes in the first third at the latest, so that a short run has load before and after it.
 func (w *world) harm(s *scenario, v *verdict, length time.Duration) {
+	if s.fault == nil {
+		w.rest(length)
+		return
+	}
 	end := time.Now().Add(length)
-	for i := 0; w.t.ctx.Err() == nil; i++ {
-		w.rest(min(s.every, time.Until(end)))
-		if time.Now().After(end) {
+	for i, pause := 0, min(s.every, length/3); w.t.ctx.Err() == nil; i, pause = i+1, s.every {
+		w.rest(min(pause, time.Until(end)))
+		if !time.Now().Before(end) {
 			return
 		}
 		err := s.fault(w, i)

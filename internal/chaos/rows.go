@@ -13,7 +13,7 @@ import (
 // hostFaults are what may happen to the processes that handle messages.
 func hostFaults() []scenario {
 	return []scenario{
-		{name: "nothing goes wrong", every: time.Second, fault: func(*world, int) error { return errNoFault }},
+		{name: "nothing goes wrong"},
 		{name: "a host is killed (kill -9)", every: 2 * time.Second, fault: func(w *world, i int) error {
 			return w.hosts[i%hostCount].restart(w.t.ctx, syscall.SIGKILL)
 		}},
@@ -40,7 +40,9 @@ func serverFaults() []scenario {
 			return w.pause(11 * time.Second)
 		}},
 		{name: "Redis rewrites its append-only file", server: always, every: 500 * time.Millisecond, fault: func(w *world, _ int) error {
-			_ = w.do("BGREWRITEAOF") // one may be under way
+			if w.do("BGREWRITEAOF") != nil {
+				return errNoFault // one may be under way
+			}
 			return nil
 		}},
 	}
@@ -62,7 +64,11 @@ func refusals() []scenario {
 		{name: "CLIENT PAUSE 2 s", every: 4 * time.Second, fault: func(w *world, _ int) error { return w.do("CLIENT", "PAUSE", 2000) }},
 		{name: "scripts are flushed", every: 200 * time.Millisecond, fault: func(w *world, _ int) error { return w.do("SCRIPT", "FLUSH") }},
 		{name: "a consumer group is destroyed", every: 3 * time.Second, fault: func(w *world, _ int) error {
-			return w.do("XGROUP", "DESTROY", "{"+namespace+"/in}:s:5", "w")
+			destroyed, err := w.admin.XGroupDestroy(w.t.ctx, "{"+namespace+"/in}:s:5", "w").Result()
+			if err == nil && destroyed == 0 {
+				return errNoFault
+			}
+			return err
 		}},
 		{name: "audit runs beside", every: 100 * time.Millisecond, fault: func(w *world, _ int) error {
 			rep, err := w.check.Audit(w.t.ctx)
@@ -82,15 +88,12 @@ func networkFaults() []scenario {
 		}},
 		{name: "connections are cut in the middle of replies", every: 150 * time.Millisecond, fault: func(w *world, i int) error {
 			if i%2 == 0 {
-				w.proxy.CutReply(redistest.Nth(1+rand.IntN(5), redistest.Command("EVALSHA")))
-			} else {
-				w.proxy.CutReply(redistest.Nth(1+rand.IntN(5), func([]string) bool { return true }))
+				return w.met(w.proxy.CutReply(redistest.Nth(1+rand.IntN(5), redistest.Command("EVALSHA"))))
 			}
-			return nil
+			return w.met(w.proxy.CutReply(redistest.Nth(1+rand.IntN(5), func([]string) bool { return true })))
 		}},
 		{name: "requests are cut", every: 150 * time.Millisecond, fault: func(w *world, _ int) error {
-			w.proxy.CutRequest(redistest.Nth(1+rand.IntN(5), func([]string) bool { return true }))
-			return nil
+			return w.met(w.proxy.CutRequest(redistest.Nth(1+rand.IntN(5), func([]string) bool { return true })))
 		}},
 		{name: "the network goes silent (3 s)", every: 3 * time.Second, fault: func(w *world, _ int) error {
 			w.proxy.Stall()
@@ -106,10 +109,7 @@ func networkFaults() []scenario {
 // unusualLoads have other messages or handlers than the rest.
 func unusualLoads() []scenario {
 	return []scenario{
-		{
-			name: "bodies of 200 KB", shape: shape{sessions: 20, dialogs: 10, perSecond: 100, pad: 200_000}, every: time.Second,
-			fault: func(*world, int) error { return errNoFault },
-		},
+		{name: "bodies of 200 KB", shape: shape{sessions: 20, dialogs: 10, perSecond: 100, pad: 200_000}},
 		{
 			name: "handlers of 0 to 700 ms, a host is killed", shape: shape{sessions: 60, dialogs: 30, perSecond: 8, work: 700 * time.Millisecond}, every: 2 * time.Second,
 			fault: func(w *world, i int) error { return w.hosts[i%hostCount].restart(w.t.ctx, syscall.SIGKILL) },

@@ -19,11 +19,11 @@ type scenario struct {
 	start    func(w *world) (url string) // starts the servers; nil: as cluster and replicas say
 	durable  int                         // replicas that must confirm each write
 	cluster  bool
-	replicas bool          // one for each master
-	lease    time.Duration // 0: 2 s
-	shape    shape         // zero: normal
-	every    time.Duration // between the end of one fault and the next
-	fault    func(w *world, i int) error
+	replicas bool                        // one for each master
+	lease    time.Duration               // 0: 2 s
+	shape    shape                       // zero: normal
+	every    time.Duration               // between the end of one fault and the next
+	fault    func(w *world, i int) error // nil: the scenario is only a load
 
 	transfers bool // it has a load and faults of its own; see playTransfers
 	noInbox   bool
@@ -39,8 +39,18 @@ func scenarios() []scenario {
 	return slices.Concat(hostFaults(), serverFaults(), refusals(), networkFaults(), unusualLoads(), clusterFaults(), topologyFaults(), transferScenarios())
 }
 
-// errNoFault says that a scenario has none: it only waits.
+// errNoFault is returned by a fault that did not happen this time. It is not counted.
 var errNoFault = errors.New("no fault")
+
+// met waits until a command has met a fault of the proxy.
+func (w *world) met(f *redistest.Fault) error {
+	select {
+	case <-f.Hit():
+		return nil
+	case <-time.After(time.Second):
+		return errNoFault
+	}
+}
 
 // after waits and then undoes a fault, even when the run is ended meanwhile.
 func (w *world) after(d time.Duration, undo func() error) error {
@@ -84,6 +94,10 @@ func losesWrites(w *world, _ int) error {
 	if err != nil {
 		return err
 	}
+	redistest.Eventually(w.t, "a write to lose", func() bool {
+		size, err := w.appended()
+		return err != nil || size > kept // the error recurs below
+	})
 	w.rest(time.Duration(rand.IntN(700)) * time.Millisecond)
 	w.server.Kill(w.t)
 	name, err := w.appendFile()

@@ -6,7 +6,6 @@ import (
 	"net"
 	"strings"
 	"testing"
-	"time"
 	"unicode/utf8"
 
 	"go.opentelemetry.io/otel/sdk/trace/tracetest"
@@ -95,16 +94,20 @@ func FuzzClean(f *testing.F) {
 	})
 }
 
+// neverTimeOutExports makes whatever waits for a blocked collector hang, so that the test fails by its own timeout.
+func neverTimeOutExports(t *testing.T) {
+	const hourInMillis = "3600000"
+	t.Setenv("OTEL_BSP_EXPORT_TIMEOUT", hourInMillis)
+	t.Setenv("OTEL_EXPORTER_OTLP_TIMEOUT", hourInMillis)
+}
+
 func TestABrokenExporterCostsDeliveryNothing(t *testing.T) {
+	neverTimeOutExports(t)
 	r := &receiver{block: make(chan struct{})}
 	b := setup(t, func(o *Options) { o.OTLP, o.Exporter, o.Queue = r.serveHTTP(t), nil, 64 })
-	began := time.Now()
 	const attempts = 20_000
 	for i := range attempts {
 		b.deliver([]broker.Message{message(fmt.Sprint("m", i), 0, nil)}, host.Result{}, broker.Committed)
-	}
-	if d := time.Since(began); d > 5*time.Second {
-		t.Errorf("%d attempts took %v while the exporter hangs", attempts, d)
 	}
 	if full, _ := b.Dropped(); full == 0 || full > attempts {
 		t.Errorf("dropped for lack of room: got %d, want some", full)

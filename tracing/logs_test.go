@@ -17,6 +17,7 @@ func TestLinesBecomeRecords(t *testing.T) {
 	log := slog.New(h).With("queue", "orders", "message_id", "m1", "trace_id", "0af7651916cd43dd8448eb211c80319c", "span_id", "b7ad6b7169203331")
 	log.Warn("nobody exports yet")
 	h.Use(b.Telemetry)
+	began := time.Now()
 	log.Debug("too little")
 	log.Warn("low \xff stock", "left", 3, slog.Group("shelf", "row", "b"))
 	slog.New(h).Info("of no span")
@@ -33,7 +34,7 @@ func TestLinesBecomeRecords(t *testing.T) {
 	if got.SeverityNumber != otlplogs.SeverityNumber_SEVERITY_NUMBER_WARN || got.Body.GetStringValue() != "low \uFFFD stock" {
 		t.Errorf("got %v: %v", got.SeverityNumber, got.Body)
 	}
-	if age := time.Since(time.Unix(0, int64(got.TimeUnixNano))); age < 0 || age > time.Minute {
+	if age := time.Since(time.Unix(0, int64(got.TimeUnixNano))); age < 0 || age > time.Since(began) {
 		t.Errorf("time: got %v ago", age)
 	}
 	attributes := map[string]string{}

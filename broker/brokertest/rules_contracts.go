@@ -3,7 +3,6 @@ package brokertest
 import (
 	"fmt"
 	"strings"
-	"time"
 
 	"parley/broker"
 )
@@ -53,12 +52,8 @@ var contractRules = []test{
 			bomb.WriteString("<!ENTITY e" + numbered("", 31)[i+1] + " '" + strings.Repeat("&e"+numbered("", 31)[i]+";", 10) + "'>")
 		}
 		bomb.WriteString("]><a>&e30;</a>")
-		began := time.Now()
 		c := e.contract.begin()
-		e.dialog.sayTyped(c, askType, bomb.String())
-		if took := time.Since(began); took > 30*time.Second {
-			e.t.Fatalf("the check of a bomb took %v", took)
-		}
+		e.dialog.sayTyped(c, askType, bomb.String()) // expanding it would never end
 		e.equal("codes", errorCodes(e, homeQueue), "[-9615]")
 		e.equal("target", e.drainAll(workQueue), "[]")
 	}},

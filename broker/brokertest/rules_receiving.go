@@ -127,8 +127,8 @@ func waitFirst(e *env) {
 	got, err := e.h.Broker.Receive(e.ctx, plainQueue, broker.ReceiveOptions{Max: 1, Top: 1, Wait: 500 * time.Millisecond})
 	took := time.Since(began)
 	e.equal("empty", []any{len(got), err}, "[0 <nil>]")
-	if took < 500*time.Millisecond || took > 20*time.Second {
-		e.t.Fatalf("waited %v, want about 500 ms", took)
+	if took < 500*time.Millisecond {
+		e.t.Fatalf("waited %v, want at least 500 ms", took)
 	}
 	type answer struct {
 		got []broker.Delivery

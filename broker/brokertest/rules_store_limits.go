@@ -1,7 +1,7 @@
 package brokertest
 
 import (
-	"time"
+	"sync/atomic"
 
 	"parley/broker"
 )
@@ -34,15 +34,14 @@ func starvedPool(e *env) {
 	e.send(plainQueue, "m")
 	w := e.openAt(b, plainQueue, 1)
 	u := w.one("m")
+	var returned atomic.Int64
 	for range 8 {
 		go func() {
-			_, _ = b.Receive(e.ctx, sinkQueue, broker.ReceiveOptions{Max: 1, Top: 1, Wait: 20 * time.Second})
+			_, _ = b.Receive(e.ctx, sinkQueue, broker.ReceiveOptions{Max: 1, Top: 1, Wait: testLimit})
+			returned.Add(1)
 		}()
 	}
 	e.until("receivers wait", func() bool { return e.snapshot(sinkQueue).Asleep })
-	began := time.Now()
 	w.commit(u)
-	if took := time.Since(began); took > 3*time.Second { // a client gives up after 4 s
-		e.t.Fatalf("the settlement took %v while receivers wait", took)
-	}
+	e.equal("receivers that returned before the settlement", returned.Load(), 0)
 }

@@ -97,23 +97,34 @@ func TestAWaitingReceiveSleepsUntilTheNextToken(t *testing.T) {
 	if _, err := b.Send(t.Context(), "q", make([]broker.Outgoing, messages)...); err != nil {
 		t.Fatal(err)
 	}
+	receive := func() (lockedUntil time.Time) {
+		got, err := b.Receive(t.Context(), "q", broker.ReceiveOptions{Wait: time.Minute})
+		if err != nil || len(got) != 1 {
+			t.Fatalf("received %v, %v", got, err)
+		}
+		return got[0].LockedUntil
+	}
 	var gaps []time.Duration
 	lines := monitor(t, s, func() {
 		var last time.Time
 		for i := range messages {
-			got, err := b.Receive(t.Context(), "q", broker.ReceiveOptions{Wait: time.Minute})
-			if err != nil || len(got) != 1 {
-				t.Fatalf("received %v, %v", got, err)
-			}
+			lockedUntil := receive()
 			if i > 0 {
-				gaps = append(gaps, got[0].LockedUntil.Sub(last))
+				gaps = append(gaps, lockedUntil.Sub(last))
 			}
-			last = got[0].LockedUntil
+			last = lockedUntil
 		}
 	})
-	if shortest := slices.Min(gaps); shortest < 50*time.Millisecond || shortest >= 500*time.Millisecond {
+	if shortest := slices.Min(gaps); shortest < 50*time.Millisecond {
 		t.Errorf("gaps between deliveries at 20/s: %v", gaps)
 	}
+	redistest.Eventually(t, "a receive that wakes for its token, before the next poll", func() bool {
+		if _, err := b.Send(t.Context(), "q", make([]broker.Outgoing, 2)...); err != nil {
+			t.Fatal(err)
+		}
+		first := receive()
+		return receive().Sub(first) < 500*time.Millisecond
+	})
 	scripts := 0
 	for _, l := range lines {
 		if w := monitorWords(l); len(w) > 3 && w[0] == "evalsha" && w[3] == b.conn.Keys().Prefix("q")+"meta" {

@@ -34,6 +34,34 @@ var growthRows = []growthRow{
 	{"expiry behind live", 10_000, 2000, expiryBehindLive},
 	{"move filed", 100_000, 15_000, moveFiled},
 	{"list dialogs", 100_000, 1000, listDialogs},
+	{"purge dead letters", 100_000, 3000, purgeDeadLetters},
+	{"resubmit dead letters", 100_000, 1500, resubmitDeadLetters},
+}
+
+func (x *rig) fillDeadLetterQueue(n int) {
+	x.send("q", n, broker.Outgoing{})
+	x.drain("q", 32, 1, func(*broker.Unit) broker.Settlement {
+		return broker.Settlement{Verdict: broker.VerdictDeadLetter, Reason: "NoPrice"}
+	})
+}
+
+func purgeDeadLetters(x *rig, n int) func() {
+	x.fillDeadLetterQueue(n)
+	return func() {
+		if got, err := x.b.Purge(x.t.Context(), "q/$DeadLetterQueue"); err != nil || got != int64(n) {
+			x.t.Errorf("purged %d, %v; want %d", got, err, n)
+		}
+	}
+}
+
+func resubmitDeadLetters(x *rig, n int) func() {
+	x.fillDeadLetterQueue(n)
+	return func() {
+		job, err := x.b.PlanResubmit(x.t.Context(), "q")
+		x.ok(err)
+		x.ok(x.b.ResubmitMany(x.t.Context(), &job, broker.ResubmitOptions{}, func(_ int64, _ broker.Receipt, err error) { x.ok(err) }))
+		x.wantCounts("q", broker.Counts{Ready: int64(n)})
+	}
 }
 
 func endFiled(x *rig, n int) func() {

@@ -99,8 +99,9 @@ func TestTheTimeOfAStartIsNotTheHandlers(t *testing.T) {
 		}
 		return time.Unix(1, 0)
 	}
+	began := time.Now()
 	r := p.Run(t.Context(), inv)
-	if r.Settlement.Verdict != broker.VerdictCommit || r.Elapsed > 200*time.Millisecond {
+	if r.Settlement.Verdict != broker.VerdictCommit || r.Elapsed > time.Since(began)-400*time.Millisecond {
 		t.Errorf("got %+v after %v", r.Settlement, r.Elapsed)
 	}
 }
@@ -182,12 +183,18 @@ func TestTimeThatTheBrokerTookIsNotTheHandlers(t *testing.T) {
 // waitingAttempt is attemptOf on a clock that moves only while the guest waits for the broker, however busy the machine is.
 func waitingAttempt(t *testing.T, p *Plugin, body string) (r host.Result) {
 	t.Helper()
+	onFakeClock(t, func(t *testing.T) { r = attemptOf(t, p, body) })
+	return r
+}
+
+// onFakeClock runs f in a synctest bubble whose clock starts at the present.
+func onFakeClock(t *testing.T, f func(t *testing.T)) {
+	t.Helper()
 	now := time.Now()
 	synctest.Test(t, func(t *testing.T) {
 		time.Sleep(time.Until(now)) // a bubble begins in 2000, and the instance has seen today
-		r = attemptOf(t, p, body)
+		f(t)
 	})
-	return r
 }
 
 // slowly is a broker that takes so long for a look, whatever the guest's time.

@@ -12,6 +12,7 @@ import (
 
 	"parley/broker"
 	"parley/host"
+	"parley/internal/cputime"
 )
 
 // of returns the lines of one stream.
@@ -49,10 +50,11 @@ func TestOutputFlood(t *testing.T) {
 	})
 	before := heap()
 	start := time.Now()
+	cpuBefore := cputime.Used(t)
 	r := attemptOf(t, p, "o")
 	took := time.Since(start)
-	if took > 2*time.Second+soon {
-		t.Errorf("it ran for %v", took)
+	if used := cputime.Used(t) - cpuBefore; used > time.Duration(runtime.GOMAXPROCS(0))*2*time.Second+soon { // the collector runs beside it
+		t.Errorf("it used %v of CPU time", used)
 	}
 	wantRollback(t, r, broker.ReasonDeadlineExceeded, "")
 	for _, stream := range []string{"stdout", "stderr"} {

@@ -5,6 +5,8 @@ import (
 	"sync"
 	"testing"
 	"time"
+
+	"parley/internal/cputime"
 )
 
 // TestPluginsOfOneModuleShareItsCode: it is compiled once, each plugin has its own configuration and limits, only the first keeps an
@@ -54,15 +56,15 @@ func startModule(code ...byte) []byte {
 func TestWhyItDoesNotStart(t *testing.T) {
 	for want, code := range map[string][]byte{
 		"it does not start: it exits with code 0 before its handler is called": {0x41, 0, 0x10, 0},
-		"it does not start: DeadlineExceeded: stopped after 1":                 {0x03, 0x40, 0x0c, 0, 0x0b},
+		"it does not start: DeadlineExceeded: stopped after ":                  {0x03, 0x40, 0x0c, 0, 0x0b},
 	} {
-		began := time.Now()
+		before := cputime.Used(t)
 		_, err := Load(t.Context(), startModule(code...), Options{Limits: Limits{Time: time.Second}})
 		if err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("got %v, want %q", err, want)
 		}
-		if d := time.Since(began); d > 9*time.Second {
-			t.Errorf("it took %v", d)
+		if d := cputime.Used(t) - before; d > 5*time.Second {
+			t.Errorf("it used %v of CPU time", d)
 		}
 	}
 }

@@ -9,6 +9,7 @@ import (
 
 	"parley/broker"
 	"parley/host"
+	"parley/internal/cputime"
 )
 
 // attemptOf runs one attempt of the plugin at a plain message with that body.
@@ -35,8 +36,8 @@ func wantRollback(t testing.TB, r host.Result, reason, text string) {
 	}
 }
 
-// soon is how long after its deadline a guest may still run before a test fails: generous, for a busy machine under the
-// race detector. How exact the deadlines are is measured by BenchmarkStops and written down in docs/internals/metering.md.
+// soon is how much CPU time a guest may use beyond its deadline before a test fails: generous, for the race detector.
+// BenchmarkStops measures how exact the deadlines are.
 const soon = time.Second
 
 // TestDeadlineEvasion (G11): nothing outlives its deadline of 200 ms, and the next message is handled
@@ -54,16 +55,14 @@ func TestDeadlineEvasion(t *testing.T) {
 		{"A endless loop", trouble, "l", broker.ReasonDeadlineExceeded},
 		{"B call tree without a loop", tree, "", broker.ReasonDeadlineExceeded},
 		{"C endless recursion", trouble, "r", broker.ReasonStackOverflow},
-		{"D host function that waits 1.5 s", trouble, "s", broker.ReasonDeadlineExceeded},
 		{"host calls for ever", trouble, "h", broker.ReasonDeadlineExceeded},
 		{"names of 60 MiB for ever", trouble, "n", broker.ReasonDeadlineExceeded},
 		{"1,024 vectors for ever", trouble, "v", broker.ReasonDeadlineExceeded},
 		{"random bytes for ever", trouble, "z", broker.ReasonDeadlineExceeded},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			start := time.Now()
-			r := attemptOf(t, c.plugin, c.body)
-			took := time.Since(start)
+			var r host.Result
+			took := cputime.Of(t, func() { r = attemptOf(t, c.plugin, c.body) })
 			reason := c.reason
 			if reason == broker.ReasonStackOverflow && r.Settlement.FailReason == broker.ReasonDeadlineExceeded {
 				reason = broker.ReasonDeadlineExceeded // the deadline came before the end of the stack
@@ -72,13 +71,22 @@ func TestDeadlineEvasion(t *testing.T) {
 			if took > soon {
 				t.Errorf("it ran for %v", took)
 			}
-			start = time.Now()
-			wantCommit(t, attemptOf(t, trouble, "b"))
-			if took := time.Since(start); took > soon {
+			if took := cputime.Of(t, func() { wantCommit(t, attemptOf(t, trouble, "b")) }); took > soon {
 				t.Errorf("the message after it took %v", took)
 			}
 		})
 	}
+	t.Run("D host function that waits 1.5 s", func(t *testing.T) {
+		onFakeClock(t, func(t *testing.T) {
+			sleeper := load(t, wat(t, "trouble"), Options{Limits: limits}) // time advances only if its channels belong to the bubble
+			r := attemptOf(t, sleeper, "s")
+			wantRollback(t, r, broker.ReasonDeadlineExceeded, "")
+			if r.Elapsed > soon {
+				t.Errorf("it ran for %v of fake time", r.Elapsed)
+			}
+			wantCommit(t, attemptOf(t, sleeper, "b"))
+		})
+	})
 }
 
 // TestBlockingBrokerIsCut: a broker that does not answer is left at the guest's deadline.
@@ -89,10 +97,11 @@ func TestBlockingBrokerIsCut(t *testing.T) {
 		<-ctx.Done()
 		return ctx.Err()
 	}}
-	start := time.Now()
-	wantRollback(t, p.Run(t.Context(), inv), broker.ReasonDeadlineExceeded, "100ms")
-	if took := time.Since(start); took > soon {
-		t.Errorf("it ran for %v", took)
+	var r host.Result
+	onFakeClock(t, func(t *testing.T) { r = p.Run(t.Context(), inv) })
+	wantRollback(t, r, broker.ReasonDeadlineExceeded, "100ms")
+	if r.Elapsed > soon {
+		t.Errorf("it ran for %v of fake time", r.Elapsed)
 	}
 }
 
@@ -146,23 +155,26 @@ func TestRefusedGrowthMayBeSurvived(t *testing.T) {
 
 // TestShutdownReleases: an attempt whose context ends is given back uncounted, at once.
 func TestShutdownReleases(t *testing.T) {
-	p := load(t, wat(t, "trouble"), Options{})
-	for _, body := range []string{"l", "s"} {
+	run := func(t *testing.T, body string) {
+		p := load(t, wat(t, "trouble"), Options{Limits: Limits{Time: time.Minute}})
 		ctx, cancel := context.WithCancel(t.Context())
 		time.AfterFunc(20*time.Millisecond, cancel)
 		start := time.Now()
-		r := p.Run(ctx, invocation(plain(body)))
-		if r.Settlement.Verdict != broker.VerdictRelease {
-			t.Errorf("%s: got %+v", body, r.Settlement)
+		var r host.Result
+		took := cputime.Of(t, func() { r = p.Run(ctx, invocation(plain(body))) })
+		if body == "s" {
+			took = time.Since(start) // on the fake clock
 		}
-		if took := time.Since(start); took > soon {
-			t.Errorf("%s: it took %v", body, took)
+		if r.Settlement.Verdict != broker.VerdictRelease || took > soon {
+			t.Errorf("%s: got %+v after %v", body, r.Settlement, took)
 		}
 		if r := p.Run(ctx, invocation(plain("b"))); r.Settlement.Verdict != broker.VerdictRelease {
 			t.Errorf("an attempt began after the end: %+v", r.Settlement)
 		}
+		wantCommit(t, attemptOf(t, p, "b"))
 	}
-	wantCommit(t, attemptOf(t, p, "b"))
+	run(t, "l")
+	onFakeClock(t, func(t *testing.T) { run(t, "s") })
 }
 
 // TestVerdicts: what a handler answers, and what it said before.

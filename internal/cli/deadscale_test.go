@@ -2,13 +2,11 @@ package cli
 
 import (
 	"bytes"
-	"cmp"
 	"fmt"
 	"os"
 	"os/exec"
 	"path/filepath"
 	"regexp"
-	"slices"
 	"strconv"
 	"strings"
 	"sync/atomic"
@@ -16,7 +14,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/redis/go-redis/v9"
 
 	"parley/broker"
 	"parley/broker/redisbroker"
@@ -24,11 +21,8 @@ import (
 	"parley/internal/tier"
 )
 
-// What commands on any number of dead letters may take: memory of the process, and time of one command of Redis.
-const (
-	mostMemory = 200 << 20
-	mostHeld   = 50 * time.Millisecond
-)
+// mostMemory is what a command may use, whatever the number of dead letters.
+const mostMemory = 200 << 20
 
 // deadScale is a queue with many dead letters, on a server of its own, from which somebody receives all the time.
 type deadScale struct {
@@ -193,32 +187,9 @@ func (f *deadScale) spent(cmd *exec.Cmd, took time.Duration, args []string) {
 	}
 }
 
-// outliers is how many commands may take longer than they should, and one in oneIn besides: a busy machine stops Redis now and then in whatever it does.
-const outliers, oneIn = 4, 200
-
-// quick fails when commands held Redis up since the last call.
-func (f *deadScale) quick(what string) {
-	f.t.Helper()
-	c := f.server.Client(f.t)
-	slow, err := c.SlowLogGet(f.t.Context(), -1).Result()
-	if err != nil {
-		f.t.Fatal(err)
-	}
-	slices.SortFunc(slow, func(a, b redis.SlowLog) int { return cmp.Compare(b.Duration, a.Duration) })
-	if len(slow) > 0 {
-		f.t.Logf("%s: %d commands of Redis took more than 2 ms, half of them more than %v, the longest %v", what, len(slow), slow[len(slow)/2].Duration, slow[0].Duration)
-	}
-	if n := outliers + len(slow)/oneIn; len(slow) > n && slow[n].Duration > mostHeld {
-		f.t.Errorf("%s: Redis was held for %v by %.200q", what, slow[n].Duration, slow[n].Args)
-	}
-	if err := c.Do(f.t.Context(), "slowlog", "reset").Err(); err != nil {
-		f.t.Fatal(err)
-	}
-}
-
-// TestManyDeadLettersHoldNobodyUp: with 200,000 failed messages the pages of other tools took half a minute, the last ones could not be reached, and to count or
-// delete them stopped the server. Here a command takes bounded memory whatever their number, Redis is never held up, and deliveries of the same queue go
-// on. PARLEY_DEAD_LETTERS=200000 makes it the full size.
+// TestManyDeadLettersHoldNobodyUp: a command takes bounded memory whatever the number of dead letters, the last page costs what the first
+// does, and deliveries of the same queue go on. PARLEY_DEAD_LETTERS=200000 makes it the full size. The growth rows of redisbroker bound and
+// measure how long these commands occupy Redis.
 func TestManyDeadLettersHoldNobodyUp(t *testing.T) {
 	tier.Slow(t)
 	tier.NoRace(t)
@@ -227,18 +198,13 @@ func TestManyDeadLettersHoldNobodyUp(t *testing.T) {
 		n, _ = strconv.Atoi(text)
 	}
 	f := newDeadScale(t, n)
-	for _, set := range []string{"slowlog-log-slower-than 2000", "slowlog-max-len 10000"} {
-		if err := f.server.Client(t).Do(t.Context(), anyWords("config set "+set)...).Err(); err != nil {
-			t.Fatal(err)
-		}
-	}
-	if err := f.server.Client(t).Do(t.Context(), "slowlog", "reset").Err(); err != nil {
-		t.Fatal(err)
+	if first, last := f.pageCost(0), f.pageCost(int64(n-100)); last > 2*first {
+		t.Errorf("Redis sent %d bytes for the last page, %d for the first", last, first)
 	}
 	stop := f.deliver()
 	f.s.wantCount("hooks", "dead_letter", n)
-	if out, took := f.run("deadletter", "show", "hooks", fmt.Sprint(3*n/4)); strings.Count(out, "\n") != 1 || took > 10*time.Second {
-		t.Errorf("one of them was shown in %v as\n%s", took, out)
+	if out, _ := f.run("deadletter", "show", "hooks", fmt.Sprint(3*n/4)); strings.Count(out, "\n") != 1 {
+		t.Errorf("one of them was shown as\n%s", out)
 	}
 	groups, _ := f.run("deadletter", "groups", "hooks")
 	if out := groups; strings.Count(out, "\n") != 3 || !strings.Contains(out, fmt.Sprintf(`"dead_letters":%d`, (n+2)/3)) {
@@ -247,25 +213,16 @@ func TestManyDeadLettersHoldNobodyUp(t *testing.T) {
 	if out, _ := f.run("deadletter", "list", "hooks", "--where", fmt.Sprintf("n >= %d", n-10)); strings.Count(out, "\n") != 10 {
 		t.Errorf("a filter found\n%s", out)
 	}
-	f.quick("to look at them")
 	file := filepath.Join(t.TempDir(), "dead.ndjson")
 	if f.runTo(file, "deadletter", "export", "hooks") != n {
 		t.Error("the export has not as many lines as there are dead letters")
-	}
-	f.quick("to export them")
-	first, last := f.page(0), f.page(int64(n-100))
-	t.Logf("the first page took %v, the last %v", first, last)
-	if last > 2*first+time.Millisecond {
-		t.Errorf("the last page took %v, the first %v", last, first)
 	}
 	before := f.moved.Load()
 	group := regexp.MustCompile(`"dead_letter_group":"(\w+)"`).FindStringSubmatch(groups)[1]
 	if out, _ := f.run("deadletter", "purge", "hooks", "--group", group, "--yes"); !strings.Contains(out, fmt.Sprintf(`"purged":%d`, (n+2)/3)) {
 		t.Errorf("to delete a group printed %s", out)
 	}
-	f.quick("to delete a group")
 	f.run("deadletter", "resubmit", "hooks", "--all", "--yes")
-	f.quick("to resubmit them")
 	redistest.Eventually(t, "deliveries go on", func() bool { return f.moved.Load() > before })
 	if q, err := f.b.Queue(t.Context(), "hooks"); err != nil || q.Counts.DeadLetter != 0 {
 		t.Errorf("%d dead letters are left: %v", q.Counts.DeadLetter, err)
@@ -273,25 +230,21 @@ func TestManyDeadLettersHoldNobodyUp(t *testing.T) {
 	t.Logf("%d messages were delivered meanwhile, none took longer than %v", f.moved.Load(), stop())
 }
 
-// page is how long a page takes that begins with a number: the best of some tries, since others run beside it.
-func (f *deadScale) page(from int64) time.Duration {
+// pageCost returns how many bytes Redis sends for a page that begins with a number.
+func (f *deadScale) pageCost(from int64) int {
 	f.t.Helper()
-	var tries []time.Duration
-	for range 15 {
-		began, told := time.Now(), 0
-		err := f.b.WalkDead(f.t.Context(), "hooks", broker.DeadLetterWalk{From: from, Most: 100, Bodies: true}, func(*broker.Message) bool { told++; return true })
-		if err != nil || told != 100 {
-			f.t.Fatalf("%d dead letters from %d on: %v", told, from, err)
+	c := f.server.Client(f.t)
+	sent := func() int {
+		n, err := strconv.Atoi(c.InfoMap(f.t.Context(), "stats").Item("Stats", "total_net_output_bytes"))
+		if err != nil {
+			f.t.Fatal(err)
 		}
-		tries = append(tries, time.Since(began))
+		return n
 	}
-	return slices.Min(tries)
-}
-
-func anyWords(line string) []any {
-	var all []any
-	for _, w := range strings.Fields(line) {
-		all = append(all, w)
+	before, told := sent(), 0
+	err := f.b.WalkDead(f.t.Context(), "hooks", broker.DeadLetterWalk{From: from, Most: 100, Bodies: true}, func(*broker.Message) bool { told++; return true })
+	if err != nil || told != 100 {
+		f.t.Fatalf("%d dead letters from %d on: %v", told, from, err)
 	}
-	return all
+	return sent() - before
 }

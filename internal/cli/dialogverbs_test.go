@@ -15,15 +15,16 @@ func TestTimerVerbs(t *testing.T) {
 	s := newCLI(t)
 	s.apply(expenses)
 	near, far := s.submit("//expense/Scan", "x")
+	began := time.Now()
 	due := func(got map[string]any) time.Duration {
 		t.Helper()
 		at, err := time.Parse(time.RFC3339, got["timer_due"].(string))
 		if err != nil {
 			t.Fatal(err)
 		}
-		return time.Until(at)
+		return at.Sub(began)
 	}
-	if d := due(s.must("dialog", "timer", near, "--after", "1h").object(t)); d < 59*time.Minute || d > time.Hour {
+	if d := due(s.must("dialog", "timer", near, "--after", "1h").object(t)); d < 59*time.Minute || d > time.Hour+time.Since(began) {
 		t.Errorf("it is due in %v", d)
 	}
 	if d := due(s.must("dialog", "timer", near, "--after", "2h").object(t)); d < 119*time.Minute {

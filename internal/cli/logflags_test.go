@@ -68,6 +68,7 @@ func TestTheLogHasTheErrorThatEndsAHost(t *testing.T) {
 	defer func() { _ = taken.Close() }()
 	file := writeFile(t, "f.yaml", "host: {http: \""+taken.Addr().String()+"\"}\n")
 	var out, errs safeBuffer
+	began := time.Now().Truncate(time.Second)
 	code := run(t.Context(), []string{"serve", "-f", file, "--log-format", "json"}, &out, &errs, strings.NewReader(""))
 	all := records(t, errs.String())
 	if len(all) != 1 || all[0]["level"] != "ERROR" || all[0]["msg"] != "parley serve ends" {
@@ -76,7 +77,7 @@ func TestTheLogHasTheErrorThatEndsAHost(t *testing.T) {
 	if e := all[0]["error"].(map[string]any); code != 1 || e["exit"] != 1.0 || !strings.Contains(e["message"].(string), "address already in use") {
 		t.Errorf("exit %d, and the error is %v", code, e)
 	}
-	if at, err := time.Parse(time.RFC3339, all[0]["time"].(string)); err != nil || time.Since(at) > time.Minute {
+	if at, err := time.Parse(time.RFC3339, all[0]["time"].(string)); err != nil || at.Before(began) {
 		t.Errorf("it has the time %v", all[0]["time"])
 	}
 	s := newCLI(t)

@@ -123,13 +123,14 @@ func TestSettleByToken(t *testing.T) {
 	s := newCLI(t)
 	s.apply(plainQueues)
 	s.must("send", "hooks", "--body", "x", "--count", "3")
+	began := time.Now()
 	taken := s.must("receive", "hooks", "--max", "3", "--settle", "none").lines(t)
 	if len(taken) != 3 {
 		t.Fatalf("took %d, want 3", len(taken))
 	}
 	token := func(i int) string { return taken[i]["lock_token"].(string) }
 	until, err := time.Parse(time.RFC3339, taken[0]["locked_until"].(string))
-	if err != nil || time.Until(until) > 61*time.Second || time.Until(until) < 30*time.Second {
+	if err != nil || time.Until(until) > 61*time.Second || until.Sub(began) < 59*time.Second {
 		t.Errorf("locked_until is %v (%v), want about a minute from now", until, err)
 	}
 	s.wantCount("hooks", "locked", 3)

@@ -26,6 +26,7 @@ services: [{name: //home, queue: home}, {name: //work, queue: work, contracts: [
 			if err := server.Client(t).Do(t.Context(), add...).Err(); err != nil {
 				t.Fatal(err)
 			}
+			began := time.Now()
 			s.must("send", "hooks", "--body", "x", "--ttl", "180s")
 			s.must("send", "odd", "--body", "x", "--ttl", "60s")
 			s.must("send", "later", "--body", "x", "--delay", "60s")
@@ -35,13 +36,14 @@ services: [{name: //home, queue: home}, {name: //work, queue: work, contracts: [
 			if err != nil {
 				t.Fatal(err)
 			}
-			if left := timer.Sub(now); left > 60*time.Second || left < 30*time.Second { // the machine may be slow, and no sooner
+			slack := time.Since(began) + time.Second
+			if left := timer.Sub(now); left > 60*time.Second || left < 60*time.Second-slack {
 				t.Errorf("the timer fires in %v", left)
 			}
 			for queue, lives := range map[string]time.Duration{"hooks": 180 * time.Second, "odd": 60 * time.Second} {
 				m := s.must("peek", queue).object(t)
 				enqueued := moment(t, m["enqueued_time"])
-				if got := moment(t, m["expires_at"]).Sub(enqueued); got != lives || now.Sub(enqueued).Abs() > 30*time.Second {
+				if got := moment(t, m["expires_at"]).Sub(enqueued); got != lives || now.Sub(enqueued).Abs() > slack {
 					t.Errorf("%s: enqueued at %v, it lives %v; it is %v", queue, enqueued, got, now)
 				}
 			}

@@ -5,6 +5,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"parley/internal/cputime"
 )
 
 func TestXMLAccepts(t *testing.T) {
@@ -106,12 +108,13 @@ func refused(t *testing.T, err error, position, says string) {
 func TestXMLIsLinear(t *testing.T) {
 	head := strings.Repeat(`<a xmlns:p="u">`, MaxDepth-1)
 	body := head + strings.Repeat(`<p:b p:c="&#65;"/>`, 100_000) + strings.Repeat("</a>", MaxDepth-1)
-	start := time.Now()
-	if err := XML([]byte(body)); err != nil {
-		t.Fatal(err)
-	}
-	if took := time.Since(start); took > 20*time.Second {
-		t.Errorf("%d bytes took %s", len(body), took)
+	took := cputime.Of(t, func() {
+		if err := XML([]byte(body)); err != nil {
+			t.Fatal(err)
+		}
+	})
+	if took > 20*time.Second {
+		t.Errorf("%d bytes took %s of CPU time", len(body), took)
 	}
 }
 

@@ -9,7 +9,6 @@ import (
 	"runtime"
 	"runtime/debug"
 	"strings"
-	"syscall"
 	"testing"
 	"time"
 
@@ -17,6 +16,7 @@ import (
 	"github.com/tetratelabs/wazero/experimental"
 
 	"parley/host/guest/meter"
+	"parley/internal/cputime"
 	"parley/internal/tier"
 )
 
@@ -143,11 +143,10 @@ func TestWhatIsCostlyToCompileIsRefused(t *testing.T) {
 			}
 			var before, after runtime.MemStats
 			runtime.ReadMemStats(&before)
-			start := time.Now()
-			compile(t, shape.module(n/3, 1))
+			took := cputime.Of(t, func() { compile(t, shape.module(n/3, 1)) })
 			runtime.ReadMemStats(&after)
-			if d := time.Since(start); d > time.Minute {
-				t.Errorf("a third of %d parts takes %v", n, d)
+			if took > time.Minute {
+				t.Errorf("a third of %d parts takes %v of CPU time", n, took)
 			}
 			if used := after.TotalAlloc - before.TotalAlloc; used > 512<<20 {
 				t.Errorf("a third of %d parts takes %d MiB", n, used>>20)
@@ -176,11 +175,11 @@ func BenchmarkCompileAtTheLimit(b *testing.B) {
 
 func compileCostly(b *testing.B, module []byte, functions int) {
 	before := memory(b, "VmRSS")
-	start := processorTime(b)
+	start := cputime.Used(b)
 	for b.Loop() {
 		compile(b, module)
 	}
-	b.ReportMetric((processorTime(b)-start).Seconds()/float64(b.N), "cpu-s/op")
+	b.ReportMetric((cputime.Used(b)-start).Seconds()/float64(b.N), "cpu-s/op")
 	b.ReportMetric(memory(b, "VmHWM")-before, "MiB")
 	b.ReportMetric(float64(functions), "functions")
 }
@@ -204,15 +203,6 @@ func memory(t testing.TB, kind string) float64 {
 		t.Fatal(err)
 	}
 	return kib / 1024
-}
-
-func processorTime(t testing.TB) time.Duration {
-	t.Helper()
-	var u syscall.Rusage
-	if err := syscall.Getrusage(syscall.RUSAGE_SELF, &u); err != nil {
-		t.Fatal(err)
-	}
-	return time.Duration(u.Utime.Nano() + u.Stime.Nano())
 }
 
 // TestCostlyFunctionIsNamed: the refusal says which function it is, by name where the module has names.

@@ -8,11 +8,12 @@ import (
 	"time"
 
 	"parley/host/guest/meter"
+	"parley/internal/cputime"
 	"parley/internal/tier"
 )
 
-// longest is how late a stop may be before a test fails. It is generous, for a loaded machine under the race detector; the
-// measured delays are in docs/internals/metering.md.
+// longest is how much CPU time a guest with a deadline of 50 ms may use before a test fails. It is generous, for the race detector.
+// BenchmarkStop measures the delays.
 const longest = 2 * time.Second
 
 func TestDeadlineStopsEveryGuest(t *testing.T) {
@@ -23,14 +24,14 @@ func TestDeadlineStopsEveryGuest(t *testing.T) {
 		} {
 			t.Run(engine+"/"+guest, func(t *testing.T) {
 				i := newInstance(t, config(), stopsWasm)
-				_, took, err := i.call(guest, 0, 500_000, 50*time.Millisecond)
+				var err error
+				took := cputime.Of(t, func() { _, _, err = i.call(guest, 0, 500_000, 50*time.Millisecond) })
 				if !errors.Is(err, meter.ErrDeadlineExceeded) {
 					t.Fatalf("got error %v, want %v", err, meter.ErrDeadlineExceeded)
 				}
 				if took > longest {
-					t.Errorf("got stopped after %v, want soon after 50ms", took)
+					t.Errorf("got stopped after %v of CPU time, want soon after 50ms", took)
 				}
-				t.Logf("stopped after %v", took)
 			})
 		}
 	}
@@ -40,13 +41,14 @@ func TestEndlessRecursionStops(t *testing.T) {
 	for engine, config := range engines {
 		t.Run(engine, func(t *testing.T) {
 			i := newInstance(t, config(), stopsWasm)
-			_, took, err := i.call("recursion", 0, 500_000, 50*time.Millisecond)
+			var err error
+			took := cputime.Of(t, func() { _, _, err = i.call("recursion", 0, 500_000, 50*time.Millisecond) })
 			// Which of the two comes first depends on the size of the runtime's stack.
 			if !errors.Is(err, meter.ErrDeadlineExceeded) && (err == nil || !strings.Contains(err.Error(), "stack overflow")) {
 				t.Errorf("got error %v, want the deadline or a stack overflow", err)
 			}
 			if took > longest {
-				t.Errorf("got stopped after %v, want soon after 50ms", took)
+				t.Errorf("got stopped after %v of CPU time, want soon after 50ms", took)
 			}
 		})
 	}

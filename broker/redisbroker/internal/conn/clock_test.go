@@ -18,8 +18,9 @@ func TestAServersClockIsNeverThoughtToBeAhead(t *testing.T) {
 		t.Errorf("got %v after %v", at, age)
 	}
 	for _, by := range []time.Duration{-2 * time.Hour, -90 * time.Second, 300 * time.Second} {
+		began := time.Now()
 		known, _, _ := c.now("")
-		if moved := c.saw("", known.Add(by).UnixMilli()); (moved - by).Abs() > time.Second {
+		if moved := c.saw("", known.Add(by).UnixMilli()); (moved - by).Abs() > time.Second+time.Since(began) {
 			t.Errorf("set by %v: seen as %v", by, moved)
 		}
 	}

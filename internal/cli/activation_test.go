@@ -7,6 +7,7 @@ import (
 
 // TestExternalActivation: no host runs; a send to a queue without a plugin tells the watching service that a reader is needed, once.
 func TestExternalActivation(t *testing.T) {
+	t.Parallel()
 	s := newCLI(t)
 	s.apply(`
 queues: [{name: reports}, {name: watch}]

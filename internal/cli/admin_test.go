@@ -14,6 +14,7 @@ import (
 )
 
 func TestApply(t *testing.T) {
+	t.Parallel()
 	s := newCLI(t)
 	file := writeFile(t, "f.yaml", dialogEntities)
 	plan := s.must("apply", "-f", file, "--dry-run").lines(t)
@@ -45,6 +46,7 @@ func TestApply(t *testing.T) {
 }
 
 func TestPrecedence(t *testing.T) {
+	t.Parallel()
 	server := redistest.Shared(t)
 	ns := redistest.Namespace(t)
 	file := writeFile(t, "f.yaml", "namespace: "+ns+"-file\nhost: {redis: '"+server.URL()+"'}\nqueues: [{name: from-file}]\n")
@@ -80,6 +82,7 @@ func TestPrecedence(t *testing.T) {
 }
 
 func TestEventsFollow(t *testing.T) {
+	t.Parallel()
 	s := newCLI(t)
 	s.apply(dialogEntities)
 	p := s.start("events", "--follow")
@@ -95,6 +98,7 @@ func TestEventsFollow(t *testing.T) {
 }
 
 func TestMonitor(t *testing.T) {
+	t.Parallel()
 	s := newCLI(t)
 	s.apply(plainQueues)
 	s.must("send", "hooks", "--count", "3", "--body", "x")
@@ -114,6 +118,7 @@ func TestMonitor(t *testing.T) {
 }
 
 func TestInterruptedWait(t *testing.T) {
+	t.Parallel()
 	s := newCLI(t)
 	s.apply(plainQueues)
 	ctx, stop := context.WithCancel(t.Context())
@@ -135,6 +140,7 @@ func TestInterruptedWait(t *testing.T) {
 }
 
 func TestTables(t *testing.T) {
+	t.Parallel()
 	s := newCLI(t)
 	s.apply(dialogEntities + "namespace: ignored-because-of-the-flag\n")
 	s.must("send", "web", "--body", "a\tb\x1b[31m\n"+strings.Repeat("é", 100), "--session", "s")
@@ -176,6 +182,7 @@ func TestTables(t *testing.T) {
 }
 
 func TestDoctorLooksAtTheServer(t *testing.T) {
+	t.Parallel()
 	s := newCLI(t)
 	found := map[string]string{}
 	for _, f := range s.must("doctor").lines(t) {

@@ -10,6 +10,7 @@ import (
 
 // TestAuditOutcomes runs audit on the command line over a right queue, a damaged one, its repair, and a namespace without queues.
 func TestAuditOutcomes(t *testing.T) {
+	t.Parallel()
 	s := newCLI(t)
 	exec := func(line string) (int, string, string) {
 		var out, errs bytes.Buffer

@@ -93,6 +93,7 @@ func exitCode(t *testing.T, err error) int {
 
 // TestProcessWritesOneLine looks at a real stderr: libraries write to it behind a command's back.
 func TestProcessWritesOneLine(t *testing.T) {
+	t.Parallel()
 	server := redistest.Start(t, redistest.Password("s3cret-word"))
 	wrong := "redis://:wr0ng-word@" + server.Addr()
 	right := server.URL()
@@ -112,6 +113,7 @@ func TestProcessWritesOneLine(t *testing.T) {
 
 // TestServeEndsOnSignals sends a real SIGTERM and a real interrupt.
 func TestServeEndsOnSignals(t *testing.T) {
+	t.Parallel()
 	s := newCLI(t)
 	file := writeFile(t, "f.yaml", "queues: [{name: q}]\n")
 	for _, sig := range []os.Signal{syscall.SIGTERM, os.Interrupt} {

@@ -32,6 +32,7 @@ func brokenOutputs(t *testing.T) map[string]*os.File {
 func TestNothingIsConsumedUnseen(t *testing.T) {
 	tier.Slow(t)
 	tier.NoRace(t)
+	t.Parallel()
 	s := newCLI(t)
 	s.apply("queues: [{name: hooks}, {name: talk}]\nservices: [{name: //talk, queue: talk, contracts: [DEFAULT]}]\n")
 	s.must("send", "hooks", "--count", "4", "--body", "x")
@@ -77,6 +78,7 @@ func (w *interrupter) Write(p []byte) (int, error) {
 
 // TestInterruptedReceive: what was printed is settled, and nothing else is taken.
 func TestInterruptedReceive(t *testing.T) {
+	t.Parallel()
 	for _, form := range []string{"table", "json"} {
 		s := newCLI(t)
 		s.apply(plainQueues)
@@ -96,6 +98,7 @@ func TestInterruptedReceive(t *testing.T) {
 
 // TestConsumedIsPrintedWhole: the output is the last copy of what is completed, so the text form leaves nothing out either.
 func TestConsumedIsPrintedWhole(t *testing.T) {
+	t.Parallel()
 	s := newCLI(t)
 	s.apply(plainQueues)
 	long := strings.Repeat("long ", 50)

@@ -106,6 +106,7 @@ func TestCompletionIsSilentWithoutABroker(t *testing.T) {
 }
 
 func TestCompletionScripts(t *testing.T) {
+	t.Parallel()
 	for _, sh := range []string{"bash", "zsh", "fish"} {
 		var out, errs safeBuffer
 		if code := run(t.Context(), []string{"completion", sh}, &out, &errs, nil); code != 0 || !strings.Contains(out.String(), cobra.ShellCompRequestCmd) {

@@ -18,6 +18,7 @@ U52Nf8rB/Jjud2FADWvv7mUx+ttU825I+Pse1j8Zl0PkAjndLfIAFxiufw==
 )
 
 func TestABundleOfCosign3BesideAModule(t *testing.T) {
+	t.Parallel()
 	s, key := newCLI(t), writeFile(t, "cosign.pub", cosignKey)
 	var indented bytes.Buffer
 	if err := json.Indent(&indented, []byte(cosignBundle), "", "  "); err != nil {

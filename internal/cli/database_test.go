@@ -40,6 +40,7 @@ func wantContains(t *testing.T, got string, texts ...string) {
 
 func TestDatabaseFromMigrationToReplay(t *testing.T) {
 	tier.Slow(t)
+	t.Parallel()
 	s := newCLI(t)
 	pg, file := stockShop(t, s)
 	s.refused(3, []string{"serve", "-f", file}, "parley database migrate")
@@ -74,6 +75,7 @@ func TestDatabaseFromMigrationToReplay(t *testing.T) {
 
 func TestPluginCasesRunOnADatabaseAndLeaveNothing(t *testing.T) {
 	tier.Slow(t)
+	t.Parallel()
 	s := newCLI(t)
 	pg, _ := stockShop(t, s)
 	module := compiled.PluginFile(t, stockExample)

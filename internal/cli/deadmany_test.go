@@ -14,6 +14,7 @@ func (s cli) dieOf(reason, description string) {
 
 // TestDeadLetterGroups: what died alike is one group, whose name the other commands take.
 func TestDeadLetterGroups(t *testing.T) {
+	t.Parallel()
 	s := newCLI(t)
 	s.apply(plainQueues)
 	s.must("send", "hooks", "--count", "5", "--body", "x", "--type", "order")
@@ -55,6 +56,7 @@ func TestDeadLetterGroups(t *testing.T) {
 
 // TestWhatExpiresIsListed: without a host nobody has made a dead letter of it yet.
 func TestWhatExpiresIsListed(t *testing.T) {
+	t.Parallel()
 	s := newCLI(t)
 	s.apply("queues: [{name: offers, dead_lettering_on_message_expiration: on}]\n")
 	s.must("send", "offers", "--body", "x", "--ttl", "1ms")

@@ -14,7 +14,6 @@ import (
 	"testing"
 	"time"
 
-
 	"parley/broker"
 	"parley/broker/redisbroker"
 	"parley/internal/redistest"

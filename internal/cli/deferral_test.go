@@ -7,6 +7,7 @@ import (
 
 // TestDeferAndReceiveByNumber: a message that is set aside is shown, and received by its number alone.
 func TestDeferAndReceiveByNumber(t *testing.T) {
+	t.Parallel()
 	s := newCLI(t)
 	s.apply(plainQueues)
 	for _, body := range []string{"a", "b", "c"} {
@@ -30,6 +31,7 @@ func TestDeferAndReceiveByNumber(t *testing.T) {
 
 // TestWhatCannotBeDeferredGoesBack is about messages of conversations.
 func TestWhatCannotBeDeferredGoesBack(t *testing.T) {
+	t.Parallel()
 	s := newCLI(t)
 	s.apply("queues: [{name: a}, {name: b}]\nservices: [{name: //A, queue: a, contracts: [DEFAULT]}, {name: //B, queue: b, contracts: [DEFAULT]}]\n")
 	h := s.must("dialog", "begin", "--from", "//A", "--to", "//B").object(t)["conversation_handle"].(string)
@@ -42,6 +44,7 @@ func TestWhatCannotBeDeferredGoesBack(t *testing.T) {
 
 // TestCancelScheduled: the numbers that send prints cancel what it scheduled.
 func TestCancelScheduled(t *testing.T) {
+	t.Parallel()
 	s := newCLI(t)
 	s.apply(plainQueues)
 	s.must("send", "hooks", "--body", "a", "--delay", "1h", "--count", "2")
@@ -56,6 +59,7 @@ func TestCancelScheduled(t *testing.T) {
 
 // TestAbandonWithDelayAndProperties: both are seen at the next delivery.
 func TestAbandonWithDelayAndProperties(t *testing.T) {
+	t.Parallel()
 	s := newCLI(t)
 	s.apply(plainQueues)
 	s.must("send", "hooks", "--body", "a", "--prop", "step:=1", "--prop", "who=me")

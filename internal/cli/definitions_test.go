@@ -56,6 +56,7 @@ func (r result) plan(t *testing.T) string {
 
 // TestASecondFileTakesNothingAway: every definition is an entity of its own.
 func TestASecondFileTakesNothingAway(t *testing.T) {
+	t.Parallel()
 	s := newCLI(t)
 	s.apply(teamA)
 	s.apply(teamB)
@@ -75,6 +76,7 @@ func TestASecondFileTakesNothingAway(t *testing.T) {
 
 // TestEveryKindCanBeTakenAway in an order that leaves nothing dangling.
 func TestEveryKindCanBeTakenAway(t *testing.T) {
+	t.Parallel()
 	s := newCLI(t)
 	s.apply(teamA)
 	s.refused(3, words("queue delete a --yes"), "DefinitionInUse", `service "//A"`)
@@ -101,6 +103,7 @@ func TestEveryKindCanBeTakenAway(t *testing.T) {
 
 // TestAServiceTakesItsConversationsAlong: the far side hears of it (SV-3).
 func TestAServiceTakesItsConversationsAlong(t *testing.T) {
+	t.Parallel()
 	s := newCLI(t)
 	s.apply(dialogEntities)
 	h := s.must("dialog", "begin", "--from", "//shop/Web", "--to", "//shop/Inventory").object(t)["conversation_handle"].(string)
@@ -117,6 +120,7 @@ func TestAServiceTakesItsConversationsAlong(t *testing.T) {
 
 // TestASchedulePausesAndResumes, whatever is applied meanwhile, and shows its runs.
 func TestASchedulePausesAndResumes(t *testing.T) {
+	t.Parallel()
 	s := newCLI(t)
 	file := writeFile(t, "f.yaml", "queues: [{name: q}]\nservices: [{name: //S, queue: q}]\nschedules: [{name: tick, cron: '@every 1s', to: //S}]\n")
 	p := s.start("serve", "-f", file)
@@ -138,6 +142,7 @@ func TestASchedulePausesAndResumes(t *testing.T) {
 
 // TestASpecIsShownByItsRuns: five of them, in the plan as in the schedule.
 func TestASpecIsShownByItsRuns(t *testing.T) {
+	t.Parallel()
 	s := newCLI(t)
 	file := writeFile(t, "f.yaml", "queues: [{name: q}]\nservices: [{name: //S, queue: q}]\nschedules: [{name: new-year, cron: '30 6 1 1 *', time_zone: Asia/Tokyo, to: //S}]\n")
 	if plan := s.must("apply", "-f", file).plan(t); !contains(plan, "cron 30 6 1 1 *", "next runs ", "-01-01 06:30, ", " (Asia/Tokyo)") {
@@ -156,6 +161,7 @@ func TestASpecIsShownByItsRuns(t *testing.T) {
 
 // TestNobodyIsSentToNowhere: what a definition refers to is there, or it is refused, and nothing of its file is applied.
 func TestNobodyIsSentToNowhere(t *testing.T) {
+	t.Parallel()
 	s := newCLI(t)
 	for yaml, want := range map[string]string{
 		"schedules: [{name: n, cron: '@every 1s', to: //Nowhere}]":                                                `service "//Nowhere"`,
@@ -179,6 +185,7 @@ func TestNobodyIsSentToNowhere(t *testing.T) {
 // TestPlugThatIsRefusedAppliesNothing: a value that only a host looks at is refused before anything is applied.
 func TestPlugThatIsRefusedAppliesNothing(t *testing.T) {
 	tier.NoRace(t)
+	t.Parallel()
 	s := newCLI(t)
 	file := writeFile(t, "f.yaml", "queues: [{name: q}]\nplugins: [{name: p, source: "+exampleModule(t, "github-triage")+", queue: q, max_queue_readers: 40000}]\n")
 	s.refused(2, []string{"serve", "-f", file}, "f.yaml:2", "max_queue_readers", "32767", "40000")
@@ -190,6 +197,7 @@ func TestPlugThatIsRefusedAppliesNothing(t *testing.T) {
 
 // TestTheFileAndTheEnvironmentDisagree about where things belong.
 func TestTheFileAndTheEnvironmentDisagree(t *testing.T) {
+	t.Parallel()
 	redis, ns := redistest.Shared(t).URL(), redistest.Namespace(t)
 	file := writeFile(t, "f.yaml", "namespace: "+ns+"\nhost: {redis: '"+redis+"'}\nqueues: [{name: q}]\n")
 	exec := func(env map[string]string, args ...string) result {
@@ -222,6 +230,7 @@ func TestTheFileAndTheEnvironmentDisagree(t *testing.T) {
 
 // TestAnEmptyListIsSomething: it says that there is nothing of the kind, which a file without lists does not.
 func TestAnEmptyListIsSomething(t *testing.T) {
+	t.Parallel()
 	s := newCLI(t)
 	for yaml, want := range map[string]string{"schedules: []\n": "every list of the file is empty", "host: {}\n": "the file defines no entities"} {
 		var out, errs bytes.Buffer

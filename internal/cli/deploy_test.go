@@ -96,6 +96,7 @@ func (d *deployment) wantRuns(code []byte) {
 }
 
 func TestDeployAndRollBack(t *testing.T) {
+	t.Parallel()
 	d := deployments(t)
 	source := handlerModule(1, "parley_handle")
 	second := variant(handlerModule(9, "parley_handle"), "2")
@@ -134,6 +135,7 @@ func TestDeployAndRollBack(t *testing.T) {
 }
 
 func TestVersionsThatCannotRun(t *testing.T) {
+	t.Parallel()
 	d := deployments(t)
 	source := handlerModule(1, "parley_handle")
 	d.refused(2, []string{"plugin", "deploy", "shop", "--file", d.module("bad", handlerModule(1, "parley_handlf"))}, "bad.wasm", "parley_handle")
@@ -196,6 +198,7 @@ func (d *deployment) grants(capabilities string) {
 
 // TestCapabilitiesWithoutAList are those that the file grants, no more and no fewer.
 func TestCapabilitiesWithoutAList(t *testing.T) {
+	t.Parallel()
 	d := deployments(t)
 	d.grants("[state, queue_peek]")
 	bare := []string{"plugin", "deploy", "shop", "--file", d.module("bare", variant(handlerModule(1, "parley_handle"), "2"))}
@@ -209,6 +212,7 @@ func TestCapabilitiesWithoutAList(t *testing.T) {
 }
 
 func TestCapabilitiesWithoutAHost(t *testing.T) {
+	t.Parallel()
 	d := &deployment{cli: newCLI(t), dir: t.TempDir()}
 	deploy := func(args ...string) []string { return append([]string{"plugin", "deploy", "shop", "--file"}, args...) }
 	first, bare := d.asks("first", "[state, clock]"), handlerModule(1, "parley_handle")
@@ -223,6 +227,7 @@ func TestCapabilitiesWithoutAHost(t *testing.T) {
 
 // TestNewCapabilities: a version that may do more than the one that runs is refused without --allow, and what is new and what has gone is told.
 func TestNewCapabilities(t *testing.T) {
+	t.Parallel()
 	d := deployments(t)
 	lists := func(r result) string {
 		o := r.object(t)
@@ -249,6 +254,7 @@ func refusing(t *testing.T) (d *deployment, runs []byte) {
 }
 
 func TestARestartKeepsTheVersionBeforeARefusedOne(t *testing.T) {
+	t.Parallel()
 	d, runs := refusing(t)
 	d.restart()
 	d.wantRuns(runs)
@@ -264,6 +270,7 @@ func (d *deployment) awaitRefusal(code []byte) {
 }
 
 func TestARefusedVersionNeverRan(t *testing.T) {
+	t.Parallel()
 	d, runs := refusing(t)
 	if h := d.must("plugin", "history", "shop").lines(t); h[0]["status"] != "refused" || h[1]["status"] != "runs" {
 		t.Errorf("history: %v", h)
@@ -274,6 +281,7 @@ func TestARefusedVersionNeverRan(t *testing.T) {
 }
 
 func TestARefusedCanaryIsNotPromoted(t *testing.T) {
+	t.Parallel()
 	d := deployments(t)
 	d.refused(1, []string{"plugin", "deploy", "shop", "--file", d.module("trap", startTrap()), "--canary", "10%"}, "cannot try")
 	d.restart()
@@ -283,6 +291,7 @@ func TestARefusedCanaryIsNotPromoted(t *testing.T) {
 
 // TestAnEarlierSourceDeploysNothing, and the log says how to get it.
 func TestAnEarlierSourceDeploysNothing(t *testing.T) {
+	t.Parallel()
 	d := deployments(t)
 	first := handlerModule(1, "parley_handle")
 	d.must("plugin", "deploy", "shop", "--file", d.module("two", variant(first, "2")))

@@ -51,6 +51,7 @@ func TestNothingIsDestroyedUnconfirmed(t *testing.T) {
 
 // TestAQueueInUseIsNotDeleted unless that is forced; the event outlives the queue.
 func TestAQueueInUseIsNotDeleted(t *testing.T) {
+	t.Parallel()
 	s := newCLI(t)
 	file := writeFile(t, "f.yaml", "queues: [{name: hooks}, {name: held}]\nplugins: [{name: triage, source: "+exampleModule(t, "github-triage")+", queue: hooks}]\n")
 	p := s.start("serve", "-f", file)
@@ -73,6 +74,7 @@ func TestAQueueInUseIsNotDeleted(t *testing.T) {
 
 // TestAQueueThatRedisLostIsDeleted: its entry in the directory is left, and nobody could get rid of it otherwise.
 func TestAQueueThatRedisLostIsDeleted(t *testing.T) {
+	t.Parallel()
 	s := newCLI(t)
 	s.apply(plainQueues)
 	if n, err := redistest.Shared(t).Client(t).Del(t.Context(), "{"+s.ns+"/hooks}:meta").Result(); n != 1 || err != nil {

@@ -66,6 +66,7 @@ func (a *author) builds(n int) map[string]any {
 
 // TestDevLosesNothingWhileVersionsChange sends messages from another terminal while its author saves a plugin again and again.
 func TestDevLosesNothingWhileVersionsChange(t *testing.T) {
+	t.Parallel()
 	a := newAuthor(t, "{name: q}")
 	if first := a.builds(1); first["outcome"] != "failed" || !strings.Contains(first["text"].(string), "no such file") {
 		t.Errorf("without a module it tells %v", first)
@@ -99,6 +100,7 @@ func TestDevLosesNothingWhileVersionsChange(t *testing.T) {
 
 // TestDevKeepsWhatRuns when the next version cannot.
 func TestDevKeepsWhatRuns(t *testing.T) {
+	t.Parallel()
 	a := newAuthor(t, "{name: q}")
 	a.builds(1)
 	a.save(handlerModule(1, "parley_handle"))
@@ -118,6 +120,7 @@ func TestDevKeepsWhatRuns(t *testing.T) {
 // TestDevAllowsWhatAPluginAsksFor: in a plugin's folder no file could grant it anything.
 func TestDevAllowsWhatAPluginAsksFor(t *testing.T) {
 	tier.Slow(t)
+	t.Parallel()
 	dir := filepath.Join(t.TempDir(), "greeter")
 	a := &author{cli: cli{t, "", redistest.Namespace(t)}}
 	a.must("plugin", "new", "greeter", "--dir", dir)
@@ -139,6 +142,7 @@ func TestDevAllowsWhatAPluginAsksFor(t *testing.T) {
 
 // TestDevClock: with --clock nobody waits for an hour.
 func TestDevClock(t *testing.T) {
+	t.Parallel()
 	a := newAuthor(t, "{name: q, max_delivery_count: 3, retry: {initial: 1h, max: 10h, multiplier: 2, jitter: 0}}", "--clock")
 	a.must("send", "q", "--body", "x", "--delay", "5h")
 	a.save(answeringModule(1, "parley_handle", 1)) // it fails always
@@ -157,6 +161,7 @@ func TestDevClock(t *testing.T) {
 }
 
 func TestDevRefusals(t *testing.T) {
+	t.Parallel()
 	s := cli{t, "", redistest.Namespace(t)}
 	file := writeFile(t, "none.yaml", "queues: [{name: q}]\n")
 	s.refused(2, []string{"dev", "-f", file}, "has no plugins")

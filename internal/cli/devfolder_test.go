@@ -50,6 +50,7 @@ func TestDevProvidesWhatTheManifestNeeds(t *testing.T) {
 
 func TestDevNamesWhatOnlyTheAuthorCanProvide(t *testing.T) {
 	tier.Slow(t)
+	t.Parallel()
 	for manifest, want := range map[string]string{
 		"config: {region: {required: true, description: where}}": "--config region=VALUE (where)",
 		"capabilities: ['secret:SHOP_UNSET']":                    "set the variable SHOP_UNSET",

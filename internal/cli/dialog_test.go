@@ -31,6 +31,7 @@ func receiveAll(s cli, queue string, n int) []map[string]any {
 }
 
 func TestDialog(t *testing.T) {
+	t.Parallel()
 	s := newCLI(t)
 	s.apply(dialogEntities)
 	begun := s.must("dialog", "begin", "--from", "//shop/Web", "--to", "//shop/Inventory").object(t)
@@ -88,6 +89,7 @@ func TestDialog(t *testing.T) {
 // TestFifthRollbackTurnsTheQueueOff follows an operator: poison, the event, a look, the end of the conversation, ON again.
 func TestFifthRollbackTurnsTheQueueOff(t *testing.T) {
 	tier.NoRace(t)
+	t.Parallel()
 	s := newCLI(t)
 	s.apply(dialogEntities)
 	begun := s.must("dialog", "begin", "--from", "//shop/Web", "--to", "//shop/Inventory", "--lifetime", "forever").object(t)
@@ -122,6 +124,7 @@ func TestFifthRollbackTurnsTheQueueOff(t *testing.T) {
 
 // TestADialogToNobodySaysSo: it begins, since messages wait for a service that comes later, and a misspelt name would wait too.
 func TestADialogToNobodySaysSo(t *testing.T) {
+	t.Parallel()
 	s := newCLI(t)
 	s.apply("queues: [{name: q}]\nservices: [{name: bills, queue: q}]\n")
 	if r := s.run("dialog", "begin", "--from", "bills", "--to", "blls"); r.code != 0 || !contains(r.err, "no service", "blls", "did you mean", "bills") {

@@ -12,6 +12,7 @@ import (
 // TestTimerVerbs: arm, replace, repeat, cancel, each shown as it is.
 func TestTimerVerbs(t *testing.T) {
 	tier.NoRace(t)
+	t.Parallel()
 	s := newCLI(t)
 	s.apply(expenses)
 	near, far := s.submit("//expense/Scan", "x")
@@ -58,6 +59,7 @@ func TestTimerVerbs(t *testing.T) {
 
 // TestMove: two conversations of one group are received together; in another group one is received without the other.
 func TestMove(t *testing.T) {
+	t.Parallel()
 	s := newCLI(t)
 	s.apply(expenses)
 	_, one := s.submit("//expense/Scan", "one")
@@ -80,6 +82,7 @@ func TestMove(t *testing.T) {
 // TestShowTellsWhatWaitsAndWhy: one screen has both sides, the transmission with its reason, and the trace of what waits.
 // Covers TX-6.
 func TestShowTellsWhatWaitsAndWhy(t *testing.T) {
+	t.Parallel()
 	s := newCLI(t)
 	s.apply(expenses)
 	const trace = "4bf92f3577b34da6a3ce929d0e0e4736"
@@ -126,6 +129,7 @@ func TestShowTellsWhatWaitsAndWhy(t *testing.T) {
 // TestBadInputChangesNothing: each refusal has its number, and conversation, queues and events stay as they were.
 func TestBadInputChangesNothing(t *testing.T) {
 	tier.NoRace(t)
+	t.Parallel()
 	s := newCLI(t)
 	s.apply(expenses)
 	near, far := s.submit("//expense/Scan", "x")
@@ -185,6 +189,7 @@ func TestBadInputChangesNothing(t *testing.T) {
 // TestXMLBombBounces: a body that would expand without end is refused like any XML that is not well formed, without being expanded;
 // the sender gets Error -9615, the target sees nothing.
 func TestXMLBombBounces(t *testing.T) {
+	t.Parallel()
 	s := newCLI(t)
 	s.apply(expenses)
 	const bomb = `<!DOCTYPE a [<!ENTITY b "boom"><!ENTITY c "&b;&b;&b;&b;"><!ENTITY d "&c;&c;&c;&c;">]><a>&d;</a>`

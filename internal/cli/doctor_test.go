@@ -18,6 +18,7 @@ func testedProduct() string {
 }
 
 func TestDoctorNamesWhatIsUnavailable(t *testing.T) {
+	t.Parallel()
 	server := redistest.Start(t, redistest.Persistent(), redistest.Config(`rename-command XSETID ""`))
 	for url, wants := range map[string][]string{
 		server.URL() + "/1": {"appendfsync always", "xsetid is not supported"},
@@ -36,12 +37,14 @@ func TestDoctorNamesWhatIsUnavailable(t *testing.T) {
 
 func TestDoctorAcceptsAClusterOverTLS(t *testing.T) {
 	tier.NoRace(t)
+	t.Parallel()
 	ca := redistest.NewAuthority(t)
 	c := redistest.StartCluster(t, redistest.TLS(t, ca))
 	cli{t, "rediss-cluster://" + c.Nodes[0].TLSAddr(), "shop"}.must("doctor", "--redis-ca", ca.File)
 }
 
 func TestReadinessNeedsWrites(t *testing.T) {
+	t.Parallel()
 	server := redistest.Start(t)
 	admin := server.Client(t)
 	p := cli{t, server.URL(), "shop"}.start("serve", "-f", writeFile(t, "f.yaml", "host: {http: '127.0.0.1:0'}\nqueues: [{name: q}]\n"))

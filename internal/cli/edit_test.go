@@ -11,6 +11,7 @@ import (
 // TestEdit changes what is named and keeps the rest; the old message stays as a dead letter.
 func TestEdit(t *testing.T) {
 	tier.NoRace(t)
+	t.Parallel()
 	s := newCLI(t)
 	s.apply(plainQueues)
 	s.must("send", "hooks", "--body", "old", "--prop", "qty:=9", "--prop", "draft:=true", "--prop", "region=south", "--subject", "order", "--type", "t", "--session", "s")
@@ -38,6 +39,7 @@ func TestEdit(t *testing.T) {
 }
 
 func TestEditGivesASessionWhereThereIsNone(t *testing.T) {
+	t.Parallel()
 	s := newCLI(t)
 	s.apply("queues: [{name: in, forward_to: strict}, {name: strict, requires_session: on}]")
 	s.must("send", "in", "--body", "x")

@@ -39,6 +39,7 @@ func TestErrorsOfTheCommandLineAreJSON(t *testing.T) {
 
 // TestBytesHaveTwins: what is no text is whole in base64, and never told as another text.
 func TestBytesHaveTwins(t *testing.T) {
+	t.Parallel()
 	s := newCLI(t)
 	s.apply(plainQueues)
 	s.pipe("\xff\x00", "send", "hooks", "--prop", "text=ä", "--prop", "bytes=\xff\xfe")

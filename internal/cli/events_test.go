@@ -14,6 +14,7 @@ import (
 
 // TestEventsForScripts: filters, proper types, no empty fields.
 func TestEventsForScripts(t *testing.T) {
+	t.Parallel()
 	s := newCLI(t)
 	s.poisoned("shop")
 	s.apply("queues: [{name: other}]\n")
@@ -41,6 +42,7 @@ func TestEventsForScripts(t *testing.T) {
 
 // TestFollowingEventsMissesNoneAcrossARestart goes on behind the last event that was seen, each time.
 func TestFollowingEventsMissesNoneAcrossARestart(t *testing.T) {
+	t.Parallel()
 	s := newCLI(t)
 	s.apply("queues: [{name: a}, {name: b}, {name: c}]\n")
 	seen, after, want := []string{}, []string{}, []string{}
@@ -72,6 +74,7 @@ func TestFollowingEventsMissesNoneAcrossARestart(t *testing.T) {
 }
 
 func TestPastTimes(t *testing.T) {
+	t.Parallel()
 	now := time.Date(2026, 3, 4, 5, 6, 7, 0, time.FixedZone("CET", 3600))
 	for text, want := range map[string]string{
 		"15m": "15m0s ", "2d": "48h0m0s ", "04:30": "0s 2026-03-04T04:30:00+01:00", "23:50": "0s 2026-03-03T23:50:00+01:00", "2026-03-01": "0s 2026-03-01T00:00:00+01:00",
@@ -89,6 +92,7 @@ func TestPastTimes(t *testing.T) {
 }
 
 func TestEventJSONKeepsItsOwnFieldsFirst(t *testing.T) {
+	t.Parallel()
 	v, err := json.Marshal(api.Event{Event: broker.Event{ID: "1-0", Type: "host_lost", Fields: map[string]any{"host": "<a>", "type": "x"}}})
 	if err != nil || string(v) != `{"type":"host_lost","time":null,"id":"1-0","host":"\u003ca\u003e"}` {
 		t.Errorf("%s, %v", v, err)

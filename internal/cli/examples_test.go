@@ -11,6 +11,7 @@ import (
 
 // TestExamplesCanBeCalled reads each example as the command would, up to where it connects.
 func TestExamplesCanBeCalled(t *testing.T) {
+	t.Parallel()
 	a := &app{stdin: strings.NewReader(""), getenv: os.Getenv}
 	root := rootCommand(a.deps())
 	found := 0

@@ -15,6 +15,7 @@ import (
 
 // TestExportedDeadLettersAreSentAgain: a file has all of them, byte for byte, and send makes new messages of it.
 func TestExportedDeadLettersAreSentAgain(t *testing.T) {
+	t.Parallel()
 	s := newCLI(t)
 	s.apply("queues: [{name: hooks}, {name: again}]\n")
 	binary := filepath.Join(t.TempDir(), "body")
@@ -60,6 +61,7 @@ func TestExportedDeadLettersAreSentAgain(t *testing.T) {
 
 // TestBadLinesOfAFile: each names its number and what to do. Of a file nothing is sent, of a stream what stands before.
 func TestBadLinesOfAFile(t *testing.T) {
+	t.Parallel()
 	s := newCLI(t)
 	s.apply(plainQueues)
 	good := `{"body":"x"}` + "\n"

@@ -25,6 +25,7 @@ func init() {
 
 // TestACrashIsNoUsageError: Go exits with 2 by default, which the systemd unit does not restart.
 func TestACrashIsNoUsageError(t *testing.T) {
+	t.Parallel()
 	s := newCLI(t)
 	file := writeFile(t, "f.yaml", "queues: [{name: q}]\n")
 	for sig, want := range map[syscall.Signal]string{syscall.SIGUSR1: "panic: planted", syscall.SIGABRT: "SIGABRT"} {

@@ -194,6 +194,7 @@ func TestFieldNames(t *testing.T) {
 }
 
 func TestActingLimit(t *testing.T) {
+	t.Parallel()
 	q := broker.DefaultQueue("q", true)
 	if got, want := api.FirstFailureLimit(&q), (api.FailureLimit{Rule: "poison_message_handling", At: 5}); got != want {
 		t.Errorf("service queue: got %v, want %v", got, want)

@@ -3,6 +3,7 @@ package cli
 import "testing"
 
 func TestReceiveNamesTheLimitThatHoldsMessagesBack(t *testing.T) {
+	t.Parallel()
 	s := newCLI(t)
 	s.must("apply", "-f", writeFile(t, "f.yaml", "queues: [{name: mail, rate_limit: {rate: 1/24h}}]"))
 	if got := s.table("receive", "mail"); got != "no messages on mail\n" {

@@ -83,6 +83,7 @@ func (r *received) String() string {
 // brings the next one.
 func TestASecretLeavesNoTrace(t *testing.T) {
 	tier.Slow(t)
+	t.Parallel()
 	collector := &received{}
 	otel := httptest.NewServer(collector)
 	t.Cleanup(otel.Close)

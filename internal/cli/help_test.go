@@ -35,6 +35,7 @@ func commandsBelow(cmd *cobra.Command) []*cobra.Command {
 }
 
 func TestRootHelpGroupsEveryCommand(t *testing.T) {
+	t.Parallel()
 	for _, cmd := range fullCommandTree().Commands() {
 		if cmd.GroupID == "" {
 			t.Errorf("%s is in no section: add it with addSection", cmd.CommandPath())
@@ -49,6 +50,7 @@ func TestRootHelpGroupsEveryCommand(t *testing.T) {
 }
 
 func TestSubcommandHelpListsOnlyItsOwnFlags(t *testing.T) {
+	t.Parallel()
 	for _, cmd := range commandsBelow(fullCommandTree())[1:] {
 		text := offline(t).table(append(strings.Fields(cmd.CommandPath())[1:], "--help")...)
 		if strings.Contains(text, "--namespace string") || !strings.Contains(text, globalFlagsNote) {
@@ -59,6 +61,7 @@ func TestSubcommandHelpListsOnlyItsOwnFlags(t *testing.T) {
 
 // An installed user has the binary and no checkout.
 func TestHelpRefersOnlyToEmbeddedPages(t *testing.T) {
+	t.Parallel()
 	texts := []string{config.Sample}
 	for _, cmd := range commandsBelow(fullCommandTree()) {
 		if cmd.Name() != "docs" {
@@ -81,6 +84,7 @@ func TestHelpRefersOnlyToEmbeddedPages(t *testing.T) {
 }
 
 func TestDocsPrintsTheManual(t *testing.T) {
+	t.Parallel()
 	s := offline(t)
 	page := s.table("docs", "filters")
 	if !strings.HasPrefix(page, "# ") || !strings.Contains(page, "LIKE") {
@@ -98,6 +102,7 @@ func TestDocsPrintsTheManual(t *testing.T) {
 }
 
 func TestSampleConfigPrintsTheSample(t *testing.T) {
+	t.Parallel()
 	if got := offline(t).table("sample-config"); got != config.Sample {
 		t.Errorf("parley sample-config printed:\n%s", got)
 	}

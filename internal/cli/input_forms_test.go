@@ -25,6 +25,7 @@ func savedAs(t *testing.T, path, text string) string {
 }
 
 func TestAByteOrderMarkIsNoPartOfASecret(t *testing.T) {
+	t.Parallel()
 	for _, text := range []string{"\ufeffkey\r\n", "\xff\xfek\x00e\x00y\x00\r\x00\n\x00"} {
 		path := savedAs(t, filepath.Join(t.TempDir(), "secret"), text)
 		password, _ := cmdutil.ReadSecret(path)
@@ -36,6 +37,7 @@ func TestAByteOrderMarkIsNoPartOfASecret(t *testing.T) {
 }
 
 func TestOrdinaryFormsOfAConfigFile(t *testing.T) {
+	t.Parallel()
 	dir := t.TempDir()
 	savedAs(t, filepath.Join(dir, "schema.json"), "\ufeff{}")
 	f, err := config.Load(savedAs(t, filepath.Join(dir, "f.yaml"), `
@@ -55,6 +57,7 @@ queues: [{name: q, retention: True, archive: TRUE, auto_end: Off}]`))
 }
 
 func TestYAMLErrorsNameTheirOwnCause(t *testing.T) {
+	t.Parallel()
 	var into struct {
 		Clock time.Time `yaml:"clock"`
 	}
@@ -70,6 +73,7 @@ func TestYAMLErrorsNameTheirOwnCause(t *testing.T) {
 }
 
 func TestCasesInSubfoldersAreFound(t *testing.T) {
+	t.Parallel()
 	dir := t.TempDir()
 	for _, name := range []string{"a.yaml", "more/b.YML"} {
 		savedAs(t, filepath.Join(dir, name), "cases:\n- name: c\n  steps:\n  - messages: [{body: x}]\n")
@@ -81,6 +85,7 @@ func TestCasesInSubfoldersAreFound(t *testing.T) {
 }
 
 func TestBothSpellingsRemoveAProperty(t *testing.T) {
+	t.Parallel()
 	s := newCLI(t)
 	s.apply("queues: [{name: q}]")
 	s.must(words("send q --body kept --prop a=1 --prop b=2")...)

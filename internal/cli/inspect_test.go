@@ -12,6 +12,7 @@ import (
 
 // TestInspectShowsTheLimitsThatWouldApply: the defaults where nothing is stated, and what is stated where it is.
 func TestInspectShowsTheLimitsThatWouldApply(t *testing.T) {
+	t.Parallel()
 	path := filepath.Join(t.TempDir(), "p.wasm")
 	if err := os.WriteFile(path, handlerModule(1, "parley_handle"), 0o600); err != nil {
 		t.Fatal(err)
@@ -44,5 +45,6 @@ func TestInspectShowsTheLimitsThatWouldApply(t *testing.T) {
 // TestEndlessModule: a device is no module, and is not read to its end.
 func TestEndlessModule(t *testing.T) {
 	tier.NoRace(t)
+	t.Parallel()
 	newCLI(t).refused(2, []string{"plugin", "inspect", "/dev/zero"}, "/dev/zero cannot be read: it is larger than the limit of 134217728 bytes")
 }

@@ -58,6 +58,7 @@ func (s cli) receive(handle string, more ...string) map[string]any {
 // is off (it is not), ends its conversation with error 127, and turns the queue on.
 func TestRemovingAPoisonMessage(t *testing.T) {
 	tier.NoRace(t)
+	t.Parallel()
 	s := newCLI(t)
 	s.apply(expenses)
 	const report = `<report><part>shaft-2</part></report>`
@@ -113,6 +114,7 @@ func TestRemovingAPoisonMessage(t *testing.T) {
 // TestInspectionPrintsByValidation: empty, well-formed XML, and anything.
 func TestInspectionPrintsByValidation(t *testing.T) {
 	tier.NoRace(t)
+	t.Parallel()
 	s := newCLI(t)
 	s.apply(expenses)
 	for _, tc := range []struct{ typ, body, validation, want string }{
@@ -139,6 +141,7 @@ func TestInspectionPrintsByValidation(t *testing.T) {
 
 // TestUnknownCostCentre: the office ends with error 12; the other side reads code and text from the XML it receives.
 func TestUnknownCostCentre(t *testing.T) {
+	t.Parallel()
 	s := newCLI(t)
 	s.apply(expenses)
 	near, far := s.submit("//expense/Report", `<report centre="127-1000"/>`)
@@ -176,6 +179,7 @@ func TestUnknownCostCentre(t *testing.T) {
 // one side's own.
 func TestOrderOfSystemMessages(t *testing.T) {
 	tier.NoRace(t)
+	t.Parallel()
 	for name, tc := range map[string]struct {
 		end  []string
 		want []string
@@ -212,6 +216,7 @@ func TestOrderOfSystemMessages(t *testing.T) {
 // again, and all goes when this side ends the conversation.
 func TestRetention(t *testing.T) {
 	tier.NoRace(t)
+	t.Parallel()
 	s := newCLI(t)
 	s.apply(strings.Replace(expenses, "{name: expenses}", "{name: expenses, retention: on}", 1))
 	near, far := s.submit("//expense/Scan", "one")

@@ -16,6 +16,7 @@ import (
 
 // TestATableHasNoStacks: of the last error of a dead letter a table shows the first line.
 func TestATableHasNoStacks(t *testing.T) {
+	t.Parallel()
 	var out bytes.Buffer
 	cmd := &cobra.Command{}
 	cmd.SetOut(&out)
@@ -31,6 +32,7 @@ func TestATableHasNoStacks(t *testing.T) {
 
 // TestTheLogHasTheFirstFrame: which line of a plugin panicked is in the log, the stack is with the message.
 func TestTheLogHasTheFirstFrame(t *testing.T) {
+	t.Parallel()
 	const panicked = "Trap: panic: divide by zero\n\ngoroutine 1 [running]:\nmain.handle(0x24c008)\n\tshop/main.go:11 +0x20\n" +
 		"parley/sdk.run(0x24c008)\n\tparley/sdk/handler.go:56 +0x3"
 	var out bytes.Buffer

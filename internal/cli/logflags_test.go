@@ -25,6 +25,7 @@ func records(t *testing.T, log string) (all []map[string]any) {
 
 // TestTheStartLine says what runs where: for programs, and for people.
 func TestTheStartLine(t *testing.T) {
+	t.Parallel()
 	s := newCLI(t)
 	file := writeFile(t, "f.yaml", "host: {drain: 7s}\nqueues: [{name: a}, {name: b}]\nplugins: [{name: p, source: p.wasm, queue: a, max_queue_readers: 3, limits: {memory: 2MiB}}]\n")
 	if err := os.WriteFile(filepath.Join(filepath.Dir(file), "p.wasm"), handlerModule(1, "parley_handle"), 0o600); err != nil {
@@ -61,6 +62,7 @@ func TestTheStartLine(t *testing.T) {
 
 // TestTheLogHasTheErrorThatEndsAHost, as a record when the log is JSON.
 func TestTheLogHasTheErrorThatEndsAHost(t *testing.T) {
+	t.Parallel()
 	taken, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)

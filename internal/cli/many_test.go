@@ -49,6 +49,7 @@ func TestResubmitTriesEach(t *testing.T) {
 
 // TestInterruptedSendCounts: what an interrupted send says is what the queue has.
 func TestInterruptedSendCounts(t *testing.T) {
+	t.Parallel()
 	s := newCLI(t)
 	s.apply(plainQueues)
 	cmd, out, errs := command(t, "send", "hooks", "--count", "100000000", "--body", "x", "--redis", s.redis, "--namespace", s.ns, "-o", "json")

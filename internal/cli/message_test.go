@@ -12,6 +12,7 @@ import (
 const plainQueues = "queues: [{name: hooks, retry: {initial: 0s, max: 0s}}, {name: other}]\n"
 
 func TestSendPeekReceive(t *testing.T) {
+	t.Parallel()
 	s := newCLI(t)
 	s.apply(plainQueues)
 	first := s.must("send", "hooks", "--body", "<one>", "--type", "//t", "--id", "m1", "--prop", "event=push", "--prop", "x=a=b").object(t)
@@ -58,6 +59,7 @@ func TestSendPeekReceive(t *testing.T) {
 
 // TestSendWithoutBodyReadsStandardInput, which is nothing for a script whose standard input is /dev/null.
 func TestSendWithoutBodyReadsStandardInput(t *testing.T) {
+	t.Parallel()
 	s := newCLI(t)
 	s.apply("queues: [{name: hooks}]\nservices: [{name: //talk, queue: hooks, contracts: [DEFAULT]}]\n")
 	h := s.begin("//talk", "//talk")
@@ -77,6 +79,7 @@ func TestSendWithoutBodyReadsStandardInput(t *testing.T) {
 
 // TestSendAtAnInstantThatHasPassed says so, and prints the number under which the message is found.
 func TestSendAtAnInstantThatHasPassed(t *testing.T) {
+	t.Parallel()
 	s := newCLI(t)
 	s.apply(plainQueues)
 	r := s.run("send", "hooks", "--body", "x", "--at", "2020-01-01T00:00:00Z")
@@ -89,6 +92,7 @@ func TestSendAtAnInstantThatHasPassed(t *testing.T) {
 }
 
 func TestSendCount(t *testing.T) {
+	t.Parallel()
 	s := newCLI(t)
 	s.apply(plainQueues)
 	r := s.must("send", "hooks", "--count", "450", "--body", "x").object(t)
@@ -103,6 +107,7 @@ func TestSendCount(t *testing.T) {
 
 // TestSessionIsReceivedWhole takes messages of one session in one command, although no two of them can be out at once.
 func TestSessionIsReceivedWhole(t *testing.T) {
+	t.Parallel()
 	s := newCLI(t)
 	s.apply(plainQueues)
 	for i := range 5 {
@@ -120,6 +125,7 @@ func TestSessionIsReceivedWhole(t *testing.T) {
 }
 
 func TestSettleByToken(t *testing.T) {
+	t.Parallel()
 	s := newCLI(t)
 	s.apply(plainQueues)
 	s.must("send", "hooks", "--body", "x", "--count", "3")
@@ -157,6 +163,7 @@ func TestSettleByToken(t *testing.T) {
 }
 
 func TestAbandonLeadsToTheDeadLetterQueue(t *testing.T) {
+	t.Parallel()
 	s := newCLI(t)
 	s.apply("queues: [{name: q, max_delivery_count: 3, retry: {initial: 0s, max: 0s}}]\n")
 	s.must("send", "q", "--body", "poison", "--prop", "k=v", "--id", "the-id")
@@ -187,6 +194,7 @@ func TestAbandonLeadsToTheDeadLetterQueue(t *testing.T) {
 }
 
 func TestDeadLetterQueueIsAQueue(t *testing.T) {
+	t.Parallel()
 	s := newCLI(t)
 	s.apply(plainQueues)
 	s.must("send", "hooks", "--count", "120", "--body", "x")
@@ -209,6 +217,7 @@ func TestDeadLetterQueueIsAQueue(t *testing.T) {
 }
 
 func TestDelayedMessage(t *testing.T) {
+	t.Parallel()
 	s := newCLI(t)
 	s.apply(plainQueues)
 	s.must("send", "hooks", "--delay", "1h", "--body", "later")

@@ -10,6 +10,7 @@ import (
 )
 
 func TestARunningHostEvictsOldModules(t *testing.T) {
+	t.Parallel()
 	d := deployments(t)
 	d.host.end()
 	unused := filepath.Join(d.dir, "cache", "modules", "unused.wasm")

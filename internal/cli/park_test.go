@@ -9,6 +9,7 @@ import (
 // TestParkedConversation follows an operator: a dialog and a session stand still behind their dead letters, every screen says so, one
 // comes back in its place, the other is purged.
 func TestParkedConversation(t *testing.T) {
+	t.Parallel()
 	s := newCLI(t)
 	s.apply(`
 queues:

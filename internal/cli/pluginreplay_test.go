@@ -25,6 +25,7 @@ func deadOfSession(t *testing.T, s cli) string {
 
 // TestReplay runs versions on a dead letter that stays where it is.
 func TestReplay(t *testing.T) {
+	t.Parallel()
 	s := newCLI(t)
 	seq := deadOfSession(t, s)
 	for answer, outcome := range []string{cases.Committed, cases.RolledBack, cases.DeadLettered} {
@@ -72,6 +73,7 @@ func TestReplay(t *testing.T) {
 
 // TestDeadLetterAsCase: what it prints is a file of cases, with the plugin of a configuration file when one is named.
 func TestDeadLetterAsCase(t *testing.T) {
+	t.Parallel()
 	s := newCLI(t)
 	seq := deadOfSession(t, s)
 	file := filepath.Join(t.TempDir(), "shop.yaml")
@@ -94,6 +96,7 @@ func TestDeadLetterAsCase(t *testing.T) {
 
 // TestReplayDoesAsHostsDo: what is deployed wins over the source, and nothing is committed without the file.
 func TestReplayDoesAsHostsDo(t *testing.T) {
+	t.Parallel()
 	s := newCLI(t)
 	seq := deadOfSession(t, s)
 	source, next := answeringModule(1, "parley_handle", 1), answeringModule(1, "parley_handle", 0)

@@ -25,6 +25,7 @@ func examplesOfCases() []any {
 func TestExamplesHoldTheirCases(t *testing.T) {
 	tier.Slow(t)
 	tier.NoRace(t)
+	t.Parallel()
 	folders, err := filepath.Glob("../../plugins/examples/*/" + cases.Folder)
 	if err != nil || len(folders) < 5 {
 		t.Fatalf("found cases in %q, %v", folders, err)
@@ -42,6 +43,7 @@ func TestExamplesHoldTheirCases(t *testing.T) {
 
 // TestPluginTest: what the command says and returns, with a module that commits whatever comes.
 func TestPluginTest(t *testing.T) {
+	t.Parallel()
 	dir := t.TempDir()
 	module, file := filepath.Join(dir, "p.wasm"), filepath.Join(dir, cases.Folder, "a.yaml")
 	write := func(path, text string) {

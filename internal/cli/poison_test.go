@@ -13,6 +13,7 @@ import (
 // TestPM_3_real_failures lets a module fail in each of its ways, through a host and on the real server: every one counts, and the
 // fifth turns its queue OFF with its own reason.
 func TestPM_3_real_failures(t *testing.T) {
+	t.Parallel()
 	s := newCLI(t)
 	module, err := filepath.Abs(filepath.Join("..", "..", "host", "guest", "testdata", "trouble.wasm"))
 	if err != nil {

@@ -48,6 +48,7 @@ func awaitPage(t *testing.T, url string, status int, text string) {
 
 // TestProbes follows a host that runs, loses its Redis for a while, and drains.
 func TestProbes(t *testing.T) {
+	t.Parallel()
 	server := redistest.Start(t)
 	s := cli{t, server.URL(), "shop"}
 	module, err := filepath.Abs(filepath.Join("..", "..", "host", "guest", "testdata", "trouble.wasm"))
@@ -86,6 +87,7 @@ plugins: [{name: p, source: `+module+`, queue: q, limits: {time: 4s, memory: 1Mi
 
 // TestAddressesOfPages: one that is taken ends the host before it has done anything; what Prometheus reads may have the same.
 func TestAddressesOfPages(t *testing.T) {
+	t.Parallel()
 	s := newCLI(t)
 	taken, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {

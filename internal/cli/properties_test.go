@@ -10,6 +10,7 @@ import (
 
 // TestTypedProperties: what --prop says is what peek, the dead-letter queue and a resubmitted message show, with its type (RU-7, RU-15).
 func TestTypedProperties(t *testing.T) {
+	t.Parallel()
 	s := newCLI(t)
 	s.apply("queues: [{name: hooks}]\n")
 	s.must("send", "hooks", "--body", "x", "--prop", "text=9", "--prop", "quoted:=\"9\"", "--prop", "odd::=1", "--prop", "qty:=9", "--prop", "large:=9007199254740993",
@@ -45,6 +46,7 @@ func TestTypedProperties(t *testing.T) {
 }
 
 func TestPropertiesThatAreNoValues(t *testing.T) {
+	t.Parallel()
 	s := newCLI(t)
 	s.apply("queues: [{name: hooks}]\n")
 	for prop, want := range map[string]string{

@@ -21,6 +21,7 @@ func (s cli) file(name string) (path string, write func(text string)) {
 
 // TestPruneRemovesWhatTheFileNamesNoMore, and nothing of others.
 func TestPruneRemovesWhatTheFileNamesNoMore(t *testing.T) {
+	t.Parallel()
 	s := newCLI(t)
 	s.apply(teamB[:strings.Index(teamB, "event_")])
 	path, write := s.file("a.yaml")
@@ -56,6 +57,7 @@ func TestPruneRemovesWhatTheFileNamesNoMore(t *testing.T) {
 
 // TestPruneKnowsAFileByItsName, wherever it lies.
 func TestPruneKnowsAFileByItsName(t *testing.T) {
+	t.Parallel()
 	s := newCLI(t)
 	path, write := s.file("shop.yaml")
 	write("queues: [{name: q}, {name: old}, {name: older}]\n")
@@ -76,6 +78,7 @@ func TestPruneKnowsAFileByItsName(t *testing.T) {
 
 // TestAHostSaysWhatItAltered at its start, and an old one alters nothing that a newer file has set.
 func TestAHostSaysWhatItAltered(t *testing.T) {
+	t.Parallel()
 	s := newCLI(t)
 	serve := func(yaml string, args ...string) string {
 		p := s.start(append([]string{"serve", "-f", writeFile(t, "f.yaml", yaml)}, args...)...)
@@ -116,6 +119,7 @@ func TestAHostSaysWhatItAltered(t *testing.T) {
 // TestADeletedQueueStaysAway although a host goes on that serves it, until somebody applies it.
 func TestADeletedQueueStaysAway(t *testing.T) {
 	tier.Slow(t)
+	t.Parallel()
 	s := newCLI(t)
 	file := writeFile(t, "f.yaml", "queues: [{name: hooks}, {name: other}]\nplugins: [{name: triage, source: "+exampleModule(t, "github-triage")+", queue: hooks}]\n")
 	p := s.start("serve", "-f", file)

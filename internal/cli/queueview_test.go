@@ -49,6 +49,7 @@ func (s cli) poisoned(queue string) {
 
 // TestAQueueThatIsOffSaysWhy: since when, why and through which message, where an on-call looks first.
 func TestAQueueThatIsOffSaysWhy(t *testing.T) {
+	t.Parallel()
 	s := newCLI(t)
 	s.poisoned("shop")
 	const why = `off since [-0-9:. ]+\S*: message 2 failed 5 times in a row, last: HandlerError: no stock; parley queue enable shop`
@@ -71,6 +72,7 @@ func TestAQueueThatIsOffSaysWhy(t *testing.T) {
 }
 
 func TestAQueueThatSomebodyDisabledSaysWho(t *testing.T) {
+	t.Parallel()
 	s := newCLI(t)
 	s.apply("queues: [{name: shop}]\n")
 	for what, status := range map[string]string{"all": "disabled", "send": "send_disabled", "receive": "receive_disabled"} {
@@ -88,6 +90,7 @@ func TestAQueueThatSomebodyDisabledSaysWho(t *testing.T) {
 
 // TestWhoReadsAQueue tells apart what was "READERS 0".
 func TestWhoReadsAQueue(t *testing.T) {
+	t.Parallel()
 	q := broker.QueueInfo{Status: broker.QueueActive}
 	off := broker.QueueInfo{Status: broker.QueueOff}
 	busy := broker.QueueInfo{Status: broker.QueueActive, Readers: 3}
@@ -113,6 +116,7 @@ func TestWhoReadsAQueue(t *testing.T) {
 }
 
 func TestWhoHoldsAMessageAndHowOldTheOldestIs(t *testing.T) {
+	t.Parallel()
 	s := newCLI(t)
 	s.apply("queues: [{name: shop}]\n")
 	if q := s.must("queue", "show", "shop").object(t); q["oldest_enqueued_time"] != nil || len(q["holders"].([]any)) != 0 {
@@ -138,6 +142,7 @@ func TestWhoHoldsAMessageAndHowOldTheOldestIs(t *testing.T) {
 
 // TestOneQueueThatFailsHidesNoOther: what is stored of one cannot be read.
 func TestOneQueueThatFailsHidesNoOther(t *testing.T) {
+	t.Parallel()
 	s := newCLI(t)
 	s.apply("queues: [{name: a}, {name: b}, {name: c}]\n")
 	c := redistest.Shared(t).Client(t)
@@ -161,6 +166,7 @@ func TestOneQueueThatFailsHidesNoOther(t *testing.T) {
 }
 
 func TestShowTellsTheUsedQuotaAndWhenAQueueWasDefined(t *testing.T) {
+	t.Parallel()
 	s := newCLI(t)
 	s.apply("queues: [{name: hooks, max_size: 1KiB, max_message_size: 1KiB}]")
 	s.must("send", "hooks", "--body", "12345")

@@ -94,6 +94,7 @@ var refusedLines = []struct{ line, want string }{
 
 // TestValuesAreRefusedBeforeConnecting uses an address nobody answers at: a wrong flag must not need a broker.
 func TestValuesAreRefusedBeforeConnecting(t *testing.T) {
+	t.Parallel()
 	s := cli{t, "redis://127.0.0.1:1", "default"}
 	for _, tc := range refusedLines {
 		t.Run(tc.line, func(t *testing.T) {
@@ -107,6 +108,7 @@ func TestValuesAreRefusedBeforeConnecting(t *testing.T) {
 
 // TestDeadLettersAreNotDeadLettered is refused before anything is taken: no lock is left behind.
 func TestDeadLettersAreNotDeadLettered(t *testing.T) {
+	t.Parallel()
 	s := newCLI(t)
 	s.apply(plainQueues)
 	s.must("send", "hooks", "--body", "x")
@@ -123,6 +125,7 @@ func TestDeadLettersAreNotDeadLettered(t *testing.T) {
 }
 
 func TestUnknownThings(t *testing.T) {
+	t.Parallel()
 	s := newCLI(t)
 	s.apply(plainQueues)
 	const handle = "00000001-0000-4000-8000-000000000000"
@@ -154,6 +157,7 @@ func TestUnknownThings(t *testing.T) {
 }
 
 func TestQueueThatIsOff(t *testing.T) {
+	t.Parallel()
 	s := newCLI(t)
 	s.apply(plainQueues)
 	s.must("send", "hooks", "--body", "x")
@@ -173,6 +177,7 @@ func TestQueueThatIsOff(t *testing.T) {
 }
 
 func TestBodyOverTheLimit(t *testing.T) {
+	t.Parallel()
 	s := newCLI(t)
 	s.apply("queues: [{name: q, max_message_size: 1KiB}]\n")
 	body := strings.Repeat("x", 1025)
@@ -184,6 +189,7 @@ func TestBodyOverTheLimit(t *testing.T) {
 }
 
 func TestPropertiesOfTheSystem(t *testing.T) {
+	t.Parallel()
 	s := newCLI(t)
 	s.apply("queues: [{name: home}, {name: work}]\nservices: [{name: //home, queue: home}, {name: //work, queue: work}]\n")
 	handle := s.must("dialog", "begin", "--from", "//home", "--to", "//work").object(t)["conversation_handle"].(string)
@@ -197,6 +203,7 @@ func TestPropertiesOfTheSystem(t *testing.T) {
 }
 
 func TestPropertiesOverTheLimit(t *testing.T) {
+	t.Parallel()
 	s := newCLI(t)
 	s.apply("queues: [{name: home}, {name: work}]\nservices: [{name: //home, queue: home}, {name: //work, queue: work}]\n")
 	handle := s.must("dialog", "begin", "--from", "//home", "--to", "//work").object(t)["conversation_handle"].(string)
@@ -216,6 +223,7 @@ func TestPropertiesOverTheLimit(t *testing.T) {
 }
 
 func TestRedisThatIsDown(t *testing.T) {
+	t.Parallel()
 	server := redistest.Start(t, redistest.Password("s3cret-word"))
 	server.Kill(t)
 	for _, line := range []string{"queue list", "doctor", "send q", "audit", "events"} {
@@ -231,6 +239,7 @@ func TestRedisThatIsDown(t *testing.T) {
 }
 
 func TestWrongPassword(t *testing.T) {
+	t.Parallel()
 	server := redistest.Start(t, redistest.Password("s3cret-word"))
 	for _, url := range []string{
 		"redis://:wr0ng-word@" + server.Addr(), "redis://user:wr0ng-word@" + server.Addr(),
@@ -268,6 +277,7 @@ func wantSilence(t *testing.T, r result, secret string) {
 }
 
 func TestEvictionPolicyIsRefused(t *testing.T) {
+	t.Parallel()
 	server := redistest.Start(t, redistest.Config("maxmemory-policy allkeys-lru"), redistest.MaxMemory("100mb"))
 	s := cli{t, server.URL(), "default"}
 	file := writeFile(t, "f.yaml", "queues: [{name: q}]\n")
@@ -280,6 +290,7 @@ func TestEvictionPolicyIsRefused(t *testing.T) {
 }
 
 func TestBadConfigurationOnTheCommandLine(t *testing.T) {
+	t.Parallel()
 	s := newCLI(t)
 	for name, tc := range map[string]struct{ yaml, want string }{
 		"unknown key":        {"queues:\n  - name: a\n    colour: red\n", `:3: `},
@@ -300,6 +311,7 @@ func TestBadConfigurationOnTheCommandLine(t *testing.T) {
 }
 
 func TestBadModulesAreRefusedBeforeAnythingIsApplied(t *testing.T) {
+	t.Parallel()
 	s := newCLI(t)
 	dir := t.TempDir()
 	for name, tc := range map[string]struct {

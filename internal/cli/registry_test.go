@@ -81,6 +81,7 @@ func (s *signed) sign(module, by string) {
 // Covers DP-8.
 func TestOnlySignedPluginsRun(t *testing.T) {
 	tier.NoRace(t)
+	t.Parallel()
 	s := signing(t)
 	source, second := handlerModule(1, "parley_handle"), variant(handlerModule(9, "parley_handle"), "2")
 	file := filepath.Join(s.dir, "source.wasm")
@@ -184,6 +185,7 @@ func TestPluginsInARegistry(t *testing.T) {
 
 // TestDevWantsSignatures where the file does, and sees that a module was signed.
 func TestDevWantsSignatures(t *testing.T) {
+	t.Parallel()
 	a := &author{cli: cli{t, "", redistest.Namespace(t)}}
 	dir := t.TempDir()
 	keyPair(t, dir, "anna")

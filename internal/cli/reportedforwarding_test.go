@@ -31,6 +31,7 @@ func (s cli) wayOf(queues string) string {
 func TestForwardingEnds(t *testing.T) {
 	tier.Slow(t)
 	tier.NoRace(t)
+	t.Parallel()
 	s := newCLI(t)
 	s.apply(`
 queues:
@@ -78,6 +79,7 @@ queues:
 // TestWhatAHandlerSendsInVain: what a handler sent to a queue that did not take it was in a place that nobody had written down. Here it is a transfer dead letter of the queue
 // that the handler works for.
 func TestWhatAHandlerSendsInVain(t *testing.T) {
+	t.Parallel()
 	s := newCLI(t)
 	s.witness()
 	s.must("queue", "disable", "out")

@@ -24,6 +24,7 @@ func moment(t *testing.T, v any) time.Time {
 // on it, so that it died again at once. Here a refused resubmit moves nothing, and what comes back has lived and failed never.
 func TestWhatComesBackIsAsNew(t *testing.T) {
 	tier.NoRace(t)
+	t.Parallel()
 	server := redistest.Start(t, redistest.Clocked())
 	s := cli{t, server.URL(), "back"}
 	s.apply(`
@@ -63,6 +64,7 @@ queues: [{name: hooks, retry: {initial: 0s, max: 0s}, dead_lettering_on_message_
 // TestAResubmitIsNoDuplicate: a queue that detects duplicates swallowed messages that were sent again from its dead letters, and they were lost. Here the resubmitted
 // one is delivered, and only what a producer sends twice is dropped, and counted.
 func TestAResubmitIsNoDuplicate(t *testing.T) {
+	t.Parallel()
 	s := newCLI(t)
 	s.apply("queues: [{name: hooks, requires_duplicate_detection: on}]\n")
 	s.must("send", "hooks", "--body", "x", "--id", "order-7")
@@ -82,6 +84,7 @@ func TestAResubmitIsNoDuplicate(t *testing.T) {
 // TestADeferredMessageThatExpired: messages that were set aside vanished after their time to live, or could be reached by nobody. Here housekeeping leaves one where it is,
 // and it can be made a dead letter by hand; who asks for it after its time finds it in the dead-letter queue.
 func TestADeferredMessageThatExpired(t *testing.T) {
+	t.Parallel()
 	server := redistest.Start(t, redistest.Clocked())
 	s := cli{t, server.URL(), "deferred"}
 	s.apply("queues: [{name: hooks, dead_lettering_on_message_expiration: on}]\n")

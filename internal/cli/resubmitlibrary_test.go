@@ -30,6 +30,7 @@ func twentyDeadLetters(t *testing.T) (cli, *client.Client) {
 }
 
 func TestAResubmitStartedFromGoKeepsItsFilterOnTheCLI(t *testing.T) {
+	t.Parallel()
 	s, c := twentyDeadLetters(t)
 	a := admin.New(c)
 	job, err := a.PlanResubmit(t.Context(), "hooks", api.DeadLetterFilter{Condition: api.Condition{Where: "odd = @odd", Params: []string{"odd=true"}}})
@@ -53,6 +54,7 @@ func TestAResubmitStartedFromGoKeepsItsFilterOnTheCLI(t *testing.T) {
 }
 
 func TestAResubmitFilteredByAGoFunctionIsNotResumedForAll(t *testing.T) {
+	t.Parallel()
 	s, c := twentyDeadLetters(t)
 	job, err := c.Broker().PlanResubmit(t.Context(), "hooks")
 	if err != nil {
@@ -70,6 +72,7 @@ func TestAResubmitFilteredByAGoFunctionIsNotResumedForAll(t *testing.T) {
 
 // Release eba9ce2 stored a job's filter with Go's field names.
 func TestAResubmitFilterOfTheLastReleaseIsRead(t *testing.T) {
+	t.Parallel()
 	s, c := twentyDeadLetters(t)
 	job, err := c.Broker().PlanResubmit(t.Context(), "hooks")
 	if err != nil {

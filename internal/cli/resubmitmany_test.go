@@ -13,6 +13,7 @@ import (
 
 // TestResubmitMany chooses, counts and brings back by flags.
 func TestResubmitMany(t *testing.T) {
+	t.Parallel()
 	s := newCLI(t)
 	s.apply(plainQueues)
 	s.must("send", "hooks", "--count", "6", "--body", "x")
@@ -47,6 +48,7 @@ func TestResubmitMany(t *testing.T) {
 func TestResubmitThatIsKilledGoesOn(t *testing.T) {
 	tier.Slow(t)
 	tier.NoRace(t)
+	t.Parallel()
 	const many = 1000
 	f := newDeadScale(t, 0)
 	for range 10 {
@@ -121,6 +123,7 @@ func (f *deadScale) wantAll(queue string, n int) {
 func TestTransferDeadLettersAreSentAgainOnce(t *testing.T) {
 	tier.Slow(t)
 	tier.NoRace(t)
+	t.Parallel()
 	const many, path = 400, "hooks/$Transfer/$DeadLetterQueue"
 	f := newDeadScale(t, 0)
 	other := func() int64 {
@@ -187,6 +190,7 @@ func (f *deadScale) sendInVain(queue string, n int) {
 }
 
 func TestResubmitIsRefusedWhileTheDestinationIsDisabled(t *testing.T) {
+	t.Parallel()
 	s := newCLI(t)
 	s.apply("queues: [{name: in, forward_to: out}, {name: out}]")
 	s.must("queue", "disable", "out")

@@ -31,6 +31,7 @@ func leastCLI(t *testing.T) (cli, *redistest.Server) {
 func TestTheLeastRightsAreEnough(t *testing.T) {
 	tier.Slow(t)
 	tier.NoRace(t)
+	t.Parallel()
 	s, _ := leastCLI(t)
 	file := writeFile(t, "shop.yaml", `
 queues: [{name: hooks}, {name: triaged}, {name: web}, {name: stock}]
@@ -68,6 +69,7 @@ plugins:
 
 // TestServeEndsWhenARightIsTakenAway, with the same text as a connect without it.
 func TestServeEndsWhenARightIsTakenAway(t *testing.T) {
+	t.Parallel()
 	s, server := leastCLI(t)
 	file := writeFile(t, "f.yaml", "queues: [{name: q}]\n")
 	p := s.start("serve", "-f", file)
@@ -85,6 +87,7 @@ func TestServeEndsWhenARightIsTakenAway(t *testing.T) {
 func TestAFullRedisIsDrainedByAHost(t *testing.T) {
 	tier.Slow(t)
 	tier.NoRace(t)
+	t.Parallel()
 	server := redistest.Start(t)
 	s := cli{t, server.URL(), "shop"}
 	file := writeFile(t, "shop.yaml", `

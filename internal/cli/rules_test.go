@@ -19,6 +19,7 @@ func (s cli) wantText(command string, want ...string) {
 }
 
 func TestApplyWarnsAboutDoubtfulRules(t *testing.T) {
+	t.Parallel()
 	s, file := newCLI(t), filepath.Join(t.TempDir(), "rules.yaml")
 	for rule, want := range map[string]string{
 		`sql: ""`:                            "sql is empty",
@@ -44,6 +45,7 @@ func TestApplyWarnsAboutDoubtfulRules(t *testing.T) {
 }
 
 func TestParametersOfRulesAndWhere(t *testing.T) {
+	t.Parallel()
 	const file = `topics: [{name: t, subscriptions: [{name: s, rules: [{name: r, sql: "at + @grace < @end", action: "SET tag = @tag",
   parameters: {end: %s, grace: 1d, tag: "5m"}}]}]}]`
 	s := newCLI(t)
@@ -59,6 +61,7 @@ func TestParametersOfRulesAndWhere(t *testing.T) {
 }
 
 func TestATopicInTheAzureDialect(t *testing.T) {
+	t.Parallel()
 	s := newCLI(t)
 	s.apply(`topics: [{name: t, filter_dialect: azure, subscriptions: [{name: s, rules: [{name: r, sql: "sys.To <> 'x' AND sys.SequenceNumber % 2 = 1"}]}]}]`)
 	for _, body := range []string{"first", "second", "third"} {
@@ -69,6 +72,7 @@ func TestATopicInTheAzureDialect(t *testing.T) {
 }
 
 func TestDroppedFilterErrorsAreCounted(t *testing.T) {
+	t.Parallel()
 	s := newCLI(t)
 	s.apply(`topics: [{name: t, subscriptions: [{name: s, dead_lettering_on_filter_errors: off, rules: [{name: r, sql: "size > 8"}]}]}]`)
 	s.must(words("send t --body x --prop size=nine --count 3")...)
@@ -77,6 +81,7 @@ func TestDroppedFilterErrorsAreCounted(t *testing.T) {
 }
 
 func TestShowNamesBlockedMaintenance(t *testing.T) {
+	t.Parallel()
 	s := newCLI(t)
 	s.apply(`topics: [{name: t, max_message_size: 10, requires_duplicate_detection: on, subscriptions: [{name: s, max_size: 10}]}]`)
 	s.must(words("send t --body 1234567 --count 2")...)

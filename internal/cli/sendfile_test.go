@@ -13,6 +13,7 @@ import (
 )
 
 func TestPeekedMessagesKeepTheirTimesWhenSentAgain(t *testing.T) {
+	t.Parallel()
 	s := newCLI(t)
 	s.apply("queues: [{name: a}, {name: b}]\n")
 	s.must("send", "a", "--body", "now", "--ttl", "90m")
@@ -38,6 +39,7 @@ func TestPeekedMessagesKeepTheirTimesWhenSentAgain(t *testing.T) {
 }
 
 func TestNDJSONThatCannotBeKeptIsRejected(t *testing.T) {
+	t.Parallel()
 	for line, want := range map[string]string{
 		`{"body":{"a":1}}`:                      "body must be a string",
 		`{"subject":7}`:                         "subject must be a string",
@@ -61,6 +63,7 @@ func TestNDJSONThatCannotBeKeptIsRejected(t *testing.T) {
 
 // jq rewrites 2.0 as 2, so the declared type has to win.
 func TestNDJSONKeepsDeclaredPropertyTypes(t *testing.T) {
+	t.Parallel()
 	m, err := new(api.MessageInput).Parse([]byte(`{"properties":{"price":2},"property_types":{"price":"float"}}`))
 	if err != nil || m.PropertyTypes["price"].String() != "float" {
 		t.Errorf("got %v, %v", m.PropertyTypes, err)
@@ -68,6 +71,7 @@ func TestNDJSONKeepsDeclaredPropertyTypes(t *testing.T) {
 }
 
 func TestNDJSONEncodings(t *testing.T) {
+	t.Parallel()
 	s := newCLI(t)
 	s.apply(plainQueues)
 	line := `{"body":"x"}` + "\r\n"
@@ -79,6 +83,7 @@ func TestNDJSONEncodings(t *testing.T) {
 }
 
 func TestNDJSONFromAnOpenPipeIsSentAtOnce(t *testing.T) {
+	t.Parallel()
 	s := newCLI(t)
 	s.apply(plainQueues)
 	in, feed := io.Pipe()
@@ -101,12 +106,14 @@ func TestNDJSONFromAnOpenPipeIsSentAtOnce(t *testing.T) {
 }
 
 func TestAnUnconfirmedSendWarnsOfDuplicates(t *testing.T) {
+	t.Parallel()
 	s := newCLI(t)
 	s.apply("queues: [{name: q, durable: 1}]\n")
 	s.refused(1, []string{"send", "q", "--body", "x"}, "may store them twice", "requires_duplicate_detection")
 }
 
 func TestNDJSONWarnsThatDialogMessagesBecomePlain(t *testing.T) {
+	t.Parallel()
 	s := newCLI(t)
 	s.apply(plainQueues)
 	line := `{"body":"x","conversation_handle":"h","priority":9}` + "\n"

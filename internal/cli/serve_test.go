@@ -30,6 +30,7 @@ func exampleModule(t *testing.T, name string) string {
 
 // TestServeTriagesWebhooks sends every webhook body we have through the plugin, built from source by serve itself.
 func TestServeTriagesWebhooks(t *testing.T) {
+	t.Parallel()
 	s := newCLI(t)
 	file := writeFile(t, "triage.yaml", `
 host: {lease: 5s, drain: 10s}
@@ -87,6 +88,7 @@ func hasRepository(t *testing.T, file string) bool {
 
 // TestServeSmallestHandler runs a module that imports nothing.
 func TestServeSmallestHandler(t *testing.T) {
+	t.Parallel()
 	s := newCLI(t)
 	dir := t.TempDir()
 	if err := os.WriteFile(filepath.Join(dir, "p.wasm"), handlerModule(1, "parley_handle"), 0o600); err != nil {
@@ -109,6 +111,7 @@ func TestServeSmallestHandler(t *testing.T) {
 
 // TestAC_5 is about a handler that returns without a verdict: what it answers is none of commit, rollback and dead-letter.
 func TestAC_5_a_return_without_a_verdict_is_a_rollback_that_is_told(t *testing.T) {
+	t.Parallel()
 	s := newCLI(t)
 	dir := t.TempDir()
 	if err := os.WriteFile(filepath.Join(dir, "p.wasm"), answeringModule(1, "parley_handle", 7), 0o600); err != nil {
@@ -148,6 +151,7 @@ func TestAC_5_a_return_without_a_verdict_is_a_rollback_that_is_told(t *testing.T
 }
 
 func TestServeNeedsNoPlugins(t *testing.T) {
+	t.Parallel()
 	s := newCLI(t)
 	p := s.start("serve", "-f", writeFile(t, "f.yaml", "queues: [{name: q}]\n"))
 	p.ready()
@@ -158,6 +162,7 @@ func TestServeNeedsNoPlugins(t *testing.T) {
 }
 
 func TestServeRefusesAPluginWithoutQueue(t *testing.T) {
+	t.Parallel()
 	s := newCLI(t)
 	dir := t.TempDir()
 	if err := os.WriteFile(filepath.Join(dir, "p.wasm"), handlerModule(1, "parley_handle"), 0o600); err != nil {

@@ -4,6 +4,7 @@ import "testing"
 
 // TestSessions: what the commands about sessions print and do.
 func TestSessions(t *testing.T) {
+	t.Parallel()
 	s := newCLI(t)
 	s.apply("queues: [{name: calls, requires_session: on}]\n")
 	s.refused(2, []string{"send", "calls", "--body", "x"}, "SessionMissing", "--session")

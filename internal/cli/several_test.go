@@ -9,6 +9,7 @@ import (
 // TestEachOfSeveralIsTried: whatever a command does to several things, one that is refused stops none of the others, each has a line, and the
 // exit code is the worst. Said again it does what is left.
 func TestEachOfSeveralIsTried(t *testing.T) {
+	t.Parallel()
 	s := newCLI(t)
 	s.apply("queues: [{name: a}, {name: b}, {name: c}]\nservices: [{name: //s, queue: c, contracts: [DEFAULT]}]\n")
 	s.must("send", "a", "--count", "2", "--body", "x")

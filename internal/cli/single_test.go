@@ -4,6 +4,7 @@ import "testing"
 
 // TestTakingOutOneMessage: a poison message without a conversation turns its queue off. It is looked at, taken out alone, and deleted.
 func TestTakingOutOneMessage(t *testing.T) {
+	t.Parallel()
 	s := newCLI(t)
 	s.apply(`
 queues: [{name: hooks, max_delivery_count: 9, retry: {initial: 0s}, poison_message_handling: {status: on, rollbacks: 2}}]
@@ -42,6 +43,7 @@ queues: [{name: hooks, max_delivery_count: 9, retry: {initial: 0s}, poison_messa
 
 // TestDeliveriesAreShownAsReceiversAndPeekersExpect: the first delivery is 1 to who receives it, and 0 have failed then (DC-2).
 func TestDeliveriesAreShownAsReceiversAndPeekersExpect(t *testing.T) {
+	t.Parallel()
 	s := newCLI(t)
 	s.apply("queues: [{name: hooks, max_delivery_count: 2, retry: {initial: 0s}}]\n")
 	s.must("send", "hooks", "--body", "x")

@@ -26,6 +26,7 @@ func withManifest(t *testing.T, code []byte, text string) []byte {
 
 // TestAHostRecoversFromALateStartFailure: the plugin is reported as plugin_fault until a retry succeeds or another version is deployed.
 func TestAHostRecoversFromALateStartFailure(t *testing.T) {
+	t.Parallel()
 	for _, remedy := range []string{"new secret", "deploy"} {
 		t.Run(remedy, func(t *testing.T) {
 			t.Parallel()

@@ -17,6 +17,7 @@ services: [{name: //t/Web, queue: web, contracts: [//t/C]}, {name: //t/Shop, que
 
 // TestStatesReadRight: each command shows the same state of a message and of its queue.
 func TestStatesReadRight(t *testing.T) {
+	t.Parallel()
 	s := newCLI(t)
 	s.apply(jsonDialog)
 	near := s.must(words("dialog begin --from //t/Web --to //t/Shop --contract //t/C")...).object(t)["conversation_handle"].(string)

@@ -63,6 +63,7 @@ func (s cli) asks(react func(person *os.File, program *os.Process) error, args .
 // TestWhatDestroysAsks: what comes while somebody is asked is not destroyed, and another answer than yes destroys nothing.
 func TestWhatDestroysAsks(t *testing.T) {
 	tier.NoRace(t)
+	t.Parallel()
 	s := newCLI(t)
 	s.apply(plainQueues)
 	s.must("send", "hooks", "--count", "3", "--body", "old")
@@ -101,6 +102,7 @@ func TestWhatDestroysAsks(t *testing.T) {
 
 // TestSendOfNothingFromATerminal is refused with what to do, without a connection.
 func TestSendOfNothingFromATerminal(t *testing.T) {
+	t.Parallel()
 	_, program := terminal(t)
 	for _, args := range [][]string{{"send", "hooks"}, {"dialog", "send", "handle"}} {
 		cmd, out, errs := command(t, append(args, "--redis", "redis://127.0.0.1:1")...)
@@ -112,6 +114,7 @@ func TestSendOfNothingFromATerminal(t *testing.T) {
 
 // TestAQuestionCanBeInterrupted: the first Ctrl-C ends it, and nothing was done.
 func TestAQuestionCanBeInterrupted(t *testing.T) {
+	t.Parallel()
 	s := newCLI(t)
 	s.apply(plainQueues)
 	s.must("send", "hooks", "--body", "x")

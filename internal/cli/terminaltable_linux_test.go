@@ -105,6 +105,7 @@ func TestCommandsFitTheTerminal(t *testing.T) {
 
 // TestHelpFitsTheTerminal: that of every command, and nothing of it is lost.
 func TestHelpFitsTheTerminal(t *testing.T) {
+	t.Parallel()
 	s := cli{t, "redis://127.0.0.1:1", "default"}
 	var look func(cmd *cobra.Command, path ...string)
 	look = func(cmd *cobra.Command, path ...string) {
@@ -147,6 +148,7 @@ func TestColoursAreForTerminals(t *testing.T) {
 
 // TestTimesAreLocal: people read the time of their clocks, with its zone, or UTC when they say so; scripts always UTC.
 func TestTimesAreLocal(t *testing.T) {
+	t.Parallel()
 	s := newCLI(t)
 	s.apply(plainQueues)
 	s.must("send", "hooks", "--body", "x")

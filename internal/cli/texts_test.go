@@ -18,6 +18,7 @@ func (s cli) written(name, text string) string {
 }
 
 func TestNamesThatLookLikeNumbers(t *testing.T) {
+	t.Parallel()
 	s := newCLI(t)
 	s.apply("\ufeffmessage_types: [{name: 1.0}, {name: 1.00}]\nqueues:\n- name: 010\n- name: null\n- name: 2026-11-30\n- name: 1.10\n")
 	var got []string
@@ -38,6 +39,7 @@ func TestNamesThatLookLikeNumbers(t *testing.T) {
 
 // TestRefusalsOfFiles: whatever is wrong, it is said once, with its place, and nothing was applied.
 func TestRefusalsOfFiles(t *testing.T) {
+	t.Parallel()
 	s := newCLI(t)
 	circle := s.written("circle.json", `{"anyOf": [{"$ref": "#"}, {"type": "string"}]}`)
 	for _, c := range []struct{ name, text, want string }{
@@ -65,6 +67,7 @@ func TestRefusalsOfFiles(t *testing.T) {
 }
 
 func TestPlanShowsTheNextRuns(t *testing.T) {
+	t.Parallel()
 	s := newCLI(t)
 	file := s.written("f.yaml", "queues: [{name: q}]\nservices: [{name: //s, queue: q}]\nschedules: [{name: odd, to: //s, cron: 0 5 */2 * 3, time_zone: Europe/Stockholm}]\n")
 	for _, more := range [][]string{{"--dry-run"}, nil} {
@@ -77,6 +80,7 @@ func TestPlanShowsTheNextRuns(t *testing.T) {
 
 // TestRefusalsOfFlags: each says once which flag, what it wants and what it has.
 func TestRefusalsOfFlags(t *testing.T) {
+	t.Parallel()
 	s := newCLI(t)
 	s.apply("queues: [{name: q}]\n")
 	const handle = "00000001-0000-4000-8000-000000000000"

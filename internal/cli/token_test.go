@@ -7,6 +7,7 @@ import (
 )
 
 func TestTokenCommands(t *testing.T) {
+	t.Parallel()
 	s := newCLI(t)
 	created := s.must("token", "create", "shop", "--role", "send", "--entity", "orders*", "--entity", "a,b", "--ttl", "90d").object(t)
 	secret, _ := created["token"].(string)
@@ -27,6 +28,7 @@ func TestTokenCommands(t *testing.T) {
 }
 
 func TestServeChecksItsWebhooks(t *testing.T) {
+	t.Parallel()
 	s := newCLI(t)
 	for hook, words := range map[string]string{
 		`{name: gh, provider: github, secret: "env:PARLEY_TEST_UNSET", queue: q}`:     "set the variable PARLEY_TEST_UNSET",
@@ -46,6 +48,7 @@ func TestServeChecksItsWebhooks(t *testing.T) {
 }
 
 func TestDevServesTheAPI(t *testing.T) {
+	t.Parallel()
 	a := newAuthor(t, "{name: q}")
 	ready := a.told("ready")[0]
 	req, err := http.NewRequest("POST", ready["api"].(string)+"/v1/queues/q/messages", strings.NewReader("hello"))

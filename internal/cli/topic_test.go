@@ -23,6 +23,7 @@ topics:
 
 // TestTopicsOnTheCommandLine: what is sent to a topic is received from its subscriptions, and each refusal says what to do instead (EN-1).
 func TestTopicsOnTheCommandLine(t *testing.T) {
+	t.Parallel()
 	s := newCLI(t)
 	s.apply(ordersFile)
 	s.must("send", "orders", "--body", "two", "--subject", "goods", "--prop", "pieces:=2")
@@ -56,6 +57,7 @@ func TestTopicsOnTheCommandLine(t *testing.T) {
 
 // TestRuleTest: each rule says what becomes of a message, and what it saw; the types that do not fit are shown.
 func TestRuleTest(t *testing.T) {
+	t.Parallel()
 	s := newCLI(t)
 	s.apply(ordersFile)
 	for _, c := range []struct {
@@ -81,6 +83,7 @@ func TestRuleTest(t *testing.T) {
 // TestAPluginOnASubscription: a plugin handles what a subscription gets, and publishes to another topic with its commit.
 func TestAPluginOnASubscription(t *testing.T) {
 	tier.Slow(t)
+	t.Parallel()
 	s := newCLI(t)
 	file := writeFile(t, "topics.yaml", `
 topics:

@@ -8,6 +8,7 @@ import (
 
 // TestTraceShowsTheSendersTraceID without an exporter: for a waiting message, a dead letter, and a message that is gone after a failure.
 func TestTraceShowsTheSendersTraceID(t *testing.T) {
+	t.Parallel()
 	const id = "4bf92f3577b34da6a3ce929d0e0e4736"
 	d := trials(t, moody(t))
 	d.apply("queues: [{name: idle}]")

@@ -74,6 +74,7 @@ func (d *deployment) sendMany(n int) {
 // with a tenth. All messages are handled, and none of its failures has a consequence.
 func TestABadCanaryIsGivenUp(t *testing.T) {
 	tier.Slow(t)
+	t.Parallel()
 	for share, messages := range map[string]int{"50%": 200, "10%": 1000} {
 		t.Run(share, func(t *testing.T) {
 			d := trials(t, handlerModule(1, "parley_handle"))
@@ -103,6 +104,7 @@ func TestABadCanaryIsGivenUp(t *testing.T) {
 }
 
 func TestACanaryIsPromoted(t *testing.T) {
+	t.Parallel()
 	d := trials(t, handlerModule(1, "parley_handle"))
 	d.refused(4, []string{"plugin", "promote", "shop"}, "never deployed")
 	canary := variant(handlerModule(1, "parley_handle"), "2")
@@ -127,6 +129,7 @@ func TestACanaryIsPromoted(t *testing.T) {
 
 // TestAShadowTellsTheField: a version that writes another total into its invoices is found out by that, and sends none.
 func TestAShadowTellsTheField(t *testing.T) {
+	t.Parallel()
 	d := trials(t, total(t))
 	d.must("plugin", "deploy", "shop", "--file", d.module("shadow", bytes.Replace(total(t), []byte("12"), []byte("13"), 1)), "--shadow")
 	d.sendMany(10)
@@ -151,6 +154,7 @@ func TestAShadowTellsTheField(t *testing.T) {
 
 // TestAHostStartsWithItsCanary: of what waited for the host, nothing goes past the trial.
 func TestAHostStartsWithItsCanary(t *testing.T) {
+	t.Parallel()
 	source := handlerModule(1, "parley_handle")
 	d := trials(t, source)
 	slow := append(variant(source, "2"), 0, 0x80, 0x80, 0x80, 2) // a custom section of 4 MiB takes longer to load than a reader to start

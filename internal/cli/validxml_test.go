@@ -69,6 +69,7 @@ func (s cli) wantBounce(handle, code string) {
 // TestValidXMLBounces: a body that its schema collection refuses comes back to whichever side sent it, also after it waited for a
 // queue to be turned on. What the schemas allow arrives.
 func TestValidXMLBounces(t *testing.T) {
+	t.Parallel()
 	s := newCLI(t)
 	file := trips(t)
 	s.must("apply", "-f", file)

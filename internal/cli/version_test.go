@@ -12,6 +12,7 @@ import (
 )
 
 func TestBuildOf(t *testing.T) {
+	t.Parallel()
 	info := &debug.BuildInfo{GoVersion: "go1.26", Main: debug.Module{Version: "v0.1.1-0.20261221"}, Settings: []debug.BuildSetting{{Key: "vcs.revision", Value: "abc"}}}
 	for want, got := range map[string]api.Build{
 		"v1 (commit def, go1.26)":                buildinfo.From("v1", "def", info),
@@ -28,6 +29,7 @@ func TestBuildOf(t *testing.T) {
 
 // TestMakeStampsTheVersion: make build sets what --version says.
 func TestMakeStampsTheVersion(t *testing.T) {
+	t.Parallel()
 	text, err := os.ReadFile("../../Makefile")
 	if err != nil {
 		t.Fatal(err)

@@ -34,6 +34,7 @@ func wantVisible(t *testing.T, what, text string) {
 }
 
 func TestVisible(t *testing.T) {
+	t.Parallel()
 	want := `a\u001b[2Jb\u007f\u009b31mc\u202ed\u200be\u2028f\u2029g\ufeffh\udb40\udc41i reason  forged  j`
 	if got := term.Visible(hostile); got != want {
 		t.Errorf("got  %s\nwant %s", got, want)
@@ -50,6 +51,7 @@ func TestVisible(t *testing.T) {
 
 // TestLogIsVisible: both forms of the log show what others wrote, and JSON keeps the value.
 func TestLogIsVisible(t *testing.T) {
+	t.Parallel()
 	for _, form := range []string{"table", "json"} {
 		var out strings.Builder
 		slog.New(term.LogHandler(&out, slog.LevelInfo, form == "json")).Info("x", "text", hostile)
@@ -66,6 +68,7 @@ func TestLogIsVisible(t *testing.T) {
 // TestTextOfOthersIsVisible: whatever a sender writes, each command shows it on its own line, and JSON keeps the value.
 func TestTextOfOthersIsVisible(t *testing.T) {
 	tier.NoRace(t)
+	t.Parallel()
 	s := newCLI(t)
 	s.apply("queues: [{name: work}]\n")
 	s.refused(2, []string{"send", "work", "--body", "x", "--prop", "a\u202eb=1"}, "InvalidName", "holds the character U+202E")
@@ -101,6 +104,7 @@ func TestTextOfOthersIsVisible(t *testing.T) {
 
 // TestNothingPrintsElsewhere: a printer that goes around visible.go would print the text of others as it is.
 func TestNothingPrintsElsewhere(t *testing.T) {
+	t.Parallel()
 	around := regexp.MustCompile(`fmt\.(Fp|P)rint|io\.(WriteString|Copy)|json\.NewEncoder|(OutOrStdout|ErrOrStderr)\(\)\.|\.([sS]tdout|[sS]tderr)\.|\bprintln\(|bufio\.NewWriter|\btemplate\.`)
 	files, err := filepath.Glob("*.go")
 	if err != nil {

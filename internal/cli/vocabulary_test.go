@@ -160,6 +160,7 @@ var notPrinted = regexp.MustCompile(`(Request|Plan|Page|Filter)$|^(Sent|Skipped|
 
 // TestOneNameForOneThing walks everything that any command prints under -o json.
 func TestOneNameForOneThing(t *testing.T) {
+	t.Parallel()
 	files, err := filepath.Glob("*/*.go")
 	shared, _ := filepath.Glob("../../api/*.go")
 	if files = append(files, shared...); err != nil {
@@ -189,6 +190,7 @@ func TestOneNameForOneThing(t *testing.T) {
 }
 
 func TestWrongFieldsAreFound(t *testing.T) {
+	t.Parallel()
 	const source = "package p\ntype aJSON struct {\n\tQueue string `json:\"queue\"`\n\tN *int `json:\"ready,omitempty\"`\n\tT instant `json:\"time\"`\n\tB []byte `json:\"b_base64\"`\n}\n"
 	const rows = "| Field | Type | Meaning |\n| `queue` | string | a |\n| `ready` | number | b |\n| `time` | time | c |\n| `b_base64` | base64 | d |\n"
 	check := func(source, rows string) []string {

@@ -7,6 +7,7 @@ import (
 
 // TestWhere: a condition chooses what is shown among messages and dead letters, by properties of the sender and of the broker (RU-8).
 func TestWhere(t *testing.T) {
+	t.Parallel()
 	s := newCLI(t)
 	s.apply("queues: [{name: hooks}]\n")
 	for _, send := range [][]string{
@@ -48,6 +49,7 @@ func TestWhere(t *testing.T) {
 }
 
 func TestConditionsThatCannotBeJudged(t *testing.T) {
+	t.Parallel()
 	s := newCLI(t)
 	s.apply("queues: [{name: hooks}]\n")
 	s.must("send", "hooks", "--body", "x", "--prop", "size=nine")

@@ -14,6 +14,7 @@ func (d *deployment) onTrial() any {
 
 // TestASourceInTheHistoryIsNotDeployedAgain: a build that was rolled back, or is only on trial, may still be what the config file names.
 func TestASourceInTheHistoryIsNotDeployedAgain(t *testing.T) {
+	t.Parallel()
 	for _, how := range []string{"rolled back", "--shadow", "--canary=10%"} {
 		t.Run(how, func(t *testing.T) {
 			d := deployments(t)
@@ -38,6 +39,7 @@ func TestASourceInTheHistoryIsNotDeployedAgain(t *testing.T) {
 }
 
 func TestRollbackAfterAnAbortedCanaryKeepsTheRunningVersion(t *testing.T) {
+	t.Parallel()
 	first := handlerModule(1, "parley_handle")
 	d, good, canary := trials(t, first), variant(first, "2"), moody(t)
 	d.must("plugin", "deploy", "shop", "--file", d.module("good", good))
@@ -58,6 +60,7 @@ func TestRollbackAfterAnAbortedCanaryKeepsTheRunningVersion(t *testing.T) {
 }
 
 func TestDeployWarnsAboutAnotherManifestName(t *testing.T) {
+	t.Parallel()
 	named := func(name, version string) []byte {
 		return withManifest(t, variant(handlerModule(1, "parley_handle"), version), "name: "+name)
 	}
@@ -72,6 +75,7 @@ func TestDeployWarnsAboutAnotherManifestName(t *testing.T) {
 }
 
 func TestAVersionThatEveryHostRejectsIsNotCalledDeployed(t *testing.T) {
+	t.Parallel()
 	d := deployments(t)
 	trap := d.module("trap", startTrap())
 	for _, flags := range [][]string{{"--canary=10%"}, {"--shadow"}, nil, nil} { // the last one changes nothing
@@ -83,6 +87,7 @@ func TestAVersionThatEveryHostRejectsIsNotCalledDeployed(t *testing.T) {
 }
 
 func TestATrialEndsWhenRedisLosesItsRecord(t *testing.T) {
+	t.Parallel()
 	for _, flag := range []string{"--canary=50%", "--shadow"} {
 		t.Run(flag, func(t *testing.T) {
 			d := deployments(t)

@@ -11,6 +11,7 @@ import (
 )
 
 func TestQueuePageListsTheLargestKeys(t *testing.T) {
+	t.Parallel()
 	s := withQueues(t)
 	q := broker.DefaultQueue("jobs", false)
 	q.RateLimit = broker.RateLimit{Rate: broker.Rate{Count: 50, Per: time.Second}, Burst: 1}

@@ -35,6 +35,7 @@ func withFailures(t *testing.T) *site {
 }
 
 func TestDeadLettersAreGroupedAcrossQueues(t *testing.T) {
+	t.Parallel()
 	b := withFailures(t).login(api.RoleRead)
 	for page, texts := range map[string][]string{
 		"":                       {"25 in 2 queues", "no answer after # ms Timeout Payment 20 2 queues", "card declined Declined Payment 5 orders"},
@@ -57,6 +58,7 @@ func TestDeadLettersAreGroupedAcrossQueues(t *testing.T) {
 }
 
 func TestAResubmitHappensOnce(t *testing.T) {
+	t.Parallel()
 	s := withFailures(t)
 	one, other := s.login(api.RoleManage), s.login(api.RoleManage)
 	const page, action = "deadletters/resubmit?reason=Timeout", "deadletters/resubmit"
@@ -82,6 +84,7 @@ func TestAResubmitHappensOnce(t *testing.T) {
 }
 
 func TestAJobSaysResubmittedUntilTheOutcomeIsKnown(t *testing.T) {
+	t.Parallel()
 	s := withQueues(t, "orders")
 	s.deadLetter("orders", api.Outgoing{}, "Timeout", "")
 	s.deadLetter("orders", api.Outgoing{}, "Timeout", "")
@@ -97,6 +100,7 @@ func TestAJobSaysResubmittedUntilTheOutcomeIsKnown(t *testing.T) {
 }
 
 func TestACancelledResubmitResumesWithItsFilter(t *testing.T) {
+	t.Parallel()
 	s := withFailures(t)
 	b := s.login(api.RoleManage)
 	form := b.get("deadletters/resubmit?queue=orders&reason=Timeout").form("deadletters/resubmit")
@@ -110,6 +114,7 @@ func TestACancelledResubmitResumesWithItsFilter(t *testing.T) {
 }
 
 func TestAPurgeNeedsItsPhraseAndSparesLaterFailures(t *testing.T) {
+	t.Parallel()
 	s := withFailures(t)
 	b := s.login(api.RoleManage)
 	form := b.get("deadletters/purge?reason=Declined").want(http.StatusOK, "Type purge 5").form("deadletters/purge")
@@ -134,6 +139,7 @@ func (r response) editor() url.Values {
 }
 
 func TestAnEditChangesOnlyWhatWasEdited(t *testing.T) {
+	t.Parallel()
 	s := withQueues(t, "orders")
 	b := s.login(api.RoleManage)
 	for _, body := range []string{`{"id":9007199254740993,"ratio":1.10}`, "\nunix\nlines\n", "dos\r\nlines\r\n", "mixed\r\nlines\n", "\x00\xff"} {
@@ -169,6 +175,7 @@ func TestAnEditChangesOnlyWhatWasEdited(t *testing.T) {
 }
 
 func TestPoisonRecovery(t *testing.T) {
+	t.Parallel()
 	for _, remedy := range []string{"conversation/end", "message/deadletter"} {
 		s := withQueues(t)
 		shop := s.addShop("shop-")
@@ -184,6 +191,7 @@ func TestPoisonRecovery(t *testing.T) {
 }
 
 func TestARepeatedRollbackDoesNotGoFurtherBack(t *testing.T) {
+	t.Parallel()
 	s := withQueues(t)
 	shop := s.addShop("shop-")
 	b := s.login(api.RoleManage)
@@ -196,6 +204,7 @@ func TestARepeatedRollbackDoesNotGoFurtherBack(t *testing.T) {
 }
 
 func TestTheRuleTesterSendsNothing(t *testing.T) {
+	t.Parallel()
 	s := withQueues(t)
 	s.addShop("shop-")
 	b := s.login(api.RoleRead)
@@ -205,6 +214,7 @@ func TestTheRuleTesterSendsNothing(t *testing.T) {
 }
 
 func TestBodyViews(t *testing.T) {
+	t.Parallel()
 	deep := strings.Repeat("[", 5000) + strings.Repeat("]", 5000)
 	for _, c := range []struct{ body, format, want string }{
 		{`{"b":12345678901234567890.10,"a":["\"x\":"]}`, "json", "{\n  \"b\": 12345678901234567890.10,\n  \"a\": [\n    \"\\\"x\\\":\"\n  ]\n}"},
@@ -243,6 +253,7 @@ func FuzzBodyView(f *testing.F) {
 }
 
 func TestAQueuePagesItsMessagesByState(t *testing.T) {
+	t.Parallel()
 	s := withQueues(t, "orders")
 	c, b := s.admin.Client(), s.login(api.RoleManage)
 	_, err := c.SendBatch(s.ctx, "orders", make([]api.Outgoing, pageSize+1))
@@ -256,6 +267,7 @@ func TestAQueuePagesItsMessagesByState(t *testing.T) {
 }
 
 func TestDatabaseTroubleIsFlagged(t *testing.T) {
+	t.Parallel()
 	s := withQueues(t, "orders")
 	for _, r := range []broker.DatabaseReport{
 		{Name: "down", Error: "connection refused"},

@@ -123,6 +123,7 @@ func (s *site) dump() string {
 }
 
 func TestMarkupStaysTextAndViewingChangesNothing(t *testing.T) {
+	t.Parallel()
 	s := withQueues(t)
 	shop := s.addShop(markup)
 	b := s.login(api.RoleManage)
@@ -157,6 +158,7 @@ func TestMarkupStaysTextAndViewingChangesNothing(t *testing.T) {
 }
 
 func TestEveryRouteChecksSessionRoleAndCSRF(t *testing.T) {
+	t.Parallel()
 	s := withQueues(t)
 	shop := s.addShop("shop-")
 	nobody, viewer, manager := s.anonymous(), s.login(api.RoleRead), s.login(api.RoleManage)
@@ -194,6 +196,7 @@ func TestEveryRouteChecksSessionRoleAndCSRF(t *testing.T) {
 }
 
 func TestAReadTokenSeesNoWriteControls(t *testing.T) {
+	t.Parallel()
 	s := withQueues(t)
 	shop := s.addShop("shop-")
 	s.login(api.RoleRead).crawl(func(r response) {
@@ -210,6 +213,7 @@ func TestAReadTokenSeesNoWriteControls(t *testing.T) {
 }
 
 func TestAScopeHidesAndProtectsOtherEntities(t *testing.T) {
+	t.Parallel()
 	s := withQueues(t)
 	own, foreign := s.addShop("own-"), s.addShop("secret-")
 	b := s.login(api.RoleManage, "own-*")
@@ -243,6 +247,7 @@ func TestAScopeHidesAndProtectsOtherEntities(t *testing.T) {
 }
 
 func TestLogin(t *testing.T) {
+	t.Parallel()
 	s := withQueues(t, "orders")
 	b := s.anonymous()
 	form := b.get("queue?name=orders").want(http.StatusOK, "Log in").form("login")
@@ -268,6 +273,7 @@ func TestLogin(t *testing.T) {
 }
 
 func TestALoginLinkWorksOnce(t *testing.T) {
+	t.Parallel()
 	s := withQueues(t, "orders")
 	link := s.handler.LoginPath(api.Principal{Name: "operator@laptop", Role: api.RoleManage})
 	first, second := s.anonymous(), s.anonymous()
@@ -279,6 +285,7 @@ func TestALoginLinkWorksOnce(t *testing.T) {
 }
 
 func TestLoopbackAnswersOnlyToItsOwnNames(t *testing.T) {
+	t.Parallel()
 	b := withQueues(t).anonymous()
 	allowed := []string{"localhost", "LOCALHOST:8080", "127.0.0.1:1", "[::1]:8080", "ops.example"}
 	for _, host := range append([]string{"rebound.example", "localhost.example:8080", "127.0.0.1.example"}, allowed...) {
@@ -289,6 +296,7 @@ func TestLoopbackAnswersOnlyToItsOwnNames(t *testing.T) {
 }
 
 func TestBadInputIsExplained(t *testing.T) {
+	t.Parallel()
 	b := withQueues(t, "orders").login(api.RoleManage)
 	for page, text := range map[string]string{
 		"?span=year": "span must be", "queues?sort=x": "sort must be", "queue?name=orders&where=a+%3D": "where:", "queue?name=orders&state=x": "state must be",
@@ -305,6 +313,7 @@ func TestBadInputIsExplained(t *testing.T) {
 }
 
 func TestAnOutageShowsABanner(t *testing.T) {
+	t.Parallel()
 	redis := redistest.Start(t, redistest.Persistent())
 	s := newSite(t, redis.URL())
 	s.ok(s.admin.CreateQueue(s.ctx, "orders"))

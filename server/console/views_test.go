@@ -13,6 +13,7 @@ import (
 )
 
 func TestQueuesAreSortedByTrouble(t *testing.T) {
+	t.Parallel()
 	now := time.Now()
 	row := func(name string, served bool, inflow int64, change func(*broker.QueueInfo)) *queueRow {
 		info := &broker.QueueInfo{QueueSettings: broker.DefaultQueue(name, false), Status: broker.QueueActive, At: now}
@@ -45,6 +46,7 @@ func TestQueuesAreSortedByTrouble(t *testing.T) {
 }
 
 func TestAChartShowsRatesAndGaps(t *testing.T) {
+	t.Parallel()
 	history := broker.TrafficHistory{Step: time.Minute, Sampled: []time.Duration{time.Minute, 0, time.Minute, 15 * time.Second}}
 	c := newChart("", "", &history, []broker.Traffic{{Enqueued: 60}, {}, {Enqueued: 120}, {Enqueued: 60}}, time.Second, enqueued)
 	if s := c.Series[0]; c.Top != "4" || s.Latest != "4" || s.Line != "M 0 75.0h0M 2 50.0 3 0.0h0" {
@@ -53,6 +55,7 @@ func TestAChartShowsRatesAndGaps(t *testing.T) {
 }
 
 func TestTheMapDrawsACycleWithoutOverlap(t *testing.T) {
+	t.Parallel()
 	m := &topology{byKey: map[string]*mapNode{}}
 	node := func(name string) *mapNode { return m.add("queue", &mapNode{Name: name}) }
 	for _, edge := range []string{"ab", "ac", "bd", "cd", "db", "xy"} {
@@ -69,6 +72,7 @@ func TestTheMapDrawsACycleWithoutOverlap(t *testing.T) {
 }
 
 func TestAWaterfallPlacesBarsOnOneAxis(t *testing.T) {
+	t.Parallel()
 	at := func(ms int) api.Time { return api.Time(time.UnixMilli(1e12 + int64(ms))) }
 	var p tracePage
 	p.layOut([]api.TraceStep{
@@ -84,6 +88,7 @@ func TestAWaterfallPlacesBarsOnOneAxis(t *testing.T) {
 }
 
 func TestALongSearchCanBeCancelledAndRestarted(t *testing.T) {
+	t.Parallel()
 	s := withQueues(t)
 	v := &visit{Handler: s.handler, r: httptest.NewRequest("GET", "/", nil)}
 	var c searches[int]

@@ -76,6 +76,7 @@ func (x *rig) operations() map[string]operation {
 }
 
 func TestEveryRouteEnforcesRolesAndScopes(t *testing.T) {
+	t.Parallel()
 	x := newRig(t, httpapi.Options{})
 	x.want(201, "POST /v1/queues/shop/messages", "secret", "Parley-Message-Id: m1")
 	x.want(201, "POST /v1/queues/shop-web/messages", "secret", "Parley-Message-Id: m1")
@@ -134,6 +135,7 @@ func TestEveryRouteEnforcesRolesAndScopes(t *testing.T) {
 }
 
 func TestScopesCoverIndirectTargets(t *testing.T) {
+	t.Parallel()
 	x := newRig(t, httpapi.Options{})
 	shop := x.as(x.newToken("shop", api.RoleManage, "shop*"))
 	shop.want(201, "POST /v1/queues/shop-inside/messages", "a")
@@ -162,6 +164,7 @@ func TestScopesCoverIndirectTargets(t *testing.T) {
 }
 
 func TestATransferDeadLetterIsResubmittedOnlyIntoTheScope(t *testing.T) {
+	t.Parallel()
 	x := newRig(t, httpapi.Options{})
 	x.want(201, "POST /v1/queues/shop/messages", "a")
 	got, err := x.client.Broker().Receive(t.Context(), "shop", broker.ReceiveOptions{})
@@ -178,6 +181,7 @@ func TestATransferDeadLetterIsResubmittedOnlyIntoTheScope(t *testing.T) {
 }
 
 func TestOnlyUnscopedTokensGetHints(t *testing.T) {
+	t.Parallel()
 	x := newRig(t, httpapi.Options{})
 	x.equal("hint", x.rejects(404, "MessagingEntityNotFound", "banc", "GET /v1/queues/banc", "").get("hint"), `did you mean "bank"?`)
 	scoped := x.as(x.newToken("banc", api.RoleManage, "banc*"))
@@ -189,6 +193,7 @@ func TestOnlyUnscopedTokensGetHints(t *testing.T) {
 }
 
 func TestRevocationEndsStreamsAndLongPolls(t *testing.T) {
+	t.Parallel()
 	x := newRig(t, httpapi.Options{})
 	other := x.otherHost(httpapi.Options{}).as(x.newToken("leaving", api.RoleManage))
 	events := other.stream("?type=purged")
@@ -207,6 +212,7 @@ func TestRevocationEndsStreamsAndLongPolls(t *testing.T) {
 }
 
 func TestATokenExpires(t *testing.T) {
+	t.Parallel()
 	x := newRig(t, httpapi.Options{})
 	created, err := x.admin.CreateToken(t.Context(), api.CreateTokenRequest{Name: "brief", Role: api.RoleRead, TTL: 50 * time.Millisecond})
 	must(t, err)
@@ -220,6 +226,7 @@ func TestATokenExpires(t *testing.T) {
 }
 
 func TestChangesRecordTheirToken(t *testing.T) {
+	t.Parallel()
 	x := newRig(t, httpapi.Options{})
 	anna := x.as(x.newToken("anna", api.RoleManage))
 	start, _ := x.stream("").next()

@@ -48,6 +48,7 @@ func (x *rig) beginSlowly(line string) net.Conn {
 const sendToShop = "POST /v1/queues/shop/messages"
 
 func TestOversizedRequestsAreRejectedUnread(t *testing.T) {
+	t.Parallel()
 	x := newRig(t, httpapi.Options{Limits: httpapi.Limits{MaxBody: 100 << 10}})
 	x.wantStatusOn(x.begin(sendToShop, "Content-Length: 1000000000\r\n\r\n"), 413)
 	chunk := func(n int) string {
@@ -61,6 +62,7 @@ func TestOversizedRequestsAreRejectedUnread(t *testing.T) {
 }
 
 func TestASlowBodyTimesOutAndALongPollDoesNot(t *testing.T) {
+	t.Parallel()
 	x := newRig(t, httpapi.Options{}).otherHost(httpapi.Options{Limits: httpapi.Limits{BodyTimeout: 300 * time.Millisecond}})
 	poll := x.begin("POST /v1/queues/shop/receive?wait=1s", "Content-Length: 2\r\n\r\n{}")
 	x.wantStatusOn(x.begin(sendToShop, "Content-Length: 10\r\n\r\nhalf"), 408)
@@ -70,6 +72,7 @@ func TestASlowBodyTimesOutAndALongPollDoesNot(t *testing.T) {
 }
 
 func TestConcurrencyLimitsAreSeparate(t *testing.T) {
+	t.Parallel()
 	x := newRig(t, httpapi.Options{}).otherHost(httpapi.Options{Limits: httpapi.Limits{MaxRequests: 1, MaxStreams: 1}})
 	overloaded := func(line string) {
 		t.Helper()
@@ -88,6 +91,7 @@ func TestConcurrencyLimitsAreSeparate(t *testing.T) {
 }
 
 func TestShutdownDrainsRequests(t *testing.T) {
+	t.Parallel()
 	x := newRig(t, httpapi.Options{})
 	events := x.stream("?type=purged")
 	events.next()
@@ -112,6 +116,7 @@ type goneClient struct{ http.ResponseWriter }
 func (goneClient) Write([]byte) (int, error) { return 0, errors.New("broken pipe") }
 
 func TestADisconnectedReceiverLosesNoMessage(t *testing.T) {
+	t.Parallel()
 	x := newRig(t, httpapi.Options{})
 	poll := x.begin("POST /v1/queues/shop/receive?wait=5m", "\r\n")
 	x.awaitPoll("shop")
@@ -130,6 +135,7 @@ func TestADisconnectedReceiverLosesNoMessage(t *testing.T) {
 }
 
 func TestAnOutageIsA503ThatNamesNoServer(t *testing.T) {
+	t.Parallel()
 	server := redistest.Start(t)
 	x := openRig(t, server.URL(), "outage", httpapi.Options{})
 	must(t, x.admin.CreateQueue(context.Background(), "shop"))

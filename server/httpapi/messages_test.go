@@ -12,6 +12,7 @@ import (
 )
 
 func TestHeadersDescribeTheMessage(t *testing.T) {
+	t.Parallel()
 	x := newRig(t, httpapi.Options{})
 	const queue, parent = "/v1/queues/shop%2Feu$1", "00-4bf92f3577b34da6a3ce929d0e0e4736-00f067aa0ba902b7-01"
 	sent := x.want(201, "POST "+queue+"/messages", "\xff\x00", "Content-Type: image/png", "Parley-Message-Id: m1", "Parley-Session-Id: s1", "Parley-Subject: hello",
@@ -32,6 +33,7 @@ func TestHeadersDescribeTheMessage(t *testing.T) {
 }
 
 func TestBadRequestsNameTheirCause(t *testing.T) {
+	t.Parallel()
 	x := newRig(t, httpapi.Options{})
 	const send = "POST /v1/queues/shop/messages"
 	x.rejects(422, "InvalidValue", `did you mean "Parley-Delay"`, send, "a", "Parley-Dealy: 5s")
@@ -59,6 +61,7 @@ func TestBadRequestsNameTheirCause(t *testing.T) {
 }
 
 func TestAnIdempotencyKeyHoldsAcrossHosts(t *testing.T) {
+	t.Parallel()
 	x := newRig(t, httpapi.Options{})
 	other := x.otherHost(httpapi.Options{})
 	for line, body := range map[string]string{
@@ -73,6 +76,7 @@ func TestAnIdempotencyKeyHoldsAcrossHosts(t *testing.T) {
 }
 
 func TestABatchIsStoredWholeOrNotAtAll(t *testing.T) {
+	t.Parallel()
 	x := newRig(t, httpapi.Options{})
 	const batch = "POST /v1/queues/shop/batch"
 	x.rejects(422, "InvalidValue", "messages[1]", batch, `{"messages":[{"body":"a"},{"bdy":"b"}]}`)
@@ -85,6 +89,7 @@ func TestABatchIsStoredWholeOrNotAtAll(t *testing.T) {
 }
 
 func TestReceiveAndSettle(t *testing.T) {
+	t.Parallel()
 	x := newRig(t, httpapi.Options{})
 	x.equal("an empty queue", x.want(200, "POST /v1/queues/bank/receive", "").text, `{"items":[]}`+"\n")
 	polled := make(chan *response)
@@ -115,6 +120,7 @@ func TestReceiveAndSettle(t *testing.T) {
 }
 
 func TestListsPageByCursor(t *testing.T) {
+	t.Parallel()
 	x := newRig(t, httpapi.Options{})
 	for i := range 5 {
 		x.deadLetter("shop", fmt.Sprint(i), "Bad")
@@ -138,6 +144,7 @@ func TestListsPageByCursor(t *testing.T) {
 }
 
 func TestDeadLettersAreSearchedEditedAndResubmitted(t *testing.T) {
+	t.Parallel()
 	x := newRig(t, httpapi.Options{})
 	const dead = "/v1/queues/shop/deadletters"
 	for i := range 6 {
@@ -164,6 +171,7 @@ func TestDeadLettersAreSearchedEditedAndResubmitted(t *testing.T) {
 }
 
 func TestDialogsAndTimers(t *testing.T) {
+	t.Parallel()
 	x := newRig(t, httpapi.Options{})
 	handle := x.want(201, "POST /v1/dialogs", `{"from":"//shop/Web","to":"//shop/Stock","lifetime":"1h"}`).get("conversation_handle")
 	dialog := "/v1/dialogs/" + handle
@@ -182,6 +190,7 @@ func TestDialogsAndTimers(t *testing.T) {
 }
 
 func TestACallWaitsForTheReply(t *testing.T) {
+	t.Parallel()
 	x := newRig(t, httpapi.Options{})
 	const call = "POST /v1/calls?from=//shop/Web&to=//shop/Stock"
 	// target answers the next request on shop-stock, and ignores the end of earlier dialogs.
@@ -218,6 +227,7 @@ func TestACallWaitsForTheReply(t *testing.T) {
 }
 
 func TestApplyTakesOnlyEntities(t *testing.T) {
+	t.Parallel()
 	x := newRig(t, httpapi.Options{})
 	for document, words := range map[string]string{
 		"plugins: [{name: p, source: ./p, queue: shop}]":                             "plugins belongs",
@@ -244,6 +254,7 @@ func TestApplyTakesOnlyEntities(t *testing.T) {
 }
 
 func TestSessionState(t *testing.T) {
+	t.Parallel()
 	x := newRig(t, httpapi.Options{})
 	const state = "/v1/queues/shop/sessions/a%2Fb/state"
 	x.want(200, "PUT "+state+"/k", "v")
@@ -254,6 +265,7 @@ func TestSessionState(t *testing.T) {
 }
 
 func TestAnEventStreamResumesAndIsFiltered(t *testing.T) {
+	t.Parallel()
 	x := newRig(t, httpapi.Options{})
 	x.want(200, "POST /v1/apply", "queues: [{name: shop-å}, {name: shop-åå}]")
 	shop := x.as(x.newToken("shop", api.RoleRead, "shop*"))
@@ -274,6 +286,7 @@ func TestAnEventStreamResumesAndIsFiltered(t *testing.T) {
 }
 
 func TestSendsAreStoredCompressed(t *testing.T) {
+	t.Parallel()
 	x, body := newRig(t, httpapi.Options{}), strings.Repeat("an order line,", 1000)
 	x.want(200, "POST /v1/apply", "queues: [{name: zip, compression: zstd}]\ntopics: [{name: zip-news, compression: zstd, subscriptions: [{name: all}]}]")
 	for _, entity := range []string{"/v1/queues/zip", "/v1/topics/zip-news"} {

@@ -39,6 +39,7 @@ func counts(h *apitest.Host, queue string) api.Counts {
 
 func TestSignedWebhooksAreTriagedOnce(t *testing.T) {
 	tier.Slow(t)
+	t.Parallel()
 	h := apitest.NewNamespace(t, redistest.Shared(t).URL(), redistest.Namespace(t), "GH_SECRET=s3cret").Serve(`
 host: {api: {listen: "127.0.0.1:0"}, http: "127.0.0.1:0"}
 queues: [{name: hooks}, {name: triaged}]
@@ -76,6 +77,7 @@ webhooks: [{name: gh, provider: github, secret: "env:GH_SECRET", queue: hooks}]`
 
 func TestPluginsAreDeployedByUpload(t *testing.T) {
 	tier.Slow(t)
+	t.Parallel()
 	h := apitest.NewNamespace(t, redistest.Shared(t).URL(), redistest.Namespace(t)).Serve(`
 host: {api: {listen: "127.0.0.1:0"}}
 queues: [{name: hooks}, {name: triaged}]
@@ -104,6 +106,7 @@ plugins: [{name: triage, source: ` + compiled.PluginFile(t, triage) + `, queue: 
 // Each round kills a host with SIGKILL while 32 clients send to it. They repeat what got no answer on another host.
 func TestEachKeyIsStoredOnceWhenAHostIsKilled(t *testing.T) {
 	tier.Slow(t)
+	t.Parallel()
 	const config, rounds, perRound = `{host: {api: {listen: "127.0.0.1:0"}}, queues: [{name: q}]}`, 5, 1000
 	namespace := apitest.NewNamespace(t, redistest.Shared(t).URL(), redistest.Namespace(t))
 	survivor := namespace.Serve(config)
@@ -163,6 +166,7 @@ func TestEachKeyIsStoredOnceWhenAHostIsKilled(t *testing.T) {
 }
 
 func TestTLS(t *testing.T) {
+	t.Parallel()
 	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
 	must(t, err)
 	template := &x509.Certificate{NotAfter: time.Now().Add(time.Hour), IPAddresses: []net.IP{net.IPv4(127, 0, 0, 1)}}

@@ -35,6 +35,7 @@ func hooks() httpapi.Options {
 }
 
 func TestGitHubDeliveries(t *testing.T) {
+	t.Parallel()
 	x := newRig(t, hooks())
 	anybody := x.as("")
 	anybody.want(201, "POST /hooks/gh?from=github", "a", github("new", "d1", "a")...)
@@ -58,6 +59,7 @@ func TestGitHubDeliveries(t *testing.T) {
 }
 
 func TestATokenHolderCannotSuppressADelivery(t *testing.T) {
+	t.Parallel()
 	x := newRig(t, hooks())
 	x.want(201, sendToShop, "a", "Idempotency-Key: webhook/gh/id/d1")
 	x.want(201, "POST /hooks/gh", "b", github("new", "d1", "b")...)
@@ -65,6 +67,7 @@ func TestATokenHolderCannotSuppressADelivery(t *testing.T) {
 }
 
 func TestADeliveryWaitsInAQueueThatIsOff(t *testing.T) {
+	t.Parallel()
 	x := newRig(t, hooks())
 	must(t, x.client.Broker().SetStatus(t.Context(), "shop", broker.QueueOff))
 	x.rejects(409, "QueueDisabled", "off", sendToShop, "a")
@@ -74,6 +77,7 @@ func TestADeliveryWaitsInAQueueThatIsOff(t *testing.T) {
 }
 
 func TestSignedTimestampsMustBeRecent(t *testing.T) {
+	t.Parallel()
 	x := newRig(t, hooks())
 	const body = `{"id":"evt_1","type":"invoice.paid"}`
 	for age, status := range map[time.Duration]int{0: 201, 4 * time.Minute: 201, 6 * time.Minute: 401, -6 * time.Minute: 401} {
@@ -87,6 +91,7 @@ func TestSignedTimestampsMustBeRecent(t *testing.T) {
 }
 
 func TestGenericHMACTakesHexAndBase64(t *testing.T) {
+	t.Parallel()
 	x := newRig(t, hooks())
 	for _, signature := range []string{hex.EncodeToString(mac("key", "a")), "sha256=" + hex.EncodeToString(mac("key", "a")), base64.StdEncoding.EncodeToString(mac("key", "a"))} {
 		x.want(201, "POST /hooks/plain", "a", "X-Signature: "+signature)
@@ -96,6 +101,7 @@ func TestGenericHMACTakesHexAndBase64(t *testing.T) {
 }
 
 func TestAnUnusableSecretIsRejectedAndNotRepeated(t *testing.T) {
+	t.Parallel()
 	x := newRig(t, httpapi.Options{})
 	for provider, secret := range map[string]string{"standard-webhooks": "not base64!", "github": ""} {
 		_, err := httpapi.New(httpapi.Options{Admin: x.admin, Webhooks: []httpapi.Webhook{{Name: "w", Signing: httpapi.Signing{Provider: provider, Secrets: []string{secret}}}}})
@@ -106,6 +112,7 @@ func TestAnUnusableSecretIsRejectedAndNotRepeated(t *testing.T) {
 }
 
 func TestCloudEvents(t *testing.T) {
+	t.Parallel()
 	x := newRig(t, httpapi.Options{})
 	const post, structured, batch = "POST /v1/queues/shop/cloudevents", "Content-Type: application/cloudevents+json; charset=utf-8", "Content-Type: application/cloudevents-batch+json"
 	event := func(id, more string) string {

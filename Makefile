@@ -9,10 +9,10 @@ FUZZTIME ?= 30s
 # Each package that imports go-redis compiles its generic wrappers, which takes a third of the time without inlining and debug
 # information. The variable is exported so that the binaries that tests build share these packages. Benchmarks do not use it,
 # and projection is inlined because a test counts its allocations.
-test test-slow test-libxml2 test-servers test-sdks test-console test-api test-bench test-deploy test-compat race lint fuzz chaos: \
+test test-slow test-libxml2 test-servers test-sdks test-console test-api test-bench test-deploy test-compat race lint fuzz chaos compile compile-ahead: \
 	export GOFLAGS += -trimpath -ldflags=-w '-gcflags=parley/...=-l -dwarf=false' -gcflags=parley/host/guest/projection=
 
-.PHONY: help build install dist reference tools test check test-long test-slow test-libxml2 race test-servers test-sdks test-api test-bench \
+.PHONY: help build install dist reference tools compile compile-ahead test check test-long test-slow test-libxml2 race test-servers test-sdks test-api test-bench \
 	test-console test-deploy test-compat lint fuzz test-install test-oci test-vendors test-jaeger random failovers chaos bench bench-postgres bench-guest bench-sdks
 
 help: ## list the targets
@@ -40,11 +40,19 @@ dist: ## build an archive for each of PLATFORMS, a .deb and their checksums into
 	GOGC=400 VERSION='$(VERSION)' COMMIT='$(COMMIT)' packaging/dist '$(DIST)' $(PLATFORMS)
 
 test-install: ## the .deb, the Linux archive and make install of HEAD each work for an unprivileged user; run as root
-	@.ci/tools redis-server git
+	@.ci/tools redis-server git libxml2 zip dpkg-shlibdeps
 	go test -count=1 -timeout 60m -tags long ./internal/installtest
 
 tools: ## install what make test needs: Redis and a C compiler
 	@.ci/tools redis-server gcc
+
+# These two only fill the build cache, so that .ci/run can compile while other steps wait.
+compile:
+	go list -export -deps -test ./... >/dev/null
+
+compile-ahead:
+	go list -export -deps -test -race ./... >/dev/null
+	CGO_ENABLED=0 go list -export -deps ./cmd/runtime >/dev/null
 
 test: tools ## tier 1: the product's packages and the conformance suite on a real Redis
 	$(GOTEST) -short ./...
@@ -57,10 +65,14 @@ LONG := test-install test-oci test-vendors test-jaeger random failovers chaos
 test-long: ## tier 3: packages, OCI tools, Jaeger, and the random and chaos tests at full length; run as root
 	$(MAKE) -k $(LONG)
 
-# -short scales down two parts of the conformance suite. ALSO runs them at full size.
+SLOW       ?= slow
+SLOW_TOOLS := wat2wasm clang wasm-ld promtool curl openssl npm python3 postgresql pgbouncer
+
+# SLOW=unraced leaves out the tests that make race runs in full. -short scales down two parts of the conformance suite, and
+# ALSO runs them at full size.
 test-slow: tools ## the tests that make test skips: those marked with tier.Slow
-	@.ci/tools wat2wasm clang wasm-ld promtool curl openssl npm python3 postgresql pgbouncer
-	@ALSO='^TestConformanceReal$$/^Random$$|^TestConformanceReal$$/^dialogs$$/never_ended' .ci/select slow env $(GOTEST)
+	@.ci/tools $(SLOW_TOOLS)
+	@ALSO='^TestConformanceReal$$/^Random$$|^TestConformanceReal$$/^dialogs$$/never_ended' .ci/select $(SLOW) env $(GOTEST)
 
 test-libxml2: tools ## XML Schema validation, which only the build with libxml2 has
 	@.ci/tools libxml2
@@ -77,10 +89,11 @@ failovers: tools ## ten failovers of each kind under load, with handlers of up t
 
 # atexit_sleep_ms: by default every process that a test starts waits a second before it exits.
 race: tools ## every test under the race detector, except those marked with tier.NoRace
-	@.ci/tools promtool clang wasm-ld
+	@.ci/tools $(SLOW_TOOLS)
 	GORACE=atexit_sleep_ms=0 $(GOTEST) -race -short ./...
 
-test-servers: ## the short conformance suite and doctor on Redis 8 and Valkey; installs them with micromamba
+test-servers: tools ## the short conformance suite and doctor on Redis 8 and Valkey; installs them with micromamba
+	@.ci/tools redis8 valkey
 	@.ci/servers
 
 test-sdks: tools ## plugins in every language do the same; installs Rust, Zig and AssemblyScript
@@ -121,12 +134,12 @@ test-jaeger: tools ## a real Jaeger, which takes minutes to build, has the trace
 
 # -count=1: the test cache does not know that these tests build the working tree.
 test-compat: tools ## stored data, Go API, flags, JSON, config keys and metrics against each release, built from git history
-	@.ci/tools git
+	@.ci/tools git npm postgresql pgbouncer
 	cd compat && $(GOTEST) -count=1 -tags compat .
 
-lint: ## gofumpt, vet and staticcheck for all modules
-	@.ci/tools libxml2
-	@GOGC=400 .ci/lint
+lint: ## gofumpt, vet, staticcheck, shellcheck and luacheck; LINT="shell lua" runs only those checks of .ci/lint
+	@.ci/tools git libxml2 shellcheck luacheck
+	@GOGC=400 .ci/lint $(LINT)
 
 fuzz: tools ## each fuzz target for FUZZTIME
 	@.ci/fuzz $(FUZZTIME)
@@ -134,7 +147,7 @@ fuzz: tools ## each fuzz target for FUZZTIME
 CHAOS ?=
 
 chaos: tools ## load under 30 kinds of faults, 40 s each, with a checker; CHAOS passes flags, such as CHAOS="-for 5s -only killed"
-	@.ci/tools postgresql
+	@.ci/tools postgresql pgbouncer
 	go run ./internal/chaos $(CHAOS)
 
 bench: tools ## the table of speeds against peers; BENCH passes flags, such as BENCH="-o json"

@@ -76,6 +76,14 @@ func (mgr *Manager) follow(ctx context.Context, allStarted func()) {
 	}
 }
 
+// requestRecheck has follow read all deployments again.
+func (mgr *Manager) requestRecheck() {
+	select {
+	case mgr.recheck <- struct{}{}:
+	default:
+	}
+}
+
 // followAll brings the changed plugins up to date. It returns those that must be retried; "" stands for all.
 func (mgr *Manager) followAll(ctx context.Context, changed map[string]bool) map[string]error {
 	failed := map[string]error{}

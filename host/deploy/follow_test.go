@@ -42,7 +42,7 @@ func handlerModule(version string) []byte {
 }
 
 // manage runs a Manager with the modules "a" and "b" and the native handler "n", each on a queue of its name.
-func manage(t *testing.T, b *redisbroker.Broker, store broker.Deployments) *Manager {
+func manage(t *testing.T, b *redisbroker.Broker, store broker.Deployments, provided ...func(*guest.Options)) *Manager {
 	t.Helper()
 	dir := t.TempDir()
 	if err := os.WriteFile(filepath.Join(dir, "m.wasm"), handlerModule("source"), 0o600); err != nil {
@@ -52,7 +52,7 @@ func manage(t *testing.T, b *redisbroker.Broker, store broker.Deployments) *Mana
 	if err != nil {
 		t.Fatal(err)
 	}
-	mgr := NewManager(Options{File: f, Log: slog.New(slog.DiscardHandler), Provide: func(int) (func(*guest.Options), error) { return func(*guest.Options) {}, nil }})
+	mgr := NewManager(Options{File: f, Log: slog.New(slog.DiscardHandler), Provide: func(int) (func(*guest.Options), error) { return append(provided, func(*guest.Options) {})[0], nil }})
 	handler, err := native.New(native.HandlerFunc(func(context.Context, *native.Message) error { return nil }), native.Options{})
 	if err == nil {
 		err = mgr.Load(t.Context())

@@ -63,6 +63,7 @@ type pluginState struct {
 	rejection    string        // why
 	missing      bool          // only because its module is unavailable, so it is retried
 	fault        startFault    // of runner; written only by the goroutine that runs follow
+	restart      restart       // of the rejected version
 	trial        *trial        // nil: none
 	skippedTrial int64         // number of a trial whose version cannot run here
 }

@@ -48,7 +48,7 @@ func capabilityLines(all []guest.Capability) string {
 func (mgr *Manager) reject(ctx context.Context, v *pluginState, digest string, why error, missing bool) {
 	reason := errorText(why)
 	mgr.mu.Lock()
-	known := v.rejected == digest && v.rejection == reason
+	known := v.rejected == digest && (v.rejection == reason || v.restart.digest == digest && v.restart.backoff > startRetryFirst) // the text of a timeout varies
 	v.rejected, v.rejection, v.missing = digest, reason, missing
 	kept := v.activation.Runner.Digest()
 	if v.runner != nil {
@@ -76,11 +76,11 @@ func (mgr *Manager) rejectUnmanaged(ctx context.Context, v *pluginState, d *brok
 	}
 }
 
-// resolved reports whether v runs the version or has rejected it for good.
+// resolved reports whether v runs the version or has rejected it and is not due to try it again.
 func (mgr *Manager) resolved(v *pluginState, digest string) bool {
 	mgr.mu.Lock()
 	defer mgr.mu.Unlock()
-	return v.runner.Digest() == digest || v.rejected == digest && !v.missing
+	return v.runner.Digest() == digest || v.rejected == digest && !v.missing && !v.restart.due(digest)
 }
 
 // clearRejection stops reporting a rejected version that d no longer names.
@@ -88,7 +88,7 @@ func (mgr *Manager) clearRejection(v *pluginState, d *broker.Deployment) {
 	mgr.mu.Lock()
 	defer mgr.mu.Unlock()
 	if v.rejected != d.Digest && v.rejected != d.OnTrial() {
-		v.rejected, v.rejection = "", ""
+		v.rejected, v.rejection, v.restart = "", "", restart{}
 	}
 }
 

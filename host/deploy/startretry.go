@@ -2,6 +2,7 @@ package deploy
 
 import (
 	"context"
+	"errors"
 	"log/slog"
 	"time"
 
@@ -81,4 +82,35 @@ func (mgr *Manager) Monitors() []host.MonitorInfo {
 		}
 	}
 	return all
+}
+
+// startError is the failure of a valid module to start. Its cause can pass: a busy machine, or a secret that is reloaded later.
+type startError struct{ error }
+
+func (e startError) Unwrap() error { return e.error }
+
+// restart is when a deployed version that failed to start is tried again. Only the goroutine that runs follow writes it.
+type restart struct {
+	digest  string
+	backoff time.Duration
+	at      time.Time
+}
+
+func (r *restart) due(digest string) bool { return r.digest == digest && !time.Now().Before(r.at) }
+
+// scheduleRestart has follow load a version again if err is a startError. Starts that are slow to fail take at most a tenth of follow's time.
+func (mgr *Manager) scheduleRestart(v *pluginState, digest string, err error, took time.Duration) {
+	mgr.mu.Lock()
+	defer mgr.mu.Unlock()
+	before := v.restart
+	if v.restart = (restart{}); !errors.As(err, &startError{}) {
+		return
+	}
+	backoff := startRetryFirst
+	if before.digest == digest {
+		backoff = min(2*before.backoff, startRetryLast)
+	}
+	pause := max(backoff, 10*took)
+	v.restart = restart{digest, backoff, time.Now().Add(pause)}
+	time.AfterFunc(pause, mgr.requestRecheck)
 }

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"log/slog"
+	"time"
 
 	"parley/broker"
 	"parley/host/guest"
@@ -91,6 +92,7 @@ func (mgr *Manager) load(ctx context.Context, v *pluginState, digest string, sil
 		}
 		return nil, err
 	}
+	began := time.Now()
 	next, err := v.compile(ctx, code, silent)
 	switch {
 	case ctx.Err() != nil:
@@ -99,6 +101,7 @@ func (mgr *Manager) load(ctx context.Context, v *pluginState, digest string, sil
 		}
 		return nil, ctx.Err()
 	case err != nil:
+		mgr.scheduleRestart(v, digest, err, time.Since(began))
 		mgr.reject(ctx, v, digest, err, false)
 		return nil, err
 	}
@@ -113,7 +116,15 @@ func (v *pluginState) compile(ctx context.Context, code []byte, silent bool) (*g
 	if silent {
 		o.Log = nil
 	}
-	return guest.Load(ctx, code, o)
+	next, err := guest.Check(code, o)
+	if err != nil {
+		return nil, err
+	}
+	if err := next.Start(ctx); err != nil {
+		_ = next.Close(ctx) // nothing runs in it
+		return nil, startError{err}
+	}
+	return next, nil
 }
 
 // closeLater frees a replaced version once its attempts have ended.
@@ -130,7 +141,7 @@ func (mgr *Manager) install(v *pluginState, next *guest.Plugin) (before *guest.P
 	mgr.mu.Lock()
 	defer mgr.mu.Unlock()
 	before, v.runner, v.rejected, v.rejection = v.runner, next, "", ""
-	v.fault = startFault{}
+	v.fault, v.restart = startFault{}, restart{}
 	if mgr.host.Load() != nil {
 		_, _ = mgr.host.Load().SetRunner(v.queue, next) // the host has the queue
 	}

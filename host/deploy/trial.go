@@ -210,8 +210,14 @@ func (mgr *Manager) startTrial(ctx context.Context, v *pluginState, d *broker.De
 	if digest == "" || v.trial != nil || v.skippedTrial == d.Trial || v.runner.Digest() != d.Digest {
 		return nil
 	}
+	if v.restart.digest == digest && mgr.resolved(v, digest) {
+		return nil
+	}
 	next, err := mgr.load(ctx, v, digest, d.Shadow != "") // a shadow's log lines would pass for the stable version's
 	if err != nil {
+		if v.restart.digest == digest && errors.As(err, &startError{}) {
+			return nil
+		}
 		if mgr.resolved(v, digest) {
 			v.skippedTrial = d.Trial
 			return nil
@@ -227,7 +233,7 @@ func (mgr *Manager) startTrial(ctx context.Context, v *pluginState, d *broker.De
 		return err
 	}
 	mgr.mu.Lock()
-	v.trial, v.rejected, v.rejection = t, "", ""
+	v.trial, v.rejected, v.rejection, v.restart = t, "", "", restart{}
 	if mgr.host.Load() != nil {
 		_, _ = mgr.host.Load().SetRunner(v.queue, t.runner()) // the host has the queue
 	}

@@ -164,10 +164,7 @@ func (mgr *Manager) ReloadKeys(ctx context.Context) {
 		mgr.Log.Info("trusted keys were reloaded")
 	}
 	mgr.reconsider("")
-	select {
-	case mgr.recheck <- struct{}{}:
-	default:
-	}
+	mgr.requestRecheck()
 	for plugin, digest := range mgr.running() {
 		code, err := mgr.cache.get(ctx, mgr.store, digest)
 		if err == nil {

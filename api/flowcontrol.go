@@ -30,6 +30,9 @@ type KeyBacklog struct {
 
 func (j *Queue) setFlowControl(q *broker.QueueInfo) {
 	j.Compression, j.FairKeys = q.Compression, q.FairKeys
+	if !q.NextToken.IsZero() {
+		j.NextToken = new(Time(q.NextToken))
+	}
 	if l := q.RateLimit; l != (broker.RateLimit{}) {
 		j.RateLimit = &RateLimit{l.Rate.String(), l.Burst}
 	}

@@ -60,8 +60,9 @@ type Queue struct {
 	MaxStateSize   int                  `json:"max_state_size,omitempty"`
 	RateLimit      *RateLimit           `json:"rate_limit,omitempty"`
 	Fairness       *Fairness            `json:"fairness,omitempty"`
-	FairKeys       int64                `json:"fair_keys,omitempty"`    // fairness keys with messages
-	LargestKeys    []KeyBacklog         `json:"largest_keys,omitempty"` // queue show only
+	FairKeys       int64                `json:"fair_keys,omitempty"`       // fairness keys with messages
+	LargestKeys    []KeyBacklog         `json:"largest_keys,omitempty"`    // queue show only
+	NextToken      *Time                `json:"next_token_time,omitempty"` // queue show only, while ready messages wait for a rate limit
 	Compression    string               `json:"compression,omitempty"`
 	FilterErrors   *int64               `json:"filter_errors,omitempty"`
 	Blocked        []BlockedTask        `json:"blocked_tasks,omitempty"`

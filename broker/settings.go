@@ -276,6 +276,8 @@ type QueueInfo struct {
 
 	LargestKeys []KeyBacklog // fairness keys with the most messages, largest first; only Queue fills it in, with at most MaxLargestKeys
 	FairKeys    int64        // fairness keys with messages
+	// NextToken is when the next rate-limit token of the queue or of a key comes, while ready messages wait for one; else zero. Only of Queue.
+	NextToken time.Time
 }
 
 // AdvisedStateSize is the size of a group's state, in bytes, above which hosts warn.

@@ -84,6 +84,11 @@ type Settlement struct {
 	// MaxPostponement is how long after its first VerdictPostpone a message becomes a dead letter; 0: DefaultMaxPostponement. That verdict uses
 	// FailReason, FailText and Ran as a rollback does, and Pause as PostponePause says.
 	MaxPostponement time.Duration
+	// MaxUnanswered is set on a VerdictPostpone whose call got no response. The message becomes a dead letter when it has had that many of these.
+	MaxUnanswered int
+	// Refund returns the unit's rate-limit tokens, because its attempt reached no remote service. It counts in a turn of a Reader, with
+	// VerdictPostpone and VerdictRelease.
+	Refund bool
 
 	// Properties are, of a rollback by lock token, what the message has from now on beside its own, or in their place; PropertyTypes as in Outgoing. They stay with
 	// it until it is consumed, also as a dead letter.

@@ -2,6 +2,7 @@ package host
 
 import (
 	"context"
+	"errors"
 	"strings"
 	"time"
 
@@ -15,7 +16,8 @@ type attempts struct {
 	retired <-chan struct{} // closed when the reader stops receiving; nil: never
 	slots   []attemptSlot
 
-	currentName func() string // of the reader, which changes when it recovers from a lost reply
+	currentName func() string       // of the reader, which changes when it recovers from a lost reply
+	outages     broker.OutageReader // the reader; nil if it is none
 }
 
 // attemptSlot is what the attempts in one slot use again and again.
@@ -53,6 +55,9 @@ func (a *attempts) attempt(ctx context.Context, slot int, u *broker.Unit, p *plu
 	own := &a.slots[slot]
 	inv := &own.inv
 	inv.Unit, inv.Attempt, inv.Trace = u, attemptNumber(u), nil
+	if inv.FairKey = ""; p.callsOut && a.outages != nil {
+		inv.FairKey = a.outages.FairKey(ctx, u)
+	}
 	inv.Digest = p.digestFor(inv)
 	span := a.startSpan(own)
 	m.count.running.Add(1)
@@ -67,6 +72,9 @@ func (a *attempts) attempt(ctx context.Context, slot int, u *broker.Unit, p *plu
 	res.Settlement.Unit = u
 	m.throttle.ended(res, throttled)
 	m.applyPostponementRules(&res.Settlement, m.database == nil || tx != nil)
+	if res.Fault != nil && errors.Is(res.Fault, ErrNotStarted) {
+		res.Settlement.Refund = true
+	}
 	if res.InstanceLost {
 		m.host.spares.request(m)
 	}
@@ -83,14 +91,15 @@ func (a *attempts) attempt(ctx context.Context, slot int, u *broker.Unit, p *plu
 	if v := res.Settlement.Verdict; v == broker.VerdictRollback || v == broker.VerdictDeadLetter || v == broker.VerdictPostpone {
 		res.Settlement.Ran = &broker.Ran{Digest: inv.Digest, TraceID: traceOf(inv.Traceparent())}
 	}
-	f := finished{settlement: res.Settlement, span: span}
+	recovered := m.applyOutage(res)
+	f := finished{settlement: res.Settlement, span: span, recovered: recovered}
 	*res = Result{}
 	return f
 }
 
 // released is a unit that goes back without an attempt.
 func released(u *broker.Unit) finished {
-	return finished{settlement: broker.Settlement{Unit: u, Verdict: broker.VerdictRelease}}
+	return finished{settlement: broker.Settlement{Unit: u, Verdict: broker.VerdictRelease, Refund: true}}
 }
 
 // traceOf is the id of the trace in a W3C traceparent, version-trace-span-flags; "" without one.

@@ -101,6 +101,8 @@ type PluginConfig struct {
 	NoState bool
 	// MaxPostponement is how long a message may be postponed before it becomes a dead letter. Defaults to broker.DefaultMaxPostponement.
 	MaxPostponement time.Duration
+	// MaxUnanswered is after how many attempts with a call that got no response a message becomes a dead letter. Defaults to no limit.
+	MaxUnanswered int
 	// FailWhenUnavailable makes every postponement a failure that counts (on_unavailable: fail).
 	FailWhenUnavailable bool
 	// Database runs each attempt in a database transaction. Defaults to none.
@@ -187,6 +189,8 @@ func (p *PluginConfig) validate() error {
 		return fmt.Errorf("max readers %d is outside 0…%d", p.MaxReaders, MaxReadersLimit)
 	case p.MaxPostponement < 0:
 		return fmt.Errorf("max postponement %v is negative", p.MaxPostponement)
+	case p.MaxUnanswered < 0:
+		return fmt.Errorf("max unanswered %d is negative", p.MaxUnanswered)
 	case p.Top < 1:
 		return fmt.Errorf("top %d is below 1", p.Top)
 	}

@@ -65,6 +65,7 @@ func newDelivery(r *reader, rd broker.Reader) *delivery {
 	}
 	attempts := newAttempts(r.m, rd.Name(), most)
 	attempts.retired, attempts.currentName = r.retired, rd.Name
+	attempts.outages, _ = rd.(broker.OutageReader)
 	d.slots = newSlots(&r.m.host.tasks, most, &r.m.latency, func(slot int, u *broker.Unit) finished {
 		return attempts.runAll(d.guests, slot, u)
 	})

@@ -41,6 +41,9 @@ type monitor struct {
 
 	throttle            throttle
 	maxPostponement     time.Duration
+	maxUnanswered       int
+	warnedOfLimit       atomic.Value // the last Outage.Limit that was logged
+	backoffs            backoffWatcher
 	failWhenUnavailable bool
 	database            Database
 
@@ -75,6 +78,7 @@ type plugin struct {
 func newMonitor(h *Host, p *PluginConfig) *monitor {
 	m := &monitor{host: h, name: p.Name, queue: p.Queue, top: p.Top, noState: p.NoState, max: max(p.MaxReaders, 0)}
 	m.maxPostponement, m.failWhenUnavailable, m.database = p.MaxPostponement, p.FailWhenUnavailable, p.Database
+	m.maxUnanswered = p.MaxUnanswered
 	m.breaker.base = time.Now()
 	m.mayHaveIdleInstance, m.idleSince = true, m.breaker.base // a Runner may start with an instance
 	m.runner.Store(newPlugin(p.Runner))

@@ -7,7 +7,7 @@ func (m *monitor) applyPostponementRules(s *broker.Settlement, handlerRan bool) 
 	if s.Verdict != broker.VerdictPostpone {
 		return
 	}
-	s.MaxPostponement = m.maxPostponement
+	s.MaxPostponement, s.Refund = m.maxPostponement, s.Refund || !handlerRan
 	if m.failWhenUnavailable && handlerRan {
 		s.Verdict = broker.VerdictRollback
 	}

@@ -34,6 +34,7 @@ type Invocation struct {
 	Clock  func() time.Time // the time that the handler reads; nil: Now
 	Random io.Reader        // the random bytes that the handler reads; nil: those of the system
 
+	FairKey   string          // the unit's fairness key as PROPERTY=VALUE, for a Caller on a fair queue; else ""
 	Namespace string          // part of idempotency keys
 	HTTP      HTTPInterceptor // nil: calls are sent
 	SQL       SQL             // the attempt's database transaction; nil: it has none
@@ -96,6 +97,8 @@ type Result struct {
 	Statements []SQLCall     // that the handler ran in its database transaction
 	// CircuitOpen says that the attempt was postponed by an open circuit breaker, without a call.
 	CircuitOpen bool
+	// Outage is nil unless a destination postponed the attempt.
+	Outage *Outage
 	// InstanceLost says that the attempt's instance is not used again: a Spared runner makes another one ready.
 	InstanceLost bool
 	// Fault is nil, or why the attempt says nothing about the handler: it wraps ErrNotStarted or ErrNoAnswer. The verdict is

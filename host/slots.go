@@ -47,7 +47,8 @@ type slot struct {
 type finished struct {
 	settlement broker.Settlement
 	span       AttemptSpan
-	following  []finished // the rest of its run, which the same turn must settle
+	following  []finished  // the rest of its run, which the same turn must settle
+	recovered  func() bool // see Outage; nil: its backoff is not watched
 }
 
 // condition says when the slots signal the loop.

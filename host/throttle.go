@@ -77,7 +77,7 @@ func (t *throttle) ended(res *Result, counted bool) {
 		t.running--
 	}
 	switch verdict := res.Settlement.Verdict; {
-	case res.CircuitOpen:
+	case res.CircuitOpen && (res.Outage == nil || !res.Outage.Partial):
 		if t.streak++; t.streak == 1 {
 			t.streakSince = time.Now()
 		}

@@ -21,6 +21,7 @@ func (d *delivery) turn() (end ending, over bool, err error) {
 	now := time.Now()
 	d.leaseRenewed(start)
 	d.r.m.host.clock.observe(reply.Now, start, now)
+	d.watchBackoffs(&reply)
 	d.report(reply.Results, start, now)
 	d.applyReply(&reply, now)
 	if len(reply.Units) > 0 && !d.slots.assign(reply.Units, d.req.Empty == len(d.req.Free)) {

@@ -8,7 +8,6 @@ import (
 	"net/netip"
 	"sync"
 	"sync/atomic"
-	"time"
 
 	"parley/broker"
 	"parley/broker/redisbroker"
@@ -109,12 +108,9 @@ func (r *resources) pushPlugins() (all []host.PluginConfig, err error) {
 		if p.Push == nil {
 			continue
 		}
-		o := push.Options{URL: p.Push.URL, Headers: p.Push.Headers, SigningSecrets: p.Push.SigningSecrets}
+		o := p.PushOptions()
 		if o.Secrets, o.Client, err = r.open(i); err != nil {
 			return nil, err
-		}
-		if p.Limits.HTTPTime != nil {
-			o.Timeout = time.Duration(*p.Limits.HTTPTime)
 		}
 		runner, err := push.New(o)
 		if err != nil {

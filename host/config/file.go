@@ -188,6 +188,7 @@ type Plugin struct {
 	Push                *Push     `yaml:"push"`                 // in place of Source; nil: it runs a module
 	OnUnavailable       string    `yaml:"on_unavailable"`       // postpone (the default) or fail
 	MaxPostponement     *Duration `yaml:"max_postponement"`     // the broker's default when nil
+	MaxUnanswered       *int      `yaml:"max_unanswered"`       // no limit when nil
 	UnavailableStatuses []int     `yaml:"unavailable_statuses"` // besides the usual ones
 }
 

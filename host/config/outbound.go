@@ -4,12 +4,15 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"net/http"
 	"net/netip"
 	"net/url"
 	"slices"
 	"strings"
 	"time"
 
+	"parley/broker"
+	"parley/host"
 	"parley/host/guest"
 	"parley/host/outbound"
 	"parley/host/push"
@@ -20,6 +23,8 @@ type Outbound struct {
 	CA            string   `yaml:"ca"`    // PEM file, relative to the YAML file, trusted besides the system's CAs
 	Proxy         string   `yaml:"proxy"` // "": none
 	AllowNetworks []string `yaml:"allow_networks"`
+
+	ProxyFiltersAddresses Switch `yaml:"proxy_filters_addresses"` // the operator vouches that Proxy refuses private addresses
 }
 
 // Push makes a plugin POST each message to a URL instead of running a module.
@@ -27,6 +32,27 @@ type Push struct {
 	URL            string            `yaml:"url"`
 	Headers        map[string]string `yaml:"headers"`
 	SigningSecrets []string          `yaml:"signing_secrets"`
+	URLProperty    string            `yaml:"url_property"` // in place of URL
+}
+
+// PushOptions returns the options of a plugin that has the key push, without its secrets and client.
+func (p *Plugin) PushOptions() push.Options {
+	o := push.Options{
+		URL: p.Push.URL, URLProperty: p.Push.URLProperty, Headers: p.Push.Headers, SigningSecrets: p.Push.SigningSecrets,
+		Timeout: time.Duration(orZero(p.Limits.HTTPTime)),
+	}
+	for _, capability := range p.Capabilities {
+		if g, ok := httpGrant(capability); ok {
+			o.Grants = append(o.Grants, g)
+		}
+	}
+	return o
+}
+
+func httpGrant(capability string) (outbound.Grant, bool) {
+	text, isHTTP := strings.CutPrefix(capability, string(guest.ToHTTP))
+	g, err := outbound.ParseGrant(text)
+	return g, isHTTP && err == nil
 }
 
 // ProxyURL returns the proxy, or nil without one. Its error does not repeat the URL, which may hold a password.
@@ -76,8 +102,23 @@ func (c *checker) outbound() {
 	c.refuse(err, "host", "outbound", "proxy")
 	_, err = h.Outbound.Networks()
 	c.refuse(err, "host", "outbound", "allow_networks")
+	if h.Outbound.Proxy != "" && !bool(h.Outbound.ProxyFiltersAddresses) {
+		c.noGrantOfAnyAddress()
+	}
 	if h.MemoryBudget != nil && *h.MemoryBudget < guest.MinBudget {
 		c.bad(fmt.Sprintf("memory_budget must be at least %v", Size(guest.MinBudget)), "host", "memory_budget")
+	}
+}
+
+// noGrantOfAnyAddress rejects http:https://*, which the host cannot confine to public addresses when a proxy resolves the names.
+func (c *checker) noGrantOfAnyAddress() {
+	for i := range c.f.Plugins {
+		for j, capability := range c.f.Plugins[i].Capabilities {
+			if g, ok := httpGrant(capability); ok && g.AnyPublic() {
+				c.bad("http:https://* could reach private addresses through host.outbound.proxy; if the proxy refuses them, set host.outbound.proxy_filters_addresses: on",
+					"plugins", i, "capabilities", j)
+			}
+		}
 	}
 }
 
@@ -107,6 +148,10 @@ func (c *checker) postponement(i int) {
 	if p.MaxPostponement != nil && time.Duration(*p.MaxPostponement) < time.Second {
 		c.bad("max_postponement must be at least 1s; to never postpone, set on_unavailable: fail", "plugins", i, "max_postponement")
 	}
+	c.atLeast(p.MaxUnanswered, 1, "plugins", i, "max_unanswered")
+	if p.MaxUnanswered != nil && p.OnUnavailable == "fail" {
+		c.bad("max_unanswered has no effect with on_unavailable: fail, where the queue's max_delivery_count bounds all attempts", "plugins", i, "max_unanswered")
+	}
 	for j, status := range p.UnavailableStatuses {
 		if status < 400 || status > 599 {
 			c.bad(fmt.Sprintf("unavailable_statuses has %d; list HTTP statuses from 400 to 599", status), "plugins", i, "unavailable_statuses", j)
@@ -126,7 +171,7 @@ func (c *checker) push(i int) {
 		{"instances", p.Instances != ""},
 		{"max_invocations", p.MaxInvocations != nil},
 		{"config", len(p.Config) > 0},
-		{"capabilities", len(p.Capabilities) > 0},
+		{"capabilities", len(p.Capabilities) > 0 && p.Push.URLProperty == ""},
 	} {
 		if key.stated {
 			c.bad(fmt.Sprintf("%s does not apply to a push plugin, which runs no module; remove it, or remove push", key.name), "plugins", i, key.name)
@@ -135,11 +180,14 @@ func (c *checker) push(i int) {
 	if p.Limits != (Limits{HTTPTime: p.Limits.HTTPTime}) {
 		c.bad("the only limit of a push plugin is http_time, the timeout of a request", "plugins", i, "limits")
 	}
-	req, err := outbound.NewRequest("POST", p.Push.URL, nil)
-	if err != nil {
+	if p.Push.URLProperty != "" {
+		c.messageURLs(i)
+	} else if p.Push.URL == "" {
+		c.bad("push needs url, or url_property to take the URL from each message", "plugins", i, "push")
+	} else if _, err := outbound.NewRequest("POST", p.Push.URL, nil); err != nil {
 		c.refuse(fmt.Errorf("push.url: %w", err), "plugins", i, "push", "url")
-		return
 	}
+	req := &host.HTTPRequest{Header: http.Header{}}
 	c.secretsDeclared(i, push.SecretsIn(p.Push.URL), "url")
 	c.secretsDeclared(i, p.Push.SigningSecrets, "signing_secrets")
 	for _, name := range slices.Sorted(maps.Keys(p.Push.Headers)) {
@@ -149,6 +197,27 @@ func (c *checker) push(i int) {
 		if strings.HasPrefix(value, "env:") || strings.HasPrefix(value, "file:") {
 			c.bad("this header would be sent as written; declare the secret under secrets: and write ${NAME} here", "plugins", i, "push", "headers", name)
 		}
+	}
+}
+
+// messageURLs checks plugin i, which has push.url_property.
+func (c *checker) messageURLs(i int) {
+	p := &c.f.Plugins[i]
+	switch name := p.Push.URLProperty; {
+	case p.Push.URL != "":
+		c.bad("push has both url and url_property; remove one", "plugins", i, "push", "url_property")
+	case broker.SystemProperty(name) || broker.TraceProperty(name) || strings.Contains(name, "://"):
+		c.bad("url_property must be the name of one of the sender's properties, such as url", "plugins", i, "push", "url_property")
+	case len(p.Capabilities) == 0:
+		c.bad(`url_property needs a grant; for any public HTTPS address add capabilities: ["http:https://*"] to the plugin`, "plugins", i, "push", "url_property")
+	}
+	for j, capability := range p.Capabilities {
+		if !strings.HasPrefix(capability, string(guest.ToHTTP)) {
+			c.bad("the only capabilities of a push plugin are http: grants, such as http:https://*", "plugins", i, "capabilities", j)
+		}
+	}
+	for _, name := range slices.Sorted(maps.Keys(p.Push.Headers)) {
+		c.refuse(push.CheckSharedHeader(name, p.Push.Headers[name]), "plugins", i, "push", "headers", name)
 	}
 }
 

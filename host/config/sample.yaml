@@ -66,6 +66,8 @@ host:
   outbound:
     ca: ""               # PEM file with CAs that plugins' HTTPS calls trust besides the system's. Default: none.
     proxy: ""            # URL of an HTTP or SOCKS5 proxy for all calls. HTTPS_PROXY is not read. Default: none.
+    # The proxy refuses private addresses. Required to grant http:https://* with a proxy. Default: off.
+    proxy_filters_addresses: off
     allow_networks: []   # Private ranges that a granted name may resolve to, such as 10.0.0.0/8. Default: none.
 
 # A message type names a kind of dialog message and how its body is validated. The type DEFAULT always exists.
@@ -205,20 +207,22 @@ plugins:
       http_response: 4MiB          # Size of a response body after decompression. Default: 4MiB.
       http_time: 10s               # Timeout of a call; at most limits.time. Default: 10s.
     config: {currency: SEK}        # String keys and values that the plugin can read. Default: none.
-    # Extra permissions: http:https://HOST, database:NAME, queue_peek, conversation_end, queue_enable. Listing any of state, clock, random,
+    # Extra permissions: http:https://HOST, http:https://*, database:NAME, queue_peek, conversation_end, queue_enable. Listing any of state, clock, random,
     # queue:NAME, topic:NAME or service:NAME makes this an allowlist that denies everything else. See parley docs manifest. Default: none.
     capabilities: []
     secrets: {}                    # Source of each secret that plugin.yaml requests: {API_KEY: env:VARIABLE} or file:PATH. Default: none.
     # postpone: a failure after an unreachable or overloaded destination does not count. fail: it counts like any other. Default: postpone.
     on_unavailable: postpone
     max_postponement: 24h          # Time after its first postponement until a message is dead-lettered. Default: 24h.
-    unavailable_statuses: []       # HTTP statuses that postpone besides 408, 429, 502, 503 and 504, such as 529. Default: none.
+    max_unanswered: 5              # Attempts with a call that got no response until a message is dead-lettered. Default: no limit.
+    unavailable_statuses: []       # HTTP statuses that postpone besides 408, 429, 502 to 504, 520 to 526 and 530, such as 529. Default: none.
   - name: notify
     queue: notify
     secrets: {TOKEN: env:NOTIFY_TOKEN, SIGNING_KEY: env:NOTIFY_SIGNING_KEY}
     # POST each message to a URL instead of running a module. A 2xx response commits. Default: none.
     push:
-      url: https://hooks.example.com/orders         # Required. ${NAME} in its path or query is replaced with that secret.
+      url: https://hooks.example.com/orders         # Required, unless url_property is set. ${NAME} in its path or query is replaced with that secret.
+      url_property: ""                              # Message property with the URL, in place of url. Needs an http: capability. Default: none.
       headers: {Authorization: "Bearer ${TOKEN}"}   # Extra headers. ${NAME} is replaced with that secret. Default: none.
       signing_secrets: [SIGNING_KEY]                # Names of secrets that sign requests by Standard Webhooks. Default: none.
 

@@ -124,7 +124,7 @@ func GuestOptions(p *config.Plugin) guest.Options {
 func Activation(p *config.Plugin, r host.Runner) host.PluginConfig {
 	c := host.PluginConfig{
 		Name: p.Name, Queue: p.Queue, Runner: r, MaxReaders: orZero(p.MaxReaders), Top: orZero(p.Top),
-		MaxPostponement: time.Duration(orZero(p.MaxPostponement)), FailWhenUnavailable: p.OnUnavailable == "fail",
+		MaxPostponement: time.Duration(orZero(p.MaxPostponement)), MaxUnanswered: orZero(p.MaxUnanswered), FailWhenUnavailable: p.OnUnavailable == "fail",
 	}
 	if p.MaxReaders != nil && *p.MaxReaders == 0 {
 		c.MaxReaders = host.NoReaders

@@ -1,8 +1,11 @@
 package outbound
 
 import (
+	"fmt"
+	"hash/maphash"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 )
 
@@ -11,85 +14,196 @@ const (
 	messagesToOpen = 5
 	firstProbe     = time.Second
 	slowestProbe   = 10 * time.Second
-	// maxBreakers bounds the memory that a wildcard grant can use.
-	maxBreakers = 10_000
+	// A probe that hangs occupies a worker that other tenants could use, so the pause after it is this many times as long, up to longestRest.
+	restPerProbeTime = 4
+	longestRest      = time.Minute
+
+	maxBreakers       = 10_000 // bounds the memory for any number of destinations
+	maxSuspects       = 32
+	openingsPerMinute = 60 // that are reported, so that other events and log lines can still be found
 )
 
 // breakers are the circuit breakers of one plugin. Only a destination that has failed since its last success has one.
 type breakers struct {
 	changed func(destination string, open bool, reason string) // called under mu, so that changes are reported in order; may be nil
 
-	mu      sync.Mutex
-	failing map[Origin]*breaker
+	mu           sync.Mutex
+	failing      map[breakerID]*breaker
+	reports      int
+	reportsSince time.Time
 }
 
 type breaker struct {
-	messages  []string      // uids postponed since the last success
-	pause     time.Duration // between probes; 0: the breaker is closed
-	nextProbe time.Time
+	messages []uint64      // hashes of the uids postponed since the last success
+	pause    time.Duration // between probes; 0: the breaker is closed
+	openedAt time.Time
+	reported bool
+	reason   string // of the last failure
+
+	// The resources that failed have their own turn at probing, so that they cannot take every probe from one that would succeed.
+	suspects         []breakerID
+	nextProbe        time.Time // by any other resource
+	nextSuspectProbe time.Time
+	retryAt          time.Time // the latest that a Retry-After has asked for
+
+	recovered atomic.Bool // it was open and has closed
 }
 
-// allow reports whether a call may be sent. An open breaker lets one probe through in each pause.
-func (bs *breakers) allow(to Origin) bool {
+// openError is the ErrCircuitOpen of one call.
+type openError struct {
+	breaker    *breaker
+	retryAfter time.Duration // what is left of a Retry-After; 0: none
+	reason     string
+}
+
+func (e *openError) Error() string { return ErrCircuitOpen.Error() + " after: " + e.reason }
+func (*openError) Unwrap() error   { return ErrCircuitOpen }
+
+// admit returns an openError unless a call may be sent. An open breaker lets one probe through in each pause, and those that the call probes
+// are returned. timeout is the longest that the call can take.
+func (bs *breakers) admit(r *route, timeout time.Duration) (probed []*breaker, err error) {
 	bs.mu.Lock()
 	defer bs.mu.Unlock()
-	b := bs.failing[to]
-	if b == nil || b.pause == 0 {
-		return true
-	}
 	now := time.Now()
-	if now.Before(b.nextProbe) {
-		return false
+	for _, id := range [...]breakerID{r.tenant, r.origin} {
+		b := bs.failing[id]
+		if b == nil || b.pause == 0 {
+			continue
+		}
+		if stop := b.stops(r.resource, now); stop != nil {
+			return nil, stop
+		}
+		probed = append(probed, b)
 	}
-	b.pause = min(2*b.pause, slowestProbe)
-	b.nextProbe = now.Add(b.pause)
-	return true
+	for _, b := range probed {
+		b.pause = min(2*b.pause, slowestProbe)
+		next := now.Add(b.pause)
+		if r.partial { // one probe at a time
+			next = next.Add(timeout)
+		}
+		b.probeAt(r.resource, next)
+	}
+	return probed, nil
 }
 
-// succeeded closes the breaker of a destination that has answered.
-func (bs *breakers) succeeded(to Origin) {
+func (b *breaker) stops(resource breakerID, now time.Time) *openError {
+	switch suspect := slices.Contains(b.suspects, resource); {
+	case suspect && now.Before(b.retryAt):
+		return &openError{b, b.retryAt.Sub(now), b.reason}
+	case suspect && now.Before(b.nextSuspectProbe), !suspect && now.Before(b.nextProbe):
+		return &openError{b, 0, b.reason}
+	}
+	return nil
+}
+
+func (b *breaker) probeAt(resource breakerID, next time.Time) {
+	b.nextSuspectProbe = next
+	if !slices.Contains(b.suspects, resource) {
+		b.nextProbe = next
+	}
+}
+
+// probeEnded schedules the next probe after one that began at start.
+func (bs *breakers) probeEnded(r *route, probed []*breaker, start time.Time) {
+	if !r.partial || len(probed) == 0 {
+		return
+	}
 	bs.mu.Lock()
 	defer bs.mu.Unlock()
-	b := bs.failing[to]
+	for _, b := range probed {
+		b.probeAt(r.resource, time.Now().Add(max(b.pause, min(restPerProbeTime*time.Since(start), longestRest))))
+	}
+}
+
+// succeeded closes one of the breakers of a call that began at start.
+func (bs *breakers) succeeded(r *route, id breakerID, start time.Time) {
+	bs.mu.Lock()
+	defer bs.mu.Unlock()
+	b := bs.failing[id]
 	if b == nil {
 		return
 	}
-	delete(bs.failing, to)
-	if b.pause > 0 && bs.changed != nil {
-		bs.changed(to.String(), false, "")
+	if start.Before(b.openedAt) && time.Now().Before(b.retryAt) && slices.Contains(b.suspects, r.resource) {
+		return // the Retry-After is the later word
+	}
+	delete(bs.failing, id)
+	b.recovered.Store(b.pause > 0)
+	if b.reported {
+		bs.changed(r.label(id), false, "")
 	}
 }
 
-// postponed notes that a destination has postponed the message with that uid.
-func (bs *breakers) postponed(to Origin, uid, reason string) {
+// postponed notes that an outage has postponed the message with that uid, and returns the breaker that counts it.
+func (bs *breakers) postponed(o *outage, uid, reason string) *breaker {
 	bs.mu.Lock()
 	defer bs.mu.Unlock()
-	b := bs.failing[to]
+	r, id, now := o.route, o.route.tenant, time.Now()
+	if id == 0 || o.unreachable {
+		id = r.origin
+	}
+	b := bs.failing[id]
 	if b == nil {
-		b = bs.add(to)
+		b = bs.add(id)
 	}
-	if b.pause > 0 || slices.Contains(b.messages, uid) {
-		return
+	b.note(r.resource, o.retryAfter, now)
+	b.reason = fmt.Sprintf("%.200s", reason) // a certificate error can list thousands of names
+	message := maphash.String(breakerSeed, uid)
+	if b.pause > 0 || slices.Contains(b.messages, message) {
+		return b
 	}
-	if b.messages = append(b.messages, uid); len(b.messages) < messagesToOpen {
-		return
+	toldToWait := id == r.tenant && o.rateLimited && o.retryAfter > 0
+	if b.messages = append(b.messages, message); len(b.messages) < messagesToOpen && !toldToWait {
+		return b
 	}
-	b.messages, b.pause, b.nextProbe = nil, firstProbe, time.Now().Add(firstProbe)
-	if bs.changed != nil {
-		bs.changed(to.String(), true, reason)
+	b.messages, b.pause, b.openedAt = nil, firstProbe, now
+	b.nextProbe, b.nextSuspectProbe = later(b.nextProbe, now.Add(firstProbe)), now.Add(firstProbe)
+	if b.reported = bs.changed != nil && bs.mayReport(now); b.reported {
+		bs.changed(r.label(id), true, reason)
+	}
+	return b
+}
+
+// note records a failure of resource. A Retry-After from many resources probably holds for the others too, but they may be another customer's.
+func (b *breaker) note(resource breakerID, retryAfter time.Duration, now time.Time) {
+	if !slices.Contains(b.suspects, resource) {
+		b.suspects = append(b.suspects[max(0, len(b.suspects)+1-maxSuspects):], resource)
+	}
+	b.retryAt = later(b.retryAt, now.Add(retryAfter))
+	if len(b.suspects) >= messagesToOpen {
+		b.nextProbe = later(b.nextProbe, now.Add(min(retryAfter, longestRest)))
 	}
 }
 
-func (bs *breakers) add(to Origin) *breaker {
+func later(a, b time.Time) time.Time {
+	if a.After(b) {
+		return a
+	}
+	return b
+}
+
+func (bs *breakers) mayReport(now time.Time) bool {
+	if now.Sub(bs.reportsSince) >= time.Minute {
+		bs.reports, bs.reportsSince = 0, now
+	}
+	bs.reports++
+	return bs.reports <= openingsPerMinute
+}
+
+// add makes a breaker. When there are too many it drops one, if possible one that is closed.
+func (bs *breakers) add(id breakerID) *breaker {
 	if bs.failing == nil {
-		bs.failing = map[Origin]*breaker{}
+		bs.failing = map[breakerID]*breaker{}
 	}
-	for other := range bs.failing {
+	const candidates = 64
+	spared := 0
+	for other, b := range bs.failing {
 		if len(bs.failing) < maxBreakers {
 			break
 		}
-		delete(bs.failing, other)
+		if spared++; b.pause == 0 || spared == candidates {
+			delete(bs.failing, other)
+		}
 	}
-	bs.failing[to] = &breaker{}
-	return bs.failing[to]
+	bs.failing[id] = &breaker{}
+	return bs.failing[id]
 }

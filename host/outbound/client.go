@@ -10,6 +10,7 @@ import (
 	"net/http/httptrace"
 	"slices"
 	"sync/atomic"
+	"time"
 
 	"parley/host"
 )
@@ -17,7 +18,7 @@ import (
 // Options configures a Client.
 type Options struct {
 	Network *Network // nil: the zero Network
-	// Unavailable are statuses that postpone, besides 408, 429, 502, 503 and 504.
+	// Unavailable are statuses that postpone, besides 408, 429, 502 to 504, 520 to 526 and 530.
 	Unavailable []int
 	// NoBreaker disables the circuit breakers, for a plugin whose postponements count as failures.
 	NoBreaker bool
@@ -27,9 +28,9 @@ type Options struct {
 
 // Client has the connections and circuit breakers of one plugin. It is safe for concurrent use.
 type Client struct {
-	transport *http.Transport
-	options   Options
-	breakers  breakers
+	pool     *pool
+	options  Options
+	breakers breakers
 }
 
 // NewClient returns a Client without connections.
@@ -37,15 +38,16 @@ func NewClient(o Options) *Client {
 	if o.Network == nil {
 		o.Network = &Network{}
 	}
-	return &Client{transport: o.Network.transport(), options: o, breakers: breakers{changed: o.OnCircuit}}
+	return &Client{pool: newPool(o.Network), options: o, breakers: breakers{changed: o.OnCircuit}}
 }
 
 // Close closes the idle connections.
-func (c *Client) Close() { c.transport.CloseIdleConnections() }
+func (c *Client) Close() { c.pool.closeIdle() }
 
 // unavailableStatuses say nothing about the request. 500 is not among them, because a message can cause it.
 var unavailableStatuses = []int{
 	http.StatusRequestTimeout, http.StatusTooManyRequests, http.StatusBadGateway, http.StatusServiceUnavailable, http.StatusGatewayTimeout,
+	520, 521, 522, 523, 524, 525, 526, 530, // Cloudflare cannot get a response from the server behind it
 }
 
 // unavailable reports whether the outcome of a call says that its destination is down or overloaded. c may be nil.
@@ -56,19 +58,24 @@ func (c *Client) unavailable(resp *host.HTTPResponse, err error) bool {
 	return slices.Contains(unavailableStatuses, resp.Status) || c != nil && slices.Contains(c.options.Unavailable, resp.Status)
 }
 
-// send makes one call. It follows no redirect: the handler's client does, so that the new URL is checked against the grants.
-func (c *Client) send(ctx context.Context, to Origin, req *host.HTTPRequest, rules *Rules) (*host.HTTPResponse, error) {
+// send makes one call if its breakers admit it, and then sets called. It follows no redirect: the handler's client does, so that the new URL is
+// checked against the grants.
+func (c *Client) send(ctx context.Context, via *route, req *host.HTTPRequest, rules *Rules, called *atomic.Bool) (*host.HTTPResponse, error) {
 	if c == nil {
 		return nil, fmt.Errorf("%w: this runner has no HTTP client", ErrDenied)
 	}
-	if !c.breakers.allow(to) {
-		return nil, ErrCircuitOpen
+	probed, err := c.breakers.admit(via, rules.Limits.Time)
+	if err != nil {
+		return nil, err
 	}
+	called.Store(true)
+	start := time.Now()
+	defer c.breakers.probeEnded(via, probed, start)
 	timed, cancel := context.WithTimeout(ctx, rules.Limits.Time)
 	defer cancel()
 	var connected atomic.Bool
 	traced := httptrace.WithClientTrace(timed, &httptrace.ClientTrace{GotConn: func(httptrace.GotConnInfo) { connected.Store(true) }})
-	resp, err := c.roundTrip(traced, req, rules)
+	resp, err := c.roundTrip(traced, via, req, rules)
 	switch {
 	case err == nil || errors.Is(err, ErrTooLarge) || errors.Is(err, ErrDenied):
 	case ctx.Err() != nil:
@@ -76,8 +83,12 @@ func (c *Client) send(ctx context.Context, to Origin, req *host.HTTPRequest, rul
 	default:
 		err = failure(err, connected.Load(), resp != nil, timed.Err() != nil, rules)
 	}
-	if !c.unavailable(resp, err) && !errors.Is(err, ErrDenied) {
-		c.breakers.succeeded(to)
+	available := !c.unavailable(resp, err) && !errors.Is(err, ErrDenied)
+	if available {
+		c.breakers.succeeded(via, via.tenant, start)
+	}
+	if available || via.tenant != 0 && resp != nil {
+		c.breakers.succeeded(via, via.origin, start)
 	}
 	if err != nil {
 		return nil, err
@@ -85,13 +96,18 @@ func (c *Client) send(ctx context.Context, to Origin, req *host.HTTPRequest, rul
 	return resp, nil
 }
 
+// timeoutError is the ErrNoResponse of a request that was sent and reached limits.http_time.
+type timeoutError struct{ error }
+
+func (e timeoutError) Unwrap() error { return e.error }
+
 // failure says how far a call got before err ended it.
 func failure(err error, connected, responding, timedOut bool, rules *Rules) error {
 	switch limit := rules.Limits.Time; {
 	case timedOut && responding:
-		return fmt.Errorf("%w: the response body did not end within %v (limits.http_time)", ErrNoResponse, limit)
+		return timeoutError{fmt.Errorf("%w: the response body did not end within %v (limits.http_time)", ErrNoResponse, limit)}
 	case timedOut && connected:
-		return fmt.Errorf("%w within %v (limits.http_time)", ErrNoResponse, limit)
+		return timeoutError{fmt.Errorf("%w within %v (limits.http_time)", ErrNoResponse, limit)}
 	case timedOut:
 		return fmt.Errorf("%w: no connection within %v (limits.http_time)", ErrUnreachable, limit)
 	case connected:
@@ -101,8 +117,10 @@ func failure(err error, connected, responding, timedOut bool, rules *Rules) erro
 }
 
 // roundTrip returns the response also when reading its body fails.
-func (c *Client) roundTrip(ctx context.Context, req *host.HTTPRequest, rules *Rules) (*host.HTTPResponse, error) {
-	got, err := c.transport.RoundTrip(wireRequest(ctx, req))
+func (c *Client) roundTrip(ctx context.Context, via *route, req *host.HTTPRequest, rules *Rules) (*host.HTTPResponse, error) {
+	transport := c.pool.acquire(via.public)
+	defer c.pool.release()
+	got, err := transport.RoundTrip(wireRequest(ctx, req))
 	if err != nil {
 		return nil, err
 	}

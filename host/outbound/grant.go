@@ -66,14 +66,23 @@ func (o Origin) isIP() bool {
 	return err == nil
 }
 
-// Grant allows calls to one origin, or to the subdomains of its host.
+// Grant allows calls to one origin, to the subdomains of its host, or to any public HTTPS address.
 type Grant struct {
 	Origin
 	Subdomains bool // it was written with *. in front of the host, and does not cover the host itself
 }
 
-// ParseGrant reads what follows http: in a capability, such as https://api.example.com or https://*.example.com:8443.
+var anyPublic = Grant{Origin: Origin{Scheme: "https", Host: "*", Port: 443}}
+
+// AnyPublic reports whether g is https://*, which allows every host and port, but only at a public address. It does not cover a grant that names a
+// host, because that one can allow a private address.
+func (g Grant) AnyPublic() bool { return g == anyPublic }
+
+// ParseGrant reads what follows http: in a capability, such as https://api.example.com, https://*.example.com:8443 or https://*.
 func ParseGrant(text string) (Grant, error) {
+	if text == anyPublic.String() {
+		return anyPublic, nil
+	}
 	scheme, rest, _ := strings.Cut(text, "://")
 	rest, subdomains := strings.CutPrefix(rest, "*.")
 	u, err := url.Parse(scheme + "://" + rest)
@@ -81,7 +90,7 @@ func ParseGrant(text string) (Grant, error) {
 		return Grant{}, errors.New("write a scheme and a host, as in http:https://api.example.com")
 	}
 	if strings.Contains(rest, "*") {
-		return Grant{}, errors.New("* is allowed only in front of a domain, as in http:https://*.example.com")
+		return Grant{}, errors.New("* is allowed only in front of a domain, as in http:https://*.example.com, or as http:https://* for any public HTTPS address and port")
 	}
 	origin, err := OriginOf(u)
 	if err != nil {

@@ -57,7 +57,7 @@ func TestBadGrantsNameTheRemedy(t *testing.T) {
 		"api.example.com":               "http:https://api.example.com",
 		"//api.example.com":             "http:https://api.example.com",
 		"*":                             "write a scheme and a host",
-		"https://*":                     "only in front of a domain",
+		"http://*":                      "only in front of a domain",
 		"https://api.*.com":             "only in front of a domain",
 		"https://api.example.com*":      "only in front of a domain",
 		"https://api.example.com/v1":    "write http:https://api.example.com",

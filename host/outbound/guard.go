@@ -10,6 +10,8 @@ import (
 type Guard struct {
 	Allowed []netip.Prefix   // private ranges that granted names may resolve to
 	Broker  []netip.AddrPort // never dialled
+	// PublicOnly denies every private address, whatever Allowed has and however the host is written.
+	PublicOnly bool
 }
 
 func prefixes(texts ...string) []netip.Prefix {
@@ -57,6 +59,8 @@ func (g Guard) Check(host string, addr netip.AddrPort) error {
 		return fmt.Errorf("%w: %s is a link-local, metadata, multicast or reserved address, which plugins can never call", ErrDenied, ip)
 	case slices.ContainsFunc(g.Broker, isBroker):
 		return fmt.Errorf("%w: %s is the broker, which plugins can never call", ErrDenied, addr)
+	case g.PublicOnly && within(private, ip):
+		return fmt.Errorf("%w: %s has the private address %s, and http:https://* allows only public ones", ErrDenied, host, ip)
 	case !within(private, ip), effective(named) == ip, host == "localhost" && ip.IsLoopback(), within(g.Allowed, ip):
 		return nil
 	}

@@ -5,6 +5,7 @@ import (
 	"crypto/tls"
 	"crypto/x509"
 	"errors"
+	"fmt"
 	"net"
 	"net/http"
 	"net/netip"
@@ -19,6 +20,8 @@ type Network struct {
 	RootCAs *x509.CertPool // nil: those of the system
 	Proxy   *url.URL       // nil: none. Environment variables such as HTTPS_PROXY are not read
 	Allowed []netip.Prefix // see Guard
+	// ProxyFiltersAddresses says that Proxy refuses private addresses. Without it, the grant https://* allows no call through a proxy.
+	ProxyFiltersAddresses bool
 	// Broker returns the addresses of the broker, which change with its topology. nil: none.
 	Broker func() []netip.AddrPort
 
@@ -38,20 +41,27 @@ const (
 	pingTimeout = 10 * time.Second
 )
 
-func (n *Network) transport() *http.Transport {
+// guarded is a Network as one kind of grant may use it.
+type guarded struct {
+	*Network
+	publicOnly bool
+}
+
+func (n *Network) transport(publicOnly bool) *http.Transport {
+	g := guarded{n, publicOnly}
 	t := &http.Transport{
-		DialContext: n.dialGuarded, TLSClientConfig: &tls.Config{RootCAs: n.RootCAs, MinVersion: tls.VersionTLS12}, TLSHandshakeTimeout: connectTimeout,
+		DialContext: g.dialGuarded, TLSClientConfig: &tls.Config{RootCAs: n.RootCAs, MinVersion: tls.VersionTLS12}, TLSHandshakeTimeout: connectTimeout,
 		ForceAttemptHTTP2: true, MaxIdleConns: idleConnections, MaxIdleConnsPerHost: idleConnections, IdleConnTimeout: idleConnTimeout,
 		MaxResponseHeaderBytes: maxResponseHeads, HTTP2: &http.HTTP2Config{SendPingTimeout: pingAfter, PingTimeout: pingTimeout},
 	}
 	if n.Proxy != nil { // the operator chose the proxy, and the proxy resolves names
-		t.Proxy, t.DialContext = n.viaProxy, (&net.Dialer{Timeout: connectTimeout}).DialContext
+		t.Proxy, t.DialContext = g.viaProxy, (&net.Dialer{Timeout: connectTimeout}).DialContext
 	}
 	return t
 }
 
-func (n *Network) guard() Guard {
-	g := Guard{Allowed: n.Allowed}
+func (n guarded) guard() Guard {
+	g := Guard{Allowed: n.Allowed, PublicOnly: n.publicOnly}
 	if n.Broker != nil {
 		g.Broker = n.Broker()
 	}
@@ -59,16 +69,23 @@ func (n *Network) guard() Guard {
 }
 
 // viaProxy still guards an IP address that stands in the URL itself.
-func (n *Network) viaProxy(req *http.Request) (*url.URL, error) {
+func (n guarded) viaProxy(req *http.Request) (*url.URL, error) {
+	if n.publicOnly && !n.ProxyFiltersAddresses {
+		return nil, fmt.Errorf("%w: http:https://* needs host.outbound.proxy_filters_addresses, because the proxy resolves names", ErrDenied)
+	}
 	origin, err := OriginOf(req.URL)
-	if ip, notIP := netip.ParseAddr(origin.Host); err == nil && notIP == nil {
+	literal := origin.Host
+	if n.publicOnly && strings.HasSuffix("."+literal, ".localhost") {
+		literal = "127.0.0.1"
+	}
+	if ip, notIP := netip.ParseAddr(literal); err == nil && notIP == nil {
 		err = n.guard().Check(origin.Host, netip.AddrPortFrom(ip, uint16(origin.Port)))
 	}
 	return n.Proxy, err
 }
 
 // dialGuarded resolves the name once and dials only addresses that it has checked, so a name that changes its address gains nothing.
-func (n *Network) dialGuarded(ctx context.Context, _, address string) (net.Conn, error) {
+func (n guarded) dialGuarded(ctx context.Context, _, address string) (net.Conn, error) {
 	ctx, cancel := context.WithTimeout(ctx, connectTimeout)
 	defer cancel()
 	host, portText, err := net.SplitHostPort(address)

@@ -1,6 +1,7 @@
 package outbound
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"math/rand/v2"
@@ -19,12 +20,17 @@ const MaxRetryAfter = time.Hour
 
 // outage is a destination whose last call in an attempt was unavailable.
 type outage struct {
-	to          Origin
+	*route
 	reason      string
 	retryAfter  time.Duration // 0: not given
-	circuitOpen bool
-	abandoned   bool // the handler stopped waiting, as its own timeout makes it do
-	callsBefore int  // calls started before this was known: the success of one of them does not end the outage
+	stoppedBy   *breaker      // nil: the call was made
+	unreachable bool
+	rateLimited bool
+	conflict    bool   // see Rules.PostponeConflict
+	unanswered  bool   // the request was sent
+	limit       string // config key of the timeout that ended it
+	abandoned   bool   // the handler stopped waiting, as its own timeout makes it do
+	callsBefore int    // calls started before this was known: the success of one of them does not end the outage
 }
 
 // outages follows the destinations of one attempt.
@@ -34,17 +40,23 @@ type outages struct {
 }
 
 // observe takes an outcome into account when the handler sees it. started is how many calls it has started by then.
-func (known *outages) observe(c *Call, unavailable bool, started int) {
-	if !unavailable {
+func (known *outages) observe(c *Call, unavailable, conflict bool, started int) {
+	if !unavailable && !conflict {
 		known.rejected = known.rejected || c.err != nil || c.resp.Status >= http.StatusBadRequest
 		known.list = slices.DeleteFunc(known.list, func(o outage) bool { return o.to == c.to && c.number > o.callsBefore })
 		return
 	}
-	o := outage{to: c.to, callsBefore: started, circuitOpen: errors.Is(c.err, ErrCircuitOpen)}
+	o := outage{route: &c.route, callsBefore: started, conflict: conflict}
+	if open, ok := errors.AsType[*openError](c.err); ok {
+		o.stoppedBy, o.retryAfter = open.breaker, open.retryAfter
+	}
+	if errors.As(c.err, &timeoutError{}) {
+		o.limit = "limits.http_time"
+	}
 	if c.err != nil {
-		o.reason = c.err.Error()
+		o.reason, o.unreachable, o.unanswered = c.err.Error(), errors.Is(c.err, ErrUnreachable), errors.Is(c.err, ErrNoResponse)
 	} else {
-		o.reason = StatusLine(c.resp.Status)
+		o.reason, o.rateLimited = StatusLine(c.resp.Status), c.resp.Status == http.StatusTooManyRequests
 		o.retryAfter = retryAfter(c.resp.Header.Get("Retry-After"), time.Now())
 	}
 	known.list = append(known.list, o)
@@ -57,23 +69,34 @@ func StatusLine(status int) string {
 
 func (known *outages) abandon(c *Call, started int) {
 	reason := fmt.Sprintf("no response after %v, when the handler cancelled the call", time.Since(c.span.Start).Round(time.Millisecond))
-	known.list = append(known.list, outage{to: c.to, reason: reason, abandoned: true, callsBefore: started})
+	known.list = append(known.list, outage{route: &c.route, reason: reason, abandoned: true, unanswered: true, callsBefore: started})
 }
 
-// cause returns the outage that explains a failed attempt, with the longest Retry-After of all. A call that was cancelled because another one was
-// rejected explains nothing, and a real call says more than an open breaker.
-func (known *outages) cause() (cause outage, ok bool) {
-	for _, o := range known.list {
+// cause returns the outage that explains a failed attempt, or nil, and the longest Retry-After of all. A call that was cancelled because another one
+// was rejected explains nothing, and a real call says more than an open breaker.
+func (known *outages) cause() (cause *outage, longest time.Duration) {
+	for i := range known.list {
+		o := &known.list[i]
 		if o.abandoned && known.rejected {
 			continue
 		}
-		longest := max(o.retryAfter, cause.retryAfter)
-		if !ok || !o.circuitOpen {
-			cause, ok = o, true
+		if longest = max(longest, o.retryAfter); cause == nil || o.stoppedBy == nil {
+			cause = o
 		}
-		cause.retryAfter = longest
 	}
-	return cause, ok
+	return cause, longest
+}
+
+// describe tells the host what the outages mean for the attempt.
+func (known *outages) describe(cause *outage, b *breaker) *host.Outage {
+	described := &host.Outage{Partial: cause.partial}
+	if b != nil {
+		described.Recovered = b.recovered.Load
+	}
+	for _, o := range known.list {
+		described.Unanswered, described.Limit = described.Unanswered || o.unanswered, cmp.Or(described.Limit, o.limit)
+	}
+	return described
 }
 
 // retryAfter reads the header in either of its forms, up to MaxRetryAfter. It returns 0 for a missing, invalid or past value.
@@ -93,7 +116,7 @@ func (s *Session) TimedOut(long time.Duration) {
 	for _, c := range s.calls {
 		if waited := time.Since(c.span.Start); c.waited && !c.seen && !c.closed && waited >= long {
 			reason := fmt.Sprintf("no response after %v, when the attempt reached its time limit", waited.Round(time.Millisecond))
-			s.outages.list = append(s.outages.list, outage{to: c.to, reason: reason})
+			s.outages.list = append(s.outages.list, outage{route: &c.route, reason: reason, unanswered: true, limit: "limits.time"})
 		}
 	}
 }
@@ -101,8 +124,8 @@ func (s *Session) TimedOut(long time.Duration) {
 // Postpone turns the rollback or postponement in res into a postponement for an unavailable destination, if there is one, and reports whether it did.
 // The caller decides which failures an outage can explain. A pause that the handler asked for stays, unless Retry-After is longer.
 func (s *Session) Postpone(res *host.Result) bool {
-	o, ok := s.outages.cause()
-	if !ok {
+	o, retryAfter := s.outages.cause()
+	if o == nil {
 		return false
 	}
 	settlement, reason := &res.Settlement, s.redact(o.reason)
@@ -113,12 +136,14 @@ func (s *Session) Postpone(res *host.Result) bool {
 		text += "; " + settlement.FailText
 	}
 	settlement.Verdict, settlement.FailReason, settlement.FailText = broker.VerdictPostpone, broker.ReasonRemoteUnavailable, text
-	if o.retryAfter > max(settlement.Pause, 0) { // the jitter keeps all waiting messages from returning in the same instant
-		settlement.Pause = o.retryAfter + rand.N(o.retryAfter/10+1)
+	if retryAfter > max(settlement.Pause, 0) { // the jitter keeps all waiting messages from returning in the same instant
+		settlement.Pause = retryAfter + rand.N(retryAfter/10+1)
 	}
-	res.CircuitOpen = o.circuitOpen
-	if c := s.client; c != nil && !c.options.NoBreaker && !o.circuitOpen && s.sent.Load() {
-		c.breakers.postponed(o.to, s.inv.Unit.Messages[0].UID(s.inv.Queue), reason)
+	b := o.stoppedBy
+	res.CircuitOpen, settlement.Refund = b != nil, b != nil && !s.called.Load()
+	if c := s.client; c != nil && !c.options.NoBreaker && b == nil && !o.conflict && s.sent.Load() {
+		b = c.breakers.postponed(o, s.inv.Unit.Messages[0].UID(s.inv.Queue), reason)
 	}
+	res.Outage = s.outages.describe(o, b)
 	return true
 }

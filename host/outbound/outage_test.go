@@ -146,13 +146,13 @@ func TestABreakerOpensForOneDestinationAfterFiveMessages(t *testing.T) {
 func TestAnOpenBreakerLetsOneProbeThroughInEachPause(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var bs breakers
-		to, began := Origin{"https", "a.test", 443}, time.Now()
+		to, began := &route{origin: 1}, time.Now()
 		for i := range messagesToOpen {
-			bs.postponed(to, strconv.Itoa(i), "")
+			bs.postponed(&outage{route: to}, strconv.Itoa(i), "")
 		}
 		var probes []int
 		for tick := time.Tick(100 * time.Millisecond); time.Since(began) < 40*time.Second; <-tick {
-			if bs.allow(to) {
+			if _, err := bs.admit(to, time.Second); err == nil {
 				probes = append(probes, int(time.Since(began)/time.Second))
 			}
 		}

@@ -6,8 +6,8 @@ import (
 	"encoding/hex"
 	"fmt"
 	"math/rand/v2"
+	"net/http"
 	"regexp"
-	"slices"
 	"strings"
 	"sync/atomic"
 	"time"
@@ -21,6 +21,16 @@ type Rules struct {
 	Grants   []Grant
 	Limits   Limits // with defaults
 	Truncate bool   // cut a response body at its limit instead of failing the call
+	// BreakerPerURL gives each URL a circuit breaker of its own, for URLs that belong to different customers.
+	BreakerPerURL bool
+	// PostponeConflict makes 409 postpone, without counting towards a breaker: the first request with this idempotency key is still running.
+	PostponeConflict bool
+}
+
+// Check returns an ErrInvalid or a MissingGrantError unless a grant covers req. Its address is checked only when it is dialled.
+func (r *Rules) Check(req *host.HTTPRequest) error {
+	_, err := r.route(req, "")
+	return err
 }
 
 // Session has the calls of one attempt. It belongs to the goroutine of that attempt.
@@ -36,12 +46,13 @@ type Session struct {
 	finished chan struct{} // holds one: a call has finished
 	outages  outages
 	sent     atomic.Bool // some call was not intercepted, so the attempt says something about the real destination
+	called   atomic.Bool // some call was not stopped by a breaker either
 }
 
 // Call is one request with its outcome.
 type Call struct {
 	number int
-	to     Origin
+	route
 	span   host.HTTPCall
 	cancel context.CancelFunc
 	done   chan struct{} // closed after resp, err and span are set
@@ -59,21 +70,21 @@ func NewSession(ctx context.Context, client *Client, rules *Rules, inv *host.Inv
 
 // Start checks req, which it keeps, and starts the call. Errors: ErrInvalid, MissingGrantError, ErrTooLarge, StoppedError.
 func (s *Session) Start(req *host.HTTPRequest) (*Call, error) {
-	to, err := s.check(req)
+	via, err := s.check(req)
 	if err != nil {
 		return nil, err
 	}
 	perform := host.HTTPTransport(func(ctx context.Context) (*host.HTTPResponse, error) {
 		s.sent.Store(true)
-		return s.client.send(ctx, to, req, s.rules)
+		return s.client.send(ctx, &via, req, s.rules, &s.called)
 	})
 	if s.inv.HTTP != nil {
 		if perform, err = s.inv.HTTP(req, perform); err != nil {
 			return nil, &StoppedError{err}
 		}
 	}
-	c := &Call{number: len(s.calls) + 1, to: to, done: make(chan struct{})}
-	c.span = host.HTTPCall{Method: s.redact(req.Method), Scheme: to.Scheme, Host: s.redact(to.Host), Port: to.Port, Start: time.Now()}
+	c := &Call{number: len(s.calls) + 1, route: via, done: make(chan struct{})}
+	c.span = host.HTTPCall{Method: s.redact(req.Method), Scheme: c.to.Scheme, Host: s.redact(c.to.Host), Port: c.to.Port, Start: time.Now()}
 	s.propagateTrace(req, &c.span)
 	ctx, cancel := context.WithCancel(s.ctx)
 	c.cancel, s.calls = cancel, append(s.calls, c)
@@ -82,19 +93,17 @@ func (s *Session) Start(req *host.HTTPRequest) (*Call, error) {
 	return c, nil
 }
 
-func (s *Session) check(req *host.HTTPRequest) (Origin, error) {
-	to, err := OriginOf(req.URL)
+func (s *Session) check(req *host.HTTPRequest) (route, error) {
+	via, err := s.rules.route(req, s.inv.FairKey)
 	switch limits := &s.rules.Limits; {
 	case err != nil:
-		return to, fmt.Errorf("%w: %w", ErrInvalid, err)
-	case !slices.ContainsFunc(s.rules.Grants, func(g Grant) bool { return g.Covers(Grant{Origin: to}) }):
-		return to, &MissingGrantError{to.String()}
+		return via, err
 	case len(s.calls) >= limits.Calls:
-		return to, fmt.Errorf("%w: an attempt may make %d calls (limits.http_calls)", ErrTooLarge, limits.Calls)
+		return via, fmt.Errorf("%w: an attempt may make %d calls (limits.http_calls)", ErrTooLarge, limits.Calls)
 	case s.open >= limits.Open:
-		return to, fmt.Errorf("%w: %d calls are open (limits.http_open); close one first", ErrTooLarge, s.open)
+		return via, fmt.Errorf("%w: %d calls are open (limits.http_open); close one first", ErrTooLarge, s.open)
 	}
-	return to, s.rules.Limits.CheckRequest(requestSize(req))
+	return via, s.rules.Limits.CheckRequest(requestSize(req))
 }
 
 var traceparentForm = regexp.MustCompile(`^00-[0-9a-f]{32}-[0-9a-f]{16}-[0-9a-f]{2}$`)
@@ -163,7 +172,9 @@ func (s *Session) Poll(c *Call) (*host.HTTPResponse, error) {
 	}
 	if !c.seen {
 		c.seen = true
-		s.outages.observe(c, s.client.unavailable(c.resp, c.err), len(s.calls))
+		unavailable := s.client.unavailable(c.resp, c.err)
+		conflict := !unavailable && s.rules.PostponeConflict && c.err == nil && c.resp.Status == http.StatusConflict
+		s.outages.observe(c, unavailable, conflict, len(s.calls))
 	}
 	if c.err != nil {
 		return nil, fmt.Errorf("%s %s: %w", c.span.Method, c.to, c.err)

@@ -1,5 +1,5 @@
-// Package push is a plugin without WebAssembly: a host.Runner that POSTs each message to a URL. A 2xx response commits. An unavailable
-// destination postpones the message by the rules of package outbound, and any other response is a failure that counts.
+// Package push is a plugin without WebAssembly: a host.Runner that POSTs each message to a URL, the plugin's or its own. A 2xx response commits.
+// An unavailable destination postpones the message by the rules of package outbound, 410 dead-letters it, and any other response is a failure that counts.
 package push
 
 import (
@@ -9,6 +9,7 @@ import (
 	"encoding/hex"
 	"errors"
 	"fmt"
+	"net/http"
 	"strings"
 	"time"
 
@@ -34,12 +35,17 @@ type Options struct {
 	Secrets        Secrets          // nil: none
 	Timeout        time.Duration    // of one request; 0: that of outbound.DefaultLimits
 	Client         *outbound.Client // sends the requests
+
+	// URLProperty names the property that has each message's URL, in the place of URL. Each URL is signed with keys of its own; see SigningKeys.
+	URLProperty string
+	// Grants are where those URLs may lead.
+	Grants []outbound.Grant
 }
 
 // Pusher implements host.Runner. Its plugin must have a Top of 1.
 type Pusher struct {
 	options Options
-	origin  outbound.Origin
+	origin  outbound.Origin // of Options.URL
 	rules   outbound.Rules
 }
 
@@ -59,15 +65,31 @@ func New(o Options) (*Pusher, error) {
 	if o.Secrets == nil {
 		o.Secrets = noSecrets{}
 	}
-	p := &Pusher{options: o}
+	limits := outbound.Limits{Request: 2 * broker.GreatestMessageSize, Response: keptResponse, Time: o.Timeout}
+	p := &Pusher{options: o, rules: outbound.Rules{Limits: limits.WithDefaults(), Truncate: true, PostponeConflict: true}}
+	if o.URLProperty != "" {
+		p.rules.Grants, p.rules.BreakerPerURL = o.Grants, true
+		return p, p.checkMessageURLs()
+	}
 	req, err := p.newRequest(nil)
 	if err != nil {
 		return nil, err
 	}
 	p.origin, _ = outbound.OriginOf(req.URL) // NewRequest has checked it
-	limits := outbound.Limits{Request: 2 * broker.GreatestMessageSize, Response: keptResponse, Time: o.Timeout}
-	p.rules = outbound.Rules{Grants: []outbound.Grant{{Origin: p.origin}}, Limits: limits.WithDefaults(), Truncate: true}
-	return p, p.authenticate(req, "", time.Time{})
+	p.rules.Grants = []outbound.Grant{{Origin: p.origin}}
+	return p, p.authenticate(req, "", "", time.Time{})
+}
+
+func (p *Pusher) checkMessageURLs() error {
+	if p.options.URL != "" || len(p.options.Grants) == 0 {
+		return errors.New("URLProperty needs Grants, and excludes URL")
+	}
+	for name, value := range p.options.Headers {
+		if err := CheckSharedHeader(name, value); err != nil {
+			return err
+		}
+	}
+	return p.authenticate(&host.HTTPRequest{Header: http.Header{}}, "", "", time.Time{})
 }
 
 type noSecrets struct{}
@@ -79,6 +101,10 @@ func (noSecrets) Redact(text string, _ bool) string { return text }
 func (p *Pusher) Run(ctx context.Context, inv *host.Invocation) (res host.Result) {
 	res.Settlement = broker.Settlement{Unit: inv.Unit, Verdict: broker.VerdictRelease}
 	req, err := p.request(inv)
+	if errors.As(err, &destinationError{}) {
+		deadLetter(&res.Settlement, reasonInvalidDestination, err.Error())
+		return res
+	}
 	if err != nil { // a reloaded secret is unusable, which is no fault of the message
 		res.Fault = fmt.Errorf("%w: %w", host.ErrNotStarted, err)
 		return res
@@ -90,21 +116,29 @@ func (p *Pusher) Run(ctx context.Context, inv *host.Invocation) (res host.Result
 	if err == nil {
 		resp, err = session.Wait(call)
 	}
-	switch {
+	switch s := &res.Settlement; {
 	case err == nil && resp.Status/100 == 2:
-		res.Settlement.Verdict = broker.VerdictCommit
+		s.Verdict = broker.VerdictCommit
+	case p.options.URLProperty != "" && errors.Is(err, outbound.ErrDenied):
+		deadLetter(s, broker.ReasonCapabilityDenied, p.redact(explainMissingGrant(err).Error()))
 	case err == nil || ctx.Err() == nil:
-		p.fail(&res.Settlement, resp, err)
-		session.Postpone(&res)
+		p.fail(s, req, resp, err)
+		if !session.Postpone(&res) && err == nil && resp.Status == http.StatusGone {
+			deadLetter(s, reasonGone, s.FailText)
+		}
 	}
 	res.Calls, res.Elapsed = session.End(), time.Since(start)
 	return res
 }
 
+func deadLetter(s *broker.Settlement, reason, description string) {
+	*s = broker.Settlement{Unit: s.Unit, Verdict: broker.VerdictDeadLetter, Reason: reason, Description: description}
+}
+
 func (p *Pusher) redact(text string) string { return p.options.Secrets.Redact(text, false) }
 
 // fail makes s a rollback that keeps the error, or the status and the start of the response.
-func (p *Pusher) fail(s *broker.Settlement, resp *host.HTTPResponse, err error) {
+func (p *Pusher) fail(s *broker.Settlement, req *host.HTTPRequest, resp *host.HTTPResponse, err error) {
 	s.Verdict, s.FailReason, s.Pause = broker.VerdictRollback, broker.ReasonHandlerError, -1
 	if errors.Is(err, outbound.ErrDenied) {
 		s.FailReason = broker.ReasonCapabilityDenied
@@ -114,12 +148,17 @@ func (p *Pusher) fail(s *broker.Settlement, resp *host.HTTPResponse, err error) 
 		return
 	}
 	body := p.options.Secrets.Redact(string(resp.Body[:min(len(resp.Body), shownResponse)]), len(resp.Body) > shownResponse)
-	s.FailText = fmt.Sprintf("POST %s: %s: %s", p.origin, outbound.StatusLine(resp.Status), cmp.Or(strings.TrimSpace(strings.ToValidUTF8(body, "\uFFFD")), "no body"))
+	origin, _ := outbound.OriginOf(req.URL) // NewRequest has checked it
+	status := outbound.StatusLine(resp.Status)
+	if resp.Status/100 == 3 {
+		status += " (redirects are not followed; use the final URL)"
+	}
+	s.FailText = fmt.Sprintf("POST %s: %s: %s", origin, status, cmp.Or(strings.TrimSpace(strings.ToValidUTF8(body, "\uFFFD")), "no body"))
 }
 
 // Digest identifies the destination, since there is no module.
 func (p *Pusher) Digest() string {
-	sum := sha256.Sum256([]byte("push " + p.origin.String()))
+	sum := sha256.Sum256([]byte("push " + cmp.Or(p.options.URLProperty, p.origin.String())))
 	return hex.EncodeToString(sum[:])
 }
 

@@ -93,8 +93,8 @@ func TestTheStatusDecides(t *testing.T) {
 		if s.Verdict != want || (s.Pause >= time.Minute) != (want == broker.VerdictPostpone) {
 			t.Errorf("%d: got %+v", status, s)
 		}
-		start := "POST " + p.origin.String() + ": " + outbound.StatusLine(status) + ": bad Bearer ***"
-		if want != broker.VerdictCommit && (!strings.HasPrefix(s.FailText, start) || strings.Contains(s.FailText, "sk_l") || len(s.FailText) > 1200) {
+		start := "POST " + p.origin.String() + ": " + outbound.StatusLine(status)
+		if want != broker.VerdictCommit && (!strings.HasPrefix(s.FailText, start) || !strings.Contains(s.FailText, ": bad Bearer ***") || strings.Contains(s.FailText, "sk_l") || len(s.FailText) > 1200) {
 			t.Errorf("%d: the error is %q", status, s.FailText)
 		}
 	}

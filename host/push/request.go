@@ -29,16 +29,16 @@ func (p *Pusher) request(inv *host.Invocation) (*host.HTTPRequest, error) {
 		return nil, errors.New("a push plugin takes one message at a time: set top to 1")
 	}
 	m, key := &inv.Unit.Messages[0], inv.Key(0, keyLabel)
-	req, err := p.newRequest(m.Body)
+	req, err := p.newRequestFor(m)
 	if err != nil {
 		return nil, err
 	}
-	req.Header = describe(m, inv)
+	req.Header = p.describe(m, inv)
 	if m.ContentType == "" || outbound.AddHeader(req, "Content-Type", m.ContentType) != nil {
 		req.Header.Set("Content-Type", sniffType(m.Body))
 	}
 	req.Header.Set("Idempotency-Key", key)
-	return req, p.authenticate(req, key, time.Now())
+	return req, p.authenticate(req, p.destination(m), key, time.Now())
 }
 
 // newRequest returns a POST to the URL, with the current values of its secrets.
@@ -71,7 +71,7 @@ func sniffType(body []byte) string {
 }
 
 // describe returns the metadata of a message as headers. Values are percent-encoded, so that no text of a sender can break out of one.
-func describe(m *broker.Message, inv *host.Invocation) http.Header {
+func (p *Pusher) describe(m *broker.Message, inv *host.Invocation) http.Header {
 	h := http.Header{"Parley-Attempt": {strconv.Itoa(inv.Attempt)}}
 	for _, field := range [...]struct{ name, value string }{
 		{"Parley-Queue", inv.Queue},
@@ -88,7 +88,7 @@ func describe(m *broker.Message, inv *host.Invocation) http.Header {
 	}
 	properties := url.Values{}
 	for name, value := range m.Properties {
-		if !broker.SystemProperty(name) && !broker.TraceProperty(name) {
+		if !broker.SystemProperty(name) && !broker.TraceProperty(name) && name != p.options.URLProperty {
 			properties.Set(name, value)
 		}
 	}
@@ -109,7 +109,7 @@ func SecretsIn(value string) (names []string) {
 }
 
 // authenticate adds the configured headers and the Standard Webhooks signature.
-func (p *Pusher) authenticate(req *host.HTTPRequest, id string, now time.Time) error {
+func (p *Pusher) authenticate(req *host.HTTPRequest, destination, id string, now time.Time) error {
 	for name, value := range p.options.Headers {
 		value, err := p.expand(value)
 		req.Header.Del(name)
@@ -122,7 +122,7 @@ func (p *Pusher) authenticate(req *host.HTTPRequest, id string, now time.Time) e
 	}
 	timestamp, signatures := strconv.FormatInt(now.Unix(), 10), make([]string, len(p.options.SigningSecrets))
 	for i, name := range p.options.SigningSecrets {
-		key, err := p.signingKey(name)
+		key, err := p.signingKey(name, destination)
 		if err != nil {
 			return err
 		}
@@ -144,7 +144,8 @@ func (p *Pusher) secret(name string) (string, error) {
 	return "", fmt.Errorf("there is no secret %s: add secrets: {%[1]s: env:%[1]s} to the plugin", name)
 }
 
-func (p *Pusher) signingKey(name string) ([]byte, error) {
+// signingKey returns the key of a signing secret. destination matters only if URLs come from messages.
+func (p *Pusher) signingKey(name, destination string) ([]byte, error) {
 	secret, err := p.secret(name)
 	if err != nil {
 		return nil, err
@@ -153,5 +154,11 @@ func (p *Pusher) signingKey(name string) ([]byte, error) {
 	if err != nil || len(key) == 0 {
 		return nil, fmt.Errorf("the signing secret %s must be base64, optionally after whsec_; make one with: echo whsec_$(openssl rand -base64 32)", name)
 	}
-	return key, nil
+	if p.options.URLProperty == "" {
+		return key, nil
+	}
+	if len(key) < minMasterKey { // every customer could test guesses against its own key
+		return nil, fmt.Errorf("the signing secret %s has %d bytes, and with url_property needs %d; make one with: echo whsec_$(openssl rand -base64 32)", name, len(key), minMasterKey)
+	}
+	return deriveKey(key, destination), nil
 }

@@ -143,6 +143,7 @@ func examplesOfHosts(at time.Time) []any {
 		plugincmd.BuiltJSON{Module: "p.wasm", SHA256: "00", Bytes: 8},
 		plugincmd.PulledJSON{Reference: "oci://localhost:5000/p:1@sha256:00", Module: "p.wasm", SHA256: "00", Bytes: 8, Signatures: 1},
 		plugincmd.SignedJSON{Module: "p.wasm", SHA256: "00", Key: "anna.key"},
+		plugincmd.SigningKeysJSON{Keys: []string{"whsec_AA=="}},
 		hostcmd.DevJSON{Step: "attempt", Time: api.Time(at), Redis: "", Plugin: "p", SHA256: "00", Queue: "inventory", Number: 7, ID: "id-7", Delivery: 2, Outcome: "committed", Text: "", Staged: []string{"sent to billing"}, Logs: []string{"hello"}},
 		api.Deployed{Plugin: "p", SHA256: "01", Before: "00", Status: "deployed", Hosts: []api.HostVersion{{Host: "one:1", SHA256: "00", Refused: "01", Refusal: "it does not start"}}, Added: []string{"queue:a"}, Dropped: []string{}, Module: "p.wasm"},
 		api.NewPluginVersion(&broker.Deployment{Plugin: "p", Digest: "01"}, &broker.DeployedVersion{Digest: "01", Bytes: 8, From: "p.wasm", Before: "00", Time: at, Client: "anna@web1"}),

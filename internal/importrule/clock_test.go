@@ -45,6 +45,8 @@ var timeOfDay = map[string]string{
 	"internal/cli/monitorcmd/events.go":                "which day a time of day is of, that somebody asks for",
 	"host/deploy/follow.go":                            "backoff between starts of a plugin",
 	"host/deploy/startretry.go":                        "backoff between starts of a plugin",
+	"host/deploy/switch.go":                            "how long a failed start took",
+	"host/outage.go":                                   "how long a backoff is watched; the broker checks its end",
 	"host/deploy/cache.go":                             "since when a file on the disk of this host is unused",
 	"api/messageinput.go":                              "the time to live of a line that has only expires_at",
 	"internal/cli/monitorcmd/monitor.go":               "how old what is shown is",

@@ -32,7 +32,7 @@ var layers = append([]layer{
 	{"host", []string{"broker"}, "activation and delivery know no Redis and no wasm"},
 	{"host/guest", []string{"broker", "host", "host/guest/meter", "host/guest/projection", "host/outbound", "sdk"}, "a runner of plugins is given to the host; the ABI is shared with the SDK"},
 	{"host/native", []string{"broker", "broker/sbxml", "host", "host/guest/projection", "host/postgres", "sdk"}, "a runner of Go functions; it links no WebAssembly runtime"},
-	{"host/outbound", []string{"broker", "host"}, "every kind of runner makes its HTTP calls by the same rules"},
+	{"host/outbound", []string{"broker", "host", "sdk"}, "every kind of runner makes its HTTP calls by the same rules"},
 	{"host/postgres", []string{"broker", "host"}, "the protocol needs only the broker's interfaces"},
 	{"host/push", []string{"broker", "host", "host/outbound"}, "a runner without WebAssembly"},
 	{"host/jsondiff", nil, "a pure comparison"},

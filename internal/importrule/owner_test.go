@@ -84,6 +84,7 @@ var dependencies = []dependency{
 	{"github.com/standard-webhooks/", nil, []string{"host/push"}, "the reference library verifies our signatures"},
 	{"pgregory.net/rapid", []string{"broker/brokertest", "internal"}, []string{""}, "random tests are tests"},
 	{"golang.org/x/text/unicode/norm", []string{"broker"}, nil, "what is one name is a rule of the broker, and the standard library normalises nothing"},
+	{"golang.org/x/net/idna", []string{"host/push"}, nil, "customers have international domain names"},
 	{"golang.org/x/net/http/httpguts", []string{"host/outbound"}, nil, "it knows which headers net/http accepts"},
 	{"golang.org/x/sync/semaphore", []string{"broker/redisbroker", "server/httpapi"}, nil, "it bounds the memory for decoding JSON"},
 	{"golang.org/x/", []string{"broker/redisbroker", "client", "internal/cli", "host/config", "host/guest", "tracing"}, []string{""}, "vocabulary and pure rules use the standard library"},

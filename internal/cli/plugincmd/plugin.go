@@ -30,6 +30,7 @@ func (g commands) command() *cobra.Command {
 		g.pull(),
 		g.sign(),
 		g.verify(),
+		g.signingKey(),
 		g.replay(),
 		g.deploy(),
 		g.list(),

@@ -2,6 +2,7 @@ package queuecmd
 
 import (
 	"fmt"
+	"time"
 
 	"parley/broker"
 )
@@ -11,6 +12,9 @@ func flowControlPairs(q *broker.QueueInfo) []any {
 	pairs := []any{"compression", q.Compression}
 	if l := q.RateLimit; l != (broker.RateLimit{}) {
 		pairs = append(pairs, "rate limit", fmt.Sprintf("%v, burst %d", l.Rate, l.Burst))
+	}
+	if !q.NextToken.IsZero() {
+		pairs = append(pairs, "throttled", fmt.Sprintf("ready messages wait for a token; the next comes in %v", max(q.NextToken.Sub(q.At).Round(time.Second/10), time.Second/10)))
 	}
 	f := q.Fairness
 	if f.Key == "" {

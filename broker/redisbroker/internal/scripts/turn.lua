@@ -1,5 +1,5 @@
 -- turn: settle what a reader finished, then receive what comes next.
--- lib: names base entry lock stored foreign waits notify park attempt postpone dead giveback dialog retain transmit instant scheduled reach effects receipts lists lapse gate fairlimits fairrepair take fairpick backlog fresh pick runs
+-- lib: names base entry lock stored foreign waits notify park attempt postpone dead giveback dialog retain transmit instant scheduled reach effects receipts lists lapse gate fairlimits refund fairrepair take fairpick backlog fresh pick runs
 -- KEYS 1: meta of the queue or sub-queue. All other keys are derived from its prefix and share its slot; direct writes to other
 --   queues happen on servers that are no cluster only.
 -- ARGV 1: reader  2: now in ms, '' for the server's  3: lease ms  4: flags: d direct writes, s fetch state, r stop
@@ -14,7 +14,8 @@
 --   a gap, else 0  then these vectors in this order: free slots, plain refs,
 --   group refs, groups each followed by its number of refs, dc pairs, att fields, system handles, hot groups, effects (see effects), other units: kind (R rollback, T one on trial, D
 --   dead-letter, M dead-letter as no message of ours, G give back, U uncertain rollback, P postpone), group, number of refs, refs, pause ms or −1, random 0…1, last error
---   and, behind a |, who made the attempt (see attempted), reason (of P: max_postponement in ms, 0 for none), description.
+--   and, behind a |, who made the attempt (see attempted), reason (of P: max_postponement in ms, 0 for none), description (of P and G: refund to return
+--   its rate-limit tokens; of a P whose call got no response: max_unanswered).
 -- RETURNS a list: lines about the call; the reader's record, whose last lines are the units handed out; notes on these (emit in lib/take.lua), and with
 --   flag e and units the endpoints (emit_endpoints); then header and body of each message, in order (each apart, since Lua
 --   hashes and copies a string once more for everything it is joined with). The lines: status (ON, OFF, NOGROUP when a lane lost its group), now, again, alone, ready, next due, 1 when the
@@ -263,6 +264,7 @@ function T.uncommit()
       local refs = {}
       for k = 1, n do refs[k] = ARGV[o + 2 + k] end
       o = o + 3 + n
+      local refunded = ARGV[o + 4] == 'refund' and (c.limited or c.fair)
       local code
       if bad[A.nplain + A.ngroups + i] then -- see stop_runs
         code = 'back'
@@ -271,8 +273,10 @@ function T.uncommit()
       elseif counted[kind] ~= nil then
         code = fail(c, now, g, refs, ARGV[o + 2], rest_dead(c, now, refs, tonumber(ARGV[o])), tonumber(ARGV[o + 1]), counted[kind])
       elseif kind == 'P' then
-        code = postpone(c, now, g, refs, ARGV[o + 2], tonumber(ARGV[o]), tonumber(ARGV[o + 3]))
+        if refunded then refund_tokens(c, now, refs) end
+        code = postpone(c, now, g, refs, ARGV[o + 2], tonumber(ARGV[o]), tonumber(ARGV[o + 3]), tonumber(ARGV[o + 4]))
       elseif kind == 'G' then
+        if refunded then refund_tokens(c, now, refs) end
         back(c, g, refs)
         code = 'back'
       else

@@ -177,7 +177,7 @@ func asForwarded(m *broker.Message) broker.Outgoing {
 			out.Properties[name] = v
 		}
 	}
-	for _, name := range []string{broker.PropertyHops, broker.PropertyPostponements, broker.PropertyPostponedSince} {
+	for _, name := range []string{broker.PropertyHops, broker.PropertyPostponements, broker.PropertyPostponedSince, broker.PropertyUnanswered} {
 		delete(out.Properties, name) // they begin anew
 	}
 	out.Properties[broker.PropertyEnqueuedNumber] = strconv.FormatInt(m.SequenceNumber, 10)

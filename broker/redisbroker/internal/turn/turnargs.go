@@ -226,12 +226,12 @@ func verdictOf(s *broker.Settlement, client string) verdict {
 	case broker.VerdictDeadLetter:
 		v.kind, v.by = "D", "|"+record.AttemptBy(client, s.Ran)
 	case broker.VerdictRelease:
-		v.kind = "G"
+		v.kind, v.describe = "G", uncountedFlags(s)
 	case broker.VerdictDefer:
 		v.kind = "F"
 	case broker.VerdictPostpone:
 		v.kind, v.by, v.pause = "P", "|"+record.AttemptBy(client, s.Ran), s.PostponePause(rand.Float64()).Milliseconds()
-		v.reason = strconv.FormatInt(postponementLimit(s), 10)
+		v.reason, v.describe = strconv.FormatInt(postponementLimit(s), 10), uncountedFlags(s)
 	case broker.VerdictRollback:
 		v.by = "|" + record.AttemptBy(client, s.Ran)
 		v.kind, v.random = "R", strconv.FormatFloat(rand.Float64(), 'f', 4, 64)
@@ -241,6 +241,17 @@ func verdictOf(s *broker.Settlement, client string) verdict {
 		v.reason, v.changes = "", record.Changes(&broker.Outgoing{Properties: s.Properties, PropertyTypes: s.PropertyTypes}, s.Removed)
 	}
 	return v
+}
+
+// uncountedFlags stands in the place of the description of a unit that is postponed or released.
+func uncountedFlags(s *broker.Settlement) string {
+	switch {
+	case s.Refund:
+		return "refund"
+	case s.MaxUnanswered > 0:
+		return strconv.Itoa(s.MaxUnanswered)
+	}
+	return ""
 }
 
 // postponementLimit is after how many ms of postponements the message of s becomes a dead letter, or 0 for never.

@@ -5,8 +5,10 @@ local function postponement_of(changes)
 end
 
 -- postpone puts a unit back for pause ms. A message that was first postponed limit ms ago becomes a dead letter, unless others share its unit or
--- limit is 0. Returns 'postponed', or 'bury' when nothing is left of the unit.
-function postpone(c, now, g, refs, why, pause, limit)
+-- limit is 0. So does one with max_unanswered attempts whose call got no response; that is nil unless this attempt is one of them.
+-- Returns 'postponed', or 'bury' when nothing is left of the unit.
+function postpone(c, now, g, refs, why, pause, limit, max_unanswered)
+  local description = 'the destination was unavailable for longer than max_postponement'
   local counts, errors = hmget(c.P .. 'att', refs, #refs), errors_of(c, refs)
   local keep, sets, gone_refs, dead, text = {}, {}, {}, {}, error_in(why)
   if c.kind ~= 'q' then pause = math.max(pause, rest_dead(c, now, refs, -1)) end -- a dead letter keeps no count to back off by
@@ -18,6 +20,13 @@ function postpone(c, now, g, refs, why, pause, limit)
     changes = put_over(changes, 'parley.postponed_since=' .. int(since) .. '&parley.postponements=' .. int(times + 1))
     local history, limited = attempted(errors[i], now, why, text), limit > 0 and #refs == 1 and c.kind == 'q'
     local overdue = limited and now - since >= limit
+    if max_unanswered then
+      local unanswered = tonumber(string.match(changes, 'parley%.postponed_unanswered=(%d+)') or 0) + 1
+      changes = put_over(changes, 'parley.postponed_unanswered=' .. int(unanswered))
+      if limited and unanswered >= max_unanswered then
+        overdue, description = true, 'max_unanswered attempts got no response, and each may have taken effect; a slow service needs a higher limits.http_time'
+      end
+    end
     local header, body
     if overdue or c.minexp > 0 then header, body = read(c, ref) end
     local is_expired = header and c.minexp > 0 and expired(c, header, now, g)
@@ -33,7 +42,7 @@ function postpone(c, now, g, refs, why, pause, limit)
   end
   c.locked = c.locked - #refs
   c.dirty = true
-  remove_failed(c, now, g, gone_refs, dead, 'RemoteUnavailable', 'the destination was unavailable for longer than max_postponement')
+  remove_failed(c, now, g, gone_refs, dead, 'RemoteUnavailable', description)
   if #sets > 0 and c.kind == 'q' then hset(c.P .. 'att', sets, #sets) end
   local outcome = #keep > 0 and 'postponed' or 'bury'
   keep = still_waiting(c, g, keep)

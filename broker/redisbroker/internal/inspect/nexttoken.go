@@ -1,0 +1,35 @@
+package inspect
+
+import (
+	"context"
+	"time"
+
+	"parley/broker"
+	"parley/broker/redisbroker/internal/conn"
+	"parley/broker/redisbroker/internal/record"
+)
+
+// fillNextToken adds when ready messages that wait for a rate limit get their next token.
+func (qs *Queues) fillNextToken(ctx context.Context, prefix string, i *broker.QueueInfo) error {
+	var next int64
+	if i.Counts.Ready > 0 && i.RateLimit.Rate.Count > 0 {
+		v, err := qs.conn.Redis().HMGet(ctx, prefix+"meta", "throttled").Result()
+		if err != nil {
+			return err
+		}
+		next = record.Int(conn.ToStrings(v)[0])
+	}
+	if i.Counts.Ready > 0 && i.Fairness.Rate.Count > 0 {
+		first, err := qs.conn.Redis().ZRangeWithScores(ctx, prefix+"fair:throttled", 0, 0).Result()
+		if err != nil {
+			return err
+		}
+		if len(first) > 0 {
+			next = max(next, int64(first[0].Score))
+		}
+	}
+	if next > i.At.UnixMilli() {
+		i.NextToken = time.UnixMilli(next)
+	}
+	return nil
+}

@@ -1,0 +1,40 @@
+package turn
+
+import (
+	"context"
+	"slices"
+
+	"parley/broker"
+)
+
+var _ broker.OutageReader = (*Reader)(nil)
+
+// backoffsPerCall bounds the script end_backoffs.
+const backoffsPerCall = 256
+
+// FairKey implements broker.OutageReader.
+func (r *Reader) FairKey(ctx context.Context, u *broker.Unit) string {
+	_ = r.readers.dir.Fresh(ctx) // the last known setting will do
+	e, _ := r.readers.dir.Now().Queue(r.entity)
+	property := e.Settings.Fairness.Key
+	if property == "" {
+		return ""
+	}
+	value := u.Messages[0].Properties[property]
+	return property + "=" + value[:min(len(value), broker.MaxFairKeySize)]
+}
+
+// EndBackoffs implements broker.OutageReader.
+func (r *Reader) EndBackoffs(ctx context.Context, units []broker.Backoff) error {
+	conn := r.readers.conn
+	for page := range slices.Chunk(units, backoffsPerCall) {
+		args := []any{conn.Now()}
+		for _, b := range page {
+			args = append(args, b.Unit, b.Until.UnixMilli())
+		}
+		if _, err := conn.Repeat(ctx, "end_backoffs", r.key, args...); err != nil {
+			return conn.Fault("end backoffs on queue "+r.entity, err)
+		}
+	}
+	return nil
+}

@@ -9,10 +9,20 @@ FUZZTIME ?= 30s
 # Each package that imports go-redis compiles its generic wrappers, which takes a third of the time without inlining and debug
 # information. The variable is exported so that the binaries that tests build share these packages. Benchmarks do not use it,
 # and projection is inlined because a test counts its allocations.
-test test-slow test-libxml2 test-servers test-sdks test-console test-api test-bench test-deploy test-compat race lint fuzz chaos compile compile-ahead: \
+test test-slow test-libxml2 test-servers test-sdks test-console test-api test-bench test-deploy test-compat race lint fuzz chaos compile compile-race compile-static: \
 	export GOFLAGS += -trimpath -ldflags=-w '-gcflags=parley/...=-l -dwarf=false' -gcflags=parley/host/guest/projection=
 
-.PHONY: help build install dist reference tools compile compile-ahead test check test-long test-slow test-libxml2 race test-servers test-sdks test-api test-bench \
+# These libraries compile a third faster without inlining, and no test spends much time in them.
+LARGE_LIBRARIES := go.opentelemetry.io google.golang.org github.com/redis github.com/jackc github.com/prometheus github.com/danielgtaylor \
+	github.com/grpc-ecosystem github.com/google/go-containerregistry github.com/riverqueue github.com/nats-io github.com/hibiken oras.land
+NO_INLINING := $(LARGE_LIBRARIES:%=-gcflags=%/...=-l)
+
+# Instrumented, the embedded server's Lua interpreter and wazero's code generator are ten times slower. Each works on data
+# that only its own goroutine sees. wazero's runtime stays instrumented.
+NOT_INSTRUMENTED := github.com/yuin/gopher-lua $(addprefix github.com/tetratelabs/wazero/internal/engine/wazevo/,ssa frontend backend)
+race compile-race: export GOFLAGS += $(NO_INLINING) $(NOT_INSTRUMENTED:%=-gcflags=%/...=-race=false)
+
+.PHONY: help build install dist reference tools compile compile-race compile-static test check test-long test-slow test-libxml2 race test-servers test-sdks test-api test-bench \
 	test-console test-deploy test-compat lint fuzz test-install test-oci test-vendors test-jaeger random failovers chaos bench bench-postgres bench-guest bench-sdks
 
 help: ## list the targets
@@ -43,15 +53,17 @@ test-install: ## the .deb, the Linux archive and make install of HEAD each work 
 	@.ci/tools redis-server git libxml2 zip dpkg-shlibdeps
 	go test -count=1 -timeout 60m -tags long ./internal/installtest
 
-tools: ## install what make test needs: Redis and a C compiler
-	@.ci/tools redis-server gcc
+tools: ## install what make test needs: Redis, git and a C compiler
+	@.ci/tools redis-server git gcc
 
-# These two only fill the build cache, so that .ci/run can compile while other steps wait.
+# These only fill the build cache, so that .ci/run can compile while other steps wait.
 compile:
 	go list -export -deps -test ./... >/dev/null
 
-compile-ahead:
+compile-race:
 	go list -export -deps -test -race ./... >/dev/null
+
+compile-static:
 	CGO_ENABLED=0 go list -export -deps ./cmd/runtime >/dev/null
 
 test: tools ## tier 1: the product's packages and the conformance suite on a real Redis
@@ -123,7 +135,7 @@ test-api: tools ## clients that others wrote use the HTTP API: generated TypeScr
 
 test-bench: tools ## tests of the bench module
 	@.ci/tools clang wasm-ld postgresql nats-server
-	cd bench && ./with-postgres env $(GOTEST) ./...
+	cd bench && ../.ci/workspace ./with-postgres env $(GOTEST) ./...
 
 test-deploy: ## the image, put together as the Dockerfile says and run, and the unit of systemd; as root
 	@.ci/tools redis-server systemd-analyze

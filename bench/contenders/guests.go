@@ -94,7 +94,7 @@ func buildC(ctx context.Context, name, out string) ([]byte, error) {
 			return nil, fmt.Errorf("%w: %s is not installed (make tools)", measure.ErrNotRun, tool)
 		}
 	}
-	folder, err := exec.CommandContext(ctx, "go", "list", "-m", "-f", "{{.Dir}}").Output()
+	folder, err := exec.CommandContext(ctx, "go", "list", "-m", "-f", "{{.Dir}}", "parley/bench").Output()
 	if err != nil {
 		return nil, fmt.Errorf("find this module: %w", err)
 	}

@@ -106,7 +106,7 @@ func buildTypeScript(ctx context.Context, name string) ([]byte, error) {
 	if _, err := exec.LookPath("npm"); err != nil {
 		return nil, fmt.Errorf("%w: npm is not installed", measure.ErrNotRun)
 	}
-	module, err := goList(ctx, "-m")
+	module, err := goList(ctx, "-m", "parley/bench")
 	if err != nil {
 		return nil, err
 	}

@@ -2,6 +2,8 @@ package server
 
 import (
 	"context"
+	"net/http"
+	"strings"
 
 	"parley/api"
 	"parley/server/console"
@@ -15,12 +17,23 @@ func (s *Server) mountConsole(opt *httpapi.Options) (err error) {
 	if c.Enabled != nil && !*c.Enabled {
 		return nil
 	}
-	if s.console, err = console.New(console.Options{Admin: opt.Admin, TraceURL: c.TraceURL, AllowedHosts: c.AllowedHosts, Logger: s.log}); err != nil {
+	if s.console, err = console.New(console.Options{Admin: opt.Admin, Prefix: c.Path, TraceURL: c.TraceURL, AllowedHosts: c.AllowedHosts, Logger: s.log}); err != nil {
 		return f.Refuse(err, "host", "console", "trace_url")
 	}
 	s.onClose(func(context.Context) { s.console.Close() })
-	opt.Fallback = s.console
+	opt.Fallback = restorePrefix(strings.TrimSuffix(c.Path, "/"), s.console)
 	return nil
+}
+
+// restorePrefix puts prefix before a path that lacks it, because some proxies strip it and some do not.
+func restorePrefix(prefix string, next http.Handler) http.Handler {
+	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if !strings.HasPrefix(r.URL.Path+"/", prefix+"/") {
+			r = r.Clone(r.Context())
+			r.URL.Path, r.URL.RawPath = prefix+r.URL.Path, ""
+		}
+		next.ServeHTTP(w, r)
+	})
 }
 
 // ConsoleLoginURL returns a link that logs in to the console as user once, without a token. It is "" if the console is off.

@@ -10,6 +10,7 @@ import (
 	"net"
 	"net/http"
 	"net/netip"
+	"net/url"
 	"slices"
 	"strings"
 	"sync"
@@ -87,7 +88,21 @@ func (h *Handler) allowsHost(r *http.Request) bool {
 	if ip, err := netip.ParseAddr(strings.Trim(name, "[]")); err == nil && (ip.IsLoopback() || ip.IsUnspecified()) {
 		return true
 	}
-	return name == "localhost" || slices.ContainsFunc(h.opt.AllowedHosts, func(allowed string) bool { return strings.EqualFold(allowed, name) })
+	return name == "localhost" || h.isAllowedHost(name)
+}
+
+// isAllowedHost ignores the port of an entry, as allowsHost does that of a request.
+func (h *Handler) isAllowedHost(name string) bool {
+	return slices.ContainsFunc(h.opt.AllowedHosts, func(allowed string) bool {
+		return strings.EqualFold((&url.URL{Host: allowed}).Hostname(), strings.Trim(name, "[]"))
+	})
+}
+
+// allowsOrigin accepts a form from an allowed host whose proxy has replaced the Host header. Only over plain HTTP is that needed: otherwise
+// browsers send Sec-Fetch-Site, which decides.
+func (h *Handler) allowsOrigin(r *http.Request) bool {
+	origin, err := url.Parse(r.Header.Get("Origin"))
+	return err == nil && origin.Host != "" && r.Header.Get("Sec-Fetch-Site") == "" && h.isAllowedHost(origin.Hostname())
 }
 
 // cookieName includes the port, because browsers share cookies among all ports of a host.

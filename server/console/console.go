@@ -97,9 +97,9 @@ func (h *Handler) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	header.Set("Cache-Control", "no-store")
 	switch {
 	case !h.allowsHost(r):
-		http.Error(w, "The console listens on loopback and does not answer to this host name. Use localhost, or add the name to the console's allowed hosts.", http.StatusForbidden)
-	case crossOrigin.Check(r) != nil:
-		http.Error(w, "The console accepts changes only from its own pages.", http.StatusForbidden)
+		http.Error(w, "The console listens on loopback and does not answer to this host name. Use localhost, or add the name to host.console.allowed_hosts.", http.StatusForbidden)
+	case crossOrigin.Check(r) != nil && !h.allowsOrigin(r):
+		http.Error(w, "The console accepts changes only from its own pages. Behind a proxy, pass on the Host header with its port, or add the public name to host.console.allowed_hosts.", http.StatusForbidden)
 	case r.URL.Path == h.opt.Prefix:
 		http.Redirect(w, r, h.url(""), http.StatusSeeOther)
 	default:

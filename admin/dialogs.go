@@ -1,6 +1,7 @@
 package admin
 
 import (
+	"cmp"
 	"context"
 
 	"parley/api"
@@ -9,10 +10,37 @@ import (
 
 // EachEndpoint passes conversation endpoints to yield until it returns false. An empty queue or state selects all.
 func (a *Admin) EachEndpoint(ctx context.Context, queue, state string, yield func(api.Endpoint) bool) error {
+	if err := checkState(state); err != nil {
+		return err
+	}
+	return a.broker.Endpoints(ctx, queue, state, func(e broker.Endpoint) bool { return yield(api.NewEndpoint(&e)) })
+}
+
+// EndpointPage is one page of EachEndpoint, with the cursor of the next, or "" after the last. visible, unless nil, restricts it to some queues.
+func (a *Admin) EndpointPage(ctx context.Context, queue, state, cursor string, limit int, visible func(queue string) bool) ([]api.Endpoint, string, error) {
+	err := checkState(state)
+	if err == nil && queue != "" {
+		_, err = a.broker.Queue(ctx, queue)
+	}
+	if err != nil {
+		return nil, "", err
+	}
+	wanted := func(name string) bool {
+		return (queue == "" || name == broker.EntityName(queue)) && (visible == nil || visible(name))
+	}
+	found, next, err := a.broker.EndpointPage(ctx, wanted, state, cursor, cmp.Or(max(limit, 0), api.DefaultPageSize))
+	endpoints := make([]api.Endpoint, len(found))
+	for i := range found {
+		endpoints[i] = api.NewEndpoint(&found[i])
+	}
+	return endpoints, next, err
+}
+
+func checkState(state string) error {
 	if state != "" && broker.State(state).Description() == state {
 		return broker.ErrInvalid.With("state must be SO, CO, DI, DO, ER or CD, got %q", state)
 	}
-	return a.broker.Endpoints(ctx, queue, state, func(e broker.Endpoint) bool { return yield(api.NewEndpoint(&e)) })
+	return nil
 }
 
 // Dialog returns both sides of a conversation, each with up to maxMessages pending messages.

@@ -14,6 +14,9 @@ import (
 const (
 	tracePage       = 100 // messages per peek
 	maxFoundInQueue = 100
+	// Message ids have no index. Unless the request names the queue, a search reads this much at each end of each queue and DLQ.
+	searchedMessages = 2000
+	searchedBytes    = 32 << 20
 )
 
 // Trace returns the sends and attempts of a message or a trace, what its handlers sent, and where those messages are now. It returns
@@ -22,6 +25,9 @@ func (a *Admin) Trace(ctx context.Context, req api.TraceRequest, visible func(qu
 	if req.ID == "" {
 		return nil, broker.ErrInvalid.With("a trace needs a message id or a trace id")
 	}
+	if req.SequenceNumber != 0 && req.Queue == "" {
+		return nil, broker.ErrInvalid.With("a sequence number needs its queue")
+	}
 	if visible == nil {
 		visible = func(string) bool { return true }
 	}
@@ -29,8 +35,15 @@ func (a *Admin) Trace(ctx context.Context, req api.TraceRequest, visible func(qu
 		Admin: a, id: req.ID, visible: visible,
 		stored: map[messageKey]broker.Message{}, sendSpans: map[string]bool{}, senderSpans: map[string]bool{}, messages: map[messageKey]bool{},
 	}
+	if req.SequenceNumber == 0 {
+		t.only = broker.ParsePath(req.Queue).Entity
+	}
 	if err := t.gather(ctx, &req); err != nil {
 		return nil, err
+	}
+	if len(t.steps) == 0 && len(t.stored) == 0 && t.partial != "" {
+		return nil, broker.ErrUnknownMessage.With("nothing is known of %s, but long queues such as %q were searched only at both ends; name a queue to search all of it",
+			req.ID, t.partial).WithHint(" (--queue)")
 	}
 	if len(t.steps) == 0 && len(t.stored) == 0 {
 		return nil, broker.ErrUnknownMessage.With("nothing is known of %s: it committed unsampled, or that was more than 24 hours ago", req.ID).
@@ -44,6 +57,8 @@ type trace struct {
 	*Admin
 	id      string // of a message or a trace
 	visible func(queue string) bool
+	only    string // the queue to search in full; "" for the ends of all
+	partial string // a queue that was not searched in full
 	steps   []broker.Step
 	stored  map[messageKey]broker.Message // the messages that are still in a queue or DLQ
 
@@ -172,12 +187,15 @@ func looksLikeHandle(to string) bool { return len(to) == 36 && strings.Count(to,
 
 // search scans all queues for a message without steps: one that never failed, or did so long ago.
 func (t *trace) search(ctx context.Context) error {
+	if t.only != "" && t.visible(t.only) {
+		return t.searchQueue(ctx, t.only)
+	}
 	queues, err := t.broker.Queues(ctx)
 	if err != nil {
 		return err
 	}
 	for _, queue := range queues {
-		if !t.visible(queue) {
+		if t.only != "" || !t.visible(queue) {
 			continue
 		}
 		if err := t.searchQueue(ctx, queue); err != nil {
@@ -188,25 +206,52 @@ func (t *trace) search(ctx context.Context) error {
 }
 
 func (t *trace) searchQueue(ctx context.Context, queue string) error {
-	wanted := func(m *broker.Message) bool {
-		return m.MessageID == t.id || len(t.id) == 32 && strings.Contains(m.Properties[broker.PropertyTraceparent], t.id)
-	}
-	keep := func(m *broker.Message) bool {
-		t.stored[messageKey{queue, m.MessageID}] = *m
-		return true
-	}
-	for from, found, seen := int64(0), 0, tracePage; found < maxFoundInQueue && seen == tracePage; {
-		seen = 0
-		err := t.broker.PeekEach(ctx, queue, from, tracePage, func(m *broker.Message) bool {
-			if seen, from = seen+1, m.SequenceNumber+1; wanted(m) {
-				keep(m)
-				found++
-			}
-			return found < maxFoundInQueue
-		})
+	for _, dead := range []bool{false, true} {
+		next, err := t.searchFrom(ctx, queue, dead, 0)
 		if err != nil {
 			return err
 		}
+		if next == 0 {
+			continue
+		}
+		end, err := t.broker.PlanPurge(ctx, queue) // it only reads, and has the last sequence number
+		if err != nil {
+			return err
+		}
+		newest := max(next, end.Last-searchedMessages+1)
+		rest, err := t.searchFrom(ctx, queue, dead, newest)
+		if err != nil {
+			return err
+		}
+		if newest > next || rest != 0 {
+			t.partial = queue
+		}
 	}
-	return t.broker.WalkDead(ctx, queue, broker.DeadLetterWalk{Wanted: wanted, Most: maxFoundInQueue}, keep)
+	return nil
+}
+
+// searchFrom searches a queue or its DLQ from a sequence number on. If it reaches its limit, it returns the number that comes next.
+func (t *trace) searchFrom(ctx context.Context, queue string, dead bool, from int64) (next int64, err error) {
+	found, seen, bytes := 0, 0, 0
+	visit := func(m *broker.Message) bool {
+		if t.only == "" && (seen == searchedMessages || bytes > searchedBytes) {
+			next = m.SequenceNumber
+			return false
+		}
+		if m.MessageID == t.id || len(t.id) == 32 && strings.Contains(m.Properties[broker.PropertyTraceparent], t.id) {
+			t.stored[messageKey{queue, m.MessageID}] = *m
+			found++
+		}
+		from, seen, bytes = m.SequenceNumber+1, seen+1, bytes+len(m.Body)
+		return found < maxFoundInQueue
+	}
+	if dead {
+		err = t.broker.WalkDead(ctx, queue, broker.DeadLetterWalk{From: from}, visit)
+		return next, err
+	}
+	for before := -tracePage; err == nil && next == 0 && found < maxFoundInQueue && seen == before+tracePage; {
+		before = seen
+		err = t.broker.PeekEach(ctx, queue, from, tracePage, visit)
+	}
+	return next, err
 }

@@ -26,9 +26,10 @@ type call struct {
 	// decoded, if set, returns the memory for decoding the body. The response calls it first, so that a slow reader holds none.
 	decoded func()
 
-	respondWith int   // overrides the route's status
-	status      int   // as written
-	writeErr    error // of the first write that failed
+	rejection   rejection // of a webhook delivery
+	respondWith int       // overrides the route's status
+	status      int       // as written
+	writeErr    error     // of the first write that failed
 	// undelivered, if set, is called when the response could not be written.
 	undelivered func()
 }

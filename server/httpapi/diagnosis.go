@@ -9,8 +9,8 @@ import (
 )
 
 type traceInput struct {
-	Queue          string `query:"queue" doc:"Where the message is; saves a search of all queues"`
-	SequenceNumber int64  `query:"sequence_number" minimum:"1" doc:"Its number there"`
+	Queue          string `query:"queue" doc:"Search only this queue, but all of it. Otherwise the oldest and newest messages of every queue are searched"`
+	SequenceNumber int64  `query:"sequence_number" minimum:"1" doc:"The message's number in queue, which saves the search"`
 }
 
 type auditInput struct {

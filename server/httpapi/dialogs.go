@@ -55,9 +55,10 @@ func (h *Handler) dialogRoutes() {
 	g := group{h, "dialogs"}
 	add(g, "POST /v1/calls", route{
 		id: "call", summary: "Send a request and wait for a handler's reply", need: api.PermissionSend, scope: scopeHandler, waits: true,
-		description: "Begins a dialog, sends the body, returns the first reply and ends the dialog. 502 CallFailed: the handler ended it with an error. " +
+		description: "Begins a dialog, sends the body, returns the first reply and ends the dialog. 502 CallFailed: the handler ended it with an error, " +
+			"the request was dead-lettered, or the service's queue was turned off. 409 QueueDisabled: it was off before, and nothing was sent. " +
 			"504 CallTimeout: no reply came in time, and the request may still be handled.",
-		rawBody: anyBody, headers: messageParameters(), also: map[int]string{http.StatusNoContent: "The handler ended the dialog without a reply"},
+		rawBody: anyBody, headers: messageParameters(queueOnlyHeaders...), also: map[int]string{http.StatusNoContent: "The handler ended the dialog without a reply"},
 	}, h.call)
 	add(g, "POST /v1/dialogs", route{id: "beginDialog", summary: "Begin a dialog", need: api.PermissionSend, scope: scopeHandler, status: http.StatusCreated}, h.beginDialog)
 	add(g, "GET /v1/dialogs", route{id: "listDialogs", summary: "List conversation endpoints", need: api.PermissionRead, scope: scopeHandler}, h.listDialogs)
@@ -69,7 +70,7 @@ func (h *Handler) dialogRoutes() {
 		})
 	add(g, "POST"+dialog+"/messages", route{
 		id: "sendOnDialog", summary: "Send a message to the far side", need: api.PermissionSend, scope: scopeDialog, status: http.StatusCreated,
-		description: "Receive the replies from this side's queue, with the parameter conversation.", rawBody: anyBody, headers: messageParameters(),
+		description: "Receive the replies from this side's queue, with the parameter conversation.", rawBody: anyBody, headers: messageParameters(queueOnlyHeaders...),
 	}, h.sendOnDialog)
 	add(g, "POST"+dialog+"/end", route{id: "endDialog", summary: "End one side", need: api.PermissionSend, scope: scopeDialog}, h.endDialog)
 	add(g, "PUT"+dialog+"/timer", route{id: "setTimer", summary: "Set or replace a side's timer", need: api.PermissionSend, scope: scopeDialog}, h.setTimer)
@@ -119,20 +120,15 @@ func (h *Handler) beginDialog(ctx context.Context, c *call, in *body[beginDialog
 }
 
 func (h *Handler) listDialogs(ctx context.Context, c *call, in *dialogsInput) (page[api.Endpoint], error) {
-	pager, err := newPager(in.Page, func(e *api.Endpoint) string { return e.ConversationHandle })
+	cursor, err := decodeCursor(in.Cursor)
 	if err == nil && in.Queue != "" {
 		err = c.principal.Check(c.route.need, in.Queue)
 	}
 	if err != nil {
 		return page[api.Endpoint]{}, err
 	}
-	err = h.admin.EachEndpoint(ctx, in.Queue, in.State, func(e api.Endpoint) bool {
-		if c.principal.InScope(e.Queue) {
-			pager.add(e)
-		}
-		return true
-	})
-	return pager.page(), err
+	endpoints, next, err := h.admin.EndpointPage(ctx, in.Queue, in.State, cursor, in.Limit, c.principal.InScope)
+	return page[api.Endpoint]{endpoints, encodeCursor(next)}, err
 }
 
 func (h *Handler) getDialog(ctx context.Context, c *call, _ *none) (api.Dialog, error) {

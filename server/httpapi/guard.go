@@ -68,6 +68,10 @@ func (c *call) guard(next func(*call)) error {
 	if c.param("sequence_number") != "" && c.sequenceNumber() == 0 {
 		return invalid("the sequence number must be a positive integer, got %.40q", c.param("sequence_number"))
 	}
+	if err := c.checkParameters(); err != nil {
+		return err
+	}
+	decodeHeaders(c.r.Header)
 	held, err := c.readBody(memory)
 	defer memory.release(held)
 	if err != nil {
@@ -93,6 +97,9 @@ func (c *call) guard(next func(*call)) error {
 
 func (c *call) authenticate() (err error) {
 	scheme, secret, _ := strings.Cut(c.r.Header.Get("Authorization"), " ")
+	if scheme == "" && c.route.parameter("query", "access_token") != nil && c.r.URL.Query().Has("access_token") {
+		scheme, secret = "Bearer", c.r.URL.Query().Get("access_token")
+	}
 	if !strings.EqualFold(scheme, "Bearer") {
 		return broker.ErrUnauthenticated.With("send the header Authorization: Bearer TOKEN; an operator makes one with parley token create")
 	}

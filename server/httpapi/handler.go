@@ -5,6 +5,7 @@ import (
 	"net/http"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/danielgtaylor/huma/v2"
@@ -22,6 +23,9 @@ type Handler struct {
 	mux      *http.ServeMux
 	api      huma.API
 	webhooks map[string]*endpoint
+
+	rejections rejectionLog
+	sessions   atomic.Pointer[sessionList] // the latest that has further pages
 
 	requests, streams, deliveries gauge // under way
 	bodies, deliveryBodies        gauge // bytes in memory
@@ -47,7 +51,7 @@ func New(opt Options) (*Handler, error) {
 	h.api = huma.NewAPI(humaConfig(), adapter{h})
 	for _, add := range []func(){
 		h.sendRoutes, h.receiveRoutes, h.dialogRoutes, h.queueRoutes, h.messageRoutes, h.deadLetterRoutes, h.jobRoutes, h.sessionRoutes,
-		h.definitionRoutes, h.pluginRoutes, h.diagnosisRoutes, h.eventRoutes, h.webhookRoutes,
+		h.definitionRoutes, h.pluginRoutes, h.diagnosisRoutes, h.eventRoutes, h.webhookRoutes, h.handshakeRoutes,
 	} {
 		add()
 	}

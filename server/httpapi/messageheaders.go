@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"net/http"
+	"slices"
 	"strings"
 	"time"
 
@@ -11,12 +12,13 @@ import (
 
 	"parley/api"
 	"parley/broker"
-	"parley/broker/near"
+	"parley/server/httpapi/internal/jsonlimit"
 )
 
 const (
-	headerPrefix   = "Parley-"
-	propertyPrefix = "Parley-Property-"
+	headerPrefix     = "Parley-"
+	propertyPrefix   = "Parley-Property-"
+	propertiesHeader = "Parley-Properties"
 )
 
 // messageHeader is a request header that sets a field of the message in the body.
@@ -47,7 +49,7 @@ var messageHeaders = []messageHeader{
 	{"Parley-Delay", "Deliver after this duration, such as 30s", duration(func(m *api.Outgoing) *time.Duration { return &m.Delay })},
 	{"Parley-Scheduled-Time", "Deliver at this RFC 3339 time", setScheduledTime},
 	{"Parley-Ttl", "Time to live, such as 2h", duration(func(m *api.Outgoing) *time.Duration { return &m.TTL })},
-	{"Parley-Properties", "JSON object of strings, numbers and booleans. Parley-Property-NAME sets one string, with NAME in lower case", setProperties},
+	{propertiesHeader, "JSON object of strings, numbers and booleans. Parley-Property-NAME sets one string, with NAME in lower case", setProperties},
 	{"Parley-Correlation-Id", "Correlation id", text(func(m *api.Outgoing) *string { return &m.CorrelationID })},
 	{"Parley-Subject", "Subject", text(func(m *api.Outgoing) *string { return &m.Subject })},
 	{"Parley-To", "Application-defined destination", text(func(m *api.Outgoing) *string { return &m.To })},
@@ -65,11 +67,16 @@ var (
 		"Repeats with this key store nothing and get the first answer, with Idempotent-Replayed: true. Remembered per queue, for 24 hours by default")
 )
 
-// messageParameters documents the headers that readMessageHeaders reads.
-func messageParameters() []*huma.Param {
+// queueOnlyHeaders set what a message of a dialog cannot have.
+var queueOnlyHeaders = []string{"Parley-Session-Id", "Parley-Delay", "Parley-Scheduled-Time", "Parley-Ttl"}
+
+// messageParameters documents the headers that readMessageHeaders reads, except some.
+func messageParameters(except ...string) []*huma.Param {
 	var params []*huma.Param
 	for _, h := range messageHeaders {
-		params = append(params, headerParameter(h.name, h.description))
+		if !slices.Contains(except, h.name) {
+			params = append(params, headerParameter(h.name, h.description))
+		}
 	}
 	return append(params, traceHeaders...)
 }
@@ -85,6 +92,9 @@ func setProperties(m *api.Outgoing, value string) error {
 	var properties map[string]json.RawMessage
 	if json.Unmarshal([]byte(value), &properties) != nil {
 		return fmt.Errorf(`must be a JSON object such as {"tenant":"a","size":3}, got %.100q`, value)
+	}
+	if err := jsonlimit.Check([]byte(value)); err != nil {
+		return fmt.Errorf("is rejected: %w", err)
 	}
 	return addProperties(m, properties)
 }
@@ -138,29 +148,10 @@ func readMessageHeader(m *api.Outgoing, name, value string) error {
 	if property, ok := strings.CutPrefix(name, propertyPrefix); ok {
 		return setOnce(m, strings.ToLower(property), value)
 	}
-	var known []string
-	for _, h := range messageHeaders {
-		if h.name != name {
-			known = append(known, h.name)
-			continue
-		}
-		err := h.set(m, value)
-		if broker.KindOf(err) == broker.ErrorInternal {
-			return invalid("the header %s %v", name, err)
-		}
-		return err
+	known := slices.IndexFunc(messageHeaders, func(h messageHeader) bool { return h.name == name }) // checkParameters has rejected others
+	err := messageHeaders[known].set(m, value)
+	if broker.KindOf(err) == broker.ErrorInternal {
+		return invalid("the header %s %v", name, err)
 	}
-	return invalid("there is no header %.100s; %s", name, near.Hint(name, known, "/openapi.json lists them"))
-}
-
-// addTraceContext gives m the request's trace context, unless it has its own.
-func addTraceContext(header http.Header, m *api.Outgoing) {
-	if header["Traceparent"] == nil || m.Properties[broker.PropertyTraceparent] != "" {
-		return
-	}
-	for _, p := range traceHeaders {
-		if value := strings.Join(header.Values(p.Name), ","); value != "" {
-			_ = m.SetProperty(p.Name, value) // a string is always a valid value
-		}
-	}
+	return err
 }

@@ -125,6 +125,7 @@ func (h *Handler) operationOf(rt *route) *huma.Operation {
 func (h *Handler) document(rt *route) {
 	op := h.operationOf(rt)
 	op.Parameters = append(op.Parameters, rt.headers...)
+	rt.parameters = op.Parameters
 	if rt.rawBody != nil {
 		op.RequestBody = &huma.RequestBody{Content: map[string]*huma.MediaType{}}
 		for mediaType, schema := range rt.rawBody {

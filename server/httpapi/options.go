@@ -59,7 +59,8 @@ type Limits struct {
 	BodyTimeout time.Duration // to read a request body
 }
 
-// Observer measures requests. *tracing.Telemetry implements it.
+// Observer measures requests. *tracing.Telemetry implements it. If it has the method ObserveRejectedWebhook(webhook, reason string), that is
+// called for each rejected delivery.
 type Observer interface {
 	// ObserveRequest is called with each request and its route pattern, and end with its status. It may replace the traceparent header.
 	ObserveRequest(r *http.Request, route string) (end func(status int))

@@ -79,6 +79,7 @@ func (c *call) problem(err error) *problem {
 	if !ok {
 		p = c.describe(err)
 	}
+	c.reportRejection(p, err)
 	switch p.Status {
 	case http.StatusUnauthorized:
 		if c.route.scope != scopeSignature {

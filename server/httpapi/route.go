@@ -44,6 +44,8 @@ type route struct {
 	headers []*huma.Param // documents request headers that the handler reads itself
 	// also documents further successful statuses with the usual body, or with none for 204.
 	also map[int]string
+
+	parameters []*huma.Param // all of them, as documented
 }
 
 func (rt *route) takesBody() bool { return rt.format == formatJSON || rt.rawBody != nil }

@@ -77,11 +77,6 @@ func (h *Handler) send(ctx context.Context, c *call, _ *none) (api.Receipt, erro
 }
 
 func (h *Handler) sendBatch(ctx context.Context, c *call, _ *none) (api.Sent, error) {
-	for name := range c.r.Header {
-		if strings.HasPrefix(name, headerPrefix) {
-			return api.Sent{}, invalid("the header %.100s does not apply to a batch: set the field in each message", name)
-		}
-	}
 	batch, err := splitBatch(withoutBOM(c.body))
 	if err != nil {
 		return api.Sent{}, err
@@ -120,7 +115,12 @@ func splitBatch(body []byte) (messages []json.RawMessage, err error) {
 	return messages, nil
 }
 
-func (h *Handler) sendCloudEvents(ctx context.Context, c *call, _ *none) (api.Sent, error) {
+// cloudEventsInput documents what the guard reads. The CloudEvents webhook specification requires it.
+type cloudEventsInput struct {
+	AccessToken string `query:"access_token" doc:"The token, for a sender that cannot set the header Authorization"`
+}
+
+func (h *Handler) sendCloudEvents(ctx context.Context, c *call, _ *cloudEventsInput) (api.Sent, error) {
 	messages, err := cloudevent.Parse(c.r.Header, c.body, maxBatch, maxBatchProperties)
 	if errors.Is(err, cloudevent.ErrFormat) {
 		err = newProblem(http.StatusUnsupportedMediaType, "UnsupportedMediaType", err.Error())

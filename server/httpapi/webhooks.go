@@ -3,8 +3,10 @@ package httpapi
 import (
 	"context"
 	"crypto/sha256"
+	"errors"
 	"log/slog"
 	"net/http"
+	"strings"
 	"time"
 
 	"parley/api"
@@ -25,16 +27,32 @@ type Webhook struct {
 	Signing Signing
 	// Deduplicate drops repeats by "id" or by "body", or is "off". The default is "id" if the sender's deliveries have one, else "off".
 	Deduplicate string
+	// KeepHeaders are request headers to store as properties, under the names as written here.
+	KeepHeaders []string
+	// Status answers a stored or repeated delivery: 200, 201 (the default), 202 or 204.
+	Status int
 }
+
+var errNoWebhook = newProblem(http.StatusNotFound, "WebhookNotFound", "this host has no webhook with that name")
 
 type endpoint struct {
 	Webhook
 	verifier *webhook.Verifier
 }
 
+const configuredStatus = "The delivery is stored, and the webhook's config sets this status"
+
+var otherDeliveryStatuses = map[int]string{http.StatusOK: configuredStatus, http.StatusAccepted: configuredStatus, http.StatusNoContent: configuredStatus}
+
 func (h *Handler) addWebhooks(webhooks []Webhook) error {
 	h.webhooks = map[string]*endpoint{}
+	h.rejections.windows = map[rejectionKey]*rejectionWindow{}
 	for _, w := range webhooks {
+		for _, secret := range w.Signing.Secrets {
+			if stray := webhook.StrayCharacters(secret); stray != "" {
+				h.options.Logger.Warn("a webhook's secret has "+stray+"; unless the sender's has too, every delivery gets 401", slog.String("webhook", w.Name))
+			}
+		}
 		verifier, err := webhook.New(w.Signing)
 		if err != nil {
 			return invalid("webhook %s: %v", w.Name, err)
@@ -48,6 +66,9 @@ func (h *Handler) addWebhooks(webhooks []Webhook) error {
 		default:
 			return invalid("webhook %s: deduplicate must be id, body or off, got %q", w.Name, w.Deduplicate)
 		}
+		if _, other := otherDeliveryStatuses[w.Status]; !other && w.Status != 0 && w.Status != http.StatusCreated {
+			return invalid("webhook %s: status must be 200, 201, 202 or 204, got %d", w.Name, w.Status)
+		}
 		if h.webhooks[w.Name] != nil {
 			return invalid("webhook %s is defined twice", w.Name)
 		}
@@ -58,7 +79,7 @@ func (h *Handler) addWebhooks(webhooks []Webhook) error {
 
 func (h *Handler) webhookRoutes() {
 	add(group{h, "webhooks"}, "POST /hooks/{name}", route{
-		id: "deliverWebhook", summary: "Deliver a signed webhook", scope: scopeSignature, status: http.StatusCreated, rawBody: anyBody,
+		id: "deliverWebhook", summary: "Deliver a signed webhook", scope: scopeSignature, status: http.StatusCreated, rawBody: anyBody, also: otherDeliveryStatuses,
 		description: "Served for each entry of webhooks in the host's config file. The provider's signature takes the place of a token.",
 	}, h.deliver)
 }
@@ -66,18 +87,22 @@ func (h *Handler) webhookRoutes() {
 func (h *Handler) deliver(ctx context.Context, c *call, _ *none) (api.Receipt, error) {
 	hook := h.webhooks[c.param("name")]
 	if hook == nil {
-		return api.Receipt{}, newProblem(http.StatusNotFound, "WebhookNotFound", "this host has no webhook with that name")
+		return api.Receipt{}, errNoWebhook
 	}
 	delivery, err := hook.verifier.Verify(c.r.Header, c.body, time.Now())
 	if err != nil {
+		if invalid, ok := errors.AsType[*webhook.Error](err); ok {
+			c.rejection.reason = invalid.Reason
+		}
 		return api.Receipt{}, broker.ErrUnauthenticated.With("%v", err)
 	}
 	// A sender that has given up may never retry, so the delivery is stored even then.
 	sent, err := h.storeDelivery(context.WithoutCancel(ctx), c, hook, delivery)
 	if err != nil {
-		h.options.Logger.Warn("a webhook delivery was not stored", slog.String("webhook", hook.Name), slog.String("delivery", delivery.ID), slog.Any("error", err))
+		c.rejection = rejection{verified: true, delivery: delivery.ID}
 		return api.Receipt{}, err
 	}
+	c.respondWith = hook.Status
 	return sent.Receipts[0], nil
 }
 
@@ -93,7 +118,15 @@ func (h *Handler) storeDelivery(ctx context.Context, c *call, hook *endpoint, de
 		sum := sha256.Sum256(c.body)
 		opt.IdempotencyKey = "webhook/" + hook.Name + "/body/" + string(sum[:])
 	}
-	m := api.Outgoing{Body: c.body, Properties: map[string]string{"webhook": hook.Name}}
+	m := api.Outgoing{Body: c.body, Properties: map[string]string{}}
+	for _, name := range hook.KeepHeaders {
+		if values := c.r.Header.Values(name); values != nil {
+			m.Properties[name] = strings.Join(values, ", ")
+		} else if strings.EqualFold(name, "Host") { // net/http keeps it apart
+			m.Properties[name] = c.r.Host
+		}
+	}
+	m.Properties["webhook"] = hook.Name
 	m.ContentType = c.r.Header.Get("Content-Type")
 	if broker.CheckID("delivery id", delivery.ID, broker.MaxIDChars) == nil {
 		m.MessageID = delivery.ID

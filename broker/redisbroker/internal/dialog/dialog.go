@@ -1,6 +1,7 @@
 package dialog
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"strconv"
@@ -100,6 +101,9 @@ func (ds *Dialogs) SendOn(ctx context.Context, handle string, m broker.Outgoing)
 	if err != nil {
 		return broker.Receipt{}, err
 	}
+	if m.SessionID != "" {
+		return broker.Receipt{}, broker.ErrInvalid.With("a message of a dialog has no session, because the dialog keeps its order: remove the session id")
+	}
 	eff := broker.Effect{Kind: broker.EffectSend, Conversation: handle, Message: m}
 	if err := ds.effects.CheckEffect(ctx, nil, &eff); err != nil {
 		return broker.Receipt{}, err
@@ -164,6 +168,21 @@ func (ds *Dialogs) Endpoint(ctx context.Context, handle string) (broker.Endpoint
 		err = broker.ErrUnknownConversation.With("%s is not known on queue %q, or has ended", handle, q).WithHint(": parley dialog list shows those there are")
 	}
 	return e, err
+}
+
+// ServiceStatus returns the queue of a service, its status, and a number below that of every later message. queue is "" for an unknown service.
+func (ds *Dialogs) ServiceStatus(ctx context.Context, service string) (queue string, status broker.QueueStatus, last int64, err error) {
+	s, ok, err := ds.dir.Service(ctx, service)
+	if err != nil || !ok {
+		return "", "", 0, err
+	}
+	meta, err := ds.conn.Redis().HMGet(ctx, ds.conn.Keys().Prefix(s.Queue)+"meta", "status", "seq").Result()
+	if err != nil {
+		return "", "", 0, ds.conn.Fault("read the status of queue "+s.Queue, err)
+	}
+	stored, _ := meta[0].(string)
+	number, _ := meta[1].(string)
+	return s.Queue, cmp.Or(broker.QueueStatus(stored), broker.QueueActive), record.Int(number), nil
 }
 
 // Lookup reads an endpoint of a queue; ok is false when it is not there.
@@ -259,11 +278,7 @@ func (ds *Dialogs) Endpoints(ctx context.Context, queue, state string, yield fun
 func (ds *Dialogs) eachEndpoint(ctx context.Context, queue, state string, yield func(broker.Endpoint) bool) (bool, error) {
 	var cursor uint64
 	for {
-		kv, next, err := ds.conn.Redis().HScanNoValues(ctx, ds.conn.Keys().Prefix(queue)+"ep", cursor, "", 500).Result()
-		if server.HasCode(err, "ERR") { // servers before 7.4 have no NOVALUES
-			kv, next, err = ds.conn.Redis().HScan(ctx, ds.conn.Keys().Prefix(queue)+"ep", cursor, "", 500).Result()
-			kv = everySecond(kv)
-		}
+		kv, next, err := ds.scanHandles(ctx, queue, cursor, scanCount)
 		if err != nil {
 			return false, ds.conn.Fault("list conversations", err)
 		}

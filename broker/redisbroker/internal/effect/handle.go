@@ -67,6 +67,9 @@ func (en *Encoder) checkSend(ctx context.Context, unit *broker.Unit, eff *broker
 	if err := broker.CheckOutgoing(&eff.Message, e.Settings.MaxMessageSize); err != nil {
 		return err
 	}
+	if m := &eff.Message; m.Delay != 0 || !m.At.IsZero() || m.TTL != 0 {
+		return broker.ErrInvalid.With("a message of a dialog cannot be delayed or expire: use the dialog's timer or lifetime")
+	}
 	if typ := eff.Message.Type; broker.SystemType(typ) { // whatever the contract lists
 		return broker.ErrTypeNotInContract.With("type %q belongs to the system", typ)
 	}

@@ -80,17 +80,33 @@ func binary(header http.Header, body []byte) (api.Outgoing, error) {
 		if !ok {
 			continue
 		}
-		// The binding requires percent-encoding, but not every SDK applies it.
-		if attributes[name] = values[0]; strings.Contains(values[0], "%") {
-			if decoded, err := url.PathUnescape(values[0]); err == nil && utf8.ValidString(decoded) {
-				attributes[name] = decoded
-			}
+		if len(values) > 1 {
+			return api.Outgoing{}, invalid("the header ce-%.100s is repeated", name)
 		}
+		attributes[name] = headerValue(values[0])
 	}
 	if contentType := header.Get("Content-Type"); contentType != "" {
 		attributes["datacontenttype"] = contentType
 	}
 	return message(attributes, body)
+}
+
+// quotedString and quotedPair are those of RFC 7230, section 3.2.6.
+var (
+	quotedString = regexp.MustCompile(`^"(?:[^"\\]|\\.)*"$`)
+	quotedPair   = regexp.MustCompile(`\\(.)`)
+)
+
+// headerValue unquotes a value and then percent-decodes it, as section 3.1.3.2 of the binding says. What is not valid percent-encoding stays
+// as it is, because not every SDK applies it.
+func headerValue(value string) string {
+	if quotedString.MatchString(value) {
+		value = quotedPair.ReplaceAllString(value[1:len(value)-1], "$1")
+	}
+	if decoded, err := url.PathUnescape(value); err == nil && utf8.ValidString(decoded) {
+		return decoded
+	}
+	return value
 }
 
 func structured(text []byte) (api.Outgoing, error) {

@@ -39,6 +39,26 @@ type Options struct {
 // Delivery is what a verified request says about itself. Either field may be empty.
 type Delivery struct{ ID, Event string }
 
+// Error is why a delivery is not authentic.
+type Error struct {
+	Reason string // SignatureMissing, SignatureMismatch or TimestampOutOfRange
+	text   string
+}
+
+// Error implements error.
+func (e *Error) Error() string { return e.text }
+
+// StrayCharacters describes what a secret probably has by mistake, or returns "".
+func StrayCharacters(secret string) string {
+	switch n := len(secret); {
+	case strings.TrimSpace(secret) != secret:
+		return "leading or trailing whitespace"
+	case n > 1 && secret[0] == secret[n-1] && (secret[0] == '"' || secret[0] == '\''):
+		return "quotes around it"
+	}
+	return ""
+}
+
 // Verifier verifies the deliveries of one sender.
 type Verifier struct {
 	options Options
@@ -68,8 +88,9 @@ func New(opt Options) (*Verifier, error) {
 		key := []byte(secret)
 		if opt.Provider == "standard-webhooks" {
 			var err error
-			if key, err = base64.StdEncoding.DecodeString(strings.TrimPrefix(secret, "whsec_")); err != nil {
-				return nil, errors.New("a standard-webhooks secret must be base64, optionally after whsec_")
+			if key, err = decodeBase64(strings.TrimPrefix(secret, "whsec_")); err != nil {
+				return nil, fmt.Errorf("a standard-webhooks secret must be base64, optionally after whsec_, and this one has %s",
+					cmp.Or(StrayCharacters(secret), "other characters; if the sender uses it as plain text, encode it with base64 first"))
 			}
 		}
 		v.keys = append(v.keys, key)
@@ -91,8 +112,15 @@ func (v *Verifier) Verify(header http.Header, body []byte, now time.Time) (Deliv
 	case "standard-webhooks":
 		return v.standard(header, body, now)
 	}
-	text := strings.TrimPrefix(header.Get(v.options.SignatureHeader), cmp.Or(v.options.Algorithm, "sha256")+"=")
-	if err := v.check(v.options.SignatureHeader, "", body, []string{text}); err != nil {
+	var signatures []string
+	for part := range strings.SplitSeq(header.Get(v.options.SignatureHeader), ",") {
+		part = strings.TrimSpace(part)
+		if _, value, _ := strings.Cut(part, "="); strings.Trim(value, "=") != "" { // a label such as sha256=, and not the padding of base64
+			part = value
+		}
+		signatures = append(signatures, part)
+	}
+	if err := v.check(v.options.SignatureHeader, "", body, signatures); err != nil {
 		return Delivery{}, err
 	}
 	return Delivery{header.Get(v.options.IDHeader), header.Get(v.options.EventHeader)}, nil
@@ -116,16 +144,20 @@ func (v *Verifier) stripe(header http.Header, body []byte, now time.Time) (Deliv
 	return describe(body), nil
 }
 
-// standard verifies webhook-signature: v1,BASE64[ v1,BASE64].
+// standard verifies webhook-signature: v1,BASE64[ v1,BASE64]. Svix sends the same under names that start with svix-.
 func (v *Verifier) standard(header http.Header, body []byte, now time.Time) (Delivery, error) {
-	id, timestamp := header.Get("Webhook-Id"), header.Get("Webhook-Timestamp")
+	prefix := "webhook-"
+	if header.Get("Webhook-Signature") == "" && header.Get("Svix-Signature") != "" {
+		prefix = "svix-"
+	}
+	id, timestamp := header.Get(prefix+"id"), header.Get(prefix+"timestamp")
 	var signatures []string
-	for part := range strings.FieldsSeq(header.Get("Webhook-Signature")) {
+	for part := range strings.FieldsSeq(header.Get(prefix + "signature")) {
 		if value, ok := strings.CutPrefix(part, "v1,"); ok {
 			signatures = append(signatures, value)
 		}
 	}
-	if err := cmp.Or(v.check("webhook-signature", id+"."+timestamp+".", body, signatures), v.checkTime(timestamp, now)); err != nil {
+	if err := cmp.Or(v.check(prefix+"signature", id+"."+timestamp+".", body, signatures), v.checkTime(timestamp, now)); err != nil {
 		return Delivery{}, err
 	}
 	return Delivery{id, describe(body).Event}, nil
@@ -134,7 +166,7 @@ func (v *Verifier) standard(header http.Header, body []byte, now time.Time) (Del
 // check reports whether one of signatures, in hex or base64, is the HMAC of prefix and body.
 func (v *Verifier) check(headerName, prefix string, body []byte, signatures []string) error {
 	if len(signatures) == 0 || signatures[0] == "" {
-		return fmt.Errorf("the header %s has no signature", headerName)
+		return &Error{"SignatureMissing", fmt.Sprintf("the header %s has no signature", headerName)}
 	}
 	for _, key := range v.keys {
 		mac := hmac.New(v.hash, key)
@@ -142,7 +174,7 @@ func (v *Verifier) check(headerName, prefix string, body []byte, signatures []st
 		mac.Write(body)
 		want := mac.Sum(nil)
 		for _, text := range signatures {
-			decode := base64.StdEncoding.DecodeString
+			decode := decodeBase64
 			if len(text) == hex.EncodedLen(len(want)) {
 				decode = hex.DecodeString
 			}
@@ -151,14 +183,21 @@ func (v *Verifier) check(headerName, prefix string, body []byte, signatures []st
 			}
 		}
 	}
-	return fmt.Errorf("the signature in %s does not match the body: check the webhook's secret", headerName)
+	return &Error{"SignatureMismatch", fmt.Sprintf("the signature in %s does not match the body: check the webhook's secret", headerName)}
+}
+
+var standardAlphabet = strings.NewReplacer("-", "+", "_", "/")
+
+// decodeBase64 takes the standard and the URL-safe alphabet, with or without padding.
+func decodeBase64(text string) ([]byte, error) {
+	return base64.RawStdEncoding.DecodeString(standardAlphabet.Replace(strings.TrimRight(text, "=\r\n")))
 }
 
 func (v *Verifier) checkTime(timestamp string, now time.Time) error {
 	seconds, err := strconv.ParseInt(timestamp, 10, 64)
 	tolerance := int64(v.options.Tolerance / time.Second)
 	if err != nil || seconds < now.Unix()-tolerance || seconds > now.Unix()+tolerance {
-		return fmt.Errorf("the signed timestamp is more than %v from this host's clock", v.options.Tolerance)
+		return &Error{"TimestampOutOfRange", fmt.Sprintf("the signed timestamp is more than %v from this host's clock", v.options.Tolerance)}
 	}
 	return nil
 }

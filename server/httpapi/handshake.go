@@ -1,0 +1,32 @@
+package httpapi
+
+import (
+	"net/http"
+	"strings"
+)
+
+// handshakeRoutes answers the requests by which senders validate a URL before they deliver to it. They need no token and say nothing about a
+// queue, because the deliveries themselves are authenticated.
+func (h *Handler) handshakeRoutes() {
+	for _, pattern := range []string{
+		"OPTIONS /v1/queues/{queue}/cloudevents", "OPTIONS /v1/topics/{topic}/cloudevents", "OPTIONS /hooks/{name}", "HEAD /hooks/{name}",
+	} {
+		_, path, _ := strings.Cut(pattern, " ")
+		rt := &route{path: path, scope: scopePublic}
+		h.mux.HandleFunc(pattern, func(w http.ResponseWriter, r *http.Request) { h.serve(rt, w, r, h.handshake) })
+	}
+}
+
+// handshake follows section 4 of the CloudEvents specification "HTTP 1.1 Web Hooks for Event Delivery".
+func (h *Handler) handshake(c *call) {
+	if name := c.param("name"); name != "" && h.webhooks[name] == nil {
+		c.fail(errNoWebhook)
+		return
+	}
+	c.Header().Set("Allow", "OPTIONS, POST")
+	if origin := c.r.Header.Get("WebHook-Request-Origin"); origin != "" {
+		c.Header().Set("WebHook-Allowed-Origin", origin)
+		c.Header().Set("WebHook-Allowed-Rate", "*")
+	}
+	c.WriteHeader(http.StatusOK)
+}

@@ -28,7 +28,7 @@ type modelRedis struct {
 	held      uint8 // bits of messages
 	group     uint8 // 1 after the conversation has moved
 	ended     bool  // so a receipt's send on it is impossible
-	applied   uint8 // bits of receipts: ap
+	applied   uint8 // bits of receipt numbers: ap
 	effects   uint8 // bits of receipts whose effects happened, which are also the group's state
 }
 
@@ -73,6 +73,7 @@ type world struct {
 	mustDie         uint8 // bits of messages that a committed handler dead-lettered
 	sealed, pending uint8 // bits of receipts
 	groupOf         [modelReceipts]uint8
+	edges
 }
 
 func (w world) withHostsSwapped() world {
@@ -116,6 +117,7 @@ func (m *model) search() {
 		m.hostSteps(&w, 1, step)
 		m.sweepSteps(&w, step)
 		m.outsideSteps(&w, step)
+		m.edgeSteps(&w, step)
 	}
 }
 
@@ -165,11 +167,11 @@ func (m *model) hostSteps(w *world, i uint8, step stepper) {
 	}
 	otherIsOpen := other.step == claimed || other.step == handling
 	blocked := otherIsOpen && (m.has("lock") || other.fresh&h.unit != 0) // a key that another transaction inserted blocks too
-	step(h.step == received && !blocked, func(w *world) { m.claim(w, &w.hosts[i]) })
+	step(h.step == received && !blocked && !w.leaseLapsed, func(w *world) { m.claim(w, &w.hosts[i]) })
 	step(h.step == claimed, func(w *world) {
 		h := &w.hosts[i]
 		switch {
-		case m.has("still the holder") && !w.redis.heldBy(i, h), m.has("no overtaking") && h.call.earlier&^w.redis.applied != 0:
+		case m.has("still the holder") && !w.redis.heldBy(i, h), m.has("no overtaking") && w.numbers(h.call.earlier)&^w.redis.applied != 0:
 			*h = modelHost{}
 		case h.fresh == 0:
 			h.step = committed
@@ -177,7 +179,7 @@ func (m *model) hostSteps(w *world, i uint8, step stepper) {
 			h.step = handling
 		}
 	})
-	step(h.step == handling, func(w *world) { m.commit(w, &w.hosts[i], 0) })
+	step(h.step == handling && w.sealed != 1<<modelReceipts-1, func(w *world) { m.commit(w, &w.hosts[i], 0) })
 	step(h.step == handling && m.may("fate") && h.fresh&1 != 0 && h.resubmits[0] == 0, func(w *world) { m.commit(w, &w.hosts[i], 1) })
 	step(h.step == committed, func(w *world) {
 		if w.redis.heldBy(i, h) && w.redis.held == h.unit {
@@ -211,11 +213,12 @@ func (m *model) commit(w *world, h *modelHost, fated uint8) {
 	})
 	number := 0
 	for ; w.sealed&(1<<number) != 0; number++ {
-		m.require(w.groupOf[number] != h.group || h.state&(1<<number) != 0, "commit on stale state")
+		m.require(w.groupOf[number] != h.group || (h.state|w.lost)&(1<<number) != 0, "commit on stale state")
 	}
 	if m.breach != "" {
 		return
 	}
+	m.giveNumber(w, number)
 	h.step, h.fated, h.call.receipt = committed, h.fated|fated, 1<<number
 	w.sealed, w.pending, w.groupOf[number] = w.sealed|h.call.receipt, w.pending|h.call.receipt, h.group
 	w.mustDie, w.sqlAllowed[0] = w.mustDie&^h.fresh|fated, w.sqlAllowed[0]+fated // a resubmit may run it again
@@ -223,7 +226,7 @@ func (m *model) commit(w *world, h *modelHost, fated uint8) {
 
 func (m *model) turn(w *world, h *modelHost) {
 	eachMessage(h.unit, func(message int) {
-		m.require(w.sql[message] > 0, "consumed without SQL")
+		m.require(w.sql[message] > 0 || w.lost != 0, "consumed without SQL")
 		if w.redis.place[message] = gone; h.fated&(1<<message) != 0 {
 			w.redis.place[message] = deadLettered
 		} else {
@@ -237,12 +240,12 @@ func (m *model) turn(w *world, h *modelHost) {
 func (m *model) apply(w *world, c modelCall) {
 	r := &w.redis
 	switch {
-	case c.receipt == 0, m.has("apply once") && r.applied&c.receipt != 0, m.has("deadline") && c.expired:
-	case m.has("in order") && c.earlier&^r.applied != 0, !m.has("never refused whole") && r.ended:
+	case c.receipt == 0, m.has("apply once") && r.applied&w.numbers(c.receipt) != 0, m.has("deadline") && c.expired:
+	case m.has("in order") && w.numbers(c.earlier)&^r.applied != 0, !m.has("never refused whole") && r.ended:
 	default:
 		m.require(r.effects&c.receipt == 0, "effects twice")
-		m.require(r.effects == c.receipt-1, "effects out of order")
-		r.applied, r.effects = r.applied|c.receipt, r.effects|c.receipt
+		m.require(r.effects|w.lost == (c.receipt-1)|w.lost || w.lost&c.receipt != 0, "effects out of order")
+		r.applied, r.effects = r.applied|w.numbers(c.receipt), r.effects|c.receipt
 	}
 }
 
@@ -254,12 +257,13 @@ func (m *model) read(w *world, number int) modelCall {
 func (m *model) sweepSteps(w *world, step stepper) {
 	for number := range modelReceipts {
 		receipt := uint8(1) << number
-		isPending, isApplied := w.pending&receipt != 0, w.redis.applied&receipt != 0
-		step(m.has("sweep") && isPending && !isApplied && w.sweep == modelCall{}, func(w *world) { w.sweep = m.read(w, number) })
+		isPending, isApplied := w.pending&receipt != 0, w.redis.applied&w.numbers(receipt) != 0
+		step(m.has("sweep") && !w.leaseLapsed && isPending && !isApplied && w.sweep == modelCall{}, func(w *world) { w.sweep = m.read(w, number) })
 		beyondLoss := w.losses != 1 || w.snapshot.applied&receipt != 0 || !m.has("horizon")
 		step(isPending && isApplied && beyondLoss, func(w *world) { w.pending &^= receipt })
-		step(!isPending && isApplied && w.pending&(receipt-1) == 0, func(w *world) {
-			w.redis.applied &^= receipt
+		// A standby lags by less than a horizon, so it has seen the deletion.
+		step(!isPending && isApplied && w.pending&(receipt-1) == 0 && w.standby.pending&receipt == 0, func(w *world) {
+			w.redis.applied &^= w.numbers(receipt)
 			for _, c := range []*modelCall{&w.sweep, &w.hosts[0].call, &w.hosts[1].call} {
 				c.expired = c.expired || c.receipt == receipt
 			}
@@ -293,18 +297,18 @@ func (m *model) outsideSteps(w *world, step stepper) {
 // checkRecovery stops all hosts. A sweep alone must then complete every commit.
 func (m *model) checkRecovery(w world) {
 	for number := range modelReceipts {
-		if w.pending&^w.redis.applied&(1<<number) != 0 && m.has("sweep") {
+		if w.pending&(1<<number) != 0 && w.redis.applied&w.numbers(1<<number) == 0 && m.has("sweep") {
 			m.apply(&w, m.read(&w, number))
 		}
 	}
-	m.require(w.redis.effects == w.sealed || w.hosts != [2]modelHost{}, "effects lost")
+	m.require(w.redis.effects|w.lost == w.sealed || w.hosts != [2]modelHost{}, "effects lost")
 }
 
 func TestTheModelKeepsTheGuarantee(t *testing.T) {
 	tier.Slow(t)
-	searches := []string{"loss, expiry, cleanup", "fate, cleanup", "dead letter, cleanup, end", "move, expiry"}
+	searches := []string{"loss, expiry, cleanup", "fate, cleanup", "dead letter, cleanup, end", "move, expiry", "promotion", "recreate", "second Redis"}
 	if os.Getenv("PARLEY_MODEL") == "full" { // ten million states more
-		searches = append(searches, "loss, move", "loss, fate")
+		searches = append(searches, "loss, move", "loss, fate", "promotion, recreate")
 	}
 	for _, events := range searches {
 		m := model{events: events}
@@ -333,6 +337,10 @@ func TestTheModelNeedsEachRule(t *testing.T) {
 		{"fates", "fate", "dead letter lost"},
 		{"cleanup", "cleanup", "SQL twice"},
 		{"conversation scope", "move", "effects out of order"},
+		{"random numbers", "promotion", "effects lost"},
+		{"numbers outlive the queue", "recreate", "effects twice"},
+		{"one Redis", "second Redis", "two Redis servers at once"},
+		{"stop without the lease", "second Redis", "two Redis servers at once"},
 	} {
 		m := model{events: c.events, without: c.without}
 		if m.search(); m.breach != c.want {

@@ -9,7 +9,7 @@ import (
 // and the broker applies the effects afterwards: once, and after those of the receipts in After.
 type DatabaseReceipt struct {
 	Source   string    // identifies the database
-	Number   int64     // unique within Source
+	Number   int64     // unique within Source, even if the database loses commits; never 0
 	After    []int64   // the previous receipts of its session or conversation group that the database still has
 	Group    string    // Unit.Group of the transaction
 	Deadline time.Time // by the broker's clock; after it, the broker may have forgotten Number and so does not apply the effects
@@ -24,7 +24,8 @@ type Receipts interface {
 	// ApplyReceipt reports whether r is applied now or was before. It is not after its deadline, while an earlier receipt is not applied,
 	// and while a reader has locked a group that r changes.
 	ApplyReceipt(ctx context.Context, queue string, r *DatabaseReceipt) (applied bool, err error)
-	// AppliedAt returns when each receipt was applied, or zero if it was not.
+	// AppliedAt returns when each receipt was applied, or zero if it was not. For the number 0 it returns a time after that of
+	// every forgotten receipt.
 	AppliedAt(ctx context.Context, queue, source string, numbers []int64) ([]time.Time, error)
 	// GroupIsCurrent reports whether reader has locked group, and the given receipts are applied. An empty reader asks whether nobody has.
 	GroupIsCurrent(ctx context.Context, queue, reader, group, source string, numbers []int64) (holds, applied bool, err error)
@@ -43,7 +44,8 @@ type DatabaseReport struct {
 	PendingReceipts int64         `json:"pending_receipts"` // committed, and not yet applied
 	OutboxLag       time.Duration `json:"outbox_lag"`       // age of the oldest unsent row
 	StuckRows       int64         `json:"stuck_rows"`
-	Stuck           []StuckRow    `json:"stuck,omitempty"` // the first MaxStuckRows
+	RewoundQueues   int64         `json:"rewound_queues,omitempty"` // for which the broker was found, in the last day, to have lost more than the horizon
+	Stuck           []StuckRow    `json:"stuck,omitempty"`          // the first MaxStuckRows
 }
 
 // StuckRow is an outbox row that the broker rejected.
@@ -54,6 +56,10 @@ type StuckRow struct {
 	Created   time.Time `json:"created"`
 	Error     string    `json:"error"`
 }
+
+// PropertyLimitReached marks a message whose last allowed attempt ended with the crash of a reader with ReaderOptions.Inbox. Its value is
+// the message's sequence number. A rollback with ReasonHostCrash then applies the limit, and counts nothing.
+const PropertyLimitReached = "parley.limit_reached"
 
 // MaxStuckRows is how many stuck outbox rows a DatabaseReport lists.
 const MaxStuckRows = 20

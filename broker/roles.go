@@ -64,6 +64,7 @@ type ReaderOptions struct {
 	HostName string        // for people who look at Redis; free text without spaces
 	NoState  bool          // do not fetch conversation state with the hand-out
 	Share    bool          // leave other hosts that wait for slots their equal share of Limit; see SlotSharer
+	Inbox    bool          // attempts commit in a database first, so a crash counts but triggers no limit; see PropertyLimitReached
 }
 
 // DefaultLease is how long a reader lives in Redis without a sign of life.

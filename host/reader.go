@@ -166,7 +166,7 @@ func (r *reader) openReader() (broker.Reader, error) {
 	limit := r.m.max
 	r.m.mu.Unlock()
 	rd, err := h.cfg.Readers.OpenReader(ctx, r.m.queue, broker.ReaderOptions{
-		Slots: r.affordable(), Limit: limit, Lease: h.cfg.Lease, HostName: h.cfg.Name, NoState: r.m.noState, Share: true,
+		Slots: r.affordable(), Limit: limit, Lease: h.cfg.Lease, HostName: h.cfg.Name, NoState: r.m.noState, Share: true, Inbox: r.m.database != nil,
 	})
 	if err == nil && rd != nil {
 		h.cfg.Log.Debug("reader opened", slog.String("queue", r.m.queue), slog.String("reader", rd.Name()), slog.Int("slots", rd.Slots()))

@@ -49,6 +49,16 @@ func (b *Broker) ReportDatabase(ctx context.Context, r broker.DatabaseReport) er
 	return b.hosts.ReportDatabase(ctx, r)
 }
 
+// NamespaceIdentity returns a random name that tells this namespace from one of the same name on another server. A flush changes it.
+func (b *Broker) NamespaceIdentity(ctx context.Context) (string, error) {
+	return b.hosts.NamespaceIdentity(ctx)
+}
+
+// ReportLostReceipts emits the event receipts_lost: a queue has lost receipts that the database no longer has, the last applied at appliedAt.
+func (b *Broker) ReportLostReceipts(ctx context.Context, database, queue string, appliedAt time.Time) error {
+	return b.hosts.ReportLostReceipts(ctx, database, queue, appliedAt)
+}
+
 // Databases returns the reports that hosts made in the last five minutes, sorted by name.
 func (b *Broker) Databases(ctx context.Context) ([]broker.DatabaseReport, error) {
 	return b.hosts.Databases(ctx)

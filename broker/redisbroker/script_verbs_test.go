@@ -170,6 +170,9 @@ func (p *play) call(script, queue string, args []any) ([]string, error) {
 }
 
 func (p *play) key(queue string) string {
+	if strings.HasPrefix(queue, "{") { // a whole key
+		return queue
+	}
 	if queue == "-" {
 		return p.b.conn.Keys().Key("version")
 	}

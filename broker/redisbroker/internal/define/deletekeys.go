@@ -2,10 +2,15 @@ package define
 
 import (
 	"context"
+	"regexp"
 	"slices"
 
 	"parley/broker"
 )
+
+// appliedReceipts matches the keys that outlive their queue or subscription. Without them, a database would apply its latest receipts
+// again. Its sweep empties them.
+var appliedReceipts = regexp.MustCompile(`^(s/.*:)?ap:[0-9a-f]{12}$`)
 
 // dropRemoved deletes the keys of a queue as long as the catalog has it as removed. meta goes last, so that an interrupted deletion is found.
 func (df *Definer) dropRemoved(ctx context.Context, name string) error {
@@ -29,7 +34,7 @@ func (df *Definer) dropRemoved(ctx context.Context, name string) error {
 		return df.conn.Fault("delete queue "+name, err)
 	}
 	err := df.conn.EachKey(ctx, prefix, func(keys []string) error {
-		return drop(slices.DeleteFunc(keys, func(key string) bool { return key == prefix+"meta" })...)
+		return drop(slices.DeleteFunc(keys, func(key string) bool { return key == prefix+"meta" || appliedReceipts.MatchString(key[len(prefix):]) })...)
 	})
 	if err != nil {
 		return err

@@ -2,12 +2,14 @@ package hosts
 
 import (
 	"context"
+	"crypto/rand"
 	"encoding/json"
 	"slices"
 	"strings"
 	"time"
 
 	"parley/broker"
+	"parley/broker/redisbroker/internal/record"
 )
 
 // databaseReportLife is how long a report is shown after the last host stopped making them.
@@ -23,7 +25,23 @@ func (hs *Hosts) ReportDatabase(ctx context.Context, r broker.DatabaseReport) (e
 	if err != nil {
 		return err
 	}
-	return hs.conn.Fault("report on database "+r.Name, hs.conn.Redis().HSet(ctx, key, r.Name, text).Err())
+	_, err = hs.conn.Repeat(ctx, "database_field", key, "", r.Name, text, record.Flag(false))
+	return hs.conn.Fault("report on database "+r.Name, err)
+}
+
+// NamespaceIdentity returns the random name of this copy of the namespace, which it makes if there is none.
+func (hs *Hosts) NamespaceIdentity(ctx context.Context) (string, error) {
+	const field = "" // no database has that name
+	reply, err := hs.conn.Repeat(ctx, "database_field", hs.conn.Keys().Key("databases"), "", field, rand.Text(), record.Flag(true))
+	identity, _ := reply.(string)
+	return identity, hs.conn.Fault("read the identity of the namespace", err)
+}
+
+// ReportLostReceipts emits the event receipts_lost.
+func (hs *Hosts) ReportLostReceipts(ctx context.Context, database, queue string, appliedAt time.Time) error {
+	err := hs.conn.NamespaceEvent(ctx, "type", "receipts_lost", "queue", record.Escape(queue), "database", record.Escape(database),
+		"until", appliedAt.UTC().Format(time.RFC3339))
+	return hs.conn.Fault("report the lost receipts of queue "+queue, err)
 }
 
 // Databases returns the recent reports, sorted by name.

@@ -88,14 +88,9 @@ func (rs *Receipts) GroupIsCurrent(ctx context.Context, queue, reader, group, so
 
 // Forget implements broker.Receipts.ForgetReceipts.
 func (rs *Receipts) Forget(ctx context.Context, queue, source string, before time.Time) error {
-	key := rs.appliedKey(queue, source)
-	old := redis.ZRangeArgs{Key: key, ByScore: true, Start: "-inf", Stop: "(" + strconv.FormatInt(before.UnixMilli(), 10), Count: record.BudgetEntries}
 	for {
-		numbers, err := rs.conn.Redis().ZRangeArgs(ctx, old).Result()
-		if err == nil && len(numbers) > 0 {
-			err = rs.conn.Redis().ZRem(ctx, key, numbers).Err()
-		}
-		if err != nil || len(numbers) < record.BudgetEntries {
+		reply, err := rs.conn.Repeat(ctx, "forget_receipts", rs.appliedKey(queue, source), "", before.UnixMilli(), record.BudgetEntries)
+		if dropped, _ := reply.(int64); err != nil || dropped < record.BudgetEntries {
 			return rs.conn.Fault("forget the receipts of queue "+queue, err)
 		}
 	}

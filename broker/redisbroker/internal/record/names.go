@@ -36,6 +36,9 @@ func ProcessName(client, random string) string { return hostReader + client + ":
 // ReaderName is the n-th reader of a process.
 func ReaderName(process string, n int64) string { return process + ":" + strconv.FormatInt(n, 10) }
 
+// InboxSuffix ends the name of a reader with broker.ReaderOptions.Inbox, for reap.lua.
+const InboxSuffix = "i"
+
 // ClientOf is the client in the name of a host's reader.
 func ClientOf(reader string) string {
 	name := strings.TrimPrefix(reader, hostReader)

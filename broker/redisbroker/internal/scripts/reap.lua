@@ -48,7 +48,7 @@ local function fail_unit(u, refs, counted)
     out[#out + 1] = ''
   end
   charge(SINGLY, 0)
-  local what = fail(c, now, u.g, refs, why, 0, 0, counted, true)
+  local what = fail(c, now, u.g, refs, why, 0, 0, counted, sub(name, 1, 2) == 'r:' and sub(name, -1) == 'i' and 'maybe committed' or true)
   for i = at + 4, #out, 4 do out[i] = counted and what or 'uncertain' end
 end
 

@@ -12,6 +12,9 @@ local X = {ns = ARGV[3], direct = c.direct, now = now, sh = {}, outside = true}
 local effects, n = 5, tonumber(ARGV[4])
 local bad = check_all(c, X, effects, n, {''})
 if X.receipts[1].skipped then return X.receipts[1].skipped end
+-- A full Redis must take the receipt of a group, whose messages wait for it. Others can wait for room; the outbox would fill Redis without end.
+local group = ARGV[effects + 6]
+if group ~= '' then call('HDEL', c.P .. 'meta', '_') end
 apply_all(c, X, effects, n, bad)
 flush()
 return 'OK'

@@ -64,6 +64,8 @@ type Reader struct {
 	NoPlain  bool  // no turn may, any more: something was read that the script plain cannot count
 	readSize int   // bytes of what was last read ahead; the next reply gets as much room at once
 	hasTurn  bool  // the server has the script turn: a transaction cannot bring it
+
+	nameSuffix string // of each name that it gets
 }
 
 // OpenReader implements broker.Readers.
@@ -82,6 +84,10 @@ func (rs *Readers) OpenReader(ctx context.Context, path string, opt broker.Reade
 	prefix, _ := rs.conn.Keys().PathPrefix(path)
 	r := rs.newReader(prefix, path, opt.Lease)
 	r.autoEnd, r.limit = e.Settings.AutoEnd && !r.dead, limit
+	if opt.Inbox {
+		r.nameSuffix = record.InboxSuffix
+		r.current += r.nameSuffix
+	}
 	if !opt.NoState {
 		r.flags += "s"
 	}
@@ -89,7 +95,7 @@ func (rs *Readers) OpenReader(ctx context.Context, path string, opt broker.Reade
 		v, err := rs.conn.Run(ctx, "register", r.key, rs.conn.Now(), r.current, opt.Lease.Milliseconds(), opt.Slots, limit, record.Flag(opt.Share))
 		if server.Infrastructure(err) { // the orphan, if there is one, holds no messages, but slots
 			_ = rs.giveBack(ctx, r.key, opt.Lease, r.current)
-			r.current = rs.nextName()
+			r.current = r.newName()
 			continue
 		}
 		if err != nil {
@@ -101,7 +107,7 @@ func (rs *Readers) OpenReader(ctx context.Context, path string, opt broker.Reade
 		case "OFF":
 			return nil, broker.ErrQueueDisabled.With("queue %q", path)
 		case "EXISTS":
-			r.current = rs.nextName()
+			r.current = r.newName()
 		default:
 			s, r.Plain = strings.CutSuffix(s, " plain")
 			r.slots, err = strconv.Atoi(s)
@@ -137,6 +143,8 @@ func (rs *Readers) ReaderNamed(name, prefix, path string, lease time.Duration) *
 func (rs *Readers) nextName() string {
 	return record.ReaderName(rs.conn.Incarnation(), rs.readerN.Add(1))
 }
+
+func (r *Reader) newName() string { return r.readers.nextName() + r.nameSuffix }
 
 // Slots implements broker.Reader.
 func (r *Reader) Slots() int { return r.slots }

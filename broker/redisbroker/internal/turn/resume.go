@@ -25,7 +25,7 @@ func (r *Reader) resume(ctx context.Context, settle []broker.Settlement) (map[ui
 		ids = append(ids, id)
 	}
 	sort.Slice(ids, func(i, j int) bool { return ids[i] > ids[j] }) // the record lists a run backwards (lazy/runs.lua)
-	next := r.readers.nextName()
+	next := r.newName()
 	r.mu.Lock()
 	r.next = next
 	r.mu.Unlock()

@@ -241,37 +241,48 @@ function requeue(c, now, g, keep, rest)
   end
 end
 
+-- without_limit_mark removes broker.PropertyLimitReached from the changed properties.
+local function without_limit_mark(changed) return sub((string.gsub('&' .. changed, '&parley%.limit_reached=%d+', '')), 2) end
+
 -- fail counts a failed attempt of one unit and does what follows: bury, expire, park, put back, turn the queue OFF. counted
 -- false: the attempt is only uncertain (protocol, window mode); 'trial': it is a delivery that carries to no limit (Settlement.Trial). died: it ended with its host, alone in its slot, so earlier uncertain
 -- deaths become certain. ask: pause the handler asked for in ms, or −1. changes: properties for the next deliveries, nil for none.
+-- died is 'maybe committed' if only a database knows how the attempt ended. A limit then only marks the message. The next reader asks the
+-- database, and reports the crash again if nothing committed; that applies the limit.
 -- Returns 'again', 'bury' (nothing is left of the unit) or 'trip'.
 function fail(c, now, g, refs, why, ask, rnd, counted, died, changes)
   local keep, trip, turned, worst, gonerefs, dead = {}, nil, false, 1, {}, {}
   local trial = counted == 'trial'
   local atts, errors, several = hmget(c.P .. 'att', refs, #refs), errors_of(c, refs), #refs > 1 or trial
   local sets, text = {}, error_in(why)
-  if counted and not trial and c.pscope == 'q' and c.poison > 0 then
+  local confirms_crash = not died and sub(text, 1, 9) == 'HostCrash' and atts[1] and find(atts[1], 'parley.limit_reached=', 1, true)
+  if confirms_crash then text = error_in(errors[1] or text) end
+  if counted and not trial and not confirms_crash and c.pscope == 'q' and c.poison > 0 then
     c.pcount = c.pcount + 1
     call('HSET', c.P .. 'meta', 'pcount', int(c.pcount))
   end
   for i, ref in ipairs(refs) do
     local d, p, u, changed = att_parse(atts[i], c.epoch)
+    if changed ~= '' and counted then changed = without_limit_mark(changed) end
     if changes then changed = put_over(changed, changes) end
     local v = 'again'
     local h, b, f
     if counted then
-      d = d + 1; p = p + 1
+      if not confirms_crash then d = d + 1; p = p + 1 end
       if trial then p = p - 1 end
       if died then d = d + u; p = p + u; u = 0 end
       if c.pscope == 'q' then p = c.pcount end
       local look = c.minexp > 0 or not several and ((c.maxdel > 0 and d >= c.maxdel) or (c.poison > 0 and p >= c.poison))
       if look then h, b, f = read(c, ref) end
       v = verdict(d, p, h and c.minexp > 0 and expired(c, h, now, g), several, c.maxdel, c.poison)
+      if died == 'maybe committed' and (v == 'bury' or v == 'trip') then
+        v, changed = 'again', put_over(changed, 'parley.limit_reached=' .. int(seq_of(ref)))
+      end
     else
       u = u + 1
     end
     if d > worst then worst = d end
-    local kept = text ~= '' and attempted(errors[i], now, why, text) or errors[i] or ''
+    local kept = text ~= '' and not confirms_crash and attempted(errors[i], now, why, text) or errors[i] or ''
     if v == 'bury' or v == 'expire' then
       gonerefs[#gonerefs + 1] = ref
       if h then dead[#dead + 1] = {v = v, ref = ref, h = h, b = b, d = d, p = p, last = kept, changed = changed} end

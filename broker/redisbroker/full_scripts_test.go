@@ -1,0 +1,53 @@
+package redisbroker
+
+import (
+	"context"
+	"os"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"testing"
+
+	"parley/broker/redisbroker/internal/scripts"
+	"parley/internal/redistest"
+	"parley/internal/tier"
+)
+
+// needsRoom matches the calls that a full Redis may reject, because they add data. Every other call frees memory, keeps readers working
+// or only reads.
+var needsRoom = regexp.MustCompile(`^> (` + strings.Join([]string{
+	`(adopt|append|arrive|configure|define|publish|resubmit|schedule|trial) `,
+	`plain `, // readers fall back on turn
+	`token .* send `,
+	`apply_effects .*\n\+ effect 1 [^EXZ]`,
+	`receipt .*\n\+ effect 1 A .* ""\n`, // of no group
+}, "|") + `)`)
+
+// TestScriptsThatFreeMemoryWorkOnAFullServer plays the cases of TestScripts again, with the server full during each call under test.
+func TestScriptsThatFreeMemoryWorkOnAFullServer(t *testing.T) {
+	tier.Slow(t)
+	t.Parallel()
+	server := redistest.Start(t)
+	for _, name := range scripts.Names {
+		t.Run(name, func(t *testing.T) {
+			defer server.Client(t).ConfigSet(context.Background(), "maxmemory", "0")
+			cases, err := os.ReadFile(filepath.Join(scriptCases, name+".txt"))
+			if err != nil {
+				t.Fatal(err)
+			}
+			call := regexp.MustCompile(`(?m)^> ` + name + ` .*\n(?:(?:\+|   ) .*\n)*`)
+			if !call.Match(cases) {
+				t.Fatal("no case calls the script")
+			}
+			full := call.ReplaceAllStringFunc(string(cases), func(step string) string {
+				if needsRoom.MatchString(step) {
+					return step
+				}
+				return ". redis CONFIG SET maxmemory 1\n" + step + ". redis CONFIG SET maxmemory 0\n"
+			})
+			if full != string(cases) {
+				compareCases(t, "a full server", playCases(t, server.URL(), full), full)
+			}
+		})
+	}
+}

@@ -76,6 +76,9 @@ func CheckSQL(text string) error {
 	if slices.Contains(allowedSQL, verb) {
 		return nil
 	}
+	if word, _ := nextSQLWord(rest); verb == "SET" && (word == "LOCAL" || word == "CONSTRAINTS") {
+		return nil
+	}
 	if verb == "ROLLBACK" {
 		word, rest := nextSQLWord(rest)
 		if word == "WORK" || word == "TRANSACTION" {
@@ -85,7 +88,7 @@ func CheckSQL(text string) error {
 			return nil
 		}
 	}
-	return fmt.Errorf("%w: it begins with %.20q; Parley commits when the handler succeeds, and allows only %s and ROLLBACK TO",
+	return fmt.Errorf("%w: it begins with %.20q; Parley commits when the handler succeeds, and allows only %s, ROLLBACK TO, SET LOCAL and SET CONSTRAINTS",
 		ErrSQLNotAllowed, verb, strings.Join(allowedSQL, ", "))
 }
 

@@ -10,10 +10,11 @@ var (
 	allowedStatements = []string{
 		"select 1", " \n(SELECT 1) UNION (SELECT 2)", "-- name: Get :one\nUpdate t set a = 1", "/* a /* b */ c */insert into t values (1)",
 		"with x as (select 1) select * from x", "rollback to s", "ROLLBACK /**/ WORK TO SAVEPOINT s", "savepoint s", "call p()",
+		"set local x = 1", "SET /**/ LOCAL ROLE r", "set constraints all deferred",
 	}
 	rejectedStatements = []string{
 		"COMMIT", "commit and chain", "END", ";commit", "/* select */ commit", "/* /* */ select */ commit", "-- select\rcommit", "\fabort", "rollback",
-		"rollback work", "rollback and chain", "rollback -- to\n", "prepare transaction 'x'", "begin", "set local x = 1", "do $$ $$", "copy t from stdin",
+		"rollback work", "rollback and chain", "rollback -- to\n", "prepare transaction 'x'", "begin", "set x = 1", "set session role r", "set locale = 1", "do $$ $$", "copy t from stdin",
 		"create table t ()", "", "/* select", "select\x00commit", "selects", "ſelect 1", "rollback toast",
 	}
 )

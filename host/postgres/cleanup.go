@@ -8,12 +8,16 @@ import (
 	"parley/broker"
 )
 
-const keysPerDelete = 5000
+const (
+	keysPerDelete         = 5000
+	deadLettersPerRenewal = 200
+)
 
 // cleaner deletes the inbox keys that no message can need any more.
 type cleaner struct {
 	*Database
 	looks map[string]earlierLooks // by path
+	kept  map[string]oldestSeen   // by path: when the keys of its dead letters were last renewed, and the oldest message that waited then
 }
 
 // oldestSeen is when the oldest message or dead letter of a queue was enqueued, as seen at some time. Both are by Redis's clock.
@@ -24,23 +28,23 @@ type oldestSeen struct{ enqueued, at time.Time }
 type earlierLooks struct{ floor, next oldestSeen }
 
 func newCleaner(d *Database) *cleaner {
-	return &cleaner{Database: d, looks: map[string]earlierLooks{}}
+	return &cleaner{Database: d, looks: map[string]earlierLooks{}, kept: map[string]oldestSeen{}}
 }
 
 func (c *cleaner) run(ctx context.Context) {
-	trouble := troubleLog{log: c.opt.Log, task: "the cleanup of the inbox"}
+	trouble := c.newTroubleLog("the cleanup of the inbox")
 	for pause(ctx, min(c.opt.InboxRetention/4, time.Minute)) {
-		trouble.note(ctx, c.eachQueue(ctx, false, c.clean))
+		trouble.note(ctx, c.eachQueue(ctx, nextQueueSQL, false, c.clean))
 	}
 }
 
-// clean deletes the keys of one queue that are older than the retention, and older than its oldest message and dead letter.
+// clean deletes the keys of one queue that are older than the retention, and older than its oldest message, except those of dead letters.
 func (c *cleaner) clean(ctx context.Context, path string) error {
 	var now time.Time // read before Redis's clock, so that a delay can only make the cutoff earlier
 	if err := c.pool.QueryRow(ctx, "SELECT now()").Scan(&now); err != nil {
 		return err
 	}
-	oldest, waitingSince, err := c.oldest(ctx, broker.ParsePath(path).Entity)
+	oldest, waitingSince, err := c.oldest(ctx, path)
 	if err != nil {
 		return err
 	}
@@ -60,7 +64,8 @@ func (c *cleaner) clean(ctx context.Context, path string) error {
 }
 
 // oldest also returns the enqueue time of the oldest message that is not a dead letter, or now.
-func (c *cleaner) oldest(ctx context.Context, queue string) (seen oldestSeen, waitingSince time.Time, err error) {
+func (c *cleaner) oldest(ctx context.Context, path string) (seen oldestSeen, waitingSince time.Time, err error) {
+	queue := broker.ParsePath(path).Entity
 	q, err := c.broker.Queue(ctx, queue)
 	if errors.Is(err, broker.ErrUnknownEntity) {
 		now, err := c.broker.QueueClock(ctx, queue)
@@ -74,8 +79,42 @@ func (c *cleaner) oldest(ctx context.Context, queue string) (seen oldestSeen, wa
 	}
 	seen = oldestSeen{waitingSince, q.At}
 	dead, err := c.broker.Peek(ctx, broker.FormatDeadLetterPath(queue), 0, 1)
-	if len(dead) > 0 && dead[0].EnqueuedAt.Before(seen.enqueued) {
-		seen.enqueued = dead[0].EnqueuedAt
+	if len(dead) == 0 {
+		return seen, waitingSince, err
 	}
-	return seen, waitingSince, err
+	// Old dead letters get young keys, so that they do not hold back the deletion of all others.
+	if retention := c.opt.InboxRetention; q.At.Sub(dead[0].EnqueuedAt) > retention && q.At.Sub(c.kept[path].at) > retention/2 {
+		if err := c.renewKeys(ctx, path, broker.FormatDeadLetterPath(queue)); err != nil {
+			return seen, waitingSince, err
+		}
+		c.kept[path] = seen
+	}
+	if oldestKey := later(dead[0].EnqueuedAt, c.kept[path].enqueued); oldestKey.Before(seen.enqueued) {
+		seen.enqueued = oldestKey
+	}
+	return seen, waitingSince, nil
+}
+
+func later(a, b time.Time) time.Time {
+	if a.After(b) {
+		return a
+	}
+	return b
+}
+
+// renewKeys restarts the retention of the keys that the dead letters of dlq have on path.
+func (c *cleaner) renewKeys(ctx context.Context, path, dlq string) error {
+	for from := int64(0); ; {
+		page, err := c.broker.Peek(ctx, dlq, from, deadLettersPerRenewal)
+		if err != nil || len(page) == 0 {
+			return err
+		}
+		keys := make([]messageKey, len(page))
+		for i := range page {
+			keys[i], from = keyOf(c.opt.Namespace, path, &page[i]), page[i].SequenceNumber+1
+		}
+		if _, err := c.pool.Exec(ctx, "SELECT parley.keep_keys($1)", keys); err != nil {
+			return err
+		}
+	}
 }

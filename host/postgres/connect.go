@@ -2,9 +2,7 @@ package postgres
 
 import (
 	"context"
-	"errors"
 	"fmt"
-	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -32,6 +30,9 @@ func parseURL(url string) (*pgxpool.Config, error) {
 	if conn.ConnectTimeout == 0 {
 		conn.ConnectTimeout = connectTimeout
 	}
+	if conn.ValidateConnect == nil { // a connection to a standby would stay there, and never work
+		conn.ValidateConnect = pgconn.ValidateConnectTargetSessionAttrsReadWrite
+	}
 	if conn.RuntimeParams["application_name"] == "" {
 		conn.RuntimeParams["application_name"] = "parley"
 	}
@@ -52,8 +53,6 @@ func connect(ctx context.Context, url string) (*pgx.Conn, error) {
 	return conn, nil
 }
 
-func oneLine(err error) string { return strings.Join(strings.Fields(err.Error()), " ") }
-
 func checkServerVersion(conn *pgx.Conn) error {
 	version := conn.PgConn().ParameterStatus("server_version")
 	digits := len(version) - len(strings.TrimLeft(version, "0123456789"))
@@ -67,7 +66,9 @@ func checkServerVersion(conn *pgx.Conn) error {
 type session struct {
 	source   string // of the installation
 	direct   bool   // no pooler is in between, so named statements work
-	prepared map[string]*pgconn.StatementDescription
+	resetSQL string // undoes what a handler did to the session
+	prepared map[string]*prepared
+	reused   []*prepared // by the running attempt
 }
 
 const sessionKey = "parley"
@@ -89,55 +90,19 @@ func (d *Database) newPool(size int, adjust func(*pgx.ConnConfig)) (*pgxpool.Poo
 		if err == nil {
 			err = installed.check(d.opt.Namespace)
 		}
-		var backend uint32 // a pooler makes up the process id that it announces
 		if err == nil {
-			err = conn.QueryRow(ctx, "SELECT pg_backend_pid()").Scan(&backend)
+			conn.PgConn().CustomData()[sessionKey], err = newSession(ctx, conn, installed.source)
 		}
-		conn.PgConn().CustomData()[sessionKey] = &session{installed.source, backend == conn.PgConn().PID(), map[string]*pgconn.StatementDescription{}}
 		return err
 	}
 	return pgxpool.NewWithConfig(context.Background(), config)
 }
 
-// maxPrepared bounds the named statements of a connection, for handlers that build their SQL.
-const maxPrepared = 128
-
-// prepare makes text a named statement, which pgx then uses by itself. It returns nil where that is not possible.
-func prepare(ctx context.Context, conn *pgx.Conn, text string) (*pgconn.StatementDescription, error) {
-	s := sessionOf(conn)
-	if known := s.prepared[text]; known != nil || !s.direct || len(s.prepared) >= maxPrepared {
-		return known, nil
-	}
-	described, err := conn.Prepare(ctx, text, text)
-	if err == nil {
-		s.prepared[text] = described
-	}
-	return described, err
-}
-
-// stateNoConnection is the SQLSTATE connection_failure. It stands for every error that did not come from the server.
-const stateNoConnection = "08006"
-
-// stateInFailedTransaction is the error of every statement after a failed one.
-const stateInFailedTransaction = "25P02"
-
-func sqlState(err error) string {
-	if failure, ok := errors.AsType[*pgconn.PgError](err); ok {
-		return failure.Code
-	}
-	return stateNoConnection
-}
-
-// transient reports whether an error says something about the database, and nothing about the message: a lost connection, a deadlock,
-// a lock timeout, a shutdown, exhausted resources, or a primary that has become a standby.
-func transient(err error) bool {
-	state := sqlState(err)
-	return stalePlan(err) || slices.Contains([]string{"08", "40", "53"}, state[:2]) && state != "08P01" ||
-		slices.Contains([]string{"55P03", "57P01", "57P02", "57P03", "25006"}, state)
-}
-
-// stalePlan reports whether a prepared statement failed because its table has changed since.
-func stalePlan(err error) bool {
-	failure, ok := errors.AsType[*pgconn.PgError](err)
-	return ok && failure.Code == "0A000" && failure.Routine == "RevalidateCachedQuery"
+func newSession(ctx context.Context, conn *pgx.Conn, source string) (*session, error) {
+	// A pooler makes up the process id that it announces, and applies the connection's parameters with SET, which a reset would undo.
+	const query = "SELECT pg_backend_pid(), quote_nullable(jsonb_object_agg(name, setting)) FROM pg_settings WHERE source = 'session'"
+	var backend uint32
+	var kept string
+	err := conn.QueryRow(ctx, query).Scan(&backend, &kept)
+	return &session{source: source, direct: backend == conn.PgConn().PID(), resetSQL: "SELECT parley.reset_session(" + kept + ")", prepared: map[string]*prepared{}}, err
 }

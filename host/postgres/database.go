@@ -54,11 +54,14 @@ type Database struct {
 	pool   *pgxpool.Pool // for sweeps, cleanup and the relay
 	hurry  chan struct{} // asks for a sweep now
 
+	owner     ownership
+	unapplied sync.Map // by queue, the receiptName of the last outbox rows if applying it failed
+
 	mu         sync.Mutex
 	inboxPools []*pgxpool.Pool
 }
 
-// maintenanceConnections are one each for the sweep, the cleanup and the relay.
+// maintenanceConnections are shared by the tasks of Run, each of which needs one for a short step at a time.
 const maintenanceConnections = 3
 
 // Open returns a Database without connecting to it, so that a host can start during an outage.
@@ -73,16 +76,19 @@ func Open(b Broker, opt Options) (*Database, error) {
 	return d, nil
 }
 
-// Ping connects, and returns broker.ErrDatabaseSchema if the schema is missing, too old or that of another namespace.
-func (d *Database) Ping(ctx context.Context) error { return d.pool.Ping(ctx) }
+// Ping connects, and returns broker.ErrDatabaseSchema if the schema is missing, too old, or that of another namespace or Redis.
+// If another Redis used the database last, it waits to see whether that one's hosts still run.
+func (d *Database) Ping(ctx context.Context) error { return d.awaitOwnership(ctx) }
 
 // Run sweeps receipts, deletes old inbox keys and relays the outbox until ctx ends. Any number of hosts may run it at once.
 func (d *Database) Run(ctx context.Context) {
 	var tasks sync.WaitGroup
+	tasks.Go(func() { d.keepOwnership(ctx) })
 	tasks.Go(func() { newSweeper(d).run(ctx) })
 	tasks.Go(func() { newCleaner(d).run(ctx) })
 	if d.opt.Outbox {
 		tasks.Go(func() { d.runRelay(ctx) })
+		tasks.Go(func() { d.runRetries(ctx) })
 	}
 	tasks.Wait()
 }
@@ -117,13 +123,22 @@ func (d *Database) hurrySweep() {
 // callTimeout bounds each step of maintenance, so that a silent server cannot stop it for good.
 const callTimeout = 30 * time.Second
 
-// eachQueue calls do with each queue that has rows in the outbox, or else in the inbox.
-func (d *Database) eachQueue(ctx context.Context, inOutbox bool, do func(ctx context.Context, queue string) error) error {
+// The queries of eachQueue.
+const (
+	nextQueueSQL       = "SELECT parley.next_queue($1, $2)"        // with rows in the outbox, or else in the inbox
+	nextOutboxQueueSQL = "SELECT parley.next_outbox_queue($1, $2)" // with marked rows, or else with new ones
+)
+
+// eachQueue calls do with each queue that nextSQL finds. which is its first argument.
+func (d *Database) eachQueue(ctx context.Context, nextSQL string, which bool, do func(ctx context.Context, queue string) error) error {
 	var queue *string
 	var first error
 	for ctx.Err() == nil {
 		step, cancel := context.WithTimeout(ctx, callTimeout)
-		err := d.pool.QueryRow(step, "SELECT parley.next_queue($1, $2)", inOutbox, queue).Scan(&queue)
+		err := d.requireOwner(step)
+		if err == nil {
+			err = d.pool.QueryRow(step, nextSQL, which, queue).Scan(&queue)
+		}
 		if err == nil && queue != nil {
 			first = cmp.Or(first, do(step, *queue)) // one failing queue must not starve the others
 		}
@@ -148,11 +163,17 @@ func pause(ctx context.Context, d time.Duration) bool {
 // troubleLog logs when a repeated task starts failing, and when it recovers.
 type troubleLog struct {
 	log     *slog.Logger
+	pool    *pgxpool.Pool
 	task    string
 	failing bool
 }
 
+func (d *Database) newTroubleLog(task string) *troubleLog {
+	return &troubleLog{log: d.opt.Log, pool: d.pool, task: task}
+}
+
 func (t *troubleLog) note(ctx context.Context, err error) {
+	leaveStandby(t.pool, err)
 	switch {
 	case ctx.Err() != nil:
 	case err != nil && !t.failing:

@@ -9,6 +9,8 @@ import (
 	"fmt"
 	"io"
 	"slices"
+	"strconv"
+	"strings"
 	"time"
 
 	"github.com/jackc/pgx/v5"
@@ -27,7 +29,7 @@ type InboxOptions struct {
 }
 
 // Inbox runs the attempts of one plugin in transactions that claim their messages. It implements host.Database.
-// Each plugin has its own pool, because a handler can change the settings of its session.
+// Each plugin has its own pool, so that a slow one cannot take the connections of the others.
 type Inbox struct {
 	db        *Database
 	pool      *pgxpool.Pool
@@ -66,7 +68,7 @@ func (in *Inbox) serverTimeout() time.Duration { return 2*in.timeLimit + time.Se
 const (
 	// READ COMMITTED lets the claim see the receipt of the transaction that it waited for.
 	beginSQL = "BEGIN ISOLATION LEVEL READ COMMITTED"
-	claimSQL = "SELECT token, earlier, handled FROM parley.claim($1, $2, $3, $4, $5, $6)"
+	claimSQL = "SELECT token, earlier, handled FROM parley.claim($1, $2, $3, $4, $5, $6, $7)"
 )
 
 // claimTimeout bounds connecting, claiming and the check in Redis.
@@ -76,6 +78,9 @@ const claimTimeout = 20 * time.Second
 func (in *Inbox) Begin(ctx context.Context, inv *host.Invocation, reader string) (host.Transaction, host.Result) {
 	claiming, cancel := context.WithTimeout(ctx, claimTimeout)
 	defer cancel()
+	if err := in.db.requireOwner(claiming); err != nil {
+		return nil, in.unavailable(ctx, err)
+	}
 	pooled, err := in.pool.Acquire(claiming)
 	if err != nil {
 		return nil, in.unavailable(ctx, err)
@@ -115,34 +120,57 @@ func (in *Inbox) begin(attempt, ctx context.Context, tx *transaction, reader str
 	if tx.skipHandled(handled); len(handled) > 0 {
 		in.db.hurrySweep() // the host that handled them may have died before it applied their receipt
 	}
+	if len(tx.fresh) > 0 && reader != "" && reachedLimit(tx.unit) {
+		result.Settlement = broker.Settlement{Verdict: broker.VerdictRollback, FailReason: broker.ReasonHostCrash, FailText: "its last attempt did not commit", Pause: -1}
+		return result, false
+	}
 	result.Settlement = broker.Settlement{Verdict: broker.VerdictCommit, Effects: tx.repeatedFates}
 	return result, len(tx.fresh) > 0
+}
+
+// reachedLimit reports whether a crash has used up the attempts of the unit's message. Such a message is delivered alone.
+func reachedLimit(unit *broker.Unit) bool {
+	m := &unit.Messages[0]
+	mark, marked := m.Properties[broker.PropertyLimitReached]
+	return marked && m.DeliveryCount > 0 && mark == strconv.FormatInt(m.SequenceNumber, 10)
 }
 
 // claim returns the fate of each message that an earlier transaction handled, by key.
 func (in *Inbox) claim(ctx context.Context, tx *transaction) (handled map[string]*fate, err error) {
 	conn := tx.pooled.Conn()
-	for _, text := range []string{beginSQL, claimSQL, sealSQL, commitSQL} {
+	for _, text := range []string{beginSQL, claimSQL, sealSQL, commitSQL, sessionOf(conn).resetSQL} {
 		if _, err := prepare(ctx, conn, text); err != nil {
 			return nil, err
 		}
 	}
 	var keys []messageKey
 	var resubmits []int32
+	var forwarded []int64
 	for i, key := range tx.keys {
 		if !slices.Contains(keys, key) {
-			keys, resubmits = append(keys, key), append(resubmits, int32(tx.unit.Messages[i].ResubmitCount))
+			m := &tx.unit.Messages[i]
+			keys, resubmits, forwarded = append(keys, key), append(resubmits, int32(m.ResubmitCount)), append(forwarded, forwardedAt(m))
 		}
 	}
 	var batch pgx.Batch
 	var handledJSON []byte
 	batch.Queue(beginSQL)
-	batch.Queue(claimSQL, tx.path, keys, resubmits, tx.scopes, milliseconds(in.lockTimeout()), milliseconds(in.serverTimeout())).
+	batch.Queue(claimSQL, tx.path, keys, resubmits, tx.scopes, milliseconds(in.lockTimeout()), milliseconds(in.serverTimeout()), forwarded).
 		QueryRow(func(row pgx.Row) error { return row.Scan(&tx.token, &tx.earlier, &handledJSON) })
 	if err := conn.SendBatch(ctx, &batch).Close(); err != nil || handledJSON == nil {
 		return nil, err
 	}
 	return handled, json.Unmarshal(handledJSON, &handled)
+}
+
+// forwardedAt returns when m last became a dead letter that was forwarded, in Unix milliseconds, or 0.
+func forwardedAt(m *broker.Message) int64 {
+	text, forwarded := m.Properties[broker.PropertyDeadLetterTime]
+	if !forwarded {
+		return 0
+	}
+	at, _ := time.Parse(time.RFC3339Nano, text) // the system wrote it
+	return at.UnixMilli()
 }
 
 func milliseconds(d time.Duration) int32 { return int32(min(d.Milliseconds(), 1<<31-1)) }
@@ -153,8 +181,9 @@ func (in *Inbox) unavailable(attempt context.Context, err error) (result host.Re
 		result.Settlement.Verdict = broker.VerdictRelease
 		return result
 	}
+	leaveStandby(in.pool, err)
 	postpone(&result.Settlement, "database "+in.db.opt.Name+": "+oneLine(err))
-	result.CircuitOpen = sqlState(err) == stateNoConnection // slows the plugin down to one attempt at a time
+	result.CircuitOpen = strings.HasPrefix(sqlState(err), "08") // slows the plugin down to one attempt at a time
 	return result
 }
 

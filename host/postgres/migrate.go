@@ -16,12 +16,15 @@ import (
 //go:embed schema1.sql
 var schema1 string
 
+//go:embed schema2.sql
+var schema2 string
+
 // migrations[i] upgrades the schema from version i. A released one never changes, and a later one must keep the functions that hosts
 // of earlier releases call.
-var migrations = []string{schema1}
+var migrations = []string{schema1, schema2}
 
 // SchemaVersion is the version of the schema that this build needs.
-const SchemaVersion = 1
+const SchemaVersion = 2
 
 // Migration describes an upgrade of Parley's schema in one database.
 type Migration struct {
@@ -35,7 +38,8 @@ func (m Migration) SQL() string {
 	var script strings.Builder
 	script.WriteString("BEGIN;\n")
 	if m.From == 0 {
-		script.WriteString("CREATE SCHEMA IF NOT EXISTS parley;\n")
+		// IF NOT EXISTS would need the privilege to create a schema even if there is one.
+		script.WriteString("DO $$ BEGIN IF to_regnamespace('parley') IS NULL THEN CREATE SCHEMA parley; END IF; END $$;\n")
 	}
 	for _, step := range migrations[min(m.From, SchemaVersion):] {
 		script.WriteString("\n" + step + "\n")
@@ -94,9 +98,14 @@ func Migrate(ctx context.Context, ownerURL, namespace, role string, dryRun bool)
 		return m, nil
 	}
 	if _, err := conn.Exec(ctx, m.SQL()); err != nil {
-		return m, fmt.Errorf("the migration failed and changed nothing; it needs a role that may create a schema in the database: %w", err)
+		return m, fmt.Errorf("the migration failed and changed nothing%s: %w", migrationAdvice[sqlState(err)], err)
 	}
 	return m, nil
+}
+
+var migrationAdvice = map[string]string{
+	"42501": "; it needs a role that owns the schema parley, or may create a schema in the database",
+	"42704": "; if a pooler's login name is not the role, name the role with --db-role",
 }
 
 // installation is the identity of the schema in one database.

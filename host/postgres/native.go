@@ -44,7 +44,7 @@ func (t Tx) Query(ctx context.Context, sql string, args ...any) (pgx.Rows, error
 		return failedRows{err: err}, err
 	}
 	start := time.Now()
-	if _, err := prepare(ctx, conn, sql); err != nil {
+	if sql, args, err = prepareNative(ctx, conn, sql, args); err != nil {
 		t.tx.release(ctx, sql, start, err)
 		return failedRows{err: err}, err
 	}
@@ -54,6 +54,24 @@ func (t Tx) Query(ctx context.Context, sql string, args ...any) (pgx.Rows, error
 		tracked.Close()
 	}
 	return tracked, err
+}
+
+// prepareNative returns the statement and the arguments to give to pgx.
+func prepareNative(ctx context.Context, conn *pgx.Conn, sql string, args []any) (string, []any, error) {
+	if len(args) > 0 {
+		if named, ok := args[0].(pgx.QueryRewriter); ok { // such as pgx.NamedArgs
+			numbered, values, err := named.RewriteQuery(ctx, conn, sql, args[1:])
+			if err != nil {
+				return sql, nil, err
+			}
+			sql, args = numbered, values
+		}
+	}
+	described, err := prepareForHandler(ctx, conn, sql)
+	if described == nil { // pgx would cache the parameter types, and not notice a change
+		args = append([]any{pgx.QueryExecModeDescribeExec}, args...)
+	}
+	return sql, args, err
 }
 
 // QueryRow runs a statement that returns at most one row. Errors are reported by Scan.

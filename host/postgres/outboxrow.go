@@ -4,6 +4,9 @@ import (
 	"bytes"
 	"cmp"
 	"encoding/json"
+	"math"
+	"strconv"
+	"strings"
 	"time"
 
 	"github.com/jackc/pgx/v5"
@@ -11,36 +14,41 @@ import (
 	"parley/broker"
 )
 
-const outboxColumns = `n, id::text, coalesce(body_bytes, convert_to(body, 'UTF8'), ''), coalesce(message_id, ''), coalesce(message_type, ''),
+const outboxColumns = `token, held, n, id::text, coalesce(body_bytes, convert_to(body, 'UTF8'), ''), coalesce(message_id, ''), coalesce(message_type, ''),
 	coalesce(session_id, ''), properties, coalesce(content_type, ''), coalesce(correlation_id, ''), coalesce(subject, ''), coalesce(reply_to, ''),
-	coalesce(extract(epoch FROM delay), 0)::float8, coalesce(extract(epoch FROM time_to_live), 0)::float8, coalesce(traceparent, ''), coalesce(tracestate, '')`
+	coalesce(extract(epoch FROM delay), 0)::float8, coalesce(extract(epoch FROM time_to_live), 0)::float8, coalesce(traceparent, ''), coalesce(tracestate, ''),
+	extract(epoch FROM scheduled_time)::float8, extract(epoch FROM created_at)::text`
 
 // outboxRow is a row of parley.outbox, before its values are checked.
 type outboxRow struct {
+	token                    []byte
+	held                     bool // an earlier row of its session is not sent yet
 	number                   int64
-	id                       string
+	id, created              string
 	message                  broker.Outgoing
 	properties               []byte
 	delaySeconds, ttlSeconds float64
+	scheduledSeconds         *float64 // since 1970
 	traceparent, tracestate  string
 }
 
 func scanOutboxRow(from pgx.CollectableRow) (r outboxRow, err error) {
 	m := &r.message
-	err = from.Scan(&r.number, &r.id, &m.Body, &m.MessageID, &m.Type, &m.SessionID, &r.properties, &m.ContentType, &m.CorrelationID, &m.Subject, &m.ReplyTo,
-		&r.delaySeconds, &r.ttlSeconds, &r.traceparent, &r.tracestate)
+	err = from.Scan(&r.token, &r.held, &r.number, &r.id, &m.Body, &m.MessageID, &m.Type, &m.SessionID, &r.properties, &m.ContentType, &m.CorrelationID, &m.Subject, &m.ReplyTo,
+		&r.delaySeconds, &r.ttlSeconds, &r.traceparent, &r.tracestate, &r.scheduledSeconds, &r.created)
 	return r, err
 }
 
-// effect returns the send of r. The row's id is the message's uid, and its message id unless it has one.
-func (r *outboxRow) effect(queue string) (broker.Effect, error) {
-	e := broker.Effect{Kind: broker.EffectSendTo, Queue: queue, UID: r.id, Message: r.message}
+// effect returns the send of r. now is the broker's time.
+func (r *outboxRow) effect(queue string, now time.Time) (e broker.Effect, err error) {
+	// The uid stays if the row is relayed again after a failover. The id alone would not do, because applications can repeat it.
+	uid := broker.DeriveUID(r.id, strconv.FormatInt(r.number, 10)+"@"+r.created)
+	e = broker.Effect{Kind: broker.EffectSendTo, Queue: queue, UID: uid, Message: r.message}
 	m := &e.Message
 	m.MessageID = cmp.Or(m.MessageID, r.id)
-	if longest := broker.MaxLifetime.Seconds(); min(r.delaySeconds, r.ttlSeconds) < 0 || max(r.delaySeconds, r.ttlSeconds) > longest {
-		return e, broker.ErrInvalid.With("delay and time_to_live must be between 0 and %.0f seconds", longest)
+	if m.Delay, m.TTL, err = r.times(now); err != nil {
+		return e, err
 	}
-	m.Delay, m.TTL = time.Duration(r.delaySeconds*float64(time.Second)), time.Duration(r.ttlSeconds*float64(time.Second))
 	properties := map[string]any{}
 	if r.properties != nil {
 		decoder := json.NewDecoder(bytes.NewReader(r.properties))
@@ -48,6 +56,9 @@ func (r *outboxRow) effect(queue string) (broker.Effect, error) {
 		if err := decoder.Decode(&properties); err != nil {
 			return e, broker.ErrPropertyValue.With("properties is not a JSON object: %v", err)
 		}
+	}
+	for len(r.tracestate) > broker.MaxTraceContext { // W3C Trace Context says to drop the last entries
+		r.tracestate = r.tracestate[:max(strings.LastIndexByte(r.tracestate, ','), 0)]
 	}
 	for name, value := range map[string]string{broker.PropertyTraceparent: r.traceparent, broker.PropertyTracestate: r.tracestate} {
 		if value != "" {
@@ -60,6 +71,26 @@ func (r *outboxRow) effect(queue string) (broker.Effect, error) {
 		}
 	}
 	return e, nil
+}
+
+// longestSeconds is 290 years, about the most that a time.Duration holds.
+const longestSeconds = 290 * 365 * 24 * 60 * 60
+
+// times takes a time in the past as now, as a send does. An application that computes a delay gets a negative one for it.
+func (r *outboxRow) times(now time.Time) (delay, ttl time.Duration, err error) {
+	seconds := r.delaySeconds
+	if r.scheduledSeconds != nil {
+		seconds = math.Ceil(*r.scheduledSeconds*1000-float64(now.UnixMilli())+1) / 1000 // never early, although Redis counts whole milliseconds
+	}
+	switch {
+	case r.scheduledSeconds != nil && r.delaySeconds != 0:
+		return 0, 0, broker.ErrInvalid.With("both delay and scheduled_time are set: set one")
+	case seconds > longestSeconds:
+		return 0, 0, broker.ErrInvalid.With("delay or scheduled_time is more than 290 years ahead")
+	case r.ttlSeconds < 0:
+		return 0, 0, broker.ErrInvalid.With("time_to_live is negative: set a positive one or NULL, or delete the row")
+	}
+	return time.Duration(max(seconds, 0) * float64(time.Second)), time.Duration(min(r.ttlSeconds, longestSeconds) * float64(time.Second)), nil
 }
 
 // setProperty sets a JSON scalar. It leaves out null, which is what jsonb_build_object makes of a NULL column.

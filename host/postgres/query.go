@@ -47,7 +47,7 @@ func (tx *transaction) acquire(text string) (*pgx.Conn, error) {
 		tx.fatal = err
 		return nil, err
 	}
-	tx.inUse = true
+	tx.inUse, tx.dirty = true, true
 	return tx.pooled.Conn(), nil
 }
 
@@ -58,7 +58,7 @@ func (tx *transaction) release(ctx context.Context, text string, start time.Time
 	if tx.closed {
 		return
 	}
-	tx.inUse = false
+	tx.inUse, tx.anyFailed = false, tx.anyFailed || err != nil
 	call := host.SQLCall{Database: tx.inbox.db.opt.Name, Text: text[:min(len(text), maxTracedText)], Start: start, End: time.Now()}
 	_, fromServer := errors.AsType[*pgconn.PgError](err)
 	if fromServer || err != nil && tx.pooled.Conn().IsClosed() { // other errors are the handler's own, such as a failed Scan
@@ -105,7 +105,7 @@ func handlerError(err error) error {
 
 // query uses the extended protocol, which takes only one statement and keeps the parameters apart from it.
 func query(ctx context.Context, conn *pgx.Conn, s *host.SQLStatement) (*host.SQLResult, error) {
-	described, err := prepare(ctx, conn, s.Text)
+	described, err := prepareForHandler(ctx, conn, s.Text)
 	if described == nil && err == nil && slices.ContainsFunc(s.Params, func(v host.SQLValue) bool { return v.Raw }) {
 		described, err = conn.PgConn().Prepare(ctx, "", s.Text, nil) // for the types of the parameters
 	}

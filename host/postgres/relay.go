@@ -2,7 +2,6 @@ package postgres
 
 import (
 	"context"
-	"encoding/json"
 	"slices"
 	"strings"
 	"time"
@@ -13,99 +12,135 @@ import (
 	"parley/broker"
 )
 
-// The relay's pace, and the bounds of one batch, which is one script call in Redis.
+// The bounds of one batch, which is one script call in Redis.
 const (
-	relayInterval = 100 * time.Millisecond
-	relayRetry    = 5 * time.Second // of a rejected row
-	relayRows     = 500
-	relayBytes    = 1 << 20
+	relayRows  = 500
+	relayBytes = 1 << 20
 )
 
-func (d *Database) runRelay(ctx context.Context) {
-	trouble := troubleLog{log: d.opt.Log, task: "the outbox relay"}
-	for busy := false; busy && ctx.Err() == nil || pause(ctx, relayInterval); {
-		busy = false
-		err := d.eachQueue(ctx, true, func(ctx context.Context, queue string) error {
-			sent, err := d.relay(ctx, queue)
-			busy = busy || sent
-			return err
-		})
-		if trouble.note(ctx, err); err != nil && !busy {
-			pause(ctx, time.Second)
-		}
-	}
+// relayRetry is how long a marked row waits at least.
+const relayRetry = 5 * time.Second
+
+// relay handles the next batch of a queue's new rows, and reports whether there were any.
+func (d *Database) relay(ctx context.Context, queue string) (bool, error) {
+	batch, err := d.relayBatch(ctx, queue, false)
+	return err == nil && len(batch.sent)+len(batch.staying) > 0, err
 }
 
-// relay turns the next rows of a queue into one receipt, in one transaction, and applies it. From then on the rows are as safe as a
-// handler's effects. It reports whether it sent something.
-func (d *Database) relay(ctx context.Context, queue string) (sent bool, err error) {
+// retry handles the next batch of a queue's marked rows, and reports whether it sent any.
+func (d *Database) retry(ctx context.Context, queue string) (bool, error) {
+	batch, err := d.relayBatch(ctx, queue, true)
+	return err == nil && len(batch.sent) > 0, err
+}
+
+// relayBatch turns rows into one receipt, in one transaction, and applies it. From then on they are as safe as a handler's effects.
+func (d *Database) relayBatch(ctx context.Context, queue string, marked bool) (batch checkedRows, err error) {
+	if err := d.applyUnapplied(ctx, queue); err != nil {
+		return batch, err
+	}
+	r, batch, err := d.commitBatch(ctx, queue, marked)
+	if err != nil || r.Effects == nil {
+		return batch, err
+	}
+	applied, err := d.broker.ApplyReceipt(ctx, queue, &r)
+	if err != nil {
+		d.unapplied.Store(queue, receiptName{r.Source, r.Number})
+	} else if !applied {
+		d.hurrySweep()
+	}
+	return batch, err
+}
+
+type receiptName struct {
+	source string
+	number int64
+}
+
+// applyUnapplied fails while Redis rejects the last receipt of a queue, as a full one does. So the rows stay where operators see them.
+func (d *Database) applyUnapplied(ctx context.Context, queue string) error {
+	stored, waiting := d.unapplied.Load(queue)
+	if !waiting {
+		return nil
+	}
+	name := stored.(receiptName)
+	applied, err := d.apply(ctx, name.source, queue, name.number)
+	if err != nil {
+		return err
+	}
+	if d.unapplied.CompareAndDelete(queue, name); !applied {
+		d.hurrySweep()
+	}
+	return nil
+}
+
+func (d *Database) commitBatch(ctx context.Context, queue string, marked bool) (r broker.DatabaseReceipt, batch checkedRows, err error) {
 	conn, err := d.pool.Acquire(ctx)
 	if err != nil {
-		return false, err
+		return r, batch, err
 	}
 	defer conn.Release()
 	defer func() {
-		if !conn.Conn().IsClosed() && conn.Conn().PgConn().TxStatus() != 'I' {
+		if !conn.Conn().IsClosed() && conn.Conn().PgConn().TxStatus() != noTransaction {
 			_, _ = conn.Exec(ctx, "ROLLBACK")
 		}
 	}()
 	scope := scopeOf(queue, "outbox")
-	rows, err := takeRows(ctx, conn, queue, scope)
+	rows, err := takeRows(ctx, conn, queue, scope, marked)
 	if err != nil || len(rows) == 0 {
-		return false, err
+		return r, batch, err
 	}
-	batch, err := d.check(ctx, queue, rows)
-	if err != nil {
-		return false, err
+	if batch, err = d.check(ctx, queue, rows); err != nil {
+		return r, batch, err
 	}
-	r := broker.DatabaseReceipt{Source: sessionOf(conn.Conn()).source}
+	r.Source = sessionOf(conn.Conn()).source
 	if err := d.fillReceipt(ctx, &r, queue, nil, batch.effects); err != nil {
-		return false, err
+		return r, batch, err
 	}
 	var commit pgx.Batch
-	commit.Queue("SELECT number, earlier FROM parley.relay_outbox($1, $2, $3, $4, $5, $6, $7)",
-		queue, scope, batch.sent, r.Effects, batch.rejected, batch.errors, milliseconds(relayRetry)).
+	commit.Queue("SELECT number, earlier FROM parley.finish_rows($1, $2, $3, $4, $5, $6, $7, $8)",
+		rows[0].token, queue, scope, batch.sent, r.Effects, batch.staying, batch.errors, milliseconds(relayRetry)).
 		QueryRow(func(row pgx.Row) error { return row.Scan(&r.Number, &r.After) })
 	commit.Queue(commitSQL)
-	if err := conn.SendBatch(ctx, &commit).Close(); err != nil || r.Effects == nil {
-		return false, err
-	}
-	if sent, err = d.broker.ApplyReceipt(ctx, queue, &r); !sent {
-		d.hurrySweep()
-	}
-	return sent, err
+	err = conn.SendBatch(ctx, &commit).Close()
+	return r, batch, err
 }
 
-func takeRows(ctx context.Context, conn *pgxpool.Conn, queue string, scope int64) (taken []outboxRow, err error) {
+func takeRows(ctx context.Context, conn *pgxpool.Conn, queue string, scope int64, marked bool) (taken []outboxRow, err error) {
 	var batch pgx.Batch
 	batch.Queue(beginSQL)
-	batch.Queue("SELECT "+outboxColumns+" FROM parley.take_outbox($1, $2, $3, $4)", queue, scope, relayRows, relayBytes).Query(func(rows pgx.Rows) error {
-		taken, err = pgx.CollectRows(rows, scanOutboxRow)
-		return err
-	})
+	batch.Queue("SELECT "+outboxColumns+" FROM (SELECT token, held, (taken).* FROM parley.take_rows($1, $2, $3, $4, $5)) rows", queue, scope, marked, relayRows, relayBytes).
+		Query(func(rows pgx.Rows) error {
+			taken, err = pgx.CollectRows(rows, scanOutboxRow)
+			return err
+		})
 	err = conn.SendBatch(ctx, &batch).Close()
 	return taken, err
 }
 
-// checkedRows are the rows of a batch, sorted into those to send and those that the broker would reject.
+// checkedRows are the rows of a batch, sorted into those to send and those that stay.
 type checkedRows struct {
-	sent     []int64
-	effects  []broker.Effect
-	rejected []int64
-	errors   []string
+	sent    []int64
+	effects []broker.Effect
+	staying []int64
+	errors  []*string // why the broker would reject each; nil if it only waits for an earlier row of its session
 }
 
 // check fails only if the broker does not answer.
 func (d *Database) check(ctx context.Context, queue string, rows []outboxRow) (batch checkedRows, err error) {
 	q, closed := d.target(ctx, queue)
+	now, err := d.broker.QueueClock(ctx, queue)
+	if err != nil {
+		return batch, err
+	}
 	used := q.QuotaBytes
 	blocked := map[string]bool{} // sessions
 	for i := range rows {
 		row := &rows[i]
-		if blocked[row.message.SessionID] {
+		if row.held || blocked[row.message.SessionID] {
+			batch.staying, batch.errors = append(batch.staying, row.number), append(batch.errors, nil)
 			continue
 		}
-		e, err := row.effect(queue)
+		e, err := row.effect(queue, now)
 		if closed != nil {
 			err = closed
 		} else if err == nil {
@@ -118,7 +153,7 @@ func (d *Database) check(ctx context.Context, queue string, rows []outboxRow) (b
 		case broker.Unanswered(err):
 			return batch, err
 		case err != nil:
-			batch.rejected, batch.errors = append(batch.rejected, row.number), append(batch.errors, storableText(err))
+			batch.staying, batch.errors = append(batch.staying, row.number), append(batch.errors, new(storableText(err)))
 			blocked[row.message.SessionID] = row.message.SessionID != ""
 		default:
 			used += int64(e.Message.Size())
@@ -149,21 +184,4 @@ func storableText(err error) string {
 	const most = 1000
 	text := strings.ReplaceAll(oneLine(err), "\x00", "")
 	return strings.ToValidUTF8(text[:min(len(text), most)], "")
-}
-
-// measureOutbox adds the outbox's lag and stuck rows to r.
-func (d *Database) measureOutbox(ctx context.Context, r *broker.DatabaseReport) error {
-	return d.eachQueue(ctx, true, func(ctx context.Context, queue string) error {
-		var lagMS, stuck int64
-		var first []byte
-		err := d.pool.QueryRow(ctx, "SELECT lag_ms, stuck, first_stuck FROM parley.outbox_state($1, $2)", queue, broker.MaxStuckRows-len(r.Stuck)).Scan(&lagMS, &stuck, &first)
-		r.OutboxLag, r.StuckRows = max(r.OutboxLag, time.Duration(lagMS)*time.Millisecond), r.StuckRows+stuck
-		if err != nil || first == nil {
-			return err
-		}
-		var rows []broker.StuckRow
-		err = json.Unmarshal(first, &rows)
-		r.Stuck = append(r.Stuck, rows...)
-		return err
-	})
 }

@@ -14,8 +14,14 @@ import (
 
 func (r *rig) relayAll() {
 	r.Helper()
-	r.check(r.db.eachQueue(r.Context(), true, func(ctx context.Context, queue string) error {
+	r.check(r.db.eachQueue(r.Context(), nextOutboxQueueSQL, false, func(ctx context.Context, queue string) error {
 		_, err := r.db.relay(ctx, queue)
+		return err
+	}))
+	r.check(r.db.eachQueue(r.Context(), nextOutboxQueueSQL, true, func(ctx context.Context, queue string) (err error) {
+		for sent := true; sent; {
+			sent, err = r.db.retry(ctx, queue)
+		}
 		return err
 	}))
 }

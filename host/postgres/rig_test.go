@@ -36,16 +36,30 @@ type rig struct {
 	pg    pgtest.Database
 	db    *Database
 	inbox *Inbox
+	queue string        // that receive takes from
+	lease time.Duration // of its readers
 }
 
 func newRig(t *testing.T, adjust ...func(*Options, pgtest.Database)) *rig {
 	t.Helper()
 	t.Parallel()
-	r := &rig{T: t, redis: redistest.Start(t, redistest.Persistent()), pg: pgtest.Shared(t).NewDatabase(t, "CREATE TABLE log (n serial, body text)")}
+	return newRigOn(t, pgtest.Shared(t), adjust...)
+}
+
+func newRigOn(t *testing.T, server *pgtest.Server, adjust ...func(*Options, pgtest.Database)) *rig {
+	t.Helper()
+	pg := server.NewDatabase(t, "CREATE TABLE log (n serial, body text)")
+	must(Migrate(t.Context(), pg.OwnerURL, "shop", pg.Name, false))
+	return newRedisFor(t, pg, adjust...)
+}
+
+// newRedisFor starts a Redis whose hosts use pg.
+func newRedisFor(t *testing.T, pg pgtest.Database, adjust ...func(*Options, pgtest.Database)) *rig {
+	t.Helper()
+	r := &rig{T: t, redis: redistest.Start(t, redistest.Persistent()), pg: pg, queue: "in", lease: time.Minute}
 	r.b = must(redisbroker.Open(t.Context(), redisbroker.Options{URL: r.redis.URL(), Namespace: "shop"}))
 	t.Cleanup(func() { _ = r.b.Close() })
-	must(r.b.Apply(t.Context(), must(must(config.Parse("test", []byte(definitions))).Definitions(func(string) bool { return false })), false))
-	must(Migrate(t.Context(), r.pg.OwnerURL, "shop", r.pg.Name, false))
+	r.apply(definitions)
 	opt := Options{Name: "db", URL: r.pg.URL, Namespace: "shop"}
 	for _, f := range adjust {
 		f(&opt, r.pg)
@@ -54,6 +68,22 @@ func newRig(t *testing.T, adjust ...func(*Options, pgtest.Database)) *rig {
 	t.Cleanup(r.db.Close)
 	r.inbox = must(r.db.Inbox(InboxOptions{}))
 	return r
+}
+
+func (r *rig) apply(yaml string) {
+	must(r.b.Apply(r.Context(), must(must(config.Parse("test", []byte(yaml))).Definitions(func(string) bool { return false })), false))
+}
+
+// report makes one sweep, and returns what operators see afterwards.
+func (r *rig) report() broker.DatabaseReport {
+	r.Helper()
+	r.sql("DELETE FROM parley.sweepers")
+	_ = newSweeper(r.db).sweepIfDue(r.Context(), false) // the report has the error
+	reports := must(r.b.Databases(r.Context()))
+	if len(reports) == 0 {
+		r.Fatal("no report was stored")
+	}
+	return reports[0]
 }
 
 func must[T any](value T, err error) T {
@@ -83,6 +113,7 @@ type delivery struct {
 	unit   *broker.Unit
 	tx     host.Transaction
 	result host.Result
+	ended  bool
 }
 
 // receive has a new host take up to top messages of one group.
@@ -91,7 +122,7 @@ func (r *rig) receive(top int) *delivery {
 	d := &delivery{rig: r}
 	redistest.Eventually(r, "a message", func() bool {
 		_, _ = r.b.Maintain(r.Context())
-		reader, err := r.b.OpenReader(r.Context(), "in", broker.ReaderOptions{Slots: 1, Limit: 100, Lease: time.Minute})
+		reader, err := r.b.OpenReader(r.Context(), r.queue, broker.ReaderOptions{Slots: 1, Limit: 100, Lease: r.lease, Inbox: true})
 		if err != nil { // Redis may be restarting
 			return false
 		}
@@ -108,12 +139,20 @@ func (r *rig) receive(top int) *delivery {
 
 // claim begins the transaction. Afterwards tx is nil if the handler must not run.
 func (d *delivery) claim() *delivery {
-	d.tx, d.result = d.inbox.Begin(d.Context(), &host.Invocation{Queue: "in", Unit: d.unit}, d.reader.Name())
+	d.tx, d.result = d.inbox.Begin(d.Context(), &host.Invocation{Queue: d.queue, Unit: d.unit}, d.reader.Name())
 	d.result.Settlement.Unit = d.unit
+	d.Cleanup(func() { // otherwise closing the pool would hang after a failure
+		if d.tx != nil && !d.ended {
+			d.end(broker.Settlement{Verdict: broker.VerdictRelease})
+		}
+	})
 	return d
 }
 
 func (d *delivery) query(text string, params ...string) (*host.SQLResult, error) {
+	if d.tx == nil {
+		d.Fatalf("the handler may not run: %+v", d.result.Settlement)
+	}
 	s := &host.SQLStatement{Text: text}
 	for _, p := range params {
 		s.Params = append(s.Params, host.SQLValue{Data: []byte(p)})
@@ -141,7 +180,7 @@ func (d *delivery) commit(more ...broker.Effect) *delivery {
 
 // end ends the transaction after a handler that asked for s.
 func (d *delivery) end(s broker.Settlement) *delivery {
-	d.result = host.Result{Settlement: s}
+	d.result, d.ended = host.Result{Settlement: s}, true
 	d.tx.Handled(&d.result)
 	d.tx.End(d.Context(), &d.result)
 	return d

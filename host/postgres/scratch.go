@@ -53,7 +53,8 @@ func (s *Scratch) EndStep(ctx context.Context, res *host.Result) error {
 		rollBackFor(settlement, ignoredFailure(s.lastError))
 	}
 	if settlement.Verdict == broker.VerdictCommit {
-		_, err := s.conn.Exec(ctx, "SAVEPOINT parley_check; SET CONSTRAINTS ALL IMMEDIATE; ROLLBACK TO parley_check; RELEASE parley_step; SAVEPOINT parley_step")
+		_, err := s.conn.Exec(ctx, "SAVEPOINT parley_check; SET CONSTRAINTS ALL IMMEDIATE; ROLLBACK TO parley_check; RELEASE parley_step; "+
+			"RESET ROLE; RESET ALL; SAVEPOINT parley_step") // all steps share one transaction, so SET LOCAL would reach the next
 		if _, rejected := errors.AsType[*pgconn.PgError](err); !rejected {
 			return err
 		}

@@ -30,6 +30,9 @@ func TestAHandlerThatIgnoresAForbiddenStatementCommitsNothing(t *testing.T) {
 		"SELECT parley.claim('in', '{}', '{}', '{}', 1, 1)": hostOnly, "SELECT parley.seal('', 'in', '', '{}', '', NULL)": hostOnly,
 		"SELECT parley.seal(NULL, 'in', '', '{}', '', NULL)": hostOnly, "SELECT parley.delete_keys('in', now(), 10)": hostOnly,
 		"SELECT parley.relay_outbox('out', 1, '{}', '', '{}', '{}', 0)": hostOnly, "SELECT parley.delete_receipts('{1}')": hostOnly,
+		"SELECT parley.finish_rows('', 'out', 1, '{}', '', '{}', '{}', 0)": hostOnly, "SELECT parley.take_rows('out', 1, false, 1, 1)": hostOnly,
+		"SELECT parley.attach('x', 'y', 0)": hostOnly, "SELECT parley.retire_receipts('in', '{}', 1, now())": hostOnly,
+		"SELECT parley.list_receipts(0, 1)": hostOnly, "SELECT parley.lock_new_rows('out', 1)": denied,
 		"SELECT repeat('x', 5000000)": "exceeds 4 MiB", "SELECT NULL FROM generate_series(1, 1000000)": "exceeds 4 MiB",
 		"SELECT 1/0": "division by zero",
 	} {
@@ -169,7 +172,7 @@ func TestMigrationAndDiagnosis(t *testing.T) {
 	if exposed := Diagnose(ctx, d.URL, "shop").Exposed; strings.Join(exposed, " ") != "outbox" {
 		t.Errorf("a role that may insert into the outbox: %v", exposed)
 	}
-	if exposed := Diagnose(ctx, d.OwnerURL, "shop").Exposed; len(exposed) != 5 {
+	if exposed := Diagnose(ctx, d.OwnerURL, "shop").Exposed; len(exposed) != 8 {
 		t.Errorf("a superuser: %v", exposed)
 	}
 }

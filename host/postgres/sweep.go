@@ -49,7 +49,7 @@ func newSweeper(d *Database) *sweeper {
 func (s *sweeper) interval() time.Duration { return min(s.opt.Horizon/6, 10*time.Second) }
 
 func (s *sweeper) run(ctx context.Context) {
-	trouble := troubleLog{log: s.opt.Log, task: "the sweep of receipts"}
+	trouble := s.newTroubleLog("the sweep of receipts")
 	tick := time.NewTicker(s.interval())
 	defer tick.Stop()
 	for hurried := false; ; {
@@ -70,14 +70,19 @@ func (s *sweeper) sweepIfDue(ctx context.Context, hurried bool) error {
 	step, cancel := context.WithTimeout(ctx, callTimeout)
 	defer cancel()
 	var leads bool
-	err := s.pool.QueryRow(step, "SELECT parley.lead_sweep($1, $2)", s.name, milliseconds(3*s.interval())).Scan(&leads)
+	err := s.requireOwner(step)
+	if err == nil {
+		err = s.pool.QueryRow(step, "SELECT parley.lead_sweep($1, $2, $3)", s.opt.Name, s.name, milliseconds(3*s.interval())).Scan(&leads)
+	}
 	if err == nil && !leads && !hurried {
 		return nil
 	}
 	report := broker.DatabaseReport{Name: s.opt.Name}
 	if err == nil {
+		var unchecked error
+		report.RewoundQueues, unchecked = s.checkWitnesses(ctx) // before the sweep replaces them
 		report.PendingReceipts, err = s.sweep(ctx)
-		err = cmp.Or(err, s.measureOutbox(ctx, &report))
+		err = cmp.Or(err, unchecked, s.measureOutbox(ctx, &report))
 	}
 	if err != nil {
 		report.Error = oneLine(err)
@@ -102,7 +107,7 @@ func (s *sweeper) sweep(ctx context.Context) (waiting int64, err error) {
 			return 0, err
 		}
 		if more = len(page) == sweepPage; more {
-			after = page[sweepPage-1].Number
+			after = page[sweepPage-1].Ordinal
 		}
 		byQueue := map[string][]int64{}
 		for _, r := range page {
@@ -120,21 +125,30 @@ func (s *sweeper) sweep(ctx context.Context) (waiting int64, err error) {
 }
 
 type listedReceipt struct {
-	Number int64
-	Queue  string
+	Number  int64
+	Queue   string
+	Ordinal int64
 }
 
 func (s *sweeper) list(ctx context.Context, after int64) (page []listedReceipt, source string, err error) {
+	source, err = s.collect(ctx, func(rows pgx.Rows) (err error) {
+		page, err = pgx.CollectRows(rows, pgx.RowToStructByPos[listedReceipt])
+		return err
+	}, "SELECT n, queue, ordinal FROM parley.list_pending($1, $2)", after, sweepPage)
+	return page, source, err
+}
+
+// collect passes the rows of a query to read, and returns the source of the database that answered.
+func (s *sweeper) collect(ctx context.Context, read func(pgx.Rows) error, query string, args ...any) (source string, err error) {
 	ctx, cancel := context.WithTimeout(ctx, callTimeout)
 	defer cancel()
 	conn, err := s.pool.Acquire(ctx)
 	if err != nil {
-		return nil, "", err
+		return "", err
 	}
 	defer conn.Release()
-	rows, _ := conn.Query(ctx, "SELECT n, queue FROM parley.list_receipts($1, $2)", after, sweepPage)
-	page, err = pgx.CollectRows(rows, pgx.RowToStructByPos[listedReceipt])
-	return page, sessionOf(conn.Conn()).source, err
+	rows, _ := conn.Query(ctx, query, args...) // the rows have the error too
+	return sessionOf(conn.Conn()).source, read(rows)
 }
 
 func (s *sweeper) begin(ctx context.Context, queues map[string]*queueSweep, queue string) (*queueSweep, error) {
@@ -148,7 +162,7 @@ func (s *sweeper) begin(ctx context.Context, queues map[string]*queueSweep, queu
 	return queues[queue], nil
 }
 
-// sweepQueue handles some receipts of one queue, in the order of their numbers.
+// sweepQueue handles some receipts of one queue, in order.
 func (s *sweeper) sweepQueue(ctx context.Context, queues map[string]*queueSweep, source, queue string, numbers []int64) (failed error) {
 	q, err := s.begin(ctx, queues, queue)
 	if err != nil {
@@ -161,6 +175,7 @@ func (s *sweeper) sweepQueue(ctx context.Context, queues map[string]*queueSweep,
 		return err
 	}
 	var old []int64
+	var last witness
 	for i, at := range appliedAt {
 		switch {
 		case at.IsZero():
@@ -169,13 +184,15 @@ func (s *sweeper) sweepQueue(ctx context.Context, queues map[string]*queueSweep,
 				q.waiting++
 			}
 		case at.Before(q.start.Add(-s.opt.Horizon)):
-			old = append(old, numbers[i])
+			if old = append(old, numbers[i]); !at.Before(last.AppliedAt) {
+				last = witness{Number: &numbers[i], AppliedAt: at}
+			}
 		}
 	}
 	if len(old) > 0 {
 		step, cancel := context.WithTimeout(ctx, callTimeout)
 		defer cancel()
-		if _, err := s.pool.Exec(step, "SELECT parley.delete_receipts($1)", old); err != nil {
+		if _, err := s.pool.Exec(step, "SELECT parley.retire_receipts($1, $2, $3, $4)", queue, old, last.Number, last.AppliedAt); err != nil {
 			q.complete = false
 			return err
 		}

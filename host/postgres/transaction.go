@@ -35,6 +35,9 @@ type transaction struct {
 	closed     bool       // the handler may no longer use the connection
 	inUse      bool       // a statement of the handler is running, or its rows are open
 	statements []host.SQLCall
+	anyFailed  bool  // of the handler's statements, if only in the client
+	dirty      bool  // the session may have state of the handler's
+	stale      bool  // the connection's prepared statements are outdated
 	lastError  error // of the handler's statements
 	outage     error // the last transient one
 	fatal      error // rules out a commit, whatever the handler does
@@ -45,6 +48,7 @@ type fate struct {
 	Deferred    bool   `json:"deferred,omitempty"`
 	Reason      []byte `json:"reason,omitempty"` // bytes, because jsonb rejects some characters
 	Description []byte `json:"description,omitempty"`
+	Forwarded   int64  `json:"forwarded,omitempty"` // forwardedAt of the message
 }
 
 func newTransaction(in *Inbox, pooled *pgxpool.Conn, inv *host.Invocation) *transaction {
@@ -100,7 +104,10 @@ func (tx *transaction) Handled(res *host.Result) {
 			rollBackFor(s, err)
 		}
 	}
+	tx.stale = stalePlan(tx.outage) || !tx.inUse && typesChanged(tx.pooled.Conn(), tx.anyFailed)
 	switch {
+	case tx.stale && tx.fatal == nil && s.Verdict != broker.VerdictRelease: // whatever the handler made of the error
+		postpone(s, "database "+tx.inbox.db.opt.Name+": a table has changed under a cached plan")
 	case s.Verdict == broker.VerdictCommit:
 		for i := range s.Effects {
 			if e := &s.Effects[i]; settlesMessage(e) {
@@ -134,8 +141,11 @@ func ignoredFailure(err error) error {
 	return fmt.Errorf("the handler ignored a failed statement, so its transaction cannot commit; use a savepoint to recover from one: %w", err)
 }
 
-// inTransaction is the status of a connection whose transaction is open and has not failed.
-const inTransaction = 'T'
+// The statuses of a connection.
+const (
+	noTransaction = 'I'
+	inTransaction = 'T' // that has not failed
+)
 
 func rollBackFor(s *broker.Settlement, err error) {
 	s.Verdict, s.FailReason, s.FailText, s.Effects, s.Pause = broker.VerdictRollback, broker.ReasonHandlerError, oneLine(err), nil, -1
@@ -183,7 +193,9 @@ func (tx *transaction) fates(effects []broker.Effect) any {
 	fates := map[string]fate{}
 	for i := range effects {
 		if e := &effects[i]; settlesMessage(e) && slices.Contains(tx.fresh, e.Index) {
-			fates[keyText(tx.keys[e.Index])] = fate{Deferred: e.Kind == broker.EffectDefer, Reason: []byte(e.Reason), Description: []byte(e.Text)}
+			fates[keyText(tx.keys[e.Index])] = fate{
+				Deferred: e.Kind == broker.EffectDefer, Reason: []byte(e.Reason), Description: []byte(e.Text), Forwarded: forwardedAt(&tx.unit.Messages[e.Index]),
+			}
 		}
 	}
 	if len(fates) == 0 {
@@ -192,39 +204,61 @@ func (tx *transaction) fates(effects []broker.Effect) any {
 	return fates
 }
 
-// commit stores the receipt and the fates, and commits, in one round trip.
+// commit stores the receipt and the fates, commits and resets the session, in one round trip. So a pooler cannot pass the session on first.
 func (tx *transaction) commit(ctx context.Context, r *broker.DatabaseReceipt, fates any) error {
 	var batch pgx.Batch
 	if r.Effects != nil || fates != nil {
 		batch.Queue(sealSQL, tx.token, tx.queue, r.Group, tx.scopes, r.Effects, fates).QueryRow(func(row pgx.Row) error { return row.Scan(&r.Number) })
 	}
+	session, committed := sessionOf(tx.pooled.Conn()), false
+	if tx.dirty && !session.direct { // a failed COMMIT would skip the reset, and free the session
+		batch.Queue("SET CONSTRAINTS ALL IMMEDIATE")
+	}
 	batch.Queue(commitSQL).Exec(func(tag pgconn.CommandTag) error {
 		if tag.String() != commitSQL { // COMMIT of a failed transaction reports no error
 			return &pgconn.PgError{Severity: "ERROR", Code: "25P02", Message: "the transaction had failed and was rolled back"}
 		}
+		committed = true
 		return nil
 	})
-	return tx.pooled.SendBatch(ctx, &batch).Close()
+	if tx.dirty {
+		batch.Queue(session.resetSQL)
+	}
+	err := tx.pooled.SendBatch(ctx, &batch).Close()
+	if tx.dirty = tx.dirty && err != nil; committed {
+		return nil
+	}
+	return err
 }
 
-// rollBack ends the transaction if it is open, and gives the connection up.
+// rollBack ends the transaction if it is open, resets the session, and gives the connection up.
 func (tx *transaction) rollBack(ctx context.Context) {
 	tx.mu.Lock()
 	tx.closed = true
-	abandoned, stale := tx.inUse, stalePlan(tx.outage)
+	abandoned := tx.inUse
 	tx.mu.Unlock()
 	if abandoned { // only the socket may be touched while another goroutine has the connection
 		_ = tx.pooled.Hijack().PgConn().Conn().Close()
 		return
 	}
-	defer tx.pooled.Release() // it closes a connection that is still in a transaction
-	if conn := tx.pooled.Conn(); stale || !conn.IsClosed() && conn.PgConn().TxStatus() != 'I' {
-		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), endTimeout)
-		defer cancel()
-		if stale {
-			_ = conn.Close(ctx)
-		} else {
-			_, _ = conn.Exec(ctx, "ROLLBACK")
-		}
+	defer tx.pooled.Release()
+	conn := tx.pooled.Conn()
+	if tx.stale { // the other connections have prepared the same statements
+		tx.inbox.pool.Reset()
+	}
+	var statements string
+	if conn.PgConn().TxStatus() != noTransaction {
+		statements = "ROLLBACK;"
+	}
+	if tx.dirty {
+		statements += sessionOf(conn).resetSQL
+	}
+	if statements == "" || conn.IsClosed() {
+		return
+	}
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), endTimeout)
+	defer cancel()
+	if err := conn.PgConn().Exec(ctx, statements).Close(); err != nil {
+		_ = conn.Close(ctx)
 	}
 }

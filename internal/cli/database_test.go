@@ -47,7 +47,7 @@ func TestDatabaseFromMigrationToReplay(t *testing.T) {
 	wantContains(t, s.run("doctor", "-f", file).out, "unusable", "parley database migrate")
 	wantContains(t, s.must("database", "migrate", "-f", file, "--print").out, "CREATE TABLE parley.outbox")
 	wantContains(t, s.must("database", "migrate", "-f", file, "--owner-url", pg.OwnerURL).out, `"previous_schema_version":0`)
-	wantContains(t, s.must("database", "migrate", "shop", "-f", file, "--owner-url", pg.OwnerURL).out, `"previous_schema_version":1`)
+	wantContains(t, s.must("database", "migrate", "shop", "-f", file, "--owner-url", pg.OwnerURL).out, `"previous_schema_version":2`)
 	wantContains(t, s.must("doctor", "-f", file).out, "cannot reach Parley's tables", "turn on synchronous_commit and fsync")
 
 	pgtest.Exec(t, pg.OwnerURL, `INSERT INTO parley.outbox (queue, session_id, body) VALUES ('in', 's', '{"part": "bolt", "quantity": 11}'), ('nowhere', NULL, '')`)

@@ -94,18 +94,26 @@ func (p *process) stop(signal syscall.Signal) {
 // StartBouncer starts PgBouncer in transaction mode with two server connections, and returns the URL of d through it.
 func (s *Server) StartBouncer(t testing.TB, d Database) string {
 	t.Helper()
+	return StartBouncerAt(t, s.Addr(), d, 2, "")
+}
+
+// StartBouncerAt is StartBouncer for any address and number of server connections. options are added to the database's entry.
+func StartBouncerAt(t testing.TB, addr string, d Database, connections int, options string) string {
+	t.Helper()
+	_, serverPort, _ := net.SplitHostPort(addr)
 	dir, port := newDir(t), freePort(t)
 	t.Cleanup(func() { _ = os.RemoveAll(dir) })
 	config := fmt.Sprintf(`[databases]
-%s = host=127.0.0.1 port=%d user=%[1]s
+%s = host=127.0.0.1 port=%s user=%[1]s %[5]s
 [pgbouncer]
 listen_addr = 127.0.0.1
 listen_port = %[3]d
 unix_socket_dir =
 auth_type = any
 pool_mode = transaction
-default_pool_size = 2
-`, d.Name, s.port, port)
+default_pool_size = %[4]d
+server_login_retry = 1
+`, d.Name, serverPort, port, connections, options)
 	if err := os.WriteFile(filepath.Join(dir, "pgbouncer.ini"), []byte(config), 0o644); err != nil {
 		t.Fatalf("pgtest: %v", err)
 	}

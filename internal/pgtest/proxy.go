@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"io"
 	"net"
+	"sync"
 	"sync/atomic"
 	"testing"
 )
@@ -12,6 +13,10 @@ import (
 type Proxy struct {
 	listener net.Listener
 	toCut    atomic.Int32
+
+	mu      sync.Mutex // guards the fields below
+	target  string
+	clients []net.Conn
 }
 
 // NewProxy returns a proxy in front of s.
@@ -22,14 +27,17 @@ func NewProxy(t testing.TB, s *Server) *Proxy {
 		t.Fatalf("pgtest: %v", err)
 	}
 	t.Cleanup(func() { _ = listener.Close() })
-	p := &Proxy{listener: listener}
+	p := &Proxy{listener: listener, target: s.Addr()}
 	go func() {
 		for {
 			client, err := listener.Accept()
 			if err != nil {
 				return
 			}
-			go p.serve(client, s.Addr())
+			p.mu.Lock()
+			p.clients = append(p.clients, client)
+			go p.serve(client, p.target)
+			p.mu.Unlock()
 		}
 	}()
 	return p
@@ -37,6 +45,23 @@ func NewProxy(t testing.TB, s *Server) *Proxy {
 
 // Addr returns the proxy's host and port.
 func (p *Proxy) Addr() string { return p.listener.Addr().String() }
+
+// LeadTo sends new connections to s. Open ones stay where they are, as after a change of DNS.
+func (p *Proxy) LeadTo(s *Server) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.target = s.Addr()
+}
+
+// Disconnect closes all open connections.
+func (p *Proxy) Disconnect() {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	for _, client := range p.clients {
+		_ = client.Close()
+	}
+	p.clients = nil
+}
 
 // CutCommits makes the next n commits succeed, but closes their connections in place of the answer.
 func (p *Proxy) CutCommits(n int) { p.toCut.Store(int32(n)) }

@@ -1,0 +1,57 @@
+package postgres
+
+import (
+	"errors"
+	"slices"
+	"strings"
+
+	"github.com/jackc/pgx/v5/pgconn"
+	"github.com/jackc/pgx/v5/pgxpool"
+)
+
+// SQLSTATEs.
+const (
+	stateNoConnection        = "08006" // stands for every error that did not come from the server
+	stateReadOnly            = "25006"
+	stateInFailedTransaction = "25P02" // of every statement after a failed one
+)
+
+func sqlState(err error) string {
+	if failure, ok := errors.AsType[*pgconn.PgError](err); ok {
+		return failure.Code
+	}
+	return stateNoConnection
+}
+
+func oneLine(err error) string { return strings.Join(strings.Fields(err.Error()), " ") }
+
+// transient reports whether an error after the claim says something about the database, and nothing about the message: a lost
+// connection, a shutdown, a deadlock, a lock timeout, or a server that is out of resources.
+func transient(err error) bool {
+	failure, fromServer := errors.AsType[*pgconn.PgError](err)
+	if !fromServer {
+		return true
+	}
+	const protocolViolation, limitExceeded, lockTimeout, ioError = "08P01", "53400", "55P03", "58030"
+	switch class := failure.Code[:min(len(failure.Code), 2)]; {
+	case failure.Severity == "FATAL" || slices.Contains([]string{"FATAL", "PANIC"}, failure.SeverityUnlocalized): // PgBouncer sets only the first
+		return class != "25" // the attempt itself outlasted a transaction timeout
+	case failure.Code == protocolViolation || failure.Code == limitExceeded: // a wrong number of parameters; temp_file_limit
+		return false
+	default:
+		return slices.Contains([]string{"08", "40", "53"}, class) || failure.Code == lockTimeout || failure.Code == ioError || stalePlan(err)
+	}
+}
+
+// stalePlan reports whether a prepared statement failed because its table has changed since.
+func stalePlan(err error) bool {
+	failure, ok := errors.AsType[*pgconn.PgError](err)
+	return ok && failure.Code == "0A000" && failure.Routine == "RevalidateCachedQuery"
+}
+
+// leaveStandby closes the connections of a pool whose server has become read-only, so that new ones can find the primary.
+func leaveStandby(pool *pgxpool.Pool, err error) {
+	if sqlState(err) == stateReadOnly {
+		pool.Reset()
+	}
+}

@@ -1,0 +1,109 @@
+package postgres
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"sync/atomic"
+	"time"
+
+	"parley/broker"
+)
+
+// A database belongs to one Redis at a time. Its hosts renew that claim, and stop using the database before another Redis can take over.
+const (
+	ownerRenewal = time.Second
+	ownerLease   = 10 * time.Second
+	ownerTrust   = ownerLease - 2*time.Second
+	// ownerAnswers is how often the other Redis's hosts must renew before a start is given up. One renewal can precede a flush.
+	ownerAnswers = 3
+)
+
+var errOtherRedis = broker.ErrDatabaseSchema.With("it is in use by another Redis with the same namespace name: check the Redis and database URLs. "+
+	"If this Redis replaces the other, stop the other's hosts; it then takes over within %v", ownerLease)
+
+// identified is a Broker that can tell its namespace from one of the same name on another server.
+type identified interface {
+	NamespaceIdentity(ctx context.Context) (string, error)
+}
+
+// ownership is what a host knows about its right to use the database.
+type ownership struct {
+	trustedUntil atomic.Pointer[time.Time]
+	accepted     atomic.Pointer[string] // the identity that last had the database
+}
+
+// requireOwner returns errOtherRedis unless this Redis has the database. It makes calls only if the last renewal is old.
+func (d *Database) requireOwner(ctx context.Context) error {
+	if until := d.owner.trustedUntil.Load(); until != nil && time.Now().Before(*until) {
+		return nil
+	}
+	_, err := d.attach(ctx)
+	return err
+}
+
+// attach claims the database or renews the claim. With errOtherRedis it returns since when the other Redis's hosts have been silent.
+func (d *Database) attach(ctx context.Context) (silentSince time.Time, err error) {
+	ctx, cancel := context.WithTimeout(ctx, ownerLease)
+	defer cancel()
+	previous := d.owner.accepted.Load()
+	identity, err := d.identity(ctx, previous)
+	if err != nil {
+		return silentSince, err
+	}
+	until := time.Now().Add(ownerTrust)
+	var since *time.Time
+	if err := d.pool.QueryRow(ctx, "SELECT parley.attach($1, $2, $3)", identity, previous, milliseconds(ownerLease)).Scan(&since); err != nil {
+		return silentSince, err
+	}
+	if since != nil {
+		d.owner.trustedUntil.Store(nil)
+		return *since, errOtherRedis
+	}
+	d.owner.accepted.Store(&identity)
+	d.owner.trustedUntil.Store(&until)
+	return silentSince, nil
+}
+
+// identity falls back on the accepted one, so that an outage of Redis does not hand the database to another.
+func (d *Database) identity(ctx context.Context, accepted *string) (string, error) {
+	b, ok := d.broker.(identified)
+	if !ok {
+		return d.opt.Namespace, nil
+	}
+	if accepted == nil {
+		return b.NamespaceIdentity(ctx)
+	}
+	ctx, cancel := context.WithTimeout(ctx, ownerRenewal)
+	defer cancel()
+	identity, _ := b.NamespaceIdentity(ctx)
+	return cmp.Or(identity, *accepted), nil
+}
+
+// awaitOwnership returns once this Redis has the database, or the other one has proved to be live.
+func (d *Database) awaitOwnership(ctx context.Context) error {
+	var last time.Time
+	for answers := -1; ; {
+		since, err := d.attach(ctx)
+		if err != errOtherRedis {
+			return err
+		}
+		if !since.Equal(last) {
+			answers, last = answers+1, since
+		}
+		if answers >= ownerAnswers {
+			return err
+		}
+		if !pause(ctx, ownerRenewal/4) {
+			return errors.New("another Redis used it last; this one takes over after " + ownerLease.String() + " without a sign of that one's hosts")
+		}
+	}
+}
+
+func (d *Database) keepOwnership(ctx context.Context) {
+	trouble := d.newTroubleLog("claiming the database")
+	for pause(ctx, ownerRenewal) {
+		_, err := d.attach(ctx)
+		trouble.note(ctx, err)
+	}
+}

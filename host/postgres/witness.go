@@ -1,0 +1,63 @@
+package postgres
+
+import (
+	"context"
+	"time"
+
+	"github.com/jackc/pgx/v5"
+)
+
+// forgottenBefore is the receipt number under which the broker tells up to when it has forgotten receipts.
+const forgottenBefore = 0
+
+// lossReporter is a Broker that can emit the event receipts_lost.
+type lossReporter interface {
+	ReportLostReceipts(ctx context.Context, database, queue string, appliedAt time.Time) error
+}
+
+// witness is the last applied of a queue's deleted receipts. Redis loses only its latest writes, so if it knows this one, it has the
+// effects of all of them.
+type witness struct {
+	Queue      string
+	Number     *int64 // nil once its loss is reported
+	AppliedAt  time.Time
+	LostLately bool
+}
+
+// checkWitnesses reports each queue for which Redis has gone back further than the horizon. It returns how many did in the last day.
+func (s *sweeper) checkWitnesses(ctx context.Context) (rewound int64, err error) {
+	var witnesses []witness
+	source, err := s.collect(ctx, func(rows pgx.Rows) (err error) {
+		witnesses, err = pgx.CollectRows(rows, pgx.RowToStructByPos[witness])
+		return err
+	}, "SELECT queue, n, applied_at, lost_lately FROM parley.list_witnesses()")
+	for _, w := range witnesses {
+		lost, failed := s.checkWitness(ctx, source, &w)
+		if lost || w.LostLately {
+			rewound++
+		}
+		if err == nil {
+			err = failed
+		}
+	}
+	return rewound, err
+}
+
+func (s *sweeper) checkWitness(ctx context.Context, source string, w *witness) (lost bool, err error) {
+	reporter, ok := s.broker.(lossReporter)
+	if !ok || w.Number == nil {
+		return false, nil
+	}
+	ctx, cancel := context.WithTimeout(ctx, callTimeout)
+	defer cancel()
+	known, err := s.broker.AppliedAt(ctx, w.Queue, source, []int64{*w.Number, forgottenBefore})
+	if err != nil || !known[0].IsZero() || known[1].After(w.AppliedAt) {
+		return false, err
+	}
+	if err := reporter.ReportLostReceipts(ctx, s.opt.Name, w.Queue, w.AppliedAt); err != nil {
+		return true, err
+	}
+	s.opt.Log.Error("Redis has lost more than the horizon: effects of committed transactions are gone", "queue", w.Queue, "until", w.AppliedAt)
+	_, err = s.pool.Exec(ctx, "SELECT parley.note_loss($1, $2)", w.Queue, *w.Number)
+	return true, err
+}

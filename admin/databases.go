@@ -16,7 +16,7 @@ func (a *Admin) Databases(ctx context.Context) ([]api.Database, error) {
 	for i, r := range reports {
 		all[i] = api.Database{
 			Name: r.Name, ReportedAt: api.Time(r.Time), Error: r.Error, PendingReceipts: r.PendingReceipts,
-			OutboxLagSeconds: r.OutboxLag.Seconds(), StuckRows: r.StuckRows, Stuck: []api.StuckRow{},
+			OutboxLagSeconds: r.OutboxLag.Seconds(), RewoundQueues: r.RewoundQueues, StuckRows: r.StuckRows, Stuck: []api.StuckRow{},
 		}
 		for _, row := range r.Stuck {
 			all[i].Stuck = append(all[i].Stuck, api.StuckRow{ID: row.ID, Queue: row.Queue, SessionID: row.SessionID, CreatedAt: api.Time(row.Created), Error: row.Error})

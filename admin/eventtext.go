@@ -113,6 +113,9 @@ var eventTexts = map[string]func(eventFields) string{
 	"effect_dropped": func(f eventFields) string {
 		return "the committed effect " + f.text("effect") + " on " + f.owner() + " had become impossible (" + f.text("reason") + ")"
 	},
+	"receipts_lost": func(f eventFields) string {
+		return "Redis has lost effects that database " + f.text("database") + " committed up to " + f.text("until")
+	},
 	"conversation_parked": func(f eventFields) string {
 		return fmt.Sprintf("%s is parked behind dead letter %d", f.owner(), f.number("sequence_number"))
 	},

@@ -7,6 +7,7 @@ type Database struct {
 	Error            string     `json:"last_error"`       // why the host's last sweep failed; "" if it worked
 	PendingReceipts  int64      `json:"pending_receipts"` // committed in PostgreSQL, and not yet applied in Redis
 	OutboxLagSeconds float64    `json:"outbox_lag_seconds"`
+	RewoundQueues    int64      `json:"rewound_queues"` // for which Redis was found, in the last day, to have lost more than the horizon
 	StuckRows        int64      `json:"stuck_rows"`
 	Stuck            []StuckRow `json:"stuck"` // the first 20
 }

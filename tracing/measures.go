@@ -38,9 +38,9 @@ func makeQueueGauges(k *maker) queueGauges {
 
 // storeGauges are those of the namespace and of the servers that keep it.
 type storeGauges struct {
-	up, hosts, memory, memoryLimit  metric.Int64ObservableGauge
-	databaseUp, receipts, stuckRows metric.Int64ObservableGauge
-	outboxLag                       metric.Float64ObservableGauge
+	up, hosts, memory, memoryLimit           metric.Int64ObservableGauge
+	databaseUp, receipts, stuckRows, rewound metric.Int64ObservableGauge
+	outboxLag                                metric.Float64ObservableGauge
 }
 
 func makeStoreGauges(k *maker) storeGauges {
@@ -52,6 +52,7 @@ func makeStoreGauges(k *maker) storeGauges {
 		databaseUp:  k.gauge(metricNames.DatabaseUp, "1 while the sweep of the database's receipts works"),
 		receipts:    k.gauge(metricNames.PendingReceipts, "Committed transactions whose effects the last sweep could not apply"),
 		outboxLag:   k.seconds(metricNames.OutboxLag, "Age of the oldest unsent outbox row, 0 without one"),
+		rewound:     k.gauge(metricNames.RewoundQueues, "Queues for which Redis was found, in the last day, to have lost more than the horizon"),
 		stuckRows:   k.gauge(metricNames.OutboxStuck, "Outbox rows that the broker rejected"),
 	}
 }
@@ -129,6 +130,7 @@ func (g *storeGauges) readStore(m *reading, o metric.Observer) {
 		o.ObserveInt64(g.receipts, d.PendingReceipts, set)
 		o.ObserveFloat64(g.outboxLag, d.OutboxLag.Seconds(), set)
 		o.ObserveInt64(g.stuckRows, d.StuckRows, set)
+		o.ObserveInt64(g.rewound, d.RewoundQueues, set)
 	}
 	for _, s := range m.Servers {
 		set := metric.WithAttributes(attr.Server.String(label(s.Addr)))

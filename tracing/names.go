@@ -15,7 +15,7 @@ var metricNames = struct {
 	QueueReady, Readers, ReadersMax, ReadersStarted, ReadersLimited, Running                   string
 	Turns, Activation, Instances, Spares, CompileDuration                                      string
 	Hosts, RedisUp, RedisMemory, RedisLimit, ScriptDuration, Dropped, Build                    string
-	DatabaseUp, PendingReceipts, OutboxLag, OutboxStuck                                        string
+	DatabaseUp, PendingReceipts, OutboxLag, OutboxStuck, RewoundQueues                         string
 	RequestDuration                                                                            string
 }{
 	RequestDuration:    "http.server.request.duration",
@@ -56,6 +56,7 @@ var metricNames = struct {
 	ScriptDuration:     "parley.redis.script.duration",
 	Dropped:            "parley.telemetry.dropped",
 	DatabaseUp:         "parley.database.up",
+	RewoundQueues:      "parley.database.queues.rewound",
 	PendingReceipts:    "parley.database.receipts.pending",
 	OutboxLag:          "parley.outbox.lag",
 	OutboxStuck:        "parley.outbox.stuck",

@@ -25,6 +25,8 @@ func (v *visit) databases() ([]databaseRow, error) {
 		switch {
 		case d.Error != "":
 			row.Trouble = truncate(d.Error, 300)
+		case d.RewoundQueues > 0:
+			row.Trouble = "Redis has lost committed effects of " + plural(d.RewoundQueues, "queue")
 		case d.StuckRows > 0:
 			row.Trouble = "The broker rejects " + plural(d.StuckRows, "row") + " of its outbox"
 		case row.Lag >= lagThreshold:

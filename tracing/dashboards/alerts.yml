@@ -126,6 +126,12 @@ groups:
         annotations:
           summary: "{{ $value }} transactions committed in database {{ $labels.parley_database }}, and their effects are not yet applied"
           runbook: docs/operations/runbook.md#a-database-is-in-trouble
+      - alert: ParleyReceiptsLost
+        expr: max by (service_namespace, parley_database) (parley_database_queues_rewound) > 0
+        labels: {severity: critical}
+        annotations:
+          summary: "Redis has lost effects of transactions that database {{ $labels.parley_database }} committed"
+          runbook: docs/operations/runbook.md#a-database-is-in-trouble
       - alert: ParleyOutboxLag
         expr: max by (service_namespace, parley_database) (parley_outbox_lag_seconds) > 60
         for: 2m

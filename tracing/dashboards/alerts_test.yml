@@ -262,6 +262,24 @@ tests:
       - {series: 'parley_database_receipts_pending{service_namespace="live",parley_database="shop"}', values: '3 3 0 3 3 0 3 3 3 0'}
     alert_rule_test:
       - {eval_time: 8m, alertname: ParleyReceiptsPending, exp_alerts: []}
+  - name: ParleyReceiptsLost fires
+    interval: 1m
+    input_series:
+      - {series: 'parley_database_queues_rewound{service_namespace="live",parley_database="shop"}', values: '0 0 2x5'}
+    alert_rule_test:
+      - eval_time: 3m
+        alertname: ParleyReceiptsLost
+        exp_alerts:
+          - exp_labels: {service_namespace: live, parley_database: shop, severity: critical}
+            exp_annotations:
+              summary: "Redis has lost effects of transactions that database shop committed"
+              runbook: docs/operations/runbook.md#a-database-is-in-trouble
+  - name: "ParleyReceiptsLost is silent: nothing was lost"
+    interval: 1m
+    input_series:
+      - {series: 'parley_database_queues_rewound{service_namespace="live",parley_database="shop"}', values: '0x10'}
+    alert_rule_test:
+      - {eval_time: 8m, alertname: ParleyReceiptsLost, exp_alerts: []}
   - name: ParleyOutboxLag fires
     interval: 1m
     input_series:

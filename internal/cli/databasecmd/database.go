@@ -28,14 +28,14 @@ func Command(d cmdutil.Deps) *cobra.Command {
 // migration has the flags of database migrate.
 type migration struct {
 	commands
-	file, ownerURL string
-	print          bool
+	file, ownerURL, role string
+	print                bool
 }
 
 func (g commands) migrate() *cobra.Command {
 	m := migration{commands: g}
 	cmd := &cobra.Command{
-		Use:   "migrate [NAME] -f FILE [--owner-url URL] [--print]",
+		Use:   "migrate [NAME] -f FILE [--owner-url URL] [--db-role ROLE] [--print]",
 		Short: "Create or upgrade Parley's schema in the databases of a config file",
 		Long: `Create or upgrade the schema parley in each database of a config file, or in the one named. Running it again changes nothing.
 It needs no Redis.
@@ -50,6 +50,7 @@ whole schema.`,
 	}
 	cmd.Flags().StringVarP(&m.file, "file", "f", "", "config file that defines the databases")
 	cmd.Flags().StringVar(&m.ownerURL, "owner-url", "", "connect as this role, which will own the schema (default: the URL in the file)")
+	cmd.Flags().StringVar(&m.role, "db-role", "", "the role that hosts act as, if a pooler maps their login name (default: the user in the file's URL)")
 	cmd.Flags().BoolVar(&m.print, "print", false, "print the SQL and change nothing")
 	return cmd
 }
@@ -65,7 +66,7 @@ func (m *migration) run(cmd *cobra.Command, args []string) error {
 	}
 	p := m.Out.Rows(cmd, "DATABASE", "STATUS", "VERSION", "ROLE")
 	for _, d := range databases {
-		role, _, _ := postgres.LoginOf(d.URL) // reading the options has parsed it
+		role := m.roleOf(d)
 		done, err := postgres.Migrate(cmd.Context(), cmp.Or(m.ownerURL, d.URL), d.Namespace, role, false)
 		if err != nil {
 			return fmt.Errorf("database %s: %w", d.Name, err)
@@ -74,6 +75,11 @@ func (m *migration) run(cmd *cobra.Command, args []string) error {
 		p.Row(row, d.Name, statusOf(&row), strconv.Itoa(row.Version), role)
 	}
 	return p.End("")
+}
+
+func (m *migration) roleOf(d postgres.Options) string {
+	login, _, _ := postgres.LoginOf(d.URL) // reading the options has parsed it
+	return cmp.Or(m.role, login)
 }
 
 func statusOf(m *api.DatabaseMigration) string {
@@ -111,14 +117,14 @@ func (m *migration) chosen(args []string) ([]postgres.Options, error) {
 	switch {
 	case len(chosen) == 0:
 		return nil, cmdutil.Usagef(`%s defines no database: add databases: [{name: shop, url: "env:SHOP_DB"}]`, m.file)
-	case len(chosen) > 1 && (m.print || m.ownerURL != ""):
-		return nil, cmdutil.Usagef("%s defines several databases, but --print and --owner-url are for one: name it", m.file)
+	case len(chosen) > 1 && (m.print || m.ownerURL != "" || m.role != ""):
+		return nil, cmdutil.Usagef("%s defines several databases, but --print, --owner-url and --db-role are for one: name it", m.file)
 	}
 	return chosen, nil
 }
 
 func (m *migration) printSQL(cmd *cobra.Command, d postgres.Options) error {
-	role, _, _ := postgres.LoginOf(d.URL)
+	role := m.roleOf(d)
 	planned, err := postgres.Migrate(cmd.Context(), cmp.Or(m.ownerURL, d.URL), d.Namespace, role, true)
 	if err != nil && !errors.Is(err, broker.ErrDatabaseUnreachable) {
 		return fmt.Errorf("database %s: %w", d.Name, err)
@@ -144,11 +150,18 @@ func (g commands) list() *cobra.Command {
 			p := g.Out.Rows(cmd, "DATABASE", "PENDING RECEIPTS", "OUTBOX LAG", "STUCK ROWS", "ERROR")
 			for _, d := range databases {
 				lag := time.Duration(d.OutboxLagSeconds * float64(time.Second)).Round(time.Millisecond)
-				p.Row(d, d.Name, strconv.FormatInt(d.PendingReceipts, 10), lag.String(), strconv.FormatInt(d.StuckRows, 10), d.Error)
+				p.Row(d, d.Name, strconv.FormatInt(d.PendingReceipts, 10), lag.String(), strconv.FormatInt(d.StuckRows, 10), problemOf(&d))
 			}
 			return p.End(noReports)
 		}),
 	}
+}
+
+func problemOf(d *api.Database) string {
+	if d.Error == "" && d.RewoundQueues > 0 {
+		return "Redis has lost committed effects: see parley events --type receipts_lost"
+	}
+	return d.Error
 }
 
 func (g commands) stuck() *cobra.Command {

@@ -42,12 +42,28 @@ function owners_in(c, g)
   return t
 end
 
+-- has_one_conversation reports whether the conversation group g has exactly one.
+local function has_one_conversation(c, g) return string.match(call('HGET', c.P .. 'gr', g) or '', '|1$') ~= nil end
+
+-- member_of returns h if that is an open conversation of g.
+local function member_of(c, g, h)
+  local conv = conv_get(c, h)
+  return conv and conv.g == g and h or nil
+end
+
 -- front puts refs back at the front of their lists, each list in ascending order.
+-- Only its entry names the conversation of a ref, and reading that copies the body. So past the budget, the refs of a group with one conversation
+-- are taken to be of that one. If one is of a conversation that has ended, the next delivery drops it.
 function front(c, g, refs)
-  local by, owners = {}, {}
+  local by, owners, mixed, alone, sole = {}, {}, c.shared and byte(g, 1) == 103, nil, nil
   for _, r in ipairs(refs) do
-    local head = c.shared and byte(g, 1) == 103 and read(c, r)
-    local owner = head and owner_of(head) or g
+    if mixed and alone == nil and exhausted() then
+      alone = has_one_conversation(c, g)
+      sole = alone and member_of(c, g, sub(g, 3))
+    end
+    local head = mixed and not sole and read(c, r)
+    local owner = sole or head and owner_of(head) or g
+    if alone and head then sole = member_of(c, g, owner) end
     local key = line(c, g, owner) .. list_of(r)
     by[key] = by[key] or {}
     table.insert(by[key], r)

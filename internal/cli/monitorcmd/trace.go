@@ -9,7 +9,8 @@ import (
 
 // trace shows what became of a message, without any collector.
 func (g commands) trace() *cobra.Command {
-	return &cobra.Command{
+	var queue string
+	cmd := &cobra.Command{
 		Use:   "trace MESSAGE_ID|TRACE_ID",
 		Short: "Trace a message: its attempts, effects and current location",
 		Long: `Trace a message: its attempts, the messages its handlers sent and their outcomes, and its current location, with the
@@ -17,10 +18,11 @@ command to act on it.
 
 Attempts that did not commit are kept for 24 hours, about 10,000 per queue. Committed attempts and sends are kept only
 if their trace is sampled, which requires a collector or OTEL_TRACES_SAMPLER=always_on on hosts and senders. A waiting
-or dead-lettered message is always found, with its last ten failures.`,
+or dead-lettered message is found, with its last ten failures, if it is among the oldest or newest 2,000 of its queue.
+--queue searches one queue in full.`,
 		Args: cmdutil.Exactly("MESSAGE_ID|TRACE_ID"),
 		RunE: g.Conn.Action(func(cmd *cobra.Command, c *cmdutil.Connection, args []string) error {
-			steps, err := c.Admin.Trace(cmd.Context(), api.TraceRequest{ID: args[0]}, nil)
+			steps, err := c.Admin.Trace(cmd.Context(), api.TraceRequest{ID: args[0], Queue: queue}, nil)
 			if err != nil {
 				return err
 			}
@@ -31,6 +33,8 @@ or dead-lettered message is always found, with its last ten failures.`,
 			return p.End("")
 		}),
 	}
+	cmd.Flags().StringVar(&queue, "queue", "", "search only this queue for a waiting or dead-lettered message, but all of it")
+	return cmd
 }
 
 // branch stands in front of what line i says, below something else: the lines of a tree.

@@ -16,7 +16,7 @@ import (
 // collects: counted is one of its producers.
 type counted struct {
 	start                             time.Time
-	attempts, fuel, losses            family[*counter]
+	attempts, fuel, losses, webhooks  family[*counter]
 	process, handler, settle, scripts family[*histogram]
 	requests                          family[*histogram]
 }
@@ -81,6 +81,7 @@ func newCounted() *counted {
 		attempts: newFamily(metricNames.Attempts, "Delivery attempts that have ended, by outcome and reason", number),
 		fuel:     newFamily(metricNames.Fuel, "Work units used by handlers", number),
 		losses:   newFamily(metricNames.LeaseLosses, "Attempts whose reader lost its lease", number),
+		webhooks: newFamily(metricNames.WebhookRejections, "Incoming webhook deliveries that got an error, by webhook and reason", number),
 		process:  newFamily(metricNames.ProcessDuration, "Duration of attempts, from the start of the handler until they were settled", usual),
 		handler:  newFamily(metricNames.HandlerDuration, "Duration of handlers", usual),
 		settle:   newFamily(metricNames.SettleDuration, "Duration of the calls that settled attempts", usual),
@@ -91,7 +92,7 @@ func newCounted() *counted {
 }
 
 func (c *counted) counters() []*family[*counter] {
-	return []*family[*counter]{&c.attempts, &c.fuel, &c.losses}
+	return []*family[*counter]{&c.attempts, &c.fuel, &c.losses, &c.webhooks}
 }
 
 func (c *counted) histograms() []*family[*histogram] {

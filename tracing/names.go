@@ -16,9 +16,10 @@ var metricNames = struct {
 	Turns, Activation, Instances, Spares, CompileDuration                                      string
 	Hosts, RedisUp, RedisMemory, RedisLimit, ScriptDuration, Dropped, Build                    string
 	DatabaseUp, PendingReceipts, OutboxLag, OutboxStuck, RewoundQueues                         string
-	RequestDuration                                                                            string
+	RequestDuration, WebhookRejections                                                         string
 }{
 	RequestDuration:    "http.server.request.duration",
+	WebhookRejections:  "parley.webhook.rejections",
 	Attempts:           "parley.attempts",
 	ProcessDuration:    "messaging.process.duration",
 	HandlerDuration:    "parley.handler.duration",
@@ -73,7 +74,7 @@ var attr = struct {
 	Malformed                                                       attribute.Key
 	Reader, Plugin, PluginDigest, LinesLeftOut, Link, State, Reason attribute.Key
 	LogMessage, LogSeverity, LogStream                              attribute.Key
-	Server, Script, Version                                         attribute.Key
+	Server, Script, Version, Webhook                                attribute.Key
 	Method, Scheme, Port, HTTPStatus, Route                         attribute.Key
 	Database, DBSystem, DBOperation, DBQuery, DBStatus              attribute.Key
 }{
@@ -120,6 +121,7 @@ var attr = struct {
 	DBOperation:      semconv.DBOperationNameKey,
 	DBQuery:          semconv.DBQueryTextKey,
 	DBStatus:         semconv.DBResponseStatusCodeKey,
+	Webhook:          "parley.webhook",
 	Script:           "parley.script",
 	Version:          "parley.version",
 	LogMessage:       "log.message",

@@ -40,6 +40,7 @@ func everything(t *testing.T) *bundle {
 	})
 	b.ScriptObserver()("turn", time.Millisecond)
 	b.ObserveRequest(httptest.NewRequest("GET", "/v1/queues/orders", nil), "/v1/queues/{queue}")(503)
+	b.ObserveRejectedWebhook("gh", "SignatureMismatch")
 	sent := broker.Outgoing{}
 	b.Produce("orders", &sent).End(broker.Receipt{MessageID: "m1", SequenceNumber: 7}, nil)
 	two := b.Produce("orders", &broker.Outgoing{})

@@ -44,6 +44,13 @@ func (t *Telemetry) ObserveRequest(r *http.Request, route string) (end func(stat
 	return req.finish
 }
 
+// ObserveRejectedWebhook counts an incoming delivery that got an error. webhook is "" if the host has none with the requested name.
+func (t *Telemetry) ObserveRejectedWebhook(webhook, reason string) {
+	if t.Observer() != nil && t.metrics != nil {
+		t.metrics.webhooks.of(present(attr.Webhook.String(webhook), attr.Reason.String(reason))...).Add(1)
+	}
+}
+
 func (r *request) identify(header http.Header) {
 	caller := carried{parent: header.Get(Traceparent), state: header.Get(Tracestate)}
 	r.parent = caller.context()

@@ -9,6 +9,7 @@ import (
 	"net/http"
 	"slices"
 	"strconv"
+	"strings"
 
 	"parley/host"
 	"parley/host/guest"
@@ -87,7 +88,7 @@ type remote struct {
 func (r *remote) intercept(req *host.HTTPRequest, _ host.HTTPTransport) (host.HTTPTransport, error) {
 	url := req.URL.String()
 	for i := range r.calls {
-		if c := &r.calls[i]; !r.made[i] && c.method() == req.Method && matches(c.URL, url) {
+		if c := &r.calls[i]; !r.made[i] && c.method() == req.Method && matchesURL(c.URL, url) {
 			r.made[i] = true
 			r.request(i, req)
 			return c.Respond.answer, nil
@@ -96,6 +97,13 @@ func (r *remote) intercept(req *host.HTTPRequest, _ host.HTTPTransport) (host.HT
 	r.stopped = true
 	r.differ("http", "only the calls that the step lists under http", req.Method+" "+url)
 	return nil, fmt.Errorf("the step does not list the call %s %s", req.Method, url)
+}
+
+// matchesURL is matches for a URL, in which a case need not escape what the host does.
+func matchesURL(want, got string) bool {
+	start := strings.TrimSuffix(want, "…")
+	req, err := outbound.NewRequest("", start, nil)
+	return matches(want, got) || err == nil && matches(req.URL.String()+want[len(start):], got)
 }
 
 func (r *remote) request(i int, req *host.HTTPRequest) {

@@ -87,7 +87,7 @@ func (c *Client) send(ctx context.Context, via *route, req *host.HTTPRequest, ru
 	if available {
 		c.breakers.succeeded(via, via.tenant, start)
 	}
-	if available || via.tenant != 0 && resp != nil {
+	if available || via.tenant != 0 && connected.Load() {
 		c.breakers.succeeded(via, via.origin, start)
 	}
 	if err != nil {
@@ -116,10 +116,15 @@ func failure(err error, connected, responding, timedOut bool, rules *Rules) erro
 	return fmt.Errorf("%w: %v", ErrUnreachable, err)
 }
 
+// truncatedBodyTime is how long a body is read that does not decide the outcome. A receiver may keep its response open after the status.
+const truncatedBodyTime = time.Second
+
 // roundTrip returns the response also when reading its body fails.
 func (c *Client) roundTrip(ctx context.Context, via *route, req *host.HTTPRequest, rules *Rules) (*host.HTTPResponse, error) {
 	transport := c.pool.acquire(via.public)
 	defer c.pool.release()
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
 	got, err := transport.RoundTrip(wireRequest(ctx, req))
 	if err != nil {
 		return nil, err
@@ -131,6 +136,7 @@ func (c *Client) roundTrip(ctx context.Context, via *route, req *host.HTTPReques
 		return resp, nil
 	}
 	if rules.Truncate {
+		defer time.AfterFunc(truncatedBodyTime, cancel).Stop()
 		resp.Body, _ = io.ReadAll(io.LimitReader(got.Body, int64(limit))) // the status alone decides
 		return resp, nil
 	}

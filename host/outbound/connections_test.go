@@ -3,6 +3,7 @@ package outbound
 import (
 	"context"
 	"crypto/x509"
+	"errors"
 	"io"
 	"log"
 	"net"
@@ -56,11 +57,22 @@ func (c *pipeConn) Close() error {
 	return c.Conn.Close()
 }
 
+// answerByPath answers with the protocol. /stream never ends its body, and /hang never answers.
+func answerByPath(w writer, r request) {
+	_, _ = io.WriteString(w, r.Proto)
+	if r.URL.Path == "/stream" {
+		_ = http.NewResponseController(w).Flush()
+	}
+	if r.URL.Path == "/stream" || r.URL.Path == "/hang" {
+		<-r.Context().Done()
+	}
+}
+
 func newPipeServer(t *testing.T) (*pipeServer, *Network) {
 	p := &pipeServer{accepted: make(chan net.Conn)}
 	server := &httptest.Server{
 		Listener: p, EnableHTTP2: true,
-		Config: &http.Server{Handler: http.HandlerFunc(func(w writer, r request) { _, _ = io.WriteString(w, r.Proto) }), ErrorLog: log.New(io.Discard, "", 0)},
+		Config: &http.Server{Handler: http.HandlerFunc(answerByPath), ErrorLog: log.New(io.Discard, "", 0)},
 	}
 	server.StartTLS()
 	t.Cleanup(server.Close)
@@ -95,5 +107,36 @@ func TestASilentHTTP2ConnectionIsReplaced(t *testing.T) {
 			}
 		}
 		t.Errorf("no call succeeded in 30 s, on %d connections", server.dialled.Load())
+	})
+}
+
+func TestATruncatedResponseDoesNotWaitForASlowBody(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		_, network := newPipeServer(t)
+		x := newTester(t, Options{Network: network}, "https://example.com")
+		x.rules.Truncate = true
+		began := time.Now()
+		if resp, err := x.get(x.session(), "https://example.com/stream"); err != nil || string(resp.Body) != "HTTP/2.0" || time.Since(began) != truncatedBodyTime {
+			t.Errorf("after %v: %v, %v", time.Since(began), resp, err)
+		}
+	})
+}
+
+func TestAnyConnectionClosesTheOriginsBreakerForAllTenants(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		_, network := newPipeServer(t)
+		x := newTester(t, Options{Network: network}, "https://*")
+		x.client.breakers.open(outage{route: routeTo(t, "https://example.com", "tenant=a"), unreachable: true})
+		time.Sleep(firstProbe)
+		for _, c := range []struct {
+			tenant string
+			want   error
+		}{{"hang", ErrNoResponse}, {"good", nil}} {
+			s := x.session()
+			s.inv.FairKey = c.tenant
+			if _, err := x.get(s, "https://example.com/"+c.tenant); !errors.Is(err, c.want) {
+				t.Errorf("%s: got %v", c.tenant, err)
+			}
+		}
 	})
 }

@@ -52,7 +52,11 @@ func requestTo(destination string, body []byte) (*host.HTTPRequest, error) {
 		}
 		destination = strings.ReplaceAll(destination, " ", "%20")
 	}
-	return outbound.NewRequest(http.MethodPost, destination, body)
+	req, err := outbound.NewRequest(http.MethodPost, destination, body)
+	if err == nil && req.URL.Scheme == "https" { // some virtual hosts do not match a Host header with the default port
+		req.URL.Host = strings.TrimSuffix(req.URL.Host, ":443")
+	}
+	return req, err
 }
 
 // newRequestFor returns a POST of m to the plugin's URL, or to its own.

@@ -136,3 +136,12 @@ func TestConflictsOpenNoBreaker(t *testing.T) {
 		}
 	}
 }
+
+func TestADefaultPortIsNotInTheHostHeader(t *testing.T) {
+	t.Parallel()
+	for url, want := range map[string]string{"https://a.test:443/x": "a.test", "https://[2001:db8::443]:443": "[2001:db8::443]", "http://a.test:443": "a.test:443"} {
+		if req, err := requestTo(url, nil); err != nil || req.URL.Host != want {
+			t.Errorf("%s: got %v, %v", url, req, err)
+		}
+	}
+}

@@ -1,8 +1,8 @@
 package client
 
 import (
-	"cmp"
 	"context"
+	"strings"
 	"time"
 
 	"parley/api"
@@ -100,11 +100,15 @@ func (w *callWatch) check(ctx context.Context) {
 	switch arrived := err == nil; {
 	case arrived && far.Waiting == 0:
 		isRequest := func(m *broker.Message) bool { return m.Conversation == w.handle }
-		w.left = nil == w.broker.WalkDead(ctx, queue, broker.DeadLetterWalk{From: w.last + 1, Wanted: isRequest, Most: 1}, func(m *broker.Message) bool {
-			w.failure = broker.ErrCallFailed.With("%s dead-lettered the request as message %d: %s: %s",
-				w.service, m.SequenceNumber, m.Dead.Reason, cmp.Or(m.LastError, m.Dead.Description))
+		err := w.broker.WalkDead(ctx, queue, broker.DeadLetterWalk{From: w.last + 1, Wanted: isRequest, Most: 1}, func(m *broker.Message) bool {
+			why := m.Dead.Description
+			if !strings.Contains(why, m.LastError) {
+				why += "; last error: " + m.LastError
+			}
+			w.failure = broker.ErrCallFailed.With("%s dead-lettered the request as message %d: %s: %s", w.service, m.SequenceNumber, m.Dead.Reason, why)
 			return false
 		})
+		w.left = err == nil
 	case !status.CanSend() && !(arrived && status.CanReceive()):
 		w.failure = broker.ErrCallFailed.With("the queue of %s is now %s; the request may still be handled once it is enabled", w.service, status).
 			WithHint("; parley queue show %s says why", queue)

@@ -23,8 +23,9 @@ func parseDocument(name string, data []byte) (*yaml.Node, error) {
 		p := jsonParser{name: name, data: data, line: 1, tokens: jsontext.NewDecoder(bytes.NewBuffer(data), jsontext.AllowDuplicateNames(true))}
 		return p.value()
 	}
-	root, err := document(name, data) // YAML's flow style starts with a brace too
-	if err != nil && bytes.HasPrefix(bytes.TrimSpace(start), []byte(`"`)) && !strings.Contains(syntax.Error(), "max depth") {
+	root, err := document(name, data)                                // YAML's flow style starts with a brace too
+	meantAsJSON := bytes.IndexAny(bytes.TrimSpace(start), `"/`) == 0 // it starts with a quoted key, or a comment that JSON lacks
+	if err != nil && meantAsJSON && !strings.Contains(syntax.Error(), "max depth") {
 		return nil, refuse(name, 1+bytes.Count(data[:syntax.Offset-1], []byte("\n")), "invalid JSON: %v", syntax)
 	}
 	return root, err

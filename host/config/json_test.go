@@ -10,6 +10,7 @@ func TestJSONKeepsItsMeaning(t *testing.T) {
 	type document struct {
 		Text   string            `yaml:"text"`
 		Number *int              `yaml:"number"`
+		Size   Size              `yaml:"size"`
 		Map    map[string]string `yaml:"map"`
 	}
 	for text, want := range map[string]string{
@@ -19,7 +20,7 @@ func TestJSONKeepsItsMeaning(t *testing.T) {
 		"\t{\n\t\"text\"\n\t:\n\t\"tabs\"\r}\t":                           "tabs",
 		"\ufeff" + `{"text":"\/"}`:                                        "/",
 		`{"text":null,"number":null,"map":null}`:                          "",
-		`{"text":"null","number":1E2}`:                                    "null",
+		`{"text":"null","number":1E2,"size":4096.0}`:                      "null",
 		`{"map":{"<<":"a","` + strings.Repeat("k", 2000) + `":"b"}}`:      "",
 		`{text: flow style, map: {"is": "still YAML"},} # with a comment`: "flow style",
 	} {
@@ -31,6 +32,7 @@ func TestJSONKeepsItsMeaning(t *testing.T) {
 	for text, want := range map[string]string{
 		"{\n\"text\":\"\\/\",\n\"txet\":1}":                                 `f.json:3: unknown key "txet"`,
 		"{\"text\":\"\\/\",\n\"text\":\"b\"}":                               `f.json:2: the file has the key "text" twice`,
+		"{\n// why\n\"text\": \"a\"}":                                       "f.json:2: invalid JSON",
 		"{\n\"text\":\"\\ud83d\"}":                                          "f.json:2: a string has half of a surrogate pair",
 		"{\"text\":\"\\/\",\n\n\"number\":1 \"map\":{}}":                    "f.json:3: invalid JSON",
 		`{"map":` + strings.Repeat("[", 99) + strings.Repeat("]", 99) + "}": "nested more than",
@@ -41,7 +43,7 @@ func TestJSONKeepsItsMeaning(t *testing.T) {
 	}
 }
 
-func TestAFairnessKeyThatNoHeaderCanSetIsAWarning(t *testing.T) {
+func TestSettingsThatHTTPSendersCannotMeetAreWarnings(t *testing.T) {
 	t.Parallel()
 	const hook = "\nwebhooks: [{name: w, provider: hmac, secret: 'env:S', queue: q, keep_headers: [X-Shop]}]"
 	for text, want := range map[string]string{
@@ -49,6 +51,7 @@ func TestAFairnessKeyThatNoHeaderCanSetIsAWarning(t *testing.T) {
 		"topics: [{name: t, subscriptions: [{name: s, fairness: {key: Tenant}}]}]": `the property "tenant"`,
 		"queues: [{name: q, fairness: {key: x-shop}}]" + hook:                      `webhook w keeps the header as "X-Shop"`,
 		"queues: [{name: q, fairness: {key: X-Shop}}]" + hook:                      "",
+		"queues: [{name: q, requires_session: on}]" + hook:                         "every delivery",
 		"queues: [{name: q, fairness: {key: tenant_id}}]":                          "",
 	} {
 		f, err := Parse("f.yaml", []byte(text))

@@ -80,7 +80,7 @@ func ParseSize(text string) (Size, error) {
 			break
 		}
 	}
-	v, err := strconv.ParseUint(digits, 10, 63)
+	v, err := strconv.ParseUint(strings.TrimSuffix(digits, ".0"), 10, 63) // programs write 4096.0 in JSON
 	if err != nil || int64(v) > math.MaxInt64/unit {
 		return 0, fmt.Errorf("must be a size such as 64MiB, 512KiB or 262144, got %q", text)
 	}

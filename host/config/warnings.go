@@ -23,6 +23,12 @@ func (f *File) Warnings() (warnings []string) {
 	for i := range f.Queues {
 		fairness(f.Queues[i].Fairness.Key, "queues", i)
 	}
+	for i, w := range f.Webhooks {
+		if slices.ContainsFunc(f.Queues, func(q Queue) bool { return q.Name == w.Queue && q.settings(false).RequiresSession }) {
+			warnings = append(warnings, fmt.Sprintf("%s:%d: queue %q has requires_session, and webhook %s sets no session, so every delivery gets 422; use another queue",
+				f.name, f.line("webhooks", i, "queue"), w.Queue, w.Name))
+		}
+	}
 	for i, t := range f.Topics {
 		for j, s := range t.Subscriptions {
 			fairness(s.Fairness.Key, "topics", i, "subscriptions", j)

@@ -9,6 +9,7 @@ import (
 	"net/http"
 	"os"
 	"slices"
+	"strings"
 	"sync"
 	"time"
 
@@ -40,6 +41,9 @@ const (
 // emptyBodies are what clients send when they have nothing to send.
 var emptyBodies = []string{"", "{}", "[]", "null", `""`}
 
+// plainEncodings are the values of Content-Encoding for an uncompressed body. Some senders put their character set there.
+var plainEncodings = []string{"", "identity", "utf-8", "utf8"}
+
 var errUnusedBody = invalid("this route takes no body: put its parameters into the query, as /openapi.json lists them")
 
 // readBody fills c.body, and returns how much of memory it took.
@@ -48,7 +52,7 @@ func (c *call) readBody(memory *gauge) (held int64, err error) {
 	if length == 0 {
 		return 0, nil
 	}
-	if encoding := c.r.Header.Get("Content-Encoding"); encoding != "" && encoding != "identity" {
+	if !slices.Contains(plainEncodings, strings.ToLower(c.r.Header.Get("Content-Encoding"))) {
 		return 0, newProblem(http.StatusUnsupportedMediaType, "UnsupportedEncoding", "Content-Encoding is not supported: send the body uncompressed")
 	}
 	switch {
@@ -66,7 +70,10 @@ func (c *call) readBody(memory *gauge) (held int64, err error) {
 	}
 	for err == nil && int64(len(c.body)) <= limit {
 		if int64(len(c.body)) == held {
-			more := min(max(3*held, firstBodyBuffer), length+1-held) // one more byte finds the end, or an excess
+			more := max(3*held, firstBodyBuffer)
+			if held+more >= length {
+				more = length + 1 - held // one more byte finds the end, or an excess
+			}
 			if !memory.take(more) {
 				return held, overloaded("this host is receiving too many large requests")
 			}
@@ -106,8 +113,11 @@ func (c *call) checkBody() error {
 	switch {
 	case !c.route.takesBody() && !slices.Contains(emptyBodies, string(bytes.TrimSpace(c.body))):
 		return errUnusedBody
-	case c.route.format == formatJSON && len(c.body) > 0:
-		c.body = withoutBOM(c.body)
+	case c.route.format == formatJSON:
+		if c.body = bytes.TrimSpace(withoutBOM(c.body)); len(c.body) == 0 || string(c.body) == "null" {
+			c.body = nil
+			return nil
+		}
 		return checkJSON("the body", c.body, http.StatusBadRequest)
 	}
 	return nil

@@ -26,6 +26,8 @@ func TestACallThatCannotBeAnsweredFailsPromptly(t *testing.T) {
 			x.want(200, lock+"/dead-letter", `{"reason":"`+reason+`","description":"sold out"}`)
 		})
 	}
+	x.want(200, "POST /v1/apply", "queues: [{name: shop-stock, max_delivery_count: 1}]")
+	fails("the handler threw", func(lock string) { x.want(200, lock+"/abandon", `{"description":"the handler threw"}`) })
 	fails("off", func(lock string) {
 		x.want(200, lock+"/release", "")
 		must(t, x.client.Broker().SetStatus(t.Context(), "shop-stock", broker.QueueOff))

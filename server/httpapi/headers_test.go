@@ -84,3 +84,19 @@ func TestTheCloudEventsWebhookHandshake(t *testing.T) {
 	anybody.want(401, sendCloudEvent+"?access_token=parley_wrong", "a", cloudEvent("2")...)
 	anybody.want(401, sendToShop+"?access_token="+x.token, "a")
 }
+
+func TestHabitsOfCommonClients(t *testing.T) {
+	t.Parallel()
+	x := newRig(t, hooks())
+	x.want(201, "POST /hooks/gh", "a", append(github("new", "d1", "a"), "Content-Encoding: UTF-8")...)
+	x.equal("the answer to a sender that takes a body for a reply", x.want(204, sendCloudEvent, "b", cloudEvent("1", "Prefer: reply")...).text, "")
+	x.want(201, sendCloudEvent, "\ufeff"+`{"specversion":"1.0","id":"2","source":"s","type":"t","data":1}`, "Content-Type: application/cloudevents+json")
+	x.want(201, "POST /v1/queues/shop/batch", "\ufeff"+`{"messages":[{"body":"c","session_id":null,"properties":null}]}`)
+	for _, baggage := range []string{"baggage: try=1", "baggage: try=2"} {
+		x.want(201, sendToShop, "d", "Idempotency-Key: k", baggage)
+	}
+	x.equal("stored", x.bodies("shop"), "a b 1 c d")
+	for _, body := range []string{"null", "\n", `{"description":null,"delay":null,"properties":null}`} {
+		x.want(200, "POST /v1/queues/shop/locks/"+x.want(200, "POST /v1/queues/shop/receive", "{}").get("items", 0, "lock_token")+"/abandon", body)
+	}
+}

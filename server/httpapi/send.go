@@ -58,6 +58,7 @@ func (h *Handler) sendRoutes() {
 			id: "sendCloudEvents" + to.id, summary: "Send CloudEvents to a " + to.noun, need: api.PermissionSend, scope: scopeEnqueue, status: http.StatusCreated,
 			description: "Takes CloudEvents 1.0 in binary, structured or batch mode. Without an Idempotency-Key, the events' sources and ids are the key.",
 			format:      formatMessages,
+			also:        map[int]string{http.StatusNoContent: "The events are stored, and the request has Prefer: reply"},
 			rawBody:     map[string]*huma.Schema{cloudevent.Structured: object, cloudevent.Batch: {Type: huma.TypeArray, Items: object}, "*/*": {}},
 			headers:     append(messageParameters(), keyHeader),
 		}, h.sendCloudEvents)
@@ -118,15 +119,19 @@ func splitBatch(body []byte) (messages []json.RawMessage, err error) {
 // cloudEventsInput documents what the guard reads. The CloudEvents webhook specification requires it.
 type cloudEventsInput struct {
 	AccessToken string `query:"access_token" doc:"The token, for a sender that cannot set the header Authorization"`
+	Prefer      string `header:"Prefer" doc:"With reply, as Knative sends it, the answer is 204, because that sender takes a body for a reply event"`
 }
 
-func (h *Handler) sendCloudEvents(ctx context.Context, c *call, _ *cloudEventsInput) (api.Sent, error) {
+func (h *Handler) sendCloudEvents(ctx context.Context, c *call, in *cloudEventsInput) (api.Sent, error) {
 	messages, err := cloudevent.Parse(c.r.Header, c.body, maxBatch, maxBatchProperties)
 	if errors.Is(err, cloudevent.ErrFormat) {
 		err = newProblem(http.StatusUnsupportedMediaType, "UnsupportedMediaType", err.Error())
 	}
 	if err != nil {
 		return api.Sent{}, err
+	}
+	if strings.EqualFold(in.Prefer, "reply") {
+		c.respondWith = http.StatusNoContent
 	}
 	key := []byte("cloudevents/")
 	for i := range messages {

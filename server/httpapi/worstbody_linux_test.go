@@ -152,6 +152,8 @@ webhooks: [{name: hook, provider: hmac, secret: "env:SECRET", queue: q}]`)
 			switch {
 			case mediaType == "application/octet-stream" || mediaType == "application/yaml":
 				continue // the same code reads it as the operation's other media type
+			case mediaType == "application/wasm":
+				bodies = []string{strings.Repeat("a", 128<<20)}
 			case strings.HasSuffix(mediaType, "json"):
 				// Each shape goes to the whole body, and each field gets one shape.
 				for i, slot := range s.slots(content[mediaType].Schema)[1:] {

@@ -36,14 +36,15 @@ const propertyPrefix = "ce_"
 func Parse(header http.Header, body []byte, limit, maxProperties int) ([]api.Outgoing, error) {
 	mediaType, _, _ := mime.ParseMediaType(header.Get("Content-Type"))
 	var events []json.RawMessage
+	text := bytes.TrimPrefix(body, []byte("\ufeff")) // a byte order mark
 	switch {
 	case mediaType == Structured:
-		events = append(events, body)
+		events = append(events, text)
 	case mediaType == Batch:
-		if n := jsonlimit.Entries(body); n > limit {
+		if n := jsonlimit.Entries(text); n > limit {
 			return nil, broker.ErrMessageSize.With("the batch has %d events, and the limit is %d: split it", n, limit)
 		}
-		if err := json.Unmarshal(body, &events); err != nil {
+		if err := json.Unmarshal(text, &events); err != nil {
 			return nil, invalid("a batch must be a JSON array of events: %v", err)
 		}
 	case strings.HasPrefix(mediaType, "application/cloudevents"):

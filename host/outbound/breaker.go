@@ -151,8 +151,7 @@ func (bs *breakers) postponed(o *outage, uid, reason string) *breaker {
 	if b.pause > 0 || slices.Contains(b.messages, message) {
 		return b
 	}
-	toldToWait := id == r.tenant && o.rateLimited && o.retryAfter > 0
-	if b.messages = append(b.messages, message); len(b.messages) < messagesToOpen && !toldToWait {
+	if b.messages = append(b.messages, message); len(b.messages) < o.threshold(id) {
 		return b
 	}
 	b.messages, b.pause, b.openedAt = nil, firstProbe, now
@@ -161,6 +160,17 @@ func (bs *breakers) postponed(o *outage, uid, reason string) *breaker {
 		bs.changed(r.label(id), true, reason)
 	}
 	return b
+}
+
+// threshold is how many messages open the breaker id. A tenant's opens sooner if it was told to wait, or if it occupies workers by hanging.
+func (o *outage) threshold(id breakerID) int {
+	switch {
+	case id == o.tenant && o.rateLimited && o.retryAfter > 0:
+		return 1
+	case id == o.tenant && o.limit != "":
+		return 2
+	}
+	return messagesToOpen
 }
 
 // note records a failure of resource. A Retry-After from many resources probably holds for the others too, but they may be another customer's.

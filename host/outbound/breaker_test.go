@@ -104,3 +104,15 @@ func TestBreakersAndTheirEventsAreBounded(t *testing.T) {
 		}
 	})
 }
+
+func TestTwoTimeoutsOpenATenantsBreaker(t *testing.T) {
+	t.Parallel()
+	for fairKey, want := range map[string]bool{"tenant=a": true, "": false} {
+		var bs breakers
+		timeout := &outage{route: routeTo(t, "https://a.test", fairKey), limit: "limits.http_time"}
+		first := bs.postponed(timeout, "1", "").pause
+		if second := bs.postponed(timeout, "2", "").pause; first > 0 || (second > 0) != want {
+			t.Errorf("with the key %q the pauses are %v and %v", fairKey, first, second)
+		}
+	}
+}

@@ -42,7 +42,7 @@ func NewClient(o Options) *Client {
 }
 
 // Close closes the idle connections.
-func (c *Client) Close() { c.pool.closeIdle() }
+func (c *Client) Close() { c.pool.current.Load().closeIdle() }
 
 // unavailableStatuses say nothing about the request. 500 is not among them, because a message can cause it.
 var unavailableStatuses = []int{
@@ -121,11 +121,10 @@ const truncatedBodyTime = time.Second
 
 // roundTrip returns the response also when reading its body fails.
 func (c *Client) roundTrip(ctx context.Context, via *route, req *host.HTTPRequest, rules *Rules) (*host.HTTPResponse, error) {
-	transport := c.pool.acquire(via.public)
-	defer c.pool.release()
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	got, err := transport.RoundTrip(wireRequest(ctx, req))
+	got, err := c.pool.acquire(via.public).RoundTrip(wireRequest(ctx, req))
+	defer c.pool.release(err != nil)
 	if err != nil {
 		return nil, err
 	}

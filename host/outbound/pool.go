@@ -8,18 +8,30 @@ import (
 	"sync/atomic"
 )
 
+// failuresPerTransport is after how many failed calls the transports are replaced. An http.Transport keeps some memory for every host that it
+// could not connect to.
+const failuresPerTransport = 10_000
+
 // pool has the connections of a plugin.
 type pool struct {
-	// A connection is checked only when it is dialled, so one that a named grant allowed must not serve the grant https://*.
-	named, public *http.Transport
+	network *Network
+	maxIdle int64
+	current atomic.Pointer[transports]
 
-	maxIdle     int64
-	open, calls atomic.Int64
+	open, calls, failures atomic.Int64
 }
 
+// transports are separate because a connection is checked only when it is dialled: one that a named grant allowed must not serve https://*.
+type transports struct{ named, public *http.Transport }
+
 func newPool(n *Network) *pool {
-	p := &pool{named: n.transport(false), public: n.transport(true), maxIdle: idleConnections}
-	for _, t := range []*http.Transport{p.named, p.public} {
+	p := &pool{network: n, maxIdle: idleConnections}
+	p.current.Store(p.newTransports())
+	return p
+}
+
+func (p *pool) newTransports() *transports {
+	counting := func(t *http.Transport) *http.Transport {
 		dial := t.DialContext
 		t.DialContext = func(ctx context.Context, network, address string) (net.Conn, error) {
 			conn, err := dial(ctx, network, address)
@@ -29,29 +41,33 @@ func newPool(n *Network) *pool {
 			p.open.Add(1)
 			return &countedConn{conn, sync.OnceFunc(func() { p.open.Add(-1) })}, nil
 		}
+		return t
 	}
-	return p
+	return &transports{counting(p.network.transport(false)), counting(p.network.transport(true))}
 }
 
 // acquire returns the transport for a call. release must follow.
 func (p *pool) acquire(public bool) *http.Transport {
 	p.calls.Add(1)
 	if public {
-		return p.public
+		return p.current.Load().public
 	}
-	return p.named
+	return p.current.Load().named
 }
 
 // release ends a call. It bounds the idle connections, because Transport.MaxIdleConns closes none that speaks HTTP/2.
-func (p *pool) release() {
+func (p *pool) release(failed bool) {
+	if failed && p.failures.Add(1)%failuresPerTransport == 0 {
+		p.current.Swap(p.newTransports()).closeIdle()
+	}
 	if calls := p.calls.Add(-1); p.open.Load()-calls > p.maxIdle {
-		p.closeIdle()
+		p.current.Load().closeIdle()
 	}
 }
 
-func (p *pool) closeIdle() {
-	p.named.CloseIdleConnections()
-	p.public.CloseIdleConnections()
+func (t *transports) closeIdle() {
+	t.named.CloseIdleConnections()
+	t.public.CloseIdleConnections()
 }
 
 type countedConn struct {

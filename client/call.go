@@ -102,8 +102,8 @@ func (w *callWatch) check(ctx context.Context) {
 		isRequest := func(m *broker.Message) bool { return m.Conversation == w.handle }
 		err := w.broker.WalkDead(ctx, queue, broker.DeadLetterWalk{From: w.last + 1, Wanted: isRequest, Most: 1}, func(m *broker.Message) bool {
 			why := m.Dead.Description
-			if !strings.Contains(why, m.LastError) {
-				why += "; last error: " + m.LastError
+			if !strings.Contains(why, m.Dead.LastError) {
+				why += "; last error: " + m.Dead.LastError
 			}
 			w.failure = broker.ErrCallFailed.With("%s dead-lettered the request as message %d: %s: %s", w.service, m.SequenceNumber, m.Dead.Reason, why)
 			return false

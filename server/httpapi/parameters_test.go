@@ -2,6 +2,7 @@ package httpapi_test
 
 import (
 	"cmp"
+	"crypto/rand"
 	"net/url"
 	"regexp"
 	"slices"
@@ -38,8 +39,10 @@ const probedEntities = `{name: probed, queues: [{name: extra}], topics: [{name: 
   sys.MessageId = 'x' OR sys.SessionId = 'x' OR sys.CorrelationId = 'x' OR sys.Subject = 'x' OR sys.To = 'x' OR sys.ReplyTo = 'x' OR
   sys.ReplyToSessionId = 'x' OR sys.PartitionKey = 'x' OR sys.TimeToLive IS NULL"}]}]}]}`
 
+var probedQueues = []string{"shop", "shop-news%2FSubscriptions%2Fall", "shop-stock"}
+
 // volatile matches what differs between two runs of one request.
-var volatile = regexp.MustCompile(`\d{4}-\d\d-\d\dT[\d:.]+Z|[0-9a-f-]{36}|"(message_id|id|job|client|parley.uid|next_cursor)":"[^"p][^"]*"|"\w*(_ms|seconds)":[\d.]+`)
+var volatile = regexp.MustCompile(`\d{4}-\d\d-\d\dT[\d:.]+Z|[0-9a-f-]{36}|"(message_id|ce_id|id|job|client|parley.uid|next_cursor)":"[^"]*"|sequence_number":\d+|"\w*(_ms|seconds)":[\d.]+`)
 
 // probeFixture is a namespace with a little of everything.
 type probeFixture struct {
@@ -94,24 +97,30 @@ func (f probeFixture) observe(op *specOperation, parameters ...string) (seen str
 		x = x.as("")
 	}
 	line := strings.NewReplacer("{queue}", queue, "{topic}", "shop-news", "{handle}", f.handle, "{kind}", "service", "{id}", "p1").Replace(op.line)
-	for _, id := range []string{"ce-id: 1", "ce-id: 2"} {
-		r := x.do(line+"?"+query.Encode(), body, append(headers, id)...)
+	for range 2 {
+		r := x.do(line+"?"+query.Encode(), body, append(headers, "ce-id: "+rand.Text())...)
 		seen, status = seen+r.text, cmp.Or(status, r.StatusCode)
 	}
-	for _, queue := range []string{"shop", "shop-news%2FSubscriptions%2Fall", "shop-stock"} {
+	for _, queue := range probedQueues {
 		seen += f.do("GET /v1/queues/"+queue+"/messages", "").text
 	}
-	return volatile.ReplaceAllString(strings.ReplaceAll(seen, f.client.Namespace(), ""), ""), status
+	return volatile.ReplaceAllString(strings.NewReplacer(f.client.Namespace(), "", `"probe"`, "probe").Replace(seen), ""), status
 }
 
 func TestEveryParameterHasAnEffect(t *testing.T) {
 	tier.Slow(t)
 	t.Parallel()
-	shared := newProbeFixture(t)
+	shared, forSends := newProbeFixture(t), newProbeFixture(t)
 	for _, op := range parseSpec(t, []byte(shared.want(200, "GET /openapi.json", "").text)).operations() {
 		observe := func(parameters ...string) (string, int) {
 			if strings.HasPrefix(op.line, "GET") || op.ID == "testRules" {
 				return shared.observe(op, parameters...)
+			}
+			if strings.HasPrefix(op.ID, "send") || op.ID == "call" {
+				for _, queue := range probedQueues {
+					forSends.want(200, "POST /v1/queues/"+queue+"/purge", "")
+				}
+				return forSends.observe(op, parameters...)
 			}
 			var seen string
 			var status int
@@ -132,6 +141,9 @@ func TestEveryParameterHasAnEffect(t *testing.T) {
 				}
 			}
 			value := cmp.Or(probes[name], probes[p.Name], "probe")
+			if p.Name == "Idempotency-Key" {
+				value = op.ID
+			}
 			parameter := p.Name + "=" + url.QueryEscape(value)
 			if p.In == "header" {
 				parameter = p.Name + ": " + value

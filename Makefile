@@ -20,7 +20,7 @@ NO_INLINING := $(LARGE_LIBRARIES:%=-gcflags=%/...=-l)
 # Instrumented, the embedded server's Lua interpreter and wazero's code generator are ten times slower. Each works on data
 # that only its own goroutine sees. wazero's runtime stays instrumented.
 NOT_INSTRUMENTED := github.com/yuin/gopher-lua $(addprefix github.com/tetratelabs/wazero/internal/engine/wazevo/,ssa frontend backend)
-race compile-race: export GOFLAGS += $(NO_INLINING) $(NOT_INSTRUMENTED:%=-gcflags=%/...=-race=false)
+RACE             := -race $(NO_INLINING) $(NOT_INSTRUMENTED:%=-gcflags=%/...=-race=false)
 
 .PHONY: help build install dist reference tools compile compile-race compile-static test check test-long test-slow test-libxml2 race test-servers test-sdks test-api test-bench \
 	test-console test-deploy test-compat lint fuzz test-install test-oci test-vendors test-jaeger random failovers chaos bench bench-postgres bench-guest bench-sdks
@@ -61,7 +61,7 @@ compile:
 	go list -export -deps -test ./... >/dev/null
 
 compile-race:
-	go list -export -deps -test -race ./... >/dev/null
+	go list -export -deps -test $(RACE) ./... >/dev/null
 
 compile-static:
 	CGO_ENABLED=0 go list -export -deps ./cmd/runtime >/dev/null
@@ -102,7 +102,7 @@ failovers: tools ## ten failovers of each kind under load, with handlers of up t
 # atexit_sleep_ms: by default every process that a test starts waits a second before it exits.
 race: tools ## every test under the race detector, except those marked with tier.NoRace
 	@.ci/tools $(SLOW_TOOLS)
-	GORACE=atexit_sleep_ms=0 $(GOTEST) -race -short ./...
+	GORACE=atexit_sleep_ms=0 $(GOTEST) $(RACE) -short ./...
 
 test-servers: tools ## the short conformance suite and doctor on Redis 8 and Valkey; installs them with micromamba
 	@.ci/tools redis8 valkey

@@ -25,6 +25,11 @@ func Parley(ctx context.Context) (string, error) {
 	if err != nil {
 		return "", err
 	}
+	unlock, err := lock(binary)
+	if err != nil {
+		return "", err
+	}
+	defer unlock()
 	cmd := exec.CommandContext(ctx, "go", "build", "-buildvcs=false", "-o", binary, "./cmd/runtime")
 	cmd.Dir = root
 	if out, err := cmd.CombinedOutput(); err != nil {
@@ -45,6 +50,11 @@ func PluginFile(t testing.TB, folder string) string {
 	if err != nil {
 		t.Fatal(err)
 	}
+	unlock, err := lock(file)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer unlock()
 	if _, err := os.Stat(file); err != nil {
 		if err := build.Build(t.Context(), folder, file); err != nil { // it writes atomically
 			t.Fatal(err)

@@ -32,7 +32,6 @@ func brokenOutputs(t *testing.T) map[string]*os.File {
 func TestNothingIsConsumedUnseen(t *testing.T) {
 	tier.Slow(t)
 	tier.NoRace(t)
-	t.Parallel()
 	s := newCLI(t)
 	s.apply("queues: [{name: hooks}, {name: talk}]\nservices: [{name: //talk, queue: talk, contracts: [DEFAULT]}]\n")
 	s.must("send", "hooks", "--count", "4", "--body", "x")

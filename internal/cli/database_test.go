@@ -40,7 +40,6 @@ func wantContains(t *testing.T, got string, texts ...string) {
 
 func TestDatabaseFromMigrationToReplay(t *testing.T) {
 	tier.Slow(t)
-	t.Parallel()
 	s := newCLI(t)
 	pg, file := stockShop(t, s)
 	s.refused(3, []string{"serve", "-f", file}, "parley database migrate")
@@ -75,7 +74,6 @@ func TestDatabaseFromMigrationToReplay(t *testing.T) {
 
 func TestPluginCasesRunOnADatabaseAndLeaveNothing(t *testing.T) {
 	tier.Slow(t)
-	t.Parallel()
 	s := newCLI(t)
 	pg, _ := stockShop(t, s)
 	module := compiled.PluginFile(t, stockExample)

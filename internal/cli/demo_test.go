@@ -11,7 +11,6 @@ import (
 func TestDemo(t *testing.T) {
 	tier.Slow(t)
 	tier.NoRace(t)
-	t.Parallel()
 	var out, errs bytes.Buffer
 	code := run(t.Context(), []string{"demo"}, &out, &errs, strings.NewReader(""))
 	if code != 0 || errs.String() != "" {

@@ -120,7 +120,6 @@ func TestDevKeepsWhatRuns(t *testing.T) {
 // TestDevAllowsWhatAPluginAsksFor: in a plugin's folder no file could grant it anything.
 func TestDevAllowsWhatAPluginAsksFor(t *testing.T) {
 	tier.Slow(t)
-	t.Parallel()
 	dir := filepath.Join(t.TempDir(), "greeter")
 	a := &author{cli: cli{t, "", redistest.Namespace(t)}}
 	a.must("plugin", "new", "greeter", "--dir", dir)

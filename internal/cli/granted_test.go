@@ -83,7 +83,6 @@ func (r *received) String() string {
 // brings the next one.
 func TestASecretLeavesNoTrace(t *testing.T) {
 	tier.Slow(t)
-	t.Parallel()
 	collector := &received{}
 	otel := httptest.NewServer(collector)
 	t.Cleanup(otel.Close)

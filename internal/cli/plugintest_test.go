@@ -25,7 +25,6 @@ func examplesOfCases() []any {
 func TestExamplesHoldTheirCases(t *testing.T) {
 	tier.Slow(t)
 	tier.NoRace(t)
-	t.Parallel()
 	folders, err := filepath.Glob("../../plugins/examples/*/" + cases.Folder)
 	if err != nil || len(folders) < 5 {
 		t.Fatalf("found cases in %q, %v", folders, err)

@@ -119,7 +119,6 @@ func TestAHostSaysWhatItAltered(t *testing.T) {
 // TestADeletedQueueStaysAway although a host goes on that serves it, until somebody applies it.
 func TestADeletedQueueStaysAway(t *testing.T) {
 	tier.Slow(t)
-	t.Parallel()
 	s := newCLI(t)
 	file := writeFile(t, "f.yaml", "queues: [{name: hooks}, {name: other}]\nplugins: [{name: triage, source: "+exampleModule(t, "github-triage")+", queue: hooks}]\n")
 	p := s.start("serve", "-f", file)

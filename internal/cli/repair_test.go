@@ -36,7 +36,6 @@ func (s cli) begin(from, to string, bodies ...string) (handle string) {
 // the queue's readers, four of them and eager, never meet the message again.
 func TestPoisonHandler(t *testing.T) {
 	tier.Slow(t)
-	t.Parallel()
 	s := newCLI(t)
 	file := writeFile(t, "shop.yaml", `
 queues: [{name: web}, {name: inventory}, {name: repairs}]
@@ -98,7 +97,6 @@ plugins:
 func TestPoisonHandlerWithoutCapabilities(t *testing.T) {
 	tier.Slow(t)
 	tier.NoRace(t)
-	t.Parallel()
 	s := newCLI(t)
 	file := writeFile(t, "shop.yaml", `
 queues: [{name: inventory}, {name: repairs, max_delivery_count: 1}]
@@ -133,7 +131,6 @@ plugins:
 func TestCompensate(t *testing.T) {
 	tier.Slow(t)
 	tier.NoRace(t)
-	t.Parallel()
 	s := newCLI(t)
 	file := writeFile(t, "shop.yaml", `
 queues: [{name: web}, {name: stock, retention: on}, {name: ledger}]
@@ -176,7 +173,6 @@ plugins:
 // Covers AC-18.
 func TestMonitorShowsActivation(t *testing.T) {
 	tier.Slow(t)
-	t.Parallel()
 	s := newCLI(t)
 	file := writeFile(t, "hooks.yaml", `
 queues: [{name: hooks}, {name: triaged}]

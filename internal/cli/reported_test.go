@@ -47,7 +47,6 @@ func (s cli) awaitDead(n int) []map[string]any {
 func TestBytesSurviveTheDeadLetterQueue(t *testing.T) {
 	tier.Slow(t)
 	tier.NoRace(t)
-	t.Parallel()
 	s := newCLI(t)
 	s.witness()
 	body := []byte("\x00\xff\xfe\r\n\x80")
@@ -84,7 +83,6 @@ func TestBytesSurviveTheDeadLetterQueue(t *testing.T) {
 func TestSizesAtTheLimit(t *testing.T) {
 	tier.Slow(t)
 	tier.NoRace(t)
-	t.Parallel()
 	const limit = 256 << 10
 	s := newCLI(t)
 	s.witness()
@@ -135,7 +133,6 @@ func TestSizesAtTheLimit(t *testing.T) {
 func TestNoReasonIsTooLong(t *testing.T) {
 	tier.Slow(t)
 	tier.NoRace(t)
-	t.Parallel()
 	s := newCLI(t)
 	s.witness()
 	s.must("send", "in", "--type", "long error", "--body", "")
@@ -170,7 +167,6 @@ func TestNoReasonIsTooLong(t *testing.T) {
 func TestEditedAndResubmitted(t *testing.T) {
 	tier.Slow(t)
 	tier.NoRace(t)
-	t.Parallel()
 	s := newCLI(t)
 	s.witness()
 	s.must("send", "in", "--type", "order", "--body", `{"qty":-1}`, "--prop", "region=south")

@@ -13,7 +13,6 @@ import (
 func TestClocksThatDisagree(t *testing.T) {
 	tier.Slow(t)
 	tier.NoRace(t)
-	t.Parallel()
 	server := redistest.Start(t, redistest.Clocked())
 	for name, off := range map[string]time.Duration{"behind": -300 * time.Second, "ahead": 120 * time.Second} {
 		t.Run(name, func(t *testing.T) {

@@ -31,7 +31,6 @@ func (s cli) wayOf(queues string) string {
 func TestForwardingEnds(t *testing.T) {
 	tier.Slow(t)
 	tier.NoRace(t)
-	t.Parallel()
 	s := newCLI(t)
 	s.apply(`
 queues:

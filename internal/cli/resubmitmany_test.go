@@ -48,7 +48,6 @@ func TestResubmitMany(t *testing.T) {
 func TestResubmitThatIsKilledGoesOn(t *testing.T) {
 	tier.Slow(t)
 	tier.NoRace(t)
-	t.Parallel()
 	const many = 1000
 	f := newDeadScale(t, 0)
 	for range 10 {
@@ -123,7 +122,6 @@ func (f *deadScale) wantAll(queue string, n int) {
 func TestTransferDeadLettersAreSentAgainOnce(t *testing.T) {
 	tier.Slow(t)
 	tier.NoRace(t)
-	t.Parallel()
 	const many, path = 400, "hooks/$Transfer/$DeadLetterQueue"
 	f := newDeadScale(t, 0)
 	other := func() int64 {

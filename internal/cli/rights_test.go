@@ -31,7 +31,6 @@ func leastCLI(t *testing.T) (cli, *redistest.Server) {
 func TestTheLeastRightsAreEnough(t *testing.T) {
 	tier.Slow(t)
 	tier.NoRace(t)
-	t.Parallel()
 	s, _ := leastCLI(t)
 	file := writeFile(t, "shop.yaml", `
 queues: [{name: hooks}, {name: triaged}, {name: web}, {name: stock}]
@@ -87,7 +86,6 @@ func TestServeEndsWhenARightIsTakenAway(t *testing.T) {
 func TestAFullRedisIsDrainedByAHost(t *testing.T) {
 	tier.Slow(t)
 	tier.NoRace(t)
-	t.Parallel()
 	server := redistest.Start(t)
 	s := cli{t, server.URL(), "shop"}
 	file := writeFile(t, "shop.yaml", `

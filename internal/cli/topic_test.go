@@ -83,7 +83,6 @@ func TestRuleTest(t *testing.T) {
 // TestAPluginOnASubscription: a plugin handles what a subscription gets, and publishes to another topic with its commit.
 func TestAPluginOnASubscription(t *testing.T) {
 	tier.Slow(t)
-	t.Parallel()
 	s := newCLI(t)
 	file := writeFile(t, "topics.yaml", `
 topics:

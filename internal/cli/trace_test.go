@@ -42,7 +42,6 @@ func wantTrace(t *testing.T, s cli, id, want string) {
 // TestTraceWithoutACollector: failures are kept always, and found by the id of the message, also behind the last attempt.
 func TestTraceWithoutACollector(t *testing.T) {
 	tier.Slow(t)
-	t.Parallel()
 	s := newCLI(t)
 	p := serveActs(t, s, "1m", "30s")
 	s.must("send", "soon", "--id", "m1", "--body", "once")

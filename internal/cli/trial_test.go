@@ -74,7 +74,6 @@ func (d *deployment) sendMany(n int) {
 // with a tenth. All messages are handled, and none of its failures has a consequence.
 func TestABadCanaryIsGivenUp(t *testing.T) {
 	tier.Slow(t)
-	t.Parallel()
 	for share, messages := range map[string]int{"50%": 200, "10%": 1000} {
 		t.Run(share, func(t *testing.T) {
 			d := trials(t, handlerModule(1, "parley_handle"))

@@ -119,7 +119,13 @@ var maintenanceFields = regexp.MustCompile(`(?m)^  (chg|nextdue) = \d+$`)
 
 // dump returns everything that the namespace stores.
 func (s *site) dump() string {
-	return maintenanceFields.ReplaceAllString(redistest.Dump(s.t, redistest.Shared(s.t).Client(s.t), "{"+s.admin.Client().Namespace()+"[/}]*"), "")
+	client, keys := redistest.Shared(s.t).Client(s.t), "{"+s.admin.Client().Namespace()+"[/}]*"
+	for _, result := range client.Keys(s.t.Context(), keys+":done:*").Val() { // on a busy machine these would expire between two dumps
+		if err := client.Persist(s.t.Context(), result).Err(); err != nil {
+			s.t.Fatal(err)
+		}
+	}
+	return maintenanceFields.ReplaceAllString(redistest.Dump(s.t, client, keys), "")
 }
 
 func TestMarkupStaysTextAndViewingChangesNothing(t *testing.T) {

@@ -26,6 +26,8 @@ type SQLStatement struct {
 type SQLValue struct {
 	Data []byte
 	Raw  bool // Data is bytes: a bytea parameter gets them as they are, and any other reads them as text
+	// Variants replace Data if the parameter has one of these types. The keys are type OIDs.
+	Variants map[uint32][]byte
 }
 
 // SQLResult is the result of a statement. Values are in PostgreSQL's text form, and nil is NULL.

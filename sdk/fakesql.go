@@ -17,7 +17,15 @@ func (f fakeSQL) sqlRead(buf []byte) int32     { return fill(buf, string(f.sqlOu
 
 func (f fakeSQL) sqlRun(text string, params []byte) int32 {
 	s := SQLStatement{Text: text}
-	abi.ParseValues(params, func(value []byte, isBytes bool) { s.Params = append(s.Params, SQLParam{value, isBytes}) })
+	abi.ParseParams(params, func(value []byte, isBytes bool) {
+		s.Params = append(s.Params, SQLParam{Data: value, IsBytes: isBytes})
+	}, func(oid uint32, text []byte) {
+		last := &s.Params[len(s.Params)-1]
+		if last.Variants == nil {
+			last.Variants = map[uint32][]byte{}
+		}
+		last.Variants[oid] = text
+	})
 	f.staged.Statements, f.sqlOutcome = append(f.staged.Statements, s), nil
 	if f.SQL == nil {
 		return int32(abi.ErrDenied)

@@ -10,6 +10,8 @@ import (
 type SQLParam struct {
 	Data    []byte
 	IsBytes bool // a bytea parameter gets Data byte for byte
+	// Variants replace Data if PostgreSQL infers one of these types for the parameter. The keys are type OIDs.
+	Variants map[uint32][]byte
 }
 
 // SQLColumn describes one column of a result.
@@ -52,21 +54,34 @@ func (u *Unit) Database() string {
 	return name
 }
 
-// SQL runs one statement in the attempt's transaction, with params as $1, $2 and so on. The host commits that transaction with the unit.
-// Most handlers use database/sql through package parley/sdk/sql instead.
-//
-// After an *SQLError the transaction cannot commit, unless the handler rolls back to a savepoint.
-func (u *Unit) SQL(text string, params ...SQLParam) (*SQLResult, error) {
-	var list, outcome []byte
+func paramList(params []SQLParam, withVariants bool) (list []byte) {
 	for _, p := range params {
 		if p.IsBytes {
 			list = abi.AppendBytes(list, p.Data)
 		} else {
 			list = abi.AppendValue(list, p.Data)
 		}
+		if withVariants {
+			for oid, text := range p.Variants {
+				list = abi.AppendVariant(list, oid, text)
+			}
+		}
 	}
+	return list
+}
+
+// SQL runs one statement in the attempt's transaction, with params as $1, $2 and so on. The host commits that transaction with the unit.
+// Most handlers use database/sql through package parley/sdk/sql instead.
+//
+// After an *SQLError the transaction cannot commit, unless the handler rolls back to a savepoint.
+func (u *Unit) SQL(text string, params ...SQLParam) (*SQLResult, error) {
+	var outcome []byte
 	count := u.call(func(h host) int32 {
-		count := h.sqlRun(text, list)
+		count := h.sqlRun(text, paramList(params, true))
+		// Hosts of release bcae6ed7 know no variants, and they can take a large list over the limit.
+		if no := abi.Errno(count); no == abi.ErrInvalid || no == abi.ErrTooLarge {
+			count = h.sqlRun(text, paramList(params, false))
+		}
 		outcome = make([]byte, max(h.sqlRead(nil), 0))
 		h.sqlRead(outcome)
 		return count

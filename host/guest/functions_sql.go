@@ -79,10 +79,16 @@ func (in *instance) newStatement(text, params []byte) (*host.SQLStatement, abi.E
 	if err := host.CheckSQL(s.Text); err != nil {
 		panic(&outbound.StoppedError{Err: err})
 	}
-	wellFormed := abi.ParseValues(slices.Clone(params), func(value []byte, isBytes bool) {
+	wellFormed := abi.ParseParams(slices.Clone(params), func(value []byte, isBytes bool) {
 		if len(s.Params) <= maxSQLParams {
 			s.Params = append(s.Params, host.SQLValue{Data: value, Raw: isBytes})
 		}
+	}, func(oid uint32, text []byte) {
+		last := &s.Params[len(s.Params)-1]
+		if last.Variants == nil {
+			last.Variants = map[uint32][]byte{}
+		}
+		last.Variants[oid] = text
 	})
 	switch {
 	case !wellFormed:

@@ -106,7 +106,7 @@ func handlerError(err error) error {
 // query uses the extended protocol, which takes only one statement and keeps the parameters apart from it.
 func query(ctx context.Context, conn *pgx.Conn, s *host.SQLStatement) (*host.SQLResult, error) {
 	described, err := prepareForHandler(ctx, conn, s.Text)
-	if described == nil && err == nil && slices.ContainsFunc(s.Params, func(v host.SQLValue) bool { return v.Raw }) {
+	if described == nil && err == nil && slices.ContainsFunc(s.Params, func(v host.SQLValue) bool { return v.Raw || v.Variants != nil }) {
 		described, err = conn.PgConn().Prepare(ctx, "", s.Text, nil) // for the types of the parameters
 	}
 	if err != nil {
@@ -114,14 +114,25 @@ func query(ctx context.Context, conn *pgx.Conn, s *host.SQLStatement) (*host.SQL
 	}
 	values := make([][]byte, len(s.Params))
 	for i, v := range s.Params {
-		if values[i] = v.Data; v.Raw && v.Data != nil && i < len(described.ParamOIDs) && described.ParamOIDs[i] == pgtype.ByteaOID {
-			values[i] = hex.AppendEncode([]byte(`\x`), v.Data)
+		if values[i] = v.Data; described != nil && i < len(described.ParamOIDs) {
+			values[i] = textFor(described.ParamOIDs[i], v)
 		}
 	}
 	if described != nil {
 		return readResult(conn.PgConn(), conn.PgConn().ExecPrepared(ctx, described.Name, values, nil, nil))
 	}
 	return readResult(conn.PgConn(), conn.PgConn().ExecParams(ctx, s.Text, values, nil, nil, nil))
+}
+
+// textFor returns the text of v for a parameter of that type.
+func textFor(oid uint32, v host.SQLValue) []byte {
+	if variant, ok := v.Variants[oid]; ok {
+		return variant
+	}
+	if v.Raw && v.Data != nil && oid == pgtype.ByteaOID {
+		return hex.AppendEncode([]byte(`\x`), v.Data)
+	}
+	return v.Data
 }
 
 // valueOverhead is what a value or a row counts beside its bytes, so that a result of empty values is bounded too.

@@ -4,8 +4,9 @@ import "encoding/binary"
 
 // A value list carries the parameters and results of SQL statements. Each value is its length (4 bytes, little-endian, signed) and its bytes.
 const (
-	nullLength  = 0xffffffff // -1: NULL, with no bytes
-	bytesMarker = 0xfffffffe // -2: the value that follows is bytes and not text
+	nullLength    = 0xffffffff // -1: NULL, with no bytes
+	bytesMarker   = 0xfffffffe // -2: the value that follows is bytes and not text
+	variantMarker = 0xfffffffd // -3: a type's OID and a value follow, which replaces the parameter before if that has the type
 )
 
 // AppendValue appends a value to a value list. A nil value is NULL.
@@ -21,14 +22,31 @@ func AppendBytes(list, value []byte) []byte {
 	return AppendValue(binary.LittleEndian.AppendUint32(list, bytesMarker), value)
 }
 
+// AppendVariant appends the text that the last parameter has if PostgreSQL infers the type with that OID for it.
+func AppendVariant(list []byte, oid uint32, text []byte) []byte {
+	return AppendValue(binary.LittleEndian.AppendUint32(binary.LittleEndian.AppendUint32(list, variantMarker), oid), append([]byte{}, text...))
+}
+
 // ParseValues calls add for each value of list, and reports whether list is well-formed. value is nil for NULL, and otherwise lies inside list.
 func ParseValues(list []byte, add func(value []byte, isBytes bool)) bool {
-	isBytes := false
+	return ParseParams(list, add, nil)
+}
+
+// ParseParams is ParseValues for a list that may have variants. It calls addVariant for each, after add for its parameter.
+func ParseParams(list []byte, add func(value []byte, isBytes bool), addVariant func(oid uint32, text []byte)) bool {
+	isBytes, first := false, true
 	for len(list) >= 4 {
 		switch length := binary.LittleEndian.Uint32(list); {
 		case length == bytesMarker && !isBytes:
 			list, isBytes = list[4:], true
 			continue
+		case length == variantMarker && addVariant != nil && !isBytes && !first && len(list) >= 8:
+			text, rest, ok := cutSized(list[8:])
+			if !ok {
+				return false
+			}
+			addVariant(binary.LittleEndian.Uint32(list[4:]), text[:len(text):len(text)])
+			list = rest
 		case length == nullLength:
 			add(nil, isBytes)
 			list = list[4:]
@@ -40,7 +58,7 @@ func ParseValues(list []byte, add func(value []byte, isBytes bool)) bool {
 			add(value[:len(value):len(value)], isBytes)
 			list = rest
 		}
-		isBytes = false
+		isBytes, first = false, false
 	}
 	return len(list) == 0 && !isBytes
 }

@@ -11,7 +11,8 @@
 // The plugin needs the capability database:shop. Every statement runs in the transaction of the attempt, which the host commits together with
 // the messages. DB.Begin starts a savepoint inside it. A failed statement returns an *sdk.SQLError.
 //
-// Write parameters as $1, $2. A statement that has arguments and no $1 may use ? instead. A slice other than []byte is sent as an array.
+// Write parameters as $1, $2. A statement that has arguments and no $1 may use ? instead. Arguments are converted as pgx does: a slice
+// is an array or JSON, a map or struct is JSON, and a time.Duration is an interval or nanoseconds, by the type of the parameter.
 //
 // A statement belongs to the attempt whose handler started the calling goroutine, as a call of package parley/sdk/http does.
 package sql
@@ -67,7 +68,7 @@ func (c *conn) run(ctx context.Context, text string, args []driver.NamedValue) (
 	}
 	params := make([]sdk.SQLParam, len(args))
 	for i, arg := range args {
-		params[i] = paramOf(arg.Value)
+		params[i] = arg.Value.(sdk.SQLParam) // from CheckNamedValue
 	}
 	return u.SQL(numberPlaceholders(text, len(args)), params...)
 }

@@ -76,6 +76,10 @@ func roundTrip(u *sdk.Unit) error {
 	if !reflect.DeepEqual(got, want) {
 		return fmt.Errorf("got %+v, want %+v", got, want)
 	}
+	var byType string
+	if err := db.Get(&byType, "SELECT concat($1::interval, ' ', $2::bigint, ' ', $3::jsonb)", 5*time.Second, time.Microsecond, []string{}); err != nil || byType != "00:00:05 1000 []" {
+		return fmt.Errorf("got %q, %w", byType, err)
+	}
 	return u.Send("out", sdk.Outgoing{Body: []byte("same")})
 }
 

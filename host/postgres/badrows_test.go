@@ -1,6 +1,7 @@
 package postgres
 
 import (
+	"fmt"
 	"strings"
 	"testing"
 	"time"
@@ -142,3 +143,28 @@ func TestComputedValuesAreSent(t *testing.T) {
 }
 
 func isReady(m broker.Message) bool { return m.Status == broker.StatusReady }
+
+func TestABatchReadsOnlyItsOwnRowsWithPlansForEmptyTables(t *testing.T) {
+	tier.Slow(t)
+	r := newRig(t)
+	r.sql("ALTER TABLE parley.outbox SET (autovacuum_enabled = off); ALTER TABLE parley.pending SET (autovacuum_enabled = off); ANALYZE")
+	const rows = `INSERT INTO parley.outbox (queue, session_id, properties) SELECT 'out', n %% 50, CASE n WHEN 1 THEN '{"tags": []}'::jsonb END FROM generate_series(1, %d) n`
+	r.sql(fmt.Sprintf(rows, 60))
+	r.relayAll()
+	r.makeRetriesDue()
+	r.relayAll()
+	const many = 30000
+	r.sql(fmt.Sprintf(rows+`; INSERT INTO parley.outbox (queue, session_id, retry_at) SELECT 'out', -n, now() - n * interval '1 ms' FROM generate_series(1, %[1]d) n;
+		INSERT INTO parley.pending SELECT n, n, 'out', '', '', -n FROM generate_series(1, %[1]d) n`, many))
+	must(r.db.relay(t.Context(), "out"))
+	must(r.db.retry(t.Context(), "out"))
+	r.send("new session", "a")
+	r.receive(1).claim().commit().settle()
+	r.db.Close() // a backend publishes its statistics when it ends
+	redistest.Eventually(t, "the backends to end", func() bool {
+		return r.sql("SELECT count(*) FROM pg_stat_activity WHERE usename = current_database()") == "0"
+	})
+	if got := r.sql(fmt.Sprintf("SELECT sum(idx_tup_read) BETWEEN 1000 AND %d, string_agg(indexrelname || '=' || idx_tup_read, ' ') FROM pg_stat_user_indexes", many/2)); got[0] != 't' {
+		t.Errorf("index entries read: %s", got)
+	}
+}

@@ -55,7 +55,7 @@ type Database struct {
 	hurry  chan struct{} // asks for a sweep now
 
 	owner     ownership
-	unapplied sync.Map // by queue, the receiptName of the last outbox rows if applying it failed
+	unapplied sync.Map // by queue, the receiptName of the last outbox rows if it is not applied
 
 	mu         sync.Mutex
 	inboxPools []*pgxpool.Pool

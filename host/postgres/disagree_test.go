@@ -3,6 +3,7 @@ package postgres
 import (
 	"context"
 	"errors"
+	"strconv"
 	"strings"
 	"testing"
 	"time"
@@ -221,15 +222,18 @@ func TestAFullRedisDrainsASessionAndLeavesRowsInTheOutbox(t *testing.T) {
 	r.receive(2).claim().commit().settle()
 	r.want("a b", "a b")
 
-	for _, body := range []string{"1", "2", "3"} {
-		r.sql("INSERT INTO parley.outbox (queue, body) VALUES ('home', '" + body + "')")
-		_, _ = r.db.relay(t.Context(), "home")
+	otherHost := must(Open(r.b, r.db.opt))
+	defer otherHost.Close()
+	for i, db := range []*Database{r.db, otherHost, r.db, otherHost} {
+		r.sql("INSERT INTO parley.outbox (queue, body) VALUES ('home', '" + strconv.Itoa(i+1) + "')")
+		_, _ = db.relay(t.Context(), "home")
 	}
 	report, rows := r.report(), r.sql("SELECT body FROM parley.outbox ORDER BY n")
-	if rows != "2 3" || report.PendingReceipts != 1 || report.OutboxLag == 0 || report.Error == "" {
+	if rows != "3 4" || report.PendingReceipts != 2 || report.OutboxLag == 0 || report.Error == "" {
 		t.Errorf("the outbox has %q, and the report is %+v", rows, report)
 	}
 	r.check(r.redis.Client(t).ConfigSet(t.Context(), "maxmemory", "0").Err())
 	r.relayAll()
-	r.wantBodies("home", "1 2 3")
+	r.sweep()
+	r.wantBodies("home", "1 2 3 4")
 }

@@ -35,7 +35,7 @@ func (d *Database) retry(ctx context.Context, queue string) (bool, error) {
 
 // relayBatch turns rows into one receipt, in one transaction, and applies it. From then on they are as safe as a handler's effects.
 func (d *Database) relayBatch(ctx context.Context, queue string, marked bool) (batch checkedRows, err error) {
-	if err := d.applyUnapplied(ctx, queue); err != nil {
+	if caughtUp, err := d.catchUp(ctx, queue); !caughtUp {
 		return batch, err
 	}
 	r, batch, err := d.commitBatch(ctx, queue, marked)
@@ -43,10 +43,8 @@ func (d *Database) relayBatch(ctx context.Context, queue string, marked bool) (b
 		return batch, err
 	}
 	applied, err := d.broker.ApplyReceipt(ctx, queue, &r)
-	if err != nil {
+	if !applied {
 		d.unapplied.Store(queue, receiptName{r.Source, r.Number})
-	} else if !applied {
-		d.hurrySweep()
 	}
 	return batch, err
 }
@@ -56,21 +54,21 @@ type receiptName struct {
 	number int64
 }
 
-// applyUnapplied fails while Redis rejects the last receipt of a queue, as a full one does. So the rows stay where operators see them.
-func (d *Database) applyUnapplied(ctx context.Context, queue string) error {
+// catchUp reports whether this host's last receipt for a queue is applied. Until it is, as on a full Redis, further rows stay in the
+// outbox, where operators see them.
+func (d *Database) catchUp(ctx context.Context, queue string) (bool, error) {
 	stored, waiting := d.unapplied.Load(queue)
 	if !waiting {
-		return nil
+		return true, nil
 	}
 	name := stored.(receiptName)
 	applied, err := d.apply(ctx, name.source, queue, name.number)
-	if err != nil {
-		return err
-	}
-	if d.unapplied.CompareAndDelete(queue, name); !applied {
+	if applied {
+		d.unapplied.CompareAndDelete(queue, name)
+	} else if err == nil { // it waits for an earlier one
 		d.hurrySweep()
 	}
-	return nil
+	return applied, err
 }
 
 func (d *Database) commitBatch(ctx context.Context, queue string, marked bool) (r broker.DatabaseReceipt, batch checkedRows, err error) {

@@ -30,7 +30,7 @@ services: [{name: //t/In, queue: in, contracts: [DEFAULT]}, {name: //t/Home, que
 
 // rig plays the hosts by hand, so that a test can stop one between any two steps of the protocol.
 type rig struct {
-	*testing.T
+	testing.TB
 	redis *redistest.Server
 	b     *redisbroker.Broker
 	pg    pgtest.Database
@@ -46,7 +46,7 @@ func newRig(t *testing.T, adjust ...func(*Options, pgtest.Database)) *rig {
 	return newRigOn(t, pgtest.Shared(t), adjust...)
 }
 
-func newRigOn(t *testing.T, server *pgtest.Server, adjust ...func(*Options, pgtest.Database)) *rig {
+func newRigOn(t testing.TB, server *pgtest.Server, adjust ...func(*Options, pgtest.Database)) *rig {
 	t.Helper()
 	pg := server.NewDatabase(t, "CREATE TABLE log (n serial, body text)")
 	must(Migrate(t.Context(), pg.OwnerURL, "shop", pg.Name, false))
@@ -54,9 +54,9 @@ func newRigOn(t *testing.T, server *pgtest.Server, adjust ...func(*Options, pgte
 }
 
 // newRedisFor starts a Redis whose hosts use pg.
-func newRedisFor(t *testing.T, pg pgtest.Database, adjust ...func(*Options, pgtest.Database)) *rig {
+func newRedisFor(t testing.TB, pg pgtest.Database, adjust ...func(*Options, pgtest.Database)) *rig {
 	t.Helper()
-	r := &rig{T: t, redis: redistest.Start(t, redistest.Persistent()), pg: pg, queue: "in", lease: time.Minute}
+	r := &rig{TB: t, redis: redistest.Start(t, redistest.Persistent()), pg: pg, queue: "in", lease: time.Minute}
 	r.b = must(redisbroker.Open(t.Context(), redisbroker.Options{URL: r.redis.URL(), Namespace: "shop"}))
 	t.Cleanup(func() { _ = r.b.Close() })
 	r.apply(definitions)

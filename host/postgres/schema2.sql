@@ -26,7 +26,7 @@ UPDATE parley.pending SET ordinal = n;
 ALTER TABLE parley.pending ALTER ordinal SET NOT NULL, ALTER ordinal SET DEFAULT currval('parley.receipt_numbers');
 DROP INDEX parley.pending_by_scope;
 CREATE INDEX pending_by_scope ON parley.pending (scope, ordinal) WHERE scope <> 0;
-CREATE INDEX pending_in_order ON parley.pending (ordinal);
+CREATE INDEX pending_in_order ON parley.pending ((ordinal + 0)); -- an expression, so that no search by scope uses it
 
 -- A number is bit 62, the low 28 bits of the ordinal and 34 random bits. So it cannot repeat by chance unless the sequence goes back.
 CREATE OR REPLACE FUNCTION parley.add_receipt(queue_name text, group_name text, scopes bigint[], stored bytea) RETURNS bigint LANGUAGE plpgsql AS $$
@@ -55,7 +55,7 @@ END $$;
 CREATE FUNCTION parley.list_pending(after bigint, most integer) RETURNS TABLE (n bigint, queue text, ordinal bigint) LANGUAGE plpgsql SECURITY DEFINER AS $$
 BEGIN
     PERFORM parley.require_host();
-    RETURN QUERY SELECT p.n, p.queue, p.ordinal FROM parley.pending p WHERE p.ordinal > after AND p.effects IS NOT NULL ORDER BY p.ordinal LIMIT most;
+    RETURN QUERY SELECT p.n, p.queue, p.ordinal FROM parley.pending p WHERE p.ordinal + 0 > after AND p.effects IS NOT NULL ORDER BY p.ordinal + 0 LIMIT most;
 END $$;
 
 -- Which host sweeps and reports, for each name that the database has in config files.
@@ -211,20 +211,32 @@ END $$;
 -- The outbox
 
 -- A row is new until it has a retry_at. Then it is marked: rejected if it has an error, and otherwise held behind a marked row of its
--- session. No index of marked rows has longer entries than the primary key, so any row can be marked. COLLATE "C" keeps the planner from
--- taking the primary key instead, which has both kinds of rows.
+-- session. No index of marked rows has longer entries than the primary key, so any row can be marked.
+--
+-- Plans are often made while the table is empty, when all indexes look alike. So each search is written to match only one of them:
+-- that is the purpose of COLLATE "C", marked_session and locate_rows.
 ALTER TABLE parley.outbox ADD scheduled_time timestamptz;
 DROP INDEX parley.outbox_stuck;
-CREATE FUNCTION parley.session_hash(queue text, session_id text) RETURNS bigint LANGUAGE sql IMMUTABLE
-    RETURN pg_catalog.hashtextextended(session_id, pg_catalog.hashtextextended(queue, 0));
+CREATE FUNCTION parley.marked_session(queue text, session_id text, marked boolean) RETURNS bigint LANGUAGE sql IMMUTABLE
+    RETURN CASE WHEN marked AND session_id <> '' THEN pg_catalog.hashtextextended(session_id, pg_catalog.hashtextextended(queue, 0)) END;
 CREATE INDEX outbox_new ON parley.outbox (queue COLLATE "C", n) WHERE retry_at IS NULL;
 CREATE INDEX outbox_marked ON parley.outbox (queue COLLATE "C", retry_at) WHERE retry_at IS NOT NULL;
-CREATE INDEX outbox_marked_by_session ON parley.outbox (parley.session_hash(queue, session_id), n) WHERE retry_at IS NOT NULL;
+CREATE INDEX outbox_marked_by_session ON parley.outbox (parley.marked_session(queue, session_id, retry_at IS NOT NULL), n)
+    WHERE parley.marked_session(queue, session_id, retry_at IS NOT NULL) IS NOT NULL;
+
+-- locate_rows is for rows that the transaction has locked, which therefore stay where they are.
+CREATE FUNCTION parley.locate_rows(queue_name text, numbers bigint[]) RETURNS tid[] LANGUAGE plpgsql AS $$
+BEGIN
+    RETURN ARRAY(SELECT (SELECT ctid FROM parley.outbox WHERE queue = queue_name AND n = number) FROM unnest(numbers) number);
+END $$;
+
+-- long_ago puts a marked row ahead of the ordinary retries, and keeps the order of such rows.
+CREATE FUNCTION parley.long_ago(n bigint) RETURNS timestamptz LANGUAGE sql STABLE RETURN pg_catalog.to_timestamp(0) + n * interval '1 microsecond';
 
 -- A marked row that somebody corrects is retried first.
-CREATE FUNCTION parley.retry_first() RETURNS trigger LANGUAGE plpgsql AS $$
+CREATE FUNCTION parley.retry_first() RETURNS trigger LANGUAGE plpgsql SECURITY DEFINER AS $$
 BEGIN
-    NEW.retry_at := '-infinity';
+    NEW.retry_at := parley.long_ago(NEW.n);
     RETURN NEW;
 END $$;
 CREATE TRIGGER retry_first BEFORE UPDATE ON parley.outbox FOR EACH ROW
@@ -278,6 +290,7 @@ CREATE FUNCTION parley.take_rows(queue_name text, relay_scope bigint, marked boo
 RETURNS TABLE (token bytea, held boolean, taken parley.outbox) LANGUAGE plpgsql SECURITY DEFINER AS $$
 DECLARE
     numbers bigint[];
+    places tid[];
     sendable bigint[] := '{}';
     any_marked boolean;
     bytes bigint := 0;
@@ -290,7 +303,7 @@ BEGIN
     IF marked THEN
         PERFORM pg_advisory_xact_lock(relay_scope); -- a try would never succeed while new rows keep coming
         numbers := ARRAY(
-            SELECT n FROM parley.outbox WHERE queue COLLATE "C" = queue_name AND retry_at <= now() ORDER BY retry_at, n LIMIT most FOR UPDATE SKIP LOCKED);
+            SELECT n FROM parley.outbox WHERE queue COLLATE "C" = queue_name AND retry_at <= now() ORDER BY retry_at LIMIT most FOR UPDATE SKIP LOCKED);
     ELSIF pg_try_advisory_xact_lock(relay_scope) THEN
         numbers := parley.lock_new_rows(queue_name, most);
     END IF;
@@ -299,12 +312,14 @@ BEGIN
     END IF;
     token := parley.token();
     any_marked := EXISTS (SELECT FROM parley.outbox WHERE queue COLLATE "C" = queue_name AND retry_at IS NOT NULL);
-    FOR taken IN SELECT * FROM parley.outbox WHERE queue = queue_name AND n = ANY (numbers) ORDER BY retry_at, n LOOP
+    places := parley.locate_rows(queue_name, numbers);
+    FOR taken IN SELECT * FROM parley.outbox WHERE ctid = ANY (places) ORDER BY retry_at, n LOOP
         held := false;
         IF any_marked AND taken.session_id <> '' THEN
             held := coalesce((
                 SELECT o.n <> ALL (sendable) FROM parley.outbox o
-                WHERE o.retry_at IS NOT NULL AND parley.session_hash(o.queue, o.session_id) = parley.session_hash(queue_name, taken.session_id) AND o.n < taken.n
+                WHERE parley.marked_session(o.queue, o.session_id, o.retry_at IS NOT NULL) = parley.marked_session(queue_name, taken.session_id, true)
+                    AND o.n < taken.n
                 ORDER BY o.n DESC LIMIT 1), false);
         END IF;
         IF held THEN
@@ -324,22 +339,25 @@ CREATE FUNCTION parley.finish_rows(token bytea, queue_name text, relay_scope big
     retry_ms integer, OUT number bigint, OUT earlier bigint[]) LANGUAGE plpgsql SECURITY DEFINER AS $$
 DECLARE
     sessions bigint[];
+    places tid[] := parley.locate_rows(queue_name, staying);
     unblocked record;
 BEGIN
     number := parley.seal(token, queue_name, '', ARRAY[relay_scope], stored, NULL);
     UPDATE parley.outbox o SET error = coalesce(errors[array_position(staying, o.n)], o.error), retry_at = now() + retry_ms * interval '1 ms'
-        WHERE o.queue = queue_name AND o.n = ANY (staying);
+        WHERE o.ctid = ANY (places);
     IF stored IS NULL THEN
         RETURN;
     END IF;
     earlier := parley.latest_receipts(ARRAY[relay_scope], number);
-    WITH deleted AS (DELETE FROM parley.outbox WHERE queue = queue_name AND n = ANY (sent) RETURNING session_id, retry_at)
-    SELECT array_agg(parley.session_hash(queue_name, session_id)) INTO sessions FROM deleted WHERE retry_at IS NOT NULL AND session_id <> '';
+    places := parley.locate_rows(queue_name, sent);
+    WITH deleted AS (DELETE FROM parley.outbox WHERE ctid = ANY (places) RETURNING parley.marked_session(queue, session_id, retry_at IS NOT NULL) AS hash)
+    SELECT array_agg(hash) INTO sessions FROM deleted WHERE hash IS NOT NULL;
     -- The rows that waited behind these need not wait for their retry. Waking twice as many as were sent bounds the work.
     FOR unblocked IN SELECT hash, count(*) AS rows_sent FROM unnest(sessions) hash GROUP BY hash LOOP
-        UPDATE parley.outbox SET retry_at = '-infinity' WHERE queue = queue_name AND n = ANY (ARRAY(
-            SELECT n FROM parley.outbox WHERE retry_at IS NOT NULL AND parley.session_hash(queue, session_id) = unblocked.hash
-            ORDER BY n LIMIT 2 * unblocked.rows_sent FOR UPDATE SKIP LOCKED));
+        places := ARRAY(
+            SELECT ctid FROM parley.outbox WHERE parley.marked_session(queue, session_id, retry_at IS NOT NULL) = unblocked.hash
+            ORDER BY n LIMIT 2 * unblocked.rows_sent FOR UPDATE SKIP LOCKED);
+        UPDATE parley.outbox SET retry_at = parley.long_ago(n) WHERE ctid = ANY (places);
     END LOOP;
 END $$;
 
@@ -358,7 +376,8 @@ BEGIN
         SELECT * FROM parley.outbox o
         WHERE o.queue = queue_name AND (o.retry_at IS NULL OR o.retry_at <= now()) AND (o.session_id IS NULL OR o.session_id = '' OR NOT EXISTS (
             SELECT FROM parley.outbox stuck
-            WHERE parley.session_hash(stuck.queue, stuck.session_id) = parley.session_hash(queue_name, o.session_id) AND stuck.n < o.n AND stuck.retry_at > now()))
+            WHERE parley.marked_session(stuck.queue, stuck.session_id, stuck.retry_at IS NOT NULL) = parley.marked_session(queue_name, o.session_id, true)
+                AND stuck.n < o.n AND coalesce(stuck.retry_at > now(), false)))
         ORDER BY o.n LIMIT most
     LOOP
         IF taken.scheduled_time IS NOT NULL THEN
@@ -405,4 +424,4 @@ END $$;
 
 REVOKE ALL ON ALL FUNCTIONS IN SCHEMA parley FROM PUBLIC;
 -- A handler may have switched to any role by the time of the first two. seal needs the claim's token. An index calls the third.
-GRANT EXECUTE ON FUNCTION parley.seal, parley.reset_session, parley.session_hash TO PUBLIC;
+GRANT EXECUTE ON FUNCTION parley.seal, parley.reset_session, parley.marked_session TO PUBLIC;

@@ -2,14 +2,13 @@ package postgres
 
 import (
 	"database/sql"
+	"database/sql/driver"
 	"encoding/json"
 	"math"
 	"net"
 	"net/netip"
 	"testing"
 	"time"
-
-	"github.com/google/uuid"
 
 	"parley/broker"
 	"parley/host"
@@ -20,13 +19,16 @@ import (
 
 type (
 	status  string
+	uuid    [16]byte // like that of the usual libraries
 	tags    []string
 	address struct {
 		City string `json:"city"`
 	}
 )
 
-func (tags) String() string { return "no array" }
+func (u uuid) String() string               { return keyText(u) }
+func (u uuid) Value() (driver.Value, error) { return u.String(), nil }
+func (tags) String() string                 { return "no array" }
 
 func TestAPluginsParametersAreThoseOfANativeHandler(t *testing.T) {
 	tier.Slow(t)
@@ -36,7 +38,7 @@ func TestAPluginsParametersAreThoseOfANativeHandler(t *testing.T) {
 	db := must(sql.Open("parley", ""))
 	defer func() { _ = db.Close() }()
 	at := time.Date(2030, 1, 31, 23, 30, 0, 123456789, time.FixedZone("", -5*3600))
-	id, ip := uuid.MustParse("6f1d0000-0000-4000-8000-000000000001"), net.ParseIP("192.0.2.1").To4()
+	id, ip := uuid{0x6f, 0x1d, 15: 1}, net.ParseIP("192.0.2.1").To4()
 	for types, values := range map[[3]string][]any{
 		{"interval", "bigint"}:               {5 * time.Second, -36*time.Hour - 1500*time.Nanosecond, new(time.Minute), (*time.Duration)(nil)},
 		{"interval[]", "bigint[]"}:           {[]time.Duration{time.Second, time.Hour}},
@@ -50,7 +52,7 @@ func TestAPluginsParametersAreThoseOfANativeHandler(t *testing.T) {
 		{"time"}:                             {at},
 		{"bytea"}:                            {[]byte{0, 255}, []byte{}, []byte(nil)},
 		{"uuid"}:                             {id, [16]byte(id), id.String(), &id},
-		{"uuid[]"}:                           {[]uuid.UUID{id}, [][16]byte{id}, []string{id.String()}},
+		{"uuid[]"}:                           {[]uuid{id}, [][16]byte{id}, []string{id.String()}},
 		{"inet"}:                             {ip, netip.MustParseAddr("2001:db8::1"), netip.MustParsePrefix("192.0.2.0/24"), &net.IPNet{IP: ip, Mask: net.CIDRMask(32, 32)}},
 		{"inet[]"}:                           {[]net.IP{ip}},
 		{"macaddr"}:                          {net.HardwareAddr{1, 2, 3, 4, 5, 6}},

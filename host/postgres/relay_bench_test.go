@@ -1,0 +1,55 @@
+package postgres
+
+import (
+	"context"
+	"testing"
+	"time"
+
+	"parley/internal/pgtest"
+	"parley/internal/redistest"
+)
+
+const badRows = `INSERT INTO parley.outbox (queue, body, properties) SELECT 'out', n, '{"tags": ["a"]}' FROM generate_series(1, 100000) n`
+
+// BenchmarkGoodRowBehindRejectedOnes times one row's way to its queue while 100,000 others are being retried. The target is 2 s.
+func BenchmarkGoodRowBehindRejectedOnes(b *testing.B) {
+	r := newRigOn(b, pgtest.Shared(b), withOutbox)
+	app := pgtest.Connect(b, r.pg.OwnerURL)
+	sent := int64(0)
+	sendGoodRow := func() time.Duration {
+		start := time.Now()
+		must(app.Exec(b.Context(), "INSERT INTO parley.outbox (queue, body) VALUES ('out', 'good')"))
+		sent++
+		redistest.Eventually(b, "the good row", func() bool { return must(r.b.Queue(b.Context(), "out")).Counts.Ready == sent })
+		return time.Since(start)
+	}
+	r.sql(badRows)
+	r.run()
+	first := sendGoodRow() // waits for each bad row's first rejection
+	r.makeRetriesDue()
+	var worst time.Duration
+	for b.Loop() {
+		worst = max(worst, sendGoodRow())
+	}
+	b.ReportMetric(first.Seconds(), "s-behind-new-rows")
+	b.ReportMetric(worst.Seconds(), "s-worst")
+}
+
+// BenchmarkIdleRelayBesideAnOpenTransaction reports the share of time that PostgreSQL spends on an idle host, after 100,000 rows that
+// an open transaction keeps from being vacuumed.
+func BenchmarkIdleRelayBesideAnOpenTransaction(b *testing.B) {
+	r := newRigOn(b, pgtest.Start(b, "track_functions=pl"), withOutbox)
+	must(pgtest.Connect(b, r.pg.OwnerURL).Exec(context.Background(), "BEGIN; SELECT pg_current_xact_id()"))
+	r.sql(badRows + "; DELETE FROM parley.outbox")
+	stop, start := r.run(), time.Now()
+	for b.Loop() {
+		time.Sleep(time.Second)
+	}
+	stop()
+	elapsed := time.Since(start)
+	r.db.pool.Reset() // a backend publishes its statistics when it ends
+	time.Sleep(time.Second)
+	var busyMS float64
+	r.check(pgtest.Connect(b, r.pg.OwnerURL).QueryRow(b.Context(), "SELECT sum(self_time) FROM pg_stat_user_functions").Scan(&busyMS))
+	b.ReportMetric(100*busyMS/float64(elapsed.Milliseconds()), "%-busy")
+}

@@ -1,10 +1,14 @@
 package main
 
-import "time"
+import (
+	"fmt"
+	"strings"
+	"time"
+)
 
 const wrongBalances = `
 	SELECT count(*) FROM accounts a WHERE balance <>
-		(SELECT coalesce(sum(amount), 0) FROM requested WHERE payee = a.id) - (SELECT coalesce(sum(amount), 0) FROM requested WHERE payer = a.id)`
+		(SELECT coalesce(sum(amount), 0) FROM booked WHERE payee = a.id) - (SELECT coalesce(sum(amount), 0) FROM booked WHERE payer = a.id)`
 
 // staleStates counts the transfers whose session's state did not name the transfer before.
 const staleStates = `
@@ -12,31 +16,47 @@ const staleStates = `
 		SELECT id, lag(id, 1, 0) OVER (PARTITION BY session ORDER BY id) AS want FROM requested WHERE session IS NOT NULL) r USING (id)
 	WHERE previous <> want`
 
-// checkBooks waits until all is handled. Then each transfer must have one row and one follow-up uid, and the balances must be exact.
+// checkBooks waits until all is handled. Then each transfer must have one booking, each booking one follow-up uid, and the balances
+// must be exact. If PostgreSQL has lost commits, a transfer may instead have only the follow-up of a lost booking.
 func (b *bank) checkBooks(v *verdict) error {
 	var uids map[string]map[string]bool
 	var err error
+	missing := 0
 	for deadline := time.Now().Add(2 * drainLimit); time.Now().Before(deadline) && b.t.ctx.Err() == nil; b.rest(500 * time.Millisecond) {
 		in, unreadable := b.check.Queue(b.t.ctx, "in")
 		v.stranded = int(in.Counts.Total) + b.count("SELECT count(*) FROM parley.outbox")
 		if err = unreadable; err != nil || v.stranded > 0 {
 			continue
 		}
-		if uids, err = b.followUps(); err == nil && len(uids) == int(v.sent) { // fewer: a sweep may still bring them back
+		uids, err = b.followUps()
+		if missing = b.withoutFollowUp(uids); err == nil && missing == 0 { // otherwise a sweep may still bring them back
 			break
 		}
 	}
 	if err != nil {
 		return err
 	}
-	v.lost = b.count("SELECT count(*) FROM requested r WHERE NOT EXISTS (SELECT FROM booked WHERE id = r.id)")
+	followed := map[string]bool{}
+	for booking := range uids {
+		id, _, _ := strings.Cut(booking, "/")
+		followed[id] = true
+	}
+	for id := range strings.FieldsSeq(b.sql("SELECT id FROM requested r WHERE NOT EXISTS (SELECT FROM booked WHERE id = r.id)")) {
+		if !b.lostCommits || !followed[id] {
+			v.lost++
+		}
+	}
 	v.doubled = b.count("SELECT count(*) - count(DISTINCT id) FROM booked")
-	v.order = b.count(staleStates)
+	if undone := len(uids) + missing - b.count("SELECT count(*) FROM booked"); b.lostCommits {
+		v.remark = fmt.Sprintf("PostgreSQL lost %d bookings whose follow-ups were sent", undone) // so the sessions' states are ahead of it
+	} else if v.order = b.count(staleStates); undone > 0 {
+		v.note("%d follow-ups have no booking", undone)
+	}
 	if wrong := b.count(wrongBalances); wrong > 0 {
 		v.note("%d balances are wrong", wrong)
 	}
-	if missing := int(v.sent) - len(uids); missing > 0 {
-		v.note("%d transfers have no follow-up", missing)
+	if missing > 0 {
+		v.note("%d bookings have no follow-up", missing)
 	}
 	for _, ofTransfer := range uids {
 		v.doubled += len(ofTransfer) - 1
@@ -44,7 +64,16 @@ func (b *bank) checkBooks(v *verdict) error {
 	return nil
 }
 
-// followUps returns the uids in the queue "done", by transfer.
+func (b *bank) withoutFollowUp(uids map[string]map[string]bool) (bookings int) {
+	for booking := range strings.FieldsSeq(b.sql("SELECT id || '/' || booking FROM booked")) {
+		if uids[booking] == nil {
+			bookings++
+		}
+	}
+	return bookings
+}
+
+// followUps returns the uids in the queue "done", by transfer and booking.
 func (b *bank) followUps() (map[string]map[string]bool, error) {
 	uids := map[string]map[string]bool{}
 	for from := int64(0); ; {

@@ -25,8 +25,10 @@ type scenario struct {
 	every    time.Duration               // between the end of one fault and the next
 	fault    func(w *world, i int) error // nil: the scenario is only a load
 
-	transfers bool // it has a load and faults of its own; see playTransfers
-	noInbox   bool
+	transfers  bool // it has a load and faults of its own; see playTransfers
+	noInbox    bool
+	pooled     bool                // through PgBouncer
+	bankFaults []func(*bank) error // nil: crashFaults
 }
 
 var always = []redistest.Option{redistest.Persistent()}

@@ -3,10 +3,8 @@ package main
 import (
 	"errors"
 	"fmt"
-	"math/rand/v2"
 	"os"
 	"path/filepath"
-	"syscall"
 	"time"
 
 	"parley/host/postgres"
@@ -14,11 +12,13 @@ import (
 	"parley/internal/redistest"
 )
 
-// transferScenarios move money in PostgreSQL. Transfers enter through the outbox, half of them in sessions, and meet each of bankFaults.
+// transferScenarios move money in PostgreSQL. Transfers enter through the outbox, half of them in sessions, and meet each of their faults.
 func transferScenarios() []scenario {
 	return []scenario{
 		{name: "PostgreSQL transfers, one server", transfers: true},
 		{name: "PostgreSQL transfers, Cluster", transfers: true, cluster: true},
+		{name: "PostgreSQL transfers, PgBouncer, Redis out of memory", transfers: true, pooled: true, bankFaults: []func(*bank) error{cutCommits, crashPostgres, fillRedis}},
+		{name: "PostgreSQL transfers, lost commits, new column type", transfers: true, bankFaults: []func(*bank) error{promoteStandby, crashWithAsyncCommit, widenBalances}},
 		{name: "PostgreSQL transfers, inbox off (must double)", transfers: true, noInbox: true},
 	}
 }
@@ -27,14 +27,14 @@ func transferScenarios() []scenario {
 const transfersPerSecond = 500
 
 const bankTables = `
-	CREATE TABLE accounts AS SELECT id, 0::bigint AS balance FROM generate_series(0, 499) id;
+	CREATE TABLE accounts AS SELECT id, 0::int AS balance FROM generate_series(0, 499) id;
 	ALTER TABLE accounts ADD PRIMARY KEY (id);
-	CREATE TABLE requested (id int PRIMARY KEY, payer int, payee int, amount int, session text);
-	CREATE TABLE booked (id int, previous int)`
+	CREATE TABLE requested (id int PRIMARY KEY, payer int, payee int, amount bigint, session text);
+	CREATE TABLE booked (id int, previous int, payer int, payee int, amount bigint, booking uuid DEFAULT gen_random_uuid())`
 
 const requestTransfers = `
 	WITH new AS (
-		INSERT INTO requested SELECT id, id * 7 %% 500, id * 13 %% 499, 1 + id %% 97, CASE WHEN id %% 2 = 0 THEN 's' || id %% 100 END
+		INSERT INTO requested SELECT id, id * 7 %% 500, id * 13 %% 499, (1 + id %% 97) * %d::bigint, CASE WHEN id %% 2 = 0 THEN 's' || id %% 100 END
 		FROM generate_series(%d, %d) id RETURNING *)
 	INSERT INTO parley.outbox (queue, session_id, body) SELECT 'in', session, concat_ws(' ', id, payer, payee, amount) FROM new ORDER BY id`
 
@@ -56,10 +56,14 @@ type bank struct {
 	postgres *pgtest.Server
 	database pgtest.Database
 	commits  *pgtest.Proxy
+
+	perRound, requested int
+	scale               int // of the amounts
+	lostCommits         bool
 }
 
 func newBank(t *tb, s *scenario, with tools) (*bank, error) {
-	b := &bank{world: &world{t: t, dir: t.TempDir()}, postgres: pgtest.Start(t)}
+	b := &bank{world: &world{t: t, dir: t.TempDir()}, postgres: pgtest.Start(t), scale: 1}
 	b.database, b.commits = b.postgres.NewDatabase(t, bankTables), pgtest.NewProxy(t, b.postgres)
 	if _, err := postgres.Migrate(t.ctx, b.database.OwnerURL, namespace, b.database.Name, false); err != nil {
 		return nil, err
@@ -75,9 +79,13 @@ func newBank(t *tb, s *scenario, with tools) (*bank, error) {
 		b.server = redistest.Start(t, always...)
 		url = b.server.URL()
 	}
+	databaseURL := b.database.Via(b.commits.Addr())
+	if s.pooled {
+		databaseURL = pgtest.StartBouncerAt(t, b.commits.Addr(), b.database, 12, "")
+	}
 	file := filepath.Join(b.dir, "bank.yaml")
 	err := errors.Join(os.WriteFile(file, fmt.Appendf(nil, bankDefinitions, with.cache, with.bank), 0o600),
-		os.WriteFile(filepath.Join(b.dir, "url"), []byte(b.database.Via(b.commits.Addr())), 0o600))
+		os.WriteFile(filepath.Join(b.dir, "url"), []byte(databaseURL), 0o600))
 	if err == nil {
 		err = b.startHosts(with.command, file, url)
 	}
@@ -98,6 +106,12 @@ func (b *bank) count(query string) (n int) {
 	return n
 }
 
+// request adds a round of transfers.
+func (b *bank) request() {
+	b.sql(fmt.Sprintf(requestTransfers, b.scale, b.requested+1, b.requested+b.perRound))
+	b.requested += b.perRound
+}
+
 // awaitWork waits until hosts are booking transfers, so that a fault meets transactions in flight.
 func (b *bank) awaitWork() {
 	const booked = "SELECT count(*) FROM booked"
@@ -108,52 +122,27 @@ func (b *bank) awaitWork() {
 	})
 }
 
-var bankFaults = []func(b *bank) error{
-	func(b *bank) error { return b.hosts[rand.IntN(hostCount)].restart(b.t.ctx, syscall.SIGKILL) },
-	func(b *bank) error {
-		b.commits.CutCommits(10)
-		redistest.Eventually(b.t, "commits to be cut", func() bool { return b.commits.Uncut() == 0 })
-		return nil
-	},
-	func(b *bank) error {
-		written := b.server.Written(b.t)
-		b.awaitWork()
-		b.server.Lose(b.t, written)
-		return nil
-	},
-	func(b *bank) error {
-		b.postgres.Kill(b.t)
-		b.postgres.Restart(b.t)
-		return nil
-	},
-	func(b *bank) error {
-		frozen := b.hosts[rand.IntN(hostCount)].cmd.Process
-		return errors.Join(frozen.Signal(syscall.SIGSTOP), b.after(4*time.Second, func() error { return frozen.Signal(syscall.SIGCONT) }))
-	},
-	func(b *bank) error {
-		b.server.Kill(b.t)
-		b.server.Restart(b.t)
-		return nil
-	},
-}
-
 // playTransfers requests a share of the transfers before each fault, and then checks the books.
 func playTransfers(t *tb, s *scenario, with tools, length time.Duration, v *verdict) error {
 	b, err := newBank(t, s, with)
 	if err != nil {
 		return err
 	}
-	rounds := len(bankFaults) * max(int(length/(20*time.Second)), 1)
-	total := max(int(length.Seconds()*transfersPerSecond), rounds*transfersPerSecond)
+	faults := s.bankFaults
+	if faults == nil {
+		faults = crashFaults
+	}
+	rounds := len(faults) * max(int(length/(20*time.Second)), 1)
+	b.perRound = max(int(length.Seconds()*transfersPerSecond)/rounds, transfersPerSecond)
 	for i := range rounds {
-		b.sql(fmt.Sprintf(requestTransfers, total*i/rounds+1, total*(i+1)/rounds))
+		b.request()
 		b.awaitWork()
-		if err := bankFaults[i%len(bankFaults)](b); err != nil {
+		if err := faults[i%len(faults)](b); err != nil {
 			return err
 		}
 		v.faults++
 	}
-	v.sent = int64(total)
+	v.sent = int64(b.requested)
 	if err := b.checkBooks(v); err != nil {
 		return err
 	}

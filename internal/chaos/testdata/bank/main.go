@@ -32,8 +32,9 @@ func handle(u *sdk.Unit) error {
 		}
 		_, debit := db.Exec("UPDATE accounts SET balance = balance - $2 WHERE id = $1", payer, amount)
 		_, credit := db.Exec("UPDATE accounts SET balance = balance + $2 WHERE id = $1", payee, amount)
-		_, book := db.Exec("INSERT INTO booked VALUES ($1, $2)", id, previous)
-		if err := errors.Join(debit, credit, book, u.Send("done", sdk.Outgoing{Body: []byte(strconv.Itoa(id))})); err != nil {
+		var booking string
+		book := db.QueryRow("INSERT INTO booked VALUES ($1, $2, $3, $4, $5) RETURNING booking", id, previous, payer, payee, amount).Scan(&booking)
+		if err := errors.Join(debit, credit, book, u.Send("done", sdk.Outgoing{Body: fmt.Appendf(nil, "%d/%s", id, booking)})); err != nil {
 			return err
 		}
 	}

@@ -42,18 +42,18 @@ func packagesOf(t *testing.T, b *build) map[string]*types.Package {
 func TestGoAPI(t *testing.T) {
 	eachRelease(t, func(t *testing.T, old *build) {
 		var breaks []string
-		now := packagesOf(t, current)
-		for path, was := range packagesOf(t, old) {
+		now, released := packagesOf(t, current), packagesOf(t, old)
+		for path, was := range released {
 			if now[path] == nil {
 				breaks = append(breaks, path+": removed")
 				continue
 			}
 			home := now[path]
-			if moved := now[newPaths.Replace(path)]; moved != home { // apidiff does not follow an alias into another package
+			if moved := now[newPaths.Replace(path)]; moved != home && released[newPaths.Replace(path)] == nil { // apidiff does not follow an alias into another package
 				breaks, home = append(breaks, wrongAliases(was, home, moved)...), moved
 			}
 			for _, c := range apidiff.Changes(was, home).Changes {
-				if !c.Compatible && !onlyMoved(c.Message) && !(path == "parley/sdk/abi" && grew(c.Message)) {
+				if !c.Compatible && !onlyMoved(c.Message) && !((path == "parley/sdk/abi" || path == "parley/host/postgres") && grew(c.Message)) {
 					breaks = append(breaks, path+" "+c.Message)
 				}
 			}
@@ -93,7 +93,7 @@ func onlyMoved(message string) bool {
 	return found && from != to && newPaths.Replace(from) == to
 }
 
-var resized = regexp.MustCompile(`^(?:\w+: changed from \[|Errnos: value changed from )(\d+)(\S*) to \[?(\d+)(\S*)$`)
+var resized = regexp.MustCompile(`^(?:\w+: changed from \[|(?:Errnos|SchemaVersion): value changed from )(\d+)(\S*) to \[?(\d+)(\S*)$`)
 
 // grew reports whether a message of apidiff only says that a table got longer or a count greater.
 func grew(message string) bool {

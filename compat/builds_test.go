@@ -17,14 +17,15 @@ var candidate = flag.String("candidate", "", "test this commit instead of the wo
 
 // build is one version of Parley, checked out and compiled on first use.
 type build struct {
-	name                   string
-	source, binary, plugin func() (string, error)
+	name                              string
+	source, binary, plugin, sqlPlugin func() (string, error)
 }
 
 // To add a release, name its commit here.
 var (
 	first    = release("0b9ef68")
-	releases = []*build{first, release("eba9ce2")}
+	third    = release("bcae6ed7")
+	releases = []*build{first, release("eba9ce2"), third}
 	current  = newBuild("current", func() (string, error) {
 		if *candidate != "" {
 			return checkOut(*candidate)
@@ -40,14 +41,19 @@ func release(commit string) *build {
 func newBuild(name string, source func() (string, error)) *build {
 	b := &build{name: name, source: sync.OnceValues(source)}
 	b.binary = sync.OnceValues(func() (string, error) { return b.compile("parley", "go", "build", "-buildvcs=false", "./cmd/runtime") })
+	b.sqlPlugin = sync.OnceValues(func() (string, error) { return b.compilePlugin("bank.wasm", "./internal/chaos/testdata/bank") })
 	b.plugin = sync.OnceValues(func() (string, error) {
 		testdata, err := b.cliTestdata()
 		if err != nil {
 			return "", err
 		}
-		return b.compile("forward.wasm", "env", "GOOS=wasip1", "GOARCH=wasm", "go", "build", "-buildvcs=false", "-buildmode=c-shared", testdata+"/forward")
+		return b.compilePlugin("forward.wasm", testdata+"/forward")
 	})
 	return b
+}
+
+func (b *build) compilePlugin(name, path string) (string, error) {
+	return b.compile(name, "env", "GOOS=wasip1", "GOARCH=wasm", "go", "build", "-buildvcs=false", "-buildmode=c-shared", path)
 }
 
 // compile runs a go build command that ends with a package. The output stays in the source tree, so that the next run skips the link.

@@ -71,6 +71,11 @@ func TestStoredData(t *testing.T) {
 				run(name, store)
 			}
 		}
+		for name, store := range format2Kinds {
+			if release == third {
+				run(name, store)
+			}
+		}
 	})
 }
 

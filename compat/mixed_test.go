@@ -72,6 +72,13 @@ func TestFormatGate(t *testing.T) {
 		const gated = "queues: [{name: strict, validate_messages: on}]"
 		old, now := pair(t, release)
 		stop := old.serve(forwarding(t, release, ""))
+		if release == third { // it has the current format
+			defer stop()
+			now.apply(gated)
+			old.run("send strict --body x")
+			now.want("queue show strict", "counts.total", "1")
+			return
+		}
 		now.wantFailure("live hosts do not support", "apply -f", now.file(gated))
 		old.run("send in --body x")
 		stop()

@@ -1,0 +1,125 @@
+//go:build compat
+
+package compat
+
+import (
+	"fmt"
+	"path/filepath"
+	"slices"
+	"strconv"
+	"strings"
+	"testing"
+
+	"parley/internal/pgtest"
+	"parley/internal/redistest"
+)
+
+// bank runs the transfer plugin of release bcae6ed7. It books each message in a table, and sends its number to the queue done.
+type bank struct {
+	t         *testing.T
+	old, now  cli
+	pg        pgtest.Database
+	config    string
+	transfers int
+}
+
+func newBank(t *testing.T) *bank {
+	t.Parallel()
+	plugin := need(t, third.sqlPlugin)
+	b := &bank{t: t, pg: pgtest.Start(t).NewDatabase(t, "CREATE TABLE accounts (id int, balance int); CREATE TABLE booked (id int, previous int)")}
+	b.old, b.now = pair(t, third)
+	b.config = fmt.Sprintf(`host: {cache: %q, lease: 5s}
+databases: [{name: bank, url: "file:%s", outbox: on, horizon: 10s}]
+queues: [{name: in}, {name: done}]
+plugins: [{name: bank, source: %q, queue: in, capabilities: ["database:bank"]}]
+`, filepath.Join(filepath.Dir(plugin), "cache"), b.old.file(b.pg.URL), plugin)
+	b.migrate(b.old, "0")
+	return b
+}
+
+func (b *bank) migrate(with cli, wantFrom string) {
+	b.t.Helper()
+	with.want("database migrate -f "+with.file(b.config)+" --owner-url "+b.pg.OwnerURL, "previous_schema_version", wantFrom)
+}
+
+func (b *bank) sql(statements string) string { return pgtest.Exec(b.t, b.pg.OwnerURL, statements) }
+
+// request inserts n outbox rows, two thirds of them in two sessions.
+func (b *bank) request(n int) {
+	b.sql(fmt.Sprintf(`INSERT INTO parley.outbox (queue, session_id, body) SELECT 'in', nullif(id %% 3, 0), id || ' 1 2 1' FROM generate_series(%d, %d) id`,
+		b.transfers+1, b.transfers+n))
+	b.transfers += n
+}
+
+func (b *bank) awaitFollowUps() {
+	b.t.Helper()
+	redistest.Eventually(b.t, "all follow-ups", func() bool {
+		ready, _ := strconv.Atoi(b.now.run("queue show done").get("counts.ready"))
+		return ready >= b.transfers
+	})
+}
+
+// checkBooks wants one booking and one follow-up for each transfer, and each session in order.
+func (b *bank) checkBooks() {
+	b.t.Helper()
+	want := strings.Fields(b.sql(fmt.Sprintf("SELECT n FROM generate_series(1, %d) n ORDER BY n::text", b.transfers)))
+	sent := strings.Fields(b.now.run("peek done --max 9999").get("body"))
+	if slices.Sort(sent); !slices.Equal(sent, want) {
+		b.t.Errorf("%d follow-ups for %d transfers", len(sent), b.transfers)
+	}
+	if got := b.sql("SELECT count(*), count(DISTINCT id), count(*) FILTER (WHERE id % 3 > 0 AND previous <> greatest(id - 3, 0)) FROM booked"); got != fmt.Sprintf("%d|%[1]d|0", b.transfers) {
+		b.t.Errorf("bookings, distinct ones and those out of order: %s", got)
+	}
+	b.now.want("queue show in", "counts.dead_letter", "0")
+	b.now.run("audit")
+}
+
+// TestTheSchemaIsUpgradedUnderRunningHosts ends with both releases sweeping, until they have deleted every receipt.
+func TestTheSchemaIsUpgradedUnderRunningHosts(t *testing.T) {
+	b := newBank(t)
+	stopOld := b.old.serve(b.config)
+	b.now.wantFailure("run parley database migrate", "serve -f", b.now.file(b.config))
+	b.request(600)
+	redistest.Eventually(t, "receipts", func() bool { return b.sql("SELECT count(*) > 20 FROM parley.pending") == "t" })
+	b.migrate(b.now, "1")
+	b.request(100)
+	b.sql("INSERT INTO parley.outbox (queue, scheduled_time) VALUES ('in', now() + interval '1 day')")
+	b.awaitFollowUps()
+	b.now.await("queue show in", "counts.scheduled", "1")
+
+	stopNew := b.now.serve(b.config)
+	b.request(600)
+	b.awaitFollowUps()
+	stopOld() // so that some receipts are certainly the new host's
+	b.request(100)
+	b.awaitFollowUps()
+	defer b.old.serve(b.config)()
+	defer stopNew()
+	since := b.sql("SELECT now() + interval '5 s'") // the end of a lease that began now
+	redistest.Eventually(t, "both releases to sweep, and the receipts to go", func() bool {
+		return b.sql("SELECT old.until > '"+since+"' AND new.until > '"+since+"' AND NOT EXISTS (SELECT FROM parley.pending) FROM parley.sweeper old, parley.sweepers new") == "t"
+	})
+	b.checkBooks()
+	b.now.want("database list", "rewound_queues", "0")
+	b.migrate(b.old, "2")
+}
+
+func TestPendingReceiptsAndOutboxRowsSurviveTheUpgrade(t *testing.T) {
+	b := newBank(t)
+	b.config = strings.Replace(b.config, "horizon: 10s", "horizon: 1h", 1)
+	stop := b.old.serve(b.config)
+	b.sql(`INSERT INTO parley.outbox (queue, session_id, body) VALUES ('later', 's', '1'), ('later', 's', '2')`)
+	b.request(30)
+	b.awaitFollowUps()
+	stop()
+	b.request(30)
+	check(t, b.old.server.Client(t).FlushAll(t.Context()).Err()) // every receipt is now waiting
+
+	b.migrate(b.now, "1")
+	b.config = strings.Replace(b.config, "{name: done}", "{name: done}, {name: later}", 1)
+	defer b.now.serve(b.config)()
+	b.awaitFollowUps()
+	b.now.await("peek later", "body", "1 2")
+	b.now.await("queue show in", "counts.total", "0")
+	b.checkBooks()
+}

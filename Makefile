@@ -6,21 +6,21 @@
 GOTEST   := GOGC=400 go test -vet=off -p 2 -parallel 4 -timeout 25m
 FUZZTIME ?= 30s
 
-# Each package that imports go-redis compiles its generic wrappers, which takes a third of the time without inlining and debug
-# information. The variable is exported so that the binaries that tests build share these packages. Benchmarks do not use it,
-# and projection is inlined because a test counts its allocations.
-test test-slow test-libxml2 test-servers test-sdks test-console test-api test-bench test-deploy test-compat race lint fuzz chaos compile compile-race compile-static: \
-	export GOFLAGS += -trimpath -ldflags=-w '-gcflags=parley/...=-l -dwarf=false' -gcflags=parley/host/guest/projection=
-
 # These libraries compile a third faster without inlining, and no test spends much time in them.
 LARGE_LIBRARIES := go.opentelemetry.io google.golang.org github.com/redis github.com/jackc github.com/prometheus github.com/danielgtaylor \
 	github.com/grpc-ecosystem github.com/google/go-containerregistry github.com/riverqueue github.com/nats-io github.com/hibiken oras.land
 NO_INLINING := $(LARGE_LIBRARIES:%=-gcflags=%/...=-l)
 
+# Each package that imports go-redis compiles its generic wrappers, which takes a third of the time without inlining and debug
+# information. The variable is exported so that the binaries that tests build share these packages. Benchmarks do not use it,
+# and projection is inlined because a test counts its allocations.
+test test-slow test-libxml2 test-servers test-sdks test-console test-api test-bench test-deploy test-compat race lint fuzz chaos compile compile-race compile-static: \
+	export GOFLAGS += -trimpath -ldflags=-w '-gcflags=parley/...=-l -dwarf=false' -gcflags=parley/host/guest/projection= $(NO_INLINING)
+
 # Instrumented, the embedded server's Lua interpreter and wazero's code generator are ten times slower. Each works on data
 # that only its own goroutine sees. wazero's runtime stays instrumented.
 NOT_INSTRUMENTED := github.com/yuin/gopher-lua $(addprefix github.com/tetratelabs/wazero/internal/engine/wazevo/,ssa frontend backend)
-RACE             := -race $(NO_INLINING) $(NOT_INSTRUMENTED:%=-gcflags=%/...=-race=false)
+RACE             := -race $(NOT_INSTRUMENTED:%=-gcflags=%/...=-race=false)
 
 .PHONY: help build install dist reference tools compile compile-race compile-static test check test-long test-slow test-libxml2 race test-servers test-sdks test-api test-bench \
 	test-console test-deploy test-compat lint fuzz test-install test-oci test-vendors test-jaeger random failovers chaos bench bench-postgres bench-guest bench-sdks

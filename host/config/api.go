@@ -30,7 +30,7 @@ type Webhook struct {
 	Queue          string    `yaml:"queue"`
 	Deduplicate    string    `yaml:"deduplicate"`
 	Tolerance      *Duration `yaml:"tolerance"`
-	KeepHeaders    []string  `yaml:"keep_headers"`
+	KeepHeaders    *[]string `yaml:"keep_headers"` // a pointer keeps Webhook comparable
 	Status         *int      `yaml:"status"`
 
 	// For the provider hmac only.
@@ -86,7 +86,7 @@ func (c *checker) webhooks() {
 		if w.Status != nil {
 			c.oneOf(strconv.Itoa(*w.Status), []string{"200", "201", "202", "204"}, "webhooks", i, "status")
 		}
-		c.keepHeaders(i, w.KeepHeaders)
+		c.keepHeaders(i, orZero(w.KeepHeaders))
 	}
 }
 

@@ -184,8 +184,10 @@ func (c *checker) push(i int) {
 		c.messageURLs(i)
 	} else if p.Push.URL == "" {
 		c.bad("push needs url, or url_property to take the URL from each message", "plugins", i, "push")
-	} else if _, err := outbound.NewRequest("POST", p.Push.URL, nil); err != nil {
+	} else if req, err := outbound.NewRequest("POST", p.Push.URL, nil); err != nil {
 		c.refuse(fmt.Errorf("push.url: %w", err), "plugins", i, "push", "url")
+	} else if password, _ := req.URL.User.Password(); len(push.SecretsIn(req.URL.User.Username()+":"+password)) > 0 { // a slash in it would change the host
+		c.bad(`push.url can have ${NAME} only in its path and query; for a password use headers: {Authorization: "Basic ${NAME}"}`, "plugins", i, "push", "url")
 	}
 	req := &host.HTTPRequest{Header: http.Header{}}
 	c.secretsDeclared(i, push.SecretsIn(p.Push.URL), "url")

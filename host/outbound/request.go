@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"fmt"
 	"net/http"
-	"net/url"
 	"regexp"
 	"strings"
 
@@ -29,9 +28,9 @@ func NewRequest(method, rawURL string, body []byte) (*host.HTTPRequest, error) {
 	if !httpguts.ValidHeaderFieldName(method) || method == http.MethodConnect { // both are tokens
 		return nil, fmt.Errorf("%w: the method must be one word, such as POST, and not CONNECT", ErrInvalid)
 	}
-	u, err := url.Parse(rawURL)
+	u, err := ParseURL(rawURL)
 	if err != nil {
-		return nil, fmt.Errorf("%w: the URL cannot be parsed; percent-encode control characters and %%", ErrInvalid)
+		return nil, err
 	}
 	if _, err := OriginOf(u); err != nil {
 		return nil, fmt.Errorf("%w: %w", ErrInvalid, err)
@@ -39,7 +38,6 @@ func NewRequest(method, rawURL string, body []byte) (*host.HTTPRequest, error) {
 	if strings.Contains(u.RawQuery, " ") { // it would split the request line
 		return nil, fmt.Errorf("%w: the query has a space; percent-encode it", ErrInvalid)
 	}
-	u.RawPath = abi.EscapePath(u.RawPath)
 	u.RawQuery = nonASCII.ReplaceAllStringFunc(u.RawQuery, abi.EscapePath)
 	return &host.HTTPRequest{Method: method, URL: u, Header: http.Header{}, Body: body}, nil
 }

@@ -7,7 +7,6 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
-	"net/url"
 	"strings"
 	"unicode"
 
@@ -43,16 +42,17 @@ func requestTo(destination string, body []byte) (*host.HTTPRequest, error) {
 	if len(destination) > maxURL {
 		return nil, fmt.Errorf("the URL has %d bytes, more than %d", len(destination), maxURL)
 	}
-	if u, err := url.Parse(destination); err == nil {
-		if strings.ContainsFunc(u.Host, func(r rune) bool { return r > unicode.MaxASCII }) {
-			if ascii, err := idna.Lookup.ToASCII(u.Hostname()); err == nil {
-				user, _, _ := strings.Cut(destination, u.Host)
-				destination = user + strings.Replace(destination[len(user):], u.Hostname(), ascii, 1)
-			}
-		}
-		destination = strings.ReplaceAll(destination, " ", "%20")
+	u, err := outbound.ParseURL(destination)
+	if err != nil {
+		return nil, err
 	}
-	req, err := outbound.NewRequest(http.MethodPost, destination, body)
+	if strings.ContainsFunc(u.Host, func(r rune) bool { return r > unicode.MaxASCII }) {
+		if ascii, err := idna.Lookup.ToASCII(u.Hostname()); err == nil {
+			u.Host = strings.Replace(u.Host, u.Hostname(), ascii, 1)
+		}
+	}
+	u.RawQuery = strings.ReplaceAll(u.RawQuery, " ", "%20")
+	req, err := outbound.NewRequest(http.MethodPost, u.String(), body)
 	if err == nil && req.URL.Scheme == "https" { // some virtual hosts do not match a Host header with the default port
 		req.URL.Host = strings.TrimSuffix(req.URL.Host, ":443")
 	}

@@ -21,16 +21,7 @@ func ParseLiteral(text string) (any, error) {
 	if err := in.Decode(&v); err != nil || in.More() || len(bytes.TrimSpace([]byte(text[in.InputOffset():]))) > 0 {
 		return nil, invalid("the value after := must be a number, true, false, a quoted string or @timestamp, not %.100q; for a string write key=text", text)
 	}
-	switch v := v.(type) {
-	case json.Number:
-		if strings.ContainsAny(string(v), ".eE") {
-			return broker.PropertyFloat.Value(string(v))
-		}
-		return broker.PropertyInteger.Value(string(v))
-	case bool, string:
-		return v, nil
-	}
-	return nil, invalid("%.100s is not a scalar: put lists and objects into the body, and omit null values", text)
+	return broker.PropertyFromJSON(v)
 }
 
 // ParseParameters parses the Params of a Condition.

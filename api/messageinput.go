@@ -175,7 +175,8 @@ func (l *MessageInput) property(name string, raw json.RawMessage) (any, error) {
 		v, err = asDeclared(declared, text)
 	}
 	if err != nil {
-		return nil, invalid("the property %q: %v", name, err)
+		detail, _ := broker.Explain(err)
+		return nil, invalid("the property %q: %s", name, detail)
 	}
 	return v, nil
 }

@@ -2,6 +2,7 @@ package broker
 
 import (
 	"encoding/json"
+	"errors"
 	"fmt"
 	"math"
 	"strconv"
@@ -55,13 +56,33 @@ func (t PropertyType) Value(text string) (any, error) {
 	default:
 		return nil, ErrPropertyValue.With("there is no %v of properties", t)
 	}
-	if err != nil {
+	switch outOfRange := errors.Is(err, strconv.ErrRange); {
+	case outOfRange && t == PropertyInteger:
+		return nil, ErrPropertyValue.With("the integer %.100s is out of range (-9223372036854775808 to 9223372036854775807): send it as a string", text)
+	case outOfRange:
+		return nil, ErrPropertyValue.With("the number %.100s is out of range for a 64-bit float: send it as a string", text)
+	case err != nil:
 		return nil, ErrPropertyValue.With("%.100q is no %v: write %s", text, t, [...]string{
 			PropertyInteger: "digits, from -9223372036854775808 to 9223372036854775807", PropertyFloat: "a number such as 1.5",
 			PropertyTime: "an instant such as 2026-11-30T00:00:00Z",
 		}[t])
 	}
 	return v, nil
+}
+
+// PropertyFromJSON returns the property value of v, which was decoded with json.Decoder.UseNumber. A number without a point or an exponent is an
+// integer, and is never rounded to a float.
+func PropertyFromJSON(v any) (any, error) {
+	switch v := v.(type) {
+	case json.Number:
+		if strings.ContainsAny(string(v), ".eE") {
+			return PropertyFloat.Value(string(v))
+		}
+		return PropertyInteger.Value(string(v))
+	case bool, string:
+		return v, nil
+	}
+	return nil, ErrInvalid.With("the value is not a scalar: it must be a string, a number or a boolean; put lists and objects into the body, and omit null values")
 }
 
 // PropertyOf returns text and type of a property with that value: a string, []byte, int, int64, float64, bool or time.Time. For any other kind of

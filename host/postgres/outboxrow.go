@@ -6,7 +6,6 @@ import (
 	"encoding/json"
 	"math"
 	"strconv"
-	"strings"
 	"time"
 
 	"github.com/jackc/pgx/v5"
@@ -57,9 +56,6 @@ func (r *outboxRow) effect(queue string, now time.Time) (e broker.Effect, err er
 			return e, broker.ErrPropertyValue.With("properties is not a JSON object: %v", err)
 		}
 	}
-	for len(r.tracestate) > broker.MaxTraceContext { // W3C Trace Context says to drop the last entries
-		r.tracestate = r.tracestate[:max(strings.LastIndexByte(r.tracestate, ','), 0)]
-	}
 	for name, value := range map[string]string{broker.PropertyTraceparent: r.traceparent, broker.PropertyTracestate: r.tracestate} {
 		if value != "" {
 			properties[name] = value
@@ -70,6 +66,7 @@ func (r *outboxRow) effect(queue string, now time.Time) (e broker.Effect, err er
 			return e, err
 		}
 	}
+	m.TruncateTraceContext()
 	return e, nil
 }
 
@@ -95,18 +92,13 @@ func (r *outboxRow) times(now time.Time) (delay, ttl time.Duration, err error) {
 
 // setProperty sets a JSON scalar. It leaves out null, which is what jsonb_build_object makes of a NULL column.
 func setProperty(m *broker.Outgoing, name string, value any) error {
-	switch v := value.(type) {
-	case nil:
+	if value == nil {
 		return nil
-	case string, bool:
-		return m.SetProperty(name, v)
-	case json.Number:
-		if whole, err := v.Int64(); err == nil {
-			return m.SetProperty(name, whole)
-		}
-		if fraction, err := v.Float64(); err == nil {
-			return m.SetProperty(name, fraction)
-		}
 	}
-	return broker.ErrPropertyValue.With("the property %.100q must be a string, a number or a boolean: put lists and objects into the body", name)
+	value, err := broker.PropertyFromJSON(value)
+	if err != nil {
+		detail, _ := broker.Explain(err)
+		return broker.ErrPropertyValue.With("the property %.100q: %s", name, detail)
+	}
+	return m.SetProperty(name, value)
 }

@@ -104,7 +104,8 @@ func addProperties(m *api.Outgoing, properties map[string]json.RawMessage) error
 	for name, raw := range properties {
 		value, err := api.ParseLiteral(string(raw))
 		if err != nil {
-			return invalid("the property %.100q must be a string, a number or a boolean", name)
+			detail, _ := broker.Explain(err)
+			return invalid("the property %.100q: %s", name, detail)
 		}
 		if err := setOnce(m, name, value); err != nil {
 			return err

@@ -128,7 +128,8 @@ func structured(text []byte) (api.Outgoing, error) {
 		}
 		value, err := api.ParseLiteral(string(raw))
 		if err != nil {
-			return api.Outgoing{}, invalid("the attribute %.100q must be a string, a number or a boolean", name)
+			detail, _ := broker.Explain(err)
+			return api.Outgoing{}, invalid("the attribute %.100q: %s", name, detail)
 		}
 		attributes[name] = value
 	}

@@ -202,7 +202,7 @@ func (s *Server) Shutdown(ctx context.Context) error {
 // Done is closed when the server has stopped, which it also does by itself if Redis revokes its permissions. Shutdown then returns the reason.
 func (s *Server) Done() <-chan struct{} { return s.done }
 
-// Reload reads plugin secrets, trusted keys and Redis certificates again, as parley serve does on SIGHUP.
+// Reload reads secrets, trusted keys and Redis certificates again and closes the circuit breakers, as parley serve does on SIGHUP.
 func (s *Server) Reload(ctx context.Context) error {
 	running := s.started()
 	if running == nil {

@@ -59,10 +59,34 @@ func (m *monitor) applyOutage(res *Result) (recovered func() bool) {
 			slog.String("queue", m.queue), slog.String("plugin", m.name), slog.String("raise", o.Limit))
 	}
 	if s.Pause > 0 { // the handler or the server asked for it
-		return nil
+		return neverRecovered
 	}
 	s.Pause = s.PostponePause(rand.Float64()) // the watcher must know it
+	if o.Recovered == nil {
+		return neverRecovered
+	}
 	return o.Recovered
+}
+
+// neverRecovered is for a backoff that only EndBackoffs cuts short.
+func neverRecovered() bool { return false }
+
+// EndBackoffs soon retries the messages that this host postponed for an unavailable destination, including those that wait for a Retry-After.
+func (h *Host) EndBackoffs() {
+	for _, m := range h.monitors {
+		m.backoffs.recoverAll()
+	}
+}
+
+func (w *backoffWatcher) recoverAll() {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	for unit, b := range w.units {
+		if b.recovered != nil {
+			b.recovered, b.shortenedAt = func() bool { return true }, time.Time{}
+			w.units[unit] = b
+		}
+	}
 }
 
 // watchBackoffs takes over the postponements of the turn that has just ended.

@@ -61,6 +61,7 @@ func (s *Server) newAPI(ctx context.Context) error {
 	if err != nil {
 		return s.opt.Config.Refuse(err, "webhooks")
 	}
+	s.apiHandler = handler
 	s.tasks = append(s.tasks, func(ctx context.Context) { s.serveAPI(ctx, handler) })
 	return nil
 }
@@ -80,28 +81,56 @@ func (s *Server) serveAPI(ctx context.Context, handler *httpapi.Handler) {
 func (s *Server) webhooks(ctx context.Context) ([]httpapi.Webhook, error) {
 	f := s.opt.Config
 	all := make([]httpapi.Webhook, len(f.Webhooks))
+	targets := append(f.QueueNames(), s.topicNames()...)
 	for i, w := range f.Webhooks {
 		hasHandler := slices.ContainsFunc(s.opt.Handlers, func(h Handler) bool { return h.Queue == w.Queue }) // then it will be created
-		if err := s.requireQueue(ctx, w.Queue, "webhooks", i, "queue"); err != nil && !hasHandler {
+		if err := s.requireQueue(ctx, w.Queue, targets, "webhooks", i, "queue"); err != nil && !hasHandler {
 			return nil, err
 		}
 		all[i] = httpapi.Webhook{Name: w.Name, Queue: w.Queue, Deduplicate: w.Deduplicate, KeepHeaders: stated(w.KeepHeaders), Status: stated(w.Status), Signing: httpapi.Signing{
 			Provider: w.Provider, Tolerance: time.Duration(stated(w.Tolerance)),
 			SignatureHeader: w.SignatureHeader, Algorithm: w.Algorithm, IDHeader: w.IDHeader, EventHeader: w.EventHeader,
 		}}
-		for _, source := range []*config.Secret{w.Secret, w.PreviousSecret} {
-			if source == nil {
-				continue
-			}
-			secret, err := deploy.ReadSecret(f, *source, s.opt.Getenv)
-			if err != nil {
-				return nil, f.Refuse(fmt.Errorf("the secret of webhook %s %w", w.Name, err), "webhooks", i, "secret")
-			}
-			s.opt.Redactor.Add(secret)
-			all[i].Signing.Secrets = append(all[i].Signing.Secrets, secret)
+		var err error
+		if all[i].Signing.Secrets, err = s.readWebhookSecrets(i); err != nil {
+			return nil, err
 		}
 	}
 	return all, nil
+}
+
+func (s *Server) readWebhookSecrets(i int) (secrets []string, err error) {
+	f := s.opt.Config
+	w := &f.Webhooks[i]
+	for _, source := range []*config.Secret{w.Secret, w.PreviousSecret} {
+		if source == nil {
+			continue
+		}
+		secret, err := deploy.ReadSecret(f, *source, s.opt.Getenv)
+		if err != nil {
+			return nil, f.Refuse(fmt.Errorf("the secret of webhook %s %w", w.Name, err), "webhooks", i, "secret")
+		}
+		s.opt.Redactor.Add(secret)
+		secrets = append(secrets, secret)
+	}
+	return secrets, nil
+}
+
+// reloadWebhookSecrets leaves a webhook its current secrets if a new one is unreadable or invalid.
+func (s *Server) reloadWebhookSecrets() (failed error) {
+	if s.apiHandler == nil {
+		return nil
+	}
+	s.reloading.Lock()
+	defer s.reloading.Unlock()
+	for i, w := range s.opt.Config.Webhooks {
+		secrets, err := s.readWebhookSecrets(i)
+		if err == nil {
+			err = s.apiHandler.SetWebhookSecrets(w.Name, secrets)
+		}
+		failed = errors.Join(failed, err)
+	}
+	return failed
 }
 
 // APIURL returns the base URL of the HTTP API, or "" if it is off.

@@ -18,11 +18,14 @@ import (
 func (s *Server) checkQueues(ctx context.Context) error {
 	f := s.opt.Config
 	for i, p := range f.Plugins {
-		if err := s.requireQueue(ctx, p.Queue, "plugins", i, "queue"); err != nil {
+		if err := s.requireQueue(ctx, p.Queue, f.QueueNames(), "plugins", i, "queue"); err != nil {
 			return err
 		}
 	}
 	for _, h := range s.opt.Handlers {
+		if name := broker.ParsePath(h.Queue).Entity; slices.Contains(s.topicNames(), name) {
+			return invalid("%q is a topic: put the handler on one of its subscriptions, such as %s", name, broker.FormatSubscriptionPath(name, "NAME"))
+		}
 		queue, missing, err := s.isMissing(ctx, h.Queue)
 		if missing {
 			err = s.planQueue(queue, h.Queue)
@@ -34,25 +37,34 @@ func (s *Server) checkQueues(ctx context.Context) error {
 	return nil
 }
 
-// requireQueue rejects the key of the config file that names path, if its queue neither exists nor will be created.
-func (s *Server) requireQueue(ctx context.Context, path string, key ...any) error {
+// requireQueue rejects the key of the config file that names path, if its queue neither exists nor will be created. The error
+// suggests one of candidates.
+func (s *Server) requireQueue(ctx context.Context, path string, candidates []string, key ...any) error {
 	queue, missing, err := s.isMissing(ctx, path)
 	if !missing {
 		return err
 	}
 	f := s.opt.Config
-	hint := near.Hint(queue, f.QueueNames(), "define it in the file")
+	hint := near.Hint(queue, candidates, "define it in the file")
 	return f.Refuse(fmt.Errorf("queue %q is neither in this file nor in namespace %s; %s", queue, s.broker.Namespace(), hint), key...)
 }
 
 // isMissing returns the entity of a path, and whether it is undefined even after the config file is applied.
 func (s *Server) isMissing(ctx context.Context, path string) (entity string, missing bool, err error) {
 	entity = broker.ParsePath(path).Entity
-	if !s.opt.NoApply && slices.Contains(s.opt.Config.QueueNames(), entity) {
+	if !s.opt.NoApply && (slices.Contains(s.opt.Config.QueueNames(), entity) || slices.Contains(s.topicNames(), entity)) {
 		return entity, false, nil
 	}
 	_, err = s.broker.Queue(ctx, entity)
 	return entity, errors.Is(err, broker.ErrUnknownEntity), err
+}
+
+// topicNames returns the topics of the config file, which its QueueNames leaves out.
+func (s *Server) topicNames() (names []string) {
+	for _, t := range s.opt.Config.Topics {
+		names = append(names, t.Name)
+	}
+	return names
 }
 
 // planQueue has apply create the missing queue of a native handler. A dead-letter handler creates none, but may rely on another handler's.

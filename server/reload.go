@@ -8,10 +8,13 @@ import (
 	"parley/broker"
 )
 
-// Reload reads Redis credentials, plugin secrets and trusted keys again, as parley serve does on SIGHUP. Whatever cannot be read keeps its current
-// value. The result is logged too.
+// Reload reads Redis credentials, plugin and webhook secrets and trusted keys again, as parley serve does on SIGHUP. Whatever is unreadable or invalid
+// keeps its current value. The result is logged too. It also closes the circuit breakers, and retries the messages that this host postponed for an
+// unavailable destination.
 func (s *Server) Reload(ctx context.Context) error {
-	err := errors.Join(s.reconnect(ctx), s.resources.reloadSecrets())
+	err := errors.Join(s.reconnect(ctx), s.resources.reloadSecrets(), s.reloadWebhookSecrets())
+	s.resources.closeBreakers() // first, or they would postpone the messages again
+	s.host.EndBackoffs()
 	if err != nil {
 		s.log.Error("reload failed; keeping the current secrets and certificates", slog.String("error", s.opt.Redactor.Redact(err.Error())))
 	} else {

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"fmt"
 	"log/slog"
 	"net/netip"
 	"sync"
@@ -71,7 +72,9 @@ func (r *resources) open(i int) (*guest.Secrets, *outbound.Client, error) {
 		r.clients[i] = outbound.NewClient(outbound.Options{
 			Network: r.network, Unavailable: p.UnavailableStatuses, NoBreaker: p.OnUnavailable == "fail",
 			OnCircuit: func(destination string, open bool, reason string) {
-				r.circuitChanged(broker.CircuitChange{Plugin: p.Name, Destination: r.opt.Redactor.Redact(destination), Open: open, Reason: reason})
+				r.circuitChanged(broker.CircuitChange{
+					Plugin: p.Name, Queue: broker.ParsePath(p.Queue).Entity, Destination: r.opt.Redactor.Redact(destination), Open: open, Reason: reason,
+				})
 			},
 		})
 	}
@@ -86,18 +89,43 @@ func (r *resources) readSecrets(i int) (map[string]string, error) {
 	return values, err
 }
 
-// reloadSecrets leaves a plugin its current secrets if one of them cannot be read.
+// reloadSecrets leaves a plugin its current secrets if a new one is unreadable or invalid.
 func (r *resources) reloadSecrets() (failed error) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	for i, secrets := range r.secrets {
-		if values, err := r.readSecrets(i); err != nil {
-			failed = errors.Join(failed, err)
-		} else {
+		values, err := r.readSecrets(i)
+		if err == nil {
+			err = r.checkPushSecrets(i, values)
+		}
+		if err == nil {
 			secrets.Replace(values)
 		}
+		failed = errors.Join(failed, err)
 	}
 	return failed
+}
+
+// checkPushSecrets repeats the start-up checks of plugin i with other secrets, if it is a push plugin.
+func (r *resources) checkPushSecrets(i int, values map[string]string) error {
+	p := &r.opt.Config.Plugins[i]
+	if p.Push == nil {
+		return nil
+	}
+	o := p.PushOptions()
+	o.Secrets = guest.NewSecrets(values)
+	if _, err := push.New(o); err != nil {
+		return r.opt.Config.Refuse(fmt.Errorf("plugin %s: %w", p.Name, err), "plugins", i, "push")
+	}
+	return nil
+}
+
+func (r *resources) closeBreakers() {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	for _, c := range r.clients {
+		c.CloseBreakers()
+	}
 }
 
 // pushPlugins returns the push plugins of the config file.

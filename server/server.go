@@ -33,23 +33,24 @@ type Server struct {
 	hasConfig bool                   // opt.Config is the caller's
 	newQueues []broker.QueueSettings // of native handlers, to be created
 
-	probes    *health.Server    // nil without host.http
-	api       *httpapi.Listener // nil without host.api.listen
-	console   *console.Handler  // nil without the API, or if it is turned off
-	resources *resources
-	plugins   *deploy.Manager
-	runners   []host.PluginConfig // all but the modules that plugins manages
-	client    *client.Client      // traces its sends
-	broker    *redisbroker.Broker
-	telemetry *tracing.Telemetry
-	host      *host.Host
+	probes     *health.Server    // nil without host.http
+	api        *httpapi.Listener // nil without host.api.listen
+	apiHandler *httpapi.Handler  // nil without host.api.listen
+	console    *console.Handler  // nil without the API, or if it is turned off
+	resources  *resources
+	plugins    *deploy.Manager
+	runners    []host.PluginConfig // all but the modules that plugins manages
+	client     *client.Client      // traces its sends
+	broker     *redisbroker.Broker
+	telemetry  *tracing.Telemetry
+	host       *host.Host
 
 	life    context.Context // of what Open leaves running, such as compilation
 	endLife context.CancelFunc
 	tasks   []func(context.Context) // run beside the host, and return when it begins to drain
 	closers []func()                // called in reverse order
 
-	reloading sync.Mutex // held while Redis credentials are replaced
+	reloading sync.Mutex // held while Redis credentials or webhook secrets are replaced
 	ran       atomic.Bool
 	abandoned bool // an attempt outlived the drain
 	closeOnce sync.Once

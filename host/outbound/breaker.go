@@ -37,7 +37,7 @@ type breaker struct {
 	messages []uint64      // hashes of the uids postponed since the last success
 	pause    time.Duration // between probes; 0: the breaker is closed
 	openedAt time.Time
-	reported bool
+	label    string // under which its opening was reported; "": it was not
 	reason   string // of the last failure
 
 	// The resources that failed have their own turn at probing, so that they cannot take every probe from one that would succeed.
@@ -126,10 +126,23 @@ func (bs *breakers) succeeded(r *route, id breakerID, start time.Time) {
 	if start.Before(b.openedAt) && time.Now().Before(b.retryAt) && slices.Contains(b.suspects, r.resource) {
 		return // the Retry-After is the later word
 	}
+	bs.close(id, b)
+}
+
+func (bs *breakers) close(id breakerID, b *breaker) {
 	delete(bs.failing, id)
 	b.recovered.Store(b.pause > 0)
-	if b.reported {
-		bs.changed(r.label(id), false, "")
+	if b.label != "" {
+		bs.changed(b.label, false, "")
+	}
+}
+
+// closeAll forgets every failure.
+func (bs *breakers) closeAll() {
+	bs.mu.Lock()
+	defer bs.mu.Unlock()
+	for id, b := range bs.failing {
+		bs.close(id, b)
 	}
 }
 
@@ -156,8 +169,9 @@ func (bs *breakers) postponed(o *outage, uid, reason string) *breaker {
 	}
 	b.messages, b.pause, b.openedAt = nil, firstProbe, now
 	b.nextProbe, b.nextSuspectProbe = later(b.nextProbe, now.Add(firstProbe)), now.Add(firstProbe)
-	if b.reported = bs.changed != nil && bs.mayReport(now); b.reported {
-		bs.changed(r.label(id), true, reason)
+	if bs.changed != nil && bs.mayReport(now) {
+		b.label = r.label(id)
+		bs.changed(b.label, true, reason)
 	}
 	return b
 }

@@ -44,6 +44,9 @@ func NewClient(o Options) *Client {
 // Close closes the idle connections.
 func (c *Client) Close() { c.pool.current.Load().closeIdle() }
 
+// CloseBreakers closes all circuit breakers, whatever a Retry-After has asked for.
+func (c *Client) CloseBreakers() { c.breakers.closeAll() }
+
 // unavailableStatuses say nothing about the request. 500 is not among them, because a message can cause it.
 var unavailableStatuses = []int{
 	http.StatusRequestTimeout, http.StatusTooManyRequests, http.StatusBadGateway, http.StatusServiceUnavailable, http.StatusGatewayTimeout,

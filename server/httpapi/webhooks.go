@@ -7,6 +7,7 @@ import (
 	"log/slog"
 	"net/http"
 	"strings"
+	"sync/atomic"
 	"time"
 
 	"parley/api"
@@ -37,7 +38,7 @@ var errNoWebhook = newProblem(http.StatusNotFound, "WebhookNotFound", "this host
 
 type endpoint struct {
 	Webhook
-	verifier *webhook.Verifier
+	verifier atomic.Pointer[webhook.Verifier]
 }
 
 const configuredStatus = "The delivery is stored, and the webhook's config sets this status"
@@ -48,14 +49,9 @@ func (h *Handler) addWebhooks(webhooks []Webhook) error {
 	h.webhooks = map[string]*endpoint{}
 	h.rejections.windows = map[rejectionKey]*rejectionWindow{}
 	for _, w := range webhooks {
-		for _, secret := range w.Signing.Secrets {
-			if stray := webhook.StrayCharacters(secret); stray != "" {
-				h.options.Logger.Warn("a webhook's secret has "+stray+"; unless the sender's has too, every delivery gets 401", slog.String("webhook", w.Name))
-			}
-		}
-		verifier, err := webhook.New(w.Signing)
+		verifier, err := h.newVerifier(w.Name, w.Signing)
 		if err != nil {
-			return invalid("webhook %s: %v", w.Name, err)
+			return err
 		}
 		switch w.Deduplicate {
 		case "id", "body", "off":
@@ -72,9 +68,38 @@ func (h *Handler) addWebhooks(webhooks []Webhook) error {
 		if h.webhooks[w.Name] != nil {
 			return invalid("webhook %s is defined twice", w.Name)
 		}
-		h.webhooks[w.Name] = &endpoint{w, verifier}
+		h.webhooks[w.Name] = &endpoint{Webhook: w}
+		h.webhooks[w.Name].verifier.Store(verifier)
 	}
 	return nil
+}
+
+func (h *Handler) newVerifier(name string, signing Signing) (*webhook.Verifier, error) {
+	for _, secret := range signing.Secrets {
+		if stray := webhook.StrayCharacters(secret); stray != "" {
+			h.options.Logger.Warn("a webhook's secret has "+stray+"; unless the sender's has too, every delivery gets 401", slog.String("webhook", name))
+		}
+	}
+	verifier, err := webhook.New(signing)
+	if err != nil {
+		return nil, invalid("webhook %s: %v", name, err)
+	}
+	return verifier, nil
+}
+
+// SetWebhookSecrets replaces the secrets of one of Options.Webhooks. After an error the current ones stay in use.
+func (h *Handler) SetWebhookSecrets(name string, secrets []string) error {
+	hook := h.webhooks[name]
+	if hook == nil {
+		return invalid("there is no webhook %s", name)
+	}
+	signing := hook.Signing
+	signing.Secrets = secrets
+	verifier, err := h.newVerifier(name, signing)
+	if err == nil {
+		hook.verifier.Store(verifier)
+	}
+	return err
 }
 
 func (h *Handler) webhookRoutes() {
@@ -89,7 +114,7 @@ func (h *Handler) deliver(ctx context.Context, c *call, _ *none) (api.Receipt, e
 	if hook == nil {
 		return api.Receipt{}, errNoWebhook
 	}
-	delivery, err := hook.verifier.Verify(c.r.Header, c.body, time.Now())
+	delivery, err := hook.verifier.Load().Verify(c.r.Header, c.body, time.Now())
 	if err != nil {
 		if invalid, ok := errors.AsType[*webhook.Error](err); ok {
 			c.rejection.reason = invalid.Reason

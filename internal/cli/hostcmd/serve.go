@@ -40,8 +40,9 @@ The host prints a "ready" line and handles messages until SIGTERM or an interrup
 running attempts finish, prefetched messages are released without counting an attempt, and it exits with 0. If an
 attempt outlasts the drain timeout, the host names it and exits with 1.
 
-SIGHUP reloads Redis and plugin secret files, certificates and trusted_keys. If that fails, the error is logged and the
-current values stay in use.
+SIGHUP reloads Redis, plugin and webhook secret files, certificates and trusted_keys. If that fails, the error is logged
+and the current values stay in use. It also closes the host's circuit breakers, and retries the messages that the host
+postponed for an unavailable destination.
 
 If host.http is set, the host serves /livez, /readyz, /version and /metrics there from startup. If host.api.listen is
 set, it serves the HTTP API and the file's webhooks there, also without plugins.`,

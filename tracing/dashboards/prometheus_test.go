@@ -29,6 +29,7 @@ var work = []string{"", "", "", "", "dead", "panic", "later"}
 const definitions = `
 host:
   telemetry: {prometheus: %q}
+  api: {listen: %q}
 queues:
   - {name: shop, poison_message_handling: {status: off}, retry: {initial: 0s}}
 services: [{name: //shop/Orders, queue: shop}]
@@ -43,8 +44,13 @@ func TestEveryQueryReturnsData(t *testing.T) {
 	tier.Slow(t)
 	tier.NoRace(t)
 	redis := redistest.Start(t, redistest.MaxMemory("1gb"))
-	page := freeAddr(t)
-	serve(t, redis.URL(), page)
+	page, api := freeAddr(t), freeAddr(t)
+	serve(t, redis.URL(), page, api)
+	rejected, err := http.Post("http://"+api+"/hooks/unknown", "", nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	_ = rejected.Body.Close()
 	load(t, redis.URL())
 	p := startPrometheus(t, page)
 	queries := map[string]string{}
@@ -98,7 +104,7 @@ func freeAddr(t *testing.T) string {
 }
 
 // serve runs the command parley with a plugin, until the test ends.
-func serve(t *testing.T, redis, page string) {
+func serve(t *testing.T, redis, page, api string) {
 	t.Helper()
 	dir := t.TempDir()
 	parley, err := compiled.Parley(t.Context())
@@ -110,7 +116,7 @@ func serve(t *testing.T, redis, page string) {
 		t.Fatal(err)
 	}
 	file := filepath.Join(dir, "shop.yaml")
-	if err := os.WriteFile(file, fmt.Appendf(nil, definitions, page, source), 0o600); err != nil {
+	if err := os.WriteFile(file, fmt.Appendf(nil, definitions, page, api, source), 0o600); err != nil {
 		t.Fatal(err)
 	}
 	start(t, "ready", exec.Command(parley, "serve", "--redis", redis, "-f", file))

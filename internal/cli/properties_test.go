@@ -52,7 +52,7 @@ func TestPropertiesThatAreNoValues(t *testing.T) {
 	for prop, want := range map[string]string{
 		"k:=nine": "key=text", "k:=": "key=text", "k:=1 2": "key=text", "k:=1]": "key=text", ":=1": "must be key=value",
 		"k:=null": "not a scalar", "k:=[1]": "not a scalar", `k:={"a":1}`: "not a scalar",
-		"k:=9223372036854775808": "9223372036854775807", "k:=1e999": "such as 1.5", "k:=@tomorrow": "2026-11-30T00:00:00Z",
+		"k:=9223372036854775808": "send it as a string", "k:=1e999": "out of range", "k:=@tomorrow": "2026-11-30T00:00:00Z",
 	} {
 		s.refused(2, []string{"send", "hooks", "--body", "x", "--prop", prop}, want)
 	}

@@ -34,7 +34,7 @@ func (r *repository) bundles(ctx context.Context, manifest []byte) ([]broker.Mod
 	var all []broker.ModuleSignature
 	for _, d := range referrers[max(0, len(referrers)-maxReferrers):] {
 		found, err := r.bundle(ctx, d, manifest)
-		if Unavailable(err) && !absent(err) {
+		if Unavailable(err) && !Refused(err) {
 			return nil, err
 		}
 		all = append(all, found...) // a deleted or malformed referrer hides no other

@@ -140,10 +140,8 @@ type clientError struct{ error }
 
 func (e clientError) Unwrap() error { return e.error }
 
-// absent reports whether err means that an optional part of a readable artifact, such as a signature, does not exist.
-func absent(err error) bool {
-	return errors.Is(err, broker.ErrUnknownModule) || errors.As(err, &clientError{})
-}
+// Refused reports whether err is a lasting 4xx response. For the signatures of a readable artifact, it usually means that there are none.
+func Refused(err error) bool { return errors.As(err, &clientError{}) }
 
 func (r *repository) describe(err error, what string) error {
 	said := query.ReplaceAllString(err.Error(), "$1?…")

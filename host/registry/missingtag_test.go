@@ -17,7 +17,7 @@ func TestARegistryThatRejectsAMissingSignatureTag(t *testing.T) {
 			}
 			honest.ServeHTTP(w, r)
 		}
-		if _, err := (Client{}).Pull(t.Context(), s.ref("shop/orders:1")); (err == nil) != pulls {
+		if a, err := (Client{}).Pull(t.Context(), s.ref("shop/orders:1")); a == nil || Refused(err) != pulls {
 			t.Errorf("%d: got %v", status, err)
 		}
 	}

@@ -4,6 +4,7 @@ import (
 	"context"
 	"encoding/base64"
 	"encoding/json"
+	"errors"
 
 	ocispec "github.com/opencontainers/image-spec/specs-go/v1"
 	"oras.land/oras-go/v2/content"
@@ -27,11 +28,14 @@ const (
 
 // signatures fetches those of a manifest in both of cosign's formats, as they travel with its module.
 func (r *repository) signatures(ctx context.Context, manifest []byte) ([]broker.ModuleSignature, error) {
-	tagged, err := r.tagged(ctx, manifest)
-	if err != nil {
-		return nil, err
+	tagged, tagError := r.tagged(ctx, manifest)
+	if tagError != nil && !Refused(tagError) {
+		return nil, tagError
 	}
 	bundled, err := r.bundles(ctx, manifest)
+	if err == nil && len(bundled) == 0 {
+		err = tagError
+	}
 	return append(tagged, bundled...), err
 }
 
@@ -59,7 +63,7 @@ func (r *repository) tagged(ctx context.Context, manifest []byte) ([]broker.Modu
 // signed are the layers under the tag of the signatures, none when there is no such tag.
 func (r *repository) signed(ctx context.Context) ([]ocispec.Descriptor, error) {
 	text, _, err := r.manifest(ctx, r.ref.signatures(), maxSignaturesManifest)
-	if absent(err) {
+	if errors.Is(err, broker.ErrUnknownModule) {
 		return nil, nil
 	}
 	if err != nil {
@@ -118,7 +122,7 @@ func (c Client) Sign(ctx context.Context, ref Reference, by *signature.Signer) (
 // sign writes the signatures of an artifact anew, with one more.
 func (r *repository) sign(ctx context.Context, payload, made []byte) error {
 	layers, err := r.signed(ctx)
-	if err != nil {
+	if err != nil && !Refused(err) {
 		return err
 	}
 	layer := content.NewDescriptorFromBytes(payloadType, payload)

@@ -140,3 +140,9 @@ func TestServeNeedsSignaturesOnlyIfItRequiresThem(t *testing.T) {
 	}
 	f.wantStart(file)
 }
+
+func TestPullOfAnUnsignedModuleWhoseSignatureTagIsForbidden(t *testing.T) {
+	f := newFlakyRegistry(t)
+	f.answer(".sig", http.StatusForbidden)
+	wantContains(t, f.must("plugin", "pull", f.tag, "--out", filepath.Join(f.dir, "pulled.wasm")).out, `"signatures":0`)
+}

@@ -117,7 +117,7 @@ func (m *moduleFlags) name() string { return m.file + m.dir + m.ref }
 func (m *moduleFlags) module(ctx context.Context, out *term.Console, registries registry.Client) ([]byte, error) {
 	if m.ref != "" {
 		defer out.Progress("pulling "+m.ref, 0).End()
-		pulled, err := deploy.Pull(ctx, registries, m.ref)
+		pulled, err := pullModule(ctx, registries, m.ref)
 		if err == nil {
 			m.ref, m.signatures = pulled.From, pulled.Signatures
 		}

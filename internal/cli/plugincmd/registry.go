@@ -83,7 +83,7 @@ too large or does not match its digest is rejected, and nothing is written.`,
 				return cmdutil.Usagef("--out FILE.wasm is missing")
 			}
 			p := g.Out.Progress("pulling "+args[0], 0)
-			m, err := deploy.Pull(cmd.Context(), g.Settings.Registries, args[0])
+			m, err := pullModule(cmd.Context(), g.Settings.Registries, args[0])
 			if p.End(); err != nil {
 				return err
 			}
@@ -98,6 +98,15 @@ too large or does not match its digest is rejected, and nothing is written.`,
 	cmd.Flags().StringVar(&out, "out", "", "output file for the module")
 	g.Settings.RegistryFlags(cmd.Flags())
 	return cmd
+}
+
+// pullModule takes a module as unsigned if the registry refuses only its signatures. A host that requires one still rejects it.
+func pullModule(ctx context.Context, registries registry.Client, source string) (deploy.Module, error) {
+	m, err := deploy.Pull(ctx, registries, source)
+	if m.Code != nil && registry.Refused(err) {
+		return m, nil
+	}
+	return m, err
 }
 
 // writeModule makes a file of the module, and one of its signatures beside it. One of an

@@ -1,7 +1,6 @@
 package plugincmd
 
 import (
-	"fmt"
 	"os"
 	"strings"
 
@@ -11,6 +10,7 @@ import (
 	"parley/host/guest"
 	"parley/host/push"
 	"parley/internal/cli/cmdutil"
+	"parley/internal/cli/term"
 )
 
 // SigningKeysJSON is plugin signing-key.
@@ -35,8 +35,7 @@ other spelling has another key. A URL that is malformed or has no grant is rejec
 			if g.Out.Settings.JSON() {
 				return g.Out.Object(cmd, SigningKeysJSON{keys})
 			}
-			_, err = fmt.Fprintln(cmd.OutOrStdout(), strings.Join(keys, "\n"))
-			return err
+			return term.WriteText(cmd.OutOrStdout(), strings.Join(keys, "\n")+"\n")
 		},
 	}
 	cmd.Flags().StringVarP(&file, "file", "f", "", "config file with the plugin")

@@ -15,7 +15,7 @@ func (a *Admin) Databases(ctx context.Context) ([]api.Database, error) {
 	all := make([]api.Database, len(reports))
 	for i, r := range reports {
 		all[i] = api.Database{
-			Name: r.Name, ReportedAt: api.Time(r.Time), Error: r.Error, PendingReceipts: r.PendingReceipts,
+			Name: r.Name, ReportedAt: api.Time(r.Time), AgeSeconds: r.Age.Seconds(), Error: r.Error, PendingReceipts: r.PendingReceipts,
 			OutboxLagSeconds: r.OutboxLag.Seconds(), RewoundQueues: r.RewoundQueues, StuckRows: r.StuckRows, Stuck: []api.StuckRow{},
 		}
 		for _, row := range r.Stuck {

@@ -4,6 +4,7 @@ package api
 type Database struct {
 	Name             string     `json:"database"`
 	ReportedAt       Time       `json:"time"`
+	AgeSeconds       float64    `json:"age_seconds"`      // of the report
 	Error            string     `json:"last_error"`       // why the host's last sweep failed; "" if it worked
 	PendingReceipts  int64      `json:"pending_receipts"` // committed in PostgreSQL, and not yet applied in Redis
 	OutboxLagSeconds float64    `json:"outbox_lag_seconds"`

@@ -37,9 +37,10 @@ type Receipts interface {
 
 // DatabaseReport is the state of a database's receipts and outbox, as a host last saw it.
 type DatabaseReport struct {
-	Name  string    `json:"name"`
-	Time  time.Time `json:"time"` // of the report, set by the broker
-	Error string    `json:"error,omitempty"`
+	Name  string        `json:"name"`
+	Time  time.Time     `json:"time"` // of the report, set by the broker
+	Age   time.Duration `json:"-"`    // when it was read
+	Error string        `json:"error,omitempty"`
 
 	PendingReceipts int64         `json:"pending_receipts"` // committed, and not yet applied
 	OutboxLag       time.Duration `json:"outbox_lag"`       // age of the oldest unsent row

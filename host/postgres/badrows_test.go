@@ -144,6 +144,14 @@ func TestComputedValuesAreSent(t *testing.T) {
 
 func isReady(m broker.Message) bool { return m.Status == broker.StatusReady }
 
+// publishStatistics closes the host's connections, because a backend publishes its statistics when it ends.
+func (r *rig) publishStatistics() {
+	r.db.Close()
+	redistest.Eventually(r, "the backends to end", func() bool {
+		return r.sql("SELECT count(*) FROM pg_stat_activity WHERE usename = current_database()") == "0"
+	})
+}
+
 func TestABatchReadsOnlyItsOwnRowsWithPlansForEmptyTables(t *testing.T) {
 	tier.Slow(t)
 	r := newRig(t)
@@ -160,10 +168,7 @@ func TestABatchReadsOnlyItsOwnRowsWithPlansForEmptyTables(t *testing.T) {
 	must(r.db.retry(t.Context(), "out"))
 	r.send("new session", "a")
 	r.receive(1).claim().commit().settle()
-	r.db.Close() // a backend publishes its statistics when it ends
-	redistest.Eventually(t, "the backends to end", func() bool {
-		return r.sql("SELECT count(*) FROM pg_stat_activity WHERE usename = current_database()") == "0"
-	})
+	r.publishStatistics()
 	if got := r.sql(fmt.Sprintf("SELECT sum(idx_tup_read) BETWEEN 1000 AND %d, string_agg(indexrelname || '=' || idx_tup_read, ' ') FROM pg_stat_user_indexes", many/2)); got[0] != 't' {
 		t.Errorf("index entries read: %s", got)
 	}

@@ -237,3 +237,19 @@ func TestAFullRedisDrainsASessionAndLeavesRowsInTheOutbox(t *testing.T) {
 	r.sweep()
 	r.wantBodies("home", "1 2 3 4")
 }
+
+func TestARestartedHostSweepsAtOnce(t *testing.T) {
+	tier.Slow(t)
+	r := newRig(t)
+	const leaders = "SELECT count(*) FROM parley.sweepers WHERE until > now()"
+	stop := r.run()
+	redistest.Eventually(t, "a report", func() bool { return len(must(r.b.Databases(t.Context()))) == 1 })
+	if stop(); r.sql(leaders) != "0" {
+		t.Error("a host that stopped still leads")
+	}
+	r.sql("UPDATE parley.sweepers SET holder = 'crashed', until = now() + interval '30 minutes'")
+	r.send("", "a")
+	r.receive(1).claim().commit().die()
+	r.run()
+	r.want("a", "a")
+}

@@ -19,8 +19,13 @@ const (
 	ownerAnswers = 3
 )
 
-var errOtherRedis = broker.ErrDatabaseSchema.With("it is in use by another Redis with the same namespace name: check the Redis and database URLs. "+
-	"If this Redis replaces the other, stop the other's hosts; it then takes over within %v", ownerLease)
+// errOtherRedis is a broker.ErrDatabaseSchema, but without its text, because the schema is fine.
+var errOtherRedis = func() *broker.Error {
+	e := *broker.ErrDatabaseSchema
+	e.Text = "the database belongs to another Redis with the same namespace name: check the Redis and database URLs. " +
+		"If this Redis replaces that one, or was flushed, it takes over " + ownerLease.String() + " after the old hosts have stopped"
+	return &e
+}()
 
 // identified is a Broker that can tell its namespace from one of the same name on another server.
 type identified interface {

@@ -43,12 +43,11 @@ func BenchmarkIdleRelayBesideAnOpenTransaction(b *testing.B) {
 	r.sql(badRows + "; DELETE FROM parley.outbox")
 	stop, start := r.run(), time.Now()
 	for b.Loop() {
-		time.Sleep(time.Second)
+		pause(b.Context(), time.Second)
 	}
 	stop()
 	elapsed := time.Since(start)
-	r.db.pool.Reset() // a backend publishes its statistics when it ends
-	time.Sleep(time.Second)
+	r.publishStatistics()
 	var busyMS float64
 	r.check(pgtest.Connect(b, r.pg.OwnerURL).QueryRow(b.Context(), "SELECT sum(self_time) FROM pg_stat_user_functions").Scan(&busyMS))
 	b.ReportMetric(100*busyMS/float64(elapsed.Milliseconds()), "%-busy")

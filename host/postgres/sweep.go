@@ -23,6 +23,7 @@ const (
 type sweeper struct {
 	*Database
 	name  string
+	leads bool
 	began time.Time // of the current sweep
 	// forgettable says, for each queue, what Redis may forget once a horizon has passed. Until then somebody may still try to apply a
 	// receipt that was read before its deletion.
@@ -52,7 +53,8 @@ func (s *sweeper) run(ctx context.Context) {
 	trouble := s.newTroubleLog("the sweep of receipts")
 	tick := time.NewTicker(s.interval())
 	defer tick.Stop()
-	for hurried := false; ; {
+	defer s.resign()
+	for hurried := true; ; { // after a restart, the lead may still be that of a host that crashed
 		trouble.note(ctx, s.sweepIfDue(ctx, hurried))
 		select {
 		case <-tick.C:
@@ -65,16 +67,26 @@ func (s *sweeper) run(ctx context.Context) {
 	}
 }
 
+// resign lets another host lead at once.
+func (s *sweeper) resign() {
+	ctx, cancel := context.WithTimeout(context.Background(), time.Second)
+	defer cancel()
+	if s.leads {
+		_, _ = s.pool.Exec(ctx, leadSQL, s.opt.Name, s.name, 0) // otherwise the lease ends by itself
+	}
+}
+
+const leadSQL = "SELECT parley.lead_sweep($1, $2, $3)"
+
 // sweepIfDue sweeps if this host leads, or has met a waiting receipt, and publishes the result.
 func (s *sweeper) sweepIfDue(ctx context.Context, hurried bool) error {
 	step, cancel := context.WithTimeout(ctx, callTimeout)
 	defer cancel()
-	var leads bool
 	err := s.requireOwner(step)
 	if err == nil {
-		err = s.pool.QueryRow(step, "SELECT parley.lead_sweep($1, $2, $3)", s.opt.Name, s.name, milliseconds(3*s.interval())).Scan(&leads)
+		err = s.pool.QueryRow(step, leadSQL, s.opt.Name, s.name, milliseconds(3*s.interval())).Scan(&s.leads)
 	}
-	if err == nil && !leads && !hurried {
+	if err == nil && !s.leads && !hurried {
 		return nil
 	}
 	report := broker.DatabaseReport{Name: s.opt.Name}
@@ -86,6 +98,9 @@ func (s *sweeper) sweepIfDue(ctx context.Context, hurried bool) error {
 	}
 	if err != nil {
 		report.Error = oneLine(err)
+	}
+	if ctx.Err() != nil { // a sweep that a shutdown cut short says nothing about the database
+		return err
 	}
 	return cmp.Or(err, s.broker.ReportDatabase(ctx, report))
 }

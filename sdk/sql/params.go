@@ -32,7 +32,7 @@ func convert(arg any) (sdk.SQLParam, error) {
 	value, unsupported := driver.DefaultParameterConverter.ConvertValue(arg)
 	p, v := paramOf(value), reflect.ValueOf(arg)
 	switch arg.(type) {
-	case nil, driver.Valuer, time.Time, *time.Time, []byte, json.RawMessage:
+	case nil, string, int, int64, bool, driver.Valuer, time.Time, *time.Time, []byte, json.RawMessage:
 		return p, unsupported
 	}
 	if kind := v.Kind(); (kind == reflect.Pointer || kind == reflect.Slice || kind == reflect.Map) && v.IsNil() {

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"strconv"
+	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -157,7 +158,13 @@ func (g commands) list() *cobra.Command {
 	}
 }
 
+// staleReport is the age at which a report is overdue. Hosts make one every 10 s.
+const staleReport = 25 * time.Second
+
 func problemOf(d *api.Database) string {
+	if age := time.Duration(d.AgeSeconds) * time.Second; age > staleReport {
+		return strings.TrimSuffix(fmt.Sprintf("these figures are %v old: check that a host is running; %s", age, d.Error), "; ")
+	}
 	if d.Error == "" && d.RewoundQueues > 0 {
 		return "Redis has lost committed effects: see parley events --type receipts_lost"
 	}
@@ -185,7 +192,7 @@ again every 5 s, and holds up only the later rows of its session. Remove the cau
 			if len(databases) == 0 {
 				return p.End(noReports)
 			}
-			return p.End("no stuck rows")
+			return p.End("no stuck rows in the last report; parley database list says if that is old")
 		}),
 	}
 }

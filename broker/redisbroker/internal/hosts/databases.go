@@ -59,6 +59,7 @@ func (hs *Hosts) Databases(ctx context.Context) ([]broker.DatabaseReport, error)
 	for _, text := range stored {
 		var r broker.DatabaseReport
 		if json.Unmarshal([]byte(text), &r) == nil && now.Sub(r.Time) < databaseReportLife {
+			r.Age = now.Sub(r.Time)
 			reports = append(reports, r)
 		}
 	}

@@ -39,7 +39,8 @@ func convert(arg any) (sdk.SQLParam, error) {
 		return sdk.SQLParam{}, nil
 	}
 	if d, ok := reflect.Indirect(v).Interface().(time.Duration); ok {
-		p.Variants = variants(strconv.FormatInt(d.Microseconds(), 10)+" microseconds", oidInterval)
+		// PostgreSQL 14 reads only 32 bits for each unit.
+		p.Variants = variants(fmt.Sprintf("%+d hours %+d seconds %+d microseconds", int64(d/time.Hour), int64(d%time.Hour/time.Second), (d%time.Second).Microseconds()), oidInterval)
 	}
 	if named, ok := arg.(fmt.Stringer); ok && v.Kind() != reflect.String && (unsupported == nil || v.Kind() != reflect.Slice) {
 		return convertNamed(named, p, unsupported == nil)

@@ -55,7 +55,7 @@ var planted = map[string]struct {
 		"if foreign(c, s.g, own) or foreign(c, g2, own) then", "if foreign(c, s.g, own) then", 69, "move",
 	},
 	"a failure counts for the dead letter and not for poison": {
-		"d = d + 1; p = p + 1\n", "d = d + 1\n", 3, "",
+		"d = d + 1; p = p + 1 end\n", "d = d + 1 end\n", 3, "",
 	},
 	"a timer fires although its conversation has ended": {
 		"call('ZREM', c.P .. 'tm', h)\n  call('HDEL', c.P .. 'tmc', h, '+' .. h)\n  call('HDEL', c.P .. 'tmn', h)\n  call('ZREM'",

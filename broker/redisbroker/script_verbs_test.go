@@ -170,9 +170,6 @@ func (p *play) call(script, queue string, args []any) ([]string, error) {
 }
 
 func (p *play) key(queue string) string {
-	if strings.HasPrefix(queue, "{") { // a whole key
-		return queue
-	}
 	if queue == "-" {
 		return p.b.conn.Keys().Key("version")
 	}

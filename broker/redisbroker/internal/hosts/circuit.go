@@ -9,11 +9,11 @@ import (
 
 // ReportCircuit implements broker.CircuitReporter.
 func (hs *Hosts) ReportCircuit(ctx context.Context, c broker.CircuitChange) error {
-	event := []any{"type", "circuit_closed"}
+	event := []any{"type", "circuit_closed", "queue", record.Escape(c.Queue)}
 	if c.Open {
-		event = []any{"type", "circuit_opened", "reason", record.EscapeReason(c.Reason)}
+		event = []any{"type", "circuit_opened", "queue", record.Escape(c.Queue), "reason", record.EscapeReason(c.Reason)}
 	}
-	event = append(event, "queue", record.Escape(c.Queue), "plugin", record.Escape(c.Plugin), "destination", record.Escape(c.Destination),
+	event = append(event, "plugin", record.Escape(c.Plugin), "destination", record.Escape(c.Destination),
 		"client", record.Escape(hs.conn.ClientName()))
 	return hs.conn.Fault("record the circuit breaker change of plugin "+c.Plugin, hs.conn.NamespaceEvent(ctx, event...))
 }

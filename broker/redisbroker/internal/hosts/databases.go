@@ -25,14 +25,14 @@ func (hs *Hosts) ReportDatabase(ctx context.Context, r broker.DatabaseReport) (e
 	if err != nil {
 		return err
 	}
-	_, err = hs.conn.Repeat(ctx, "database_field", key, "", r.Name, text, record.Flag(false))
+	_, err = hs.conn.Repeat(ctx, "database_field", hs.conn.Keys().Key("version"), "", r.Name, text, record.Flag(false))
 	return hs.conn.Fault("report on database "+r.Name, err)
 }
 
 // NamespaceIdentity returns the random name of this copy of the namespace, which it makes if there is none.
 func (hs *Hosts) NamespaceIdentity(ctx context.Context) (string, error) {
 	const field = "" // no database has that name
-	reply, err := hs.conn.Repeat(ctx, "database_field", hs.conn.Keys().Key("databases"), "", field, rand.Text(), record.Flag(true))
+	reply, err := hs.conn.Repeat(ctx, "database_field", hs.conn.Keys().Key("version"), "", field, rand.Text(), record.Flag(true))
 	identity, _ := reply.(string)
 	return identity, hs.conn.Fault("read the identity of the namespace", err)
 }

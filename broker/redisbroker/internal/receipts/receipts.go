@@ -89,7 +89,7 @@ func (rs *Receipts) GroupIsCurrent(ctx context.Context, queue, reader, group, so
 // Forget implements broker.Receipts.ForgetReceipts.
 func (rs *Receipts) Forget(ctx context.Context, queue, source string, before time.Time) error {
 	for {
-		reply, err := rs.conn.Repeat(ctx, "forget_receipts", rs.appliedKey(queue, source), "", before.UnixMilli(), record.BudgetEntries)
+		reply, err := rs.conn.Repeat(ctx, "forget_receipts", rs.conn.Keys().Prefix(queue)+"meta", "", source, before.UnixMilli(), record.BudgetEntries)
 		if dropped, _ := reply.(int64); err != nil || dropped < record.BudgetEntries {
 			return rs.conn.Fault("forget the receipts of queue "+queue, err)
 		}

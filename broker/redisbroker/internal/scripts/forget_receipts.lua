@@ -1,10 +1,10 @@
 -- forget_receipts: drop the numbers of applied database receipts. The number 0 keeps the time before which they are forgotten, so that
 --   a forgotten receipt can be told from a lost one.
 -- lib: none
--- KEYS 1: the applied receipts of a queue and database.
--- ARGV 1: now in ms, unused  2: drop those that were applied before this time  3: at most so many.
+-- KEYS 1: meta of the queue, which need not exist.
+-- ARGV 1: now in ms, unused  2: source of the database  3: drop those that were applied before this time  4: at most so many.
 -- RETURNS how many were dropped.
-local applied, before, most = KEYS[1], ARGV[2], ARGV[3]
+local applied, before, most = string.sub(KEYS[1], 1, -#'meta' - 1) .. 'ap:' .. ARGV[2], ARGV[3], ARGV[4]
 local numbers = redis.call('ZRANGEBYSCORE', applied, '-inf', '(' .. before, 'LIMIT', '0', most)
 if #numbers == 0 or #numbers == 1 and numbers[1] == '0' then return 0 end
 redis.call('ZREM', applied, unpack(numbers))

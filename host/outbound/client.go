@@ -145,7 +145,11 @@ func (c *Client) roundTrip(ctx context.Context, via *route, req *host.HTTPReques
 	if got.ContentLength > int64(limit) && req.Method != http.MethodHead {
 		return resp, fmt.Errorf("%w: the response has %d bytes, and limits.http_response is %d", ErrTooLarge, got.ContentLength, limit)
 	}
-	resp.Body, err = io.ReadAll(io.LimitReader(got.Body, int64(limit)+1))
+	body, err := decompressed(req, got)
+	if err != nil {
+		return resp, err
+	}
+	resp.Body, err = io.ReadAll(io.LimitReader(body, int64(limit)+1))
 	switch {
 	case len(resp.Body) > limit && got.Uncompressed:
 		err = fmt.Errorf("%w: the response decompresses to more than %d bytes (limits.http_response)", ErrTooLarge, limit)

@@ -143,6 +143,11 @@ declare module "parley" {
     readonly columns: readonly string[];
   };
 
+  export interface QueryOptions {
+    /** Returns each row as an array. In an object, the last of several columns with one name hides the others. */
+    rowMode?: "array";
+  }
+
   export type Sql = <Row = Record<string, unknown>>(text: TemplateStringsArray, ...values: SqlValue[]) => Promise<Rows<Row>>;
 
   /** One attempt at a unit of work: one plain message, or messages of one conversation group or session. */
@@ -155,7 +160,8 @@ declare module "parley" {
     readonly sql: Sql;
 
     /** Like sql, for a statement with $1, $2 and so on, such as one from a query builder. */
-    query<Row = Record<string, unknown>>(this: Unit<T>, text: string, values?: readonly SqlValue[]): Promise<Rows<Row>>;
+    query<Row = unknown[]>(this: Unit<T>, text: string, values: readonly SqlValue[], options: QueryOptions & { rowMode: "array" }): Promise<Rows<Row>>;
+    query<Row = Record<string, unknown>>(this: Unit<T>, text: string, values?: readonly SqlValue[], options?: QueryOptions): Promise<Rows<Row>>;
     /** Sends a message to a queue when the unit commits. */
     send(this: Unit<T>, queue: string, body?: Body, options?: SendOptions): void;
     /** Publishes a message to a topic when the unit commits. */

@@ -1,13 +1,18 @@
 // The body of a Request or Response. The host does not stream, so it is complete before it is sent or read.
 import { concat, decode, encode, viewOf } from "./bytes";
 import type { Bytes } from "./host";
+import { helper } from "./parts";
 
 /** A body, or a function that collects one from a Blob, FormData or stream. */
 export type Content = string | Uint8Array | (() => Promise<Uint8Array>) | null;
 
 async function readAll(source: AsyncIterable<unknown>): Promise<Bytes> {
   const chunks: Uint8Array[] = [];
-  for await (const chunk of source) chunks.push(viewOf(chunk) ?? encode(String(chunk)));
+  for await (const chunk of source) {
+    const bytes = typeof chunk === "string" ? encode(chunk) : viewOf(chunk);
+    if (!bytes) throw new TypeError("the chunks of a body must be bytes or strings");
+    chunks.push(bytes);
+  }
   return concat(chunks);
 }
 
@@ -15,7 +20,7 @@ async function encodeMultipart(form: FormData, boundary: string): Promise<Bytes>
   const quoted = (name: string) => `"${name.replace(/["\r\n]/g, encodeURIComponent)}"`;
   const parts: Uint8Array[] = [];
   for (const [name, value] of form) {
-    const head = `--${boundary}\r\nContent-Disposition: form-data; name=${quoted(name)}`;
+    const head = `--${boundary}\r\nContent-Disposition: form-data; name=${quoted(name.replace(/\r\n?|\n/g, "\r\n"))}`;
     if (typeof value === "string") {
       parts.push(encode(`${head}\r\n\r\n${value.replace(/\r\n?|\n/g, "\r\n")}\r\n`));
     } else {
@@ -63,6 +68,18 @@ export let takeContent: (body: Body) => Content;
 /** Returns an unused body for a clone. */
 export let shareContent: (body: Body) => Content;
 
+/** Returns an unused body in a form that a constructor accepts. */
+export function cloneContent(body: Body): BodyInit | null {
+  const content = shareContent(body);
+  return (typeof content === "function" ? (async function* () { yield await content(); })() : typeof content === "string" ? encode(content) : content) as BodyInit | null;
+}
+
+export function headersWith(init: HeadersInit | undefined, type: string | undefined): Headers {
+  const headers = new Headers(init);
+  if (type && !headers.has("content-type")) headers.set("content-type", type);
+  return headers;
+}
+
 export abstract class Body {
   readonly #content: Content;
   #used = false;
@@ -72,6 +89,7 @@ export abstract class Body {
   static {
     shareContent = (body) => {
       if (body.#used) throw new TypeError("the body has already been read");
+      if (body.#stream?.locked) throw new TypeError("the body is locked by a reader of its stream");
       return body.#content;
     };
     takeContent = (body) => {
@@ -92,11 +110,16 @@ export abstract class Body {
   get body() {
     if (this.#content === null) return null;
     const pull = async (controller: ReadableStreamDefaultController<Bytes>) => {
-      const bytes = await this.bytes();
+      if (this.#used) throw new TypeError("the body has already been read");
+      this.#used = true;
+      const bytes = await bytesOf(this.#content);
       if (bytes.length > 0) controller.enqueue(bytes);
       controller.close();
     };
-    this.#stream ??= new ReadableStream<Bytes>({ pull }, { highWaterMark: 0 });
+    const cancel = () => {
+      this.#used = true;
+    };
+    this.#stream ??= new ReadableStream<Bytes>({ pull, cancel }, { highWaterMark: 0 });
     return this.#stream;
   }
 
@@ -109,7 +132,11 @@ export abstract class Body {
   }
 
   async blob() {
-    return new Blob([await this.bytes()], { type: this.headers.get("content-type") ?? "" });
+    return new Blob([await this.bytes()], { type: helper("formats").normalizeMediaType(this.headers.get("content-type") ?? "").toLowerCase() });
+  }
+
+  async formData() {
+    return helper("formats").parseForm(this.headers.get("content-type") ?? "", await this.bytes());
   }
 
   async text() {

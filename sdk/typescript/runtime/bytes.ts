@@ -1,18 +1,26 @@
 // Conversions between JavaScript values and the byte formats of the ABI.
 import { type Bytes, host } from "./host";
+import { fromLatin1, toLatin1 } from "./latin1";
 
 export const encode = (text: string): Bytes => host.transcode(text.toWellFormed());
 
-/** Invalid UTF-8 becomes U+FFFD. */
-export const decode = (bytes: Uint8Array): string => host.transcode(bytes);
+/** In bytes as Latin-1: a valid sequence, which it captures, or else the longest start of one, or any other byte above ASCII. */
+const SEQUENCE =
+  /([\xc2-\xdf][\x80-\xbf]|(?:\xe0[\xa0-\xbf]|\xed[\x80-\x9f]|[\xe1-\xec\xee\xef][\x80-\xbf]|(?:\xf0[\x90-\xbf]|[\xf1-\xf3][\x80-\xbf]|\xf4[\x80-\x8f])[\x80-\xbf])[\x80-\xbf])|\xe0[\xa0-\xbf]|\xed[\x80-\x9f]|[\xe1-\xec\xee\xef][\x80-\xbf]|(?:\xf0[\x90-\xbf]|[\xf1-\xf3][\x80-\xbf]|\xf4[\x80-\x8f])[\x80-\xbf]?|[\x80-\xff]/g;
 
-/** Returns undefined for invalid UTF-8. */
+/** Returns undefined for invalid UTF-8. The engine alone would accept encoded surrogates. */
 export function decodeStrictly(bytes: Uint8Array): string | undefined {
-  const text = decode(bytes);
+  const text = host.transcode(bytes);
+  const hasReplacement = text.includes("\ufffd");
+  if (!hasReplacement && text.length === bytes.length) return text;
   if (!text.isWellFormed()) return undefined;
-  if (!text.includes("\ufffd")) return text;
-  const again = encode(text);
-  return again.length === bytes.length && again.every((byte, i) => byte === bytes[i]) ? text : undefined;
+  const again = host.transcode(text);
+  return again.length === bytes.length && (!hasReplacement || again.toBase64() === bytes.toBase64()) ? text : undefined;
+}
+
+/** Invalid UTF-8 becomes U+FFFD, as often as the Encoding standard says. */
+export function decode(bytes: Uint8Array): string {
+  return decodeStrictly(bytes) ?? host.transcode(fromLatin1(toLatin1(bytes).replace(SEQUENCE, (_, valid) => valid ?? "\xef\xbf\xbd")));
 }
 
 /** Returns the bytes of a buffer or view without copying them, and undefined for any other value. */

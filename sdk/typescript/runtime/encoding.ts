@@ -46,7 +46,7 @@ export class TextDecoder {
     const end = options?.stream ? completeLength(bytes) : bytes.length;
     this.#pending = end < bytes.length ? bytes.slice(end) : undefined;
     const complete = bytes.subarray(0, end);
-    const text = this.fatal ? decodeStrictly(complete) : decode(complete).toWellFormed();
+    const text = this.fatal ? decodeStrictly(complete) : decode(complete);
     if (text === undefined) throw new TypeError("the data is not valid UTF-8");
     const dropsBom = !this.#started && !this.ignoreBOM && text.startsWith("\ufeff");
     this.#started = Boolean(options?.stream) && (this.#started || text !== "");

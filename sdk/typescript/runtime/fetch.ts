@@ -1,10 +1,17 @@
 // fetch, on top of the host's HTTP calls.
 import { currentAttempt, hostFor } from "./attempt";
-import { type Extracted, extractBody, takeContent } from "./body";
+import { type Content, type Extracted, extractBody, takeContent } from "./body";
+import { decode, unpackPairs } from "./bytes";
 import { ERR_NO_UNIT, ERR_TOO_LARGE, HostError, required } from "./errors";
-import { host, type Input } from "./host";
+import { fieldName, fieldValue, joinValues, pairsOf } from "./fields";
+import { type Bytes, host, type Input } from "./host";
+import { fromLatin1 } from "./latin1";
 import { type Call, calls } from "./loop";
-import { checkMethod, isRedirect, Received, Request, Response } from "./request";
+import { checkOptions, methodOf } from "./options";
+import { helper } from "./parts";
+import { Request } from "./request";
+import { hasNoBody, isRedirect, Prepared, Response } from "./response";
+import { unsupported } from "./unsupported";
 
 const PART_HEADERS = 0;
 const PART_BODY = 1;
@@ -13,11 +20,32 @@ const MAX_REDIRECTS = 20;
 const CREDENTIAL_HEADERS = ["authorization", "proxy-authorization", "cookie"];
 const BODY_HEADERS = ["content-type", "content-encoding", "content-language", "content-location"];
 
+/**
+ * Matches most URLs that are normalized already, so that they need not load the parser: a name or a plain IPv4 address, no default port,
+ * no dot segment, no fragment and nothing to escape.
+ */
+const NORMALIZED_URL =
+  /^https?:\/\/(?:(?:[a-z\d-]+\.)*[a-z][a-z\d-]*|(?:(?:0|[1-9]\d{0,2})\.){3}(?:0|[1-9]\d{0,2}))(?::(?!80\/|443\/)[1-9]\d*)?(?:\/(?!\.|%2[eE])[\w!$%&()*+,.:;=@~-]*)+(?:\?[\w!$%&()*+,./:;=?@[\]~-]*)?$/;
+
+/** A response as the host returned it. */
+class Received {
+  constructor(
+    readonly status: number,
+    readonly headerList: Bytes,
+    readonly body: Bytes,
+  ) {}
+
+  header(name: string): string | undefined {
+    const value = unpackPairs(this.headerList).find(([key]) => key.toLowerCase() === name)?.[1];
+    return value && decode(value);
+  }
+}
+
 interface Outgoing {
   method: string;
   url: string;
   /** Names in lower case, alternating with values. */
-  headers: string[];
+  headers: (string | Bytes)[];
   body: Input;
   signal: AbortSignal | null | undefined;
   /** Made where fetch was called. An error that is made later has no frame of the plugin. */
@@ -48,6 +76,11 @@ function hostFailure(request: Outgoing, call: number, code: number): TypeError {
   return failure(request, typeof text === "string" && text ? text : cause.message, cause);
 }
 
+/** The host rejects a path with a % that begins no escape. */
+const escapeLonePercents = (url: string) => (url.includes("%") ? url.replace(/^[^?]*/, (path) => path.replace(/%(?![\da-f]{2})/gi, "%25")) : url);
+
+const withoutFragment = (url: URL) => url.href.split("#")[0];
+
 /** One call of the host. It is a class because closures that refer to each other would stay in memory until the next garbage collection. */
 class Exchange implements Call {
   private readonly attempt = currentAttempt();
@@ -67,7 +100,7 @@ class Exchange implements Call {
       this.reject(request.signal.reason);
       return;
     }
-    const result = host.http_start(request.method, request.url, host.packList(request.headers), request.body);
+    const result = host.http_start(request.method, escapeLonePercents(request.url), host.packList(request.headers), request.body);
     if (result > 0) {
       this.call = result;
       calls.set(result, this);
@@ -96,19 +129,39 @@ class Exchange implements Call {
 
 const exchange = (request: Outgoing) => new Promise<Received>((resolve, reject) => new Exchange(request, resolve, reject).start());
 
-function flattenHeaders(init: HeadersInit | undefined, defaultType: string | undefined): string[] {
-  const headers: string[] = [];
-  let type = defaultType;
-  const pairs = init && Symbol.iterator in init ? [...(init as Iterable<[string, string]>)] : Object.entries(init ?? {});
+function flattenHeaders(init: HeadersInit | undefined, defaultType: string | undefined, cache: RequestCache | undefined): Outgoing["headers"] {
+  const fields: Record<string, string> = Object.create(null);
+  const pairs = init === undefined ? [] : pairsOf(init);
   for (let i = 0; i < pairs.length; i++) {
-    const pair = pairs[i];
-    const name = String(pair[0]).toLowerCase();
-    if (name === "content-type") type = undefined;
+    const name = fieldName(pairs[i][0]);
+    const value = fieldValue(name, pairs[i][1]);
     // The host negotiates compression, and decompresses only if it did.
-    if (name !== "accept-encoding") headers.push(name, String(pair[1]).trim().toWellFormed());
+    if (name !== "accept-encoding") fields[name] = name in fields ? joinValues(name, fields[name], value) : value;
   }
-  if (type) headers.push("content-type", type);
+  fields.accept ??= "*/*";
+  if (defaultType) fields["content-type"] ??= defaultType;
+  if (cache === "no-cache") fields["cache-control"] ??= "max-age=0";
+  if (cache === "no-store" || cache === "reload") {
+    fields["cache-control"] ??= "no-cache";
+    fields.pragma ??= "no-cache";
+  }
+  const headers: Outgoing["headers"] = [];
+  for (const name in fields) headers.push(name, /[\x80-\xff]/.test(fields[name]) ? fromLatin1(fields[name]) : fields[name]);
   return headers;
+}
+
+/** The host removes Content-Encoding from a body that it has decompressed. Any other fails when it is read, so that the status is not lost. */
+function contentOf(received: Received, method: string): Content {
+  if (method === "HEAD" || hasNoBody(received.status)) return null;
+  const encoding = host.transcode(received.headerList).includes("Content-Encoding") ? received.header("content-encoding") : undefined;
+  if (encoding === undefined || received.body.length === 0 || !/\b(?:br|deflate|gzip|zstd)\b/i.test(encoding)) return received.body;
+  return () => Promise.reject(unsupported(`Reading this body with the Content-Encoding ${encoding}`, "have the server send gzip or deflate, and request no Range"));
+}
+
+function fetchData(url: string): Response {
+  const { type, body } = helper("formats").parseDataUrl(url);
+  const headers = Object.freeze(new Headers({ "content-type": type }));
+  return new Response(new Prepared({ type: "basic", status: 200, headers, url, redirected: false }, body));
 }
 
 /** Turns a request into the one that a redirect asks for. The host checks the new URL against the plugin's grants. */
@@ -121,34 +174,33 @@ function redirect(request: Outgoing, status: number, location: string): void {
     request.body = undefined;
     dropped.push(...BODY_HEADERS);
   }
-  request.url = to.href;
-  request.headers = request.headers.filter((_, i, all) => !dropped.includes(all[i - (i % 2)]));
+  request.url = withoutFragment(to);
+  request.headers = request.headers.filter((_, i, all) => !dropped.includes(all[i - (i % 2)] as string));
 }
 
 export async function fetch(input: string | URL | Request, init?: RequestInit): Promise<Response> {
   const attempt = currentAttempt();
   const whole = input instanceof Request ? new Request(input, init) : undefined;
   const options = whole ?? init ?? {};
+  if (init) checkOptions(init);
   const { content, type }: Extracted = whole ? { content: takeContent(whole) } : extractBody(init?.body);
   const url = whole?.url ?? String(input);
   const request: Outgoing = {
-    method: options.method?.toUpperCase() ?? "GET",
-    url: /[^!-~]/.test(url) ? new URL(url).href : url, // the URL parser is loaded only to escape
-    headers: flattenHeaders(options.headers, type),
+    method: methodOf(options.method, content),
+    url: NORMALIZED_URL.test(url) ? url : withoutFragment(new URL(url)),
+    headers: flattenHeaders(options.headers, type, options.cache),
     signal: options.signal,
     origin: new Error(),
     body: typeof content === "function" ? await content() : (content ?? undefined),
   };
-  checkMethod(request.method, content);
+  if (request.url.startsWith("data:") && !request.signal?.aborted) return fetchData(request.url);
   for (let redirects = 0; ; redirects++) {
     hostFor(attempt);
     const received = await exchange(request);
     const location = isRedirect(received.status) && options.redirect !== "manual" ? received.header("location") : undefined;
     if (location === undefined) {
-      const response = new Response(received);
-      response.url = request.url;
-      response.redirected = redirects > 0;
-      return response;
+      const head = { type: "basic", status: received.status, headers: received.headerList, url: request.url, redirected: redirects > 0 } as const;
+      return new Response(new Prepared(head, contentOf(received, request.method)));
     }
     if (options.redirect === "error") throw failure(request, 'the response is a redirect, and the option redirect is "error"');
     if (redirects === MAX_REDIRECTS) throw failure(request, `more than ${MAX_REDIRECTS} redirects`);

@@ -5,9 +5,11 @@ import { console } from "./console";
 import { TextDecoder, TextEncoder } from "./encoding";
 import { checked } from "./errors";
 import { fetch } from "./fetch";
-import { host, PART_FIRST_POLYFILL } from "./host";
+import { host } from "./host";
 import { clearTimeout, setInterval, setTimeout } from "./loop";
-import { Request, Response } from "./request";
+import { evaluatePolyfill } from "./parts";
+import { Request } from "./request";
+import { Response } from "./response";
 
 const MAX_RANDOM_BYTES = 65536;
 
@@ -15,13 +17,13 @@ function define(name: string, value: unknown): void {
   Object.defineProperty(globalThis, name, { value, writable: true, configurable: true });
 }
 
-/** Defines globals that load their polyfill on first use, which keeps instances small and quick to start. */
-function defineLazily(names: string[], part: number): void {
+/** Defines globals that load their polyfill on first use. */
+function defineLazily(names: string[], polyfill: string): void {
   const load = () => {
     // A polyfill looks for the globals that it provides, and must not find these getters.
     const missing = names.filter((name) => Object.getOwnPropertyDescriptor(globalThis, name)?.get);
     for (const name of missing) Reflect.deleteProperty(globalThis, name);
-    const exported = host.evaluatePart(part) as Record<string, unknown>;
+    const exported = evaluatePolyfill(polyfill) as Record<string, unknown>;
     for (const name of missing) define(name, exported[name]);
     return exported;
   };
@@ -57,7 +59,5 @@ const crypto = {
 export function installGlobals(): void {
   const timers = { setTimeout, setInterval, clearTimeout, clearInterval: clearTimeout };
   Object.assign(globalThis, timers, { self: globalThis, navigator: { userAgent: "Parley" }, console, crypto, fetch, Request, Response, TextEncoder, TextDecoder });
-  Object.values(polyfills).forEach((names, i) => {
-    defineLazily(names, PART_FIRST_POLYFILL + i);
-  });
+  for (const [polyfill, names] of Object.entries(polyfills)) defineLazily(names, polyfill);
 }

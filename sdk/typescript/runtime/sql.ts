@@ -1,5 +1,5 @@
 // Runs SQL statements, and converts between JavaScript values and PostgreSQL's text forms.
-import type { Rows, SqlValue } from "parley";
+import type { QueryOptions, Rows, SqlValue } from "parley";
 import { hostFor } from "./attempt";
 import { BYTES_MARKER, decode, NULL_LENGTH, toJson, unpackList, viewOf } from "./bytes";
 import { checked, ERR_SQL, required, SqlError } from "./errors";
@@ -60,7 +60,14 @@ const PARSERS: Record<string, ((text: string) => unknown) | undefined> = {
   3802: JSON.parse,
 };
 
-export function runStatement<Row>(attempt: number, text: string, values: readonly SqlValue[]): Rows<Row> {
+function checkArguments(text: unknown, values: unknown, { rowMode, ...others }: QueryOptions): void {
+  if (typeof text !== "string" || !Array.isArray(values)) throw new TypeError("query takes a string, an array of values, and options");
+  if (rowMode !== undefined && rowMode !== "array") throw new TypeError('rowMode must be "array" or omitted');
+  for (const name in others) throw new TypeError(`query has no option ${name}`);
+}
+
+export function runStatement<Row>(attempt: number, text: string, values: readonly SqlValue[], options?: QueryOptions): Rows<Row> {
+  if (options) checkArguments(text, values, options);
   const host = hostFor(attempt);
   const count = host.sql_run(text, host.packList(Array.from(values, parameterItems).flat()));
   if (count !== ERR_SQL) checked(count, "run the statement");
@@ -81,7 +88,8 @@ export function runStatement<Row>(attempt: number, text: string, values: readonl
   };
   const rows: Row[] = [];
   for (at++; at < items.length; at += columns.length) {
-    rows.push(Object.fromEntries(columns.map((name, i) => [name, cell(at + i, parsers[i])])) as Row);
+    if (options?.rowMode) rows.push(parsers.map((parse, i) => cell(at + i, parse)) as Row);
+    else rows.push(Object.fromEntries(columns.map((name, i) => [name, cell(at + i, parsers[i])])) as Row);
   }
   return Object.defineProperties(rows, { count: { value: count }, columns: { value: columns } }) as Rows<Row>;
 }

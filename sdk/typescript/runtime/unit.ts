@@ -59,8 +59,8 @@ export class Unit implements api.Unit {
     return async (text, ...values) => runStatement(this.#attempt, templateText(text), values);
   }
 
-  async query<Row>(text: string, values: readonly api.SqlValue[] = []) {
-    return runStatement<Row>(this.#attempt, text, values);
+  async query<Row>(text: string, values: readonly api.SqlValue[] = [], options: api.QueryOptions = {}) {
+    return runStatement<Row>(this.#attempt, text, values, options);
   }
 
   send(queue: string, body?: api.Body, options?: api.SendOptions) {

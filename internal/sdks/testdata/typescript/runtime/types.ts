@@ -59,6 +59,14 @@ export async function mismatchedTypes(unit: Unit) {
       if (got !== show(want)) wrong.push(`${expression} with ${zone} and ${format}: got ${got}, want ${show(want)}`);
     }
   }
+  const twins = "SELECT s.id, b.id, NULL FROM (VALUES (1)) s (id), (VALUES (70)) b (id)";
+  const arrays = await unit.query(twins, [], { rowMode: "array" });
+  const both = JSON.stringify([arrays, arrays.columns, await unit.query(twins)]);
+  if (both !== '[[[1,70,null]],["id","id","?column?"],[{"id":70,"?column?":null}]]') wrong.push(`columns with one name: got ${both}`);
+  for (const args of [[[], { rowMode: "arrays" }], [[], { name: "prepared" }], ["a"], [{ id: 1 }]]) {
+    const got = await unit.query("SELECT 1", ...(args as [never])).catch((error) => error.name);
+    if (got !== "TypeError") wrong.push(`query accepted ${JSON.stringify(args)}`);
+  }
   const missing = await unit.sql`SELECT ${undefined as never}`.catch((error) => error.name);
   const rejected = await unit.sql`SELECT 1 / ${0}`.catch((error) => `${error.name} ${error.code}`);
   return [...wrong, missing, rejected].join("\n");

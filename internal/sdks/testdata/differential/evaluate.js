@@ -1,0 +1,47 @@
+// Evaluates an expression and describes its result. Node and the plugin both run this file.
+
+/** Errors are compared by name, because their messages are not standardized. */
+function show(value, parents = []) {
+  if (typeof value === "string") return JSON.stringify(value);
+  if (typeof value === "bigint") return `${value}n`;
+  if (typeof value === "function") return "function";
+  if (typeof value !== "object" || value === null) return Object.is(value, -0) ? "-0" : String(value);
+  if (parents.includes(value)) return "circular";
+  const inner = (item) => show(item, [...parents, value]);
+  const tag = Object.prototype.toString.call(value).slice(8, -1);
+  if (value instanceof Error) return value.name;
+  if (value instanceof Date) return `Date(${value.getTime()})`;
+  if (value instanceof RegExp) return String(value);
+  if (value instanceof ArrayBuffer) return `${tag}[${new Uint8Array(value)}]`;
+  if (Symbol.iterator in value) return `${tag}[${Array.from(value, inner)}]`;
+  return `${tag}{${Object.entries(value).map(([key, item]) => `${key}:${inner(item)}`)}}`;
+}
+
+/** What the cases can use besides the globals. */
+const helpers = {
+  utf8: (text) => new TextEncoder().encode(text),
+  sleep: (ms) => new Promise((resolve) => setTimeout(resolve, ms)),
+  pick: (object, ...names) => names.map((name) => object[name]),
+  streamOf: (...chunks) =>
+    new ReadableStream({
+      start(controller) {
+        for (const chunk of chunks) controller.enqueue(chunk);
+        controller.close();
+      },
+    }),
+  async drain(stream) {
+    const chunks = [];
+    for await (const chunk of stream) chunks.push(chunk);
+    return chunks;
+  },
+};
+
+export async function evaluate(source, api) {
+  const scope = { ...helpers, api, echo: (init, path = "/echo") => fetch(api + path, init).then((response) => response.json()) };
+  const run = new Function(...Object.keys(scope), `"use strict"; return (async () => ${source})()`);
+  try {
+    return show(await run(...Object.values(scope)));
+  } catch (error) {
+    return `throws ${show(error)}`;
+  }
+}

@@ -1,0 +1,9 @@
+// Evaluates the expressions in the message, and sends their results.
+import { evaluate } from "./evaluate.js";
+
+export default async function handle(message, unit) {
+  const { api, sources } = message.json();
+  const results = [];
+  for (const source of sources) results.push(await evaluate(source, api));
+  unit.send("own", results);
+}

@@ -238,11 +238,11 @@ func TestTypeScriptBuild(t *testing.T) {
 	}
 }
 
-// TestTypeScriptPackages: unmodified zod, date-fns, stripe and openai work in a plugin.
-func TestTypeScriptPackages(t *testing.T) {
-	t.Parallel()
+// withPackages returns a copy of a plugin's folder in which the packages of its lock file are installed.
+func withPackages(t *testing.T, source string) string {
+	t.Helper()
 	dir := t.TempDir()
-	if err := os.CopyFS(dir, os.DirFS("testdata/packages")); err != nil {
+	if err := os.CopyFS(dir, os.DirFS(source)); err != nil {
 		t.Fatal(err)
 	}
 	npm := exec.CommandContext(t.Context(), "npm", "ci", "--ignore-scripts", "--prefer-offline", "--no-audit", "--no-fund")
@@ -250,6 +250,13 @@ func TestTypeScriptPackages(t *testing.T) {
 	if output, err := npm.CombinedOutput(); err != nil {
 		t.Fatalf("npm ci: %v\n%s", err, output)
 	}
+	return dir
+}
+
+// TestTypeScriptPackages: unmodified zod, date-fns, stripe and openai work in a plugin.
+func TestTypeScriptPackages(t *testing.T) {
+	t.Parallel()
+	dir := withPackages(t, "testdata/packages")
 	mux := http.NewServeMux()
 	mux.HandleFunc("POST /v1/customers", func(w http.ResponseWriter, r *http.Request) {
 		_, _ = fmt.Fprintf(w, `{"id": "cus_%d", "name": %q}`, len(r.Header.Get("Idempotency-Key")), r.PostFormValue("name"))

@@ -1,12 +1,18 @@
 // Usage: node build.mjs DIR ENTRY OUT. Compiles the plugin in DIR to the module OUT. `parley plugin build` runs it.
 import { randomUUID } from "node:crypto";
 import { existsSync, readFileSync, realpathSync, renameSync, writeFileSync } from "node:fs";
-import { BuildError, bundlePlugin, bundleSdk } from "./bundle.mjs";
+import { BRIDGE, BuildError, bundlePlugin, bundleSdk } from "./bundle.mjs";
 import { buildEngine, nativeNames, toBytecode } from "./engine.mjs";
 import { withPayload } from "./payload.mjs";
 
 /** `plugin inspect` lists the capability of each of these imports, so a module has one only if its code names the method. */
 const privileged = { queue_peek: /\bpeekQueue\b/, conversation_end: /\bendConversation\b/, queue_enable: /\benableQueue\b/ };
+
+/**
+ * Polyfills that a module has only if its code matches `use`. They are large, and packages take their globals as a sign of a browser.
+ * @type {Record<string, {use: RegExp, globals: string[]} | undefined>}
+ */
+const onDemand = { dom: { use: /\bnew (?:(?:globalThis|self)\.)?DOMParser\b/, globals: ["DOMParser", "Node"] } };
 
 /**
  * Caches what is the same for all plugins beside this script, whose folder is specific to one version of the SDK.
@@ -34,16 +40,20 @@ const compilePolyfill = async (name) => toBytecode(await bundleSdk(`web/${name}.
 const [dir, entry, out] = process.argv.slice(2);
 try {
   const { code, lines, files } = await bundlePlugin(realpathSync(dir), entry);
-  const bytecode = await toBytecode(code, "<bundle>", "module").catch((error) => {
+  const polyfills = [];
+  let prelude = ""; // it shares the bundle's first line, which has no source position
+  for (const name of Object.keys(JSON.parse(readFileSync(new URL("../web/globals.json", import.meta.url), "utf8")))) {
+    const optional = onDemand[name];
+    const wanted = optional?.use.test(code) ?? true;
+    polyfills.push(wanted ? await cached(name, () => compilePolyfill(name)) : Buffer.alloc(0));
+    if (optional && wanted) prelude += `${BRIDGE}.defineLazily(${JSON.stringify(optional.globals)}, "${name}");`;
+  }
+  const bytecode = await toBytecode(prelude + code, "<bundle>", "module").catch((error) => {
     throw new BuildError(`the engine cannot compile the bundle: ${error.message}`);
   });
-  const parts = [bytecode, lines, files];
-  for (const name of Object.keys(JSON.parse(readFileSync(new URL("../web/globals.json", import.meta.url), "utf8")))) {
-    parts.push(await cached(name, () => compilePolyfill(name)));
-  }
   const omitted = Object.entries(privileged).flatMap(([name, method]) => (method.test(code) ? [] : [name]));
   const engine = await cached(["engine", ...omitted].join("-"), async () => buildEngine(await compileRuntime(), omitted));
-  writeFileSync(out, withPayload(engine, parts));
+  writeFileSync(out, withPayload(engine, [bytecode, lines, files, ...polyfills]));
 } catch (error) {
   if (!(error instanceof BuildError)) throw error;
   for (const line of error.message.split("\n")) console.error(`error: ${line}`);

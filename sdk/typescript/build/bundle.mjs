@@ -37,7 +37,7 @@ export async function bundleSdk(file, define = {}) {
   return `(() => { "use strict"; ${outputFiles[0].text}; return exported; })()`;
 }
 
-const BRIDGE = 'globalThis[Symbol.for("parley")]';
+export const BRIDGE = 'globalThis[Symbol.for("parley")]';
 
 /** @type {import("esbuild").Plugin} Resolves "parley" to the exports of runtime/api.ts, which the instance has loaded already. */
 const sdkModule = {

@@ -18,7 +18,7 @@ function define(name: string, value: unknown): void {
 }
 
 /** Defines globals that load their polyfill on first use. */
-function defineLazily(names: string[], polyfill: string): void {
+export function defineLazily(names: string[], polyfill: string): void {
   const load = () => {
     // A polyfill looks for the globals that it provides, and must not find these getters.
     const missing = names.filter((name) => Object.getOwnPropertyDescriptor(globalThis, name)?.get);

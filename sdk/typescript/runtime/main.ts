@@ -3,7 +3,7 @@ import type * as declared from "parley";
 import * as api from "./api";
 import { endAttempt } from "./attempt";
 import { dropWaitingCalls } from "./fetch";
-import { installGlobals } from "./globals";
+import { defineLazily, installGlobals } from "./globals";
 import { host, PART_PLUGIN } from "./host";
 import { dropEvents, runNextEvent } from "./loop";
 import { COMMIT, crash, outcomeOf, ROLLBACK } from "./outcome";
@@ -65,6 +65,7 @@ function prepare(): void {
   installGlobals();
   const bridge = {
     api: api satisfies Omit<typeof declared, "HostError" | "SqlError">,
+    defineLazily,
     register(exported: Plugin) {
       plugin = exported;
     },

@@ -1,0 +1,29 @@
+// Uses the AWS SDK as its own documentation shows.
+import { DeleteObjectsCommand, GetObjectCommand, ListObjectsV2Command, NoSuchKey, PutObjectCommand, S3Client } from "@aws-sdk/client-s3";
+import { SESClient, SendEmailCommand } from "@aws-sdk/client-ses";
+import { SendMessageCommand, SQSClient } from "@aws-sdk/client-sqs";
+
+const options = (endpoint: string) => ({ endpoint, region: "eu-west-1", credentials: { accessKeyId: "mock", secretAccessKey: "mock" } });
+
+export async function s3(api: string) {
+  const client = new S3Client({ ...options(api), forcePathStyle: true });
+  const Bucket = "shop";
+  const Key = "a b/é+100%.txt";
+  const put = await client.send(new PutObjectCommand({ Bucket, Key, Body: "Grüße" }));
+  const got = await client.send(new GetObjectCommand({ Bucket, Key }));
+  const list = await client.send(new ListObjectsV2Command({ Bucket }));
+  const missing = await client.send(new GetObjectCommand({ Bucket, Key: "missing" })).catch((error) => error instanceof NoSuchKey);
+  const deleted = await client.send(new DeleteObjectsCommand({ Bucket, Delete: { Objects: [{ Key }] } }));
+  const listed = list.Contents?.map((item) => [encodeURI(item.Key ?? ""), item.Size, item.LastModified]);
+  return [put.ETag, await got.Body?.transformToString(), listed, missing, deleted.Deleted?.length];
+}
+
+export async function ses(api: string) {
+  const Message = { Subject: { Data: "Grüße" }, Body: { Text: { Data: "Hello" } } };
+  const mail = new SendEmailCommand({ Source: "shop@example.com", Destination: { ToAddresses: ["buyer@example.com"] }, Message });
+  return (await new SESClient(options(api)).send(mail)).MessageId;
+}
+
+export async function sqs(api: string) {
+  return (await new SQSClient(options(api)).send(new SendMessageCommand({ QueueUrl: `${api}/1/orders`, MessageBody: "Grüße" }))).MessageId;
+}

@@ -77,7 +77,7 @@ func TestTypeScriptGivesNodesAnswers(t *testing.T) {
 	t.Parallel()
 	limits := guest.Limits{Time: 2 * time.Minute}
 	p, api := loadCaller(t, "testdata/differential", http.HandlerFunc(differentialMock), guest.Options{Limits: limits})
-	node := exec.CommandContext(t.Context(), "node", "testdata/differential/expected.js", api)
+	node := exec.CommandContext(t.Context(), "node", "--no-warnings", "testdata/differential/expected.js", api)
 	node.Env, node.Stderr = append(os.Environ(), "TZ=UTC", "LC_ALL=en_US.UTF-8"), os.Stderr
 	output, err := node.Output()
 	if err != nil {

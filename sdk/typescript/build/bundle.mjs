@@ -1,5 +1,6 @@
 // Bundles a plugin, the runtime and the polyfills with esbuild.
-import { createRequire, isBuiltin } from "node:module";
+import { readFileSync } from "node:fs";
+import { isBuiltin } from "node:module";
 import { fileURLToPath } from "node:url";
 import { decode } from "@jridgewell/sourcemap-codec";
 import { build } from "esbuild";
@@ -16,6 +17,16 @@ const common = {
   define: { "process.env.NODE_ENV": '"production"' },
 };
 
+/** @type {import("esbuild").Plugin} core-js does not normalize a domain, so "é" as two code points would name another host than on Node. */
+const normalizedDomains = {
+  name: "domains",
+  setup(bundler) {
+    bundler.onLoad({ filter: /string-punycode-to-ascii\.js$/ }, ({ path }) => ({
+      contents: `${readFileSync(path, "utf8")}; const toPunycode = module.exports; module.exports = (domain) => toPunycode(domain.normalize("NFKC"));`,
+    }));
+  },
+};
+
 /**
  * Bundles a file of the SDK into an expression whose value is the file's exports.
  * @param {string} file
@@ -28,8 +39,7 @@ export async function bundleSdk(file, define = {}) {
     entryPoints: [file],
     format: "iife",
     globalName: "exported",
-    // This package's browser entry only re-exports the globals. Its Node entry is the implementation, and imports nothing.
-    alias: { "formdata-node": createRequire(import.meta.url).resolve("formdata-node") },
+    plugins: [normalizedDomains],
     minifyWhitespace: true,
     minifySyntax: true,
     define: { ...common.define, ...define },

@@ -56,6 +56,12 @@ const info = logAt(LEVEL_INFO);
 const debug = logAt(LEVEL_DEBUG);
 const error = logAt(LEVEL_ERROR);
 const startTimes = new Map<string, number>();
+const counts = new Map<string, number>();
+
+function timeLog(label = "default", ...args: unknown[]): void {
+  const start = startTimes.get(label);
+  if (start !== undefined) info("%s: %s ms", label, (performance.now() - start).toFixed(3), ...args);
+}
 
 export const console = {
   log: info,
@@ -67,6 +73,7 @@ export const console = {
   dir: (value: unknown) => info(value),
   table: (value: unknown) => info(value),
   group: info,
+  groupCollapsed: info,
   groupEnd() {}, // log lines are not indented
   assert(condition: unknown, ...args: unknown[]) {
     if (!condition) error("Assertion failed:", ...args);
@@ -74,9 +81,16 @@ export const console = {
   time(label = "default") {
     startTimes.set(label, performance.now());
   },
+  count(label = "default") {
+    counts.set(label, (counts.get(label) ?? 0) + 1);
+    info("%s: %d", label, counts.get(label));
+  },
+  countReset(label = "default") {
+    counts.delete(label);
+  },
+  timeLog,
   timeEnd(label = "default") {
-    const start = startTimes.get(label);
-    if (start !== undefined) info(`${label}: ${(performance.now() - start).toFixed(3)} ms`);
+    timeLog(label);
     startTimes.delete(label);
   },
 };

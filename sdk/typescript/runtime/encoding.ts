@@ -1,18 +1,18 @@
 // TextEncoder and TextDecoder, on top of the engine's own UTF-8 conversion.
 import { concat, decode, decodeStrictly, encode, viewOf } from "./bytes";
 
-const isContinuation = (byte: number) => (byte & 0xc0) === 0x80;
+/** In bytes as Latin-1: the valid start of a character, at the end. */
+const INCOMPLETE = /(?:[\xc2-\xf4]|\xe0[\xa0-\xbf]|\xed[\x80-\x9f]|[\xe1-\xec\xee\xef][\x80-\xbf]|(?:\xf0[\x90-\xbf]|[\xf1-\xf3][\x80-\xbf]|\xf4[\x80-\x8f])[\x80-\xbf]?)$/;
 
 /** The length of bytes without an incomplete character at the end. */
-function completeLength(bytes: Uint8Array): number {
-  let start = bytes.length - 1;
-  while (start > 0 && start > bytes.length - 4 && isContinuation(bytes[start])) start--;
-  const needed = Math.clz32(~(bytes[start] << 24));
-  return needed >= 2 && needed <= 4 && start + needed > bytes.length ? start : bytes.length;
-}
+const completeLength = (bytes: Uint8Array) => bytes.length - (INCOMPLETE.exec(String.fromCharCode(...bytes.subarray(-3)))?.[0].length ?? 0);
 
 export class TextEncoder {
   readonly encoding = "utf-8";
+
+  get [Symbol.toStringTag]() {
+    return "TextEncoder";
+  }
 
   encode(text = "") {
     return encode(String(text));
@@ -37,6 +37,10 @@ export class TextDecoder {
     if (!/^\s*(unicode-1-1-)?utf-?8\s*$/i.test(label)) throw new RangeError(`the encoding ${label} is not supported: TextDecoder reads only UTF-8`);
     this.fatal = Boolean(options?.fatal);
     this.ignoreBOM = Boolean(options?.ignoreBOM);
+  }
+
+  get [Symbol.toStringTag]() {
+    return "TextDecoder";
   }
 
   decode(input: AllowSharedBufferSource = new Uint8Array(), options?: TextDecodeOptions) {

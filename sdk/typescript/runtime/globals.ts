@@ -38,6 +38,7 @@ const crypto = {
   getRandomValues<View extends ArrayBufferView>(array: View): View {
     const bytes = ArrayBuffer.isView(array) && viewOf(array);
     if (!bytes) throw new TypeError("getRandomValues needs a typed array");
+    if (/Float|DataView/.test(Reflect.get(array, Symbol.toStringTag) as string)) throw new DOMException("getRandomValues needs an array of integers", "TypeMismatchError");
     if (bytes.length > MAX_RANDOM_BYTES) throw new DOMException(`getRandomValues fills at most ${MAX_RANDOM_BYTES} bytes`, "QuotaExceededError");
     checked(host.random(bytes), "get random bytes");
     return array;

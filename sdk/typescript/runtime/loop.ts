@@ -23,7 +23,8 @@ export const calls = new Map<number, Call>();
 
 function addTimer(repeats: boolean, callback: unknown, delay: unknown, args: unknown[]): number {
   if (typeof callback !== "function") throw new TypeError("the callback of a timer must be a function");
-  const ms = Math.min(Math.max(Number(delay) || 0, 0), MAX_DELAY);
+  const given = Number(delay);
+  const ms = given > 0 && given <= MAX_DELAY ? given : 0; // as on Node, a delay that is too long is none
   timers.set(++lastTimer, { due: performance.now() + ms, interval: repeats ? Math.max(ms, 1) : undefined, run: () => callback(...args) });
   return lastTimer;
 }
@@ -32,7 +33,7 @@ export const setTimeout = (callback: unknown, delay?: number, ...args: unknown[]
 export const setInterval = (callback: unknown, delay?: number, ...args: unknown[]) => addTimer(true, callback, delay, args);
 
 export function clearTimeout(id: number): void {
-  timers.delete(id);
+  timers.delete(Number(id));
 }
 
 function earliestTimer(): [number, Timer] | undefined {

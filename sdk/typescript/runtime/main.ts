@@ -2,6 +2,7 @@
 import type * as declared from "parley";
 import * as api from "./api";
 import { endAttempt } from "./attempt";
+import { replaceBuiltins, replacePerformance } from "./builtins";
 import { dropWaitingCalls } from "./fetch";
 import { defineLazily, installGlobals } from "./globals";
 import { host, PART_PLUGIN } from "./host";
@@ -63,6 +64,7 @@ function cleanUp(): void {
 function prepare(): void {
   Error.stackTraceLimit = 30; // enough to get from inside a package to the handler
   installGlobals();
+  replaceBuiltins();
   const bridge = {
     api: api satisfies Omit<typeof declared, "HostError" | "SqlError">,
     defineLazily,
@@ -74,6 +76,7 @@ function prepare(): void {
 }
 
 function start(): void {
+  replacePerformance();
   const ending = settle((async () => host.evaluatePart(PART_PLUGIN))());
   if (ending.state === "rejected") crash("", ending.reason);
   if (ending.state === "stuck") refuseToStart("a top-level await never settles");

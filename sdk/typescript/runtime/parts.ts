@@ -6,7 +6,9 @@ export const evaluatePolyfill = (name: string) => host.evaluatePart(PART_FIRST_P
 
 /** The files that define no global, and serve the runtime itself. */
 interface Helpers {
+  dates: typeof import("../web/dates");
   formats: typeof import("../web/formats");
+  locale: typeof import("../web/locale");
 }
 
 const loaded: Partial<Helpers> = {};

@@ -1,23 +1,35 @@
 // Events and abort signals. The AbortController polyfills on npm lack reason, timeout or any.
-import { Event, EventTarget } from "event-target-shim";
+import { Event, EventTarget, getEventAttributeValue, setErrorHandler, setEventAttributeValue, setWarningHandler } from "event-target-shim";
 
 export { Event, EventTarget };
+
+setWarningHandler(() => {}); // its warnings are about calls that the standard allows
+
+// As on Node, an exception in a listener is uncaught.
+setErrorHandler((error) =>
+  queueMicrotask(() => {
+    throw error;
+  }),
+);
+
+const { dispatchEvent } = EventTarget.prototype;
+EventTarget.prototype.dispatchEvent = function (event) {
+  if (!(event instanceof Event)) throw new TypeError("dispatchEvent needs an Event");
+  return dispatchEvent.call(this, event);
+};
 
 let abortSignal: (signal: AbortSignal, reason: unknown) => void;
 
 export class AbortSignal extends EventTarget {
   #aborted = false;
   #reason: unknown;
-  onabort: ((event: globalThis.Event) => void) | null = null;
 
   static {
     abortSignal = (signal, reason) => {
       if (signal.#aborted) return;
       signal.#aborted = true;
       signal.#reason = reason === undefined ? new DOMException("This operation was aborted", "AbortError") : reason;
-      const event = new Event("abort");
-      signal.onabort?.(event);
-      signal.dispatchEvent(event);
+      signal.dispatchEvent(new Event("abort"));
     };
   }
 
@@ -28,8 +40,10 @@ export class AbortSignal extends EventTarget {
   }
 
   static timeout(delay: number) {
+    if (typeof delay !== "number") throw new TypeError("the delay must be a number of milliseconds");
+    if (delay !== delay >>> 0) throw new RangeError(`the delay must be an integer from 0 to 4294967295, but is ${delay}`);
     const signal = new AbortSignal();
-    const reason = new DOMException("The operation timed out", "TimeoutError"); // made here, for the caller's line
+    const reason = new DOMException("The operation was aborted due to timeout", "TimeoutError"); // made here, for the caller's line
     setTimeout(() => abortSignal(signal, reason), delay);
     return signal;
   }
@@ -41,6 +55,14 @@ export class AbortSignal extends EventTarget {
       else source.addEventListener("abort", () => abortSignal(signal, source.reason), { once: true });
     }
     return signal;
+  }
+
+  get onabort() {
+    return getEventAttributeValue(this, "abort");
+  }
+
+  set onabort(listener) {
+    setEventAttributeValue(this, "abort", listener);
   }
 
   get aborted() {
@@ -62,4 +84,8 @@ export class AbortController {
   abort(reason?: unknown) {
     abortSignal(this.signal, reason);
   }
+}
+
+for (const [value, { prototype }] of Object.entries({ Event, EventTarget, AbortSignal, AbortController })) {
+  Object.defineProperty(prototype, Symbol.toStringTag, { value, configurable: true });
 }

@@ -38,6 +38,10 @@ export class CryptoKey {
     readonly extractable: boolean,
     readonly usages: KeyUsage[],
   ) {}
+
+  get [Symbol.toStringTag]() {
+    return "CryptoKey";
+  }
 }
 
 function authenticate(usage: KeyUsage, algorithm: AlgorithmIdentifier, key: CryptoKey, data: BufferSource): Uint8Array {
@@ -55,9 +59,12 @@ export class SubtleCrypto {
   async importKey(format: KeyFormat, data: BufferSource, algorithm: HmacImportParams, extractable: boolean, usages: KeyUsage[]) {
     if (nameOf(algorithm) !== "HMAC") throw unsupported(nameOf(algorithm));
     if (format !== "raw") throw unsupported(`the key format ${format}`);
+    if (algorithm.hash === undefined) throw new TypeError("an HMAC key needs a hash");
     hashOf(algorithm.hash);
+    if (usages.length === 0 || usages.some((usage) => usage !== "sign" && usage !== "verify")) throw new DOMException('the usages of an HMAC key are "sign" and "verify"', "SyntaxError");
     const secret = bytesOf(data).slice();
     if (secret.length === 0) throw new DOMException("the key is empty", "DataError");
+    if ((algorithm.length ?? 8 * secret.length) !== 8 * secret.length) throw new DOMException("length is not the number of bits in the key", "DataError");
     const key = new CryptoKey({ name: "HMAC", hash: { name: nameOf(algorithm.hash) }, length: 8 * secret.length }, extractable, [...usages]);
     secrets.set(key, secret);
     return key;
@@ -73,4 +80,8 @@ export class SubtleCrypto {
     // Every byte is compared, so that the time does not reveal the first difference.
     return given.length === expected.length && expected.reduce((difference, byte, i) => difference | (byte ^ given[i]), 0) === 0;
   }
+}
+
+for (const name of ["decrypt", "deriveBits", "deriveKey", "encrypt", "exportKey", "generateKey", "unwrapKey", "wrapKey"]) {
+  Object.defineProperty(SubtleCrypto.prototype, name, { value: () => Promise.reject(unsupported(name)), writable: true, configurable: true });
 }

@@ -3,9 +3,10 @@
 // Each line of cases/*.txt is the body of an async arrow function. After "? ", a plugin may throw a NotSupportedError instead.
 import { readdirSync, readFileSync } from "node:fs";
 import { evaluate } from "./evaluate.js";
+import { generated } from "./generated.js";
 
 const folder = new URL("cases/", import.meta.url);
-const groups = {};
+const groups = { ...generated };
 for (const file of readdirSync(folder)) {
   groups[file.replace(".txt", "")] = readFileSync(new URL(file, folder), "utf8").split("\n");
 }

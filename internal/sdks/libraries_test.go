@@ -3,6 +3,7 @@
 package sdks
 
 import (
+	"context"
 	"crypto/md5"
 	"encoding/json"
 	"fmt"
@@ -13,7 +14,11 @@ import (
 	"testing"
 	"time"
 
+	"parley/broker"
+	"parley/host"
 	"parley/host/guest"
+	"parley/host/postgres"
+	"parley/internal/pgtest"
 )
 
 // awsMock answers as the storage, mail and queue services of AWS do, and counts the mails.
@@ -54,14 +59,42 @@ func awsMock(mails *atomic.Int32) http.Handler {
 	return mux
 }
 
+// openBookshop returns a transaction in a database with the tables of testdata/libraries/databases.ts.
+func openBookshop(t *testing.T) host.SQL {
+	t.Helper()
+	url := pgtest.Start(t).URL("postgres", "postgres")
+	pgtest.Exec(t, url, `CREATE TABLE shops (id int PRIMARY KEY, name text);
+		CREATE TABLE books (id int PRIMARY KEY, shop int, sold timestamptz, exact timestamp, day date, flags bool[], copies bigint, tags jsonb)`)
+	db, err := postgres.OpenScratch(t.Context(), url)
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { db.Close(context.Background()) })
+	return db
+}
+
 // TestTypeScriptLibraries has one plugin for all its packages, because each module takes seconds to compile.
 func TestTypeScriptLibraries(t *testing.T) {
 	t.Parallel()
 	var mails atomic.Int32
-	p, api := loadCaller(t, withPackages(t, "testdata/libraries"), awsMock(&mails), guest.Options{Limits: guest.Limits{Time: 2 * time.Minute}})
+	p, api := loadCaller(t, withPackages(t, "testdata/libraries"), awsMock(&mails), guest.Options{
+		Limits: guest.Limits{Time: 2 * time.Minute}, Capabilities: []guest.Capability{guest.ToDatabase + "shop"},
+	})
 	t.Run("the AWS SDK", func(t *testing.T) {
 		wantSent(t, run(t, p, plain("s3", api)), `["+9NwcQ==","Grüße",[["a&%0D%E2%80%A8%EF%BF%BD",7,"2026-03-08T07:00:00.000Z"]],true,1]`)
 		wantSent(t, run(t, p, plain("ses", api)), `"Grüße 1"`)
 		wantSent(t, run(t, p, plain("sqs", api)), `"Grüße"`)
+	})
+	t.Run("Drizzle and Kysely", func(t *testing.T) {
+		db := openBookshop(t)
+		for verb, want := range map[string]string{
+			"drizzleRows": `[[{"shop":1,"book":70}],{"id":70,"shop":1,"sold":"2026-03-08T07:00:00.123Z","exact":"2026-03-08 07:00:00.123456",` +
+				`"day":"2026-03-08","flags":[true,false],"copies":5,"tags":["a"]},1,1]`,
+			"drizzleTransactions": `[["23505","added","Rollback","NotSupportedError"],[{"ids":[12,13]}]]`,
+			"kysely":              `["23505","AbortedTransactionError",1,[{"list":[1,null],"day":"2026-03-08T00:00:00.000Z","bytes":[{"0":255}]}]]`,
+		} {
+			unit := &broker.Unit{ID: 1, Messages: []broker.Message{plain(verb, "")}}
+			wantSent(t, p.Run(t.Context(), &host.Invocation{Queue: "orders", Unit: unit, Attempt: 1, Effects: shop{}, SQL: db}), want)
+		}
 	})
 }

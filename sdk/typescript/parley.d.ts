@@ -146,6 +146,8 @@ declare module "parley" {
   export interface QueryOptions {
     /** Returns each row as an array. In an object, the last of several columns with one name hides the others. */
     rowMode?: "array";
+    /** Replaces the conversion of all columns, as in node-postgres. The parser of a type OID gets each value that is not NULL as text. */
+    types?: { getTypeParser(oid: number, format: "text"): (text: string) => unknown };
   }
 
   export type Sql = <Row = Record<string, unknown>>(text: TemplateStringsArray, ...values: SqlValue[]) => Promise<Rows<Row>>;
@@ -217,4 +219,17 @@ declare module "parley" {
     /** The SQLSTATE, such as 23505 for a duplicate key. */
     readonly code: string;
   }
+}
+
+declare module "parley/pg" {
+  import type { Unit } from "parley";
+
+  /**
+   * A node-postgres pool for Drizzle and Kysely, whose one connection is the attempt's transaction. A transaction on it is a savepoint.
+   *
+   *     const db = drizzle(pool(unit)); // from "drizzle-orm/node-postgres"
+   *     const db = new Kysely<Tables>({ dialect: new PostgresDialect({ pool: pool(unit) }) });
+   */
+  // biome-ignore lint/suspicious/noExplicitAny: each library declares its own type of pool, which may not be installed
+  export function pool(unit: Unit): any;
 }

@@ -49,13 +49,19 @@ export async function bundleSdk(file, define = {}) {
 
 export const BRIDGE = 'globalThis[Symbol.for("parley")]';
 
-/** @type {import("esbuild").Plugin} Resolves "parley" to the exports of runtime/api.ts, which the instance has loaded already. */
+/** @type {import("esbuild").Plugin} Resolves "parley" to the exports of runtime/api.ts, which the instance has loaded already, and "parley/pg" to web/pg.ts. */
 const sdkModule = {
   name: "parley",
   setup(bundler) {
     bundler.onResolve({ filter: /^parley$/ }, () => ({ path: "sdk", namespace: "parley" }));
     bundler.onLoad({ filter: /^/, namespace: "parley" }, () => ({
       contents: `export const { config, secret, DeadLetter, Postpone, RetryAfter, HostError, SqlError } = ${BRIDGE}.api;`,
+    }));
+    bundler.onResolve({ filter: /^parley\/pg$/ }, () => ({ path: "pg", namespace: "parley-pg" }));
+    bundler.onResolve({ filter: /^pg$/ }, ({ importer }) => (/\bdrizzle-orm[\\/]node-postgres\b/.test(importer) ? { path: "pg", namespace: "parley-pg" } : undefined));
+    // It is bundled apart, so that the toolchain's path stays out of the module. pg-types reads Buffer.from when it loads, for a parser that pg.ts replaces.
+    bundler.onLoad({ filter: /^/, namespace: "parley-pg" }, async () => ({
+      contents: `const { pool, pg } = ${await bundleSdk("web/pg.ts", { Buffer: "Uint8Array" })}; export { pool, pg as default };`,
     }));
   },
 };

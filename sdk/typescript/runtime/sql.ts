@@ -1,6 +1,7 @@
 // Runs SQL statements, and converts between JavaScript values and PostgreSQL's text forms.
 import type { QueryOptions, Rows, SqlValue } from "parley";
 import { hostFor } from "./attempt";
+import { parseBytes } from "./bytea";
 import { BYTES_MARKER, decode, NULL_LENGTH, toJson, unpackList, viewOf } from "./bytes";
 import { checked, ERR_SQL, required, SqlError } from "./errors";
 import type { Bytes } from "./host";
@@ -40,12 +41,6 @@ function parseTimestamp(text: string): Date | string {
   return new Date(Date.parse(`${day}T${time}Z`) + (sign === "-" ? offset : -offset));
 }
 
-/** Reads both formats of the server's setting bytea_output: hex, and escape with its octal numbers. */
-function parseBytes(text: string): Uint8Array {
-  if (text.startsWith("\\x")) return Uint8Array.fromHex(text.slice(2));
-  return Uint8Array.from(text.match(/\\\d{3}|\\\\|./gs) ?? [], (item) => (item.length === 4 ? Number.parseInt(item.slice(1), 8) : item.charCodeAt(0)));
-}
-
 /** Parsers by type OID. Other types stay strings, among them bigint and numeric, which a number would round. */
 const PARSERS: Record<string, ((text: string) => unknown) | undefined> = {
   16: (text) => text === "t",
@@ -60,9 +55,10 @@ const PARSERS: Record<string, ((text: string) => unknown) | undefined> = {
   3802: JSON.parse,
 };
 
-function checkArguments(text: unknown, values: unknown, { rowMode, ...others }: QueryOptions): void {
+function checkArguments(text: unknown, values: unknown, { rowMode, types, ...others }: QueryOptions): void {
   if (typeof text !== "string" || !Array.isArray(values)) throw new TypeError("query takes a string, an array of values, and options");
   if (rowMode !== undefined && rowMode !== "array") throw new TypeError('rowMode must be "array" or omitted');
+  if (types !== undefined && typeof types.getTypeParser !== "function") throw new TypeError("types needs a method getTypeParser");
   for (const name in others) throw new TypeError(`query has no option ${name}`);
 }
 
@@ -80,7 +76,7 @@ export function runStatement<Row>(attempt: number, text: string, values: readonl
   let at = 0;
   for (; items[at] !== null; at += 2) {
     columns.push(textAt(at));
-    parsers.push(PARSERS[textAt(at + 1)]);
+    parsers.push(options?.types ? options.types.getTypeParser(Number(textAt(at + 1)), "text") : PARSERS[textAt(at + 1)]);
   }
   const cell = (i: number, parse: (typeof PARSERS)[string]) => {
     if (items[i] === null) return null;

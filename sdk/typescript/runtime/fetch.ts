@@ -81,6 +81,16 @@ const escapeLonePercents = (url: string) => (url.includes("%") ? url.replace(/^[
 
 const withoutFragment = (url: URL) => url.href.split("#")[0];
 
+/** Most handlers call one URL again and again. */
+let lastNormalized: string | undefined;
+
+function normalize(url: string): string {
+  if (url === lastNormalized) return url;
+  if (!NORMALIZED_URL.test(url)) return withoutFragment(new URL(url));
+  lastNormalized = url;
+  return url;
+}
+
 /** One call of the host. It is a class because closures that refer to each other would stay in memory until the next garbage collection. */
 class Exchange implements Call {
   private readonly attempt = currentAttempt();
@@ -145,9 +155,11 @@ function flattenHeaders(init: HeadersInit | undefined, defaultType: string | und
     fields["cache-control"] ??= "no-cache";
     fields.pragma ??= "no-cache";
   }
-  const headers: Outgoing["headers"] = [];
-  for (const name in fields) headers.push(name, /[\x80-\xff]/.test(fields[name]) ? fromLatin1(fields[name]) : fields[name]);
-  return headers;
+  const headers: string[] = [];
+  for (const name in fields) headers.push(name, fields[name]);
+  // The host would get a string as UTF-8, and Node sends Latin-1.
+  const all = headers.join("");
+  return host.transcode(all).length === all.length ? headers : headers.map((item, i) => (i % 2 ? fromLatin1(item) : item));
 }
 
 /** The host removes Content-Encoding from a body that it has decompressed. Any other fails when it is read, so that the status is not lost. */
@@ -187,7 +199,7 @@ export async function fetch(input: string | URL | Request, init?: RequestInit): 
   const url = whole?.url ?? String(input);
   const request: Outgoing = {
     method: methodOf(options.method, content),
-    url: NORMALIZED_URL.test(url) ? url : withoutFragment(new URL(url)),
+    url: normalize(url),
     headers: flattenHeaders(options.headers, type, options.cache),
     signal: options.signal,
     origin: new Error(),

@@ -1,6 +1,9 @@
 // Validates header fields as the Fetch standard does. Both fetch and the Headers class use it.
 
-export const isToken = (text: string) => /^[\w!#$%&'*+.^`|~-]+$/.test(text);
+const NOT_IN_TOKEN = /[^\w!#$%&'*+.^`|~-]/;
+const PLAIN_VALUE = /^[!-~](?:[ -~]*[!-~])?$/;
+
+export const isToken = (text: string) => text !== "" && !NOT_IN_TOKEN.test(text);
 
 export function fieldName(name: unknown): string {
   const text = `${name}`;
@@ -11,7 +14,7 @@ export function fieldName(name: unknown): string {
 /** The errors never repeat the value, which may be a credential. */
 export function fieldValue(name: string, value: unknown): string {
   const text = `${value}`;
-  if (/^[!-~](?:[ -~]*[!-~])?$/.test(text)) return text;
+  if (PLAIN_VALUE.test(text)) return text;
   const trimmed = text.replace(/^[\t\n\r ]+|[\t\n\r ]+$/g, "");
   if (/[\0\r\n]/.test(trimmed)) throw new TypeError(`the value of the header ${name} has a line break or NUL`);
   if (/[\u0100-\uffff]/.test(trimmed)) throw new TypeError(`the value of the header ${name} has a character outside Latin-1: encode it, for example with encodeURIComponent`);

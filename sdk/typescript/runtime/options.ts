@@ -13,16 +13,16 @@ export function methodOf(given: unknown, content: Content): string {
   return method;
 }
 
-function checkChoice(name: string, value: string | undefined, choices: string): void {
-  if (value !== undefined && !choices.split(", ").includes(value)) throw new TypeError(`the option ${name} must be one of ${choices}`);
+function checkChoice(name: string, value: string, choices: string): void {
+  if (!choices.split(", ").includes(value)) throw new TypeError(`the option ${name} must be one of ${choices}`);
 }
 
 /** Throws for an invalid option, and for one that Node would act on and a plugin cannot. */
 export function checkOptions({ redirect, cache, credentials, mode, signal, integrity, referrer, dispatcher }: RequestInit & { dispatcher?: unknown }): void {
-  checkChoice("redirect", redirect, "follow, manual, error");
-  checkChoice("cache", cache, "default, no-store, reload, no-cache, force-cache, only-if-cached");
-  checkChoice("credentials", credentials, "omit, same-origin, include");
-  checkChoice("mode", mode, "cors, no-cors, same-origin");
+  if (redirect !== undefined) checkChoice("redirect", redirect, "follow, manual, error");
+  if (cache !== undefined) checkChoice("cache", cache, "default, no-store, reload, no-cache, force-cache, only-if-cached");
+  if (credentials !== undefined) checkChoice("credentials", credentials, "omit, same-origin, include");
+  if (mode !== undefined) checkChoice("mode", mode, "cors, no-cors, same-origin");
   if (signal != null && typeof signal.aborted !== "boolean") throw new TypeError("the option signal must be an AbortSignal");
   if (cache === "only-if-cached") throw unsupported('The cache mode "only-if-cached"', "there is no HTTP cache, so remove the option");
   if (integrity) throw unsupported("The fetch option integrity", "check the body with crypto.subtle.digest");

@@ -3,16 +3,21 @@ import { randomUUID } from "node:crypto";
 import { existsSync, readFileSync, realpathSync, renameSync, writeFileSync } from "node:fs";
 import { BRIDGE, BuildError, bundlePlugin, bundleSdk } from "./bundle.mjs";
 import { buildEngine, nativeNames, toBytecode } from "./engine.mjs";
+import { needsGlobal } from "./modules.mjs";
 import { withPayload } from "./payload.mjs";
 
 /** `plugin inspect` lists the capability of each of these imports, so a module has one only if its code names the method. */
 const privileged = { queue_peek: /\bpeekQueue\b/, conversation_end: /\bendConversation\b/, queue_enable: /\benableQueue\b/ };
 
 /**
- * Polyfills that a module has only if its code matches `use`. They are large, and packages take their globals as a sign of a browser.
- * @type {Record<string, {use: RegExp, globals: string[]} | undefined>}
+ * Polyfills that a module has only if its code needs them. They are large, or packages take their globals as a sign of a browser or of Node.
+ * @type {Record<string, {isNeeded: (code: string) => boolean, globals: string[]} | undefined>}
  */
-const onDemand = { dom: { use: /\bnew (?:(?:globalThis|self)\.)?DOMParser\b/, globals: ["DOMParser", "Node"] } };
+const onDemand = {
+  buffer: { isNeeded: (code) => needsGlobal(code, "Buffer"), globals: ["Buffer"] },
+  dom: { isNeeded: (code) => /\bnew (?:(?:globalThis|self)\.)?DOMParser\b/.test(code), globals: ["DOMParser", "Node"] },
+  process: { isNeeded: (code) => needsGlobal(code, "process"), globals: ["process"] },
+};
 
 /**
  * Caches what is the same for all plugins beside this script, whose folder is specific to one version of the SDK.
@@ -44,7 +49,7 @@ try {
   let prelude = ""; // it shares the bundle's first line, which has no source position
   for (const name of Object.keys(JSON.parse(readFileSync(new URL("../web/globals.json", import.meta.url), "utf8")))) {
     const optional = onDemand[name];
-    const wanted = optional?.use.test(code) ?? true;
+    const wanted = optional?.isNeeded(code) ?? true;
     polyfills.push(wanted ? await cached(name, () => compilePolyfill(name)) : Buffer.alloc(0));
     if (optional && wanted) prelude += `${BRIDGE}.defineLazily(${JSON.stringify(optional.globals)}, "${name}");`;
   }

@@ -4,6 +4,7 @@ import { isBuiltin } from "node:module";
 import { fileURLToPath } from "node:url";
 import { decode } from "@jridgewell/sourcemap-codec";
 import { build } from "esbuild";
+import { nodeModules } from "./modules.mjs";
 
 /** @satisfies {import("esbuild").BuildOptions} */
 const common = {
@@ -72,6 +73,8 @@ export class BuildError extends Error {}
 /** @param {import("esbuild").Message} error */
 function explain({ text, location }) {
   const place = location ? `${location.file}:${location.line}:${location.column + 1}: ` : "";
+  const [, module, member] = /^No matching export in "parley-node:.*\/([\w-]+)\.ts" for import "(.*)"/.exec(text) ?? [];
+  if (member) return `${place}imports ${member} from the Node module "${module.replace("-", "/")}", of which plugins have only a part: use a web API, or a package that supports browsers or workers`;
   const missing = /^Could not resolve "(.*)"/.exec(text)?.[1];
   if (missing === undefined || missing.startsWith(".")) return place + text;
   if (isBuiltin(missing) || missing.startsWith("node:")) {
@@ -94,7 +97,7 @@ export async function bundlePlugin(dir, entry) {
     outfile: "bundle.js",
     sourcemap: "external",
     sourcesContent: false,
-    plugins: [sdkModule],
+    plugins: [sdkModule, nodeModules],
   }).catch((/** @type {import("esbuild").BuildFailure} */ failure) => {
     throw failure.errors ? new BuildError(failure.errors.map(explain).join("\n")) : failure;
   });

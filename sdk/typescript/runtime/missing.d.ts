@@ -2,7 +2,7 @@
 
 interface Uint8Array {
   toHex(): string;
-  toBase64(): string;
+  toBase64(options?: { alphabet: "base64url"; omitPadding: boolean }): string;
 }
 
 interface Uint8ArrayConstructor {

@@ -1,4 +1,13 @@
 // Evaluates an expression and describes its result. Node and the plugin both run this file.
+import buffer from "node:buffer";
+import nodeCrypto from "node:crypto";
+import events from "node:events";
+import path from "node:path";
+import querystring from "node:querystring";
+import stream from "node:stream";
+import util from "node:util";
+import zlib from "node:zlib";
+import required from "./required.cjs";
 
 /** Errors are compared by name, because their messages are not standardized. */
 function show(value, parents = []) {
@@ -19,6 +28,7 @@ function show(value, parents = []) {
 
 /** What the cases can use besides the globals. */
 const helpers = {
+  ...{ buffer, nodeCrypto, events, path, querystring, stream, util, zlib, required },
   utf8: (text) => new TextEncoder().encode(text),
   sleep: (ms) => new Promise((resolve) => setTimeout(resolve, ms)),
   pick: (object, ...names) => names.map((name) => object[name]),

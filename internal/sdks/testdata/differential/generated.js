@@ -42,6 +42,8 @@ const bytes = () => `Uint8Array.of(${several(8, () => oneOf(0x61, 0x80, 0x8f, 0x
 const text = () => quote(several(6, () => oneOf("a", "\0", "é", "€", "😀", "\ud800", "\udc00", "\ufeff", "%", "+", " ", "ß", "İ", "Σ")).join(""));
 const word = () => quote(several(4, () => oneOf("a", "A", "e", "é", "È", "ê", "ä", "Å", "ç", "ñ", "š", "0", "1", "9", String.fromCharCode(32 + below(95)))).join(""));
 
+const filePath = () => quote(several(6, () => oneOf("/", "/", ".", "..", "a", "b.c")).join(""));
+
 export const generated = {
   "generated URLs": [
     ...times(200, () => `pick(new URL(${quote(url())}), ${URL_PARTS})`),
@@ -66,5 +68,11 @@ export const generated = {
     ...times(50, () => `decodeURIComponent(encodeURI(${text()}))`),
     ...times(100, () => `btoa(atob(${quote(several(6, () => oneOf("a", "Z", "9", "+", "/", "=", " ", "-")).join(""))}))`),
   ],
+  "generated buffers": [
+    ...times(100, () => `["utf8", "hex", "base64", "base64url", "latin1", "ascii", "utf16le"].map((name) => Buffer.from(${bytes()}).toString(name))`),
+    ...times(100, () => `["utf8", "latin1", "ascii", "utf16le"].map((name) => { const s = ${text()}; return [Buffer.from(s, name), Buffer.byteLength(s, name)] })`),
+    ...times(100, () => `["hex", "base64", "base64url"].map((name) => Buffer.from(${quote(several(9, () => oneOf("a", "F", "9", "0", "+", "_", "=", " ", "z")).join(""))}, name))`),
+  ],
+  "generated paths": times(200, () => `{ const a = ${filePath()}, b = ${filePath()}; return [path.join(a, b), path.normalize(a), path.parse(a), path.dirname(a), path.extname(a), path.relative("/" + a, "/" + b)] }`),
   "generated comparisons": times(600, () => `${word()}.localeCompare(${word()}, "en", ${quote({ numeric: oneOf(undefined, true), sensitivity: oneOf(undefined, undefined, "base", "accent", "case") })})`),
 };

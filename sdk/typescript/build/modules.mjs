@@ -1,0 +1,70 @@
+// Supplies the Node modules that need no operating system, from web/node and the packages that those files import.
+import { readFileSync } from "node:fs";
+import { dirname, join, relative } from "node:path";
+import { fileURLToPath } from "node:url";
+
+const NAMESPACE = "parley-node";
+const ROOT = fileURLToPath(new URL("..", import.meta.url));
+const MODULE = /^(?:node:)?(buffer|crypto|events|path|path\/posix|process|querystring|stream|stream\/promises|string_decoder|timers|util|zlib)$/;
+
+/**
+ * Names a file of the toolchain without the toolchain's own path, which would make the module's digest depend on the machine.
+ * @param {string} file
+ */
+function locate(file) {
+  const name = relative(ROOT, file).replaceAll("\\", "/");
+  const at = name.lastIndexOf("node_modules/");
+  return { namespace: NAMESPACE, path: at < 0 ? `node_modules/parley/${name}` : name.slice(at), pluginData: { file } };
+}
+
+/**
+ * @param {string} name
+ * @param {import("esbuild").ImportKind} kind
+ */
+function resolveModule(name, kind) {
+  if (kind === "require-call") return { namespace: `${NAMESPACE}-required`, path: name };
+  return locate(join(ROOT, "web", "node", `${name.replace("/posix", "").replace("/", "-")}.ts`));
+}
+
+/** @type {import("esbuild").Plugin} */
+export const nodeModules = {
+  name: "node",
+  setup(bundler) {
+    // The mark in pluginData makes the first callback below leave the path to esbuild.
+    const resolveAsUsual = (/** @type {import("esbuild").OnResolveArgs} */ { path, kind, resolveDir }) => bundler.resolve(path, { kind, resolveDir, namespace: "file", pluginData: NAMESPACE });
+
+    bundler.onResolve({ filter: MODULE, namespace: "file" }, async (args) => {
+      // A package of that name, or the importer's own replacement for browsers, comes first.
+      if (args.pluginData === NAMESPACE || (await resolveAsUsual(args)).errors.length === 0) return undefined;
+      return resolveModule(args.path.replace("node:", ""), args.kind);
+    });
+    bundler.onResolve({ filter: /^/, namespace: NAMESPACE }, async (args) => {
+      const name = MODULE.exec(args.path.replace(/^process\/$/, "process"))?.[1];
+      if (name) return resolveModule(name, args.kind);
+      const { path, errors } = await resolveAsUsual(args);
+      return errors.length > 0 ? { errors } : locate(path);
+    });
+    bundler.onLoad({ filter: /^/, namespace: NAMESPACE }, ({ pluginData: { file } }) => ({
+      contents: readFileSync(file, "utf8").replace(/^\/\/# sourceMappingURL=.*/m, ""), // its sources would have the toolchain's path
+      loader: file.endsWith(".ts") ? "ts" : "js",
+      resolveDir: dirname(file),
+    }));
+
+    // require returns the default export, which for events and stream is a function.
+    bundler.onLoad({ filter: /^/, namespace: `${NAMESPACE}-required` }, ({ path }) => ({ contents: `module.exports = require("${path}").default;` }));
+    bundler.onResolve({ filter: /^/, namespace: `${NAMESPACE}-required` }, ({ path }) => resolveModule(path, "import-statement"));
+  },
+};
+
+/**
+ * Reports whether a bundle needs one of Node's globals: whether it has the module of that name, or a file that uses the global without asking
+ * whether it exists. A package that asks works without it, and might take it as a sign of Node.
+ * @param {string} bundle
+ * @param {"Buffer" | "process"} name
+ */
+export function needsGlobal(bundle, name) {
+  if (bundle.includes(`parley/web/node/${name.toLowerCase()}.ts`)) return true;
+  const use = new RegExp(`(?<![\\w$./"'\`-])(?:${name}\\.[a-z]|(?:new|instanceof) ${name}\\b)`);
+  const question = new RegExp(`typeof (?:\\w+\\.)?${name}\\b`);
+  return bundle.split(/^\/\/ .*$/m).some((file) => use.test(file) && !question.test(file));
+}

@@ -1,0 +1,3 @@
+import "./buffer"; // the package uses the global
+
+export { decode, default, encode, escape, parse, stringify, unescape } from "unenv/node/querystring";

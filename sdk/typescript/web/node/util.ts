@@ -1,0 +1,31 @@
+import { format, formatWithOptions, inspect, stripVTControlCharacters } from "./inspect";
+
+type Callable = (this: unknown, ...args: unknown[]) => unknown;
+
+export { format, formatWithOptions, inspect, stripVTControlCharacters };
+export const { TextDecoder, TextEncoder } = globalThis;
+
+export function promisify(original: Callable): Callable {
+  if (typeof original !== "function") throw new TypeError("promisify needs a function");
+  if (original === setTimeout) return (delay, value) => new Promise((resolve) => setTimeout(resolve, delay as number, value));
+  return (
+    Reflect.get(original, promisify.custom) ??
+    function (this: unknown, ...args: unknown[]) {
+      return new Promise((resolve, reject) => original.call(this, ...args, (error: unknown, value: unknown) => (error ? reject(error) : resolve(value))));
+    }
+  );
+}
+promisify.custom = Symbol.for("nodejs.util.promisify.custom");
+
+export function inherits(child: Callable, parent: Callable): void {
+  Object.defineProperty(child, "super_", { value: parent, writable: true, configurable: true });
+  Object.setPrototypeOf(child.prototype, parent.prototype);
+}
+
+/** As with node --no-deprecation. */
+export const deprecate = (original: Callable) => original;
+
+/** As without NODE_DEBUG. */
+export const debuglog = () => Object.assign(() => {}, { enabled: false });
+
+export default { debuglog, deprecate, format, formatWithOptions, inherits, inspect, promisify, stripVTControlCharacters, TextDecoder, TextEncoder };

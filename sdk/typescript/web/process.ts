@@ -1,0 +1,14 @@
+// The global process: what packages read of it without an operating system.
+
+export const process = {
+  env: { NODE_ENV: "production" },
+  argv: [],
+  version: "",
+  versions: {},
+  cwd: () => "/",
+  emitWarning: (warning: unknown) => console.warn(warning),
+  nextTick(callback: (...args: unknown[]) => void, ...args: unknown[]) {
+    if (typeof callback !== "function") throw new TypeError("the callback of nextTick must be a function");
+    queueMicrotask(() => callback(...args));
+  },
+};

@@ -149,9 +149,9 @@ test-compat: tools ## stored data, Go API, flags, JSON, config keys and metrics 
 	@.ci/tools git npm postgresql pgbouncer
 	cd compat && $(GOTEST) -count=1 -tags compat .
 
-lint: ## gofumpt, vet, staticcheck, shellcheck and luacheck; LINT="shell lua" runs only those checks of .ci/lint
+lint: ## gofumpt, vet, staticcheck, shellcheck and luacheck; LINTERS="shell lua" runs only those checks of .ci/lint
 	@.ci/tools git libxml2 shellcheck luacheck
-	@GOGC=400 .ci/lint $(LINT)
+	@GOGC=400 .ci/lint $(LINTERS)
 
 fuzz: tools ## each fuzz target for FUZZTIME
 	@.ci/fuzz $(FUZZTIME)

@@ -26,6 +26,7 @@ var needsRoom = regexp.MustCompile(`^> (` + strings.Join([]string{
 // TestScriptsThatFreeMemoryWorkOnAFullServer plays the cases of TestScripts again, with the server full during each call under test.
 func TestScriptsThatFreeMemoryWorkOnAFullServer(t *testing.T) {
 	tier.Slow(t)
+	tier.NoRace(t)
 	t.Parallel()
 	server := redistest.Start(t)
 	for _, name := range scripts.Names {

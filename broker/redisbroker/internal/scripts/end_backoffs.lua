@@ -7,6 +7,7 @@
 local now = clock(ARGV[1])
 local c = open(sub(KEYS[1], 1, -5))
 if not c then return 'NOENT' end
+call('HDEL', c.P .. 'meta', '_') -- a full Redis allows it, because the units can then be drained
 local ended = 0
 for i = 2, #ARGV, 2 do
   local due = tonumber(call('ZSCORE', c.P .. 'retry', ARGV[i]) or 0)

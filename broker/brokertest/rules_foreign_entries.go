@@ -1,6 +1,7 @@
 package brokertest
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"time"
@@ -131,7 +132,12 @@ func sweep(e *env, queue string) {
 	e.t.Fatalf("there is always work on %s", queue)
 }
 
-func readAll(e *env, queue string) []string { return e.open(queue, 3).drain() }
+func readAll(e *env, queue string) []string {
+	handled := e.open(queue, 3).drain()
+	// Plain messages have no order among concurrent workers.
+	slices.SortFunc(handled, func(a, b string) int { return cmp.Or(len(a)-len(b), cmp.Compare(a, b)) })
+	return handled
+}
 
 // foreignFirst: numbers that our counter has not reached yet are written by others; it never gives them to a message then.
 func foreignFirst(e *env) {

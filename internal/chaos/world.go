@@ -37,8 +37,9 @@ type world struct {
 
 	resharding *redistest.Resharding
 	failover   *redistest.SlowFailover
-	durable    bool   // no accepted message may be lost, not even by Redis
-	remark     string // a measurement to print below the row
+	oldMaster  map[string]bool // the messages that the master had when it was replaced
+	durable    bool            // no accepted message may be lost, not even by Redis
+	remark     string          // a measurement to print below the row
 }
 
 // tools are what all scenarios share.

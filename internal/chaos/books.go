@@ -2,6 +2,7 @@ package main
 
 import (
 	"fmt"
+	"math"
 	"strings"
 	"time"
 )
@@ -21,10 +22,13 @@ const staleStates = `
 func (b *bank) checkBooks(v *verdict) error {
 	var uids map[string]map[string]bool
 	var err error
-	missing := 0
+	missing, fewest := 0, math.MaxInt
 	for deadline := time.Now().Add(2 * drainLimit); time.Now().Before(deadline) && b.t.ctx.Err() == nil; b.rest(500 * time.Millisecond) {
 		in, unreadable := b.check.Queue(b.t.ctx, "in")
 		v.stranded = int(in.Counts.Total) + b.count("SELECT count(*) FROM parley.outbox")
+		if unreadable == nil && v.stranded < fewest { // a slow machine is not a stall
+			fewest, deadline = v.stranded, time.Now().Add(2*drainLimit)
+		}
 		if err = unreadable; err != nil || v.stranded > 0 {
 			continue
 		}

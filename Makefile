@@ -115,7 +115,7 @@ test-sdks: tools ## plugins in every language do the same; installs Rust, Zig an
 
 bench-sdks: ## what a handler costs in each language: the table of docs/performance.md
 	@.ci/tools clang wasm-ld rust-wasm zig asc
-	go test -tags sdks -run '^$$' -bench '^BenchmarkCost$$' -benchtime 1x ./internal/sdks
+	go test -tags sdks -run '^$$' -bench '^BenchmarkCost$$' -benchtime 1x ./internal/testkit/sdks
 
 test-oci: ## oras and cosign push, pull, sign and check what parley does, and the reverse; builds them first, which takes long
 	@.ci/tools registry oras cosign
@@ -160,7 +160,7 @@ CHAOS ?=
 
 chaos: tools ## load under 30 kinds of faults, 40 s each, with a checker; CHAOS passes flags, such as CHAOS="-for 5s -only killed"
 	@.ci/tools postgresql pgbouncer
-	go run ./internal/chaos $(CHAOS)
+	go run ./internal/testkit/chaos $(CHAOS)
 
 bench: tools ## the table of speeds against peers; BENCH passes flags, such as BENCH="-o json"
 	@.ci/tools clang wasm-ld nats-server

@@ -13,10 +13,10 @@ import (
 	"parley/api"
 	"parley/broker"
 	"parley/host/postgres"
-	"parley/internal/compiled"
-	"parley/internal/pgtest"
-	"parley/internal/redistest"
-	"parley/internal/tier"
+	"parley/internal/testkit/compiled"
+	"parley/internal/testkit/pgtest"
+	"parley/internal/testkit/redistest"
+	"parley/internal/testkit/tier"
 )
 
 const shopTables = `CREATE TABLE log (entry text PRIMARY KEY);

@@ -10,9 +10,9 @@ import (
 	"syscall"
 	"testing"
 
-	"parley/internal/compiled"
-	"parley/internal/redistest"
-	"parley/internal/tier"
+	"parley/internal/testkit/compiled"
+	"parley/internal/testkit/redistest"
+	"parley/internal/testkit/tier"
 )
 
 // shell runs commands in one folder, with extra environment variables.

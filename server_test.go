@@ -16,7 +16,7 @@ import (
 	"parley/admin"
 	"parley/api"
 	"parley/broker"
-	"parley/internal/redistest"
+	"parley/internal/testkit/redistest"
 )
 
 // committingModule is the smallest plugin: its handler returns 0.

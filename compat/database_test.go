@@ -10,8 +10,8 @@ import (
 	"strings"
 	"testing"
 
-	"parley/internal/pgtest"
-	"parley/internal/redistest"
+	"parley/internal/testkit/pgtest"
+	"parley/internal/testkit/redistest"
 )
 
 // bank runs the transfer plugin of release bcae6ed7. It books each message in a table, and sends its number to the queue done.

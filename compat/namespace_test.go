@@ -15,7 +15,7 @@ import (
 	"testing"
 	"time"
 
-	"parley/internal/redistest"
+	"parley/internal/testkit/redistest"
 )
 
 // cli runs the commands of one build on a Redis server of the test's own.

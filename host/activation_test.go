@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"parley/broker"
-	"parley/internal/redistest"
+	"parley/internal/testkit/redistest"
 )
 
 func TestAC_10_the_first_message_starts_one_reader(t *testing.T) {

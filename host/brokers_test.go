@@ -9,7 +9,7 @@ import (
 
 	"parley/broker"
 	"parley/broker/redisbroker"
-	"parley/internal/redistest"
+	"parley/internal/testkit/redistest"
 )
 
 // onEachBroker runs f against a real redis-server and against the embedded one, each with the plain queues "q" and "other".

@@ -9,7 +9,7 @@ import (
 	"parley/broker"
 	"parley/broker/redisbroker"
 	"parley/host"
-	"parley/internal/redistest"
+	"parley/internal/testkit/redistest"
 )
 
 // countingHandler counts its starts, and reports the count at each message of the quiet tenant.

@@ -15,8 +15,8 @@ import (
 	"parley/broker"
 	"parley/broker/redisbroker"
 	"parley/host"
-	"parley/internal/redistest"
-	"parley/internal/tier"
+	"parley/internal/testkit/redistest"
+	"parley/internal/testkit/tier"
 )
 
 const limitedHostURL = "PARLEY_TEST_LIMITED_HOST"

@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"parley/broker"
-	"parley/internal/redistest"
+	"parley/internal/testkit/redistest"
 )
 
 func TestAnIdleHostIsListedUntilItStops(t *testing.T) {

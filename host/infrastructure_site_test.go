@@ -12,7 +12,7 @@ import (
 
 	"parley/broker"
 	"parley/broker/redisbroker"
-	"parley/internal/redistest"
+	"parley/internal/testkit/redistest"
 )
 
 // site is a namespace of its own with a host in it whose calls pass a proxy.

@@ -12,8 +12,8 @@ import (
 
 	"parley/broker"
 	"parley/host"
-	"parley/internal/redistest"
-	"parley/internal/tier"
+	"parley/internal/testkit/redistest"
+	"parley/internal/testkit/tier"
 )
 
 func TestMain(m *testing.M) { redistest.Main(m) }

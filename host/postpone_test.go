@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"parley/broker"
-	"parley/internal/redistest"
+	"parley/internal/testkit/redistest"
 )
 
 // postponer always postpones, and notes its last invocation.

@@ -14,8 +14,8 @@ import (
 	"parley/broker/redisbroker"
 	"parley/host"
 	"parley/host/guest"
-	"parley/internal/compiled"
-	"parley/internal/redistest"
+	"parley/internal/testkit/compiled"
+	"parley/internal/testkit/redistest"
 )
 
 // realFailures are what the module trouble does to itself, by the first letter of its message: the queue has that name.

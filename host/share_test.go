@@ -8,7 +8,7 @@ import (
 
 	"parley/broker"
 	"parley/broker/redisbroker"
-	"parley/internal/redistest"
+	"parley/internal/testkit/redistest"
 )
 
 // waiter is a plugin whose attempts wait for a moment, as a call does.

@@ -15,7 +15,7 @@ import (
 
 	"pgregory.net/rapid"
 
-	"parley/internal/tier"
+	"parley/internal/testkit/tier"
 )
 
 // failer is a test of any kind.

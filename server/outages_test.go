@@ -14,7 +14,7 @@ import (
 	"parley/broker"
 	"parley/client"
 	"parley/host/config"
-	"parley/internal/redistest"
+	"parley/internal/testkit/redistest"
 )
 
 // pushRig is a host with a push plugin on the queue q, and the receiver that it calls.

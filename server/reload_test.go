@@ -17,7 +17,7 @@ import (
 	"parley/broker"
 	"parley/client"
 	"parley/host/config"
-	"parley/internal/redistest"
+	"parley/internal/testkit/redistest"
 )
 
 const validSecret = "whsec_MDEyMzQ1Njc4OWFiY2RlZjAxMjM0NTY3"

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"parley/broker"
-	"parley/internal/redistest"
+	"parley/internal/testkit/redistest"
 )
 
 // BenchmarkFailingTenants reports the deliveries per second of 900 healthy tenants that share a queue, an origin and 1,000 workers with 100 others,

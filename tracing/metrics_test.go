@@ -25,7 +25,7 @@ import (
 
 	"parley/broker"
 	"parley/host"
-	"parley/internal/tier"
+	"parley/internal/testkit/tier"
 )
 
 func page(t *testing.T, b *bundle) string {

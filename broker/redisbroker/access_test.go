@@ -13,7 +13,7 @@ import (
 	"github.com/redis/go-redis/v9"
 
 	"parley/broker"
-	"parley/internal/redistest"
+	"parley/internal/testkit/redistest"
 )
 
 func TestAccessTokensAndTheirActor(t *testing.T) {

@@ -15,8 +15,8 @@ import (
 	"parley/broker/invariant"
 	"parley/broker/redisbroker/internal/audit"
 	"parley/broker/redisbroker/internal/record"
-	"parley/internal/redistest"
-	"parley/internal/tier"
+	"parley/internal/testkit/redistest"
+	"parley/internal/testkit/tier"
 )
 
 // onBothServers runs f with a broker on the real server and on the embedded one.

@@ -8,8 +8,8 @@ import (
 
 	"parley/broker"
 	"parley/broker/redisbroker/internal/record"
-	"parley/internal/redistest"
-	"parley/internal/tier"
+	"parley/internal/testkit/redistest"
+	"parley/internal/testkit/tier"
 )
 
 // clocked is a client of a server whose clock is its own, with a schedule and a dialog.

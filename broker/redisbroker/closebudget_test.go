@@ -5,7 +5,7 @@ import (
 	"testing"
 
 	"parley/broker"
-	"parley/internal/tier"
+	"parley/internal/testkit/tier"
 )
 
 func TestClosingAReaderOfDialogsKeepsTheBudget(t *testing.T) {

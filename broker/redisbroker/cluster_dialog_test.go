@@ -14,7 +14,7 @@ import (
 
 	"parley/broker"
 	"parley/broker/redisbroker/internal/transmit"
-	"parley/internal/redistest"
+	"parley/internal/testkit/redistest"
 )
 
 // clusterFixture opens a client of a new namespace on a Cluster, with queues work and home, which lie on different masters, and

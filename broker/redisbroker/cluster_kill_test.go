@@ -14,8 +14,8 @@ import (
 
 	"parley/broker"
 	"parley/broker/redisbroker/internal/transmit"
-	"parley/internal/redistest"
-	"parley/internal/tier"
+	"parley/internal/testkit/redistest"
+	"parley/internal/testkit/tier"
 )
 
 // asTransmitter makes the test binary a host that transmits what waits on home, and that stops in front of one of its calls. Its value

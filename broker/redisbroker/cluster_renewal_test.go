@@ -6,8 +6,8 @@ import (
 	"testing"
 
 	"parley/broker"
-	"parley/internal/redistest"
-	"parley/internal/tier"
+	"parley/internal/testkit/redistest"
+	"parley/internal/testkit/tier"
 )
 
 // A client that is at work goes on when others take the place of every node that its URL names, one after the other.

@@ -8,8 +8,8 @@ import (
 
 	"parley/broker"
 	"parley/broker/brokertest"
-	"parley/internal/redistest"
-	"parley/internal/tier"
+	"parley/internal/testkit/redistest"
+	"parley/internal/testkit/tier"
 )
 
 // On a Cluster every queue has a slot of its own, so all dialogs go through the transmission queue. Apart from that they are the

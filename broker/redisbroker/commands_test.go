@@ -8,7 +8,7 @@ import (
 
 	"parley/broker"
 	"parley/broker/redisbroker"
-	"parley/internal/tier"
+	"parley/internal/testkit/tier"
 )
 
 // repaired is a shop whose stock queue was turned off by a poison message, and the body of the event about it.

@@ -11,8 +11,8 @@ import (
 	"time"
 
 	"parley/broker"
-	"parley/internal/redistest"
-	"parley/internal/tier"
+	"parley/internal/testkit/redistest"
+	"parley/internal/testkit/tier"
 	"parley/plugins/examples"
 )
 

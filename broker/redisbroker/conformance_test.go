@@ -13,8 +13,8 @@ import (
 	"github.com/redis/go-redis/v9"
 
 	"parley/broker/brokertest"
-	"parley/internal/redistest"
-	"parley/internal/tier"
+	"parley/internal/testkit/redistest"
+	"parley/internal/testkit/tier"
 )
 
 func TestMain(m *testing.M) {

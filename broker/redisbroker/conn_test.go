@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"parley/broker"
-	"parley/internal/redistest"
+	"parley/internal/testkit/redistest"
 )
 
 // switchboard is an address behind which a connection leads, for as long as it lives, to the server that was the master when it was

@@ -18,7 +18,7 @@ import (
 	"time"
 
 	"parley/broker"
-	"parley/internal/redistest"
+	"parley/internal/testkit/redistest"
 )
 
 // stranger answers every line of RESP that begins a command, or a line of text, with what say returns for it.

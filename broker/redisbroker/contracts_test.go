@@ -5,8 +5,8 @@ import (
 	"testing"
 
 	"parley/broker"
-	"parley/internal/redistest"
-	"parley/internal/tier"
+	"parley/internal/testkit/redistest"
+	"parley/internal/testkit/tier"
 )
 
 // TestDialogsOutliveTheirDefinitions: a conversation whose contract and message type have gone from the directory lives on. Nobody checks

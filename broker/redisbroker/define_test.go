@@ -11,8 +11,8 @@ import (
 	"github.com/redis/go-redis/v9"
 
 	"parley/broker"
-	"parley/internal/redistest"
-	"parley/internal/tier"
+	"parley/internal/testkit/redistest"
+	"parley/internal/testkit/tier"
 )
 
 // clients opens clients of one fresh namespace on each kind of server.

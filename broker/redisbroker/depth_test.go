@@ -6,8 +6,8 @@ import (
 	"testing"
 
 	"parley/broker"
-	"parley/internal/redistest"
-	"parley/internal/tier"
+	"parley/internal/testkit/redistest"
+	"parley/internal/testkit/tier"
 )
 
 // countReads has a script count, in the key read, what the server answers to it, element by element.

@@ -8,7 +8,7 @@ import (
 	"github.com/redis/go-redis/v9"
 
 	"parley/broker"
-	"parley/internal/redistest"
+	"parley/internal/testkit/redistest"
 )
 
 // TestAKnownDirectoryServesWhileItCannotBeRefreshed: staging goes on, says so once, and sees what is new when it can look again. What is not known

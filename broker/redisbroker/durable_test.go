@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"parley/broker"
-	"parley/internal/redistest"
+	"parley/internal/testkit/redistest"
 )
 
 // durableFixture is a fixture on a server with one replica whose queues work and home want it to confirm.

@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"parley/broker"
-	"parley/internal/redistest"
+	"parley/internal/testkit/redistest"
 )
 
 // behindProxy is a client of its own whose commands pass a proxy, and another one that sees all.

@@ -15,8 +15,8 @@ import (
 
 	"parley/broker"
 	"parley/broker/redisbroker/internal/server"
-	"parley/internal/redistest"
-	"parley/internal/tier"
+	"parley/internal/testkit/redistest"
+	"parley/internal/testkit/tier"
 )
 
 // failoversVariable asks for more failovers of each kind than a run of the suite makes (make failovers).

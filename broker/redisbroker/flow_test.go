@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"parley/broker"
-	"parley/internal/redistest"
+	"parley/internal/testkit/redistest"
 )
 
 // failOnReindex makes an index that disagrees with its queue an error. Otherwise its repair would hide a script that forgets to update it.

@@ -11,7 +11,7 @@ import (
 	"parley/broker"
 	"parley/broker/redisbroker"
 	"parley/broker/redisbroker/internal/record"
-	"parley/internal/redistest"
+	"parley/internal/testkit/redistest"
 )
 
 // sharedNamespace is a namespace on the shared server that a test opens with several clients, and changes behind their backs.

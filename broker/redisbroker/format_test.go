@@ -9,7 +9,7 @@ import (
 
 	"parley/broker"
 	"parley/broker/redisbroker"
-	"parley/internal/redistest"
+	"parley/internal/testkit/redistest"
 )
 
 // TestAnotherFormatIsRefused: a build that stores in another format has the namespace. Nobody else connects, whoever is there ends, and nothing is changed.

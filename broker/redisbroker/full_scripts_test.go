@@ -9,8 +9,8 @@ import (
 	"testing"
 
 	"parley/broker/redisbroker/internal/scripts"
-	"parley/internal/redistest"
-	"parley/internal/tier"
+	"parley/internal/testkit/redistest"
+	"parley/internal/testkit/tier"
 )
 
 // needsRoom matches the calls that a full Redis may reject, because they add data. Every other call frees memory, keeps readers working

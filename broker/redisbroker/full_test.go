@@ -9,7 +9,7 @@ import (
 
 	"parley/broker"
 	"parley/broker/redisbroker"
-	"parley/internal/redistest"
+	"parley/internal/testkit/redistest"
 )
 
 // fullHouse is a private server that refuses to take more, with something of everything in it.

@@ -11,7 +11,7 @@ import (
 
 	"parley/broker"
 	"parley/broker/redisbroker/internal/scripts"
-	"parley/internal/tier"
+	"parley/internal/testkit/tier"
 )
 
 // growthRow is work that grows with its input. TestScriptsKeepTheirBudget runs it at testSize, BenchmarkGrowth at size and a tenth of it.

@@ -15,8 +15,8 @@ import (
 	"testing"
 
 	"parley/broker/redisbroker/internal/scripts"
-	"parley/internal/redistest"
-	"parley/internal/tier"
+	"parley/internal/testkit/redistest"
+	"parley/internal/testkit/tier"
 )
 
 // TestEveryCallPassesWhatTheHeaderNumbers reads the Go source: each call of a script whose arguments are fixed passes as many as its

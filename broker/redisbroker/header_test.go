@@ -12,7 +12,7 @@ import (
 	"github.com/yuin/gopher-lua/parse"
 
 	"parley/broker/redisbroker/internal/scripts"
-	"parley/internal/tier"
+	"parley/internal/testkit/tier"
 )
 
 // scriptHeader is the contract in the first lines of a script.

@@ -6,7 +6,7 @@ import (
 
 	"parley/broker"
 	"parley/broker/redisbroker"
-	"parley/internal/redistest"
+	"parley/internal/testkit/redistest"
 )
 
 // TestARefusedHintFailsNoScript takes the right to the channel away while somebody sleeps, so that every script that follows would

@@ -13,8 +13,8 @@ import (
 	"github.com/redis/go-redis/v9"
 
 	"parley/broker"
-	"parley/internal/redistest"
-	"parley/internal/tier"
+	"parley/internal/testkit/redistest"
+	"parley/internal/testkit/tier"
 )
 
 // historyRig is two clients of one namespace with a shared fake clock, which starts at the top of an hour.

@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"parley/broker"
-	"parley/internal/tier"
+	"parley/internal/testkit/tier"
 )
 
 // manyHeld is more than Lua passes to one call, which is about 8,000 values. A reader may ask for that many: slots × top.

@@ -14,8 +14,8 @@ import (
 	"parley/broker"
 	"parley/broker/redisbroker/internal/maintain"
 	"parley/broker/redisbroker/internal/promote"
-	"parley/internal/redistest"
-	"parley/internal/tier"
+	"parley/internal/testkit/redistest"
+	"parley/internal/testkit/tier"
 )
 
 // calls sees each call of one script, by the key prefix, before it is made. A test may hold it there.

@@ -7,7 +7,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"parley/broker"
-	"parley/internal/redistest"
+	"parley/internal/testkit/redistest"
 )
 
 // published are the hosts of a namespace as a test publishes them.

@@ -7,8 +7,8 @@ import (
 	"testing"
 
 	"parley/broker"
-	"parley/internal/redistest"
-	"parley/internal/tier"
+	"parley/internal/testkit/redistest"
+	"parley/internal/testkit/tier"
 )
 
 // TestASilentSubscriptionIsNoticedAndMadeAgain lets nothing pass on connections that stay open: a host hears of it once, connects again by

@@ -10,8 +10,8 @@ import (
 	"time"
 
 	"parley/broker"
-	"parley/internal/redistest"
-	"parley/internal/tier"
+	"parley/internal/testkit/redistest"
+	"parley/internal/testkit/tier"
 )
 
 func keyed(key string) broker.SendOptions { return broker.SendOptions{IdempotencyKey: key} }

@@ -5,7 +5,7 @@ import (
 	"testing"
 
 	"parley/broker"
-	"parley/internal/redistest"
+	"parley/internal/testkit/redistest"
 )
 
 // TestAnIdleReaderThatClosesWakesNobody: else each host would open a reader again for every one that closes, for ever. One that

@@ -7,8 +7,8 @@ import (
 
 	"parley/broker"
 	"parley/broker/redisbroker"
-	"parley/internal/redistest"
-	"parley/internal/tier"
+	"parley/internal/testkit/redistest"
+	"parley/internal/testkit/tier"
 )
 
 // interrupted returns a client that stops every change right after the catalog write, as kill -9 may.

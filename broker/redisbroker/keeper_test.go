@@ -9,8 +9,8 @@ import (
 	"time"
 
 	"parley/broker"
-	"parley/internal/redistest"
-	"parley/internal/tier"
+	"parley/internal/testkit/redistest"
+	"parley/internal/testkit/tier"
 )
 
 // TestABrokenQueueHoldsUpNoOther spoils keys of the first queues of the alphabet: what is due on the others arrives all the same, and

@@ -9,7 +9,7 @@ import (
 
 	"parley/broker/brokertest"
 	"parley/broker/redisbroker/internal/server"
-	"parley/internal/redistest"
+	"parley/internal/testkit/redistest"
 )
 
 // least makes a user who may do what Parley needs in a namespace, and nothing else, on a server or on the masters of a Cluster.

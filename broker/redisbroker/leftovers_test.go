@@ -6,8 +6,8 @@ import (
 	"time"
 
 	"parley/broker"
-	"parley/internal/redistest"
-	"parley/internal/tier"
+	"parley/internal/testkit/redistest"
+	"parley/internal/testkit/tier"
 )
 
 // leaving is a way in which a message that failed before leaves its queue for good.

@@ -14,7 +14,7 @@ import (
 	"parley/broker"
 	"parley/broker/redisbroker/internal/maintain"
 	"parley/broker/redisbroker/internal/promote"
-	"parley/internal/redistest"
+	"parley/internal/testkit/redistest"
 )
 
 // holdLooks holds every look from now on, as a slow server does, and makes passes until one is held.

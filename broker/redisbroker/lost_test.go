@@ -9,8 +9,8 @@ import (
 
 	"parley/broker"
 	"parley/broker/redisbroker/internal/turn"
-	"parley/internal/redistest"
-	"parley/internal/tier"
+	"parley/internal/testkit/redistest"
+	"parley/internal/testkit/tier"
 )
 
 // lost is a namespace on a server of its own that can lose its last writes, with the queues q and did.

@@ -6,8 +6,8 @@ import (
 
 	"parley/broker"
 	"parley/broker/redisbroker/internal/catalog"
-	"parley/internal/redistest"
-	"parley/internal/tier"
+	"parley/internal/testkit/redistest"
+	"parley/internal/testkit/tier"
 )
 
 func queuesNamed(names ...string) (d broker.Definitions) {

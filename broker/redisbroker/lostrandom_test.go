@@ -13,8 +13,8 @@ import (
 
 	"parley/broker"
 	"parley/broker/redisbroker/internal/turn"
-	"parley/internal/redistest"
-	"parley/internal/tier"
+	"parley/internal/testkit/redistest"
+	"parley/internal/testkit/tier"
 )
 
 // TestRandomLosses has readers, that fail, stall, lose replies and die, work off numbered messages of sessions, conversations and

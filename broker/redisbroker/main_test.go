@@ -6,8 +6,8 @@ import (
 
 	"parley/broker"
 	"parley/broker/redisbroker"
-	"parley/internal/redistest"
-	"parley/internal/tier"
+	"parley/internal/testkit/redistest"
+	"parley/internal/testkit/tier"
 )
 
 // each runs f on the embedded server and on the shared real one, each in a namespace of its own.

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"parley/broker"
-	"parley/internal/tier"
+	"parley/internal/testkit/tier"
 )
 
 func TestMessagesDueTogetherKeepTheirOrder(t *testing.T) {

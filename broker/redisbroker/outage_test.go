@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"parley/broker"
-	"parley/internal/redistest"
+	"parley/internal/testkit/redistest"
 )
 
 const shortLease = 2 * time.Second

@@ -9,8 +9,8 @@ import (
 
 	"parley/broker"
 	"parley/broker/redisbroker/internal/turn"
-	"parley/internal/redistest"
-	"parley/internal/tier"
+	"parley/internal/testkit/redistest"
+	"parley/internal/testkit/tier"
 )
 
 // onBothFixtures runs f on a real server of its own and on the embedded one, with a queue q.

@@ -10,8 +10,8 @@ import (
 
 	"parley/broker/brokertest"
 	"parley/broker/redisbroker/internal/scripts"
-	"parley/internal/redistest"
-	"parley/internal/tier"
+	"parley/internal/testkit/redistest"
+	"parley/internal/testkit/tier"
 )
 
 // planted are faults of the scripts, each a line that somebody could get wrong. The randomised test has to find every one of them.

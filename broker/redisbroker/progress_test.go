@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"parley/broker"
-	"parley/internal/tier"
+	"parley/internal/testkit/tier"
 )
 
 func TestTransmissionDrainsOnAFullRedis(t *testing.T) {

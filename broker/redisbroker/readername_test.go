@@ -6,8 +6,8 @@ import (
 	"time"
 
 	"parley/broker"
-	"parley/internal/redistest"
-	"parley/internal/tier"
+	"parley/internal/testkit/redistest"
+	"parley/internal/testkit/tier"
 )
 
 // TestRenewWhileAResumeHasNoAnswer: the resume was done, so the old name is gone, and that says nothing; a reader that then gives up

@@ -13,8 +13,8 @@ import (
 	"parley/broker"
 	"parley/broker/redisbroker/internal/record"
 	"parley/broker/redisbroker/internal/scripts"
-	"parley/internal/redistest"
-	"parley/internal/tier"
+	"parley/internal/testkit/redistest"
+	"parley/internal/testkit/tier"
 )
 
 // rewriting has the functions of scripts/lib and scripts/lazy read one value of each form, and write it anew from its parts. The values are, in

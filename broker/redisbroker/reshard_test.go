@@ -9,8 +9,8 @@ import (
 	"time"
 
 	"parley/broker"
-	"parley/internal/redistest"
-	"parley/internal/tier"
+	"parley/internal/testkit/redistest"
+	"parley/internal/testkit/tier"
 )
 
 // holdOne sends a message to q and has a new reader lock it.

@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"parley/broker"
-	"parley/internal/redistest"
+	"parley/internal/testkit/redistest"
 )
 
 // TestTM_8 with a server that stops and comes back between the arming and the firing, and then once more while the timer is

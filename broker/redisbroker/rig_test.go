@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"parley/broker"
-	"parley/internal/redistest"
+	"parley/internal/testkit/redistest"
 )
 
 // rig is a broker on a private server with a test clock, for scenarios with many or large messages. Its queues are q and out,

@@ -18,7 +18,7 @@ import (
 	"parley/broker"
 	"parley/broker/redisbroker/internal/scripts"
 	"parley/broker/redisbroker/internal/server"
-	"parley/internal/redistest"
+	"parley/internal/testkit/redistest"
 )
 
 // subcommands are the commands whose right is given by subcommand.

@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"parley/broker"
-	"parley/internal/redistest"
+	"parley/internal/testkit/redistest"
 )
 
 // TestScheduledOfAnEarlierVersion: what was stored before the numbers were listed is peeked in their order, too, and can be cancelled.

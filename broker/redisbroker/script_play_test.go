@@ -12,7 +12,7 @@ import (
 	"testing"
 
 	"parley/broker/redisbroker/internal/record"
-	"parley/internal/redistest"
+	"parley/internal/testkit/redistest"
 )
 
 // play is one case on one server.

@@ -12,8 +12,8 @@ import (
 	"parley/broker"
 	"parley/broker/redisbroker/internal/record"
 	"parley/broker/redisbroker/internal/scripts"
-	"parley/internal/redistest"
-	"parley/internal/tier"
+	"parley/internal/testkit/redistest"
+	"parley/internal/testkit/tier"
 )
 
 // TestTheScriptsDecideAsGoDoes runs the pure rules of lib/attempt.lua over a table of values, on both servers.

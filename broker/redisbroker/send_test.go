@@ -11,7 +11,7 @@ import (
 	"github.com/redis/go-redis/v9"
 
 	"parley/broker"
-	"parley/internal/tier"
+	"parley/internal/testkit/tier"
 )
 
 // eachServer opens a broker with a queue q on the real server and on the embedded one.

@@ -4,8 +4,8 @@ import (
 	"testing"
 	"time"
 
-	"parley/internal/redistest"
-	"parley/internal/tier"
+	"parley/internal/testkit/redistest"
+	"parley/internal/testkit/tier"
 )
 
 // failBySentinel makes failovers under load that a Sentinel carries out, and of which the client learns from it alone.

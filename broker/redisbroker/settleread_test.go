@@ -10,7 +10,7 @@ import (
 
 	"parley/broker"
 	"parley/broker/redisbroker/internal/turn"
-	"parley/internal/tier"
+	"parley/internal/testkit/tier"
 )
 
 // sending is committing with a message to the queue done for each unit; the last of several units becomes a dead letter instead.

@@ -11,7 +11,7 @@ import (
 	"parley/broker"
 	"parley/broker/redisbroker/internal/record"
 	"parley/broker/redisbroker/internal/scripts"
-	"parley/internal/redistest"
+	"parley/internal/testkit/redistest"
 )
 
 // TestScriptsSayTheSizeThatGoSays holds size_of of scripts/lib/entry.lua to the sizes of package broker, with properties of any bytes.

@@ -10,8 +10,8 @@ import (
 	"github.com/redis/go-redis/v9"
 
 	"parley/broker"
-	"parley/internal/redistest"
-	"parley/internal/tier"
+	"parley/internal/testkit/redistest"
+	"parley/internal/testkit/tier"
 )
 
 // overTLS are the options of a client that trusts a.

@@ -8,8 +8,8 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"parley/broker"
-	"parley/internal/redistest"
-	"parley/internal/tier"
+	"parley/internal/testkit/redistest"
+	"parley/internal/testkit/tier"
 )
 
 // steps are all that is kept since then.

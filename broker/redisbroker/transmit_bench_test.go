@@ -6,7 +6,7 @@ import (
 
 	"parley/broker"
 	"parley/broker/redisbroker/internal/transmit"
-	"parley/internal/redistest"
+	"parley/internal/testkit/redistest"
 )
 
 // BenchmarkTransmissionBetweenSlots is how long a message takes from one node of a Cluster to another, when they go one after the other and when

@@ -8,7 +8,7 @@ import (
 
 	"parley/broker"
 	"parley/broker/redisbroker/internal/transmit"
-	"parley/internal/redistest"
+	"parley/internal/testkit/redistest"
 )
 
 // A slot of Redis that loses its last writes is played here on one server: the keys of one queue become what they were.

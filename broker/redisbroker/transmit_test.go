@@ -9,8 +9,8 @@ import (
 	"parley/broker"
 	"parley/broker/brokertest"
 	"parley/broker/redisbroker/internal/transmit"
-	"parley/internal/redistest"
-	"parley/internal/tier"
+	"parley/internal/testkit/redistest"
+	"parley/internal/testkit/tier"
 )
 
 // onEach runs f on a namespace of the real server and on one of the embedded server, each with queues work and home that serve

@@ -10,8 +10,8 @@ import (
 
 	"parley/broker"
 	"parley/broker/redisbroker/internal/transmit"
-	"parley/internal/redistest"
-	"parley/internal/tier"
+	"parley/internal/testkit/redistest"
+	"parley/internal/testkit/tier"
 )
 
 // TestARunOfATransmissionArrivesOnceWhereverItIsCut loses the reply to each call of a run in turn: the whole of it may have arrived, or a part.

@@ -9,8 +9,8 @@ import (
 
 	"parley/broker"
 	"parley/broker/redisbroker/internal/server"
-	"parley/internal/redistest"
-	"parley/internal/tier"
+	"parley/internal/testkit/redistest"
+	"parley/internal/testkit/tier"
 )
 
 // throughProxy opens a broker with a queue q, and services A on a and B on b, through a proxy.

@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"parley/broker"
-	"parley/internal/redistest"
+	"parley/internal/testkit/redistest"
 )
 
 // TestAWaitingReceiveCostsOneCommandALook: 50 idle receivers made 70 commands a second each.

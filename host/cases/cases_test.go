@@ -14,7 +14,7 @@ import (
 	"parley/broker"
 	"parley/host/config"
 	"parley/host/guest"
-	"parley/internal/compiled"
+	"parley/internal/testkit/compiled"
 	"parley/sdk/build"
 )
 

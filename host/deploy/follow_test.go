@@ -15,7 +15,7 @@ import (
 	"parley/host/config"
 	"parley/host/guest"
 	"parley/host/native"
-	"parley/internal/redistest"
+	"parley/internal/testkit/redistest"
 )
 
 type deploymentStore = broker.Deployments

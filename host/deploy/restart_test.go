@@ -6,7 +6,7 @@ import (
 
 	"parley/broker"
 	"parley/host/guest"
-	"parley/internal/redistest"
+	"parley/internal/testkit/redistest"
 )
 
 // readsTheClock is a module whose _initialize calls now, so it does not start while it is confined.

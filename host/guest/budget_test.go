@@ -9,7 +9,7 @@ import (
 
 	"parley/broker"
 	"parley/host"
-	"parley/internal/redistest"
+	"parley/internal/testkit/redistest"
 )
 
 // budgetFor returns a budget in which that many bytes of instances fit, whatever else the test process holds.

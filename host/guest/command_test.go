@@ -13,7 +13,7 @@ import (
 	"time"
 
 	"parley/broker"
-	"parley/internal/tier"
+	"parley/internal/testkit/tier"
 )
 
 var command = sync.OnceValues(func() ([]byte, error) {

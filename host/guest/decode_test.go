@@ -14,7 +14,7 @@ import (
 
 	"parley/broker"
 	"parley/host"
-	"parley/internal/tier"
+	"parley/internal/testkit/tier"
 )
 
 // TestSDKJSON: in a guest Message.JSON does what json.Unmarshal does, also with what is no JSON and what is deeper than anybody reads.

@@ -10,7 +10,7 @@ import (
 
 	"parley/broker"
 	"parley/host"
-	"parley/internal/tier"
+	"parley/internal/testkit/tier"
 )
 
 // TestEndlessGuestsAreStopped: whatever a guest does for ever, its limit ends it, other instances work on, and the fuel of

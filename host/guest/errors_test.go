@@ -5,7 +5,7 @@ import (
 
 	"parley/broker"
 	"parley/broker/sbxml"
-	"parley/internal/tier"
+	"parley/internal/testkit/tier"
 )
 
 // TestPluginReadsErrorsAndKnowsZones: what a plugin built as authors build theirs does with an Error message and a time zone.

@@ -11,7 +11,7 @@ import (
 
 	"parley/broker"
 	"parley/host"
-	"parley/internal/tier"
+	"parley/internal/testkit/tier"
 )
 
 // wantFault checks that an attempt gave its unit back uncounted, because of fault and for a reason that holds text.

@@ -5,7 +5,7 @@ import (
 	"testing"
 
 	"parley/host"
-	"parley/internal/tier"
+	"parley/internal/testkit/tier"
 )
 
 // deterministic makes attempts of fresh deterministic instances at one body.

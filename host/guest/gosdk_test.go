@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"parley/broker"
-	"parley/internal/tier"
+	"parley/internal/testkit/tier"
 )
 
 const echo = "../../plugins/examples/echo"

@@ -9,7 +9,7 @@ import (
 
 	"parley/broker"
 	"parley/host"
-	"parley/internal/compiled"
+	"parley/internal/testkit/compiled"
 )
 
 // built is a folder for what this test binary builds.

@@ -17,8 +17,8 @@ import (
 	"parley/broker"
 	"parley/host"
 	"parley/host/outbound"
-	"parley/internal/redistest"
-	"parley/internal/tier"
+	"parley/internal/testkit/redistest"
+	"parley/internal/testkit/tier"
 )
 
 // remote is a server for guests to call.

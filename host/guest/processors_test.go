@@ -7,7 +7,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"parley/internal/redistest"
+	"parley/internal/testkit/redistest"
 )
 
 // TestGuestsUseEveryProcessor checks that they need no spare one, and that waiting guests are served in order.

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"parley/broker"
-	"parley/internal/redistest"
+	"parley/internal/testkit/redistest"
 )
 
 // TestInstanceReuse: whatever an attempt did, the next one sees nothing of it (wasm-instance-reuse).

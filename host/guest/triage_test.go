@@ -15,7 +15,7 @@ import (
 
 	"parley/broker"
 	"parley/host"
-	"parley/internal/tier"
+	"parley/internal/testkit/tier"
 )
 
 const triage = "../../plugins/examples/github-triage"

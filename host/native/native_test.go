@@ -18,7 +18,7 @@ import (
 	"parley/broker/redisbroker"
 	"parley/host"
 	"parley/host/native"
-	"parley/internal/redistest"
+	"parley/internal/testkit/redistest"
 )
 
 func TestMain(m *testing.M) { redistest.Main(m) }

@@ -8,7 +8,7 @@ import (
 	"testing"
 
 	"parley/broker"
-	"parley/internal/tier"
+	"parley/internal/testkit/tier"
 )
 
 func folder(t *testing.T, files map[string]string) string {

@@ -9,9 +9,9 @@ import (
 	"time"
 
 	"parley/broker"
-	"parley/internal/pgtest"
-	"parley/internal/redistest"
-	"parley/internal/tier"
+	"parley/internal/testkit/pgtest"
+	"parley/internal/testkit/redistest"
+	"parley/internal/testkit/tier"
 )
 
 // In these tests one of the two stores loses or repeats something, or is replaced.

@@ -6,8 +6,8 @@ import (
 	"time"
 
 	"parley/broker"
-	"parley/internal/redistest"
-	"parley/internal/tier"
+	"parley/internal/testkit/redistest"
+	"parley/internal/testkit/tier"
 )
 
 // crash lets the lease of a host end that has received a message, and has committed it or not.

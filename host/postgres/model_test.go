@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"parley/internal/tier"
+	"parley/internal/testkit/tier"
 )
 
 // A model of docs/internals/receipts.md: two hosts, a sweeper and two messages of one conversation. Hosts crash and lose leases any

@@ -5,9 +5,9 @@ import (
 	"time"
 
 	"parley/broker"
-	"parley/internal/pgtest"
-	"parley/internal/redistest"
-	"parley/internal/tier"
+	"parley/internal/testkit/pgtest"
+	"parley/internal/testkit/redistest"
+	"parley/internal/testkit/tier"
 )
 
 // Each test here fails if one rule of docs/internals/receipts.md is weakened.

@@ -5,8 +5,8 @@ import (
 	"testing"
 	"time"
 
-	"parley/internal/pgtest"
-	"parley/internal/redistest"
+	"parley/internal/testkit/pgtest"
+	"parley/internal/testkit/redistest"
 )
 
 const badRows = `INSERT INTO parley.outbox (queue, body, properties) SELECT 'out', n, '{"tags": ["a"]}' FROM generate_series(1, 100000) n`

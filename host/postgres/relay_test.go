@@ -7,9 +7,9 @@ import (
 	"time"
 
 	"parley/broker"
-	"parley/internal/pgtest"
-	"parley/internal/redistest"
-	"parley/internal/tier"
+	"parley/internal/testkit/pgtest"
+	"parley/internal/testkit/redistest"
+	"parley/internal/testkit/tier"
 )
 
 func (r *rig) relayAll() {

@@ -11,8 +11,8 @@ import (
 	"parley/broker/redisbroker"
 	"parley/host"
 	"parley/host/config"
-	"parley/internal/pgtest"
-	"parley/internal/redistest"
+	"parley/internal/testkit/pgtest"
+	"parley/internal/testkit/redistest"
 )
 
 func TestMain(m *testing.M) {

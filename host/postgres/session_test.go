@@ -7,9 +7,9 @@ import (
 	"github.com/jackc/pgx/v5"
 
 	"parley/broker"
-	"parley/internal/pgtest"
-	"parley/internal/redistest"
-	"parley/internal/tier"
+	"parley/internal/testkit/pgtest"
+	"parley/internal/testkit/redistest"
+	"parley/internal/testkit/tier"
 )
 
 // onEachRoute runs a test with one server connection, reached directly and through PgBouncer.

@@ -8,8 +8,8 @@ import (
 
 	"parley/broker"
 	"parley/host"
-	"parley/internal/pgtest"
-	"parley/internal/tier"
+	"parley/internal/testkit/pgtest"
+	"parley/internal/testkit/tier"
 )
 
 // TestAHandlerThatIgnoresAForbiddenStatementCommitsNothing runs each statement after a good one, and then asks for a commit.

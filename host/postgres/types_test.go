@@ -12,7 +12,7 @@ import (
 
 	"parley/broker"
 	"parley/host"
-	"parley/internal/tier"
+	"parley/internal/testkit/tier"
 	"parley/sdk"
 	_ "parley/sdk/sql"
 )

@@ -20,7 +20,7 @@ import (
 
 	"parley/broker"
 	"parley/host/signature"
-	"parley/internal/redistest"
+	"parley/internal/testkit/redistest"
 )
 
 // bench has a registry of its own, and a folder in which the command lines of others work.

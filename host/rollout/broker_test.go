@@ -11,7 +11,7 @@ import (
 	"parley/broker"
 	"parley/broker/redisbroker"
 	"parley/host"
-	"parley/internal/redistest"
+	"parley/internal/testkit/redistest"
 )
 
 func TestMain(m *testing.M) { redistest.Main(m) }

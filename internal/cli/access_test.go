@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"parley/internal/redistest"
+	"parley/internal/testkit/redistest"
 )
 
 // TestAccessToRedis by flags, the environment, files that it names, and the configuration file: TLS, the client's certificate, and a password.

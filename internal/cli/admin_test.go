@@ -10,7 +10,7 @@ import (
 	"parley/client"
 	"parley/internal/cli/cmdutil"
 	"parley/internal/cli/monitorcmd"
-	"parley/internal/redistest"
+	"parley/internal/testkit/redistest"
 )
 
 func TestApply(t *testing.T) {

@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"parley/internal/redistest"
+	"parley/internal/testkit/redistest"
 )
 
 // TestAuditOutcomes runs audit on the command line over a right queue, a damaged one, its repair, and a namespace without queues.

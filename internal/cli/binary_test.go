@@ -9,7 +9,7 @@ import (
 	"testing"
 	"time"
 
-	"parley/internal/redistest"
+	"parley/internal/testkit/redistest"
 )
 
 // asRuntime makes the test binary be the command itself, so that a test sees what a real process writes and how it ends.

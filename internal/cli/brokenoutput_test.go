@@ -8,7 +8,7 @@ import (
 	"strings"
 	"testing"
 
-	"parley/internal/tier"
+	"parley/internal/testkit/tier"
 )
 
 // brokenOutputs are outputs that nobody can read: a full device, and a pipe whose reader has gone.

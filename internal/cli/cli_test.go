@@ -12,7 +12,7 @@ import (
 	"testing"
 
 	"parley/internal/cli/term"
-	"parley/internal/redistest"
+	"parley/internal/testkit/redistest"
 )
 
 // result is what one command did.

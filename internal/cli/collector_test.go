@@ -15,7 +15,7 @@ import (
 	otlp "go.opentelemetry.io/proto/otlp/trace/v1"
 	"google.golang.org/protobuf/proto"
 
-	"parley/internal/redistest"
+	"parley/internal/testkit/redistest"
 )
 
 // otlpCollector keeps the spans that come to it over HTTP.

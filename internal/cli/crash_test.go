@@ -15,9 +15,9 @@ import (
 
 	"parley/broker"
 	"parley/broker/redisbroker"
-	"parley/internal/compiled"
-	"parley/internal/redistest"
-	"parley/internal/tier"
+	"parley/internal/testkit/compiled"
+	"parley/internal/testkit/redistest"
+	"parley/internal/testkit/tier"
 )
 
 // hostPair is two hosts that move messages of many sessions from queue in to queue out, on a server of their own.

@@ -6,10 +6,10 @@ import (
 	"strings"
 	"testing"
 
-	"parley/internal/compiled"
-	"parley/internal/pgtest"
-	"parley/internal/redistest"
-	"parley/internal/tier"
+	"parley/internal/testkit/compiled"
+	"parley/internal/testkit/pgtest"
+	"parley/internal/testkit/redistest"
+	"parley/internal/testkit/tier"
 )
 
 const stockExample = "../../plugins/examples/stock"

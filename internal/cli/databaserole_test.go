@@ -4,8 +4,8 @@ import (
 	"strings"
 	"testing"
 
-	"parley/internal/pgtest"
-	"parley/internal/tier"
+	"parley/internal/testkit/pgtest"
+	"parley/internal/testkit/tier"
 )
 
 func TestMigrateForAPoolersLoginName(t *testing.T) {

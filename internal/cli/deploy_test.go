@@ -8,7 +8,7 @@ import (
 	"testing"
 
 	"parley/host/manifest"
-	"parley/internal/redistest"
+	"parley/internal/testkit/redistest"
 )
 
 // variant is a module that does the same and is another version: it has one more custom section.

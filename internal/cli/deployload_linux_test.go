@@ -11,8 +11,8 @@ import (
 	"time"
 
 	"parley/broker"
-	"parley/internal/redistest"
-	"parley/internal/tier"
+	"parley/internal/testkit/redistest"
+	"parley/internal/testkit/tier"
 )
 
 // deployLoad is what TestDeploysUnderLoad does: so many changes, at so many messages a second. Memory may grow by so many percent: it swings by a third

@@ -7,7 +7,7 @@ import (
 
 	"parley/server"
 
-	"parley/internal/redistest"
+	"parley/internal/testkit/redistest"
 )
 
 func words(line string) []string { return strings.Fields(line) }

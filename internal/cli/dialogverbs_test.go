@@ -5,8 +5,8 @@ import (
 	"testing"
 	"time"
 
-	"parley/internal/redistest"
-	"parley/internal/tier"
+	"parley/internal/testkit/redistest"
+	"parley/internal/testkit/tier"
 )
 
 // TestTimerVerbs: arm, replace, repeat, cancel, each shown as it is.

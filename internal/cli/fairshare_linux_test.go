@@ -13,7 +13,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"parley/internal/redistest"
+	"parley/internal/testkit/redistest"
 )
 
 // BenchmarkFairShare pins a host with a CPU-bound handler and a shell loop to one core. The host must get at least 80 % of the

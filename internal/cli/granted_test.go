@@ -12,8 +12,8 @@ import (
 	"syscall"
 	"testing"
 
-	"parley/internal/redistest"
-	"parley/internal/tier"
+	"parley/internal/testkit/redistest"
+	"parley/internal/testkit/tier"
 )
 
 // leaky is the folder of a plugin that says its secret everywhere.

@@ -5,7 +5,7 @@ import (
 	"syscall"
 	"testing"
 
-	"parley/internal/redistest"
+	"parley/internal/testkit/redistest"
 )
 
 // TestHangups: SIGHUP ends no host. It has it read secrets anew; with wrong ones it goes on as before.

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"parley/internal/tier"
+	"parley/internal/testkit/tier"
 )
 
 // TestInspectShowsTheLimitsThatWouldApply: the defaults where nothing is stated, and what is stated where it is.

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"parley/internal/redistest"
+	"parley/internal/testkit/redistest"
 )
 
 // TestResubmitTriesEach: one that is gone stops none of the others, and the command can be repeated.

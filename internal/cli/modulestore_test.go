@@ -6,7 +6,7 @@ import (
 	"testing"
 	"time"
 
-	"parley/internal/redistest"
+	"parley/internal/testkit/redistest"
 )
 
 func TestARunningHostEvictsOldModules(t *testing.T) {

@@ -19,8 +19,8 @@ import (
 	"parley/broker"
 	"parley/broker/redisbroker"
 	"parley/host/pluginbuild"
-	"parley/internal/redistest"
-	"parley/internal/tier"
+	"parley/internal/testkit/redistest"
+	"parley/internal/testkit/tier"
 )
 
 // mockAPI records the requests that it gets, and answers each with the status that decide returns.

@@ -9,7 +9,7 @@ import (
 	"parley/api"
 	"parley/host/cases"
 	"parley/internal/cli/plugincmd"
-	"parley/internal/tier"
+	"parley/internal/testkit/tier"
 )
 
 // examplesOfCases are what plugin test prints.

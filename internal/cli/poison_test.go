@@ -7,7 +7,7 @@ import (
 	"testing"
 
 	"parley/broker"
-	"parley/internal/redistest"
+	"parley/internal/testkit/redistest"
 )
 
 // TestPM_3_real_failures lets a module fail in each of its ways, through a host and on the real server: every one counts, and the

@@ -11,7 +11,7 @@ import (
 	"parley/broker"
 	"parley/internal/cli/cmdutil"
 	"parley/internal/cli/queuecmd"
-	"parley/internal/redistest"
+	"parley/internal/testkit/redistest"
 )
 
 // text runs a command that has to succeed, and returns what it prints for people.

@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"parley/internal/redistest"
+	"parley/internal/testkit/redistest"
 )
 
 // BenchmarkReceiveAndComplete is the command line that receives 1,000 messages and completes each by its token.

@@ -3,7 +3,7 @@ package cli
 import (
 	"testing"
 
-	"parley/internal/redistest"
+	"parley/internal/testkit/redistest"
 )
 
 func TestMetricsShowWhetherRedisIsUp(t *testing.T) {

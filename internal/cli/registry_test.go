@@ -16,8 +16,8 @@ import (
 
 	"github.com/google/go-containerregistry/pkg/registry"
 
-	"parley/internal/redistest"
-	"parley/internal/tier"
+	"parley/internal/testkit/redistest"
+	"parley/internal/testkit/tier"
 )
 
 // newRegistry starts a registry in this process, and returns the beginning of what is there, and what ends it.

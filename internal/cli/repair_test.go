@@ -7,8 +7,8 @@ import (
 
 	"parley/server"
 
-	"parley/internal/redistest"
-	"parley/internal/tier"
+	"parley/internal/testkit/redistest"
+	"parley/internal/testkit/tier"
 )
 
 // lines waits until peek shows n messages on queue and returns them.

@@ -12,9 +12,9 @@ import (
 
 	"parley/broker"
 	"parley/broker/redisbroker"
-	"parley/internal/compiled"
-	"parley/internal/redistest"
-	"parley/internal/tier"
+	"parley/internal/testkit/compiled"
+	"parley/internal/testkit/redistest"
+	"parley/internal/testkit/tier"
 )
 
 // The tests of this file and of reported….go beside it begin with failures that people who run brokers reported in public. Each comment says what went

@@ -4,8 +4,8 @@ import (
 	"testing"
 	"time"
 
-	"parley/internal/redistest"
-	"parley/internal/tier"
+	"parley/internal/testkit/redistest"
+	"parley/internal/testkit/tier"
 )
 
 // TestClocksThatDisagree: messages came early, late or never, where the clock of a sender, a host or the server was wrong; and a stream whose last id was far in the

@@ -7,8 +7,8 @@ import (
 	"testing"
 
 	"parley/broker"
-	"parley/internal/redistest"
-	"parley/internal/tier"
+	"parley/internal/testkit/redistest"
+	"parley/internal/testkit/tier"
 )
 
 // TestResubmitMany chooses, counts and brings back by flags.

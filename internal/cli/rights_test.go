@@ -5,8 +5,8 @@ import (
 	"strings"
 	"testing"
 
-	"parley/internal/redistest"
-	"parley/internal/tier"
+	"parley/internal/testkit/redistest"
+	"parley/internal/testkit/tier"
 )
 
 // leastCLI is a cli on a server of its own, as a user who may do exactly what doctor --acl prints, and what it advises.

@@ -5,7 +5,7 @@ import (
 	"testing"
 	"time"
 
-	"parley/internal/tier"
+	"parley/internal/testkit/tier"
 )
 
 // TestRollingRestart replaces both hosts twice while messages arrive. Every message is handled once and in order.

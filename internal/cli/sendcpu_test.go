@@ -8,7 +8,7 @@ import (
 	"testing"
 	"time"
 
-	"parley/internal/redistest"
+	"parley/internal/testkit/redistest"
 )
 
 // BenchmarkSendCPU measures the CPU time of one `parley send` process, most of which is startup. The median must stay below 80 ms.

@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"parley/api"
-	"parley/internal/redistest"
+	"parley/internal/testkit/redistest"
 )
 
 func TestPeekedMessagesKeepTheirTimesWhenSentAgain(t *testing.T) {

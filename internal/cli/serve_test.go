@@ -8,8 +8,8 @@ import (
 	"strings"
 	"testing"
 
-	"parley/internal/compiled"
-	"parley/internal/redistest"
+	"parley/internal/testkit/compiled"
+	"parley/internal/testkit/redistest"
 )
 
 // example is the folder of an example plugin.

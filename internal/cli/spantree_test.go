@@ -8,8 +8,8 @@ import (
 	"github.com/google/go-cmp/cmp"
 	otlp "go.opentelemetry.io/proto/otlp/trace/v1"
 
-	"parley/internal/redistest"
-	"parley/internal/tier"
+	"parley/internal/testkit/redistest"
+	"parley/internal/testkit/tier"
 )
 
 // TestSpansOfManyMessages sends 200 messages through a dialog, a plugin, a topic and more plugins, with failures, dead letters that are resubmitted, and

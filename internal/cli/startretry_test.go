@@ -8,7 +8,7 @@ import (
 	"testing"
 
 	"parley/host/manifest"
-	"parley/internal/redistest"
+	"parley/internal/testkit/redistest"
 )
 
 // withManifest embeds the text of a plugin.yaml in a module.

@@ -7,7 +7,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"parley/internal/tier"
+	"parley/internal/testkit/tier"
 )
 
 // terminal opens a terminal: what is typed on person is read from program.

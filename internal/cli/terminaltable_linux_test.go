@@ -14,7 +14,7 @@ import (
 
 	"parley/broker"
 	"parley/internal/cli/term"
-	"parley/internal/tier"
+	"parley/internal/testkit/tier"
 )
 
 // seen is what a person sees of a command on a terminal so wide (0: it does not tell).

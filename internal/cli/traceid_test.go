@@ -3,7 +3,7 @@ package cli
 import (
 	"testing"
 
-	"parley/internal/redistest"
+	"parley/internal/testkit/redistest"
 )
 
 // TestTraceShowsTheSendersTraceID without an exporter: for a waiting message, a dead letter, and a message that is gone after a failure.

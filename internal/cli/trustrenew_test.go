@@ -7,7 +7,7 @@ import (
 	"syscall"
 	"testing"
 
-	"parley/internal/redistest"
+	"parley/internal/testkit/redistest"
 )
 
 // hold has trusted.pub hold the public keys of these people.

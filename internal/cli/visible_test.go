@@ -11,7 +11,7 @@ import (
 	"unicode"
 
 	"parley/internal/cli/term"
-	"parley/internal/tier"
+	"parley/internal/testkit/tier"
 )
 
 // hostile has one of each kind of what must not reach a terminal: C0, DEL, C1, direction, no width, line and paragraph ends, and tags.

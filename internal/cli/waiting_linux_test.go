@@ -17,7 +17,7 @@ import (
 	"time"
 
 	"parley/host/pluginbuild"
-	"parley/internal/redistest"
+	"parley/internal/testkit/redistest"
 )
 
 const (

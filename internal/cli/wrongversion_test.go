@@ -4,7 +4,7 @@ import (
 	"strings"
 	"testing"
 
-	"parley/internal/redistest"
+	"parley/internal/testkit/redistest"
 )
 
 // onTrial is the digest of the version that the host has on trial.

@@ -160,7 +160,7 @@ func TestWrongDirectionsAreFound(t *testing.T) {
 		{"a plugin sees the SDK", "plugins/examples/echo/main.go", "parley/sdk", false},
 		{"a plugin sees no host", "plugins/examples/echo/main.go", "parley/host", true},
 		{"commands reach Redis only through use cases", "internal/cli/queuecmd/x.go", "parley/broker/redisbroker", true},
-		{"the binary holds no test helper", "internal/cli/x.go", "parley/internal/redistest", true},
+		{"the binary holds no test helper", "internal/cli/x.go", "parley/internal/testkit/redistest", true},
 		{"the binary holds no conformance suite", "internal/cli/x.go", "parley/broker/brokertest", true},
 		{"nobody imports the binary", "tracing/x.go", "parley/cmd/runtime", true},
 		{"a new folder needs a layer", "newfolder/x.go", "fmt", true},

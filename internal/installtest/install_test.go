@@ -15,7 +15,7 @@ import (
 	"syscall"
 	"testing"
 
-	"parley/internal/redistest"
+	"parley/internal/testkit/redistest"
 )
 
 // nobody is the user and group that run the installed binaries.

@@ -10,8 +10,8 @@ import (
 	"parley/api"
 	"parley/broker"
 	"parley/client"
-	"parley/internal/redistest"
-	"parley/internal/tier"
+	"parley/internal/testkit/redistest"
+	"parley/internal/testkit/tier"
 )
 
 func TestTheShopRunsIntoTrouble(t *testing.T) {

@@ -180,7 +180,7 @@ static inline parley_rows parley_query(parley_bytes text, parley_bytes params) {
 	}                                                              \
 	return (parley_bytes){buf, n < 0 ? 0 : (uint32_t)n, n < 0 ? n : 0}
 
-// What follows is made from docs/reference/abi.md, which says more: `go test ./internal/sdks -update` writes it again.
+// What follows is made from docs/reference/abi.md, which says more: `go test ./internal/testkit/sdks -update` writes it again.
 
 #define PARLEY_COMMIT 0 // do everything that was staged and consume the messages
 #define PARLEY_ROLLBACK 1 // undo everything and count a failure; fail gives the text, retry_after the pause

@@ -149,7 +149,7 @@ pub fn cut(list: *[]const u8) ?[]const u8 {
     return item;
 }
 
-// What follows is made from docs/reference/abi.md, which says more: `go test ./internal/sdks -update` writes it again.
+// What follows is made from docs/reference/abi.md, which says more: `go test ./internal/testkit/sdks -update` writes it again.
 
 pub const commit: i32 = 0; // do everything that was staged and consume the messages
 pub const rollback: i32 = 1; // undo everything and count a failure; fail gives the text, retry_after the pause

@@ -17,7 +17,7 @@ import (
 	"parley/api"
 	"parley/broker"
 	"parley/client"
-	"parley/internal/redistest"
+	"parley/internal/testkit/redistest"
 )
 
 func TestMain(m *testing.M) { redistest.Main(m) }

@@ -16,7 +16,7 @@ import (
 
 	"parley/api"
 	"parley/broker"
-	"parley/internal/redistest"
+	"parley/internal/testkit/redistest"
 )
 
 // withFailures has 12 timeouts on orders, 8 on refunds, and 5 other dead letters on orders.

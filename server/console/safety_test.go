@@ -14,7 +14,7 @@ import (
 
 	"parley/api"
 	"parley/broker"
-	"parley/internal/redistest"
+	"parley/internal/testkit/redistest"
 )
 
 // markup tries to leave every HTML context. It is a valid part of any name.

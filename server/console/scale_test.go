@@ -13,7 +13,7 @@ import (
 
 	"parley/api"
 	"parley/broker"
-	"parley/internal/redistest"
+	"parley/internal/testkit/redistest"
 )
 
 const (

@@ -9,7 +9,7 @@ import (
 
 	"parley/api"
 	"parley/broker"
-	"parley/internal/redistest"
+	"parley/internal/testkit/redistest"
 )
 
 func TestQueuesAreSortedByTrouble(t *testing.T) {

@@ -12,7 +12,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"parley/internal/tier"
+	"parley/internal/testkit/tier"
 )
 
 // get is what a server answers, and with which status.

@@ -11,7 +11,7 @@ import (
 
 	"parley/api"
 	"parley/broker"
-	"parley/internal/redistest"
+	"parley/internal/testkit/redistest"
 	"parley/server/httpapi"
 )
 

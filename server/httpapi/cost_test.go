@@ -8,7 +8,7 @@ import (
 	"testing"
 
 	"parley/api"
-	"parley/internal/redistest"
+	"parley/internal/testkit/redistest"
 	"parley/server/httpapi"
 )
 

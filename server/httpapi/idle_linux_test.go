@@ -9,8 +9,8 @@ import (
 	"testing"
 	"time"
 
-	"parley/internal/apitest"
-	"parley/internal/redistest"
+	"parley/internal/testkit/apitest"
+	"parley/internal/testkit/redistest"
 )
 
 // BenchmarkIdleConnections measures a host with 2,000 idle connections: its peak resident memory, and the Redis commands that they add.

@@ -14,7 +14,7 @@ import (
 	"time"
 
 	"parley/api"
-	"parley/internal/redistest"
+	"parley/internal/testkit/redistest"
 	"parley/server/httpapi"
 )
 

@@ -9,7 +9,7 @@ import (
 	"strings"
 	"testing"
 
-	"parley/internal/tier"
+	"parley/internal/testkit/tier"
 	"parley/server/httpapi"
 )
 

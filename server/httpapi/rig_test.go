@@ -12,7 +12,7 @@ import (
 	"parley/admin"
 	"parley/api"
 	"parley/client"
-	"parley/internal/redistest"
+	"parley/internal/testkit/redistest"
 	"parley/server/httpapi"
 )
 

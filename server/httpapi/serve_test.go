@@ -20,10 +20,10 @@ import (
 	"time"
 
 	"parley/api"
-	"parley/internal/apitest"
-	"parley/internal/compiled"
-	"parley/internal/redistest"
-	"parley/internal/tier"
+	"parley/internal/testkit/apitest"
+	"parley/internal/testkit/compiled"
+	"parley/internal/testkit/redistest"
+	"parley/internal/testkit/tier"
 	"parley/server/httpapi"
 )
 

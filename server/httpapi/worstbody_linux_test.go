@@ -20,9 +20,9 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"parley/internal/apitest"
-	"parley/internal/redistest"
-	"parley/internal/tier"
+	"parley/internal/testkit/apitest"
+	"parley/internal/testkit/redistest"
+	"parley/internal/testkit/tier"
 	"parley/server/httpapi"
 )
 

@@ -11,7 +11,7 @@ import (
 	"strings"
 	"testing"
 
-	"parley/internal/tier"
+	"parley/internal/testkit/tier"
 )
 
 // promtool runs it here, and fails the test when it is not content.

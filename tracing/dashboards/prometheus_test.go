@@ -18,9 +18,9 @@ import (
 
 	"parley/broker"
 	"parley/broker/redisbroker"
-	"parley/internal/compiled"
-	"parley/internal/redistest"
-	"parley/internal/tier"
+	"parley/internal/testkit/compiled"
+	"parley/internal/testkit/redistest"
+	"parley/internal/testkit/tier"
 )
 
 // work is what handlers of the load do, as host/guest/testdata/verbs reads it: commit, dead-letter, fail.

@@ -7,9 +7,9 @@ import (
 
 	"parley/broker/redisbroker"
 	"parley/client"
-	"parley/internal/compiled"
-	"parley/internal/redistest"
-	"parley/internal/tier"
+	"parley/internal/testkit/compiled"
+	"parley/internal/testkit/redistest"
+	"parley/internal/testkit/tier"
 )
 
 // TestTheStoryNeedsTheLeastRights tells it on a real server, as a user who may do exactly what Parley says that it needs.

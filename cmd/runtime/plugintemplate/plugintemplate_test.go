@@ -14,8 +14,8 @@ import (
 	"parley/host/config"
 	"parley/host/guest"
 	"parley/host/manifest"
-	"parley/internal/compiled"
-	"parley/internal/tier"
+	"parley/internal/testkit/compiled"
+	"parley/internal/testkit/tier"
 )
 
 // TestGo: a new plugin in Go is a module that the go command understands, without this repository and without a network.

@@ -17,7 +17,7 @@ import (
 
 	"parley/host/guest/meter"
 	"parley/internal/cputime"
-	"parley/internal/tier"
+	"parley/internal/testkit/tier"
 )
 
 // shape is the code of a function of n parts, and how many values the functions beside it take and return.

@@ -11,7 +11,7 @@ import (
 	"github.com/tetratelabs/wazero"
 
 	"parley/host/guest/meter"
-	"parley/internal/tier"
+	"parley/internal/testkit/tier"
 )
 
 // TestMachineCodeIsNotUnderestimated: for every instruction that computes, and for each costly shape. What a module is refused for would

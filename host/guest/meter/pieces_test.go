@@ -6,7 +6,7 @@ import (
 	"testing"
 	"time"
 
-	"parley/internal/tier"
+	"parley/internal/testkit/tier"
 )
 
 // bulkModule exports fill and copy of three parameters, with a memory of 4 MiB.

@@ -9,7 +9,7 @@ import (
 	"testing"
 
 	"parley/host/guest/meter"
-	"parley/internal/tier"
+	"parley/internal/testkit/tier"
 )
 
 // Two modules that kill a host by their mere decoding in wazero 1.12.0: the Go runtime ends the process for lack of memory,

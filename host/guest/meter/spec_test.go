@@ -19,7 +19,7 @@ import (
 	"github.com/tetratelabs/wazero/experimental"
 
 	"parley/host/guest/meter"
-	"parley/internal/tier"
+	"parley/internal/testkit/tier"
 )
 
 //go:embed testdata/spec/suites.jsonl.bz2

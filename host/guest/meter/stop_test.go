@@ -9,7 +9,7 @@ import (
 
 	"parley/host/guest/meter"
 	"parley/internal/cputime"
-	"parley/internal/tier"
+	"parley/internal/testkit/tier"
 )
 
 // longest is how much CPU time a guest with a deadline of 50 ms may use before a test fails. It is generous, for the race detector.

@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"parley/internal/tier"
+	"parley/internal/testkit/tier"
 )
 
 // TestAppend: what each form of a spec takes, and how it is written.

@@ -188,7 +188,7 @@ function at(buf: ArrayBuffer): usize {
   return changetype<usize>(buf);
 }
 
-// What follows is made from docs/reference/abi.md, which says more: `go test ./internal/sdks -update` writes it again.
+// What follows is made from docs/reference/abi.md, which says more: `go test ./internal/testkit/sdks -update` writes it again.
 
 export const COMMIT: i32 = 0; // do everything that was staged and consume the messages
 export const ROLLBACK: i32 = 1; // undo everything and count a failure; fail gives the text, retry_after the pause

@@ -207,7 +207,7 @@ fn check(answer: i32) -> Result<u32> {
     Ok(answer as u32)
 }
 
-// What follows is made from docs/reference/abi.md, which says more: `go test ./internal/sdks -update` writes it again.
+// What follows is made from docs/reference/abi.md, which says more: `go test ./internal/testkit/sdks -update` writes it again.
 
 pub const COMMIT: i32 = 0; // do everything that was staged and consume the messages
 pub const ROLLBACK: i32 = 1; // undo everything and count a failure; fail gives the text, retry_after the pause

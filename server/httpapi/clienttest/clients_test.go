@@ -16,8 +16,8 @@ import (
 	cehttp "github.com/cloudevents/sdk-go/v2/protocol/http"
 
 	"parley/api"
-	"parley/internal/apitest"
-	"parley/internal/redistest"
+	"parley/internal/testkit/apitest"
+	"parley/internal/testkit/redistest"
 )
 
 func TestMain(m *testing.M) { redistest.Main(m) }

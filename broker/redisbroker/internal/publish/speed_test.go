@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"parley/broker"
-	"parley/internal/tier"
+	"parley/internal/testkit/tier"
 )
 
 // manySubscriptions is how many the topic of these tests has.

@@ -7,7 +7,7 @@ import (
 	"github.com/redis/go-redis/v9"
 
 	"parley/broker/redisbroker/internal/server"
-	"parley/internal/redistest"
+	"parley/internal/testkit/redistest"
 )
 
 // TestACommandThatWasNotSentHasAnError: a pipeline whose connection is refused answers none of its commands. They must not look answered.

@@ -10,7 +10,7 @@ import (
 	"parley/broker"
 	"parley/host"
 	"parley/host/guest"
-	"parley/internal/compiled"
+	"parley/internal/testkit/compiled"
 )
 
 // Load builds the plugin in the test's own folder and loads it.

@@ -1,0 +1,127 @@
+package compiled
+
+import (
+	"cmp"
+	"context"
+	"crypto/sha256"
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"runtime"
+	"slices"
+	"testing"
+
+	"parley/sdk/build"
+)
+
+// Parley returns the path of the parley binary of this checkout. The path is the same each time, so go build links only after a change.
+func Parley(ctx context.Context) (string, error) {
+	root, err := checkout()
+	if err != nil {
+		return "", err
+	}
+	binary, err := cachePath(sha256.Sum256([]byte(root)), "parley")
+	if err != nil {
+		return "", err
+	}
+	unlock, err := lock(binary)
+	if err != nil {
+		return "", err
+	}
+	defer unlock()
+	cmd := exec.CommandContext(ctx, "go", "build", "-buildvcs=false", "-o", binary, "./cmd/runtime")
+	cmd.Dir = root
+	if out, err := cmd.CombinedOutput(); err != nil {
+		return "", fmt.Errorf("build parley: %w\n%s", err, out)
+	}
+	return binary, nil
+}
+
+// PluginFile returns the path of the module built from a Go plugin folder of this checkout. It is rebuilt when the folder, the SDK or
+// the toolchain changes. Do not write to it or beside it.
+func PluginFile(t testing.TB, folder string) string {
+	t.Helper()
+	key, err := pluginKey(folder)
+	if err != nil {
+		t.Fatal(err)
+	}
+	file, err := cachePath(key, "plugin.wasm")
+	if err != nil {
+		t.Fatal(err)
+	}
+	unlock, err := lock(file)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer unlock()
+	if _, err := os.Stat(file); err != nil {
+		if err := build.Build(t.Context(), folder, file); err != nil { // it writes atomically
+			t.Fatal(err)
+		}
+	}
+	return file
+}
+
+// Plugin returns the contents of PluginFile.
+func Plugin(t testing.TB, folder string) []byte {
+	t.Helper()
+	wasm, err := os.ReadFile(PluginFile(t, folder))
+	if err != nil {
+		t.Fatal(err)
+	}
+	return wasm
+}
+
+// pluginKey hashes everything that a plugin is built from. Reading the files also tells go test's result cache about them.
+func pluginKey(folder string) (key [sha256.Size]byte, err error) {
+	root, err := checkout()
+	if err != nil {
+		return key, err
+	}
+	if folder, err = filepath.Abs(folder); err != nil {
+		return key, err
+	}
+	inputs := fmt.Appendln(nil, runtime.Version(), os.Getenv("GOEXPERIMENT"), folder)
+	dirs := []string{folder, root}
+	for _, part := range []string{"", "abi", "build", "http", "sql", "internal/attempt", "internal/current"} {
+		dirs = append(dirs, filepath.Join(root, "sdk", part))
+	}
+	for _, dir := range dirs {
+		entries, err := os.ReadDir(dir)
+		if err != nil {
+			return key, err
+		}
+		for _, entry := range entries {
+			if !slices.Contains([]string{".go", ".s", ".mod"}, filepath.Ext(entry.Name())) {
+				continue
+			}
+			text, err := os.ReadFile(filepath.Join(dir, entry.Name()))
+			if err != nil {
+				return key, err
+			}
+			inputs = fmt.Appendf(inputs, "%s %x\n", entry.Name(), sha256.Sum256(text))
+		}
+	}
+	return sha256.Sum256(inputs), nil
+}
+
+// cachePath creates the folder for a key and returns the path of a file in it.
+func cachePath(key [sha256.Size]byte, name string) (string, error) {
+	dir := filepath.Join(cmp.Or(Dir(), filepath.Join(os.TempDir(), fmt.Sprint("parley-tests-", os.Getuid()))), "builds", fmt.Sprintf("%x", key[:12]))
+	return filepath.Join(dir, name), os.MkdirAll(dir, 0o700)
+}
+
+// checkout finds the root of the checkout that contains the working folder.
+func checkout() (string, error) {
+	start, err := os.Getwd()
+	if err != nil {
+		return "", err
+	}
+	for dir := start; dir != filepath.Dir(dir); dir = filepath.Dir(dir) {
+		if _, err := os.Stat(filepath.Join(dir, "internal", "testkit", "compiled")); err == nil {
+			return dir, nil
+		}
+	}
+	return "", fmt.Errorf("%s is not inside a checkout of Parley", start)
+}

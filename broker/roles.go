@@ -102,12 +102,16 @@ type Waker interface {
 }
 
 // Pinger tells whether the store answers.
+//
+// Deprecated: Nothing takes a Pinger. Call Ping on the client or the broker.
 type Pinger interface {
 	// Ping asks the store for a sign of life once. The error is that of any call that gets no answer, such as ErrUnreachable.
 	Ping(ctx context.Context) error
 }
 
 // RightsWatcher notices when a host may not go on: the store takes rights away that it needs, or another version of Parley has the namespace.
+//
+// Deprecated: Nothing takes a RightsWatcher. Call WatchRights on the broker.
 type RightsWatcher interface {
 	// WatchRights returns ErrRights, ErrFormat, or ErrUnreachable for a user that is not accepted any more, when that has happened; nil when ctx ends.
 	WatchRights(ctx context.Context) error

@@ -11,4 +11,6 @@
 // The package owns the format, which docs/reference/plugin-tests.md explains. It reads the files of
 // cases and the bodies that they name, and writes nothing but what Update returns.
 // The commands plugin test and plugin replay call it.
+//
+// This package is part of Parley's implementation and is not meant for users. Start with package parley.
 package cases

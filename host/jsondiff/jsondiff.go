@@ -1,4 +1,6 @@
 // Package jsondiff finds where two JSON documents differ, ignoring member order and formatting. Plugin tests and shadows both compare bodies with it.
+//
+// This package is part of Parley's implementation and is not meant for users. Start with package parley.
 package jsondiff
 
 import (

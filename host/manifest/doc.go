@@ -13,4 +13,6 @@
 // The package owns the keys of plugin.yaml. It touches values only: no file, no
 // broker, no environment. Package pluginbuild embeds manifests, and the commands
 // serve, apply and plugin inspect compare them.
+//
+// This package is part of Parley's implementation and is not meant for users. Start with package parley.
 package manifest

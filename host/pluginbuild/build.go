@@ -3,6 +3,8 @@
 //
 // What is in a folder tells its language, and each language has a file of this package, which knows its compiler. A folder's
 // plugin.yaml goes into its module. It is called by the commands plugin build, serve, dev and demo.
+//
+// This package is part of Parley's implementation and is not meant for users. Start with package parley.
 package pluginbuild
 
 import (

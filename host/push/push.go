@@ -1,5 +1,7 @@
 // Package push is a plugin without WebAssembly: a host.Runner that POSTs each message to a URL, the plugin's or its own. A 2xx response commits.
 // An unavailable destination postpones the message by the rules of package outbound, 410 dead-letters it, and any other response is a failure that counts.
+//
+// This package is part of Parley's implementation and is not meant for users. Start with package parley.
 package push
 
 import (

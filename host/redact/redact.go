@@ -1,4 +1,6 @@
 // Package redact keeps passwords and other secrets out of logs and error messages.
+//
+// This package is part of Parley's implementation and is not meant for users. Start with package parley.
 package redact
 
 import (

@@ -6,4 +6,6 @@
 //
 // A registry is not trusted: what it sends is bounded before it is read, and compared with its digest. The command uses the package; hosts know
 // nothing of registries beyond the source of a plugin.
+//
+// This package is part of Parley's implementation and is not meant for users. Start with package parley.
 package registry

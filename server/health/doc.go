@@ -7,4 +7,6 @@
 //
 // It listens before the host does anything else, so that a host that compiles long, or waits for Redis, is not taken for a dead one. It knows
 // no broker and no host: they tell it how they are.
+//
+// This package is part of Parley's implementation and is not meant for users. Start with package parley.
 package health

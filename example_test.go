@@ -14,7 +14,6 @@ import (
 
 	"parley"
 	"parley/admin"
-	"parley/api"
 )
 
 var (
@@ -34,10 +33,13 @@ func must[T any](v T, err error) T {
 }
 
 // next waits for a message on a queue, and consumes it.
-func next(c *parley.Client, queue string) api.Message {
-	m := must(c.Receive(ctx, api.ReceiveRequest{Path: queue, Wait: time.Minute}))[0]
-	check(c.Complete(ctx, m))
-	return m
+func next(c *parley.Client, queue string) *parley.Delivery {
+	for d, err := range c.Messages(ctx, queue) {
+		check(err)
+		check(d.Complete(ctx))
+		return d
+	}
+	return nil
 }
 
 // A handler consumes a message and sends another in one transaction.
@@ -53,7 +55,7 @@ func Example() {
 	defer s.Shutdown(ctx)
 
 	must(c.Send(ctx, "names", parley.Outgoing{Body: []byte("Ada")}))
-	fmt.Println(*next(c, "greetings").Body)
+	fmt.Println(string(next(c, "greetings").Body))
 	// Output: Hello, Ada
 }
 
@@ -79,7 +81,7 @@ func ExampleOpenEmbedded() {
 
 	must(c.Send(ctx, "reminders", parley.Outgoing{Body: []byte("a day later"), Delay: 24 * time.Hour}))
 	c.Broker().SetClockAhead(24 * time.Hour)
-	fmt.Println(*next(c, "reminders").Body)
+	fmt.Println(string(next(c, "reminders").Body))
 	// Output: a day later
 }
 
@@ -130,7 +132,7 @@ func ExampleServer_Handle() {
 
 	for _, user := range []string{"ada", "ada", "bob"} {
 		must(c.Send(ctx, "visits", parley.Outgoing{SessionID: user}))
-		fmt.Println(user, *next(c, "counts").Body)
+		fmt.Println(user, string(next(c, "counts").Body))
 	}
 	// Output:
 	// ada 1
@@ -221,4 +223,44 @@ func ExamplePostpone() {
 	must(c.Send(ctx, "orders", parley.Outgoing{}))
 	fmt.Println("failures before attempt 4:", <-failures)
 	// Output: failures before attempt 4: 1
+}
+
+// A body that does not decode never reaches the handler.
+func ExampleHandleJSON() {
+	type Email struct{ To string }
+	c := must(parley.OpenEmbedded(ctx, parley.Options{}))
+	defer c.Close()
+	s := parley.NewServer(c, parley.ServerOptions{Config: "queues: [{name: sent}]", Logger: quiet})
+	parley.HandleJSON(s, "emails", func(_ context.Context, m *parley.Message, e Email) error {
+		return m.Send("sent", parley.Outgoing{Body: []byte(e.To)})
+	})
+	check(s.Start(ctx))
+	defer s.Shutdown(ctx)
+
+	must(c.SendJSON(ctx, "emails", Email{To: "ada@example.com"}))
+	must(c.Send(ctx, "emails", parley.Outgoing{Body: []byte("{")}))
+	fmt.Println(string(next(c, "sent").Body))
+	fmt.Println(next(c, "emails/$DeadLetterQueue").Reason)
+	// Output:
+	// ada@example.com
+	// MalformedJSON
+}
+
+// Send with options, and receive in a loop.
+func ExampleDelivery() {
+	c := must(parley.OpenEmbedded(ctx, parley.Options{}))
+	defer c.Close()
+	check(admin.New(c).CreateQueue(ctx, "orders"))
+	must(c.SendJSONWith(ctx, "orders", map[string]int{"total": 7}, parley.Outgoing{MessageID: "order-1", SessionID: "ada", Delay: time.Millisecond}))
+
+	for d, err := range c.Messages(ctx, "orders") {
+		check(err)
+		fmt.Println(d.MessageID, d.SessionID, d.ContentType, string(d.Body))
+		check(d.Complete(ctx))
+		fmt.Println(errors.Is(d.Complete(ctx), parley.ErrLockLost))
+		break // otherwise the loop waits for the next message
+	}
+	// Output:
+	// order-1 ada application/json {"total":7}
+	// true
 }

@@ -1,18 +1,47 @@
 // Package parley embeds Parley in a Go program: send messages, and handle them with Go functions and WebAssembly plugins side by side.
 //
-// Sending takes a connection and a call:
+// # Sending
+//
+// [Open] returns a [Client]. Share one; it batches concurrent sends.
 //
 //	c, err := parley.Open(ctx, parley.Options{URL: "redis://127.0.0.1:6379"})
 //	…
 //	_, err = c.SendJSON(ctx, "emails", Email{To: "ada@example.com"})
+//	_, err = c.SendJSONWith(ctx, "emails", reminder, parley.Outgoing{Delay: time.Hour, SessionID: "ada"})
 //
-// A [Server] is a complete host, which the parley command can monitor and deploy plugins to:
+// See [client.Client.SendJSON], [client.Client.SendJSONWith], [client.Client.Send] for bytes, [client.Client.SendBatch], and [client.Client.SendWith]
+// for idempotency keys.
+//
+// # Handling
+//
+// A [Server] is a complete host, which the parley command can monitor and deploy plugins to. It runs handlers concurrently, each attempt in a
+// transaction:
 //
 //	s := parley.NewServer(c, parley.ServerOptions{})
-//	s.HandleFunc("emails", func(ctx context.Context, m *parley.Message) error {
-//		return m.Send("audit", parley.Outgoing{Body: m.Body}) // committed together with the ack
+//	parley.HandleJSON(s, "emails", func(ctx context.Context, m *parley.Message, e Email) error {
+//		return m.Send("sent", parley.Outgoing{Body: []byte(e.To)}) // committed together with the ack
 //	})
 //	err = s.Run(ctx)
+//
+// See [HandleJSON], [Server.HandleFunc] for other bodies, and the errors [DeadLetter], [RetryAfter] and [Postpone].
+//
+// # Receiving in a loop
+//
+// Without a Server, [client.Client.Messages] yields one [Delivery] after another and renews their locks:
+//
+//	for d, err := range c.Messages(ctx, "sent") {
+//		if err != nil {
+//			return err
+//		}
+//		fmt.Printf("%s\n", d.Body)
+//		if err := d.Complete(ctx); err != nil {
+//			log.Print(err) // the message will be redelivered
+//		}
+//	}
+//
+// [client.Client.Browse] reads messages and dead letters without locking them.
+//
+// # Other packages
 //
 // Tests can use [OpenEmbedded] instead of Redis. A program that only sends can import package client instead, which does not link the WebAssembly
 // runtime. Operator tasks, such as resubmitting dead letters, are in package admin.
@@ -30,22 +59,27 @@ import (
 )
 
 type (
-	// Client sends, receives and peeks at messages. It is safe for concurrent use.
+	// Client sends, receives and peeks at messages. It is safe for concurrent use. Its methods are those of [client.Client], chiefly
+	// [client.Client.Send], [client.Client.SendJSON], [client.Client.SendJSONWith], [client.Client.Messages] and [client.Client.Browse].
 	Client = client.Client
-	// Options configures Open. Every field is optional.
+	// Options configures Open. Every field is optional; see [client.Options].
 	Options = client.Options
-	// Outgoing is a message to send.
+	// Outgoing is a message to send: its Body, and options such as Delay, MessageID, SessionID and TTL. See [broker.Outgoing].
 	Outgoing = broker.Outgoing
+	// Delivery is a message that a Client has received. See [client.Delivery] for its fields, and settle it with [client.Delivery.Complete],
+	// [client.Delivery.Abandon] or [client.Delivery.DeadLetter].
+	Delivery = client.Delivery
 
 	// Handler handles the messages of one queue. Returning nil commits; an error or a panic rolls back.
 	Handler = native.Handler
 	// HandlerFunc adapts a function to Handler.
 	HandlerFunc = native.HandlerFunc
-	// Message is a delivered message. Its methods stage sends, dialog calls, timers and state in the attempt's transaction.
+	// Message is what a Handler gets. Its methods, such as [native.Message.Send], [native.Message.Put] and [native.Message.Begin], stage sends, state
+	// and dialog calls in the attempt's transaction. See [native.Message].
 	Message = native.Message
-	// Dialog describes a conversation for Message.Begin.
+	// Dialog describes a conversation for [native.Message.Begin].
 	Dialog = native.Dialog
-	// Conversation is one side of a dialog.
+	// Conversation is one side of a dialog. See [native.Conversation] for its methods.
 	Conversation = native.Conversation
 )
 
@@ -55,6 +89,17 @@ const (
 	EndDialog   = broker.KindEndDialog   // the far side ended the conversation
 	ErrorKind   = broker.KindError       // the far side or the broker ended it with an error; see Message.Failure
 	DialogTimer = broker.KindDialogTimer // the conversation's timer fired
+)
+
+// The errors that programs most often handle. Compare them with errors.Is; package broker has the rest.
+var (
+	ErrUnknownEntity = broker.ErrUnknownEntity // the queue, topic or subscription does not exist
+	ErrQueueDisabled = broker.ErrQueueDisabled // an operator or a poison message turned the queue off
+	ErrMessageSize   = broker.ErrMessageSize   // the message is larger than the queue allows
+	ErrQuota         = broker.ErrQuota         // the queue or Redis is full
+	ErrUnreachable   = broker.ErrUnreachable   // Redis did not answer, or rejected the credentials
+	ErrUnknownStored = broker.ErrUnknownStored // the send may have been stored: repeat it with the same MessageID
+	ErrLockLost      = broker.ErrLockLost      // the lock expired, or the message is already settled
 )
 
 // Open connects to Redis and checks that the server is suitable.

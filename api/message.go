@@ -8,7 +8,10 @@ import (
 	"parley/broker"
 )
 
-// Message is a stored, received or dead-lettered message.
+// Message is a stored, received or dead-lettered message in the wire format.
+//
+// Body is nil for a binary body, DeadLetter for a live message and Lock for a peeked one, so reading a promoted field such as Reason can panic.
+// Go programs should use client.Delivery, whose fields are always safe to read.
 type Message struct {
 	SequenceNumber        int64             `json:"sequence_number"`
 	MessageID             string            `json:"message_id"`

@@ -15,9 +15,9 @@ func TestExplainSeparatesTheHint(t *testing.T) {
 		{errors.New("plain"), "plain", "plain", ""},
 		{ErrName.With("bad"), "InvalidName: bad", "bad", ""},
 		{fmt.Errorf("line 2: %w", ErrName.With("bad").WithHint(": run %s", "x")), "line 2: InvalidName: bad: run x", "line 2: bad", "run x"},
-		{ErrNoSession.With("none").WithHint(" (send --session)"), "SessionMissing: none (send --session)", "none", "send --session"},
+		{ErrNoSession.With("none").WithHint(" (send --session)"), "SessionMissing: none", "none", "send --session"},
 		{
-			ErrNoTrial.With("plugin p"), "NoTrial: no version is on trial: start one with parley plugin deploy --canary 10%: plugin p",
+			ErrNoTrial.With("plugin p"), "NoTrial: no version is on trial: plugin p",
 			"no version is on trial: plugin p", "start one with parley plugin deploy --canary 10%",
 		},
 	} {

@@ -3,6 +3,7 @@ package broker
 import (
 	"errors"
 	"fmt"
+	"strings"
 )
 
 // Exit codes of the command line. Every error of the catalogue carries the one it leads to.
@@ -27,12 +28,16 @@ type Error struct {
 	vague  bool      // the text says no more than the reason, so what With adds stands in its place
 }
 
-// Error returns the text with its number or reason in front.
+// Error returns the text with its number or reason in front. It omits a Hint that names a flag, which is of no use to a Go program.
 func (e *Error) Error() string {
-	if e.Number != 0 {
-		return fmt.Sprintf("%d: %s", e.Number, e.Text)
+	text := e.Text
+	if strings.Contains(" "+e.Hint, " --") {
+		text = e.detail()
 	}
-	return e.Reason + ": " + e.Text
+	if e.Number != 0 {
+		return fmt.Sprintf("%d: %s", e.Number, text)
+	}
+	return e.Reason + ": " + text
 }
 
 // Is reports whether target is the same entry of the catalogue.

@@ -1,5 +1,8 @@
 // Package client sends, receives, settles and peeks at messages, and runs dialogs.
 //
+// Start with [Open], send with [Client.SendJSON] or [Client.Send], and receive with [Client.Messages]. The methods that take or return types of package
+// api mirror the HTTP API.
+//
 // It links neither the WebAssembly runtime nor the command line, so it suits any program that only produces or consumes messages.
 // Operator tasks are in package admin.
 package client
@@ -61,13 +64,16 @@ type Client struct {
 	sender  broker.Sender
 	dialogs broker.Dialogs
 	tracer  Tracer // nil: sends are not traced
+
+	closed     context.Context     // ends with Close
+	markClosed *context.CancelFunc // a pointer keeps Client comparable
 }
 
 // Open connects to Redis and checks that the server is suitable.
 func Open(ctx context.Context, opt Options) (*Client, error) {
 	b, err := redisbroker.Open(ctx, opt.Broker())
 	if err != nil {
-		return nil, err
+		return nil, namingOptions(err)
 	}
 	return New(b, opt), nil
 }
@@ -84,7 +90,8 @@ func OpenEmbedded(ctx context.Context, opt Options) (*Client, error) {
 
 // New wraps a broker that was opened with opt. Closing the client closes the broker.
 func New(b *redisbroker.Broker, opt Options) *Client {
-	return &Client{broker: b, options: opt, sender: b, dialogs: b}
+	closed, cancel := context.WithCancel(context.Background())
+	return &Client{broker: b, options: opt, sender: b, dialogs: b, closed: closed, markClosed: &cancel}
 }
 
 // Tracer adds spans and trace context to sends. *tracing.Telemetry implements it.
@@ -114,5 +121,8 @@ func (c *Client) Namespace() string { return c.broker.Namespace() }
 // Ping checks that Redis responds.
 func (c *Client) Ping(ctx context.Context) error { return c.broker.Ping(ctx) }
 
-// Close closes the connections.
-func (c *Client) Close() error { return c.broker.Close() }
+// Close closes the connections, and ends every loop over Messages.
+func (c *Client) Close() error {
+	(*c.markClosed)()
+	return c.broker.Close()
+}

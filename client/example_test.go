@@ -44,6 +44,38 @@ func ExampleOpen() {
 	// Output: 1 <nil>
 }
 
+func ExampleClient_Messages() {
+	ctx, stop := context.WithCancel(context.Background())
+	defer stop()
+	c := embedded(ctx)
+	defer c.Close()
+	if _, err := c.SendBatch(ctx, "orders", []api.Outgoing{{Body: []byte("first")}, {}}); err != nil {
+		log.Fatal(err)
+	}
+
+	for d, err := range c.Messages(ctx, "orders") {
+		if err != nil {
+			log.Fatal(err)
+		}
+		if len(d.Body) > 0 {
+			fmt.Println(string(d.Body), d.Complete(ctx))
+			continue
+		}
+		stop() // ends the loop after this message
+		fmt.Println("empty", d.DeadLetter(ctx, "Empty", "the order has no body"))
+	}
+	for d, err := range c.Browse(context.Background(), "orders/$DeadLetterQueue") {
+		if err != nil {
+			log.Fatal(err)
+		}
+		fmt.Println(d.Reason+":", d.Description)
+	}
+	// Output:
+	// first <nil>
+	// empty <nil>
+	// Empty: the order has no body
+}
+
 func ExampleClient_Receive() {
 	ctx := context.Background()
 	c := embedded(ctx)

@@ -11,7 +11,7 @@ import (
 // peekBatch is how many messages one broker call reads.
 const peekBatch = 100
 
-// Peek returns one page of messages, whatever their state.
+// Peek returns one page of messages, whatever their state, in the wire format. Most programs want [Client.Browse].
 func (c *Client) Peek(ctx context.Context, req api.PeekRequest) (api.MessagePage, error) {
 	size := cmp.Or(req.Max, api.DefaultPageSize)
 	if size < 0 {

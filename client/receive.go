@@ -18,7 +18,7 @@ const consumeBatch = 250
 const settleGrace = 10 * time.Second
 
 // Receive locks up to req.Max messages and returns them. Settle each before its lock expires, or it is redelivered.
-// An empty result is not an error.
+// An empty result is not an error. The messages are in the wire format; most programs want [Client.Messages].
 func (c *Client) Receive(ctx context.Context, req api.ReceiveRequest) ([]api.Message, error) {
 	deliveries, err := c.receive(ctx, req)
 	return lockedMessages(req.Path, deliveries), err

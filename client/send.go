@@ -1,6 +1,7 @@
 package client
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"fmt"
@@ -33,13 +34,20 @@ func (c *Client) Send(ctx context.Context, queue string, m api.Outgoing) (api.Re
 
 // SendJSON sends v, encoded with encoding/json.
 func (c *Client) SendJSON(ctx context.Context, queue string, v any) (api.Receipt, error) {
+	return c.SendJSONWith(ctx, queue, v, api.Outgoing{})
+}
+
+// SendJSONWith is SendJSON with options: any fields of [broker.Outgoing] but Body, such as Delay, At, MessageID, SessionID, TTL and Properties.
+func (c *Client) SendJSONWith(ctx context.Context, queue string, v any, options api.Outgoing) (api.Receipt, error) {
+	if len(options.Body) > 0 {
+		return api.Receipt{}, broker.ErrInvalid.With("the options have a Body, which the JSON would replace: remove it, or use Send")
+	}
 	body, err := json.Marshal(v)
 	if err != nil {
 		return api.Receipt{}, broker.ErrInvalid.With("the body cannot be encoded as JSON: %v", err)
 	}
-	m := api.Outgoing{Body: body}
-	m.ContentType = "application/json"
-	return c.Send(ctx, queue, m)
+	options.Body, options.ContentType = body, cmp.Or(options.ContentType, "application/json")
+	return c.Send(ctx, queue, options)
 }
 
 // SendBatch stores messages in order, all or none, and returns a receipt for each.

@@ -1,0 +1,66 @@
+package client
+
+import (
+	"context"
+	"errors"
+	"sync/atomic"
+	"time"
+
+	"parley/api"
+	"parley/broker"
+)
+
+// soonestRenewal is under a third of the shortest lock_duration. A message that is settled sooner costs no extra call.
+const soonestRenewal = 300 * time.Millisecond
+
+// lock is the peek-lock of one Delivery.
+type lock struct {
+	client       *Client
+	path, token  string
+	stopRenewing context.CancelFunc
+	settling     atomic.Bool // settle has been called
+}
+
+// settle stops the renewal even if it fails: most callers only log the error, and the message must then come back.
+func (l *lock) settle(ctx context.Context, s api.Settlement) error {
+	l.settling.Store(true)
+	defer l.stopRenewing()
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), settleGrace)
+	defer cancel()
+	_, err := l.client.Settle(ctx, api.SettleRequest{Path: l.path, LockToken: l.token, Settlement: s})
+	return err
+}
+
+// keep renews the lock until ctx ends or the lock is lost.
+func (l *lock) keep(ctx context.Context) {
+	for wait := soonestRenewal; sleep(ctx, wait); {
+		left, err := l.renew(ctx)
+		if errors.Is(err, broker.ErrLockLost) || errors.Is(err, broker.ErrUnknownEntity) || l.client.closed.Err() != nil {
+			return
+		}
+		wait = max(soonestRenewal, left/3)
+	}
+}
+
+// renew returns how long the lock now lasts. It asks for Redis's time, because this machine's clock may differ.
+func (l *lock) renew(ctx context.Context) (time.Duration, error) {
+	until, err := l.client.broker.Renew(ctx, l.path, l.token)
+	if err != nil {
+		return 0, err
+	}
+	now, err := l.client.broker.QueueClock(ctx, broker.ParsePath(l.path).Entity)
+	if err != nil {
+		return 0, err
+	}
+	return until.Sub(now), nil
+}
+
+// sleep reports whether d passed before ctx ended.
+func sleep(ctx context.Context, d time.Duration) bool {
+	select {
+	case <-time.After(d):
+		return true
+	case <-ctx.Done():
+		return false
+	}
+}

@@ -70,13 +70,16 @@ var functions = map[string]function{
 	"sql_database": sqlDatabase,
 	"sql_run":      sqlRun,
 	"sql_read":     sqlRead,
+
+	"compute_run":  computeRun,
+	"compute_read": computeRead,
 }
 
 // unitless holds the functions that may be called where there is no unit of work. Of a message they say then that there is none.
 var unitless = map[string]bool{
 	"message_count": true, "message_field": true, "message_number": true, "message_property": true, "message_properties": true,
 	"message_body": true, "message_json": true, "message_json_offset": true, "fail": true, "log": true, "config": true, "secret": true, "now": true, "random": true,
-	"traceparent": true, "span_start": true, "span_end": true, "message_property_type": true,
+	"traceparent": true, "span_start": true, "span_end": true, "message_property_type": true, "compute_run": true, "compute_read": true,
 }
 
 // exportFunctions adds every function of version 1 to b.

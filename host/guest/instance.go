@@ -217,6 +217,7 @@ func (in *instance) run(ctx context.Context, inv *host.Invocation, res *host.Res
 	}
 	in.collect(res)
 	in.memory.report()
+	in.computed = nil
 	in.inv, in.effects = nil, nil // the caller's again
 	return keep
 }

@@ -69,6 +69,9 @@ var Functions = [...]Function{
 	{"sql_database", "buf:i32 buf_len:i32", "i32"},
 	{"sql_run", "text:i32 text_len:i32 params:i32 params_len:i32", "i32"},
 	{"sql_read", "buf:i32 buf_len:i32", "i32"},
+
+	{"compute_run", "operation:i32 operation_len:i32 params:i32 params_len:i32 input:i32 input_len:i32", "i32"},
+	{"compute_read", "buf:i32 buf_len:i32", "i32"},
 }
 
 // Lookup returns the function of that name.

@@ -301,6 +301,8 @@ int32_t PARLEY_HOST(postpone)(int64_t pause_ms);
 int32_t PARLEY_HOST(sql_database)(void *buf, uint32_t buf_len);
 int32_t PARLEY_HOST(sql_run)(const void *text, uint32_t text_len, const void *params, uint32_t params_len);
 int32_t PARLEY_HOST(sql_read)(void *buf, uint32_t buf_len);
+int32_t PARLEY_HOST(compute_run)(const void *operation, uint32_t operation_len, const void *params, uint32_t params_len, const void *input, uint32_t input_len);
+int32_t PARLEY_HOST(compute_read)(void *buf, uint32_t buf_len);
 
 // The number of messages in this unit of work, 1 or more. It is 0 inside `_initialize`, where there is no unit yet.
 static inline int32_t parley_message_count(void) {
@@ -670,6 +672,20 @@ PARLEY_CHECKED int32_t parley_sql_run(parley_bytes text, parley_bytes params) {
 // values row by row. After ERR_SQL it is the SQLSTATE and the error message, and after any other error it is empty.
 static inline parley_bytes parley_sql_read(void) {
 	PARLEY_READ(parley_v1_sql_read(buf, buf_len));
+}
+
+// Runs a cryptographic, compression or time zone operation on the host. `compute_read` then has its result, or the text of its
+// error.
+// operation: its name, such as `digest`
+// params: a property list
+// input: the bytes to work on
+PARLEY_CHECKED int32_t parley_compute_run(parley_bytes operation, parley_bytes params, parley_bytes input) {
+	return parley_v1_compute_run(operation.at, operation.len, params.at, params.len, input.at, input.len);
+}
+
+// The outcome of the last `compute_run`. It can be read once: after a call whose buffer held it, it is empty.
+static inline parley_bytes parley_compute_read(void) {
+	PARLEY_READ(parley_v1_compute_read(buf, buf_len));
 }
 
 #endif

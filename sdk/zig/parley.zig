@@ -308,6 +308,8 @@ const host = struct {
     extern "parley_v1" fn sql_database([*]u8, usize) i32;
     extern "parley_v1" fn sql_run([*]const u8, usize, [*]const u8, usize) i32;
     extern "parley_v1" fn sql_read([*]u8, usize) i32;
+    extern "parley_v1" fn compute_run([*]const u8, usize, [*]const u8, usize, [*]const u8, usize) i32;
+    extern "parley_v1" fn compute_read([*]u8, usize) i32;
 };
 
 /// The number of messages in this unit of work, 1 or more. It is 0 inside `_initialize`, where there is no unit yet.
@@ -733,5 +735,23 @@ pub fn sqlRead() Error![]const u8 {
     if (n <= scratch.len) return try allocator.dupe(u8, scratch[0..n]);
     const buf = try allocator.alloc(u8, n);
     _ = host.sql_read(buf.ptr, buf.len);
+    return buf;
+}
+
+/// Runs a cryptographic, compression or time zone operation on the host. `compute_read` then has its result, or the text of its
+/// error.
+/// operation: its name, such as `digest`
+/// params: a property list
+/// input: the bytes to work on
+pub fn computeRun(operation: []const u8, params: []const u8, input: []const u8) Error!void {
+    _ = try check(host.compute_run(at(operation), operation.len, at(params), params.len, at(input), input.len));
+}
+
+/// The outcome of the last `compute_run`. It can be read once: after a call whose buffer held it, it is empty.
+pub fn computeRead() Error![]const u8 {
+    const n = try check(host.compute_read(&scratch, scratch.len));
+    if (n <= scratch.len) return try allocator.dupe(u8, scratch[0..n]);
+    const buf = try allocator.alloc(u8, n);
+    _ = host.compute_read(buf.ptr, buf.len);
     return buf;
 }

@@ -409,6 +409,12 @@ declare function host_sql_run(text: usize, text_len: i32, params: usize, params_
 // @ts-ignore: decorator
 @external("parley_v1", "sql_read")
 declare function host_sql_read(buf: usize, buf_len: i32): i32;
+// @ts-ignore: decorator
+@external("parley_v1", "compute_run")
+declare function host_compute_run(operation: usize, operation_len: i32, params: usize, params_len: i32, input: usize, input_len: i32): i32;
+// @ts-ignore: decorator
+@external("parley_v1", "compute_read")
+declare function host_compute_read(buf: usize, buf_len: i32): i32;
 
 /**
  * The number of messages in this unit of work, 1 or more. It is 0 inside `_initialize`, where there is no unit yet.
@@ -1026,6 +1032,31 @@ export function sqlRead(): ArrayBuffer {
   if (len > buf.byteLength) {
     buf = new ArrayBuffer(len);
     host_sql_read(at(buf), buf.byteLength);
+  }
+  return taken(buf, len);
+}
+
+/**
+ * Runs a cryptographic, compression or time zone operation on the host. `compute_read` then has its result, or the text of its
+ * error.
+ * operation: its name, such as `digest`
+ * params: a property list
+ * input: the bytes to work on
+ */
+export function computeRun(operation: string, params: ArrayBuffer, input: ArrayBuffer): void {
+  const operation_ = bytes(operation);
+  check(host_compute_run(at(operation_), operation_.byteLength, at(params), params.byteLength, at(input), input.byteLength));
+}
+
+/**
+ * The outcome of the last `compute_run`. It can be read once: after a call whose buffer held it, it is empty.
+ */
+export function computeRead(): ArrayBuffer {
+  let buf = scratch;
+  let len = host_compute_read(at(buf), buf.byteLength);
+  if (len > buf.byteLength) {
+    buf = new ArrayBuffer(len);
+    host_compute_read(at(buf), buf.byteLength);
   }
   return taken(buf, len);
 }

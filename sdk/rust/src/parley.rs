@@ -359,6 +359,8 @@ mod host {
         pub fn sql_database(buf: *mut u8, buf_len: usize) -> i32;
         pub fn sql_run(text: *const u8, text_len: usize, params: *const u8, params_len: usize) -> i32;
         pub fn sql_read(buf: *mut u8, buf_len: usize) -> i32;
+        pub fn compute_run(operation: *const u8, operation_len: usize, params: *const u8, params_len: usize, input: *const u8, input_len: usize) -> i32;
+        pub fn compute_read(buf: *mut u8, buf_len: usize) -> i32;
     }
 }
 
@@ -741,4 +743,20 @@ pub fn sql_run(text: &str, params: impl AsRef<[u8]>) -> Result<u32> {
 /// values row by row. After ERR_SQL it is the SQLSTATE and the error message, and after any other error it is empty.
 pub fn sql_read() -> Result<Vec<u8>> {
     value(|buf, buf_len| unsafe { host::sql_read(buf, buf_len) })
+}
+
+/// Runs a cryptographic, compression or time zone operation on the host. `compute_read` then has its result, or the text of its
+/// error.
+/// operation: its name, such as `digest`
+/// params: a property list
+/// input: the bytes to work on
+pub fn compute_run(operation: &str, params: impl AsRef<[u8]>, input: impl AsRef<[u8]>) -> Result<()> {
+    let params = params.as_ref();
+    let input = input.as_ref();
+    check(unsafe { host::compute_run(operation.as_ptr(), operation.len(), params.as_ptr(), params.len(), input.as_ptr(), input.len()) }).map(drop)
+}
+
+/// The outcome of the last `compute_run`. It can be read once: after a call whose buffer held it, it is empty.
+pub fn compute_read() -> Result<Vec<u8>> {
+    value(|buf, buf_len| unsafe { host::compute_read(buf, buf_len) })
 }

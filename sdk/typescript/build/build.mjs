@@ -8,6 +8,7 @@ import { withPayload } from "./payload.mjs";
 
 /** `plugin inspect` lists the capability of each of these imports, so a module has one only if its code names the method. */
 const privileged = { queue_peek: /\bpeekQueue\b/, conversation_end: /\bendConversation\b/, queue_enable: /\benableQueue\b/ };
+const unused = ["compute_run", "compute_read"];
 
 /**
  * Polyfills that a module has only if its code needs them. They are large, or packages take their globals as a sign of a browser or of Node.
@@ -56,7 +57,7 @@ try {
   const bytecode = await toBytecode(prelude + code, "<bundle>", "module").catch((error) => {
     throw new BuildError(`the engine cannot compile the bundle: ${error.message}`);
   });
-  const omitted = Object.entries(privileged).flatMap(([name, method]) => (method.test(code) ? [] : [name]));
+  const omitted = Object.entries(privileged).flatMap(([name, method]) => (method.test(code) ? [] : [name])).concat(unused);
   const engine = await cached(["engine", ...omitted].join("-"), async () => buildEngine(await compileRuntime(), omitted));
   writeFileSync(out, withPayload(engine, [bytecode, lines, files, ...polyfills]));
 } catch (error) {

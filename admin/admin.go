@@ -2,6 +2,8 @@
 //
 // A use case takes a context and a request and returns a result. It prints nothing; long ones report progress through a callback.
 // Destructive ones come in two steps: PlanX says what would happen, so that a front end can ask for confirmation, and X executes that plan.
+//
+// Every use case authorizes the principal of its context; see [WithPrincipal]. Those of package client do not: check them with the Authorize methods.
 package admin
 
 import (

@@ -11,6 +11,9 @@ import (
 
 // ResolveDefinitions returns the entities of a config file, with the defaults that suit the namespace, and checks what they refer to.
 func (a *Admin) ResolveDefinitions(ctx context.Context, f *config.File) (broker.Definitions, error) {
+	if err := mayManage(ctx, wholeNamespace); err != nil {
+		return broker.Definitions{}, err
+	}
 	var failed error
 	defs, err := f.Definitions(func(queue string) bool {
 		info, err := a.broker.Queue(ctx, queue)
@@ -31,12 +34,18 @@ func (a *Admin) ResolveDefinitions(ctx context.Context, f *config.File) (broker.
 
 // PreviewApply returns the changes that applying defs would make.
 func (a *Admin) PreviewApply(ctx context.Context, defs broker.Definitions) ([]api.Change, error) {
+	if err := mayManage(ctx, wholeNamespace); err != nil {
+		return nil, err
+	}
 	return changesResult(a.broker.Apply(ctx, defs, true))
 }
 
 // PlanApply lists what applying defs would remove, which is nothing unless defs.Origin.Prune is set. It rejects the removal of a queue
 // that has readers. A queue that gets a message after the plan is made is not removed.
 func (a *Admin) PlanApply(ctx context.Context, defs broker.Definitions) (api.ApplyPlan, error) {
+	if err := mayManage(ctx, wholeNamespace); err != nil {
+		return api.ApplyPlan{}, err
+	}
 	plan := api.ApplyPlan{Definitions: defs, Removals: []api.Removal{}}
 	if !defs.Origin.Prune {
 		return plan, nil
@@ -75,11 +84,17 @@ func (a *Admin) planPrune(ctx context.Context, queue string) (messages int64, pu
 
 // Apply executes plan: it creates, updates and removes entities, and returns the changes.
 func (a *Admin) Apply(ctx context.Context, plan api.ApplyPlan) ([]api.Change, error) {
+	if err := mayManage(ctx, wholeNamespace); err != nil {
+		return nil, err
+	}
 	return changesResult(a.broker.Apply(ctx, plan.Definitions, false))
 }
 
 // CreateQueue creates a plain queue with default settings. An existing queue is left as it is.
 func (a *Admin) CreateQueue(ctx context.Context, name string) error {
+	if err := mayManage(ctx, wholeNamespace); err != nil {
+		return err
+	}
 	if _, err := a.broker.Queue(ctx, name); !errors.Is(err, broker.ErrUnknownEntity) {
 		return err
 	}

@@ -126,11 +126,8 @@ func (a *Admin) AuthorizeSchedule(ctx context.Context, p api.Principal, permissi
 	if err := p.CheckRole(permission); err != nil || p.Unscoped() {
 		return err
 	}
-	s, err := a.Schedule(ctx, name)
-	switch {
-	case broker.KindOf(err) == broker.ErrorNotFound, err == nil && !p.InScope(s.Queue):
-		return broker.ErrForbidden.With("no schedule in the scope of token %q is named %q", p.Name, name)
-	case err != nil, !resume:
+	s, err := a.Schedule(WithPrincipal(ctx, api.Principal{Name: p.Name, Role: api.RoleRead, Scopes: p.Scopes}), name)
+	if err != nil || !resume {
 		return err
 	}
 	return a.AuthorizeEnqueue(ctx, p, permission, s.Queue)
@@ -167,9 +164,13 @@ func (a *Admin) AuthorizeDialog(ctx context.Context, p api.Principal, permission
 	e, err := a.broker.Endpoint(ctx, handle)
 	switch {
 	case errors.Is(err, broker.ErrUnknownConversation), err == nil && !p.InScope(e.Queue):
-		return broker.ErrForbidden.With("no conversation in the scope of token %q has the handle %q", p.Name, handle)
+		return foreignConversation(p, handle)
 	case err != nil, permission == api.PermissionRead:
 		return err
 	}
 	return a.AuthorizeServices(ctx, p, permission, e.FarService)
+}
+
+func foreignConversation(p api.Principal, handle string) error {
+	return broker.ErrForbidden.With("no conversation in the scope of token %q has the handle %q", p.Name, handle)
 }

@@ -11,6 +11,9 @@ import (
 
 // Databases returns the databases that hosts have reported in the last five minutes, by name.
 func (a *Admin) Databases(ctx context.Context) ([]api.Database, error) {
+	if err := mayRead(ctx, wholeNamespace); err != nil {
+		return nil, err
+	}
 	reports, err := a.broker.Databases(ctx)
 	all := make([]api.Database, len(reports))
 	for i, r := range reports {

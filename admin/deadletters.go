@@ -14,6 +14,9 @@ import (
 
 // DeadLetters returns one page of dead letters.
 func (a *Admin) DeadLetters(ctx context.Context, req api.DeadLettersRequest) (api.MessagePage, error) {
+	if err := mayPeek(ctx, req.Path); err != nil {
+		return api.MessagePage{}, err
+	}
 	size := cmp.Or(req.Max, api.DefaultPageSize)
 	if size < 0 {
 		return api.MessagePage{}, broker.ErrInvalid.With("max must be at least 1, got %d", size)
@@ -29,6 +32,9 @@ func (a *Admin) DeadLetters(ctx context.Context, req api.DeadLettersRequest) (ap
 
 // EachDeadLetter passes dead letters to yield until it returns false. It keeps only one batch in memory, and reads only the selected bodies.
 func (a *Admin) EachDeadLetter(ctx context.Context, req api.DeadLettersRequest, yield func(api.Message) bool) (api.Skipped, error) {
+	if err := mayPeek(ctx, req.Path); err != nil {
+		return api.Skipped{}, err
+	}
 	matcher, err := req.Filter.Compile()
 	if err != nil {
 		return api.Skipped{}, err
@@ -52,6 +58,9 @@ func (a *Admin) EachDeadLetter(ctx context.Context, req api.DeadLettersRequest, 
 // ScanDeadLetters calls visit with every dead letter that the filter selects. Bodies are read only to search them, and m is valid only during
 // the call. req.Progress counts all dead letters, selected or not.
 func (a *Admin) ScanDeadLetters(ctx context.Context, req api.DeadLetterGroupsRequest, visit func(m *broker.Message)) (api.Skipped, error) {
+	if err := mayPeek(ctx, req.Path); err != nil {
+		return api.Skipped{}, err
+	}
 	matcher, err := req.Filter.Compile()
 	if err != nil {
 		return api.Skipped{}, err
@@ -86,6 +95,9 @@ func (a *Admin) selector(ctx context.Context, path string, matcher *api.Matcher)
 
 // DeadLetter returns one dead letter of a queue.
 func (a *Admin) DeadLetter(ctx context.Context, path string, seq int64) (api.Message, error) {
+	if err := mayPeek(ctx, path); err != nil {
+		return api.Message{}, err
+	}
 	found, err := a.broker.List(ctx, path, seq, 1)
 	if err != nil {
 		return api.Message{}, err
@@ -98,8 +110,18 @@ func (a *Admin) DeadLetter(ctx context.Context, path string, seq int64) (api.Mes
 
 // DeadLetterState returns the current state of a dead letter's session or conversation. It is nil if there is none.
 func (a *Admin) DeadLetterState(ctx context.Context, m *broker.Message) (broker.GroupState, error) {
+	source := wholeNamespace
+	if m.Dead != nil {
+		source = m.Dead.Source
+	}
+	if err := mayRead(ctx, source); err != nil {
+		return nil, err
+	}
 	switch {
 	case m.Conversation != "":
+		if err := a.AuthorizeDialog(ctx, principal(ctx), api.PermissionRead, m.Conversation); err != nil {
+			return nil, err
+		}
 		state, err := a.broker.DialogState(ctx, m.Conversation)
 		if errors.Is(err, broker.ErrUnknownConversation) {
 			return nil, nil
@@ -113,6 +135,9 @@ func (a *Admin) DeadLetterState(ctx context.Context, m *broker.Message) (broker.
 
 // DeadLetterGroups counts dead letters by cause. It reads the header of every dead letter.
 func (a *Admin) DeadLetterGroups(ctx context.Context, req api.DeadLetterGroupsRequest) (api.DeadLetterGroups, error) {
+	if err := mayRead(ctx, req.Path); err != nil {
+		return api.DeadLetterGroups{}, err
+	}
 	byID := map[string]*broker.DeadLetterGroup{}
 	skipped, err := a.ScanDeadLetters(ctx, req, func(m *broker.Message) {
 		g := broker.GroupOf(m)

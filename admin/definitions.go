@@ -11,17 +11,26 @@ import (
 
 // AllDefinitions returns every definition of the namespace, each kind sorted by name.
 func (a *Admin) AllDefinitions(ctx context.Context) (broker.Definitions, error) {
+	if err := mayRead(ctx, wholeNamespace); err != nil {
+		return broker.Definitions{}, err
+	}
 	return a.broker.Defined(ctx)
 }
 
 // Definitions returns the definitions of one kind. api.NewDefinition gives their JSON form.
 func (a *Admin) Definitions(ctx context.Context, kind broker.EntityKind) ([]broker.Definition, error) {
+	if err := mayRead(ctx, wholeNamespace); err != nil {
+		return nil, err
+	}
 	defs, err := a.broker.Defined(ctx)
 	return slices.DeleteFunc(defs.All(), func(d broker.Definition) bool { return d.Ref().Kind != kind }), err
 }
 
 // Definition returns one definition and the names of those that refer to it.
 func (a *Admin) Definition(ctx context.Context, ref broker.Ref) (found broker.Definition, usedBy []string, err error) {
+	if err := mayRead(ctx, wholeNamespace); err != nil {
+		return nil, nil, err
+	}
 	defs, err := a.broker.Defined(ctx)
 	if err != nil {
 		return nil, nil, err
@@ -51,20 +60,26 @@ func (a *Admin) notFound(ref broker.Ref, known []string) error {
 
 // RemoveDefinition removes a definition other than a queue, unless others refer to it. Removing a service ends its conversations.
 func (a *Admin) RemoveDefinition(ctx context.Context, ref broker.Ref) (api.DefinitionRemoved, error) {
+	if err := mayManage(ctx, wholeNamespace); err != nil {
+		return api.DefinitionRemoved{}, err
+	}
 	return api.DefinitionRemoved{Kind: string(ref.Kind), Name: ref.Name, Status: "deleted"}, a.broker.Remove(ctx, ref)
 }
 
 // Schedules returns all schedules, sorted by name.
 func (a *Admin) Schedules(ctx context.Context) ([]api.Schedule, error) {
+	if err := mayList(ctx); err != nil {
+		return nil, err
+	}
 	infos, err := a.broker.Schedules(ctx)
 	schedules := make([]api.Schedule, len(infos))
 	for i := range infos {
 		schedules[i] = api.NewSchedule(&infos[i])
 	}
-	return schedules, err
+	return slices.DeleteFunc(schedules, func(s api.Schedule) bool { return !principal(ctx).InScope(s.Queue) }), err
 }
 
-// Schedule returns one schedule.
+// Schedule returns one schedule. One that does not exist is outside every scope.
 func (a *Admin) Schedule(ctx context.Context, name string) (api.Schedule, error) {
 	schedules, err := a.Schedules(ctx)
 	if err != nil {
@@ -77,11 +92,17 @@ func (a *Admin) Schedule(ctx context.Context, name string) (api.Schedule, error)
 		}
 		names = append(names, s.Name)
 	}
+	if p := principal(ctx); !p.Unscoped() {
+		return api.Schedule{}, broker.ErrForbidden.With("no schedule in the scope of token %q is named %q", p.Name, name)
+	}
 	return api.Schedule{}, a.notFound(broker.Ref{Kind: broker.KindSchedule, Name: name}, names)
 }
 
 // PauseSchedule pauses a schedule, or resumes it from its next run. An apply does not resume it.
 func (a *Admin) PauseSchedule(ctx context.Context, name string, paused bool) (api.DefinitionRemoved, error) {
+	if err := a.AuthorizeSchedule(ctx, principal(ctx), api.PermissionManage, name, !paused); err != nil {
+		return api.DefinitionRemoved{}, err
+	}
 	result := api.DefinitionRemoved{Kind: string(broker.KindSchedule), Name: name, Status: "active"}
 	if paused {
 		result.Status = "paused"

@@ -21,6 +21,9 @@ import (
 // DeployPlugin validates a module, stores it, and waits until all hosts run it, as the stable version or on trial. Nothing changes if the module
 // is invalid, or has new capabilities that req does not allow. progress may be nil.
 func (a *Admin) DeployPlugin(ctx context.Context, req api.DeployRequest, progress func(api.RolloutProgress)) (api.Rollout, error) {
+	if err := mayManage(ctx, wholeNamespace); err != nil {
+		return api.Rollout{}, err
+	}
 	if err := checkTrialRequest(&req); err != nil {
 		return api.Rollout{}, err
 	}
@@ -63,6 +66,9 @@ func checkTrialRequest(req *api.DeployRequest) error {
 // CheckPluginName rejects a plugin that no host serves and nobody has deployed, unless no host is up at all. DeployPlugin checks this too;
 // call it first if getting the module is slow.
 func (a *Admin) CheckPluginName(ctx context.Context, plugin string) error {
+	if err := mayManage(ctx, wholeNamespace); err != nil {
+		return err
+	}
 	_, err := a.hostsOfKnownPlugin(ctx, plugin)
 	return err
 }

@@ -10,14 +10,22 @@ import (
 
 // EachEndpoint passes conversation endpoints to yield until it returns false. An empty queue or state selects all.
 func (a *Admin) EachEndpoint(ctx context.Context, queue, state string, yield func(api.Endpoint) bool) error {
+	if err := mayReadOrList(ctx, queue); err != nil {
+		return err
+	}
 	if err := checkState(state); err != nil {
 		return err
 	}
-	return a.broker.Endpoints(ctx, queue, state, func(e broker.Endpoint) bool { return yield(api.NewEndpoint(&e)) })
+	return a.broker.Endpoints(ctx, queue, state, func(e broker.Endpoint) bool {
+		return !principal(ctx).InScope(e.Queue) || yield(api.NewEndpoint(&e))
+	})
 }
 
 // EndpointPage is one page of EachEndpoint, with the cursor of the next, or "" after the last. visible, unless nil, restricts it to some queues.
 func (a *Admin) EndpointPage(ctx context.Context, queue, state, cursor string, limit int, visible func(queue string) bool) ([]api.Endpoint, string, error) {
+	if err := mayReadOrList(ctx, queue); err != nil {
+		return nil, "", err
+	}
 	err := checkState(state)
 	if err == nil && queue != "" {
 		_, err = a.broker.Queue(ctx, queue)
@@ -26,7 +34,7 @@ func (a *Admin) EndpointPage(ctx context.Context, queue, state, cursor string, l
 		return nil, "", err
 	}
 	wanted := func(name string) bool {
-		return (queue == "" || name == broker.EntityName(queue)) && (visible == nil || visible(name))
+		return (queue == "" || name == broker.EntityName(queue)) && principal(ctx).InScope(name) && (visible == nil || visible(name))
 	}
 	found, next, err := a.broker.EndpointPage(ctx, wanted, state, cursor, cmp.Or(max(limit, 0), api.DefaultPageSize))
 	endpoints := make([]api.Endpoint, len(found))
@@ -44,17 +52,31 @@ func checkState(state string) error {
 }
 
 // Dialog returns both sides of a conversation, each with up to maxMessages pending messages.
-// handle may be that of either side, or the conversation id.
+// handle may be that of either side, or the conversation id. A far side outside the scope is left out.
 func (a *Admin) Dialog(ctx context.Context, handle string, maxMessages int) (api.Dialog, error) {
+	if err := mayList(ctx); err != nil {
+		return api.Dialog{}, err
+	}
 	sides, err := a.broker.InspectDialog(ctx, handle, maxMessages)
+	p := principal(ctx)
+	if broker.KindOf(err) == broker.ErrorNotFound && !p.Unscoped() || err == nil && !p.InScope(sides[0].Queue) {
+		err = foreignConversation(p, handle)
+	}
 	if err != nil {
 		return api.Dialog{}, err
 	}
-	return api.NewDialog(sides), nil
+	dialog := api.NewDialog(sides)
+	if dialog.FarSide != nil && !p.InScope(dialog.FarSide.Queue) {
+		dialog = api.Dialog{DialogSide: dialog.DialogSide} // the summary may come from the far side too
+	}
+	return dialog, nil
 }
 
 // RetainedMessages returns the received, waiting and sent messages that one side of a conversation retains, oldest first.
 func (a *Admin) RetainedMessages(ctx context.Context, handle string) ([]api.RetainedMessage, error) {
+	if err := a.AuthorizeDialog(ctx, principal(ctx), api.PermissionRead, handle); err != nil {
+		return nil, err
+	}
 	rows, err := a.broker.Retained(ctx, handle)
 	messages := make([]api.RetainedMessage, len(rows))
 	for i := range rows {

@@ -10,30 +10,50 @@ import (
 
 // Hosts returns the hosts that sent a heartbeat recently, by name.
 func (a *Admin) Hosts(ctx context.Context) ([]api.Host, error) {
+	if err := mayList(ctx); err != nil {
+		return nil, err
+	}
 	reports, err := a.broker.ListHosts(ctx)
-	hosts := make([]api.Host, len(reports))
-	for i, report := range reports {
-		hosts[i].Name = report.Name
+	p, hosts := principal(ctx), make([]api.Host, 0, len(reports))
+	for _, report := range reports {
+		host := api.Host{Name: report.Name}
 		for k := range report.Monitors {
-			hosts[i].Monitors = append(hosts[i].Monitors, api.NewHostMonitor(report.Name, &report.Monitors[k]))
+			if m := &report.Monitors[k]; p.InScope(m.Queue) {
+				host.Monitors = append(host.Monitors, api.NewHostMonitor(report.Name, m))
+			}
+		}
+		if p.Unscoped() || len(host.Monitors) > 0 {
+			hosts = append(hosts, host)
 		}
 	}
 	return hosts, err
 }
 
-// History returns recent traffic. Hosts record it; see RecordHistory.
+// History returns recent traffic. Hosts record it; see RecordHistory. A scoped principal gets no Total.
 func (a *Admin) History(ctx context.Context, req api.HistoryRequest) (broker.TrafficHistory, error) {
+	if err := mayRead(ctx, req.Queues...); err != nil {
+		return broker.TrafficHistory{}, err
+	}
 	for _, r := range broker.HistoryResolutions() {
 		if req.Span > 0 && req.Span <= time.Duration(r.Points)*r.Step {
 			r.Points = int((req.Span + r.Step - 1) / r.Step)
-			return a.broker.ReadHistory(ctx, r, req.Queues...)
+			history, err := a.broker.ReadHistory(ctx, r, req.Queues...)
+			if !principal(ctx).Unscoped() {
+				history.Total = nil
+			}
+			return history, err
 		}
 	}
 	return broker.TrafficHistory{}, broker.ErrInvalid.With("traffic history covers at most 24 hours, got %v", req.Span)
 }
 
 // RecordHistory takes the traffic sample that is due, if no host has. Call it every second to keep the history going while no host is up.
-func (a *Admin) RecordHistory(ctx context.Context) error { return a.broker.RecordHistory(ctx) }
+func (a *Admin) RecordHistory(ctx context.Context) error {
+	if err := mayManage(ctx, wholeNamespace); err != nil {
+		return err
+	}
+	return a.broker.RecordHistory(ctx)
+}
 
 // Monitor returns the counts and activation of every queue, each followed by its dead-letter queue if a plugin handles that.
 // If some queues cannot be read, it returns the others and an error.

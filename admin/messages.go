@@ -12,6 +12,9 @@ import (
 
 // DeadLetterMessage moves a waiting message to the dead-letter queue, even if the queue is OFF.
 func (a *Admin) DeadLetterMessage(ctx context.Context, req api.DeadLetterMessageRequest) (api.MessageRemoved, error) {
+	if err := a.AuthorizeDeadLetter(ctx, principal(ctx), api.PermissionManage, req.Path); err != nil {
+		return api.MessageRemoved{}, err
+	}
 	err := retryWhileLocked(ctx, func() error {
 		return a.broker.DeadLetterMessage(ctx, req.Path, req.SequenceNumber, req.Reason, req.Description)
 	})
@@ -20,6 +23,9 @@ func (a *Admin) DeadLetterMessage(ctx context.Context, req api.DeadLetterMessage
 
 // DeleteMessage permanently deletes one waiting message or dead letter.
 func (a *Admin) DeleteMessage(ctx context.Context, path string, seq int64) (api.MessageRemoved, error) {
+	if err := mayManage(ctx, path); err != nil {
+		return api.MessageRemoved{}, err
+	}
 	err := retryWhileLocked(ctx, func() error { return a.broker.DeleteMessage(ctx, path, seq) })
 	return api.MessageRemoved{Path: path, SequenceNumber: seq, Outcome: "deleted"}, err
 }
@@ -27,6 +33,9 @@ func (a *Admin) DeleteMessage(ctx context.Context, path string, seq int64) (api.
 // EditMessage enqueues a changed copy of a waiting message or dead letter. The original stays as a dead letter that names the copy
 // and cannot be resubmitted, so a repeated request fails with broker.ErrResubmitted.
 func (a *Admin) EditMessage(ctx context.Context, req api.EditRequest) (api.Edited, error) {
+	if err := a.AuthorizeEdit(ctx, principal(ctx), req.Path, req.SequenceNumber); err != nil {
+		return api.Edited{}, err
+	}
 	old, err := a.client.Message(ctx, req.Path, req.SequenceNumber)
 	if err != nil {
 		return api.Edited{}, err

@@ -10,13 +10,20 @@ import (
 	"parley/broker/near"
 )
 
-// Plugins returns the plugins that a host serves or that were deployed, by name.
+// Plugins returns the plugins that a host serves or that were deployed, by name. A scope covers a plugin whose queues it all covers.
 func (a *Admin) Plugins(ctx context.Context) ([]api.Plugin, error) {
+	if err := mayList(ctx); err != nil {
+		return nil, err
+	}
 	stored, err := a.broker.Deployments(ctx)
 	if err != nil {
 		return nil, err
 	}
 	hosts, err := a.hostsByPlugin(ctx)
+	if err != nil {
+		return nil, err
+	}
+	inScope, err := a.pluginScope(ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -27,6 +34,7 @@ func (a *Admin) Plugins(ctx context.Context) ([]api.Plugin, error) {
 	for _, d := range stored {
 		deployments[d.Plugin] = d
 	}
+	maps.DeleteFunc(deployments, func(name string, _ broker.Deployment) bool { return !inScope(name) })
 	plugins := make([]api.Plugin, 0, len(deployments))
 	for _, name := range slices.Sorted(maps.Keys(deployments)) {
 		d := deployments[name]
@@ -42,8 +50,38 @@ func (a *Admin) Plugins(ctx context.Context) ([]api.Plugin, error) {
 	return plugins, nil
 }
 
+// pluginScope returns the test of whether the principal may see a plugin. One that no host serves is outside every scope.
+func (a *Admin) pluginScope(ctx context.Context) (func(plugin string) bool, error) {
+	p := principal(ctx)
+	if p.Unscoped() {
+		return func(string) bool { return true }, nil
+	}
+	hosts, err := a.broker.ListHosts(ctx)
+	served, foreign := map[string]bool{}, map[string]bool{}
+	for _, h := range hosts {
+		for _, m := range h.Monitors {
+			served[m.Plugin], foreign[m.Plugin] = true, foreign[m.Plugin] || !p.InScope(m.Queue)
+		}
+	}
+	return func(plugin string) bool { return served[plugin] && !foreign[plugin] }, err
+}
+
+func (a *Admin) mayReadPlugin(ctx context.Context, plugin string) error {
+	if err := mayList(ctx); err != nil {
+		return err
+	}
+	inScope, err := a.pluginScope(ctx)
+	if err != nil || inScope(plugin) {
+		return err
+	}
+	return mayRead(ctx, wholeNamespace)
+}
+
 // PluginVersions returns the stored versions of a plugin, most recently deployed first.
 func (a *Admin) PluginVersions(ctx context.Context, plugin string) ([]api.PluginVersion, error) {
+	if err := a.mayReadPlugin(ctx, plugin); err != nil {
+		return nil, err
+	}
 	d, err := a.deployment(ctx, plugin)
 	if err != nil {
 		return nil, err
@@ -65,6 +103,9 @@ func (a *Admin) PluginVersions(ctx context.Context, plugin string) ([]api.Plugin
 
 // PluginTrial returns the results of a plugin's canary or shadow, or of the canary that was aborted last. Without one it returns broker.ErrNoTrial.
 func (a *Admin) PluginTrial(ctx context.Context, plugin string) (api.Trial, error) {
+	if err := a.mayReadPlugin(ctx, plugin); err != nil {
+		return api.Trial{}, err
+	}
 	d, err := a.deployment(ctx, plugin)
 	if err != nil {
 		return api.Trial{}, err
@@ -124,6 +165,9 @@ type StoredModule struct {
 
 // PluginModule returns the stored version of a plugin whose SHA-256 starts with prefix, or with "" the deployed one.
 func (a *Admin) PluginModule(ctx context.Context, plugin, prefix string) (StoredModule, error) {
+	if err := mayRead(ctx, wholeNamespace); err != nil {
+		return StoredModule{}, err
+	}
 	d, err := a.deployment(ctx, plugin)
 	if err == nil && prefix != "" {
 		d, err = d.RollBack(prefix)

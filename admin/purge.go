@@ -11,6 +11,9 @@ import (
 
 // PlanPurge counts the messages that a purge would delete now.
 func (a *Admin) PlanPurge(ctx context.Context, req api.PurgeRequest) (api.PurgePlan, error) {
+	if err := mayManage(ctx, req.Path); err != nil {
+		return api.PurgePlan{}, err
+	}
 	matcher, err := purgeMatcher(req.Path, req.Filter)
 	if err != nil {
 		return api.PurgePlan{}, err
@@ -35,6 +38,9 @@ func (a *Admin) PlanPurge(ctx context.Context, req api.PurgeRequest) (api.PurgeP
 
 // Purge executes plan in short steps. After an error the result says how many messages were deleted.
 func (a *Admin) Purge(ctx context.Context, plan api.PurgePlan) (api.Purged, error) {
+	if err := mayManage(ctx, plan.Path); err != nil {
+		return api.Purged{}, err
+	}
 	result := api.Purged{Queue: broker.ParsePath(plan.Path).Entity, Path: plan.Path}
 	matcher, err := purgeMatcher(plan.Path, plan.Filter)
 	if err != nil {

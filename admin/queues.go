@@ -13,10 +13,19 @@ import (
 )
 
 // QueueNames returns the names of all queues, topics and subscriptions, sorted. It is much cheaper than Queues.
-func (a *Admin) QueueNames(ctx context.Context) ([]string, error) { return a.broker.Queues(ctx) }
+func (a *Admin) QueueNames(ctx context.Context) ([]string, error) {
+	if err := mayList(ctx); err != nil {
+		return nil, err
+	}
+	names, err := a.broker.Queues(ctx)
+	return slices.DeleteFunc(names, func(name string) bool { return !principal(ctx).InScope(name) }), err
+}
 
 // Queues returns all queues, topics and subscriptions with their counts. If some cannot be read, it returns the others and an error.
 func (a *Admin) Queues(ctx context.Context) ([]api.Queue, error) {
+	if err := mayList(ctx); err != nil {
+		return nil, err
+	}
 	infos, failed := a.queueInfos(ctx)
 	if failed != nil && len(infos) == 0 {
 		return nil, failed
@@ -38,9 +47,11 @@ func (a *Admin) queueInfos(ctx context.Context) ([]broker.QueueInfo, error) {
 	var unreadable []string
 	var first error
 	err := a.broker.EachQueue(ctx, func(name string, q broker.QueueInfo, err error) bool {
-		if err == nil {
+		switch {
+		case !principal(ctx).InScope(name):
+		case err == nil:
 			infos = append(infos, q)
-		} else {
+		default:
 			first, unreadable = cmp.Or(first, err), append(unreadable, name)
 		}
 		return true
@@ -53,6 +64,9 @@ func (a *Admin) queueInfos(ctx context.Context) ([]broker.QueueInfo, error) {
 
 // Queue returns one queue in full.
 func (a *Admin) Queue(ctx context.Context, name string) (api.Queue, error) {
+	if err := mayRead(ctx, name); err != nil {
+		return api.Queue{}, err
+	}
 	info, err := a.broker.Queue(ctx, name)
 	if err != nil {
 		return api.Queue{}, err
@@ -90,6 +104,9 @@ func (a *Admin) servingHosts(ctx context.Context) (map[string][]string, error) {
 
 // SetQueueStatus enables or disables a queue. Enabling also resets its poison counters.
 func (a *Admin) SetQueueStatus(ctx context.Context, name string, status broker.QueueStatus) (api.QueueStatus, error) {
+	if err := mayManage(ctx, name); err != nil {
+		return api.QueueStatus{}, err
+	}
 	if !slices.Contains([]broker.QueueStatus{broker.QueueActive, broker.QueueDisabled, broker.QueueSendDisabled, broker.QueueReceiveDisabled}, status) {
 		return api.QueueStatus{}, broker.ErrInvalid.With("status must be %s, %s, %s or %s, got %q", broker.QueueActive, broker.QueueDisabled, broker.QueueSendDisabled, broker.QueueReceiveDisabled, status)
 	}
@@ -98,6 +115,9 @@ func (a *Admin) SetQueueStatus(ctx context.Context, name string, status broker.Q
 
 // PlanDeleteQueue counts what deleting a queue would remove. Unless forced, it returns broker.ErrQueueInUse for a queue that has readers.
 func (a *Admin) PlanDeleteQueue(ctx context.Context, req api.DeleteQueueRequest) (api.DeleteQueuePlan, error) {
+	if err := mayManage(ctx, req.Name); err != nil {
+		return api.DeleteQueuePlan{}, err
+	}
 	plan := api.DeleteQueuePlan{Name: req.Name, Force: req.Force, Last: broker.AnyNumber}
 	q, err := a.broker.Queue(ctx, req.Name)
 	if plan.Missing = errors.Is(err, broker.ErrUnknownEntity); plan.Missing {
@@ -116,6 +136,9 @@ func (a *Admin) PlanDeleteQueue(ctx context.Context, req api.DeleteQueueRequest)
 
 // DeleteQueue executes plan. Running hosts do not recreate the queue.
 func (a *Admin) DeleteQueue(ctx context.Context, plan api.DeleteQueuePlan) (api.QueueStatus, error) {
+	if err := mayManage(ctx, plan.Name); err != nil {
+		return api.QueueStatus{}, err
+	}
 	deleted := api.QueueStatus{Name: plan.Name, Status: "deleted"}
 	if plan.Missing {
 		if _, err := a.broker.Queue(ctx, plan.Name); err == nil {

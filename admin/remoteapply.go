@@ -10,6 +10,9 @@ import (
 // ParseDefinitions returns the entities of a YAML or JSON document that a remote caller sent, and warnings about it. The document has the keys
 // of a config file, except those that would make this process read a file or a variable. Pruning needs its name key.
 func (a *Admin) ParseDefinitions(ctx context.Context, document []byte, prune bool) (defs broker.Definitions, warnings []string, err error) {
+	if err := mayManage(ctx, wholeNamespace); err != nil {
+		return broker.Definitions{}, nil, err
+	}
 	f, err := config.ParseEntities("request", document)
 	switch {
 	case err != nil:

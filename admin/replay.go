@@ -36,6 +36,9 @@ type Replayed struct {
 // ReplayDeadLetter runs a dead letter through a plugin version. Unless req.Commit is set, the dead letter stays and no effect happens.
 // If the attempt ran but could not be committed, the result has its Outcome beside the error.
 func (a *Admin) ReplayDeadLetter(ctx context.Context, req api.ReplayRequest, opt ReplayOptions) (Replayed, error) {
+	if err := mayManage(ctx, wholeNamespace); err != nil {
+		return Replayed{}, err
+	}
 	if (req.Commit || req.Live) && opt.Load == nil {
 		return Replayed{}, broker.ErrInvalid.With("a live or committed replay needs the plugin's grants from a host's config file").
 			WithHint(": run parley plugin replay --config FILE")

@@ -12,6 +12,9 @@ import (
 // Resubmit returns dead letters to their queue, each at most once, and gives a result for each that it tried.
 // A rejected one does not stop the others; an error means that the remaining ones were not tried.
 func (a *Admin) Resubmit(ctx context.Context, req api.ResubmitRequest) ([]api.Resubmitted, error) {
+	if err := a.AuthorizeResubmit(ctx, principal(ctx), req.Path, req.SequenceNumbers...); err != nil {
+		return nil, err
+	}
 	results := make([]api.Resubmitted, 0, len(req.SequenceNumbers))
 	err := a.broker.ResubmitEach(ctx, req.Path, req.SequenceNumbers, func(seq int64, r broker.Receipt, err error) {
 		req.Progress.Add(1)
@@ -22,6 +25,9 @@ func (a *Admin) Resubmit(ctx context.Context, req api.ResubmitRequest) ([]api.Re
 
 // PlanResubmit counts the current dead letters that f selects, and returns a job for them. Nothing is stored until RunResubmit.
 func (a *Admin) PlanResubmit(ctx context.Context, path string, f api.DeadLetterFilter) (api.ResubmitJob, error) {
+	if err := a.AuthorizeResubmit(ctx, principal(ctx), path); err != nil {
+		return api.ResubmitJob{}, err
+	}
 	matcher, err := f.Compile()
 	if err != nil {
 		return api.ResubmitJob{}, err
@@ -53,6 +59,9 @@ func (a *Admin) PlanResubmit(ctx context.Context, path string, f api.DeadLetterF
 
 // RunResubmit starts or resumes job and runs it to the end. It updates job as it goes, so after an error job says how far it came.
 func (a *Admin) RunResubmit(ctx context.Context, job *api.ResubmitJob, opt api.ResubmitOptions) (api.ResubmitSummary, error) {
+	if err := a.AuthorizeResubmit(ctx, principal(ctx), job.Stored.Path); err != nil {
+		return api.ResubmitSummary{}, err
+	}
 	f, err := storedFilter(job.Stored.Choice)
 	if err != nil {
 		return api.ResubmitSummary{}, err
@@ -77,6 +86,9 @@ func (a *Admin) RunResubmit(ctx context.Context, job *api.ResubmitJob, opt api.R
 
 // ResubmitJobs returns the unfinished jobs of a queue, newest first. Pass one to RunResubmit to resume it.
 func (a *Admin) ResubmitJobs(ctx context.Context, path string) ([]api.ResubmitJob, error) {
+	if err := mayRead(ctx, path); err != nil {
+		return nil, err
+	}
 	stored, err := a.broker.ResubmitJobs(ctx, path)
 	jobs := make([]api.ResubmitJob, len(stored))
 	for i, job := range stored {

@@ -12,6 +12,9 @@ import (
 // RollBackPlugin ends a trial or returns to an earlier version, and waits for the hosts. After a canary was aborted, it changes nothing unless
 // req.To is set. progress may be nil.
 func (a *Admin) RollBackPlugin(ctx context.Context, req api.RollbackRequest, progress func(api.RolloutProgress)) (api.Rollout, error) {
+	if err := mayManage(ctx, wholeNamespace); err != nil {
+		return api.Rollout{}, err
+	}
 	was, err := a.deploymentAsSeen(ctx, req.Plugin, req.Seen)
 	if err != nil {
 		return api.Rollout{}, err
@@ -60,6 +63,9 @@ func abortedCanaryText(d *broker.Deployment) string {
 // PromotePlugin makes the canary or shadow the stable version, and waits for the hosts. A version that every host rejects is not promoted.
 // progress may be nil.
 func (a *Admin) PromotePlugin(ctx context.Context, req api.PromoteRequest, progress func(api.RolloutProgress)) (api.Rollout, error) {
+	if err := mayManage(ctx, wholeNamespace); err != nil {
+		return api.Rollout{}, err
+	}
 	was, err := a.deploymentAsSeen(ctx, req.Plugin, req.Seen)
 	if err != nil {
 		return api.Rollout{}, err

@@ -13,6 +13,9 @@ import (
 
 // Rules returns the rules of a subscription, given as TOPIC/Subscriptions/NAME.
 func (a *Admin) Rules(ctx context.Context, subscription string) ([]api.Rule, error) {
+	if err := mayRead(ctx, subscription); err != nil {
+		return nil, err
+	}
 	q, err := a.subscription(ctx, subscription)
 	if err != nil {
 		return nil, err
@@ -42,6 +45,9 @@ func (a *Admin) Rule(ctx context.Context, subscription, name string) (api.Rule, 
 
 // TestRules evaluates each rule of a subscription against m, without sending it.
 func (a *Admin) TestRules(ctx context.Context, subscription string, m api.Outgoing) ([]api.RuleVerdict, error) {
+	if err := mayRead(ctx, subscription); err != nil {
+		return nil, err
+	}
 	if err := broker.CheckOutgoing(&m, broker.GreatestMessageSize); err != nil {
 		return nil, err
 	}

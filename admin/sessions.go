@@ -12,6 +12,9 @@ import (
 
 // Sessions returns the sessions of a queue that have messages or state.
 func (a *Admin) Sessions(ctx context.Context, queue string) ([]api.Session, error) {
+	if err := mayRead(ctx, queue); err != nil {
+		return nil, err
+	}
 	infos, err := a.broker.Sessions(ctx, queue)
 	sessions := make([]api.Session, len(infos))
 	for i, s := range infos {
@@ -22,6 +25,9 @@ func (a *Admin) Sessions(ctx context.Context, queue string) ([]api.Session, erro
 
 // SessionState returns the state of a session, sorted by key.
 func (a *Admin) SessionState(ctx context.Context, queue, session string) ([]api.SessionState, error) {
+	if err := mayRead(ctx, queue); err != nil {
+		return nil, err
+	}
 	state, err := a.broker.SessionState(ctx, queue, session)
 	values := make([]api.SessionState, len(state))
 	for i, key := range slices.Sorted(maps.Keys(state)) {
@@ -35,12 +41,18 @@ func (a *Admin) SessionState(ctx context.Context, queue, session string) ([]api.
 
 // SetSessionState sets one state value of an unlocked session.
 func (a *Admin) SetSessionState(ctx context.Context, queue, session, key string, value []byte) (api.SessionStateChanged, error) {
+	if err := mayManage(ctx, queue); err != nil {
+		return api.SessionStateChanged{}, err
+	}
 	change := broker.GroupState{key: append([]byte{}, value...)} // nil would delete the key
 	return api.SessionStateChanged{Queue: queue, Session: session, Outcome: "set"}, a.broker.SetSessionState(ctx, queue, session, change)
 }
 
 // ClearSessionState deletes the given keys of an unlocked session, or all of its state if there are none.
 func (a *Admin) ClearSessionState(ctx context.Context, queue, session string, keys ...string) (api.SessionStateChanged, error) {
+	if err := mayManage(ctx, queue); err != nil {
+		return api.SessionStateChanged{}, err
+	}
 	if len(keys) == 0 {
 		state, err := a.broker.SessionState(ctx, queue, session)
 		if err != nil {

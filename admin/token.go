@@ -23,6 +23,9 @@ var tokenName = regexp.MustCompile(`^[A-Za-z0-9][A-Za-z0-9._@-]{0,63}$`)
 
 // CreateToken creates an access token and returns its secret. Only the secret's SHA-256 is stored.
 func (a *Admin) CreateToken(ctx context.Context, req api.CreateTokenRequest) (api.CreatedToken, error) {
+	if err := mayManage(ctx, wholeNamespace); err != nil {
+		return api.CreatedToken{}, err
+	}
 	if err := checkTokenRequest(&req); err != nil {
 		return api.CreatedToken{}, err
 	}
@@ -64,6 +67,9 @@ func checkTokenRequest(req *api.CreateTokenRequest) error {
 
 // Tokens returns all access tokens, sorted by name.
 func (a *Admin) Tokens(ctx context.Context) ([]api.Token, error) {
+	if err := mayManage(ctx, wholeNamespace); err != nil {
+		return nil, err
+	}
 	set, err := a.broker.AccessTokens(ctx, broker.AccessTokenSet{})
 	tokens := make([]api.Token, len(set.Tokens))
 	for i := range set.Tokens {
@@ -74,5 +80,8 @@ func (a *Admin) Tokens(ctx context.Context) ([]api.Token, error) {
 
 // RevokeToken deletes an access token. Every host rejects it within two seconds.
 func (a *Admin) RevokeToken(ctx context.Context, name string) error {
+	if err := mayManage(ctx, wholeNamespace); err != nil {
+		return err
+	}
 	return a.broker.RevokeAccessToken(ctx, name)
 }

@@ -9,6 +9,9 @@ import (
 
 // Topics returns all topics, sorted by name.
 func (a *Admin) Topics(ctx context.Context) ([]api.Topic, error) {
+	if err := mayList(ctx); err != nil {
+		return nil, err
+	}
 	names, subscriptions, err := a.topicNames(ctx)
 	if err != nil {
 		return nil, err
@@ -26,6 +29,9 @@ func (a *Admin) Topics(ctx context.Context) ([]api.Topic, error) {
 
 // Topic returns one topic.
 func (a *Admin) Topic(ctx context.Context, name string) (api.Topic, error) {
+	if err := mayRead(ctx, name); err != nil {
+		return api.Topic{}, err
+	}
 	q, err := a.broker.Queue(ctx, name)
 	if err != nil {
 		return api.Topic{}, err
@@ -42,7 +48,7 @@ func (a *Admin) topicNames(ctx context.Context) (names []string, subscriptions m
 	defs, err := a.broker.Defined(ctx)
 	subscriptions = map[string][]string{}
 	for _, q := range defs.Queues {
-		if q.Topic != nil {
+		if q.Topic != nil && principal(ctx).InScope(q.Name) {
 			names = append(names, q.Name)
 		}
 		if topic, name, ok := broker.SplitSubscription(q.Name); ok {

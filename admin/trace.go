@@ -22,17 +22,18 @@ const (
 // Trace returns the sends and attempts of a message or a trace, what its handlers sent, and where those messages are now. It returns
 // broker.ErrUnknownMessage if nothing is known. visible, unless nil, restricts it to some queues.
 func (a *Admin) Trace(ctx context.Context, req api.TraceRequest, visible func(queue string) bool) ([]api.TraceStep, error) {
+	if err := mayList(ctx); err != nil {
+		return nil, err
+	}
 	if req.ID == "" {
 		return nil, broker.ErrInvalid.With("a trace needs a message id or a trace id")
 	}
 	if req.SequenceNumber != 0 && req.Queue == "" {
 		return nil, broker.ErrInvalid.With("a sequence number needs its queue")
 	}
-	if visible == nil {
-		visible = func(string) bool { return true }
-	}
+	sees := func(queue string) bool { return principal(ctx).InScope(queue) && (visible == nil || visible(queue)) }
 	t := &trace{
-		Admin: a, id: req.ID, visible: visible,
+		Admin: a, id: req.ID, visible: sees,
 		stored: map[messageKey]broker.Message{}, sendSpans: map[string]bool{}, senderSpans: map[string]bool{}, messages: map[messageKey]bool{},
 	}
 	if req.SequenceNumber == 0 {

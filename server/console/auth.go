@@ -16,6 +16,7 @@ import (
 	"sync"
 	"time"
 
+	"parley/admin"
 	"parley/api"
 	"parley/broker"
 )
@@ -23,10 +24,7 @@ import (
 // The session cookie holds the access token itself, so that any host behind a load balancer can check it, and revoking the token ends the session.
 const sessionLifetime = 12 * time.Hour
 
-var (
-	errNoSession  = broker.ErrUnauthenticated.With("the session has ended: log in again")
-	errOutOfScope = broker.ErrForbidden.With("that is outside the scope of your token")
-)
+var errNoSession = broker.ErrUnauthenticated.With("the session has ended: log in again")
 
 // localLogins are the sessions of the user who started this process. They need no token, because that person has the Redis credentials anyway.
 type localLogins struct {
@@ -163,7 +161,7 @@ func (v *visit) authenticate() error {
 		}
 		actor = user.Actor()
 	}
-	v.user, v.credential, v.local, v.ctx = &user, cookie.Value, local, broker.WithActor(v.ctx, actor)
+	v.user, v.credential, v.local, v.ctx = &user, cookie.Value, local, broker.WithActor(admin.WithPrincipal(v.ctx, user), actor)
 	return nil
 }
 

@@ -65,14 +65,11 @@ type conversationPage struct {
 
 func showConversation(v *visit) error {
 	dialog, err := v.admin.Dialog(v.ctx, strings.TrimSpace(v.Param("handle")), maxSideMessages)
-	if broker.KindOf(err) == broker.ErrorNotFound && !v.Unscoped() || err == nil && !v.Sees(dialog.Queue) {
-		return errOutOfScope
-	}
 	if err != nil {
 		return err
 	}
 	p := conversationPage{Dialog: dialog, Shown: []*api.DialogSide{&dialog.DialogSide}}
-	if far := dialog.FarSide; far != nil && v.Sees(far.Queue) {
+	if far := dialog.FarSide; far != nil {
 		if p.Shown = append(p.Shown, far); far.IsInitiator {
 			p.Shown[0], p.Shown[1] = p.Shown[1], p.Shown[0]
 		}
@@ -83,7 +80,7 @@ func showConversation(v *visit) error {
 	}
 	if q := s.byName[dialog.Queue]; q != nil && q.Retention {
 		retained, err := v.admin.RetainedMessages(v.ctx, dialog.ConversationHandle)
-		if err != nil && broker.KindOf(err) != broker.ErrorNotFound { // this side has ended
+		if kind := broker.KindOf(err); err != nil && kind != broker.ErrorNotFound && kind != broker.ErrorForbidden { // this side has ended
 			return err
 		}
 		p.Earlier = max(len(retained)-maxRetainedShown, 0)

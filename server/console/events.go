@@ -24,18 +24,7 @@ func showEvents(v *visit) error {
 		query.Types = []string{kind}
 	}
 	if queue := strings.TrimSpace(v.Param("queue")); queue != "" {
-		if err := v.checkSees(queue); err != nil {
-			return err
-		}
 		query.Queues = []string{queue}
-	} else if !v.Unscoped() {
-		names, err := v.admin.QueueNames(v.ctx)
-		if err != nil {
-			return err
-		}
-		if query.Queues = slices.DeleteFunc(names, func(name string) bool { return !v.Sees(name) }); len(query.Queues) == 0 {
-			return v.render("events", "events", "Events", p) // an empty list would select all queues
-		}
 	}
 	err := v.admin.Events(v.ctx, query, func(e api.Event) bool {
 		p.Events = append(p.Events, e)

@@ -28,8 +28,7 @@ func (p pluginRow) OnTrial() string {
 	return p.Trial.SHA256
 }
 
-// visiblePlugins returns the plugins whose queues are all in the user's scope.
-func (v *visit) visiblePlugins() ([]pluginRow, error) {
+func (v *visit) pluginRows() ([]pluginRow, error) {
 	s, err := v.snapshot()
 	if err != nil {
 		return nil, err
@@ -57,9 +56,7 @@ func (v *visit) visiblePlugins() ([]pluginRow, error) {
 			}
 		}
 	}
-	return slices.DeleteFunc(rows, func(p pluginRow) bool {
-		return !v.Unscoped() && (len(p.Queues) == 0 || slices.ContainsFunc(p.Queues, func(q string) bool { return !v.Sees(q) }))
-	}), nil
+	return rows, nil
 }
 
 type pluginsPage struct {
@@ -68,7 +65,7 @@ type pluginsPage struct {
 }
 
 func showPlugins(v *visit) error {
-	rows, err := v.visiblePlugins()
+	rows, err := v.pluginRows()
 	if err != nil {
 		return err
 	}
@@ -83,7 +80,7 @@ type pluginPage struct {
 }
 
 func showPlugin(v *visit) error {
-	rows, err := v.visiblePlugins()
+	rows, err := v.pluginRows()
 	if err != nil {
 		return err
 	}
@@ -107,16 +104,10 @@ func (v *visit) seenState() *api.PluginState {
 }
 
 func promotePlugin(v *visit) error {
-	if err := v.checkManages(""); err != nil {
-		return err
-	}
 	return v.finishRollout(v.admin.PromotePlugin(v.ctx, api.PromoteRequest{Plugin: v.Param("name"), Seen: v.seenState(), Wait: rolloutWait}, nil))
 }
 
 func rollBackPlugin(v *visit) error {
-	if err := v.checkManages(""); err != nil {
-		return err
-	}
 	req := api.RollbackRequest{Plugin: v.Param("name"), To: v.Param("to"), Seen: v.seenState(), Wait: rolloutWait}
 	return v.finishRollout(v.admin.RollBackPlugin(v.ctx, req, nil))
 }

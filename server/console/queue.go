@@ -54,9 +54,6 @@ func showQueue(v *visit) error { return v.renderQueue(v.Param("tab"), nil) }
 
 func (v *visit) renderQueue(tab string, sendErr error) error {
 	name := broker.ParsePath(v.Param("name")).Entity
-	if err := v.checkSees(name); err != nil {
-		return err
-	}
 	q, err := v.admin.Queue(v.ctx, name)
 	if err != nil {
 		return err
@@ -175,9 +172,6 @@ func (v *visit) recovery(q *api.Queue) (*recovery, error) {
 
 func setQueueStatus(v *visit) error {
 	name, status := v.Param("name"), broker.QueueStatus(v.Param("status"))
-	if err := v.checkManages(name); err != nil {
-		return err
-	}
 	if _, err := v.admin.SetQueueStatus(v.ctx, name, status); err != nil {
 		return err
 	}

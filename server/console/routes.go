@@ -5,6 +5,8 @@ import (
 	"net/http"
 	"time"
 
+	"parley/admin"
+	"parley/api"
 	"parley/broker"
 )
 
@@ -14,7 +16,7 @@ type access int
 const (
 	public access = iota
 	reader        // the role read or manage
-	writer        // the role manage; the handler checks the scope
+	writer        // the role manage; the use case checks the scope
 )
 
 type route struct {
@@ -94,7 +96,7 @@ func (h *Handler) newMux() *http.ServeMux {
 			}
 			ctx, cancel := context.WithTimeout(r.Context(), timeout)
 			defer cancel()
-			v := &visit{Handler: h, ctx: ctx, w: w, r: r}
+			v := &visit{Handler: h, ctx: admin.WithPrincipal(ctx, api.Principal{}), w: w, r: r} // before login it may do nothing
 			defer v.releaseForm()
 			err := v.admit(rt.access)
 			if err == nil {

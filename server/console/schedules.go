@@ -1,8 +1,6 @@
 package console
 
 import (
-	"slices"
-
 	"parley/api"
 )
 
@@ -11,13 +9,8 @@ type schedulesPage struct {
 	Pager     pager
 }
 
-func (v *visit) visibleSchedules() ([]api.Schedule, error) {
-	schedules, err := v.admin.Schedules(v.ctx)
-	return slices.DeleteFunc(schedules, func(s api.Schedule) bool { return !v.Sees(s.Queue) }), err
-}
-
 func showSchedules(v *visit) error {
-	schedules, err := v.visibleSchedules()
+	schedules, err := v.admin.Schedules(v.ctx)
 	if err != nil {
 		return err
 	}
@@ -28,9 +21,6 @@ func showSchedules(v *visit) error {
 
 func pauseSchedule(v *visit) error {
 	paused := v.Param("paused") == "true"
-	if err := v.admin.AuthorizeSchedule(v.ctx, *v.user, api.PermissionManage, v.Param("name"), !paused); err != nil {
-		return err
-	}
 	schedule, err := v.admin.Schedule(v.ctx, v.Param("name"))
 	if err != nil {
 		return err

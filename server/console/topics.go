@@ -61,9 +61,6 @@ type subscriptionRow struct {
 
 func showTopic(v *visit) error {
 	name := v.Param("name")
-	if err := v.checkSees(name); err != nil {
-		return err
-	}
 	topic, err := v.admin.Topic(v.ctx, name)
 	if err != nil {
 		return err

@@ -50,7 +50,7 @@ func showMap(v *visit) error {
 	if err != nil {
 		return err
 	}
-	schedules, err := v.visibleSchedules()
+	schedules, err := v.admin.Schedules(v.ctx)
 	if err != nil {
 		return err
 	}

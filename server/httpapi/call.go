@@ -19,7 +19,7 @@ type call struct {
 	r     *http.Request
 	route *route
 
-	ctx       context.Context // of r, with the actor
+	ctx       context.Context // of r, with the principal and the actor
 	principal api.Principal
 	secret    string
 	body      []byte

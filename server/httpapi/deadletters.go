@@ -62,9 +62,6 @@ func (h *Handler) listDeadLetters(ctx context.Context, c *call, in *deadLettersI
 }
 
 func (h *Handler) resubmit(ctx context.Context, c *call, _ *none) (api.Resubmitted, error) {
-	if err := h.admin.AuthorizeResubmit(ctx, c.principal, c.deadLetters(), c.sequenceNumber()); err != nil {
-		return api.Resubmitted{}, err
-	}
 	results, err := h.admin.Resubmit(ctx, api.ResubmitRequest{Path: c.deadLetters(), SequenceNumbers: []int64{c.sequenceNumber()}})
 	if len(results) == 0 {
 		return api.Resubmitted{}, err

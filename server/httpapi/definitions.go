@@ -94,7 +94,7 @@ func (h *Handler) listDefinitions(ctx context.Context, c *call, in *pageInput) (
 		definitions[i] = api.NewDefinition(d)
 		definitions[i]["name"] = d.Ref().Name // a notification has none of its own, and removing one needs it
 	}
-	return pageOf(in.Page, definitions, func(d *api.Definition) string { return (*d)["name"].(string) }, nil)
+	return pageOf(in.Page, definitions, func(d *api.Definition) string { return (*d)["name"].(string) })
 }
 
 func (h *Handler) listSchedules(ctx context.Context, c *call, in *pageInput) (page[api.Schedule], error) {
@@ -102,21 +102,15 @@ func (h *Handler) listSchedules(ctx context.Context, c *call, in *pageInput) (pa
 	if err != nil {
 		return page[api.Schedule]{}, err
 	}
-	return pageOf(in.Page, schedules, func(s *api.Schedule) string { return s.Name }, func(s *api.Schedule) bool { return c.principal.InScope(s.Queue) })
+	return pageOf(in.Page, schedules, func(s *api.Schedule) string { return s.Name })
 }
 
 func (h *Handler) getSchedule(ctx context.Context, c *call, _ *none) (api.Schedule, error) {
-	if err := h.admin.AuthorizeSchedule(ctx, c.principal, c.route.need, c.param("name"), false); err != nil {
-		return api.Schedule{}, err
-	}
 	return h.admin.Schedule(ctx, c.param("name"))
 }
 
 func (h *Handler) pauseSchedule(paused bool) func(context.Context, *call, *none) (api.DefinitionRemoved, error) {
 	return func(ctx context.Context, c *call, _ *none) (api.DefinitionRemoved, error) {
-		if err := h.admin.AuthorizeSchedule(ctx, c.principal, c.route.need, c.param("name"), !paused); err != nil {
-			return api.DefinitionRemoved{}, err
-		}
 		s, err := h.admin.Schedule(ctx, c.param("name"))
 		if err != nil {
 			return api.DefinitionRemoved{}, err

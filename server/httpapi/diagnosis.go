@@ -2,7 +2,6 @@ package httpapi
 
 import (
 	"context"
-	"slices"
 
 	"parley/api"
 	"parley/broker"
@@ -38,7 +37,7 @@ func (h *Handler) diagnosisRoutes() {
 		})
 	add(g, "GET /v1/traces/{id}", route{id: "getTrace", summary: "Show what became of a message", need: api.PermissionRead, scope: scopeHandler},
 		func(ctx context.Context, c *call, in *traceInput) (list[api.TraceStep], error) {
-			return listOf(h.admin.Trace(ctx, api.TraceRequest{ID: c.param("id"), Queue: in.Queue, SequenceNumber: in.SequenceNumber}, c.principal.InScope))
+			return listOf(h.admin.Trace(ctx, api.TraceRequest{ID: c.param("id"), Queue: in.Queue, SequenceNumber: in.SequenceNumber}, nil))
 		})
 	add(g, "GET /v1/audit", route{id: "audit", summary: "Verify that every message is in exactly one place", need: api.PermissionRead, scope: scopeNamespace, waits: true},
 		func(ctx context.Context, _ *call, in *auditInput) (auditReport, error) {
@@ -55,10 +54,7 @@ func (h *Handler) listHosts(ctx context.Context, c *call, in *pageInput) (page[a
 	if err != nil {
 		return page[api.Host]{}, err
 	}
-	for i := range hosts {
-		hosts[i].Monitors = slices.DeleteFunc(hosts[i].Monitors, func(m api.HostMonitor) bool { return !c.principal.InScope(m.Name) })
-	}
-	return pageOf(in.Page, hosts, func(h *api.Host) string { return h.Name }, func(h *api.Host) bool { return c.principal.Unscoped() || len(h.Monitors) > 0 })
+	return pageOf(in.Page, hosts, func(h *api.Host) string { return h.Name })
 }
 
 func newAuditReport(r broker.AuditReport, err error) (auditReport, error) {

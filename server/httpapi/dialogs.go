@@ -121,22 +121,15 @@ func (h *Handler) beginDialog(ctx context.Context, c *call, in *body[beginDialog
 
 func (h *Handler) listDialogs(ctx context.Context, c *call, in *dialogsInput) (page[api.Endpoint], error) {
 	cursor, err := decodeCursor(in.Cursor)
-	if err == nil && in.Queue != "" {
-		err = c.principal.Check(c.route.need, in.Queue)
-	}
 	if err != nil {
 		return page[api.Endpoint]{}, err
 	}
-	endpoints, next, err := h.admin.EndpointPage(ctx, in.Queue, in.State, cursor, in.Limit, c.principal.InScope)
+	endpoints, next, err := h.admin.EndpointPage(ctx, in.Queue, in.State, cursor, in.Limit, nil)
 	return page[api.Endpoint]{endpoints, encodeCursor(next)}, err
 }
 
 func (h *Handler) getDialog(ctx context.Context, c *call, _ *none) (api.Dialog, error) {
-	dialog, err := h.admin.Dialog(ctx, c.param("handle"), dialogMessages)
-	if err == nil && dialog.FarSide != nil && !c.principal.InScope(dialog.FarSide.Queue) {
-		dialog = api.Dialog{DialogSide: dialog.DialogSide} // the summary may come from the far side too
-	}
-	return dialog, err
+	return h.admin.Dialog(ctx, c.param("handle"), dialogMessages)
 }
 
 func (h *Handler) sendOnDialog(ctx context.Context, c *call, _ *none) (api.Receipt, error) {

@@ -44,7 +44,7 @@ func (h *Handler) eventRoutes() {
 	op.DefaultStatus = 200
 	huma.Register(h.api, op, func(ctx context.Context, in *streamInput) (*huma.StreamResponse, error) {
 		c := callOf(ctx)
-		query, err := h.streamQuery(ctx, c, in)
+		query, err := h.streamQuery(ctx, in)
 		if err != nil {
 			return nil, c.problem(err)
 		}
@@ -53,31 +53,16 @@ func (h *Handler) eventRoutes() {
 	h.document(&stream)
 }
 
-func (c *call) eventQuery(in *param.Events, after string) (api.EventQuery, error) {
-	for _, queue := range in.Queues {
-		if err := c.principal.Check(api.PermissionRead, queue); err != nil {
-			return api.EventQuery{}, err
-		}
-	}
-	return api.EventQuery{After: after, Since: in.Since, Queues: in.Queues, Types: in.Types}, nil
-}
-
 func (h *Handler) listEvents(ctx context.Context, c *call, in *eventsInput) (page[api.Event], error) {
 	result := page[api.Event]{Items: []api.Event{}}
 	after, err := decodeCursor(in.Cursor)
 	if err != nil {
 		return result, err
 	}
-	query, err := c.eventQuery(&in.Events, after)
-	if err != nil {
-		return result, err
-	}
-	err = h.admin.Events(ctx, query, func(e api.Event) bool {
-		switch {
-		case !c.principal.InScope(e.Queue):
-		case len(result.Items) == in.Limit:
+	err = h.admin.Events(ctx, in.Query(after), func(e api.Event) bool {
+		if len(result.Items) == in.Limit {
 			result.Next = encodeCursor(result.Items[in.Limit-1].ID)
-		default:
+		} else {
 			result.Items = append(result.Items, e)
 		}
 		return result.Next == ""
@@ -86,9 +71,8 @@ func (h *Handler) listEvents(ctx context.Context, c *call, in *eventsInput) (pag
 }
 
 // streamQuery returns the query of a stream, with a position to start from. It fails now if the stream would, while a status can still be sent.
-func (h *Handler) streamQuery(ctx context.Context, c *call, in *streamInput) (api.EventQuery, error) {
-	query, err := c.eventQuery(&in.Events, cmp.Or(in.LastEventID, in.After))
-	if err == nil && query.After == "" && query.Since.IsZero() {
+func (h *Handler) streamQuery(ctx context.Context, in *streamInput) (query api.EventQuery, err error) {
+	if query = in.Query(cmp.Or(in.LastEventID, in.After)); query.After == "" && query.Since.IsZero() {
 		query.After, err = h.admin.EventCursor(ctx)
 	}
 	if err == nil {
@@ -109,9 +93,6 @@ func (h *Handler) stream(ctx context.Context, c *call, query api.EventQuery) {
 	s.write("retry: 1000\nevent: ready\nid: " + eventID(cmp.Or(query.After, "0-0")) + "\ndata: {}\n\n")
 	// After an error the client reconnects, and then gets it with a status.
 	_ = h.admin.Events(ctx, query, func(e api.Event) bool {
-		if !c.principal.InScope(e.Queue) {
-			return true
-		}
 		data, err := json.Marshal(e)
 		return err == nil && ctx.Err() == nil && s.write("id: "+eventID(e.ID)+"\ndata: "+string(data)+"\n\n")
 	})

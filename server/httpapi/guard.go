@@ -6,6 +6,8 @@ import (
 	"strings"
 	"sync/atomic"
 
+	"parley/admin"
+	"parley/api"
 	"parley/broker"
 )
 
@@ -27,7 +29,7 @@ func (g *gauge) release(n int64) { g.used.Add(-n) }
 
 // serve takes a request through measuring, authorization and the limits, and then passes it to next.
 func (h *Handler) serve(rt *route, w http.ResponseWriter, r *http.Request, next func(*call)) {
-	c := &call{ResponseWriter: w, h: h, r: r, route: rt, ctx: r.Context()}
+	c := &call{ResponseWriter: w, h: h, r: r, route: rt, ctx: admin.WithPrincipal(r.Context(), api.Principal{})} // who may do nothing
 	if h.options.Observer != nil {
 		end := h.options.Observer.ObserveRequest(r, rt.path)
 		defer func() {
@@ -105,11 +107,12 @@ func (c *call) authenticate() (err error) {
 	}
 	c.secret = strings.TrimSpace(secret)
 	if c.principal, err = c.h.admin.Authenticate(c.ctx, c.secret); err == nil {
-		c.ctx = broker.WithActor(c.ctx, c.principal.Actor())
+		c.ctx = broker.WithActor(admin.WithPrincipal(c.ctx, c.principal), c.principal.Actor())
 	}
 	return err
 }
 
+// authorize applies the route's rule before the body is read. It is the only check of the use cases of package client; those of admin check again.
 func (c *call) authorize() error {
 	p, need := c.principal, c.route.need
 	switch c.route.scope {

@@ -53,9 +53,6 @@ func (h *Handler) jobRoutes() {
 }
 
 func (h *Handler) startJob(ctx context.Context, c *call, in *startJobInput) (jobProgress, error) {
-	if err := h.admin.AuthorizeResubmit(ctx, c.principal, c.deadLetters()); err != nil {
-		return jobProgress{}, err
-	}
 	job, err := h.admin.PlanResubmit(ctx, c.deadLetters(), in.API())
 	if err != nil || in.DryRun {
 		return jobProgress{Letters: job.Letters}, err
@@ -64,7 +61,7 @@ func (h *Handler) startJob(ctx context.Context, c *call, in *startJobInput) (job
 }
 
 func (h *Handler) resumeJob(ctx context.Context, c *call, in *runJobInput) (jobProgress, error) {
-	if err := h.admin.AuthorizeResubmit(ctx, c.principal, c.deadLetters()); err != nil {
+	if err := h.admin.AuthorizeResubmit(ctx, c.principal, c.deadLetters()); err != nil { // 403 before 404
 		return jobProgress{}, err
 	}
 	jobs, err := h.admin.ResubmitJobs(ctx, c.deadLetters())

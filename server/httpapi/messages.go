@@ -72,9 +72,6 @@ func (h *Handler) cancel(ctx context.Context, c *call, _ *none) (api.MessageRemo
 }
 
 func (h *Handler) edit(ctx context.Context, c *call, path string, in *editRequest) (api.Edited, error) {
-	if err := h.admin.AuthorizeEdit(ctx, c.principal, path, c.sequenceNumber()); err != nil {
-		return api.Edited{}, err
-	}
 	req := api.EditRequest{
 		Path: path, SequenceNumber: c.sequenceNumber(), Body: in.BodyBase64, SessionID: in.SessionID, RemoveProperties: in.RemoveProperties,
 		Standard: map[string]string{},

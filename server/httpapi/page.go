@@ -75,16 +75,14 @@ func (p *pager[T]) page() page[T] {
 	return page[T]{Items: p.items}
 }
 
-// pageOf returns one page of the items that visible accepts; a nil visible accepts all.
-func pageOf[T any](p param.Page, items []T, key func(*T) string, visible func(*T) bool) (page[T], error) {
+// pageOf returns one page of items.
+func pageOf[T any](p param.Page, items []T, key func(*T) string) (page[T], error) {
 	pager, err := newPager(p, key)
 	if err != nil {
 		return page[T]{}, err
 	}
 	for i := range items {
-		if visible == nil || visible(&items[i]) {
-			pager.add(items[i])
-		}
+		pager.add(items[i])
 	}
 	return pager.page(), nil
 }

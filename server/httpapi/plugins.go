@@ -39,7 +39,7 @@ func (h *Handler) pluginRoutes() {
 			if err != nil {
 				return page[api.Plugin]{}, err
 			}
-			return pageOf(in.Page, plugins, func(p *api.Plugin) string { return p.Plugin }, nil)
+			return pageOf(in.Page, plugins, func(p *api.Plugin) string { return p.Plugin })
 		})
 	add(g, "GET"+plugin+"/versions", route{id: "listPluginVersions", summary: "List a plugin's stored versions", need: api.PermissionRead, scope: scopeNamespace},
 		func(ctx context.Context, c *call, _ *none) (list[api.PluginVersion], error) {

@@ -66,7 +66,7 @@ func (h *Handler) listQueues(ctx context.Context, c *call, in *pageInput) (page[
 	if err != nil {
 		return page[api.Queue]{}, err
 	}
-	return pageOf(in.Page, queues, func(q *api.Queue) string { return q.Name }, func(q *api.Queue) bool { return c.principal.InScope(q.Name) })
+	return pageOf(in.Page, queues, func(q *api.Queue) string { return q.Name })
 }
 
 func (h *Handler) listTopics(ctx context.Context, c *call, in *pageInput) (page[api.Topic], error) {
@@ -74,7 +74,7 @@ func (h *Handler) listTopics(ctx context.Context, c *call, in *pageInput) (page[
 	if err != nil {
 		return page[api.Topic]{}, err
 	}
-	return pageOf(in.Page, topics, func(t *api.Topic) string { return t.Topic }, func(t *api.Topic) bool { return c.principal.InScope(t.Topic) })
+	return pageOf(in.Page, topics, func(t *api.Topic) string { return t.Topic })
 }
 
 func (h *Handler) deleteQueue(ctx context.Context, c *call, in *deleteQueueInput) (deletion, error) {

@@ -35,7 +35,7 @@ func (h *Handler) listSessions(ctx context.Context, c *call, in *pageInput) (pag
 			return page[api.Session]{}, err
 		}
 	}
-	result, err := pageOf(in.Page, list.sessions, func(s *api.Session) string { return s.Session }, nil)
+	result, err := pageOf(in.Page, list.sessions, func(s *api.Session) string { return s.Session })
 	if result.Next == "" {
 		return result, err
 	}

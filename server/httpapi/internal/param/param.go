@@ -64,3 +64,8 @@ type Events struct {
 type Rollout struct {
 	Wait Duration `query:"wait" doc:"How long to wait for the hosts to switch; default 30s, at most 5m"`
 }
+
+// Query converts e, for the events that follow the id after.
+func (e *Events) Query(after string) api.EventQuery {
+	return api.EventQuery{After: after, Since: e.Since, Queues: e.Queues, Types: e.Types}
+}

@@ -1,0 +1,110 @@
+package admin
+
+import (
+	"context"
+	"encoding/json"
+	"reflect"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"parley/api"
+	"parley/broker"
+	"parley/client"
+	"parley/internal/testkit/redistest"
+)
+
+func TestMain(m *testing.M) { redistest.Main(m) }
+
+func must(t *testing.T, err error) {
+	t.Helper()
+	if err != nil {
+		t.Fatal(err)
+	}
+}
+
+// connect returns an Admin with connections of its own, like that of another host.
+func connect(t *testing.T, url, namespace string) *Admin {
+	c, err := client.Open(t.Context(), client.Options{URL: url, Namespace: namespace})
+	must(t, err)
+	t.Cleanup(func() { _ = c.Close() })
+	return New(c)
+}
+
+func addDeadLetters(t *testing.T, a *Admin, queue, reason string, n int) {
+	t.Helper()
+	must(t, a.CreateQueue(t.Context(), queue))
+	for range n {
+		r, err := a.client.Send(t.Context(), queue, api.Outgoing{Body: []byte("for " + queue)})
+		must(t, err)
+		_, err = a.DeadLetterMessage(t.Context(), api.DeadLetterMessageRequest{Path: queue, SequenceNumber: r.SequenceNumber, Reason: reason})
+		must(t, err)
+	}
+}
+
+// argument returns a value of type typ whose strings all name the queue. A callback passes its arguments to seen.
+func argument(typ reflect.Type, queue string, seen func([]reflect.Value)) reflect.Value {
+	v := reflect.New(typ).Elem()
+	switch typ.Kind() {
+	case reflect.String:
+		v.SetString(queue)
+	case reflect.Pointer:
+		v.Set(reflect.New(typ.Elem()))
+	case reflect.Func:
+		v.Set(reflect.MakeFunc(typ, func(in []reflect.Value) []reflect.Value {
+			seen(in)
+			return slices.Repeat([]reflect.Value{reflect.ValueOf(true)}, typ.NumOut())
+		}))
+	case reflect.Struct:
+		for _, name := range []string{"Path", "Name", "Queue", "ID"} {
+			if f := v.FieldByName(name); f.Kind() == reflect.String {
+				f.SetString(queue)
+			}
+		}
+	}
+	return v
+}
+
+// TestEveryUseCaseAuthorizes finds the use cases by reflection, so that a new one cannot forget.
+func TestEveryUseCaseAuthorizes(t *testing.T) {
+	t.Parallel()
+	const secret = "secretqueue"
+	a := connect(t, redistest.Shared(t).URL(), redistest.Namespace(t))
+	addDeadLetters(t, a, secret, "Bad", 1)
+	must(t, a.broker.PublishHost(t.Context(), broker.HostReport{Name: "h", Monitors: []broker.MonitorReport{{Queue: secret, Plugin: secret}}}, time.Hour))
+	lists := strings.Fields("QueueNames Queues Topics Schedules Hosts Monitor Plugins Events EventCursor History Trace BulkActions")
+	for method, useCase := range reflect.ValueOf(a).Methods() {
+		if name := method.Name; name == "Client" || strings.HasPrefix(name, "Authorize") || strings.Contains(name, "Authenticate") {
+			continue
+		}
+		call := func(p api.Principal) (shown string, err error) {
+			note := func(values []reflect.Value) {
+				for _, v := range values {
+					text, _ := json.Marshal(v.Interface())
+					shown += string(text)
+				}
+			}
+			args := []reflect.Value{reflect.ValueOf(WithPrincipal(context.Background(), p))}
+			for typ := range useCase.Type().Ins() {
+				args = append(args, argument(typ, secret, note))
+			}
+			args = slices.Delete(args, 1, 2)
+			invoke := useCase.Call
+			if useCase.Type().IsVariadic() {
+				invoke = useCase.CallSlice
+			}
+			results := invoke(args)
+			note(results[:len(results)-1])
+			err, _ = results[len(results)-1].Interface().(error)
+			return shown, err
+		}
+		if _, err := call(api.Principal{Role: api.RoleSend}); broker.KindOf(err) != broker.ErrorForbidden {
+			t.Errorf("%s with the role send: got %v, want Forbidden", method.Name, err)
+		}
+		shown, err := call(api.Principal{Role: api.RoleManage, Scopes: []string{"other"}})
+		if strings.Contains(shown, secret) || !slices.Contains(lists, method.Name) && broker.KindOf(err) != broker.ErrorForbidden {
+			t.Errorf("%s with another scope: got %s, %v", method.Name, shown, err)
+		}
+	}
+}

@@ -27,7 +27,7 @@ func TestDeprecatedNamesTakeEffect(t *testing.T) {
 		t.Errorf("report %+v, config %+v", rep, c)
 	}
 	r := &oldRunner{}
-	if (&plugin{runner: r}).closeIdle(1); r.kept != 1 {
+	if closeIdle(r, 1); r.kept != 1 {
 		t.Error("Trim was not called")
 	}
 }

@@ -26,10 +26,10 @@ func (m *monitor) closeUnused() {
 // idleInstanceTimeout is how long an idle queue keeps its last instance: starting one takes milliseconds.
 const idleInstanceTimeout = time.Minute
 
-func (p *plugin) closeIdle(keep int) {
-	if c, ok := p.runner.(IdleCloser); ok {
+func closeIdle(r Runner, keep int) {
+	if c, ok := r.(IdleCloser); ok {
 		c.CloseIdle(keep)
-	} else if t, ok := p.runner.(Trimmer); ok {
+	} else if t, ok := r.(Trimmer); ok {
 		t.Trim(keep)
 	}
 }
@@ -46,7 +46,7 @@ func (m *monitor) stopped() {
 	m.mu.Unlock()
 	p := m.runner.Load()
 	if _, warm := p.runner.(WarmPool); last && !warm {
-		p.closeIdle(1)
+		closeIdle(p.runner, 1)
 	}
 }
 
@@ -59,6 +59,6 @@ func (m *monitor) closeIdleInstance(now time.Time) {
 	}
 	m.mu.Unlock()
 	if due {
-		m.runner.Load().closeIdle(0)
+		closeIdle(m.runner.Load().runner, 0)
 	}
 }

@@ -232,7 +232,7 @@ databases:
     url: env:SHOP_DB               # Required. Where its postgres:// URL is: env:VARIABLE or file:PATH. Read when the host starts.
     outbox: on                     # Send the rows that applications insert into parley.outbox. Default: off.
     outbox_queues: [hooks, "mail*"]  # The queues and topics that those rows may go to; * ends a prefix. Default: all.
-    horizon: 1m                    # How many of its last writes Redis may lose; at least twice host.lease. Default: 1m, or that if longer.
+    horizon: 1m                    # How many of its last writes Redis may lose; at least twice host.lease. Default: the longer of 1m and twice host.lease.
     inbox_retention: 7d            # How long a handled message is recognized; at least twice the horizon. Default: 7d.
 
 # An incoming webhook is served at POST /hooks/NAME on host.api.listen. A delivery with a valid signature becomes a message.
@@ -274,7 +274,8 @@ event_notifications:
 # A schedule sends a message to a service at set times. parley apply --dry-run prints the next five runs.
 schedules:
   - name: nightly                  # Required.
-    # Required. Five crontab fields. If neither day of month nor weekday begins with *, a day that matches either one runs.
+    # Required. Five crontab fields, six with seconds first, a descriptor such as @daily, or @every 90s.
+    # If neither day of month nor weekday begins with *, a day that matches either one runs.
     cron: "0 2 * * *"
     time_zone: Europe/Stockholm    # IANA time zone of cron. Default: UTC.
     to: //shop/Inventory           # The service that receives the message. Required, unless queue is set.

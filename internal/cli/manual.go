@@ -4,6 +4,7 @@ import (
 	"io"
 	"io/fs"
 	"path"
+	"regexp"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -73,6 +74,9 @@ func manualNames() []string {
 	return names
 }
 
+// hiddenText matches the HTML comments that hold a page's checks.
+var hiddenText = regexp.MustCompile(`(?ms)^<!--.*?-->\n| <!--.*?-->`)
+
 // manualPage finds a page by its name, its path, or a link to it copied from another page.
 func manualPage(name string) (string, error) {
 	wanted, _, _ := strings.Cut(name, "#")
@@ -93,7 +97,7 @@ func manualPage(name string) (string, error) {
 		return "", cmdutil.Usagef("the manual has no page %q; %s", name, near.Hint(path.Base(wanted), manualNames(), "parley docs lists the pages"))
 	case 1:
 		text, err := docs.Pages.ReadFile(found[0] + ".md")
-		return string(text), err
+		return hiddenText.ReplaceAllString(string(text), ""), err
 	}
 	return "", cmdutil.Usagef("several pages are named %q: use %s", name, strings.Join(found, " or "))
 }

@@ -135,7 +135,7 @@ func errorReference(t *testing.T) string {
 		{"ExitUsage", broker.ExitUsage, "invalid flag, file or module"},
 		{"ExitConflict", broker.ExitConflict, "not allowed in the current state"},
 		{"ExitNotFound", broker.ExitNotFound, "not found"},
-		{"ExitUnreachable", broker.ExitUnreachable, "Redis is unreachable"},
+		{"ExitUnreachable", broker.ExitUnreachable, "a server is unreachable, or denies access"},
 	} {
 		rows := byExit[exit.constant]
 		delete(byExit, exit.constant)

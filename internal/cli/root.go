@@ -39,7 +39,8 @@ Redis URLs (write rediss for TLS, which also applies to the Sentinels):
 ` + redisForms() + `
 
 Exit codes: 0 success; 1 failure, or a limit was exceeded; 2 invalid flag, file or module; 3 not allowed in the entity's current
-state; 4 entity, handle or sequence number not found; 5 Redis is unreachable.`,
+state; 4 entity, handle or sequence number not found; 5 a server is unreachable,
+or denies access.`,
 		Version:       buildinfo.Current().String(),
 		SilenceUsage:  true,
 		SilenceErrors: true,

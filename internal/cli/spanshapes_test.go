@@ -143,7 +143,7 @@ func allRun(s cli) {
 	redistest.Eventually(s.t, "the handlers to run", func() bool { n := s.counts("slow"); return n["ready"] == 0.0 && n["locked"] != 0.0 })
 }
 
-// TestSpanShapes brings about every way that an attempt can go, and holds the table of docs/operations/tracing.md to the spans that come of it.
+// TestSpanShapes brings about every way that an attempt can go, and holds the table in testdata/spanshapes.golden to the spans that come of it.
 func TestSpanShapes(t *testing.T) {
 	tier.Slow(t)
 	tier.NoRace(t)
@@ -177,7 +177,7 @@ func TestSpanShapes(t *testing.T) {
 		rows[i] = c.row(w.name, attempts[i])
 	}
 	got := strings.Join(rows, "\n") + "\n"
-	page := filepath.Join("..", "..", "docs", "operations", "tracing.md")
+	page := filepath.Join("testdata", "spanshapes.golden")
 	text, err := os.ReadFile(page)
 	if err != nil {
 		t.Fatal(err)
@@ -185,7 +185,7 @@ func TestSpanShapes(t *testing.T) {
 	table := regexp.MustCompile(`(\| Attempt \|[^\n]*\n\|[-|]+\|\n)((?:\|[^\n]*\n)*)`)
 	found := table.FindSubmatch(text)
 	if found == nil {
-		t.Fatal("docs/operations/tracing.md has no table of attempts")
+		t.Fatal("testdata/spanshapes.golden has no table of attempts")
 	}
 	if string(found[2]) == got {
 		return
@@ -196,7 +196,7 @@ func TestSpanShapes(t *testing.T) {
 		}
 		return
 	}
-	t.Errorf("docs/operations/tracing.md has other spans (-update writes them):\n%s\nthe spans are:\n%s", found[2], got)
+	t.Errorf("testdata/spanshapes.golden has other spans (-update writes them):\n%s\nthe spans are:\n%s", found[2], got)
 }
 
 // row describes the spans of an attempt: what it is below, what it links to, its own attributes, and what is below it.

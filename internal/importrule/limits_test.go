@@ -64,10 +64,10 @@ func wrongLimits(files []source, text string) (wrong []string) {
 	seen := map[string]bool{}
 	for _, line := range strings.Split(text, "\n") {
 		cells := strings.Split(line, "|")
-		if len(cells) < 5 {
+		if len(cells) < 4 {
 			continue
 		}
-		name := limitName.FindStringSubmatch(strings.Join(cells[3:], "|"))
+		name := limitName.FindStringSubmatch(strings.Join(cells[2:], "|"))
 		if name == nil {
 			continue
 		}

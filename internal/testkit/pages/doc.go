@@ -6,6 +6,9 @@
 // where the page shows what it says. A command that only looks is repeated until it shows what the page does, as a reader would
 // look again, and of one that runs in the background the page shows how it begins.
 //
+// Waits and checks that a reader does not need go in HTML comments, which the rendered page hides. The lines between "<!-- test" and "-->" are a
+// console session. "<!-- output of: COMMAND -->" runs the command and compares its output with the text block on the next line.
+//
 // A block that is a whole plugin, in Go or in the text format of WebAssembly, is built. A Go block whose first line is a comment
 // such as "// greeter/main.go" is saved under that name instead.
 //

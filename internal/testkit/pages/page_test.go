@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"os"
 	"regexp"
+	"slices"
 	"strings"
 )
 
@@ -41,6 +42,12 @@ func readPage(path string) (*page, error) {
 	}
 	p := &page{path: path, lines: strings.Split(string(text), "\n")}
 	for i := 0; i < len(p.lines); i++ {
+		if p.lines[i] == "<!-- test" || outputOf.MatchString(p.lines[i]) {
+			if i, err = p.hidden(i); err != nil {
+				return nil, err
+			}
+			continue
+		}
 		kind, fence := strings.CutPrefix(p.lines[i], "```")
 		if !fence {
 			if strings.HasPrefix(p.lines[i], "    ") && unmarked.MatchString(p.lines[i]) {
@@ -58,6 +65,27 @@ func readPage(path string) (*page, error) {
 		i = end
 	}
 	return p, nil
+}
+
+// outputOf matches a hidden command whose output is the text block after it.
+var outputOf = regexp.MustCompile(`^<!-- output of: (.+) -->$`)
+
+// hidden reads the steps of the HTML comment that starts at line i, and returns the last line that belongs to them.
+func (p *page) hidden(i int) (int, error) {
+	command := outputOf.FindStringSubmatch(p.lines[i])
+	if command == nil {
+		length := slices.Index(p.lines[i:], "-->")
+		if length < 0 {
+			return 0, fmt.Errorf("%s:%d: the comment has no line \"-->\"", p.path, i+1)
+		}
+		return i + length, p.session(i+1, i+length)
+	}
+	length := slices.Index(p.lines[i:], "```")
+	if length < 0 || p.lines[i+1] != "```text" {
+		return 0, fmt.Errorf("%s:%d: a block marked text must follow on the next line", p.path, i+1)
+	}
+	p.steps = append(p.steps, step{line: i + 1, command: command[1], shows: true, from: i + 2, to: i + length})
+	return i + length, nil
 }
 
 // block reads the lines from from to before to, which stand in a block of that kind.

@@ -4,7 +4,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"maps"
+	"math"
 	"slices"
 	"strings"
 
@@ -138,30 +138,46 @@ func (a *Admin) DeadLetterGroups(ctx context.Context, req api.DeadLetterGroupsRe
 	if err := mayRead(ctx, req.Path); err != nil {
 		return api.DeadLetterGroups{}, err
 	}
-	byID := map[string]*broker.DeadLetterGroup{}
-	skipped, err := a.ScanDeadLetters(ctx, req, func(m *broker.Message) {
-		g := broker.GroupOf(m)
-		if known := byID[g.ID]; known != nil {
-			known.Add(g)
-			return
-		}
-		// Cloning keeps a group from pinning the whole batch in memory.
-		g.Reason, g.Digest, g.Type = strings.Clone(g.Reason), strings.Clone(g.Digest), strings.Clone(g.Type)
-		byID[g.ID] = &g
-	})
+	found := causes{}
+	skipped, err := a.ScanDeadLetters(ctx, req, func(m *broker.Message) { found.add("", m, math.MaxInt) })
 	if err != nil {
 		return api.DeadLetterGroups{}, err
 	}
-	result := api.DeadLetterGroups{Groups: []api.DeadLetterGroup{}, Skipped: skipped}
-	for _, g := range slices.SortedFunc(maps.Values(byID), mostFrequentFirst) {
-		result.Groups = append(result.Groups, api.DeadLetterGroup{
-			Group: g.ID, Count: g.Count, Reason: g.Reason, Pattern: g.Error, MessageType: g.Type, Digest: g.Digest,
-			First: api.Time(g.First), Last: api.Time(g.Last), SequenceNumber: g.Example,
-		})
-	}
-	return result, nil
+	return api.DeadLetterGroups{Groups: found.groups(), Skipped: skipped}, nil
 }
 
-func mostFrequentFirst(a, b *broker.DeadLetterGroup) int {
-	return cmp.Or(cmp.Compare(b.Count, a.Count), b.Last.Compare(a.Last), strings.Compare(a.ID, b.ID))
+// causes counts dead letters by queue and group.
+type causes map[cause]*broker.DeadLetterGroup
+
+type cause struct{ queue, group string }
+
+// add reports false if m would start a group beyond limit.
+func (c causes) add(queue string, m *broker.Message, limit int) bool {
+	g := broker.GroupOf(m)
+	if known := c[cause{queue, g.ID}]; known != nil {
+		known.Add(g)
+		return true
+	}
+	if len(c) == limit {
+		return false
+	}
+	kept := g // cloned, or it would pin the whole batch in memory
+	kept.Reason, kept.Digest, kept.Type = strings.Clone(g.Reason), strings.Clone(g.Digest), strings.Clone(g.Type)
+	c[cause{queue, g.ID}] = &kept
+	return true
+}
+
+// groups returns the most frequent first.
+func (c causes) groups() []api.DeadLetterGroup {
+	groups := make([]api.DeadLetterGroup, 0, len(c))
+	for key, g := range c {
+		groups = append(groups, api.DeadLetterGroup{
+			Group: g.ID, Count: g.Count, Reason: g.Reason, Pattern: g.Error, MessageType: g.Type, Digest: g.Digest,
+			First: api.Time(g.First), Last: api.Time(g.Last), SequenceNumber: g.Example, Queue: key.queue,
+		})
+	}
+	slices.SortFunc(groups, func(a, b api.DeadLetterGroup) int {
+		return cmp.Or(cmp.Compare(b.Count, a.Count), b.Last.Time().Compare(a.Last.Time()), strings.Compare(a.Group, b.Group), strings.Compare(a.Queue, b.Queue))
+	})
+	return groups
 }

@@ -21,7 +21,7 @@ func (a *Admin) QueueNames(ctx context.Context) ([]string, error) {
 	return slices.DeleteFunc(names, func(name string) bool { return !principal(ctx).InScope(name) }), err
 }
 
-// Queues returns all queues, topics and subscriptions with their counts. If some cannot be read, it returns the others and an error.
+// Queues returns all queues, topics and subscriptions with their counts and health. If some cannot be read, it returns the others and an error.
 func (a *Admin) Queues(ctx context.Context) ([]api.Queue, error) {
 	if err := mayList(ctx); err != nil {
 		return nil, err
@@ -30,16 +30,8 @@ func (a *Admin) Queues(ctx context.Context) ([]api.Queue, error) {
 	if failed != nil && len(infos) == 0 {
 		return nil, failed
 	}
-	serving, err := a.servingHosts(ctx)
-	if err != nil {
-		return nil, err
-	}
-	queues := make([]api.Queue, len(infos))
-	for i := range infos {
-		queues[i] = api.NewQueue(&infos[i])
-		queues[i].QueueState = api.NewQueueState(&infos[i], serving)
-	}
-	return queues, failed
+	queues, err := a.describeQueues(ctx, infos...)
+	return queues, cmp.Or(err, failed)
 }
 
 func (a *Admin) queueInfos(ctx context.Context) ([]broker.QueueInfo, error) {
@@ -71,12 +63,11 @@ func (a *Admin) Queue(ctx context.Context, name string) (api.Queue, error) {
 	if err != nil {
 		return api.Queue{}, err
 	}
-	serving, err := a.servingHosts(ctx)
+	described, err := a.describeQueues(ctx, info)
 	if err != nil {
 		return api.Queue{}, err
 	}
-	q := api.NewQueue(&info)
-	q.QueueState = api.NewQueueState(&info, serving)
+	q := described[0]
 	q.CreatedTime, q.UpdatedTime = api.Time(info.Created), api.Time(info.Updated)
 	if info.MaxSize > 0 {
 		q.QuotaBytes = &info.QuotaBytes
@@ -88,18 +79,6 @@ func (a *Admin) Queue(ctx context.Context, name string) (api.Queue, error) {
 		q.Dropped = &info.Duplicates
 	}
 	return q, nil
-}
-
-// servingHosts maps each path that has a plugin to the names of its hosts.
-func (a *Admin) servingHosts(ctx context.Context) (map[string][]string, error) {
-	hosts, err := a.broker.ListHosts(ctx)
-	serving := map[string][]string{}
-	for _, h := range hosts {
-		for _, m := range h.Monitors {
-			serving[m.Queue] = append(serving[m.Queue], h.Name)
-		}
-	}
-	return serving, err
 }
 
 // SetQueueStatus enables or disables a queue. Enabling also resets its poison counters.

@@ -1,8 +1,10 @@
 package admin
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
+	"math"
 	"strings"
 
 	"parley/api"
@@ -63,7 +65,7 @@ func (a *Admin) RunResubmit(ctx context.Context, job *api.ResubmitJob, opt api.R
 		return api.ResubmitSummary{}, err
 	}
 	f, err := storedFilter(job.Stored.Choice)
-	if err != nil {
+	if err = cmp.Or(err, checkRate(opt.Rate)); err != nil {
 		return api.ResubmitSummary{}, err
 	}
 	matcher, err := f.Compile()
@@ -82,6 +84,13 @@ func (a *Admin) RunResubmit(ctx context.Context, job *api.ResubmitJob, opt api.R
 	})
 	*job = newResubmitJob(stored)
 	return api.ResubmitSummary{Path: job.Path, Letters: job.Letters, Moved: job.Moved, Refused: job.Refused, Skipped: matcher.Skipped}, err
+}
+
+func checkRate(perSecond float64) error {
+	if math.IsNaN(perSecond) {
+		return broker.ErrInvalid.With("the rate must be a number of messages per second, or 0 for no limit")
+	}
+	return nil
 }
 
 // ResubmitJobs returns the unfinished jobs of a queue, newest first. Pass one to RunResubmit to resume it.

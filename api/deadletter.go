@@ -1,6 +1,10 @@
 package api
 
-import "parley/broker"
+import (
+	"cmp"
+
+	"parley/broker"
+)
 
 // Resubmitted is the result for one dead letter of a resubmit.
 type Resubmitted struct {
@@ -23,6 +27,7 @@ type DeadLetterGroup struct {
 	First          Time   `json:"first_dead_lettered_time"`
 	Last           Time   `json:"last_dead_lettered_time"`
 	SequenceNumber int64  `json:"sequence_number"` // the lowest in the group
+	Queue          string `json:"queue,omitempty"` // only in a DeadLetterSearch
 }
 
 // ResubmitSummary is the result of a bulk resubmit.
@@ -55,6 +60,48 @@ type DeadLetterGroupsRequest struct {
 type DeadLetterGroups struct {
 	Groups  []DeadLetterGroup `json:"groups"`
 	Skipped Skipped           `json:"skipped,omitzero"`
+}
+
+// DeadLetterSearchRequest searches the dead-letter queues and transfer dead-letter queues.
+type DeadLetterSearchRequest struct {
+	Queue  string // a queue, or one of its dead-letter queues; "" is all in the scope
+	Filter DeadLetterFilter
+	// Progress, unless nil, receives the result so far, a few times per second. It may keep it.
+	Progress func(DeadLetterSearch)
+}
+
+// DeadLetterSearch is what a search found. Its size is bounded, however many dead letters match.
+type DeadLetterSearch struct {
+	Filter  DeadLetterFilter `json:"-"`            // with Until set, so that a BulkRequest covers exactly what was counted
+	Total   int64            `json:"total"`        // dead letters in the searched queues
+	Scanned int64            `json:"-"`            // how many of them have been read
+	Matched int64            `json:"dead_letters"` // how many match
+	Edited  int64            `json:"edited"`       // matches that are the originals of edits, and cannot be resubmitted
+	ByPath  map[string]int64 `json:"paths"`        // matches by dead-letter queue
+	Skipped Skipped          `json:"skipped,omitzero"`
+
+	Groups    []DeadLetterGroup `json:"groups"`    // up to 5,000 combinations of queue and cause, most frequent first
+	Ungrouped int64             `json:"ungrouped"` // matches beyond those
+	Newest    []DeadLetterMatch `json:"newest"`    // up to 1,000, newest first
+}
+
+// DeadLetterMatch is a dead letter that a search found. Its texts are truncated.
+type DeadLetterMatch struct {
+	Path           string `json:"path"`
+	SequenceNumber int64  `json:"sequence_number"`
+	MessageID      string `json:"message_id"`
+	MessageType    string `json:"message_type"`
+	Reason         string `json:"reason"`
+	Error          string `json:"text"` // see DeadLetterError
+	At             Time   `json:"dead_lettered_time"`
+}
+
+// DeadLetterError returns the text that best explains a dead letter: its description if somebody chose to dead-letter it, else its last error.
+func DeadLetterError(d *broker.DeadLetter) string {
+	if n := len(d.Attempts); n > 0 && d.Attempts[n-1].Outcome == broker.OutcomeDeadLettered || d.Reason == broker.ReasonEdited {
+		return d.Description
+	}
+	return cmp.Or(d.LastError, d.Description)
 }
 
 // ResubmitRequest resubmits dead letters by sequence number.
@@ -93,4 +140,9 @@ func NewResubmitted(seq int64, r broker.Receipt, err error) Resubmitted {
 		result.Error = &e
 	}
 	return result
+}
+
+// DeadLetterCounts returns how many dead letters q has, by the paths of its dead-letter queue and its transfer dead-letter queue.
+func DeadLetterCounts(q *broker.QueueInfo) map[string]int64 {
+	return map[string]int64{broker.FormatDeadLetterPath(q.Name): q.Counts.DeadLetter, broker.FormatTransferDeadLetterPath(q.Name): q.Counts.TransferDeadLetter}
 }

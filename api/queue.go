@@ -195,7 +195,22 @@ type QueueState struct {
 	Hosts    []string  `json:"hosts"`                // hosts with a plugin on it, even idle ones
 	DeadBy   []string  `json:"dead_letter_hosts"`    // hosts with a plugin on its dead-letter queue
 	HeldBy   []Holder  `json:"holders"`              // always empty in queue list
+
+	Health       string `json:"health"`              // its worst trouble, or HealthOK
+	HealthDetail string `json:"health_detail"`       // what causes it
+	RecentDead   int64  `json:"recent_dead_letters"` // dead-lettered in the last five minutes
 }
+
+// The values of QueueState.Health, worst first.
+const (
+	HealthOff      = "off"      // a poison message stopped it
+	HealthBlocked  = "blocked"  // maintenance cannot proceed, its plugin cannot run, or dead letters park a group
+	HealthDisabled = "disabled" // an operator stopped it, or its sends or receives
+	HealthNoHost   = "no_host"  // messages are ready, and nobody receives them
+	HealthLagging  = "lagging"  // its oldest message has waited a minute or more
+	HealthFailing  = "failing"  // it has recent dead letters
+	HealthOK       = "healthy"
+)
 
 // Disabled says since when and why a queue is not active. The message fields are null unless a poison message caused it.
 type Disabled struct {
@@ -208,7 +223,7 @@ type Disabled struct {
 	LastError      *string `json:"last_error"`
 }
 
-// NewQueueState builds the state of q. serving lists the hosts for each path.
+// NewQueueState builds the state of q. serving lists the hosts for each path. It leaves the health empty.
 func NewQueueState(q *broker.QueueInfo, serving map[string][]string) *QueueState {
 	s := QueueState{
 		Oldest: Time(q.Oldest), Hosts: append([]string{}, serving[q.Name]...), DeadBy: append([]string{}, serving[broker.FormatDeadLetterPath(q.Name)]...),

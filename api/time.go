@@ -43,11 +43,13 @@ func ParseDuration(text string) (time.Duration, error) {
 
 // ParsePastTime parses a duration (how long ago), a timestamp, or a time of day in now's zone. A time later today means yesterday. Errors begin with name.
 func ParsePastTime(name, text string, now time.Time) (ago time.Duration, at time.Time, err error) {
-	if text == "" {
+	if text = strings.TrimSpace(text); text == "" {
 		return 0, at, nil
 	}
 	if ago, err = ParseDuration(text); err == nil && ago > 0 {
 		return ago, at, nil
+	} else if err == nil {
+		return 0, now, nil
 	}
 	if at, err = time.Parse(time.RFC3339Nano, text); err == nil {
 		return 0, at, nil
@@ -67,4 +69,13 @@ func ParsePastTime(name, text string, now time.Time) (ago time.Duration, at time
 		}
 	}
 	return 0, at, invalid("%s must be a duration such as 15m, a time such as 02:30 or a timestamp such as 2026-01-31T02:00:00Z, got %q", name, text)
+}
+
+// ParseTime is ParsePastTime for a caller that wants a timestamp: a duration counts back from now. It returns the zero time for "".
+func ParseTime(name, text string, now time.Time) (time.Time, error) {
+	ago, at, err := ParsePastTime(name, text, now)
+	if ago > 0 {
+		at = now.Add(-ago)
+	}
+	return at, err
 }

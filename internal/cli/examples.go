@@ -38,6 +38,8 @@ var commandExamples = map[string][]string{
 	"deadletter export":   {"parley deadletter export orders", "parley deadletter export orders --group 3f09a1c2d4"},
 	"deadletter groups":   {"parley deadletter groups orders", "parley deadletter groups orders --since 1h"},
 	"deadletter resubmit": {"parley deadletter resubmit orders 17", "parley deadletter resubmit orders 17 18 21 --yes", "parley deadletter resubmit orders --group 3f09a1c2d4 --rate 50/s --yes", "parley deadletter resubmit orders --resume"},
+	"deadletter search":   {"parley deadletter search --since 1h", "parley deadletter search --text o-1742 --bodies --newest 20"},
+	"bulk resubmit":       {"parley bulk resubmit --group 3f09a1c2d4 --rate 100/m --yes"},
 	"dialog begin":        {"parley dialog begin --from //shop/Web --to //shop/Stock --contract //shop/Order --lifetime 1h"},
 	"dialog timer": {
 		"parley dialog timer 00000002-e1f6-440a-a870-bd5b0773e1a6 --after 30m",

@@ -42,7 +42,7 @@ func TestRootHelpGroupsEveryCommand(t *testing.T) {
 		}
 	}
 	text := offline(t).table("--help")
-	for _, want := range []string{"\nMessages:\n  deadletter ", "--redis-ca string", "except --help, --version, --yes, --force and --allow:"} {
+	for _, want := range []string{"\nMessages:\n  bulk ", "--redis-ca string", "except --help, --version, --yes, --force and --allow:"} {
 		if !strings.Contains(text, want) {
 			t.Errorf("parley --help lacks %q:\n%s", want, text)
 		}

@@ -67,7 +67,7 @@ or denies access.`,
 	f.BoolVar(&d.Settings.UTC, "utc", false, "show times in UTC instead of the local time zone (JSON always has UTC)")
 	addSection(root, "Develop", append(hostcmd.DevelopCommands(d), plugincmd.Command(d))...)
 	addSection(root, "Run", append(hostcmd.RunCommands(d), tokencmd.Command(d), databasecmd.Command(d), sampleConfigCommand())...)
-	addSection(root, "Messages", append(messagecmd.Commands(d), deadlettercmd.Command(d))...)
+	addSection(root, "Messages", append(messagecmd.Commands(d), deadlettercmd.Command(d), deadlettercmd.BulkCommand(d))...)
 	addSection(root, "Queues and topics", append([]*cobra.Command{queuecmd.Command(d), sessioncmd.Command(d)}, topiccmd.Commands(d)...)...)
 	addSection(root, "Dialogs and schedules", append([]*cobra.Command{dialogcmd.Command(d), schedulecmd.Command(d)}, definitioncmd.Commands(d)...)...)
 	addSection(root, "Monitor and diagnose", append([]*cobra.Command{consolecmd.Command(d)}, monitorcmd.Commands(d)...)...)

@@ -156,7 +156,7 @@ func describedFields(text string) map[string]string {
 }
 
 // notPrinted are the types of package api that only Go programs and the HTTP API see.
-var notPrinted = regexp.MustCompile(`(Request|Plan|Page|Filter)$|^(Sent|Skipped|DeadLetterGroups|ResubmitJob|Diagnosis|Rollout|Condition)$`)
+var notPrinted = regexp.MustCompile(`(Request|Plan|Page|Filter)$|^(Sent|Skipped|DeadLetterGroups|DeadLetterSearch|ResubmitJob|Diagnosis|Rollout|Condition)$`)
 
 // TestOneNameForOneThing walks everything that any command prints under -o json.
 func TestOneNameForOneThing(t *testing.T) {

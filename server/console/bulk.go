@@ -1,282 +1,164 @@
 package console
 
 import (
-	"cmp"
 	"context"
-	"maps"
-	"net/http"
 	"slices"
-	"strconv"
 	"strings"
 	"time"
 
 	"parley/api"
 	"parley/broker"
+	"parley/internal/english"
 )
 
-// bulkSelection is the dead letters that a resubmit or purge covers: either some by number, or all of some paths that match a filter.
-type bulkSelection struct {
-	byPath  map[string]int64
-	numbers map[string][]int64 // by path; nil with a filter
-	filter  api.DeadLetterFilter
-}
-
-func (s *bulkSelection) paths() []string { return slices.Sorted(maps.Keys(s.byPath)) }
-
-// itemSelection reads the parameters "item", each SEQ:PATH.
-func (v *visit) itemSelection() (bulkSelection, error) {
-	s := bulkSelection{byPath: map[string]int64{}, numbers: map[string][]int64{}}
-	if len(v.r.Form["item"]) > maxListed {
-		return s, broker.ErrInvalid.With("select at most %d dead letters, or use a filter", maxListed)
-	}
-	for _, item := range v.r.Form["item"] {
-		number, path, _ := strings.Cut(item, ":")
-		seq, err := strconv.ParseInt(number, 10, 64)
-		if err != nil || !api.IsDeadLetterPath(path) {
-			return s, broker.ErrInvalid.With("%.80q does not name a dead letter", item)
-		}
-		if !slices.Contains(s.numbers[path], seq) {
-			s.numbers[path] = append(s.numbers[path], seq)
-			s.byPath[path]++
-		}
-	}
-	if len(s.byPath) == 0 {
-		return s, broker.ErrInvalid.With("no dead letter is selected: tick some, then try again")
-	}
-	return s, nil
-}
-
-// selectsItems reports whether the request comes from checkboxes. With none ticked it must not fall back to everything.
-func (v *visit) selectsItems() bool { return v.r.Form.Has("item") || v.r.Form.Has("items") }
-
-type confirmPage struct {
-	scanTotals
-	State   searchState
-	Purge   bool
-	Count   int64
-	Queues  []pathCount // the largest
-	More    int         // further ones
-	Groups  []*deadLetterGroup
-	Items   []string
-	Chips   []chip
-	Phrase  string // what the user must type to purge
-	Since   string // the time range as timestamps, which mean the same when the form is posted
-	Until   string
-	Problem *problem
-}
-
-type pathCount struct {
-	Path  string
-	Count int64
-}
-
-// maxSummarized is how many queues and causes a confirmation lists.
-const maxSummarized = 6
-
-func confirmResubmit(v *visit) error { return v.renderConfirmation(false, nil) }
-func confirmPurge(v *visit) error    { return v.renderConfirmation(true, nil) }
-
-func (v *visit) renderConfirmation(purge bool, rejected error) error {
-	p := confirmPage{Purge: purge, Chips: v.chips(), Items: v.r.Form["item"]}
-	if v.selectsItems() {
-		s, err := v.itemSelection()
-		if err != nil {
-			return err
-		}
-		p.ByPath = s.byPath
-	} else {
-		q, s, err := v.deadLetterQuery()
-		if err != nil {
-			return err
-		}
-		scan, state := v.scan(q, s)
-		if state.err != nil {
-			return state.err
-		}
-		p.scanTotals, p.State, p.Groups = scan.totals(), state, scan.groups("error")
-		p.Groups = p.Groups[:min(len(p.Groups), maxSummarized)]
-		p.Since, p.Until = timestamp(p.Filter.Since), timestamp(p.Filter.Until)
-	}
-	for path, n := range p.ByPath {
-		if err := v.checkManages(path); err != nil {
-			return err
-		}
-		p.Count, p.Queues = p.Count+n, append(p.Queues, pathCount{path, n})
-	}
-	slices.SortFunc(p.Queues, func(a, b pathCount) int {
-		return cmp.Or(cmp.Compare(b.Count, a.Count), strings.Compare(a.Path, b.Path))
-	})
-	p.More, p.Queues = max(len(p.Queues)-maxSummarized, 0), p.Queues[:min(len(p.Queues), maxSummarized)]
-	title := "Purge dead letters"
-	if !purge {
-		title, p.Count = "Resubmit dead letters", p.Count-p.Edited
-	}
-	p.Phrase = purgePhrase(p.Count)
-	status := http.StatusOK
-	if rejected != nil {
-		p.Problem = v.problem(rejected)
-		status = p.Problem.Status
-	}
-	return v.renderStatus(status, "confirm", "deadletters", title, p)
-}
-
-func purgePhrase(count int64) string { return "purge " + strconv.FormatInt(count, 10) }
-
-func timestamp(t time.Time) string {
-	if t.IsZero() {
-		return ""
-	}
-	return t.UTC().Format(time.RFC3339Nano)
-}
-
-// confirmedSelection reads the posted confirmation. A filter must end at the time of the count, so that it cannot cover messages that have
-// failed since, including those that another operator has just resubmitted.
-func (v *visit) confirmedSelection() (s bulkSelection, err error) {
-	if v.selectsItems() {
-		s, err = v.itemSelection()
-	} else {
-		var q deadLetterQuery
-		if q, _, err = v.deadLetterQuery(); err == nil && q.filter.Until.IsZero() {
-			err = broker.ErrInvalid.With("the confirmation has no end time: reload its page")
-		}
-		s = bulkSelection{byPath: map[string]int64{}, filter: q.filter}
-		for _, path := range q.paths {
-			s.byPath[path] = 0
-		}
-	}
-	for path := range s.byPath {
-		err = cmp.Or(err, v.checkManages(path))
-	}
-	return s, err
-}
+// bulkPatience is how long a request waits for its bulk action, so that a small one is shown finished.
+const bulkPatience = 300 * time.Millisecond
 
 func (v *visit) rate() (float64, error) {
-	text := strings.TrimSuffix(strings.TrimSpace(v.Param("rate")), "/s")
-	if text == "" {
+	if strings.TrimSpace(v.Param("rate")) == "" {
 		return 0, nil
 	}
-	rate, err := strconv.ParseFloat(text, 64)
-	if err != nil || !(rate >= 0.1 && rate <= 1e6) {
-		return 0, broker.ErrInvalid.With("the rate must be between 0.1 and 1,000,000 messages per second, or empty for no limit; got %.40q", text)
+	rate, err := api.ParseRate(v.Param("rate"))
+	if err != nil {
+		return 0, broker.ErrInvalid.With("the rate %v; leave it empty for no limit", err)
 	}
 	return rate, nil
 }
 
-func startResubmit(v *visit) error {
-	s, err := v.confirmedSelection()
+// startBulk takes the action's id from the form, so that posting it twice starts one action.
+func (v *visit) startBulk(req api.BulkRequest) (err error) {
+	if req.ID = v.Param("id"); req.ID == "" {
+		return broker.ErrInvalid.With("the form has no id: reload its page")
+	}
+	if req.Expected, err = v.number("count"); err != nil {
+		return err
+	}
+	return v.runBulk(v.admin.StartBulkAction(v.ctx, req))
+}
+
+// runBulk runs an action beyond the request, but not beyond the user's token, and redirects to its page.
+func (v *visit) runBulk(action api.BulkAction, run func(context.Context) api.BulkAction, err error) error {
 	if err != nil {
 		return err
+	}
+	h, done := v.Handler, make(chan struct{})
+	ctx, cancel := h.background.life, func() {}
+	if !v.local {
+		ctx, cancel = h.admin.WhileAuthenticated(ctx, v.credential)
+	}
+	h.background.spawn(func() {
+		defer close(done)
+		defer cancel()
+		run(ctx)
+		h.invalidate()
+	})
+	select {
+	case <-done:
+	case <-time.After(bulkPatience):
+	}
+	return v.redirect(v.url("job", "id", action.ID))
+}
+
+// resumeBulk continues a bulk action, or with the parameter "path" a resubmit job that any client has left unfinished.
+func resumeBulk(v *visit) error {
+	if v.Param("path") == "" {
+		return v.runBulk(v.admin.ResumeBulkAction(v.ctx, v.Param("id")))
 	}
 	rate, err := v.rate()
 	if err != nil {
-		return v.renderConfirmation(false, err)
+		return err
 	}
-	for path := range s.byPath { // the job checks again when it reaches the path, and reports other errors
-		if err := v.admin.AuthorizeResubmit(v.ctx, *v.user, path, s.numbers[path]...); broker.KindOf(err) == broker.ErrorForbidden {
-			return err
-		}
+	if v.Param("job") == "" { // it would resubmit the whole queue
+		return broker.ErrInvalid.With("the form names no resubmit: reload its page")
 	}
-	h, user := v.Handler, v.user
-	return v.startJob(&job{paths: s.paths(), rate: rate}, func(ctx context.Context, j *job, path string) error {
-		if err := h.admin.AuthorizeResubmit(ctx, *user, path, s.numbers[path]...); err != nil {
-			return err
-		}
-		if s.numbers != nil {
-			return h.resubmitNumbers(ctx, j, path, s.numbers[path])
-		}
-		planned, err := h.admin.PlanResubmit(ctx, path, s.filter)
-		if err != nil || planned.Letters == 0 {
-			return err
-		}
-		return h.runResubmit(ctx, j, &planned)
-	})
+	return v.startBulk(api.BulkRequest{Queue: v.Param("path"), Job: v.Param("job"), Rate: rate})
 }
 
-func (h *Handler) runResubmit(ctx context.Context, j *job, stored *api.ResubmitJob) error {
-	j.adopt(stored.Name)
-	_, err := h.admin.RunResubmit(ctx, stored, api.ResubmitOptions{Rate: j.rate, Each: func(r api.Resubmitted) { j.record(stored.Path, r) }})
-	return err
-}
-
-// resubmitNumbers paces itself in quarters of a second, as a stored job does.
-func (h *Handler) resubmitNumbers(ctx context.Context, j *job, path string, seqs []int64) error {
-	batch := len(seqs)
-	if j.rate > 0 {
-		batch = max(1, int(j.rate/4))
-	}
-	slices.Sort(seqs)
-	var pause time.Duration
-	for chunk := range slices.Chunk(seqs, batch) {
-		select {
-		case <-time.After(pause):
-		case <-ctx.Done():
-			return ctx.Err()
-		}
-		results, err := h.admin.Resubmit(ctx, api.ResubmitRequest{Path: path, SequenceNumbers: chunk})
-		for _, r := range results {
-			j.record(path, r)
-		}
-		if err != nil {
-			return err
-		}
-		if j.rate > 0 {
-			pause = time.Duration(float64(len(chunk)) / j.rate * float64(time.Second))
-		}
-	}
-	return nil
-}
-
-func startPurge(v *visit) error {
-	s, err := v.confirmedSelection()
+func cancelBulk(v *visit) error {
+	action, err := v.admin.CancelBulkAction(v.ctx, v.Param("id"))
 	if err != nil {
 		return err
 	}
-	count, err := v.number("count")
+	return v.redirect(v.url("job", "id", action.ID))
+}
+
+type bulkActionPage struct {
+	api.BulkAction
+	Outcomes []outcome
+}
+
+// outcome is what became of a resubmitted message.
+type outcome struct {
+	api.BulkResubmitted
+	Outcome, Tone, Error string
+}
+
+func showBulkAction(v *visit) error {
+	action, err := v.admin.BulkAction(v.ctx, v.Param("id"))
 	if err != nil {
 		return err
 	}
-	if phrase := purgePhrase(count); strings.TrimSpace(v.Param("confirm")) != phrase {
-		return v.renderConfirmation(true, broker.ErrInvalid.With("nothing was deleted: type %q to confirm", phrase))
+	p := bulkActionPage{action, make([]outcome, len(action.Sample))}
+	for i, m := range action.Sample {
+		if p.Outcomes[i], err = v.follow(m); err != nil {
+			return err
+		}
 	}
-	h := v.Handler
-	return v.startJob(&job{paths: s.paths(), purge: true}, func(ctx context.Context, j *job, path string) error {
-		if s.numbers != nil {
-			for _, seq := range s.numbers[path] {
-				if err := ctx.Err(); err != nil {
-					return err
-				}
-				_, err := h.admin.DeleteMessage(ctx, path, seq)
-				j.record(path, api.Resubmitted{DeadLetter: seq, Err: err})
+	title := "Resubmit"
+	if action.Action == "purge" {
+		title = "Purge"
+	}
+	return v.render("bulkaction", "bulk", title, p)
+}
+
+// follow finds out what became of a resubmitted message. While it is in the queue, nothing is known but that it was resubmitted.
+func (v *visit) follow(r api.BulkResubmitted) (outcome, error) {
+	m, err := v.admin.Client().Message(v.ctx, r.Queue, r.SequenceNumber)
+	if err == nil {
+		return outcome{r, "resubmitted", "info", english.Truncate(m.LastError, 300)}, nil
+	}
+	if broker.KindOf(err) == broker.ErrorNotFound {
+		m, err = v.admin.DeadLetter(v.ctx, r.Queue, r.SequenceNumber)
+	}
+	switch {
+	case err == nil:
+		return outcome{r, "dead-lettered again", "bad", english.Truncate(api.DeadLetterError(m.Stored.Dead), 300)}, nil
+	case broker.KindOf(err) == broker.ErrorNotFound:
+		return outcome{r, "left the queue", "ok", ""}, nil
+	}
+	return outcome{}, err
+}
+
+// maxCheckedPaths bounds how many dead-letter queues are checked for unfinished resubmit jobs.
+const maxCheckedPaths = 100
+
+type bulkActionsPage struct {
+	Actions    []api.BulkAction
+	Unfinished []api.ResubmitJob // that no running action works on
+	Unchecked  int
+}
+
+func showBulkActions(v *visit) error {
+	s, err := v.snapshot()
+	if err != nil {
+		return err
+	}
+	var p bulkActionsPage
+	if p.Actions, err = v.admin.BulkActions(v.ctx); err != nil {
+		return err
+	}
+	paths := slices.SortedFunc(slices.Values(v.deadLetterPaths(s, "")), largestFirst)
+	p.Unchecked = max(len(paths)-maxCheckedPaths, 0)
+	for _, path := range paths[:len(paths)-p.Unchecked] {
+		jobs, err := v.admin.ResubmitJobs(v.ctx, path.Path)
+		if err != nil && broker.KindOf(err) != broker.ErrorNotFound {
+			return err
+		}
+		for _, job := range jobs {
+			if !slices.ContainsFunc(p.Actions, func(a api.BulkAction) bool { return a.Status == api.BulkRunning && a.Job == job.Name }) {
+				p.Unfinished = append(p.Unfinished, job)
 			}
-			return nil
 		}
-		plan, err := h.admin.PlanPurge(ctx, api.PurgeRequest{Path: path, Filter: s.filter})
-		if err != nil {
-			return err
-		}
-		purged, err := h.admin.Purge(ctx, plan)
-		j.update(func(p *jobProgress) { p.Done += purged.Purged })
-		return err
-	})
-}
-
-// resumeJob continues a bulk resubmit stored in Redis, even if another client started it.
-func resumeJob(v *visit) error {
-	path := v.Param("path")
-	rate, err := v.rate()
-	if err = cmp.Or(err, v.admin.AuthorizeResubmit(v.ctx, *v.user, path)); err != nil {
-		return err
 	}
-	h, name := v.Handler, v.Param("job")
-	return v.startJob(&job{paths: []string{path}, rate: rate}, func(ctx context.Context, j *job, path string) error {
-		stored, err := h.admin.ResubmitJobs(ctx, path)
-		if err != nil {
-			return err
-		}
-		i := slices.IndexFunc(stored, func(s api.ResubmitJob) bool { return s.Name == name })
-		if i < 0 {
-			return broker.ErrJobElsewhere.With("the resubmit %s has already finished", name)
-		}
-		return h.runResubmit(ctx, j, &stored[i])
-	})
+	return v.render("bulkactions", "bulk", "Bulk actions", p)
 }

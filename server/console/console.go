@@ -2,55 +2,17 @@ package console
 
 import (
 	"cmp"
-	"context"
-	"html/template"
 	"log/slog"
+	"net"
 	"net/http"
+	"net/netip"
 	"net/url"
 	"regexp"
+	"slices"
 	"strings"
-	"sync"
 
-	"parley/admin"
 	"parley/broker"
 )
-
-// TraceIDPlaceholder stands for the trace id in Options.TraceURL.
-const TraceIDPlaceholder = "{trace_id}"
-
-// Options configures New. Only Admin is required.
-type Options struct {
-	Admin *admin.Admin
-	// Prefix is the path under which the handler is mounted, such as "/parley". Requests must still carry it: do not use http.StripPrefix.
-	Prefix string
-	// TraceURL links traces to Jaeger or Tempo, such as "https://jaeger.example/trace/{trace_id}".
-	TraceURL string
-	// AllowedHosts are the names, besides localhost, under which a listener on loopback may be reached, as through a reverse proxy.
-	AllowedHosts []string
-	// Logger receives internal errors. Nil discards them.
-	Logger *slog.Logger
-}
-
-// Handler serves the console. It is safe for concurrent use.
-type Handler struct {
-	opt    Options
-	admin  *admin.Admin
-	routes http.Handler
-	pages  map[string]*template.Template
-
-	logins    localLogins
-	snapshots snapshotCache
-	scans     searches[deadLetterScan]
-	traces    searches[traceSearch]
-	jobs      jobList
-
-	largeForms chan struct{} // holds a value for each one in memory
-
-	life       context.Context // ends at Close
-	end        context.CancelFunc
-	closing    sync.Mutex // orders the start of background work with Close
-	background sync.WaitGroup
-}
 
 var validPrefix = regexp.MustCompile(`^(/[A-Za-z0-9_~-][A-Za-z0-9._~-]*)*$`)
 
@@ -67,8 +29,8 @@ func New(opt Options) (*Handler, error) {
 	if err := CheckTraceURL(opt.TraceURL); err != nil {
 		return nil, err
 	}
-	h := &Handler{opt: opt, admin: opt.Admin, largeForms: make(chan struct{}, maxLargeForms)}
-	h.life, h.end = context.WithCancel(context.Background())
+	h := &Handler{opt: opt, admin: opt.Admin, largeForms: make(chan struct{}, maxLargeForms), background: newBackground()}
+	h.snapshots.admin, h.snapshots.background = h.admin, h.background
 	h.pages = h.parsePages()
 	h.routes = http.StripPrefix(opt.Prefix, h.newMux())
 	return h, nil
@@ -109,28 +71,31 @@ func (h *Handler) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 
 var crossOrigin http.CrossOriginProtection
 
-// Close cancels searches and jobs, and waits for them. A cancelled bulk resubmit can be resumed. It does not close the Admin's client.
-func (h *Handler) Close() {
-	h.closing.Lock()
-	h.end()
-	h.closing.Unlock()
-	h.background.Wait()
-}
-
-// spawn runs work that outlives its request. After Close it runs it at once, with a context that has ended.
-func (h *Handler) spawn(work func()) {
-	h.closing.Lock()
-	defer h.closing.Unlock()
-	if h.life.Err() != nil {
-		go work()
-		return
+// allowsHost defends a listener on loopback against DNS rebinding, by which a web page could reach it under the page's own name.
+func (h *Handler) allowsHost(r *http.Request) bool {
+	if local, ok := r.Context().Value(http.LocalAddrContextKey).(*net.TCPAddr); !ok || !local.IP.IsLoopback() {
+		return true
 	}
-	h.background.Go(work)
+	name := strings.ToLower(r.Host)
+	if host, _, err := net.SplitHostPort(name); err == nil {
+		name = host
+	}
+	if ip, err := netip.ParseAddr(strings.Trim(name, "[]")); err == nil && (ip.IsLoopback() || ip.IsUnspecified()) {
+		return true
+	}
+	return name == "localhost" || h.isAllowedHost(name)
 }
 
-// invalidate discards cached views after a change, so that the next page shows its result.
-func (h *Handler) invalidate() {
-	h.snapshots.invalidate()
-	h.scans.clear()
-	h.traces.clear()
+// isAllowedHost ignores the port of an entry, as allowsHost does that of a request.
+func (h *Handler) isAllowedHost(name string) bool {
+	return slices.ContainsFunc(h.opt.AllowedHosts, func(allowed string) bool {
+		return strings.EqualFold((&url.URL{Host: allowed}).Hostname(), strings.Trim(name, "[]"))
+	})
+}
+
+// allowsOrigin accepts a form from an allowed host whose proxy has replaced the Host header. Only over plain HTTP is that needed: otherwise
+// browsers send Sec-Fetch-Site, which decides.
+func (h *Handler) allowsOrigin(r *http.Request) bool {
+	origin, err := url.Parse(r.Header.Get("Origin"))
+	return err == nil && origin.Host != "" && r.Header.Get("Sec-Fetch-Site") == "" && h.isAllowedHost(origin.Hostname())
 }

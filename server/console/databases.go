@@ -4,6 +4,8 @@ import (
 	"time"
 
 	"parley/api"
+	"parley/internal/english"
+	"parley/server/console/internal/view"
 )
 
 // databaseRow is a database with its worst trouble.
@@ -24,13 +26,13 @@ func (v *visit) databases() ([]databaseRow, error) {
 		row := databaseRow{Database: d, Lag: time.Duration(d.OutboxLagSeconds * float64(time.Second))}
 		switch {
 		case d.Error != "":
-			row.Trouble = truncate(d.Error, 300)
+			row.Trouble = english.Truncate(d.Error, 300)
 		case d.RewoundQueues > 0:
-			row.Trouble = "Redis has lost committed effects of " + plural(d.RewoundQueues, "queue")
+			row.Trouble = "Redis has lost committed effects of " + view.Plural(d.RewoundQueues, "queue")
 		case d.StuckRows > 0:
-			row.Trouble = "The broker rejects " + plural(d.StuckRows, "row") + " of its outbox"
-		case row.Lag >= lagThreshold:
-			row.Trouble = "The oldest row of its outbox has waited " + shortDuration(row.Lag)
+			row.Trouble = "The broker rejects " + view.Plural(d.StuckRows, "row") + " of its outbox"
+		case row.Lag >= time.Minute:
+			row.Trouble = "The oldest row of its outbox has waited " + english.Duration(row.Lag)
 		}
 		rows[i] = row
 	}

@@ -4,46 +4,36 @@ import (
 	"cmp"
 	"encoding/json"
 	"net/http"
+	"slices"
 	"time"
 
+	"parley/admin"
 	"parley/api"
 	"parley/broker"
+	"parley/server/console/internal/view"
 )
 
 type deadLettersPage struct {
-	scanTotals
+	api.DeadLetterSearch
 	State    searchState
 	Chips    []chip
 	Filtered bool
 	Problem  *problem // with the filter
 
-	Mode   string // a key of groupings, or "none" for single messages
-	Groups []*deadLetterGroup
-	Rows   []deadLetterRow
-	Pager  pager
-	Older  string // continues after the last listed row
-	Jobs   []jobView
-}
-
-// chip is a part of the filter that no input shows.
-type chip struct{ Param, Label, Value string }
-
-func (v *visit) chips() []chip {
-	var chips []chip
-	for _, c := range []chip{{Param: "queue"}, {Param: "group", Label: "cause"}, {Param: "reason"}, {Param: "type"}, {Param: "version"}, {Param: "error"}} {
-		if c.Label, c.Value = cmp.Or(c.Label, c.Param), v.Param(c.Param); c.Value != "" {
-			chips = append(chips, c)
-		}
-	}
-	return chips
+	Mode    string // a key of view.Groupings, or "none" for single messages
+	Groups  []*view.Group
+	Rows    []api.DeadLetterMatch
+	Pager   pager
+	Older   string // continues after the last listed row
+	Running []api.BulkAction
 }
 
 func showDeadLetters(v *visit) error {
 	p := deadLettersPage{Mode: cmp.Or(v.Param("by"), "group"), Chips: v.chips()}
-	if groupings[p.Mode] == nil && p.Mode != "none" {
+	if view.Groupings[p.Mode] == nil && p.Mode != "none" {
 		return broker.ErrInvalid.With("by must be group, reason, type, queue, version, error or none")
 	}
-	q, s, err := v.deadLetterQuery()
+	q, err := v.deadLetterQuery()
 	if broker.KindOf(err) == broker.ErrorInvalid {
 		p.Problem = v.problem(err)
 		return v.renderStatus(p.Problem.Status, "deadletters", "deadletters", "Dead letters", p)
@@ -51,29 +41,29 @@ func showDeadLetters(v *visit) error {
 	if err != nil {
 		return err
 	}
-	scan, state := v.scan(q, s)
+	found, state := v.scan(q)
 	if state.err != nil {
 		return state.err
 	}
-	p.scanTotals, p.State, p.Filtered = scan.totals(), state, !q.filter.IsZero() || v.Param("queue") != ""
+	p.DeadLetterSearch, p.State, p.Filtered = found, state, !q.filter.IsZero() || v.Param("queue") != ""
 	if p.Mode == "none" {
-		rows := scan.rows()
+		rows := found.Newest
 		if p.Rows, p.Pager = paginate(v, rows); p.Pager.Next == "" && p.Matched > int64(len(rows)) && len(rows) > 0 {
-			p.Older = v.With("until", rows[len(rows)-1].At.Add(time.Millisecond).UTC().Format(time.RFC3339Nano))
+			p.Older = v.With("until", rows[len(rows)-1].At.Time().Add(time.Millisecond).UTC().Format(time.RFC3339Nano))
 		}
 	} else {
-		p.Groups, p.Pager = paginate(v, scan.groups(p.Mode))
+		p.Groups, p.Pager = paginate(v, view.Regroup(found.Groups, p.Mode))
 	}
-	for _, j := range v.visibleJobs() {
-		if j.Running {
-			p.Jobs = append(p.Jobs, j)
-		}
+	actions, err := v.admin.BulkActions(v.ctx)
+	if err != nil {
+		return err
 	}
+	p.Running = slices.DeleteFunc(actions, func(a api.BulkAction) bool { return a.Status != api.BulkRunning })
 	return v.render("deadletters", "deadletters", "Dead letters", p)
 }
 
 func controlScan(v *visit) error {
-	q, _, err := v.deadLetterQuery()
+	q, err := v.deadLetterQuery()
 	if err != nil {
 		return err
 	}
@@ -89,7 +79,7 @@ const exportWriteTimeout = time.Minute
 
 // exportDeadLetters streams the selection in the format of parley deadletter export, which parley send --from-ndjson reads.
 func exportDeadLetters(v *visit) error {
-	q, _, err := v.deadLetterQuery()
+	q, err := v.deadLetterQuery()
 	if err != nil {
 		return err
 	}
@@ -97,9 +87,10 @@ func exportDeadLetters(v *visit) error {
 	v.w.Header().Set("Content-Disposition", `attachment; filename="dead-letters.ndjson"`)
 	out, control := json.NewEncoder(v.w), http.NewResponseController(v.w)
 	out.SetEscapeHTML(false)
+	ctx := admin.WithPrincipal(v.r.Context(), *v.user) // without the timeout of a page
 	for _, path := range q.paths {
 		var writeErr error
-		_, err := v.admin.EachDeadLetter(v.r.Context(), api.DeadLettersRequest{Path: path, Filter: q.filter}, func(m api.Message) bool {
+		_, err := v.admin.EachDeadLetter(ctx, api.DeadLettersRequest{Path: path.Path, Filter: q.filter}, func(m api.Message) bool {
 			_ = control.SetWriteDeadline(time.Now().Add(exportWriteTimeout)) // not every ResponseWriter has deadlines
 			writeErr = out.Encode(m)
 			return writeErr == nil

@@ -2,7 +2,6 @@ package console
 
 import (
 	"bytes"
-	"cmp"
 	"crypto/sha256"
 	"encoding/base64"
 	"fmt"
@@ -10,14 +9,10 @@ import (
 	"strings"
 	"unicode/utf8"
 
-	"github.com/aymanbagabas/go-udiff"
-
 	"parley/api"
 	"parley/broker"
+	"parley/server/console/internal/view"
 )
-
-// maxEditableBytes is the largest body that the editor opens.
-const maxEditableBytes = 1 << 20
 
 type editorPage struct {
 	*api.Message
@@ -28,30 +23,8 @@ type editorPage struct {
 	Problem          *problem
 
 	Reviewed                 string // identifies the content that the diffs show; "" before the review
-	BodyDiff, PropertiesDiff []diffLine
+	BodyDiff, PropertiesDiff []view.DiffLine
 	Warning                  string
-}
-
-type diffLine struct {
-	Op   string // "+", "-", " ", or "@" for skipped lines
-	Text string
-}
-
-// whyNotEditable returns "" for a message that the editor can replace.
-func whyNotEditable(m *broker.Message) string {
-	switch {
-	case m.Conversation != "":
-		return "a message of a conversation cannot be edited"
-	case m.Status == broker.StatusScheduled || m.Status == broker.StatusDeferred:
-		return "a scheduled or deferred message cannot be edited"
-	case m.Dead != nil && m.Dead.Reason == broker.ReasonEdited:
-		return "this message has already been edited and resubmitted"
-	case m.Dead != nil && (m.Dead.Raw != nil || m.Dead.Target != ""):
-		return "a malformed entry or a transfer dead letter cannot be edited"
-	case len(m.Body) > maxEditableBytes:
-		return "the editor opens bodies of up to " + byteSize(maxEditableBytes) + "; use parley deadletter edit --body-file"
-	}
-	return ""
 }
 
 func (v *visit) openEditor() (*editorPage, error) {
@@ -71,7 +44,7 @@ func (v *visit) openEditor() (*editorPage, error) {
 		p.Text = base64.StdEncoding.EncodeToString(body)
 	} else {
 		p.Text = unixLines(string(body))
-		_, p.IsJSON = indentJSON(p.Text)
+		_, p.IsJSON = view.IndentJSON(p.Text)
 	}
 	return p, nil
 }
@@ -107,7 +80,7 @@ func editMessage(v *visit) error {
 	}
 	p.Text, p.Properties = unixLines(v.Param("body")), unixLines(v.Param("properties"))
 	if v.Param("action") == "indent" {
-		indented, ok := indentJSON(p.Text)
+		indented, ok := view.IndentJSON(p.Text)
 		if !ok {
 			return v.renderEditor(p, broker.ErrInvalid.With("the body is not valid JSON, so it was left as it is"))
 		}
@@ -162,41 +135,16 @@ func (p *editorPage) request() (api.EditRequest, error) {
 // review fills in the diffs. JSON is compared indented, so that a change in a one-line document stands out.
 func (p *editorPage) review(req *api.EditRequest) {
 	before, after := string(p.Bytes()), string(*req.Body)
-	indentedBefore, wasJSON := indentJSON(before)
-	indentedAfter, isJSON := indentJSON(after)
+	indentedBefore, wasJSON := view.IndentJSON(before)
+	indentedAfter, isJSON := view.IndentJSON(after)
 	switch {
 	case p.Base64:
-		before, after = hexLines(p.Bytes()), hexLines(*req.Body)
+		before, after = view.HexLines(p.Bytes()), view.HexLines(*req.Body)
 	case wasJSON && isJSON && indentedBefore != indentedAfter:
 		before, after = indentedBefore, indentedAfter
 	case wasJSON && !isJSON:
 		p.Warning = "The body was JSON, and no longer is."
 	}
-	p.BodyDiff = diffLines(before, after)
-	p.PropertiesDiff = diffLines(propertyLines(p.Stored.Properties, p.Stored.PropertyTypes), propertyLines(req.Properties, req.PropertyTypes))
-}
-
-func hexLines(data []byte) string {
-	var lines strings.Builder
-	for ; len(data) > 0; data = data[min(len(data), 16):] {
-		fmt.Fprintf(&lines, "% x\n", data[:min(len(data), 16)])
-	}
-	return lines.String()
-}
-
-// diffLines returns the hunks of a unified diff, or nothing if the texts are equal.
-func diffLines(before, after string) []diffLine {
-	if before == after {
-		return nil
-	}
-	if !strings.HasSuffix(before, "\n") || !strings.HasSuffix(after, "\n") {
-		before, after = before+"\n", after+"\n"
-	}
-	const headerLines = 2
-	var lines []diffLine
-	for _, line := range strings.Split(strings.TrimSuffix(udiff.Unified("before", "after", before, after), "\n"), "\n")[headerLines:] {
-		line = cmp.Or(line, " ")
-		lines = append(lines, diffLine{line[:1], line[1:]})
-	}
-	return lines
+	p.BodyDiff = view.Diff(before, after)
+	p.PropertiesDiff = view.Diff(propertyLines(p.Stored.Properties, p.Stored.PropertyTypes), propertyLines(req.Properties, req.PropertyTypes))
 }

@@ -1,25 +1,8 @@
 package console
 
 import (
-	"slices"
-
 	"parley/api"
 )
-
-// visibleHosts returns the hosts with their monitors of queues in the user's scope.
-func (v *visit) visibleHosts(s *snapshot) []api.Host {
-	if v.Unscoped() {
-		return s.hosts
-	}
-	var hosts []api.Host
-	for _, h := range s.hosts {
-		h.Monitors = slices.DeleteFunc(slices.Clone(h.Monitors), func(m api.HostMonitor) bool { return !v.Sees(m.Name) })
-		if len(h.Monitors) > 0 {
-			hosts = append(hosts, h)
-		}
-	}
-	return hosts
-}
 
 type hostsPage struct {
 	Hosts     int

@@ -7,6 +7,9 @@ import (
 	"net/http"
 	"sync"
 	"time"
+
+	"parley/admin"
+	"parley/api"
 )
 
 // Serve serves only the console on listener until ctx ends, and closes both. With recordHistory it also samples the traffic, so that the
@@ -32,6 +35,7 @@ func (h *Handler) Serve(ctx context.Context, listener net.Listener, recordHistor
 }
 
 func (h *Handler) recordHistory(ctx context.Context) {
+	ctx = admin.WithPrincipal(ctx, api.Principal{Name: "console", Role: api.RoleManage})
 	tick := time.NewTicker(time.Second)
 	defer tick.Stop()
 	for {

@@ -11,13 +11,14 @@ import (
 
 	"parley/api"
 	"parley/broker"
+	"parley/server/console/internal/view"
 )
 
 type messagePage struct {
 	*api.Message // nil if it is gone
 	Path         string
 	Seq          int64
-	View         bodyView
+	View         view.Body
 	Headers      []broker.Setting // the standard properties that are set
 	Own          []property
 	TraceID      string
@@ -69,7 +70,7 @@ func showMessage(v *visit) error {
 		return err
 	}
 	stored := m.Stored
-	p.Message, p.View, p.TraceID = &m, newBodyView(stored.Body, v.Param("view")), api.TraceID(stored)
+	p.Message, p.View, p.TraceID = &m, view.NewBody(stored.Body, v.Param("view")), api.TraceID(stored)
 	for _, name := range broker.StandardNames {
 		if value := *stored.Standard(name); value != "" {
 			p.Headers = append(p.Headers, broker.Setting{Key: name, Value: value})
@@ -113,4 +114,24 @@ func deadLetterMessage(v *visit) error {
 		return err
 	}
 	return v.done(v.returnURL(), fmt.Sprintf("Message %d is in the dead-letter queue.", seq))
+}
+
+// maxEditableBytes is the largest body that the editor opens.
+const maxEditableBytes = 1 << 20
+
+// whyNotEditable returns "" for a message that the editor can replace.
+func whyNotEditable(m *broker.Message) string {
+	switch {
+	case m.Conversation != "":
+		return "a message of a conversation cannot be edited"
+	case m.Status == broker.StatusScheduled || m.Status == broker.StatusDeferred:
+		return "a scheduled or deferred message cannot be edited"
+	case m.Dead != nil && m.Dead.Reason == broker.ReasonEdited:
+		return "this message has already been edited and resubmitted"
+	case m.Dead != nil && (m.Dead.Raw != nil || m.Dead.Target != ""):
+		return "a malformed entry or a transfer dead letter cannot be edited"
+	case len(m.Body) > maxEditableBytes:
+		return "the editor opens bodies of up to " + view.ByteSize(maxEditableBytes) + "; use parley deadletter edit --body-file"
+	}
+	return ""
 }

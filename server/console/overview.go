@@ -3,7 +3,9 @@ package console
 import (
 	"slices"
 
+	"parley/api"
 	"parley/broker"
+	"parley/server/console/internal/view"
 )
 
 // How much the overview lists.
@@ -15,7 +17,7 @@ const (
 // queueTable is the data of the shared template "queue-table".
 type queueTable struct {
 	Rows       []*queueRow
-	Sparklines map[string]sparkline
+	Sparklines map[string]view.Sparkline
 	Pager      pager
 	Sortable   bool
 	Partial    *problem // why some queues are missing
@@ -35,7 +37,7 @@ type overview struct {
 	Backlog, Dead           int64
 	Off                     []*queueRow
 	Databases               []databaseRow
-	Charts                  []chart
+	Charts                  []view.Chart
 	Table                   queueTable
 }
 
@@ -50,10 +52,10 @@ func showOverview(v *visit) error {
 	scope := []string{}
 	for _, q := range rows {
 		o.Backlog, o.Dead, scope = o.Backlog+q.Backlog, o.Dead+q.Dead, append(scope, q.Name)
-		if q.severity > healthy {
+		if q.Health != api.HealthOK {
 			o.Troubled++
 		}
-		if q.severity == off && len(o.Off) < overviewAlarms {
+		if q.Health == api.HealthOff && len(o.Off) < overviewAlarms {
 			o.Off = append(o.Off, q)
 		}
 	}

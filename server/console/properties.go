@@ -81,3 +81,6 @@ func propertyLines(values map[string]string, types map[string]broker.PropertyTyp
 	}
 	return lines.String()
 }
+
+// unixLines undoes the CRLF line endings that browsers give the content of a textarea.
+func unixLines(text string) string { return strings.ReplaceAll(text, "\r\n", "\n") }

@@ -9,6 +9,8 @@ import (
 
 	"parley/api"
 	"parley/broker"
+	"parley/internal/english"
+	"parley/server/console/internal/view"
 )
 
 // How much one page reads to find the messages in a state, or those that match a condition.
@@ -22,7 +24,7 @@ type queuePage struct {
 	Tab      string
 	Topic    string // of a subscription
 	Recovery *recovery
-	Charts   []chart
+	Charts   []view.Chart
 	States   []stateTab
 	Messages []messageRow
 	Next     int64 // where the next page starts; 0 after the last
@@ -65,11 +67,7 @@ func (v *visit) renderQueue(tab string, sendErr error) error {
 	if err != nil {
 		return err
 	}
-	p := queuePage{queueRow: newQueueRow(&q, s.monitors[name], nil), Tab: tab}
-	if listed := s.byName[name]; listed != nil {
-		p.Inflow = listed.Inflow
-		p.severity, p.Label, p.Detail = p.diagnose()
-	}
+	p := queuePage{queueRow: newQueueRow(&q, s.monitors[name]), Tab: tab}
 	p.Topic, _, _ = broker.SplitSubscription(name)
 	switch tab {
 	case "":
@@ -142,8 +140,8 @@ func (v *visit) peekMessages(p *queuePage, tab stateTab, matcher *api.Matcher) e
 		}
 		if matcher.Match(m.Stored) {
 			p.Messages = append(p.Messages, messageRow{
-				Seq: m.SequenceNumber, ID: m.MessageID, Type: m.MessageType, Status: m.Status, Preview: preview(m.Bytes()),
-				LastError: truncate(m.LastError, 300), Deliveries: m.DeliveryCount, Enqueued: m.EnqueuedTime, Due: m.ScheduledTime,
+				Seq: m.SequenceNumber, ID: m.MessageID, Type: m.MessageType, Status: m.Status, Preview: view.Preview(m.Bytes()),
+				LastError: english.Truncate(m.LastError, 300), Deliveries: m.DeliveryCount, Enqueued: m.EnqueuedTime, Due: m.ScheduledTime,
 			})
 		}
 		inState++
@@ -200,19 +198,3 @@ func sendMessage(v *visit) error {
 	}
 	return v.done(v.url("queue", "name", name, "tab", "send"), text)
 }
-
-// outgoing reads a message from the send form or the rule tester.
-func (v *visit) outgoing() (api.Outgoing, error) {
-	m := api.Outgoing{MessageID: v.Param("id"), SessionID: v.Param("session"), Type: v.Param("type"), Body: []byte(unixLines(v.Param("body")))}
-	m.ContentType, m.Subject, m.CorrelationID = v.Param("content_type"), v.Param("subject"), v.Param("correlation_id")
-	if delay := strings.TrimSpace(v.Param("delay")); delay != "" {
-		var err error
-		if m.Delay, err = api.ParseDuration(delay); err != nil {
-			return m, broker.ErrInvalid.With("the delay %v", err)
-		}
-	}
-	return m, parseProperties(&m, v.Param("properties"))
-}
-
-// unixLines undoes the CRLF line endings that browsers give the content of a textarea.
-func unixLines(text string) string { return strings.ReplaceAll(text, "\r\n", "\n") }

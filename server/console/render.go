@@ -10,12 +10,15 @@ import (
 	"html/template"
 	"io/fs"
 	"net/http"
-	"net/url"
 	"path"
 	"strings"
 	"sync"
 
+	"parley/admin"
+	"parley/api"
 	"parley/broker"
+	"parley/internal/english"
+	"parley/server/console/internal/view"
 )
 
 //go:embed static templates
@@ -50,7 +53,12 @@ func serveAsset(w http.ResponseWriter, r *http.Request) {
 
 // parsePages combines each page with the layout and the shared fragments.
 func (h *Handler) parsePages() map[string]*template.Template {
-	shared := template.Must(template.New("").Funcs(h.templateFuncs()).ParseFS(files, "templates/shared/*.html"))
+	funcs := template.FuncMap{
+		"url": h.url, "queueURL": h.queueURL, "messageURL": h.messageURL, "traceURL": h.externalTraceURL,
+		"asset":     func(name string) string { return h.url("static/"+name, "v", assetVersion()) },
+		"eventText": func(e api.Event) string { return english.Truncate(admin.EventText(&e.Event), 400) },
+	}
+	shared := template.Must(template.New("").Funcs(view.Funcs()).Funcs(funcs).ParseFS(files, "templates/shared/*.html"))
 	pages := map[string]*template.Template{}
 	names, _ := fs.Glob(files, "templates/*.html") // the pattern is valid
 	for _, name := range names {
@@ -146,17 +154,4 @@ func (v *visit) fail(err error) {
 	if err := v.renderStatus(p.Status, "problem", "", p.Heading, p); err != nil {
 		http.Error(v.w, p.Detail, p.Status)
 	}
-}
-
-// url returns the address of a page, with pairs of parameter names and values.
-func (h *Handler) url(page string, pairs ...any) string { return h.link(page, url.Values{}, pairs) }
-
-func (h *Handler) link(page string, query url.Values, pairs []any) string {
-	for i := 0; i+1 < len(pairs); i += 2 {
-		name, value := fmt.Sprint(pairs[i]), fmt.Sprint(pairs[i+1])
-		if query.Del(name); value != "" {
-			query.Set(name, value)
-		}
-	}
-	return (&url.URL{Path: h.opt.Prefix + "/" + page, RawQuery: query.Encode()}).String()
 }

@@ -1,7 +1,6 @@
 package console
 
 import (
-	"encoding/json"
 	"fmt"
 	"html"
 	"net/http"
@@ -70,13 +69,13 @@ func TestAResubmitHappensOnce(t *testing.T) {
 	clicks.Wait()
 	s.wantCounts("orders", 12, 5)
 	s.wantCounts("refunds", 8, 0)
-	jobs := s.handler.jobs.all()
-	if len(jobs) != 2 || jobs[0].view().Done+jobs[1].view().Done != 20 {
-		t.Errorf("%d jobs, want two that resubmitted 20 together", len(jobs))
+	actions, err := s.admin.BulkActions(s.ctx)
+	if s.ok(err); len(actions) != 2 || actions[0].Done+actions[1].Done != 20 {
+		t.Errorf("got %+v, want two actions that resubmitted 20 together", actions)
 	}
 
 	// One fails again before a third operator confirms what they saw earlier.
-	_, err := s.admin.DeadLetterMessage(s.ctx, api.DeadLetterMessageRequest{Path: "refunds", SequenceNumber: 9, Reason: "Timeout"})
+	_, err = s.admin.DeadLetterMessage(s.ctx, api.DeadLetterMessageRequest{Path: "refunds", SequenceNumber: 9, Reason: "Timeout"})
 	s.ok(err)
 	s.handler.invalidate()
 	other.finish(action, lateForm).want(http.StatusOK, "Resubmitted 0 of 20", "already been resubmitted")
@@ -106,7 +105,10 @@ func TestACancelledResubmitResumesWithItsFilter(t *testing.T) {
 	form := b.get("deadletters/resubmit?queue=orders&reason=Timeout").form("deadletters/resubmit")
 	form.Set("rate", "0.1")
 	b.post("deadletters/resubmit", form)
-	redistest.Eventually(t, "the first message", func() bool { return s.handler.jobs.all()[0].view().Done == 1 })
+	redistest.Eventually(t, "the first message", func() bool {
+		action, err := s.admin.BulkAction(s.ctx, form.Get("id"))
+		return err == nil && action.Done == 1
+	})
 	b.finish("job/cancel", url.Values{"id": form["id"]}).want(http.StatusOK, "cancelled", "Resubmitted 1 of 12")
 	s.wantCounts("orders", 1, 16)
 	b.finish("job/resume", b.get("jobs").want(http.StatusOK, "1 of 12").form("job/resume")).want(http.StatusOK, "Resubmitted 11 of 11")
@@ -211,45 +213,6 @@ func TestTheRuleTesterSendsNothing(t *testing.T) {
 	b.get("topic?name=shop-topic&test=1&properties=note%3Dshop-").want(http.StatusOK, "gets the message")
 	b.get("topic?name=shop-topic&test=1&properties=note%3Dother").want(http.StatusOK, "no match")
 	s.wantCounts("shop-topic/Subscriptions/shop-sub", 0, 0)
-}
-
-func TestBodyViews(t *testing.T) {
-	t.Parallel()
-	deep := strings.Repeat("[", 5000) + strings.Repeat("]", 5000)
-	for _, c := range []struct{ body, format, want string }{
-		{`{"b":12345678901234567890.10,"a":["\"x\":"]}`, "json", "{\n  \"b\": 12345678901234567890.10,\n  \"a\": [\n    \"\\\"x\\\":\"\n  ]\n}"},
-		{`<a x='1'><b>1 &amp; 2</b><c/></a>`, "xml", "<a x='1'>\n  <b>1 &amp; 2</b>\n  <c/>\n</a>"},
-		{"\xff\xfe<\x00a\x00/\x00>\x00", "xml", "<a/>"},
-		{`<a><b></a>`, "text", `<a><b></a>`},
-		{`{"cut":`, "text", `{"cut":`},
-		{deep, "text", deep},
-		{"\x00\xff", "hex", "00000000  00 ff                                             |..|\n"},
-	} {
-		view, got := newBodyView([]byte(c.body), ""), ""
-		for _, token := range view.Tokens {
-			got += token.Text
-		}
-		if view.Format != c.format || got != c.want {
-			t.Errorf("%.40q is shown as %s:\n%.200s", c.body, view.Format, got)
-		}
-	}
-}
-
-func FuzzBodyView(f *testing.F) {
-	for _, seed := range []string{`{"a":[1,"b"]}`, `<?xml version="1.0"?><a><b c="d">e</b></a>`, "\xfe\xff\x00a"} {
-		f.Add([]byte(seed))
-	}
-	f.Fuzz(func(t *testing.T, body []byte) {
-		view, shown := newBodyView(body, ""), ""
-		for _, token := range view.Tokens {
-			shown += token.Text
-		}
-		text, _ := asText(body)
-		bare := func(s string) string { return strings.Join(strings.Fields(strings.ReplaceAll(s, "\ufeff", "")), "") }
-		if view.Format != "hex" && !view.Truncated && bare(shown) != bare(text) || view.Format == "json" && !view.Truncated && !json.Valid([]byte(shown)) {
-			t.Errorf("%q is shown as %q", body, shown)
-		}
-	})
 }
 
 func TestAQueuePagesItsMessagesByState(t *testing.T) {

@@ -10,15 +10,6 @@ import (
 	"parley/broker"
 )
 
-// access is what a route requires of its caller.
-type access int
-
-const (
-	public access = iota
-	reader        // the role read or manage
-	writer        // the role manage; the use case checks the scope
-)
-
 type route struct {
 	pattern string
 	access  access
@@ -51,10 +42,10 @@ var routes = []route{
 	{"POST /deadletters/resubmit", writer, startResubmit},
 	{"GET /deadletters/purge", writer, confirmPurge},
 	{"POST /deadletters/purge", writer, startPurge},
-	{"GET /jobs", reader, showJobs},
-	{"GET /job", reader, showJob},
-	{"POST /job/cancel", writer, cancelJob},
-	{"POST /job/resume", writer, resumeJob},
+	{"GET /jobs", reader, showBulkActions},
+	{"GET /job", reader, showBulkAction},
+	{"POST /job/cancel", writer, cancelBulk},
+	{"POST /job/resume", writer, resumeBulk},
 
 	{"GET /conversations", reader, showConversations},
 	{"GET /conversation", reader, showConversation},
@@ -77,12 +68,8 @@ var routes = []route{
 
 // Limits of a request.
 const (
-	readTimeout    = 5 * time.Second  // after it, a page says that Redis does not answer
-	writeTimeout   = 20 * time.Second // a change may wait for locks or hosts
-	maxLoginBytes  = 4 << 10
-	maxFormBytes   = 5 << 20 // an editable body, percent-encoded
-	smallFormBytes = 64 << 10
-	maxLargeForms  = 4 // at once; further ones wait
+	readTimeout  = 5 * time.Second  // after it, a page says that Redis does not answer
+	writeTimeout = 20 * time.Second // a change may wait for locks or hosts
 )
 
 func (h *Handler) newMux() *http.ServeMux {

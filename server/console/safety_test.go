@@ -105,7 +105,7 @@ func (shop shop) changes() map[string]url.Values {
 		"message/edit":         {"path": {dead}, "seq": {"1"}, "body": {"x"}},
 		"deadletters/resubmit": {"item": {"1:" + dead}, "id": {"0123456789"}},
 		"deadletters/purge":    {"item": {"1:" + dead}, "id": {"0123456789"}, "count": {"1"}, "confirm": {"purge 1"}},
-		"job/resume":           {"path": {dead}, "id": {"0123456789"}},
+		"job/resume":           {"path": {dead}, "job": {"j"}, "id": {"0123456789"}},
 		"job/cancel":           {"id": {"0123456789"}},
 		"conversation/end":     {"handle": {shop.handle}, "code": {"1"}, "description": {"x"}},
 		"schedule/pause":       {"name": {shop.schedule}, "paused": {"true"}},
@@ -233,15 +233,14 @@ func TestAScopeHidesAndProtectsOtherEntities(t *testing.T) {
 	before := s.dump()
 	for _, page := range []string{
 		"queue?name=secret-stock", "topic?name=secret-topic", "message?seq=1&path=secret-orders", "message/body?seq=1&path=secret-orders",
-		"conversation?handle=" + foreign.handle, "events?queue=secret-stock",
+		"conversation?handle=" + foreign.handle, "events?queue=secret-stock", "deadletters?queue=secret-orders",
 	} {
 		b.get(page).want(http.StatusForbidden)
 	}
 	b.get("plugin?name=secret-plugin").want(http.StatusNotFound)
 	b.get("trace?id=secret-id&queue=secret-orders&seq=1").want(http.StatusOK, "Nothing is known")
-	b.get("deadletters?queue=secret-orders").want(http.StatusOK, "No dead letter matches")
 	for path, form := range foreign.changes() {
-		if r := b.post(path, form); r.StatusCode != http.StatusForbidden && path != "job/cancel" {
+		if r := b.post(path, form); r.StatusCode != http.StatusForbidden {
 			t.Errorf("%s: %d %s", path, r.StatusCode, r.text())
 		}
 	}

@@ -3,6 +3,7 @@ package console
 import (
 	"context"
 	"sync"
+	"sync/atomic"
 	"time"
 )
 
@@ -15,12 +16,14 @@ const (
 	searchMaxAge    = time.Minute             // and refreshed after this long, even if the counts are the same
 )
 
-// searches runs long reads in the background, so that a page can show their progress and cancel them. R is a result that run fills in under
-// its own lock.
+// searches runs long reads in the background, so that a page can show their progress and cancel them. A read publishes its result, of type R,
+// as often as it likes.
 type searches[R any] struct {
 	mu    sync.Mutex
 	byKey map[string]*searchSlot[R]
 }
+
+type searchFunc[R any] func(ctx context.Context, publish func(R)) error
 
 type searchSlot[R any] struct {
 	shown   *search[R]
@@ -29,7 +32,7 @@ type searchSlot[R any] struct {
 }
 
 type search[R any] struct {
-	result  R
+	result  atomic.Pointer[R]
 	version string // of the data when it started
 	cancel  context.CancelFunc
 	idle    *time.Timer // cancels it
@@ -74,8 +77,8 @@ func (s *search[R]) outdated(version string) bool {
 }
 
 // get returns the search for key, and starts it if there is none. While an outdated result is refreshed, it is still returned.
-func (c *searches[R]) get(v *visit, key, version string, run func(context.Context, *R) error) (*R, searchState) {
-	latest := c.touch(v.Handler, key, version, run)
+func (c *searches[R]) get(b *background, key, version string, run searchFunc[R]) (R, searchState) {
+	latest := c.touch(b, key, version, run)
 	patience := time.NewTimer(searchPatience)
 	defer patience.Stop()
 	select {
@@ -88,23 +91,24 @@ func (c *searches[R]) get(v *visit, key, version string, run func(context.Contex
 		slot.promote()
 		latest = slot.shown
 	}
-	return &latest.result, latest.state()
+	state := latest.state() // first, so that a search that is done has its final result
+	return *latest.result.Load(), state
 }
 
 // touch returns the newest search of a slot.
-func (c *searches[R]) touch(h *Handler, key, version string, run func(context.Context, *R) error) *search[R] {
+func (c *searches[R]) touch(b *background, key, version string, run searchFunc[R]) *search[R] {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	slot := c.byKey[key]
 	if slot == nil {
 		c.makeRoom()
-		slot = &searchSlot[R]{shown: startSearch(h, version, run)}
+		slot = &searchSlot[R]{shown: startSearch(b, version, run)}
 		c.byKey[key] = slot
 	}
 	slot.viewed = time.Now()
 	slot.promote()
 	if slot.refresh == nil && slot.shown.outdated(version) {
-		slot.refresh = startSearch(h, version, run)
+		slot.refresh = startSearch(b, version, run)
 	}
 	latest := slot.shown
 	if slot.refresh != nil {
@@ -134,15 +138,16 @@ func (slot *searchSlot[R]) cancel() {
 	}
 }
 
-func startSearch[R any](h *Handler, version string, run func(context.Context, *R) error) *search[R] {
-	ctx, cancel := context.WithCancel(h.life)
+func startSearch[R any](b *background, version string, run searchFunc[R]) *search[R] {
+	ctx, cancel := context.WithCancel(b.life)
 	s := &search[R]{version: version, cancel: cancel, idle: time.AfterFunc(searchAbandoned, cancel), done: make(chan struct{})}
-	h.spawn(func() {
+	s.result.Store(new(R))
+	b.spawn(func() {
 		defer close(s.done)
 		defer cancel()
 		defer s.idle.Stop()
 		start := time.Now()
-		if s.err = run(ctx, &s.result); s.err != nil && ctx.Err() != nil {
+		if s.err = run(ctx, func(result R) { s.result.Store(&result) }); s.err != nil && ctx.Err() != nil {
 			s.err, s.stopped = nil, true
 		}
 		s.finished, s.took = time.Now(), time.Since(start)

@@ -5,8 +5,8 @@ import (
 	"sync"
 	"time"
 
+	"parley/admin"
 	"parley/api"
-	"parley/broker"
 )
 
 // How old a snapshot may get.
@@ -16,10 +16,7 @@ const (
 	snapshotTimeout = 4 * time.Second
 )
 
-// inflowSpan is the period over which a queue's new dead letters are counted.
-const inflowSpan = 5 * time.Minute
-
-// snapshot is the state of the whole namespace. Requests share it, and must not modify it.
+// snapshot is the state of the whole namespace. Requests share it: they must not modify it, and must filter it by their user's scope.
 type snapshot struct {
 	queues   []*queueRow // including topics, sorted by name
 	byName   map[string]*queueRow
@@ -31,6 +28,9 @@ type snapshot struct {
 
 // snapshotCache makes the load on Redis independent of the number of open tabs.
 type snapshotCache struct {
+	admin      *admin.Admin
+	background *background
+
 	mu      sync.Mutex
 	latest  *snapshotLoad // the last that finished
 	pending *snapshotLoad
@@ -50,19 +50,7 @@ func (c *snapshotCache) invalidate() {
 	c.latest, c.pending = nil, nil
 }
 
-// snapshot returns a recent snapshot, or the error of the latest attempt to load one.
-func (v *visit) snapshot() (*snapshot, error) {
-	load := v.recentSnapshot()
-	select {
-	case <-load.done:
-		return load.snapshot, load.err
-	case <-v.ctx.Done():
-		return nil, v.ctx.Err()
-	}
-}
-
-func (h *Handler) recentSnapshot() *snapshotLoad {
-	c := &h.snapshots
+func (c *snapshotCache) recent() *snapshotLoad {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	age, refresh := snapshotExpiry, snapshotRefresh
@@ -75,7 +63,7 @@ func (h *Handler) recentSnapshot() *snapshotLoad {
 	if age >= refresh && c.pending == nil {
 		load := &snapshotLoad{done: make(chan struct{})}
 		c.pending = load
-		h.spawn(func() { h.loadSnapshot(load) })
+		c.background.spawn(func() { c.load(load) })
 	}
 	if age >= snapshotExpiry {
 		return c.pending
@@ -83,14 +71,13 @@ func (h *Handler) recentSnapshot() *snapshotLoad {
 	return c.latest
 }
 
-func (h *Handler) loadSnapshot(load *snapshotLoad) {
+func (c *snapshotCache) load(load *snapshotLoad) {
 	defer close(load.done)
-	ctx, cancel := context.WithTimeout(h.life, snapshotTimeout)
+	ctx, cancel := context.WithTimeout(admin.WithPrincipal(c.background.life, api.Principal{Name: "console", Role: api.RoleRead}), snapshotTimeout)
 	defer cancel()
 	start := time.Now()
-	load.snapshot, load.err = h.readSnapshot(ctx)
+	load.snapshot, load.err = readSnapshot(ctx, c.admin)
 	load.finished, load.took = time.Now(), time.Since(start)
-	c := &h.snapshots
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if c.pending == load { // else it may predate a change
@@ -98,51 +85,26 @@ func (h *Handler) loadSnapshot(load *snapshotLoad) {
 	}
 }
 
-func (h *Handler) readSnapshot(ctx context.Context) (*snapshot, error) {
-	queues, partial := h.admin.Queues(ctx)
+func readSnapshot(ctx context.Context, a *admin.Admin) (*snapshot, error) {
+	queues, partial := a.Queues(ctx)
 	if partial != nil && len(queues) == 0 {
 		return nil, partial
 	}
-	hosts, err := h.admin.Hosts(ctx)
-	if err != nil {
-		return nil, err
-	}
-	var withDeadLetters []string
-	for i := range queues {
-		if q := &queues[i]; q.Counts.DeadLetter+q.Counts.TransferDeadLetter > 0 || q.ForwardDeadTo != "" || len(q.DeadBy) > 0 {
-			withDeadLetters = append(withDeadLetters, q.Name)
-		}
-	}
-	recent, err := h.admin.History(ctx, api.HistoryRequest{Span: inflowSpan, Queues: withDeadLetters})
+	hosts, err := a.Hosts(ctx)
 	if err != nil {
 		return nil, err
 	}
 	s := &snapshot{byName: make(map[string]*queueRow, len(queues)), hosts: hosts, monitors: api.MonitorsByQueue(hosts), partial: partial}
+	if len(queues) == 0 {
+		s.at = time.Now()
+	}
 	for i := range queues {
 		q := &queues[i]
-		row := newQueueRow(q, s.monitors[q.Name], recent.Queues[q.Name])
+		row := newQueueRow(q, s.monitors[q.Name])
 		s.queues, s.byName[q.Name] = append(s.queues, row), row
 		if q.Info.At.After(s.at) {
 			s.at = q.Info.At
 		}
 	}
 	return s, nil
-}
-
-// visibleQueues returns the queues and subscriptions in the user's scope, in a slice of its own.
-func (v *visit) visibleQueues(s *snapshot) []*queueRow {
-	var rows []*queueRow
-	for _, q := range s.queues {
-		if !q.IsTopic() && v.Sees(q.Name) {
-			rows = append(rows, q)
-		}
-	}
-	return rows
-}
-
-// deadLetterCounts returns how many dead letters each dead-letter path of q has.
-func (q *queueRow) deadLetterCounts() map[string]int64 {
-	return map[string]int64{
-		broker.FormatDeadLetterPath(q.Name): q.Counts.DeadLetter, broker.FormatTransferDeadLetterPath(q.Name): q.Counts.TransferDeadLetter,
-	}
 }

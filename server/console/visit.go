@@ -4,6 +4,7 @@ import (
 	"context"
 	"encoding/base64"
 	"maps"
+	"net"
 	"net/http"
 	"net/url"
 	"strconv"
@@ -11,6 +12,7 @@ import (
 
 	"parley/api"
 	"parley/broker"
+	"parley/internal/english"
 )
 
 // visit is one request. Templates call its exported methods.
@@ -100,7 +102,7 @@ const maxFlashBytes = 1500
 // done ends a request that changed something. The next page shows text once.
 func (v *visit) done(to, text string) error {
 	v.invalidate()
-	v.setCookie("flash", base64.RawURLEncoding.EncodeToString([]byte(truncate(text, maxFlashBytes))), 60)
+	v.setCookie("flash", base64.RawURLEncoding.EncodeToString([]byte(english.Truncate(text, maxFlashBytes))), 60)
 	return v.redirect(to)
 }
 
@@ -151,4 +153,20 @@ func (v *visit) matchesSearch(names ...string) bool {
 		}
 	}
 	return false
+}
+
+// cookieName includes the port, because browsers share cookies among all ports of a host.
+func (v *visit) cookieName(purpose string) string {
+	if _, port, err := net.SplitHostPort(v.r.Host); err == nil {
+		purpose += "_" + port
+	}
+	return "parley_" + purpose
+}
+
+// setCookie uses SameSite=Lax, so that a link in an alert opens logged in. No GET request changes anything.
+func (v *visit) setCookie(purpose, value string, seconds int) {
+	http.SetCookie(v.w, &http.Cookie{
+		Name: v.cookieName(purpose), Value: value, Path: v.url(""), MaxAge: seconds, HttpOnly: true, SameSite: http.SameSiteLaxMode,
+		Secure: v.r.TLS != nil || v.r.Header.Get("X-Forwarded-Proto") == "https",
+	})
 }

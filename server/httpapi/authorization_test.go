@@ -32,11 +32,12 @@ var access = []struct {
 		"call beginDialog sendOnDialog endDialog setTimer cancelTimer"},
 	{"listen manage", rejectsForeign, "receive complete abandon deadLetter defer release renew"},
 	{"listen read manage", rejectsForeign, "peek getMessage listDeadLetters getDeadLetter"},
-	{"read manage", rejectsForeign, "getQueue getTopic listRules testRules groupDeadLetters listResubmitJobs listSessions getSessionState getDialog listRetained getSchedule"},
-	{"read manage", filters, "listQueues listTopics listDialogs listSchedules listHosts getTrace listEvents streamEvents"},
+	{"read manage", rejectsForeign, "getQueue getTopic listRules testRules groupDeadLetters listResubmitJobs listSessions getSessionState getDialog listRetained getSchedule getBulkAction"},
+	{"read manage", filters, "listQueues listTopics listDialogs listSchedules listHosts getTrace listEvents streamEvents searchDeadLetters listBulkActions"},
 	{"read manage", needsUnscoped, "listDefinitions listPlugins listPluginVersions getPluginTrial listDatabases audit"},
 	{"manage", rejectsForeign, "deleteQueue setQueueStatus purge deleteMessage cancelMessage deadLetterMessage editMessage purgeDeadLetters deleteDeadLetter " +
-		"resubmit editDeadLetter startResubmitJob resumeResubmitJob clearSessionState setSessionValue deleteSessionValue moveDialog pauseSchedule resumeSchedule"},
+		"resubmit editDeadLetter startResubmitJob resumeResubmitJob clearSessionState setSessionValue deleteSessionValue moveDialog pauseSchedule resumeSchedule " +
+		"startBulkResubmit startBulkPurge cancelBulkAction resumeBulkAction"},
 	{"manage", needsUnscoped, "plan apply removeDefinition deployPlugin rollBackPlugin promotePlugin replay repair"},
 	{"send listen read manage", filters, "whoami"},
 }
@@ -47,6 +48,8 @@ var completions = map[string]struct{ query, body string }{
 	"beginDialog":       {body: `{"from":"//shop/Web","to":"//shop/Stock"}`},
 	"endDialog":         {body: `{"error_code":1}`},
 	"deleteQueue":       {query: "?dry_run=true"},
+	"startBulkResubmit": {query: "?queue=shop&reason=None"},
+	"startBulkPurge":    {query: "?queue=shop&reason=None"},
 	"editMessage":       {body: `{}`},
 	"editDeadLetter":    {body: `{}`},
 	"deadLetterMessage": {body: `{}`},
@@ -83,7 +86,9 @@ func TestEveryRouteEnforcesRolesAndScopes(t *testing.T) {
 	x.want(200, "PUT /v1/queues/shop-small/status", `{"status":"disabled"}`)
 	must(t, x.client.Broker().PublishHost(t.Context(), broker.HostReport{Name: "h", Monitors: []broker.MonitorReport{{Queue: "shop-stock"}}}, time.Hour))
 	handle := x.want(201, "POST /v1/dialogs", completions["beginDialog"].body).get("conversation_handle")
-	fill := strings.NewReplacer("{queue}", "shop", "{topic}", "shop-news", "{sequence_number}", "999", "{lock_token}", "none", "{handle}", handle,
+	x.deadLetter("shop", "secret", "Bad")
+	action := x.want(202, "POST /v1/deadletters/purge?queue=shop&reason=None", "").get("id")
+	fill := strings.NewReplacer("{action}", action, "{queue}", "shop", "{topic}", "shop-news", "{sequence_number}", "999", "{lock_token}", "none", "{handle}", handle,
 		"{session}", "s", "{key}", "k", "{job}", "j", "{kind}", "contract", "{name}", "nightly", "{plugin}", "p", "{id}", "m1")
 
 	tokens := map[api.Role]string{}

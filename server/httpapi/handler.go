@@ -50,7 +50,7 @@ func New(opt Options) (*Handler, error) {
 	h.draining, h.drain = context.WithCancel(context.Background())
 	h.api = huma.NewAPI(humaConfig(), adapter{h})
 	for _, add := range []func(){
-		h.sendRoutes, h.receiveRoutes, h.dialogRoutes, h.queueRoutes, h.messageRoutes, h.deadLetterRoutes, h.jobRoutes, h.sessionRoutes,
+		h.sendRoutes, h.receiveRoutes, h.dialogRoutes, h.queueRoutes, h.messageRoutes, h.deadLetterRoutes, h.jobRoutes, h.bulkRoutes, h.sessionRoutes,
 		h.definitionRoutes, h.pluginRoutes, h.diagnosisRoutes, h.eventRoutes, h.webhookRoutes, h.handshakeRoutes,
 	} {
 		add()
@@ -77,8 +77,8 @@ func (h *Handler) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	h.mux.ServeHTTP(w, r)
 }
 
-// Drain ends event streams, makes long polls return without messages and pauses resubmit jobs, now and from now on. Other requests run to
-// their end. Call it when the server starts to shut down.
+// Drain ends event streams, makes long polls return without messages and pauses resubmit jobs and bulk actions, now and from now on.
+// Other requests run to their end. Call it when the server starts to shut down.
 func (h *Handler) Drain() { h.drain() }
 
 // untilDrained returns a context that also ends with Drain.

@@ -15,13 +15,13 @@ import (
 const defaultJobWait = 20 * time.Second
 
 type runJobInput struct {
-	Rate float64        `query:"rate" minimum:"1" doc:"Messages per second; default unlimited"`
+	Rate param.Rate     `query:"rate" doc:"Such as 50/s or 100/m; default unlimited"`
 	Wait param.Duration `query:"wait" doc:"How long this request works on the job; default 20s, at most 5m"`
 }
 
 type startJobInput struct {
 	param.Filter
-	Rate   float64        `query:"rate" minimum:"1" doc:"Messages per second; default unlimited"`
+	Rate   param.Rate     `query:"rate" doc:"Such as 50/s or 100/m; default unlimited"`
 	Wait   param.Duration `query:"wait" doc:"How long this request works on the job; default 20s, at most 5m"`
 	DryRun bool           `query:"dry_run" doc:"Only count the dead letters"`
 }
@@ -85,7 +85,7 @@ func (h *Handler) runJob(ctx context.Context, c *call, job *api.ResubmitJob, in 
 	run, pause := context.WithCancel(ctx)
 	defer pause()
 	deadline := time.Now().Add(wait)
-	_, err = h.admin.RunResubmit(run, job, api.ResubmitOptions{Rate: in.Rate, Each: func(api.Resubmitted) {
+	_, err = h.admin.RunResubmit(run, job, api.ResubmitOptions{Rate: in.Rate.PerSecond, Each: func(api.Resubmitted) {
 		if time.Now().After(deadline) || h.draining.Err() != nil {
 			pause()
 		}

@@ -90,6 +90,7 @@ var pathSegments = map[string]string{
 	"handle":          "The conversation_handle of one side",
 	"session":         "A session id",
 	"key":             "A key of the session's state",
+	"action":          "The id of a bulk action",
 	"job":             "The name of a resubmit job",
 	"kind":            "message_type, contract, service, priority, notification or schedule",
 	"name":            "Its name",

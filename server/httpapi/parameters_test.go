@@ -32,6 +32,7 @@ var prerequisites = map[string]string{
 
 // unprobed are the parameters whose effect needs a running plugin, a clock or a stream.
 var unprobed = regexp.MustCompile(`^(deployPlugin|rollBackPlugin|promotePlugin|replay|listPlugins|listHosts|streamEvents)\.|ResubmitJob\.rate$|^resumeResubmitJob\.wait$` +
+	`|^startBulk|\.in_bodies$` + // TestSearchAndBulkActions has them
 	`|^getTrace\.sequence_number$` + // it needs a long queue
 	`|^testRules\.(Parley-(Message-Type|Delay|Scheduled-Time)|trace|baggage)`) // the verdict is that of a real send, whose rules do not see these
 

@@ -36,10 +36,10 @@ func (s *DeadLetterFlags) Read() (err error) {
 		return Usagef("--group must be a ten-digit group id such as 3f09a1c2d4 (see parley deadletter groups), got %q", s.group)
 	}
 	now := time.Now()
-	if s.Filter.Since, err = instantOf("--since", s.since, now); err != nil {
+	if s.Filter.Since, err = api.ParseTime("--since", s.since, now); err != nil {
 		return err
 	}
-	if s.Filter.Until, err = instantOf("--until", s.until, now); err != nil {
+	if s.Filter.Until, err = api.ParseTime("--until", s.until, now); err != nil {
 		return err
 	}
 	if !s.Filter.Until.IsZero() && !s.Filter.Until.After(s.Filter.Since) {
@@ -47,15 +47,6 @@ func (s *DeadLetterFlags) Read() (err error) {
 	}
 	s.Filter.Condition, s.Filter.Group = s.where.Condition, s.group
 	return s.where.Check()
-}
-
-// instantOf is the instant that a flag says; zero when it says none.
-func instantOf(flag, text string, now time.Time) (time.Time, error) {
-	ago, at, err := api.ParsePastTime(flag, text, now)
-	if err == nil && ago > 0 {
-		at = now.Add(-ago)
-	}
-	return at, err
 }
 
 // Given reports whether a flag chooses, read or not.

@@ -13,7 +13,7 @@ import (
 // command is the group.
 func (g commands) command() *cobra.Command {
 	return cmdutil.Group("deadletter", "Inspect, resubmit and purge dead letters",
-		g.list(), g.groups(), g.export(), g.show(), g.resubmit(), g.purge(),
+		g.list(), g.search(), g.groups(), g.export(), g.show(), g.resubmit(), g.purge(),
 		messagecmd.EditCommand(cmdutil.Deps(g), "Resubmit a dead letter with a changed body or properties", api.DeadLetterPath),
 	)
 }

@@ -1,2 +1,2 @@
-// Package deadlettercmd has the command deadletter.
+// Package deadlettercmd has the commands deadletter and bulk.
 package deadlettercmd

@@ -59,7 +59,7 @@ stays and is listed.`,
 	f.BoolVar(&r.all, "all", false, "resubmit all current dead letters")
 	r.choice.Flags(cmd)
 	r.choice.GroupFlag(cmd)
-	f.Var(&r.rate, "rate", "rate limit, such as 50/s (default: unlimited)")
+	f.Var(&r.rate, "rate", "rate limit, such as 50/s or 100/m (default: unlimited)")
 	f.BoolVar(&r.dryRun, "dry-run", false, "only print how many would be resubmitted")
 	f.StringVar(&r.resume, "resume", "", "resume an interrupted resubmit; use --resume=JOB if there are several")
 	f.Lookup("resume").NoOptDefVal = anyJob

@@ -28,14 +28,10 @@ func (r *rate) String() string {
 	return strconv.FormatFloat(r.n, 'g', -1, 64) + "/s"
 }
 
-// Set takes a number a second; the /s may be left out.
-func (r *rate) Set(text string) error {
-	n, err := strconv.ParseFloat(strings.TrimSuffix(text, "/s"), 64)
-	if err != nil || n < 0.001 || n > 1e6 {
-		return fmt.Errorf("must be a rate such as 50/s, got %q", text)
-	}
-	r.n = n
-	return nil
+// Set implements pflag.Value.
+func (r *rate) Set(text string) (err error) {
+	r.n, err = api.ParseRate(text)
+	return err
 }
 
 // Type says what it is in the help.

@@ -22,17 +22,30 @@ func (g commands) list() *cobra.Command {
 
 // listOf makes the command that lists some queues, which have that name.
 func (g commands) listOf(what string, shown func(*broker.QueueInfo) bool) *cobra.Command {
-	return &cobra.Command{
+	var unhealthy bool
+	cmd := &cobra.Command{
 		Use:   "list",
 		Short: "List all " + what + " with their counts",
 		Long: "List all " + what + ` with their counts, the age of the oldest waiting or locked message, and their open readers. With no open reader,
 READERS shows "idle" if a host has a plugin for the queue (or the status that blocks it), and "no host" otherwise. Notes
-below the table say since when and why a queue is not active.`,
+below the table say since when and why a queue is not active.
+
+The JSON field health has the worst state of each, as the console shows it: off, blocked, disabled, no_host, lagging,
+failing or healthy.`,
 		Args: cmdutil.Exactly(),
 		RunE: g.Conn.Action(func(cmd *cobra.Command, c *cmdutil.Connection, _ []string) error {
 			queues, failed := c.Admin.Queues(cmd.Context())
 			if failed != nil && len(queues) == 0 {
 				return failed
+			}
+			if unhealthy {
+				p := g.Out.Rows(cmd, "NAME", "HEALTH", "DETAIL")
+				for _, q := range queues {
+					if shown(q.Info) && q.Health != api.HealthOK {
+						p.Row(q, q.Name, q.Health, q.HealthDetail)
+					}
+				}
+				return cmp.Or(p.End("no unhealthy "+what+" in namespace "+c.Opt.Namespace), failed)
 			}
 			p := g.Out.Rows(cmd, "NAME", "STATUS", "READY", "LOCKED", "RETRYING", "SCHEDULED", "DEFERRED", "DEAD", "TRANSMISSION", "OLDEST", "READERS")
 			var listed []broker.QueueInfo
@@ -49,6 +62,8 @@ below the table say since when and why a queue is not active.`,
 			return cmp.Or(err, failed)
 		}),
 	}
+	cmd.Flags().BoolVar(&unhealthy, "unhealthy", false, "list only those in trouble, with their health and its cause")
+	return cmd
 }
 
 // WriteDisabled says behind a list why queues are not active.

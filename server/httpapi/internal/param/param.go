@@ -2,9 +2,13 @@
 package param
 
 import (
+	"errors"
 	"time"
 
+	"github.com/danielgtaylor/huma/v2"
+
 	"parley/api"
+	"parley/broker"
 )
 
 // Duration is a duration such as 500ms, 20s or 7d.
@@ -28,6 +32,32 @@ func (d Duration) Or(otherwise time.Duration) time.Duration {
 	return otherwise
 }
 
+// Rate is a number of messages per second, written as 50, 50/s or 100/m.
+type Rate struct{ PerSecond float64 }
+
+// UnmarshalText implements encoding.TextUnmarshaler.
+func (r *Rate) UnmarshalText(text []byte) (err error) {
+	r.PerSecond, err = api.ParseRate(string(text))
+	return err
+}
+
+// Schema implements huma.SchemaProvider. Generated clients may pass a number.
+func (Rate) Schema(huma.Registry) *huma.Schema {
+	return &huma.Schema{AnyOf: []*huma.Schema{{Type: huma.TypeString}, {Type: huma.TypeNumber}}}
+}
+
+// Time is a timestamp, a time of day in UTC, or a duration before now.
+type Time struct{ Value time.Time }
+
+// UnmarshalText implements encoding.TextUnmarshaler.
+func (t *Time) UnmarshalText(text []byte) (err error) {
+	if t.Value, err = api.ParseTime("the time", string(text), time.Now().UTC()); err != nil {
+		detail, _ := broker.Explain(err)
+		return errors.New(detail)
+	}
+	return nil
+}
+
 // Page selects one page of a list.
 type Page struct {
 	Cursor string `query:"cursor" doc:"next_cursor of the previous page"`
@@ -43,21 +73,35 @@ type Condition struct {
 // Filter selects dead letters.
 type Filter struct {
 	Condition
-	Group string    `query:"group" json:"group,omitempty" doc:"Only the dead letters of this group"`
-	Since time.Time `query:"since" json:"since,omitzero" doc:"Dead-lettered at or after this time"`
-	Until time.Time `query:"until" json:"until,omitzero" doc:"Dead-lettered before this time"`
+	Group    string `query:"group" doc:"Only the dead letters of this group"`
+	Since    Time   `query:"since" doc:"Dead-lettered at or after this time: a timestamp, or a duration before now such as 15m"`
+	Until    Time   `query:"until" doc:"Dead-lettered before this time"`
+	Reason   string `query:"reason" doc:"Only those with this reason"`
+	Type     string `query:"message_type" doc:"Only those of this message type"`
+	Text     string `query:"text" doc:"Only those with this text in an id, the type, the reason, an error or a property, ignoring case"`
+	InBodies bool   `query:"in_bodies" doc:"Search for text in bodies too"`
 }
 
 // API converts f.
 func (f *Filter) API() api.DeadLetterFilter {
-	return api.DeadLetterFilter{Condition: api.Condition(f.Condition), Group: f.Group, Since: f.Since, Until: f.Until}
+	return api.DeadLetterFilter{
+		Condition: api.Condition(f.Condition), Group: f.Group, Since: f.Since.Value, Until: f.Until.Value, Reason: f.Reason, Type: f.Type, Text: f.Text, InBodies: f.InBodies,
+	}
+}
+
+// Resolve implements huma.Resolver.
+func (f *Filter) Resolve(huma.Context) []error {
+	if f.InBodies && f.Text == "" {
+		return []error{&huma.ErrorDetail{Location: "query.in_bodies", Message: "needs the parameter text"}}
+	}
+	return nil
 }
 
 // Events selects events.
 type Events struct {
-	Queues []string  `query:"queue,explode" doc:"Only events of these queues"`
-	Types  []string  `query:"type,explode" doc:"Only events of these types"`
-	Since  time.Time `query:"since" doc:"Only events from this time on"`
+	Queues []string `query:"queue,explode" doc:"Only events of these queues"`
+	Types  []string `query:"type,explode" doc:"Only events of these types"`
+	Since  Time     `query:"since" doc:"Only events from this time on: a timestamp, or a duration before now such as 15m"`
 }
 
 // Rollout is how long a change of a plugin's version waits.
@@ -67,5 +111,5 @@ type Rollout struct {
 
 // Query converts e, for the events that follow the id after.
 func (e *Events) Query(after string) api.EventQuery {
-	return api.EventQuery{After: after, Since: e.Since, Queues: e.Queues, Types: e.Types}
+	return api.EventQuery{After: after, Since: e.Since.Value, Queues: e.Queues, Types: e.Types}
 }

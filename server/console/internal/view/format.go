@@ -1,69 +1,49 @@
-package console
+package view
 
 import (
 	"crypto/rand"
 	"fmt"
 	"html/template"
 	"math"
-	"net/url"
 	"reflect"
 	"regexp"
 	"strconv"
 	"strings"
 	"time"
 
-	"parley/admin"
 	"parley/api"
 	"parley/broker"
+	"parley/internal/english"
 )
 
-func (h *Handler) templateFuncs() template.FuncMap {
+// Funcs returns the template functions that format values.
+func Funcs() template.FuncMap {
 	return template.FuncMap{
-		"url":        h.url,
-		"asset":      func(name string) string { return h.url("static/"+name, "v", assetVersion()) },
-		"queueURL":   h.queueURL,
-		"messageURL": h.messageURL,
-		"traceURL":   h.externalTraceURL,
-		"count":      func(n any) string { return groupDigits(reflect.ValueOf(n).Int()) },
-		"plural":     func(n any, noun string) string { return plural(reflect.ValueOf(n).Int(), noun) },
-		"bytes":      func(n any) string { return byteSize(reflect.ValueOf(n).Int()) },
-		"duration":   shortDuration,
-		"moment":     newMoment,
-		"digest":     broker.ShortDigest,
-		"percent":    api.Percent,
-		"share":      func(part, all int64) float64 { return broker.Tally{Units: all, Failed: part}.FailureShare() },
-		"shortType":  shortType,
-		"sentence":   sentence,
-		"words":      func(s string) string { return strings.ReplaceAll(strings.ToLower(s), "_", " ") },
-		"entity":     func(path string) string { return broker.ParsePath(path).Entity },
-		"eventText":  func(e api.Event) string { return truncate(admin.EventText(&e.Event), 400) },
-		"elapsed":    elapsed,
-		"preview":    preview,
-		"tone":       func(status string) string { return tones[status] },
+		"count":     func(n any) string { return groupDigits(reflect.ValueOf(n).Int()) },
+		"plural":    func(n any, noun string) string { return Plural(reflect.ValueOf(n).Int(), noun) },
+		"bytes":     func(n any) string { return ByteSize(reflect.ValueOf(n).Int()) },
+		"duration":  shortDuration,
+		"moment":    newMoment,
+		"digest":    broker.ShortDigest,
+		"percent":   api.Percent,
+		"share":     func(part, all int64) float64 { return broker.Tally{Units: all, Failed: part}.FailureShare() },
+		"shortType": shortType,
+		"sentence":  sentence,
+		"words":     func(s string) string { return strings.ReplaceAll(strings.ToLower(s), "_", " ") },
+		"entity":    func(path string) string { return broker.ParsePath(path).Entity },
+		"elapsed":   elapsed,
+		"preview":   Preview,
+		"tone":      func(status string) string { return tones[status] },
 		"stateName": func(state string) string {
 			return strings.ReplaceAll(strings.ToLower(broker.State(state).Description()), "_", " ")
 		},
 		"remaining":    func(j api.ResubmitJob) int64 { return max(j.Letters-j.Moved-j.Refused, 0) },
+		"tried":        func(a api.BulkAction) int64 { return a.Done + a.Gone + a.Rejected },
+		"untried":      func(a api.BulkAction) int64 { return a.Total - a.Done - a.Gone - a.Rejected },
 		"editedReason": func() string { return broker.ReasonEdited },
 		"nonce":        rand.Text,
 		"list":         func(items ...any) []any { return items },
 	}
-}
-
-func (h *Handler) queueURL(path string) string {
-	return h.url("queue", "name", broker.ParsePath(path).Entity)
-}
-
-func (h *Handler) messageURL(path string, seq int64) string {
-	return h.url("message", "path", path, "seq", seq)
-}
-
-// externalTraceURL returns "" unless a tracing backend is configured.
-func (h *Handler) externalTraceURL(traceID string) string {
-	if traceID == "" {
-		return ""
-	}
-	return strings.ReplaceAll(h.opt.TraceURL, TraceIDPlaceholder, url.QueryEscape(traceID))
 }
 
 // tones are the colours of statuses, outcomes and event types. Others are neutral.
@@ -86,15 +66,16 @@ func groupDigits(n int64) string {
 	return digits
 }
 
-func plural(n int64, noun string) string {
+// Plural writes a count with its noun.
+func Plural(n int64, noun string) string {
 	if n != 1 {
 		noun += "s"
 	}
 	return groupDigits(n) + " " + noun
 }
 
-// compact writes a measurement with about three digits: 0.25, 12, 1.5k.
-func compact(x float64) string {
+// Compact writes a measurement with about three digits: 0.25, 12, 1.5k.
+func Compact(x float64) string {
 	suffix := ""
 	for _, larger := range []string{"k", "M", "G"} {
 		if x < 999.5 {
@@ -111,10 +92,11 @@ func compact(x float64) string {
 	return strconv.FormatFloat(math.Round(x*scale)/scale, 'f', -1, 64) + suffix
 }
 
-func byteSize(n int64) string {
+// ByteSize writes a size in bytes, KiB or MiB.
+func ByteSize(n int64) string {
 	switch {
 	case n < 1<<10:
-		return plural(n, "byte")
+		return Plural(n, "byte")
 	case n < 1<<20:
 		return fmt.Sprintf("%.1f KiB", float64(n)/(1<<10))
 	}
@@ -123,17 +105,10 @@ func byteSize(n int64) string {
 
 // shortDuration writes a duration in its largest unit.
 func shortDuration(d time.Duration) string {
-	switch {
-	case d < time.Second:
-		return compact(float64(max(d, 0))/float64(time.Millisecond)) + " ms"
-	case d < 2*time.Minute:
-		return fmt.Sprintf("%d s", d/time.Second)
-	case d < 2*time.Hour:
-		return fmt.Sprintf("%d min", d/time.Minute)
-	case d < 48*time.Hour:
-		return fmt.Sprintf("%d h", d/time.Hour)
+	if d < time.Second {
+		return Compact(float64(max(d, 0))/float64(time.Millisecond)) + " ms"
 	}
-	return fmt.Sprintf("%d days", d/(24*time.Hour))
+	return english.Duration(d)
 }
 
 // elapsed is shortDuration with fractions of a second, for the steps of a trace.
@@ -185,19 +160,11 @@ func sentence(text string) string {
 	return text + "."
 }
 
-// truncate cuts text to about limit bytes. The result never shares memory with text.
-func truncate(text string, limit int) string {
-	if len(text) <= limit {
-		return strings.Clone(text)
-	}
-	return strings.ToValidUTF8(text[:limit], "") + "…"
-}
-
-// preview is the start of a body, for a row of a table.
-func preview(body []byte) string {
+// Preview is the start of a body, for a row of a table.
+func Preview(body []byte) string {
 	text, ok := asText(body)
 	if !ok {
-		return byteSize(int64(len(body))) + " of binary data"
+		return ByteSize(int64(len(body))) + " of binary data"
 	}
-	return truncate(text, 240)
+	return english.Truncate(text, 240)
 }

@@ -1,4 +1,4 @@
-package console
+package view
 
 import (
 	"fmt"
@@ -7,17 +7,14 @@ import (
 	"strings"
 	"time"
 
-	"parley/api"
 	"parley/broker"
 )
-
-// chartSpans are the values of the parameter "span".
-var chartSpans = map[string]time.Duration{"": 15 * time.Minute, "1h": time.Hour, "24h": 24 * time.Hour}
 
 // plotHeight is the height of a plot's SVG coordinates. Its width is one unit per point; the stylesheet stretches both.
 const plotHeight = 100
 
-type chart struct {
+// Chart is a plot over time, with its axes and legend.
+type Chart struct {
 	Title, Unit string
 	Series      []series
 	Width       int
@@ -53,26 +50,18 @@ var (
 	backlog      = measure{"waiting or locked", "series-accent", func(t broker.Traffic) int64 { return t.Backlog }}
 )
 
-// charts returns the charts of the sum of some queues, or with nil of the whole namespace.
-func (v *visit) charts(queues []string) ([]chart, error) {
-	span, ok := chartSpans[v.Param("span")]
-	if !ok {
-		return nil, broker.ErrInvalid.With("span must be 1h or 24h, or absent for 15 minutes")
-	}
-	history, err := v.admin.History(v.ctx, api.HistoryRequest{Span: span, Queues: queues})
-	if err != nil {
-		return nil, err
-	}
+// Charts returns the charts of the whole namespace, or else of the sum of the history's queues.
+func Charts(history *broker.TrafficHistory, wholeNamespace bool) []Chart {
 	points := history.Total
-	if queues != nil {
-		points = sumTraffic(&history)
+	if !wholeNamespace {
+		points = sumTraffic(history)
 	}
-	return []chart{
-		newChart("Throughput", "per second", &history, points, time.Second, enqueued, committed),
-		newChart("Failures", "per minute", &history, points, time.Minute, failed),
-		newChart("Backlog", "messages", &history, points, 0, backlog),
-		newChart("Dead-letter inflow", "per minute", &history, points, time.Minute, deadLettered),
-	}, nil
+	return []Chart{
+		newChart("Throughput", "per second", history, points, time.Second, enqueued, committed),
+		newChart("Failures", "per minute", history, points, time.Minute, failed),
+		newChart("Backlog", "messages", history, points, 0, backlog),
+		newChart("Dead-letter inflow", "per minute", history, points, time.Minute, deadLettered),
+	}
 }
 
 func sumTraffic(history *broker.TrafficHistory) []broker.Traffic {
@@ -104,8 +93,8 @@ func (m measure) values(history *broker.TrafficHistory, points []broker.Traffic,
 	return values
 }
 
-func newChart(title, unit string, history *broker.TrafficHistory, points []broker.Traffic, per time.Duration, measures ...measure) chart {
-	c := chart{Title: title, Unit: unit, Width: len(points) - 1}
+func newChart(title, unit string, history *broker.TrafficHistory, points []broker.Traffic, per time.Duration, measures ...measure) Chart {
+	c := Chart{Title: title, Unit: unit, Width: len(points) - 1}
 	endOf := func(point int) time.Time { return history.Start.Add(time.Duration(point+1) * history.Step) }
 	c.Ticks = []time.Time{endOf(0), endOf(c.Width / 2)}
 	all := make([][]float64, len(measures))
@@ -113,7 +102,7 @@ func newChart(title, unit string, history *broker.TrafficHistory, points []broke
 		all[i] = m.values(history, points, per)
 	}
 	top := axisTop(slices.Concat(all...))
-	c.Top, c.Middle = compact(top), compact(top/2)
+	c.Top, c.Middle = Compact(top), Compact(top/2)
 	for i, m := range measures {
 		c.Series = append(c.Series, newSeries(m, all[i], top))
 	}
@@ -123,7 +112,7 @@ func newChart(title, unit string, history *broker.TrafficHistory, points []broke
 		}
 		var texts []string
 		for _, values := range all {
-			texts = append(texts, compact(values[point]))
+			texts = append(texts, Compact(values[point]))
 		}
 		c.Readouts = append(c.Readouts, readout{float64(point) - 0.5, endOf(point), strings.Join(texts, " ")})
 	}
@@ -163,7 +152,7 @@ func newSeries(m measure, values []float64, top float64) series {
 		fmt.Fprintf(&line, "M%sh0", run.String()) // h0 makes a single point visible
 		fmt.Fprintf(&area, "M%d %d%sV%[2]dz", start, plotHeight, run.String())
 		if end >= len(values)-1 { // the newest sample may be a moment away
-			s.Latest = compact(values[end-1])
+			s.Latest = Compact(values[end-1])
 		}
 		start = end
 	}
@@ -171,29 +160,22 @@ func newSeries(m measure, values []float64, top float64) series {
 	return s
 }
 
-// sparkline is the recent enqueue rate of one queue.
-type sparkline struct {
+// Sparkline is the recent enqueue rate of one queue.
+type Sparkline struct {
 	series
 	Width int
 }
 
-func (v *visit) sparklines(rows []*queueRow) (map[string]sparkline, error) {
-	names := make([]string, len(rows))
-	for i, q := range rows {
-		names[i] = q.Name
-	}
-	history, err := v.admin.History(v.ctx, api.HistoryRequest{Span: chartSpans[""], Queues: names})
-	if err != nil {
-		return nil, err
-	}
-	lines := make(map[string]sparkline, len(names))
-	for _, name := range names {
+// Sparklines returns one for each of the queues.
+func Sparklines(history *broker.TrafficHistory, queues []string) map[string]Sparkline {
+	lines := make(map[string]Sparkline, len(queues))
+	for _, name := range queues {
 		m := enqueued
 		if history.Queues[name] == nil {
 			m.class = "series-muted"
 		}
-		values := m.values(&history, history.Queues[name], time.Second)
-		lines[name] = sparkline{newSeries(m, values, axisTop(values)), len(values) - 1}
+		values := m.values(history, history.Queues[name], time.Second)
+		lines[name] = Sparkline{newSeries(m, values, axisTop(values)), len(values) - 1}
 	}
-	return lines, nil
+	return lines
 }

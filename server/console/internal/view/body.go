@@ -1,4 +1,4 @@
-package console
+package view
 
 import (
 	"bytes"
@@ -10,6 +10,8 @@ import (
 	"strings"
 	"unicode/utf16"
 	"unicode/utf8"
+
+	"parley/internal/english"
 )
 
 // Limits of the body viewer. The download has none.
@@ -20,8 +22,8 @@ const (
 	maxNesting          = 40 // indenting deeper documents would multiply their size
 )
 
-// bodyView is a body in one of the formats that fit it.
-type bodyView struct {
+// Body is a body in one of the formats that fit it.
+type Body struct {
 	Format    string
 	Formats   []string
 	Tokens    []token
@@ -32,9 +34,9 @@ type bodyView struct {
 // token is a run of text with the CSS class that colours it.
 type token struct{ Class, Text string }
 
-// newBodyView shows body in the wanted format, or else in the best that fits.
-func newBodyView(body []byte, wanted string) bodyView {
-	view := bodyView{Size: len(body)}
+// NewBody shows body in the wanted format, or else in the best that fits.
+func NewBody(body []byte, wanted string) Body {
+	view := Body{Size: len(body)}
 	texts := map[string]string{}
 	offer := func(format, text string, fits bool) {
 		if fits {
@@ -43,7 +45,7 @@ func newBodyView(body []byte, wanted string) bodyView {
 	}
 	text, isText := asText(body)
 	if isText && len(text) <= maxShownBytes {
-		indented, ok := indentJSON(text)
+		indented, ok := IndentJSON(text)
 		offer("json", indented, ok)
 		indented, ok = indentXML(text)
 		offer("xml", indented, ok)
@@ -58,7 +60,7 @@ func newBodyView(body []byte, wanted string) bodyView {
 	case wanted == "hex":
 		view.Tokens, view.Truncated = []token{{Text: hex.Dump(body[:min(len(body), maxHexBytes)])}}, len(body) > maxHexBytes
 	case wanted == "text" || len(text) > maxHighlightedBytes:
-		view.Tokens, view.Truncated = []token{{Text: truncate(text, maxShownBytes)}}, len(text) > maxShownBytes
+		view.Tokens, view.Truncated = []token{{Text: english.Truncate(text, maxShownBytes)}}, len(text) > maxShownBytes
 	case wanted == "json":
 		view.Tokens = highlight(text, jsonSyntax)
 	default:
@@ -84,8 +86,8 @@ func asText(body []byte) (string, bool) {
 	return string(utf16.Decode(units)), true
 }
 
-// indentJSON changes only whitespace, so numbers keep all their digits and members their order.
-func indentJSON(text string) (string, bool) {
+// IndentJSON changes only whitespace, so numbers keep all their digits and members their order.
+func IndentJSON(text string) (string, bool) {
 	decoder := json.NewDecoder(strings.NewReader(text))
 	decoder.UseNumber()
 	for depth := 0; ; {

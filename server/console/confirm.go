@@ -1,0 +1,156 @@
+package console
+
+import (
+	"cmp"
+	"net/http"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"parley/api"
+	"parley/broker"
+	"parley/server/console/internal/view"
+)
+
+// maxItems bounds a selection by checkboxes.
+const maxItems = 1000
+
+// items reads the parameters "item", each SEQ:PATH, and returns the sequence numbers by path.
+func (v *visit) items() (map[string][]int64, error) {
+	numbers := map[string][]int64{}
+	if len(v.r.Form["item"]) > maxItems {
+		return nil, broker.ErrInvalid.With("select at most %d dead letters, or use a filter", maxItems)
+	}
+	for _, item := range v.r.Form["item"] {
+		number, path, _ := strings.Cut(item, ":")
+		seq, err := strconv.ParseInt(number, 10, 64)
+		if err != nil || !api.IsDeadLetterPath(path) {
+			return nil, broker.ErrInvalid.With("%.80q does not name a dead letter", item)
+		}
+		if !slices.Contains(numbers[path], seq) {
+			numbers[path] = append(numbers[path], seq)
+		}
+	}
+	if len(numbers) == 0 {
+		return nil, broker.ErrInvalid.With("no dead letter is selected: tick some, then try again")
+	}
+	return numbers, nil
+}
+
+// selectsItems reports whether the request comes from checkboxes. With none ticked it must not fall back to everything.
+func (v *visit) selectsItems() bool { return v.r.Form.Has("item") || v.r.Form.Has("items") }
+
+type confirmPage struct {
+	api.DeadLetterSearch
+	State   searchState
+	Purge   bool
+	Count   int64
+	Queues  []pathCount // the largest
+	More    int         // further ones
+	Groups  []*view.Group
+	Items   []string
+	Chips   []chip
+	Phrase  string // what the user must type to purge
+	Since   string // the time range as timestamps, which mean the same when the form is posted
+	Until   string
+	Problem *problem
+}
+
+// maxSummarized is how many queues and causes a confirmation lists.
+const maxSummarized = 6
+
+func confirmResubmit(v *visit) error { return v.renderConfirmation(false, nil) }
+func confirmPurge(v *visit) error    { return v.renderConfirmation(true, nil) }
+
+func (v *visit) renderConfirmation(purge bool, rejected error) error {
+	p := confirmPage{Purge: purge, Chips: v.chips(), Items: v.r.Form["item"]}
+	if v.selectsItems() {
+		numbers, err := v.items()
+		if err != nil {
+			return err
+		}
+		p.ByPath = map[string]int64{}
+		for path, seqs := range numbers {
+			p.ByPath[path] = int64(len(seqs))
+		}
+	} else {
+		q, err := v.deadLetterQuery()
+		if err != nil {
+			return err
+		}
+		found, state := v.scan(q)
+		if state.err != nil {
+			return state.err
+		}
+		p.DeadLetterSearch, p.State, p.Groups = found, state, view.Regroup(found.Groups, "error")
+		p.Groups = p.Groups[:min(len(p.Groups), maxSummarized)]
+		p.Since, p.Until = timestamp(p.Filter.Since), timestamp(p.Filter.Until)
+	}
+	for path, n := range p.ByPath {
+		if err := v.checkManages(path); err != nil {
+			return err
+		}
+		p.Count, p.Queues = p.Count+n, append(p.Queues, pathCount{path, n})
+	}
+	slices.SortFunc(p.Queues, largestFirst)
+	p.More, p.Queues = max(len(p.Queues)-maxSummarized, 0), p.Queues[:min(len(p.Queues), maxSummarized)]
+	title := "Purge dead letters"
+	if !purge {
+		title, p.Count = "Resubmit dead letters", p.Count-p.Edited
+	}
+	p.Phrase = purgePhrase(p.Count)
+	status := http.StatusOK
+	if rejected != nil {
+		p.Problem = v.problem(rejected)
+		status = p.Problem.Status
+	}
+	return v.renderStatus(status, "confirm", "deadletters", title, p)
+}
+
+func purgePhrase(count int64) string { return "purge " + strconv.FormatInt(count, 10) }
+
+func timestamp(t time.Time) string {
+	if t.IsZero() {
+		return ""
+	}
+	return t.UTC().Format(time.RFC3339Nano)
+}
+
+// confirmed reads the posted confirmation. A filter must end at the time of the count, so that it cannot cover messages that have failed since,
+// including those that another operator has just resubmitted.
+func (v *visit) confirmed() (api.BulkRequest, error) {
+	if v.selectsItems() {
+		numbers, err := v.items()
+		return api.BulkRequest{SequenceNumbers: numbers}, err
+	}
+	q, err := v.deadLetterQuery()
+	if err == nil && q.filter.Until.IsZero() {
+		err = broker.ErrInvalid.With("the confirmation has no end time: reload its page")
+	}
+	return api.BulkRequest{Queue: q.queue, Filter: q.filter}, err
+}
+
+func startResubmit(v *visit) error {
+	req, err := v.confirmed()
+	if err != nil {
+		return err
+	}
+	if req.Rate, err = v.rate(); err != nil {
+		return v.renderConfirmation(false, err)
+	}
+	return v.startBulk(req)
+}
+
+func startPurge(v *visit) error {
+	req, err := v.confirmed()
+	count, badCount := v.number("count")
+	if err = cmp.Or(err, badCount); err != nil {
+		return err
+	}
+	if phrase := purgePhrase(count); strings.TrimSpace(v.Param("confirm")) != phrase {
+		return v.renderConfirmation(true, broker.ErrInvalid.With("nothing was deleted: type %q to confirm", phrase))
+	}
+	req.Purge = true
+	return v.startBulk(req)
+}

@@ -1,0 +1,102 @@
+package view
+
+import (
+	"slices"
+	"time"
+
+	"parley/api"
+	"parley/broker"
+)
+
+// maxTraceRows bounds the waterfall.
+const maxTraceRows = 500
+
+// waterfallRow is a step with its bar, in percent of the trace's duration.
+type waterfallRow struct {
+	api.TraceStep
+	Indent   []struct{}
+	Offset   time.Duration
+	Timed    bool
+	X, Width float64
+	Class    string
+
+	start, end time.Time
+}
+
+// minBarWidth keeps an instant visible, in percent.
+const minBarWidth = 0.8
+
+// Waterfall is the steps of a trace on one time axis.
+type Waterfall struct {
+	Rows     []waterfallRow
+	More     int
+	Start    time.Time
+	Duration time.Duration
+	TraceID  string
+}
+
+// NewWaterfall lays out the first steps.
+func NewWaterfall(steps []api.TraceStep) (p Waterfall) {
+	p.More = max(len(steps)-maxTraceRows, 0)
+	var end time.Time
+	for _, s := range steps[:len(steps)-p.More] {
+		row := waterfallRow{TraceStep: s, Indent: make([]struct{}, min(s.Depth, 12)), Class: barClass(&s)}
+		if at := s.Time.Time(); !at.IsZero() {
+			row.start, row.end = at.Add(-s.Duration), at
+			p.Start, end = earlier(p.Start, row.start), slices.MaxFunc([]time.Time{end, at}, time.Time.Compare)
+		}
+		if p.Rows = append(p.Rows, row); p.TraceID == "" {
+			p.TraceID = s.TraceID
+		}
+	}
+	p.Duration = end.Sub(p.Start)
+	for i := range p.Rows {
+		row := &p.Rows[i]
+		if row.Step == "message" {
+			p.spanChildren(i)
+		}
+		if row.Timed = !row.start.IsZero(); row.Timed {
+			row.Offset = row.start.Sub(p.Start)
+			scale := (100 - minBarWidth) / float64(max(p.Duration, 1))
+			row.X, row.Width = float64(row.Offset)*scale, float64(row.end.Sub(row.start))*scale+minBarWidth
+		}
+	}
+	return p
+}
+
+// spanChildren stretches the bar of the message in row i from its send to its last attempt.
+func (p *Waterfall) spanChildren(i int) {
+	row := &p.Rows[i]
+	for k := i - 1; k >= 0; k-- {
+		if parent := &p.Rows[k]; parent.Depth < row.Depth {
+			row.start = earlier(row.start, parent.end)
+			break
+		}
+	}
+	for k := i + 1; k < len(p.Rows) && p.Rows[k].Depth > row.Depth; k++ {
+		if child := &p.Rows[k]; child.Depth == row.Depth+1 {
+			row.start, row.end = earlier(row.start, child.start), slices.MaxFunc([]time.Time{row.end, child.end}, time.Time.Compare)
+		}
+	}
+	row.end = slices.MaxFunc([]time.Time{row.end, row.start}, time.Time.Compare)
+}
+
+// earlier ignores a zero time.
+func earlier(a, b time.Time) time.Time {
+	if a.IsZero() || !b.IsZero() && b.Before(a) {
+		return b
+	}
+	return a
+}
+
+func barClass(s *api.TraceStep) string {
+	switch {
+	case s.Step == "message":
+		return "series-muted lifetime"
+	case s.Step != broker.StepAttempt:
+		return "series-accent"
+	case tones[s.Outcome] != "":
+		return "series-" + tones[s.Outcome]
+	}
+	return "series-warn"
+}

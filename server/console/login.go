@@ -1,0 +1,58 @@
+package console
+
+import (
+	"cmp"
+	"net/http"
+	"strings"
+	"time"
+
+	"parley/api"
+	"parley/broker"
+)
+
+// The session cookie holds the access token itself, so that any host behind a load balancer can check it, and revoking the token ends the session.
+const sessionLifetime = 12 * time.Hour
+
+// LoginPath returns the path and query of a link that logs in as user without a token. It works once, and only on this Handler.
+func (h *Handler) LoginPath(user api.Principal) string {
+	return h.url("login", "code", h.logins.invite(user))
+}
+
+func showLogin(v *visit) error {
+	code := v.Param("code")
+	if code == "" || v.r.Method == http.MethodHead { // a link checker must not use up the link
+		return v.renderLogin(nil)
+	}
+	if session, ok := v.logins.redeem(code); ok {
+		v.setCookie("session", session, int(30*24*time.Hour/time.Second)) // it ends with this process
+		return v.redirect(v.url(""))
+	}
+	if v.authenticate() == nil {
+		return v.redirect(v.url(""))
+	}
+	return v.renderLogin(broker.ErrUnauthenticated.With("This link has already been used. Restart the command for a new one, or log in with a token"))
+}
+
+func (v *visit) renderLogin(err error) error {
+	if err == nil {
+		return v.render("login", "", "Log in", nil)
+	}
+	p := v.problem(err)
+	return v.renderStatus(p.Status, "login", "", "Log in", p)
+}
+
+func login(v *visit) error {
+	token := strings.TrimSpace(v.r.PostForm.Get("token"))
+	user, err := v.admin.Authenticate(v.ctx, token)
+	if err = cmp.Or(err, user.CheckRole(api.PermissionRead)); err != nil {
+		return v.renderLogin(err)
+	}
+	v.setCookie("session", token, int(sessionLifetime/time.Second))
+	return v.redirect(v.returnURL())
+}
+
+func logout(v *visit) error {
+	v.logins.end(v.credential)
+	v.setCookie("session", "", -1)
+	return v.redirect(v.url("login"))
+}

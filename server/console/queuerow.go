@@ -1,0 +1,83 @@
+package console
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+	"time"
+
+	"parley/api"
+)
+
+// healthOrder goes from the best to the worst.
+var healthOrder = []string{api.HealthOK, api.HealthFailing, api.HealthLagging, api.HealthNoHost, api.HealthDisabled, api.HealthBlocked, api.HealthOff}
+
+func severityOf(health string) int { return slices.Index(healthOrder, health) }
+
+// queueRow is a queue as tables show it.
+type queueRow struct {
+	*api.Queue
+	Monitors []api.HostMonitor
+	Backlog  int64
+	Dead     int64 // in the DLQ and the transfer DLQ
+	Age      time.Duration
+}
+
+func newQueueRow(q *api.Queue, monitors []api.HostMonitor) *queueRow {
+	row := &queueRow{
+		Queue: q, Monitors: monitors,
+		Backlog: q.Counts.Ready + q.Counts.Locked + q.Counts.Retrying, Dead: q.Counts.DeadLetter + q.Counts.TransferDeadLetter,
+	}
+	if !q.Info.Oldest.IsZero() {
+		row.Age = q.Info.At.Sub(q.Info.Oldest)
+	}
+	return row
+}
+
+func (q *queueRow) severity() int { return severityOf(q.Health) }
+
+// IsTopic reports whether the row is a topic.
+func (q *queueRow) IsTopic() bool { return q.Info.Topic != nil }
+
+// Label is the row's health in words.
+func (q *queueRow) Label() string {
+	switch q.Health {
+	case api.HealthOff:
+		return "OFF"
+	case api.HealthDisabled:
+		return strings.ReplaceAll(q.Status, "_", " ")
+	}
+	return strings.ReplaceAll(q.Health, "_", " ")
+}
+
+// Tone is the colour of the row's label.
+func (q *queueRow) Tone() string {
+	switch q.Health {
+	case api.HealthOff, api.HealthBlocked:
+		return "bad"
+	case api.HealthOK:
+		return "ok"
+	}
+	return "warn"
+}
+
+// queueOrders are the sort orders of the queue table. Ties keep the order of names.
+var queueOrders = map[string]func(a, b *queueRow) int{
+	"":        byTrouble,
+	"name":    func(*queueRow, *queueRow) int { return 0 },
+	"backlog": func(a, b *queueRow) int { return cmp.Compare(b.Backlog, a.Backlog) },
+	"oldest":  func(a, b *queueRow) int { return cmp.Compare(b.Age, a.Age) },
+	"dead":    func(a, b *queueRow) int { return cmp.Compare(b.Dead, a.Dead) },
+}
+
+// byTrouble ignores the age and backlog of healthy queues, so that their rows do not jump at every refresh.
+func byTrouble(a, b *queueRow) int {
+	if a.Health != b.Health {
+		return cmp.Compare(b.severity(), a.severity())
+	}
+	byAge := 0
+	if a.severity() >= severityOf(api.HealthLagging) {
+		byAge = cmp.Compare(b.Age, a.Age)
+	}
+	return cmp.Or(byAge, cmp.Compare(b.RecentDead, a.RecentDead), cmp.Compare(b.Dead, a.Dead))
+}

@@ -61,7 +61,7 @@ func CheckDefinitions(d *Definitions) error {
 // CheckQueueSettings returns what is wrong with the settings of one queue.
 func CheckQueueSettings(q *QueueSettings) error {
 	bad := func(what string, v any) error { return ErrInvalid.With("queue %q: %s %v", q.Name, what, v) }
-	errs := []error{checkTopic(q), q.CheckRateLimit(), q.CheckFairness(), q.CheckCompression()}
+	errs := []error{checkTopic(q), q.CheckRateLimit(), q.CheckFairness(), q.CheckCompression(), q.CheckJobs()}
 	if q.MaxDelivery < 1 {
 		errs = append(errs, bad("max_delivery_count is at least 1, not", q.MaxDelivery))
 	}
@@ -107,7 +107,7 @@ func CheckQueueSettings(q *QueueSettings) error {
 	if q.ForwardTo != "" && q.RequiresSession {
 		errs = append(errs, ErrForwardOfSessions.With("queue %q: have the queue that it forwards to require them", q.Name))
 	}
-	if q.ForwardDeadTo != "" && q.OnDeadLetter == "park" {
+	if q.ForwardDeadTo != "" && q.OnDeadLetter == "park" && !q.Jobs.On() {
 		errs = append(errs, ErrForwardOfParked.With("queue %q: what waits behind a dead letter would go on as soon as that is forwarded; take one of the two away", q.Name))
 	}
 	switch q.Said {

@@ -197,6 +197,18 @@ var (
 	ErrNoSubscription = &Error{Reason: "NoMatchingSubscription", Kind: ErrorConflict, Exit: ExitConflict, Text: "no subscription of the topic matches the message", vague: true}
 	// ErrJobElsewhere is returned by a part of a job when another process has gone on with the job meanwhile, or has ended it.
 	ErrJobElsewhere = &Error{Reason: "JobElsewhere", Kind: ErrorConflict, Exit: ExitConflict, Text: "another process has taken over the job", vague: true}
+	// ErrUnknownJob is returned for a job that was never started, or is no longer kept.
+	ErrUnknownJob = &Error{Reason: "JobNotFound", Kind: ErrorNotFound, Exit: ExitNotFound, Text: "the job was not found", vague: true}
+	// ErrNotJobQueue is returned for what only jobs have, on a queue without them.
+	ErrNotJobQueue = &Error{Reason: "NotAJobQueue", Kind: ErrorInvalid, Exit: ExitUsage, Text: "the queue has no jobs", vague: true}
+	// ErrNotForJobs is returned for what would remove or change the message of a job behind its back.
+	ErrNotForJobs = &Error{Reason: "NotAllowedForJobs", Kind: ErrorInvalid, Exit: ExitUsage, Text: "a job queue does not allow it", vague: true}
+	// ErrJobStatus is returned by a cancel or a retry that the job's status rules out.
+	ErrJobStatus = &Error{Reason: "JobStatusConflict", Kind: ErrorConflict, Exit: ExitConflict, Text: "the job's status does not allow it", vague: true}
+	// ErrJobCancelled is returned to the holder of a cancelled job when it renews its lock, reports progress or completes.
+	ErrJobCancelled = &Error{Reason: "JobCancelled", Kind: ErrorConflict, Exit: ExitConflict, Text: "the job was cancelled: stop working on it, and abandon its message"}
+	// ErrJobDataSize is returned for a job's result above the queue's max_message_size, or progress above MaxJobProgress.
+	ErrJobDataSize = &Error{Reason: "JobDataSizeExceeded", Kind: ErrorTooLarge, Exit: ExitFailed, Text: "the job's result or progress is too large", vague: true}
 	// ErrLockedHeader is returned by an edit of a message that would change what it keeps.
 	ErrLockedHeader = &Error{Reason: "LockedHeader", Kind: ErrorConflict, Exit: ExitConflict, Text: "the edit changes a read-only field of the message", vague: true}
 	// ErrForwardToItself is returned by apply for a queue whose forward_to or forward_dead_letters_to names the queue itself (FW-1).

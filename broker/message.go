@@ -45,6 +45,7 @@ type Message struct {
 	SequenceNumber int64             // of the entity; increasing, gap-free, given at acceptance
 	MessageID      string            // the sender's, or made by the client
 	StoredUID      string            // the input of UID; "" if an earlier release stored the message, and for an Error or EndDialog
+	JobUID         string            // of its job, on a job queue; see IsJob
 	SessionID      string            // "" without a session
 	Kind           Kind              // application or one of the system kinds
 	Type           string            // message type name; TypeDefault when the sender named none
@@ -126,6 +127,9 @@ type Outgoing struct {
 	TTL        time.Duration // time to live, counted from acceptance or from the enqueue time; 0: forever
 	Delay      time.Duration // becomes ready this long after acceptance; 0: at once
 	At         time.Time     // becomes ready at this instant; zero: at once. Not together with Delay
+	// Debounce delays a job, and lets a later send of its id replace its message and restart the delay. If the job has started by then, the
+	// latest send becomes a new job that runs after it.
+	Debounce time.Duration
 
 	PropertyTypes map[string]PropertyType // of those Properties that are no texts; SetProperty writes both
 	StandardProperties
@@ -135,5 +139,5 @@ type Outgoing struct {
 type Receipt struct {
 	SequenceNumber int64 // 0 of a duplicate
 	MessageID      string
-	Duplicate      bool // the queue has had a message with this id and detects duplicates: this one was dropped
+	Duplicate      bool // it was dropped, because its id is that of an unfinished job, or of a recent message in a queue that detects duplicates
 }

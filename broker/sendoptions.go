@@ -23,6 +23,8 @@ type SendOptions struct {
 	AnyContent bool
 	// StoreWhileOff stores the messages in a queue that is off, where they wait. A queue that is disabled for sends still rejects them.
 	StoreWhileOff bool
+	// JobOwner is recorded in the jobs that the send starts, for access checks. A send with an owner debounces only that owner's jobs.
+	JobOwner string
 }
 
 // SendResult is the result of a send with options.

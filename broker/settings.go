@@ -67,6 +67,8 @@ type QueueSettings struct {
 	RateLimit RateLimit `json:",omitzero"` // rate_limit
 	Fairness  Fairness  `json:",omitzero"` // fairness
 
+	Jobs JobSettings `json:",omitzero"` // jobs
+
 	// Compression (compression) is CompressionZstd to store bodies compressed, or "". A subscription follows its topic.
 	Compression string `json:",omitempty"`
 

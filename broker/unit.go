@@ -89,6 +89,9 @@ type Settlement struct {
 	// Refund returns the unit's rate-limit tokens, because its attempt reached no remote service. It counts in a turn of a Reader, with
 	// VerdictPostpone and VerdictRelease.
 	Refund bool
+	// JobCancelled is set on the VerdictRelease of a job whose cancellation the reader has seen. With ReaderOptions.Inbox it also says that the
+	// database has no commit of the message.
+	JobCancelled bool
 
 	// Properties are, of a rollback by lock token, what the message has from now on beside its own, or in their place; PropertyTypes as in Outgoing. They stay with
 	// it until it is consumed, also as a dead letter.
@@ -147,7 +150,7 @@ func (s *Settlement) ReasonFor(c Consequence) string {
 type SettleResult struct {
 	Unit        *Unit
 	Consequence Consequence
-	Err         error // nil, or why a commit was refused or lost
+	Err         error // nil, or why a commit was refused or lost, or released with ErrJobCancelled
 }
 
 // EffectKind says what an Effect does.
@@ -169,6 +172,7 @@ const (
 	EffectDeadLetter                          // message Index of the unit becomes a dead letter with Reason and Text; the others are consumed
 	EffectDefer                               // message Index of the unit is set aside, to be received by its number; of no conversation
 	EffectReceipt                             // last of a unit, added by the host: Receipt replaces all effects but EffectDeadLetter and EffectDefer
+	EffectJobResult                           // Value is the result of the unit's job, on Queue
 )
 
 // Effect is one staged effect. Which fields count is said at its kind.

@@ -62,7 +62,7 @@ func (q QueueSettings) Words() []Setting {
 		{"forward_to", q.ForwardTo},
 		{"forward_dead_letters_to", q.ForwardDeadTo},
 	}
-	w = append(w, q.flowWords()...)
+	w = slices.Concat(w, q.flowWords(), q.Jobs.words())
 	if q.Topic != nil {
 		w = append(w, q.Topic.words()...)
 	}

@@ -64,7 +64,7 @@ func (a *attempts) attempt(ctx context.Context, slot int, u *broker.Unit, p *plu
 	res := &own.ran
 	var tx Transaction
 	if m.database == nil {
-		*res = p.runner.Run(ctx, inv)
+		*res = a.runHandler(ctx, p, inv)
 	} else {
 		tx = a.runInTransaction(ctx, p, inv, res)
 	}

@@ -39,7 +39,7 @@ func (a *attempts) runInTransaction(ctx context.Context, p *plugin, inv *Invocat
 		return nil
 	}
 	inv.Unit, inv.SQL = tx.Unit(), tx
-	*res = p.runner.Run(ctx, inv)
+	*res = a.runHandler(ctx, p, inv)
 	inv.Unit, inv.SQL = unit, nil
 	committing := res.Settlement.Verdict == broker.VerdictCommit
 	tx.Handled(res)

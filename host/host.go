@@ -7,6 +7,8 @@ import (
 	"strings"
 	"sync/atomic"
 	"time"
+
+	"parley/broker"
 )
 
 // openingAtOnce limits how many readers open at the same time, so that ten thousand queues with work do not flood the broker.
@@ -25,6 +27,7 @@ type Host struct {
 	maintenance maintenance
 	restorer    restorer
 	spares      spares
+	jobs        broker.Jobs // Readers, if it has jobs
 	heartbeat   heartbeat
 	opening     chan struct{} // holds one for each reader that is being opened
 	ran         atomic.Bool
@@ -46,6 +49,7 @@ func New(cfg Config) (*Host, error) {
 		cfg: cfg, monitors: make(map[string]*monitor, len(cfg.Plugins)),
 		limitedLog: newRateLimitedLog(cfg.Log), outcomes: newOutcomeLog(cfg.Log), opening: make(chan struct{}, openingAtOnce),
 	}
+	h.jobs, _ = cfg.Readers.(broker.Jobs)
 	h.poller.init(h)
 	h.maintenance.init(h)
 	h.restorer.init(h)

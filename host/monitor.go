@@ -38,6 +38,7 @@ type monitor struct {
 	streak  runStreak
 	count   counters
 	breaker circuitBreaker
+	jobs    runningJobs
 
 	throttle            throttle
 	maxPostponement     time.Duration

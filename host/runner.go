@@ -38,6 +38,7 @@ type Invocation struct {
 	Namespace string          // part of idempotency keys
 	HTTP      HTTPInterceptor // nil: calls are sent
 	SQL       SQL             // the attempt's database transaction; nil: it has none
+	Progress  func([]byte)    // gets what ReportProgress accepts; nil: it is dropped
 }
 
 // Key returns the idempotency key for an action of message i of the unit. See broker.IdempotencyKey.

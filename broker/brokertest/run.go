@@ -5,6 +5,8 @@ import (
 	"slices"
 	"strconv"
 	"testing"
+
+	"parley/broker"
 )
 
 // test is one test of the suite. Its name says the rule in words, with the code that broker/brokertest/rules.md has for it behind.
@@ -80,7 +82,7 @@ var storeSubjects = []subject{
 // Run runs the whole suite, subjects beside one another. Each asks on for a store of its own, which its tests may flush and fill.
 func Run(t *testing.T, on func(t testing.TB) New) {
 	h := on(t)(t)
-	subjects := slices.Concat(dialogSubjects, storeSubjects)
+	subjects := slices.Concat(dialogSubjects, storeSubjects, optionalSubjects(h))
 	if h.Full != nil && h.StarvePool != nil {
 		subjects = append(subjects, subject{"limits of the store", storeLimitRules})
 	}
@@ -103,7 +105,15 @@ func Run(t *testing.T, on func(t testing.TB) New) {
 
 // RunDialogs runs the rules about dialogs alone, for one more kind of store. All subjects share that, since none flushes or fills it.
 func RunDialogs(t *testing.T, open New) {
-	runSubjects(t, func(testing.TB) New { return open }, dialogSubjects)
+	runSubjects(t, func(testing.TB) New { return open }, slices.Concat(dialogSubjects, optionalSubjects(open(t))))
+}
+
+// optionalSubjects are those of the interfaces that Broker does not require.
+func optionalSubjects(h Harness) []subject {
+	if _, ok := h.Broker.(broker.Jobs); !ok {
+		return nil
+	}
+	return []subject{{"jobs", slices.Concat(jobRules, jobCancelRules, debounceRules)}}
 }
 
 func runSubjects(t *testing.T, on func(t testing.TB) New, subjects []subject) {

@@ -27,7 +27,13 @@ func (e *env) open(queue string, slots int) *worker {
 // openAt is open for one of the two clients.
 func (e *env) openAt(b Broker, queue string, slots int) *worker {
 	e.t.Helper()
-	r, err := b.OpenReader(e.ctx, queue, broker.ReaderOptions{Slots: slots, Limit: 1000, HostName: "test"})
+	return e.openWith(b, queue, broker.ReaderOptions{Slots: slots, Limit: 1000, HostName: "test"})
+}
+
+func (e *env) openWith(b Broker, queue string, opt broker.ReaderOptions) *worker {
+	e.t.Helper()
+	slots := opt.Slots
+	r, err := b.OpenReader(e.ctx, queue, opt)
 	if err != nil {
 		e.t.Fatalf("open reader on %s: %v", queue, err)
 	}

@@ -15,6 +15,7 @@ import (
 	"parley/broker/redisbroker/internal/events"
 	"parley/broker/redisbroker/internal/hosts"
 	"parley/broker/redisbroker/internal/inspect"
+	"parley/broker/redisbroker/internal/jobs"
 	"parley/broker/redisbroker/internal/maintain"
 	"parley/broker/redisbroker/internal/migrate"
 	"parley/broker/redisbroker/internal/promote"
@@ -48,6 +49,7 @@ type Broker struct {
 	queues        *inspect.Queues
 	conversations *inspect.Conversations
 	deadletters   *deadletter.DeadLetters
+	jobs          *jobs.Jobs
 	events        *events.Events
 	hosts         *hosts.Hosts
 	deployments   *deployment.Deployments
@@ -93,6 +95,7 @@ func assemble(c *conn.Client) *Broker {
 	b.queues = inspect.NewQueues(c, b.dir, b.promoter, b.messages)
 	b.conversations = inspect.NewConversations(c, b.dir, b.endpoints, b.promoter, b.dialogs, b.messages)
 	b.deadletters = deadletter.New(c, b.dir, b.messages, b.topics)
+	b.jobs = jobs.New(c, b.dir, b.hub, b.replicas, b.deadletters)
 	b.events, b.hosts = events.New(b.hub, c, b.dir, events.NewTail()), hosts.New(c)
 	b.deployments, b.trail = deployment.New(b.hub, c), trail.New(c, b.dir)
 	b.history = timeseries.New(c, b.dir, b.hosts)

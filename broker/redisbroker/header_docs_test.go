@@ -44,8 +44,8 @@ func TestThePageNamesEveryKey(t *testing.T) {
 func keyStem(key string) string {
 	key, _, _ = strings.Cut(key, "<")
 	key, _, _ = strings.Cut(key, "…")
-	if strings.HasPrefix(key, "fair:") {
-		return "fair:"
+	if family, _, _ := strings.Cut(key, ":"); key != family && (family == "fair" || family == "jobs") {
+		return family + ":"
 	}
 	return key
 }

@@ -44,6 +44,7 @@ func (c *checker) settings(q *Queue, filled *broker.QueueSettings, at ...any) {
 	c.messageSize(q.MaxMessageSize, to("max_message_size")...)
 	c.retry(q.Retry, to("retry")...)
 	c.flowControl(filled, at...)
+	c.jobs(q, filled, at...)
 	c.refuse(broker.CheckQueueSettings(filled), at...) // whatever else the broker refuses, before anything is applied
 }
 

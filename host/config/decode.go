@@ -46,7 +46,7 @@ func (d *decoder) value(n *yaml.Node, to reflect.Value, key string) error {
 	if err != nil {
 		return err
 	}
-	if n.Tag == "!!null" && to.Kind() != reflect.String {
+	if n.Tag == "!!null" && to.Kind() != reflect.String && to.Type() != reflect.TypeFor[*Jobs]() { // a bare jobs: is meant to turn them on
 		return nil
 	}
 	if to.Kind() == reflect.Pointer {
@@ -147,6 +147,7 @@ func (d *decoder) texts(n *yaml.Node, to reflect.Value, key string) error {
 var mappingExamples = map[reflect.Type]string{
 	reflect.TypeFor[RateLimit](): "{rate: 50/s}",
 	reflect.TypeFor[Fairness]():  "{key: tenant}",
+	reflect.TypeFor[Jobs]():      "{} or {retention: 24h}",
 }
 
 // fields reads a mapping of which the keys are ours.

@@ -116,6 +116,7 @@ func (q *Queue) settings(serves bool) broker.QueueSettings {
 	setDuration(&s.DefaultTTL, q.DefaultTTL)
 	setSwitch(&s.DeadLetterTTL, q.DeadLetterTTL)
 	setSwitch(&s.ExpireSessions, q.ExpireSessions)
+	q.Jobs.applyTo(&s)
 	setText(&s.OnDeadLetter, q.OnDeadLetter)
 	setSwitch(&s.AutoEnd, q.AutoEnd)
 	set(&s.Durable, q.Durable)

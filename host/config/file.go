@@ -104,6 +104,7 @@ type Queue struct {
 	RateLimit   RateLimit `yaml:"rate_limit"`
 	Fairness    Fairness  `yaml:"fairness"`
 	Compression string    `yaml:"compression"` // none (the default) or zstd
+	Jobs        *Jobs     `yaml:"jobs"`        // nil: the queue has none
 }
 
 // Poison is the poison_message_handling of a queue.

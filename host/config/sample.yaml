@@ -137,6 +137,12 @@ queues:
   - name: hooks
   - name: notify
   - name: reports                  # No plugin: external programs receive from this queue.
+    # Each message is a job, with a status, progress and a result; {} takes the defaults. Needs storage format 3, and can be turned on or
+    # off only while the queue is empty. Default: none.
+    jobs:
+      retention: 24h               # How long a finished job is kept, at least 1s. Default: 24h.
+      max_finished: 100000         # Finished jobs that are kept; the oldest go first. Default: 100000.
+      max_wait: 1h                 # How long after its first start a debounced job may be put off. Default: 1h.
 
 # A service is the address of one side of a dialog.
 services:

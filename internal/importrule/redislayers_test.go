@@ -35,6 +35,7 @@ var redisOrder = []struct{ name, imports, reason string }{
 	{"deadletter", "broker record conn catalog publish inspect", "people choose dead letters by what a view shows, and none goes to a topic that nobody would get it from"},
 	{"events", "broker record server conn wake catalog inspect", "events tell what queues did; no queue needs them to work"},
 	{"audit", "broker broker/invariant record server conn catalog inspect", "an audit judges what is stored, not how it came there"},
+	{"jobs", "broker record conn catalog wake deadletter", "a retry is a resubmit, and waiters are notified"},
 	{"define", "broker broker/filter broker/near record server conn wake hosts catalog promote dialog inspect deadletter", "a change of definitions looks at queues, and empties those that go"},
 	{"migrate", "broker record server conn hosts catalog define", "old data is converted in one place, so that the other packages know one form only"},
 	{"transmit", "broker record server conn catalog publish promote dialog define turn", "a transmission is stored like a send, for a target that may have gone; dead letters that go on are received as by anybody, and a topic is asked whether it wants them"},

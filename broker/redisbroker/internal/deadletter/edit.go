@@ -23,6 +23,9 @@ func (d *DeadLetters) EditMessage(ctx context.Context, path string, seq int64, m
 	if broker.ParsePath(path).Sub == broker.SubTransfer {
 		return broker.Receipt{}, broker.ErrInvalid.With("%s: what is there cannot be edited: export it, send it changed, and delete it", path)
 	}
+	if e.Settings.Jobs.On() {
+		return broker.Receipt{}, broker.ErrNotForJobs.With("the message of a job cannot be edited; cancel the job, and start it again with the new body")
+	}
 	list, err := d.messages.Peek(ctx, path, seq, 1)
 	if err != nil {
 		return broker.Receipt{}, err
@@ -56,7 +59,7 @@ func unlocked(path string, old *broker.Message, m *broker.Outgoing) error {
 		return no("keeps its session %q: to move it to another one, delete it and send it there", old.SessionID)
 	case cmp.Or(m.Type, broker.TypeDefault) != old.Type:
 		return no("keeps its type %q: to send another type, delete it and send a new message", old.Type)
-	case m.MessageID != "" || m.TTL != 0 || m.Delay != 0 || !m.At.IsZero():
+	case m.MessageID != "" || m.TTL != 0 || m.Delay != 0 || m.Debounce != 0 || !m.At.IsZero():
 		return no("gets a new id and keeps its time to live: leave out id, time to live and delay")
 	}
 	return nil

@@ -32,6 +32,9 @@ func (df *Definer) change(ctx context.Context, origin broker.Origin, dryRun bool
 			err = p.finish()
 		}
 		if err == nil {
+			err = df.checkJobSwitches(ctx, p)
+		}
+		if err == nil {
 			err = df.planFormat(ctx, p, dryRun)
 		}
 		if err == nil && dryRun {

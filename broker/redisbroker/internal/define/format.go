@@ -32,6 +32,7 @@ var gatedFeatures = []gatedFeature{
 	{"parameters", 2, queueWith(func(q broker.QueueSettings) bool {
 		return q.Subscription != nil && slices.ContainsFunc(q.Subscription.Rules, func(r broker.Rule) bool { return len(r.Parameters) > 0 })
 	})},
+	{"jobs", 3, queueWith(func(q broker.QueueSettings) bool { return q.Jobs.On() })},
 }
 
 // queueWith applies a predicate to queues, topics and subscriptions.

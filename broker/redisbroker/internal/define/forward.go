@@ -37,7 +37,7 @@ func (p *plan) forwards(will func(broker.Ref) bool) (errs []error) {
 			errs = append(errs, broker.ErrForwardOfService.With("queue %q serves %s: bind that to another queue, or take forward_to away", name, serving[name]))
 		}
 	}
-	return append(errs, p.circles(queues)...)
+	return slices.Concat(errs, p.circles(queues), checkJobQueues(queues, serving))
 }
 
 // circles refuses a queue that forwards, and whose dead letters can come back to it without anybody receiving them. Their hops begin anew each time, so

@@ -15,6 +15,7 @@ const (
 	gateForwarding = "f" // fwd: all goes on to another queue
 	gateRateLimit  = "r" // rate: sends do not wake readers that wait for a token
 	gateFairness   = "k" // fair: each message is indexed by its key as it arrives
+	gateJobs       = "j" // jobs: each message starts a job
 	gateSessions   = "x" // sessions expire whole; it asks nothing of senders, but here other queues read no more for it
 )
 
@@ -41,6 +42,9 @@ func Gate(q *broker.QueueSettings, actq string) string {
 	}
 	if q.Fairness.Key != "" {
 		g.WriteString(gateFairness)
+	}
+	if q.Jobs.On() {
+		g.WriteString(gateJobs)
 	}
 	return g.String()
 }

@@ -65,6 +65,9 @@ func (ds *Dialogs) SetSessionState(ctx context.Context, queue, session string, c
 	if err != nil {
 		return err
 	}
+	if e.Settings.Jobs.On() {
+		return broker.ErrNotForJobs.With("only its handler can write the state of a job of queue %q", queue)
+	}
 	if session == "" {
 		return broker.ErrInvalid.With("the session id is empty: a message without a session has no state")
 	}

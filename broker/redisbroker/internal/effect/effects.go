@@ -1,6 +1,7 @@
 package effect
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -158,6 +159,8 @@ func (en *Encoder) encodeEffect(ctx context.Context, prefix string, e *broker.Ef
 			return nil, err
 		}
 		return []any{"F", unit.Messages[e.Index].Ref}, nil
+	case broker.EffectJobResult:
+		return encodeResult(unit, e), nil
 	case broker.EffectPutState:
 		return []any{"P", group, record.Escape(e.Key), e.Value}, nil
 	case broker.EffectDeleteState:
@@ -188,6 +191,8 @@ func checkDefer(unit *broker.Unit, e *broker.Effect) error {
 		return broker.ErrDeferDead
 	case m.Conversation != "":
 		return broker.ErrDeferDialog
+	case m.IsJob():
+		return errDeferJob
 	}
 	return nil
 }
@@ -218,7 +223,7 @@ func (en *Encoder) encodeSendTo(e *broker.Effect) []any {
 		uid = record.NewUID()
 	}
 	body := en.dir.Now().StoredBody(e.Queue, m.Body)
-	rest := body.Mark(record.WithUID(en.rest(m, m.MessageID, e.Queue), uid))
+	rest := body.Mark(record.WithUID(record.WithJobOptions(en.rest(m, m.MessageID, e.Queue), m.Debounce, ""), uid))
 	owner := ""
 	if m.SessionID != "" {
 		owner = record.SessionGroup(m.SessionID)
@@ -310,6 +315,8 @@ func EffectError(code string) error {
 		return broker.ErrDeferDead
 	case broker.ErrDeadLetterAgain.Reason:
 		return broker.ErrDeadLetterAgain
+	case broker.ErrNotForJobs.Reason:
+		return errDeferJob
 	case "LOST":
 		return broker.ErrLockLost
 	}
@@ -329,7 +336,7 @@ func CheckPlain(m *broker.Outgoing, q *broker.QueueSettings) error {
 	if q.RequiresSession && m.SessionID == "" {
 		return broker.ErrNoSession.With("queue %q has requires_session: give each message a session id", q.Name).WithHint(" (send --session)")
 	}
-	if err := broker.CheckPlainType(m.Type); err != nil {
+	if err := cmp.Or(broker.CheckPlainType(m.Type), checkJobStart(m, q)); err != nil {
 		return err
 	}
 	return broker.CheckOutgoing(m, q.MaxMessageSize)

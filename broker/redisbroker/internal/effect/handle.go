@@ -41,6 +41,8 @@ func (en *Encoder) CheckEffect(ctx context.Context, unit *broker.Unit, eff *brok
 		return checkBurial(unit, eff)
 	case broker.EffectDefer:
 		return checkDefer(unit, eff)
+	case broker.EffectJobResult:
+		return en.CheckResult(ctx, eff.Queue, unit, eff.Value)
 	case broker.EffectPutState, broker.EffectDeleteState:
 		if unit != nil && unit.Group == "" {
 			return broker.ErrNoState
@@ -67,7 +69,7 @@ func (en *Encoder) checkSend(ctx context.Context, unit *broker.Unit, eff *broker
 	if err := broker.CheckOutgoing(&eff.Message, e.Settings.MaxMessageSize); err != nil {
 		return err
 	}
-	if m := &eff.Message; m.Delay != 0 || !m.At.IsZero() || m.TTL != 0 {
+	if m := &eff.Message; m.Delay != 0 || !m.At.IsZero() || m.TTL != 0 || m.Debounce != 0 {
 		return broker.ErrInvalid.With("a message of a dialog cannot be delayed or expire: use the dialog's timer or lifetime")
 	}
 	if typ := eff.Message.Type; broker.SystemType(typ) { // whatever the contract lists

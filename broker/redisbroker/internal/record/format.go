@@ -9,7 +9,7 @@ import (
 // format when a feature that needs one is first applied (see gatedFeatures in package define), and older builds then reject it.
 const (
 	FirstFormat  = 1
-	LatestFormat = 2
+	LatestFormat = 3
 )
 
 // Stamp encodes the version of a catalog: a number that it never had, the format, and the build that wrote it.

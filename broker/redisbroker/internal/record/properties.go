@@ -107,6 +107,10 @@ func decodeProperties(m *broker.Message, list string) (originalSize string) {
 			m.StoredUID = v
 			continue
 		}
+		if k == jobProperty {
+			m.JobUID = v
+			continue
+		}
 		if k == compressedMark {
 			originalSize = v
 			continue

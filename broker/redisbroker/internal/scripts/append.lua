@@ -57,6 +57,8 @@ local function anything()
     if delay ~= '' then due = now + tonumber(delay) end
     if dropped[i] then
       places = places .. ',' .. int(i - 1)
+    elseif c.jobs then
+      id = start_job(c, now, due ~= '' and tonumber(due) > now and tonumber(due), rest, body)
     elseif due ~= '' and tonumber(due) > now then
       id = append_scheduled(c, tonumber(due), owner, ttl, rest, body)
     else -- an instant that has passed is now: the number that is answered stays that of the message

@@ -14,7 +14,10 @@ for i = 3, #ARGV do
 end
 if #answer > 1 then return answer end
 call('HDEL', c.P .. 'meta', '_') -- also of a full Redis
-for i = 3, #ARGV do take_scheduled(c, ARGV[i]) end
+for i = 3, #ARGV do
+  local _, _, rest = take_scheduled(c, ARGV[i])
+  if c.jobs then job_deleted(c, rest or '') end
+end
 call('SET', done, 'OK', 'EX', '60')
 flush()
 return {'OK'}

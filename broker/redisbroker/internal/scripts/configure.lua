@@ -62,7 +62,7 @@ for _, k in ipairs({'d', 't'}) do
   group(S .. 's:sys')
 end
 local c = open(P)
-if c.actq or c.limited or c.fair then not_plain(c) end
+if c.actq or c.limited or c.fair or c.jobs then not_plain(c) end
 reconfigure_flow(c, rate_before or '', fair_before or '')
 if c.actq and c.actq ~= calls_before then -- what waits already may need a reader: due finds out
   call('HDEL', P .. 'meta', 'act')
@@ -72,6 +72,7 @@ if c.fwd and c.fwd ~= forwards_before then setdue(c, now) end -- what waits alre
 local said = call('HGET', P .. 'meta', 'said') or ''
 if said ~= '' and said ~= said_before and said ~= c.status and c.status ~= 'off' then switch(c, now, said, ARGV[at] or '') end
 if not new and c.ttl ~= tonumber(ttl_before or 0) and call('EXISTS', P .. 's:5') == 1 then relist(c) end -- for what waits already, too
+if call('EXISTS', P .. 'jobs:finished') == 1 then setdue(c, now) end -- their bounds may have shrunk
 if c.keep > 0 then setdue(c, now) end -- what is dead already may have been so for long enough
 if not find(c.gate or '', 'x', 1, true) then call('DEL', P .. 'xs', P .. 'xd') end -- what is left of expired sessions stays
 flush()

@@ -1,6 +1,6 @@
 -- due: end what has expired; delete dead letters that are kept no longer; promote what is due: retries, timers, scheduled messages, lifetimes, closed endpoints; clean up ended conversations; call for a reader where that is due
 -- (external activation); name the readers whose lease ended.
--- lib: names base history entry lock stored foreign waits notify park attempt dead giveback lists dialog transmit instant lapse gate scheduled forget reach cleanup fairlimits fairrepair
+-- lib: names base history entry lock stored foreign waits notify park attempt dead giveback lists dialog transmit instant lapse gate scheduled forget reach cleanup fairlimits fairrepair jobcancel
 -- KEYS 1: meta of the queue.
 -- ARGV 1: now in ms, '' for the server's  2: flags (d direct writes)  3: how many of each kind at most
 -- RETURNS next due ms (0: none), number promoted, 1 when more of it is due, number of expired readers, now, 1 when the clock was set
@@ -96,8 +96,12 @@ local function run_schedule(name, planned)
 end
 if can_send(c) then
   for id in each_due('sch', true) do
-    local owner, ttl, rest, body = take_scheduled(c, id)
-    if owner then append_plain(c, now, owner, ttl, rest, body) end
+    if c.jobs then
+      promote_job(c, now, id)
+    else
+      local owner, ttl, rest, body = take_scheduled(c, id)
+      if owner then append_plain(c, now, owner, ttl, rest, body) end
+    end
     promoted = promoted + 1
   end
   for h in each_due('tm') do
@@ -176,11 +180,17 @@ if c.gate and find(c.gate, 'd', 1, true) then ids_go, more_ids = forget_ids(c, n
 local letters_go, more_letters = 0, false
 next_task()
 if c.kind == 'q' and c.keep > 0 then letters_go, more_letters = forget_dead(c, now) end
+if c.jobs then
+  for number in each_due('jobs:cancelling') do resume_cancelling(c, number) end
+  if c.jobs.records then flush_jobs(c) end -- so that what ended here counts below
+end
+local jobs_go = call('EXISTS', P .. 'jobs:finished') == 1 and evict_finished(c, now) or 0
+more = more or jobs_go == now
 local dead = call('ZRANGEBYSCORE', P .. 'rd', '-inf', '(' .. int(now), 'LIMIT', '0', int(max))
 if c.ready <= 0 then unblock(c, 'fan-out') end -- what waited at a topic may have expired or been purged
 local blocked, next_due = blocked_tasks(c)
-for _, k in ipairs({'retry', 'sch', 'tm', 'sd', 'lt', 'cl', 'rd'}) do
-  if can_send(c) or k == 'retry' or k == 'cl' or k == 'rd' then
+for _, k in ipairs({'retry', 'sch', 'tm', 'sd', 'lt', 'cl', 'rd', c.jobs and 'jobs:cancelling' or nil}) do
+  if can_send(c) or k == 'retry' or k == 'jobs:cancelling' or k == 'cl' or k == 'rd' then
     local r = call('ZRANGE', P .. k, 0, 0, 'WITHSCORES')
     if r[2] then
       local s = math.ceil(tonumber(r[2]))
@@ -194,6 +204,7 @@ if c.gate and c.fwd and c.ready + c.retrying + c.locked > 0 and (next_due == 0 o
 if call_again and (next_due == 0 or call_again < next_due) then next_due = call_again end
 if flow_again > 0 and (next_due == 0 or flow_again < next_due) then next_due = flow_again end
 if ids_go > 0 and (next_due == 0 or ids_go < next_due) then next_due = ids_go end
+if jobs_go > 0 and (next_due == 0 or jobs_go < next_due) then next_due = jobs_go end
 if letters_go > 0 and (next_due == 0 or letters_go < next_due) then next_due = letters_go end
 if more and (next_due == 0 or next_due > now) then next_due = now end -- for the next host, should this caller die
 if next_due ~= c.nextdue then c.nextdue = next_due; c.dirty = true end

@@ -50,6 +50,7 @@ local function purge_entry(lane, id, h, b)
     if not skip(owner, conv, tonumber(fields(h)[3]), ref) then gone(c, owner, fields(h)[3], ref) end
   end
   if who then unfile(c, g, owner, ref) end
+  if c.jobs then job_deleted(c, h) end
   drop(c, ref, h, b)
   if who == 'retry' then c.retrying = c.retrying - 1 else c.ready = c.ready - 1 end
   return true
@@ -79,7 +80,8 @@ local function purge_scheduled(pass)
   local numbers = call('ZRANGE', c.P .. 'sch', int(pass), int(pass + n - 1))
   for _, number in ipairs(numbers) do
     if ARGV[4] == '' or tonumber(number) <= tonumber(ARGV[4]) then
-      take_scheduled(c, number)
+      local _, _, rest = take_scheduled(c, number)
+      if c.jobs then job_deleted(c, rest or '') end
       deleted = deleted + 1
     else
       pass = pass + 1

@@ -78,6 +78,7 @@ end
 if c.fair then charge_keys(H) end
 if c.limited then again = spend_tokens(H) and again end
 if H.units > 0 then emit_endpoints(H) end
+if c.jobs and H.units > 0 then deliver_jobs(H) end
 
 local order, of, win, ends, lane = {}, {}, {}, {}, nil
 local till = int(now + ms)

@@ -3,7 +3,7 @@
 -- KEYS 1: meta of the queue or sub-queue.
 -- ARGV 1: now in ms, '' for the server's  2: reader  3: lease ms  4: number of the reader's last answered call that settled or handed
 --   out something (see turn), '' of a token
--- RETURNS the end of the lease in ms, or FENCED. A record with a lower number than the reader knows of is a server that lost its last
+-- RETURNS the end of the lease in ms, CANCELLED for a token whose job is being cancelled, or FENCED. A record with a lower number than the reader knows of is a server that lost its last
 --   writes; a turn that runs beside may have raised it.
 local now = clock(ARGV[1])
 local P = sub(KEYS[1], 1, -5)
@@ -12,6 +12,10 @@ if not lease or tonumber(lease) < now then return 'FENCED' end
 if ARGV[4] ~= '' then
   local number = string.match(call('HGET', P .. 'win', ARGV[2]) or '#0', '^#(%d+)')
   if tonumber(number or 0) < tonumber(ARGV[4]) then return 'FENCED' end
+elseif call('EXISTS', P .. 'jobs:cancelling') == 1 then
+  local id = string.match(call('HGET', P .. 'win', ARGV[2]) or '', '^%d+ %S+ s:([^\n]*)\n')
+  local number = id and call('HGET', P .. 'jobs:ids', id)
+  if number and call('ZSCORE', P .. 'jobs:cancelling', number) then return 'CANCELLED' end
 end
 call('HDEL', P .. 'meta', '_') -- or a full Redis would refuse, and the reader lose what it works on
 local e = int(now + tonumber(ARGV[3]))

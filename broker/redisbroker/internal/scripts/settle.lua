@@ -1,5 +1,5 @@
 -- settle: end deliveries by their lock tokens, each on its own feet (lazy/tokens.lua).
--- lib: names base entry lock stored foreign waits notify park attempt dead giveback dialog retain transmit instant scheduled reach effects receipts tokens gate fairindex
+-- lib: names base entry lock stored foreign waits notify park attempt dead giveback dialog retain transmit instant scheduled reach effects receipts tokens gate fairindex jobcancel
 -- KEYS 1: meta of the queue or sub-queue.
 -- ARGV 1: now in ms, '' for the server's  2: flags (d direct writes)  3: namespace  4: number of this call, never the same twice  5: number
 --   of tokens  6: number of effects, then the effects (see effects; the unit is the number of the token), then for each token: token, kind (C
@@ -95,6 +95,8 @@ for i = 1, n do
   local u, kind = list[i], at(i, 1)
   if not u then
     codes[i] = 'LOST'
+  elseif c.jobs and cancels_attempt(c, u.token, u.g, kind) then
+    bad[i] = 'cancelled'
   elseif kind == 'R' and at(i, 5) ~= '' and oversize(u, at(i, 5)) then
     codes[i], list[i] = 'HeaderSizeExceeded', nil -- its token has it still
   elseif kind == 'F' then
@@ -102,6 +104,7 @@ for i = 1, n do
     if codes[i] == 'deferred' then commit(u) else list[i] = nil end -- else its token has it still
   elseif kind == 'C' and not bad[i] then
     codes[i] = ''
+    if c.jobs then complete_job(c, X, i, u.g, u.ref) end
     commit(u)
   end
 end
@@ -132,7 +135,7 @@ for i = 1, n do
   elseif u and not codes[i] then
     local shared = leave_lock(c, u.g, u.token)
     codes[i] = bad[i]
-    if bad[i] == 'GroupLocked' then
+    if bad[i] == 'GroupLocked' or bad[i] == 'cancelled' then
       back(c, u.g, {u.ref})
     elseif bad[i] then
       fail(c, now, u.g, {u.ref}, 'HandlerError: ' .. bad[i] .. ': an effect was refused at commit', -1, 0, true)
@@ -148,6 +151,7 @@ for i = 1, n do
     if shared and c.odl == 'end' then forget_ended(c, u.g, lost) end
   end
 end
+if c.jobs and c.jobs.interrupted then end_interrupted(c) end
 if c.short > 0 then count_held(c, now, 'token') end
 for i = 1, n do if list[i] then forget_token(c, list[i].token, list[i].ref) end end
 flush()

@@ -124,6 +124,7 @@ if buries then
   if m.g ~= '' and c.odl == 'park' then park().hold(c, now, m.g, m.owner, m.ref) end
   event(queue, now, 'message_dead_lettered', 'sequence_number', number, 'message_id', id, 'reason', ARGV[6], 'client', ARGV[9])
 else
+  if c.jobs then job_deleted(c, m.h) end
   event(queue, now, 'message_deleted', 'path', ARGV[8], 'sequence_number', number, 'message_id', id, 'client', ARGV[9])
 end
 if m.g ~= '' then go_on(m) end

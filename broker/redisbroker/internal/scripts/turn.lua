@@ -1,5 +1,5 @@
 -- turn: settle what a reader finished, then receive what comes next.
--- lib: names base entry lock stored foreign waits notify park attempt postpone dead giveback dialog retain transmit instant scheduled reach effects receipts lists lapse gate fairlimits refund fairrepair take fairpick backlog fresh pick runs
+-- lib: names base entry lock stored foreign waits notify park attempt postpone dead giveback dialog retain transmit instant scheduled reach effects receipts lists lapse gate fairlimits refund fairrepair take fairpick backlog fresh pick runs jobcancel
 -- KEYS 1: meta of the queue or sub-queue. All other keys are derived from its prefix and share its slot; direct writes to other
 --   queues happen on servers that are no cluster only.
 -- ARGV 1: reader  2: now in ms, '' for the server's  3: lease ms  4: flags: d direct writes, s fetch state, r stop
@@ -13,7 +13,8 @@
 --   that settled or handed out something (the reader's record has it)  24: least number of the committed messages when the others follow it without
 --   a gap, else 0  then these vectors in this order: free slots, plain refs,
 --   group refs, groups each followed by its number of refs, dc pairs, att fields, system handles, hot groups, effects (see effects), other units: kind (R rollback, T one on trial, D
---   dead-letter, M dead-letter as no message of ours, G give back, U uncertain rollback, P postpone), group, number of refs, refs, pause ms or −1, random 0…1, last error
+--   dead-letter, M dead-letter as no message of ours, G give back, K that by a reader
+--   whose database has not committed it, U uncertain rollback, P postpone), group, number of refs, refs, pause ms or −1, random 0…1, last error
 --   and, behind a |, who made the attempt (see attempted), reason (of P: max_postponement in ms, 0 for none), description (of P and G: refund to return
 --   its rate-limit tokens; of a P whose call got no response: max_unanswered).
 -- RETURNS a list: lines about the call; the reader's record, whose last lines are the units handed out; notes on these (emit in lib/take.lua), and with
@@ -87,7 +88,7 @@ function T.look()
     end
   end
   local locks = hmget(P .. 'lock', groups, n)
-  if A.neffects + A.nothers == 0 and T.set_apart(locks) then return end
+  if A.neffects + A.nothers == 0 and not (c.jobs and call('EXISTS', P .. 'jobs:cancelling') == 1) and T.set_apart(locks) then return end
   for i = 1, n do
     local v = locks[i]
     lock[groups[i]] = v
@@ -97,6 +98,9 @@ function T.look()
     local own = {}
     for i = 1, n do own[np + i] = groups[i] end
     bad, A.others = check_all(c, X, A.effects, A.neffects, own)
+  end
+  for i = 1, c.jobs and n or 0 do
+    if cancels_attempt(c, me, groups[i], 'C') then bad[np + i] = 'cancelled' end
   end
   for u in pairs(lost) do bad[u] = 'LOST' end
   anybad = next(bad) ~= nil
@@ -150,7 +154,7 @@ function T.uncommon()
 
   -- refuse rolls back a commit whose effects cannot be: uncounted when a reader holds a group it needs, else as a failure.
   function T.refuse(u, g, refs)
-    if bad[u] == 'GroupLocked' and c.kind == 'q' then
+    if bad[u] == 'GroupLocked' and c.kind == 'q' or bad[u] == 'cancelled' then
       back(c, g, refs)
     elseif bad[u] ~= 'LOST' and bad[u] ~= 'back' then
       fail(c, now, g, refs, 'HandlerError: ' .. bad[u] .. ': an effect was refused at commit' .. by, rest_dead(c, now, refs, -1), 0, X.trial and X.trial[u] or true)
@@ -240,6 +244,7 @@ function T.uncommit()
         if broken then
           local key, id = lane_of(c, r)
           dead_as_it_is(c, sub(key, #P + 3), id, rows[k][3])
+          if c.jobs then job_lost(c, g, r) end
         else
           bury(c, now, r, with_changes(h, changed), b, reason, desc, d, p, buried(errors[k], now, why, reason), g)
         end
@@ -270,12 +275,15 @@ function T.uncommit()
         code = 'back'
       elseif g ~= '' and lock_parse(lock_get(c, g)) ~= me then
         code = 'LOST'
+      elseif c.jobs and cancels_attempt(c, me, g, kind) then
+        back(c, g, refs)
+        code = 'cancelled'
       elseif counted[kind] ~= nil then
         code = fail(c, now, g, refs, ARGV[o + 2], rest_dead(c, now, refs, tonumber(ARGV[o])), tonumber(ARGV[o + 1]), counted[kind])
       elseif kind == 'P' then
         if refunded then refund_tokens(c, now, refs) end
         code = postpone(c, now, g, refs, ARGV[o + 2], tonumber(ARGV[o]), tonumber(ARGV[o + 3]), tonumber(ARGV[o + 4]))
-      elseif kind == 'G' then
+      elseif kind == 'G' or kind == 'K' then
         if refunded then refund_tokens(c, now, refs) end
         back(c, g, refs)
         code = 'back'
@@ -292,7 +300,11 @@ end
 -- commit consumes. The first write of the script is one that Redis allows when it is full, so settling goes through.
 function T.commit()
   call('HDEL', P .. 'meta', '_')
-  local done, bytes
+  local done, bytes, at = nil, nil, A.refs
+  for i = 1, c.jobs and A.ngroups or 0 do
+    if not bad[A.nplain + i] then complete_job(c, X, A.nplain + i, groups[i], ARGV[at]) end
+    at = at + (gn[i] or 1)
+  end
   if anybad or X.dead then done, bytes = T.commit_slow() else done, bytes = T.commit_fast() end
   if done == 0 then return end
   c.locked = c.locked - done
@@ -359,6 +371,7 @@ function T.receive(receive)
   end
   if c.fair then charge_keys(H) end
   emit_kept(H)
+  if c.jobs and H.units > 0 then deliver_jobs(H) end
   if limited then again = spend_tokens(H) and again end
   if H.units > 0 and T.has('e') then emit_endpoints(H) end
   return H, again
@@ -405,6 +418,7 @@ if A.nothers > 0 then
   T.uncommit()
   T.settle_others()
 end
+if c.jobs and c.jobs.interrupted then end_interrupted(c) end
 
 local on = can_receive(c)
 local receive = on and A.nfree > 0 and not T.has('r')

@@ -54,11 +54,11 @@ func (ss *Senders) SendWith(ctx context.Context, queue string, opt broker.SendOp
 	if err != nil || len(msgs) == 0 {
 		return broker.SendResult{}, err
 	}
-	job := &sendJob{key: key, whileOff: opt.StoreWhileOff}
+	job := &sendJob{key: key, whileOff: opt.StoreWhileOff, owner: opt.JobOwner}
 	receipts, err := ss.send(ctx, queue, job, msgs)
 	if key != nil && (errors.Is(err, broker.ErrQueueDisabled) || errors.Is(err, broker.ErrQuota)) && job.joined {
 		// The call was rejected as a whole. This job may be a repeat, which needs neither room nor an active queue.
-		job = &sendJob{key: key, whileOff: opt.StoreWhileOff, alone: true}
+		job = &sendJob{key: key, whileOff: opt.StoreWhileOff, owner: opt.JobOwner, alone: true}
 		receipts, err = ss.send(ctx, queue, job, msgs)
 	}
 	switch {
@@ -131,7 +131,11 @@ func (ss *Senders) encodeOutgoing(job *sendJob, m *broker.Outgoing, q *broker.Qu
 	default:
 		r.MessageID = ss.effects.NewMessageID()
 	}
-	rest := record.WithUID(record.RestOf(m, r.MessageID), record.NewUID())
+	rest := record.RestOf(m, r.MessageID)
+	if q.Jobs.On() {
+		rest = record.WithJobOptions(rest, m.Debounce, job.owner)
+	}
+	rest = record.WithUID(rest, record.NewUID())
 	if m.MessageID == "" && record.MarksUnnamed(q) {
 		rest = record.Unnamed(rest)
 	}

@@ -289,8 +289,11 @@ func (rc *Receiver) Renew(ctx context.Context, path, token string) (time.Time, e
 		return time.Time{}, rc.conn.Fault("renew", err)
 	}
 	s, _ := v.(string)
-	if s == "FENCED" {
+	switch s {
+	case "FENCED":
 		return time.Time{}, broker.ErrLockLost.With(catalog.LostToken, token)
+	case "CANCELLED":
+		return time.Time{}, broker.ErrJobCancelled
 	}
 	return record.Time(s), nil
 }

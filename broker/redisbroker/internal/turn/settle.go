@@ -27,7 +27,14 @@ func (rc *Receiver) SettleMany(ctx context.Context, path string, many []broker.T
 		return nil, err
 	}
 	for i := range many {
-		if err := checkSettlement(path, &many[i].Settlement); err != nil {
+		s := &many[i].Settlement
+		err := checkSettlement(path, s)
+		for k := range s.Effects {
+			if err == nil && s.Effects[k].Kind == broker.EffectJobResult {
+				err = rc.effects.CheckResult(ctx, path, s.Unit, s.Effects[k].Value)
+			}
+		}
+		if err != nil {
 			return nil, err
 		}
 	}

@@ -154,6 +154,9 @@ func (q *Request) other(s *broker.Settlement, aside bool) {
 	if s.Trial && v.kind == "R" {
 		v.kind = "T"
 	}
+	if s.JobCancelled && v.kind == "G" {
+		v.kind = "K"
+	}
 	q.Nothers++
 	q.Others = append(q.Others, v.kind, s.Unit.Group, len(s.Unit.Messages))
 	for k := range s.Unit.Messages {

@@ -239,6 +239,10 @@ func settleResult(s *broker.Settlement, code string) broker.SettleResult {
 		res.Consequence = broker.DeadLettered
 	case "back":
 		res.Consequence = broker.Released
+	case "cancelled":
+		if res.Consequence = broker.Released; s.Verdict == broker.VerdictCommit {
+			res.Err = broker.ErrJobCancelled
+		}
 	case "postponed":
 		res.Consequence = broker.Postponed
 	case "deferred":

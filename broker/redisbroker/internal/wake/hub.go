@@ -24,6 +24,7 @@ type Hub struct {
 	chans  map[chan struct{}]string // waiting receivers → the key prefix they wait for
 	wakes  map[int]func(prefix string)
 	plugs  map[int]func(plugin string)
+	jobs   map[jobName][]chan struct{}
 	news   map[int]func() // called when an event was written, or may have been
 	newsN  uint64         // how often they were
 	nextID int
@@ -44,7 +45,7 @@ type Hooks struct {
 
 // New returns a hub that subscribes when somebody first listens.
 func New(conn *conn.Client, on Hooks) *Hub {
-	return &Hub{conn: conn, on: on, chans: map[chan struct{}]string{}, wakes: map[int]func(string){}, news: map[int]func(){}, plugs: map[int]func(string){}, stop: make(chan struct{})}
+	return &Hub{conn: conn, on: on, chans: map[chan struct{}]string{}, wakes: map[int]func(string){}, news: map[int]func(){}, jobs: map[jobName][]chan struct{}{}, plugs: map[int]func(string){}, stop: make(chan struct{})}
 }
 
 // Watch returns a channel that gets a value when something of prefix was woken, and a function that ends it.
@@ -200,6 +201,8 @@ func (h *Hub) message(p string) {
 		}
 	case "e":
 		h.tellNews()
+	case "j":
+		h.tellJobs(rest)
 	case "v":
 		h.on.Defined()
 	case "p":
@@ -245,6 +248,7 @@ func (h *Hub) tell(prefix string) {
 	if prefix == "" {
 		h.tellNews()
 		h.tellPlugin("")
+		h.tellAllJobs()
 	}
 	h.mu.Lock()
 	defer h.mu.Unlock()

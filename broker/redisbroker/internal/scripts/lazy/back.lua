@@ -49,6 +49,7 @@ function bring_back(c, now, number, change, leaving)
   end
   local g = f[19] or ''
   local place = c.parked and g ~= '' and park().find(c, g, f[12], nil)
+  local job = c.jobs and reopen_job(c, h)
   local all = leaving or {new = {}, reasons = {}}
   all[#all + 1] = id
   all.reasons[id] = f[13]
@@ -79,6 +80,7 @@ function bring_back(c, now, number, change, leaving)
   else
     new = append_plain(c, now, owner, ttl, rest, b)
   end
+  if job then update_job(c, job, 'message', new) end
   all.new[#all.new + 1] = number; all.new[#all.new + 1] = new
   if not leaving then leave_together(c, all) end
   if change then keep_edited(d, h, old, new) end

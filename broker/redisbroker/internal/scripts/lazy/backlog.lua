@@ -112,6 +112,7 @@ function sift(H, g, refs, got, counts)
     local f = got[r]
     if not f then
       note_lost(c, H.now, r)
+      if c.jobs then job_lost(c, g, r) end
     elseif g == '' and not ours(r, f) then
       note_malformed(H, r, f)
     else

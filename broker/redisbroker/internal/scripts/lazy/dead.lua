@@ -1,4 +1,5 @@
 -- dead: what becomes a dead letter.
+-- lib: jobsettle
 -- count_reason counts for good that a message of c died of reason. Handlers invent reasons: beside 100 of them the others are one.
 local function count_reason(c, reason)
   local key = c.P .. 'reasons'
@@ -14,6 +15,7 @@ function bury(c, now, ref, header, body, reason, desc, d, p, last, group)
   local id = put(dl, '5', dead_header(header, n, reason, desc, int(now), d, p, text, group or '', c.name .. attempts), body)
   list_dead(dl, n, id .. '-0', reason)
   count_reason(c, reason)
+  if c.jobs then fail_job(c, header, n, reason, desc, last) end
   dl.ready = dl.ready + 1
   if c.keep > 0 then setdue(c, now + c.keep) end
   wake(dl)

@@ -12,7 +12,8 @@
 -- N nothing: the unit is on trial (Settlement.Trial), should it be refused
 -- R take the dead letter away that the others are done for, from outside only: number, group or '', the group's state as they read it, who asked
 -- A the effects that follow are a database receipt (see receipts): source, number, deadline, numbers that must be applied first, group
-local ARITY = {A = 5, R = 4, S = 5, Q = 6, q = 3, B = 7, E = 5, T = 4, X = 1, M = 2, P = 3, Z = 2, D = 3, F = 1, C = 6, N = 0, L = 1}
+-- J the result of a job: its uid, or '' for the unit's own; the result
+local ARITY = {J = 2, A = 5, R = 4, S = 5, Q = 6, q = 3, B = 7, E = 5, T = 4, X = 1, M = 2, P = 3, Z = 2, D = 3, F = 1, C = 6, N = 0, L = 1}
 
 -- Checking works on shadows: the state each handle would have after the effects before.
 -- A unit that is refused takes its shadows with it (undo), so that it leaves no trace in the check of the next.
@@ -156,6 +157,7 @@ end
 -- mark_deferred notes that ref, of group g, is set aside and not consumed (keep_deferred), or returns why it cannot be.
 function mark_deferred(c, X, g, ref)
   if c.kind ~= 'q' then return 'DeferOfDeadLetter' end
+  if c.jobs then return 'NotAllowedForJobs' end
   if g and byte(g, 1) == 103 then return 'DeferOfDialog' end
   X.deferred = X.deferred or {}
   X.deferred[ref] = true
@@ -264,6 +266,7 @@ end
 
 function check.A(c, X, own, source, number, deadline, earlier, group) begin_receipt(c, X, own, source, number, deadline, earlier, group) end
 function check.C() end
+function check.J() end
 function check.N(c, X)
   X.trial = X.trial or {}
   X.trial[X.unit] = 'trial'
@@ -272,6 +275,9 @@ end
 local apply = {}
 function apply.N() end
 function apply.L() end
+function apply.J(c, X, uid, result)
+  if c.jobs then store_result(c, X, uid, result) end
+end
 function apply.C(c, X, q, what, h, code, text, epoch)
   transmit_later(c, X.now, 'command:' .. q, '', {'k', 'C', 'to', q, 'what', what, 'handle', h, 'code', code, 'text', text, 'epoch', epoch, 'body', ''})
 end
@@ -345,7 +351,7 @@ end
 function apply.D() end -- turn does it, behind all other effects
 function apply.F() end -- what settles the unit does it
 function apply.P(c, X, g, key, value)
-  if c.left and c.left[g] then return end
+  if c.left and c.left[g] or c.jobs and not unfinished(job_with_id(c, sub(g, 3))) then return end
   call('HSET', c.P .. 'st:' .. g, key, value)
   if not c.hasstate then
     call('HSET', c.P .. 'meta', 'hasstate', '1')
@@ -366,6 +372,7 @@ function apply_all(c, X, at, n, bad)
     local k = ARGV[at + 1]
     local receipt = X.receipts and X.receipts[tonumber(ARGV[at])]
     if (all or not bad[tonumber(ARGV[at])]) and not (receipt and receipt_handles(c, X, receipt, at)) then
+      X.applying = ARGV[at]
       answers[i] = apply[k](c, X, ARGV[at + 2], ARGV[at + 3], ARGV[at + 4], ARGV[at + 5], ARGV[at + 6], ARGV[at + 7], ARGV[at + 8])
     end
     at = at + 2 + ARITY[k]

@@ -2,11 +2,13 @@
 -- d, duplicate detection. dd: message id → when the first message with it was accepted. For ddw ms from then
 -- on others with it are dropped, whatever became of the first (DD-3). An id that has a comma behind it was not the sender's, or is that of a
 -- resubmitted message: it is neither looked for nor remembered.
+-- lib: jobstart
 local SLACK = 10000 -- ms that ids are kept longer, so that many go at once
 
 -- duplicates says which messages are some: place → true. rests is what stands behind the kind in their headers. It only reads.
 function duplicates(c, now, rests)
   local dropped, ids, places, here = {}, {}, {}, {}
+  if c.jobs then mark_repeated_jobs(c, rests, dropped) end
   if not c.gate or not find(c.gate, 'd', 1, true) then return dropped end
   for i, rest in ipairs(rests) do
     local id = string.match(rest, '^([^|,]+)|')
@@ -26,9 +28,9 @@ end
 -- remember notes the ids of the messages that are accepted now: those that duplicates did not name. It counts the others.
 function remember(c, now, rests, dropped)
   local set, n = {}, 0
-  if not c.gate or not find(c.gate, 'd', 1, true) then return end
   for _ in pairs(dropped) do n = n + 1 end
   if n > 0 then call('HINCRBY', c.P .. 'meta', 'dups', int(n)) end
+  if not c.gate or not find(c.gate, 'd', 1, true) then return end
   for i, rest in ipairs(rests) do
     local id = not dropped[i] and string.match(rest, '^([^|,]+)|')
     if id then set[#set + 1] = int(now); set[#set + 1] = id end
@@ -52,10 +54,12 @@ local NEARLY = 0.8 -- the share at which an event tells that a queue fills up
 -- bytes_of is what counts of a message, by what stands behind the kind in its header.
 function bytes_of(rest, body) return size_of('||||||' .. rest, body) end
 
+function quota_used(c) return c.bytes + open(c.P .. 'd:').bytes + open(c.P .. 't:').bytes + tonumber(call('HGET', c.P .. 'meta', 'schb') or 0) end
+
 -- no_room says why a queue cannot take so many bytes more; it returns nothing when it can. Whoever may be refused for another reason asks that first.
 function no_room(c, now, size)
   if not c.gate or not find(c.gate, 'q', 1, true) then return end
-  local has = c.bytes + open(c.P .. 'd:').bytes + open(c.P .. 't:').bytes + tonumber(call('HGET', c.P .. 'meta', 'schb') or 0)
+  local has = quota_used(c)
   if has + size > c.maxsize then return fmt('%s is full: it has %d of %d bytes', plain_text(c.name), has, c.maxsize) end
   local nearly = NEARLY * c.maxsize
   if has < nearly and has + size >= nearly and not c.told then

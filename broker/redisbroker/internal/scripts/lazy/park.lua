@@ -2,7 +2,7 @@
 -- joined by blanks. A group is in pk exactly while its lock is !N: nothing of it is handed out. What an operator puts back goes to the
 -- lane back, filed as it comes, and stands in its group's list where it stood before. meta.parked counts the groups of pk.
 -- All of it is made when it is first asked for: most scripts never do.
--- lib: tasks
+-- lib: tasks jobsettle
 function park()
   local p = {}
   function park() return p end
@@ -63,6 +63,7 @@ function park()
   -- settled lets go what dead letters of d hold up that are about to leave it: resubmitted, purged, or received and settled.
   function p.settled(d, ids, i, j)
     local c = open(sub(d.P, 1, -3))
+    if c and c.jobs then end_dead_jobs(c, d, ids, i, j) end
     if not c or not c.parked then return end
     for k = i, j do
       local h = c.parked > 0 and read(d, ids[k])

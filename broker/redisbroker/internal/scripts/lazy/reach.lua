@@ -1,5 +1,6 @@
 -- reach: a message of no conversation from one queue to another: straight into it when this script reaches it and nothing older of theirs waits,
 -- else into the transmission stream for it; and what becomes of one that the other queue does not take.
+-- lib: jobstart
 -- queue_at finds a queue by its name: nil when it is out of reach of this script, false when there is none. A subscription is found by itself only: what
 -- repairs its dead letters sends them back there.
 function queue_at(c, ns, direct, q)
@@ -27,6 +28,8 @@ function refusal(t, q, now, m)
   local reason, text = closed(t, q)
   if reason then return reason, text end
   if m.forwarded and lacks_session(t, m.owner) then return 'Session%20ID%20is%20null.', 'the queue ' .. q .. ' takes only messages that have a session id' end
+  local forbidden = t.jobs and job_refusal(m)
+  if forbidden then return 'NotAllowedForJobs', 'the job queue ' .. q .. ' takes no message with ' .. forbidden end
   if not t.gate or t.status == 'off' or duplicates(t, now, {m.rest})[1] then return end
   local full = overfills(t, now, m.rest, m.body)
   if full then return 'ForwardDestinationQuotaExceeded', 'the queue ' .. full end
@@ -51,6 +54,7 @@ end
 -- deliver stores m, also with delay in ms or '', in the queue t, and returns its number; none when it is a duplicate there.
 function deliver(t, now, m)
   if t.gate and repeated(t, now, m.rest) then return end
+  if t.jobs then return start_job(t, now, m.delay ~= '' and now + tonumber(m.delay), m.rest, m.body) end
   if m.delay ~= '' then return append_scheduled(t, now + tonumber(m.delay), m.owner, m.ttl, m.rest, m.body) end
   return append_plain(t, now, m.owner, m.ttl, m.rest, m.body)
 end

@@ -76,8 +76,11 @@ local function open(P)
     pcount = tonumber(v[14] or 0), ttl = tonumber(v[15] or 0), age = tonumber(v[16] or 0), retention = v[17] == '1', gate = v[18] ~= '' and v[18],
     minexp = v[9] == '1' and 1 or minexp, minexp_was = minexp, expiries = false, plain = v[19] == '1', tops = v[21] ~= '' and v[21], top = false, tops_moved = false, parking = false, passing = false, short = 0,
     largest = v[24] and math.min(tonumber(v[24]), bytes) or 0, largest_was = v[24] and tonumber(v[24]) or 0,
-    lock = {}, lockd = {}, nlockd = 0, cv = {}, cvd = {}, eps = {}, dirty = false, direct = false, limited = false, fair = false}
-  if c.gate then c.limited, c.fair = find(c.gate, 'r', 1, true) ~= nil, find(c.gate, 'k', 1, true) ~= nil end
+    lock = {}, lockd = {}, nlockd = 0, cv = {}, cvd = {}, eps = {}, dirty = false, direct = false, limited = false, fair = false, jobs = false}
+  if c.gate then
+    c.limited, c.fair = find(c.gate, 'r', 1, true) ~= nil, find(c.gate, 'k', 1, true) ~= nil
+    if find(c.gate, 'j', 1, true) then c.jobs = {} end -- the cache of lazy/jobrecord.lua
+  end
   if v[18] == '' then c.actq = false end -- the usual queue; one that an earlier version wrote has no gate, and is asked
   ctxs[P] = setmetatable(c, rest_of)
   return c
@@ -254,6 +257,7 @@ local function flush()
   if before_flush then before_flush() end
   for _, c in pairs(ctxs) do
     if c then
+      if c.jobs and c.jobs.records then lazy.flush_jobs(c) end
       if c.expiries then
         call_chunked('ZADD', c.P .. 'ex', c.expiries, 1, #c.expiries)
         c.expiries = false

@@ -1,0 +1,166 @@
+package broker
+
+import (
+	"context"
+	"strconv"
+	"time"
+)
+
+// Defaults and limits of job queues.
+const (
+	DefaultJobRetention    = 24 * time.Hour
+	DefaultMaxFinishedJobs = 100_000
+	DefaultJobMaxWait      = time.Hour
+
+	MaxFinishedJobBytes = 256 << 20 // of the finished jobs of one queue
+	MaxJobProgress      = 1 << 10
+	MaxJobPage          = 1000
+)
+
+// PropertyCancelled marks the delivery of a job that is being cancelled. Its receiver should release it without doing the work.
+const PropertyCancelled = "parley.cancelled"
+
+// JobSettings makes each message of a queue a job, with a status and a result. The zero value is off.
+type JobSettings struct {
+	Retention   time.Duration // of a finished job
+	MaxFinished int           // finished jobs that are kept
+	MaxWait     time.Duration // after its first start, a debounced job is put off no further
+}
+
+// DefaultJobs returns the settings of `jobs: {}`.
+func DefaultJobs() JobSettings {
+	return JobSettings{Retention: DefaultJobRetention, MaxFinished: DefaultMaxFinishedJobs, MaxWait: DefaultJobMaxWait}
+}
+
+// On reports whether the queue has jobs.
+func (s JobSettings) On() bool { return s != JobSettings{} }
+
+// JobStatus is where a job is in its life.
+type JobStatus string
+
+// The statuses of a job.
+const (
+	JobScheduled JobStatus = "scheduled" // delayed or debounced
+	JobQueued    JobStatus = "queued"
+	JobRunning   JobStatus = "running"  // locked by a host or a receiver
+	JobRetrying  JobStatus = "retrying" // in backoff after a failed or postponed attempt
+	JobCompleted JobStatus = "completed"
+	JobFailed    JobStatus = "failed"
+	JobCancelled JobStatus = "cancelled"
+)
+
+// JobStatuses lists the statuses in the order of a job's life.
+func JobStatuses() []JobStatus {
+	return []JobStatus{JobScheduled, JobQueued, JobRunning, JobRetrying, JobCompleted, JobFailed, JobCancelled}
+}
+
+// Done reports whether nothing more happens to the job by itself. A failed job can still be retried while it has its dead letter.
+func (s JobStatus) Done() bool { return s == JobCompleted || s == JobFailed || s == JobCancelled }
+
+// Job is the record of one message of a job queue.
+type Job struct {
+	ID     string // the message id; it can be used again once the job is final
+	UID    string // tells apart the jobs that had the same id
+	Status JobStatus
+	Owner  string // SendOptions.JobOwner of its start
+
+	Progress []byte // the latest that any attempt reported; nil: none
+	Result   []byte // of a completed job; nil: none. Lists and CancelJob leave it out
+	Error    string // why it failed, or why its last attempt did while it is unfinished
+	Reason   string // of its dead letter
+
+	Attempt  int       // how often it was delivered
+	Attempts []Attempt // those that failed, oldest first
+
+	SequenceNumber int64  // of its message, or of its dead letter
+	DeadLettered   bool   // it failed and still has its dead letter, so it keeps its id and can be retried
+	Cancelling     bool   // it was cancelled, but has not ended yet
+	After          string // the uid of the unfinished job with the same id that this debounced one waits for
+	TraceID        string // of the send that started it; "" if that was not traced
+
+	CreatedAt  time.Time
+	DueAt      time.Time // while it is scheduled or retrying
+	StartedAt  time.Time // of its first attempt
+	FinishedAt time.Time
+}
+
+// JobPage is one page of a list of jobs, newest first.
+type JobPage struct {
+	Jobs   []Job
+	Next   string              // the cursor of the next page; "" on the last
+	Counts map[JobStatus]int64 // of the whole queue
+}
+
+// JobReport is the heartbeat of one running job, by its reader and id or by its lock token.
+type JobReport struct {
+	Reader, ID string
+	Token      string
+	Progress   []byte // nil: no news
+}
+
+// Jobs reads and controls the jobs of job queues. A job is named by its id and uid. An empty uid means the id's current job: its oldest
+// unfinished one, or else its latest. Errors: ErrUnknownEntity, ErrNotJobQueue, ErrUnknownJob.
+type Jobs interface {
+	// Job returns one job, with its result.
+	Job(ctx context.Context, queue, id, uid string) (Job, error)
+	// StartedJob returns the job that a send started, debounced or repeated.
+	StartedJob(ctx context.Context, queue string, sent Receipt) (Job, error)
+	// ListJobs returns up to limit jobs, of any status for "". A job appears once across pages, even if its status changes meanwhile.
+	ListJobs(ctx context.Context, queue string, status JobStatus, cursor string, limit int) (JobPage, error)
+	// WatchJob calls yield with the job and with each change that it sees, until the job is Done or yield returns false. It stays with that
+	// job when its id is used again, and outlasts an outage of the store.
+	WatchJob(ctx context.Context, queue, id, uid string, yield func(Job) bool) error
+	// CancelJob ends a job that nobody holds. Otherwise it returns the job as Cancelling: its attempt is interrupted, and can commit only if a
+	// database does so first. Cancelling again is no error. ErrJobStatus: the job has completed or finally failed.
+	CancelJob(ctx context.Context, queue, id, uid string) (Job, error)
+	// RetryJob resubmits the dead letter of a failed job, or ends the backoff of a retrying one. Otherwise it returns ErrJobStatus.
+	RetryJob(ctx context.Context, queue, id, uid string) (Job, error)
+	// ReportJobs stores progress, and returns for each report nil, ErrJobCancelled or ErrLockLost.
+	ReportJobs(ctx context.Context, queue string, reports []JobReport) ([]error, error)
+}
+
+// IsJob reports whether m is the message of a job, and not its dead letter.
+func (m *Message) IsJob() bool { return m.JobUID != "" && m.Dead == nil }
+
+// CheckJobProgress rejects progress that is too large.
+func CheckJobProgress(progress []byte) error {
+	if len(progress) > MaxJobProgress {
+		return ErrJobDataSize.With("the progress has %d bytes, and the limit is %d; report a number or a short summary", len(progress), MaxJobProgress)
+	}
+	return nil
+}
+
+// CheckJobs returns what is wrong with the job settings of q, alone or together with its other settings.
+func (q *QueueSettings) CheckJobs() error {
+	const silentRemoval = "would remove the message of a job that has not ended; cancel the job instead"
+	if !q.Jobs.On() {
+		return nil
+	}
+	for _, rule := range []struct {
+		broken  bool
+		problem string
+	}{
+		{q.Topic != nil || q.Subscription != nil, "only a queue can have them; forward a subscription to a job queue with forward_to"},
+		{q.Jobs.Retention < time.Second, "retention must be at least 1s"},
+		{q.Jobs.MaxFinished < 1, "max_finished must be at least 1"},
+		{q.Jobs.MaxWait < time.Millisecond, "max_wait must be at least 1ms"},
+		{q.DefaultTTL != 0, "default_message_time_to_live " + silentRemoval},
+		{q.DeadLetterTTL || q.ExpireSessions, "jobs never expire; remove dead_lettering_on_message_expiration and expire_whole_sessions"},
+		{q.ForwardTo != "", "a queue with forward_to runs nothing; set jobs on the queue that it forwards to"},
+		{q.ForwardDeadTo != "", "a failed job needs its dead letter for a retry; remove forward_dead_letters_to"},
+		{q.RequiresSession, "each job is a session of its own; remove requires_session"},
+		{q.OnDeadLetter != "park", "a failed job waits for its retry, so on_dead_letter must be park"},
+	} {
+		if rule.broken {
+			return ErrInvalid.With("queue %q: jobs: %s", q.Name, rule.problem)
+		}
+	}
+	return nil
+}
+
+func (s JobSettings) words() []Setting {
+	if !s.On() {
+		return nil
+	}
+	return []Setting{{"jobs.retention", spanText(s.Retention)}, {"jobs.max_finished", strconv.Itoa(s.MaxFinished)}, {"jobs.max_wait", spanText(s.MaxWait)}}
+}

@@ -1,0 +1,61 @@
+package define
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+
+	"parley/broker"
+)
+
+// jobsField is what job_settings of lazy/jobevict.lua reads. It is empty for a queue without jobs.
+func jobsField(s broker.JobSettings) string {
+	if !s.On() {
+		return ""
+	}
+	return fmt.Sprintf("%d %d %d", s.Retention.Milliseconds(), s.MaxFinished, s.MaxWait.Milliseconds())
+}
+
+// onDeadLetterField parks no session of a job queue: a failed job's record already holds its id, and nothing else waits in its session.
+func onDeadLetterField(q *broker.QueueSettings) string {
+	if q.Jobs.On() {
+		return "continue"
+	}
+	return q.OnDeadLetter
+}
+
+// checkJobQueues rejects the definitions that would bring a job queue messages which cannot be jobs. serving maps queues to a service of theirs.
+func checkJobQueues(queues map[string]broker.QueueSettings, serving map[string]string) (errs []error) {
+	for _, name := range slices.Sorted(maps.Keys(queues)) {
+		q := queues[name]
+		if q.Jobs.On() && serving[name] != "" {
+			errs = append(errs, broker.ErrInvalid.With("queue %q: jobs: a job queue takes no dialogs; bind service %q to another queue", name, serving[name]))
+		}
+		if queues[q.ForwardDeadTo].Jobs.On() {
+			errs = append(errs, broker.ErrInvalid.With(
+				"queue %q: forward_dead_letters_to names the job queue %q, which would drop dead letters that share an id; name a queue without jobs", name, q.ForwardDeadTo))
+		}
+	}
+	return errs
+}
+
+// checkJobSwitches rejects turning jobs on or off while the queue has messages, which would lack a record or leave one unfinished.
+func (df *Definer) checkJobSwitches(ctx context.Context, p *plan) error {
+	for _, d := range p.named {
+		q, isQueue := d.(broker.QueueSettings)
+		if was, exists := p.was.Queue(q.Name); !isQueue || !exists || was.Settings.Jobs.On() == q.Jobs.On() {
+			continue
+		}
+		info, err := df.retirer.queues.Queue(ctx, q.Name)
+		if err != nil && !errors.Is(err, broker.ErrUnknownEntity) { // its keys may be gone
+			return err
+		}
+		if n := info.Counts; n.Ready+n.Locked+n.Retrying+n.Scheduled+n.Deferred+n.DeadLetter > 0 {
+			return broker.ErrQueueInUse.With("jobs can be turned %s only while queue %q is empty; drain or purge it and its dead letters, or use a new queue",
+				broker.OnOff(q.Jobs.On()), q.Name)
+		}
+	}
+	return nil
+}

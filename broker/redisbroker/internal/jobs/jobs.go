@@ -1,0 +1,177 @@
+package jobs
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"slices"
+	"strconv"
+
+	"parley/broker"
+	"parley/broker/redisbroker/internal/catalog"
+	"parley/broker/redisbroker/internal/conn"
+	"parley/broker/redisbroker/internal/deadletter"
+	"parley/broker/redisbroker/internal/record"
+	"parley/broker/redisbroker/internal/wake"
+)
+
+// Jobs implements broker.Jobs.
+type Jobs struct {
+	conn        *conn.Client
+	dir         *catalog.Directory
+	hub         *wake.Hub
+	replicas    *catalog.Replicas
+	deadletters *deadletter.DeadLetters
+}
+
+// New returns one for the queues that dir knows.
+func New(conn *conn.Client, dir *catalog.Directory, hub *wake.Hub, replicas *catalog.Replicas, deadletters *deadletter.DeadLetters) *Jobs {
+	return &Jobs{conn: conn, dir: dir, hub: hub, replicas: replicas, deadletters: deadletters}
+}
+
+// metaOf returns the key that the scripts of a job queue take.
+func (js *Jobs) metaOf(ctx context.Context, queue string) (string, error) {
+	e, err := js.dir.QueueEntry(ctx, queue)
+	if err == nil && !e.Settings.Jobs.On() { // it may have become one just now
+		if err = js.dir.Load(ctx); err == nil {
+			e, err = js.dir.QueueEntry(ctx, queue)
+		}
+	}
+	if err == nil && !e.Settings.Jobs.On() {
+		err = broker.ErrNotJobQueue.With("queue %q has no jobs; give it the setting jobs: {}", queue)
+	}
+	return js.conn.Keys().Prefix(queue) + "meta", err
+}
+
+// Job implements broker.Jobs.
+func (js *Jobs) Job(ctx context.Context, queue, id, uid string) (broker.Job, error) {
+	return js.show(ctx, queue, id, uid, "", 0)
+}
+
+// StartedJob implements broker.Jobs.
+func (js *Jobs) StartedJob(ctx context.Context, queue string, sent broker.Receipt) (broker.Job, error) {
+	return js.show(ctx, queue, sent.MessageID, "", strconv.FormatInt(sent.SequenceNumber, 10), 0)
+}
+
+func (js *Jobs) show(ctx context.Context, queue, id, uid, sent string, watchMS int64) (broker.Job, error) {
+	meta, err := js.metaOf(ctx, queue)
+	if err = cmp.Or(err, broker.CheckID("job id", id, broker.MaxIDChars)); err != nil {
+		return broker.Job{}, err
+	}
+	reply, err := js.conn.RepeatStrings(ctx, "job_show", meta, js.conn.Now(), record.Escape(id), uid, sent, watchMS)
+	if err == nil && len(reply) == 0 {
+		err = unknown(queue, id)
+	}
+	return decode(reply), err
+}
+
+func unknown(queue, id string) error {
+	return broker.ErrUnknownJob.With("queue %q has no job %q; a finished job is kept only within the bounds of the queue's setting jobs", queue, id)
+}
+
+// ListJobs implements broker.Jobs.
+func (js *Jobs) ListJobs(ctx context.Context, queue string, status broker.JobStatus, cursor string, limit int) (page broker.JobPage, err error) {
+	below, err := strconv.ParseUint(cmp.Or(cursor, "0"), 10, 53)
+	switch {
+	case err != nil:
+		return page, broker.ErrInvalid.With("the cursor %.60q is not one that a list of jobs returned", cursor)
+	case status != "" && !slices.Contains(broker.JobStatuses(), status):
+		return page, broker.ErrInvalid.With("unknown job status %.60q; use one of %v", status, broker.JobStatuses())
+	case limit < 1 || limit > broker.MaxJobPage:
+		return page, broker.ErrInvalid.With("a page has 1 to %d jobs, not %d", broker.MaxJobPage, limit)
+	}
+	meta, err := js.metaOf(ctx, queue)
+	if err != nil {
+		return page, err
+	}
+	// One call looks at a bounded number of jobs, of which few may have the status.
+	for next := strconv.FormatUint(below, 10); ; next = page.Next {
+		v, err := js.conn.Repeat(ctx, "job_list", meta, js.conn.Now(), string(status), next, limit-len(page.Jobs))
+		if err != nil {
+			return page, js.conn.Fault("list the jobs of "+queue, err)
+		}
+		if addToPage(&page, v); page.Next == "" || len(page.Jobs) == limit {
+			return page, nil
+		}
+	}
+}
+
+// CancelJob implements broker.Jobs. It finds the uid first, so that a repeated call cannot hit a later job with the same id.
+func (js *Jobs) CancelJob(ctx context.Context, queue, id, uid string) (broker.Job, error) {
+	job, err := js.Job(ctx, queue, id, uid)
+	if err != nil {
+		return job, err
+	}
+	confirming, replicas := js.replicas.Confirming(ctx, queue)
+	reply, err := js.conn.RepeatStrings(confirming, "job_cancel", js.conn.Keys().Prefix(queue)+"meta", js.conn.Now(), job.UID, record.Escape(js.conn.Actor(ctx)))
+	switch job = decode(reply); {
+	case err != nil:
+		return job, err
+	case len(reply) == 0:
+		return job, unknown(queue, id)
+	case job.Status != broker.JobCancelled && !job.Cancelling:
+		return job, broker.ErrJobStatus.With("job %q has already %s, so there is nothing to cancel", id, job.Status)
+	case !replicas.Met():
+		return job, broker.ErrUnknownStored.With("cancel job %q again: %v", id, replicas.Missing(queue))
+	}
+	return job, nil
+}
+
+// RetryJob implements broker.Jobs.
+func (js *Jobs) RetryJob(ctx context.Context, queue, id, uid string) (broker.Job, error) {
+	job, err := js.Job(ctx, queue, id, uid)
+	switch {
+	case err != nil:
+	case job.Cancelling:
+		err = broker.ErrJobStatus.With("job %q is being cancelled; start it again when it has ended", id)
+	case job.DeadLettered:
+		if _, err = js.deadletters.Resubmit(ctx, queue, job.SequenceNumber); errors.Is(err, broker.ErrResubmitted) {
+			err = nil // by somebody else, or by this call before its reply was lost
+		}
+	case job.Status == broker.JobRetrying:
+		_, err = js.conn.RepeatStrings(ctx, "end_backoffs", js.conn.Keys().Prefix(queue)+"meta", js.conn.Now(), record.SessionGroup(id), job.DueAt.UnixMilli())
+	case job.Status.Done():
+		err = broker.ErrJobStatus.With("job %q has ended as %s and its message is gone; start it again with the same id", id, job.Status)
+	default:
+		err = broker.ErrJobStatus.With("job %q is %s; only a failed or retrying job can be retried", id, job.Status)
+	}
+	if err != nil {
+		return job, err
+	}
+	return js.Job(ctx, queue, id, job.UID)
+}
+
+// reportsPerCall bounds one script call.
+const reportsPerCall = 256
+
+// ReportJobs implements broker.Jobs.
+func (js *Jobs) ReportJobs(ctx context.Context, queue string, reports []broker.JobReport) ([]error, error) {
+	meta, err := js.metaOf(ctx, queue)
+	for i := range reports {
+		err = cmp.Or(err, broker.CheckJobProgress(reports[i].Progress))
+	}
+	if err != nil {
+		return nil, err
+	}
+	answers := make([]error, 0, len(reports))
+	for some := range slices.Chunk(reports, reportsPerCall) {
+		args := []any{js.conn.Now()}
+		for _, r := range some {
+			progress := ""
+			if r.Progress != nil {
+				progress = "=" + string(r.Progress)
+			}
+			args = append(args, cmp.Or(r.Reader, record.TokenReader(r.Token)), record.Escape(r.ID), progress)
+		}
+		reply, err := js.conn.RepeatStrings(ctx, "job_report", meta, args...)
+		if err != nil {
+			return nil, err
+		}
+		for _, word := range reply {
+			answers = append(answers, reportAnswers[word])
+		}
+	}
+	return answers, nil
+}
+
+var reportAnswers = map[string]error{"OK": nil, "CANCELLED": broker.ErrJobCancelled, "LOST": broker.ErrLockLost}

@@ -1,0 +1,38 @@
+-- job_list: read a page of jobs, newest first, without their results. It writes nothing.
+-- lib: names base entry lock stored scheduled foreign waits notify park giveback dialog transmit reach gate fairindex jobview
+-- KEYS 1: meta of the queue.
+-- ARGV 1: now in ms, '' for the server's  2: status, '' for any  3: only jobs with lower numbers, 0 for all  4: how many at most.
+-- RETURNS the number to go on below, 0 at the end; each status with its count; then the jobs (lazy/jobview.lua). Or an empty list.
+clock(ARGV[1])
+local c = open(sub(KEYS[1], 1, -5))
+if not c or not c.jobs then return {} end
+local status, below, most = ARGV[2], ARGV[3], tonumber(ARGV[4])
+local OWN_INDEX = {'scheduled', 'completed', 'failed', 'cancelled'}
+local SHARED_INDEX = {queued = 'active', running = 'started', retrying = 'started'}
+
+local count = {queued = c.ready, running = c.locked, retrying = c.retrying}
+local counts = {'queued', int(c.ready), 'running', int(c.locked), 'retrying', int(c.retrying)}
+for _, name in ipairs(OWN_INDEX) do
+  count[name] = call('ZCARD', c.P .. 'jobs:' .. name)
+  counts[#counts + 1] = name
+  counts[#counts + 1] = int(count[name])
+end
+local reply = {'0', counts}
+if count[status] == 0 then return reply end
+
+local look_at, numbers = SHARED_INDEX[status] and math.max(most, PAGE_ENTRIES) or most, {}
+for _, index in ipairs(status == '' and {'active', unpack(OWN_INDEX)} or {SHARED_INDEX[status] or status}) do
+  for _, number in ipairs(call('ZRANGEBYSCORE', c.P .. 'jobs:' .. index, below == '0' and '-inf' or '(-' .. below, '+inf', 'LIMIT', '0', int(look_at + 1))) do
+    numbers[#numbers + 1] = tonumber(number)
+  end
+end
+table.sort(numbers, function(a, b) return a > b end)
+for i, number in ipairs(numbers) do
+  if i > 1 and (i > look_at or #reply - 2 == most or exhausted()) then
+    reply[1] = int(numbers[i - 1])
+    break
+  end
+  local job = job_numbered(c, int(number))
+  if job and (status == '' or job_status(c, job) == status) then reply[#reply + 1] = describe_job(c, job, false) end
+end
+return reply

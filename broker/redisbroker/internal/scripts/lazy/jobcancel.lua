@@ -1,0 +1,81 @@
+-- jobcancel: cancelling jobs. A cancellation is a flag, and the job ends as soon as nobody holds its message. jobs:cancelling has the flagged jobs,
+-- scored by when maintenance tries again.
+-- lib: jobsettle lists back
+local RETRY = 1000 -- ms
+
+-- may_have_committed reports whether only a database knows how an attempt of the job ended. That is also so if Redis may have lost the note of a
+-- delivery, which is before meta.rewound (lib/history.lua).
+local function may_have_committed(c, job)
+  if job.inbox then return true end
+  local inbox, rewound = unpack(call('HMGET', c.P .. 'meta', 'inbox', 'rewound'))
+  if not (inbox and rewound) then return false end
+  local due, created = unpack(call('HMGET', c.P .. 'job:' .. job.number, 'due', 'created'))
+  return tonumber(due or created) <= tonumber(rewound)
+end
+
+local function cancel_scheduled(c, job, in_doubt)
+  if in_doubt and not job.after then return end
+  if call('HEXISTS', c.P .. 'schm', job.message) == 1 then take_scheduled(c, job.message) end
+  end_job(c, job, 'cancelled')
+end
+
+local function cancel_active(c, job, in_doubt)
+  local g, ref = 's:' .. job.id, job.message .. '-0'
+  local pending = pcall_('XPENDING', c.P .. 's:5', 'w', ref, ref, '1')
+  local place = pending[1] and pending[1][2]
+  if pending.err or place and place ~= 'backlog' and place ~= 'retry' then return end
+  if in_doubt then
+    if call('ZREM', c.P .. 'retry', g) == 1 then rested(c, g) end
+    return
+  end
+  keep_errors(c, job)
+  end_job(c, job, 'cancelled')
+  local header, body = read(c, ref)
+  if not header then return end
+  if place then unfile(c, g, g, ref) end
+  drop(c, ref, header, body)
+  if place == 'retry' then c.retrying = c.retrying - 1 else c.ready = c.ready - 1 end
+end
+
+local function cancel_dead(c, job, in_doubt)
+  local d = open(c.P .. 'd:')
+  local id = call('ZRANGEBYSCORE', d.P .. 'ix', job.message, job.message, 'LIMIT', '0', '1')[1]
+  local header, body
+  if id then header, body = read(d, id) end
+  if not header then return end_job(c, job, 'cancelled') end
+  if in_doubt then return bring_back(c, the_time, job.message) end
+  local place, delivered = dead_at(d, id)
+  if not place then return end
+  uncount_dead(d, id, size_of(header, body), place, delivered)
+  consume(d, {id}, 1, 1) -- which ends the job
+end
+
+local cancel_in_state = {scheduled = cancel_scheduled, active = cancel_active, dead = cancel_dead}
+
+-- try_cancel ends a flagged job if it can. If an attempt may have committed, it hurries the delivery that finds out.
+local function try_cancel(c, job, in_doubt)
+  charge(SINGLY, 0)
+  cancel_in_state[job.state](c, job, in_doubt)
+  if not unfinished(job) then return end
+  call('ZADD', c.P .. 'jobs:cancelling', int(the_time + RETRY), job.number)
+  setdue(c, the_time + RETRY)
+end
+
+-- cancel_job flags an unfinished job and tries to end it.
+function cancel_job(c, job)
+  if not job.cancel then update_job(c, job, 'cancel', the_time_text) end
+  try_cancel(c, job, may_have_committed(c, job))
+end
+
+-- resume_cancelling is for a member of jobs:cancelling that is due.
+function resume_cancelling(c, number)
+  local job = unfinished(job_numbered(c, number))
+  if job then cancel_job(c, job) else call('ZREM', c.P .. 'jobs:cancelling', number) end
+end
+
+-- end_interrupted ends the jobs for which cancels_attempt said true, once their messages are released.
+function end_interrupted(c)
+  for _, job in ipairs(c.jobs.interrupted) do
+    if unfinished(job) then try_cancel(c, job, false) end
+  end
+end

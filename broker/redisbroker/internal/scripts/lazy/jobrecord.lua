@@ -1,0 +1,129 @@
+-- jobrecord: the records of a job queue (gate letter j). A job is a session with one message, which names its job in the property parley.job.
+-- job:<number> is the record; the number is the sequence number of its first message. jobs:ids maps each id to its oldest unfinished job, or
+-- else to its latest. A job's state is scheduled, active (queued, running or retrying, as its lock says), dead (failed, with a dead letter) or
+-- final: completed, cancelled or failed. docs/internals/redis.md lists the fields.
+-- lib: jobevict
+local INDEX = {scheduled = 'scheduled', active = 'active', dead = 'failed', failed = 'failed', completed = 'completed', cancelled = 'cancelled'}
+local UNFINISHED = {scheduled = true, active = true, dead = true}
+local RECORD_BYTES = 400 -- what a finished job takes besides its result and errors
+
+local function cache_of(c)
+  local cache = c.jobs
+  if not cache.records then cache.records, cache.ids, cache.changed, cache.ended = {}, {}, {}, {} end
+  return cache
+end
+
+local function present(value) return value ~= '' and value end
+
+-- job_numbered returns a job, or false. Fields that are not set are false.
+function job_numbered(c, number)
+  local records = cache_of(c).records
+  if records[number] == nil then
+    local v = call('HMGET', c.P .. 'job:' .. number, 'id', 'uid', 'state', 'message', 'attempts', 'started', 'next', 'after', 'cancel', 'inbox', 'size')
+    charge(1, 0)
+    records[number] = v[1] and {
+      number = number, id = v[1], uid = v[2], state = v[3], message = v[4], attempts = v[5], started = v[6],
+      next = present(v[7]), after = present(v[8]), cancel = v[9], inbox = present(v[10]), size = v[11], changed = false,
+    }
+  end
+  return records[number]
+end
+
+-- job_with_uid also checks the random part of the uid, because numbers repeat after Redis lost writes or the queue was recreated.
+function job_with_uid(c, uid)
+  local job = job_numbered(c, string.match(uid, '^%d*'))
+  return job and job.uid == uid and job
+end
+
+function job_with_id(c, id)
+  local ids = cache_of(c).ids
+  if ids[id] == nil then ids[id] = call('HGET', c.P .. 'jobs:ids', id) end
+  return ids[id] and job_numbered(c, ids[id])
+end
+
+function unfinished(job) return job and UNFINISHED[job.state] and job end
+
+-- job_in returns the unfinished job of a message, by its header or the rest of it.
+function job_in(c, header)
+  local _, last = find(header, '|parley.job=', 1, true)
+  if not last then _, last = find(header, '&parley.job=', 1, true) end
+  local number = last and string.match(header, '^%d+', last + 1)
+  return number and unfinished(job_numbered(c, number))
+end
+
+-- active_job returns the job whose session is g, if its message is in the queue.
+function active_job(c, g)
+  local job = job_with_id(c, sub(g, 3))
+  return job and job.state == 'active' and job
+end
+
+-- update_job sets fields, given as names and values. An empty value clears one.
+function update_job(c, job, ...)
+  local changes = {...}
+  for i = 1, #changes, 2 do job[changes[i]] = present(changes[i + 1]) end
+  call('HSET', c.P .. 'job:' .. job.number, ...)
+  if not job.changed then
+    local changed = cache_of(c).changed
+    job.changed, changed[#changed + 1] = true, job.number
+  end
+end
+
+-- move_job is update_job with a new state. Indexes have negative scores, so that the newest job comes first.
+function move_job(c, job, state, ...)
+  local from, to = INDEX[job.state], INDEX[state]
+  if from ~= to then
+    if from then call('ZREM', c.P .. 'jobs:' .. from, job.number) end
+    if from == 'active' and job.started then call('ZREM', c.P .. 'jobs:started', job.number) end
+    call('ZADD', c.P .. 'jobs:' .. to, '-' .. job.number, job.number)
+  end
+  update_job(c, job, 'state', state, ...)
+end
+
+-- new_job returns a job that has no record until move_job gives it a state.
+function new_job(c, number)
+  local job = {number = number}
+  cache_of(c).records[number] = job
+  return job
+end
+
+function make_current(c, job)
+  cache_of(c).ids[job.id] = job.number
+  call('HSET', c.P .. 'jobs:ids', job.id, job.number)
+end
+
+-- grown_size is the job's size after storing text in it.
+function grown_size(job, text) return int((job.size or 0) + #text) end
+
+-- release_follower lets the job that a debounced start left behind an unfinished one become due.
+local function release_follower(c, follower)
+  local due = math.max(the_time, tonumber(call('HGET', c.P .. 'job:' .. follower.number, 'due')))
+  update_job(c, follower, 'after', '')
+  make_current(c, follower)
+  if call('HEXISTS', c.P .. 'schm', follower.message) == 1 then call('ZADD', c.P .. 'sch', int(due), follower.message) end
+  setdue(c, due)
+end
+
+-- end_job gives a job its final state, with further fields as for update_job. Its message is the caller's to remove.
+function end_job(c, job, state, ...)
+  move_job(c, job, state, 'finished', the_time_text, ...)
+  if job.cancel then call('ZREM', c.P .. 'jobs:cancelling', job.number) end
+  local earlier, follower = job.after and job_numbered(c, job.after), job.next and job_numbered(c, job.next)
+  if earlier then update_job(c, earlier, 'next', '') end
+  if follower then release_follower(c, follower) end
+  table.insert(cache_of(c).ended, job)
+end
+
+-- flush_jobs lists the jobs that this script ended, whose results are known only now, and notifies their waiters.
+function flush_jobs(c)
+  local cache, entries, bytes = c.jobs, {}, 0
+  for i, job in ipairs(cache.ended) do
+    local size = RECORD_BYTES + (job.size or 0)
+    entries[i], bytes = table.concat({the_time_text, job.number, job.state, int(size), job.id}, ' '), bytes + size
+    if c.hasstate and not job.after then call('DEL', c.P .. 'st:s:' .. job.id) end
+  end
+  if #entries > 0 or c.seq > c.seq_was and find(c.gate, 'q', 1, true) then keep_finished(c, entries, bytes) end
+  if #cache.changed > 0 and tonumber(call('HGET', c.P .. 'meta', 'jobwatch') or 0) >= the_time then
+    publish(c, 'j ' .. table.concat(cache.changed, ',') .. ' ' .. c.P)
+  end
+  c.jobs = {}
+end

@@ -1,0 +1,99 @@
+-- jobsettle: what deliveries, settlements and removals of messages do to their jobs.
+-- lib: jobrecord
+
+-- has_inbox reports whether a reader's attempts commit in a database before they are settled here.
+local function has_inbox(reader) return sub(reader, 1, 2) == 'r:' and sub(reader, -1) == 'i' end
+
+-- deliver_jobs notes an attempt of each job that H hands out. The message of one that is being cancelled says so.
+function deliver_jobs(H)
+  local c, started, inbox = H.c, {}, has_inbox(H.me)
+  for i = 4, H.nr, 2 do
+    local job = job_in(c, H.reply[i])
+    if job then
+      update_job(c, job, 'attempts', int((job.attempts or 0) + 1), 'started', job.started or the_time_text)
+      if inbox then update_job(c, job, 'inbox', '1') end
+      if job.cancel then H.reply[i] = H.reply[i] .. '&parley.cancelled=1' end
+      started[#started + 1] = '-' .. job.number
+      started[#started + 1] = job.number
+    end
+  end
+  call_chunked('ZADD', c.P .. 'jobs:started', started, 1, #started)
+  if inbox then call('HSET', c.P .. 'meta', 'inbox', '1') end
+end
+
+-- After these kinds of settlement (see turn), a reader with an inbox knows that no transaction has committed the message.
+local NOT_COMMITTED = {R = true, T = true, D = true, K = true}
+
+-- cancels_attempt reports whether a settlement of that kind yields to the cancellation of the job of g. The caller then releases the message, and
+-- calls end_interrupted. For a commit it only reads.
+function cancels_attempt(c, reader, g, kind)
+  local job = active_job(c, g)
+  if not job or has_inbox(reader) and not NOT_COMMITTED[kind] then return false end
+  if job.inbox and kind ~= 'C' then update_job(c, job, 'inbox', '') end
+  if not job.cancel then return false end
+  c.jobs.interrupted = c.jobs.interrupted or {}
+  table.insert(c.jobs.interrupted, job)
+  return true
+end
+
+-- keep_errors copies the failed attempts of a message, which is about to go, to its job.
+function keep_errors(c, job)
+  local errors = job.attempts and call('HGET', c.P .. 'att', 'e' .. job.message .. '-0')
+  if errors then update_job(c, job, 'errors', errors, 'size', grown_size(job, errors)) end
+end
+
+-- complete_job ends the job whose message ref commits as a unit, unless the commit makes a dead letter of it.
+function complete_job(c, X, unit, g, ref)
+  local job = active_job(c, g)
+  if not job or job.message .. '-0' ~= ref or X.dead and X.dead[ref] then return end
+  if job.attempts ~= '1' then keep_errors(c, job) end
+  end_job(c, job, 'completed')
+  X.completed = X.completed or {}
+  X.completed[unit] = job
+end
+
+-- store_result applies the effect J. Without a uid it is for the job that the unit has completed.
+function store_result(c, X, uid, result)
+  local job = uid == '' and X.completed and X.completed[tonumber(X.applying)] or uid ~= '' and job_with_uid(c, uid)
+  if job and (job.state == 'completed' or job.state == 'active') then update_job(c, job, 'result', result, 'size', grown_size(job, result)) end
+end
+
+-- fail_job notes that the message with that header has become the dead letter number. errors is as in att.
+function fail_job(c, header, number, reason, description, errors)
+  local job = job_in(c, header)
+  if not job then return end
+  local size = grown_size(job, reason .. description .. errors)
+  move_job(c, job, 'dead', 'message', number, 'finished', the_time_text, 'reason', reason, 'description', description, 'errors', errors, 'size', size)
+end
+
+-- reopen_job is for the dead letter with that header, before it leaves for its queue. It returns the job, whose message the caller sets.
+function reopen_job(c, header)
+  local job = job_in(c, header)
+  if job then move_job(c, job, 'active', 'finished', '', 'reason', '', 'description', '', 'result', '') end
+  return job
+end
+
+-- end_dead_jobs makes the failures final whose dead letters, ids[first..last] of d, leave without a resubmit.
+function end_dead_jobs(c, d, ids, first, last)
+  for i = first, last do
+    local job = job_in(c, read(d, ids[i]) or '')
+    if job and job.state == 'dead' then end_job(c, job, job.cancel and 'cancelled' or 'failed') end
+  end
+end
+
+-- job_deleted ends the job of a waiting message that an operator deletes. header may be only the rest of it.
+function job_deleted(c, header)
+  local job = job_in(c, header)
+  if not job then return end
+  keep_errors(c, job)
+  if not job.inbox then return end_job(c, job, 'cancelled') end
+  end_job(c, job, 'failed', 'reason', 'MessageDeleted', 'description', 'its last attempt may have committed in the database')
+end
+
+-- job_lost fails the job of g if its message, ref, has vanished or cannot be read.
+function job_lost(c, g, ref)
+  local job = active_job(c, g)
+  if job and job.message .. '-0' == ref then
+    end_job(c, job, 'failed', 'reason', 'MessageLost', 'description', 'another program deleted or damaged its entry in Redis')
+  end
+end

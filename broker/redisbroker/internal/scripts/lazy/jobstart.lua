@@ -1,0 +1,90 @@
+-- jobstart: a message that comes to a job queue starts a job, is a duplicate, or debounces one. A sender's options stand in the property
+-- parley.start, as "debounce ms:owner", which is not stored.
+-- lib: jobrecord scheduled uid
+local RECHECK = 60000 -- ms by which a follower is put off while the job before it is unfinished; the end of that job releases it at once
+
+local function id_in(rest) return string.match(rest, '^[^|,]+') end
+
+-- options_in returns the debounce period in ms, or false, and the owner.
+local function options_in(rest)
+  local debounce, owner = string.match(rest, '[|&]parley%.start=(%d+):([^&]*)')
+  return debounce and debounce ~= '0' and tonumber(debounce), owner or ''
+end
+
+-- job_refusal says why a job queue does not take a message that no sender has checked for it.
+function job_refusal(m)
+  if (m.ttl or '') ~= '' then return 'a time to live' end
+  if (m.owner or '') ~= '' and m.owner ~= 's:' .. (id_in(m.rest) or '') then return 'a session id' end
+end
+
+-- mark_repeated_jobs sets dropped[i] if rests[i] has the id of an unfinished job and may not debounce it. It only reads.
+function mark_repeated_jobs(c, rests, dropped)
+  local owners = {} -- of the unfinished jobs, by id
+  for i, rest in ipairs(rests) do
+    local id = id_in(rest)
+    if id then
+      local job = not owners[id] and unfinished(job_with_id(c, id))
+      if job then owners[id] = call('HGET', c.P .. 'job:' .. job.number, 'owner') or '' end
+      local debounce, owner = options_in(rest)
+      if not owners[id] then
+        owners[id] = owner
+      elseif not debounce or owner ~= '' and owner ~= owners[id] then
+        dropped[i] = true
+      end
+    end
+  end
+end
+
+-- marked returns the rest of a header with the job's uid, and without the sender's options.
+local function marked(rest, uid)
+  local bare = find(rest, 'parley.start=', 1, true) and string.gsub(rest, '([|&])parley%.start=[^&]*&', '%1') or rest
+  local at = find(bare, '|parley.uid=', 1, true) or find(bare, '&parley.uid=', 1, true)
+  return sub(bare, 1, at) .. 'parley.job=' .. uid .. '&' .. sub(bare, at + 1)
+end
+
+-- debounce_job replaces the message of a scheduled job. The job waits no longer than max_wait, or than its first period if that is more.
+local function debounce_job(c, job, due, rest, body)
+  local created, was_due = unpack(call('HMGET', c.P .. 'job:' .. job.number, 'created', 'due'))
+  due = math.min(due, math.max(tonumber(created) + job_settings(c).max_wait, tonumber(was_due)))
+  if call('HEXISTS', c.P .. 'schm', job.message) == 1 then take_scheduled(c, job.message) end
+  local message = append_scheduled(c, due, 's:' .. job.id, '', marked(rest, job.uid), body)
+  update_job(c, job, 'message', message, 'due', int(due))
+  return message
+end
+
+-- start_job stores a message that mark_repeated_jobs has let pass, and returns its sequence number. due is false for now.
+function start_job(c, now, due, rest, body)
+  local number = int(c.seq + 1)
+  rest = pin_uid(rest, c.name, number, the_time_text)
+  local random = string.match(rest, '[|&]parley%.uid=([^&]*)')
+  local id, debounce, owner = id_in(rest) or random, options_in(rest)
+  local current = unfinished(job_with_id(c, id))
+  if debounce or current then due = now + (debounce or 0) end
+  local waiting = current and (current.next and job_numbered(c, current.next) or current.state == 'scheduled' and not current.cancel and current)
+  if waiting then return debounce_job(c, waiting, due, rest, body) end
+
+  local job, uid = new_job(c, number), number .. '-' .. sub(random, 1, 8)
+  local message = due and append_scheduled(c, due, 's:' .. id, '', marked(rest, uid), body) or append_plain(c, now, 's:' .. id, '', marked(rest, uid), body)
+  move_job(c, job, due and 'scheduled' or 'active', 'id', id, 'uid', uid, 'message', message, 'created', the_time_text)
+  local trace = find(rest, 'traceparent=', 1, true) and string.match(rest, '[|&]traceparent=%x%x%-(%x+)%-')
+  if trace then update_job(c, job, 'trace', trace) end
+  if owner ~= '' then update_job(c, job, 'owner', owner) end
+  if due then update_job(c, job, 'due', int(due)) end
+  if current then
+    update_job(c, job, 'after', current.number)
+    update_job(c, current, 'next', number)
+  else
+    make_current(c, job)
+  end
+  return message
+end
+
+-- promote_job makes the scheduled message with that number ready, unless its job follows one that is unfinished.
+function promote_job(c, now, number)
+  local stored = call('HGET', c.P .. 'schm', number)
+  local job = stored and job_in(c, string.match(stored, '^[^\n]*\n[^\n]*\n[^\n]*'))
+  if job and job.after then return call('ZADD', c.P .. 'sch', int(now + RECHECK), number) end
+  local owner, ttl, rest, body = take_scheduled(c, number)
+  local message = owner and append_plain(c, now, owner, ttl, rest, body)
+  if job then move_job(c, job, 'active', 'message', message) end
+end

@@ -1,0 +1,29 @@
+-- jobview: jobs as clients see them.
+-- lib: jobrecord
+local SUMMARY = {'id', 'uid', 'message', 'attempts', 'created', 'due', 'started', 'finished', 'cancel', 'owner', 'trace', 'progress', 'reason', 'description', 'errors'}
+
+-- job_status reads running and retrying from the session's lock, so that they cannot disagree with the queue.
+function job_status(c, job)
+  if job.state ~= 'active' then return job.state == 'dead' and 'failed' or job.state end
+  local holder, mark = lock_parse(lock_get(c, 's:' .. job.id))
+  return holder ~= '' and 'running' or mark == '~' and 'retrying' or 'queued'
+end
+
+-- describe_job returns the names and values of a job's fields. Of two with the same name, the later one counts.
+function describe_job(c, job, with_result)
+  local key, status, described = c.P .. 'job:' .. job.number, job_status(c, job), {}
+  local function add(name, value)
+    if not value then return end
+    described[#described + 1] = name
+    described[#described + 1] = value
+    charge(0, #value)
+  end
+  for i, value in ipairs(call('HMGET', key, unpack(SUMMARY))) do add(SUMMARY[i], value) end
+  add('status', status)
+  add('state', job.state)
+  add('after', job.after and call('HGET', c.P .. 'job:' .. job.after, 'uid'))
+  add('errors', job.state == 'active' and call('HGET', c.P .. 'att', 'e' .. job.message .. '-0'))
+  add('due', status == 'retrying' and call('ZSCORE', c.P .. 'retry', 's:' .. job.id))
+  add('result', with_result and status == 'completed' and call('HGET', key, 'result'))
+  return described
+end

@@ -1,0 +1,44 @@
+package redisbroker
+
+import (
+	"context"
+
+	"parley/broker"
+)
+
+var _ broker.Jobs = (*Broker)(nil)
+
+// Job implements broker.Jobs.
+func (b *Broker) Job(ctx context.Context, queue, id, uid string) (broker.Job, error) {
+	return b.jobs.Job(ctx, queue, id, uid)
+}
+
+// StartedJob implements broker.Jobs.
+func (b *Broker) StartedJob(ctx context.Context, queue string, sent broker.Receipt) (broker.Job, error) {
+	return b.jobs.StartedJob(ctx, queue, sent)
+}
+
+// ListJobs implements broker.Jobs.
+func (b *Broker) ListJobs(ctx context.Context, queue string, status broker.JobStatus, cursor string, limit int) (broker.JobPage, error) {
+	return b.jobs.ListJobs(ctx, queue, status, cursor, limit)
+}
+
+// WatchJob implements broker.Jobs.
+func (b *Broker) WatchJob(ctx context.Context, queue, id, uid string, yield func(broker.Job) bool) error {
+	return b.jobs.WatchJob(ctx, queue, id, uid, yield)
+}
+
+// CancelJob implements broker.Jobs.
+func (b *Broker) CancelJob(ctx context.Context, queue, id, uid string) (broker.Job, error) {
+	return b.jobs.CancelJob(ctx, queue, id, uid)
+}
+
+// RetryJob implements broker.Jobs.
+func (b *Broker) RetryJob(ctx context.Context, queue, id, uid string) (broker.Job, error) {
+	return b.jobs.RetryJob(ctx, queue, id, uid)
+}
+
+// ReportJobs implements broker.Jobs.
+func (b *Broker) ReportJobs(ctx context.Context, queue string, reports []broker.JobReport) ([]error, error) {
+	return b.jobs.ReportJobs(ctx, queue, reports)
+}

@@ -1,0 +1,41 @@
+package config
+
+import (
+	"fmt"
+	"slices"
+
+	"parley/broker"
+)
+
+// Jobs is the jobs of a queue. A field that is nil has its default.
+type Jobs struct {
+	Retention   *Duration `yaml:"retention"`
+	MaxFinished *int      `yaml:"max_finished"`
+	MaxWait     *Duration `yaml:"max_wait"`
+}
+
+// applyTo turns jobs on in s, unless j is nil.
+func (j *Jobs) applyTo(s *broker.QueueSettings) {
+	if j == nil {
+		return
+	}
+	s.Jobs, s.OnDeadLetter = broker.DefaultJobs(), "park"
+	setDuration(&s.Jobs.Retention, j.Retention)
+	set(&s.Jobs.MaxFinished, j.MaxFinished)
+	setDuration(&s.Jobs.MaxWait, j.MaxWait)
+}
+
+// jobs reports at the key jobs what a job queue rules out.
+func (c *checker) jobs(q *Queue, filled *broker.QueueSettings, at ...any) {
+	if q.Jobs == nil {
+		return
+	}
+	at = append(slices.Clone(at), "jobs")
+	c.atLeast(q.Jobs.MaxFinished, 1, append(at, "max_finished")...)
+	c.refuse(filled.CheckJobs(), at...)
+	for i, p := range c.f.Plugins {
+		if p.Queue == q.Name && orZero(p.Top) > 1 {
+			c.bad(fmt.Sprintf("top must be 1 on the job queue %q, because each job has a transaction of its own", q.Name), "plugins", i, "top")
+		}
+	}
+}

@@ -1,0 +1,149 @@
+package host
+
+import (
+	"context"
+	"errors"
+	"maps"
+	"slices"
+	"sync"
+	"time"
+
+	"parley/broker"
+)
+
+const (
+	// jobHeartbeat is how often a host asks whether its running jobs were cancelled.
+	jobHeartbeat = 200 * time.Millisecond
+	// progressInterval is the least time between two writes of a running job's progress.
+	progressInterval = time.Second
+)
+
+// ReportProgress sets the progress of the job that the attempt runs. It is not part of the transaction, and never waits for the broker.
+// Errors: broker.ErrNotJobQueue, broker.ErrJobDataSize.
+func (inv *Invocation) ReportProgress(progress []byte) error {
+	if !inv.Unit.Messages[0].IsJob() {
+		return broker.ErrNotJobQueue.With("only a job has progress, and this message of %q is none; give the queue the setting jobs: {}", inv.Queue)
+	}
+	if err := broker.CheckJobProgress(progress); err != nil {
+		return err
+	}
+	if inv.Progress != nil {
+		inv.Progress(append([]byte{}, progress...))
+	}
+	return nil
+}
+
+// runningJobs are the attempts at jobs of one queue. One call carries the progress of all of them and brings back their cancellations.
+type runningJobs struct {
+	mu       sync.Mutex // guards the fields below and those of the attempts
+	attempts map[*jobAttempt]struct{}
+	beating  bool
+}
+
+type jobAttempt struct {
+	id     string
+	reader func() string
+	cancel context.CancelCauseFunc
+
+	progress         []byte
+	reported, stored int // how often the handler set progress, and which of these the broker has
+	storedAt         time.Time
+}
+
+// runHandler calls the plugin. If the unit is a job, a cancellation interrupts the attempt and releases it.
+func (a *attempts) runHandler(ctx context.Context, p *plugin, inv *Invocation) Result {
+	m, message := a.m, &inv.Unit.Messages[0]
+	if !message.IsJob() || m.host.jobs == nil {
+		return p.runner.Run(ctx, inv)
+	}
+	cancelled := broker.Settlement{Unit: inv.Unit, Verdict: broker.VerdictRelease, JobCancelled: true}
+	if message.Properties[broker.PropertyCancelled] != "" {
+		return Result{Settlement: cancelled}
+	}
+	ctx, cancel := context.WithCancelCause(ctx)
+	defer cancel(nil)
+	job := &jobAttempt{id: message.MessageID, reader: a.currentName, cancel: cancel}
+	inv.Progress = func(progress []byte) {
+		m.jobs.mu.Lock()
+		defer m.jobs.mu.Unlock()
+		job.progress, job.reported = progress, job.reported+1
+	}
+	m.jobStarted(job)
+	res := p.runner.Run(ctx, inv)
+	inv.Progress = nil
+	m.jobEnded(job)
+	if errors.Is(context.Cause(ctx), broker.ErrJobCancelled) {
+		res.Settlement, res.Fault, res.Outage = cancelled, nil, nil
+	}
+	return res
+}
+
+func (m *monitor) jobStarted(job *jobAttempt) {
+	m.jobs.mu.Lock()
+	defer m.jobs.mu.Unlock()
+	if m.jobs.attempts == nil {
+		m.jobs.attempts = map[*jobAttempt]struct{}{}
+	}
+	m.jobs.attempts[job] = struct{}{}
+	if !m.jobs.beating {
+		m.jobs.beating = true
+		m.host.tasks.start(m.beatForJobs)
+	}
+}
+
+// jobEnded stores the last progress, while the reader still holds the job.
+func (m *monitor) jobEnded(job *jobAttempt) {
+	m.jobs.mu.Lock()
+	delete(m.jobs.attempts, job)
+	unsaved := job.reported > job.stored
+	job.storedAt = time.Time{}
+	m.jobs.mu.Unlock()
+	if unsaved {
+		m.reportJobs([]*jobAttempt{job})
+	}
+}
+
+// beatForJobs runs for as long as each heartbeat finds a running job.
+func (m *monitor) beatForJobs() {
+	tick := time.NewTicker(jobHeartbeat)
+	defer tick.Stop()
+	for range tick.C {
+		m.jobs.mu.Lock()
+		running := slices.Collect(maps.Keys(m.jobs.attempts))
+		m.jobs.beating = len(running) > 0
+		m.jobs.mu.Unlock()
+		if len(running) == 0 {
+			return
+		}
+		m.reportJobs(running)
+	}
+}
+
+// reportJobs makes one heartbeat. A failed one is only logged: the next repeats it, and the broker rejects the commit of a cancelled job anyway.
+func (m *monitor) reportJobs(jobs []*jobAttempt) {
+	now, reports, versions := time.Now(), make([]broker.JobReport, len(jobs)), make([]int, len(jobs))
+	m.jobs.mu.Lock()
+	for i, job := range jobs {
+		reports[i] = broker.JobReport{Reader: job.reader(), ID: job.id}
+		if job.reported > job.stored && now.Sub(job.storedAt) >= progressInterval {
+			reports[i].Progress, versions[i] = job.progress, job.reported
+		}
+	}
+	m.jobs.mu.Unlock()
+	ctx, cancel := context.WithTimeout(context.Background(), settleLimit)
+	defer cancel()
+	answers, err := m.host.jobs.ReportJobs(ctx, m.queue, reports)
+	if err != nil {
+		m.failed("failed to report the progress of jobs", err)
+	}
+	m.jobs.mu.Lock()
+	defer m.jobs.mu.Unlock()
+	for i, answer := range answers {
+		if versions[i] > jobs[i].stored && !errors.Is(answer, broker.ErrLockLost) {
+			jobs[i].stored, jobs[i].storedAt = versions[i], now
+		}
+		if errors.Is(answer, broker.ErrJobCancelled) {
+			jobs[i].cancel(answer)
+		}
+	}
+}

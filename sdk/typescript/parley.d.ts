@@ -221,6 +221,9 @@ declare module "parley" {
   }
 }
 
+/** Adds a locale to `Intl` and the `toLocaleString` methods, as in `import "parley/intl/de-DE"`. */
+declare module "parley/intl/*" {}
+
 declare module "parley/pg" {
   import type { Unit } from "parley";
 

@@ -12,6 +12,7 @@ import (
 	"net/http"
 	"os"
 	"os/exec"
+	"path/filepath"
 	"slices"
 	"strconv"
 	"strings"
@@ -75,9 +76,14 @@ type differentialCase struct {
 
 func TestTypeScriptGivesNodesAnswers(t *testing.T) {
 	t.Parallel()
+	compareWithNode(t, "testdata/differential")
+}
+
+// compareWithNode runs the cases of testdata/differential, or of a copy of it, on Node and in a plugin.
+func compareWithNode(t *testing.T, dir string) {
 	limits := guest.Limits{Time: 2 * time.Minute}
-	p, api := loadCaller(t, "testdata/differential", http.HandlerFunc(differentialMock), guest.Options{Limits: limits})
-	node := exec.CommandContext(t.Context(), "node", "--no-warnings", "testdata/differential/expected.js", api)
+	p, api := loadCaller(t, dir, http.HandlerFunc(differentialMock), guest.Options{Limits: limits})
+	node := exec.CommandContext(t.Context(), "node", "--no-warnings", filepath.Join(dir, "expected.js"), api)
 	node.Env, node.Stderr = append(os.Environ(), "TZ=UTC", "LC_ALL=en_US.UTF-8"), os.Stderr
 	output, err := node.Output()
 	if err != nil {

@@ -3,12 +3,17 @@
 package sdks
 
 import (
+	"bytes"
 	"context"
 	"crypto/md5"
+	"encoding/base64"
+	"encoding/binary"
 	"encoding/json"
 	"fmt"
+	"hash/crc32"
 	"io"
 	"net/http"
+	"strconv"
 	"sync"
 	"sync/atomic"
 	"testing"
@@ -18,6 +23,7 @@ import (
 	"parley/host"
 	"parley/host/guest"
 	"parley/host/postgres"
+	"parley/internal/cputime"
 	"parley/internal/testkit/pgtest"
 )
 
@@ -82,6 +88,7 @@ func TestTypeScriptLibraries(t *testing.T) {
 	})
 	t.Run("the AWS SDK", func(t *testing.T) {
 		wantSent(t, run(t, p, plain("s3", api)), `["+9NwcQ==","Grüße",[["a&%0D%E2%80%A8%EF%BF%BD",7,"2026-03-08T07:00:00.000Z"]],true,1]`)
+		wantSent(t, run(t, p, plain("upload", api)), uploadChecksum())
 		wantSent(t, run(t, p, plain("ses", api)), `"Grüße 1"`)
 		wantSent(t, run(t, p, plain("sqs", api)), `"Grüße"`)
 	})
@@ -97,4 +104,29 @@ func TestTypeScriptLibraries(t *testing.T) {
 			wantSent(t, p.Run(t.Context(), &host.Invocation{Queue: "orders", Unit: unit, Attempt: 1, Effects: shop{}, SQL: db}), want)
 		}
 	})
+}
+
+// uploadChecksum is what awsMock echoes for the upload of testdata/libraries/aws.ts.
+func uploadChecksum() string {
+	sum := crc32.ChecksumIEEE(bytes.Repeat([]byte{7}, 500_000))
+	return strconv.Quote(base64.StdEncoding.EncodeToString(binary.BigEndian.AppendUint32(nil, sum)))
+}
+
+// BenchmarkS3Put measures the CPU time of an upload of 500 KB with the AWS SDK, including the mock server's.
+func BenchmarkS3Put(b *testing.B) {
+	const target = 100 * time.Millisecond
+	p, api := loadCaller(b, withPackages(b, "testdata/libraries"), awsMock(new(atomic.Int32)), guest.Options{})
+	want := uploadChecksum()
+	put := func() { wantSent(b, run(b, p, plain("upload", api)), want) }
+	first := cputime.Of(b, put)
+	each := cputime.Of(b, func() {
+		for b.Loop() {
+			put()
+		}
+	}) / time.Duration(b.N)
+	b.ReportMetric(first.Seconds()*1000, "first-cpu-ms")
+	b.ReportMetric(each.Seconds()*1000, "cpu-ms/op")
+	if each > target {
+		b.Errorf("an upload takes %v of CPU, and the target is %v", each, target)
+	}
 }

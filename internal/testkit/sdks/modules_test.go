@@ -4,11 +4,15 @@ package sdks
 
 import (
 	"bytes"
+	"errors"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
+	"time"
 
+	"parley/host/guest"
 	"parley/host/pluginbuild"
 )
 
@@ -16,7 +20,8 @@ func compileScript(t *testing.T, files map[string]string) ([]byte, error) {
 	t.Helper()
 	dir := t.TempDir()
 	for name, text := range files {
-		if err := os.WriteFile(filepath.Join(dir, name), []byte(text), 0o600); err != nil {
+		to := filepath.Join(dir, name)
+		if err := errors.Join(os.MkdirAll(filepath.Dir(to), 0o700), os.WriteFile(to, []byte(text), 0o600)); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -25,18 +30,26 @@ func compileScript(t *testing.T, files map[string]string) ([]byte, error) {
 
 func TestTypeScriptModuleHasOnlyWhatItUses(t *testing.T) {
 	t.Parallel()
-	traces := map[string]string{"Buffer": "readBigUInt64BE", "DOMParser": "normalizeLineEndings", "process": "emitWarning", "zlib": "incorrect header check"}
+	traces := map[string]string{
+		"Buffer": "readBigUInt64BE", "DOMParser": "normalizeLineEndings", "process": "emitWarning", "zlib": "maxOutputLength",
+		"host": "\x09parley_v1\x0bcompute_run", "subtle": "unwrapKey", "streams": "deflate-raw",
+		"Intl": "supportedLocalesOf", "dates": "Wednesday", "zones": "Asia/Kolkata", "zoneNames": "Eastern Standard Time", "currencies": "Swiss franc",
+	}
 	for _, c := range []struct{ script, has string }{
 		{`import * as zlib from "zlib"; export default () => [zlib, typeof DOMParser, typeof Buffer !== "undefined" && Buffer.from(""), process.env.NODE_ENV]`, ""},
 		{`export default () => [Buffer.from(process.env.A), new DOMParser()]`, "Buffer DOMParser process"},
-		{`export { gunzipSync as default } from "node:zlib"`, "Buffer zlib"},
+		{`export { gunzipSync as default } from "node:zlib"`, "Buffer zlib host streams"},
+		{`export default () => [crypto.subtle, CompressionStream]`, "host subtle streams"},
+		{`export default () => new Date().toLocaleDateString()`, "Intl dates"},
+		{`export default () => new Intl.DateTimeFormat("en", {timeZone: "UTC"})`, "Intl dates zones host"},
+		{`export default () => new Intl.NumberFormat("en", {style: "currency", currency: "CHF"})`, "Intl currencies"},
 	} {
 		wasm, err := compileScript(t, map[string]string{"handler.js": c.script, "package.json": `{"browser": {"zlib": false}}`})
 		if err != nil {
 			t.Fatal(err)
 		}
 		for name, trace := range traces {
-			if got := bytes.Contains(wasm, []byte(trace)); got != strings.Contains(c.has, name) {
+			if got := bytes.Contains(wasm, []byte(trace)); got != slices.Contains(strings.Fields(c.has), name) {
 				t.Errorf("%s: has %s: %v", c.script, name, got)
 			}
 		}
@@ -48,8 +61,43 @@ func TestTypeScriptModuleHasOnlyWhatItUses(t *testing.T) {
 
 func TestTypeScriptNamesAMissingMemberOfANodeModule(t *testing.T) {
 	t.Parallel()
-	const want = `handler.js:1:10: imports createSign from the Node module "crypto"`
-	if _, err := compileScript(t, map[string]string{"handler.js": `import { createSign } from "crypto"; export default createSign;`}); err == nil || !strings.Contains(err.Error(), want) {
+	const want = `handler.js:1:10: imports createCipheriv from the Node module "crypto"`
+	if _, err := compileScript(t, map[string]string{"handler.js": `import { createCipheriv } from "crypto"; export default createCipheriv;`}); err == nil || !strings.Contains(err.Error(), want) {
 		t.Errorf("got %v, want %s", err, want)
+	}
+}
+
+func TestTypeScriptRejectsAnUnknownLocale(t *testing.T) {
+	t.Parallel()
+	for tag, want := range map[string]string{"de_DE": "is not a locale", "qq": `no data for the locale "qq"`} {
+		_, err := compileScript(t, map[string]string{"handler.js": `import "parley/intl/` + tag + `"; export default () => {};`})
+		if err == nil || !strings.Contains(err.Error(), "handler.js:1") || !strings.Contains(err.Error(), want) {
+			t.Errorf("got %v, want %s", err, want)
+		}
+	}
+}
+
+// TestTypeScriptSaysWhatIsMissing evaluates its scripts at run time, where the build cannot see what they use.
+func TestTypeScriptSaysWhatIsMissing(t *testing.T) {
+	t.Parallel()
+	wasm, err := compileScript(t, map[string]string{
+		"handler.js": `import lib from "lib"; import zlib from "node:zlib"; import { pbkdf2Sync } from "node:crypto";
+			export default (message) => new Function("lib", "zlib", "pbkdf2Sync", message.text())(lib, zlib, pbkdf2Sync, Intl);`,
+		"node_modules/lib/index.js": `const fs = require("node:fs"); exports.read = (name) => fs.promises.readFile(name);`,
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+	p := load(t, wasm, guest.Options{Limits: guest.Limits{Time: 2 * time.Second, Memory: 16 << 20}})
+	for script, want := range map[string]string{
+		`lib.read("a")`:                           "fs.promises.readFile, which node_modules/lib/index.js calls, is not supported",
+		`(1).toLocaleString("fr-CA")`:             `add import "parley/intl/fr-CA"`,
+		`new Date().toLocaleString()`:             `add import "parley/intl/en-US"`,
+		`pbkdf2Sync("a", "b", 2e9, 64, "sha512")`: "stopped after its time limit",
+		`zlib.gunzipSync(Buffer.concat(Array(20).fill(zlib.gzipSync(new Uint8Array(1 << 20)))))`: "larger than limits.memory",
+	} {
+		if got := run(t, p, plain("", script)).Settlement.FailText; !strings.Contains(got, want) {
+			t.Errorf("%s failed with %q, want %q", script, got, want)
+		}
 	}
 }

@@ -28,7 +28,7 @@ import (
 )
 
 // loadCaller builds a folder and loads it with access to a mock API, whose URL it returns.
-func loadCaller(t *testing.T, dir string, mock http.Handler, opts guest.Options) (*guest.Plugin, string) {
+func loadCaller(t testing.TB, dir string, mock http.Handler, opts guest.Options) (*guest.Plugin, string) {
 	t.Helper()
 	wasm, err := pluginbuild.Compile(t.Context(), dir)
 	if err != nil {
@@ -43,7 +43,7 @@ func loadCaller(t *testing.T, dir string, mock http.Handler, opts guest.Options)
 }
 
 // wantSent fails unless an attempt committed sends with these bodies, joined by |.
-func wantSent(t *testing.T, r host.Result, want string) {
+func wantSent(t testing.TB, r host.Result, want string) {
 	t.Helper()
 	var bodies []string
 	for _, e := range r.Settlement.Effects {
@@ -239,7 +239,7 @@ func TestTypeScriptBuild(t *testing.T) {
 }
 
 // withPackages returns a copy of a plugin's folder in which the packages of its lock file are installed.
-func withPackages(t *testing.T, source string) string {
+func withPackages(t testing.TB, source string) string {
 	t.Helper()
 	dir := t.TempDir()
 	if err := os.CopyFS(dir, os.DirFS(source)); err != nil {

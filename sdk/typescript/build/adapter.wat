@@ -90,7 +90,7 @@
   (call $evaluate (i32.load (local.get $argv))))
 
 (func $native.readPart (param i32 i64 i32) (param $argv i32) (result i64) (local $at i32)
-  (local.set $at (call $part (i32.load (local.get $argv))))
+  (local.set $at (call $part (i32.wrap_i64 (call $int64Of (i64.load (local.get $argv))))))
   (call $valueOf (local.get $at) (global.get $length) (i32.const 1))
   (call $free (local.get $at)))
 

@@ -4,7 +4,8 @@ import { isBuiltin } from "node:module";
 import { fileURLToPath } from "node:url";
 import { decode } from "@jridgewell/sourcemap-codec";
 import { build } from "esbuild";
-import { nodeModules } from "./modules.mjs";
+import { checkLocale, LOCALE_MARK } from "./intl/index.mjs";
+import { hostChecksums, nodeModules, withoutFiles } from "./modules.mjs";
 
 /** @satisfies {import("esbuild").BuildOptions} */
 const common = {
@@ -50,7 +51,7 @@ export async function bundleSdk(file, define = {}) {
 
 export const BRIDGE = 'globalThis[Symbol.for("parley")]';
 
-/** @type {import("esbuild").Plugin} Resolves "parley" to the exports of runtime/api.ts, which the instance has loaded already, and "parley/pg" to web/pg.ts. */
+/** @type {import("esbuild").Plugin} Resolves "parley" to the exports of runtime/api.ts, which the instance has loaded already, and the modules below it. */
 const sdkModule = {
   name: "parley",
   setup(bundler) {
@@ -58,6 +59,12 @@ const sdkModule = {
     bundler.onLoad({ filter: /^/, namespace: "parley" }, () => ({
       contents: `export const { config, secret, DeadLetter, Postpone, RetryAfter, HostError, SqlError } = ${BRIDGE}.api;`,
     }));
+    // intl/index.mjs finds the locale in the bundle, where this call does nothing.
+    bundler.onResolve({ filter: /^parley\/intl\// }, ({ path }) => ({ path: path.slice("parley/intl/".length), namespace: "parley-intl" }));
+    bundler.onLoad({ filter: /^/, namespace: "parley-intl" }, ({ path }) => {
+      const text = checkLocale(path);
+      return text ? { errors: [{ text }] } : { contents: `${BRIDGE}.${LOCALE_MARK}?.("${path}");` };
+    });
     bundler.onResolve({ filter: /^parley\/pg$/ }, () => ({ path: "pg", namespace: "parley-pg" }));
     bundler.onResolve({ filter: /^pg$/ }, ({ importer }) => (/\bdrizzle-orm[\\/]node-postgres\b/.test(importer) ? { path: "pg", namespace: "parley-pg" } : undefined));
     // It is bundled apart, so that the toolchain's path stays out of the module. pg-types reads Buffer.from when it loads, for a parser that pg.ts replaces.
@@ -89,18 +96,26 @@ function explain({ text, location }) {
  * @param {string} entry
  */
 export async function bundlePlugin(dir, entry) {
-  const { outputFiles } = await build({
-    ...common,
-    absWorkingDir: dir,
-    stdin: { contents: `import * as plugin from ${JSON.stringify(`./${entry}`)}; ${BRIDGE}.register(plugin);`, resolveDir: dir, sourcefile: "parley:entry" },
-    format: "esm",
-    outfile: "bundle.js",
-    sourcemap: "external",
-    sourcesContent: false,
-    plugins: [sdkModule, nodeModules],
-  }).catch((/** @type {import("esbuild").BuildFailure} */ failure) => {
-    throw failure.errors ? new BuildError(failure.errors.map(explain).join("\n")) : failure;
-  });
+  const attempt = (/** @type {import("esbuild").Plugin[]} */ ...more) =>
+    build({
+      ...common,
+      absWorkingDir: dir,
+      stdin: { contents: `import * as plugin from ${JSON.stringify(`./${entry}`)}; ${BRIDGE}.register(plugin);`, resolveDir: dir, sourcefile: "parley:entry" },
+      format: "esm",
+      outfile: "bundle.js",
+      sourcemap: "external",
+      sourcesContent: false,
+      plugins: [sdkModule, nodeModules, hostChecksums, ...more],
+    });
+  const { outputFiles } = await attempt()
+    .catch((/** @type {import("esbuild").BuildFailure} */ failure) => {
+      const plugin = withoutFiles(failure.errors ?? [], dir);
+      if (!plugin) throw failure;
+      return attempt(plugin);
+    })
+    .catch((/** @type {import("esbuild").BuildFailure} */ failure) => {
+      throw failure.errors ? new BuildError(failure.errors.map(explain).join("\n")) : failure;
+    });
   const [map, code] = [".map", ".js"].map((suffix) => outputFiles.find((file) => file.path.endsWith(suffix))?.text ?? "");
   const { sources, mappings } = JSON.parse(map);
   return { code, files: Buffer.from(JSON.stringify(sources)), lines: lineTable(mappings) };

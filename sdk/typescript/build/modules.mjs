@@ -5,7 +5,7 @@ import { fileURLToPath } from "node:url";
 
 const NAMESPACE = "parley-node";
 const ROOT = fileURLToPath(new URL("..", import.meta.url));
-const MODULE = /^(?:node:)?(buffer|crypto|events|path|path\/posix|process|querystring|stream|stream\/promises|string_decoder|timers|util|zlib)$/;
+const MODULE = /^(?:node:)?(buffer|crypto|events|os|path|path\/posix|process|querystring|stream|stream\/promises|string_decoder|timers|util|zlib)$/;
 
 /**
  * Names a file of the toolchain without the toolchain's own path, which would make the module's digest depend on the machine.
@@ -53,6 +53,55 @@ export const nodeModules = {
     // require returns the default export, which for events and stream is a function.
     bundler.onLoad({ filter: /^/, namespace: `${NAMESPACE}-required` }, ({ path }) => ({ contents: `module.exports = require("${path}").default;` }));
     bundler.onResolve({ filter: /^/, namespace: `${NAMESPACE}-required` }, ({ path }) => resolveModule(path, "import-statement"));
+  },
+};
+
+/**
+ * Lets a package build that requires fs for one of its features, such as uploading by file name. Its calls of fs throw. This is a second
+ * attempt, for the files that failed the first: a package that requires fs inside `try` must go on finding that there is none.
+ * @param {import("esbuild").Message[]} errors of the first attempt
+ * @param {string} dir
+ * @returns {import("esbuild").Plugin | undefined}
+ */
+export function withoutFiles(errors, dir) {
+  const importers = errors.flatMap(({ text, location }) => (/^Could not resolve "(?:node:)?fs"/.test(text) && location?.file.includes("node_modules/") ? [location.file] : []));
+  if (importers.length === 0) return undefined;
+  const namespace = `${NAMESPACE}-files`;
+  return {
+    name: "files",
+    setup(bundler) {
+      bundler.onResolve({ filter: /^(?:node:)?fs$/ }, ({ importer, kind }) => {
+        const path = relative(dir, importer).replaceAll("\\", "/");
+        return kind === "require-call" && importers.includes(path) ? { namespace, path } : undefined;
+      });
+      bundler.onLoad({ filter: /^/, namespace }, ({ path }) => ({ contents: `module.exports = require("absent").absentFiles(${JSON.stringify(path)});` }));
+      bundler.onResolve({ filter: /^/, namespace }, () => locate(join(ROOT, "web", "node", "fs.ts")));
+    },
+  };
+}
+
+/**
+ * The browser build of the AWS SDK computes the CRC-32 of every upload and download in a loop, which takes longer than all else that it
+ * does. This hands the loop to the host, as its build for Node hands it to zlib. A version that keeps its state otherwise is left alone.
+ * @type {import("esbuild").Plugin}
+ */
+export const hostChecksums = {
+  name: "checksums",
+  setup(bundler) {
+    bundler.onResolve({ filter: /^parley:compute$/ }, () => locate(join(ROOT, "web", "compute.ts")));
+    bundler.onLoad({ filter: /@smithy[\\/]core[\\/].*[\\/]Crc32Js\.js$/ }, ({ path }) => {
+      const source = readFileSync(path, "utf8");
+      if (!["const ONES = 0xffff_ffff;", "export class Crc32Js", "return (this.checksum ^ ONES) >>> 0;"].every((line) => source.includes(line))) return undefined;
+      return {
+        contents: `${source}
+          import { crc32 as crc32OnHost } from "parley:compute";
+          const updateInLoop = Crc32Js.prototype.update;
+          Crc32Js.prototype.update = function (data) {
+            if (data instanceof Uint8Array) this.checksum = ~crc32OnHost(data, ~this.checksum >>> 0);
+            else updateInLoop.call(this, data);
+          };`,
+      };
+    });
   },
 };
 

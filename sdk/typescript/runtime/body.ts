@@ -1,5 +1,6 @@
 // The body of a Request or Response. The host does not stream, so it is complete before it is sent or read.
-import { concat, decode, encode, viewOf } from "./bytes";
+import { decode, encode, viewOf } from "./bytes";
+import { concat } from "./concat";
 import type { Bytes } from "./host";
 import { helper } from "./parts";
 

@@ -32,7 +32,7 @@ function replaceDate(): void {
     };
   const localized = (parts: { day?: boolean; time?: boolean }) =>
     function (this: Date, locales: unknown, options: Options) {
-      return helper("locale").formatDate(this, parts, locales, options);
+      return helper("intl").formatDate(this, parts, locales, options);
     };
   replace(EngineDate.prototype, {
     constructor: NodeDate,
@@ -45,7 +45,7 @@ function replaceDate(): void {
 }
 
 function formatNumber(this: number | bigint, locales: unknown, options: Options) {
-  return helper("locale").formatNumber(this.valueOf(), locales, options);
+  return helper("intl").formatNumber(this.valueOf(), locales, options);
 }
 
 function formatList(this: ArrayLike<Localized>, locales: unknown, options: Options) {

@@ -30,16 +30,6 @@ export function viewOf(value: unknown): Uint8Array | undefined {
   return value instanceof ArrayBuffer ? new Uint8Array(value) : undefined;
 }
 
-export function concat(parts: readonly Uint8Array[]): Bytes {
-  const all = new Uint8Array(parts.reduce((size, part) => size + part.length, 0));
-  let at = 0;
-  for (const part of parts) {
-    all.set(part, at);
-    at += part.length;
-  }
-  return all;
-}
-
 /** JSON.stringify, except that it rejects what has no JSON form, and a forgotten await. */
 export function toJson(value: unknown): string {
   if (value instanceof Promise) throw new TypeError("a promise cannot be converted to JSON: await it first");

@@ -1,5 +1,6 @@
 // TextEncoder and TextDecoder, on top of the engine's own UTF-8 conversion.
-import { concat, decode, decodeStrictly, encode, viewOf } from "./bytes";
+import { decode, decodeStrictly, encode, viewOf } from "./bytes";
+import { concat } from "./concat";
 
 /** In bytes as Latin-1: the valid start of a character, at the end. */
 const INCOMPLETE = /(?:[\xc2-\xf4]|\xe0[\xa0-\xbf]|\xed[\x80-\x9f]|[\xe1-\xec\xee\xef][\x80-\xbf]|(?:\xf0[\x90-\xbf]|[\xf1-\xf3][\x80-\xbf]|\xf4[\x80-\x8f])[\x80-\xbf]?)$/;

@@ -7,7 +7,7 @@ import { checked } from "./errors";
 import { fetch } from "./fetch";
 import { host } from "./host";
 import { clearTimeout, setInterval, setTimeout } from "./loop";
-import { evaluatePolyfill } from "./parts";
+import { helper } from "./parts";
 import { Request } from "./request";
 import { Response } from "./response";
 
@@ -23,7 +23,7 @@ export function defineLazily(names: string[], polyfill: string): void {
     // A polyfill looks for the globals that it provides, and must not find these getters.
     const missing = names.filter((name) => Object.getOwnPropertyDescriptor(globalThis, name)?.get);
     for (const name of missing) Reflect.deleteProperty(globalThis, name);
-    const exported = evaluatePolyfill(polyfill) as Record<string, unknown>;
+    const exported: Record<string, unknown> = helper(polyfill as never);
     for (const name of missing) define(name, exported[name]);
     return exported;
   };
@@ -52,7 +52,7 @@ const crypto = {
   },
 
   get subtle() {
-    subtle ??= new SubtleCrypto();
+    subtle ??= Reflect.construct(helper("subtle").SubtleCrypto, []);
     return subtle;
   },
 };

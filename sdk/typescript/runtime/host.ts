@@ -62,6 +62,8 @@ interface Host {
   http_close(call: number): number;
   sql_run(text: Input, params: Input): number;
   sql_read: Reader<[]>;
+  compute_run(operation: Input, params: Input, input: Input): number;
+  compute_read: Reader<[]>;
 
   evaluatePart(part: number): unknown;
   readPart(part: number): Bytes;
@@ -86,7 +88,7 @@ NATIVE_NAMES.forEach((name, i) => {
 export const PART_PLUGIN = 0;
 export const PART_LINES = 1;
 export const PART_FILES = 2;
-export const PART_FIRST_POLYFILL = 3;
+export const PART_FIRST_POLYFILL = 3; // the locale data follows the polyfills
 
 export const LEVEL_DEBUG = -4;
 export const LEVEL_INFO = 0;

@@ -8,6 +8,7 @@ import { defineLazily, installGlobals } from "./globals";
 import { host, PART_PLUGIN } from "./host";
 import { dropEvents, runNextEvent } from "./loop";
 import { COMMIT, crash, outcomeOf, ROLLBACK } from "./outcome";
+import { helper, readLocaleData } from "./parts";
 import { Unit } from "./unit";
 
 interface Plugin {
@@ -21,6 +22,19 @@ const FULFILLED: Ending = { state: "fulfilled" };
 const STUCK: Ending = { state: "stuck" };
 
 let plugin: Plugin = {};
+
+const bridge = {
+  api: api satisfies Omit<typeof declared, "HostError" | "SqlError">,
+  host: { compute_run: host.compute_run, compute_read: host.compute_read, packList: host.packList },
+  defineLazily,
+  helper,
+  readLocaleData,
+  register(exported: Plugin) {
+    plugin = exported;
+  },
+};
+
+export type Bridge = typeof bridge;
 
 /** Rejected promises without a handler. They are judged when the attempt ends, because an await may come late. */
 const unhandled = new Map<Promise<unknown>, unknown>();
@@ -65,13 +79,6 @@ function prepare(): void {
   Error.stackTraceLimit = 30; // enough to get from inside a package to the handler
   installGlobals();
   replaceBuiltins();
-  const bridge = {
-    api: api satisfies Omit<typeof declared, "HostError" | "SqlError">,
-    defineLazily,
-    register(exported: Plugin) {
-      plugin = exported;
-    },
-  };
   Reflect.set(globalThis, Symbol.for("parley"), bridge);
 }
 

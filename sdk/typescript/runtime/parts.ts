@@ -2,13 +2,18 @@
 import polyfills from "../web/globals.json";
 import { host, PART_FIRST_POLYFILL } from "./host";
 
-export const evaluatePolyfill = (name: string) => host.evaluatePart(PART_FIRST_POLYFILL + Object.keys(polyfills).indexOf(name));
+const evaluatePolyfill = (name: string) => host.evaluatePart(PART_FIRST_POLYFILL + Object.keys(polyfills).indexOf(name));
 
-/** The files that define no global, and serve the runtime itself. */
+/** Reads a section of what build/intl recorded. Section 0 lists the others. */
+export const readLocaleData = (section: number) => JSON.parse(host.transcode(host.readPart(PART_FIRST_POLYFILL + Object.keys(polyfills).length + section)));
+
+/** The files that serve the runtime itself. */
 interface Helpers {
   dates: typeof import("../web/dates");
   formats: typeof import("../web/formats");
+  intl: typeof import("../web/intl");
   locale: typeof import("../web/locale");
+  subtle: typeof import("../web/subtle");
 }
 
 const loaded: Partial<Helpers> = {};

@@ -3,6 +3,7 @@
 export const process = {
   env: { NODE_ENV: "production" },
   argv: [],
+  title: "parley",
   version: "",
   versions: {},
   cwd: () => "/",

@@ -1,87 +1,98 @@
-// The part of Web Crypto that signs and checks webhooks and tokens: SHA digests and HMAC.
-import { hmac } from "@noble/hashes/hmac.js";
-import { sha1 } from "@noble/hashes/legacy.js";
-import { sha256, sha384, sha512 } from "@noble/hashes/sha2.js";
+// Web Crypto. The host does the arithmetic.
+import { bytesOf, compute, isEqual, operationError, type Params } from "./compute";
+import { algorithmOf, CryptoKey, exportKey, type Given, generateKey, hashOf, importKey, integer, lengthOf, required, unlock, usagesOf } from "./keys";
 
-const HASHES = new Map<string, Parameters<typeof hmac>[0]>([
-  ["SHA-1", sha1],
-  ["SHA-256", sha256],
-  ["SHA-384", sha384],
-  ["SHA-512", sha512],
-]);
+export { CryptoKey };
 
-const nameOf = (algorithm: AlgorithmIdentifier) => (typeof algorithm === "string" ? algorithm : algorithm.name).toUpperCase();
-
-function unsupported(what: string): DOMException {
-  return new DOMException(`${what} is not supported: crypto.subtle has SHA-1, SHA-256, SHA-384, SHA-512, and HMAC with raw keys`, "NotSupportedError");
+function signatureParams(given: Given, key: CryptoKey, usage: string): Params {
+  const material = unlock(key, given, usage);
+  return {
+    key: material,
+    scheme: given.name === "HMAC" ? undefined : given.name,
+    hash: given.name === "ECDSA" ? hashOf(required(given, "hash")) : key.algorithm.hash?.name,
+    salt_length: given.name === "RSA-PSS" ? integer(required(given, "saltLength"), "saltLength") : undefined,
+  };
 }
 
-function hashOf(algorithm: AlgorithmIdentifier) {
-  const hash = HASHES.get(nameOf(algorithm));
-  if (!hash) throw unsupported(nameOf(algorithm));
-  return hash;
-}
-
-function bytesOf(data: BufferSource): Uint8Array {
-  if (ArrayBuffer.isView(data)) return new Uint8Array(data.buffer, data.byteOffset, data.byteLength);
-  if (data instanceof ArrayBuffer) return new Uint8Array(data);
-  throw new TypeError("crypto.subtle needs an ArrayBuffer or a view of one: encode a string with TextEncoder");
-}
-
-const secrets = new WeakMap<CryptoKey, Uint8Array>();
-
-export class CryptoKey {
-  readonly type = "secret";
-
-  constructor(
-    readonly algorithm: { name: "HMAC"; hash: { name: string }; length: number },
-    readonly extractable: boolean,
-    readonly usages: KeyUsage[],
-  ) {}
-
-  get [Symbol.toStringTag]() {
-    return "CryptoKey";
+function crypt(operation: "encrypt" | "decrypt", usage: string, algorithm: unknown, key: unknown, data: unknown): ArrayBuffer {
+  const given = algorithmOf(algorithm, usage);
+  const params: Params = { cipher: given.name, iv: bytesOf(required(given, "iv")), key: unlock(key, given, usage) };
+  if (given.name === "AES-GCM") {
+    const { additionalData, tagLength = 128 } = given;
+    if (![32, 64, 96, 104, 112, 120, 128].includes(Number(tagLength))) throw operationError("tagLength must be 96, 104, 112, 120 or 128", false);
+    params.tag_length = tagLength / 8;
+    if (additionalData !== undefined) params.additional_data = bytesOf(additionalData);
   }
+  return compute(operation, params, bytesOf(data)).buffer;
 }
 
-function authenticate(usage: KeyUsage, algorithm: AlgorithmIdentifier, key: CryptoKey, data: BufferSource): Uint8Array {
-  if (nameOf(algorithm) !== "HMAC") throw unsupported(nameOf(algorithm));
-  const secret = secrets.get(key);
-  if (!secret || !key.usages.includes(usage)) throw new DOMException(`the key was not imported with the usage "${usage}"`, "InvalidAccessError");
-  return hmac(hashOf(key.algorithm.hash), secret, bytesOf(data));
+function derive(usage: string, algorithm: unknown, key: unknown, bits: unknown): ArrayBuffer {
+  const given = algorithmOf(algorithm, usage);
+  const params: Params = { hash: hashOf(required(given, "hash")), salt: bytesOf(required(given, "salt")) };
+  if (given.name === "HKDF") params.info = bytesOf(required(given, "info"));
+  else params.iterations = integer(required(given, "iterations"), "iterations");
+  const material = unlock(key, given, usage);
+  if (bits === null || bits === undefined || integer(bits, "length") % 8 !== 0) throw operationError("the length must be a multiple of 8", false);
+  params.length = integer(bits, "length") / 8;
+  return compute(given.name.toLowerCase(), params, material).buffer;
 }
 
 export class SubtleCrypto {
-  async digest(algorithm: AlgorithmIdentifier, data: BufferSource) {
-    return hashOf(algorithm)(bytesOf(data)).buffer;
+  async digest(algorithm: unknown, data: unknown) {
+    return compute("digest", { hash: hashOf(algorithm) }, bytesOf(data)).buffer;
   }
 
-  async importKey(format: KeyFormat, data: BufferSource, algorithm: HmacImportParams, extractable: boolean, usages: KeyUsage[]) {
-    if (nameOf(algorithm) !== "HMAC") throw unsupported(nameOf(algorithm));
-    if (format !== "raw") throw unsupported(`the key format ${format}`);
-    if (algorithm.hash === undefined) throw new TypeError("an HMAC key needs a hash");
-    hashOf(algorithm.hash);
-    if (usages.length === 0 || usages.some((usage) => usage !== "sign" && usage !== "verify")) throw new DOMException('the usages of an HMAC key are "sign" and "verify"', "SyntaxError");
-    const secret = bytesOf(data).slice();
-    if (secret.length === 0) throw new DOMException("the key is empty", "DataError");
-    if ((algorithm.length ?? 8 * secret.length) !== 8 * secret.length) throw new DOMException("length is not the number of bits in the key", "DataError");
-    const key = new CryptoKey({ name: "HMAC", hash: { name: nameOf(algorithm.hash) }, length: 8 * secret.length }, extractable, [...usages]);
-    secrets.set(key, secret);
-    return key;
+  async sign(algorithm: unknown, key: CryptoKey, data: unknown) {
+    const params = signatureParams(algorithmOf(algorithm, "sign"), key, "sign");
+    return compute(params.scheme ? "sign" : "hmac", params, bytesOf(data)).buffer;
   }
 
-  async sign(algorithm: AlgorithmIdentifier, key: CryptoKey, data: BufferSource) {
-    return authenticate("sign", algorithm, key, data).buffer;
+  async verify(algorithm: unknown, key: CryptoKey, signature: unknown, data: unknown) {
+    const params = signatureParams(algorithmOf(algorithm, "verify"), key, "verify");
+    if (!params.scheme) return isEqual(compute("hmac", params, bytesOf(data)), bytesOf(signature));
+    return compute("verify", { ...params, signature: bytesOf(signature) }, bytesOf(data))[0] === 1;
   }
 
-  async verify(algorithm: AlgorithmIdentifier, key: CryptoKey, signature: BufferSource, data: BufferSource) {
-    const expected = authenticate("verify", algorithm, key, data);
-    const given = bytesOf(signature);
-    // Every byte is compared, so that the time does not reveal the first difference.
-    return given.length === expected.length && expected.reduce((difference, byte, i) => difference | (byte ^ given[i]), 0) === 0;
+  async encrypt(algorithm: unknown, key: unknown, data: unknown) {
+    return crypt("encrypt", "encrypt", algorithm, key, data);
   }
-}
 
-for (const name of ["decrypt", "deriveBits", "deriveKey", "encrypt", "exportKey", "generateKey", "unwrapKey", "wrapKey"]) {
-  Object.defineProperty(SubtleCrypto.prototype, name, { value: () => Promise.reject(unsupported(name)), writable: true, configurable: true });
+  async decrypt(algorithm: unknown, key: unknown, data: unknown) {
+    return crypt("decrypt", "decrypt", algorithm, key, data);
+  }
+
+  async deriveBits(algorithm: unknown, key: unknown, length: unknown) {
+    return derive("deriveBits", algorithm, key, length);
+  }
+
+  async deriveKey(algorithm: unknown, key: unknown, derivedAlgorithm: unknown, extractable: unknown, usages: unknown[]) {
+    const derived = algorithmOf(derivedAlgorithm);
+    return importKey("raw", derive("deriveKey", algorithm, key, lengthOf(derived)), derived, Boolean(extractable), usagesOf(usages));
+  }
+
+  async generateKey(algorithm: unknown, extractable: unknown, usages: unknown[]) {
+    return generateKey(algorithmOf(algorithm), Boolean(extractable), usagesOf(usages));
+  }
+
+  async importKey(format: string, data: unknown, algorithm: unknown, extractable: unknown, usages: unknown[]) {
+    return importKey(format, data, algorithmOf(algorithm), Boolean(extractable), usagesOf(usages));
+  }
+
+  async exportKey(format: string, key: unknown) {
+    return exportKey(format, key);
+  }
+
+  async wrapKey(format: string, key: unknown, wrappingKey: unknown, algorithm: unknown) {
+    const exported = exportKey(format, key);
+    return crypt("encrypt", "wrapKey", algorithm, wrappingKey, format === "jwk" ? new TextEncoder().encode(JSON.stringify(exported)) : exported);
+  }
+
+  async unwrapKey(format: string, wrapped: unknown, unwrappingKey: unknown, algorithm: unknown, keyAlgorithm: unknown, extractable: unknown, usages: unknown[]) {
+    const data = crypt("decrypt", "unwrapKey", algorithm, unwrappingKey, wrapped);
+    return importKey(format, format === "jwk" ? JSON.parse(new TextDecoder().decode(data)) : data, algorithmOf(keyAlgorithm), Boolean(extractable), usagesOf(usages));
+  }
+
+  get [Symbol.toStringTag]() {
+    return "SubtleCrypto";
+  }
 }

@@ -1,11 +1,22 @@
 // What crypto and zlib share.
+import { bytesOf as bytesOfBuffer } from "../compute";
 import { Buffer } from "./buffer";
 
-export function bytesOf(data: unknown, encoding?: string): Uint8Array {
-  if (typeof data === "string") return Buffer.from(data, encoding);
-  if (ArrayBuffer.isView(data)) return new Uint8Array(data.buffer, data.byteOffset, data.byteLength);
-  if (data instanceof ArrayBuffer) return new Uint8Array(data);
-  throw new TypeError("the data must be a string, a Buffer or a typed array");
-}
+export const bytesOf = (data: unknown, encoding?: string): Uint8Array => (typeof data === "string" ? Buffer.from(data, encoding) : bytesOfBuffer(data));
 
 export const toBuffer = (bytes: Uint8Array) => Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length);
+
+export const encoded = (bytes: Uint8Array, encoding?: string) => (encoding && encoding !== "buffer" ? toBuffer(bytes).toString(encoding) : toBuffer(bytes));
+
+/** Returns the form of a function that takes a callback as its last argument. */
+export const withCallback =
+  <Args extends unknown[]>(work: (...args: Args) => unknown) =>
+  (...args: unknown[]) => {
+    const callback = args.pop();
+    if (typeof callback !== "function") throw new TypeError("the last argument must be a callback");
+    // The callback runs outside the promise, so that its own exception is uncaught as on Node.
+    (async () => work(...(args as Args)))().then(
+      (result) => queueMicrotask(() => callback(null, result)),
+      (error) => queueMicrotask(() => callback(error)),
+    );
+  };

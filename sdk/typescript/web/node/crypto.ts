@@ -1,66 +1,121 @@
-import { hmac } from "@noble/hashes/hmac.js";
-import { md5, sha1 } from "@noble/hashes/legacy.js";
-import { sha224, sha256, sha384, sha512 } from "@noble/hashes/sha2.js";
+import { concat } from "../../runtime/concat";
 import { unsupported } from "../../runtime/unsupported";
-import { bytesOf, toBuffer } from "./bytes";
+import { compute, fillRandomly, isEqual } from "../compute";
+import { bytesOf, encoded, toBuffer, withCallback } from "./bytes";
+import { constants, createPrivateKey, createPublicKey, createSecretKey, KeyObject, secretOf, signData, verifyData } from "./keys";
 
-const HASHES = new Map<string, Parameters<typeof hmac>[0]>(Object.entries({ md5, sha1, sha224, sha256, sha384, sha512 }));
-const RANDOM_CHUNK = 65536;
+export { constants, createPrivateKey, createPublicKey, createSecretKey, KeyObject };
 
-function hashOf(name: string, options: object | undefined) {
-  const hash = HASHES.get(name.toLowerCase().replace("sha-", "sha"));
-  if (!hash) throw unsupported(`The hash ${name}`, `use one of ${[...HASHES.keys()].join(", ")}`);
+const HASHES = ["md5", "sha1", "sha224", "sha256", "sha384", "sha512"];
+
+/** Returns the host's name of a hash. */
+function hashOf(name: string, options?: object): string {
+  const known = name.toLowerCase().replace(/^rsa-/, "").replace("sha-", "sha");
+  if (!HASHES.includes(known)) throw unsupported(`The hash ${name}`, `use one of ${HASHES.join(", ")}`);
   for (const option in options) throw unsupported(`The option ${option} of a hash`, "remove it, and pass a key as a Buffer");
-  return hash;
+  return known.toUpperCase().replace("SHA", "SHA-");
 }
 
-interface State {
-  update(bytes: Uint8Array): unknown;
-  digest(): Uint8Array;
-  clone(): State;
-}
+/** The host keeps no state between calls, so the input is collected until the result is needed. */
+class Collector {
+  #chunks: Uint8Array[] | undefined = [];
 
-class Hash {
-  readonly #state: State;
-
-  constructor(state: State) {
-    this.#state = state;
+  protected get chunks() {
+    if (!this.#chunks) throw new Error("the result has already been computed");
+    return this.#chunks;
   }
 
   update(data: unknown, encoding?: string) {
-    this.#state.update(bytesOf(data, encoding));
+    const bytes = bytesOf(data, encoding);
+    this.chunks.push(typeof data === "string" ? bytes : bytes.slice());
     return this;
   }
 
+  protected finish(): Uint8Array {
+    const { chunks } = this;
+    this.#chunks = undefined;
+    return chunks.length === 1 ? chunks[0] : concat(chunks);
+  }
+}
+
+class Hash extends Collector {
+  readonly #params: { hash: string; key?: Uint8Array };
+
+  constructor(params: { hash: string; key?: Uint8Array }) {
+    super();
+    this.#params = params;
+  }
+
   digest(encoding?: string) {
-    const digest = toBuffer(this.#state.digest());
-    return encoding && encoding !== "buffer" ? digest.toString(encoding) : digest;
+    return encoded(compute(this.#params.key ? "hmac" : "digest", this.#params, this.finish()), encoding);
   }
 
   copy() {
-    return new Hash(this.#state.clone());
+    return new Hash(this.#params).update(concat(this.chunks));
   }
 }
 
-export const createHash = (name: string, options?: object) => new Hash(hashOf(name, options).create());
+class Signature extends Collector {
+  constructor(private readonly hash: string) {
+    super();
+  }
 
-export const createHmac = (name: string, key: unknown, options?: object) => new Hash(hmac.create(hashOf(name, options), bytesOf(key)));
+  sign(key: unknown, encoding?: string) {
+    return encoded(signData(this.hash, this.finish(), key), encoding);
+  }
 
-export function randomBytes(size: number, callback?: (error: null, bytes: Uint8Array) => void) {
-  if (typeof size !== "number") throw new TypeError("the size must be a number");
-  const bytes = toBuffer(new Uint8Array(size));
-  for (let at = 0; at < bytes.length; at += RANDOM_CHUNK) crypto.getRandomValues(bytes.subarray(at, at + RANDOM_CHUNK));
-  return callback ? queueMicrotask(() => callback(null, bytes)) : bytes;
+  verify(key: unknown, signature: unknown, encoding?: string) {
+    return verifyData(this.hash, this.finish(), key, bytesOf(signature, encoding));
+  }
 }
+
+export const createHash = (name: string, options?: object) => new Hash({ hash: hashOf(name, options) });
+export const createHmac = (name: string, key: unknown, options?: object) => new Hash({ hash: hashOf(name, options), key: new Uint8Array(secretOf(key)) });
+export const hash = (name: string, data: unknown, encoding = "hex") => createHash(name).update(data).digest(encoding);
+export const getHashes = () => [...HASHES];
+
+export const createSign = (name: string, options?: object) => new Signature(hashOf(name, options));
+export const createVerify = createSign;
+
+const signSync = (name: string | null, data: unknown, key: unknown) => toBuffer(signData(name ? hashOf(name) : undefined, bytesOf(data), key));
+const verifySync = (name: string | null, data: unknown, key: unknown, signature: unknown) => verifyData(name ? hashOf(name) : undefined, bytesOf(data), key, bytesOf(signature));
+
+const withOptionalCallback =
+  <Args extends unknown[]>(work: (...args: Args) => unknown) =>
+  (...args: Args) =>
+    typeof args.at(-1) === "function" ? withCallback(work)(...args) : work(...args);
+
+export const sign = withOptionalCallback(signSync);
+export const verify = withOptionalCallback(verifySync);
+
+const outOfRange = (text: string) => new RangeError(text);
+
+export const pbkdf2Sync = (password: unknown, salt: unknown, iterations: number, length: number, name: string) =>
+  toBuffer(compute("pbkdf2", { hash: hashOf(name), salt: bytesOf(salt), iterations, length }, bytesOf(password), outOfRange));
+export const hkdfSync = (name: string, key: unknown, salt: unknown, info: unknown, length: number) =>
+  compute("hkdf", { hash: hashOf(name), salt: bytesOf(salt), info: bytesOf(info), length }, secretOf(key), outOfRange).buffer;
+export const pbkdf2 = withCallback(pbkdf2Sync);
+export const hkdf = withCallback(hkdfSync);
+
+export const randomBytes = withOptionalCallback((size: number) => {
+  if (typeof size !== "number") throw new TypeError("the size must be a number");
+  const bytes = new Uint8Array(size);
+  fillRandomly(bytes);
+  return toBuffer(bytes);
+});
 
 export function timingSafeEqual(first: unknown, second: unknown): boolean {
   if (typeof first === "string" || typeof second === "string") throw new TypeError("timingSafeEqual compares Buffers or typed arrays");
   const [a, b] = [bytesOf(first), bytesOf(second)];
   if (a.length !== b.length) throw new RangeError("timingSafeEqual needs two values of the same length");
-  return a.reduce((difference, byte, i) => difference | (byte ^ b[i]), 0) === 0;
+  return isEqual(a, b);
 }
 
 export const webcrypto = crypto;
 export const { getRandomValues, randomUUID, subtle } = crypto;
 
-export default { createHash, createHmac, getRandomValues, randomBytes, randomUUID, subtle, timingSafeEqual, webcrypto };
+export default {
+  ...{ createHash, createHmac, getHashes, hash, hkdf, hkdfSync, pbkdf2, pbkdf2Sync, timingSafeEqual },
+  ...{ constants, createPrivateKey, createPublicKey, createSecretKey, createSign, createVerify, KeyObject, sign, verify },
+  ...{ getRandomValues, randomBytes, randomUUID, subtle, webcrypto },
+};

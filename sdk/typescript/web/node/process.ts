@@ -1,5 +1,5 @@
 const { process } = globalThis as unknown as typeof import("../process");
 
-export const { env, argv, version, versions, cwd, emitWarning, nextTick } = process;
+export const { env, argv, title, version, versions, cwd, emitWarning, nextTick } = process;
 
 export default process;

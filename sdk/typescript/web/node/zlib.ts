@@ -1,45 +1,39 @@
-import * as pako from "pako";
 import { unsupported } from "../../runtime/unsupported";
-import { bytesOf, toBuffer } from "./bytes";
+import { crc32 as checksum, compute } from "../compute";
+import { bytesOf, toBuffer, withCallback } from "./bytes";
 
-type Options = { level?: number } | undefined;
-type Callback = (error: unknown, result?: Uint8Array) => void;
+type Options = { level?: number; maxOutputLength?: number } | undefined;
 
-/** The window size also selects the framing, as in zlib. */
-const [ZLIB, RAW, GZIP, ZLIB_OR_GZIP] = [15, -15, 31, 47];
+const GZIP_OR_ZLIB = "unzip";
 
-function levelOf(options: Options) {
-  const { level = -1, ...others } = options ?? {};
-  for (const name in others) throw unsupported(`The zlib option ${name}`, "only level is, and limits.memory bounds the output");
+function checked(options: Options) {
+  const { level = -1, maxOutputLength, ...others } = options ?? {};
+  for (const name in others) throw unsupported(`The zlib option ${name}`, "only level and maxOutputLength are");
   if (!(level >= -1 && level <= 9)) throw new RangeError("level must be from -1 to 9");
-  return level as -1;
+  if (maxOutputLength !== undefined && !(maxOutputLength >= 1)) throw new RangeError("maxOutputLength must be 1 or more");
+  return { level, limit: maxOutputLength && Math.min(Math.floor(maxOutputLength), 2 ** 32) };
 }
 
-const compress = (windowBits: number) => (data: unknown, options?: Options) => toBuffer(pako.deflate(bytesOf(data), { windowBits, level: levelOf(options) }));
+const reject = (text: string, isTooLarge: boolean) => (isTooLarge ? new RangeError(text) : new Error(text));
 
-const decompress = (windowBits: number) => (data: unknown, options?: Options) => {
-  levelOf(options);
-  const inflater = new pako.Inflate({ windowBits });
-  inflater.push(bytesOf(data), true);
-  if (inflater.err || !inflater.result) throw new Error(inflater.msg || "unexpected end of file");
-  return toBuffer(inflater.result as Uint8Array);
+const compress = (format: string) => (data: unknown, options?: Options) => {
+  const { level, limit } = checked(options);
+  const output = compute("compress", { format, level }, bytesOf(data), reject);
+  if (limit && output.length > limit) throw new RangeError(`the result is larger than the requested maximum of ${limit} bytes`);
+  return toBuffer(output);
 };
 
-const withCallback =
-  (convert: (data: unknown, options?: Options) => Uint8Array) =>
-  (data: unknown, ...rest: [Callback] | [Options, Callback]) => {
-    const [options, callback] = rest.length === 1 ? [undefined, rest[0]] : rest;
-    if (typeof callback !== "function") throw new TypeError("the last argument must be a callback");
-    // The callback runs outside the promise, so that its own exception is uncaught as on Node.
-    (async () => convert(data, options))().then(
-      (result) => queueMicrotask(() => callback(null, result)),
-      (error) => queueMicrotask(() => callback(error)),
-    );
-  };
+const decompress = (given: string) => (data: unknown, options?: Options) => {
+  const input = bytesOf(data);
+  const format = given !== GZIP_OR_ZLIB ? given : input[0] === 0x1f ? "gzip" : "deflate";
+  return toBuffer(compute("decompress", { format, max_length: checked(options).limit }, input, reject));
+};
 
-export const [deflateSync, deflateRawSync, gzipSync] = [ZLIB, RAW, GZIP].map(compress);
-export const [inflateSync, inflateRawSync, gunzipSync, unzipSync] = [ZLIB, RAW, GZIP, ZLIB_OR_GZIP].map(decompress);
+export const [deflateSync, deflateRawSync, gzipSync] = ["deflate", "deflate-raw", "gzip"].map(compress);
+export const [inflateSync, inflateRawSync, gunzipSync, unzipSync] = ["deflate", "deflate-raw", "gzip", GZIP_OR_ZLIB].map(decompress);
 export const [deflate, deflateRaw, gzip] = [deflateSync, deflateRawSync, gzipSync].map(withCallback);
 export const [inflate, inflateRaw, gunzip, unzip] = [inflateSync, inflateRawSync, gunzipSync, unzipSync].map(withCallback);
 
-export default { deflate, deflateRaw, deflateRawSync, deflateSync, gunzip, gunzipSync, gzip, gzipSync, inflate, inflateRaw, inflateRawSync, inflateSync, unzip, unzipSync };
+export const crc32 = (data: unknown, initial = 0) => checksum(bytesOf(data), initial);
+
+export default { crc32, deflate, deflateRaw, deflateRawSync, deflateSync, gunzip, gunzipSync, gzip, gzipSync, inflate, inflateRaw, inflateRawSync, inflateSync, unzip, unzipSync };

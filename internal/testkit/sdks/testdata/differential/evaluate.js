@@ -30,6 +30,9 @@ function show(value, parents = []) {
 const helpers = {
   ...{ buffer, nodeCrypto, events, path, querystring, stream, util, zlib, required },
   utf8: (text) => new TextEncoder().encode(text),
+  hex: (text) => new Uint8Array(Buffer.from(text, "hex")),
+  sorted: (object) => Object.entries(object).sort(),
+  gunzipStream: () => new DecompressionStream("gzip"), // a plugin has the streams only if its code names one
   sleep: (ms) => new Promise((resolve) => setTimeout(resolve, ms)),
   pick: (object, ...names) => names.map((name) => object[name]),
   streamOf: (...chunks) =>

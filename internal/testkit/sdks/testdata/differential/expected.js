@@ -4,9 +4,12 @@
 import { readdirSync, readFileSync } from "node:fs";
 import { evaluate } from "./evaluate.js";
 import { generated } from "./generated.js";
+import { generatedCrypto } from "./generated-crypto.js";
+import { generatedIntl } from "./generated-intl.js";
 
 const folder = new URL("cases/", import.meta.url);
-const groups = { ...generated };
+const locales = readFileSync(new URL("handler.js", import.meta.url), "utf8").match(/(?<=parley\/intl\/)[\w-]+/g);
+const groups = { ...generated, ...generatedIntl(locales), ...generatedCrypto };
 for (const file of readdirSync(folder)) {
   groups[file.replace(".txt", "")] = readFileSync(new URL(file, folder), "utf8").split("\n");
 }

@@ -1,16 +1,6 @@
 // Generates cases from a fixed seed, in the format of cases/*.txt.
+import { below, oneOf, quote, several, times } from "./random.js";
 
-let state = 1;
-
-function below(limit) {
-  state = (state * 48271) % 2147483647;
-  return state % limit;
-}
-
-const oneOf = (...choices) => choices[below(choices.length)];
-const several = (max, make) => Array.from({ length: below(max + 1) }, make);
-const times = (count, make) => Array.from({ length: count }, make);
-const quote = JSON.stringify;
 const padded = (limit, width = 2) => String(below(limit)).padStart(width, "0");
 
 const urlText = () => several(4, () => oneOf("a", "B", "/", "/", ".", "..", "%2e", "%", "%41", " ", "é", "😀", "\\", "'", '"', "<", "{", "`", "+", "&", "=", ";", "@", ":", "~", "\t")).join("");
@@ -34,9 +24,9 @@ const dateText = () =>
     `${year()}${oneOf("/", "-", ".")}${below(14)}${oneOf("/", "-", ".")}${below(33)}${maybeTime()}`,
     several(4, () => oneOf(month(), below(40), year(), "order", clock())).join(oneOf(" ", "-", ".")),
   );
-const instant = () => (below(400000) - 100000) * 86400000 + below(86400000);
+export const instant = () => (below(400000) - 100000) * 86400000 + below(86400000);
 
-const number = () => Number(`${oneOf("", "-")}${below(oneOf(10, 1000, 1e9))}.${oneOf(below(1e9), `${below(100)}5`, "5", "9995", "0")}e${oneOf(0, 0, 0, below(50) - 25)}`);
+export const number = () => Number(`${oneOf("", "-")}${below(oneOf(10, 1000, 1e9))}.${oneOf(below(1e9), `${below(100)}5`, "5", "9995", "0")}e${oneOf(0, 0, 0, below(50) - 25)}`);
 
 const bytes = () => `Uint8Array.of(${several(8, () => oneOf(0x61, 0x80, 0x8f, 0x90, 0xa0, 0xbb, 0xbf, 0xc0, 0xc3, 0xe0, 0xe2, 0xed, 0xef, 0xf0, 0xf4, 0xf5, 0xff))})`;
 const text = () => quote(several(6, () => oneOf("a", "\0", "é", "€", "😀", "\ud800", "\udc00", "\ufeff", "%", "+", " ", "ß", "İ", "Σ")).join(""));

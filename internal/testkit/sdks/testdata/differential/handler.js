@@ -1,4 +1,7 @@
 // Evaluates the expressions in the message, and sends their results.
+import "parley/intl/ar-EG";
+import "parley/intl/en-US";
+import "parley/intl/sv-SE";
 import { evaluate } from "./evaluate.js";
 
 export default async function handle(message, unit) {

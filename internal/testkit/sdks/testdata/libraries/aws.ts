@@ -18,6 +18,14 @@ export async function s3(api: string) {
   return [put.ETag, await got.Body?.transformToString(), listed, missing, deleted.Deleted?.length];
 }
 
+const UPLOAD = new Uint8Array(500_000).fill(7);
+let uploader: S3Client | undefined;
+
+export async function upload(api: string) {
+  uploader ??= new S3Client({ ...options(api), forcePathStyle: true });
+  return (await uploader.send(new PutObjectCommand({ Bucket: "shop", Key: "large", Body: UPLOAD }))).ETag;
+}
+
 export async function ses(api: string) {
   const Message = { Subject: { Data: "Grüße" }, Body: { Text: { Data: "Hello" } } };
   const mail = new SendEmailCommand({ Source: "shop@example.com", Destination: { ToAddresses: ["buyer@example.com"] }, Message });

@@ -1,0 +1,3 @@
+export * from "./clients.js";
+export * from "./dates.js";
+export * from "./documents.js";

@@ -1,0 +1,126 @@
+//go:build sdks && long
+
+package sdks
+
+import (
+	"crypto"
+	"crypto/ecdsa"
+	"crypto/elliptic"
+	"crypto/rand"
+	"crypto/rsa"
+	"crypto/sha256"
+	"crypto/x509"
+	"encoding/base64"
+	"encoding/json"
+	"encoding/pem"
+	"errors"
+	"fmt"
+	"io"
+	"math/big"
+	"net/http"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"testing"
+	"time"
+
+	"parley/host/guest"
+)
+
+// vendorMock answers as the APIs in testdata/vendors/clients.js do, and verifies tokens that are signed with its keys.
+type vendorMock struct {
+	rsa *rsa.PrivateKey
+	ec  *ecdsa.PrivateKey
+}
+
+// signedWith returns the algorithm with which the request's bearer token is validly signed, or "".
+func (m vendorMock) signedWith(r *http.Request) string {
+	_, token, _ := strings.Cut(r.Header.Get("Authorization"), " ")
+	at := strings.LastIndex(token, ".") + 1
+	digest := sha256.Sum256([]byte(token[:max(at-1, 0)]))
+	signature, _ := base64.RawURLEncoding.DecodeString(token[at:])
+	half := len(signature) / 2
+	switch {
+	case rsa.VerifyPKCS1v15(&m.rsa.PublicKey, crypto.SHA256, digest[:], signature) == nil:
+		return "RS256"
+	case rsa.VerifyPSS(&m.rsa.PublicKey, crypto.SHA256, digest[:], signature, &rsa.PSSOptions{SaltLength: sha256.Size}) == nil:
+		return "PS256"
+	case ecdsa.Verify(&m.ec.PublicKey, digest[:], new(big.Int).SetBytes(signature[:half]), new(big.Int).SetBytes(signature[half:])):
+		return "ES256"
+	}
+	return ""
+}
+
+func (m vendorMock) ServeHTTP(w http.ResponseWriter, r *http.Request) {
+	body, _ := io.ReadAll(r.Body)
+	echo := fmt.Sprintf("%s %s %s", r.Header.Get("Authorization"), r.URL.RawQuery, body)
+	w.Header().Set("Content-Type", "application/json")
+	var answer string
+	switch path := r.URL.Path; {
+	case path == "/verify" && m.signedWith(r) != "":
+		answer = m.signedWith(r)
+	case path == "/github/app/installations/42/access_tokens" && m.signedWith(r) == "RS256":
+		answer = `{"token": "ghs_mock", "expires_at": "2100-01-01T00:00:00Z", "permissions": {}}`
+	case path == "/slack/files.getUploadURLExternal":
+		answer = fmt.Sprintf(`{"ok": true, "file_id": "F1", "upload_url": "http://%s/slack/upload"}`, r.Host)
+	case strings.HasPrefix(path, "/slack/") && strings.Contains(echo, "gone"):
+		answer = `{"ok": false, "error": "channel_not_found"}`
+	case strings.HasPrefix(path, "/slack/"), path == "/github/repos/shop/orders/issues", path == "/resend/emails", path == "/echo":
+		answer = fmt.Sprintf(`{"ok": true, "echo": %q}`, echo)
+	default:
+		w.WriteHeader(http.StatusNotFound)
+	}
+	_, _ = io.WriteString(w, answer)
+}
+
+func pemPair(t *testing.T, key crypto.Signer) map[string]string {
+	t.Helper()
+	private, privateErr := x509.MarshalPKCS8PrivateKey(key)
+	public, publicErr := x509.MarshalPKIXPublicKey(key.Public())
+	if err := errors.Join(privateErr, publicErr); err != nil {
+		t.Fatal(err)
+	}
+	return map[string]string{
+		"pkcs8": string(pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: private})),
+		"spki":  string(pem.EncodeToMemory(&pem.Block{Type: "PUBLIC KEY", Bytes: public})),
+	}
+}
+
+// TestTypeScriptVendors: unmodified packages give the same results in a plugin as on Node.
+func TestTypeScriptVendors(t *testing.T) {
+	rsaKey, rsaErr := rsa.GenerateKey(rand.Reader, 2048)
+	ecKey, ecErr := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
+	if err := errors.Join(rsaErr, ecErr); err != nil {
+		t.Fatal(err)
+	}
+	dir := withPackages(t, "testdata/vendors")
+	p, api := loadCaller(t, dir, vendorMock{rsaKey, ecKey}, guest.Options{Limits: guest.Limits{Time: 2 * time.Minute}})
+	argument, _ := json.Marshal(map[string]any{"api": api, "rsa": pemPair(t, rsaKey), "ec": pemPair(t, ecKey)})
+	node := exec.CommandContext(t.Context(), "node", "--no-warnings", "expected.js", string(argument))
+	node.Dir, node.Env, node.Stderr = dir, append(os.Environ(), "TZ=UTC", "LC_ALL=en_US.UTF-8", "NO_PROXY=*"), os.Stderr
+	output, err := node.Output()
+	var results map[string]string
+	if err := errors.Join(err, json.Unmarshal(output, &results)); err != nil || len(results) == 0 {
+		t.Fatalf("Node printed no results: %v", err)
+	}
+	for verb, want := range results {
+		t.Run(verb, func(t *testing.T) {
+			t.Log(want)
+			wantSent(t, run(t, p, plain(verb, string(argument))), want)
+		})
+	}
+}
+
+// TestTypeScriptLocales repeats the differential test with more locales. Each takes seconds to record.
+func TestTypeScriptLocales(t *testing.T) {
+	dir := t.TempDir()
+	handler, err := os.ReadFile("testdata/differential/handler.js")
+	for tag := range strings.FieldsSeq("de en-GB es fr he hi ja pl pt-BR ru zh") {
+		handler = fmt.Appendf(handler, "import \"parley/intl/%s\";\n", tag)
+	}
+	if err := errors.Join(err, os.CopyFS(dir, os.DirFS("testdata/differential")), os.WriteFile(filepath.Join(dir, "handler.js"), handler, 0o600)); err != nil {
+		t.Fatal(err)
+	}
+	compareWithNode(t, dir)
+}

@@ -1,0 +1,18 @@
+// Keeps what is the same for all plugins.
+import { randomUUID } from "node:crypto";
+import { existsSync, readFileSync, renameSync, writeFileSync } from "node:fs";
+
+/**
+ * Caches a result beside this script, whose folder is specific to one version of the SDK.
+ * @param {string} name
+ * @param {() => Promise<Buffer>} make
+ */
+export async function cached(name, make) {
+  const file = new URL(`${name}.cache`, import.meta.url);
+  if (!existsSync(file)) {
+    const temp = new URL(`${randomUUID()}.tmp`, import.meta.url);
+    writeFileSync(temp, await make());
+    renameSync(temp, file);
+  }
+  return readFileSync(file);
+}

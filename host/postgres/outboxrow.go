@@ -9,11 +9,12 @@ import (
 	"time"
 
 	"github.com/jackc/pgx/v5"
+	"github.com/jackc/pgx/v5/pgtype"
 
 	"parley/broker"
 )
 
-const outboxColumns = `token, held, n, id::text, coalesce(body_bytes, convert_to(body, 'UTF8'), ''), coalesce(message_id, ''), coalesce(message_type, ''),
+const outboxColumns = `token, held, place, n, id::text, coalesce(body_bytes, convert_to(body, 'UTF8'), ''), coalesce(message_id, ''), coalesce(message_type, ''),
 	coalesce(session_id, ''), properties, coalesce(content_type, ''), coalesce(correlation_id, ''), coalesce(subject, ''), coalesce(reply_to, ''),
 	coalesce(extract(epoch FROM delay), 0)::float8, coalesce(extract(epoch FROM time_to_live), 0)::float8, coalesce(traceparent, ''), coalesce(tracestate, ''),
 	extract(epoch FROM scheduled_time)::float8, extract(epoch FROM created_at)::text`
@@ -22,6 +23,7 @@ const outboxColumns = `token, held, n, id::text, coalesce(body_bytes, convert_to
 type outboxRow struct {
 	token                    []byte
 	held                     bool // an earlier row of its session is not sent yet
+	place                    pgtype.TID
 	number                   int64
 	id, created              string
 	message                  broker.Outgoing
@@ -33,7 +35,7 @@ type outboxRow struct {
 
 func scanOutboxRow(from pgx.CollectableRow) (r outboxRow, err error) {
 	m := &r.message
-	err = from.Scan(&r.token, &r.held, &r.number, &r.id, &m.Body, &m.MessageID, &m.Type, &m.SessionID, &r.properties, &m.ContentType, &m.CorrelationID, &m.Subject, &m.ReplyTo,
+	err = from.Scan(&r.token, &r.held, &r.place, &r.number, &r.id, &m.Body, &m.MessageID, &m.Type, &m.SessionID, &r.properties, &m.ContentType, &m.CorrelationID, &m.Subject, &m.ReplyTo,
 		&r.delaySeconds, &r.ttlSeconds, &r.traceparent, &r.tracestate, &r.scheduledSeconds, &r.created)
 	return r, err
 }

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/jackc/pgx/v5"
+	"github.com/jackc/pgx/v5/pgtype"
 	"github.com/jackc/pgx/v5/pgxpool"
 
 	"parley/broker"
@@ -106,7 +107,7 @@ func (d *Database) commitBatch(ctx context.Context, queue string, marked bool) (
 func takeRows(ctx context.Context, conn *pgxpool.Conn, queue string, scope int64, marked bool) (taken []outboxRow, err error) {
 	var batch pgx.Batch
 	batch.Queue(beginSQL)
-	batch.Queue("SELECT "+outboxColumns+" FROM (SELECT token, held, (taken).* FROM parley.take_rows($1, $2, $3, $4, $5)) rows", queue, scope, marked, relayRows, relayBytes).
+	batch.Queue("SELECT "+outboxColumns+" FROM (SELECT token, held, place, (taken).* FROM parley.take_rows($1, $2, $3, $4, $5)) rows", queue, scope, marked, relayRows, relayBytes).
 		Query(func(rows pgx.Rows) error {
 			taken, err = pgx.CollectRows(rows, scanOutboxRow)
 			return err
@@ -117,9 +118,9 @@ func takeRows(ctx context.Context, conn *pgxpool.Conn, queue string, scope int64
 
 // checkedRows are the rows of a batch, sorted into those to send and those that stay.
 type checkedRows struct {
-	sent    []int64
+	sent    []pgtype.TID
 	effects []broker.Effect
-	staying []int64
+	staying []pgtype.TID
 	errors  []*string // why the broker would reject each; nil if it only waits for an earlier row of its session
 }
 
@@ -135,7 +136,7 @@ func (d *Database) check(ctx context.Context, queue string, rows []outboxRow) (b
 	for i := range rows {
 		row := &rows[i]
 		if row.held || blocked[row.message.SessionID] {
-			batch.staying, batch.errors = append(batch.staying, row.number), append(batch.errors, nil)
+			batch.staying, batch.errors = append(batch.staying, row.place), append(batch.errors, nil)
 			continue
 		}
 		e, err := row.effect(queue, now)
@@ -151,11 +152,11 @@ func (d *Database) check(ctx context.Context, queue string, rows []outboxRow) (b
 		case broker.Unanswered(err):
 			return batch, err
 		case err != nil:
-			batch.staying, batch.errors = append(batch.staying, row.number), append(batch.errors, new(storableText(err)))
+			batch.staying, batch.errors = append(batch.staying, row.place), append(batch.errors, new(storableText(err)))
 			blocked[row.message.SessionID] = row.message.SessionID != ""
 		default:
 			used += int64(e.Message.Size())
-			batch.sent, batch.effects = append(batch.sent, row.number), append(batch.effects, e)
+			batch.sent, batch.effects = append(batch.sent, row.place), append(batch.effects, e)
 		}
 	}
 	return batch, nil

@@ -2,6 +2,7 @@ package postgres
 
 import (
 	"context"
+	"fmt"
 	"testing"
 	"time"
 
@@ -51,4 +52,24 @@ func BenchmarkIdleRelayBesideAnOpenTransaction(b *testing.B) {
 	var busyMS float64
 	r.check(pgtest.Connect(b, r.pg.OwnerURL).QueryRow(b.Context(), "SELECT sum(self_time) FROM pg_stat_user_functions").Scan(&busyMS))
 	b.ReportMetric(100*busyMS/float64(elapsed.Milliseconds()), "%-busy")
+}
+
+// BenchmarkRelayInPostgreSQL reports the time that PostgreSQL's functions spend on a relayed row, and logs it by function.
+func BenchmarkRelayInPostgreSQL(b *testing.B) {
+	const rows = 20_000
+	r := newRigOn(b, pgtest.Start(b, "track_functions=pl"), withOutbox)
+	stop, sent := r.run(), int64(0)
+	for b.Loop() {
+		r.sql(fmt.Sprintf("INSERT INTO parley.outbox (queue, body) SELECT 'out', repeat('x', 256) FROM generate_series(1, %d)", rows))
+		sent += rows
+		redistest.Eventually(b, "the rows", func() bool { return must(r.b.Queue(b.Context(), "out")).Counts.Ready == sent })
+	}
+	stop()
+	r.publishStatistics()
+	var busyMS float64
+	var profile string
+	r.check(pgtest.Connect(b, r.pg.OwnerURL).QueryRow(b.Context(), `SELECT sum(self_time), string_agg(funcname || ' ' || round(self_time), ', ' ORDER BY self_time DESC)
+		FROM pg_stat_user_functions WHERE self_time > 10`).Scan(&busyMS, &profile))
+	b.Log("ms by function: ", profile)
+	b.ReportMetric(1000*busyMS/float64(sent), "µs/row")
 }

@@ -28,6 +28,13 @@ DROP INDEX parley.pending_by_scope;
 CREATE INDEX pending_by_scope ON parley.pending (scope, ordinal) WHERE scope <> 0;
 CREATE INDEX pending_in_order ON parley.pending ((ordinal + 0)); -- an expression, so that no search by scope uses it
 
+-- The default compression of a relayed batch takes a third of the relay's time in the database.
+DO $$
+BEGIN
+    ALTER TABLE parley.pending ALTER effects SET COMPRESSION lz4;
+EXCEPTION WHEN feature_not_supported THEN -- this server was built without it
+END $$;
+
 -- A number is bit 62, the low 28 bits of the ordinal and 34 random bits. So it cannot repeat by chance unless the sequence goes back.
 CREATE OR REPLACE FUNCTION parley.add_receipt(queue_name text, group_name text, scopes bigint[], stored bytea) RETURNS bigint LANGUAGE plpgsql AS $$
 DECLARE
@@ -214,7 +221,7 @@ END $$;
 -- session. No index of marked rows has longer entries than the primary key, so any row can be marked.
 --
 -- Plans are often made while the table is empty, when all indexes look alike. So each search is written to match only one of them:
--- that is the purpose of COLLATE "C", marked_session and locate_rows.
+-- that is the purpose of COLLATE "C" and marked_session. Rows that the transaction has locked stay where they are, and are found by ctid.
 ALTER TABLE parley.outbox ADD scheduled_time timestamptz;
 DROP INDEX parley.outbox_stuck;
 CREATE FUNCTION parley.marked_session(queue text, session_id text, marked boolean) RETURNS bigint LANGUAGE sql IMMUTABLE
@@ -223,12 +230,6 @@ CREATE INDEX outbox_new ON parley.outbox (queue COLLATE "C", n) WHERE retry_at I
 CREATE INDEX outbox_marked ON parley.outbox (queue COLLATE "C", retry_at) WHERE retry_at IS NOT NULL;
 CREATE INDEX outbox_marked_by_session ON parley.outbox (parley.marked_session(queue, session_id, retry_at IS NOT NULL), n)
     WHERE parley.marked_session(queue, session_id, retry_at IS NOT NULL) IS NOT NULL;
-
--- locate_rows is for rows that the transaction has locked, which therefore stay where they are.
-CREATE FUNCTION parley.locate_rows(queue_name text, numbers bigint[]) RETURNS tid[] LANGUAGE plpgsql AS $$
-BEGIN
-    RETURN ARRAY(SELECT (SELECT ctid FROM parley.outbox WHERE queue = queue_name AND n = number) FROM unnest(numbers) number);
-END $$;
 
 -- long_ago puts a marked row ahead of the ordinary retries, and keeps the order of such rows.
 CREATE FUNCTION parley.long_ago(n bigint) RETURNS timestamptz LANGUAGE sql STABLE RETURN pg_catalog.to_timestamp(0) + n * interval '1 microsecond';
@@ -263,22 +264,24 @@ END $$;
 
 -- lock_new_rows uses no cursor, because a row with a low number can commit last. It skips rows that another transaction has locked, and
 -- their sessions.
-CREATE FUNCTION parley.lock_new_rows(queue_name text, most integer) RETURNS bigint[] LANGUAGE plpgsql AS $$
+CREATE FUNCTION parley.lock_new_rows(queue_name text, most integer) RETURNS tid[] LANGUAGE plpgsql AS $$
 DECLARE
     numbers bigint[];
+    places tid[];
+    skipped_below bigint;
     locked_sessions text[] := '{}';
     further text[];
 BEGIN
     LOOP
-        numbers := ARRAY(
-            SELECT n FROM parley.outbox WHERE queue COLLATE "C" = queue_name AND retry_at IS NULL AND coalesce(session_id, '') <> ALL (locked_sessions)
-            ORDER BY n LIMIT most FOR UPDATE SKIP LOCKED);
+        SELECT array_agg(n), array_agg(ctid), CASE WHEN max(n) - min(n) < count(*) THEN min(n) ELSE max(n) END INTO numbers, places, skipped_below FROM (
+            SELECT n, ctid FROM parley.outbox WHERE queue COLLATE "C" = queue_name AND retry_at IS NULL AND coalesce(session_id, '') <> ALL (locked_sessions)
+            ORDER BY n LIMIT most FOR UPDATE SKIP LOCKED) locked;
         further := ARRAY(
             SELECT DISTINCT session_id FROM parley.outbox
-            WHERE queue COLLATE "C" = queue_name AND retry_at IS NULL AND n < numbers[cardinality(numbers)]
+            WHERE queue COLLATE "C" = queue_name AND retry_at IS NULL AND n < skipped_below
                 AND session_id <> '' AND session_id <> ALL (locked_sessions) AND n <> ALL (numbers));
         IF cardinality(further) = 0 THEN
-            RETURN numbers;
+            RETURN places;
         END IF;
         locked_sessions := locked_sessions || further;
     END LOOP;
@@ -287,9 +290,9 @@ END $$;
 -- take_rows locks and returns the next new rows of a queue, unless another relay has that queue; or the marked rows that are due. held
 -- says that an earlier row of the session is marked, and does not precede this one in the result. The token is for finish_rows.
 CREATE FUNCTION parley.take_rows(queue_name text, relay_scope bigint, marked boolean, most integer, most_bytes integer)
-RETURNS TABLE (token bytea, held boolean, taken parley.outbox) LANGUAGE plpgsql SECURITY DEFINER AS $$
+RETURNS TABLE (token bytea, held boolean, place tid, taken parley.outbox) LANGUAGE plpgsql SECURITY DEFINER AS $$
 DECLARE
-    numbers bigint[];
+    found_row record;
     places tid[];
     sendable bigint[] := '{}';
     any_marked boolean;
@@ -302,18 +305,19 @@ BEGIN
     END IF;
     IF marked THEN
         PERFORM pg_advisory_xact_lock(relay_scope); -- a try would never succeed while new rows keep coming
-        numbers := ARRAY(
-            SELECT n FROM parley.outbox WHERE queue COLLATE "C" = queue_name AND retry_at <= now() ORDER BY retry_at LIMIT most FOR UPDATE SKIP LOCKED);
+        places := ARRAY(
+            SELECT ctid FROM parley.outbox WHERE queue COLLATE "C" = queue_name AND retry_at <= now() ORDER BY retry_at LIMIT most FOR UPDATE SKIP LOCKED);
     ELSIF pg_try_advisory_xact_lock(relay_scope) THEN
-        numbers := parley.lock_new_rows(queue_name, most);
+        places := parley.lock_new_rows(queue_name, most);
     END IF;
-    IF coalesce(cardinality(numbers), 0) = 0 THEN
+    IF coalesce(cardinality(places), 0) = 0 THEN
         RETURN;
     END IF;
     token := parley.token();
     any_marked := EXISTS (SELECT FROM parley.outbox WHERE queue COLLATE "C" = queue_name AND retry_at IS NOT NULL);
-    places := parley.locate_rows(queue_name, numbers);
-    FOR taken IN SELECT * FROM parley.outbox WHERE ctid = ANY (places) ORDER BY retry_at, n LOOP
+    FOR found_row IN SELECT o.ctid, o AS whole FROM parley.outbox o WHERE o.ctid = ANY (places) ORDER BY o.retry_at, o.n LOOP
+        place := found_row.ctid;
+        taken := found_row.whole;
         held := false;
         IF any_marked AND taken.session_id <> '' THEN
             held := coalesce((
@@ -335,22 +339,21 @@ BEGIN
 END $$;
 
 -- finish_rows replaces the sent rows with one receipt, and marks those that stay. A NULL among the errors is a row that is held.
-CREATE FUNCTION parley.finish_rows(token bytea, queue_name text, relay_scope bigint, sent bigint[], stored bytea, staying bigint[], errors text[],
+CREATE FUNCTION parley.finish_rows(token bytea, queue_name text, relay_scope bigint, sent tid[], stored bytea, staying tid[], errors text[],
     retry_ms integer, OUT number bigint, OUT earlier bigint[]) LANGUAGE plpgsql SECURITY DEFINER AS $$
 DECLARE
     sessions bigint[];
-    places tid[] := parley.locate_rows(queue_name, staying);
+    places tid[];
     unblocked record;
 BEGIN
     number := parley.seal(token, queue_name, '', ARRAY[relay_scope], stored, NULL);
-    UPDATE parley.outbox o SET error = coalesce(errors[array_position(staying, o.n)], o.error), retry_at = now() + retry_ms * interval '1 ms'
-        WHERE o.ctid = ANY (places);
+    UPDATE parley.outbox o SET error = coalesce(errors[array_position(staying, o.ctid)], o.error), retry_at = now() + retry_ms * interval '1 ms'
+        WHERE o.ctid = ANY (staying);
     IF stored IS NULL THEN
         RETURN;
     END IF;
     earlier := parley.latest_receipts(ARRAY[relay_scope], number);
-    places := parley.locate_rows(queue_name, sent);
-    WITH deleted AS (DELETE FROM parley.outbox WHERE ctid = ANY (places) RETURNING parley.marked_session(queue, session_id, retry_at IS NOT NULL) AS hash)
+    WITH deleted AS (DELETE FROM parley.outbox WHERE ctid = ANY (sent) RETURNING parley.marked_session(queue, session_id, retry_at IS NOT NULL) AS hash)
     SELECT array_agg(hash) INTO sessions FROM deleted WHERE hash IS NOT NULL;
     -- The rows that waited behind these need not wait for their retry. Waking twice as many as were sent bounds the work.
     FOR unblocked IN SELECT hash, count(*) AS rows_sent FROM unnest(sessions) hash GROUP BY hash LOOP

@@ -55,7 +55,9 @@ func (s *sweeper) run(ctx context.Context) {
 	defer tick.Stop()
 	defer s.resign()
 	for hurried := true; ; { // after a restart, the lead may still be that of a host that crashed
-		trouble.note(ctx, s.sweepIfDue(ctx, hurried))
+		if err := s.sweepIfDue(ctx, hurried); err != nil || s.leads || hurried { // a skipped sweep says nothing about an earlier failure
+			trouble.note(ctx, err)
+		}
 		select {
 		case <-tick.C:
 			hurried = false

@@ -221,6 +221,18 @@ var jobRules = []test{
 		e.equal("cancelled", js.list(broker.JobCancelled, 10), "[purged later unscheduled purged deleted]")
 		e.equal("errors", []string{js.is("lost", broker.JobFailed).Reason, js.is("buried", broker.JobFailed).Error}, "[MessageLost Operator: why]")
 	}},
+	{"audit finds a job whose unread message is gone, and its repair fails the job", func(e *env) {
+		js := e.jobs()
+		e.send(jobQueue, numbered("j", 300)...)
+		e.h.LoseEntry(jobQueue, "1-0")
+		found, err := e.h.Broker.Audit(e.ctx, jobQueue)
+		e.equal("found", []any{err, contains(fmt.Sprint(found.Differences), "job j0 with message 1")}, "[<nil> true]")
+		js.is("j0", broker.JobQueued)
+		_, err = e.h.Broker.Repair(e.ctx, jobQueue)
+		e.wantErr("repair", err, nil)
+		js.is("j0", broker.JobFailed)
+		e.audit(jobQueue)
+	}},
 	{"a job queue rejects what would go behind a job's back", rejectedForJobs},
 	{"jobs are turned on and off only while the queue is empty", func(e *env) {
 		js := e.jobs()

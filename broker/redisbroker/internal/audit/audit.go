@@ -105,7 +105,7 @@ func (a *auditor) queue(ctx context.Context, queue string, repair bool) error {
 			return err
 		}
 	}
-	return nil
+	return a.jobs(ctx, queue, repair)
 }
 
 // entity looks at one entity until it is known to be right, wrong or restless, and repairs it in all rounds but the last.

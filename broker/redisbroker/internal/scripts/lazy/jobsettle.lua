@@ -90,10 +90,12 @@ function job_deleted(c, header)
   end_job(c, job, 'failed', 'reason', 'MessageDeleted', 'description', 'its last attempt may have committed in the database')
 end
 
+function end_lost_job(c, job)
+  end_job(c, job, 'failed', 'reason', 'MessageLost', 'description', 'another program deleted or damaged its entry in Redis')
+end
+
 -- job_lost fails the job of g if its message, ref, has vanished or cannot be read.
 function job_lost(c, g, ref)
   local job = active_job(c, g)
-  if job and job.message .. '-0' == ref then
-    end_job(c, job, 'failed', 'reason', 'MessageLost', 'description', 'another program deleted or damaged its entry in Redis')
-  end
+  if job and job.message .. '-0' == ref then end_lost_job(c, job) end
 end

@@ -35,6 +35,7 @@
 
 (func $tagOf (param $value i64) (result i32) (i32.wrap_i64 (i64.shr_s (local.get $value) (i64.const 32))))
 (func $integer (param $n i32) (result i64) (i64.extend_i32_u (local.get $n)))
+(func $boolean (param $n i32) (result i64) (i64.or (i64.const 0x100000000) (call $integer (local.get $n))))
 
 (func $orTrap (param $value i64) (result i64)
   (if (i64.eq (local.get $value) (global.get $EXCEPTION)) (then (unreachable)))
@@ -101,6 +102,38 @@
   (if (i32.eqz (local.get $at)) (then (return (global.get $EXCEPTION))))
   (call $valueOf (local.get $at) (global.get $length) (i32.ne (call $tagOf (local.get $value)) (i32.const -1)))
   (call $release (local.get $value) (local.get $at)))
+
+;; Reports whether a string or bytes contain a text that is not empty. The engine's includes takes ten times as long for each character.
+(func $native.contains (param i32 i64 i32) (param $argv i32) (result i64)
+  (local $text i32) (local $size i32) (local $start i32) (local $at i32) (local $last i32) (local $i i32)
+  (local.set $text (call $bytesOf (i64.load offset=8 (local.get $argv))))
+  (local.set $size (global.get $length))
+  (local.set $at (local.tee $start (call $bytesOf (i64.load (local.get $argv)))))
+  (if (i32.or (i32.eqz (local.get $text)) (i32.eqz (local.get $at))) (then (unreachable)))
+  (local.set $last (i32.add (local.get $at) (global.get $length)))
+  (block $done (loop $next
+    (br_if $done (i32.eq (local.get $i) (local.get $size)))
+    (br_if $done (i32.gt_u (i32.add (local.get $at) (local.get $size)) (local.get $last)))
+    (if (i32.eq (i32.load8_u (i32.add (local.get $at) (local.get $i))) (i32.load8_u (i32.add (local.get $text) (local.get $i))))
+      (then (local.set $i (i32.add (local.get $i) (i32.const 1))))
+      (else (local.set $i (i32.const 0)) (local.set $at (i32.add (local.get $at) (i32.const 1)))))
+    (br $next)))
+  (call $release (i64.load (local.get $argv)) (local.get $start))
+  (call $release (i64.load offset=8 (local.get $argv)) (local.get $text))
+  (call $boolean (i32.eq (local.get $i) (local.get $size))))
+
+;; Reports whether a string has only the characters from space to tilde.
+(func $native.isPrintable (param i32 i64 i32) (param $argv i32) (result i64) (local $at i32) (local $left i32)
+  (local.set $at (call $bytesOf (i64.load (local.get $argv))))
+  (if (i32.eqz (local.get $at)) (then (return (global.get $EXCEPTION))))
+  (local.set $left (global.get $length))
+  (block $done (loop $next
+    (br_if $done (i32.eqz (local.get $left)))
+    (br_if $done (i32.gt_u (i32.sub (i32.load8_u (i32.sub (i32.add (local.get $at) (local.get $left)) (i32.const 1))) (i32.const 32)) (i32.const 94)))
+    (local.set $left (i32.sub (local.get $left) (i32.const 1)))
+    (br $next)))
+  (call $release (i64.load (local.get $argv)) (local.get $at))
+  (call $boolean (i32.eqz (local.get $left))))
 
 ;; Joins an array's items, each with its length in front. An integer item is written as a length without content.
 (func $native.packList (param i32 i64 i32) (param $argv i32) (result i64)

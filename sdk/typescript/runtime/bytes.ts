@@ -11,7 +11,7 @@ const SEQUENCE =
 /** Returns undefined for invalid UTF-8. The engine alone would accept encoded surrogates. */
 export function decodeStrictly(bytes: Uint8Array): string | undefined {
   const text = host.transcode(bytes);
-  const hasReplacement = text.includes("\ufffd");
+  const hasReplacement = host.contains(text, "\ufffd");
   if (!hasReplacement && text.length === bytes.length) return text;
   if (!text.isWellFormed()) return undefined;
   const again = host.transcode(text);

@@ -77,7 +77,7 @@ function hostFailure(request: Outgoing, call: number, code: number): TypeError {
 }
 
 /** The host rejects a path with a % that begins no escape. */
-const escapeLonePercents = (url: string) => (url.includes("%") ? url.replace(/^[^?]*/, (path) => path.replace(/%(?![\da-f]{2})/gi, "%25")) : url);
+const escapeLonePercents = (url: string) => (host.contains(url, "%") ? url.replace(/^[^?]*/, (path) => path.replace(/%(?![\da-f]{2})/gi, "%25")) : url);
 
 const withoutFragment = (url: URL) => url.href.split("#")[0];
 
@@ -139,33 +139,49 @@ class Exchange implements Call {
 
 const exchange = (request: Outgoing) => new Promise<Received>((resolve, reject) => new Exchange(request, resolve, reject).start());
 
+const MAX_KNOWN_NAMES = 64;
+
+/** Header names that have been validated, each with its lower case. */
+const knownNames = new Map<unknown, string>();
+
+function nameOf(given: unknown): string {
+  const name = fieldName(given);
+  if (typeof given === "string" && knownNames.size < MAX_KNOWN_NAMES) knownNames.set(given, name);
+  return name;
+}
+
+/** It runs for every call, so the usual header takes no regular expression. */
 function flattenHeaders(init: HeadersInit | undefined, defaultType: string | undefined, cache: RequestCache | undefined): Outgoing["headers"] {
-  const fields: Record<string, string> = Object.create(null);
-  const pairs = init === undefined ? [] : pairsOf(init);
-  for (let i = 0; i < pairs.length; i++) {
-    const name = fieldName(pairs[i][0]);
-    const value = fieldValue(name, pairs[i][1]);
-    // The host negotiates compression, and decompresses only if it did.
-    if (name !== "accept-encoding") fields[name] = name in fields ? joinValues(name, fields[name], value) : value;
-  }
-  fields.accept ??= "*/*";
-  if (defaultType) fields["content-type"] ??= defaultType;
-  if (cache === "no-cache") fields["cache-control"] ??= "max-age=0";
-  if (cache === "no-store" || cache === "reload") {
-    fields["cache-control"] ??= "no-cache";
-    fields.pragma ??= "no-cache";
-  }
   const headers: string[] = [];
-  for (const name in fields) headers.push(name, fields[name]);
+  const positions: Record<string, number | undefined> = Object.create(null);
+  const pairs = init === undefined ? [] : pairsOf(init);
+  let isAscii = true;
+  for (let i = 0; i < pairs.length; i++) {
+    const name = knownNames.get(pairs[i][0]) ?? nameOf(pairs[i][0]);
+    const given = pairs[i][1];
+    const isPlain = typeof given === "string" && host.isPrintable(given);
+    const value = isPlain ? given.trim() : fieldValue(name, given);
+    isAscii &&= isPlain;
+    const at = positions[name];
+    if (at !== undefined) headers[at] = joinValues(name, headers[at], value);
+    // The host negotiates compression, and decompresses only if it did.
+    else if (name !== "accept-encoding") positions[name] = headers.push(name, value) - 1;
+  }
+  if (!positions.accept) headers.push("accept", "*/*");
+  if (defaultType && !positions["content-type"]) headers.push("content-type", defaultType);
+  if (cache !== undefined) {
+    const bypasses = cache === "no-store" || cache === "reload";
+    if ((bypasses || cache === "no-cache") && !positions["cache-control"]) headers.push("cache-control", bypasses ? "no-cache" : "max-age=0");
+    if (bypasses && !positions.pragma) headers.push("pragma", "no-cache");
+  }
   // The host would get a string as UTF-8, and Node sends Latin-1.
-  const all = headers.join("");
-  return host.transcode(all).length === all.length ? headers : headers.map((item, i) => (i % 2 ? fromLatin1(item) : item));
+  return isAscii ? headers : headers.map((item, i) => (i % 2 ? fromLatin1(item) : item));
 }
 
 /** The host removes Content-Encoding from a body that it has decompressed. Any other fails when it is read, so that the status is not lost. */
 function contentOf(received: Received, method: string): Content {
   if (method === "HEAD" || hasNoBody(received.status)) return null;
-  const encoding = host.transcode(received.headerList).includes("Content-Encoding") ? received.header("content-encoding") : undefined;
+  const encoding = host.contains(received.headerList, "Content-Encoding") ? received.header("content-encoding") : undefined;
   if (encoding === undefined || received.body.length === 0 || !/\b(?:br|deflate|gzip|zstd)\b/i.test(encoding)) return received.body;
   return () => Promise.reject(unsupported(`Reading this body with the Content-Encoding ${encoding}`, "have the server send gzip or deflate, and request no Range"));
 }

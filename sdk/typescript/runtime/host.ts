@@ -69,6 +69,8 @@ interface Host {
   readPart(part: number): Bytes;
   transcode(text: string): Bytes;
   transcode(bytes: Uint8Array): string;
+  contains(whole: string | Uint8Array, text: string): boolean;
+  isPrintable(text: string): boolean;
   /** Builds a property list or a value list. Each item gets its length in front, and a number stands for a length alone. Strings must be well-formed. */
   packList(items: readonly (string | Uint8Array | number)[]): Bytes;
   runJobs(): void;

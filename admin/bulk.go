@@ -6,6 +6,7 @@ import (
 	"crypto/rand"
 	"encoding/json"
 	"maps"
+	"math"
 	"regexp"
 	"slices"
 	"strconv"
@@ -49,12 +50,12 @@ func (a *Admin) StartBulkAction(ctx context.Context, req api.BulkRequest) (_ api
 	}
 	r.record.Request, r.record.BulkAction = request, api.BulkAction{
 		ID: cmp.Or(req.ID, strings.ToLower(rand.Text()[:12])), Action: "resubmit", Queue: req.Queue, Total: req.Expected, Job: req.Job,
-		Client: a.broker.BulkState().Actor(ctx), Errors: []string{}, Sample: []api.BulkResubmitted{},
+		Client: a.broker.BulkState().Actor(ctx), Errors: append([]string{}, r.record.Errors...), Sample: []api.BulkResubmitted{},
 	}
 	if req.Purge {
 		r.record.Action = "purge"
 	} else if req.Rate > 0 {
-		r.record.Rate = strconv.FormatFloat(req.Rate, 'f', -1, 32) + "/s"
+		r.record.Rate = strconv.FormatFloat(math.Round(req.Rate*1e5)/1e5, 'f', -1, 64) + "/s"
 	}
 	return r.claim(ctx, false)
 }
@@ -102,6 +103,9 @@ func (r *bulkRun) prepare(ctx context.Context) error {
 			return err
 		}
 		r.paths, req.Filter = selected.paths, selected.filter
+		if selected.incomplete != "" && len(r.record.Errors) < maxBulkErrors {
+			r.record.Errors = append(r.record.Errors, selected.incomplete)
+		}
 	}
 	for _, path := range r.paths {
 		err := mayManage(ctx, path)

@@ -168,3 +168,19 @@ func TestBadBulkRequestsChangeNothing(t *testing.T) {
 		t.Errorf("got %v, %v", actions, err)
 	}
 }
+
+func TestAnUnreadableQueueIsReportedAndHidesNoOther(t *testing.T) {
+	t.Parallel()
+	ctx := t.Context()
+	a, _ := twoHosts(t, redistest.Shared(t).URL())
+	must(t, redistest.Shared(t).Client(t).Set(ctx, "{"+a.client.Namespace()+"/a}:meta", "not a hash", 0).Err())
+	found, err := a.SearchDeadLetters(ctx, api.DeadLetterSearchRequest{})
+	if err != nil || found.Matched != 3 || !strings.Contains(found.Incomplete, "cannot be read (a)") {
+		t.Errorf("got %d matches, %q, %v", found.Matched, found.Incomplete, err)
+	}
+	_, run, err := a.StartBulkAction(ctx, api.BulkRequest{Purge: true})
+	must(t, err)
+	if action := run(ctx); action.Done != 3 || len(action.Errors) != 1 {
+		t.Errorf("got %+v", action)
+	}
+}

@@ -31,7 +31,9 @@ func (a *Admin) SearchDeadLetters(ctx context.Context, req api.DeadLetterSearchR
 	if err != nil {
 		return api.DeadLetterSearch{}, err
 	}
-	s := search{causes: causes{}, DeadLetterSearch: api.DeadLetterSearch{Filter: selected.filter, Total: selected.total, ByPath: map[string]int64{}}}
+	s := search{causes: causes{}, DeadLetterSearch: api.DeadLetterSearch{
+		Filter: selected.filter, Total: selected.total, Incomplete: selected.incomplete, ByPath: map[string]int64{},
+	}}
 	var due <-chan time.Time
 	if req.Progress != nil {
 		req.Progress(s.result())
@@ -58,9 +60,10 @@ func (a *Admin) SearchDeadLetters(ctx context.Context, req api.DeadLetterSearchR
 
 // selection is the dead letters that a search or a bulk action covers.
 type selection struct {
-	paths  []string             // the dead-letter queues that are not empty, sorted
-	total  int64                // dead letters in them
-	filter api.DeadLetterFilter // it ends now at the latest, by the broker's clock
+	paths      []string             // the dead-letter queues that are not empty, sorted
+	total      int64                // dead letters in them
+	filter     api.DeadLetterFilter // it ends now at the latest, by the broker's clock
+	incomplete string               // which queues could not be read
 }
 
 // selectDeadLetters takes a queue, one of its dead-letter queues, or "" for all in the scope.
@@ -76,6 +79,9 @@ func (a *Admin) selectDeadLetters(ctx context.Context, path string, f api.DeadLe
 	}
 	if err != nil && (path != "" || len(infos) == 0) { // one unreadable queue must not hide the others
 		return s, err
+	}
+	if err != nil {
+		s.incomplete = english.Truncate(err.Error(), 600)
 	}
 	var end time.Time
 	for i := range infos {

@@ -72,13 +72,14 @@ type DeadLetterSearchRequest struct {
 
 // DeadLetterSearch is what a search found. Its size is bounded, however many dead letters match.
 type DeadLetterSearch struct {
-	Filter  DeadLetterFilter `json:"-"`            // with Until set, so that a BulkRequest covers exactly what was counted
-	Total   int64            `json:"total"`        // dead letters in the searched queues
-	Scanned int64            `json:"-"`            // how many of them have been read
-	Matched int64            `json:"dead_letters"` // how many match
-	Edited  int64            `json:"edited"`       // matches that are the originals of edits, and cannot be resubmitted
-	ByPath  map[string]int64 `json:"paths"`        // matches by dead-letter queue
-	Skipped Skipped          `json:"skipped,omitzero"`
+	Filter     DeadLetterFilter `json:"-"`            // with Until set, so that a BulkRequest covers exactly what was counted
+	Total      int64            `json:"total"`        // dead letters in the searched queues
+	Scanned    int64            `json:"-"`            // how many of them have been read
+	Matched    int64            `json:"dead_letters"` // how many match
+	Edited     int64            `json:"edited"`       // matches that are the originals of edits, and cannot be resubmitted
+	ByPath     map[string]int64 `json:"paths"`        // matches by dead-letter queue
+	Skipped    Skipped          `json:"skipped,omitzero"`
+	Incomplete string           `json:"incomplete,omitempty"` // which queues could not be read, and why
 
 	Groups    []DeadLetterGroup `json:"groups"`    // up to 5,000 combinations of queue and cause, most frequent first
 	Ungrouped int64             `json:"ungrouped"` // matches beyond those

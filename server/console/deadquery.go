@@ -9,6 +9,7 @@ import (
 
 	"parley/admin"
 	"parley/api"
+	"parley/broker"
 )
 
 // deadLetterQuery is the selection that the parameters of a dead-letter page describe.
@@ -55,12 +56,13 @@ type pathCount struct {
 
 // deadLetterPaths returns the dead-letter queues that are not empty, sorted, of one queue or with "" of all in the scope.
 func (v *visit) deadLetterPaths(s *snapshot, queue string) (paths []pathCount) {
+	only := broker.ParsePath(queue)
 	for _, row := range s.queues {
-		if row.Dead == 0 || queue != "" && row.Name != queue || !v.Sees(row.Name) {
+		if row.Dead == 0 || queue != "" && row.Name != only.Entity || !v.Sees(row.Name) {
 			continue
 		}
 		for path, n := range api.DeadLetterCounts(row.Info) {
-			if n > 0 {
+			if n > 0 && (only.Sub == broker.SubNone || path == only.String()) {
 				paths = append(paths, pathCount{path, n})
 			}
 		}

@@ -42,7 +42,9 @@ func (g commands) find(cmd *cobra.Command, c *cmdutil.Connection, s *searchFlags
 	progress := g.Out.Progress("searching the dead letters", 0)
 	found, err := c.Admin.SearchDeadLetters(cmd.Context(), api.DeadLetterSearchRequest{Queue: s.queue, Filter: s.Filter})
 	progress.End()
-	g.Out.WarnSkipped(found.Skipped)
+	if g.Out.WarnSkipped(found.Skipped); found.Incomplete != "" {
+		g.Out.Warn(found.Incomplete)
+	}
 	return found, err
 }
 

@@ -28,8 +28,9 @@ type bulkRecord struct {
 	Request json.RawMessage `json:"request"`
 	Scopes  []string        `json:"scopes,omitempty"` // of who started it; they decide what all queues means
 	// Paths are handled in order. It has reached this one, and of its sequence numbers this one.
-	Path  string `json:"reached_path,omitempty"`
-	After int64  `json:"reached_number,omitempty"`
+	Path    string `json:"reached_path,omitempty"`
+	After   int64  `json:"reached_number,omitempty"`
+	Earlier int64  `json:"handled_earlier,omitempty"` // Done before Path
 }
 
 // StartBulkAction stores a bulk resubmit or purge, so that any client can watch, cancel or resume it. The caller must then call run, which does

@@ -76,6 +76,9 @@ func TestAnotherHostWatchesCancelsAndResumes(t *testing.T) {
 			must(t, err)
 			rdb, key := redistest.Shared(t).Client(t), "{"+one.client.Namespace()+"}:bulk:records"
 			faster := strings.Replace(rdb.HGet(ctx, key, record.ID).Val(), `"rate":0.001`, `"rate":1000`, 1)
+			if name == "filter" { // as if it was killed before it saved the count
+				faster = strings.Replace(faster, `"handled":1`, `"handled":0`, 1)
+			}
 			must(t, rdb.HSet(ctx, key, record.ID, faster).Err())
 			_, run, err = other.ResumeBulkAction(ctx, action.ID)
 			must(t, err)

@@ -109,7 +109,7 @@ func (r *bulkRun) work(ctx context.Context) string {
 			continue
 		}
 		if path != r.record.Path {
-			r.update(func(b *bulkRecord) { b.Path, b.After, b.Job = path, 0, r.req.Job })
+			r.update(func(b *bulkRecord) { b.Path, b.After, b.Job, b.Earlier = path, 0, r.req.Job, b.Done })
 		}
 		err := r.step(ctx, path)
 		switch {
@@ -206,6 +206,9 @@ func (r *bulkRun) resubmitMatches(ctx context.Context, path string) error {
 		return err
 	}
 	r.update(func(b *bulkRecord) {
+		if r.req.Job == "" { // the job's own count is exact, also after a crash
+			b.Done = max(b.Done, b.Earlier+job.Moved)
+		}
 		b.Job, b.Total = job.Name, max(b.Total, b.tried()+job.Letters-job.Moved-job.Refused)
 	})
 	_, err = r.RunResubmit(ctx, &job, api.ResubmitOptions{Rate: r.req.Rate, Each: func(result api.Resubmitted) { r.count(path, result) }})

@@ -1,8 +1,6 @@
 // Records the identifiers and names of time zones. Their offsets come from the host at run time.
 import { identifiers, mapOf, Table } from "./table.mjs";
 
-const DAY = 86400000;
-
 /** Returns each identifier that Node accepts, with the one that it resolves to if that differs. */
 export function recordZones() {
   /** @type {Record<string, string | 0>} */
@@ -18,13 +16,52 @@ export function recordZones() {
   return zones;
 }
 
-/** Winter and summer of each year, in days since 1970. Few zones have names before then, so every fifth year is enough. */
-const SAMPLES = Array.from({ length: 131 }, (_, i) => 1900 + i)
-  .filter((year) => year >= 1965 || year % 5 === 0)
-  .flatMap((year) => [Date.UTC(year, 0, 15) / DAY, Date.UTC(year, 6, 15) / DAY]);
+const WEEK = 7 * 86400;
+const [FIRST_YEAR, LAST_YEAR] = [1900, 2037];
+const startOf = (/** @type {number} */ year) => Date.UTC(year, 0) / 1000;
 
 /**
- * Returns a function from a day to the zone's name on it. It cuts the name out of the text, which is several times faster than formatToParts.
+ * Returns the first second after `from` at which a value is no longer what it was then. It must differ at `to`.
+ * @param {(second: number) => unknown} valueAt
+ * @param {number} from
+ * @param {number} to
+ */
+function changeBetween(valueAt, from, to) {
+  const before = valueAt(from);
+  let [low, high] = [from, to];
+  while (high - low > 1) {
+    const middle = Math.floor((low + high) / 2);
+    if (valueAt(middle) === before) low = middle;
+    else high = middle;
+  }
+  return high;
+}
+
+/**
+ * Returns the seconds at which to look at a zone: each winter and summer, and both sides of each change of its offset. It finds those with Date, which
+ * is much faster than Intl.
+ * @param {string} zone
+ */
+function samplesOf(zone) {
+  const { TZ } = process.env;
+  process.env.TZ = zone;
+  const offsetAt = (/** @type {number} */ second) => new Date(1000 * second).getTimezoneOffset();
+  const samples = [];
+  for (let year = FIRST_YEAR; year <= LAST_YEAR; year += year < 1970 ? 10 : 1) samples.push(startOf(year), startOf(year) + 26 * WEEK);
+  for (let at = startOf(FIRST_YEAR), offset = offsetAt(at); at < startOf(LAST_YEAR); at += 2 * WEEK) {
+    const next = offsetAt(at + 2 * WEEK);
+    if (next === offset) continue;
+    const change = changeBetween(offsetAt, at, at + 2 * WEEK);
+    samples.push(change - 1, change);
+    offset = next;
+  }
+  if (TZ === undefined) delete process.env.TZ;
+  else process.env.TZ = TZ;
+  return samples.sort((a, b) => a - b);
+}
+
+/**
+ * Returns a function from a second to the zone's name then. It cuts the name out of the text, which is several times faster than formatToParts.
  * @param {string} locale
  * @param {string} timeZone
  * @param {any} timeZoneName
@@ -34,8 +71,8 @@ function namer(locale, timeZone, timeZoneName) {
   const parts = format.formatToParts(Date.UTC(2000, 5));
   const at = parts.findIndex(({ type }) => type === "timeZoneName");
   const [before, after] = [parts.slice(0, at), parts.slice(at + 1)].map((others) => others.map(({ value }) => value).join("").length);
-  return (/** @type {number} */ day) => {
-    const text = format.format(day * DAY);
+  return (/** @type {number} */ second) => {
+    const text = format.format(1000 * second);
     return text.slice(before, text.length - after);
   };
 }
@@ -47,8 +84,8 @@ function secondsOf(name) {
 }
 
 /**
- * For each zone and offset, it returns periods as [short name, long name, first day, last day]. An offset that was renamed has several, and
- * the name is unknown between them. The first has no start and the last no end.
+ * For each zone and offset, it returns periods as [short name, long name, first second]. An offset that was renamed has several, and the first
+ * has no start.
  * @param {string} locale
  */
 export function recordZoneNames(locale) {
@@ -60,21 +97,27 @@ export function recordZoneNames(locale) {
     const [offsetName, short, long] = [namer("en", zone, "longOffset"), namer(locale, zone, "short"), namer(locale, zone, "long")];
     /** @type {Record<number, number[][]>} */
     const periods = {};
-    for (const day of SAMPLES) {
-      const offset = secondsOf(offsetName(day));
-      offsets[offset] ??= ["shortOffset", "longOffset"].map((style) => names.add(namer(locale, zone, style)(day)));
+    const note = (/** @type {number} */ at) => {
+      const offset = secondsOf(offsetName(at));
+      offsets[offset] ??= ["shortOffset", "longOffset"].map((style) => names.add(namer(locale, zone, style)(at)));
       periods[offset] ??= [];
-      const [shortName, longName, last] = [names.add(short(day)), names.add(long(day)), periods[offset].at(-1)];
-      if (last?.[0] === shortName && last[1] === longName) {
-        last[3] = day;
-      } else if (last && last[3] < 0 && day >= 0) { // CLDR's names begin with 1970
-        last[3] = 0;
-        periods[offset].push([shortName, longName, 0, day]);
-      } else {
-        periods[offset].push([shortName, longName, day, day]);
+      const [pair, last] = [[short, long].map((name) => names.add(name(at))), periods[offset].at(-1)];
+      if (last?.[0] !== pair[0] || last[1] !== pair[1]) periods[offset].push(last ? [...pair, at] : pair);
+    };
+    const samples = samplesOf(zone);
+    let [at, name] = [samples[0], long(samples[0])];
+    note(at);
+    for (const next of samples) {
+      const nextName = long(next);
+      // A zone can also be renamed while its offset stays.
+      while (next > at + 1 && name !== nextName) {
+        at = changeBetween(long, at, next);
+        name = long(at);
+        note(at);
       }
+      if (next === at + 1) note(next);
+      [at, name] = [next, nextName];
     }
-    for (const list of Object.values(periods)) if (list.length === 1) list[0].length = 2;
     return periods;
   });
   return { names: names.values, offsets, zones };

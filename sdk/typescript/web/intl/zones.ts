@@ -3,15 +3,13 @@ import { unsupported } from "../../runtime/unsupported";
 import { compute } from "../compute";
 import { addLocale, directory, type Locale, readSection, sectionOf } from "./data";
 
-type Period = [short: number, long: number, firstDay?: number, lastDay?: number];
+type Period = [short: number, long: number, firstSecond?: number];
 
 interface Names {
   names: string[];
   offsets: Record<number, [short: number, long: number] | undefined>;
   zones: Record<string, Record<number, Period[] | undefined> | undefined>;
 }
-
-const DAY = 86400000;
 
 export function resolveZone(given: unknown): string {
   const id = given === undefined ? "UTC" : `${given}`;
@@ -31,10 +29,7 @@ export function offsetOf(zone: string, time: number): number {
 
 export function nameOf(locale: Locale, zone: string, time: number, offset: number, style: string): string {
   const { names, offsets, zones } = sectionOf<Names>(locale, "zoneNames");
-  const day = time / DAY;
-  const pair = style.endsWith("Offset")
-    ? offsets[offset]
-    : zones[zone]?.[offset]?.find(([, , first = 0, last = 0], i, all) => (i === 0 || day >= first) && (i === all.length - 1 || day < last));
-  if (!pair) throw unsupported(`The name of ${zone} near a change of its rules, as at ${new Date(time).toISOString()},`, 'use timeZoneName: "longOffset"');
+  const pair = style.endsWith("Offset") ? offsets[offset] : zones[zone]?.[offset]?.findLast(([, , first = -Infinity]) => time >= 1000 * first);
+  if (!pair) throw unsupported(`The name of ${zone} at ${new Date(time).toISOString()}`, "the Node.js that built the plugin does not know the host's offset, so build with a newer one");
   return names[pair[style.startsWith("short") ? 0 : 1]];
 }

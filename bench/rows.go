@@ -62,6 +62,7 @@ var allRows = append([]row{
 	{flag: "fair-costs", work: "batched sends to a fair queue", ours: contenders.ParleyFairSends, theirs: contenders.ParleyTenantSends},
 	{flag: "fair-costs", work: "memory, fair queue", ours: contenders.ParleyFairMemory, theirs: contenders.ParleyTenantMemory, upper: true},
 	{flag: "zstd", work: "sort compressed webhooks", ours: contenders.ParleyTriageZstd, theirs: contenders.ParleyTriage},
+	{flag: "jobs", work: "jobs that keep a result", ours: contenders.ParleyJobs, theirs: contenders.BullMQJobs, limit: 2},
 	{flag: "groupmq", work: "1,000 sessions", ours: contenders.ParleySessions, theirs: contenders.GroupMQDrain, limit: 8},
 	{flag: "send", work: "receive + one send", ours: contenders.ParleySend, theirs: contenders.AsynqSend, limit: 6.5},
 	{flag: "send", work: "receive + one send", ours: contenders.ParleySend, theirs: contenders.BareSend, limit: 0.28},

@@ -3,10 +3,12 @@
 import { createInterface } from 'node:readline';
 import { Queue, Worker } from 'bullmq';
 
-const [host, port, count, concurrency, body] = process.argv.slice(2);
+const [host, port, count, concurrency, body, , result] = process.argv.slice(2);
 const want = Number(count);
 const connection = { host, port: Number(port), maxRetriesPerRequest: null };
-const removeOnComplete = true;
+// With a result, each job returns it and is kept.
+const removeOnComplete = !result;
+const returned = result && JSON.parse(result);
 
 function fail(error) {
   console.error(String(error));
@@ -23,7 +25,7 @@ async function fill(queue) {
 function drain(name) {
   return new Promise((resolve, reject) => {
     let completed = 0;
-    const worker = new Worker(name, async () => {}, { connection, concurrency: Number(concurrency) });
+    const worker = new Worker(name, async () => returned, { connection, concurrency: Number(concurrency) });
     worker.on('completed', () => { if (++completed === want) resolve(worker); });
     worker.on('failed', (job, error) => reject(error));
     worker.on('error', reject);
@@ -40,7 +42,7 @@ async function main() {
   console.log('done');
   await lines.next();
   const counts = await queue.getJobCounts();
-  const left = Object.entries(counts).filter(([, jobs]) => jobs !== 0);
+  const left = Object.entries(counts).filter(([state, jobs]) => jobs !== (result && state === 'completed' ? want : 0));
   if (left.length > 0) throw new Error(`jobs left: ${JSON.stringify(counts)}`);
   console.log('verified');
   await worker.close();

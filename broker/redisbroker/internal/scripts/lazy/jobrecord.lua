@@ -5,7 +5,6 @@
 -- lib: jobevict
 local INDEX = {scheduled = 'scheduled', active = 'active', dead = 'failed', failed = 'failed', completed = 'completed', cancelled = 'cancelled'}
 local UNFINISHED = {scheduled = true, active = true, dead = true}
-local RECORD_BYTES = 400 -- what a finished job takes besides its result and errors
 
 local function cache_of(c)
   local cache = c.jobs
@@ -117,7 +116,7 @@ end
 function flush_jobs(c)
   local cache, entries, bytes = c.jobs, {}, 0
   for i, job in ipairs(cache.ended) do
-    local size = RECORD_BYTES + (job.size or 0)
+    local size = #job.id + (job.size or 0) -- max_finished bounds the rest of the records
     entries[i], bytes = table.concat({the_time_text, job.number, job.state, int(size), job.id}, ' '), bytes + size
     if c.hasstate and not job.after then call('DEL', c.P .. 'st:s:' .. job.id) end
   end

@@ -16,7 +16,7 @@ type EntityAdmin interface {
 	// Remove takes away one definition that is no queue (see DeleteQueue). ErrInUse names the definitions that refer to it. ErrUnknownEntity.
 	// The conversations of a service are ended: its messages go, and the far sides get an Error -8470 (SV-3).
 	Remove(ctx context.Context, r Ref) error
-	// Schedules returns all schedules with their last and next runs, sorted by name.
+	// Schedules returns the schedules that were applied, not those set at run time, with their last and next runs, sorted by name.
 	Schedules(ctx context.Context) ([]ScheduleInfo, error)
 	// PauseSchedule stops a schedule until it is resumed, whatever is applied meanwhile. One that is resumed goes on with its next instant.
 	PauseSchedule(ctx context.Context, name string, paused bool) error

@@ -230,6 +230,8 @@ var (
 	ErrQueueInUse = &Error{Reason: "QueueInUse", Kind: ErrorConflict, Exit: ExitConflict, Text: "the queue is in use", vague: true}
 	// ErrInUse is returned for the removal of a definition that others refer to (SV-3).
 	ErrInUse = &Error{Reason: "DefinitionInUse", Kind: ErrorConflict, Exit: ExitConflict, Text: "other definitions still refer to the definition", vague: true}
+	// ErrScheduleOwner is returned when a config file would replace a schedule that was set at run time, or the reverse.
+	ErrScheduleOwner = &Error{Reason: "ScheduleNameTaken", Kind: ErrorConflict, Exit: ExitConflict, Text: "a config file and a run-time schedule cannot share a name", vague: true}
 	// ErrRevision is returned by apply for definitions that a higher revision has set.
 	ErrRevision = &Error{Reason: "OlderRevision", Kind: ErrorConflict, Exit: ExitConflict, Text: "a config file with a higher revision set the definition", vague: true}
 	// ErrUnknownModule is returned for the digest of a module, or for a version of a plugin, that is not kept.

@@ -241,6 +241,10 @@ type ScheduleInfo struct {
 	Last   time.Time   // the instant for which it ran last; zero: it has not
 	Next   time.Time   // zero: never, or not while it is paused
 	Runs   []time.Time // Next and some after it
+
+	Runtime       bool // it is a RuntimeSchedule; only those have properties
+	Properties    map[string]string
+	PropertyTypes map[string]PropertyType
 }
 
 // Counts are the exact counters of a queue.

@@ -21,6 +21,7 @@ import (
 	"parley/broker/redisbroker/internal/promote"
 	"parley/broker/redisbroker/internal/publish"
 	"parley/broker/redisbroker/internal/receipts"
+	"parley/broker/redisbroker/internal/schedule"
 	"parley/broker/redisbroker/internal/send"
 	"parley/broker/redisbroker/internal/server"
 	"parley/broker/redisbroker/internal/timeseries"
@@ -60,6 +61,7 @@ type Broker struct {
 	store         *audit.Store
 	auditor       *audit.Auditor
 	status        *define.Status
+	registry      *schedule.Registry
 	schedules     *define.Schedules
 	retirer       *define.Retirer
 	applied       *define.Applied
@@ -111,14 +113,17 @@ func assemble(c *conn.Client) *Broker {
 func (b *Broker) administer() {
 	b.applied = &define.Applied{}
 	b.status = define.NewStatus(b.hub, b.conn, b.dir)
-	b.schedules = define.NewSchedules(b.conn, b.dir, b.promoter)
+	b.registry = schedule.NewRegistry(b.conn, b.dir, b.promoter)
+	b.schedules = define.NewSchedules(b.conn, b.dir, b.promoter, b.registry)
 	b.retirer = define.NewRetirer(b.conn, b.dialogs, b.queues, b.deadletters, b.status)
 	b.definer = define.NewDefiner(b.conn, b.dir, b.promoter, b.applied, b.status, b.schedules, b.retirer)
 	b.restorer = define.NewRestorer(b.conn, b.dir, b.applied, b.definer)
 	b.transmitter = transmit.New(b.conn, b.dir, b.replicas, b.dialogs, b.status, b.receiver, b.topics)
 	b.maintainer = maintain.NewMaintainer(b.hub, b.conn, b.dir, b.promoter, b.schedules, b.definer, b.restorer, b.transmitter)
 	b.migrator, b.tokens = migrate.New(b.conn, b.dir, b.definer), migrate.Tokens{Receiver: b.receiver, Conn: b.conn}
-	b.maintainer.SetNamespaceTasks(map[string]maintain.NamespaceTask{"reconcile": define.NewReconciler(b.definer), "migrate": b.migrator})
+	b.maintainer.SetNamespaceTasks(map[string]maintain.NamespaceTask{
+		"reconcile": define.NewReconciler(b.definer), "migrate": b.migrator, "schedule changes": schedule.NewCompleter(b.registry),
+	})
 	b.readers.OnPublished(b.maintainer.Published)
 	b.sweeper = maintain.NewSweeper(b.conn)
 }

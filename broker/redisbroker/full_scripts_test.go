@@ -19,6 +19,7 @@ var needsRoom = regexp.MustCompile(`^> (` + strings.Join([]string{
 	`(adopt|append|arrive|configure|define|publish|resubmit|schedule|trial) `,
 	`plain `, // readers fall back on turn
 	`token .* send `,
+	`schedule_put .*" "" type `, `schedule_arm \S+ \S+ \d+ set \S+ \S+ \S+ \d`,
 	`job_show .* [1-9]\d*\n`, // a waiter then only polls
 	`apply_effects .*\n\+ effect 1 [^EXZ]`,
 	`receipt .*\n\+ effect 1 A .* ""\n`, // of no group

@@ -38,6 +38,9 @@ func (df *Definer) Apply(ctx context.Context, defs broker.Definitions, dryRun bo
 		return nil, err
 	}
 	p, err := df.change(ctx, defs.Origin, dryRun, func(p *plan) error {
+		if err := df.findRuntimeNames(ctx, p, defs.Schedules); err != nil {
+			return err
+		}
 		for _, d := range defs.All() {
 			p.add(d)
 		}

@@ -35,6 +35,9 @@ func (df *Definer) change(ctx context.Context, origin broker.Origin, dryRun bool
 			err = df.checkJobSwitches(ctx, p)
 		}
 		if err == nil {
+			err = df.checkRuntimeSchedules(ctx, p)
+		}
+		if err == nil {
 			err = df.planFormat(ctx, p, dryRun)
 		}
 		if err == nil && dryRun {
@@ -62,7 +65,7 @@ func (df *Definer) change(ctx context.Context, origin broker.Origin, dryRun bool
 
 // define writes what is planned, unless the definitions have changed since.
 func (df *Definer) define(ctx context.Context, p *plan) (done bool, err error) {
-	if len(p.set)+len(p.unset) == 0 {
+	if len(p.set)+len(p.unset) == 0 && p.format == p.was.Format {
 		return true, nil
 	}
 	if err := df.number(ctx, p); err != nil {
@@ -89,6 +92,9 @@ func (df *Definer) define(ctx context.Context, p *plan) (done bool, err error) {
 		args = append(append(args, len(e)), e...)
 	}
 	v, err := df.conn.Repeat(ctx, "define", df.conn.Keys().Key("version"), args...)
+	if v == "SCHEDULED" {
+		return false, broker.ErrInUse.With("a schedule was just set at run time, on a queue that this removes or with a name that it defines; nothing was changed")
+	}
 	if err != nil || v != "DONE" {
 		return false, df.conn.Fault("apply", err)
 	}

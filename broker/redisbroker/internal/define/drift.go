@@ -38,6 +38,9 @@ func (df *Definer) findDrift(ctx context.Context, known *catalog.Known, only []s
 	for names := range slices.Chunk(slices.DeleteFunc(topicsLast(known), skipped), queuesPerRead) {
 		add(df.queueDrift(ctx, known, names))
 	}
+	if queues := slices.DeleteFunc(known.QueueNames(), skipped); len(queues) > 0 {
+		add(df.runtimeScheduleDrift(ctx, queues))
+	}
 	add(df.undeletedQueues(ctx, known))
 	add(df.serviceDrift(ctx, known))
 	return slices.DeleteFunc(found, func(d drift) bool { return skipped(d.Queue) }), failed

@@ -53,7 +53,9 @@ func scheduleWith(uses func(broker.Schedule) bool) func(broker.Definition) bool 
 // requiredFormat returns the format of the namespace after the plan and, if that is a later one, the setting that needs it.
 // The format never goes down: stored messages may depend on a feature that is no longer configured.
 func (p *plan) requiredFormat() (format int, cause string) {
-	format = p.was.Format
+	if format = p.was.Format; p.needs.format > format {
+		format, cause = p.needs.format, p.needs.key
+	}
 	for _, r := range slices.SortedFunc(maps.Keys(p.named), usersFirst) {
 		for _, f := range gatedFeatures {
 			if f.format > format && f.usedBy(p.named[r]) {
@@ -85,7 +87,7 @@ func (df *Definer) planFormat(ctx context.Context, p *plan, dryRun bool) error {
 	detail := fmt.Sprintf("format %d → %d, for %s; older builds can no longer open the namespace", p.was.Format, p.format, cause)
 	if names := strings.Join(older, ", "); names != "" {
 		if !dryRun {
-			return broker.ErrFormat.With("%s needs storage format %d, which these live hosts do not support: %s. Upgrade or stop them, then apply again; nothing was changed",
+			return broker.ErrFormat.With("%s needs storage format %d, which these live hosts do not support: %s. Upgrade or stop them, then try again; nothing was changed",
 				cause, p.format, names)
 		}
 		detail += "; first upgrade or stop these hosts: " + names

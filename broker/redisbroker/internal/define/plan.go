@@ -22,6 +22,9 @@ type plan struct {
 	now    int64 // ms
 	format int   // of storage, after the change
 
+	needs        gatedFeature // one that no definition has
+	runtimeNames []string     // of run-time schedules, which the definitions have too
+
 	changes []broker.Change
 	named   map[broker.Ref]broker.Definition // as they will be
 	gone    []broker.Ref                     // removed, each before what it refers to
@@ -48,6 +51,9 @@ const kept = 1000
 // add plans one definition.
 func (p *plan) add(d broker.Definition) {
 	r := d.Ref()
+	if p.leavesRuntimeSchedule(r) {
+		return
+	}
 	old, m := p.was.Get(r), p.was.Mark(r)
 	c := broker.Change{Action: broker.ActionNone, Kind: string(r.Kind), Name: r.Name}
 	if old == nil {

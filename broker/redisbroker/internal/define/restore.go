@@ -79,6 +79,9 @@ func (r *Restorer) restore(ctx context.Context, rep *broker.MaintenanceReport) (
 		return removed, err
 	}
 	p, err := r.definer.change(ctx, lost.Origin, false, func(p *plan) error {
+		if err := r.definer.findRuntimeNames(ctx, p, lost.Schedules); err != nil {
+			return err
+		}
 		for _, d := range lost.All() {
 			if p.was.Get(d.Ref()) == nil || p.was.Mark(d.Ref()).Revision < lost.Origin.Revision { // else somebody was quicker
 				p.add(d)

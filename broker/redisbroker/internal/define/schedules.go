@@ -6,9 +6,6 @@ import (
 	"encoding/hex"
 	"slices"
 	"strings"
-	"time"
-
-	"github.com/redis/go-redis/v9"
 
 	"parley/broker"
 	"parley/broker/near"
@@ -16,7 +13,7 @@ import (
 	"parley/broker/redisbroker/internal/conn"
 	"parley/broker/redisbroker/internal/promote"
 	"parley/broker/redisbroker/internal/record"
-	"parley/broker/redisbroker/internal/server"
+	"parley/broker/redisbroker/internal/schedule"
 )
 
 // Schedules gives queues their schedules, and tells when these run.
@@ -24,11 +21,12 @@ type Schedules struct {
 	conn     *conn.Client
 	dir      *catalog.Directory
 	promoter *promote.Promoter
+	registry *schedule.Registry // of those that are set at run time
 }
 
 // NewSchedules returns one for the schedules that dir knows.
-func NewSchedules(conn *conn.Client, dir *catalog.Directory, promoter *promote.Promoter) *Schedules {
-	return &Schedules{conn: conn, dir: dir, promoter: promoter}
+func NewSchedules(conn *conn.Client, dir *catalog.Directory, promoter *promote.Promoter, registry *schedule.Registry) *Schedules {
+	return &Schedules{conn: conn, dir: dir, promoter: promoter, registry: registry}
 }
 
 // activated is notified for queue_activation, as told has it.
@@ -174,34 +172,18 @@ func (sc *Schedules) Schedules(ctx context.Context) ([]broker.ScheduleInfo, erro
 	if err := sc.dir.Load(ctx); err != nil {
 		return nil, err
 	}
-	known := sc.dir.Now()
-	all := known.Schedules()
-	next, last := make([]*redis.FloatCmd, len(all)), make([]*redis.StringCmd, len(all))
-	out := make([]broker.ScheduleInfo, len(all))
-	_, err := sc.conn.Redis().Pipelined(ctx, func(pipe redis.Pipeliner) error {
-		for i, s := range all {
-			out[i] = broker.ScheduleInfo{Schedule: s, Queue: known.QueueArming(s.Name), Paused: known.Mark(s.Ref()).Paused}
-			prefix := sc.conn.Keys().Prefix(out[i].Queue)
-			next[i], last[i] = pipe.ZScore(ctx, prefix+"sd", record.Escape(s.Name)), pipe.HGet(ctx, prefix+"sdl", record.Escape(s.Name))
-		}
-		return nil
-	})
-	if err != nil && !server.IsNil(err) {
-		return nil, sc.conn.Fault("look at the schedules", err)
-	}
-	for i := range out {
-		if at := int64(next[i].Val()); at > 0 {
-			out[i].Next = time.UnixMilli(at).UTC()
-			out[i].Runs = promote.Upcoming(&out[i].Schedule, out[i].Next)
-		}
-		out[i].Last = record.Time(last[i].Val())
-	}
-	return out, nil
+	return sc.registry.Describe(ctx, slices.Sorted(slices.Values(sc.dir.Now().Names(broker.KindSchedule))))
 }
 
 // PauseSchedule implements broker.EntityAdmin.
 func (df *Definer) PauseSchedule(ctx context.Context, name string, paused bool) error {
 	r := broker.Ref{Kind: broker.KindSchedule, Name: name}
+	if err := df.dir.Load(ctx); err != nil {
+		return err
+	}
+	if df.dir.Now().Get(r) == nil {
+		return df.schedules.registry.Pause(ctx, name, paused)
+	}
 	_, err := df.change(ctx, broker.Origin{}, false, func(p *plan) error {
 		if p.was.Get(r) == nil {
 			return near.NotFound(broker.ErrUnknownEntity, r, df.conn.Namespace(), p.was.Names(r.Kind))

@@ -47,7 +47,7 @@ func (m *Maintainer) remake(ctx context.Context, queue string, rep *broker.Maint
 	if err := m.definer.Configure(ctx, queue, known, known.ServicesByQueue()[queue]); err != nil {
 		return err
 	}
-	if err := m.schedules.ArmQueueSchedules(ctx, queue, known); err != nil {
+	if err := m.schedules.RestoreQueueSchedules(ctx, queue); err != nil {
 		return err
 	}
 	rep.Repaired = append(rep.Repaired, queue)

@@ -40,6 +40,7 @@ type DueReply struct {
 	Next      int64 // ms; 0: never
 	Promoted  int
 	More      bool // it has not promoted all that is due
+	onlyRuns  bool // and what is left are run-time schedules
 	now       time.Time
 	SetBack   bool // the clock was, since an instant by cron was armed
 	Transmits bool // something waits for transmission
@@ -59,13 +60,14 @@ func ParseDue(a []string) (d DueReply, ok bool) {
 	d.Next, _ = strconv.ParseInt(a[0], 10, 64)
 	d.Promoted, _ = strconv.Atoi(a[1])
 	dead, _ := strconv.Atoi(a[3])
-	d.More, d.now, d.SetBack, d.Transmits = a[2] == "1", record.Time(a[4]), a[5] == "1", a[6] == "1"
+	d.More, d.now, d.SetBack, d.Transmits = a[2] != "0", record.Time(a[4]), a[5] == "1", a[6] == "1"
+	d.onlyRuns = a[2] == "2"
 	d.Blocked = record.ParseBlocked(a[7])
 	d.Dead, d.Fired = a[dueHead:dueHead+dead], a[dueHead+dead:]
 	return d, true
 }
 
-// dueAll calls due until nothing more is due.
+// dueAll calls due until nothing more is due. It leaves a burst of run-time schedules to maintenance, since that may never end.
 func (pr *Promoter) dueAll(ctx context.Context, prefix string, rep *broker.MaintenanceReport) (next int64, promoted int, err error) {
 	for {
 		a, err := pr.conn.RepeatStrings(ctx, "due", prefix+"meta", pr.conn.Now(), pr.conn.Direct(), DueAtOnce)
@@ -80,7 +82,7 @@ func (pr *Promoter) dueAll(ctx context.Context, prefix string, rep *broker.Maint
 		if err := pr.FollowDue(ctx, prefix, &d, rep); err != nil {
 			return d.Next, promoted, err
 		}
-		if !d.More && len(d.Dead) == 0 {
+		if (!d.More || d.onlyRuns) && len(d.Dead) == 0 {
 			return d.Next, promoted, nil
 		}
 	}

@@ -89,11 +89,11 @@ func (pr *Promoter) nextRun(now time.Time, name, spec, planned string) string {
 const armAgain = 5 * time.Second
 
 // replanChunk is how many repeating timers are looked at in one call.
-const replanChunk = 500
+const replanChunk = record.BudgetEntries / 4
 
 // replan plans again what is armed further away than its spec allows at now: the server's clock was set back since it was armed.
 func (pr *Promoter) replan(ctx context.Context, prefix string, now time.Time) error {
-	for kind, records := range map[string]string{"sd": "sdr", "tm": "tmc"} {
+	for kind, records := range map[string]string{"sd": "sdr", "rsd": "rsdr", "tm": "tmc"} {
 		var cursor uint64
 		for {
 			kv, next, err := pr.conn.Redis().HScan(ctx, prefix+records, cursor, "*", replanChunk).Result()
@@ -128,6 +128,7 @@ func (pr *Promoter) replanSome(ctx context.Context, prefix string, now time.Time
 	if err != nil && !server.IsNil(err) {
 		return pr.conn.Fault("plan timers again", err)
 	}
+	var tooFar []string
 	for i := range armed {
 		at := int64(armed[i].Val())
 		s, err := cronOf(kv[2*i+1], now)
@@ -135,12 +136,9 @@ func (pr *Promoter) replanSome(ctx context.Context, prefix string, now time.Time
 		if fired[i].Err() == nil {
 			planned, far = fired[i].Val(), at > now.Add(armAgain).UnixMilli()
 		}
-		if armed[i].Err() != nil || !far {
-			continue
-		}
-		if err := pr.rearm(ctx, prefix, now, []string{kind, kv[2*i], kv[2*i+1], planned}); err != nil {
-			return err
+		if armed[i].Err() == nil && far {
+			tooFar = append(tooFar, kind, kv[2*i], kv[2*i+1], planned)
 		}
 	}
-	return nil
+	return pr.rearm(ctx, prefix, now, tooFar)
 }

@@ -4,7 +4,7 @@
 -- ARGV 1: now in ms, '' for the server's  2: the version that was read, '' none  3: the next one, which there never was  4: f when it makes
 --   room, or adds next to nothing: then a full Redis does it too  5: number of entries to remove, then each; number to write, then name and
 --   value of each; number of events, then number of words and the words of each.
--- RETURNS DONE; or MOVED, and nothing has changed.
+-- RETURNS DONE; or MOVED or SCHEDULED, and nothing has changed.
 local now = clock(ARGV[1])
 local N = sub(KEYS[1], 1, -8)
 local version = call('GET', KEYS[1]) or ''
@@ -19,9 +19,20 @@ local function take(each)
   at = at + n + 1
   return words, n
 end
+local removed, removals = take(1)
+local written, words = take(2)
+-- Run-time schedules do not move the version. One may have come since the caller looked: to a queue that goes, or with a name that comes.
+if call('EXISTS', N .. 'schedules') == 1 then
+  for _, field in ipairs(removed) do
+    if sub(field, 1, 2) == 'q/' and call('HEXISTS', N .. 'schedules:sums', sub(field, 3)) == 1 then return 'SCHEDULED' end
+  end
+  for i = 1, words, 2 do
+    if sub(written[i], 1, 9) == 'schedule/' and call('HEXISTS', N .. 'schedules', sub(written[i], 10)) == 1 then return 'SCHEDULED' end
+  end
+end
 if ARGV[4] == 'f' then call('HDEL', N .. 'entities', '_') end
-hdel(N .. 'entities', take(1))
-hset(N .. 'entities', take(2))
+hdel(N .. 'entities', removed, removals)
+hset(N .. 'entities', written, words)
 call('SET', KEYS[1], ARGV[3])
 -- Release 0b9ef68 checks no format, but cannot connect unless boot is a number.
 if find(ARGV[3], '|', 1, true) then call('SET', N .. 'boot', 'closed' .. string.match(call('GET', N .. 'boot') or '', '%d*$')) end

@@ -1,11 +1,11 @@
 -- due: end what has expired; delete dead letters that are kept no longer; promote what is due: retries, timers, scheduled messages, lifetimes, closed endpoints; clean up ended conversations; call for a reader where that is due
 -- (external activation); name the readers whose lease ended.
--- lib: names base history entry lock stored foreign waits notify park attempt dead giveback lists dialog transmit instant lapse gate scheduled forget reach cleanup fairlimits fairrepair jobcancel
+-- lib: names base history entry lock stored foreign waits notify park attempt dead giveback lists dialog transmit instant lapse gate scheduled forget reach cleanup fairlimits fairrepair runtimeschedule jobcancel
 -- KEYS 1: meta of the queue.
 -- ARGV 1: now in ms, '' for the server's  2: flags (d direct writes)  3: how many of each kind at most
--- RETURNS next due ms (0: none), number promoted, 1 when more of it is due, number of expired readers, now, 1 when the clock was set
+-- RETURNS next due ms (0: none), number promoted, 1 when more of it is due (2 when only run-time schedules are), number of expired readers, now, 1 when the clock was set
 --   back since an instant by cron was armed (see instant), 1 when something waits for transmission, the blocked tasks (see tasks), the names of these readers, then
---   kind (tm or sd), name, cron record and planned instant of each repeating timer and schedule that fired and is to be armed again
+--   kind (tm, sd or rsd), name, cron record and planned instant of each repeating timer and schedule that fired and is to be armed again
 --   (rearm). One that nobody arms is named again after 5 s, so the death of a host stops no schedule; NOENT.
 local now = clock(ARGV[1])
 local c = open(sub(KEYS[1], 1, -5))
@@ -13,6 +13,8 @@ if not c then return {'NOENT'} end
 c.direct = find(ARGV[2], 'd', 1, true) ~= nil
 local max = tonumber(ARGV[3])
 local P, promoted, more = c.P, 0, false
+local has_runtime_schedules = call('EXISTS', P .. 'rsd') == 1
+local full = has_runtime_schedules and redis_is_full(c)
 call('HDEL', P .. 'meta', '_')
 grace(c)
 
@@ -145,6 +147,31 @@ if can_send(c) then
     c.dirty = true
   end
 end
+
+-- runtime_schedules returns whether more of them are due, and when to look again. There may be very many, so they wait while Redis is full.
+local function runtime_schedules()
+  local function soonest() return tonumber(call('ZRANGE', P .. 'rsd', 0, 0, 'WITHSCORES')[2] or 0) end
+  if full and soonest() <= now then
+    block(c, 'schedules', 'Redis%20is%20full')
+    return false, now + 1000
+  end
+  unblock(c, 'schedules')
+  local more_of_others = more
+  for name in each_due('rsd') do
+    local cron, waits = call('HGET', P .. 'rsdr', name), call('HGET', P .. 'rsdn', name)
+    local at = int(tonumber(call('ZSCORE', P .. 'rsd', name)))
+    if cron and not waits then
+      run_runtime_schedule(c, now, name, at)
+      promoted = promoted + 1
+    end
+    if cron then again_later('rsd', name, string.match(cron, '^[^|]*|[^|]*'), waits or at) else call('ZREM', P .. 'rsd', name) end
+  end
+  more = more_of_others
+  local next_run = soonest()
+  return next_run > 0 and next_run <= now, next_run
+end
+local more_runs, run_again = false, 0
+if has_runtime_schedules and can_send(c) then more_runs, run_again = runtime_schedules() end
 if c.gate and c.fwd then more = filing().forward() or more end
 for h in each_due('cl') do
   call('ZREM', P .. 'cl', h)
@@ -202,6 +229,7 @@ end
 if c.minexp > 0 and (next_due == 0 or c.minexp < next_due) then next_due = c.minexp end
 if c.gate and c.fwd and c.ready + c.retrying + c.locked > 0 and (next_due == 0 or next_due > now + 1000) then next_due = now + 1000 end
 if call_again and (next_due == 0 or call_again < next_due) then next_due = call_again end
+if run_again > 0 and (next_due == 0 or run_again < next_due) then next_due = run_again end
 if flow_again > 0 and (next_due == 0 or flow_again < next_due) then next_due = flow_again end
 if ids_go > 0 and (next_due == 0 or ids_go < next_due) then next_due = ids_go end
 if jobs_go > 0 and (next_due == 0 or jobs_go < next_due) then next_due = jobs_go end
@@ -210,7 +238,7 @@ if more and (next_due == 0 or next_due > now) then next_due = now end -- for the
 if next_due ~= c.nextdue then c.nextdue = next_due; c.dirty = true end
 flush()
 local armed = call('HGET', P .. 'meta', 'planned')
-local out = {int(next_due), int(promoted), (more or more_ids or more_letters) and '1' or '0', int(#dead), the_time_text, armed and tonumber(armed) > now and '1' or '0',
+local out = {int(next_due), int(promoted), (more or more_ids or more_letters) and '1' or more_runs and '2' or '0', int(#dead), the_time_text, armed and tonumber(armed) > now and '1' or '0',
   int(call('EXISTS', P .. 'txs')), blocked}
 for _, d in ipairs(dead) do out[#out + 1] = d end
 for _, f in ipairs(fired) do out[#out + 1] = f end

@@ -14,7 +14,7 @@ if now == '' then
   now = t[1] .. string.sub('000' .. math.floor(tonumber(t[2]) / 1000), -3)
 end
 local armed, late, till = 0, 0, string.format('%d', tonumber(now) - tonumber(ARGV[2]))
-for _, key in ipairs({P .. 'tm', P .. 'sd', P .. 'sch'}) do
+for _, key in ipairs({P .. 'tm', P .. 'sd', P .. 'rsd', P .. 'sch'}) do
   armed = armed + call('ZCARD', key)
   late = late + call('ZCOUNT', key, '-inf', till)
 end

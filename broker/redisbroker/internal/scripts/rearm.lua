@@ -2,7 +2,7 @@
 -- was set back. Only the first of several hosts arms it.
 -- lib: names base stored instant
 -- KEYS 1: meta of the queue.
--- ARGV 1: now in ms, '' for the server's  2: kind (tm timer, sd schedule, all when everything was looked at and the clock may be trusted)
+-- ARGV 1: now in ms, '' for the server's  2: kind (tm timer, sd or rsd schedule, all when everything was looked at and the clock may be trusted)
 --   3: handle or name  4: instant that fired, or = and the one it is armed for  5: next instant in ms, '' never. A timer never gets one
 --   beyond its conversation's lifetime (TM-6)  6: what the clock showed when that was computed
 --   Arguments 2 to 5 may follow again for further timers.

@@ -13,7 +13,7 @@ function first_instant(now, s)
   return at
 end
 
--- arm_cron arms name, a timer (kind tm) or a schedule (sd), for at; when that is false it is named by the next due, without being run.
+-- arm_cron arms name, a timer (kind tm) or a schedule (sd, rsd), for at; when that is false it is named by the next due, without being run.
 function arm_cron(c, kind, name, at)
   call('ZADD', c.P .. kind, int(at or the_time), name)
   if at then

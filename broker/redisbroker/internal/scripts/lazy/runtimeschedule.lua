@@ -1,0 +1,21 @@
+-- runtimeschedule: the runs of schedules that were set at run time (schedule_arm.lua). rsd: name → next run; rsdr: spec|zone|digest|revision;
+-- rsdm: the message; rsdn: the run that has fired and awaits rearming; rsdl: the last run.
+-- lib: uid reach
+-- redis_is_full must be asked before the script writes: after that, Redis accepts every command.
+function redis_is_full(c)
+  local reply = pcall_('ZADD', c.P .. 'rsd', 'XX', '0', '')
+  return type(reply) == 'table' and find(reply.err or '', 'OOM', 1, true) ~= nil
+end
+
+-- run_runtime_schedule sends one planned run. As with other schedules, a run that the queue does not take becomes a transfer dead letter.
+function run_runtime_schedule(c, now, name, planned)
+  local message = call('HGET', c.P .. 'rsdm', name)
+  local line_end = message and find(message, '\n', 1, true)
+  if not line_end then return end
+  charge(0, #message)
+  local head = sub(message, 1, line_end - 1)
+  local rest = name .. '@' .. planned .. '|' .. head .. (byte(head, -1) == 124 and '' or '&') .. 'parley.planned=' .. planned .. '&parley.schedule=' .. name
+  rest = with_uid(rest, derive_uid('parley/schedule/' .. name, planned))
+  call('HSET', c.P .. 'rsdl', name, planned)
+  send_to(c, now, namespace(c.P), c.direct, c.name, {owner = '', ttl = '', delay = '', rest = rest, body = sub(message, line_end + 1), forwarded = true})
+end

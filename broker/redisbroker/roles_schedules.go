@@ -1,0 +1,30 @@
+package redisbroker
+
+import (
+	"context"
+
+	"parley/broker"
+)
+
+// SetSchedule creates or replaces a run-time schedule. Its next run stays as long as its cron spec and time zone do, and a paused one stays
+// paused. If the name exists, guard, which may be nil, gets the schedule's present queue and can reject the change. Errors:
+// broker.ErrScheduleOwner for the name of a config file's schedule, broker.ErrFormat beside an older host, and those of a send.
+func (b *Broker) SetSchedule(ctx context.Context, s broker.RuntimeSchedule, guard func(queue string) error) (created bool, err error) {
+	return b.definer.SetSchedule(ctx, &s, guard)
+}
+
+// DeleteSchedule removes a run-time schedule; guard is as for SetSchedule. Errors: broker.ErrScheduleOwner, broker.ErrUnknownEntity.
+func (b *Broker) DeleteSchedule(ctx context.Context, name string, guard func(queue string) error) error {
+	return b.registry.Delete(ctx, name, guard)
+}
+
+// Schedule returns one schedule, from a config file or set at run time. Errors: broker.ErrUnknownEntity.
+func (b *Broker) Schedule(ctx context.Context, name string) (broker.ScheduleInfo, error) {
+	return b.registry.Get(ctx, name)
+}
+
+// SchedulePage returns up to limit schedules of both kinds whose names sort behind after, and the after of the next page, "" on the last.
+// include selects schedules by their queue; nil takes all.
+func (b *Broker) SchedulePage(ctx context.Context, after string, limit int, include func(queue string) bool) (page []broker.ScheduleInfo, next string, err error) {
+	return b.registry.Page(ctx, after, limit, include)
+}

@@ -54,6 +54,10 @@ type Schedule struct {
 	Runs    []Time `json:"next_runs"` // the next few runs
 	Body    string `json:"body"`
 
+	Runtime       bool              `json:"runtime"`                  // it was set at run time, not by a config file
+	Properties    map[string]any    `json:"properties,omitempty"`     // as in Message
+	PropertyTypes map[string]string `json:"property_types,omitempty"` // as in Message
+
 	Info *broker.ScheduleInfo `json:"-"`
 }
 
@@ -63,7 +67,16 @@ func NewSchedule(s *broker.ScheduleInfo) Schedule {
 	for _, at := range s.Runs {
 		runs = append(runs, Time(at))
 	}
-	return Schedule{s.Name, s.Cron, s.Zone, s.To, s.Type, s.Queue, s.Paused, Time(s.Last), Time(s.Next), runs, s.Body, s}
+	var m Message
+	m.addProperties(&broker.Message{Properties: s.Properties, PropertyTypes: s.PropertyTypes})
+	return Schedule{s.Name, s.Cron, s.Zone, s.To, s.Type, s.Queue, s.Paused, Time(s.Last), Time(s.Next), runs, s.Body, s.Runtime, m.Properties, m.PropertyTypes, s}
+}
+
+// SchedulesRequest selects one page of schedules, in the order of their names.
+type SchedulesRequest struct {
+	Queue string // only those that send to this queue or topic; "" for all
+	After string // where the previous page ended
+	Limit int    // default 100, at most 1000
 }
 
 // DefinitionRemoved is the result of removing a definition, or of pausing or resuming a schedule.

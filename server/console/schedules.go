@@ -1,22 +1,34 @@
 package console
 
 import (
+	"errors"
+	"strings"
+
 	"parley/api"
+	"parley/broker"
 )
 
+// schedulesPage is paged by name, because run-time schedules are too many to count or skip.
 type schedulesPage struct {
 	Schedules []api.Schedule
-	Pager     pager
+	Next      string
 }
 
 func showSchedules(v *visit) error {
-	schedules, err := v.admin.Schedules(v.ctx)
+	schedules, next, err := v.admin.SchedulePage(v.ctx, api.SchedulesRequest{Queue: v.Param("queue"), After: v.Param("from"), Limit: pageSize})
 	if err != nil {
 		return err
 	}
-	var p schedulesPage
-	p.Schedules, p.Pager = paginate(v, schedules)
-	return v.render("schedules", "schedules", "Schedules", p)
+	if name := strings.TrimSpace(v.Param("name")); name != "" {
+		found, err := v.admin.Schedule(v.ctx, name)
+		schedules, next = []api.Schedule{found}, ""
+		if errors.Is(err, broker.ErrUnknownEntity) || errors.Is(err, broker.ErrForbidden) {
+			schedules = nil
+		} else if err != nil {
+			return err
+		}
+	}
+	return v.render("schedules", "schedules", "Schedules", schedulesPage{schedules, next})
 }
 
 func pauseSchedule(v *visit) error {

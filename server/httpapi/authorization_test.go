@@ -37,7 +37,7 @@ var access = []struct {
 	{"read manage", needsUnscoped, "listDefinitions listPlugins listPluginVersions getPluginTrial listDatabases audit"},
 	{"manage", rejectsForeign, "deleteQueue setQueueStatus purge deleteMessage cancelMessage deadLetterMessage editMessage purgeDeadLetters deleteDeadLetter " +
 		"resubmit editDeadLetter startResubmitJob resumeResubmitJob clearSessionState setSessionValue deleteSessionValue moveDialog pauseSchedule resumeSchedule " +
-		"startBulkResubmit startBulkPurge cancelBulkAction resumeBulkAction"},
+		"setSchedule deleteSchedule startBulkResubmit startBulkPurge cancelBulkAction resumeBulkAction"},
 	{"manage", needsUnscoped, "plan apply removeDefinition deployPlugin rollBackPlugin promotePlugin replay repair"},
 	{"send listen read manage", filters, "whoami"},
 }
@@ -50,6 +50,7 @@ var completions = map[string]struct{ query, body string }{
 	"deleteQueue":       {query: "?dry_run=true"},
 	"startBulkResubmit": {query: "?queue=shop&reason=None"},
 	"startBulkPurge":    {query: "?queue=shop&reason=None"},
+	"setSchedule":       {body: `{"cron":"@daily","queue":"shop"}`},
 	"editMessage":       {body: `{}`},
 	"editDeadLetter":    {body: `{}`},
 	"deadLetterMessage": {body: `{}`},

@@ -48,10 +48,7 @@ func (h *Handler) definitionRoutes() {
 			}
 			return h.admin.RemoveDefinition(ctx, broker.Ref{Kind: kind, Name: c.param("name")})
 		})
-	add(g, "GET /v1/schedules", route{id: "listSchedules", summary: "List schedules with their last and next runs", need: api.PermissionRead, scope: scopeHandler}, h.listSchedules)
-	add(g, "GET /v1/schedules/{name}", route{id: "getSchedule", summary: "Show a schedule", need: api.PermissionRead, scope: scopeHandler}, h.getSchedule)
-	add(g, "POST /v1/schedules/{name}/pause", route{id: "pauseSchedule", summary: "Pause a schedule", need: api.PermissionManage, scope: scopeHandler}, h.pauseSchedule(true))
-	add(g, "POST /v1/schedules/{name}/resume", route{id: "resumeSchedule", summary: "Resume a schedule", need: api.PermissionManage, scope: scopeHandler}, h.pauseSchedule(false))
+	h.scheduleRoutes(g)
 }
 
 func (h *Handler) apply(ctx context.Context, c *call, in *applyInput, dryRun bool) (applied, error) {
@@ -95,26 +92,4 @@ func (h *Handler) listDefinitions(ctx context.Context, c *call, in *pageInput) (
 		definitions[i]["name"] = d.Ref().Name // a notification has none of its own, and removing one needs it
 	}
 	return pageOf(in.Page, definitions, func(d *api.Definition) string { return (*d)["name"].(string) })
-}
-
-func (h *Handler) listSchedules(ctx context.Context, c *call, in *pageInput) (page[api.Schedule], error) {
-	schedules, err := h.admin.Schedules(ctx)
-	if err != nil {
-		return page[api.Schedule]{}, err
-	}
-	return pageOf(in.Page, schedules, func(s *api.Schedule) string { return s.Name })
-}
-
-func (h *Handler) getSchedule(ctx context.Context, c *call, _ *none) (api.Schedule, error) {
-	return h.admin.Schedule(ctx, c.param("name"))
-}
-
-func (h *Handler) pauseSchedule(paused bool) func(context.Context, *call, *none) (api.DefinitionRemoved, error) {
-	return func(ctx context.Context, c *call, _ *none) (api.DefinitionRemoved, error) {
-		s, err := h.admin.Schedule(ctx, c.param("name"))
-		if err != nil {
-			return api.DefinitionRemoved{}, err
-		}
-		return h.admin.PauseSchedule(ctx, s.Name, paused)
-	}
 }

@@ -45,7 +45,7 @@ var (
 
 // command makes the group, with more commands behind its own.
 func (k kindCommand) command(d cmdutil.Deps, more ...*cobra.Command) *cobra.Command {
-	return cmdutil.Group(k.Use, k.Short, append([]*cobra.Command{k.list(d), k.show(d), k.Remove(d)}, more...)...)
+	return cmdutil.Group(k.Use, k.Short, append([]*cobra.Command{k.list(d), k.show(d), k.remove(d)}, more...)...)
 }
 
 // ref is the definition that arguments name.
@@ -126,9 +126,9 @@ func (k kindCommand) show(d cmdutil.Deps) *cobra.Command {
 	}
 }
 
-// Remove makes the command that removes a definition. It asks first where more
+// remove makes the command that removes a definition. It asks first where more
 // goes than the definition.
-func (k kindCommand) Remove(d cmdutil.Deps) *cobra.Command {
+func (k kindCommand) remove(d cmdutil.Deps) *cobra.Command {
 	sure := cmdutil.Confirmation{Out: d.Out}
 	names := strings.Join(k.args, " ")
 	cmd := &cobra.Command{
@@ -168,9 +168,4 @@ func (k kindCommand) plural() string {
 // Commands returns the commands service, contract, type, priority and notification.
 func Commands(d cmdutil.Deps) []*cobra.Command {
 	return []*cobra.Command{serviceKind.command(d), contractKind.command(d), typeKind.command(d), priorityKind.command(d), notificationKind.command(d)}
-}
-
-// ScheduleKind describes schedules, which are removed like other definitions.
-var ScheduleKind = kindCommand{
-	"schedule", "Inspect schedules, or pause, resume or remove them", broker.KindSchedule, []string{"NAME"}, []string{"cron", "time_zone", "to", "type"}, "",
 }

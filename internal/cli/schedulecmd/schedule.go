@@ -2,41 +2,54 @@ package schedulecmd
 
 import (
 	"cmp"
+	"maps"
+	"slices"
 
 	"github.com/spf13/cobra"
 
+	"parley/api"
 	"parley/broker"
 	"parley/internal/cli/cmdutil"
-	"parley/internal/cli/definitioncmd"
 	"parley/internal/cli/term"
 )
 
-// command is the group. Schedules are removed like other definitions.
 func (g commands) command() *cobra.Command {
-	return cmdutil.Group(definitioncmd.ScheduleKind.Use, definitioncmd.ScheduleKind.Short,
-		g.list(), g.show(), definitioncmd.ScheduleKind.Remove(cmdutil.Deps(g)), g.pause("pause", true), g.pause("resume", false),
+	return cmdutil.Group("schedule", "Set, inspect, pause, resume or remove schedules",
+		g.list(), g.show(), g.set(), g.remove(), g.pause("pause", true), g.pause("resume", false),
 	)
 }
 
 // list tells of each schedule when it ran and when it will.
 func (g commands) list() *cobra.Command {
-	return &cobra.Command{
-		Use:   "list",
+	req := api.SchedulesRequest{Limit: 1000}
+	cmd := &cobra.Command{
+		Use:   "list [--queue QUEUE]",
 		Short: "List all schedules with their last and next runs",
 		Args:  cmdutil.Exactly(),
 		RunE: g.Conn.Action(func(cmd *cobra.Command, c *cmdutil.Connection, _ []string) error {
-			all, err := c.Admin.Schedules(cmd.Context())
-			if err != nil {
-				return err
+			if cmd.Flags().Changed("queue") && req.Queue == "" {
+				return cmdutil.Usagef("--queue is empty: name a queue or topic, or leave the flag out")
 			}
 			p := g.Out.Rows(cmd, "NAME", "CRON", "TO", "LAST RUN", "NEXT RUN")
-			for _, schedule := range all {
-				s := schedule.Info
-				p.Row(schedule, s.Name, cronText(s), cmp.Or(s.To, s.ToQueue), term.OrNever(s.Last), nextRun(s))
+			for more := true; more; more = req.After != "" {
+				page, next, err := c.Admin.SchedulePage(cmd.Context(), req)
+				if err != nil {
+					return err
+				}
+				for _, schedule := range page {
+					s := schedule.Info
+					p.Row(schedule, s.Name, cronText(s), cmp.Or(s.To, s.ToQueue), term.OrNever(s.Last), nextRun(s))
+				}
+				req.After = next
+			}
+			if req.Queue != "" {
+				return p.End("no schedules send to " + req.Queue)
 			}
 			return p.End("no schedules in namespace " + c.Opt.Namespace)
 		}),
 	}
+	cmd.Flags().StringVar(&req.Queue, "queue", "", "only those that send to this queue or topic")
+	return cmd
 }
 
 // show tells of one schedule several runs to come, by which people check a cron spec.
@@ -50,20 +63,30 @@ func (g commands) show() *cobra.Command {
 			if err != nil {
 				return err
 			}
-			s := schedule.Info
-			pairs := []any{
-				"name", s.Name, "cron", s.Cron, "time_zone", s.Zone, "to", s.To, "type", s.Type,
-				"queue", s.Queue, "last run", term.OrNever(s.Last), "next run", nextRun(s),
-			}
-			if s.Body != "" {
-				pairs = append(pairs, "body", term.Preview([]byte(s.Body)))
-			}
-			for _, at := range s.Runs[min(1, len(s.Runs)):] {
-				pairs = append(pairs, "then", at)
-			}
-			return g.Out.Object(cmd, schedule, pairs...)
+			return g.print(cmd, schedule)
 		}),
 	}
+}
+
+func (g commands) print(cmd *cobra.Command, schedule api.Schedule) error {
+	s := schedule.Info
+	pairs := []any{
+		"name", s.Name, "cron", s.Cron, "time_zone", s.Zone, "to", s.To, "type", s.Type,
+		"queue", s.Queue, "last run", term.OrNever(s.Last), "next run", nextRun(s),
+	}
+	for _, at := range s.Runs[min(1, len(s.Runs)):] {
+		pairs = append(pairs, "then", at)
+	}
+	if s.Body != "" {
+		pairs = append(pairs, "body", term.Preview([]byte(s.Body)))
+	}
+	for _, name := range slices.Sorted(maps.Keys(s.Properties)) {
+		pairs = append(pairs, "property", term.Preview([]byte(name+"="+s.Properties[name])))
+	}
+	if s.Runtime {
+		pairs = append(pairs, "set", "at run time")
+	}
+	return g.Out.Object(cmd, schedule, pairs...)
 }
 
 // pause makes the commands pause and resume.

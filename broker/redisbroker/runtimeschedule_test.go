@@ -305,6 +305,22 @@ func TestRuntimeSchedulesWaitWhileRedisIsFull(t *testing.T) {
 	x.audit()
 }
 
+func TestRuntimeSchedulesOnAQueueThatTakesNothing(t *testing.T) {
+	t.Parallel()
+	x := newRig(t, nil)
+	x.configure("out", func(q *broker.QueueSettings) { q.MaxSize = 1 << 20 })
+	x.send("out", 1, broker.Outgoing{Body: make([]byte, 1<<20)})
+	x.ok(x.b.SetStatus(t.Context(), "q", broker.QueueDisabled))
+	x.setSchedule(everyMinute("waits", "q"))
+	x.setSchedule(broker.RuntimeSchedule{Name: "overflows", Cron: "@every 2m", Queue: "out", Body: "x"})
+	x.after(61 * time.Second)
+	x.after(61 * time.Second)
+	x.runs(broker.FormatTransferDeadLetterPath("out"), 1)
+	x.ok(x.b.SetStatus(t.Context(), "q", broker.QueueActive))
+	x.after(0)
+	x.runs("q", 1)
+}
+
 func TestABurstOfSchedulesDelaysNothingElse(t *testing.T) {
 	t.Parallel()
 	const n = 700

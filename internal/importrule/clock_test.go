@@ -29,6 +29,7 @@ var timeOfDay = map[string]string{
 	"broker/redisbroker/internal/events/eventtail.go":  "how long a look takes, for the pause behind it",
 	"broker/redisbroker/internal/server/failure.go":    "how long a call may wait",
 	"broker/redisbroker/internal/turn/giveback.go":     "how long something is tried again",
+	"broker/redisbroker/internal/schedule/complete.go": "how often pending changes are looked for",
 	"broker/redisbroker/internal/define/reconcile.go":  "how often queues are compared with the catalog",
 	"broker/redisbroker/internal/migrate/migrate.go":   "how often a host checks for old clients",
 	"broker/redisbroker/internal/hosts/hosts.go":       "how often lost hosts are looked for",

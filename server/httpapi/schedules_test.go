@@ -21,13 +21,15 @@ func TestSchedulesAtRunTime(t *testing.T) {
 	if !strings.Contains(created.text, `"id":9007199254740993`) || created.get("name") != "tenant/17" || created.get("property_types", "at") != "time" {
 		t.Errorf("got %s", created.text)
 	}
-	x.equal("events", x.want(200, "GET /v1/events?type=definition_altered", "").column("name"), x.client.Namespace()+" tenant/17")
+	if names := x.want(200, "GET /v1/events?type=definition_altered", "").column("name"); strings.Count(names, "tenant/17") != 1 {
+		t.Errorf("one change has the events %s", names)
+	}
 	x.want(200, "POST"+one+"/pause", "")
 	x.equal("paused", x.want(200, "PUT"+one, `{"cron":"@daily","queue":"bank"}`).get("paused"), "true")
-	first := x.want(200, "GET /v1/schedules?limit=1", "")
+	first := x.want(200, "GET /v1/schedules?limit=2", "")
 	second := x.want(200, "GET /v1/schedules?limit=1&cursor="+first.get("next_cursor"), "")
-	x.equal("pages", first.column("name")+" "+second.column("name"), "nightly tenant/17")
-	x.equal("of one queue", x.want(200, "GET /v1/schedules?queue=bank", "").column("name"), "tenant/17")
+	x.equal("pages", first.column("name")+" "+second.column("name"), "interest nightly tenant/17")
+	x.equal("of one queue", x.want(200, "GET /v1/schedules?queue=bank", "").column("name"), "interest tenant/17")
 
 	x.rejects(409, "ScheduleNameTaken", "config file", "PUT /v1/schedules/nightly", report)
 	x.rejects(409, "ScheduleNameTaken", "config file", "DELETE /v1/schedules/nightly", "")

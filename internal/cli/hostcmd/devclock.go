@@ -70,7 +70,7 @@ func (d *developer) nextDue(ctx context.Context) (next time.Time, err error) {
 	if err := b.Endpoints(ctx, "", "", func(e broker.Endpoint) bool { sooner(e.TimerDue); return true }); err != nil {
 		return next, err
 	}
-	schedules, err := b.Schedules(ctx)
+	schedules, _, err := b.SchedulePage(ctx, "", devPeeked, nil)
 	if err != nil {
 		return next, err
 	}

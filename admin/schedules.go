@@ -109,7 +109,10 @@ func (a *Admin) DeleteSchedule(ctx context.Context, name string) (api.Definition
 	if errors.Is(err, broker.ErrUnknownEntity) {
 		err = cmp.Or(guard(""), err)
 	}
-	return api.DefinitionRemoved{Kind: string(broker.KindSchedule), Name: name, Status: "deleted"}, err
+	if err != nil {
+		return api.DefinitionRemoved{}, err
+	}
+	return api.DefinitionRemoved{Kind: string(broker.KindSchedule), Name: name, Status: "deleted"}, nil
 }
 
 // PauseSchedule pauses a schedule, or resumes it from its next run. An apply does not resume it.

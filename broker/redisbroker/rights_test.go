@@ -81,7 +81,7 @@ func wantNeeded(t *testing.T, called map[string]string) {
 var commandOf = map[string][]string{
 	"clusterinfo": {"cluster|info"}, "configget": {"config|get"}, "hscannovalues": {"hscan"}, "scriptload": {"script|load"}, "txpipelined": {"multi", "exec"},
 	"xinfogroups": {"xinfo|groups"}, "xpendingext": {"xpending"}, "xrangen": {"xrange"}, "xrevrangen": {"xrevrange"}, "zrangewithscores": {"zrange"},
-	"psubscribe": {"subscribe"}, "evalsharo": {"evalsha"}, "xinfostream": {"xinfo|stream"}, "zrangebyscorewithscores": {"zrangebyscore"},
+	"psubscribe": {"subscribe"}, "evalsharo": {"evalsha"}, "xinfostream": {"xinfo|stream"}, "zrangeargs": {"zrange"}, "zrangebyscorewithscores": {"zrangebyscore"},
 	"pipelined": nil, "pipeline": nil, "process": nil, "do": nil, "close": nil, "addhook": nil, "watch": {"watch"}, "poolstats": nil,
 }
 

@@ -16,6 +16,9 @@ const (
 	recheckEvery = 500 * time.Millisecond
 )
 
+// tokenIDChars is how much of a secret's hash identifies its token in the jobs that it starts.
+const tokenIDChars = 16
+
 // tokenIndex is the namespace's tokens by the hash of their secret.
 type tokenIndex struct {
 	set    broker.AccessTokenSet
@@ -55,7 +58,7 @@ func (a *Admin) Authenticate(ctx context.Context, secret string) (api.Principal,
 	case t.Expired(index.value.set.Now.Add(time.Since(index.began))):
 		return api.Principal{}, broker.ErrUnauthenticated.With("token %q expired at %s", t.Name, t.ExpiresAt.Format(time.RFC3339))
 	default:
-		return api.Principal{Name: t.Name, Role: api.Role(t.Role), Scopes: t.Scopes}, nil
+		return api.Principal{Name: t.Name, Role: api.Role(t.Role), Scopes: t.Scopes, ID: hash[:tokenIDChars]}, nil
 	}
 }
 

@@ -60,6 +60,7 @@ type Queue struct {
 	MaxStateSize   int                  `json:"max_state_size,omitempty"`
 	RateLimit      *RateLimit           `json:"rate_limit,omitempty"`
 	Fairness       *Fairness            `json:"fairness,omitempty"`
+	Jobs           *JobSettings         `json:"jobs,omitempty"`
 	FairKeys       int64                `json:"fair_keys,omitempty"`       // fairness keys with messages
 	LargestKeys    []KeyBacklog         `json:"largest_keys,omitempty"`    // queue show only
 	NextToken      *Time                `json:"next_token_time,omitempty"` // queue show only, while ready messages wait for a rate limit
@@ -153,6 +154,7 @@ func NewQueue(q *broker.QueueInfo) Queue {
 		j.Reasons = append(j.Reasons, ReasonCount(r))
 	}
 	j.setFlowControl(q)
+	j.Jobs = newJobSettings(q.Jobs)
 	j.Blocked, j.MaxStateSize = newBlockedTasks(q), q.MaxStateSize
 	for _, t := range q.Transmit {
 		j.Transmission = append(j.Transmission, TransmissionTarget{t.Target, t.Waiting, t.Status, Time(t.NextTry)})

@@ -53,6 +53,8 @@ type Principal struct {
 	Role Role   `json:"role"`
 	// Scopes are names of queues, topics or subscriptions, in which * matches any characters. None means the whole namespace.
 	Scopes []string `json:"entities"`
+	// ID tells a token from earlier ones with its name. A principal with the role send needs one to own jobs.
+	ID string `json:"-"`
 }
 
 // Actor is the name under which the principal's changes are recorded; see broker.WithActor.
@@ -160,7 +162,7 @@ type CreatedToken struct {
 
 // NewToken converts t. now is the broker's clock.
 func NewToken(t *broker.AccessToken, now time.Time) Token {
-	j := Token{Principal{t.Name, Role(t.Role), append([]string{}, t.Scopes...)}, Time(t.CreatedAt), t.CreatedBy, Time(t.ExpiresAt), "active"}
+	j := Token{Principal{Name: t.Name, Role: Role(t.Role), Scopes: append([]string{}, t.Scopes...)}, Time(t.CreatedAt), t.CreatedBy, Time(t.ExpiresAt), "active"}
 	if t.Expired(now) {
 		j.Status = "expired"
 	}

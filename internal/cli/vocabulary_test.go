@@ -67,7 +67,9 @@ func fieldKind(t ast.Expr) string {
 		switch {
 		case t.Name == "timestampText" || t.Name == "Time":
 			return "time"
-		case t.Name == "Role":
+		case t.Name == "RawMessage":
+			return "any"
+		case t.Name == "Role" || t.Name == "JobStatus":
 			return "string"
 		case t.Name == "string" || t.Name == "instant" || t.Name == "bool":
 			return map[string]string{"string": "string", "instant": "time", "bool": "boolean"}[t.Name]
@@ -155,6 +157,9 @@ func describedFields(text string) map[string]string {
 	return table
 }
 
+// twoTypes are the exceptions that json.md names. Both words were in use for something else before jobs needed them.
+var twoTypes = []field{{"Job", "result", "any"}, {"JobSettings", "retention", "string"}}
+
 // notPrinted are the types of package api that only Go programs and the HTTP API see.
 var notPrinted = regexp.MustCompile(`(Request|Plan|Page|Filter)$|^(Sent|Skipped|DeadLetterGroups|DeadLetterSearch|ResubmitJob|Diagnosis|Rollout|Condition)$`)
 
@@ -179,7 +184,7 @@ func TestOneNameForOneThing(t *testing.T) {
 		}
 		all = append(all, fieldsIn(file)...)
 	}
-	all = slices.DeleteFunc(all, func(f field) bool { return notPrinted.MatchString(f.object) })
+	all = slices.DeleteFunc(all, func(f field) bool { return notPrinted.MatchString(f.object) || slices.Contains(twoTypes, f) })
 	text, err := os.ReadFile("../../docs/reference/json.md")
 	if err != nil {
 		t.Fatal(err)

@@ -1,0 +1,58 @@
+package admin
+
+import (
+	"context"
+	"errors"
+
+	"parley/api"
+	"parley/broker"
+)
+
+// Jobs returns one page of a queue's jobs.
+func (a *Admin) Jobs(ctx context.Context, req api.JobsRequest) (api.JobPage, error) {
+	if err := mayRead(ctx, req.Queue); err != nil {
+		return api.JobPage{}, err
+	}
+	return a.client.Jobs(ctx, req)
+}
+
+// Job returns a job with its result. A principal with the role send finds only the jobs that it started.
+// To follow the job, pass its JobRef to the client's WaitJob or WatchJob.
+func (a *Admin) Job(ctx context.Context, ref api.JobRef) (api.Job, error) {
+	return a.jobFor(ctx, api.PermissionRead, ref)
+}
+
+// CancelJob is [client.Client.CancelJob]. It needs the role manage, or the role send for a job that the principal started.
+func (a *Admin) CancelJob(ctx context.Context, ref api.JobRef) (api.Job, error) {
+	job, err := a.jobFor(ctx, api.PermissionManage, ref)
+	if err != nil {
+		return api.Job{}, err
+	}
+	return a.client.CancelJob(ctx, job.JobRef)
+}
+
+// RetryJob is [client.Client.RetryJob]. It needs the role manage.
+func (a *Admin) RetryJob(ctx context.Context, ref api.JobRef) (api.Job, error) {
+	if err := mayManage(ctx, ref.Queue); err != nil {
+		return api.Job{}, err
+	}
+	return a.client.RetryJob(ctx, ref)
+}
+
+// jobFor returns a job if the principal has the permission on its queue, or started it.
+func (a *Admin) jobFor(ctx context.Context, need api.Permission, ref api.JobRef) (api.Job, error) {
+	p := principal(ctx)
+	owner := p.JobOwner()
+	if owner != "" {
+		need = api.PermissionSend
+	}
+	if err := p.Check(need, ref.Queue); err != nil {
+		return api.Job{}, err
+	}
+	job, err := a.client.Job(ctx, ref)
+	// One text for both cases, so that it does not reveal which ids exist.
+	if owner != "" && (errors.Is(err, broker.ErrUnknownJob) || err == nil && job.Stored.Owner != owner) {
+		return api.Job{}, broker.ErrUnknownJob.With("queue %q has no job %q that token %q started", ref.Queue, ref.ID, p.Name)
+	}
+	return job, err
+}

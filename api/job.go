@@ -1,0 +1,172 @@
+package api
+
+import (
+	"cmp"
+	"encoding/json"
+	"strings"
+	"unicode/utf8"
+
+	"parley/broker"
+)
+
+// JobRef names a job. Without a UID it means the id's oldest unfinished job, or else its latest.
+type JobRef struct {
+	Queue string `json:"queue"`
+	ID    string `json:"id"`
+	UID   string `json:"uid"` // tells apart the jobs that had the same id
+}
+
+// Job is the record of one message of a job queue.
+//
+// Progress and Result hold JSON: the data itself if it is JSON, a string if it is other text, and nothing if it is absent or binary.
+// Stored has the exact bytes.
+type Job struct {
+	JobRef
+	Status    broker.JobStatus `json:"status" enum:"scheduled,queued,running,retrying,completed,failed,cancelled"`
+	Duplicate bool             `json:"duplicate,omitempty"` // of a start: it was dropped, and this is the job that has the id
+
+	Progress       json.RawMessage `json:"progress"`
+	ProgressBase64 []byte          `json:"progress_base64,omitempty"` // only if it is not UTF-8
+	Result         json.RawMessage `json:"result"`                    // lists leave it out
+	ResultBase64   []byte          `json:"result_base64,omitempty"`   // only if it is not UTF-8
+	Error          *JobError       `json:"error"`                     // why it failed, or why its last attempt did while it is unfinished; else nil
+
+	Attempts       int       `json:"attempts"`                  // how often it was delivered
+	AttemptHistory []Attempt `json:"attempt_history,omitempty"` // the last ten that failed, oldest first
+
+	SequenceNumber int64  `json:"sequence_number"`     // of its message, or of its dead letter
+	Retryable      bool   `json:"is_retryable"`        // it is in backoff, or has failed and still has its dead letter
+	Cancelling     bool   `json:"is_cancelling"`       // it was cancelled, but has not ended yet
+	After          string `json:"after_uid,omitempty"` // the unfinished job with the same id that this debounced one waits for
+	TraceID        string `json:"trace_id"`
+
+	CreatedTime   Time `json:"created_time"`
+	ScheduledTime Time `json:"scheduled_time"` // while it is scheduled or retrying
+	StartedTime   Time `json:"started_time"`   // of its first attempt
+	FinishedTime  Time `json:"finished_time"`
+
+	Replayed bool        `json:"-"` // of a start: its idempotency key was known
+	Stored   *broker.Job `json:"-"`
+}
+
+// JobError is the failure of a job or of its last attempt.
+type JobError struct {
+	Code    string `json:"code"` // the dead letter's reason, or else the attempt's outcome
+	Message string `json:"message"`
+}
+
+// String returns the code and the message, or "" for nil.
+func (e *JobError) String() string {
+	if e == nil {
+		return ""
+	}
+	if e.Code == "" || e.Message == "" || strings.HasPrefix(e.Message, e.Code) {
+		return cmp.Or(e.Message, e.Code)
+	}
+	return e.Code + ": " + e.Message
+}
+
+// NewJob converts a job of queue.
+func NewJob(queue string, j *broker.Job) Job {
+	job := Job{
+		JobRef: JobRef{queue, j.ID, j.UID}, Status: j.Status, Attempts: j.Attempt, AttemptHistory: newAttempts(j.Attempts),
+		SequenceNumber: j.SequenceNumber, Retryable: !j.Cancelling && (j.DeadLettered || j.Status == broker.JobRetrying), Cancelling: j.Cancelling,
+		After: j.After, TraceID: j.TraceID, Stored: j,
+		CreatedTime: Time(j.CreatedAt), ScheduledTime: Time(j.DueAt), StartedTime: Time(j.StartedAt), FinishedTime: Time(j.FinishedAt),
+	}
+	job.Progress, job.ProgressBase64 = jobData(j.Progress)
+	job.Result, job.ResultBase64 = jobData(j.Result)
+	if j.Error != "" || j.Reason != "" {
+		job.Error = &JobError{Code: j.Reason, Message: j.Error}
+		if n := len(j.Attempts); j.Reason == "" && n > 0 {
+			job.Error.Code = j.Attempts[n-1].Outcome
+		}
+	}
+	return job
+}
+
+// DecodeResult decodes the result with encoding/json. It returns broker.ErrJobStatus, with the job's error, unless the job has completed.
+func (j *Job) DecodeResult(v any) error {
+	switch {
+	case j.Status == broker.JobFailed:
+		return broker.ErrJobStatus.With("job %q has failed: %s", j.ID, j.Error)
+	case j.Status != broker.JobCompleted:
+		return broker.ErrJobStatus.With("job %q is %s, so it has no result", j.ID, j.Status)
+	case j.Result == nil:
+		return invalid("job %q has no result that is JSON or text; a list of jobs leaves results out", j.ID)
+	}
+	return json.Unmarshal(j.Result, v)
+}
+
+// maxJobDataDepth keeps a job within what common JSON parsers read. Deeper data is shown as a string.
+const maxJobDataDepth = 100
+
+func jobData(data []byte) (value json.RawMessage, binary []byte) {
+	switch {
+	case data == nil:
+		return nil, nil
+	case !utf8.Valid(data):
+		return nil, data
+	case json.Valid(data) && jsonDepth(data) <= maxJobDataDepth:
+		return data, nil
+	}
+	value, _ = json.Marshal(string(data)) // a string always encodes
+	return value, nil
+}
+
+// jsonDepth returns how deeply valid JSON is nested.
+func jsonDepth(text []byte) (deepest int) {
+	depth, quoted := 0, false
+	for i := 0; i < len(text); i++ {
+		switch c := text[i]; {
+		case c == '\\':
+			i++
+		case c == '"':
+			quoted = !quoted
+		case quoted:
+		case c == '[' || c == '{':
+			depth++
+			deepest = max(deepest, depth)
+		case c == ']' || c == '}':
+			depth--
+		}
+	}
+	return deepest
+}
+
+// JobsRequest lists the jobs of a queue, newest first.
+type JobsRequest struct {
+	Queue  string
+	Status broker.JobStatus // default: all
+	Cursor string           // Next of the previous page
+	Max    int              // default DefaultPageSize, at most broker.MaxJobPage
+}
+
+// JobPage is one page of jobs, without their results.
+type JobPage struct {
+	Jobs   []Job                      `json:"items" nullable:"false"`
+	Next   string                     `json:"next_cursor,omitempty"` // absent on the last page
+	Counts map[broker.JobStatus]int64 `json:"job_counts"`            // of the whole queue
+}
+
+// JobSettings bounds how a job queue keeps and debounces its jobs.
+type JobSettings struct {
+	Retention   string `json:"retention"`
+	MaxFinished int    `json:"max_finished"`
+	MaxWait     string `json:"max_wait"`
+}
+
+func newJobSettings(s broker.JobSettings) *JobSettings {
+	if !s.On() {
+		return nil
+	}
+	return &JobSettings{s.Retention.String(), s.MaxFinished, s.MaxWait.String()}
+}
+
+// JobOwner returns the SendOptions.JobOwner of the principal's sends. Only the role send has one, because it sees only the jobs that it started.
+func (p Principal) JobOwner() string {
+	if p.Role != RoleSend {
+		return ""
+	}
+	return p.ID
+}

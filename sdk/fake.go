@@ -77,6 +77,8 @@ const (
 
 	EffectEndOther EffectKind = "conversation_end" // Conversation of Queue with Code and Text
 	EffectEnable   EffectKind = "queue_enable"     // Queue at Epoch
+
+	EffectJobResult EffectKind = "job_result" // Value
 )
 
 // Effect is one thing a handler asked for.
@@ -112,6 +114,7 @@ type Outcome struct {
 	Postponed   bool          // the handler returned Postpone, with Pause. A host also postpones by itself; see Unit.HTTP
 
 	Statements []SQLStatement // that the handler ran, whatever the result
+	Progress   []string       // that it reported, whatever the result
 }
 
 // Run makes one attempt with h, or with the handler that was registered when h is nil.
@@ -166,10 +169,11 @@ type host struct {
 	fakeAttempt
 	fakeHTTP
 	fakeSQL
+	fakeJob
 }
 
 func (f *Fake) host() host {
-	return host{fakeMessages{f}, fakeDialogs{f}, fakeQueues{f}, fakeState{f}, fakeAttempt{f}, fakeHTTP{f}, fakeSQL{f}}
+	return host{fakeMessages{f}, fakeDialogs{f}, fakeQueues{f}, fakeState{f}, fakeAttempt{f}, fakeHTTP{f}, fakeSQL{f}, fakeJob{f}}
 }
 
 // stage keeps an effect until the end of the attempt, unless the test has it refused.

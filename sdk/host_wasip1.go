@@ -134,6 +134,7 @@ type host struct {
 	attemptImports
 	httpImports
 	sqlImports
+	jobImports
 }
 
 type (

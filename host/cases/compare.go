@@ -76,6 +76,9 @@ func (c *comparison) want(want, got *Want) {
 		c.differ("retry_after", want.RetryAfter.String(), asked, "retry_after")
 	}
 	c.effects(want.Effects, got.Effects)
+	if want.Progress != "" {
+		c.body("progress", []byte(want.Progress), []byte(got.Progress), "progress")
+	}
 	if want.State != nil || want.StateBase64 != nil {
 		c.state(valuesOf(want.State, want.StateBase64), valuesOf(got.State, got.StateBase64))
 	}

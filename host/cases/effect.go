@@ -67,7 +67,7 @@ var functions = map[broker.EffectKind]string{
 	broker.EffectTimer: "timer_after", broker.EffectCancelTimer: "timer_cancel", broker.EffectMove: "dialog_move",
 	broker.EffectPutState: "state_put", broker.EffectDeleteState: "state_delete",
 	broker.EffectCommandEnd: "conversation_end", broker.EffectCommandEnable: "queue_enable",
-	broker.EffectDeadLetter: "message_dead_letter", broker.EffectDefer: "message_defer",
+	broker.EffectDeadLetter: "message_dead_letter", broker.EffectDefer: "message_defer", broker.EffectJobResult: "job_result",
 }
 
 // variants are names of functions whose effect has a kind in common with another.
@@ -109,6 +109,10 @@ func effectOf(e *broker.Effect) Effect {
 	out.MessageID, out.SessionID, out.MessageType = m.MessageID, m.SessionID, typeSaid(m.Type)
 	out.setBody(m.Body)
 	out.setProperties(m.Properties, m.PropertyTypes, m.StandardProperties)
+	if e.Kind == broker.EffectJobResult {
+		out.Queue = ""
+		out.setBody(e.Value)
+	}
 	return out
 }
 

@@ -30,6 +30,7 @@ type Setup struct {
 	Capabilities []string          `yaml:"capabilities,omitempty"` // of the plugin; those that it asks for unless stated
 	Secrets      map[string]string `yaml:"secrets,omitempty"`      // that the plugin reads, by name: made up for the case
 	Limits       config.Limits     `yaml:"limits,omitempty"`       // of the plugin, as in the configuration file
+	Jobs         config.Switch     `yaml:"jobs,omitempty"`         // the queue is a job queue
 }
 
 // DefaultQueue is the queue of cases that name none.
@@ -72,7 +73,8 @@ type Want struct {
 	Effects     Effects          `yaml:"effects,omitempty"`     // all, in order, but changes of the state
 	State       State            `yaml:"state,omitempty"`       // all of the conversation group's, after the step
 	StateBase64 map[string]Bytes `yaml:"state_base64,omitempty"`
-	Logs        Logs             `yaml:"logs,omitempty"` // all lines: the level, or stdout or stderr, and the text
+	Progress    string           `yaml:"progress,omitempty"` // the last that a job reported
+	Logs        Logs             `yaml:"logs,omitempty"`     // all lines: the level, or stdout or stderr, and the text
 }
 
 // How a step can end, in the words of `parley trace`.
@@ -143,6 +145,7 @@ func (f *File) setup(c *Case) Setup {
 	s.Queue = first(s.Queue, f.Queue, DefaultQueue)
 	s.Clock = first(s.Clock, f.Clock, DefaultClock)
 	s.Seed = first(s.Seed, f.Seed)
+	s.Jobs = s.Jobs || f.Jobs
 	s.Limits = first(s.Limits, f.Limits)
 	if s.Capabilities == nil {
 		s.Capabilities = f.Capabilities

@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"parley/broker"
+	"parley/host/config"
 )
 
 // Record returns a case of the last attempt at a dead letter, with what came of it. state is that of its conversation group or session. A dead letter
@@ -12,7 +13,7 @@ import (
 func Record(m *broker.Message, state broker.GroupState) *File {
 	before := Undead(m)
 	c := Case{Name: fmt.Sprintf("%s %d: %s", m.Dead.Source, m.SequenceNumber, m.Dead.Reason)}
-	c.Queue, c.Clock = m.Dead.Source, m.Dead.At.UTC()
+	c.Queue, c.Clock, c.Jobs = m.Dead.Source, m.Dead.At.UTC(), config.Switch(before.IsJob())
 	if len(state) > 0 {
 		c.State, c.StateBase64 = textsOf(state)
 	}

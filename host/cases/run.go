@@ -135,11 +135,14 @@ func (w *world) steps(ctx context.Context, f *File, i int, runner stepRunner) (*
 		}
 		calls := &remote{comparison: under("http"), calls: s.HTTP, made: map[int]bool{}}
 		statements := &scriptedSQL{comparison: under("sql"), statements: s.SQL, ran: map[int]bool{}}
-		ran, err := runner.run(ctx, w.invocation(calls.intercept), statements)
+		inv, progress := w.invocation(calls.intercept), ""
+		inv.Progress = func(reported []byte) { progress = string(reported) }
+		ran, err := runner.run(ctx, inv, statements)
 		if err = cmp.Or(ctx.Err(), err); err != nil {
 			return nil, err
 		}
 		got := w.settle(&ran)
+		got.Progress = progress
 		res.Steps = append(res.Steps, got)
 		calls.stopped = calls.stopped || statements.stopped // either keeps the handler from the rest of both
 		statements.stopped = calls.stopped
@@ -169,7 +172,7 @@ func (w *world) settle(res *host.Result) Want {
 		w.commit(res.Settlement)
 	}
 	got := WantOf(res)
-	if w.unit.Group != "" {
+	if w.unit.Group != "" && !w.jobs { // a job's state ends with it
 		got.SetState(w.state())
 	}
 	return got

@@ -3,6 +3,7 @@ package cases
 import (
 	"bytes"
 	"context"
+	"errors"
 	"fmt"
 	"maps"
 	"slices"
@@ -22,6 +23,7 @@ import (
 type world struct {
 	c             *Case
 	queue         string
+	jobs          bool
 	now           time.Time
 	handles       int // given to dialogs that began here
 	sequence      int64
@@ -43,7 +45,7 @@ type conversation struct {
 
 func newWorld(c *Case, s *Setup) *world {
 	return &world{
-		c: c, queue: s.Queue, now: s.Clock, states: make(map[string]map[string][]byte), conversations: make(map[string]*conversation),
+		c: c, queue: s.Queue, jobs: bool(s.Jobs), now: s.Clock, states: make(map[string]map[string][]byte), conversations: make(map[string]*conversation),
 	}
 }
 
@@ -65,6 +67,11 @@ func (w *world) begin(s *Step, first bool) error {
 			messages[i].ConversationGroupID = c.last.Group // it may have moved
 		}
 	}
+	if w.jobs {
+		if err := w.makeJob(messages); err != nil {
+			return err
+		}
+	}
 	lock := messages[0].group()
 	if first && lock != "" {
 		w.states[lock] = valuesOf(w.c.State, w.c.StateBase64)
@@ -76,6 +83,17 @@ func (w *world) begin(s *Step, first bool) error {
 	if c := w.conversations[messages[len(messages)-1].ConversationHandle]; c != nil {
 		w.unit.EndpointState = c.state
 	}
+	return nil
+}
+
+// makeJob gives the message of a job queue its session, which is the job's own.
+func (w *world) makeJob(messages []Message) error {
+	m := &messages[0]
+	m.MessageID = first(m.MessageID, fmt.Sprintf("m-%d", first(int64(m.SequenceNumber), w.sequence+1)))
+	if len(messages) > 1 || m.ConversationHandle != "" || first(m.SessionID, m.MessageID) != m.MessageID {
+		return errors.New("with jobs: true, a step has one message, without a session_id or a conversation")
+	}
+	m.SessionID = m.MessageID
 	return nil
 }
 
@@ -110,6 +128,9 @@ func (w *world) arrive(m *Message) broker.Message {
 	w.sequence = max(w.sequence, b.SequenceNumber)
 	b.MessageID = first(b.MessageID, fmt.Sprintf("m-%d", b.SequenceNumber))
 	b.EnqueuedAt = first(b.EnqueuedAt, w.now)
+	if w.jobs {
+		b.JobUID = b.MessageID
+	}
 	if b.Conversation == "" {
 		return b
 	}
@@ -240,6 +261,14 @@ func (w *world) CheckEffect(_ context.Context, unit *broker.Unit, e *broker.Effe
 		return broker.CheckEnding(broker.Ending{Code: e.Code, Text: e.Text})
 	case broker.EffectTimer:
 		return w.checkTimer(e)
+	case broker.EffectJobResult:
+		if len(e.Value) > limit {
+			return broker.ErrJobDataSize.With("the result has %d bytes, and a queue takes %d by default", len(e.Value), limit)
+		}
+	case broker.EffectDefer:
+		if w.jobs {
+			return broker.ErrNotForJobs.With("a job cannot be deferred")
+		}
 	case broker.EffectDeadLetter:
 		if unit.Messages[e.Index].Dead != nil {
 			return broker.ErrDeadLetterAgain

@@ -19,8 +19,8 @@ import (
 const replyType = "reply_type"
 
 // runCommand makes one attempt with a WASI command: one fresh instance for each message of the unit, its body on stdin, its
-// metadata in the environment. What it writes to stdout is the reply on the message's conversation. The first message that
-// fails rolls the whole unit back.
+// metadata in the environment. What it writes to stdout is the reply on the message's conversation, or its job's result. The first
+// message that fails rolls the whole unit back.
 func (p *Plugin) runCommand(ctx context.Context, inv *host.Invocation) (res host.Result) {
 	res.Settlement = broker.Settlement{Unit: inv.Unit, Verdict: broker.VerdictCommit}
 	left := p.opts.Limits.Time
@@ -50,7 +50,7 @@ func (p *Plugin) runMessage(ctx context.Context, inv *host.Invocation, m *broker
 	}
 	defer in.close()
 	var res host.Result
-	replies := m.Conversation != "" && (m.Kind == broker.KindApp || m.Kind == broker.KindDialogTimer || m.Kind == 0)
+	replies := m.IsJob() || m.Conversation != "" && (m.Kind == broker.KindApp || m.Kind == broker.KindDialogTimer || m.Kind == 0)
 	if replies {
 		in.replies, in.stdout.limit = true, p.opts.Limits.Reply
 	}
@@ -87,9 +87,11 @@ func (in *instance) reply(res *host.Result, m *broker.Message) {
 		res.Settlement.Effects = nil
 		return
 	}
-	e := broker.Effect{Kind: broker.EffectSend, Conversation: m.Conversation}
-	e.Message.Type = in.plugin.opts.Config[replyType]
-	e.Message.Body = slices.Clone(in.stdout.kept())
+	output := slices.Clone(in.stdout.kept())
+	e := broker.Effect{Kind: broker.EffectSend, Conversation: m.Conversation, Message: broker.Outgoing{Type: in.plugin.opts.Config[replyType], Body: output}}
+	if m.IsJob() {
+		e = broker.Effect{Kind: broker.EffectJobResult, Queue: in.inv.Queue, Value: output}
+	}
 	n, stop := in.stageReply(e)
 	switch {
 	case stop != nil:

@@ -31,6 +31,8 @@ var errnos = []struct {
 	{broker.ErrHeaderSize, abi.ErrTooLarge},
 	{broker.ErrPropertyCount, abi.ErrTooLarge},
 	{broker.ErrTraceContextSize, abi.ErrTooLarge},
+	{broker.ErrJobDataSize, abi.ErrTooLarge},
+	{broker.ErrNotJobQueue, abi.ErrNoJob},
 	{broker.ErrNoState, abi.ErrNoState},
 	{broker.ErrNotAvailable, abi.ErrNotAvailable},
 	{broker.ErrInvalid, abi.ErrInvalid},
@@ -48,6 +50,7 @@ var errnos = []struct {
 	{broker.ErrNoSession, abi.ErrInvalid},
 	{broker.ErrDeferDead, abi.ErrInvalid},
 	{broker.ErrDeadLetterAgain, abi.ErrInvalid},
+	{broker.ErrNotForJobs, abi.ErrInvalid},
 }
 
 // errnoOf returns the code of the ABI for an error of the broker.

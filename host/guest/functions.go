@@ -73,6 +73,9 @@ var functions = map[string]function{
 
 	"compute_run":  computeRun,
 	"compute_read": computeRead,
+
+	"job_result":   jobResult,
+	"job_progress": jobProgress,
 }
 
 // unitless holds the functions that may be called where there is no unit of work. Of a message they say then that there is none.

@@ -219,7 +219,7 @@ func TestOnlyPluginsThatCallOutImportTheNewFunctions(t *testing.T) {
 		t.Fatal(err)
 	}
 	for _, i := range info.Imports {
-		if strings.HasPrefix(i.Name, "http_") || i.Name == "postpone" || i.Name == "message_key" {
+		if strings.HasPrefix(i.Name, "http_") || strings.HasPrefix(i.Name, "job_") || i.Name == "postpone" || i.Name == "message_key" {
 			t.Errorf("a plugin that does not use %s imports it, and so cannot run on hosts of eba9ce2", i.Name)
 		}
 	}

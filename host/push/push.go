@@ -112,7 +112,7 @@ func (p *Pusher) Run(ctx context.Context, inv *host.Invocation) (res host.Result
 		return res
 	}
 	start := time.Now()
-	session := outbound.NewSession(ctx, p.options.Client, &p.rules, inv, p.redact)
+	session := outbound.NewSession(ctx, p.options.Client, p.rulesFor(inv), inv, p.redact)
 	var resp *host.HTTPResponse
 	call, err := session.Start(req)
 	if err == nil {
@@ -121,6 +121,9 @@ func (p *Pusher) Run(ctx context.Context, inv *host.Invocation) (res host.Result
 	switch s := &res.Settlement; {
 	case err == nil && resp.Status/100 == 2:
 		s.Verdict = broker.VerdictCommit
+		p.stageResult(ctx, inv, &res, resp.Body)
+	case errors.Is(err, outbound.ErrTooLarge) && call != nil:
+		rejectResponse(s, fmt.Errorf("it has more than %d MiB; respond with a reference to the data", outbound.DefaultLimits.Response>>20))
 	case p.options.URLProperty != "" && errors.Is(err, outbound.ErrDenied):
 		deadLetter(s, broker.ReasonCapabilityDenied, p.redact(explainMissingGrant(err).Error()))
 	case err == nil || ctx.Err() == nil:

@@ -29,6 +29,7 @@ const (
 	ErrUnreachable         Errno = -20 // the HTTP request was not sent
 	ErrNoAnswer            Errno = -21 // the HTTP request got no complete response, and may have taken effect
 	ErrSQL                 Errno = -22 // the SQL statement failed
+	ErrNoJob               Errno = -23 // the message is not a job; its queue needs the setting jobs: {}
 )
 
 var errnoText = [...]string{
@@ -54,6 +55,7 @@ var errnoText = [...]string{
 	20: "ERR_UNREACHABLE: the request was not sent",
 	21: "ERR_NO_ANSWER: the request got no complete response, and may have taken effect",
 	22: "ERR_SQL: the SQL statement failed",
+	23: "ERR_NO_JOB: the message is not a job; its queue needs the setting jobs: {}",
 }
 
 // Error returns the code's name and what it means.

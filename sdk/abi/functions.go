@@ -72,6 +72,9 @@ var Functions = [...]Function{
 
 	{"compute_run", "operation:i32 operation_len:i32 params:i32 params_len:i32 input:i32 input_len:i32", "i32"},
 	{"compute_read", "buf:i32 buf_len:i32", "i32"},
+
+	{"job_result", "value:i32 value_len:i32", "i32"},
+	{"job_progress", "value:i32 value_len:i32", "i32"},
 }
 
 // Lookup returns the function of that name.

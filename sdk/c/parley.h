@@ -250,6 +250,7 @@ static inline parley_rows parley_query(parley_bytes text, parley_bytes params) {
 #define PARLEY_ERR_UNREACHABLE (-20) // the HTTP request was not sent
 #define PARLEY_ERR_NO_ANSWER (-21) // the HTTP request got no complete response, and may have taken effect
 #define PARLEY_ERR_SQL (-22) // the SQL statement failed
+#define PARLEY_ERR_NO_JOB (-23) // the message is not a job; its queue needs the setting jobs: {}
 
 int32_t PARLEY_HOST(message_count)(void);
 int32_t PARLEY_HOST(message_field)(uint32_t index, uint32_t field, void *buf, uint32_t buf_len);
@@ -303,6 +304,8 @@ int32_t PARLEY_HOST(sql_run)(const void *text, uint32_t text_len, const void *pa
 int32_t PARLEY_HOST(sql_read)(void *buf, uint32_t buf_len);
 int32_t PARLEY_HOST(compute_run)(const void *operation, uint32_t operation_len, const void *params, uint32_t params_len, const void *input, uint32_t input_len);
 int32_t PARLEY_HOST(compute_read)(void *buf, uint32_t buf_len);
+int32_t PARLEY_HOST(job_result)(const void *value, uint32_t value_len);
+int32_t PARLEY_HOST(job_progress)(const void *value, uint32_t value_len);
 
 // The number of messages in this unit of work, 1 or more. It is 0 inside `_initialize`, where there is no unit yet.
 static inline int32_t parley_message_count(void) {
@@ -686,6 +689,18 @@ PARLEY_CHECKED int32_t parley_compute_run(parley_bytes operation, parley_bytes p
 // The outcome of the last `compute_run`. It can be read once: after a call whose buffer held it, it is empty.
 static inline parley_bytes parley_compute_read(void) {
 	PARLEY_READ(parley_v1_compute_read(buf, buf_len));
+}
+
+// Sets the job's result, which is stored with the commit. The last call counts.
+// value: the result, at most the queue's `max_message_size`
+PARLEY_CHECKED int32_t parley_job_result(parley_bytes value) {
+	return parley_v1_job_result(value.at, value.len);
+}
+
+// Reports how far the job is. It is visible within about a second, and is not rolled back.
+// value: the progress, at most 1 KiB
+PARLEY_CHECKED int32_t parley_job_progress(parley_bytes value) {
+	return parley_v1_job_progress(value.at, value.len);
 }
 
 #endif

@@ -5,6 +5,7 @@ declare module "parley" {
   /**
    * The default export of handler.ts. It is called for each message of a unit of work, in order. When all calls have returned, the unit
    * commits: its messages are consumed, and its sends, state and SQL take effect together. If one throws, the unit rolls back.
+   * On a job queue, what it returns is the job's result, encoded like the body of a send.
    */
   export type Handler<T = unknown> = (message: Message<T>, unit: Unit<T>) => unknown;
 
@@ -168,6 +169,8 @@ declare module "parley" {
     send(this: Unit<T>, queue: string, body?: Body, options?: SendOptions): void;
     /** Publishes a message to a topic when the unit commits. */
     publish(this: Unit<T>, topic: string, body?: Body, options?: SendOptions): void;
+    /** Reports how far the job is, in at most 1 KiB. It is visible within about a second, and is not rolled back. */
+    progress(this: Unit<T>, value: Body): void;
     beginDialog(this: Unit<T>, options: DialogOptions): Conversation;
     /** The conversation with a handle that an earlier attempt stored. */
     conversation(this: Unit<T>, handle: string): Conversation;

@@ -222,6 +222,7 @@ pub const Error = error{
     Unreachable, // the HTTP request was not sent
     NoAnswer, // the HTTP request got no complete response, and may have taken effect
     Sql, // the SQL statement failed
+    NoJob, // the message is not a job; its queue needs the setting jobs: {}
     OutOfMemory,
     Unknown, // a later version of Parley has more
 };
@@ -251,6 +252,7 @@ fn check(answer: i32) Error!u32 {
         -20 => error.Unreachable,
         -21 => error.NoAnswer,
         -22 => error.Sql,
+        -23 => error.NoJob,
         else => error.Unknown,
     };
     refused = err;
@@ -310,6 +312,8 @@ const host = struct {
     extern "parley_v1" fn sql_read([*]u8, usize) i32;
     extern "parley_v1" fn compute_run([*]const u8, usize, [*]const u8, usize, [*]const u8, usize) i32;
     extern "parley_v1" fn compute_read([*]u8, usize) i32;
+    extern "parley_v1" fn job_result([*]const u8, usize) i32;
+    extern "parley_v1" fn job_progress([*]const u8, usize) i32;
 };
 
 /// The number of messages in this unit of work, 1 or more. It is 0 inside `_initialize`, where there is no unit yet.
@@ -754,4 +758,16 @@ pub fn computeRead() Error![]const u8 {
     const buf = try allocator.alloc(u8, n);
     _ = host.compute_read(buf.ptr, buf.len);
     return buf;
+}
+
+/// Sets the job's result, which is stored with the commit. The last call counts.
+/// value: the result, at most the queue's `max_message_size`
+pub fn jobResult(value: []const u8) Error!void {
+    _ = try check(host.job_result(at(value), value.len));
+}
+
+/// Reports how far the job is. It is visible within about a second, and is not rolled back.
+/// value: the progress, at most 1 KiB
+pub fn jobProgress(value: []const u8) Error!void {
+    _ = try check(host.job_progress(at(value), value.len));
 }

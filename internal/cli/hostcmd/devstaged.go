@@ -50,6 +50,8 @@ func stagedText(u *broker.Unit, e *broker.Effect) string {
 		return "state " + e.Key + " set"
 	case broker.EffectDeleteState:
 		return "state " + e.Key + " deleted"
+	case broker.EffectJobResult:
+		return fmt.Sprintf("result of %d bytes", len(e.Value))
 	case broker.EffectCommandEnd:
 		return "ended a dialog of " + e.Queue
 	case broker.EffectCommandEnable:

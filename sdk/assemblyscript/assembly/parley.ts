@@ -258,6 +258,7 @@ export const ERR_TOO_DEEP: i32 = -19; // the body is nested deeper than the host
 export const ERR_UNREACHABLE: i32 = -20; // the HTTP request was not sent
 export const ERR_NO_ANSWER: i32 = -21; // the HTTP request got no complete response, and may have taken effect
 export const ERR_SQL: i32 = -22; // the SQL statement failed
+export const ERR_NO_JOB: i32 = -23; // the message is not a job; its queue needs the setting jobs: {}
 
 // @ts-ignore: decorator
 @external("parley_v1", "message_count")
@@ -415,6 +416,12 @@ declare function host_compute_run(operation: usize, operation_len: i32, params: 
 // @ts-ignore: decorator
 @external("parley_v1", "compute_read")
 declare function host_compute_read(buf: usize, buf_len: i32): i32;
+// @ts-ignore: decorator
+@external("parley_v1", "job_result")
+declare function host_job_result(value: usize, value_len: i32): i32;
+// @ts-ignore: decorator
+@external("parley_v1", "job_progress")
+declare function host_job_progress(value: usize, value_len: i32): i32;
 
 /**
  * The number of messages in this unit of work, 1 or more. It is 0 inside `_initialize`, where there is no unit yet.
@@ -1059,4 +1066,20 @@ export function computeRead(): ArrayBuffer {
     host_compute_read(at(buf), buf.byteLength);
   }
   return taken(buf, len);
+}
+
+/**
+ * Sets the job's result, which is stored with the commit. The last call counts.
+ * value: the result, at most the queue's `max_message_size`
+ */
+export function jobResult(value: ArrayBuffer): void {
+  check(host_job_result(at(value), value.byteLength));
+}
+
+/**
+ * Reports how far the job is. It is visible within about a second, and is not rolled back.
+ * value: the progress, at most 1 KiB
+ */
+export function jobProgress(value: ArrayBuffer): void {
+  check(host_job_progress(at(value), value.byteLength));
 }

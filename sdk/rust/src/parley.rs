@@ -277,6 +277,7 @@ pub const ERR_TOO_DEEP: Error = Error(-19); // the body is nested deeper than th
 pub const ERR_UNREACHABLE: Error = Error(-20); // the HTTP request was not sent
 pub const ERR_NO_ANSWER: Error = Error(-21); // the HTTP request got no complete response, and may have taken effect
 pub const ERR_SQL: Error = Error(-22); // the SQL statement failed
+pub const ERR_NO_JOB: Error = Error(-23); // the message is not a job; its queue needs the setting jobs: {}
 
 fn name_of(error: Error) -> &'static str {
     match error {
@@ -302,6 +303,7 @@ fn name_of(error: Error) -> &'static str {
         ERR_UNREACHABLE => "ERR_UNREACHABLE",
         ERR_NO_ANSWER => "ERR_NO_ANSWER",
         ERR_SQL => "ERR_SQL",
+        ERR_NO_JOB => "ERR_NO_JOB",
         _ => "an error that this SDK does not know",
     }
 }
@@ -361,6 +363,8 @@ mod host {
         pub fn sql_read(buf: *mut u8, buf_len: usize) -> i32;
         pub fn compute_run(operation: *const u8, operation_len: usize, params: *const u8, params_len: usize, input: *const u8, input_len: usize) -> i32;
         pub fn compute_read(buf: *mut u8, buf_len: usize) -> i32;
+        pub fn job_result(value: *const u8, value_len: usize) -> i32;
+        pub fn job_progress(value: *const u8, value_len: usize) -> i32;
     }
 }
 
@@ -759,4 +763,18 @@ pub fn compute_run(operation: &str, params: impl AsRef<[u8]>, input: impl AsRef<
 /// The outcome of the last `compute_run`. It can be read once: after a call whose buffer held it, it is empty.
 pub fn compute_read() -> Result<Vec<u8>> {
     value(|buf, buf_len| unsafe { host::compute_read(buf, buf_len) })
+}
+
+/// Sets the job's result, which is stored with the commit. The last call counts.
+/// value: the result, at most the queue's `max_message_size`
+pub fn job_result(value: impl AsRef<[u8]>) -> Result<()> {
+    let value = value.as_ref();
+    check(unsafe { host::job_result(value.as_ptr(), value.len()) }).map(drop)
+}
+
+/// Reports how far the job is. It is visible within about a second, and is not rolled back.
+/// value: the progress, at most 1 KiB
+pub fn job_progress(value: impl AsRef<[u8]>) -> Result<()> {
+    let value = value.as_ref();
+    check(unsafe { host::job_progress(value.as_ptr(), value.len()) }).map(drop)
 }

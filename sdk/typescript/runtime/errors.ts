@@ -29,7 +29,8 @@ ERR_FORMAT: the body has another format
 ERR_TOO_DEEP: the body is nested too deeply
 ERR_UNREACHABLE: the request was not sent
 ERR_NO_ANSWER: the request got no complete response
-ERR_SQL: the statement failed`;
+ERR_SQL: the statement failed
+ERR_NO_JOB: the message is not a job; its queue needs the setting jobs: {}`;
 
 export class HostError extends Error {
   override name = "HostError";

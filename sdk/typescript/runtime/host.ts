@@ -64,6 +64,8 @@ interface Host {
   sql_read: Reader<[]>;
   compute_run(operation: Input, params: Input, input: Input): number;
   compute_read: Reader<[]>;
+  job_result(value: Input): number;
+  job_progress(value: Input): number;
 
   evaluatePart(part: number): unknown;
   readPart(part: number): Bytes;

@@ -9,7 +9,7 @@ import { host, PART_PLUGIN } from "./host";
 import { dropEvents, runNextEvent } from "./loop";
 import { COMMIT, crash, outcomeOf, ROLLBACK } from "./outcome";
 import { helper, readLocaleData } from "./parts";
-import { Unit } from "./unit";
+import { storeResult, Unit } from "./unit";
 
 interface Plugin {
   default?: declared.Handler;
@@ -99,8 +99,8 @@ function refuseToStart(text: string): never {
 }
 
 async function dispatch(unit: Unit): Promise<void> {
-  if (plugin.batch) await plugin.batch(unit);
-  else for (let i = 0; i < unit.messages.length; i++) await plugin.default?.(unit.messages[i], unit);
+  if (plugin.batch) storeResult(await plugin.batch(unit));
+  else for (let i = 0; i < unit.messages.length; i++) storeResult(await plugin.default?.(unit.messages[i], unit));
 }
 
 function resultOf(ending: Ending): number {

@@ -39,6 +39,12 @@ class State implements api.State {
   }
 }
 
+/** Stores what a handler returned, if its message is a job. On other queues it may be anything, so it is not even encoded there. */
+export function storeResult(value: unknown): void {
+  if (value === undefined || host.job_result(undefined) < 0) return;
+  checked(host.job_result(encodeBody(value as api.Body)), "store the job's result, which may be as large as the queue's max_message_size");
+}
+
 export class Unit implements api.Unit {
   readonly #attempt = currentAttempt();
   readonly messages: Message[] = [];
@@ -86,6 +92,10 @@ export class Unit implements api.Unit {
       result = send(to, undefined, undefined, undefined, undefined, encoded, 0, 0);
     }
     if (result < 0) throw new HostError(result, `send to ${to}`);
+  }
+
+  progress(value: api.Body) {
+    checked(hostFor(this.#attempt).job_progress(encodeBody(value)), "report progress, which may have 1 KiB");
   }
 
   beginDialog({ from, to, contract, group, lifetime = 0 }: api.DialogOptions) {

@@ -14,7 +14,10 @@ function handle(): i32 {
   else if (type == "sort") sort();
   else if (type == "call") call();
   else if (type == "query") query();
-  else if (type == "postpone") parley.postponed(1500);
+  else if (type == "job") {
+    parley.jobProgress(String.UTF8.encode("50"));
+    parley.jobResult(String.UTF8.encode('{"pages":3}'));
+  } else if (type == "postpone") parley.postponed(1500);
   else if (type == "refused") nowhere();
   else if (type == "handled") {
     parley.attempt();

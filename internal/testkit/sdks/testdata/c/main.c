@@ -108,6 +108,11 @@ static int32_t handle(void) {
 	if (parley_same(type, T("sort"))) return sort();
 	if (parley_same(type, T("call"))) return call();
 	if (parley_same(type, T("query"))) return query();
+	if (parley_same(type, T("job"))) {
+		PARLEY_TRY(parley_job_progress(T("50")));
+		PARLEY_TRY(parley_job_result(T("{\"pages\":3}")));
+		return PARLEY_COMMIT;
+	}
 	if (parley_same(type, T("postpone"))) {
 		PARLEY_TRY(parley_postpone(1500));
 		return PARLEY_ROLLBACK;

@@ -29,6 +29,8 @@ func handle(u *sdk.Unit) error {
 		return call(u, m)
 	case "query":
 		return query(u, m)
+	case "job":
+		return errors.Join(u.Progress([]byte("50")), u.SetResult([]byte(`{"pages":3}`)))
 	case "postpone":
 		return sdk.Postpone(1500 * time.Millisecond)
 	case "refused":

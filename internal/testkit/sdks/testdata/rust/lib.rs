@@ -17,6 +17,10 @@ fn handle() -> Outcome {
         "sort" => sort()?,
         "call" => call()?,
         "query" => query()?,
+        "job" => {
+            parley::job_progress("50")?;
+            parley::job_result(r#"{"pages":3}"#)?
+        }
         "postpone" => return parley::postponed(1500),
         "refused" => nowhere()?,
         "handled" => own(nowhere().unwrap_err().0.to_string())?,

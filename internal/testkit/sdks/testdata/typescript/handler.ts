@@ -16,6 +16,9 @@ export async function batch(unit: Unit) {
       return call(message, unit);
     case "query":
       return query(message, unit);
+    case "job":
+      unit.progress(50);
+      return { pages: 3 };
     case "postpone":
       throw new Postpone(1500);
     case "refused":

@@ -9,7 +9,7 @@ export fn parley_handle() i32 {
     return parley.run(handle);
 }
 
-const Verb = enum { everything, facts, sort, call, query, postpone, refused, handled, fail, later, dead, crash, spin, allocate, flood };
+const Verb = enum { everything, facts, sort, call, query, job, postpone, refused, handled, fail, later, dead, crash, spin, allocate, flood };
 
 fn handle() !void {
     const typ = try parley.messageField(0, parley.field_type);
@@ -21,6 +21,10 @@ fn handle() !void {
         .sort => try sort(),
         .call => try call(),
         .query => try query(),
+        .job => {
+            try parley.jobProgress("50");
+            try parley.jobResult("{\"pages\":3}");
+        },
         .postpone => return parley.postponed(1500),
         .refused => try nowhere(),
         .handled => nowhere() catch |err| try own(if (err == error.UnknownQueue) "-10" else @errorName(err)),

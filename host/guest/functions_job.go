@@ -1,0 +1,42 @@
+package guest
+
+import (
+	"slices"
+
+	"github.com/tetratelabs/wazero/api"
+
+	"parley/broker"
+	"parley/sdk/abi"
+)
+
+// jobResult stages the result of the unit's job, in the place of an earlier one.
+func jobResult(in *instance, mem api.Memory, stack []uint64) int64 {
+	a := args{in: in, mem: mem, rest: stack}
+	value := a.clone()
+	switch {
+	case a.err != 0:
+		return int64(a.err)
+	case !in.inv.Unit.Messages[0].IsJob():
+		return int64(abi.ErrNoJob)
+	}
+	result := broker.Effect{Kind: broker.EffectJobResult, Queue: in.inv.Queue, Value: value}
+	earlier := slices.IndexFunc(in.effects, func(e broker.Effect) bool { return e.Kind == broker.EffectJobResult })
+	if n := in.stage(result); n < 0 || earlier < 0 {
+		return n
+	}
+	in.effects, in.effectBytes = in.effects[:len(in.effects)-1], in.effectBytes-effectSize(&result)
+	return in.restage(earlier, result)
+}
+
+// jobProgress reports the progress of the unit's job.
+func jobProgress(in *instance, mem api.Memory, stack []uint64) int64 {
+	a := args{in: in, mem: mem, rest: stack}
+	value := a.view()
+	if a.err != 0 {
+		return int64(a.err)
+	}
+	if err := in.inv.ReportProgress(value); err != nil {
+		return in.refuse(err)
+	}
+	return 0
+}

@@ -1,0 +1,33 @@
+//go:build sdks
+
+package sdks
+
+import (
+	"strings"
+	"testing"
+
+	"parley/broker"
+	"parley/host"
+	"parley/host/guest"
+)
+
+// TestJobs: every language reports progress and sets a result, and on another queue its error names the setting.
+func TestJobs(t *testing.T) {
+	each(t, func(t *testing.T, l *language, wasm []byte) {
+		if l.command {
+			return
+		}
+		p := load(t, wasm, guest.Options{})
+		m := plain("job", "")
+		if s := run(t, p, m).Settlement; s.Verdict != broker.VerdictRollback || !strings.Contains(s.FailText, "jobs: {}") {
+			t.Errorf("on a plain queue: %+v", s)
+		}
+		m.JobUID = "uid"
+		var progress string
+		inv := &host.Invocation{Queue: "orders", Unit: &broker.Unit{Messages: []broker.Message{m}}, Progress: func(b []byte) { progress = string(b) }}
+		want(t, p.Run(t.Context(), inv), broker.Effect{Kind: broker.EffectJobResult, Queue: "orders", Value: []byte(`{"pages":3}`)})
+		if progress != "50" {
+			t.Errorf("the progress is %q", progress)
+		}
+	})
+}

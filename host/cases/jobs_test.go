@@ -23,7 +23,7 @@ func TestCasesOfJobs(t *testing.T) {
 		t.Fatal(err)
 	}
 	_, lines := outcome(t, f)
-	if want := []string{"8: job 2 effects[0].body: want 43, got 42", "8: job 2 progress.done: want 2, got 1"}; !slices.Equal(lines, want) {
+	if want := []string{`8: job 2 effects[0].body: want "43", got "42"`, "8: job 2 progress.done: want 2, got 1"}; !slices.Equal(lines, want) {
 		t.Errorf("got %q, want %q", lines, want)
 	}
 }

@@ -41,6 +41,20 @@
 //
 // [client.Client.Browse] reads messages and dead letters without locking them.
 //
+// # Jobs
+//
+// On a queue with the setting jobs, each message has a status, progress and a result:
+//
+//	job, err := c.StartJob(ctx, "reports", parley.Outgoing{MessageID: "q3", Body: query})
+//	…
+//	job, err = c.WaitJob(ctx, job.JobRef)
+//	…
+//	err = job.DecodeResult(&report) // an error if the job failed or was cancelled
+//
+// See [client.Client.StartJob], [client.Client.WaitJob], [client.Client.WatchJob] for progress, [client.Client.Job], [client.Client.Jobs],
+// [client.Client.CancelJob] and [client.Client.RetryJob]. A handler calls [native.Message.SetResult] and [native.Message.Progress]; a loop calls
+// [client.Delivery.CompleteWithResult] and [client.Delivery.Progress], and learns of a cancellation from [client.Delivery.Context].
+//
 // # Other packages
 //
 // Tests can use [OpenEmbedded] instead of Redis. A program that only sends can import package client instead, which does not link the WebAssembly
@@ -53,6 +67,7 @@ import (
 	"context"
 	"time"
 
+	"parley/api"
 	"parley/broker"
 	"parley/client"
 	"parley/host/native"
@@ -69,6 +84,10 @@ type (
 	// Delivery is a message that a Client has received. See [client.Delivery] for its fields, and settle it with [client.Delivery.Complete],
 	// [client.Delivery.Abandon] or [client.Delivery.DeadLetter].
 	Delivery = client.Delivery
+	// Job is the status, progress and result of a message of a job queue. See [api.Job].
+	Job = api.Job
+	// JobRef names a job by its queue and id. See [api.JobRef].
+	JobRef = api.JobRef
 
 	// Handler handles the messages of one queue. Returning nil commits; an error or a panic rolls back.
 	Handler = native.Handler
@@ -100,6 +119,8 @@ var (
 	ErrUnreachable   = broker.ErrUnreachable   // Redis did not answer, or rejected the credentials
 	ErrUnknownStored = broker.ErrUnknownStored // the send may have been stored: repeat it with the same MessageID
 	ErrLockLost      = broker.ErrLockLost      // the lock expired, or the message is already settled
+	ErrUnknownJob    = broker.ErrUnknownJob    // the job was never started, or is no longer kept
+	ErrJobCancelled  = broker.ErrJobCancelled  // the cause with which the context of a cancelled job ends
 )
 
 // Open connects to Redis and checks that the server is suitable.

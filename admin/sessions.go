@@ -10,10 +10,14 @@ import (
 	"parley/broker"
 )
 
-// Sessions returns the sessions of a queue that have messages or state.
+// Sessions returns the sessions of a queue that have messages or state. For a job queue it returns broker.ErrNotForJobs.
 func (a *Admin) Sessions(ctx context.Context, queue string) ([]api.Session, error) {
 	if err := mayRead(ctx, queue); err != nil {
 		return nil, err
+	}
+	// Each job is stored as a session, which is of no use to anybody else. Any error shows again below.
+	if q, err := a.broker.Queue(ctx, queue); err == nil && q.Jobs.On() {
+		return nil, broker.ErrNotForJobs.With("queue %q has jobs instead of sessions", queue).WithHint(": list them with parley job list")
 	}
 	infos, err := a.broker.Sessions(ctx, queue)
 	sessions := make([]api.Session, len(infos))

@@ -42,6 +42,11 @@ func (a *Admin) Trace(ctx context.Context, req api.TraceRequest, visible func(qu
 	if err := t.gather(ctx, &req); err != nil {
 		return nil, err
 	}
+	if len(t.steps) == 0 && len(t.stored) == 0 {
+		if rows, err := t.jobRows(ctx); err != nil || len(rows) > 0 {
+			return rows, err
+		}
+	}
 	if len(t.steps) == 0 && len(t.stored) == 0 && t.partial != "" {
 		return nil, broker.ErrUnknownMessage.With("nothing is known of %s, but long queues such as %q were searched only at both ends; name a queue to search all of it",
 			req.ID, t.partial).WithHint(" (--queue)")

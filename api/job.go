@@ -60,7 +60,7 @@ func (e *JobError) String() string {
 	if e == nil {
 		return ""
 	}
-	if e.Code == "" || e.Message == "" || strings.HasPrefix(e.Message, e.Code) {
+	if e.Code == "" || e.Message == "" || e.Message == e.Code {
 		return cmp.Or(e.Message, e.Code)
 	}
 	return e.Code + ": " + e.Message
@@ -81,6 +81,7 @@ func NewJob(queue string, j *broker.Job) Job {
 		if n := len(j.Attempts); j.Reason == "" && n > 0 {
 			job.Error.Code = j.Attempts[n-1].Outcome
 		}
+		job.Error.Message = strings.TrimPrefix(j.Error, job.Error.Code+": ")
 	}
 	return job
 }

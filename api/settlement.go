@@ -24,6 +24,7 @@ type Settlement struct {
 	Action      Action
 	Reason      string // for ActionDeadLetter
 	Description string // for ActionDeadLetter, or the error of ActionAbandon
+	Result      []byte // for ActionComplete of a job; nil: none
 
 	// The remaining fields are for ActionAbandon.
 	Delay            *time.Duration // nil uses the queue's retry backoff
@@ -45,6 +46,8 @@ func (s Settlement) Broker(path string) (broker.Settlement, error) {
 	switch dead := IsDeadLetterPath(path); {
 	case s.Reason != "" && s.Action != ActionDeadLetter:
 		return broker.Settlement{}, invalid("a reason is only valid with dead-letter")
+	case s.Result != nil && s.Action != ActionComplete:
+		return broker.Settlement{}, invalid("a result is only valid with complete")
 	case (s.Delay != nil || changesProperties) && s.Action != ActionAbandon:
 		return broker.Settlement{}, invalid("a delay and property changes are only valid with abandon")
 	case s.Delay != nil && *s.Delay < 0:
@@ -58,7 +61,11 @@ func (s Settlement) Broker(path string) (broker.Settlement, error) {
 	}
 	switch s.Action {
 	case ActionComplete:
-		return broker.Settlement{Verdict: broker.VerdictCommit}, nil
+		commit := broker.Settlement{Verdict: broker.VerdictCommit}
+		if s.Result != nil {
+			commit.Effects = []broker.Effect{{Kind: broker.EffectJobResult, Queue: path, Value: s.Result}}
+		}
+		return commit, nil
 	case ActionAbandon:
 		return s.abandon()
 	case ActionDeadLetter:

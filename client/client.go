@@ -1,7 +1,7 @@
 // Package client sends, receives, settles and peeks at messages, and runs dialogs.
 //
-// Start with [Open], send with [Client.SendJSON] or [Client.Send], and receive with [Client.Messages]. The methods that take or return types of package
-// api mirror the HTTP API.
+// Start with [Open], send with [Client.SendJSON] or [Client.Send], and receive with [Client.Messages]. On a job queue, use
+// [Client.StartJob] and [Client.WaitJob]. The methods that take or return types of package api mirror the HTTP API.
 //
 // It links neither the WebAssembly runtime nor the command line, so it suits any program that only produces or consumes messages.
 // Operator tasks are in package admin.

@@ -3,6 +3,7 @@ package client
 import (
 	"context"
 	"errors"
+	"sync"
 	"sync/atomic"
 	"time"
 
@@ -19,6 +20,22 @@ type lock struct {
 	path, token  string
 	stopRenewing context.CancelFunc
 	settling     atomic.Bool // settle has been called
+
+	work      context.Context // of Delivery.Context
+	interrupt context.CancelCauseFunc
+
+	isJob     bool
+	progress  atomic.Pointer[[]byte] // nil: it is stored
+	reporting sync.Mutex             // keeps older progress from overtaking newer
+}
+
+// interruptFor ends the work if err says that it is in vain, and reports whether it does.
+func (l *lock) interruptFor(err error) bool {
+	ends := endsWork(err)
+	if ends && !l.settling.Load() { // a settled message has no lock either
+		l.interrupt(err)
+	}
+	return ends
 }
 
 // settle stops the renewal even if it fails: most callers only log the error, and the message must then come back.
@@ -27,15 +44,18 @@ func (l *lock) settle(ctx context.Context, s api.Settlement) error {
 	defer l.stopRenewing()
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), settleGrace)
 	defer cancel()
+	if l.isJob {
+		_ = l.storeProgress(ctx, false) // the settlement meets the same error
+	}
 	_, err := l.client.Settle(ctx, api.SettleRequest{Path: l.path, LockToken: l.token, Settlement: s})
 	return err
 }
 
-// keep renews the lock until ctx ends or the lock is lost.
+// keep renews the lock until ctx ends, the lock is lost or its job is cancelled.
 func (l *lock) keep(ctx context.Context) {
 	for wait := soonestRenewal; sleep(ctx, wait); {
 		left, err := l.renew(ctx)
-		if errors.Is(err, broker.ErrLockLost) || errors.Is(err, broker.ErrUnknownEntity) || l.client.closed.Err() != nil {
+		if l.interruptFor(err) || errors.Is(err, broker.ErrUnknownEntity) || l.client.closed.Err() != nil {
 			return
 		}
 		wait = max(soonestRenewal, left/3)

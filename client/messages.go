@@ -25,6 +25,8 @@ const (
 // wait. Nothing is prefetched. If the body breaks or returns before settling the current delivery, that message is released without counting a
 // failure; if it panics, the message is abandoned. Renewal ends with the loop, so earlier deliveries must be settled before their locks expire.
 //
+// On a job queue, use [Delivery.Context] to learn of a cancellation, [Delivery.Progress] and [Delivery.CompleteWithResult].
+//
 // While Redis is unreachable or full, or the queue is disabled, Messages retries and warns through [Options].Logger. Any other error, such as
 // [broker.ErrUnknownEntity] for a deleted queue, is yielded with a nil Delivery and ends the loop.
 func (c *Client) Messages(ctx context.Context, queue string) iter.Seq2[*Delivery, error] {
@@ -45,7 +47,7 @@ func (c *Client) Messages(ctx context.Context, queue string) iter.Seq2[*Delivery
 				}
 				return
 			}
-			if !r.deliver(renewing, received, yield) {
+			if !r.deliver(ctx, renewing, received, yield) {
 				return
 			}
 		}
@@ -84,11 +86,16 @@ func (r *receiver) next(ctx context.Context) (broker.Delivery, error) {
 }
 
 // deliver runs the loop's body, and reports whether the loop goes on.
-func (r *receiver) deliver(ctx context.Context, received broker.Delivery, yield func(*Delivery, error) bool) (more bool) {
-	ctx, stop := context.WithCancel(ctx)
-	l := &lock{client: r.client, path: r.request.Path, token: received.Token, stopRenewing: stop}
+func (r *receiver) deliver(loop, renewing context.Context, received broker.Delivery, yield func(*Delivery, error) bool) (more bool) {
+	ctx, stop := context.WithCancel(renewing)
+	l := &lock{client: r.client, path: r.request.Path, token: received.Token, isJob: received.Unit.Messages[0].IsJob()}
+	l.work, l.interrupt = context.WithCancelCause(loop)
+	l.stopRenewing = func() { stop(); l.interrupt(nil) }
+	if l.isJob {
+		r.renewals.Go(func() { l.beat(ctx) })
+	}
 	r.renewals.Go(func() {
-		defer stop()
+		defer l.stopRenewing()
 		l.keep(ctx)
 	})
 	d := newDelivery(l.path, &received.Unit.Messages[0])

@@ -36,7 +36,7 @@ func (c *Client) receive(ctx context.Context, req api.ReceiveRequest) ([]broker.
 	if req.OneGroup {
 		opt.Max = 1
 	}
-	return c.broker.Receive(ctx, req.Path, opt)
+	return c.receiveUncancelled(ctx, req.Path, opt)
 }
 
 func lockedMessages(path string, deliveries []broker.Delivery) []api.Message {

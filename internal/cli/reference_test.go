@@ -124,7 +124,8 @@ func flagSyntax(f *pflag.Flag) string {
 func errorReference(t *testing.T) string {
 	page := "# Errors\n\nA failed command prints one error line and exits with one of the codes below. The line starts with the error's number, or its\n" +
 		"reason if it has none. Numbers are those of SQL Server Service Broker; reasons are those of Azure Service Bus where it has one.\n" +
-		"Match on the reason, number or exit code, because the text may change. In Go, use `errors.Is` with the `broker.Err…` values.\n"
+		"Match on the reason, number or exit code, because the text may change. In Go, use `errors.Is` with the `broker.Err…` values.\n" +
+		"Waiting for a job has [three more exit codes](scripting.md#exit-codes).\n"
 	byExit := catalogueRows(t)
 	for _, exit := range []struct {
 		constant string

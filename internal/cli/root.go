@@ -14,6 +14,7 @@ import (
 	"parley/internal/cli/definitioncmd"
 	"parley/internal/cli/dialogcmd"
 	"parley/internal/cli/hostcmd"
+	"parley/internal/cli/jobcmd"
 	"parley/internal/cli/messagecmd"
 	"parley/internal/cli/monitorcmd"
 	"parley/internal/cli/plugincmd"
@@ -40,7 +41,7 @@ Redis URLs (write rediss for TLS, which also applies to the Sentinels):
 
 Exit codes: 0 success; 1 failure, or a limit was exceeded; 2 invalid flag, file or module; 3 not allowed in the entity's current
 state; 4 entity, handle or sequence number not found; 5 a server is unreachable,
-or denies access.`,
+or denies access. After waiting for a job: 6 it failed; 7 it was cancelled; 8 it is not done.`,
 		Version:       buildinfo.Current().String(),
 		SilenceUsage:  true,
 		SilenceErrors: true,
@@ -67,7 +68,7 @@ or denies access.`,
 	f.BoolVar(&d.Settings.UTC, "utc", false, "show times in UTC instead of the local time zone (JSON always has UTC)")
 	addSection(root, "Develop", append(hostcmd.DevelopCommands(d), plugincmd.Command(d))...)
 	addSection(root, "Run", append(hostcmd.RunCommands(d), tokencmd.Command(d), databasecmd.Command(d), sampleConfigCommand())...)
-	addSection(root, "Messages", append(messagecmd.Commands(d), deadlettercmd.Command(d), deadlettercmd.BulkCommand(d))...)
+	addSection(root, "Messages", append(messagecmd.Commands(d), jobcmd.Command(d), deadlettercmd.Command(d), deadlettercmd.BulkCommand(d))...)
 	addSection(root, "Queues and topics", append([]*cobra.Command{queuecmd.Command(d), sessioncmd.Command(d)}, topiccmd.Commands(d)...)...)
 	addSection(root, "Dialogs and schedules", append([]*cobra.Command{dialogcmd.Command(d), schedulecmd.Command(d)}, definitioncmd.Commands(d)...)...)
 	addSection(root, "Monitor and diagnose", append([]*cobra.Command{consolecmd.Command(d)}, monitorcmd.Commands(d)...)...)

@@ -31,6 +31,11 @@ var access = []struct {
 	{"send manage", rejectsForeign, "sendToQueue sendToTopic sendBatchToQueue sendBatchToTopic sendCloudEventsToQueue sendCloudEventsToTopic " +
 		"call beginDialog sendOnDialog endDialog setTimer cancelTimer"},
 	{"listen manage", rejectsForeign, "receive complete abandon deadLetter defer release renew"},
+	{"send manage", rejectsForeign, "startJob cancelJob"},
+	{"send read manage", rejectsForeign, "getJob waitForJob streamJob"},
+	{"read manage", rejectsForeign, "listJobs"},
+	{"manage", rejectsForeign, "retryJob"},
+	{"listen manage", rejectsForeign, "completeJob reportProgress"},
 	{"listen read manage", rejectsForeign, "peek getMessage listDeadLetters getDeadLetter"},
 	{"read manage", rejectsForeign, "getQueue getTopic listRules testRules groupDeadLetters listResubmitJobs listSessions getSessionState getDialog listRetained getSchedule getBulkAction"},
 	{"read manage", filters, "listQueues listTopics listDialogs listSchedules listHosts getTrace listEvents streamEvents searchDeadLetters listBulkActions"},
@@ -90,7 +95,7 @@ func TestEveryRouteEnforcesRolesAndScopes(t *testing.T) {
 	x.deadLetter("shop", "secret", "Bad")
 	action := x.want(202, "POST /v1/deadletters/purge?queue=shop&reason=None", "").get("id")
 	fill := strings.NewReplacer("{action}", action, "{queue}", "shop", "{topic}", "shop-news", "{sequence_number}", "999", "{lock_token}", "none", "{handle}", handle,
-		"{session}", "s", "{key}", "k", "{job}", "j", "{kind}", "contract", "{name}", "nightly", "{plugin}", "p", "{id}", "m1")
+		"{session}", "s", "{key}", "k", "{job}", "j", "{job_id}", "j", "{kind}", "contract", "{name}", "nightly", "{plugin}", "p", "{id}", "m1")
 
 	tokens := map[api.Role]string{}
 	for _, role := range api.Roles() {

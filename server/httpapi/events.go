@@ -33,24 +33,40 @@ type streamInput struct {
 func (h *Handler) eventRoutes() {
 	g := group{h, "events"}
 	add(g, "GET /v1/events", route{id: "listEvents", summary: "List events, oldest first", need: api.PermissionRead, scope: scopeHandler}, h.listEvents)
-	stream := route{
-		id: "streamEvents", summary: "Follow events as server-sent events", need: api.PermissionRead, scope: scopeHandler, waits: true,
+	addStream(g, "GET /v1/events/stream", route{
+		id: "streamEvents", summary: "Follow events as server-sent events", need: api.PermissionRead, scope: scopeHandler,
 		description: "The first event has the type ready. Each further one has the default type, and an Event as its data. Reconnecting with the last id misses nothing.",
-	}
-	op := g.operation("GET /v1/events/stream", &stream)
+	}, func(ctx context.Context, c *call, in *streamInput) (func(huma.Context), error) {
+		query, err := h.streamQuery(ctx, in)
+		return func(huma.Context) { h.stream(ctx, c, query) }, err
+	})
+}
+
+// addStream registers a route of server-sent events. prepare can fail while a status can still be sent, or returns what writes the stream.
+func addStream[I any](g group, pattern string, rt route, prepare func(ctx context.Context, c *call, in *I) (func(huma.Context), error)) {
+	rt.waits = true
+	op := g.operation(pattern, &rt)
 	op.Responses = map[string]*huma.Response{"200": {
 		Description: "The stream", Content: map[string]*huma.MediaType{"text/event-stream": {Schema: &huma.Schema{Type: huma.TypeString}}},
 	}}
 	op.DefaultStatus = 200
-	huma.Register(h.api, op, func(ctx context.Context, in *streamInput) (*huma.StreamResponse, error) {
+	huma.Register(g.api, op, func(ctx context.Context, in *I) (*huma.StreamResponse, error) {
 		c := callOf(ctx)
-		query, err := h.streamQuery(ctx, in)
+		write, err := prepare(ctx, c, in)
 		if err != nil {
 			return nil, c.problem(err)
 		}
-		return &huma.StreamResponse{Body: func(huma.Context) { h.stream(ctx, c, query) }}, nil
+		return &huma.StreamResponse{Body: write}, nil
 	})
-	h.document(&stream)
+	g.document(&rt)
+}
+
+// openStream starts a response of server-sent events. The context ends with Drain, a failed write, or the stream's close.
+func (h *Handler) openStream(ctx context.Context, c *call) (context.Context, *eventStream) {
+	ctx, cancel := h.untilDrained(ctx)
+	c.Header().Set("Content-Type", "text/event-stream")
+	c.Header().Set("X-Accel-Buffering", "no") // for nginx
+	return ctx, &eventStream{call: c, end: cancel}
 }
 
 func (h *Handler) listEvents(ctx context.Context, c *call, in *eventsInput) (page[api.Event], error) {
@@ -83,11 +99,7 @@ func (h *Handler) streamQuery(ctx context.Context, in *streamInput) (query api.E
 }
 
 func (h *Handler) stream(ctx context.Context, c *call, query api.EventQuery) {
-	ctx, cancel := h.untilDrained(ctx)
-	defer cancel()
-	c.Header().Set("Content-Type", "text/event-stream")
-	c.Header().Set("X-Accel-Buffering", "no") // for nginx
-	s := &eventStream{call: c, end: cancel}
+	ctx, s := h.openStream(ctx, c)
 	defer s.close()
 	// The id lets a client that is cut off before the first event resume from where it started.
 	s.write("retry: 1000\nevent: ready\nid: " + eventID(cmp.Or(query.After, "0-0")) + "\ndata: {}\n\n")
@@ -114,7 +126,7 @@ func eventID(id string) string {
 // eventStream writes events, and a comment whenever there has been none for a while.
 type eventStream struct {
 	call *call
-	end  func() // called when a write fails
+	end  func() // called when a write fails, and by close
 
 	mu        sync.Mutex // guards the fields below, and writes
 	heartbeat *time.Timer
@@ -140,6 +152,7 @@ func (s *eventStream) write(text string) bool {
 }
 
 func (s *eventStream) close() {
+	s.end()
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.closed = true; s.heartbeat != nil {

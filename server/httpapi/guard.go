@@ -115,6 +115,9 @@ func (c *call) authenticate() (err error) {
 // authorize applies the route's rule before the body is read. It is the only check of the use cases of package client; those of admin check again.
 func (c *call) authorize() error {
 	p, need := c.principal, c.route.need
+	if c.route.orOwner && p.JobOwner() != "" {
+		need = api.PermissionSend
+	}
 	switch c.route.scope {
 	case scopeSignature, scopeToken:
 		return nil

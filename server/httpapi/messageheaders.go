@@ -47,6 +47,7 @@ var messageHeaders = []messageHeader{
 	{"Parley-Session-Id", "Messages of one session are handled in order", text(func(m *api.Outgoing) *string { return &m.SessionID })},
 	{"Parley-Message-Type", "Message type; default DEFAULT", text(func(m *api.Outgoing) *string { return &m.Type })},
 	{"Parley-Delay", "Deliver after this duration, such as 30s", duration(func(m *api.Outgoing) *time.Duration { return &m.Delay })},
+	{debounceHeader.Name, debounceHeader.Description, duration(func(m *api.Outgoing) *time.Duration { return &m.Debounce })},
 	{"Parley-Scheduled-Time", "Deliver at this RFC 3339 time", setScheduledTime},
 	{"Parley-Ttl", "Time to live, such as 2h", duration(func(m *api.Outgoing) *time.Duration { return &m.TTL })},
 	{propertiesHeader, "JSON object of strings, numbers and booleans. Parley-Property-NAME sets one string, with NAME in lower case", setProperties},
@@ -63,18 +64,19 @@ var (
 		headerParameter("traceparent", "W3C trace context; the handler's span joins this trace"),
 		headerParameter("tracestate", "W3C trace state"), headerParameter("baggage", "W3C baggage"),
 	}
-	keyHeader = headerParameter("Idempotency-Key",
+	debounceHeader = headerParameter("Parley-Debounce", "Run the job once its id has not been started for this duration, with the latest body")
+	keyHeader      = headerParameter("Idempotency-Key",
 		"Repeats with this key store nothing and get the first answer, with Idempotent-Replayed: true. Remembered per queue, for 24 hours by default")
 )
 
 // queueOnlyHeaders set what a message of a dialog cannot have.
 var queueOnlyHeaders = []string{"Parley-Session-Id", "Parley-Delay", "Parley-Scheduled-Time", "Parley-Ttl"}
 
-// messageParameters documents the headers that readMessageHeaders reads, except some.
+// messageParameters documents the headers that readMessageHeaders reads, except some and debounceHeader, which only the start of a job takes.
 func messageParameters(except ...string) []*huma.Param {
 	var params []*huma.Param
 	for _, h := range messageHeaders {
-		if !slices.Contains(except, h.name) {
+		if h.name != debounceHeader.Name && !slices.Contains(except, h.name) {
 			params = append(params, headerParameter(h.name, h.description))
 		}
 	}

@@ -20,6 +20,7 @@ import (
 var tags = []*huma.Tag{
 	{Name: "send", Description: "Enqueue messages"},
 	{Name: "receive", Description: "Receive messages under a lock, and settle them"},
+	{Name: "jobs", Description: "Start, await, cancel and work the jobs of a job queue"},
 	{Name: "dialogs", Description: "Conversations between services, their timers, and request-reply calls"},
 	{Name: "queues", Description: "Queues, topics and subscriptions"},
 	{Name: "messages", Description: "Inspect and repair waiting messages"},
@@ -92,6 +93,7 @@ var pathSegments = map[string]string{
 	"key":             "A key of the session's state",
 	"action":          "The id of a bulk action",
 	"job":             "The name of a resubmit job",
+	"job_id":          "The id of a job, percent-encoded",
 	"kind":            "message_type, contract, service, priority, notification or schedule",
 	"name":            "Its name",
 	"plugin":          "The name of a plugin",
@@ -155,7 +157,7 @@ func documentAccess(op *huma.Operation, rt *route) {
 	}
 	var roles []string
 	for _, role := range api.Roles() {
-		if rt.scope == scopeToken || role.Allows(rt.need) {
+		if rt.scope == scopeToken || role.Allows(rt.need) || rt.orOwner && role == api.RoleSend {
 			roles = append(roles, string(role))
 		}
 	}
@@ -164,6 +166,9 @@ func documentAccess(op *huma.Operation, rt *route) {
 	access := "Needs the role " + strings.Join(roles, " or ")
 	if rt.scope == scopeNamespace {
 		access += ", and an unscoped token"
+	}
+	if rt.orOwner {
+		access += ". A send token finds only the jobs that it started"
 	}
 	op.Description = strings.TrimSpace(op.Description + "\n\n" + access + ".")
 }

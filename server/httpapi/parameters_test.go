@@ -33,6 +33,7 @@ var prerequisites = map[string]string{
 // unprobed are the parameters whose effect needs a running plugin, a clock or a stream.
 var unprobed = regexp.MustCompile(`^(deployPlugin|rollBackPlugin|promotePlugin|replay|listPlugins|listHosts|streamEvents)\.|ResubmitJob\.rate$|^resumeResubmitJob\.wait$` +
 	`|^startBulk|\.in_bodies$` + // TestSearchAndBulkActions has them
+	`|^(startJob|listJobs|getJob|waitForJob|streamJob|cancelJob|retryJob)\.` + // they need a job queue; queuejobs_test.go has them
 	`|^getTrace\.sequence_number$` + // it needs a long queue
 	`|^testRules\.(Parley-(Message-Type|Delay|Scheduled-Time)|trace|baggage)`) // the verdict is that of a real send, whose rules do not see these
 

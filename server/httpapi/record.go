@@ -14,7 +14,7 @@ import (
 var notRecorded = []string{
 	"plan", "replay",
 	"deleteQueue", "setQueueStatus", "purge", "deleteMessage", "deadLetterMessage", "editMessage", "purgeDeadLetters", "deleteDeadLetter", "resubmit",
-	"editDeadLetter", "startResubmitJob", "removeDefinition", "pauseSchedule", "resumeSchedule", "setSchedule", "deleteSchedule", "deployPlugin",
+	"editDeadLetter", "startResubmitJob", "removeDefinition", "pauseSchedule", "resumeSchedule", "setSchedule", "deleteSchedule", "deployPlugin", "cancelJob",
 }
 
 // recordIfAdministrative records who made a request that has succeeded. By default that is every manage request, so a new route is covered.

@@ -143,27 +143,41 @@ func (h *Handler) sendCloudEvents(ctx context.Context, c *call, in *cloudEventsI
 	return h.storeWithKey(ctx, c, api.SendOptions{IdempotencyKey: string(key), AnyContent: true}, messages...)
 }
 
-// storeWithKey sends to the entity in the path. The request's Idempotency-Key, if it has one, replaces the key of opt.
+// storeWithKey sends to the entity in the path.
 func (h *Handler) storeWithKey(ctx context.Context, c *call, opt api.SendOptions, messages ...api.Outgoing) (api.Sent, error) {
+	opt, err := c.sendOptions(opt)
+	if err != nil {
+		return api.Sent{}, err
+	}
+	return h.store(ctx, c, c.entity(), opt, messages...)
+}
+
+// sendOptions completes opt for this caller. The request's Idempotency-Key, if it has one, replaces the key of opt.
+func (c *call) sendOptions(opt api.SendOptions) (api.SendOptions, error) {
 	if keys := c.r.Header["Idempotency-Key"]; keys != nil {
 		key := strings.Trim(keys[0], `"`) // the IETF draft quotes it, and most clients do not
 		if len(keys) > 1 || key == "" || len(key) > maxKeyBytes {
-			return api.Sent{}, invalid("send one Idempotency-Key of 1 to %d bytes, such as a UUID", maxKeyBytes)
+			return opt, invalid("send one Idempotency-Key of 1 to %d bytes, such as a UUID", maxKeyBytes)
 		}
 		// Each kind of key has its own prefix, so that a token holder cannot suppress a webhook delivery.
 		opt = api.SendOptions{IdempotencyKey: "request/" + key}
 	}
-	opt.IdempotencyWindow = h.options.IdempotencyWindow
-	return h.store(ctx, c, c.entity(), opt, messages...)
+	opt.IdempotencyWindow, opt.JobOwner = c.h.options.IdempotencyWindow, c.principal.JobOwner()
+	return opt, nil
 }
 
 func (h *Handler) store(ctx context.Context, c *call, queue string, opt api.SendOptions, messages ...api.Outgoing) (api.Sent, error) {
 	sent, err := h.client.SendWith(ctx, queue, opt, messages...)
-	if errors.Is(err, broker.ErrUnknownStored) && opt.IdempotencyKey == "" {
-		err = broker.ErrUnknownStored.With("a repeat may store it twice; send an Idempotency-Key to make repeats safe")
-	}
-	if sent.Replayed {
+	return sent, c.noteSend(opt, sent.Replayed, err)
+}
+
+// noteSend marks the response to a replayed send, and returns err with advice for an HTTP client.
+func (c *call) noteSend(opt api.SendOptions, replayed bool, err error) error {
+	if replayed {
 		c.Header().Set("Idempotent-Replayed", "true")
 	}
-	return sent, err
+	if errors.Is(err, broker.ErrUnknownStored) && opt.IdempotencyKey == "" {
+		return broker.ErrUnknownStored.With("a repeat may store it twice; send an Idempotency-Key to make repeats safe")
+	}
+	return err
 }

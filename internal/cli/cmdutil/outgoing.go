@@ -80,21 +80,26 @@ func (o *MessageFlags) ReadBody(cmd *cobra.Command) ([]byte, error) {
 	case o.File == "":
 		o.File = "-"
 	}
+	return ReadInput(cmd, "body", o.File)
+}
+
+// ReadInput reads the file that the flag --WHAT-file names, or standard input for "-".
+func ReadInput(cmd *cobra.Command, what, file string) ([]byte, error) {
 	in := cmd.InOrStdin()
-	if o.File != "-" {
-		f, err := os.Open(o.File)
+	if file != "-" {
+		f, err := os.Open(file)
 		if err != nil {
-			return nil, Usagef("--body-file %s cannot be read: %v", o.File, errors.Unwrap(err))
+			return nil, Usagef("--%s-file %s cannot be read: %v", what, file, errors.Unwrap(err))
 		}
 		defer func() { _ = f.Close() }()
 		in = f
 	}
-	body, err := io.ReadAll(io.LimitReader(in, maxBodyBytes+1))
+	data, err := io.ReadAll(io.LimitReader(in, maxBodyBytes+1))
 	if err != nil {
-		return nil, Usagef("the body cannot be read: %v", err)
+		return nil, Usagef("the %s cannot be read: %v", what, err)
 	}
-	if len(body) > maxBodyBytes {
-		return nil, broker.ErrMessageSize.With("the body has more than %d bytes", maxBodyBytes)
+	if len(data) > maxBodyBytes {
+		return nil, broker.ErrMessageSize.With("the %s has more than %d bytes", what, maxBodyBytes)
 	}
-	return body, nil
+	return data, nil
 }

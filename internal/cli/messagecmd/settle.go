@@ -13,11 +13,19 @@ import (
 // lock token alone.
 func (g commands) settle() *cobra.Command {
 	var how settling
+	var job jobReport
 	cmd := &cobra.Command{
 		Use:   "settle PATH TOKEN complete|abandon|defer|dead-letter|renew",
 		Short: "Settle a message that receive --settle none left locked, or renew its lock",
-		Args:  cmdutil.Exactly("PATH", "TOKEN", "complete|abandon|defer|dead-letter|renew"),
-		PreRunE: func(_ *cobra.Command, args []string) error {
+		Long: `Settle a message that receive --settle none left locked, or renew its lock.
+
+On a job queue, complete takes a result and renew takes progress. Both exit 3 with JobCancelled once the job is
+cancelled. After such a renew, stop working on the job and abandon its message.`,
+		Args: cmdutil.Exactly("PATH", "TOKEN", "complete|abandon|defer|dead-letter|renew"),
+		PreRunE: func(cmd *cobra.Command, args []string) error {
+			if err := job.read(cmd, args[2]); err != nil {
+				return err
+			}
 			if args[2] == settleRenew {
 				return nil
 			}
@@ -28,7 +36,7 @@ func (g commands) settle() *cobra.Command {
 		RunE: g.Conn.Action(func(cmd *cobra.Command, c *cmdutil.Connection, args []string) error {
 			path, token, verb := args[0], args[1], args[2]
 			if verb == settleRenew {
-				renewed, err := c.Client.Renew(cmd.Context(), path, token)
+				renewed, err := job.renew(cmd, c, path, token)
 				if err != nil {
 					return err
 				}
@@ -38,6 +46,7 @@ func (g commands) settle() *cobra.Command {
 			if err != nil {
 				return err
 			}
+			s.Result = job.result
 			settled, err := c.Client.Settle(cmd.Context(), api.SettleRequest{Path: path, LockToken: token, Settlement: s})
 			if err != nil {
 				return err
@@ -46,6 +55,7 @@ func (g commands) settle() *cobra.Command {
 		}),
 	}
 	how.flags(cmd)
+	job.flags(cmd)
 	return cmd
 }
 

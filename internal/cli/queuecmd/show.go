@@ -218,6 +218,9 @@ func queueDetail(q *broker.QueueInfo, state *api.QueueState) []any {
 	if q.MaxStateSize > 0 {
 		pairs = append(pairs, "max state size", q.MaxStateSize)
 	}
+	if j := q.Jobs; j.On() {
+		pairs = append(pairs, "jobs", fmt.Sprintf("up to %d finished ones are kept for %v; a debounced one waits at most %v", j.MaxFinished, j.Retention, j.MaxWait))
+	}
 	pairs = append(pairs, flowControlPairs(q)...)
 	if q.ValidateMessages {
 		pairs = append(pairs, "validate messages", "on")

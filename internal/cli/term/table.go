@@ -19,7 +19,7 @@ var (
 	}
 	// unbroken are columns that are worth nothing in part: what is copied into
 	// the next command, and what says what to do.
-	unbroken = []string{"HANDLE", "LOCK TOKEN", "MESSAGE ID"}
+	unbroken = []string{"HANDLE", "LOCK TOKEN", "MESSAGE ID", "JOB ID"}
 	// lines is how many lines a text may take in its column; 0 is all that it needs.
 	lines = map[string]int{"BODY": 1, "ADVICE": 0, "DETAIL": 0, "ERROR": 0, "VALUE": 0}
 )

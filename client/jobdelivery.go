@@ -1,0 +1,126 @@
+package client
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"time"
+
+	"parley/api"
+	"parley/broker"
+)
+
+// jobHeartbeat is how often the holder of a job asks whether it was cancelled. Every second heartbeat may carry progress.
+const jobHeartbeat = 500 * time.Millisecond
+
+// Context returns a context for the work on d. It ends with the context of Messages, and when d is settled. It also ends when the lock is lost or
+// d's job is cancelled, with [broker.ErrLockLost] or [broker.ErrJobCancelled] as its [context.Cause]. Abandon a cancelled job, so that it ends at
+// once; that counts no failure.
+func (d *Delivery) Context() context.Context {
+	if d.lock == nil {
+		return context.Background()
+	}
+	return d.lock.work
+}
+
+// CompleteWithResult is Complete for a job, and stores its result. If the job was cancelled, it ends as cancelled, and the error is
+// [broker.ErrJobCancelled].
+func (d *Delivery) CompleteWithResult(ctx context.Context, result []byte) error {
+	return d.settle(ctx, api.Settlement{Action: api.ActionComplete, Result: append([]byte{}, result...)})
+}
+
+// Progress reports how far d's job is, in at most 1 KiB, such as JSON. It never blocks: the latest is stored once a second, and when d is settled.
+// Once the job is known to be cancelled it returns [broker.ErrJobCancelled].
+func (d *Delivery) Progress(progress []byte) error {
+	if d.lock == nil || !d.lock.isJob {
+		return broker.ErrNotJobQueue.With("message %d of %q is not a job that Messages has locked, so it has no progress", d.SequenceNumber, d.Queue)
+	}
+	if err := broker.CheckJobProgress(progress); err != nil {
+		return err
+	}
+	if d.lock.settling.Load() {
+		return broker.ErrLockLost
+	}
+	d.lock.progress.Store(new(append([]byte{}, progress...)))
+	if cause := context.Cause(d.lock.work); endsWork(cause) {
+		return cause
+	}
+	return nil
+}
+
+// RenewWithProgress is Renew for a job, and stores its progress. Both return [broker.ErrJobCancelled] once the job is cancelled.
+func (c *Client) RenewWithProgress(ctx context.Context, queue, lockToken string, progress []byte) (api.Settled, error) {
+	if err := c.reportJob(ctx, queue, lockToken, append([]byte{}, progress...)); err != nil {
+		return api.Settled{}, err
+	}
+	return c.Renew(ctx, queue, lockToken)
+}
+
+func (c *Client) reportJob(ctx context.Context, queue, lockToken string, progress []byte) error {
+	answers, err := c.broker.ReportJobs(ctx, queue, []broker.JobReport{{Token: lockToken, Progress: progress}})
+	if err != nil {
+		return err
+	}
+	return answers[0]
+}
+
+// endsWork reports whether err means that the holder of a lock can no longer complete its message.
+func endsWork(err error) bool {
+	return errors.Is(err, broker.ErrLockLost) || errors.Is(err, broker.ErrJobCancelled)
+}
+
+// beat stores the job's progress and listens for its cancellation, until ctx ends.
+func (l *lock) beat(ctx context.Context) {
+	for n := 0; sleep(ctx, jobHeartbeat); n++ {
+		var err error
+		if n%2 == 0 {
+			err = l.storeProgress(ctx, true)
+		} else {
+			err = l.client.reportJob(ctx, l.path, l.token, nil)
+		}
+		if l.interruptFor(err) {
+			return
+		}
+	}
+}
+
+// storeProgress stores progress that is not stored yet. Without any, it calls Redis only if always is set.
+func (l *lock) storeProgress(ctx context.Context, always bool) error {
+	l.reporting.Lock()
+	defer l.reporting.Unlock()
+	var progress []byte
+	latest := l.progress.Load()
+	if latest != nil {
+		progress = *latest
+	} else if !always {
+		return nil
+	}
+	err := l.client.reportJob(ctx, l.path, l.token, progress)
+	if err == nil {
+		l.progress.CompareAndSwap(latest, nil)
+	}
+	return err
+}
+
+// receiveUncancelled is the broker's Receive, except that it releases jobs that are being cancelled instead of returning them, which ends them.
+func (c *Client) receiveUncancelled(ctx context.Context, path string, opt broker.ReceiveOptions) ([]broker.Delivery, error) {
+	for deadline := time.Now().Add(opt.Wait); ; opt.Wait = max(0, time.Until(deadline)) {
+		deliveries, err := c.broker.Receive(ctx, path, opt)
+		var cancelled []broker.Delivery
+		deliveries = slices.DeleteFunc(deliveries, func(d broker.Delivery) bool {
+			m := &d.Unit.Messages[0]
+			is := m.IsJob() && m.Properties[broker.PropertyCancelled] != ""
+			if is {
+				cancelled = append(cancelled, d)
+			}
+			return is
+		})
+		if len(cancelled) == 0 {
+			return deliveries, err
+		}
+		_ = c.finishBatch(ctx, path, cancelled, &broker.Settlement{Verdict: broker.VerdictRelease}, nil) // if this fails, the locks expire
+		if len(deliveries) > 0 || err != nil {
+			return deliveries, err
+		}
+	}
+}

@@ -52,7 +52,9 @@
 //	err = job.DecodeResult(&report) // an error if the job failed or was cancelled
 //
 // See [client.Client.StartJob], [client.Client.WaitJob], [client.Client.WatchJob] for progress, [client.Client.Job], [client.Client.Jobs],
-// [client.Client.CancelJob] and [client.Client.RetryJob]. A handler calls [native.Message.SetResult] and [native.Message.Progress]; a loop calls
+// [client.Client.CancelJob] and [client.Client.RetryJob]. They return a [parley/api.Job], and take a [parley/api.JobRef] with its queue and id.
+//
+// A handler calls [native.Message.SetResult] and [native.Message.Progress]; a loop calls
 // [client.Delivery.CompleteWithResult] and [client.Delivery.Progress], and learns of a cancellation from [client.Delivery.Context].
 //
 // # Other packages
@@ -67,7 +69,6 @@ import (
 	"context"
 	"time"
 
-	"parley/api"
 	"parley/broker"
 	"parley/client"
 	"parley/host/native"
@@ -84,10 +85,6 @@ type (
 	// Delivery is a message that a Client has received. See [client.Delivery] for its fields, and settle it with [client.Delivery.Complete],
 	// [client.Delivery.Abandon] or [client.Delivery.DeadLetter].
 	Delivery = client.Delivery
-	// Job is the status, progress and result of a message of a job queue. See [api.Job].
-	Job = api.Job
-	// JobRef names a job by its queue and id. See [api.JobRef].
-	JobRef = api.JobRef
 
 	// Handler handles the messages of one queue. Returning nil commits; an error or a panic rolls back.
 	Handler = native.Handler

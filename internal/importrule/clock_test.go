@@ -16,6 +16,7 @@ var timeOfDay = map[string]string{
 	"admin/authorize.go":                               "how old the cached definitions are",
 	"admin/cached.go":                                  "how old a cached value is",
 	"client/call.go":                                   "how long a call may wait",
+	"client/jobdelivery.go":                            "how long a receive may wait",
 	"broker/redisbroker/embedded.go":                   "what the embedded server's clock shows, which is the broker's",
 	"broker/redisbroker/internal/server/whoanswers.go": "how long an answer may take",
 	"broker/redisbroker/internal/server/connect.go":    "how long a call may wait",

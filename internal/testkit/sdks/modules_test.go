@@ -32,16 +32,16 @@ func TestTypeScriptModuleHasOnlyWhatItUses(t *testing.T) {
 	t.Parallel()
 	traces := map[string]string{
 		"Buffer": "readBigUInt64BE", "DOMParser": "normalizeLineEndings", "process": "emitWarning", "zlib": "maxOutputLength",
-		"host": "\x09parley_v1\x0bcompute_run", "subtle": "unwrapKey", "streams": "deflate-raw",
+		"subtle": "unwrapKey", "streams": "deflate-raw",
 		"Intl": "supportedLocalesOf", "dates": "Wednesday", "zones": "Asia/Kolkata", "zoneNames": "Eastern Standard Time", "currencies": "Swiss franc",
 	}
 	for _, c := range []struct{ script, has string }{
 		{`import * as zlib from "zlib"; export default () => [zlib, typeof DOMParser, typeof Buffer !== "undefined" && Buffer.from(""), process.env.NODE_ENV]`, ""},
 		{`export default () => [Buffer.from(process.env.A), new DOMParser()]`, "Buffer DOMParser process"},
-		{`export { gunzipSync as default } from "node:zlib"`, "Buffer zlib host streams"},
-		{`export default () => [crypto.subtle, CompressionStream]`, "host subtle streams"},
+		{`export { gunzipSync as default } from "node:zlib"`, "Buffer zlib streams"},
+		{`export default () => [crypto.subtle, CompressionStream]`, "subtle streams"},
 		{`export default () => new Date().toLocaleDateString()`, "Intl dates"},
-		{`export default () => new Intl.DateTimeFormat("en", {timeZone: "UTC"})`, "Intl dates zones host"},
+		{`export default () => new Intl.DateTimeFormat("en", {timeZone: "UTC"})`, "Intl dates zones"},
 		{`export default () => new Intl.NumberFormat("en", {style: "currency", currency: "CHF"})`, "Intl currencies"},
 	} {
 		wasm, err := compileScript(t, map[string]string{"handler.js": c.script, "package.json": `{"browser": {"zlib": false}}`})

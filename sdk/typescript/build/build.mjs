@@ -10,9 +10,6 @@ import { withPayload } from "./payload.mjs";
 /** `plugin inspect` lists the capability of each of these imports, so a module has one only if its code names the method. */
 const privileged = { queue_peek: /\bpeekQueue\b/, conversation_end: /\bendConversation\b/, queue_enable: /\benableQueue\b/ };
 
-/** A module that does not need these also runs on a host that lacks them. */
-const COMPUTE = ["compute_run", "compute_read"];
-
 /**
  * Polyfills that a module has only if its code needs them. They are large, or packages take their globals as a sign of a browser or of Node.
  * Those with a remedy can be reached without a global, by a name that is computed at run time.
@@ -58,11 +55,8 @@ try {
     throw new BuildError(`the engine cannot compile the bundle: ${error.message}`);
   });
   const omitted = Object.entries(privileged).flatMap(([name, method]) => (method.test(code) ? [] : [name]));
-  const data = await localeData(code);
-  const computes = data.hasTimeZones || code.includes(COMPUTE[0]) || ["compression", "subtle"].some((name) => onDemand[name]?.isNeeded(code));
-  if (!computes) omitted.push(...COMPUTE);
   const engine = await cached(["engine", ...omitted].join("-"), async () => buildEngine(await compileRuntime(), omitted));
-  writeFileSync(out, withPayload(engine, [bytecode, lines, files, ...polyfills, ...data.sections]));
+  writeFileSync(out, withPayload(engine, [bytecode, lines, files, ...polyfills, ...(await localeData(code))]));
 } catch (error) {
   if (!(error instanceof BuildError)) throw error;
   for (const line of error.message.split("\n")) console.error(`error: ${line}`);

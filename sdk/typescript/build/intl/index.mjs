@@ -60,7 +60,7 @@ const recorded = (name, record) => cached(`intl-${process.version}-${process.ver
  * @param {string} code the plugin's bundle
  */
 export async function localeData(code) {
-  if (!needsIntl(code)) return { sections: [], hasTimeZones: false };
+  if (!needsIntl(code)) return [];
   const imported = Intl.getCanonicalLocales(Array.from(code.matchAll(new RegExp(`${LOCALE_MARK}\\?\\.\\("([\\w-]+)"\\)`, "g")), (match) => match[1]));
   /** @type {Buffer[]} */
   const sections = [];
@@ -76,5 +76,5 @@ export async function localeData(code) {
     for (const tag of synonymsOf(locale)) directory.locales[tag.toLowerCase()] ??= { tag, resolved: new Intl.NumberFormat(tag).resolvedOptions().locale, sections: numbers };
   }
   if (imported.length > 0 || (DATES.test(code) && /\btimeZone\b/.test(code))) directory.zones = sections.push(await recorded("zones", recordZones));
-  return { sections: [Buffer.from(JSON.stringify(directory)), ...sections], hasTimeZones: directory.zones !== undefined };
+  return [Buffer.from(JSON.stringify(directory)), ...sections];
 }

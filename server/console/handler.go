@@ -77,6 +77,10 @@ func (h *Handler) messageURL(path string, seq int64) string {
 	return h.url("message", "path", path, "seq", seq)
 }
 
+func (h *Handler) jobURL(queue, id, uid string) string {
+	return h.url("queue/job", "name", queue, "id", id, "uid", uid)
+}
+
 // externalTraceURL returns "" unless a tracing backend is configured.
 func (h *Handler) externalTraceURL(traceID string) string {
 	if traceID == "" {

@@ -122,6 +122,8 @@ const maxEditableBytes = 1 << 20
 // whyNotEditable returns "" for a message that the editor can replace.
 func whyNotEditable(m *broker.Message) string {
 	switch {
+	case m.JobUID != "":
+		return "the message of a job cannot be edited; cancel the job and start it again"
 	case m.Conversation != "":
 		return "a message of a conversation cannot be edited"
 	case m.Status == broker.StatusScheduled || m.Status == broker.StatusDeferred:

@@ -103,6 +103,9 @@ func (v *visit) fillMessages(p *queuePage) (err error) {
 	p.States = []stateTab{
 		{"", p.Backlog + n.Scheduled + n.Deferred}, {"ready", n.Ready}, {"locked", n.Locked}, {"retrying", n.Retrying}, {"scheduled", n.Scheduled}, {"deferred", n.Deferred},
 	}
+	if p.Info.Jobs.On() { // a job cannot be deferred
+		p.States = p.States[:len(p.States)-1]
+	}
 	state := slices.IndexFunc(p.States, func(t stateTab) bool { return t.State == v.Param("state") })
 	if state < 0 {
 		return broker.ErrInvalid.With("state must be ready, locked, retrying, scheduled or deferred")
@@ -188,6 +191,9 @@ func sendMessage(v *visit) error {
 	if err != nil {
 		return v.renderQueue("send", err)
 	}
+	if v.Param("job") != "" {
+		return v.startJob(name, m)
+	}
 	receipt, err := v.admin.Client().Send(v.ctx, name, m)
 	if err != nil {
 		return v.renderQueue("send", err)
@@ -197,4 +203,16 @@ func sendMessage(v *visit) error {
 		text = fmt.Sprintf("%s has already had a message with the id %s, and dropped this one.", name, receipt.MessageID)
 	}
 	return v.done(v.url("queue", "name", name, "tab", "send"), text)
+}
+
+func (v *visit) startJob(queue string, m api.Outgoing) error {
+	job, err := v.admin.Client().StartJob(v.ctx, queue, m)
+	if err != nil {
+		return v.renderQueue("send", err)
+	}
+	text := "Started the job."
+	if job.Duplicate {
+		text = "This job already has the id, so no other was started."
+	}
+	return v.done(v.jobURL(queue, job.ID, job.UID), text)
 }

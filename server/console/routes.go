@@ -28,6 +28,11 @@ var routes = []route{
 	{"GET /queue", reader, showQueue},
 	{"POST /queue/status", writer, setQueueStatus},
 	{"POST /queue/send", writer, sendMessage},
+	{"GET /queue/jobs", reader, showJobs},
+	{"GET /queue/job", reader, showJob},
+	{"GET /queue/job/result", reader, downloadResult},
+	{"POST /queue/job/cancel", writer, cancelJob},
+	{"POST /queue/job/retry", writer, retryJob},
 
 	{"GET /message", reader, showMessage},
 	{"GET /message/body", reader, downloadBody},

@@ -23,7 +23,7 @@ const markup = `"'><xss a=1>`
 // shop is a set of entities whose every name and text starts with label.
 type shop struct {
 	orders, stock, topic, plugin, schedule string
-	handle, messageID                      string
+	handle, messageID, reports             string
 	deadLetter, poison                     int64
 }
 
@@ -80,6 +80,11 @@ func (s *site) addShop(label string) shop {
 		Kind: broker.StepAttempt, At: time.Now(), Queue: shop.orders, MessageID: shop.messageID, Number: shop.deadLetter, Text: label, Plugin: label, TraceID: label,
 	}}))
 
+	shop.reports = label + "reports"
+	s.addJobQueue(shop.reports)
+	s.runJob(shop.reports, shop.messageID, label)(label)
+	s.deadLetter(shop.reports, api.Outgoing{MessageID: shop.messageID + "2"}, label+"reason", label+"description")
+
 	stuck := broker.StuckRow{ID: label + "row", Queue: label + "missing", SessionID: label, Created: time.Now(), Error: label + "rejected"}
 	s.ok(s.broker.ReportDatabase(s.ctx, broker.DatabaseReport{Name: label + "db", Error: label, StuckRows: 1, Stuck: []broker.StuckRow{stuck}}))
 	s.handler.invalidate()
@@ -92,6 +97,7 @@ func (shop shop) pages() []string {
 		"", "queues?q=" + url.QueryEscape(markup), "deadletters?by=none&q=" + url.QueryEscape(markup),
 		"trace?id=" + url.QueryEscape(shop.messageID), "message?seq=1&path=" + url.QueryEscape(shop.orders), "queue?name=" + url.QueryEscape(shop.stock),
 		"topic?test=1&name=" + url.QueryEscape(shop.topic) + "&properties=" + url.QueryEscape("note="+markup),
+		"queue/jobs?name=" + url.QueryEscape(shop.reports),
 	}
 }
 
@@ -101,6 +107,8 @@ func (shop shop) changes() map[string]url.Values {
 	return map[string]url.Values{
 		"queue/status":         {"name": {shop.stock}, "status": {"active"}},
 		"queue/send":           {"name": {shop.orders}},
+		"queue/job/cancel":     {"name": {shop.reports}, "id": {shop.messageID + "2"}},
+		"queue/job/retry":      {"name": {shop.reports}, "id": {shop.messageID + "2"}},
 		"message/deadletter":   {"path": {shop.stock}, "seq": {"1"}},
 		"message/edit":         {"path": {dead}, "seq": {"1"}, "body": {"x"}},
 		"deadletters/resubmit": {"item": {"1:" + dead}, "id": {"0123456789"}},
@@ -223,7 +231,7 @@ func TestAScopeHidesAndProtectsOtherEntities(t *testing.T) {
 	s := withQueues(t)
 	own, foreign := s.addShop("own-"), s.addShop("secret-")
 	b := s.login(api.RoleManage, "own-*")
-	b.get("").want(http.StatusOK, "own-stock is OFF", "of 3 queues")
+	b.get("").want(http.StatusOK, "own-stock is OFF", "of 4 queues")
 	b.crawl(func(r response) {
 		if r.want(http.StatusOK); strings.Contains(r.body, "secret-") || strings.Contains(r.body, "plugin/rollback") {
 			t.Errorf("%s shows too much: %s", r.Request.URL, r.text())
@@ -247,7 +255,7 @@ func TestAScopeHidesAndProtectsOtherEntities(t *testing.T) {
 	if d := cmp.Diff(before, s.dump()); d != "" {
 		t.Errorf("a request outside the scope changed something:\n%s", d)
 	}
-	b.finish("deadletters/resubmit", b.get("deadletters/resubmit").form("deadletters/resubmit")).want(http.StatusOK, "Resubmitted 1 of 1")
+	b.finish("deadletters/resubmit", b.get("deadletters/resubmit").form("deadletters/resubmit")).want(http.StatusOK, "Resubmitted 2 of 2")
 	s.wantCounts(foreign.orders, 1, 1)
 }
 

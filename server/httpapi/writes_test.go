@@ -34,6 +34,8 @@ var writes = []struct{ reach, api, body, console string }{
 	{inside, "POST /v1/deadletters/purge?queue=shop-later&reason=None", "", "/deadletters/purge?confirm=purge+0&queue=shop-later&reason=None&until=0"},
 	{inside, "POST /v1/queues/shop/resubmit-jobs/j/resume", "", "/job/resume?job=j&path=shop/$DeadLetterQueue"},
 	{across, "POST /v1/queues/shop-later/resubmit-jobs/j/resume", "", "/job/resume?job=j&path=shop-later/$DeadLetterQueue"},
+	{inside, "POST /v1/queues/shop-reports/jobs/{job}/cancel", "", "/queue/job/cancel?name=shop-reports&id={job}"},
+	{inside, "POST /v1/queues/shop-reports/jobs/{job}/retry", "", "/queue/job/retry?name=shop-reports&id={job}"},
 	{inside, "POST /v1/bulk-actions/{action}/resume", "", "/job/resume?id={action}"},
 	{inside, "POST /v1/bulk-actions/{action}/cancel", "", "/job/cancel?id={action}"},
 	{inside, "POST /v1/dialogs/{//shop/Stock}/end", `{"error_code":1,"description":"d"}`, "/conversation/end?code=1&description=d&handle={//shop/Stock}"},
@@ -48,12 +50,17 @@ const inside, across = "shop* shop*,bank*", "shop*,bank*"
 
 var placeholder = regexp.MustCompile(`\{[^}]+\}`)
 
-// fill replaces a placeholder with something new: a dead letter, a bulk action, a dialog to a service, or a message in a queue.
+// fill replaces a placeholder with something new: a dead letter, a failed job, a bulk action, a dialog to a service, or a message in a queue.
 func (x *rig) fill(line string) string {
 	return placeholder.ReplaceAllStringFunc(line, func(name string) string {
 		switch name = strings.Trim(name, "{}"); {
 		case name == "dead":
 			return x.deadLetter("shop", "a", "Bad")
+		case name == "job":
+			job, err := x.client.StartJob(x.t.Context(), "shop-reports", api.Outgoing{})
+			must(x.t, err)
+			x.want(200, fmt.Sprintf("POST /v1/queues/shop-reports/messages/%d/dead-letter", job.SequenceNumber), "")
+			return job.ID
 		case name == "action":
 			action, run, err := x.admin.StartBulkAction(x.t.Context(), api.BulkRequest{Queue: "shop-web"})
 			must(x.t, err)
@@ -73,6 +80,7 @@ func TestEveryWriteAgreesForEveryRoleAndScope(t *testing.T) {
 	x.deadLetter("shop-later", "a", "Bad")
 	x.deadLetter("shop-later", "a", "Bad")
 	x.want(200, "POST /v1/apply", `{name: more, queues: [{name: shop-later, forward_to: bank}], schedules: [{name: leaking, cron: "0 2 * * *", queue: shop-relay}]}`)
+	x.want(200, "POST /v1/apply", `{name: jobs, queues: [{name: shop-reports, jobs: {}}]}`)
 	handler, err := console.New(console.Options{Admin: x.admin})
 	must(t, err)
 	t.Cleanup(handler.Close)
@@ -89,9 +97,12 @@ func TestEveryWriteAgreesForEveryRoleAndScope(t *testing.T) {
 			for _, w := range writes {
 				inScope := scope == "" || slices.Contains(strings.Fields(w.reach), scope)
 				allowed := inScope && role == api.RoleManage
-				// The role send exists for these requests, and cannot use the console at all.
+				// The role send exists for these requests, and cannot use the console at all. It finds no job but its own to cancel.
 				sends := inScope && role == api.RoleSend && (strings.HasSuffix(w.api, "/messages") || strings.HasSuffix(w.api, "/end"))
 				got := user.do(x.fill(w.api), w.body).StatusCode
+				if role == api.RoleSend && strings.HasSuffix(w.api, "{job}/cancel") && got == 404 {
+					got = 403
+				}
 				if (got != 403) != (allowed || sends) || got == 401 || got == 422 || got >= 500 {
 					t.Errorf("%s as %s of %q: got %d, want allowed %v", w.api, role, scope, got, allowed || sends)
 				}

@@ -43,6 +43,7 @@ before(async () => {
   stack.deadLetter("refunds", 12, "Timeout", "the gateway timed out after 3007 ms", "--type", "Charge", "--body", "{}");
   stack.deadLetter("payments", 1, "BadCurrency", "no rate for EURO", "--id", "order-7", "--body", `{"id":${BIG_NUMBER},"currency":"EURO"}`);
   stack.deadLetter("refunds", 1, MARKUP, MARKUP, "--type", MARKUP, "--id", MARKUP, "--prop", `note=${MARKUP}`, "--body", MARKUP);
+  stack.deadLetter("reports", 1, MARKUP, MARKUP, "--id", MARKUP, "--body", "x");
   [{ conversation_handle: conversation }] = stack.parley("dialog", "begin", "--from", "//shop/Workstation", "--to", "//shop/Inventory");
   stack.parley("dialog", "send", conversation, "--body", '{"part":"shaft-2"}');
   stack.parley("plugin", "deploy", "shop", "--file", "canary.wasm", "--canary", "50%");
@@ -80,7 +81,9 @@ const PAGES = {
   edit: "/message/edit?path=refunds&seq=13",
   resubmit: "/deadletters/resubmit",
   purge: "/deadletters/purge",
-  jobs: "/jobs",
+  bulk: "/jobs",
+  jobs: "/queue/jobs?name=reports",
+  failedJob: `/queue/job?name=reports&id=${encodeURIComponent(MARKUP)}`,
   trace: "/trace?id=order-7",
   map: "/map",
   topics: "/topics",
@@ -159,7 +162,7 @@ test("a group is resubmitted once, despite a double click", async () => {
   await page.getByLabel("Rate").fill("40");
   await button("Resubmit 42 dead letters").dblclick();
   await shows("Resubmitted 42 of 42");
-  await checkPage("job");
+  await checkPage("bulk-action");
   assert.deepEqual([stack.queue("payments").counts.ready, stack.queue("refunds").counts.ready], [30, 12]);
   assert.equal(await page.locator("tbody .badge").first().textContent(), "resubmitted");
   stack.parley("receive", "payments", "--max", "30");
@@ -181,6 +184,19 @@ test("an edit shows its diff and keeps large numbers exact", async () => {
   await button("Resubmit with these changes").click();
   await shows("Resubmitted as message");
   assert.equal(stack.parley("receive", "payments")[0].body, `{"id":${BIG_NUMBER},"currency":"EUR"}`);
+});
+
+test("a job is retried, and its page follows it to its end", async () => {
+  await page.goto("/queue?name=reports");
+  await link("Jobs").click();
+  await page.getByLabel("Open a job by its id").fill(MARKUP);
+  await button("Open").click();
+  await button("Retry now").click();
+  await page.getByRole("heading", { name: "queued" }).waitFor();
+  stack.parley("receive", "reports");
+  await shows("The handler set no result");
+  await checkPage("job");
+  assert.equal(await page.locator("[data-live], main form").count(), 0);
 });
 
 test("a canary is compared and rolled back", async () => {

@@ -22,6 +22,7 @@ queues:
   - {name: audit}
   - {name: inventory, retention: on}
   - {name: workstations}
+  - {name: reports, jobs: {}}
 services:
   - {name: //shop/Inventory, queue: inventory, contracts: [DEFAULT]}
   - {name: //shop/Workstation, queue: workstations}

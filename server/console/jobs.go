@@ -1,0 +1,119 @@
+package console
+
+import (
+	"fmt"
+	"time"
+
+	"parley/api"
+	"parley/broker"
+	"parley/internal/english"
+	"parley/server/console/internal/view"
+)
+
+type jobsPage struct {
+	queuePage
+	Statuses []stateTab
+	Rows     []jobRow
+	Cursor   string // of the next page; "" on the last
+}
+
+type jobRow struct {
+	*api.Job
+	Meter     *view.Progress
+	LastError string
+}
+
+func newJobRow(job *api.Job) jobRow {
+	return jobRow{job, view.NewProgress(job.Stored.Progress), english.Truncate(job.Error.String(), 300)}
+}
+
+func showJobs(v *visit) error {
+	name := v.Param("name")
+	found, err := v.admin.Jobs(v.ctx, api.JobsRequest{Queue: name, Status: broker.JobStatus(v.Param("status")), Cursor: v.Param("from"), Max: pageSize})
+	if err != nil {
+		return err
+	}
+	q, err := v.admin.Queue(v.ctx, name)
+	if err != nil {
+		return err
+	}
+	p := jobsPage{queuePage: queuePage{queueRow: newQueueRow(&q, nil), Tab: "jobs"}, Statuses: []stateTab{{}}, Cursor: found.Next}
+	for _, status := range broker.JobStatuses() {
+		p.Statuses = append(p.Statuses, stateTab{string(status), found.Counts[status]})
+		p.Statuses[0].Count += found.Counts[status]
+	}
+	for i := range found.Jobs {
+		p.Rows = append(p.Rows, newJobRow(&found.Jobs[i]))
+	}
+	return v.render("jobs", "queues", "Jobs of "+name, p)
+}
+
+type jobPage struct {
+	jobRow
+	View        view.Body     // of the result
+	Took        time.Duration // from its first attempt to its end
+	MessagePath string        // where its message or dead letter is; "" once that is gone
+
+	Unfinished, Cancellable bool
+}
+
+func (v *visit) requestedJob() api.JobRef {
+	return api.JobRef{Queue: v.Param("name"), ID: v.Param("id"), UID: v.Param("uid")}
+}
+
+func showJob(v *visit) error {
+	ref := v.requestedJob()
+	job, err := v.admin.Job(v.ctx, ref)
+	if err != nil {
+		return err
+	}
+	if ref.UID == "" { // the uid keeps the page on this job when its id is used again
+		return v.redirect(v.jobURL(job.Queue, job.ID, job.UID))
+	}
+	stored := job.Stored
+	p := jobPage{jobRow: newJobRow(&job), View: view.NewBody(stored.Result, v.Param("view")), Unfinished: !job.Status.Done() || job.Cancelling}
+	if stored.DeadLettered {
+		p.MessagePath = api.DeadLetterPath(job.Queue)
+	} else if !job.Status.Done() && job.After == "" {
+		p.MessagePath = job.Queue
+	}
+	p.Cancellable = !job.Cancelling && (!job.Status.Done() || stored.DeadLettered)
+	if !stored.StartedAt.IsZero() && !stored.FinishedAt.IsZero() {
+		p.Took = stored.FinishedAt.Sub(stored.StartedAt)
+	}
+	return v.render("job", "queues", fmt.Sprintf("Job %s of %s", job.ID, job.Queue), p)
+}
+
+func downloadResult(v *visit) error {
+	job, err := v.admin.Job(v.ctx, v.requestedJob())
+	if err != nil {
+		return err
+	}
+	if job.Stored.Result == nil {
+		return broker.ErrJobStatus.With("the job is %s, and has no result", job.Status)
+	}
+	v.w.Header().Set("Content-Type", "application/octet-stream")
+	v.w.Header().Set("Content-Disposition", `attachment; filename="result.bin"`)
+	_, _ = v.w.Write(job.Stored.Result) // the browser has gone
+	return nil
+}
+
+func cancelJob(v *visit) error {
+	job, err := v.admin.CancelJob(v.ctx, v.requestedJob())
+	if err != nil {
+		return err
+	}
+	text := "The job is " + string(job.Status) + "."
+	if job.Cancelling {
+		text = "The cancel is accepted. The job ends when its worker has stopped."
+	}
+	return v.done(v.jobURL(job.Queue, job.ID, job.UID), text)
+}
+
+func retryJob(v *visit) error {
+	job, err := v.admin.RetryJob(v.ctx, v.requestedJob())
+	if err != nil {
+		return err
+	}
+	return v.done(v.jobURL(job.Queue, job.ID, job.UID), "The job is back in the queue.")
+}

@@ -21,6 +21,8 @@ type QueueMeasures struct {
 	Armed      int64     // what waits for its time: timers of conversations, schedules, scheduled messages
 	Late       int64     // of them, what should have happened LateAfter ago or earlier
 	OldestDead time.Time // when the oldest dead letter died; zero: there is none
+
+	JobCounts map[JobStatus]int64 // nil unless it is a job queue
 }
 
 // MaxMeasuredReasons is how many reasons of dead letters Measure tells of one queue: handlers invent them.

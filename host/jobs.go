@@ -33,6 +33,11 @@ func (inv *Invocation) ReportProgress(progress []byte) error {
 	return nil
 }
 
+// CancelledJob reports whether the attempt that asked for settlement ended because its job was cancelled: it was interrupted, or its commit was rejected.
+func (s Settled) CancelledJob(settlement *broker.Settlement) bool {
+	return s.Consequence == broker.Released && (settlement.JobCancelled || errors.Is(s.Err, broker.ErrJobCancelled))
+}
+
 // runningJobs are the attempts at jobs of one queue. One call carries the progress of all of them and brings back their cancellations.
 type runningJobs struct {
 	mu       sync.Mutex // guards the fields below and those of the attempts

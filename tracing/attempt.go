@@ -37,6 +37,8 @@ type attempt struct {
 	settled   host.Settled
 	dead      bool // its host died; nothing but the message is known
 	uncertain bool // it may never have started
+
+	deadLetters bool // its commit dead-letters a message
 }
 
 // lead is what is kept of the message that names an attempt. The message itself would keep all of its properties alive.
@@ -47,6 +49,7 @@ type lead struct {
 	repeats                         bool // it comes again and again, of what one attempt did
 	deliveries                      int
 	sender                          trace.SpanContext // not valid without one
+	jobEnqueued                     time.Time         // zero unless it is the message of a job
 }
 
 // leadOf is the message of a unit that names the attempt: the one that failed most often, the first of those. It
@@ -71,7 +74,16 @@ func newLead(m *broker.Message, sender trace.SpanContext) lead {
 	return lead{
 		id: m.MessageID, kind: m.Type, conversation: m.Conversation, session: m.SessionID, number: m.SequenceNumber, resubmitted: m.Resubmitted,
 		repeats: m.Properties[broker.PropertyPlanned] != "", deliveries: m.DeliveryCount, sender: sender, hops: m.Properties[broker.PropertyHops],
+		jobEnqueued: jobEnqueued(m),
 	}
+}
+
+// jobEnqueued returns when the message of a job was enqueued, and the zero time for any other message.
+func jobEnqueued(m *broker.Message) time.Time {
+	if !m.IsJob() {
+		return time.Time{}
+	}
+	return m.EnqueuedAt
 }
 
 // apart is a message of a unit that commits without consuming it.
@@ -103,7 +115,7 @@ func (at *attempt) free() {
 func (t *Telemetry) Attempt(a *host.Attempt) host.AttemptSpan {
 	if t.unsampled(a) {
 		u := spareUntraced.Get().(*untraced)
-		u.t, u.told = t, *a
+		u.t, u.told, u.jobEnqueued = t, *a, jobEnqueued(&a.Unit.Messages[0])
 		return u
 	}
 	return t.newAttempt(a)
@@ -222,12 +234,22 @@ func (at *attempt) Ran(res *host.Result) {
 	if at.traced && res.Settlement.Verdict == broker.VerdictCommit && res.Settlement.Unit != nil {
 		at.setApart(res.Settlement.Unit.Messages, res.Settlement.Effects)
 	}
-	at.result = *res
+	at.result, at.deadLetters = *res, deadLetters(&res.Settlement)
 	at.result.Settlement.Effects = nil // not kept alive by a span that waits
 	at.result.Settlement.Unit = nil
 	if !at.traced {
 		at.result.Logs, at.result.Spans, at.result.Calls, at.result.Statements = nil, nil, nil, nil
 	}
+}
+
+// deadLetters reports whether one of the effects of s dead-letters a message.
+func deadLetters(s *broker.Settlement) bool {
+	for i := range s.Effects {
+		if s.Effects[i].Kind == broker.EffectDeadLetter {
+			return true
+		}
+	}
+	return false
 }
 
 // Revise implements host.Revised.

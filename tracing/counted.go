@@ -18,7 +18,7 @@ type counted struct {
 	start                             time.Time
 	attempts, fuel, losses, webhooks  family[*counter]
 	process, handler, settle, scripts family[*histogram]
-	requests                          family[*histogram]
+	requests, jobs                    family[*histogram]
 }
 
 // counter is one series of a sum.
@@ -71,6 +71,7 @@ func newFamily[T any](name, what string, create func(attribute.Set) T) family[T]
 var (
 	durations       = []float64{.00005, .0001, .00025, .0005, .001, .0025, .005, .01, .025, .05, .1, .25, .5, 1, 2.5, 5, 10, 30}
 	scriptDurations = []float64{.0001, .00025, .0005, .001, .0025, .005, .01, .05, .25, 1, 5}
+	jobDurations    = []float64{.005, .025, .1, .25, .5, 1, 2.5, 5, 10, 30, 60, 120, 300, 900, 1800, 3600, 4 * 3600, 24 * 3600} // a job may wait for hours
 )
 
 func newCounted() *counted {
@@ -86,6 +87,8 @@ func newCounted() *counted {
 		handler:  newFamily(metricNames.HandlerDuration, "Duration of handlers", usual),
 		settle:   newFamily(metricNames.SettleDuration, "Duration of the calls that settled attempts", usual),
 		requests: newFamily(metricNames.RequestDuration, "Duration of requests to the HTTP API, long polls and streams included", usual),
+		jobs: newFamily(metricNames.JobDuration, "Time from when a job was enqueued to the attempt that ended it",
+			func(attribute.Set) *histogram { return newHistogram(jobDurations) }),
 		scripts: newFamily(metricNames.ScriptDuration, "Duration of the calls of the broker's scripts, network included",
 			func(attribute.Set) *histogram { return newHistogram(scriptDurations) }),
 	}
@@ -96,7 +99,7 @@ func (c *counted) counters() []*family[*counter] {
 }
 
 func (c *counted) histograms() []*family[*histogram] {
-	return []*family[*histogram]{&c.process, &c.handler, &c.settle, &c.scripts, &c.requests}
+	return []*family[*histogram]{&c.process, &c.handler, &c.settle, &c.scripts, &c.requests, &c.jobs}
 }
 
 // Produce implements metric.Producer of the SDK.

@@ -13,9 +13,9 @@ import (
 
 // queueGauges are those of queues, which any host can tell.
 type queueGauges struct {
-	messages, conversations, off, queueReaders, transmission, blocked, timers, dead metric.Int64ObservableGauge
-	arrivals, deadAdded, deadReasons                                                metric.Int64ObservableCounter
-	age, deadAge                                                                    metric.Float64ObservableGauge
+	messages, conversations, off, queueReaders, transmission, blocked, timers, dead, jobs metric.Int64ObservableGauge
+	arrivals, deadAdded, deadReasons                                                      metric.Int64ObservableCounter
+	age, deadAge                                                                          metric.Float64ObservableGauge
 }
 
 func makeQueueGauges(k *maker) queueGauges {
@@ -29,6 +29,7 @@ func makeQueueGauges(k *maker) queueGauges {
 		transmission:  k.gauge(metricNames.QueueTransmission, "Messages in the transmission queue, by the reason that blocks the first"),
 		blocked:       k.gauge(metricNames.QueueBlocked, "Maintenance tasks that cannot make progress; parley queue show has the reasons"),
 		timers:        k.gauge(metricNames.QueueTimers, "Timers, schedules and scheduled messages that wait for their time, and those that are late"),
+		jobs:          k.gauge(metricNames.QueueJobs, "Jobs by status; finished ones while they are kept"),
 		dead:          k.gauge(metricNames.DeadLetters, "Dead letters by reason"),
 		deadAge:       k.seconds(metricNames.DeadAge, "Age of the oldest dead letter, 0 without one"),
 		deadAdded:     k.counter(metricNames.DeadAdded, "Messages that ever became dead letters"),
@@ -73,6 +74,9 @@ func (g *queueGauges) readQueue(q *broker.QueueMeasures, limit *reasonLimit, o m
 	set := metric.WithAttributes(name)
 	for state, n := range states(&q.Counts) {
 		o.ObserveInt64(g.messages, n, metric.WithAttributes(name, attr.State.String(state)))
+	}
+	for status, n := range q.JobCounts {
+		o.ObserveInt64(g.jobs, n, metric.WithAttributes(name, attr.State.String(string(status))))
 	}
 	o.ObserveFloat64(g.age, since(q.Oldest, q.At), set)
 	o.ObserveInt64(g.arrivals, q.Arrived, set)

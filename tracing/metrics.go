@@ -19,7 +19,7 @@ import (
 type metrics struct {
 	*counted
 	reasons reasonLimit
-	found   sync.Map // attemptKey → *attemptSeries, name of a script → *histogram
+	found   sync.Map // attemptKey → *attemptSeries, name of a script or jobKey → *histogram
 
 	mu       sync.Mutex // guards monitors
 	monitors func() []host.MonitorInfo
@@ -27,6 +27,12 @@ type metrics struct {
 
 // attemptKey says which series an attempt adds to.
 type attemptKey struct{ queue, plugin, outcome, reason string }
+
+// jobKey says which series of parley.job.duration a job adds to.
+type jobKey struct {
+	queue  string
+	status broker.JobStatus
+}
 
 // attemptSeries are those that attempts of one attemptKey add to.
 type attemptSeries struct {
@@ -75,6 +81,7 @@ func (m *metrics) attempt(at *attempt) {
 		span = at.context
 	}
 	s.add(at.result.Fuel, at.start, at.ended, &at.settled, span)
+	m.jobEnded(jobKey{at.queue, at.jobStatus()}, at.lead.jobEnqueued, span)
 }
 
 // add counts an attempt whose handler ran from start until ended, which is zero when it never ran to an end.
@@ -91,6 +98,19 @@ func (s *attemptSeries) add(fuel uint64, start, ended time.Time, settled *host.S
 	}
 	s.process.record(end.Sub(start), span, end)
 	s.handler.record(ended.Sub(start), span, end)
+}
+
+// jobEnded records the duration of a job. It does nothing without a status or a time of enqueueing.
+func (m *metrics) jobEnded(k jobKey, enqueued time.Time, span trace.SpanContext) {
+	if enqueued.IsZero() || k.status == "" {
+		return
+	}
+	h, ok := m.found.Load(k)
+	if !ok {
+		h, _ = m.found.LoadOrStore(k, m.jobs.of(attr.Destination.String(label(k.queue)), attr.State.String(string(k.status))))
+	}
+	now := time.Now()
+	h.(*histogram).record(max(now.Sub(enqueued), 0), span, now) // Redis's clock may be ahead
 }
 
 func (m *metrics) leaseLost(queue string, units int) {

@@ -16,7 +16,7 @@ var metricNames = struct {
 	Turns, Activation, Instances, Spares, CompileDuration                                      string
 	Hosts, RedisUp, RedisMemory, RedisLimit, ScriptDuration, Dropped, Build                    string
 	DatabaseUp, PendingReceipts, OutboxLag, OutboxStuck, RewoundQueues                         string
-	RequestDuration, WebhookRejections                                                         string
+	RequestDuration, WebhookRejections, QueueJobs, JobDuration                                 string
 }{
 	RequestDuration:    "http.server.request.duration",
 	WebhookRejections:  "parley.webhook.rejections",
@@ -39,6 +39,8 @@ var metricNames = struct {
 	DeadAge:            "parley.queue.dead_letters.age",
 	DeadAdded:          "parley.queue.dead_letters.added",
 	DeadReasons:        "parley.queue.dead_letters.reasons",
+	QueueJobs:          "parley.queue.jobs",
+	JobDuration:        "parley.job.duration",
 	QueueReady:         "parley.queue.ready",
 	Readers:            "parley.readers",
 	ReadersMax:         "parley.readers.max",

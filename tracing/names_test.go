@@ -32,7 +32,7 @@ func everything(t *testing.T) *bundle {
 		o.Prometheus = "127.0.0.1:0"
 		o.Measure = func(context.Context) (broker.Measures, error) {
 			q := broker.QueueInfo{Transmit: []broker.TransmitInfo{{Waiting: 1}}, DeadReasons: []broker.ReasonCount{{Reason: "NoPrice", Ever: 1}}}
-			return broker.Measures{Queues: []broker.QueueMeasures{{QueueInfo: q}}, Servers: []broker.ServerMemory{{Addr: "redis:6379", Limit: 1}}, Databases: []broker.DatabaseReport{{Name: "shop"}}}, nil
+			return broker.Measures{Queues: []broker.QueueMeasures{{QueueInfo: q, JobCounts: map[broker.JobStatus]int64{broker.JobQueued: 1}}}, Servers: []broker.ServerMemory{{Addr: "redis:6379", Limit: 1}}, Databases: []broker.DatabaseReport{{Name: "shop"}}}, nil
 		}
 	})
 	b.Watch(func() []host.MonitorInfo {
@@ -57,6 +57,7 @@ func everything(t *testing.T) *bundle {
 	m.DeliveryCount = 1
 	b.deliver([]broker.Message{m, m}, host.Result{Settlement: broker.Settlement{Effects: []broker.Effect{{Kind: broker.EffectDeadLetter, Index: 1, Reason: "Unwanted"}}}}, broker.Committed)
 	b.Died(&broker.DeadAttempt{Queue: "orders", Message: m, Uncertain: true})
+	b.deliver(jobMessage("j1"), host.Result{}, broker.Committed)
 	b.LeaseLost("orders", "r", 1)
 	return b
 }

@@ -19,7 +19,14 @@ var outcomes = [...]string{
 func Outcome(c broker.Consequence) string { return outcomes[c] }
 
 // outcome returns the value of parley.outcome.
-func (at *attempt) outcome() string { return outcomes[at.settled.Consequence] }
+func (at *attempt) outcome() string {
+	if at.cancelled() {
+		return string(broker.JobCancelled)
+	}
+	return outcomes[at.settled.Consequence]
+}
+
+func (at *attempt) cancelled() bool { return at.settled.CancelledJob(&at.result.Settlement) }
 
 // reason says why the attempt did not commit: an outcome reason, the dead-letter reason, or "".
 func (at *attempt) reason() string { return at.result.Settlement.ReasonFor(at.settled.Consequence) }
@@ -28,6 +35,8 @@ func (at *attempt) reason() string { return at.result.Settlement.ReasonFor(at.se
 func (at *attempt) description() string {
 	s := &at.result.Settlement
 	switch {
+	case at.cancelled():
+		return ""
 	case at.settled.Err != nil:
 		return at.settled.Err.Error()
 	case s.Verdict == broker.VerdictDeadLetter:
@@ -40,4 +49,17 @@ func (at *attempt) description() string {
 // the next one cured does not make the trace an error.
 func (at *attempt) final() bool {
 	return at.settled.Consequence == broker.DeadLettered || at.settled.Consequence == broker.QueueTurned
+}
+
+// jobStatus returns the status in which the attempt leaves its job, or "" if the job goes on.
+func (at *attempt) jobStatus() broker.JobStatus {
+	switch c := at.settled.Consequence; {
+	case at.cancelled():
+		return broker.JobCancelled
+	case c == broker.DeadLettered, c == broker.Committed && at.deadLetters:
+		return broker.JobFailed
+	case c == broker.Committed:
+		return broker.JobCompleted
+	}
+	return ""
 }

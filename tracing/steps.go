@@ -67,7 +67,7 @@ func (t *Telemetry) endSteps(ctx context.Context) {
 // kept reports whether the attempt is to be found by parley trace: always when it did not commit.
 func (at *attempt) kept() bool {
 	c := at.settled.Consequence
-	return at.t.steps != nil && (at.traced || c != broker.Committed && c != broker.Released)
+	return at.t.steps != nil && (at.traced || at.cancelled() || c != broker.Committed && c != broker.Released)
 }
 
 // step implements stepper.

@@ -18,6 +18,8 @@ type untraced struct {
 	ended time.Time // of the handler; zero without metrics
 	fuel  uint64
 	whole *attempt // nil until it is needed
+
+	jobEnqueued time.Time // zero unless it runs a job
 }
 
 var spareUntraced = sync.Pool{New: func() any { return new(untraced) }}
@@ -54,7 +56,7 @@ func (u *untraced) Traceparent() string {
 // Ran implements host.AttemptSpan.
 func (u *untraced) Ran(res *host.Result) {
 	switch s := &res.Settlement; {
-	case u.whole != nil || s.Verdict != broker.VerdictCommit || u.t.traces && len(s.Effects) > 0:
+	case u.whole != nil || s.Verdict != broker.VerdictCommit || u.t.traces && len(s.Effects) > 0 || !u.jobEnqueued.IsZero() && deadLetters(s):
 		u.attempt().Ran(res)
 	case u.t.metrics != nil:
 		u.ended, u.fuel = time.Now(), res.Fuel
@@ -72,6 +74,7 @@ func (u *untraced) Settled(s host.Settled) {
 	case m != nil:
 		key := attemptKey{queue: u.told.Queue, plugin: u.told.Plugin, outcome: outcomes[broker.Committed]}
 		m.seriesOf(key).add(u.fuel, u.told.Start, u.ended, &s, trace.SpanContext{})
+		m.jobEnded(jobKey{u.told.Queue, broker.JobCompleted}, u.jobEnqueued, trace.SpanContext{})
 	}
 	*u = untraced{}
 	spareUntraced.Put(u)

@@ -32,6 +32,7 @@ host:
   api: {listen: %q}
 queues:
   - {name: shop, poison_message_handling: {status: off}, retry: {initial: 0s}}
+  - {name: reports, jobs: {}}
 services: [{name: //shop/Orders, queue: shop}]
 plugins: [{name: verbs, source: %q, queue: shop, limits: {fuel: 1000000000}}]
 `

@@ -145,6 +145,11 @@ func (a *devAttempt) Ran(res *host.Result) {
 // Settled implements host.AttemptSpan.
 func (a *devAttempt) Settled(s host.Settled) {
 	a.line.Time, a.line.Outcome, a.line.Text = api.Time(a.p.now()), tracing.Outcome(s.Consequence), a.why(s)
+	outcome := devOutcomes[s.Consequence]
+	if s.CancelledJob(&a.ended) {
+		outcome = string(broker.JobCancelled)
+		a.line.Outcome, a.line.Text, a.line.Staged = outcome, "", nil
+	}
 	text := fmt.Sprintf("%s: message %d", a.line.Queue, a.line.Number)
 	if a.messages > 1 {
 		text += fmt.Sprintf(" and %d more", a.messages-1)
@@ -152,7 +157,7 @@ func (a *devAttempt) Settled(s host.Settled) {
 	if a.line.Delivery > 1 {
 		text += fmt.Sprintf(", attempt %d", a.line.Delivery)
 	}
-	text += ": " + devOutcomes[s.Consequence]
+	text += ": " + outcome
 	if a.line.Text != "" {
 		text += ": " + a.line.Text
 	} else if len(a.line.Staged) > 0 {

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"slices"
+	"strings"
 	"sync"
 
 	"parley/broker"
@@ -50,16 +51,29 @@ func (qs *Queues) Measure(ctx context.Context) ([]broker.QueueMeasures, error) {
 
 // parseMeasure adds a reply of measure to what else is known of the queue; ok is false when there was no such queue.
 func parseMeasure(f []string, q broker.QueueInfo) (m broker.QueueMeasures, ok bool) {
-	if len(f) < 5 {
+	if len(f) < 6 {
 		return m, false
 	}
 	m = broker.QueueMeasures{QueueInfo: q, Arrived: record.Int(f[0]), Armed: record.Int(f[1]), Late: record.Int(f[2]), OldestDead: record.Time(f[3])}
+	m.JobCounts, f = jobCounts(f[len(f)-1], &q.Counts), f[:len(f)-1]
 	there := 5 + int(record.Int(f[4]))
 	counts := map[string]*broker.ReasonCount{}
 	countReasons(counts, f[5:there], func(c *broker.ReasonCount, n int64) { c.Now = n })
 	countReasons(counts, f[there:], func(c *broker.ReasonCount, n int64) { c.Ever = n })
 	m.DeadReasons = restOfReasons(sortedReasons(counts), q.Counts.DeadLetter)
 	return m, true
+}
+
+// jobCounts joins the last field of a reply of measure with the statuses that the queue's own counters have.
+func jobCounts(field string, c *broker.Counts) map[broker.JobStatus]int64 {
+	n := strings.Split(field, ",")
+	if len(n) != 4 {
+		return nil
+	}
+	return map[broker.JobStatus]int64{
+		broker.JobQueued: c.Ready, broker.JobRunning: c.Locked, broker.JobRetrying: c.Retrying,
+		broker.JobScheduled: record.Int(n[0]), broker.JobCompleted: record.Int(n[1]), broker.JobFailed: record.Int(n[2]), broker.JobCancelled: record.Int(n[3]),
+	}
 }
 
 // restOfReasons keeps the first of all reasons, and makes one of the others. There are now so many dead letters.

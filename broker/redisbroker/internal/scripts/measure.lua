@@ -4,9 +4,10 @@
 -- ARGV 1: now in ms, '' for the server's  2: how many ms after its time something is late
 -- RETURNS NOENT; or the last sequence number; how many timers, schedules and scheduled messages wait for their time, and how many of them are late;
 --   when the oldest dead letter died (ms, '' when there is none); how many texts follow of the dead letters that are there, by reason: each reason
---   and its number, of about 100 reasons; these; then the same of those that ever were.
+--   and its number, of about 100 reasons; these; then the same of those that ever were. Last, of a job queue, how many jobs are scheduled,
+--   completed, failed and cancelled, with commas between them; '' of another queue.
 local call, P = redis.call, string.sub(KEYS[1], 1, -5)
-local seq = call('HMGET', KEYS[1], 'name', 'seq')
+local seq = call('HMGET', KEYS[1], 'name', 'seq', 'jobs')
 if not seq[1] then return 'NOENT' end
 local now = ARGV[1]
 if now == '' then
@@ -25,4 +26,9 @@ local out = {seq[2] or '0', string.format('%d', armed), string.format('%d', late
 for i = 1, #there do out[#out + 1] = there[i] end
 local ever = call('HSCAN', P .. 'reasons', '0', 'COUNT', '200')[2]
 for i = 1, #ever do out[#out + 1] = ever[i] end
+local jobs = {}
+if seq[3] and seq[3] ~= '' then
+  for i, status in ipairs({'scheduled', 'completed', 'failed', 'cancelled'}) do jobs[i] = string.format('%d', call('ZCARD', P .. 'jobs:' .. status)) end
+end
+out[#out + 1] = table.concat(jobs, ',')
 return out

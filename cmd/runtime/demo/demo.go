@@ -99,7 +99,7 @@ func runOn(ctx context.Context, c *client.Client, out io.Writer, cache string) e
 // tell goes through the acts.
 func (d *demo) tell(ctx context.Context) error {
 	for _, act := range []func(context.Context) error{
-		d.webhooks, d.withdrawal, d.poison, d.clean, d.deadLetters, d.resubmit, d.spanTree, d.outage, d.audit,
+		d.webhooks, d.withdrawal, d.poison, d.clean, d.deadLetters, d.resubmit, d.spanTree, d.outage, d.jobs, d.audit,
 	} {
 		if err := act(ctx); err != nil {
 			return err
@@ -118,7 +118,11 @@ func (d *demo) prepare(ctx context.Context) (err error) {
 	if err != nil {
 		return err
 	}
-	plugins := []host.PluginConfig{pusher}
+	reporter, err := reportPlugin()
+	if err != nil {
+		return err
+	}
+	plugins := []host.PluginConfig{pusher, reporter}
 	for _, p := range []struct {
 		name, queue string
 		opt         guest.Options
@@ -167,6 +171,7 @@ func entities() broker.Definitions {
 	return broker.Definitions{
 		Queues: []broker.QueueSettings{
 			hooksQueue, broker.DefaultQueue(triaged, false), broker.DefaultQueue(inventory, true), broker.DefaultQueue(stationQ, true), notifyQueue(),
+			reportQueue(),
 		},
 		Services: []broker.Service{
 			{Name: station, Queue: stationQ}, {Name: stock, Queue: inventory, Contracts: []string{broker.ContractDefault}},

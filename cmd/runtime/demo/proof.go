@@ -36,7 +36,7 @@ func (d *demo) audit(ctx context.Context) error {
 		return err
 	}
 	found := rep.Differences
-	d.head("9. Audit of %d queues: every accepted message is in exactly one place; differences found: %d", rep.Queues, len(found))
+	d.head("10. Audit of %d queues: every accepted message is in exactly one place; differences found: %d", rep.Queues, len(found))
 	for _, f := range found {
 		d.say("   %s: %s: want %s, got %s", f.Queue, f.Rule, f.Want, f.Got)
 	}

@@ -169,11 +169,12 @@ func (d *demo) take(ctx context.Context, opt broker.ReceiveOptions) (broker.Mess
 	return got[0].Unit.Messages[0], err
 }
 
-// events are the types of all events so far, but for those of the dead letters that the demo has shown.
+// events are the types of all events so far, but for those of the dead letters that the demo has shown, and the change of storage format
+// that its job queue needs.
 func (d *demo) events(ctx context.Context) ([]string, error) {
 	var types []string
 	err := d.b.Events(ctx, broker.EventQuery{}, func(e broker.Event) bool {
-		if e.Type != broker.EventDeadLetters {
+		if e.Type != broker.EventDeadLetters && e.Type != "definition_altered" {
 			types = append(types, e.Type)
 		}
 		return true

@@ -20,7 +20,7 @@ import (
 var update = flag.Bool("update", false, "write what the commands print into the pages, where it differs")
 
 // looks are commands that change nothing, so that a reader would repeat them until he sees what he waits for.
-var looks = regexp.MustCompile(`^(cat|tail|grep|curl|show$|parley (audit|doctor|events|peek|monitor|trace|plugin trial|(queue|message|deadletter|dialog|schedule|service|type|contract|plugin) (list|show|history)))\b`)
+var looks = regexp.MustCompile(`^(cat|tail|grep|curl|show$|parley (audit|doctor|events|peek|monitor|trace|plugin trial|(queue|message|job|deadletter|dialog|schedule|service|type|contract|plugin) (list|show|history)))\b`)
 
 // A reader's Redis is the default one.
 var (

@@ -120,6 +120,17 @@ var jobRules = []test{
 		e.equal("attempts", js.is("a", broker.JobCompleted).Attempt, 3)
 		js.empty()
 	}},
+	{"a retry during an outage says that the store is unreachable", func(e *env) {
+		js := e.jobs()
+		e.must(e.h.Broker.DeadLetterMessage(e.ctx, jobQueue, js.start("a", 0).SequenceNumber, "Operator", "why"))
+		for skip := 0; js.must(js.Job(e.ctx, jobQueue, "a", "")).DeadLettered; skip++ {
+			e.h.LoseCall(skip, 1000)
+			_, err := e.h.Broker.(broker.Jobs).RetryJob(e.ctx, jobQueue, "a", "")
+			if e.h.Calm(); err != nil {
+				e.wantErr(fmt.Sprint("after call ", skip), err, broker.ErrUnreachable)
+			}
+		}
+	}},
 	{"only the lock holder reports progress, which outlives a rollback", func(e *env) {
 		js := e.jobs()
 		js.start("a", 0)
@@ -220,6 +231,14 @@ var jobRules = []test{
 		e.wantErr("purge", err, nil)
 		e.equal("cancelled", js.list(broker.JobCancelled, 10), "[purged later unscheduled purged deleted]")
 		e.equal("errors", []string{js.is("lost", broker.JobFailed).Reason, js.is("buried", broker.JobFailed).Error}, "[MessageLost Operator: why]")
+	}},
+	{"a job keeps its failed attempts when its message is deleted", func(e *env) {
+		js := e.jobs()
+		number := js.start("a", 0).SequenceNumber
+		w := e.open(jobQueue, 1)
+		w.fail(w.one("a"))
+		e.must(e.h.Broker.DeleteMessage(e.ctx, jobQueue, number))
+		e.equal("failed attempts", len(js.is("a", broker.JobCancelled).Attempts), 1)
 	}},
 	{"audit finds a job whose unread message is gone, and its repair fails the job", func(e *env) {
 		js := e.jobs()

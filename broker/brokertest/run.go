@@ -113,7 +113,7 @@ func optionalSubjects(h Harness) []subject {
 	if _, ok := h.Broker.(broker.Jobs); !ok {
 		return nil
 	}
-	return []subject{{"jobs", slices.Concat(jobRules, jobCancelRules, debounceRules)}}
+	return []subject{{"jobs", slices.Concat(jobRules, jobCancelRules, jobDoubtRules, debounceRules)}}
 }
 
 func runSubjects(t *testing.T, on func(t testing.TB) New, subjects []subject) {

@@ -104,7 +104,7 @@ func (d *DeadLetters) catchUp(ctx context.Context, queue string, last int64) err
 	for {
 		a, err := d.conn.Repeat(ctx, "catchup", d.conn.Keys().Prefix(queue)+"meta", d.conn.Now(), last, filedAtOnce)
 		if err != nil || a != "MORE" {
-			return err
+			return d.conn.Fault("resubmit to queue "+queue, err)
 		}
 	}
 }

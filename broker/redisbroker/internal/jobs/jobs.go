@@ -125,9 +125,7 @@ func (js *Jobs) RetryJob(ctx context.Context, queue, id, uid string) (broker.Job
 	case job.Cancelling:
 		err = broker.ErrJobStatus.With("job %q is being cancelled; start it again when it has ended", id)
 	case job.DeadLettered:
-		if _, err = js.deadletters.Resubmit(ctx, queue, job.SequenceNumber); errors.Is(err, broker.ErrResubmitted) {
-			err = nil // by somebody else, or by this call before its reply was lost
-		}
+		err = js.resubmit(ctx, queue, &job)
 	case job.Status == broker.JobRetrying:
 		_, err = js.conn.RepeatStrings(ctx, "end_backoffs", js.conn.Keys().Prefix(queue)+"meta", js.conn.Now(), record.SessionGroup(id), job.DueAt.UnixMilli())
 	case job.Status.Done():
@@ -139,6 +137,17 @@ func (js *Jobs) RetryJob(ctx context.Context, queue, id, uid string) (broker.Job
 		return job, err
 	}
 	return js.Job(ctx, queue, id, job.UID)
+}
+
+func (js *Jobs) resubmit(ctx context.Context, queue string, job *broker.Job) error {
+	_, err := js.deadletters.Resubmit(ctx, queue, job.SequenceNumber)
+	switch {
+	case errors.Is(err, broker.ErrResubmitted): // by somebody else, or by this call before its reply was lost
+		return nil
+	case errors.Is(err, broker.ErrUnknownMessage):
+		return broker.ErrJobStatus.With("job %q has just been cancelled or lost its dead letter; start it again with the same id", job.ID)
+	}
+	return err
 }
 
 // reportsPerCall bounds one script call.

@@ -1,5 +1,5 @@
 -- cancel: delete messages whose time has not come, by their numbers: all of them, or none.
--- lib: names base entry lock stored scheduled foreign waits notify park giveback dialog transmit gate fairindex
+-- lib: names base history entry lock stored scheduled foreign waits notify park giveback dialog transmit gate fairindex
 -- KEYS 1: meta of the queue.
 -- ARGV 1: now in ms, '' for the server's  2: number of this call, never the same twice; then the numbers of the messages, each once.
 -- RETURNS OK, the same again when the call is repeated within a minute; MISSING and the numbers that are not scheduled; NOENT.
@@ -14,6 +14,7 @@ for i = 3, #ARGV do
 end
 if #answer > 1 then return answer end
 call('HDEL', c.P .. 'meta', '_') -- also of a full Redis
+if c.jobs then notice_rewind(c) end
 for i = 3, #ARGV do
   local _, _, rest = take_scheduled(c, ARGV[i])
   if c.jobs then job_deleted(c, rest or '') end

@@ -9,7 +9,7 @@ local job = c and c.jobs and job_with_uid(c, ARGV[2])
 if not job then return {} end
 call('HDEL', c.P .. 'meta', '_') -- also on a full Redis
 if unfinished(job) then
-  if call('HEXISTS', KEYS[1], 'inbox') == 1 then grace(c) end
+  notice_rewind(c)
   if not job.cancel then event(c, now, 'job_cancelled', 'message_id', job.id, 'client', ARGV[3]) end
   local follower = job.next and job_numbered(c, job.next)
   if follower then cancel_job(c, follower) end

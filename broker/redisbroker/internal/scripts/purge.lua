@@ -1,5 +1,5 @@
 -- purge: delete up to n waiting messages of a queue or sub-queue; those in a unit of work, deferred or parked with one stay.
--- lib: names base entry lock stored foreign waits notify park attempt dead giveback lists dialog transmit gate scheduled fairindex
+-- lib: names base history entry lock stored foreign waits notify park attempt dead giveback lists dialog transmit gate scheduled fairindex
 -- KEYS 1: meta of the queue or sub-queue.
 -- ARGV 1: now in ms, '' for the server's  2: number at most; 0 to look only  3: sequence number to start after  4: greatest sequence number
 --   that may go, '' any  5: how many scheduled messages to pass over, -1 all  6: for an event: how many are to go, '' none  7: its path
@@ -13,6 +13,7 @@ if ARGV[2] == '0' then
   return {c.ready + c.retrying + (c.kind == 'q' and c.scheduled or 0), int(last_number(c))}
 end
 call('HDEL', c.P .. 'meta', '_') -- a full Redis can be purged
+if c.jobs then notice_rewind(c) end
 if ARGV[6] ~= '' then
   event(open(c.kind == 'q' and c.P or sub(c.P, 1, -3)), now, 'purged', 'path', ARGV[7], 'messages', ARGV[6], 'up_to', ARGV[4], 'client', ARGV[8])
 end

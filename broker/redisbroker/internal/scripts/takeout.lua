@@ -1,7 +1,7 @@
 -- takeout: take one waiting message out of a queue or sub-queue, whatever its status: delete it, or make a dead letter of it. Its neighbours keep
 -- their places and their counts. What nothing in a conversation's sequence can do without is refused (G2): only the message that comes next may
 -- become a dead letter, and none is deleted.
--- lib: names base entry lock stored foreign waits notify park attempt dead giveback lists dialog transmit gate scheduled fairindex
+-- lib: names base history entry lock stored foreign waits notify park attempt dead giveback lists dialog transmit gate scheduled fairindex
 -- KEYS 1: meta of the queue or sub-queue.
 -- ARGV 1: now in ms, '' for the server's  2: flags (d direct writes)  3: number of this call, never the same twice  4: sequence number  5: what
 --   becomes of it: X nothing, D a dead letter  6: reason  7: description  8: for the event: the path  9: who asked.
@@ -104,17 +104,20 @@ local m = look()
 local no = m and refused(m)
 if no then return no end
 call('HDEL', P .. 'meta', '_') -- also of a full Redis
+if c.jobs then notice_rewind(c) end
 local d, p, last, _ = 0, 0, '', nil
 if m then
   local counts = call('HMGET', P .. 'att', m.ref, 'e' .. m.ref)
   local changed
   d, p, _, changed = att_parse(counts[1], c.epoch)
   last = counts[2] or ''
+  if c.jobs and not buries then job_deleted(c, m.h) end -- while its failed attempts are still there
   take_out(m)
   m.h = with_changes(m.h, changed)
 else
   m = scheduled()
   if not m then return {'GONE'} end
+  if c.jobs and not buries then job_deleted(c, m.h) end
 end
 local queue = c.kind == 'q' and c or open(sub(P, 1, -3))
 local id = string.match(fields(m.h)[7] or '', '^[^,]*')
@@ -124,7 +127,6 @@ if buries then
   if m.g ~= '' and c.odl == 'park' then park().hold(c, now, m.g, m.owner, m.ref) end
   event(queue, now, 'message_dead_lettered', 'sequence_number', number, 'message_id', id, 'reason', ARGV[6], 'client', ARGV[9])
 else
-  if c.jobs then job_deleted(c, m.h) end
   event(queue, now, 'message_deleted', 'path', ARGV[8], 'sequence_number', number, 'message_id', id, 'client', ARGV[9])
 end
 if m.g ~= '' then go_on(m) end

@@ -3,16 +3,6 @@
 -- lib: jobsettle lists back
 local RETRY = 1000 -- ms
 
--- may_have_committed reports whether only a database knows how an attempt of the job ended. That is also so if Redis may have lost the note of a
--- delivery, which is before meta.rewound (lib/history.lua).
-local function may_have_committed(c, job)
-  if job.inbox then return true end
-  local inbox, rewound = unpack(call('HMGET', c.P .. 'meta', 'inbox', 'rewound'))
-  if not (inbox and rewound) then return false end
-  local due, created = unpack(call('HMGET', c.P .. 'job:' .. job.number, 'due', 'created'))
-  return tonumber(due or created) <= tonumber(rewound)
-end
-
 local function cancel_scheduled(c, job, in_doubt)
   if in_doubt and not job.after then return end
   if call('HEXISTS', c.P .. 'schm', job.message) == 1 then take_scheduled(c, job.message) end

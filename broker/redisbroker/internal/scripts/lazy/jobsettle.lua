@@ -4,6 +4,16 @@
 -- has_inbox reports whether a reader's attempts commit in a database before they are settled here.
 local function has_inbox(reader) return sub(reader, 1, 2) == 'r:' and sub(reader, -1) == 'i' end
 
+-- may_have_committed reports whether only a database knows how an attempt of the job ended. That is also so if Redis may have lost the note of a
+-- delivery, which is before meta.rewound (lib/history.lua).
+function may_have_committed(c, job)
+  if job.inbox then return true end
+  local inbox, rewound = unpack(call('HMGET', c.P .. 'meta', 'inbox', 'rewound'))
+  if not (inbox and rewound) then return false end
+  local due, created = unpack(call('HMGET', c.P .. 'job:' .. job.number, 'due', 'created'))
+  return tonumber(due or created) <= tonumber(rewound)
+end
+
 -- deliver_jobs notes an attempt of each job that H hands out. The message of one that is being cancelled says so.
 function deliver_jobs(H)
   local c, started, inbox = H.c, {}, has_inbox(H.me)
@@ -45,17 +55,21 @@ end
 -- complete_job ends the job whose message ref commits as a unit, unless the commit makes a dead letter of it.
 function complete_job(c, X, unit, g, ref)
   local job = active_job(c, g)
-  if not job or job.message .. '-0' ~= ref or X.dead and X.dead[ref] then return end
+  if not job or job.message .. '-0' ~= ref then return end
+  if X.dead and X.dead[ref] then return job.inbox and update_job(c, job, 'inbox', '') end
   if job.attempts ~= '1' then keep_errors(c, job) end
   end_job(c, job, 'completed')
   X.completed = X.completed or {}
   X.completed[unit] = job
 end
 
--- store_result applies the effect J. Without a uid it is for the job that the unit has completed.
+-- store_result applies the effect J. Without a uid it is for the job that the unit has completed. The receipt of a database can come before the
+-- delivery that completes its job, wherever the job waits.
 function store_result(c, X, uid, result)
   local job = uid == '' and X.completed and X.completed[tonumber(X.applying)] or uid ~= '' and job_with_uid(c, uid)
-  if job and (job.state == 'completed' or job.state == 'active') then update_job(c, job, 'result', result, 'size', grown_size(job, result)) end
+  if job and (job.state == 'completed' or job.state == 'active' or job.state == 'scheduled' or job.state == 'dead' and may_have_committed(c, job)) then
+    update_job(c, job, 'result', result, 'size', grown_size(job, result))
+  end
 end
 
 -- fail_job notes that the message with that header has become the dead letter number. errors is as in att.
@@ -69,7 +83,9 @@ end
 -- reopen_job is for the dead letter with that header, before it leaves for its queue. It returns the job, whose message the caller sets.
 function reopen_job(c, header)
   local job = job_in(c, header)
-  if job then move_job(c, job, 'active', 'finished', '', 'reason', '', 'description', '', 'result', '') end
+  if not job then return end
+  move_job(c, job, 'active', 'finished', '', 'reason', '', 'description', '')
+  if not may_have_committed(c, job) then update_job(c, job, 'result', '') end
   return job
 end
 
@@ -77,7 +93,7 @@ end
 function end_dead_jobs(c, d, ids, first, last)
   for i = first, last do
     local job = job_in(c, read(d, ids[i]) or '')
-    if job and job.state == 'dead' then end_job(c, job, job.cancel and 'cancelled' or 'failed') end
+    if job and job.state == 'dead' then end_job(c, job, job.cancel and not may_have_committed(c, job) and 'cancelled' or 'failed') end
   end
 end
 
@@ -86,7 +102,7 @@ function job_deleted(c, header)
   local job = job_in(c, header)
   if not job then return end
   keep_errors(c, job)
-  if not job.inbox then return end_job(c, job, 'cancelled') end
+  if job.after or not may_have_committed(c, job) then return end_job(c, job, 'cancelled') end
   end_job(c, job, 'failed', 'reason', 'MessageDeleted', 'description', 'its last attempt may have committed in the database')
 end
 

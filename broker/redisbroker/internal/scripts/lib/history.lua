@@ -26,3 +26,8 @@ local function grace(c)
   call('HSET', c.P .. 'meta', 'run', this)
   return till
 end
+
+-- notice_rewind brings meta.rewound of a job queue up to date, before a script ends a job that a database may have committed.
+local function notice_rewind(c)
+  if call('HEXISTS', c.P .. 'meta', 'inbox') == 1 then grace(c) end
+end

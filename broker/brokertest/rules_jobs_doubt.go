@@ -1,0 +1,97 @@
+package brokertest
+
+import (
+	"time"
+
+	"parley/broker"
+)
+
+// jobDoubtRules are about jobs whose attempt may have committed in a database.
+var jobDoubtRules = []test{
+	{"a receipt keeps the result of a job that is a dead letter meanwhile", func(e *env) {
+		js := e.jobs()
+		number := js.start("a", 0).SequenceNumber
+		u := js.inboxWorker().one("a")
+		e.expire()
+		e.must(e.h.Broker.DeadLetterMessage(e.ctx, jobQueue, number, "Operator", "why"))
+		js.applyReceipt(u, result("42"))
+		js.must(js.RetryJob(e.ctx, jobQueue, "a", ""))
+		w := js.inboxWorker()
+		w.commit(w.one("a")) // the inbox has it, so no handler runs
+		e.equal("result", string(js.is("a", broker.JobCompleted).Result), "42")
+	}},
+	{"with a database, a retry drops the result of a commit that dead-lettered the job", func(e *env) {
+		js := e.jobs()
+		js.start("a", 0)
+		w := js.inboxWorker()
+		w.commit(w.one("a"), result("half"), bury(0, "Bad"))
+		js.must(js.RetryJob(e.ctx, jobQueue, "a", ""))
+		w.commit(w.one("a"))
+		e.equal("result", string(js.is("a", broker.JobCompleted).Result), "")
+	}},
+	{"a job in doubt is not cancelled by a consumer of its dead letter", func(e *env) {
+		js, path := e.jobs(), broker.FormatDeadLetterPath(jobQueue)
+		number := js.start("a", 0).SequenceNumber
+		js.inboxWorker().one("a")
+		e.expire()
+		e.must(e.h.Broker.DeadLetterMessage(e.ctx, jobQueue, number, "Operator", "why"))
+		token := e.token.take(path, 1, "a")[0].Token
+		js.cancel("a")
+		e.token.settle(path, token, commit(nil), broker.Committed)
+		js.is("a", broker.JobFailed)
+		js.empty()
+	}},
+	{"after a restart of the store, deleting a message fails a job whose delivery may be lost", func(e *env) {
+		js := e.jobs()
+		js.start("first", 0)
+		w := js.inboxWorker()
+		w.commit(w.one("first"))
+		for id, remove := range map[string]func(int64) error{
+			"deleted": func(number int64) error { return e.h.Broker.DeleteMessage(e.ctx, jobQueue, number) },
+			"due":     func(number int64) error { return e.h.Broker.Cancel(e.ctx, jobQueue, number) },
+			"purged": func(int64) error {
+				_, err := e.h.Broker.Purge(e.ctx, jobQueue)
+				return err
+			},
+		} {
+			number := js.start(id, time.Second).SequenceNumber
+			js.restart(time.Second)
+			e.must(remove(number))
+			js.is(id, broker.JobFailed)
+		}
+	}},
+	{"after a restart of the store, a receipt keeps the result of a job that is scheduled again", func(e *env) {
+		js := e.jobs()
+		js.start("first", 0)
+		w := js.inboxWorker()
+		w.commit(w.one("first"))
+		js.start("a", time.Second)
+		lost := &broker.Unit{Group: "s:a", Messages: []broker.Message{{JobUID: js.is("a", broker.JobScheduled).UID}}}
+		js.restart(time.Second)
+		js.applyReceipt(lost, result("42"))
+		e.keep()
+		w.commit(w.one("a"))
+		e.equal("result", string(js.is("a", broker.JobCompleted).Result), "42")
+	}},
+}
+
+// restart makes the store look like another server than the one that wrote the queue, after some time without maintenance.
+func (js jobs) restart(after time.Duration) {
+	js.h.Advance(after)
+	if js.h.Real {
+		js.h.SetCounter(jobQueue, "run", 1)
+	} else { // the embedded server has no identity to compare
+		js.h.SetCounter(jobQueue, "rewound", int(js.env.queue(plainQueue).At.UnixMilli()))
+	}
+}
+
+// applyReceipt does what a sweep does for an attempt whose host died after the database's commit.
+func (js jobs) applyReceipt(u *broker.Unit, effects ...broker.Effect) {
+	js.t.Helper()
+	receipts := js.h.Broker.(broker.Receipts)
+	encoded, err := receipts.EncodeEffects(js.ctx, jobQueue, u, effects)
+	js.base.must(err)
+	receipt := broker.DatabaseReceipt{Source: "db", Number: 1, Group: u.Group, Deadline: js.env.queue(plainQueue).At.Add(time.Hour), Effects: encoded}
+	applied, err := receipts.ApplyReceipt(js.ctx, jobQueue, &receipt)
+	js.equal("applied", []any{applied, err}, "[true <nil>]")
+}

@@ -100,6 +100,9 @@ func Run(t *testing.T, on func(t testing.TB) New) {
 		t.Run("random arrivals are received in order (SM-5)", func(t *testing.T) { huntOrder(t, open, orders) })
 		t.Run("random steps keep rates and fairness (FC-1, FC-3, FC-4)", func(t *testing.T) { huntFlow(t, open, max(6, min(wantedSteps(t)/30, orders/100))) })
 		t.Run("random steps agree with the model", func(t *testing.T) { Hunt(t, open, wantedSteps(t)) })
+		if _, ok := h.Broker.(broker.Jobs); ok {
+			t.Run("random jobs agree with their model", func(t *testing.T) { huntJobs(t, open, wantedSteps(t)) })
+		}
 	})
 }
 

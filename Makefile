@@ -160,7 +160,7 @@ fuzz: tools ## each fuzz target for FUZZTIME
 
 CHAOS ?=
 
-chaos: tools ## load under 30 kinds of faults, 40 s each, with a checker; CHAOS passes flags, such as CHAOS="-for 5s -only killed"
+chaos: tools ## load under 40 kinds of faults, 40 s each, with a checker; CHAOS passes flags, such as CHAOS="-for 5s -only killed"
 	@.ci/tools postgresql pgbouncer
 	go run ./internal/testkit/chaos $(CHAOS)
 

@@ -25,11 +25,13 @@ var crashFaults = []func(b *bank) error{
 		frozen := b.hosts[rand.IntN(hostCount)].cmd.Process
 		return errors.Join(frozen.Signal(syscall.SIGSTOP), b.after(4*time.Second, func() error { return frozen.Signal(syscall.SIGCONT) }))
 	},
-	func(b *bank) error {
-		b.server.Kill(b.t)
-		b.server.Restart(b.t)
-		return nil
-	},
+	killRedis,
+}
+
+func killRedis(b *bank) error {
+	b.server.Kill(b.t)
+	b.server.Restart(b.t)
+	return nil
 }
 
 func killBankHost(b *bank) error {

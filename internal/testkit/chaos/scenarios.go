@@ -29,6 +29,8 @@ type scenario struct {
 	noInbox    bool
 	pooled     bool                // through PgBouncer
 	bankFaults []func(*bank) error // nil: crashFaults
+
+	jobs *jobScenario // it has the load of playJobs, and bankFaults
 }
 
 var always = []redistest.Option{redistest.Persistent()}
@@ -38,7 +40,7 @@ var everysec = []redistest.Option{redistest.Config("appendonly yes"), redistest.
 
 // scenarios returns all of them, kind by kind.
 func scenarios() []scenario {
-	return slices.Concat(hostFaults(), serverFaults(), refusals(), networkFaults(), unusualLoads(), clusterFaults(), topologyFaults(), transferScenarios())
+	return slices.Concat(hostFaults(), serverFaults(), refusals(), networkFaults(), unusualLoads(), clusterFaults(), topologyFaults(), transferScenarios(), jobScenarios())
 }
 
 // errNoFault is returned by a fault that did not happen this time. It is not counted.

@@ -50,7 +50,7 @@ queues: [{name: in, max_delivery_count: 1000, retry: {initial: 100ms, max: 1s}},
 plugins: [{name: bank, source: %s, queue: in, max_queue_readers: 8, top: 3, capabilities: ["database:bank"], limits: {time: 2s}}]
 `
 
-// bank is the world of a transfer scenario. server is the Redis that has the queue "in".
+// bank is the world of a transfer or job scenario. server is the Redis that has the queue "in".
 type bank struct {
 	*world
 	postgres *pgtest.Server
@@ -71,14 +71,7 @@ func newBank(t *tb, s *scenario, with tools) (*bank, error) {
 	if s.noInbox {
 		b.sql(forgetKeys)
 	}
-	var url string
-	if s.cluster {
-		b.cluster = redistest.StartCluster(t, always...)
-		b.server, url = b.cluster.Nodes[0], "redis-cluster://"+addresses(b.cluster)
-	} else {
-		b.server = redistest.Start(t, always...)
-		url = b.server.URL()
-	}
+	url := b.startRedis(s.cluster)
 	databaseURL := b.database.Via(b.commits.Addr())
 	if s.pooled {
 		databaseURL = pgtest.StartBouncerAt(t, b.commits.Addr(), b.database, 12, "")
@@ -93,6 +86,16 @@ func newBank(t *tb, s *scenario, with tools) (*bank, error) {
 		b.check, err = b.open(url)
 	}
 	return b, err
+}
+
+func (b *bank) startRedis(cluster bool) (url string) {
+	if !cluster {
+		b.server = redistest.Start(b.t, always...)
+		return b.server.URL()
+	}
+	b.cluster = redistest.StartCluster(b.t, always...)
+	b.server = b.cluster.Nodes[0]
+	return "redis-cluster://" + addresses(b.cluster)
 }
 
 func (b *bank) sql(statements string) string {

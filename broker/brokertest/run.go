@@ -86,6 +86,10 @@ func Run(t *testing.T, on func(t testing.TB) New) {
 	if h.Full != nil && h.StarvePool != nil {
 		subjects = append(subjects, subject{"limits of the store", storeLimitRules})
 	}
+	_, hasJobs := h.Broker.(broker.Jobs)
+	if h.Full != nil && hasJobs {
+		subjects = append(subjects, subject{"jobs on a full store", fullJobRules})
+	}
 	runSubjects(t, on, subjects)
 	orders := orderCasesReal
 	if h.Full == nil {
@@ -100,7 +104,7 @@ func Run(t *testing.T, on func(t testing.TB) New) {
 		t.Run("random arrivals are received in order (SM-5)", func(t *testing.T) { huntOrder(t, open, orders) })
 		t.Run("random steps keep rates and fairness (FC-1, FC-3, FC-4)", func(t *testing.T) { huntFlow(t, open, max(6, min(wantedSteps(t)/30, orders/100))) })
 		t.Run("random steps agree with the model", func(t *testing.T) { Hunt(t, open, wantedSteps(t)) })
-		if _, ok := h.Broker.(broker.Jobs); ok {
+		if hasJobs {
 			t.Run("random jobs agree with their model", func(t *testing.T) { huntJobs(t, open, wantedSteps(t)) })
 		}
 	})

@@ -111,6 +111,7 @@ func TestJobPageIsLiveUntilTheJobEndsAndStaysWithIt(t *testing.T) {
 		t.Errorf("a running job is not live, or has no bar: %s", running.body)
 	}
 	complete(`{"rows":9007199254740993}`)
+	b.get(running.target("Trace")).want(http.StatusOK, "job a on reports", "completed")
 	s.startJob(api.Outgoing{MessageID: "a"})
 	b.get(running.Request.URL.RequestURI()).want(http.StatusOK, "Job a completed", `"rows": 9007199254740993`).lacks("data-live", "Cancel")
 	b.post(running.target("Cancel job"), url.Values{}).want(http.StatusConflict)
@@ -134,6 +135,16 @@ func TestJobIsRetriedAndCancelledFromItsPage(t *testing.T) {
 	s.startJob(api.Outgoing{MessageID: "later", Delay: time.Hour})
 	scheduled := b.get(jobByID("later")).want(http.StatusOK, "Job later scheduled", "Due")
 	b.get(b.get(scheduled.target("Message")).target("Job")).want(http.StatusOK, "Job later scheduled")
+}
+
+func TestDebouncedJobLeadsToTheOneThatItWaitsFor(t *testing.T) {
+	t.Parallel()
+	s := withJobQueue(t)
+	s.runJob("reports", "a", "1")
+	second, b := s.startJob(api.Outgoing{MessageID: "a", Debounce: time.Millisecond}), s.login(api.RoleRead)
+	b.get("queue/jobs?name=reports").want(http.StatusOK, "after the earlier job")
+	page := b.get(jobByID("a")+"&uid="+url.QueryEscape(second.UID)).want(http.StatusOK, "Job a scheduled")
+	b.get(page.target("the earlier job with its id")).want(http.StatusOK, "Job a running")
 }
 
 func TestSendFormStartsAJob(t *testing.T) {

@@ -46,7 +46,7 @@ func TestSampleNamesEveryKey(t *testing.T) {
 			return
 		}
 		for i := range typ.NumField() {
-			key := typ.Field(i).Tag.Get("yaml")
+			key, _, _ := strings.Cut(typ.Field(i).Tag.Get("yaml"), ",")
 			if key == "" {
 				continue
 			}

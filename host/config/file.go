@@ -195,20 +195,20 @@ type Plugin struct {
 
 // Limits are the limits of a plugin; nil or 0 is the default of package guest.
 type Limits struct {
-	Memory      *Size     `yaml:"memory" json:"memory,omitempty"`
-	Time        *Duration `yaml:"time" json:"time,omitempty"`
-	Fuel        *int      `yaml:"fuel" json:"fuel,omitempty"`
-	Output      *Size     `yaml:"output" json:"output,omitempty"`
-	Reply       *Size     `yaml:"reply" json:"reply,omitempty"`
-	Effects     *int      `yaml:"effects" json:"effects,omitempty"`
-	EffectBytes *Size     `yaml:"effect_bytes" json:"effect_bytes,omitempty"`
-	HostCalls   *int      `yaml:"host_calls" json:"host_calls,omitempty"`
+	Memory      *Size     `yaml:"memory,omitempty" json:"memory,omitempty"`
+	Time        *Duration `yaml:"time,omitempty" json:"time,omitempty"`
+	Fuel        *int      `yaml:"fuel,omitempty" json:"fuel,omitempty"`
+	Output      *Size     `yaml:"output,omitempty" json:"output,omitempty"`
+	Reply       *Size     `yaml:"reply,omitempty" json:"reply,omitempty"`
+	Effects     *int      `yaml:"effects,omitempty" json:"effects,omitempty"`
+	EffectBytes *Size     `yaml:"effect_bytes,omitempty" json:"effect_bytes,omitempty"`
+	HostCalls   *int      `yaml:"host_calls,omitempty" json:"host_calls,omitempty"`
 
-	HTTPCalls    *int      `yaml:"http_calls" json:"http_calls,omitempty"`
-	HTTPOpen     *int      `yaml:"http_open" json:"http_open,omitempty"`
-	HTTPRequest  *Size     `yaml:"http_request" json:"http_request,omitempty"`
-	HTTPResponse *Size     `yaml:"http_response" json:"http_response,omitempty"`
-	HTTPTime     *Duration `yaml:"http_time" json:"http_time,omitempty"`
+	HTTPCalls    *int      `yaml:"http_calls,omitempty" json:"http_calls,omitempty"`
+	HTTPOpen     *int      `yaml:"http_open,omitempty" json:"http_open,omitempty"`
+	HTTPRequest  *Size     `yaml:"http_request,omitempty" json:"http_request,omitempty"`
+	HTTPResponse *Size     `yaml:"http_response,omitempty" json:"http_response,omitempty"`
+	HTTPTime     *Duration `yaml:"http_time,omitempty" json:"http_time,omitempty"`
 }
 
 // Notification is one entry of event_notifications.

@@ -47,7 +47,7 @@ func (s sampleComments) section(title, intro string, typ reflect.Type, examples 
 func (s sampleComments) keys(prefix, title string, typ reflect.Type, examples []*yaml.Node) (rows, subsections string) {
 	topLevel := typ == reflect.TypeFor[config.File]()
 	for field := range typ.Fields() {
-		key := field.Tag.Get("yaml")
+		key, _, _ := strings.Cut(field.Tag.Get("yaml"), ",")
 		if field.Anonymous && field.Type == reflect.TypeFor[config.Queue]() {
 			key = "name" // a subscription's other queue keys are listed under queues
 		}

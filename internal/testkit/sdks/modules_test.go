@@ -67,6 +67,36 @@ func TestTypeScriptNamesAMissingMemberOfANodeModule(t *testing.T) {
 	}
 }
 
+func TestTypeScriptPrefersSourcesToAMinifiedBuildAndNamesWhatIsAbsent(t *testing.T) {
+	t.Parallel()
+	const manifest = `{"main": "index.js", "browser": "dist/lib.min.js"}`
+	wasm, err := compileScript(t, map[string]string{
+		"handler.js": `import pure from "pure"; import net from "@x/sockets"; import z from "node:zlib";
+			const said = (use) => { try { return use() } catch (error) { return error.message } };
+			export default () => {
+				console.log(new Headers({a: "1"}), new URLSearchParams("b=2"));
+				throw new Error([pure.build, net, said(() => z.createGunzip()), said(pure.ciphers), pure.tests()].join("|"));
+			}`,
+		"node_modules/pure/package.json": manifest, "node_modules/pure/dist/lib.min.js": `exports.build = "minified"`,
+		"node_modules/pure/index.js": `const crypto = require("crypto"); exports.build = "source"; exports.ciphers = () => crypto.getCiphers().length;
+			exports.tests = () => crypto.scrypt ? crypto.scrypt() : "fallback";`,
+		"node_modules/@x/sockets/package.json": manifest, "node_modules/@x/sockets/dist/lib.min.js": `module.exports = "minified"`,
+		"node_modules/@x/sockets/index.js": `module.exports = require("net")`,
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+	r := run(t, load(t, wasm, guest.Options{}), plain("", ""))
+	for _, want := range []string{`source|minified|createGunzip of the Node module "zlib" is not supported`, `|getCiphers of the Node module "crypto"`, "|fallback"} {
+		if !strings.Contains(r.Settlement.FailText, want) {
+			t.Errorf("got %q, want %q in it", r.Settlement.FailText, want)
+		}
+	}
+	if got := r.Logs[0].Text; got != `{ a: "1" } { b: "2" }` {
+		t.Errorf("the log has %q", got)
+	}
+}
+
 func TestTypeScriptRejectsAnUnknownLocale(t *testing.T) {
 	t.Parallel()
 	for tag, want := range map[string]string{"de_DE": "is not a locale", "qq": `no data for the locale "qq"`} {

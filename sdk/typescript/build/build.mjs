@@ -4,7 +4,7 @@ import { BRIDGE, BuildError, bundlePlugin, bundleSdk } from "./bundle.mjs";
 import { cached } from "./cache.mjs";
 import { buildEngine, nativeNames, toBytecode } from "./engine.mjs";
 import { localeData, needsIntl } from "./intl/index.mjs";
-import { needsGlobal } from "./modules.mjs";
+import { needsGlobal, usedMembers } from "./modules.mjs";
 import { withPayload } from "./payload.mjs";
 
 /** `plugin inspect` lists the capability of each of these imports, so a module has one only if its code names the method. */
@@ -43,7 +43,7 @@ const [dir, entry, out] = process.argv.slice(2);
 try {
   const { code, lines, files } = await bundlePlugin(realpathSync(dir), entry);
   const polyfills = [];
-  let prelude = ""; // it shares the bundle's first line, which has no source position
+  let prelude = `${BRIDGE}.usedMembers = ${JSON.stringify(usedMembers(code))};`; // it shares the bundle's first line, which has no source position
   for (const name of Object.keys(JSON.parse(readFileSync(new URL("../web/globals.json", import.meta.url), "utf8")))) {
     const optional = onDemand[name];
     const wanted = optional?.isNeeded(code) ?? true;

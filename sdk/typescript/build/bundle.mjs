@@ -5,6 +5,7 @@ import { fileURLToPath } from "node:url";
 import { decode } from "@jridgewell/sourcemap-codec";
 import { build } from "esbuild";
 import { checkLocale, LOCALE_MARK } from "./intl/index.mjs";
+import { preferSources } from "./minified.mjs";
 import { hostChecksums, nodeModules, withoutFiles } from "./modules.mjs";
 
 /** @satisfies {import("esbuild").BuildOptions} */
@@ -96,6 +97,7 @@ function explain({ text, location }) {
  * @param {string} entry
  */
 export async function bundlePlugin(dir, entry) {
+  const sources = preferSources((file) => build({ ...common, absWorkingDir: dir, entryPoints: [file], plugins: [nodeModules] }));
   const attempt = (/** @type {import("esbuild").Plugin[]} */ ...more) =>
     build({
       ...common,
@@ -105,7 +107,7 @@ export async function bundlePlugin(dir, entry) {
       outfile: "bundle.js",
       sourcemap: "external",
       sourcesContent: false,
-      plugins: [sdkModule, nodeModules, hostChecksums, ...more],
+      plugins: [sdkModule, nodeModules, hostChecksums, ...more, sources],
     });
   const { outputFiles } = await attempt()
     .catch((/** @type {import("esbuild").BuildFailure} */ failure) => {
@@ -117,8 +119,8 @@ export async function bundlePlugin(dir, entry) {
       throw failure.errors ? new BuildError(failure.errors.map(explain).join("\n")) : failure;
     });
   const [map, code] = [".map", ".js"].map((suffix) => outputFiles.find((file) => file.path.endsWith(suffix))?.text ?? "");
-  const { sources, mappings } = JSON.parse(map);
-  return { code, files: Buffer.from(JSON.stringify(sources)), lines: lineTable(mappings) };
+  const { sources: files, mappings } = JSON.parse(map);
+  return { code, files: Buffer.from(JSON.stringify(files)), lines: lineTable(mappings) };
 }
 
 /**

@@ -5,7 +5,7 @@ import { fileURLToPath } from "node:url";
 
 const NAMESPACE = "parley-node";
 const ROOT = fileURLToPath(new URL("..", import.meta.url));
-const MODULE = /^(?:node:)?(buffer|crypto|events|os|path|path\/posix|process|querystring|stream|stream\/promises|string_decoder|timers|util|zlib)$/;
+const MODULE = /^(?:node:)?(buffer|crypto|events|os|path|path\/posix|process|querystring|stream|stream\/promises|string_decoder|timers|url|util|zlib)$/;
 
 /**
  * Names a file of the toolchain without the toolchain's own path, which would make the module's digest depend on the machine.
@@ -104,6 +104,24 @@ export const hostChecksums = {
     });
   },
 };
+
+/**
+ * Returns, for each Node module in a bundle, the members that it calls or reads from without ever testing for them. web/node/absent.ts makes
+ * the absent ones throw, which would mislead a package that tests for one.
+ * @param {string} bundle
+ */
+export function usedMembers(bundle) {
+  /** @type {Record<string, string[]>} */
+  const used = {};
+  for (const module of ["crypto", "os", "process", "timers", "url", "util", "zlib"]) {
+    if (!bundle.includes(`parley/web/node/${module}.ts`)) continue;
+    // esbuild names an import after its module, as in zlib_default and import_node_zlib2.default.
+    const uses = [...bundle.matchAll(new RegExp(`\\b(?:import_(?:node_)?)?${module}\\d*(?:_default\\d*|\\.default)?\\.(\\w+)([(.]?)`, "gi"))];
+    const tested = new Set(uses.flatMap(([, name, next]) => (next ? [] : [name])));
+    used[module] = [...new Set(uses.flatMap(([, name]) => (tested.has(name) ? [] : [name])))];
+  }
+  return used;
+}
 
 /**
  * Reports whether a bundle needs one of Node's globals: whether it has the module of that name, or a file that uses the global without asking

@@ -5,6 +5,9 @@ import { framesOf, mapPositions } from "./stack";
 const MAX_DEPTH = 4;
 const MAX_ITEMS = 100;
 
+/** These have their entries in private fields. */
+const PAIR_LISTS = ["FormData", "Headers", "URLSearchParams"];
+
 function list<Item>(items: readonly Item[], count: number, show: (item: Item) => string): string {
   const shown = items.slice(0, MAX_ITEMS).map(show);
   if (count > MAX_ITEMS) shown.push(`… ${count - MAX_ITEMS} more`);
@@ -30,7 +33,8 @@ export function inspect(value: unknown, parents: readonly unknown[] = []): strin
   if (value instanceof Set) return `Set {${list([...value], value.size, inner)}}`;
   if (value instanceof Map) return `Map {${list([...value], value.size, ([key, item]) => `${inner(key)} => ${inner(item)}`)}}`;
   if (value instanceof Promise) return "[Promise]";
-  const entries = Object.entries(value);
+  const tag = Reflect.get(value, Symbol.toStringTag);
+  const entries = PAIR_LISTS.includes(tag) ? [...(value as Iterable<[string, unknown]>)] : Object.entries(value);
   return `{${list(entries, entries.length, ([key, item]) => `${key}: ${inner(item)}`)}}`;
 }
 

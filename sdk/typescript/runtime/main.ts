@@ -29,6 +29,8 @@ const bridge = {
   defineLazily,
   helper,
   readLocaleData,
+  /** By Node module; see usedMembers in build/modules.mjs. */
+  usedMembers: {} as Record<string, string[] | undefined>,
   register(exported: Plugin) {
     plugin = exported;
   },

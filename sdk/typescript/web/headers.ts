@@ -69,6 +69,10 @@ export class Headers {
     return this.entries();
   }
 
+  [Symbol.for("nodejs.util.inspect.custom")](_: number, options: object, inspect: (value: object, options: object) => string) {
+    return `Headers ${inspect(Object.fromEntries(this), options)}`;
+  }
+
   get [Symbol.toStringTag]() {
     return "Headers";
   }

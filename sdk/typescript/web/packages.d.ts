@@ -6,6 +6,7 @@ declare module "path-browserify";
 declare module "readable-stream/*";
 declare module "string_decoder/*";
 declare module "unenv/node/querystring";
+declare module "unenv/node/url";
 
 declare module "event-target-shim" {
   export const Event: typeof globalThis.Event;

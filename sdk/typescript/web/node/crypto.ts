@@ -1,6 +1,7 @@
 import { concat } from "../../runtime/concat";
 import { unsupported } from "../../runtime/unsupported";
 import { compute, fillRandomly, isEqual } from "../compute";
+import { withAbsent } from "./absent";
 import { bytesOf, encoded, toBuffer, withCallback } from "./bytes";
 import { constants, createPrivateKey, createPublicKey, createSecretKey, KeyObject, secretOf, signData, verifyData } from "./keys";
 
@@ -114,8 +115,8 @@ export function timingSafeEqual(first: unknown, second: unknown): boolean {
 export const webcrypto = crypto;
 export const { getRandomValues, randomUUID, subtle } = crypto;
 
-export default {
+export default withAbsent("crypto", {
   ...{ createHash, createHmac, getHashes, hash, hkdf, hkdfSync, pbkdf2, pbkdf2Sync, timingSafeEqual },
   ...{ constants, createPrivateKey, createPublicKey, createSecretKey, createSign, createVerify, KeyObject, sign, verify },
   ...{ getRandomValues, randomBytes, randomUUID, subtle, webcrypto },
-};
+});

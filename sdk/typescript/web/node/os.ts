@@ -1,8 +1,9 @@
 // What packages put into a User-Agent header. It describes the sandbox, not the host.
+import { withAbsent } from "./absent";
 
 export const EOL = "\n";
 export const arch = () => "wasm32";
 export const platform = () => "wasi";
 export const release = () => "";
 
-export default { EOL, arch, platform, release };
+export default withAbsent("os", { EOL, arch, platform, release });

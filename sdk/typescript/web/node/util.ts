@@ -1,3 +1,4 @@
+import { withAbsent } from "./absent";
 import { format, formatWithOptions, inspect, stripVTControlCharacters } from "./inspect";
 
 type Callable = (this: unknown, ...args: unknown[]) => unknown;
@@ -28,4 +29,4 @@ export const deprecate = (original: Callable) => original;
 /** As without NODE_DEBUG. */
 export const debuglog = () => Object.assign(() => {}, { enabled: false });
 
-export default { debuglog, deprecate, format, formatWithOptions, inherits, inspect, promisify, stripVTControlCharacters, TextDecoder, TextEncoder };
+export default withAbsent("util", { debuglog, deprecate, format, formatWithOptions, inherits, inspect, promisify, stripVTControlCharacters, TextDecoder, TextEncoder });

@@ -1,5 +1,6 @@
 import { unsupported } from "../../runtime/unsupported";
 import { crc32 as checksum, compute } from "../compute";
+import { withAbsent } from "./absent";
 import { bytesOf, toBuffer, withCallback } from "./bytes";
 
 type Options = { level?: number; maxOutputLength?: number } | undefined;
@@ -34,6 +35,8 @@ export const [inflateSync, inflateRawSync, gunzipSync, unzipSync] = ["deflate", 
 export const [deflate, deflateRaw, gzip] = [deflateSync, deflateRawSync, gzipSync].map(withCallback);
 export const [inflate, inflateRaw, gunzip, unzip] = [inflateSync, inflateRawSync, gunzipSync, unzipSync].map(withCallback);
 
+export const constants = { Z_NO_COMPRESSION: 0, Z_BEST_SPEED: 1, Z_BEST_COMPRESSION: 9, Z_DEFAULT_COMPRESSION: -1 };
+
 export const crc32 = (data: unknown, initial = 0) => checksum(bytesOf(data), initial);
 
-export default { crc32, deflate, deflateRaw, deflateRawSync, deflateSync, gunzip, gunzipSync, gzip, gzipSync, inflate, inflateRaw, inflateRawSync, inflateSync, unzip, unzipSync };
+export default withAbsent("zlib", { constants, crc32, deflate, deflateRaw, deflateRawSync, deflateSync, gunzip, gunzipSync, gzip, gzipSync, inflate, inflateRaw, inflateRawSync, inflateSync, unzip, unzipSync });

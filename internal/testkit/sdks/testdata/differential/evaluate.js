@@ -5,6 +5,7 @@ import events from "node:events";
 import path from "node:path";
 import querystring from "node:querystring";
 import stream from "node:stream";
+import url from "node:url";
 import util from "node:util";
 import zlib from "node:zlib";
 import required from "./required.cjs";
@@ -28,7 +29,7 @@ function show(value, parents = []) {
 
 /** What the cases can use besides the globals. */
 const helpers = {
-  ...{ buffer, nodeCrypto, events, path, querystring, stream, util, zlib, required },
+  ...{ buffer, nodeCrypto, events, path, querystring, stream, url, util, zlib, required },
   utf8: (text) => new TextEncoder().encode(text),
   hex: (text) => new Uint8Array(Buffer.from(text, "hex")),
   sorted: (object) => Object.entries(object).sort(),

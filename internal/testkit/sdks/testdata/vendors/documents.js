@@ -1,6 +1,7 @@
 // Packages that parse and produce text and files.
 import * as cheerio from "cheerio";
 import Handlebars from "handlebars";
+import Joi from "joi";
 import JSZip from "jszip";
 import _ from "lodash";
 import { marked } from "marked";
@@ -11,6 +12,7 @@ import YAML from "yaml";
 
 export const cheerioPage = () => cheerio.load("<ul><li>a &amp; b<li class=x>Grüße</ul>")("li").toArray().map((item) => item.children[0].data);
 export const handlebars = () => Handlebars.compile("{{#each items}}{{@index}}: {{this}} {{/each}}")({ items: ["<a>", "é"] });
+export const joi = () => [Joi.string().domain().validate("shop.notatld"), Joi.string().email().validate("a@example.com"), Joi.binary().max(3).validate("éé")].map(({ error }) => error?.message);
 export const lodash = () => [_.groupBy([1.2, 1.5, 2], Math.floor), _.cloneDeep({ a: new Date(0) }), _.template("<%= a %>")({ a: _.startCase("grüße aus") })];
 export const markdown = () => marked.parse("# Grüße\n\n| a |\n|---|\n| *b* |");
 export const papaparse = () => [Papa.parse('a;b\n1;"x\ny"', { header: true, dynamicTyping: true }).data, Papa.unparse([{ a: 'é"', b: 2 }])];

@@ -52,7 +52,8 @@ func (a *Admin) jobFor(ctx context.Context, need api.Permission, ref api.JobRef)
 	job, err := a.client.Job(ctx, ref)
 	// One text for both cases, so that it does not reveal which ids exist.
 	if owner != "" && (errors.Is(err, broker.ErrUnknownJob) || err == nil && job.Stored.Owner != owner) {
-		return api.Job{}, broker.ErrUnknownJob.With("queue %q has no job %q that token %q started", ref.Queue, ref.ID, p.Name)
+		return api.Job{}, broker.ErrUnknownJob.With("token %q finds no job %q of its own in queue %q; if another sender has used the id since, add the uid",
+			p.Name, ref.ID, ref.Queue)
 	}
 	return job, err
 }

@@ -206,7 +206,7 @@ var (
 	// ErrJobStatus is returned by a cancel or a retry that the job's status rules out.
 	ErrJobStatus = &Error{Reason: "JobStatusConflict", Kind: ErrorConflict, Exit: ExitConflict, Text: "the job's status does not allow it", vague: true}
 	// ErrJobCancelled is returned to the holder of a cancelled job when it renews its lock, reports progress or completes.
-	ErrJobCancelled = &Error{Reason: "JobCancelled", Kind: ErrorConflict, Exit: ExitConflict, Text: "the job was cancelled: stop working on it, and abandon its message"}
+	ErrJobCancelled = &Error{Reason: "JobCancelled", Kind: ErrorConflict, Exit: ExitConflict, Text: "the job was cancelled: stop working on it, and abandon its message if you still hold it"}
 	// ErrJobDataSize is returned for a job's result above the queue's max_message_size, or progress above MaxJobProgress.
 	ErrJobDataSize = &Error{Reason: "JobDataSizeExceeded", Kind: ErrorTooLarge, Exit: ExitFailed, Text: "the job's result or progress is too large", vague: true}
 	// ErrLockedHeader is returned by an edit of a message that would change what it keeps.

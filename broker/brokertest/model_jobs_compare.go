@@ -12,6 +12,9 @@ import (
 // evictionSlack is how long a job may outlive its retention.
 const evictionSlack = time.Second
 
+// keptForWaiters is how long a finished job is kept beyond max_finished and max_size.
+const keptForWaiters = 2 * time.Second
+
 // compare checks every job, the counts and the audit against the model.
 func (r *jobRun) compare() {
 	got := r.env.queue(jobQueue).Counts // first, because it also does what is due
@@ -72,7 +75,7 @@ func (r *jobRun) match(listed []broker.Job) map[*modelJob]broker.Job {
 func (r *jobRun) compareEvictions(shown map[*modelJob]broker.Job) {
 	bounds := r.m.settings.Jobs
 	kept := r.m.where(func(j *modelJob) bool { return j.endedIn > 0 && shown[j].UID != "" })
-	if len(kept) > bounds.MaxFinished {
+	if len(kept) > bounds.MaxFinished && slices.ContainsFunc(kept, func(j *modelJob) bool { return r.m.now.Sub(j.finished) >= keptForWaiters }) {
 		r.t.Fatalf("%d finished jobs are kept", len(kept))
 	}
 	r.m.jobs = slices.DeleteFunc(r.m.jobs, func(job *modelJob) bool {
@@ -84,7 +87,7 @@ func (r *jobRun) compareEvictions(shown map[*modelJob]broker.Job) {
 		case there:
 		case job.endedIn > 0 && age >= bounds.Retention:
 			r.m.seen["evicted by age"]++
-		case job.endedIn > 0 && len(kept) == bounds.MaxFinished && !slices.ContainsFunc(kept, func(j *modelJob) bool { return j.endedIn < job.endedIn }):
+		case job.endedIn > 0 && age >= keptForWaiters && len(kept) >= bounds.MaxFinished && !slices.ContainsFunc(kept, func(j *modelJob) bool { return j.endedIn < job.endedIn }):
 			r.m.seen["evicted by count"]++
 		default:
 			r.t.Fatalf("job %s (%s, %s) is gone", job.id, job.uid, job.status)

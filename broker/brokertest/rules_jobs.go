@@ -207,12 +207,17 @@ var jobRules = []test{
 		for _, id := range numbered("j", 6)[1:] {
 			w.commit(w.one(id), result(strings.Repeat("x", 2000)))
 		}
+		e.equal("for their waiters", js.list("", 10), "[j5 j4 j3 j2 j1 j0]")
+		w.close()
+		e.advance(keptForWaiters)
 		e.equal("by count", js.list("", 10), "[j5 j4 j3 j0]")
 		js.send(broker.SendOptions{}, broker.Outgoing{MessageID: "large", Body: make([]byte, 7000)})
 		e.equal("by max_size", js.list("", 10), "[large j5 j0]")
-		w.close()
 		e.advance(2 * broker.DefaultJobRetention)
 		e.equal("by age", js.list("", 10), "[large j0]")
+		failed := js.is("j0", broker.JobFailed)
+		e.must(e.h.Broker.DeleteMessage(e.ctx, broker.FormatDeadLetterPath(jobQueue), failed.SequenceNumber))
+		e.equal("the end of a failure that became final", js.is("j0", broker.JobFailed).FinishedAt, failed.FinishedAt)
 	}},
 	{"a job ends when its message is deleted or lost", func(e *env) {
 		js := e.jobs()

@@ -65,6 +65,10 @@ func (s sampleComments) keys(prefix, title string, typ reflect.Type, examples []
 		case hasKeys(inner) && !field.Anonymous:
 			nestedRows, nestedSections := s.keys(prefix+key+".", title, inner, values)
 			rows, subsections = rows+nestedRows, subsections+nestedSections
+		case inner.Kind() == reflect.Pointer && hasKeys(inner.Elem()): // the key itself turns something on
+			meaning, byDefault, _ := strings.Cut(comment, " Default: ")
+			nestedRows, _ := s.keys(prefix+key+".", title, inner.Elem(), values)
+			rows += tableRow("`"+prefix+key+"`", escapeMarkdown(strings.TrimSuffix(byDefault, ".")), escapeMarkdown(meaning)) + nestedRows
 		default:
 			if comment == "" {
 				s.t.Errorf("sample.yaml needs a comment on or above the key %s%s of %s", prefix, key, title)

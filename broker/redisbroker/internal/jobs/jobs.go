@@ -66,7 +66,7 @@ func (js *Jobs) show(ctx context.Context, queue, id, uid, sent string, watchMS i
 }
 
 func unknown(queue, id string) error {
-	return broker.ErrUnknownJob.With("queue %q has no job %q; a finished job is kept only within the bounds of the queue's setting jobs", queue, id)
+	return broker.ErrUnknownJob.With("queue %q has no job %q; a finished job is kept only within jobs.retention, jobs.max_finished and max_size", queue, id)
 }
 
 // ListJobs implements broker.Jobs.

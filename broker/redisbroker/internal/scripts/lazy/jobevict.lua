@@ -2,6 +2,7 @@
 -- record. meta.jobbytes is the sum of the sizes, and meta.jobs has retention in ms, max_finished and max_wait in ms.
 local FINISHED_BYTES = 268435456 -- MaxFinishedJobBytes in package broker
 local SLACK = 1000 -- ms that a job outlives its retention, so that many go at once
+local FOR_WAITERS = 2000 -- ms for which max_finished and max_size spare a job, so that those who wait for it can read its result
 
 -- job_settings are all 0 on a queue that no longer has jobs, so its finished ones go at once.
 function job_settings(c)
@@ -40,8 +41,10 @@ local function evict(c, settings, count, most, expired)
   local limit, jobs, again = byte_limit(c), {}, the_time
   for _, entry in ipairs(call('LRANGE', c.P .. 'jobs:finished', '0', int(most - 1))) do
     local time, number, state, size, id = string.match(entry, '^(%d+) (%d+) (%a+) (%d+) (.*)$')
-    if count <= settings.max_finished and settings.bytes <= limit and tonumber(time) > expired then
-      again = tonumber(time) + settings.retention + SLACK
+    local fits = count <= settings.max_finished and settings.bytes <= limit
+    local kept_until = tonumber(time) + (fits and settings.retention + SLACK or FOR_WAITERS)
+    if tonumber(time) > expired and (fits or kept_until > the_time and settings.bytes <= FINISHED_BYTES) then
+      again = kept_until
       break
     end
     jobs[#jobs + 1] = {number = number, state = state, id = id}

@@ -104,7 +104,11 @@ end
 
 -- end_job gives a job its final state, with further fields as for update_job. Its message is the caller's to remove.
 function end_job(c, job, state, ...)
-  move_job(c, job, state, 'finished', the_time_text, ...)
+  if job.state == 'dead' and state == 'failed' then
+    move_job(c, job, state, ...) -- it finished when it failed
+  else
+    move_job(c, job, state, 'finished', the_time_text, ...)
+  end
   if job.cancel then call('ZREM', c.P .. 'jobs:cancelling', job.number) end
   local earlier, follower = job.after and job_numbered(c, job.after), job.next and job_numbered(c, job.next)
   if earlier then update_job(c, earlier, 'next', '') end

@@ -42,7 +42,7 @@ type jobRun struct {
 // huntJobs compares job queues with their model, in runs with the seeds from 1 on.
 func huntJobs(t *testing.T, open New, steps int) {
 	seen, runs := map[string]int{}, 0
-	for seed := range uint64(max(steps/stepsPerJobRun, 2)) {
+	for seed := range uint64(max(steps/stepsPerJobRun, 3)) {
 		t.Run(fmt.Sprint("seed ", seed+1), func(t *testing.T) {
 			runs++
 			newJobRun(newEnv(t, open), seed+1, seen).play()

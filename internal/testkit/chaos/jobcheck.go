@@ -186,7 +186,7 @@ func compareEffects(kind string, effects []string, jobs []broker.Job, lossy bool
 }
 
 // lastingKeys are those of an empty queue that has readers and a history. ap is the applied receipts, which go after the database's horizon.
-var lastingKeys = regexp.MustCompile(`}:(d:|t:)?(meta|s:\w+|rd|rl|win|lr|wt|pc|rs|events|reasons|ap:\w+)$`)
+var lastingKeys = regexp.MustCompile(`}:(d:|t:)?(meta|s:\w+|rd|rl|win|lr|wt|pc|rs|events|reasons|tx:queue:done|ap:\w+)$`)
 
 // checkRetention shortens the retention. Then the queue may have no key that an empty one lacks, apart from those that expire by themselves.
 func (b *bank) checkRetention(v *verdict) error {

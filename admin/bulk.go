@@ -31,6 +31,9 @@ type bulkRecord struct {
 	Path    string `json:"reached_path,omitempty"`
 	After   int64  `json:"reached_number,omitempty"`
 	Earlier int64  `json:"handled_earlier,omitempty"` // Done before Path
+	// Created has the creation time in ms of each path that the request names by number. A recreated queue uses the same numbers again.
+	Created map[string]int64 `json:"queues_created,omitempty"`
+	Empty   bool             `json:"empty,omitempty"` // it began without a path, so its filter may have no end
 }
 
 // StartBulkAction stores a bulk resubmit or purge, so that any client can watch, cancel or resume it. The caller must then call run, which does
@@ -48,6 +51,9 @@ func (a *Admin) StartBulkAction(ctx context.Context, req api.BulkRequest) (_ api
 	request, err := json.Marshal(r.req)
 	if err != nil || len(request) > maxBulkRequestBytes {
 		return api.BulkAction{}, nil, broker.ErrInvalid.With("a bulk request has at most %d KiB as JSON: name fewer dead letters, or shorten the filter", maxBulkRequestBytes>>10)
+	}
+	if err := r.pinQueues(ctx); err != nil {
+		return api.BulkAction{}, nil, err
 	}
 	r.record.Request, r.record.BulkAction = request, api.BulkAction{
 		ID: cmp.Or(req.ID, strings.ToLower(rand.Text()[:12])), Action: "resubmit", Queue: req.Queue, Total: req.Expected, Job: req.Job,
@@ -79,7 +85,41 @@ func (a *Admin) ResumeBulkAction(ctx context.Context, id string) (_ api.BulkActi
 	if err := r.prepare(ctx); err != nil {
 		return api.BulkAction{}, nil, err
 	}
+	if record.Empty {
+		r.paths = nil
+	}
 	return r.claim(ctx, true)
+}
+
+// pinQueues records what the request means now, so that it cannot come to cover later dead letters.
+func (r *bulkRun) pinQueues(ctx context.Context) error {
+	r.record.Empty, r.record.Created = len(r.paths) == 0, map[string]int64{}
+	for path := range r.req.SequenceNumbers {
+		switch created, err := r.queueCreated(ctx, path); {
+		case err == nil:
+			r.record.Created[path] = created
+		case broker.KindOf(err) != broker.ErrorNotFound: // the run reports a missing queue
+			return err
+		}
+	}
+	return nil
+}
+
+// checkSameQueue fails if the sequence numbers of the request no longer mean the same dead letters.
+func (r *bulkRun) checkSameQueue(ctx context.Context, path string) error {
+	created, err := r.queueCreated(ctx, path)
+	if err == nil && created != r.record.Created[path] {
+		return broker.ErrUnknownEntity.With("the queue was deleted and recreated after the action began, so its dead letters were left alone")
+	}
+	return err
+}
+
+func (a *Admin) queueCreated(ctx context.Context, path string) (ms int64, err error) {
+	if _, err := a.broker.Queues(ctx); err != nil { // reloads the cached definitions, which may still have the deleted queue
+		return 0, err
+	}
+	q, err := a.broker.Queue(ctx, broker.ParsePath(path).Entity)
+	return q.Created.UnixMilli(), err
 }
 
 // prepare validates the request, finds its paths and authorizes each.

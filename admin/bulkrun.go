@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 	"sync"
 	"time"
 
@@ -144,6 +145,9 @@ func (r *bulkRun) step(ctx context.Context, path string) error {
 }
 
 func (r *bulkRun) deleteNumbers(ctx context.Context, path string, numbers []int64) error {
+	if err := r.checkSameQueue(ctx, path); err != nil {
+		return err
+	}
 	for _, seq := range numbers {
 		_, err := r.DeleteMessage(ctx, path, seq)
 		if err != nil && (ctx.Err() != nil || broker.Unanswered(err)) {
@@ -162,6 +166,9 @@ func (r *bulkRun) resubmitNumbers(ctx context.Context, path string, numbers []in
 	}
 	for chunk := range slices.Chunk(numbers, batch) {
 		if err := r.pace(ctx); err != nil {
+			return err
+		}
+		if err := r.checkSameQueue(ctx, path); err != nil {
 			return err
 		}
 		results, err := r.Resubmit(ctx, api.ResubmitRequest{Path: path, SequenceNumbers: chunk})
@@ -253,9 +260,20 @@ func (r *bulkRun) count(path string, result api.Resubmitted) {
 
 func (r *bulkRecord) addError(where string, err error) {
 	if len(r.Errors) < maxBulkErrors {
-		detail, _ := broker.Explain(err)
-		r.Errors = append(r.Errors, english.Truncate(where+": "+detail, 600))
+		r.Errors = append(r.Errors, english.Truncate(where+": "+sharedText(err), 600))
 	}
+}
+
+// sharedText describes err for a record that scoped principals read too. Hints can name other entities, and failures of Redis name its address.
+func sharedText(err error) string {
+	known, _ := errors.AsType[*broker.Error](err)
+	for _, general := range []*broker.Error{broker.ErrUnreachable, broker.ErrRights} {
+		if known != nil && known.Is(general) {
+			return strings.Replace(err.Error(), known.Error(), general.Text, 1)
+		}
+	}
+	detail, _ := broker.Explain(err)
+	return detail
 }
 
 func sleep(ctx context.Context, d time.Duration) error {

@@ -81,7 +81,7 @@ func (a *Admin) selectDeadLetters(ctx context.Context, path string, f api.DeadLe
 		return s, err
 	}
 	if err != nil {
-		s.incomplete = english.Truncate(err.Error(), 600)
+		s.incomplete = english.Truncate(sharedText(err), 600)
 	}
 	var end time.Time
 	for i := range infos {

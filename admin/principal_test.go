@@ -74,6 +74,10 @@ func TestEveryUseCaseAuthorizes(t *testing.T) {
 	addDeadLetters(t, a, secret, "Bad", 1)
 	must(t, a.broker.PublishHost(t.Context(), broker.HostReport{Name: "h", Monitors: []broker.MonitorReport{{Queue: secret, Plugin: secret}}}, time.Hour))
 	lists := strings.Fields("QueueNames Queues Topics Schedules Hosts Monitor Plugins Events EventCursor History Trace BulkActions")
+	// Any other use case counts as a write, so a new one that checks only for reading fails.
+	reads := append(strings.Fields(`AllDefinitions Audit BulkAction Databases DeadLetter DeadLetterGroups DeadLetterState DeadLetters Definition
+		Definitions Dialog EachDeadLetter EachEndpoint EndpointPage Job Jobs PluginModule PluginTrial PluginVersions Queue ResubmitJobs RetainedMessages
+		Rule Rules ScanDeadLetters Schedule SchedulePage SearchDeadLetters SessionState Sessions TestRules Topic`), lists...)
 	for method, useCase := range reflect.ValueOf(a).Methods() {
 		if name := method.Name; name == "Client" || strings.HasPrefix(name, "Authorize") || strings.Contains(name, "Authenticate") {
 			continue
@@ -101,6 +105,9 @@ func TestEveryUseCaseAuthorizes(t *testing.T) {
 		}
 		if _, err := call(api.Principal{Role: api.RoleSend}); broker.KindOf(err) != broker.ErrorForbidden {
 			t.Errorf("%s with the role send: got %v, want Forbidden", method.Name, err)
+		}
+		if _, err := call(api.Principal{Role: api.RoleRead}); (broker.KindOf(err) != broker.ErrorForbidden) != slices.Contains(reads, method.Name) {
+			t.Errorf("%s with the role read: got %v", method.Name, err)
 		}
 		shown, err := call(api.Principal{Role: api.RoleManage, Scopes: []string{"other"}})
 		if strings.Contains(shown, secret) || !slices.Contains(lists, method.Name) && broker.KindOf(err) != broker.ErrorForbidden {

@@ -13,6 +13,7 @@ import (
 
 	"parley/broker"
 	"parley/host/config"
+	"parley/internal/optionnames"
 	"parley/server"
 	"parley/tracing"
 )
@@ -208,7 +209,7 @@ func (s *Server) Reload(ctx context.Context) error {
 	if running == nil {
 		return ErrServerNotStarted
 	}
-	return running.Reload(ctx)
+	return optionnames.Reword(running.Reload(ctx))
 }
 
 // Client returns the server's client. After Start, its sends are traced as children of the span in their context.

@@ -170,7 +170,7 @@ func stopAtFirstCall(stopped **api.StoppedCall, redact func(text string, truncat
 		body := redact(string(req.Body[:min(len(req.Body), maxShownBody)]), len(req.Body) > maxShownBody)
 		call := api.StoppedCall{Method: req.Method, URL: redact(req.URL.Redacted(), false), Body: body}
 		*stopped = &call
-		return nil, fmt.Errorf("replay stopped at the call %s %s; --live sends it", call.Method, call.URL)
+		return nil, fmt.Errorf("replay stopped at the call %s %s; a live replay sends it", call.Method, call.URL)
 	}
 }
 

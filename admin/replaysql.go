@@ -17,7 +17,7 @@ type sqlStop struct{ stopped **api.StoppedCall }
 func (s sqlStop) Query(_ context.Context, statement *host.SQLStatement) (*host.SQLResult, error) {
 	text := statement.Redact(statement.Text)
 	*s.stopped = &api.StoppedCall{Method: "SQL", Body: text[:min(len(text), maxShownBody)]}
-	return nil, errors.New("replay stopped at the first SQL statement; --live runs it and rolls it back")
+	return nil, errors.New("replay stopped at the first SQL statement; a live replay runs it and rolls it back")
 }
 
 // runInTransaction runs a dead letter's attempt as a host would. With commit, a successful one commits its SQL, and its effects then end with

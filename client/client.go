@@ -15,6 +15,7 @@ import (
 	"parley/broker"
 	"parley/broker/redisbroker"
 	"parley/internal/buildinfo"
+	"parley/internal/optionnames"
 )
 
 // Defaults of Options.
@@ -73,7 +74,7 @@ type Client struct {
 func Open(ctx context.Context, opt Options) (*Client, error) {
 	b, err := redisbroker.Open(ctx, opt.Broker())
 	if err != nil {
-		return nil, namingOptions(err)
+		return nil, optionnames.Reword(err)
 	}
 	return New(b, opt), nil
 }

@@ -248,6 +248,9 @@ func TestAReplayStopsAtTheFirstCallUnlessItIsLive(t *testing.T) {
 	if got := s.must(replay...).out; !strings.Contains(got, want) || len(api.seen()) != calls {
 		t.Errorf("after %d more calls: %s", len(api.seen())-calls, got)
 	}
+	if got := s.must(replay...).out; strings.Contains(got, "--live") {
+		t.Errorf("the handler's error, which Go and HTTP callers get too, names a flag: %s", got)
+	}
 	if got := s.must(append(replay, "--live")...).out; !strings.Contains(got, `"outcome":"committed"`) {
 		t.Errorf("--live: %s", got)
 	}

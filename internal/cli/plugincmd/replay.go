@@ -224,5 +224,8 @@ func (r *replay) print(cmd *cobra.Command, result *admin.Replayed) error {
 	} else if call != nil {
 		head += fmt.Sprintf("# not sent: %s %q\n# body: %q\n", call.Method, call.URL, call.Body)
 	}
+	if result.StoppedCall != nil {
+		head += "# to continue past it, pass --live\n"
+	}
 	return term.WriteText(cmd.OutOrStdout(), head+string(text))
 }

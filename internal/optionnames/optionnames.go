@@ -1,4 +1,5 @@
-package client
+// Package optionnames rewords the errors of connecting to Redis for Go programs, which set options instead of flags.
+package optionnames
 
 import (
 	"strings"
@@ -6,14 +7,14 @@ import (
 	"parley/api"
 )
 
-// optionNames turns the connection flags of the command line into the fields of Options.
+// optionNames turns the connection flags of the command line into the fields of client.Options.
 var optionNames = strings.NewReplacer(
 	"--redis-ca", "Credentials.CA", "--redis-cert", "Credentials.Cert", "--redis-key", "Credentials.Key", "--redis-server-name", "Credentials.ServerName",
 	"--redis-sentinel-user", "Credentials.SentinelUser", "PARLEY_REDIS_SENTINEL_PASSWORD", "Credentials.SentinelPassword",
 	"pass --allow-eviction", "set Options.AllowEviction",
 )
 
-// openError is an error of Open whose remedy is an option.
+// openError is an error whose remedy is an option.
 type openError struct{ error }
 
 func (e openError) Error() string { return optionNames.Replace(e.WithFlags()) }
@@ -23,8 +24,11 @@ func (e openError) Unwrap() error { return e.error }
 // WithFlags is the text for the command line, which api.NewError asks for.
 func (e openError) WithFlags() string { return api.NewError(e.error).Message }
 
-// namingOptions returns err with the names of options in place of flags.
-func namingOptions(err error) error {
+// Reword returns err with the names of options in place of flags.
+func Reword(err error) error {
+	if err == nil {
+		return nil
+	}
 	if named := (openError{err}); named.Error() != named.WithFlags() {
 		return named
 	}

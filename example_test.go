@@ -264,3 +264,22 @@ func ExampleDelivery() {
 	// order-1 ada application/json {"total":7}
 	// true
 }
+
+// A job has a status and a result, and can be awaited from any process.
+func Example_jobs() {
+	c := must(parley.OpenEmbedded(ctx, parley.Options{}))
+	defer c.Close()
+	s := parley.NewServer(c, parley.ServerOptions{Config: "queues: [{name: squares, jobs: {}}]", Logger: quiet})
+	parley.HandleJSON(s, "squares", func(_ context.Context, m *parley.Message, n int) error {
+		return m.SetResult([]byte(strconv.Itoa(n * n)))
+	})
+	check(s.Start(ctx))
+	defer s.Shutdown(ctx)
+
+	job := must(c.StartJob(ctx, "squares", parley.Outgoing{MessageID: "seven", Body: []byte("7")}))
+	job = must(c.WaitJob(ctx, job.JobRef))
+	var square int
+	check(job.DecodeResult(&square))
+	fmt.Println(job.ID, job.Status, square)
+	// Output: seven completed 49
+}

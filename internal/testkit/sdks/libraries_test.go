@@ -4,6 +4,7 @@ package sdks
 
 import (
 	"bytes"
+	"compress/gzip"
 	"context"
 	"crypto/md5"
 	"encoding/base64"
@@ -44,6 +45,10 @@ func awsMock(mails *atomic.Int32) http.Handler {
 		}
 		w.WriteHeader(http.StatusNotFound)
 		_, _ = io.WriteString(w, `<?xml version="1.0" encoding="UTF-8"?>`+"\n<Error><Code>NoSuchKey</Code><Message>No such key.</Message></Error>")
+	})
+	mux.HandleFunc("GET /shop/stored.gz", func(w http.ResponseWriter, _ *http.Request) {
+		w.Header().Set("Content-Encoding", "gzip")
+		_ = gzip.NewWriter(w).Close()
 	})
 	mux.HandleFunc("GET /shop/{$}", func(w http.ResponseWriter, _ *http.Request) {
 		_, _ = io.WriteString(w, `<ListBucketResult xmlns="http://s3.amazonaws.com/doc/2006-03-01/">`+
@@ -88,6 +93,7 @@ func TestTypeScriptLibraries(t *testing.T) {
 	})
 	t.Run("the AWS SDK", func(t *testing.T) {
 		wantSent(t, run(t, p, plain("s3", api)), `["+9NwcQ==","Grüße",[["a&%0D%E2%80%A8%EF%BF%BD",7,"2026-03-08T07:00:00.000Z"]],true,1]`)
+		wantSent(t, run(t, p, plain("s3Exact", api)), `["gzip",31,"NotSupportedError"]`)
 		wantSent(t, run(t, p, plain("upload", api)), uploadChecksum())
 		wantSent(t, run(t, p, plain("ses", api)), `"Grüße 1"`)
 		wantSent(t, run(t, p, plain("sqs", api)), `"Grüße"`)

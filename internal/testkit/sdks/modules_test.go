@@ -120,6 +120,7 @@ func TestTypeScriptSaysWhatIsMissing(t *testing.T) {
 	}
 	p := load(t, wasm, guest.Options{Limits: guest.Limits{Time: 2 * time.Second, Memory: 16 << 20}})
 	for script, want := range map[string]string{
+		`new Worker("a")`:                         "Worker is not defined; a plugin has one thread",
 		`lib.read("a")`:                           "fs.promises.readFile, which node_modules/lib/index.js calls, is not supported",
 		`(1).toLocaleString("fr-CA")`:             `add import "parley/intl/fr-CA"`,
 		`new Date().toLocaleString()`:             `add import "parley/intl/en-US"`,

@@ -4,9 +4,10 @@ import { isBuiltin } from "node:module";
 import { fileURLToPath } from "node:url";
 import { decode } from "@jridgewell/sourcemap-codec";
 import { build } from "esbuild";
+import { exactTransport, hostChecksums } from "./aws.mjs";
 import { checkLocale, LOCALE_MARK } from "./intl/index.mjs";
 import { preferSources } from "./minified.mjs";
-import { hostChecksums, nodeModules, withoutFiles } from "./modules.mjs";
+import { nodeModules, withoutFiles } from "./modules.mjs";
 
 /** @satisfies {import("esbuild").BuildOptions} */
 const common = {
@@ -82,7 +83,7 @@ export class BuildError extends Error {}
 function explain({ text, location }) {
   const place = location ? `${location.file}:${location.line}:${location.column + 1}: ` : "";
   const [, module, member] = /^No matching export in "parley-node:.*\/([\w-]+)\.ts" for import "(.*)"/.exec(text) ?? [];
-  if (member) return `${place}imports ${member} from the Node module "${module.replace("-", "/")}", of which plugins have only a part: use a web API, or a package that supports browsers or workers`;
+  if (member) return `${place}imports ${member} from the Node module "${module.replace("-", "/")}", of which plugins have only a part: use ${module === "crypto" ? "crypto.subtle" : "a web API"}, or a package that supports browsers or workers`;
   const missing = /^Could not resolve "(.*)"/.exec(text)?.[1];
   if (missing === undefined || missing.startsWith(".")) return place + text;
   if (isBuiltin(missing) || missing.startsWith("node:")) {
@@ -107,7 +108,7 @@ export async function bundlePlugin(dir, entry) {
       outfile: "bundle.js",
       sourcemap: "external",
       sourcesContent: false,
-      plugins: [sdkModule, nodeModules, hostChecksums, ...more, sources],
+      plugins: [sdkModule, nodeModules, hostChecksums, exactTransport, ...more, sources],
     });
   const { outputFiles } = await attempt()
     .catch((/** @type {import("esbuild").BuildFailure} */ failure) => {

@@ -4,14 +4,14 @@ import { dirname, join, relative } from "node:path";
 import { fileURLToPath } from "node:url";
 
 const NAMESPACE = "parley-node";
-const ROOT = fileURLToPath(new URL("..", import.meta.url));
+export const ROOT = fileURLToPath(new URL("..", import.meta.url));
 const MODULE = /^(?:node:)?(buffer|crypto|events|os|path|path\/posix|process|querystring|stream|stream\/promises|string_decoder|timers|url|util|zlib)$/;
 
 /**
  * Names a file of the toolchain without the toolchain's own path, which would make the module's digest depend on the machine.
  * @param {string} file
  */
-function locate(file) {
+export function locate(file) {
   const name = relative(ROOT, file).replaceAll("\\", "/");
   const at = name.lastIndexOf("node_modules/");
   return { namespace: NAMESPACE, path: at < 0 ? `node_modules/parley/${name}` : name.slice(at), pluginData: { file } };
@@ -79,31 +79,6 @@ export function withoutFiles(errors, dir) {
     },
   };
 }
-
-/**
- * The browser build of the AWS SDK computes the CRC-32 of every upload and download in a loop, which takes longer than all else that it
- * does. This hands the loop to the host, as its build for Node hands it to zlib. A version that keeps its state otherwise is left alone.
- * @type {import("esbuild").Plugin}
- */
-export const hostChecksums = {
-  name: "checksums",
-  setup(bundler) {
-    bundler.onResolve({ filter: /^parley:compute$/ }, () => locate(join(ROOT, "web", "compute.ts")));
-    bundler.onLoad({ filter: /@smithy[\\/]core[\\/].*[\\/]Crc32Js\.js$/ }, ({ path }) => {
-      const source = readFileSync(path, "utf8");
-      if (!["const ONES = 0xffff_ffff;", "export class Crc32Js", "return (this.checksum ^ ONES) >>> 0;"].every((line) => source.includes(line))) return undefined;
-      return {
-        contents: `${source}
-          import { crc32 as crc32OnHost } from "parley:compute";
-          const updateInLoop = Crc32Js.prototype.update;
-          Crc32Js.prototype.update = function (data) {
-            if (data instanceof Uint8Array) this.checksum = ~crc32OnHost(data, ~this.checksum >>> 0);
-            else updateInLoop.call(this, data);
-          };`,
-      };
-    });
-  },
-};
 
 /**
  * Returns, for each Node module in a bundle, the members that it calls or reads from without ever testing for them. web/node/absent.ts makes

@@ -20,6 +20,9 @@ const MAX_REDIRECTS = 20;
 const CREDENTIAL_HEADERS = ["authorization", "proxy-authorization", "cookie"];
 const BODY_HEADERS = ["content-type", "content-encoding", "content-language", "content-location"];
 
+/** The Accept-Encoding with which a script gets a body as the server has it, compressed or not. */
+const AS_STORED = "identity, *;q=0";
+
 /**
  * Matches most URLs that are normalized already, so that they need not load the parser: a name or a plain IPv4 address, no default port,
  * no dot segment, no fragment and nothing to escape.
@@ -165,7 +168,7 @@ function flattenHeaders(init: HeadersInit | undefined, defaultType: string | und
     const at = positions[name];
     if (at !== undefined) headers[at] = joinValues(name, headers[at], value);
     // The host negotiates compression, and decompresses only if it did.
-    else if (name !== "accept-encoding") positions[name] = headers.push(name, value) - 1;
+    else if (name !== "accept-encoding" || value === AS_STORED) positions[name] = headers.push(name, value) - 1;
   }
   if (!positions.accept) headers.push("accept", "*/*");
   if (defaultType && !positions["content-type"]) headers.push("content-type", defaultType);
@@ -179,10 +182,10 @@ function flattenHeaders(init: HeadersInit | undefined, defaultType: string | und
 }
 
 /** The host removes Content-Encoding from a body that it has decompressed. Any other fails when it is read, so that the status is not lost. */
-function contentOf(received: Received, method: string): Content {
+function contentOf(received: Received, { method, headers }: Outgoing): Content {
   if (method === "HEAD" || hasNoBody(received.status)) return null;
   const encoding = host.contains(received.headerList, "Content-Encoding") ? received.header("content-encoding") : undefined;
-  if (encoding === undefined || received.body.length === 0 || !/\b(?:br|deflate|gzip|zstd)\b/i.test(encoding)) return received.body;
+  if (encoding === undefined || received.body.length === 0 || headers.includes(AS_STORED) || !/\b(?:br|deflate|gzip|zstd)\b/i.test(encoding)) return received.body;
   return () => Promise.reject(unsupported(`Reading this body with the Content-Encoding ${encoding}`, "have the server send gzip or deflate, and request no Range"));
 }
 
@@ -228,7 +231,7 @@ export async function fetch(input: string | URL | Request, init?: RequestInit): 
     const location = isRedirect(received.status) && options.redirect !== "manual" ? received.header("location") : undefined;
     if (location === undefined) {
       const head = { type: "basic", status: received.status, headers: received.headerList, url: request.url, redirected: redirects > 0 } as const;
-      return new Response(new Prepared(head, contentOf(received, request.method)));
+      return new Response(new Prepared(head, contentOf(received, request)));
     }
     if (options.redirect === "error") throw failure(request, 'the response is a redirect, and the option redirect is "error"');
     if (redirects === MAX_REDIRECTS) throw failure(request, `more than ${MAX_REDIRECTS} redirects`);

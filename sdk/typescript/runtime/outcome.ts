@@ -9,6 +9,15 @@ export const ROLLBACK = 1;
 const DEAD_LETTER = 2;
 const MAX_CAUSES = 10;
 
+/** What to do without the globals that packages take for granted. */
+const REMEDIES: Record<string, string | undefined> = {
+  "Worker is not defined": "a plugin has one thread, so use the package's synchronous API",
+  "WebSocket is not defined": "a plugin connects only with fetch",
+  "XMLHttpRequest is not defined": "a plugin connects only with fetch",
+  "global is not defined": "set globalThis.global = globalThis in a file that you import first",
+  "setImmediate is not defined": 'import it from "node:timers"',
+};
+
 /** An error and its causes, outermost first. */
 function chainOf(thrown: unknown): Error[] {
   const chain: Error[] = [];
@@ -22,6 +31,7 @@ function report(prefix: string, thrown: unknown): void {
   if (thrown instanceof Error) {
     const place = chainOf(thrown).map(placeOf).find(Boolean);
     summary = `${thrown.name}${place ? ` at ${place}` : ""}: ${thrown.message}`;
+    if (thrown instanceof ReferenceError && REMEDIES[thrown.message]) summary += `; ${REMEDIES[thrown.message]}`;
   }
   host.fail(prefix + summary);
   host.log(LEVEL_ERROR, prefix + inspect(thrown));

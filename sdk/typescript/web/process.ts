@@ -4,7 +4,7 @@ export const process = {
   env: { NODE_ENV: "production" },
   argv: [],
   title: "parley",
-  version: "",
+  version: "v20.0.0", // packages turn features on by it, such as jsonwebtoken's checks of a key; they recognize Node by versions.node
   versions: {},
   cwd: () => "/",
   emitWarning: (warning: unknown) => console.warn(warning),

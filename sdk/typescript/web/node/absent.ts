@@ -6,7 +6,7 @@ export function withAbsent<Members extends object>(module: string, members: Memb
   for (const name of bridge.usedMembers[module] ?? []) {
     if (name in members) continue;
     const reject = () => {
-      throw unsupported(`${name} of the Node module "${module}"`, "use a web API, or a package that supports browsers or workers");
+      throw unsupported(`${name} of the Node module "${module}"`, `use ${module === "crypto" ? "crypto.subtle" : "a web API"}, or a package that supports browsers or workers`);
     };
     Object.defineProperty(members, name, { value: new Proxy(class {}, { apply: reject, construct: reject, get: reject }), writable: true });
   }

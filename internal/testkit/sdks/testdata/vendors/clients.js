@@ -39,11 +39,12 @@ const verifyOnServer = (api, token) => fetch(`${api}/verify`, { headers: { autho
 
 export async function jsonwebtoken({ api, rsa, ec }) {
   const results = [jwt.verify(jwt.sign({ iat: 1 }, "secret"), "secret")];
-  for (const [algorithm, pair] of [["RS256", rsa], ["ES256", ec]]) {
+  for (const [algorithm, pair] of [["RS256", rsa], ["PS256", rsa], ["ES256", ec]]) {
     const token = jwt.sign({ iat: 1 }, pair.pkcs8, { algorithm });
     results.push(jwt.verify(token, pair.spki), await verifyOnServer(api, token));
   }
-  return results;
+  const otherCurve = await (async () => jwt.sign({ iat: 1 }, ec.pkcs8, { algorithm: "ES384" }))().catch((error) => error.message);
+  return [results, otherCurve];
 }
 
 export async function axiosCalls({ api }) {

@@ -133,7 +133,8 @@ func (d *Directory) Fresh(ctx context.Context) error {
 	if errors.Is(err, broker.ErrFormat) {
 		return err
 	}
-	if ctx.Err() == nil { // else it was the caller who gave up
+	// The caller may have given up. A socket can time out at its deadline just before its context ends.
+	if deadline, ok := ctx.Deadline(); ctx.Err() == nil && (!ok || time.Now().Before(deadline)) {
 		d.refreshed(err)
 	}
 	return nil

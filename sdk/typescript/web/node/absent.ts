@@ -2,11 +2,11 @@ import { unsupported } from "../../runtime/unsupported";
 import { bridge } from "../bridge";
 
 /** Adds the members that the bundle uses and the module lacks, so that using one names it. The engine would only say "not a function". */
-export function withAbsent<Members extends object>(module: string, members: Members): Members {
+export function withAbsent<Members extends object>(module: string, members: Members, alternative = "a web API"): Members {
   for (const name of bridge.usedMembers[module] ?? []) {
     if (name in members) continue;
     const reject = () => {
-      throw unsupported(`${name} of the Node module "${module}"`, `use ${module === "crypto" ? "crypto.subtle" : "a web API"}, or a package that supports browsers or workers`);
+      throw unsupported(`${name} of the Node module "${module}"`, `use ${alternative}, or a package that supports browsers or workers`);
     };
     Object.defineProperty(members, name, { value: new Proxy(class {}, { apply: reject, construct: reject, get: reject }), writable: true });
   }

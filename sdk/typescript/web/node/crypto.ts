@@ -119,4 +119,4 @@ export default withAbsent("crypto", {
   ...{ createHash, createHmac, getHashes, hash, hkdf, hkdfSync, pbkdf2, pbkdf2Sync, timingSafeEqual },
   ...{ constants, createPrivateKey, createPublicKey, createSecretKey, createSign, createVerify, KeyObject, sign, verify },
   ...{ getRandomValues, randomBytes, randomUUID, subtle, webcrypto },
-});
+}, "crypto.subtle");

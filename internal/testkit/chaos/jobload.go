@@ -245,6 +245,18 @@ func (l *jobLoad) cancel(job broker.Job) {
 	l.cancelled[job.UID] = true
 }
 
+// retryUnattended retries dead letters until the load ends. Redis can bring back one whose waiter has left, and a debounced job waits behind it.
+func (l *jobLoad) retryUnattended() {
+	for ; l.ctx.Err() == nil; l.sleep(time.Second) {
+		page, _ := l.b.ListJobs(l.ctx, "in", broker.JobFailed, "", broker.MaxJobPage) // the next round tries again
+		for _, job := range page.Jobs {
+			if job.DeadLettered {
+				_, _ = l.b.RetryJob(l.ctx, "in", job.ID, job.UID)
+			}
+		}
+	}
+}
+
 // finish stops the clients and waits for the waiters. It gives up when none has returned for drainLimit.
 func (l *jobLoad) finish(v *verdict) {
 	l.stopped.Store(true)
@@ -255,6 +267,9 @@ func (l *jobLoad) finish(v *verdict) {
 		close(done)
 	}()
 	defer l.abort()
+	if l.lossy {
+		go l.retryUnattended()
+	}
 	for before := int64(-1); ; {
 		waiting := l.waiting.Load()
 		if waiting == before {

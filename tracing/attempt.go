@@ -227,6 +227,11 @@ func (at *attempt) Traceparent() string {
 
 // Ran implements host.AttemptSpan: it gives each staged message a context of its own.
 func (at *attempt) Ran(res *host.Result) {
+	at.t.metrics.called(at.queue, at.plugin, res)
+	at.takeResult(res)
+}
+
+func (at *attempt) takeResult(res *host.Result) {
 	at.ended = time.Now()
 	if at.context.IsValid() && res.Settlement.Verdict == broker.VerdictCommit {
 		at.injectInto(res.Settlement.Unit, res.Settlement.Effects)
@@ -255,7 +260,7 @@ func deadLetters(s *broker.Settlement) bool {
 // Revise implements host.Revised.
 func (at *attempt) Revise(res *host.Result) {
 	at.sends, at.apart = at.sends[:0], at.apart[:0]
-	at.Ran(res)
+	at.takeResult(res)
 }
 
 // injectInto puts the context of its own PRODUCER span into each staged message, and into what makes the broker write one. A context that the handler

@@ -18,7 +18,7 @@ type counted struct {
 	start                             time.Time
 	attempts, fuel, losses, webhooks  family[*counter]
 	process, handler, settle, scripts family[*histogram]
-	requests, jobs                    family[*histogram]
+	requests, jobs, calls, statements family[*histogram]
 }
 
 // counter is one series of a sum.
@@ -78,15 +78,17 @@ func newCounted() *counted {
 	number := func(attribute.Set) *counter { return new(counter) }
 	usual := func(attribute.Set) *histogram { return newHistogram(durations) }
 	return &counted{
-		start:    time.Now(),
-		attempts: newFamily(metricNames.Attempts, "Delivery attempts that have ended, by outcome and reason", number),
-		fuel:     newFamily(metricNames.Fuel, "Work units used by handlers", number),
-		losses:   newFamily(metricNames.LeaseLosses, "Attempts whose reader lost its lease", number),
-		webhooks: newFamily(metricNames.WebhookRejections, "Incoming webhook deliveries that got an error, by webhook and reason", number),
-		process:  newFamily(metricNames.ProcessDuration, "Duration of attempts, from the start of the handler until they were settled", usual),
-		handler:  newFamily(metricNames.HandlerDuration, "Duration of handlers", usual),
-		settle:   newFamily(metricNames.SettleDuration, "Duration of the calls that settled attempts", usual),
-		requests: newFamily(metricNames.RequestDuration, "Duration of requests to the HTTP API, long polls and streams included", usual),
+		start:      time.Now(),
+		attempts:   newFamily(metricNames.Attempts, "Delivery attempts that have ended, by outcome and reason", number),
+		fuel:       newFamily(metricNames.Fuel, "Work units used by handlers", number),
+		losses:     newFamily(metricNames.LeaseLosses, "Attempts whose reader lost its lease", number),
+		webhooks:   newFamily(metricNames.WebhookRejections, "Incoming webhook deliveries that got an error, by webhook and reason", number),
+		process:    newFamily(metricNames.ProcessDuration, "Duration of attempts, from the start of the handler until they were settled", usual),
+		handler:    newFamily(metricNames.HandlerDuration, "Duration of handlers", usual),
+		settle:     newFamily(metricNames.SettleDuration, "Duration of the calls that settled attempts", usual),
+		requests:   newFamily(metricNames.RequestDuration, "Duration of requests to the HTTP API, long polls and streams included", usual),
+		calls:      newFamily(metricNames.CallDuration, "Duration of the HTTP calls of handlers and push endpoints", usual),
+		statements: newFamily(metricNames.StatementDuration, "Duration of the SQL statements of handlers", usual),
 		jobs: newFamily(metricNames.JobDuration, "Time from when a job was enqueued to the attempt that ended it",
 			func(attribute.Set) *histogram { return newHistogram(jobDurations) }),
 		scripts: newFamily(metricNames.ScriptDuration, "Duration of the calls of the broker's scripts, network included",
@@ -99,7 +101,7 @@ func (c *counted) counters() []*family[*counter] {
 }
 
 func (c *counted) histograms() []*family[*histogram] {
-	return []*family[*histogram]{&c.process, &c.handler, &c.settle, &c.scripts, &c.requests, &c.jobs}
+	return []*family[*histogram]{&c.process, &c.handler, &c.settle, &c.scripts, &c.requests, &c.jobs, &c.calls, &c.statements}
 }
 
 // Produce implements metric.Producer of the SDK.

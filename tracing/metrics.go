@@ -18,8 +18,8 @@ import (
 // metrics is what is counted of delivery. A nil metrics does nothing.
 type metrics struct {
 	*counted
-	reasons reasonLimit
-	found   sync.Map // attemptKey → *attemptSeries, name of a script or jobKey → *histogram
+	reasons, destinations, sqlStates reasonLimit
+	found                            sync.Map // attemptKey → *attemptSeries; name of a script, jobKey, callKey or statementKey → *histogram
 
 	mu       sync.Mutex // guards monitors
 	monitors func() []host.MonitorInfo

@@ -17,8 +17,11 @@ var metricNames = struct {
 	Hosts, RedisUp, RedisMemory, RedisLimit, ScriptDuration, Dropped, Build                    string
 	DatabaseUp, PendingReceipts, OutboxLag, OutboxStuck, RewoundQueues                         string
 	RequestDuration, WebhookRejections, QueueJobs, JobDuration                                 string
+	CallDuration, StatementDuration                                                            string
 }{
 	RequestDuration:    "http.server.request.duration",
+	CallDuration:       "http.client.request.duration",
+	StatementDuration:  "db.client.operation.duration",
 	WebhookRejections:  "parley.webhook.rejections",
 	Attempts:           "parley.attempts",
 	ProcessDuration:    "messaging.process.duration",

@@ -60,6 +60,7 @@ func (u *untraced) Ran(res *host.Result) {
 		u.attempt().Ran(res)
 	case u.t.metrics != nil:
 		u.ended, u.fuel = time.Now(), res.Fuel
+		u.t.metrics.called(u.told.Queue, u.told.Plugin, res)
 	}
 }
 

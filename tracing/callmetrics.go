@@ -1,0 +1,77 @@
+package tracing
+
+import (
+	"net"
+	"net/http"
+	"slices"
+	"strconv"
+
+	"go.opentelemetry.io/otel/attribute"
+	"go.opentelemetry.io/otel/trace"
+
+	"parley/host"
+)
+
+// callKey says which series of http.client.request.duration a call adds to.
+type callKey struct {
+	queue, plugin, method, host, errorType string
+	port, status                           int
+}
+
+// statementKey says which series of db.client.operation.duration a statement adds to.
+type statementKey struct{ queue, plugin, database, verb, state string }
+
+// called records the durations of an attempt's HTTP calls and SQL statements.
+func (m *metrics) called(queue, plugin string, res *host.Result) {
+	if m == nil {
+		return
+	}
+	for i := range res.Calls {
+		c := &res.Calls[i]
+		m.callSeries(queue, plugin, c).record(c.End.Sub(c.Start), trace.SpanContext{}, c.End)
+	}
+	for i := range res.Statements {
+		s := &res.Statements[i]
+		m.statementSeries(queue, plugin, s).record(s.End.Sub(s.Start), trace.SpanContext{}, s.End)
+	}
+}
+
+// callSeries bounds every label: the handler chooses the method and the destination, and the server the status.
+func (m *metrics) callSeries(queue, plugin string, c *host.HTTPCall) *histogram {
+	k := callKey{queue: queue, plugin: plugin, method: c.Method, host: c.Host, errorType: c.ErrorType, port: c.Port, status: c.Status}
+	if !slices.Contains(knownMethods, k.method) {
+		k.method = "_OTHER"
+	}
+	if m.destinations.label(queue, net.JoinHostPort(c.Host, strconv.Itoa(c.Port))) == otherReason {
+		k.host, k.port = otherReason, 0
+	}
+	if http.StatusText(k.status) == "" {
+		k.status -= k.status % 100 // as RFC 9110 has clients treat an unknown status
+	}
+	if k.status >= http.StatusBadRequest {
+		k.errorType = strconv.Itoa(k.status)
+	}
+	h, ok := m.found.Load(k)
+	if !ok {
+		labels := present(attr.Destination.String(label(queue)), attr.Plugin.String(label(plugin)), attr.Method.String(k.method),
+			attr.Server.String(label(k.host)), attr.ErrorType.String(k.errorType))
+		for _, number := range []attribute.KeyValue{attr.Port.Int(k.port), attr.HTTPStatus.Int(k.status)} {
+			if number.Value.AsInt64() != 0 {
+				labels = append(labels, number)
+			}
+		}
+		h, _ = m.found.LoadOrStore(k, m.calls.of(labels...))
+	}
+	return h.(*histogram)
+}
+
+// statementSeries bounds the SQLSTATE, which a stored procedure can invent. host.CheckSQL bounds the verb.
+func (m *metrics) statementSeries(queue, plugin string, s *host.SQLCall) *histogram {
+	k := statementKey{queue, plugin, s.Database, host.SQLVerb(s.Text), m.sqlStates.label(queue, s.State)}
+	h, ok := m.found.Load(k)
+	if !ok {
+		h, _ = m.found.LoadOrStore(k, m.statements.of(present(attr.Destination.String(label(queue)), attr.Plugin.String(label(plugin)),
+			attr.DBSystem.String("postgresql"), attr.Database.String(label(k.database)), attr.DBOperation.String(k.verb), attr.ErrorType.String(k.state))...))
+	}
+	return h.(*histogram)
+}

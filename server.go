@@ -163,8 +163,12 @@ func (s *Server) open(ctx context.Context, handlers []server.Handler) (*server.S
 	if namespace := s.client.Namespace(); f != nil && f.Namespace != "" && f.Namespace != namespace {
 		return nil, f.Refuse(broker.ErrInvalid.With("the config is for namespace %s, but the client uses %s: set Options.Namespace", f.Namespace, namespace), "namespace")
 	}
+	var readConfig func() (*config.File, error)
+	if s.opt.ConfigFile != "" {
+		readConfig = s.loadConfig
+	}
 	return server.Open(ctx, server.Options{
-		Client: s.client, Config: f, Handlers: handlers, NoApply: s.opt.NoApply, Name: s.opt.Name, Logger: s.opt.Logger,
+		Client: s.client, Config: f, ReadConfig: readConfig, Handlers: handlers, NoApply: s.opt.NoApply, Name: s.opt.Name, Logger: s.opt.Logger,
 		Telemetry: tracing.Options{TracerProvider: s.opt.TracerProvider, MeterProvider: s.opt.MeterProvider, LoggerProvider: s.opt.LoggerProvider},
 	})
 }
@@ -203,7 +207,8 @@ func (s *Server) Shutdown(ctx context.Context) error {
 // Done is closed when the server has stopped, which it also does by itself if Redis revokes its permissions. Shutdown then returns the reason.
 func (s *Server) Done() <-chan struct{} { return s.done }
 
-// Reload reads secrets, trusted keys and Redis certificates again and closes the circuit breakers, as parley serve does on SIGHUP.
+// Reload applies changes to ServerOptions.ConfigFile, reads secrets, trusted keys and Redis certificates again and closes the circuit breakers, as
+// parley serve does on SIGHUP.
 func (s *Server) Reload(ctx context.Context) error {
 	running := s.started()
 	if running == nil {

@@ -9,6 +9,7 @@ import (
 type HostReport struct {
 	Name     string // of the host and its process
 	Monitors []MonitorReport
+	Removed  []string // for PublishHost: queues that the host no longer serves
 }
 
 // MonitorReport is the queue monitor of one host on one queue (AC-18). Counters count from the start of the host.

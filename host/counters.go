@@ -87,8 +87,9 @@ type Compilation struct {
 
 // Monitors returns all queue monitors, sorted by queue. Safe for concurrent use, before, during and after Run.
 func (h *Host) Monitors() []MonitorInfo {
-	infos := make([]MonitorInfo, 0, len(h.monitors))
-	for _, m := range h.monitors {
+	monitors := h.allMonitors()
+	infos := make([]MonitorInfo, 0, len(monitors))
+	for _, m := range monitors {
 		infos = append(infos, m.info())
 	}
 	slices.SortFunc(infos, func(a, b MonitorInfo) int { return strings.Compare(a.Queue, b.Queue) })
@@ -96,7 +97,7 @@ func (h *Host) Monitors() []MonitorInfo {
 }
 
 func (m *monitor) info() MonitorInfo {
-	c := &m.count
+	c := m.count
 	p := m.runner.Load()
 	i := MonitorInfo{
 		Queue: m.queue, Plugin: m.name, Digest: p.digest,

@@ -3,6 +3,8 @@ package host
 import (
 	"context"
 	"log/slog"
+	"maps"
+	"slices"
 	"sync"
 	"time"
 
@@ -25,12 +27,15 @@ type heartbeat struct {
 
 	mu         sync.Mutex                      // guards the fields below
 	published  map[string]broker.MonitorReport // by queue
+	listed     map[string]bool                 // the queues that the broker may list for this host
 	lastResync time.Time
 	lastSent   time.Time
 	failing    bool // the last attempt failed and was logged
 }
 
-func (b *heartbeat) init(h *Host) { b.h, b.requested = h, make(chan struct{}, 1) }
+func (b *heartbeat) init(h *Host) {
+	b.h, b.requested, b.listed = h, make(chan struct{}, 1), map[string]bool{}
+}
 
 // Heartbeat publishes the host's monitors and waits for the broker. Call it before Run if the host must be listed as soon as it reports ready.
 // A failure is logged, and Run retries. Without Config.Hosts it does nothing.
@@ -90,7 +95,10 @@ func (b *heartbeat) publish(ctx context.Context, now time.Time) {
 	cfg := &b.h.cfg
 	resync := now.Sub(b.lastResync) >= heartbeatResync
 	r := broker.HostReport{Name: cfg.Name}
-	for _, info := range b.h.Monitors() {
+	monitors, removed := b.h.Monitors(), maps.Clone(b.listed)
+	for _, info := range monitors {
+		b.listed[info.Queue] = true
+		delete(removed, info.Queue)
 		m := newMonitorReport(&info)
 		if cfg.Report != nil {
 			cfg.Report(&m)
@@ -100,10 +108,17 @@ func (b *heartbeat) publish(ctx context.Context, now time.Time) {
 			r.Monitors = append(r.Monitors, m)
 		}
 	}
-	if len(r.Monitors) == 0 && now.Sub(b.lastSent) < heartbeatKeepAlive {
+	r.Removed = slices.Sorted(maps.Keys(removed))
+	if len(r.Monitors)+len(r.Removed) == 0 && now.Sub(b.lastSent) < heartbeatKeepAlive {
 		return
 	}
-	if err := cfg.Hosts.PublishHost(ctx, r, heartbeatTTL); err != nil {
+	var err error
+	if len(monitors) == 0 && len(removed) > 0 { // a host that stayed registered without monitors would be reported as lost
+		err = cfg.Hosts.ForgetHost(ctx, cfg.Name)
+	} else {
+		err = cfg.Hosts.PublishHost(ctx, r, heartbeatTTL)
+	}
+	if err != nil {
 		if !b.failing && ctx.Err() == nil {
 			cfg.Log.Warn("failed to publish the queue monitors", slog.Any("error", err))
 		}
@@ -115,6 +130,10 @@ func (b *heartbeat) publish(ctx context.Context, now time.Time) {
 	}
 	for _, m := range r.Monitors {
 		b.published[m.Queue] = m
+	}
+	for _, queue := range r.Removed {
+		delete(b.listed, queue)
+		delete(b.published, queue)
 	}
 	b.failing, b.lastSent = false, now
 }

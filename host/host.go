@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"log/slog"
 	"strings"
+	"sync"
 	"sync/atomic"
 	"time"
 
@@ -17,8 +18,6 @@ const openingAtOnce = 16
 // Host activates plugins on their queues and delivers to them. All methods are safe for concurrent use.
 type Host struct {
 	cfg         Config
-	monitors    map[string]*monitor // by queue; never changed after New
-	order       []*monitor          // as configured
 	tasks       taskGroup
 	limitedLog  *rateLimitedLog
 	outcomes    *outcomeLog
@@ -32,6 +31,11 @@ type Host struct {
 	opening     chan struct{} // holds one for each reader that is being opened
 	ran         atomic.Bool
 	started     atomic.Bool // the contexts below are set, so readers may start
+
+	mu       sync.RWMutex        // guards the next three
+	monitors map[string]*monitor // by queue
+	order    []*monitor          // as configured; replaced, never modified
+	draining bool
 
 	// The contexts of a run, set by Run before anything starts.
 	receiving context.Context // opens readers; ends with Run's
@@ -77,7 +81,7 @@ func (h *Host) Run(ctx context.Context) error {
 	defer endGuests(nil)
 	h.receiving, h.calls, h.guests = ctx, calls, guests
 	h.started.Store(true)
-	h.warnUnread()
+	h.warnUnread(h.allMonitors())
 	defer h.heartbeat.start(ctx)()
 	h.tasks.start(func() { h.listen(ctx) })
 	h.tasks.start(func() { h.poller.run(ctx) })
@@ -92,8 +96,11 @@ func (h *Host) Run(ctx context.Context) error {
 // drain ends a run. The readers stop receiving first, calls under way end a little later, and attempts last. What is left then has settleLimit to
 // settle, and as long again to close its reader.
 func (h *Host) drain(endCalls context.CancelFunc, endGuests context.CancelCauseFunc) error {
+	h.mu.Lock()
+	h.draining = true
+	h.mu.Unlock()
 	running := 0
-	for _, m := range h.order {
+	for _, m := range h.allMonitors() {
 		running += int(m.count.running.Load())
 		m.drain()
 	}
@@ -115,7 +122,7 @@ func (h *Host) drain(endCalls context.CancelFunc, endGuests context.CancelCauseF
 // left names the attempts that still run.
 func (h *Host) left() string {
 	var all []string
-	for _, m := range h.order {
+	for _, m := range h.allMonitors() {
 		if n := m.count.running.Load(); n > 0 {
 			all = append(all, fmt.Sprintf("%d of plugin %s on queue %s", n, m.name, m.queue))
 		}
@@ -127,8 +134,8 @@ func (h *Host) left() string {
 }
 
 // warnUnread logs a warning for each queue that may have no reader (AC-1: warning 9648).
-func (h *Host) warnUnread() {
-	for _, m := range h.order {
+func (h *Host) warnUnread(monitors []*monitor) {
+	for _, m := range monitors {
 		m.mu.Lock()
 		unread := m.max == 0
 		m.mu.Unlock()
@@ -176,12 +183,14 @@ func (h *Host) SetRunner(queue string, r Runner) (old Runner, err error) {
 }
 
 func (h *Host) monitor(queue string) (*monitor, error) {
-	m, ok := h.monitors[queue]
+	m, ok := h.monitorOf(queue)
 	if !ok {
-		return nil, fmt.Errorf("%w: %s", ErrNoPlugin, queue)
+		return nil, noPlugin(queue)
 	}
 	return m, nil
 }
+
+func noPlugin(queue string) error { return fmt.Errorf("%w: %s", ErrNoPlugin, queue) }
 
 // wake takes a wake-up of the broker for a queue, or for all when queue is "".
 func (h *Host) wake(queue string) {
@@ -189,7 +198,7 @@ func (h *Host) wake(queue string) {
 		h.poller.pollNow()
 		return
 	}
-	if m, ok := h.monitors[queue]; ok {
+	if m, ok := h.monitorOf(queue); ok {
 		m.wake(false)
 	}
 }

@@ -36,7 +36,7 @@ type monitor struct {
 	runner  atomic.Pointer[plugin]
 	latency latencyEstimate
 	streak  runStreak
-	count   counters
+	count   *counters
 	breaker circuitBreaker
 	jobs    runningJobs
 
@@ -44,7 +44,7 @@ type monitor struct {
 	maxPostponement     time.Duration
 	maxUnanswered       int
 	warnedOfLimit       atomic.Value // the last Outage.Limit that was logged
-	backoffs            backoffWatcher
+	backoffs            *backoffWatcher
 	failWhenUnavailable bool
 	database            Database
 
@@ -56,6 +56,7 @@ type monitor struct {
 	off                 bool       // a reader found the queue off, and the log says so
 	paused              bool       // activation is off
 	draining            bool
+	onDrained           func()    // called once, when the last reader of a removed plugin has closed
 	limitedUntil        time.Time // no reader is started before it: all slots were taken
 	startPending        bool      // a reader is to start as soon as one of those that close has closed
 	rebalancing         bool      // max changed, and readers from before the change are still open
@@ -79,7 +80,7 @@ type plugin struct {
 func newMonitor(h *Host, p *PluginConfig) *monitor {
 	m := &monitor{host: h, name: p.Name, queue: p.Queue, top: p.Top, noState: p.NoState, max: max(p.MaxReaders, 0)}
 	m.maxPostponement, m.failWhenUnavailable, m.database = p.MaxPostponement, p.FailWhenUnavailable, p.Database
-	m.maxUnanswered = p.MaxUnanswered
+	m.maxUnanswered, m.count, m.backoffs = p.MaxUnanswered, new(counters), new(backoffWatcher)
 	m.breaker.base = time.Now()
 	m.mayHaveIdleInstance, m.idleSince = true, m.breaker.base // a Runner may start with an instance
 	m.runner.Store(newPlugin(p.Runner))
@@ -178,6 +179,7 @@ func (m *monitor) removed(r *reader) {
 		m.startReader(false)
 	}
 	m.rebalance()
+	m.reportDrained()
 }
 
 // rebalance shares out the slots after a change of max_queue_readers. Once the readers from before the change have closed, those that got fewer slots

@@ -73,7 +73,7 @@ func neverRecovered() bool { return false }
 
 // EndBackoffs soon retries the messages that this host postponed for an unavailable destination, including those that wait for a Retry-After.
 func (h *Host) EndBackoffs() {
-	for _, m := range h.monitors {
+	for _, m := range h.allMonitors() {
 		m.backoffs.recoverAll()
 	}
 }
@@ -101,7 +101,7 @@ func (d *delivery) watchBackoffs(reply *broker.TurnReply) {
 }
 
 func (m *monitor) watchBackoff(reader broker.OutageReader, f *finished, postponedAt time.Time) {
-	w, unit, pause := &m.backoffs, broker.BackoffOf(f.settlement.Unit), f.settlement.Pause
+	w, unit, pause := m.backoffs, broker.BackoffOf(f.settlement.Unit), f.settlement.Pause
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	before, known := w.units[unit]
@@ -120,7 +120,7 @@ func (m *monitor) watchBackoff(reader broker.OutageReader, f *finished, postpone
 
 // pollRecoveries ends the backoffs that can end, and runs again as long as there are others.
 func (m *monitor) pollRecoveries() {
-	w := &m.backoffs
+	w := m.backoffs
 	ctx, cancel := context.WithTimeout(m.host.receiving, m.host.cfg.Lease)
 	defer cancel()
 	if reader, ended := w.takeRecovered(time.Now()); len(ended) > 0 {

@@ -118,7 +118,7 @@ func (p *poller) poll(ctx context.Context, all bool) {
 func (p *poller) pollReady(ctx context.Context, queues []string) {
 	var idle []*monitor
 	for _, q := range queues {
-		switch m, ok := p.h.monitors[q]; {
+		switch m, ok := p.h.monitorOf(q); {
 		case !ok:
 		case m.idle():
 			idle = append(idle, m)
@@ -132,18 +132,19 @@ func (p *poller) pollReady(ctx context.Context, queues []string) {
 // idleMonitors returns the monitors without a reader. It wakes a monitor whose readers made no turn since the last poll, since their handlers
 // take long and nobody has looked at the queue.
 func (p *poller) idleMonitors() []*monitor {
-	idle := make([]*monitor, 0, len(p.h.order))
+	monitors, lastTurns := p.h.allMonitors(), p.turns
+	p.turns = make(map[*monitor]int64, len(lastTurns))
+	idle := make([]*monitor, 0, len(monitors))
 	now := time.Now()
-	for _, m := range p.h.order {
+	for _, m := range monitors {
 		m.closeUnused()
 		if m.idle() {
-			delete(p.turns, m)
 			m.closeIdleInstance(now)
 			idle = append(idle, m)
 			continue
 		}
 		turns := m.count.turns.Load()
-		if before, ok := p.turns[m]; ok && before == turns {
+		if before, ok := lastTurns[m]; ok && before == turns {
 			m.wake(true)
 		}
 		p.turns[m] = turns
@@ -176,7 +177,7 @@ func (p *poller) wakeThoseWithWork(ctx context.Context, idle []*monitor) {
 func (p *poller) sweep(ctx context.Context, sweeper Sweeper, queues []string) {
 	found, err := sweeper.Sweep(ctx, queues)
 	for _, q := range found {
-		if m, ok := p.h.monitors[q]; ok {
+		if m, ok := p.h.monitorOf(q); ok {
 			m.wake(true)
 		}
 	}

@@ -15,13 +15,15 @@ import (
 	"parley/server/httpapi"
 )
 
+const noWebhooks = "this host serves no webhooks, because host.api.listen is not set"
+
 // listenAPI takes host.api.listen, if set, before anything is applied. Connections wait until Run.
 func (s *Server) listenAPI(context.Context) (err error) {
 	f := s.opt.Config
 	a := &f.Host.API
 	if a.Listen == "" {
 		if len(f.Webhooks) > 0 {
-			s.log.Warn("this host serves no webhooks, because host.api.listen is not set")
+			s.log.Warn(noWebhooks)
 		}
 		return nil
 	}
@@ -45,7 +47,7 @@ func (s *Server) newAPI(ctx context.Context) error {
 	if s.api == nil {
 		return nil
 	}
-	webhooks, err := s.webhooks(ctx)
+	webhooks, err := s.webhooks(ctx, s.opt.Config)
 	if err != nil {
 		return err
 	}
@@ -78,13 +80,12 @@ func (s *Server) serveAPI(ctx context.Context, handler *httpapi.Handler) {
 }
 
 // webhooks reads the secrets of the config file's webhooks, and checks their queues.
-func (s *Server) webhooks(ctx context.Context) ([]httpapi.Webhook, error) {
-	f := s.opt.Config
+func (s *Server) webhooks(ctx context.Context, f *config.File) ([]httpapi.Webhook, error) {
 	all := make([]httpapi.Webhook, len(f.Webhooks))
-	targets := append(f.QueueNames(), s.topicNames()...)
+	targets := append(f.QueueNames(), topicNames(f)...)
 	for i, w := range f.Webhooks {
 		hasHandler := slices.ContainsFunc(s.opt.Handlers, func(h Handler) bool { return h.Queue == w.Queue }) // then it will be created
-		if err := s.requireQueue(ctx, w.Queue, targets, "webhooks", i, "queue"); err != nil && !hasHandler {
+		if err := s.requireQueue(ctx, f, w.Queue, targets, "webhooks", i, "queue"); err != nil && !hasHandler {
 			return nil, err
 		}
 		all[i] = httpapi.Webhook{Name: w.Name, Queue: w.Queue, Deduplicate: w.Deduplicate, KeepHeaders: stated(w.KeepHeaders), Status: stated(w.Status), Signing: httpapi.Signing{
@@ -92,15 +93,14 @@ func (s *Server) webhooks(ctx context.Context) ([]httpapi.Webhook, error) {
 			SignatureHeader: w.SignatureHeader, Algorithm: w.Algorithm, IDHeader: w.IDHeader, EventHeader: w.EventHeader,
 		}}
 		var err error
-		if all[i].Signing.Secrets, err = s.readWebhookSecrets(i); err != nil {
+		if all[i].Signing.Secrets, err = s.readWebhookSecrets(f, i); err != nil {
 			return nil, err
 		}
 	}
 	return all, nil
 }
 
-func (s *Server) readWebhookSecrets(i int) (secrets []string, err error) {
-	f := s.opt.Config
+func (s *Server) readWebhookSecrets(f *config.File, i int) (secrets []string, err error) {
 	w := &f.Webhooks[i]
 	for _, source := range []*config.Secret{w.Secret, w.PreviousSecret} {
 		if source == nil {
@@ -117,14 +117,12 @@ func (s *Server) readWebhookSecrets(i int) (secrets []string, err error) {
 }
 
 // reloadWebhookSecrets leaves a webhook its current secrets if a new one is unreadable or invalid.
-func (s *Server) reloadWebhookSecrets() (failed error) {
+func (s *Server) reloadWebhookSecrets(f *config.File) (failed error) {
 	if s.apiHandler == nil {
 		return nil
 	}
-	s.reloading.Lock()
-	defer s.reloading.Unlock()
-	for i, w := range s.opt.Config.Webhooks {
-		secrets, err := s.readWebhookSecrets(i)
+	for i, w := range f.Webhooks {
+		secrets, err := s.readWebhookSecrets(f, i)
 		if err == nil {
 			err = s.apiHandler.SetWebhookSecrets(w.Name, secrets)
 		}

@@ -19,34 +19,52 @@ const pingTimeout = 5 * time.Second
 // openDatabases gives each plugin and handler its database. A wrong schema stops the start, but an outage does not.
 func (s *Server) openDatabases(ctx context.Context) error {
 	f := s.opt.Config
-	databases := make([]*postgres.Database, len(f.Databases))
-	for i := range databases {
-		var err error
-		if databases[i], err = s.openDatabase(ctx, i); err != nil {
+	for i := range f.Databases {
+		db, err := s.openDatabase(ctx, i)
+		if err != nil {
 			return err
 		}
+		s.databases = append(s.databases, db)
 	}
 	s.plugins.Databases = map[string]host.Database{}
-	attach := func(plugin, database string, opt postgres.InboxOptions) error {
-		if database == "" {
-			return nil
-		}
-		i, err := f.FindDatabase(database)
-		if err != nil {
-			return invalid("handler %s: %v", plugin, err)
-		}
-		s.plugins.Databases[plugin], err = databases[i].Inbox(opt)
+	if err := s.openInboxes(s.resources.current, s.plugins.Databases); err != nil {
 		return err
 	}
-	var failed error
-	for i := range f.Plugins {
-		p := &f.Plugins[i]
-		failed = errors.Join(failed, attach(p.Name, p.Database(), deploy.InboxOptions(p)))
-	}
 	for _, h := range s.opt.Handlers {
-		failed = errors.Join(failed, attach(h.name(), h.Database, postgres.InboxOptions{Connections: h.Concurrency, TimeLimit: h.Timeout, Native: true}))
+		if h.Database == "" {
+			continue
+		}
+		inbox, err := s.openInbox(h.name(), h.Database, postgres.InboxOptions{Connections: h.Concurrency, TimeLimit: h.Timeout, Native: true})
+		if err != nil {
+			return err
+		}
+		s.plugins.Databases[h.name()] = inbox
 	}
-	return failed
+	return nil
+}
+
+// openInboxes gives an inbox to each plugin of set that has a database, and adds it to byPlugin.
+func (s *Server) openInboxes(set *resourceSet, byPlugin map[string]host.Database) (err error) {
+	for i := range set.file.Plugins {
+		p := &set.file.Plugins[i]
+		own := set.plugins[p.Name]
+		if own == nil || p.Database() == "" {
+			continue
+		}
+		if own.inbox, err = s.openInbox(p.Name, p.Database(), deploy.InboxOptions(p)); err != nil {
+			return err
+		}
+		byPlugin[p.Name] = own.inbox
+	}
+	return nil
+}
+
+func (s *Server) openInbox(plugin, database string, opt postgres.InboxOptions) (*postgres.Inbox, error) {
+	i, err := s.opt.Config.FindDatabase(database)
+	if err != nil {
+		return nil, invalid("handler %s: %v", plugin, err)
+	}
+	return s.databases[i].Inbox(opt)
 }
 
 func (s *Server) openDatabase(ctx context.Context, i int) (*postgres.Database, error) {

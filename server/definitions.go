@@ -17,16 +17,14 @@ import (
 // checkQueues rejects a plugin or handler whose queue neither exists nor will be created.
 func (s *Server) checkQueues(ctx context.Context) error {
 	f := s.opt.Config
-	for i, p := range f.Plugins {
-		if err := s.requireQueue(ctx, p.Queue, f.QueueNames(), "plugins", i, "queue"); err != nil {
-			return err
-		}
+	if err := s.checkPluginQueues(ctx, f); err != nil {
+		return err
 	}
 	for _, h := range s.opt.Handlers {
-		if name := broker.ParsePath(h.Queue).Entity; slices.Contains(s.topicNames(), name) {
+		if name := broker.ParsePath(h.Queue).Entity; slices.Contains(topicNames(f), name) {
 			return invalid("%q is a topic: put the handler on one of its subscriptions, such as %s", name, broker.FormatSubscriptionPath(name, "NAME"))
 		}
-		queue, missing, err := s.isMissing(ctx, h.Queue)
+		queue, missing, err := s.isMissing(ctx, f, h.Queue)
 		if missing {
 			err = s.planQueue(queue, h.Queue)
 		}
@@ -37,22 +35,30 @@ func (s *Server) checkQueues(ctx context.Context) error {
 	return nil
 }
 
+func (s *Server) checkPluginQueues(ctx context.Context, f *config.File) error {
+	for i, p := range f.Plugins {
+		if err := s.requireQueue(ctx, f, p.Queue, f.QueueNames(), "plugins", i, "queue"); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
 // requireQueue rejects the key of the config file that names path, if its queue neither exists nor will be created. The error
 // suggests one of candidates.
-func (s *Server) requireQueue(ctx context.Context, path string, candidates []string, key ...any) error {
-	queue, missing, err := s.isMissing(ctx, path)
+func (s *Server) requireQueue(ctx context.Context, f *config.File, path string, candidates []string, key ...any) error {
+	queue, missing, err := s.isMissing(ctx, f, path)
 	if !missing {
 		return err
 	}
-	f := s.opt.Config
 	hint := near.Hint(queue, candidates, "define it in the file")
 	return f.Refuse(fmt.Errorf("queue %q is neither in this file nor in namespace %s; %s", queue, s.broker.Namespace(), hint), key...)
 }
 
 // isMissing returns the entity of a path, and whether it is undefined even after the config file is applied.
-func (s *Server) isMissing(ctx context.Context, path string) (entity string, missing bool, err error) {
+func (s *Server) isMissing(ctx context.Context, f *config.File, path string) (entity string, missing bool, err error) {
 	entity = broker.ParsePath(path).Entity
-	if !s.opt.NoApply && (slices.Contains(s.opt.Config.QueueNames(), entity) || slices.Contains(s.topicNames(), entity)) {
+	if !s.opt.NoApply && (slices.Contains(f.QueueNames(), entity) || slices.Contains(topicNames(f), entity)) {
 		return entity, false, nil
 	}
 	_, err = s.broker.Queue(ctx, entity)
@@ -60,8 +66,8 @@ func (s *Server) isMissing(ctx context.Context, path string) (entity string, mis
 }
 
 // topicNames returns the topics of the config file, which its QueueNames leaves out.
-func (s *Server) topicNames() (names []string) {
-	for _, t := range s.opt.Config.Topics {
+func topicNames(f *config.File) (names []string) {
+	for _, t := range f.Topics {
 		names = append(names, t.Name)
 	}
 	return names
@@ -81,8 +87,6 @@ func (s *Server) planQueue(queue, path string) error {
 	return broker.CheckQueueName(queue)
 }
 
-// apply applies the config file and logs what that changed, because other hosts may run with other settings. It keeps what a higher revision has set,
-// so that a host with an old file can restart in the middle of a rollout.
 func (s *Server) apply(ctx context.Context) error {
 	if s.opt.NoApply {
 		return nil
@@ -90,11 +94,17 @@ func (s *Server) apply(ctx context.Context) error {
 	if err := s.createQueues(ctx); err != nil || !s.hasConfig {
 		return err
 	}
-	defs, err := admin.New(s.client).ResolveDefinitions(ctx, s.opt.Config)
+	return s.applyFile(ctx, s.opt.Config)
+}
+
+// applyFile applies f and logs what that changed, because other hosts may run with other settings. It keeps what a higher revision has set,
+// so that a host with an old file can restart in the middle of a rollout.
+func (s *Server) applyFile(ctx context.Context, f *config.File) error {
+	defs, err := admin.New(s.client).ResolveDefinitions(ctx, f)
 	if err != nil {
 		return err
 	}
-	for _, text := range s.opt.Config.Warnings() {
+	for _, text := range f.Warnings() {
 		s.log.Warn(text)
 	}
 	defs.Origin.Yield = true

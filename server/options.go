@@ -21,6 +21,10 @@ import (
 type Options struct {
 	// Config has the definitions, the plugins and the host's settings. Its host.redis keys are not used: see Client and Redis.
 	Config *config.File
+	// ReadConfig reads the config file again, for Reload. With nil, Config stays in force.
+	ReadConfig func() (*config.File, error)
+	// Watch reloads when the config file changes, or a file that it names. It needs ReadConfig.
+	Watch bool
 	// Handlers are native Go handlers. Their queues are created with default settings if they are not defined.
 	Handlers []Handler
 	// Runners are any other runners. The caller closes them.

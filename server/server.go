@@ -15,6 +15,7 @@ import (
 	"parley/host"
 	"parley/host/deploy"
 	"parley/host/guest"
+	"parley/host/postgres"
 	"parley/server/console"
 	"parley/server/health"
 	"parley/server/httpapi"
@@ -38,6 +39,7 @@ type Server struct {
 	apiHandler *httpapi.Handler  // nil without host.api.listen
 	console    *console.Handler  // nil without the API, or if it is turned off
 	resources  *resources
+	databases  []*postgres.Database // those of opt.Config
 	plugins    *deploy.Manager
 	runners    []host.PluginConfig // all but the modules that plugins manages
 	client     *client.Client      // traces its sends
@@ -50,7 +52,10 @@ type Server struct {
 	tasks   []func(context.Context) // run beside the host, and return when it begins to drain
 	closers []func()                // called in reverse order
 
-	reloading sync.Mutex // held while Redis credentials or webhook secrets are replaced
+	reloading    sync.Mutex   // held for a whole reload
+	running      loadedConfig // guarded by reloading
+	reconnecting sync.Mutex   // held while Redis credentials are replaced
+
 	ran       atomic.Bool
 	abandoned bool // an attempt outlived the drain
 	closeOnce sync.Once
@@ -64,7 +69,8 @@ func Open(ctx context.Context, opt Options) (*Server, error) {
 	s.life, s.endLife = context.WithCancel(context.WithoutCancel(ctx))
 	defer context.AfterFunc(ctx, s.endLife)()
 	for _, step := range []func(context.Context) error{
-		s.listen, s.listenAPI, s.load, s.connect, s.checkQueues, s.openDatabases, s.compile, s.startTelemetry, s.newHost, s.newAPI, s.apply, s.announce,
+		s.prepareReloads, s.listen, s.listenAPI, s.load, s.connect, s.checkQueues, s.openDatabases, s.compile, s.startTelemetry,
+		s.newHost, s.newAPI, s.apply, s.announce,
 	} {
 		if err := step(ctx); err != nil {
 			s.Close()
@@ -80,7 +86,9 @@ func (s *Server) load(ctx context.Context) (err error) {
 		return err
 	}
 	s.tasks = append(s.tasks, s.resources.recordCircuits)
-	pushes, err := s.resources.pushPlugins()
+	plugins := s.resources.newSet(s.opt.Config)
+	s.resources.adopt(plugins)
+	pushes, err := plugins.pushPlugins(func(int) bool { return true })
 	if err != nil {
 		return err
 	}
@@ -90,7 +98,7 @@ func (s *Server) load(ctx context.Context) (err error) {
 	}
 	s.runners = slices.Concat(s.opt.Runners, pushes, handlers)
 	s.plugins = deploy.NewManager(deploy.Options{
-		File: s.opt.Config, Log: s.log, Registries: s.opt.Registries, Redact: s.opt.Redactor.Redact, Provide: s.resources.provide,
+		File: s.opt.Config, Log: s.log, Registries: s.opt.Registries, Redact: s.opt.Redactor.Redact, Provide: plugins.provide,
 	})
 	s.onClose(func(ctx context.Context) {
 		if !s.abandoned { // closing a plugin would wait for its attempts
@@ -180,6 +188,8 @@ func (s *Server) Run(ctx context.Context) error {
 func (s *Server) Close() {
 	s.closeOnce.Do(func() {
 		s.endLife()
+		s.reloading.Lock() // a reload ends with s.life
+		defer s.reloading.Unlock()
 		for _, closer := range slices.Backward(s.closers) {
 			closer()
 		}

@@ -107,10 +107,11 @@ func (m *moduleCache) collect(used []string) {
 func (mgr *Manager) collectModules(ctx context.Context) {
 	for ctx.Err() == nil {
 		var used []string
-		running := mgr.running()
+		mgr.mu.Lock()
 		for _, v := range mgr.plugins {
-			used = append(used, v.source.Digest, running[v.name])
+			used = append(used, v.source.Digest, v.runner.Digest())
 		}
+		mgr.mu.Unlock()
 		mgr.cache.collect(used)
 		select {
 		case <-time.After(collectEvery):

@@ -60,6 +60,9 @@ func (mgr *Manager) follow(ctx context.Context, allStarted func()) {
 		case <-retry:
 			mgr.retryStarts(ctx)
 			continue
+		case step := <-mgr.steps:
+			step()
+			continue
 		case <-mgr.recheck:
 			n.add("")
 			continue

@@ -33,14 +33,16 @@ type Options struct {
 type Manager struct {
 	Options
 	cache    *moduleCache
-	verifier verifier
+	verifier *verifier
 	store    broker.Deployments // set by Start
 	startup  *startup           // set by Start
 
+	// Once Run has started, only follow changes the next three, with mu held.
 	plugins []*pluginState          // those with a module, in the order of the file
 	all     []*pluginState          // plugins, then the host's other runners
 	queues  map[string]*pluginState // all, by queue
 	recheck chan struct{}           // holds one when all deployments should be read again
+	steps   chan func()             // for follow to run
 	closing sync.WaitGroup
 
 	mu   sync.Mutex // guards the versions of all plugins, and is held while host is set
@@ -71,16 +73,20 @@ type pluginState struct {
 // NewManager returns a Manager without plugins.
 func NewManager(o Options) *Manager {
 	mgr := &Manager{Options: o, cache: newModuleCache(CacheDir(o.File.Host.Cache)), queues: map[string]*pluginState{}, recheck: make(chan struct{}, 1)}
-	mgr.verifier.onNewSignature = mgr.reconsider
+	mgr.verifier, mgr.steps = &verifier{onNewSignature: mgr.reconsider}, make(chan func())
 	return mgr
 }
 
 // Load reads, builds and validates the module of every plugin in the config file. It needs no broker.
 func (mgr *Manager) Load(ctx context.Context) error {
+	return mgr.loadSources(ctx, func(int) bool { return true })
+}
+
+func (mgr *Manager) loadSources(ctx context.Context, wanted func(i int) bool) error {
 	modules := map[string]Module{} // by source, which plugins may share
 	for i := range mgr.File.Plugins {
 		p := &mgr.File.Plugins[i]
-		if p.Push != nil {
+		if p.Push != nil || !wanted(i) {
 			continue
 		}
 		source := mgr.File.Path(p.Source)
@@ -170,7 +176,14 @@ func (mgr *Manager) grantedOptions(i int, module []byte) (o guest.Options, err e
 // Start compiles the deployed version of each plugin, or else the config file's. It waits two seconds at most; slower plugins go on compiling until
 // ctx ends, and Run activates them.
 func (mgr *Manager) Start(ctx context.Context, store broker.Deployments) error {
-	mgr.store = signedDeployments{store, &mgr.verifier}
+	mgr.store = signedDeployments{store, mgr.verifier}
+	if err := mgr.beginStartup(ctx); err != nil {
+		return err
+	}
+	return mgr.startupError(mgr.startup.wait(startupWait))
+}
+
+func (mgr *Manager) beginStartup(ctx context.Context) error {
 	deployed, err := mgr.deployed(ctx, true)
 	if err != nil {
 		return err
@@ -182,7 +195,11 @@ func (mgr *Manager) Start(ctx context.Context, store broker.Deployments) error {
 		starters[i] = &deployedStarter{mgr, v, d, v.runner}
 	}
 	mgr.startup = startAll(ctx, starters)
-	if bad := mgr.startup.wait(startupWait); bad.err != nil {
+	return nil
+}
+
+func (mgr *Manager) startupError(bad startResult) error {
+	if bad.err != nil {
 		return mgr.File.Refuse(bad.err, "plugins", mgr.plugins[bad.index].index, "source")
 	}
 	return nil
@@ -195,29 +212,38 @@ func (mgr *Manager) Started() bool { return len(mgr.startup.pending) == 0 }
 func (mgr *Manager) NewHost(cfg host.Config) (*host.Host, error) {
 	mgr.mu.Lock()
 	defer mgr.mu.Unlock()
-	managed := mgr.activations()
-	for i, v := range mgr.plugins {
-		if managed[i].Runner = v.runner; v.trial != nil {
-			managed[i].Runner = v.trial.runner()
-		}
-	}
 	others := cfg.Plugins
-	cfg.Plugins, cfg.Report = slices.Concat(managed, others), mgr.report
-	for i := range cfg.Plugins {
-		if db := mgr.Databases[cfg.Plugins[i].Name]; db != nil {
-			cfg.Plugins[i].Database = db
-		}
-	}
+	cfg.Plugins, cfg.Report = mgr.hostPlugins(others), mgr.report
 	h, err := host.New(cfg)
 	if err != nil {
 		return nil, err
 	}
+	mgr.trackUnmanaged(others)
+	mgr.host.Store(h)
+	mgr.startup.pause(h, mgr.activations())
+	return h, nil
+}
+
+// hostPlugins returns the running version of each managed plugin, and then others, each with its database.
+func (mgr *Manager) hostPlugins(others []host.PluginConfig) []host.PluginConfig {
+	all := slices.Concat(mgr.activations(), others)
+	for i, v := range mgr.plugins {
+		if all[i].Runner = v.runner; v.trial != nil {
+			all[i].Runner = v.trial.runner()
+		}
+	}
+	for i := range all {
+		if db := mgr.Databases[all[i].Name]; db != nil {
+			all[i].Database = db
+		}
+	}
+	return all
+}
+
+func (mgr *Manager) trackUnmanaged(others []host.PluginConfig) {
 	for _, p := range others {
 		mgr.track(&pluginState{name: p.Name, queue: broker.ParsePath(p.Queue).String(), activation: p})
 	}
-	mgr.host.Store(h)
-	mgr.startup.pause(h, managed)
-	return h, nil
 }
 
 func (mgr *Manager) activations() []host.PluginConfig {
@@ -231,6 +257,8 @@ func (mgr *Manager) activations() []host.PluginConfig {
 
 // Info describes the config file's module for a queue. ok is false if no managed plugin runs there.
 func (mgr *Manager) Info(queue string) (info guest.Info, ok bool) {
+	mgr.mu.Lock()
+	defer mgr.mu.Unlock()
 	if v := mgr.queues[queue]; v != nil {
 		if p, ok := v.activation.Runner.(*guest.Plugin); ok {
 			return p.Info(), true

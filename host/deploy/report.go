@@ -23,6 +23,9 @@ func (mgr *Manager) report(m *broker.MonitorReport) {
 	mgr.mu.Lock()
 	defer mgr.mu.Unlock()
 	v := mgr.queues[m.Queue]
+	if v == nil { // a reload has just removed it
+		return
+	}
 	m.Refused, m.Refusal = v.rejected, v.rejection
 	if v.runner == nil {
 		return

@@ -153,7 +153,7 @@ func (s signedDeployments) learn(d *broker.Deployment) {
 // ReloadKeys reads trusted_keys again and retries rejected versions. A running version that is no longer trusted gets a warning but keeps running,
 // because stopping it would stop its queue.
 func (mgr *Manager) ReloadKeys(ctx context.Context) {
-	if !mgr.File.Host.RequireSignature || len(mgr.File.Plugins) == 0 {
+	if !mgr.File.Host.RequireSignature {
 		return
 	}
 	failed := mgr.verifier.reload(mgr.File)

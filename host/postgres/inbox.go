@@ -57,6 +57,14 @@ func (d *Database) Inbox(opt InboxOptions) (*Inbox, error) {
 	return &Inbox{db: d, pool: pool, timeLimit: cmp.Or(opt.TimeLimit, 30*time.Second)}, nil
 }
 
+// Close closes the connections of an Inbox that is no longer needed. It waits for open transactions.
+func (in *Inbox) Close() {
+	in.pool.Close()
+	in.db.mu.Lock()
+	defer in.db.mu.Unlock()
+	in.db.inboxPools = slices.DeleteFunc(in.db.inboxPools, func(p *pgxpool.Pool) bool { return p == in.pool })
+}
+
 // lockTimeout is below the time limit, so that waiting for a lock postpones an attempt and does not fail it.
 func (in *Inbox) lockTimeout() time.Duration {
 	return max(min(in.timeLimit/2, 5*time.Second), time.Millisecond)

@@ -22,7 +22,7 @@ type Handler struct {
 	client   *client.Client
 	mux      *http.ServeMux
 	api      huma.API
-	webhooks map[string]*endpoint
+	webhooks atomic.Pointer[map[string]*endpoint]
 
 	rejections rejectionLog
 	sessions   atomic.Pointer[sessionList] // the latest that has further pages
@@ -44,9 +44,12 @@ func New(opt Options) (*Handler, error) {
 	h.requests.limit, h.streams.limit, h.deliveries.limit = int64(opt.Limits.MaxRequests), int64(opt.Limits.MaxStreams), int64(opt.Limits.MaxRequests)
 	h.bodies.limit, h.deliveryBodies.limit = maxBodyMemory-maxDecodingMemory, maxBodyMemory-maxDecodingMemory
 	h.decoding, h.documents = semaphore.NewWeighted(maxDecodingMemory), semaphore.NewWeighted(1)
-	if err := h.addWebhooks(opt.Webhooks); err != nil {
+	h.rejections.windows = map[rejectionKey]*rejectionWindow{}
+	serveWebhooks, err := h.PrepareWebhooks(opt.Webhooks)
+	if err != nil {
 		return nil, err
 	}
+	serveWebhooks()
 	h.draining, h.drain = context.WithCancel(context.Background())
 	h.api = huma.NewAPI(humaConfig(), adapter{h})
 	for _, add := range []func(){

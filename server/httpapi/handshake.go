@@ -19,7 +19,7 @@ func (h *Handler) handshakeRoutes() {
 
 // handshake follows section 4 of the CloudEvents specification "HTTP 1.1 Web Hooks for Event Delivery".
 func (h *Handler) handshake(c *call) {
-	if name := c.param("name"); name != "" && h.webhooks[name] == nil {
+	if name := c.param("name"); name != "" && h.webhook(name) == nil {
 		c.fail(errNoWebhook)
 		return
 	}

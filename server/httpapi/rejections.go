@@ -73,7 +73,7 @@ func (c *call) reportRejection(p *problem, err error) {
 	}
 	r := c.rejection
 	key := rejectionKey{reason: cmp.Or(r.reason, p.Code), limit: unverifiedLines}
-	if hook := c.h.webhooks[c.param("name")]; hook != nil { // other names would make the series unbounded
+	if hook := c.h.webhook(c.param("name")); hook != nil { // other names would make the series unbounded
 		key.webhook = hook.Name
 	}
 	if observer, ok := c.h.options.Observer.(rejectionObserver); ok {

@@ -45,13 +45,13 @@ const configuredStatus = "The delivery is stored, and the webhook's config sets 
 
 var otherDeliveryStatuses = map[int]string{http.StatusOK: configuredStatus, http.StatusAccepted: configuredStatus, http.StatusNoContent: configuredStatus}
 
-func (h *Handler) addWebhooks(webhooks []Webhook) error {
-	h.webhooks = map[string]*endpoint{}
-	h.rejections.windows = map[rejectionKey]*rejectionWindow{}
+// PrepareWebhooks validates webhooks, and returns a function that serves them in place of the current ones.
+func (h *Handler) PrepareWebhooks(webhooks []Webhook) (serve func(), err error) {
+	endpoints := map[string]*endpoint{}
 	for _, w := range webhooks {
 		verifier, err := h.newVerifier(w.Name, w.Signing)
 		if err != nil {
-			return err
+			return nil, err
 		}
 		switch w.Deduplicate {
 		case "id", "body", "off":
@@ -60,19 +60,22 @@ func (h *Handler) addWebhooks(webhooks []Webhook) error {
 				w.Deduplicate = "id"
 			}
 		default:
-			return invalid("webhook %s: deduplicate must be id, body or off, got %q", w.Name, w.Deduplicate)
+			return nil, invalid("webhook %s: deduplicate must be id, body or off, got %q", w.Name, w.Deduplicate)
 		}
 		if _, other := otherDeliveryStatuses[w.Status]; !other && w.Status != 0 && w.Status != http.StatusCreated {
-			return invalid("webhook %s: status must be 200, 201, 202 or 204, got %d", w.Name, w.Status)
+			return nil, invalid("webhook %s: status must be 200, 201, 202 or 204, got %d", w.Name, w.Status)
 		}
-		if h.webhooks[w.Name] != nil {
-			return invalid("webhook %s is defined twice", w.Name)
+		if endpoints[w.Name] != nil {
+			return nil, invalid("webhook %s is defined twice", w.Name)
 		}
-		h.webhooks[w.Name] = &endpoint{Webhook: w}
-		h.webhooks[w.Name].verifier.Store(verifier)
+		endpoints[w.Name] = &endpoint{Webhook: w}
+		endpoints[w.Name].verifier.Store(verifier)
 	}
-	return nil
+	return func() { h.webhooks.Store(&endpoints) }, nil
 }
+
+// webhook returns nil if there is none with that name.
+func (h *Handler) webhook(name string) *endpoint { return (*h.webhooks.Load())[name] }
 
 func (h *Handler) newVerifier(name string, signing Signing) (*webhook.Verifier, error) {
 	for _, secret := range signing.Secrets {
@@ -87,9 +90,9 @@ func (h *Handler) newVerifier(name string, signing Signing) (*webhook.Verifier, 
 	return verifier, nil
 }
 
-// SetWebhookSecrets replaces the secrets of one of Options.Webhooks. After an error the current ones stay in use.
+// SetWebhookSecrets replaces the secrets of one webhook. After an error the current ones stay in use.
 func (h *Handler) SetWebhookSecrets(name string, secrets []string) error {
-	hook := h.webhooks[name]
+	hook := h.webhook(name)
 	if hook == nil {
 		return invalid("there is no webhook %s", name)
 	}
@@ -110,7 +113,7 @@ func (h *Handler) webhookRoutes() {
 }
 
 func (h *Handler) deliver(ctx context.Context, c *call, _ *none) (api.Receipt, error) {
-	hook := h.webhooks[c.param("name")]
+	hook := h.webhook(c.param("name"))
 	if hook == nil {
 		return api.Receipt{}, errNoWebhook
 	}

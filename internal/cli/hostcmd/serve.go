@@ -21,10 +21,10 @@ import (
 // serve makes the one command that does not end by itself.
 func (g commands) serve() *cobra.Command {
 	var file string
-	var noApply, profiles bool
+	var noApply, watch, profiles bool
 	var logs cmdutil.LogFlags
 	cmd := &cobra.Command{
-		Use:   "serve -f FILE [--no-apply]",
+		Use:   "serve -f FILE [--no-apply] [--watch]",
 		Short: "Run the plugins of a config file, and maintain its namespace",
 		Long: `Run the plugins of a config file, and maintain its namespace: retries, timers, transmission and recovery from dead
 hosts. A file without plugins runs only maintenance.
@@ -40,9 +40,10 @@ The host prints a "ready" line and handles messages until SIGTERM or an interrup
 running attempts finish, prefetched messages are released without counting an attempt, and it exits with 0. If an
 attempt outlasts the drain timeout, the host names it and exits with 1.
 
-SIGHUP reloads Redis, plugin and webhook secret files, certificates and trusted_keys. If that fails, the error is logged
-and the current values stay in use. It also closes the host's circuit breakers, and retries the messages that the host
-postponed for an unavailable destination.
+SIGHUP or --watch applies a changed config file: definitions, plugins and webhooks. Other plugins keep running. An
+invalid file changes nothing, and the log says why. Changes under host: and databases: need a restart; the log names them.
+Secret files, certificates and trusted_keys are reloaded in any case; invalid ones keep their current values. SIGHUP also
+closes the host's circuit breakers, and retries the messages that the host postponed for an unavailable destination.
 
 If host.http is set, the host serves /livez, /readyz, /version and /metrics there from startup. If host.api.listen is
 set, it serves the HTTP API and the file's webhooks there, also without plugins.`,
@@ -58,6 +59,7 @@ set, it serves the HTTP API and the file's webhooks there, also without plugins.
 			}
 			o := serverOptions(g.Settings, f, log)
 			o.Redis, o.Description, o.NoApply, o.Profiles = opt.Client(), g.Settings.Where(opt), noApply, profiles
+			o.Watch, o.ReadConfig = watch, func() (*config.File, error) { return config.Load(file) }
 			o.RefreshRedis = func() (client.Options, error) {
 				opt, err := g.Settings.Renewed(f)
 				return opt.Client(), err
@@ -67,6 +69,7 @@ set, it serves the HTTP API and the file's webhooks there, also without plugins.
 	}
 	cmdutil.FileFlag(cmd, &file)
 	cmd.Flags().BoolVar(&noApply, "no-apply", false, "only run the plugins; do not create, update or restore entities")
+	cmd.Flags().BoolVar(&watch, "watch", false, "reload when the config file changes, or a secret, certificate or module that it names")
 	cmd.Flags().BoolVar(&profiles, "pprof", false, "serve profiles at /debug/pprof/ on host.http, to local clients only")
 	g.Settings.RegistryFlags(cmd.Flags())
 	logs.Add(cmd)

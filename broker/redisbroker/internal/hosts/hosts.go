@@ -72,6 +72,9 @@ func (hs *Hosts) PublishHost(ctx context.Context, h broker.HostReport, ttl time.
 		for chunk := range slices.Chunk(fields, 2000) {
 			pipe.HSet(ctx, key, chunk...)
 		}
+		for chunk := range slices.Chunk(h.Removed, 1000) {
+			pipe.HDel(ctx, key, chunk...)
+		}
 		pipe.PExpire(ctx, key, ttl)
 		return nil
 	})

@@ -1,0 +1,119 @@
+package deploy
+
+import (
+	"context"
+	"slices"
+
+	"parley/host"
+	"parley/host/config"
+	"parley/host/guest"
+)
+
+// Change holds plugins of a reloaded config file that are compiled and started, but get no messages yet. Call Commit or Discard.
+type Change struct {
+	mgr    *Manager
+	staged *Manager // has the new plugins, and no host
+}
+
+// Prepare loads the wanted plugins of f as a starting host would, beside the running ones. provide is as in Options. It waits until Run has
+// started the current plugins.
+func (mgr *Manager) Prepare(ctx context.Context, f *config.File, wanted func(i int) bool, provide func(i int) (func(*guest.Options), error)) (*Change, error) {
+	if err := mgr.inFollow(ctx, func() {}); err != nil {
+		return nil, err
+	}
+	staged := &Manager{
+		Options: Options{File: f, Log: mgr.Log, Registries: mgr.Registries, Redact: mgr.Redact, Provide: provide},
+		cache:   mgr.cache, verifier: mgr.verifier, store: mgr.store, recheck: mgr.recheck, queues: map[string]*pluginState{},
+	}
+	c := &Change{mgr, staged}
+	err := staged.loadSources(ctx, wanted)
+	if err == nil {
+		err = staged.startAndWait(ctx)
+	}
+	if err != nil {
+		c.Discard()
+		return nil, err
+	}
+	return c, nil
+}
+
+// startAndWait returns when every plugin has started. The canaries that it starts outlive ctx.
+func (mgr *Manager) startAndWait(ctx context.Context) error {
+	starting, cancel := context.WithCancel(context.WithoutCancel(ctx))
+	defer context.AfterFunc(ctx, cancel)()
+	if err := mgr.beginStartup(starting); err != nil {
+		return err
+	}
+	select {
+	case <-mgr.startup.ended:
+	case <-ctx.Done():
+		return ctx.Err()
+	}
+	for range mgr.plugins {
+		if err := mgr.startupError(<-mgr.startup.results); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// Discard frees the prepared plugins.
+func (c *Change) Discard() { c.staged.Close(context.Background()) }
+
+// Commit removes the plugins of some queues, and activates the prepared ones and others, each with its entry of databases. It calls freed when the
+// attempts of the removed plugins have ended. After an error nothing has changed.
+func (c *Change) Commit(ctx context.Context, removeQueues []string, others []host.PluginConfig, databases map[string]host.Database, freed func()) (err error) {
+	c.staged.closing.Wait()
+	c.staged.Databases = databases
+	if ended := c.mgr.inFollow(ctx, func() { err = c.swap(removeQueues, others, freed) }); ended != nil {
+		return ended
+	}
+	return err
+}
+
+func (c *Change) swap(removeQueues []string, others []host.PluginConfig, freed func()) error {
+	mgr := c.mgr
+	mgr.mu.Lock()
+	defer mgr.mu.Unlock()
+	drained, err := mgr.host.Load().ReplacePlugins(removeQueues, c.staged.hostPlugins(others))
+	if err != nil {
+		return err
+	}
+	var removed []*pluginState
+	for _, queue := range removeQueues {
+		removed = append(removed, mgr.queues[queue])
+		delete(mgr.queues, queue)
+	}
+	isRemoved := func(v *pluginState) bool { return mgr.queues[v.queue] != v }
+	mgr.plugins, mgr.all = slices.DeleteFunc(mgr.plugins, isRemoved), slices.DeleteFunc(mgr.all, isRemoved)
+	for _, v := range c.staged.plugins {
+		mgr.plugins = append(mgr.plugins, v)
+		mgr.track(v)
+	}
+	mgr.trackUnmanaged(others)
+	c.staged.plugins, c.staged.all, c.staged.queues = nil, nil, nil // the options of each new plugin keep staged alive
+	mgr.requestRecheck()                                            // for shadows, rejections, and deployments since Prepare
+	mgr.closing.Go(func() {
+		<-drained
+		for _, v := range removed {
+			if v.runner != nil {
+				mgr.endTrial(v, nil)
+				mgr.closeLater(v, v.runner)
+			}
+		}
+		freed()
+	})
+	return nil
+}
+
+// inFollow runs step on the goroutine of follow, which owns the plugins' versions.
+func (mgr *Manager) inFollow(ctx context.Context, step func()) error {
+	done := make(chan struct{})
+	select {
+	case mgr.steps <- func() { step(); close(done) }:
+		<-done
+		return nil
+	case <-ctx.Done():
+		return ctx.Err()
+	}
+}

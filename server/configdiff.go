@@ -1,0 +1,85 @@
+package server
+
+import (
+	"os"
+	"reflect"
+	"slices"
+
+	"parley/broker"
+	"parley/host/config"
+	"parley/host/deploy"
+)
+
+// loadedConfig is a config file, with what the files that it names contained when it was read.
+type loadedConfig struct {
+	file        *config.File
+	definitions broker.Definitions
+	modules     map[string]string // digests of the sources that are readable .wasm files, by source
+}
+
+// loadConfig leaves errors to the steps that use the schemas and modules. Without digests it reads no module.
+func loadConfig(f *config.File, digests bool) loadedConfig {
+	c := loadedConfig{file: f, modules: map[string]string{}}
+	c.definitions, _ = f.Definitions(nil)
+	for i := range f.Plugins {
+		source := f.Plugins[i].Source
+		if _, done := c.modules[source]; done || !digests || !isRegularFile(f.Path(source)) {
+			continue
+		}
+		if code, err := config.ReadFile(f.Path(source), config.MaxModuleBytes); err == nil {
+			c.modules[source] = deploy.Digest(code)
+		}
+	}
+	return c
+}
+
+func isRegularFile(path string) bool {
+	info, err := os.Stat(path)
+	return err == nil && info.Mode().IsRegular()
+}
+
+// configDiff is what a reload changes.
+type configDiff struct {
+	added, changed, removed []string // names of plugins
+	webhooks, definitions   bool
+}
+
+func diffConfigs(old, next loadedConfig) configDiff {
+	d := configDiff{
+		webhooks:    len(old.file.Webhooks)+len(next.file.Webhooks) > 0 && !reflect.DeepEqual(old.file.Webhooks, next.file.Webhooks),
+		definitions: !reflect.DeepEqual(old.definitions, next.definitions),
+	}
+	unmatched := map[string]*config.Plugin{}
+	for i := range old.file.Plugins {
+		unmatched[old.file.Plugins[i].Name] = &old.file.Plugins[i]
+	}
+	for i := range next.file.Plugins {
+		p := &next.file.Plugins[i]
+		digest, readable := next.modules[p.Source] // a module that was deleted after the start keeps running
+		switch before := unmatched[p.Name]; {
+		case before == nil:
+			d.added = append(d.added, p.Name)
+		case !reflect.DeepEqual(before, p) || readable && digest != old.modules[p.Source]:
+			d.changed = append(d.changed, p.Name)
+		}
+		delete(unmatched, p.Name)
+	}
+	for name := range unmatched {
+		d.removed = append(d.removed, name)
+	}
+	slices.Sort(d.removed)
+	return d
+}
+
+func (d *configDiff) hasPlugins() bool { return len(d.added)+len(d.changed)+len(d.removed) > 0 }
+
+func (d *configDiff) isEmpty() bool { return !d.hasPlugins() && !d.webhooks && !d.definitions }
+
+// loads reports whether a plugin must be loaded, and stops whether its running version must stop.
+func (d *configDiff) loads(plugin string) bool {
+	return slices.Contains(d.added, plugin) || slices.Contains(d.changed, plugin)
+}
+
+func (d *configDiff) stops(plugin string) bool {
+	return slices.Contains(d.removed, plugin) || slices.Contains(d.changed, plugin)
+}

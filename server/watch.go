@@ -64,10 +64,10 @@ func (a fileStates) equal(b fileStates) bool {
 // watcher reloads after files have changed. It retries a failed reload, whose cause may be elsewhere: Redis, a registry, or a file that is
 // not watched yet.
 type watcher struct {
-	s       *Server
-	loaded  fileStates // before the last reload
-	backoff time.Duration
-	retryAt time.Time // zero unless the last reload failed
+	s          *Server
+	loaded     fileStates // before the last reload
+	backoff    time.Duration
+	untilRetry time.Duration // 0 unless the last reload failed
 }
 
 func (w *watcher) run(ctx context.Context) {
@@ -87,17 +87,19 @@ func (w *watcher) run(ctx context.Context) {
 		case !now.equal(w.loaded):
 			w.loaded, w.backoff = now, 0
 			w.reload(ctx)
-		case !w.retryAt.IsZero() && time.Now().After(w.retryAt):
-			w.reload(ctx)
+		case w.untilRetry > 0:
+			if w.untilRetry -= watchInterval; w.untilRetry <= 0 {
+				w.reload(ctx)
+			}
 		}
 		previous = now
 	}
 }
 
 func (w *watcher) reload(ctx context.Context) {
-	if w.retryAt = (time.Time{}); w.s.reload(ctx) != nil {
+	if w.untilRetry = 0; w.s.reload(ctx) != nil {
 		w.backoff = min(max(2*w.backoff, watchRetryFirst), watchRetryLast)
-		w.retryAt = time.Now().Add(w.backoff)
+		w.untilRetry = w.backoff
 	}
 }
 

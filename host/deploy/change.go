@@ -92,7 +92,8 @@ func (c *Change) swap(removeQueues []string, others []host.PluginConfig, freed f
 	}
 	mgr.trackUnmanaged(others)
 	c.staged.plugins, c.staged.all, c.staged.queues = nil, nil, nil // the options of each new plugin keep staged alive
-	mgr.requestRecheck()                                            // for shadows, rejections, and deployments since Prepare
+	c.staged.Provide, c.staged.Databases = nil, nil
+	mgr.requestRecheck() // for shadows, rejections, and deployments since Prepare
 	mgr.closing.Go(func() {
 		<-drained
 		for _, v := range removed {

@@ -40,6 +40,7 @@ func (s *Server) reload(ctx context.Context) error {
 	} else {
 		s.log.Info("secrets and certificates were reloaded")
 	}
+	s.telemetry.ObserveReload(fileErr != nil || err != nil)
 	return errors.Join(fileErr, err)
 }
 

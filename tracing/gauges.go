@@ -21,8 +21,8 @@ type gauges struct {
 	hostGauges
 	queueGauges
 	storeGauges
-	dropped metric.Int64ObservableCounter
-	build   metric.Int64ObservableGauge
+	dropped             metric.Int64ObservableCounter
+	build, reloadFailed metric.Int64ObservableGauge
 
 	mu    sync.Mutex // guards the rest
 	stale time.Time  // when known is to be asked for again
@@ -55,6 +55,12 @@ func (k *maker) seconds(name, what string) metric.Float64ObservableGauge {
 	return i
 }
 
+func (k *maker) fraction(name, what string) metric.Float64ObservableGauge {
+	i, err := k.Float64ObservableGauge(name, metric.WithDescription(what))
+	k.all, k.errs = append(k.all, i), append(k.errs, err)
+	return i
+}
+
 func (k *maker) bytes(name, what string) metric.Int64ObservableGauge {
 	i, err := k.Int64ObservableGauge(name, metric.WithDescription(what), metric.WithUnit("By"))
 	k.all, k.errs = append(k.all, i), append(k.errs, err)
@@ -73,6 +79,7 @@ func (t *Telemetry) observe(meter metric.Meter, m *metrics) error {
 	g := &gauges{t: t, m: m, hostGauges: makeHostGauges(k), queueGauges: makeQueueGauges(k), storeGauges: makeStoreGauges(k)}
 	g.dropped = k.counter(metricNames.Dropped, "Attempts and spans that were not exported")
 	g.build = k.gauge(metricNames.Build, "1, and the version that runs")
+	g.reloadFailed = k.gauge(metricNames.ReloadFailed, "1 if the latest reload of the config file, secrets or certificates failed")
 	err := t.register(meter, g.read, k.all...)
 	return errors.Join(append(k.errs, err)...)
 }
@@ -120,6 +127,7 @@ func (g *gauges) read(ctx context.Context, o metric.Observer) error {
 		g.readStore(&known, o)
 	}
 	o.ObserveInt64(g.build, 1, metric.WithAttributes(attr.Version.String(label(g.t.opt.Version))))
+	o.ObserveInt64(g.reloadFailed, oneIf(g.m.reloadFailed.Load()))
 	noRoom, failed := g.t.Dropped()
 	o.ObserveInt64(g.dropped, noRoom, metric.WithAttributes(attr.Reason.String("queue_full")))
 	o.ObserveInt64(g.dropped, failed, metric.WithAttributes(attr.Reason.String("export_failed")))

@@ -15,7 +15,7 @@ import (
 type queueGauges struct {
 	messages, conversations, off, queueReaders, transmission, blocked, timers, dead, jobs metric.Int64ObservableGauge
 	arrivals, deadAdded, deadReasons                                                      metric.Int64ObservableCounter
-	age, deadAge                                                                          metric.Float64ObservableGauge
+	age, deadAge, rateLimit                                                               metric.Float64ObservableGauge
 }
 
 func makeQueueGauges(k *maker) queueGauges {
@@ -30,6 +30,7 @@ func makeQueueGauges(k *maker) queueGauges {
 		blocked:       k.gauge(metricNames.QueueBlocked, "Maintenance tasks that cannot make progress; parley queue show has the reasons"),
 		timers:        k.gauge(metricNames.QueueTimers, "Timers, schedules and scheduled messages that wait for their time, and those that are late"),
 		jobs:          k.gauge(metricNames.QueueJobs, "Jobs by status; finished ones while they are kept"),
+		rateLimit:     k.fraction(metricNames.QueueRateLimit, "Deliveries per second that the rate limit allows; absent without one"),
 		dead:          k.gauge(metricNames.DeadLetters, "Dead letters by reason"),
 		deadAge:       k.seconds(metricNames.DeadAge, "Age of the oldest dead letter, 0 without one"),
 		deadAdded:     k.counter(metricNames.DeadAdded, "Messages that ever became dead letters"),
@@ -77,6 +78,9 @@ func (g *queueGauges) readQueue(q *broker.QueueMeasures, limit *reasonLimit, o m
 	}
 	for status, n := range q.JobCounts {
 		o.ObserveInt64(g.jobs, n, metric.WithAttributes(name, attr.State.String(string(status))))
+	}
+	if rate := q.RateLimit.Rate; rate.Per > 0 {
+		o.ObserveFloat64(g.rateLimit, float64(rate.Count)/rate.Per.Seconds(), set)
 	}
 	o.ObserveFloat64(g.age, since(q.Oldest, q.At), set)
 	o.ObserveInt64(g.arrivals, q.Arrived, set)

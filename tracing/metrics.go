@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"go.opentelemetry.io/otel/attribute"
@@ -20,6 +21,8 @@ type metrics struct {
 	*counted
 	reasons, destinations, sqlStates reasonLimit
 	found                            sync.Map // attemptKey → *attemptSeries; name of a script, jobKey, callKey or statementKey → *histogram
+
+	reloadFailed atomic.Bool
 
 	mu       sync.Mutex // guards monitors
 	monitors func() []host.MonitorInfo

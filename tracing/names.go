@@ -17,6 +17,7 @@ var metricNames = struct {
 	Hosts, RedisUp, RedisMemory, RedisLimit, ScriptDuration, Dropped, Build                    string
 	DatabaseUp, PendingReceipts, OutboxLag, OutboxStuck, RewoundQueues                         string
 	RequestDuration, WebhookRejections, QueueJobs, JobDuration                                 string
+	QueueRateLimit, ReloadFailed                                                               string
 	CallDuration, StatementDuration                                                            string
 }{
 	RequestDuration:    "http.server.request.duration",
@@ -42,6 +43,8 @@ var metricNames = struct {
 	DeadAge:            "parley.queue.dead_letters.age",
 	DeadAdded:          "parley.queue.dead_letters.added",
 	DeadReasons:        "parley.queue.dead_letters.reasons",
+	QueueRateLimit:     "parley.queue.rate_limit",
+	ReloadFailed:       "parley.reload.failed",
 	QueueJobs:          "parley.queue.jobs",
 	JobDuration:        "parley.job.duration",
 	QueueReady:         "parley.queue.ready",

@@ -25,6 +25,7 @@ type MessageInput struct {
 	Body             *string                    `json:"body"`
 	BodyBase64       *[]byte                    `json:"body_base64"`
 	TimeToLive       string                     `json:"time_to_live"`
+	Delay            string                     `json:"delay"`
 	EnqueuedTime     timestampText              `json:"enqueued_time"`
 	ScheduledTime    timestampText              `json:"scheduled_time"`
 	ExpiresAt        timestampText              `json:"expires_at"`
@@ -41,6 +42,7 @@ type timestampText = string
 // lineFields are the fields that a line may have. Those that a sender cannot set are ignored.
 var lineFields = func() map[string]bool {
 	names := map[string]bool{"service_name": true, "far_service_name": true} // the names in release 0b9ef68
+	names["delay"] = true                                                    // a stored message has only its scheduled_time
 	var add func(t reflect.Type)
 	add = func(t reflect.Type) {
 		for i := range t.NumField() {
@@ -137,6 +139,11 @@ func (l *MessageInput) setTimes(m *broker.Outgoing) (err error) {
 	}
 	if l.Status != string(broker.StatusRetrying) { // there it is the end of the old message's backoff
 		m.At = timestamp("scheduled_time", l.ScheduledTime)
+	}
+	if l.Delay != "" && err == nil {
+		if m.Delay, err = ParseDuration(l.Delay); err != nil {
+			return invalid("delay %v", err)
+		}
 	}
 	enqueued, expires := timestamp("enqueued_time", l.EnqueuedTime), timestamp("expires_at", l.ExpiresAt)
 	switch {

@@ -14,7 +14,7 @@ type Receipt struct {
 // Settled is the result of settling a message or renewing its lock.
 type Settled struct {
 	LockToken   string `json:"lock_token"`
-	Outcome     string `json:"outcome"` // completed, abandoned, deferred, dead_lettered, queue_disabled or renewed
+	Outcome     string `json:"outcome"` // completed, abandoned, postponed, deferred, dead_lettered, queue_disabled or renewed
 	LockedUntil Time   `json:"locked_until"`
 }
 
@@ -59,6 +59,8 @@ func Outcome(c broker.Consequence) string {
 		return "released"
 	case broker.Refused:
 		return "refused"
+	case broker.Postponed:
+		return "postponed"
 	case broker.Deferred:
 		return "deferred"
 	}

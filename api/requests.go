@@ -43,6 +43,7 @@ type ReceiveRequest struct {
 	Path            string        // a queue, subscription or dead-letter queue
 	Max             int           // default 1
 	OneGroup        bool          // take all Max messages from one session or conversation group
+	OnePerGroup     bool          // take at most one message from each, also if the queue requires sessions
 	Wait            time.Duration // for the first message; default no wait
 	Lock            time.Duration // default the queue's lock_duration
 	Session         string        // only this session

@@ -17,16 +17,17 @@ const (
 	ActionDefer      Action = "defer"       // keep it for a receive by sequence number
 	ActionDeadLetter Action = "dead-letter" // move it to the dead-letter queue
 	ActionRelease    Action = "release"     // redeliver it without counting a delivery
+	ActionPostpone   Action = "postpone"    // redeliver it after a delay, without counting a delivery
 )
 
 // Settlement is an action with its options.
 type Settlement struct {
 	Action      Action
 	Reason      string // for ActionDeadLetter
-	Description string // for ActionDeadLetter, or the error of ActionAbandon
+	Description string // for ActionDeadLetter, or the error of ActionAbandon and ActionPostpone
 	Result      []byte // for ActionComplete of a job; nil: none
 
-	// The remaining fields are for ActionAbandon.
+	// The remaining fields are for ActionAbandon. ActionPostpone takes Delay too, where nil or zero means 1 s, doubling to 5 min.
 	Delay            *time.Duration // nil uses the queue's retry backoff
 	Properties       map[string]string
 	PropertyTypes    map[string]broker.PropertyType // of the Properties that are not text
@@ -48,8 +49,8 @@ func (s Settlement) Broker(path string) (broker.Settlement, error) {
 		return broker.Settlement{}, invalid("a reason is only valid with dead-letter")
 	case s.Result != nil && s.Action != ActionComplete:
 		return broker.Settlement{}, invalid("a result is only valid with complete")
-	case (s.Delay != nil || changesProperties) && s.Action != ActionAbandon:
-		return broker.Settlement{}, invalid("a delay and property changes are only valid with abandon")
+	case s.Action != ActionAbandon && (changesProperties || s.Delay != nil && s.Action != ActionPostpone):
+		return broker.Settlement{}, invalid("a delay and property changes are only valid with abandon, and a delay also with postpone")
 	case s.Delay != nil && *s.Delay < 0:
 		return broker.Settlement{}, invalid("the delay must not be negative, got %v", *s.Delay)
 	case dead && s.Action == ActionDeadLetter:
@@ -70,6 +71,12 @@ func (s Settlement) Broker(path string) (broker.Settlement, error) {
 		return s.abandon()
 	case ActionDeadLetter:
 		return broker.Settlement{Verdict: broker.VerdictDeadLetter, Reason: s.Reason, Description: s.Description}, nil
+	case ActionPostpone:
+		postpone := broker.Settlement{Verdict: broker.VerdictPostpone, FailReason: broker.ReasonRemoteUnavailable, FailText: cmp.Or(s.Description, "postponed by its receiver")}
+		if s.Delay != nil {
+			postpone.Pause = *s.Delay
+		}
+		return postpone, nil
 	case ActionDefer:
 		return broker.Settlement{Verdict: broker.VerdictDefer}, nil
 	case ActionRelease:

@@ -68,7 +68,7 @@ func (l *lock) renew(ctx context.Context) (time.Duration, error) {
 	if err != nil {
 		return 0, err
 	}
-	now, err := l.client.broker.QueueClock(ctx, broker.ParsePath(l.path).Entity)
+	now, err := l.client.QueueTime(ctx, l.path)
 	if err != nil {
 		return 0, err
 	}

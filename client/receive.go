@@ -33,10 +33,40 @@ func (c *Client) receive(ctx context.Context, req api.ReceiveRequest) ([]broker.
 		Max: n, Top: n, Wait: req.Wait, Lock: req.Lock, Conversation: req.Conversation, Group: req.Group,
 		Session: req.Session, NextSession: req.NextSession, Numbers: req.SequenceNumbers,
 	}
-	if req.OneGroup {
+	switch {
+	case req.OnePerGroup && (req.OneGroup || req.NextSession || req.Session+req.Conversation+req.Group != "" || len(req.SequenceNumbers) > 0):
+		return nil, broker.ErrInvalid.With("a receive of one message per group cannot also select a session, a conversation, a group or deferred messages")
+	case req.OnePerGroup:
+		return c.receiveOnePerGroup(ctx, req.Path, opt)
+	case req.OneGroup:
 		opt.Max = 1
 	}
 	return c.receiveUncancelled(ctx, req.Path, opt)
+}
+
+// receiveOnePerGroup returns messages that can be handled concurrently without breaking any order.
+func (c *Client) receiveOnePerGroup(ctx context.Context, path string, opt broker.ReceiveOptions) ([]broker.Delivery, error) {
+	opt.Top = 1
+	deliveries, err := c.receiveUncancelled(ctx, path, opt)
+	if !errors.Is(err, broker.ErrNoSession) {
+		return deliveries, err
+	}
+	for opt.NextSession = true; len(deliveries) < opt.Max; opt.Wait = 0 {
+		next, err := c.receiveUncancelled(ctx, path, opt)
+		if err != nil && len(deliveries) == 0 {
+			return nil, err
+		}
+		if len(next) == 0 {
+			break
+		}
+		deliveries = append(deliveries, next...)
+	}
+	return deliveries, nil
+}
+
+// QueueTime returns the time of the Redis server that has the queue. Locks expire by that clock, which may differ from this machine's.
+func (c *Client) QueueTime(ctx context.Context, path string) (time.Time, error) {
+	return c.broker.QueueClock(ctx, broker.ParsePath(path).Entity)
 }
 
 func lockedMessages(path string, deliveries []broker.Delivery) []api.Message {

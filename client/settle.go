@@ -21,6 +21,39 @@ func (c *Client) Settle(ctx context.Context, req api.SettleRequest) (api.Settled
 	return api.Settled{LockToken: req.LockToken, Outcome: api.Outcome(result.Consequence)}, nil
 }
 
+// SettleMany settles deliveries of one path in as few Redis calls as it can. It returns a result and an error for each request, in order.
+func (c *Client) SettleMany(ctx context.Context, requests []api.SettleRequest) ([]api.Settled, []error) {
+	settled, errs := make([]api.Settled, len(requests)), make([]error, len(requests))
+	var batch []broker.TokenSettlement
+	var places []int
+	for i, req := range requests {
+		var s broker.Settlement
+		if req.Path != requests[0].Path {
+			errs[i] = broker.ErrInvalid.With("one call settles messages of one path, and got %q and %q", requests[0].Path, req.Path)
+		} else if s, errs[i] = req.Broker(req.Path); errs[i] == nil {
+			batch, places = append(batch, broker.TokenSettlement{Token: req.LockToken, Settlement: s}), append(places, i)
+		}
+	}
+	if len(batch) == 0 {
+		return settled, errs
+	}
+	results, err := c.broker.SettleMany(ctx, requests[0].Path, batch)
+	kind := broker.KindOf(err)
+	for k, i := range places {
+		switch {
+		case k < len(results) && results[k].Err != nil:
+			errs[i] = results[k].Err
+		case k < len(results):
+			settled[i] = api.Settled{LockToken: requests[i].LockToken, Outcome: api.Outcome(results[k].Consequence)}
+		case kind == broker.ErrorInvalid, kind == broker.ErrorTooLarge, kind == broker.ErrorConflict: // one bad request rejects the whole call
+			settled[i], errs[i] = c.Settle(ctx, requests[i])
+		default:
+			errs[i] = err
+		}
+	}
+	return settled, errs
+}
+
 // Renew extends a lock by the queue's lock_duration.
 func (c *Client) Renew(ctx context.Context, path, lockToken string) (api.Settled, error) {
 	until, err := c.broker.Renew(ctx, path, lockToken)

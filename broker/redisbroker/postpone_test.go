@@ -1,7 +1,6 @@
 package redisbroker
 
 import (
-	"errors"
 	"testing"
 	"time"
 
@@ -122,14 +121,4 @@ func TestFailuresCountBetweenPostponements(t *testing.T) {
 	x.wantAttempt("q", 1, postponement(time.Second, 0), broker.Postponed)
 	x.after(time.Second)
 	x.wantAttempt("q", 1, failure, broker.DeadLettered)
-}
-
-func TestALockTokenCannotPostpone(t *testing.T) {
-	t.Parallel()
-	x := newRig(t, nil)
-	x.send("q", 1, broker.Outgoing{})
-	got := x.receive("q", broker.ReceiveOptions{})
-	if _, err := x.b.Settle(t.Context(), "q", got[0].Token, postponement(0, 0)); !errors.Is(err, broker.ErrInvalid) {
-		t.Errorf("got %v, want ErrInvalid", err)
-	}
 }

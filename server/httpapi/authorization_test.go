@@ -30,7 +30,7 @@ var access = []struct {
 }{
 	{"send manage", rejectsForeign, "sendToQueue sendToTopic sendBatchToQueue sendBatchToTopic sendCloudEventsToQueue sendCloudEventsToTopic " +
 		"call beginDialog sendOnDialog endDialog setTimer cancelTimer"},
-	{"listen manage", rejectsForeign, "receive complete abandon deadLetter defer release renew"},
+	{"listen manage", rejectsForeign, "receive complete abandon deadLetter defer release renew postpone settleBatch"},
 	{"send manage", rejectsForeign, "startJob cancelJob"},
 	{"send read manage", rejectsForeign, "getJob waitForJob streamJob"},
 	{"read manage", rejectsForeign, "listJobs"},
@@ -56,6 +56,7 @@ var completions = map[string]struct{ query, body string }{
 	"startBulkResubmit": {query: "?queue=shop&reason=None"},
 	"startBulkPurge":    {query: "?queue=shop&reason=None"},
 	"setSchedule":       {body: `{"cron":"@daily","queue":"shop"}`},
+	"settleBatch":       {body: `{"items":[{"lock_token":"none","action":"complete"}]}`},
 	"editMessage":       {body: `{}`},
 	"editDeadLetter":    {body: `{}`},
 	"deadLetterMessage": {body: `{}`},

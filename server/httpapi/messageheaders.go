@@ -67,6 +67,7 @@ var (
 	debounceHeader = headerParameter("Parley-Debounce", "Run the job once its id has not been started for this duration, with the latest body")
 	keyHeader      = headerParameter("Idempotency-Key",
 		"Repeats with this key store nothing and get the first answer, with Idempotent-Replayed: true. Remembered per queue, for 24 hours by default")
+	windowHeader = headerParameter("Parley-Idempotency-Window", "Remember the Idempotency-Key for at most this duration, such as 5m")
 )
 
 // queueOnlyHeaders set what a message of a dialog cannot have.
@@ -133,7 +134,7 @@ func (c *call) message() (api.Outgoing, error) {
 
 func readMessageHeaders(header http.Header, m *api.Outgoing) error {
 	for name, values := range header {
-		if !strings.HasPrefix(name, headerPrefix) {
+		if !strings.HasPrefix(name, headerPrefix) || name == windowHeader.Name {
 			continue
 		}
 		if len(values) > 1 {

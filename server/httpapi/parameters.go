@@ -63,7 +63,7 @@ func (rt *route) checkHeader(name string) error {
 	if rt.parameter("header", documented) != nil {
 		return nil
 	}
-	var known []string
+	known := []string{windowHeader.Name}
 	for _, h := range messageHeaders {
 		known = append(known, h.name)
 	}

@@ -34,6 +34,7 @@ var prerequisites = map[string]string{
 var unprobed = regexp.MustCompile(`^(deployPlugin|rollBackPlugin|promotePlugin|replay|listPlugins|listHosts|streamEvents)\.|ResubmitJob\.rate$|^resumeResubmitJob\.wait$` +
 	`|^startBulk|\.in_bodies$` + // TestSearchAndBulkActions has them
 	`|^(startJob|listJobs|getJob|waitForJob|streamJob|cancelJob|retryJob)\.` + // they need a job queue; queuejobs_test.go has them
+	`|\.Parley-Idempotency-Window$|^receive\.one_per_group$` + // workers_test.go has them
 	`|^getTrace\.sequence_number$` + // it needs a long queue
 	`|^testRules\.(Parley-(Message-Type|Delay|Scheduled-Time)|trace|baggage)`) // the verdict is that of a real send, whose rules do not see these
 

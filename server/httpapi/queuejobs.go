@@ -49,7 +49,7 @@ func (h *Handler) queueJobRoutes() {
 		id: "startJob", summary: "Start a job", need: api.PermissionSend, scope: scopeEntity, status: http.StatusCreated,
 		description: "The body is the job's input, and Parley-Message-Id its id. Location names the job.",
 		also:        map[int]string{http.StatusOK: "Nothing was started, because this job has the id"},
-		rawBody:     anyBody, headers: append(messageParameters("Parley-Session-Id", "Parley-Ttl"), debounceHeader, keyHeader),
+		rawBody:     anyBody, headers: append(messageParameters("Parley-Session-Id", "Parley-Ttl"), debounceHeader, keyHeader, windowHeader),
 	}, h.startQueueJob)
 	add(g, "GET"+jobs, route{id: "listJobs", summary: "List jobs without their results, newest first", need: api.PermissionRead, scope: scopeEntity},
 		func(ctx context.Context, c *call, in *listJobsInput) (api.JobPage, error) {

@@ -4,6 +4,7 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
+	"time"
 
 	"parley/api"
 	"parley/server/httpapi/internal/param"
@@ -12,11 +13,24 @@ import (
 type receiveInput struct {
 	Max             int            `query:"max" default:"1" minimum:"1" maximum:"100" doc:"Largest number of messages"`
 	Wait            param.Duration `query:"wait" doc:"How long to wait for the first message, such as 20s; default 0s, at most 5m"`
+	OnePerGroup     bool           `query:"one_per_group" doc:"At most one message of each session or conversation group, so that all can be handled concurrently. A queue with requires_session accepts it"`
 	Session         string         `query:"session" doc:"Only this session"`
 	NextSession     bool           `query:"next_session" doc:"Only the next session that has messages"`
 	Conversation    string         `query:"conversation" doc:"Only the conversation with this handle"`
 	Group           string         `query:"group" doc:"Only this conversation group"`
 	SequenceNumbers []int64        `query:"sequence_number,explode" maxItems:"100" doc:"Exactly these deferred messages, all or none"`
+}
+
+// listMessage is the answer to a receive. Its name is that of its schema, which generated clients use.
+type listMessage struct {
+	Items []api.Message `json:"items" nullable:"false"`
+	Time  api.Time      `json:"time" doc:"The broker's time, to compare locked_until with; null without items"`
+	Jobs  bool          `json:"are_jobs" doc:"The items are jobs, so they take a result and progress, and can be cancelled"`
+}
+
+type postponeRequest struct {
+	Description string         `json:"description,omitempty" doc:"The cause, kept in the message's history"`
+	Delay       param.Duration `json:"delay,omitzero" doc:"Default 1s, doubling with each postponement to 5m"`
 }
 
 type abandonRequest struct {
@@ -52,6 +66,12 @@ func (h *Handler) receiveRoutes() {
 			})
 	}
 	add(g, lock+"abandon", route{id: "abandon", summary: "Fail a received message, so that it is retried", need: api.PermissionListen, scope: scopeEntity}, h.abandon)
+	add(g, lock+"postpone", route{
+		id: "postpone", summary: "Redeliver a received message later, without counting the delivery", need: api.PermissionListen, scope: scopeEntity,
+		description: "A message that is postponed 24 hours after its first postponement is dead-lettered as RemoteUnavailable.",
+	}, func(ctx context.Context, c *call, in *optionalBody[postponeRequest]) (api.Settled, error) {
+		return h.settle(ctx, c, api.Settlement{Action: api.ActionPostpone, Description: in.value().Description, Delay: new(in.value().Delay.Value)})
+	})
 	add(g, lock+"dead-letter", route{id: "deadLetter", summary: "Dead-letter a received message", need: api.PermissionListen, scope: scopeDeadLetter},
 		func(ctx context.Context, c *call, in *optionalBody[deadLetterRequest]) (api.Settled, error) {
 			return h.settle(ctx, c, api.Settlement{Action: api.ActionDeadLetter, Reason: in.value().Reason, Description: in.value().Description})
@@ -60,29 +80,43 @@ func (h *Handler) receiveRoutes() {
 		func(ctx context.Context, c *call, _ *none) (api.Settled, error) {
 			return h.client.Renew(ctx, c.entity(), c.param("lock_token"))
 		})
+	add(g, "POST /v1/queues/{queue}/settle", route{
+		id: "settleBatch", summary: "Settle or renew several locks", need: api.PermissionListen, scope: scopeEntity,
+		description: "Each item succeeds or fails by itself, and the answer has them in the same order. Renewals are applied first.",
+	}, h.settleBatch)
 }
 
-func (h *Handler) receive(ctx context.Context, c *call, in *receiveInput) (list[api.Message], error) {
+func (h *Handler) receive(ctx context.Context, c *call, in *receiveInput) (listMessage, error) {
 	wait, err := waitOf(in.Wait, 0)
 	if err != nil {
-		return list[api.Message]{}, err
+		return listMessage{}, err
 	}
 	poll, cancel := h.untilDrained(ctx)
 	defer cancel()
 	messages, err := h.client.Receive(poll, api.ReceiveRequest{
 		Path: c.entity(), Max: in.Max, Wait: wait, Session: in.Session, NextSession: in.NextSession, Conversation: in.Conversation, Group: in.Group,
-		SequenceNumbers: in.SequenceNumbers,
+		SequenceNumbers: in.SequenceNumbers, OnePerGroup: in.OnePerGroup,
 	})
 	switch {
 	case ctx.Err() != nil: // the client has gone, or its token was revoked
 		h.release(ctx, messages)
-		return list[api.Message]{}, ctx.Err()
+		return listMessage{}, ctx.Err()
 	case errors.Is(err, context.Canceled): // the host is draining
 		err = nil
 	case len(messages) > 0:
 		c.undelivered = func() { h.release(ctx, messages) }
+		return listMessage{Items: messages, Time: h.queueTime(ctx, c), Jobs: messages[0].Stored.IsJob()}, err
 	}
-	return listOf(messages, err)
+	return listMessage{Items: []api.Message{}}, err
+}
+
+// queueTime falls back on this host's clock, because the locks that it is reported with are already taken.
+func (h *Handler) queueTime(ctx context.Context, c *call) api.Time {
+	now, err := h.client.QueueTime(ctx, c.entity())
+	if err != nil {
+		now = time.Now()
+	}
+	return api.Time(now)
 }
 
 // release returns messages to their queue at once, without counting the delivery. If that fails, their locks expire.

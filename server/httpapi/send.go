@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"net/http"
 	"strings"
+	"time"
 
 	"github.com/danielgtaylor/huma/v2"
 
@@ -33,9 +34,11 @@ type messageInput struct {
 	MessageType   string         `json:"message_type,omitempty"`
 	Properties    map[string]any `json:"properties,omitempty" doc:"Strings, numbers and booleans"`
 	ScheduledTime string         `json:"scheduled_time,omitempty" format:"date-time"`
+	Delay         string         `json:"delay,omitempty" example:"30s"`
 	TimeToLive    string         `json:"time_to_live,omitempty" example:"2h"`
 	ContentType   string         `json:"content_type,omitempty"`
 	CorrelationID string         `json:"correlation_id,omitempty"`
+	ReplyTo       string         `json:"reply_to,omitempty"`
 	Subject       string         `json:"subject,omitempty"`
 }
 
@@ -46,13 +49,13 @@ func (h *Handler) sendRoutes() {
 		add(g, "POST "+to.path+"/messages", route{
 			id: "send" + to.id, summary: "Send a message to a " + to.noun, need: api.PermissionSend, scope: scopeEnqueue, status: http.StatusCreated,
 			description: "The body is the message, and Content-Type is stored with it. The answer comes once it is stored.",
-			rawBody:     anyBody, headers: append(messageParameters(), keyHeader),
+			rawBody:     anyBody, headers: append(messageParameters(), keyHeader, windowHeader),
 		}, h.send)
 		add(g, "POST "+to.path+"/batch", route{
 			id: "sendBatch" + to.id, summary: "Send messages to a " + to.noun + ", all or none", need: api.PermissionSend, scope: scopeEnqueue, status: http.StatusCreated,
 			description: "Each message has the fields of a line of parley send --from-ndjson, so a peeked message is valid input.",
 			format:      formatMessages,
-			rawBody:     map[string]*huma.Schema{"application/json": schemaOf[batchRequest](h)}, headers: append([]*huma.Param{keyHeader}, traceHeaders...),
+			rawBody:     map[string]*huma.Schema{"application/json": schemaOf[batchRequest](h)}, headers: append([]*huma.Param{keyHeader, windowHeader}, traceHeaders...),
 		}, h.sendBatch)
 		add(g, "POST "+to.path+"/cloudevents", route{
 			id: "sendCloudEvents" + to.id, summary: "Send CloudEvents to a " + to.noun, need: api.PermissionSend, scope: scopeEnqueue, status: http.StatusCreated,
@@ -60,7 +63,7 @@ func (h *Handler) sendRoutes() {
 			format:      formatMessages,
 			also:        map[int]string{http.StatusNoContent: "The events are stored, and the request has Prefer: reply"},
 			rawBody:     map[string]*huma.Schema{cloudevent.Structured: object, cloudevent.Batch: {Type: huma.TypeArray, Items: object}, "*/*": {}},
-			headers:     append(messageParameters(), keyHeader),
+			headers:     append(messageParameters(), keyHeader, windowHeader),
 		}, h.sendCloudEvents)
 	}
 }
@@ -163,6 +166,13 @@ func (c *call) sendOptions(opt api.SendOptions) (api.SendOptions, error) {
 		opt = api.SendOptions{IdempotencyKey: "request/" + key}
 	}
 	opt.IdempotencyWindow, opt.JobOwner = c.h.options.IdempotencyWindow, c.principal.JobOwner()
+	if windows := c.r.Header[windowHeader.Name]; windows != nil {
+		window, err := api.ParseDuration(windows[0])
+		if err != nil || window < time.Second || len(windows) > 1 || opt.IdempotencyKey == "" {
+			return opt, invalid("send one %s of at least 1s, such as 5m, and only with an Idempotency-Key", windowHeader.Name)
+		}
+		opt.IdempotencyWindow = min(opt.IdempotencyWindow, window)
+	}
 	return opt, nil
 }
 

@@ -1,10 +1,10 @@
 -- settle: end deliveries by their lock tokens, each on its own feet (lazy/tokens.lua).
--- lib: names base entry lock stored foreign waits notify park attempt dead giveback dialog retain transmit instant scheduled reach effects receipts tokens gate fairindex jobcancel
+-- lib: names base entry lock stored foreign waits notify park attempt postpone dead giveback dialog retain transmit instant scheduled reach effects receipts tokens gate fairindex jobcancel
 -- KEYS 1: meta of the queue or sub-queue.
 -- ARGV 1: now in ms, '' for the server's  2: flags (d direct writes)  3: namespace  4: number of this call, never the same twice  5: number
 --   of tokens  6: number of effects, then the effects (see effects; the unit is the number of the token), then for each token: token, kind (C
---   commit, R rollback, D dead-letter, G give back, F defer), pause ms or −1, random 0…1, last error and who (see turn), reason, description; of R the
---   reason is a list of properties that the message has from now on.
+--   commit, R rollback, D dead-letter, G give back, F defer, P postpone), pause ms or −1, random 0…1, last error and who (see turn), reason, description; of R the
+--   reason is a list of properties that the message has from now on, and of P max_postponement in ms.
 -- RETURNS a line for each token: nothing of one that committed, else what it led to (see turn), LOST when the token holds nothing (any
 --   more), DeferOfDialog when its message cannot be set aside, HeaderSizeExceeded when it would have too large properties: then it has it still. The same again when the call is repeated within a minute. NOENT.
 local now = clock(ARGV[1])
@@ -141,6 +141,8 @@ for i = 1, n do
       fail(c, now, u.g, {u.ref}, 'HandlerError: ' .. bad[i] .. ': an effect was refused at commit', -1, 0, true)
     elseif kind == 'R' then
       codes[i] = fail(c, now, u.g, {u.ref}, at(i, 4), tonumber(at(i, 2)), tonumber(at(i, 3)), true, false, at(i, 5))
+    elseif kind == 'P' then
+      codes[i] = postpone_token(c, now, u, at(i, 4), tonumber(at(i, 2)), tonumber(at(i, 3)), tonumber(at(i, 5)))
     elseif kind == 'G' then
       codes[i] = 'back'
       back(c, u.g, {u.ref})

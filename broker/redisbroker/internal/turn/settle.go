@@ -63,8 +63,6 @@ func (rc *Receiver) SettleMany(ctx context.Context, path string, many []broker.T
 func checkSettlement(path string, s *broker.Settlement) error {
 	changes := s.Verdict == broker.VerdictRollback && len(s.Properties)+len(s.Removed) > 0
 	switch dead := broker.ParsePath(path).Sub != broker.SubNone; {
-	case s.Verdict == broker.VerdictPostpone:
-		return broker.ErrInvalid.With("only a Reader can postpone; with a lock token, abandon the message with a delay or defer it")
 	case dead && broker.Buries(s):
 		return broker.ErrDeadLetterAgain.With("%s", path)
 	case dead && broker.Defers(s):

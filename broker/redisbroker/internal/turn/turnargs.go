@@ -233,7 +233,12 @@ func verdictOf(s *broker.Settlement, client string) verdict {
 	case broker.VerdictDefer:
 		v.kind = "F"
 	case broker.VerdictPostpone:
-		v.kind, v.by, v.pause = "P", "|"+record.AttemptBy(client, s.Ran), s.PostponePause(rand.Float64()).Milliseconds()
+		v.kind, v.by = "P", "|"+record.AttemptBy(client, s.Ran)
+		if s.Unit != nil || s.Pause > 0 {
+			v.pause = s.PostponePause(rand.Float64()).Milliseconds()
+		} else { // only the script knows how often a token's message was postponed
+			v.random = strconv.FormatFloat(rand.Float64(), 'f', 4, 64)
+		}
 		v.reason, v.describe = strconv.FormatInt(postponementLimit(s), 10), uncountedFlags(s)
 	case broker.VerdictRollback:
 		v.by = "|" + record.AttemptBy(client, s.Ran)

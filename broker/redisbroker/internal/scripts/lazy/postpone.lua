@@ -46,6 +46,18 @@ function postpone(c, now, g, refs, why, pause, limit, max_unanswered)
   if #sets > 0 and c.kind == 'q' then hset(c.P .. 'att', sets, #sets) end
   local outcome = #keep > 0 and 'postponed' or 'bury'
   keep = still_waiting(c, g, keep)
-  requeue(c, now, g, keep, #keep > 0 and pause or 0)
+  if #keep == 0 then pause = 0 end
+  if c.passing then pause = lazy.pause_of(c, g, pause) end
+  requeue(c, now, g, keep, pause)
   return outcome
+end
+
+-- postpone_token postpones the message of a lock token. The caller may not know how often that has happened, so for delay −1 the backoff is computed
+-- here, with the figures of Settlement.PostponePause.
+function postpone_token(c, now, held, why, delay, random, limit)
+  if delay < 0 then
+    local _, _, _, changes = att_parse(call('HGET', c.P .. 'att', held.ref), c.epoch)
+    delay = pause(postponement_of(changes) + 1, 1000, 300000, 2, 0.25, random)
+  end
+  return postpone(c, now, held.g, {held.ref}, why, delay, limit)
 end

@@ -1,0 +1,121 @@
+package httpapi
+
+import (
+	"context"
+	"net/http"
+	"slices"
+	"sync"
+
+	"parley/api"
+	"parley/server/httpapi/internal/param"
+)
+
+const (
+	actionRenew = "renew"
+	// concurrentRenewals bounds the Redis connections that one batch takes: each renewal is a call of its own.
+	concurrentRenewals = 8
+)
+
+type settleBatchRequest struct {
+	Items []settlementInput `json:"items" nullable:"false" minItems:"1" maxItems:"100"`
+}
+
+type settlementInput struct {
+	LockToken   string         `json:"lock_token"`
+	Action      string         `json:"action" enum:"complete,abandon,postpone,dead-letter,defer,release,renew"`
+	Description string         `json:"description,omitempty" doc:"With abandon, postpone and dead-letter: the error"`
+	Reason      string         `json:"reason,omitempty" doc:"With dead-letter"`
+	Delay       param.Duration `json:"delay,omitzero" doc:"With abandon and postpone: replaces the backoff"`
+	Result      *string        `json:"result,omitempty" doc:"With complete: the job's result"`
+	Progress    *string        `json:"progress,omitempty" doc:"With renew: the job's progress"`
+}
+
+type settledBatch struct {
+	Items []settledItem `json:"items" nullable:"false"`
+	Time  api.Time      `json:"time" doc:"The broker's time, to compare locked_until with"`
+}
+
+type settledItem struct {
+	Outcome     string   `json:"outcome,omitempty" doc:"As the route for one lock answers; absent after an error"`
+	LockedUntil api.Time `json:"locked_until,omitzero" doc:"After a renewal"`
+	Error       *problem `json:"error,omitempty"`
+}
+
+func (h *Handler) settleBatch(ctx context.Context, c *call, in *body[settleBatchRequest]) (settledBatch, error) {
+	items := in.Body.Items
+	settled, errs := make([]api.Settled, len(items)), make([]error, len(items))
+	mayDeadLetter := sync.OnceValue(func() error { return h.admin.AuthorizeDeadLetter(ctx, c.principal, api.PermissionListen, c.entity()) })
+	var requests []api.SettleRequest
+	var places []int
+	var renewals sync.WaitGroup
+	slots := make(chan struct{}, concurrentRenewals)
+	for i, item := range items {
+		if errs[i] = item.check(); errs[i] == nil && item.Action == string(api.ActionDeadLetter) {
+			errs[i] = mayDeadLetter()
+		}
+		switch {
+		case errs[i] != nil:
+		case item.Action == actionRenew:
+			slots <- struct{}{}
+			renewals.Go(func() {
+				settled[i], errs[i] = h.renew(ctx, c.entity(), item)
+				<-slots
+			})
+		default:
+			requests, places = append(requests, api.SettleRequest{Path: c.entity(), LockToken: item.LockToken, Settlement: item.settlement()}), append(places, i)
+		}
+	}
+	renewals.Wait()
+	results, failures := h.client.SettleMany(ctx, requests)
+	for k, i := range places {
+		settled[i], errs[i] = results[k], failures[k]
+	}
+
+	answer := settledBatch{Items: make([]settledItem, len(items))}
+	for i, err := range errs {
+		if err == nil {
+			answer.Items[i] = settledItem{Outcome: settled[i].Outcome, LockedUntil: settled[i].LockedUntil}
+		} else {
+			answer.Items[i].Error = c.describe(err)
+		}
+	}
+	if !slices.ContainsFunc(answer.Items, func(item settledItem) bool {
+		return item.Error == nil || item.Error.Status < http.StatusInternalServerError
+	}) {
+		return settledBatch{}, errs[0] // so that an outage shows in the request metrics and to a load balancer
+	}
+	answer.Time = h.queueTime(ctx, c)
+	return answer, nil
+}
+
+func (h *Handler) renew(ctx context.Context, path string, item settlementInput) (api.Settled, error) {
+	if item.Progress != nil {
+		return h.client.RenewWithProgress(ctx, path, item.LockToken, []byte(*item.Progress))
+	}
+	return h.client.Renew(ctx, path, item.LockToken)
+}
+
+// check rejects the fields that the action would ignore and that api.Settlement does not check.
+func (s *settlementInput) check() error {
+	takesDescription := slices.Contains([]api.Action{api.ActionAbandon, api.ActionPostpone, api.ActionDeadLetter}, api.Action(s.Action))
+	switch {
+	case s.Description != "" && !takesDescription:
+		return invalid("a description is only valid with abandon, postpone and dead-letter")
+	case s.Progress != nil && s.Action != actionRenew:
+		return invalid("progress is only valid with renew")
+	case s.Action == actionRenew && (s.Reason != "" || s.Delay.Set || s.Result != nil):
+		return invalid("renew takes no reason, delay or result")
+	}
+	return nil
+}
+
+func (s *settlementInput) settlement() api.Settlement {
+	settlement := api.Settlement{Action: api.Action(s.Action), Description: s.Description, Reason: s.Reason}
+	if s.Delay.Set {
+		settlement.Delay = &s.Delay.Value
+	}
+	if s.Result != nil {
+		settlement.Result = append([]byte{}, *s.Result...)
+	}
+	return settlement
+}

@@ -1,0 +1,143 @@
+package httpapi_test
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+	"time"
+
+	"parley/api"
+	"parley/internal/testkit/redistest"
+	"parley/server/httpapi"
+)
+
+const workerEntities = `queues: [{name: ordered, requires_session: on}, {name: reports, jobs: {}, max_message_size: 1KiB}]`
+
+func (r *response) time(t *testing.T, path ...any) time.Time {
+	t.Helper()
+	at, err := time.Parse(time.RFC3339Nano, r.get(path...))
+	must(t, err)
+	return at
+}
+
+// settleBatch fills the lock tokens of a receive into items, and returns each item's outcome or error code.
+func (x *rig) settleBatch(queue string, locked *response, items ...string) string {
+	x.t.Helper()
+	for i, item := range items {
+		items[i] = fmt.Sprintf(`{"lock_token":%q,%s}`, locked.get("items", i, "lock_token"), item)
+	}
+	r := x.want(200, "POST /v1/queues/"+queue+"/settle", `{"items":[`+strings.Join(items, ",")+`]}`)
+	for i := range items {
+		if items[i] = r.get("items", i, "outcome"); strings.Contains(r.get("items", i), "error") {
+			items[i] = r.get("items", i, "error", "code")
+		}
+	}
+	return strings.Join(items, " ")
+}
+
+func TestAnIdempotencyWindowShortensTheHosts(t *testing.T) {
+	t.Parallel()
+	x := newRig(t, httpapi.Options{})
+	x.want(200, "POST /v1/apply", workerEntities)
+	brief := x.otherHost(httpapi.Options{IdempotencyWindow: time.Second})
+	sends := []struct {
+		host               *rig
+		line, body, window string
+	}{
+		{x, "POST /v1/queues/shop/messages", "", "1s"},
+		{x, "POST /v1/topics/shop-news/batch", `{"messages":[{}]}`, "1s"},
+		{x, "POST /v1/queues/reports/jobs", "", "1s"},
+		{brief, "POST /v1/queues/bank/messages", "", "1h"},
+	}
+	replayed := func(host *rig, line, body, window string) bool {
+		return host.want(201, line, body, "Idempotency-Key: k", "Parley-Idempotency-Window: "+window).Header.Get("Idempotent-Replayed") != ""
+	}
+	replayed(x, "POST /v1/queues/shop-web/messages", "", "1h")
+	for _, s := range sends {
+		replayed(s.host, s.line, s.body, s.window)
+	}
+	for _, s := range sends {
+		redistest.Eventually(t, s.line+" forgets the key", func() bool { return !replayed(s.host, s.line, s.body, s.window) })
+	}
+	if !replayed(x, "POST /v1/queues/shop-web/messages", "", "1h") {
+		t.Error("a key was forgotten within its window")
+	}
+	x.rejects(422, "InvalidValue", "only with an Idempotency-Key", sends[0].line, "", "Parley-Idempotency-Window: 5m")
+	x.rejects(422, "InvalidValue", "at least 1s", sends[0].line, "", "Idempotency-Key: k", "Parley-Idempotency-Window: 0s")
+}
+
+func TestAMessageOfABatchTakesADelay(t *testing.T) {
+	t.Parallel()
+	x := newRig(t, httpapi.Options{})
+	x.want(201, "POST /v1/queues/shop/batch", `{"messages":[{"body":"later","delay":"1h"},{"body":"now"}]}`)
+	x.equal("ready", x.want(200, "POST /v1/queues/shop/receive?max=2", "").column("body"), "now")
+	x.rejects(422, "InvalidValue", "delay must be a duration", "POST /v1/queues/shop/batch", `{"messages":[{"delay":"soon"}]}`)
+}
+
+func TestAReceiveOfOneMessagePerGroup(t *testing.T) {
+	t.Parallel()
+	x := newRig(t, httpapi.Options{})
+	x.want(200, "POST /v1/apply", workerEntities)
+	for _, queue := range []string{"/v1/queues/shop", "/v1/queues/ordered"} {
+		x.want(201, "POST "+queue+"/batch", `{"messages":[{"body":"a1","session_id":"a"},{"body":"a2","session_id":"a"},
+			{"body":"b1","session_id":"b"},{"body":"c1","session_id":"c"}]}`)
+		first := x.want(200, "POST "+queue+"/receive?max=2&one_per_group=true", "")
+		rest := x.want(200, "POST "+queue+"/receive?max=9&one_per_group=true", "")
+		x.equal(queue, first.column("body")+" "+rest.column("body"), "a1 b1 c1")
+		if left := first.time(t, "items", 0, "locked_until").Sub(first.time(t, "time")); left <= 0 || left > 61*time.Second || first.get("are_jobs") != "false" {
+			t.Errorf("the lock lasts %v, want up to a minute; are_jobs is %s", left, first.get("are_jobs"))
+		}
+	}
+	x.rejects(422, "InvalidValue", "cannot also select", "POST /v1/queues/shop/receive?one_per_group=true&session=a", "")
+}
+
+func TestEachItemOfABatchIsSettledByItself(t *testing.T) {
+	t.Parallel()
+	x := newRig(t, httpapi.Options{})
+	x.want(200, "POST /v1/apply", workerEntities)
+	lock := func(queue string, n int) *response {
+		x.want(201, "POST /v1/queues/"+queue+"/batch", `{"messages":[{}`+strings.Repeat(",{}", n-1)+`]}`)
+		return x.want(200, "POST /v1/queues/"+queue+"/receive?max=100", "")
+	}
+	locked := lock("shop", 11)
+	x.equal("outcomes", x.settleBatch("shop", locked,
+		`"action":"complete"`, `"action":"abandon","description":"boom","delay":"1h"`, `"action":"postpone"`, `"action":"dead-letter","reason":"Bad"`,
+		`"action":"defer"`, `"action":"release"`, `"action":"renew"`,
+		`"action":"complete","result":"1"`, `"action":"complete","progress":"1"`, `"action":"release","description":"d"`, `"action":"renew","delay":"1s"`,
+	), "completed abandoned postponed dead_lettered deferred released renewed NotAJobQueue InvalidValue InvalidValue InvalidValue")
+	x.equal("a repeat", x.settleBatch("shop", locked, `"action":"complete"`, `"action":"renew"`), "MessageLockLost MessageLockLost")
+
+	jobs := lock("reports", 3)
+	x.equal("are_jobs", jobs.get("are_jobs"), "true")
+	x.equal("jobs", x.settleBatch("reports", jobs, `"action":"complete","result":"[1]"`, `"action":"renew","progress":"7"`,
+		`"action":"complete","result":"`+strings.Repeat("x", 2000)+`"`), "completed renewed JobDataSizeExceeded")
+	x.equal("result", x.want(200, "GET /v1/queues/reports/jobs/"+jobs.get("items", 0, "message_id"), "").get("result", 0), "1")
+	x.equal("progress", x.want(200, "GET /v1/queues/reports/jobs/"+jobs.get("items", 1, "message_id"), "").get("progress"), "7")
+
+	scoped := x.as(x.newToken("worker", api.RoleListen, "shop*"))
+	x.equal("dead letters that would leave the scope", scoped.settleBatch("shop-dead", lock("shop-dead", 2), `"action":"dead-letter"`, `"action":"complete"`), "Forbidden completed")
+}
+
+func TestAPostponementCountsNothingAndHoldsItsSession(t *testing.T) {
+	t.Parallel()
+	x := newRig(t, httpapi.Options{})
+	x.want(201, "POST /v1/queues/shop/messages", "")
+	for n, request := range []string{`{"delay":"1ms"}`, `{"delay":"1ms"}`, `{"description":"busy"}`} { // max_delivery_count is 2
+		m := x.want(200, "POST /v1/queues/shop/receive?wait=1m", "")
+		x.equal(fmt.Sprint("delivery count ", n), m.column("delivery_count"), "1")
+		x.equal("outcome", x.want(200, "POST /v1/queues/shop/locks/"+m.column("lock_token")+"/postpone", request).get("outcome"), "postponed")
+	}
+	waiting := x.want(200, "GET /v1/queues/shop/messages/1", "")
+	x.equal("history", waiting.get("properties", "parley.postponements")+" "+waiting.get("last_error"), "3 RemoteUnavailable: busy")
+	if backoff := waiting.time(t, "scheduled_time").Sub(waiting.time(t, "attempt_history", 2, "time")); backoff < 3*time.Second || backoff > 4*time.Second {
+		t.Errorf("the third backoff is %v, want 4s less jitter", backoff)
+	}
+
+	// Messages that share their session's lock: its backoff begins when the last is settled.
+	x.want(201, "POST /v1/queues/bank/batch", `{"messages":[{"session_id":"s"},{"session_id":"s"},{"session_id":"t"},{"session_id":"t"}]}`)
+	all := x.want(200, "POST /v1/queues/bank/receive?max=4", "")
+	const postpone, release = `"action":"postpone","delay":"1h"`, `"action":"release"`
+	x.equal("outcomes", x.settleBatch("bank", all, postpone, release, release, postpone), "postponed released released postponed")
+	x.equal("ready", x.want(200, "POST /v1/queues/bank/receive", "").get("items"), "[]")
+	x.equal("audit", x.want(200, "GET /v1/audit", "").get("findings"), "[]")
+}

@@ -82,7 +82,7 @@ func (s Settlement) Broker(path string) (broker.Settlement, error) {
 	case ActionRelease:
 		return broker.Settlement{Verdict: broker.VerdictRelease}, nil
 	}
-	return broker.Settlement{}, invalid("unknown settle action %q: use complete, abandon, defer or dead-letter", s.Action)
+	return broker.Settlement{}, invalid("unknown settle action %q: use complete, abandon, postpone, defer or dead-letter", s.Action)
 }
 
 func (s Settlement) abandon() (broker.Settlement, error) {

@@ -24,8 +24,8 @@ type receiveInput struct {
 // listMessage is the answer to a receive. Its name is that of its schema, which generated clients use.
 type listMessage struct {
 	Items []api.Message `json:"items" nullable:"false"`
-	Time  api.Time      `json:"time" doc:"The broker's time, to compare locked_until with; null without items"`
-	Jobs  bool          `json:"are_jobs" doc:"The items are jobs, so they take a result and progress, and can be cancelled"`
+	Time  api.Time      `json:"time,omitzero" doc:"With items: the broker's time, to compare locked_until with"`
+	Jobs  bool          `json:"are_jobs,omitempty" doc:"The items are jobs, so they take a result and progress, and can be cancelled"`
 }
 
 type postponeRequest struct {

@@ -84,7 +84,7 @@ func TestAReceiveOfOneMessagePerGroup(t *testing.T) {
 		first := x.want(200, "POST "+queue+"/receive?max=2&one_per_group=true", "")
 		rest := x.want(200, "POST "+queue+"/receive?max=9&one_per_group=true", "")
 		x.equal(queue, first.column("body")+" "+rest.column("body"), "a1 b1 c1")
-		if left := first.time(t, "items", 0, "locked_until").Sub(first.time(t, "time")); left <= 0 || left > 61*time.Second || first.get("are_jobs") != "false" {
+		if left := first.time(t, "items", 0, "locked_until").Sub(first.time(t, "time")); left <= 0 || left > 61*time.Second || first.get("are_jobs") == "true" {
 			t.Errorf("the lock lasts %v, want up to a minute; are_jobs is %s", left, first.get("are_jobs"))
 		}
 	}
@@ -139,5 +139,8 @@ func TestAPostponementCountsNothingAndHoldsItsSession(t *testing.T) {
 	const postpone, release = `"action":"postpone","delay":"1h"`, `"action":"release"`
 	x.equal("outcomes", x.settleBatch("bank", all, postpone, release, release, postpone), "postponed released released postponed")
 	x.equal("ready", x.want(200, "POST /v1/queues/bank/receive", "").get("items"), "[]")
-	x.equal("audit", x.want(200, "GET /v1/audit", "").get("findings"), "[]")
+	audit, err := x.admin.Audit(t.Context())
+	if must(t, err); len(audit.Differences) > 0 {
+		t.Errorf("the audit found %+v", audit.Differences)
+	}
 }

@@ -15,13 +15,13 @@ func (g commands) settle() *cobra.Command {
 	var how settling
 	var job jobReport
 	cmd := &cobra.Command{
-		Use:   "settle PATH TOKEN complete|abandon|defer|dead-letter|renew",
+		Use:   "settle PATH TOKEN complete|abandon|postpone|defer|dead-letter|renew",
 		Short: "Settle a message that receive --settle none left locked, or renew its lock",
 		Long: `Settle a message that receive --settle none left locked, or renew its lock.
 
 On a job queue, complete takes a result and renew takes progress. Both exit 3 with JobCancelled once the job is
 cancelled. After such a renew, stop working on the job and abandon its message.`,
-		Args: cmdutil.Exactly("PATH", "TOKEN", "complete|abandon|defer|dead-letter|renew"),
+		Args: cmdutil.Exactly("PATH", "TOKEN", "complete|abandon|postpone|defer|dead-letter|renew"),
 		PreRunE: func(cmd *cobra.Command, args []string) error {
 			if err := job.read(cmd, args[2]); err != nil {
 				return err
@@ -72,7 +72,7 @@ func (s *settling) flags(cmd *cobra.Command) {
 	f.StringVar(&s.reason, "reason", "", "dead-letter reason")
 	f.StringVar(&s.description, "description", "", "dead-letter description, or the error of an abandon")
 	s.delay = -1
-	f.Var(cmdutil.DurationFlag{To: &s.delay}, "delay", "with abandon, the delay before redelivery (default: the queue's retry backoff)")
+	f.Var(cmdutil.DurationFlag{To: &s.delay}, "delay", "with abandon or postpone, the delay before redelivery (default: their backoff)")
 	f.StringArrayVar(&s.props, "prop", nil, "with abandon, a property to set or replace; same format as for send")
 	f.StringArrayVar(&s.removed, "prop-remove", nil, "with abandon, the name of a property to remove")
 	cmdutil.AliasFlag(f, "remove-prop", "prop-remove")
@@ -87,8 +87,8 @@ func (s *settling) settlement(path string) (api.Settlement, error) {
 	switch {
 	case s.reason != "" && s.verb != settleDeadLetter:
 		return result, cmdutil.Usagef("--reason is only valid with dead-letter")
-	case (s.delay >= 0 || s.changes()) && s.verb != settleAbandon:
-		return result, cmdutil.Usagef("--delay, --prop and --prop-remove are only valid with abandon")
+	case s.verb != settleAbandon && (s.changes() || s.delay >= 0 && result.Action != api.ActionPostpone):
+		return result, cmdutil.Usagef("--delay, --prop and --prop-remove are only valid with abandon, and --delay also with postpone")
 	case s.changes() && api.IsDeadLetterPath(path):
 		return result, cmdutil.Usagef("messages in %s cannot be modified: remove --prop and --prop-remove", path)
 	}

@@ -14,7 +14,7 @@ NO_INLINING := $(LARGE_LIBRARIES:%=-gcflags=%/...=-l)
 # Each package that imports go-redis compiles its generic wrappers, which takes a third of the time without inlining and debug
 # information. The variable is exported so that the binaries that tests build share these packages. Benchmarks do not use it,
 # and projection is inlined because a test counts its allocations.
-test test-slow test-libxml2 test-servers test-sdks test-console test-api test-bench test-deploy test-compat race lint fuzz chaos compile compile-race compile-static: \
+test test-slow test-libxml2 test-servers test-sdks test-console test-api test-bench test-deploy test-stack test-compat race lint fuzz chaos compile compile-race compile-static: \
 	export GOFLAGS += -trimpath -ldflags=-w '-gcflags=parley/...=-l -dwarf=false' -gcflags=parley/host/guest/projection= $(NO_INLINING)
 
 # Instrumented, the embedded server's Lua interpreter and wazero's code generator are ten times slower. Each works on data
@@ -23,7 +23,7 @@ NOT_INSTRUMENTED := github.com/yuin/gopher-lua $(addprefix github.com/tetratelab
 RACE             := -race $(NOT_INSTRUMENTED:%=-gcflags=%/...=-race=false)
 
 .PHONY: help build install dist reference tools compile compile-race compile-static test check test-long test-slow test-libxml2 race test-servers test-sdks test-api test-bench \
-	test-console test-deploy test-compat lint fuzz test-install test-oci test-vendors test-jaeger random failovers chaos bench bench-postgres bench-guest bench-sdks
+	test-console test-deploy test-compat lint fuzz test-install test-oci test-vendors test-jaeger test-stack random failovers chaos bench bench-postgres bench-guest bench-sdks
 
 help: ## list the targets
 	@awk -F ':.*## ' '/^[a-z0-9-]+:.*## / {printf "%-13s %s\n", $$1, $$2}' $(MAKEFILE_LIST)
@@ -72,9 +72,9 @@ test: tools ## tier 1: the product's packages and the conformance suite on a rea
 check: ## tier 2: make test and everything else that a change must pass
 	@.ci/run
 
-LONG := test-install test-oci test-vendors test-jaeger random failovers chaos
+LONG := test-install test-oci test-vendors test-jaeger test-stack random failovers chaos
 
-test-long: ## tier 3: packages, OCI tools, Jaeger, and the random and chaos tests at full length; run as root
+test-long: ## tier 3: packages, OCI tools, Jaeger, the Helm chart and Compose file, and the random and chaos tests at full length; run as root
 	$(MAKE) -k $(LONG)
 
 SLOW       ?= slow
@@ -145,6 +145,10 @@ test-deploy: ## the image, put together as the Dockerfile says and run, and the 
 
 test-jaeger: tools ## a real Jaeger, which takes minutes to build, has the traces that docs/operations/tracing.md shows; UPDATE=-update writes them there
 	cd tracing/jaegertest && go test -timeout 60m ./... $(UPDATE)
+
+test-stack: tools ## the Helm chart on a kube-apiserver, and the Compose file's services as processes; as root
+	@.ci/tools ip openssl postgresql promtool kubernetes operator-crds jaeger
+	cd deploy && $(GOTEST) -count=1 -tags long -run '^Test(Chart|Compose)' .
 
 # -count=1: the test cache does not know that these tests build the working tree.
 test-compat: tools ## stored data, Go API, flags, JSON, config keys and metrics against each release, built from git history

@@ -1,0 +1,32 @@
+# Values with every feature of the chart turned on. make test-stack installs them.
+image: {repository: registry.example/parley, tag: "1"}
+
+host:
+  redis: redis://parley@redis:6379
+  redis_password_file: /secrets/redis/password
+  memory_budget: 1GiB
+resources:
+  requests: {cpu: "1", memory: 1280Mi}
+  limits: {memory: 1280Mi}
+
+secrets: [redis, shop]
+config: |
+  namespace: shop
+  name: shop
+  databases:
+    - {name: shop, url: "file:/secrets/shop/database-url"}
+  queues:
+    - {name: orders}
+  webhooks:
+    - {name: orders, provider: hmac, secret: "file:/secrets/shop/webhook-secret", queue: orders, deduplicate: off}
+  plugins:
+    - {name: orders, queue: orders, max_queue_readers: 64, push: {url: "http://orders:9000/"}}
+
+migration:
+  ownerUrlSecrets:
+    shop: {name: shop-owner, key: url}
+ingress: {enabled: true, className: nginx, host: parley.example, paths: [/hooks], tlsSecretName: parley-tls}
+serviceMonitor: {enabled: true}
+prometheusRule: {enabled: true}
+dashboards: {enabled: true}
+autoscaling: {enabled: true, prometheusUrl: "http://prometheus:9090"}

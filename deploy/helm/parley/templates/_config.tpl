@@ -1,0 +1,71 @@
+{{/* The config file: the user's text, unchanged, and then the key host, so that errors have the user's line numbers. */}}
+{{- define "parley.configFile" -}}
+{{- $host := mergeOverwrite (deepCopy .Values.host) (dict "http" ":9465" "cache" "/cache" "drain" (printf "%ds" (int .Values.drainSeconds))) -}}
+{{- if .Values.api.enabled -}}
+{{- $host = mergeOverwrite $host (dict "api" (dict "listen" ":8080")) -}}
+{{- end -}}
+{{- printf "%s\nhost: %s\n" .Values.config (toRawJson $host) -}}
+{{- end -}}
+
+{{- define "parley.namespace" -}}
+{{- (fromYaml .Values.config).namespace | default "default" -}}
+{{- end -}}
+
+{{/* Fails for values that would render, and then not work. */}}
+{{- define "parley.validate" -}}
+{{- $v := .Values -}}
+{{- if not (and $v.image.repository (or $v.image.tag $v.image.digest)) -}}
+  {{- fail "set image.repository and image.tag to your build of deploy/Dockerfile" -}}
+{{- end -}}
+{{- if not $v.host.redis -}}
+  {{- fail "set host.redis to the URL of your Redis; the chart installs none" -}}
+{{- end -}}
+{{- if regexMatch "://[^/@:]*:.+@" $v.host.redis -}}
+  {{- fail "host.redis has a password, which would be stored in a ConfigMap; put it in a Secret, list that under secrets, and set host.redis_password_file to /secrets/NAME/KEY" -}}
+{{- end -}}
+{{- if or (hasKey $v.host "http") (hasKey $v.host "cache") (hasKey $v.host "drain") (hasKey ($v.host.api | default dict) "listen") -}}
+  {{- fail "the chart sets host.http, host.cache, host.drain and host.api.listen; remove them, and use drainSeconds and api.enabled" -}}
+{{- end -}}
+{{- $config := fromYaml $v.config -}}
+{{- if $config.Error -}}
+  {{- fail (printf "config must be the text of a YAML file in UTF-8 (--set-file config=parley.yaml): %s" $config.Error) -}}
+{{- end -}}
+{{- if hasKey $config "host" -}}
+  {{- fail "config has the key host; move its settings to the value host" -}}
+{{- end -}}
+{{- if or (not (include "parley.configFile" . | fromYaml).host) (not (regexMatch "^[\\x{feff}\\x{0}-\\x{fffc}\\x{10000}-\\x{10ffff}]*$" $v.config)) -}}
+  {{- fail "config must be one YAML document in UTF-8 whose top-level keys each start a line, because the chart appends the key host; JSON and indented files do not work" -}}
+{{- end -}}
+{{- if and (hasKey $config "namespace") (not (kindIs "string" $config.namespace)) -}}
+  {{- fail "quote the namespace in config; Helm reads it as a number or a boolean" -}}
+{{- end -}}
+{{- range regexFindAll "\"(file:)?/secrets/[^/\"]+/" (toRawJson (list $config $v.host)) -1 -}}
+  {{- if not (has (base .) $v.secrets) -}}
+    {{- fail (printf "a file in /secrets/%s is used, so add %s to secrets" (base .) (base .)) -}}
+  {{- end -}}
+{{- end -}}
+{{- range $config.plugins -}}
+  {{- $source := toString (.source | default "oci://") -}}
+  {{- if not (or (hasPrefix "oci://" $source) (hasPrefix "/" $source) (hasKey $v.binaryFiles (clean $source))) -}}
+    {{- fail (printf "plugin %v: the source %s is not in binaryFiles; push the module to a registry and use oci://, or use an absolute path in your image" .name $source) -}}
+  {{- end -}}
+{{- end -}}
+{{- if and $config.webhooks (not $v.api.enabled) -}}
+  {{- fail "config has webhooks, which need api.enabled" -}}
+{{- end -}}
+{{- end -}}
+
+{{/* The content of the ConfigMap that is mounted at /etc/parley. JSON strings keep every byte. */}}
+{{- define "parley.configData" -}}
+data:
+  parley.yaml: {{ include "parley.configFile" . | trimPrefix "\ufeff" | toRawJson }}
+  {{- range $name, $text := .Values.files }}
+  {{ quote $name }}: {{ toRawJson $text }}
+  {{- end }}
+{{- with .Values.binaryFiles }}
+binaryData:
+  {{- range $name, $base64 := . }}
+  {{ quote $name }}: {{ nospace $base64 | quote }}
+  {{- end }}
+{{- end }}
+{{- end -}}

@@ -1,0 +1,110 @@
+# docs/operations/kubernetes.md explains this chart. values.schema.json rejects unknown keys.
+
+# No image is published: build deploy/Dockerfile and push it to your registry.
+image:
+  repository: ""  # Required.
+  tag: ""         # Required, unless digest is set.
+  digest: ""      # sha256:...
+  pullPolicy: IfNotPresent
+imagePullSecrets: []
+
+# The text of a Parley config file, without the key host: helm ... --set-file config=parley.yaml. It is a string because Helm would
+# convert values such as off, 1.10 and 010. Running hosts reload it; a change to its namespace or databases replaces the pods.
+config: ""
+
+# Files beside the config file, by name. With the config they must fit a ConfigMap (1 MiB), so put larger modules in a registry.
+files: {}        # text, such as JSON schemas and trusted keys
+binaryFiles: {}  # base64, such as small .wasm modules
+
+# The key host of the config file; see parley sample-config. A change replaces the pods. The chart sets http, api.listen, drain and cache.
+host:
+  redis: ""  # Required, without a password: rediss://parley@redis.example:6379.
+  # redis_password_file: /secrets/redis/password
+  # memory_budget: 1GiB
+
+# Names of existing Secrets. Each is mounted at /secrets/NAME, and hosts reload it when it changes.
+secrets: []
+env: []
+envFrom: []
+
+replicas: 2       # Ignored with autoscaling.
+drainSeconds: 30  # Time that running handlers get when a pod stops.
+noApply: false    # Only run the plugins; something else applies the definitions.
+logFormat: json
+
+# The HTTP API, webhooks and the console, served by every host.
+api:
+  enabled: true
+  service:
+    type: ClusterIP
+    port: 8080
+    annotations: {}
+
+ingress:
+  enabled: false
+  className: ""
+  annotations: {}
+  host: ""
+  paths: [/]  # [/hooks] exposes only the webhooks.
+  tlsSecretName: ""
+
+# Runs parley apply --dry-run before each install and upgrade, so that an invalid config fails the release. Skipped with noApply.
+checkConfig: true
+
+# Runs parley database migrate at the same time, if the config has databases.
+migration:
+  enabled: true
+  # The URL of the role that owns the schema, by database: {shop: {name: shop-owner, key: url}}. Hosts never get it. Without one, the
+  # hosts' role owns the schema.
+  ownerUrlSecrets: {}
+
+podDisruptionBudget:
+  enabled: true
+  maxUnavailable: 1
+
+# These two need the Prometheus Operator. Its Prometheus usually selects them by a label such as release: kube-prometheus-stack.
+serviceMonitor:
+  enabled: false
+  interval: 15s
+  labels: {}
+prometheusRule:
+  enabled: false
+  labels: {}
+
+# A ConfigMap for Grafana's dashboard sidecar.
+dashboards:
+  enabled: false
+  labels: {grafana_dashboard: "1"}
+  annotations: {}
+
+# Scales on ready and locked messages. Needs KEDA, and a Prometheus that scrapes the hosts.
+autoscaling:
+  enabled: false
+  prometheusUrl: ""
+  minReplicas: 2  # At least 1, because the hosts export the backlog.
+  maxReplicas: 10
+  backlogPerReplica: 1000
+  queues: []  # Default: the queues of the config's plugins.
+  authenticationRef: {}  # A KEDA TriggerAuthentication for Prometheus: {name: prometheus}.
+  authModes: ""          # Its kinds, such as bearer.
+
+resources:
+  requests: {cpu: 250m, memory: 256Mi}
+serviceAccountName: ""  # An existing one. Parley does not use the Kubernetes API.
+podAnnotations: {}
+podLabels: {}
+podSecurityContext:
+  runAsNonRoot: true
+  runAsUser: 65532
+  runAsGroup: 65532
+  fsGroup: 65532
+  seccompProfile: {type: RuntimeDefault}
+securityContext:
+  readOnlyRootFilesystem: true
+  allowPrivilegeEscalation: false
+  capabilities: {drop: [ALL]}
+priorityClassName: ""
+nodeSelector: {}
+tolerations: []
+affinity: {}
+topologySpreadConstraints: []  # Default: prefer different nodes.

@@ -93,7 +93,7 @@ func (a *Admin) selector(ctx context.Context, path string, matcher *api.Matcher)
 	return func(m *broker.Message) bool { return found[m.SequenceNumber] }, err
 }
 
-// DeadLetter returns one dead letter of a queue.
+// DeadLetter returns one dead letter of a queue, with the output of its failed attempts.
 func (a *Admin) DeadLetter(ctx context.Context, path string, seq int64) (api.Message, error) {
 	if err := mayPeek(ctx, path); err != nil {
 		return api.Message{}, err
@@ -105,7 +105,11 @@ func (a *Admin) DeadLetter(ctx context.Context, path string, seq int64) (api.Mes
 	if len(found) == 0 || found[0].SequenceNumber != seq {
 		return api.Message{}, broker.ErrUnknownMessage.With("%s has no dead letter %d", path, seq).WithHint(": see parley deadletter list")
 	}
-	return api.NewMessage(&found[0]), nil
+	m := api.NewMessage(&found[0])
+	if mayRead(ctx, path) == nil { // the role listen sees messages, but no logs
+		m.Failures, err = a.MessageFailures(ctx, path, m.Stored)
+	}
+	return m, err
 }
 
 // DeadLetterState returns the current state of a dead letter's session or conversation. It is nil if there is none.

@@ -2,7 +2,6 @@ package admin
 
 import (
 	"context"
-	"time"
 
 	"parley/api"
 	"parley/broker"
@@ -34,17 +33,15 @@ func (a *Admin) History(ctx context.Context, req api.HistoryRequest) (broker.Tra
 	if err := mayRead(ctx, req.Queues...); err != nil {
 		return broker.TrafficHistory{}, err
 	}
-	for _, r := range broker.HistoryResolutions() {
-		if req.Span > 0 && req.Span <= time.Duration(r.Points)*r.Step {
-			r.Points = int((req.Span + r.Step - 1) / r.Step)
-			history, err := a.broker.ReadHistory(ctx, r, req.Queues...)
-			if !principal(ctx).Unscoped() {
-				history.Total = nil
-			}
-			return history, err
-		}
+	r, err := resolutionFor(req.Span)
+	if err != nil {
+		return broker.TrafficHistory{}, err
 	}
-	return broker.TrafficHistory{}, broker.ErrInvalid.With("traffic history covers at most 24 hours, got %v", req.Span)
+	history, err := a.broker.ReadHistory(ctx, r, req.Queues...)
+	if !principal(ctx).Unscoped() {
+		history.Total = nil
+	}
+	return history, err
 }
 
 // RecordHistory takes the traffic sample that is due, if no host has. Call it every second to keep the history going while no host is up.

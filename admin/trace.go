@@ -55,7 +55,8 @@ func (a *Admin) Trace(ctx context.Context, req api.TraceRequest, visible func(qu
 		return nil, broker.ErrUnknownMessage.With("nothing is known of %s: it committed unsampled, or that was more than 24 hours ago", req.ID).
 			WithHint("; parley trace --help says what is kept")
 	}
-	return t.rows(), nil
+	rows := t.rows()
+	return rows, a.addFailures(ctx, rows)
 }
 
 // trace collects what is known about causally related messages.

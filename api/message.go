@@ -40,6 +40,7 @@ type Message struct {
 	HeldBy                *Holder           `json:"held_by,omitempty"`         // peek only: who has locked it or its group
 	Parked                bool              `json:"is_parked,omitempty"`       // peek only: dead letters block its group (on_dead_letter: park)
 	AttemptHistory        []Attempt         `json:"attempt_history,omitempty"` // the last ten that failed, oldest first; filled in as last_error is
+	Failures              []PluginFailure   `json:"recent_failures,omitempty"` // of a single dead letter: the attempts whose output is still kept, oldest first
 	StandardProperties
 	*DeadLetter
 	*Lock

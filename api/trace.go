@@ -27,6 +27,8 @@ type TraceStep struct {
 	TraceID  string `json:"trace_id"`
 	Command  string `json:"command"`
 
+	Failure *PluginFailure `json:"failure,omitempty"` // of a failed attempt whose output is still kept
+
 	Summary  string        `json:"-"` // such as "sent to orders"
 	Duration time.Duration `json:"-"` // how long before Time it began; 0 if unknown
 }

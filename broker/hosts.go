@@ -51,6 +51,36 @@ type MonitorReport struct {
 	LastError     string    `json:"last_error,omitempty"` // "" when the last call succeeded
 	LastActivated time.Time `json:"last_activated"`       // zero: never
 	LastEmpty     time.Time `json:"last_empty"`           // zero: never
+
+	Instances      int           `json:"instances,omitempty"`       // idle and busy
+	InstanceMemory int64         `json:"instance_memory,omitempty"` // bytes of all of them
+	Limits         AttemptLimits `json:"limits,omitzero"`
+	Breakers       string        `json:"breakers,omitempty"` // a JSON array of OpenBreakers, so that reports stay comparable; "": none is open
+}
+
+// AttemptLimits are the limits of one attempt of a plugin. Zero is no limit.
+type AttemptLimits struct {
+	Time         time.Duration `json:"time,omitempty"`
+	Memory       int64         `json:"memory,omitempty"`
+	Fuel         int64         `json:"fuel,omitempty"`
+	HostCalls    int           `json:"host_calls,omitempty"`
+	Effects      int           `json:"effects,omitempty"`
+	EffectBytes  int           `json:"effect_bytes,omitempty"`
+	Output       int           `json:"output,omitempty"`
+	Reply        int           `json:"reply,omitempty"`
+	HTTPCalls    int           `json:"http_calls,omitempty"`
+	HTTPOpen     int           `json:"http_open,omitempty"`
+	HTTPRequest  int           `json:"http_request,omitempty"`
+	HTTPResponse int           `json:"http_response,omitempty"`
+	HTTPTime     time.Duration `json:"http_time,omitempty"`
+}
+
+// OpenBreakers are the open circuit breakers of one HTTP destination on one host. A destination with tenants has several.
+type OpenBreakers struct {
+	Destination string    `json:"destination"`
+	Count       int       `json:"count"`
+	Since       time.Time `json:"since"`  // of the one that opened first
+	Reason      string    `json:"reason"` // its last failure
 }
 
 // Hosts is where hosts publish their queue monitors and operators read them.

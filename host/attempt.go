@@ -30,7 +30,7 @@ type attemptSlot struct {
 func newAttempts(m *monitor, reader string, slots int) *attempts {
 	a := &attempts{m: m, reader: reader, slots: make([]attemptSlot, slots)}
 	for i := range a.slots {
-		a.slots[i].inv = Invocation{Queue: m.queue, Now: time.Now, Effects: m.host.cfg.Readers, Namespace: m.host.cfg.Namespace}
+		a.slots[i].inv = Invocation{Queue: m.queue, Now: time.Now, Effects: m.host.cfg.Readers, Namespace: m.host.cfg.Namespace, Recorder: m.recorder}
 	}
 	return a
 }
@@ -92,7 +92,10 @@ func (a *attempts) attempt(ctx context.Context, slot int, u *broker.Unit, p *plu
 		res.Settlement.Ran = &broker.Ran{Digest: inv.Digest, TraceID: traceOf(inv.Traceparent())}
 	}
 	recovered := m.applyOutage(res)
-	f := finished{settlement: res.Settlement, span: span, recovered: recovered}
+	if m.recorder != nil {
+		m.recorder.Ended(inv, res)
+	}
+	f := finished{settlement: res.Settlement, span: span, recovered: recovered, digest: inv.Digest, logs: res.Logs}
 	*res = Result{}
 	return f
 }

@@ -66,6 +66,8 @@ type Config struct {
 	Observer Observer
 	// Failures hears of attempts that did not commit where there is no Observer. Defaults to none.
 	Failures Failures
+	// Recorder returns the Recorder of a plugin on a queue. Defaults to none.
+	Recorder func(plugin, queue string) Recorder
 	// Restore is called, at most once a second, when the broker does not know a queue of Plugins (a flush): it should
 	// define the entities again. Defaults to none.
 	Restore RestoreFunc

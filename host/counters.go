@@ -49,6 +49,7 @@ type MonitorInfo struct {
 	SparesTaken   int64 // of them, by an attempt
 
 	Compilation *Compilation // of the plugin's module; nil before that, and when the runner compiles nothing
+	Inspection  *Inspection  // nil when the runner is not Inspected
 
 	ReadersStarted int64
 	ReadersStopped int64
@@ -119,6 +120,9 @@ func (m *monitor) info() MonitorInfo {
 	}
 	if c, ok := p.runner.(Compiled); ok {
 		i.Compilation = c.Compilation()
+	}
+	if r, ok := p.runner.(Inspected); ok {
+		i.Inspection = new(r.Inspect())
 	}
 	m.mu.Lock()
 	defer m.mu.Unlock()

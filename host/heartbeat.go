@@ -2,6 +2,7 @@ package host
 
 import (
 	"context"
+	"encoding/json"
 	"log/slog"
 	"maps"
 	"slices"
@@ -140,7 +141,7 @@ func (b *heartbeat) publish(ctx context.Context, now time.Time) {
 
 func newMonitorReport(i *MonitorInfo) broker.MonitorReport {
 	s := i.Settled
-	return broker.MonitorReport{
+	m := broker.MonitorReport{
 		Queue: i.Queue, Plugin: i.Plugin, Digest: i.Digest, State: string(i.State), Off: i.Off, Paused: i.Paused, MaxReaders: i.MaxReaders,
 		Readers: i.Readers, Slots: i.Slots, Running: i.Running, Waiting: i.Waiting,
 		ReadersStarted: i.ReadersStarted, ReadersStopped: i.ReadersStopped, LimitReached: i.LimitReached, Errors: i.Errors,
@@ -148,7 +149,16 @@ func newMonitorReport(i *MonitorInfo) broker.MonitorReport {
 		RolledBack:   s[broker.RolledBack] + s[broker.QueueTurned] + s[broker.Refused],
 		DeadLettered: s[broker.DeadLettered], Lost: s[broker.Lost], Postponed: s[broker.Postponed],
 		Recess: i.Fault, RecessEnds: i.RetryAt, LastError: i.LastError, LastActivated: i.LastActivated, LastEmpty: i.LastEmpty,
+		Instances: i.Idle + i.Busy,
 	}
+	if state := i.Inspection; state != nil {
+		m.InstanceMemory, m.Limits = state.Memory, state.Limits
+		if len(state.Breakers) > 0 {
+			text, _ := json.Marshal(state.Breakers) // strings, numbers and recent times always encode
+			m.Breakers = string(text)
+		}
+	}
+	return m
 }
 
 // asStored truncates t to the stored precision, so that an unchanged report compares equal.

@@ -47,6 +47,7 @@ type monitor struct {
 	backoffs            *backoffWatcher
 	failWhenUnavailable bool
 	database            Database
+	recorder            Recorder // nil: none
 
 	spareWanted atomic.Bool // the plugin waits for a spare, or it is being made
 
@@ -81,6 +82,9 @@ func newMonitor(h *Host, p *PluginConfig) *monitor {
 	m := &monitor{host: h, name: p.Name, queue: p.Queue, top: p.Top, noState: p.NoState, max: max(p.MaxReaders, 0)}
 	m.maxPostponement, m.failWhenUnavailable, m.database = p.MaxPostponement, p.FailWhenUnavailable, p.Database
 	m.maxUnanswered, m.count, m.backoffs = p.MaxUnanswered, new(counters), new(backoffWatcher)
+	if h.cfg.Recorder != nil {
+		m.recorder = h.cfg.Recorder(m.name, m.queue)
+	}
 	m.breaker.base = time.Now()
 	m.mayHaveIdleInstance, m.idleSince = true, m.breaker.base // a Runner may start with an instance
 	m.runner.Store(newPlugin(p.Runner))

@@ -27,6 +27,7 @@ func (d *delivery) report(results []broker.SettleResult, start, end time.Time) {
 		if res.Consequence != broker.Committed && res.Consequence != broker.Released {
 			m.logFailure(&d.sent[i].settlement, res)
 			m.refused(&d.sent[i].settlement, res)
+			m.recordRefusal(&d.sent[i], res)
 			if f := m.host.cfg.Failures; f != nil && d.sent[i].span == nil {
 				d.tellFailure(f, &d.sent[i].settlement, Settled{Consequence: res.Consequence, Err: res.Err, Start: start, End: end})
 			}

@@ -39,6 +39,7 @@ type Invocation struct {
 	HTTP      HTTPInterceptor // nil: calls are sent
 	SQL       SQL             // the attempt's database transaction; nil: it has none
 	Progress  func([]byte)    // gets what ReportProgress accepts; nil: it is dropped
+	Recorder  Recorder        // gets the handler's log lines; nil: only the host's log does
 }
 
 // Key returns the idempotency key for an action of message i of the unit. See broker.IdempotencyKey.
@@ -91,6 +92,7 @@ type Result struct {
 	Settlement broker.Settlement
 	Fuel       uint64        // work units used; 0 when the plugin is not metered
 	Elapsed    time.Duration // of the guest call
+	Usage      Usage         // of its limits
 	Trap       string        // the trap's own text; "" when there was none
 	Logs       []LogLine     // what the guest logged, bounded
 	Spans      []GuestSpan   // custom spans the guest opened

@@ -49,6 +49,8 @@ type finished struct {
 	span       AttemptSpan
 	following  []finished  // the rest of its run, which the same turn must settle
 	recovered  func() bool // see Outage; nil: its backoff is not watched
+	digest     string      // of the version that ran
+	logs       []LogLine   // in case its commit is refused
 }
 
 // condition says when the slots signal the loop.

@@ -22,6 +22,7 @@ func (s *Server) newHost(context.Context) (err error) {
 	if !s.opt.NoHeartbeat {
 		cfg.Hosts = s.broker
 	}
+	cfg.Recorder = s.startRecorder().Plugin
 	if !s.opt.NoApply {
 		cfg.Restore = s.broker.Restore
 	}

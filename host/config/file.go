@@ -35,6 +35,7 @@ type Host struct {
 	Cache     string    `yaml:"cache"` // folder of compiled plugins; "": the user's cache folder
 
 	MemoryBudget *Size    `yaml:"memory_budget"` // no limit when nil
+	LogStorage   *Size    `yaml:"log_storage"`   // of each plugin; 8 MiB when nil
 	Outbound     Outbound `yaml:"outbound"`
 	API          API      `yaml:"api"`
 	Console      Console  `yaml:"console"`

@@ -108,6 +108,9 @@ func (c *checker) outbound() {
 	if h.MemoryBudget != nil && *h.MemoryBudget < guest.MinBudget {
 		c.bad(fmt.Sprintf("memory_budget must be at least %v", Size(guest.MinBudget)), "host", "memory_budget")
 	}
+	if least := Size(256 << 10); h.LogStorage != nil && *h.LogStorage != 0 && *h.LogStorage < least {
+		c.bad(fmt.Sprintf("log_storage must be 0 or at least %v", least), "host", "log_storage")
+	}
 }
 
 // noGrantOfAnyAddress rejects http:https://*, which the host cannot confine to public addresses when a proxy resolves the names.

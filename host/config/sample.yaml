@@ -63,6 +63,7 @@ host:
   trusted_keys: []         # PEM files with ed25519 or ECDSA P-256 public keys, reloaded on SIGHUP. Required by require_signature.
   cache: ""          # Folder for compiled plugins. Default: parley in the user's cache folder.
   memory_budget: 2GiB   # Memory that the host stays within, by running fewer attempts at once. At least 64MiB. Default: no limit.
+  log_storage: 8MiB     # Redis memory for each plugin's log and the output of its failed attempts. 0 keeps neither; otherwise at least 256KiB. Default: 8MiB.
   outbound:
     ca: ""               # PEM file with CAs that plugins' HTTPS calls trust besides the system's. Default: none.
     proxy: ""            # URL of an HTTP or SOCKS5 proxy for all calls. HTTPS_PROXY is not read. Default: none.

@@ -31,6 +31,7 @@ func (p *Plugin) runCommand(ctx context.Context, inv *host.Invocation) (res host
 		one.Logs = append(res.Logs, one.Logs...)
 		one.Spans = append(res.Spans, one.Spans...)
 		one.Calls = append(res.Calls, one.Calls...)
+		one.Usage = greaterUsage(one.Usage, res.Usage)
 		one.Fuel += res.Fuel
 		one.Elapsed += res.Elapsed
 		res = one
@@ -68,11 +69,14 @@ func (p *Plugin) runMessage(ctx context.Context, inv *host.Invocation, m *broker
 	} else {
 		in.settle(&res, abi.Commit)
 	}
+	replyBytes := 0
 	if replies {
 		in.reply(&res, m)
+		replyBytes = int(in.stdout.total)
 		in.stdout.reset()
 	}
 	in.collect(&res)
+	res.Usage.Reply = replyBytes
 	in.memory.report()
 	return res
 }

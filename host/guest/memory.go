@@ -3,6 +3,7 @@ package guest
 import (
 	"slices"
 	"sync"
+	"sync/atomic"
 
 	"github.com/tetratelabs/wazero/experimental"
 )
@@ -17,8 +18,9 @@ type linear struct {
 	spare   *memories // where a reserved buf may be left for the next instance; nil: nowhere
 	mapped  bool
 
-	footprint *footprint // nil without a budget
-	counted   int64      // bytes that footprint knows of
+	footprint *footprint    // nil without a budget
+	total     *atomic.Int64 // of the plugin's instances; may be nil
+	counted   int64         // bytes that footprint knows of
 }
 
 // memories keeps the reserved memories of a plugin's last instances for its next ones: clearing one costs less than having the system give the same pages
@@ -57,8 +59,7 @@ func (l *linear) Reallocate(size uint64) []byte {
 		l.refused = true
 		return nil
 	}
-	l.footprint.resized(l.counted, int64(size))
-	l.counted = int64(size)
+	l.count(int64(size))
 	if l.mapped {
 		l.used = max(l.used, size)
 		return l.buf[:size:size]
@@ -72,6 +73,15 @@ func (l *linear) Reallocate(size uint64) []byte {
 	return l.buf
 }
 
+// count notes the new size of the memory.
+func (l *linear) count(size int64) {
+	l.footprint.resized(l.counted, size)
+	if l.total != nil {
+		l.total.Add(size - l.counted)
+	}
+	l.counted = size
+}
+
 // report tells the budget, if there is one, how large the memory is after an attempt.
 func (l *linear) report() {
 	if l.footprint != nil && l.counted > 0 {
@@ -81,8 +91,7 @@ func (l *linear) report() {
 
 // Free implements experimental.LinearMemory.
 func (l *linear) Free() {
-	l.footprint.resized(l.counted, 0)
-	l.counted = 0
+	l.count(0)
 	if l.mapped && !l.spare.leave(l.buf, l.used) {
 		release(l.buf)
 	}

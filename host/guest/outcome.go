@@ -162,8 +162,10 @@ func firstLine(s string) string {
 func (in *instance) collect(res *host.Result) {
 	res.Spans = in.closeSpans()
 	if in.http != nil {
-		res.Calls, in.http = in.http.End(), nil
+		res.Calls = in.http.End()
+		res.Usage, in.http = in.http.Usage(), nil
 	}
+	in.addUsage(&res.Usage)
 	if in.logs.empty() && in.stdout.total == 0 && in.stderr.total == 0 {
 		return
 	}

@@ -6,6 +6,8 @@ import (
 	"log/slog"
 	"strings"
 	"time"
+
+	"parley/host"
 )
 
 // output is what a guest prints: to the host's log line by line while the attempt runs, and its last bytes for the result.
@@ -46,13 +48,25 @@ func (o *output) forward(level int, stream, text string, size int) (told bool) {
 		s.log.Warn("guest log lines were dropped by the rate limit", "lines", skipped, "lines_per_second", linesPerSecond, "bytes_per_second", bytesPerSecond)
 	}
 	if !allowed {
+		o.dropped(1)
 		return false
 	}
 	if o.log == nil {
 		o.log = s.of(o.in.inv)
 	}
-	o.log.Log(context.Background(), slog.Level(level), cutLine(text, size), "stream", stream)
+	text = cutLine(text, size)
+	o.log.Log(context.Background(), slog.Level(level), text, "stream", stream)
+	if inv := o.in.inv; inv.Recorder != nil {
+		inv.Recorder.Logged(inv, host.LogLine{Time: o.in.now(), Level: level, Stream: stream, Text: text})
+	}
 	return true
+}
+
+// dropped tells the plugin's recorder of lines beyond the rate limit.
+func (o *output) dropped(lines int) {
+	if r := o.in.inv.Recorder; r != nil {
+		r.Dropped(lines)
+	}
 }
 
 // print passes on the lines that end in p. When the share of this second is used up the rest of them is counted only, so that it takes
@@ -69,7 +83,9 @@ func (o *output) print(b *openLine, level int, stream string, p []byte) {
 			continue
 		}
 		if last := bytes.LastIndexByte(p, '\n'); last >= 0 {
-			o.in.plugin.logs.skip(bytes.Count(p, []byte("\n")))
+			lines := bytes.Count(p, []byte("\n"))
+			o.in.plugin.logs.skip(lines)
+			o.dropped(lines)
 			p = p[last+1:]
 		}
 		b.add(p)

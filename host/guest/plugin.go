@@ -24,6 +24,7 @@ type Plugin struct {
 	footprint footprint
 
 	sparesMade, sparesTaken atomic.Int64
+	memoryBytes             atomic.Int64 // of all instances
 	lostAt                  atomic.Int64 // mono: when an attempt last cost an instance; 0: never
 
 	slots    chan struct{} // nil, or as many tokens as instances may run

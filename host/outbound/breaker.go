@@ -37,6 +37,7 @@ type breaker struct {
 	messages []uint64      // hashes of the uids postponed since the last success
 	pause    time.Duration // between probes; 0: the breaker is closed
 	openedAt time.Time
+	to       Origin // set when it opens
 	label    string // under which its opening was reported; "": it was not
 	reason   string // of the last failure
 
@@ -167,7 +168,7 @@ func (bs *breakers) postponed(o *outage, uid, reason string) *breaker {
 	if b.messages = append(b.messages, message); len(b.messages) < o.threshold(id) {
 		return b
 	}
-	b.messages, b.pause, b.openedAt = nil, firstProbe, now
+	b.messages, b.pause, b.openedAt, b.to = nil, firstProbe, now, r.to
 	b.nextProbe, b.nextSuspectProbe = later(b.nextProbe, now.Add(firstProbe)), now.Add(firstProbe)
 	if bs.changed != nil && bs.mayReport(now) {
 		b.label = r.label(id)

@@ -43,6 +43,7 @@ type Session struct {
 
 	calls    []*Call
 	open     int
+	usage    host.Usage    // the fields about HTTP
 	finished chan struct{} // holds one: a call has finished
 	outages  outages
 	sent     atomic.Bool // some call was not intercepted, so the attempt says something about the real destination
@@ -89,6 +90,7 @@ func (s *Session) Start(req *host.HTTPRequest) (*Call, error) {
 	ctx, cancel := context.WithCancel(s.ctx)
 	c.cancel, s.calls = cancel, append(s.calls, c)
 	s.open++
+	s.usage.HTTPOpen = max(s.usage.HTTPOpen, s.open)
 	go s.perform(ctx, c, perform)
 	return c, nil
 }
@@ -103,7 +105,9 @@ func (s *Session) check(req *host.HTTPRequest) (route, error) {
 	case s.open >= limits.Open:
 		return via, fmt.Errorf("%w: %d calls are open (limits.http_open); close one first", ErrTooLarge, s.open)
 	}
-	return via, s.rules.Limits.CheckRequest(requestSize(req))
+	size := requestSize(req)
+	s.usage.HTTPRequest = max(s.usage.HTTPRequest, size)
+	return via, s.rules.Limits.CheckRequest(size)
 }
 
 var traceparentForm = regexp.MustCompile(`^00-[0-9a-f]{32}-[0-9a-f]{16}-[0-9a-f]{2}$`)
@@ -199,6 +203,9 @@ func (s *Session) Close(c *Call) {
 func (s *Session) release(c *Call) {
 	c.cancel()
 	<-c.done
+	if c.resp != nil {
+		s.usage.HTTPResponse = max(s.usage.HTTPResponse, len(c.resp.Body))
+	}
 	c.closed, c.resp = true, nil
 	s.open--
 }

@@ -11,11 +11,19 @@ import (
 // chartSpans are the values of the parameter "span".
 var chartSpans = map[string]time.Duration{"": 15 * time.Minute, "1h": time.Hour, "24h": 24 * time.Hour}
 
-// charts returns the charts of the sum of some queues, or with nil of the whole namespace.
-func (v *visit) charts(queues []string) ([]view.Chart, error) {
+func (v *visit) chartSpan() (time.Duration, error) {
 	span, ok := chartSpans[v.Param("span")]
 	if !ok {
-		return nil, broker.ErrInvalid.With("span must be 1h or 24h, or absent for 15 minutes")
+		return 0, broker.ErrInvalid.With("span must be 1h or 24h, or absent for 15 minutes")
+	}
+	return span, nil
+}
+
+// charts returns the charts of the sum of some queues, or with nil of the whole namespace.
+func (v *visit) charts(queues []string) ([]view.Chart, error) {
+	span, err := v.chartSpan()
+	if err != nil {
+		return nil, err
 	}
 	history, err := v.admin.History(v.ctx, api.HistoryRequest{Span: span, Queues: queues})
 	if err != nil {

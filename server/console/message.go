@@ -22,7 +22,8 @@ type messagePage struct {
 	Headers      []broker.Setting // the standard properties that are set
 	Own          []property
 	TraceID      string
-	Group        string // of a dead letter
+	Group        string              // of a dead letter
+	Outputs      []api.PluginFailure // newest first
 
 	Resubmittable, Editable bool
 }
@@ -84,6 +85,10 @@ func showMessage(v *visit) error {
 		p.Own = append(p.Own, property{name, value, m.PropertyTypes[name]})
 	}
 	slices.SortStableFunc(p.Own, func(a, b property) int { return cmp.Compare(a.rank(), b.rank()) })
+	if p.Outputs, err = v.admin.MessageFailures(v.ctx, path, stored); err != nil {
+		return err
+	}
+	slices.Reverse(p.Outputs)
 	p.Group = broker.GroupOf(stored).ID
 	p.Resubmittable = stored.Dead != nil && stored.Dead.Raw == nil && stored.Dead.Reason != broker.ReasonEdited
 	p.Editable = whyNotEditable(stored) == ""

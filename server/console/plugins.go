@@ -7,6 +7,7 @@ import (
 
 	"parley/api"
 	"parley/broker"
+	"parley/server/console/internal/view"
 )
 
 // rolloutWait is how long a promotion or rollback waits for the hosts before the page shows how far they are.
@@ -76,7 +77,11 @@ func showPlugins(v *visit) error {
 
 type pluginPage struct {
 	pluginRow
-	History []api.PluginVersion
+	History            []api.PluginVersion
+	Detail             api.PluginDetail
+	Charts             []view.Chart
+	Workers, Instances int // of all hosts
+	Memory             int64
 }
 
 func showPlugin(v *visit) error {
@@ -94,6 +99,17 @@ func showPlugin(v *visit) error {
 		if p.History, err = v.admin.PluginVersions(v.ctx, name); err != nil {
 			return err
 		}
+	}
+	span, err := v.chartSpan()
+	if err != nil {
+		return err
+	}
+	if p.Detail, err = v.admin.Plugin(v.ctx, api.PluginRequest{Plugin: name, Span: span}); err != nil {
+		return err
+	}
+	p.Charts = view.PluginCharts(&p.Detail)
+	for _, h := range p.Detail.Hosts {
+		p.Workers, p.Instances, p.Memory = p.Workers+h.Workers, p.Instances+h.Instances, p.Memory+h.Memory
 	}
 	return v.render("plugin", "plugins", name, p)
 }

@@ -61,6 +61,7 @@ var routes = []route{
 	{"GET /topic", reader, showTopic},
 	{"GET /plugins", reader, showPlugins},
 	{"GET /plugin", reader, showPlugin},
+	{"GET /plugin/logs", reader, showPluginLogs},
 	{"POST /plugin/promote", writer, promotePlugin},
 	{"POST /plugin/rollback", writer, rollBackPlugin},
 	{"GET /hosts", reader, showHosts},

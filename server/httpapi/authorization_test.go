@@ -39,6 +39,7 @@ var access = []struct {
 	{"listen read manage", rejectsForeign, "peek getMessage listDeadLetters getDeadLetter"},
 	{"read manage", rejectsForeign, "getQueue getTopic listRules testRules groupDeadLetters listResubmitJobs listSessions getSessionState getDialog listRetained getSchedule getBulkAction"},
 	{"read manage", filters, "listQueues listTopics listDialogs listSchedules listHosts getTrace listEvents streamEvents searchDeadLetters listBulkActions"},
+	{"read manage", rejectsForeign, "getPlugin listPluginLogs streamPluginLogs"},
 	{"read manage", needsUnscoped, "listDefinitions listPlugins listPluginVersions getPluginTrial listDatabases audit"},
 	{"manage", rejectsForeign, "deleteQueue setQueueStatus purge deleteMessage cancelMessage deadLetterMessage editMessage purgeDeadLetters deleteDeadLetter " +
 		"resubmit editDeadLetter startResubmitJob resumeResubmitJob clearSessionState setSessionValue deleteSessionValue moveDialog pauseSchedule resumeSchedule " +
@@ -91,7 +92,7 @@ func TestEveryRouteEnforcesRolesAndScopes(t *testing.T) {
 	x.want(201, "POST /v1/queues/shop/messages", "secret", "Parley-Message-Id: m1")
 	x.want(201, "POST /v1/queues/shop-web/messages", "secret", "Parley-Message-Id: m1")
 	x.want(200, "PUT /v1/queues/shop-small/status", `{"status":"disabled"}`)
-	must(t, x.client.Broker().PublishHost(t.Context(), broker.HostReport{Name: "h", Monitors: []broker.MonitorReport{{Queue: "shop-stock"}}}, time.Hour))
+	must(t, x.client.Broker().PublishHost(t.Context(), broker.HostReport{Name: "h", Monitors: []broker.MonitorReport{{Queue: "shop-stock", Plugin: "p"}}}, time.Hour))
 	handle := x.want(201, "POST /v1/dialogs", completions["beginDialog"].body).get("conversation_handle")
 	x.deadLetter("shop", "secret", "Bad")
 	action := x.want(202, "POST /v1/deadletters/purge?queue=shop&reason=None", "").get("id")

@@ -32,6 +32,7 @@ type promoteInput struct{ param.Rollout }
 func (h *Handler) pluginRoutes() {
 	g := group{h, "plugins"}
 	const plugin = " /v1/plugins/{plugin}"
+	h.pluginActivityRoutes(g)
 	incomplete := map[int]string{http.StatusAccepted: "The change is stored, but not every host runs the version; incomplete says why"}
 	add(g, "GET /v1/plugins", route{id: "listPlugins", summary: "List plugins", need: api.PermissionRead, scope: scopeNamespace},
 		func(ctx context.Context, _ *call, in *pageInput) (page[api.Plugin], error) {

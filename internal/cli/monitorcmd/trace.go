@@ -5,6 +5,7 @@ import (
 
 	"parley/api"
 	"parley/internal/cli/cmdutil"
+	"parley/internal/cli/term"
 )
 
 // trace shows what became of a message, without any collector.
@@ -27,10 +28,17 @@ or dead-lettered message is found, with its last ten failures, if it is among th
 				return err
 			}
 			p := g.Out.Rows(cmd, "WHAT", "TIME", "OUTCOME", "ERROR", "WHAT TO DO")
+			var failures []api.PluginFailure
 			for i, step := range steps {
+				if step.Failure != nil {
+					failures = append(failures, *step.Failure)
+				}
 				p.Row(step, branch(steps, i)+step.Summary, step.Time.Time(), step.Outcome+step.Status, step.Text, step.Command)
 			}
-			return p.End("")
+			if err := p.End(""); err != nil || p.JSON {
+				return err
+			}
+			return term.WriteLastOutput(cmd.OutOrStdout(), failures)
 		}),
 	}
 	cmd.Flags().StringVar(&queue, "queue", "", "search only this queue for a waiting or dead-lettered message, but all of it")

@@ -33,7 +33,7 @@ func (g commands) command() *cobra.Command {
 		g.signingKey(),
 		g.replay(),
 		g.deploy(),
-		g.list(),
+		g.list(), g.show(), g.logs(),
 		g.history(),
 		g.rollback(),
 		g.promote(),

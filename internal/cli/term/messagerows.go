@@ -91,7 +91,10 @@ func (c *Console) WholeMessage(cmd *cobra.Command, m api.Message) error {
 	if c.Settings.JSON() {
 		return WriteJSON(cmd.OutOrStdout(), m)
 	}
-	return writeMessage(cmd.OutOrStdout(), m.Stored, true)
+	if err := writeMessage(cmd.OutOrStdout(), m.Stored, true); err != nil {
+		return err
+	}
+	return WriteLastOutput(cmd.OutOrStdout(), m.Failures)
 }
 
 // writeMessage prints all of one message for people; nothing of it is lost.

@@ -2,11 +2,13 @@
 // With SCREENSHOTS=DIR, the test of all pages also saves each of them there.
 import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
+import { once } from "node:events";
+import { createServer } from "node:http";
 import { join } from "node:path";
 import { after, afterEach, before, test } from "node:test";
 import axe from "axe-core";
 import { chromium } from "playwright-core";
-import { eventually, MARKUP, Stack } from "./stack.js";
+import { API_KEY, eventually, MARKUP, Stack } from "./stack.js";
 
 const BIG_NUMBER = "9007199254740993"; // 2^53 + 1, which a JavaScript number cannot hold
 const stack = new Stack();
@@ -225,6 +227,50 @@ test("the keyboard navigates, selects and purges", async () => {
   await page.keyboard.press("Enter");
   await shows("Deleted 1 of 1");
   assert.equal(stack.queue("refunds").counts.dead_letter, 0);
+});
+
+test("the overview leads to the line and the output of a failing TypeScript handler", async (t) => {
+  const rates = createServer((request, response) => response.writeHead(request.url === "/XXX" ? 503 : 200).end("{}")).listen(0, "127.0.0.1");
+  t.after(() => rates.close().closeAllConnections());
+  await once(rates, "listening");
+  await stack.serveBilling(`http://127.0.0.1:${rates.address().port}`);
+  const send = (invoice, ...flags) => stack.parley("send", "invoices", "--body", JSON.stringify(invoice), ...flags);
+  send({ customer: "Ada", currency: "EUR", lines: [{ price: { cents: 500 } }] }, "--count", "40");
+  send({ customer: MARKUP, currency: "EUR", lines: [{}] }, "--id", "invoice-7");
+  const findsCause = async (name) => {
+    await shows(/TypeError: .*cents.*at cents \(handler\.ts:9\b/s);
+    await shows(`billing ${MARKUP} with key ***`);
+    assert.ok(!(await page.content()).includes(API_KEY));
+    await checkPage(name);
+  };
+
+  await page.goto("/");
+  await link("invoices").click();
+  await link("1 dead letter").click();
+  await link(/TypeError at handler\.ts/).click();
+  await page.locator('main a[href*="/message?"]').first().click();
+  await findsCause("failure-dead-letter");
+  await link("Trace", page.getByRole("main")).click();
+  await page.getByText("Output of attempt 2").click();
+  await findsCause("failure-trace");
+
+  await link("billing").click();
+  await page.locator(".tile", { hasText: "Attempts" }).getByText("42").waitFor();
+  await page.locator("#failures summary").first().click();
+  await findsCause("failure-plugin");
+  await link("Log of this message").click();
+  await findsCause("failure-log");
+  assert.equal(await page.getByText("billing Ada").count(), 0);
+
+  await link("Logs").click();
+  await page.getByLabel("Level").selectOption("warn");
+  await button("Filter").click();
+  send({ customer: "Bo", currency: "XXX", lines: [] }, "--count", "6");
+  await shows("attempt 1 was postponed"); // without a reload
+  assert.equal(await page.getByText("billing Bo").count(), 0);
+  await link("Activity").click();
+  await page.locator("#destinations").getByText("open", { exact: true }).waitFor();
+  await checkPage("plugin-breaker");
 });
 
 test("seven tabs all stay live", async () => {

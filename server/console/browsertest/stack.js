@@ -10,6 +10,8 @@ import { setTimeout as sleep } from "node:timers/promises";
 /** Tries to leave every HTML context. If it ever does, the page gets an <xss> element. */
 export const MARKUP = `"'></textarea><xss a=1>`;
 
+export const API_KEY = "sk-test-4242424242";
+
 const CONFIG = `
 host:
   api: {listen: "127.0.0.1:0"}
@@ -85,6 +87,30 @@ export class Stack {
     const files = { "parley.yaml": CONFIG, "commits.wasm": plugin(0, "v1"), "canary.wasm": plugin(0, "v2"), "fails.wasm": plugin(1, "v1") };
     for (const [name, content] of Object.entries(files)) writeFileSync(join(this.#dir, name), content);
     [, this.url] = await this.#spawn(this.#binary, ["serve", "-f", "parley.yaml", "--log-format", "json"], /"api":"([^"]+)"/).match;
+  }
+
+  /** Starts a second host with the TypeScript plugin in the folder billing, whose currency service is at `ratesURL`. */
+  async serveBilling(ratesURL) {
+    // The build keeps this process's environment, to find its engine in the user's cache.
+    execFileSync(this.#binary, ["plugin", "build", join(import.meta.dirname, "billing"), "--out", join(this.#dir, "billing.wasm")], { stdio: "pipe" });
+    writeFileSync(join(this.#dir, "key"), API_KEY);
+    const config = {
+      name: "billing",
+      host: { cache: "cache" },
+      queues: [{ name: "invoices", max_delivery_count: 2, retry: { initial: "10ms" } }],
+      plugins: [
+        {
+          name: "billing",
+          source: "billing.wasm",
+          queue: "invoices",
+          config: { rates: ratesURL },
+          capabilities: [`http:${ratesURL}`],
+          secrets: { API_KEY: "file:key" },
+        },
+      ],
+    };
+    writeFileSync(join(this.#dir, "billing.yaml"), JSON.stringify(config));
+    await this.#spawn(this.#binary, ["serve", "-f", "billing.yaml", "-o", "json"], /"status":"ready"/).match;
   }
 
   /** Starts a process, and resolves `match` once its output matches `ready`. */

@@ -38,7 +38,7 @@ function morph(current, next) {
     if (name !== "open" && !next.hasAttribute(name)) current.removeAttribute(name);
   }
   for (const { name, value } of next.attributes) {
-    if (current.getAttribute(name) !== value) current.setAttribute(name, value);
+    if (name !== "open" && current.getAttribute(name) !== value) current.setAttribute(name, value);
   }
   const [old, fresh] = [[...current.childNodes], [...next.childNodes]];
   for (const [i, child] of fresh.entries()) {
@@ -57,7 +57,7 @@ function inUse(region) {
   if (performance.now() - pointerMovedAt < AIMING_MS && region.querySelector("tbody:hover")) return true;
   const selection = getSelection();
   if (selection && !selection.isCollapsed && region.contains(selection.anchorNode)) return true;
-  return region.querySelector("input:checked, :is(input:not([type=checkbox]), textarea, select):focus, .plot:hover") !== null;
+  return region.querySelector("input:checked, :is(input:not([type=checkbox]), textarea, select):focus, .plot:hover, [data-pauses] > details[open]") !== null;
 }
 
 /** @param {string} text the reason, or "" when the data is current again */

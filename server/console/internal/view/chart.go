@@ -24,9 +24,9 @@ type Chart struct {
 }
 
 type series struct {
-	Name, Class string
-	Line, Area  string // SVG paths
-	Latest      string
+	Name, Class      string
+	Line, Area, Dots string // SVG paths; Dots marks the points that have no neighbour
+	Latest           string
 }
 
 // readout has the values that the legend shows while the pointer is over a point.
@@ -94,27 +94,33 @@ func (m measure) values(history *broker.TrafficHistory, points []broker.Traffic,
 }
 
 func newChart(title, unit string, history *broker.TrafficHistory, points []broker.Traffic, per time.Duration, measures ...measure) Chart {
-	c := Chart{Title: title, Unit: unit, Width: len(points) - 1}
-	endOf := func(point int) time.Time { return history.Start.Add(time.Duration(point+1) * history.Step) }
-	c.Ticks = []time.Time{endOf(0), endOf(c.Width / 2)}
 	all := make([][]float64, len(measures))
 	for i, m := range measures {
 		all[i] = m.values(history, points, per)
 	}
+	return plot(title, unit, history.Start, history.Step, len(points), measures, all)
+}
+
+// plot draws all[i] as the series of measures[i]. NaN is a gap.
+func plot(title, unit string, start time.Time, step time.Duration, points int, measures []measure, all [][]float64) Chart {
+	c := Chart{Title: title, Unit: unit, Width: points - 1}
+	endOf := func(point int) time.Time { return start.Add(time.Duration(point+1) * step) }
+	c.Ticks = []time.Time{endOf(0), endOf(c.Width / 2)}
 	top := axisTop(slices.Concat(all...))
 	c.Top, c.Middle = Compact(top), Compact(top/2)
 	for i, m := range measures {
 		c.Series = append(c.Series, newSeries(m, all[i], top))
 	}
 	for point := range points {
-		if history.Sampled[point] == 0 {
-			continue
+		texts, known := slices.Repeat([]string{"–"}, len(all)), false
+		for i, values := range all {
+			if !math.IsNaN(values[point]) {
+				texts[i], known = Compact(values[point]), true
+			}
 		}
-		var texts []string
-		for _, values := range all {
-			texts = append(texts, Compact(values[point]))
+		if known {
+			c.Readouts = append(c.Readouts, readout{float64(point) - 0.5, endOf(point), strings.Join(texts, " ")})
 		}
-		c.Readouts = append(c.Readouts, readout{float64(point) - 0.5, endOf(point), strings.Join(texts, " ")})
 	}
 	return c
 }
@@ -150,6 +156,9 @@ func newSeries(m measure, values []float64, top float64) series {
 			continue
 		}
 		fmt.Fprintf(&line, "M%sh0", run.String()) // h0 makes a single point visible
+		if end == start+1 {
+			s.Dots += "M" + run.String() + "h0"
+		}
 		fmt.Fprintf(&area, "M%d %d%sV%[2]dz", start, plotHeight, run.String())
 		if end >= len(values)-1 { // the newest sample may be a moment away
 			s.Latest = Compact(values[end-1])

@@ -19,7 +19,7 @@ import (
 // Funcs returns the template functions that format values.
 func Funcs() template.FuncMap {
 	return template.FuncMap{
-		"count":     func(n any) string { return groupDigits(reflect.ValueOf(n).Int()) },
+		"count":     func(n any) string { return english.GroupDigits(reflect.ValueOf(n).Int()) },
 		"plural":    func(n any, noun string) string { return Plural(reflect.ValueOf(n).Int(), noun) },
 		"bytes":     func(n any) string { return ByteSize(reflect.ValueOf(n).Int()) },
 		"duration":  shortDuration,
@@ -32,6 +32,9 @@ func Funcs() template.FuncMap {
 		"words":     func(s string) string { return strings.ReplaceAll(strings.ToLower(s), "_", " ") },
 		"entity":    func(path string) string { return broker.ParsePath(path).Entity },
 		"elapsed":   elapsed,
+		"seconds":   english.Seconds,
+		"size":      english.Bytes,
+		"firstLine": func(text string) string { return english.Truncate(strings.SplitN(text, "\n", 2)[0], 240) },
 		"preview":   Preview,
 		"tone":      func(status string) string { return tones[status] },
 		"stateName": func(state string) string {
@@ -58,21 +61,12 @@ var tones = map[string]string{
 	"running": "info", "completed": "ok", "failed": "bad",
 }
 
-// groupDigits writes 1234567 as 1,234,567.
-func groupDigits(n int64) string {
-	digits := strconv.FormatInt(n, 10)
-	for i := len(digits) - 3; i > 0 && digits[i-1] != '-'; i -= 3 {
-		digits = digits[:i] + "," + digits[i:]
-	}
-	return digits
-}
-
 // Plural writes a count with its noun.
 func Plural(n int64, noun string) string {
 	if n != 1 {
 		noun += "s"
 	}
-	return groupDigits(n) + " " + noun
+	return english.GroupDigits(n) + " " + noun
 }
 
 // Compact writes a measurement with about three digits: 0.25, 12, 1.5k.

@@ -5,6 +5,8 @@ import (
 	"math"
 	"strconv"
 	"strings"
+
+	"parley/internal/english"
 )
 
 // Progress is what a job reported, as a page shows it.
@@ -74,7 +76,7 @@ func (p *Progress) setFields(fields map[string]any) int {
 
 func plainNumber(x float64) string {
 	if x == math.Trunc(x) && math.Abs(x) < 1<<53 {
-		return groupDigits(int64(x))
+		return english.GroupDigits(int64(x))
 	}
 	return strconv.FormatFloat(x, 'g', 6, 64)
 }

@@ -1,0 +1,84 @@
+package admin
+
+import (
+	"cmp"
+	"context"
+	"slices"
+	"time"
+
+	"parley/api"
+	"parley/broker"
+	"parley/broker/near"
+	"parley/internal/activity"
+)
+
+// Plugin returns the statistics, hosts, limits, grants, HTTP destinations and recent failures of a plugin. It never contains a secret's value.
+func (a *Admin) Plugin(ctx context.Context, req api.PluginRequest) (api.PluginDetail, error) {
+	if err := a.mayReadPlugin(ctx, req.Plugin); err != nil {
+		return api.PluginDetail{}, err
+	}
+	resolution, err := resolutionFor(cmp.Or(req.Span, 15*time.Minute))
+	if err != nil {
+		return api.PluginDetail{}, err
+	}
+	history, err := activity.ReadHistory(ctx, a.broker.Journals(), req.Plugin, resolution, principal(ctx).InScope)
+	if err == nil && len(history.Queues) == 0 {
+		err = a.checkPluginExists(ctx, req.Plugin)
+	}
+	if err != nil {
+		return api.PluginDetail{}, err
+	}
+	hosts, err := a.hostsOfPlugin(ctx, req.Plugin)
+	if err != nil {
+		return api.PluginDetail{}, err
+	}
+	var monitors []broker.MonitorReport
+	for _, h := range hosts {
+		monitors = append(monitors, h.MonitorReport)
+	}
+	d, queues := history.Detail(monitors), history.Queues
+	d.Plugin, d.Hosts = req.Plugin, []api.PluginHost{}
+	for i, version := range hosts.versions() {
+		h := &hosts[i]
+		d.Hosts = append(d.Hosts, api.PluginHost{
+			HostVersion: version, Queue: h.Queue, Workers: h.Slots, MaxWorkers: h.MaxReaders, Running: h.Running,
+			Instances: h.Instances, Memory: h.InstanceMemory, Error: h.Recess,
+		})
+		d.Capabilities, queues = append(d.Capabilities, splitLines(h.Capabilities)...), append(queues, h.Queue)
+	}
+	d.Capabilities = sortedSet(d.Capabilities)
+	d.Failures, err = a.recentFailures(ctx, req.Plugin, queues)
+	return d, err
+}
+
+// resolutionFor returns the points of the finest resolution that covers span.
+func resolutionFor(span time.Duration) (broker.HistoryResolution, error) {
+	for _, r := range broker.HistoryResolutions() {
+		if span > 0 && span <= time.Duration(r.Points)*r.Step {
+			r.Points = int((span + r.Step - 1) / r.Step)
+			return r, nil
+		}
+	}
+	return broker.HistoryResolution{}, broker.ErrInvalid.With("traffic history covers at most 24 hours, got %v", span)
+}
+
+// checkPluginExists returns broker.ErrUnknownEntity unless a plugin is served, was deployed, or has left a log.
+func (a *Admin) checkPluginExists(ctx context.Context, plugin string) error {
+	logged := false
+	err := a.broker.Journals().Scan(ctx, activity.LogJournal(plugin), "", func(broker.JournalEntry) bool {
+		logged = true
+		return false
+	})
+	if err != nil || logged {
+		return err
+	}
+	plugins, err := a.Plugins(ctx)
+	var names []string
+	for _, p := range plugins {
+		names = append(names, p.Plugin)
+	}
+	if err != nil || slices.Contains(names, plugin) {
+		return err
+	}
+	return broker.ErrUnknownEntity.With("no host serves a plugin %q, and none was deployed; %s", plugin, near.Hint(plugin, names, "see the list of plugins"))
+}

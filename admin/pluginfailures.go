@@ -1,0 +1,100 @@
+package admin
+
+import (
+	"context"
+	"encoding/json"
+	"slices"
+	"time"
+
+	"parley/api"
+	"parley/broker"
+	"parley/internal/activity"
+)
+
+const (
+	shownFailures    = 10
+	searchedFailures = 200 // of a queue, which other plugins may have read too
+	tracedFailures   = 100 // messages of a trace whose failures are looked up
+)
+
+// MessageFailures returns the last ten failed attempts at m whose output is still kept, oldest first. path is where m is.
+func (a *Admin) MessageFailures(ctx context.Context, path string, m *broker.Message) ([]api.PluginFailure, error) {
+	if err := mayRead(ctx, path); err != nil {
+		return nil, err
+	}
+	return a.findFailures(ctx, path, m.UID(path))
+}
+
+func (a *Admin) findFailures(ctx context.Context, path, key string) (failures []api.PluginFailure, err error) {
+	entries, err := a.broker.Journals().Find(ctx, activity.FailureJournal(path), key)
+	for _, e := range entries {
+		var f api.PluginFailure
+		if json.Unmarshal(e.Data, &f) == nil {
+			failures = append(failures, f)
+		}
+	}
+	slices.SortStableFunc(failures, byTime) // each host writes its own in batches
+	return failures, err
+}
+
+func byTime(a, b api.PluginFailure) int { return a.Time.Time().Compare(b.Time.Time()) }
+
+// recentFailures returns the newest failures of a plugin on these queues.
+func (a *Admin) recentFailures(ctx context.Context, plugin string, queues []string) ([]api.PluginFailure, error) {
+	var journals []string
+	for _, queue := range queues {
+		journals = append(journals, activity.FailureJournal(queue))
+	}
+	failures := []api.PluginFailure{}
+	for _, journal := range sortedSet(journals) {
+		seen, found := 0, 0
+		err := a.broker.Journals().Scan(ctx, journal, "", func(e broker.JournalEntry) bool {
+			var f api.PluginFailure
+			if seen++; json.Unmarshal(e.Data, &f) == nil && f.Plugin == plugin {
+				failures, found = append(failures, f), found+1
+			}
+			return found < shownFailures && seen < searchedFailures
+		})
+		if err != nil {
+			return nil, err
+		}
+	}
+	slices.SortStableFunc(failures, func(a, b api.PluginFailure) int { return byTime(b, a) })
+	return failures[:min(len(failures), shownFailures)], nil
+}
+
+// addFailures gives the failed attempts of a trace their output.
+func (a *Admin) addFailures(ctx context.Context, steps []api.TraceStep) error {
+	type message struct{ queue, key string }
+	found, queue := map[message][]api.PluginFailure{}, ""
+	for i := range steps {
+		s := &steps[i]
+		if s.Queue != "" { // an attempt from a message's own history follows the message, and names no queue
+			queue = s.Queue
+		}
+		if s.Step != broker.StepAttempt || s.Text == "" {
+			continue
+		}
+		m := message{queue, activity.StepKey(s.ID, s.Number)}
+		if _, known := found[m]; !known && len(found) < tracedFailures {
+			var err error
+			if found[m], err = a.findFailures(ctx, m.queue, m.key); err != nil {
+				return err
+			}
+		}
+		s.Failure = failureOf(s, found[m])
+	}
+	return nil
+}
+
+// failureOf returns the failure with the step's attempt number that is nearest in time, because a queue that was created again repeats numbers.
+func failureOf(s *api.TraceStep, failures []api.PluginFailure) (nearest *api.PluginFailure) {
+	least := time.Minute
+	for i := range failures {
+		f := &failures[i]
+		if apart := f.Time.Time().Sub(s.Time.Time()).Abs(); f.Attempt == s.Delivery && apart < least {
+			nearest, least = f, apart
+		}
+	}
+	return nearest
+}

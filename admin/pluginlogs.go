@@ -1,0 +1,121 @@
+package admin
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"regexp"
+	"slices"
+	"strings"
+	"time"
+
+	"parley/api"
+	"parley/broker"
+	"parley/internal/activity"
+)
+
+// logPollInterval is how often a follower looks for new lines. Hosts write twice a second, whether or not there is one.
+const logPollInterval = 250 * time.Millisecond
+
+var logLineID = regexp.MustCompile(`^\d{1,18}-\d{1,18}$`)
+
+// PluginLogs passes the lines of a plugin's log to yield, from all hosts and oldest first, until it returns false. With req.Follow it continues
+// until ctx ends, also through outages of Redis. Resuming with req.After set to the last id repeats nothing, and misses only evicted lines.
+func (a *Admin) PluginLogs(ctx context.Context, req api.PluginLogsRequest, yield func(api.PluginLogLine) bool) error {
+	if err := a.mayReadPlugin(ctx, req.Plugin); err != nil {
+		return err
+	}
+	levels := api.LogLevels()
+	lowest := slices.Index(levels, cmp.Or(req.Level, levels[0]))
+	switch {
+	case lowest < 0:
+		return broker.ErrInvalid.With("the level %.40q is unknown: use one of %s", req.Level, strings.Join(levels, ", "))
+	case req.Last < 0:
+		return broker.ErrInvalid.With("last must not be negative, got %d", req.Last)
+	case req.After != "" && !logLineID.MatchString(req.After):
+		return broker.ErrInvalid.With("after must be the id of a log line, such as 1767225600000-0, got %.60q", req.After)
+	case req.After != "" && req.Last > 0:
+		return broker.ErrInvalid.With("after and last exclude each other")
+	}
+	if err := a.checkPluginExists(ctx, req.Plugin); err != nil {
+		return err
+	}
+	p := principal(ctx)
+	r := logReader{store: a.broker.Journals(), journal: activity.LogJournal(req.Plugin), after: cmp.Or(req.After, "0-0"), yield: yield}
+	r.wanted = func(l *api.PluginLogLine) bool { // the plugin may have read another queue before
+		return p.InScope(l.Queue) && (l.Dropped > 0 || slices.Index(levels, l.Level) >= lowest && (req.MessageID == "" || l.MessageID == req.MessageID))
+	}
+	var err error
+	if req.Last > 0 {
+		err = r.readLast(ctx, req.Last)
+	} else {
+		err = r.readNew(ctx)
+	}
+	if err != nil || !req.Follow {
+		return err
+	}
+	return r.follow(ctx)
+}
+
+// logReader reads a plugin's log from a position.
+type logReader struct {
+	store   activity.Store
+	journal string
+	after   string // the last entry that was read
+	wanted  func(*api.PluginLogLine) bool
+	yield   func(api.PluginLogLine) bool
+	stopped bool // by yield
+}
+
+func (r *logReader) decode(e broker.JournalEntry) (line api.PluginLogLine, wanted bool) {
+	err := json.Unmarshal(e.Data, &line)
+	line.ID = e.ID
+	return line, err == nil && r.wanted(&line)
+}
+
+// readLast yields the newest n lines that are wanted.
+func (r *logReader) readLast(ctx context.Context, n int) error {
+	var lines []api.PluginLogLine
+	newest := ""
+	err := r.store.Scan(ctx, r.journal, "", func(e broker.JournalEntry) bool {
+		newest = cmp.Or(newest, e.ID)
+		line, wanted := r.decode(e)
+		if last := len(lines) - 1; wanted && line.Dropped > 0 && last >= 0 && lines[last].Dropped > 0 {
+			lines[last].Dropped += line.Dropped // or a filter would find nothing but these
+			lines[last].Text = activity.DroppedText(lines[last].Dropped)
+		} else if wanted {
+			lines = append(lines, line)
+		}
+		return len(lines) < n
+	})
+	r.after = cmp.Or(newest, r.after)
+	for i := len(lines) - 1; i >= 0 && err == nil && !r.stopped; i-- {
+		r.stopped = !r.yield(lines[i])
+	}
+	return err
+}
+
+func (r *logReader) readNew(ctx context.Context) error {
+	return r.store.Scan(ctx, r.journal, r.after, func(e broker.JournalEntry) bool {
+		r.after = e.ID
+		line, wanted := r.decode(e)
+		r.stopped = wanted && !r.yield(line)
+		return !r.stopped
+	})
+}
+
+func (r *logReader) follow(ctx context.Context) error {
+	poll := time.NewTicker(logPollInterval)
+	defer poll.Stop()
+	for !r.stopped {
+		select {
+		case <-ctx.Done():
+			return nil
+		case <-poll.C:
+		}
+		if err := r.readNew(ctx); err != nil && ctx.Err() == nil && broker.KindOf(err) != broker.ErrorUnavailable {
+			return err
+		}
+	}
+	return nil
+}

@@ -1,0 +1,20 @@
+package broker
+
+import "time"
+
+// JournalEntry is one entry of a journal, a capped list of diagnostics such as a plugin's log. No queue depends on a journal.
+type JournalEntry struct {
+	ID   string   // assigned when it is stored
+	Keys []string // by which it can be looked up; without spaces. Not read back
+	Data []byte
+}
+
+// JournalRetention is how long an entry is kept at most.
+const JournalRetention = 7 * 24 * time.Hour
+
+// PluginPoint is one host's statistics of a plugin during one point of its history.
+type PluginPoint struct {
+	Resolution HistoryResolution
+	Start      time.Time
+	Data       []byte
+}

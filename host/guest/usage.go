@@ -1,0 +1,36 @@
+package guest
+
+import "parley/host"
+
+var _ host.Inspected = (*Plugin)(nil)
+
+// Inspect implements host.Inspected.
+func (p *Plugin) Inspect() host.Inspection {
+	state, own := p.opts.HTTP.Inspect(&p.httpRules, p.Hide), &p.opts.Limits
+	l := &state.Limits
+	l.Time, l.Memory, l.Fuel, l.HostCalls = own.Time, int64(own.pages())*pageSize, int64(own.Fuel), own.HostCalls
+	l.Effects, l.EffectBytes, l.Output = own.Effects, own.EffectBytes, own.Output
+	if p.info.Command {
+		l.Reply = own.Reply
+	}
+	state.Memory = p.memoryBytes.Load()
+	return state
+}
+
+// addUsage adds what the attempt used, besides its HTTP calls.
+func (in *instance) addUsage(u *host.Usage) {
+	u.Memory, u.HostCalls, u.Effects, u.EffectBytes = in.memory.counted, in.hostCalls, len(in.effects), in.effectBytes
+	if in.memory.refused {
+		u.Memory = int64(in.memory.limit)
+	}
+	u.Output = int(max(in.stdout.total, in.stderr.total, int64(in.logs.bytes)+in.logs.cut))
+}
+
+// greaterUsage combines the runs of a command in one attempt, to each of which the limits apply on its own.
+func greaterUsage(a, b host.Usage) host.Usage {
+	return host.Usage{
+		Memory: max(a.Memory, b.Memory), HostCalls: max(a.HostCalls, b.HostCalls), Effects: max(a.Effects, b.Effects),
+		EffectBytes: max(a.EffectBytes, b.EffectBytes), Output: max(a.Output, b.Output), Reply: max(a.Reply, b.Reply),
+		HTTPOpen: max(a.HTTPOpen, b.HTTPOpen), HTTPRequest: max(a.HTTPRequest, b.HTTPRequest), HTTPResponse: max(a.HTTPResponse, b.HTTPResponse),
+	}
+}

@@ -1,0 +1,129 @@
+package activity
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"parley/api"
+	"parley/broker"
+	"parley/host"
+)
+
+// What is kept of one failure. The output's bounds apply to each of its three streams, so that a noisy one cannot push out a stack trace in another.
+const (
+	maxOutputBytes = 8 << 10
+	maxOutputLines = 50
+	maxStackBytes  = 8 << 10
+	maxErrorBytes  = 2 << 10
+	maxReasonBytes = 256
+	maxMessages    = 100 // of a batch, by which it can be found
+)
+
+// The bytes of failures that one host keeps of a plugin.
+const (
+	failureBurst     = 1 << 20
+	failurePerSecond = 64 << 10
+	failureOverhead  = 512
+	outputOverhead   = 80 // of a line
+	keyBytes         = 32
+)
+
+// failure is a failed attempt that waits for the writer.
+type failure struct {
+	api.PluginFailure
+	keys []string
+}
+
+// failureBudget is a token bucket of bytes.
+type failureBudget struct {
+	spent int // of failureBurst
+	at    time.Time
+}
+
+// admits reports whether another failure may be kept. Repeated attempts get only half of the burst, so that in a flood as many different
+// messages as possible keep one.
+func (b *failureBudget) admits(now time.Time, attempt int) bool {
+	if refill := int(min(now.Sub(b.at), time.Minute).Seconds() * failurePerSecond); refill > 0 {
+		b.spent, b.at = max(b.spent-refill, 0), now
+	}
+	return b.spent < failureBurst/2 || attempt == 1 && b.spent < failureBurst
+}
+
+// causeOf says why a settlement is a failure.
+func causeOf(s *broker.Settlement) (reason, text string) {
+	switch s.Verdict {
+	case broker.VerdictDeadLetter:
+		return cmp.Or(s.Reason, broker.OutcomeDeadLettered), s.Description
+	case broker.VerdictCommit:
+		e := &s.Effects[slices.IndexFunc(s.Effects, func(e broker.Effect) bool { return e.Kind == broker.EffectDeadLetter })]
+		return cmp.Or(e.Reason, broker.OutcomeDeadLettered), e.Text
+	}
+	return s.FailReason, s.FailText
+}
+
+// failed keeps the end of an attempt's output, and adds a line to the log.
+func (p *plugin) failed(inv *host.Invocation, res *host.Result, reason, text string) {
+	if p.recorder.opt.Storage == 0 {
+		return
+	}
+	now := time.Now()
+	p.lock()
+	defer p.mu.Unlock()
+	if !p.budget.admits(now, inv.Attempt) || p.pending.failureBytes >= failureBurst {
+		p.pending.stats.DroppedFailures++
+		return
+	}
+	f := failure{PluginFailure: api.PluginFailure{
+		Time: api.Time(now), Plugin: p.name, AttemptRef: p.ref(inv),
+		Reason: head(reason, maxReasonBytes), Text: head(text, maxErrorBytes), Stack: head(res.Trap, maxStackBytes),
+	}}
+	f.Output, f.Truncated = endOf(res.Logs)
+	for i := range min(len(inv.Unit.Messages), maxMessages) {
+		m := &inv.Unit.Messages[i]
+		f.keys = append(f.keys, strings.Clone(m.UID(inv.Queue)), StepKey(m.MessageID, m.SequenceNumber))
+	}
+	size := failureOverhead + len(f.Text) + len(f.Stack) + keyBytes*len(f.keys)
+	for _, line := range f.Output {
+		size += outputOverhead + len(line.Text)
+	}
+	p.budget.spent += size
+	p.pending.failures, p.pending.failureBytes = append(p.pending.failures, f), p.pending.failureBytes+size
+
+	level, outcome := "error", "failed"
+	if res.Settlement.Verdict == broker.VerdictPostpone {
+		level, outcome = "warn", "was postponed"
+	}
+	summary, _, _ := strings.Cut(f.Text, "\n")
+	p.pending.addLine(hostLine(level, strings.TrimSuffix(fmt.Sprintf("attempt %d %s: %s: %s", inv.Attempt, outcome, f.Reason, summary), ": "), f.AttemptRef))
+}
+
+// endOf returns the last lines of each stream. Of a last line that is too long it keeps the start, where an error and its innermost frames are.
+func endOf(logs []host.LogLine) (kept []api.OutputLine, truncated bool) {
+	type size struct{ lines, bytes int }
+	streams := map[string]size{}
+	kept = []api.OutputLine{}
+	for i := len(logs) - 1; i >= 0; i-- {
+		line := &logs[i]
+		s := streams[line.Stream]
+		s.lines, s.bytes = s.lines+1, s.bytes+len(line.Text)
+		streams[line.Stream] = s
+		if s.lines > 1 && (s.lines > maxOutputLines || s.bytes > maxOutputBytes) {
+			truncated = true
+			continue
+		}
+		kept = append(kept, outputLine(line, head(line.Text, maxOutputBytes)))
+	}
+	slices.Reverse(kept)
+	return kept, truncated
+}
+
+// head returns a copy of the first bytes of text.
+func head(text string, bytes int) string {
+	if len(text) <= bytes {
+		return strings.Clone(text)
+	}
+	return strings.ToValidUTF8(text[:bytes], "") + " …"
+}

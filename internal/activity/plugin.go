@@ -1,0 +1,203 @@
+package activity
+
+import (
+	"fmt"
+	"net"
+	"net/http"
+	"slices"
+	"strconv"
+	"strings"
+	"sync"
+	"time"
+
+	"parley/api"
+	"parley/broker"
+	"parley/host"
+)
+
+// Bounds of the lines that wait for the writer.
+const (
+	maxPendingLineBytes = 512 << 10
+	lineOverhead        = 256
+)
+
+// plugin is the host.Recorder of one plugin.
+type plugin struct {
+	recorder    *Recorder
+	name, queue string
+	written     written // belongs to the writer
+
+	mu      sync.Mutex // guards the fields below
+	queued  bool       // the writer knows that something is pending
+	pending pending
+	budget  failureBudget
+}
+
+// pending is what happened since the writer last came.
+type pending struct {
+	stats        Stats // without Versions
+	tallies      []*tally
+	lines        []api.PluginLogLine
+	lineBytes    int
+	failures     []failure
+	failureBytes int
+}
+
+// tally is a Version that is quick to update.
+type tally struct {
+	digest string
+	Version
+	durations [buckets]uint32
+}
+
+// lock takes mu for a change of pending.
+func (p *plugin) lock() {
+	p.mu.Lock()
+	if !p.queued {
+		p.queued = true
+		p.recorder.enqueue(p)
+	}
+}
+
+// requeue has the writer come back in its next round.
+func (p *plugin) requeue() {
+	p.lock()
+	p.mu.Unlock()
+}
+
+func (p *plugin) take() pending {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	taken := p.pending
+	p.pending, p.queued = pending{}, false
+	return taken
+}
+
+func (p *pending) tally(digest string) *tally {
+	for _, t := range p.tallies {
+		if t.digest == digest {
+			return t
+		}
+	}
+	p.tallies = append(p.tallies, &tally{digest: digest})
+	return p.tallies[len(p.tallies)-1]
+}
+
+// Ended implements host.Recorder.
+func (p *plugin) Ended(inv *host.Invocation, res *host.Result) {
+	s := &res.Settlement
+	if s.Verdict == broker.VerdictRelease {
+		if res.Fault != nil { // no attempt of the handler, but its output says why the plugin does not start
+			p.failed(inv, res, "PluginFault", res.Fault.Error())
+		}
+		return
+	}
+	failed := s.Verdict == broker.VerdictRollback || broker.Buries(s)
+	u := &res.Usage
+	used := Peaks{
+		limitTime: int64(res.Elapsed), limitMemory: u.Memory, limitFuel: int64(res.Fuel), limitHostCalls: int64(u.HostCalls),
+		limitEffects: int64(u.Effects), limitEffectBytes: int64(u.EffectBytes), limitOutput: int64(u.Output), limitReply: int64(u.Reply),
+		limitHTTPCalls: int64(len(res.Calls)), limitHTTPOpen: int64(u.HTTPOpen), limitHTTPRequest: int64(u.HTTPRequest), limitHTTPResponse: int64(u.HTTPResponse),
+	}
+	p.lock()
+	t := p.pending.tally(inv.Digest)
+	t.Attempts++
+	if failed {
+		t.Failed++
+	} else if s.Verdict == broker.VerdictPostpone {
+		t.Postponed++
+	}
+	if res.Elapsed > 0 { // else the handler did not run
+		t.durations[bucketOf(res.Elapsed)]++
+	}
+	p.pending.stats.Peaks.raise(&used)
+	for i := range res.Calls {
+		p.pending.stats.called(&res.Calls[i])
+	}
+	p.mu.Unlock()
+	// An outage postpones each message many times, which would evict the other failures.
+	if failed || s.Verdict == broker.VerdictPostpone && inv.Attempt == 1 && !res.CircuitOpen {
+		reason, text := causeOf(s)
+		p.failed(inv, res, reason, text)
+	}
+}
+
+func (s *Stats) called(c *host.HTTPCall) {
+	if c.ErrorType == "circuit_open" {
+		return
+	}
+	// As outbound.Origin writes it, which names the circuit breakers.
+	name := c.Scheme + "://" + net.JoinHostPort(c.Host, strconv.Itoa(c.Port))
+	if c.Scheme == "http" && c.Port == 80 || c.Scheme == "https" && c.Port == 443 {
+		name = name[:strings.LastIndexByte(name, ':')]
+	}
+	d, took := s.destination(name), c.End.Sub(c.Start)
+	d.Calls++
+	d.Took += took
+	if c.Status == 0 || c.Status >= http.StatusBadRequest {
+		d.Failed++
+	}
+	s.Peaks[limitHTTPTime] = max(s.Peaks[limitHTTPTime], int64(took))
+}
+
+// Refused implements host.Recorder.
+func (p *plugin) Refused(inv *host.Invocation, res *host.Result, why error) {
+	if !broker.Buries(&res.Settlement) { // else Ended has counted it
+		p.lock()
+		p.pending.tally(inv.Digest).Failed++
+		p.mu.Unlock()
+	}
+	p.failed(inv, res, res.Settlement.ReasonFor(broker.Refused), fmt.Sprint(why))
+}
+
+// Logged implements host.Recorder.
+func (p *plugin) Logged(inv *host.Invocation, line host.LogLine) {
+	if p.recorder.opt.Storage == 0 {
+		return
+	}
+	l := api.PluginLogLine{OutputLine: outputLine(&line, line.Text), AttemptRef: p.ref(inv)}
+	p.lock()
+	defer p.mu.Unlock()
+	p.pending.addLine(l)
+}
+
+func (p *pending) addLine(l api.PluginLogLine) {
+	size := len(l.Text) + lineOverhead
+	if p.lineBytes+size > maxPendingLineBytes {
+		p.stats.DroppedLines++
+		return
+	}
+	p.lines, p.lineBytes = append(p.lines, l), p.lineBytes+size
+}
+
+// Dropped implements host.Recorder.
+func (p *plugin) Dropped(lines int) {
+	p.lock()
+	defer p.mu.Unlock()
+	p.pending.stats.DroppedLines += int64(lines)
+}
+
+// ref names the attempt as its span and the host's log do.
+func (p *plugin) ref(inv *host.Invocation) api.AttemptRef {
+	lead := slices.MaxFunc(inv.Unit.Messages, func(a, b broker.Message) int { return a.DeliveryCount - b.DeliveryCount })
+	ref := api.AttemptRef{
+		Host: p.recorder.opt.Host, Queue: p.queue, MessageID: strings.Clone(lead.MessageID), SequenceNumber: lead.SequenceNumber, Attempt: inv.Attempt, SHA256: inv.Digest,
+	}
+	if parts := strings.Split(inv.Traceparent(), "-"); len(parts) == 4 {
+		ref.TraceID = parts[1]
+	}
+	return ref
+}
+
+// outputLine copies text, which may be a small part of a large string.
+func outputLine(line *host.LogLine, text string) api.OutputLine {
+	const lowest, step = -4, 4 // slog's numbers
+	levels := api.LogLevels()
+	level := levels[min(max(line.Level-lowest, 0)/step, len(levels)-1)]
+	return api.OutputLine{Time: api.Time(line.Time), Level: level, Stream: line.Stream, Text: strings.Clone(text)}
+}
+
+// hostLine is a line that the host adds to a plugin's log.
+func hostLine(level, text string, ref api.AttemptRef) api.PluginLogLine {
+	return api.PluginLogLine{OutputLine: api.OutputLine{Time: api.Time(time.Now()), Level: level, Stream: "host", Text: text}, AttemptRef: ref}
+}

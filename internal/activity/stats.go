@@ -1,0 +1,143 @@
+package activity
+
+import (
+	"maps"
+	"math"
+	"math/bits"
+	"slices"
+	"time"
+)
+
+// Stats is what one host stores of a plugin for one point of its history.
+type Stats struct {
+	Queue           string                  `json:"queue"`
+	Versions        map[string]*Version     `json:"versions,omitempty"` // by digest
+	Peaks           Peaks                   `json:"peaks"`
+	Destinations    map[string]*Destination `json:"destinations,omitempty"`
+	DroppedLines    int64                   `json:"dropped_lines,omitempty"`
+	DroppedFailures int64                   `json:"dropped_failures,omitempty"`
+}
+
+// Version counts the attempts of one version.
+type Version struct {
+	Attempts  int64         `json:"attempts"`
+	Failed    int64         `json:"failed,omitempty"`
+	Postponed int64         `json:"postponed,omitempty"`
+	Durations map[int]int64 `json:"durations,omitempty"` // by bucket
+}
+
+// Destination counts the HTTP calls to one origin.
+type Destination struct {
+	Calls  int64         `json:"calls"`
+	Failed int64         `json:"failed,omitempty"`
+	Took   time.Duration `json:"took"`
+}
+
+// Peaks are the most that an attempt used of each limit. They are stored by position, so new limits go last.
+type Peaks [limitCount]int64
+
+const (
+	limitTime = iota
+	limitMemory
+	limitFuel
+	limitHostCalls
+	limitEffects
+	limitEffectBytes
+	limitOutput
+	limitReply
+	limitHTTPCalls
+	limitHTTPOpen
+	limitHTTPRequest
+	limitHTTPResponse
+	limitHTTPTime
+	limitCount
+)
+
+func (p *Peaks) raise(to *Peaks) {
+	for i, used := range to {
+		p[i] = max(p[i], used)
+	}
+}
+
+// Bounds of the destinations of a point: a plugin may call any number of servers.
+const (
+	maxDestinations  = 20
+	otherDestination = "other"
+)
+
+func (s *Stats) destination(name string) *Destination {
+	named := len(s.Destinations)
+	if s.Destinations[otherDestination] != nil {
+		named--
+	}
+	if s.Destinations[name] == nil && named >= maxDestinations {
+		name = otherDestination
+	}
+	return entry(&s.Destinations, name)
+}
+
+// entry returns the value of a key, which it adds if necessary.
+func entry[V any](m *map[string]*V, key string) *V {
+	if *m == nil {
+		*m = map[string]*V{}
+	}
+	if (*m)[key] == nil {
+		(*m)[key] = new(V)
+	}
+	return (*m)[key]
+}
+
+func (s *Stats) add(more *Stats) {
+	s.Peaks.raise(&more.Peaks)
+	s.DroppedLines += more.DroppedLines
+	s.DroppedFailures += more.DroppedFailures
+	for digest, v := range more.Versions {
+		entry(&s.Versions, digest).add(v)
+	}
+	for _, name := range slices.Sorted(maps.Keys(more.Destinations)) { // in order, so that each read names the same ones
+		sum, d := s.destination(name), more.Destinations[name]
+		sum.Calls, sum.Failed, sum.Took = sum.Calls+d.Calls, sum.Failed+d.Failed, sum.Took+d.Took
+	}
+}
+
+func (v *Version) add(more *Version) {
+	v.Attempts, v.Failed, v.Postponed = v.Attempts+more.Attempts, v.Failed+more.Failed, v.Postponed+more.Postponed
+	if v.Durations == nil {
+		v.Durations = map[int]int64{}
+	}
+	for bucket, n := range more.Durations {
+		v.Durations[bucket] += n
+	}
+}
+
+// Durations fall into eight buckets for each power of two, so the middle of a bucket is within 1/16 of any duration in it.
+const (
+	bucketBits = 3
+	perOctave  = 1 << bucketBits
+	buckets    = 46 * perOctave // the last one begins after three days
+)
+
+func bucketOf(d time.Duration) int {
+	shift := max(bits.Len64(uint64(max(d, 0)))-bucketBits-1, 0)
+	return min(shift*perOctave+int(max(d, 0)>>shift), buckets-1)
+}
+
+func middleOf(bucket int) time.Duration {
+	shift := max(bucket/perOctave-1, 0)
+	return time.Duration(bucket-shift*perOctave)<<shift + time.Duration(1)<<shift/2
+}
+
+// percentile returns the duration that the share of attempts did not exceed, or 0 without any.
+func (v *Version) percentile(share float64) time.Duration {
+	var all int64
+	for _, n := range v.Durations {
+		all += n
+	}
+	rank := int64(math.Ceil(share * float64(all)))
+	for bucket := 0; bucket < buckets && all > 0; bucket++ {
+		if rank -= v.Durations[bucket]; rank <= 0 {
+			return middleOf(bucket)
+		}
+	}
+	return 0
+}

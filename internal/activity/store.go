@@ -1,0 +1,31 @@
+package activity
+
+import (
+	"context"
+	"strconv"
+	"time"
+
+	"parley/broker"
+)
+
+// Store is the broker's storage of journals and points.
+type Store interface {
+	Now(ctx context.Context) (time.Time, error)
+	Append(ctx context.Context, journal string, capBytes int64, entries []broker.JournalEntry) (stored int, err error)
+	Scan(ctx context.Context, journal, after string, yield func(broker.JournalEntry) bool) error
+	Find(ctx context.Context, journal, key string) ([]broker.JournalEntry, error)
+	PutPoints(ctx context.Context, plugin, writer string, points []broker.PluginPoint) error
+	Points(ctx context.Context, plugin string, r broker.HistoryResolution, start time.Time) ([]broker.PluginPoint, error)
+}
+
+// LogJournal has an api.PluginLogLine in each entry.
+func LogJournal(plugin string) string { return "log/" + plugin }
+
+// FailureJournal has an api.PluginFailure in each entry. It belongs to the queue, because a dead letter does not name its plugin. An entry's keys
+// are the UID and the StepKey of its messages.
+func FailureJournal(path string) string { return "failures/" + broker.ParsePath(path).Entity }
+
+// StepKey finds the failures of a message in a trace, whose steps have no uid.
+func StepKey(messageID string, sequenceNumber int64) string {
+	return broker.DeriveUID(messageID, strconv.FormatInt(sequenceNumber, 10))
+}

@@ -1,0 +1,2 @@
+name: billing
+capabilities: [http, secret:API_KEY]

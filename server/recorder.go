@@ -1,0 +1,26 @@
+package server
+
+import (
+	"context"
+	"time"
+
+	"parley/internal/activity"
+)
+
+// lastRecordTimeout bounds how long the plugins' last log lines can delay a shutdown while Redis does not answer.
+const lastRecordTimeout = time.Second
+
+// startRecorder starts what stores the statistics, logs and failures of the host's plugins.
+func (s *Server) startRecorder() *activity.Recorder {
+	o := activity.Options{Store: s.broker.Journals(), Host: s.opt.Name, Storage: activity.DefaultStorage, Redact: s.opt.Redactor.Redact, Log: s.log}
+	if size := s.opt.Config.Host.LogStorage; size != nil {
+		o.Storage = int64(*size)
+	}
+	recorder := activity.Start(o)
+	s.onClose(func(ctx context.Context) {
+		ctx, cancel := context.WithTimeout(ctx, lastRecordTimeout)
+		defer cancel()
+		recorder.Close(ctx)
+	})
+	return recorder
+}

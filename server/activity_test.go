@@ -243,10 +243,10 @@ func TestAGoHandlersPanicAndRejectedEffectsAreFailures(t *testing.T) {
 		if m.MessageID == "panics" {
 			panic("no stock")
 		}
-		large := make([]byte, 200<<10) // each fits in the state, so only the commit finds that both do not
-		return cmp.Or(m.Put("a", large), m.Put("b", large))
+		value := make([]byte, 600) // each fits in the state, so only the commit finds that both do not
+		return cmp.Or(m.Put("a", value), m.Put("b", value))
 	})
-	x := startActivityRig(t, redistest.Start(t).URL(), failsTwice, Handler{Name: "p", Queue: "q", Handler: handler})
+	x := startActivityRig(t, redistest.Start(t).URL(), strings.Replace(failsTwice, "q,", "q, max_state_size: 1000,", 1), Handler{Name: "p", Queue: "q", Handler: handler})
 	x.send("panics", "")
 	if f := x.deadLetter(1, 2).Failures[0]; !strings.Contains(f.Stack, "activity_test.go") {
 		t.Errorf("got %+v", f)
@@ -291,7 +291,7 @@ func TestNoSecretReachesTheRecords(t *testing.T) {
 	}
 }
 
-// BenchmarkLogFlood has a handler log as fast as it can, which is far more than 10 MB a second, until the default storage is full.
+// BenchmarkLogFlood has a failing handler log more than 10 MB a second. An iteration is a second; the default storage is full after 60.
 func BenchmarkLogFlood(b *testing.B) {
 	const lines, size = 25, 4000
 	server := redistest.Start(b)
@@ -301,8 +301,9 @@ func BenchmarkLogFlood(b *testing.B) {
 		x.send("", "")
 	}
 	var peak int64
+	tick := time.Tick(time.Second)
 	for b.Loop() {
-		time.Sleep(time.Second)
+		<-tick
 		peak = max(peak, journalBytes(b, server))
 	}
 	d := x.detail("attempts", func(d *api.PluginDetail) bool { return d.Total.Attempts > 0 })

@@ -10,11 +10,17 @@ import (
 
 // Store is the broker's storage of journals and points.
 type Store interface {
+	// Now returns the broker's time.
 	Now(ctx context.Context) (time.Time, error)
+	// Append adds entries, evicts the oldest beyond the cap, and returns how many it stored.
 	Append(ctx context.Context, journal string, capBytes int64, entries []broker.JournalEntry) (stored int, err error)
+	// Scan yields the entries after an id, oldest first, or with "" all entries, newest first.
 	Scan(ctx context.Context, journal, after string, yield func(broker.JournalEntry) bool) error
+	// Find returns the last ten entries with a key.
 	Find(ctx context.Context, journal, key string) ([]broker.JournalEntry, error)
+	// PutPoints replaces one writer's part of these points.
 	PutPoints(ctx context.Context, plugin, writer string, points []broker.PluginPoint) error
+	// Points returns the parts of all writers.
 	Points(ctx context.Context, plugin string, r broker.HistoryResolution, start time.Time) ([]broker.PluginPoint, error)
 }
 

@@ -20,7 +20,7 @@ func (c *Client) Inspect(rules *Rules, redact func(string) string) host.Inspecti
 		state.Limits = broker.AttemptLimits{HTTPCalls: l.Calls, HTTPOpen: l.Open, HTTPRequest: l.Request, HTTPResponse: l.Response, HTTPTime: l.Time}
 	}
 	if c != nil {
-		state.Breakers = c.breakers.open()
+		state.Breakers = c.breakers.listOpen()
 	}
 	for i := range state.Breakers {
 		b := &state.Breakers[i]
@@ -29,7 +29,7 @@ func (c *Client) Inspect(rules *Rules, redact func(string) string) host.Inspecti
 	return state
 }
 
-func (bs *breakers) open() []broker.OpenBreakers {
+func (bs *breakers) listOpen() []broker.OpenBreakers {
 	bs.mu.Lock()
 	byOrigin := map[Origin]broker.OpenBreakers{}
 	for _, b := range bs.failing {

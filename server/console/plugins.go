@@ -91,10 +91,12 @@ func showPlugin(v *visit) error {
 	}
 	name := v.Param("name")
 	i := slices.IndexFunc(rows, func(p pluginRow) bool { return p.Plugin.Plugin == name })
-	if i < 0 {
+	var p pluginPage
+	if i >= 0 {
+		p.pluginRow = rows[i]
+	} else if !v.Unscoped() { // others can still see what a plugin left behind
 		return broker.ErrUnknownEntity.With("no host serves a plugin %q, and none was deployed", name)
 	}
-	p := pluginPage{pluginRow: rows[i]}
 	if p.Versions > 0 {
 		if p.History, err = v.admin.PluginVersions(v.ctx, name); err != nil {
 			return err

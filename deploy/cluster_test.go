@@ -193,7 +193,8 @@ func (c cluster) release(args ...string) (hookOutput string, err error) {
 	c.Helper()
 	const job = "job/shop-parley-preflight"
 	c.kubectl("delete", job, "--ignore-not-found") // one that failed
-	helm := tool("helm", append([]string{"upgrade", "--install", "shop", "helm/parley", "--values=helm/example-values.yaml"}, args...)...)
+	helm := tool("helm", append([]string{"upgrade", "--install", "shop", "helm/parley", "--values=helm/example-values.yaml",
+		"--set=host.outbound.allow_networks={127.0.0.0/8}"}, args...)...)
 	var said strings.Builder
 	helm.Stdout, helm.Stderr = &said, &said
 	c.must(helm.Start())

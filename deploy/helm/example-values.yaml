@@ -5,6 +5,7 @@ host:
   redis: redis://parley@redis:6379
   redis_password_file: /secrets/redis/password
   memory_budget: 1GiB
+  outbound: {allow_networks: [10.96.0.0/12]} # the cluster's Services, for the push plugin
 resources:
   requests: {cpu: "1", memory: 1280Mi}
   limits: {memory: 1280Mi}

@@ -149,3 +149,47 @@ groups:
         annotations:
           summary: "Redis at {{ $labels.server_address }} uses {{ $value | humanizePercentage }} of its memory; when it is full, sends are refused"
           runbook: docs/operations/runbook.md#redis-is-full
+      - alert: ParleyCircuitOpen
+        expr: sum by (service_namespace, parley_plugin, server_address) (rate(http_client_request_duration_seconds_count{error_type="circuit_open"}[10m])) > 0
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: "A circuit breaker stops the calls of plugin {{ $labels.parley_plugin }} to {{ $labels.server_address }}"
+          runbook: docs/operations/runbook.md#messages-stay-in-retrying
+      - alert: ParleyCallsFail
+        expr: |
+          sum by (service_namespace, parley_plugin, server_address) (rate(http_client_request_duration_seconds_count{error_type!~"|circuit_open|canceled|4.."}[5m]))
+          /
+          sum by (service_namespace, parley_plugin, server_address) (rate(http_client_request_duration_seconds_count{error_type!="circuit_open"}[5m])) > 0.25
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $value | humanizePercentage }} of the calls of plugin {{ $labels.parley_plugin }} to {{ $labels.server_address }} get a 5xx or no response"
+          runbook: docs/operations/runbook.md#http-calls-fail
+      - alert: ParleyRateLimitBacklog
+        expr: |
+          max by (service_namespace, messaging_destination_name) (queue:parley_queue_messages:held{parley_state="ready"})
+          /
+          max by (service_namespace, messaging_destination_name) (parley_queue_rate_limit) > 900
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "At its rate limit, queue {{ $labels.messaging_destination_name }} needs {{ $value | humanizeDuration }} to drain"
+          runbook: docs/operations/runbook.md#a-rate-limit-causes-a-backlog
+      - alert: ParleyJobsFail
+        expr: |
+          sum by (service_namespace, messaging_destination_name) (rate(parley_job_duration_seconds_count{parley_state="failed"}[10m]))
+          /
+          sum by (service_namespace, messaging_destination_name) (rate(parley_job_duration_seconds_count[10m])) > 0.1
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $value | humanizePercentage }} of the jobs of queue {{ $labels.messaging_destination_name }} fail"
+          runbook: docs/operations/runbook.md#jobs-or-workflow-steps-fail
+      - alert: ParleyReloadFailed
+        expr: max by (service_namespace, instance) (parley_reload_failed) > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "Host {{ $labels.instance }} rejected a new config file, secret or certificate, and might not start again"
+          runbook: docs/operations/runbook.md#a-reload-failed

@@ -365,3 +365,101 @@ tests:
           - {labels: '{alertname="ParleyMessagesWaitLong"}', value: 1}
           - {labels: '{alertname="ParleyNobodyReceives"}', value: 1}
       - {expr: 'ALERTS{service_namespace="shop"}', eval_time: 25m, exp_samples: []}
+  - name: ParleyCircuitOpen fires
+    interval: 1m
+    input_series:
+      - {series: 'http_client_request_duration_seconds_count{service_namespace="shop",parley_plugin="pay",server_address="api.example",error_type="circuit_open"}', values: '0+5x30'}
+    alert_rule_test:
+      - eval_time: 30m
+        alertname: ParleyCircuitOpen
+        exp_alerts:
+          - exp_labels: {service_namespace: shop, parley_plugin: pay, server_address: api.example, severity: warning}
+            exp_annotations:
+              summary: "A circuit breaker stops the calls of plugin pay to api.example"
+              runbook: docs/operations/runbook.md#messages-stay-in-retrying
+  - name: "ParleyCircuitOpen is silent: a short outage"
+    interval: 1m
+    input_series:
+      - {series: 'http_client_request_duration_seconds_count{service_namespace="shop",parley_plugin="pay",server_address="api.example",error_type="circuit_open"}', values: '0x19 5 10x10'}
+    alert_rule_test:
+      - {eval_time: 30m, alertname: ParleyCircuitOpen, exp_alerts: []}
+  - name: ParleyCallsFail fires
+    interval: 1m
+    input_series:
+      - {series: 'http_client_request_duration_seconds_count{service_namespace="shop",parley_plugin="pay",server_address="api.example"}', values: '0+10x30'}
+      - {series: 'http_client_request_duration_seconds_count{service_namespace="shop",parley_plugin="pay",server_address="api.example",error_type="500"}', values: '0+5x30'}
+      - {series: 'http_client_request_duration_seconds_count{service_namespace="shop",parley_plugin="pay",server_address="api.example",error_type="unreachable"}', values: '0+5x30'}
+    alert_rule_test:
+      - eval_time: 30m
+        alertname: ParleyCallsFail
+        exp_alerts:
+          - exp_labels: {service_namespace: shop, parley_plugin: pay, server_address: api.example, severity: warning}
+            exp_annotations:
+              summary: "50% of the calls of plugin pay to api.example get a 5xx or no response"
+              runbook: docs/operations/runbook.md#http-calls-fail
+  - name: "ParleyCallsFail is silent: client errors and a few 5xx"
+    interval: 1m
+    input_series:
+      - {series: 'http_client_request_duration_seconds_count{service_namespace="shop",parley_plugin="pay",server_address="api.example"}', values: '0+10x30'}
+      - {series: 'http_client_request_duration_seconds_count{service_namespace="shop",parley_plugin="pay",server_address="api.example",error_type="404"}', values: '0+50x30'}
+      - {series: 'http_client_request_duration_seconds_count{service_namespace="shop",parley_plugin="pay",server_address="api.example",error_type="500"}', values: '0+1x30'}
+    alert_rule_test:
+      - {eval_time: 30m, alertname: ParleyCallsFail, exp_alerts: []}
+  - name: ParleyRateLimitBacklog fires
+    interval: 1m
+    input_series:
+      - {series: 'parley_queue_messages{service_namespace="shop",messaging_destination_name="orders",parley_state="ready"}', values: '600x30'}
+      - {series: 'parley_queue_rate_limit{service_namespace="shop",messaging_destination_name="orders"}', values: '0.5x30'}
+    alert_rule_test:
+      - eval_time: 30m
+        alertname: ParleyRateLimitBacklog
+        exp_alerts:
+          - exp_labels: {service_namespace: shop, messaging_destination_name: orders, severity: warning}
+            exp_annotations:
+              summary: "At its rate limit, queue orders needs 20m 0s to drain"
+              runbook: docs/operations/runbook.md#a-rate-limit-causes-a-backlog
+  - name: "ParleyRateLimitBacklog is silent: it drains in ten minutes"
+    interval: 1m
+    input_series:
+      - {series: 'parley_queue_messages{service_namespace="shop",messaging_destination_name="orders",parley_state="ready"}', values: '300x30'}
+      - {series: 'parley_queue_rate_limit{service_namespace="shop",messaging_destination_name="orders"}', values: '0.5x30'}
+    alert_rule_test:
+      - {eval_time: 30m, alertname: ParleyRateLimitBacklog, exp_alerts: []}
+  - name: ParleyJobsFail fires
+    interval: 1m
+    input_series:
+      - {series: 'parley_job_duration_seconds_count{service_namespace="shop",messaging_destination_name="orders",parley_state="failed"}', values: '0+1x30'}
+      - {series: 'parley_job_duration_seconds_count{service_namespace="shop",messaging_destination_name="orders",parley_state="completed"}', values: '0+3x30'}
+    alert_rule_test:
+      - eval_time: 30m
+        alertname: ParleyJobsFail
+        exp_alerts:
+          - exp_labels: {service_namespace: shop, messaging_destination_name: orders, severity: warning}
+            exp_annotations:
+              summary: "25% of the jobs of queue orders fail"
+              runbook: docs/operations/runbook.md#jobs-or-workflow-steps-fail
+  - name: "ParleyJobsFail is silent: one in a hundred"
+    interval: 1m
+    input_series:
+      - {series: 'parley_job_duration_seconds_count{service_namespace="shop",messaging_destination_name="orders",parley_state="failed"}', values: '0+1x30'}
+      - {series: 'parley_job_duration_seconds_count{service_namespace="shop",messaging_destination_name="orders",parley_state="completed"}', values: '0+99x30'}
+    alert_rule_test:
+      - {eval_time: 30m, alertname: ParleyJobsFail, exp_alerts: []}
+  - name: ParleyReloadFailed fires
+    interval: 1m
+    input_series:
+      - {series: 'parley_reload_failed{service_namespace="shop",instance="a"}', values: '0x19 1x10'}
+    alert_rule_test:
+      - eval_time: 30m
+        alertname: ParleyReloadFailed
+        exp_alerts:
+          - exp_labels: {service_namespace: shop, instance: a, severity: warning}
+            exp_annotations:
+              summary: "Host a rejected a new config file, secret or certificate, and might not start again"
+              runbook: docs/operations/runbook.md#a-reload-failed
+  - name: "ParleyReloadFailed is silent: the file was fixed"
+    interval: 1m
+    input_series:
+      - {series: 'parley_reload_failed{service_namespace="shop",instance="a"}', values: '1x19 0x10'}
+    alert_rule_test:
+      - {eval_time: 30m, alertname: ParleyReloadFailed, exp_alerts: []}

@@ -6,12 +6,14 @@ import (
 	"fmt"
 	"net"
 	"net/http"
+	"net/http/httptest"
 	"net/url"
 	"os"
 	"os/exec"
 	"path/filepath"
 	"regexp"
 	"strings"
+	"sync/atomic"
 	"syscall"
 	"testing"
 	"time"
@@ -19,6 +21,7 @@ import (
 	"parley/broker"
 	"parley/broker/redisbroker"
 	"parley/internal/testkit/compiled"
+	"parley/internal/testkit/pgtest"
 	"parley/internal/testkit/redistest"
 	"parley/internal/testkit/tier"
 )
@@ -30,15 +33,23 @@ const definitions = `
 host:
   telemetry: {prometheus: %q}
   api: {listen: %q}
+  cache: %q
+databases: [{name: shop, url: "env:SHOP_DB"}]
 queues:
   - {name: shop, poison_message_handling: {status: off}, retry: {initial: 0s}}
-  - {name: reports, jobs: {}}
+  - {name: reports, jobs: {}, max_delivery_count: 1, rate_limit: {rate: 100/s}}
+  - {name: inventory, max_delivery_count: 1}
+  - {name: outage}
 services: [{name: //shop/Orders, queue: shop}]
-plugins: [{name: verbs, source: %q, queue: shop, limits: {fuel: 1000000000}}]
+plugins:
+  - {name: verbs, source: %q, queue: shop, limits: {fuel: 1000000000}}
+  - {name: stock, source: %q, queue: inventory, capabilities: ["database:shop"]}
+  - {name: reports, queue: reports, push: {url: %q}}
+  - {name: outage, queue: outage, push: {url: "http://%s"}}
 `
 
 // chosen puts in what Grafana puts in for the variables.
-var chosen = strings.NewReplacer("$__rate_interval", "30s", "$namespace", "default", "$queue", ".*", "$plugin", "verbs")
+var chosen = strings.NewReplacer("$__rate_interval", "30s", "$namespace", "default", "$queue", ".*", "$plugin", ".*")
 
 // TestEveryQueryReturnsData runs each query of the dashboards, and what each alarm compares, against a Prometheus that scrapes a host under load.
 func TestEveryQueryReturnsData(t *testing.T) {
@@ -117,8 +128,21 @@ func serve(t *testing.T, redis, page, api string) {
 		t.Fatal(err)
 	}
 	file := filepath.Join(dir, "shop.yaml")
-	if err := os.WriteFile(file, fmt.Appendf(nil, definitions, page, api, source), 0o600); err != nil {
+	var calls atomic.Int64
+	receiver := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+		if calls.Add(1)%3 == 0 {
+			w.WriteHeader(http.StatusInternalServerError)
+		}
+	}))
+	t.Cleanup(receiver.Close)
+	stock := filepath.Join("..", "..", "plugins", "examples", "stock")
+	text := fmt.Appendf(nil, definitions, page, api, compiled.Dir(), source, compiled.PluginFile(t, stock), receiver.URL, freeAddr(t))
+	if err := os.WriteFile(file, text, 0o600); err != nil {
 		t.Fatal(err)
+	}
+	t.Setenv("SHOP_DB", pgtest.Start(t).NewDatabase(t, read(t, filepath.Join(stock, "schema.sql"))).OwnerURL)
+	if out, err := exec.Command(parley, "database", "migrate", "-f", file).CombinedOutput(); err != nil {
+		t.Fatalf("%v: %s", err, out)
 	}
 	start(t, "ready", exec.Command(parley, "serve", "--redis", redis, "-f", file))
 }
@@ -181,9 +205,6 @@ func load(t *testing.T, url string) {
 	if err == nil {
 		_, err = b.Send(t.Context(), "shop", broker.Outgoing{Delay: time.Hour})
 	}
-	if err == nil {
-		err = b.ReportDatabase(t.Context(), broker.DatabaseReport{Name: "shop"})
-	}
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -198,6 +219,11 @@ func load(t *testing.T, url string) {
 				return
 			case <-tick.C:
 				_, _ = b.Send(t.Context(), "shop", broker.Outgoing{Body: []byte(work[i%len(work)])}) // the queries find out
+				if i%10 == 0 {
+					for _, queue := range []string{"reports", "inventory", "outage"} {
+						_, _ = b.Send(t.Context(), queue, broker.Outgoing{Body: []byte(`{"part": "bolt", "quantity": 1}`)})
+					}
+				}
 			}
 		}
 	}()

@@ -1,6 +1,7 @@
-{{/* The config file: the user's text, unchanged, and then the key host, so that errors have the user's line numbers. */}}
+{{/* The config file: the user's text, unchanged, and then the key host, so that errors have the user's line numbers.
+     The cache is a subfolder, because a host must own it and root owns the volume. */}}
 {{- define "parley.configFile" -}}
-{{- $host := mergeOverwrite (deepCopy .Values.host) (dict "http" ":9465" "cache" "/cache" "drain" (printf "%ds" (int .Values.drainSeconds))) -}}
+{{- $host := mergeOverwrite (deepCopy .Values.host) (dict "http" ":9465" "cache" "/cache/parley" "drain" (printf "%ds" (int .Values.drainSeconds))) -}}
 {{- if .Values.api.enabled -}}
 {{- $host = mergeOverwrite $host (dict "api" (dict "listen" ":8080")) -}}
 {{- end -}}

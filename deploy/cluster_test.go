@@ -141,7 +141,7 @@ func (p *pod) syncVolumes() {
 			case v.Secret != nil:
 				p.project(mount.MountPath, p.c.files("secret", v.Secret.SecretName))
 			default:
-				p.root.addWritable(mount.MountPath)
+				p.c.Fatalf("the test cannot provide the volume %s", v.Name)
 			}
 		}
 	}
@@ -193,8 +193,10 @@ func (c cluster) release(args ...string) (hookOutput string, err error) {
 	c.Helper()
 	const job = "job/shop-parley-preflight"
 	c.kubectl("delete", job, "--ignore-not-found") // one that failed
-	helm := tool("helm", append([]string{"upgrade", "--install", "shop", "helm/parley", "--values=helm/example-values.yaml",
-		"--set=host.outbound.allow_networks={127.0.0.0/8}"}, args...)...)
+	helm := tool("helm", append([]string{
+		"upgrade", "--install", "shop", "helm/parley", "--values=helm/example-values.yaml",
+		"--set=host.outbound.allow_networks={127.0.0.0/8}",
+	}, args...)...)
 	var said strings.Builder
 	helm.Stdout, helm.Stderr = &said, &said
 	c.must(helm.Start())

@@ -15,7 +15,6 @@ import (
 type service struct {
 	Command     []string
 	Environment map[string]string
-	Tmpfs       []string
 	Volumes     []struct{ Type, Source, Target string }
 	Ports       []struct {
 		HostIP string `json:"host_ip"`
@@ -57,10 +56,6 @@ func (s *stack) startProgram(name string) {
 func (s *stack) container(name string) (root imageRoot, env []string) {
 	root = s.newImageRoot()
 	s.mount(name, root.dir)
-	for _, tmpfs := range s.Services[name].Tmpfs {
-		path, _, _ := strings.Cut(tmpfs, ":")
-		root.addWritable(path)
-	}
 	for key, value := range s.Services[name].Environment {
 		env = append(env, key+"="+value)
 	}

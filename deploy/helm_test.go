@@ -133,9 +133,9 @@ queues:
   - {name: unserved}
 `, 1) + `  - {name: stopped, queue: stopped, source: m.wasm, config: {version: 1.10}}
   - {name: paused, queue: paused, source: m.wasm, max_queue_readers: 0}
-  - {name: news, queue: news/subscriptions/a, max_queue_readers: 1, limits: {time: 10m, http_time: 10m}, push: {url: "http://orders:9000/"}}
+  - {name: news, queue: news/subscriptions/a, max_queue_readers: 1, limits: {http_time: 10m}, push: {url: "http://orders:9000/"}}
 `
-	config = strings.Replace(config, "max_queue_readers: 64", "max_queue_readers: 2, limits: {time: 10m, http_time: 10m}", 1)
+	config = strings.Replace(config, "max_queue_readers: 64", "max_queue_readers: 2, limits: {http_time: 10m}", 1)
 	_, err := c.release(c.withConfig(config)...)
 	c.must(err)
 	if generation := c.field(deployment, ".metadata.generation"); generation != "1" {

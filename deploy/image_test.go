@@ -120,6 +120,9 @@ func put(t *testing.T, path string, body []byte, mode os.FileMode) {
 	}
 }
 
+// engineHome is what container engines set for a user who is not in the image's /etc/passwd.
+const engineHome = "HOME=/"
+
 // container runs the image as an engine would: its files are all there is, as its user, with a root that this cannot write to.
 type container struct {
 	root string
@@ -139,7 +142,7 @@ func (c container) command(t *testing.T, args ...string) (*exec.Cmd, *bytes.Buff
 		args = c.conf.Cmd
 	}
 	words := append(append([]string{}, c.conf.Entrypoint...), args...)
-	cmd := &exec.Cmd{Path: words[0], Args: words, Dir: "/", Env: append([]string{}, c.conf.Env...)}
+	cmd := &exec.Cmd{Path: words[0], Args: words, Dir: "/", Env: append([]string{engineHome}, c.conf.Env...)}
 	cmd.SysProcAttr = &syscall.SysProcAttr{Chroot: c.root, Credential: &syscall.Credential{Uid: uid, Gid: gid}, Pdeathsig: syscall.SIGKILL}
 	var said bytes.Buffer
 	cmd.Stdout, cmd.Stderr = &said, &said

@@ -90,7 +90,7 @@ func (s sandbox) start(cmd *exec.Cmd) (output func() string) {
 		defer time.AfterFunc(10*time.Second, func() { _ = cmd.Process.Kill() }).Stop()
 		if _ = cmd.Wait(); s.Failed() {
 			text := output()
-			s.Logf("%s:\n%s", filepath.Base(cmd.Path), text[max(0, len(text)-2000):])
+			s.Logf("%s:\n%s", filepath.Base(cmd.Path), text[max(0, len(text)-1200):])
 		}
 	})
 	return output
@@ -159,14 +159,10 @@ func (s sandbox) newImageRoot() imageRoot {
 
 func (r imageRoot) path(inside string) string { return filepath.Join(r.dir, inside) }
 
-func (r imageRoot) addWritable(inside string) {
-	r.must(errors.Join(os.MkdirAll(r.path(inside), 0o777), os.Chmod(r.path(inside), 0o777)))
-}
-
 // command runs the entry point as the image's user.
 func (r imageRoot) command(env []string, args ...string) *exec.Cmd {
 	return &exec.Cmd{
-		Path: "/parley", Args: append([]string{"/parley"}, args...), Dir: "/", Env: append([]string{}, env...),
+		Path: "/parley", Args: append([]string{"/parley"}, args...), Dir: "/", Env: append([]string{engineHome}, env...),
 		SysProcAttr: &syscall.SysProcAttr{Chroot: r.dir, Credential: &syscall.Credential{Uid: 65532, Gid: 65532}},
 	}
 }

@@ -48,7 +48,6 @@ services:
     <<: *parley
     command: [serve, --file, /etc/parley/parley.yaml, --watch]
     ports: ["127.0.0.1:8080:8080"]
-    tmpfs: ["/cache:mode=1777"]
     restart: on-failure
     stop_grace_period: 50s # host.drain and 20 s
     depends_on:

@@ -29,7 +29,10 @@ func CacheDir(configured string) string {
 	if err != nil {
 		return ""
 	}
-	return filepath.Join(dir, "parley")
+	if dir = filepath.Join(dir, "parley"); os.MkdirAll(dir, 0o700) != nil { // as in a container with a read-only root
+		return ""
+	}
+	return dir
 }
 
 // ReadSecrets returns the secrets of plugin i of f by name. The caller must keep the values out of its output.

@@ -1,7 +1,6 @@
 # The host reloads this file when you save it. parley sample-config shows every key.
 host:
   http: ":9465"
-  cache: /cache/parley # the host requires a folder that it owns
   api: {listen: ":8080"}
   console: {trace_url: "http://localhost:16686/trace/{trace_id}"}
   telemetry: {otlp: "http://jaeger:4318"}

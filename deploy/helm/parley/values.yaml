@@ -16,7 +16,7 @@ config: ""
 files: {}        # text, such as JSON schemas and trusted keys
 binaryFiles: {}  # base64, such as small .wasm modules
 
-# The key host of the config file; see parley sample-config. A change replaces the pods. The chart sets http, api.listen, drain and cache.
+# The key host of the config file; see parley sample-config. A change replaces the pods. The chart sets http, api.listen and drain.
 host:
   redis: ""  # Required, without a password: rediss://parley@redis.example:6379.
   # redis_password_file: /secrets/redis/password

@@ -1,7 +1,6 @@
-{{/* The config file: the user's text, unchanged, and then the key host, so that errors have the user's line numbers.
-     The cache is a subfolder, because a host must own it and root owns the volume. */}}
+{{/* The config file: the user's text, unchanged, and then the key host, so that errors have the user's line numbers. */}}
 {{- define "parley.configFile" -}}
-{{- $host := mergeOverwrite (deepCopy .Values.host) (dict "http" ":9465" "cache" "/cache/parley" "drain" (printf "%ds" (int .Values.drainSeconds))) -}}
+{{- $host := mergeOverwrite (deepCopy .Values.host) (dict "http" ":9465" "drain" (printf "%ds" (int .Values.drainSeconds))) -}}
 {{- if .Values.api.enabled -}}
 {{- $host = mergeOverwrite $host (dict "api" (dict "listen" ":8080")) -}}
 {{- end -}}
@@ -24,8 +23,8 @@
 {{- if regexMatch "://[^/@:]*:.+@" $v.host.redis -}}
   {{- fail "host.redis has a password, which would be stored in a ConfigMap; put it in a Secret, list that under secrets, and set host.redis_password_file to /secrets/NAME/KEY" -}}
 {{- end -}}
-{{- if or (hasKey $v.host "http") (hasKey $v.host "cache") (hasKey $v.host "drain") (hasKey ($v.host.api | default dict) "listen") -}}
-  {{- fail "the chart sets host.http, host.cache, host.drain and host.api.listen; remove them, and use drainSeconds and api.enabled" -}}
+{{- if or (hasKey $v.host "http") (hasKey $v.host "drain") (hasKey ($v.host.api | default dict) "listen") -}}
+  {{- fail "the chart sets host.http, host.drain and host.api.listen; remove them, and use drainSeconds and api.enabled" -}}
 {{- end -}}
 {{- $config := fromYaml $v.config -}}
 {{- if $config.Error -}}

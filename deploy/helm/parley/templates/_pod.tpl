@@ -10,9 +10,9 @@ enableServiceLinks: false
 {{- end }}
 {{- end }}
 securityContext: {{- toYaml $v.podSecurityContext | nindent 2 }}
+{{- /* There is no compile cache: a host runs no cached code from a world-writable folder, which an emptyDir is. */}}
 volumes:
   - {name: config, configMap: {name: {{ .configMap }}}}
-  - {name: cache, emptyDir: {}}
   {{- range $i, $name := $v.secrets }}
   - {name: secret-{{ $i }}, secret: {secretName: {{ quote $name }}}}
   {{- end }}
@@ -27,7 +27,6 @@ securityContext: {{- toYaml $v.securityContext | nindent 2 }}
 resources: {{- toYaml $v.resources | nindent 2 }}
 volumeMounts:
   - {name: config, mountPath: /etc/parley, readOnly: true}
-  - {name: cache, mountPath: /cache}
   {{- range $i, $name := $v.secrets }}
   - {name: secret-{{ $i }}, mountPath: /secrets/{{ $name }}, readOnly: true}
   {{- end }}

@@ -36,6 +36,10 @@ const (
 	smallBody = 4 << 10
 	// maxUnusedBody is how much is read on a route that takes no body, to see whether it is one of emptyBodies.
 	maxUnusedBody = 64
+	// net/http itself reads up to smallRemainder of a rejected body. Of a larger one, reject discards up to maxDiscarded, for discardTimeout.
+	smallRemainder = 256 << 10
+	maxDiscarded   = 128 << 20
+	discardTimeout = 5 * time.Second
 )
 
 // emptyBodies are what clients send when they have nothing to send.
@@ -96,6 +100,22 @@ func (c *call) readBody(memory *gauge) (held int64, err error) {
 	// The deadline would end a long poll too.
 	_ = http.NewResponseController(c.ResponseWriter).SetReadDeadline(time.Time{})
 	return held, nil
+}
+
+// reject answers at once, and then discards a token holder's unread body. Clients such as Python's read the answer only after they have sent
+// everything, so closing the connection would show them a reset instead, and they would retry.
+func (c *call) reject(err error) {
+	unread := c.r.ContentLength
+	control := http.NewResponseController(c.ResponseWriter)
+	discards := c.principal.Role != "" && unread > smallRemainder && unread <= maxDiscarded && len(c.body) == 0 &&
+		c.r.Header.Get("Expect") == "" && control.EnableFullDuplex() == nil
+	if discards {
+		c.Header().Set("Connection", "close")
+	}
+	if c.fail(err); discards && c.flush() {
+		_ = control.SetReadDeadline(time.Now().Add(discardTimeout))
+		_, _ = io.Copy(io.Discard, c.r.Body)
+	}
 }
 
 func (c *call) bodyTooLarge(limit int64) error {

@@ -42,7 +42,7 @@ func (h *Handler) serve(rt *route, w http.ResponseWriter, r *http.Request, next 
 	if rt.scope == scopePublic {
 		next(c)
 	} else if err := c.guard(next); err != nil {
-		c.fail(err)
+		c.reject(err)
 	}
 	if c.undelivered != nil && !c.flush() {
 		c.undelivered()

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"log/slog"
 	"net/http"
+	"strconv"
 	"strings"
 
 	"github.com/danielgtaylor/huma/v2"
@@ -124,9 +125,12 @@ func (c *call) describe(err error) *problem {
 // fail writes err as the response.
 func (c *call) fail(err error) {
 	p := c.problem(err)
+	text, _ := json.Marshal(p) // it has only strings and numbers
+	text = append(text, '\n')
 	c.Header().Set("Content-Type", problemMediaType)
+	c.Header().Set("Content-Length", strconv.Itoa(len(text))) // so that the answer is complete once it is flushed
 	c.WriteHeader(p.Status)
-	_ = json.NewEncoder(c).Encode(p) // it has only strings and numbers
+	_, _ = c.Write(text)
 }
 
 // ownErrors gives huma's validation errors the form of all others. Replacing huma.NewError instead would affect every user of huma in the process.

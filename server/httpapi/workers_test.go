@@ -1,7 +1,10 @@
 package httpapi_test
 
 import (
+	"bufio"
 	"fmt"
+	"net"
+	"net/http"
 	"strings"
 	"testing"
 	"time"
@@ -64,6 +67,20 @@ func TestAnIdempotencyWindowShortensTheHosts(t *testing.T) {
 	}
 	x.rejects(422, "InvalidValue", "only with an Idempotency-Key", sends[0].line, "", "Parley-Idempotency-Window: 5m")
 	x.rejects(422, "InvalidValue", "at least 1s", sends[0].line, "", "Idempotency-Key: k", "Parley-Idempotency-Window: 0s")
+}
+
+func TestAClientThatSendsAllBeforeItReadsGetsItsRejection(t *testing.T) {
+	t.Parallel()
+	x := newRig(t, httpapi.Options{})
+	conn, err := net.Dial("tcp", x.listener.Addr().String())
+	must(t, err)
+	defer conn.Close()
+	const size = 32 << 20 // more than the sockets buffer
+	_, err = fmt.Fprintf(conn, "POST /v1/queues/shop/messages HTTP/1.1\r\nHost: h\r\nAuthorization: Bearer %s\r\nContent-Length: %d\r\n\r\n%s", x.token, size, make([]byte, size))
+	must(t, err)
+	response, err := http.ReadResponse(bufio.NewReader(conn), nil)
+	must(t, err)
+	x.equal("status", response.Status, "413 Request Entity Too Large")
 }
 
 func TestAMessageOfABatchTakesADelay(t *testing.T) {

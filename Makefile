@@ -14,7 +14,7 @@ NO_INLINING := $(LARGE_LIBRARIES:%=-gcflags=%/...=-l)
 # Each package that imports go-redis compiles its generic wrappers, which takes a third of the time without inlining and debug
 # information. The variable is exported so that the binaries that tests build share these packages. Benchmarks do not use it,
 # and projection is inlined because a test counts its allocations.
-test test-slow test-libxml2 test-servers test-sdks test-console test-api test-bench test-deploy test-stack test-compat race lint fuzz chaos compile compile-race compile-static: \
+test test-slow test-libxml2 test-servers test-sdks test-console test-api test-clients test-bench test-deploy test-stack test-compat race lint fuzz chaos compile compile-race compile-static: \
 	export GOFLAGS += -trimpath -ldflags=-w '-gcflags=parley/...=-l -dwarf=false' -gcflags=parley/host/guest/projection= $(NO_INLINING)
 
 # Instrumented, the embedded server's Lua interpreter and wazero's code generator are ten times slower. Each works on data
@@ -23,7 +23,7 @@ NOT_INSTRUMENTED := github.com/yuin/gopher-lua $(addprefix github.com/tetratelab
 RACE             := -race $(NOT_INSTRUMENTED:%=-gcflags=%/...=-race=false)
 
 .PHONY: help build install dist reference tools compile compile-race compile-static test check test-long test-slow test-libxml2 race test-servers test-sdks test-api test-bench \
-	test-console test-deploy test-compat lint fuzz test-install test-oci test-vendors test-jaeger test-stack random failovers chaos bench bench-postgres bench-guest bench-sdks
+	test-clients test-console test-deploy test-compat lint fuzz test-install test-oci test-vendors test-jaeger test-stack random failovers chaos bench bench-postgres bench-guest bench-sdks
 
 help: ## list the targets
 	@awk -F ':.*## ' '/^[a-z0-9-]+:.*## / {printf "%-13s %s\n", $$1, $$2}' $(MAKEFILE_LIST)
@@ -45,8 +45,8 @@ install: build ## build it and copy it to PREFIX/bin, /usr/local/bin unless told
 DIST      ?= dist
 PLATFORMS ?= linux/amd64 linux/arm64 darwin/arm64 windows/amd64
 
-dist: ## build an archive for each of PLATFORMS, a .deb and their checksums into DIST; needs Debian or Ubuntu
-	@.ci/tools libxml2 zip dpkg-shlibdeps
+dist: ## build an archive for each of PLATFORMS, a .deb, the clients' packages and their checksums into DIST; needs Debian or Ubuntu
+	@.ci/tools libxml2 zip dpkg-shlibdeps npm hatchling
 	GOGC=400 VERSION='$(VERSION)' COMMIT='$(COMMIT)' packaging/dist '$(DIST)' $(PLATFORMS)
 
 test-install: ## the .deb, the Linux archive and make install of HEAD each work for an unprivileged user; run as root
@@ -78,7 +78,7 @@ test-long: ## tier 3: packages, OCI tools, Jaeger, the Helm chart and Compose fi
 	$(MAKE) -k $(LONG)
 
 SLOW       ?= slow
-SLOW_TOOLS := wat2wasm clang wasm-ld promtool curl openssl npm python3 postgresql pgbouncer
+SLOW_TOOLS := wat2wasm clang wasm-ld promtool curl openssl npm python3 postgresql pgbouncer pyclient
 
 # SLOW=unraced leaves out the tests that make race runs in full. -short scales down two parts of the conformance suite, and
 # ALSO runs them at full size.
@@ -135,6 +135,13 @@ test-api: tools ## clients that others wrote use the HTTP API: generated TypeScr
 	@.ci/tools npm nginx
 	cd server/httpapi/clienttest && npm ci --ignore-scripts --no-audit --no-fund && $(GOTEST) -count=1 .
 
+# The scenarios mostly wait for locks to expire, so many run at once.
+test-clients: tools ## the Node and Python clients: Biome, tsc, ruff, mypy, and one list of scenarios against a real host
+	@.ci/tools npm postgresql pyclient
+	cd clients/node && npm ci --ignore-scripts --no-audit --no-fund --silent && npm run --silent check
+	cd clients/python && export PATH=/opt/pyclient/bin:$$PATH && ruff check --quiet && ruff format --check --quiet && mypy
+	$(GOTEST) -parallel 12 -count=1 -tags clients ./internal/testkit/clients
+
 test-bench: tools ## tests of the bench module
 	@.ci/tools clang wasm-ld postgresql nats-server
 	cd bench && ../.ci/workspace ./with-postgres env $(GOTEST) ./...
@@ -182,5 +189,6 @@ ROUNDS ?= 25
 bench-guest: ## what metering costs guests, when they are stopped, and how fast they decode JSON; GUEST=Stops is one table of four, ROUNDS=5 a quick look
 	go test -run '^$$' -bench '^Benchmark($(GUEST))$$' -benchtime $(ROUNDS)x -timeout 30m ./host/guest
 
-reference: ## regenerate the CLI, config and error references under docs/reference
+reference: ## regenerate the CLI, config and error references under docs/reference, and the clients' wire types
 	go test ./internal/cli -run TestReferencePages -update
+	go test ./internal/testkit/clients -run TestWireTypes -update

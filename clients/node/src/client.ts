@@ -1,0 +1,164 @@
+import { ParleyError } from "./errors.js";
+import { Job } from "./job.js";
+import { jsonOnly, stringify } from "./json.js";
+import type { Message } from "./message.js";
+import { asBatchItem, asHeaders, headerValue, type MessageOptions, outgoing, type Properties, rejectUnknown } from "./outgoing.js";
+import { checkMilliseconds, duration } from "./time.js";
+import { traceHeaders } from "./trace.js";
+import { type Call, queuePath, segment, Transport } from "./transport.js";
+import type * as wire from "./wire.js";
+import { Worker, type WorkOptions } from "./worker.js";
+
+export interface ClientOptions {
+  /** Of the host's HTTP API. The default is the environment variable PARLEY_URL. */
+  url?: string | undefined;
+  /** From `parley token create`. The default is PARLEY_TOKEN. */
+  token?: string | undefined;
+  /** How long a call is retried, in milliseconds; default 30,000. One attempt gets a third of it. */
+  timeout?: number | undefined;
+  /** Replaces the global fetch, as for a proxy or a client certificate. */
+  fetch?: typeof fetch | undefined;
+}
+
+interface CallOptions {
+  /** Sends with one key store one message, within the host's idempotency window. By default the key covers only this call's retries. */
+  idempotencyKey?: string | undefined;
+  /** Stops the retries. The message may have been stored. */
+  signal?: AbortSignal | undefined;
+}
+
+export interface SendOptions extends MessageOptions, CallOptions {}
+
+export interface JobOptions extends Omit<SendOptions, "sessionId" | "timeToLive"> {
+  /** Runs the job once its id has not been started for so many milliseconds, with the latest body. */
+  debounce?: number | undefined;
+}
+
+export interface ScheduleOptions {
+  /** Five fields, six with seconds first, `@daily` or the like, or `@every 90s`. */
+  cron: string;
+  /** An IANA time zone; default UTC. */
+  timeZone?: string | undefined;
+  type?: string | undefined;
+  properties?: Properties | undefined;
+}
+
+const generatedKeyWindow = 5 * 60_000;
+
+function baseUrl(text: string | undefined): string {
+  const url = text && URL.canParse(text) ? new URL(text) : undefined;
+  if (!url || !/^https?:$/.test(url.protocol) || url.username || url.password || url.search || url.hash) {
+    throw new TypeError(
+      "pass url or set PARLEY_URL: the address of the host's HTTP API, such as http://127.0.0.1:8080, without a password",
+    );
+  }
+  return url.origin + url.pathname.replace(/\/+$/, "");
+}
+
+/**
+ * A client of one Parley namespace. It holds no connections of its own, so it needs no closing.
+ *
+ * `Queues` maps the names of queues and topics to the types of their bodies. The types are not checked at run time.
+ */
+export class Client<Queues extends object = Record<string, unknown>> {
+  readonly #transport: Transport;
+
+  constructor(options: ClientOptions = {}) {
+    if (typeof options !== "object") throw new TypeError("pass the URL as an option: new Client({ url, token })");
+    const env = globalThis.process?.env ?? {};
+    const { url = env.PARLEY_URL, token = env.PARLEY_TOKEN ?? "", timeout = 30_000, fetch, ...rest } = options;
+    rejectUnknown(rest);
+    const base = baseUrl(url);
+    if (!/^[!-~]+$/.test(token.trim())) throw new TypeError("pass token or set PARLEY_TOKEN; parley token create makes one");
+    if (checkMilliseconds("timeout", timeout) === 0) throw new TypeError("timeout must be above 0");
+    this.#transport = new Transport(base, token.trim(), timeout, fetch);
+  }
+
+  /** Sends to a queue or a topic, and resolves once the message is stored. */
+  async send<Q extends keyof Queues & string>(queue: Q, body: Queues[Q], options: SendOptions = {}): Promise<wire.Receipt> {
+    const { idempotencyKey, signal, ...message } = options;
+    if ("body" in message) rejectUnknown({ body });
+    const [receipt] = await this.sendBatch(queue, [{ ...message, body }], { idempotencyKey, signal });
+    return receipt as wire.Receipt;
+  }
+
+  /** Sends up to 1,000 messages in order, all or none. */
+  async sendBatch<Q extends keyof Queues & string>(
+    queue: Q,
+    messages: readonly ({ body: Queues[Q] } & MessageOptions)[],
+    options: CallOptions = {},
+  ): Promise<wire.Receipt[]> {
+    if (messages.length === 0) return [];
+    const body = stringify({ messages: messages.map(({ body, ...rest }) => asBatchItem(outgoing(body, rest))) });
+    return (await this.#store<wire.Sent>({ method: "POST", path: `${queuePath(queue)}/batch`, body }, options)).receipts ?? [];
+  }
+
+  /** Starts a job. If an unfinished job has the id, it returns that one, with `duplicate` set. */
+  async startJob<Result = unknown, Q extends keyof Queues & string = keyof Queues & string>(
+    queue: Q,
+    body: Queues[Q],
+    options: JobOptions = {},
+  ): Promise<Job<Result>> {
+    const { idempotencyKey, signal, debounce, ...rest } = options;
+    if (rest.id !== undefined) segment(rest.id); // or the job could not be awaited
+    const message = outgoing(body, rest);
+    const headers = asHeaders(message.fields);
+    if (debounce !== undefined) headers["parley-debounce"] = duration("debounce", debounce);
+    // fetch reads bytes at each attempt, and the caller may reuse the buffer meanwhile.
+    const call = { method: "POST", path: `${queuePath(queue)}/jobs`, body: message.body.slice(), headers };
+    const started = await this.#store<wire.Job>(call, { idempotencyKey, signal });
+    return new Job(this.#transport, queue, started.id, started.uid, started.duplicate ?? false);
+  }
+
+  /** Names a job that was started elsewhere. Without `uid` it is the id's oldest unfinished job, or else its latest. */
+  job<Result = unknown>(queue: keyof Queues & string, id: string, uid?: string): Job<Result> {
+    return new Job(this.#transport, queue, id, uid, false);
+  }
+
+  /** Creates or replaces a schedule that sends the body, as JSON. It needs a manage token. */
+  async setSchedule<Q extends keyof Queues & string>(
+    name: string,
+    queue: Q,
+    body: Queues[Q],
+    options: ScheduleOptions,
+  ): Promise<wire.Schedule> {
+    const { cron, timeZone = "", type = "", properties = {}, ...rest } = options;
+    rejectUnknown(rest);
+    const request: wire.ScheduleRequest = { cron, queue, time_zone: timeZone, type, properties, body: jsonOnly("a schedule's body", body) };
+    return this.#transport.retrying({ method: "PUT", path: `/v1/schedules/${segment(name)}`, body: stringify(request) });
+  }
+
+  /** Deletes a schedule, if it exists. */
+  async deleteSchedule(name: string): Promise<void> {
+    try {
+      await this.#transport.retrying({ method: "DELETE", path: `/v1/schedules/${segment(name)}` });
+    } catch (error) {
+      if (!(error instanceof ParleyError && error.code === "MessagingEntityNotFound")) throw error;
+    }
+  }
+
+  /**
+   * Starts a worker on a queue, or on a subscription named `TOPIC/Subscriptions/NAME`.
+   *
+   * A handler that returns completes its message, and the value is a job's result. One that throws abandons it for a retry, unless it throws
+   * DeadLetter or Postpone.
+   */
+  work<Q extends keyof Queues & string>(
+    queue: Q,
+    handler: (message: Message<Queues[Q]>) => unknown,
+    concurrency: number | WorkOptions = {},
+  ): Worker {
+    const options = typeof concurrency === "object" ? concurrency : { concurrency };
+    return new Worker(this.#transport, queue, handler as (message: Message) => unknown, options);
+  }
+
+  #store<T>(call: Call, { idempotencyKey, signal, ...rest }: CallOptions): Promise<T> {
+    rejectUnknown(rest);
+    const key = idempotencyKey ?? crypto.randomUUID();
+    const headers: Record<string, string> = { ...traceHeaders(), ...call.headers, "idempotency-key": headerValue("idempotencyKey", key) };
+    if (idempotencyKey === undefined) {
+      headers["parley-idempotency-window"] = duration("timeout", Math.max(generatedKeyWindow, 2 * this.#transport.timeout));
+    }
+    return this.#transport.keyed({ ...call, headers, signal }, key);
+  }
+}

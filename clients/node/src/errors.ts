@@ -1,0 +1,87 @@
+import { duration } from "./time.js";
+import type * as wire from "./wire.js";
+
+/** A reason from Parley's error reference, or one of the client's own. A newer host may send others. */
+export type ErrorCode = wire.ErrorCode | (string & {});
+
+/** An error of a Parley host, or of the way to it. Match on `code`, because the text may change. */
+export class ParleyError extends Error {
+  override readonly name = "ParleyError";
+  /** Of a failed send. Pass it to a repeat within five minutes, and the message is stored only once. */
+  idempotencyKey?: string;
+  /** @internal In milliseconds. */
+  declare retryAfter?: number;
+
+  constructor(
+    readonly code: ErrorCode,
+    message: string,
+    /** The HTTP status, or 0 without an answer. */
+    readonly status = 0,
+    options?: { cause?: unknown },
+  ) {
+    super(`${code}: ${message}`, options);
+  }
+}
+
+export function problemError(problem: wire.Problem): ParleyError {
+  return new ParleyError(problem.code, problem.hint ? `${problem.detail} (${problem.hint.trim()})` : problem.detail, problem.status);
+}
+
+export function isTransient(error: unknown): boolean {
+  return error instanceof ParleyError && (error.code === "HostUnreachable" || [408, 429, 502, 503, 504].includes(error.status));
+}
+
+export function isDenied(error: ParleyError): boolean {
+  return error.code === "Unauthenticated" || error.code === "Forbidden";
+}
+
+export type Settlement = Omit<wire.SettlementInput, "lock_token">;
+
+// A registered symbol also works when a program has two copies of this package, where instanceof would not.
+const settlementKey = Symbol.for("parley.settlement");
+const longestErrorText = 2000;
+
+function clip(text: string): string {
+  return text.slice(0, longestErrorText).toWellFormed();
+}
+
+function settleAs(error: Error, settlement: Settlement): void {
+  Object.defineProperty(error, settlementKey, { value: settlement });
+}
+
+/** Throw it from a handler to move the message to the dead-letter queue, without a retry. */
+export class DeadLetter extends Error {
+  override readonly name = "DeadLetter";
+
+  constructor(reason: string, description = "") {
+    super(description ? `${reason}: ${description}` : reason);
+    settleAs(this, { action: "dead-letter", reason: clip(String(reason)), description: clip(String(description)) });
+  }
+}
+
+/** Throw it from a handler to get the message again later, without counting a failure. */
+export class Postpone extends Error {
+  override readonly name = "Postpone";
+
+  /** `delay` is in milliseconds. The default is 1 s, doubling with each postponement to 5 min. */
+  constructor(delay = 0, description = "") {
+    super(description);
+    settleAs(this, { action: "postpone", delay: duration("delay", delay), description: clip(String(description)) });
+  }
+}
+
+/** The settlement that a thrown DeadLetter or Postpone asks for. */
+export function requestedSettlement(thrown: unknown): Settlement | undefined {
+  return (thrown as { [settlementKey]?: Settlement } | null | undefined)?.[settlementKey];
+}
+
+/** The text of any thrown value, with that of its cause: fetch, for one, says only "fetch failed". */
+export function errorText(thrown: unknown): string {
+  try {
+    const text = String(thrown);
+    const cause = thrown instanceof Error && thrown.cause instanceof Error ? ` (${thrown.cause})` : "";
+    return clip(text === "[object Object]" ? JSON.stringify(thrown) : text + cause);
+  } catch {
+    return "the handler threw a value that has no text";
+  }
+}

@@ -1,0 +1,37 @@
+import { bytesOf } from "./bytes.js";
+
+// JSON that keeps 64-bit integers. Node 20 can neither read a number's source text nor write one, so they pass through JSON as marked strings.
+
+const mayHaveLargeInteger = /(?:^|[\s:,[-])\d{16}/;
+const stringOrNumber = /"[^"\\]*(?:\\.[^"\\]*)*"|-?\d[\d.eE+-]*/g;
+const integer = /^-?[1-9]\d*$/;
+
+/** JSON.parse, except that an integer that a number cannot hold exactly becomes a bigint. */
+export function parse(text: string): unknown {
+  const plain: unknown = JSON.parse(text); // the scan below takes linear time only on valid JSON
+  if (!mayHaveLargeInteger.test(text)) return plain;
+  const mark = crypto.randomUUID();
+  const marked = text.replace(stringOrNumber, (token) =>
+    integer.test(token) && !Number.isSafeInteger(Number(token)) ? `"${mark}${token}"` : token,
+  );
+  if (marked.length === text.length) return plain;
+  return JSON.parse(marked, (_, value) => (typeof value === "string" && value.startsWith(mark) ? BigInt(value.slice(mark.length)) : value));
+}
+
+/** JSON.stringify, except that it writes a bigint as an integer, and rejects a value that has no JSON. */
+export function stringify(value: unknown): string {
+  let mark = "";
+  const text = JSON.stringify(value, (_, member) => {
+    if (typeof member !== "bigint") return member;
+    mark ||= crypto.randomUUID();
+    return mark + member;
+  });
+  if (text === undefined) throw new TypeError(`a value of type ${typeof value} cannot be written as JSON; use null for none`);
+  return mark ? text.replace(new RegExp(`"${mark}(-?\\d+)"`, "g"), "$1") : text;
+}
+
+/** stringify where no content type can tell bytes from JSON. It would write them as an object. */
+export function jsonOnly(what: string, value: unknown): string {
+  if (bytesOf(value)) throw new TypeError(`${what} must be a JSON value: encode bytes as base64`);
+  return stringify(value);
+}

@@ -1,0 +1,81 @@
+import { fromBase64, utf8 } from "./bytes.js";
+import { DeadLetter, errorText, ParleyError } from "./errors.js";
+import { jsonOnly, parse } from "./json.js";
+import type { Lock } from "./locks.js";
+import type { Properties } from "./outgoing.js";
+import type * as wire from "./wire.js";
+
+const maxProgressBytes = 1024;
+const jsonType = /^application\/([^;]*\+)?json\s*(;|$)/i;
+
+function decodeBody({ body, body_base64, content_type }: wire.Message): unknown {
+  if (jsonType.test(content_type)) {
+    try {
+      return parse(body ?? "");
+    } catch (error) {
+      throw new DeadLetter("MalformedBody", `the content type is ${content_type}, but the body is not JSON: ${errorText(error)}`);
+    }
+  }
+  if (body === undefined || /^application\/octet-stream/i.test(content_type)) return fromBase64(body_base64);
+  if (/^text\//i.test(content_type)) return body;
+  try {
+    return parse(body); // the command line, plugins and schedules set no content type
+  } catch {
+    return body;
+  }
+}
+
+/** A message that a handler works on. */
+export class Message<Body = unknown> {
+  /** Parsed JSON, a string or bytes, as it was sent. */
+  readonly body: Body;
+  readonly id: string;
+  /** Empty without a session. */
+  readonly sessionId: string;
+  readonly type: string;
+  readonly properties: Properties;
+  /** Failed deliveries plus one. */
+  readonly attempt: number;
+  readonly #raw: wire.Message;
+  readonly #lock: Lock;
+
+  /** @internal */
+  constructor(raw: wire.Message, lock: Lock) {
+    this.body = decodeBody(raw) as Body;
+    this.id = raw.message_id;
+    this.sessionId = raw.session_id;
+    this.type = raw.message_type;
+    this.properties = raw.properties as Properties;
+    this.attempt = raw.delivery_count;
+    this.#raw = raw;
+    this.#lock = lock;
+  }
+
+  /** All fields, with the API's names. */
+  get raw(): wire.Message {
+    return this.#raw;
+  }
+
+  /** The body, undecoded. */
+  get bytes(): Uint8Array {
+    return fromBase64(this.#raw.body_base64);
+  }
+
+  /**
+   * Aborts when the handler should stop. The reason is a ParleyError with the code JobCancelled, MessageLockLost or WorkerStopped. The message is
+   * then not completed, even if the handler returns.
+   */
+  get signal(): AbortSignal {
+    return this.#lock.signal;
+  }
+
+  /** Reports a job's progress, as JSON of at most 1 KiB. It never waits: the latest is stored once a second, and at the end. */
+  get progress(): (value: unknown) => void {
+    return (value) => {
+      if (!this.#lock.isJob) throw new ParleyError("NotAJobQueue", "only a job has progress; give the queue the setting jobs: {}");
+      const text = jsonOnly("progress", value);
+      if (utf8(text).length > maxProgressBytes) throw new ParleyError("JobDataSizeExceeded", "progress may have at most 1 KiB of JSON");
+      this.#lock.progress = text;
+    };
+  }
+}

@@ -1,0 +1,40 @@
+// One listener for each signal serves all workers, and exists only while there are any.
+
+interface Stoppable {
+  drain(): Promise<void>;
+  interrupt(): void;
+}
+
+const exitCodes = { SIGINT: 130, SIGTERM: 143 } as const;
+/** npm and other launchers forward a signal that the process has already got, so only a later one is a second request. */
+const repeatAfter = 1000;
+/** For the program's own cleanup after its workers have drained. */
+const cleanupTime = 3000;
+
+const workers = new Set<Stoppable>();
+let firstSignalAt: number | undefined;
+
+function onSignal(signal: keyof typeof exitCodes): void {
+  if (firstSignalAt !== undefined && performance.now() - firstSignalAt > repeatAfter) for (const worker of workers) worker.interrupt();
+  firstSignalAt ??= performance.now();
+  // A listener turns off Node's exit on the signal. If the program has none of its own, an open server or pool must not keep it alive.
+  const programHandlesIt = process.listenerCount(signal) > 1;
+  void Promise.all([...workers].map((worker) => worker.drain())).then(() => {
+    if (!programHandlesIt) setTimeout(() => process.exit(exitCodes[signal]), cleanupTime).unref();
+  });
+}
+
+/** Drains the worker on SIGTERM and SIGINT. Returns the function that unregisters it. */
+export function drainOnSignals(worker: Stoppable): () => void {
+  if (!globalThis.process?.prependListener) return () => {};
+  const signals = Object.keys(exitCodes) as (keyof typeof exitCodes)[];
+  // Going first, it still counts the program's listeners that were added with once.
+  if (workers.size === 0) for (const signal of signals) process.prependListener(signal, onSignal as NodeJS.SignalsListener);
+  workers.add(worker);
+  return () => {
+    workers.delete(worker);
+    if (workers.size > 0) return;
+    for (const signal of signals) process.off(signal, onSignal);
+    firstSignalAt = undefined;
+  };
+}

@@ -1,0 +1,38 @@
+// OpenTelemetry registers itself in a global, so that several copies of its API can share one SDK. Reading that needs no import, which a bundler
+// would fail to resolve where the package is absent.
+
+type Carrier = Record<string, unknown>;
+
+interface OpenTelemetry {
+  context?: { active(): unknown; with<T>(context: unknown, run: () => T): T };
+  propagation?: {
+    inject(context: unknown, carrier: Carrier, setter: object): void;
+    extract(context: unknown, carrier: Carrier, getter: object): unknown;
+  };
+}
+
+const registry = Symbol.for("opentelemetry.js.api.1");
+const w3cHeaders = ["traceparent", "tracestate", "baggage"];
+
+function openTelemetry(): OpenTelemetry {
+  return (globalThis as { [registry]?: OpenTelemetry })[registry] ?? {};
+}
+
+/** The W3C headers of the active trace context. */
+export function traceHeaders(): Record<string, string> {
+  const { context, propagation } = openTelemetry();
+  const headers: Record<string, string> = {};
+  const set = (_: Carrier, name: string, value: string) => {
+    if (w3cHeaders.includes(name)) headers[name] = value;
+  };
+  if (context) propagation?.inject(context.active(), headers, { set });
+  return headers;
+}
+
+const getter = { keys: Object.keys, get: (carrier: Carrier, name: string) => carrier[name] };
+
+/** Runs a function in the trace context that a message's properties carry. */
+export function inTraceOf<T>(properties: Carrier, run: () => T): T {
+  const { context, propagation } = openTelemetry();
+  return context && propagation ? context.with(propagation.extract(context.active(), properties, getter), run) : run();
+}

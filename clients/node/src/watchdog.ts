@@ -1,0 +1,85 @@
+import type { Worker as Thread } from "node:worker_threads";
+import type { Lock } from "./locks.js";
+import type { Transport } from "./transport.js";
+
+// The thread's program is a string, so that a bundler neither rewrites it nor has a second file to find. It renews each lock that the main thread
+// has not renewed for 60% of its duration.
+const program = `
+const { parentPort, workerData: { url, authorization, lastRenewal } } = process.getBuiltinModule("node:worker_threads");
+const now = () => performance.timeOrigin + performance.now();
+const locks = new Map();
+let timer;
+parentPort.on("message", ({ renewed = [], forget = [] }) => {
+  for (const [token, renewedAt, duration] of renewed) locks.set(token, { token, renewedAt, duration });
+  for (const token of forget) locks.delete(token);
+  timer ??= setTimeout(check, 100);
+});
+async function renew(batch) {
+  const sentAt = now();
+  const response = await fetch(url, {
+    method: "POST",
+    headers: { authorization },
+    body: JSON.stringify({ items: batch.map(({ token }) => ({ lock_token: token, action: "renew" })) }),
+    signal: AbortSignal.timeout(Math.ceil(Math.max(batch[0].duration / 6, 1000))),
+  });
+  for (const [i, { error }] of (await response.json()).items.entries()) {
+    if (!error) lastRenewal[0] = batch[i].renewedAt = sentAt;
+    else if (error.status < 500) locks.delete(batch[i].token);
+  }
+}
+async function check() {
+  const due = [...locks.values()].filter((lock) => now() - lock.renewedAt > 0.6 * lock.duration);
+  let pause = 100;
+  try {
+    while (due.length > 0) await renew(due.splice(0, 100));
+  } catch {
+    pause = 500; // the main thread reports an outage
+  }
+  timer = locks.size > 0 ? setTimeout(check, pause) : undefined;
+}
+`;
+
+/** A thread that keeps locks while a handler blocks the event loop. It is off where there are no threads, and with a custom fetch, which it cannot call. */
+export class Watchdog {
+  #thread: Thread | undefined;
+  #lastRenewal: Float64Array<ArrayBufferLike> | undefined;
+
+  constructor(transport: Transport, path: string, report: (error: unknown) => void) {
+    const failed = (cause: unknown) => {
+      this.#thread = undefined;
+      report(new Error("the thread that renews locks while the event loop is blocked is not running", { cause }));
+    };
+    const threads = globalThis.process?.getBuiltinModule?.("node:worker_threads");
+    if (!threads || transport.customFetch) return;
+    try {
+      this.#lastRenewal = new Float64Array(new SharedArrayBuffer(8));
+      const workerData = { url: transport.url + path, authorization: transport.authorization, lastRenewal: this.#lastRenewal };
+      this.#thread = new threads.Worker(program, { eval: true, workerData, execArgv: [] }).on("error", failed);
+      this.#thread.unref();
+    } catch (cause) {
+      failed(cause);
+    }
+  }
+
+  get isRunning(): boolean {
+    return this.#thread !== undefined;
+  }
+
+  /** When the thread last renewed a lock. */
+  get lastRenewal(): number {
+    return this.#lastRenewal?.[0] ?? 0;
+  }
+
+  renewed(locks: Lock[]): void {
+    if (locks.length > 0) this.#thread?.postMessage({ renewed: locks.map((lock) => [lock.token, lock.renewedAt, lock.duration]) });
+  }
+
+  forget(locks: Lock[]): void {
+    if (locks.length > 0) this.#thread?.postMessage({ forget: locks.map((lock) => lock.token) });
+  }
+
+  close(): void {
+    void this.#thread?.terminate();
+    this.#thread = undefined;
+  }
+}

@@ -1,0 +1,201 @@
+import { DeadLetter, errorText, isDenied, isTransient, ParleyError, requestedSettlement, type Settlement } from "./errors.js";
+import { jsonOnly } from "./json.js";
+import { Lock, Locks, lockDuration, maxBatch } from "./locks.js";
+import { Message } from "./message.js";
+import { rejectUnknown } from "./outgoing.js";
+import { drainOnSignals } from "./shutdown.js";
+import { atMost, backoff, checkMilliseconds, nextTurn, now, sleep } from "./time.js";
+import { inTraceOf } from "./trace.js";
+import { longPoll, queuePath, type Transport } from "./transport.js";
+import type * as wire from "./wire.js";
+
+export interface WorkOptions {
+  /** How many handlers run at once; default 1. */
+  concurrency?: number | undefined;
+  /** How long running handlers get to finish when the worker stops, in milliseconds; default 25,000. Then their signals abort. */
+  drainTimeout?: number | undefined;
+  /** Whether SIGTERM and SIGINT drain the worker; default true. */
+  handleSignals?: boolean | undefined;
+  /** Gets what a handler throws, with its message, and the worker's own errors. The default is console.error. */
+  onError?: ((error: unknown, message?: Message) => unknown) | undefined;
+}
+
+/** A younger poll may be about to return messages. Aborting it would leave them locked, and their expiry counts as a failure. */
+const idlePollAge = 500;
+/** For interrupted handlers to return, and for their messages to be released. */
+const interruptGrace = 2000;
+
+/** A running worker. */
+export class Worker {
+  /** Resolves once the worker has drained. It rejects if the worker cannot go on, as when its token is revoked. */
+  readonly done: Promise<void>;
+
+  readonly #transport: Transport;
+  readonly #queue: string;
+  readonly #handler: (message: Message) => unknown;
+  readonly #concurrency: number;
+  readonly #onError: WorkOptions["onError"];
+  readonly #locks: Locks;
+  readonly #stopping = new AbortController();
+  readonly #impatient = new AbortController();
+  readonly #poll = new AbortController();
+  #polledAt = 0;
+  #running = 0;
+  #fatal: unknown;
+
+  /** @internal */
+  constructor(transport: Transport, queue: string, handler: (message: Message) => unknown, options: WorkOptions) {
+    const { concurrency = 1, drainTimeout = 25_000, handleSignals = true, onError, ...rest } = options;
+    rejectUnknown(rest);
+    checkMilliseconds("drainTimeout", drainTimeout);
+    if (!Number.isInteger(concurrency) || concurrency < 1)
+      throw new TypeError(`concurrency must be an integer above 0, got ${concurrency}`);
+    if (typeof handler !== "function") throw new TypeError("the handler must be a function");
+    this.#transport = transport;
+    this.#queue = queue;
+    this.#handler = handler;
+    this.#concurrency = concurrency;
+    this.#onError = onError;
+    this.#locks = new Locks(
+      transport,
+      `${queuePath(queue)}/settle`,
+      (error) => this.#report(error),
+      (error) => this.#fail(error),
+    );
+    const unregister = handleSignals ? drainOnSignals({ drain: () => this.close(), interrupt: () => this.#impatient.abort() }) : undefined;
+    this.done = this.#run(drainTimeout).finally(unregister);
+    this.done.catch(() => {}); // onError has it, so a program that does not await done should not crash
+  }
+
+  /** Stops receiving, and resolves once the running handlers have finished and their messages are settled. It never rejects. */
+  async close(): Promise<void> {
+    this.#stop();
+    await this.done.catch(() => {});
+  }
+
+  #stop(): void {
+    this.#stopping.abort();
+    this.#locks.changes.notify();
+  }
+
+  /** Without a valid token or a queue no lock can be kept, so nothing is left to drain. */
+  #fail(error: unknown): void {
+    if (this.#fatal !== undefined) return;
+    this.#fatal = error;
+    this.#report(error);
+    this.#interruptHandlers();
+    this.#impatient.abort();
+    this.#locks.close();
+    this.#stop();
+  }
+
+  #interruptHandlers(): void {
+    this.#locks.interruptAll(new ParleyError("WorkerStopped", "the worker has stopped, and the message will be delivered again"));
+  }
+
+  async #run(drainTimeout: number): Promise<void> {
+    const { changes } = this.#locks;
+    const receiving = this.#receive().catch((error) => this.#fail(error));
+    await changes.until(() => this.#stopping.signal.aborted);
+    const drained = receiving.then(() => changes.until(() => this.#running === 0 && this.#locks.size === 0));
+    const pollEnded = atMost(this.#polledAt + idlePollAge - now(), receiving).then(() => this.#poll.abort());
+    await atMost(drainTimeout, drained, this.#impatient.signal);
+    this.#interruptHandlers();
+    await Promise.all([pollEnded, atMost(interruptGrace, drained)]);
+    const left = this.#locks.size;
+    if (left > 0)
+      this.#report(new ParleyError("WorkerStopped", `${left} unfinished messages will be delivered again when their locks expire`));
+    this.#locks.close();
+    if (this.#fatal !== undefined) throw this.#fatal;
+  }
+
+  /** Receiving overlaps settling, but stops when settlements fall behind. */
+  #room(): number {
+    return Math.min(this.#concurrency - this.#running, 2 * this.#concurrency - this.#locks.size, maxBatch);
+  }
+
+  async #receive(): Promise<void> {
+    const { signal: stopping } = this.#stopping;
+    let hasConnected = false;
+    let lastFailure = "";
+    for (let failures = 0; ; ) {
+      await this.#locks.changes.until(() => this.#room() > 0 || stopping.aborted);
+      await nextTurn();
+      if (stopping.aborted) return;
+      // The first poll returns at once, to tell a wrong queue name from one that is deleted later.
+      const wait: number = hasConnected ? longPoll : 0;
+      this.#polledAt = now();
+      try {
+        const received = await this.#transport.once<wire.ListMessage>({
+          method: "POST",
+          path: `${queuePath(this.#queue)}/receive?one_per_group=true&max=${this.#room()}&wait=${wait}ms`,
+          signal: this.#poll.signal,
+          timeout: wait + this.#transport.attemptTimeout,
+        });
+        const isCutShort = received.items.length === 0 && now() - this.#polledAt < wait / 2; // by a host that shuts down
+        [hasConnected, lastFailure, failures] = [true, "", isCutShort ? failures + 1 : 0];
+        await this.#start(received);
+      } catch (error) {
+        if (this.#poll.signal.aborted) return;
+        if (!(error instanceof ParleyError) || isDenied(error)) throw error;
+        if (!hasConnected && !isTransient(error) && error.code !== "QueueDisabled") throw error;
+        if (error.code !== lastFailure) this.#report(error);
+        [lastFailure, failures] = [error.code, now() - this.#polledAt > longPoll / 4 ? 1 : failures + 1];
+      }
+      if (failures > 0) await sleep(backoff(failures), stopping);
+    }
+  }
+
+  async #start({ items, time, are_jobs = false }: wire.ListMessage): Promise<void> {
+    const [first] = items;
+    if (!first || this.#fatal !== undefined) return;
+    const duration = lockDuration(first.locked_until, time);
+    // The locks began at some time since the poll did, and the answer may have waited unread behind a blocked event loop.
+    const age = now() - this.#polledAt;
+    const isFresh = age < duration / 2;
+    const locks = items.map(
+      (raw) => new Lock(raw.lock_token ?? "", raw.message_id, are_jobs, duration, isFresh ? this.#polledAt : now() - duration / 2),
+    );
+    this.#locks.hold(locks);
+    if (!isFresh) await this.#locks.confirm(locks);
+    for (const [i, lock] of locks.entries()) {
+      if (this.#stopping.signal.aborted || lock.interruption) this.#locks.settle(lock, { action: "release" });
+      else void this.#handle(items[i] as wire.Message, lock);
+    }
+  }
+
+  async #handle(raw: wire.Message, lock: Lock): Promise<void> {
+    this.#running++;
+    let message: Message | undefined;
+    let settlement: Settlement;
+    try {
+      const decoded = new Message(raw, lock);
+      message = decoded;
+      const handler = this.#handler;
+      const result = await inTraceOf(raw.properties, () => handler(decoded));
+      settlement = lock.isJob && result !== undefined ? completionWith(result) : { action: "complete" };
+    } catch (error) {
+      const requested = requestedSettlement(error);
+      if (!lock.interruption && (!requested || !message)) this.#report(error, message);
+      settlement = requested ?? { action: "abandon", description: errorText(error) };
+    }
+    this.#running--;
+    // An interrupted handler may return with its work half done.
+    this.#locks.settle(lock, lock.interruption ? { action: "release" } : settlement);
+    this.#locks.changes.notify();
+  }
+
+  #report(error: unknown, message?: Message): void {
+    const log = (error: unknown) => console.error(`parley: ${this.#queue}${message ? `, message ${message.id}` : ""}:`, error);
+    const onError = this.#onError ?? log;
+    (async () => onError(error, message))().catch(log);
+  }
+}
+
+function completionWith(result: unknown): Settlement {
+  try {
+    return { action: "complete", result: jsonOnly("a job's result", result) };
+  } catch (error) {
+    throw new DeadLetter("InvalidResult", errorText(error));
+  }
+}

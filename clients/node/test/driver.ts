@@ -1,0 +1,136 @@
+// The Node side of the scenarios in internal/testkit/clients, which describes the orders and events.
+import { createInterface } from "node:readline";
+import { setTimeout as sleep } from "node:timers/promises";
+import { context, propagation, trace } from "@opentelemetry/api";
+import { AsyncLocalStorageContextManager } from "@opentelemetry/context-async-hooks";
+import { W3CTraceContextPropagator } from "@opentelemetry/core";
+import { Client, DeadLetter, enqueue, type Message, ParleyError, Postpone, verifyPush, type Worker } from "parley-client";
+
+// biome-ignore lint/suspicious/noExplicitAny: orders are untyped JSON
+type Order = any;
+
+context.setGlobalContextManager(new AsyncLocalStorageContextManager().enable());
+propagation.setGlobalPropagator(new W3CTraceContextPropagator());
+
+function emit(line: object): void {
+  const tag = function (this: Order, key: string, value: unknown) {
+    if (this[key] instanceof Uint8Array) return { $bytes: Buffer.from(this[key]).toString("base64") };
+    return typeof value === "bigint" ? { $int: String(value) } : value;
+  };
+  console.log(JSON.stringify(line, tag));
+}
+
+function untag(_: string, value: Order): unknown {
+  if (value?.$bytes !== undefined) return Buffer.from(value.$bytes, "base64");
+  return value?.$int !== undefined ? BigInt(value.$int) : value;
+}
+
+function camelCase(options: object = {}): Order {
+  const entries = Object.entries(options).map(([name, value]) => [
+    name.replace(/_(.)/g, (_, letter) => letter.toUpperCase()),
+    name === "scheduled_time" ? new Date(value) : value,
+  ]);
+  return Object.fromEntries(entries);
+}
+
+const seen = new Set<string>();
+
+async function handle({ queue, ms: defaultMs = 0 }: Order, message: Message): Promise<unknown> {
+  const { body, id, sessionId, properties, attempt, signal, progress } = message;
+  const traceId = trace.getSpanContext(context.active())?.traceId ?? "";
+  emit({ queue, event: "started", id, session_id: sessionId, body, properties, attempt, trace_id: traceId });
+  const ms = Number(properties.ms ?? defaultMs);
+  const isNew = !seen.has(queue + id);
+  seen.add(queue + id);
+  try {
+    switch (properties.do) {
+      case "throw":
+        throw new Error("no luck: größe \ud800");
+      case "dead-letter":
+        throw new DeadLetter("Hopeless", "it will never work");
+      case "postpone":
+        if (Number(properties["parley.postponements"] ?? 0) < 2) throw new Postpone(ms, "busy");
+        return body;
+      case "block":
+        await sleep(1);
+        for (const end = Date.now() + ms; Date.now() < end; ) Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, ms);
+        return body;
+      case "bad-result":
+        return () => {};
+      case "large-result":
+        return "x".repeat(Number(properties.size));
+      case "progress":
+        progress({ step: 1 });
+        await sleep(ms, undefined, { signal }).catch(() => {});
+        progress({ step: 2 });
+        return body;
+      default:
+        if (ms > 0 && isNew) await sleep(ms, undefined, { signal }).catch(() => {});
+        return body;
+    }
+  } finally {
+    emit({ queue, event: signal.aborted ? "interrupted" : "finished", id });
+  }
+}
+
+const workers = new Map<string, Worker>();
+
+async function perform(order: Order): Promise<unknown> {
+  const { op, queue, body, name } = order;
+  const client = new Client(order.client);
+  const options = camelCase(order.options);
+  const job = () => client.job(queue, name, order.uid);
+  switch (op) {
+    case "send":
+      return client.send(queue, body, options);
+    case "send_batch":
+      return client.sendBatch(queue, body.map(camelCase), options);
+    case "start_job":
+      return client.startJob(queue, body, options);
+    case "result":
+      return job().result(options);
+    case "signal":
+      return job().signal(order.signal, body, options);
+    case "cancel":
+      return job().cancel();
+    case "watch":
+      for await (const { status, progress } of job().watch()) emit({ queue, event: "state", status, body: progress });
+      return null;
+    case "set_schedule":
+      return client.setSchedule(name, queue, body, options);
+    case "delete_schedule":
+      return client.deleteSchedule(name);
+    case "verify":
+      return verifyPush(name, order.headers, body);
+    case "enqueue": {
+      const connection = new (await import("pg")).default.Client(order.database);
+      await connection.connect();
+      await connection.query("BEGIN");
+      await enqueue(connection, queue, body, options);
+      await connection.query(name);
+      return connection.end();
+    }
+    case "work": {
+      const onError = (error: unknown) => emit({ queue, event: "error", body: String(error) });
+      const worker = client.work(queue, (message) => handle(order, message), { ...options, onError });
+      workers.set(queue, worker);
+      return worker.done;
+    }
+    case "stop":
+      return workers.get(queue)?.close();
+  }
+  throw new Error(`unknown op ${op}`);
+}
+
+createInterface({ input: process.stdin }).on("line", (line) => {
+  const order = JSON.parse(line, untag);
+  context
+    .with(propagation.extract(context.active(), order), () => perform(order))
+    .then(
+      (value) => emit({ reply: order.number, body: value ?? null }),
+      (error) => {
+        const code = error instanceof ParleyError ? error.code : "Rejected";
+        emit({ reply: order.number, code, body: String(error), idempotency_key: error.idempotencyKey });
+      },
+    );
+});

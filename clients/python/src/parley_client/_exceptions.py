@@ -1,0 +1,37 @@
+from ._time import Duration, duration_text
+
+
+class ParleyError(Exception):
+    """An error of a Parley host, or of the way to it. The module errors has a subclass for each code."""
+
+    def __init__(self, message: str, code: str = "", status: int = 0) -> None:
+        super().__init__(message)
+        self.code = code or type(self).__name__
+        """The reason. A newer host may send one that has no subclass."""
+        self.status = status
+        """The HTTP status, or 0 without an answer."""
+        self.idempotency_key: str | None = None
+        """Of a failed send. Pass it to a repeat within five minutes, and the message is stored only once."""
+        self._retry_after = 0.0
+
+
+class DeadLetter(Exception):
+    """Raise it in a handler to move the message to the dead-letter queue, without a retry."""
+
+    def __init__(self, reason: str, description: str = "") -> None:
+        super().__init__(reason, description)
+        self.reason = reason
+        self.description = description
+
+
+class Postpone(Exception):
+    """Raise it in a handler to get the message again later, without counting a failure.
+
+    The default delay is 1 s, doubling with each postponement to 5 min.
+    """
+
+    def __init__(self, delay: Duration = 0, description: str = "") -> None:
+        super().__init__(delay, description)
+        self._delay_text = duration_text("delay", delay)
+        self.delay = delay
+        self.description = description

@@ -1,0 +1,76 @@
+import base64
+import json
+import re
+import threading
+from typing import Any, Generic
+
+from typing_extensions import TypeVar
+
+from . import _wire, errors
+from ._exceptions import DeadLetter
+from ._locks import Lock
+from ._outgoing import to_json
+
+Body = TypeVar("Body", default=Any)
+
+_MAX_PROGRESS_BYTES = 1024
+_JSON_TYPE = re.compile(r"application/([^;]*\+)?json\s*(;|$)")
+
+
+def _reject_constant(text: str) -> None:
+    raise ValueError(f"{text} is not JSON")
+
+
+def _decode(raw: _wire.Message) -> Any:
+    content_type, text = raw["content_type"].lower(), raw.get("body")
+    is_json = _JSON_TYPE.match(content_type)
+    if not is_json and (text is None or content_type.startswith("application/octet-stream")):
+        return base64.b64decode(raw["body_base64"])
+    if content_type.startswith("text/"):
+        return text
+    try:
+        return json.loads(text or "", parse_constant=_reject_constant)  # the command line, plugins and schedules set no content type
+    except (ValueError, RecursionError) as error:
+        if is_json:
+            raise DeadLetter("MalformedBody", f"the content type is {content_type}, but the body is not JSON: {error}") from error
+        return text
+
+
+class Message(Generic[Body]):
+    """A message that a handler works on. Its type parameter is not checked at run time."""
+
+    def __init__(self, raw: _wire.Message, lock: Lock) -> None:
+        self.body: Body = _decode(raw)
+        """Parsed JSON, a str or bytes, as it was sent."""
+        self.id = raw["message_id"]
+        self.session_id = raw["session_id"]
+        """Empty without a session."""
+        self.type = raw["message_type"]
+        self.properties = raw["properties"]
+        self.attempt = raw["delivery_count"]
+        """Failed deliveries plus one."""
+        self.raw = raw
+        """All fields, with the API's names."""
+        self.cancelled: threading.Event = lock.interrupted
+        """Set when the handler should stop: its job was cancelled, its lock is lost, or the worker has stopped waiting for it.
+
+        The message is then not completed, even if the handler returns. An asyncio handler's task is also cancelled.
+        """
+        self._lock = lock
+
+    def __repr__(self) -> str:
+        return f"Message(id={self.id!r}, attempt={self.attempt})"
+
+    @property
+    def bytes(self) -> bytes:
+        """The body, undecoded."""
+        return base64.b64decode(self.raw["body_base64"])
+
+    def progress(self, value: object) -> None:
+        """Reports a job's progress, as JSON of at most 1 KiB. It never waits: the latest is stored once a second, and at the end."""
+        if not self._lock.is_job:
+            raise errors.NotAJobQueue("only a job has progress; give the queue the setting jobs: {}")
+        text = to_json(value)
+        if len(text.encode()) > _MAX_PROGRESS_BYTES:
+            raise errors.JobDataSizeExceeded("progress may have at most 1 KiB of JSON")
+        self._lock.progress = text

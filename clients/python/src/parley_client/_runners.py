@@ -1,0 +1,105 @@
+"""Where handlers run: in threads, or as tasks of the caller's event loop."""
+
+import asyncio
+import contextlib
+import contextvars
+import inspect
+import queue
+import threading
+from collections.abc import Awaitable, Callable
+from typing import Any
+
+from ._message import Message
+from ._trace import in_trace_of
+from ._worker import Attempt
+
+_NEEDS_ASYNC = "an async handler needs AsyncClient"
+
+
+def _reject_generator(handler: object) -> None:
+    if not callable(handler) or inspect.isgeneratorfunction(handler) or inspect.isasyncgenfunction(handler):
+        raise TypeError("the handler must be a function that returns, not a generator")
+
+
+class ThreadRunner:
+    """Its threads are daemons, unlike those of ThreadPoolExecutor, so that a handler that hangs cannot keep the process from exiting."""
+
+    def __init__(self, handler: Callable[[Message[Any]], object]) -> None:
+        _reject_generator(handler)
+        if inspect.iscoroutinefunction(handler):
+            raise TypeError(_NEEDS_ASYNC)
+        self._handler = handler
+        self._attempts: queue.SimpleQueue[Attempt | None] = queue.SimpleQueue()
+        self._idle = threading.Semaphore(0)
+        self._threads = 0
+
+    def run(self, attempt: Attempt) -> None:
+        if not self._idle.acquire(blocking=False):
+            self._threads += 1
+            threading.Thread(target=self._thread, name=f"parley handler {self._threads}", daemon=True).start()
+        self._attempts.put(attempt)
+
+    def close(self) -> None:
+        for _ in range(self._threads):
+            self._attempts.put(None)
+
+    def _thread(self) -> None:
+        while attempt := self._attempts.get():
+            try:
+                result = contextvars.Context().run(self._call, attempt.message)  # so that no message inherits another's variables
+            except BaseException as error:
+                self._idle.release()
+                attempt.raised(error)
+            else:
+                self._idle.release()
+                attempt.returned(result)
+
+    def _call(self, message: Message[Any]) -> object:
+        with in_trace_of(message.properties):
+            result = self._handler(message)
+        if inspect.iscoroutine(result):  # as from a lambda; the work has not been done
+            result.close()
+            raise TypeError(_NEEDS_ASYNC)
+        return result
+
+
+class TaskRunner:
+    def __init__(self, handler: Callable[[Message[Any]], Awaitable[object]]) -> None:
+        _reject_generator(handler)
+        self._handler = handler
+        self._loop = asyncio.get_running_loop()
+        self._context = contextvars.copy_context()
+        self.is_cancelled = False
+        self._tasks: dict[Attempt, asyncio.Task[object]] = {}
+
+    def run(self, attempt: Attempt) -> None:
+        attempt.lock.on_interrupt = lambda: self._soon(self._cancel, attempt)
+        self._soon(self._start, attempt)
+
+    def _soon(self, callback: Callable[[Attempt], None], attempt: Attempt) -> None:
+        with contextlib.suppress(RuntimeError):  # the loop is closed
+            self._loop.call_soon_threadsafe(callback, attempt, context=self._context)
+
+    def _start(self, attempt: Attempt) -> None:
+        task = self._tasks[attempt] = self._loop.create_task(self._call(attempt.message))
+        task.add_done_callback(lambda _: self._finish(attempt))
+
+    def _cancel(self, attempt: Attempt) -> None:
+        if task := self._tasks.get(attempt):
+            task.cancel()
+
+    def _finish(self, attempt: Attempt) -> None:
+        task = self._tasks.pop(attempt)
+        if task.cancelled() and self.is_cancelled:  # asyncio.run cancels every task at its end, which is no fault of the message
+            attempt.lock.interrupted.set()
+        try:
+            result = task.result()
+        except BaseException as error:
+            attempt.raised(error)
+        else:
+            attempt.returned(result)
+
+    async def _call(self, message: Message[Any]) -> object:
+        with in_trace_of(message.properties):
+            result = self._handler(message)
+            return await result if inspect.isawaitable(result) else result

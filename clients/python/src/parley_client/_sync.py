@@ -1,0 +1,157 @@
+import concurrent.futures
+import contextlib
+import threading
+import time
+from collections.abc import Callable, Generator, Iterable, Mapping
+from typing import Any, cast
+
+from typing_extensions import Self, Unpack
+
+from . import _calls, _wire, errors
+from ._exceptions import ParleyError
+from ._message import Message
+from ._outgoing import BatchMessage, JobOptions, MessageOptions, Properties
+from ._runners import ThreadRunner
+from ._signals import drain_on_signals
+from ._time import Duration
+from ._transport import Transport
+from ._worker import Worker
+
+
+class Job(_calls.JobHandle):
+    """A handle of one job."""
+
+    def __init__(self, transport: Transport, queue: str, id: str, uid: str | None, duplicate: bool = False) -> None:
+        super().__init__(queue, id, uid, duplicate)
+        self._transport = transport
+
+    def state(self) -> _wire.Job:
+        return self._seen(self._transport.retrying(self._call("GET")))
+
+    def result(self, timeout: Duration | None = None) -> Any:
+        """Waits for the job's end, through outages. It raises JobFailed, JobCancelled or JobTimeout, which does not stop the job."""
+        waiting = _calls.JobWait(self, timeout)
+        self._identify()
+        while True:
+            call, wait = waiting.poll()
+            try:
+                if _calls.has_ended(state := self._transport.once(call, wait + self._transport.settings.attempt_timeout)):
+                    return _calls.result_of(state)
+            except ParleyError as error:
+                if not _calls.is_transient(error):
+                    raise
+            time.sleep(waiting.pause())
+
+    def watch(self) -> Generator[_wire.Job, None, None]:
+        """Yields the job, and then each change of its status or progress, until it ends. It reconnects after an outage."""
+        self._identify()
+        events = _calls.JobEvents()
+        while True:
+            try:
+                with contextlib.closing(self._transport.stream(self._call("GET", "/stream"))) as chunks:
+                    for chunk in chunks:
+                        for state in events.feed(chunk):
+                            yield state
+                            if _calls.has_ended(state):
+                                return
+            except ParleyError as error:
+                if not _calls.is_transient(error):
+                    raise
+            time.sleep(events.pause_before_reconnect())
+
+    def signal(self, name: str, value: object = None, *, idempotency_key: str | None = None) -> _wire.Job:
+        """Sends a named JSON value to a workflow. Retries deliver it once."""
+        return self._seen(self._transport.retrying(self._signal_call(name, value, idempotency_key)))
+
+    def cancel(self) -> _wire.Job:
+        """Cancels the job. The state has is_cancelling if its handler has not stopped within 3 s."""
+        self._identify()  # or a retry could cancel the next job with this id
+        return self._seen(self._transport.retrying(self._call("POST", "/cancel")))
+
+    def _identify(self) -> None:
+        """Fails within the client's timeout, so that a wrong URL is not taken for an outage."""
+        if not self.uid:
+            self.state()
+
+
+class Client:
+    """A client of one Parley namespace. Threads may share it, and it survives a fork.
+
+    url and token default to PARLEY_URL and PARLEY_TOKEN. A call is retried for timeout seconds, and one attempt gets a third of that.
+    httpx_options, such as verify or proxy, go to both httpx.Client and httpx.AsyncClient.
+    """
+
+    def __init__(
+        self, url: str | None = None, token: str | None = None, *, timeout: Duration = 30, httpx_options: Mapping[str, Any] | None = None
+    ) -> None:
+        self._settings = _calls.Settings(url, token, timeout, httpx_options)
+        self._transport = Transport(self._settings)
+
+    def __enter__(self) -> Self:
+        return self
+
+    def __exit__(self, *_: object) -> None:
+        self.close()
+
+    def close(self) -> None:
+        """Closes the connections. A later call opens new ones."""
+        self._transport.close()
+
+    def send(self, queue: str, body: object, *, idempotency_key: str | None = None, **options: Unpack[MessageOptions]) -> _wire.Receipt:
+        """Sends bytes, a str or a JSON value to a queue or a topic, and returns once the message is stored.
+
+        Sends with one idempotency_key store one message. By default the key covers only this call's retries.
+        """
+        return cast(_wire.Receipt, self._transport.retrying(self._settings.send(queue, [(body, options)], idempotency_key))["receipts"][0])
+
+    def send_batch(self, queue: str, messages: Iterable[BatchMessage], *, idempotency_key: str | None = None) -> list[_wire.Receipt]:
+        """Sends up to 1,000 messages in order, all or none."""
+        batch = _calls.split_batch(messages)
+        return self._transport.retrying(self._settings.send(queue, batch, idempotency_key))["receipts"] if batch else []
+
+    def start_job(self, queue: str, body: object, *, idempotency_key: str | None = None, **options: Unpack[JobOptions]) -> Job:
+        """Starts a job. If an unfinished job has the id, it returns that one, with duplicate set."""
+        started: _wire.Job = self._transport.retrying(self._settings.start_job(queue, body, options, idempotency_key))
+        return Job(self._transport, queue, started["id"], started["uid"], started.get("duplicate", False))
+
+    def job(self, queue: str, id: str, uid: str | None = None) -> Job:
+        """Names a job that was started elsewhere. Without uid it is the id's oldest unfinished job, or else its latest."""
+        return Job(self._transport, queue, id, uid)
+
+    def set_schedule(
+        self, name: str, queue: str, body: object, *, cron: str, time_zone: str = "", type: str = "", properties: Properties | None = None
+    ) -> _wire.Schedule:
+        """Creates or replaces a schedule that sends the body, as JSON. It needs a manage token."""
+        return cast(_wire.Schedule, self._transport.retrying(_calls.set_schedule(name, queue, body, cron, time_zone, type, properties)))
+
+    def delete_schedule(self, name: str) -> None:
+        """Deletes a schedule, if it exists."""
+        with contextlib.suppress(errors.MessagingEntityNotFound):
+            self._transport.retrying(_calls.delete_schedule(name))
+
+    def work(
+        self,
+        queue: str,
+        handler: Callable[[Message[Any]], object],
+        concurrency: int = 1,
+        *,
+        drain_timeout: Duration = 25,
+        handle_signals: bool = True,
+        stop: threading.Event | None = None,
+    ) -> None:
+        """Handles messages in up to concurrency threads, until SIGTERM, SIGINT or stop. Then running handlers get drain_timeout to finish.
+
+        A handler that returns completes its message, and the value is a job's result. One that raises abandons it for a retry, unless it
+        raises DeadLetter or Postpone. work itself raises only if it cannot go on, as when its token is revoked.
+        """
+        runner = ThreadRunner(handler)
+        worker = Worker(self._settings, queue, runner.run, concurrency, drain_timeout)
+        with drain_on_signals(worker, handle_signals), contextlib.closing(runner):
+            worker.start()
+            try:
+                # Python runs signal handlers only in the main thread, and a signal that another thread got does not wake it.
+                while not concurrent.futures.wait([worker.done], 0.1).done and not (stop and stop.is_set()):
+                    pass
+            finally:
+                worker.drain()
+                worker.done.result()

@@ -1,0 +1,206 @@
+"""A worker's I/O runs on an event loop in a thread of its own, so that no handler can keep it from renewing locks."""
+
+import asyncio
+import concurrent.futures
+import contextlib
+import threading
+import time
+from collections.abc import Awaitable, Callable
+from typing import Any
+
+from . import _wire, errors
+from ._calls import LONG_POLL, Call, Settings, is_denied, is_transient, queue_path
+from ._exceptions import DeadLetter, ParleyError, Postpone
+from ._locks import MAX_BATCH, Lock, Locks, clip, lock_duration, log
+from ._message import Message
+from ._outgoing import to_json
+from ._time import Duration, backoff, seconds
+from ._transport import AsyncTransport
+
+# A younger poll may be about to return messages. Cancelling it would leave them locked, and their expiry counts as a failure.
+_IDLE_POLL_AGE = 0.5
+_INTERRUPT_GRACE = 2  # for interrupted handlers to return, and for their messages to be released
+
+
+class Attempt:
+    """One delivery. A runner calls the handler with message, and then returned or raised, from any thread."""
+
+    def __init__(self, worker: "Worker", message: Message[Any], lock: Lock) -> None:
+        self.message = message
+        self.lock = lock
+        self._worker = worker
+
+    def returned(self, result: object) -> None:
+        settlement: _wire.SettlementInput = {"lock_token": self.lock.token, "action": "complete"}
+        if self.lock.is_job and result is not None:
+            try:
+                settlement["result"] = to_json(result).encode().decode()  # which rejects unpaired surrogates
+            except Exception as error:
+                log.error("%s, message %s: the result is not JSON: %s", self._worker.queue, self.message.id, error)
+                settlement = self.lock.dead_letter("InvalidResult", error)
+        self._worker.finish(self.lock, settlement)
+
+    def raised(self, error: BaseException) -> None:
+        settlement = self.lock.abandon(type(error).__name__)
+        with contextlib.suppress(Exception):  # str of an exception can raise
+            settlement = self._settlement_for(error)
+        if settlement["action"] == "abandon" and not self.lock.interrupted.is_set():
+            log.error("%s, message %s: the handler failed", self._worker.queue, self.message.id, exc_info=error)
+        self._worker.finish(self.lock, settlement)
+
+    def _settlement_for(self, error: BaseException) -> _wire.SettlementInput:
+        if isinstance(error, DeadLetter):
+            return self.lock.dead_letter(error.reason, error.description)
+        if isinstance(error, Postpone):
+            return {"lock_token": self.lock.token, "action": "postpone", "delay": error._delay_text, "description": clip(error.description)}
+        return self.lock.abandon(f"{type(error).__name__}: {error}")
+
+
+class Worker:
+    def __init__(self, settings: Settings, queue: str, run: Callable[[Attempt], None], concurrency: int, drain_timeout: Duration) -> None:
+        if not isinstance(concurrency, int) or concurrency < 1:
+            raise ValueError(f"concurrency must be an integer above 0, got {concurrency!r}")
+        self.queue = queue
+        self.done: concurrent.futures.Future[None] = concurrent.futures.Future()
+        self.done.set_running_or_notify_cancel()
+        self._path = queue_path(queue)
+        self._run = run
+        self._concurrency = concurrency
+        self._drain_timeout = seconds("drain_timeout", drain_timeout)
+        self._transport = AsyncTransport(settings)
+        self._locks = Locks(self._transport, queue, self._path + "/settle")
+        self._changes = self._locks.changes
+        self._loop: asyncio.AbstractEventLoop | None = None
+        self._running = 0
+        self._polled_at = 0.0
+        self._is_polling = False
+        self._is_stopping = False
+        self._is_impatient = False
+
+    def start(self) -> None:
+        threading.Thread(target=self._thread, name=f"parley {self.queue}", daemon=True).start()
+
+    def drain(self, impatiently: bool = False) -> None:
+        """May be called from any thread, and from a signal handler."""
+        self._is_stopping = True
+        self._is_impatient |= impatiently
+        self._soon(self._changes.notify)
+
+    def finish(self, lock: Lock, settlement: _wire.SettlementInput) -> None:
+        was_interrupted = lock.interrupted.is_set()  # then the handler may have returned with its work half done
+
+        def settle() -> None:
+            self._running -= 1
+            self._locks.settle(lock, lock.release() if was_interrupted else settlement)
+
+        self._soon(settle)
+
+    def _soon(self, callback: Callable[[], None]) -> None:
+        with contextlib.suppress(RuntimeError):  # the worker has ended
+            if self._loop:
+                self._loop.call_soon_threadsafe(callback)
+
+    def _thread(self) -> None:
+        try:
+            asyncio.run(self._main())
+        except BaseException as error:
+            self.done.set_exception(error)
+        else:
+            self.done.set_result(None)
+
+    async def _main(self) -> None:
+        self._loop = asyncio.get_running_loop()
+        receiving = asyncio.create_task(self._receive())
+        tasks = [receiving, asyncio.create_task(self._locks.send_due()), asyncio.create_task(self._locks.schedule_renewals())]
+        for task in tasks:
+            task.add_done_callback(lambda _: self._changes.notify())
+
+        def failure() -> BaseException | None:
+            return next(filter(None, (task.exception() for task in tasks if task.done() and not task.cancelled())), None)
+
+        def is_drained() -> bool:
+            return receiving.done() and self._running == 0 and (not self._locks.held or failure() is not None)
+
+        try:
+            await self._changes.until(lambda: self._is_stopping or failure())
+            self._is_stopping = True
+            await _at_most(self._polled_at + _IDLE_POLL_AGE - time.monotonic(), self._changes.until(receiving.done))
+            if self._is_polling:
+                receiving.cancel()
+            await _at_most(self._drain_timeout, self._changes.until(lambda: is_drained() or self._is_impatient or failure()))
+            self._locks.interrupt_all()
+            await _at_most(_INTERRUPT_GRACE, self._changes.until(is_drained))
+            if error := failure():
+                raise error
+            if left := len(self._locks.held):
+                log.warning("%s: %d unfinished messages will be delivered again when their locks expire", self.queue, left)
+        finally:
+            while pending := [task for task in tasks if task.cancel()]:  # httpx can swallow a cancellation
+                await asyncio.wait(pending, timeout=0.1)
+            await self._transport.close()
+
+    def _room(self) -> int:
+        """Receiving overlaps settling, but stops when settlements fall behind."""
+        return min(self._concurrency - self._running, 2 * self._concurrency - len(self._locks.held), MAX_BATCH)
+
+    async def _receive(self) -> None:
+        has_connected, last_failure, failures = False, "", 0
+        while True:
+            await self._changes.until(lambda: self._room() > 0 or self._is_stopping)
+            if self._is_stopping:
+                return
+            wait = (
+                LONG_POLL if has_connected else 0
+            )  # the first poll returns at once, to tell a wrong queue name from one that is deleted later
+            try:
+                received = await self._poll(wait)
+            except ParleyError as error:
+                if is_denied(error) or not (has_connected or is_transient(error) or isinstance(error, errors.QueueDisabled)):
+                    raise
+                if error.code != last_failure:
+                    log.warning("%s: receiving failed, and is retried: %s: %s", self.queue, error.code, error)
+                last_failure, failures = error.code, 1 if time.monotonic() - self._polled_at > LONG_POLL / 4 else failures + 1
+            else:
+                is_cut_short = not received["items"] and time.monotonic() - self._polled_at < wait / 2  # by a host that shuts down
+                has_connected, last_failure, failures = True, "", failures + 1 if is_cut_short else 0
+                await self._start(received)
+            if failures:
+                await _at_most(backoff(failures), self._changes.until(lambda: self._is_stopping))
+
+    async def _poll(self, wait: int) -> _wire.ListMessage:
+        self._polled_at, self._is_polling = time.monotonic(), True
+        try:
+            call = Call("POST", f"{self._path}/receive?one_per_group=true&max={self._room()}&wait={wait}s")
+            received: _wire.ListMessage = await self._transport.once(call, wait + self._transport.settings.attempt_timeout)
+            return received
+        finally:
+            self._is_polling = False
+
+    async def _start(self, received: _wire.ListMessage) -> None:
+        if not received["items"]:
+            return
+        duration = lock_duration(received["items"][0]["locked_until"], received["time"])
+        # The locks began at some time since the poll did, and the answer may have waited unread while the process was suspended.
+        renewed_at = max(self._polled_at, time.monotonic() - duration / 2)
+        locks = [Lock(raw, received.get("are_jobs", False), duration, renewed_at) for raw in received["items"]]
+        self._locks.held.update(locks)
+        self._changes.notify()
+        if renewed_at > self._polled_at:
+            await self._locks.confirm(locks)
+        for raw, lock in zip(received["items"], locks, strict=True):
+            if self._is_stopping or lock.interrupted.is_set():
+                self._locks.settle(lock, lock.release())
+                continue
+            try:
+                message: Message[Any] = Message(raw, lock)
+            except DeadLetter as malformed:
+                log.error("%s, message %s: %s: %s", self.queue, lock.message_id, malformed.reason, malformed.description)
+                self._locks.settle(lock, lock.dead_letter(malformed.reason, malformed.description))
+                continue
+            self._running += 1
+            self._run(Attempt(self, message, lock))
+
+
+async def _at_most(limit: float, waiting: Awaitable[None]) -> None:
+    with contextlib.suppress(asyncio.TimeoutError):
+        await asyncio.wait_for(waiting, max(limit, 0.001))

@@ -1,0 +1,108 @@
+"""What only Python can get wrong. TestClients in internal/testkit/clients runs it against a host that has its queues."""
+
+import asyncio
+import multiprocessing
+import os
+import pickle
+import signal
+import threading
+import time
+import unittest
+from concurrent.futures import ThreadPoolExecutor
+from datetime import datetime
+from typing import TypedDict
+
+from parley_client import AsyncClient, Client, Message, errors
+
+parley = Client()
+
+
+class Sum(TypedDict):
+    terms: list[int]
+
+
+def send_named(name: str) -> None:
+    for i in range(20):
+        assert parley.send("edges", i, id=f"{name}{i}")["message_id"] == f"{name}{i}"
+
+
+class Edges(unittest.TestCase):
+    def test_forked_processes_share_no_connection(self) -> None:
+        send_named("warm")
+        children = [multiprocessing.get_context("fork").Process(target=send_named, args=[name]) for name in "abc"]
+        for child in children:
+            child.start()
+        send_named("parent")
+        for child in children:
+            child.join()
+        self.assertEqual([child.exitcode for child in children], [0, 0, 0])
+
+    def test_an_async_client_outlives_its_event_loop(self) -> None:
+        client = AsyncClient()
+        numbers = [asyncio.run(client.send("edges", i))["sequence_number"] for i in range(2)]
+        self.assertEqual(numbers[1], numbers[0] + 1)
+
+    def test_a_worker_leaves_no_threads_and_chains_signal_handlers(self) -> None:
+        seen = []
+        before = signal.signal(signal.SIGTERM, lambda *_: seen.append("own handler"))
+        self.addCleanup(signal.signal, signal.SIGTERM, before)
+        own = signal.getsignal(signal.SIGTERM)
+
+        def add(message: Message[Sum]) -> int:
+            os.kill(os.getpid(), signal.SIGTERM)
+            return sum(message.body["terms"])
+
+        job = parley.start_job("edge-jobs", Sum(terms=[2**63, 1]))
+        parley.work("edge-jobs", add, 4)
+        self.assertEqual((job.result(), seen, signal.getsignal(signal.SIGTERM)), (2**63 + 1, ["own handler"], own))
+        for thread in threading.enumerate():
+            if thread.name.startswith("parley"):
+                thread.join()
+
+    def test_a_child_of_a_handler_dies_of_sigterm(self) -> None:
+        stop = threading.Event()
+
+        def terminate_child(_: Message) -> int | None:
+            fork = multiprocessing.get_context("fork")
+            started = fork.Event()
+            child = fork.Process(target=lambda: (started.set(), time.sleep(20)))  # type: ignore[func-returns-value]
+            child.start()
+            started.wait()
+            child.terminate()
+            child.join()
+            stop.set()
+            return child.exitcode
+
+        job = parley.start_job("edge-jobs", None)
+        parley.work("edge-jobs", terminate_child, stop=stop)
+        self.assertEqual(job.result(), -signal.SIGTERM)
+
+    def test_a_handler_that_computes_keeps_its_lock(self) -> None:
+        stop = threading.Event()
+
+        def compute(message: Message) -> int:
+            end = time.monotonic() + 3.5
+            while time.monotonic() < end:
+                pass
+            stop.set()
+            return message.attempt
+
+        job = parley.start_job("short-locks", None)
+        with ThreadPoolExecutor() as pool:
+            pool.submit(parley.work, "short-locks", compute, stop=stop).result()
+        self.assertEqual(job.state()["result"], 1)
+
+    def test_mistakes_are_rejected_before_any_request(self) -> None:
+        async def asynchronous(_: Message) -> None: ...
+
+        self.assertRaisesRegex(TypeError, "AsyncClient", parley.work, "edges", asynchronous)
+        self.assertRaisesRegex(ValueError, "time zone", parley.send, "edges", 1, scheduled_time=datetime(2100, 1, 1))
+        self.assertRaisesRegex(ValueError, "JSON", parley.send, "edges", float("nan"))
+        self.assertRaisesRegex(ValueError, "PARLEY_URL", Client, "localhost:8080")
+        self.assertRaisesRegex(ValueError, "PARLEY_TOKEN", Client, token="")
+
+    def test_an_error_crosses_processes(self) -> None:
+        with self.assertRaises(errors.MessagingEntityNotFound) as caught:
+            parley.send("no-such-queue", 1)
+        copy = pickle.loads(pickle.dumps(caught.exception))
+        self.assertEqual((type(copy), copy.code, copy.status), (errors.MessagingEntityNotFound, "MessagingEntityNotFound", 404))

@@ -63,6 +63,7 @@ var allRows = append([]row{
 	{flag: "fair-costs", work: "memory, fair queue", ours: contenders.ParleyFairMemory, theirs: contenders.ParleyTenantMemory, upper: true},
 	{flag: "zstd", work: "sort compressed webhooks", ours: contenders.ParleyTriageZstd, theirs: contenders.ParleyTriage},
 	{flag: "jobs", work: "jobs that keep a result", ours: contenders.ParleyJobs, theirs: contenders.BullMQJobs, limit: 2},
+	{flag: "node", work: "plain queue, Node worker on the HTTP API", ours: contenders.ParleyNode, theirs: contenders.BullMQDrain, limit: 0.7},
 	{flag: "groupmq", work: "1,000 sessions", ours: contenders.ParleySessions, theirs: contenders.GroupMQDrain, limit: 8},
 	{flag: "send", work: "receive + one send", ours: contenders.ParleySend, theirs: contenders.AsynqSend, limit: 6.5},
 	{flag: "send", work: "receive + one send", ours: contenders.ParleySend, theirs: contenders.BareSend, limit: 0.28},

@@ -122,19 +122,28 @@ func openParleyAPI(keyed bool) func(context.Context, string) (measure.Side, erro
 	}
 }
 
-// Prepare implements measure.Side.
-func (a *parleyAPI) Prepare(ctx context.Context, n int) error {
-	operator := admin.New(client.New(a.broker, client.Options{}))
-	token, err := operator.CreateToken(ctx, api.CreateTokenRequest{Name: "bench", Role: api.RoleSend, Scopes: []string{parleySource}})
+// serveAPI starts the HTTP API, and returns a token for the source queue.
+func serveAPI(ctx context.Context, p *parley, listener *httpapi.Listener, role api.Role) (string, error) {
+	operator := admin.New(client.New(p.broker, client.Options{}))
+	token, err := operator.CreateToken(ctx, api.CreateTokenRequest{Name: "bench", Role: role, Scopes: []string{parleySource}})
 	if err != nil {
-		return err
+		return "", err
 	}
 	handler, err := httpapi.New(httpapi.Options{Admin: operator})
 	if err != nil {
+		return "", err
+	}
+	listener.Serve(handler)
+	return token.Secret, nil
+}
+
+// Prepare implements measure.Side.
+func (a *parleyAPI) Prepare(ctx context.Context, n int) error {
+	token, err := serveAPI(ctx, a.parley, a.listener, api.RoleSend)
+	if err != nil {
 		return err
 	}
-	a.listener.Serve(handler)
-	a.headers = "Authorization: Bearer " + token.Secret + "\r\n"
+	a.headers = "Authorization: Bearer " + token + "\r\n"
 	return errors.Join(a.parleyAppend.Prepare(ctx, n), a.connect(a.listener.Addr()))
 }
 

@@ -85,7 +85,7 @@ func (s *natsServer) readPort() error {
 
 // ServerCPU implements measure.Backend.
 func (s *natsServer) ServerCPU(context.Context) ([]time.Duration, error) {
-	used, err := processCPU(s.process)
+	used, err := processCPU(s.process.Process.Pid)
 	return []time.Duration{used}, err
 }
 

@@ -97,8 +97,15 @@ func (p npmPackage) install(ctx context.Context) (string, error) {
 	}
 	ctx, cancel := context.WithTimeout(ctx, installLimit)
 	defer cancel()
-	npm := exec.CommandContext(ctx, "npm", "install", "--no-audit", "--no-fund", "--ignore-scripts",
-		p.name+"@"+p.version, "ioredis@"+ioredisVersion)
+	packages := []string{p.name + "@" + p.version, "ioredis@" + ioredisVersion}
+	if p.name == nodeClient {
+		tarball, err := packNodeClient(ctx, folder)
+		if err != nil {
+			return folder, err
+		}
+		packages = []string{tarball}
+	}
+	npm := exec.CommandContext(ctx, "npm", append([]string{"install", "--no-audit", "--no-fund", "--ignore-scripts"}, packages...)...)
 	npm.Dir = folder
 	if err := npm.Run(); err != nil {
 		return folder, fmt.Errorf("%w: npm install %s@%s: %v", measure.ErrNotRun, p.name, p.version, err)
@@ -191,11 +198,11 @@ func (d *nodeDrain) ask(ctx context.Context, want string) error {
 }
 
 // CPU implements measure.Burner for the node process.
-func (d *nodeDrain) CPU() (time.Duration, error) { return processCPU(d.process) }
+func (d *nodeDrain) CPU() (time.Duration, error) { return processCPU(d.process.Process.Pid) }
 
 // processCPU is the user plus system time of a running process.
-func processCPU(process *exec.Cmd) (time.Duration, error) {
-	stat, err := os.ReadFile(fmt.Sprintf("/proc/%d/stat", process.Process.Pid))
+func processCPU(pid int) (time.Duration, error) {
+	stat, err := os.ReadFile(fmt.Sprintf("/proc/%d/stat", pid))
 	if err != nil {
 		return 0, err
 	}

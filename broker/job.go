@@ -44,6 +44,7 @@ const (
 	JobQueued    JobStatus = "queued"
 	JobRunning   JobStatus = "running"  // locked by a host or a receiver
 	JobRetrying  JobStatus = "retrying" // in backoff after a failed or postponed attempt
+	JobWaiting   JobStatus = "waiting"  // a workflow that sleeps, or awaits a signal or children
 	JobCompleted JobStatus = "completed"
 	JobFailed    JobStatus = "failed"
 	JobCancelled JobStatus = "cancelled"
@@ -51,7 +52,7 @@ const (
 
 // JobStatuses lists the statuses in the order of a job's life.
 func JobStatuses() []JobStatus {
-	return []JobStatus{JobScheduled, JobQueued, JobRunning, JobRetrying, JobCompleted, JobFailed, JobCancelled}
+	return []JobStatus{JobScheduled, JobQueued, JobRunning, JobRetrying, JobWaiting, JobCompleted, JobFailed, JobCancelled}
 }
 
 // Done reports whether nothing more happens to the job by itself. A failed job can still be retried while it has its dead letter.
@@ -69,7 +70,7 @@ type Job struct {
 	Error    string // why it failed, or why its last attempt did while it is unfinished
 	Reason   string // of its dead letter
 
-	Attempt  int       // how often it was delivered
+	Attempt  int       // how often it was delivered; of a workflow, since its last commit
 	Attempts []Attempt // those that failed, oldest first
 
 	SequenceNumber int64  // of its message, or of its dead letter
@@ -78,8 +79,13 @@ type Job struct {
 	After          string // the uid of the unfinished job with the same id that this debounced one waits for
 	TraceID        string // of the send that started it; "" if that was not traced
 
+	Version     string // the digest that a workflow is pinned to; "" for any other job
+	WaitsFor    string // what an unfinished workflow does or awaits, in words
+	ParentQueue string // of the workflow that started it as a child
+	ParentID    string
+
 	CreatedAt  time.Time
-	DueAt      time.Time // while it is scheduled or retrying
+	DueAt      time.Time // while it is scheduled or retrying, or waiting with a deadline
 	StartedAt  time.Time // of its first attempt
 	FinishedAt time.Time
 }

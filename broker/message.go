@@ -46,6 +46,7 @@ type Message struct {
 	MessageID      string            // the sender's, or made by the client
 	StoredUID      string            // the input of UID; "" if an earlier release stored the message, and for an Error or EndDialog
 	JobUID         string            // of its job, on a job queue; see IsJob
+	Journal        *JournalHead      // of its workflow, as a reader gets it; nil before the workflow's first commit
 	SessionID      string            // "" without a session
 	Kind           Kind              // application or one of the system kinds
 	Type           string            // message type name; TypeDefault when the sender named none

@@ -173,6 +173,8 @@ const (
 	EffectDefer                               // message Index of the unit is set aside, to be received by its number; of no conversation
 	EffectReceipt                             // last of a unit, added by the host: Receipt replaces all effects but EffectDeadLetter and EffectDefer
 	EffectJobResult                           // Value is the result of the unit's job, on Queue
+	EffectJournal                             // Journal is a commit of the unit's workflow, which the host adds
+	EffectChild                               // the unit's workflow, on queue From, makes the request Text (such as ChildStart) of its child Message on Queue
 )
 
 // Effect is one staged effect. Which fields count is said at its kind.
@@ -197,6 +199,7 @@ type Effect struct {
 	Value        []byte
 	UID          string // of the message of an EffectSendTo; "": a new one
 	Receipt      *DatabaseReceipt
+	Journal      *JournalCommit
 }
 
 // DefaultLifetime is the lifetime of a dialog that states none.

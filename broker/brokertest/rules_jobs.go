@@ -178,9 +178,9 @@ var jobRules = []test{
 		for _, status := range broker.JobStatuses() {
 			lists = append(lists, js.list(status, 1))
 		}
-		e.equal("by status", lists, "[[later] [q2 q1] [busy] [backoff] [done] [dead] [dropped]]")
+		e.equal("by status", lists, "[[later] [q2 q1] [busy] [backoff] [] [done] [dead] [dropped]]")
 		first, _ := js.ListJobs(e.ctx, jobQueue, "", "", 3)
-		e.equal("counts", first.Counts, "map[cancelled:1 completed:1 failed:1 queued:2 retrying:1 running:1 scheduled:1]")
+		e.equal("counts", first.Counts, "map[cancelled:1 completed:1 failed:1 queued:2 retrying:1 running:1 scheduled:1 waiting:0]")
 		js.cancel("q2")
 		rest, _ := js.ListJobs(e.ctx, jobQueue, "", first.Next, 100)
 		e.equal("the second page", []any{len(rest.Jobs), rest.Jobs[0].ID, rest.Next}, "[5 dropped ]")

@@ -44,7 +44,7 @@ func TestMeasureCountsTheJobsOfJobQueuesOnly(t *testing.T) {
 	for _, q := range m.Queues {
 		got[q.Name] = q.JobCounts
 	}
-	want := map[broker.JobStatus]int64{"scheduled": 2, "queued": 1, "running": 1, "retrying": 0, "completed": 4, "failed": 3, "cancelled": 1}
+	want := map[broker.JobStatus]int64{"scheduled": 2, "queued": 1, "running": 1, "retrying": 0, "waiting": 0, "completed": 4, "failed": 3, "cancelled": 1}
 	if !maps.Equal(got["reports"], want) || got["plain"] != nil {
 		t.Errorf("got %v, want %v for reports only", got, want)
 	}

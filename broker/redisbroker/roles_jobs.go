@@ -30,7 +30,7 @@ func (b *Broker) WatchJob(ctx context.Context, queue, id, uid string, yield func
 
 // CancelJob implements broker.Jobs.
 func (b *Broker) CancelJob(ctx context.Context, queue, id, uid string) (broker.Job, error) {
-	return b.jobs.CancelJob(ctx, queue, id, uid)
+	return b.jobs.CancelJob(ctx, queue, id, uid, false)
 }
 
 // RetryJob implements broker.Jobs.

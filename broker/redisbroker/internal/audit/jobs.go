@@ -8,7 +8,7 @@ import (
 	"parley/broker/redisbroker/internal/record"
 )
 
-var jobIndexes = []string{"scheduled", "active", "failed", "completed", "cancelled"}
+var jobIndexes = []string{"scheduled", "active", "waiting", "failed", "completed", "cancelled"}
 
 // jobs compares the records of a job queue with its messages. A repair fails the jobs whose message is gone.
 func (a *auditor) jobs(ctx context.Context, queue string, repair bool) error {

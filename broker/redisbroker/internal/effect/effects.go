@@ -161,6 +161,10 @@ func (en *Encoder) encodeEffect(ctx context.Context, prefix string, e *broker.Ef
 		return []any{"F", unit.Messages[e.Index].Ref}, nil
 	case broker.EffectJobResult:
 		return encodeResult(unit, e), nil
+	case broker.EffectJournal:
+		return append([]any{"W"}, record.JournalArgs(&unit.Messages[0], e.Journal)...), nil
+	case broker.EffectChild:
+		return en.encodeChild(unit, e), nil
 	case broker.EffectPutState:
 		return []any{"P", group, record.Escape(e.Key), e.Value}, nil
 	case broker.EffectDeleteState:

@@ -17,7 +17,7 @@ import (
 const receiptFormat = 1
 
 // storedArity is the number of arguments of each kind of effect that a receipt can hold.
-var storedArity = map[string]int{"S": 5, "Q": 6, "q": 3, "B": 7, "E": 5, "T": 4, "X": 1, "M": 2, "P": 3, "Z": 2, "C": 6, "J": 2}
+var storedArity = map[string]int{"S": 5, "Q": 6, "q": 3, "B": 7, "E": 5, "T": 4, "X": 1, "M": 2, "P": 3, "Z": 2, "C": 6, "J": 2, "W": 5}
 
 // EncodeReceipt implements broker.Receipts.EncodeEffects.
 func (en *Encoder) EncodeReceipt(ctx context.Context, queue string, unit *broker.Unit, effects []broker.Effect) ([]byte, error) {

@@ -67,12 +67,13 @@ func parseMeasure(f []string, q broker.QueueInfo) (m broker.QueueMeasures, ok bo
 // jobCounts joins the last field of a reply of measure with the statuses that the queue's own counters have.
 func jobCounts(field string, c *broker.Counts) map[broker.JobStatus]int64 {
 	n := strings.Split(field, ",")
-	if len(n) != 4 {
+	if len(n) != 5 {
 		return nil
 	}
 	return map[broker.JobStatus]int64{
 		broker.JobQueued: c.Ready, broker.JobRunning: c.Locked, broker.JobRetrying: c.Retrying,
 		broker.JobScheduled: record.Int(n[0]), broker.JobCompleted: record.Int(n[1]), broker.JobFailed: record.Int(n[2]), broker.JobCancelled: record.Int(n[3]),
+		broker.JobWaiting: record.Int(n[4]),
 	}
 }
 

@@ -5,6 +5,7 @@ import (
 	"math"
 	"slices"
 	"strconv"
+	"strings"
 	"time"
 
 	"parley/broker"
@@ -48,10 +49,19 @@ func decode(reply []string) broker.Job {
 		CreatedAt: f.time("created"), StartedAt: f.time("started"), FinishedAt: f.time("finished"),
 	}
 	job.Cancelling = f["cancel"] != "" && (!job.Status.Done() || job.DeadLettered)
+	if parent := strings.SplitN(f["parent"], ",", 3); len(parent) == 3 {
+		job.ParentQueue, job.ParentID = record.Unescape(parent[1]), record.Unescape(parent[2])
+	}
+	if job.Version = f["digest"]; !job.Status.Done() || job.DeadLettered {
+		job.WaitsFor = record.Unescape(f["waits"])
+	}
 	job.Error, job.Attempts = record.ParseErrors(f["errors"])
 	switch job.Status {
 	case broker.JobScheduled, broker.JobRetrying:
 		job.DueAt, job.After = f.time("due"), f["after"]
+	case broker.JobWaiting:
+		f["wake"], _, _ = strings.Cut(f["flow"], ",")
+		job.DueAt = f.time("wake")
 	case broker.JobCompleted, broker.JobCancelled:
 		job.Error, job.Reason = "", ""
 	case broker.JobFailed:
@@ -65,6 +75,8 @@ func whyFailed(reason, description, lastError string) string {
 	switch {
 	case lastError != "" && (reason == broker.ReasonMaxDeliveryCount || reason == broker.ReasonRemoteUnavailable):
 		return lastError
+	case reason == broker.ReasonWorkflowFailed:
+		return description
 	case reason != "" && description != "":
 		return reason + ": " + description
 	}

@@ -96,14 +96,14 @@ func (js *Jobs) ListJobs(ctx context.Context, queue string, status broker.JobSta
 	}
 }
 
-// CancelJob implements broker.Jobs. It finds the uid first, so that a repeated call cannot hit a later job with the same id.
-func (js *Jobs) CancelJob(ctx context.Context, queue, id, uid string) (broker.Job, error) {
+// CancelJob implements broker.Jobs and broker.Workflows. It finds the uid first, so that a repeated call cannot hit a later job with the same id.
+func (js *Jobs) CancelJob(ctx context.Context, queue, id, uid string, force bool) (broker.Job, error) {
 	job, err := js.Job(ctx, queue, id, uid)
 	if err != nil {
 		return job, err
 	}
 	confirming, replicas := js.replicas.Confirming(ctx, queue)
-	reply, err := js.conn.RepeatStrings(confirming, "job_cancel", js.conn.Keys().Prefix(queue)+"meta", js.conn.Now(), job.UID, record.Escape(js.conn.Actor(ctx)))
+	reply, err := js.conn.RepeatStrings(confirming, "job_cancel", js.conn.Keys().Prefix(queue)+"meta", js.conn.Now(), job.UID, record.Escape(js.conn.Actor(ctx)), record.Flag(force))
 	switch job = decode(reply); {
 	case err != nil:
 		return job, err
@@ -122,7 +122,7 @@ func (js *Jobs) RetryJob(ctx context.Context, queue, id, uid string) (broker.Job
 	job, err := js.Job(ctx, queue, id, uid)
 	switch {
 	case err != nil:
-	case job.Cancelling:
+	case job.Cancelling && job.Version == "": // a workflow's undo step can fail too
 		err = broker.ErrJobStatus.With("job %q is being cancelled; start it again when it has ended", id)
 	case job.DeadLettered:
 		err = js.resubmit(ctx, queue, &job)

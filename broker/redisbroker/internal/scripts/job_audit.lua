@@ -17,9 +17,10 @@ end
 
 local has_message = {
   scheduled = function(job) return call('HEXISTS', c.P .. 'schm', job.message) == 1 end,
-  active = function(job) return read(c, job.message .. '-0') end,
+  active = function(job) return read(c, ref_of_job(job)) end,
   dead = function(job) return call('ZCOUNT', c.P .. 'd:ix', job.message, job.message) > 0 end,
 }
+has_message.waiting = has_message.scheduled
 
 local function check_unfinished(job, name)
   if not has_message[job.state](job) then
@@ -29,7 +30,11 @@ local function check_unfinished(job, name)
   if not current or current.number ~= (job.after or job.number) then
     differs('an id names its oldest unfinished job', name, current and 'job number ' .. current.number or 'no job')
   end
-  if job.cancel and not call('ZSCORE', c.P .. 'jobs:cancelling', job.number) then
+  local pages = job.flow and call('LLEN', journal_key(c, job))
+  if pages and pages ~= flow_of(job).pages then
+    differs('a workflow has its whole journal', name .. ' with ' .. int(flow_of(job).pages) .. ' pages', int(pages))
+  end
+  if job.cancel and owes_cancel(job) and not call('ZSCORE', c.P .. 'jobs:cancelling', job.number) then
     differs('maintenance knows each job that is being cancelled', name, 'not listed', function()
       call('ZADD', c.P .. 'jobs:cancelling', the_time_text, job.number)
       setdue(c, the_time)
@@ -54,7 +59,7 @@ for i, number in ipairs(numbers) do
     break
   end
 end
-local messages = ({scheduled = c.scheduled, active = c.ready + c.locked + c.retrying})[index]
+local messages = ({scheduled = c.scheduled - call('ZCARD', c.P .. 'jobs:waiting'), active = c.ready + c.locked + c.retrying})[index]
 if reply[1] == '0' and messages and call('ZCARD', key) < messages then
   differs('each message of a job queue has a job', int(messages) .. ' ' .. index, int(call('ZCARD', key)))
 end

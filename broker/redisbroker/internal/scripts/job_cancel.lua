@@ -1,7 +1,7 @@
 -- job_cancel: cancel a job, and the debounced job that waits behind it. The call is idempotent.
 -- lib: names base history entry lock stored scheduled foreign waits notify park giveback dialog transmit reach gate fairindex jobcancel jobview
 -- KEYS 1: meta of the queue.
--- ARGV 1: now in ms, '' for the server's  2: the job's uid  3: who asked.
+-- ARGV 1: now in ms, '' for the server's  2: the job's uid  3: who asked  4: 1 to skip a workflow's undo steps.
 -- RETURNS the job as it is afterwards (lazy/jobview.lua), or an empty list.
 local now = clock(ARGV[1])
 local c = open(sub(KEYS[1], 1, -5))
@@ -13,7 +13,7 @@ if unfinished(job) then
   if not job.cancel then event(c, now, 'job_cancelled', 'message_id', job.id, 'client', ARGV[3]) end
   local follower = job.next and job_numbered(c, job.next)
   if follower then cancel_job(c, follower) end
-  cancel_job(c, job)
+  cancel_job(c, job, ARGV[4] == '1')
 end
 local described = describe_job(c, job, false)
 flush()

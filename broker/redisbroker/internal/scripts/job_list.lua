@@ -7,7 +7,7 @@ clock(ARGV[1])
 local c = open(sub(KEYS[1], 1, -5))
 if not c or not c.jobs then return {} end
 local status, below, most = ARGV[2], ARGV[3], tonumber(ARGV[4])
-local OWN_INDEX = {'scheduled', 'completed', 'failed', 'cancelled'}
+local OWN_INDEX = {'scheduled', 'waiting', 'completed', 'failed', 'cancelled'}
 local SHARED_INDEX = {queued = 'active', running = 'started', retrying = 'started'}
 
 local count = {queued = c.ready, running = c.locked, retrying = c.retrying}

@@ -16,7 +16,7 @@ local function report(holder, id, progress)
     call('HDEL', c.P .. 'meta', '_') -- also on a full Redis: progress is small, and its reader must hear of a cancellation
     update_job(c, job, 'progress', sub(progress, 2))
   end
-  return job.cancel and 'CANCELLED' or 'OK'
+  return job.cancel and owes_cancel(job) and 'CANCELLED' or 'OK'
 end
 
 local answers = {}

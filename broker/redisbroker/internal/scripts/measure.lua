@@ -28,7 +28,7 @@ local ever = call('HSCAN', P .. 'reasons', '0', 'COUNT', '200')[2]
 for i = 1, #ever do out[#out + 1] = ever[i] end
 local jobs = {}
 if seq[3] and seq[3] ~= '' then
-  for i, status in ipairs({'scheduled', 'completed', 'failed', 'cancelled'}) do jobs[i] = string.format('%d', call('ZCARD', P .. 'jobs:' .. status)) end
+  for i, status in ipairs({'scheduled', 'completed', 'failed', 'cancelled', 'waiting'}) do jobs[i] = string.format('%d', call('ZCARD', P .. 'jobs:' .. status)) end
 end
 out[#out + 1] = table.concat(jobs, ',')
 return out

@@ -5,12 +5,13 @@
 -- ARGV 1: now in ms, '' for the server's  2: flags (d direct writes)  3: lease ms, of each token  4: groups and plain messages at most
 --   5: messages of one group at most  6: group to receive from, '' any, s: any session  7: conversation to receive from, '' any  8: who
 --   receives, for people  9: the tokens, never used before: as many messages at most; more follow.
--- RETURNS what turn returns, without results: the slot of a message is the number of its token, from 0. Or NOENT, OFF, EXISTS when one of
+-- RETURNS what turn returns, without results: the slot of a message is the number of its token, from 0. Or NOENT, OFF, WORKFLOWS, EXISTS when one of
 --   the tokens is in use.
 local now = clock(ARGV[1])
 local c = open(sub(KEYS[1], 1, -5))
 if not c then return 'NOENT' end
 if not can_receive(c) then return 'OFF' end
+if c.jobs and call('EXISTS', c.P .. 'jobs:pins') == 1 then return 'WORKFLOWS' end
 local flags, ms, ngroups, top = ARGV[2], tonumber(ARGV[3]), tonumber(ARGV[4]), tonumber(ARGV[5])
 local group, conversation, client = ARGV[6], ARGV[7], ARGV[8]
 local tokens = 9 -- where they start

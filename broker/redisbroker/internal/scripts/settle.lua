@@ -153,6 +153,7 @@ for i = 1, n do
     if shared and c.odl == 'end' then forget_ended(c, u.g, lost) end
   end
 end
+if X.stepped then continue_workflows(c, X) end
 if c.jobs and c.jobs.interrupted then end_interrupted(c) end
 if c.short > 0 then count_held(c, now, 'token') end
 for i = 1, n do if list[i] then forget_token(c, list[i].token, list[i].ref) end end

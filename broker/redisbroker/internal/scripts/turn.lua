@@ -88,7 +88,7 @@ function T.look()
     end
   end
   local locks = hmget(P .. 'lock', groups, n)
-  if A.neffects + A.nothers == 0 and not (c.jobs and call('EXISTS', P .. 'jobs:cancelling') == 1) and T.set_apart(locks) then return end
+  if A.neffects + A.nothers == 0 and not (c.jobs and call('EXISTS', P .. 'jobs:cancelling', P .. 'jobs:pins') > 0) and T.set_apart(locks) then return end
   for i = 1, n do
     local v = locks[i]
     lock[groups[i]] = v
@@ -405,6 +405,7 @@ T.commit()
 if T.followers then return_followers(c, me, T.followers) end
 T.keep_lease()
 local answers = A.neffects > 0 and apply_all(c, X, A.effects, A.neffects, bad) or {}
+if X.stepped then continue_workflows(c, X) end
 if X.dead then T.bury_singles() end
 if T.idle then
   hdel(P .. 'lock', T.idle, T.nidle)

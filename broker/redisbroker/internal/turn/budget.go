@@ -66,6 +66,10 @@ func (b *batch) add(s *broker.Settlement) bool {
 	}
 	for i := range s.Effects {
 		bytes += s.Effects[i].Message.Size() + len(s.Effects[i].Value)
+		if commit := s.Effects[i].Journal; commit != nil {
+			bytes += len(commit.Page) + len(commit.Result)
+			messages += len(commit.Read)
+		}
 	}
 	b.settlements, b.entries, b.bytes = b.settlements+1, b.entries+messages+len(s.Effects), b.bytes+bytes
 	return b.settlements == 1 || b.entries <= record.BudgetEntries && b.bytes <= record.BudgetBytes

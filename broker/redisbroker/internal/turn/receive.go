@@ -235,6 +235,8 @@ func nothingFrom(path, word string) error {
 			"nothing was received, since these are not deferred on %s, or somebody has them: %s", path, strings.ReplaceAll(numbers, " ", ", ")).WithHint("; parley peek shows what is")
 	case "NOENT":
 		return broker.ErrUnknownEntity.With("%q is gone from Redis", path)
+	case "WORKFLOWS":
+		return broker.ErrNotForJobs.With("%q has unfinished workflows, which only a host can run; give external consumers a queue of their own", path)
 	case "OFF":
 		return broker.ErrQueueDisabled.With("nothing can be received from %q", path).WithHint(": parley queue show tells why, parley queue enable turns it on")
 	}

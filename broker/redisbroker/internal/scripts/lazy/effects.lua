@@ -13,7 +13,8 @@
 -- R take the dead letter away that the others are done for, from outside only: number, group or '', the group's state as they read it, who asked
 -- A the effects that follow are a database receipt (see receipts): source, number, deadline, numbers that must be applied first, group
 -- J the result of a job: its uid, or '' for the unit's own; the result
-local ARITY = {J = 2, A = 5, R = 4, S = 5, Q = 6, q = 3, B = 7, E = 5, T = 4, X = 1, M = 2, P = 3, Z = 2, D = 3, F = 1, C = 6, N = 0, L = 1}
+-- W a commit of a workflow, as record.JournalArgs writes it: the job, its field flow, a page of its journal, the mail that was read, the result
+local ARITY = {W = 5, J = 2, A = 5, R = 4, S = 5, Q = 6, q = 3, B = 7, E = 5, T = 4, X = 1, M = 2, P = 3, Z = 2, D = 3, F = 1, C = 6, N = 0, L = 1}
 
 -- Checking works on shadows: the state each handle would have after the effects before.
 -- A unit that is refused takes its shadows with it (undo), so that it leaves no trace in the check of the next.
@@ -205,6 +206,10 @@ function check_all(c, X, at, n, own)
       X.unit, X.undo = u, {}
       if not (previous and (own[u] or '') ~= '' and own[u] == own[previous] and not bad[previous]) then X.staged = nil end -- a run's state adds up
     end
+    if k == 'W' then -- also in a receipt that is skipped
+      X.journaled = X.journaled or {}
+      X.journaled[u] = true
+    end
     if not bad[u] then
       local on = (k == 'D' or k == 'F') and c or q
       if X.receipts and X.receipts[u] then
@@ -267,6 +272,7 @@ end
 function check.A(c, X, own, source, number, deadline, earlier, group) begin_receipt(c, X, own, source, number, deadline, earlier, group) end
 function check.C() end
 function check.J() end
+function check.W() end
 function check.N(c, X)
   X.trial = X.trial or {}
   X.trial[X.unit] = 'trial'
@@ -277,6 +283,9 @@ function apply.N() end
 function apply.L() end
 function apply.J(c, X, uid, result)
   if c.jobs then store_result(c, X, uid, result) end
+end
+function apply.W(c, X, target, flow, page, taken, result)
+  if c.jobs then write_journal(c, target, flow, page, taken, result) end
 end
 function apply.C(c, X, q, what, h, code, text, epoch)
   transmit_later(c, X.now, 'command:' .. q, '', {'k', 'C', 'to', q, 'what', what, 'handle', h, 'code', code, 'text', text, 'epoch', epoch, 'body', ''})

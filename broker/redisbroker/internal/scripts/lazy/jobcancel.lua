@@ -10,8 +10,9 @@ local function cancel_scheduled(c, job, in_doubt)
 end
 
 local function cancel_active(c, job, in_doubt)
-  local g, ref = 's:' .. job.id, job.message .. '-0'
-  local pending = pcall_('XPENDING', c.P .. 's:5', 'w', ref, ref, '1')
+  local g, ref = 's:' .. job.id, ref_of_job(job)
+  local stream, id = lane_of(c, ref)
+  local pending = pcall_('XPENDING', stream, 'w', id, id, '1')
   local place = pending[1] and pending[1][2]
   if pending.err or place and place ~= 'backlog' and place ~= 'retry' then return end
   if in_doubt then
@@ -40,19 +41,26 @@ local function cancel_dead(c, job, in_doubt)
   consume(d, {id}, 1, 1) -- which ends the job
 end
 
-local cancel_in_state = {scheduled = cancel_scheduled, active = cancel_active, dead = cancel_dead}
+local function cancel_waiting(c, job, in_doubt)
+  if in_doubt then wake_workflow(c, job) else cancel_scheduled(c, job, false) end
+end
 
--- try_cancel ends a flagged job if it can. If an attempt may have committed, it hurries the delivery that finds out.
+local cancel_in_state = {scheduled = cancel_scheduled, waiting = cancel_waiting, active = cancel_active, dead = cancel_dead}
+
+-- try_cancel ends a flagged job if it can. If an attempt may have committed, it hurries the delivery that finds out. It does the same for
+-- a workflow, until a commit has begun to undo it.
 local function try_cancel(c, job, in_doubt)
   charge(SINGLY, 0)
-  cancel_in_state[job.state](c, job, in_doubt)
+  if ends_through_host(job) and not owes_cancel(job) then return call('ZREM', c.P .. 'jobs:cancelling', job.number) end
+  cancel_in_state[job.state](c, job, in_doubt or ends_through_host(job))
   if not unfinished(job) then return end
   call('ZADD', c.P .. 'jobs:cancelling', int(the_time + RETRY), job.number)
   setdue(c, the_time + RETRY)
 end
 
--- cancel_job flags an unfinished job and tries to end it.
-function cancel_job(c, job)
+-- cancel_job flags an unfinished job and tries to end it. With force, a workflow skips its undo steps.
+function cancel_job(c, job, force)
+  if force and not job.force then update_job(c, job, 'force', 'cancelled') end
   if not job.cancel then update_job(c, job, 'cancel', the_time_text) end
   try_cancel(c, job, may_have_committed(c, job))
 end

@@ -18,14 +18,16 @@ local function byte_limit(c)
 end
 
 local function delete_jobs(c, jobs)
-  local keys, ids, by_state, unused = {}, {}, {}, {}
+  local keys, journals, ids, by_state, unused = {}, {}, {}, {}, {}
   for i, job in ipairs(jobs) do
     keys[i], ids[i] = c.P .. 'job:' .. job.number, job.id
+    if job.size > #job.id then journals[#journals + 1] = keys[i] .. ':journal' end
     by_state[job.state] = by_state[job.state] or {}
     table.insert(by_state[job.state], job.number)
   end
   call('LPOP', c.P .. 'jobs:finished', int(#jobs))
   call('DEL', unpack(keys))
+  if #journals > 0 then call('UNLINK', unpack(journals)) end
   for _, state in ipairs({'completed', 'cancelled', 'failed'}) do
     if by_state[state] then call('ZREM', c.P .. 'jobs:' .. state, unpack(by_state[state])) end
   end
@@ -47,7 +49,7 @@ local function evict(c, settings, count, most, expired)
       again = kept_until
       break
     end
-    jobs[#jobs + 1] = {number = number, state = state, id = id}
+    jobs[#jobs + 1] = {number = number, state = state, id = id, size = tonumber(size)}
     count, settings.bytes = count - 1, settings.bytes - tonumber(size)
   end
   if #jobs > 0 then delete_jobs(c, jobs) end

@@ -1,10 +1,11 @@
 -- jobrecord: the records of a job queue (gate letter j). A job is a session with one message, which names its job in the property parley.job.
 -- job:<number> is the record; the number is the sequence number of its first message. jobs:ids maps each id to its oldest unfinished job, or
--- else to its latest. A job's state is scheduled, active (queued, running or retrying, as its lock says), dead (failed, with a dead letter) or
--- final: completed, cancelled or failed. docs/internals/redis.md lists the fields.
+-- else to its latest. A job's state is scheduled, active (queued, running or retrying, as its lock says), waiting (lazy/workflow.lua), dead
+-- (failed, with a dead letter) or final: completed, cancelled or failed. docs/internals/redis.md lists the fields.
+-- Scripts that only start jobs lack the parts for workflows, so those are called through lazy.
 -- lib: jobevict
-local INDEX = {scheduled = 'scheduled', active = 'active', dead = 'failed', failed = 'failed', completed = 'completed', cancelled = 'cancelled'}
-local UNFINISHED = {scheduled = true, active = true, dead = true}
+local INDEX = {scheduled = 'scheduled', active = 'active', waiting = 'waiting', dead = 'failed', failed = 'failed', completed = 'completed', cancelled = 'cancelled'}
+local UNFINISHED = {scheduled = true, active = true, waiting = true, dead = true}
 
 local function cache_of(c)
   local cache = c.jobs
@@ -18,11 +19,13 @@ local function present(value) return value ~= '' and value end
 function job_numbered(c, number)
   local records = cache_of(c).records
   if records[number] == nil then
-    local v = call('HMGET', c.P .. 'job:' .. number, 'id', 'uid', 'state', 'message', 'attempts', 'started', 'next', 'after', 'cancel', 'inbox', 'size')
+    local v = call('HMGET', c.P .. 'job:' .. number, 'id', 'uid', 'state', 'message', 'attempts', 'started', 'next', 'after', 'cancel', 'inbox', 'size',
+      'ref', 'flow', 'digest', 'force', 'upgrade', 'mail', 'parent')
     charge(1, 0)
     records[number] = v[1] and {
       number = number, id = v[1], uid = v[2], state = v[3], message = v[4], attempts = v[5], started = v[6],
-      next = present(v[7]), after = present(v[8]), cancel = v[9], inbox = present(v[10]), size = v[11], changed = false,
+      next = present(v[7]), after = present(v[8]), cancel = v[9], inbox = present(v[10]), size = present(v[11]), changed = false,
+      ref = present(v[12]), flow = v[13], digest = v[14], force = v[15], upgrade = present(v[16]), mail = v[17], parent = v[18],
     }
   end
   return records[number]
@@ -56,11 +59,19 @@ function active_job(c, g)
   return job and job.state == 'active' and job
 end
 
--- update_job sets fields, given as names and values. An empty value clears one.
-function update_job(c, job, ...)
+-- ref_of_job is the ref of an active job's message.
+function ref_of_job(job) return job.ref or job.message .. '-0' end
+
+-- write_job sets fields, given as names and values. An empty value clears one.
+function write_job(c, job, ...)
   local changes = {...}
   for i = 1, #changes, 2 do job[changes[i]] = present(changes[i + 1]) end
   call('HSET', c.P .. 'job:' .. job.number, ...)
+end
+
+-- update_job is write_job for a change that waiters are told of.
+function update_job(c, job, ...)
+  write_job(c, job, ...)
   if not job.changed then
     local changed = cache_of(c).changed
     job.changed, changed[#changed + 1] = true, job.number
@@ -110,6 +121,9 @@ function end_job(c, job, state, ...)
     move_job(c, job, state, 'finished', the_time_text, ...)
   end
   if job.cancel then call('ZREM', c.P .. 'jobs:cancelling', job.number) end
+  if job.digest then lazy.count_pin(c, job.digest, '-1') end
+  if job.mail then call('UNLINK', lazy.mail_key(c, job)) end
+  if job.parent then lazy.report_to_parent(c, job) end
   local earlier, follower = job.after and job_numbered(c, job.after), job.next and job_numbered(c, job.next)
   if earlier then update_job(c, earlier, 'next', '') end
   if follower then release_follower(c, follower) end
@@ -120,7 +134,7 @@ end
 function flush_jobs(c)
   local cache, entries, bytes = c.jobs, {}, 0
   for i, job in ipairs(cache.ended) do
-    local size = #job.id + (job.size or 0) -- max_finished bounds the rest of the records
+    local size = #job.id + (job.size or 0) + (job.flow and lazy.flow_of(job).bytes or 0) -- max_finished bounds the rest of the records
     entries[i], bytes = table.concat({the_time_text, job.number, job.state, int(size), job.id}, ' '), bytes + size
     if c.hasstate and not job.after then call('DEL', c.P .. 'st:s:' .. job.id) end
   end

@@ -1,5 +1,5 @@
 -- jobsettle: what deliveries, settlements and removals of messages do to their jobs.
--- lib: jobrecord
+-- lib: jobrecord jobfamily
 
 -- has_inbox reports whether a reader's attempts commit in a database before they are settled here.
 local function has_inbox(reader) return sub(reader, 1, 2) == 'r:' and sub(reader, -1) == 'i' end
@@ -20,9 +20,17 @@ function deliver_jobs(H)
   for i = 4, H.nr, 2 do
     local job = job_in(c, H.reply[i])
     if job then
-      update_job(c, job, 'attempts', int((job.attempts or 0) + 1), 'started', job.started or the_time_text)
-      if inbox then update_job(c, job, 'inbox', '1') end
-      if job.cancel then H.reply[i] = H.reply[i] .. '&parley.cancelled=1' end
+      if job.attempts == '0' then -- waiters are not told of each step of a workflow
+        write_job(c, job, 'attempts', '1')
+      else
+        update_job(c, job, 'attempts', int((job.attempts or 0) + 1), 'started', job.started or the_time_text)
+      end
+      if inbox then write_job(c, job, 'inbox', '1') end
+      if job.flow then
+        H.reply[i] = H.reply[i] .. '&parley.journal=' .. journal_head(job)
+      elseif job.cancel then
+        H.reply[i] = H.reply[i] .. '&parley.cancelled=1'
+      end
       started[#started + 1] = '-' .. job.number
       started[#started + 1] = job.number
     end
@@ -40,7 +48,7 @@ function cancels_attempt(c, reader, g, kind)
   local job = active_job(c, g)
   if not job or has_inbox(reader) and not NOT_COMMITTED[kind] then return false end
   if job.inbox and kind ~= 'C' then update_job(c, job, 'inbox', '') end
-  if not job.cancel then return false end
+  if not job.cancel or ends_through_host(job) then return false end
   c.jobs.interrupted = c.jobs.interrupted or {}
   table.insert(c.jobs.interrupted, job)
   return true
@@ -48,19 +56,30 @@ end
 
 -- keep_errors copies the failed attempts of a message, which is about to go, to its job.
 function keep_errors(c, job)
-  local errors = job.attempts and call('HGET', c.P .. 'att', 'e' .. job.message .. '-0')
+  local errors = job.attempts and call('HGET', c.P .. 'att', 'e' .. ref_of_job(job))
   if errors then update_job(c, job, 'errors', errors, 'size', grown_size(job, errors)) end
 end
 
--- complete_job ends the job whose message ref commits as a unit, unless the commit makes a dead letter of it.
+-- complete_job ends the job whose message ref commits as a unit, unless the commit makes a dead letter of it. A workflow is left
+-- in X.stepped, for continue_workflow after the unit's effects.
 function complete_job(c, X, unit, g, ref)
   local job = active_job(c, g)
-  if not job or job.message .. '-0' ~= ref then return end
+  if not job or ref_of_job(job) ~= ref then return end
   if X.dead and X.dead[ref] then return job.inbox and update_job(c, job, 'inbox', '') end
+  if job.flow or X.journaled and X.journaled[unit] then
+    X.stepped = X.stepped or {}
+    return table.insert(X.stepped, {job = job, header = (read(c, ref))})
+  end
   if job.attempts ~= '1' then keep_errors(c, job) end
   end_job(c, job, 'completed')
   X.completed = X.completed or {}
   X.completed[unit] = job
+end
+
+function continue_workflows(c, X)
+  for _, stepped in ipairs(X.stepped) do
+    if stepped.header then continue_workflow(c, stepped.job, stepped.header) else end_lost_job(c, stepped.job) end
+  end
 end
 
 -- store_result applies the effect J. Without a uid it is for the job that the unit has completed. The receipt of a database can come before the
@@ -78,6 +97,8 @@ function fail_job(c, header, number, reason, description, errors)
   if not job then return end
   local size = grown_size(job, reason .. description .. errors)
   move_job(c, job, 'dead', 'message', number, 'finished', the_time_text, 'reason', reason, 'description', description, 'errors', errors, 'size', size)
+  if job.ref then write_job(c, job, 'ref', '') end
+  if job.parent then report_to_parent(c, job) end
 end
 
 -- reopen_job is for the dead letter with that header, before it leaves for its queue. It returns the job, whose message the caller sets.
@@ -92,15 +113,18 @@ end
 -- end_dead_jobs makes the failures final whose dead letters, ids[first..last] of d, leave without a resubmit.
 function end_dead_jobs(c, d, ids, first, last)
   for i = first, last do
-    local job = job_in(c, read(d, ids[i]) or '')
-    if job and job.state == 'dead' then end_job(c, job, job.cancel and not may_have_committed(c, job) and 'cancelled' or 'failed') end
+    local header = read(d, ids[i]) or ''
+    local job = job_in(c, header)
+    if job and job.state == 'dead' and not abandon_workflow(c, job, header, 'failed') then
+      end_job(c, job, job.cancel and not ends_through_host(job) and not may_have_committed(c, job) and 'cancelled' or 'failed')
+    end
   end
 end
 
 -- job_deleted ends the job of a waiting message that an operator deletes. header may be only the rest of it.
 function job_deleted(c, header)
   local job = job_in(c, header)
-  if not job then return end
+  if not job or abandon_workflow(c, job, header, 'cancelled') then return end
   keep_errors(c, job)
   if job.after or not may_have_committed(c, job) then return end_job(c, job, 'cancelled') end
   end_job(c, job, 'failed', 'reason', 'MessageDeleted', 'description', 'its last attempt may have committed in the database')
@@ -113,5 +137,5 @@ end
 -- job_lost fails the job of g if its message, ref, has vanished or cannot be read.
 function job_lost(c, g, ref)
   local job = active_job(c, g)
-  if job and job.message .. '-0' == ref then end_lost_job(c, job) end
+  if job and ref_of_job(job) == ref then end_lost_job(c, job) end
 end

@@ -83,6 +83,7 @@ end
 function promote_job(c, now, number)
   local stored = call('HGET', c.P .. 'schm', number)
   local job = stored and job_in(c, string.match(stored, '^[^\n]*\n[^\n]*\n[^\n]*'))
+  if job and job.state == 'waiting' then return lazy.wake_workflow(c, job) end
   if job and job.after then return call('ZADD', c.P .. 'sch', int(now + RECHECK), number) end
   local owner, ttl, rest, body = take_scheduled(c, number)
   local message = owner and append_plain(c, now, owner, ttl, rest, body)

@@ -1,6 +1,7 @@
 -- jobview: jobs as clients see them.
 -- lib: jobrecord
-local SUMMARY = {'id', 'uid', 'message', 'attempts', 'created', 'due', 'started', 'finished', 'cancel', 'owner', 'trace', 'progress', 'reason', 'description', 'errors'}
+local SUMMARY = {'id', 'uid', 'message', 'attempts', 'created', 'due', 'started', 'finished', 'cancel', 'owner', 'trace', 'progress', 'reason', 'description', 'errors',
+  'digest', 'flow', 'waits', 'parent'}
 
 -- job_status reads running and retrying from the session's lock, so that they cannot disagree with the queue.
 function job_status(c, job)
@@ -22,7 +23,7 @@ function describe_job(c, job, with_result)
   add('status', status)
   add('state', job.state)
   add('after', job.after and call('HGET', c.P .. 'job:' .. job.after, 'uid'))
-  add('errors', job.state == 'active' and call('HGET', c.P .. 'att', 'e' .. job.message .. '-0'))
+  add('errors', job.state == 'active' and call('HGET', c.P .. 'att', 'e' .. ref_of_job(job)))
   add('due', status == 'retrying' and call('ZSCORE', c.P .. 'retry', 's:' .. job.id))
   add('result', with_result and status == 'completed' and call('HGET', key, 'result'))
   return described

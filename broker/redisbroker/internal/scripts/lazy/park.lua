@@ -7,12 +7,17 @@ function park()
   local p = {}
   function park() return p end
 
+  -- open_lane creates the lane back, which a queue has from its first use.
+  function p.open_lane(c)
+    if c.parked then return end
+    c.parked = 0
+    pcall_('XGROUP', 'CREATE', c.P .. 's:back', 'w', '0', 'MKSTREAM')
+    call('HSET', c.P .. 'meta', 'parked', '0')
+  end
+
   -- hold lets the dead letter that ref has become hold up g; the release of g, in this script, sees to its lock.
   function p.hold(c, now, g, owner, ref)
-    if not c.parked then
-      c.parked = 0
-      pcall_('XGROUP', 'CREATE', c.P .. 's:back', 'w', '0', 'MKSTREAM')
-    end
+    p.open_lane(c)
     c.parking = c.parking or {}
     c.parking[g] = true
     local seq = int(seq_of(ref))

@@ -23,10 +23,14 @@ function lacks_session(t, owner)
   return t.sess
 end
 
+-- is_family reports whether a message is between a workflow and its child (lazy/jobfamily.lua).
+local function is_family(m) return find(m.rest, '|parley.family=', 1, true) or find(m.rest, '&parley.family=', 1, true) end
+
 -- refusal is what closed is for one message, m, for which there may be no room. One that is forwarded may lack a session: no sender has looked at that.
 function refusal(t, q, now, m)
   local reason, text = closed(t, q)
   if reason then return reason, text end
+  if is_family(m) then return lazy.family_refusal(t, q, now, m) end
   if m.forwarded and lacks_session(t, m.owner) then return 'Session%20ID%20is%20null.', 'the queue ' .. q .. ' takes only messages that have a session id' end
   local forbidden = t.jobs and job_refusal(m)
   if forbidden then return 'NotAllowedForJobs', 'the job queue ' .. q .. ' takes no message with ' .. forbidden end
@@ -38,6 +42,7 @@ end
 -- undelivered makes a dead letter of m, which queue q does not take. m: owner, ttl, rest, body, and its number in c when c forwards. Then it is a dead
 -- letter of c; what a handler of c sent is a transfer dead letter, with the name of q in the place of the group.
 function undelivered(c, now, q, m, reason, text)
+  if is_family(m) then return lazy.family_undelivered(c, m, reason, text) end
   local forwarded = m.number ~= nil
   local t = open(c.P .. (forwarded and 'd:' or 't:'))
   local n = m.number or int(t.seq + 1)
@@ -53,6 +58,7 @@ end
 
 -- deliver stores m, also with delay in ms or '', in the queue t, and returns its number; none when it is a duplicate there.
 function deliver(t, now, m)
+  if t.jobs and is_family(m) then return lazy.deliver_family(t, now, m) end
   if t.gate and repeated(t, now, m.rest) then return end
   if t.jobs then return start_job(t, now, m.delay ~= '' and now + tonumber(m.delay), m.rest, m.body) end
   if m.delay ~= '' then return append_scheduled(t, now + tonumber(m.delay), m.owner, m.ttl, m.rest, m.body) end

@@ -250,9 +250,11 @@ local function activations()
 end
 
 local before_flush -- set while a fair queue has arrivals to file (lazy/fairfile.lua)
+local reports -- set while children have outcomes for their parents (lazy/jobfamily.lua)
 
 -- flush writes everything the script changed in its contexts.
 local function flush()
+  if reports then lazy.send_reports() end
   if stirred then activations() end
   if before_flush then before_flush() end
   for _, c in pairs(ctxs) do

@@ -1,0 +1,91 @@
+package deployment
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"slices"
+	"strings"
+	"time"
+
+	"parley/broker"
+	"parley/broker/redisbroker/internal/conn"
+	"parley/broker/redisbroker/internal/record"
+	"parley/broker/redisbroker/internal/server"
+)
+
+// holdTime is how long a hold lasts without a pinned job. Holds and pins are in different slots, so it must cover the time between them.
+const holdTime = time.Hour
+
+type hold struct {
+	broker.HeldVersion
+	renewed string // in milliseconds, as stored
+}
+
+// HoldVersion implements broker.Workflows.
+func (ds *Deployments) HoldVersion(ctx context.Context, version broker.HeldVersion) error {
+	text, err := json.Marshal(version)
+	if err != nil {
+		return broker.ErrInvalid.With("version %s: %v", broker.ShortDigest(version.Digest), err)
+	}
+	answer, err := ds.changeHold(ctx, version.Digest, version.Queue, "hold", string(text))
+	if answer == "LOST" {
+		return broker.ErrUnknownModule.With("module %s is not in Redis: deploy it again", broker.ShortDigest(version.Digest))
+	}
+	return err
+}
+
+func (ds *Deployments) changeHold(ctx context.Context, digest, queue, action, value string) (any, error) {
+	answer, err := ds.conn.Repeat(ctx, "module_hold", ds.conn.Keys().Key("version"), ds.conn.Now(), digest, record.Escape(queue), action, value)
+	if err != nil {
+		return nil, ds.conn.Fault(action+" a version for the workflows of "+queue, err)
+	}
+	return answer, nil
+}
+
+func (ds *Deployments) holds(ctx context.Context) ([]hold, error) {
+	stored, err := ds.conn.Redis().HGetAll(ctx, ds.conn.Keys().Key("held")).Result()
+	if err != nil {
+		return nil, ds.conn.Fault("list the versions that workflows hold", err)
+	}
+	all := make([]hold, 0, len(stored))
+	for field, value := range stored {
+		digest, queue, _ := strings.Cut(field, " ")
+		renewed, version, _ := strings.Cut(value, "|")
+		h := hold{broker.HeldVersion{Queue: record.Unescape(queue)}, renewed}
+		if err := json.Unmarshal([]byte(version), &h.HeldVersion); err != nil {
+			return nil, broker.ErrCorrupt.With("the hold of module %s: %v", broker.ShortDigest(digest), err)
+		}
+		if h.Jobs, err = ds.conn.Redis().HGet(ctx, ds.conn.Keys().Prefix(h.Queue)+"jobs:pins", digest).Int64(); err != nil && !server.IsNil(err) {
+			return nil, ds.conn.Fault("count the workflows of "+h.Queue, err)
+		}
+		all = append(all, h)
+	}
+	slices.SortFunc(all, func(a, b hold) int { return cmp.Or(cmp.Compare(a.Queue, b.Queue), cmp.Compare(a.Digest, b.Digest)) })
+	return all, nil
+}
+
+// HeldVersions implements broker.Workflows.
+func (ds *Deployments) HeldVersions(ctx context.Context) ([]broker.HeldVersion, error) {
+	all, err := ds.holds(ctx)
+	versions := make([]broker.HeldVersion, len(all))
+	for i := range all {
+		versions[i] = all[i].HeldVersion
+	}
+	return versions, err
+}
+
+// ReleaseVersions implements broker.Workflows.
+func (ds *Deployments) ReleaseVersions(ctx context.Context) error {
+	all, err := ds.holds(ctx)
+	if err != nil || len(all) == 0 {
+		return err
+	}
+	now, err := ds.conn.TimeWithin(ctx, ds.conn.Keys().Key(""), conn.FreshClock)
+	for _, h := range all {
+		if err == nil && h.Jobs == 0 && now.Sub(record.Time(h.renewed)) > holdTime {
+			_, err = ds.changeHold(ctx, h.Digest, h.Queue, "release", h.renewed)
+		}
+	}
+	return err
+}

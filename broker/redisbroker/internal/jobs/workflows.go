@@ -1,0 +1,113 @@
+package jobs
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"strings"
+
+	"parley/broker"
+	"parley/broker/redisbroker/internal/record"
+)
+
+// mailPerRead bounds what one commit moves from the mail to the journal.
+const mailPerRead = 500
+
+// ReadJournal implements broker.Workflows.
+func (js *Jobs) ReadJournal(ctx context.Context, queue, uid string, first int, mail bool) (part broker.JournalPart, err error) {
+	meta, err := js.metaOf(ctx, queue)
+	if err != nil {
+		return part, err
+	}
+	mostMail := 0
+	if mail {
+		mostMail = mailPerRead
+	}
+	reply, err := js.conn.RepeatStrings(ctx, "job_journal", meta, js.conn.Now(), uid, first, mostMail)
+	if err != nil || len(reply) == 0 {
+		return part, cmp.Or[error](err, broker.ErrUnknownJob.With("queue %q has no workflow with the uid %q", queue, uid))
+	}
+	part.JournalHead = *record.DecodeJournalHead(reply[0])
+	part.LastError, _ = record.ParseErrors(reply[1])
+	items, pages := reply[4:], record.Int(reply[3])
+	for _, page := range items[:pages] {
+		part.Read = append(part.Read, []byte(page))
+	}
+	for _, item := range items[pages:] {
+		part.Mail = append(part.Mail, decodeMail(item))
+	}
+	part.MoreMail = int64(len(part.Mail)) < record.Int(reply[2])
+	return part, nil
+}
+
+// decodeMail reads what add_mail of lazy/workflow.lua writes.
+func decodeMail(item string) broker.JobMail {
+	var f [5]string
+	copy(f[:], strings.SplitN(item, "|", len(f)))
+	mail := broker.JobMail{Kind: f[0], ID: record.Unescape(f[1]), At: record.Time(f[2]), Name: record.Unescape(f[3]), Data: []byte(f[4])}
+	if mail.Kind == string(broker.JobFailed) {
+		var why [3]string
+		copy(why[:], strings.SplitN(f[4], "|", len(why)))
+		mail.Data = []byte(whyFailed(record.Unescape(why[0]), record.Unescape(why[1]), record.Unescape(why[2])))
+	}
+	return mail
+}
+
+func (js *Jobs) checkSignal(ctx context.Context, queue string, signal *broker.JobSignal) error {
+	e, err := js.dir.QueueEntry(ctx, queue)
+	switch {
+	case err != nil:
+		return err
+	case len(signal.Body) > e.Settings.MaxMessageSize:
+		return broker.ErrJobDataSize.With("the signal has %d bytes, and queue %q takes %d; send a reference to the data", len(signal.Body), queue, e.Settings.MaxMessageSize)
+	case len(signal.Body) > 0 && !json.Valid(signal.Body):
+		return broker.ErrInvalid.With(`the body of a signal must be JSON, such as true, "yes" or {"by": "ann"}, or be empty`)
+	}
+	return broker.CheckID("signal name", signal.Name, broker.MaxIDChars)
+}
+
+// SignalJob implements broker.Workflows. It finds the uid first, so that a repeated call cannot reach a later job with the same id.
+func (js *Jobs) SignalJob(ctx context.Context, queue, id, uid string, signal broker.JobSignal) (broker.Job, error) {
+	signal.Key = cmp.Or(signal.Key, record.NewUID())
+	if err := js.checkSignal(ctx, queue, &signal); err != nil {
+		return broker.Job{}, err
+	}
+	job, err := js.Job(ctx, queue, id, uid)
+	if err != nil {
+		return job, err
+	}
+	key := broker.DeriveUID(signal.Name, signal.Key) // short, and one key may serve several names
+	confirming, replicas := js.replicas.Confirming(ctx, queue)
+	reply, err := js.conn.RepeatStrings(confirming, "job_signal", js.conn.Keys().Prefix(queue)+"meta", js.conn.Now(),
+		job.UID, key, record.Escape(signal.Name), signal.Body, broker.MaxUnreadSignals)
+	if err != nil || len(reply) == 0 {
+		return job, cmp.Or(err, unknown(queue, id))
+	}
+	switch job = decode(reply[1:]); {
+	case reply[0] == "ENDED":
+		return job, broker.ErrJobStatus.With("job %q has ended as %s, so it takes no signal", id, job.Status)
+	case reply[0] == "TOO_MANY":
+		return job, broker.ErrJobDataSize.With("job %q has %d signals that it has not awaited; check their names, or send again later", id, broker.MaxUnreadSignals)
+	case reply[0] == "TOO_LARGE":
+		return job, broker.ErrJobDataSize.With("the journal of job %q has no room for the signal; a long workflow must call restart", id)
+	case !replicas.Met():
+		return job, broker.ErrUnknownStored.With("signal job %q again with the same key: %v", id, replicas.Missing(queue))
+	}
+	return job, nil
+}
+
+// PinJob implements broker.Workflows.
+func (js *Jobs) PinJob(ctx context.Context, queue, uid, position, digest string) (bool, error) {
+	meta, err := js.metaOf(ctx, queue)
+	if err != nil {
+		return false, err
+	}
+	answer, err := js.conn.Repeat(ctx, "job_pin", meta, js.conn.Now(), uid, position, digest)
+	switch {
+	case err != nil:
+		return false, js.conn.Fault("upgrade a job of "+queue, err)
+	case answer == "ENDED":
+		return false, broker.ErrJobStatus.With("the job with the uid %q has ended", uid)
+	}
+	return answer == "MOVED", nil
+}

@@ -1,0 +1,54 @@
+package record
+
+import (
+	"fmt"
+	"strconv"
+	"strings"
+
+	"parley/broker"
+)
+
+// journalProperty is added to the delivery of a workflow, and never stored.
+const journalProperty = "parley.journal"
+
+// JournalArgs returns the arguments of write_journal in lazy/workflow.lua, for a commit of m.
+func JournalArgs(m *broker.Message, c *broker.JournalCommit) []any {
+	var wake, upgrade string
+	if !c.Wake.IsZero() {
+		wake = strconv.FormatInt(c.Wake.UnixMilli(), 10)
+	}
+	if c.Upgrade || m.Journal != nil && m.Journal.Upgrade { // a request that came after the delivery stays
+		upgrade = Flag(c.Upgrade)
+	}
+	var read strings.Builder
+	for _, mail := range c.Read {
+		fmt.Fprintf(&read, "%s|%s|%d| ", mail.Kind, Escape(mail.ID), mail.At.UnixMilli())
+	}
+	result := c.Result
+	if c.Outcome == broker.JobFailed {
+		result = []byte(EscapeReason(string(result)))
+	}
+	return []any{
+		strings.Join([]string{Escape(m.MessageID), m.JobUID, c.Digest, upgrade, Escape(c.WaitsFor)}, "|"),
+		fmt.Sprintf("%s,%s,%d,%s,%d,%d,%d,%s", wake, c.Outcome, c.Heeded, Flag(c.Children), c.Signals, c.Bytes, c.Pages, c.Position),
+		c.Page, read.String(), result,
+	}
+}
+
+// DecodeJournalHead reads what journal_head of lazy/workflow.lua writes: five values, and then the field flow.
+func DecodeJournalHead(text string) *broker.JournalHead {
+	var f [13]string
+	copy(f[:], strings.Split(text, ","))
+	return &broker.JournalHead{
+		Now: Time(f[0]), HasMail: f[1] == "1", Cancel: broker.Cancellation(Int(f[2])), Upgrade: f[3] == "1", Digest: f[4],
+		Pages: int(Int(f[11])), Position: f[12],
+	}
+}
+
+// WithFamily appends a request to a child to the rest of its header; see lazy/jobfamily.lua. The uid must follow.
+func WithFamily(rest, request, parentQueue, parentID string) string {
+	if rest[len(rest)-1] != '|' {
+		rest += "&"
+	}
+	return rest + "parley.family=" + request + "," + Escape(parentQueue) + "," + Escape(parentID)
+}

@@ -1,0 +1,30 @@
+-- job_signal: add a signal to the mail of an unfinished job, and wake it. The host drops a repeated key.
+-- lib: names base entry lock stored scheduled foreign waits notify park giveback dialog transmit reach gate fairindex jobview
+-- KEYS 1: meta of the queue.
+-- ARGV 1: now in ms, '' for the server's  2: the job's uid  3: the signal's key  4: its name  5: its body  6: how many may be unread.
+-- RETURNS OK, ENDED, TOO_MANY or TOO_LARGE, and then the job (lazy/jobview.lua). Or an empty list.
+clock(ARGV[1])
+local c = open(sub(KEYS[1], 1, -5))
+local job = c and c.jobs and job_with_uid(c, ARGV[2])
+if not job then return {} end
+local key, name, body, most = ARGV[3], ARGV[4], ARGV[5], tonumber(ARGV[6])
+
+local function signal()
+  local record = c.P .. 'job:' .. job.number
+  local last_key, in_mail = unpack(call('HMGET', record, 'signal', 'signals'))
+  if last_key == key then -- also when that signal has ended the job
+    call('HSET', record, 'signal', key) -- a WAIT behind a repeat waits only for its own writes
+    return 'OK'
+  end
+  if not unfinished(job) then return 'ENDED' end
+  if (in_mail or 0) + (job.flow and flow_of(job).signals or 0) >= most then return 'TOO_MANY' end
+  if not journal_has_room(job, #body) then return 'TOO_LARGE' end
+  call('HSET', record, 'signal', key, 'signals', int((in_mail or 0) + 1))
+  add_mail(c, job, 'signal', key, name, body)
+  return 'OK'
+end
+
+local answer = signal()
+local described = describe_job(c, job, false)
+flush()
+return {answer, unpack(described)}

@@ -1,0 +1,147 @@
+-- workflow: jobs with a journal. Like any job, a workflow has exactly one message. Each commit consumes it and files the next, which is scheduled
+-- while the workflow waits. Signals and the outcomes of children go to its mail, and only wake it. The host owns the journal's content; the record's
+-- field flow has what scripts need of it.
+-- lib: park scheduled giveback foreign
+local NEVER = 2147483647000 -- ms for which the message of a workflow without a deadline is scheduled
+local STEPS_IN_A_ROW = 64 -- then a workflow goes to the queue's tail, so that a long one cannot keep a worker from new jobs
+local JOURNAL_BYTES = 8388608 -- MaxJournalBytes in package broker
+
+function journal_key(c, job) return c.P .. 'job:' .. job.number .. ':journal' end
+function mail_key(c, job) return c.P .. 'job:' .. job.number .. ':mail' end
+
+-- flow_of decodes the field flow, as record.JournalArgs writes it.
+function flow_of(job)
+  local wake, outcome, heeded, children, signals, bytes, pages = string.match(job.flow, '^(%d*),(%a*),(%d),(%d),(%d+),(%d+),(%d+),')
+  return {
+    wake = tonumber(wake), outcome = outcome ~= '' and outcome, heeded = tonumber(heeded), children = children == '1',
+    signals = tonumber(signals), bytes = tonumber(bytes), pages = tonumber(pages),
+  }
+end
+
+-- cancel_level is broker.Cancellation.
+local function cancel_level(job) return job.force and 2 or job.cancel and 1 or 0 end
+
+-- owes_cancel reports whether the job has a cancellation that no commit has acted on.
+function owes_cancel(job) return cancel_level(job) > (job.flow and flow_of(job).heeded or 0) end
+
+-- ends_through_host reports whether a cancelled job has undo steps to run or children to cancel.
+function ends_through_host(job) return job.flow and (not job.force or flow_of(job).children) end
+
+function journal_has_room(job, bytes) return (job.flow and flow_of(job).bytes or 0) + (job.mail or 0) + bytes <= JOURNAL_BYTES end
+
+-- journal_head is what a delivery says about its workflow; record.DecodeJournalHead reads it.
+function journal_head(job)
+  local has_mail = (job.mail or '0') ~= '0'
+  return table.concat({the_time_text, has_mail and '1' or '0', cancel_level(job), job.upgrade or '0', job.digest, job.flow}, ',')
+end
+
+-- count_pin adds to the number of unfinished workflows that hold a version.
+function count_pin(c, digest, change)
+  if call('HINCRBY', c.P .. 'jobs:pins', digest, change) <= 0 then call('HDEL', c.P .. 'jobs:pins', digest) end
+end
+
+function pin_version(c, job, digest)
+  if job.digest == digest then return end
+  if job.digest then count_pin(c, job.digest, '-1') end
+  count_pin(c, digest, '1')
+  write_job(c, job, 'digest', digest)
+end
+
+-- next_rest is the rest of the header of a workflow's next message, given the header of the last one or its rest. The sender's properties stay, for
+-- fairness and tracing. The uid is new, so that a database's inbox takes the message as new.
+local function next_rest(c, job, header)
+  local parts, count = fields(header)
+  local at = count >= 9 and 8 or 2
+  local properties = sub(string.gsub('&' .. parts[at + 1], '&parley%.[^&]*', ''), 2, -1)
+  local rest = job.id .. '|' .. parts[at] .. '|' .. properties .. (properties == '' and '' or '&') .. 'parley.job=' .. job.uid
+  return with_uid(rest, sub(derive_uid(job.uid, int(c.seq) .. '@' .. the_time_text), 1, 16))
+end
+
+-- file_next makes a workflow's message ready, and returns its number and ref. It goes ahead of jobs that have not begun, and so to the reader that has
+-- the workflow in memory.
+local function file_next(c, job, rest)
+  local g = 's:' .. job.id
+  if flow_of(job).pages % STEPS_IN_A_ROW == 0 then return append_plain(c, the_time, g, '', rest, ''), '' end
+  park().open_lane(c)
+  local number = park().put_back(c, g, g, job.number, header_of(g, 0, '', '', the_time_text, 'S', rest), '')
+  return number, number .. '-' .. job.number .. '/b'
+end
+
+function wake_workflow(c, job)
+  if job.state ~= 'waiting' or call('HEXISTS', c.P .. 'schm', job.message) == 0 then return end
+  local _, _, rest = take_scheduled(c, job.message)
+  local message, ref = file_next(c, job, rest)
+  move_job(c, job, 'active', 'message', message, 'ref', ref)
+end
+
+-- add_mail appends an item for the host; broker.JobMail describes the parts.
+function add_mail(c, job, kind, id, name, data)
+  local item = table.concat({kind, id, the_time_text, name, data}, '|')
+  call('RPUSH', mail_key(c, job), item)
+  charge(SINGLY, #item)
+  write_job(c, job, 'mail', int((job.mail or 0) + #item))
+  wake_workflow(c, job)
+end
+
+-- take_mail removes the items that a commit has read. It compares them, because a receipt can be applied to other mail after Redis lost writes.
+local function take_mail(c, job, taken)
+  local key, bytes, signals = mail_key(c, job), 0, 0
+  for start in string.gmatch(taken, '%S+') do
+    local item = call('LINDEX', key, '0')
+    if item and sub(item, 1, #start) == start then
+      call('LPOP', key)
+      charge(1, #item)
+      bytes, signals = bytes + #item, signals + (sub(item, 1, 7) == 'signal|' and 1 or 0)
+    end
+  end
+  if signals > 0 then call('HINCRBY', c.P .. 'job:' .. job.number, 'signals', int(-signals)) end
+  if bytes > 0 then write_job(c, job, 'mail', int(job.mail - bytes)) end
+end
+
+-- write_journal applies the effect W. It finds the job by the random part of its uid, since a start that is repeated after lost writes gets another number.
+function write_journal(c, target, flow, page, taken, result)
+  local id, uid, digest, upgrade, waits = unpack((fields(target)))
+  local job = unfinished(job_with_id(c, id))
+  if not job or string.match(job.uid, '-.*') ~= string.match(uid, '-.*') then return end
+  if job.cancel then call('ZADD', c.P .. 'jobs:cancelling', int(the_time + 1000), job.number) end
+  write_job(c, job, 'flow', flow, 'waits', waits)
+  if upgrade ~= '' then write_job(c, job, 'upgrade', upgrade == '1' and '1' or '') end
+  local state = flow_of(job)
+  if page ~= '' then
+    if state.pages == 1 then call('UNLINK', journal_key(c, job)) end -- a restart
+    call('RPUSH', journal_key(c, job), page)
+  end
+  pin_version(c, job, digest)
+  if taken ~= '' then take_mail(c, job, taken) end
+  if job.cancel and not owes_cancel(job) then call('ZREM', c.P .. 'jobs:cancelling', job.number) end
+  if state.outcome == 'completed' then write_job(c, job, 'result', result, 'size', grown_size(job, result)) end
+  if state.outcome == 'failed' then write_job(c, job, 'reason', 'WorkflowFailed', 'description', result, 'size', grown_size(job, result)) end
+end
+
+-- continue_workflow ends a workflow whose message, with that header, was consumed, or files its next message. Only the record decides, since the
+-- commit's effects may have come earlier, as a database's receipt.
+function continue_workflow(c, job, header)
+  local flow = job.flow and flow_of(job) or {wake = 0, pages = 0}
+  if flow.outcome then return end_job(c, job, job.force or flow.outcome) end
+  local rest = next_rest(c, job, header)
+  if job.inbox then write_job(c, job, 'inbox', '') end
+  if job.size then write_job(c, job, 'errors', '', 'size', '') end
+  if not job.flow then -- its first receipt is still to come, and the delivery waits for that
+    return write_job(c, job, 'message', append_plain(c, the_time, 's:' .. job.id, '', rest, ''))
+  end
+  if flow.wake and flow.wake <= the_time or (job.mail or '0') ~= '0' or job.upgrade or owes_cancel(job) then
+    local message, ref = file_next(c, job, rest)
+    return write_job(c, job, 'message', message, 'ref', ref, 'attempts', '0')
+  end
+  local message = append_scheduled(c, flow.wake or the_time + NEVER, 's:' .. job.id, '', rest, '')
+  move_job(c, job, 'waiting', 'message', message, 'ref', '', 'attempts', '0')
+end
+
+-- abandon_workflow is for a job whose message, with that header, an operator removes. If it has children, it gets one more delivery, which cancels
+-- them and gives it that state. It reports whether that is so.
+function abandon_workflow(c, job, header, state)
+  if not job.flow or job.force or not flow_of(job).children then return false end
+  local message = append_plain(c, the_time, 's:' .. job.id, '', next_rest(c, job, header), '')
+  move_job(c, job, 'active', 'message', message, 'ref', '', 'cancel', job.cancel or the_time_text, 'force', state)
+  return true
+end

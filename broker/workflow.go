@@ -1,0 +1,129 @@
+package broker
+
+import (
+	"context"
+	"time"
+)
+
+// Limits of one workflow.
+const (
+	MaxJournalEntries = 10_000 // steps, undo steps, sleeps, awaited signals and children
+	MaxJournalBytes   = 8 << 20
+	MaxUnreadSignals  = 1000
+)
+
+// Reasons for which a workflow fails.
+const (
+	ReasonWorkflowFailed  = "WorkflowFailed"       // its function returned an error, and its undo steps have run
+	ReasonFatalError      = "FatalError"           // of an attempt whose step asked for no retry
+	ReasonJournalMismatch = "JournalMismatch"      // its code no longer does what its journal records
+	ReasonJournalLimit    = "JournalLimitExceeded" // its journal is full
+	ReasonOutsideStep     = "EffectOutsideStep"    // its function sent, called out or ran SQL outside a step
+	ReasonInvalidWorkflow = "InvalidWorkflow"      // its function broke another rule
+)
+
+// Cancellation says whether and how a workflow is cancelled.
+type Cancellation int
+
+// The levels of cancellation.
+const (
+	NotCancelled  Cancellation = iota
+	CancelAndUndo              // cancel and await its children, then run its undo steps
+	CancelAtOnce               // only cancel its children
+)
+
+// JournalHead is the state of a workflow at one moment.
+type JournalHead struct {
+	Now      time.Time // by the broker's clock
+	Pages    int
+	Position string // of its last commit
+	Digest   string // of the version that it is pinned to
+	HasMail  bool
+	Cancel   Cancellation
+	Upgrade  bool // its next delivery should try the current version
+}
+
+// JournalCommit is what one delivery of a workflow changes. The broker interprets neither Page nor Position.
+type JournalCommit struct {
+	Page     []byte // appended to the journal; nil: none. Page 1 replaces an earlier journal
+	Pages    int    // with Page
+	Bytes    int    // of all pages
+	Position string // letters, digits and dots
+	Digest   string
+	Upgrade  bool
+	Read     []JobMail // is removed
+
+	Signals  int          // in the journal and not yet awaited
+	Children bool         // some have not ended
+	Heeded   Cancellation // that the workflow acts on
+	WaitsFor string
+	Wake     time.Time // when it is delivered next at the latest; zero: only for mail or a cancel
+
+	Outcome JobStatus // JobCompleted, JobFailed or JobCancelled end the job
+	Result  []byte    // or the error of a failed one
+}
+
+// JobMail is something that has reached a workflow and is not yet in its journal.
+type JobMail struct {
+	Kind string // MailSignal, MailRejected, or a child's final status
+	ID   string // a signal's key, or a child's id
+	At   time.Time
+	Name string // of a signal
+	Data []byte // a signal's body, a child's result, or an error
+}
+
+// Kinds of JobMail.
+const (
+	MailSignal   = "signal"
+	MailRejected = "rejected" // the child's queue does not take it now
+)
+
+// Requests of a workflow to a child, for EffectChild. Each may be repeated, and is answered by JobMail once the child has ended.
+const (
+	ChildStart  = "start"
+	ChildWait   = "wait" // a start; a dead letter of the child is not yet its end
+	ChildCancel = "cancel"
+)
+
+// JournalPart is the answer to one read of a journal.
+type JournalPart struct {
+	JournalHead
+	Read      [][]byte  // pages; fewer than remain if they are large
+	Mail      []JobMail // the oldest, if Read reaches the last page
+	MoreMail  bool
+	LastError string // of the workflow's current message
+}
+
+// JobSignal is a named value for a workflow.
+type JobSignal struct {
+	Name string
+	Body []byte // JSON, or empty
+	Key  string // a second signal with this key is dropped; "": a new one
+}
+
+// HeldVersion is a version of a plugin that is kept for the workflows of a queue.
+type HeldVersion struct {
+	DeployedVersion
+	Plugin string `json:"plugin"`
+	Queue  string `json:"-"`
+	Jobs   int64  `json:"-"` // unfinished workflows that are pinned to it
+}
+
+// Workflows stores the journals of workflows, and the versions that they are pinned to. Jobs are named as in Jobs.
+type Workflows interface {
+	// ReadJournal returns the pages of a job from index first on, and with mail also its oldest mail. ErrUnknownJob: it has no journal.
+	ReadJournal(ctx context.Context, queue, uid string, first int, mail bool) (JournalPart, error)
+	// SignalJob keeps a signal until the job awaits it. ErrJobStatus: the job has ended. ErrJobDataSize: it has no room for the signal.
+	SignalJob(ctx context.Context, queue, id, uid string, signal JobSignal) (Job, error)
+	// ForceCancelJob is Jobs.CancelJob without a workflow's undo steps.
+	ForceCancelJob(ctx context.Context, queue, id, uid string) (Job, error)
+	// PinJob moves a workflow to a held version, if it rests at position. Otherwise it reports false, and the job's next delivery tries the
+	// current version. ErrJobStatus: the job has ended.
+	PinJob(ctx context.Context, queue, uid, position, digest string) (bool, error)
+	// HoldVersion keeps a stored module for an hour, and then for as long as workflows of its queue are pinned to it. ErrUnknownModule.
+	HoldVersion(ctx context.Context, version HeldVersion) error
+	// HeldVersions returns the held versions of all queues.
+	HeldVersions(ctx context.Context) ([]HeldVersion, error)
+	// ReleaseVersions ends the holds that are no longer needed. A module goes when nothing else keeps it.
+	ReleaseVersions(ctx context.Context) error
+}

@@ -2,6 +2,7 @@ package admin
 
 import (
 	"context"
+	"errors"
 	"maps"
 	"slices"
 
@@ -77,13 +78,18 @@ func (a *Admin) mayReadPlugin(ctx context.Context, plugin string) error {
 	return mayRead(ctx, wholeNamespace)
 }
 
-// PluginVersions returns the stored versions of a plugin, most recently deployed first.
+// PluginVersions returns the stored versions of a plugin, most recently deployed first, and then those that only workflows hold.
 func (a *Admin) PluginVersions(ctx context.Context, plugin string) ([]api.PluginVersion, error) {
 	if err := a.mayReadPlugin(ctx, plugin); err != nil {
 		return nil, err
 	}
-	d, err := a.deployment(ctx, plugin)
+	held, err := a.broker.HeldVersions(ctx)
 	if err != nil {
+		return nil, err
+	}
+	held = slices.DeleteFunc(held, func(v broker.HeldVersion) bool { return v.Plugin != plugin })
+	d, err := a.deployment(ctx, plugin)
+	if err != nil && (len(held) == 0 || !errors.Is(err, broker.ErrUnknownEntity)) {
 		return nil, err
 	}
 	hosts, err := a.hostsOfPlugin(ctx, plugin)
@@ -98,7 +104,7 @@ func (a *Admin) PluginVersions(ctx context.Context, plugin string) ([]api.Plugin
 			versions[i].Status = api.RolloutRefused
 		}
 	}
-	return versions, nil
+	return withHeldVersions(versions, held, hosts), nil
 }
 
 // PluginTrial returns the results of a plugin's canary or shadow, or of the canary that was aborted last. Without one it returns broker.ErrNoTrial.

@@ -22,7 +22,7 @@ type JobRef struct {
 // Stored has the exact bytes.
 type Job struct {
 	JobRef
-	Status    broker.JobStatus `json:"status" enum:"scheduled,queued,running,retrying,completed,failed,cancelled"`
+	Status    broker.JobStatus `json:"status" enum:"scheduled,queued,running,retrying,waiting,completed,failed,cancelled"`
 	Duplicate bool             `json:"duplicate,omitempty"` // of a start: it was dropped, and this is the job that has the id
 
 	Progress       json.RawMessage `json:"progress"`
@@ -41,9 +41,14 @@ type Job struct {
 	TraceID        string `json:"trace_id"`
 
 	CreatedTime   Time `json:"created_time"`
-	ScheduledTime Time `json:"scheduled_time"` // while it is scheduled or retrying
+	ScheduledTime Time `json:"scheduled_time"` // while it is scheduled or retrying, or waiting with a deadline
 	StartedTime   Time `json:"started_time"`   // of its first attempt
 	FinishedTime  Time `json:"finished_time"`
+
+	Version  string    `json:"version,omitempty"`   // the digest of the module that a workflow is pinned to
+	WaitsFor string    `json:"waits_for,omitempty"` // what an unfinished workflow does or awaits, in words
+	Parent   *JobRef   `json:"parent,omitempty"`    // the workflow that started it; without a uid
+	Steps    []JobStep `json:"steps,omitempty"`     // the timeline of a workflow, if it was asked for
 
 	Replayed bool        `json:"-"` // of a start: its idempotency key was known
 	Stored   *broker.Job `json:"-"`
@@ -70,9 +75,12 @@ func (e *JobError) String() string {
 func NewJob(queue string, j *broker.Job) Job {
 	job := Job{
 		JobRef: JobRef{queue, j.ID, j.UID}, Status: j.Status, Attempts: j.Attempt, AttemptHistory: newAttempts(j.Attempts),
-		SequenceNumber: j.SequenceNumber, Retryable: !j.Cancelling && (j.DeadLettered || j.Status == broker.JobRetrying), Cancelling: j.Cancelling,
-		After: j.After, TraceID: j.TraceID, Stored: j,
+		SequenceNumber: j.SequenceNumber, Retryable: (!j.Cancelling || j.Version != "") && (j.DeadLettered || j.Status == broker.JobRetrying), Cancelling: j.Cancelling,
+		After: j.After, TraceID: j.TraceID, Version: j.Version, WaitsFor: j.WaitsFor, Stored: j,
 		CreatedTime: Time(j.CreatedAt), ScheduledTime: Time(j.DueAt), StartedTime: Time(j.StartedAt), FinishedTime: Time(j.FinishedAt),
+	}
+	if j.ParentID != "" {
+		job.Parent = &JobRef{Queue: j.ParentQueue, ID: j.ParentID}
 	}
 	job.Progress, job.ProgressBase64 = jobData(j.Progress)
 	job.Result, job.ResultBase64 = jobData(j.Result)

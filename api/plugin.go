@@ -36,12 +36,13 @@ type HostVersion struct {
 type PluginVersion struct {
 	Plugin   string `json:"plugin"`
 	SHA256   string `json:"sha256"`
-	Status   string `json:"status"` // runs, canary, shadow, refused or kept
+	Status   string `json:"status"` // runs, canary, shadow, refused, kept, or held (only by workflows)
 	Deployed Time   `json:"deployed_time"`
 	Client   string `json:"client"`
 	Bytes    int    `json:"bytes"`
 	Module   string `json:"module"`
 	Before   string `json:"before_sha256"`
+	Jobs     int64  `json:"pinned_jobs"` // unfinished workflows that hold it
 }
 
 // NewPluginVersion converts version v of deployment d.
@@ -55,7 +56,7 @@ func NewPluginVersion(d *broker.Deployment, v *broker.DeployedVersion) PluginVer
 	case d.Shadow:
 		status = "shadow"
 	}
-	return PluginVersion{d.Plugin, v.Digest, status, Time(v.Time), v.Client, v.Bytes, v.From, v.Before}
+	return PluginVersion{d.Plugin, v.Digest, status, Time(v.Time), v.Client, v.Bytes, v.From, v.Before, 0}
 }
 
 // Plugin is a plugin with its deployed version and its hosts.

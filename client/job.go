@@ -55,7 +55,9 @@ func (c *Client) Job(ctx context.Context, ref api.JobRef) (api.Job, error) {
 	return callJob(ctx, ref, c.broker.Job)
 }
 
-func callJob(ctx context.Context, ref api.JobRef, call func(ctx context.Context, queue, id, uid string) (broker.Job, error)) (api.Job, error) {
+type jobCall func(ctx context.Context, queue, id, uid string) (broker.Job, error)
+
+func callJob(ctx context.Context, ref api.JobRef, call jobCall) (api.Job, error) {
 	stored, err := call(ctx, ref.Queue, ref.ID, ref.UID)
 	if err != nil {
 		return api.Job{}, err
@@ -103,9 +105,13 @@ func (c *Client) WaitJob(ctx context.Context, ref api.JobRef) (last api.Job, err
 }
 
 // CancelJob cancels a job. It waits up to three seconds for a running one to end, and after that returns it with Cancelling set.
-// Cancelling again is no error. It returns [broker.ErrJobStatus] if the job has completed or finally failed.
+// A workflow first cancels its children and runs its undo steps. Cancelling again is no error. It returns [broker.ErrJobStatus] if the job has completed or finally failed.
 func (c *Client) CancelJob(ctx context.Context, ref api.JobRef) (api.Job, error) {
-	job, err := callJob(ctx, ref, c.broker.CancelJob)
+	return c.cancelJob(ctx, ref, c.broker.CancelJob)
+}
+
+func (c *Client) cancelJob(ctx context.Context, ref api.JobRef, call jobCall) (api.Job, error) {
+	job, err := callJob(ctx, ref, call)
 	if err != nil || job.Status.Done() {
 		return job, err
 	}

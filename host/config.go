@@ -109,6 +109,8 @@ type PluginConfig struct {
 	FailWhenUnavailable bool
 	// Database runs each attempt in a database transaction. Defaults to none.
 	Database Database
+	// Pinned has the earlier versions that workflows are pinned to. Without it, every workflow gets the current code.
+	Pinned PinnedVersions
 }
 
 func (c Config) withDefaults() Config {

@@ -27,7 +27,7 @@ func (inv *Invocation) ReportProgress(progress []byte) error {
 	if err := broker.CheckJobProgress(progress); err != nil {
 		return err
 	}
-	if inv.Progress != nil {
+	if inv.Progress != nil && !inv.Workflow.Replaying() {
 		inv.Progress(append([]byte{}, progress...))
 	}
 	return nil
@@ -74,10 +74,11 @@ func (a *attempts) runHandler(ctx context.Context, p *plugin, inv *Invocation) R
 		job.progress, job.reported = progress, job.reported+1
 	}
 	m.jobStarted(job)
-	res := p.runner.Run(ctx, inv)
+	res := m.runJob(ctx, p, inv)
 	inv.Progress = nil
 	m.jobEnded(job)
-	if errors.Is(context.Cause(ctx), broker.ErrJobCancelled) {
+	stepCommits := message.Journal != nil && res.Settlement.Verdict == broker.VerdictCommit // the undo steps come after it
+	if errors.Is(context.Cause(ctx), broker.ErrJobCancelled) && !stepCommits {
 		res.Settlement, res.Fault, res.Outage = cancelled, nil, nil
 	}
 	return res

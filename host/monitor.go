@@ -6,6 +6,8 @@ import (
 	"sync"
 	"sync/atomic"
 	"time"
+
+	"parley/internal/workflow"
 )
 
 // State is the state of a queue monitor (AC-6).
@@ -39,6 +41,9 @@ type monitor struct {
 	count   *counters
 	breaker circuitBreaker
 	jobs    runningJobs
+
+	workflows workflow.Engine
+	pinned    PinnedVersions
 
 	throttle            throttle
 	maxPostponement     time.Duration
@@ -85,6 +90,8 @@ func newMonitor(h *Host, p *PluginConfig) *monitor {
 	if h.cfg.Recorder != nil {
 		m.recorder = h.cfg.Recorder(m.name, m.queue)
 	}
+	m.workflows.Store, _ = h.cfg.Readers.(workflow.Store)
+	m.pinned = p.Pinned
 	m.breaker.base = time.Now()
 	m.mayHaveIdleInstance, m.idleSince = true, m.breaker.base // a Runner may start with an instance
 	m.runner.Store(newPlugin(p.Runner))

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"parley/broker"
+	"parley/internal/workflow"
 )
 
 // Runner runs one plugin. Run is safe for concurrent use: each call has an instance of its own while it runs.
@@ -40,6 +41,7 @@ type Invocation struct {
 	SQL       SQL             // the attempt's database transaction; nil: it has none
 	Progress  func([]byte)    // gets what ReportProgress accepts; nil: it is dropped
 	Recorder  Recorder        // gets the handler's log lines; nil: only the host's log does
+	Workflow  *workflow.Call  // lets the handler of a job run as a workflow; nil: it cannot
 }
 
 // Key returns the idempotency key for an action of message i of the unit. See broker.IdempotencyKey.
@@ -98,6 +100,8 @@ type Result struct {
 	Spans      []GuestSpan   // custom spans the guest opened
 	Calls      []HTTPCall    // outbound calls, in the order of their start
 	Statements []SQLCall     // that the handler ran in its database transaction
+	// Workflow is nil unless the job is one.
+	Workflow *workflow.Report
 	// CircuitOpen says that the attempt was postponed by an open circuit breaker, without a call.
 	CircuitOpen bool
 	// Outage is nil unless a destination postponed the attempt.

@@ -30,6 +30,9 @@ func newPlugin(r Runner) *plugin {
 
 // digestFor is the digest of the module that shall make the attempt of inv.
 func (p *plugin) digestFor(inv *Invocation) string {
+	if head := inv.Unit.Messages[0].Journal; head != nil {
+		return head.Digest
+	}
 	if p.versions == nil {
 		return p.digest
 	}

@@ -295,6 +295,8 @@ func produced(u *broker.Unit, e *broker.Effect) (kind string, ok bool) {
 	switch e.Kind {
 	case broker.EffectSend, broker.EffectSendTo:
 		return "", true
+	case broker.EffectChild:
+		return "", e.Text != broker.ChildCancel
 	case broker.EffectTimer:
 		return broker.StepTimer, e.After > 0 || e.Cron != ""
 	case broker.EffectEnd:

@@ -15,10 +15,10 @@ import (
 // five: a tenth of the time in which a host handles a plain message. These are found in one step and take nanoseconds. The SDK reads them when somebody
 // collects: counted is one of its producers.
 type counted struct {
-	start                             time.Time
-	attempts, fuel, losses, webhooks  family[*counter]
-	process, handler, settle, scripts family[*histogram]
-	requests, jobs, calls, statements family[*histogram]
+	start                                   time.Time
+	attempts, fuel, losses, webhooks, steps family[*counter]
+	process, handler, settle, scripts       family[*histogram]
+	requests, jobs, calls, statements       family[*histogram]
 }
 
 // counter is one series of a sum.
@@ -83,6 +83,7 @@ func newCounted() *counted {
 		fuel:       newFamily(metricNames.Fuel, "Work units used by handlers", number),
 		losses:     newFamily(metricNames.LeaseLosses, "Attempts whose reader lost its lease", number),
 		webhooks:   newFamily(metricNames.WebhookRejections, "Incoming webhook deliveries that got an error, by webhook and reason", number),
+		steps:      newFamily(metricNames.WorkflowSteps, "Attempts at the steps and undo steps of workflows that completed or failed", number),
 		process:    newFamily(metricNames.ProcessDuration, "Duration of attempts, from the start of the handler until they were settled", usual),
 		handler:    newFamily(metricNames.HandlerDuration, "Duration of handlers", usual),
 		settle:     newFamily(metricNames.SettleDuration, "Duration of the calls that settled attempts", usual),
@@ -97,7 +98,7 @@ func newCounted() *counted {
 }
 
 func (c *counted) counters() []*family[*counter] {
-	return []*family[*counter]{&c.attempts, &c.fuel, &c.losses, &c.webhooks}
+	return []*family[*counter]{&c.attempts, &c.fuel, &c.losses, &c.webhooks, &c.steps}
 }
 
 func (c *counted) histograms() []*family[*histogram] {

@@ -30,7 +30,7 @@ func (at *attempt) emit() {
 		own = own.WithSpanID(randomIDs().span) // the counted attempt of the same number has the derived one, whichever host makes its span
 	}
 	s := &span{
-		t: at.t, live: at.live, name: clean("process " + at.queue), kind: trace.SpanKindConsumer, context: own, parent: at.parent, start: at.start, end: at.end(),
+		t: at.t, live: at.live, name: clean(at.spanName()), kind: trace.SpanKindConsumer, context: own, parent: at.parent, start: at.start, end: at.end(),
 		attributes: at.attributes(), links: at.linkList(),
 	}
 	within := at.addLogs(s)
@@ -104,6 +104,9 @@ func (at *attempt) attributes() []attribute.KeyValue {
 	text(attr.SessionID, m.session)
 	text(attr.MessageType, m.kind)
 	text(attr.Trap, at.result.Trap)
+	if report := at.result.Workflow; report != nil {
+		text(attr.Step, report.Step)
+	}
 	if len(at.malformed) > 0 {
 		a = append(a, attr.Malformed.StringSlice(cleanAll(at.malformed)))
 	}

@@ -84,7 +84,12 @@ func (m *metrics) attempt(at *attempt) {
 		span = at.context
 	}
 	s.add(at.result.Fuel, at.start, at.ended, &at.settled, span)
-	m.jobEnded(jobKey{at.queue, at.jobStatus()}, at.lead.jobEnqueued, span)
+	began := at.lead.jobEnqueued
+	if at.result.Workflow != nil {
+		began = at.result.Workflow.Began
+		m.countStep(at)
+	}
+	m.jobEnded(jobKey{at.queue, at.jobStatus()}, began, span)
 }
 
 // add counts an attempt whose handler ran from start until ended, which is zero when it never ran to an end.

@@ -18,7 +18,7 @@ var metricNames = struct {
 	DatabaseUp, PendingReceipts, OutboxLag, OutboxStuck, RewoundQueues                         string
 	RequestDuration, WebhookRejections, QueueJobs, JobDuration                                 string
 	QueueRateLimit, ReloadFailed                                                               string
-	CallDuration, StatementDuration                                                            string
+	CallDuration, StatementDuration, WorkflowSteps                                             string
 }{
 	RequestDuration:    "http.server.request.duration",
 	CallDuration:       "http.client.request.duration",
@@ -46,6 +46,7 @@ var metricNames = struct {
 	QueueRateLimit:     "parley.queue.rate_limit",
 	ReloadFailed:       "parley.reload.failed",
 	QueueJobs:          "parley.queue.jobs",
+	WorkflowSteps:      "parley.workflow.steps",
 	JobDuration:        "parley.job.duration",
 	QueueReady:         "parley.queue.ready",
 	Readers:            "parley.readers",
@@ -79,7 +80,7 @@ var attr = struct {
 	MessageID, Conversation, BatchCount, BodySize, ErrorType        attribute.Key
 	Namespace, SequenceNumber, SessionID, MessageType               attribute.Key
 	Outcome, Attempt, DeliveryCount, Uncertain, Error, Trap, Fuel   attribute.Key
-	Malformed                                                       attribute.Key
+	Malformed, Step                                                 attribute.Key
 	Reader, Plugin, PluginDigest, LinesLeftOut, Link, State, Reason attribute.Key
 	LogMessage, LogSeverity, LogStream                              attribute.Key
 	Server, Script, Version, Webhook                                attribute.Key
@@ -101,6 +102,7 @@ var attr = struct {
 	ErrorType:        semconv.ErrorTypeKey,
 	Namespace:        "parley.namespace",
 	SequenceNumber:   "parley.sequence_number",
+	Step:             "parley.workflow.step",
 	SessionID:        "parley.session_id",
 	MessageType:      "parley.message_type",
 	Outcome:          "parley.outcome",

@@ -22,6 +22,7 @@ import (
 
 	"parley/broker"
 	"parley/host"
+	"parley/internal/workflow"
 )
 
 // everything is a host that has told all that there is to tell.
@@ -59,6 +60,7 @@ func everything(t *testing.T) *bundle {
 	b.deliver([]broker.Message{m, m}, host.Result{Settlement: broker.Settlement{Effects: []broker.Effect{{Kind: broker.EffectDeadLetter, Index: 1, Reason: "Unwanted"}}}}, broker.Committed)
 	b.Died(&broker.DeadAttempt{Queue: "orders", Message: m, Uncertain: true})
 	b.deliver(jobMessage("j1"), host.Result{}, broker.Committed)
+	b.deliver(jobMessage("j2"), host.Result{Workflow: &workflow.Report{Kind: "step", Step: "charge"}}, broker.Committed)
 	b.LeaseLost("orders", "r", 1)
 	return b
 }

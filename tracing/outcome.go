@@ -54,6 +54,10 @@ func (at *attempt) final() bool {
 // jobStatus returns the status in which the attempt leaves its job, or "" if the job goes on.
 func (at *attempt) jobStatus() broker.JobStatus {
 	switch c := at.settled.Consequence; {
+	case at.result.Workflow != nil && c != broker.DeadLettered && (c != broker.Committed || !at.deadLetters):
+		if c == broker.Committed {
+			return at.result.Workflow.Outcome
+		}
 	case at.cancelled():
 		return broker.JobCancelled
 	case c == broker.DeadLettered, c == broker.Committed && at.deadLetters:

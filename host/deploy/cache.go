@@ -113,6 +113,7 @@ func (mgr *Manager) collectModules(ctx context.Context) {
 		}
 		mgr.mu.Unlock()
 		mgr.cache.collect(used)
+		mgr.tendHolds(ctx)
 		select {
 		case <-time.After(collectEvery):
 		case <-ctx.Done():

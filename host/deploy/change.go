@@ -23,7 +23,7 @@ func (mgr *Manager) Prepare(ctx context.Context, f *config.File, wanted func(i i
 	}
 	staged := &Manager{
 		Options: Options{File: f, Log: mgr.Log, Registries: mgr.Registries, Redact: mgr.Redact, Provide: provide},
-		cache:   mgr.cache, verifier: mgr.verifier, store: mgr.store, recheck: mgr.recheck, queues: map[string]*pluginState{},
+		cache:   mgr.cache, verifier: mgr.verifier, store: mgr.store, workflows: mgr.workflows, recheck: mgr.recheck, queues: map[string]*pluginState{},
 	}
 	c := &Change{mgr, staged}
 	err := staged.loadSources(ctx, wanted)
@@ -65,13 +65,13 @@ func (c *Change) Discard() { c.staged.Close(context.Background()) }
 func (c *Change) Commit(ctx context.Context, removeQueues []string, others []host.PluginConfig, databases map[string]host.Database, freed func()) (err error) {
 	c.staged.closing.Wait()
 	c.staged.Databases = databases
-	if ended := c.mgr.inFollow(ctx, func() { err = c.swap(removeQueues, others, freed) }); ended != nil {
+	if ended := c.mgr.inFollow(ctx, func() { err = c.swap(ctx, removeQueues, others, freed) }); ended != nil {
 		return ended
 	}
 	return err
 }
 
-func (c *Change) swap(removeQueues []string, others []host.PluginConfig, freed func()) error {
+func (c *Change) swap(ctx context.Context, removeQueues []string, others []host.PluginConfig, freed func()) error {
 	mgr := c.mgr
 	mgr.mu.Lock()
 	defer mgr.mu.Unlock()
@@ -95,10 +95,12 @@ func (c *Change) swap(removeQueues []string, others []host.PluginConfig, freed f
 	c.staged.Provide, c.staged.Databases = nil, nil
 	mgr.requestRecheck() // for shadows, rejections, and deployments since Prepare
 	mgr.closing.Go(func() {
+		mgr.tendHolds(ctx)
 		<-drained
 		for _, v := range removed {
 			if v.runner != nil {
 				mgr.endTrial(v, nil)
+				v.pinned.close()
 				mgr.closeLater(v, v.runner)
 			}
 		}

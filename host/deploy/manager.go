@@ -6,6 +6,7 @@ import (
 	"slices"
 	"sync"
 	"sync/atomic"
+	"time"
 
 	"parley/broker"
 	"parley/host"
@@ -37,6 +38,8 @@ type Manager struct {
 	store    broker.Deployments // set by Start
 	startup  *startup           // set by Start
 
+	workflows broker.Workflows // store, if it has them
+
 	// Once Run has started, only follow changes the next three, with mu held.
 	plugins []*pluginState          // those with a module, in the order of the file
 	all     []*pluginState          // plugins, then the host's other runners
@@ -58,6 +61,7 @@ type pluginState struct {
 	source      broker.DeployedVersion                     // the config file's
 	unlisted    string                                     // capabilities of a version without a list of its own, one a line
 	registered  bool                                       // the deployment knows the source
+	pinned      *pinnedVersions                            // nil if the plugin is not managed
 
 	// Guarded by Manager.mu.
 	runner       *guest.Plugin // nil if the plugin is not managed; see rejectUnmanaged
@@ -149,7 +153,9 @@ func (mgr *Manager) check(i int, m Module) (*pluginState, error) {
 	if v.runner, err = guest.Check(m.Code, o); err != nil {
 		return nil, mgr.File.Refuse(err, "plugins", i, "source")
 	}
+	v.pinned = &pinnedVersions{mgr: mgr, plugin: v, held: map[string]time.Time{}}
 	v.activation = Activation(p, v.runner)
+	v.activation.Pinned = v.pinned
 	v.source = broker.DeployedVersion{Digest: v.runner.Digest(), Bytes: len(m.Code), From: m.From, Signatures: m.Signatures}
 	return v, nil
 }
@@ -176,6 +182,7 @@ func (mgr *Manager) grantedOptions(i int, module []byte) (o guest.Options, err e
 // Start compiles the deployed version of each plugin, or else the config file's. It waits two seconds at most; slower plugins go on compiling until
 // ctx ends, and Run activates them.
 func (mgr *Manager) Start(ctx context.Context, store broker.Deployments) error {
+	mgr.workflows, _ = store.(broker.Workflows)
 	mgr.store = signedDeployments{store, mgr.verifier}
 	if err := mgr.beginStartup(ctx); err != nil {
 		return err
@@ -298,6 +305,7 @@ func (mgr *Manager) Close(ctx context.Context) {
 	}
 	for _, v := range mgr.plugins {
 		mgr.endTrial(v, nil)
+		v.pinned.close()
 	}
 	mgr.closing.Wait()
 	for _, v := range mgr.plugins {

@@ -41,6 +41,8 @@ type attempt struct {
 	inStatement bool   // the guest waits for the database
 
 	computed []byte // the outcome of the last compute_run, until the guest has read it
+
+	instruction []byte // of workflow_next, until the guest has read it
 }
 
 // reset forgets the attempt before. Field by field: assigning the whole struct costs more than a short guest call.
@@ -50,7 +52,7 @@ func (t *attempt) reset(inv *host.Invocation) {
 	t.reason, t.description, t.failText, t.said, t.unanswered = "", "", "", "", ""
 	t.pause, t.spans, t.denied, t.seen, t.next, t.refusal.call = -1, nil, "", nil, nil, ""
 	t.startError, t.deniedAddress, t.postponed = "", "", false
-	t.sqlOutcome, t.inStatement, t.computed = nil, false, nil
+	t.sqlOutcome, t.inStatement, t.computed, t.instruction = nil, false, nil, nil
 	if !t.logs.empty() {
 		t.logs.reset()
 	}

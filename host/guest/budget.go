@@ -6,6 +6,8 @@ import (
 	"sync"
 	"sync/atomic"
 	"time"
+
+	"parley/internal/workflow"
 )
 
 // Budget keeps a process within an amount of memory by limiting the instances of the plugins that share it. It counts their linear memories,
@@ -167,9 +169,9 @@ func (b *Budget) signal() {
 }
 
 // awaitInstance returns an idle instance, or else a reservation for a new one. Both are nil when ctx ended or the plugin was stopped first.
-func (p *Plugin) awaitInstance(ctx context.Context) (idle *instance, started func()) {
+func (p *Plugin) awaitInstance(ctx context.Context, home *workflow.Functions) (idle *instance, started func()) {
 	for b := p.opts.Budget; ; {
-		if idle = p.take(); idle != nil {
+		if idle = p.take(home); idle != nil {
 			return idle, nil
 		}
 		if started, ok := b.reserve(p); ok {

@@ -76,6 +76,9 @@ var functions = map[string]function{
 
 	"job_result":   jobResult,
 	"job_progress": jobProgress,
+
+	"workflow_next": workflowNext,
+	"workflow_do":   workflowDo,
 }
 
 // unitless holds the functions that may be called where there is no unit of work. Of a message they say then that there is none.
@@ -99,6 +102,9 @@ func exportFunctions(b wazero.HostModuleBuilder) {
 // adapt makes a host function of f: it counts the call, and refuses f outside of a unit unless anywhere is set.
 func adapt(is abi.Function, f function, anywhere bool) api.GoModuleFunc {
 	wide := is.Result == "i64"
+	if effect, found := stepOnly[is.Name]; found {
+		f = insideStep(f, effect)
+	}
 	return func(ctx context.Context, mod api.Module, stack []uint64) {
 		in := instanceOf(ctx)
 		in.hostCalls++

@@ -92,7 +92,7 @@ func logLine(in *instance, mem api.Memory, stack []uint64) int64 {
 	a := args{in: in, mem: mem, rest: stack}
 	level := int(int32(a.u32()))
 	text := a.text()
-	if a.err != 0 {
+	if a.err != 0 || in.replaying() {
 		return int64(a.err)
 	}
 	in.logs.add(host.LogLine{Time: in.now(), Level: level, Stream: "log", Text: text})

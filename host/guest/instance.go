@@ -17,6 +17,7 @@ import (
 	"parley/broker"
 	"parley/host"
 	"parley/host/guest/meter"
+	"parley/internal/workflow"
 	"parley/sdk/abi"
 )
 
@@ -39,6 +40,8 @@ type instance struct {
 	environ []string   // the same's variables, NAME=value
 	cuts    cuts       // of JSON bodies
 	secrets *secretSet // nil: none. They stay the same for as long as it lives
+
+	workflows *workflow.Functions // that the guest keeps suspended; nil: none yet
 }
 
 // callContext is the context guests are called with: host functions find their instance in it. It is the instance's own,

@@ -9,6 +9,7 @@ import (
 	"parley/broker"
 	"parley/host"
 	"parley/host/outbound"
+	"parley/internal/workflow"
 )
 
 // Plugin is one loaded module with its instances. It implements host.Runner.
@@ -69,7 +70,7 @@ func (p *Plugin) Run(ctx context.Context, inv *host.Invocation) (res host.Result
 		}
 	}
 	defer p.opts.Budget.signal()
-	in, started := p.awaitInstance(ctx)
+	in, started := p.awaitInstance(ctx, inv.Workflow.Home())
 	switch {
 	case in == nil && started == nil:
 		return released(inv.Unit)
@@ -105,10 +106,13 @@ func (p *Plugin) putBack(in *instance, reusable bool) (lost bool) {
 	return false
 }
 
-// take returns an idle instance, nil when there is none. Those that have old secrets are closed.
-func (p *Plugin) take() *instance {
+// take returns an idle instance, nil when there is none. It prefers the one that has the workflows of home. Those that have old secrets are closed.
+func (p *Plugin) take(home *workflow.Functions) *instance {
 	for {
-		in := p.pool.take()
+		in := p.pool.takeHome(home)
+		if in == nil {
+			in = p.pool.take()
+		}
 		if in == nil || in.secrets == p.opts.Secrets.current() {
 			return in
 		}

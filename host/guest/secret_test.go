@@ -81,12 +81,12 @@ func TestNewSecrets(t *testing.T) {
 		t.Fatalf("%d instances wait, want 1", p.Idle())
 	}
 	secrets.Replace(map[string]string{"TOKEN": "first-word"})
-	if p.take() == nil {
+	if p.take(nil) == nil {
 		t.Error("the same secret costs an instance")
 	}
 	wantCommit(t, attemptOf(t, p, ""))
 	secrets.Replace(map[string]string{"TOKEN": "second-word"})
-	if p.take() != nil {
+	if p.take(nil) != nil {
 		t.Error("an instance with the old secret may run again")
 	}
 	if got := p.Hide("first-word second-word"); got != "*** ***" {

@@ -107,7 +107,7 @@ func vectors(in *instance, mem api.Memory, at, count uint32, each func(b []byte)
 // fdWrite takes what the guest prints.
 func fdWrite(in *instance, mem api.Memory, stack []uint64) int64 {
 	out, line, level, stream := &in.stdout, &in.outLine, levelStdout, "stdout"
-	tells := in.logsNow()
+	tells := in.logsNow() && !in.replaying()
 	switch uint32(stack[0]) {
 	case 1:
 		tells = tells && !in.replies

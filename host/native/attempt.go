@@ -8,6 +8,7 @@ import (
 
 	"parley/broker"
 	"parley/host"
+	"parley/internal/workflow"
 )
 
 // attempt is the transaction of one unit. The handler may outlive it, so it touches the host's Invocation only under mu and before finish.
@@ -17,6 +18,7 @@ type attempt struct {
 	namespace string
 	messages  []Message
 	sql       host.SQL // nil without a database
+	workflow  *workflow.Call
 
 	mu          sync.Mutex       // guards the fields below
 	inv         *host.Invocation // nil after finish
@@ -31,7 +33,7 @@ func newAttempt(ctx context.Context, opts *Options, inv *host.Invocation) *attem
 	if carrier, ok := inv.Trace.(host.ContextCarrier); ok {
 		ctx = carrier.Context(ctx)
 	}
-	a := &attempt{ctx: ctx, opts: opts, namespace: inv.Namespace, sql: inv.SQL, inv: inv, traceparent: inv.Traceparent(), messages: make([]Message, len(inv.Unit.Messages))}
+	a := &attempt{ctx: ctx, opts: opts, namespace: inv.Namespace, sql: inv.SQL, workflow: inv.Workflow, inv: inv, traceparent: inv.Traceparent(), messages: make([]Message, len(inv.Unit.Messages))}
 	for i := range a.messages {
 		a.messages[i] = Message{Message: inv.Unit.Messages[i], Queue: inv.Queue, Attempt: inv.Attempt, attempt: a, index: i}
 	}
@@ -60,6 +62,9 @@ func (a *attempt) stage(e *broker.Effect) error {
 	case a.ctx.Err() != nil:
 		a.failure = a.ctx.Err()
 		return a.failure
+	}
+	if err := a.workflow.CheckEffect("a send or another effect"); err != nil {
+		return err
 	}
 	size := e.Message.Size() + len(e.Key) + len(e.Value) + len(e.Text) + len(e.Cron) + len(e.Reason)
 	if len(a.effects) >= a.opts.Effects || a.effectBytes+size > a.opts.EffectBytes {

@@ -68,7 +68,12 @@ func New(h Handler, o Options) (*Runner, error) {
 func (*Runner) Digest() string { return Digest }
 
 // CloseIdle implements host.IdleCloser.
-func (r *Runner) CloseIdle(keep int) { r.workers.shrink(keep) }
+func (r *Runner) CloseIdle(keep int) {
+	r.workers.shrink(keep)
+	if workflows, ok := r.handler.(*workflowHandler); ok && keep == 0 {
+		workflows.dropAll()
+	}
+}
 
 // Close implements host.Runner. It ends the idle goroutines, so call it after the host has stopped.
 func (r *Runner) Close(context.Context) error {

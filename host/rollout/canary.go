@@ -69,6 +69,9 @@ func (c *Canary) gets(inv *host.Invocation) bool {
 
 // Run implements host.Runner. It lasts as long as that of one version, and longer by the start of the other when the canary does not start.
 func (c *Canary) Run(ctx context.Context, inv *host.Invocation) host.Result {
+	if inv.Workflow.IsWorkflow() {
+		return c.runPinned(ctx, inv)
+	}
 	if inv.Digest == c.share.Digest {
 		if res := c.versions[1].Run(ctx, inv); !errors.Is(res.Fault, host.ErrNotStarted) {
 			return c.onTrial(res, inv.Unit)
@@ -80,6 +83,24 @@ func (c *Canary) Run(ctx context.Context, inv *host.Invocation) host.Result {
 	res := c.versions[0].Run(ctx, inv)
 	if res.Settlement.Verdict != broker.VerdictRelease && mayTry(inv.Queue, inv.Attempt) {
 		c.current.add(failed(&res.Settlement))
+	}
+	return res
+}
+
+// Tries reports whether the version on trial has that digest.
+func (c *Canary) Tries(digest string) bool { return digest == c.share.Digest }
+
+// runPinned runs a workflow in the version of its journal. It is counted like any attempt, but cannot fall back to the other version.
+func (c *Canary) runPinned(ctx context.Context, inv *host.Invocation) host.Result {
+	version, counts := c.versions[0], &c.current
+	if c.Tries(inv.Digest) {
+		version, counts = c.versions[1], &c.canary
+	}
+	res := version.Run(ctx, inv)
+	if res.Settlement.Verdict != broker.VerdictRelease && mayTry(inv.Queue, inv.Attempt) {
+		if counts.add(failed(&res.Settlement)); counts == &c.canary && failed(&res.Settlement) {
+			c.judge()
+		}
 	}
 	return res
 }

@@ -39,11 +39,15 @@ func (s *Shadow) Run(ctx context.Context, inv *host.Invocation) host.Result {
 		s.leaveOut()
 		return s.versions[0].Run(ctx, inv)
 	}
+	if inv.Workflow.IsWorkflow() {
+		return s.versions[0].Run(ctx, inv)
+	}
 	r := record(inv)
 	res := s.versions[0].Run(ctx, &r.inv)
-	if res.Settlement.Verdict == broker.VerdictRelease {
+	if res.Settlement.Verdict == broker.VerdictRelease || inv.Workflow.IsWorkflow() {
 		return res
 	}
+	r.inv.Workflow = nil
 	if r.calls.tooLarge() {
 		s.leaveOut()
 		return res

@@ -158,7 +158,7 @@ func describedFields(text string) map[string]string {
 }
 
 // twoTypes are the exceptions that json.md names. Both words were in use for something else before jobs needed them.
-var twoTypes = []field{{"Job", "result", "any"}, {"JobSettings", "retention", "string"}}
+var twoTypes = []field{{"Job", "result", "any"}, {"JobStep", "result", "any"}, {"JobSettings", "retention", "string"}}
 
 // notPrinted are the types of package api that only Go programs and the HTTP API see.
 var notPrinted = regexp.MustCompile(`(Request|Plan|Page|Filter)$|^(Sent|Skipped|DeadLetterGroups|DeadLetterSearch|ResubmitJob|Diagnosis|Rollout|Condition)$`)

@@ -29,9 +29,10 @@ var layers = append([]layer{
 	{"broker/validate", []string{"broker"}, "a pure rule of the broker in a package of its own"},
 	{"broker/brokertest", brokerParts(), "the conformance suite must fit any broker"},
 	{"broker/redisbroker", append(brokerParts(), redisPackages()...), "an implementation knows the broker, never who uses it"},
-	{"host", []string{"broker"}, "activation and delivery know no Redis and no wasm"},
-	{"host/guest", []string{"broker", "host", "host/guest/meter", "host/guest/projection", "host/outbound", "sdk"}, "a runner of plugins is given to the host; the ABI is shared with the SDK"},
-	{"host/native", []string{"broker", "broker/sbxml", "host", "host/guest/projection", "host/postgres", "sdk"}, "a runner of Go functions; it links no WebAssembly runtime"},
+	{"internal/workflow", []string{"api", "broker", "sdk"}, "the journal knows neither Redis nor a runner"},
+	{"host", []string{"broker", "internal/workflow"}, "activation and delivery know no Redis and no wasm"},
+	{"host/guest", []string{"broker", "host", "host/guest/meter", "host/guest/projection", "host/outbound", "internal/workflow", "sdk"}, "a runner of plugins is given to the host; the ABI is shared with the SDK"},
+	{"host/native", []string{"broker", "broker/sbxml", "host", "host/guest/projection", "host/postgres", "internal/workflow", "sdk"}, "a runner of Go functions; it links no WebAssembly runtime"},
 	{"host/outbound", []string{"broker", "host", "sdk"}, "every kind of runner makes its HTTP calls by the same rules"},
 	{"host/postgres", []string{"broker", "host"}, "the protocol needs only the broker's interfaces"},
 	{"host/push", []string{"broker", "host", "host/outbound"}, "a runner without WebAssembly"},
@@ -56,7 +57,7 @@ var layers = append([]layer{
 	{"admin", uses(hostParts(), []string{"broker/redisbroker", "client", "internal/activity"}), "use cases know no front end"},
 	{"host/redact", []string{"host/config"}, "it only edits text"},
 	{"server", uses(hostParts(), []string{"admin", "broker/redisbroker", "client", "internal/activity", "server/console", "server/health", "server/httpapi", "tracing"}), "one start-up wires the parts of a host"},
-	{".", []string{"broker", "client", "host/config", "host/native", "internal/optionnames", "server", "tracing"}, "the library's entry point only simplifies client and server"},
+	{".", []string{"broker", "client", "host/config", "host/native", "internal/optionnames", "sdk", "server", "tracing"}, "the library's entry point only simplifies client and server"},
 	{"server/httpapi", uses([]string{"admin", "client", "host/signature"}), "a front end calls use cases, and never Redis"},
 	{"server/console", uses([]string{"admin", "client", "server/console/internal/view"}), "a front end calls use cases, never Redis or a host"},
 	{"server/console/internal/view", uses(), "it draws results, and calls no use case"},
@@ -84,7 +85,7 @@ func hostParts() []string {
 
 // uses returns the given layers and those that everything above the broker may import.
 func uses(layers ...[]string) []string {
-	return slices.Concat(brokerParts(), []string{"api", "internal/buildinfo", "internal/english"}, slices.Concat(layers...))
+	return slices.Concat(brokerParts(), []string{"api", "internal/buildinfo", "internal/english", "internal/workflow"}, slices.Concat(layers...))
 }
 
 // testOnly are layers that no binary may contain.

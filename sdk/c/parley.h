@@ -306,6 +306,8 @@ int32_t PARLEY_HOST(compute_run)(const void *operation, uint32_t operation_len, 
 int32_t PARLEY_HOST(compute_read)(void *buf, uint32_t buf_len);
 int32_t PARLEY_HOST(job_result)(const void *value, uint32_t value_len);
 int32_t PARLEY_HOST(job_progress)(const void *value, uint32_t value_len);
+int32_t PARLEY_HOST(workflow_next)(void *buf, uint32_t buf_len);
+int32_t PARLEY_HOST(workflow_do)(uint32_t kind, const void *name, uint32_t name_len, const void *queue, uint32_t queue_len, const void *data, uint32_t data_len, int64_t number);
 
 // The number of messages in this unit of work, 1 or more. It is 0 inside `_initialize`, where there is no unit yet.
 static inline int32_t parley_message_count(void) {
@@ -701,6 +703,23 @@ PARLEY_CHECKED int32_t parley_job_result(parley_bytes value) {
 // value: the progress, at most 1 KiB
 PARLEY_CHECKED int32_t parley_job_progress(parley_bytes value) {
 	return parley_v1_job_progress(value.at, value.len);
+}
+
+// Returns the next instruction. If it does not fit, the next call returns it again.
+// buf: for kind, function, command and the length of the text (32 bits each), the function's clock in Unix milliseconds (64
+// bits), all little-endian; then the text, and the data
+static inline parley_bytes parley_workflow_next(void) {
+	PARLEY_READ(parley_v1_workflow_next(buf, buf_len));
+}
+
+// Makes a command of the current function.
+// kind: see the table
+// name: of the step, sleep, signal, child or change
+// queue: of a child
+// data: an input, a result or a message
+// number: see the table
+PARLEY_CHECKED int32_t parley_workflow_do(uint32_t kind, parley_bytes name, parley_bytes queue, parley_bytes data, int64_t number) {
+	return parley_v1_workflow_do(kind, name.at, name.len, queue.at, queue.len, data.at, data.len, number);
 }
 
 #endif

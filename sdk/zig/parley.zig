@@ -314,6 +314,8 @@ const host = struct {
     extern "parley_v1" fn compute_read([*]u8, usize) i32;
     extern "parley_v1" fn job_result([*]const u8, usize) i32;
     extern "parley_v1" fn job_progress([*]const u8, usize) i32;
+    extern "parley_v1" fn workflow_next([*]u8, usize) i32;
+    extern "parley_v1" fn workflow_do(u32, [*]const u8, usize, [*]const u8, usize, [*]const u8, usize, i64) i32;
 };
 
 /// The number of messages in this unit of work, 1 or more. It is 0 inside `_initialize`, where there is no unit yet.
@@ -770,4 +772,25 @@ pub fn jobResult(value: []const u8) Error!void {
 /// value: the progress, at most 1 KiB
 pub fn jobProgress(value: []const u8) Error!void {
     _ = try check(host.job_progress(at(value), value.len));
+}
+
+/// Returns the next instruction. If it does not fit, the next call returns it again.
+/// buf: for kind, function, command and the length of the text (32 bits each), the function's clock in Unix milliseconds (64
+/// bits), all little-endian; then the text, and the data
+pub fn workflowNext() Error![]const u8 {
+    const n = try check(host.workflow_next(&scratch, scratch.len));
+    if (n <= scratch.len) return try allocator.dupe(u8, scratch[0..n]);
+    const buf = try allocator.alloc(u8, n);
+    _ = host.workflow_next(buf.ptr, buf.len);
+    return buf;
+}
+
+/// Makes a command of the current function.
+/// kind: see the table
+/// name: of the step, sleep, signal, child or change
+/// queue: of a child
+/// data: an input, a result or a message
+/// number: see the table
+pub fn workflowDo(kind: u32, name: []const u8, queue: []const u8, data: []const u8, number: i64) Error!u32 {
+    return check(host.workflow_do(kind, at(name), name.len, at(queue), queue.len, at(data), data.len, number));
 }

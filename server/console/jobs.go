@@ -54,8 +54,14 @@ type jobPage struct {
 	Took        time.Duration // from its first attempt to its end
 	MessagePath string        // where its message or dead letter is; "" once that is gone
 
-	Unfinished, Cancellable bool
+	Unfinished, Cancellable, Forcible bool
+
+	Timeline []api.JobStep
+	Earlier  int // entries that it leaves out
 }
+
+// shownSteps is how many of the latest entries a timeline has at first.
+const shownSteps = 100
 
 func (v *visit) requestedJob() api.JobRef {
 	return api.JobRef{Queue: v.Param("name"), ID: v.Param("id"), UID: v.Param("uid")}
@@ -63,7 +69,7 @@ func (v *visit) requestedJob() api.JobRef {
 
 func showJob(v *visit) error {
 	ref := v.requestedJob()
-	job, err := v.admin.Job(v.ctx, ref)
+	job, err := v.admin.JobWithSteps(v.ctx, ref)
 	if err != nil {
 		return err
 	}
@@ -78,6 +84,11 @@ func showJob(v *visit) error {
 		p.MessagePath = job.Queue
 	}
 	p.Cancellable = !job.Cancelling && (!job.Status.Done() || stored.DeadLettered)
+	p.Forcible = job.Version != "" && job.Cancelling
+	if v.Param("steps") != "all" {
+		p.Earlier = max(len(job.Steps)-shownSteps, 0)
+	}
+	p.Timeline = job.Steps[p.Earlier:]
 	if !stored.StartedAt.IsZero() && !stored.FinishedAt.IsZero() {
 		p.Took = stored.FinishedAt.Sub(stored.StartedAt)
 	}
@@ -99,15 +110,27 @@ func downloadResult(v *visit) error {
 }
 
 func cancelJob(v *visit) error {
-	job, err := v.admin.CancelJob(v.ctx, v.requestedJob())
+	cancel := v.admin.CancelJob
+	if v.Param("force") != "" {
+		cancel = v.admin.ForceCancelJob
+	}
+	job, err := cancel(v.ctx, v.requestedJob())
 	if err != nil {
 		return err
 	}
 	text := "The job is " + string(job.Status) + "."
 	if job.Cancelling {
-		text = "The cancel is accepted. The job ends when its worker has stopped."
+		text = "The cancel is accepted. The job ends when its worker has stopped, and its undo steps have run."
 	}
 	return v.done(v.jobURL(job.Queue, job.ID, job.UID), text)
+}
+
+func signalJob(v *visit) error {
+	job, err := v.admin.SignalJob(v.ctx, v.requestedJob(), api.Signal{Name: v.Param("signal")})
+	if err != nil {
+		return err
+	}
+	return v.done(v.jobURL(job.Queue, job.ID, job.UID), "The signal is sent.")
 }
 
 func retryJob(v *visit) error {

@@ -33,6 +33,7 @@ var routes = []route{
 	{"GET /queue/job/result", reader, downloadResult},
 	{"POST /queue/job/cancel", writer, cancelJob},
 	{"POST /queue/job/retry", writer, retryJob},
+	{"POST /queue/job/signal", writer, signalJob},
 
 	{"GET /message", reader, showMessage},
 	{"GET /message/body", reader, downloadBody},

@@ -24,7 +24,17 @@ const (
 
 type listJobsInput struct {
 	param.Page
-	Status string `query:"status" enum:"scheduled,queued,running,retrying,completed,failed,cancelled" doc:"Only jobs with this status"`
+	Status string `query:"status" enum:"scheduled,queued,running,retrying,waiting,completed,failed,cancelled" doc:"Only jobs with this status"`
+}
+
+type getJobInput struct {
+	param.Job
+	Steps bool `query:"steps" doc:"Add the timeline of a workflow"`
+}
+
+type cancelJobInput struct {
+	param.Job
+	Force bool `query:"force" doc:"Skip the undo steps of a workflow. It needs the role manage"`
 }
 
 type waitJobInput struct {
@@ -56,7 +66,10 @@ func (h *Handler) queueJobRoutes() {
 			return h.admin.Jobs(ctx, api.JobsRequest{Queue: c.entity(), Status: broker.JobStatus(in.Status), Cursor: in.Cursor, Max: in.Limit})
 		})
 	add(g, "GET"+job, route{id: "getJob", summary: "Show a job", need: api.PermissionRead, orOwner: true, scope: scopeEntity},
-		func(ctx context.Context, c *call, in *param.Job) (api.Job, error) {
+		func(ctx context.Context, c *call, in *getJobInput) (api.Job, error) {
+			if in.Steps {
+				return h.admin.JobWithSteps(ctx, c.job(in.UID))
+			}
 			return h.admin.Job(ctx, c.job(in.UID))
 		})
 	add(g, "GET"+job+"/wait", route{
@@ -67,10 +80,25 @@ func (h *Handler) queueJobRoutes() {
 	h.jobStreamRoute(g, "GET"+job+"/stream")
 	add(g, "POST"+job+"/cancel", route{
 		id: "cancelJob", summary: "Cancel a job", need: api.PermissionManage, orOwner: true, scope: scopeEntity,
-		also: map[int]string{http.StatusAccepted: "The cancel stands, but the job's worker has not let go of it within 3 s"},
-	}, func(ctx context.Context, c *call, in *param.Job) (api.Job, error) {
-		cancelled, err := h.admin.CancelJob(ctx, c.job(in.UID))
+		also: map[int]string{http.StatusAccepted: "The cancel stands, but the job has not ended within 3 s"},
+	}, func(ctx context.Context, c *call, in *cancelJobInput) (api.Job, error) {
+		cancel := h.admin.CancelJob
+		if in.Force {
+			cancel = h.admin.ForceCancelJob
+		}
+		cancelled, err := cancel(ctx, c.job(in.UID))
 		return c.acceptedUnlessDone(cancelled), err
+	})
+	add(g, "POST"+job+"/signals/{name}", route{
+		id: "signalJob", summary: "Send a signal to a workflow", need: api.PermissionManage, orOwner: true, scope: scopeEntity, status: http.StatusAccepted,
+		description: "The body is the signal's value: JSON, or empty. The workflow keeps it until it awaits that name.",
+		rawBody:     anyBody, headers: []*huma.Param{headerParameter(keyHeader.Name, "A second signal with this name and key is dropped")},
+	}, func(ctx context.Context, c *call, in *param.Job) (api.Job, error) {
+		key, err := c.idempotencyKey()
+		if err != nil {
+			return api.Job{}, err
+		}
+		return h.admin.SignalJob(ctx, c.job(in.UID), api.Signal{Name: c.param("name"), Body: c.body, Key: key})
 	})
 	add(g, "POST"+job+"/retry", route{id: "retryJob", summary: "Resubmit a failed job, or end the backoff of a retrying one", need: api.PermissionManage, scope: scopeEntity},
 		func(ctx context.Context, c *call, in *param.Job) (api.Job, error) {

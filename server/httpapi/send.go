@@ -157,11 +157,11 @@ func (h *Handler) storeWithKey(ctx context.Context, c *call, opt api.SendOptions
 
 // sendOptions completes opt for this caller. The request's Idempotency-Key, if it has one, replaces the key of opt.
 func (c *call) sendOptions(opt api.SendOptions) (api.SendOptions, error) {
-	if keys := c.r.Header["Idempotency-Key"]; keys != nil {
-		key := strings.Trim(keys[0], `"`) // the IETF draft quotes it, and most clients do not
-		if len(keys) > 1 || key == "" || len(key) > maxKeyBytes {
-			return opt, invalid("send one Idempotency-Key of 1 to %d bytes, such as a UUID", maxKeyBytes)
-		}
+	key, err := c.idempotencyKey()
+	if err != nil {
+		return opt, err
+	}
+	if key != "" {
 		// Each kind of key has its own prefix, so that a token holder cannot suppress a webhook delivery.
 		opt = api.SendOptions{IdempotencyKey: "request/" + key}
 	}
@@ -174,6 +174,19 @@ func (c *call) sendOptions(opt api.SendOptions) (api.SendOptions, error) {
 		opt.IdempotencyWindow = min(opt.IdempotencyWindow, window)
 	}
 	return opt, nil
+}
+
+// idempotencyKey returns "" if the request has none.
+func (c *call) idempotencyKey() (string, error) {
+	keys := c.r.Header["Idempotency-Key"]
+	if keys == nil {
+		return "", nil
+	}
+	key := strings.Trim(keys[0], `"`) // the IETF draft quotes it, and most clients do not
+	if len(keys) > 1 || key == "" || len(key) > maxKeyBytes {
+		return "", invalid("send one Idempotency-Key of 1 to %d bytes, such as a UUID", maxKeyBytes)
+	}
+	return key, nil
 }
 
 func (h *Handler) store(ctx context.Context, c *call, queue string, opt api.SendOptions, messages ...api.Outgoing) (api.Sent, error) {

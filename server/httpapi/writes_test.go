@@ -36,6 +36,8 @@ var writes = []struct{ reach, api, body, console string }{
 	{across, "POST /v1/queues/shop-later/resubmit-jobs/j/resume", "", "/job/resume?job=j&path=shop-later/$DeadLetterQueue"},
 	{inside, "POST /v1/queues/shop-reports/jobs/{job}/cancel", "", "/queue/job/cancel?name=shop-reports&id={job}"},
 	{inside, "POST /v1/queues/shop-reports/jobs/{job}/retry", "", "/queue/job/retry?name=shop-reports&id={job}"},
+	{inside, "POST /v1/queues/shop-reports/jobs/{job}/cancel?force=true", "", "/queue/job/cancel?name=shop-reports&id={job}&force=1"},
+	{inside, "POST /v1/queues/shop-reports/jobs/{job}/signals/go", "", "/queue/job/signal?name=shop-reports&id={job}&signal=go"},
 	{inside, "POST /v1/bulk-actions/{action}/resume", "", "/job/resume?id={action}"},
 	{inside, "POST /v1/bulk-actions/{action}/cancel", "", "/job/cancel?id={action}"},
 	{inside, "POST /v1/dialogs/{//shop/Stock}/end", `{"error_code":1,"description":"d"}`, "/conversation/end?code=1&description=d&handle={//shop/Stock}"},
@@ -97,10 +99,10 @@ func TestEveryWriteAgreesForEveryRoleAndScope(t *testing.T) {
 			for _, w := range writes {
 				inScope := scope == "" || slices.Contains(strings.Fields(w.reach), scope)
 				allowed := inScope && role == api.RoleManage
-				// The role send exists for these requests, and cannot use the console at all. It finds no job but its own to cancel.
+				// The role send exists for these requests, and cannot use the console at all. It finds no job but its own to cancel or signal.
 				sends := inScope && role == api.RoleSend && (strings.HasSuffix(w.api, "/messages") || strings.HasSuffix(w.api, "/end"))
 				got := user.do(x.fill(w.api), w.body).StatusCode
-				if role == api.RoleSend && strings.HasSuffix(w.api, "{job}/cancel") && got == 404 {
+				if role == api.RoleSend && (strings.HasSuffix(w.api, "{job}/cancel") || strings.Contains(w.api, "/signals/")) && got == 404 {
 					got = 403
 				}
 				if (got != 403) != (allowed || sends) || got == 401 || got == 422 || got >= 500 {

@@ -11,6 +11,7 @@ import (
 	"parley/admin"
 	"parley/api"
 	"parley/broker"
+	"parley/host/native"
 	"parley/internal/cli/cmdutil"
 	"parley/internal/cli/term"
 )
@@ -20,13 +21,10 @@ type commands cmdutil.Deps
 // Command returns the command "job".
 func Command(d cmdutil.Deps) *cobra.Command {
 	g := commands(d)
-	return cmdutil.Group("job", "Start, await, cancel and retry the jobs of a job queue",
+	return cmdutil.Group("job", "Start, await, signal, cancel and retry jobs and workflows",
 		g.start(), g.wait(), g.list(),
-		g.onJob("show", "Show a job's status, progress, result and attempts", "", (*admin.Admin).Job),
-		g.onJob("cancel", "Cancel a job in any status", `
-
-For a running job this waits up to 3 s, so the answer is normally final and the id can be used again. Otherwise the job
-has is_cancelling, and ends when its worker lets go of it. A job that has completed or finally failed exits 3.`, (*admin.Admin).CancelJob),
+		g.onJob("show", "Show a job's status, progress, result and attempts, and a workflow's timeline", "", (*admin.Admin).JobWithSteps),
+		g.signal(), g.cancel(), g.upgrade(),
 		g.onJob("retry", "Resubmit a failed job, or end the backoff of a retrying one", "", (*admin.Admin).RetryJob))
 }
 
@@ -63,7 +61,7 @@ func (g commands) list() *cobra.Command {
 		Args:    cmdutil.Exactly("QUEUE"),
 		PreRunE: func(*cobra.Command, []string) error { return cmdutil.Positive("--max", limit) },
 		RunE: g.Conn.Action(func(cmd *cobra.Command, c *cmdutil.Connection, args []string) error {
-			p := g.Out.Rows(cmd, "JOB ID", "STATUS", "ATTEMPTS", "CREATED", "PROGRESS", "ERROR")
+			p := g.Out.Rows(cmd, "JOB ID", "STATUS", "ATTEMPTS", "CREATED", "PROGRESS", "WAITS FOR", "ERROR")
 			req := api.JobsRequest{Queue: args[0], Status: broker.JobStatus(status)}
 			for left := limit; left > 0 && p.Err == nil; {
 				req.Max = min(left, broker.MaxJobPage)
@@ -73,7 +71,7 @@ func (g commands) list() *cobra.Command {
 					return err
 				}
 				for _, job := range page.Jobs {
-					p.Row(job, job.ID, statusText(&job), job.Attempts, job.CreatedTime, job.Stored.Progress, term.FirstFrame(job.Error.String()))
+					p.Row(job, job.ID, statusText(&job), job.Attempts, job.CreatedTime, job.Stored.Progress, job.WaitsFor, term.FirstFrame(job.Error.String()))
 				}
 				if left, req.Cursor = left-len(page.Jobs), page.Next; page.Next == "" {
 					break
@@ -85,7 +83,7 @@ func (g commands) list() *cobra.Command {
 			return term.Printf(cmd.OutOrStdout(), "there may be more: raise --max\n")
 		}),
 	}
-	cmd.Flags().StringVar(&status, "status", "", "only jobs with this status: scheduled, queued, running, retrying, completed, failed or cancelled")
+	cmd.Flags().StringVar(&status, "status", "", "only jobs with this status: scheduled, queued, running, retrying, waiting, completed, failed or cancelled")
 	cmd.Flags().IntVar(&limit, "max", api.DefaultPageSize, "maximum number of jobs")
 	return cmd
 }
@@ -98,7 +96,7 @@ func statusText(job *api.Job) string {
 }
 
 func (g commands) print(cmd *cobra.Command, job *api.Job) error {
-	pairs := []any{"id", job.ID, "uid", job.UID, "status", statusText(job)}
+	pairs := []any{"id", job.ID, "uid", job.UID, "status", statusText(job), "waits for", job.WaitsFor}
 	if job.Duplicate {
 		pairs = append(pairs, "duplicate", "nothing was started: this job already has the id")
 	}
@@ -107,9 +105,18 @@ func (g commands) print(cmd *cobra.Command, job *api.Job) error {
 	for _, a := range job.AttemptHistory {
 		pairs = append(pairs, "  failed", fmt.Sprintf("%s, %s: %s", term.Cell(a.Time), a.Outcome, term.FirstFrame(a.Text)))
 	}
+	if job.Parent != nil {
+		pairs = append(pairs, "parent", job.Parent.Queue+" "+job.Parent.ID)
+	}
+	if job.Version != native.Digest {
+		pairs = append(pairs, "version", broker.ShortDigest(job.Version))
+	}
 	pairs = append(pairs, "waits for uid", job.After, "trace id", job.TraceID,
 		"created", job.CreatedTime, "due", ifSet(job.ScheduledTime), "started", ifSet(job.StartedTime), "finished", ifSet(job.FinishedTime))
-	return g.Out.Object(cmd, job, pairs...)
+	if err := g.Out.Object(cmd, job, pairs...); err != nil {
+		return err
+	}
+	return g.printSteps(cmd, job.Steps)
 }
 
 func dataPair(label string, data []byte) []any {

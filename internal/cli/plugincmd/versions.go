@@ -46,9 +46,9 @@ func (g commands) history() *cobra.Command {
 			if err != nil {
 				return err
 			}
-			p := g.Out.Rows(cmd, "VERSION", "STATUS", "DEPLOYED", "BY", "BYTES", "MODULE")
+			p := g.Out.Rows(cmd, "VERSION", "STATUS", "DEPLOYED", "BY", "BYTES", "JOBS", "MODULE")
 			for _, v := range versions {
-				p.Row(v, broker.ShortDigest(v.SHA256), v.Status, v.Deployed.Time(), v.Client, v.Bytes, v.Module)
+				p.Row(v, broker.ShortDigest(v.SHA256), v.Status, v.Deployed.Time(), v.Client, v.Bytes, v.Jobs, v.Module)
 			}
 			return p.End("")
 		}),

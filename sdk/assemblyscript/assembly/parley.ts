@@ -422,6 +422,12 @@ declare function host_job_result(value: usize, value_len: i32): i32;
 // @ts-ignore: decorator
 @external("parley_v1", "job_progress")
 declare function host_job_progress(value: usize, value_len: i32): i32;
+// @ts-ignore: decorator
+@external("parley_v1", "workflow_next")
+declare function host_workflow_next(buf: usize, buf_len: i32): i32;
+// @ts-ignore: decorator
+@external("parley_v1", "workflow_do")
+declare function host_workflow_do(kind: u32, name: usize, name_len: i32, queue: usize, queue_len: i32, data: usize, data_len: i32, number: i64): i32;
 
 /**
  * The number of messages in this unit of work, 1 or more. It is 0 inside `_initialize`, where there is no unit yet.
@@ -1082,4 +1088,35 @@ export function jobResult(value: ArrayBuffer): void {
  */
 export function jobProgress(value: ArrayBuffer): void {
   check(host_job_progress(at(value), value.byteLength));
+}
+
+/**
+ * Returns the next instruction. If it does not fit, the next call returns it again.
+ * buf: for kind, function, command and the length of the text (32 bits each), the function's clock in Unix milliseconds (64
+ * bits), all little-endian; then the text, and the data
+ */
+export function workflowNext(): ArrayBuffer {
+  let buf = scratch;
+  let len = host_workflow_next(at(buf), buf.byteLength);
+  len = check(len);
+  if (len > buf.byteLength) {
+    buf = new ArrayBuffer(len);
+    host_workflow_next(at(buf), buf.byteLength);
+  }
+  return taken(buf, len);
+}
+
+/**
+ * Makes a command of the current function.
+ * kind: see the table
+ * name: of the step, sleep, signal, child or change
+ * queue: of a child
+ * data: an input, a result or a message
+ * number: see the table
+ */
+export function workflowDo(kind: u32, name: string, queue: string, data: string, number: i64): i32 {
+  const name_ = bytes(name);
+  const queue_ = bytes(queue);
+  const data_ = bytes(data);
+  return check(host_workflow_do(kind, at(name_), name_.byteLength, at(queue_), queue_.byteLength, at(data_), data_.byteLength, number));
 }

@@ -365,6 +365,8 @@ mod host {
         pub fn compute_read(buf: *mut u8, buf_len: usize) -> i32;
         pub fn job_result(value: *const u8, value_len: usize) -> i32;
         pub fn job_progress(value: *const u8, value_len: usize) -> i32;
+        pub fn workflow_next(buf: *mut u8, buf_len: usize) -> i32;
+        pub fn workflow_do(kind: u32, name: *const u8, name_len: usize, queue: *const u8, queue_len: usize, data: *const u8, data_len: usize, number: i64) -> i32;
     }
 }
 
@@ -777,4 +779,21 @@ pub fn job_result(value: impl AsRef<[u8]>) -> Result<()> {
 pub fn job_progress(value: impl AsRef<[u8]>) -> Result<()> {
     let value = value.as_ref();
     check(unsafe { host::job_progress(value.as_ptr(), value.len()) }).map(drop)
+}
+
+/// Returns the next instruction. If it does not fit, the next call returns it again.
+/// buf: for kind, function, command and the length of the text (32 bits each), the function's clock in Unix milliseconds (64
+/// bits), all little-endian; then the text, and the data
+pub fn workflow_next() -> Result<Vec<u8>> {
+    value(|buf, buf_len| unsafe { host::workflow_next(buf, buf_len) })
+}
+
+/// Makes a command of the current function.
+/// kind: see the table
+/// name: of the step, sleep, signal, child or change
+/// queue: of a child
+/// data: an input, a result or a message
+/// number: see the table
+pub fn workflow_do(kind: u32, name: &str, queue: &str, data: &str, number: i64) -> Result<u32> {
+    check(unsafe { host::workflow_do(kind, name.as_ptr(), name.len(), queue.as_ptr(), queue.len(), data.as_ptr(), data.len(), number) })
 }

@@ -58,7 +58,7 @@ var tones = map[string]string{
 	"off": "bad", "dead": "bad", "dead_lettered": "bad", "error": "bad", "refused": "bad", "given_up": "bad", "lost": "bad", "ER": "bad",
 	"queue_disabled": "bad", "host_lost": "bad", "canary_given_up": "bad", "plugin_refused": "bad", "maintenance_blocked": "bad",
 	"entries_lost": "bad", "messages_lost": "bad", "stream_lost": "bad",
-	"running": "info", "completed": "ok", "failed": "bad",
+	"running": "info", "completed": "ok", "failed": "bad", "timed_out": "warn",
 }
 
 // Plural writes a count with its noun.

@@ -1,0 +1,196 @@
+package admin
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"time"
+
+	"parley/api"
+	"parley/broker"
+	"parley/host"
+	"parley/host/guest"
+	"parley/host/native"
+	"parley/internal/workflow"
+)
+
+// JobWithSteps is Job with the timeline of a workflow.
+func (a *Admin) JobWithSteps(ctx context.Context, ref api.JobRef) (api.Job, error) {
+	job, err := a.Job(ctx, ref)
+	if err != nil || job.Version == "" {
+		return job, err
+	}
+	return a.client.JobWithSteps(ctx, job.JobRef)
+}
+
+// SignalJob is [client.Client.SignalJob]. It needs the role manage, or the role send for a job that the principal started.
+func (a *Admin) SignalJob(ctx context.Context, ref api.JobRef, signal api.Signal) (api.Job, error) {
+	job, err := a.jobFor(ctx, api.PermissionManage, ref)
+	if err != nil {
+		return api.Job{}, err
+	}
+	return a.client.SignalJob(ctx, job.JobRef, signal)
+}
+
+// ForceCancelJob is [client.Client.ForceCancelJob]. It needs the role manage, also for the job's own sender.
+func (a *Admin) ForceCancelJob(ctx context.Context, ref api.JobRef) (api.Job, error) {
+	if err := mayManage(ctx, ref.Queue); err != nil {
+		return api.Job{}, err
+	}
+	return a.client.ForceCancelJob(ctx, ref)
+}
+
+// UpgradeJobs replays the unfinished workflows of a queue on the version that its hosts run, and moves those that pass. It calls report for each
+// one that is pinned to another version. The replay runs here, with no step, and without the hosts' config and secrets. cacheDir is for compiled code.
+func (a *Admin) UpgradeJobs(ctx context.Context, req api.UpgradeRequest, cacheDir string, report func(api.JobUpgrade) error) error {
+	if err := mayManage(ctx, wholeNamespace); err != nil {
+		return err
+	}
+	if req.Module != nil && !req.DryRun {
+		return broker.ErrInvalid.With("jobs can move only to the deployed version; deploy the module first, or make a dry run")
+	}
+	if _, err := a.broker.ReportJobs(ctx, req.Queue, nil); err != nil { // only checks that it is a job queue
+		return err
+	}
+	target := api.ReplayRequest{Plugin: req.Queue, Module: req.Module}
+	if req.Module == nil {
+		var err error
+		if target.Module, err = a.holdRunningVersion(ctx, req.Queue); err != nil {
+			return err
+		}
+	}
+	module, options, err := a.loadUnconfigured(ctx, &target)
+	if err != nil {
+		return err
+	}
+	options.CacheDir = cacheDir
+	plugin, err := guest.Load(ctx, module, options)
+	if err != nil {
+		return err
+	}
+	defer func() { _ = plugin.Close(context.WithoutCancel(ctx)) }() // nothing runs in it
+	return a.eachWorkflow(ctx, req, func(job *broker.Job) error {
+		if job.Version == plugin.Digest() {
+			return nil
+		}
+		upgrade, err := a.upgrade(ctx, &req, job, plugin)
+		switch {
+		case errors.Is(err, broker.ErrUnknownJob) || errors.Is(err, broker.ErrJobStatus): // it has ended meanwhile
+			return nil
+		case err != nil:
+			return err
+		}
+		return report(upgrade)
+	})
+}
+
+// holdRunningVersion returns the module that the hosts of a queue run, and renews its hold for the jobs that will move to it.
+func (a *Admin) holdRunningVersion(ctx context.Context, queue string) ([]byte, error) {
+	byPlugin, err := a.hostsByPlugin(ctx)
+	if err != nil {
+		return nil, err
+	}
+	for name, hosts := range byPlugin {
+		digest := hosts[0].Digest
+		switch {
+		case hosts[0].Queue != queue:
+			continue
+		case digest == native.Digest:
+			return nil, broker.ErrInvalid.With("queue %q has a native handler, whose workflows always run its current code", queue)
+		case !hosts.allRun(digest):
+			return nil, broker.ErrDeployedMeanwhile.With("the hosts of plugin %s run different versions; upgrade the jobs when its rollout has ended", name)
+		}
+		version, err := a.knownVersion(ctx, name, digest)
+		if err == nil {
+			err = a.broker.HoldVersion(ctx, broker.HeldVersion{DeployedVersion: version, Plugin: name, Queue: queue})
+		}
+		if err != nil {
+			return nil, err
+		}
+		return a.broker.Module(ctx, digest)
+	}
+	return nil, broker.ErrUnknownEntity.With("no host runs a plugin on queue %q; start one, so that there is a version to move to", queue)
+}
+
+// knownVersion returns the details and signatures of a version, which a hold must not lose.
+func (a *Admin) knownVersion(ctx context.Context, plugin, digest string) (broker.DeployedVersion, error) {
+	d, err := a.broker.Deployment(ctx, plugin)
+	if version, deployed := d.Version(digest); deployed || err != nil {
+		return version, err
+	}
+	held, err := a.broker.HeldVersions(ctx)
+	if i := slices.IndexFunc(held, func(v broker.HeldVersion) bool { return v.Digest == digest }); i >= 0 {
+		return held[i].DeployedVersion, nil
+	}
+	return broker.DeployedVersion{Digest: digest}, err
+}
+
+// eachWorkflow visits the unfinished workflows that req names, once each.
+func (a *Admin) eachWorkflow(ctx context.Context, req api.UpgradeRequest, visit func(*broker.Job) error) error {
+	unfinished := func(job *broker.Job) bool { return job.Version != "" && (!job.Status.Done() || job.DeadLettered) }
+	if req.ID != "" {
+		job, err := a.broker.Job(ctx, req.Queue, req.ID, "")
+		switch {
+		case err != nil:
+			return err
+		case !unfinished(&job):
+			return broker.ErrJobStatus.With("job %q is %s, and only a workflow that has begun and not ended has a version", job.ID, job.Status)
+		}
+		return visit(&job)
+	}
+	for cursor := ""; ; { // of all statuses at once, so that none slips from one list to another
+		page, err := a.broker.ListJobs(ctx, req.Queue, "", cursor, broker.MaxJobPage)
+		for i := 0; err == nil && i < len(page.Jobs); i++ {
+			if unfinished(&page.Jobs[i]) {
+				err = visit(&page.Jobs[i])
+			}
+		}
+		if cursor = page.Next; err != nil || cursor == "" {
+			return err
+		}
+	}
+}
+
+func (a *Admin) upgrade(ctx context.Context, req *api.UpgradeRequest, job *broker.Job, plugin *guest.Plugin) (api.JobUpgrade, error) {
+	upgrade := api.JobUpgrade{JobRef: api.JobRef{Queue: req.Queue, ID: job.ID, UID: job.UID}, From: job.Version, To: plugin.Digest(), Outcome: api.UpgradeReplays}
+	journal, err := workflow.Read(ctx, a.broker, req.Queue, job.ID, job.UID)
+	if err == nil {
+		unit := &broker.Unit{Messages: []broker.Message{{MessageID: job.ID, JobUID: job.UID, SessionID: job.ID, Kind: broker.KindApp, Type: broker.TypeDefault}}}
+		err = workflow.Replay(journal, func(call *workflow.Call) broker.Settlement {
+			return plugin.Run(ctx, &host.Invocation{Queue: req.Queue, Unit: unit, Attempt: 1, Now: time.Now, Workflow: call}).Settlement
+		})
+	} else if !errors.Is(err, broker.ErrCorrupt) {
+		return upgrade, err
+	}
+	switch {
+	case ctx.Err() != nil:
+		return upgrade, ctx.Err()
+	case err != nil:
+		upgrade.Outcome, upgrade.Error = api.UpgradeStays, err.Error()
+	case !req.DryRun:
+		moved, err := a.broker.PinJob(ctx, req.Queue, job.UID, journal.Position(), upgrade.To)
+		if upgrade.Outcome = api.UpgradePending; moved {
+			upgrade.Outcome = api.UpgradeMoved
+		}
+		return upgrade, err
+	}
+	return upgrade, nil
+}
+
+// withHeldVersions counts the jobs of each version of a plugin, and adds the versions that only workflows keep.
+func withHeldVersions(versions []api.PluginVersion, held []broker.HeldVersion, hosts pluginHosts) []api.PluginVersion {
+	for _, h := range held {
+		i := slices.IndexFunc(versions, func(v api.PluginVersion) bool { return v.SHA256 == h.Digest })
+		if runs := hosts.allRun(h.Digest); i < 0 && (runs || h.Jobs > 0) {
+			version := api.NewPluginVersion(&broker.Deployment{Plugin: h.Plugin, Digest: h.Digest}, &h.DeployedVersion)
+			if i = len(versions); !runs {
+				version.Status = "held"
+			}
+			versions = append(versions, version)
+		}
+		if i >= 0 {
+			versions[i].Jobs += h.Jobs
+		}
+	}
+	return versions
+}

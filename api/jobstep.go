@@ -1,0 +1,61 @@
+package api
+
+import (
+	"encoding/json"
+
+	"parley/broker"
+)
+
+// JobStep is one entry of a workflow's timeline.
+type JobStep struct {
+	Kind   string `json:"kind" enum:"step,undo,sleep,signal,child,cancel"`
+	Name   string `json:"name"`
+	Status string `json:"status" enum:"queued,running,retrying,waiting,unread,completed,failed,timed_out,cancelled"` // unread: a signal that is not yet awaited
+
+	Result   json.RawMessage `json:"result,omitempty"` // or a signal's body; left out above 1 KiB
+	Error    string          `json:"last_error,omitempty"`
+	Attempts int             `json:"attempts,omitempty"` // of a step
+	Child    *JobRef         `json:"child,omitempty"`    // without a uid
+
+	StartedTime  Time `json:"started_time"`
+	DueTime      Time `json:"due_time"` // the end of a sleep, or a signal's timeout
+	FinishedTime Time `json:"finished_time"`
+}
+
+// maxStepResult keeps the timeline of a long workflow small.
+const maxStepResult = 1 << 10
+
+// SetResult sets Result as a Job's is set, unless data is large or binary.
+func (s *JobStep) SetResult(data []byte) {
+	if len(data) > 0 && len(data) <= maxStepResult {
+		s.Result, _ = jobData(data)
+	}
+}
+
+// Signal is a named value for a workflow: Name, a Body that is JSON or empty, and optionally a Key that makes it idempotent.
+type Signal = broker.JobSignal
+
+// UpgradeRequest moves unfinished workflows to the version of the plugin that runs.
+type UpgradeRequest struct {
+	Queue  string
+	ID     string // only this job; default: all
+	DryRun bool   // only replay
+	Module []byte // with DryRun: replay on this module instead
+}
+
+// JobUpgrade is what became of one workflow that was pinned to another version.
+type JobUpgrade struct {
+	JobRef
+	From    string `json:"before_sha256"`
+	To      string `json:"sha256"`
+	Outcome string `json:"outcome"` // one of the Upgrade constants
+	Error   string `json:"refusal,omitempty"`
+}
+
+// Outcomes of an upgrade.
+const (
+	UpgradeMoved   = "moved"
+	UpgradePending = "pending" // it replays, but is busy; its host moves it after its current step
+	UpgradeReplays = "replays" // of a dry run
+	UpgradeStays   = "stays"   // it does not replay; Error says why
+)

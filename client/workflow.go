@@ -1,0 +1,35 @@
+package client
+
+import (
+	"context"
+
+	"parley/api"
+	"parley/broker"
+	"parley/internal/workflow"
+)
+
+// SignalJob gives a workflow a named value, which it keeps until it awaits it. It returns [broker.ErrJobStatus] if the job has ended.
+func (c *Client) SignalJob(ctx context.Context, ref api.JobRef, signal api.Signal) (api.Job, error) {
+	return callJob(ctx, ref, func(ctx context.Context, queue, id, uid string) (broker.Job, error) {
+		return c.broker.SignalJob(ctx, queue, id, uid, signal)
+	})
+}
+
+// ForceCancelJob is CancelJob without a workflow's undo steps. Its children are cancelled as usual, but not awaited.
+func (c *Client) ForceCancelJob(ctx context.Context, ref api.JobRef) (api.Job, error) {
+	return c.cancelJob(ctx, ref, c.broker.ForceCancelJob)
+}
+
+// JobWithSteps is Job with the timeline of a workflow, for which it reads the whole journal.
+func (c *Client) JobWithSteps(ctx context.Context, ref api.JobRef) (api.Job, error) {
+	job, err := c.Job(ctx, ref)
+	if err != nil || job.Version == "" {
+		return job, err
+	}
+	journal, err := workflow.Read(ctx, c.broker, job.Queue, job.ID, job.UID)
+	if err != nil {
+		return api.Job{}, err
+	}
+	job.Steps = journal.Timeline(job.Stored)
+	return job, nil
+}

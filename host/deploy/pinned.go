@@ -1,0 +1,213 @@
+package deploy
+
+import (
+	"context"
+	"errors"
+	"log/slog"
+	"slices"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"parley/broker"
+	"parley/host"
+	"parley/host/guest"
+)
+
+const (
+	maxLoaded   = 8                // earlier versions of one plugin
+	unloadAfter = 2 * time.Minute  // without an attempt
+	reloadAfter = 10 * time.Second // a failure to load
+	holdEvery   = time.Minute      // far below the broker's hour, and soon after Redis has lost a hold
+)
+
+// pinnedVersions loads the earlier versions of one plugin for its workflows, and unloads them when idle. It implements host.PinnedVersions.
+type pinnedVersions struct {
+	mgr        *Manager // only what a reload leaves alone: its stores, cache, verifier and log
+	plugin     *pluginState
+	deployment atomic.Pointer[broker.Deployment]
+
+	holding sync.Mutex // guards held, and makes attempts wait for one upload
+	held    map[string]time.Time
+
+	mu     sync.Mutex       // guards the fields below
+	loaded []*loadedVersion // least recently used first
+	closed bool
+}
+
+type loadedVersion struct {
+	digest string
+	ready  chan struct{} // closed once runner or err is set
+	runner *guest.Plugin
+	err    error
+	expiry *time.Timer
+}
+
+// Withdrawn implements host.PinnedVersions. No series of rollbacks leads to such a version.
+func (p *pinnedVersions) Withdrawn(digest string) bool {
+	d := p.deployment.Load()
+	if d == nil || d.OnTrial() == digest {
+		return false
+	}
+	_, known := d.Version(digest)
+	return known && !slices.Contains(d.WayBack(), digest)
+}
+
+// Hold implements host.PinnedVersions. A module from the config file reaches Redis here, if no deployment has stored it.
+func (p *pinnedVersions) Hold(ctx context.Context, digest string) error {
+	p.holding.Lock()
+	defer p.holding.Unlock()
+	store := p.mgr.workflows
+	if store == nil || time.Since(p.held[digest]) < holdEvery {
+		return nil
+	}
+	d, err := p.mgr.store.Deployment(ctx, p.plugin.name)
+	if err != nil {
+		return err
+	}
+	version, deployed := d.Version(digest)
+	if version.Digest = digest; !deployed && digest == p.plugin.source.Digest {
+		version = p.plugin.source
+	}
+	hold := broker.HeldVersion{DeployedVersion: version, Plugin: p.plugin.name, Queue: p.plugin.queue}
+	if err = store.HoldVersion(ctx, hold); errors.Is(err, broker.ErrUnknownModule) {
+		var code []byte
+		if code, err = p.mgr.cache.get(ctx, p.mgr.store, digest); err == nil {
+			_, err = p.mgr.store.StoreModule(ctx, code)
+		}
+		if err == nil {
+			err = store.HoldVersion(ctx, hold)
+		}
+	}
+	if err == nil {
+		p.held[digest] = time.Now()
+	}
+	return err
+}
+
+// offer holds the running version if the queue has workflows, so that job upgrade finds it even if it is a config file's and has begun none.
+func (p *pinnedVersions) offer(ctx context.Context, held []broker.HeldVersion, digest string) {
+	if slices.ContainsFunc(held, func(v broker.HeldVersion) bool { return v.Queue == p.plugin.queue && v.Jobs > 0 }) {
+		_ = p.Hold(ctx, digest) // only an upgrade would miss it, and says so
+	}
+}
+
+// tendHolds renews the holds of the running versions, and releases those that no workflow needs.
+func (mgr *Manager) tendHolds(ctx context.Context) {
+	if mgr.workflows == nil {
+		return
+	}
+	held, _ := mgr.workflows.HeldVersions(ctx) // retried next time
+	if len(held) == 0 {
+		return
+	}
+	mgr.mu.Lock()
+	running := map[*pinnedVersions]string{}
+	for _, v := range mgr.plugins {
+		running[v.pinned] = v.runner.Digest()
+	}
+	mgr.mu.Unlock()
+	for pinned, digest := range running {
+		pinned.offer(ctx, held, digest)
+	}
+	_ = mgr.workflows.ReleaseVersions(ctx) // the same
+}
+
+// Load implements host.PinnedVersions.
+func (p *pinnedVersions) Load(ctx context.Context, digest string) (host.Runner, error) {
+	version := p.use(digest)
+	select {
+	case <-ctx.Done():
+		return nil, ctx.Err()
+	case <-version.ready:
+	}
+	if version.err != nil {
+		return nil, version.err
+	}
+	return version.runner, nil
+}
+
+// use returns a version that is loaded or loading, and marks it as the most recently used.
+func (p *pinnedVersions) use(digest string) *loadedVersion {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if i := slices.IndexFunc(p.loaded, func(v *loadedVersion) bool { return v.digest == digest }); i >= 0 {
+		version := p.loaded[i]
+		p.loaded = append(slices.Delete(p.loaded, i, i+1), version)
+		if version.runner != nil {
+			version.expiry.Reset(unloadAfter)
+		}
+		return version
+	}
+	version := &loadedVersion{digest: digest, ready: make(chan struct{})}
+	p.loaded = append(p.loaded, version)
+	go p.load(version)
+	return version
+}
+
+// load outlives the attempt that asked, because others may wait for the same version.
+func (p *pinnedVersions) load(version *loadedVersion) {
+	runner, err := p.compile(context.Background(), version.digest)
+	lasts, keep := unloadAfter, maxLoaded
+	switch {
+	case err != nil:
+		lasts, err = reloadAfter, errors.New(p.mgr.Redact(errorText(err)))
+	case runner.MaxAttempts() == 1: // the memory budget has no room left
+		keep = 1
+	}
+	p.mgr.Log.Info("loaded an earlier version for the workflows that are pinned to it", slog.String("plugin", p.plugin.name),
+		slog.String("sha256", version.digest), slog.Any("error", err))
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	version.runner, version.err = runner, err
+	version.expiry = time.AfterFunc(lasts, func() {
+		p.mu.Lock()
+		defer p.mu.Unlock()
+		p.unload(version)
+	})
+	close(version.ready)
+	for _, other := range slices.Clone(p.loaded) {
+		if p.closed || len(p.loaded) > keep && other != version {
+			p.unload(other)
+		}
+	}
+}
+
+// compile checks the version's signature and grants as for a deploy, by the config file of today.
+func (p *pinnedVersions) compile(ctx context.Context, digest string) (*guest.Plugin, error) {
+	held, err := p.mgr.workflows.HeldVersions(ctx)
+	if err != nil {
+		return nil, err
+	}
+	for _, version := range held {
+		if version.Digest == digest {
+			p.mgr.verifier.add(digest, version.Signatures)
+		}
+	}
+	code, err := p.mgr.cache.get(ctx, p.mgr.store, digest)
+	if err != nil {
+		return nil, err
+	}
+	return p.plugin.compile(ctx, code, false)
+}
+
+// unload frees a version once its attempts have ended, unless it is still loading. The caller holds mu.
+func (p *pinnedVersions) unload(version *loadedVersion) {
+	i := slices.Index(p.loaded, version)
+	if i < 0 || version.expiry == nil {
+		return
+	}
+	p.loaded = slices.Delete(p.loaded, i, i+1)
+	if version.expiry.Stop(); version.runner != nil {
+		go func() { _ = version.runner.Close(context.Background()) }() // nobody could act on a failure to free memory
+	}
+}
+
+func (p *pinnedVersions) close() {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.closed = true
+	for _, version := range slices.Clone(p.loaded) {
+		p.unload(version)
+	}
+}

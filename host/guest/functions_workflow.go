@@ -1,0 +1,111 @@
+package guest
+
+import (
+	"slices"
+
+	"github.com/tetratelabs/wazero/api"
+
+	"parley/internal/workflow"
+	"parley/sdk/abi"
+)
+
+// An instance keeps this many suspended workflows, whose journals may take this share of its memory.
+const (
+	suspendedWorkflows = 64
+	suspendedShare     = 16
+)
+
+// stepOnly names the effects of the functions that a workflow may call only inside a step.
+var stepOnly = map[string]string{
+	"http_start": "an HTTP call", "sql_run": "an SQL statement", "queue_send": "a send", "topic_publish": "a send", "queue_peek": "a peek",
+	"state_get": "a read of state", "state_put": "a write of state", "state_delete": "a write of state", "job_result": "a write of the job's result",
+	"dialog_begin": "a dialog call", "dialog_send": "a dialog call", "dialog_end": "a dialog call", "dialog_end_error": "a dialog call",
+	"dialog_move": "a dialog call", "timer_after": "a dialog call", "timer_cron": "a dialog call", "timer_cancel": "a dialog call",
+	"conversation_end": "a dialog call", "queue_enable": "a change of a queue", "message_dead_letter": "a dead letter", "message_defer": "a deferral",
+}
+
+// insideStep wraps a function that has the named effect.
+func insideStep(f function, effect string) function {
+	return func(in *instance, mem api.Memory, stack []uint64) int64 {
+		if err := in.inv.Workflow.CheckEffect(effect); err != nil {
+			return in.refuse(err)
+		}
+		return f(in, mem, stack)
+	}
+}
+
+// replaying reports whether the guest's output repeats that of an earlier delivery.
+func (t *attempt) replaying() bool { return t.handling() && t.inv.Workflow.Replaying() }
+
+// workflowNext returns the next instruction. One that does not fit the buffer is kept for the next call.
+func workflowNext(in *instance, mem api.Memory, stack []uint64) int64 {
+	a := args{in: in, mem: mem, rest: stack}
+	buf := a.buf()
+	switch {
+	case a.err != 0:
+		return int64(a.err)
+	case in.inv.Workflow == nil:
+		return int64(abi.ErrNoJob)
+	case in.workflows == nil:
+		in.workflows = workflow.NewFunctions(suspendedWorkflows, int(in.memory.limit/suspendedShare))
+	}
+	if in.instruction == nil {
+		next, err := in.inv.Workflow.Next(in.workflows)
+		if err != nil {
+			return in.refuse(err)
+		}
+		if next.Kind == 0 {
+			return 0
+		}
+		in.instruction = next.Append(nil)
+	}
+	n := fill(in, buf, in.instruction)
+	if n <= int64(len(buf)) {
+		in.instruction = nil
+	}
+	return n
+}
+
+// workflowDo passes on a command of the workflow.
+func workflowDo(in *instance, mem api.Memory, stack []uint64) int64 {
+	a := args{in: in, mem: mem, rest: stack}
+	command := abi.Command{Kind: a.u32(), Name: a.name(), Queue: a.name()}
+	if command.Kind == abi.DoThrow {
+		command.Data = []byte(a.text())
+	} else {
+		command.Data = a.view()
+	}
+	command.Number = a.i64()
+	switch {
+	case a.err != 0:
+		return int64(a.err)
+	case in.inv.Workflow == nil:
+		return int64(abi.ErrNoJob)
+	case command.Kind == abi.DoChild && in.deny(ToQueue, command.Queue):
+		return int64(abi.ErrDenied)
+	}
+	n, err := in.inv.Workflow.Do(command, in.effects)
+	if err != nil {
+		return in.refuse(err)
+	}
+	return int64(n)
+}
+
+// takeHome returns the idle instance that has those suspended workflows, or nil.
+func (p *pool) takeHome(home *workflow.Functions) *instance {
+	if home == nil {
+		return nil
+	}
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if hot := p.hot.Swap(nil); hot != nil {
+		p.idle = append(p.idle, hot)
+	}
+	for i := len(p.idle) - 1; i >= 0; i-- {
+		if in := p.idle[i]; in.workflows == home {
+			p.idle = slices.Delete(p.idle, i, i+1)
+			return in
+		}
+	}
+	return nil
+}

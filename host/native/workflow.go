@@ -1,0 +1,76 @@
+package native
+
+import (
+	"context"
+	"errors"
+
+	"parley/internal/workflow"
+	"parley/sdk/abi"
+	"parley/sdk/flow"
+)
+
+// A handler keeps this many suspended workflows, each with a goroutine, and this many bytes of their journals.
+const (
+	suspendedWorkflows = 4096
+	suspendedBytes     = 64 << 20
+)
+
+// Workflow returns a Handler that runs function as a durable workflow. Its queue needs the setting jobs: {}.
+func Workflow[I, O any](function func(*flow.Workflow, I) (O, error)) Handler {
+	return &workflowHandler{flow.NewRunner(function), workflow.NewFunctions(suspendedWorkflows, suspendedBytes)}
+}
+
+type messageKey struct{}
+
+// MessageOf returns the transaction of a workflow's step, for its sends, SQL and progress. It is nil for a context of anything else.
+func MessageOf(step context.Context) *Message {
+	m, _ := step.Value(messageKey{}).(*Message)
+	return m
+}
+
+type workflowHandler struct {
+	runner    *flow.Runner
+	functions *workflow.Functions
+}
+
+// Handle implements Handler.
+func (h *workflowHandler) Handle(ctx context.Context, m *Message) error {
+	if m.attempt.workflow == nil {
+		return errors.New("a workflow runs only on a job queue; give the queue the setting jobs: {}")
+	}
+	return h.runner.Run(context.WithValue(ctx, messageKey{}, m), m.MessageID, workflowHost{m.attempt, h.functions})
+}
+
+// dropAll ends the goroutines of the suspended workflows.
+func (h *workflowHandler) dropAll() {
+	h.functions.DropAll()
+	_ = h.runner.Run(context.Background(), "", workflowHost{functions: h.functions}) // dropping cannot fail
+}
+
+// workflowHost implements flow.Host. Without an attempt it only drops.
+type workflowHost struct {
+	attempt   *attempt
+	functions *workflow.Functions
+}
+
+// Next implements flow.Host.
+func (h workflowHost) Next() (abi.Instruction, error) {
+	if h.attempt != nil {
+		return h.attempt.workflow.Next(h.functions)
+	}
+	if handle, found := h.functions.NextDropped(); found {
+		return abi.Instruction{Kind: abi.NextDrop, Function: handle}, nil
+	}
+	return abi.Instruction{}, nil
+}
+
+// Do implements flow.Host.
+func (h workflowHost) Do(command abi.Command) (uint32, error) {
+	a := h.attempt
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	if a.failure != nil { // the step has ignored that an effect could not be staged
+		return 0, a.failure
+	}
+	return a.workflow.Do(command, a.effects)
+}

@@ -1,0 +1,99 @@
+package host
+
+import (
+	"context"
+	"fmt"
+
+	"parley/broker"
+	"parley/internal/workflow"
+)
+
+// PinnedVersions keeps the versions of a plugin that workflows are pinned to. Package deploy implements it.
+type PinnedVersions interface {
+	// Hold makes sure that every host can load a version that runs here.
+	Hold(ctx context.Context, digest string) error
+	// Load returns a version that is no longer deployed. The caller uses it for one attempt, and does not close it.
+	Load(ctx context.Context, digest string) (Runner, error)
+	// Withdrawn reports whether a rollback or an aborted canary has ended a version.
+	Withdrawn(digest string) bool
+}
+
+// jobCode runs the handler for one delivery of a job. It implements workflow.Code.
+type jobCode struct {
+	pinned PinnedVersions // nil: all jobs get the current code
+	plugin *plugin
+	inv    *Invocation
+	ran    Result // of the last run
+}
+
+// runJob makes the attempt at a job, which may turn out to be a workflow.
+func (m *monitor) runJob(ctx context.Context, p *plugin, inv *Invocation) Result {
+	if m.workflows.Store == nil {
+		return p.runner.Run(ctx, inv)
+	}
+	code := &jobCode{pinned: m.pinned, plugin: p, inv: inv}
+	settlement, report, err := m.workflows.Deliver(ctx, workflow.Delivery{
+		Namespace: inv.Namespace, Queue: inv.Queue, Unit: inv.Unit, Code: code, Now: inv.Now,
+		Check: func(ctx context.Context, e *broker.Effect) error { return inv.Effects.CheckEffect(ctx, inv.Unit, e) },
+	})
+	res := code.ran
+	res.Workflow = report
+	if settlement.Verdict != res.Settlement.Verdict { // what the handler left belongs to the verdict that was overruled
+		res.Fault, res.Outage, res.CircuitOpen = nil, nil, false
+	}
+	if res.Settlement = settlement; broker.Unanswered(err) && ctx.Err() == nil {
+		res.Fault = fmt.Errorf("%w: %w", ErrNoAnswer, err)
+	}
+	return res
+}
+
+// Run implements workflow.Code. While a version cannot be loaded, its jobs are postponed.
+func (c *jobCode) Run(ctx context.Context, digest string, call *workflow.Call) (broker.Settlement, string) {
+	runner, inv := c.plugin.runner, c.inv
+	canary, _ := runner.(interface{ Tries(digest string) bool })
+	switch {
+	case digest == "":
+	case c.pinned == nil:
+		inv.Digest = c.plugin.digest
+	case digest == c.plugin.digest || canary != nil && canary.Tries(digest):
+		inv.Digest = digest
+	default:
+		var err error
+		if runner, err = c.pinned.Load(ctx, digest); err != nil {
+			c.ran = Result{Settlement: unloadable(ctx, inv.Unit, digest, err)}
+			return c.ran.Settlement, digest
+		}
+		inv.Digest = digest
+	}
+	inv.Workflow = call
+	c.ran = runner.Run(ctx, inv)
+	inv.Workflow = nil
+	if c.ran.Fault != nil && runner != c.plugin.runner { // an old version must not open the breaker of the current one
+		c.ran = Result{Settlement: unloadable(ctx, inv.Unit, digest, c.ran.Fault), Logs: c.ran.Logs}
+	}
+	return c.ran.Settlement, inv.Digest
+}
+
+func unloadable(ctx context.Context, unit *broker.Unit, digest string, err error) broker.Settlement {
+	if ctx.Err() != nil {
+		return broker.Settlement{Unit: unit, Verdict: broker.VerdictRelease}
+	}
+	text := fmt.Sprintf("the workflow is pinned to version %s, which this host cannot run: %v; mend that, or upgrade the job", broker.ShortDigest(digest), err)
+	return broker.Settlement{Unit: unit, Verdict: broker.VerdictPostpone, FailReason: broker.ReasonRemoteUnavailable, FailText: text}
+}
+
+// Current implements workflow.Code.
+func (c *jobCode) Current(pinned string) (digest string, withdrawn bool) {
+	if c.pinned == nil {
+		return pinned, false
+	}
+	return c.plugin.digest, pinned != c.plugin.digest && c.pinned.Withdrawn(pinned)
+}
+
+// Hold implements workflow.Code.
+func (c *jobCode) Hold(ctx context.Context, digest string) error {
+	if c.pinned == nil {
+		return nil
+	}
+	return c.pinned.Hold(ctx, digest)
+}

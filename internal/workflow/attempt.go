@@ -1,0 +1,224 @@
+package workflow
+
+import (
+	"context"
+	"fmt"
+	"strings"
+	"time"
+
+	"parley/broker"
+)
+
+// atOnce is a time of waking that has always passed.
+const atOnce = 1
+
+// run calls the handler, with the body of that step unless it is 0. Only a step that an earlier commit has recorded ever runs. So each of its
+// attempts sees the same state, and a cancel finds its undo step.
+func (d *delivery) run(ctx context.Context, step int) (broker.Settlement, error) {
+	m := &d.Unit.Messages[0]
+	call := &Call{job: d.job, journal: d.journal, clock: d.now, seen: d.seen, step: step, attempt: m.DeliveryCount + 1}
+	call.alone = d.began.UnixMilli() < d.engine.crowdedUntil.Load()
+	if d.journal == nil {
+		call.begin = d.begin
+	}
+	if step != 0 {
+		call.mail, call.exhausted = d.mail, d.finalError(d.journal.command(step))
+	}
+	s, digest := d.Code.Run(ctx, d.digest, call)
+	call.end()
+	if d.journal, d.digest = call.journal, digest; d.journal == nil {
+		return s, nil
+	}
+	if d.report == nil {
+		d.report = &Report{Began: d.began}
+	}
+	if call.exhausted == nil && (call.inStep || call.afterStep != 0) {
+		ran := d.journal.command(step)
+		d.report.Kind, d.report.Step = kindNames[ran.kind], ran.name
+	}
+	if s.Verdict == broker.VerdictCommit && !call.finished && call.broken == nil {
+		call.broken = errNoWorkflow
+	}
+	settled, err := d.settle(ctx, call, s)
+	if call.function != nil {
+		if j := call.journal; settled.Verdict == broker.VerdictCommit && call.finished && call.broken == nil && j == d.journal && j.stored == len(j.entries) {
+			call.functions.suspend(d.job, call.function, j.weight())
+			j.home = call.functions
+		} else {
+			call.functions.drop(call.function)
+		}
+	}
+	return settled, err
+}
+
+func (d *delivery) begin() *Journal {
+	m := &d.Unit.Messages[0]
+	j := newJournal(m.MessageID)
+	j.add(entry{kind: kindStart, at: d.now(), text: broker.IdempotencyKey(d.Namespace, m.UID(d.Queue), "workflow"), data: m.Body})
+	return j
+}
+
+// finalError returns the last error of a step that is not to be tried again, or nil. A failing step always rolls back, so its SQL and sends vanish,
+// and only the next delivery can record the failure.
+func (d *delivery) finalError(step *entry) []byte {
+	failures := int64(d.Unit.Messages[0].DeliveryCount)
+	reason, text, _ := strings.Cut(d.lastError, ": ")
+	if step.kind != kindStep || failures == 0 || reason != broker.ReasonFatalError && (step.number <= 0 || failures < step.number) {
+		return nil
+	}
+	if text = strings.TrimPrefix(text, step.String()+": "); reason != broker.ReasonFatalError && reason != broker.ReasonHandlerError {
+		text = reason + ": " + text
+	}
+	return append([]byte{}, text...)
+}
+
+// settle decides what becomes of a call whose handler ended with s.
+func (d *delivery) settle(ctx context.Context, call *Call, s broker.Settlement) (broker.Settlement, error) {
+	j := d.journal
+	if call.afterStep != 0 {
+		if err := d.checkEntries(ctx, call.afterStep-1, call.afterStep); err != nil {
+			call.inStep = true
+			return d.failStep(call, d.rollback(err)), unanswered(err)
+		}
+	}
+	var err error
+	if call.broken == nil && s.Verdict == broker.VerdictCommit {
+		if err = d.checkEntries(ctx, max(call.afterStep, j.stored), len(j.entries)); err == nil {
+			settled, err := d.commit(ctx, call.effects)
+			settled.Trial = s.Trial && settled.Verdict == broker.VerdictCommit
+			return settled, err
+		}
+		trial := s.Trial
+		s = d.rollback(err)
+		s.Trial = trial
+	}
+	switch {
+	case call.afterStep != 0:
+		call.finished = false
+		return d.commitStepOnly(ctx, call)
+	case call.broken != nil && s.Trial: // a canary makes no dead letters
+		s = d.rollback(call.broken)
+		s.Trial, s.Pause = true, 0
+	case call.broken != nil:
+		s = d.deadLetter(call.broken)
+	case s.FailReason == broker.ReasonMemoryLimit && call.shared: // the other functions may have taken the memory
+		d.engine.crowdedUntil.Store(d.began.Add(crowdedFor).UnixMilli())
+		s = broker.Settlement{Unit: d.Unit, Verdict: broker.VerdictRelease}
+	case call.inStep:
+		s = d.failStep(call, s)
+	case s.Verdict == broker.VerdictRollback:
+		s.FailText = "outside a step, " + call.place() + ": " + s.FailText
+	}
+	d.keep()
+	return s, unanswered(err)
+}
+
+func unanswered(err error) error {
+	if broker.Unanswered(err) {
+		return err
+	}
+	return nil
+}
+
+func (d *delivery) rollback(err error) broker.Settlement {
+	if broker.Unanswered(err) {
+		return broker.Settlement{Unit: d.Unit, Verdict: broker.VerdictRelease}
+	}
+	return broker.Settlement{Unit: d.Unit, Verdict: broker.VerdictRollback, FailReason: broker.ReasonHandlerError, FailText: err.Error(), Pause: -1}
+}
+
+func (d *delivery) deadLetter(broken *brokenRule) broker.Settlement {
+	return broker.Settlement{Unit: d.Unit, Verdict: broker.VerdictDeadLetter, Reason: broken.reason, Description: broken.text}
+}
+
+// failStep names the step in s. A step with a limit of its own is exempt from the queue's, and its last failure is followed at once by the delivery
+// that records it.
+func (d *delivery) failStep(call *Call, s broker.Settlement) broker.Settlement {
+	step := d.journal.command(call.step)
+	switch s.Verdict {
+	case broker.VerdictDeadLetter:
+		s.Description = fmt.Sprintf("%s: %s", step, s.Description)
+	case broker.VerdictRollback, broker.VerdictPostpone:
+		s.FailText = fmt.Sprintf("%s: %s", step, s.FailText)
+		switch {
+		case call.fatal && step.kind == kindUndo:
+			return d.deadLetter(&brokenRule{broker.ReasonFatalError, s.FailText})
+		case call.fatal:
+			s.Verdict, s.FailReason, s.Trial, s.Pause = broker.VerdictRollback, broker.ReasonFatalError, true, 0
+		case s.Verdict == broker.VerdictRollback && step.kind == kindStep && step.number > 0:
+			if s.Trial = true; int64(call.attempt) >= step.number {
+				s.Pause = 0
+			}
+		}
+	}
+	return s
+}
+
+// commitStepOnly saves a step after which the function has failed, so that a bug never repeats a step that succeeded. The next delivery meets the bug.
+func (d *delivery) commitStepOnly(ctx context.Context, call *Call) (broker.Settlement, error) {
+	failed := d.journal
+	j := newJournal(failed.jobID)
+	for _, e := range failed.entries[:call.afterStep] {
+		j.add(e)
+	}
+	j.stored, j.storedCommands, j.pages, j.stamp = failed.stored, failed.storedCommands, failed.pages, failed.stamp
+	d.journal, d.mail = j, nil
+	return d.commitAt(ctx, call.effects, true)
+}
+
+func (d *delivery) commit(ctx context.Context, effects []broker.Effect) (broker.Settlement, error) {
+	return d.commitAt(ctx, effects, false)
+}
+
+// commitAt stores what the delivery has added, with the step's effects. behind: the function has not seen all of it.
+func (d *delivery) commitAt(ctx context.Context, effects []broker.Effect, behind bool) (broker.Settlement, error) {
+	if d.digest != d.head.Digest {
+		if err := d.Code.Hold(ctx, d.digest); err != nil {
+			text := fmt.Sprintf("version %s cannot be stored for the workflow: %v", broker.ShortDigest(d.digest), err)
+			return broker.Settlement{Unit: d.Unit, Verdict: broker.VerdictPostpone, FailReason: broker.ReasonRemoteUnavailable, FailText: text}, nil
+		}
+	}
+	c := &broker.JournalCommit{Digest: d.digest, Read: d.mail, Heeded: d.head.Cancel}
+	rejection := d.noteRejections()
+	forced := d.head.Cancel == broker.CancelAtOnce
+	if forced {
+		d.position.holdUntil = 0
+	}
+	requests, wake := d.requestChildren()
+	j := d.journal
+	ended := j.end != 0 && len(j.children) == 0 && j.nextStep() == 0 || forced && wake != atOnce
+	switch {
+	case !ended:
+	case j.ending() == kindRestart && !forced:
+		j = j.restarted(d.now())
+		d.journal, d.position, behind, c.Upgrade, c.Heeded = j, position{}, true, true, broker.NotCancelled
+	case j.ending() == kindReturn && !forced:
+		c.Outcome, c.Result = broker.JobCompleted, j.entries[j.end].data
+	case j.ending() == kindThrow && !forced:
+		c.Outcome, c.Result = broker.JobFailed, j.entries[j.end].data
+	default:
+		c.Outcome = broker.JobCancelled
+	}
+	if wake = earlier(wake, j.nextDeadline()); behind && j.end == 0 || j.nextStep() != 0 {
+		wake = atOnce
+	}
+	if wake != 0 {
+		c.Wake = time.UnixMilli(wake)
+	}
+	c.Page = j.seal(len(j.entries))
+	d.position.stamp, d.position.behind = j.stamp, behind
+	c.Pages, c.Bytes, c.Position, c.Signals, c.Children = j.pages, j.bytes, d.position.String(), len(j.unread), len(j.children) > 0
+	if c.Outcome != "" {
+		d.journal = nil
+	} else if c.WaitsFor = j.waitsFor(); rejection != "" {
+		c.WaitsFor += " (" + rejection + ")"
+	}
+	d.keep()
+	return d.commitOf(effects, c, requests), nil
+}
+
+func (d *delivery) commitOf(effects []broker.Effect, c *broker.JournalCommit, requests []broker.Effect) broker.Settlement {
+	d.report.Outcome = c.Outcome
+	effects = append(append(effects, broker.Effect{Kind: broker.EffectJournal, Journal: c}), requests...)
+	return broker.Settlement{Unit: d.Unit, Verdict: broker.VerdictCommit, Effects: effects}
+}

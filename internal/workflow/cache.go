@@ -1,0 +1,130 @@
+package workflow
+
+import (
+	"container/list"
+	"sync"
+)
+
+// cache keeps values by job, and evicts the least recently used beyond a number and a weight. A value that is in use is taken out of it.
+type cache[V any] struct {
+	byJob  map[string]*list.Element
+	order  list.List // of cached[V], newest first
+	weight int
+}
+
+type cached[V any] struct {
+	job    string
+	value  V
+	weight int
+}
+
+func (c *cache[V]) take(job string) (value V, found bool) {
+	element := c.byJob[job]
+	if element == nil {
+		return value, false
+	}
+	item := c.order.Remove(element).(cached[V])
+	delete(c.byJob, job)
+	c.weight -= item.weight
+	return item.value, true
+}
+
+// put returns the value that it replaces, if any.
+func (c *cache[V]) put(job string, value V, weight int) (replaced V, found bool) {
+	if replaced, found = c.take(job); c.byJob == nil {
+		c.byJob = map[string]*list.Element{}
+	}
+	c.byJob[job] = c.order.PushFront(cached[V]{job, value, weight})
+	c.weight += weight
+	return replaced, found
+}
+
+// shrink evicts values until the bounds hold, and returns them. The weight never evicts the last one, or a long workflow would replay at every step.
+func (c *cache[V]) shrink(count, weight int) (evicted []V) {
+	for c.order.Len() > count || c.weight > weight && c.order.Len() > 1 {
+		value, _ := c.take(c.order.Back().Value.(cached[V]).job)
+		evicted = append(evicted, value)
+	}
+	return evicted
+}
+
+// function is a workflow function that an SDK keeps suspended, and how far it has come in its journal.
+type function struct {
+	handle  uint32
+	journal uint64 // its identity
+	fed     int    // entries that it has passed
+	issued  int    // commands that it has made
+	clock   int64
+}
+
+// Functions tracks the suspended functions of one instance of a plugin, or of one native handler. The host chooses which of them the SDK drops.
+type Functions struct {
+	count, bytes int
+
+	mu        sync.Mutex // guards the fields below
+	suspended cache[*function]
+	dropped   []uint32 // the SDK has not been told yet
+	handles   uint32
+}
+
+// NewFunctions keeps at most count functions, whose journals have at most that many bytes.
+func NewFunctions(count, bytes int) *Functions { return &Functions{count: count, bytes: bytes} }
+
+// resume takes out the function that has followed j, or makes a new one. With alone, all others are dropped. It reports whether others remain.
+func (fs *Functions) resume(job string, j *Journal, alone bool) (f *function, shared bool) {
+	fs.mu.Lock()
+	defer fs.mu.Unlock()
+	f, found := fs.suspended.take(job)
+	if found && f.journal != j.identity {
+		fs.dropped, found = append(fs.dropped, f.handle), false
+	}
+	if !found {
+		fs.handles++
+		f = &function{handle: fs.handles, journal: j.identity}
+	}
+	if alone {
+		fs.shrink(0)
+	}
+	return f, fs.suspended.order.Len() > 0
+}
+
+// suspend keeps f for the job's next delivery.
+func (fs *Functions) suspend(job string, f *function, weight int) {
+	fs.mu.Lock()
+	defer fs.mu.Unlock()
+	if replaced, found := fs.suspended.put(job, f, weight); found {
+		fs.dropped = append(fs.dropped, replaced.handle)
+	}
+	fs.shrink(fs.count)
+}
+
+func (fs *Functions) shrink(count int) {
+	for _, f := range fs.suspended.shrink(count, fs.bytes) {
+		fs.dropped = append(fs.dropped, f.handle)
+	}
+}
+
+func (fs *Functions) drop(f *function) {
+	fs.mu.Lock()
+	defer fs.mu.Unlock()
+	fs.dropped = append(fs.dropped, f.handle)
+}
+
+// DropAll gives up all suspended functions. NextDropped then names them.
+func (fs *Functions) DropAll() {
+	fs.mu.Lock()
+	defer fs.mu.Unlock()
+	fs.shrink(0)
+}
+
+// NextDropped returns a function that the SDK is to forget.
+func (fs *Functions) NextDropped() (handle uint32, found bool) {
+	fs.mu.Lock()
+	defer fs.mu.Unlock()
+	last := len(fs.dropped) - 1
+	if last < 0 {
+		return 0, false
+	}
+	handle, fs.dropped = fs.dropped[last], fs.dropped[:last]
+	return handle, true
+}

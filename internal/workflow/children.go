@@ -1,0 +1,111 @@
+package workflow
+
+import (
+	"context"
+	"fmt"
+	"time"
+
+	"parley/broker"
+)
+
+// One commit sends this many requests to children, with about this many bytes. The next delivery follows at once.
+const (
+	requestsPerCommit = 200
+	requestBytes      = 1 << 20
+)
+
+// A workflow repeats its requests when its children have been silent, because Redis may have lost a start or an answer. The pause grows with the silence.
+const (
+	minRepeat = 10 * time.Second
+	maxRepeat = time.Hour
+	minHold   = time.Second // the same for requests that a full or disabled queue rejects
+	maxHold   = 30 * time.Second
+)
+
+func (d *delivery) childBackoff(least, most time.Duration) int64 {
+	now := d.now()
+	return now + min(max(now-d.journal.lastChildAt, least.Milliseconds()), most.Milliseconds())
+}
+
+// noteRejections makes the round of requests go back to a child that its queue did not take, and returns the queue's words.
+func (d *delivery) noteRejections() (why string) {
+	for i := range d.mail {
+		if n := d.journal.children[d.mail[i].ID]; d.mail[i].Kind == broker.MailRejected && n != 0 {
+			d.position.sent, d.position.holdUntil, why = min(d.position.sent, n-1), d.childBackoff(minHold, maxHold), string(d.mail[i].Data)
+		}
+	}
+	return why
+}
+
+// requestChildren continues the round of requests to the open children: starts, or cancels once the function has ended. It returns when to go on.
+func (d *delivery) requestChildren() (requests []broker.Effect, wake int64) {
+	j, p, now := d.journal, &d.position, d.now()
+	switch {
+	case len(j.children) == 0:
+		*p = position{sent: len(j.commands)}
+		return nil, 0
+	case j.end >= j.stored && j.end != 0:
+		p.sent, p.holdUntil = 0, 0
+	case p.repeatAt != 0 && p.repeatAt <= d.seen && p.sent == j.storedCommands:
+		p.sent = 0
+	}
+	if p.holdUntil > now {
+		return nil, p.holdUntil
+	}
+	for size := 0; p.sent < len(j.commands); p.sent++ {
+		if len(requests) == requestsPerCommit || size >= requestBytes {
+			return requests, atOnce
+		}
+		if n := p.sent + 1; j.command(n).kind == kindChild && j.commands[n-1].outcome == 0 {
+			requests, size = append(requests, d.request(n)), size+len(j.command(n).data)
+		}
+	}
+	if p.holdUntil = 0; len(requests) > 0 || j.lastChildAt >= p.repeatAt-minRepeat.Milliseconds() {
+		p.repeatAt = d.childBackoff(minRepeat, maxRepeat)
+	}
+	return requests, p.repeatAt
+}
+
+// request is the same every time, down to its uid. A child has its parent's properties, and so its fairness key.
+func (d *delivery) request(n int) broker.Effect {
+	j, parent := d.journal, &d.Unit.Messages[0]
+	e := broker.Effect{Kind: broker.EffectChild, From: d.Queue, Queue: j.command(n).text, Text: broker.ChildCancel, UID: broker.DeriveUID(j.key(n), "child")}
+	if e.Message.MessageID = j.childID(n); j.end != 0 {
+		return e
+	}
+	if e.Text, e.Message.Body = broker.ChildStart, j.command(n).data; j.command(n).number == 1 {
+		e.Text = broker.ChildWait
+	}
+	e.Message.PropertyTypes = parent.PropertyTypes
+	for name, value := range parent.Properties {
+		if !broker.SystemProperty(name) && !broker.TraceProperty(name) {
+			if e.Message.Properties == nil {
+				e.Message.Properties = map[string]string{}
+			}
+			e.Message.Properties[name] = value
+		}
+	}
+	return e
+}
+
+// checkEntries rejects new entries that the broker would never take: a child for a queue without jobs, or data above a queue's max_message_size.
+func (d *delivery) checkEntries(ctx context.Context, from, to int) error {
+	j := d.journal
+	for n := j.storedCommands + 1; n <= len(j.commands) && j.commands[n-1].entry < to; n++ {
+		if e := j.command(n); e.kind == kindChild && j.end == 0 {
+			request := d.request(n)
+			if err := d.Check(ctx, &request); err != nil {
+				return fmt.Errorf("%s: %w", e, err)
+			}
+		}
+	}
+	for i := from; i < to; i++ {
+		e := &j.entries[i]
+		if e.kind == kindReturn || e.kind == kindRestart || e.kind == kindResolved && j.command(e.command).kind == kindStep {
+			if err := d.Check(ctx, &broker.Effect{Kind: broker.EffectJobResult, Queue: d.Queue, Value: e.data}); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}

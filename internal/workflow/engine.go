@@ -1,0 +1,206 @@
+package workflow
+
+import (
+	"context"
+	"errors"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"parley/broker"
+)
+
+// An Engine caches this many journals, with this many bytes.
+const (
+	cachedJournals = 4096
+	cachedBytes    = 32 << 20
+	entryMemory    = 128 // beside its size
+)
+
+// crowdedFor is how long instances keep only one function after one that had several ran out of memory.
+const crowdedFor = 10 * time.Minute
+
+// Engine delivers the jobs of one queue. It is safe for concurrent use, and needs no closing.
+type Engine struct {
+	Store Store
+
+	mu           sync.Mutex // guards journals
+	journals     cache[*Journal]
+	crowdedUntil atomic.Int64
+}
+
+// Code runs the handler of a queue, in the version that a job needs.
+type Code interface {
+	// Run calls the handler once, in the version with that digest. Without one it chooses as for any message. It returns the version that ran.
+	Run(ctx context.Context, digest string, call *Call) (broker.Settlement, string)
+	// Current returns the version that is deployed, and whether the one that is pinned was withdrawn by a rollback or an aborted canary.
+	Current(pinned string) (digest string, withdrawn bool)
+	// Hold makes sure that every host can load a version, before a job is pinned to it.
+	Hold(ctx context.Context, digest string) error
+}
+
+// Delivery is one attempt at a job's message.
+type Delivery struct {
+	Namespace, Queue string
+	Unit             *broker.Unit
+	Code             Code
+	Now              func() time.Time
+	Check            func(context.Context, *broker.Effect) error
+}
+
+// Report describes a delivery of a workflow, for traces and metrics.
+type Report struct {
+	Kind, Step string           // of the step or undo step whose body ran; "" for none
+	Began      time.Time        // the workflow, or its last restart
+	Outcome    broker.JobStatus // with which the commit ends the job, or ""
+}
+
+// delivery is a Delivery while it runs.
+type delivery struct {
+	Delivery
+	engine *Engine
+	job    string
+	began  time.Time
+
+	head      broker.JournalHead // zero on the first delivery
+	journal   *Journal
+	position  position
+	mail      []broker.JobMail
+	seen      int64 // see Call
+	lastError string
+	digest    string
+	report    *Report // nil unless the job is a workflow
+}
+
+// now is never behind the broker's clock, which decides when a sleep ends. The host's clock covers the time that the unit waited here.
+func (d *delivery) now() int64 {
+	now := d.Now()
+	return max(now.UnixMilli(), d.head.Now.UnixMilli()+now.Sub(d.began).Milliseconds())
+}
+
+func (j *Journal) weight() int { return j.bytes + entryMemory*len(j.entries) }
+
+// Deliver makes the attempt and returns its settlement. For a job that is no workflow, that is the handler's own, and there is no report. An error says that the broker
+// did not answer, and the unit is to be released.
+func (e *Engine) Deliver(ctx context.Context, of Delivery) (broker.Settlement, *Report, error) {
+	d := &delivery{Delivery: of, engine: e, job: of.Unit.Messages[0].JobUID, began: of.Now()}
+	s, err := d.deliver(ctx)
+	return s, d.report, err
+}
+
+func (d *delivery) deliver(ctx context.Context) (broker.Settlement, error) {
+	m := &d.Unit.Messages[0]
+	if m.Journal == nil {
+		return d.run(ctx, 0)
+	}
+	d.head, d.digest, d.report = *m.Journal, m.Journal.Digest, new(Report)
+	switch err := d.load(ctx); {
+	case errors.Is(err, broker.ErrCorrupt) && d.head.Cancel == broker.CancelAtOnce:
+		return d.commitOf(nil, &broker.JournalCommit{Pages: d.head.Pages, Position: d.head.Position, Digest: d.digest, Outcome: broker.JobCancelled}, nil), nil
+	case errors.Is(err, broker.ErrCorrupt):
+		return d.deadLetter(&brokenRule{broker.ReasonJournalMismatch, err.Error() + "; cancel the job with force"}), nil
+	case err != nil:
+		return broker.Settlement{Unit: d.Unit, Verdict: broker.VerdictRelease}, err
+	}
+	j := d.journal
+	d.report.Began = time.UnixMilli(j.entries[0].at)
+	step, signals := j.nextStep(), len(j.unread)
+	if d.head.Cancel != broker.NotCancelled && j.end == 0 || d.head.Cancel == broker.CancelAtOnce {
+		step = 0
+	}
+	if step == 0 {
+		j.addMail(d.mail)
+	}
+	if d.head.Cancel != broker.NotCancelled && j.end == 0 {
+		j.add(entry{kind: kindCancel, at: d.now()})
+	}
+	_, due := j.dueOutcome(d.seen)
+	outcomes := len(j.entries) - j.stored - (len(j.unread) - signals)
+	needsFunction := step != 0 || j.end == 0 && (d.position.behind || due || outcomes > 0)
+	if needsFunction || d.head.Upgrade {
+		d.tryCurrentVersion(ctx)
+	}
+	if needsFunction {
+		return d.run(ctx, step)
+	}
+	return d.commit(ctx, nil)
+}
+
+// load gets the journal. A delivery that follows this host's last commit, and has no mail, needs no call.
+func (d *delivery) load(ctx context.Context) error {
+	m, e := &d.Unit.Messages[0], d.engine
+	e.mu.Lock()
+	j, found := e.journals.take(d.job)
+	e.mu.Unlock()
+	if !found {
+		j = newJournal(m.MessageID)
+	}
+	d.journal, d.position, d.seen = j, parsePosition(d.head.Position), d.head.Now.UnixMilli()
+	if found && j.stamp == d.position.stamp && !d.head.HasMail && m.DeliveryCount == 0 {
+		return nil
+	}
+	j, part, err := catchUp(ctx, e.Store, j, d.Queue, d.job, true)
+	if err != nil {
+		return err
+	}
+	if part.Position != d.head.Position {
+		return broker.ErrLockLost.With("another host has gone on with job %q", m.MessageID)
+	}
+	d.journal, d.mail, d.lastError, d.seen = j, part.Mail, part.LastError, part.Now.UnixMilli()
+	if part.MoreMail {
+		d.seen = 0
+	}
+	return nil
+}
+
+// keep caches the journal, if it has only what is stored or about to be.
+func (d *delivery) keep() {
+	if j, e := d.journal, d.engine; j != nil && j.pages > 0 && j.stored == len(j.entries) {
+		e.mu.Lock()
+		defer e.mu.Unlock()
+		e.journals.put(d.job, j, j.weight())
+		e.journals.shrink(cachedJournals, cachedBytes)
+	}
+}
+
+// tryCurrentVersion moves a job that was retried, restarted or asked to upgrade, or whose version was withdrawn, if its journal replays there.
+func (d *delivery) tryCurrentVersion(ctx context.Context) {
+	current, withdrawn := d.Code.Current(d.digest)
+	asked := d.head.Upgrade || d.Unit.Messages[0].ResubmitCount > 0
+	if current == d.digest || !asked && (!withdrawn || d.journal.mismatch == current) {
+		return
+	}
+	err := Replay(d.journal, func(call *Call) broker.Settlement {
+		s, _ := d.Code.Run(ctx, current, call)
+		return s
+	})
+	if err != nil {
+		d.journal.mismatch = current
+		return
+	}
+	d.digest = current
+}
+
+// Replay checks that the code which run calls does what j records, without running a step. Commands beyond the journal are allowed.
+func Replay(j *Journal, run func(*Call) broker.Settlement) error {
+	call := &Call{job: "replay", journal: j, verify: true}
+	s := run(call)
+	if call.end(); call.function != nil {
+		call.functions.drop(call.function)
+	}
+	switch {
+	case call.broken != nil:
+		return call.broken
+	case s.Verdict == broker.VerdictCommit && call.finished:
+		return nil
+	case s.Verdict == broker.VerdictCommit:
+		return errNoWorkflow
+	case s.Verdict == broker.VerdictDeadLetter:
+		return &brokenRule{s.Reason, s.Description}
+	case s.Verdict == broker.VerdictRelease:
+		return errors.New("the version did not run")
+	}
+	return &brokenRule{s.FailReason, s.FailText}
+}
+
+var errNoWorkflow = &brokenRule{broker.ReasonJournalMismatch, "the job has a journal, but the handler is no workflow; deploy the workflow again, and then retry the job"}

@@ -1,0 +1,77 @@
+package workflow
+
+import (
+	"context"
+	"fmt"
+	"strconv"
+	"strings"
+
+	"parley/broker"
+)
+
+// Store is the part of broker.Workflows that has the journals.
+type Store interface {
+	// ReadJournal is as in broker.Workflows.
+	ReadJournal(ctx context.Context, queue, uid string, first int, mail bool) (broker.JournalPart, error)
+}
+
+// position is the state of a workflow that changes without an entry, so that waiting and repeating requests do not fill the journal.
+type position struct {
+	stamp     uint64 // of the last page
+	sent      int    // children up to this command have got the current round of requests
+	holdUntil int64  // no request is sent before, because a queue has rejected one
+	repeatAt  int64  // when the next round begins
+	behind    bool   // the function has not been fed all outcomes
+}
+
+func (p *position) String() string {
+	var behind uint64
+	if p.behind {
+		behind = 1
+	}
+	b := make([]byte, 0, 48)
+	for _, n := range [...]uint64{p.stamp, uint64(p.sent), uint64(p.holdUntil), uint64(p.repeatAt), behind} {
+		b = append(strconv.AppendUint(b, n, 36), '.')
+	}
+	return string(b)
+}
+
+func parsePosition(text string) position {
+	var n [5]uint64
+	for i := range n {
+		var digits string
+		digits, text, _ = strings.Cut(text, ".")
+		n[i], _ = strconv.ParseUint(digits, 36, 64) // a damaged stamp matches no page
+	}
+	return position{n[0], int(n[1]), int64(n[2]), int64(n[3]), n[4] == 1}
+}
+
+// Read returns the journal of a job. It fails with broker.ErrUnknownJob if the job has none.
+func Read(ctx context.Context, store Store, queue, id, uid string) (*Journal, error) {
+	j, _, err := catchUp(ctx, store, newJournal(id), queue, uid, false)
+	return j, err
+}
+
+// maxRereads bounds how often a read begins again because the workflow has restarted meanwhile.
+const maxRereads = 5
+
+// catchUp adds the pages that j lacks, or replaces it if it is of another history. It returns the last part that it read.
+func catchUp(ctx context.Context, store Store, j *Journal, queue, uid string, mail bool) (*Journal, broker.JournalPart, error) {
+	for rereads := 0; rereads < maxRereads; {
+		part, err := store.ReadJournal(ctx, queue, uid, j.pages, mail)
+		continues := true
+		for i := 0; err == nil && continues && i < len(part.Read); i++ {
+			continues, err = j.addPage(part.Read[i])
+		}
+		switch {
+		case err != nil:
+			return nil, part, err
+		case continues && j.pages > 0 && j.stamp == parsePosition(part.Position).stamp:
+			j.head = part.JournalHead
+			return j, part, nil
+		case !continues || len(part.Read) == 0 || j.pages >= part.Pages:
+			j, rereads = newJournal(j.jobID), rereads+1
+		}
+	}
+	return nil, broker.JournalPart{}, fmt.Errorf("%w: its pages do not follow each other", errDamaged)
+}

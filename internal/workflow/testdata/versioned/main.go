@@ -1,0 +1,50 @@
+// A workflow whose version is a letter in its module, so that tests make other versions without compiling.
+package main
+
+import (
+	"errors"
+	"fmt"
+
+	"parley/sdk"
+	"parley/sdk/flow"
+)
+
+var marker = []byte("workflow version A")
+
+func version() string { return string(marker[len(marker)-1:]) }
+
+func run(w *flow.Workflow, input string) (string, error) {
+	first := "charge"
+	if version() >= "R" {
+		first = "renamed " + version()
+	}
+	var kept *sdk.Unit
+	fmt.Println("before the first step")
+	charged, err := flow.Step(w, first, func(s *flow.Context) (string, error) {
+		kept = s.Unit()
+		return version(), s.Unit().Send("out", sdk.Outgoing{ID: w.ID()})
+	})
+	if err != nil {
+		return "", err
+	}
+	if input == "outside" {
+		_ = kept.Send("out", sdk.Outgoing{})
+	}
+	if _, err := flow.Signal[bool](w, "go", flow.Forever); err != nil {
+		return "", err
+	}
+	shipped, err := flow.Step(w, "ship", func(*flow.Context) (string, error) {
+		if input == "bug" && version() == "A" {
+			return "", sdk.DeadLetter("Bug", "in version A")
+		}
+		if input == "fatal" {
+			return "", flow.Fatal(errors.New("no such address"))
+		}
+		return version(), nil
+	})
+	return charged + shipped, err
+}
+
+func init() { flow.Handle(run) }
+
+func main() {}

@@ -1,0 +1,93 @@
+package workflow
+
+import (
+	"time"
+
+	"parley/api"
+	"parley/broker"
+	"parley/sdk/abi"
+)
+
+// Timeline describes the journal for people. job, as read at about the same time, says how the current step fares.
+func (j *Journal) Timeline(job *broker.Job) []api.JobStep {
+	var steps []api.JobStep
+	commands := 0
+	for i := range j.entries {
+		switch e := &j.entries[i]; {
+		case e.kind == kindCancel:
+			steps = append(steps, api.JobStep{Kind: "cancel", Status: "completed", StartedTime: timeOf(e.at), FinishedTime: timeOf(e.at)})
+		case e.kind.isOutcome() && j.command(e.command).kind == kindUndo: // it stands where it ran
+			steps = append(steps, j.describe(e.command, job))
+		case e.kind.isCommand():
+			if commands++; e.kind != kindUndo && e.kind != kindChanged && !e.kind.endsFunction() {
+				steps = append(steps, j.describe(commands, job))
+			}
+		}
+	}
+	for i := len(j.undos) - 1; j.undoing() && i >= 0; i-- {
+		steps = append(steps, j.describe(j.undos[i], job))
+	}
+	for _, index := range j.unread {
+		signal := &j.entries[index]
+		step := api.JobStep{Kind: "signal", Name: signal.name, Status: "unread", StartedTime: timeOf(signal.at)}
+		step.SetResult(signal.data)
+		steps = append(steps, step)
+	}
+	return steps
+}
+
+func timeOf(ms int64) api.Time {
+	if ms == 0 {
+		return api.Time{}
+	}
+	return api.Time(time.UnixMilli(ms).UTC())
+}
+
+func (j *Journal) describe(n int, job *broker.Job) api.JobStep {
+	e := j.command(n)
+	step := api.JobStep{Kind: kindNames[e.kind], Name: e.name, StartedTime: timeOf(e.at)}
+	isStep := e.kind == kindStep || e.kind == kindUndo
+	switch e.kind {
+	case kindUndo:
+		step.StartedTime = api.Time{} // the entry has the time of its registration
+	case kindSleep, kindAwait:
+		step.DueTime = timeOf(e.number)
+	case kindChild:
+		step.Child = &api.JobRef{Queue: e.text, ID: j.childID(n)}
+	}
+	final := job.Status.Done() && !job.DeadLettered
+	switch index := j.commands[n-1].outcome; {
+	case index != 0:
+		outcome := &j.entries[index]
+		if step.FinishedTime = timeOf(outcome.at); isStep {
+			step.Attempts = int(outcome.number)
+		}
+		j.describeOutcome(&step, outcome)
+	case n == j.nextStep() && (!final || job.Status == broker.JobFailed):
+		step.Status, step.Attempts, step.Error = string(job.Status), job.Attempt, job.Error
+		if job.Status == broker.JobWaiting || job.Status == broker.JobScheduled {
+			step.Status = "queued"
+		}
+	case final || j.end != 0 && e.kind != kindUndo && e.kind != kindChild:
+		step.Status = "cancelled"
+	case isStep:
+		step.Status = "queued"
+	default:
+		step.Status = "waiting"
+	}
+	return step
+}
+
+func (j *Journal) describeOutcome(step *api.JobStep, outcome *entry) {
+	switch {
+	case outcome.kind == kindResolved:
+		step.Status = "completed"
+		step.SetResult(j.result(outcome))
+	case outcome.text == abi.RejectTimeout:
+		step.Status = "timed_out"
+	case outcome.text == abi.RejectCancelled:
+		step.Status = "cancelled"
+	default:
+		step.Status, step.Error = "failed", string(outcome.data)
+	}
+}

@@ -1,0 +1,115 @@
+package workflow
+
+import (
+	"fmt"
+	"strings"
+
+	"parley/broker"
+	"parley/sdk/abi"
+)
+
+// addMail records the signals and outcomes of children that j does not have yet.
+func (j *Journal) addMail(mail []broker.JobMail) {
+	for i := range mail {
+		m := &mail[i]
+		e := entry{at: m.At.UnixMilli(), command: j.children[m.ID], data: m.Data}
+		switch {
+		case m.Kind == broker.MailSignal && !j.signalKeys[m.ID]:
+			e.kind, e.command, e.name, e.text = kindSignal, 0, m.Name, m.ID
+		case m.Kind == broker.MailSignal || m.Kind == broker.MailRejected || e.command == 0:
+			continue
+		case m.Kind == string(broker.JobCompleted):
+			e.kind = kindResolved
+		case m.Kind == string(broker.JobCancelled):
+			e.kind, e.text, e.data = kindRejected, abi.RejectCancelled, []byte("it was cancelled")
+		default:
+			e.kind, e.text = kindRejected, abi.RejectChild
+		}
+		j.add(e)
+	}
+}
+
+// dueOutcome returns the earliest outcome of a sleep or a wait for a signal. It goes by when things happened, not by when they are noticed, so
+// a signal that came in time wins even if no host ran until after the timeout. Deadlines count up to seen.
+func (j *Journal) dueOutcome(seen int64) (outcome entry, found bool) {
+	var earliest int64
+	for _, n := range j.waits {
+		wait := j.command(n)
+		candidate, at := entry{kind: kindResolved, command: n}, wait.number
+		switch signal := j.firstSignal(wait); {
+		case signal != 0:
+			candidate.number, at = int64(signal), j.entries[signal].at
+		case wait.number == 0 || wait.number > seen:
+			continue
+		case wait.kind == kindAwait:
+			candidate.kind, candidate.text = kindRejected, abi.RejectTimeout
+		}
+		if !found || at < earliest {
+			outcome, earliest, found = candidate, at, true
+		}
+	}
+	return outcome, found
+}
+
+// firstSignal returns the entry of the unread signal that ends a wait, or 0.
+func (j *Journal) firstSignal(wait *entry) int {
+	if wait.kind != kindAwait {
+		return 0
+	}
+	for _, index := range j.unread {
+		if signal := &j.entries[index]; signal.name == wait.name && (wait.number == 0 || signal.at <= wait.number) {
+			return index
+		}
+	}
+	return 0
+}
+
+// nextDeadline returns when the first sleep or timeout ends, or 0.
+func (j *Journal) nextDeadline() (at int64) {
+	if j.end != 0 {
+		return 0
+	}
+	for _, n := range j.waits {
+		at = earlier(at, j.command(n).number)
+	}
+	return at
+}
+
+// earlier compares two times, of which 0 is never.
+func earlier(a, b int64) int64 {
+	if a == 0 || b != 0 && b < a {
+		return b
+	}
+	return a
+}
+
+// namedWaits is how many sleeps and signals waitsFor lists.
+const namedWaits = 3
+
+// waitsFor says in words what the workflow does next or awaits.
+func (j *Journal) waitsFor() string {
+	var parts []string
+	if step := j.nextStep(); step != 0 {
+		parts = append(parts, j.command(step).String())
+	}
+	for i := 0; j.end == 0 && i < len(j.waits); i++ {
+		if i == namedWaits {
+			parts = append(parts, fmt.Sprintf("%d more sleeps or signals", len(j.waits)-i))
+			break
+		}
+		parts = append(parts, j.command(j.waits[i]).String())
+	}
+	children := fmt.Sprintf("%d children", len(j.children))
+	if len(j.children) == 1 {
+		for _, n := range j.children {
+			children = j.command(n).String()
+		}
+	}
+	if j.end != 0 {
+		children = "the cancellation of " + children
+	}
+	if len(j.children) > 0 {
+		parts = append(parts, children)
+	}
+	return strings.Join(parts, ", ")
+}

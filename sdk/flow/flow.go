@@ -1,0 +1,217 @@
+package flow
+
+import (
+	"context"
+	"crypto/sha256"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"math/rand/v2"
+	"time"
+
+	"parley/sdk"
+	"parley/sdk/abi"
+)
+
+// Context is what the body of a step gets. It ends with the attempt.
+type Context struct {
+	context.Context
+	key string
+}
+
+// Key is an idempotency key for the step, formatted as a UUID. It is the same in every attempt, and differs for every other step and job.
+func (s *Context) Key() string { return s.key }
+
+type unitKey struct{}
+
+// Unit is the step's transaction in a plugin: its sends, SQL and HTTP calls. It is nil in a native handler, which has parley.MessageOf.
+func (s *Context) Unit() *sdk.Unit {
+	u, _ := s.Value(unitKey{}).(*sdk.Unit)
+	return u
+}
+
+// Error is the failure of a step, a child or a wait for a signal.
+type Error struct {
+	Name    string // of the step, child or signal
+	Reason  string // StepFailed, ChildFailed, ChildCancelled or Timeout
+	Message string // only the text of the original error survives in the journal
+}
+
+// ErrTimeout matches, with errors.Is, the Error of a signal that did not come in time.
+var ErrTimeout = errors.New("the signal did not come in time")
+
+// Error names what failed.
+func (e *Error) Error() string {
+	switch e.Reason {
+	case abi.RejectTimeout:
+		return fmt.Sprintf("signal %q did not come in time", e.Name)
+	case abi.RejectStep:
+		return fmt.Sprintf("step %q failed: %s", e.Name, e.Message)
+	}
+	return fmt.Sprintf("child %q failed: %s", e.Name, e.Message)
+}
+
+// Is implements errors.Is for ErrTimeout.
+func (e *Error) Is(target error) bool { return target == ErrTimeout && e.Reason == abi.RejectTimeout }
+
+type fatal struct{ error }
+
+func (f fatal) Unwrap() error { return f.error }
+
+// Fatal marks the error of a step as one that no retry mends. The step fails at once, and Step returns its text as an *Error. Fatal(nil) is nil.
+func Fatal(err error) error {
+	if err == nil {
+		return nil
+	}
+	return fatal{err}
+}
+
+// Attempts limits the attempts of a step. After that many failures, Step returns an *Error. Without a limit, a step that keeps failing
+// is dead-lettered by its queue, and the job waits for a fix and a retry.
+type Attempts int
+
+// Step runs body once for the job, in a transaction of its own, and returns its result as decoded from JSON.
+func Step[T any](w *Workflow, name string, body func(*Context) (T, error), attempts ...Attempts) (T, error) {
+	command := abi.Command{Kind: abi.DoStep, Name: name}
+	for _, n := range attempts {
+		command.Number = int64(n)
+	}
+	id := w.issue(command, func(s *Context) (any, error) { return body(s) })
+	var result T
+	data, err := w.await(id, name)
+	if err == nil {
+		if err := decode(data, &result); err != nil { // a change of the code, which must not start the undo steps
+			w.abort(fmt.Errorf("the recorded result of step %q no longer fits its type: %w", name, err))
+		}
+	}
+	return result, err
+}
+
+// Undo registers a step that runs if the workflow fails or is cancelled. They run in reverse order. Register one before a step that calls
+// another service, because a call that fails may have had its effect.
+func (w *Workflow) Undo(name string, body func(*Context) error) {
+	w.issue(abi.Command{Kind: abi.DoUndo, Name: name}, func(s *Context) (any, error) { return nil, body(s) })
+}
+
+// Sleep pauses the workflow, which holds no worker meanwhile.
+func (w *Workflow) Sleep(name string, d time.Duration) {
+	_, _ = w.await(w.issue(abi.Command{Kind: abi.DoSleep, Name: name, Number: milliseconds(d)}, nil), name) // a sleep cannot fail
+}
+
+// Forever is the timeout of a Signal that has none.
+const Forever time.Duration = 1<<63 - 1
+
+// Signal returns the next signal of that name, also one that came earlier, or ErrTimeout. A signal without a body is the zero value.
+func Signal[T any](w *Workflow, name string, timeout time.Duration) (T, error) {
+	command := abi.Command{Kind: abi.DoSignal, Name: name, Number: -1}
+	if timeout != Forever {
+		command.Number = milliseconds(timeout)
+	}
+	return result[T](w, w.issue(command, nil), "signal", name)
+}
+
+func milliseconds(d time.Duration) int64 {
+	ms := max(d, 0).Milliseconds()
+	if d%time.Millisecond > 0 {
+		ms++
+	}
+	return ms
+}
+
+func result[T any](w *Workflow, id uint32, kind, name string) (value T, err error) {
+	data, err := w.await(id, name)
+	if err != nil {
+		return value, err
+	}
+	if err = decode(data, &value); err != nil {
+		return value, fmt.Errorf("%s %q: %w", kind, name, err)
+	}
+	return value, nil
+}
+
+// ChildOption changes how a child is started.
+type ChildOption int64
+
+// AwaitRetry keeps the workflow waiting while the child is a dead letter, until it is retried, cancelled or purged.
+const AwaitRetry ChildOption = 1
+
+// Future is the result of children that run beside the workflow.
+type Future[T any] struct{ wait func() (T, error) }
+
+// Wait blocks until the children have ended.
+func (f Future[T]) Wait() (T, error) { return f.wait() }
+
+// Child starts a job on a job queue. It is cancelled if the workflow ends first; for a job that outlives the workflow, send from a step.
+func Child[T any](w *Workflow, name, queue string, input any, options ...ChildOption) Future[T] {
+	command := abi.Command{Kind: abi.DoChild, Name: name, Queue: queue, Data: w.encode(input, "the input of child "+name)}
+	for _, option := range options {
+		command.Number |= int64(option)
+	}
+	id := w.issue(command, nil)
+	return Future[T]{func() (T, error) { return result[T](w, id, "child", name) }}
+}
+
+// Children starts a child for each input. Wait returns when all have ended: their results in order, with zero values for those that failed,
+// and their errors joined.
+func Children[T, I any](w *Workflow, name, queue string, inputs []I, options ...ChildOption) Future[[]T] {
+	children := make([]Future[T], len(inputs))
+	for i, input := range inputs {
+		children[i] = Child[T](w, name, queue, input, options...)
+	}
+	return Future[[]T]{func() ([]T, error) {
+		results, failures := make([]T, len(children)), make([]error, len(children))
+		for i, child := range children {
+			results[i], failures[i] = child.Wait()
+		}
+		return results, errors.Join(failures...)
+	}}
+}
+
+// ID is the job's id.
+func (w *Workflow) ID() string { return w.id }
+
+// Now is the time of the latest outcome, which is the same in a replay.
+func (w *Workflow) Now() time.Time { return time.UnixMilli(w.clock).UTC() }
+
+// Random gives the same numbers in a replay, and others for every other job.
+func (w *Workflow) Random() *rand.Rand {
+	if w.random == nil {
+		w.random = rand.New(rand.NewChaCha8(sha256.Sum256([]byte(w.seed))))
+	}
+	return w.random
+}
+
+// Changed is false for a job that passed this point before the call was added, and true for all others. It lets new code replay old journals.
+func (w *Workflow) Changed(label string) bool {
+	return w.issue(abi.Command{Kind: abi.DoChanged, Name: label}, nil) != 0
+}
+
+type restart struct{ input []byte }
+
+func (restart) Error() string { return "the workflow restarts" }
+
+// Restart returns the error with which the function begins again: with that input, an empty journal and the deployed version. Its undo steps
+// are forgotten, and signals that it has not awaited stay.
+func (w *Workflow) Restart(input any) error {
+	return restart{w.encode(input, "the input of the restart")}
+}
+
+func (w *Workflow) encode(value any, what string) []byte {
+	data, err := json.Marshal(value)
+	if err != nil {
+		w.abort(fmt.Errorf("%s is not JSON: %w", what, err))
+	}
+	return data
+}
+
+// decode also takes plain text for a string, since other handlers and senders need not write JSON.
+func decode(data []byte, into any) error {
+	if len(data) == 0 {
+		return nil
+	}
+	err := json.Unmarshal(data, into)
+	if text, isText := into.(*string); isText && err != nil {
+		*text, err = string(data), nil
+	}
+	return err
+}

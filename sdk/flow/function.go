@@ -1,0 +1,222 @@
+package flow
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"math/rand/v2"
+	"runtime"
+	"runtime/debug"
+	"sync"
+
+	"parley/sdk/abi"
+)
+
+// Workflow is one job's function. Use it only on the function's own goroutine, and not inside a step.
+type Workflow struct {
+	id, seed string
+	clock    int64
+	random   *rand.Rand
+	root     uintptr // rootFrame of the function's goroutine
+
+	resumed chan struct{} // closed to end the function
+	blocked chan struct{} // holds one when the function has stopped running
+
+	mu       sync.Mutex // guards the fields below, which a goroutine of the user's could reach
+	host     Host
+	state    state
+	awaited  uint32
+	bodies   map[uint32]body
+	outcomes map[uint32]abi.Instruction
+	failure  error // of the attempt
+}
+
+type body func(*Context) (any, error)
+
+type state int
+
+const (
+	running state = iota
+	suspended
+	inStep
+	dropped
+)
+
+var errMisplaced = errors.New("the workflow was used inside a step or on a second goroutine, which a replay cannot repeat; " +
+	"for parallel work start children, or use goroutines inside one step")
+
+// start runs function on a goroutine of its own until it blocks.
+func (w *Workflow) start(ctx context.Context, function func() ([]byte, error)) error {
+	go func() { w.run(function) }()
+	return w.untilBlocked(ctx)
+}
+
+// rootFrame identifies the calling goroutine by where it began, since Go shows no goroutine ids. It is 0 for a very deep stack.
+func rootFrame() uintptr {
+	var frames [64]uintptr
+	if n := runtime.Callers(0, frames[:]); n < len(frames) {
+		return frames[n-2] // the last is the runtime's
+	}
+	return 0
+}
+
+func (w *Workflow) run(function func() ([]byte, error)) {
+	w.root = rootFrame()
+	defer func() {
+		if value := recover(); value != nil {
+			w.fail(fmt.Errorf("panic: %v\n%s", value, debug.Stack()))
+		}
+		w.mu.Lock()
+		defer w.mu.Unlock()
+		w.awaited = 0
+		w.suspend()
+	}()
+	result, err := function()
+	var again restart
+	switch {
+	case err == nil:
+		w.issue(abi.Command{Kind: abi.DoReturn, Data: result}, nil)
+	case errors.As(err, &again):
+		w.issue(abi.Command{Kind: abi.DoRestart, Data: again.input}, nil)
+	default:
+		w.issue(abi.Command{Kind: abi.DoThrow, Data: []byte(err.Error())}, nil)
+	}
+}
+
+// suspend hands control back to the attempt. The caller holds mu.
+func (w *Workflow) suspend() {
+	if w.state == running {
+		w.state = suspended
+		w.blocked <- struct{}{}
+	}
+}
+
+func (w *Workflow) untilBlocked(ctx context.Context) error {
+	select {
+	case <-w.blocked:
+	case <-ctx.Done():
+		return fmt.Errorf("the workflow blocks on something that is no step, sleep, signal or child: %w", ctx.Err())
+	}
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	return w.failure
+}
+
+// fail keeps the first failure, and lets an attempt that waits for the function end.
+func (w *Workflow) fail(err error) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	if w.failure == nil {
+		w.failure = err
+	}
+	w.suspend()
+}
+
+// abort fails the attempt and ends the calling goroutine. Unlike an error or a panic, the function cannot catch that and go on.
+func (w *Workflow) abort(err error) {
+	w.fail(err)
+	w.mu.Lock()
+	onHandler := w.state == inStep
+	w.mu.Unlock()
+	if onHandler {
+		panic(err)
+	}
+	runtime.Goexit()
+}
+
+// issue gives the host a command, and keeps the body of a step until the host asks for it.
+func (w *Workflow) issue(command abi.Command, b body) uint32 {
+	w.mu.Lock()
+	id, err := uint32(0), errMisplaced
+	if w.state == running || w.state == inStep { // the host names a nested step
+		id, err = w.host.Do(command)
+	}
+	if err == nil && b != nil {
+		w.bodies[id] = b
+	}
+	w.mu.Unlock()
+	if err != nil {
+		w.abort(err)
+	}
+	return id
+}
+
+// await blocks the function until a command has its outcome.
+func (w *Workflow) await(id uint32, name string) ([]byte, error) {
+	root := rootFrame()
+	w.mu.Lock()
+	outcome, known := w.outcomes[id]
+	usable := w.state == running && (root == w.root || root == 0)
+	if usable && !known {
+		w.awaited = id
+		w.suspend()
+	}
+	w.mu.Unlock()
+	if !usable {
+		w.abort(errMisplaced)
+	}
+	if !known {
+		if _, open := <-w.resumed; !open {
+			runtime.Goexit()
+		}
+		w.mu.Lock()
+		outcome = w.outcomes[id]
+		w.mu.Unlock()
+	}
+	if outcome.Kind == abi.NextReject {
+		return nil, &Error{Name: name, Reason: outcome.Text, Message: string(outcome.Data)}
+	}
+	return outcome.Data, nil
+}
+
+// feed stores an outcome, and runs the function on if it waits for that one.
+func (w *Workflow) feed(ctx context.Context, outcome abi.Instruction) error {
+	w.mu.Lock()
+	w.outcomes[outcome.Command], w.clock = outcome, outcome.Time
+	delete(w.bodies, outcome.Command)
+	awaited, failure := w.awaited == outcome.Command, w.failure
+	if awaited && failure == nil {
+		w.state = running
+	}
+	w.mu.Unlock()
+	if !awaited || failure != nil {
+		return failure
+	}
+	w.resumed <- struct{}{}
+	return w.untilBlocked(ctx)
+}
+
+// runStep runs a body on the attempt's own goroutine, so that its errors, panics and timeouts are those of any handler.
+func (w *Workflow) runStep(ctx context.Context, h Host, step abi.Instruction) error {
+	w.mu.Lock()
+	b := w.bodies[step.Command]
+	w.state = inStep
+	w.mu.Unlock()
+	value, err := b(&Context{ctx, step.Text})
+	w.mu.Lock()
+	w.state = suspended
+	w.mu.Unlock()
+	if errors.As(err, new(fatal)) {
+		_, _ = h.Do(abi.Command{Kind: abi.DoStepFatal}) // the attempt fails anyway
+	}
+	if err != nil {
+		return err
+	}
+	var result []byte
+	if value != nil {
+		if result, err = json.Marshal(value); err != nil {
+			return fmt.Errorf("its result is not JSON: %w", err)
+		}
+	}
+	_, err = h.Do(abi.Command{Kind: abi.DoStepResult, Data: result})
+	return err
+}
+
+// drop ends the function's goroutine. Its deferred calls run, and end at their first use of the workflow.
+func (w *Workflow) drop() {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	w.state, w.host = dropped, nil
+	close(w.resumed)
+}

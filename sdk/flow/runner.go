@@ -1,0 +1,114 @@
+package flow
+
+import (
+	"context"
+	"fmt"
+	"sync"
+
+	"parley/sdk/abi"
+)
+
+// Host is the host's side of one attempt. Only Parley implements it.
+type Host interface {
+	// Next returns an instruction, whose Kind is 0 at the end.
+	Next() (abi.Instruction, error)
+	// Do returns the number of a command.
+	Do(abi.Command) (uint32, error)
+}
+
+// Runner keeps the suspended functions of one workflow for a Host. Programs use Handle or parley.Workflow instead.
+type Runner struct {
+	function func(w *Workflow, input []byte) ([]byte, error)
+
+	mu        sync.Mutex // guards suspended
+	suspended map[uint32]*Workflow
+}
+
+// NewRunner returns a Runner of function.
+func NewRunner[I, O any](function func(*Workflow, I) (O, error)) *Runner {
+	return &Runner{suspended: map[uint32]*Workflow{}, function: func(w *Workflow, data []byte) ([]byte, error) {
+		var input I
+		if err := decode(data, &input); err != nil {
+			w.abort(fmt.Errorf("the job's body is not the JSON of a %T: %w", input, err))
+		}
+		output, err := function(w, input)
+		if err != nil {
+			return nil, err
+		}
+		return w.encode(output, "the workflow's result"), nil
+	}}
+}
+
+// take removes a function, so that an attempt that outlives its time shares it with no other.
+func (r *Runner) take(handle uint32) *Workflow {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	w := r.suspended[handle]
+	delete(r.suspended, handle)
+	return w
+}
+
+// Run follows the instructions of one attempt at a job, and returns the attempt's error.
+func (r *Runner) Run(ctx context.Context, jobID string, h Host) error {
+	var w *Workflow
+	var handle uint32
+	defer func() {
+		if w != nil {
+			w.drop()
+		}
+	}()
+	for {
+		next, err := h.Next()
+		switch {
+		case err != nil:
+			return err
+		case next.Kind == abi.NextDrop:
+			if old := r.take(next.Function); old != nil {
+				old.drop()
+			}
+			continue
+		case next.Kind == 0:
+			r.keep(handle, w)
+			w = nil
+			return nil
+		case next.Kind == abi.NextStart:
+			handle, w = next.Function, newWorkflow(jobID, h, &next)
+			started := w
+			err = w.start(ctx, func() ([]byte, error) { return r.function(started, next.Data) })
+		default:
+			if w == nil {
+				handle, w = next.Function, r.take(next.Function)
+				w.mu.Lock()
+				w.host = h
+				w.mu.Unlock()
+			}
+			if next.Kind == abi.NextRun {
+				err = w.runStep(ctx, h, next)
+			} else {
+				err = w.feed(ctx, next)
+			}
+		}
+		if err != nil {
+			return err
+		}
+	}
+}
+
+func (r *Runner) keep(handle uint32, w *Workflow) {
+	if w == nil {
+		return
+	}
+	w.mu.Lock()
+	w.host = nil // it has the attempt's messages
+	w.mu.Unlock()
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	r.suspended[handle] = w
+}
+
+func newWorkflow(jobID string, h Host, start *abi.Instruction) *Workflow {
+	return &Workflow{
+		id: jobID, seed: start.Text, clock: start.Time, host: h, resumed: make(chan struct{}, 1), blocked: make(chan struct{}, 1),
+		bodies: map[uint32]body{}, outcomes: map[uint32]abi.Instruction{},
+	}
+}

@@ -1,0 +1,29 @@
+package tracing
+
+import (
+	"testing"
+	"time"
+
+	"github.com/google/go-cmp/cmp"
+
+	"parley/broker"
+	"parley/host"
+	"parley/internal/workflow"
+)
+
+func TestAWorkflowCountsEachStepAndEndsOnce(t *testing.T) {
+	b := setup(t, func(o *Options) { o.Prometheus = "127.0.0.1:0" })
+	began := time.Now().Add(-2 * time.Hour)
+	charge := &workflow.Report{Kind: "step", Step: "charge", Began: began}
+	declined := failed(broker.ReasonHandlerError, "declined")
+	declined.Workflow = charge
+	b.deliver(jobMessage("o"), host.Result{Workflow: &workflow.Report{Began: began}}, broker.Committed)
+	b.deliver(jobMessage("o"), declined, broker.RolledBack)
+	b.deliver(jobMessage("o"), host.Result{Workflow: charge}, broker.Committed)
+	b.deliver(jobMessage("o"), host.Result{Workflow: &workflow.Report{Kind: "undo", Step: "refund", Began: began, Outcome: broker.JobCancelled}}, broker.Committed)
+
+	got := samples(page(t, b), `^parley_workflow_steps_total|^parley_job_duration_seconds_bucket.*le="(3600|14400)"`, "parley_outcome|parley_state|le")
+	if diff := cmp.Diff([]string{"cancelled 14400 1", "cancelled 3600 0", "completed 2", "failed 1"}, got); diff != "" {
+		t.Error(diff)
+	}
+}

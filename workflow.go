@@ -1,0 +1,18 @@
+package parley
+
+import (
+	"context"
+
+	"parley/host/native"
+	"parley/sdk/flow"
+)
+
+// Workflow returns a Handler that runs function as a durable workflow; see package [flow]. Its queue needs the setting jobs: {}.
+//
+// A native workflow is not pinned to a version, so new code must replay the journals of running jobs: see [flow.Workflow.Changed].
+func Workflow[I, O any](function func(*flow.Workflow, I) (O, error)) Handler {
+	return native.Workflow(function)
+}
+
+// MessageOf returns the transaction of a workflow's step, given its *flow.Context: its sends, SQL and progress commit with the step's result.
+func MessageOf(step context.Context) *Message { return native.MessageOf(step) }

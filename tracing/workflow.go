@@ -5,10 +5,10 @@ import "parley/broker"
 // stepKey says which series of parley.workflow.steps an attempt adds to.
 type stepKey struct{ queue, outcome string }
 
-// spanName is that of the step that a workflow ran, so that a trace reads like its timeline.
+// spanName adds the step that a workflow ran, so that a trace reads like its timeline.
 func (at *attempt) spanName() string {
 	if report := at.result.Workflow; report != nil && report.Step != "" {
-		return report.Kind + " " + report.Step
+		return "process " + at.queue + ": " + report.Kind + " " + report.Step
 	}
 	return "process " + at.queue
 }

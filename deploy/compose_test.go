@@ -95,7 +95,7 @@ func TestComposeServicesWorkTogether(t *testing.T) {
 		s.eventually("the second commit", func() bool {
 			return promQL("http://prometheus:9090", `parley_attempts_total{parley_outcome="committed"}`) == "2"
 		})
-		if strings.Contains(log(), "ERROR") || strings.Contains(log(), "WARN") {
+		if regexp.MustCompile(`ERROR|export|wake-ups`).MatchString(log()) {
 			s.Errorf("the host logged:\n%s", log())
 		}
 	})

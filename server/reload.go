@@ -16,20 +16,22 @@ import (
 // In any case it reads Redis credentials, plugin and webhook secrets and trusted keys again. Whatever is unreadable or invalid keeps its current value.
 // It also closes the circuit breakers, and retries the messages that this host postponed for an unavailable destination.
 func (s *Server) Reload(ctx context.Context) error {
-	err := s.reload(ctx)
+	err := s.reload(ctx, true)
 	s.resources.closeBreakers() // first, or they would postpone the messages again
 	s.host.EndBackoffs()
 	return err
 }
 
-func (s *Server) reload(ctx context.Context) error {
+func (s *Server) reload(ctx context.Context, reconnect bool) (err error) {
 	s.reloading.Lock()
 	defer s.reloading.Unlock()
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	defer context.AfterFunc(s.life, cancel)()
 
-	err := s.reconnect(ctx)      // first, because applying the file needs Redis
+	if reconnect { // first, because applying the file needs Redis
+		err = s.reconnect(ctx)
+	}
 	s.plugins.ReloadKeys(ctx)    // a new plugin may be signed with a new key
 	fileErr := s.reloadFile(ctx) // before the secrets, because those of a removed plugin may be gone
 	if fileErr != nil {

@@ -32,7 +32,7 @@ func (s *Server) prepareReloads(context.Context) error {
 	}
 	s.running = loadConfig(f, s.opt.ReadConfig != nil)
 	if s.opt.Watch {
-		w := &watcher{s: s, loaded: statFiles(f.Files())}
+		w := &watcher{s: s, loaded: statFiles(f.Files()), connected: statFiles(f.RedisFiles())}
 		s.tasks = append(s.tasks, w.run)
 	}
 	return nil
@@ -66,6 +66,7 @@ func (a fileStates) equal(b fileStates) bool {
 type watcher struct {
 	s          *Server
 	loaded     fileStates // before the last reload
+	connected  fileStates // of the Redis credentials, before the last successful reload
 	backoff    time.Duration
 	untilRetry time.Duration // 0 unless the last reload failed
 }
@@ -97,10 +98,13 @@ func (w *watcher) run(ctx context.Context) {
 }
 
 func (w *watcher) reload(ctx context.Context) {
-	if w.untilRetry = 0; w.s.reload(ctx) != nil {
-		w.backoff = min(max(2*w.backoff, watchRetryFirst), watchRetryLast)
-		w.untilRetry = w.backoff
+	credentials := statFiles(w.s.opt.Config.RedisFiles())
+	if w.s.reload(ctx, !credentials.equal(w.connected)) == nil { // reconnecting interrupts the subscription to wake-ups
+		w.connected, w.untilRetry = credentials, 0
+		return
 	}
+	w.backoff = min(max(2*w.backoff, watchRetryFirst), watchRetryLast)
+	w.untilRetry = w.backoff
 }
 
 func (s *Server) watchedFiles() []string {

@@ -5,8 +5,10 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
+	"sync/atomic"
 	"testing"
 
+	"parley/client"
 	"parley/host/deploy"
 	"parley/internal/testkit/redistest"
 )
@@ -73,6 +75,25 @@ func TestWatchFollowsTheFilesThatTheConfigNames(t *testing.T) {
 	redistest.Eventually(t, "the new secret", func() bool { return deliverSigned(t, x.Server, "second") == 201 })
 	x.write("m.wasm", module("second"))
 	redistest.Eventually(t, "the new module", func() bool { return x.monitor("p").Digest == deploy.Digest([]byte(module("second"))) })
+}
+
+func TestWatchReconnectsOnlyForNewRedisCredentials(t *testing.T) {
+	t.Parallel()
+	const host = "host: {redis_password_file: password}\n"
+	var refreshes atomic.Int64
+	redis := client.Options{URL: redistest.Start(t).URL()}
+	x := newReloadRig(t)
+	x.write("password", "first")
+	x.start(host+onePlugin, Options{Watch: true, Redis: redis, RefreshRedis: func() (client.Options, error) {
+		refreshes.Add(1)
+		return redis, nil
+	}})
+	x.write("parley.yaml", host+pluginNamed("renamed"))
+	if x.awaitPlugins("renamed@q"); refreshes.Load() != 0 {
+		t.Error("a change to a plugin replaced the connections")
+	}
+	x.write("password", "second")
+	redistest.Eventually(t, "the new password", func() bool { return refreshes.Load() == 1 })
 }
 
 func TestWatchRetriesAFailedReload(t *testing.T) {

@@ -45,8 +45,7 @@ func differingKeys(key string, a, b reflect.Value) (keys []string) {
 
 // Files returns the path of f, and then those of the files that a reload reads: secrets, certificates, keys, schemas and plugin sources.
 func (f *File) Files() []string {
-	h := &f.Host
-	named := slices.Concat([]string{h.RedisCA, h.RedisCert, h.RedisKey, h.RedisPasswordFile, h.RedisSentinelPasswordFile}, h.TrustedKeys)
+	named := slices.Clone(f.Host.TrustedKeys)
 	for _, t := range f.MessageTypes {
 		named = append(named, t.Schemas...)
 	}
@@ -63,8 +62,17 @@ func (f *File) Files() []string {
 			}
 		}
 	}
+	return slices.Concat([]string{f.name}, f.RedisFiles(), f.paths(named))
+}
+
+// RedisFiles returns the paths of the passwords and certificates for Redis.
+func (f *File) RedisFiles() []string {
+	h := &f.Host
+	return f.paths([]string{h.RedisCA, h.RedisCert, h.RedisKey, h.RedisPasswordFile, h.RedisSentinelPasswordFile})
+}
+
+func (f *File) paths(named []string) (paths []string) {
 	slices.Sort(named)
-	paths := []string{f.name}
 	for _, name := range slices.Compact(named) {
 		if name != "" && !strings.HasPrefix(name, RegistryScheme) {
 			paths = append(paths, f.Path(name))

@@ -54,7 +54,7 @@ spec:
         query: |-
           sum(
             max by (messaging_destination_name, parley_state) (parley_queue_messages{ {{- $series }},parley_state=~"ready|locked"})
-            * on (messaging_destination_name) group_left
+            * on (messaging_destination_name) group_left ()
             (1 - max by (messaging_destination_name) (parley_queue_off{ {{- $series -}} }))
           )
       {{- with .authenticationRef }}

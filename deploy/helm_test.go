@@ -213,6 +213,9 @@ func TestChartRejectsValuesThatCannotWork(t *testing.T) {
 		if !strings.Contains(values, "host:") || strings.HasPrefix(values, "config:") {
 			values += "\nhost: {redis: 'redis://redis'}"
 		}
+		if !strings.Contains(values, "config:") {
+			values += "\nconfig: 'plugins: []'"
+		}
 		helm.Stdin = strings.NewReader(values)
 		out, err := helm.CombinedOutput()
 		return string(out), err
@@ -229,6 +232,7 @@ func TestChartRejectsValuesThatCannotWork(t *testing.T) {
 		"host: {redis: 'redis://u:p@r'}":                          "has a password",
 		"host: {redis: r, drain: 5s}":                             "use drainSeconds",
 		"config: {queues: []}":                                    "want string",
+		"config: ''":                                              "config is empty",
 		"config: 'queues: ['":                                     "must be the text of a YAML file",
 		"config: 'host: {lease: 5s}'":                             "move its settings",
 		`config: '{"queues": []}'`:                                "JSON and indented files",

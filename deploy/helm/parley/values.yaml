@@ -8,7 +8,7 @@ image:
   pullPolicy: IfNotPresent
 imagePullSecrets: []
 
-# The text of a Parley config file, without the key host: helm ... --set-file config=parley.yaml. It is a string because Helm would
+# Required. The text of a Parley config file, without the key host: --set-file config=parley.yaml. It is a string because Helm would
 # convert values such as off, 1.10 and 010. Running hosts reload it; a change to its namespace or databases replaces the pods.
 config: ""
 

@@ -30,6 +30,9 @@
 {{- if $config.Error -}}
   {{- fail (printf "config must be the text of a YAML file in UTF-8 (--set-file config=parley.yaml): %s" $config.Error) -}}
 {{- end -}}
+{{- if not $config -}}
+  {{- fail "config is empty, which would remove all plugins; pass --set-file config=parley.yaml, or write plugins: []" -}}
+{{- end -}}
 {{- if hasKey $config "host" -}}
   {{- fail "config has the key host; move its settings to the value host" -}}
 {{- end -}}

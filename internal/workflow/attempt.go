@@ -163,7 +163,11 @@ func (d *delivery) commitStepOnly(ctx context.Context, call *Call) (broker.Settl
 	}
 	j.stored, j.storedCommands, j.pages, j.stamp = failed.stored, failed.storedCommands, failed.pages, failed.stamp
 	d.journal, d.mail = j, nil
-	return d.commitAt(ctx, call.effects, true)
+	s, err := d.commitAt(ctx, call.effects, true)
+	if b := call.broken; b != nil && s.Verdict == broker.VerdictCommit { // a replay may not break the rule again
+		s.Effects = append(s.Effects, broker.Effect{Kind: broker.EffectDeadLetter, Reason: b.reason, Text: b.text})
+	}
+	return s, err
 }
 
 func (d *delivery) commit(ctx context.Context, effects []broker.Effect) (broker.Settlement, error) {

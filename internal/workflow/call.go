@@ -266,6 +266,9 @@ func (c *Call) match(e *entry) (uint32, error) {
 	}
 }
 
+// maxWaitYears is low enough to catch a Unix time that was given as a duration.
+const maxWaitYears = 30
+
 // record adds a new command to the journal.
 func (c *Call) record(e entry) error {
 	j := c.journal
@@ -285,8 +288,8 @@ func (c *Call) record(e entry) error {
 	case e.kind == kindAwait && e.number < 0:
 		e.number = 0
 	case e.kind != kindAwait && e.kind != kindSleep:
-	case e.number > broker.MaxLifetime.Milliseconds():
-		return c.breakRule(broker.ReasonInvalidWorkflow, "%s would last %d ms, and the limit is %d years; give a duration, not a date", &e, e.number, broker.MaxLifetime/(365*24*time.Hour))
+	case e.number > maxWaitYears*(365*24*time.Hour).Milliseconds():
+		return c.breakRule(broker.ReasonInvalidWorkflow, "%s would last %d ms, and the limit is %d years; give a duration, not a date", &e, e.number, maxWaitYears)
 	default:
 		e.number = e.at + max(e.number, 0)
 	}

@@ -319,7 +319,7 @@ func TestMisuseNamesTheStepAndTheRemedy(t *testing.T) {
 		"entries":    `JournalLimitExceeded: undo "another" does not fit in the journal, which has 10000 of 10000 entries`,
 		"bytes":      `bytes; deploy a version that calls restart here`,
 		"result":     `step "export": JobDataSizeExceeded`,
-		"date":       `sleep "until" would last 3153600000000 ms, and the limit is 68 years; give a duration, not a date`,
+		"date":       `sleep "until" would last 3153600000000 ms, and the limit is 30 years; give a duration, not a date`,
 		"queue":      `child "mail" on queue "out": NotAJobQueue`,
 		"name":       `after step "first": InvalidName`,
 		"goroutines": "second goroutine",

@@ -12,6 +12,48 @@ declare module "parley" {
   /** Export a function named `batch` instead of a default to get all messages of a unit in one call. */
   export type BatchHandler<T = unknown> = (unit: Unit<T>) => unknown;
 
+  /**
+   * Makes a durable workflow the default export. The queue needs `jobs: {}`. The function is run again whenever a host does not have it in
+   * memory, so outside its steps it may depend only on its input and on what it awaits. Date and Math.random are safe there.
+   */
+  export function workflow<Input = unknown>(definition: (w: Workflow, input: Input) => unknown): Handler;
+
+  /** What a value becomes by a round trip through JSON, as far as types can tell. */
+  export type Journaled<T> = T extends { toJSON(): infer Json } ? Json : T extends object ? { [Key in keyof T]: Journaled<T[Key]> } : T;
+
+  /** A failed step or child rejects with an Error named StepFailed, ChildFailed or ChildCancelled. Only the text of the cause survives. */
+  export interface Workflow {
+    /** The job's id. */
+    readonly id: string;
+    /**
+     * Runs body once, in a transaction of its own. It rejects after `attempts` failures or a Fatal error. Without `attempts`, a step that keeps
+     * failing is dead-lettered, and the job waits for a fix and a retry.
+     */
+    step<Result>(name: string, body: (s: Step) => Result, options?: { attempts?: number }): Promise<Journaled<Awaited<Result>>>;
+    /** Registers a step that runs, last first, if the workflow throws or is cancelled. Register it before the step that it undoes. */
+    undo(name: string, body: (s: Step) => unknown): void;
+    sleep(name: string, duration: number): Promise<void>;
+    /** Resolves with the next signal of that name, which is true if it has no body, or with undefined after the timeout. */
+    signal<Value = unknown>(name: string, options?: { timeout?: number }): Promise<Value | undefined>;
+    /** Starts a job on a job queue, and resolves with its result. With awaitRetry, its dead letter is not yet a failure. */
+    child<Result = unknown>(name: string, queue: string, input?: unknown, options?: { awaitRetry?: boolean }): Promise<Result>;
+    /** False for a job that passed this point before the call was added, so that new code can replay its journal. */
+    changed(label: string): boolean;
+    /** Begins again with that input, an empty journal and the deployed version. Return it. */
+    restart(input?: unknown): Promise<never>;
+  }
+
+  /** The unit in which a step runs. Its sends and SQL commit with the step's result. */
+  export interface Step extends Unit {
+    /** An idempotency key, as a UUID. It is the same in every attempt, and differs for every other step and job. */
+    readonly key: string;
+    /** From 1. Postponed attempts count too. */
+    readonly attempt: number;
+  }
+
+  /** Throw it in a step of a workflow to fail the step without a retry. */
+  export class Fatal extends Error {}
+
   /** A string is sent as UTF-8, bytes as they are, undefined as an empty body, and anything else as JSON. */
   export type Body = string | ArrayBuffer | ArrayBufferView | object | number | boolean | null | undefined;
 

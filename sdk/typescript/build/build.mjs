@@ -10,6 +10,9 @@ import { withPayload } from "./payload.mjs";
 /** `plugin inspect` lists the capability of each of these imports, so a module has one only if its code names the method. */
 const privileged = { queue_peek: /\bpeekQueue\b/, conversation_end: /\bendConversation\b/, queue_enable: /\benableQueue\b/ };
 
+/** Only a workflow imports these, so that other modules run on hosts without them. The call is that of bundle.mjs, which goes if it is unused. */
+const ofWorkflows = { workflow_next: /\.api\.workflow\(/, workflow_do: /\.api\.workflow\(/ };
+
 /**
  * Polyfills that a module has only if its code needs them. They are large, or packages take their globals as a sign of a browser or of Node.
  * Those with a remedy can be reached without a global, by a name that is computed at run time.
@@ -54,7 +57,7 @@ try {
   const bytecode = await toBytecode(prelude + code, "<bundle>", "module").catch((error) => {
     throw new BuildError(`the engine cannot compile the bundle: ${error.message}`);
   });
-  const omitted = Object.entries(privileged).flatMap(([name, method]) => (method.test(code) ? [] : [name]));
+  const omitted = Object.entries({ ...privileged, ...ofWorkflows }).flatMap(([name, method]) => (method.test(code) ? [] : [name]));
   const engine = await cached(["engine", ...omitted].join("-"), async () => buildEngine(await compileRuntime(), omitted));
   writeFileSync(out, withPayload(engine, [bytecode, lines, files, ...polyfills, ...(await localeData(code))]));
 } catch (error) {

@@ -59,7 +59,8 @@ const sdkModule = {
   setup(bundler) {
     bundler.onResolve({ filter: /^parley$/ }, () => ({ path: "sdk", namespace: "parley" }));
     bundler.onLoad({ filter: /^/, namespace: "parley" }, () => ({
-      contents: `export const { config, secret, DeadLetter, Postpone, RetryAfter, HostError, SqlError } = ${BRIDGE}.api;`,
+      contents: `export const { config, secret, DeadLetter, Fatal, Postpone, RetryAfter, HostError, SqlError } = ${BRIDGE}.api;
+        export const workflow = (definition) => ${BRIDGE}.api.workflow(definition);`,
     }));
     // intl/index.mjs finds the locale in the bundle, where this call does nothing.
     bundler.onResolve({ filter: /^parley\/intl\// }, ({ path }) => ({ path: path.slice("parley/intl/".length), namespace: "parley-intl" }));

@@ -2,7 +2,8 @@
 import { optional, required } from "./errors";
 import { host } from "./host";
 
-export { DeadLetter, HostError, Postpone, RetryAfter, SqlError } from "./errors";
+export { DeadLetter, Fatal, HostError, Postpone, RetryAfter, SqlError } from "./errors";
+export { workflow } from "./workflow";
 
 export const config = (key: string): string | undefined => optional(host.config(key), `read the config value ${key}`);
 

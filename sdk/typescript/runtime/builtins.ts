@@ -18,7 +18,8 @@ function replaceDate(): void {
     return COMMON_DATE.test(text) ? EngineDate.parse(text) : helper("dates").parseDate(text);
   };
   function NodeDate(...args: unknown[]) {
-    if (!new.target) return new EngineDate().toString();
+    if (!new.target) return new EngineDate(Date.now()).toString();
+    if (args.length === 0) args[0] = Date.now(); // a workflow replaces it
     if (args.length === 1 && (typeof args[0] === "string" || args[0] instanceof String)) args[0] = parse(args[0]);
     return Reflect.construct(EngineDate, args, new.target);
   }

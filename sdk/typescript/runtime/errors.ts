@@ -68,6 +68,10 @@ export class DeadLetter extends Error {
   }
 }
 
+export class Fatal extends Error {
+  override name = "Fatal";
+}
+
 export class Postpone extends Error {
   override name = "Postpone";
   readonly delay: number;

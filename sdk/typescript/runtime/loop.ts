@@ -36,6 +36,8 @@ export function clearTimeout(id: number): void {
   timers.delete(Number(id));
 }
 
+export const hasTimers = (): boolean => timers.size > 0;
+
 function earliestTimer(): [number, Timer] | undefined {
   let earliest: [number, Timer] | undefined;
   for (const entry of timers) {

@@ -6,20 +6,16 @@ import { replaceBuiltins, replacePerformance } from "./builtins";
 import { dropWaitingCalls } from "./fetch";
 import { defineLazily, installGlobals } from "./globals";
 import { host, PART_PLUGIN } from "./host";
-import { dropEvents, runNextEvent } from "./loop";
+import { dropEvents } from "./loop";
 import { COMMIT, crash, outcomeOf, ROLLBACK } from "./outcome";
 import { helper, readLocaleData } from "./parts";
+import { type Ending, settle, trackRejection, unhandled } from "./settle";
 import { storeResult, Unit } from "./unit";
 
 interface Plugin {
   default?: declared.Handler;
   batch?: declared.BatchHandler;
 }
-
-type Ending = { state: "fulfilled" | "stuck" } | { state: "rejected"; reason: unknown };
-
-const FULFILLED: Ending = { state: "fulfilled" };
-const STUCK: Ending = { state: "stuck" };
 
 let plugin: Plugin = {};
 
@@ -37,34 +33,6 @@ const bridge = {
 };
 
 export type Bridge = typeof bridge;
-
-/** Rejected promises without a handler. They are judged when the attempt ends, because an await may come late. */
-const unhandled = new Map<Promise<unknown>, unknown>();
-
-function trackRejection(promise: Promise<unknown>, reason: unknown, handled: number): void {
-  if (handled) unhandled.delete(promise);
-  else unhandled.set(promise, reason);
-}
-
-/** Runs the event loop until work has settled. No job is left in the queue afterwards. */
-function settle(work: Promise<unknown>): Ending {
-  let ending = STUCK;
-  work.then(
-    () => {
-      ending = FULFILLED;
-    },
-    (reason) => {
-      ending = { state: "rejected", reason };
-    },
-  );
-  try {
-    do host.runJobs();
-    while (ending === STUCK && runNextEvent());
-  } catch (error) {
-    crash("uncaught exception in a callback: ", error);
-  }
-  return ending;
-}
 
 function cleanUp(): void {
   endAttempt();

@@ -19,7 +19,7 @@ const REMEDIES: Record<string, string | undefined> = {
 };
 
 /** An error and its causes, outermost first. */
-function chainOf(thrown: unknown): Error[] {
+export function chainOf(thrown: unknown): Error[] {
   const chain: Error[] = [];
   for (let error = thrown; error instanceof Error && chain.length < MAX_CAUSES; error = error.cause) chain.push(error);
   return chain;

@@ -1,0 +1,36 @@
+// Runs the event loop for one piece of work: a plugin's start, a handler, or the body of a workflow's step.
+import { host } from "./host";
+import { runNextEvent } from "./loop";
+import { crash } from "./outcome";
+
+export type Ending = { state: "fulfilled"; value: unknown } | { state: "stuck" } | { state: "rejected"; reason: unknown };
+
+const STUCK: Ending = { state: "stuck" };
+
+/** Rejected promises without a handler. They are judged when the attempt ends, because an await may come late. */
+export const unhandled = new Map<Promise<unknown>, unknown>();
+
+export function trackRejection(promise: Promise<unknown>, reason: unknown, handled: number): void {
+  if (handled) unhandled.delete(promise);
+  else unhandled.set(promise, reason);
+}
+
+/** Runs the event loop until work has settled. No job is left in the queue afterwards. */
+export function settle(work: Promise<unknown>): Ending {
+  let ending = STUCK;
+  work.then(
+    (value) => {
+      ending = { state: "fulfilled", value };
+    },
+    (reason) => {
+      ending = { state: "rejected", reason };
+    },
+  );
+  try {
+    do host.runJobs();
+    while (ending === STUCK && runNextEvent());
+  } catch (error) {
+    crash("uncaught exception in a callback: ", error);
+  }
+  return ending;
+}

@@ -193,3 +193,13 @@ groups:
         annotations:
           summary: "Host {{ $labels.instance }} rejected a new config file, secret or certificate, and might not start again"
           runbook: docs/operations/runbook.md#a-reload-failed
+      - alert: ParleyWorkflowStepsFail
+        expr: |
+          sum by (service_namespace, messaging_destination_name) (rate(parley_workflow_steps_total{parley_outcome="failed"}[10m]))
+          /
+          sum by (service_namespace, messaging_destination_name) (rate(parley_workflow_steps_total[10m])) > 0.25
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $value | humanizePercentage }} of the workflow steps of queue {{ $labels.messaging_destination_name }} fail"
+          runbook: docs/operations/runbook.md#jobs-or-workflow-steps-fail

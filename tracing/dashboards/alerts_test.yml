@@ -463,3 +463,23 @@ tests:
       - {series: 'parley_reload_failed{service_namespace="shop",instance="a"}', values: '1x19 0x10'}
     alert_rule_test:
       - {eval_time: 30m, alertname: ParleyReloadFailed, exp_alerts: []}
+  - name: ParleyWorkflowStepsFail fires
+    interval: 1m
+    input_series:
+      - {series: 'parley_workflow_steps_total{service_namespace="shop",messaging_destination_name="orders",parley_outcome="failed"}', values: '0+1x30'}
+      - {series: 'parley_workflow_steps_total{service_namespace="shop",messaging_destination_name="orders",parley_outcome="completed"}', values: '0+1x30'}
+    alert_rule_test:
+      - eval_time: 30m
+        alertname: ParleyWorkflowStepsFail
+        exp_alerts:
+          - exp_labels: {service_namespace: shop, messaging_destination_name: orders, severity: warning}
+            exp_annotations:
+              summary: "50% of the workflow steps of queue orders fail"
+              runbook: docs/operations/runbook.md#jobs-or-workflow-steps-fail
+  - name: "ParleyWorkflowStepsFail is silent: one retry in ten"
+    interval: 1m
+    input_series:
+      - {series: 'parley_workflow_steps_total{service_namespace="shop",messaging_destination_name="orders",parley_outcome="failed"}', values: '0+1x30'}
+      - {series: 'parley_workflow_steps_total{service_namespace="shop",messaging_destination_name="orders",parley_outcome="completed"}', values: '0+9x30'}
+    alert_rule_test:
+      - {eval_time: 30m, alertname: ParleyWorkflowStepsFail, exp_alerts: []}

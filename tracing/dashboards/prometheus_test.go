@@ -40,10 +40,12 @@ queues:
   - {name: reports, jobs: {}, max_delivery_count: 1, rate_limit: {rate: 100/s}}
   - {name: inventory, max_delivery_count: 1}
   - {name: outage}
+  - {name: flows, jobs: {}, max_delivery_count: 1}
 services: [{name: //shop/Orders, queue: shop}]
 plugins:
   - {name: verbs, source: %q, queue: shop, limits: {fuel: 1000000000}}
   - {name: stock, source: %q, queue: inventory, capabilities: ["database:shop"]}
+  - {name: flows, source: %q, queue: flows} # its first step fails, because the queue out is missing
   - {name: reports, queue: reports, push: {url: %q}}
   - {name: outage, queue: outage, push: {url: "http://%s"}}
 `
@@ -136,7 +138,8 @@ func serve(t *testing.T, redis, page, api string) {
 	}))
 	t.Cleanup(receiver.Close)
 	stock := filepath.Join("..", "..", "plugins", "examples", "stock")
-	text := fmt.Appendf(nil, definitions, page, api, compiled.Dir(), source, compiled.PluginFile(t, stock), receiver.URL, freeAddr(t))
+	text := fmt.Appendf(nil, definitions, page, api, compiled.Dir(), source, compiled.PluginFile(t, stock),
+		compiled.PluginFile(t, "../../internal/workflow/testdata/versioned"), receiver.URL, freeAddr(t))
 	if err := os.WriteFile(file, text, 0o600); err != nil {
 		t.Fatal(err)
 	}
@@ -220,6 +223,7 @@ func load(t *testing.T, url string) {
 			case <-tick.C:
 				_, _ = b.Send(t.Context(), "shop", broker.Outgoing{Body: []byte(work[i%len(work)])}) // the queries find out
 				if i%10 == 0 {
+					_, _ = b.Send(t.Context(), "flows", broker.Outgoing{Body: []byte(`"order"`)})
 					for _, queue := range []string{"reports", "inventory", "outage"} {
 						_, _ = b.Send(t.Context(), queue, broker.Outgoing{Body: []byte(`{"part": "bolt", "quantity": 1}`)})
 					}

@@ -72,7 +72,7 @@ test: tools ## tier 1: the product's packages and the conformance suite on a rea
 check: ## tier 2: make test and everything else that a change must pass
 	@.ci/run
 
-LONG := test-install test-oci test-vendors test-jaeger test-stack random failovers chaos
+LONG := test-install test-clients test-oci test-vendors test-jaeger test-stack random failovers chaos
 
 test-long: ## tier 3: packages, OCI tools, Jaeger, the Helm chart and Compose file, and the random and chaos tests at full length; run as root
 	$(MAKE) -k $(LONG)
@@ -136,11 +136,11 @@ test-api: tools ## clients that others wrote use the HTTP API: generated TypeScr
 	cd server/httpapi/clienttest && npm ci --ignore-scripts --no-audit --no-fund && $(GOTEST) -count=1 .
 
 # The scenarios mostly wait for locks to expire, so many run at once.
-test-clients: tools ## the Node and Python clients: Biome, tsc, ruff, mypy, and one list of scenarios against a real host
+test-clients: tools ## the Node and Python clients: Biome, tsc, ruff, mypy, and one list of scenarios against a real host; CLIENTS=-short runs most
 	@.ci/tools npm postgresql pyclient
 	cd clients/node && npm ci --ignore-scripts --no-audit --no-fund --silent && npm run --silent check
 	cd clients/python && export PATH=/opt/pyclient/bin:$$PATH && ruff check --quiet && ruff format --check --quiet && mypy
-	$(GOTEST) -parallel 12 -count=1 -tags clients ./internal/testkit/clients
+	$(GOTEST) -parallel 12 -count=1 -tags clients $(CLIENTS) ./internal/testkit/clients
 
 test-bench: tools ## tests of the bench module
 	@.ci/tools clang wasm-ld postgresql nats-server

@@ -102,12 +102,17 @@ export class Job<Result = unknown> {
     }
   }
 
-  /** Sends a named JSON value to a workflow. Retries deliver it once. */
-  async signal(name: string, value: unknown = null, options: { idempotencyKey?: string | undefined } = {}): Promise<JobState<Result>> {
+  /** Sends a workflow a named signal, with a JSON value or without one. Retries deliver it once. */
+  async signal(name: string, value?: unknown, options: { idempotencyKey?: string | undefined } = {}): Promise<JobState<Result>> {
     const { idempotencyKey = crypto.randomUUID(), ...rest } = options;
     rejectUnknown(rest);
     const headers = { ...traceHeaders(), "idempotency-key": headerValue("idempotencyKey", idempotencyKey) };
-    const call = { method: "POST", path: this.#route(`/signals/${segment(name)}`), body: jsonOnly("a signal", value), headers };
+    const call = {
+      method: "POST",
+      path: this.#route(`/signals/${segment(name)}`),
+      body: value === undefined ? "" : jsonOnly("a signal", value),
+      headers,
+    };
     return this.#seen(await this.#transport.keyed(call, idempotencyKey));
   }
 

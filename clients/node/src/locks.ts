@@ -113,6 +113,7 @@ export class Locks {
       const interval = Math.min(lock.duration / 3, lock.isJob ? jobHeartbeat : Number.POSITIVE_INFINITY);
       if (time - lock.renewedAt >= interval && lock.interruption?.code !== "JobCancelled") this.#enqueue(lock);
     }
+    this.#watchdog.flush();
     if (this.#held.size > 0) return;
     clearInterval(this.#ticker);
     this.#ticker = undefined;
@@ -127,12 +128,13 @@ export class Locks {
   async #sendAll(): Promise<void> {
     this.#sending = true;
     try {
+      // The second turn lets the worker's next receive go first. Redis then settles while this process reads the new messages.
+      await nextTurn();
       await nextTurn();
       for (let failures = 0; this.#due.size > 0; ) {
         const batch = this.#nextBatch();
         const failure = await this.#send(batch);
         const locks = batch.map(([lock]) => lock);
-        this.#watchdog.forget(locks.filter((lock) => !this.#held.has(lock)));
         this.changes.notify();
         failures = failure ? failures + 1 : 0;
         if (!failure) continue;
@@ -198,7 +200,7 @@ export class Locks {
         this.#drop(lock);
       }
     }
-    this.#watchdog.renewed(renewed);
+    if (renewed.length > 0) this.#watchdog.renewed(renewed);
     return failure;
   }
 
@@ -251,7 +253,6 @@ export class Locks {
   #giveUpExpired(cause: ParleyError): void {
     const expired = [...this.#held].filter((lock) => now() > Math.max(lock.renewedAt, this.#watchdog.lastRenewal) + lock.duration);
     for (const lock of expired) this.#lose(lock, cause);
-    this.#watchdog.forget(expired);
     this.changes.notify();
   }
 
@@ -265,6 +266,7 @@ export class Locks {
   }
 
   #drop(lock: Lock): void {
+    this.#watchdog.forget(lock);
     this.#held.delete(lock);
     this.#due.delete(lock);
   }

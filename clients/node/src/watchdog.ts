@@ -9,9 +9,9 @@ const { parentPort, workerData: { url, authorization, lastRenewal } } = process.
 const now = () => performance.timeOrigin + performance.now();
 const locks = new Map();
 let timer;
-parentPort.on("message", ({ renewed = [], forget = [] }) => {
-  for (const [token, renewedAt, duration] of renewed) locks.set(token, { token, renewedAt, duration });
-  for (const token of forget) locks.delete(token);
+parentPort.on("message", ({ renewed, renewedAt, duration, forgotten }) => {
+  for (const token of renewed.split(" ")) if (token) locks.set(token, { token, renewedAt, duration });
+  for (const token of forgotten.split(" ")) locks.delete(token);
   timer ??= setTimeout(check, 100);
 });
 async function renew(batch) {
@@ -42,6 +42,7 @@ async function check() {
 /** A thread that keeps locks while a handler blocks the event loop. It is off where there are no threads, and with a custom fetch, which it cannot call. */
 export class Watchdog {
   #thread: Thread | undefined;
+  #forgotten = "";
   #lastRenewal: Float64Array<ArrayBufferLike> | undefined;
 
   constructor(transport: Transport, path: string, report: (error: unknown) => void) {
@@ -70,12 +71,19 @@ export class Watchdog {
     return this.#lastRenewal?.[0] ?? 0;
   }
 
+  /** Takes the locks of one request, which have the same times. Waking the thread is expensive, so this also passes on what was forgotten. */
   renewed(locks: Lock[]): void {
-    if (locks.length > 0) this.#thread?.postMessage({ renewed: locks.map((lock) => [lock.token, lock.renewedAt, lock.duration]) });
+    const renewed = locks.map((lock) => lock.token).join(" ");
+    this.#thread?.postMessage({ renewed, renewedAt: locks[0]?.renewedAt, duration: locks[0]?.duration, forgotten: this.#forgotten });
+    this.#forgotten = "";
   }
 
-  forget(locks: Lock[]): void {
-    if (locks.length > 0) this.#thread?.postMessage({ forget: locks.map((lock) => lock.token) });
+  forget(lock: Lock): void {
+    this.#forgotten += ` ${lock.token}`;
+  }
+
+  flush(): void {
+    if (this.#forgotten) this.renewed([]);
   }
 
   close(): void {

@@ -32,6 +32,7 @@ export interface Job {
   id: string;
   is_cancelling: boolean;
   is_retryable: boolean;
+  parent?: JobRef;
   progress: unknown;
   progress_base64?: string;
   queue: string;
@@ -40,14 +41,36 @@ export interface Job {
   scheduled_time: string | null;
   sequence_number: number;
   started_time: string | null;
-  status: "scheduled" | "queued" | "running" | "retrying" | "completed" | "failed" | "cancelled" | (string & {});
+  status: "scheduled" | "queued" | "running" | "retrying" | "waiting" | "completed" | "failed" | "cancelled" | (string & {});
+  steps?: Array<JobStep> | null;
   trace_id: string;
   uid: string;
+  version?: string;
+  waits_for?: string;
 }
 
 export interface JobError {
   code: string;
   message: string;
+}
+
+export interface JobRef {
+  id: string;
+  queue: string;
+  uid: string;
+}
+
+export interface JobStep {
+  attempts?: number;
+  child?: JobRef;
+  due_time: string | null;
+  finished_time: string | null;
+  kind: "step" | "undo" | "sleep" | "signal" | "child" | "cancel" | (string & {});
+  last_error?: string;
+  name: string;
+  result?: unknown;
+  started_time: string | null;
+  status: "queued" | "running" | "retrying" | "waiting" | "unread" | "completed" | "failed" | "timed_out" | "cancelled" | (string & {});
 }
 
 export interface ListMessage {

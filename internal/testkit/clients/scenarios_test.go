@@ -10,35 +10,41 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
+	"sync/atomic"
 
 	"parley/internal/testkit/apitest"
 	"parley/internal/testkit/pgtest"
 	"parley/internal/testkit/redistest"
 )
 
-// scenarios is the one list that every client runs.
-var scenarios = map[string]func(*session){
-	"non-ASCII, binary and 64-bit values":  values,
-	"options of a send":                    sendOptions,
-	"topics and schedules":                 topicsAndSchedules,
-	"trace context":                        traceContext,
-	"outbox":                               outbox,
-	"push signatures":                      pushSignatures,
-	"settlements":                          settlements,
-	"session order":                        sessionOrder,
-	"jobs":                                 jobs,
-	"results that cannot be stored":        badResults,
-	"handlers outlive three lock periods":  longHandlers,
-	"revoked token":                        revokedToken,
-	"lost answers":                         lostAnswers,
-	"errors":                               errorCodesArrive,
-	"an outage longer than the lock":       lostLock,
-	"disabled, deleted and recreated":      operatedQueue,
-	"kill -9 of the host":                  killedHost,
-	"kill -9 of the worker":                killedWorker,
-	"SIGTERM":                              terminatedWorker,
-	"a job's waiters outlive a dead host":  waitersOutliveTheHost,
-	"fields and statuses of a newer build": newerHost,
+// scenarios is the one list that every client runs. -short leaves out the long ones, which start further servers or wait out a long poll.
+var scenarios = []struct {
+	name string
+	run  func(*session)
+	long bool
+}{
+	{name: "non-ASCII, binary and 64-bit values", run: values},
+	{name: "options of a send", run: sendOptions},
+	{name: "topics and schedules", run: topicsAndSchedules},
+	{name: "trace context", run: traceContext},
+	{name: "settlements", run: settlements},
+	{name: "session order", run: sessionOrder},
+	{name: "jobs", run: jobs},
+	{name: "results that cannot be stored", run: badResults},
+	{name: "errors", run: errorCodesArrive},
+	{name: "fields and statuses of a newer build", run: newerHost},
+	{name: "handlers outlive three lock periods", run: longHandlers},
+	{name: "revoked token", run: revokedToken},
+	{name: "an outage longer than the lock", run: lostLock},
+	{name: "disabled, deleted and recreated", run: operatedQueue},
+	{name: "kill -9 of the host", run: killedHost},
+	{name: "kill -9 of the worker", run: killedWorker},
+	{name: "SIGTERM", run: terminatedWorker},
+	{name: "outbox", run: outbox, long: true},
+	{name: "push signatures", run: pushSignatures, long: true},
+	{name: "signals to a workflow", run: workflowSignals, long: true},
+	{name: "lost answers", run: lostAnswers, long: true},
+	{name: "a job's waiters outlive a dead host", run: waitersOutliveTheHost, long: true},
 }
 
 const (
@@ -296,4 +302,27 @@ func badResults(s *session) {
 	s.fails("JobFailed", "JobDataSizeExceeded", "result", object{"name": "for the host"})
 	s.equal("result", s.do("result", object{"name": "fine"}), 7)
 	s.equal("deliveries", len(s.events("started")), 4)
+}
+
+// workflowSignals loses the answer to the first signal, whose retry must not count as the second.
+func workflowSignals(s *session) {
+	source := filepath.Join(s.t.TempDir(), "handler.ts")
+	must(s.t, os.WriteFile(source, []byte(`import { workflow } from "parley";
+export default workflow(async (w) => [await w.signal("go on"), await w.signal("go on")]);`), 0o600))
+	s.ownHost(fmt.Sprintf("queues: [{name: %s, jobs: {}}]\nplugins: [{name: p, queue: %[1]s, source: %q}]", s.queue, filepath.Dir(source)))
+	var lost atomic.Bool
+	s.behindProxy(func(w http.ResponseWriter, r *http.Request, host http.Handler) {
+		if strings.Contains(r.URL.Path, "/signals/") && !lost.Swap(true) {
+			host.ServeHTTP(httptest.NewRecorder(), r)
+			panic(http.ErrAbortHandler)
+		}
+		host.ServeHTTP(w, r)
+	})
+	s.do("start_job", withProperties("w", 1, nil))
+	watched := s.begin("watch", object{"name": "w"})
+	s.driver.await(s.t, 1, "the status waiting", func(l line) bool { return l.Queue == s.queue && l.Status == "waiting" })
+	s.do("signal", object{"name": "w", "signal": "go on", "body": foreign})
+	s.do("signal", object{"name": "w", "signal": "go on"})
+	s.equal("result and the watch's error", []any{s.do("result", object{"name": "w"}), watched().Code}, []any{[]any{foreign, true}, ""})
+	s.fails("JobStatusConflict", "", "signal", object{"name": "w", "signal": "go on"})
 }

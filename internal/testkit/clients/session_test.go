@@ -48,14 +48,20 @@ func TestClients(t *testing.T) {
 	} {
 		newDriver := func(t *testing.T) *driver { return startDriver(t, folder, command) }
 		shared := newDriver(t)
-		for name, scenario := range scenarios {
-			t.Run(language+"/"+name, func(t *testing.T) {
+		for _, scenario := range scenarios {
+			if scenario.long && testing.Short() {
+				continue
+			}
+			t.Run(language+"/"+scenario.name, func(t *testing.T) {
 				t.Parallel()
 				s := &session{t: t, queue: fmt.Sprint("shop/q", queueNumber.Add(1)), driver: shared, newDriver: newDriver}
 				s.use(namespace, host)
-				scenario(s)
+				scenario.run(s)
 			})
 		}
+	}
+	if testing.Short() {
+		return
 	}
 	for language, command := range map[string][]string{
 		"node":   {"node", "edges.test.js"},

@@ -58,7 +58,7 @@ class AsyncJob(_calls.JobHandle):
             await asyncio.sleep(events.pause_before_reconnect())
 
     async def signal(self, name: str, value: object = None, *, idempotency_key: str | None = None) -> _wire.Job:
-        """Sends a named JSON value to a workflow. Retries deliver it once."""
+        """Sends a workflow a named signal, with a JSON value or without one. Retries deliver it once."""
         return self._seen(await self._transport.retrying(self._signal_call(name, value, idempotency_key)))
 
     async def cancel(self) -> _wire.Job:

@@ -229,7 +229,7 @@ class JobHandle:
 
     def _signal_call(self, name: str, value: object, key: str | None) -> Call:
         call = self._call("POST", "/signals/" + segment(name))
-        call.body = to_json(value)
+        call.body = "" if value is None else to_json(value)
         return _keyed(call, key)
 
     def _seen(self, state: _wire.Job) -> _wire.Job:

@@ -60,7 +60,7 @@ class Job(_calls.JobHandle):
             time.sleep(events.pause_before_reconnect())
 
     def signal(self, name: str, value: object = None, *, idempotency_key: str | None = None) -> _wire.Job:
-        """Sends a named JSON value to a workflow. Retries deliver it once."""
+        """Sends a workflow a named signal, with a JSON value or without one. Retries deliver it once."""
         return self._seen(self._transport.retrying(self._signal_call(name, value, idempotency_key)))
 
     def cancel(self) -> _wire.Job:

@@ -35,6 +35,7 @@ Job = TypedDict("Job", {
     "id": 'str',
     "is_cancelling": 'bool',
     "is_retryable": 'bool',
+    "parent": NotRequired['JobRef'],
     "progress": 'Any',
     "progress_base64": NotRequired['str'],
     "queue": 'str',
@@ -44,13 +45,35 @@ Job = TypedDict("Job", {
     "sequence_number": 'int',
     "started_time": 'str | None',
     "status": 'str',
+    "steps": NotRequired['list[JobStep] | None'],
     "trace_id": 'str',
     "uid": 'str',
+    "version": NotRequired['str'],
+    "waits_for": NotRequired['str'],
 })
 
 JobError = TypedDict("JobError", {
     "code": 'str',
     "message": 'str',
+})
+
+JobRef = TypedDict("JobRef", {
+    "id": 'str',
+    "queue": 'str',
+    "uid": 'str',
+})
+
+JobStep = TypedDict("JobStep", {
+    "attempts": NotRequired['int'],
+    "child": NotRequired['JobRef'],
+    "due_time": 'str | None',
+    "finished_time": 'str | None',
+    "kind": 'str',
+    "last_error": NotRequired['str'],
+    "name": 'str',
+    "result": NotRequired['Any'],
+    "started_time": 'str | None',
+    "status": 'str',
 })
 
 ListMessage = TypedDict("ListMessage", {

@@ -32,7 +32,7 @@ func (f *File) check() error {
 			return err
 		}
 		for j := range c.Steps {
-			if err := f.checkStep(&c.Steps[j], append(slices.Clone(at), "steps", j)); err != nil {
+			if err := f.checkStep(&c.Steps[j], j == 0, append(slices.Clone(at), "steps", j)); err != nil {
 				return err
 			}
 		}
@@ -57,6 +57,11 @@ func (f *File) checkSeen(c *Case, at []any) error {
 			}
 		}
 	}
+	for i := range c.Mocks {
+		if err := c.Mocks[i].check(); err != nil {
+			return f.refuse(err, at, "mocks", i)
+		}
+	}
 	for i := range c.Retained {
 		if err := f.content(&c.Retained[i].Content, append(slices.Clone(at), "retained", i)); err != nil {
 			return err
@@ -65,9 +70,9 @@ func (f *File) checkSeen(c *Case, at []any) error {
 	return nil
 }
 
-func (f *File) checkStep(s *Step, at []any) error {
-	if (len(s.Messages) > 0) == (s.Timer != "") {
-		return f.refuse(errors.New("a step has either messages or the timer of a conversation"), at)
+func (f *File) checkStep(s *Step, first bool, at []any) error {
+	if err := s.checkEvent(first); err != nil {
+		return f.refuse(err, at)
 	}
 	for i := range s.Messages {
 		if err := f.content(&s.Messages[i].Content, append(slices.Clone(at), "messages", i)); err != nil {

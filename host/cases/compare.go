@@ -82,7 +82,8 @@ func (c *comparison) want(want, got *Want) {
 	if want.State != nil || want.StateBase64 != nil {
 		c.state(valuesOf(want.State, want.StateBase64), valuesOf(got.State, got.StateBase64))
 	}
-	c.logs(want.Logs, got.Logs)
+	c.workflow(want, got)
+	c.lines("logs", want.Logs, got.Logs)
 }
 
 func (c *comparison) state(want, got map[string][]byte) {
@@ -102,19 +103,19 @@ func (c *comparison) state(want, got map[string][]byte) {
 	}
 }
 
-func (c *comparison) logs(want, got Logs) {
+func (c *comparison) lines(key string, want, got []string) {
 	if want == nil {
 		return
 	}
 	for i := range max(len(want), len(got)) {
-		field := fmt.Sprintf("logs[%d]", i)
+		field := fmt.Sprintf("%s[%d]", key, i)
 		switch {
 		case i >= len(want):
-			c.differ(field, nothing, strconv.Quote(got[i]), "logs")
+			c.differ(field, nothing, strconv.Quote(got[i]), key)
 		case i >= len(got):
-			c.differ(field, strconv.Quote(want[i]), nothing, "logs", i)
+			c.differ(field, strconv.Quote(want[i]), nothing, key, i)
 		case !matches(want[i], got[i]):
-			c.differ(field, strconv.Quote(want[i]), strconv.Quote(got[i]), "logs", i)
+			c.differ(field, strconv.Quote(want[i]), strconv.Quote(got[i]), key, i)
 		}
 	}
 }

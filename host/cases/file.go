@@ -48,14 +48,17 @@ type Case struct {
 	StateBase64 map[string]Bytes     `yaml:"state_base64,omitempty"` // values that are no UTF-8
 	Queues      map[string][]Message `yaml:"queues,omitempty"`       // what queue_peek finds; another queue does not exist for it
 	Retained    []Message            `yaml:"retained,omitempty"`     // what dialog_retained finds, beside the messages of the unit
+	Mocks       []Mock               `yaml:"mocks,omitempty"`        // of a workflow's steps and children
 	Steps       []Step               `yaml:"steps"`
 }
 
-// Step is one unit of work: messages, or a conversation timer that fires.
+// Step is one unit of work: messages, or a conversation timer that fires. For a workflow it is one event, after which that runs until it waits.
 type Step struct {
 	After    config.Duration   `yaml:"after,omitempty"`    // how far the clock moves before
 	Messages []Message         `yaml:"messages,omitempty"` // all of one session or conversation group, or one plain message
 	Timer    string            `yaml:"timer,omitempty"`    // conversation whose timer fires now; the clock moves to when it is due
+	Signal   *Signal           `yaml:"signal,omitempty"`   // for the workflow
+	Cancel   config.Switch     `yaml:"cancel,omitempty"`   // the workflow
 	Refuse   map[string]string `yaml:"refuse,omitempty"`   // what the broker refuses: function, or function and name, to error code
 	HTTP     []Call            `yaml:"http,omitempty"`     // all calls that the handler makes, with their answers
 	SQL      []Statement       `yaml:"sql,omitempty"`      // all statements that it runs, with their answers
@@ -74,6 +77,10 @@ type Want struct {
 	State       State            `yaml:"state,omitempty"`       // all of the conversation group's, after the step
 	StateBase64 map[string]Bytes `yaml:"state_base64,omitempty"`
 	Progress    string           `yaml:"progress,omitempty"` // the last that a job reported
+	Status      string           `yaml:"status,omitempty"`   // of a workflow, as are the next three
+	WaitsFor    string           `yaml:"waits_for,omitempty"`
+	Result      string           `yaml:"result,omitempty"`
+	Timeline    []string         `yaml:"timeline,omitempty"` // all entries so far: kind, name and status
 	Logs        Logs             `yaml:"logs,omitempty"`     // all lines: the level, or stdout or stderr, and the text
 }
 

@@ -3,6 +3,7 @@ package cases
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"log/slog"
 	"slices"
@@ -97,7 +98,11 @@ func (r *Runner) run(ctx context.Context, f *File, i int) (*Result, error) {
 		}
 		defer db.Close(context.WithoutCancel(ctx))
 	}
-	return w.steps(ctx, f, i, stepRunner{p, db, mayQuery})
+	runner := stepRunner{plugin: p, database: db, mayQuery: mayQuery}
+	if isWorkflow(p.Info()) {
+		w.jobs, runner.job = true, &workflowJob{world: w, plugin: p, seed: o.Seed, mocks: slices.Clone(c.Mocks)}
+	}
+	return w.steps(ctx, f, i, runner)
 }
 
 // stepRunner runs the attempts of one case.
@@ -105,6 +110,7 @@ type stepRunner struct {
 	plugin   host.Runner
 	database Database // nil: the steps list the answers
 	mayQuery bool
+	job      *workflowJob // nil unless the plugin is a workflow
 }
 
 func (r stepRunner) run(ctx context.Context, inv *host.Invocation, scripted *scriptedSQL) (host.Result, error) {
@@ -127,21 +133,26 @@ func (w *world) steps(ctx context.Context, f *File, i int, runner stepRunner) (*
 	for j := range c.Steps {
 		s := &c.Steps[j]
 		at := []any{"cases", i, "steps", j}
-		if err := w.begin(s, j == 0); err != nil {
-			return nil, f.doc.Refuse(err, append(at, "timer")...)
-		}
 		under := func(key string) comparison {
 			return comparison{doc: f.doc, step: j + 1, at: append(slices.Clone(at), key)}
 		}
 		calls := &remote{comparison: under("http"), calls: s.HTTP, made: map[int]bool{}}
 		statements := &scriptedSQL{comparison: under("sql"), statements: s.SQL, ran: map[int]bool{}}
-		inv, progress := w.invocation(calls.intercept), ""
-		inv.Progress = func(reported []byte) { progress = string(reported) }
-		ran, err := runner.run(ctx, inv, statements)
-		if err = cmp.Or(ctx.Err(), err); err != nil {
-			return nil, err
+		var progress string
+		var failed error // of the runner, not of the case
+		got, err := w.play(ctx, s, j == 0, runner.job, func(ctx context.Context, inv *host.Invocation) (ran host.Result, _ error) {
+			inv.HTTP, inv.Progress = calls.intercept, func(reported []byte) { progress = string(reported) }
+			if ran, failed = runner.run(ctx, inv, statements); runner.job != nil && (calls.stopped || statements.stopped) {
+				ran.Settlement.Verdict = broker.VerdictRelease // a retry would only repeat the difference
+			}
+			return ran, failed
+		})
+		if failed = cmp.Or(ctx.Err(), failed); failed != nil {
+			return nil, failed
 		}
-		got := w.settle(&ran)
+		if err != nil {
+			return nil, f.doc.Refuse(err, append(at, "timer")...)
+		}
 		got.Progress = progress
 		res.Steps = append(res.Steps, got)
 		calls.stopped = calls.stopped || statements.stopped // either keeps the handler from the rest of both
@@ -157,13 +168,29 @@ func (w *world) steps(ctx context.Context, f *File, i int, runner stepRunner) (*
 	return res, nil
 }
 
-func (w *world) invocation(calls host.HTTPInterceptor) *host.Invocation {
+// play makes the attempt of one step, or for a workflow as many as follow from it.
+func (w *world) play(ctx context.Context, s *Step, first bool, job *workflowJob, run func(context.Context, *host.Invocation) (host.Result, error)) (Want, error) {
+	if job != nil {
+		job.run = run
+		return job.play(ctx, s)
+	}
+	if s.forWorkflow() || len(w.c.Mocks) > 0 {
+		return Want{}, errors.New("the plugin is no workflow, so a step needs messages or a timer, and the case can have no mocks")
+	}
+	if err := w.begin(s, first); err != nil {
+		return Want{}, err
+	}
+	ran, err := run(ctx, w.invocation())
+	return w.settle(&ran), err
+}
+
+func (w *world) invocation() *host.Invocation {
 	number := 1
 	for i := range w.unit.Messages {
 		number = max(number, w.unit.Messages[i].Delivery())
 	}
 	now := w.now
-	return &host.Invocation{Queue: w.queue, Unit: w.unit, Attempt: number, Now: func() time.Time { return now }, Effects: w, HTTP: calls}
+	return &host.Invocation{Queue: w.queue, Unit: w.unit, Attempt: number, Now: func() time.Time { return now }, Effects: w}
 }
 
 // settle commits what an attempt staged, and says what came of it.

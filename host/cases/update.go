@@ -67,6 +67,12 @@ func (w *Want) keys(old *Want) *Want {
 		n.State, n.StateBase64 = nil, nil
 	}
 	n.LastError, n.Reason, n.Description = kept(old.LastError, w.LastError), kept(old.Reason, w.Reason), kept(old.Description, w.Description)
+	if old.Timeline == nil {
+		n.Timeline = nil
+	}
+	if n.WaitsFor = kept(old.WaitsFor, w.WaitsFor); old.Result == "" {
+		n.Result = ""
+	}
 	if old.RetryAfter == nil {
 		n.RetryAfter = (*config.Duration)(nil)
 	}

@@ -157,6 +157,12 @@ func (p *Plugin) CloseIdle(keep int) {
 	p.memory.free(keep)
 }
 
+// Reseed closes the idle instances of a Deterministic plugin, and gives the next ones that seed. Nothing may run meanwhile.
+func (p *Plugin) Reseed(seed uint64) {
+	p.CloseIdle(0)
+	p.opts.Seed = seed
+}
+
 // CloseUnused closes the instances that have been idle for that long. See host.WarmPool.
 func (p *Plugin) CloseUnused(idle time.Duration) {
 	for _, in := range p.pool.takeUnusedSince(mono() - int64(idle)) {

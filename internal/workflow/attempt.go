@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"parley/broker"
+	"parley/sdk/abi"
 )
 
 // atOnce is a time of waking that has always passed.
@@ -16,13 +17,13 @@ const atOnce = 1
 // attempts sees the same state, and a cancel finds its undo step.
 func (d *delivery) run(ctx context.Context, step int) (broker.Settlement, error) {
 	m := &d.Unit.Messages[0]
-	call := &Call{job: d.job, journal: d.journal, clock: d.now, seen: d.seen, step: step, attempt: m.DeliveryCount + 1}
+	call := &Call{job: d.job, journal: d.journal, clock: d.now, seen: d.seen, step: step, attempt: m.DeliveryCount + 1, strict: d.engine.Test != nil}
 	call.alone = d.began.UnixMilli() < d.engine.crowdedUntil.Load()
 	if d.journal == nil {
 		call.begin = d.begin
 	}
 	if step != 0 {
-		call.mail, call.exhausted = d.mail, d.finalError(d.journal.command(step))
+		call.mail, call.given = d.mail, d.givenOutcome(d.journal.command(step))
 	}
 	s, digest := d.Code.Run(ctx, d.digest, call)
 	call.end()
@@ -32,7 +33,7 @@ func (d *delivery) run(ctx context.Context, step int) (broker.Settlement, error)
 	if d.report == nil {
 		d.report = &Report{Began: d.began}
 	}
-	if call.exhausted == nil && (call.inStep || call.afterStep != 0) {
+	if call.given == nil && (call.inStep || call.afterStep != 0) {
 		ran := d.journal.command(step)
 		d.report.Kind, d.report.Step = kindNames[ran.kind], ran.name
 	}
@@ -58,9 +59,17 @@ func (d *delivery) begin() *Journal {
 	return j
 }
 
-// finalError returns the last error of a step that is not to be tried again, or nil. A failing step always rolls back, so its SQL and sends vanish,
+// givenOutcome returns that of a step that is mocked or is not to be tried again, or nil. A failing step always rolls back, so its SQL and sends vanish,
 // and only the next delivery can record the failure.
-func (d *delivery) finalError(step *entry) []byte {
+func (d *delivery) givenOutcome(step *entry) *entry {
+	if test := d.engine.Test; test != nil && test.Mock != nil {
+		switch result, failure, found := test.Mock(step.name); {
+		case failure != "":
+			return &entry{kind: kindRejected, text: abi.RejectStep, data: []byte(failure)}
+		case found:
+			return &entry{kind: kindResolved, data: []byte(result)}
+		}
+	}
 	failures := int64(d.Unit.Messages[0].DeliveryCount)
 	reason, text, _ := strings.Cut(d.lastError, ": ")
 	if step.kind != kindStep || failures == 0 || reason != broker.ReasonFatalError && (step.number <= 0 || failures < step.number) {
@@ -69,7 +78,7 @@ func (d *delivery) finalError(step *entry) []byte {
 	if text = strings.TrimPrefix(text, step.String()+": "); reason != broker.ReasonFatalError && reason != broker.ReasonHandlerError {
 		text = reason + ": " + text
 	}
-	return append([]byte{}, text...)
+	return &entry{kind: kindRejected, number: failures, text: abi.RejectStep, data: []byte(text)}
 }
 
 // settle decides what becomes of a call whose handler ended with s.

@@ -25,11 +25,12 @@ type Call struct {
 	mail    []broker.JobMail // is added once the step has ended
 	seen    int64            // all signals until then are known, so earlier deadlines have passed
 	verify  bool             // only replay
+	strict  bool             // see Test
 	alone   bool             // the instance is to drop its other functions
 
-	step      int    // the command whose body is to run
-	attempt   int    // of that step
-	exhausted []byte // its last error, if it is to fail without running
+	step    int    // the command whose body is to run
+	attempt int    // of that step
+	given   *entry // its outcome, if it is to end without running
 
 	functions *Functions
 	function  *function
@@ -158,11 +159,11 @@ func (c *Call) advance() abi.Instruction {
 			return next
 		}
 		switch {
-		case c.step != 0 && c.afterStep == 0 && c.exhausted == nil:
+		case c.step != 0 && c.afterStep == 0 && c.given == nil:
 			c.inStep = true
 			return abi.Instruction{Kind: abi.NextRun, Command: uint32(c.step), Text: j.key(c.step)}
 		case c.step != 0 && c.afterStep == 0:
-			c.endStep(entry{kind: kindRejected, number: int64(c.attempt - 1), text: abi.RejectStep, data: c.exhausted})
+			c.endStep(*c.given)
 		case len(c.mail) > 0:
 			j.addMail(c.mail)
 			c.mail = nil
@@ -226,7 +227,7 @@ func (c *Call) Do(command abi.Command, staged []broker.Effect) (uint32, error) {
 		return 0, err
 	}
 	reportsStep := command.Kind == abi.DoStepResult || command.Kind == abi.DoStepFatal
-	e := entry{kind: kind(command.Kind), name: command.Name, text: command.Queue, number: command.Number}
+	e := entry{kind: kind(command.Kind), name: command.Name, text: command.Queue, number: command.Number, data: command.Data}
 	switch {
 	case c.function == nil || command.Kind < abi.DoStep || command.Kind > abi.DoStepFatal || reportsStep && !c.inStep:
 		return 0, broker.ErrInvalid.With("the workflow command %d is unknown or out of place", command.Kind)
@@ -257,6 +258,10 @@ func (c *Call) match(e *entry) (uint32, error) {
 	n := c.function.issued + 1
 	switch recorded := c.journal.command(n); {
 	case recorded.kind == e.kind && recorded.name == e.name && recorded.text == e.text:
+		if c.strict && !bytes.Equal(recorded.data, e.data) {
+			return 0, c.breakRule(broker.ReasonJournalMismatch, "%s had the data %.100s, and in a replay has %.100s; outside steps, a workflow may depend only on its input "+
+				"and on what its steps return", e, recorded.data, e.data)
+		}
 		c.function.issued = n
 		return uint32(n), nil
 	case e.kind == kindChanged:

@@ -23,10 +23,17 @@ const crowdedFor = 10 * time.Minute
 // Engine delivers the jobs of one queue. It is safe for concurrent use, and needs no closing.
 type Engine struct {
 	Store Store
+	Test  *Test // nil outside plugin tests
 
 	mu           sync.Mutex // guards journals
 	journals     cache[*Journal]
 	crowdedUntil atomic.Int64
+}
+
+// Test makes a replay also compare the data of commands, which shows a function that is not deterministic.
+type Test struct {
+	// Mock returns the outcome of a step that is not to run. It may be nil.
+	Mock func(step string) (result, failure string, found bool)
 }
 
 // Code runs the handler of a queue, in the version that a job needs.
@@ -170,7 +177,7 @@ func (d *delivery) tryCurrentVersion(ctx context.Context) {
 	if current == d.digest || !asked && (!withdrawn || d.journal.mismatch == current) {
 		return
 	}
-	err := Replay(d.journal, func(call *Call) broker.Settlement {
+	err := Replay(d.journal, nil, func(call *Call) broker.Settlement {
 		s, _ := d.Code.Run(ctx, current, call)
 		return s
 	})
@@ -182,8 +189,8 @@ func (d *delivery) tryCurrentVersion(ctx context.Context) {
 }
 
 // Replay checks that the code which run calls does what j records, without running a step. Commands beyond the journal are allowed.
-func Replay(j *Journal, run func(*Call) broker.Settlement) error {
-	call := &Call{job: "replay", journal: j, verify: true}
+func Replay(j *Journal, test *Test, run func(*Call) broker.Settlement) error {
+	call := &Call{job: "replay", journal: j, verify: true, strict: test != nil}
 	s := run(call)
 	if call.end(); call.function != nil {
 		call.functions.drop(call.function)

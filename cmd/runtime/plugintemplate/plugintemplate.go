@@ -34,7 +34,7 @@ const maxName = 64
 //go:embed all:go all:rust all:c all:assemblyscript all:zig all:typescript all:javascript
 var templates embed.FS
 
-//go:embed shared
+//go:embed shared workflow
 var shared embed.FS
 
 // language is one that plugins can be written in.
@@ -92,7 +92,12 @@ var device = regexp.MustCompile(`^(?i:con|prn|aux|nul|com\d|lpt\d)$`)
 // New makes the folder dir, which must not be there yet, with a plugin called plugin in a language of Languages. The folder is complete or not
 // there at all. It returns the paths of its files, with slashes, without those of the SDK. Errors are broker.ErrInvalid: a name or language
 // that cannot be, a folder that is there already or cannot be written.
-func New(dir, lang, plugin string) ([]string, error) {
+func New(dir, lang, plugin string) ([]string, error) { return create(dir, lang, plugin, false) }
+
+// NewWorkflow is New for a workflow, which can be written in Go, TypeScript or JavaScript.
+func NewWorkflow(dir, lang, plugin string) ([]string, error) { return create(dir, lang, plugin, true) }
+
+func create(dir, lang, plugin string, workflow bool) ([]string, error) {
 	i := slices.IndexFunc(languages, func(l language) bool { return l.name == lang })
 	if i < 0 {
 		all := Languages()
@@ -108,11 +113,18 @@ func New(dir, lang, plugin string) ([]string, error) {
 	if err != nil {
 		return nil, err
 	}
-	same, err := files(shared, "shared", plugin)
-	if err != nil {
-		return nil, err
+	overlays := []string{"shared"}
+	if workflow {
+		overlays = []string{"workflow/shared", "workflow/" + lang}
+		delete(own, "main_test.go")
 	}
-	maps.Copy(own, same)
+	for _, overlay := range overlays {
+		more, err := files(shared, overlay, plugin)
+		if err != nil {
+			return nil, broker.ErrInvalid.With("the SDK for %s has no workflows: use go, typescript or javascript", lang)
+		}
+		maps.Copy(own, more)
+	}
 	all := languages[i].sdk()
 	maps.Copy(all, own)
 	if err := write(dir, all); err != nil {

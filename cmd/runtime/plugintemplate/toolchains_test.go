@@ -26,3 +26,20 @@ func TestNewPluginsRun(t *testing.T) {
 		})
 	}
 }
+
+func TestNewWorkflowsRun(t *testing.T) {
+	for _, lang := range []string{"go", "typescript"} {
+		t.Run(lang, func(t *testing.T) {
+			t.Parallel()
+			dir := filepath.Join(t.TempDir(), "orders")
+			if _, err := NewWorkflow(dir, lang, "orders"); err != nil {
+				t.Fatal(err)
+			}
+			code, err := pluginbuild.Compile(t.Context(), dir)
+			if err != nil {
+				t.Fatal(err)
+			}
+			casesHold(t, dir, code)
+		})
+	}
+}

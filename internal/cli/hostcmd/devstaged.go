@@ -1,7 +1,9 @@
 package hostcmd
 
 import (
+	"cmp"
 	"fmt"
+	"strings"
 	"time"
 
 	"parley/broker"
@@ -52,6 +54,13 @@ func stagedText(u *broker.Unit, e *broker.Effect) string {
 		return "state " + e.Key + " deleted"
 	case broker.EffectJobResult:
 		return fmt.Sprintf("result of %d bytes", len(e.Value))
+	case broker.EffectJournal:
+		if e.Journal.Outcome != "" {
+			return "the workflow has ended as " + string(e.Journal.Outcome)
+		}
+		return "next: " + cmp.Or(e.Journal.WaitsFor, "the workflow goes on")
+	case broker.EffectChild:
+		return "asked a child on " + e.Queue + " to " + strings.Replace(e.Text, broker.ChildWait, broker.ChildStart, 1)
 	case broker.EffectCommandEnd:
 		return "ended a dialog of " + e.Queue
 	case broker.EffectCommandEnable:

@@ -13,16 +13,21 @@ import (
 // create makes the folder of a new plugin.
 func (g commands) create() *cobra.Command {
 	var lang, dir string
+	var workflow bool
 	all := plugintemplate.Languages()
 	cmd := &cobra.Command{
-		Use:   "new NAME [--lang LANGUAGE] [--dir DIR]",
+		Use:   "new NAME [--lang LANGUAGE] [--workflow] [--dir DIR]",
 		Short: "Create a plugin folder that is ready to build, test and run",
 		Long: `Create a plugin folder that is ready to build, test and run: a handler, tests, a copy of the SDK, and a README.md with
 next steps. Nothing is downloaded, and an existing folder is never overwritten.`,
 		Args: cmdutil.Exactly("NAME"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			folder := cmp.Or(dir, args[0])
-			files, err := plugintemplate.New(folder, lang, args[0])
+			create := plugintemplate.New
+			if workflow {
+				create = plugintemplate.NewWorkflow
+			}
+			files, err := create(folder, lang, args[0])
 			if err != nil {
 				return err
 			}
@@ -30,6 +35,7 @@ next steps. Nothing is downloaded, and an existing folder is never overwritten.`
 		},
 	}
 	cmd.Flags().StringVar(&lang, "lang", all[0], "language of the plugin: "+strings.Join(all, ", "))
+	cmd.Flags().BoolVar(&workflow, "workflow", false, "make it a durable workflow, in go, typescript or javascript")
 	cmd.Flags().StringVar(&dir, "dir", "", "folder to create (default ./NAME)")
 	return cmd
 }

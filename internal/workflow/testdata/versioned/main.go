@@ -4,6 +4,7 @@ package main
 import (
 	"errors"
 	"fmt"
+	"math/rand/v2"
 
 	"parley/sdk"
 	"parley/sdk/flow"
@@ -18,17 +19,23 @@ func run(w *flow.Workflow, input string) (string, error) {
 	if version() >= "R" {
 		first = "renamed " + version()
 	}
-	var kept *sdk.Unit
+	assigned := false
 	fmt.Println("before the first step")
 	charged, err := flow.Step(w, first, func(s *flow.Context) (string, error) {
-		kept = s.Unit()
+		assigned = true
 		return version(), s.Unit().Send("out", sdk.Outgoing{ID: w.ID()})
 	})
 	if err != nil {
 		return "", err
 	}
-	if input == "outside" {
-		_ = kept.Send("out", sdk.Outgoing{})
+	switch input {
+	case "random":
+		return fmt.Sprint(rand.Int()), nil
+	case "assigned":
+		return fmt.Sprint(assigned), nil
+	case "children":
+		_, err := flow.Children[int](w, "part", "kids", []int{1, 2}).Wait()
+		return "", err
 	}
 	if _, err := flow.Signal[bool](w, "go", flow.Forever); err != nil {
 		return "", err

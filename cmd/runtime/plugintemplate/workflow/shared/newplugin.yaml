@@ -1,0 +1,4 @@
+queues:
+  - {name: newplugin, jobs: {}}
+plugins:
+  - {name: newplugin, source: ., queue: newplugin}

@@ -58,22 +58,32 @@ func newJobWorld(t *tb, s *scenario, with tools) (*bank, error) {
 	url, grant, databases := b.startRedis(s.cluster), "", ""
 	if s.jobs.database {
 		grant, databases = `, capabilities: ["database:bank"]`, `databases: [{name: bank, url: "file:url", horizon: 20s}]`
-		b.postgres = pgtest.Start(t)
-		b.database, b.commits = b.postgres.NewDatabase(t, "CREATE TABLE effects (effect text)"), pgtest.NewProxy(t, b.postgres)
-		_, err := postgres.Migrate(t.ctx, b.database.OwnerURL, namespace, b.database.Name, false)
-		if err = errors.Join(err, os.WriteFile(filepath.Join(b.dir, "url"), []byte(b.database.Via(b.commits.Addr())), 0o600)); err != nil {
+		if err := b.startPostgres("CREATE TABLE effects (effect text)"); err != nil {
 			return nil, err
 		}
 	}
+	return b, b.serve(with.command, fmt.Appendf(nil, jobDefinitions, with.cache, with.worker, s.jobs.database, grant, databases), url)
+}
+
+// startPostgres creates a migrated database with those tables, whose URL is in the file url. Hosts reach it through a proxy that can cut commits.
+func (b *bank) startPostgres(tables string) error {
+	b.postgres = pgtest.Start(b.t)
+	b.database, b.commits = b.postgres.NewDatabase(b.t, tables), pgtest.NewProxy(b.t, b.postgres)
+	_, err := postgres.Migrate(b.t.ctx, b.database.OwnerURL, namespace, b.database.Name, false)
+	return errors.Join(err, os.WriteFile(filepath.Join(b.dir, "url"), []byte(b.database.Via(b.commits.Addr())), 0o600))
+}
+
+// serve starts the hosts with that config file, and connects the checker.
+func (b *bank) serve(command string, definitions []byte, url string) error {
 	file := filepath.Join(b.dir, "jobs.yaml")
-	err := os.WriteFile(file, fmt.Appendf(nil, jobDefinitions, with.cache, with.worker, s.jobs.database, grant, databases), 0o600)
+	err := os.WriteFile(file, definitions, 0o600)
 	if err == nil {
-		err = b.startHosts(with.command, file, url)
+		err = b.startHosts(command, file, url)
 	}
 	if err == nil {
 		b.check, err = b.open(url)
 	}
-	return b, err
+	return err
 }
 
 // playJobs injects each fault at least once under load, and then checks the jobs.

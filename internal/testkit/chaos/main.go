@@ -80,7 +80,7 @@ func wanted(name, parts string) bool {
 // prepare builds the command and the plugin. The working folder is one of the module's.
 func prepare(ctx context.Context, dir string) (tools, error) {
 	with := tools{plugin: filepath.Join(dir, "ledger.wasm"), bank: filepath.Join(dir, "bank.wasm"), cache: filepath.Join(dir, "cache")}
-	with.worker = filepath.Join(dir, "worker.wasm")
+	with.worker, with.orders = filepath.Join(dir, "worker.wasm"), filepath.Join(dir, "orders.wasm")
 	if err := os.Mkdir(with.cache, 0o700); err != nil {
 		return with, err
 	}
@@ -94,7 +94,7 @@ func prepare(ctx context.Context, dir string) (tools, error) {
 	}
 	plugins := filepath.Join(at, "internal", "testkit", "chaos", "testdata")
 	return with, errors.Join(build.Build(ctx, filepath.Join(plugins, "ledger"), with.plugin), build.Build(ctx, filepath.Join(plugins, "bank"), with.bank),
-		build.Build(ctx, filepath.Join(plugins, "worker"), with.worker))
+		build.Build(ctx, filepath.Join(plugins, "worker"), with.worker), build.Build(ctx, filepath.Join(plugins, "orders"), with.orders))
 }
 
 // table runs scenarios one after the other and prints a row of each as soon as it is known.
@@ -118,7 +118,7 @@ func table(ctx context.Context, list []scenario, with tools, length time.Duratio
 
 // requireFault fails a scenario that ended without injecting its fault, because it has proved nothing.
 func (s *scenario) requireFault(v *verdict) {
-	if v.faults == 0 && (s.fault != nil || s.transfers || s.jobs != nil) {
+	if v.faults == 0 && (s.fault != nil || s.transfers || s.jobs != nil || s.workflows) {
 		v.note("no fault was injected")
 	}
 }
@@ -157,10 +157,12 @@ func play(ctx context.Context, s *scenario, with tools, length time.Duration) (v
 			panic(f)
 		}
 	}()
-	if s.transfers || s.jobs != nil {
+	if s.transfers || s.jobs != nil || s.workflows {
 		playOwn := playTransfers
 		if s.jobs != nil {
 			playOwn = playJobs
+		} else if s.workflows {
+			playOwn = playWorkflows
 		}
 		if err := playOwn(t, s, with, length, v); err != nil {
 			v.note("%v", err)

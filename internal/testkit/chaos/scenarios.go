@@ -30,7 +30,8 @@ type scenario struct {
 	pooled     bool                // through PgBouncer
 	bankFaults []func(*bank) error // nil: crashFaults
 
-	jobs *jobScenario // it has the load of playJobs, and bankFaults
+	jobs      *jobScenario // it has the load of playJobs, and bankFaults
+	workflows bool         // it has the load of playWorkflows, and bankFaults
 }
 
 var always = []redistest.Option{redistest.Persistent()}
@@ -40,7 +41,7 @@ var everysec = []redistest.Option{redistest.Config("appendonly yes"), redistest.
 
 // scenarios returns all of them, kind by kind.
 func scenarios() []scenario {
-	return slices.Concat(hostFaults(), serverFaults(), refusals(), networkFaults(), unusualLoads(), clusterFaults(), topologyFaults(), transferScenarios(), jobScenarios())
+	return slices.Concat(hostFaults(), serverFaults(), refusals(), networkFaults(), unusualLoads(), clusterFaults(), topologyFaults(), transferScenarios(), jobScenarios(), workflowScenarios())
 }
 
 // errNoFault is returned by a fault that did not happen this time. It is not counted.

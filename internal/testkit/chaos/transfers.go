@@ -60,6 +60,8 @@ type bank struct {
 	perRound, requested int
 	scale               int // of the amounts
 	lostCommits         bool
+
+	module []byte // the latest version of the plugin orders
 }
 
 func newBank(t *tb, s *scenario, with tools) (*bank, error) {

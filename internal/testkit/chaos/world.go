@@ -48,6 +48,7 @@ type tools struct {
 	plugin  string // ledger, compiled
 	bank    string // the plugin of that name, compiled
 	worker  string // the plugin of that name, compiled
+	orders  string // the plugin of that name, compiled
 	cache   string // of compiled plugins
 }
 

@@ -293,7 +293,7 @@ func TestNoSecretReachesTheRecords(t *testing.T) {
 
 // BenchmarkLogFlood has a failing handler log more than 10 MB a second. An iteration is a second; the default storage is full after 60.
 func BenchmarkLogFlood(b *testing.B) {
-	const lines, size = 25, 4000
+	const lines, size = 200, 4000
 	server := redistest.Start(b)
 	yaml := "queues: [{name: q, max_delivery_count: 1000000, retry: {initial: 1ms, max: 1ms}}]\n"
 	x := startActivityRig(b, server.URL(), yaml+pluginAt(loggingModule(b, strings.Repeat("x", size), lines, rollsBack)))

@@ -3,12 +3,13 @@ import type { Lock } from "./locks.js";
 import type { Transport } from "./transport.js";
 
 // The thread's program is a string, so that a bundler neither rewrites it nor has a second file to find. It renews each lock that the main thread
-// has not renewed for 60% of its duration.
+// has not renewed for half of its duration. Its first renewal comes sooner, because the first fetch of a thread takes long to load.
 const program = `
 const { parentPort, workerData: { url, authorization, lastRenewal } } = process.getBuiltinModule("node:worker_threads");
 const now = () => performance.timeOrigin + performance.now();
 const locks = new Map();
 let timer;
+let dueAt = 0.2;
 parentPort.on("message", ({ renewed, renewedAt, duration, forgotten }) => {
   for (const token of renewed.split(" ")) if (token) locks.set(token, { token, renewedAt, duration });
   for (const token of forgotten.split(" ")) locks.delete(token);
@@ -20,20 +21,22 @@ async function renew(batch) {
     method: "POST",
     headers: { authorization },
     body: JSON.stringify({ items: batch.map(({ token }) => ({ lock_token: token, action: "renew" })) }),
-    signal: AbortSignal.timeout(Math.ceil(Math.max(batch[0].duration / 6, 1000))),
+    signal: AbortSignal.timeout(Math.ceil(Math.max(batch[0].duration / 4, 1000))),
   });
-  for (const [i, { error }] of (await response.json()).items.entries()) {
+  const { items } = await response.json();
+  dueAt = 0.5;
+  for (const [i, { error }] of items.entries()) {
     if (!error) lastRenewal[0] = batch[i].renewedAt = sentAt;
     else if (error.status < 500) locks.delete(batch[i].token);
   }
 }
 async function check() {
-  const due = [...locks.values()].filter((lock) => now() - lock.renewedAt > 0.6 * lock.duration);
+  const due = [...locks.values()].filter((lock) => now() - lock.renewedAt > dueAt * lock.duration);
   let pause = 100;
   try {
     while (due.length > 0) await renew(due.splice(0, 100));
   } catch {
-    pause = 500; // the main thread reports an outage
+    pause = 250; // the main thread reports an outage
   }
   timer = locks.size > 0 ? setTimeout(check, pause) : undefined;
 }

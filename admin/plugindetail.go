@@ -21,7 +21,7 @@ func (a *Admin) Plugin(ctx context.Context, req api.PluginRequest) (api.PluginDe
 	if err != nil {
 		return api.PluginDetail{}, err
 	}
-	history, err := activity.ReadHistory(ctx, a.broker.Journals(), req.Plugin, resolution, principal(ctx).InScope)
+	history, err := activity.ReadHistory(ctx, a.broker.Activity(), req.Plugin, resolution, principal(ctx).InScope)
 	if err == nil && len(history.Queues) == 0 {
 		err = a.checkPluginExists(ctx, req.Plugin)
 	}
@@ -65,7 +65,7 @@ func resolutionFor(span time.Duration) (broker.HistoryResolution, error) {
 // checkPluginExists returns broker.ErrUnknownEntity unless a plugin is served, was deployed, or has left a log.
 func (a *Admin) checkPluginExists(ctx context.Context, plugin string) error {
 	logged := false
-	err := a.broker.Journals().Scan(ctx, activity.LogJournal(plugin), "", func(broker.JournalEntry) bool {
+	err := a.broker.Activity().Scan(ctx, activity.OutputLog(plugin), "", func(broker.ActivityEntry) bool {
 		logged = true
 		return false
 	})

@@ -26,7 +26,7 @@ func (a *Admin) MessageFailures(ctx context.Context, path string, m *broker.Mess
 }
 
 func (a *Admin) findFailures(ctx context.Context, path, key string) (failures []api.PluginFailure, err error) {
-	entries, err := a.broker.Journals().Find(ctx, activity.FailureJournal(path), key)
+	entries, err := a.broker.Activity().Find(ctx, activity.FailureLog(path), key)
 	for _, e := range entries {
 		var f api.PluginFailure
 		if json.Unmarshal(e.Data, &f) == nil {
@@ -41,14 +41,14 @@ func byTime(a, b api.PluginFailure) int { return a.Time.Time().Compare(b.Time.Ti
 
 // recentFailures returns the newest failures of a plugin on these queues.
 func (a *Admin) recentFailures(ctx context.Context, plugin string, queues []string) ([]api.PluginFailure, error) {
-	var journals []string
+	var logs []string
 	for _, queue := range queues {
-		journals = append(journals, activity.FailureJournal(queue))
+		logs = append(logs, activity.FailureLog(queue))
 	}
 	failures := []api.PluginFailure{}
-	for _, journal := range sortedSet(journals) {
+	for _, logName := range sortedSet(logs) {
 		seen, found := 0, 0
-		err := a.broker.Journals().Scan(ctx, journal, "", func(e broker.JournalEntry) bool {
+		err := a.broker.Activity().Scan(ctx, logName, "", func(e broker.ActivityEntry) bool {
 			var f api.PluginFailure
 			if seen++; json.Unmarshal(e.Data, &f) == nil && f.Plugin == plugin {
 				failures, found = append(failures, f), found+1

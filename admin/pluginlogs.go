@@ -41,7 +41,7 @@ func (a *Admin) PluginLogs(ctx context.Context, req api.PluginLogsRequest, yield
 		return err
 	}
 	p := principal(ctx)
-	r := logReader{store: a.broker.Journals(), journal: activity.LogJournal(req.Plugin), after: cmp.Or(req.After, "0-0"), yield: yield}
+	r := logReader{store: a.broker.Activity(), logName: activity.OutputLog(req.Plugin), after: cmp.Or(req.After, "0-0"), yield: yield}
 	r.wanted = func(l *api.PluginLogLine) bool { // the plugin may have read another queue before
 		return p.InScope(l.Queue) && (l.Dropped > 0 || slices.Index(levels, l.Level) >= lowest && (req.MessageID == "" || l.MessageID == req.MessageID))
 	}
@@ -60,14 +60,14 @@ func (a *Admin) PluginLogs(ctx context.Context, req api.PluginLogsRequest, yield
 // logReader reads a plugin's log from a position.
 type logReader struct {
 	store   activity.Store
-	journal string
+	logName string
 	after   string // the last entry that was read
 	wanted  func(*api.PluginLogLine) bool
 	yield   func(api.PluginLogLine) bool
 	stopped bool // by yield
 }
 
-func (r *logReader) decode(e broker.JournalEntry) (line api.PluginLogLine, wanted bool) {
+func (r *logReader) decode(e broker.ActivityEntry) (line api.PluginLogLine, wanted bool) {
 	err := json.Unmarshal(e.Data, &line)
 	line.ID = e.ID
 	return line, err == nil && r.wanted(&line)
@@ -77,7 +77,7 @@ func (r *logReader) decode(e broker.JournalEntry) (line api.PluginLogLine, wante
 func (r *logReader) readLast(ctx context.Context, n int) error {
 	var lines []api.PluginLogLine
 	newest := ""
-	err := r.store.Scan(ctx, r.journal, "", func(e broker.JournalEntry) bool {
+	err := r.store.Scan(ctx, r.logName, "", func(e broker.ActivityEntry) bool {
 		newest = cmp.Or(newest, e.ID)
 		line, wanted := r.decode(e)
 		if last := len(lines) - 1; wanted && line.Dropped > 0 && last >= 0 && lines[last].Dropped > 0 {
@@ -96,7 +96,7 @@ func (r *logReader) readLast(ctx context.Context, n int) error {
 }
 
 func (r *logReader) readNew(ctx context.Context) error {
-	return r.store.Scan(ctx, r.journal, r.after, func(e broker.JournalEntry) bool {
+	return r.store.Scan(ctx, r.logName, r.after, func(e broker.ActivityEntry) bool {
 		r.after = e.ID
 		line, wanted := r.decode(e)
 		r.stopped = wanted && !r.yield(line)

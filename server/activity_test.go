@@ -200,7 +200,7 @@ func TestALogFloodStaysWithinItsStorageAndIsCounted(t *testing.T) {
 	}
 	d := x.detail("all attempts", func(d *api.PluginDetail) bool { return d.Total.Failed == 2*messages })
 	x.stop()
-	if used := journalBytes(t, server); used > storage || used < storage/4 {
+	if used := activityBytes(t, server); used > storage || used < storage/4 {
 		t.Errorf("Redis uses %d bytes, and the cap is %d", used, storage)
 	}
 	var reported int64
@@ -215,9 +215,9 @@ func TestALogFloodStaysWithinItsStorageAndIsCounted(t *testing.T) {
 	}
 }
 
-func journalBytes(t testing.TB, server *redistest.Server) (used int64) {
+func activityBytes(t testing.TB, server *redistest.Server) (used int64) {
 	rdb := server.Client(t)
-	for _, key := range rdb.Keys(t.Context(), "*:journal:*").Val() {
+	for _, key := range rdb.Keys(t.Context(), "*:activity:*").Val() {
 		used += rdb.MemoryUsage(t.Context(), key, 0).Val()
 	}
 	return used
@@ -229,8 +229,8 @@ func TestNoStorageKeepsOnlyStatistics(t *testing.T) {
 	x := startActivityRig(t, server.URL(), "host: {log_storage: 0}\n"+failsTwice+pluginAt(loggingModule(t, "private", 1, rollsBack)))
 	x.send("m1", "")
 	x.detail("both attempts", func(d *api.PluginDetail) bool { return d.Total.Failed == 2 })
-	if x.stop(); journalBytes(t, server) != 0 {
-		t.Error("a journal was written")
+	if x.stop(); activityBytes(t, server) != 0 {
+		t.Error("an activity log was written")
 	}
 	if _, err := config.Parse("f.yaml", []byte("host: {log_storage: 8}")); err == nil || !strings.Contains(err.Error(), "at least 256KiB") {
 		t.Errorf("a tiny storage: got %v", err)
@@ -304,7 +304,7 @@ func BenchmarkLogFlood(b *testing.B) {
 	tick := time.Tick(time.Second)
 	for b.Loop() {
 		<-tick
-		peak = max(peak, journalBytes(b, server))
+		peak = max(peak, activityBytes(b, server))
 	}
 	d := x.detail("attempts", func(d *api.PluginDetail) bool { return d.Total.Attempts > 0 })
 	b.ReportMetric(float64(d.Total.Attempts*lines*size)/1e6/b.Elapsed().Seconds(), "logged-MB/s")

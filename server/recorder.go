@@ -12,7 +12,7 @@ const lastRecordTimeout = time.Second
 
 // startRecorder starts what stores the statistics, logs and failures of the host's plugins.
 func (s *Server) startRecorder() *activity.Recorder {
-	o := activity.Options{Store: s.broker.Journals(), Host: s.opt.Name, Storage: activity.DefaultStorage, Redact: s.opt.Redactor.Redact, Log: s.log}
+	o := activity.Options{Store: s.broker.Activity(), Host: s.opt.Name, Storage: activity.DefaultStorage, Redact: s.opt.Redactor.Redact, Log: s.log}
 	if size := s.opt.Config.Host.LogStorage; size != nil {
 		o.Storage = int64(*size)
 	}

@@ -22,9 +22,9 @@ import (
 // memoryStore is a Store that can fail or hang. Tests use it only while the recorder's goroutine is blocked.
 type memoryStore struct {
 	Store
-	trouble  func(context.Context) error // nil: none
-	journals map[string][]broker.JournalEntry
-	points   map[string]broker.PluginPoint
+	trouble func(context.Context) error // nil: none
+	logs    map[string][]broker.ActivityEntry
+	points  map[string]broker.PluginPoint
 }
 
 func (s *memoryStore) check(ctx context.Context) error {
@@ -36,11 +36,11 @@ func (s *memoryStore) check(ctx context.Context) error {
 
 func (s *memoryStore) Now(context.Context) (time.Time, error) { return time.Now(), nil }
 
-func (s *memoryStore) Append(ctx context.Context, journal string, _ int64, entries []broker.JournalEntry) (int, error) {
+func (s *memoryStore) Append(ctx context.Context, logName string, _ int64, entries []broker.ActivityEntry) (int, error) {
 	if err := s.check(ctx); err != nil {
 		return 0, err
 	}
-	s.journals[journal] = append(s.journals[journal], entries...)
+	s.logs[logName] = append(s.logs[logName], entries...)
 	return len(entries), nil
 }
 
@@ -64,7 +64,7 @@ func (s *memoryStore) Points(_ context.Context, _ string, r broker.HistoryResolu
 }
 
 func start(t *testing.T) (*memoryStore, host.Recorder) {
-	s := &memoryStore{journals: map[string][]broker.JournalEntry{}, points: map[string]broker.PluginPoint{}}
+	s := &memoryStore{logs: map[string][]broker.ActivityEntry{}, points: map[string]broker.PluginPoint{}}
 	r := Start(Options{Store: s, Storage: DefaultStorage, Redact: strings.NewReplacer("hunter2", "***").Replace, Log: slog.New(slog.DiscardHandler)})
 	t.Cleanup(func() { r.Close(context.Background()) })
 	return s, r.Plugin("p", "q")
@@ -155,7 +155,7 @@ func TestAnOutageDelaysNoAttemptAndItsDropsAreCounted(t *testing.T) {
 			time.Sleep(time.Minute)
 			d := s.detail(t, 0)
 			var notice api.PluginLogLine
-			_ = json.Unmarshal(s.journals["log/p"][0].Data, &notice)
+			_ = json.Unmarshal(s.logs["log/p"][0].Data, &notice)
 			if d.Total.Failed != attempts || d.DroppedFailures != attempts || d.DroppedLines != 2*attempts || notice.Dropped != d.DroppedLines {
 				t.Errorf("%s: got %+v, %d failures and %d lines dropped, and %+v", name, d.Total, d.DroppedFailures, d.DroppedLines, notice)
 			}
@@ -174,7 +174,7 @@ func TestAFloodOfRetriesLeavesRoomForNewMessages(t *testing.T) {
 		res := ended(broker.VerdictRollback, 1)
 		res.Logs = append([]host.LogLine{{Stream: "log", Text: "Error: hunter2\n at line 9"}}, slices.Repeat([]host.LogLine{{Stream: "stdout", Text: "noise"}}, 1000)...)
 		p.Ended(invocation("v", 1), res)
-		d, kept := s.detail(t, 0), s.journals["failures/q"]
+		d, kept := s.detail(t, 0), s.logs["failures/q"]
 		var last api.PluginFailure
 		_ = json.Unmarshal(kept[len(kept)-1].Data, &last)
 		if last.Attempt != 1 || last.Output[0].Text != "Error: ***\n at line 9" || !last.Truncated || len(kept) > 1000 || int(d.DroppedFailures)+len(kept) != retries+1 {

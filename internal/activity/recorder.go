@@ -141,16 +141,16 @@ func (r *Recorder) write(ctx context.Context, p *plugin, last bool) error {
 }
 
 func (r *Recorder) writeFailures(ctx context.Context, p *plugin, taken *pending) error {
-	entries := make([]broker.JournalEntry, len(taken.failures))
+	entries := make([]broker.ActivityEntry, len(taken.failures))
 	for i := range taken.failures {
 		f := &taken.failures[i]
 		f.Reason, f.Text, f.Stack = r.opt.Redact(f.Reason), r.opt.Redact(f.Text), r.opt.Redact(f.Stack)
 		for k := range f.Output {
 			f.Output[k].Text = r.opt.Redact(f.Output[k].Text)
 		}
-		entries[i] = broker.JournalEntry{Keys: f.keys, Data: encode(f.PluginFailure)}
+		entries[i] = broker.ActivityEntry{Keys: f.keys, Data: encode(f.PluginFailure)}
 	}
-	stored, err := r.opt.Store.Append(ctx, FailureJournal(p.queue), r.opt.Storage/2, entries)
+	stored, err := r.opt.Store.Append(ctx, FailureLog(p.queue), r.opt.Storage/2, entries)
 	taken.stats.DroppedFailures += int64(len(entries) - stored)
 	return err
 }
@@ -161,17 +161,17 @@ func (r *Recorder) writeLines(ctx context.Context, p *plugin, taken *pending) er
 	}
 	w := &p.written
 	w.unreported += taken.stats.DroppedLines
-	var entries []broker.JournalEntry
+	var entries []broker.ActivityEntry
 	for _, line := range taken.lines {
 		line.Text = r.opt.Redact(line.Text)
-		entries = append(entries, broker.JournalEntry{Data: encode(line)})
+		entries = append(entries, broker.ActivityEntry{Data: encode(line)})
 	}
 	if w.unreported > 0 {
 		notice := hostLine("warn", DroppedText(w.unreported), api.AttemptRef{Host: r.opt.Host, Queue: p.queue})
 		notice.Dropped = w.unreported
-		entries = append(entries, broker.JournalEntry{Data: encode(notice)})
+		entries = append(entries, broker.ActivityEntry{Data: encode(notice)})
 	}
-	stored, err := r.opt.Store.Append(ctx, LogJournal(p.name), r.opt.Storage/2, entries)
+	stored, err := r.opt.Store.Append(ctx, OutputLog(p.name), r.opt.Storage/2, entries)
 	if err == nil {
 		w.unreported = 0
 	}

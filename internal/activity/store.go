@@ -8,28 +8,28 @@ import (
 	"parley/broker"
 )
 
-// Store is the broker's storage of journals and points.
+// Store is the broker's storage of activity logs and points.
 type Store interface {
 	// Now returns the broker's time.
 	Now(ctx context.Context) (time.Time, error)
 	// Append adds entries, evicts the oldest beyond the cap, and returns how many it stored.
-	Append(ctx context.Context, journal string, capBytes int64, entries []broker.JournalEntry) (stored int, err error)
+	Append(ctx context.Context, logName string, capBytes int64, entries []broker.ActivityEntry) (stored int, err error)
 	// Scan yields the entries after an id, oldest first, or with "" all entries, newest first.
-	Scan(ctx context.Context, journal, after string, yield func(broker.JournalEntry) bool) error
+	Scan(ctx context.Context, logName, after string, yield func(broker.ActivityEntry) bool) error
 	// Find returns the last ten entries with a key.
-	Find(ctx context.Context, journal, key string) ([]broker.JournalEntry, error)
+	Find(ctx context.Context, logName, key string) ([]broker.ActivityEntry, error)
 	// PutPoints replaces one writer's part of these points.
 	PutPoints(ctx context.Context, plugin, writer string, points []broker.PluginPoint) error
 	// Points returns the parts of all writers.
 	Points(ctx context.Context, plugin string, r broker.HistoryResolution, start time.Time) ([]broker.PluginPoint, error)
 }
 
-// LogJournal has an api.PluginLogLine in each entry.
-func LogJournal(plugin string) string { return "log/" + plugin }
+// OutputLog has an api.PluginLogLine in each entry.
+func OutputLog(plugin string) string { return "log/" + plugin }
 
-// FailureJournal has an api.PluginFailure in each entry. It belongs to the queue, because a dead letter does not name its plugin. An entry's keys
+// FailureLog has an api.PluginFailure in each entry. It belongs to the queue, because a dead letter does not name its plugin. An entry's keys
 // are the UID and the StepKey of its messages.
-func FailureJournal(path string) string { return "failures/" + broker.ParsePath(path).Entity }
+func FailureLog(path string) string { return "failures/" + broker.ParsePath(path).Entity }
 
 // StepKey finds the failures of a message in a trace, whose steps have no uid.
 func StepKey(messageID string, sequenceNumber int64) string {

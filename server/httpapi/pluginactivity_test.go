@@ -16,7 +16,7 @@ import (
 
 // failOnce records a failed attempt of the plugin p that logged its message's id.
 func (x *rig) failOnce(queue, id string) {
-	r := activity.Start(activity.Options{Store: x.client.Broker().Journals(), Storage: activity.DefaultStorage, Redact: strings.Clone, Log: slog.Default()})
+	r := activity.Start(activity.Options{Store: x.client.Broker().Activity(), Storage: activity.DefaultStorage, Redact: strings.Clone, Log: slog.Default()})
 	p, inv := r.Plugin("p", queue), &host.Invocation{Queue: queue, Attempt: 1, Unit: &broker.Unit{Messages: []broker.Message{{MessageID: id}}}}
 	p.Logged(inv, host.LogLine{Stream: "log", Text: id})
 	p.Ended(inv, &host.Result{Settlement: broker.Settlement{Verdict: broker.VerdictRollback, FailReason: "Bad"}})

@@ -2,15 +2,15 @@ package broker
 
 import "time"
 
-// JournalEntry is one entry of a journal, a capped list of diagnostics such as a plugin's log. No queue depends on a journal.
-type JournalEntry struct {
+// ActivityEntry is one entry of an activity log, a capped list of diagnostics such as a plugin's log. No queue depends on an activity log.
+type ActivityEntry struct {
 	ID   string   // assigned when it is stored
 	Keys []string // by which it can be looked up; without spaces. Not read back
 	Data []byte
 }
 
-// JournalRetention is how long an entry is kept at most.
-const JournalRetention = 7 * 24 * time.Hour
+// ActivityRetention is how long an entry is kept at most.
+const ActivityRetention = 7 * 24 * time.Hour
 
 // PluginPoint is one host's statistics of a plugin during one point of its history.
 type PluginPoint struct {

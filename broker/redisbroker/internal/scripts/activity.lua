@@ -1,11 +1,11 @@
--- journal: append entries to a capped stream of diagnostics, and evict its oldest. A full Redis rejects it, so diagnostics never take
+-- activity: append entries to a capped stream of diagnostics, and evict its oldest. A full Redis rejects it, so diagnostics never take
 --   the memory that draining needs.
 -- lib: none
 -- KEYS 1: version of the namespace.
--- ARGV 1: now in ms, unused  2: name of the journal, escaped  3: its cap in bytes  4: its retention in ms, then for each entry: the bytes
+-- ARGV 1: now in ms, unused  2: name of the activity log, escaped  3: its cap in bytes  4: its retention in ms, then for each entry: the bytes
 --   that it costs, its keys separated by spaces, and its data.
--- RETURNS the bytes that the journal costs now.
-local stream = string.sub(KEYS[1], 1, -#'version' - 1) .. 'journal:' .. ARGV[2]
+-- RETURNS the bytes that the activity log costs now.
+local stream = string.sub(KEYS[1], 1, -#'version' - 1) .. 'activity:' .. ARGV[2]
 local index, cap = stream .. ':index', tonumber(ARGV[3])
 local SIZE, IDS_PER_KEY, PAGE, CATCH_UP = '', 10, 8, 262144 -- no key is empty
 local before = redis.call('XLEN', stream)

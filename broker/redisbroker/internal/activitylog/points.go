@@ -1,0 +1,49 @@
+package activitylog
+
+import (
+	"context"
+	"fmt"
+	"time"
+
+	"github.com/redis/go-redis/v9"
+
+	"parley/broker"
+)
+
+func (s *Store) pointKey(plugin string, step time.Duration, start time.Time) string {
+	return s.conn.Keys().Key("stats:" + fmt.Sprintf("%s:%d:%d", escape(plugin), step/time.Second, start.Unix()))
+}
+
+// PutPoints replaces what one writer has stored of these points. Each writer has a field of its own, so a repeat counts nothing twice.
+func (s *Store) PutPoints(ctx context.Context, plugin, writer string, points []broker.PluginPoint) error {
+	_, err := s.conn.Redis().TxPipelined(ctx, func(pipe redis.Pipeliner) error {
+		for _, p := range points {
+			key, kept := s.pointKey(plugin, p.Resolution.Step, p.Start), time.Duration(p.Resolution.Points+1)*p.Resolution.Step
+			pipe.HSet(ctx, key, writer, p.Data)
+			pipe.PExpire(ctx, key, kept)
+			if s.conn.Embedded() { // its keys never expire
+				pipe.Del(ctx, s.pointKey(plugin, p.Resolution.Step, p.Start.Add(-kept)))
+			}
+		}
+		return nil
+	})
+	return s.conn.Fault("record the statistics of plugin "+plugin, err)
+}
+
+// Points returns what all writers have stored of the r.Points points that begin at start, oldest first.
+func (s *Store) Points(ctx context.Context, plugin string, r broker.HistoryResolution, start time.Time) ([]broker.PluginPoint, error) {
+	startOf := func(i int) time.Time { return start.Add(time.Duration(i) * r.Step) }
+	replies, err := s.conn.Redis().Pipelined(ctx, func(pipe redis.Pipeliner) error {
+		for i := range r.Points {
+			pipe.HGetAll(ctx, s.pointKey(plugin, r.Step, startOf(i)))
+		}
+		return nil
+	})
+	var points []broker.PluginPoint
+	for i, reply := range replies {
+		for _, data := range reply.(*redis.MapStringStringCmd).Val() {
+			points = append(points, broker.PluginPoint{Resolution: r, Start: startOf(i), Data: []byte(data)})
+		}
+	}
+	return points, s.conn.Fault("read the statistics of plugin "+plugin, err)
+}

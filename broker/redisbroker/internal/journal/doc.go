@@ -1,5 +1,0 @@
-// Package journal stores what hosts record about plugins: capped journals of log lines and failures, and a history of statistics. It may use
-// package conn, and what is below. It is used by redisbroker.
-//
-// The contents are opaque here. Every key expires, and no queue depends on one.
-package journal

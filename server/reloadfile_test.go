@@ -2,6 +2,9 @@ package server
 
 import (
 	"context"
+	"crypto/ed25519"
+	"crypto/x509"
+	"encoding/pem"
 	"errors"
 	"io"
 	"net/http"
@@ -219,5 +222,21 @@ func TestReloadLetsRunningAttemptsFinish(t *testing.T) {
 	redistest.Eventually(t, "the commits", func() bool { return x.monitor("p").Settled[broker.Committed] == 3 })
 	if calls.Load() != 3 {
 		t.Errorf("3 messages took %d calls", calls.Load())
+	}
+}
+
+func TestReloadRequiresSignatures(t *testing.T) {
+	t.Parallel()
+	const required = "host: {require_signature: on, trusted_keys: [key.pub]}\n"
+	x := newReloadRig(t)
+	public, _, _ := ed25519.GenerateKey(nil)
+	der, err := x509.MarshalPKIXPublicKey(public)
+	x.must(err)
+	x.write("key.pub", string(pem.EncodeToMemory(&pem.Block{Type: "PUBLIC KEY", Bytes: der})))
+	x.start(required, Options{})
+	for _, host := range []string{required, ""} { // turning it off needs a restart
+		if err := x.reloadWith(host + onePlugin); err == nil || !strings.Contains(err.Error(), "sign it with") || x.listed() != "" {
+			t.Errorf("an unsigned module: %v", err)
+		}
 	}
 }

@@ -51,6 +51,12 @@ func (a *Admin) ReplayDeadLetter(ctx context.Context, req api.ReplayRequest, opt
 	if m.Dead.Raw != nil {
 		return Replayed{}, broker.ErrResubmitMalformed
 	}
+	if m.JobUID != "" {
+		if job, err := a.broker.Job(ctx, m.Dead.Source, m.MessageID, m.JobUID); err == nil && job.Version != "" {
+			return Replayed{}, broker.ErrNotForJobs.With("the dead letter is a step of workflow %q, which needs its journal; retry the job instead", job.ID).
+				WithHint(", or test a module on it with parley job upgrade --dry-run")
+		}
+	}
 	if opt.Load == nil {
 		opt.Load = func(string) ([]byte, guest.Options, error) { return a.loadUnconfigured(ctx, &req) }
 	}

@@ -14,13 +14,12 @@ import (
 	"parley/internal/workflow"
 )
 
-// JobWithSteps is Job with the timeline of a workflow.
+// JobWithSteps is Job with the timeline of a workflow. The job's own sender may not see that, because the results of steps are internal.
 func (a *Admin) JobWithSteps(ctx context.Context, ref api.JobRef) (api.Job, error) {
-	job, err := a.Job(ctx, ref)
-	if err != nil || job.Version == "" {
-		return job, err
+	if err := mayRead(ctx, ref.Queue); err != nil {
+		return api.Job{}, err
 	}
-	return a.client.JobWithSteps(ctx, job.JobRef)
+	return a.client.JobWithSteps(ctx, ref)
 }
 
 // SignalJob is [client.Client.SignalJob]. It needs the role manage, or the role send for a job that the principal started.

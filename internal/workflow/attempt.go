@@ -199,6 +199,9 @@ func (d *delivery) commitAt(ctx context.Context, effects []broker.Effect, behind
 	}
 	requests, wake := d.requestChildren()
 	j := d.journal
+	if j.end != 0 { // a cancel has nothing to add, and must not interrupt an undo step
+		c.Heeded = max(c.Heeded, broker.CancelAndUndo)
+	}
 	ended := j.end != 0 && len(j.children) == 0 && j.nextStep() == 0 || forced && wake != atOnce
 	switch {
 	case !ended:

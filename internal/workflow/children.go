@@ -47,7 +47,7 @@ func (d *delivery) requestChildren() (requests []broker.Effect, wake int64) {
 	case j.end >= j.stored && j.end != 0:
 		p.sent, p.holdUntil = 0, 0
 	case p.repeatAt != 0 && p.repeatAt <= d.seen && p.sent == j.storedCommands:
-		p.sent = 0
+		p.sent, p.repeatAt = 0, 0
 	}
 	if p.holdUntil > now {
 		return nil, p.holdUntil

@@ -25,7 +25,7 @@ const queues = `queues:
 
 // rig is a Redis of its own, with hosts that come and go.
 type rig struct {
-	*testing.T
+	testing.TB
 	*redisbroker.Broker
 	client *parley.Client
 	ctx    context.Context
@@ -41,9 +41,13 @@ func newRig(t *testing.T) *rig {
 	return rigOn(t, parley.Options{URL: redistest.Start(t).URL()})
 }
 
-func rigOn(t *testing.T, o parley.Options) *rig {
-	ctx, cancel := context.WithTimeout(context.Background(), 2*time.Minute)
-	x := &rig{T: t, ctx: ctx, config: queues}
+func rigOn(t testing.TB, o parley.Options) *rig {
+	patience := 2 * time.Minute
+	if _, measures := t.(*testing.B); measures {
+		patience *= 10
+	}
+	ctx, cancel := context.WithTimeout(context.Background(), patience)
+	x := &rig{TB: t, ctx: ctx, config: queues}
 	var err error
 	x.client, err = parley.Open(ctx, o)
 	x.check(err)

@@ -366,3 +366,68 @@ func TestExternalConsumersCannotTakeTheStepsOfAWorkflow(t *testing.T) {
 	_, err := x.Receive(x.ctx, "in", broker.ReceiveOptions{Max: 1})
 	x.equal("a receive", errors.Is(err, broker.ErrNotForJobs), true)
 }
+
+func TestACancelDoesNotInterruptAnUndoStep(t *testing.T) {
+	x := newRig(t)
+	var attempts atomic.Int32
+	finish := make(chan struct{})
+	x.host(parley.Workflow(func(w *flow.Workflow, _ any) (any, error) {
+		w.Undo("refund", func(s *flow.Context) error {
+			attempts.Add(1)
+			for progress := 0; ; progress++ {
+				_ = parley.MessageOf(s).Progress(fmt.Append(nil, progress))
+				select {
+				case <-finish:
+					return nil
+				case <-s.Done():
+					return s.Err()
+				case <-time.After(time.Millisecond):
+				}
+			}
+		})
+		return nil, errors.New("thrown")
+	}))
+	x.start("o", "")
+	x.eventually("the undo step", func() bool { return attempts.Load() > 0 })
+	x.cancel("o")
+	before := x.await("o", "").Progress
+	x.eventually("a later heartbeat", func() bool { return string(x.await("o", "").Progress) != string(before) })
+	close(finish)
+	x.await("o", "failed: thrown")
+	x.equal("attempts", attempts.Load(), 1)
+}
+
+func TestWorkflowsOnAFairLimitedAndCompressedQueue(t *testing.T) {
+	x := newRig(t)
+	x.config = strings.Replace(queues, "name: in,", "name: in, compression: zstd, rate_limit: {rate: 2000/s}, fairness: {key: tenant, max_concurrency: 1},", 1)
+	var running sync.Map
+	x.host(parley.Workflow(func(w *flow.Workflow, input string) (int, error) {
+		for range 3 {
+			if _, err := flow.Step(w, "work", func(s *flow.Context) (any, error) {
+				tenant := parley.MessageOf(s).Properties["tenant"]
+				if _, busy := running.LoadOrStore(tenant, true); busy || tenant == "" {
+					return nil, flow.Fatal(fmt.Errorf("two steps of tenant %q at once", tenant))
+				}
+				<-time.After(time.Millisecond)
+				running.Delete(tenant)
+				return nil, nil
+			}); err != nil {
+				return 0, err
+			}
+			w.Sleep("between", time.Millisecond)
+		}
+		if len(input) > 5000 {
+			return flow.Child[int](w, "half", "in", input[:4000]).Wait()
+		}
+		return len(input), nil
+	}))
+	for i := range 12 {
+		_, err := x.Send(x.ctx, "in", broker.Outgoing{
+			MessageID: fmt.Sprint(i), Body: []byte(strings.Repeat("x", 8000)), Properties: map[string]string{"tenant": fmt.Sprint(i % 2)},
+		})
+		x.check(err)
+	}
+	for i := range 12 {
+		x.await(fmt.Sprint(i), "completed: 4000")
+	}
+}

@@ -16,7 +16,7 @@ import (
 )
 
 func module(x *rig, version byte) []byte {
-	code := bytes.Clone(compiled.Plugin(x.T, "testdata/versioned"))
+	code := bytes.Clone(compiled.Plugin(x.TB, "testdata/versioned"))
 	marker := []byte("workflow version ")
 	code[bytes.Index(code, marker)+len(marker)] = version
 	return code

@@ -1,6 +1,7 @@
 package flow
 
 import (
+	"bytes"
 	"context"
 	"encoding/json"
 	"errors"
@@ -116,10 +117,7 @@ func (w *Workflow) fail(err error) {
 // abort fails the attempt and ends the calling goroutine. Unlike an error or a panic, the function cannot catch that and go on.
 func (w *Workflow) abort(err error) {
 	w.fail(err)
-	w.mu.Lock()
-	onHandler := w.state == inStep
-	w.mu.Unlock()
-	if onHandler {
+	if bytes.Contains(debug.Stack(), []byte("flow.(*Workflow).runStep(")) { // the attempt's own goroutine must return
 		panic(err)
 	}
 	runtime.Goexit()

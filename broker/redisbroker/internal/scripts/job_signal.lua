@@ -9,6 +9,8 @@ local job = c and c.jobs and job_with_uid(c, ARGV[2])
 if not job then return {} end
 local key, name, body, most = ARGV[3], ARGV[4], ARGV[5], tonumber(ARGV[6])
 
+local FOR_STEPS, SMALL_SIGNAL = 2097152, 256 -- bytes of the journal that only small signals may take, so that a flood cannot fill it
+
 local function signal()
   local record = c.P .. 'job:' .. job.number
   local last_key, in_mail = unpack(call('HMGET', record, 'signal', 'signals'))
@@ -18,7 +20,7 @@ local function signal()
   end
   if not unfinished(job) then return 'ENDED' end
   if (in_mail or 0) + (job.flow and flow_of(job).signals or 0) >= most then return 'TOO_MANY' end
-  if not journal_has_room(job, #body) then return 'TOO_LARGE' end
+  if not journal_has_room(job, #body + (#body > SMALL_SIGNAL and FOR_STEPS or 0)) then return 'TOO_LARGE' end
   call('HSET', record, 'signal', key, 'signals', int((in_mail or 0) + 1))
   add_mail(c, job, 'signal', key, name, body)
   return 'OK'

@@ -5,6 +5,8 @@ import (
 	"errors"
 	"fmt"
 	"math/rand/v2"
+	"strings"
+	"time"
 
 	"parley/sdk"
 	"parley/sdk/flow"
@@ -15,6 +17,16 @@ var marker = []byte("workflow version A")
 func version() string { return string(marker[len(marker)-1:]) }
 
 func run(w *flow.Workflow, input string) (string, error) {
+	var steps int
+	if _, err := fmt.Sscanf(input, "steps %d", &steps); err == nil || strings.HasPrefix(input, "sleep") {
+		for range max(steps, 1) {
+			_, _ = flow.Step(w, "work", func(*flow.Context) (string, error) { return strings.Repeat("x", 100), nil })
+		}
+		if steps == 0 {
+			w.Sleep("a month", 720*time.Hour)
+		}
+		return "", nil
+	}
 	first := "charge"
 	if version() >= "R" {
 		first = "renamed " + version()

@@ -142,7 +142,7 @@ func measureAll(ctx context.Context, o options, progress io.Writer) (_ report, e
 
 	works := slices.Concat(contenders.Peers(o.messages, node), contenders.Parley(o.messages, guests), contenders.Postgres(o.messages, guests),
 		contenders.TypeScript(o.messages, guests, node), contenders.Jobs(o.messages, node), contenders.Steady(o.messages, guests), contenders.Sweep(o.messages, node),
-		contenders.NodeClient(o.messages, node), contenders.ScaleOut(o.messages, guests, o.redisServer, measure.AOF(o.aof)...))
+		contenders.Workflows(o.messages, guests), contenders.NodeClient(o.messages, node), contenders.ScaleOut(o.messages, guests, o.redisServer, measure.AOF(o.aof)...))
 	names := needed(o.rows)
 	works = slices.DeleteFunc(works, func(w measure.Workload) bool { return !names[w.Name] })
 	for i := range works {

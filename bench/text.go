@@ -93,6 +93,8 @@ func figure(kind measure.Kind, value float64) string {
 	switch kind {
 	case measure.Rate:
 		return thousands(value) + "/s"
+	case measure.Efficiency:
+		return thousands(value) + "/CPU s"
 	case measure.Latency, measure.Tail, measure.Slowest:
 		return fmt.Sprintf("%.0f us", value)
 	case measure.Memory:

@@ -178,6 +178,8 @@ func (r *run) result() Result {
 	switch r.work.Kind {
 	case Rate:
 		result.Value = count / r.elapsed.Seconds()
+	case Efficiency:
+		result.Value = 1e6 / (result.RedisUS + result.HostUS)
 	case Latency:
 		result.Value = result.P50
 	case Tail:

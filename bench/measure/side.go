@@ -72,6 +72,8 @@ const (
 	Idle    Kind = "idle"    // percent of one core that the host uses during Run
 	// IdleServer is percent of one core that the server uses during Run.
 	IdleServer Kind = "idle_server"
+	// Efficiency is the count for each second of CPU time, of this process and the server together.
+	Efficiency Kind = "per_cpu_second"
 	// Slowest is the longest sample in microseconds.
 	Slowest Kind = "slowest"
 	// Tail is the 99th percentile in microseconds.

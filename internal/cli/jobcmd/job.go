@@ -96,12 +96,20 @@ func statusText(job *api.Job) string {
 }
 
 func (g commands) print(cmd *cobra.Command, job *api.Job) error {
-	pairs := []any{"id", job.ID, "uid", job.UID, "status", statusText(job), "waits for", job.WaitsFor}
+	pairs := []any{"id", job.ID, "uid", job.UID, "status", statusText(job)}
+	if job.Stored.DeadLettered && job.WaitsFor != "" {
+		pairs = append(pairs, "parked at", job.WaitsFor+"; job retry continues there")
+	} else {
+		pairs = append(pairs, "waits for", job.WaitsFor)
+	}
 	if job.Duplicate {
 		pairs = append(pairs, "duplicate", "nothing was started: this job already has the id")
 	}
 	pairs = slices.Concat(pairs, dataPair("progress", job.Stored.Progress), dataPair("result", job.Stored.Result))
-	pairs = append(pairs, "error", job.Error.String(), "attempts", job.Attempts)
+	pairs = append(pairs, "error", job.Error.String())
+	if job.Version == "" || len(job.AttemptHistory) > 0 { // a workflow counts them for each step
+		pairs = append(pairs, "attempts", job.Attempts)
+	}
 	for _, a := range job.AttemptHistory {
 		pairs = append(pairs, "  failed", fmt.Sprintf("%s, %s: %s", term.Cell(a.Time), a.Outcome, term.FirstFrame(a.Text)))
 	}
@@ -111,8 +119,12 @@ func (g commands) print(cmd *cobra.Command, job *api.Job) error {
 	if job.Version != native.Digest {
 		pairs = append(pairs, "version", broker.ShortDigest(job.Version))
 	}
+	due := ifSet(job.ScheduledTime)
+	if job.Status == broker.JobWaiting { // it may be only the next check on its children; the timeline has the deadlines
+		due = nil
+	}
 	pairs = append(pairs, "waits for uid", job.After, "trace id", job.TraceID,
-		"created", job.CreatedTime, "due", ifSet(job.ScheduledTime), "started", ifSet(job.StartedTime), "finished", ifSet(job.FinishedTime))
+		"created", job.CreatedTime, "due", due, "started", ifSet(job.StartedTime), "finished", ifSet(job.FinishedTime))
 	if err := g.Out.Object(cmd, job, pairs...); err != nil {
 		return err
 	}

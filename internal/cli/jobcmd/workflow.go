@@ -2,7 +2,6 @@ package jobcmd
 
 import (
 	"context"
-	"fmt"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -100,7 +99,7 @@ A replay runs in this process, without steps, config or secrets. It exits 3 if a
 			if err := p.End("no workflow of " + req.Queue + " is pinned to another version"); err != nil || staying == 0 {
 				return err
 			}
-			return broker.ErrJobStatus.With("%s cannot move, and will finish on the old code; to move them, put the change behind changed()", english.Plural(staying, "job"))
+			return broker.ErrJobStatus.With("%s cannot move, and will finish on the old code; to allow a move, put the change behind changed()", english.Plural(staying, "job"))
 		}),
 	}
 	cmd.Flags().BoolVar(&req.DryRun, "dry-run", false, "only replay the journals")
@@ -108,19 +107,24 @@ A replay runs in this process, without steps, config or secrets. It exits 3 if a
 	return cmd
 }
 
-// shownSteps is how many of the latest entries of a timeline are printed as text.
-const shownSteps = 50
+// How much of a timeline is printed as text.
+const (
+	shownSteps  = 50 // the latest entries
+	shownResult = 80 // the start of each result
+)
 
 func (g commands) printSteps(cmd *cobra.Command, steps []api.JobStep) error {
 	p := g.Out.Rows(cmd, "KIND", "NAME", "STATUS", "TIME", "DETAIL")
 	if p.JSON || len(steps) == 0 {
 		return nil
 	}
-	heading := "\n"
+	var err error
 	if hidden := len(steps) - shownSteps; hidden > 0 {
-		heading, steps = fmt.Sprintf("\n%s earlier; -o json has all\n", english.Plural(hidden, "line")), steps[hidden:]
+		steps, err = steps[hidden:], term.Printf(cmd.OutOrStdout(), "\nthe last %d of %d entries; -o json has all\n", shownSteps, len(steps))
+	} else {
+		err = term.Printf(cmd.OutOrStdout(), "\n")
 	}
-	if err := term.Printf(cmd.OutOrStdout(), "%s", heading); err != nil {
+	if err != nil {
 		return err
 	}
 	for _, step := range steps {
@@ -147,7 +151,7 @@ func stepDetail(step *api.JobStep) string {
 	case step.Status == "waiting" && !step.DueTime.Time().IsZero():
 		parts = append(parts, "until "+term.Cell(step.DueTime))
 	case step.Result != nil:
-		parts = append(parts, string(step.Result))
+		parts = append(parts, english.Truncate(string(step.Result), shownResult))
 	}
 	return strings.Join(parts, ": ")
 }

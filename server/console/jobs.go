@@ -1,7 +1,10 @@
 package console
 
 import (
+	"errors"
 	"fmt"
+	"slices"
+	"strings"
 	"time"
 
 	"parley/api"
@@ -56,8 +59,19 @@ type jobPage struct {
 
 	Unfinished, Cancellable, Forcible bool
 
-	Timeline []api.JobStep
-	Earlier  int // entries that it leaves out
+	Timeline []timelineRow
+	Earlier  int                 // entries that it leaves out
+	Outputs  []api.PluginFailure // of the attempts that have failed since the last progress, newest first
+}
+
+type timelineRow struct{ api.JobStep }
+
+// Took is the time from the start of an entry to its end, or 0 if it lacks either.
+func (r timelineRow) Took() time.Duration {
+	if r.StartedTime.Time().IsZero() || r.FinishedTime.Time().IsZero() {
+		return 0
+	}
+	return max(r.FinishedTime.Time().Sub(r.StartedTime.Time()), 0)
 }
 
 // shownSteps is how many of the latest entries a timeline has at first.
@@ -88,11 +102,38 @@ func showJob(v *visit) error {
 	if v.Param("steps") != "all" {
 		p.Earlier = max(len(job.Steps)-shownSteps, 0)
 	}
-	p.Timeline = job.Steps[p.Earlier:]
+	for _, step := range job.Steps[p.Earlier:] {
+		p.Timeline = append(p.Timeline, timelineRow{step})
+	}
+	if p.Outputs, err = v.failedOutputs(&p); err != nil {
+		return err
+	}
 	if !stored.StartedAt.IsZero() && !stored.FinishedAt.IsZero() {
 		p.Took = stored.FinishedAt.Sub(stored.StartedAt)
 	}
 	return v.render("job", "queues", fmt.Sprintf("Job %s of %s", job.ID, job.Queue), p)
+}
+
+// failedOutputs returns what a job that is failing wrote. A workflow keeps one message for all steps, so failures before the current one are dropped.
+func (v *visit) failedOutputs(p *jobPage) ([]api.PluginFailure, error) {
+	if p.Error == nil || p.MessagePath == "" {
+		return nil, nil
+	}
+	m, err := v.admin.Client().Message(v.ctx, p.MessagePath, p.SequenceNumber)
+	if errors.Is(err, broker.ErrUnknownMessage) { // it has moved on since the job was read
+		return nil, nil
+	} else if err != nil {
+		return nil, err
+	}
+	failures, err := v.admin.MessageFailures(v.ctx, p.MessagePath, m.Stored)
+	failures = slices.DeleteFunc(failures, func(f api.PluginFailure) bool { return len(f.Output) == 0 && f.Stack == "" })
+	for _, step := range p.Steps {
+		if step.Kind == "step" || step.Kind == "undo" {
+			failures = slices.DeleteFunc(failures, func(f api.PluginFailure) bool { return f.Time.Time().Before(step.FinishedTime.Time()) })
+		}
+	}
+	slices.Reverse(failures)
+	return failures, err
 }
 
 func downloadResult(v *visit) error {
@@ -126,7 +167,8 @@ func cancelJob(v *visit) error {
 }
 
 func signalJob(v *visit) error {
-	job, err := v.admin.SignalJob(v.ctx, v.requestedJob(), api.Signal{Name: v.Param("signal")})
+	signal := api.Signal{Name: v.Param("signal"), Body: []byte(strings.TrimSpace(v.Param("body")))}
+	job, err := v.admin.SignalJob(v.ctx, v.requestedJob(), signal)
 	if err != nil {
 		return err
 	}

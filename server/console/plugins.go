@@ -1,6 +1,7 @@
 package console
 
 import (
+	"errors"
 	"fmt"
 	"slices"
 	"time"
@@ -97,10 +98,9 @@ func showPlugin(v *visit) error {
 	} else if !v.Unscoped() { // others can still see what a plugin left behind
 		return broker.ErrUnknownEntity.With("no host serves a plugin %q, and none was deployed", name)
 	}
-	if p.Versions > 0 {
-		if p.History, err = v.admin.PluginVersions(v.ctx, name); err != nil {
-			return err
-		}
+	// Workflows hold versions also of a plugin that was never deployed.
+	if p.History, err = v.admin.PluginVersions(v.ctx, name); err != nil && !errors.Is(err, broker.ErrUnknownEntity) {
+		return err
 	}
 	span, err := v.chartSpan()
 	if err != nil {

@@ -109,6 +109,7 @@ func (shop shop) changes() map[string]url.Values {
 		"queue/send":           {"name": {shop.orders}},
 		"queue/job/cancel":     {"name": {shop.reports}, "id": {shop.messageID + "2"}},
 		"queue/job/retry":      {"name": {shop.reports}, "id": {shop.messageID + "2"}},
+		"queue/job/signal":     {"name": {shop.reports}, "id": {shop.messageID + "2"}, "signal": {"approved"}},
 		"message/deadletter":   {"path": {shop.stock}, "seq": {"1"}},
 		"message/edit":         {"path": {dead}, "seq": {"1"}, "body": {"x"}},
 		"deadletters/resubmit": {"item": {"1:" + dead}, "id": {"0123456789"}},

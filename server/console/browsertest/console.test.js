@@ -273,6 +273,32 @@ test("the overview leads to the line and the output of a failing TypeScript hand
   await checkPage("plugin-breaker");
 });
 
+test("a workflow is retried at its failed step, and gets a signal", async (t) => {
+  let status = 400;
+  const ledger = createServer((_, response) => response.writeHead(status).end()).listen(0, "127.0.0.1");
+  t.after(() => ledger.close().closeAllConnections());
+  await once(ledger, "listening");
+  await stack.serveCheckout(`http://127.0.0.1:${ledger.address().port}`);
+  stack.parley("job", "start", "checkouts", "--id", "o-1", "--body", "{}");
+  const job = "/queue/job?name=checkouts&id=o-1";
+  await page.goto(job);
+  await shows("booking o-1");
+  await checkPage("workflow-parked");
+  await page.goto("/plugin?name=checkout");
+  await shows("1 pinned job");
+
+  status = 200;
+  await page.goto(job);
+  await button("Retry this step").click();
+  const body = page.getByLabel("Body of the signal approved");
+  await body.fill("{by");
+  assert.equal(await body.evaluate((input) => input.checkValidity()), false);
+  await body.fill('{"by": "finance"}');
+  await checkPage("workflow-waiting");
+  await button("Send signal").click();
+  await page.locator("#result").getByText("finance").waitFor();
+});
+
 test("seven tabs all stay live", async () => {
   const tabs = await Promise.all(Array.from({ length: 7 }, () => page.context().newPage()));
   await Promise.all(tabs.map((tab) => tab.goto("/queues?q=payments")));

@@ -91,26 +91,23 @@ export class Stack {
 
   /** Starts a second host with the TypeScript plugin in the folder billing, whose currency service is at `ratesURL`. */
   async serveBilling(ratesURL) {
-    // The build keeps this process's environment, to find its engine in the user's cache.
-    execFileSync(this.#binary, ["plugin", "build", join(import.meta.dirname, "billing"), "--out", join(this.#dir, "billing.wasm")], { stdio: "pipe" });
     writeFileSync(join(this.#dir, "key"), API_KEY);
-    const config = {
-      name: "billing",
-      host: { cache: "cache" },
-      queues: [{ name: "invoices", max_delivery_count: 2, retry: { initial: "10ms" } }],
-      plugins: [
-        {
-          name: "billing",
-          source: "billing.wasm",
-          queue: "invoices",
-          config: { rates: ratesURL },
-          capabilities: [`http:${ratesURL}`],
-          secrets: { API_KEY: "file:key" },
-        },
-      ],
-    };
-    writeFileSync(join(this.#dir, "billing.yaml"), JSON.stringify(config));
-    await this.#spawn(this.#binary, ["serve", "-f", "billing.yaml", "-o", "json"], /"status":"ready"/).match;
+    const queue = { name: "invoices", max_delivery_count: 2, retry: { initial: "10ms" } };
+    await this.#servePlugin("billing", queue, { config: { rates: ratesURL }, capabilities: [`http:${ratesURL}`], secrets: { API_KEY: "file:key" } });
+  }
+
+  /** Starts a host with the workflow in the folder checkout, whose ledger is at `ledgerURL`. */
+  async serveCheckout(ledgerURL) {
+    const queue = { name: "checkouts", jobs: {}, max_delivery_count: 1 };
+    await this.#servePlugin("checkout", queue, { config: { ledger: ledgerURL }, capabilities: [`http:${ledgerURL}`] });
+  }
+
+  async #servePlugin(name, queue, settings) {
+    // The build keeps this process's environment, to find its engine in the user's cache.
+    execFileSync(this.#binary, ["plugin", "build", join(import.meta.dirname, name), "--out", join(this.#dir, `${name}.wasm`)], { stdio: "pipe" });
+    const config = { name, host: { cache: "cache" }, queues: [queue], plugins: [{ name, source: `${name}.wasm`, queue: queue.name, ...settings }] };
+    writeFileSync(join(this.#dir, `${name}.yaml`), JSON.stringify(config));
+    await this.#spawn(this.#binary, ["serve", "-f", `${name}.yaml`, "-o", "json"], /"status":"ready"/).match;
   }
 
   /** Starts a process, and resolves `match` once its output matches `ready`. */

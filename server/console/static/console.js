@@ -158,6 +158,17 @@ document.addEventListener("change", ({ target }) => {
   updateSelection();
 });
 
+// A field for JSON is checked before it is posted, so that a typo does not lose its text.
+document.addEventListener("input", ({ target }) => {
+  if (!(target instanceof HTMLInputElement && target.hasAttribute("data-json"))) return;
+  try {
+    JSON.parse(target.value.trim() || "null");
+    target.setCustomValidity("");
+  } catch {
+    target.setCustomValidity('Enter JSON, such as {"by": "finance"}, or leave this empty.');
+  }
+});
+
 // A double click posts a form once.
 /** @type {WeakMap<EventTarget, number>} */
 const submittedAt = new WeakMap();

@@ -34,6 +34,8 @@ func handlers() []server.Handler {
 		{Name: "shipper", Queue: "orders/Subscriptions/shipping", Handler: native.HandlerFunc(work)},
 		{Name: "reporter", Queue: "reports", Handler: native.HandlerFunc(work)},
 		{Name: "indexer", Queue: "triaged", Handler: native.HandlerFunc(work)},
+		{Name: "checkout", Queue: "checkouts", Handler: native.Workflow(fulfil)},
+		{Name: "courier", Queue: "parcels", Handler: native.Workflow(deliver)},
 		{Name: "stock", Queue: "inventory", Handler: native.HandlerFunc(withdraw)},
 		{Name: "workstation", Queue: "workstations", Handler: native.HandlerFunc(assemble)},
 	}

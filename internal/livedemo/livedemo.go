@@ -48,6 +48,7 @@ func Run(ctx context.Context, c *client.Client, ready func()) error {
 	for _, task := range []func() error{
 		func() error { return s.Run(ctx) },
 		func() error { return sendTraffic(ctx, s.Client()) },
+		func() error { return sendCheckouts(ctx, s.Client()) },
 		func() error { return startCanary(ctx, admin.New(c), filepath.Join(dir, "canary")) },
 	} {
 		tasks.Go(func() {

@@ -2,6 +2,7 @@ package livedemo
 
 import (
 	"context"
+	"fmt"
 	"slices"
 	"testing"
 	"time"
@@ -32,6 +33,22 @@ func TestTheShopRunsIntoTrouble(t *testing.T) {
 		t.Fatal(err)
 	}
 	a := admin.New(c)
+	for id, want := range map[string]string{
+		"order-1001": "waiting: signal approved waiting",
+		"order-1002": "waiting: child ship waiting",
+		"order-1003": "failed: undo refund completed",
+		"order-1004": "failed: step book failed",
+		"order-1005": "completed: step book completed",
+	} {
+		redistest.Eventually(t, id+" to be "+want, func() bool {
+			job, err := a.JobWithSteps(ctx, api.JobRef{Queue: "checkouts", ID: id})
+			if err != nil || len(job.Steps) == 0 {
+				return false
+			}
+			last := job.Steps[len(job.Steps)-1]
+			return fmt.Sprintf("%s: %s %s %s", job.Status, last.Kind, last.Name, last.Status) == want
+		})
+	}
 	redistest.Eventually(t, "the poison message", func() bool {
 		q, err := a.Queue(ctx, "inventory")
 		return err == nil && q.Info.Status == broker.QueueOff

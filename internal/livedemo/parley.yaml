@@ -8,6 +8,8 @@ queues:
   - {name: triaged, default_message_time_to_live: 1h}
   - {name: inventory, retention: on, dead_letter_retention: 1h}
   - {name: workstations, retention: on}
+  - {name: checkouts, jobs: {retention: 1h}, max_delivery_count: 2, retry: {initial: 500ms}, dead_letter_retention: 1h}
+  - {name: parcels, jobs: {retention: 1h}}
 services:
   - {name: //shop/Inventory, queue: inventory, contracts: [DEFAULT]}
   - {name: //shop/Workstation, queue: workstations}

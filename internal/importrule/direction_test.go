@@ -61,7 +61,7 @@ var layers = append([]layer{
 	{"server/httpapi", uses([]string{"admin", "client", "host/signature"}), "a front end calls use cases, and never Redis"},
 	{"server/console", uses([]string{"admin", "client", "server/console/internal/view"}), "a front end calls use cases, never Redis or a host"},
 	{"server/console/internal/view", uses(), "it draws results, and calls no use case"},
-	{"internal/livedemo", uses(hostParts(), []string{"admin", "client", "plugins", "server"}), "the console's demo uses Parley as an embedding program would"},
+	{"internal/livedemo", uses(hostParts(), []string{"admin", "client", "plugins", "sdk", "server"}), "the console's demo uses Parley as an embedding program would"},
 	{"server/health", nil, "probes are plain HTTP"},
 	{"internal/activity", uses([]string{"host"}), "it records attempts and reads them back, against a store that it is given"},
 	{"internal/english", nil, "it only formats text"},

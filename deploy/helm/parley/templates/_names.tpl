@@ -1,6 +1,14 @@
-{{/* The name of the release's objects. It leaves room for suffixes such as -preflight. */}}
+{{/*
+The name of the release's objects. It leaves room for suffixes such as -preflight. A Service needs a DNS-1035 label, and a release name may be longer,
+have dots or start with a digit. A name that had to change ends in a hash, which keeps releases apart.
+*/}}
 {{- define "parley.name" -}}
-{{- ternary .Release.Name (printf "%s-parley" .Release.Name) (contains "parley" .Release.Name) | trunc 52 | trimSuffix "-" -}}
+{{- $name := ternary .Release.Name (printf "%s-parley" .Release.Name) (contains "parley" .Release.Name) -}}
+{{- if not (regexMatch "^[a-z][-a-z0-9]{0,51}$" $name) -}}
+{{- $label := ternary $name (print "parley-" .Release.Name) (regexMatch "^[a-z]" $name) | replace "." "-" -}}
+{{- $name = printf "%s-%s" ($label | trunc 43 | trimAll "-") (sha256sum .Release.Name | trunc 8) -}}
+{{- end -}}
+{{- $name -}}
 {{- end -}}
 
 {{/* Selects the hosts, and not the preflight hook's pod. */}}

@@ -78,7 +78,7 @@ func unloadable(ctx context.Context, unit *broker.Unit, digest string, err error
 	if ctx.Err() != nil {
 		return broker.Settlement{Unit: unit, Verdict: broker.VerdictRelease}
 	}
-	text := fmt.Sprintf("the workflow is pinned to version %s, which this host cannot run: %v; mend that, or upgrade the job", broker.ShortDigest(digest), err)
+	text := fmt.Sprintf("the workflow is pinned to version %s, which this host cannot run: %v; fix that, or upgrade the job", broker.ShortDigest(digest), err)
 	return broker.Settlement{Unit: unit, Verdict: broker.VerdictPostpone, FailReason: broker.ReasonRemoteUnavailable, FailText: text}
 }
 

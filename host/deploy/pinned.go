@@ -155,8 +155,11 @@ func (p *pinnedVersions) load(version *loadedVersion) {
 	case runner.MaxAttempts() == 1: // the memory budget has no room left
 		keep = 1
 	}
-	p.mgr.Log.Info("loaded an earlier version for the workflows that are pinned to it", slog.String("plugin", p.plugin.name),
-		slog.String("sha256", version.digest), slog.Any("error", err))
+	if log := p.mgr.Log.With(slog.String("plugin", p.plugin.name), slog.String("sha256", version.digest)); err != nil {
+		log.Warn("cannot load an earlier version, so the workflows that are pinned to it wait", slog.Any("error", err))
+	} else {
+		log.Info("loaded an earlier version for the workflows that are pinned to it")
+	}
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	version.runner, version.err = runner, err

@@ -279,6 +279,9 @@ func (c *Call) record(e entry) error {
 	j := c.journal
 	e.at = c.clock()
 	if e.kind.endsFunction() {
+		if step := j.unawaitedStep(); step != nil && e.kind != kindThrow {
+			return c.breakRule(broker.ReasonInvalidWorkflow, "the workflow ended without awaiting %s, which would never run; await it", step)
+		}
 		j.add(e)
 		return nil
 	}

@@ -34,9 +34,9 @@ func TestAWorkflowGoesOnWhereAnotherHostLeftIt(t *testing.T) {
 	x.await("o", `waiting: signal "approved"`)
 	x.equal("timeline", x.timeline("o")[strings.Index(x.timeline("o"), "; "):], "; sleep a moment completed; signal approved waiting")
 	stop()
-	x.signal("o", "approved", `"ann"`)
+	x.signal("o", "approved", `"finance"`)
 	x.host(parley.Workflow(order))
-	x.await("o", `completed: "o7anntrue true"`)
+	x.await("o", `completed: "o7financetrue true"`)
 	x.equal("steps", x.noted(), "charge ship")
 	x.equal("sent", x.sent(), []string{"charged"})
 }

@@ -64,6 +64,16 @@ func (j *Journal) firstSignal(wait *entry) int {
 	return 0
 }
 
+// unawaitedStep returns a step that the function has asked for since it last blocked, or nil. A step that lost a race is older.
+func (j *Journal) unawaitedStep() *entry {
+	for i := len(j.entries) - 1; i >= 0 && !j.entries[i].kind.isOutcome(); i-- {
+		if j.entries[i].kind == kindStep {
+			return &j.entries[i]
+		}
+	}
+	return nil
+}
+
 // nextDeadline returns when the first sleep or timeout ends, or 0.
 func (j *Journal) nextDeadline() (at int64) {
 	if j.end != 0 {

@@ -58,6 +58,16 @@ function decodeValue(data: string): unknown {
   }
 }
 
+/** Text that only looks like an object or an array is a sender's mistake. As a string, it would run the job with every field undefined. */
+function decodeInput(data: string): unknown {
+  if (!/^\s*[[{]/.test(data)) return decodeValue(data);
+  try {
+    return JSON.parse(data);
+  } catch (error) {
+    throw error instanceof SyntaxError ? new TypeError(`the job's input is malformed JSON (${error.message}); start the job again with a corrected body`) : error;
+  }
+}
+
 /** A bug must wait for its fix. Any other error is the workflow's decision to fail, and starts the undo steps. */
 const isBug = (error: unknown) =>
   [TypeError, ReferenceError, RangeError, HostError, DeadLetter, Postpone].some((kind) => error instanceof kind) || (error instanceof Error && error.name === "InternalError");
@@ -83,7 +93,10 @@ class Run {
   /** Fails the attempt, even if the function catches it. */
   bug: { thrown: unknown } | undefined;
 
-  constructor(readonly seed: string) {}
+  constructor(
+    readonly seed: string,
+    readonly startTime: number,
+  ) {}
 
   /** Returns the command's number. describe runs here, so that an invalid argument counts as a bug. */
   issue(kind: number, name: string, describe: () => { queue?: string; data?: string; number?: number } = () => ({})): number {
@@ -139,7 +152,7 @@ class Run {
   async start(definition: (w: api.Workflow, input: never) => unknown, id: string, input: string): Promise<void> {
     let result: unknown;
     try {
-      result = await definition(this.methods(id), decodeValue(input) as never);
+      result = await definition(this.methods(id), decodeInput(input) as never);
     } catch (thrown) {
       if (isBug(thrown)) this.bug ??= { thrown };
       else this.issue(DO.throw, "", () => ({ data: thrown instanceof Error ? thrown.message : String(thrown) }));
@@ -204,6 +217,13 @@ function nextInstruction(): Instruction | undefined {
 function makeGlobalsReplayable(): void {
   const [now, random, getRandomValues] = [Date.now, Math.random, crypto.getRandomValues];
   Date.now = () => running?.now ?? now();
+  const monotonic = performance;
+  globalThis.performance = {
+    now: () => (running ? running.now - running.startTime : monotonic.now()),
+    get timeOrigin() {
+      return running?.startTime ?? monotonic.timeOrigin;
+    },
+  } as typeof performance;
   Math.random = () => {
     if (!running) return random();
     running.random ??= seededRandom(running.seed);
@@ -224,7 +244,7 @@ export function workflow<Input>(definition: (w: api.Workflow, input: Input) => u
       if (kind === NEXT.drop) {
         runs.delete(handle);
       } else if (kind === NEXT.start) {
-        const run = new Run(text);
+        const run = new Run(text, time);
         runs.set(handle, run);
         run.resume(time, () => run.start(definition, message.id, data));
       } else if (kind === NEXT.run) {

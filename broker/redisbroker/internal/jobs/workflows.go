@@ -61,7 +61,7 @@ func (js *Jobs) checkSignal(ctx context.Context, queue string, signal *broker.Jo
 	case len(signal.Body) > e.Settings.MaxMessageSize:
 		return broker.ErrJobDataSize.With("the signal has %d bytes, and queue %q takes %d; send a reference to the data", len(signal.Body), queue, e.Settings.MaxMessageSize)
 	case len(signal.Body) > 0 && !json.Valid(signal.Body):
-		return broker.ErrInvalid.With(`the body of a signal must be JSON, such as true, "yes" or {"by": "ann"}, or be empty`)
+		return broker.ErrInvalid.With(`the body of a signal must be JSON, such as true, "yes" or {"by": "finance"}, or be empty`)
 	}
 	return broker.CheckID("signal name", signal.Name, broker.MaxIDChars)
 }

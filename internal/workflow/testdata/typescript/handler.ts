@@ -5,7 +5,7 @@ let kept: Step;
 /** By the job's id. */
 const scenarios: Record<string, (w: Workflow) => Promise<unknown>> = {
   async replay(w) {
-    const drawn = `${Math.random()} ${Date.now()} ${new Date().toISOString()}`;
+    const drawn = `${Math.random()} ${Date.now()} ${new Date().toISOString()} ${performance.now()} ${performance.timeOrigin}`;
     const first = await w.step("first", () => ({ drawn, at: new Date(0) }));
     const [one, two] = await Promise.all([w.step("a", async () => 1), w.step("a", () => new Promise((done) => setTimeout(done, 1, 2)))]);
     const winner = await Promise.race([w.sleep("long", 1e9).then(() => "long"), w.sleep("short", 1).then(() => "short")]);
@@ -32,6 +32,16 @@ const scenarios: Record<string, (w: Workflow) => Promise<unknown>> = {
     try {
       kept.send("out", "");
     } catch {}
+  },
+  async elapsed(w) {
+    const start = performance.now();
+    await w.sleep("a while", 30);
+    const elapsed = performance.now() - start;
+    return Number.isInteger(elapsed) && elapsed >= 30;
+  },
+  async unawaited(w) {
+    await w.step("first", () => 1);
+    w.step("mail", () => 2);
   },
   fetch: () => fetch("http://127.0.0.1:1/"),
   timer: () => new Promise((done) => setTimeout(done, 1)),

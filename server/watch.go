@@ -99,7 +99,7 @@ func (w *watcher) run(ctx context.Context) {
 
 func (w *watcher) reload(ctx context.Context) {
 	credentials := statFiles(w.s.opt.Config.RedisFiles())
-	if w.s.reload(ctx, !credentials.equal(w.connected)) == nil { // reconnecting interrupts the subscription to wake-ups
+	if w.s.reload(ctx, !credentials.equal(w.connected)) == nil { // reconnecting replaces every connection
 		w.connected, w.untilRetry = credentials, 0
 		return
 	}

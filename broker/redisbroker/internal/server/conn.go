@@ -14,6 +14,9 @@ import (
 // errStale says that a connection was to be left before the command went out on it.
 var errStale = errors.New("redisbroker: the connection leads to a server that is a replica now")
 
+// WasLeft reports whether err only means that this client has left the connection, for new credentials or a new master.
+func (*Server) WasLeft(err error) bool { return errors.Is(err, errStale) }
+
 // conns is what the connections of a client have in common. It lets the client leave those that it has. Behind an address that stays (a proxy, a name) the server may be another
 // after a failover: who is told READONLY must connect again to reach it. go-redis does so for one spelling of that answer, and
 // for the connection that got it.

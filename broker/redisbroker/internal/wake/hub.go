@@ -114,11 +114,17 @@ func (h *Hub) loop(sub *redis.PubSub, done chan struct{}) {
 		if h.isClosed() {
 			return
 		}
-		if err != nil {
-			if isTimeout(err) && !asked && !lost && sub.Ping(context.Background()) == nil {
+		if isTimeout(err) && !asked && !lost {
+			if err = sub.Ping(context.Background()); err == nil {
 				asked = true
 				continue
 			}
+		}
+		if h.conn.WasLeft(err) { // no failure: go-redis subscribes on a new connection, and its confirmation wakes everything
+			lost, asked = true, false
+			continue
+		}
+		if err != nil {
 			h.conn.NoticeDenial(err)
 			if !said {
 				said = true

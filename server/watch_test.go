@@ -7,6 +7,7 @@ import (
 	"strings"
 	"sync/atomic"
 	"testing"
+	"time"
 
 	"parley/client"
 	"parley/host/deploy"
@@ -60,6 +61,8 @@ func TestWatchFollowsAnEditor(t *testing.T) {
 	x.must(os.Rename(x.file, x.file+"~"))
 	redistest.Eventually(t, "the missing file to be reported", func() bool { return x.logged("cannot be read") > 0 })
 	x.write("parley.yaml", pluginNamed("created"))
+	// The next version has the same inode and size, and file timestamps are coarse.
+	x.must(os.Chtimes(x.file, time.Time{}, time.Now().Add(-time.Hour)))
 	x.awaitPlugins("created@q")
 
 	x.write("parley.yaml", pluginNamed("inplace"))

@@ -16,9 +16,12 @@ func (a *Admin) ResolveDefinitions(ctx context.Context, f *config.File) (broker.
 	}
 	var failed error
 	defs, err := f.Definitions(func(queue string) bool {
+		if failed != nil { // an outage is one error and one timeout, however many queues the file has
+			return false
+		}
 		info, err := a.broker.Queue(ctx, queue)
 		if err != nil && !errors.Is(err, broker.ErrUnknownEntity) {
-			failed = errors.Join(failed, err)
+			failed = err
 		}
 		return len(info.Services) > 0
 	})

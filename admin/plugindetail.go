@@ -32,6 +32,10 @@ func (a *Admin) Plugin(ctx context.Context, req api.PluginRequest) (api.PluginDe
 	if err != nil {
 		return api.PluginDetail{}, err
 	}
+	defined, err := a.broker.Queues(ctx)
+	if err != nil {
+		return api.PluginDetail{}, err
+	}
 	var monitors []broker.MonitorReport
 	for _, h := range hosts {
 		monitors = append(monitors, h.MonitorReport)
@@ -42,7 +46,7 @@ func (a *Admin) Plugin(ctx context.Context, req api.PluginRequest) (api.PluginDe
 		h := &hosts[i]
 		d.Hosts = append(d.Hosts, api.PluginHost{
 			HostVersion: version, Queue: h.Queue, Workers: h.Slots, MaxWorkers: h.MaxReaders, Running: h.Running,
-			Instances: h.Instances, Memory: h.InstanceMemory, Error: h.Recess,
+			Instances: h.Instances, Memory: h.InstanceMemory, Error: h.fault(defined),
 		})
 		d.Capabilities, queues = append(d.Capabilities, splitLines(h.Capabilities)...), append(queues, h.Queue)
 	}

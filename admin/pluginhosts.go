@@ -77,6 +77,25 @@ func (hosts pluginHosts) versions() []api.HostVersion {
 	return all
 }
 
+// fault returns why the host cannot handle the plugin's messages, or "". queues are the sorted names of all queues.
+func (h *pluginHost) fault(queues []string) string {
+	queue := broker.ParsePath(h.Queue).Entity
+	if _, exists := slices.BinarySearch(queues, queue); !exists {
+		return fmt.Sprintf("queue %q does not exist; create it with parley apply, or remove the plugin", queue)
+	}
+	return h.Recess
+}
+
+// fault returns the fault of the first host that has one.
+func (hosts pluginHosts) fault(queues []string) string {
+	for i := range hosts {
+		if fault := hosts[i].fault(queues); fault != "" {
+			return fault
+		}
+	}
+	return ""
+}
+
 // hostWait waits for the hosts of a plugin to switch.
 type hostWait struct {
 	plugin   string

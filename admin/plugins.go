@@ -28,6 +28,10 @@ func (a *Admin) Plugins(ctx context.Context) ([]api.Plugin, error) {
 	if err != nil {
 		return nil, err
 	}
+	queues, err := a.broker.Queues(ctx)
+	if err != nil {
+		return nil, err
+	}
 	deployments := map[string]broker.Deployment{}
 	for name := range hosts {
 		deployments[name] = broker.Deployment{Plugin: name}
@@ -46,6 +50,7 @@ func (a *Admin) Plugins(ctx context.Context) ([]api.Plugin, error) {
 		v, _ := d.Version(d.Digest)
 		plugins = append(plugins, api.Plugin{
 			Plugin: name, SHA256: d.Digest, Deployed: api.Time(v.Time), Client: v.Client, Versions: len(d.History), Hosts: hosts[name].versions(), Trial: trial,
+			Error: hosts[name].fault(queues),
 		})
 	}
 	return plugins, nil

@@ -137,7 +137,7 @@ func (a *Admin) checkUnused(ctx context.Context, q *broker.QueueInfo, override s
 	for _, h := range hosts {
 		for _, m := range h.Monitors {
 			if broker.ParsePath(m.Queue).Entity == q.Name {
-				return broker.ErrQueueInUse.With("host %s serves queue %q with plugin %q; stop the host or remove the queue from its config file first", h.Name, m.Queue, m.Plugin).
+				return broker.ErrQueueInUse.With("host %s serves queue %q; first remove plugin %q from its config file and reload the host (SIGHUP), or stop the host", h.Name, m.Queue, m.Plugin).
 					WithHint(", or %s", override)
 			}
 		}

@@ -67,7 +67,8 @@ type Plugin struct {
 	Client   string        `json:"client"`
 	Versions int           `json:"versions"`
 	Hosts    []HostVersion `json:"plugin_hosts"`
-	Trial    *Trial        `json:"trial"` // null without a current or aborted trial
+	Trial    *Trial        `json:"trial"`      // null without a current or aborted trial
+	Error    string        `json:"last_error"` // why some host cannot handle its messages; "" if all can
 }
 
 // Trial is a canary or shadow deployment with its counts.

@@ -1,6 +1,8 @@
 package plugincmd
 
 import (
+	"cmp"
+
 	"github.com/spf13/cobra"
 
 	"parley/api"
@@ -28,7 +30,7 @@ func (g commands) list() *cobra.Command {
 					}
 				}
 				p.Row(plugin, plugin.Plugin, broker.ShortDigest(plugin.SHA256), plugin.Deployed.Time(), plugin.Client, plugin.Versions,
-					hostsText(plugin.Hosts, plugin.SHA256), plugin.Trial.Text(), rejection)
+					hostsText(plugin.Hosts, plugin.SHA256), plugin.Trial.Text(), cmp.Or(rejection, plugin.Error))
 			}
 			return p.End("no plugins in namespace " + c.Opt.Namespace)
 		}),

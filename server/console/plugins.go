@@ -18,7 +18,7 @@ type pluginRow struct {
 	api.Plugin
 	Queues            []string
 	Running           string // the deployed version, or else the one that the hosts run
-	Committed, Failed int64  // since the hosts started
+	Committed, Failed int64  // since each host began to serve the plugin
 	Rejected          bool   // by some host
 }
 
@@ -82,6 +82,7 @@ type pluginPage struct {
 	Detail             api.PluginDetail
 	Charts             []view.Chart
 	Workers, Instances int // of all hosts
+	MaxWorkers         int // of all hosts together; each reports the same limit, unless their config files differ
 	Memory             int64
 }
 
@@ -112,6 +113,7 @@ func showPlugin(v *visit) error {
 	p.Charts = view.PluginCharts(&p.Detail)
 	for _, h := range p.Detail.Hosts {
 		p.Workers, p.Instances, p.Memory = p.Workers+h.Workers, p.Instances+h.Instances, p.Memory+h.Memory
+		p.MaxWorkers = max(p.MaxWorkers, h.MaxWorkers)
 	}
 	return v.render("plugin", "plugins", name, p)
 }

@@ -12,7 +12,9 @@ from concurrent.futures import ThreadPoolExecutor
 from datetime import datetime
 from typing import TypedDict
 
-from parley_client import AsyncClient, Client, Message, errors
+from exceptiongroup import ExceptionGroup
+
+from parley_client import AsyncClient, Client, Message, Postpone, errors
 
 parley = Client()
 
@@ -92,12 +94,70 @@ class Edges(unittest.TestCase):
             pool.submit(parley.work, "short-locks", compute, stop=stop).result()
         self.assertEqual(job.state()["result"], 1)
 
+    def failure_of(self, error: BaseException, handle_signals: bool = True) -> str:
+        async def fail(_: Message) -> None:
+            raise error
+
+        async def main() -> str:
+            async with AsyncClient() as client:
+                job = await client.start_job("one-try", None)
+                working = asyncio.create_task(client.work("one-try", fail, handle_signals=handle_signals))
+                with self.assertRaises(errors.JobFailed) as caught:
+                    await job.result(30)
+                self.assertFalse(working.done())
+                return str(caught.exception)
+
+        try:
+            return asyncio.run(main())
+        except (SystemExit, KeyboardInterrupt) as escaped:
+            return f"the loop ended with {escaped!r}"
+
+    def test_no_exception_of_a_handler_ends_the_event_loop(self) -> None:
+        for kind in SystemExit, KeyboardInterrupt, GeneratorExit, asyncio.CancelledError, BaseException:
+            with self.subTest(kind):
+                self.assertIn(f"HandlerError: {kind.__name__}", self.failure_of(kind(3)))
+
+    def test_ctrl_c_ends_a_worker_that_does_not_handle_signals(self) -> None:
+        self.assertEqual(self.failure_of(KeyboardInterrupt(), handle_signals=False), "the loop ended with KeyboardInterrupt()")
+
+    def test_a_jobs_error_has_the_members_of_an_exception_group(self) -> None:
+        group = ExceptionGroup("all failed", [ValueError("first"), ExceptionGroup("inner", [OSError("second")])])
+        self.assertRegex(self.failure_of(group), "all failed.*ValueError: first; .*inner.*OSError: second")
+
+    def test_a_stopping_worker_does_not_receive_the_message_that_it_releases(self) -> None:
+        stop = threading.Event()
+
+        def wait(message: Message) -> None:
+            time.sleep(0.1)  # for the next poll to open
+            stop.set()
+            message.cancelled.wait()
+
+        job = parley.start_job("released", None)
+        parley.work("released", wait, 2, stop=stop, drain_timeout=0)
+        self.assertEqual(job.state()["attempts"], 1)
+
+        async def main() -> None:  # asyncio.run then cancels the worker and its handler at once
+            started = asyncio.Event()
+
+            async def hang(_: Message) -> None:
+                started.set()
+                await asyncio.Event().wait()
+
+            working = asyncio.create_task(AsyncClient().work("released", hang, 2))
+            await started.wait()
+            await asyncio.sleep(0.1)
+            self.assertFalse(working.done())
+
+        asyncio.run(main())
+        self.assertEqual(job.state()["attempts"], 2)
+
     def test_mistakes_are_rejected_before_any_request(self) -> None:
         async def asynchronous(_: Message) -> None: ...
 
         self.assertRaisesRegex(TypeError, "AsyncClient", parley.work, "edges", asynchronous)
         self.assertRaisesRegex(ValueError, "time zone", parley.send, "edges", 1, scheduled_time=datetime(2100, 1, 1))
         self.assertRaisesRegex(ValueError, "JSON", parley.send, "edges", float("nan"))
+        self.assertRaisesRegex(ValueError, "delay must be at most 292 years", Postpone, 1e12)
         self.assertRaisesRegex(ValueError, "PARLEY_URL", Client, "localhost:8080")
         self.assertRaisesRegex(ValueError, "PARLEY_TOKEN", Client, token="")
 

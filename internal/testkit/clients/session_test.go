@@ -70,7 +70,8 @@ func TestClients(t *testing.T) {
 		t.Run(language+"/edges", func(t *testing.T) {
 			t.Parallel()
 			own := apitest.NewNamespace(t, redistest.Shared(t).URL(), redistest.Namespace(t))
-			host := own.Serve(anyPort + `queues: [{name: edges}, {name: edge-jobs, jobs: {}}, {name: short-locks, jobs: {}, lock_duration: 3s}]`)
+			host := own.Serve(anyPort + `queues: [{name: edges}, {name: edge-jobs, jobs: {}}, {name: short-locks, jobs: {}, lock_duration: 3s},
+  {name: one-try, jobs: {}, max_delivery_count: 1, max_message_size: 1KiB}, {name: released, jobs: {}}]`)
 			run(t, folder, []string{"PARLEY_URL=" + host.URL, "PARLEY_TOKEN=" + own.Token}, append([]string{"timeout", "120"}, command...)...)
 		})
 	}

@@ -139,7 +139,7 @@ class AsyncClient:
         handle_signals: bool = True,
     ) -> None:
         """Handles messages in up to concurrency tasks, until SIGTERM, SIGINT or its own cancellation. Otherwise it is like Client.work."""
-        runner = TaskRunner(handler)
+        runner = TaskRunner(handler, handle_signals)
         worker = Worker(self._settings, queue, runner.run, concurrency, drain_timeout)
         done = asyncio.wrap_future(worker.done)
         with drain_on_signals(worker, handle_signals):

@@ -63,9 +63,15 @@ class ThreadRunner:
         return result
 
 
+class _Exit(Exception):
+    """Carries a SystemExit or KeyboardInterrupt, with which a task would end the event loop."""
+
+
 class TaskRunner:
-    def __init__(self, handler: Callable[[Message[Any]], Awaitable[object]]) -> None:
+    def __init__(self, handler: Callable[[Message[Any]], Awaitable[object]], handles_signals: bool) -> None:
         _reject_generator(handler)
+        # Unless the worker handles SIGINT, Ctrl-C raises KeyboardInterrupt in the code that is running, which may be a handler.
+        self._exits = (SystemExit, KeyboardInterrupt) if handles_signals else (SystemExit,)
         self._handler = handler
         self._loop = asyncio.get_running_loop()
         self._context = contextvars.copy_context()
@@ -94,12 +100,17 @@ class TaskRunner:
             attempt.lock.interrupted.set()
         try:
             result = task.result()
+        except _Exit as carrier:
+            attempt.raised(carrier.args[0])
         except BaseException as error:
             attempt.raised(error)
         else:
             attempt.returned(result)
 
     async def _call(self, message: Message[Any]) -> object:
-        with in_trace_of(message.properties):
-            result = self._handler(message)
-            return await result if inspect.isawaitable(result) else result
+        try:
+            with in_trace_of(message.properties):
+                result = self._handler(message)
+                return await result if inspect.isawaitable(result) else result
+        except self._exits as error:
+            raise _Exit(error) from None

@@ -5,6 +5,8 @@ from datetime import timedelta
 Duration = float | timedelta
 """Seconds, or a timedelta."""
 
+_LONGEST_DURATION = 292 * 365 * 86_400  # the host counts nanoseconds in 64 bits
+
 
 def seconds(name: str, value: Duration) -> float:
     number = value.total_seconds() if isinstance(value, timedelta) else value
@@ -15,7 +17,9 @@ def seconds(name: str, value: Duration) -> float:
 
 def duration_text(name: str, value: Duration) -> str:
     """Writes a duration as both the API and PostgreSQL read it."""
-    return f"{math.ceil(1000 * seconds(name, value))}ms"
+    if (number := seconds(name, value)) > _LONGEST_DURATION:
+        raise ValueError(f"{name} must be at most 292 years, and a number counts seconds; got {value!r}")
+    return f"{math.ceil(1000 * number)}ms"
 
 
 def backoff(failures: int) -> float:

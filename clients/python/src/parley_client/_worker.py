@@ -53,7 +53,13 @@ class Attempt:
             return self.lock.dead_letter(error.reason, error.description)
         if isinstance(error, Postpone):
             return {"lock_token": self.lock.token, "action": "postpone", "delay": error._delay_text, "description": clip(error.description)}
-        return self.lock.abandon(f"{type(error).__name__}: {error}")
+        return self.lock.abandon(_error_text(error))
+
+
+def _error_text(error: BaseException) -> str:
+    members = getattr(error, "exceptions", None)  # of an ExceptionGroup, or of its backport to Python 3.10
+    inner = f" [{'; '.join(map(_error_text, members))}]" if isinstance(members, tuple) else ""
+    return f"{type(error).__name__}: {error}{inner}"
 
 
 class Worker:
@@ -71,6 +77,7 @@ class Worker:
         self._locks = Locks(self._transport, queue, self._path + "/settle")
         self._changes = self._locks.changes
         self._loop: asyncio.AbstractEventLoop | None = None
+        self._receiving: asyncio.Task[None]
         self._running = 0
         self._polled_at = 0.0
         self._is_polling = False
@@ -90,6 +97,9 @@ class Worker:
         was_interrupted = lock.interrupted.is_set()  # then the handler may have returned with its work half done
 
         def settle() -> None:
+            if self._is_stopping and self._is_polling:  # the last poll would receive the message again, or the next of its session
+                self._receiving.add_done_callback(lambda _: settle())
+                return
             self._running -= 1
             self._locks.settle(lock, lock.release() if was_interrupted else settlement)
 
@@ -110,7 +120,7 @@ class Worker:
 
     async def _main(self) -> None:
         self._loop = asyncio.get_running_loop()
-        receiving = asyncio.create_task(self._receive())
+        receiving = self._receiving = asyncio.create_task(self._receive())
         tasks = [receiving, asyncio.create_task(self._locks.send_due()), asyncio.create_task(self._locks.schedule_renewals())]
         for task in tasks:
             task.add_done_callback(lambda _: self._changes.notify())
@@ -125,8 +135,8 @@ class Worker:
             await self._changes.until(lambda: self._is_stopping or failure())
             self._is_stopping = True
             await _at_most(self._polled_at + _IDLE_POLL_AGE - time.monotonic(), self._changes.until(receiving.done))
-            if self._is_polling:
-                receiving.cancel()
+            while self._is_polling and receiving.cancel():  # httpx can swallow a cancellation
+                await asyncio.wait([receiving], timeout=0.1)
             await _at_most(self._drain_timeout, self._changes.until(lambda: is_drained() or self._is_impatient or failure()))
             self._locks.interrupt_all()
             await _at_most(_INTERRUPT_GRACE, self._changes.until(is_drained))
@@ -135,7 +145,7 @@ class Worker:
             if left := len(self._locks.held):
                 log.warning("%s: %d unfinished messages will be delivered again when their locks expire", self.queue, left)
         finally:
-            while pending := [task for task in tasks if task.cancel()]:  # httpx can swallow a cancellation
+            while pending := [task for task in tasks if task.cancel()]:
                 await asyncio.wait(pending, timeout=0.1)
             await self._transport.close()
 

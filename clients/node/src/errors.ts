@@ -75,13 +75,20 @@ export function requestedSettlement(thrown: unknown): Settlement | undefined {
   return (thrown as { [settlementKey]?: Settlement } | null | undefined)?.[settlementKey];
 }
 
-/** The text of any thrown value, with that of its cause: fetch, for one, says only "fetch failed". */
+/** The text of any thrown value, with those of its cause and an AggregateError's members: fetch, for one, says only "fetch failed". */
 export function errorText(thrown: unknown): string {
   try {
-    const text = String(thrown);
-    const cause = thrown instanceof Error && thrown.cause instanceof Error ? ` (${thrown.cause})` : "";
-    return clip(text === "[object Object]" ? JSON.stringify(thrown) : text + cause);
+    return clip(nestedText(thrown, 3));
   } catch {
     return "the handler threw a value that has no text";
   }
+}
+
+/** The limits of depth and width end a cycle. */
+function nestedText(thrown: unknown, depth: number): string {
+  const text = String(thrown);
+  if (text === "[object Object]") return JSON.stringify(thrown);
+  const inner: unknown[] = thrown instanceof AggregateError ? thrown.errors.slice(0, 20) : [];
+  if (thrown instanceof Error && thrown.cause instanceof Error) inner.push(thrown.cause);
+  return inner.length > 0 && depth > 0 ? `${text} (${inner.map((each) => nestedText(each, depth - 1)).join("; ")})` : text;
 }

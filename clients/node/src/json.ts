@@ -18,16 +18,29 @@ export function parse(text: string): unknown {
   return JSON.parse(marked, (_, value) => (typeof value === "string" && value.startsWith(mark) ? BigInt(value.slice(mark.length)) : value));
 }
 
-/** JSON.stringify, except that it writes a bigint as an integer, and rejects a value that has no JSON. */
+/** Rejects what JSON.stringify would silently write as {} or null. `member` is `original` after its toJSON. */
+function rejectLossy(original: unknown, member: unknown): void {
+  if (member instanceof Map) throw new TypeError("a Map cannot be written as JSON; convert it with Object.fromEntries");
+  if (member instanceof Set) throw new TypeError("a Set cannot be written as JSON; convert it to an array");
+  if (typeof member === "number" ? !Number.isFinite(member) : member === null && original instanceof Date)
+    throw new TypeError(`${member ?? original} cannot be written as JSON; use null or a string`);
+}
+
+/**
+ * JSON.stringify, except that it rejects a value that has no JSON, and writes a bigint as an integer. A number that parse would take for a
+ * bigint gets an exponent.
+ */
 export function stringify(value: unknown): string {
   let mark = "";
-  const text = JSON.stringify(value, (_, member) => {
-    if (typeof member !== "bigint") return member;
+  const text = JSON.stringify(value, function (this: Record<string, unknown>, key, member) {
+    rejectLossy(member === null ? this[key] : member, member);
+    const isLarge = Number.isInteger(member) && !Number.isSafeInteger(member);
+    if (typeof member !== "bigint" && !isLarge) return member;
     mark ||= crypto.randomUUID();
-    return mark + member;
+    return mark + (isLarge ? member.toExponential() : member);
   });
   if (text === undefined) throw new TypeError(`a value of type ${typeof value} cannot be written as JSON; use null for none`);
-  return mark ? text.replace(new RegExp(`"${mark}(-?\\d+)"`, "g"), "$1") : text;
+  return mark ? text.replace(new RegExp(`"${mark}([^"]+)"`, "g"), "$1") : text;
 }
 
 /** stringify where no content type can tell bytes from JSON. It would write them as an object. */

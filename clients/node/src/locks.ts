@@ -1,4 +1,4 @@
-import { errorText, isDenied, isTransient, ParleyError, problemError, type Settlement } from "./errors.js";
+import { isDenied, isTransient, ParleyError, problemError, type Settlement } from "./errors.js";
 import { backoff, Changes, nextTurn, now, sleep } from "./time.js";
 import type { Transport } from "./transport.js";
 import { Watchdog } from "./watchdog.js";
@@ -242,10 +242,9 @@ export class Locks {
       this.report(error);
       // A retry would do the work again and get a result that is as large.
       const isTooLarge = item.result !== undefined && error.status === 413;
-      const description = errorText(error);
       lock.settlement = isTooLarge
-        ? { action: "dead-letter", reason: "JobDataSizeExceeded", description }
-        : { action: "abandon", description };
+        ? { action: "dead-letter", reason: "JobDataSizeExceeded", description: error.message.replace(`${error.code}: `, "") }
+        : { action: "abandon", description: error.message };
     }
   }
 

@@ -8,9 +8,13 @@ export function checkMilliseconds(name: string, ms: number): number {
   return ms;
 }
 
+/** The host counts nanoseconds in 64 bits. */
+const longestDuration = 292 * 365 * 86_400_000;
+
 /** Writes milliseconds as both the API and PostgreSQL read them. */
 export function duration(name: string, ms: number): string {
-  return `${Math.ceil(checkMilliseconds(name, ms))}ms`;
+  if (checkMilliseconds(name, ms) > longestDuration) throw new TypeError(`${name} must be at most 292 years, in milliseconds; got ${ms}`);
+  return `${Math.ceil(ms)}ms`;
 }
 
 /** The pause after so many failures in a row: 100 ms doubling to 5 s, less a jitter of up to half. */

@@ -39,6 +39,7 @@ export class Worker {
   readonly #stopping = new AbortController();
   readonly #impatient = new AbortController();
   readonly #poll = new AbortController();
+  #receiving: Promise<void> | undefined;
   #polledAt = 0;
   #running = 0;
   #fatal: unknown;
@@ -96,6 +97,7 @@ export class Worker {
   async #run(drainTimeout: number): Promise<void> {
     const { changes } = this.#locks;
     const receiving = this.#receive().catch((error) => this.#fail(error));
+    this.#receiving = receiving;
     await changes.until(() => this.#stopping.signal.aborted);
     const drained = receiving.then(() => changes.until(() => this.#running === 0 && this.#locks.size === 0));
     const pollEnded = atMost(this.#polledAt + idlePollAge - now(), receiving).then(() => this.#poll.abort());
@@ -179,9 +181,12 @@ export class Worker {
       if (!lock.interruption && (!requested || !message)) this.#report(error, message);
       settlement = requested ?? { action: "abandon", description: errorText(error) };
     }
-    this.#running--;
     // An interrupted handler may return with its work half done.
-    this.#locks.settle(lock, lock.interruption ? { action: "release" } : settlement);
+    if (lock.interruption) settlement = { action: "release" };
+    // The last poll would receive the message again, or the next of its session.
+    if (this.#stopping.signal.aborted) await this.#receiving;
+    this.#running--;
+    this.#locks.settle(lock, settlement);
     this.#locks.changes.notify();
   }
 

@@ -1,11 +1,11 @@
-// What only Node can get wrong. TestClients in internal/testkit/clients runs it against a host with the queues edges, edge-jobs and short-locks.
+// What only Node can get wrong. TestClients in internal/testkit/clients runs it against a host that has its queues.
 import assert from "node:assert/strict";
 import { spawn } from "node:child_process";
 import { getEventListeners, once } from "node:events";
 import { test } from "node:test";
 import { inspect } from "node:util";
 import { build } from "esbuild";
-import { Client, enqueue, ParleyError } from "parley-client";
+import { Client, enqueue, ParleyError, Postpone } from "parley-client";
 import pg from "pg";
 
 const parley = new Client();
@@ -45,6 +45,62 @@ test("large integers are told from text and from fractions", async () => {
   ];
   await parley.send("edges", body);
   assert.deepEqual(await nextBody(parley), body);
+});
+
+test("a large number stays a number", async () => {
+  const numbers = { f: 1e20, negative: -(2 ** 53), exact: 2 ** 63 + 2048, big: 2n ** 62n };
+  const job = await parley.startJob("one-try", numbers, { properties: numbers });
+  const worker = parley.work("one-try", ({ body, properties: { f, negative, exact, big } }) => [body, { f, negative, exact, big }]);
+  assert.deepEqual(await job.result().finally(() => worker.close()), [numbers, numbers]);
+});
+
+async function failureOf(handler: Parameters<Client["work"]>[1]): Promise<string> {
+  const job = await parley.startJob("one-try", null);
+  const worker = parley.work("one-try", handler, { onError: () => {} });
+  const text = await job.result().then(() => "no failure", String);
+  await worker.close();
+  return text;
+}
+
+test("a value that JSON would lose is rejected", async () => {
+  for (const [value, want] of [
+    [new Map([[1, 2]]), /a Map .*Object.fromEntries/],
+    [new Set([1]), /a Set .*array/],
+    [Number.NaN, /NaN .*null or a string/],
+    [-1 / 0, /-Infinity .*null or a string/],
+    [new Date("never"), /Invalid Date .*null or a string/],
+  ] as const) {
+    await assert.rejects(parley.send("edges", { nested: [value] }), want);
+    await assert.rejects(parley.job("edge-jobs", "any").signal("go", value), want);
+    assert.match(await failureOf(() => value), want);
+    assert.match(await failureOf(({ progress }) => progress(value)), want);
+  }
+});
+
+test("a job's error has the inner errors of an AggregateError", async () => {
+  const all = new AggregateError([new RangeError("first"), new Error("second", { cause: new AggregateError(["third"]) })], "all failed");
+  all.errors.push(all);
+  assert.match(await failureOf(() => Promise.reject(all)), /all failed \(RangeError: first; Error: second \(AggregateError \(third\)\)/);
+});
+
+test("errors name the limit, and their code once", async () => {
+  assert.match(await failureOf(() => "x".repeat(2000)), /has failed: JobDataSizeExceeded: (?!.*(ParleyError|JobDataSizeExceeded))\w/);
+  assert.throws(() => new Postpone(1e15), /delay must be at most 292 years/);
+  await assert.rejects(parley.send("edges", 1, { timeToLive: 1e21 }), /timeToLive must be at most 292 years/);
+});
+
+test("a stopping worker does not receive the message that it releases", async () => {
+  const job = await parley.startJob("released", null);
+  const worker = parley.work(
+    "released",
+    async ({ signal }) => {
+      setTimeout(() => worker.close(), 100); // while the next poll is open
+      await once(signal, "abort");
+    },
+    { concurrency: 2, drainTimeout: 0 },
+  );
+  await worker.done;
+  assert.equal((await job.state()).attempts, 1);
 });
 
 test("mistakes are rejected before any request", async () => {

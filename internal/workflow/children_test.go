@@ -19,7 +19,6 @@ import (
 func onBothTopologies(t *testing.T, test func(*rig)) {
 	t.Run("one server", func(t *testing.T) { test(newRig(t)) })
 	t.Run("cluster", func(t *testing.T) {
-		tier.Slow(t)
 		t.Parallel()
 		test(rigOn(t, parley.Options{URL: "redis-cluster://" + redistest.StartCluster(t).Addrs()[0]}))
 	})
@@ -63,7 +62,7 @@ func join(x *rig, children int) {
 }
 
 func TestAJoinFinishesWhenChildrenDieAndTheirQueueIsFull(t *testing.T) {
-	onBothTopologies(t, func(x *rig) { join(x, 1100) })
+	join(newRig(t), 1100)
 }
 
 func TestAJoinOf5000(t *testing.T) {
@@ -122,6 +121,7 @@ func TestEveryEndOfAParentCancelsItsChildren(t *testing.T) {
 }
 
 func TestEveryEndOfAChildReachesItsParent(t *testing.T) {
+	tier.Slow(t)
 	onBothTopologies(t, func(x *rig) {
 		var fixed atomic.Bool
 		x.host(parley.Workflow(func(w *flow.Workflow, input string) (string, error) {

@@ -176,8 +176,8 @@ chaos: tools ## load under 40 kinds of faults, 40 s each, with a checker; CHAOS 
 	go run ./internal/testkit/chaos $(CHAOS)
 
 bench: tools ## the table of speeds against peers; BENCH passes flags, such as BENCH="-o json"
-	@.ci/tools clang wasm-ld nats-server
-	cd bench && go run . $(BENCH)
+	@.ci/tools clang wasm-ld nats-server nats2.14
+	cd bench && go run . -nats-servers nats-server,/opt/nats-2.14/bin/nats-server $(BENCH)
 
 bench-postgres: tools ## the rows that compare Parley with River on a private PostgreSQL
 	@.ci/tools postgresql

@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"html"
 	"os"
-	"slices"
 	"strings"
 
 	"parley/bench/contenders"
@@ -78,8 +77,10 @@ func (p panel) draw(svg *strings.Builder, workloads []summary, y int) int {
 	var ran []summary
 	highest := 0.0
 	for _, b := range p.bars {
-		if i := slices.IndexFunc(workloads, func(s summary) bool { return s.Name == b.workload && s.Median > 0 }); i >= 0 {
-			labels, ran, highest = append(labels, b.label), append(ran, workloads[i]), max(highest, workloads[i].Highest)
+		for _, s := range workloads {
+			if name, version, _ := strings.Cut(s.Name, ":"); name == b.workload && s.Median > 0 {
+				labels, ran, highest = append(labels, strings.TrimSpace(b.label+" "+version)), append(ran, s), max(highest, s.Highest)
+			}
 		}
 	}
 	if len(ran) == 0 {

@@ -1,7 +1,8 @@
 // Command bench measures Parley beside its peers and beside bare Redis commands,
 // in one run on one machine against one private redis-server.
 //
-//	go run . [-rounds 5] [-o text|json] [-rows plain,send,...|all] [-messages N] [-aof everysec|always|off] [-redis-server PATH]
+//	go run . [-rounds 5] [-o text|json] [-rows plain,send,...|all] [-messages N] [-aof everysec|always|off]
+//		[-redis-server PATH] [-nats-servers PATH,...]
 //
 // It exits 0 when every measurement ran and lost nothing, whatever the ratios;
 // with -check also only when every target that was run is met. It exits 1
@@ -23,6 +24,7 @@ import (
 	"os/signal"
 	"runtime"
 	"slices"
+	"strings"
 	"syscall"
 	"time"
 
@@ -34,17 +36,18 @@ import (
 var errTargets = errors.New("a target is not met")
 
 type options struct {
-	rounds      int           // how often each workload is measured
-	messages    int           // of a measurement at full speed
-	output      string        // text or json
-	redisServer string        // path of the server's binary
-	aof         string        // appendfsync, or off
-	profiles    string        // folder for profiles; "": none
-	chart       string        // path of an SVG file to write; "": none
-	from        string        // path of a JSON report to print in place of measuring
-	limit       time.Duration // of each step of a measurement
-	check       bool          // exit 1 when a target is not met
-	rows        []row         // what is compared
+	rounds      int               // how often each workload is measured
+	messages    int               // of a measurement at full speed
+	output      string            // text or json
+	redisServer string            // path of the server's binary
+	aof         string            // appendfsync, or off
+	profiles    string            // folder for profiles; "": none
+	chart       string            // path of an SVG file to write; "": none
+	from        string            // path of a JSON report to print in place of measuring
+	limit       time.Duration     // of each step of a measurement
+	check       bool              // exit 1 when a target is not met
+	rows        []row             // what is compared
+	natsServers []contenders.NATS // each is a contender of its own
 }
 
 // main ends with the code that stands above.
@@ -74,6 +77,7 @@ func parse(args []string) (options, error) {
 	flags.IntVar(&o.messages, "messages", 100_000, "messages a measurement at full speed; slower contenders get a share")
 	flags.StringVar(&o.output, "o", "text", "text or json")
 	flags.StringVar(&o.redisServer, "redis-server", "redis-server", "the server's binary")
+	natsServers := flags.String("nats-servers", "", "comma-separated nats-server binaries, each a contender of its own (default: the installed one)")
 	flags.StringVar(&o.aof, "aof", "everysec", "Redis persistence: everysec, always or off")
 	flags.DurationVar(&o.limit, "limit", 5*time.Minute, "time limit of each step of a measurement")
 	flags.StringVar(&o.profiles, "profiles", "", "folder for a CPU profile and command statistics of each workload's last round")
@@ -95,6 +99,9 @@ func parse(args []string) (options, error) {
 		return options{}, fmt.Errorf("-aof: %q is not everysec, always or off", o.aof)
 	}
 	var err error
+	if o.natsServers, err = contenders.FindNATS(strings.FieldsFunc(*natsServers, func(r rune) bool { return r == ',' })...); err != nil {
+		return options{}, fmt.Errorf("-nats-servers: %w", err)
+	}
 	o.rows, err = chooseRows(*rows)
 	return o, err
 }
@@ -140,19 +147,33 @@ func measureAll(ctx context.Context, o options, progress io.Writer) (_ report, e
 	}
 	defer func() { err = errors.Join(err, server.Stop(), node.Close(), guests.Close()) }()
 
-	works := slices.Concat(contenders.Peers(o.messages, node), contenders.Parley(o.messages, guests), contenders.Postgres(o.messages, guests),
-		contenders.TypeScript(o.messages, guests, node), contenders.Jobs(o.messages, node), contenders.Steady(o.messages, guests), contenders.Sweep(o.messages, node),
-		contenders.Workflows(o.messages, guests), contenders.NodeClient(o.messages, node), contenders.ScaleOut(o.messages, guests, o.redisServer, measure.AOF(o.aof)...))
-	names := needed(o.rows)
-	works = slices.DeleteFunc(works, func(w measure.Workload) bool { return !names[w.Name] })
-	for i := range works {
-		works[i].Profile = o.profiles
-	}
+	o.rows = rowsForEach(o.natsServers, o.rows)
+	works := workloads(o, node, guests)
 	results, missing, err := rounds{server, o.rounds, o.limit, progress}.run(ctx, works)
 	if err != nil {
 		return report{}, err
 	}
 	return build(o, server.Version, works, results, missing), nil
+}
+
+// workloads returns each workload that the rows name, once.
+func workloads(o options, node *contenders.Node, guests *contenders.Guests) (works []measure.Workload) {
+	wanted := needed(o.rows)
+	for _, nats := range o.natsServers {
+		for _, work := range slices.Concat(
+			contenders.Peers(o.messages, node, nats), contenders.Parley(o.messages, guests), contenders.Postgres(o.messages, guests),
+			contenders.TypeScript(o.messages, guests, node), contenders.Jobs(o.messages, node), contenders.Steady(o.messages, guests, nats),
+			contenders.Sweep(o.messages, node, nats), contenders.Workflows(o.messages, guests), contenders.NodeClient(o.messages, node),
+			contenders.ScaleOut(o.messages, guests, o.redisServer, measure.AOF(o.aof)...),
+		) {
+			work.Name, work.Profile = nats.Label(work.Name), o.profiles
+			if wanted[work.Name] {
+				works = append(works, work)
+				delete(wanted, work.Name)
+			}
+		}
+	}
+	return works
 }
 
 // build makes the report from the results of all rounds.

@@ -111,7 +111,7 @@ var allRows = append([]row{
 
 // sweepRows shows each peer at each level of concurrency.
 func sweepRows() (rows []row) {
-	for _, work := range contenders.Sweep(1, nil) {
+	for _, work := range contenders.Sweep(1, nil, contenders.NATS{}) {
 		rows = append(rows, row{flag: "sweep", work: work.Name, ours: work.Name})
 	}
 	return rows
@@ -137,6 +137,20 @@ func chooseRows(list string) ([]row, error) {
 		}
 	}
 	return slices.DeleteFunc(slices.Clone(allRows), func(r row) bool { return !slices.Contains(chosen, r.flag) }), nil
+}
+
+// rowsForEach repeats the rows that name JetStream for each server.
+func rowsForEach(servers []contenders.NATS, rows []row) (all []row) {
+	for _, r := range rows {
+		for _, server := range servers {
+			labeled := r
+			labeled.ours, labeled.theirs = server.Label(r.ours), server.Label(r.theirs)
+			if !slices.Contains(all, labeled) {
+				all = append(all, labeled)
+			}
+		}
+	}
+	return all
 }
 
 // needed returns the names of all workloads that rows speak of.

@@ -61,8 +61,8 @@ const (
 
 // Peers returns the workloads that Parley is measured against, for so many
 // messages at full speed.
-func Peers(messages int, node *Node) []measure.Workload {
-	return slices.Concat(bareWorkloads(messages), barePublishers(messages), peerWorkloads(messages, node))
+func Peers(messages int, node *Node, nats NATS) []measure.Workload {
+	return slices.Concat(bareWorkloads(messages), barePublishers(messages), peerWorkloads(messages, node, nats))
 }
 
 // share is a part of the messages, leastMessages at least.
@@ -114,7 +114,7 @@ func barePublishers(messages int) (all []measure.Workload) {
 }
 
 // peerWorkloads are the same work with other libraries.
-func peerWorkloads(messages int, node *Node) []measure.Workload {
+func peerWorkloads(messages int, node *Node, nats NATS) []measure.Workload {
 	return []measure.Workload{
 		asynqWorkload(messages, asynqConcurrency),
 		{
@@ -132,7 +132,7 @@ func peerWorkloads(messages int, node *Node) []measure.Workload {
 		},
 		asynqHTTPWorkload(messages),
 		asynqAPIWorkload(messages),
-		jetstreamWorkload(messages, jetstreamPrefetch),
+		jetstreamWorkload(messages, nats, jetstreamPrefetch),
 		watermillWorkload(messages, watermillSubscribers),
 		bullmqWorkload(messages, node, bullmqConcurrency),
 		groupmqWorkload(messages, node, groupmqConcurrency),

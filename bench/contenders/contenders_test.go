@@ -25,10 +25,19 @@ func startServer(t *testing.T) *measure.Server {
 	return server
 }
 
+func installedNATS(t *testing.T) NATS {
+	t.Helper()
+	servers, err := FindNATS()
+	if err != nil {
+		t.Fatal(err)
+	}
+	return servers[0]
+}
+
 // TestPeersRun leaves out what is downloaded from the network.
 func TestPeersRun(t *testing.T) {
 	server := startServer(t)
-	for _, work := range Peers(500, &Node{}) {
+	for _, work := range Peers(500, &Node{}, installedNATS(t)) {
 		if work.Name == BullMQDrain || work.Name == GroupMQDrain {
 			continue
 		}
@@ -90,7 +99,7 @@ func TestALostMessageFailsEachDrain(t *testing.T) {
 
 func workload(t *testing.T, name string) measure.Workload {
 	t.Helper()
-	for _, work := range Peers(100, &Node{}) {
+	for _, work := range Peers(100, &Node{}, NATS{}) {
 		if work.Name == name {
 			return work
 		}
@@ -102,7 +111,7 @@ func workload(t *testing.T, name string) measure.Workload {
 func TestSteadyAndClusterRun(t *testing.T) {
 	server, guests := startServer(t), &Guests{}
 	t.Cleanup(func() { _ = guests.Close() })
-	for _, work := range append(Steady(1000, guests)[:3], ScaleOut(100, guests, "redis-server")[1]) {
+	for _, work := range append(Steady(1000, guests, installedNATS(t))[:3], ScaleOut(100, guests, "redis-server")[1]) {
 		t.Run(work.Name, func(t *testing.T) {
 			result, err := measure.Run(t.Context(), server, work, time.Minute)
 			if err != nil {

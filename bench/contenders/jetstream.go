@@ -28,8 +28,8 @@ type jetStream struct {
 	prefetch   int
 }
 
-func openJetStream(ctx context.Context, prefetch int) (*jetStream, error) {
-	server, err := startNATS(ctx)
+func openJetStream(ctx context.Context, binary NATS, prefetch int) (*jetStream, error) {
+	server, err := binary.start(ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -89,13 +89,13 @@ type jetstreamDrain struct {
 	count *measure.Count
 }
 
-func jetstreamWorkload(messages, prefetch int) measure.Workload {
+func jetstreamWorkload(messages int, server NATS, prefetch int) measure.Workload {
 	return measure.Workload{
 		Name: JetStream, Kind: measure.Rate, Count: messages,
 		Does: fmt.Sprintf("NATS JetStream %s, work queue, file store with its default sync interval, pull consumer with Consume and %d messages in flight, "+
-			"native handler that acks asynchronously; until the stream is empty; server CPU is that of nats-server", natsVersion(), prefetch),
+			"native handler that acks asynchronously; until the stream is empty; server CPU is that of nats-server", server.version, prefetch),
 		Open: func(ctx context.Context, _ string) (measure.Side, error) {
-			j, err := openJetStream(ctx, prefetch)
+			j, err := openJetStream(ctx, server, prefetch)
 			return &jetstreamDrain{jetStream: j}, err
 		},
 	}

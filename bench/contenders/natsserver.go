@@ -8,8 +8,8 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strings"
-	"sync"
 	"time"
 
 	"parley/bench/measure"
@@ -21,37 +21,56 @@ type natsServer struct {
 	process     *exec.Cmd
 }
 
-// natsBinary prefers the server on PATH. Debian installs its own outside a user's PATH.
-func natsBinary() (string, error) {
-	for _, name := range []string{"nats-server", "/usr/sbin/nats-server"} {
-		if path, err := exec.LookPath(name); err == nil {
-			return path, nil
+// NATS is one nats-server binary. Its zero value stands for a server that is not installed.
+type NATS struct{ binary, version string }
+
+// FindNATS asks each binary (a path, or a name on PATH) for its version. Without any, it returns the installed server.
+func FindNATS(binaries ...string) ([]NATS, error) {
+	if len(binaries) == 0 {
+		// Debian installs its server outside a user's PATH.
+		for _, name := range []string{"nats-server", "/usr/sbin/nats-server"} {
+			if _, err := exec.LookPath(name); err == nil {
+				return FindNATS(name)
+			}
 		}
+		return []NATS{{}}, nil
 	}
-	return "", fmt.Errorf("%w: nats-server is not installed", measure.ErrNotRun)
+	var servers []NATS
+	for _, binary := range binaries {
+		output, err := exec.Command(binary, "--version").Output()
+		if err != nil {
+			return nil, fmt.Errorf("run %q --version: %w", binary, err)
+		}
+		version, ok := strings.CutPrefix(strings.TrimSpace(string(output)), "nats-server: v")
+		if !ok {
+			return nil, fmt.Errorf("%s is not a nats-server: its version is %.80q", binary, output)
+		}
+		if slices.ContainsFunc(servers, func(s NATS) bool { return s.version == version }) {
+			return nil, fmt.Errorf("two servers have version %s; list each version once", version)
+		}
+		servers = append(servers, NATS{binary, version})
+	}
+	return servers, nil
 }
 
-// natsVersion is such as "v2.9.10", or "" when there is no server.
-var natsVersion = sync.OnceValue(func() string {
-	binary, err := natsBinary()
-	if err != nil {
-		return ""
+// Label appends the server's version to the name of a JetStream workload, as in jetstream:2.9.10. Other names are unchanged.
+func (n NATS) Label(workload string) string {
+	if n.version == "" || !strings.HasPrefix(workload, JetStream) {
+		return workload
 	}
-	output, _ := exec.Command(binary, "--version").Output()
-	return strings.TrimSpace(strings.TrimPrefix(string(output), "nats-server:"))
-})
+	return workload + ":" + n.version
+}
 
-func startNATS(ctx context.Context) (*natsServer, error) {
-	binary, err := natsBinary()
-	if err != nil {
-		return nil, err
+func (n NATS) start(ctx context.Context) (*natsServer, error) {
+	if n.binary == "" {
+		return nil, fmt.Errorf("%w: nats-server is not installed", measure.ErrNotRun)
 	}
 	folder, err := os.MkdirTemp("", "parley-nats-")
 	if err != nil {
 		return nil, err
 	}
 	s := &natsServer{folder: folder}
-	s.process = exec.Command(binary, "--addr", "127.0.0.1", "--port", "-1", "--ports_file_dir", folder, "--jetstream", "--store_dir", folder)
+	s.process = exec.Command(n.binary, "--addr", "127.0.0.1", "--port", "-1", "--ports_file_dir", folder, "--jetstream", "--store_dir", folder)
 	if err := s.process.Start(); err != nil {
 		return nil, errors.Join(err, os.RemoveAll(folder))
 	}

@@ -42,7 +42,7 @@ type steadyQueue interface {
 }
 
 // Steady returns the workloads with producers running.
-func Steady(messages int, guests *Guests) []measure.Workload {
+func Steady(messages int, guests *Guests, nats NATS) []measure.Workload {
 	work := func(name string, rate int, until string, open func(context.Context, string, *steady) (measure.Side, error)) measure.Workload {
 		return measure.Workload{
 			Name: name, Kind: measure.Latency, Count: share(messages, steadyShare*float64(rate)/steadyRate),
@@ -66,7 +66,7 @@ func Steady(messages int, guests *Guests) []measure.Workload {
 		return s, nil
 	}
 	openNATS := func(ctx context.Context, _ string, s *steady) (measure.Side, error) {
-		j, err := openJetStream(ctx, jetstreamPrefetch)
+		j, err := openJetStream(ctx, nats, jetstreamPrefetch)
 		s.steadyQueue = jetstreamSteady{j}
 		return struct {
 			*steady

@@ -31,7 +31,7 @@ func TestTriage(t *testing.T) {
 			t.Error(err)
 		}
 	})
-	for _, work := range append(Peers(100, &Node{}), parleyLarge(100, guests)...) {
+	for _, work := range append(Peers(100, &Node{}, NATS{}), parleyLarge(100, guests)...) {
 		if !slices.Contains([]string{AsynqTriage, ParleyTriage, ParleyTriageC, ParleyTriageNative, ParleyTriageNativeStd}, work.Name) {
 			continue
 		}

@@ -106,7 +106,7 @@ func (b *Budget) join(p *Plugin, member bool) {
 	for other := range b.plugins {
 		if !counted[other.program] {
 			counted[other.program] = true
-			b.code += codeFactor * int64(other.info.Size)
+			b.code += codeFactor*int64(other.info.Size) + int64(other.program.data.size())
 		}
 	}
 }

@@ -108,6 +108,7 @@ func (p *Plugin) newInstance(environ []string) *instance {
 	} else { // a memory that is kept for reuse would stay resident
 		in.memory.footprint = &p.footprint
 	}
+	in.memory.data = p.program.data
 	in.memory.total = &p.memoryBytes
 	in.memory.limit = uint64(p.opts.Limits.pages()) * pageSize
 	in.stdout.limit, in.stderr.limit, in.logs.limit = p.opts.Limits.Output, p.opts.Limits.Output, p.opts.Limits.Output

@@ -17,6 +17,7 @@ type linear struct {
 	used    uint64    // bytes of a reserved buf that the guest ever had
 	spare   *memories // where a reserved buf may be left for the next instance; nil: nowhere
 	mapped  bool
+	data    *sharedData // nil: the runtime places the module's data
 
 	footprint *footprint    // nil without a budget
 	total     *atomic.Int64 // of the plugin's instances; may be nil
@@ -45,10 +46,13 @@ const maxSpare = 16 << 20
 func (l *linear) Allocate(_, most uint64) experimental.LinearMemory {
 	size := min(most, l.limit)
 	if kept := l.spare.take(size); kept.buf != nil {
-		clear(kept.buf[:kept.used])
+		l.data.reset(kept.buf[:kept.used])
 		l.buf, l.mapped = kept.buf, true
 	} else if fresh, ok := reserve(size); ok {
+		l.data.fill(fresh)
 		l.buf, l.mapped = fresh, true
+	} else if l.data != nil {
+		l.buf = append(make([]byte, l.data.at), l.data.pages...)
 	}
 	return l
 }

@@ -28,6 +28,7 @@ type program struct {
 	made    bool         // protected by making
 	wasm    []byte       // the rewritten module until it is made; protected by making
 	module  meter.Module // without its bytes
+	data    *sharedData  // nil: it is still in the module
 	took    atomic.Pointer[host.Compilation]
 	starts  uint32 // pages of memory with which any plugin can start it; 0: not known. Protected by making
 	runtime wazero.Runtime
@@ -67,11 +68,12 @@ func programOf(wasm []byte, cacheDir string) (*program, error) {
 		_ = g.release() // nothing is in it yet
 		return nil, err
 	}
+	g.data = shareData(&g.module)
 	g.wasm, g.module.Bytes = g.module.Bytes, nil
 	return g, nil
 }
 
-// release ends one use. The last one frees the code.
+// release ends one use. The last one frees the code and the data.
 func (g *program) release() error {
 	programs.Lock()
 	g.users--
@@ -80,7 +82,11 @@ func (g *program) release() error {
 		delete(programs.byKey, g.key)
 	}
 	programs.Unlock()
-	if !last || g.runtime == nil {
+	if !last {
+		return nil
+	}
+	g.data.close()
+	if g.runtime == nil {
 		return nil
 	}
 	return g.free()

@@ -114,12 +114,13 @@ func (r *waitingRig) rates() (first, second float64) {
 	return float64(r.answered[0].Load()-a) / waitingWindow.Seconds(), float64(r.answered[1].Load()-b) / waitingWindow.Seconds()
 }
 
-func peakMiB(b *testing.B, process *exec.Cmd) float64 {
-	status, err := os.ReadFile(fmt.Sprintf("/proc/%d/status", process.Process.Pid))
+// memoryMiB reads a field of a file in /proc/PID.
+func memoryMiB(b *testing.B, process *exec.Cmd, file, field string) float64 {
+	text, err := os.ReadFile(fmt.Sprintf("/proc/%d/%s", process.Process.Pid, file))
 	if err != nil {
 		b.Fatal(err)
 	}
-	kib, _ := strconv.ParseFloat(string(regexp.MustCompile(`VmHWM:\s*(\d+)`).FindSubmatch(status)[1]), 64)
+	kib, _ := strconv.ParseFloat(string(regexp.MustCompile(`(?m)^` + field + `:\s*(\d+)`).FindSubmatch(text)[1]), 64)
 	return kib / 1024
 }
 
@@ -144,9 +145,12 @@ func BenchmarkWaiting(b *testing.B) {
 			rate, _ := r.rates()
 			b.ReportMetric(rate, "calls/s")
 			b.ReportMetric(float64(r.peak.Load()), "peak-calls")
-			b.ReportMetric(peakMiB(b, host), "peak-MiB")
-			if got := peakMiB(b, host); c.budgetMiB > 0 && got > c.budgetMiB {
-				b.Errorf("the host used %.0f MiB with a budget of %.0f MiB", got, c.budgetMiB)
+			// RSS counts a shared page once for each instance that maps it; PSS counts it once.
+			pss, peakRSS := memoryMiB(b, host, "smaps_rollup", "Pss"), memoryMiB(b, host, "status", "VmHWM")
+			b.ReportMetric(pss, "PSS-MiB")
+			b.ReportMetric(peakRSS, "peak-RSS-MiB")
+			if c.budgetMiB > 0 && peakRSS > c.budgetMiB {
+				b.Errorf("the host used %.0f MiB with a budget of %.0f MiB", peakRSS, c.budgetMiB)
 			}
 		})
 	}

@@ -3,7 +3,6 @@
 package sdks
 
 import (
-	"bytes"
 	"context"
 	"fmt"
 	"math"
@@ -200,7 +199,7 @@ func resident(b *testing.B, wasm []byte) float64 {
 	return (rss(b) - before) / (crowd - 1) // one was there
 }
 
-// rss is the memory of this process that is in use, in bytes.
+// rss is the private memory of this process that is in use, in bytes. It leaves out the data pages that instances share.
 func rss(b *testing.B) float64 {
 	b.Helper()
 	debug.FreeOSMemory()
@@ -208,11 +207,11 @@ func rss(b *testing.B) float64 {
 	if err != nil {
 		b.Fatal(err)
 	}
-	pages, err := strconv.Atoi(string(bytes.Fields(text)[1]))
-	if err != nil {
+	var size, pages, shared int
+	if _, err := fmt.Sscan(string(text), &size, &pages, &shared); err != nil {
 		b.Fatal(err)
 	}
-	return float64(pages * os.Getpagesize())
+	return float64((pages - shared) * os.Getpagesize())
 }
 
 // natively is the time of the same work without a sandbox, in nanoseconds; 0 where there is none.

@@ -20,7 +20,18 @@ type bar struct{ workload, label string }
 
 // panels is what the chart shows of the workloads that ran.
 var panels = []panel{
-	{"Plain queue, 256-byte messages", []bar{
+	{"End to end: single confirmed sends, 256-byte messages", []bar{
+		{contenders.ParleyEndToEnd, "Parley"},
+		{contenders.JetStreamEndToEnd, "NATS JetStream"},
+		{contenders.BullMQEndToEnd, "BullMQ"},
+		{contenders.AsynqEndToEnd, "asynq"},
+	}},
+	{"End to end: batched confirmed sends", []bar{
+		{contenders.ParleyEndToEndBatched, "Parley"},
+		{contenders.JetStreamEndToEndBatched, "NATS JetStream"},
+		{contenders.BullMQEndToEndBatched, "BullMQ"},
+	}},
+	{"Draining a plain queue, 256-byte messages", []bar{
 		{contenders.ParleyPlain, "Parley"},
 		{contenders.JetStream, "NATS JetStream"},
 		{contenders.Watermill, "Watermill"},
@@ -59,7 +70,7 @@ func writeChart(path string, r report) error {
 		y = p.draw(&body, r.Workloads, y)
 	}
 	if body.Len() == 0 {
-		return errors.New("-chart: none of its workloads ran; add plain, sessions or triage to -rows")
+		return errors.New("-chart: none of its workloads ran; add e2e, plain, sessions or triage to -rows")
 	}
 	title := fmt.Sprintf("Messages per second: median and range of %d rounds, %d cores, AOF %s", r.Machine.Rounds, r.Machine.Cores, r.Machine.AOF)
 	svg := fmt.Sprintf(`<svg xmlns="http://www.w3.org/2000/svg" width="%[1]d" height="%[2]d" viewBox="0 0 %[1]d %[2]d" role="img" font-family="system-ui, sans-serif" font-size="13" fill="#1f2328">

@@ -25,11 +25,16 @@ type row struct {
 }
 
 // defaultRows leaves out what takes minutes: backlog, idle, late and timers; and traces, which is about one part of Parley.
-const defaultRows = "plain,ttl,conversations,sessions,steady,groupmq,send,bodies,triage,triage-c,append,publish,sends,api,latency,memory"
+const defaultRows = "e2e,e2e-batched,plain,ttl,conversations,sessions,steady,groupmq,send,bodies,triage,triage-c,append,publish,sends,api,latency,memory"
 
 // allRows is the table of targets. Where it says bare, the workload's own
 // description in the output says exactly which commands that means.
 var allRows = append([]row{
+	{flag: "e2e", work: "end to end, single sends", ours: contenders.ParleyEndToEnd, theirs: contenders.JetStreamEndToEnd},
+	{flag: "e2e", work: "end to end, single sends", ours: contenders.ParleyEndToEnd, theirs: contenders.AsynqEndToEnd},
+	{flag: "e2e", work: "end to end, single sends", ours: contenders.ParleyEndToEnd, theirs: contenders.BullMQEndToEnd},
+	{flag: "e2e-batched", work: "end to end, batched sends", ours: contenders.ParleyEndToEndBatched, theirs: contenders.JetStreamEndToEndBatched},
+	{flag: "e2e-batched", work: "end to end, batched sends", ours: contenders.ParleyEndToEndBatched, theirs: contenders.BullMQEndToEndBatched},
 	{flag: "plain", work: "plain queue", ours: contenders.ParleyPlain, theirs: contenders.JetStream, limit: 1.2},
 	{flag: "plain", work: "plain queue", ours: contenders.ParleyPlain, theirs: contenders.Asynq, limit: 13},
 	{flag: "plain", work: "plain queue", ours: contenders.ParleyPlain, theirs: contenders.Watermill, limit: 4},

@@ -59,7 +59,7 @@ func TestAnotherFormatIsRefused(t *testing.T) {
 		if !errors.Is(err, broker.ErrFormat) {
 			t.Fatalf("%s: got %v, want ErrFormat", who, err)
 		}
-		for _, part := range []string{ns, "format 99, by Parley v2.0.0", "Parley " + build + ", which supports formats up to 3", "use a build of format 99"} {
+		for _, part := range []string{ns, "format 99, by Parley v2.0.0", "Parley " + build + ", which supports formats up to 4", "use a build of format 99"} {
 			if !strings.Contains(err.Error(), part) {
 				t.Errorf("%s: %q does not say %q", who, err, part)
 			}

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"parley/broker"
+	"parley/broker/redisbroker/internal/conn"
 	"parley/broker/redisbroker/internal/record"
 )
 
@@ -28,12 +29,12 @@ func (d *DeadLetters) PlanResubmit(ctx context.Context, path string) (broker.Res
 	where := broker.FormatTransferDeadLetterPath(queue)
 	if !isTransfer(path) { // else each goes to a queue of its own
 		where = broker.FormatDeadLetterPath(queue)
-		v, err := d.conn.Redis().HMGet(ctx, d.conn.Keys().Prefix(queue)+"meta", "status").Result()
+		status, err := conn.ReadStatus(ctx, d.conn.Redis(), d.conn.Keys().Prefix(queue)).Result()
 		if err != nil {
 			return broker.ResubmitJob{}, d.conn.Fault("look at queue "+queue, err)
 		}
-		if status, ok := v[0].(string); ok && !broker.QueueStatus(status).CanSend() {
-			return broker.ResubmitJob{}, off(queue, status, "all dead letters stay where they are")
+		if status != "" && !status.CanSend() {
+			return broker.ResubmitJob{}, off(queue, string(status), "all dead letters stay where they are")
 		}
 		if _, err := d.destination(ctx, queue); err != nil {
 			return broker.ResubmitJob{}, err

@@ -5,6 +5,7 @@ import (
 	"errors"
 
 	"parley/broker"
+	"parley/broker/redisbroker/internal/conn"
 )
 
 // destination is the queue that queue forwards to, itself if it is a topic, or nil. It refuses one that would make a dead letter again of whatever is resubmitted. One that is off takes it later.
@@ -24,9 +25,9 @@ func (d *DeadLetters) destination(ctx context.Context, queue string) (*broker.Qu
 	if err != nil {
 		return nil, err
 	}
-	status, err := d.conn.Redis().HGet(ctx, d.conn.Keys().Prefix(to)+"meta", "status").Result()
-	if s := broker.QueueStatus(status); s == broker.QueueDisabled || s == broker.QueueSendDisabled {
-		return nil, off(to, status, "the dead letters of "+queue+", which forwards, stay where they are")
+	status, err := conn.ReadStatus(ctx, d.conn.Redis(), d.conn.Keys().Prefix(to)).Required()
+	if status == broker.QueueDisabled || status == broker.QueueSendDisabled {
+		return nil, off(to, string(status), "the dead letters of "+queue+", which forwards, stay where they are")
 	}
 	return &e.Settings, d.conn.Fault("ask queue "+to, err)
 }

@@ -4,6 +4,7 @@ import (
 	"context"
 
 	"parley/broker"
+	"parley/broker/redisbroker/internal/conn"
 	"parley/broker/redisbroker/internal/record"
 )
 
@@ -70,11 +71,10 @@ func (d *DeadLetters) takes(ctx context.Context, where string, m *broker.Message
 	}
 	s, known := status[target]
 	if !known {
-		text, err := d.conn.Redis().HGet(ctx, d.conn.Keys().Prefix(target)+"meta", "status").Result()
-		if err != nil {
+		var err error
+		if s, err = conn.ReadStatus(ctx, d.conn.Redis(), d.conn.Keys().Prefix(target)).Required(); err != nil {
 			return d.conn.Fault("ask queue "+target, err)
 		}
-		s = broker.QueueStatus(text)
 		status[target] = s
 	}
 	if !s.CanSend() {

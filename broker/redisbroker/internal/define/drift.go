@@ -10,8 +10,8 @@ import (
 
 	"parley/broker"
 	"parley/broker/redisbroker/internal/catalog"
+	"parley/broker/redisbroker/internal/conn"
 	"parley/broker/redisbroker/internal/record"
-	"parley/broker/redisbroker/internal/server"
 )
 
 // A change is one atomic write of the catalog, followed by a step for each queue. A client that dies in between leaves drift. It is found
@@ -141,20 +141,17 @@ func differingFields(a, b map[string]string) []string {
 
 // undeletedQueues finds removed queues that still have keys. Deletion takes meta last.
 func (df *Definer) undeletedQueues(ctx context.Context, known *catalog.Known) (found []drift, err error) {
-	status := map[string]*redis.StringCmd{}
+	status := map[string]conn.StatusCmd{}
 	_, err = df.conn.Redis().Pipelined(ctx, func(pipe redis.Pipeliner) error {
 		for _, r := range known.Marked() {
 			if r.Kind == broker.KindQueue && wasRemoved(known, r) {
-				status[r.Name] = pipe.HGet(ctx, df.conn.Keys().Prefix(r.Name)+"meta", "status")
+				status[r.Name] = conn.ReadStatus(ctx, pipe, df.conn.Keys().Prefix(r.Name))
 			}
 		}
 		return nil
 	})
-	if server.IsNil(err) {
-		err = nil
-	}
 	for _, name := range slices.Sorted(maps.Keys(status)) {
-		if status[name].Val() != "" {
+		if stored, _ := status[name].Result(); stored != "" {
 			d := broker.Difference{Queue: name, Rule: "a deleted queue has no keys", Want: "none", Got: "some"}
 			found = append(found, drift{d, func(ctx context.Context) error { return df.dropRemoved(ctx, name) }})
 		}

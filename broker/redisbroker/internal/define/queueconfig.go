@@ -29,6 +29,9 @@ func (df *Definer) configOf(name string, known *catalog.Known, services []string
 	if q.RequiresSession { // it is never altered
 		set = append(set, "sess", "1")
 	}
+	if known.Format >= record.RangeFormat {
+		set = append(set, "format", record.RangeFormat)
+	}
 	if q.Topic != nil {
 		set = append(set, ofTopic(known, &q)...)
 	}

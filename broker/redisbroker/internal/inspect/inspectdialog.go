@@ -75,11 +75,9 @@ func (c *Conversations) dialogSide(ctx context.Context, queue, handle string, li
 		return s, false, err
 	}
 	s.Endpoint = e
-	status, err := c.conn.Redis().HGet(ctx, p+"meta", "status").Result()
-	if err != nil && !server.IsNil(err) {
+	if s.QueueStatus, err = conn.ReadStatus(ctx, c.conn.Redis(), p).Result(); err != nil {
 		return s, false, c.conn.Fault("look at queue "+queue, err)
 	}
-	s.QueueStatus = broker.QueueStatus(status)
 	if s.ParkedBy, err = c.messages.parkedBy(ctx, p, e.Group); err != nil {
 		return s, false, err
 	}

@@ -9,8 +9,11 @@ import (
 // format when a feature that needs one is first applied (see gatedFeatures in package define), and older builds then reject it.
 const (
 	FirstFormat  = 1
-	LatestFormat = 3
+	LatestFormat = 4
 )
+
+// RangeFormat is the first format in which readers hold plain messages outside the pending list. Only an operator turns it on.
+const RangeFormat = 4
 
 // Stamp encodes the version of a catalog: a number that it never had, the format, and the build that wrote it.
 // In FirstFormat it is the bare number, because release 0b9ef68 runs INCR on it after it has stored its change.

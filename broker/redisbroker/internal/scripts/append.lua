@@ -74,9 +74,9 @@ end
 
 -- The usual call is a new one of a known producer to an active queue without a gate (see lib/base.lua), of messages without times.
 -- The queue may have a time to live, when housekeeping knows of something that expires no later (see lazy/lapse.lua).
-local meta = call('HMGET', KEYS[1], 'status', 'seq', 'ready', 'bytes', 'chg', 'asleep', 'ttl', 'gate', 'plain', 'tops', 'minexp', 'largest')
+local meta = call('HMGET', KEYS[1], 'status', 'seq', 'ready', 'bytes', 'chg', 'asleep', 'ttl', 'gate', 'plain', 'tops', 'minexp', 'largest', 'state')
 local last = call('HGET', P .. 'pc', producer)
-if ARGV[6] ~= '' or meta[1] ~= 'active' or meta[8] ~= '' or not last or tonumber(string.match(last, '^%d+')) >= first or
+if ARGV[6] ~= '' or (meta[1] or meta[13]) ~= 'active' or meta[8] ~= '' or not last or tonumber(string.match(last, '^%d+')) >= first or
   (meta[10] and meta[10] ~= '') then
   return anything()
 end

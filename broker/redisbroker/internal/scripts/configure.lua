@@ -41,6 +41,11 @@ local at = 4
 local set = {}
 for i = 1, 2 * n do set[i] = ARGV[at]; at = at + 1 end
 call('HSET', P .. 'meta', 'qn', ARGV[2], unpack(set))
+local format, status = unpack(call('HMGET', P .. 'meta', 'format', 'status'))
+if format and status then -- see set_status
+  call('HSET', P .. 'meta', 'state', status)
+  call('HDEL', P .. 'meta', 'status')
+end
 local ns = tonumber(ARGV[at]); at = at + 1
 call('DEL', P .. 'svc')
 for _ = 1, ns do call('HSET', P .. 'svc', ARGV[at], ARGV[at + 1]); at = at + 2 end

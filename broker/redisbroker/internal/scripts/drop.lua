@@ -4,7 +4,7 @@
 -- KEYS 1: meta of the queue.
 -- ARGV 1: now in ms, unused  2: a key of the queue; more follow.
 -- RETURNS DONE, or LIVE when nothing was deleted.
-local status = redis.call('HGET', KEYS[1], 'status')
+local status = redis.call('HGET', KEYS[1], 'status') or redis.call('HGET', KEYS[1], 'state')
 if status and status ~= 'disabled' then return 'LIVE' end
 for i = 2, #ARGV do redis.call('UNLINK', ARGV[i]) end
 return 'DONE'

@@ -17,7 +17,8 @@ local function running()
 end
 if ARGV[2] == '?' then return running() end
 local meta = call('HMGET', KEYS[1], 'status', 'nextdue', 'run', 'planned', 'lanes', 'parked', 'actq', 'ready', 'tx', 'locked',
-  'retrying', 'scheduled', 'qn', 'ttlf', 'rules')
+  'retrying', 'scheduled', 'qn', 'ttlf', 'rules', 'state')
+meta[1] = meta[1] or meta[16]
 local now = tonumber(ARGV[1])
 if not meta[1] then return 'NOENT' end
 

@@ -9,6 +9,7 @@ local call, P = redis.call, string.sub(KEYS[1], 1, -5)
 local FIELDS = {'status', 'off', 'ready', 'locked', 'retrying', 'scheduled', 'tx', 'retained', 'bytes', 'lost', 'parked', 'nextdue', 'lanes', 'deferred'}
 local SUB = {'ready', 'locked', 'retrying'}
 local meta = call('HMGET', KEYS[1], unpack(FIELDS))
+meta[1] = meta[1] or call('HGET', KEYS[1], 'state')
 if not meta[1] then return 'NOENT' end
 local now = ARGV[1]
 if now == '' then

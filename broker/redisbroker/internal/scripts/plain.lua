@@ -40,7 +40,8 @@ local function decline(answer, registered)
   return answer
 end
 
-local meta = call('HMGET', KEYS[1], 'status', 'plain', 'ready', 'locked', 'bytes', 'nextdue', 'chg', 'asleep', 'pcount', 'seq', 'tops', 'minexp', 'largest')
+local meta = call('HMGET', KEYS[1], 'status', 'plain', 'ready', 'locked', 'bytes', 'nextdue', 'chg', 'asleep', 'pcount', 'seq', 'tops', 'minexp', 'largest', 'state')
+meta[1] = meta[1] or meta[14]
 if not meta[1] then return 'NOENT' end
 local now = tonumber(ARGV[1])
 if not now then

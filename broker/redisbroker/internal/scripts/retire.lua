@@ -10,5 +10,6 @@ if not c then return {'NOENT'} end
 if ARGV[3] ~= 'f' and c.locked > 0 then return {'HELD'} end
 if ARGV[2] ~= '' and last_number(c) > tonumber(ARGV[2]) then return {'NEWS'} end
 call('HDEL', c.P .. 'meta', '_') -- deleting makes room on a full Redis
-call('HSET', c.P .. 'meta', 'status', 'disabled')
-return {'DONE', c.status}
+local before = c.status
+set_status(c, 'disabled')
+return {'DONE', before}

@@ -142,10 +142,10 @@ function expire(c, now, ref, h, b, d, p, last, g)
 end
 
 local function turn_off(c, now, m, p, why)
-  c.status = 'off'
+  set_status(c, 'off')
   local f = fields(m.h)
   local id = string.match(f[7] or '', '^[^,]*')
-  call('HSET', c.P .. 'meta', 'status', 'off', 'off', table.concat({int(now), 'poison', '', int(p), c.pscope, int(seq_of(m.ref)), id, why}, '|'))
+  call('HSET', c.P .. 'meta', 'off', table.concat({int(now), 'poison', '', int(p), c.pscope, int(seq_of(m.ref)), id, why}, '|'))
   local session = sub(m.owner, 1, 2) == 's:' and sub(m.owner, 3) or ''
   local handle = session == '' and m.owner or ''
   local group = sub(m.g, 1, 2) == 'g:' and sub(m.g, 3) or ''

@@ -2,8 +2,7 @@
 -- waiting receivers, which then fail (RC-7). who: who switches it, for people.
 function switch(c, now, status, who)
   local before, was = c.status, can_receive(c)
-  c.status = status
-  call('HSET', c.P .. 'meta', 'status', status)
+  set_status(c, status)
   if status == 'active' then
     call('HDEL', c.P .. 'meta', 'off')
   elseif status ~= before then

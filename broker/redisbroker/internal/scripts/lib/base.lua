@@ -61,8 +61,8 @@ local function open(P)
   local c = ctxs[P]
   if c ~= nil then return c end
   local v = call('HMGET', P .. 'meta', 'status', 'seq', 'ready', 'locked', 'bytes', 'nextdue', 'chg', 'asleep', 'ttlf', 'hasstate', 'shared',
-    'lanes', 'kind', 'pcount', 'ttl', 'age', 'retention', 'gate', 'plain', 'tx', 'tops', 'minexp', 'deferred', 'largest')
-  if not v[1] then
+    'lanes', 'kind', 'pcount', 'ttl', 'age', 'retention', 'gate', 'plain', 'tx', 'tops', 'minexp', 'deferred', 'largest', 'state')
+  if not (v[1] or v[25]) then
     ctxs[P] = false
     return false
   end
@@ -70,7 +70,7 @@ local function open(P)
   local seq, ready, locked = tonumber(v[2] or 0), tonumber(v[3] or 0), tonumber(v[4] or 0)
   local bytes, due, tx = tonumber(v[5] or 0), tonumber(v[6] or 0), tonumber(v[20] or 0)
   local minexp, deferred = tonumber(v[22] or 0), v[23] and tonumber(v[23]) -- false, not nil: to ask for that reads the rest
-  c = {P = P, status = v[1], seq = seq, ready = ready, locked = locked, bytes = bytes, nextdue = due, tx = tx, chg = v[7] or 0,
+  c = {P = P, status = v[1] or v[25], ranged = v[25] ~= false, seq = seq, ready = ready, locked = locked, bytes = bytes, nextdue = due, tx = tx, chg = v[7] or 0,
     seq_was = seq, ready_was = ready, locked_was = locked, bytes_was = bytes, due_was = due, tx_was = tx, was = false,
     deferred = deferred, deferred_was = deferred, asleep = v[8] == '1', ttlf = v[9] == '1', hasstate = v[10] == '1', shared = v[11] == '1', lanes = v[12] or '5', kind = v[13] or 'q',
     pcount = tonumber(v[14] or 0), ttl = tonumber(v[15] or 0), age = tonumber(v[16] or 0), retention = v[17] == '1', gate = v[18] ~= '' and v[18],
@@ -100,6 +100,12 @@ local function charge_entries(list)
     if f and f[2] then bytes = bytes + #f[1] + (has_large and tonumber(string.match(f[1], '|parley%.size,zstd=(%d+)') or '') or #f[2]) end
   end
   charge(#list, bytes)
+end
+
+-- set_status stores the status. In format 4 its field is state, so that the scripts of older releases find no queue.
+local function set_status(c, status)
+  c.status = status
+  call('HSET', c.P .. 'meta', c.ranged and 'state' or 'status', status)
 end
 
 local function can_receive(c) return c.status == 'active' or c.status == 'send_disabled' end

@@ -66,12 +66,15 @@ type summary struct {
 
 // compare fills in one row from the results of all rounds.
 func compare(r row, results []measure.Result, missing map[string]string) comparison {
-	ours, theirs := valuesOf(results, r.ours), valuesOf(results, r.theirs)
-	if r.p99 {
+	ours, theirs, kind := valuesOf(results, r.ours), valuesOf(results, r.theirs), kindOf(results, r)
+	switch {
+	case r.p99:
 		ours, theirs = column(results, r.ours, p99Of), column(results, r.theirs, p99Of)
+	case r.serverCPU:
+		ours, theirs, kind = column(results, r.ours, serverCPUOf), column(results, r.theirs, serverCPUOf), measure.ServerCost
 	}
 	c := comparison{
-		Work: r.work, Parley: r.ours, Against: r.theirs, Kind: kindOf(results, r),
+		Work: r.work, Parley: r.ours, Against: r.theirs, Kind: kind,
 		Ours: measure.Median(ours), Theirs: measure.Median(theirs),
 	}
 	if r.upper {
@@ -104,6 +107,8 @@ func compare(r row, results []measure.Result, missing map[string]string) compari
 }
 
 func p99Of(r measure.Result) float64 { return r.P99 }
+
+func serverCPUOf(r measure.Result) float64 { return r.RedisUS }
 
 // within reports whether a ratio meets the limit of its row.
 func within(ratio float64, r row) bool {
@@ -156,7 +161,7 @@ func summarize(work measure.Workload, results []measure.Result, missing map[stri
 	}
 	s.Median, s.Lowest, s.Highest = measure.Median(values), slices.Min(values), slices.Max(values)
 	s.P99 = median(p99Of)
-	s.RedisUS = median(func(r measure.Result) float64 { return r.RedisUS })
+	s.RedisUS = median(serverCPUOf)
 	s.HostUS = median(func(r measure.Result) float64 { return r.HostUS })
 	middle := slices.Sorted(slices.Values(values))[len(values)/2]
 	for _, result := range results {

@@ -46,6 +46,17 @@ func TestCompareOfTailsUsesP99(t *testing.T) {
 	}
 }
 
+func TestCompareOfServerCPUIgnoresTheRates(t *testing.T) {
+	results := []measure.Result{
+		{Workload: "us", Kind: measure.Rate, Value: 100, RedisUS: 4.5},
+		{Workload: "them", Kind: measure.Rate, Value: 100, RedisUS: 3},
+	}
+	got := compare(row{ours: "us", theirs: "them", limit: 1.3, upper: true, serverCPU: true}, results, nil)
+	if shown := figure(got.Kind, got.Ours); got.MedianRatio != 1.5 || got.Met || shown != "4.5 us" {
+		t.Errorf("median %v met %v figure %q, want 1.5, false, 4.5 us", got.MedianRatio, got.Met, shown)
+	}
+}
+
 func TestCompareWithoutContenderJudgesTheFigure(t *testing.T) {
 	got := compare(row{ours: "us", limit: 3, upper: true}, resultsOf(measure.Idle, "us", 1, 2.5), nil)
 	if got.WorstRatio != 2.5 || !got.Met {

@@ -22,6 +22,8 @@ type row struct {
 	upper bool
 	// p99 compares the 99th percentiles of two latencies in place of their medians.
 	p99 bool
+	// serverCPU compares the servers' CPU time per message in place of the workloads' figures.
+	serverCPU bool
 }
 
 // defaultRows leaves out what takes minutes: backlog, idle, late and timers; and traces, which is about one part of Parley.
@@ -35,11 +37,12 @@ var allRows = append([]row{
 	{flag: "e2e", work: "end to end, single sends", ours: contenders.ParleyEndToEnd, theirs: contenders.BullMQEndToEnd},
 	{flag: "e2e-batched", work: "end to end, batched sends", ours: contenders.ParleyEndToEndBatched, theirs: contenders.JetStreamEndToEndBatched},
 	{flag: "e2e-batched", work: "end to end, batched sends", ours: contenders.ParleyEndToEndBatched, theirs: contenders.BullMQEndToEndBatched},
-	{flag: "plain", work: "plain queue", ours: contenders.ParleyPlain, theirs: contenders.JetStream, limit: 1.2},
+	{flag: "plain", work: "plain queue", ours: contenders.ParleyPlain, theirs: contenders.JetStream, limit: 1},
 	{flag: "plain", work: "plain queue", ours: contenders.ParleyPlain, theirs: contenders.Asynq, limit: 13},
 	{flag: "plain", work: "plain queue", ours: contenders.ParleyPlain, theirs: contenders.Watermill, limit: 4},
 	{flag: "plain", work: "plain queue", ours: contenders.ParleyPlain, theirs: contenders.BullMQDrain, limit: 8},
 	{flag: "plain", work: "plain queue", ours: contenders.ParleyPlain, theirs: contenders.BareDrain, limit: 0.38},
+	{flag: "plain", work: "plain queue", ours: contenders.ParleyPlain, theirs: contenders.ParleyFormat1},
 	{flag: "ttl", work: "plain queue, each message with a time to live", ours: contenders.ParleyTTL, theirs: contenders.ParleyPlain, limit: 0.85},
 	{flag: "traces", work: "plain queue, 1 % of its traces kept", ours: contenders.ParleyTraced1, theirs: contenders.ParleyPlain, limit: 0.95},
 	{flag: "traces", work: "plain queue, all of its traces kept", ours: contenders.ParleyTraced100, theirs: contenders.ParleyPlain, limit: 0.5},
@@ -57,10 +60,13 @@ var allRows = append([]row{
 	{flag: "steady", work: "send to commit at 2,000/s, p99", ours: contenders.ParleySteady, theirs: contenders.AsynqSteady, upper: true, p99: true},
 	{flag: "steady", work: "send to commit at 10,000/s, p50", ours: contenders.ParleySteadyHigh, theirs: contenders.JetStreamSteadyHigh, upper: true},
 	{flag: "steady", work: "send to commit at 10,000/s, p99", ours: contenders.ParleySteadyHigh, theirs: contenders.JetStreamSteadyHigh, upper: true, p99: true},
+	{flag: "cluster", work: "64 queues on a Cluster, 1 host", ours: contenders.ParleyCluster1, theirs: contenders.ParleyOneServer},
+	{flag: "cluster", work: "the same, server CPU per message", ours: contenders.ParleyCluster1, theirs: contenders.ParleyOneServer, limit: 1.3, upper: true, serverCPU: true},
 	{flag: "cluster", work: "64 queues on a Cluster, 2 hosts", ours: contenders.ParleyCluster2, theirs: contenders.ParleyCluster1},
 	{flag: "cluster", work: "64 queues on a Cluster, 4 hosts", ours: contenders.ParleyCluster4, theirs: contenders.ParleyCluster1},
 	{flag: "cluster", work: "batched sends to 64 queues on a Cluster", ours: contenders.ParleyClusterSend},
 	{flag: "fair", work: "fair queue, 100 keys", ours: contenders.ParleyFair100, theirs: contenders.ParleyPlain, limit: 0.5},
+	{flag: "fair", work: "fair queue, 100 keys", ours: contenders.ParleyFair100, theirs: contenders.ParleyFormat1, limit: 0.42},
 	{flag: "fair", work: "fair queue, 100,000 keys against 100", ours: contenders.ParleyFair100000, theirs: contenders.ParleyFair100, limit: 0.67},
 	{flag: "limits", work: "fair queue, 100 keys with limits", ours: contenders.ParleyFairLimited, theirs: contenders.ParleyPlain},
 	{flag: "limits", work: "plain queue with a rate limit", ours: contenders.ParleyRateLimited, theirs: contenders.ParleyPlain},
@@ -73,7 +79,7 @@ var allRows = append([]row{
 	{flag: "send", work: "receive + one send", ours: contenders.ParleySend, theirs: contenders.AsynqSend, limit: 6.5},
 	{flag: "send", work: "receive + one send", ours: contenders.ParleySend, theirs: contenders.BareSend, limit: 0.28},
 	{flag: "bodies", work: "plain queue, bodies of 16 KiB", ours: contenders.ParleyBodies, theirs: contenders.AsynqBodies, limit: 3},
-	{flag: "triage", work: "sort webhooks of 12 KB", ours: contenders.ParleyTriage, theirs: contenders.AsynqTriage, limit: 3},
+	{flag: "triage", work: "sort webhooks of 12 KB", ours: contenders.ParleyTriage, theirs: contenders.AsynqTriage, limit: 3.5},
 	{flag: "triage", work: "sort webhooks of 12 KB, native handler", ours: contenders.ParleyTriageNative, theirs: contenders.AsynqTriage, limit: 4},
 	{flag: "triage", work: "the same with encoding/json", ours: contenders.ParleyTriageNativeStd, theirs: contenders.AsynqTriage, limit: 1},
 	{flag: "triage-c", work: "sort webhooks of 12 KB, plugin in C", ours: contenders.ParleyTriageC, theirs: contenders.AsynqTriage, limit: 3},

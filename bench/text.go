@@ -97,6 +97,8 @@ func figure(kind measure.Kind, value float64) string {
 		return thousands(value) + "/CPU s"
 	case measure.Latency, measure.Tail, measure.Slowest:
 		return fmt.Sprintf("%.0f us", value)
+	case measure.ServerCost:
+		return fmt.Sprintf("%.1f us", value)
 	case measure.Memory:
 		return fmt.Sprintf("%.0f B", value)
 	case measure.Idle, measure.IdleServer:

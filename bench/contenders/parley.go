@@ -11,6 +11,7 @@ import (
 // Names of the workloads of Parley.
 const (
 	ParleyPlain               = "parley-plain"
+	ParleyFormat1             = "parley-plain-format-1"
 	ParleyTTL                 = "parley-ttl"
 	ParleyConversations       = "parley-conversations"
 	ParleySessions            = "parley-sessions"
@@ -67,6 +68,7 @@ const (
 var ParleyConditions = []string{
 	"Parley: a whole host in this process, with its housekeeping and real lease; Go plugins built with the SDK, metered, " +
 		"with every limit at its default; exporters off; queues with default settings; every message has its id and is settled exactly once",
+	"Parley: storage format 4, except in " + ParleyFormat1,
 	fmt.Sprintf("Parley: max_queue_readers %d, so 2 readers of %d slots; handlers as fast as these get up to 32 units a slot: 512 in flight, 256 with bodies over 1 KiB", parleySlots, parleySlots/2),
 }
 
@@ -90,6 +92,7 @@ func parleyDrains(messages int, guests *Guests) []measure.Workload {
 	const noop = ", Go plugin that reads type and body"
 	return []measure.Workload{
 		drain(ParleyPlain, "plain messages"+noop, guestNoop, messages, fillPlain),
+		{Name: ParleyFormat1, Kind: measure.Rate, Count: messages, Open: openParleyFormat1(guests), Does: ParleyPlain + " in storage format 1"},
 		drain(ParleyTTL, fmt.Sprintf("plain messages with a time to live of %s each%s", fillLife, noop), guestNoop, messages, fillLiving),
 		drain(ParleyConversations, fmt.Sprintf("%d dialogs, round robin, each in order under its group's lock%s", parleyConversations, noop),
 			guestNoop, messages, fillDialogs),

@@ -11,12 +11,13 @@ import (
 	"parley/broker/redisbroker"
 )
 
-// Names of the workloads on a Cluster.
+// Names of the workloads on a Cluster, and of their baseline on a single server.
 const (
 	ParleyCluster1    = "parley-cluster-1-host"
 	ParleyCluster2    = "parley-cluster-2-hosts"
 	ParleyCluster4    = "parley-cluster-4-hosts"
 	ParleyClusterSend = "parley-cluster-send"
+	ParleyOneServer   = "parley-one-server-1-host"
 )
 
 const (
@@ -27,18 +28,21 @@ const (
 	clusterShare = 4
 )
 
-// ScaleOut returns the workloads that start a Cluster of their own from this redis-server with these settings.
+// ScaleOut returns the workloads that start a Cluster or a single server of their own from this redis-server with these settings.
 func ScaleOut(messages int, guests *Guests, binary string, settings ...string) []measure.Workload {
-	work := func(name string, hosts int, does string) measure.Workload {
+	work := func(name string, masters, hosts int, does string) measure.Workload {
+		where := fmt.Sprintf("a Cluster with %d masters", masters)
+		if masters == 1 {
+			where = "a single server"
+		}
 		return measure.Workload{
 			Name: name, Kind: measure.Rate, Count: max(share(messages, clusterShare)/clusterQueues, 1) * clusterQueues,
-			Does: fmt.Sprintf("plain messages on %d queues of a Cluster with %d masters; %s", clusterQueues, clusterMasters, does),
+			Does: fmt.Sprintf("plain messages on %d queues of %s; %s", clusterQueues, where, does),
 			Open: func(ctx context.Context, _ string) (measure.Side, error) {
-				cluster, err := measure.StartCluster(ctx, clusterMasters, binary, settings...)
+				c, err := startMasters(ctx, masters, binary, settings)
 				if err != nil {
 					return nil, err
 				}
-				c := &parleyCluster{Cluster: cluster}
 				if err := c.connect(ctx, guests, hosts); err != nil {
 					return nil, errors.Join(err, c.Close())
 				}
@@ -46,19 +50,38 @@ func ScaleOut(messages int, guests *Guests, binary string, settings ...string) [
 			},
 		}
 	}
-	drain := func(name string, hosts int) measure.Workload {
-		return work(name, hosts, fmt.Sprintf("%d hosts in this process, each with its own connections and its own Go plugin on every queue; "+
+	drain := func(name string, masters, hosts int) measure.Workload {
+		return work(name, masters, hosts, fmt.Sprintf("%d hosts in this process, each with its own connections and its own Go plugin on every queue; "+
 			"max_queue_readers is %d, shared by the hosts", hosts, parleySlots))
 	}
 	return []measure.Workload{
-		drain(ParleyCluster1, 1), drain(ParleyCluster2, 2), drain(ParleyCluster4, 4),
-		work(ParleyClusterSend, 0, fmt.Sprintf("1 goroutine, Send of %d messages per call, to the queues in turn", clusterBatch)),
+		drain(ParleyCluster1, clusterMasters, 1), drain(ParleyCluster2, clusterMasters, 2), drain(ParleyCluster4, clusterMasters, 4),
+		drain(ParleyOneServer, 1, 1),
+		work(ParleyClusterSend, clusterMasters, 0, fmt.Sprintf("1 goroutine, Send of %d messages per call, to the queues in turn", clusterBatch)),
 	}
+}
+
+// startMasters starts a Cluster or, for one master, a server that is not in cluster mode.
+func startMasters(ctx context.Context, masters int, binary string, settings []string) (*parleyCluster, error) {
+	if masters == 1 {
+		server, err := measure.StartServer(ctx, binary, settings...)
+		if err != nil {
+			return nil, err
+		}
+		return &parleyCluster{Backend: server, stop: server.Stop, url: "redis://" + server.Addr}, nil
+	}
+	cluster, err := measure.StartCluster(ctx, masters, binary, settings...)
+	if err != nil {
+		return nil, err
+	}
+	return &parleyCluster{Backend: cluster, stop: cluster.Stop, url: cluster.URL()}, nil
 }
 
 // parleyCluster times how hosts drain the queues or, without hosts, how the sender fills them.
 type parleyCluster struct {
-	*measure.Cluster
+	measure.Backend
+	stop     func() error
+	url      string
 	sender   *parley
 	hosts    []*parley
 	queues   []string
@@ -70,6 +93,9 @@ func (c *parleyCluster) connect(ctx context.Context, guests *Guests, hosts int) 
 		c.queues = append(c.queues, fmt.Sprintf("orders-%d", i))
 	}
 	if c.sender, err = c.client(ctx, "sender"); err != nil {
+		return err
+	}
+	if _, err := c.sender.broker.UpgradeFormat(ctx, false); err != nil {
 		return err
 	}
 	for i := range hosts {
@@ -90,7 +116,7 @@ func (c *parleyCluster) connect(ctx context.Context, guests *Guests, hosts int) 
 }
 
 func (c *parleyCluster) client(ctx context.Context, name string) (*parley, error) {
-	connection, err := redisbroker.Open(ctx, redisbroker.Options{URL: c.URL(), ClientName: name})
+	connection, err := redisbroker.Open(ctx, redisbroker.Options{URL: c.url, ClientName: name})
 	if err != nil {
 		return nil, err
 	}
@@ -181,5 +207,5 @@ func (c *parleyCluster) Close() (err error) {
 			err = errors.Join(err, p.Close())
 		}
 	}
-	return errors.Join(err, c.Stop())
+	return errors.Join(err, c.stop())
 }

@@ -126,7 +126,7 @@ func fillDialogs(ctx context.Context, p *parley, n int) error {
 // fillSome sends message i on dialog i modulo their number, for the dialogs of
 // one filler.
 func fillSome(ctx context.Context, addr string, filler, n int) error {
-	client, err := openParley(ctx, addr)
+	client, err := joinParley(ctx, addr)
 	if err != nil {
 		return err
 	}

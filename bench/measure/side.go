@@ -74,6 +74,8 @@ const (
 	IdleServer Kind = "idle_server"
 	// Efficiency is the count for each second of CPU time, of this process and the server together.
 	Efficiency Kind = "per_cpu_second"
+	// ServerCost is microseconds of server CPU per message. Rows compare it; every workload reports it beside its own figure.
+	ServerCost Kind = "server_us_per_message"
 	// Slowest is the longest sample in microseconds.
 	Slowest Kind = "slowest"
 	// Tail is the 99th percentile in microseconds.

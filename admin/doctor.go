@@ -44,10 +44,10 @@ const (
 
 // diagnose judges what was found. It is pure.
 func diagnose(s *redisbroker.ServerInfo, allowEviction bool) []api.Finding {
-	return []api.Finding{
+	return append([]api.Finding{
 		versionFinding(s), evictionFinding(s, allowEviction), rightsFinding(s), memoryFinding(s), persistenceFinding(s), diskFinding(s),
 		clusterFinding(s), roleFinding(s), clockFinding(s), latencyFinding(s), streamFinding(s), commandsFinding(s),
-	}
+	}, formatFindings(s)...)
 }
 
 // versionFinding: scripts need commands that older servers lack.

@@ -10,10 +10,11 @@ import (
 // commandExamples are the examples of the commands that are used most, by their
 // words. A test reads each line as the command would.
 var commandExamples = map[string][]string{
-	"":      {"parley demo", "parley serve -f shop.yaml", "parley send orders --body hello"},
-	"dev":   {"parley dev", "parley dev orders --clock", "parley dev -f shop.yaml"},
-	"apply": {"parley apply -f shop.yaml --dry-run", "parley apply -f shop.yaml --prune --yes"},
-	"serve": {"parley serve -f shop.yaml", "PARLEY_REDIS=redis://redis.shop:6379 parley serve -f shop.yaml --no-apply"},
+	"":               {"parley demo", "parley serve -f shop.yaml", "parley send orders --body hello"},
+	"dev":            {"parley dev", "parley dev orders --clock", "parley dev -f shop.yaml"},
+	"apply":          {"parley apply -f shop.yaml --dry-run", "parley apply -f shop.yaml --prune --yes"},
+	"upgrade-format": {"parley upgrade-format --dry-run", "parley upgrade-format --namespace shop --yes"},
+	"serve":          {"parley serve -f shop.yaml", "PARLEY_REDIS=redis://redis.shop:6379 parley serve -f shop.yaml --no-apply"},
 	"send": {
 		"parley send orders --body hello", "parley send orders --body-file order.json --prop region=north --prop qty:=9 --delay 5m",
 		"parley send orders --session customer-7 < order.json",

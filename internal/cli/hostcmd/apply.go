@@ -96,21 +96,28 @@ func (p *applying) check(f *config.File) error {
 	return cmdutil.Usagef("%s has %s, so nothing was applied; fix the file, or leave out --strict", p.file, english.Plural(warnings, "warning"))
 }
 
-// print says which namespace was meant, on standard error, and prints a row for
-// each definition.
-func (p *applying) print(cmd *cobra.Command, f *config.File, opt cmdutil.ConnectOptions, changes []api.Change) error {
-	if !p.Settings.JSON() {
+// changeRows says which namespace was meant, on standard error, and prints a row for each change. The caller ends the table.
+func changeRows(cmd *cobra.Command, d cmdutil.Deps, opt cmdutil.ConnectOptions, changes []api.Change, dryRun bool) (*term.Printer, error) {
+	if !d.Settings.JSON() {
 		done := "Applied to"
-		if p.dryRun {
+		if dryRun {
 			done = "Plan (dry run) for"
 		}
-		if err := term.Printf(p.Out.Stderr, "%s %s\n", done, p.Settings.Where(opt)); err != nil {
-			return err
+		if err := term.Printf(d.Out.Stderr, "%s %s\n", done, d.Settings.Where(opt)); err != nil {
+			return nil, err
 		}
 	}
-	out := p.Out.Rows(cmd, "ACTION", "KIND", "NAME", "DETAIL")
+	out := d.Out.Rows(cmd, "ACTION", "KIND", "NAME", "DETAIL")
 	for _, ch := range changes {
 		out.Row(ch, ch.Action, strings.ReplaceAll(ch.Kind, "_", " "), ch.Name, ch.Detail)
+	}
+	return out, nil
+}
+
+func (p *applying) print(cmd *cobra.Command, f *config.File, opt cmdutil.ConnectOptions, changes []api.Change) error {
+	out, err := changeRows(cmd, p.Deps, opt, changes, p.dryRun)
+	if err != nil {
+		return err
 	}
 	if f.Empty() {
 		return out.End("the file defines no entities")

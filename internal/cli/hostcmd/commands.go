@@ -14,7 +14,7 @@ func DevelopCommands(d cmdutil.Deps) []*cobra.Command {
 	return []*cobra.Command{demoCommand(), commands(d).dev()}
 }
 
-// RunCommands returns the commands serve and apply.
+// RunCommands returns the commands serve, apply and upgrade-format.
 func RunCommands(d cmdutil.Deps) []*cobra.Command {
-	return []*cobra.Command{commands(d).serve(), commands(d).apply()}
+	return []*cobra.Command{commands(d).serve(), commands(d).apply(), commands(d).upgradeFormat()}
 }

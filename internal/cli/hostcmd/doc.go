@@ -1,2 +1,2 @@
-// Package hostcmd has the commands that take a config file or run a host: apply, serve, dev and demo.
+// Package hostcmd has the commands that set up a namespace or run a host: apply, upgrade-format, serve, dev and demo.
 package hostcmd

@@ -9,7 +9,7 @@ import (
 
 // UpgradeFormat raises the namespace to the latest storage format. Reconciliation completes it if it is interrupted.
 func (df *Definer) UpgradeFormat(ctx context.Context, dryRun bool) ([]broker.Change, error) {
-	if df.conn.Embedded() {
+	if df.conn.Emulated() {
 		return nil, broker.ErrNotAvailable.With("storage format %d needs a Redis; the embedded server lacks a command for it", record.LatestFormat)
 	}
 	p, err := df.change(ctx, broker.Origin{}, dryRun, func(p *plan) error {

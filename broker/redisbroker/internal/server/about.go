@@ -38,3 +38,6 @@ func (s *Server) Direct() string {
 
 // Embedded reports whether the server is the in-process one, which keeps nothing.
 func (s *Server) Embedded() bool { return s.opt.Embedded }
+
+// Emulated reports whether the server is an embedded one, of this process or of another.
+func (s *Server) Emulated() bool { return s.opt.Embedded || s.emulated.Load() }

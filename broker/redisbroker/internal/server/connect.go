@@ -221,6 +221,7 @@ func (s *Server) askNode(ctx context.Context, c *redis.Client, load func(context
 	n.lacks, n.err = can.lacking(lacks, user)
 	n.classifyCommands()
 	s.noInfo.Store(!n.has("info"))
+	s.emulated.Store(n.product == embeddedProduct)
 	n.policy = n.evictionPolicy(ctx, c)
 	return n
 }

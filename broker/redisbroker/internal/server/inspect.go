@@ -33,6 +33,8 @@ type Info struct {
 	Latency           time.Duration // of a PING, median
 	Slowest           time.Duration // of the same PINGs
 	Nodes             []NodeInfo    // the server, or each master of a Cluster that answers
+	Format            int           // the storage format of the namespace; 0 if it cannot be read, and on the embedded server
+	LatestFormat      int           // that this build supports
 }
 
 // NodeInfo is what each master of a Cluster has of its own.
@@ -79,6 +81,9 @@ func Inspect(ctx context.Context, opt Options, ns record.Namespace) (Info, error
 		if c, err := rdb.ClusterInfo(ctx).Result(); err == nil {
 			info.ClusterState = parseInfo(c)["cluster_state"]
 		}
+	}
+	if !slices.ContainsFunc(nodes, func(n node) bool { return n.product == embeddedProduct }) {
+		info.readFormat(ctx, rdb, ns)
 	}
 	if err := info.measure(ctx, rdb); err != nil {
 		return info, fault("measure", err)
@@ -128,6 +133,14 @@ func (s *Info) readConfig(ctx context.Context, rdb redis.UniversalClient) {
 	s.StreamNodeBytes, s.StreamNodeEntries = number(get("stream-node-max-bytes")), number(get("stream-node-max-entries"))
 	if p := get("maxmemory-policy"); p != "" {
 		s.EvictionPolicy = p
+	}
+}
+
+// readFormat reads the catalog's stamp. A failure has a cause that another field reports, such as a missing permission.
+func (s *Info) readFormat(ctx context.Context, rdb redis.UniversalClient, ns record.Namespace) {
+	if version, err := rdb.Get(ctx, ns.Key("version")).Result(); err == nil || IsNil(err) {
+		s.Format, _ = record.Stamped(version)
+		s.LatestFormat = record.LatestFormat
 	}
 }
 

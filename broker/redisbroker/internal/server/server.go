@@ -11,14 +11,15 @@ import (
 
 // Server is the Redis, or the Cluster, that keeps one namespace: what it is, what the user may do there, and what its errors mean.
 type Server struct {
-	opt     Options
-	rdb     redis.UniversalClient
-	ns      record.Namespace
-	cluster bool
-	sharded bool // a Cluster, or a proxy that routes by hash tag
-	outages *outages
-	noInfo  atomic.Bool   // INFO was unavailable at the last check
-	denied  chan struct{} // a call was refused for want of a right
+	opt      Options
+	rdb      redis.UniversalClient
+	ns       record.Namespace
+	cluster  bool
+	sharded  bool // a Cluster, or a proxy that routes by hash tag
+	outages  *outages
+	noInfo   atomic.Bool   // INFO was unavailable at the last check
+	emulated atomic.Bool   // see Emulated
+	denied   chan struct{} // a call was refused for want of a right
 }
 
 // New returns the server that rdb is connected to. Nothing was asked of it yet.

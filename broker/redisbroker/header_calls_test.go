@@ -2,6 +2,8 @@ package redisbroker
 
 import (
 	"bufio"
+	"crypto/sha1"
+	"fmt"
 	"go/ast"
 	"go/parser"
 	"go/token"
@@ -106,7 +108,7 @@ func TestAScriptStaysInTheSlotOfItsKey(t *testing.T) {
 				forwards[tagOf(w[1])] = true
 			}
 			if name := strings.ToLower(w[0]); (name == "evalsha" || name == "eval") && len(w) > 4 {
-				own, direct = tagOf(w[3]), slices.ContainsFunc(w[4:min(len(w), 9)], func(f string) bool { return isFlags(f) && strings.Contains(f, "d") })
+				own, direct = tagOf(w[3]), writesDirectly(w[1], w[4:])
 				calls++
 			}
 			continue
@@ -122,7 +124,17 @@ func TestAScriptStaysInTheSlotOfItsKey(t *testing.T) {
 	}
 }
 
-func isFlags(s string) bool { return regexp.MustCompile(`^[dsrleot]+$`).MatchString(s) }
+// writesDirectly reports whether a call, of the script with that digest or text, may write to other queues.
+func writesDirectly(script string, args []string) bool {
+	for _, name := range []string{"turn", "receive", "settle"} {
+		source, _ := scripts.Source(name)
+		if script == source || script == fmt.Sprintf("%x", sha1.Sum([]byte(source))) {
+			position, _ := strconv.Atoi(regexp.MustCompile(`direct_writes = ARGV\[(\d+)`).FindStringSubmatch(source)[1])
+			return args[position-1] == "1"
+		}
+	}
+	return slices.ContainsFunc(args[:min(len(args), 5)], regexp.MustCompile(`^[dsrleot]*d[dsrleot]*$`).MatchString)
+}
 
 func namespaceOf(tag string) string {
 	ns, _, _ := strings.Cut(tag, "/")

@@ -30,8 +30,8 @@ var planted = map[string]struct {
 		"if g == '' or was[i] and was[i] ~= me then", 1, "",
 	},
 	"hand over although the queue is off": {
-		"local receive = on and A.nfree > 0",
-		"local receive = A.nfree > 0", 16, "",
+		"local wanted = on and request.free_slots.length > 0",
+		"local wanted = request.free_slots.length > 0", 16, "",
 	},
 	"a death is not counted": {
 		"local counted = per[u.slot] == 1",

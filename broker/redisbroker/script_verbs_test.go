@@ -45,7 +45,7 @@ func (p *play) do(w, more []string) ([]string, error) {
 		return printTurn(v), err
 	case "receive":
 		q := &turn.Request{
-			Now: p.b.conn.Now(), Flags: w[2], Lease: record.Int(w[3]), Most: int(record.Int(w[4])), Top: int(record.Int(w[5])), Group: w[6], Conversation: w[7],
+			Now: p.b.conn.Now(), Direct: w[2] == "d", Lease: record.Int(w[3]), Most: int(record.Int(w[4])), Top: int(record.Int(w[5])), Group: w[6], Conversation: w[7],
 			Client: "anna", Free: anys(w[8:]),
 		}
 		v, err := p.b.conn.Run(p.t.Context(), "receive", p.key(w[1]), q.Args(&turn.ReceiveLayout)...)
@@ -54,9 +54,9 @@ func (p *play) do(w, more []string) ([]string, error) {
 		v, err := p.b.conn.Run(p.t.Context(), "recall", p.key(w[1]), append([]any{p.b.conn.Now()}, anys(w[2:])...)...)
 		return printTurn(v), err
 	case "settle":
-		q := &turn.Request{Now: p.b.conn.Now(), Flags: "d", Namespace: p.b.Namespace(), Number: w[2]}
+		q := &turn.Request{Now: p.b.conn.Now(), Direct: true, Namespace: p.b.Namespace(), Number: w[2]}
 		q.Effects, q.Neffects = p.effects(more)
-		q.Others, q.Nothers = p.tokens(more)
+		q.Others = p.tokens(more)
 		return p.call("settle", w[1], q.Args(&turn.SettleLayout))
 	case "plain":
 		return p.plainly(w[1], w[2:])
@@ -127,7 +127,7 @@ func (p *play) plainly(queue string, words []string) ([]string, error) {
 		o[k] = v
 	}
 	q := &turn.Request{
-		Reader: words[0], Now: p.b.conn.Now(), Lease: 10000, Number: o["call"], Last: p.last(queue, words[0], "", o), Held: o["win"],
+		Reader: words[0], Now: p.b.conn.Now(), Lease: 10000, Number: o["call"], Last: p.last(queue, words[0], o), Held: o["win"],
 		Bytes: int(record.Int(o["bytes"])), Plain: list(o["plain"]),
 	}
 	q.First = record.Int(o["first"])
@@ -140,7 +140,7 @@ func (p *play) plainly(queue string, words []string) ([]string, error) {
 		count = 0
 	}
 	a, err := r.ReadAhead(p.t.Context(), q.Args(&turn.PlainLayout, "evalsha", p.b.conn.DigestOf("plain"), 1, p.key(queue)), count)
-	out := []string{"reply " + strings.ReplaceAll(a.Said, "\n", " ")}
+	out := []string{"reply " + strings.TrimSpace(strings.ReplaceAll(a.Said, "\n", " "))}
 	for _, e := range a.Entries {
 		out = append(out, fmt.Sprintf("read %s %s %q", e.ID, e.Head, e.Body))
 	}
@@ -219,21 +219,20 @@ func (p *play) effects(more []string) (v []any, n int) {
 	return v, n
 }
 
-// tokens returns the vector of the tokens among the lines more, and their number.
-func (p *play) tokens(more []string) (v []any, n int) {
+// tokens returns the vector of the tokens among the lines more.
+func (p *play) tokens(more []string) (v []any) {
 	for _, m := range more {
 		if w := p.words(m); w[0] == "token" {
 			one := []any{"", "C", "-1", "0", "HandlerError: no", "", ""}
 			copy(one, anys(w[1:]))
 			v = append(v, one...)
-			n++
 		}
 	}
-	return v, n
+	return v
 }
 
-// turnWords makes the request of a turn from words: flags, lease, top, free slots (empty of them are empty), win (units still held),
-// plain refs, units as refs@group, dc as handle:number, att and sys and hot members, from (a group or a group/conversation), call (its number), last (that of the call before, see last);
+// turnWords makes the request of a turn from words: flags (d direct writes, s state, e endpoints, l usual lane only, r only settle), lease, top, free slots (empty of them are empty), win (units still held),
+// plain refs, units as refs@group, dc as handle:number, att and sys and hot members, call (its number), last (that of the call before, see last);
 // and from the lines "effect …" and "other KIND GROUP REFS PAUSE RANDOM ERROR REASON DESCRIPTION".
 func (p *play) turnWords(queue string, words, more []string) *turn.Request {
 	o := map[string]string{"lease": "10000", "top": "1", "bytes": "0", "call": "7"}
@@ -242,33 +241,33 @@ func (p *play) turnWords(queue string, words, more []string) *turn.Request {
 		o[k] = v
 	}
 	q := &turn.Request{
-		Reader: words[0], Now: p.b.conn.Now(), Lease: record.Int(o["lease"]), Flags: o["flags"], Top: int(record.Int(o["top"])), Free: list(o["free"]),
+		Reader: words[0], Now: p.b.conn.Now(), Lease: record.Int(o["lease"]), Top: int(record.Int(o["top"])), Free: list(o["free"]),
 		Held: o["win"], Namespace: p.b.Namespace(), Bytes: int(record.Int(o["bytes"])), Plain: list(o["plain"]), Dc: list(strings.ReplaceAll(o["dc"], ":", ",")),
-		Sys: list(o["sys"]), Hot: list(o["hot"]), First: record.Int(o["first"]), Number: o["call"], Last: p.last(queue, words[0], o["flags"], o),
+		Sys: list(o["sys"]), Hot: list(o["hot"]), First: record.Int(o["first"]), Number: o["call"], Last: p.last(queue, words[0], o),
 	}
-	q.Refs, q.Groups = units(o["units"])
-	q.Ngroups = len(q.Groups) / 2
+	has := func(flag string) bool { return strings.Contains(o["flags"], flag) }
+	q.Direct, q.WithState, q.WithEndpoints, q.OtherLanes = has("d"), has("s"), has("e"), !has("l")
+	if has("r") {
+		q.Free = nil
+	}
+	q.Refs, q.Groups, q.GroupSizes = units(o["units"])
 	for _, r := range list(o["att"]) {
 		q.Att = append(q.Att, r, "e"+r.(string))
 	}
 	q.Effects, q.Neffects = p.effects(more)
-	q.Others, q.Nothers = p.others(more)
+	q.Others = p.others(more)
 	q.Empty = len(q.Free)
 	if o["empty"] != "" {
 		q.Empty = int(record.Int(o["empty"]))
 	}
-	q.Group, q.Conversation, _ = strings.Cut(o["from"], "/")
 	return q
 }
 
 // last is the number of the reader's last answered call: what last= says, else that of its record, as a reader knows it that lost no
-// reply. A token has none.
-func (p *play) last(queue, reader, flags string, o map[string]string) string {
+// reply.
+func (p *play) last(queue, reader string, o map[string]string) string {
 	if n, said := o["last"]; said {
 		return n
-	}
-	if strings.Contains(flags, "f") {
-		return ""
 	}
 	record, _ := p.b.conn.Redis().HGet(p.t.Context(), strings.TrimSuffix(p.key(queue), "meta")+"win", reader).Result()
 	first, _, _ := strings.Cut(record, "\n")
@@ -283,19 +282,19 @@ func list(s string) []any {
 }
 
 // units splits 1-0,2-0@g;3-0@h.
-func units(s string) (refs, groups []any) {
+func units(s string) (refs, groups, sizes []any) {
 	if s == "" {
-		return nil, nil
+		return nil, nil, nil
 	}
 	for u := range strings.SplitSeq(s, ";") {
 		r, g, _ := strings.Cut(u, "@")
 		refs = append(refs, list(r)...)
-		groups = append(groups, g, len(list(r)))
+		groups, sizes = append(groups, g), append(sizes, len(list(r)))
 	}
-	return refs, groups
+	return refs, groups, sizes
 }
 
-func (p *play) others(more []string) (v []any, n int) {
+func (p *play) others(more []string) (v []any) {
 	for _, m := range more {
 		w := p.words(m)
 		if w[0] != "other" {
@@ -305,9 +304,8 @@ func (p *play) others(more []string) (v []any, n int) {
 		v = append(v, w[1], w[2], len(r))
 		v = append(v, r...)
 		v = append(v, anys(w[4:])...)
-		n++
 	}
-	return v, n
+	return v
 }
 
 // printTurn writes the reply of a turn, its lines and its bodies, as one line for what it says and one for each message.

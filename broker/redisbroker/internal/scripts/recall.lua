@@ -50,5 +50,4 @@ c.dirty = true
 setdue(c, now + ms)
 flush()
 emit_endpoints(H)
-local head = {'ON', int(now), '0', '0', int(c.ready), int(c.nextdue), '0', '0', '0', '0', '', int(H.units)}
-return reply_of(H, head, table.concat(H.win, '', 1, H.nw))
+return reply_of(H, table.concat(H.win, '', 1, H.nw), {status = 'ON', now = now, ready = c.ready, next_due = c.nextdue, unit_count = H.units})

@@ -1,22 +1,19 @@
 -- receive: hand out messages under lock tokens. A token is a reader of its own that holds one message, so each has its own end in rd;
 -- those of one group share its lock (lazy/tokens.lua).
--- lib: names base entry lock stored foreign waits notify park attempt dead giveback dialog transmit fairlimits fairrepair take fairpick backlog fresh pick lists lapse
+-- lib: names base entry lock stored foreign waits notify park attempt dead giveback dialog transmit fairlimits fairrepair take fairpick backlog fresh pick lists lapse receive_request
 -- KEYS 1: meta of the queue or sub-queue.
--- ARGV 1: now in ms, '' for the server's  2: flags (d direct writes)  3: lease ms, of each token  4: groups and plain messages at most
---   5: messages of one group at most  6: group to receive from, '' any, s: any session  7: conversation to receive from, '' any  8: who
---   receives, for people  9: the tokens, never used before: as many messages at most; more follow.
+-- ARGV see lib/receive_request.lua.
 -- RETURNS what turn returns, without results: the slot of a message is the number of its token, from 0. Or NOENT, OFF, WORKFLOWS, EXISTS when one of
 --   the tokens is in use.
-local now = clock(ARGV[1])
+local now = clock(request.now)
 local c = open(sub(KEYS[1], 1, -5))
 if not c then return 'NOENT' end
 if not can_receive(c) then return 'OFF' end
 if c.jobs and call('EXISTS', c.P .. 'jobs:pins') == 1 then return 'WORKFLOWS' end
-local flags, ms, ngroups, top = ARGV[2], tonumber(ARGV[3]), tonumber(ARGV[4]), tonumber(ARGV[5])
-local group, conversation, client = ARGV[6], ARGV[7], ARGV[8]
-local tokens = 9 -- where they start
-c.direct = find(flags, 'd', 1, true) ~= nil
-local P, most = c.P, #ARGV - tokens + 1
+local ms, ngroups, top, tokens = request.lease_ms, request.most_groups, request.top, request.tokens.first
+local group, conversation, client = request.group, request.conversation, request.client
+c.direct = request.direct_writes
+local P, most = c.P, request.tokens.length
 local slots = {}
 for i = 0, most - 1 do slots[i + 1] = int(i) end
 for _, lease in ipairs(call('ZMSCORE', P .. 'rd', unpack(ARGV, tokens))) do
@@ -121,6 +118,5 @@ elseif not again and not c.asleep then
 end
 if c.actq and group == '' then received(c, H.units == 0 and not again) end
 flush()
-local status = H.nogroup and 'NOGROUP' or 'ON'
-local head = {status, int(now), again and '1' or '0', '0', int(c.ready), int(c.nextdue), '0', '0', '0', '0', '', int(H.units)}
-return reply_of(H, head, table.concat(H.win, '', 1, H.nw))
+return reply_of(H, table.concat(H.win, '', 1, H.nw),
+  {status = H.nogroup and 'NOGROUP' or 'ON', now = now, again = again, ready = c.ready, next_due = c.nextdue, unit_count = H.units})

@@ -2,7 +2,7 @@
 -- lib: names base
 -- KEYS 1: meta of the queue or sub-queue.
 -- ARGV 1: now in ms, '' for the server's  2: reader  3: lease ms  4: number of the reader's last answered call that settled or handed
---   out something (see turn), '' of a token
+--   out something (see lib/fence.lua), '' of a token
 -- RETURNS the end of the lease in ms, CANCELLED for a token whose job is being cancelled, or FENCED. A record with a lower number than the reader knows of is a server that lost its last
 --   writes; a turn that runs beside may have raised it.
 local now = clock(ARGV[1])

@@ -3,7 +3,7 @@
 -- lib: names base entry lock readers stored foreign waits notify giveback fairindex
 -- KEYS 1: meta of the queue or sub-queue.
 -- ARGV 1: now in ms, '' for the server's  2: old name  3: new name  4: lease ms  5: number of the last answered call that settled or
---   handed out something (see turn)  6: number of the call whose outcome is unknown, '' when it was never sent
+--   handed out something (see lib/fence.lua)  6: number of the call whose outcome is unknown, '' when it was never sent
 --   7: number of known units, then for each: slot, refs joined by commas, group, 1 when that call would have settled it
 -- RETURNS OK; the number in the record, which the new name has from now on: that of the unknown call says that it was done; the
 --   results of that call that were not plain commits, joined by lines, '' when there are none or it was not done; and the numbers of

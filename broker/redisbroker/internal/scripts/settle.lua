@@ -1,26 +1,25 @@
 -- settle: end deliveries by their lock tokens, each on its own feet (lazy/tokens.lua).
--- lib: names base entry lock stored foreign waits notify park attempt postpone dead giveback dialog retain transmit instant scheduled reach effects receipts tokens gate fairindex jobcancel
+-- lib: names base entry lock stored foreign waits notify park attempt postpone dead giveback dialog retain transmit instant scheduled reach effects receipts tokens gate fairindex jobcancel settle_request
 -- KEYS 1: meta of the queue or sub-queue.
--- ARGV 1: now in ms, '' for the server's  2: flags (d direct writes)  3: namespace  4: number of this call, never the same twice  5: number
---   of tokens  6: number of effects, then the effects (see effects; the unit is the number of the token), then for each token: token, kind (C
---   commit, R rollback, D dead-letter, G give back, F defer, P postpone), pause ms or −1, random 0…1, last error and who (see turn), reason, description; of R the
+-- ARGV see lib/settle_request.lua. The unit of an effect is the number of its token. The verdicts have for each token: token, kind (C
+--   commit, R rollback, D dead-letter, G give back, F defer, P postpone), pause ms or −1, random 0…1, last error and who (see lazy/turn_uncommitted.lua), reason, description; of R the
 --   reason is a list of properties that the message has from now on, and of P max_postponement in ms.
 -- RETURNS a line for each token: nothing of one that committed, else what it led to (see turn), LOST when the token holds nothing (any
 --   more), DeferOfDialog when its message cannot be set aside, HeaderSizeExceeded when it would have too large properties: then it has it still. The same again when the call is repeated within a minute. NOENT.
-local now = clock(ARGV[1])
+local now = clock(request.now)
 local c = open(sub(KEYS[1], 1, -5))
 if not c then return 'NOENT' end
-local P, flags, ns, call_number, n, neffects = c.P, ARGV[2], ARGV[3], ARGV[4], tonumber(ARGV[5]), tonumber(ARGV[6])
+local P, ns, call_number, n, neffects = c.P, request.namespace, request.call_number, request.verdicts.length / 7, request.effect_count
 local before = call('GET', P .. 'done:' .. call_number)
 if before then return before end
-c.direct = find(flags, 'd', 1, true) ~= nil
+c.direct = request.direct_writes
 call('HDEL', P .. 'meta', '_')
 
 -- How the effects end is known once they are checked. A verb that needs the lock of a group is refused while other tokens share it.
-local effects = 7 -- where they start
+local effects = request.effects.first
 local X, start, bad = {ns = ns, direct = c.direct, now = now, sh = {}}, effects, {}
 local function at(i, k) return ARGV[start + 7 * (i - 1) + k] end
-local first = #ARGV - 7 * n + 1
+local first = request.verdicts.first
 local tokens = {}
 for i = 1, n do tokens[i] = ARGV[first + 7 * (i - 1)] end
 local list = held_by(c, now, tokens)

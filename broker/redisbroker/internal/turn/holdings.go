@@ -26,13 +26,12 @@ const hotRun = 64
 
 // describe adds to q what it settles, and the record of what stays. It returns the slots that a unit which stays has for itself.
 func (h *holdings) describe(q *Request) (closed map[int]bool) {
-	followers := false
 	eachUnit(q.settle, func(_, i int) {
 		s, has := &q.settle[i], h.held[q.settle[i].Unit.ID]
 		if has == nil {
 			has = &held{}
 		}
-		followers = followers || has.follows
+		q.Followers = q.Followers || has.follows
 		switch {
 		case s.Verdict != broker.VerdictCommit:
 			q.other(s, has.aside)
@@ -42,9 +41,6 @@ func (h *holdings) describe(q *Request) (closed map[int]bool) {
 			q.commit(s.Unit, has, !has.follows && h.runs[s.Unit.Group] >= hotRun)
 		}
 	})
-	if followers {
-		q.Flags += "f"
-	}
 	q.Held, closed = h.kept(q.settle)
 	return closed
 }

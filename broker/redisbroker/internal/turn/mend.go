@@ -8,14 +8,6 @@ import (
 	"parley/broker/redisbroker/internal/server"
 )
 
-// wants is the flag with which a turn asks for the endpoints of what it hands out.
-func (r *Reader) wants() string {
-	if r.wantsEps {
-		return "e"
-	}
-	return ""
-}
-
 // makeGroup makes the group of a lane that lost it. Its failure is kept for the next turn: it says nothing about this one, which was
 // done.
 func (r *Reader) makeGroup(ctx context.Context) {

@@ -43,16 +43,16 @@ func NewReaders(conn *conn.Client, dir *catalog.Directory, endpoints *catalog.En
 
 // Reader implements broker.Reader: one name, its units, and the repair of unknown outcomes.
 type Reader struct {
-	readers *Readers
-	Prefix  string
-	key     string
-	entity  string // the queue, also of a reader of dead letters
-	dead    bool   // it reads dead letters
-	slots   int
-	limit   int // max_queue_readers
-	lease   time.Duration
-	flags   string
-	decode  decode
+	readers   *Readers
+	Prefix    string
+	key       string
+	entity    string // the queue, also of a reader of dead letters
+	dead      bool   // it reads dead letters
+	slots     int
+	limit     int // max_queue_readers
+	lease     time.Duration
+	withState bool
+	decode    decode
 	identity
 	holdings
 	sizes
@@ -88,9 +88,7 @@ func (rs *Readers) OpenReader(ctx context.Context, path string, opt broker.Reade
 		r.nameSuffix = record.InboxSuffix
 		r.current += r.nameSuffix
 	}
-	if !opt.NoState {
-		r.flags += "s"
-	}
+	r.withState = !opt.NoState
 	for range server.MaxCallTries {
 		v, err := rs.conn.Run(ctx, "register", r.key, rs.conn.Now(), r.current, opt.Lease.Milliseconds(), opt.Slots, limit, record.Flag(opt.Share))
 		if server.Infrastructure(err) { // the orphan, if there is one, holds no messages, but slots
@@ -133,9 +131,6 @@ func (rs *Readers) ReaderNamed(name, prefix, path string, lease time.Duration) *
 	}
 	r.decode = func(m *broker.Message, ref, head string, body []byte) bool {
 		return rs.dir.DecodeOf(p.Entity, m, ref, head, body)
-	}
-	if !rs.conn.Clustered() {
-		r.flags = "d"
 	}
 	return r
 }
@@ -254,7 +249,8 @@ func (r *Reader) failed(err error) error {
 // request is the call that settles settle and offers what req offers.
 func (r *Reader) request(req *broker.TurnRequest, settle []broker.Settlement) *Request {
 	q := &Request{
-		Reader: r.current, Now: r.readers.conn.Now(), Lease: r.lease.Milliseconds(), Flags: r.flags + r.wants(), Top: max(1, req.Top),
+		Reader: r.current, Now: r.readers.conn.Now(), Lease: r.lease.Milliseconds(), Top: max(1, req.Top),
+		Direct: !r.readers.conn.Clustered(), WithState: r.withState, WithEndpoints: r.wantsEps,
 		Namespace: record.Escape(r.readers.conn.Namespace()), Last: r.lastNumber(), settle: settle,
 	}
 	q.offer(req, r.describe(q))
@@ -334,7 +330,7 @@ func (r *Reader) accept(q *Request, t *turnReply) (broker.TurnReply, error) {
 		}
 	}
 	r.Plain = t.plain
-	if q.runs {
+	if q.Runs {
 		t.units = splitRuns(t.units)
 	}
 	r.observe(t)

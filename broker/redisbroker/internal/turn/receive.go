@@ -172,7 +172,7 @@ func countGroups(d []broker.Delivery) int {
 // show it, all of it goes back uncounted.
 func (rc *Receiver) receiveOnce(ctx context.Context, prefix, path, group string, n, groups int, messages decode, opt broker.ReceiveOptions) ([]broker.Delivery, bool, error) {
 	q := &Request{
-		Now: rc.conn.Now(), Flags: rc.conn.Direct(), Lease: opt.Lock.Milliseconds(), Most: groups, Top: opt.Top, Group: group, Conversation: opt.Conversation,
+		Now: rc.conn.Now(), Direct: !rc.conn.Clustered(), Lease: opt.Lock.Milliseconds(), Most: groups, Top: opt.Top, Group: group, Conversation: opt.Conversation,
 		Client: record.Escape(rc.conn.Actor(ctx)),
 	}
 	tokens := q.tokens(n)

@@ -16,7 +16,7 @@ func (h *holdings) askForRuns(q *Request, req *broker.TurnRequest) {
 	case h.runsPaused > 0:
 		h.runsPaused--
 	case req.Run > 1 && req.Top <= 1:
-		q.Top, q.Flags, q.runs = req.Run, q.Flags+"n", true
+		q.Top, q.Runs = req.Run, true
 	}
 }
 

@@ -84,7 +84,7 @@ func checkSettlement(path string, s *broker.Settlement) error {
 
 // settleTokens makes one call of the script. One whose reply was lost is repeated as it was, and answers what it did before.
 func (rc *Receiver) settleTokens(ctx context.Context, prefix, queue string, many []broker.TokenSettlement) ([]broker.SettleResult, error) {
-	q := &Request{Now: rc.conn.Now(), Flags: rc.conn.Direct(), Namespace: record.Escape(rc.conn.Namespace()), Number: rc.conn.CallNumber(), Others: make([]any, 0, 7*len(many))}
+	q := &Request{Now: rc.conn.Now(), Direct: !rc.conn.Clustered(), Namespace: record.Escape(rc.conn.Namespace()), Number: rc.conn.CallNumber(), Others: make([]any, 0, 7*len(many))}
 	for i := range many {
 		s := &many[i]
 		q.token(s, rc.conn.Actor(ctx))

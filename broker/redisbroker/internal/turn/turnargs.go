@@ -17,7 +17,6 @@ type Request struct {
 	Reader    string // its name
 	Now       string // in place of the server's clock, "" for that
 	Lease     int64  // ms, of the reader or of each token
-	Flags     string // see the headers of the scripts
 	Top       int    // messages of one group at most
 	Most      int    // groups and plain messages at most, by tokens
 	Free      []any  // slots, or tokens, that may get something
@@ -31,12 +30,13 @@ type Request struct {
 
 	Group, Conversation string // to receive from; "" is any
 
-	settle                                 []broker.Settlement
-	Plain, Refs, Groups, Dc, Att, Sys, Hot []any // see the header of scripts/turn.lua
-	Others                                 []any // units that do not commit, or tokens
-	Bytes, Ngroups, Nothers                int
-	lanes, several                         bool // some ref is of another lane than 5; some group has several refs
-	runs                                   bool // Top is the length of a run
+	Direct, WithState, WithEndpoints bool
+	Runs, Followers, OtherLanes      bool
+
+	settle                                             []broker.Settlement
+	Plain, Refs, Groups, GroupSizes, Dc, Att, Sys, Hot []any // see TurnLayout
+	Others                                             []any // units that do not commit, or tokens
+	Bytes                                              int
 	effect.List
 }
 
@@ -102,9 +102,8 @@ func (q *Request) commit(u *broker.Unit, h *held, hot bool) {
 	grouped := u.Group != ""
 	q.Bytes += h.size
 	if grouped {
-		q.Ngroups++
-		q.Groups = append(q.sized(q.Groups, 2), &u.Group, len(u.Messages))
-		q.several = q.several || len(u.Messages) > 1
+		q.Groups = append(q.sized(q.Groups, 1), &u.Group)
+		q.GroupSizes = append(q.sized(q.GroupSizes, 1), len(u.Messages))
 		if hot {
 			q.Hot = append(q.Hot, u.Group)
 		}
@@ -117,7 +116,8 @@ func (q *Request) commit(u *broker.Unit, h *held, hot bool) {
 // join adds a unit that commits as part of the one added before it.
 func (q *Request) join(u *broker.Unit, h *held) {
 	q.Bytes += h.size
-	q.Groups[len(q.Groups)-1], q.several = q.Groups[len(q.Groups)-1].(int)+len(u.Messages), true
+	last := len(q.GroupSizes) - 1
+	q.GroupSizes[last] = q.GroupSizes[last].(int) + len(u.Messages)
 	for k := range u.Messages {
 		q.consume(&u.Messages[k], h.atts, true)
 	}
@@ -125,7 +125,7 @@ func (q *Request) join(u *broker.Unit, h *held) {
 
 // consume adds a consumed message. Pointers to strings cost no allocation where strings do.
 func (q *Request) consume(m *broker.Message, atts, grouped bool) {
-	q.lanes = q.lanes || !record.InUsualLane(m.Ref)
+	q.OtherLanes = q.OtherLanes || !record.InUsualLane(m.Ref)
 	if !grouped {
 		q.Plain = append(q.sized(q.Plain, 1), &m.Ref)
 	} else {
@@ -157,7 +157,6 @@ func (q *Request) other(s *broker.Settlement, aside bool) {
 	if s.JobCancelled && v.kind == "G" {
 		v.kind = "K"
 	}
-	q.Nothers++
 	q.Others = append(q.Others, v.kind, s.Unit.Group, len(s.Unit.Messages))
 	for k := range s.Unit.Messages {
 		q.Others = append(q.Others, s.Unit.Messages[k].Ref)
@@ -168,22 +167,16 @@ func (q *Request) other(s *broker.Settlement, aside bool) {
 // token adds what becomes of the message of a lock token, which client settles.
 func (q *Request) token(s *broker.TokenSettlement, client string) {
 	v := verdictOf(&s.Settlement, client)
-	q.Nothers++
 	q.Others = v.append(append(q.Others, record.TokenReader(s.Token), v.kind))
 }
 
-// shorten gives the groups their short form when every one has one ref, and adds the flags of the shortcuts that the vectors allow.
+// shorten takes the shortcuts that the lists allow.
 func (q *Request) shorten() {
-	if !q.lanes {
-		q.Flags += "l"
+	if !q.OtherLanes {
 		q.First = firstOfRow(q.Plain, q.Refs)
 	}
-	if !q.several {
-		q.Flags += "o"
-		for i := range q.Ngroups {
-			q.Groups[i] = q.Groups[2*i]
-		}
-		q.Groups = q.Groups[:q.Ngroups]
+	if len(q.Refs) == len(q.Groups) {
+		q.GroupSizes = nil
 	}
 }
 

@@ -45,49 +45,6 @@ type held struct {
 // decode makes m, which is zero, the message of an entry: where it is stored, its header and its body. It reports whether that is one of ours.
 type decode func(m *broker.Message, ref, head string, body []byte) bool
 
-// ReplyLine is a line at the start of a reply, or a number of lines.
-type ReplyLine struct {
-	Name string // what the script calls it
-	Says string // how the script's header names it
-	read func(t *turnReply, c *Cursor)
-}
-
-// The lines that both kinds of a turn answer.
-var (
-	sayNow   = ReplyLine{"now", "now", func(t *turnReply, c *Cursor) { t.now = record.Time(c.Line()) }}
-	sayAgain = ReplyLine{"again", "again", func(t *turnReply, c *Cursor) { t.again = c.Line() == "1" }}
-	sayReady = ReplyLine{"ready", "ready", func(t *turnReply, c *Cursor) { t.ready = int64(c.Int()) }}
-	saySize  = ReplyLine{"bound", "the size bound of entries", func(t *turnReply, c *Cursor) { t.entrySize = c.Int() }}
-	sayDue   = ReplyLine{"nextdue", "next due", func(t *turnReply, c *Cursor) {
-		if due := c.Line(); due != "0" {
-			t.due = record.Time(due)
-		}
-	}}
-)
-
-// turnLines is how the replies of turn and receive begin, and plainLines that of plain. TestReplies holds the scripts to them.
-var (
-	TurnLines = []ReplyLine{
-		{"status", "status", func(t *turnReply, c *Cursor) { t.status = c.Line() }},
-		sayNow, sayAgain,
-		{"alone", "alone", func(t *turnReply, c *Cursor) { t.alone = c.Line() == "1" }},
-		sayReady, sayDue,
-		{"plain", "1 when the next call may be one of plain", func(t *turnReply, c *Cursor) { t.plain = c.Line() == "1" }},
-		saySize,
-		{"state", "1 when units carry state", func(t *turnReply, c *Cursor) { t.state = c.Line() == "1" }},
-		{"results", "number of results", (*turnReply).readResults},
-		{"sends", "numbers of sends", func(_ *turnReply, c *Cursor) { c.Line() }}, // for people: the host asks for none
-		{"units", "number of units", func(t *turnReply, c *Cursor) { t.counted = c.Units() }},
-	}
-	PlainLines = []ReplyLine{
-		{"status", "OK", func(t *turnReply, c *Cursor) { t.status = c.Line() }},
-		sayNow, sayAgain, sayReady, sayDue,
-		{"got", "number of messages counted in", func(t *turnReply, c *Cursor) { t.counted = c.Int() }},
-		saySize,
-		{"top", "the greatest number that is ours", func(t *turnReply, c *Cursor) { t.top = record.Int(c.S) }},
-	}
-)
-
 func (t *turnReply) readResults(c *Cursor) {
 	for range c.count() {
 		u, code, _ := strings.Cut(c.Line(), " ")
@@ -99,7 +56,7 @@ func (t *turnReply) readResults(c *Cursor) {
 	}
 }
 
-// readTurn reads what turn or receive answered: one word, or the list that the header of turn describes. endpoints: it was asked for these. ok is false when
+// readTurn reads what turn or receive answered: one word, or the list that scripts/lib/turn_reply.lua describes. endpoints: it was asked for these. ok is false when
 // the reply is broken.
 func readTurn(v any, messages decode, endpoints bool) (t *turnReply, ok bool) {
 	t = &turnReply{}
@@ -109,9 +66,7 @@ func readTurn(v any, messages decode, endpoints bool) (t *turnReply, ok bool) {
 	list, _ := v.([]any)
 	t.rest = NewCursor(list)
 	c := &t.rest
-	for i := range TurnLines {
-		TurnLines[i].read(t, c)
-	}
+	deliveryLines.read(t)
 	t.units = make([]*held, 0, t.counted)
 	for i := 0; i < t.counted && !c.Bad; i++ {
 		t.units = append(t.units, t.readUnit(c, messages))
@@ -133,11 +88,8 @@ func readSettled(v any) *turnReply {
 // counted and what was read differ only when somebody else wrote to the stream, or its group is lost; then ok is false.
 func readPlain(a *ahead, free []any, messages decode) (t *turnReply, ok bool) {
 	t = &turnReply{plain: true, rest: Cursor{S: a.Said}}
-	c := &t.rest
-	for i := range PlainLines {
-		PlainLines[i].read(t, c)
-	}
-	if c.Bad || t.counted != len(a.Entries) {
+	plainLines.read(t)
+	if t.rest.Bad || t.counted != len(a.Entries) {
 		return t, false
 	}
 	t.units = make([]*held, len(a.Entries))

@@ -39,7 +39,7 @@ function deliver_jobs(H)
   if inbox then call('HSET', c.P .. 'meta', 'inbox', '1') end
 end
 
--- After these kinds of settlement (see turn), a reader with an inbox knows that no transaction has committed the message.
+-- After these kinds of settlement (see lazy/turn_uncommitted.lua), a reader with an inbox knows that no transaction has committed the message.
 local NOT_COMMITTED = {R = true, T = true, D = true, K = true}
 
 -- cancels_attempt reports whether a settlement of that kind yields to the cancellation of the job of g. The caller then releases the message, and

@@ -11,7 +11,7 @@ local T_ERROR = '|http://schemas.microsoft.com/SQL/ServiceBroker/Error|'
 local T_END = '|http://schemas.microsoft.com/SQL/ServiceBroker/EndDialog|'
 local T_TIMER = '|http://schemas.microsoft.com/SQL/ServiceBroker/DialogTimer|'
 
--- consume_range is consume for a range of ARGV whose refs are all of lane 5 (flag l): no table is built. first: their least number when the others follow
+-- consume_range is consume for a range of ARGV whose refs are all of lane 5: no table is built. first: their least number when the others follow
 -- it without a gap, else 0.
 local function consume_range(c, i, j, first)
   if i > j then return end
@@ -19,9 +19,7 @@ local function consume_range(c, i, j, first)
   if c.kind == 'd' and lazy.park then lazy.park().settled(c, ARGV, i, j) end
   if c.kind ~= 'q' then unlist(c, key, ARGV, i, j) end
   if c.fair then unregister_keys(c, ARGV, i, j) end
-  local n = call_chunked('XACK', key, ARGV, i, j, 'w')
-  c.short = c.short + j - i + 1 - n
-  if first == 0 or n <= j - i or not cut_off(key, first, n) then call_chunked('XDEL', key, ARGV, i, j) end
+  c.short = c.short + remove_settled(key, i, j, first)
   if c.minexp > 0 then call_chunked('ZREM', c.P .. 'ex', ARGV, i, j) end
   c.dirty = true
 end

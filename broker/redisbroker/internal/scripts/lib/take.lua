@@ -1,4 +1,5 @@
 -- take: handing out. A hand collects the units of one turn: it takes slots, claims bodies, drops what ended or expired on sight.
+-- lib: delivery_lines
 -- copy_of returns n values of t from t[at] on. A list that is made in one step costs less than one that grows, also where its values are replaced, or are nil
 -- and only make room.
 local function copy_of(t, at, n)
@@ -73,11 +74,11 @@ local function emit(H, s, g, items)
   H.msgs = H.msgs + n
 end
 
--- reply_of is the answer of a script that hands out (see turn). head: the lines about the call. record: H.win, joined.
-local function reply_of(H, head, record)
+-- reply_of is the reply of a script that delivers (see lib/turn_reply.lua). record: H.win, joined. lines: see lib/delivery_lines.lua.
+local function reply_of(H, record, lines)
   local reply = H.reply
   H.out[H.no + 1] = ''
-  reply[1], reply[2], reply[3] = table.concat(head, '\n') .. '\n', record, table.concat(H.out, '\n', 1, H.no + 1)
+  reply[1], reply[2], reply[3] = delivery_lines(lines), record, table.concat(H.out, '\n', 1, H.no + 1)
   return reply
 end
 

@@ -1,10 +1,19 @@
--- trim: deleting settled entries from the head of a stream.
--- cut_off deletes n entries that were acknowledged just now and have the numbers from first on, if the stream has nothing else before or among them, and
--- reports whether it did. XDEL looks for each entry from the start of its node; XTRIM drops whole nodes.
+-- trim: deleting settled entries from the usual lane. It uses nothing of lib/base.lua, which the script plain does without.
+-- cut_off deletes the n entries with the numbers from first on, if none is pending and the stream has nothing before them. It returns how many it
+-- deleted, or false. XDEL looks for each entry from the start of its node; XTRIM drops whole nodes.
 local function cut_off(key, first, n)
   local last = string.format('%d', first + n - 1)
-  if #redis.call('XPENDING', key, 'w', '-', last .. '-0', '1') > 0 then return false end
+  local pending = redis.pcall('XPENDING', key, 'w', '-', last .. '-0', '1')
+  if pending.err or #pending > 0 then return false end
   if #redis.call('XRANGE', key, '-', string.format('(%d-0', first), 'COUNT', '1') > 0 then return false end
-  redis.call('XTRIM', key, 'MINID', last .. '-1')
-  return true
+  return redis.call('XTRIM', key, 'MINID', last .. '-1')
+end
+
+-- remove_settled deletes the entries ARGV[first..last], and returns how many of them were not held. row_start is their lowest number if they
+-- have no gap, else 0.
+local function remove_settled(stream, first, last, row_start)
+  local count = last - first + 1
+  local acknowledged = call_chunked('XACK', stream, ARGV, first, last, 'w')
+  if not (row_start > 0 and acknowledged == count and cut_off(stream, row_start, count)) then call_chunked('XDEL', stream, ARGV, first, last) end
+  return count - acknowledged
 end

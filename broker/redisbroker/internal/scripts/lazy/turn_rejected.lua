@@ -1,0 +1,110 @@
+-- turn_rejected: the commits of turn that need a look at each unit: those that are rejected, end a job, or dead-letter single messages.
+
+-- committing_units returns the number, group and refs of each unit that is to commit. A plain unit's group is empty.
+function committing_units(settlement)
+  if settlement.units then return settlement.units end
+  local units, position, sizes = {}, request.group_refs.first, request.group_sizes
+  for i = 1, request.plain_refs.length do
+    units[i] = {number = i, group = '', refs = {ARGV[request.plain_refs.first + i - 1]}}
+  end
+  for i, group in ipairs(settlement.groups) do
+    local number, size = #units + 1, sizes.length > 0 and tonumber(ARGV[sizes.first + i - 1]) or 1
+    units[number] = {number = number, group = group, refs = copy_of(ARGV, position, size)}
+    position = position + size
+  end
+  settlement.units = units
+  return units
+end
+
+-- committer is the reader as the history of a message's attempts names it.
+local function committer() return '|' .. (client_of(request.reader) or '') .. ',,' end
+
+function complete_jobs(settlement)
+  for _, unit in ipairs(committing_units(settlement)) do
+    if unit.group ~= '' and not settlement.rejected[unit.number] then
+      complete_job(settlement.queue, settlement.effects, unit.number, unit.group, unit.refs[1])
+    end
+  end
+end
+
+-- consume_accepted consumes the messages of the commits that are not rejected, and returns their number and size.
+function consume_accepted(settlement)
+  local refs = {}
+  for _, unit in ipairs(committing_units(settlement)) do
+    for i = 1, settlement.rejected[unit.number] and 0 or #unit.refs do refs[#refs + 1] = unit.refs[i] end
+  end
+  refs = keep_deferred(settlement.queue, settlement.effects, refs)
+  return #refs, settle_slowly(settlement.queue, settlement.now, refs, settlement.effects.dead)
+end
+
+-- roll_back_rejected returns the rejected commits to the queue. That counts as a failure, unless a job was cancelled or another reader holds
+-- a group that an effect needs.
+function roll_back_rejected(settlement)
+  local queue, now, on_trial = settlement.queue, settlement.now, settlement.effects.trial
+  for _, unit in ipairs(committing_units(settlement)) do
+    local code = settlement.rejected[unit.number]
+    if code == 'GroupLocked' and queue.kind == 'q' or code == 'cancelled' then
+      back(queue, unit.group, unit.refs)
+    elseif code and code ~= 'LOST' and code ~= 'back' then
+      fail(queue, now, unit.group, unit.refs, 'HandlerError: ' .. code .. ': an effect was refused at commit' .. committer(),
+        rest_dead(queue, now, unit.refs, -1), 0, on_trial and on_trial[unit.number] or true)
+    end
+    if code then table.insert(settlement.results, int(unit.number) .. ' ' .. code) end
+  end
+end
+
+-- stop_runs rejects, with the code 'back', the followers in a run that were released or come after a unit that does not commit. It returns
+-- their refs by group.
+function stop_runs(settlement)
+  local refs_by_group, begun, stopped = {}, {}, {}
+  local function put_back(unit)
+    local refs = refs_by_group[unit.group] or {}
+    settlement.rejected[unit.number], refs_by_group[unit.group] = 'back', refs
+    for _, ref in ipairs(unit.refs) do refs[#refs + 1] = ref end
+  end
+  for _, unit in ipairs(committing_units(settlement)) do
+    local group, code = unit.group, settlement.rejected[unit.number]
+    if stopped[group] then put_back(unit) else stopped[group] = group ~= '' and code and code ~= 'LOST' end
+    begun[group] = true
+  end
+  for _, unit in ipairs(uncommitted_units()) do
+    local group = unit.group
+    if group ~= '' and lock_parse(lock_get(settlement.queue, group)) == request.reader then
+      if stopped[group] or begun[group] and unit.verdict == 'G' then put_back(unit) end
+      stopped[group] = true
+    end
+  end
+  return refs_by_group
+end
+
+-- release_group passes the group of a settled unit to the fetch stage, unless a dead letter has parked it.
+function release_group(settlement, group)
+  local queue = settlement.queue
+  if queue.parking and queue.parking[group] then
+    local _, _, waiting = lock_parse(queue.lock[group])
+    free(queue, group, waiting)
+  else
+    table.insert(settlement.freed, group)
+  end
+end
+
+-- follow_dead_letter does what on_dead_letter asks for after a dead letter of a session, or of a conversation that has not ended.
+function follow_dead_letter(settlement, group, ref, header)
+  local queue, owner = settlement.queue, owner_of(header)
+  if owner == '' then return end
+  local of_dialog = sub(owner, 1, 2) ~= 's:'
+  if of_dialog then after_bury(queue, settlement.now, owner, header) end
+  if queue.odl == 'park' and (not of_dialog or conv_get(queue, owner)) then park().hold(queue, settlement.now, group, owner, ref) end
+end
+
+-- dead_letter_singles dead-letters the messages that committed units named in an effect D.
+function dead_letter_singles(settlement)
+  local now = settlement.now
+  for _, message in ipairs(settlement.effects.dead) do
+    if not settlement.rejected[message.unit] then
+      bury(settlement.queue, now, message.ref, message.h, message.b, message.reason, message.desc, message.d, message.p,
+        buried(message.last, now, committer(), message.reason), message.g)
+      follow_dead_letter(settlement, message.g, message.ref, message.h)
+    end
+  end
+end

@@ -1,0 +1,64 @@
+-- turn_fetch: the fetch stage of turn. It fills the reader's free slots, and collects what it delivers in a hand (lib/take.lua).
+
+-- hand_over unlocks the freed groups. If one has a backlog and may_deliver is set, the reader keeps it and gets its next unit.
+local function hand_over(hand, freed, may_deliver)
+  local queue, reader, skipped, kept = hand.c, request.reader, {}, {}
+  for i = request.hot_groups.first, request.hot_groups.last do skipped[ARGV[i]] = true end
+  local seen = {}
+  for _, group in ipairs(freed) do
+    local lock = queue.lock[group]
+    if lock == reader then
+      lock_set(queue, group, false)
+    elseif not seen[group] then
+      seen[group] = true
+      local holder, _, waiting = lock_parse(lock)
+      if holder == reader and may_deliver and #kept < hand.n and not skipped[group] then
+        kept[#kept + 1] = {g = group}
+      elseif holder == reader then
+        free(queue, group, waiting)
+      end
+    end
+  end
+  if #kept > 0 then hand_groups(hand, kept) end
+end
+
+local function new_hand(queue, now)
+  local slots = copy_of(ARGV, request.free_slots.first, request.free_slots.length)
+  local record = '#' .. request.call_number .. '\n' .. request.held_units
+  local hand = hand_new(queue, request.reader, now, request.top_is_run and 1 or request.top, slots, request.empty_slots, request.with_state, record)
+  if request.top_is_run and queue.kind == 'q' and not (queue.limited or queue.fair) then hand.run = request.top end
+  return hand
+end
+
+-- fill_hand delivers what it can within the queue's rate limit, and reports whether more may be deliverable.
+local function fill_hand(hand, freed, wanted)
+  local queue = hand.c
+  local limited = wanted and queue.limited
+  local allowed = wanted and (not limited or limit_hand(hand) > 0)
+  hand_over(hand, freed, allowed and not queue.fair)
+  local again = allowed and receive_any(hand)
+  if queue.fair then charge_keys(hand) end
+  emit_kept(hand)
+  if queue.jobs and hand.units > 0 then deliver_jobs(hand) end
+  if limited then again = spend_tokens(hand) and again end
+  return again
+end
+
+-- fetch_units returns the hand, with the fields again (more may be deliverable) and off (the queue delivers nothing).
+local function fetch_units(queue, now, freed)
+  local on = can_receive(queue)
+  local wanted = on and request.free_slots.length > 0
+  local hand = new_hand(queue, now)
+  hand.off, hand.again = not on, fill_hand(hand, freed, wanted)
+  if hand.msgs > 0 then
+    queue.locked, queue.ready, queue.dirty = queue.locked + hand.msgs, queue.ready - hand.msgs, true
+  end
+  if hand.units > 0 and request.with_endpoints then emit_endpoints(hand) end
+  local found_empty = hand.msgs == 0 and not hand.again and not hand.alone
+  if wanted and found_empty and not queue.asleep then
+    call('HSET', queue.P .. 'meta', 'asleep', '1')
+    queue.asleep = true
+  end
+  if wanted and queue.actq then received(queue, found_empty) end
+  return hand
+end

@@ -17,6 +17,7 @@ import (
 // do runs the verb of a step:
 //
 //	apply QUEUE[:SERVICE]…   apply definitions, all else by default; TOPIC>SUBSCRIPTION>… is a topic
+//	upgrade                  raise the namespace to the latest format
 //	redis COMMAND…           one command
 //	turn QUEUE READER …      the script turn, see turnWords; turns are printed unit by unit
 //	plain QUEUE READER …     XREADGROUP and the script plain in one transaction, or without its XREADGROUP when alone is said; see plainly
@@ -37,6 +38,9 @@ func (p *play) do(w, more []string) ([]string, error) {
 	switch w[0] {
 	case "apply":
 		return nil, p.apply(w[1:])
+	case "upgrade":
+		_, err := p.b.UpgradeFormat(p.t.Context(), false)
+		return nil, err
 	case "redis":
 		v, err := p.b.conn.Redis().Do(p.t.Context(), anys(w[1:])...).Result()
 		return []string{fmt.Sprint("reply ", v)}, err
@@ -119,7 +123,7 @@ func appended(words []string) []string {
 }
 
 // plainly makes a turn of plain messages from words: free slots, plain refs, win, bytes, call as for a turn, count (instead of as
-// many as free slots), and alone.
+// many as free slots), alone, and range for format 4.
 func (p *play) plainly(queue string, words []string) ([]string, error) {
 	o := map[string]string{"bytes": "0", "call": "7"}
 	for _, w := range words[1:] {
@@ -133,6 +137,10 @@ func (p *play) plainly(queue string, words []string) ([]string, error) {
 	q.First = record.Int(o["first"])
 	for _, slot := range list(o["free"]) {
 		q.Free = append(q.Free, int(record.Int(slot.(string))))
+	}
+	if _, q.ByRange = o["range"]; q.ByRange {
+		v, err := p.b.conn.Run(p.t.Context(), "plain", p.key(queue), q.Args(&turn.PlainLayout)...)
+		return []string{"reply " + strings.Join(strings.Fields(fmt.Sprint(v)), " ")}, err
 	}
 	r := p.b.readers.ReaderNamed(words[0], strings.TrimSuffix(p.key(queue), "meta"), queue, 0)
 	count := len(q.Free)
@@ -231,7 +239,7 @@ func (p *play) tokens(more []string) (v []any) {
 	return v
 }
 
-// turnWords makes the request of a turn from words: flags (d direct writes, s state, e endpoints, l usual lane only, r only settle), lease, top, free slots (empty of them are empty), win (units still held),
+// turnWords makes the request of a turn from words: flags (d direct writes, s state, e endpoints, g by range, l usual lane only, r only settle), lease, top, free slots (empty of them are empty), win (units still held),
 // plain refs, units as refs@group, dc as handle:number, att and sys and hot members, call (its number), last (that of the call before, see last);
 // and from the lines "effect …" and "other KIND GROUP REFS PAUSE RANDOM ERROR REASON DESCRIPTION".
 func (p *play) turnWords(queue string, words, more []string) *turn.Request {
@@ -247,6 +255,7 @@ func (p *play) turnWords(queue string, words, more []string) *turn.Request {
 	}
 	has := func(flag string) bool { return strings.Contains(o["flags"], flag) }
 	q.Direct, q.WithState, q.WithEndpoints, q.OtherLanes = has("d"), has("s"), has("e"), !has("l")
+	q.ByRange = has("g")
 	if has("r") {
 		q.Free = nil
 	}
@@ -329,7 +338,11 @@ func printTurn(v any) []string {
 	if sends := c.Line(); sends != "" {
 		out = append(out, "sent "+sends)
 	}
-	for range c.Units() {
+	units := c.Units()
+	if _, count, after, last := c.Line(), c.Line(), c.Line(), c.Line(); last != "" {
+		out = append(out, fmt.Sprintf("range of %s after %s to %s", count, after, last))
+	}
+	for range units {
 		slot, refs, group := c.Unit()
 		out = append(out, fmt.Sprintf("unit in slot %d of %q", slot, group))
 		for ref := range strings.SplitSeq(refs, ",") {

@@ -29,18 +29,19 @@ const (
 
 // placer finds out where each message is, entry by entry; what it keeps is in proportion to what waits in backlogs.
 type placer struct {
-	store   *Store
-	r       *raw
-	add     func(m *broker.StoredMessage, at rowOrder)
-	inList  map[string][]listed // ref → where it waits; what is left at the end names no entry
-	inBP    map[string]int64    // ref → its place in bp; likewise
-	resting map[string]bool     // plain refs in retry
-	numbers map[string]bool     // ref of what was deferred → whether it can be received by its number now; what is left at the end names no entry
-	gone    []goneEntry         // pending, but no entry is there
-	moved   func(chg string) bool
-	ours    record.Tops
-	scratch []byte
-	size    int // of all entries of ours, also of those that nobody will get
+	store    *Store
+	r        *raw
+	add      func(m *broker.StoredMessage, at rowOrder)
+	inList   map[string][]listed // ref → where it waits; what is left at the end names no entry
+	inBP     map[string]int64    // ref → its place in bp; likewise
+	resting  map[string]bool     // plain refs in retry
+	numbers  map[string]bool     // ref of what was deferred → whether it can be received by its number now; what is left at the end names no entry
+	gone     []goneEntry         // pending, but no entry is there
+	moved    func(chg string) bool
+	ours     record.Tops
+	unlisted record.Unlisted
+	scratch  []byte
+	size     int // of all entries of ours, also of those that nobody will get
 }
 
 type listed struct {
@@ -63,6 +64,9 @@ func (st *Store) newPlacer(r *raw, add func(*broker.StoredMessage, rowOrder)) *p
 	p := &placer{
 		store: st, r: r, add: add, inList: map[string][]listed{}, inBP: map[string]int64{}, resting: map[string]bool{}, numbers: map[string]bool{},
 		moved: func(string) bool { return false }, ours: record.ParseTops(r.meta["seq"], r.meta["tops"]),
+	}
+	if r.meta["state"] != "" {
+		p.unlisted = record.ParseUnlisted(r.win)
 	}
 	for g, refs := range r.lists {
 		for i, ref := range refs {
@@ -114,6 +118,9 @@ func (p *placer) walk(ctx context.Context) error {
 func (p *placer) entry(lane string, e *lookedAt) {
 	if p.ours.Foreign(lane, e.id, e.unread) {
 		return // whoever reads it, or a sweep, makes a dead letter of it: no counter has it
+	}
+	if lane == record.UsualLane && e.holder == "" && !e.unread {
+		e.holder, _ = p.unlisted.Holder(e.id)
 	}
 	m := p.stored(lane, e)
 	byNumber, deferred := p.numbers[m.Ref]

@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"parley/broker"
-	"parley/broker/redisbroker/internal/conn"
+	"parley/broker/redisbroker/internal/catalog"
 	"parley/broker/redisbroker/internal/record"
 )
 
@@ -29,7 +29,7 @@ func (d *DeadLetters) PlanResubmit(ctx context.Context, path string) (broker.Res
 	where := broker.FormatTransferDeadLetterPath(queue)
 	if !isTransfer(path) { // else each goes to a queue of its own
 		where = broker.FormatDeadLetterPath(queue)
-		status, err := conn.ReadStatus(ctx, d.conn.Redis(), d.conn.Keys().Prefix(queue)).Result()
+		status, err := catalog.ReadStatus(ctx, d.conn.Redis(), d.conn.Keys().Prefix(queue)).Result()
 		if err != nil {
 			return broker.ResubmitJob{}, d.conn.Fault("look at queue "+queue, err)
 		}

@@ -5,7 +5,7 @@ import (
 	"errors"
 
 	"parley/broker"
-	"parley/broker/redisbroker/internal/conn"
+	"parley/broker/redisbroker/internal/catalog"
 )
 
 // destination is the queue that queue forwards to, itself if it is a topic, or nil. It refuses one that would make a dead letter again of whatever is resubmitted. One that is off takes it later.
@@ -25,7 +25,7 @@ func (d *DeadLetters) destination(ctx context.Context, queue string) (*broker.Qu
 	if err != nil {
 		return nil, err
 	}
-	status, err := conn.ReadStatus(ctx, d.conn.Redis(), d.conn.Keys().Prefix(to)).Required()
+	status, err := catalog.ReadStatus(ctx, d.conn.Redis(), d.conn.Keys().Prefix(to)).Required()
 	if status == broker.QueueDisabled || status == broker.QueueSendDisabled {
 		return nil, off(to, string(status), "the dead letters of "+queue+", which forwards, stay where they are")
 	}

@@ -4,7 +4,7 @@ import (
 	"context"
 
 	"parley/broker"
-	"parley/broker/redisbroker/internal/conn"
+	"parley/broker/redisbroker/internal/catalog"
 	"parley/broker/redisbroker/internal/record"
 )
 
@@ -72,7 +72,7 @@ func (d *DeadLetters) takes(ctx context.Context, where string, m *broker.Message
 	s, known := status[target]
 	if !known {
 		var err error
-		if s, err = conn.ReadStatus(ctx, d.conn.Redis(), d.conn.Keys().Prefix(target)).Required(); err != nil {
+		if s, err = catalog.ReadStatus(ctx, d.conn.Redis(), d.conn.Keys().Prefix(target)).Required(); err != nil {
 			return d.conn.Fault("ask queue "+target, err)
 		}
 		status[target] = s

@@ -10,7 +10,6 @@ import (
 
 	"parley/broker"
 	"parley/broker/redisbroker/internal/catalog"
-	"parley/broker/redisbroker/internal/conn"
 	"parley/broker/redisbroker/internal/record"
 )
 
@@ -141,11 +140,11 @@ func differingFields(a, b map[string]string) []string {
 
 // undeletedQueues finds removed queues that still have keys. Deletion takes meta last.
 func (df *Definer) undeletedQueues(ctx context.Context, known *catalog.Known) (found []drift, err error) {
-	status := map[string]conn.StatusCmd{}
+	status := map[string]catalog.StatusCmd{}
 	_, err = df.conn.Redis().Pipelined(ctx, func(pipe redis.Pipeliner) error {
 		for _, r := range known.Marked() {
 			if r.Kind == broker.KindQueue && wasRemoved(known, r) {
-				status[r.Name] = conn.ReadStatus(ctx, pipe, df.conn.Keys().Prefix(r.Name))
+				status[r.Name] = catalog.ReadStatus(ctx, pipe, df.conn.Keys().Prefix(r.Name))
 			}
 		}
 		return nil

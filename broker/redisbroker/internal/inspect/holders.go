@@ -52,13 +52,24 @@ func (qs *Queues) holders(ctx context.Context, prefix string, now time.Time, loc
 			return nil, qs.conn.Fault("look at readers", err)
 		}
 	}
+	unlisted, err := qs.messages.unlisted(ctx, prefix)
+	if err != nil {
+		return nil, err
+	}
+	since := map[string]time.Time{}
+	for name, window := range unlisted.Windows {
+		if messages, oldest := heldBy(window); messages > 0 {
+			counts[name], since[name] = messages, oldest
+		}
+	}
 	all, err := qs.messages.nameReaders(ctx, prefix, counts)
 	if err != nil {
 		return nil, err
 	}
 	for name, h := range all {
+		h.Since = since[name]
 		if o := oldest[name]; o != nil && len(o.Val()) > 0 {
-			h.Since = now.Add(-o.Val()[0].Idle)
+			h.Since = earlier(h.Since, now.Add(-o.Val()[0].Idle))
 		}
 	}
 	return together(all), nil

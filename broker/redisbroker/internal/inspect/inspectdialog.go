@@ -75,7 +75,7 @@ func (c *Conversations) dialogSide(ctx context.Context, queue, handle string, li
 		return s, false, err
 	}
 	s.Endpoint = e
-	if s.QueueStatus, err = conn.ReadStatus(ctx, c.conn.Redis(), p).Result(); err != nil {
+	if s.QueueStatus, err = catalog.ReadStatus(ctx, c.conn.Redis(), p).Result(); err != nil {
 		return s, false, c.conn.Fault("look at queue "+queue, err)
 	}
 	if s.ParkedBy, err = c.messages.parkedBy(ctx, p, e.Group); err != nil {

@@ -115,7 +115,7 @@ func (ms *Messages) peekLanes(ctx context.Context, prefix string, from int64, li
 			return nil, err
 		}
 	}
-	return msgs, nil
+	return msgs, ms.markUnlisted(ctx, prefix, msgs)
 }
 
 // peekEntries decodes entries, finds out where each is from its consumer's name, and leaves out those of ended conversations and what

@@ -11,9 +11,11 @@ import (
 
 // Window is the record of a host's reader in win: what it holds.
 type Window struct {
-	Call  string // number of its last call that settled or handed out anything; "" when there is none
-	Units []Unit
-	Plain []int // slots of the plain messages that it holds in the usual lane beside those of Units, oldest first
+	Call    string // number of its last call that settled or handed out anything; "" when there is none
+	Units   []Unit
+	Range   Range   // in format 4, the ids of the messages of Plain
+	Earlier []Range // in format 4, those in which some of Units came; only their times matter
+	Plain   []int   // slots of the plain messages that it holds in the usual lane beside those of Units, oldest first
 }
 
 // Unit is a unit that a reader holds.
@@ -62,6 +64,12 @@ func (w Window) String() string {
 	for _, u := range w.Units {
 		line = appendLine(line, u.Slot, u.Group, slices.Values(u.Refs))
 	}
+	for _, r := range w.Earlier {
+		line = AppendEarlier(line, r)
+	}
+	if w.Range.Last != "" {
+		line = appendRange(line, '>', w.Range)
+	}
 	for i, slot := range w.Plain {
 		if i == 0 {
 			line = append(line, '*')
@@ -81,6 +89,14 @@ func ParseWindow(v string) Window {
 		line = strings.TrimSuffix(line, "\n")
 		if call, ok := strings.CutPrefix(line, "#"); ok {
 			w.Call = call
+			continue
+		}
+		if bounds, ok := strings.CutPrefix(line, ">"); ok {
+			w.Range = parseRange(bounds)
+			continue
+		}
+		if bounds, ok := strings.CutPrefix(line, "="); ok {
+			w.Earlier = append(w.Earlier, parseRange(bounds))
 			continue
 		}
 		if slots, ok := strings.CutPrefix(line, "* "); ok {

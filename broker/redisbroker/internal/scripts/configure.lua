@@ -41,11 +41,6 @@ local at = 4
 local set = {}
 for i = 1, 2 * n do set[i] = ARGV[at]; at = at + 1 end
 call('HSET', P .. 'meta', 'qn', ARGV[2], unpack(set))
-local format, status = unpack(call('HMGET', P .. 'meta', 'format', 'status'))
-if format and status then -- see set_status
-  call('HSET', P .. 'meta', 'state', status)
-  call('HDEL', P .. 'meta', 'status')
-end
 local ns = tonumber(ARGV[at]); at = at + 1
 call('DEL', P .. 'svc')
 for _ = 1, ns do call('HSET', P .. 'svc', ARGV[at], ARGV[at + 1]); at = at + 2 end
@@ -65,6 +60,13 @@ for _, k in ipairs({'d', 't'}) do
   end
   group(S .. 's:5')
   group(S .. 's:sys')
+end
+for _, meta in ipairs(call('HGET', P .. 'meta', 'format') and {P .. 'meta', P .. 'd:meta', P .. 't:meta'} or {}) do -- see set_status
+  local status = call('HGET', meta, 'status')
+  if status then
+    call('HSET', meta, 'state', status)
+    call('HDEL', meta, 'status')
+  end
 end
 local c = open(P)
 if c.actq or c.limited or c.fair or c.jobs then not_plain(c) end

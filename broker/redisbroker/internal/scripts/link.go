@@ -8,7 +8,8 @@ import (
 
 // opening are the parts with which a function begins that holds all that follows. A closure takes what is outside of the
 // function that makes it in one step, but searches, one by one, for the locals of that function.
-var opening = []string{"base", "entry", "lock", "take", "fresh", "turn_request"}
+// Lua allows each such function 60 names from outside, and 200 of its own.
+var opening = []string{"base", "entry", "lock", "take", "fresh"}
 
 // noneLazy is where lib/base.lua is told which part of scripts/lazy has which function.
 const noneLazy = "lazy_parts, lazy_where = {}, ''"

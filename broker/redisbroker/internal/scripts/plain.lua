@@ -1,12 +1,14 @@
--- plain: the fast path of turn, for a queue with only plain messages and a reader that only commits them. No body passes through Lua: an
--- XREADGROUP earlier in the same transaction has read the next messages, and this script counts them in.
+-- plain: the fast path of turn, for a queue with only plain messages and a reader that only commits them. It keeps bodies out of Lua.
+-- With by_range it delivers a range (lib/range.lua), which the reader then reads. Otherwise an XREADGROUP earlier in the same transaction has read the
+-- next messages, and this script counts them in.
 -- lib: chunks budget trim range plain_request plain_lines fence
 -- KEYS 1: meta of the queue.
 -- ARGV see lib/plain_request.lua.
--- RETURNS the lines of lib/plain_lines.lua. Or NO (this call needs turn), FENCED or NOENT; then nothing is settled, and what was read waits again.
+-- RETURNS the lines of lib/plain_lines.lua, in a list with the entries if it had to read them. Or NO (this call needs turn), FENCED or NOENT; then nothing is settled, and what was read waits again.
 -- It does without lib/base.lua, whose closures would triple the cost of a call on an idle queue.
 local call, fmt = redis.call, string.format
 local P, reader, committed = string.sub(KEYS[1], 1, -5), request.reader, request.plain_refs
+local stream = P .. 's:5'
 
 -- repair does what few calls need. With unheld, that many settled messages were not held. Otherwise it returns to the queue what was read ahead.
 local function repair(unheld, registered)
@@ -25,17 +27,18 @@ local function repair(unheld, registered)
     if not recorded[e[1]] then read_now[#read_now + 1] = e[1] end
   end
   if #read_now > 0 then strays(c, read_now) end
-  if not registered then pcall_('XGROUP', 'DELCONSUMER', P .. 's:5', 'w', reader) end
+  if not registered then pcall_('XGROUP', 'DELCONSUMER', stream, 'w', reader) end
   flush()
 end
 
 local function decline(answer, registered)
-  if request.free_count > 0 then repair(nil, registered) end
+  if request.free_count > 0 and not request.by_range then repair(nil, registered) end
   return answer
 end
 
 local status, state, plain, ready, locked, bytes, next_due, changes, asleep, rollbacks, issued, tops, first_expiry, largest = unpack(call('HMGET', KEYS[1],
   'status', 'state', 'plain', 'ready', 'locked', 'bytes', 'nextdue', 'chg', 'asleep', 'pcount', 'seq', 'tops', 'minexp', 'largest'))
+local ranged = state ~= false
 status = status or state
 if not status then return 'NOENT' end
 local now = tonumber(request.now)
@@ -53,16 +56,24 @@ if expiring and tonumber(first_expiry) <= now then
   if first_expiry == '1' or next_expiry > 0 and next_expiry <= now then plain = '0' end
 end
 local top = lane_top(issued, tops)
-if plain ~= '1' or not top or (status ~= 'active' and status ~= 'send_disabled') or call('EXISTS', P .. 'bp') == 1 then return decline('NO', true) end
+local can_receive_now = status == 'active' or status == 'send_disabled'
+if plain ~= '1' or not top or not can_receive_now or ranged ~= request.by_range or call('EXISTS', P .. 'bp') == 1 then return decline('NO', true) end
 
 ready, bytes = tonumber(ready), bytes - request.committed_bytes
-local delivered = math.min(request.free_count, math.max(ready, 0))
+local delivered, range = math.min(request.free_count, math.max(ready, 0)), {}
+local entry_size = size_bound(P, tonumber(largest or 0), bytes, ready)
+if ranged and request.free_count > 0 then
+  local cursor = group_cursor(stream)
+  range = cursor and (counted_range(cursor, delivered, ready, top, entry_size) or read_range(stream, cursor, request.free_count, ready, top, entry_size))
+  if not range then return 'NO' end
+  delivered = range.count
+end
 local renew, sleep = lease_runs_out(lease_end, now), request.free_count > 0 and delivered == 0 and asleep ~= '1'
 
 -- A full Redis allows either of these first writes, and then all that follow.
 local unheld = 0
 if committed.length > 0 then
-  unheld = remove_settled(P .. 's:5', committed.first, committed.last, request.row_start)
+  unheld = remove_settled(stream, committed.first, committed.last, request.row_start, ranged)
   if expiring then call_chunked('ZREM', P .. 'ex', ARGV, committed.first, committed.last) end
   if rollbacks ~= '0' then call('HSET', KEYS[1], 'pcount', '0') end
 elseif delivered > 0 or renew or sleep or next_expiry then
@@ -82,18 +93,22 @@ local function slots_line()
 end
 
 if committed.length + delivered > 0 then
-  call('HSET', P .. 'win', reader, '#' .. request.call_number .. '\n' .. request.held_units .. slots_line())
+  local range_line = range.last and take_range(stream, range, now) or ''
+  call('HSET', P .. 'win', reader, '#' .. request.call_number .. '\n' .. request.held_units .. range_line .. slots_line())
   call('HSET', KEYS[1], 'chg', fmt('%d', changes + 1), 'ready', fmt('%d', ready - delivered), 'locked', fmt('%d', locked + delivered - committed.length),
     'bytes', fmt('%d', bytes))
 end
 if unheld > 0 then repair(unheld) end
-return plain_lines({
+local lines = plain_lines({
   status = 'OK',
   now = now,
-  again = delivered > 0 and delivered == request.free_count,
+  again = delivered > 0 and (delivered == request.free_count or delivered < ready),
   ready = ready - delivered,
   next_due = tonumber(next_due),
   delivered = delivered,
-  entry_size = size_bound(P, tonumber(largest or 0), bytes, ready),
+  entry_size = entry_size,
   top = top,
+  range_after = range.after,
+  range_last = range.last,
 })
+return range.entries and {lines, range.entries} or lines

@@ -36,7 +36,7 @@ func (r *Reader) ReadAhead(ctx context.Context, plain []any, count int, before .
 	for _, args := range before {
 		calls = append(calls, redis.NewCmd(ctx, args...))
 	}
-	raw := &rawReply{b: make([]byte, 0, min(r.readSize+r.readSize/16, count*2*largeText))}
+	raw := r.newRawReply(count)
 	reading := redis.NewRawWriteToCmd(ctx, raw, "xreadgroup", "group", record.ConsumerGroup, r.current, "count", count, "streams", r.Prefix+"s:5", ">")
 	said := redis.NewCmd(ctx, plain...)
 	calls = append(calls, reading, said)
@@ -110,6 +110,11 @@ func (a *ahead) read(reply *rawReply) error {
 type rawReply struct {
 	b     []byte
 	large [][]byte
+}
+
+// newRawReply has room for count entries, going by the last reply.
+func (r *Reader) newRawReply(count int) *rawReply {
+	return &rawReply{b: make([]byte, 0, min(r.readSize+r.readSize/16, count*2*largeText))}
 }
 
 // largeText is how many bytes a large text has at least.

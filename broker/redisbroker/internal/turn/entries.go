@@ -32,11 +32,17 @@ func readEntries(reply []byte, large ...[]byte) (entries []entry, refused string
 		return nil, "", errRead
 	}
 	p.text() // the stream's key
+	entries, err = p.entries()
+	return entries, "", err
+}
+
+// entries reads the rest of a reply, which must be a list of entries in Parley's form.
+func (p *wireReply) entries() ([]entry, error) {
 	kind, n := p.head()
 	if kind != '*' || n < 0 || n > len(p.b) {
-		return nil, "", errRead
+		return nil, errRead
 	}
-	entries = make([]entry, n)
+	entries := make([]entry, n)
 	for i := range entries {
 		p.want('*', 2)
 		entries[i].ID = p.string()
@@ -45,9 +51,9 @@ func readEntries(reply []byte, large ...[]byte) (entries []entry, refused string
 		entries[i].Body = p.text()
 	}
 	if p.bad || len(p.b)+len(p.large) != 0 {
-		return nil, "", errRead
+		return nil, errRead
 	}
-	return entries, "", nil
+	return entries, nil
 }
 
 // wireReply is what has not been read yet of a reply.
@@ -107,5 +113,5 @@ func (p *wireReply) string() string {
 	return unsafe.String(unsafe.SliceData(t), len(t))
 }
 
-// errRead says that a transaction read messages which its script did not count in: resume gives them back.
+// errRead says that the reader did not get the messages which its script counted: resume gives them back.
 var errRead = fmt.Errorf("redisbroker: messages were read and not counted: %w", io.ErrUnexpectedEOF)

@@ -61,13 +61,16 @@ func (h *holdings) kept(settle []broker.Settlement) (string, map[int]bool) {
 		settling[settle[i].Unit.ID] = true
 	}
 	var line []byte
-	closed := map[int]bool{}
+	closed, ranges := map[int]bool{}, map[*record.Range]bool{}
 	for id, has := range h.held {
 		if !settling[id] && !has.follows {
 			for _, follower := range slices.Backward(has.unit.Following) { // see emit_run in lazy/runs.lua
 				line = record.AppendUnit(line, follower)
 			}
 			line = record.AppendUnit(line, has.unit)
+			if has.from != nil && !ranges[has.from] {
+				ranges[has.from], line = true, record.AppendEarlier(line, *has.from)
+			}
 			if has.alone {
 				closed[has.unit.Slot] = true
 			}

@@ -7,18 +7,22 @@ import (
 	"github.com/redis/go-redis/v9"
 
 	"parley/broker/redisbroker/internal/conn"
+	"parley/broker/redisbroker/internal/record"
 )
 
-// readsPlain reports whether what a turn hands out may be read ahead of the script plain. A Cluster's client repeats a transaction by
-// itself when a connection breaks, so there the script turn reads.
+// readsPlain reports whether a call may take the fast path. Before format 4 that needs a transaction, which a Cluster's client repeats by itself
+// when a connection breaks, and which cannot wait for replicas.
 func readsPlain(ctx context.Context, r *Reader) bool {
-	return r.Plain && !r.NoPlain && !r.readers.conn.Clustered() && conn.ConfirmationOf(ctx) == nil
+	return r.Plain && !r.NoPlain && (r.ranged || !r.readers.conn.Clustered() && conn.ConfirmationOf(ctx) == nil)
 }
 
-// plainTurn makes a turn whose bodies no script reads: XREADGROUP and the script plain in one transaction (see the script's
-// header). It returns nothing when the script declined: then nothing was settled or handed out.
+// plainTurn makes a turn by the script plain, with a range or behind an XREADGROUP in one transaction.
+// It returns nothing when the script declined: then nothing was settled or handed out.
 func (r *Reader) plainTurn(ctx context.Context, q *Request) (*turnReply, error) {
 	q.Number, q.First = r.callNumber(), firstOfRow(q.Plain)
+	if r.ranged {
+		return r.rangeTurn(ctx, q)
+	}
 	a, err := r.ReadAhead(ctx, evaluates(r, "plain", q, &PlainLayout), len(q.Free))
 	if redis.HasErrorPrefix(err, "OOM") { // a full Redis queues nothing of a transaction; it runs the script turn
 		r.Plain = false
@@ -38,12 +42,20 @@ func handedOut(r *Reader, q *Request, a *ahead) (*turnReply, error) {
 		r.Plain = false
 		return nil, nil
 	case "OK":
-		t, ok := readPlain(a, q.Free, r.decode)
-		if !ok { // everything goes back, and the script turn finds out what it is
-			r.NoPlain = true
-			return nil, errRead
+		t := readPlain(a.Said)
+		if !t.addPlain(a.Entries, q.Free, r.decode) || t.counted > 0 && record.SeqOf(a.Entries[t.counted-1].ID) > t.top {
+			return nil, r.leaveFastPath()
+		}
+		if a.Lost {
+			t.status = "NOGROUP"
 		}
 		return t, nil
 	}
 	return nil, r.refusal(word)
+}
+
+// leaveFastPath is for entries that are not what the script counted. Its error returns them to the queue, where the script turn finds out what they are.
+func (r *Reader) leaveFastPath() error {
+	r.NoPlain = true
+	return errRead
 }

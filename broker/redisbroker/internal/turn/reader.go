@@ -61,6 +61,7 @@ type Reader struct {
 	wantsEps bool  // the next turn's reply is to carry endpoints
 	noGroup  error // why a group that was lost could not be made again yet
 	Plain    bool  // the next turn may be one of plainTurn: the last answer said that only plain messages are in the queue
+	ranged   bool  // the queue is in format 4, as the last answer said
 	NoPlain  bool  // no turn may, any more: something was read that the script plain cannot count
 	readSize int   // bytes of what was last read ahead; the next reply gets as much room at once
 	hasTurn  bool  // the server has the script turn: a transaction cannot bring it
@@ -107,6 +108,7 @@ func (rs *Readers) OpenReader(ctx context.Context, path string, opt broker.Reade
 		case "EXISTS":
 			r.current = r.newName()
 		default:
+			s, r.ranged = strings.CutSuffix(s, " ranged")
 			s, r.Plain = strings.CutSuffix(s, " plain")
 			r.slots, err = strconv.Atoi(s)
 			if err != nil || r.slots == 0 {
@@ -296,7 +298,7 @@ func (r *Reader) scriptTurn(ctx context.Context, q *Request) (*turnReply, error)
 		return nil, err
 	}
 	q.shorten()
-	q.Number = r.callNumber()
+	q.Number, q.ByRange = r.callNumber(), r.ranged && readsPlain(ctx, r)
 	if maySettleAndRead(ctx, r, q) {
 		if t, err := r.settleAndRead(ctx, q); t != nil || err != nil {
 			return t, err
@@ -307,7 +309,11 @@ func (r *Reader) scriptTurn(ctx context.Context, q *Request) (*turnReply, error)
 		return nil, err
 	}
 	r.hasTurn = true
-	return understand(r, v)
+	t, err := understand(r, v)
+	if err != nil {
+		return nil, err
+	}
+	return t, r.addRange(ctx, q, t)
 }
 
 // understand reads what the script turn answered.
@@ -329,7 +335,7 @@ func (r *Reader) accept(q *Request, t *turnReply) (broker.TurnReply, error) {
 			return broker.TurnReply{}, corruptTurn(r.queue)
 		}
 	}
-	r.Plain = t.plain
+	r.Plain, r.ranged = t.plain, t.ranged
 	if q.Runs {
 		t.units = splitRuns(t.units)
 	}

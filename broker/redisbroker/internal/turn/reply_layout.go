@@ -18,11 +18,13 @@ type replyLine struct {
 
 // The lines that both layouts have.
 var (
-	lineNow     = replyLine{"now", numberValue, "in ms", func(t *turnReply, c *Cursor) { t.now = record.Time(c.Line()) }}
-	lineAgain   = replyLine{"again", flagValue, "more may be deliverable", func(t *turnReply, c *Cursor) { t.again = c.Line() == "1" }}
-	lineReady   = replyLine{"ready", numberValue, "how many messages wait", func(t *turnReply, c *Cursor) { t.ready = int64(c.Int()) }}
-	lineSize    = replyLine{"entry_size", numberValue, "to assume for the next read; see lib/budget.lua", func(t *turnReply, c *Cursor) { t.entrySize = c.Int() }}
-	lineNextDue = replyLine{"next_due", numberValue, "in ms, or 0", func(t *turnReply, c *Cursor) {
+	lineNow        = replyLine{"now", numberValue, "in ms", func(t *turnReply, c *Cursor) { t.now = record.Time(c.Line()) }}
+	lineAgain      = replyLine{"again", flagValue, "more may be deliverable", func(t *turnReply, c *Cursor) { t.again = c.Line() == "1" }}
+	lineReady      = replyLine{"ready", numberValue, "how many messages wait", func(t *turnReply, c *Cursor) { t.ready = int64(c.Int()) }}
+	lineSize       = replyLine{"entry_size", numberValue, "to assume for the next read; see lib/budget.lua", func(t *turnReply, c *Cursor) { t.entrySize = c.Int() }}
+	lineRangeAfter = replyLine{"range_after", textValue, "the id before the delivered range", func(t *turnReply, c *Cursor) { t.rangeAfter = c.Line() }}
+	lineRangeLast  = replyLine{"range_last", textValue, "its last id; empty if there is no range", func(t *turnReply, c *Cursor) { t.rangeLast = c.Line() }}
+	lineNextDue    = replyLine{"next_due", numberValue, "in ms, or 0", func(t *turnReply, c *Cursor) {
 		if due := c.Line(); due != "0" {
 			t.due = record.Time(due)
 		}
@@ -43,7 +45,11 @@ var (
 		{"with_state", flagValue, "the units carry state", func(t *turnReply, c *Cursor) { t.state = c.Line() == "1" }},
 		{"results", linesValue, "number and code of each unit that did not simply commit", (*turnReply).readResults},
 		{"sent_numbers", textValue, "the sequence numbers of sends, for tests", func(_ *turnReply, c *Cursor) { c.Line() }},
-		{"unit_count", numberValue, "how many units follow", func(t *turnReply, c *Cursor) { t.counted = c.Units() }},
+		{"unit_count", numberValue, "how many units follow", func(t *turnReply, c *Cursor) { t.unitCount = c.Units() }},
+		{"ranged", flagValue, "the queue is in format 4", func(t *turnReply, c *Cursor) { t.ranged = c.Line() == "1" }},
+		{"range_count", numberValue, "how many messages the reader got as a range, in place of units", func(t *turnReply, c *Cursor) { t.counted = c.Int() }},
+		lineRangeAfter,
+		lineRangeLast,
 	}}
 	plainLines = replyLayout{"plain_lines", []replyLine{
 		{"status", textValue, "OK", func(t *turnReply, c *Cursor) { t.status = c.Line() }},
@@ -54,6 +60,8 @@ var (
 		{"delivered", numberValue, "how many messages the reader got, one for each of its first free slots", func(t *turnReply, c *Cursor) { t.counted = c.Int() }},
 		lineSize,
 		{"top", numberValue, "the highest number in the stream that Parley wrote", func(t *turnReply, c *Cursor) { t.top = int64(c.Int()) }},
+		lineRangeAfter,
+		lineRangeLast,
 	}}
 )
 

@@ -46,6 +46,7 @@ var (
 	argNamespace   = argument{"namespace", textValue, "escaped", func(q *Request) any { return &q.Namespace }}
 	argTop         = argument{"top", numberValue, "the most messages of one group", func(q *Request) any { return q.Top }}
 	argEffectCount = argument{"effect_count", numberValue, "each has several items", func(q *Request) any { return q.Neffects }}
+	argByRange     = argument{"by_range", flagValue, "plain messages may be delivered as a range; see lib/range.lua", func(q *Request) any { return q.ByRange }}
 
 	listPlainRefs = list{"plain_refs", "plain messages to commit", func(q *Request) []any { return q.Plain }}
 	listEffects   = list{"effects", "see lazy/effects.lua", func(q *Request) []any { return q.Effects }}
@@ -71,6 +72,7 @@ var (
 			argEffectCount,
 			argTop,
 			{"top_is_run", flagValue, "top is the length of a run; see lazy/runs.lua", func(q *Request) any { return q.Runs }},
+			argByRange,
 			{"empty_slots", numberValue, "how many of free_slots, from the first, hold no unit", func(q *Request) any { return q.Empty }},
 			{"with_state", flagValue, "deliver the state of each group", func(q *Request) any { return q.WithState }},
 			{"with_endpoints", flagValue, "deliver the endpoint of each conversation", func(q *Request) any { return q.WithEndpoints }},
@@ -100,6 +102,7 @@ var (
 			argHeld,
 			argBytes,
 			argRowStart,
+			argByRange,
 			{"free_count", numberValue, "how many messages to deliver at most", func(q *Request) any { return len(q.Free) }},
 			{"free_slots", textValue, "a slot for each, after a space; one argument is faster than a list", func(q *Request) any { return q.joinedSlots() }},
 		},

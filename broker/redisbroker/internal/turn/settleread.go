@@ -11,7 +11,7 @@ import (
 
 // maySettleAndRead reports whether q may be a turn of settleAndRead. What is put back on the queue the script plain would not hand out.
 func maySettleAndRead(ctx context.Context, r *Reader, q *Request) bool {
-	return len(q.Free) > 0 && r.hasTurn && readsPlain(ctx, r) && !slices.ContainsFunc(q.settle, func(s broker.Settlement) bool {
+	return len(q.Free) > 0 && r.hasTurn && !r.ranged && readsPlain(ctx, r) && !slices.ContainsFunc(q.settle, func(s broker.Settlement) bool {
 		return s.Verdict != broker.VerdictCommit && s.Verdict != broker.VerdictDeadLetter
 	})
 }

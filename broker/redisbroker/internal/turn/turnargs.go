@@ -30,8 +30,8 @@ type Request struct {
 
 	Group, Conversation string // to receive from; "" is any
 
-	Direct, WithState, WithEndpoints bool
-	Runs, Followers, OtherLanes      bool
+	Direct, WithState, WithEndpoints, ByRange bool
+	Runs, Followers, OtherLanes               bool
 
 	settle                                             []broker.Settlement
 	Plain, Refs, Groups, GroupSizes, Dc, Att, Sys, Hot []any // see TurnLayout

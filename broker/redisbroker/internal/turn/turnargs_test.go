@@ -18,7 +18,7 @@ func BenchmarkTurn(b *testing.B) {
 			b.Run(fmt.Sprint(kind.name, n), func(b *testing.B) {
 				r, _ := reading()
 				r.held = map[uint64]*held{}
-				answer := []any{fmt.Sprint(replyHead, "0\n\n", n, "\n"), strings.Repeat("5 9-0 "+kind.group+"\n", n), strings.Repeat("\n", n)}
+				answer := []any{fmt.Sprint(replyHead, "0\n\n", n, "\n", noRange), strings.Repeat("5 9-0 "+kind.group+"\n", n), strings.Repeat("\n", n)}
 				for range n {
 					answer = append(answer, kind.group+"|3|||1000000|S|m9||", "a\nb")
 				}

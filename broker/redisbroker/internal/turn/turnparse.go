@@ -12,34 +12,38 @@ import (
 
 // turnReply is what a script answered that settles or hands out messages. It is read whole before anything goes by it.
 type turnReply struct {
-	refusal   string // the one word that it answered in place of all the rest
-	status    string // ON, OFF, or NOGROUP when a lane has lost its group
-	again     bool   // more may be deliverable
-	alone     bool   // a unit waits that must run alone
-	plain     bool   // the next turn may be one of the script plain
-	state     bool   // the units carry state
-	ready     int64
-	entrySize int // to assume for messages that were not read yet
-	now       time.Time
-	due       time.Time      // zero: nothing
-	codes     map[int]string // what settling led to, by the number that the script gives the unit; a plain commit has none
-	tokens    []string       // the same of each token, by settle
-	units     []*held
-	counted   int             // by the script plain, of what was read ahead of it
-	top       int64           // the greatest number that is ours
-	broken    map[string]bool // refs of what is handed out and is no message of ours
-	endpoints bool            // what never changes of the endpoints follows, at rest
-	rest      Cursor          // what is not read yet
+	refusal               string // the one word that it answered in place of all the rest
+	status                string // ON, OFF, or NOGROUP when a lane has lost its group
+	again                 bool   // more may be deliverable
+	alone                 bool   // a unit waits that must run alone
+	plain                 bool   // the next turn may be one of the script plain
+	state                 bool   // the units carry state
+	ready                 int64
+	entrySize             int // to assume for messages that were not read yet
+	now                   time.Time
+	due                   time.Time      // zero: nothing
+	codes                 map[int]string // what settling led to, by the number that the script gives the unit; a plain commit has none
+	tokens                []string       // the same of each token, by settle
+	units                 []*held
+	unitCount             int             // in the reply itself
+	counted               int             // plain messages that are read apart from the script
+	ranged                bool            // the queue is in format 4
+	rangeAfter, rangeLast string          // ids; see scripts/lib/range.lua
+	top                   int64           // the greatest number that is ours
+	broken                map[string]bool // refs of what is handed out and is no message of ours
+	endpoints             bool            // what never changes of the endpoints follows, at rest
+	rest                  Cursor          // what is not read yet
 }
 
 // held is a unit that was handed out, with what settling it needs.
 type held struct {
 	unit    *broker.Unit
-	atts    bool // its messages have stored counts, to be dropped at commit
-	alone   bool // uncertain: nothing else may go into its slot
-	aside   bool // its messages are no messages of ours
-	follows bool // another unit of its run comes before it
-	size    int  // of its messages
+	atts    bool          // its messages have stored counts, to be dropped at commit
+	alone   bool          // uncertain: nothing else may go into its slot
+	aside   bool          // its messages are no messages of ours
+	follows bool          // another unit of its run comes before it
+	size    int           // of its messages
+	from    *record.Range // in which it came, or nil
 }
 
 // decode makes m, which is zero, the message of an entry: where it is stored, its header and its body. It reports whether that is one of ours.
@@ -67,11 +71,11 @@ func readTurn(v any, messages decode, endpoints bool) (t *turnReply, ok bool) {
 	t.rest = NewCursor(list)
 	c := &t.rest
 	deliveryLines.read(t)
-	t.units = make([]*held, 0, t.counted)
-	for i := 0; i < t.counted && !c.Bad; i++ {
+	t.units = make([]*held, 0, t.unitCount)
+	for i := 0; i < t.unitCount && !c.Bad; i++ {
 		t.units = append(t.units, t.readUnit(c, messages))
 	}
-	t.endpoints = endpoints && t.counted > 0
+	t.endpoints = endpoints && t.unitCount > 0
 	return t, !c.Bad
 }
 
@@ -84,28 +88,34 @@ func readSettled(v any) *turnReply {
 	return &turnReply{tokens: strings.Split(said, "\n")}
 }
 
-// readPlain reads what a transaction answered whose script is plain. The i-th message read is for the i-th free slot. What the script
-// counted and what was read differ only when somebody else wrote to the stream, or its group is lost; then ok is false.
-func readPlain(a *ahead, free []any, messages decode) (t *turnReply, ok bool) {
-	t = &turnReply{plain: true, rest: Cursor{S: a.Said}}
+// readPlain reads the lines that the script plain answered.
+func readPlain(lines string) *turnReply {
+	t := &turnReply{plain: true, rest: Cursor{S: lines}}
 	plainLines.read(t)
-	if t.rest.Bad || t.counted != len(a.Entries) {
-		return t, false
+	return t
+}
+
+// addPlain makes a unit of each entry, the i-th for the i-th free slot. It reports false if the entries are not what the script counted, which
+// takes a foreign write to the stream, or a lost consumer group.
+func (t *turnReply) addPlain(entries []entry, free []any, messages decode) bool {
+	if t.rest.Bad || t.counted != len(entries) || t.counted > len(free) {
+		return false
 	}
-	t.units = make([]*held, len(a.Entries))
-	for i := range a.Entries {
-		e := &a.Entries[i]
+	var from *record.Range
+	if t.rangeLast != "" {
+		from = &record.Range{After: t.rangeAfter, Last: t.rangeLast, Since: t.now}
+	}
+	t.units = make([]*held, len(entries))
+	for i := range entries {
+		e := &entries[i]
 		if !record.IsPlain(e.Head, len(e.Body)) || !strings.HasSuffix(e.ID, "-0") {
-			return t, false
+			return false
 		}
 		t.units[i] = newHeld(free[i].(int), "", 1)
+		t.units[i].from = from
 		t.add(t.units[i], messages, e)
 	}
-	if a.Lost {
-		t.status = "NOGROUP"
-	}
-	// Numbers ascend. What is no message of ours the script turn hands out again.
-	return t, len(t.broken) == 0 && (t.counted == 0 || record.SeqOf(a.Entries[t.counted-1].ID) <= t.top)
+	return len(t.broken) == 0
 }
 
 func (t *turnReply) readUnit(c *Cursor, messages decode) *held {

@@ -45,13 +45,14 @@ func read(r *Reader, q *Request, s string) (broker.TurnReply, error) {
 
 const (
 	replyHead  = "ON\n1000000\n1\n0\n7\n1000500\n0\n1024\n0\n"
+	noRange    = "0\n0\n\n\n"
 	replyPlain = "\t5 9-0 \n\t\n\t|3|||1000000|S|m9||k=v"
 	replyUnit  = "\t0 9-0 s:x\n\t 2,1,0\n\ts:x|3|||1000000|S|m9||k=v"
 )
 
 func TestTheReplyOfATurn(t *testing.T) {
 	r, q := reading()
-	rep, err := read(r, q, replyHead+"1\n2 LOST\n\n1\n"+replyUnit)
+	rep, err := read(r, q, replyHead+"1\n2 LOST\n\n1\n"+noRange+replyUnit)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -75,7 +76,7 @@ func TestTheReplyOfATurn(t *testing.T) {
 
 func TestAPlainMessageBehindWhatWasHeldBefore(t *testing.T) {
 	r, q := reading()
-	rep, err := read(r, q, replyHead+"0\n\n1\n\t#4\n2 7-0,8-0 s:y\n"+replyPlain[1:])
+	rep, err := read(r, q, replyHead+"0\n\n1\n"+noRange+"\t#4\n2 7-0,8-0 s:y\n"+replyPlain[1:])
 	if err != nil || len(rep.Units) != 1 {
 		t.Fatalf("got %+v, %v", rep, err)
 	}
@@ -91,8 +92,8 @@ func TestAPlainMessageBehindWhatWasHeldBefore(t *testing.T) {
 }
 
 func TestATornReplyIsAnError(t *testing.T) {
-	whole := replyHead + "1\n2 LOST\n\n1\n" + replyUnit
-	for _, whole := range []string{whole, replyHead + "0\n\n1\n" + replyPlain} {
+	whole := replyHead + "1\n2 LOST\n\n1\n" + noRange + replyUnit
+	for _, whole := range []string{whole, replyHead + "0\n\n1\n" + noRange + replyPlain} {
 		for n := range strings.LastIndexByte(whole, '\t') {
 			torn := whole[:n] // the parts from here on are missing, or the end of this one is
 			if end := strings.IndexByte(whole[n:], '\t'); end > 0 {
@@ -105,10 +106,10 @@ func TestATornReplyIsAnError(t *testing.T) {
 		}
 	}
 	for what, s := range map[string]string{
-		"a negative number of units": replyHead + "0\n\n-1\n" + replyUnit,
-		"more units than bytes":      replyHead + "0\n\n99999999999\n" + replyUnit,
-		"more units than lines":      replyHead + "0\n\n2\n" + replyUnit,
-		"more results than bytes":    replyHead + "9999999999\n\n1\n" + replyUnit,
+		"a negative number of units": replyHead + "0\n\n-1\n" + noRange + replyUnit,
+		"more units than bytes":      replyHead + "0\n\n99999999999\n" + noRange + replyUnit,
+		"more units than lines":      replyHead + "0\n\n2\n" + noRange + replyUnit,
+		"more results than bytes":    replyHead + "9999999999\n\n1\n" + noRange + replyUnit,
 		"a unit without a message":   strings.Replace(whole, "9-0", "", 1),
 		"a slot that is no number":   strings.Replace(whole, "0 9-0", "* 9-0", 1),
 		"more messages than bodies":  strings.Replace(whole, "9-0 s:x\n\t", "8-0,9-0 s:x\n\t\n", 1),
@@ -121,10 +122,10 @@ func TestATornReplyIsAnError(t *testing.T) {
 }
 
 func FuzzTurnReply(f *testing.F) {
-	f.Add(replyHead + "0\n\n0\n\t\t")
-	f.Add(replyHead + "1\n2 LOST\n1 2\n1\n" + replyUnit)
+	f.Add(replyHead + "0\n\n0\n" + noRange + "\t\t")
+	f.Add(replyHead + "1\n2 LOST\n1 2\n1\n" + noRange + replyUnit)
 	f.Add("OFF\n1\n0\n1\n0\n0\n0\n1\n0\n\n1\n\t0 1-0 \n\t\n1\nk\n1\nv\n\t|3|||1|S|||")
-	f.Add(replyHead + "0\n\n1\n" + replyPlain)
+	f.Add(replyHead + "0\n\n1\n" + noRange + replyPlain)
 	f.Add("NOGROUP\n1\n0\n1\n0\n0\n0\n0\n0\n\n0\n\t\t")
 	f.Fuzz(func(t *testing.T, s string) {
 		r, q := reading()

@@ -78,7 +78,7 @@ local function lapse_one(c, now, ref, later)
   local p = pcall_('XPENDING', key, 'w', id, id, '1')
   charge(1, 0)
   if p.err then return false end -- the lane has lost its group: rebuild comes
-  local who = p[1] and p[1][2]
+  local who = p[1] and p[1][2] or c.ranged and unlisted_holder(c, sub(key, #c.P + 3), id)
   if who and who ~= 'backlog' and who ~= 'retry' then return false end
   local h, b = read(c, ref)
   local at = h and not strange_ref(c, ref) and expiry_of(h, c.ttl)

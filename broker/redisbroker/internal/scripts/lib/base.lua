@@ -88,9 +88,6 @@ end
 
 local function size_bound_of(c) return size_bound(c.P, c.largest, c.bytes, c.ready + c.locked) end
 
--- page_size is how many entries of at most that size one command may read.
-local function page_size(bound) return math.max(1, floor(PAGE_BYTES / math.max(bound, SMALL))) end
-
 -- charge_entries charges the entries that a stream command returned. A compressed body counts with its original size, which bounds the
 -- memory that one reply needs in the client; the number of entries does that for small messages.
 local function charge_entries(list)

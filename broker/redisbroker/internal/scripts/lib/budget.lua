@@ -10,6 +10,9 @@ local entries_left, bytes_left = BUDGET_ENTRIES, BUDGET_BYTES
 local function charge(entries, bytes) entries_left, bytes_left = entries_left - entries, bytes_left - bytes end
 local function exhausted() return entries_left <= 0 or bytes_left <= 0 end
 
+-- page_size is how many entries of at most that size one command may read.
+local function page_size(bound) return math.max(1, math.floor(PAGE_BYTES / math.max(bound, SMALL))) end
+
 -- size_bound is the size to assume for an entry before it is read, or 0 when the whole queue at prefix P fits in a page. Redis cannot tell a size
 -- without copying the entry, so writers keep meta.largest. The mean covers writers of an earlier release, which do not.
 local function size_bound(P, largest, bytes, messages)

@@ -19,7 +19,7 @@ local function consume_range(c, i, j, first)
   if c.kind == 'd' and lazy.park then lazy.park().settled(c, ARGV, i, j) end
   if c.kind ~= 'q' then unlist(c, key, ARGV, i, j) end
   if c.fair then unregister_keys(c, ARGV, i, j) end
-  c.short = c.short + remove_settled(key, i, j, first)
+  c.short = c.short + remove_settled(key, i, j, first, c.ranged)
   if c.minexp > 0 then call_chunked('ZREM', c.P .. 'ex', ARGV, i, j) end
   c.dirty = true
 end

@@ -1,6 +1,6 @@
 -- plain_request: the arguments of plain. The items of a list are ARGV[first] to ARGV[last].
 -- Generated from package turn by: go test ./broker/redisbroker/internal/turn -run GeneratedLua -update
-local last_argument = 11
+local last_argument = 12
 local function next_list(length)
   length = tonumber(length)
   last_argument = last_argument + length
@@ -16,7 +16,8 @@ local request = {
   held_units = ARGV[6], -- the lines of the reader's record that remain
   committed_bytes = tonumber(ARGV[7]), -- the size of the committed messages
   row_start = tonumber(ARGV[8]), -- their lowest number if they have no gap, else 0
-  free_count = tonumber(ARGV[9]), -- how many messages to deliver at most
-  free_slots = ARGV[10], -- a slot for each, after a space; one argument is faster than a list
-  plain_refs = next_list(ARGV[11]), -- plain messages to commit
+  by_range = ARGV[9] == '1', -- plain messages may be delivered as a range; see lib/range.lua
+  free_count = tonumber(ARGV[10]), -- how many messages to deliver at most
+  free_slots = ARGV[11], -- a slot for each, after a space; one argument is faster than a list
+  plain_refs = next_list(ARGV[12]), -- plain messages to commit
 }

@@ -1,6 +1,9 @@
 -- readers: what a reader name holds, and giving it back.
 -- pending_in returns all that consumer name has pending in a lane, however much: forget_reader would lose what is overlooked.
-local function pending_in(c, lane, name) return pcall_('XPENDING', c.P .. 's:' .. lane, 'w', '-', '+', '2147483647', name) end
+local function pending_in(c, lane, name)
+  if c.ranged then list_held(c, name) end
+  return pcall_('XPENDING', c.P .. 's:' .. lane, 'w', '-', '+', '2147483647', name)
+end
 
 -- pending returns, lane by lane, the refs that consumer name holds.
 local function pending(c, name)

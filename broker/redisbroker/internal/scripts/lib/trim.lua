@@ -10,10 +10,12 @@ local function cut_off(key, first, n)
 end
 
 -- remove_settled deletes the entries ARGV[first..last], and returns how many of them were not held. row_start is their lowest number if they
--- have no gap, else 0.
-local function remove_settled(stream, first, last, row_start)
+-- have no gap, else 0. In a ranged queue, one in format 4, a held entry need not be pending, so only a missing one counts as not held.
+local function remove_settled(stream, first, last, row_start, ranged)
   local count = last - first + 1
+  local deleted = ranged and row_start > 0 and cut_off(stream, row_start, count)
+  if deleted then return count - deleted end
   local acknowledged = call_chunked('XACK', stream, ARGV, first, last, 'w')
-  if not (row_start > 0 and acknowledged == count and cut_off(stream, row_start, count)) then call_chunked('XDEL', stream, ARGV, first, last) end
-  return count - acknowledged
+  deleted = row_start > 0 and acknowledged == count and cut_off(stream, row_start, count) or call_chunked('XDEL', stream, ARGV, first, last)
+  return count - (ranged and deleted or acknowledged)
 end

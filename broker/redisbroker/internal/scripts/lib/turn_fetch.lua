@@ -1,4 +1,17 @@
 -- turn_fetch: the fetch stage of turn. It fills the reader's free slots, and collects what it delivers in a hand (lib/take.lua).
+-- lib: range
+
+-- hand_range delivers a range as the script plain does, if the queue allows that, and reports whether it did.
+local function hand_range(hand)
+  local queue, stream = hand.c, hand.c.P .. 's:5'
+  local top = queue.ranged and only_plain(queue) and call('EXISTS', queue.P .. 'bp') == 0 and lane_top(queue.seq, queue.tops)
+  local cursor = top and group_cursor(stream)
+  local range = cursor and counted_range(cursor, math.min(hand.places, queue.ready), queue.ready, top, hand.bound)
+  if not range then return false end
+  hand.range, hand.msgs, hand.noplain, hand.nw = range, range.count, true, hand.nw + 1
+  hand.win[hand.nw] = take_range(stream, range, hand.now) .. '* ' .. table.concat(hand.tokens, ' ', 1, range.count) .. '\n'
+  return true
+end
 
 -- hand_over unlocks the freed groups. If one has a backlog and may_deliver is set, the reader keeps it and gets its next unit.
 local function hand_over(hand, freed, may_deliver)
@@ -33,6 +46,7 @@ end
 -- fill_hand delivers what it can within the queue's rate limit, and reports whether more may be deliverable.
 local function fill_hand(hand, freed, wanted)
   local queue = hand.c
+  if wanted and request.by_range and #freed == 0 and hand_range(hand) then return hand.msgs == hand.places end
   local limited = wanted and queue.limited
   local allowed = wanted and (not limited or limit_hand(hand) > 0)
   hand_over(hand, freed, allowed and not queue.fair)

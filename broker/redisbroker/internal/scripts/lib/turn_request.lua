@@ -1,6 +1,6 @@
 -- turn_request: the arguments of turn. The items of a list are ARGV[first] to ARGV[last].
 -- Generated from package turn by: go test ./broker/redisbroker/internal/turn -run GeneratedLua -update
-local last_argument = 29
+local last_argument = 30
 local function next_list(length)
   length = tonumber(length)
   last_argument = last_argument + length
@@ -23,18 +23,19 @@ local request = {
   effect_count = tonumber(ARGV[13]), -- each has several items
   top = tonumber(ARGV[14]), -- the most messages of one group
   top_is_run = ARGV[15] == '1', -- top is the length of a run; see lazy/runs.lua
-  empty_slots = tonumber(ARGV[16]), -- how many of free_slots, from the first, hold no unit
-  with_state = ARGV[17] == '1', -- deliver the state of each group
-  with_endpoints = ARGV[18] == '1', -- deliver the endpoint of each conversation
-  free_slots = next_list(ARGV[19]), -- a slot for each unit to deliver
-  plain_refs = next_list(ARGV[20]), -- plain messages to commit
-  group_refs = next_list(ARGV[21]), -- messages of groups to commit, unit by unit
-  groups = next_list(ARGV[22]), -- the group of each of those units
-  group_sizes = next_list(ARGV[23]), -- its number of messages; empty if each has one
-  resolved_counts = next_list(ARGV[24]), -- pairs to set in dc
-  attempt_fields = next_list(ARGV[25]), -- fields to delete from att
-  unsequenced_handles = next_list(ARGV[26]), -- the conversation of each committed timer, Error or resubmitted message
-  hot_groups = next_list(ARGV[27]), -- groups that the reader has kept long enough
-  effects = next_list(ARGV[28]), -- see lazy/effects.lua
-  uncommitted = next_list(ARGV[29]), -- see lazy/turn_uncommitted.lua
+  by_range = ARGV[16] == '1', -- plain messages may be delivered as a range; see lib/range.lua
+  empty_slots = tonumber(ARGV[17]), -- how many of free_slots, from the first, hold no unit
+  with_state = ARGV[18] == '1', -- deliver the state of each group
+  with_endpoints = ARGV[19] == '1', -- deliver the endpoint of each conversation
+  free_slots = next_list(ARGV[20]), -- a slot for each unit to deliver
+  plain_refs = next_list(ARGV[21]), -- plain messages to commit
+  group_refs = next_list(ARGV[22]), -- messages of groups to commit, unit by unit
+  groups = next_list(ARGV[23]), -- the group of each of those units
+  group_sizes = next_list(ARGV[24]), -- its number of messages; empty if each has one
+  resolved_counts = next_list(ARGV[25]), -- pairs to set in dc
+  attempt_fields = next_list(ARGV[26]), -- fields to delete from att
+  unsequenced_handles = next_list(ARGV[27]), -- the conversation of each committed timer, Error or resubmitted message
+  hot_groups = next_list(ARGV[28]), -- groups that the reader has kept long enough
+  effects = next_list(ARGV[29]), -- see lazy/effects.lua
+  uncommitted = next_list(ARGV[30]), -- see lazy/turn_uncommitted.lua
 }

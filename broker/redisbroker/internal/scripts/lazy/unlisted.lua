@@ -1,0 +1,50 @@
+-- unlisted: plain messages that a reader holds outside the pending list, in format 4. Only its record names them: by the line ">after last time" of
+-- its latest range (lib/range.lua), or by a line of their own once they have outlasted a call. Each effective call rewrites the record, so it
+-- names nothing that the reader has settled.
+
+-- named_by returns the plain refs that have a line in a record, and the bounds of its range.
+local function named_by(record)
+  local refs = {}
+  for ref in string.gmatch(record or '', ' (%d+%-0) \n') do refs[#refs + 1] = ref end
+  return refs, string.match(record or '', '\n>(%S+) (%S+)')
+end
+
+-- list_held enters all that a reader holds in the pending list. It does so once in a script, which may go on to give those messages away.
+function list_held(c, reader)
+  local listed, stream = rawget(c, 'listed') or {}, c.P .. 's:5'
+  if listed[reader] or sub(reader, 1, 2) == 'p:' then return end
+  c.listed, listed[reader] = listed, true
+  local refs, after, last = named_by(call('HGET', c.P .. 'win', reader))
+  local from = after and '(' .. after
+  while from do -- a range is one read of its reader, and so is bounded. It may have gaps, and foreign entries
+    local page = call('XRANGE', stream, from, last, 'COUNT', int(page_size(size_bound_of(c))))
+    for _, entry in ipairs(page) do refs[#refs + 1] = entry[1] end
+    from = page[1] and refs[#refs] ~= last and '(' .. refs[#refs]
+  end
+  for first = 1, #refs, CHUNK do
+    local arguments = {unpack(refs, first, math.min(first + CHUNK - 1, #refs))}
+    table.insert(arguments, 'FORCE')
+    table.insert(arguments, 'JUSTID')
+    pcall_('XCLAIM', stream, 'w', reader, '0', unpack(arguments)) -- fails if the group is lost; rebuild then starts over
+  end
+end
+
+-- unlisted_holder returns the reader that holds an entry which is not pending, or nil.
+function unlisted_holder(c, lane, id)
+  if lane ~= '5' then return nil end
+  local held = rawget(c, 'unlisted')
+  if not held then
+    held = {by_ref = {}, ranges = {}}
+    c.unlisted = held
+    for _, reader in ipairs(call('HKEYS', c.P .. 'sl')) do
+      local refs, after, last = named_by(call('HGET', c.P .. 'win', reader))
+      for _, ref in ipairs(refs) do held.by_ref[ref] = reader end
+      if after then table.insert(held.ranges, {reader = reader, after = seq_of(after), last = seq_of(last)}) end
+    end
+  end
+  local number = seq_of(id)
+  for _, range in ipairs(held.ranges) do
+    if number > range.after and number <= range.last then return range.reader end
+  end
+  return held.by_ref[id]
+end

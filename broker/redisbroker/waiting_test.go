@@ -33,7 +33,7 @@ func TestAWaitingReceiveCostsOneCommandALook(t *testing.T) {
 		switch w := monitorWords(l); {
 		case len(w) > 3 && (w[0] == "evalsha" || w[0] == "eval") && w[3] == b.conn.Keys().Prefix("idle")+"meta":
 			scripts++
-		case len(w) > 1 && w[0] == "hmget" && w[1] == b.conn.Keys().Prefix("idle")+"meta" && len(w) == 6:
+		case len(w) > 1 && w[0] == "hmget" && w[1] == b.conn.Keys().Prefix("idle")+"meta" && w[2] == "asleep":
 			looks++
 		}
 	}

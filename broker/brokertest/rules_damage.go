@@ -2,6 +2,7 @@ package brokertest
 
 import (
 	"bytes"
+	"context"
 
 	"parley/broker"
 )
@@ -11,6 +12,7 @@ var damageRules = []test{
 	{"a counter that is wrong hides nothing", counterWrong},
 	{"a store that was flushed works again (G12)", flushed},
 	{"an entry that was deleted is counted as lost, and the others go on", bodyGone},
+	{"an entry that was deleted is in no counter once its reader has closed", heldBodyGone},
 	{"a message that was acknowledged by hand leaves no counter wrong", acknowledgedByHand},
 	{"an entry that others wrote becomes a dead letter with all its fields", notOurs},
 	{"what is deferred stays so when a stream loses its group of readers", deferredWithoutGroup},
@@ -86,6 +88,22 @@ func bodyGone(e *env) {
 	e.equal("locks", len(e.snapshot(plainQueue).Locks), 0)
 }
 
+func heldBodyGone(e *env) {
+	for _, keptOverACall := range []bool{false, true} {
+		e.send(plainQueue, "m1", "m2", "m3")
+		w := e.open(plainQueue, 3)
+		units, left := w.receive().Units, "[m1 m3]"
+		if keptOverACall {
+			w.commit(units[0])
+			left = "[m3]"
+		}
+		e.h.LoseEntry(plainQueue, units[1].Messages[0].Ref)
+		w.close()
+		e.equal("handled", e.drainAll(plainQueue), left)
+		e.equal("left", e.queue(plainQueue).Counts.Total, 0)
+	}
+}
+
 // ref is where the message named id is stored.
 func ref(e *env, queue, id string) string {
 	e.t.Helper()
@@ -96,9 +114,29 @@ func ref(e *env, queue, id string) string {
 	return m.Ref
 }
 
+// ignoresAcknowledgements reports whether the broker knows what a reader holds without the pending list, as in storage format 4.
+func (e *env) ignoresAcknowledgements() bool {
+	e.t.Helper()
+	b, ok := e.h.Broker.(interface {
+		StorageFormat(context.Context) (current, latest int, err error)
+	})
+	if !ok {
+		return false
+	}
+	format, _, err := b.StorageFormat(e.ctx)
+	if err != nil {
+		e.t.Fatal(err)
+	}
+	return format >= 4
+}
+
 // acknowledgedByHand: what was settled and was not pending any more leaves no counter wrong, whichever way it was settled.
 func acknowledgedByHand(e *env) {
 	dead := broker.Settlement{Verdict: broker.VerdictDeadLetter, Reason: "Bad"}
+	noticed := 1
+	if e.ignoresAcknowledgements() {
+		noticed = 0
+	}
 	for i, how := range []struct {
 		session string
 		settle  broker.Settlement
@@ -111,7 +149,7 @@ func acknowledgedByHand(e *env) {
 		e.h.Acknowledge(plainQueue, u.Messages[0].Ref)
 		how.settle.Unit = u
 		w.settle(how.settle)
-		e.equal("events", len(e.events(plainQueue, "settled_unheld")), i+1)
+		e.equal("events", len(e.events(plainQueue, "settled_unheld")), noticed*(i+1))
 		e.audit()
 		w.close()
 		e.equal("handled", e.drainAll(plainQueue), "[m1 m2]")
@@ -125,7 +163,7 @@ func acknowledgedByHand(e *env) {
 	if _, err := e.h.Broker.Settle(e.ctx, plainQueue, got[0].Token, commit(nil)); err != nil {
 		e.t.Fatal(err)
 	}
-	e.equal("events", len(e.events(plainQueue, "settled_unheld")), 6)
+	e.equal("events", len(e.events(plainQueue, "settled_unheld")), noticed*6)
 	e.audit()
 }
 

@@ -28,6 +28,7 @@ local out = {'OK', number, results}
 local have, win = {}, {}
 for _, r in ipairs(pending(c, holder_name)) do have[r] = true end
 local mine, list = {}, units(c, old) -- as it was before anything moved
+list.never_read = was_done
 for i = 1, n do
   local slot, joined, g, settled = ARGV[4 + 4 * i], ARGV[5 + 4 * i], ARGV[6 + 4 * i], was_done and ARGV[7 + 4 * i] == '1'
   local all = {}

@@ -4,7 +4,7 @@ local TASK = 'forwarding'
 local function consumer_of(c, ref)
   local key, id = lane_of(c, ref)
   local p = call('XPENDING', key, 'w', id, id, '1')[1]
-  return p and p[2]
+  return p and p[2] or c.ranged and key == c.P .. 's:5' and unlisted_holder(c, '5', id) or nil
 end
 
 local function forward_entry(c, now, ref, h, b, consumer)

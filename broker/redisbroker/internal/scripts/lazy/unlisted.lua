@@ -29,6 +29,26 @@ function list_held(c, reader)
   end
 end
 
+-- deleted_from returns the refs that a reader held until they were deleted by hand, which list_held cannot enter in the pending list. list is what
+-- units returned; the refs of the range are subtracted from list.missing. They stay missing if gaps hide which they are, or if the reader never
+-- read the range, whose count may then have been wrong.
+function deleted_from(c, reader, list, listed)
+  local deleted, absent = {}, {}
+  local refs, after, last = named_by(call('HGET', c.P .. 'win', reader))
+  for _, ref in ipairs(refs) do
+    if not listed[ref] and not read(c, ref) then deleted[#deleted + 1] = ref end
+  end
+  if not after or list.missing == 0 or list.never_read then return deleted end
+  for number = seq_of(after) + 1, seq_of(last) do
+    local ref = int(number) .. '-0'
+    if not listed[ref] and not read(c, ref) then absent[#absent + 1] = ref end
+    if #absent > list.missing then return deleted end
+  end
+  for _, ref in ipairs(absent) do deleted[#deleted + 1] = ref end
+  list.missing = list.missing - #absent
+  return deleted
+end
+
 -- unlisted_holder returns the reader that holds an entry which is not pending, or nil.
 function unlisted_holder(c, lane, id)
   if lane ~= '5' then return nil end

@@ -103,11 +103,12 @@ end
 -- orphans gives back, uncounted, what a name holds but does not know (a lost reply). What stands in no line of its record was
 -- never counted as locked.
 local function orphans(c, now, name, known, list)
-  local plain, by, order, accounted, stray = {}, {}, {}, {}, {}
+  local plain, by, order, accounted, stray, listed = {}, {}, {}, {}, {}, {}
   for _, u in ipairs(list) do
     for _, r in ipairs(u.refs) do accounted[r] = u.g end
   end
   for _, r in ipairs(pending(c, name)) do
+    listed[r] = true
     if not accounted[r] then
       stray[#stray + 1] = r
     elseif not known[r] then
@@ -129,6 +130,7 @@ local function orphans(c, now, name, known, list)
       end
     end
   end
+  for _, r in ipairs(c.ranged and deleted_from(c, name, list, listed) or {}) do plain[#plain + 1] = r end -- the next delivery counts them as lost
   if #plain > 0 then back(c, '', plain) end
   for _, g in ipairs(order) do back_from(c, name, g, by[g]) end
   if #stray > 0 then strays(c, stray) end

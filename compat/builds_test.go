@@ -17,8 +17,8 @@ var candidate = flag.String("candidate", "", "test this commit instead of the wo
 
 // build is one version of Parley, checked out and compiled on first use.
 type build struct {
-	name                              string
-	source, binary, plugin, sqlPlugin func() (string, error)
+	name                                         string
+	source, binary, plugin, sqlPlugin, connected func() (string, error)
 }
 
 // To add a release, name its commit here.
@@ -41,6 +41,13 @@ func release(commit string) *build {
 func newBuild(name string, source func() (string, error)) *build {
 	b := &build{name: name, source: sync.OnceValues(source)}
 	b.binary = sync.OnceValues(func() (string, error) { return b.compile("parley", "go", "build", "-buildvcs=false", "./cmd/runtime") })
+	b.connected = sync.OnceValues(func() (string, error) {
+		source, err := filepath.Abs("testdata/connected/main.go")
+		if err != nil {
+			return "", err
+		}
+		return b.compile("connected", "go", "build", "-buildvcs=false", source)
+	})
 	b.sqlPlugin = sync.OnceValues(func() (string, error) { return b.compilePlugin("bank.wasm", "./internal/chaos/testdata/bank") })
 	b.plugin = sync.OnceValues(func() (string, error) {
 		testdata, err := b.cliTestdata()

@@ -18,7 +18,15 @@ func TestConformanceCluster(t *testing.T) {
 	tier.Slow(t)
 	tier.NoRace(t)
 	t.Parallel()
-	brokertest.RunDialogs(t, openCluster(redistest.StartCluster(t)))
+	c := redistest.StartCluster(t)
+	open := openCluster(c)
+	switch wantedFormat(t) {
+	case "latest":
+		open = upgraded(t, wantRanges(t), open, c.Nodes...)
+	case "":
+		open = alternating(open, upgraded(t, wantRanges(t), open, c.Nodes...))
+	}
+	brokertest.RunDialogs(t, open)
 }
 
 func clusterURL(c *redistest.Cluster) string {

@@ -19,7 +19,8 @@ import (
 
 // TestRandomLosses has readers, that fail, stall, lose replies and die, work off numbered messages of sessions, conversations and
 // none, on a server that again and again loses its last writes. The queue did holds what was committed: the same history as the rest.
-// PARLEY_LOSS_SEED plays one seed again, PARLEY_RANDOM_STEPS says how many steps a seed has.
+// An odd seed plays on the latest storage format. PARLEY_LOSS_SEED plays one seed again,
+// PARLEY_RANDOM_STEPS says how many steps a seed has.
 func TestRandomLosses(t *testing.T) {
 	tier.Slow(t)
 	steps := 250
@@ -30,7 +31,7 @@ func TestRandomLosses(t *testing.T) {
 		}
 		steps = n
 	}
-	seeds := []uint64{rand.Uint64N(1e6), rand.Uint64N(1e6)}
+	seeds := []uint64{2 * rand.Uint64N(5e5), 2*rand.Uint64N(5e5) + 1}
 	if v := os.Getenv("PARLEY_LOSS_SEED"); v != "" {
 		n, err := strconv.ParseUint(v, 10, 64)
 		if err != nil {
@@ -57,6 +58,7 @@ type losses struct {
 	again   map[string]int // failures that were lost, which such a call may have told the server again
 	sent    int            // bodies are unique
 	trace   []string
+	ranges  bool // the namespace has the latest format, so half of the messages and readers are of the queue p
 }
 
 // worker is a reader with the units it runs.
@@ -82,6 +84,9 @@ func newLosses(t *testing.T, seed uint64) *losses {
 			{Name: "//t/Work", Queue: "work", Contracts: []string{broker.ContractDefault}},
 		},
 	})
+	if seed%2 == 1 {
+		x.startRanges()
+	}
 	x.remember()
 	t.Cleanup(func() {
 		if t.Failed() {
@@ -89,6 +94,17 @@ func newLosses(t *testing.T, seed uint64) *losses {
 		}
 	})
 	return x
+}
+
+// startRanges upgrades the format, and has a reader take the first range.
+func (x *losses) startRanges() {
+	upgrade(x.t, x.b)
+	x.ranges = true
+	x.sendOne()
+	x.turnOne()
+	if cursorMoves(x.t, x.s) == 0 {
+		x.t.Fatal("the first plain message was not delivered as a range")
+	}
 }
 
 func (x *losses) note(format string, args ...any) {
@@ -131,7 +147,9 @@ func (x *losses) play(steps int) {
 func (x *losses) sendOne() {
 	x.sent++
 	i := x.rnd.IntN(len(x.now.chains) + 1)
-	if i == len(x.now.chains) {
+	if x.ranges && (x.sent == 1 || x.rnd.IntN(2) == 0) {
+		i, x.now.chains = len(x.now.chains), append(x.now.chains, chain{})
+	} else if i == len(x.now.chains) {
 		c := chain{}
 		switch x.rnd.IntN(3) {
 		case 0:
@@ -170,6 +188,9 @@ func (x *losses) arrive() *worker {
 		return x.readers[x.rnd.IntN(len(x.readers))]
 	}
 	w := &worker{queue: worked[x.rnd.IntN(len(worked))]}
+	if x.ranges && (len(x.readers) == 0 || x.rnd.IntN(4) == 0) {
+		w.queue = "p"
+	}
 	r, err := x.b.OpenReader(x.t.Context(), w.queue, broker.ReaderOptions{Slots: 3, Limit: 100, Lease: 10 * time.Second})
 	if err != nil {
 		x.t.Fatal(err)

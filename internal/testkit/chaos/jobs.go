@@ -54,7 +54,7 @@ plugins: [{name: worker, source: %s, queue: in, max_queue_readers: 16, config: {
 const betweenJobFaults = 1500 * time.Millisecond
 
 func newJobWorld(t *tb, s *scenario, with tools) (*bank, error) {
-	b := &bank{world: &world{t: t, dir: t.TempDir()}}
+	b := &bank{world: &world{t: t, dir: t.TempDir(), upgraded: s.upgraded}}
 	url, grant, databases := b.startRedis(s.cluster), "", ""
 	if s.jobs.database {
 		grant, databases = `, capabilities: ["database:bank"]`, `databases: [{name: bank, url: "file:url", horizon: 20s}]`

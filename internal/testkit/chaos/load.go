@@ -17,6 +17,7 @@ import (
 type shape struct {
 	sessions, dialogs int           // conversations
 	topics            int           // sessions that are published to a topic
+	plain             int           // streams of plain messages beyond the one of each producer
 	perSecond         int           // messages
 	work              time.Duration // a handler takes up to this
 	pad               int           // bytes that are added to a body
@@ -95,7 +96,10 @@ func (l *load) produce(ctx context.Context, p int) error {
 		}
 		streams = append(streams, s)
 	}
-	streams = append(streams, &stream{name: fmt.Sprint("p", p)}, &stream{name: fmt.Sprint("d", p)})
+	for i := p; i < producers+l.shape.plain; i += producers {
+		streams = append(streams, &stream{name: fmt.Sprint("p", i)})
+	}
+	streams = append(streams, &stream{name: fmt.Sprint("d", p)})
 	const batch = 10
 	tick := time.NewTicker(time.Second * batch * producers / time.Duration(l.shape.perSecond))
 	defer tick.Stop()

@@ -31,6 +31,8 @@ func run(ctx context.Context, args []string, out, errs io.Writer) int {
 	flags.SetOutput(errs)
 	length := flags.Duration("for", 40*time.Second, "how long each scenario has load and faults")
 	only := flags.String("only", "", "run the scenarios whose names hold one of these, separated by commas")
+	upgraded := flags.Bool("upgraded", false, "raise each namespace to the latest storage format")
+	plain := flags.Bool("plain", false, "send only plain messages, which take the fast path; leaves out the scenarios with a load of their own")
 	list := flags.Bool("list", false, "print the names of the scenarios")
 	if err := flags.Parse(args); err != nil {
 		return 2
@@ -43,9 +45,16 @@ func run(ctx context.Context, args []string, out, errs io.Writer) int {
 	}
 	var chosen []scenario
 	for _, s := range scenarios() {
-		if wanted(s.name, *only) {
+		if s.upgraded = *upgraded; *plain {
+			s.shape = s.shape.onlyPlain()
+		}
+		if wanted(s.name, *only) && !(*plain && s.hasOwnLoad()) {
 			chosen = append(chosen, s)
 		}
+	}
+	if len(chosen) == 0 {
+		_, _ = fmt.Fprintln(errs, "chaos: -plain leaves out all of these scenarios")
+		return 2
 	}
 	if *list {
 		for _, s := range chosen {
@@ -118,7 +127,7 @@ func table(ctx context.Context, list []scenario, with tools, length time.Duratio
 
 // requireFault fails a scenario that ended without injecting its fault, because it has proved nothing.
 func (s *scenario) requireFault(v *verdict) {
-	if v.faults == 0 && (s.fault != nil || s.transfers || s.jobs != nil || s.workflows) {
+	if v.faults == 0 && (s.fault != nil || s.hasOwnLoad()) {
 		v.note("no fault was injected")
 	}
 }
@@ -157,7 +166,7 @@ func play(ctx context.Context, s *scenario, with tools, length time.Duration) (v
 			panic(f)
 		}
 	}()
-	if s.transfers || s.jobs != nil || s.workflows {
+	if s.hasOwnLoad() {
 		playOwn := playTransfers
 		if s.jobs != nil {
 			playOwn = playJobs
@@ -180,8 +189,10 @@ func play(ctx context.Context, s *scenario, with tools, length time.Duration) (v
 	}
 	sent := make(chan error, 1)
 	go func() { sent <- l.run(ctx) }()
+	judgeRanges := w.watchRanges(s)
 	w.harm(s, v, length)
 	v.remark = w.remark
+	judgeRanges(v)
 	l.stop()
 	if err := <-sent; err != nil {
 		v.note("a producer gave up: %v", err)

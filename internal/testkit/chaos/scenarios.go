@@ -21,6 +21,7 @@ type scenario struct {
 	cluster  bool
 	replicas bool                        // one for each master
 	lease    time.Duration               // 0: 2 s
+	upgraded bool                        // the namespace is raised to the latest storage format before the load begins
 	shape    shape                       // zero: normal
 	every    time.Duration               // between the end of one fault and the next
 	fault    func(w *world, i int) error // nil: the scenario is only a load
@@ -43,6 +44,9 @@ var everysec = []redistest.Option{redistest.Config("appendonly yes"), redistest.
 func scenarios() []scenario {
 	return slices.Concat(hostFaults(), serverFaults(), refusals(), networkFaults(), unusualLoads(), clusterFaults(), topologyFaults(), transferScenarios(), jobScenarios(), workflowScenarios())
 }
+
+// hasOwnLoad reports whether s does without the numbered conversations.
+func (s *scenario) hasOwnLoad() bool { return s.transfers || s.jobs != nil || s.workflows }
 
 // errNoFault is returned by a fault that did not happen this time. It is not counted.
 var errNoFault = errors.New("no fault")

@@ -110,7 +110,7 @@ func (l *jobLoad) order(n int) {
 
 // playWorkflows starts a share of the orders before each fault, and one more after the last.
 func playWorkflows(t *tb, s *scenario, with tools, length time.Duration, v *verdict) error {
-	b := &bank{world: &world{t: t, dir: t.TempDir()}}
+	b := &bank{world: &world{t: t, dir: t.TempDir(), upgraded: s.upgraded}}
 	url := b.startRedis(s.cluster)
 	err := b.startPostgres("CREATE TABLE effects (serial bigserial, ord int, what text, version text)")
 	if err == nil {

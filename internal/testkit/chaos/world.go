@@ -39,6 +39,7 @@ type world struct {
 	failover   *redistest.SlowFailover
 	oldMaster  map[string]bool // the messages that the master had when it was replaced
 	durable    bool            // no accepted message may be lost, not even by Redis
+	upgraded   bool            // see scenario
 	remark     string          // a measurement to print below the row
 }
 
@@ -68,7 +69,7 @@ plugins:
 `
 
 func newWorld(t *tb, s *scenario, with tools) (*world, error) {
-	w := &world{t: t, dir: t.TempDir(), durable: s.durable > 0}
+	w := &world{t: t, dir: t.TempDir(), durable: s.durable > 0, upgraded: s.upgraded}
 	url := ""
 	switch {
 	case s.start != nil:
@@ -116,7 +117,7 @@ func (w *world) startHosts(binary, file, url string) error {
 		w.hosts = append(w.hosts, h)
 		w.t.Cleanup(h.kill)
 	}
-	return nil
+	return w.upgrade(url)
 }
 
 func addresses(c *redistest.Cluster) string {

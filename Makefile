@@ -23,7 +23,7 @@ NOT_INSTRUMENTED := github.com/yuin/gopher-lua $(addprefix github.com/tetratelab
 RACE             := -race $(NOT_INSTRUMENTED:%=-gcflags=%/...=-race=false)
 
 .PHONY: help build install dist reference tools compile compile-race compile-static test check test-long test-slow test-libxml2 race test-servers test-sdks test-api test-bench \
-	test-clients test-console test-deploy test-compat lint fuzz test-install test-oci test-vendors test-jaeger test-stack random failovers chaos bench bench-postgres bench-guest bench-sdks
+	test-clients test-console test-deploy test-compat lint fuzz test-install test-oci test-vendors test-jaeger test-stack random formats failovers chaos bench bench-postgres bench-guest bench-sdks
 
 help: ## list the targets
 	@awk -F ':.*## ' '/^[a-z0-9-]+:.*## / {printf "%-13s %s\n", $$1, $$2}' $(MAKEFILE_LIST)
@@ -72,7 +72,7 @@ test: tools ## tier 1: the product's packages and the conformance suite on a rea
 check: ## tier 2: make test and everything else that a change must pass
 	@.ci/run
 
-LONG := test-install test-clients test-oci test-vendors test-jaeger test-stack random failovers chaos
+LONG := test-install test-clients test-oci test-vendors test-jaeger test-stack random formats failovers chaos
 
 test-long: ## tier 3: packages, OCI tools, Jaeger, the Helm chart and Compose file, and the random and chaos tests at full length; run as root
 	$(MAKE) -k $(LONG)
@@ -96,13 +96,20 @@ random: tools ## the random tests at their full length: 10,000 steps on each ser
 	PARLEY_RANDOM_STEPS=2000 go test -timeout 60m -run '^TestRandomLosses$$' ./broker/redisbroker
 	PARLEY_MODEL=full go test -timeout 60m -run '^TestTheModel' ./host/postgres
 
+formats: tools ## the conformance suite, the random tests at full length and every chaos scenario on the latest storage format
+	PARLEY_TEST_FORMAT=latest PARLEY_RANDOM_STEPS=10000 go test -count=1 -timeout 60m -run '^TestConformance(Real|Cluster)$$' ./broker/redisbroker
+	PARLEY_TEST_FORMAT=first go test -count=1 -run '^TestConformanceCluster$$' ./broker/redisbroker
+	$(MAKE) chaos CHAOS='-upgraded $(CHAOS)'
+	$(MAKE) chaos CHAOS='-upgraded -plain $(CHAOS)'
+
 failovers: tools ## ten failovers of each kind under load, with handlers of up to 0.7 s
 	PARLEY_FAILOVERS=10 go test -timeout 60m -v -run '^Test(AFailoverToALaggingReplica|ATakeoverOnACluster|ASentinelFailover|ADeadMasterBehindASentinel)' ./broker/redisbroker
 
-# atexit_sleep_ms: by default every process that a test starts waits a second before it exits.
+# atexit_sleep_ms: by default every process that a test starts waits a second before it exits. The conformance suite runs on the
+# latest storage format here, since make test runs it on the first.
 race: tools ## every test under the race detector, except those marked with tier.NoRace
 	@.ci/tools $(SLOW_TOOLS)
-	GORACE=atexit_sleep_ms=0 $(GOTEST) $(RACE) -short ./...
+	PARLEY_TEST_FORMAT=latest GORACE=atexit_sleep_ms=0 $(GOTEST) $(RACE) -short ./...
 
 test-servers: tools ## the short conformance suite and doctor on Redis 8 and Valkey; installs them with micromamba
 	@.ci/tools redis8 valkey

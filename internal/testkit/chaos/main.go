@@ -15,11 +15,14 @@ import (
 	"syscall"
 	"time"
 
+	"github.com/redis/go-redis/v9/logging"
+
 	"parley/internal/testkit/compiled"
 	"parley/sdk/build"
 )
 
 func main() {
+	logging.Disable() // go-redis would print each failed dial to a server that a scenario has killed
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	code := run(ctx, os.Args[1:], os.Stdout, os.Stderr)
 	stop()

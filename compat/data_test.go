@@ -29,7 +29,7 @@ var kinds = map[string]kind{
 // laterKinds are those that the first release lacks.
 var laterKinds = map[string]kind{"topics": topics, "deferral and state": deferralAndState, "deployments": deployments}
 
-// TestStoredData continues with the data of a release after a full stop, after an upgrade to format 4, and beside hosts of both builds in
+// TestStoredData continues with the data of a release after a full stop, with or without an upgrade to format 4, and beside hosts of both builds in
 // both directions. The first release allows neither a downgrade nor dialogs beside its hosts: its clients write to a namespace that a
 // current host runs instead.
 func TestStoredData(t *testing.T) {
@@ -40,16 +40,10 @@ func TestStoredData(t *testing.T) {
 				old, now := pair(t, release)
 				old.apply(definitions)
 				resume := store(old)
+				if wantsLatestFormat(t) {
+					now.upgradeFormat()
+				}
 				now.run("audit")
-				resume(now)
-				now.run("audit")
-			})
-			t.Run("format 4/"+name, func(t *testing.T) {
-				t.Parallel()
-				old, now := pair(t, release)
-				old.apply(definitions)
-				resume := store(old)
-				now.upgradeFormat()
 				resume(now)
 				now.run("audit")
 			})

@@ -5,6 +5,7 @@ package compat
 import (
 	"bufio"
 	"fmt"
+	"hash/crc32"
 	"os"
 	"os/exec"
 	"slices"
@@ -14,6 +15,15 @@ import (
 
 	"parley/internal/testkit/redistest"
 )
+
+// wantsLatestFormat follows PARLEY_TEST_FORMAT. Without it, about half of the tests do, and always the same.
+func wantsLatestFormat(t *testing.T) bool {
+	format := os.Getenv("PARLEY_TEST_FORMAT")
+	if format != "" && format != "first" && format != "latest" {
+		t.Fatalf("PARLEY_TEST_FORMAT is %q: set it to first or latest", format)
+	}
+	return format == "latest" || format == "" && crc32.ChecksumIEEE([]byte(t.Name()))%2 == 1
+}
 
 func (c cli) upgradeFormat() {
 	c.t.Helper()

@@ -209,6 +209,19 @@ func TestRangesWithGapsInTheNumbers(t *testing.T) {
 	x.wantDrained(nil, 3*rangeSize)
 }
 
+// TestAReleasedMessageHidesNoGapInARange: with one message back in the queue and one gap, the counter equals the unread numbers.
+func TestAReleasedMessageHidesNoGapInARange(t *testing.T) {
+	t.Parallel()
+	x := newRanged(t, redistest.Shared(t).URL())
+	x.send(messagesFrom(1, rangeSize)...)
+	x.send(broker.Outgoing{Body: []byte("takes a number"), Delay: time.Hour})
+	x.send(messagesFrom(rangeSize+1, 3*rangeSize)...)
+	units, name := x.turn(rangeSize), x.reader.Name()
+	next := x.turn(rangeSize, broker.Settlement{Unit: units[0], Verdict: broker.VerdictRelease})
+	same(t, "the next message, and the reader", []string{idsOf(next)[0], x.reader.Name()}, []string{"m1", name})
+	x.wantDrained(append(units[1:], next...), 3*rangeSize)
+}
+
 func TestAForeignEntryInARangeIsDeadLettered(t *testing.T) {
 	t.Parallel()
 	for _, before := range []int{5, rangeSize} { // inside a range, and between two
@@ -275,6 +288,7 @@ func TestSettingsChangeUnderARange(t *testing.T) {
 	if _, err := x.b.Peek(t.Context(), "q", 0, 1); err != nil { // which builds the index
 		t.Fatal(err)
 	}
+	same(t, "messages with a key", x.server().HLen(t.Context(), x.b.conn.Keys().Prefix("q")+"fair:keys").Val(), 2*rangeSize)
 	clean(t, x.b, "q")
 	x.wantDrained(units[:rangeSize-1], 2*rangeSize)
 }

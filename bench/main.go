@@ -52,6 +52,7 @@ type options struct {
 
 // main ends with the code that stands above.
 func main() {
+	contenders.ExitIfHost()
 	options, err := parse(os.Args[1:])
 	if errors.Is(err, flag.ErrHelp) {
 		return
@@ -184,7 +185,7 @@ func build(o options, redis string, works []measure.Workload, results []measure.
 			fmt.Sprintf("one private redis-server on the loopback interface, AOF %s, no snapshots or AOF rewrites during a measurement, emptied before each; "+
 				"bodies of %d bytes unless it says otherwise below", o.aof, measure.BodySize),
 			"every drain starts with all its messages waiting; filling is not timed; after each measurement the server is checked: a lost or doubled message fails the run",
-			"server CPU is used_cpu_user + used_cpu_sys of Redis, host CPU is getrusage of this process (BullMQ, GroupMQ: of their node process), both over the timed part only",
+			"server CPU is used_cpu_user + used_cpu_sys of Redis, host CPU is getrusage of this process (BullMQ, GroupMQ: of their node process; several hosts: plus their processes), both over the timed part only",
 		}, contenders.ParleyConditions...),
 		Results: results,
 	}

@@ -6,6 +6,8 @@ import (
 	"fmt"
 	"time"
 
+	"golang.org/x/sync/errgroup"
+
 	"parley/bench/measure"
 	"parley/broker"
 	"parley/broker/redisbroker"
@@ -51,7 +53,7 @@ func ScaleOut(messages int, guests *Guests, binary string, settings ...string) [
 		}
 	}
 	drain := func(name string, masters, hosts int) measure.Workload {
-		return work(name, masters, hosts, fmt.Sprintf("%d hosts in this process, each with its own connections and its own Go plugin on every queue; "+
+		return work(name, masters, hosts, fmt.Sprintf("%d hosts, one process each, with a Go plugin on every queue; "+
 			"max_queue_readers is %d, shared by the hosts", hosts, parleySlots))
 	}
 	return []measure.Workload{
@@ -83,44 +85,84 @@ type parleyCluster struct {
 	stop     func() error
 	url      string
 	sender   *parley
-	hosts    []*parley
+	hosts    []clusterHost
 	queues   []string
 	perQueue int
 }
 
-func (c *parleyCluster) connect(ctx context.Context, guests *Guests, hosts int) (err error) {
+// clusterHost is a host in this process or in one of its own.
+type clusterHost interface {
+	start() error
+	halt() error
+	settled() (int, error)
+	Close() error
+}
+
+func clusterQueueNames() (names []string) {
 	for i := range clusterQueues {
-		c.queues = append(c.queues, fmt.Sprintf("orders-%d", i))
+		names = append(names, fmt.Sprintf("orders-%d", i))
 	}
-	if c.sender, err = c.client(ctx, "sender"); err != nil {
+	return names
+}
+
+// connect keeps a single host in this process, where -profiles covers it.
+func (c *parleyCluster) connect(ctx context.Context, guests *Guests, hosts int) (err error) {
+	c.queues = clusterQueueNames()
+	if c.sender, err = clusterClient(ctx, c.url, "sender"); err != nil {
 		return err
 	}
 	if _, err := c.sender.broker.UpgradeFormat(ctx, false); err != nil {
 		return err
 	}
 	for i := range hosts {
-		p, err := c.client(ctx, fmt.Sprintf("host-%d", i))
+		var h clusterHost
+		if name := fmt.Sprintf("host-%d", i); hosts == 1 {
+			h, err = openClusterHost(ctx, guests, c.url, name)
+		} else {
+			h, err = startHostProcess(ctx, guests, c.url, name)
+		}
 		if err != nil {
 			return err
 		}
-		c.hosts = append(c.hosts, p)
-		runner, err := guests.load(ctx, guestNoop)
-		if err != nil {
-			return err
-		}
-		for _, queue := range c.queues {
-			p.activate(queue, runner, parleySlots)
-		}
+		c.hosts = append(c.hosts, h)
 	}
 	return c.sender.define(ctx, false, c.queues...)
 }
 
-func (c *parleyCluster) client(ctx context.Context, name string) (*parley, error) {
-	connection, err := redisbroker.Open(ctx, redisbroker.Options{URL: c.url, ClientName: name})
+func clusterClient(ctx context.Context, url, name string) (*parley, error) {
+	connection, err := redisbroker.Open(ctx, redisbroker.Options{URL: url, ClientName: name})
 	if err != nil {
 		return nil, err
 	}
 	return newParley("", connection), nil
+}
+
+// openClusterHost returns a host with one plugin on all queues.
+func openClusterHost(ctx context.Context, guests *Guests, url, name string) (*parley, error) {
+	p, err := clusterClient(ctx, url, name)
+	if err != nil {
+		return nil, err
+	}
+	runner, err := guests.load(ctx, guestNoop)
+	if err != nil {
+		return nil, errors.Join(err, p.Close())
+	}
+	for _, queue := range clusterQueueNames() {
+		p.activate(queue, runner, parleySlots)
+	}
+	return p, nil
+}
+
+// CPU implements measure.Burner.
+func (c *parleyCluster) CPU() (time.Duration, error) {
+	used, err := measure.ProcessCPU()
+	for _, h := range c.hosts {
+		if process, ok := h.(*hostProcess); ok {
+			status, statusErr := process.do(commandStatus)
+			used, err = used+status.CPU, errors.Join(err, statusErr)
+		}
+	}
+	return used, err
 }
 
 // Prepare fills the queues, unless that is what is timed.
@@ -152,10 +194,12 @@ func (c *parleyCluster) Run(ctx context.Context) error {
 	if len(c.hosts) == 0 {
 		return c.fill(ctx)
 	}
+	var together errgroup.Group
 	for _, p := range c.hosts {
-		if err := p.start(); err != nil {
-			return err
-		}
+		together.Go(p.start)
+	}
+	if err := together.Wait(); err != nil {
+		return err
 	}
 	return measure.Until(ctx, 20*time.Millisecond, c.drained)
 }
@@ -202,10 +246,11 @@ func (c *parleyCluster) Verify(ctx context.Context) (err error) {
 
 // Close implements measure.Side.
 func (c *parleyCluster) Close() (err error) {
-	for _, p := range append(c.hosts, c.sender) {
-		if p != nil {
-			err = errors.Join(err, p.Close())
-		}
+	for _, p := range c.hosts {
+		err = errors.Join(err, p.Close())
+	}
+	if c.sender != nil {
+		err = errors.Join(err, c.sender.Close())
 	}
 	return errors.Join(err, c.stop())
 }

@@ -127,7 +127,7 @@ func (r *run) read(ctx context.Context) (cost, error) {
 	if err != nil {
 		return cost{}, err
 	}
-	host, err := hostCPU()
+	host, err := ProcessCPU()
 	if burner, ok := r.side.(Burner); ok {
 		host, err = burner.CPU()
 	}
@@ -198,7 +198,8 @@ func (r *run) result() Result {
 
 func microseconds(d time.Duration) float64 { return float64(d) / float64(time.Microsecond) }
 
-func hostCPU() (time.Duration, error) {
+// ProcessCPU returns the user and system time of this process so far.
+func ProcessCPU() (time.Duration, error) {
 	var usage syscall.Rusage
 	if err := syscall.Getrusage(syscall.RUSAGE_SELF, &usage); err != nil {
 		return 0, fmt.Errorf("getrusage: %w", err)

@@ -1,0 +1,8 @@
+package contenders
+
+import "testing"
+
+func TestMain(m *testing.M) {
+	ExitIfHost()
+	m.Run()
+}

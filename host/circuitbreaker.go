@@ -76,7 +76,7 @@ func (m *monitor) openBreaker(fault error, before int64) {
 	for _, r := range m.readers {
 		r.retire()
 	}
-	m.host.poller.schedule(m, time.Now().Add(pause))
+	m.host.poller.schedule(m, wakeUp{at: time.Now().Add(pause)})
 	if isNew {
 		m.host.cfg.Log.Error("the plugin cannot handle messages; they wait without counting attempts until it recovers",
 			slog.String("queue", m.queue), slog.String("plugin", m.name), slog.Any("error", fault), slog.Duration("pause", pause))

@@ -39,6 +39,7 @@ type delivery struct {
 	widest   int   // limit of the window, by the last turn that offered places
 	received bool  // a turn has received something
 	holding  holding
+	backlog  backlogWatch
 	contact  time.Time
 	ended    chan outcome // holds one
 

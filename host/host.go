@@ -29,6 +29,7 @@ type Host struct {
 	jobs        broker.Jobs // Readers, if it has jobs
 	heartbeat   heartbeat
 	opening     chan struct{} // holds one for each reader that is being opened
+	readers     atomic.Int32  // of all monitors
 	ran         atomic.Bool
 	started     atomic.Bool // the contexts below are set, so readers may start
 

@@ -24,7 +24,7 @@ const (
 // for the broker.
 const maxReadersPerQueue = 2
 
-// limitPause is how long a monitor waits after all slots that max_queue_readers allows were taken.
+// limitPause is the longest that a monitor waits after all slots that max_queue_readers allows were taken.
 const limitPause = time.Second
 
 // monitor is the queue monitor of one activated queue. It starts readers when work waits, and they close by themselves when there is none. It has
@@ -62,10 +62,11 @@ type monitor struct {
 	off                 bool       // a reader found the queue off, and the log says so
 	paused              bool       // activation is off
 	draining            bool
-	onDrained           func()    // called once, when the last reader of a removed plugin has closed
-	limitedUntil        time.Time // no reader is started before it: all slots were taken
-	startPending        bool      // a reader is to start as soon as one of those that close has closed
-	rebalancing         bool      // max changed, and readers from before the change are still open
+	onDrained           func()        // called once, when the last reader of a removed plugin has closed
+	limitedUntil        time.Time     // no reader is started before it: all slots were taken
+	limitedFor          time.Duration // the pause that ends then
+	startPending        bool          // a reader is to start as soon as one of those that close has closed
+	rebalancing         bool          // max changed, and readers from before the change are still open
 	lastErr             string
 	lastStart           time.Time // last reader's start
 	lastEmpty           time.Time // last empty turn
@@ -163,6 +164,7 @@ func (m *monitor) startReader(probe bool) {
 	m.readers = append(m.readers, r)
 	m.lastStart = r.started
 	m.count.started.Add(1)
+	m.host.readers.Add(1)
 	m.host.tasks.start(r.run)
 }
 
@@ -185,6 +187,7 @@ func (m *monitor) removed(r *reader) {
 	defer m.mu.Unlock()
 	m.readers = slices.DeleteFunc(m.readers, func(o *reader) bool { return o == r })
 	m.count.stopped.Add(1)
+	m.host.readers.Add(-1)
 	if m.startPending && m.mayStart() {
 		m.startPending = false
 		m.startReader(false)
@@ -233,16 +236,6 @@ func (m *monitor) readerOpened() {
 	if was {
 		m.host.cfg.Log.Info("queue is on; its readers start", slog.String("queue", m.queue), slog.String("plugin", m.name))
 	}
-}
-
-// limitReached notes that all slots were taken, and has the queue looked at again later.
-func (m *monitor) limitReached() {
-	m.count.limited.Add(1)
-	m.mu.Lock()
-	m.limitedUntil = time.Now().Add(limitPause)
-	again := m.limitedUntil
-	m.mu.Unlock()
-	m.host.poller.schedule(m, again)
 }
 
 // failed notes an error and logs it, at most once a second.

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"log/slog"
+	"math/rand/v2"
 	"sync"
 	"time"
 
@@ -33,12 +34,18 @@ type poller struct {
 	turns       map[*monitor]int64 // how many turns the readers of each monitor had made at the last poll
 
 	mu        sync.Mutex // guards scheduled
-	scheduled map[*monitor]time.Time
+	scheduled map[*monitor]wakeUp
+}
+
+// wakeUp is when a monitor is to be woken.
+type wakeUp struct {
+	at     time.Time
+	ifWork bool // only if its queue has work: otherwise the next arrival wakes it
 }
 
 func (p *poller) init(h *Host) {
 	p.h, p.requests, p.rescheduled = h, make(chan struct{}, 1), make(chan struct{}, 1)
-	p.scheduled, p.turns = make(map[*monitor]time.Time), make(map[*monitor]int64)
+	p.scheduled, p.turns = make(map[*monitor]wakeUp), make(map[*monitor]int64)
 }
 
 // pollNow has every queue polled. It never blocks.
@@ -50,9 +57,9 @@ func (p *poller) pollNow() {
 }
 
 // schedule has m woken at that time: after a pause, or when the limit may leave it a slot.
-func (p *poller) schedule(m *monitor, at time.Time) {
+func (p *poller) schedule(m *monitor, next wakeUp) {
 	p.mu.Lock()
-	p.scheduled[m] = at
+	p.scheduled[m] = next
 	p.mu.Unlock()
 	select {
 	case p.rescheduled <- struct{}{}:
@@ -68,7 +75,7 @@ func (p *poller) run(ctx context.Context) {
 	soon := time.NewTimer(time.Hour)
 	defer soon.Stop()
 	for {
-		soon.Reset(p.wakeScheduled(time.Now()))
+		soon.Reset(p.wakeScheduled(ctx, time.Now()))
 		select {
 		case <-ctx.Done():
 			return
@@ -83,22 +90,28 @@ func (p *poller) run(ctx context.Context) {
 }
 
 // wakeScheduled wakes the monitors whose time has come, and returns how long until the next.
-func (p *poller) wakeScheduled(now time.Time) time.Duration {
+func (p *poller) wakeScheduled(ctx context.Context, now time.Time) time.Duration {
 	var due []*monitor
+	var dueIfWork []string
 	next := time.Hour
 	p.mu.Lock()
-	for m, at := range p.scheduled {
-		if left := at.Sub(now); left > 0 {
+	for m, w := range p.scheduled {
+		if left := w.at.Sub(now); left > 0 {
 			next = min(next, left)
 			continue
 		}
-		due = append(due, m)
+		if w.ifWork {
+			dueIfWork = append(dueIfWork, m.queue)
+		} else {
+			due = append(due, m)
+		}
 		delete(p.scheduled, m)
 	}
 	p.mu.Unlock()
 	for _, m := range due {
 		m.wake(true)
 	}
+	p.pollReady(ctx, dueIfWork)
 	return next
 }
 
@@ -176,6 +189,8 @@ func (p *poller) wakeThoseWithWork(ctx context.Context, idle []*monitor) {
 // sweep wakes the monitors of those queues that sweeper names.
 func (p *poller) sweep(ctx context.Context, sweeper Sweeper, queues []string) {
 	found, err := sweeper.Sweep(ctx, queues)
+	// Hosts that open readers in the same order would lose every queue to the one that is slightly ahead.
+	rand.Shuffle(len(found), func(i, j int) { found[i], found[j] = found[j], found[i] })
 	for _, q := range found {
 		if m, ok := p.h.monitorOf(q); ok {
 			m.wake(true)

@@ -92,7 +92,7 @@ func (r *reader) nextSession(pauses *backoff) bool {
 		r.m.turnedOff()
 		return !r.m.stopIfIdle(r) // it may have been turned on in this very moment
 	case endLimited:
-		r.m.limitReached()
+		r.m.limitReached(r)
 	case endLost:
 		return !r.isRetired()
 	case endFailed:

@@ -2,16 +2,60 @@ package host
 
 import (
 	"errors"
+	"slices"
 	"time"
 
 	"parley/broker"
 )
 
-// How often an open reader compares its slots with its fair share, and how often while it is giving some up.
+// The longest pauses of an open reader between comparing its slots with its fair share, and while it is giving some up.
 const (
 	shareInterval     = 500 * time.Millisecond
 	shrinkingInterval = 100 * time.Millisecond
 )
+
+// firstSharePause is how soon slots change hands when a backlog appears: after it the holders compare their slots with their share, and a
+// rejected host asks again. Both then back off, so that a short drain is shared and a long one costs no more calls.
+const firstSharePause = 10 * time.Millisecond
+
+// fewReaders is how many readers a host may have and still share early. With more, the hosts are balanced by holding different queues, and
+// splitting each queue would only make the turns smaller.
+const fewReaders = 16
+
+func (h *Host) sharesEarly() bool { return h.readers.Load() <= fewReaders }
+
+// backlogWatch has a reader check its share more often while a backlog is new, which is when other hosts ask for slots.
+type backlogWatch struct {
+	present bool          // the last receive left messages waiting
+	endedAt time.Time     // of the previous backlog
+	pause   time.Duration // before the pending check
+}
+
+// observe takes a receive into account, and reports whether a backlog began after a quiet period.
+func (w *backlogWatch) observe(present bool, now time.Time) (began bool) {
+	began = present && !w.present && now.Sub(w.endedAt) >= shareInterval
+	if began {
+		w.pause = firstSharePause
+	}
+	if w.present && !present {
+		w.endedAt = now
+	}
+	w.present = present
+	return began
+}
+
+// nextPause returns the time until the next check. It grows faster while the reader has all the slots that it wants.
+func (w *backlogWatch) nextPause(contended bool) time.Duration {
+	switch {
+	case !w.present:
+		w.pause = shareInterval
+	case contended:
+		w.pause = min(2*w.pause, shareInterval)
+	default:
+		w.pause = min(4*w.pause, shareInterval)
+	}
+	return w.pause
+}
 
 // Bounded is implemented by a Runner that has memory for a limited number of attempts. The host asks for no more slots than that.
 type Bounded interface {
@@ -36,30 +80,45 @@ func (d *delivery) share() (end ending, over bool, err error) {
 	ctx, cancel := d.callContext()
 	defer cancel()
 	open, draining := d.slots.usage()
-	got, err := d.sharer.ShareSlots(ctx, d.r.affordable(), open+draining)
-	d.state.shareAt = time.Now().Add(shareInterval)
+	wanted := d.r.affordable()
+	got, err := d.sharer.ShareSlots(ctx, wanted, open+draining)
+	pause := d.backlog.nextPause(got.Target < wanted)
+	d.state.shareAt = time.Now().Add(pause)
 	switch {
 	case errors.Is(err, broker.ErrLockLost):
 		return endLost, true, err
 	case err != nil: // the slots stay as they are, and the next turn or renewal reports a real outage
 		return 0, false, nil
 	case got.Target == 0:
-		d.r.m.retireReader(d.r)
+		d.r.m.limitReached(d.r)
 		return 0, false, nil
 	case got.Granted > got.Target:
-		d.state.shareAt = time.Now().Add(shrinkingInterval)
+		d.state.shareAt = time.Now().Add(min(pause/4, shrinkingInterval))
 	}
 	d.slots.setOpen(min(got.Target, got.Granted-draining))
 	d.r.grantedSlots.Store(int32(got.Granted))
 	return 0, false, nil
 }
 
-// retireReader closes a reader whose slots other hosts need, and has the queue looked at again later.
-func (m *monitor) retireReader(r *reader) {
+// limitReached closes a reader for which other readers leave no slot, and has the queue looked at again later.
+func (m *monitor) limitReached(r *reader) {
+	m.count.limited.Add(1)
+	now := time.Now()
 	m.mu.Lock()
 	r.retire()
+	hasOther := slices.ContainsFunc(m.readers, func(other *reader) bool { return !other.stopping }) // which takes the host's share
+	switch {
+	case hasOther, !m.host.sharesEarly():
+		m.limitedFor = limitPause
+	case now.Sub(m.limitedUntil) > limitPause:
+		m.limitedFor = firstSharePause
+	default:
+		m.limitedFor = min(2*m.limitedFor, limitPause)
+	}
+	m.limitedUntil = now.Add(m.limitedFor)
+	next := wakeUp{at: m.limitedUntil, ifWork: m.limitedFor < limitPause}
 	m.mu.Unlock()
-	m.limitReached()
+	m.host.poller.schedule(m, next)
 }
 
 // usage returns how many slots take new units, and how many others still hold some.

@@ -67,6 +67,9 @@ func (d *delivery) applyReply(reply *broker.TurnReply, now time.Time) {
 	d.alone = reply.Alone
 	if offered > 0 {
 		d.widest = widest(d.rd.Slots(), offered, reply.Units)
+		if d.sharer != nil && d.backlog.observe(got > 0 && reply.Waiting > 0 && m.host.sharesEarly(), now) {
+			s.shareAt = now.Add(firstSharePause)
+		}
 	}
 	s.delegated = false
 	if reply.Off && !s.queueOff {

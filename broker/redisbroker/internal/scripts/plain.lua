@@ -4,7 +4,8 @@
 -- lib: chunks budget trim range plain_request plain_lines fence
 -- KEYS 1: meta of the queue.
 -- ARGV see lib/plain_request.lua.
--- RETURNS the lines of lib/plain_lines.lua, in a list with the entries if it had to read them. Or NO (this call needs turn), FENCED or NOENT; then nothing is settled, and what was read waits again.
+-- RETURNS the lines of lib/plain_lines.lua, in a list with the entries if it had to read them. Or NO (this call needs turn),
+--   MISCOUNTED (the stream disagrees with the counters, so every call does), FENCED or NOENT; then nothing is settled, and what was read waits again.
 -- It does without lib/base.lua, whose closures would triple the cost of a call on an idle queue.
 local call, fmt = redis.call, string.format
 local P, reader, committed = string.sub(KEYS[1], 1, -5), request.reader, request.plain_refs
@@ -65,7 +66,7 @@ local entry_size = size_bound(P, tonumber(largest or 0), bytes, ready)
 if ranged and request.free_count > 0 then
   local cursor = group_cursor(stream)
   range = cursor and (counted_range(cursor, delivered, ready, top, entry_size) or read_range(stream, cursor, request.free_count, ready, top, entry_size))
-  if not range then return 'NO' end
+  if not range then return cursor and 'MISCOUNTED' or 'NO' end
   delivered = range.count
 end
 local renew, sleep = lease_runs_out(lease_end, now), request.free_count > 0 and delivered == 0 and asleep ~= '1'

@@ -66,7 +66,7 @@ for i, slot in ipairs(slots) do
     local refs = present(have, u.refs)
     local counted = per[u.slot] == 1
     if counted then failed = failed + #refs else unsure = unsure + #refs end
-    if postponed then
+    if postponed and (#refs > 0 or u.g ~= '') then -- orphans has dealt with a plain message that is gone
       later[#later + 1] = win_line(slot, table.concat(u.refs, ','), u.g)
     elseif #refs > 0 then
       fail_unit(u, refs, counted)

@@ -22,8 +22,8 @@ func (r *Reader) rangeTurn(ctx context.Context, q *Request) (*turnReply, error) 
 	if withEntries && len(list) == 2 {
 		lines, _ = list[0].(string)
 	}
-	if lines == "NO" {
-		r.Plain = false
+	if lines == "NO" || lines == "MISCOUNTED" {
+		r.Plain, r.NoPlain = false, lines == "MISCOUNTED"
 		return nil, nil
 	}
 	if err := r.refusal(lines); err != nil {

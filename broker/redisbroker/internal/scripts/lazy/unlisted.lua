@@ -1,6 +1,6 @@
 -- unlisted: plain messages that a reader holds outside the pending list, in format 4. Only its record names them: by the line ">after last time" of
 -- its latest range (lib/range.lua), or by a line of their own once they have outlasted a call. Each effective call rewrites the record, so it
--- names nothing that the reader has settled.
+-- names nothing that the reader has settled. Lines that start with = only tell inspections since when it holds something.
 
 -- named_by returns the plain refs that have a line in a record, and the bounds of its range.
 local function named_by(record)
@@ -34,6 +34,7 @@ end
 -- read the range, whose count may then have been wrong.
 function deleted_from(c, reader, list, listed)
   local deleted, absent = {}, {}
+  if pcall_('XPENDING', c.P .. 's:5', 'w', '-', '+', '1').err then return deleted end -- the group is lost; rebuild counts again
   local refs, after, last = named_by(call('HGET', c.P .. 'win', reader))
   for _, ref in ipairs(refs) do
     if not listed[ref] and not read(c, ref) then deleted[#deleted + 1] = ref end

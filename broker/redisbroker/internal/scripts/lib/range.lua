@@ -2,6 +2,7 @@
 -- the reader's record names their range (see lazy/unlisted.lua). It uses nothing of lib/base.lua, which the script plain does without.
 -- lib: budget
 local FEW_ENTRIES = 16 -- copying up to this many bodies through Lua costs less than another round trip
+local RANGE_PAGES = 8 -- bounds the reader's XRANGE, as ReadBytes in package record does
 
 -- lane_top returns the highest number that Parley wrote to the lane, from the fields seq and tops of meta. It is nil while the queue has long runs
 -- of foreign entries (see lazy/foreign.lua), since every entry must then be looked at.
@@ -25,6 +26,7 @@ end
 local function counted_range(cursor, count, unread, top, entry_size)
   local number = tonumber(string.match(cursor, '^%d+'))
   if top - number ~= unread or count <= math.min(FEW_ENTRIES, page_size(entry_size)) then return nil end
+  count = math.min(count, RANGE_PAGES * page_size(entry_size))
   return {after = cursor, last = string.format('%d-0', number + count), count = count}
 end
 

@@ -46,7 +46,7 @@ end
 -- fill_hand delivers what it can within the queue's rate limit, and reports whether more may be deliverable.
 local function fill_hand(hand, freed, wanted)
   local queue = hand.c
-  if wanted and request.by_range and #freed == 0 and hand_range(hand) then return hand.msgs == hand.places end
+  if wanted and request.by_range and #freed == 0 and hand_range(hand) then return hand.msgs == hand.places or hand.msgs < queue.ready end
   local limited = wanted and queue.limited
   local allowed = wanted and (not limited or limit_hand(hand) > 0)
   hand_over(hand, freed, allowed and not queue.fair)

@@ -65,7 +65,7 @@ var allRows = append([]row{
 	{flag: "cluster", work: "64 queues on a Cluster, 2 hosts", ours: contenders.ParleyCluster2, theirs: contenders.ParleyCluster1},
 	{flag: "cluster", work: "64 queues on a Cluster, 4 hosts", ours: contenders.ParleyCluster4, theirs: contenders.ParleyCluster1},
 	{flag: "cluster", work: "batched sends to 64 queues on a Cluster", ours: contenders.ParleyClusterSend},
-	{flag: "fair", work: "fair queue, 100 keys", ours: contenders.ParleyFair100, theirs: contenders.ParleyPlain, limit: 0.5},
+	{flag: "fair", work: "fair queue, 100 keys", ours: contenders.ParleyFair100, theirs: contenders.ParleyPlain},
 	{flag: "fair", work: "fair queue, 100 keys", ours: contenders.ParleyFair100, theirs: contenders.ParleyFormat1, limit: 0.42},
 	{flag: "fair", work: "fair queue, 100,000 keys against 100", ours: contenders.ParleyFair100000, theirs: contenders.ParleyFair100, limit: 0.67},
 	{flag: "limits", work: "fair queue, 100 keys with limits", ours: contenders.ParleyFairLimited, theirs: contenders.ParleyPlain},

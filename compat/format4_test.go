@@ -115,7 +115,8 @@ func TestOldClientThatIsStillConnected(t *testing.T) {
 		if records := db.HVals(ctx, "{ns/in}:win").Val(); !strings.Contains(strings.Join(records, ""), "\n>") {
 			t.Errorf("no reader holds a range: %q", records)
 		}
-		newStamp := db.GetSet(ctx, "{ns}:version", oldStamp).Val()
+		newStamp := db.Get(ctx, "{ns}:version").Val()
+		check(t, db.Set(ctx, "{ns}:version", oldStamp, 0).Err())
 		check(t, client.process.Signal(syscall.SIGCONT))
 
 		before := redistest.Dump(t, db, "{ns/in}*")

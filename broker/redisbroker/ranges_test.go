@@ -199,6 +199,9 @@ func TestRangesWithGapsInTheNumbers(t *testing.T) {
 		x.send(messagesFrom(from, from+5)...)
 		x.send(broker.Outgoing{Body: []byte("takes a number"), Delay: time.Hour})
 	}
+	if err := x.b.Cancel(t.Context(), "q", 14); err != nil { // the script no longer knows this gap
+		t.Fatal(err)
+	}
 	units := x.turn(rangeSize)
 	same(t, "delivered", len(units), rangeSize)
 	same(t, "pending", x.pending(), 0)
@@ -207,6 +210,25 @@ func TestRangesWithGapsInTheNumbers(t *testing.T) {
 	}
 	x.reader = openReader(t, x.b)
 	x.wantDrained(nil, 3*rangeSize)
+}
+
+func TestScheduledMessagesKeepBodiesOutOfTheScript(t *testing.T) {
+	t.Parallel()
+	x := newRanged(t, redistest.Shared(t).URL())
+	for from := 1; from < 5*rangeSize; from += 10 {
+		x.send(messagesFrom(from, from+9)...)
+		x.send(broker.Outgoing{Body: []byte("takes a number"), Delay: time.Hour})
+	}
+	first := x.turn(rangeSize)
+	second := x.turn(rangeSize + 4) // ends with a gap
+	same(t, "delivered, and read by the client", []int{len(first), len(second), int(x.reads.count.Load())}, []int{19, 21, 2})
+	same(t, "locked", x.counts("q").Locked, 40)
+	clean(t, x.b, "q")
+	if err := x.reader.Close(t.Context()); err != nil {
+		t.Fatal(err)
+	}
+	x.reader = openReader(t, x.b)
+	x.wantDrained(nil, 5*rangeSize)
 }
 
 // TestAReleasedMessageHidesNoGapInARange: with one message back in the queue and one gap, the counter equals the unread numbers.

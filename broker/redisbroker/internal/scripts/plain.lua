@@ -65,7 +65,7 @@ local delivered, range = math.min(request.free_count, math.max(ready, 0)), {}
 local entry_size = size_bound(P, tonumber(largest or 0), bytes, ready)
 if ranged and request.free_count > 0 then
   local cursor = group_cursor(stream)
-  range = cursor and (counted_range(cursor, delivered, ready, top, entry_size) or read_range(stream, cursor, request.free_count, ready, top, entry_size))
+  range = cursor and (counted_range(P, cursor, delivered, ready, top, entry_size) or read_range(stream, cursor, request.free_count, ready, top, entry_size))
   if not range then return cursor and 'MISCOUNTED' or 'NO' end
   delivered = range.count
 end

@@ -21,13 +21,20 @@ local function group_cursor(stream)
   end
 end
 
--- counted_range returns the range of the next count entries after cursor without reading them. That is possible if there are as many numbers up
--- to top as unread messages, so that none is missing. It returns nil otherwise, and for few entries, unless they are large.
-local function counted_range(cursor, count, unread, top, entry_size)
-  local number = tonumber(string.match(cursor, '^%d+'))
-  if top - number ~= unread or count <= math.min(FEW_ENTRIES, page_size(entry_size)) then return nil end
-  count = math.min(count, RANGE_PAGES * page_size(entry_size))
-  return {after = cursor, last = string.format('%d-0', number + count), count = count}
+-- scheduled_between returns how many numbers above after and up to last belong to scheduled messages, and so have no entry.
+local function scheduled_between(prefix, after, last)
+  return redis.call('ZCOUNT', prefix .. 'schn', string.format('(%d', after), string.format('%d', last))
+end
+
+-- counted_range returns a range of up to most entries after cursor without reading them. That is possible if each number up to top belongs to an
+-- unread or a scheduled message. It returns nil otherwise, and for few entries, unless they are large.
+local function counted_range(prefix, cursor, most, unread, top, entry_size)
+  local number, page = tonumber(string.match(cursor, '^%d+')), page_size(entry_size)
+  local few, gaps = math.min(FEW_ENTRIES, page), top - number - unread
+  if most <= few or gaps ~= 0 and gaps ~= scheduled_between(prefix, number, top) then return nil end
+  local last = number + math.min(most, RANGE_PAGES * page)
+  local count = last - number - (gaps == 0 and 0 or scheduled_between(prefix, number, last))
+  return count > few and {after = cursor, last = string.format('%d-0', last), count = count} or nil
 end
 
 -- read_range finds the range by reading up to a page of its entries, and returns it with them. It returns nil if the stream disagrees with the

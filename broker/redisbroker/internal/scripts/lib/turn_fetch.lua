@@ -6,7 +6,7 @@ local function hand_range(hand)
   local queue, stream = hand.c, hand.c.P .. 's:5'
   local top = queue.ranged and only_plain(queue) and call('EXISTS', queue.P .. 'bp') == 0 and lane_top(queue.seq, queue.tops)
   local cursor = top and group_cursor(stream)
-  local range = cursor and counted_range(cursor, math.min(hand.places, queue.ready), queue.ready, top, hand.bound)
+  local range = cursor and counted_range(queue.P, cursor, math.min(hand.places, queue.ready), queue.ready, top, hand.bound)
   if not range then return false end
   hand.range, hand.msgs, hand.noplain, hand.nw = range, range.count, true, hand.nw + 1
   hand.win[hand.nw] = take_range(stream, range, hand.now) .. '* ' .. table.concat(hand.tokens, ' ', 1, range.count) .. '\n'

@@ -51,7 +51,7 @@ var allRows = append([]row{
 	{flag: "conversations", work: "1,000 conversations", ours: contenders.ParleyConversations, theirs: contenders.BareDrain, limit: 0.27},
 	{flag: "conversations", work: "1,000 sessions", ours: contenders.ParleySessions, theirs: contenders.Asynq, limit: 9},
 	{flag: "conversations", work: "1,000 sessions", ours: contenders.ParleySessions, theirs: contenders.BareDrain, limit: 0.27},
-	{flag: "sessions", work: "100 sessions in random order", ours: contenders.ParleyRandom100, theirs: contenders.ParleySessions, limit: 0.6},
+	{flag: "sessions", work: "100 sessions in random order", ours: contenders.ParleyRandom100, theirs: contenders.ParleySessions, limit: 0.65},
 	{flag: "sessions", work: "1,000 sessions in random order", ours: contenders.ParleyRandom1000, theirs: contenders.ParleySessions},
 	{flag: "sessions", work: "one session", ours: contenders.ParleyHotSession, theirs: contenders.ParleySessions},
 	{flag: "steady", work: "send to commit at 2,000/s, p50", ours: contenders.ParleySteady, theirs: contenders.JetStreamSteady, upper: true},

@@ -120,7 +120,7 @@ func (p *placer) entry(lane string, e *lookedAt) {
 		return // whoever reads it, or a sweep, makes a dead letter of it: no counter has it
 	}
 	if lane == record.UsualLane && e.holder == "" && !e.unread {
-		e.holder, _ = p.unlisted.Holder(e.id)
+		e.holder = p.unlistedHolder(e.id)
 	}
 	m := p.stored(lane, e)
 	byNumber, deferred := p.numbers[m.Ref]
@@ -163,6 +163,15 @@ func (p *placer) entry(lane string, e *lookedAt) {
 		}
 		put(*m, place, rowOrder{class: rowEntry, pos: m.SequenceNumber})
 	}
+}
+
+// unlistedHolder returns who has an entry of the usual lane that has been read and is not pending, or "" if nobody does.
+func (p *placer) unlistedHolder(id string) string {
+	if p.r.meta["state"] != "" && len(p.inList[id]) > 0 {
+		return record.Backlog
+	}
+	reader, _ := p.unlisted.Holder(id)
+	return reader
 }
 
 // alone is the place of an entry that no list names.

@@ -10,8 +10,8 @@ import (
 
 // unlisted reads which messages the hosts' readers of a queue hold outside the pending list.
 func (ms *Messages) unlisted(ctx context.Context, prefix string) (record.Unlisted, error) {
-	if ms.dir.Now().Format < record.RangeFormat {
-		return record.Unlisted{}, nil
+	if ranged, err := ms.conn.Redis().HExists(ctx, prefix+"meta", "state").Result(); !ranged {
+		return record.Unlisted{}, ms.conn.Fault("look at readers", err)
 	}
 	readers, err := ms.conn.Redis().HKeys(ctx, prefix+"sl").Result()
 	if err != nil || len(readers) == 0 {

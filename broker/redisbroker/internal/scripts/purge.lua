@@ -31,8 +31,7 @@ end
 
 -- purge_entry deletes one entry unless somebody has it, and reports whether that was a message that waited.
 local function purge_entry(lane, id, h, b)
-  local ref, p = ref_of(lane, id, h), call('XPENDING', c.P .. 's:' .. lane, 'w', id, id, '1')[1]
-  local who = p and p[2] or c.ranged and unlisted_holder(c, lane, id)
+  local ref, who = ref_of(lane, id, h), holder_of(c, c.P .. 's:' .. lane, id)
   if who and who ~= 'backlog' and who ~= 'retry' then return false end
   if strange(c, lane, id) or not (b and find(h, '|' .. int(#b) .. '|', 1, true)) then -- written by somebody else, and in no counter
     consume(c, {ref}, 1, 1)

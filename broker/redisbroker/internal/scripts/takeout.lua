@@ -81,10 +81,9 @@ end
 local function look()
   local lane, id, h, b = find_it()
   if not h then return nil end
-  local p = call('XPENDING', P .. 's:' .. lane, 'w', id, id, '1')[1]
-  local m = {ref = ref_of(lane, id, h), h = h, b = b, who = p and p[2] or c.ranged and unlisted_holder(c, lane, id), owner = '', g = ''}
+  local m = {ref = ref_of(lane, id, h), h = h, b = b, who = holder_of(c, P .. 's:' .. lane, id), owner = '', g = ''}
   if c.kind ~= 'q' or m.who == 'deferred' then return m end -- it waits alone
-  if not p and strange(c, lane, id) or not (b and find(h, '|' .. int(#b) .. '|', 1, true)) then return nil end
+  if (m.who or 'backlog') == 'backlog' and strange(c, lane, id) or not (b and find(h, '|' .. int(#b) .. '|', 1, true)) then return nil end
   m.owner, m.cseq = owner_of(h), fields(h)[3]
   m.dialog = m.owner ~= '' and byte(m.owner, 2) ~= 58
   local conv = m.dialog and conv_get(c, m.owner)

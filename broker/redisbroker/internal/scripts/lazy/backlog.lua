@@ -53,7 +53,8 @@ end
 function claim(c, me, refs)
   local got = {}
   bylane(c, refs, 1, #refs, function(key, ids, n)
-    local list, by_id = call('XCLAIM', key, 'w', me, '0', unpack(ids, 1, n)), got[key] or {}
+    ids[n + 1] = 'FORCE' -- in format 4 they may not be pending yet
+    local list, by_id = call('XCLAIM', key, 'w', me, '0', unpack(ids, 1, c.ranged and n + 1 or n)), got[key] or {}
     charge_entries(list)
     for i = 1, #list do
       local e = list[i]

@@ -27,7 +27,7 @@ end
 local function count_lane(c, lane)
   return (scan(c, TASK, lane, function(id, header)
     if strange(c, lane, id) then return end
-    if not pcall_('XPENDING', c.P .. 's:' .. lane, 'w', id, id, '1')[1] and not (c.ranged and unlisted_holder(c, lane, id)) then return 'stop' end
+    if not holder_of(c, c.P .. 's:' .. lane, id, true) then return 'stop' end
     register_key(c, ref_of(lane, id, header), header)
     charge(SINGLY, 0)
   end))

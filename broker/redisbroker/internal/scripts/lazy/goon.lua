@@ -1,11 +1,7 @@
 -- goon: what waits in a queue when it begins to forward is forwarded too, oldest first. New messages wait behind it (behind_backlog).
 local TASK = 'forwarding'
 
-local function consumer_of(c, ref)
-  local key, id = lane_of(c, ref)
-  local p = call('XPENDING', key, 'w', id, id, '1')[1]
-  return p and p[2] or c.ranged and key == c.P .. 's:5' and unlisted_holder(c, '5', id) or nil
-end
+local function consumer_of(c, ref) return holder_of(c, lane_of(c, ref)) end
 
 local function forward_entry(c, now, ref, h, b, consumer)
   local f = fields(h)

@@ -12,9 +12,8 @@ end
 local function cancel_active(c, job, in_doubt)
   local g, ref = 's:' .. job.id, ref_of_job(job)
   local stream, id = lane_of(c, ref)
-  local pending = pcall_('XPENDING', stream, 'w', id, id, '1')
-  local place = pending[1] and pending[1][2]
-  if pending.err or place and place ~= 'backlog' and place ~= 'retry' then return end
+  local place, group_lost = holder_of(c, stream, id, true)
+  if group_lost or place and place ~= 'backlog' and place ~= 'retry' then return end
   if in_doubt then
     if call('ZREM', c.P .. 'retry', g) == 1 then rested(c, g) end
     return

@@ -75,10 +75,9 @@ end
 -- lapse_one ends the message of ref unless somebody has it: then it returns false, since it may still be committed (TL-5).
 local function lapse_one(c, now, ref, later)
   local key, id = lane_of(c, ref)
-  local p = pcall_('XPENDING', key, 'w', id, id, '1')
+  local who, group_lost = holder_of(c, key, id, true)
   charge(1, 0)
-  if p.err then return false end -- the lane has lost its group: rebuild comes
-  local who = p[1] and p[1][2] or c.ranged and unlisted_holder(c, sub(key, #c.P + 3), id)
+  if group_lost then return false end -- rebuild comes
   if who and who ~= 'backlog' and who ~= 'retry' then return false end
   local h, b = read(c, ref)
   local at = h and not strange_ref(c, ref) and expiry_of(h, c.ttl)

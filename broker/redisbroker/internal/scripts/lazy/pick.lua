@@ -75,18 +75,21 @@ end
 
 -- file_page reads up to count unread entries of a lane, adds those of groups to filed and files the others. It returns how many it read.
 local function file_page(c, now, lane, count, filed)
-  local r = call('XREADGROUP', 'GROUP', 'w', 'backlog', 'COUNT', int(count), 'STREAMS', c.P .. 's:' .. lane, '>')
+  local unlisted, read_arguments = c.ranged and lane == '5', {'GROUP', 'w', 'backlog', 'COUNT', int(count), 'STREAMS', c.P .. 's:' .. lane, '>'}
+  if unlisted then table.insert(read_arguments, 4, 'NOACK') end -- see lazy/unlisted.lua
+  local r = call('XREADGROUP', unpack(read_arguments))
   if not r then return 0 end
   local H, list = {c = c, now = now, broken = {}}, r[1][2]
   local got = #list
   charge_entries(list)
   if not surely_ours(c, lane, list) then list = ours_of(c, lane, list) end
   local E = parse_entries(H, list, lane == '5' and '' or '/' .. lane)
-  local plain = {}
+  local plain, plain_refs = {}, {}
   for i = 1, E.n do
     local ref, g = E.entry[i][1], E.group[i]
     if E.owner[i] == '' then
       plain[#plain + 1] = int(seq_of(ref)); plain[#plain + 1] = ref
+      plain_refs[#plain_refs + 1] = ref
     elseif g == '' then
       drop(c, entry_at(E, i))
     else
@@ -94,6 +97,7 @@ local function file_page(c, now, lane, count, filed)
     end
   end
   call_chunked('ZADD', c.P .. 'bp', plain, 1, #plain)
+  if unlisted and #plain > 0 then rename(c, plain_refs, 1, #plain_refs, 'backlog') end
   for _, b in ipairs(H.broken) do note_malformed(H, b[1], b[2]) end
   return got
 end

@@ -1,6 +1,9 @@
--- unlisted: plain messages that a reader holds outside the pending list, in format 4. Only its record names them: by the line ">after last time" of
--- its latest range (lib/range.lua), or by a line of their own once they have outlasted a call. Each effective call rewrites the record, so it
--- names nothing that the reader has settled. Lines that start with = only tell inspections since when it holds something.
+-- unlisted: entries of the usual lane that have been read but are not in the pending list, in format 4. There are two kinds.
+-- Plain messages that a reader holds. Only its record names them: by the line ">after last time" of its latest range (lib/range.lua), or by a line
+-- of their own once they have outlasted a call. Each effective call rewrites the record, so it names nothing that the reader has settled. Lines
+-- that start with = only tell inspections since when it holds something.
+-- Messages in the backlog of a group that have never been delivered. Only the group's list names them.
+-- lib: waits
 
 -- named_by returns the plain refs that have a line in a record, and the bounds of its range.
 local function named_by(record)
@@ -18,6 +21,7 @@ function list_held(c, reader)
   local from = after and '(' .. after
   while from do -- a range is one read of its reader, and so is bounded. It may have gaps, and foreign entries
     local page = call('XRANGE', stream, from, last, 'COUNT', int(page_size(size_bound_of(c))))
+    charge_entries(page)
     for _, entry in ipairs(page) do refs[#refs + 1] = entry[1] end
     from = page[1] and refs[#refs] ~= last and '(' .. refs[#refs]
   end
@@ -50,9 +54,8 @@ function deleted_from(c, reader, list, listed)
   return deleted
 end
 
--- unlisted_holder returns the reader that holds an entry which is not pending, or nil.
-function unlisted_holder(c, lane, id)
-  if lane ~= '5' then return nil end
+-- unlisted_holder returns the reader whose record names an entry, or nil.
+local function unlisted_holder(c, id)
   local held = rawget(c, 'unlisted')
   if not held then
     held = {by_ref = {}, ranges = {}}
@@ -68,4 +71,14 @@ function unlisted_holder(c, lane, id)
     if number > range.after and number <= range.last then return range.reader end
   end
   return held.by_ref[id]
+end
+
+-- holder_of returns who has the entry id of a stream: a reader, a lock token, backlog, retry or deferred. It returns nil for an unread entry.
+-- If the lane has lost its group the script fails, unless tolerant is set: the second result is then true.
+function holder_of(c, stream, id, tolerant)
+  local pending = (tolerant and pcall_ or call)('XPENDING', stream, 'w', id, id, '1')
+  if pending.err then return nil, true end
+  if pending[1] then return pending[1][2] end
+  if not c.ranged or stream ~= c.P .. 's:5' or seq_of(id) > seq_of(last_read(stream)) then return nil end
+  return unlisted_holder(c, id) or 'backlog'
 end

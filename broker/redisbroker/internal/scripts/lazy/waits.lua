@@ -1,11 +1,17 @@
 -- waits: whether a reader would find something, when the counters do not tell.
--- unread_of returns the next n unread entries of a lane; nil when that cannot be told.
-function unread_of(key, n)
+-- last_read returns the id up to which a lane has been read; nil when it has lost its group.
+function last_read(key)
   local groups = pcall_('XINFO', 'GROUPS', key)
   if type(groups) ~= 'table' or groups.err or not groups[1] then return nil end
   for i = 1, #groups[1], 2 do
-    if groups[1][i] == 'last-delivered-id' then return call('XRANGE', key, '(' .. groups[1][i + 1], '+', 'COUNT', int(n)) end
+    if groups[1][i] == 'last-delivered-id' then return groups[1][i + 1] end
   end
+end
+
+-- unread_of returns the next n unread entries of a lane; nil when that cannot be told.
+function unread_of(key, n)
+  local cursor = last_read(key)
+  return cursor and call('XRANGE', key, '(' .. cursor, '+', 'COUNT', int(n))
 end
 
 -- anything_waits asks the places themselves, whatever the counters say.

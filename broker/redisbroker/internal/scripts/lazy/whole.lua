@@ -11,11 +11,11 @@ local function end_waiting(c, now, g, most)
     cost = cost + 1
     if h and with_session(c, h, g) then
       local key, id = lane_of(c, ref)
-      local p = pcall_('XPENDING', key, 'w', id, id, '1')[1]
-      if not p then return cost, false end -- the lane has lost its group: rebuild comes
+      local who = holder_of(c, key, id, true)
+      if not who then return cost, false end -- the lane has lost its group: rebuild comes
       unfile(c, g, g, ref)
       lapse(c, now, ref, h, b, g)
-      if p[2] == 'retry' then c.retrying = c.retrying - 1 else c.ready = c.ready - 1 end
+      if who == 'retry' then c.retrying = c.retrying - 1 else c.ready = c.ready - 1 end
     elseif h and sub(ref, -2) ~= '/b' then -- only what was put back stands in front of older ones
       return cost, true
     end

@@ -10,11 +10,12 @@ type state struct {
 	retired     bool // the reader is to finish what runs and to receive nothing
 	delegated   bool // another reader was woken since the last turn
 
-	now      time.Time
-	batchEnd time.Time // until then the loop waits for units that should end soon
-	renewal  time.Time // when the lease must be renewed
-	shareAt  time.Time // when the slots are next compared with the host's share; zero: never
-	idleEnd  time.Time // when a reader closes that has found nothing since
+	now       time.Time
+	batchEnd  time.Time // until then the loop waits for units that should end soon
+	renewal   time.Time // when the lease must be renewed
+	shareAt   time.Time // when the slots are next compared with the host's share; zero: never
+	releaseAt time.Time // when the next prefetched unit is overdue; zero: never
+	idleEnd   time.Time // when a reader closes that has found nothing since
 }
 
 // action is what a delivery does in one step.
@@ -56,11 +57,19 @@ func decide(s *state) step {
 	case holds:
 		// While every slot is taken nobody receives, so nobody learns whether more waits, and the broker announces no arrival.
 		full := receives && s.mayHaveMore && s.slots.free == 0
-		until := s.renewal
-		if shares && s.shareAt.Before(until) {
-			until = s.shareAt
+		until := earliest(s.renewal, s.releaseAt)
+		if shares {
+			until = earliest(until, s.shareAt)
 		}
 		return step{until: until, notifyOn: anyFinished, wakeAnother: full && !s.delegated}
 	}
 	return step{until: s.idleEnd}
+}
+
+// earliest returns t, or other if that is set and earlier.
+func earliest(t, other time.Time) time.Time {
+	if !other.IsZero() && other.Before(t) {
+		return other
+	}
+	return t
 }

@@ -23,6 +23,7 @@ func TestDecide(t *testing.T) {
 		{"retired: close", func(s *state) { s.mayHaveMore, s.retired = true, true }, step{action: actionStop}},
 
 		{"units run: wait for one", holds, step{until: renewal, notifyOn: anyFinished}},
+		{"units are prefetched: wait until one is overdue", func(s *state) { holds(s); s.releaseAt = idleEnd }, step{until: idleEnd, notifyOn: anyFinished}},
 		{"a slow unit keeps nobody from receiving", func(s *state) { holds(s); s.mayHaveMore = true }, step{action: actionTurn}},
 		{"a slow unit keeps nobody from settling", func(s *state) { holds(s); s.slots.done = 1 }, step{action: actionTurn}},
 		{"a unit runs beyond the idle time: wait", func(s *state) { holds(s); s.idleEnd = now }, step{until: renewal, notifyOn: anyFinished}},

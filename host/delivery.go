@@ -125,7 +125,7 @@ func (d *delivery) step() (end ending, over bool, err error) {
 // observe brings state up to date. Units that ran longer than the loop waits for are slow from now on.
 func (d *delivery) observe(now time.Time) {
 	s, window := &d.state, d.window()
-	s.now = now
+	s.now, s.releaseAt = now, d.slots.releaseOverdue(now)
 	s.slots = d.slots.inspect(window, d.alone)
 	if s.slots.fast > 0 && !now.Before(s.batchEnd) {
 		d.slots.markSlow()

@@ -25,12 +25,8 @@ func TestASlowUnitDelaysNoOther(t *testing.T) {
 		r := start(t, b, one(PluginConfig{Runner: f, MaxReaders: 16}))
 		b.send("q", "", 500) // ten of them slow
 		time.Sleep(5 * time.Second)
-		if got := len(b.done("q")); got < 450 {
-			// Units behind a slow one in its own slot wait: at most three for each of the ten.
-			t.Logf("%d fast units wait in the windows of slow slots", 490-got)
-			if got < 490-10*(windowUsual-1) {
-				t.Errorf("done while ten slow ones run: got %d, want 490 less those in the same slots", got)
-			}
+		if got := len(b.done("q")); got != 490 {
+			t.Errorf("done while ten slow ones run: got %d, want 490", got)
 		}
 		r.until(time.Minute, "all done", func() bool { return len(b.done("q")) == 500 })
 	})

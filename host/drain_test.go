@@ -39,14 +39,14 @@ func TestDrainFinishesWhatRunsAndReleasesTheRest(t *testing.T) {
 		r := start(t, b, h)
 		r.host.monitors["q"].latency.add(time.Microsecond) // so that all four are prefetched into one slot
 		b.send("q", "", 4)
-		time.Sleep(200 * time.Millisecond)
+		time.Sleep(prefetchTimeout / 2)
 		if got := b.held("q"); got != 4 {
 			t.Fatalf("prefetched: got %d, want 4", got)
 		}
 		began := time.Now()
 		r.halt()
-		if d := time.Since(began); d > 1400*time.Millisecond {
-			t.Errorf("drain: got %v, want the 1.3 s that the handler still needs", d)
+		if d := time.Since(began); d > 1500*time.Millisecond {
+			t.Errorf("drain: got %v, want the 1.45 s that the handler still needs", d)
 		}
 		if got := b.done("q"); len(got) != 1 || got[0] != 1 {
 			t.Errorf("done: got %v, want [1]", got)

@@ -33,14 +33,21 @@ type slots struct {
 
 // slot is one slot: at most one unit of it runs.
 type slot struct {
-	units   []*broker.Unit // not started: from next on
+	units   []waitingUnit // not started: from next on
 	next    int
 	held    int // unfinished units, the running one included
 	queued  bool
 	running bool
 	slow    bool          // its running unit takes long: the loop does not wait for it
+	stalled bool          // it takes no units until the running one ends: see releaseOverdue
 	alone   bool          // its unit must have no other beside it in the slot
 	began   time.Duration // of the running unit
+}
+
+// waitingUnit is a unit that has not started.
+type waitingUnit struct {
+	unit     *broker.Unit
+	assigned time.Duration // since slots.base
 }
 
 // finished is one attempt that has ended and is not settled.
@@ -78,12 +85,13 @@ func (s *slots) assign(units []*broker.Unit, alone bool) bool {
 		}
 	}
 	expected, known := s.latency.expected()
+	now := time.Since(s.base)
 	for _, u := range units {
 		l := &s.slots[u.Slot]
 		if l.held == 0 {
 			l.slow, l.alone = known && expected >= slowUnit, alone
 		}
-		l.units = append(l.units[:copy(l.units, l.units[l.next:])], u)
+		l.units = append(l.units[:copy(l.units, l.units[l.next:])], waitingUnit{u, now})
 		l.next = 0
 		l.held++
 		s.unfinished++
@@ -145,7 +153,7 @@ func (s *slots) inspect(window int, alone bool) slotCounts {
 
 // room returns how many more units l may hold.
 func (l *slot) room(window int, alone bool) int {
-	if l.held > 0 && (alone || l.alone) {
+	if l.held > 0 && (alone || l.alone || l.stalled) {
 		return 0
 	}
 	if alone {
@@ -194,14 +202,24 @@ func (s *slots) release() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	for i := range s.slots {
-		l := &s.slots[i]
-		for ; l.next < len(l.units); l.next++ {
-			u := l.units[l.next]
-			l.units[l.next] = nil
-			s.releaseUnit(l, u)
-		}
+		s.releaseWaiting(&s.slots[i])
 	}
 	s.notify()
+}
+
+// releaseWaiting is release for one slot. The caller holds mu.
+func (s *slots) releaseWaiting(l *slot) {
+	for l.next < len(l.units) {
+		s.releaseUnit(l, l.take())
+	}
+}
+
+// take removes the oldest unit that has not started.
+func (l *slot) take() *broker.Unit {
+	u := l.units[l.next].unit
+	l.units[l.next].unit = nil
+	l.next++
+	return u
 }
 
 func (s *slots) releaseUnit(l *slot, u *broker.Unit) {

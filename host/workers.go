@@ -77,9 +77,7 @@ func (s *slots) runSlot(i int) {
 	l.queued, l.running = false, true
 	l.began = time.Since(s.base)
 	for l.next < len(l.units) {
-		u := l.units[l.next]
-		l.units[l.next] = nil
-		l.next++
+		u := l.take()
 		s.mu.Unlock()
 		f := s.run(i, u)
 		now := time.Since(s.base)
@@ -96,6 +94,7 @@ func (s *slots) finish(l *slot, f finished) {
 	s.done = append(append(s.done, f), f.following...)
 	s.unfinished--
 	l.held--
+	l.stalled = false
 	if l.slow {
 		l.slow = false
 		s.fast += l.held

@@ -94,7 +94,7 @@ test-libxml2: tools ## XML Schema validation, which only the build with libxml2 
 random: tools ## the random tests at their full length: 10,000 steps on each server, 2,000 with losses of its last writes
 	PARLEY_RANDOM_STEPS=10000 go test -timeout 60m -run '^TestConformance(Real|Embedded)$$/^Random$$' ./broker/redisbroker
 	PARLEY_RANDOM_STEPS=2000 go test -timeout 60m -run '^TestRandomLosses$$' ./broker/redisbroker
-	PARLEY_MODEL=full go test -timeout 60m -run '^TestTheModel' ./host/postgres
+	PARLEY_MODEL=full go test -timeout 60m -run '^TestTheModel' ./host/postgres ./broker/redisbroker/internal/turn
 
 formats: tools ## the conformance suite, the random tests at full length, the data of each release and every chaos scenario on the latest storage format
 	PARLEY_TEST_FORMAT=latest PARLEY_RANDOM_STEPS=10000 go test -count=1 -timeout 60m -run '^TestConformance(Real|Cluster)$$' ./broker/redisbroker

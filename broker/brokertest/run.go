@@ -91,21 +91,32 @@ func Run(t *testing.T, on func(t testing.TB) New) {
 		subjects = append(subjects, subject{"jobs on a full store", fullJobRules})
 	}
 	runSubjects(t, on, subjects)
+	runRandom(t, on, h, testing.Short())
+}
+
+// RunRandom runs the random tests alone, for one more kind of store. They are short unless PARLEY_RANDOM_STEPS is set.
+func RunRandom(t *testing.T, open New) {
+	runRandom(t, func(testing.TB) New { return open }, open(t), os.Getenv("PARLEY_RANDOM_STEPS") == "")
+}
+
+func runRandom(t *testing.T, on func(t testing.TB) New, h Harness, short bool) {
+	_, hasJobs := h.Broker.(broker.Jobs)
+	steps := wantedSteps(t, short)
 	orders := orderCasesReal
 	if h.Full == nil {
 		orders = orderCasesEmbedded
 	}
-	if testing.Short() {
+	if short {
 		orders /= 50
 	}
 	t.Run("Random", func(t *testing.T) { // a group too, so that whoever asks for one test by its name gets that one alone
 		t.Parallel()
 		open := on(t)
 		t.Run("random arrivals are received in order (SM-5)", func(t *testing.T) { huntOrder(t, open, orders) })
-		t.Run("random steps keep rates and fairness (FC-1, FC-3, FC-4)", func(t *testing.T) { huntFlow(t, open, max(6, min(wantedSteps(t)/30, orders/100))) })
-		t.Run("random steps agree with the model", func(t *testing.T) { Hunt(t, open, wantedSteps(t)) })
+		t.Run("random steps keep rates and fairness (FC-1, FC-3, FC-4)", func(t *testing.T) { huntFlow(t, open, max(6, min(steps/30, orders/100))) })
+		t.Run("random steps agree with the model", func(t *testing.T) { Hunt(t, open, steps) })
 		if hasJobs {
-			t.Run("random jobs agree with their model", func(t *testing.T) { huntJobs(t, open, wantedSteps(t)) })
+			t.Run("random jobs agree with their model", func(t *testing.T) { huntJobs(t, open, steps) })
 		}
 	})
 }
@@ -135,8 +146,8 @@ func runSubjects(t *testing.T, on func(t testing.TB) New, subjects []subject) {
 	}
 }
 
-// wantedSteps is how many random steps a run makes: 1,000, a tenth of it with -short, or what PARLEY_RANDOM_STEPS says (make random: 10,000).
-func wantedSteps(t testing.TB) int {
+// wantedSteps is how many random steps a run makes: 1,000, a tenth of it if short, or what PARLEY_RANDOM_STEPS says (make random: 10,000).
+func wantedSteps(t testing.TB, short bool) int {
 	if v := os.Getenv("PARLEY_RANDOM_STEPS"); v != "" {
 		n, err := strconv.Atoi(v)
 		if err != nil || n < 1 {
@@ -144,7 +155,7 @@ func wantedSteps(t testing.TB) int {
 		}
 		return n
 	}
-	if testing.Short() {
+	if short {
 		return randomSteps / 100
 	}
 	return randomSteps / 10

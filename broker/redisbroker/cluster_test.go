@@ -27,6 +27,22 @@ func TestConformanceCluster(t *testing.T) {
 		open = alternating(open, upgraded(t, wantRanges(t), open, c.Nodes...))
 	}
 	brokertest.RunDialogs(t, open)
+	brokertest.RunRandom(t, func(t testing.TB) brokertest.Harness {
+		h := open(t)
+		h.Broker = drained{h.Broker.(eager)}
+		return h
+	})
+}
+
+// drained empties the transmission queues before each snapshot. The reference model of the random tests expects a forwarded or resubmitted
+// message to arrive in the step that sent it, as it does on one server.
+type drained struct{ eager }
+
+func (d drained) Snapshot(ctx context.Context, queue string) (broker.Snapshot, error) {
+	if d.move() > 0 {
+		d.move() // what has just arrived in a queue that forwards
+	}
+	return d.Broker.Snapshot(ctx, queue)
 }
 
 func clusterURL(c *redistest.Cluster) string {
@@ -48,12 +64,15 @@ type eager struct {
 	t testing.TB
 }
 
-func (e eager) move() {
+// move returns how many messages it transmitted.
+func (e eager) move() int {
+	var report broker.MaintenanceReport
 	for _, q := range e.dir.Now().QueueNames() {
-		if _, err := e.transmitAll(context.Background(), e.conn.Keys().Prefix(q), &broker.MaintenanceReport{}); err != nil {
+		if _, err := e.transmitAll(context.Background(), e.conn.Keys().Prefix(q), &report); err != nil {
 			e.t.Errorf("transmit what waits on %s: %v", q, err)
 		}
 	}
+	return report.Transmitted
 }
 
 func (e eager) SendOn(ctx context.Context, handle string, m broker.Outgoing) (broker.Receipt, error) {

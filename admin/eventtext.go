@@ -80,7 +80,11 @@ var eventTexts = map[string]func(eventFields) string{
 		return fmt.Sprintf("message %d dead-lettered", f.number("sequence_number")) + f.by()
 	},
 	"dead_letters": func(f eventFields) string {
-		return fmt.Sprintf("message %d is in %s: %s, the first for ten minutes", f.number("sequence_number"), f.text("path"), f.text("reason"))
+		reason := "no reason given"
+		if f.has("reason") {
+			reason = f.text("reason")
+		}
+		return fmt.Sprintf("message %d is in %s: %s, the first for ten minutes", f.number("sequence_number"), f.text("path"), reason)
 	},
 	"resubmitted": func(f eventFields) string {
 		return f.count("messages", "dead letter") + " resubmitted" + f.by() + f.maybe(", first %d", "sequence_number")

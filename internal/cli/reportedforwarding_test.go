@@ -87,5 +87,8 @@ func TestWhatAHandlerSendsInVain(t *testing.T) {
 	if got := s.wayOf("in out"); got != "in/$Transfer/$DeadLetterQueue:ForwardDestinationDisabled" {
 		t.Errorf("it is in %s", got)
 	}
+	if list := s.text("queue", "list"); !strings.Contains(list, "\nin: 1 transfer dead letter; parley deadletter list 'in/$Transfer/$DeadLetterQueue'\n") {
+		t.Errorf("the list has no note about it:\n%s", list)
+	}
 	s.must("audit")
 }

@@ -16,8 +16,12 @@ func (g commands) peek() *cobra.Command {
 	var handle string
 	var where cmdutil.ConditionFlags
 	cmd := &cobra.Command{
-		Use:     "peek PATH [--from SEQ] [--max N] [--handle H] [--where CONDITION]",
-		Short:   "Inspect messages without locking them or counting a delivery",
+		Use:   "peek PATH [--from SEQ] [--max N] [--handle H] [--where CONDITION]",
+		Short: "Inspect messages without locking them or counting a delivery",
+		Long: `Inspect messages without locking them or counting a delivery.
+
+The list is not a snapshot: on a busy queue, a message that is settled meanwhile may show as ready. Messages that a host has
+prefetched are locked, also before their handler starts.`,
 		Args:    cmdutil.Exactly("PATH"),
 		PreRunE: func(*cobra.Command, []string) error { return cmp.Or(cmdutil.Positive("--max", most), where.Check()) },
 		RunE: g.Conn.Action(func(cmd *cobra.Command, c *cmdutil.Connection, args []string) error {

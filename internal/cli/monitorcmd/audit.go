@@ -76,7 +76,7 @@ func (g commands) printAudit(cmd *cobra.Command, rep broker.AuditReport) error {
 		errs = append(errs, fmt.Errorf("%s between stored messages and counters; run parley audit --repair to fix them where possible", english.Plural(n, "difference")))
 	}
 	if n := len(rep.Unsettled); n > 0 {
-		errs = append(errs, fmt.Errorf("not settled: %s changed during every scan and could not be verified; retry under lower load, or disable it during the audit",
+		errs = append(errs, fmt.Errorf("not settled: %s changed during every scan and could not be verified; retry under lower load, or while its senders and hosts are stopped",
 			strings.Join(rep.Unsettled, ", ")))
 	}
 	return errors.Join(errs...)
@@ -87,6 +87,8 @@ func auditSummary(rep broker.AuditReport) string {
 	outcome := "no difference"
 	if n := len(rep.Differences); n > 0 {
 		outcome = english.Plural(n, "difference")
+	} else if len(rep.Unsettled) > 0 && len(rep.Repaired) == 0 {
+		outcome = "incomplete"
 	}
 	if n := len(rep.Repaired); n > 0 {
 		outcome = english.Plural(n, "difference") + " repaired, " + outcome + " left"

@@ -26,7 +26,7 @@ func (g commands) monitor() *cobra.Command {
 ACTIVATION is the state of the queue monitor on the most active host: INACTIVE (no messages are ready), NOTIFIED
 (messages are waiting and a reader was started) or RECEIVES_OCCURRING (readers are receiving). "plugin cannot run" means
 that the plugin fails to start or its broker calls get no response. It is retried automatically, its messages wait
-without counting attempts, and -o json shows the cause.
+without counting attempts, and -o json shows the cause. The last report of a host that died stays for up to 15 s.
 
 --hosts prints one line per host and queue, with counters since the host started.`,
 		Args: cmdutil.Exactly(),
@@ -121,7 +121,7 @@ func (m *Monitor) pass(now time.Time) error {
 	m.Last, m.At = next, now
 	err := p.End("no queues in namespace " + m.client.Opt.Namespace)
 	if err == nil && !p.JSON {
-		err = queuecmd.WriteDisabled(m.cmd, infos)
+		err = queuecmd.WriteNotes(m.cmd, infos)
 	}
 	if m.goesOn && failed != nil { // the next pass may read them
 		m.out.Warn(failed.Error())

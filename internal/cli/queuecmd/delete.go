@@ -27,7 +27,10 @@ func PurgeCommand(d cmdutil.Deps, short string, deadLetters *cmdutil.DeadLetterF
 		Long: short + `.
 
 Counts the messages and asks for confirmation, unless --yes is given. Locked messages, and messages that arrive after
-the count, are kept. An event records who ran the command.`,
+the count, are kept. An event records who ran the command.
+
+Readers go on receiving meanwhile, so a handler may get a session's later messages after earlier ones were purged.
+To prevent that, first run parley queue disable QUEUE --what receive.`,
 		Args: cmdutil.AtLeastOne("PATH"),
 		PreRunE: func(_ *cobra.Command, args []string) error {
 			what := "all messages"

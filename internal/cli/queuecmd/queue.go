@@ -36,7 +36,11 @@ func (g commands) disable() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "disable QUEUE... [--what all|send|receive]",
 		Short: "Disable a queue, or only sending or receiving",
-		Args:  cmdutil.AtLeastOne("QUEUE"),
+		Long: `Disable a queue, or only sending or receiving.
+
+While sending is disabled, what handlers send to the queue goes to their own queue's transfer dead-letter queue, and stays
+there until it is resubmitted. To pause processing only, use --what receive.`,
+		Args: cmdutil.AtLeastOne("QUEUE"),
 		PreRunE: func(*cobra.Command, []string) error {
 			var ok bool
 			status, ok = map[string]broker.QueueStatus{

@@ -28,7 +28,7 @@ func (g commands) listOf(what string, shown func(*broker.QueueInfo) bool) *cobra
 		Short: "List all " + what + " with their counts",
 		Long: "List all " + what + ` with their counts, the age of the oldest waiting or locked message, and their open readers. With no open reader,
 READERS shows "idle" if a host has a plugin for the queue (or the status that blocks it), and "no host" otherwise. Notes
-below the table say since when and why a queue is not active.
+below the table say since when and why a queue is not active, and which queues have transfer dead letters.
 
 The JSON field health has the worst state of each, as the console shows it: off, blocked, disabled, no_host, lagging,
 failing or healthy.`,
@@ -57,7 +57,7 @@ failing or healthy.`,
 			}
 			err := p.End("no " + what + " in namespace " + c.Opt.Namespace)
 			if err == nil && !p.JSON {
-				err = WriteDisabled(cmd, listed)
+				err = WriteNotes(cmd, listed)
 			}
 			return cmp.Or(err, failed)
 		}),
@@ -66,21 +66,24 @@ failing or healthy.`,
 	return cmd
 }
 
-// WriteDisabled says behind a list why queues are not active.
-func WriteDisabled(cmd *cobra.Command, infos []broker.QueueInfo) error {
-	begun := false
+// WriteNotes prints below a list what its columns leave out: why queues are not active, and which have transfer dead letters.
+func WriteNotes(cmd *cobra.Command, infos []broker.QueueInfo) error {
+	var notes []string
 	for i := range infos {
 		q := &infos[i]
-		if q.Disabled == nil {
-			continue
+		if q.Disabled != nil {
+			notes = append(notes, q.Name+": "+StatusText(q))
 		}
-		if !begun {
-			_ = term.Printf(cmd.OutOrStdout(), "\n")
-			begun = true
+		if n := q.Counts.TransferDeadLetter; n > 0 {
+			notes = append(notes, fmt.Sprintf("%s: %s; parley deadletter list '%[1]s/$Transfer/$DeadLetterQueue'", q.Name, english.Plural(n, "transfer dead letter")))
 		}
-		if err := term.Printf(cmd.OutOrStdout(), "%s\n", term.Visible(q.Name+": "+StatusText(q))); err != nil {
+	}
+	format := "\n%s\n" // a blank line before the first note
+	for _, note := range notes {
+		if err := term.Printf(cmd.OutOrStdout(), format, note); err != nil {
 			return err
 		}
+		format = "%s\n"
 	}
 	return nil
 }

@@ -20,6 +20,7 @@ type model struct {
 
 	reaping bool            // what happens now comes of a death
 	singles []*modelMessage // what commits of the present turn dead-letter
+	returns []func()        // what becomes of its rejected commits
 }
 
 func newModel(queues ...broker.QueueSettings) *model {
@@ -60,12 +61,15 @@ func (m *model) pass(now time.Time) {
 }
 
 // committed makes dead letters of the single messages that commits of a turn dead-letter: after all else that these do, so what one of them sends on
-// a conversation comes before the END that a dead letter of another one brings.
+// a conversation comes before the END that a dead letter of another one brings. Rejected commits come last, so no commit sees an END that they bring.
 func (m *model) committed() {
 	for _, msg := range m.singles {
 		msg.bury()
 	}
-	m.singles = nil
+	for _, giveBack := range m.returns {
+		giveBack()
+	}
+	m.singles, m.returns = nil, nil
 }
 
 // side returns the side with that handle, or nil.

@@ -145,11 +145,11 @@ func (u *modelUnit) commit(effects []broker.Effect) broker.Consequence {
 	switch u.refuses(effects) {
 	case locked:
 		m.seen["commit refused: locked"]++
-		u.giveBack()
+		m.returns = append(m.returns, func() { u.giveBack() })
 		return broker.Refused
 	case illegal:
 		m.seen["commit refused: illegal"]++
-		u.rollback(-1)
+		m.returns = append(m.returns, func() { u.rollback(-1) })
 		return broker.Refused
 	}
 	dead := singles(u, effects)

@@ -1,6 +1,7 @@
 package redistest
 
 import (
+	"bytes"
 	"os"
 	"path/filepath"
 	"testing"
@@ -24,10 +25,24 @@ func (s *Server) Written(t testing.TB) int64 {
 func (s *Server) Lose(t testing.TB, written int64) {
 	t.Helper()
 	s.proc.stop()
-	if err := os.Truncate(s.history(t), written); err != nil {
+	commands, err := os.ReadFile(s.history(t))
+	if err == nil {
+		err = os.Truncate(s.history(t), wholeTransactions(commands[:min(written, int64(len(commands)))]))
+	}
+	if err != nil {
 		t.Fatalf("redistest: %v", err)
 	}
 	s.Restart(t)
+}
+
+// wholeTransactions returns the length of commands without an unfinished transaction at its end; Written may have seen half of a write. Redis would
+// drop only the last partial command, and apply the rest of that transaction at its next restart.
+func wholeTransactions(commands []byte) int64 {
+	begin := bytes.LastIndex(commands, []byte("*1\r\n$5\r\nMULTI\r\n"))
+	if begin < 0 || bytes.Contains(commands[begin:], []byte("*1\r\n$4\r\nEXEC\r\n")) {
+		return int64(len(commands))
+	}
+	return int64(begin)
 }
 
 // history is the append-only file that grows. A [Persistent] server never

@@ -5,6 +5,7 @@ import (
 	"os"
 	"os/exec"
 	"strconv"
+	"slices"
 	"strings"
 	"syscall"
 	"testing"
@@ -199,5 +200,25 @@ func TestLose(t *testing.T) {
 	})
 	if got != "kept" {
 		t.Errorf("after the last write was lost: got %q, want %q", got, "kept")
+	}
+}
+
+func TestLoseInTheMiddleOfAScript(t *testing.T) {
+	s := Start(t, Persistent())
+	c := s.Client(t)
+	setBoth := func(keys ...string) {
+		t.Helper()
+		Eventually(t, "a script", func() bool {
+			return c.Eval(t.Context(), "redis.call('SET', KEYS[1], 1) return redis.call('SET', KEYS[2], 1)", keys).Err() == nil
+		})
+	}
+	setBoth("lost1", "lost2")
+	s.Lose(t, s.Written(t)-20) // within the second SET
+	setBoth("kept1", "kept2")
+	s.Lose(t, s.Written(t))
+	var keys []string
+	Eventually(t, "an answer", func() bool { return c.Keys(t.Context(), "*").ScanSlice(&keys) == nil })
+	if slices.Sort(keys); !slices.Equal(keys, []string{"kept1", "kept2"}) {
+		t.Errorf("after the second restart: got %v, want kept1 and kept2", keys)
 	}
 }

@@ -70,18 +70,19 @@ func startMasters(ctx context.Context, masters int, binary string, settings []st
 		if err != nil {
 			return nil, err
 		}
-		return &parleyCluster{Backend: server, stop: server.Stop, url: "redis://" + server.Addr}, nil
+		return &parleyCluster{Backend: server, servers: []*measure.Server{server}, stop: server.Stop, url: "redis://" + server.Addr}, nil
 	}
 	cluster, err := measure.StartCluster(ctx, masters, binary, settings...)
 	if err != nil {
 		return nil, err
 	}
-	return &parleyCluster{Backend: cluster, stop: cluster.Stop, url: cluster.URL()}, nil
+	return &parleyCluster{Backend: cluster, servers: cluster.Nodes, stop: cluster.Stop, url: cluster.URL()}, nil
 }
 
 // parleyCluster times how hosts drain the queues or, without hosts, how the sender fills them.
 type parleyCluster struct {
 	measure.Backend
+	servers  []*measure.Server
 	stop     func() error
 	url      string
 	sender   *parley
@@ -152,6 +153,9 @@ func openClusterHost(ctx context.Context, guests *Guests, url, name string) (*pa
 	}
 	return p, nil
 }
+
+// RedisServers implements measure.RedisOwner.
+func (c *parleyCluster) RedisServers() []*measure.Server { return c.servers }
 
 // CPU implements measure.Burner.
 func (c *parleyCluster) CPU() (time.Duration, error) {

@@ -104,7 +104,11 @@ func (r *run) prepare(ctx context.Context) error {
 // the one before.
 func (r *run) time(ctx context.Context) (err error) {
 	runtime.GC()
-	watched, err := startProfile(ctx, r.server, r.work.Profile, r.work.Name)
+	servers := []*Server{r.server}
+	if owner, ok := r.side.(RedisOwner); ok {
+		servers = owner.RedisServers()
+	}
+	watched, err := startProfile(ctx, servers, r.work.Profile, r.work.Name)
 	if err != nil {
 		return err
 	}

@@ -55,6 +55,11 @@ type Backend interface {
 	Sync() error
 }
 
+// RedisOwner is a Side with Redis servers of its own, which are profiled in place of the shared one.
+type RedisOwner interface {
+	RedisServers() []*Server
+}
+
 // Fleet is a Side with several hosts.
 type Fleet interface {
 	// HandledByHost returns how many messages each host committed.

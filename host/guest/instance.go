@@ -84,16 +84,38 @@ func (p *Plugin) instantiate(ctx context.Context, inv *host.Invocation, deadline
 
 // replace is instantiate for a plugin that keeps its instances, when none waits: most often because an attempt has cost it one. It waits for its turn
 // (see starters), which takes nothing of the time that the start may last.
-// A pool that only grows may use every core.
+// A pool that only grows may use every core. For an attempt, it may return an instance that became idle meanwhile.
 func (p *Plugin) replace(ctx context.Context, inv *host.Invocation, most time.Duration) (*instance, error) {
-	in := p.newInstance(nil)
+	on := &growers
 	if lost := p.lostAt.Load(); lost != 0 && mono()-lost < recentLoss {
-		in.awaitStart(&starters)
-	} else {
-		in.awaitStart(&growers)
+		on = &starters
+	}
+	in := p.newInstance(nil)
+	if inv == nil {
+		in.awaitStart(on)
+	} else if idle := in.awaitStartOrIdle(on, inv.Workflow.Home()); idle != nil {
+		return idle, nil
 	}
 	defer in.endStart()
 	return in, in.start(ctx, inv, mono()+int64(most))
+}
+
+// awaitStartOrIdle is awaitStart, unless another instance becomes idle first: then it returns that one, and in must not start. A start takes far
+// longer than a short attempt, so a burst of those is served by the few instances that exist.
+func (in *instance) awaitStartOrIdle(on *processors, home *workflow.Functions) *instance {
+	granted := on.request()
+	for in.startsOn == nil {
+		select {
+		case <-granted:
+			in.startsOn = on
+		case <-in.plugin.idled:
+		}
+		if idle := in.plugin.take(home); idle != nil {
+			on.withdraw(granted)
+			return idle
+		}
+	}
+	return nil
 }
 
 // newInstance returns one that has not started.

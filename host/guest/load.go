@@ -44,7 +44,7 @@ func Check(wasm []byte, opts Options) (*Plugin, error) {
 	p := &Plugin{
 		opts: opts, program: g,
 		logs: newLogSink(opts.Log, opts.Name),
-		stop: make(chan struct{}), finished: make(chan struct{}, 1),
+		stop: make(chan struct{}), idled: make(chan struct{}, 1), finished: make(chan struct{}, 1),
 	}
 	p.httpRules = outbound.Rules{Grants: httpGrants(opts.Capabilities), Limits: opts.Limits.HTTP.WithDefaults()}
 	p.footprint.budget = opts.Budget

@@ -29,6 +29,7 @@ type Plugin struct {
 	lostAt                  atomic.Int64 // mono: when an attempt last cost an instance; 0: never
 
 	slots    chan struct{} // nil, or as many tokens as instances may run
+	idled    chan struct{} // holds one: wakes one attempt that waits to start an instance
 	running  atomic.Int64  // Runs in flight
 	closing  atomic.Bool
 	stopped  atomic.Bool   // Close ran out of patience: attempts end at their next check
@@ -83,7 +84,8 @@ func (p *Plugin) Run(ctx context.Context, inv *host.Invocation) (res host.Result
 		if started(); err != nil {
 			return in.giveUp(inv, err)
 		}
-	case in.spare:
+	}
+	if in.spare {
 		in.spare = false
 		p.sparesTaken.Add(1)
 	}
@@ -102,6 +104,10 @@ func (p *Plugin) putBack(in *instance, reusable bool) (lost bool) {
 		in.close()
 	default:
 		p.pool.put(in)
+		select {
+		case p.idled <- struct{}{}:
+		default:
+		}
 	}
 	return false
 }

@@ -3,6 +3,7 @@ package guest
 import (
 	"os"
 	"runtime"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -63,17 +64,33 @@ func (p *processors) most() int {
 }
 
 // acquire waits for a processor.
-func (p *processors) acquire() {
+func (p *processors) acquire() { <-p.request() }
+
+// request returns a channel that is closed when the caller has a processor.
+func (p *processors) request() chan struct{} {
 	p.mu.Lock()
+	defer p.mu.Unlock()
+	granted := make(chan struct{})
 	if len(p.waiting) == 0 && p.used < p.most() {
 		p.used++
-		p.mu.Unlock()
-		return
+		close(granted)
+	} else {
+		p.waiting = append(p.waiting, granted)
 	}
-	granted := make(chan struct{})
-	p.waiting = append(p.waiting, granted)
+	return granted
+}
+
+// withdraw cancels a request, and releases its processor if it has one already.
+func (p *processors) withdraw(granted chan struct{}) {
+	p.mu.Lock()
+	i := slices.Index(p.waiting, granted)
+	if i >= 0 {
+		p.waiting = slices.Delete(p.waiting, i, i+1)
+	}
 	p.mu.Unlock()
-	<-granted
+	if i < 0 {
+		p.release()
+	}
 }
 
 // release passes a processor on to whoever has waited longest.

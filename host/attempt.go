@@ -95,7 +95,7 @@ func (a *attempts) attempt(ctx context.Context, slot int, u *broker.Unit, p *plu
 	if m.recorder != nil {
 		m.recorder.Ended(inv, res)
 	}
-	f := finished{settlement: res.Settlement, span: span, recovered: recovered, digest: inv.Digest, logs: res.Logs}
+	f := finished{settlement: res.Settlement, span: span, recovered: recovered, digest: inv.Digest, logs: res.Logs, inHandler: res.Elapsed}
 	*res = Result{}
 	return f
 }

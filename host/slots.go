@@ -54,10 +54,11 @@ type waitingUnit struct {
 type finished struct {
 	settlement broker.Settlement
 	span       AttemptSpan
-	following  []finished  // the rest of its run, which the same turn must settle
-	recovered  func() bool // see Outage; nil: its backoff is not watched
-	digest     string      // of the version that ran
-	logs       []LogLine   // in case its commit is refused
+	following  []finished    // the rest of its run, which the same turn must settle
+	recovered  func() bool   // see Outage; nil: its backoff is not watched
+	digest     string        // of the version that ran
+	logs       []LogLine     // in case its commit is refused
+	inHandler  time.Duration // 0 if the runner does not say
 }
 
 // condition says when the slots signal the loop.

@@ -79,10 +79,15 @@ func (s *slots) runSlot(i int) {
 	for l.next < len(l.units) {
 		u := l.take()
 		s.mu.Unlock()
+		_, warm := s.latency.expected()
 		f := s.run(i, u)
 		now := time.Since(s.base)
+		took := (now - l.began) / time.Duration(f.attempts())
+		if !warm && f.inHandler > 0 {
+			took = f.inHandler // the first attempts wait for an instance to start, which says nothing about the next ones
+		}
 		s.mu.Lock()
-		s.latency.add((now - l.began) / time.Duration(f.attempts()))
+		s.latency.add(took)
 		l.began = now
 		s.finish(l, f)
 	}

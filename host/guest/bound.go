@@ -24,6 +24,7 @@ const (
 	late         = int64(200 * time.Microsecond)
 
 	minYieldInterval = late / 2
+	waitPerRun       = 8 // between yields, a start runs for at least its last wait divided by this
 )
 
 // sliceAfter returns the next slice after one that took so long.
@@ -85,6 +86,7 @@ type clock struct {
 	started        int64 // mono
 	resumed        int64 // mono: when the guest got its last slice
 	yielded        int64 // mono: when it came back from its last yield
+	yieldWait      int64 // how long that yield took
 	slice          int64 // how long the next one is; it stays from attempt to attempt
 	deadline       int64 // mono
 	excess         int64 // how much longer than promptly the broker took to answer
@@ -210,9 +212,13 @@ func (c *clock) nextSlice() {
 	c.resumed = c.shareProcessor(now)
 	if c.givesWay() {
 		yield()
-		c.resumed = mono()
-		c.yielded = c.resumed
+		c.resumeAfterYield(mono())
 	}
+}
+
+func (c *clock) resumeAfterYield(now int64) {
+	c.yieldWait = now - c.resumed
+	c.resumed, c.yielded = now, now
 }
 
 // givesWay reports whether other goroutines get a turn at this checkpoint. The Go scheduler interrupts what spins every 10 ms only, and a garbage
@@ -222,8 +228,15 @@ func (c *clock) nextSlice() {
 //
 // A guest runs for minYieldInterval between yields, however short its slices are. An interpreter pays for its whole dispatch loop at every
 // instruction and uses up a slice in a microsecond, so on a busy host it would do little else but yield.
+//
+// A start runs for longer after a long wait, up to processorShare. A yield puts it behind every runnable goroutine, so beside a hundred busy
+// readers it would otherwise take seconds.
 func (c *clock) givesWay() bool {
-	return (c.processorSince != 0 || c.startsOn != nil) && c.resumed-c.yielded >= minYieldInterval && int(busy.Load()) >= runtime.GOMAXPROCS(0)
+	interval := minYieldInterval
+	if c.startsOn != nil {
+		interval = min(max(c.yieldWait/waitPerRun, interval), processorShare)
+	}
+	return (c.processorSince != 0 || c.startsOn != nil) && c.resumed-c.yielded >= interval && int(busy.Load()) >= runtime.GOMAXPROCS(0)
 }
 
 // bytesPerUnit is how many bytes the host copies or looks at for one work unit.

@@ -4,6 +4,7 @@ import (
 	"context"
 	"runtime"
 	"testing"
+	"time"
 )
 
 // TestABusyGuestIsCountedWhileItRuns: a guest counts while it runs, and no longer, however its attempt ends. One that counted for ever
@@ -40,5 +41,15 @@ func TestOnlyAGuestThatRunsForLongGivesWay(t *testing.T) {
 	}
 	if c.yielded = c.resumed - minYieldInterval + 1; c.givesWay() {
 		t.Error("it gives way again before minYieldInterval has passed")
+	}
+	c.resumeAfterYield(c.resumed + int64(time.Second))
+	if c.resumed += processorShare - 1; !c.givesWay() {
+		t.Error("after a long wait, a handler runs for longer than minYieldInterval")
+	}
+	if c.startsOn = &growers; c.givesWay() {
+		t.Error("after a long wait, a start gives way before processorShare has passed")
+	}
+	if c.resumed++; !c.givesWay() {
+		t.Error("after a long wait, a start runs for longer than processorShare")
 	}
 }

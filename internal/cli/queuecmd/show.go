@@ -75,7 +75,8 @@ func WriteNotes(cmd *cobra.Command, infos []broker.QueueInfo) error {
 			notes = append(notes, q.Name+": "+StatusText(q))
 		}
 		if n := q.Counts.TransferDeadLetter; n > 0 {
-			notes = append(notes, fmt.Sprintf("%s: %s; parley deadletter list '%[1]s/$Transfer/$DeadLetterQueue'", q.Name, english.Plural(n, "transfer dead letter")))
+			path := broker.FormatTransferDeadLetterPath(q.Name)
+			notes = append(notes, fmt.Sprintf("%s: %s; parley deadletter list '%s'", q.Name, english.Plural(n, "transfer dead letter"), path))
 		}
 	}
 	format := "\n%s\n" // a blank line before the first note

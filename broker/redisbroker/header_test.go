@@ -1,6 +1,7 @@
 package redisbroker
 
 import (
+	"io/fs"
 	"path"
 	"regexp"
 	"slices"
@@ -59,7 +60,7 @@ func allParts(t *testing.T) []string {
 	t.Helper()
 	var names []string
 	for _, dir := range []string{"lib", "lazy"} {
-		files, err := scripts.ScriptFiles.ReadDir(dir)
+		files, err := fs.ReadDir(scripts.ScriptFiles, dir)
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -11,11 +11,34 @@ local function parse(rest)
   return what, queue, parent, string.match(rest, '^[^|,]*')
 end
 
-local function awaits_retry(job) return job.state == 'dead' and sub(job.parent, 1, 5) == 'wait,' end
+local function request_cancel(c, job)
+  if job.cancel then return end
+  update_job(c, job, 'cancel', the_time_text)
+  call('ZADD', c.P .. 'jobs:cancelling', the_time_text, job.number)
+  setdue(c, the_time)
+end
+
+-- give_up_child is for a child with a dead letter. Unless its parent awaits a retry, it must never go on, because the parent acts on its failure.
+-- So it is cancelled, which runs its undo steps, and the field failure keeps its error for its end. An undo step that has failed stays parked.
+function give_up_child(c, job)
+  local is_ending = job.cancel or job.flow and flow_of(job).heeded > 0
+  if is_ending or sub(job.parent, 1, 5) == 'wait,' then return end
+  local why = call('HMGET', c.P .. 'job:' .. job.number, 'reason', 'description', 'errors')
+  write_job(c, job, 'failure', (why[1] or '') .. '|' .. (why[2] or '') .. '|' .. (why[3] or ''))
+  request_cancel(c, job)
+end
+
+-- restore_failure gives a child that was given up its error back, and reports whether it is one.
+function restore_failure(c, job)
+  local failure = call('HGET', c.P .. 'job:' .. job.number, 'failure') or ''
+  local reason, description, errors = string.match(failure, '^([^|]*)|([^|]*)|(.*)$')
+  if not reason then return false end
+  write_job(c, job, 'reason', reason, 'description', description, 'errors', errors, 'size', int(#failure), 'failure', '')
+  return true
+end
 
 -- report_to_parent has the outcome of a child sent before the script ends, when its result is stored.
 function report_to_parent(c, job)
-  if awaits_retry(job) then return end
   reports = reports or {}
   reports[#reports + 1] = {c = c, job = job}
 end
@@ -66,13 +89,6 @@ function family_undelivered(c, m, reason, text)
   c.jobs.rejected[parent] = true
 end
 
-local function request_cancel(c, job)
-  if job.cancel then return end
-  update_job(c, job, 'cancel', the_time_text)
-  call('ZADD', c.P .. 'jobs:cancelling', the_time_text, job.number)
-  setdue(c, the_time)
-end
-
 function deliver_family(c, now, m)
   local what, queue, parent, child = parse(m.rest)
   if not REQUESTS[what] then return tell_workflow(c, parent, what, child, m.body) end
@@ -83,6 +99,7 @@ function deliver_family(c, now, m)
     return write_job(c, job_with_id(c, child), 'parent', link)
   end
   if not job.parent then write_job(c, job, 'parent', link) end -- its id was started again by hand
-  if not unfinished(job) or job.state == 'dead' and not awaits_retry(job) then return report_to_parent(c, job) end
+  if not unfinished(job) then return report_to_parent(c, job) end
+  if job.state == 'dead' then give_up_child(c, job) end
   if what == 'cancel' then request_cancel(c, job) end
 end

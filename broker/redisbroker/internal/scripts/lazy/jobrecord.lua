@@ -115,6 +115,7 @@ end
 
 -- end_job gives a job its final state, with further fields as for update_job. Its message is the caller's to remove.
 function end_job(c, job, state, ...)
+  if state == 'cancelled' and job.parent and not job.force and lazy.restore_failure(c, job) then state = 'failed' end
   if job.state == 'dead' and state == 'failed' then
     move_job(c, job, state, ...) -- it finished when it failed
   else

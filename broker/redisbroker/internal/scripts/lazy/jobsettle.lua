@@ -98,13 +98,14 @@ function fail_job(c, header, number, reason, description, errors)
   local size = grown_size(job, reason .. description .. errors)
   move_job(c, job, 'dead', 'message', number, 'finished', the_time_text, 'reason', reason, 'description', description, 'errors', errors, 'size', size)
   if job.ref then write_job(c, job, 'ref', '') end
-  if job.parent then report_to_parent(c, job) end
+  if job.parent then give_up_child(c, job) end
 end
 
 -- reopen_job is for the dead letter with that header, before it leaves for its queue. It returns the job, whose message the caller sets.
 function reopen_job(c, header)
   local job = job_in(c, header)
   if not job then return end
+  if job.parent then give_up_child(c, job) end -- earlier releases told the parent, and left the dead letter
   move_job(c, job, 'active', 'finished', '', 'reason', '', 'description', '')
   if not may_have_committed(c, job) then update_job(c, job, 'result', '') end
   return job

@@ -51,7 +51,7 @@ local rest_of = {__index = function(c, field)
   setmetatable(c, {__index = rest})
   return rest[field]
 end}
-local ctxs = {}
+local ctxs = {} -- by key prefix, and as a list in the order in which they were opened
 
 local has_large = false -- an open queue has messages above SMALL
 
@@ -82,7 +82,7 @@ local function open(P)
     if find(c.gate, 'j', 1, true) then c.jobs = {} end -- the cache of lazy/jobrecord.lua
   end
   if v[18] == '' then c.actq = false end -- the usual queue; one that an earlier version wrote has no gate, and is asked
-  ctxs[P] = setmetatable(c, rest_of)
+  ctxs[P], ctxs[#ctxs + 1] = setmetatable(c, rest_of), c
   return c
 end
 
@@ -260,19 +260,17 @@ local function flush()
   if reports then lazy.send_reports() end
   if stirred then activations() end
   if before_flush then before_flush() end
-  for _, c in pairs(ctxs) do
-    if c then
-      if c.jobs and c.jobs.records then lazy.flush_jobs(c) end
-      if c.expiries then
-        call_chunked('ZADD', c.P .. 'ex', c.expiries, 1, #c.expiries)
-        c.expiries = false
-      end
-      if c.nlockd > 0 then flush_locks(c) end
-      if next(c.cvd) then flush_conversations(c); c.dirty = true end
-      if c.dirty then
-        flush_counters(c)
-        c.dirty = false
-      end
+  for _, c in ipairs(ctxs) do -- flush_jobs can open more, which pairs does not allow
+    if c.jobs and c.jobs.records then lazy.flush_jobs(c) end
+    if c.expiries then
+      call_chunked('ZADD', c.P .. 'ex', c.expiries, 1, #c.expiries)
+      c.expiries = false
+    end
+    if c.nlockd > 0 then flush_locks(c) end
+    if next(c.cvd) then flush_conversations(c); c.dirty = true end
+    if c.dirty then
+      flush_counters(c)
+      c.dirty = false
     end
   end
 end

@@ -123,6 +123,7 @@ func (b *Broker) administer() {
 	b.migrator, b.tokens = migrate.New(b.conn, b.dir, b.definer), migrate.Tokens{Receiver: b.receiver, Conn: b.conn}
 	b.maintainer.SetNamespaceTasks(map[string]maintain.NamespaceTask{
 		"reconcile": define.NewReconciler(b.definer), "migrate": b.migrator, "schedule changes": schedule.NewCompleter(b.registry),
+		"drop empty nodes": maintain.NewEmptyNodes(b.conn, b.dir),
 	})
 	b.readers.OnPublished(b.maintainer.Published)
 	b.sweeper = maintain.NewSweeper(b.conn)

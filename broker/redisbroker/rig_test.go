@@ -19,7 +19,11 @@ type rig struct {
 }
 
 func newRig(t testing.TB, patch func(name, source string) string) *rig {
-	_, fx := newHarness(t, redistest.Start(t).URL(), patch)
+	return newRigOn(t, redistest.Start(t), patch)
+}
+
+func newRigOn(t testing.TB, s *redistest.Server, patch func(name, source string) string) *rig {
+	_, fx := newHarness(t, s.URL(), patch)
 	var d broker.Definitions
 	for _, name := range []string{"q", "out", "from", "to"} {
 		d.Queues = append(d.Queues, rigQueue(name))

@@ -6,7 +6,8 @@ local function cut_off(key, first, n)
   local pending = redis.pcall('XPENDING', key, 'w', '-', last .. '-0', '1')
   if pending.err or #pending > 0 then return false end
   if #redis.call('XRANGE', key, '-', string.format('(%d-0', first), 'COUNT', '1') > 0 then return false end
-  return redis.call('XTRIM', key, 'MINID', last .. '-1')
+  -- XDEL takes the last entry, because XTRIM can leave a node without entries, and Redis 8.8 cannot load a snapshot that has one.
+  return redis.call('XTRIM', key, 'MINID', last .. '-0') + redis.call('XDEL', key, last .. '-0')
 end
 
 -- remove_settled deletes the entries ARGV[first..last], and returns how many of them were not held. row_start is their lowest number if they

@@ -3,6 +3,7 @@ package workflow
 import (
 	"context"
 	"fmt"
+	"strconv"
 	"time"
 
 	"parley/broker"
@@ -21,6 +22,9 @@ const (
 	minHold   = time.Second // the same for requests that a full or disabled queue rejects
 	maxHold   = 30 * time.Second
 )
+
+// sinceProperty says when a start that may be a repeat was recorded. A queue that was created later fails the call, and does not run the child again.
+const sinceProperty = "parley.since"
 
 func (d *delivery) childBackoff(least, most time.Duration) int64 {
 	now := d.now()
@@ -66,7 +70,7 @@ func (d *delivery) requestChildren() (requests []broker.Effect, wake int64) {
 	return requests, p.repeatAt
 }
 
-// request is the same every time, down to its uid. A child has its parent's properties, and so its fairness key.
+// request has the same id and uid every time. A child has its parent's properties, and so its fairness key.
 func (d *delivery) request(n int) broker.Effect {
 	j, parent := d.journal, &d.Unit.Messages[0]
 	e := broker.Effect{Kind: broker.EffectChild, From: d.Queue, Queue: j.command(n).text, Text: broker.ChildCancel, UID: broker.DeriveUID(j.key(n), "child")}
@@ -76,14 +80,14 @@ func (d *delivery) request(n int) broker.Effect {
 	if e.Text, e.Message.Body = broker.ChildStart, j.command(n).data; j.command(n).number == 1 {
 		e.Text = broker.ChildWait
 	}
-	e.Message.PropertyTypes = parent.PropertyTypes
+	e.Message.Properties, e.Message.PropertyTypes = map[string]string{}, parent.PropertyTypes
 	for name, value := range parent.Properties {
 		if !broker.SystemProperty(name) && !broker.TraceProperty(name) {
-			if e.Message.Properties == nil {
-				e.Message.Properties = map[string]string{}
-			}
 			e.Message.Properties[name] = value
 		}
+	}
+	if n <= j.storedCommands {
+		e.Message.Properties[sinceProperty] = strconv.FormatInt(j.command(n).at, 10)
 	}
 	return e
 }

@@ -34,8 +34,8 @@ else
   call('HDEL', P .. 'meta', '_') -- a host can start on a full Redis, and so drain it; a new queue is refused there
 end
 call('HSET', P .. 'meta', 'note', 'kept by the scripts of Parley, several fields at a time: look, and change nothing by hand')
-local calls_before, ttl_before, said_before, forwards_before, rate_before, fair_before =
-  unpack(call('HMGET', P .. 'meta', 'actq', 'ttl', 'said', 'fwd', 'rate', 'fair'))
+local calls_before, ttl_before, said_before, forwards_before, rate_before, fair_before, jobs_before =
+  unpack(call('HMGET', P .. 'meta', 'actq', 'ttl', 'said', 'fwd', 'rate', 'fair', 'jobs'))
 local n = tonumber(ARGV[3])
 local at = 4
 local set = {}
@@ -70,6 +70,8 @@ for _, meta in ipairs(call('HGET', P .. 'meta', 'format') and {P .. 'meta', P ..
 end
 local c = open(P)
 if c.actq or c.limited or c.fair or c.jobs then not_plain(c) end
+if c.jobs and (jobs_before or '') == '' then call('HSET', P .. 'meta', 'jobsince', the_time_text) end
+if not c.jobs and (jobs_before or '') ~= '' then call('UNLINK', P .. 'jobs:answers', P .. 'jobs:unheard') end
 reconfigure_flow(c, rate_before or '', fair_before or '')
 if c.actq and c.actq ~= calls_before then -- what waits already may need a reader: due finds out
   call('HDEL', P .. 'meta', 'act')

@@ -209,6 +209,7 @@ next_task()
 if c.kind == 'q' and c.keep > 0 then letters_go, more_letters = forget_dead(c, now) end
 if c.jobs then
   for number in each_due('jobs:cancelling') do resume_cancelling(c, number) end
+  for child in each_due('jobs:unheard') do answer_again(c, child) end
   if c.jobs.records then flush_jobs(c) end -- so that what ended here counts below
 end
 local jobs_go = call('EXISTS', P .. 'jobs:finished') == 1 and evict_finished(c, now) or 0
@@ -216,8 +217,8 @@ more = more or jobs_go == now
 local dead = call('ZRANGEBYSCORE', P .. 'rd', '-inf', '(' .. int(now), 'LIMIT', '0', int(max))
 if c.ready <= 0 then unblock(c, 'fan-out') end -- what waited at a topic may have expired or been purged
 local blocked, next_due = blocked_tasks(c)
-for _, k in ipairs({'retry', 'sch', 'tm', 'sd', 'lt', 'cl', 'rd', c.jobs and 'jobs:cancelling' or nil}) do
-  if can_send(c) or k == 'retry' or k == 'jobs:cancelling' or k == 'cl' or k == 'rd' then
+for _, k in ipairs({'retry', 'sch', 'tm', 'sd', 'lt', 'cl', 'rd', c.jobs and 'jobs:cancelling' or nil, c.jobs and 'jobs:unheard' or nil}) do
+  if can_send(c) or k == 'retry' or sub(k, 1, 5) == 'jobs:' or k == 'cl' or k == 'rd' then
     local r = call('ZRANGE', P .. k, 0, 0, 'WITHSCORES')
     if r[2] then
       local s = math.ceil(tonumber(r[2]))

@@ -1,14 +1,21 @@
 -- jobfamily: messages between a workflow and its children, which travel like any send. Their id is the child's, and their property parley.family is
 -- "what,queue,id" with the parent's queue and id. A parent says start, wait (a start whose dead letter is no outcome) or cancel; a child answers
 -- completed, failed or cancelled. All may be repeated, and the parent repeats its requests until it has an answer.
+-- A repeated start must not run a child again whose record was evicted. So the parent's queue sends no request once it has the outcome, and says
+-- heard, which travels behind all earlier requests. Until then the child's queue keeps the answer in jobs:answers.
 -- lib: reach gate workflow
 local REQUESTS = {start = true, wait = true, cancel = true}
 local PERMANENT = {ForwardDestinationNotFound = true, NotAJobQueue = true}
 local SMALL_OUTCOME = 256 -- bytes that a full journal still takes, so that every child can end
+local ANSWER_AGAIN = 60000 -- ms after which an answer is repeated that was not heard
 
 local function parse(rest)
   local what, queue, parent = string.match(rest, '[|&]parley%.family=(%a+),([^,]*),([^&]*)')
   return what, queue, parent, string.match(rest, '^[^|,]*')
+end
+
+local function send_family(c, queue, rest, body)
+  send_to(c, the_time, namespace(c.P), c.direct, queue, {owner = '', ttl = '', delay = '', rest = rest, body = body})
 end
 
 local function request_cancel(c, job)
@@ -45,21 +52,11 @@ end
 
 local function outcome_of(c, job)
   if job.state == 'cancelled' then return 'cancelled', '' end
+  if job.state == 'deleted' then return 'failed', 'MessageLost|the queue ' .. c.name .. ' was deleted, and the child may have run before that|' end
   local key = c.P .. 'job:' .. job.number
   if job.state == 'completed' then return 'completed', call('HGET', key, 'result') or '' end
   local reason, description, errors = unpack(call('HMGET', key, 'reason', 'description', 'errors'))
   return 'failed', (reason or '') .. '|' .. (description or '') .. '|' .. string.match(errors or '', '^[^|]*')
-end
-
-function send_reports()
-  for _, report in ipairs(reports) do
-    local c, job = report.c, report.job
-    local queue, parent = string.match(job.parent, ',([^,]*),(.*)$')
-    local outcome, body = outcome_of(c, job)
-    local rest = job.id .. '||parley.family=' .. outcome .. ',' .. queue .. ',' .. parent
-    send_to(c, the_time, namespace(c.P), c.direct, queue, {owner = '', ttl = '', delay = '', rest = rest, body = body})
-  end
-  reports = nil
 end
 
 local function tell_workflow(c, parent, kind, child, data)
@@ -68,7 +65,54 @@ local function tell_workflow(c, parent, kind, child, data)
   if #data > SMALL_OUTCOME and not journal_has_room(job, #data) then
     kind, data = 'failed', "JournalLimitExceeded|its outcome does not fit in the parent's journal; return a reference to the data|"
   end
+  if kind ~= 'rejected' and call('HSETNX', c.P .. 'job:' .. job.number, ended_field(child), '1') == 0 then return end
   add_mail(c, job, kind, child, '', data)
+end
+
+-- is_answered reports whether m is a request to a child whose outcome is in the mail of its parent on c.
+function is_answered(c, m)
+  local what, _, parent, child = parse(m.rest)
+  local job = REQUESTS[what] and job_with_id(c, parent)
+  return job and (job.mail or '0') ~= '0' and call('HEXISTS', c.P .. 'job:' .. job.number, ended_field(child)) == 1
+end
+
+local function forget_answer(c, child)
+  if call('ZREM', c.P .. 'jobs:unheard', child) == 1 then call('HDEL', c.P .. 'jobs:answers', child) end
+end
+
+-- send_answer sends the answer that is kept for a child, and reports whether there is one.
+local function send_answer(c, child, unless_behind)
+  local rest, body = string.match(call('HGET', c.P .. 'jobs:answers', child) or '', '^([^\n]*)\n(.*)$')
+  if not rest then return false end
+  charge(1, #body)
+  call('ZADD', c.P .. 'jobs:unheard', int(the_time + ANSWER_AGAIN), child)
+  setdue(c, the_time + ANSWER_AGAIN)
+  local _, queue = parse(rest)
+  if not (unless_behind and behind_others(c, 'queue:' .. queue)) then send_family(c, queue, rest, body) end
+  return true
+end
+
+-- answer_again is for a member of jobs:unheard that is due.
+function answer_again(c, child)
+  if not send_answer(c, child, true) then forget_answer(c, child) end
+end
+
+function send_reports()
+  for _, report in ipairs(reports) do
+    local c, job = report.c, report.job
+    local queue, parent = string.match(job.parent, ',([^,]*),(.*)$')
+    local outcome, body = outcome_of(c, job)
+    local target = queue_at(c, namespace(c.P), c.direct, queue)
+    local is_heard_at_once = target and can_send(target) and not behind_others(target, 'queue:' .. c.name)
+    if is_heard_at_once then
+      tell_workflow(target, parent, outcome, job.id, body)
+    else
+      local rest = job.id .. '||parley.family=' .. outcome .. ',' .. queue .. ',' .. parent .. '&parley.from=' .. c.name
+      call('HSET', c.P .. 'jobs:answers', job.id, rest .. '\n' .. body)
+      send_answer(c, job.id)
+    end
+  end
+  reports = nil
 end
 
 -- family_refusal is refusal for a message between parent and child. Only a new child needs room.
@@ -82,6 +126,7 @@ end
 -- family_undelivered takes the place of a transfer dead letter. The parent hears of the first rejected request, and repeats from there.
 function family_undelivered(c, m, reason, text)
   local what, _, parent, child = parse(m.rest)
+  if not REQUESTS[what] and what ~= 'heard' and PERMANENT[reason] then return forget_answer(c, child) end
   if not (REQUESTS[what] and c.jobs) then return end
   if PERMANENT[reason] then return tell_workflow(c, parent, 'failed', child, reason .. '|' .. text .. '|') end
   c.jobs.rejected = c.jobs.rejected or {}
@@ -89,13 +134,29 @@ function family_undelivered(c, m, reason, text)
   c.jobs.rejected[parent] = true
 end
 
+-- was_deleted reports whether m repeats a start that went to an earlier queue with the name of c.
+local function was_deleted(c, m)
+  local first_sent = string.match(m.rest, '[|&]parley%.since=(%d+)')
+  return first_sent and tonumber(first_sent) < tonumber(call('HGET', c.P .. 'meta', 'jobsince') or 0)
+end
+
+local function hear_answer(c, m, outcome, parent, child)
+  tell_workflow(c, parent, outcome, child, m.body)
+  local from = string.match(m.rest, '&parley%.from=([^&]*)')
+  if from then send_family(c, from, child .. '||parley.family=heard,,', '') end
+end
+
 function deliver_family(c, now, m)
   local what, queue, parent, child = parse(m.rest)
-  if not REQUESTS[what] then return tell_workflow(c, parent, what, child, m.body) end
+  if what == 'heard' then return forget_answer(c, child) end
+  if not REQUESTS[what] then return hear_answer(c, m, what, parent, child) end
   local job, link = job_with_id(c, child), what .. ',' .. queue .. ',' .. parent
-  if not job and what == 'cancel' then return report_to_parent(c, {id = child, parent = link, state = 'cancelled'}) end
   if not job then
-    start_job(c, now, false, (string.gsub(m.rest, '([|&])parley%.family=[^&]*&', '%1')), m.body)
+    if send_answer(c, child) then return end
+    if what == 'cancel' then return report_to_parent(c, {id = child, parent = link, state = 'cancelled'}) end
+    if was_deleted(c, m) then return report_to_parent(c, {id = child, parent = link, state = 'deleted'}) end
+    local rest = string.gsub(m.rest, '([|&])parley%.family=[^&]*&', '%1')
+    start_job(c, now, false, (string.gsub(rest, '([|&])parley%.since=%d+&', '%1')), m.body)
     return write_job(c, job_with_id(c, child), 'parent', link)
   end
   if not job.parent then write_job(c, job, 'parent', link) end -- its id was started again by hand

@@ -67,6 +67,7 @@ end
 
 -- send_to sends m from c to queue q, and returns its number there when it has one already.
 function send_to(c, now, ns, direct, q, m)
+  if c.jobs and is_family(m) and lazy.is_answered(c, m) then return end
   local t = queue_at(c, ns, direct, q)
   local reason, text
   if t ~= nil then reason, text = refusal(t, q, now, m) end

@@ -9,6 +9,9 @@ local JOURNAL_BYTES = 8388608 -- MaxJournalBytes in package broker
 function journal_key(c, job) return c.P .. 'job:' .. job.number .. ':journal' end
 function mail_key(c, job) return c.P .. 'job:' .. job.number .. ':mail' end
 
+-- ended_field is set in the record of a workflow while the outcome of that child is in its mail.
+function ended_field(child) return 'ended:' .. child end
+
 -- flow_of decodes the field flow, as record.JournalArgs writes it.
 function flow_of(job)
   local wake, outcome, heeded, children, signals, bytes, pages = string.match(job.flow, '^(%d*),(%a*),(%d),(%d),(%d+),(%d+),(%d+),')
@@ -91,7 +94,9 @@ local function take_mail(c, job, taken)
     if item and sub(item, 1, #start) == start then
       call('LPOP', key)
       charge(1, #item)
-      bytes, signals = bytes + #item, signals + (sub(item, 1, 7) == 'signal|' and 1 or 0)
+      local kind, id = string.match(item, '^(%a+)|([^|]*)')
+      bytes, signals = bytes + #item, signals + (kind == 'signal' and 1 or 0)
+      if kind ~= 'signal' and kind ~= 'rejected' then call('HDEL', c.P .. 'job:' .. job.number, ended_field(id)) end
     end
   end
   if signals > 0 then call('HINCRBY', c.P .. 'job:' .. job.number, 'signals', int(-signals)) end

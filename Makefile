@@ -14,7 +14,7 @@ NO_INLINING := $(LARGE_LIBRARIES:%=-gcflags=%/...=-l)
 # Each package that imports go-redis compiles its generic wrappers, which takes a third of the time without inlining and debug
 # information. The variable is exported so that the binaries that tests build share these packages. Benchmarks do not use it,
 # and projection is inlined because a test counts its allocations.
-test test-slow test-libxml2 test-servers test-sdks test-console test-api test-clients test-bench test-deploy test-stack test-compat race lint fuzz chaos compile compile-race compile-static: \
+test test-slow test-libxml2 test-servers test-sdks test-console test-api test-clients test-bench test-deploy test-stack test-compat race lint fuzz chaos swarm compile compile-race compile-static: \
 	export GOFLAGS += -trimpath -ldflags=-w '-gcflags=parley/...=-l -dwarf=false' -gcflags=parley/host/guest/projection= $(NO_INLINING)
 
 # Instrumented, the embedded server's Lua interpreter and wazero's code generator are ten times slower. Each works on data
@@ -23,7 +23,7 @@ NOT_INSTRUMENTED := github.com/yuin/gopher-lua $(addprefix github.com/tetratelab
 RACE             := -race $(NOT_INSTRUMENTED:%=-gcflags=%/...=-race=false)
 
 .PHONY: help build install dist reference tools compile compile-race compile-static test check test-long test-slow test-libxml2 race test-servers test-sdks test-api test-bench \
-	test-clients test-console test-deploy test-compat lint fuzz test-install test-oci test-vendors test-jaeger test-stack random formats failovers chaos bench bench-postgres bench-guest bench-sdks
+	test-clients test-console test-deploy test-compat lint fuzz test-install test-oci test-vendors test-jaeger test-stack random formats failovers chaos swarm bench bench-postgres bench-guest bench-sdks
 
 help: ## list the targets
 	@awk -F ':.*## ' '/^[a-z0-9-]+:.*## / {printf "%-13s %s\n", $$1, $$2}' $(MAKEFILE_LIST)
@@ -182,6 +182,12 @@ CHAOS ?=
 chaos: tools ## load under 40 kinds of faults, 40 s each, with a checker; CHAOS passes flags, such as CHAOS="-for 5s -only killed"
 	@.ci/tools postgresql pgbouncer
 	go run ./internal/testkit/chaos $(CHAOS)
+
+SWARM ?=
+
+swarm: tools ## random settings, programs and faults from seeds, with a checker; SWARM passes flags, such as SWARM="-seeds 1-200"
+	@.ci/tools postgresql redis8 valkey
+	go run ./internal/testkit/chaos/swarm $(SWARM)
 
 bench: tools ## the table of speeds against peers; BENCH passes flags, such as BENCH="-o json"
 	@.ci/tools clang wasm-ld nats-server nats2.14

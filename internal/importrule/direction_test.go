@@ -70,6 +70,7 @@ var layers = append([]layer{
 	{"internal/cli", uses(hostParts(), []string{"admin", "client", "cmd/runtime", "docs", "host/guest/meter", "internal/livedemo", "sdk", "server", "server/console", "tracing"}), "commands call use cases"},
 	{"cmd/parley", []string{"internal/cli"}, "main only starts the command line"},
 	{"cmd/runtime", uses(hostParts(), []string{"broker/redisbroker", "client", "internal/cli", "plugins", "sdk", "server", "server/health", "tracing"}), "the binary wires everything that is no test helper"},
+	{"internal/testkit/chaos/swarm", []string{".", "broker", "broker/redisbroker", "host/config", "host/postgres", "sdk"}, "the swarm test is a user of the library"},
 	{"internal", append(brokerParts(), "host/postgres", "broker/redisbroker", "host", "host/guest", "host/guest/meter", "sdk", "tracing"), "test helpers know everything below the binary"},
 }, redisLayers()...)
 
@@ -89,7 +90,7 @@ func uses(layers ...[]string) []string {
 }
 
 // testOnly are layers that no binary may contain.
-var testOnly = []string{"internal", "broker/brokertest", "plugins/examples/internal"}
+var testOnly = []string{"internal", "internal/testkit/chaos/swarm", "broker/brokertest", "plugins/examples/internal"}
 
 // layerOf is the innermost layer that holds a folder.
 func layerOf(dir string) (layer, bool) {

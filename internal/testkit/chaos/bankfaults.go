@@ -22,7 +22,7 @@ var crashFaults = []func(b *bank) error{
 	},
 	crashPostgres,
 	func(b *bank) error {
-		frozen := b.hosts[rand.IntN(hostCount)].cmd.Process
+		frozen := b.hosts[rand.IntN(hostCount)]
 		return errors.Join(frozen.Signal(syscall.SIGSTOP), b.after(4*time.Second, func() error { return frozen.Signal(syscall.SIGCONT) }))
 	},
 	killRedis,
@@ -35,7 +35,7 @@ func killRedis(b *bank) error {
 }
 
 func killBankHost(b *bank) error {
-	return b.hosts[rand.IntN(hostCount)].restart(b.t.ctx, syscall.SIGKILL)
+	return b.hosts[rand.IntN(hostCount)].Restart(b.t.Ctx, syscall.SIGKILL)
 }
 
 func cutCommits(b *bank) error {
@@ -61,8 +61,8 @@ func fillRedis(b *bank) error {
 	}
 	redistest.Eventually(b.t, "the queue to drain, and the report to show the rest", func() bool {
 		b.rest(100 * time.Millisecond)
-		in, err := b.check.Queue(b.t.ctx, "in")
-		reports, _ := b.check.Databases(b.t.ctx)
+		in, err := b.check.Queue(b.t.Ctx, "in")
+		reports, _ := b.check.Databases(b.t.Ctx)
 		return err == nil && in.Counts.Total == 0 && len(reports) == 1 && reports[0].PendingReceipts > 0 && reports[0].OutboxLag > 0
 	})
 	return b.do("CONFIG", "SET", "maxmemory", 0)

@@ -23,8 +23,8 @@ func (b *bank) checkBooks(v *verdict) error {
 	var uids map[string]map[string]bool
 	var err error
 	missing, fewest := 0, math.MaxInt
-	for deadline := time.Now().Add(2 * drainLimit); time.Now().Before(deadline) && b.t.ctx.Err() == nil; b.rest(500 * time.Millisecond) {
-		in, unreadable := b.check.Queue(b.t.ctx, "in")
+	for deadline := time.Now().Add(2 * drainLimit); time.Now().Before(deadline) && b.t.Ctx.Err() == nil; b.rest(500 * time.Millisecond) {
+		in, unreadable := b.check.Queue(b.t.Ctx, "in")
 		v.stranded = int(in.Counts.Total) + b.count("SELECT count(*) FROM parley.outbox")
 		if unreadable == nil && v.stranded < fewest { // a slow machine is not a stall
 			fewest, deadline = v.stranded, time.Now().Add(2*drainLimit)
@@ -81,7 +81,7 @@ func (b *bank) withoutFollowUp(uids map[string]map[string]bool) (bookings int) {
 func (b *bank) followUps() (map[string]map[string]bool, error) {
 	uids := map[string]map[string]bool{}
 	for from := int64(0); ; {
-		page, err := b.check.Peek(b.t.ctx, "done", from, 1000)
+		page, err := b.check.Peek(b.t.Ctx, "done", from, 1000)
 		if err != nil || len(page) == 0 {
 			return uids, err
 		}

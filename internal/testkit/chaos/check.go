@@ -45,7 +45,7 @@ func (w *world) drain(v *verdict) {
 		if err == nil && left == 0 {
 			return
 		}
-		if time.Now().After(deadline) || w.t.ctx.Err() != nil {
+		if time.Now().After(deadline) || w.t.Ctx.Err() != nil {
 			v.stranded = left
 			if err != nil {
 				v.note("the queues cannot be read: %v", err)
@@ -59,7 +59,7 @@ func (w *world) drain(v *verdict) {
 func (w *world) left() (int, error) {
 	n := int64(0)
 	for _, q := range []string{"news", "news/Subscriptions/all", "home", "in"} {
-		i, err := w.check.Queue(w.t.ctx, q)
+		i, err := w.check.Queue(w.t.Ctx, q)
 		if err != nil {
 			return 0, err
 		}

@@ -6,6 +6,8 @@ import (
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"parley/internal/testkit/chaos/rig"
 )
 
 func TestAScenarioMustInjectAFault(t *testing.T) {
@@ -24,7 +26,7 @@ func TestAScenarioMustInjectAFault(t *testing.T) {
 		{scenario{name: "jobs without a fault", jobs: &jobScenario{}}, 0, true},
 	} {
 		synctest.Test(t, func(t *testing.T) {
-			w, v := &world{t: &tb{ctx: t.Context()}}, &verdict{}
+			w, v := &world{t: &rig.TB{Ctx: t.Context()}}, &verdict{}
 			w.harm(&tc.scenario, v, length)
 			tc.requireFault(v)
 			if v.faults != tc.faults || v.failed() != tc.fails {

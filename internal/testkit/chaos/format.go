@@ -26,7 +26,7 @@ func (w *world) upgrade(url string) error {
 	}
 	b, err := w.open(url)
 	if err == nil {
-		_, err = b.UpgradeFormat(w.t.ctx, false)
+		_, err = b.UpgradeFormat(w.t.Ctx, false)
 	}
 	return err
 }
@@ -45,7 +45,7 @@ func (w *world) watchRanges(s *scenario) (judge func(*verdict)) {
 	default:
 		db = w.admin
 	}
-	ctx, stop := context.WithCancel(w.t.ctx)
+	ctx, stop := context.WithCancel(w.t.Ctx)
 	var sampler sync.WaitGroup
 	var busy, ranged int
 	sampler.Go(func() {

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"parley/broker"
+	"parley/internal/testkit/chaos/rig"
 	"parley/internal/testkit/redistest"
 )
 
@@ -36,7 +37,7 @@ func (b *bank) checkJobs(l *jobLoad, s *jobScenario, v *verdict) error {
 		v.note("%s", problem)
 	}
 	v.remark = fmt.Sprintf("%d duplicates, %d retries, %d cancels of which %d met a running job", l.duplicates.Load(), l.retries.Load(), len(l.cancelled), l.runningCancels.Load())
-	report, err := b.check.Audit(b.t.ctx)
+	report, err := b.check.Audit(b.t.Ctx)
 	if auditNotes(report, v); err != nil || v.failed() {
 		return err
 	}
@@ -48,14 +49,14 @@ func (b *bank) finalJobs(v *verdict) (jobs []broker.Job, err error) {
 	for deadline := time.Now().Add(drainLimit); ; b.rest(200 * time.Millisecond) {
 		jobs, v.stranded = nil, 0
 		for page := (broker.JobPage{Next: "0"}); page.Next != ""; jobs = append(jobs, page.Jobs...) {
-			if page, err = b.check.ListJobs(b.t.ctx, "in", "", page.Next, broker.MaxJobPage); err != nil {
+			if page, err = b.check.ListJobs(b.t.Ctx, "in", "", page.Next, broker.MaxJobPage); err != nil {
 				return nil, err
 			}
 		}
-		late := time.Now().After(deadline) || b.t.ctx.Err() != nil
+		late := time.Now().After(deadline) || b.t.Ctx.Err() != nil
 		for _, job := range jobs {
 			if job.DeadLettered { // Redis lost the end that its waiter saw
-				_, _ = b.check.RetryJob(b.t.ctx, "in", job.ID, job.UID) // the next round tries again
+				_, _ = b.check.RetryJob(b.t.Ctx, "in", job.ID, job.UID) // the next round tries again
 			}
 			if job.DeadLettered || !job.Status.Done() {
 				if v.stranded++; late && v.stranded <= 3 {
@@ -69,7 +70,7 @@ func (b *bank) finalJobs(v *verdict) (jobs []broker.Job, err error) {
 	}
 	slices.Reverse(jobs)
 	for i := 0; i < len(jobs) && err == nil; i++ {
-		jobs[i], err = b.check.Job(b.t.ctx, "in", jobs[i].ID, jobs[i].UID)
+		jobs[i], err = b.check.Job(b.t.Ctx, "in", jobs[i].ID, jobs[i].UID)
 	}
 	return jobs, err
 }
@@ -190,16 +191,16 @@ var lastingKeys = regexp.MustCompile(`}:(d:|t:)?(meta|s:\w+|rd|rl|win|lr|wt|pc|r
 
 // checkRetention shortens the retention. Then the queue may have no key that an empty one lacks, apart from those that expire by themselves.
 func (b *bank) checkRetention(v *verdict) error {
-	in, err := b.check.Queue(b.t.ctx, "in")
+	in, err := b.check.Queue(b.t.Ctx, "in")
 	if err != nil {
 		return err
 	}
 	in.Jobs.Retention = time.Second
-	if _, err := b.check.Apply(b.t.ctx, broker.Definitions{Queues: []broker.QueueSettings{in.QueueSettings}}, false); err != nil {
+	if _, err := b.check.Apply(b.t.Ctx, broker.Definitions{Queues: []broker.QueueSettings{in.QueueSettings}}, false); err != nil {
 		return err
 	}
 	left := keysLeft(b.t, b.server)
-	for deadline := time.Now().Add(drainLimit); len(left) > 0 && time.Now().Before(deadline) && b.t.ctx.Err() == nil; left = keysLeft(b.t, b.server) {
+	for deadline := time.Now().Add(drainLimit); len(left) > 0 && time.Now().Before(deadline) && b.t.Ctx.Err() == nil; left = keysLeft(b.t, b.server) {
 		b.rest(200 * time.Millisecond)
 	}
 	if len(left) > 0 {
@@ -208,11 +209,11 @@ func (b *bank) checkRetention(v *verdict) error {
 	return nil
 }
 
-func keysLeft(t *tb, server *redistest.Server) []string {
+func keysLeft(t *rig.TB, server *redistest.Server) []string {
 	client := server.Client(t)
-	keys, err := client.Keys(t.ctx, "{"+namespace+"/in}:*").Result()
+	keys, err := client.Keys(t.Ctx, "{"+namespace+"/in}:*").Result()
 	if err != nil || len(keys) == 0 {
 		t.Fatalf("the queue has %d keys: %v", len(keys), err)
 	}
-	return slices.DeleteFunc(keys, func(key string) bool { return lastingKeys.MatchString(key) || client.PTTL(t.ctx, key).Val() > 0 })
+	return slices.DeleteFunc(keys, func(key string) bool { return lastingKeys.MatchString(key) || client.PTTL(t.Ctx, key).Val() > 0 })
 }

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"parley/host/postgres"
+	"parley/internal/testkit/chaos/rig"
 	"parley/internal/testkit/pgtest"
 	"parley/internal/testkit/redistest"
 )
@@ -53,7 +54,7 @@ plugins: [{name: worker, source: %s, queue: in, max_queue_readers: 16, config: {
 // betweenJobFaults is how long the hosts work undisturbed.
 const betweenJobFaults = 1500 * time.Millisecond
 
-func newJobWorld(t *tb, s *scenario, with tools) (*bank, error) {
+func newJobWorld(t *rig.TB, s *scenario, with tools) (*bank, error) {
 	b := &bank{world: &world{t: t, dir: t.TempDir(), upgraded: s.upgraded}}
 	url, grant, databases := b.startRedis(s.cluster), "", ""
 	if s.jobs.database {
@@ -69,7 +70,7 @@ func newJobWorld(t *tb, s *scenario, with tools) (*bank, error) {
 func (b *bank) startPostgres(tables string) error {
 	b.postgres = pgtest.Start(b.t)
 	b.database, b.commits = b.postgres.NewDatabase(b.t, tables), pgtest.NewProxy(b.t, b.postgres)
-	_, err := postgres.Migrate(b.t.ctx, b.database.OwnerURL, namespace, b.database.Name, false)
+	_, err := postgres.Migrate(b.t.Ctx, b.database.OwnerURL, namespace, b.database.Name, false)
 	return errors.Join(err, os.WriteFile(filepath.Join(b.dir, "url"), []byte(b.database.Via(b.commits.Addr())), 0o600))
 }
 
@@ -87,13 +88,13 @@ func (b *bank) serve(command string, definitions []byte, url string) error {
 }
 
 // playJobs injects each fault at least once under load, and then checks the jobs.
-func playJobs(t *tb, s *scenario, with tools, length time.Duration, v *verdict) error {
+func playJobs(t *rig.TB, s *scenario, with tools, length time.Duration, v *verdict) error {
 	b, err := newJobWorld(t, s, with)
 	if err != nil {
 		return err
 	}
-	l := startJobLoad(t.ctx, b.check, s.jobs.lossy)
-	for end := time.Now().Add(length); t.ctx.Err() == nil && (v.faults < len(s.bankFaults) || time.Now().Before(end)); v.faults++ {
+	l := startJobLoad(t.Ctx, b.check, s.jobs.lossy)
+	for end := time.Now().Add(length); t.Ctx.Err() == nil && (v.faults < len(s.bankFaults) || time.Now().Before(end)); v.faults++ {
 		before := l.completed.Load()
 		b.rest(betweenJobFaults)
 		redistest.Eventually(t, "jobs to complete between two faults", func() bool { return l.completed.Load() > before })
@@ -105,7 +106,7 @@ func playJobs(t *tb, s *scenario, with tools, length time.Duration, v *verdict) 
 	l.finish(v)
 	err = b.checkJobs(l, s.jobs, v)
 	for i := 0; v.failed() && i < hostCount; i++ {
-		v.note("host %d said last: %s", i, b.hosts[i].log)
+		v.note("host %d said last: %s", i, b.hosts[i].LastLines())
 	}
 	return err
 }

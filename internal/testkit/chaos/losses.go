@@ -122,9 +122,9 @@ func takeOver(w *world, i int) error {
 	old, replica := w.cluster.Nodes[i], w.replicas[i]
 	sure := old.Written(w.t)
 	pipe := old.Client(w.t).Pipeline() // WAIT waits for what was written before the last command of its connection
-	pipe.Ping(w.t.ctx)
-	confirmed := pipe.Do(w.t.ctx, "WAIT", 1, 4000)
-	if _, err := pipe.Exec(w.t.ctx); err != nil || fmt.Sprint(confirmed.Val()) != "1" {
+	pipe.Ping(w.t.Ctx)
+	confirmed := pipe.Do(w.t.Ctx, "WAIT", 1, 4000)
+	if _, err := pipe.Exec(w.t.Ctx); err != nil || fmt.Sprint(confirmed.Val()) != "1" {
 		return fmt.Errorf("the replica of %s does not follow: %v, %v", onNode[i], confirmed.Val(), err)
 	}
 	replica.Succeed(w.t, lag+rand.N(2*lag), true)

@@ -17,6 +17,7 @@ import (
 
 	"github.com/redis/go-redis/v9/logging"
 
+	"parley/internal/testkit/chaos/rig"
 	"parley/internal/testkit/compiled"
 	"parley/sdk/build"
 )
@@ -154,21 +155,20 @@ func printRow(out io.Writer, v *verdict, head bool) {
 }
 
 // play runs one scenario.
-func play(ctx context.Context, s *scenario, with tools, length time.Duration) (v *verdict) {
-	v = &verdict{name: s.name}
+func play(ctx context.Context, s *scenario, with tools, length time.Duration) *verdict {
+	v := &verdict{name: s.name}
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	t := &tb{ctx: ctx, name: s.name}
-	defer t.end()
-	defer func() {
-		switch f := recover().(type) {
-		case nil:
-		case failure:
-			v.note("%s", f.text)
-		default:
-			panic(f)
-		}
-	}()
+	t := &rig.TB{Ctx: ctx}
+	defer t.End()
+	if err := rig.Catch(func() { playOn(t, s, with, length, v) }); err != nil {
+		v.note("%v", err)
+	}
+	return v
+}
+
+func playOn(t *rig.TB, s *scenario, with tools, length time.Duration, v *verdict) {
+	ctx := t.Ctx
 	if s.hasOwnLoad() {
 		playOwn := playTransfers
 		if s.jobs != nil {
@@ -179,12 +179,12 @@ func play(ctx context.Context, s *scenario, with tools, length time.Duration) (v
 		if err := playOwn(t, s, with, length, v); err != nil {
 			v.note("%v", err)
 		}
-		return v
+		return
 	}
 	w, err := newWorld(t, s, with)
 	if err != nil {
 		v.note("set-up: %v", err)
-		return v
+		return
 	}
 	l := &load{b: w.b, shape: s.shape}
 	if s.shape == (shape{}) {
@@ -203,7 +203,7 @@ func play(ctx context.Context, s *scenario, with tools, length time.Duration) (v
 	if w.cluster != nil { // the checker did nothing meanwhile, and may know none of the nodes that there are now
 		if w.check, err = w.open("redis-cluster://" + addresses(w.cluster)); err != nil {
 			v.note("the checker finds no node: %v", err)
-			return v
+			return
 		}
 	}
 	w.drain(v)
@@ -212,11 +212,10 @@ func play(ctx context.Context, s *scenario, with tools, length time.Duration) (v
 	}
 	if v.failed() {
 		for i, h := range w.hosts {
-			v.note("host %d said last: %s", i, h.log)
+			v.note("host %d said last: %s", i, h.LastLines())
 		}
 		v.note("sends were refused with %v", l.refused)
 	}
-	return v
 }
 
 // harm injects faults until length is over. The first comes in the first third at the latest, so that a short run has load before and after it.
@@ -226,7 +225,7 @@ func (w *world) harm(s *scenario, v *verdict, length time.Duration) {
 		return
 	}
 	end := time.Now().Add(length)
-	for i, pause := 0, min(s.every, length/3); w.t.ctx.Err() == nil; i, pause = i+1, s.every {
+	for i, pause := 0, min(s.every, length/3); w.t.Ctx.Err() == nil; i, pause = i+1, s.every {
 		w.rest(min(pause, time.Until(end)))
 		if !time.Now().Before(end) {
 			return

@@ -15,14 +15,14 @@ func hostFaults() []scenario {
 	return []scenario{
 		{name: "nothing goes wrong"},
 		{name: "a host is killed (kill -9)", every: 2 * time.Second, fault: func(w *world, i int) error {
-			return w.hosts[i%hostCount].restart(w.t.ctx, syscall.SIGKILL)
+			return w.hosts[i%hostCount].Restart(w.t.Ctx, syscall.SIGKILL)
 		}},
 		{name: "a host stands still past its lease (SIGSTOP 4 s)", every: 2 * time.Second, fault: func(w *world, i int) error {
-			p := w.hosts[i%hostCount].cmd.Process
+			p := w.hosts[i%hostCount]
 			return errors.Join(p.Signal(syscall.SIGSTOP), w.after(4*time.Second, func() error { return p.Signal(syscall.SIGCONT) }))
 		}},
 		{name: "a host is asked to stop (SIGTERM)", every: time.Second, fault: func(w *world, i int) error {
-			return w.hosts[i%hostCount].restart(w.t.ctx, syscall.SIGTERM)
+			return w.hosts[i%hostCount].Restart(w.t.Ctx, syscall.SIGTERM)
 		}},
 	}
 }
@@ -64,14 +64,14 @@ func refusals() []scenario {
 		{name: "CLIENT PAUSE 2 s", every: 4 * time.Second, fault: func(w *world, _ int) error { return w.do("CLIENT", "PAUSE", 2000) }},
 		{name: "scripts are flushed", every: 200 * time.Millisecond, fault: func(w *world, _ int) error { return w.do("SCRIPT", "FLUSH") }},
 		{name: "a consumer group is destroyed", every: 3 * time.Second, fault: func(w *world, _ int) error {
-			destroyed, err := w.admin.XGroupDestroy(w.t.ctx, "{"+namespace+"/in}:s:5", "w").Result()
+			destroyed, err := w.admin.XGroupDestroy(w.t.Ctx, "{"+namespace+"/in}:s:5", "w").Result()
 			if err == nil && destroyed == 0 {
 				return errNoFault
 			}
 			return err
 		}},
 		{name: "audit runs beside", every: 100 * time.Millisecond, fault: func(w *world, _ int) error {
-			rep, err := w.check.Audit(w.t.ctx)
+			rep, err := w.check.Audit(w.t.Ctx)
 			if err == nil && len(rep.Differences) > 0 {
 				err = fmt.Errorf("audit of a live queue: %+v", rep.Differences[0])
 			}
@@ -112,7 +112,7 @@ func unusualLoads() []scenario {
 		{name: "bodies of 200 KB", shape: shape{sessions: 20, dialogs: 10, perSecond: 100, pad: 200_000}},
 		{
 			name: "handlers of 0 to 700 ms, a host is killed", shape: shape{sessions: 60, dialogs: 30, perSecond: 8, work: 700 * time.Millisecond}, every: 2 * time.Second,
-			fault: func(w *world, i int) error { return w.hosts[i%hostCount].restart(w.t.ctx, syscall.SIGKILL) },
+			fault: func(w *world, i int) error { return w.hosts[i%hostCount].Restart(w.t.Ctx, syscall.SIGKILL) },
 		},
 		{
 			name: "handlers of 0 to 700 ms, Redis loses its last writes", server: everysec,

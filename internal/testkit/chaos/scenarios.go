@@ -84,7 +84,7 @@ func (w *world) setting(d time.Duration, name, to, back string) error {
 func busy(w *world, _ int) error {
 	ended := make(chan error, 1)
 	other := w.server.Client(w.t)
-	go func() { ended <- other.Do(w.t.ctx, "EVAL", "while true do end", 0).Err() }()
+	go func() { ended <- other.Do(w.t.Ctx, "EVAL", "while true do end", 0).Err() }()
 	return w.after(3*time.Second, func() error {
 		for range 100 {
 			if w.do("SCRIPT", "KILL") == nil {

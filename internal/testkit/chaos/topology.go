@@ -54,7 +54,7 @@ func failOver(w *world, i int) error {
 	defer w.failover.Stalled.Resume(w.t) // durable queues need a replica of the new master
 	var size int64
 	var stayed time.Duration
-	for promoted := time.Now(); time.Since(promoted) < oldMasterWatch && w.t.ctx.Err() == nil; w.rest(20 * time.Millisecond) {
+	for promoted := time.Now(); time.Since(promoted) < oldMasterWatch && w.t.Ctx.Err() == nil; w.rest(20 * time.Millisecond) {
 		if now := w.failover.Master.Written(w.t); now != size {
 			size, stayed = now, time.Since(promoted)
 		}

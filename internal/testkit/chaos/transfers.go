@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"parley/host/postgres"
+	"parley/internal/testkit/chaos/rig"
 	"parley/internal/testkit/pgtest"
 	"parley/internal/testkit/redistest"
 )
@@ -64,10 +65,10 @@ type bank struct {
 	module []byte // the latest version of the plugin orders
 }
 
-func newBank(t *tb, s *scenario, with tools) (*bank, error) {
+func newBank(t *rig.TB, s *scenario, with tools) (*bank, error) {
 	b := &bank{world: &world{t: t, dir: t.TempDir(), upgraded: s.upgraded}, postgres: pgtest.Start(t), scale: 1}
 	b.database, b.commits = b.postgres.NewDatabase(t, bankTables), pgtest.NewProxy(t, b.postgres)
-	if _, err := postgres.Migrate(t.ctx, b.database.OwnerURL, namespace, b.database.Name, false); err != nil {
+	if _, err := postgres.Migrate(t.Ctx, b.database.OwnerURL, namespace, b.database.Name, false); err != nil {
 		return nil, err
 	}
 	if s.noInbox {
@@ -128,7 +129,7 @@ func (b *bank) awaitWork() {
 }
 
 // playTransfers requests a share of the transfers before each fault, and then checks the books.
-func playTransfers(t *tb, s *scenario, with tools, length time.Duration, v *verdict) error {
+func playTransfers(t *rig.TB, s *scenario, with tools, length time.Duration, v *verdict) error {
 	b, err := newBank(t, s, with)
 	if err != nil {
 		return err
@@ -155,7 +156,7 @@ func playTransfers(t *tb, s *scenario, with tools, length time.Duration, v *verd
 		return expectDoubles(v)
 	}
 	for i := 0; v.failed() && i < hostCount; i++ {
-		v.note("host %d said last: %s", i, b.hosts[i].log)
+		v.note("host %d said last: %s", i, b.hosts[i].LastLines())
 	}
 	return nil
 }

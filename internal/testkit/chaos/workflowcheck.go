@@ -56,7 +56,7 @@ func (b *bank) checkOrders(l *jobLoad, orders int, v *verdict) error {
 	if err := b.awaitRest(reserved); err != nil {
 		return err
 	}
-	report, err := b.check.Audit(b.t.ctx)
+	report, err := b.check.Audit(b.t.Ctx)
 	auditNotes(report, v)
 	return err
 }
@@ -65,11 +65,11 @@ func (b *bank) checkOrders(l *jobLoad, orders int, v *verdict) error {
 func (b *bank) awaitRest(reserved int) error {
 	return b.until(fmt.Sprintf("empty job queues without pins, and %d messages in done", reserved), func() bool {
 		for queue, want := range map[string]int{"in": 0, "home": 0, "done": reserved} {
-			if info, err := b.check.Queue(b.t.ctx, queue); err != nil || info.Counts.Total != int64(want) {
+			if info, err := b.check.Queue(b.t.Ctx, queue); err != nil || info.Counts.Total != int64(want) {
 				return false
 			}
 		}
-		held, err := b.check.HeldVersions(b.t.ctx)
+		held, err := b.check.HeldVersions(b.t.Ctx)
 		return err == nil && !slices.ContainsFunc(held, func(v broker.HeldVersion) bool { return v.Jobs > 0 })
 	})
 }

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"parley/broker"
+	"parley/internal/testkit/chaos/rig"
 	"parley/internal/testkit/redistest"
 )
 
@@ -48,17 +49,17 @@ func deployOrders(b *bank) error {
 	b.module[bytes.Index(b.module, marker)+len(marker)]++
 	var digest string
 	redistest.Eventually(b.t, "a deploy", func() bool {
-		d, err := b.check.Deployment(b.t.ctx, "orders")
+		d, err := b.check.Deployment(b.t.Ctx, "orders")
 		if err == nil {
-			digest, err = b.check.StoreModule(b.t.ctx, b.module)
+			digest, err = b.check.StoreModule(b.t.Ctx, b.module)
 		}
 		if err == nil {
-			_, err = b.check.ChangeDeployment(b.t.ctx, d, d.Deploy(broker.DeployedVersion{Digest: digest}))
+			_, err = b.check.ChangeDeployment(b.t.Ctx, d, d.Deploy(broker.DeployedVersion{Digest: digest}))
 		}
 		return err == nil
 	})
 	return b.until("a host to run the new version", func() bool {
-		hosts, _ := b.check.ListHosts(b.t.ctx)
+		hosts, _ := b.check.ListHosts(b.t.Ctx)
 		for _, h := range hosts {
 			for _, m := range h.Monitors {
 				if m.Digest == digest {
@@ -75,7 +76,7 @@ const workflowPatience = 3 * time.Minute
 
 func (b *bank) until(what string, holds func() bool) error {
 	for end := time.Now().Add(workflowPatience); !holds(); b.rest(100 * time.Millisecond) {
-		if b.t.ctx.Err() != nil || time.Now().After(end) {
+		if b.t.Ctx.Err() != nil || time.Now().After(end) {
 			return fmt.Errorf("waited in vain for %s", what)
 		}
 	}
@@ -109,7 +110,7 @@ func (l *jobLoad) order(n int) {
 }
 
 // playWorkflows starts a share of the orders before each fault, and one more after the last.
-func playWorkflows(t *tb, s *scenario, with tools, length time.Duration, v *verdict) error {
+func playWorkflows(t *rig.TB, s *scenario, with tools, length time.Duration, v *verdict) error {
 	b := &bank{world: &world{t: t, dir: t.TempDir(), upgraded: s.upgraded}}
 	url := b.startRedis(s.cluster)
 	err := b.startPostgres("CREATE TABLE effects (serial bigserial, ord int, what text, version text)")
@@ -122,7 +123,7 @@ func playWorkflows(t *tb, s *scenario, with tools, length time.Duration, v *verd
 	if err != nil {
 		return err
 	}
-	l := &jobLoad{b: b.check, ctx: t.ctx}
+	l := &jobLoad{b: b.check, ctx: t.Ctx}
 	orders, rounds, started := int(length.Seconds()*ordersPerSecond), len(s.bankFaults)+1, 0
 	for round := range rounds {
 		for ; started < orders*(round+1)/rounds; started++ {

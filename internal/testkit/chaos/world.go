@@ -10,6 +10,7 @@ import (
 	"github.com/redis/go-redis/v9"
 
 	"parley/broker/redisbroker"
+	"parley/internal/testkit/chaos/rig"
 	"parley/internal/testkit/redistest"
 )
 
@@ -22,14 +23,14 @@ const hostCount = 2
 
 // world is what one scenario runs in.
 type world struct {
-	t        *tb
+	t        *rig.TB
 	server   *redistest.Server  // nil on a Cluster
 	cluster  *redistest.Cluster // nil on a single server
 	proxy    *redistest.Proxy   // in front of the server: hosts and producers go through it; nil on a Cluster
 	admin    *redis.Client      // straight to the server
 	b        *redisbroker.Broker
 	check    *redisbroker.Broker // straight to the server
-	hosts    []*hostProcess
+	hosts    []*rig.Host
 	dir      string
 	lost     []byte              // what of the append-only file the server lost
 	replicas []*redistest.Server // of a Cluster, by their masters
@@ -68,7 +69,7 @@ plugins:
   - {name: ledger, source: %[3]s, queue: in, max_queue_readers: 8}
 `
 
-func newWorld(t *tb, s *scenario, with tools) (*world, error) {
+func newWorld(t *rig.TB, s *scenario, with tools) (*world, error) {
 	w := &world{t: t, dir: t.TempDir(), durable: s.durable > 0, upgraded: s.upgraded}
 	url := ""
 	switch {
@@ -110,12 +111,12 @@ func newWorld(t *tb, s *scenario, with tools) (*world, error) {
 
 func (w *world) startHosts(binary, file, url string) error {
 	for range hostCount {
-		h := &hostProcess{binary: binary, args: []string{"serve", "-f", file, "--redis", url, "--namespace", namespace}}
-		if err := h.start(w.t.ctx); err != nil {
+		h := &rig.Host{Binary: binary, Args: []string{"serve", "-f", file, "--redis", url, "--namespace", namespace}}
+		if err := h.Start(w.t.Ctx); err != nil {
 			return err
 		}
 		w.hosts = append(w.hosts, h)
-		w.t.Cleanup(h.kill)
+		w.t.Cleanup(h.Kill)
 	}
 	return w.upgrade(url)
 }
@@ -132,7 +133,7 @@ func addresses(c *redistest.Cluster) string {
 }
 
 func (w *world) open(url string) (*redisbroker.Broker, error) {
-	ctx, cancel := context.WithTimeout(w.t.ctx, 10*time.Second)
+	ctx, cancel := context.WithTimeout(w.t.Ctx, 10*time.Second)
 	defer cancel()
 	b, err := redisbroker.Open(ctx, redisbroker.Options{URL: url, Namespace: namespace, ClientName: "chaos"})
 	if err == nil {
@@ -142,12 +143,12 @@ func (w *world) open(url string) (*redisbroker.Broker, error) {
 }
 
 // do runs one command on the server, straight.
-func (w *world) do(args ...any) error { return w.admin.Do(w.t.ctx, args...).Err() }
+func (w *world) do(args ...any) error { return w.admin.Do(w.t.Ctx, args...).Err() }
 
 // rest waits, or less when the run is ended.
 func (w *world) rest(d time.Duration) {
 	select {
 	case <-time.After(d):
-	case <-w.t.ctx.Done():
+	case <-w.t.Ctx.Done():
 	}
 }

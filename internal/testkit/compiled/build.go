@@ -38,6 +38,42 @@ func Parley(ctx context.Context) (string, error) {
 	return binary, nil
 }
 
+// Release returns the path of the parley binary of a commit in the history of this checkout. It is built once.
+func Release(ctx context.Context, commit string) (string, error) {
+	root, err := checkout()
+	if err != nil {
+		return "", err
+	}
+	binary, err := cachePath(sha256.Sum256([]byte(commit)), "parley")
+	if err != nil {
+		return "", err
+	}
+	unlock, err := lock(binary)
+	if err != nil {
+		return "", err
+	}
+	defer unlock()
+	if _, err := os.Stat(binary); err == nil {
+		return binary, nil
+	}
+	source, err := os.MkdirTemp("", "parley-release-")
+	if err != nil {
+		return "", err
+	}
+	defer func() { _ = os.RemoveAll(source) }()
+	archive := filepath.Join(source, "source.tar")
+	for _, command := range [][]string{
+		{"git", "-C", root, "archive", "-o", archive, commit},
+		{"tar", "-C", source, "-xf", archive},
+		{"go", "-C", source, "build", "-buildvcs=false", "-o", binary + ".partial", "./cmd/runtime"},
+	} {
+		if out, err := exec.CommandContext(ctx, command[0], command[1:]...).CombinedOutput(); err != nil {
+			return "", fmt.Errorf("build release %s, which must be in the git history: %w\n%s", commit, err, out)
+		}
+	}
+	return binary, os.Rename(binary+".partial", binary)
+}
+
 // PluginFile returns the path of the module built from a Go plugin folder of this checkout. It is rebuilt when the folder, the SDK or
 // the toolchain changes. Do not write to it or beside it.
 func PluginFile(t testing.TB, folder string) string {

@@ -9,6 +9,7 @@ import (
 type Option func(*options)
 
 type options struct {
+	program  string // "": the default
 	lines    []string
 	password string
 	clocked  bool
@@ -21,6 +22,9 @@ type options struct {
 func Config(line string) Option {
 	return func(o *options) { o.lines = append(o.lines, line) }
 }
+
+// Program runs another server than the default one, such as a valkey-server.
+func Program(path string) Option { return func(o *options) { o.program = path } }
 
 // MaxMemory limits the server's memory, in the notation of redis.conf ("8mb").
 // At the limit it refuses writes, unless a [Config] line sets another policy.

@@ -1,6 +1,7 @@
 package redistest
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"net"
@@ -31,7 +32,7 @@ func (p *process) addr() string { return net.JoinHostPort("127.0.0.1", strconv.I
 
 // start runs the process and waits until it answers.
 func (p *process) start() error {
-	bin, err := binary()
+	bin, err := binary(p.opts.program)
 	if err != nil {
 		return err
 	}
@@ -136,12 +137,8 @@ func (p *process) alive() bool {
 	}
 }
 
-func binary() (string, error) {
-	name := os.Getenv(BinaryVariable)
-	if name == "" {
-		name = "redis-server"
-	}
-	path, err := exec.LookPath(name)
+func binary(program string) (string, error) {
+	path, err := exec.LookPath(cmp.Or(program, os.Getenv(BinaryVariable), "redis-server"))
 	if err != nil {
 		return "", fmt.Errorf("%w (%v)", errNoBinary, err)
 	}

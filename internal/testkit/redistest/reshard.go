@@ -39,7 +39,7 @@ func StartResharding(t testing.TB, keys []string, opts ...Option) *Resharding {
 // Reshard moves all used slots to the other of the first two masters with redis-cli --cluster reshard.
 func (r *Resharding) Reshard(t testing.TB) error {
 	t.Helper()
-	server, err := binary()
+	server, err := binary("")
 	if err != nil {
 		return err
 	}

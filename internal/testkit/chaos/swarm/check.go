@@ -1,0 +1,263 @@
+package main
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"time"
+
+	"parley/internal/testkit/chaos/swarm/program"
+)
+
+// checker compares the evidence with the programs and the history. It knows the manual's promises, and nothing of how the broker keeps them.
+type checker struct {
+	*plan
+	*history
+	*evidence
+	sightings map[actionKey][]sighting
+	visited   map[actionKey]bool
+	results   map[string]bool // the attempts that a completed job may have as its result
+	problems  []string
+}
+
+// actionKey names an action that may commit once.
+type actionKey struct {
+	program, run string
+	call         int
+}
+
+// sighting is one effect of an attempt.
+type sighting struct {
+	place string
+	*program.Mark
+}
+
+// task is a program with what the history says about it.
+type task struct {
+	*program.Program
+	queue     *entity
+	run       string
+	started   certainty
+	jobID     string    // "": unknown, or shared with other programs
+	from      string    // the attempt that sent it
+	since     time.Time // it was not started before
+	notBefore time.Time // it may not run before
+	stoppable bool      // somebody may have cancelled it
+	undoneAt  int64     // when an ancestor began to undo, in Unix microseconds; 0: none did
+	signals   []request
+}
+
+func check(p *plan, h *history, found *evidence) []string {
+	c := &checker{plan: p, history: h, evidence: found, sightings: map[actionKey][]sighting{}, visited: map[actionKey]bool{}, results: map[string]bool{}}
+	for _, place := range slices.Sorted(maps.Keys(found.marks)) {
+		for i := range found.marks[place] {
+			mark := &found.marks[place][i]
+			key := actionKey{mark.Program, mark.Run, mark.Call}
+			c.sightings[key] = append(c.sightings[key], sighting{place, mark})
+		}
+		c.checkSinkOrder(place)
+	}
+	for _, client := range p.clients {
+		c.checkClient(client)
+	}
+	for key := range c.sightings {
+		if !c.visited[key] {
+			c.fail(1, "%+v has effects, but is no action of a program", key)
+		}
+	}
+	for _, text := range found.garbage {
+		c.fail(1, "%s, which no program sends", text)
+	}
+	c.checkResults()
+	return c.problems
+}
+
+func (c *checker) fail(rule int, format string, args ...any) {
+	c.problems = append(c.problems, fmt.Sprintf("rule %d: ", rule)+fmt.Sprintf(format, args...))
+}
+
+func (c *checker) checkClient(client *client) {
+	var ordered []*program.Mark
+	for i, m := range client.messages {
+		sent, send := c.sent(client, m.ID)
+		t := task{Program: m.Program, queue: client.queue, started: sent, since: send.begin, notBefore: send.begin.Add(millis(m.delay))}
+		switch client.style {
+		case scheduled:
+			c.checkSchedule(t)
+			continue
+		case job:
+			t.jobID, t.signals = client.name, client.requests
+			t.stoppable = c.since(time.Time{}, cancelJob, m.ID) || c.since(time.Time{}, forceCancel, m.ID)
+		case debounced:
+			replaces := func(later message) bool { return c.since(time.Time{}, sendMessage, later.ID) }
+			if slices.ContainsFunc(client.messages[i+1:], replaces) {
+				t.started = min(t.started, maybe)
+			}
+		}
+		if ends := c.checkTask(t); len(ends) > 0 && sent == surely && len(c.find(reordered, m.ID)) == 0 {
+			ordered = append(ordered, ends[0])
+		}
+	}
+	if client.style == session || client.style == dialog || client.style == debounced {
+		c.checkOrder(client, ordered)
+	}
+}
+
+func (c *checker) checkSchedule(t task) {
+	runs := map[string]bool{}
+	for key := range c.sightings {
+		if key.program == t.ID {
+			runs[key.run] = true
+		}
+	}
+	external := c.find(completed, t.ID)
+	for _, e := range external {
+		c.results[e.mark.Attempt] = true
+	}
+	ran, _ := c.happened(sawRun, t.ID)
+	if ran == surely && len(runs)+len(external) == 0 && !c.mayVanish(t) && !c.since(t.since, "make send_disabled", t.queue.name) && !c.since(t.since, "make disabled", t.queue.name) {
+		c.fail(1, "the schedule of %s reports a run, which has no effect", t.ID)
+	}
+	for t.run = range runs {
+		t.started = maybe
+		c.checkTask(t)
+	}
+}
+
+// checkTask checks a program and all that it starts. It returns the attempts that may have completed it: at most one, unless its consumer is external.
+func (c *checker) checkTask(t task) (ends []*program.Mark) {
+	if t.Action != nil {
+		ends = c.checkMessage(t)
+	} else if end := c.checkWorkflow(t); end != nil {
+		ends = append(ends, end)
+	}
+	for _, end := range ends {
+		c.results[end.Attempt] = true
+	}
+	return ends
+}
+
+// checkMessage checks a message, or a job that is no workflow.
+func (c *checker) checkMessage(t task) (ends []*program.Mark) {
+	if t.queue.consumer != handler {
+		ends = c.checkExternal(t)
+	} else if mark := c.checkAction(t, 0, t.Action); mark != nil {
+		ends, t.jobID = append(ends, mark), c.jobOf(t, mark)
+		c.checkCancel(t, mark)
+		if c.evidence.morgue[t.ID] && t.run == "" && !t.queue.expires {
+			c.fail(1, "%s has committed, and is a forwarded dead letter too", t.ID)
+		}
+	}
+	if len(ends) == 0 && t.started == surely && !t.stoppable && !c.mayVanish(t) {
+		c.fail(1, "%s was accepted by %q, and never committed", t.ID, t.queue.name)
+	}
+	if t.queue.is(jobQueue) {
+		c.checkJob(t, ends)
+	}
+	return ends
+}
+
+// deleted reports whether the task's queue was deleted, and with it the sends that were still on their way.
+func (c *checker) deleted(t task) bool { return c.since(t.since, deleteQueue, t.queue.name) }
+
+// wiped reports whether an operator may have removed the task without running any code.
+func (c *checker) wiped(t task) bool {
+	return c.deleted(t) || c.since(t.since, purgeQueue, t.queue.name) || c.since(t.since, forceCancel, t.ID)
+}
+
+func (c *checker) mayVanish(t task) bool {
+	return c.wiped(t) || t.queue.drops || c.evidence.morgue[t.ID]
+}
+
+// checkAction returns the attempt that committed an action, or nil. That attempt must have each effect once, and no other attempt any.
+func (c *checker) checkAction(t task, call int, a *program.Action) (mark *program.Mark) {
+	key := actionKey{t.ID, t.run, call}
+	c.visited[key] = true
+	next := task{since: t.since}
+	if seen := c.sightings[key]; len(seen) > 0 {
+		mark = seen[0].Mark
+		c.checkEffects(t, call, a, seen)
+		c.checkTiming(t, mark)
+		next.started, next.from = surely, mark.Attempt
+	}
+	if c.deleted(t) {
+		next.started = maybe
+	}
+	for _, start := range a.Starts {
+		next.Program, next.queue, next.jobID = start.Program, c.entity(start.Queue), start.Program.ID
+		c.checkTask(next)
+	}
+	return mark
+}
+
+func (c *checker) checkEffects(t task, call int, a *program.Action, seen []sighting) {
+	first, missing := seen[0], map[string]int{}
+	for _, target := range a.Sends {
+		for _, place := range c.arrivals[target] {
+			missing[place]++
+		}
+	}
+	if a.SQL {
+		missing[sqlTable]++
+	}
+	// Redis may have lost the conversation's far side, together with the message that created it.
+	if a.Reply && (t.started == surely || len(c.find(discarded, first.Attempt)) == 0) {
+		missing[c.home.name]++
+	}
+	for _, s := range seen {
+		switch {
+		case s.Doomed:
+			c.fail(1, "call %d of %s: attempt %s failed, but has an effect in %q", call, t.ID, s.Attempt, s.place)
+			return
+		case s.Attempt != first.Attempt:
+			c.fail(1, "call %d of %s committed twice: %s in %q, and %s in %q", call, t.ID, describe(first.Mark), first.place, describe(s.Mark), s.place)
+			return
+		}
+		missing[s.place]--
+	}
+	for place, n := range missing {
+		if n < 0 {
+			c.fail(1, "call %d of %s: %s has %d effects too many in %q", call, t.ID, describe(first.Mark), -n, place)
+		} else if n > 0 && !c.deleted(t) {
+			c.fail(1, "call %d of %s: %s committed, but lacks %d effects in %q", call, t.ID, describe(first.Mark), n, place)
+		}
+	}
+}
+
+func describe(m *program.Mark) string {
+	return fmt.Sprintf("attempt %s of %s", m.Attempt, clock(time.UnixMicro(m.At)))
+}
+
+// roundingMicros allows for Redis's clock, which counts whole milliseconds.
+const roundingMicros = 2000
+
+func (c *checker) checkTiming(t task, mark *program.Mark) {
+	switch {
+	case t.started == never:
+		c.fail(1, "%s was never started, but has %s", t.ID, describe(mark))
+	case t.from != "" && mark.From != t.from:
+		c.fail(1, "%s was sent by attempt %s, but %s is the one that committed", t.ID, mark.From, t.from)
+	case mark.At+roundingMicros < t.notBefore.UnixMicro():
+		c.fail(1, "%s was delayed until %s, but has %s", t.ID, clock(t.notBefore), describe(mark))
+	case t.undoneAt != 0 && mark.At > t.undoneAt && t.queue.consumer == handler && !c.wiped(t):
+		c.fail(2, "call %d of the child %s has %s, after its parent began to undo at %s", mark.Call, t.ID, describe(mark), clock(time.UnixMicro(t.undoneAt)))
+	}
+}
+
+// checkExternal allows an external consumer several deliveries, but none after a completion that was confirmed.
+func (c *checker) checkExternal(t task) (ends []*program.Mark) {
+	confirmed, last := c.happened(completed, t.ID)
+	for _, e := range c.find(completed, t.ID) {
+		if e.answer == rejected {
+			continue
+		}
+		ends = append(ends, e.mark)
+		if t.started == never {
+			c.checkTiming(t, e.mark)
+		}
+		if confirmed == surely && e.mark != last.mark && (e.begin.After(last.end) || c.certaintyOf(&e) == surely) {
+			c.fail(1, "%s was completed by %s, and then delivered to %s", t.ID, describe(last.mark), describe(e.mark))
+		}
+	}
+	return ends
+}

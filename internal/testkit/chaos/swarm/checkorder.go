@@ -1,0 +1,50 @@
+package main
+
+import (
+	"time"
+
+	"parley/internal/testkit/chaos/swarm/program"
+)
+
+// checkOrder checks that a client's messages ran in the order of its sends, and that each saw the state of the one before.
+func (c *checker) checkOrder(client *client, ends []*program.Mark) {
+	for i := 1; i < len(ends); i++ {
+		if ends[i].At < ends[i-1].At {
+			c.fail(1, "%s overtook %s in the %s %q", ends[i].Program, ends[i-1].Program, client.style, client.name)
+		}
+	}
+	opened, _ := c.sent(client, client.messages[0].ID)
+	mayLoseState := c.since(time.Time{}, deleteQueue, client.queue.name) || client.style == dialog && opened != surely && c.has["database"]
+	if mayLoseState {
+		return
+	}
+	counts, highest := map[int]string{}, 0
+	for _, m := range client.messages {
+		seen := c.sightings[actionKey{program: m.ID}]
+		if len(seen) == 0 || seen[0].Count == 0 {
+			continue
+		}
+		count := seen[0].Count
+		if other, taken := counts[count]; taken {
+			c.fail(1, "%s and %s saw the same state of the %s %q", other, m.ID, client.style, client.name)
+		}
+		counts[count], highest = m.ID, max(highest, count)
+	}
+	if highest > len(counts) {
+		c.fail(1, "the state of the %s %q counts %d commits, but %d have effects", client.style, client.name, highest, len(counts))
+	}
+}
+
+// checkSinkOrder checks that the effects of each session arrived in the order of their commits.
+func (c *checker) checkSinkOrder(place string) {
+	latest := map[string]program.Mark{}
+	for _, mark := range c.marks[place] {
+		if mark.Session == "" || len(c.find(reordered, mark.Attempt)) > 0 {
+			continue
+		}
+		if before := latest[mark.Session]; before.At > mark.At {
+			c.fail(1, "in %q the effect of %s overtook that of %s", place, before.Program, mark.Program)
+		}
+		latest[mark.Session] = mark
+	}
+}

@@ -1,0 +1,145 @@
+package main
+
+import (
+	"bytes"
+	"cmp"
+	"encoding/json"
+	"fmt"
+	"maps"
+	"strconv"
+	"strings"
+	"time"
+)
+
+// Times of every run. They are short, so that recovery is quick.
+const (
+	lease   = 2 * time.Second
+	horizon = 12 * time.Second
+)
+
+// site is what a config file needs to know of the machine.
+type site struct {
+	cache, pushURL string
+	module         func(variant string) string
+}
+
+var exampleSite = site{cache: "cache", pushURL: "http://127.0.0.1:8026", module: func(variant string) string { return variant + ".wasm" }}
+
+// config returns the hosts' config file, with one definition on each line.
+func (p *plan) config(at site) []byte {
+	sections := map[string][]any{}
+	for i, e := range p.entities {
+		switch {
+		case e.is(topic):
+			sections["topics"] = append(sections["topics"], p.topicConfig(e))
+		case e.topic == nil:
+			sections["queues"] = append(sections["queues"], e.config())
+		}
+		if e.service != "" {
+			sections["services"] = append(sections["services"], map[string]any{"name": e.service, "queue": e.name, "contracts": []string{"DEFAULT"}})
+		}
+		if e.is(worker) && (runsModule(p, e) || pushes(p, e)) {
+			sections["plugins"] = append(sections["plugins"], p.pluginConfig(e, i, at))
+		}
+	}
+	if p.has["database"] {
+		sections["databases"] = []any{map[string]any{"name": "app", "url": "file:database-url", "horizon": horizon.String(), "outbox": p.has["outbox"]}}
+	}
+	var text bytes.Buffer
+	fmt.Fprintf(&text, "name: swarm\nnamespace: %q\nhost: {lease: %s, drain: 10s, cache: %q}\n", p.namespace, lease, at.cache)
+	line := json.NewEncoder(&text)
+	line.SetEscapeHTML(false)
+	for _, section := range []string{"databases", "queues", "topics", "services", "plugins"} {
+		for i, definition := range sections[section] {
+			if i == 0 {
+				text.WriteString(section + ":\n")
+			}
+			text.WriteString("  - ")
+			_ = line.Encode(definition) // it has only strings, numbers, lists and maps
+		}
+	}
+	return text.Bytes()
+}
+
+func (e *entity) config() map[string]any {
+	keys := map[string]any{"name": e.name}
+	if e.topic != nil {
+		_, keys["name"], _ = strings.Cut(e.name, subscriptions)
+	}
+	if e.is(worker) {
+		maps.Copy(keys, map[string]any{
+			"max_delivery_count": 1000, "retry.initial": "50ms", "retry.max": "400ms", "lock_duration": "2s", "poison_message_handling.status": "off",
+		})
+	}
+	maps.Copy(keys, e.settings)
+	nested := nest(keys)
+	if e.is(anyJobQueue) && nested["jobs"] == nil {
+		nested["jobs"] = map[string]any{}
+	}
+	return nested
+}
+
+func (p *plan) topicConfig(t *entity) map[string]any {
+	var list []any
+	for _, e := range p.entities {
+		if e.topic == t {
+			list = append(list, e.config())
+		}
+	}
+	keys := t.config()
+	keys["subscriptions"] = list
+	return keys
+}
+
+func pluginName(index int) string { return "plugin-" + strconv.Itoa(index) }
+
+func (p *plan) pluginConfig(e *entity, index int, at site) map[string]any {
+	keys := map[string]any{"name": pluginName(index), "queue": e.name, "max_queue_readers": p.readers(e)}
+	maps.Copy(keys, e.plugin)
+	if e.consumer == push {
+		keys["push.url"] = at.pushURL
+		return nest(keys)
+	}
+	keys["source"] = at.module(e.variant("A"))
+	keys["config"] = map[string]string{"jobs": strconv.FormatBool(e.is(jobQueue)), "ends": strconv.FormatBool(e.endsDialogs())}
+	if p.has["database"] {
+		keys["capabilities"] = []string{"database:app"}
+	}
+	return nest(keys)
+}
+
+func (p *plan) readers(e *entity) int {
+	drawn, _ := e.plugin["max_queue_readers"].(int)
+	if p.has["slow"] {
+		return 16
+	}
+	return cmp.Or(drawn, 4)
+}
+
+// endsDialogs reports whether the handler must answer an EndDialog itself.
+func (e *entity) endsDialogs() bool { return e.settings["auto_end"] == "off" }
+
+// variant names the queue's module in a version; see testdata/plugin.
+func (e *entity) variant(version string) string {
+	if e.is(workflowQueue) {
+		return "W" + version
+	}
+	return "M" + version
+}
+
+// nest turns keys such as retry.initial into maps.
+func nest(keys map[string]any) map[string]any {
+	nested := map[string]any{}
+	for key, value := range keys {
+		group, inner, isNested := strings.Cut(key, ".")
+		if !isNested {
+			nested[key] = value
+			continue
+		}
+		if nested[group] == nil {
+			nested[group] = map[string]any{}
+		}
+		nested[group].(map[string]any)[inner] = value
+	}
+	return nested
+}

@@ -1,0 +1,165 @@
+package main
+
+import (
+	"strings"
+	"syscall"
+	"time"
+
+	"parley/internal/testkit/chaos/rig"
+	"parley/internal/testkit/redistest"
+)
+
+// fault is one injection. Faults follow each other.
+type fault struct {
+	name   string // its feature
+	pause  int    // milliseconds before it
+	millis int    // that it lasts, if it does
+	victim int    // chooses a host or node
+}
+
+var injections = []struct {
+	name   string
+	inject func(*world, fault)
+}{
+	{"rewind", (*world).rewind},
+	{"kill-host", func(w *world, f fault) { w.must(w.host(f).Restart(w.ctx, syscall.SIGKILL)) }},
+	{"stop-host", func(w *world, f fault) { w.must(w.host(f).Restart(w.ctx, syscall.SIGTERM)) }},
+	{"freeze-host", (*world).freezeHost},
+	{"kill-redis", (*world).killRedis},
+	{"freeze-redis", (*world).freezeRedis},
+	{"fill-redis", (*world).fillRedis},
+	{"flush-scripts", func(w *world, f fault) { w.command(w.node(f), "SCRIPT", "FLUSH") }},
+	{"kill-clients", (*world).killClients},
+	{"cut-replies", (*world).cutReplies},
+	{"cut-commits", (*world).cutCommits},
+	{"kill-postgres", (*world).killPostgres},
+}
+
+func (p *plan) drawFaults(d dice) {
+	var names []string
+	for _, injection := range injections {
+		if p.has[injection.name] {
+			names = append(names, injection.name)
+		}
+	}
+	if len(names) > 0 && d.chance(50) {
+		names = append(names, pick(d, names...))
+	}
+	d.Shuffle(len(names), func(i, j int) { names[i], names[j] = names[j], names[i] })
+	for _, name := range names {
+		p.faults = append(p.faults, fault{name, d.between(100, activeMillis/len(names)), d.between(200, 3000), d.IntN(6)})
+	}
+}
+
+func (w *world) injectFaults() {
+	for _, f := range w.faults {
+		for _, injection := range injections {
+			if injection.name == f.name && w.sleep(millis(f.pause)) {
+				begin := time.Now()
+				injection.inject(w, f)
+				w.history.add(event{verb: "inject", subject: f.name, begin: begin})
+			}
+		}
+	}
+}
+
+func (w *world) host(f fault) *rig.Host         { return w.hosts[f.victim%len(w.hosts)] }
+func (w *world) node(f fault) *redistest.Server { return w.nodes[f.victim%len(w.nodes)] }
+
+func (w *world) command(node *redistest.Server, args ...any) {
+	c := node.Client(w.t)
+	w.insist("a command to Redis", func() error { return c.Do(w.ctx, args...).Err() })
+}
+
+// rewind takes Redis back to an earlier snapshot. A Cluster goes back as a whole, while its hosts are stopped: the manual allows losses and repeats
+// between nodes that go back to different moments.
+func (w *world) rewind(f fault) {
+	begin, written := time.Now(), make([]int64, len(w.nodes))
+	for _, node := range w.nodes {
+		node.Pause(w.t)
+	}
+	for i, node := range w.nodes {
+		written[i] = node.Written(w.t)
+	}
+	for _, node := range w.nodes {
+		node.Resume(w.t)
+	}
+	w.sleep(millis(f.millis))
+	for _, node := range w.nodes {
+		node.Kill(w.t)
+	}
+	beyondHorizon := time.Since(begin) > horizon-time.Second // on an overloaded machine
+	if !beyondHorizon {
+		w.history.add(event{verb: lostWrites, subject: "Redis", begin: begin})
+	}
+	for i := 0; w.cluster != nil && i < len(w.hosts); i++ {
+		w.hosts[i].Kill()
+	}
+	for i, node := range w.nodes {
+		if beyondHorizon {
+			written[i] = node.Written(w.t)
+		}
+		node.Lose(w.t, written[i])
+	}
+	if w.cluster != nil {
+		w.cluster.AwaitUsable(w.t)
+		for _, host := range w.hosts {
+			w.must(host.Start(w.ctx))
+		}
+	}
+}
+
+func (w *world) freezeHost(f fault) {
+	w.must(w.host(f).Signal(syscall.SIGSTOP))
+	w.sleep(lease/2 + millis(f.millis))
+	w.must(w.host(f).Signal(syscall.SIGCONT))
+}
+
+func (w *world) killRedis(f fault) {
+	node := w.node(f)
+	node.Kill(w.t)
+	node.Lose(w.t, node.Written(w.t)) // only half a transaction, which it has not answered
+	if w.cluster != nil {
+		w.cluster.AwaitUsable(w.t)
+	}
+}
+
+func (w *world) freezeRedis(f fault) {
+	w.node(f).Pause(w.t)
+	w.sleep(millis(f.millis))
+	w.node(f).Resume(w.t)
+}
+
+func (w *world) fillRedis(f fault) {
+	w.command(w.node(f), "CONFIG", "SET", "maxmemory", 1)
+	w.sleep(millis(f.millis))
+	w.command(w.node(f), "CONFIG", "SET", "maxmemory", 0)
+}
+
+func (w *world) killClients(f fault) {
+	w.command(w.node(f), "CLIENT", "KILL", "TYPE", "normal")
+	w.command(w.node(f), "CLIENT", "KILL", "TYPE", "pubsub")
+}
+
+// cutReplies loses the replies of some of the next scripts.
+func (w *world) cutReplies(f fault) {
+	isScript := func(words []string) bool { return strings.EqualFold(words[0], "EVALSHA") }
+	for range 8 {
+		select {
+		case <-w.proxy.CutReply(redistest.Nth(1+f.victim, isScript)).Hit():
+		case <-w.ctx.Done():
+		}
+		w.sleep(millis(f.millis / 16))
+	}
+}
+
+func (w *world) cutCommits(f fault) {
+	w.commits.CutCommits(2 + f.victim)
+	w.sleep(millis(f.millis))
+	w.commits.CutCommits(0)
+}
+
+func (w *world) killPostgres(fault) {
+	w.postgres.Kill(w.t)
+	w.postgres.Restart(w.t)
+}

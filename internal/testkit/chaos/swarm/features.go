@@ -1,0 +1,177 @@
+package main
+
+import (
+	"fmt"
+	"hash/fnv"
+	"math/rand/v2"
+	"slices"
+	"strings"
+)
+
+// feature is something that a run has or lacks. Most are off in each run, so that the others meet often.
+type feature struct {
+	name     string
+	percent  int      // of the runs that have what it needs
+	needs    []string // earlier features
+	excludes []string // earlier features
+}
+
+func needs(names ...string) []string { return names }
+
+var features = []feature{
+	{name: "plugin", percent: 20},                          // otherwise the handlers are native
+	{name: "release", percent: 20, needs: needs("plugin")}, // one host is of the last release
+	{name: "odd-names", percent: 30},
+	{name: "cluster", percent: 15},
+	{name: "redis8", percent: 25},
+	{name: "valkey", percent: 20, excludes: []string{"redis8"}},
+	{name: "latest-format", percent: 45},
+	{name: "database", percent: 50},
+	{name: "one-host", percent: 40},
+	{name: "replica", percent: 5, excludes: []string{"cluster"}},
+
+	{name: "push", percent: 12},
+	{name: "lock-token", percent: 15},
+
+	{name: "plain", percent: 45},
+	{name: "sessions", percent: 45},
+	{name: "dialogs", percent: 20},
+	{name: "jobs", percent: 40},
+	{name: "debounce", percent: 35, needs: needs("jobs")},
+	{name: "workflows", percent: 60},
+	{name: "delays", percent: 25},
+	{name: "schedule", percent: 12},
+	{name: "outbox", percent: 30, needs: needs("database")},
+	{name: "topics", percent: 20},
+	{name: "forwarding", percent: 15},
+	{name: "chains", percent: 30},
+	{name: "failures", percent: 50},
+	{name: "large", percent: 15},
+	{name: "slow", percent: 12, needs: needs("workflows")},
+	{name: "sleep", percent: 60, needs: needs("workflows")},
+	{name: "signal", percent: 60, needs: needs("workflows")},
+	{name: "child", percent: 70, needs: needs("workflows")},
+	{name: "undo", percent: 70, needs: needs("workflows")},
+	{name: "throw", percent: 30, needs: needs("workflows")},
+
+	{name: "cancel", percent: 35},
+	{name: "force-cancel", percent: 20, needs: needs("cancel", "workflows")},
+	{name: "retry", percent: 20},
+	{name: "resubmit", percent: 25},
+	{name: "purge", percent: 10},
+	{name: "disable", percent: 15},
+	{name: "recreate", percent: 10},
+	{name: "reconfigure", percent: 15},
+	{name: "deploy", percent: 60, needs: needs("plugin", "workflows")},
+	{name: "roll-back", percent: 50, needs: needs("deploy")},
+	{name: "upgrade-format", percent: 25, excludes: []string{"latest-format"}},
+
+	{name: "faults", percent: 70},
+	{name: "rewind", percent: 60, needs: needs("faults"), excludes: []string{"replica"}},
+	{name: "kill-host", percent: 35, needs: needs("faults")},
+	{name: "stop-host", percent: 12, needs: needs("faults")},
+	{name: "freeze-host", percent: 12, needs: needs("faults")},
+	{name: "kill-redis", percent: 25, needs: needs("faults")},
+	{name: "freeze-redis", percent: 10, needs: needs("faults")},
+	{name: "fill-redis", percent: 10, needs: needs("faults")},
+	{name: "flush-scripts", percent: 8, needs: needs("faults")},
+	{name: "kill-clients", percent: 12, needs: needs("faults")},
+	{name: "cut-replies", percent: 15, needs: needs("faults"), excludes: []string{"cluster"}},
+	{name: "cut-commits", percent: 25, needs: needs("faults", "database")},
+	{name: "kill-postgres", percent: 10, needs: needs("faults", "database")},
+
+	// A repeat of a send that Redis has lost is a second message.
+	{name: "repeats", percent: 25, excludes: []string{"rewind"}},
+}
+
+// lastRelease is a commit.
+const lastRelease = "cf3bcd95"
+
+// notWithRelease are the features that lastRelease lacks, or with which it loses work; see docs/upgrading.md.
+var notWithRelease = []string{
+	"one-host", "redis8", "rewind", "purge", "recreate", "reconfigure", "failures",
+	"max_size", "max_delivery_count", "max_postponement", "max_unanswered", "jobs.retention", "jobs.max_finished",
+}
+
+// allFeatures includes one for each setting, which is drawn only in the runs that have it.
+func allFeatures() []feature {
+	all := slices.Clone(features)
+	for _, s := range settings {
+		if !slices.ContainsFunc(all, func(f feature) bool { return f.name == s.feature() }) {
+			all = append(all, feature{name: s.feature(), percent: s.percent})
+		}
+	}
+	for i := range all {
+		if slices.Contains(notWithRelease, all[i].name) {
+			all[i].excludes = slices.Concat(all[i].excludes, []string{"release"})
+		}
+	}
+	return all
+}
+
+// narrowing forces features on or off.
+type narrowing map[string]bool
+
+func parseNarrowing(with, without string) (narrowing, error) {
+	n, all := narrowing{}, allFeatures()
+	var force func(name string, on bool) error
+	force = func(name string, on bool) error {
+		i := slices.IndexFunc(all, func(f feature) bool { return f.name == name })
+		if i < 0 {
+			return fmt.Errorf("there is no feature %q; -features lists them", name)
+		}
+		if was, forced := n[name]; forced && was != on {
+			return fmt.Errorf("-with and -without need %q both on and off", name)
+		}
+		if n[name] = on; !on {
+			return nil
+		}
+		for _, other := range slices.Concat(all[i].needs, all[i].excludes) {
+			if err := force(other, slices.Contains(all[i].needs, other)); err != nil {
+				return err
+			}
+		}
+		return nil
+	}
+	for i, list := range []string{with, without} {
+		for name := range strings.FieldsFuncSeq(list, func(r rune) bool { return r == ',' }) {
+			if err := force(name, i == 0); err != nil {
+				return nil, err
+			}
+		}
+	}
+	return n, nil
+}
+
+// drawFeatures returns those of a seed. Each has dice of its own, so a new feature does not change which others a seed has.
+func drawFeatures(seed uint64, forced narrowing) map[string]bool {
+	has := map[string]bool{}
+	for _, f := range allFeatures() {
+		on, isForced := forced[f.name]
+		if !isForced {
+			lacksNeed := slices.ContainsFunc(f.needs, func(name string) bool { return !has[name] })
+			excluded := slices.ContainsFunc(f.excludes, func(name string) bool { return has[name] })
+			on = !lacksNeed && !excluded && newDice(seed, f.name).chance(f.percent)
+		}
+		if on {
+			has[f.name] = true
+		}
+	}
+	return has
+}
+
+// dice make the choices of one part of a plan.
+type dice struct{ *rand.Rand }
+
+func newDice(seed uint64, purpose string) dice {
+	hash := fnv.New64a()
+	_, _ = fmt.Fprint(hash, seed, purpose)
+	return dice{rand.New(rand.NewPCG(hash.Sum64(), seed))}
+}
+
+func (d dice) chance(percent int) bool { return d.IntN(100) < percent }
+
+// between includes both bounds.
+func (d dice) between(least, most int) int { return least + d.IntN(most-least+1) }
+
+func pick[T any](d dice, from ...T) T { return from[d.IntN(len(from))] }

@@ -1,0 +1,125 @@
+package main
+
+import (
+	"cmp"
+	"fmt"
+	"io"
+	"slices"
+	"sync"
+	"time"
+
+	"parley/broker"
+	"parley/internal/testkit/chaos/swarm/program"
+)
+
+// verb is what an event did.
+type verb string
+
+const (
+	sendMessage verb = "send"
+	insertRow   verb = "insert"
+	signalJob   verb = "signal"
+	cancelJob   verb = "cancel"
+	forceCancel verb = "force-cancel"
+	retryJob    verb = "retry"
+	sawEnd      verb = "saw the end of"
+	sawRun      verb = "saw a run of"
+	completed   verb = "complete" // by an external consumer
+	reordered   verb = "resubmit out of order"
+	discarded   verb = "discard the undeliverable reply of"
+	purgeQueue  verb = "purge"
+	deleteQueue verb = "delete"
+	lostWrites  verb = "lose the writes of" // from the snapshot until Redis was killed
+)
+
+// answer is what a caller was told.
+type answer string
+
+const (
+	accepted answer = "accepted"
+	rejected answer = "rejected"
+	unknown  answer = "unknown"
+)
+
+// event is one call of a client or of the operator, or a fault.
+type event struct {
+	verb       verb
+	subject    string // a program, a signal's value, an attempt or a queue
+	begin, end time.Time
+	answer     answer
+	detail     string
+	job        *broker.Job   // of sawEnd
+	mark       *program.Mark // of completed
+}
+
+// history is safe for concurrent use.
+type history struct {
+	mu     sync.Mutex // guards events
+	events []event
+}
+
+// add ends e now.
+func (h *history) add(e event) {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	e.end, e.answer = time.Now(), cmp.Or(e.answer, accepted)
+	h.events = append(h.events, e)
+}
+
+// find returns the events of that kind, in the order of their ends.
+func (h *history) find(v verb, subject string) (found []event) {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	for _, e := range h.events {
+		if e.verb == v && e.subject == subject {
+			found = append(found, e)
+		}
+	}
+	return found
+}
+
+// certainty says whether something has happened, and has lasted.
+type certainty int
+
+const (
+	never certainty = iota
+	maybe
+	surely
+)
+
+// certaintyOf doubts an accepted call only if Redis lost the writes of that time. That is the only loss that the checker excuses.
+func (h *history) certaintyOf(e *event) certainty {
+	overlaps := func(loss event) bool { return e.end.After(loss.begin) && e.begin.Before(loss.end) }
+	switch {
+	case e.answer == rejected:
+		return never
+	case e.answer == unknown, e.verb != insertRow && slices.ContainsFunc(h.find(lostWrites, "Redis"), overlaps):
+		return maybe
+	}
+	return surely
+}
+
+// happened returns the best certainty of the events of that kind, and the first event that has it.
+func (h *history) happened(v verb, subject string) (best certainty, first event) {
+	for _, e := range h.find(v, subject) {
+		if c := h.certaintyOf(&e); c > best {
+			best, first = c, e
+		}
+	}
+	return best, first
+}
+
+// since reports whether such an event may have happened after t.
+func (h *history) since(t time.Time, v verb, subject string) bool {
+	return slices.ContainsFunc(h.find(v, subject), func(e event) bool { return e.answer != rejected && e.end.After(t) })
+}
+
+func clock(t time.Time) string { return t.UTC().Format("15:04:05.000") }
+
+func (h *history) print(out io.Writer) {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	for _, e := range h.events {
+		_, _ = fmt.Fprintf(out, "%s to %s %s %s: %s %s\n", clock(e.begin), clock(e.end), e.verb, e.subject, e.answer, e.detail)
+	}
+}

@@ -1,0 +1,115 @@
+package main
+
+import (
+	"errors"
+	"fmt"
+	"regexp"
+	"slices"
+	"time"
+
+	"parley/broker"
+	"parley/internal/testkit/chaos/rig"
+	"parley/internal/testkit/redistest"
+)
+
+// checkLeftovers empties the sinks and lets the retention end. Before and after that, the audit must be clean and Redis must load its own snapshot.
+func (w *world) checkLeftovers() []string {
+	if problems := slices.Concat(w.eventually(w.audit), w.loadSnapshots()); len(problems) > 0 {
+		return problems
+	}
+	for _, handle := range w.dialogs {
+		w.insist("end a dialog", func() error {
+			if err := w.broker.End(w.ctx, handle, broker.Ending{}, time.Second); !errors.Is(err, broker.ErrUnknownConversation) {
+				return err
+			}
+			return nil
+		})
+	}
+	for _, q := range w.all(sink) {
+		w.insist("purge a sink", func() error {
+			_, err := w.broker.Purge(w.ctx, q.name)
+			return err
+		})
+	}
+	w.configMu.Lock()
+	for _, q := range w.all(anyJobQueue) {
+		q.settings["jobs.retention"] = "1s"
+	}
+	w.configMu.Unlock()
+	w.insist("shorten the retention", w.apply)
+	return slices.Concat(w.eventually(w.leftovers), w.eventually(w.audit), w.loadSnapshots())
+}
+
+// eventually returns the problems that find still has after the patience.
+func (w *world) eventually(find func() ([]string, error)) []string {
+	for begin := time.Now(); ; {
+		problems, err := find()
+		if err != nil {
+			problems = []string{"rule 5: " + err.Error()}
+		}
+		if len(problems) == 0 || time.Since(begin) > w.patience || !w.sleep(300*time.Millisecond+time.Since(begin)/10) {
+			return problems
+		}
+	}
+}
+
+func (w *world) audit() (problems []string, err error) {
+	report, err := w.broker.Audit(w.ctx)
+	for _, d := range report.Differences {
+		problems = append(problems, fmt.Sprintf("rule 5: the audit finds %+v", d))
+	}
+	for _, queue := range report.Unsettled {
+		problems = append(problems, fmt.Sprintf("rule 5: %q does not hold still for the audit", queue))
+	}
+	return problems, err
+}
+
+// lastingKeys are those that an empty queue may have, by docs/internals/redis.md: its streams and readers, its history, and what it remembers for
+// minutes or hours to recognize a repeat.
+var lastingKeys = regexp.MustCompile(`^\{[^}]*\}:(s/[^:]*:)?(d:|t:)?(` +
+	`meta|migration|s:\w+|rd|win|lr|sl|wt|svc|pr|tx:.*|txe|hw|skip|cursors|` +
+	`events|reasons|rl|archive|st:s:.*|` +
+	`pc|rs|dd|ad|ap:\w+|ep|ed|cl)$`)
+
+func (w *world) leftovers() (problems []string, err error) {
+	for _, e := range w.entities {
+		info, err := w.broker.Queue(w.ctx, e.name)
+		if err != nil {
+			return nil, err
+		}
+		if info.Status == broker.QueueOff {
+			_ = w.setStatus(e, broker.QueueActive) // the next round tries again
+		}
+		if info.Counts != (broker.Counts{}) || info.Bytes != 0 || info.QuotaBytes != 0 || info.Open != 0 || info.Parked != 0 {
+			problems = append(problems, fmt.Sprintf("rule 5: %q counts %+v, %d bytes, %d towards its quota, %d conversations and %d parked groups",
+				e.name, info.Counts, info.Bytes, info.QuotaBytes, info.Open, info.Parked))
+		}
+	}
+	for _, node := range w.nodes {
+		c := node.Client(w.t)
+		keys, err := c.Keys(w.ctx, "{*/*}:*").Result()
+		for _, key := range keys {
+			if !lastingKeys.MatchString(key) && c.PTTL(w.ctx, key).Val() == -1 {
+				problems = append(problems, fmt.Sprintf("rule 5: the key %q is left", key))
+			}
+		}
+		if err := errors.Join(err, c.Close()); err != nil {
+			return nil, err
+		}
+	}
+	return problems, nil
+}
+
+// loadSnapshots starts a second server on the snapshot of each node.
+func (w *world) loadSnapshots() (problems []string) {
+	for _, node := range w.nodes {
+		w.command(node, "SAVE")
+		err := rig.Catch(func() {
+			redistest.Start(w.t, w.serverProgram(), redistest.Config(fmt.Sprintf("dir %q", node.Dir()))).Kill(w.t)
+		})
+		if err != nil {
+			problems = append(problems, fmt.Sprintf("rule 5: Redis does not restart from its snapshot: %v", err))
+		}
+	}
+	return problems
+}

@@ -1,0 +1,129 @@
+package main
+
+import (
+	"context"
+	"crypto/rand"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"time"
+
+	"parley"
+	"parley/broker"
+	"parley/internal/testkit/chaos/swarm/program"
+	"parley/sdk/flow"
+)
+
+// nativeHostCommand makes this program a host with native handlers. Its argument is a nativeHost as JSON.
+const nativeHostCommand = "native-host"
+
+type nativeHost struct {
+	URL, Namespace, ConfigFile string
+	Database                   bool
+	Handlers                   []nativeHandler
+}
+
+type nativeHandler struct {
+	Queue       string
+	Kind        kind
+	Concurrency int
+	EndsDialogs bool
+}
+
+func (w *world) nativeHost() nativeHost {
+	host := nativeHost{URL: w.url, Namespace: w.namespace, ConfigFile: w.path(configFile), Database: w.has["database"]}
+	for _, q := range w.all(worker) {
+		if q.consumer == handler {
+			host.Handlers = append(host.Handlers, nativeHandler{q.name, q.kind, w.readers(q), q.endsDialogs()})
+		}
+	}
+	return host
+}
+
+func serveNatively(ctx context.Context, description string) error {
+	var host nativeHost
+	if err := json.Unmarshal([]byte(description), &host); err != nil {
+		return err
+	}
+	c, err := parley.Open(ctx, parley.Options{URL: host.URL, Namespace: host.Namespace})
+	if err != nil {
+		return err
+	}
+	defer func() { _ = c.Close() }()
+	server := parley.NewServer(c, parley.ServerOptions{ConfigFile: host.ConfigFile})
+	for _, h := range host.Handlers {
+		options := []parley.HandlerOption{parley.Concurrency(h.Concurrency)}
+		if host.Database {
+			options = append(options, parley.Database("app"))
+		}
+		if h.Kind != workflowQueue {
+			server.HandleFunc(h.Queue, h.handle, options...)
+			continue
+		}
+		ofStep := func(step *flow.Context) *program.Delivery { return nativeDelivery(step, parley.MessageOf(step)) }
+		server.Handle(h.Queue, parley.Workflow(program.Interpreter{Delivery: ofStep}.Run), options...)
+	}
+	if err := server.Start(ctx); err != nil {
+		return err
+	}
+	fmt.Println("ready")
+	select {
+	case <-ctx.Done():
+	case <-server.Done():
+	}
+	return server.Shutdown(context.WithoutCancel(ctx))
+}
+
+func (h nativeHandler) handle(ctx context.Context, m *parley.Message) error {
+	if m.Kind != parley.Application {
+		if h.EndsDialogs {
+			return m.Conversation().End()
+		}
+		return nil
+	}
+	d := nativeDelivery(ctx, m)
+	if h.Kind == messageQueue {
+		d.Session = m.SessionID + m.Group
+	}
+	result, err := program.Handle(d, m.Body)
+	switch {
+	case errors.Is(err, program.ErrRejected):
+		return parley.DeadLetter("Rejected", "on purpose")
+	case err == nil && h.Kind == jobQueue:
+		return m.SetResult(result)
+	}
+	return err
+}
+
+func newAttempt() string { return rand.Text()[:10] }
+
+func nativeDelivery(ctx context.Context, m *parley.Message) *program.Delivery {
+	return &program.Delivery{
+		ID: m.MessageID, Attempt: newAttempt(), Failures: m.DeliveryCount, Unit: nativeUnit{m, ctx},
+		Resubmitted: m.ResubmitCount > 0, Run: m.Properties[broker.PropertyPlanned],
+	}
+}
+
+// nativeUnit implements program.Unit.
+type nativeUnit struct {
+	*parley.Message
+	ctx context.Context
+}
+
+func (u nativeUnit) Send(queue, id, session string, properties map[string]string, body []byte) error {
+	return u.Message.Send(queue, parley.Outgoing{MessageID: id, SessionID: session, Properties: properties, Body: body})
+}
+
+func (u nativeUnit) Reply(body []byte) error { return u.Message.Reply(parley.Outgoing{Body: body}) }
+
+func (u nativeUnit) Insert(mark string) error {
+	_, err := u.Tx().Exec(u.ctx, program.InsertMark, mark)
+	return err
+}
+
+func (u nativeUnit) Work(d time.Duration) {
+	select {
+	case <-time.After(d):
+	case <-u.ctx.Done():
+	}
+}

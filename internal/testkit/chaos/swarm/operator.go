@@ -1,0 +1,192 @@
+package main
+
+import (
+	"encoding/json"
+	"errors"
+	"fmt"
+	"os"
+	"slices"
+	"time"
+
+	"parley/broker"
+)
+
+// operation is one action of the operator.
+type operation struct {
+	name   string // its feature
+	at     int    // milliseconds
+	millis int    // until its second half
+	queue  *entity
+	key    string // of a setting
+	value  any    // of that setting, or a status
+}
+
+func (o operation) String() string {
+	return fmt.Sprintf("operator at %d ms: %s %q %s %v, for %d ms", o.at, o.name, o.queue.name, o.key, o.value, o.millis)
+}
+
+// operations have the most times that a run does each, and the entities that it may choose.
+var operations = []struct {
+	name string
+	most int
+	on   kind
+	run  func(*world, operation)
+}{
+	{"resubmit", 4, worker, func(w *world, o operation) { w.resubmit(o.queue) }},
+	{"purge", 2, worker, (*world).purge},
+	{"disable", 3, anyQueue, (*world).disable},
+	{"recreate", 1, worker, (*world).recreate},
+	{"reconfigure", 4, anyQueue, (*world).reconfigure},
+	{"deploy", 1, workflowQueue, (*world).deploy},
+	{"upgrade-format", 1, worker, func(w *world, _ operation) { _ = w.record("upgrade", w.upgradeFormat, "the format") }},
+}
+
+func (p *plan) drawOperations(d dice) {
+	for _, kind := range operations {
+		for n := d.between(1, kind.most); p.has[kind.name] && n > 0; n-- {
+			o := operation{name: kind.name, at: d.between(200, activeMillis), millis: d.IntN(1500), queue: pick(d, p.all(kind.on)...)}
+			switch o.name {
+			case "disable":
+				o.value = pick(d, broker.QueueDisabled, broker.QueueSendDisabled, broker.QueueReceiveDisabled)
+			case "reconfigure":
+				s := pick(d, slices.DeleteFunc(slices.Clone(settings), func(s setting) bool { return !s.live || !o.queue.is(s.of) })...)
+				o.key, o.value = s.key, s.draw(p, d, o.queue)
+			}
+			p.operator = append(p.operator, o)
+		}
+	}
+}
+
+// operate ignores errors, which are in the history. A fault may be under way, and restoreService finishes what is half done.
+func (w *world) operate(o operation) {
+	for _, kind := range operations {
+		if kind.name == o.name && w.sleep(millis(o.at)) {
+			kind.run(w, o)
+		}
+	}
+}
+
+func (w *world) purge(o operation) {
+	_ = w.record(purgeQueue, func() error {
+		_, err := w.broker.Purge(w.ctx, o.queue.name)
+		return err
+	}, o.queue.name)
+}
+
+func (w *world) setStatus(q *entity, status broker.QueueStatus) error {
+	return w.record(verb("make "+status), func() error { return w.broker.SetStatus(w.ctx, q.name, status) }, q.name)
+}
+
+func (w *world) disable(o operation) {
+	_ = w.setStatus(o.queue, o.value.(broker.QueueStatus))
+	w.sleep(millis(o.millis))
+	_ = w.setStatus(o.queue, broker.QueueActive)
+}
+
+func (w *world) recreate(o operation) {
+	_ = w.record(deleteQueue, func() error { return w.broker.DeleteQueue(w.ctx, o.queue.name) }, o.queue.name)
+	w.sleep(millis(o.millis))
+	_ = w.record("apply", w.apply, "the config")
+}
+
+func (w *world) reconfigure(o operation) {
+	if o.value == nil {
+		return
+	}
+	w.configMu.Lock()
+	o.queue.settings[o.key] = o.value
+	w.configMu.Unlock()
+	_ = w.record("apply", w.apply, o.key)
+}
+
+const deployVersion verb = "deploy"
+
+func (w *world) deploy(o operation) {
+	plugin := pluginName(slices.Index(w.entities, o.queue))
+	change := func(to func(broker.Deployment) (broker.Deployment, error)) error {
+		was, err := w.broker.Deployment(w.ctx, plugin)
+		if err != nil {
+			return err
+		}
+		next, err := to(was)
+		if err == nil {
+			_, err = w.broker.ChangeDeployment(w.ctx, was, next)
+		}
+		return err
+	}
+	code, err := os.ReadFile(w.tools.module(o.queue.variant("B")))
+	w.must(err)
+	_ = w.record(deployVersion, func() error {
+		return change(func(was broker.Deployment) (broker.Deployment, error) {
+			digest, err := w.broker.StoreModule(w.ctx, code)
+			return was.Deploy(broker.DeployedVersion{Digest: digest}), err
+		})
+	}, "version B")
+	if w.has["roll-back"] && w.sleep(time.Second+millis(o.millis)) {
+		_ = w.record("roll back", func() error {
+			return change(func(was broker.Deployment) (broker.Deployment, error) { return was.RollBack("") })
+		}, "version B")
+	}
+}
+
+// resubmit sends back all dead letters of a queue, unless it forwards them.
+func (w *world) resubmit(q *entity) {
+	paths := []string{q.name + "/$Transfer/$DeadLetterQueue"}
+	if info, err := w.broker.Queue(w.ctx, q.name); err == nil && info.ForwardDeadTo == "" {
+		paths = append(paths, q.name+"/$DeadLetterQueue")
+	}
+	for _, path := range paths {
+		letters, _ := w.broker.List(w.ctx, path, 0, 1000)
+		for i := range letters {
+			m := &letters[i]
+			var body struct{ ID, Attempt string }           // of a program or a mark
+			_ = json.Unmarshal(m.Body, &body)               // the checker misses what is neither
+			if m.Dead.Reason == "ConversationUnavailable" { // it cannot be resubmitted
+				_ = w.record(discarded, func() error { return w.broker.DeleteMessage(w.ctx, path, m.SequenceNumber) }, body.Attempt)
+				continue
+			}
+			if !m.Dead.Parks {
+				w.history.add(event{verb: reordered, subject: body.ID + body.Attempt, begin: time.Now()})
+			}
+			err := w.record("resubmit", func() error {
+				_, err := w.broker.Resubmit(w.ctx, path, m.SequenceNumber)
+				return err
+			}, fmt.Sprintf("%q of %s (%s: %.200s)", m.MessageID, path, m.Dead.Reason, m.Dead.LastError+m.Dead.Description))
+			if errors.Is(err, broker.ErrQuota) {
+				break
+			}
+		}
+	}
+}
+
+// restoreService takes back what the operator has switched off, and stops the schedules. Faults have ended.
+func (w *world) restoreService() {
+	if w.has["recreate"] || w.has["reconfigure"] {
+		w.insist("apply the config", w.apply)
+	}
+	for _, o := range w.operator {
+		if o.name == "disable" {
+			w.insist("enable a queue", func() error { return w.setStatus(o.queue, broker.QueueActive) })
+		}
+		if deployed, _ := w.happened(deployVersion, "version B"); o.name == "deploy" && deployed != surely {
+			w.deploy(o)
+		}
+	}
+	for _, c := range w.clients {
+		if c.style == scheduled {
+			w.insist("delete a schedule", func() error { return w.deleteSchedule(c) })
+		}
+	}
+}
+
+func (w *world) deleteSchedule(c *client) error {
+	begin := time.Now()
+	info, err := w.broker.Schedule(w.ctx, c.name)
+	if err == nil && !info.Last.IsZero() {
+		w.history.add(event{verb: sawRun, subject: c.messages[0].ID, begin: begin})
+	}
+	if err = w.broker.DeleteSchedule(w.ctx, c.name, nil); errors.Is(err, broker.ErrUnknownEntity) {
+		return nil
+	}
+	return err
+}

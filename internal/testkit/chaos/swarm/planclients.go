@@ -1,0 +1,158 @@
+package main
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+
+	"parley/internal/testkit/chaos/swarm/program"
+)
+
+// style is how a client sends.
+type style string
+
+const (
+	plainSends style = "plain"
+	session    style = "session"
+	dialog     style = "dialog"
+	job        style = "job"
+	debounced  style = "debounce"
+	scheduled  style = "schedule"
+)
+
+// client sends its messages one after another, and then makes its requests.
+type client struct {
+	style    style
+	queue    *entity
+	name     string // of the session, job or schedule
+	tenant   string
+	at       int // milliseconds
+	batch    bool
+	viaInlet bool
+	outbox   bool
+	messages []message
+	requests []request
+}
+
+type message struct {
+	*program.Program
+	pause    int // milliseconds before it
+	delay    int
+	rollback bool // of the transaction that inserts it into the outbox
+	repeat   bool // it is sent twice, with one idempotency key
+}
+
+// request is a call about the client's job.
+type request struct {
+	at    int // milliseconds after the start
+	verb  verb
+	name  string // of a signal
+	value string // and its key
+}
+
+func (c *client) String() string {
+	text := fmt.Sprintf("client at %d ms: %s %q to %q, batch %t, inlet %t, outbox %t, requests %+v", c.at, c.style, c.name, c.queue.name, c.batch, c.viaInlet, c.outbox, c.requests)
+	for _, m := range c.messages {
+		short := *m.Program
+		short.Pad = ""
+		text += fmt.Sprintf("\n  pause %d, delay %d, padding %d, rollback %t, repeat %t: %s", m.pause, m.delay, len(m.Pad), m.rollback, m.repeat, program.Encode(short))
+	}
+	return text
+}
+
+func (p *plan) drawClients(d dice) {
+	add := func(feature string, s style, q *entity, least, most int) {
+		for n := d.between(least, most); p.has[feature] && n > 0; n-- {
+			p.clients = append(p.clients, p.drawClient(d, s, q))
+		}
+	}
+	for i, q := range p.all(worker) {
+		switch {
+		case q.is(workflowQueue) && i == 0:
+			add("workflows", job, q, 8, 14)
+		case q.is(workflowQueue):
+			add("workflows", job, q, 0, 3)
+		case q.is(jobQueue):
+			add("jobs", job, q, 6, 14)
+			add("debounce", debounced, q, 1, 3)
+		default:
+			add("plain", plainSends, q, 2, 4)
+			if add("sessions", session, q, 2, 5); q.service != "" {
+				add("dialogs", dialog, q, 2, 4)
+			}
+		}
+		if !q.is(workflowQueue) {
+			add("schedule", scheduled, q, 1, 1)
+		}
+	}
+}
+
+func (p *plan) drawClient(d dice, s style, q *entity) *client {
+	c := &client{style: s, queue: q, name: p.drawName(d, oddInID), tenant: pick(d, "a", "b", "c"), at: d.IntN(activeMillis * 3 / 4)}
+	count, spread := d.between(2, 12), pick(d, 1, 100, 300)
+	switch s {
+	case job:
+		count = 1
+	case debounced:
+		count, spread, q.debounces = d.between(2, 5), 2*debounceMillis, true
+	case scheduled:
+		count, c.name, c.at = 1, p.drawName(d, "-"), c.at/4
+	}
+	q.lacksSession = q.lacksSession || s != session
+	if s == plainSends || s == session || s == job {
+		c.viaInlet = q.inlet != nil && d.chance(50)
+		c.outbox = p.has["outbox"] && d.chance(50)
+		c.batch = !c.outbox && s != job && d.chance(35)
+	}
+	direct := !c.viaInlet && !c.outbox && s != scheduled
+	for range count {
+		m := message{Program: p.drawProgram(d, q, origin{client: c}), pause: d.IntN(spread), rollback: c.outbox && d.chance(15)}
+		if p.has["delays"] && (s == plainSends || s == job) && d.chance(40) {
+			m.delay = d.between(1, 1500)
+		}
+		if p.has["large"] && direct && !c.batch && d.chance(25) {
+			m.Pad = strings.Repeat("padding ", d.between(500, 8000))
+		}
+		m.repeat = p.has["repeats"] && d.chance(40)
+		c.messages = append(c.messages, m)
+	}
+	if s == job {
+		p.drawRequests(d, c)
+	}
+	return c
+}
+
+const debounceMillis = 250
+
+func (p *plan) drawRequests(d dice, c *client) {
+	add := func(v verb, name string) {
+		value := fmt.Sprintf("%s-%d", c.messages[0].ID, len(c.requests))
+		c.requests = append(c.requests, request{at: d.IntN(2000), verb: v, name: name, value: value})
+	}
+	calls := c.messages[0].Calls
+	for _, call := range calls {
+		if call.Kind != program.Signal {
+			continue
+		}
+		// An earlier wait can take the signal of one that has no timeout.
+		needed := slices.ContainsFunc(calls, func(other program.Call) bool { return other.Name == call.Name && other.Millis == 0 })
+		if needed || d.chance(60) {
+			add(signalJob, call.Name)
+		}
+		if d.chance(15) {
+			add(signalJob, call.Name)
+		}
+	}
+	if p.has["cancel"] && d.chance(35) {
+		if p.has["force-cancel"] && d.chance(40) {
+			add(forceCancel, "")
+		} else {
+			add(cancelJob, "")
+		}
+	}
+	if p.has["retry"] && d.chance(50) {
+		add(retryJob, "")
+	}
+	slices.SortStableFunc(c.requests, func(a, b request) int { return cmp.Compare(a.at, b.at) })
+}

@@ -1,0 +1,115 @@
+package program
+
+import (
+	"encoding/json"
+	"errors"
+	"fmt"
+	"strconv"
+	"time"
+)
+
+// Properties of messages.
+const (
+	Tenant = "tenant" // the fairness key
+	Route  = "route"  // what subscriptions filter on
+)
+
+// InsertMark is the statement of an action with SQL.
+const InsertMark = "INSERT INTO marks (mark) VALUES ($1)"
+
+// Errors with which an action fails on purpose.
+var (
+	ErrFailed   = errors.New("failed on purpose")
+	ErrRejected = errors.New("rejected on purpose") // asks for a dead letter
+)
+
+// Delivery is one attempt at one message, as a handler sees it.
+type Delivery struct {
+	ID, Session string // Session is also a conversation's handle
+	Attempt     string // random
+	Version     string
+	Failures    int
+	Resubmitted bool
+	Run         string // the planned time of a schedule's message
+	Unit
+}
+
+// Unit is the transaction of a Delivery.
+type Unit interface {
+	// Send stages a message.
+	Send(queue, id, session string, properties map[string]string, body []byte) error
+	// Reply stages a message to the far side of the dialog.
+	Reply(body []byte) error
+	// Insert runs InsertMark.
+	Insert(mark string) error
+	// Get reads the session's state.
+	Get(key string) (value []byte, ok bool, err error)
+	// Put writes the session's state.
+	Put(key string, value []byte) error
+	// Work takes that long.
+	Work(d time.Duration)
+}
+
+// Handle runs the body of a message or of a job that is no workflow, and returns its result.
+func Handle(d *Delivery, body []byte) ([]byte, error) {
+	var p Program
+	if err := json.Unmarshal(body, &p); err != nil || p.Action == nil {
+		return nil, fmt.Errorf("the body %.80q is no program", body)
+	}
+	mark := Mark{Program: p.ID, From: p.From, Run: d.Run, Session: d.Session}
+	if d.Session != "" {
+		text, _, err := d.Get("count")
+		if err != nil {
+			return nil, err
+		}
+		mark.Count, _ = strconv.Atoi(string(text)) // absent: 0
+		mark.Count++
+		if err := d.Put("count", []byte(strconv.Itoa(mark.Count))); err != nil {
+			return nil, err
+		}
+	}
+	err := p.Action.run(d, &mark, false)
+	return Encode(mark), err
+}
+
+// run completes mark, and stages the effects.
+func (a *Action) run(d *Delivery, mark *Mark, doomed bool) error {
+	d.Work(time.Duration(a.Millis) * time.Millisecond)
+	var failure error
+	switch {
+	case doomed, d.Failures < a.Fail && !d.Resubmitted:
+		failure = ErrFailed
+	case a.Reject && !d.Resubmitted:
+		failure = ErrRejected
+	}
+	mark.Attempt, mark.At, mark.Doomed, mark.Job, mark.Version = d.Attempt, time.Now().UnixMicro(), failure != nil, d.ID, d.Version
+	text, properties := Encode(mark), map[string]string{Tenant: mark.Program}
+	var errs []error
+	for _, queue := range a.Sends {
+		errs = append(errs, d.Send(queue, "", d.Session, properties, text))
+	}
+	for _, start := range a.Starts {
+		next := *start.Program
+		next.From = d.Attempt
+		errs = append(errs, d.Send(start.Queue, next.ID, "", properties, Encode(next)))
+	}
+	if a.Reply {
+		errs = append(errs, d.Reply(text))
+	}
+	if a.SQL {
+		errs = append(errs, d.Insert(string(text)))
+	}
+	if err := errors.Join(errs...); err != nil {
+		return err
+	}
+	return failure
+}
+
+// Encode returns the JSON of a type of this package.
+func Encode(value any) []byte {
+	text, err := json.Marshal(value)
+	if err != nil {
+		panic(err)
+	}
+	return text
+}

@@ -1,0 +1,82 @@
+// Package program is the language of the swarm test's message bodies, and its interpreter. Plugins and native handlers share it.
+//
+// An attempt leaves the same Mark in each of its effects, so the checker can tell which attempts committed, and what they saw.
+package program
+
+// Program is the body of a message or job. It has an Action, or the Calls of a workflow.
+type Program struct {
+	ID     string
+	Action *Action `json:",omitempty"`
+	Calls  []Call  `json:",omitempty"` // the last is a step
+	From   string  `json:",omitempty"` // the attempt that sent it, if a handler did
+	Pad    string  `json:",omitempty"`
+}
+
+// Action is what one attempt does. It stages its effects before it fails, so that a leak is visible.
+type Action struct {
+	Sends  []string `json:",omitempty"` // queues and topics that get its mark
+	SQL    bool     `json:",omitempty"` // so does the table marks
+	Reply  bool     `json:",omitempty"` // so does the far side of its dialog
+	Starts []Start  `json:",omitempty"`
+	Millis int      `json:",omitempty"` // of work
+	Fail   int      `json:",omitempty"` // attempts that fail, unless the message was resubmitted
+	Reject bool     `json:",omitempty"` // dead-letter the message, unless it was resubmitted
+}
+
+// Start sends a program to a queue.
+type Start struct {
+	Queue   string
+	Program *Program
+}
+
+// Kind is a kind of Call.
+type Kind string
+
+// The calls of a workflow.
+const (
+	Step   Kind = "step"
+	Undo   Kind = "undo"
+	Sleep  Kind = "sleep"
+	Signal Kind = "signal"
+	Child  Kind = "child" // starts one
+	Join   Kind = "join"  // awaits it
+	Throw  Kind = "throw"
+)
+
+// Call is one call of a workflow.
+type Call struct {
+	Kind       Kind
+	Action     *Action `json:",omitempty"` // of a step or undo
+	Attempts   int     `json:",omitempty"` // of a step; 0: no limit of its own
+	Fatal      bool    `json:",omitempty"` // the step fails without a retry
+	Millis     int     `json:",omitempty"` // of a sleep, or a signal's timeout; 0: none
+	Name       string  `json:",omitempty"` // of a signal
+	Child      *Start  `json:",omitempty"`
+	AwaitRetry bool    `json:",omitempty"`
+	Of         int     `json:",omitempty"` // index of the call that started the joined child
+	Catch      bool    `json:",omitempty"` // the workflow goes on if the call fails
+}
+
+// Mark identifies one attempt at an action. It is also the result of a job, where it is that of the last step.
+type Mark struct {
+	Program string
+	Run     string `json:",omitempty"` // tells apart the runs of a schedule
+	Call    int    `json:",omitempty"`
+	Attempt string // random
+	At      int64  // when its work ended, in Unix microseconds
+	Doomed  bool   `json:",omitempty"` // the attempt went on to fail
+
+	From     string    `json:",omitempty"` // as in Program
+	Job      string    `json:",omitempty"` // the message id
+	Version  string    `json:",omitempty"` // of the handler
+	Session  string    `json:",omitempty"` // or conversation
+	Count    int       `json:",omitempty"` // of the session's commits, by its state
+	Outcomes []Outcome `json:",omitempty"` // of the workflow's earlier calls
+}
+
+// Outcome is what a call returned to its workflow.
+type Outcome struct {
+	Value    string `json:"v,omitempty"` // the attempt of a step, or of a child's result; the body of a signal
+	Failed   bool   `json:"f,omitempty"`
+	Deadline int64  `json:"d,omitempty"` // before which a signal cannot have timed out, in Unix milliseconds
+}

@@ -26,7 +26,7 @@ func formatFindings(s *redisbroker.ServerInfo) []api.Finding {
 	f := api.Finding{Check: "storage format", Level: api.LevelOK, Value: fmt.Sprint(s.Format)}
 	switch {
 	case s.Format < s.LatestFormat:
-		f.Advice = fmt.Sprintf("format %d delivers plain messages faster: run parley upgrade-format once you no longer need an older release", s.LatestFormat)
+		f.Advice = fmt.Sprintf("format %d delivers plain messages faster: set storage_format: %[1]d in the config file, or run parley upgrade-format, once you no longer need an older release", s.LatestFormat)
 	case s.Format > s.LatestFormat:
 		f.Level, f.Advice = api.LevelWarning, fmt.Sprintf("this build supports formats up to %d and cannot open the namespace: use a newer one", s.LatestFormat)
 	}

@@ -176,6 +176,8 @@ type Definitions struct {
 	Notify       []EventNotification
 	Schedules    []Schedule
 	Origin       Origin
+	// StorageFormat is the least format that the namespace then has; 0: what the definitions need. The embedded server ignores it.
+	StorageFormat int
 }
 
 // Origin says who applies definitions, and what that means for those of others. The zero value is nobody: it creates and alters.

@@ -89,12 +89,23 @@ func (s *Server) planQueue(queue, path string) error {
 
 func (s *Server) apply(ctx context.Context) error {
 	if s.opt.NoApply {
+		s.warnOfUnappliedFormat(ctx, s.opt.Config)
 		return nil
 	}
 	if err := s.createQueues(ctx); err != nil || !s.hasConfig {
 		return err
 	}
 	return s.applyFile(ctx, s.opt.Config)
+}
+
+// warnOfUnappliedFormat is for a host that applies nothing. It serves a lower format than its file states, only more slowly.
+func (s *Server) warnOfUnappliedFormat(ctx context.Context, f *config.File) {
+	if f.StorageFormat == nil {
+		return
+	}
+	if format, _, err := s.broker.StorageFormat(ctx); err == nil && format < *f.StorageFormat {
+		s.log.Warn("storage_format has no effect, because this host does not apply its config file; run parley apply", slog.Int("current_format", format))
+	}
 }
 
 // applyFile applies f and logs what that changed, because other hosts may run with other settings. It keeps what a higher revision has set,

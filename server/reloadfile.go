@@ -57,7 +57,9 @@ func (s *Server) applyDiff(ctx context.Context, f *config.File, diff *configDiff
 	if err != nil {
 		return err
 	}
-	if !s.opt.NoApply {
+	if s.opt.NoApply {
+		s.warnOfUnappliedFormat(ctx, f)
+	} else {
 		err = s.applyFile(ctx, f)
 	}
 	if err == nil {

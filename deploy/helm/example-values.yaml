@@ -14,6 +14,7 @@ secrets: [redis, shop]
 config: |
   namespace: shop
   name: shop
+  storage_format: 4
   databases:
     - {name: shop, url: "file:/secrets/shop/database-url"}
   queues:

@@ -21,6 +21,9 @@ func (f *File) Definitions(serves func(queue string) bool) (broker.Definitions, 
 	if f.Revision != nil {
 		d.Origin.Revision = int64(*f.Revision)
 	}
+	if f.StorageFormat != nil {
+		d.StorageFormat = *f.StorageFormat
+	}
 	for _, k := range f.Contracts {
 		m := make(map[string]broker.Direction, len(k.Messages))
 		for t, dir := range k.Messages {
@@ -61,10 +64,9 @@ func (f *File) path() string {
 	return path
 }
 
-// Empty reports whether the file has none of the lists that define something;
-// one that is stated and empty is one.
+// Empty reports whether the file has neither storage_format nor any of the lists that define something; one that is stated and empty is one.
 func (f *File) Empty() bool {
-	return f.MessageTypes == nil && f.Contracts == nil && f.Queues == nil && f.Topics == nil && f.Services == nil && f.Priorities == nil && f.Notify == nil && f.Schedules == nil
+	return f.StorageFormat == nil && f.MessageTypes == nil && f.Contracts == nil && f.Queues == nil && f.Topics == nil && f.Services == nil && f.Priorities == nil && f.Notify == nil && f.Schedules == nil
 }
 
 // messageTypes reads the schema files too.

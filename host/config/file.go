@@ -17,6 +17,8 @@ type File struct {
 	Notify       []Notification `yaml:"event_notifications"`
 	Schedules    []Schedule     `yaml:"schedules"`
 
+	StorageFormat *int `yaml:"storage_format"` // what the definitions need when nil
+
 	Webhooks  []Webhook  `yaml:"webhooks"`
 	Databases []Database `yaml:"databases"`
 

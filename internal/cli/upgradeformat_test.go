@@ -83,3 +83,52 @@ func TestDoctorReadsTheFormatWithoutOpeningTheNamespace(t *testing.T) {
 	s.must("doctor")
 	s.wantFormat("99", "warning", false)
 }
+
+const withStorageFormat = "storage_format: 4\nqueues: [{name: q}]"
+
+func TestApplyRaisesTheStorageFormat(t *testing.T) {
+	t.Parallel()
+	s := newCLI(t)
+	s.apply("queues: [{name: q}]")
+	s.must("send", "q", "--body", "before")
+	file := writeFile(t, "parley.yaml", "storage_format: 4")
+	wantContains(t, s.must("apply", "-f", file, "--dry-run").out, "format 1 → 4, for storage_format")
+	s.wantFormat("1", "ok", true)
+	wantContains(t, s.must("apply", "-f", file).out, "format 1 → 4")
+	s.wantFormat("4", "ok", false)
+	if again := s.must("apply", "-f", file).object(t); again["action"] != "none" || again["detail"] != "format 4" {
+		t.Errorf("the second apply printed %v", again)
+	}
+	s.apply("queues: [{name: q}]")
+	s.wantFormat("4", "ok", false)
+	wantContains(t, s.must("receive", "q").out, "before")
+	s.must("audit")
+}
+
+func TestStorageFormatIsRejectedBesideAnOlderHost(t *testing.T) {
+	t.Parallel()
+	s, db := newCLI(t), redistest.Shared(t).Client(t)
+	db.SAdd(t.Context(), "{"+s.ns+"}:hosts", "old:1")
+	db.HSet(t.Context(), "{"+s.ns+"}:host:old:1", "q", `{"queue":"q"}`)
+	file := writeFile(t, "parley.yaml", withStorageFormat)
+	wantContains(t, s.must("apply", "-f", file, "--dry-run").out, "old:1")
+	s.refused(3, []string{"apply", "-f", file}, "storage_format", "old:1", "nothing was changed")
+	s.refused(3, []string{"serve", "-f", file}, "storage_format", "old:1", "nothing was changed")
+	s.wantFormat("1", "ok", true)
+}
+
+func TestStorageFormatRejectsOtherValues(t *testing.T) {
+	t.Parallel()
+	s := newCLI(t)
+	for value, words := range map[string]string{"0": "never lowered", "3": "never lowered", "5": "newer build", "latest": "number"} {
+		s.refused(2, []string{"apply", "-f", writeFile(t, "parley.yaml", "queues: []\nstorage_format: "+value)}, ":2:", "storage_format", words)
+	}
+}
+
+func TestTheEmbeddedServerAcceptsStorageFormat(t *testing.T) {
+	t.Parallel()
+	s := cli{t, redistest.StartEmbedded(t).URL(), "shop"}
+	wantContains(t, s.must("apply", "-f", writeFile(t, "parley.yaml", withStorageFormat)).out, "embedded server")
+	s.must("send", "q", "--body", "hello")
+	wantContains(t, s.must("receive", "q").out, "hello")
+}

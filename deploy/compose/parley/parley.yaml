@@ -1,4 +1,6 @@
 # The host reloads this file when you save it. parley sample-config shows every key.
+storage_format: 4
+
 host:
   http: ":9465"
   api: {listen: ":8080"}

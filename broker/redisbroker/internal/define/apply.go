@@ -47,6 +47,7 @@ func (df *Definer) Apply(ctx context.Context, defs broker.Definitions, dryRun bo
 		if defs.Origin.Source != "" {
 			p.leftovers()
 		}
+		df.planStatedFormat(p, defs.StorageFormat)
 		return nil
 	})
 	if err != nil {
@@ -55,6 +56,9 @@ func (df *Definer) Apply(ctx context.Context, defs broker.Definitions, dryRun bo
 	p.foresee()
 	if dryRun {
 		return p.changes, df.retirer.weigh(ctx, p)
+	}
+	if df.conn.Emulated() {
+		defs.StorageFormat = 0 // or it would count as lost
 	}
 	if !defs.Origin.Relayed {
 		df.applied.set(defs)
@@ -68,6 +72,9 @@ func (df *Definer) Apply(ctx context.Context, defs broker.Definitions, dryRun bo
 // checkDefinitions refuses the whole when any part is wrong by itself, joining all that is.
 func (df *Definer) checkDefinitions(ctx context.Context, defs *broker.Definitions) error {
 	err := broker.CheckDefinitions(defs)
+	if defs.StorageFormat < 0 || defs.StorageFormat > record.LatestFormat {
+		err = errors.Join(err, broker.ErrInvalid.With("there is no storage format %d; this build supports formats up to %d", defs.StorageFormat, record.LatestFormat))
+	}
 	for _, q := range defs.Queues {
 		if q.Durable > 0 && df.conn.Embedded() {
 			err = errors.Join(err, broker.ErrInvalid.With("queue %q: durable %d: the embedded server has no replicas and keeps nothing; use a Redis, or durable 0", q.Name, q.Durable))

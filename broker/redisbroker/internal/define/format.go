@@ -66,6 +66,23 @@ func (p *plan) requiredFormat() (format int, cause string) {
 	return format, cause
 }
 
+// planStatedFormat has the plan raise the namespace to the format that its definitions state, or say why it does not.
+func (df *Definer) planStatedFormat(p *plan, format int) {
+	unchanged := broker.Change{Action: broker.ActionNone, Kind: "namespace", Name: string(df.conn.Namespace())}
+	switch {
+	case format == 0:
+		return
+	case df.conn.Emulated():
+		unchanged.Detail = "storage_format does not apply to the embedded server"
+	case format <= p.was.Format:
+		unchanged.Detail = fmt.Sprint("format ", p.was.Format)
+	default:
+		p.needs = gatedFeature{key: "storage_format", format: format}
+		return
+	}
+	p.changes = append(p.changes, unchanged)
+}
+
 // describe names a definition as the config file does. Its Ref would call a topic a queue.
 func describe(d broker.Definition) string {
 	if q, ok := d.(broker.QueueSettings); ok && q.Topic != nil {

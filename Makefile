@@ -99,6 +99,7 @@ random: tools ## the random tests at their full length: 10,000 steps on each ser
 formats: tools ## the conformance suite, the random tests at full length, the data of each release and every chaos scenario on the latest storage format
 	PARLEY_TEST_FORMAT=latest PARLEY_RANDOM_STEPS=10000 go test -count=1 -timeout 60m -run '^TestConformance(Real|Cluster)$$' ./broker/redisbroker
 	PARLEY_TEST_FORMAT=first go test -count=1 -run '^TestConformanceCluster$$' ./broker/redisbroker
+	PARLEY_TEST_FORMAT=first go test -count=1 -timeout 60m . ./host/postgres ./internal/workflow
 	cd compat && for format in first latest; do PARLEY_TEST_FORMAT=$$format go test -count=1 -timeout 60m -tags compat -run '^TestStoredData$$//full_stop' . || exit 1; done
 	$(MAKE) chaos CHAOS='-upgraded $(CHAOS)'
 	$(MAKE) chaos CHAOS='-upgraded -plain $(CHAOS)'
@@ -106,11 +107,11 @@ formats: tools ## the conformance suite, the random tests at full length, the da
 failovers: tools ## ten failovers of each kind under load, with handlers of up to 0.7 s
 	PARLEY_FAILOVERS=10 go test -timeout 60m -v -run '^Test(AFailoverToALaggingReplica|ATakeoverOnACluster|ASentinelFailover|ADeadMasterBehindASentinel)' ./broker/redisbroker
 
-# atexit_sleep_ms: by default every process that a test starts waits a second before it exits. The conformance suite runs on the
-# latest storage format here, since make test runs it on the first.
+# atexit_sleep_ms: by default every process that a test starts waits a second before it exits. Each suite runs on the storage
+# format that make test leaves out: the conformance suite on the latest, and the tests of the host on the first.
 race: tools ## every test under the race detector, except those marked with tier.NoRace
 	@.ci/tools $(SLOW_TOOLS)
-	PARLEY_TEST_FORMAT=latest GORACE=atexit_sleep_ms=0 $(GOTEST) $(RACE) -short ./...
+	PARLEY_TEST_FORMAT=other GORACE=atexit_sleep_ms=0 $(GOTEST) $(RACE) -short ./...
 
 test-servers: tools ## the short conformance suite and doctor on Redis 8 and Valkey; installs them with micromamba
 	@.ci/tools redis8 valkey
@@ -167,7 +168,7 @@ test-stack: tools ## the Helm chart on a kube-apiserver, and the Compose file's 
 
 # -count=1: the test cache does not know that these tests build the working tree.
 test-compat: tools ## stored data, Go API, flags, JSON, config keys and metrics against each release, built from git history
-	@.ci/tools git npm postgresql pgbouncer
+	@.ci/tools git npm postgresql pgbouncer pyclient
 	cd compat && $(GOTEST) -count=1 -tags compat .
 
 lint: ## gofumpt, vet, staticcheck, shellcheck and luacheck; LINTERS="shell lua" runs only those checks of .ci/lint

@@ -16,6 +16,7 @@ import (
 	"parley/internal/testkit/compiled"
 	"parley/internal/testkit/pgtest"
 	"parley/internal/testkit/redistest"
+	"parley/internal/testkit/testformat"
 	"parley/internal/testkit/tier"
 )
 
@@ -32,6 +33,7 @@ type shop struct {
 func startShop(t *testing.T, pg pgtest.Database, url, plugins string, register func(*parley.Server)) shop {
 	t.Helper()
 	c := must(parley.Open(t.Context(), parley.Options{URL: redistest.Start(t).URL()}))
+	testformat.Set(t, c.Broker())
 	t.Cleanup(func() { _ = c.Close() })
 	must(postgres.Migrate(t.Context(), pg.OwnerURL, c.Namespace(), pg.Name, false))
 	urlFile := filepath.Join(t.TempDir(), "url")

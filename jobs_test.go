@@ -12,6 +12,7 @@ import (
 	"parley/host/postgres"
 	"parley/internal/testkit/pgtest"
 	"parley/internal/testkit/redistest"
+	"parley/internal/testkit/testformat"
 	"parley/internal/testkit/tier"
 )
 
@@ -33,6 +34,7 @@ func runJobs(t *testing.T, c *parley.Client, config string, h parley.HandlerFunc
 func openOwnRedis(t *testing.T) *parley.Client {
 	c := must(parley.Open(t.Context(), parley.Options{URL: redistest.Start(t).URL()}))
 	t.Cleanup(func() { _ = c.Close() })
+	testformat.Set(t, c.Broker())
 	return c
 }
 

@@ -15,10 +15,14 @@ import (
 )
 
 // wantedFormat is the storage format that PARLEY_TEST_FORMAT asks the conformance suite to run on: first, latest, or none in particular.
+// The value other asks for the format that is not its default.
 func wantedFormat(t testing.TB) string {
 	format := os.Getenv("PARLEY_TEST_FORMAT")
+	if format == "other" {
+		return "latest"
+	}
 	if format != "" && format != "first" && format != "latest" {
-		t.Fatalf("PARLEY_TEST_FORMAT is %q: set it to first or latest", format)
+		t.Fatalf("PARLEY_TEST_FORMAT is %q: set it to first, latest or other", format)
 	}
 	return format
 }

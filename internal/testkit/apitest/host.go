@@ -14,6 +14,7 @@ import (
 	"testing"
 
 	"parley/internal/testkit/compiled"
+	"parley/internal/testkit/testformat"
 )
 
 // Namespace is a namespace on a Redis server, with an unscoped manage token.
@@ -38,6 +39,9 @@ func NewNamespace(t testing.TB, redisURL, name string, env ...string) *Namespace
 		t.Fatal(err)
 	}
 	n.Token = created.Token
+	if testformat.IsLatest(t) {
+		n.Run("upgrade-format", "--yes")
+	}
 	return n
 }
 

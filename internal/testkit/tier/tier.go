@@ -3,6 +3,7 @@ package tier
 
 import (
 	"strings"
+	"sync"
 	"testing"
 )
 
@@ -15,6 +16,16 @@ func Slow(t *testing.T) {
 	if testing.Short() && !race {
 		t.Skip("slow: runs without -short")
 	}
+	slowTests.Store(t.Name(), true)
+}
+
+var slowTests sync.Map // by name
+
+// IsSlow reports whether the top-level test of t has called Slow.
+func IsSlow(t testing.TB) bool {
+	name, _, _ := strings.Cut(t.Name(), "/")
+	_, isSlow := slowTests.Load(name)
+	return isSlow
 }
 
 // NoRace leaves a test out of the race run. Use it only for an expensive test of sequential code, or of code that cheaper tests

@@ -14,7 +14,9 @@ const (
 
 	MaxFinishedJobBytes = 256 << 20 // of the finished jobs of one queue
 	MaxJobProgress      = 1 << 10
-	MaxJobPage          = 1000
+
+	MaxCancelledLock = 10 * time.Minute // from a job's cancellation until renewals no longer keep its lock token
+	MaxJobPage       = 1000
 )
 
 // PropertyCancelled marks the delivery of a job that is being cancelled. Its receiver should release it without doing the work.

@@ -155,7 +155,8 @@ type Receiver interface {
 	// SettleMany ends many deliveries at a cost in proportion to their number, each on its own feet: the results are in their
 	// order, with ErrLockLost and the like in each. After an error there are results of the first ones only; it is unknown whether the others are settled.
 	SettleMany(ctx context.Context, path string, many []TokenSettlement) ([]SettleResult, error)
-	// Renew sets the lock of token to now plus the queue's lock duration and returns when it ends. ErrLockLost as above, or ErrJobCancelled.
+	// Renew sets the lock of token to now plus the queue's lock duration and returns when it ends. ErrLockLost as above. With ErrJobCancelled
+	// the lock is renewed too, but not beyond MaxCancelledLock after the cancellation.
 	Renew(ctx context.Context, path, token string) (time.Time, error)
 }
 

@@ -48,9 +48,10 @@ func (d *Delivery) Progress(progress []byte) error {
 	return nil
 }
 
-// RenewWithProgress is Renew for a job, and stores its progress. Both return [broker.ErrJobCancelled] once the job is cancelled.
+// RenewWithProgress is Renew for a job, and stores its progress. Both return [broker.ErrJobCancelled] once the job is cancelled, and still renew
+// the lock, for up to [broker.MaxCancelledLock].
 func (c *Client) RenewWithProgress(ctx context.Context, queue, lockToken string, progress []byte) (api.Settled, error) {
-	if err := c.reportJob(ctx, queue, lockToken, append([]byte{}, progress...)); err != nil {
+	if err := c.reportJob(ctx, queue, lockToken, append([]byte{}, progress...)); err != nil && !errors.Is(err, broker.ErrJobCancelled) {
 		return api.Settled{}, err
 	}
 	return c.Renew(ctx, queue, lockToken)

@@ -51,10 +51,14 @@ func (l *lock) settle(ctx context.Context, s api.Settlement) error {
 	return err
 }
 
-// keep renews the lock until ctx ends, the lock is lost or its job is cancelled.
+// keep renews the lock until ctx ends or the lock is lost. That of a cancelled job keeps its id taken while the work winds down.
 func (l *lock) keep(ctx context.Context) {
 	for wait := soonestRenewal; sleep(ctx, wait); {
 		left, err := l.renew(ctx)
+		if errors.Is(err, broker.ErrJobCancelled) {
+			l.interruptFor(err)
+			continue
+		}
 		if l.interruptFor(err) || errors.Is(err, broker.ErrUnknownEntity) || l.client.closed.Err() != nil {
 			return
 		}

@@ -55,6 +55,26 @@ type jobAttempt struct {
 	storedAt         time.Time
 }
 
+// beforeJobKey leads from the context of a job's attempt to its parent, which the job's cancellation does not end.
+type beforeJobKey struct{}
+
+// WithoutJobCancel returns a context that ends like ctx, the one of Runner.Run, except for a cancellation of the job. A Runner that cannot stop its
+// handler waits for it under this context, so that the job keeps its lock and no other job with its id starts. The caller must call stop.
+func WithoutJobCancel(ctx context.Context) (_ context.Context, stop func()) {
+	parent, isJob := ctx.Value(beforeJobKey{}).(context.Context)
+	if !isJob {
+		return ctx, func() {}
+	}
+	kept, cancel := context.WithCancelCause(context.WithoutCancel(ctx))
+	stopParent := context.AfterFunc(parent, func() { cancel(context.Cause(parent)) })
+	stopOwn := context.AfterFunc(ctx, func() {
+		if cause := context.Cause(ctx); !errors.Is(cause, broker.ErrJobCancelled) {
+			cancel(cause)
+		}
+	})
+	return kept, func() { stopParent(); stopOwn(); cancel(nil) }
+}
+
 // runHandler calls the plugin. If the unit is a job, a cancellation interrupts the attempt and releases it.
 func (a *attempts) runHandler(ctx context.Context, p *plugin, inv *Invocation) Result {
 	m, message := a.m, &inv.Unit.Messages[0]
@@ -65,7 +85,7 @@ func (a *attempts) runHandler(ctx context.Context, p *plugin, inv *Invocation) R
 	if message.Properties[broker.PropertyCancelled] != "" {
 		return Result{Settlement: cancelled}
 	}
-	ctx, cancel := context.WithCancelCause(ctx)
+	ctx, cancel := context.WithCancelCause(context.WithValue(ctx, beforeJobKey{}, ctx))
 	defer cancel(nil)
 	job := &jobAttempt{id: message.MessageID, reader: a.currentName, cancel: cancel}
 	inv.Progress = func(progress []byte) {

@@ -147,10 +147,13 @@ func (m *jobModel) maintain() {
 		switch {
 		case job.holder != nil && job.holder.until.Before(m.now):
 			m.seen["lock reclaimed"]++
-			if job.inDoubt { // the crash counts, but triggers no limit
+			switch {
+			case job.cancelling:
+				m.requeue(job)
+			case job.inDoubt: // the crash counts, but triggers no limit
 				job.failures++
 				m.requeue(job)
-			} else {
+			default:
 				m.fail(job, 0)
 			}
 		case (job.status == broker.JobScheduled && job.after == nil || job.status == broker.JobRetrying) && !job.due.After(m.now):

@@ -56,14 +56,33 @@ var jobCancelRules = []test{
 		js.is("a", broker.JobCancelled)
 		js.empty()
 	}},
-	{"a cancelled job ends when its host has died", func(e *env) {
-		js := e.jobs(func(q *broker.QueueSettings) { q.MaxDelivery = 1 })
+	{"renewals keep the lock of a cancelled job for ten minutes", func(e *env) {
+		js := e.jobs(func(q *broker.QueueSettings) { q.LockDuration = 4 * time.Minute })
 		js.start("a", 0)
-		e.open(jobQueue, 1).one("a")
+		token := e.token.take(jobQueue, 1, "a")[0].Token
 		js.cancel("a")
-		e.expire()
-		e.advance(time.Second)
+		for range 3 {
+			e.advance(3 * time.Minute)
+			_, err := e.h.Broker.Renew(e.ctx, jobQueue, token)
+			e.wantErr("renew", err, broker.ErrJobCancelled)
+			js.is("a", broker.JobRunning)
+		}
+		e.advance(time.Minute + time.Second)
 		js.is("a", broker.JobCancelled)
+		e.token.lost("past the limit", jobQueue, token)
+		js.empty()
+	}},
+	{"a cancelled job ends without a failure when its holder has died", func(e *env) {
+		js := e.jobs(func(q *broker.QueueSettings) { q.MaxDelivery, q.LockDuration = 1, time.Second })
+		e.send(jobQueue, "of a receiver", "of a host")
+		e.token.take(jobQueue, 1, "of a receiver")
+		e.open(jobQueue, 1).one("of a host")
+		js.cancel("of a receiver")
+		js.cancel("of a host")
+		e.expire()
+		for _, id := range []string{"of a receiver", "of a host"} {
+			e.equal("failed attempts", len(js.is(id, broker.JobCancelled).Attempts), 0)
+		}
 		js.empty()
 	}},
 	{"with a database, the delivery that claims the inbox decides", func(e *env) {

@@ -1,11 +1,15 @@
 package native
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"runtime/debug"
 	"sync"
 	"time"
+
+	"parley/broker"
+	"parley/host"
 )
 
 // worker is a goroutine that calls the handler, so that the host outlives a handler that hangs or calls runtime.Goexit. Workers are reused, because
@@ -84,6 +88,17 @@ func (w *worker) await(a *attempt) error {
 	case err := <-w.results:
 		return err
 	case <-a.ctx.Done():
+	}
+	if errors.Is(context.Cause(a.ctx), broker.ErrJobCancelled) { // its id stays taken until the handler returns or its time is up
+		running, stop := host.WithoutJobCancel(a.ctx)
+		defer stop()
+		deadline, _ := a.ctx.Deadline()
+		select {
+		case err := <-w.results:
+			return err
+		case <-running.Done():
+		case <-time.After(time.Until(deadline)):
+		}
 	}
 	select {
 	case err := <-w.results:

@@ -111,6 +111,9 @@ func (p *Pusher) Run(ctx context.Context, inv *host.Invocation) (res host.Result
 		res.Fault = fmt.Errorf("%w: %w", host.ErrNotStarted, err)
 		return res
 	}
+	// Closing the connection would not stop most destinations, and only the response says that one has finished with a cancelled job.
+	ctx, stop := host.WithoutJobCancel(ctx)
+	defer stop()
 	start := time.Now()
 	session := outbound.NewSession(ctx, p.options.Client, p.rulesFor(inv), inv, p.redact)
 	var resp *host.HTTPResponse

@@ -111,7 +111,7 @@ export class Locks {
     const time = now();
     for (const lock of this.#held) {
       const interval = Math.min(lock.duration / 3, lock.isJob ? jobHeartbeat : Number.POSITIVE_INFINITY);
-      if (time - lock.renewedAt >= interval && lock.interruption?.code !== "JobCancelled") this.#enqueue(lock);
+      if (time - lock.renewedAt >= interval) this.#enqueue(lock);
     }
     this.#watchdog.flush();
     if (this.#held.size > 0) return;
@@ -189,13 +189,15 @@ export class Locks {
       if (error && error.status >= 500) {
         failure = problemError(error);
         lock.inDoubt ||= item.action !== "renew";
-      } else if (error) {
-        this.#rejected(lock, item, problemError(error));
-      } else if (item.action === "renew") {
-        lock.duration = lockDuration(locked_until, answer.time);
+      } else if (item.action === "renew" && (!error || error.code === "JobCancelled")) {
+        // The lock of a cancelled job is renewed too, which keeps its id taken until the handler returns.
+        if (error) lock.interrupt(problemError(error));
+        else lock.duration = lockDuration(locked_until, answer.time);
         lock.renewedAt = sentAt;
         renewed.push(lock);
         this.#renewalAnswered(lock, item);
+      } else if (error) {
+        this.#rejected(lock, item, problemError(error));
       } else {
         this.#drop(lock);
       }
@@ -229,10 +231,8 @@ export class Locks {
   #rejected(lock: Lock, item: wire.SettlementInput, error: ParleyError): void {
     if (item.action === "renew") {
       this.#renewalAnswered(lock, item);
-      if (error.code === "JobCancelled") lock.interrupt(error);
-      else if (lock.settlement)
-        return; // which gets the same error
-      else if (error.code === "MessageLockLost" || item.progress === undefined) this.#lose(lock, error);
+      if (lock.settlement) return; // which gets the same error
+      if (error.code === "MessageLockLost" || item.progress === undefined) this.#lose(lock, error);
       else this.report(error);
     } else if (error.code === "JobCancelled" || (error.code === "MessageLockLost" && (lock.inDoubt || lock.interruption))) {
       this.#drop(lock);

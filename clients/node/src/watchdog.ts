@@ -26,7 +26,7 @@ async function renew(batch) {
   const { items } = await response.json();
   dueAt = 0.5;
   for (const [i, { error }] of items.entries()) {
-    if (!error) lastRenewal[0] = batch[i].renewedAt = sentAt;
+    if (!error || error.code === "JobCancelled") lastRenewal[0] = batch[i].renewedAt = sentAt;
     else if (error.status < 500) locks.delete(batch[i].token);
   }
 }

@@ -70,7 +70,7 @@ def begin(queue: str, message: Message, default_ms: int) -> float:
             raise DeadLetter("Hopeless", "it will never work")
         case "postpone" if int(message.properties.get("parley.postponements", 0)) < 2:
             raise Postpone(seconds, "busy")
-        case "block":
+        case "block" | "ignore":
             time.sleep(seconds)
             return 0
         case "progress":

@@ -12,6 +12,7 @@ import (
 	"sync"
 	"sync/atomic"
 	"syscall"
+	"time"
 
 	"parley/internal/testkit/redistest"
 )
@@ -27,6 +28,29 @@ func longHandlers(shared *session) {
 	s.await(2, "finished")
 	s.awaitEmpty()
 	s.equal("deliveries and errors", []any{len(s.events("started")), s.events("error")}, "[2,[]]")
+}
+
+// cancelledHandler cancels a job whose handler goes on for three lock periods. The job must not end sooner.
+func cancelledHandler(behaviour string) func(*session) {
+	return func(shared *session) {
+		const busy = 9500 * time.Millisecond
+		s := shared.withOwnDriver()
+		s.define("jobs: {}, lock_duration: 3s, max_delivery_count: 1")
+		s.work(1)
+		began := time.Now()
+		s.begin("start_job", withProperties("a", 1, object{"do": behaviour, "ms": busy.Milliseconds()})) // the handler may block its reply
+		s.await(1, "started")
+		var job struct{ Status string }
+		s.api("POST …/jobs/a/cancel", "", &job)
+		redistest.Eventually(s.t, "the job's end", func() bool {
+			s.api("GET …/jobs/a", "", &job)
+			return job.Status != "running"
+		})
+		if took := time.Since(began); job.Status != "cancelled" || took < busy {
+			s.t.Errorf("the job is %s after %v, and its handler runs for %v", job.Status, took, busy)
+		}
+		s.equal("reported errors", s.events("error"), "[]")
+	}
 }
 
 func revokedToken(s *session) {

@@ -34,6 +34,8 @@ var scenarios = []struct {
 	{name: "errors", run: errorCodesArrive},
 	{name: "fields and statuses of a newer build", run: newerHost},
 	{name: "handlers outlive three lock periods", run: longHandlers},
+	{name: "a cancelled handler that ignores it", run: cancelledHandler("ignore")},
+	{name: "a cancelled handler that blocks", run: cancelledHandler("block")},
 	{name: "revoked token", run: revokedToken},
 	{name: "an outage longer than the lock", run: lostLock},
 	{name: "disabled, deleted and recreated", run: operatedQueue},

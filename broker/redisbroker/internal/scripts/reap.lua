@@ -1,7 +1,8 @@
 -- reap: a reader whose lease has ended is dead or fenced. Its announced units are counted: exactly when a slot held one, as
 -- uncertain when a slot held several; everything goes back, at once and at the front. A lease that was granted by a server which has
 -- since been replaced, or started anew, counts nothing: its reader may have done what that server lost. What a host's reader held is told by an event host_lost.
--- lib: names base history entry lock readers stored foreign waits notify park attempt dead giveback dialog transmit tokens fairindex
+-- The attempt of a job that is being cancelled is not counted either, so that the job cannot fail first.
+-- lib: names base history entry lock readers stored foreign waits notify park attempt dead giveback dialog transmit tokens fairindex scheduled reach gate jobcancel
 -- KEYS 1: meta of the queue or sub-queue.
 -- ARGV 1: now in ms, '' for the server's  2: reader  3: flags (d direct writes)  4: 1: peek-lock that expired, not a host's death
 --   5: start and end, in ms relative to now, of an outage that the caller saw, or ''. A lease that ended in it could not be renewed: it is
@@ -28,7 +29,8 @@ local list, per, known, have, held = units(c, name), {}, {}, {}, pending(c, name
 for _, r in ipairs(held) do have[r] = true end
 for _, u in ipairs(list) do
   per[u.slot] = (per[u.slot] or 0) + 1
-  if not innocent then
+  u.cancelled_job = c.jobs and cancelling_job(c, u.g)
+  if not innocent and not u.cancelled_job then
     for _, r in ipairs(u.refs) do known[r] = true end
   end
 end
@@ -57,8 +59,10 @@ local RESUMED = '#reaping\n'
 local resumed = sub(call('HGET', c.P .. 'win', name) or '', 1, #RESUMED) == RESUMED
 local slots, of_slot, later, failed, unsure = {}, {}, {}, 0, 0
 for _, u in ipairs(innocent and {} or list) do
-  if not of_slot[u.slot] then slots[#slots + 1], of_slot[u.slot] = u.slot, {} end
-  table.insert(of_slot[u.slot], u)
+  if not u.cancelled_job then
+    if not of_slot[u.slot] then slots[#slots + 1], of_slot[u.slot] = u.slot, {} end
+    table.insert(of_slot[u.slot], u)
+  end
 end
 for i, slot in ipairs(slots) do
   local postponed = i > 1 and exhausted()
@@ -73,6 +77,12 @@ for i, slot in ipairs(slots) do
     end
   end
   if not postponed then unlock(c, name, of_slot[slot]) end
+end
+for _, u in ipairs(list) do
+  if u.cancelled_job then -- orphans has released its message
+    unlock(c, name, {u})
+    if not exhausted() then resume_cancelling(c, u.cancelled_job.number) end
+  end
 end
 if #held > 0 and ARGV[4] ~= '1' and not resumed and not in_outage then
   local numbers = {}

@@ -286,7 +286,8 @@ func (rc *Receiver) Renew(ctx context.Context, path, token string) (time.Time, e
 	if err != nil {
 		return time.Time{}, err
 	}
-	v, err := rc.conn.Repeat(ctx, "renew", prefix+"meta", rc.conn.Now(), record.TokenReader(token), e.Settings.LockDuration.Milliseconds(), "")
+	v, err := rc.conn.Repeat(ctx, "renew", prefix+"meta", rc.conn.Now(), record.TokenReader(token), e.Settings.LockDuration.Milliseconds(), "",
+		broker.MaxCancelledLock.Milliseconds())
 	if err != nil {
 		return time.Time{}, rc.conn.Fault("renew", err)
 	}

@@ -45,7 +45,6 @@ class Lock:
         self.progress: str | None = None
         self.stored_progress: str | None = None
         self.settlement: _wire.SettlementInput | None = None
-        self.is_cancelled = False
         self.in_doubt = False
         """The answer to a settlement was lost, so MessageLockLost may mean that it worked."""
         self.interrupted = threading.Event()
@@ -128,7 +127,7 @@ class Locks:
             now = time.monotonic()
             for lock in self.held:
                 interval = min(lock.duration / 3, _JOB_HEARTBEAT) if lock.is_job else lock.duration / 3
-                if now - lock.renewed_at >= interval and not lock.is_cancelled:
+                if now - lock.renewed_at >= interval:
                     self._enqueue(lock)
 
     async def send_due(self) -> None:
@@ -180,6 +179,10 @@ class Locks:
             if "error" in settled and settled["error"]["status"] >= 500:
                 failure = problem_error(settled["error"])
                 lock.in_doubt |= item["action"] != "renew"
+            elif "error" in settled and item["action"] == "renew" and settled["error"]["code"] == "JobCancelled":
+                lock.renewed_at = sent_at  # it is renewed too, which keeps the job's id taken until the handler returns
+                self._renewal_answered(lock, item)
+                lock.interrupt()
             elif "error" in settled:
                 self._rejected(lock, item, problem_error(settled["error"]))
             elif item["action"] == "renew":
@@ -215,10 +218,7 @@ class Locks:
         is_cancelled, is_lost = isinstance(error, errors.JobCancelled), isinstance(error, errors.MessageLockLost)
         if item["action"] == "renew":
             self._renewal_answered(lock, item)
-            if is_cancelled:
-                lock.is_cancelled = True
-                lock.interrupt()
-            elif lock.settlement:
+            if lock.settlement:
                 pass  # which gets the same error
             elif is_lost or "progress" not in item:
                 self._lose(lock, error)

@@ -70,6 +70,12 @@ function resume_cancelling(c, number)
   if job then cancel_job(c, job) else call('ZREM', c.P .. 'jobs:cancelling', number) end
 end
 
+-- cancelling_job returns the active job of g, if it has a cancellation that no commit has acted on.
+function cancelling_job(c, g)
+  local job = active_job(c, g)
+  return job and job.cancel and owes_cancel(job) and job
+end
+
 -- end_interrupted ends the jobs for which cancels_attempt said true, once their messages are released.
 function end_interrupted(c)
   for _, job in ipairs(c.jobs.interrupted) do

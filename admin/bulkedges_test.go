@@ -1,6 +1,9 @@
 package admin
 
 import (
+	"context"
+	"errors"
+	"slices"
 	"strings"
 	"testing"
 
@@ -118,5 +121,49 @@ func TestAnActionKeepsNoAddressOfRedis(t *testing.T) {
 	record.addError("a", broker.ErrRights.With("user app at 127.0.0.1:6379 may not run EVALSHA"))
 	if text := strings.Join(record.Errors, "\n"); len(record.Errors) != 2 || strings.Contains(text, "127.0.0.1") {
 		t.Error(text)
+	}
+}
+
+func asTenant(t *testing.T, queue string) context.Context {
+	return WithPrincipal(t.Context(), api.Principal{Name: "owner of " + queue, Role: api.RoleManage, Scopes: []string{queue}})
+}
+
+func TestAScopedTokenCannotTakeEveryBulkSlot(t *testing.T) {
+	t.Parallel()
+	a, _ := twoHosts(t, redistest.Shared(t).URL())
+	start := func(ctx context.Context) error {
+		_, _, err := a.StartBulkAction(ctx, api.BulkRequest{})
+		return err
+	}
+	for range 4 {
+		must(t, start(asTenant(t, "a")))
+	}
+	if err := start(asTenant(t, "a")); !errors.Is(err, broker.ErrQuota) || !strings.Contains(err.Error(), "4 bulk actions") {
+		t.Errorf("the fifth action of a token: %v", err)
+	}
+	must(t, start(asTenant(t, "b")))
+	for range 11 {
+		must(t, start(t.Context()))
+	}
+	if err := start(asTenant(t, "b")); !errors.Is(err, broker.ErrQuota) || !strings.Contains(err.Error(), "16 bulk actions") {
+		t.Errorf("the seventeenth action: %v", err)
+	}
+}
+
+func TestAScopedTokenCannotEvictTheBulkActionsOfOthers(t *testing.T) {
+	t.Parallel()
+	a, _ := twoHosts(t, redistest.Shared(t).URL())
+	finish := func(ctx context.Context) string {
+		_, run, err := a.StartBulkAction(ctx, api.BulkRequest{Purge: true})
+		must(t, err)
+		return run(ctx).ID
+	}
+	oldest := finish(asTenant(t, "b"))
+	for range 55 {
+		finish(asTenant(t, "a"))
+	}
+	all, err := a.BulkActions(t.Context())
+	if must(t, err); len(all) != 50 || !slices.ContainsFunc(all, func(action api.BulkAction) bool { return action.ID == oldest }) {
+		t.Errorf("%d actions are kept, want 50 with that of the other token", len(all))
 	}
 }

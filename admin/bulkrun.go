@@ -2,7 +2,6 @@ package admin
 
 import (
 	"context"
-	"crypto/rand"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -43,7 +42,12 @@ func (r *bulkRun) claim(ctx context.Context, resume bool) (api.BulkAction, func(
 	if err != nil {
 		return api.BulkAction{}, nil, err
 	}
-	if r.runner, r.record.Status, r.record.Updated = rand.Text(), api.BulkRunning, api.Time(now); !resume {
+	scopedToken := ""
+	if p := principal(ctx); !p.Unscoped() {
+		scopedToken = p.Actor()
+	}
+	r.runner = r.broker.BulkState().NewRunner(scopedToken)
+	if r.record.Status, r.record.Updated = api.BulkRunning, api.Time(now); !resume {
 		r.record.Began = r.record.Updated
 	}
 	claimed, err := r.broker.BulkState().Claim(ctx, r.record.ID, r.runner, r.encode(), resume)

@@ -20,6 +20,9 @@ type RuntimeSchedule struct {
 // MaxRuntimeScheduleName is the longest name of a RuntimeSchedule, in characters. It keeps NAME@PLANNED-TIME a valid message id.
 const MaxRuntimeScheduleName = 100
 
+// MaxRuntimeSchedules is the most RuntimeSchedules that send to one queue or topic. It is per queue, because that is what a token's scope covers.
+const MaxRuntimeSchedules = 100_000
+
 // Message returns what each run sends, without its id and the system's properties.
 func (s *RuntimeSchedule) Message() Outgoing {
 	return Outgoing{Type: s.Type, Body: []byte(s.Body), Properties: s.Properties, PropertyTypes: s.PropertyTypes}

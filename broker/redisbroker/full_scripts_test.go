@@ -19,7 +19,7 @@ var needsRoom = regexp.MustCompile(`^> (` + strings.Join([]string{
 	`(activity|adopt|append|arrive|configure|define|job_pin|job_signal|publish|resubmit|schedule|trial) `,
 	`plain `, // readers fall back on turn
 	`token .* send `,
-	`schedule_put .*" "" type `, `schedule_arm \S+ \S+ \d+ set \S+ \S+ \S+ \d`,
+	`schedule_put .*" "" \d+ type `, `schedule_arm \S+ \S+ \d+ set \S+ \S+ \S+ \d`,
 	`due (?s:.*):rsdl\n`,     // a run-time schedule sends its message
 	`job_show .* [1-9]\d*\n`, // a waiter then only polls
 	`apply_effects .*\n\+ effect 1 [^EXZ]`,

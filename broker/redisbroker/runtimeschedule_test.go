@@ -10,6 +10,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/redis/go-redis/v9"
+
 	"parley/broker"
 )
 
@@ -344,4 +346,24 @@ func TestABurstOfSchedulesDelaysNothingElse(t *testing.T) {
 	if ready := x.server().HGet(t.Context(), x.b.conn.Keys().Prefix("q")+"meta", "ready").Val(); ready != strconv.Itoa(n) {
 		t.Errorf("maintenance sent %s of %d runs", ready, n)
 	}
+}
+
+func TestAQueueHasAQuotaOfRuntimeSchedules(t *testing.T) {
+	t.Parallel()
+	x := newRig(t, nil)
+	index, others := x.b.conn.Keys().Key("schedules:by_queue"), make([]redis.Z, 99_999)
+	for i := range others {
+		others[i].Member = fmt.Sprint("q\nother-", i)
+	}
+	x.ok(x.b.conn.Redis().ZAdd(t.Context(), index, others...).Err())
+	x.setSchedule(everyMinute("last", "q"))
+	x.setSchedule(everyMinute("elsewhere", "out"))
+	for _, name := range []string{"new", "elsewhere"} {
+		_, err := x.b.SetSchedule(t.Context(), everyMinute(name, "q"), nil)
+		x.wantError(err, broker.ErrQuota, `queue "q" has 100000 schedules`)
+	}
+	x.setSchedule(broker.RuntimeSchedule{Name: "last", Cron: "@every 2m", Queue: "q"})
+	x.ok(x.b.DeleteSchedule(t.Context(), "last", nil))
+	x.setSchedule(everyMinute("new", "q"))
+	x.ok(x.b.conn.Redis().ZRemRangeByLex(t.Context(), index, "[q\nother-", "(q\nother.").Err())
 }

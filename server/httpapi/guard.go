@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"net/http"
 	"strings"
+	"sync"
 	"sync/atomic"
 
 	"parley/admin"
@@ -15,17 +16,36 @@ import (
 type gauge struct {
 	used  atomic.Int64
 	limit int64
+
+	whole  *gauge   // of a share: what it is a part of
+	shares sync.Map // of a whole: by the name of a scoped token
+}
+
+// shareOf returns the gauge that limits p. A scoped token leaves a quarter to the others.
+func (g *gauge) shareOf(p api.Principal) *gauge {
+	if p.Unscoped() {
+		return g
+	}
+	share, found := g.shares.Load(p.Name)
+	if !found {
+		share, _ = g.shares.LoadOrStore(p.Name, &gauge{limit: g.limit - g.limit/4, whole: g})
+	}
+	return share.(*gauge)
 }
 
 func (g *gauge) take(n int64) bool {
-	if g.used.Add(n) > g.limit {
-		g.release(n)
+	if g.used.Add(n) > g.limit || g.whole != nil && !g.whole.take(n) {
+		g.used.Add(-n)
 		return false
 	}
 	return true
 }
 
-func (g *gauge) release(n int64) { g.used.Add(-n) }
+func (g *gauge) release(n int64) {
+	if g.used.Add(-n); g.whole != nil {
+		g.whole.release(n)
+	}
+}
 
 // serve takes a request through measuring, authorization and the limits, and then passes it to next.
 func (h *Handler) serve(rt *route, w http.ResponseWriter, r *http.Request, next func(*call)) {
@@ -60,7 +80,11 @@ func (c *call) guard(next func(*call)) error {
 	if c.route.waits {
 		slots = &c.h.streams
 	}
+	slots, memory = slots.shareOf(c.principal), memory.shareOf(c.principal)
 	if !slots.take(1) {
+		if slots.whole != nil {
+			return overloaded(fmt.Sprintf("this host serves at most %d such requests, and %d of one scoped token", slots.whole.limit, slots.limit))
+		}
 		return overloaded(fmt.Sprintf("this host is serving %d such requests, which is its limit", slots.limit))
 	}
 	defer slots.release(1)

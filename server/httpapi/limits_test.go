@@ -90,6 +90,23 @@ func TestConcurrencyLimitsAreSeparate(t *testing.T) {
 	x.want(201, sendToShop, "")
 }
 
+func TestAScopedTokenLeavesAQuarterOfEachLimit(t *testing.T) {
+	t.Parallel()
+	x := newRig(t, httpapi.Options{}).otherHost(httpapi.Options{Limits: httpapi.Limits{MaxRequests: 4, MaxStreams: 4}})
+	greedy, other := x.as(x.newToken("greedy", api.RoleManage, "shop")), x.as(x.newToken("other", api.RoleManage, "shop"))
+	for _, line := range []string{sendToShop, "POST /v1/queues/shop/receive"} {
+		var slow net.Conn
+		for range 3 {
+			slow = greedy.beginSlowly(line)
+		}
+		greedy.rejects(503, "Overloaded", "token", line, "")
+		other.beginSlowly(line)
+		x.rejects(503, "Overloaded", "4 such requests", line, "")
+		must(t, slow.Close())
+		redistest.Eventually(t, "the token has room again", func() bool { return greedy.do(line, "").StatusCode < 300 })
+	}
+}
+
 func TestShutdownDrainsRequests(t *testing.T) {
 	t.Parallel()
 	x := newRig(t, httpapi.Options{})

@@ -4,6 +4,7 @@ package bulkstate
 
 import (
 	"context"
+	"crypto/rand"
 	"strings"
 	"time"
 
@@ -15,6 +16,7 @@ import (
 // Limits of a namespace's bulk actions.
 const (
 	maxRunning = 16
+	maxOfToken = 4 // running ones of one scoped token
 	maxKept    = 50
 	keptFor    = 7 * 24 * time.Hour
 	lease      = 15 * time.Second // without a save for this long, the runner counts as dead
@@ -43,15 +45,24 @@ type Record struct {
 	Data   string
 }
 
+// NewRunner returns a unique name for one run of an action. scopedToken is whose share it counts towards, or "" for a caller without a scope.
+func (Store) NewRunner(scopedToken string) string {
+	return rand.Text() + "@" + record.Escape(scopedToken)
+}
+
 // Claim makes runner the owner of a new action, or with resume of one that has stopped. It reports false if another runner has it.
+// The runner comes from NewRunner.
 func (s Store) Claim(ctx context.Context, id, runner, data string, resume bool) (bool, error) {
 	verb := "start"
 	if resume {
 		verb = "resume"
 	}
 	status, err := s.change(ctx, verb, id, runner, running, data)
-	if status == "FULL" {
+	switch status {
+	case "FULL":
 		err = broker.ErrQuota.With("%d bulk actions are already running: wait for one, or cancel it", maxRunning)
+	case "TOKEN_FULL":
+		err = broker.ErrQuota.With("this token is already running %d bulk actions, the limit for a scoped token: wait for one, or cancel it", maxOfToken)
 	}
 	return status == running || status == cancelling, err
 }
@@ -70,7 +81,7 @@ func (s Store) Cancel(ctx context.Context, id string) error {
 
 func (s Store) change(ctx context.Context, verb, id, runner, status, data string) (string, error) {
 	reply, err := s.conn.RepeatStrings(ctx, "bulk_action", s.conn.Keys().Key("version"),
-		s.conn.Now(), verb, id, runner, status, data, lease.Milliseconds(), maxRunning, maxKept, keptFor.Milliseconds())
+		s.conn.Now(), verb, id, runner, status, data, lease.Milliseconds(), maxRunning, maxKept, keptFor.Milliseconds(), maxOfToken)
 	if err != nil {
 		return "", err
 	}

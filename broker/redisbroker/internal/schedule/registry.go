@@ -145,11 +145,14 @@ func (r *Registry) change(ctx context.Context, name string, guard Guard, next fu
 		if !e.exists() || e.paused && !old.paused {
 			needsNoRoom = "f"
 		}
-		args := append([]any{r.conn.Now(), known.Version, name, old.identity(), e.encode(), needsNoRoom}, event...)
+		args := append([]any{r.conn.Now(), known.Version, name, old.identity(), e.encode(), needsNoRoom, broker.MaxRuntimeSchedules}, event...)
 		args = append(args, "queue", "", "kind", string(broker.KindSchedule), "name", record.Escape(name), "client", record.Escape(r.conn.Actor(ctx)))
 		answer, err := r.conn.Repeat(ctx, "schedule_put", r.key("version"), args...)
 		if err != nil {
 			return r.conn.Fault("change schedule "+name, err)
+		}
+		if answer == "FULL" {
+			return broker.ErrQuota.With("queue %q has %d schedules that were set at run time, which is its limit: delete some, or use another queue", e.queue, broker.MaxRuntimeSchedules)
 		}
 		if answer != "DONE" {
 			continue

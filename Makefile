@@ -72,9 +72,9 @@ test: tools ## tier 1: the product's packages and the conformance suite on a rea
 check: ## tier 2: make test and everything else that a change must pass
 	@.ci/run
 
-LONG := test-install test-clients test-oci test-vendors test-jaeger test-stack random formats failovers chaos
+LONG := test-install test-clients test-oci test-vendors test-jaeger test-stack random formats failovers chaos swarm
 
-test-long: ## tier 3: packages, OCI tools, Jaeger, the Helm chart and Compose file, and the random and chaos tests at full length; run as root
+test-long: ## tier 3: packages, OCI tools, Jaeger, the Helm chart and Compose file, and the random, chaos and swarm tests at full length; run as root
 	$(MAKE) -k $(LONG)
 
 SLOW       ?= slow
@@ -180,14 +180,14 @@ fuzz: tools ## each fuzz target for FUZZTIME
 
 CHAOS ?=
 
-chaos: tools ## load under 40 kinds of faults, 40 s each, with a checker; CHAOS passes flags, such as CHAOS="-for 5s -only killed"
+chaos: tools ## load under 35 kinds of faults, 40 s each, with a checker; CHAOS passes flags, such as CHAOS="-for 5s -only killed"
 	@.ci/tools postgresql pgbouncer
 	go run ./internal/testkit/chaos $(CHAOS)
 
-SWARM ?=
+SWARM ?= -seeds 1-200
 
-swarm: tools ## random settings, programs and faults from seeds, with a checker; SWARM passes flags, such as SWARM="-seeds 1-200"
-	@.ci/tools postgresql redis8 valkey
+swarm: tools ## random settings, programs and faults from seeds, with a checker; SWARM passes flags, such as SWARM="-seeds 7 -plan"
+	@.ci/tools git postgresql redis8 valkey
 	go run ./internal/testkit/chaos/swarm $(SWARM)
 
 bench: tools ## the table of speeds against peers; BENCH passes flags, such as BENCH="-o json"

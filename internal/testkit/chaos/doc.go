@@ -12,7 +12,5 @@
 // doubled, out of order, or left behind a minute after the last fault, when a queue goes OFF, when a message is dead-lettered, when
 // audit finds a difference, or when it injected no fault. The exit code is 1 then.
 //
-// The job scenarios have clients that start, repeat, debounce, cancel, retry and await jobs. The plugin worker commits one unique text as its
-// result, as a message and as a row. They fail unless each job ends in one final state that its waiters saw and its effects agree with, and no
-// key is left after the retention. They also fail if no cancel met a running job.
+// Jobs, workflows and combinations of settings are left to the command swarm, in the folder of that name.
 package main

@@ -23,7 +23,6 @@ func TestAScenarioMustInjectAFault(t *testing.T) {
 		{scenario{name: "never happens", every: time.Second, fault: func(*world, int) error { return errNoFault }}, 0, true},
 		{scenario{name: "only a load"}, 0, false},
 		{scenario{name: "transfers without a fault", transfers: true}, 0, true},
-		{scenario{name: "jobs without a fault", jobs: &jobScenario{}}, 0, true},
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			w, v := &world{t: &rig.TB{Ctx: t.Context()}}, &verdict{}

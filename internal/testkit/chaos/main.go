@@ -36,7 +36,7 @@ func run(ctx context.Context, args []string, out, errs io.Writer) int {
 	length := flags.Duration("for", 40*time.Second, "how long each scenario has load and faults")
 	only := flags.String("only", "", "run the scenarios whose names hold one of these, separated by commas")
 	upgraded := flags.Bool("upgraded", false, "raise each namespace to the latest storage format")
-	plain := flags.Bool("plain", false, "send only plain messages, which take the fast path; leaves out the scenarios with a load of their own")
+	plain := flags.Bool("plain", false, "send only plain messages, which take the fast path; leaves out the PostgreSQL scenarios")
 	list := flags.Bool("list", false, "print the names of the scenarios")
 	if err := flags.Parse(args); err != nil {
 		return 2
@@ -52,7 +52,7 @@ func run(ctx context.Context, args []string, out, errs io.Writer) int {
 		if s.upgraded = *upgraded; *plain {
 			s.shape = s.shape.onlyPlain()
 		}
-		if wanted(s.name, *only) && !(*plain && s.hasOwnLoad()) {
+		if wanted(s.name, *only) && !(*plain && s.transfers) {
 			chosen = append(chosen, s)
 		}
 	}
@@ -93,7 +93,6 @@ func wanted(name, parts string) bool {
 // prepare builds the command and the plugin. The working folder is one of the module's.
 func prepare(ctx context.Context, dir string) (tools, error) {
 	with := tools{plugin: filepath.Join(dir, "ledger.wasm"), bank: filepath.Join(dir, "bank.wasm"), cache: filepath.Join(dir, "cache")}
-	with.worker, with.orders = filepath.Join(dir, "worker.wasm"), filepath.Join(dir, "orders.wasm")
 	if err := os.Mkdir(with.cache, 0o700); err != nil {
 		return with, err
 	}
@@ -106,8 +105,7 @@ func prepare(ctx context.Context, dir string) (tools, error) {
 		return with, err
 	}
 	plugins := filepath.Join(at, "internal", "testkit", "chaos", "testdata")
-	return with, errors.Join(build.Build(ctx, filepath.Join(plugins, "ledger"), with.plugin), build.Build(ctx, filepath.Join(plugins, "bank"), with.bank),
-		build.Build(ctx, filepath.Join(plugins, "worker"), with.worker), build.Build(ctx, filepath.Join(plugins, "orders"), with.orders))
+	return with, errors.Join(build.Build(ctx, filepath.Join(plugins, "ledger"), with.plugin), build.Build(ctx, filepath.Join(plugins, "bank"), with.bank))
 }
 
 // table runs scenarios one after the other and prints a row of each as soon as it is known.
@@ -131,7 +129,7 @@ func table(ctx context.Context, list []scenario, with tools, length time.Duratio
 
 // requireFault fails a scenario that ended without injecting its fault, because it has proved nothing.
 func (s *scenario) requireFault(v *verdict) {
-	if v.faults == 0 && (s.fault != nil || s.hasOwnLoad()) {
+	if v.faults == 0 && (s.fault != nil || s.transfers) {
 		v.note("no fault was injected")
 	}
 }
@@ -169,14 +167,8 @@ func play(ctx context.Context, s *scenario, with tools, length time.Duration) *v
 
 func playOn(t *rig.TB, s *scenario, with tools, length time.Duration, v *verdict) {
 	ctx := t.Ctx
-	if s.hasOwnLoad() {
-		playOwn := playTransfers
-		if s.jobs != nil {
-			playOwn = playJobs
-		} else if s.workflows {
-			playOwn = playWorkflows
-		}
-		if err := playOwn(t, s, with, length, v); err != nil {
+	if s.transfers {
+		if err := playTransfers(t, s, with, length, v); err != nil {
 			v.note("%v", err)
 		}
 		return

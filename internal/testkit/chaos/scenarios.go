@@ -30,9 +30,6 @@ type scenario struct {
 	noInbox    bool
 	pooled     bool                // through PgBouncer
 	bankFaults []func(*bank) error // nil: crashFaults
-
-	jobs      *jobScenario // it has the load of playJobs, and bankFaults
-	workflows bool         // it has the load of playWorkflows, and bankFaults
 }
 
 var always = []redistest.Option{redistest.Persistent()}
@@ -42,11 +39,8 @@ var everysec = []redistest.Option{redistest.Config("appendonly yes"), redistest.
 
 // scenarios returns all of them, kind by kind.
 func scenarios() []scenario {
-	return slices.Concat(hostFaults(), serverFaults(), refusals(), networkFaults(), unusualLoads(), clusterFaults(), topologyFaults(), transferScenarios(), jobScenarios(), workflowScenarios())
+	return slices.Concat(hostFaults(), serverFaults(), refusals(), networkFaults(), unusualLoads(), clusterFaults(), topologyFaults(), transferScenarios())
 }
-
-// hasOwnLoad reports whether s does without the numbered conversations.
-func (s *scenario) hasOwnLoad() bool { return s.transfers || s.jobs != nil || s.workflows }
 
 // errNoFault is returned by a fault that did not happen this time. It is not counted.
 var errNoFault = errors.New("no fault")

@@ -16,7 +16,6 @@ import (
 // transferScenarios move money in PostgreSQL. Transfers enter through the outbox, half of them in sessions, and meet each of their faults.
 func transferScenarios() []scenario {
 	return []scenario{
-		{name: "PostgreSQL transfers, one server", transfers: true},
 		{name: "PostgreSQL transfers, Cluster", transfers: true, cluster: true},
 		{name: "PostgreSQL transfers, PgBouncer, Redis out of memory", transfers: true, pooled: true, bankFaults: []func(*bank) error{cutCommits, crashPostgres, fillRedis}},
 		{name: "PostgreSQL transfers, lost commits, new column type", transfers: true, bankFaults: []func(*bank) error{promoteStandby, crashWithAsyncCommit, widenBalances}},
@@ -51,7 +50,7 @@ queues: [{name: in, max_delivery_count: 1000, retry: {initial: 100ms, max: 1s}},
 plugins: [{name: bank, source: %s, queue: in, max_queue_readers: 8, top: 3, capabilities: ["database:bank"], limits: {time: 2s}}]
 `
 
-// bank is the world of a transfer or job scenario. server is the Redis that has the queue "in".
+// bank is the world of a transfer scenario. server is the Redis that has the queue "in".
 type bank struct {
 	*world
 	postgres *pgtest.Server
@@ -61,8 +60,6 @@ type bank struct {
 	perRound, requested int
 	scale               int // of the amounts
 	lostCommits         bool
-
-	module []byte // the latest version of the plugin orders
 }
 
 func newBank(t *rig.TB, s *scenario, with tools) (*bank, error) {

@@ -49,8 +49,6 @@ type tools struct {
 	command string // the released command
 	plugin  string // ledger, compiled
 	bank    string // the plugin of that name, compiled
-	worker  string // the plugin of that name, compiled
-	orders  string // the plugin of that name, compiled
 	cache   string // of compiled plugins
 }
 

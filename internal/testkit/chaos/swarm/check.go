@@ -98,7 +98,7 @@ func (c *checker) checkClient(client *client) {
 			ordered = append(ordered, ends[0])
 		}
 	}
-	if client.style == session || client.style == dialog || client.style == debounced {
+	if client.style == session || client.style == dialog || client.sharesID() {
 		c.checkOrder(client, ordered)
 	}
 }

@@ -11,8 +11,8 @@ import (
 
 // jobOf returns the id of the task's job. That of a child is known only from its marks.
 func (c *checker) jobOf(t task, mark *program.Mark) string {
-	isDebounced := func(other *client) bool { return other.style == debounced && other.name == mark.Job }
-	if t.jobID != "" || slices.ContainsFunc(c.clients, isDebounced) {
+	isShared := func(other *client) bool { return other.sharesID() && other.name == mark.Job }
+	if t.jobID != "" || slices.ContainsFunc(c.clients, isShared) {
 		return t.jobID
 	}
 	return mark.Job

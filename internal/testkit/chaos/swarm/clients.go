@@ -12,10 +12,12 @@ import (
 	"parley/internal/testkit/chaos/swarm/program"
 )
 
+var errDuplicate = errors.New("dropped as a duplicate")
+
 // Errors after which nothing has happened. The first kind may pass.
 var (
 	passingRejections = []error{broker.ErrQueueDisabled, broker.ErrQuota, broker.ErrUnknownEntity, broker.ErrUnknownJob}
-	finalRejections   = []error{broker.ErrMessageSize, broker.ErrJobStatus, broker.ErrInUse, broker.ErrJobCancelled}
+	finalRejections   = []error{broker.ErrMessageSize, broker.ErrJobStatus, broker.ErrInUse, broker.ErrJobCancelled, errDuplicate}
 )
 
 func isAny(err error, targets []error) bool {
@@ -80,6 +82,9 @@ func (w *world) runClient(b *redisbroker.Broker, c *client) {
 	}
 	for i := 0; !c.batch && i < len(c.messages) && w.sleep(millis(c.messages[i].pause)); i++ {
 		w.send(b, c, c.messages[i])
+		if c.sharesID() && slices.ContainsFunc(w.find(sendMessage, c.messages[i].ID), func(e event) bool { return e.answer == unknown }) {
+			break // the library would take the next send of that id for a repeat
+		}
 	}
 	if sent, _ := w.sent(c, c.messages[0].ID); c.style != job || sent == never {
 		return
@@ -114,7 +119,7 @@ func (c *client) outgoing(m message) broker.Outgoing {
 	switch c.style {
 	case session:
 		out.SessionID = c.name
-	case job:
+	case job, reusedID:
 		out.MessageID = c.name
 	case debounced:
 		out.MessageID, out.Debounce = c.name, millis(debounceMillis)
@@ -144,7 +149,10 @@ func (w *world) send(b *redisbroker.Broker, c *client, messages ...message) {
 		case scheduled:
 			_, err = b.SetSchedule(w.ctx, broker.RuntimeSchedule{Name: c.name, Cron: "* * * * * *", Queue: c.queue.name, Body: string(out[0].Body)}, nil)
 		default:
-			_, err = b.SendWith(w.ctx, c.target(), options, out...)
+			var result broker.SendResult
+			if result, err = b.SendWith(w.ctx, c.target(), options, out...); err == nil && c.style == reusedID && result.Receipts[0].Duplicate {
+				err = errDuplicate
+			}
 		}
 		return err
 	}

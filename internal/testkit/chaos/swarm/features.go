@@ -38,6 +38,7 @@ var features = []feature{
 	{name: "dialogs", percent: 20},
 	{name: "jobs", percent: 40},
 	{name: "debounce", percent: 35, needs: needs("jobs")},
+	{name: "reuse-ids", percent: 30, needs: needs("jobs")},
 	{name: "workflows", percent: 60},
 	{name: "delays", percent: 25},
 	{name: "schedule", percent: 12},

@@ -18,6 +18,7 @@ const (
 	dialog     style = "dialog"
 	job        style = "job"
 	debounced  style = "debounce"
+	reusedID   style = "reused id" // starts jobs with one id
 	scheduled  style = "schedule"
 )
 
@@ -51,6 +52,9 @@ type request struct {
 	value string // and its key
 }
 
+// sharesID reports whether the client's messages are jobs with one id.
+func (c *client) sharesID() bool { return c.style == debounced || c.style == reusedID }
+
 func (c *client) String() string {
 	text := fmt.Sprintf("client at %d ms: %s %q to %q, batch %t, inlet %t, outbox %t, requests %+v", c.at, c.style, c.name, c.queue.name, c.batch, c.viaInlet, c.outbox, c.requests)
 	for _, m := range c.messages {
@@ -76,6 +80,7 @@ func (p *plan) drawClients(d dice) {
 		case q.is(jobQueue):
 			add("jobs", job, q, 6, 14)
 			add("debounce", debounced, q, 1, 3)
+			add("reuse-ids", reusedID, q, 1, 3)
 		default:
 			add("plain", plainSends, q, 2, 4)
 			if add("sessions", session, q, 2, 5); q.service != "" {
@@ -96,6 +101,8 @@ func (p *plan) drawClient(d dice, s style, q *entity) *client {
 		count = 1
 	case debounced:
 		count, spread, q.debounces = d.between(2, 5), 2*debounceMillis, true
+	case reusedID:
+		spread = 150
 	case scheduled:
 		count, c.name, c.at = 1, p.drawName(d, "-"), c.at/4
 	}

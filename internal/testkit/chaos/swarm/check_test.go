@@ -1,0 +1,132 @@
+package main
+
+import (
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"parley/broker"
+	"parley/internal/testkit/chaos/swarm/program"
+)
+
+// example is a correct run. The workflow "order" charges, hears a signal, awaits the child "parcel" and closes. The messages "m1" and "m2" are a session.
+type example struct {
+	plan    *plan
+	history history
+	evidence
+}
+
+func second(n int) time.Time { return time.Unix(int64(1000+n), 0) }
+
+func newExample() *example {
+	flows, messages := &entity{name: "flows", kind: workflowQueue}, &entity{name: "messages", kind: messageQueue}
+	action := &program.Action{Sends: []string{"sink"}, SQL: true}
+	step, undo := program.Call{Kind: program.Step, Action: action}, program.Call{Kind: program.Undo, Action: action}
+	parcel := &program.Program{ID: "parcel", Calls: []program.Call{step, step}}
+	order := &program.Program{ID: "order", Calls: []program.Call{
+		undo,
+		step,
+		{Kind: program.Signal, Name: "paid", Millis: 5000, Catch: true},
+		{Kind: program.Child, Child: &program.Start{Queue: "flows", Program: parcel}},
+		{Kind: program.Join, Of: 3},
+		step,
+	}}
+	e := &example{evidence: evidence{marks: map[string][]program.Mark{}}, plan: &plan{
+		entities: []*entity{flows, messages},
+		arrivals: map[string][]string{"sink": {"sink"}},
+		clients: []*client{
+			{style: job, queue: flows, name: "o", messages: []message{{Program: order}}, requests: []request{{verb: signalJob, name: "paid", value: "s1"}}},
+			{style: session, queue: messages, name: "s", messages: []message{{Program: &program.Program{ID: "m1", Action: action}}, {Program: &program.Program{ID: "m2", Action: action}}}},
+		},
+	}}
+	e.event(sendMessage, "order", 0)
+	e.event(signalJob, "s1", 2)
+	e.event(sendMessage, "m1", 10)
+	e.event(sendMessage, "m2", 11)
+	e.commit(1, program.Mark{Program: "order", Job: "o", Call: 1, Attempt: "charge", Outcomes: []program.Outcome{{}}})
+	e.commit(3, program.Mark{Program: "parcel", Job: "c", Attempt: "pack"})
+	shipped := e.commit(4, program.Mark{Program: "parcel", Job: "c", Call: 1, Attempt: "ship", Outcomes: []program.Outcome{{Value: "pack"}}})
+	closed := e.commit(5, program.Mark{Program: "order", Job: "o", Call: 5, Attempt: "close", Outcomes: []program.Outcome{{}, {Value: "charge"}, {Value: "s1"}, {}, {Value: "ship"}}})
+	e.commit(12, program.Mark{Program: "m1", Attempt: "first", Session: "s", Count: 1})
+	e.commit(13, program.Mark{Program: "m2", Attempt: "second", Session: "s", Count: 2})
+	e.jobs = map[string][]broker.Job{"flows": {{ID: "o", Status: broker.JobCompleted, Result: closed}, {ID: "c", Status: broker.JobCompleted, Result: shipped}}}
+	return e
+}
+
+func (e *example) event(v verb, subject string, at int) {
+	e.history.events = append(e.history.events, event{verb: v, subject: subject, answer: accepted, begin: second(at), end: second(at).Add(time.Second / 2)})
+}
+
+func (e *example) commit(at int, mark program.Mark) []byte {
+	mark.At = second(at).UnixMicro()
+	e.marks["sink"], e.marks[sqlTable] = append(e.marks["sink"], mark), append(e.marks[sqlTable], mark)
+	return program.Encode(mark)
+}
+
+func (e *example) change(attempt string, edit func(*program.Mark)) {
+	for _, marks := range e.marks {
+		edit(&marks[slices.IndexFunc(marks, func(m program.Mark) bool { return m.Attempt == attempt })])
+	}
+}
+
+func (e *example) remove(attempt string, places ...string) {
+	for _, place := range places {
+		e.marks[place] = slices.DeleteFunc(e.marks[place], func(m program.Mark) bool { return m.Attempt == attempt })
+	}
+}
+
+// cancel ends the order before it closes, and has it undo at that second. 0: never.
+func (e *example) cancel(undoAt int) {
+	e.event(cancelJob, "order", 2)
+	e.remove("close", "sink", sqlTable)
+	if e.jobs["flows"][0] = (broker.Job{ID: "o", Status: broker.JobCancelled}); undoAt > 0 {
+		e.commit(undoAt, program.Mark{Program: "order", Job: "o", Attempt: "refund"})
+	}
+}
+
+func TestChecker(t *testing.T) {
+	t.Parallel()
+	lose := func(e *example) { e.remove("second", "sink", sqlTable) }
+	timeOut := func(e *example, at int) {
+		e.change("close", func(m *program.Mark) { m.Outcomes[2] = program.Outcome{Failed: true, Deadline: second(at).UnixMilli()} })
+	}
+	for _, tc := range []struct {
+		name string
+		edit func(*example)
+		want string // "": no problem
+	}{
+		{"correct", func(*example) {}, ""},
+		{"lost message", lose, "m2 was accepted"},
+		{"lost with Redis's writes", func(e *example) { lose(e); e.event(lostWrites, "Redis", 11) }, ""},
+		{"lost, but sent before those writes", func(e *example) { lose(e); e.event(lostWrites, "Redis", 12) }, "m2 was accepted"},
+		{"lost, but sent after them", func(e *example) { lose(e); e.event(lostWrites, "Redis", 10) }, "m2 was accepted"},
+		{"purged", func(e *example) { lose(e); e.event(purgeQueue, "messages", 12) }, ""},
+		{"lost after a purge", func(e *example) { lose(e); e.event(purgeQueue, "messages", 9) }, "m2 was accepted"},
+		{"lost effect", func(e *example) { e.remove("charge", "sink") }, "lacks 1 effects"},
+		{"doubled effect", func(e *example) { e.marks["sink"] = append(e.marks["sink"], e.marks["sink"][0]) }, "too many"},
+		{"second commit", func(e *example) { e.commit(9, program.Mark{Program: "parcel", Attempt: "again"}) }, "committed twice"},
+		{"effect of a failure", func(e *example) { e.change("first", func(m *program.Mark) { m.Doomed = true }) }, "failed, but has an effect"},
+		{"rejected, but run", func(e *example) { e.history.events[2].answer = rejected }, "m1 was never started"},
+		{"overtaken", func(e *example) { e.change("first", func(m *program.Mark) { m.At = second(14).UnixMicro() }) }, "m2 overtook m1"},
+		{"stale state", func(e *example) { e.change("second", func(m *program.Mark) { m.Count = 1 }) }, "saw the same state"},
+		{"half-run child", func(e *example) { e.remove("ship", "sink", sqlTable) }, "parcel is completed with the result"},
+		{"lost result", func(e *example) { e.jobs["flows"][0].Result = nil }, "order is completed with the result"},
+		{"lost record", func(e *example) { e.jobs["flows"] = e.jobs["flows"][1:] }, "order has 0 records"},
+		{"wrong result of a child", func(e *example) { e.change("close", func(m *program.Mark) { m.Outcomes[4].Value = "" }) }, "went on with the result"},
+		{"signal after the timeout", func(e *example) { timeOut(e, 1) }, ""},
+		{"lost signal", func(e *example) { timeOut(e, 4) }, `the signal "s1" was accepted`},
+		{"undone", func(e *example) { e.cancel(6) }, ""},
+		{"not undone", func(e *example) { e.cancel(0) }, "undo step 0 never ran"},
+		{"child outlives the undo", func(e *example) { e.cancel(3) }, "after its parent began to undo"},
+		{"cancelled by nobody", func(e *example) { e.cancel(6); e.history.events = e.history.events[:4] }, "nobody cancelled it"},
+		{"step after a cancel", func(e *example) { e.event(cancelJob, "order", 3) }, "but then committed"},
+	} {
+		e := newExample()
+		tc.edit(e)
+		got := strings.Join(check(e.plan, &e.history, &e.evidence), "\n")
+		if !strings.Contains(got, tc.want) || tc.want == "" && got != "" {
+			t.Errorf("%s: got %q, want %q", tc.name, got, tc.want)
+		}
+	}
+}

@@ -105,6 +105,9 @@ func (a *auditor) queue(ctx context.Context, queue string, repair bool) error {
 			return err
 		}
 	}
+	if err := a.eachPage(ctx, "expelled_audit", queue, repair); err != nil {
+		return err
+	}
 	return a.jobs(ctx, queue, repair)
 }
 

@@ -49,7 +49,8 @@ func (b *Broker) ReportDatabase(ctx context.Context, r broker.DatabaseReport) er
 	return b.hosts.ReportDatabase(ctx, r)
 }
 
-// NamespaceIdentity returns a random name that tells this namespace from one of the same name on another server. A flush changes it.
+// NamespaceIdentity returns a random name that tells this namespace from one of the same name on another server. A flush changes it, and
+// so does another server process: a restart, a failover or a copy.
 func (b *Broker) NamespaceIdentity(ctx context.Context) (string, error) {
 	return b.hosts.NamespaceIdentity(ctx)
 }

@@ -181,6 +181,8 @@ func (p *play) keys() map[string][]string {
 			out[key] = []string{}
 		case strings.HasPrefix(line, "    consumer "):
 			// Whether a name that holds nothing is still listed differs between the servers. What it holds is pending.
+		case strings.HasPrefix(line, "  @server = "):
+			// It is random, and the embedded server has none.
 		case strings.HasPrefix(line, "    pending "):
 			line, _, _ = strings.Cut(strings.TrimSpace(line), " delivered ") // Redis's own count is used for nothing
 			out[key] = append(out[key], line)

@@ -22,7 +22,7 @@ const (
 // errOtherRedis is a broker.ErrDatabaseSchema, but without its text, because the schema is fine.
 var errOtherRedis = func() *broker.Error {
 	e := *broker.ErrDatabaseSchema
-	e.Text = "the database belongs to another Redis with the same namespace name: check the Redis and database URLs. " +
+	e.Text = "the database belongs to another Redis with the same namespace name, of which this one may be a copy: check the Redis and database URLs. " +
 		"If this Redis replaces that one, or was flushed, it takes over " + ownerLease.String() + " after the old hosts have stopped"
 	return &e
 }()
@@ -64,6 +64,9 @@ func (d *Database) attach(ctx context.Context) (silentSince time.Time, err error
 	if since != nil {
 		d.owner.trustedUntil.Store(nil)
 		return *since, errOtherRedis
+	}
+	if previous != nil && *previous != identity { // the server has changed, and may have lost writes
+		d.hurrySweep()
 	}
 	d.owner.accepted.Store(&identity)
 	d.owner.trustedUntil.Store(&until)

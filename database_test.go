@@ -30,19 +30,23 @@ type shop struct {
 	pg pgtest.Database
 }
 
+func fileWith(t *testing.T, line string) string {
+	file := filepath.Join(t.TempDir(), "line")
+	check(os.WriteFile(file, []byte(line+"\n"), 0o600))
+	return file
+}
+
 func startShop(t *testing.T, pg pgtest.Database, url, plugins string, register func(*parley.Server)) shop {
 	t.Helper()
 	c := must(parley.Open(t.Context(), parley.Options{URL: redistest.Start(t).URL()}))
 	testformat.Set(t, c.Broker())
 	t.Cleanup(func() { _ = c.Close() })
 	must(postgres.Migrate(t.Context(), pg.OwnerURL, c.Namespace(), pg.Name, false))
-	urlFile := filepath.Join(t.TempDir(), "url")
-	check(os.WriteFile(urlFile, []byte(url+"\n"), 0o600))
 	s := parley.NewServer(c, parley.ServerOptions{Logger: quiet, Config: fmt.Sprintf(`
 host: {cache: %q}
 databases: [{name: shop, url: "file:%s", outbox: on}]
 queues: [{name: in, max_delivery_count: 1}, {name: out}]
-plugins: [%s]`, compiled.Dir(), urlFile, plugins)})
+plugins: [%s]`, compiled.Dir(), fileWith(t, url), plugins)})
 	register(s)
 	check(s.Start(t.Context()))
 	t.Cleanup(func() { check(s.Shutdown(context.Background())) })

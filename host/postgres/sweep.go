@@ -16,6 +16,8 @@ const (
 	sweepPage = 2000
 	// sweepDelay lets the host give back the unit that asked for a sweep: a locked group gets no receipts. It also spaces such sweeps.
 	sweepDelay = 200 * time.Millisecond
+	// firstLockPause is doubled up to sweepDelay while a sweep waits for a job's lock.
+	firstLockPause = 2 * time.Millisecond
 )
 
 // sweeper applies the receipts that Redis lacks, and deletes those that it has had for a horizon. Each sweep reads all receipts,
@@ -25,6 +27,8 @@ type sweeper struct {
 	name  string
 	leads bool
 	began time.Time // of the current sweep
+	// keepsOrder is false once the current sweep has waited for a receipt in vain.
+	keepsOrder bool
 	// forgettable says, for each queue, what Redis may forget once a horizon has passed. Until then somebody may still try to apply a
 	// receipt that was read before its deletion.
 	forgettable map[string]forgetting
@@ -109,7 +113,7 @@ func (s *sweeper) sweepIfDue(ctx context.Context, hurried bool) error {
 
 // sweep returns the number of receipts that are still not applied.
 func (s *sweeper) sweep(ctx context.Context) (waiting int64, err error) {
-	s.began = time.Now()
+	s.began, s.keepsOrder = time.Now(), true
 	queues := map[string]*queueSweep{}
 	for queue := range s.forgettable { // these may have no receipts left
 		if _, err := s.begin(ctx, queues, queue); err != nil {
@@ -130,8 +134,18 @@ func (s *sweeper) sweep(ctx context.Context) (waiting int64, err error) {
 		for _, r := range page {
 			byQueue[r.Queue] = append(byQueue[r.Queue], r.Number)
 		}
+		lacking := map[int64]bool{}
 		for queue, numbers := range byQueue {
-			failed = cmp.Or(failed, s.sweepQueue(ctx, queues, source, queue, numbers))
+			failed = cmp.Or(failed, s.sweepQueue(ctx, queues, source, queue, numbers, lacking))
+		}
+		for _, r := range page {
+			if !lacking[r.Number] {
+				continue
+			}
+			applied, err := s.applyInOrder(ctx, source, r)
+			if failed = cmp.Or(failed, err); !applied {
+				queues[r.Queue].waiting++
+			}
 		}
 	}
 	for queue, q := range queues {
@@ -179,8 +193,8 @@ func (s *sweeper) begin(ctx context.Context, queues map[string]*queueSweep, queu
 	return queues[queue], nil
 }
 
-// sweepQueue handles some receipts of one queue, in order.
-func (s *sweeper) sweepQueue(ctx context.Context, queues map[string]*queueSweep, source, queue string, numbers []int64) (failed error) {
+// sweepQueue deletes the old ones among some receipts of one queue, and adds those that Redis lacks to lacking.
+func (s *sweeper) sweepQueue(ctx context.Context, queues map[string]*queueSweep, source, queue string, numbers []int64, lacking map[int64]bool) error {
 	q, err := s.begin(ctx, queues, queue)
 	if err != nil {
 		queues[queue] = &queueSweep{} // nothing of it is deleted or forgotten in this sweep
@@ -196,10 +210,7 @@ func (s *sweeper) sweepQueue(ctx context.Context, queues map[string]*queueSweep,
 	for i, at := range appliedAt {
 		switch {
 		case at.IsZero():
-			applied, err := s.apply(ctx, source, queue, numbers[i])
-			if failed = cmp.Or(failed, err); !applied {
-				q.waiting++
-			}
+			lacking[numbers[i]] = true
 		case at.Before(q.start.Add(-s.opt.Horizon)):
 			if old = append(old, numbers[i]); !at.Before(last.AppliedAt) {
 				last = witness{Number: &numbers[i], AppliedAt: at}
@@ -214,7 +225,27 @@ func (s *sweeper) sweepQueue(ctx context.Context, queues map[string]*queueSweep,
 			return err
 		}
 	}
-	return failed
+	return nil
+}
+
+// applyInOrder waits while a reader holds the job of r, for as long as a lease can last. A later receipt may start the job's id again, and that
+// start would be dropped as a duplicate.
+func (s *sweeper) applyInOrder(ctx context.Context, source string, r listedReceipt) (bool, error) {
+	giveUp := time.Now().Add(s.opt.Horizon / 2)
+	for wait := firstLockPause; ; wait = min(2*wait, sweepDelay) {
+		applied, err := s.apply(ctx, source, r.Queue, r.Number)
+		if applied || err != nil || !s.keepsOrder || wait == firstLockPause && !s.hasJobs(ctx, r.Queue) {
+			return applied, err
+		}
+		s.keepsOrder = time.Now().Before(giveUp) && pause(ctx, wait)
+	}
+}
+
+func (s *sweeper) hasJobs(ctx context.Context, queue string) bool {
+	ctx, cancel := context.WithTimeout(ctx, callTimeout)
+	defer cancel()
+	info, err := s.broker.Queue(ctx, queue)
+	return err == nil && info.Jobs.On()
 }
 
 // apply reads a receipt and applies it. The deadline is taken first, so it has passed before Redis can forget a receipt deleted since.

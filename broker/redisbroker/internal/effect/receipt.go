@@ -21,20 +21,22 @@ var storedArity = map[string]int{"S": 5, "Q": 6, "q": 3, "B": 7, "E": 5, "T": 4,
 
 // EncodeReceipt implements broker.Receipts.EncodeEffects.
 func (en *Encoder) EncodeReceipt(ctx context.Context, queue string, unit *broker.Unit, effects []broker.Effect) ([]byte, error) {
+	var list List
+	list.describeJob(unit, effects)
 	effects = slices.DeleteFunc(slices.Clone(effects), func(e broker.Effect) bool { return single(&e) })
-	if len(effects) == 0 {
+	count := list.Neffects + len(effects)
+	if count == 0 {
 		return nil, nil
 	}
 	if err := en.checkStateSize(queue, unit, effects); err != nil {
 		return nil, err
 	}
-	var list List
 	if err := en.EncodeEffects(ctx, &list, 1, queue, unit, effects); err != nil {
 		return nil, err
 	}
-	stored := binary.AppendUvarint([]byte{receiptFormat}, uint64(len(effects)))
+	stored := binary.AppendUvarint([]byte{receiptFormat}, uint64(count))
 	args := list.Effects
-	for range effects { // only the limit on the state can follow them, and a receipt is never refused
+	for range count { // only the limit on the state can follow them, and a receipt is never refused
 		end := 2 + storedArity[args[1].(string)]
 		for _, arg := range args[1:end] {
 			text, isBytes := arg.([]byte)
@@ -73,6 +75,7 @@ func (c *List) AddReceipt(u int, r *broker.DatabaseReceipt) error {
 	if !ok {
 		return broker.ErrCorrupt.With("receipt %d of the database is damaged, or a newer version of Parley wrote it", r.Number)
 	}
+	effects = slices.DeleteFunc(effects, describesJob)
 	earlier := make([]string, len(r.After))
 	for i, n := range r.After {
 		earlier[i] = strconv.FormatInt(n, 10)

@@ -35,6 +35,7 @@ func (rs *Receipts) Apply(ctx context.Context, queue string, r *broker.DatabaseR
 		return false, err
 	}
 	args := append([]any{rs.conn.Now(), rs.conn.Direct(), record.Escape(rs.conn.Namespace()), list.Neffects}, list.Effects...)
+	args = append(args, effect.JobOfReceipt(r)...)
 	reply, err := rs.conn.Repeat(ctx, "receipt", rs.conn.Keys().Prefix(queue)+"meta", args...)
 	if reply == "NOENT" {
 		return false, broker.ErrUnknownEntity.With("queue %q has committed receipts but does not exist: create it again", queue)

@@ -8,8 +8,11 @@ import (
 	"parley/broker"
 )
 
-// journalProperty is added to the delivery of a workflow, and never stored.
-const journalProperty = "parley.journal"
+// These are added to the delivery of a job, and never stored.
+const (
+	journalProperty = "parley.journal"
+	originProperty  = "parley.origin"
+)
 
 // JournalArgs returns the arguments of write_journal in lazy/workflow.lua, for a commit of m.
 func JournalArgs(m *broker.Message, c *broker.JournalCommit) []any {
@@ -33,6 +36,15 @@ func JournalArgs(m *broker.Message, c *broker.JournalCommit) []any {
 		fmt.Sprintf("%s,%s,%d,%s,%d,%d,%d,%s", wake, c.Outcome, c.Heeded, Flag(c.Children), c.Signals, c.Bytes, c.Pages, c.Position),
 		c.Page, read.String(), result,
 	}
+}
+
+// JobOfJournalArgs reads the first three of JournalArgs. It returns the job's uid, and whether the commit has the first page of its journal.
+func JobOfJournalArgs(target, flow, page string) (uid string, isFirst bool) {
+	var names [2]string
+	var state [7]string
+	copy(names[:], strings.Split(target, "|"))
+	copy(state[:], strings.Split(flow, ","))
+	return names[1], state[6] == "1" && page != ""
 }
 
 // DecodeJournalHead reads what journal_head of lazy/workflow.lua writes: five values, and then the field flow.

@@ -115,6 +115,10 @@ func decodeProperties(m *broker.Message, list string) (originalSize string) {
 			m.Journal = DecodeJournalHead(v)
 			continue
 		}
+		if k == originProperty {
+			m.JobOrigin = v
+			continue
+		}
 		if k == compressedMark {
 			originalSize = v
 			continue

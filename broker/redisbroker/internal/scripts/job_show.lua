@@ -16,8 +16,16 @@ local function started_or_joined()
   return sent ~= '0' and current and current.next and job_numbered(c, current.next) or current
 end
 
+-- renumbered finds a job that has another number since Redis lost its start (lazy/jobrestore.lua).
+local function renumbered()
+  local current, random = job_with_id(c, id), string.match(uid, '^%d+%-(.+)')
+  if not (current and random) then return end
+  local is_same = random == string.match(current.uid, '-(.*)') or random == call('HGET', c.P .. 'job:' .. current.number, 'adopted')
+  return is_same and current
+end
+
 local job
-if uid ~= '' then job = job_with_uid(c, uid) elseif sent ~= '' then job = started_or_joined() else job = job_with_id(c, id) end
+if uid ~= '' then job = job_with_uid(c, uid) or renumbered() elseif sent ~= '' then job = started_or_joined() else job = job_with_id(c, id) end
 if not job or job.id ~= id then return {} end
 if watch > 0 and unfinished(job) and math.abs(tonumber(call('HGET', KEYS[1], 'jobwatch') or 0) - now - watch) > watch / 2 then
   pcall_('HSET', KEYS[1], 'jobwatch', int(now + watch)) -- on a full Redis the waiter's polling remains

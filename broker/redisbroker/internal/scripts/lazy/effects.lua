@@ -285,7 +285,7 @@ function apply.J(c, X, uid, result)
   if c.jobs then store_result(c, X, uid, result) end
 end
 function apply.W(c, X, target, flow, page, taken, result)
-  if c.jobs then write_journal(c, target, flow, page, taken, result) end
+  if c.jobs then write_journal(c, X.job, target, flow, page, taken, result) end
 end
 function apply.C(c, X, q, what, h, code, text, epoch)
   transmit_later(c, X.now, 'command:' .. q, '', {'k', 'C', 'to', q, 'what', what, 'handle', h, 'code', code, 'text', text, 'epoch', epoch, 'body', ''})

@@ -14,6 +14,20 @@ function may_have_committed(c, job)
   return tonumber(due or created) <= tonumber(rewound)
 end
 
+-- job_origin returns the fields of a record that no effect sets, for a receipt to restore: those of its start until the first commit, and those of a cancel.
+-- They are escaped with ~, because a reader takes a header with an unexpected % for damaged.
+local function job_origin(c, job)
+  if job.flow and not job.cancel then return '' end
+  local names = job.flow and {'cancel', 'force', 'failure'} or {'created', 'debounced', 'owner', 'trace', 'parent'}
+  local origin = '&parley.origin='
+  for i, value in ipairs(call('HMGET', c.P .. 'job:' .. job.number, unpack(names))) do
+    if value and value ~= '' then
+      origin = origin .. names[i] .. ':' .. string.gsub(value, '[~%%,&|]', function(char) return fmt('~%02X', byte(char)) end) .. ','
+    end
+  end
+  return origin
+end
+
 -- deliver_jobs notes an attempt of each job that H hands out. The message of one that is being cancelled says so.
 function deliver_jobs(H)
   local c, started, inbox = H.c, {}, has_inbox(H.me)
@@ -25,7 +39,10 @@ function deliver_jobs(H)
       else
         update_job(c, job, 'attempts', int((job.attempts or 0) + 1), 'started', job.started or the_time_text)
       end
-      if inbox then write_job(c, job, 'inbox', '1') end
+      if inbox then
+        write_job(c, job, 'inbox', '1')
+        H.reply[i] = H.reply[i] .. job_origin(c, job)
+      end
       if job.flow then
         H.reply[i] = H.reply[i] .. '&parley.journal=' .. journal_head(job)
       elseif job.cancel then
@@ -82,10 +99,10 @@ function continue_workflows(c, X)
   end
 end
 
--- store_result applies the effect J. Without a uid it is for the job that the unit has completed. The receipt of a database can come before the
--- delivery that completes its job, wherever the job waits.
+-- store_result applies the effect J. Without a uid it is for the job that the unit has completed. Outside a turn, X.job is the receipt's job,
+-- which may still wait for the delivery that ends it.
 function store_result(c, X, uid, result)
-  local job = uid == '' and X.completed and X.completed[tonumber(X.applying)] or uid ~= '' and job_with_uid(c, uid)
+  local job = X.job or uid == '' and X.completed and X.completed[tonumber(X.applying)] or uid ~= '' and job_with_uid(c, uid)
   if job and (job.state == 'completed' or job.state == 'active' or job.state == 'scheduled' or job.state == 'dead' and may_have_committed(c, job)) then
     update_job(c, job, 'result', result, 'size', grown_size(job, result))
   end

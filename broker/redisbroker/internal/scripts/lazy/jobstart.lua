@@ -17,12 +17,23 @@ function job_refusal(m)
   if (m.owner or '') ~= '' and m.owner ~= 's:' .. (id_in(m.rest) or '') then return 'a session id' end
 end
 
--- mark_repeated_jobs sets dropped[i] if rests[i] has the id of an unfinished job and may not debounce it. It only reads.
+local function uid_in(rest) return string.match(rest, '[|&]parley%.uid=([^&]*)') end
+
+-- was_restored reports whether a start has run already, as a receipt has shown after Redis lost it.
+local function was_restored(c, id, rest)
+  local latest = job_with_id(c, id)
+  local uid = latest and latest.restored and uid_in(rest)
+  return uid and find(latest.restored, sub(uid, 1, 8) .. ' ', 1, true)
+end
+
+-- mark_repeated_jobs sets dropped[i] if rests[i] has the id of an unfinished job and may not debounce it, or has run already. It only reads.
 function mark_repeated_jobs(c, rests, dropped)
   local owners = {} -- of the unfinished jobs, by id
   for i, rest in ipairs(rests) do
     local id = id_in(rest)
-    if id then
+    if id and was_restored(c, id, rest) then
+      dropped[i] = true
+    elseif id then
       local job = not owners[id] and unfinished(job_with_id(c, id))
       if job then owners[id] = call('HGET', c.P .. 'job:' .. job.number, 'owner') or '' end
       local debounce, owner = options_in(rest)
@@ -42,13 +53,16 @@ local function marked(rest, uid)
   return sub(bare, 1, at) .. 'parley.job=' .. uid .. '&' .. sub(bare, at + 1)
 end
 
+-- debounced_by is the field debounced: when the job's message came, and the random part of its uid.
+local function debounced_by(rest) return the_time_text .. ' ' .. sub(uid_in(rest), 1, 8) end
+
 -- debounce_job replaces the message of a scheduled job. The job waits no longer than max_wait, or than its first period if that is more.
 local function debounce_job(c, job, due, rest, body)
   local created, was_due = unpack(call('HMGET', c.P .. 'job:' .. job.number, 'created', 'due'))
   due = math.min(due, math.max(tonumber(created) + job_settings(c).max_wait, tonumber(was_due)))
   if call('HEXISTS', c.P .. 'schm', job.message) == 1 then take_scheduled(c, job.message) end
   local message = append_scheduled(c, due, 's:' .. job.id, '', marked(rest, job.uid), body)
-  update_job(c, job, 'message', message, 'due', int(due))
+  update_job(c, job, 'message', message, 'due', int(due), 'debounced', debounced_by(rest))
   return message
 end
 
@@ -56,7 +70,7 @@ end
 function start_job(c, now, due, rest, body)
   local number = int(c.seq + 1)
   rest = pin_uid(rest, c.name, number, the_time_text)
-  local random = string.match(rest, '[|&]parley%.uid=([^&]*)')
+  local random = uid_in(rest)
   local id, debounce, owner = id_in(rest) or random, options_in(rest)
   local current = unfinished(job_with_id(c, id))
   if debounce or current then due = now + (debounce or 0) end
@@ -70,6 +84,7 @@ function start_job(c, now, due, rest, body)
   if trace then update_job(c, job, 'trace', trace) end
   if owner ~= '' then update_job(c, job, 'owner', owner) end
   if due then update_job(c, job, 'due', int(due)) end
+  if debounce then write_job(c, job, 'debounced', debounced_by(rest)) end
   if current then
     update_job(c, job, 'after', current.number)
     update_job(c, current, 'next', number)

@@ -52,7 +52,7 @@ end
 
 -- next_rest is the rest of the header of a workflow's next message, given the header of the last one or its rest. The sender's properties stay, for
 -- fairness and tracing. The uid is new, so that a database's inbox takes the message as new.
-local function next_rest(c, job, header)
+function next_rest(c, job, header)
   local parts, count = fields(header)
   local at = count >= 9 and 8 or 2
   local properties = sub(string.gsub('&' .. parts[at + 1], '&parley%.[^&]*', ''), 2, -1)
@@ -103,11 +103,11 @@ local function take_mail(c, job, taken)
   if bytes > 0 then write_job(c, job, 'mail', int(job.mail - bytes)) end
 end
 
--- write_journal applies the effect W. It finds the job by the random part of its uid, since a start that is repeated after lost writes gets another number.
-function write_journal(c, target, flow, page, taken, result)
-  local id, uid, digest, upgrade, waits = unpack((fields(target)))
-  local job = unfinished(job_with_id(c, id))
-  if not job or string.match(job.uid, '-.*') ~= string.match(uid, '-.*') then return end
+-- write_journal applies the effect W. Outside a turn, the caller has found the job (lazy/jobrestore.lua).
+function write_journal(c, job, target, flow, page, taken, result)
+  local _, uid, digest, upgrade, waits = unpack((fields(target)))
+  job = unfinished(job or job_with_uid(c, uid))
+  if not job then return end
   if job.cancel then call('ZADD', c.P .. 'jobs:cancelling', int(the_time + 1000), job.number) end
   write_job(c, job, 'flow', flow, 'waits', waits)
   if upgrade ~= '' then write_job(c, job, 'upgrade', upgrade == '1' and '1' or '') end

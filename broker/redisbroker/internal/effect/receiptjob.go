@@ -1,0 +1,64 @@
+package effect
+
+import (
+	"bytes"
+	"cmp"
+	"slices"
+	"strings"
+
+	"parley/broker"
+	"parley/broker/redisbroker/internal/record"
+)
+
+// A receipt describes its job in an effect J whose uid begins with descriptionMark. No job has such a uid, so hosts of cf3bcd95 ignore the effect.
+// The job's uid and origin follow the mark, and the result is the rest of a workflow's first header.
+const descriptionMark = "*"
+
+// describeJob adds the description of the unit's job, unless the commit leaves a plain job's dead letter: only a delivery can restore that.
+func (c *List) describeJob(unit *broker.Unit, effects []broker.Effect) {
+	if unit == nil || len(unit.Messages) == 0 || !unit.Messages[0].IsJob() {
+		return
+	}
+	m := &unit.Messages[0]
+	isWorkflow := slices.ContainsFunc(effects, func(e broker.Effect) bool { return e.Kind == broker.EffectJournal })
+	if !isWorkflow && slices.ContainsFunc(effects, func(e broker.Effect) bool { return single(&e) }) {
+		return
+	}
+	var rest string
+	if isWorkflow && m.Journal == nil {
+		first := broker.Outgoing{Type: m.Type, Properties: m.Properties, PropertyTypes: m.PropertyTypes, StandardProperties: m.StandardProperties}
+		rest = record.RestOf(&first, m.MessageID)
+	}
+	c.Effects = append(c.Effects, 1, "J", descriptionMark+m.JobUID+"|"+m.JobOrigin, rest)
+	c.Neffects++
+}
+
+func describesJob(stored []any) bool {
+	return string(stored[0].([]byte)) == "J" && bytes.HasPrefix(stored[1].([]byte), []byte(descriptionMark))
+}
+
+// JobOfReceipt returns the arguments of job_for_receipt in lazy/jobrestore.lua, or none if r is not a job's. A receipt of cf3bcd95 has no description.
+func JobOfReceipt(r *broker.DatabaseReceipt) []any {
+	effects, _ := decodeEffects(r.Effects)
+	var kind, uid, origin, rest string
+	for _, stored := range effects {
+		text := func(i int) string { return string(stored[i].([]byte)) }
+		switch {
+		case describesJob(stored):
+			uid, origin, _ = strings.Cut(strings.TrimPrefix(text(1), descriptionMark), "|")
+			kind, rest = "completes", text(2)
+		case text(0) == "J":
+			kind, uid = cmp.Or(kind, "other"), text(1)
+		case text(0) == "W":
+			var isFirst bool
+			uid, isFirst = record.JobOfJournalArgs(text(1), text(2), text(3))
+			if kind = "continues"; isFirst {
+				kind = "begins"
+			}
+		}
+	}
+	if uid == "" {
+		return nil
+	}
+	return []any{kind, uid, origin, rest}
+}

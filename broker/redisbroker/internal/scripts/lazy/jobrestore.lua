@@ -1,0 +1,201 @@
+-- jobrestore: the job of a receipt that no turn applies. Redis may have lost any of the job's history, even its start, so the receipt finds or
+-- restores the job, and then ends it or has it go on. docs/internals/receipts.md has the rules.
+-- A commit is the receipt's description of its job: id, uid, origin (the record's fields, as job_origin writes them), rest (of its first header), and
+-- kind: completes (a plain job), begins or continues (a workflow, with or without its first page), or other (it may have left a dead letter).
+-- lib: jobsettle lists back
+local REMEMBERED_STARTS = 32 -- of one id
+local START_BYTES = 9 -- the random part of a uid, and a space
+
+local function random_of(uid) return string.match(uid, '-(.*)') end
+local function record_of(c, job) return c.P .. 'job:' .. job.number end
+
+local function stored_origin(c, job)
+  local created, debounced, adopted = unpack(call('HMGET', record_of(c, job), 'created', 'debounced', 'adopted'))
+  return {created = created, debounced = debounced, adopted = adopted}
+end
+
+-- last_start returns the time of a job's start or last debounce, and the random part of that message's uid.
+local function last_start(origin, uid)
+  local time, random = string.match(origin.debounced or '', '^(%d+) (.*)$')
+  return tonumber(time or origin.created), random or random_of(uid)
+end
+
+-- is_job_of goes by random parts, since a start that comes again gets another number. A job that was debounced after the commit is another job.
+local function is_job_of(c, job, commit)
+  if not job or job.id ~= commit.id then return false end
+  local stored, random = stored_origin(c, job), random_of(commit.uid)
+  local has_uid = random_of(job.uid) == random or stored.adopted == random
+  if not commit.origin.created then return has_uid end
+  local time, start = last_start(stored, job.uid)
+  local commit_time, commit_start = last_start(commit.origin, commit.uid)
+  return start == commit_start or has_uid and not (stored.debounced and time > commit_time)
+end
+
+local function find_job(c, commit)
+  local current = job_with_id(c, commit.id)
+  local candidates = {job_with_uid(c, commit.uid) or false, current or false, current and current.next and job_numbered(c, current.next) or false}
+  for _, job in ipairs(candidates) do
+    if is_job_of(c, job, commit) then return job end
+  end
+end
+
+local function is_older(c, job, commit)
+  return commit.origin.created and last_start(stored_origin(c, job), job.uid) <= last_start(commit.origin, commit.uid)
+end
+
+-- take_message removes the message of a job that is not dead, and returns the rest of its header and its body. Nobody holds it.
+local function take_message(c, job)
+  if job.state ~= 'active' then
+    if call('HEXISTS', c.P .. 'schm', job.message) == 0 then return end
+    return select(3, take_scheduled(c, job.message))
+  end
+  local g, ref = 's:' .. job.id, ref_of_job(job)
+  local header, body = read(c, ref)
+  if not header then return end
+  local stream, id = lane_of(c, ref)
+  local place = holder_of(c, stream, id, true)
+  if place then unfile(c, g, g, ref) end
+  drop(c, ref, header, body)
+  if place == 'retry' then c.retrying = c.retrying - 1 else c.ready = c.ready - 1 end
+  return table.concat(fields(header), '|', 7, 9), body
+end
+
+-- revive resubmits a dead job, and reports whether the job is alive. Otherwise its delivery catches up, after a retry.
+local function revive(c, job)
+  if job.state == 'dead' then bring_back(c, the_time, job.message) end
+  return job.state ~= 'dead'
+end
+
+local function finish(c, job, state, ...)
+  if job.state == 'active' then keep_errors(c, job) end
+  if not job.is_new then take_message(c, job) end
+  if not job.attempts or job.attempts == '0' then write_job(c, job, 'attempts', '1', 'started', job.started or the_time_text) end
+  end_job(c, job, state, ...)
+end
+
+-- new_record makes a job that has no message yet, and that its id does not name yet.
+local function new_record(c, commit)
+  local job = new_job(c, number(c, nil))
+  job.is_new = true
+  move_job(c, job, 'active', 'id', commit.id, 'uid', job.number .. '-' .. random_of(commit.uid), 'message', job.number,
+    'created', commit.origin.created or the_time_text)
+  remember(c, tonumber(commit.origin.created or the_time), {commit.id .. '|'}, {})
+  return job
+end
+
+-- note_start keeps a start that comes again, from a sender that has lost writes too, from running the job twice.
+local function note_start(c, commit)
+  local current = job_with_id(c, commit.id)
+  local _, start = last_start(commit.origin, commit.uid)
+  local starts = (current.restored or '') .. random_of(commit.uid) .. ' ' .. (commit.origin.debounced and start .. ' ' or '')
+  write_job(c, current, 'restored', sub(starts, -REMEMBERED_STARTS * START_BYTES))
+end
+
+-- is_duplicate reports whether duplicate detection would have dropped the start of job.
+local function is_duplicate(c, job, commit)
+  if not (find(c.gate, 'd', 1, true) and commit.origin.created) then return false end
+  return tonumber(stored_origin(c, job).created) - tonumber(commit.origin.created) < c.ddw
+end
+
+-- repeating_job returns the job whose start came after the loss and would otherwise have been dropped. It has not run, because it waits for the receipt.
+local function repeating_job(c, commit)
+  local job = unfinished(job_with_id(c, commit.id))
+  if not job or job.flow or is_older(c, job, commit) then return end
+  if is_duplicate(c, job, commit) then return job end
+  local can_follow = not job.next and (job.state == 'scheduled' or stored_origin(c, job).debounced)
+  if commit.kind == 'begins' and not can_follow then
+    write_job(c, job, 'repeats', '1')
+    return job
+  end
+end
+
+local function restore_fields(c, job, origin)
+  if call('HEXISTS', record_of(c, job), 'repeats') == 1 then return end
+  for _, name in ipairs({'owner', 'trace', 'parent', 'cancel', 'force', 'failure'}) do
+    if origin[name] and not job[name] then write_job(c, job, name, origin[name]) end
+  end
+end
+
+local function name_by_id(c, job)
+  if not unfinished(job_with_id(c, job.id)) then make_current(c, job) end
+end
+
+local function report_lost(c, commit)
+  local job = new_record(c, commit)
+  name_by_id(c, job)
+  restore_fields(c, job, commit.origin)
+  finish(c, job, 'failed', 'reason', 'MessageLost', 'description', 'a step has committed in the database, but Redis no longer has the job or its journal')
+  event(c, the_time, 'job_lost', 'message_id', commit.id)
+  return job
+end
+
+local function parse_origin(text)
+  local origin = {}
+  for name, value in string.gmatch(text, '(%a+):([^,]*)') do origin[name] = plain_text((string.gsub(value, '~', '%%'))) end
+  return origin
+end
+
+-- job_for_receipt returns the commit, whose field job is where its effects go. A plain job ends now, so that those can start its id again.
+function job_for_receipt(c, id, kind, uid, origin, rest)
+  local commit = {id = id, kind = kind, uid = uid, origin = parse_origin(origin), rest = rest ~= '' and rest or id .. '||'}
+  local job = find_job(c, commit)
+  if kind == 'other' or job and not unfinished(job) then return {job = job} end
+  if not job and kind == 'continues' then return {job = report_lost(c, commit)} end
+  local is_restored = not job
+  job = job or repeating_job(c, commit) or new_record(c, commit)
+  if random_of(job.uid) ~= random_of(uid) then write_job(c, job, 'adopted', random_of(uid)) end
+  if job.is_new then name_by_id(c, job) end
+  if is_restored then note_start(c, commit) end
+  commit.job, commit.is_alive = job, revive(c, job)
+  restore_fields(c, job, commit.origin)
+  if kind == 'completes' and commit.is_alive then finish(c, job, 'completed') end
+  return commit
+end
+
+-- make_room lets the workflow of a commit have its id. An older job had ended without a commit, as by a cancel. A newer one follows it.
+local function make_room(c, commit)
+  local job, current = commit.job, unfinished(job_with_id(c, commit.id))
+  while current and current ~= job and (job.after or current.flow or current.state == 'dead' or is_older(c, current, commit)) do
+    if revive(c, current) then take_message(c, current) end
+    end_job(c, current, 'cancelled')
+    current = unfinished(job_with_id(c, commit.id))
+  end
+  if current == job then return end
+  if current and current.state == 'active' then
+    local rest, body = take_message(c, current)
+    local message = rest and append_scheduled(c, the_time, 's:' .. job.id, '', rest, body)
+    if message then move_job(c, current, 'scheduled', 'message', message, 'ref', '', 'due', the_time_text) else end_lost_job(c, current) end
+  end
+  if unfinished(current) then
+    update_job(c, current, 'after', job.number)
+    update_job(c, job, 'next', current.number)
+  end
+  make_current(c, job)
+end
+
+-- end_adopted is for a workflow that had ended before the job that adopted it was started. So that start was no repeat, and gets its record back.
+local function end_adopted(c, commit, outcome)
+  local job, key = commit.job, record_of(c, commit.job)
+  local result, reason, description = unpack(call('HMGET', key, 'result', 'reason', 'description'))
+  finish(c, new_record(c, commit), outcome, 'result', result or '', 'reason', reason or '', 'description', description or '', 'size', job.size or '')
+  count_pin(c, job.digest, '-1')
+  call('UNLINK', journal_key(c, job))
+  call('HDEL', key, 'flow', 'waits', 'digest', 'upgrade', 'result', 'reason', 'description', 'size', 'adopted', 'repeats')
+  job.flow, job.digest, job.size = false, false, false
+end
+
+-- catch_up_workflow follows the effects of a commit. An active workflow needs nothing: its delivery goes by the record.
+function catch_up_workflow(c, commit)
+  local job = commit.job
+  if not (commit.is_alive and unfinished(job) and job.flow) then return end
+  local outcome = flow_of(job).outcome
+  local is_adopted = random_of(job.uid) ~= random_of(commit.uid) and call('HEXISTS', record_of(c, job), 'repeats') == 1
+  if outcome and is_adopted then return end_adopted(c, commit, outcome) end
+  if outcome then return finish(c, job, job.force or outcome) end
+  make_room(c, commit)
+  if job.is_new then
+    write_job(c, job, 'message', append_plain(c, the_time, 's:' .. job.id, '', next_rest(c, job, commit.rest), ''))
+  elseif job.state ~= 'active' then
+    promote_job(c, the_time, job.message)
+  end
+end

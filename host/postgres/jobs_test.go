@@ -1,0 +1,366 @@
+package postgres
+
+import (
+	"errors"
+	"fmt"
+	"strings"
+	"testing"
+	"time"
+
+	"parley/broker"
+	"parley/internal/testkit/pgtest"
+	"parley/internal/testkit/redistest"
+	"parley/internal/testkit/tier"
+)
+
+func newJobRig(t *testing.T, settings string, adjust ...func(*Options, pgtest.Database)) *rig {
+	tier.Slow(t)
+	r := newRig(t, adjust...)
+	r.apply("queues: [{name: work, jobs: {}, retry: {initial: 0s}" + settings + "}]")
+	r.queue = "work"
+	return r
+}
+
+func (r *rig) start(id, body string) broker.Job {
+	return r.startWith(broker.Outgoing{MessageID: id, Body: []byte(body)})
+}
+
+func (r *rig) startWith(m broker.Outgoing) broker.Job {
+	return must(r.b.StartedJob(r.Context(), "work", must(r.b.Send(r.Context(), "work", m))[0]))
+}
+
+// runJob commits the next job with its body as the result.
+func (r *rig) runJob() *delivery {
+	d := r.receive(1).claim()
+	return d.commit(broker.Effect{Kind: broker.EffectJobResult, Queue: "work", Value: d.unit.Messages[0].Body})
+}
+
+// step commits the next page of the next workflow, and logs name. Then the workflow waits, or ends with the outcome.
+func (r *rig) step(name string, outcome broker.JobStatus) *delivery {
+	r.Helper()
+	d := r.receive(1).claim()
+	must(d.query("INSERT INTO log (body) VALUES ($1)", name))
+	m := &d.unit.Messages[0]
+	c := &broker.JournalCommit{Page: []byte(name), Pages: 1, Digest: "v1", Outcome: outcome, Result: []byte(name), WaitsFor: name}
+	if m.Journal != nil {
+		c.Pages, c.Heeded = m.Journal.Pages+1, m.Journal.Cancel
+		c.Read = must(r.b.ReadJournal(r.Context(), "work", m.JobUID, 0, true)).Mail
+	}
+	if strings.HasSuffix(name, "...") {
+		c.Wake = time.UnixMilli(1)
+	}
+	return d.end(broker.Settlement{Verdict: broker.VerdictCommit, Effects: []broker.Effect{{Kind: broker.EffectJournal, Journal: c}}})
+}
+
+func (r *rig) signal(id string) {
+	must(r.b.SignalJob(r.Context(), "work", id, "", broker.JobSignal{Name: "go", Body: []byte("{}")}))
+}
+
+func (r *rig) wantJob(id, uid, want string) broker.Job {
+	r.Helper()
+	job, err := r.b.Job(r.Context(), "work", id, uid)
+	if got := strings.TrimSpace(fmt.Sprintf("%s %s", job.Status, job.Result)); err != nil || got != want {
+		r.Fatalf("job %s is %q (%v), want %q", id, got, err, want)
+	}
+	return job
+}
+
+// recoverFrom sets Redis back, lets between act before any host does, and sweeps.
+func (r *rig) recoverFrom(written int64, between func()) {
+	r.Helper()
+	r.loseWrites(written)
+	if between != nil {
+		between()
+	}
+	if waiting := r.sweep(); waiting != 0 {
+		r.Fatalf("%d receipts wait", waiting)
+	}
+}
+
+func (r *rig) wantLogged(want string) {
+	r.Helper()
+	if got := r.sql("SELECT body FROM log ORDER BY n"); got != want {
+		r.Errorf("the table has %q, want %q", got, want)
+	}
+	if report := must(r.b.Audit(r.Context())); len(report.Differences) > 0 {
+		r.Errorf("audit: %+v", report.Differences)
+	}
+}
+
+func (r *rig) wantNoMessage() {
+	r.Helper()
+	if counts := must(r.b.Queue(r.Context(), "work")).Counts; counts != (broker.Counts{}) {
+		r.Errorf("the queue has %+v", counts)
+	}
+}
+
+func TestALostJobGetsItsResultBackUnderItsOldUID(t *testing.T) {
+	r := newJobRig(t, "")
+	written := r.redis.Written(t)
+	started := r.start("a", "one")
+	r.runJob().settle()
+	r.start("quiet", "")
+	r.receive(1).claim().end(broker.Settlement{Verdict: broker.VerdictCommit}).settle()
+	r.recoverFrom(written, func() { r.start("takes the number", "two") })
+	r.wantJob("a", started.UID, "completed one")
+	r.wantJob("quiet", "", "completed")
+	r.runJob().settle()
+	r.wantJob("takes the number", "", "completed two")
+	r.wantNoMessage()
+	r.wantLogged("one two")
+}
+
+func TestAReceiptEndsItsJobWhereverItWaits(t *testing.T) {
+	for name, reach := range map[string]func(*rig) (goOn func()){
+		"queued": func(r *rig) func() {
+			r.start("a", "one")
+			return func() {}
+		},
+		"in backoff": func(r *rig) func() {
+			r.start("a", "one")
+			r.receive(1).claim().end(broker.Settlement{Verdict: broker.VerdictRollback, FailReason: broker.ReasonHandlerError, Pause: time.Millisecond}).settle()
+			return func() {}
+		},
+		"dead-lettered": func(r *rig) func() {
+			r.start("a", "one")
+			r.receive(1).claim().end(broker.Settlement{Verdict: broker.VerdictDeadLetter, Reason: "Bad"}).settle()
+			return func() { must(r.b.RetryJob(r.Context(), "work", "a", "")) }
+		},
+		"before a debounce": func(r *rig) func() {
+			r.startWith(broker.Outgoing{MessageID: "a", Body: []byte("stale"), Debounce: time.Hour})
+			return func() {
+				r.startWith(broker.Outgoing{MessageID: "a", Body: []byte("one"), Debounce: time.Millisecond})
+			}
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			r := newJobRig(t, "")
+			goOn := reach(r)
+			written := r.redis.Written(t)
+			goOn()
+			r.runJob().settle()
+			r.recoverFrom(written, nil)
+			r.wantJob("a", "", "completed one")
+			r.wantNoMessage()
+			r.wantLogged("one")
+		})
+	}
+}
+
+func TestADebounceAfterTheLossRunsToo(t *testing.T) {
+	r := newJobRig(t, "")
+	debounce := func(body string, period time.Duration) {
+		r.startWith(broker.Outgoing{MessageID: "a", Body: []byte(body), Debounce: period})
+	}
+	debounce("stale", time.Hour)
+	written := r.redis.Written(t)
+	debounce("", time.Millisecond)
+	r.step("charge...", "").settle()
+	r.recoverFrom(written, func() { debounce("later", time.Millisecond) })
+	r.step("ship", broker.JobCompleted).settle()
+	r.runJob().settle()
+	r.wantJob("a", "", "completed later")
+	r.wantNoMessage()
+	r.wantLogged("charge... ship later")
+}
+
+func TestAWokenWorkflowGoesOnAfterTheLoss(t *testing.T) {
+	for name, wake := range map[string]func(*rig){
+		"signalled": func(r *rig) { r.signal("a") },
+		"cancelled": func(r *rig) { must(r.b.CancelJob(r.Context(), "work", "a", "")) },
+	} {
+		t.Run(name, func(t *testing.T) {
+			r := newJobRig(t, "")
+			r.start("a", "")
+			r.step("wait", "").settle()
+			written := r.redis.Written(t)
+			wake(r)
+			r.step("one...", "").settle()
+			r.recoverFrom(written, nil)
+			if job := r.wantJob("a", "", "queued"); job.Cancelling != (name == "cancelled") {
+				t.Errorf("the job is %+v", job)
+			}
+			r.receive(1).claim().wantSkipped(broker.VerdictCommit).settle()
+			r.step("two", broker.JobCompleted).settle()
+			r.wantJob("a", "", "completed two")
+			r.wantLogged("wait one... two")
+		})
+	}
+}
+
+func TestALostWorkflowIsRestoredWithItsProperties(t *testing.T) {
+	r := newJobRig(t, "")
+	written := r.redis.Written(t)
+	started := r.startWith(broker.Outgoing{MessageID: "a|b", Type: "order", Properties: map[string]string{"tenant": "x&y"}})
+	r.step("begin...", "").settle()
+	r.step("charge...", "").settle()
+	r.recoverFrom(written, nil)
+	if job := r.wantJob("a|b", started.UID, "queued"); !job.CreatedAt.Equal(started.CreatedAt) {
+		t.Errorf("created at %v, want %v", job.CreatedAt, started.CreatedAt)
+	}
+	r.start("a|b", "a retry")
+	d := r.step("ship", broker.JobCompleted)
+	if m := d.unit.Messages[0]; m.Type != "order" || m.Properties["tenant"] != "x&y" || m.Journal.Pages != 2 {
+		t.Errorf("its message is %+v", m)
+	}
+	d.settle()
+	r.wantJob("a|b", started.UID, "completed ship")
+	r.wantNoMessage()
+	r.wantLogged("begin... charge... ship")
+}
+
+func TestARetryThatBeatsTheSweepJoinsTheLostWorkflow(t *testing.T) {
+	r := newJobRig(t, "")
+	written := r.redis.Written(t)
+	first := r.start("a", "")
+	r.step("begin...", "").settle()
+	r.step("charge...", "").settle()
+	var retry broker.Job
+	r.recoverFrom(written, func() {
+		retry = r.start("a", "")
+		r.receive(1).claim().wantSkipped(broker.VerdictPostpone).settle()
+	})
+	r.step("ship", broker.JobCompleted).die() // so a sweep applies this one too
+	r.sweep()
+	r.wantJob("a", first.UID, "completed ship")
+	r.wantJob("a", retry.UID, "completed ship")
+	r.wantNoMessage()
+	r.wantLogged("begin... charge... ship")
+}
+
+func TestAStartAfterALostWorkflowHadEndedIsANewJob(t *testing.T) {
+	for settings, want := range map[string]string{"": "begin... ship next", ", requires_duplicate_detection: on": "begin... ship"} {
+		t.Run(want, func(t *testing.T) {
+			r := newJobRig(t, settings)
+			written := r.redis.Written(t)
+			r.start("a", "")
+			r.step("begin...", "").settle()
+			r.step("ship", broker.JobCompleted).settle()
+			r.recoverFrom(written, func() { r.start("a", "next") })
+			if settings == "" {
+				d := r.runJob()
+				if d.settle(); d.unit.Messages[0].Journal != nil {
+					t.Error("the new job has a journal")
+				}
+			}
+			r.wantJob("a", "", "completed "+want[strings.LastIndex(want, " ")+1:])
+			r.wantNoMessage()
+			r.wantLogged(want)
+		})
+	}
+}
+
+func TestALostWorkflowReplacesTheJobThatWasCancelledBeforeIt(t *testing.T) {
+	r := newJobRig(t, "")
+	earlier := r.start("a", "cancelled")
+	written := r.redis.Written(t)
+	must(r.b.CancelJob(r.Context(), "work", "a", ""))
+	r.start("a", "")
+	r.step("begin...", "").settle()
+	r.recoverFrom(written, nil)
+	r.wantJob("a", earlier.UID, "cancelled")
+	r.step("ship", broker.JobCompleted).settle()
+	r.wantNoMessage()
+	r.wantLogged("begin... ship")
+}
+
+func TestAStartThatComesAgainRunsNoJobTwice(t *testing.T) {
+	r := newJobRig(t, "")
+	r.send("", "upstream")
+	written := r.redis.Written(t)
+	sendWithoutDatabase := func() {
+		r.queue = "in"
+		d := r.receive(1)
+		start := broker.Effect{Kind: broker.EffectSendTo, Queue: "work", UID: "the same uid", Message: broker.Outgoing{MessageID: "a", Body: []byte("one")}}
+		d.result.Settlement = broker.Settlement{Unit: d.unit, Verdict: broker.VerdictCommit, Effects: []broker.Effect{start}}
+		d.settle()
+		r.queue = "work"
+	}
+	sendWithoutDatabase()
+	r.runJob().settle()
+	r.recoverFrom(written, nil)
+	sendWithoutDatabase()
+	r.wantJob("a", "", "completed one")
+	r.wantNoMessage()
+}
+
+func TestTheNextRunOfAnIDWaitsForTheEndOfTheLast(t *testing.T) {
+	r := newJobRig(t, "", withOutbox)
+	r.start("a", "one")
+	r.lease = time.Second
+	d := r.receive(1)
+	written := r.redis.Written(t) // with the job locked
+	d.claim().commit().settle()
+	stop := r.run()
+	r.sql("INSERT INTO parley.outbox (queue, message_id, body) VALUES ('work', 'a', 'two')")
+	r.wantBodies("work", "two")
+	stop()
+	r.loseWrites(written)
+	swept := make(chan error, 1)
+	go func() {
+		_, err := newSweeper(r.db).sweep(t.Context())
+		swept <- err
+	}()
+	redistest.Eventually(t, "the sweep", func() bool {
+		_, _ = r.b.Maintain(t.Context())
+		return len(swept) > 0
+	})
+	r.check(<-swept)
+	r.lease = time.Minute
+	r.runJob().settle()
+	r.wantLogged("one two")
+}
+
+func TestAJobThatCannotBeRestoredIsNamed(t *testing.T) {
+	r := newJobRig(t, "", func(o *Options, _ pgtest.Database) { o.Horizon = 200 * time.Millisecond })
+	written := r.redis.Written(t)
+	r.start("a", "")
+	r.step("begin...", "").settle()
+	redistest.Eventually(t, "the first receipt to go", func() bool { return r.sweep() == 0 && r.sql("SELECT count(*) FROM parley.pending") == "0" })
+	r.db.opt.Horizon = time.Minute
+	r.step("charge...", "").settle()
+	r.step("reserve...", "").settle()
+	r.loseWrites(written)
+	if report := r.report(); report.RewoundQueues != 1 {
+		t.Errorf("the report, on which the alert rests: %+v", report)
+	}
+	if job := r.wantJob("a", "", "failed"); job.Reason != "MessageLost" {
+		t.Errorf("its reason is %q", job.Reason)
+	}
+	var named []any
+	r.check(r.b.Events(t.Context(), broker.EventQuery{}, func(e broker.Event) bool {
+		if e.Type == "job_lost" {
+			named = append(named, e.Fields["message_id"])
+		}
+		return true
+	}))
+	if fmt.Sprint(named) != "[a]" {
+		t.Errorf("the events name %v", named)
+	}
+	r.wantNoMessage()
+}
+
+func TestACopyOfRedisIsRejectedWhileTheOriginalIsLive(t *testing.T) {
+	tier.Slow(t)
+	production := newRig(t, withOutbox)
+	production.check(production.db.Ping(t.Context()))
+	production.run()
+
+	drill := newRedisFor(t, production.pg, withOutbox)
+	host, port, _ := strings.Cut(production.redis.Addr(), ":")
+	drill.check(drill.redis.Client(t).Do(t.Context(), "REPLICAOF", host, port).Err())
+	drill.redis.AwaitReplica(t)
+	drill.check(drill.redis.Client(t).Do(t.Context(), "REPLICAOF", "NO", "ONE").Err())
+	if err := drill.db.Ping(t.Context()); !errors.Is(err, broker.ErrDatabaseSchema) || !strings.Contains(err.Error(), "a copy") {
+		t.Fatalf("the copy: %v", err)
+	}
+	drill.run()
+
+	production.redis.Restart(t)
+	production.sql("INSERT INTO parley.outbox (queue, body) VALUES ('out', 'a')")
+	production.wantBodies("out", "a")
+	if report := drill.report(); !strings.Contains(report.Error, "another Redis") {
+		t.Errorf("the copy's report: %+v", report)
+	}
+	drill.wantBodies("out", "")
+}

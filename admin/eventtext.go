@@ -67,7 +67,9 @@ var eventTexts = map[string]func(eventFields) string{
 	"dead_letters_forgotten": func(f eventFields) string {
 		return f.count("messages", "dead letter") + " deleted: dead_letter_retention expired"
 	},
-	"job_lost":            func(f eventFields) string { return "job " + f.text("message_id") + " is lost, after a step had committed" },
+	"job_lost": func(f eventFields) string {
+		return "job " + f.text("message_id") + " is lost, after a step had committed"
+	},
 	"job_cancelled":       func(f eventFields) string { return "job " + f.text("message_id") + " cancelled" + f.by() },
 	"maintenance_blocked": func(f eventFields) string { return f.text("task") + " is blocked: " + f.text("reason") },
 	"maintenance_resumed": func(f eventFields) string { return f.text("task") + " is no longer blocked" },

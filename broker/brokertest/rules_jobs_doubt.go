@@ -8,17 +8,15 @@ import (
 
 // jobDoubtRules are about jobs whose attempt may have committed in a database.
 var jobDoubtRules = []test{
-	{"a receipt keeps the result of a job that is a dead letter meanwhile", func(e *env) {
+	{"a receipt completes a job that is a dead letter meanwhile", func(e *env) {
 		js := e.jobs()
 		number := js.start("a", 0).SequenceNumber
 		u := js.inboxWorker().one("a")
 		e.expire()
 		e.must(e.h.Broker.DeadLetterMessage(e.ctx, jobQueue, number, "Operator", "why"))
 		js.applyReceipt(u, result("42"))
-		js.must(js.RetryJob(e.ctx, jobQueue, "a", ""))
-		w := js.inboxWorker()
-		w.commit(w.one("a")) // the inbox has it, so no handler runs
 		e.equal("result", string(js.is("a", broker.JobCompleted).Result), "42")
+		js.empty()
 	}},
 	{"with a database, a retry drops the result of a commit that dead-lettered the job", func(e *env) {
 		js := e.jobs()
@@ -60,7 +58,7 @@ var jobDoubtRules = []test{
 			js.is(id, broker.JobFailed)
 		}
 	}},
-	{"after a restart of the store, a receipt keeps the result of a job that is scheduled again", func(e *env) {
+	{"after a restart of the store, a receipt completes a job that is scheduled again", func(e *env) {
 		js := e.jobs()
 		js.start("first", 0)
 		w := js.inboxWorker()
@@ -69,9 +67,8 @@ var jobDoubtRules = []test{
 		lost := &broker.Unit{Group: "s:a", Messages: []broker.Message{{JobUID: js.is("a", broker.JobScheduled).UID}}}
 		js.restart(time.Second)
 		js.applyReceipt(lost, result("42"))
-		e.keep()
-		w.commit(w.one("a"))
 		e.equal("result", string(js.is("a", broker.JobCompleted).Result), "42")
+		js.empty()
 	}},
 }
 

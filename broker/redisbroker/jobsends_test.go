@@ -50,7 +50,9 @@ func TestARepairEnqueuesTheMessagesThatAnEarlierReleaseExpelled(t *testing.T) {
 	t.Parallel()
 	x := newRig(t, nil)
 	for _, session := range []string{"", "s"} {
-		loseCounters(x, "out", func() { x.send("out", 1, broker.Outgoing{MessageID: "lost" + session, SessionID: session, Body: []byte("3:a,")}) })
+		loseCounters(x, "out", func() {
+			x.send("out", 1, broker.Outgoing{MessageID: "lost" + session, SessionID: session, Body: []byte("3:a,")})
+		})
 		x.send("out", 1, broker.Outgoing{MessageID: "next" + session})
 	}
 	x.do(t, "XADD", x.b.conn.Keys().Prefix("out")+"s:5", "100-0", "of", "another program")

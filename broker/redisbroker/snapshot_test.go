@@ -66,7 +66,7 @@ func TestTheServerRestartsFromItsSnapshotAfterAnEarlierRelease(t *testing.T) {
 			x.send("q", later, broker.Outgoing{})
 			wantNodes := int64(min(later, 1))
 			if nodes := streamNodes(t, master, stream); nodes != wantNodes+1 {
-				t.Skipf("this server drops an empty node by itself: the stream has %d", nodes)
+				t.Logf("this server drops an empty node by itself: the stream has %d", nodes)
 			}
 			x.after(0)
 			x.b.maintainer.AwaitChores()

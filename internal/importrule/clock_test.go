@@ -38,6 +38,7 @@ var timeOfDay = map[string]string{
 	"broker/redisbroker/internal/hosts/hosts.go":       "how often lost hosts are looked for",
 	"broker/redisbroker/internal/server/inspect.go":    "how long a round trip takes, and how far apart the clocks are, to be shown",
 	"broker/redisbroker/internal/catalog/replicas.go":  "how often something is said",
+	"broker/redisbroker/internal/maintain/streams.go":  "how often streams are checked",
 	"broker/redisbroker/internal/maintain/pass.go":     "how long ago every queue was looked at",
 	"broker/redisbroker/internal/turn/receive.go":      "how long a call may wait",
 	"broker/redisbroker/internal/turn/await.go":        "how long a call may wait",

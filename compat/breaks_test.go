@@ -6,13 +6,26 @@ import (
 	"os"
 	"slices"
 	"strings"
+	"sync"
 	"testing"
 )
 
 // compareNames checks that the current build has every name of one kind that a release has.
 func compareNames(t *testing.T, kind string, namesOf func(*testing.T, *build) []string) {
+	var (
+		mu    sync.Mutex // guards found
+		found []string   // once for all releases
+	)
+	currentNames := func(t *testing.T) []string {
+		mu.Lock()
+		defer mu.Unlock()
+		if found == nil {
+			found = namesOf(t, current)
+		}
+		return found
+	}
 	eachRelease(t, func(t *testing.T, old *build) {
-		was, now := namesOf(t, old), namesOf(t, current)
+		was, now := namesOf(t, old), currentNames(t)
 		if len(was) < 5 {
 			t.Fatalf("found only %q in the release", was)
 		}

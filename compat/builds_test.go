@@ -9,6 +9,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"sync"
 	"testing"
 )
@@ -18,14 +19,16 @@ var candidate = flag.String("candidate", "", "test this commit instead of the wo
 // build is one version of Parley, checked out and compiled on first use.
 type build struct {
 	name                                         string
+	format                                       int // the latest storage format that a release supports
 	source, binary, plugin, sqlPlugin, connected func() (string, error)
 }
 
 // To add a release, name its commit here.
 var (
-	first    = release("0b9ef68")
-	third    = release("bcae6ed7")
-	releases = []*build{first, release("eba9ce2"), third}
+	first    = release("0b9ef68", 1)
+	third    = release("bcae6ed7", 2)
+	fourth   = release("cf3bcd95", 4)
+	releases = []*build{first, release("eba9ce2", 1), third, fourth}
 	current  = newBuild("current", func() (string, error) {
 		if *candidate != "" {
 			return checkOut(*candidate)
@@ -34,8 +37,10 @@ var (
 	})
 )
 
-func release(commit string) *build {
-	return newBuild(commit, func() (string, error) { return checkOut(commit) })
+func release(commit string, format int) *build {
+	b := newBuild(commit, func() (string, error) { return checkOut(commit) })
+	b.format = format
+	return b
 }
 
 func newBuild(name string, source func() (string, error)) *build {
@@ -121,9 +126,23 @@ func check(t *testing.T, err error) {
 	}
 }
 
-func eachRelease(t *testing.T, test func(t *testing.T, old *build)) {
+func readFile(t *testing.T, path string) []byte {
+	t.Helper()
+	content, err := os.ReadFile(path)
+	check(t, err)
+	return content
+}
+
+func eachRelease(t *testing.T, test func(t *testing.T, old *build)) { eachOf(t, releases, test) }
+
+// eachReleaseBelow is for the releases that lack a storage format.
+func eachReleaseBelow(t *testing.T, format int, test func(t *testing.T, old *build)) {
+	eachOf(t, slices.DeleteFunc(slices.Clone(releases), func(b *build) bool { return b.format >= format }), test)
+}
+
+func eachOf(t *testing.T, builds []*build, test func(t *testing.T, old *build)) {
 	t.Parallel()
-	for _, old := range releases {
+	for _, old := range builds {
 		t.Run(old.name, func(t *testing.T) {
 			t.Parallel()
 			test(t, old)

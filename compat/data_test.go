@@ -31,7 +31,7 @@ var laterKinds = map[string]kind{"topics": topics, "deferral and state": deferra
 
 // TestStoredData continues with the data of a release after a full stop, with or without an upgrade to format 4, and beside hosts of both builds in
 // both directions. The first release allows neither a downgrade nor dialogs beside its hosts: its clients write to a namespace that a
-// current host runs instead.
+// current host runs instead. A release that has format 4 runs about half of its tests on it from the start.
 func TestStoredData(t *testing.T) {
 	eachRelease(t, func(t *testing.T, release *build) {
 		run := func(name string, store kind) {
@@ -39,8 +39,9 @@ func TestStoredData(t *testing.T) {
 				t.Parallel()
 				old, now := pair(t, release)
 				old.apply(definitions)
+				old.chooseFormat(release)
 				resume := store(old)
-				if wantsLatestFormat(t) {
+				if release.format < 4 && wantsLatestFormat(t) {
 					now.upgradeFormat()
 				}
 				now.run("audit")
@@ -50,6 +51,7 @@ func TestStoredData(t *testing.T) {
 			t.Run("side by side/"+name, func(t *testing.T) {
 				t.Parallel()
 				old, now := pair(t, release)
+				now.chooseFormat(release)
 				defer now.serve(definitions)()
 				if release != first {
 					defer old.serve(definitions)()
@@ -62,6 +64,7 @@ func TestStoredData(t *testing.T) {
 					t.Parallel()
 					old, now := pair(t, release)
 					now.apply(definitions)
+					now.chooseFormat(release)
 					store(now)(old)
 					old.run("audit")
 				})
@@ -76,7 +79,12 @@ func TestStoredData(t *testing.T) {
 			}
 		}
 		for name, store := range format2Kinds {
-			if release == third {
+			if release.format >= 2 {
+				run(name, store)
+			}
+		}
+		for name, store := range format3Kinds {
+			if release.format >= 3 {
 				run(name, store)
 			}
 		}

@@ -14,6 +14,9 @@ import (
 	"parley/internal/testkit/redistest"
 )
 
+// schemaOf has the version of the PostgreSQL schema that each release creates.
+var schemaOf = map[*build]string{third: "1", fourth: "2"}
+
 // bank runs the transfer plugin of release bcae6ed7. It books each message in a table, and sends its number to the queue done.
 type bank struct {
 	t         *testing.T
@@ -23,11 +26,10 @@ type bank struct {
 	transfers int
 }
 
-func newBank(t *testing.T) *bank {
-	t.Parallel()
+func newBank(t *testing.T, release *build) *bank {
 	plugin := need(t, third.sqlPlugin)
 	b := &bank{t: t, pg: pgtest.Start(t).NewDatabase(t, "CREATE TABLE accounts (id int, balance int); CREATE TABLE booked (id int, previous int)")}
-	b.old, b.now = pair(t, third)
+	b.old, b.now = pair(t, release)
 	b.config = fmt.Sprintf(`host: {cache: %q, lease: 5s}
 databases: [{name: bank, url: "file:%s", outbox: on, horizon: 10s}]
 queues: [{name: in}, {name: done}]
@@ -76,7 +78,8 @@ func (b *bank) checkBooks() {
 
 // TestTheSchemaIsUpgradedUnderRunningHosts ends with both releases sweeping, until they have deleted every receipt.
 func TestTheSchemaIsUpgradedUnderRunningHosts(t *testing.T) {
-	b := newBank(t)
+	t.Parallel()
+	b := newBank(t, third)
 	stopOld := b.old.serve(b.config)
 	b.now.wantFailure("run parley database migrate", "serve -f", b.now.file(b.config))
 	b.request(600)
@@ -101,11 +104,36 @@ func TestTheSchemaIsUpgradedUnderRunningHosts(t *testing.T) {
 	})
 	b.checkBooks()
 	b.now.want("database list", "rewound_queues", "0")
-	b.migrate(b.old, "2")
+	b.migrate(b.old, b.now.run("database migrate -f "+b.now.file(b.config)+" --owner-url "+b.pg.OwnerURL).get("previous_schema_version"))
+}
+
+// TestHostsOfSchema2RunBesideCurrentOnes holds whether or not the current build has a later schema.
+func TestHostsOfSchema2RunBesideCurrentOnes(t *testing.T) {
+	t.Parallel()
+	b := newBank(t, fourth)
+	b.old.upgradeFormat()
+	stopOld := b.old.serve(b.config)
+	b.request(300)
+	redistest.Eventually(t, "receipts", func() bool { return b.sql("SELECT count(*) > 20 FROM parley.pending") == "t" })
+	b.migrate(b.now, schemaOf[fourth])
+	defer b.now.serve(b.config)()
+	b.request(300)
+	b.awaitFollowUps()
+	stopOld() // so that some receipts are certainly the new host's
+	b.request(100)
+	b.awaitFollowUps()
+	defer b.old.serve(b.config)()
+	redistest.Eventually(t, "the receipts to go", func() bool { return b.sql("SELECT count(*) FROM parley.pending") == "0" })
+	b.checkBooks()
+	b.now.want("database list", "rewound_queues", "0")
 }
 
 func TestPendingReceiptsAndOutboxRowsSurviveTheUpgrade(t *testing.T) {
-	b := newBank(t)
+	eachOf(t, []*build{third, fourth}, pendingReceiptsAndOutboxRows)
+}
+
+func pendingReceiptsAndOutboxRows(t *testing.T, release *build) {
+	b := newBank(t, release)
 	b.config = strings.Replace(b.config, "horizon: 10s", "horizon: 1h", 1)
 	stop := b.old.serve(b.config)
 	b.sql(`INSERT INTO parley.outbox (queue, session_id, body) VALUES ('later', 's', '1'), ('later', 's', '2')`)
@@ -115,7 +143,7 @@ func TestPendingReceiptsAndOutboxRowsSurviveTheUpgrade(t *testing.T) {
 	b.request(30)
 	check(t, b.old.server.Client(t).FlushAll(t.Context()).Err()) // every receipt is now waiting
 
-	b.migrate(b.now, "1")
+	b.migrate(b.now, schemaOf[release])
 	b.config = strings.Replace(b.config, "{name: done}", "{name: done}, {name: later}", 1)
 	defer b.now.serve(b.config)()
 	b.awaitFollowUps()

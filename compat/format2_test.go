@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"io"
 	"maps"
-	"net"
 	"net/http"
 	"os"
 	"path/filepath"
@@ -46,12 +45,10 @@ func compression(w cli) func(cli) {
 
 // serveAPI starts a host with the HTTP API. call makes a request, and returns the status and the body.
 func (c cli) serveAPI() (call func(method, path, body string, headers ...string) (int, []byte), stop func()) {
-	free, err := net.Listen("tcp", "127.0.0.1:0")
-	check(c.t, err)
-	check(c.t, free.Close())
-	stop = c.serve(fmt.Sprintf("host: {api: {listen: %q}}\nqueues: [{name: web}]", free.Addr()))
+	address := freeAddress(c.t)
+	stop = c.serve(fmt.Sprintf("host: {api: {listen: %q}}\nqueues: [{name: web}]", address))
 	return func(method, path, body string, headers ...string) (int, []byte) {
-		request, err := http.NewRequestWithContext(c.t.Context(), method, "http://"+free.Addr().String()+path, strings.NewReader(body))
+		request, err := http.NewRequestWithContext(c.t.Context(), method, "http://"+address+path, strings.NewReader(body))
 		check(c.t, err)
 		for i := 0; i < len(headers); i += 2 {
 			request.Header.Set(headers[i], headers[i+1])
@@ -90,17 +87,18 @@ func tokensAndKeys(w cli) func(cli) {
 
 // TestHTTPRoutes compares the OpenAPI documents: operations, their parameters and statuses, and the fields of all schemas.
 func TestHTTPRoutes(t *testing.T) {
-	t.Parallel()
-	old, now := pair(t, third)
-	was, is := old.routeNames(), now.routeNames()
-	if len(was) < 100 {
-		t.Fatalf("found only %v in the release", was)
-	}
-	for name := range was {
-		if !is[name] {
-			t.Errorf("breaks %s: %s", third.name, name)
+	eachOf(t, []*build{third, fourth}, func(t *testing.T, release *build) {
+		old, now := pair(t, release)
+		was, is := old.routeNames(), now.routeNames()
+		if len(was) < 100 {
+			t.Fatalf("found only %v in the release", was)
 		}
-	}
+		for name := range was {
+			if !is[name] {
+				t.Errorf("breaks %s: %s", release.name, name)
+			}
+		}
+	})
 }
 
 func (c cli) routeNames() map[string]bool {

@@ -32,11 +32,20 @@ func (c cli) upgradeFormat() {
 	}
 }
 
+// chooseFormat upgrades a new namespace, if the test wants that and the release can open it then.
+func (c cli) chooseFormat(release *build) {
+	c.t.Helper()
+	if release.format >= 4 && wantsLatestFormat(c.t) {
+		c.upgradeFormat()
+	}
+}
+
 func TestUpgradeFormatWaitsForOlderHosts(t *testing.T) {
-	eachRelease(t, func(t *testing.T, release *build) {
+	eachReleaseBelow(t, 4, func(t *testing.T, release *build) {
 		old, now := pair(t, release)
 		stop := old.serve(forwarding(t, release, ""))
 		now.wantFailure("live hosts do not support", "upgrade-format --yes")
+		now.wantFailure("live hosts do not support", "apply -f", now.file("storage_format: 4"))
 		old.run("send in --body x")
 		old.want("receive out --wait 1m", "body", "x")
 		stop()
@@ -48,6 +57,32 @@ func TestUpgradeFormatWaitsForOlderHosts(t *testing.T) {
 		old.wantFailure(rejection, "send in --body x")
 		now.want("queue list", "counts.total", "0 0")
 	})
+}
+
+// TestRangesOfTheRelease raises the format with the config key under a host of the release. A reader of the release then dies holding a range.
+func TestRangesOfTheRelease(t *testing.T) {
+	t.Parallel()
+	old, now := pair(t, fourth)
+	config := forwarding(t, fourth, "")
+	stop := old.serve(config)
+	now.apply("storage_format: 4")
+	old.run("send in --body x --count 500")
+	now.await("queue show out", "counts.ready", "500")
+	stop()
+
+	old.run("send in --body x --count 20")
+	client := connect(old)
+	client.must("open reader", "fetch")
+	if records := old.server.Client(t).HVals(t.Context(), "{ns/in}:win").Val(); !strings.Contains(strings.Join(records, ""), "\n>") {
+		t.Errorf("no reader holds a range: %q", records)
+	}
+	check(t, client.process.Kill())
+	defer now.serve(config)()
+	defer old.serve(config)()
+	now.run("send in --body x --count 2000")
+	now.await("queue list", "counts.total", "0 2520")
+	now.run("audit")
+	old.run("audit")
 }
 
 // connected is the program testdata/connected, built with a release or the current source.
@@ -96,7 +131,7 @@ func (c connected) mustFail(name string) {
 // TestOldClientThatIsStillConnected has a client of each release go on after the upgrade, with a reader and a lock token, beside a range
 // that it would take for unread messages.
 func TestOldClientThatIsStillConnected(t *testing.T) {
-	eachRelease(t, func(t *testing.T, release *build) {
+	eachReleaseBelow(t, 4, func(t *testing.T, release *build) {
 		const sent = 20
 		old, now := pair(t, release)
 		config, db, ctx := forwarding(t, release, ""), old.server.Client(t), t.Context()

@@ -72,7 +72,7 @@ func TestFormatGate(t *testing.T) {
 		const gated = "queues: [{name: strict, validate_messages: on}]"
 		old, now := pair(t, release)
 		stop := old.serve(forwarding(t, release, ""))
-		if release == third { // it has the current format
+		if release.format >= 2 {
 			defer stop()
 			now.apply(gated)
 			old.run("send strict --body x")

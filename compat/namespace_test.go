@@ -7,6 +7,7 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
+	"net"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -144,6 +145,13 @@ func (c cli) serve(yaml string) (stop func()) {
 			c.t.Errorf("%s: serve: %v: %s", c.build.name, err, &stderr)
 		}
 	}
+}
+
+func freeAddress(t *testing.T) string {
+	free, err := net.Listen("tcp", "127.0.0.1:0")
+	check(t, err)
+	check(t, free.Close())
+	return free.Addr().String()
 }
 
 // forwarding configures a host whose plugin, built with the SDK of a release, sends every message of the queue in to the queue out.

@@ -5,7 +5,6 @@ package compat
 import (
 	"fmt"
 	"io"
-	"net"
 	"net/http"
 	"os"
 	"path/filepath"
@@ -120,15 +119,13 @@ func TestMetrics(t *testing.T) {
 	compareNames(t, "metric", func(t *testing.T, b *build) (names []string) {
 		c, _ := pair(t, b)
 		need(t, first.plugin)
-		free, err := net.Listen("tcp", "127.0.0.1:0")
-		check(t, err)
-		check(t, free.Close())
-		defer c.serve(forwarding(t, first, fmt.Sprintf("telemetry: {prometheus: %q}", free.Addr())))()
+		address := freeAddress(t)
+		defer c.serve(forwarding(t, first, fmt.Sprintf("telemetry: {prometheus: %q}", address)))()
 		for range 2 { // the first attempt is counted before the second commits
 			c.run("send in --body x --session s")
 			c.want("receive out --wait 1m", "body", "x")
 		}
-		response, err := http.Get("http://" + free.Addr().String() + "/metrics")
+		response, err := http.Get("http://" + address + "/metrics")
 		check(t, err)
 		defer func() { _ = response.Body.Close() }()
 		page, err := io.ReadAll(response.Body)

@@ -1,0 +1,101 @@
+//go:build compat
+
+package compat
+
+import (
+	"bytes"
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+)
+
+// TestHalfRunWorkflows stops a host of the release while its workflows wait. The current build must finish them on the module that began
+// them, although its config file has another one, which cannot replay their journals.
+func TestHalfRunWorkflows(t *testing.T) {
+	t.Parallel()
+	for language, modules := range map[string]func(*testing.T) (versionA, versionB string){"Go": goWorkflows, "TypeScript": typeScriptWorkflows} {
+		t.Run(language, func(t *testing.T) {
+			t.Parallel()
+			versionA, versionB := modules(t)
+			for _, format := range []int{3, 4} { // in turn, so that the second finds the modules compiled
+				t.Run(fmt.Sprint("format ", format), func(t *testing.T) {
+					old, now := pair(t, fourth)
+					if format == 4 {
+						old.upgradeFormat()
+					}
+					beginWorkflows(old, versionA)
+					finishWorkflows(now, versionB)
+				})
+			}
+		})
+	}
+}
+
+func goWorkflows(t *testing.T) (versionA, versionB string) {
+	source, err := filepath.Abs("testdata/workflow/main.go")
+	check(t, err)
+	versionA, err = fourth.compilePlugin("workflow.wasm", source)
+	check(t, err)
+	versionB = filepath.Join(t.TempDir(), "b.wasm")
+	check(t, os.WriteFile(versionB, bytes.Replace(readFile(t, versionA), []byte("workflow version A"), []byte("workflow version B"), 1), 0o600))
+	return versionA, versionB
+}
+
+func typeScriptWorkflows(t *testing.T) (versionA, versionB string) {
+	old, now := pair(t, fourth)
+	build := func(c cli, version string) string {
+		dir := filepath.Join(t.TempDir(), "flows")
+		c.run("plugin new flows --workflow --lang typescript --dir", dir)
+		source := bytes.Replace(readFile(t, "testdata/workflow/handler.ts"), []byte(`"A"`), []byte(version), 1)
+		check(t, os.WriteFile(filepath.Join(dir, "handler.ts"), source, 0o600))
+		c.run("plugin build --out", dir+".wasm", dir)
+		return dir + ".wasm"
+	}
+	return build(old, `"A"`), build(now, `"B"`)
+}
+
+func (c cli) serveWorkflows(module string) (stop func()) {
+	return c.serve(fmt.Sprintf(`host: {cache: %q}
+queues: [{name: flows, jobs: {}}, {name: out}]
+plugins: [{name: flows, source: %q, queue: flows, capabilities: ["queue:flows", "queue:out"]}]
+`, filepath.Join(need(c.t, fourth.source), "bin", "compat", "cache"), module))
+}
+
+// beginWorkflows leaves two parents that each have one finished child and one that awaits a signal, a sleeper, and a job that has not begun.
+func beginWorkflows(old cli, module string) {
+	stop := old.serveWorkflows(module)
+	old.run(`job start flows --id approved --body {"role":"parent","n":1}`)
+	old.run(`job start flows --id cancelled --body {"role":"parent","n":2}`)
+	old.await("job list flows --status completed", "status", "completed completed")
+	old.await("job list flows --status waiting", "status", "waiting waiting waiting waiting")
+	old.run(`job signal flows approved approved --body "finance"`)
+	old.run(`job start flows --id sleeper --body {"role":"sleeper","n":3}`)
+	old.await("queue show out", "counts.ready", "7")
+	stop()
+	old.run(`job start flows --id later --body {"role":"quick","n":4}`)
+}
+
+func finishWorkflows(now cli, module string) {
+	now.run("audit")
+	defer now.serveWorkflows(module)()
+	now.run("job cancel flows cancelled")
+	now.await("job show flows cancelled", "status", "cancelled")
+	now.want("job list flows --status cancelled", "status", "cancelled cancelled") // with its slow child
+	for id := range strings.FieldsSeq(now.run("job list flows --status waiting").get("id")) {
+		if id != "approved" && id != "sleeper" {
+			now.run("job signal flows", id, "go", "--body", `"done"`)
+		}
+	}
+	now.want("job wait flows approved --wait 2m", "result", "A1 A1 A1:done finance A")
+	now.want("job wait flows sleeper --wait 2m", "result", "A3 woke A")
+	now.want("job wait flows later --wait 2m", "result", "B4")
+	sent := strings.Fields(now.run("peek out --max 99").get("body"))
+	if slices.Sort(sent); strings.Join(sent, " ") != "close1 parent1 parent2 quick1 quick2 quick4 refund2 sleeper3 slow1 slow2" {
+		now.t.Errorf("the steps sent %q", sent)
+	}
+	now.await("queue show flows", "counts.total", "0")
+	now.run("audit")
+}

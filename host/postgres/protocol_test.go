@@ -1,6 +1,7 @@
 package postgres
 
 import (
+	"errors"
 	"testing"
 	"time"
 
@@ -235,6 +236,9 @@ func TestEffectsThatBecameImpossibleDoNotStopTheOthers(t *testing.T) {
 	}
 	r.want("a", "a")
 	r.wantBodies("in/$Transfer/$DeadLetterQueue", "reply")
+	if _, err := r.b.Resubmit(t.Context(), "in/$Transfer/$DeadLetterQueue", 1); !errors.Is(err, broker.ErrResubmitEnded) {
+		t.Errorf("resubmitting the reply: %v", err)
+	}
 	if !r.hasEvent("effect_dropped") {
 		t.Error("the timer was dropped without an event")
 	}

@@ -165,6 +165,8 @@ func stays(where string, seq int64, a []string) error {
 		return broker.ErrQuota.With("dead letter %d of %s stays where it is: %s", seq, where, why)
 	case "MALFORMED":
 		return broker.ErrResubmitMalformed.With("dead letter %d of %s; send what it should say as a new message, then purge it", seq, where)
+	case "ENDED":
+		return broker.ErrResubmitEnded.With("dead letter %d of %s cannot be sent, since its conversation has ended: send what it says in a new one", seq, where)
 	case "LOCKED":
 		return broker.ErrGroupLocked.With("dead letter %d of %s is held by a receiver: try again when it has settled it", seq, where)
 	}

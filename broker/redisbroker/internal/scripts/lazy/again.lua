@@ -15,6 +15,7 @@ function send_again(c, now, direct, number)
   if not at then return {'LOCKED'} end
   local f = fields(h)
   local q = string.match(f[19] or '', '^queue:(.+)$')
+  if not q and f[13] == 'ConversationUnavailable' then return {'ENDED'} end
   if f[6] == 'M' or not q then return {'MALFORMED'} end
   local rest = rest_again(f)
   local far = queue_at(c, ns, direct, q)

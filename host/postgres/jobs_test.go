@@ -364,3 +364,35 @@ func TestACopyOfRedisIsRejectedWhileTheOriginalIsLive(t *testing.T) {
 	}
 	drill.wantBodies("out", "")
 }
+
+func TestARetryWithAnIdempotencyKeyRunsOnceAfterTheLoss(t *testing.T) {
+	for _, when := range []string{"before the sweep", "after the sweep"} {
+		t.Run(when, func(t *testing.T) {
+			r := newJobRig(t, "")
+			var job broker.Job
+			start := func() {
+				sent := must(r.b.SendWith(t.Context(), "work", broker.SendOptions{IdempotencyKey: "k"}, broker.Outgoing{Body: []byte("one")}))
+				job = must(r.b.StartedJob(t.Context(), "work", sent.Receipts[0]))
+			}
+			awaitPeriodOfKeys(t)
+			written := r.redis.Written(t)
+			start()
+			r.runJob().settle()
+			if when == "before the sweep" {
+				r.recoverFrom(written, start)
+			} else {
+				r.recoverFrom(written, nil)
+				start()
+			}
+			r.wantJob(job.ID, job.UID, "completed one")
+			r.wantNoMessage()
+			r.wantLogged("one")
+		})
+	}
+}
+
+// awaitPeriodOfKeys avoids the last minute before the uids of idempotency keys change.
+func awaitPeriodOfKeys(t *testing.T) {
+	const period = broker.DefaultIdempotencyWindow / 2
+	redistest.Eventually(t, "the next period", func() bool { return time.Duration(time.Now().UnixNano())%period < period-50*time.Second })
+}

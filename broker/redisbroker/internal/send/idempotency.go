@@ -5,6 +5,7 @@ import (
 	"crypto/sha256"
 	"encoding/base64"
 	"encoding/binary"
+	"fmt"
 	"maps"
 	"slices"
 	"strconv"
@@ -12,6 +13,7 @@ import (
 	"time"
 
 	"parley/broker"
+	"parley/broker/redisbroker/internal/catalog"
 	"parley/broker/redisbroker/internal/record"
 )
 
@@ -21,10 +23,11 @@ type idempotency struct {
 	window      time.Duration
 	fingerprint string // of the messages
 	firstID     string // generated message ids derive from it, so that a repeat can report those of the first send
+	seed        string // of the uids
 }
 
 // newIdempotency returns nil for a send without a key.
-func (ss *Senders) newIdempotency(opt *broker.SendOptions, msgs []broker.Outgoing) (*idempotency, error) {
+func newIdempotency(opt *broker.SendOptions, msgs []broker.Outgoing) (*idempotency, error) {
 	if opt.IdempotencyKey == "" {
 		return nil, nil
 	}
@@ -33,11 +36,27 @@ func (ss *Senders) newIdempotency(opt *broker.SendOptions, msgs []broker.Outgoin
 		return nil, broker.ErrInvalid.With("the idempotency window is %v; it must be between 1ms and %v", window, broker.MaxIdempotencyWindow)
 	}
 	sum := sha256.Sum256([]byte(opt.IdempotencyKey))
-	k := &idempotency{digest: base64.RawURLEncoding.EncodeToString(sum[:18]), window: window, firstID: ss.effects.NewMessageID()}
+	k := &idempotency{digest: base64.RawURLEncoding.EncodeToString(sum[:18]), window: window}
 	if k.fingerprint = strconv.Itoa(len(msgs)); !opt.AnyContent {
 		k.fingerprint = fingerprint(msgs)
 	}
 	return k, nil
+}
+
+// derive gives a repeat the ids and uids of the first send, so that a database's inbox knows it after Redis has lost the key. They change twice
+// per window, because a send after the window is a new one, even by a clock that differs. queue tells a recreated queue from the earlier one.
+func (k *idempotency) derive(queue *catalog.QueueEntry, now time.Time) {
+	period := now.UnixMicro() / (k.window / 2).Microseconds()
+	k.seed = broker.DeriveUID(k.digest, fmt.Sprintln(queue.Settings.Name, queue.Created, k.fingerprint, k.window, period))
+	k.firstID = k.seed[:generatedIDLength]
+}
+
+const generatedIDLength = 20
+
+// uid is that of the message at place i. It has the length of record.NewUID.
+func (k *idempotency) uid(i int) string {
+	sum := sha256.Sum256(strconv.AppendInt([]byte(k.seed), int64(i), 10))
+	return base64.RawURLEncoding.EncodeToString(sum[:12])
 }
 
 // fingerprint hashes what the sender chose of msgs, except for trace context, which differs between the tries of one request.

@@ -50,7 +50,7 @@ func (ss *Senders) Send(ctx context.Context, queue string, msgs ...broker.Outgoi
 
 // SendWith implements broker.OptionSender.
 func (ss *Senders) SendWith(ctx context.Context, queue string, opt broker.SendOptions, msgs ...broker.Outgoing) (broker.SendResult, error) {
-	key, err := ss.newIdempotency(&opt, msgs)
+	key, err := newIdempotency(&opt, msgs)
 	if err != nil || len(msgs) == 0 {
 		return broker.SendResult{}, err
 	}
@@ -82,6 +82,9 @@ func (ss *Senders) send(ctx context.Context, queue string, job *sendJob, msgs []
 	e, err := ss.dir.Sendable(ctx, queue)
 	if err != nil {
 		return nil, err
+	}
+	if job.key != nil {
+		job.key.derive(&e, time.Now())
 	}
 	job.done, job.args, job.ids, job.n = make(chan struct{}), make([]any, 0, 6*len(msgs)), make([]string, 0, len(msgs)), len(msgs)
 	out := make([]broker.Receipt, len(msgs))
@@ -135,7 +138,11 @@ func (ss *Senders) encodeOutgoing(job *sendJob, m *broker.Outgoing, q *broker.Qu
 	if q.Jobs.On() {
 		rest = record.WithJobOptions(rest, m.Debounce, job.owner)
 	}
-	rest = record.WithUID(rest, record.NewUID())
+	if job.key != nil {
+		rest = record.WithUID(rest, job.key.uid(len(job.ids)))
+	} else {
+		rest = record.WithUID(rest, record.NewUID())
+	}
 	if m.MessageID == "" && record.MarksUnnamed(q) {
 		rest = record.Unnamed(rest)
 	}

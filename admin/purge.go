@@ -59,8 +59,10 @@ func (a *Admin) Purge(ctx context.Context, plan api.PurgePlan) (api.Purged, erro
 		result.Purged, err = a.broker.Discard(ctx, plan.Path, broker.DeadLetterWalk{Last: plan.Last, Wanted: wanted}, plan.Messages)
 	}
 	if err != nil {
-		err = fmt.Errorf("%d of %s were deleted: %w", result.Purged, english.Plural(plan.Messages, noun), err)
+		return result, fmt.Errorf("%d of %s were deleted: %w", result.Purged, english.Plural(plan.Messages, noun), err)
 	}
+	left, err := a.broker.PlanPurge(ctx, plan.Path)
+	result.Cancelling = left.Cancelling
 	return result, err
 }
 

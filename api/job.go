@@ -34,10 +34,11 @@ type Job struct {
 	Attempts       int       `json:"attempts"`                  // how often it was delivered
 	AttemptHistory []Attempt `json:"attempt_history,omitempty"` // the last ten that failed, oldest first
 
-	SequenceNumber int64  `json:"sequence_number"`     // of its message, or of its dead letter
-	Retryable      bool   `json:"is_retryable"`        // it is in backoff, or has failed and still has its dead letter
-	Cancelling     bool   `json:"is_cancelling"`       // it was cancelled, but has not ended yet
-	After          string `json:"after_uid,omitempty"` // the unfinished job with the same id that this debounced one waits for
+	SequenceNumber int64  `json:"sequence_number"`              // of its message, or of its dead letter
+	Retryable      bool   `json:"is_retryable"`                 // it is in backoff, or has failed and still has its dead letter
+	Cancelling     bool   `json:"is_cancelling"`                // it was cancelled, but has not ended yet
+	After          string `json:"after_uid,omitempty"`          // the unfinished job with the same id that this debounced one waits for
+	AlsoCancelled  string `json:"also_cancelled_uid,omitempty"` // the debounced job that waited for this one, and was cancelled with it
 	TraceID        string `json:"trace_id"`
 
 	CreatedTime   Time `json:"created_time"`
@@ -76,7 +77,7 @@ func NewJob(queue string, j *broker.Job) Job {
 	job := Job{
 		JobRef: JobRef{queue, j.ID, j.UID}, Status: j.Status, Attempts: j.Attempt, AttemptHistory: newAttempts(j.Attempts),
 		SequenceNumber: j.SequenceNumber, Retryable: (!j.Cancelling || j.Version != "") && (j.DeadLettered || j.Status == broker.JobRetrying), Cancelling: j.Cancelling,
-		After: j.After, TraceID: j.TraceID, Version: j.Version, WaitsFor: j.WaitsFor, Stored: j,
+		After: j.After, AlsoCancelled: j.AlsoCancelled, TraceID: j.TraceID, Version: j.Version, WaitsFor: j.WaitsFor, Stored: j,
 		CreatedTime: Time(j.CreatedAt), ScheduledTime: Time(j.DueAt), StartedTime: Time(j.StartedAt), FinishedTime: Time(j.FinishedAt),
 	}
 	if j.ParentID != "" {

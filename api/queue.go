@@ -175,6 +175,8 @@ type Purged struct {
 	Queue  string `json:"queue"`
 	Path   string `json:"path"` // the queue or its dead-letter queue
 	Purged int64  `json:"purged"`
+
+	Cancelling int64 `json:"cancelling,omitempty"` // jobs that are left until a host has ended them, such as workflows with children
 }
 
 // QueueStatus is the result of enabling, disabling or deleting a queue.

@@ -48,6 +48,8 @@ type PurgePlan struct {
 	Path     string
 	Messages int64
 	Last     int64 // the last number that may go, of those by which path itself files its messages; AnyNumber: whatever comes
+
+	Cancelling int64 // jobs of the queue that were cancelled or purged, and stay until a host has ended them
 }
 
 // AnyNumber as the last number of a PurgePlan lets DeletePlanned delete what came since, too.

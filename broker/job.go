@@ -79,6 +79,7 @@ type Job struct {
 	DeadLettered   bool   // it failed and still has its dead letter, so it keeps its id and can be retried
 	Cancelling     bool   // it was cancelled, but has not ended yet
 	After          string // the uid of the unfinished job with the same id that this debounced one waits for
+	AlsoCancelled  string // the uid of the debounced job that waited for this one, and was cancelled with it
 	TraceID        string // of the send that started it; "" if that was not traced
 
 	Version     string // the digest that a workflow is pinned to; "" for any other job

@@ -263,7 +263,7 @@ type QueueInfo struct {
 	Services    []string
 	Readers     int // slots of live readers, all hosts
 	Bytes       int64
-	QuotaBytes  int64 // what counts towards MaxSize: Bytes, dead letters of both kinds and what is scheduled; only of Queue, and with a MaxSize
+	QuotaBytes  int64 // what counts towards MaxSize: Bytes, dead letters of both kinds, what is scheduled and unread signals; only of Queue, and with a MaxSize
 	Open, Ended int64 // conversation endpoints: not ended on this side, and ended ones that are still known
 	Transmit    []TransmitInfo
 	Blocked     []BlockedTask // maintenance that cannot make progress, by task name

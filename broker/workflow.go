@@ -56,8 +56,8 @@ type JournalCommit struct {
 	Signals  int          // in the journal and not yet awaited
 	Children bool         // some have not ended
 	Heeded   Cancellation // that the workflow acts on
-	WaitsFor string
-	Wake     time.Time // when it is delivered next at the latest; zero: only for mail or a cancel
+	WaitsFor string       // in words. A signal that it names, as in signal "approved", is exempt from the limits on unread ones
+	Wake     time.Time    // when it is delivered next at the latest; zero: only for mail or a cancel
 
 	Outcome JobStatus // JobCompleted, JobFailed or JobCancelled end the job
 	Result  []byte    // or the error of a failed one
@@ -114,6 +114,7 @@ type Workflows interface {
 	// ReadJournal returns the pages of a job from index first on, and with mail also its oldest mail. ErrUnknownJob: it has no journal.
 	ReadJournal(ctx context.Context, queue, uid string, first int, mail bool) (JournalPart, error)
 	// SignalJob keeps a signal until the job awaits it. ErrJobStatus: the job has ended. ErrJobDataSize: it has no room for the signal.
+	// ErrQuota: its queue has none.
 	SignalJob(ctx context.Context, queue, id, uid string, signal JobSignal) (Job, error)
 	// ForceCancelJob is Jobs.CancelJob without a workflow's undo steps.
 	ForceCancelJob(ctx context.Context, queue, id, uid string) (Job, error)

@@ -33,6 +33,8 @@ type modelJob struct {
 
 // jobModel is the reference model of one job queue.
 type jobModel struct {
+	hadInbox bool // a reader with an inbox has taken a job
+
 	settings broker.QueueSettings
 	now      time.Time
 	step     int
@@ -54,6 +56,11 @@ func (m *jobModel) unfinished(id string) []*modelJob {
 	return m.where(func(j *modelJob) bool { return j.id == id && j.endedIn == 0 })
 }
 
+// mayHaveRun reports whether a store that lost writes could have delivered a scheduled job to a reader with an inbox.
+func (m *jobModel) mayHaveRun(job *modelJob) bool {
+	return m.hadInbox && !job.due.After(m.now) && len(m.unfinished(job.id)) == 1
+}
+
 // start returns the job that the message started, debounced or repeated.
 func (m *jobModel) start(out broker.Outgoing) (job *modelJob, duplicate bool) {
 	holding := m.unfinished(out.MessageID)
@@ -65,7 +72,7 @@ func (m *jobModel) start(out broker.Outgoing) (job *modelJob, duplicate bool) {
 	case job != nil && out.Debounce == 0:
 		m.seen["duplicate"]++
 		return holding[0], true
-	case job != nil && job.status == broker.JobScheduled && !job.cancelling:
+	case job != nil && job.status == broker.JobScheduled && !job.cancelling && !m.mayHaveRun(job):
 		m.seen["debounce"]++
 		latest := slices.MaxFunc([]time.Time{job.created.Add(m.settings.Jobs.MaxWait), job.due}, time.Time.Compare)
 		due = slices.MinFunc([]time.Time{due, latest}, time.Time.Compare)

@@ -68,6 +68,7 @@ func (r *jobRun) delivered(by *jobHolder) {
 	r.equal("status, at max_concurrency, body and cancel mark of the delivered job",
 		[]any{job.status, r.m.atLimit(job), string(m.Body), m.Properties[broker.PropertyCancelled] != ""}, []any{broker.JobQueued, false, job.body, job.cancelling})
 	job.status, job.holder, job.inDoubt = broker.JobRunning, by, r.inbox
+	r.m.hadInbox = r.inbox
 	job.attempts++
 }
 

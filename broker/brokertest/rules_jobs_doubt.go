@@ -70,6 +70,61 @@ var jobDoubtRules = []test{
 		e.equal("result", string(js.is("a", broker.JobCompleted).Result), "42")
 		js.empty()
 	}},
+	{"an external consumer's release leaves a job in doubt", func(e *env) {
+		js := e.jobs()
+		js.start("a", 0)
+		js.inboxWorker().one("a")
+		e.expire()
+		e.advance(time.Hour)
+		js.releaseExternally("a")
+		e.equal("in doubt", js.cancel("a").Cancelling, true)
+		js.releaseExternally("a")
+		js.is("a", broker.JobQueued)
+		w := js.inboxWorker()
+		w.commit(w.one("a")) // the inbox has it
+		js.is("a", broker.JobCompleted)
+		js.empty()
+	}},
+	{"a cancelled job in doubt fails if only external consumers take it", func(e *env) {
+		js := e.jobs()
+		js.start("a", 0)
+		js.inboxWorker().one("a")
+		e.expire()
+		js.cancel("a")
+		for range 3 {
+			js.releaseExternally("a")
+		}
+		e.equal("reason", js.is("a", broker.JobFailed).Reason, "MessageDeleted")
+		js.empty()
+	}},
+	{"after a restart of the store, a debounce does not replace a job whose delivery may be lost", func(e *env) {
+		js := e.jobs()
+		js.start("first", 0)
+		w := js.inboxWorker()
+		w.commit(w.one("first"))
+		lost := js.debounce("a", "old", time.Second)
+		js.restart(time.Second)
+		e.equal("follows", js.debounce("a", "new", time.Hour).After, lost.UID)
+		e.equal("in doubt", js.cancel("a").Cancelling, true)
+		e.keep()
+		w.commit(w.one("old")) // the inbox has it
+		e.equal("the first", js.must(js.Job(e.ctx, jobQueue, "a", lost.UID)).Status, broker.JobCompleted)
+	}},
+	{"after a restart of the store, a cancel fails a follower whose delivery may be lost", func(e *env) {
+		js := e.jobs()
+		js.start("a", 0)
+		js.inboxWorker().one("a")
+		follower := js.debounce("a", "new", time.Second)
+		js.restart(time.Second)
+		js.cancel("a")
+		e.equal("the follower", js.must(js.Job(e.ctx, jobQueue, "a", follower.UID)).Status, broker.JobFailed)
+	}},
+}
+
+// releaseExternally has an external consumer receive a job, and let go of it.
+func (js jobs) releaseExternally(id string) {
+	js.t.Helper()
+	js.env.token.settle(jobQueue, js.env.token.take(jobQueue, 1, id)[0].Token, release(nil), broker.Released)
 }
 
 // restart makes the store look like another server than the one that wrote the queue, after some time without maintenance.

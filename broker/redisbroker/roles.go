@@ -291,17 +291,20 @@ func (b *Broker) Defined(ctx context.Context) (broker.Definitions, error) {
 
 // Remove implements broker.EntityAdmin.
 func (b *Broker) Remove(ctx context.Context, r broker.Ref) error {
+	if r.Kind == broker.KindQueue {
+		return b.auditor.Deleting(ctx, r.Name, func() error { return b.definer.Remove(ctx, r) })
+	}
 	return b.definer.Remove(ctx, r)
 }
 
 // DeleteQueue implements broker.QueueAdmin.
 func (b *Broker) DeleteQueue(ctx context.Context, name string) error {
-	return b.definer.DeleteQueue(ctx, name)
+	return b.auditor.Deleting(ctx, name, func() error { return b.definer.DeleteQueue(ctx, name) })
 }
 
 // DeletePlanned implements broker.QueueAdmin.
 func (b *Broker) DeletePlanned(ctx context.Context, seen broker.PurgePlan, held bool) error {
-	return b.definer.DeletePlanned(ctx, seen, held)
+	return b.auditor.Deleting(ctx, seen.Path, func() error { return b.definer.DeletePlanned(ctx, seen, held) })
 }
 
 // PauseSchedule implements broker.EntityAdmin.

@@ -59,6 +59,19 @@ func TestJobCommands(t *testing.T) {
 	}
 }
 
+func TestACancelNamesTheDebouncedJobThatItTakes(t *testing.T) {
+	t.Parallel()
+	s := newCLI(t)
+	s.apply(jobQueues)
+	old := s.must("job", "start", "reports", "--id", "a", "--body", "x").object(t)["uid"].(string)
+	debounced := s.must("job", "start", "reports", "--id", "a", "--body", "y", "--debounce", "1h").object(t)["uid"]
+	for range 2 {
+		if got := s.must("job", "cancel", "reports", "a", "--uid", old).object(t); got["also_cancelled_uid"] != debounced {
+			t.Errorf("the cancel printed %v, want also_cancelled_uid %v", got, debounced)
+		}
+	}
+}
+
 func TestAPeekedJobCanBeSentAgain(t *testing.T) {
 	t.Parallel()
 	s := newCLI(t)

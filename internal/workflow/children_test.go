@@ -20,8 +20,12 @@ func onBothTopologies(t *testing.T, test func(*rig)) {
 	t.Run("one server", func(t *testing.T) { test(newRig(t)) })
 	t.Run("cluster", func(t *testing.T) {
 		t.Parallel()
-		test(rigOn(t, parley.Options{URL: "redis-cluster://" + redistest.StartCluster(t).Addrs()[0]}))
+		test(clusterRig(t))
 	})
+}
+
+func clusterRig(t *testing.T) *rig {
+	return rigOn(t, parley.Options{URL: "redis-cluster://" + redistest.StartCluster(t).Addrs()[0]})
 }
 
 func join(x *rig, children int) {
@@ -70,9 +74,8 @@ func TestAJoinOf5000(t *testing.T) {
 	onBothTopologies(t, func(x *rig) { join(x, 5000) })
 }
 
-// family starts a parent with two child workflows, and returns when all three wait.
-func family(x *rig) {
-	x.host(parley.Workflow(func(w *flow.Workflow, _ any) (any, error) {
+func familyHandlers(x *rig) []parley.Handler {
+	return []parley.Handler{parley.Workflow(func(w *flow.Workflow, _ any) (any, error) {
 		x.undo(w, "parent")
 		flow.Children[any](w, "part", "kids", []int{1, 2})
 		if awaitSignal(w, "end") == "throw" {
@@ -83,10 +86,16 @@ func family(x *rig) {
 	}), parley.Workflow(func(w *flow.Workflow, _ any) (string, error) {
 		x.undo(w, "child")
 		return awaitSignal(w, "never"), nil
-	}))
+	})}
+}
+
+// family starts a parent with two child workflows, and returns when all three wait.
+func family(x *rig) (stop func()) {
+	stop = x.host(familyHandlers(x)...)
 	x.start("o", "")
 	x.await("o", `waiting: signal "end", 2 children`)
 	x.eventually("waiting children", func() bool { return x.jobs("kids", broker.JobWaiting) == 2 })
+	return stop
 }
 
 func TestEveryEndOfAParentCancelsItsChildren(t *testing.T) {
@@ -101,7 +110,13 @@ func TestEveryEndOfAParentCancelsItsChildren(t *testing.T) {
 		"cancel": {func(x *rig) { x.cancel("o") }, "cancelled", "child child parent"},
 		"error":  {func(x *rig) { x.signal("o", "end", `"throw"`) }, "failed: thrown", "child child parent"},
 		"force":  {func(x *rig) { _, _ = x.ForceCancelJob(x.ctx, "in", "o", "") }, "cancelled", "child child"},
-		"purge":  {func(x *rig) { purge(x, "in") }, "cancelled", "child child"},
+		"force, while their queue is disabled": {func(x *rig) {
+			x.check(x.SetStatus(x.ctx, "kids", broker.QueueDisabled))
+			_, _ = x.ForceCancelJob(x.ctx, "in", "o", "")
+			x.await("o", "cancelled")
+			x.check(x.SetStatus(x.ctx, "kids", broker.QueueActive))
+		}, "cancelled", "child child"},
+		"purge": {func(x *rig) { purge(x, "in") }, "cancelled", "child child"},
 		"purge of its dead letter": {func(x *rig) {
 			x.signal("o", "end", "")
 			x.await("o", "failed")

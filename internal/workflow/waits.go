@@ -96,18 +96,34 @@ func earlier(a, b int64) int64 {
 // namedWaits is how many sleeps and signals waitsFor lists.
 const namedWaits = 3
 
+// describeWaits names the first waits. While signals are unread it names every awaited one, so that the broker accepts those beyond its limits.
+func (j *Journal) describeWaits() (parts []string) {
+	unnamed, named := 0, map[string]bool{}
+	for i, n := range j.waits {
+		wait := j.command(n)
+		isNewSignal := wait.kind == kindAwait && !named[wait.name]
+		if i >= namedWaits && (len(j.unread) == 0 || !isNewSignal) {
+			unnamed++
+			continue
+		}
+		if parts = append(parts, wait.String()); isNewSignal {
+			named[wait.name] = true
+		}
+	}
+	if unnamed > 0 {
+		parts = append(parts, fmt.Sprintf("%d more sleeps or signals", unnamed))
+	}
+	return parts
+}
+
 // waitsFor says in words what the workflow does next or awaits.
 func (j *Journal) waitsFor() string {
 	var parts []string
 	if step := j.nextStep(); step != 0 {
 		parts = append(parts, j.command(step).String())
 	}
-	for i := 0; j.end == 0 && i < len(j.waits); i++ {
-		if i == namedWaits {
-			parts = append(parts, fmt.Sprintf("%d more sleeps or signals", len(j.waits)-i))
-			break
-		}
-		parts = append(parts, j.command(j.waits[i]).String())
+	if j.end == 0 {
+		parts = append(parts, j.describeWaits()...)
 	}
 	children := fmt.Sprintf("%d children", len(j.children))
 	if len(j.children) == 1 {

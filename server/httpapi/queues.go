@@ -24,6 +24,8 @@ type deletion struct {
 	Path     string `json:"path"`
 	Messages int64  `json:"messages" doc:"How many were deleted, or would be"`
 	DryRun   bool   `json:"dry_run"`
+
+	Cancelling int64 `json:"cancelling,omitempty" doc:"After a purge: jobs that are left until a host has ended them, such as workflows with children"`
 }
 
 type purgeInput struct {
@@ -85,16 +87,16 @@ func (h *Handler) deleteQueue(ctx context.Context, c *call, in *deleteQueueInput
 	if err == nil && !in.DryRun {
 		_, err = h.admin.DeleteQueue(ctx, plan)
 	}
-	return deletion{plan.Name, plan.Messages, in.DryRun}, err
+	return deletion{Path: plan.Name, Messages: plan.Messages, DryRun: in.DryRun}, err
 }
 
 func (h *Handler) purge(ctx context.Context, path string, in *purgeInput) (deletion, error) {
 	plan, err := h.admin.PlanPurge(ctx, api.PurgeRequest{Path: path, Filter: in.API()})
 	if err != nil || in.DryRun {
-		return deletion{plan.Path, plan.Messages, true}, err
+		return deletion{Path: plan.Path, Messages: plan.Messages, DryRun: true}, err
 	}
 	purged, err := h.admin.Purge(ctx, plan)
-	return deletion{Path: purged.Path, Messages: purged.Purged}, err
+	return deletion{Path: purged.Path, Messages: purged.Purged, Cancelling: purged.Cancelling}, err
 }
 
 func (h *Handler) testRules(ctx context.Context, c *call, _ *none) (list[api.RuleVerdict], error) {

@@ -23,6 +23,7 @@ export interface Holder {
 
 export interface Job {
   after_uid?: string;
+  also_cancelled_uid?: string;
   attempt_history?: Array<Attempt> | null;
   attempts: number;
   created_time: string | null;

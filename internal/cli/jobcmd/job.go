@@ -123,7 +123,7 @@ func (g commands) print(cmd *cobra.Command, job *api.Job) error {
 	if job.Status == broker.JobWaiting { // it may be only the next check on its children; the timeline has the deadlines
 		due = nil
 	}
-	pairs = append(pairs, "waits for uid", job.After, "trace id", job.TraceID,
+	pairs = append(pairs, "waits for uid", job.After, "also cancelled uid", job.AlsoCancelled, "trace id", job.TraceID,
 		"created", job.CreatedTime, "due", due, "started", ifSet(job.StartedTime), "finished", ifSet(job.FinishedTime))
 	if err := g.Out.Object(cmd, job, pairs...); err != nil {
 		return err

@@ -2,6 +2,7 @@ package queuecmd
 
 import (
 	"context"
+	"fmt"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -52,6 +53,10 @@ To prevent that, first run parley queue disable QUEUE --what receive.`,
 			return d.Out.Each(cmd, term.Tally{Noun: "queue", Verb: "purged"}, "path", "purged", args, func(path string) (any, any, error) {
 				purged, err := purge(cmd.Context(), c, &sure, api.PurgeRequest{Path: path, Filter: filter})
 				purged.Queue, purged.Path = broker.ParsePath(path).Entity, path // as the user spelled it
+				if purged.Cancelling > 0 {
+					d.Out.Warn(fmt.Sprintf("%s left in %s: a workflow stays until a host of its queue has cancelled its children. Start one, or delete the queue",
+						english.Plural(purged.Cancelling, "job"), purged.Queue))
+				}
 				return purged, purged.Purged, err
 			})
 		}),

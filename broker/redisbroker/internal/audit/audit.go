@@ -91,6 +91,9 @@ type auditor struct {
 // queue audits a queue and its sub-queues.
 func (a *auditor) queue(ctx context.Context, queue string, repair bool) error {
 	a.rep.Queues++
+	if err := a.auditor.eachPage(ctx, "counter_audit", queue, repair, a.report); err != nil { // first, since it decides which entries are messages
+		return err
+	}
 	p := a.auditor.conn.Keys().Prefix(queue)
 	for _, e := range []struct{ path, prefix string }{
 		{queue, p},
@@ -105,7 +108,7 @@ func (a *auditor) queue(ctx context.Context, queue string, repair bool) error {
 			return err
 		}
 	}
-	if err := a.eachPage(ctx, "expelled_audit", queue, repair); err != nil {
+	if err := a.auditor.eachPage(ctx, "expelled_audit", queue, repair, a.report); err != nil {
 		return err
 	}
 	return a.jobs(ctx, queue, repair)

@@ -3,35 +3,36 @@ package audit
 import (
 	"context"
 	"slices"
-
-	"parley/broker"
-	"parley/broker/redisbroker/internal/record"
 )
 
-var jobIndexes = []string{"scheduled", "active", "waiting", "failed", "completed", "cancelled"}
+var (
+	unfinishedIndexes = []string{"scheduled", "active", "waiting", "failed"}
+	jobIndexes        = append(slices.Clip(unfinishedIndexes), "completed", "cancelled")
+)
 
-// jobs compares the records of a job queue with its messages. A repair fails the jobs whose message is gone.
+// jobs compares the records of a job queue with their messages, timers, journals and parents.
 func (a *auditor) jobs(ctx context.Context, queue string, repair bool) error {
-	if e, _ := a.auditor.dir.Now().Queue(queue); !e.Settings.Jobs.On() {
+	return a.auditor.eachJobPage(ctx, queue, jobIndexes, repair, func(p page) error {
+		orphans, err := a.auditor.orphans(ctx, queue, p.children, repair)
+		if err != nil {
+			return err
+		}
+		if repair {
+			p.repaired = append(p.repaired, orphans...)
+		} else {
+			p.differences = append(p.differences, orphans...)
+		}
+		return a.report(p)
+	})
+}
+
+func (au *Auditor) eachJobPage(ctx context.Context, queue string, indexes []string, repair bool, each func(page) error) error {
+	if e, _ := au.dir.Now().Queue(queue); !e.Settings.Jobs.On() {
 		return nil
 	}
-	c := a.auditor.conn
-	for _, index := range jobIndexes {
-		for below := "0"; ; {
-			reply, err := c.RepeatStrings(ctx, "job_audit", c.Keys().Prefix(queue)+"meta", c.Now(), index, below, record.Flag(repair))
-			if err != nil {
-				return err
-			}
-			for f := range slices.Chunk(reply[1:], 4) {
-				list := &a.rep.Differences
-				if f[3] == "1" {
-					list = &a.rep.Repaired
-				}
-				*list = append(*list, broker.Difference{Queue: queue, Rule: f[0], Want: record.Unescape(f[1]), Got: f[2]})
-			}
-			if below = reply[0]; below == "0" {
-				break
-			}
+	for _, index := range indexes {
+		if err := au.eachPage(ctx, "job_audit", queue, repair, each, index); err != nil {
+			return err
 		}
 	}
 	return nil

@@ -21,7 +21,11 @@ func (d *DeadLetters) PlanPurge(ctx context.Context, path string) (broker.PurgeP
 	if err != nil {
 		return broker.PurgePlan{}, err
 	}
-	return broker.PurgePlan{Path: path, Messages: record.Int(a[0]), Last: record.Int(a[1])}, nil
+	plan := broker.PurgePlan{Path: path, Messages: record.Int(a[0]), Last: record.Int(a[1])}
+	if len(a) > 2 {
+		plan.Cancelling = max(record.Int(a[2]), 0) // -1 for a queue whose keys are gone
+	}
+	return plan, nil
 }
 
 // PurgePlanned implements broker.QueueAdmin. Its first step leaves the event, so one that is cut short has left it too.

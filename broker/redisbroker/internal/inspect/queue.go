@@ -81,7 +81,7 @@ func (qs *Queues) fillSent(ctx context.Context, prefix string, i *broker.QueueIn
 // fillQuota adds up what counts towards max_size, as no_room of lazy/gate.lua does.
 func (qs *Queues) fillQuota(ctx context.Context, prefix string, i *broker.QueueInfo) error {
 	i.QuotaBytes = i.Bytes
-	for key, field := range map[string]string{"meta": "schb", "d:meta": "bytes", "t:meta": "bytes"} {
+	for key, field := range map[string]string{"meta": "schb", "d:meta": "bytes", "t:meta": "bytes", "jobs:signals": "total"} {
 		v, err := qs.conn.Redis().HMGet(ctx, prefix+key, field).Result()
 		if err != nil {
 			return qs.conn.Fault("look at queue "+i.Name, err)

@@ -45,7 +45,7 @@ func decode(reply []string) broker.Job {
 	job := broker.Job{
 		ID: record.Unescape(f["id"]), UID: f["uid"], Status: broker.JobStatus(f["status"]), Owner: record.Unescape(f["owner"]),
 		Progress: f.bytes("progress"), Result: f.bytes("result"), Reason: record.Unescape(f["reason"]), Attempt: int(record.Int(f["attempts"])),
-		SequenceNumber: record.Int(f["message"]), DeadLettered: f["state"] == "dead", TraceID: f["trace"],
+		SequenceNumber: record.Int(f["message"]), DeadLettered: f["state"] == "dead", TraceID: f["trace"], AlsoCancelled: f["took"],
 		CreatedAt: f.time("created"), StartedAt: f.time("started"), FinishedAt: f.time("finished"),
 	}
 	job.Cancelling = f["cancel"] != "" && (!job.Status.Done() || job.DeadLettered)

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"encoding/json"
+	"fmt"
 	"strings"
 
 	"parley/broker"
@@ -79,7 +80,7 @@ func (js *Jobs) SignalJob(ctx context.Context, queue, id, uid string, signal bro
 	key := broker.DeriveUID(signal.Name, signal.Key) // short, and one key may serve several names
 	confirming, replicas := js.replicas.Confirming(ctx, queue)
 	reply, err := js.conn.RepeatStrings(confirming, "job_signal", js.conn.Keys().Prefix(queue)+"meta", js.conn.Now(),
-		job.UID, key, record.Escape(signal.Name), signal.Body, broker.MaxUnreadSignals)
+		job.UID, key, record.Escape(signal.Name), signal.Body, broker.MaxUnreadSignals, record.Escape(fmt.Sprintf("signal %q", signal.Name)))
 	if err != nil || len(reply) == 0 {
 		return job, cmp.Or(err, unknown(queue, id))
 	}
@@ -90,6 +91,8 @@ func (js *Jobs) SignalJob(ctx context.Context, queue, id, uid string, signal bro
 		return job, broker.ErrJobDataSize.With("job %q has %d signals that it has not awaited; check their names, or send again later", id, broker.MaxUnreadSignals)
 	case reply[0] == "TOO_LARGE":
 		return job, broker.ErrJobDataSize.With("the journal of job %q has no room for the signal; a long workflow must call restart", id)
+	case reply[0] == "FULL":
+		return job, broker.ErrQuota.With("queue %q has reached its max_size, and job %q does not await this signal yet; send it again later", queue, id)
 	case !replicas.Met():
 		return job, broker.ErrUnknownStored.With("signal job %q again with the same key: %v", id, replicas.Missing(queue))
 	}

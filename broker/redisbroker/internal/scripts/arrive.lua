@@ -80,7 +80,7 @@ local function take(i)
       code = ARGV[i + 13] ~= '' and ARGV[i + 13] or nil, anyway = find(ARGV[5], '1', 1, true)})
   end
   local m = message(i)
-  if i > FIRST and refusal(c, c.name, now, m) or not can_send(c) then return 'refused', 'the queue ' .. c.name .. ' is ' .. c.status end
+  if i > FIRST and refusal(c, c.name, now, m) or not takes_now(c, m) then return 'refused', 'the queue ' .. c.name .. ' is ' .. c.status end
   deliver(c, now, m)
   return 'stored'
 end

@@ -1,8 +1,9 @@
--- job_audit: compare a page of one index of jobs with their records and messages. Each call is atomic, so it works on a busy queue.
+-- job_audit: compare a page of one index of jobs with their records, messages, timers and journals. Each call is atomic, so it works on a busy queue.
 -- lib: names base entry lock stored scheduled foreign waits notify park giveback dialog transmit reach gate fairindex jobsettle
 -- KEYS 1: meta of the queue.
 -- ARGV 1: now in ms, '' for the server's  2: the index, such as active  3: only jobs with lower numbers, 0 for all  4: 1 to repair.
 -- RETURNS the number to go on below, 0 at the end; then for each difference the rule, what it wants, what is there, and 1 if it was repaired.
+--   Among them stand the children that can go on: uid, queue and id of the parent, and the word child.
 clock(ARGV[1])
 local c = open(sub(KEYS[1], 1, -5))
 if not c or not c.jobs then return {'0'} end
@@ -22,7 +23,29 @@ local has_message = {
 }
 has_message.waiting = has_message.scheduled
 
+local TIMER_RULE = 'a waiting workflow has its timer'
+
+-- check_timer finds a workflow that would wake later than its record says. Waking early is harmless, so that is the repair too.
+local function check_timer(job, name)
+  local flow, timer = flow_of(job), tonumber(call('ZSCORE', c.P .. 'sch', job.message) or '')
+  local has_news = flow.outcome or (job.mail or '0') ~= '0'
+  local due = has_news and the_time or flow.wake and math.max(flow.wake, the_time)
+  if timer and (not due or timer <= due) then return end
+  local want = name .. (not due and ' with a timer' or due == the_time and ' due now' or ' due in ' .. int(due - the_time) .. ' ms')
+  differs(TIMER_RULE, want, timer and 'due in ' .. int(timer - the_time) .. ' ms' or 'no timer', function() wake_workflow(c, job) end)
+end
+
+local function check_completed(job, name)
+  local is_open = job.flow and flow_of(job).outcome ~= 'completed' or not job.flow and call('EXISTS', journal_key(c, job)) == 1
+  if not is_open then return end
+  differs('a completed workflow has run to its end', name .. ' with a closed journal',
+    'an open one, which no repair can mend: see its steps with job show, and finish or undo its work by hand')
+end
+
 local function check_unfinished(job, name)
+  if job.state == 'waiting' and not has_message.waiting(job) then
+    return differs(TIMER_RULE, name .. ' with message ' .. job.message, 'no such message', function() revive_workflow(c, job) end)
+  end
   if not has_message[job.state](job) then
     return differs('an unfinished job has its message', name .. ' with message ' .. job.message, 'no such message', function() end_lost_job(c, job) end)
   end
@@ -32,7 +55,13 @@ local function check_unfinished(job, name)
   end
   local pages = job.flow and call('LLEN', journal_key(c, job))
   if pages and pages ~= flow_of(job).pages then
-    differs('a workflow has its whole journal', name .. ' with ' .. int(flow_of(job).pages) .. ' pages', int(pages))
+    differs('a workflow has its whole journal', name .. ' with ' .. int(flow_of(job).pages) .. ' pages',
+      int(pages) .. ', which no repair can mend: cancel it with --force')
+  end
+  if job.state == 'waiting' then check_timer(job, name) end
+  if job.parent and not is_ending(job) then
+    local queue, parent = string.match(job.parent, ',([^,]*),(.*)$')
+    for _, text in ipairs({job.uid, queue, parent, 'child'}) do reply[#reply + 1] = text end
   end
   if job.cancel and owes_cancel(job) and not call('ZSCORE', c.P .. 'jobs:cancelling', job.number) then
     differs('maintenance knows each job that is being cancelled', name, 'not listed', function()
@@ -49,6 +78,7 @@ local function check(number)
     return differs('a job is listed under its state', 'job number ' .. number .. ' ' .. index, got, function() call('ZREM', key, number) end)
   end
   if unfinished(job) then check_unfinished(job, 'job ' .. job.id) end
+  if job.state == 'completed' then check_completed(job, 'job ' .. job.id) end
 end
 
 local numbers = call('ZRANGEBYSCORE', key, below == '0' and '-inf' or '(-' .. below, '+inf', 'LIMIT', '0', int(PAGE_ENTRIES))

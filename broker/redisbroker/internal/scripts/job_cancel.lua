@@ -12,7 +12,10 @@ if unfinished(job) then
   notice_rewind(c)
   if not job.cancel then event(c, now, 'job_cancelled', 'message_id', job.id, 'client', ARGV[3]) end
   local follower = job.next and job_numbered(c, job.next)
-  if follower then cancel_job(c, follower) end
+  if follower then
+    update_job(c, job, 'took', follower.uid)
+    cancel_job(c, follower)
+  end
   cancel_job(c, job, ARGV[4] == '1')
 end
 local described = describe_job(c, job, false)

@@ -5,12 +5,13 @@
 --   that may go, '' any  5: how many scheduled messages to pass over, -1 all  6: for an event: how many are to go, '' none  7: its path
 --   8: who asked.
 -- RETURNS how many were deleted, and the number to go on after, 0 when the end is reached; then the scheduled ones for the next call to pass over. Of a look, how
---   many wait, and the greatest number there is.
+--   many wait, the greatest number there is, and how many jobs of the queue are being cancelled, if any.
 local now = clock(ARGV[1])
 local c = open(sub(KEYS[1], 1, -5))
 if not c then return {0, '0', -1} end
 if ARGV[2] == '0' then
-  return {c.ready + c.retrying + (c.kind == 'q' and c.scheduled or 0), int(last_number(c))}
+  local cancelling = call('ZCARD', (c.kind == 'q' and c.P or sub(c.P, 1, -3)) .. 'jobs:cancelling')
+  return {c.ready + c.retrying + (c.kind == 'q' and c.scheduled or 0), int(last_number(c)), cancelling > 0 and cancelling or nil}
 end
 call('HDEL', c.P .. 'meta', '_') -- a full Redis can be purged
 if c.jobs then notice_rewind(c) end
@@ -50,10 +51,10 @@ local function purge_entry(lane, id, h, b)
     if not skip(owner, conv, tonumber(fields(h)[3]), ref) then gone(c, owner, fields(h)[3], ref) end
   end
   if who then unfile(c, g, owner, ref) end
-  if c.jobs then job_deleted(c, h) end
+  local stays = c.jobs and job_deleted(c, h)
   drop(c, ref, h, b)
   if who == 'retry' then c.retrying = c.retrying - 1 else c.ready = c.ready - 1 end
-  return true
+  return not stays
 end
 
 local lanes = {}
@@ -81,8 +82,8 @@ local function purge_scheduled(pass)
   for _, number in ipairs(numbers) do
     if ARGV[4] == '' or tonumber(number) <= tonumber(ARGV[4]) then
       local _, _, rest = take_scheduled(c, number)
-      if c.jobs then job_deleted(c, rest or '') end
-      deleted = deleted + 1
+      local stays = c.jobs and job_deleted(c, rest or '')
+      if not stays then deleted = deleted + 1 end
     else
       pass = pass + 1
     end

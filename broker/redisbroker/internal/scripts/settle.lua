@@ -103,7 +103,7 @@ for i = 1, n do
     if codes[i] == 'deferred' then commit(u) else list[i] = nil end -- else its token has it still
   elseif kind == 'C' and not bad[i] then
     codes[i] = ''
-    if c.jobs then complete_job(c, X, i, u.g, u.ref) end
+    if c.jobs then complete_job(c, X, i, u.g, u.ref, u.token) end
     commit(u)
   end
 end

@@ -26,6 +26,7 @@ Holder = TypedDict("Holder", {
 
 Job = TypedDict("Job", {
     "after_uid": NotRequired['str'],
+    "also_cancelled_uid": NotRequired['str'],
     "attempt_history": NotRequired['list[Attempt] | None'],
     "attempts": 'int',
     "created_time": 'str | None',

@@ -62,6 +62,15 @@ function accept_old_writes(c, lane)
   write_tops(c)
 end
 
+-- advance_counter takes the numbers up to last as issued. last_in_stream is the greatest of them in lane 5, if any.
+function advance_counter(c, last, last_in_stream)
+  read_tops(c)
+  keep_tops(c)
+  c.top['5'] = last_in_stream ~= last and (last_in_stream or c.top['5']) or nil
+  c.seq = last
+  write_tops(c)
+end
+
 -- leave_out is for number: the next one goes to lane, or to none.
 function leave_out(c, lane)
   read_tops(c)

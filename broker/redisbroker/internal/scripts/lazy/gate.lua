@@ -2,7 +2,7 @@
 -- d, duplicate detection. dd: message id → when the first message with it was accepted. For ddw ms from then
 -- on others with it are dropped, whatever became of the first (DD-3). An id that has a comma behind it was not the sender's, or is that of a
 -- resubmitted message: it is neither looked for nor remembered.
--- lib: jobstart
+-- lib: jobstart signalquota
 local SLACK = 10000 -- ms that ids are kept longer, so that many go at once
 
 -- duplicates says which messages are some: place → true. rests is what stands behind the kind in their headers. It only reads.
@@ -48,18 +48,25 @@ function forget_ids(c, now, most)
 end
 
 -- q, max_size (meta.maxsize, in bytes). What bytes counts of the queue and of both sub-queues is in it (SE-5), and what is
--- scheduled, which meta.schb counts for these queues.
+-- scheduled, which meta.schb counts for these queues, and the unread signals of jobs.
 local NEARLY = 0.8 -- the share at which an event tells that a queue fills up
 
 -- bytes_of is what counts of a message, by what stands behind the kind in its header.
 function bytes_of(rest, body) return size_of('||||||' .. rest, body) end
 
-function quota_used(c) return c.bytes + open(c.P .. 'd:').bytes + open(c.P .. 't:').bytes + tonumber(call('HGET', c.P .. 'meta', 'schb') or 0) end
+function quota_used(c)
+  local messages = c.bytes + open(c.P .. 'd:').bytes + open(c.P .. 't:').bytes + tonumber(call('HGET', c.P .. 'meta', 'schb') or 0)
+  return messages + (c.jobs and signal_bytes(c) or 0)
+end
 
 -- no_room says why a queue cannot take so many bytes more; it returns nothing when it can. Whoever may be refused for another reason asks that first.
 function no_room(c, now, size)
   if not c.gate or not find(c.gate, 'q', 1, true) then return end
   local has = quota_used(c)
+  if c.jobs and has + size > c.maxsize then
+    recount_signals(c)
+    has = quota_used(c)
+  end
   if has + size > c.maxsize then return fmt('%s is full: it has %d of %d bytes', plain_text(c.name), has, c.maxsize) end
   local nearly = NEARLY * c.maxsize
   if has < nearly and has + size >= nearly and not c.told then

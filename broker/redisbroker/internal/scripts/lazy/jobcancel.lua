@@ -2,9 +2,11 @@
 -- scored by when maintenance tries again.
 -- lib: jobsettle lists back
 local RETRY = 1000 -- ms
+local MOST_UNCHECKED = 3 -- deliveries of a cancelled job in doubt to readers without a database, before it fails
 
 local function cancel_scheduled(c, job, in_doubt)
   if in_doubt and not job.after then return end
+  if in_doubt then fail_for_doubt(c, job) end -- a follower gets no delivery in time
   if call('HEXISTS', c.P .. 'schm', job.message) == 1 then take_scheduled(c, job.message) end
   end_job(c, job, 'cancelled')
 end
@@ -60,6 +62,7 @@ end
 -- cancel_job flags an unfinished job and tries to end it. With force, a workflow skips its undo steps.
 function cancel_job(c, job, force)
   if force and not job.force then update_job(c, job, 'force', 'cancelled') end
+  if force and job.parent then write_job(c, job, 'failure', '') end
   if not job.cancel then update_job(c, job, 'cancel', the_time_text) end
   try_cancel(c, job, may_have_committed(c, job))
 end
@@ -79,6 +82,11 @@ end
 -- end_interrupted ends the jobs for which cancels_attempt said true, once their messages are released.
 function end_interrupted(c)
   for _, job in ipairs(c.jobs.interrupted) do
-    if unfinished(job) then try_cancel(c, job, false) end
+    local in_doubt = unfinished(job) and not job.is_checked and may_have_committed(c, job)
+    if in_doubt and call('HINCRBY', c.P .. 'job:' .. job.number, 'unchecked', '1') >= MOST_UNCHECKED then
+      fail_for_doubt(c, job)
+      in_doubt = false
+    end
+    if unfinished(job) then try_cancel(c, job, in_doubt) end
   end
 end

@@ -25,23 +25,22 @@ local function request_cancel(c, job)
   setdue(c, the_time)
 end
 
+-- is_ending reports whether nothing is left for a job to run but undo steps.
+function is_ending(job) return job.cancel or job.flow and flow_of(job).heeded > 0 end
+
 -- give_up_child is for a child with a dead letter. Unless its parent awaits a retry, it must never go on, because the parent acts on its failure.
 -- So it is cancelled, which runs its undo steps, and the field failure keeps its error for its end. An undo step that has failed stays parked.
 function give_up_child(c, job)
-  local is_ending = job.cancel or job.flow and flow_of(job).heeded > 0
-  if is_ending or sub(job.parent, 1, 5) == 'wait,' then return end
+  if is_ending(job) or sub(job.parent, 1, 5) == 'wait,' then return end
   local why = call('HMGET', c.P .. 'job:' .. job.number, 'reason', 'description', 'errors')
   write_job(c, job, 'failure', (why[1] or '') .. '|' .. (why[2] or '') .. '|' .. (why[3] or ''))
   request_cancel(c, job)
 end
 
--- restore_failure gives a child that was given up its error back, and reports whether it is one.
-function restore_failure(c, job)
-  local failure = call('HGET', c.P .. 'job:' .. job.number, 'failure') or ''
-  local reason, description, errors = string.match(failure, '^([^|]*)|([^|]*)|(.*)$')
-  if not reason then return false end
-  write_job(c, job, 'reason', reason, 'description', description, 'errors', errors, 'size', int(#failure), 'failure', '')
-  return true
+-- cancel_child only sets the flag, and leaves the rest to maintenance. A dead letter keeps its error.
+function cancel_child(c, job)
+  if job.state == 'dead' then give_up_child(c, job) end
+  request_cancel(c, job)
 end
 
 -- report_to_parent has the outcome of a child sent before the script ends, when its result is stored.
@@ -115,6 +114,12 @@ function send_reports()
   reports = nil
 end
 
+-- cancels_child reports whether m cancels an unfinished job of t. A queue takes that in any status, because a forced cancel is not repeated.
+function cancels_child(t, m)
+  local what, _, _, child = parse(m.rest)
+  return what == 'cancel' and t.jobs and unfinished(job_with_id(t, child))
+end
+
 -- family_refusal is refusal for a message between parent and child. Only a new child needs room.
 function family_refusal(t, q, now, m)
   if not t.jobs then return 'NotAJobQueue', 'the queue ' .. q .. ' has no jobs' end
@@ -161,6 +166,6 @@ function deliver_family(c, now, m)
   end
   if not job.parent then write_job(c, job, 'parent', link) end -- its id was started again by hand
   if not unfinished(job) then return report_to_parent(c, job) end
+  if what == 'cancel' then return cancel_child(c, job) end
   if job.state == 'dead' then give_up_child(c, job) end
-  if what == 'cancel' then request_cancel(c, job) end
 end

@@ -46,6 +46,15 @@ end
 
 function unfinished(job) return job and UNFINISHED[job.state] and job end
 
+-- flow_of decodes the field flow, as record.JournalArgs writes it.
+function flow_of(job)
+  local wake, outcome, heeded, children, signals, bytes, pages = string.match(job.flow, '^(%d*),(%a*),(%d),(%d),(%d+),(%d+),(%d+),')
+  return {
+    wake = tonumber(wake), outcome = outcome ~= '' and outcome, heeded = tonumber(heeded), children = children == '1',
+    signals = tonumber(signals), bytes = tonumber(bytes), pages = tonumber(pages),
+  }
+end
+
 -- job_in returns the unfinished job of a message, by its header or the rest of it.
 function job_in(c, header)
   local _, last = find(header, '|parley.job=', 1, true)
@@ -117,9 +126,19 @@ local function release_follower(c, follower)
   setdue(c, due)
 end
 
+-- restore_failure applies the field failure, and reports whether it is set. It has the error with which a job fails once a cancel has ended it.
+local function restore_failure(c, job)
+  local failure = call('HGET', c.P .. 'job:' .. job.number, 'failure') or ''
+  local reason, description, errors = string.match(failure, '^([^|]*)|([^|]*)|(.*)$')
+  if not reason then return false end
+  if errors ~= '' then write_job(c, job, 'errors', errors, 'size', '') end
+  write_job(c, job, 'reason', reason, 'description', description, 'size', grown_size(job, failure), 'failure', '')
+  return true
+end
+
 -- end_job gives a job its final state, with further fields as for update_job. Its message is the caller's to remove.
 function end_job(c, job, state, ...)
-  if state == 'cancelled' and job.parent and not job.force and lazy.restore_failure(c, job) then state = 'failed' end
+  if state == 'cancelled' and restore_failure(c, job) then state = 'failed' end
   if job.state == 'dead' and state == 'failed' then
     move_job(c, job, state, ...) -- it finished when it failed
   else
@@ -127,7 +146,10 @@ function end_job(c, job, state, ...)
   end
   if job.cancel then call('ZREM', c.P .. 'jobs:cancelling', job.number) end
   if job.digest then lazy.count_pin(c, job.digest, '-1') end
-  if job.mail then call('UNLINK', lazy.mail_key(c, job)) end
+  if job.mail then
+    call('UNLINK', lazy.mail_key(c, job))
+    lazy.release_signals(c, job.number)
+  end
   if job.parent then lazy.report_to_parent(c, job) end
   local earlier, follower = job.after and job_numbered(c, job.after), job.next and job_numbered(c, job.next)
   if earlier then update_job(c, earlier, 'next', '') end
@@ -139,7 +161,7 @@ end
 function flush_jobs(c)
   local cache, entries, bytes = c.jobs, {}, 0
   for i, job in ipairs(cache.ended) do
-    local size = #job.id + (job.size or 0) + (job.flow and lazy.flow_of(job).bytes or 0) -- max_finished bounds the rest of the records
+    local size = #job.id + (job.size or 0) + (job.flow and flow_of(job).bytes or 0) -- max_finished bounds the rest of the records
     entries[i], bytes = table.concat({the_time_text, job.number, job.state, int(size), job.id}, ' '), bytes + size
     if c.hasstate and not job.after then call('DEL', c.P .. 'st:s:' .. job.id) end
   end

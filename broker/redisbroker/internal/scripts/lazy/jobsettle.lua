@@ -28,6 +28,11 @@ local function job_origin(c, job)
   return origin
 end
 
+-- fail_for_doubt has a job that is about to be cancelled fail instead, because nobody can ask the database.
+function fail_for_doubt(c, job)
+  write_job(c, job, 'failure', 'MessageDeleted|its last attempt may have committed in the database|')
+end
+
 -- deliver_jobs notes an attempt of each job that H hands out. The message of one that is being cancelled says so.
 function deliver_jobs(H)
   local c, started, inbox = H.c, {}, has_inbox(H.me)
@@ -64,8 +69,9 @@ local NOT_COMMITTED = {R = true, T = true, D = true, K = true}
 function cancels_attempt(c, reader, g, kind)
   local job = active_job(c, g)
   if not job or has_inbox(reader) and not NOT_COMMITTED[kind] then return false end
-  if job.inbox and kind ~= 'C' then update_job(c, job, 'inbox', '') end
+  if job.inbox and has_inbox(reader) then update_job(c, job, 'inbox', '') end
   if not job.cancel or ends_through_host(job) then return false end
+  job.is_checked = has_inbox(reader)
   c.jobs.interrupted = c.jobs.interrupted or {}
   table.insert(c.jobs.interrupted, job)
   return true
@@ -79,10 +85,10 @@ end
 
 -- complete_job ends the job whose message ref commits as a unit, unless the commit makes a dead letter of it. A workflow is left
 -- in X.stepped, for continue_workflow after the unit's effects.
-function complete_job(c, X, unit, g, ref)
+function complete_job(c, X, unit, g, ref, reader)
   local job = active_job(c, g)
   if not job or ref_of_job(job) ~= ref then return end
-  if X.dead and X.dead[ref] then return job.inbox and update_job(c, job, 'inbox', '') end
+  if X.dead and X.dead[ref] then return job.inbox and has_inbox(reader) and update_job(c, job, 'inbox', '') end
   if job.flow or X.journaled and X.journaled[unit] then
     X.stepped = X.stepped or {}
     return table.insert(X.stepped, {job = job, header = (read(c, ref))})
@@ -139,13 +145,15 @@ function end_dead_jobs(c, d, ids, first, last)
   end
 end
 
--- job_deleted ends the job of a waiting message that an operator deletes. header may be only the rest of it.
+-- job_deleted ends the job of a waiting message that an operator deletes. header may be only the rest of it. It returns true if the job
+-- stays instead, with a new message.
 function job_deleted(c, header)
   local job = job_in(c, header)
-  if not job or abandon_workflow(c, job, header, 'cancelled') then return end
+  if not job then return end
+  if abandon_workflow(c, job, header, 'cancelled') then return true end
   keep_errors(c, job)
-  if job.after or not may_have_committed(c, job) then return end_job(c, job, 'cancelled') end
-  end_job(c, job, 'failed', 'reason', 'MessageDeleted', 'description', 'its last attempt may have committed in the database')
+  if may_have_committed(c, job) then fail_for_doubt(c, job) end
+  end_job(c, job, 'cancelled')
 end
 
 function end_lost_job(c, job)

@@ -66,6 +66,13 @@ local function debounce_job(c, job, due, rest, body)
   return message
 end
 
+-- can_debounce reports whether a start may replace the job's message. After lost writes, an overdue one may have committed in a database.
+local function can_debounce(c, job)
+  if job.state ~= 'scheduled' or job.cancel then return false end
+  local is_overdue = tonumber(call('HGET', c.P .. 'job:' .. job.number, 'due')) <= the_time
+  return not (is_overdue and call('HEXISTS', c.P .. 'meta', 'inbox') == 1)
+end
+
 -- start_job stores a message that mark_repeated_jobs has let pass, and returns its sequence number. due is false for now.
 function start_job(c, now, due, rest, body)
   local number = int(c.seq + 1)
@@ -74,7 +81,7 @@ function start_job(c, now, due, rest, body)
   local id, debounce, owner = id_in(rest) or random, options_in(rest)
   local current = unfinished(job_with_id(c, id))
   if debounce or current then due = now + (debounce or 0) end
-  local waiting = current and (current.next and job_numbered(c, current.next) or current.state == 'scheduled' and not current.cancel and current)
+  local waiting = current and (current.next and job_numbered(c, current.next) or can_debounce(c, current) and current)
   if waiting then return debounce_job(c, waiting, due, rest, body) end
 
   local job, uid = new_job(c, number), number .. '-' .. sub(random, 1, 8)

@@ -26,10 +26,13 @@ end
 -- is_family reports whether a message is between a workflow and its child (lazy/jobfamily.lua).
 local function is_family(m) return find(m.rest, '|parley.family=', 1, true) or find(m.rest, '&parley.family=', 1, true) end
 
+-- takes_now reports whether the status of t lets it take m.
+function takes_now(t, m) return can_send(t) or t.jobs and is_family(m) and lazy.cancels_child(t, m) end
+
 -- refusal is what closed is for one message, m, for which there may be no room. One that is forwarded may lack a session: no sender has looked at that.
 function refusal(t, q, now, m)
   local reason, text = closed(t, q)
-  if reason then return reason, text end
+  if reason and not (t and takes_now(t, m)) then return reason, text end
   if is_family(m) then return lazy.family_refusal(t, q, now, m) end
   if m.forwarded and lacks_session(t, m.owner) then return 'Session%20ID%20is%20null.', 'the queue ' .. q .. ' takes only messages that have a session id' end
   local forbidden = t.jobs and job_refusal(m)
@@ -72,7 +75,7 @@ function send_to(c, now, ns, direct, q, m)
   local reason, text
   if t ~= nil then reason, text = refusal(t, q, now, m) end
   if reason then return nil, undelivered(c, now, q, m, reason, text) end
-  local on = t and can_send(t)
+  local on = t and takes_now(t, m)
   if on and (c.tx == 0 or not behind_others(c, 'queue:' .. q)) then return deliver(t, now, m) end
   local entry = {'k', 'Q', 'to', q, 'owner', m.owner, 'ttl', m.ttl, 'delay', m.delay, 'rest', m.rest, 'body', m.body}
   if m.number then

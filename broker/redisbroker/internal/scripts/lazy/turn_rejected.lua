@@ -22,7 +22,7 @@ local function committer() return '|' .. (client_of(request.reader) or '') .. ',
 function complete_jobs(settlement)
   for _, unit in ipairs(committing_units(settlement)) do
     if unit.group ~= '' and not settlement.rejected[unit.number] then
-      complete_job(settlement.queue, settlement.effects, unit.number, unit.group, unit.refs[1])
+      complete_job(settlement.queue, settlement.effects, unit.number, unit.group, unit.refs[1], request.reader)
     end
   end
 end

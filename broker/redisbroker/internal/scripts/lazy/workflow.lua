@@ -1,7 +1,7 @@
 -- workflow: jobs with a journal. Like any job, a workflow has exactly one message. Each commit consumes it and files the next, which is scheduled
 -- while the workflow waits. Signals and the outcomes of children go to its mail, and only wake it. The host owns the journal's content; the record's
 -- field flow has what scripts need of it.
--- lib: park scheduled giveback foreign
+-- lib: park scheduled giveback foreign signalquota
 local NEVER = 2147483647000 -- ms for which the message of a workflow without a deadline is scheduled
 local STEPS_IN_A_ROW = 64 -- then a workflow goes to the queue's tail, so that a long one cannot keep a worker from new jobs
 local JOURNAL_BYTES = 8388608 -- MaxJournalBytes in package broker
@@ -11,15 +11,6 @@ function mail_key(c, job) return c.P .. 'job:' .. job.number .. ':mail' end
 
 -- ended_field is set in the record of a workflow while the outcome of that child is in its mail.
 function ended_field(child) return 'ended:' .. child end
-
--- flow_of decodes the field flow, as record.JournalArgs writes it.
-function flow_of(job)
-  local wake, outcome, heeded, children, signals, bytes, pages = string.match(job.flow, '^(%d*),(%a*),(%d),(%d),(%d+),(%d+),(%d+),')
-  return {
-    wake = tonumber(wake), outcome = outcome ~= '' and outcome, heeded = tonumber(heeded), children = children == '1',
-    signals = tonumber(signals), bytes = tonumber(bytes), pages = tonumber(pages),
-  }
-end
 
 -- cancel_level is broker.Cancellation.
 local function cancel_level(job) return job.force and 2 or job.cancel and 1 or 0 end
@@ -77,6 +68,12 @@ function wake_workflow(c, job)
   move_job(c, job, 'active', 'message', message, 'ref', ref)
 end
 
+-- revive_workflow gives a waiting workflow whose message is lost a new one. Only the sender's properties were not in its journal.
+function revive_workflow(c, job)
+  local message, ref = file_next(c, job, next_rest(c, job, job.id .. '||'))
+  move_job(c, job, 'active', 'message', message, 'ref', ref)
+end
+
 -- add_mail appends an item for the host; broker.JobMail describes the parts.
 function add_mail(c, job, kind, id, name, data)
   local item = table.concat({kind, id, the_time_text, name, data}, '|')
@@ -131,6 +128,7 @@ function continue_workflow(c, job, header)
   local rest = next_rest(c, job, header)
   if job.inbox then write_job(c, job, 'inbox', '') end
   if job.size then write_job(c, job, 'errors', '', 'size', '') end
+  if job.mail and has_quota(c) then release_signals(c, job.number) end
   if not job.flow then -- its first receipt is still to come, and the delivery waits for that
     return write_job(c, job, 'message', append_plain(c, the_time, 's:' .. job.id, '', rest, ''))
   end
@@ -145,8 +143,10 @@ end
 -- abandon_workflow is for a job whose message, with that header, an operator removes. If it has children, it gets one more delivery, which cancels
 -- them and gives it that state. It reports whether that is so.
 function abandon_workflow(c, job, header, state)
-  if not job.flow or job.force or not flow_of(job).children then return false end
+  if not job.flow or not flow_of(job).children then return false end
   local message = append_plain(c, the_time, 's:' .. job.id, '', next_rest(c, job, header), '')
-  move_job(c, job, 'active', 'message', message, 'ref', '', 'cancel', job.cancel or the_time_text, 'force', state)
+  move_job(c, job, 'active', 'message', message, 'ref', '', 'cancel', job.cancel or the_time_text, 'force', job.force or state)
+  call('ZADD', c.P .. 'jobs:cancelling', int(the_time + 1000), job.number)
+  setdue(c, the_time + 1000)
   return true
 end

@@ -43,7 +43,7 @@ type task struct {
 	since     time.Time // it was not started before
 	notBefore time.Time // it may not run before
 	stoppable bool      // somebody may have cancelled it
-	undoneAt  int64     // when an ancestor began to undo, in Unix microseconds; 0: none did
+	givenUpAt int64     // when an ancestor began to undo or ended, in Unix microseconds; 0: unknown
 	signals   []request
 }
 
@@ -239,8 +239,8 @@ func (c *checker) checkTiming(t task, mark *program.Mark) {
 		c.fail(1, "%s was sent by attempt %s, but %s is the one that committed", t.ID, mark.From, t.from)
 	case mark.At+roundingMicros < t.notBefore.UnixMicro():
 		c.fail(1, "%s was delayed until %s, but has %s", t.ID, clock(t.notBefore), describe(mark))
-	case t.undoneAt != 0 && mark.At > t.undoneAt && t.queue.consumer == handler && !c.wiped(t):
-		c.fail(2, "call %d of the child %s has %s, after its parent began to undo at %s", mark.Call, t.ID, describe(mark), clock(time.UnixMicro(t.undoneAt)))
+	case t.givenUpAt != 0 && mark.At > t.givenUpAt && t.queue.consumer == handler && !c.wiped(t):
+		c.fail(2, "call %d of the child %s has %s, after its parent began to undo or ended at %s", mark.Call, t.ID, describe(mark), clock(time.UnixMicro(t.givenUpAt)))
 	}
 }
 

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -18,6 +19,7 @@ type trace struct {
 	reached  int               // the last call that it surely came to
 	failedAt int               // the call that its error names, or -1
 	undoneAt int64             // when its first undo step ran, or 0
+	endedAt  int64             // or 0
 	children map[int]*childTrace
 	heard    []string
 }
@@ -49,6 +51,9 @@ func (c *checker) checkWorkflow(t task) *program.Mark {
 	w := &trace{checker: c, task: t, failedAt: -1, children: map[int]*childTrace{}}
 	w.readCommits()
 	end := c.endOf(w.task)
+	if end != nil && !end.FinishedAt.IsZero() {
+		w.endedAt = end.FinishedAt.UnixMicro() + roundingMicros
+	}
 	for i := range t.Calls {
 		if end != nil && strings.Contains(end.Error, fmt.Sprintf("call %d of %s:", i, t.ID)) {
 			w.failedAt, w.reached = i, max(w.reached, i)
@@ -121,10 +126,7 @@ func (w *trace) checkChildren() {
 		}
 		child := task{Program: call.Child.Program, queue: w.entity(call.Child.Queue), started: maybe, since: w.task.since, stoppable: true}
 		if !w.wiped(w.task) {
-			child.undoneAt = w.task.undoneAt
-			if w.undoneAt != 0 {
-				child.undoneAt = w.undoneAt
-			}
+			child.givenUpAt = cmp.Or(w.undoneAt, w.endedAt, w.givenUpAt)
 		}
 		// Its parent hears of a dead letter as a failure, and may then cancel it.
 		failsByChance := child.queue.deadLetters && !call.AwaitRetry || w.wiped(child)

@@ -45,9 +45,12 @@ func (p *plan) drawFaults(d dice) {
 	if len(names) > 0 && d.chance(50) {
 		names = append(names, pick(d, names...))
 	}
+	if p.has["rewind"] && d.chance(50) {
+		names = append(names, "rewind")
+	}
 	d.Shuffle(len(names), func(i, j int) { names[i], names[j] = names[j], names[i] })
 	for _, name := range names {
-		p.faults = append(p.faults, fault{name, d.between(100, activeMillis/len(names)), d.between(200, 3000), d.IntN(6)})
+		p.faults = append(p.faults, fault{name, d.between(100, activeMillis*3/2/len(names)), d.between(200, 3000), d.IntN(6)})
 	}
 }
 
@@ -84,7 +87,13 @@ func (w *world) rewind(f fault) {
 	for _, node := range w.nodes {
 		node.Resume(w.t)
 	}
+	before := w.countEffects()
 	w.sleep(millis(f.millis))
+	for deadline := begin.Add(millis(f.millis) + 2*time.Second); time.Now().Before(deadline); { // a busy machine needs longer to have something to lose
+		if w.countEffects() > before+int64(f.millis/300) || !w.sleep(200*time.Millisecond) {
+			break
+		}
+	}
 	for _, node := range w.nodes {
 		node.Kill(w.t)
 	}
@@ -107,6 +116,12 @@ func (w *world) rewind(f fault) {
 			w.must(host.Start(w.ctx))
 		}
 	}
+}
+
+// countEffects measures how much work has committed, as far as the servers answer.
+func (w *world) countEffects() int64 {
+	b, _ := w.readBacklog(time.Time{})
+	return b.effects
 }
 
 func (w *world) freezeHost(f fault) {

@@ -26,6 +26,7 @@ type plan struct {
 
 	names    map[string]bool // that are taken
 	programs int
+	failing  int // percent of the actions
 }
 
 // activeMillis is the time over which the clients, the operator and the faults begin.
@@ -88,6 +89,9 @@ func drawPlan(seed uint64, forced narrowing) *plan {
 		p.has["plain"] = true
 	}
 	d := newDice(seed, "entities")
+	if p.has["failures"] {
+		p.failing = pick(newDice(seed, "failing"), 10, 35)
+	}
 	p.namespace = pick(d, "default", p.drawName(d, "-_.é"))
 	p.drawWorkers(d)
 	p.drawSinks(d)

@@ -87,9 +87,30 @@ func (p *plan) drawClients(d dice) {
 				add("dialogs", dialog, q, 2, 4)
 			}
 		}
+		if q.is(messageQueue) && p.has["bursts"] {
+			p.drawBursts(d, q)
+		}
 		if !q.is(workflowQueue) {
 			add("schedule", scheduled, q, 1, 1)
 		}
+	}
+}
+
+// drawBursts adds batches that take no time to handle, so that readers prefetch and settle many at once. They come last, and leave the queue idle.
+func (p *plan) drawBursts(d dice, q *entity) {
+	at := activeMillis + d.IntN(1000)
+	for range d.between(1, 3) {
+		c := &client{style: plainSends, queue: q, name: p.drawName(d, oddInID), tenant: "a", at: at, batch: true}
+		if p.has["sessions"] && (!p.has["plain"] || d.chance(50)) {
+			c.style = session
+		}
+		q.lacksSession = q.lacksSession || c.style != session
+		for range pick(d, 1, 8, 20, 50) {
+			m := message{Program: p.drawProgram(d, q, origin{client: c, depth: maxDepth})}
+			m.Action.Millis, m.Action.Fail, m.Action.Reject = 0, 0, false
+			c.messages = append(c.messages, m)
+		}
+		p.clients = append(p.clients, c)
 	}
 }
 

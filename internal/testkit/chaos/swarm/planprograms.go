@@ -32,7 +32,7 @@ func (p *plan) drawProgram(d dice, q *entity, from origin) *program.Program {
 
 func (p *plan) drawAction(d dice, q *entity, from origin) *program.Action {
 	a := &program.Action{Millis: pick(d, 0, 0, 0, 5, 20, 150)}
-	if p.has["failures"] && d.chance(15) {
+	if d.chance(p.failing) {
 		a.Fail = d.between(1, 3)
 	}
 	if q.consumer != handler {

@@ -59,7 +59,7 @@ var settings = []setting{
 	{key: "poison_message_handling.status", of: worker, percent: 10, draw: oneOf("on")},
 	{key: "poison_message_handling.rollbacks", of: worker, draw: oneOf(3, 5, 1000)},
 	{key: "poison_message_handling.scope", of: worker, draw: oneOf("message", "queue")},
-	{key: "max_delivery_count", of: worker, percent: 40, live: true, draw: drawDeliveryLimit},
+	{key: "max_delivery_count", of: worker, percent: 50, live: true, draw: drawDeliveryLimit},
 	{key: "retry.initial", of: worker, percent: 25, live: true, draw: oneOf("0s", "1ms", "300ms")},
 	{key: "retry.max", of: worker, live: true, draw: oneOf("300ms", "1s")},
 	{key: "retry.multiplier", of: worker, live: true, draw: oneOf(1, 1.5, 10)},

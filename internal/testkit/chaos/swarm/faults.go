@@ -162,7 +162,8 @@ func (w *world) cutReplies(f fault) {
 	for range 8 {
 		select {
 		case <-w.proxy.CutReply(redistest.Nth(1+f.victim, isScript)).Hit():
-		case <-w.ctx.Done():
+		case <-time.After(time.Second): // the hosts are idle, so it meets a later script
+			return
 		}
 		w.sleep(millis(f.millis / 16))
 	}

@@ -165,7 +165,7 @@ func (w *world) restoreService() {
 		w.insist("apply the config", w.apply)
 	}
 	for _, o := range w.operator {
-		if o.name == "disable" {
+		if o.name == "disable" || o.name == "recreate" { // a deletion begins by disabling, and Redis may have lost the rest
 			w.insist("enable a queue", func() error { return w.setStatus(o.queue, broker.QueueActive) })
 		}
 		if deployed, _ := w.happened(deployVersion, "version B"); o.name == "deploy" && deployed != surely {

@@ -66,6 +66,24 @@ func interruptEveryKindOfChange(n sharedNamespace, b *redisbroker.Broker) {
 	n.wantInterruption(dying.PauseSchedule(ctx, "yearly", true))
 }
 
+// A disabled queue still takes commits and receipts, so keys can appear behind the scan of a deletion. The next queue of that name must not get them.
+func TestDeletionTakesTheKeysThatAppearMeanwhile(t *testing.T) {
+	t.Parallel()
+	n := newSharedNamespace(t)
+	prefix := "{" + n.name + "/work}:"
+	b := n.open(redisbroker.Options{PatchScript: func(name, source string) string {
+		if name != "drop" {
+			return source
+		}
+		return "if ARGV[2] == KEYS[1] then redis.call('XADD', '" + prefix + "tx:queue:other', '*', 'k', 'Q') end\n" + source
+	}})
+	n.apply(b, broker.Definitions{Queues: []broker.QueueSettings{broker.DefaultQueue("work", false)}})
+	n.check(b.DeleteQueue(t.Context(), "work"))
+	if keys := n.db.Keys(t.Context(), prefix+"*").Val(); len(keys) > 0 {
+		t.Errorf("the deleted queue has %v", keys)
+	}
+}
+
 func TestInterruptedChangeIsCompleted(t *testing.T) {
 	tier.Slow(t)
 	t.Parallel()

@@ -12,7 +12,7 @@ import (
 // again. Its sweep empties them.
 var appliedReceipts = regexp.MustCompile(`^(s/.*:)?ap:[0-9a-f]{12}$`)
 
-// dropRemoved deletes the keys of a queue as long as the catalog has it as removed. meta goes last, so that an interrupted deletion is found.
+// dropRemoved deletes the keys of a queue as long as the catalog has it as removed. meta goes after the others, so that an interrupted deletion is found.
 func (df *Definer) dropRemoved(ctx context.Context, name string) error {
 	prefix := df.conn.Keys().Prefix(name)
 	if err := df.dir.Load(ctx); err != nil || df.dir.Now().NumberOf(name) != "" {
@@ -33,13 +33,16 @@ func (df *Definer) dropRemoved(ctx context.Context, name string) error {
 		_, err := df.conn.Repeat(ctx, "drop", prefix+"meta", args...)
 		return df.conn.Fault("delete queue "+name, err)
 	}
-	err := df.conn.EachKey(ctx, prefix, func(keys []string) error {
+	dropOthers := func(keys []string) error {
 		return drop(slices.DeleteFunc(keys, func(key string) bool { return key == prefix+"meta" || appliedReceipts.MatchString(key[len(prefix):]) })...)
-	})
-	if err != nil {
+	}
+	if err := df.conn.EachKey(ctx, prefix, dropOthers); err != nil {
 		return err
 	}
-	return drop(prefix + "meta")
+	if err := drop(prefix + "meta"); err != nil {
+		return err
+	}
+	return df.conn.EachKey(ctx, prefix, dropOthers) // until meta went, commits and receipts could add keys
 }
 
 // dropLeftovers deletes the keys of those queues that still have some.

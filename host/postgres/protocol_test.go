@@ -244,6 +244,20 @@ func TestEffectsThatBecameImpossibleDoNotStopTheOthers(t *testing.T) {
 	}
 }
 
+func TestAReceiptLeavesNoStateOfAConversationThatIsGone(t *testing.T) {
+	tier.Slow(t)
+	r := newRig(t)
+	r.dialog("a")
+	d := r.receive(1).claim()
+	d.commit().die()
+	r.check(r.b.End(t.Context(), d.unit.Messages[0].Conversation, broker.Ending{Cleanup: true}, time.Second))
+	r.sweep()
+	r.want("a", "a")
+	if keys := must(r.redis.Client(t).Keys(t.Context(), "*:st:*").Result()); len(keys) > 0 || !r.hasEvent("effect_dropped") {
+		t.Errorf("the state is in %q, want it dropped with an event", keys)
+	}
+}
+
 func TestAMovedConversationStillWaitsForItsReceipt(t *testing.T) {
 	tier.Slow(t)
 	r := newRig(t)

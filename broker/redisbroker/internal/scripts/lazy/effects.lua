@@ -95,7 +95,11 @@ local function check_state(c, X, g, key, value)
   X.staged[g] = X.staged[g] or {}
   X.staged[g][key] = value and #key + #value or 0
 end
-function check.P(c, X, own, g, key, value) return check_state(c, X, g, key, value) end
+function check.P(c, X, own, g, key, value)
+  local may_outlive_group = X.receipts and X.receipts[X.unit] and sub(g, 1, 2) == 'g:'
+  if may_outlive_group and call('HEXISTS', c.P .. 'gr', g) == 0 then return '8426' end -- nothing would ever delete that state
+  return check_state(c, X, g, key, value)
+end
 function check.Z(c, X, own, g, key) return check_state(c, X, g, key) end
 
 -- State that is above the limit already may still shrink.

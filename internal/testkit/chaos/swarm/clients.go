@@ -1,6 +1,7 @@
 package main
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"slices"
@@ -92,6 +93,10 @@ func (w *world) runClient(b *redisbroker.Broker, c *client) {
 	w.spawn(&w.background, func() { w.awaitEnd(c) })
 	started := time.Now()
 	for _, r := range c.requests {
+		if r.patient {
+			w.awaitWaiting(c)
+			started = time.Now()
+		}
 		w.sleep(time.Until(started.Add(millis(r.at))))
 		_ = w.persist(r.verb, func() error { return w.request(c, r) }, r.subject(c)) // the history has the answer
 	}
@@ -200,6 +205,13 @@ func (w *world) request(c *client, r request) (err error) {
 		_, err = w.broker.RetryJob(w.ctx, c.queue.name, c.name, "")
 	}
 	return err
+}
+
+// awaitWaiting gives the client's job some time to come to a wait. On a busy machine every request would be early otherwise.
+func (w *world) awaitWaiting(c *client) {
+	ctx, cancel := context.WithTimeout(w.ctx, 3*time.Second)
+	defer cancel()
+	_ = w.broker.WatchJob(ctx, c.queue.name, c.name, "", func(j broker.Job) bool { return j.Status != broker.JobWaiting }) // the request goes out anyway
 }
 
 func isFinal(j *broker.Job) bool { return j.Status.Done() && !j.DeadLettered }

@@ -25,6 +25,7 @@ var features = []feature{
 	{name: "cluster", percent: 15},
 	{name: "redis8", percent: 25},
 	{name: "valkey", percent: 20, excludes: []string{"redis8"}},
+	{name: "small-nodes", percent: 50}, // of streams
 	{name: "latest-format", percent: 45},
 	{name: "database", percent: 50},
 	{name: "one-host", percent: 40},
@@ -47,7 +48,7 @@ var features = []feature{
 	{name: "forwarding", percent: 15},
 	{name: "chains", percent: 30},
 	{name: "failures", percent: 50},
-	{name: "bursts", percent: 35},
+	{name: "bursts", percent: 50},
 	{name: "large", percent: 15},
 	{name: "slow", percent: 12, needs: needs("workflows")},
 	{name: "sleep", percent: 60, needs: needs("workflows")},

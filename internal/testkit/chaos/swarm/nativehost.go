@@ -122,6 +122,9 @@ func (u nativeUnit) Insert(mark string) error {
 }
 
 func (u nativeUnit) Work(d time.Duration) {
+	if d == 0 { // a host prefetches only for a fast handler
+		return
+	}
 	select {
 	case <-time.After(d):
 	case <-u.ctx.Done():

@@ -46,10 +46,11 @@ type message struct {
 
 // request is a call about the client's job.
 type request struct {
-	at    int // milliseconds after the start
-	verb  verb
-	name  string // of a signal
-	value string // and its key
+	at      int  // milliseconds after the start
+	patient bool // at counts from when the job waits
+	verb    verb
+	name    string // of a signal
+	value   string // and its key
 }
 
 // sharesID reports whether the client's messages are jobs with one id.
@@ -99,13 +100,19 @@ func (p *plan) drawClients(d dice) {
 // drawBursts adds batches that take no time to handle, so that readers prefetch and settle many at once. They come last, and leave the queue idle.
 func (p *plan) drawBursts(d dice, q *entity) {
 	at := activeMillis + d.IntN(1000)
-	for range d.between(1, 3) {
+	sizes, most := []int{1, 2, 10, 20, 100}, 10
+	if p.has["database"] {
+		sizes, most = sizes[:4], 4
+	}
+	for range d.between(2, most) {
+		size := pick(d, sizes...)
+		at += pick(d, 0, 0, 200)
 		c := &client{style: plainSends, queue: q, name: p.drawName(d, oddInID), tenant: "a", at: at, batch: true}
 		if p.has["sessions"] && (!p.has["plain"] || d.chance(50)) {
 			c.style = session
 		}
 		q.lacksSession = q.lacksSession || c.style != session
-		for range pick(d, 1, 8, 20, 50) {
+		for range size {
 			m := message{Program: p.drawProgram(d, q, origin{client: c, depth: maxDepth})}
 			m.Action.Millis, m.Action.Fail, m.Action.Reject = 0, 0, false
 			c.messages = append(c.messages, m)
@@ -156,7 +163,7 @@ const debounceMillis = 250
 func (p *plan) drawRequests(d dice, c *client) {
 	add := func(v verb, name string) {
 		value := fmt.Sprintf("%s-%d", c.messages[0].ID, len(c.requests))
-		c.requests = append(c.requests, request{at: d.IntN(2000), verb: v, name: name, value: value})
+		c.requests = append(c.requests, request{at: d.IntN(2000), patient: c.queue.is(workflowQueue) && d.chance(50), verb: v, name: name, value: value})
 	}
 	calls := c.messages[0].Calls
 	for _, call := range calls {

@@ -120,6 +120,9 @@ func (p *plan) serverProgram() redistest.Option {
 func (w *world) startRedis() {
 	// A killed process loses nothing that it has written, so fsync would only cost time.
 	options := []redistest.Option{w.serverProgram(), redistest.Persistent(), redistest.Config("appendfsync no")}
+	if w.has["small-nodes"] {
+		options = append(options, redistest.Config("stream-node-max-entries 7"))
+	}
 	if w.has["cluster"] {
 		w.cluster = redistest.StartCluster(w.t, append(options, redistest.Config("cluster-node-timeout 15000"))...)
 		w.nodes, w.url = w.cluster.Nodes, "redis-cluster://"+strings.Join(w.cluster.Addrs(), ",")

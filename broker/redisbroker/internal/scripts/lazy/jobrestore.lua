@@ -47,7 +47,8 @@ end
 local function take_message(c, job)
   if job.state ~= 'active' then
     if call('HEXISTS', c.P .. 'schm', job.message) == 0 then return end
-    return select(3, take_scheduled(c, job.message))
+    local _, _, rest, body = take_scheduled(c, job.message)
+    return rest, body
   end
   local g, ref = 's:' .. job.id, ref_of_job(job)
   local header, body = read(c, ref)

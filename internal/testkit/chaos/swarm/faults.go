@@ -1,6 +1,7 @@
 package main
 
 import (
+	"bytes"
 	"strings"
 	"syscall"
 	"time"
@@ -77,6 +78,9 @@ func (w *world) command(node *redistest.Server, args ...any) {
 // rewind takes Redis back to an earlier snapshot. A Cluster goes back as a whole, while its hosts are stopped: the manual allows losses and repeats
 // between nodes that go back to different moments.
 func (w *world) rewind(f fault) {
+	for try := 0; try < 15 && w.marksWritten() < 10*f.victim; try++ { // so that the snapshot has work that is under way
+		w.sleep(200 * time.Millisecond)
+	}
 	begin, written := time.Now(), make([]int64, len(w.nodes))
 	for _, node := range w.nodes {
 		node.Pause(w.t)
@@ -87,18 +91,20 @@ func (w *world) rewind(f fault) {
 	for _, node := range w.nodes {
 		node.Resume(w.t)
 	}
-	before := w.countEffects()
+	before := w.marksWritten()
 	w.sleep(millis(f.millis))
 	for deadline := begin.Add(millis(f.millis) + 2*time.Second); time.Now().Before(deadline); { // a busy machine needs longer to have something to lose
-		if w.countEffects() > before+int64(f.millis/300) || !w.sleep(200*time.Millisecond) {
+		if w.marksWritten() > before+f.millis/100 || !w.sleep(200*time.Millisecond) {
 			break
 		}
 	}
 	for _, node := range w.nodes {
 		node.Kill(w.t)
 	}
-	beyondHorizon := time.Since(begin) > horizon-time.Second // on an overloaded machine
-	if !beyondHorizon {
+	beyondHorizon := w.has["database"] && time.Since(begin) > horizon-time.Second // on an overloaded machine
+	if beyondHorizon {
+		w.remark = " (too slow for a rewind, so Redis only restarted)"
+	} else {
 		w.history.add(event{verb: lostWrites, subject: "Redis", begin: begin})
 	}
 	for i := 0; w.cluster != nil && i < len(w.hosts); i++ {
@@ -118,10 +124,12 @@ func (w *world) rewind(f fault) {
 	}
 }
 
-// countEffects measures how much work has committed, as far as the servers answer.
-func (w *world) countEffects() int64 {
-	b, _ := w.readBacklog(time.Time{})
-	return b.effects
+// marksWritten measures how much work has committed. It reads files, because a busy server might answer only after the horizon.
+func (w *world) marksWritten() (marks int) {
+	for _, node := range w.nodes {
+		marks += bytes.Count(node.History(w.t), []byte(`"Attempt":`))
+	}
+	return marks
 }
 
 func (w *world) freezeHost(f fault) {

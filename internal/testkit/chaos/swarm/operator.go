@@ -35,7 +35,7 @@ var operations = []struct {
 	{"resubmit", 4, worker, func(w *world, o operation) { w.resubmit(o.queue) }},
 	{"purge", 2, worker, (*world).purge},
 	{"disable", 3, anyQueue, (*world).disable},
-	{"recreate", 1, worker, (*world).recreate},
+	{"recreate", 2, worker, (*world).recreate},
 	{"reconfigure", 4, anyQueue, (*world).reconfigure},
 	{"deploy", 1, workflowQueue, (*world).deploy},
 	{"upgrade-format", 1, worker, func(w *world, _ operation) { _ = w.record("upgrade", w.upgradeFormat, "the format") }},
@@ -48,6 +48,10 @@ func (p *plan) drawOperations(d dice) {
 			switch o.name {
 			case "disable":
 				o.value = pick(d, broker.QueueDisabled, broker.QueueSendDisabled, broker.QueueReceiveDisabled)
+			case "recreate":
+				if queues := p.all(anyJobQueue); len(queues) > 1 && d.chance(75) {
+					o.queue = pick(d, queues[1:]...) // other queues depend on these
+				}
 			case "reconfigure":
 				s := pick(d, slices.DeleteFunc(slices.Clone(settings), func(s setting) bool { return !s.live || !o.queue.is(s.of) })...)
 				o.key, o.value = s.key, s.draw(p, d, o.queue)
@@ -67,6 +71,7 @@ func (w *world) operate(o operation) {
 }
 
 func (w *world) purge(o operation) {
+	w.awaitWork(o.queue)
 	_ = w.record(purgeQueue, func() error {
 		_, err := w.broker.Purge(w.ctx, o.queue.name)
 		return err
@@ -83,7 +88,17 @@ func (w *world) disable(o operation) {
 	_ = w.setStatus(o.queue, broker.QueueActive)
 }
 
+// awaitWork gives a queue some time to have work that is under way, for an action that means little on an empty one.
+func (w *world) awaitWork(q *entity) {
+	for range 30 {
+		if info, err := w.broker.Queue(w.ctx, q.name); err != nil || info.Counts.Locked+info.Counts.Scheduled > 1 || !w.sleep(100*time.Millisecond) {
+			return
+		}
+	}
+}
+
 func (w *world) recreate(o operation) {
+	w.awaitWork(o.queue)
 	_ = w.record(deleteQueue, func() error { return w.broker.DeleteQueue(w.ctx, o.queue.name) }, o.queue.name)
 	w.sleep(millis(o.millis))
 	_ = w.record("apply", w.apply, "the config")

@@ -148,6 +148,10 @@ func (w *draft) signal() {
 		call.Millis, call.Catch = w.between(1, 1500), w.chance(80)
 	}
 	w.calls = append(w.calls, call)
+	if w.has["sleep"] && w.chance(60) { // so that the workflow is still unfinished for a while after the signal
+		w.step()
+		w.sleep()
+	}
 }
 
 func (w *draft) child() {

@@ -45,6 +45,7 @@ type world struct {
 	site     site
 
 	background sync.WaitGroup // consumers and waiters, which last until the end
+	remark     string         // for the report
 	dialogs    map[*client]string
 	configMu   sync.Mutex // guards the settings of the entities, and the config file
 }

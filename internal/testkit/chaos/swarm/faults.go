@@ -78,7 +78,7 @@ func (w *world) command(node *redistest.Server, args ...any) {
 // rewind takes Redis back to an earlier snapshot. A Cluster goes back as a whole, while its hosts are stopped: the manual allows losses and repeats
 // between nodes that go back to different moments.
 func (w *world) rewind(f fault) {
-	for try := 0; try < 15 && w.marksWritten() < 10*f.victim; try++ { // so that the snapshot has work that is under way
+	for try := 0; try < 15 && w.marksWritten() < 15*(f.victim-2); try++ { // half of the snapshots have work under way; the others precede its start
 		w.sleep(200 * time.Millisecond)
 	}
 	begin, written := time.Now(), make([]int64, len(w.nodes))

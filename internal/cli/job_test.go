@@ -1,8 +1,13 @@
 package cli
 
 import (
+	"errors"
 	"strings"
 	"testing"
+	"time"
+
+	"parley/broker"
+	"parley/internal/cli/cmdutil"
 )
 
 const jobQueues = "queues: [{name: reports, jobs: {}}, {name: plain}]\n"
@@ -69,6 +74,44 @@ func TestACancelNamesTheDebouncedJobThatItTakes(t *testing.T) {
 		if got := s.must("job", "cancel", "reports", "a", "--uid", old).object(t); got["also_cancelled_uid"] != debounced {
 			t.Errorf("the cancel printed %v, want also_cancelled_uid %v", got, debounced)
 		}
+	}
+}
+
+func TestPurgeAndDeleteWarnOfTheUndoStepsThatTheySkip(t *testing.T) {
+	t.Parallel()
+	s := newCLI(t)
+	c, err := cmdutil.Connect(t.Context(), cmdutil.ConnectOptions{URL: s.redis, Namespace: s.ns})
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer c.Close()
+	for _, verb := range []string{"purge", "delete"} {
+		for _, hasBegun := range []bool{false, true} {
+			s.apply(jobQueues)
+			s.must("job", "start", "reports", "--body", "x")
+			if hasBegun {
+				beginWorkflow(t, c.Client.Broker())
+			}
+			if got := s.run("queue", verb, "reports", "--yes").err; strings.Contains(got, "skips their undo steps") != hasBegun {
+				t.Errorf("%s with a half-run workflow (%v) said %q", verb, hasBegun, got)
+			}
+		}
+	}
+}
+
+func beginWorkflow(t *testing.T, b broker.Readers) {
+	reader, err := b.OpenReader(t.Context(), "reports", broker.ReaderOptions{Slots: 1, Limit: 1, Lease: time.Minute})
+	if err != nil {
+		t.Fatal(err)
+	}
+	reply, err := reader.Turn(t.Context(), broker.TurnRequest{Free: []int{0}, Empty: 1, Top: 1})
+	if err != nil || len(reply.Units) != 1 {
+		t.Fatalf("received %+v, %v", reply, err)
+	}
+	page := broker.Effect{Kind: broker.EffectJournal, Journal: &broker.JournalCommit{Page: []byte("page"), Pages: 1, Digest: "v1"}}
+	_, err = reader.Turn(t.Context(), broker.TurnRequest{Settle: []broker.Settlement{{Unit: reply.Units[0], Effects: []broker.Effect{page}}}, Top: 1})
+	if err = errors.Join(err, reader.Close(t.Context())); err != nil {
+		t.Fatal(err)
 	}
 }
 

@@ -3,6 +3,7 @@ package queuecmd
 import (
 	"context"
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -76,11 +77,28 @@ func purge(ctx context.Context, c *cmdutil.Connection, sure *cmdutil.Confirmatio
 	if !req.Filter.IsZero() {
 		what = english.Plural(plan.Messages, "dead letter") + " of " + plan.Path
 	}
+	warnOfSkippedUndo(ctx, c, sure.Out, plan.Path)
 	if err := sure.Ask("permanently deletes %s", what); err != nil {
 		return api.Purged{}, err
 	}
 	defer sure.Out.Progress("deleting "+what, 0).End()
 	return c.Admin.Purge(ctx, plan)
+}
+
+// warnOfSkippedUndo says nothing if the jobs cannot be listed, as on a queue without any.
+func warnOfSkippedUndo(ctx context.Context, c *cmdutil.Connection, out *term.Console, path string) {
+	target := broker.ParsePath(path)
+	statuses := []broker.JobStatus{broker.JobWaiting, broker.JobQueued, broker.JobRetrying, broker.JobRunning}
+	if target.Sub != broker.SubNone {
+		statuses = []broker.JobStatus{broker.JobFailed}
+	}
+	hasBegun := func(job broker.Job) bool { return job.Version != "" && (job.DeadLettered || !job.Status.Done()) }
+	for _, status := range statuses {
+		if page, _ := c.Client.Broker().ListJobs(ctx, target.Entity, status, "", broker.MaxJobPage); slices.ContainsFunc(page.Jobs, hasBegun) {
+			out.Warn(fmt.Sprintf("%s has half-run workflows, and this skips their undo steps; parley job cancel runs them", path))
+			return
+		}
+	}
 }
 
 // remove is the command delete, a word that Go keeps for itself.
@@ -103,6 +121,7 @@ that defines it does. An event records who ran the command.`,
 			return g.Out.Each(cmd, term.Tally{Noun: "queue", Verb: "deleted"}, "queue", "status", args, func(name string) (any, any, error) {
 				plan, err := c.Admin.PlanDeleteQueue(cmd.Context(), api.DeleteQueueRequest{Name: name, Force: force, IncludeNewMessages: sure.Yes})
 				if err == nil && !plan.Missing {
+					warnOfSkippedUndo(cmd.Context(), c, g.Out, name)
 					err = sure.Ask("permanently deletes queue %s and its %s", name, english.Plural(plan.Messages, "message"))
 				}
 				if err != nil {

@@ -67,6 +67,9 @@ var eventTexts = map[string]func(eventFields) string{
 	"dead_letters_forgotten": func(f eventFields) string {
 		return f.count("messages", "dead letter") + " deleted: dead_letter_retention expired"
 	},
+	"server_changed": func(eventFields) string {
+		return "Redis has restarted or failed over; its last starts, signals and cancels may be lost"
+	},
 	"job_lost": func(f eventFields) string {
 		return "job " + f.text("message_id") + " is lost, after a step had committed"
 	},

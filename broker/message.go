@@ -47,7 +47,8 @@ type Message struct {
 	StoredUID      string            // the input of UID; "" if an earlier release stored the message, and for an Error or EndDialog
 	JobUID         string            // of its job, on a job queue; see IsJob
 	Journal        *JournalHead      // of its workflow, as a reader gets it; nil before the workflow's first commit
-	JobOrigin      string            // what a database receipt needs to restore its job; opaque, like Ref
+	JobOrigin      string            // the fields of its job that a database receipt restores, each as name:value and a comma
+	Unjournaled    bool              // of a workflow, for a reader with a database: no receipt of this message has reached its journal
 	SessionID      string            // "" without a session
 	Kind           Kind              // application or one of the system kinds
 	Type           string            // message type name; TypeDefault when the sender named none

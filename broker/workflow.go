@@ -19,6 +19,7 @@ const (
 	ReasonJournalMismatch = "JournalMismatch"      // its code no longer does what its journal records
 	ReasonJournalLimit    = "JournalLimitExceeded" // its journal is full
 	ReasonOutsideStep     = "EffectOutsideStep"    // its function sent, called out or ran SQL outside a step
+	ReasonReceiptLost     = "ReceiptLost"          // the database has committed more of it than Redis still knows
 	ReasonInvalidWorkflow = "InvalidWorkflow"      // its function broke another rule
 )
 

@@ -128,12 +128,31 @@ func (in *Inbox) begin(attempt, ctx context.Context, tx *transaction, reader str
 	if tx.skipHandled(handled); len(handled) > 0 {
 		in.db.hurrySweep() // the host that handled them may have died before it applied their receipt
 	}
+	if len(tx.fresh) > 0 && in.db.awaitsParent(ctx, tx.queue, &tx.unit.Messages[0]) {
+		in.db.hurrySweep()
+		postpone(&result.Settlement, "database "+in.db.opt.Name+": waiting for the effects of its parent's commits")
+		return result, false
+	}
 	if len(tx.fresh) > 0 && reader != "" && reachedLimit(tx.unit) {
 		result.Settlement = broker.Settlement{Verdict: broker.VerdictRollback, FailReason: broker.ReasonHostCrash, FailText: "its last attempt did not commit", Pause: -1}
 		return result, false
 	}
+	if wasConsumed := len(tx.fresh) == 0 && len(tx.repeatedFates) == 0; wasConsumed && tx.unit.Messages[0].Unjournaled {
+		result.Settlement = lostReceipt(&tx.unit.Messages[0])
+		return result, false
+	}
 	result.Settlement = broker.Settlement{Verdict: broker.VerdictCommit, Effects: tx.repeatedFates}
 	return result, len(tx.fresh) > 0
+}
+
+// lostReceipt parks a workflow that is behind the database. Its next messages would be new to the inbox, and repeat their steps.
+func lostReceipt(m *broker.Message) broker.Settlement {
+	remedy := "delete its dead letter, or retry it to repeat the steps that its journal lacks"
+	if m.Journal == nil {
+		remedy = "delete its dead letter"
+	}
+	text := "Redis went back further than the database's horizon, and this job has committed since; check its work in the database, and then " + remedy
+	return broker.Settlement{Verdict: broker.VerdictDeadLetter, Reason: broker.ReasonReceiptLost, Description: text}
 }
 
 // reachedLimit reports whether a crash has used up the attempts of the unit's message. Such a message is delivered alone.

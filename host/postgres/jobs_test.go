@@ -396,3 +396,97 @@ func awaitPeriodOfKeys(t *testing.T) {
 	const period = broker.DefaultIdempotencyWindow / 2
 	redistest.Eventually(t, "the next period", func() bool { return time.Duration(time.Now().UnixNano())%period < period-50*time.Second })
 }
+
+func TestAWorkflowThatIsBehindTheDatabaseIsParked(t *testing.T) {
+	r := newJobRig(t, "")
+	r.start("half-run", "")
+	r.step("reserve", "").settle()
+	r.start("queued", "")
+	written := r.redis.Written(t)
+	r.step("begin", "").settle()
+	r.signal("half-run")
+	r.step("charge", "").settle()
+	r.sql("DELETE FROM parley.pending") // as after the horizon
+	r.recoverFrom(written, func() { r.signal("half-run") })
+	for range 2 {
+		r.receive(1).claim().wantSkipped(broker.VerdictDeadLetter).settle()
+	}
+	for _, id := range []string{"half-run", "queued"} {
+		if job := r.wantJob(id, "", "failed"); job.Reason != broker.ReasonReceiptLost {
+			t.Errorf("job %s has the reason %q", id, job.Reason)
+		}
+	}
+	must(r.b.RetryJob(t.Context(), "work", "half-run", ""))
+	r.receive(1).claim().wantSkipped(broker.VerdictCommit).settle()
+	r.step("again", broker.JobCompleted).settle()
+	r.wantLogged("reserve begin charge again")
+}
+
+func TestACancelBeforeTheSweepHidesNoCommit(t *testing.T) {
+	cancel := func(r *rig) broker.Job { return must(r.b.CancelJob(r.Context(), "work", "a", "")) }
+	for name, hasDelivered := range map[string]bool{"on a queue in use": true, "of a queue's first job": false} {
+		t.Run(name, func(t *testing.T) {
+			r := newJobRig(t, "")
+			r.start("a", "one")
+			if hasDelivered {
+				r.receive(1).claim().end(broker.Settlement{Verdict: broker.VerdictRollback, FailReason: broker.ReasonHandlerError}).settle()
+			}
+			r.messages("work") // maintenance notes the server
+			written := r.redis.Written(t)
+			r.runJob().settle()
+			r.recoverFrom(written, func() {
+				if job := cancel(r); hasDelivered && (!job.Cancelling || !r.hasEvent("server_changed")) {
+					t.Errorf("the cancel gave %+v, or the restart has no event", job)
+				}
+			})
+			r.wantJob("a", "", "completed one")
+			r.wantLogged("one")
+		})
+	}
+	t.Run("of a sender's retry", func(t *testing.T) {
+		r := newJobRig(t, "")
+		written := r.redis.Written(t)
+		r.start("a", "")
+		r.step("begin...", "").settle()
+		r.step("charge", "").settle()
+		r.recoverFrom(written, func() {
+			r.start("a", "")
+			cancel(r)
+		})
+		d := r.step("refund", broker.JobCancelled)
+		if d.settle(); d.unit.Messages[0].Journal.Cancel != broker.CancelAndUndo {
+			t.Error("the restored workflow is not cancelled")
+		}
+		r.wantLogged("begin... charge refund")
+	})
+}
+
+func TestAChildThatWasCancelledBeforeTheLossNeverRuns(t *testing.T) {
+	for _, claims := range []string{"before the sweep", "after the sweep"} {
+		t.Run(claims, func(t *testing.T) {
+			r := newJobRig(t, "")
+			r.apply("queues: [{name: kids, jobs: {}}]")
+			request := func(what string, pages int) {
+				page := broker.Effect{Kind: broker.EffectJournal, Journal: &broker.JournalCommit{Page: []byte(what), Pages: pages, Digest: "v1", Children: true}}
+				child := broker.Effect{Kind: broker.EffectChild, From: "work", Queue: "kids", Text: what, UID: "uid", Message: broker.Outgoing{MessageID: "kid"}}
+				r.receive(1).claim().end(broker.Settlement{Verdict: broker.VerdictCommit, Effects: []broker.Effect{page, child}}).settle()
+			}
+			r.db.recovery.sweeping.Store(true)
+			r.report()
+			r.start("a", "")
+			request(broker.ChildStart, 1)
+			written := r.redis.Written(t)
+			r.signal("a")
+			request(broker.ChildCancel, 2)
+			r.loseWrites(written)
+
+			r.queue = "kids"
+			d := r.receive(1)
+			if claims == "after the sweep" {
+				must(r.db.attach(t.Context()))
+				r.report()
+			}
+			d.claim().wantSkipped(broker.VerdictPostpone).wantVerdict(broker.VerdictPostpone, "its parent's commits").settle()
+		})
+	}
+}

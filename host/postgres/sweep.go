@@ -5,6 +5,7 @@ import (
 	"context"
 	"crypto/rand"
 	"errors"
+	"slices"
 	"time"
 
 	"github.com/jackc/pgx/v5"
@@ -99,7 +100,10 @@ func (s *sweeper) sweepIfDue(ctx context.Context, hurried bool) error {
 	if err == nil {
 		var unchecked error
 		report.RewoundQueues, unchecked = s.checkWitnesses(ctx) // before the sweep replaces them
-		report.PendingReceipts, err = s.sweep(ctx)
+		identity := s.owner.accepted.Load()
+		if report.PendingReceipts, err = s.sweep(ctx); !broker.Unanswered(err) {
+			s.recovery.noteSweep(identity)
+		}
 		err = cmp.Or(err, unchecked, s.measureOutbox(ctx, &report))
 	}
 	if err != nil {
@@ -234,18 +238,26 @@ func (s *sweeper) applyInOrder(ctx context.Context, source string, r listedRecei
 	giveUp := time.Now().Add(s.opt.Horizon / 2)
 	for wait := firstLockPause; ; wait = min(2*wait, sweepDelay) {
 		applied, err := s.apply(ctx, source, r.Queue, r.Number)
-		if applied || err != nil || !s.keepsOrder || wait == firstLockPause && !s.hasJobs(ctx, r.Queue) {
+		if applied || err != nil || !s.keepsOrder || !s.waitsForJob(ctx, source, r) {
 			return applied, err
 		}
 		s.keepsOrder = time.Now().Before(giveUp) && pause(ctx, wait)
 	}
 }
 
-func (s *sweeper) hasJobs(ctx context.Context, queue string) bool {
+// waitsForJob reports whether only the lock of a job keeps r back. An earlier receipt that Redis lacks comes only with the next sweep.
+func (s *sweeper) waitsForJob(ctx context.Context, source string, r listedReceipt) bool {
 	ctx, cancel := context.WithTimeout(ctx, callTimeout)
 	defer cancel()
-	info, err := s.broker.Queue(ctx, queue)
-	return err == nil && info.Jobs.On()
+	if info, err := s.broker.Queue(ctx, r.Queue); err != nil || !info.Jobs.On() {
+		return false
+	}
+	var earlier []int64
+	if err := s.pool.QueryRow(ctx, "SELECT earlier FROM parley.read_receipt($1)", r.Number).Scan(&earlier); err != nil {
+		return false
+	}
+	appliedAt, err := s.broker.AppliedAt(ctx, r.Queue, source, earlier)
+	return err == nil && !slices.ContainsFunc(appliedAt, time.Time.IsZero)
 }
 
 // apply reads a receipt and applies it. The deadline is taken first, so it has passed before Redis can forget a receipt deleted since.

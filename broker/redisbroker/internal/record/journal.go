@@ -12,6 +12,7 @@ import (
 const (
 	journalProperty = "parley.journal"
 	originProperty  = "parley.origin"
+	unjournaledMark = "parley.unjournaled"
 )
 
 // JournalArgs returns the arguments of write_journal in lazy/workflow.lua, for a commit of m.

@@ -119,6 +119,10 @@ func decodeProperties(m *broker.Message, list string) (originalSize string) {
 			m.JobOrigin = v
 			continue
 		}
+		if k == unjournaledMark {
+			m.Unjournaled = true
+			continue
+		}
 		if k == compressedMark {
 			originalSize = v
 			continue

@@ -33,6 +33,7 @@ function is_ending(job) return job.cancel or job.flow and flow_of(job).heeded > 
 function give_up_child(c, job)
   if is_ending(job) or sub(job.parent, 1, 5) == 'wait,' then return end
   local why = call('HMGET', c.P .. 'job:' .. job.number, 'reason', 'description', 'errors')
+  if why[1] == 'ReceiptLost' then return end -- it may have completed
   write_job(c, job, 'failure', (why[1] or '') .. '|' .. (why[2] or '') .. '|' .. (why[3] or ''))
   request_cancel(c, job)
 end

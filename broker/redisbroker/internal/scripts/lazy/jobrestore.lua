@@ -33,7 +33,7 @@ end
 
 local function find_job(c, commit)
   local current = job_with_id(c, commit.id)
-  local candidates = {job_with_uid(c, commit.uid) or false, current or false, current and current.next and job_numbered(c, current.next) or false}
+  local candidates = {current or false, current and current.next and job_numbered(c, current.next) or false, job_with_uid(c, commit.uid) or false}
   for _, job in ipairs(candidates) do
     if is_job_of(c, job, commit) then return job end
   end
@@ -117,6 +117,12 @@ local function restore_fields(c, job, origin)
   end
 end
 
+-- inherit_cancel is for a cancel that came after the loss, and ended a job that stood for this one.
+local function inherit_cancel(c, job, cancelled)
+  if cancelled.cancel then write_job(c, job, 'cancel', cancelled.cancel) end
+  if cancelled.force then write_job(c, job, 'force', cancelled.force) end
+end
+
 local function name_by_id(c, job)
   if not unfinished(job_with_id(c, job.id)) then make_current(c, job) end
 end
@@ -139,13 +145,18 @@ end
 -- job_for_receipt returns the commit, whose field job is where its effects go. A plain job ends now, so that those can start its id again.
 function job_for_receipt(c, id, kind, uid, origin, rest)
   local commit = {id = id, kind = kind, uid = uid, origin = parse_origin(origin), rest = rest ~= '' and rest or id .. '||'}
-  local job = find_job(c, commit)
+  local job, latest = find_job(c, commit), job_with_id(c, id)
+  local is_cancelled_unseen = job and job.state == 'cancelled' and not job.flow and (kind == 'begins' or kind == 'completes')
+  if is_cancelled_unseen then job, latest = nil, job end
   if kind == 'other' or job and not unfinished(job) then return {job = job} end
   if not job and kind == 'continues' then return {job = report_lost(c, commit)} end
   local is_restored = not job
   job = job or repeating_job(c, commit) or new_record(c, commit)
   if random_of(job.uid) ~= random_of(uid) then write_job(c, job, 'adopted', random_of(uid)) end
-  if job.is_new then name_by_id(c, job) end
+  if job.is_new then
+    if latest and latest.state == 'cancelled' and (is_cancelled_unseen or not is_older(c, latest, commit)) then inherit_cancel(c, job, latest) end
+    name_by_id(c, job)
+  end
   if is_restored then note_start(c, commit) end
   commit.job, commit.is_alive = job, revive(c, job)
   restore_fields(c, job, commit.origin)

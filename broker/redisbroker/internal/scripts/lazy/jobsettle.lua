@@ -33,6 +33,12 @@ function fail_for_doubt(c, job)
   write_job(c, job, 'failure', 'MessageDeleted|its last attempt may have committed in the database|')
 end
 
+-- is_unjournaled reports whether a commit of the job's message would have reached its journal by now, and none has.
+local function is_unjournaled(c, job)
+  if job.flow then return tonumber(job.filed or '') == flow_of(job).pages end
+  return call('HEXISTS', c.P .. 'meta', 'workflows') == 1
+end
+
 -- deliver_jobs notes an attempt of each job that H hands out. The message of one that is being cancelled says so.
 function deliver_jobs(H)
   local c, started, inbox = H.c, {}, has_inbox(H.me)
@@ -46,7 +52,7 @@ function deliver_jobs(H)
       end
       if inbox then
         write_job(c, job, 'inbox', '1')
-        H.reply[i] = H.reply[i] .. job_origin(c, job)
+        H.reply[i] = H.reply[i] .. job_origin(c, job) .. (is_unjournaled(c, job) and '&parley.unjournaled=1' or '')
       end
       if job.flow then
         H.reply[i] = H.reply[i] .. '&parley.journal=' .. journal_head(job)
@@ -121,6 +127,7 @@ function fail_job(c, header, number, reason, description, errors)
   local size = grown_size(job, reason .. description .. errors)
   move_job(c, job, 'dead', 'message', number, 'finished', the_time_text, 'reason', reason, 'description', description, 'errors', errors, 'size', size)
   if job.ref then write_job(c, job, 'ref', '') end
+  if reason == 'ReceiptLost' then write_job(c, job, 'filed', '') end -- so a retry goes on
   if job.parent then give_up_child(c, job) end
 end
 

@@ -36,7 +36,7 @@ end
 
 function pin_version(c, job, digest)
   if job.digest == digest then return end
-  if job.digest then count_pin(c, job.digest, '-1') end
+  if job.digest then count_pin(c, job.digest, '-1') elseif job.inbox then call('HSET', c.P .. 'meta', 'workflows', '1') end
   count_pin(c, digest, '1')
   write_job(c, job, 'digest', digest)
 end
@@ -107,6 +107,7 @@ function write_journal(c, job, target, flow, page, taken, result)
   if not job then return end
   if job.cancel then call('ZADD', c.P .. 'jobs:cancelling', int(the_time + 1000), job.number) end
   write_job(c, job, 'flow', flow, 'waits', waits)
+  if job.filed then write_job(c, job, 'filed', '') end
   if upgrade ~= '' then write_job(c, job, 'upgrade', upgrade == '1' and '1' or '') end
   local state = flow_of(job)
   if page ~= '' then
@@ -126,7 +127,7 @@ function continue_workflow(c, job, header)
   local flow = job.flow and flow_of(job) or {wake = 0, pages = 0}
   if flow.outcome then return end_job(c, job, job.force or flow.outcome) end
   local rest = next_rest(c, job, header)
-  if job.inbox then write_job(c, job, 'inbox', '') end
+  if job.inbox then write_job(c, job, 'inbox', '', 'filed', job.flow and int(flow.pages) or '') end
   if job.size then write_job(c, job, 'errors', '', 'size', '') end
   if job.mail and has_quota(c) then release_signals(c, job.number) end
   if not job.flow then -- its first receipt is still to come, and the delivery waits for that

@@ -21,7 +21,10 @@ local function grace(c)
     local last = call('ZREVRANGE', c.P .. 'rd', 0, 0, 'WITHSCORES')
     till = math.max(till, tonumber(last[2] or 0))
     call('HSET', c.P .. 'meta', 'grace', int(till))
-    if c.jobs then call('HSET', c.P .. 'meta', 'rewound', the_time_text) end
+    if c.jobs then
+      call('HSET', c.P .. 'meta', 'rewound', the_time_text)
+      event(c, the_time, 'server_changed')
+    end
   end
   call('HSET', c.P .. 'meta', 'run', this)
   return till

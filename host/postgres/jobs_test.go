@@ -44,7 +44,7 @@ func (r *rig) step(name string, outcome broker.JobStatus) *delivery {
 	c := &broker.JournalCommit{Page: []byte(name), Pages: 1, Digest: "v1", Outcome: outcome, Result: []byte(name), WaitsFor: name}
 	if m.Journal != nil {
 		c.Pages, c.Heeded = m.Journal.Pages+1, m.Journal.Cancel
-		c.Read = must(r.b.ReadJournal(r.Context(), "work", m.JobUID, 0, true)).Mail
+		c.Read = must(r.b.ReadJournal(r.Context(), r.queue, m.JobUID, 0, true)).Mail
 	}
 	if strings.HasSuffix(name, "...") {
 		c.Wake = time.UnixMilli(1)
@@ -461,23 +461,50 @@ func TestACancelBeforeTheSweepHidesNoCommit(t *testing.T) {
 	})
 }
 
+// requestChild commits a page of the next workflow, with a request to its child kid on the queue kids.
+func (r *rig) requestChild(what string, pages int) {
+	page := broker.Effect{Kind: broker.EffectJournal, Journal: &broker.JournalCommit{Page: []byte(what), Pages: pages, Digest: "v1", Children: true}}
+	child := broker.Effect{Kind: broker.EffectChild, From: "work", Queue: "kids", Text: what, UID: "uid", Message: broker.Outgoing{MessageID: "kid"}}
+	r.receive(1).claim().end(broker.Settlement{Verdict: broker.VerdictCommit, Effects: []broker.Effect{page, child}}).settle()
+}
+
+func TestDeletingAParkedParentUndoesNoChildThatHadCompleted(t *testing.T) {
+	r := newJobRig(t, "")
+	r.apply("queues: [{name: kids, jobs: {}}]")
+	r.start("a", "")
+	r.requestChild(broker.ChildStart, 1)
+	r.queue = "kids"
+	r.step("pack...", "").settle()
+	written := r.redis.Written(t)
+	r.step("ship", broker.JobCompleted).settle()
+	r.queue = "work"
+	r.requestChild(broker.ChildStart, 2)
+	r.sql("DELETE FROM parley.pending") // as after the horizon
+	r.recoverFrom(written, func() { r.signal("a") })
+	for _, r.queue = range []string{"kids", "work"} {
+		r.receive(1).claim().wantSkipped(broker.VerdictDeadLetter).settle()
+	}
+	must(r.b.Purge(t.Context(), broker.FormatDeadLetterPath("work")))
+	r.wantNoMessage()
+	must(r.b.Repair(t.Context()))
+	if kid := must(r.b.Job(t.Context(), "kids", "kid", "")); kid.Cancelling || !kid.DeadLettered {
+		t.Errorf("the child is %+v", kid)
+	}
+	r.wantLogged("pack... ship")
+}
+
 func TestAChildThatWasCancelledBeforeTheLossNeverRuns(t *testing.T) {
 	for _, claims := range []string{"before the sweep", "after the sweep"} {
 		t.Run(claims, func(t *testing.T) {
 			r := newJobRig(t, "")
 			r.apply("queues: [{name: kids, jobs: {}}]")
-			request := func(what string, pages int) {
-				page := broker.Effect{Kind: broker.EffectJournal, Journal: &broker.JournalCommit{Page: []byte(what), Pages: pages, Digest: "v1", Children: true}}
-				child := broker.Effect{Kind: broker.EffectChild, From: "work", Queue: "kids", Text: what, UID: "uid", Message: broker.Outgoing{MessageID: "kid"}}
-				r.receive(1).claim().end(broker.Settlement{Verdict: broker.VerdictCommit, Effects: []broker.Effect{page, child}}).settle()
-			}
 			r.db.recovery.sweeping.Store(true)
 			r.report()
 			r.start("a", "")
-			request(broker.ChildStart, 1)
+			r.requestChild(broker.ChildStart, 1)
 			written := r.redis.Written(t)
 			r.signal("a")
-			request(broker.ChildCancel, 2)
+			r.requestChild(broker.ChildCancel, 2)
 			r.loseWrites(written)
 
 			r.queue = "kids"

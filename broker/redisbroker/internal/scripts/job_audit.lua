@@ -59,7 +59,7 @@ local function check_unfinished(job, name)
       int(pages) .. ', which no repair can mend: cancel it with --force')
   end
   if job.state == 'waiting' then check_timer(job, name) end
-  if job.parent and not is_ending(job) then
+  if job.parent and not is_ending(job) and not is_behind_database(c, job) then
     local queue, parent = string.match(job.parent, ',([^,]*),(.*)$')
     for _, text in ipairs({job.uid, queue, parent, 'child'}) do reply[#reply + 1] = text end
   end

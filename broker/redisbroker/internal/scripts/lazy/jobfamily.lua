@@ -28,18 +28,24 @@ end
 -- is_ending reports whether nothing is left for a job to run but undo steps.
 function is_ending(job) return job.cancel or job.flow and flow_of(job).heeded > 0 end
 
+-- is_behind_database reports whether a job is parked because Redis has lost its commits. It and its children may have completed, so only an
+-- operator's own cancel undoes them.
+function is_behind_database(c, job)
+  return job.state == 'dead' and call('HGET', c.P .. 'job:' .. job.number, 'reason') == 'ReceiptLost'
+end
+
 -- give_up_child is for a child with a dead letter. Unless its parent awaits a retry, it must never go on, because the parent acts on its failure.
 -- So it is cancelled, which runs its undo steps, and the field failure keeps its error for its end. An undo step that has failed stays parked.
 function give_up_child(c, job)
-  if is_ending(job) or sub(job.parent, 1, 5) == 'wait,' then return end
+  if is_ending(job) or sub(job.parent, 1, 5) == 'wait,' or is_behind_database(c, job) then return end
   local why = call('HMGET', c.P .. 'job:' .. job.number, 'reason', 'description', 'errors')
-  if why[1] == 'ReceiptLost' then return end -- it may have completed
   write_job(c, job, 'failure', (why[1] or '') .. '|' .. (why[2] or '') .. '|' .. (why[3] or ''))
   request_cancel(c, job)
 end
 
 -- cancel_child only sets the flag, and leaves the rest to maintenance. A dead letter keeps its error.
 function cancel_child(c, job)
+  if is_behind_database(c, job) then return end
   if job.state == 'dead' then give_up_child(c, job) end
   request_cancel(c, job)
 end

@@ -144,7 +144,7 @@ end
 -- abandon_workflow is for a job whose message, with that header, an operator removes. If it has children, it gets one more delivery, which cancels
 -- them and gives it that state. It reports whether that is so.
 function abandon_workflow(c, job, header, state)
-  if not job.flow or not flow_of(job).children then return false end
+  if not job.flow or not flow_of(job).children or lazy.is_behind_database(c, job) then return false end
   local message = append_plain(c, the_time, 's:' .. job.id, '', next_rest(c, job, header), '')
   move_job(c, job, 'active', 'message', message, 'ref', '', 'cancel', job.cancel or the_time_text, 'force', job.force or state)
   call('ZADD', c.P .. 'jobs:cancelling', int(the_time + 1000), job.number)

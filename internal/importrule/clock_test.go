@@ -53,7 +53,6 @@ var timeOfDay = map[string]string{
 	"host/deploy/follow.go":                            "backoff between starts of a plugin",
 	"host/deploy/startretry.go":                        "backoff between starts of a plugin",
 	"host/deploy/switch.go":                            "how long a failed start took",
-	"host/postgres/recovery.go":                        "how long ago this host swept",
 	"host/jobs.go":                                     "how often progress is written",
 	"host/outage.go":                                   "how long a backoff is watched; the broker checks its end",
 	"host/deploy/cache.go":                             "since when a file on the disk of this host is unused",

@@ -14,7 +14,6 @@ import (
 )
 
 func newJobRig(t *testing.T, settings string, adjust ...func(*Options, pgtest.Database)) *rig {
-	tier.Slow(t)
 	r := newRig(t, adjust...)
 	r.apply("queues: [{name: work, jobs: {}, retry: {initial: 0s}" + settings + "}]")
 	r.queue = "work"
@@ -95,6 +94,7 @@ func (r *rig) wantNoMessage() {
 }
 
 func TestALostJobGetsItsResultBackUnderItsOldUID(t *testing.T) {
+	tier.Slow(t)
 	r := newJobRig(t, "")
 	written := r.redis.Written(t)
 	started := r.start("a", "one")
@@ -111,6 +111,7 @@ func TestALostJobGetsItsResultBackUnderItsOldUID(t *testing.T) {
 }
 
 func TestAReceiptEndsItsJobWhereverItWaits(t *testing.T) {
+	tier.Slow(t)
 	for name, reach := range map[string]func(*rig) (goOn func()){
 		"queued": func(r *rig) func() {
 			r.start("a", "one")
@@ -148,6 +149,7 @@ func TestAReceiptEndsItsJobWhereverItWaits(t *testing.T) {
 }
 
 func TestADebounceAfterTheLossRunsToo(t *testing.T) {
+	tier.Slow(t)
 	r := newJobRig(t, "")
 	debounce := func(body string, period time.Duration) {
 		r.startWith(broker.Outgoing{MessageID: "a", Body: []byte(body), Debounce: period})
@@ -165,6 +167,7 @@ func TestADebounceAfterTheLossRunsToo(t *testing.T) {
 }
 
 func TestAWokenWorkflowGoesOnAfterTheLoss(t *testing.T) {
+	tier.Slow(t)
 	for name, wake := range map[string]func(*rig){
 		"signalled": func(r *rig) { r.signal("a") },
 		"cancelled": func(r *rig) { must(r.b.CancelJob(r.Context(), "work", "a", "")) },
@@ -189,6 +192,7 @@ func TestAWokenWorkflowGoesOnAfterTheLoss(t *testing.T) {
 }
 
 func TestALostWorkflowIsRestoredWithItsProperties(t *testing.T) {
+	tier.Slow(t)
 	r := newJobRig(t, "")
 	written := r.redis.Written(t)
 	started := r.startWith(broker.Outgoing{MessageID: "a|b", Type: "order", Properties: map[string]string{"tenant": "x&y"}})
@@ -210,6 +214,7 @@ func TestALostWorkflowIsRestoredWithItsProperties(t *testing.T) {
 }
 
 func TestARetryThatBeatsTheSweepJoinsTheLostWorkflow(t *testing.T) {
+	tier.Slow(t)
 	r := newJobRig(t, "")
 	written := r.redis.Written(t)
 	first := r.start("a", "")
@@ -229,6 +234,7 @@ func TestARetryThatBeatsTheSweepJoinsTheLostWorkflow(t *testing.T) {
 }
 
 func TestAStartAfterALostWorkflowHadEndedIsANewJob(t *testing.T) {
+	tier.Slow(t)
 	for settings, want := range map[string]string{"": "begin... ship next", ", requires_duplicate_detection: on": "begin... ship"} {
 		t.Run(want, func(t *testing.T) {
 			r := newJobRig(t, settings)
@@ -251,6 +257,7 @@ func TestAStartAfterALostWorkflowHadEndedIsANewJob(t *testing.T) {
 }
 
 func TestALostWorkflowReplacesTheJobThatWasCancelledBeforeIt(t *testing.T) {
+	tier.Slow(t)
 	r := newJobRig(t, "")
 	earlier := r.start("a", "cancelled")
 	written := r.redis.Written(t)
@@ -265,6 +272,7 @@ func TestALostWorkflowReplacesTheJobThatWasCancelledBeforeIt(t *testing.T) {
 }
 
 func TestAStartThatComesAgainRunsNoJobTwice(t *testing.T) {
+	tier.Slow(t)
 	r := newJobRig(t, "")
 	r.send("", "upstream")
 	written := r.redis.Written(t)
@@ -285,6 +293,7 @@ func TestAStartThatComesAgainRunsNoJobTwice(t *testing.T) {
 }
 
 func TestTheNextRunOfAnIDWaitsForTheEndOfTheLast(t *testing.T) {
+	tier.Slow(t)
 	r := newJobRig(t, "", withOutbox)
 	r.start("a", "one")
 	r.lease = time.Second
@@ -312,6 +321,7 @@ func TestTheNextRunOfAnIDWaitsForTheEndOfTheLast(t *testing.T) {
 }
 
 func TestAJobThatCannotBeRestoredIsNamed(t *testing.T) {
+	tier.Slow(t)
 	r := newJobRig(t, "", func(o *Options, _ pgtest.Database) { o.Horizon = 200 * time.Millisecond })
 	written := r.redis.Written(t)
 	r.start("a", "")
@@ -366,6 +376,7 @@ func TestACopyOfRedisIsRejectedWhileTheOriginalIsLive(t *testing.T) {
 }
 
 func TestARetryWithAnIdempotencyKeyRunsOnceAfterTheLoss(t *testing.T) {
+	tier.Slow(t)
 	for _, when := range []string{"before the sweep", "after the sweep"} {
 		t.Run(when, func(t *testing.T) {
 			r := newJobRig(t, "")
@@ -398,6 +409,7 @@ func awaitPeriodOfKeys(t *testing.T) {
 }
 
 func TestAWorkflowThatIsBehindTheDatabaseIsParked(t *testing.T) {
+	tier.Slow(t)
 	r := newJobRig(t, "")
 	r.start("half-run", "")
 	r.step("reserve", "").settle()
@@ -423,6 +435,7 @@ func TestAWorkflowThatIsBehindTheDatabaseIsParked(t *testing.T) {
 }
 
 func TestACancelBeforeTheSweepHidesNoCommit(t *testing.T) {
+	tier.Slow(t)
 	cancel := func(r *rig) broker.Job { return must(r.b.CancelJob(r.Context(), "work", "a", "")) }
 	for name, hasDelivered := range map[string]bool{"on a queue in use": true, "of a queue's first job": false} {
 		t.Run(name, func(t *testing.T) {
@@ -469,6 +482,7 @@ func (r *rig) requestChild(what string, pages int) {
 }
 
 func TestDeletingAParkedParentUndoesNoChildThatHadCompleted(t *testing.T) {
+	tier.Slow(t)
 	r := newJobRig(t, "")
 	r.apply("queues: [{name: kids, jobs: {}}]")
 	r.start("a", "")
@@ -494,6 +508,7 @@ func TestDeletingAParkedParentUndoesNoChildThatHadCompleted(t *testing.T) {
 }
 
 func TestAChildThatWasCancelledBeforeTheLossNeverRuns(t *testing.T) {
+	tier.Slow(t)
 	for _, claims := range []string{"before the sweep", "after the sweep"} {
 		t.Run(claims, func(t *testing.T) {
 			r := newJobRig(t, "")

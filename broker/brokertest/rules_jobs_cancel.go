@@ -56,6 +56,22 @@ var jobCancelRules = []test{
 		js.is("a", broker.JobCancelled)
 		js.empty()
 	}},
+	{"a workflow's step cannot commit after its cancel, and its undo step can", func(e *env) {
+		js := e.jobs()
+		page := func(number int, heeded broker.Cancellation, outcome broker.JobStatus) broker.Effect {
+			c := broker.JournalCommit{Page: []byte("page"), Pages: number, Digest: "v1", Wake: time.UnixMilli(1), Heeded: heeded, Outcome: outcome}
+			return broker.Effect{Kind: broker.EffectJournal, Journal: &c}
+		}
+		js.start("a", 0)
+		w := e.open(jobQueue, 1)
+		w.commit(w.one("a"), page(1, broker.NotCancelled, ""))
+		step := w.one("") // only the first message of a workflow has a body
+		js.cancel("a")
+		w.want(broker.Released, commit(step, page(2, broker.NotCancelled, broker.JobCompleted)))
+		w.commit(w.one(""), page(2, broker.CancelAndUndo, broker.JobCancelled))
+		js.is("a", broker.JobCancelled)
+		js.empty()
+	}},
 	{"renewals keep the lock of a cancelled job for ten minutes", func(e *env) {
 		js := e.jobs(func(q *broker.QueueSettings) { q.LockDuration = 4 * time.Minute })
 		js.start("a", 0)

@@ -55,6 +55,7 @@ function deliver_jobs(H)
         H.reply[i] = H.reply[i] .. job_origin(c, job) .. (is_unjournaled(c, job) and '&parley.unjournaled=1' or '')
       end
       if job.flow then
+        if job.cancel then write_job(c, job, 'told', '1') end
         H.reply[i] = H.reply[i] .. '&parley.journal=' .. journal_head(job)
       elseif job.cancel then
         H.reply[i] = H.reply[i] .. '&parley.cancelled=1'
@@ -70,13 +71,18 @@ end
 -- After these kinds of settlement (see lazy/turn_uncommitted.lua), a reader with an inbox knows that no transaction has committed the message.
 local NOT_COMMITTED = {R = true, T = true, D = true, K = true}
 
+-- has_missed_cancel reports whether a cancelled workflow was delivered before its cancel, and is not being undone already.
+local function has_missed_cancel(c, job)
+  return flow_of(job).heeded == 0 and call('HEXISTS', c.P .. 'job:' .. job.number, 'told') == 0
+end
+
 -- cancels_attempt reports whether a settlement of that kind yields to the cancellation of the job of g. The caller then releases the message, and
 -- calls end_interrupted. For a commit it only reads.
 function cancels_attempt(c, reader, g, kind)
   local job = active_job(c, g)
   if not job or has_inbox(reader) and not NOT_COMMITTED[kind] then return false end
   if job.inbox and has_inbox(reader) then update_job(c, job, 'inbox', '') end
-  if not job.cancel or ends_through_host(job) then return false end
+  if not job.cancel or ends_through_host(job) and not (kind == 'C' and has_missed_cancel(c, job)) then return false end
   job.is_checked = has_inbox(reader)
   c.jobs.interrupted = c.jobs.interrupted or {}
   table.insert(c.jobs.interrupted, job)

@@ -252,7 +252,7 @@ func (c *checker) checkExternal(t task) (ends []*program.Mark) {
 			continue
 		}
 		ends = append(ends, e.mark)
-		if t.started == never {
+		if t.started == never && c.certaintyOf(&e) == surely { // otherwise Redis may have lost the start too
 			c.checkTiming(t, e.mark)
 		}
 		if confirmed == surely && e.mark != last.mark && (e.begin.After(last.end) || c.certaintyOf(&e) == surely) {

@@ -258,6 +258,19 @@ func TestAReceiptLeavesNoStateOfAConversationThatIsGone(t *testing.T) {
 	}
 }
 
+func TestACommittedReplyLeavesAQueueWithRetentionThatWasDisabledMeanwhile(t *testing.T) {
+	tier.Slow(t)
+	r := newRig(t)
+	r.apply("queues: [{name: in, retention: on}]")
+	r.dialog("a")
+	d := r.receive(1).claim()
+	d.commit(broker.Effect{Kind: broker.EffectSend, Conversation: d.unit.Messages[0].Conversation, Message: broker.Outgoing{Body: []byte("reply")}})
+	r.check(r.b.SetStatus(t.Context(), "in", broker.QueueSendDisabled))
+	d.settle()
+	r.wantBodies("in/$Transfer/$DeadLetterQueue", "")
+	r.wantBodies("home", "reply")
+}
+
 func TestAMovedConversationStillWaitsForItsReceipt(t *testing.T) {
 	tier.Slow(t)
 	r := newRig(t)

@@ -46,7 +46,8 @@ function check.S(c, X, own, h)
   if not s then return '8426' end
   if s.st ~= 'SO' and s.st ~= 'CO' then return '8429' end
   if s.expires ~= '' and tonumber(s.expires) <= X.now then return '8429' end -- whoever keeps house has not been there yet
-  if c.retention and not can_send(c) then return '9618' end
+  local has_committed = X.receipts and X.receipts[X.unit] -- so it cannot be tried again once the queue is back
+  if c.retention and not can_send(c) and not has_committed then return '9618' end
   s.st = 'CO'
 end
 function check.Q() end -- what its queue does not take becomes a transfer dead letter

@@ -172,6 +172,7 @@ local function runtime_schedules()
 end
 local more_runs, run_again = false, 0
 if has_runtime_schedules and can_send(c) then more_runs, run_again = runtime_schedules() end
+if not has_runtime_schedules then unblock(c, 'schedules') end
 if c.gate and c.fwd then more = filing().forward() or more end
 for h in each_due('cl') do
   call('ZREM', P .. 'cl', h)

@@ -3,7 +3,6 @@ package workflow
 import (
 	"context"
 	"fmt"
-	"strings"
 	"time"
 
 	"parley/broker"
@@ -71,14 +70,15 @@ func (d *delivery) givenOutcome(step *entry) *entry {
 		}
 	}
 	failures := int64(d.Unit.Messages[0].DeliveryCount)
-	reason, text, _ := strings.Cut(d.lastError, ": ")
-	if step.kind != kindStep || failures == 0 || reason != broker.ReasonFatalError && (step.number <= 0 || failures < step.number) {
+	if step.kind != kindStep || failures == 0 {
 		return nil
 	}
-	if text = strings.TrimPrefix(text, step.String()+": "); reason != broker.ReasonFatalError && reason != broker.ReasonHandlerError {
-		text = reason + ": " + text
+	failure, fatal := d.lastFailure(step)
+	if exhausted := step.number > 0 && failures >= step.number; !fatal && !exhausted {
+		return nil
 	}
-	return &entry{kind: kindRejected, number: failures, text: abi.RejectStep, data: []byte(text)}
+	failure.number = failures
+	return &failure
 }
 
 // settle decides what becomes of a call whose handler ended with s.

@@ -12,20 +12,12 @@ import (
 func (j *Journal) addMail(mail []broker.JobMail) {
 	for i := range mail {
 		m := &mail[i]
-		e := entry{at: m.At.UnixMilli(), command: j.children[m.ID], data: m.Data}
 		switch {
 		case m.Kind == broker.MailSignal && !j.signalKeys[m.ID]:
-			e.kind, e.command, e.name, e.text = kindSignal, 0, m.Name, m.ID
-		case m.Kind == broker.MailSignal || m.Kind == broker.MailRejected || e.command == 0:
-			continue
-		case m.Kind == string(broker.JobCompleted):
-			e.kind = kindResolved
-		case m.Kind == string(broker.JobCancelled):
-			e.kind, e.text, e.data = kindRejected, abi.RejectCancelled, []byte("it was cancelled")
-		default:
-			e.kind, e.text = kindRejected, abi.RejectChild
+			j.add(entry{kind: kindSignal, at: m.At.UnixMilli(), name: m.Name, text: m.ID, data: m.Data})
+		case m.Kind != broker.MailSignal && m.Kind != broker.MailRejected && j.children[m.ID] != 0:
+			j.add(childOutcome(j.children[m.ID], m))
 		}
-		j.add(e)
 	}
 }
 

@@ -1,6 +1,6 @@
 // Suspends and resumes the functions of workflows as the host instructs. The host has the journal; docs/reference/abi.md has the protocol.
 import type * as api from "parley";
-import { decode, toJson } from "./bytes";
+import { decode } from "./bytes";
 import { checked, DeadLetter, Fatal, HostError, integer, milliseconds, Postpone, required } from "./errors";
 import { dropWaitingCalls } from "./fetch";
 import { host } from "./host";
@@ -8,6 +8,7 @@ import { dropEvents, hasTimers } from "./loop";
 import { chainOf } from "./outcome";
 import { settle, unhandled } from "./settle";
 import { Unit } from "./unit";
+import { decodeFailure, decodeValue, encodeValue } from "./values";
 
 const NEXT = { start: 1, resolve: 2, reject: 3, run: 4, drop: 5 };
 const DO = { step: 1, undo: 2, sleep: 3, signal: 4, child: 5, changed: 6, return: 7, throw: 8, restart: 9, stepResult: 10, stepFatal: 11 };
@@ -45,18 +46,6 @@ class Step extends Unit implements api.Step {
 
 /** The time until a date that has passed is no error. */
 const waitOf = (duration: number) => milliseconds(typeof duration === "number" ? Math.max(duration, 0) : duration);
-
-const encodeValue = (value: unknown) => (value === undefined ? undefined : toJson(value));
-
-/** Other handlers and senders need not write JSON, so other text is taken as a string. */
-function decodeValue(data: string): unknown {
-  try {
-    return data === "" ? undefined : JSON.parse(data);
-  } catch (error) {
-    if (error instanceof SyntaxError) return data;
-    throw error;
-  }
-}
 
 /** Text that only looks like an object or an array is a sender's mistake. As a string, it would run the job with every field undefined. */
 function decodeInput(data: string): unknown {
@@ -115,7 +104,7 @@ class Run {
     return new Promise((resolve, reject) => {
       this.pending.set(command, {
         resolve: (data) => resolve((data === "" ? whenEmpty : decodeValue(data)) as Value),
-        reject: (reason, message) => (reason === "Timeout" ? resolve(undefined as Value) : reject(Object.assign(new Error(`${description} failed: ${message}`), { name: reason }))),
+        reject: (reason, message) => (reason === "Timeout" ? resolve(undefined as Value) : reject(decodeFailure(description, reason, message))),
       });
     });
   }

@@ -19,7 +19,7 @@ type JobRef struct {
 // Job is the record of one message of a job queue.
 //
 // Progress and Result hold JSON: the data itself if it is JSON, a string if it is other text, and nothing if it is absent or binary.
-// Stored has the exact bytes.
+// A result that was given as a string stays one, unless it holds an object or an array. Stored has the exact bytes.
 type Job struct {
 	JobRef
 	Status    broker.JobStatus `json:"status" enum:"scheduled,queued,running,retrying,waiting,completed,failed,cancelled"`
@@ -85,6 +85,9 @@ func NewJob(queue string, j *broker.Job) Job {
 	}
 	job.Progress, job.ProgressBase64 = jobData(j.Progress)
 	job.Result, job.ResultBase64 = jobData(j.Result)
+	if j.ResultIsText && j.Result != nil {
+		job.Result, _ = json.Marshal(string(j.Result)) // a string always encodes
+	}
 	if j.Error != "" || j.Reason != "" {
 		job.Error = &JobError{Code: j.Reason, Message: j.Error}
 		if n := len(j.Attempts); j.Reason == "" && n > 0 {
@@ -105,7 +108,11 @@ func (j *Job) DecodeResult(v any) error {
 	case j.Result == nil:
 		return invalid("job %q has no result that is JSON or text; a list of jobs leaves results out", j.ID)
 	}
-	return json.Unmarshal(j.Result, v)
+	err := json.Unmarshal(j.Result, v)
+	if err != nil && j.Stored != nil && j.Stored.ResultIsText { // text such as 42 still fits a number
+		return json.Unmarshal(j.Stored.Result, v)
+	}
+	return err
 }
 
 // maxJobDataDepth keeps a job within what common JSON parsers read. Deeper data is shown as a string.

@@ -26,6 +26,8 @@ type Settlement struct {
 	Reason      string // for ActionDeadLetter
 	Description string // for ActionDeadLetter, or the error of ActionAbandon and ActionPostpone
 	Result      []byte // for ActionComplete of a job; nil: none
+	ResultType  string // the content type of Result; text/plain makes it a string
+	Cause       string // for ActionAbandon and ActionDeadLetter of a job: the error as JSON, for its parent; see broker.BoundCause
 
 	// The remaining fields are for ActionAbandon. ActionPostpone takes Delay too, where nil or zero means 1 s, doubling to 5 min.
 	Delay            *time.Duration // nil uses the queue's retry backoff
@@ -49,6 +51,10 @@ func (s Settlement) Broker(path string) (broker.Settlement, error) {
 		return broker.Settlement{}, invalid("a reason is only valid with dead-letter")
 	case s.Result != nil && s.Action != ActionComplete:
 		return broker.Settlement{}, invalid("a result is only valid with complete")
+	case s.Cause != "" && s.Action != ActionAbandon && s.Action != ActionDeadLetter:
+		return broker.Settlement{}, invalid("a cause is only valid with abandon and dead-letter")
+	case s.Cause != "" && broker.BoundCause(s.Cause) == "":
+		return broker.Settlement{}, invalid("a cause must be a JSON object with the strings name, message and code, and the objects details and cause")
 	case s.Action != ActionAbandon && (changesProperties || s.Delay != nil && s.Action != ActionPostpone):
 		return broker.Settlement{}, invalid("a delay and property changes are only valid with abandon, and a delay also with postpone")
 	case s.Delay != nil && *s.Delay < 0:
@@ -64,13 +70,13 @@ func (s Settlement) Broker(path string) (broker.Settlement, error) {
 	case ActionComplete:
 		commit := broker.Settlement{Verdict: broker.VerdictCommit}
 		if s.Result != nil {
-			commit.Effects = []broker.Effect{{Kind: broker.EffectJobResult, Queue: path, Value: s.Result}}
+			commit.Effects = []broker.Effect{{Kind: broker.EffectJobResult, Queue: path, Value: s.Result, IsText: broker.IsAmbiguousText(s.ResultType, s.Result)}}
 		}
 		return commit, nil
 	case ActionAbandon:
 		return s.abandon()
 	case ActionDeadLetter:
-		return broker.Settlement{Verdict: broker.VerdictDeadLetter, Reason: s.Reason, Description: s.Description}, nil
+		return broker.Settlement{Verdict: broker.VerdictDeadLetter, Reason: s.Reason, Description: s.Description, Cause: broker.BoundCause(s.Cause)}, nil
 	case ActionPostpone:
 		postpone := broker.Settlement{Verdict: broker.VerdictPostpone, FailReason: broker.ReasonRemoteUnavailable, FailText: cmp.Or(s.Description, "postponed by its receiver")}
 		if s.Delay != nil {
@@ -97,6 +103,6 @@ func (s Settlement) abandon() (broker.Settlement, error) {
 	}
 	return broker.Settlement{
 		Verdict: broker.VerdictRollback, FailReason: broker.ReasonHandlerError, FailText: cmp.Or(s.Description, "abandoned by its receiver"),
-		Pause: pause, Properties: s.Properties, PropertyTypes: s.PropertyTypes, Removed: s.RemoveProperties,
+		Pause: pause, Properties: s.Properties, PropertyTypes: s.PropertyTypes, Removed: s.RemoveProperties, Cause: broker.BoundCause(s.Cause),
 	}, nil
 }

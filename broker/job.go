@@ -72,6 +72,8 @@ type Job struct {
 	Error    string // why it failed, or why its last attempt did while it is unfinished
 	Reason   string // of its dead letter
 
+	ResultIsText bool // Result is a string, although it reads as other JSON
+
 	Attempt  int       // how often it was delivered; of a workflow, since its last commit
 	Attempts []Attempt // those that failed, oldest first
 

@@ -106,6 +106,9 @@ type Settlement struct {
 	// no dead letter and turns no queue OFF. It counts in a turn of a Reader, also when a commit is refused.
 	Trial bool
 
+	// Cause is the error of a job's failed attempt as data, for the workflow that catches it. BoundCause makes it.
+	Cause string
+
 	Ran *Ran // rollback and dead-letter: the handler that ran; nil: none, or it is not known
 }
 
@@ -197,6 +200,7 @@ type Effect struct {
 	Epoch        int64 // of the queue, as its queue_disabled event tells it
 	Key          string
 	Value        []byte
+	IsText       bool   // of an EffectJobResult: Value is a string; see IsAmbiguousText
 	UID          string // of the message of an EffectSendTo; "": a new one
 	Receipt      *DatabaseReceipt
 	Journal      *JournalCommit

@@ -62,6 +62,7 @@ type JournalCommit struct {
 
 	Outcome JobStatus // JobCompleted, JobFailed or JobCancelled end the job
 	Result  []byte    // or the error of a failed one
+	Cause   string    // of the error that the function has thrown, as in Settlement; it is kept until the job ends
 }
 
 // JobMail is something that has reached a workflow and is not yet in its journal.
@@ -71,6 +72,9 @@ type JobMail struct {
 	At   time.Time
 	Name string // of a signal
 	Data []byte // a signal's body, a child's result, or an error
+
+	IsText bool   // as Job.ResultIsText
+	Cause  string // of a child's error, as in Settlement
 }
 
 // Kinds of JobMail.
@@ -93,6 +97,7 @@ type JournalPart struct {
 	Mail      []JobMail // the oldest, if Read reaches the last page
 	MoreMail  bool
 	LastError string // of the workflow's current message
+	LastCause string // of that error, as in Settlement
 }
 
 // JobSignal is a named value for a workflow.

@@ -6,6 +6,7 @@ import (
 
 	"parley/sdk/abi"
 	"parley/sdk/internal/attempt"
+	"parley/sdk/internal/cause"
 )
 
 // Handler handles one unit of work. nil commits it; an error rolls it back, or dead-letters it when it is of DeadLetter.
@@ -72,6 +73,7 @@ func run(u *Unit, h Handler) int32 {
 	if errors.As(err, &postponed) {
 		postponed.ask(u.host)
 	}
+	u.host.fail(abi.CausePrefix + cause.Encode(err))
 	u.host.fail(err.Error())
 	return abi.Rollback
 }

@@ -23,6 +23,7 @@ type Mock struct {
 	Child   string        `yaml:"child,omitempty"`
 	Result  string        `yaml:"result,omitempty"`  // JSON
 	Error   string        `yaml:"error,omitempty"`   // in place of a result
+	Cause   string        `yaml:"cause,omitempty"`   // of the error, as JSON
 	Pending config.Switch `yaml:"pending,omitempty"` // the child runs until it is cancelled
 }
 
@@ -32,6 +33,8 @@ func (m *Mock) check() error {
 		return errors.New("a mock names either a step or a child")
 	case m.Result != "" && m.Error != "" || bool(m.Pending) && m.Result+m.Error != "":
 		return errors.New("a mock has one of result, error and pending")
+	case m.Cause != "" && (m.Error == "" || broker.BoundCause(m.Cause) == ""):
+		return errors.New(`a cause goes with an error, and is JSON in a string, such as '{"name": "CardError", "code": "declined"}'`)
 	case bool(m.Pending) && m.Child == "":
 		return errors.New("only a child can be pending")
 	}

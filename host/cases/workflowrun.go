@@ -36,6 +36,7 @@ type workflowJob struct {
 	cancel    broker.Cancellation
 	failures  int    // of the current message, with postponements
 	lastError string // of that message
+	lastCause string
 	stopped   *broker.Settlement
 	answered  map[string]bool // children, by id
 
@@ -109,6 +110,7 @@ func (j *workflowJob) deliver(ctx context.Context) {
 		return
 	}
 	j.failures, j.lastError = j.failures+1, s.FailReason+": "+s.FailText
+	j.lastCause = s.Cause
 	limit := broker.DefaultMaxDelivery
 	switch {
 	case s.Verdict == broker.VerdictRollback && (s.Trial || j.failures < limit):
@@ -173,7 +175,7 @@ func (j *workflowJob) answer(requests []broker.Effect, timeline []api.JobStep) {
 				continue
 			}
 			if mock.Error != "" {
-				mail.Kind, mail.Data = string(broker.JobFailed), []byte(mock.Error)
+				mail.Kind, mail.Data, mail.Cause = string(broker.JobFailed), []byte(mock.Error), broker.BoundCause(mock.Cause)
 			}
 		}
 		j.mail = append(j.mail, mail)
@@ -194,7 +196,7 @@ func (j *workflowJob) mock(named func(Mock) bool) (Mock, bool) {
 
 func (j *workflowJob) mockStep(name string) (result, failure string, found bool) {
 	mock, found := j.mock(func(m Mock) bool { return m.Step == name })
-	return mock.Result, mock.Error, found
+	return first(mock.Result, mock.Cause), mock.Error, found
 }
 
 func (j *workflowJob) head() broker.JournalHead {
@@ -203,7 +205,7 @@ func (j *workflowJob) head() broker.JournalHead {
 
 // ReadJournal implements workflow.Store.
 func (j *workflowJob) ReadJournal(_ context.Context, _, _ string, first int, _ bool) (broker.JournalPart, error) {
-	return broker.JournalPart{JournalHead: j.head(), Read: j.pages[first:], Mail: j.mail, LastError: j.lastError}, nil
+	return broker.JournalPart{JournalHead: j.head(), Read: j.pages[first:], Mail: j.mail, LastError: j.lastError, LastCause: j.lastCause}, nil
 }
 
 // Run implements workflow.Code.

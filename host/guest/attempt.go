@@ -23,6 +23,7 @@ type attempt struct {
 	description string
 	pause       time.Duration // of retry_after; <0: not asked for
 	failText    string        // of fail
+	failCause   string        // of fail with abi.CausePrefix
 	refusal     refusal       // the last call that was refused
 	said        string        // why the broker refused the call that is made; "": it did not
 	unanswered  string        // why the broker did not answer
@@ -34,6 +35,7 @@ type attempt struct {
 
 	http          *outbound.Session // nil until the first call
 	startError    string            // of the last http_start that failed
+	exceededLimit string            // the error of the last call that exceeded a limit
 	deniedAddress string            // why the address guard denied a call; "": it did not
 	postponed     bool              // the handler called postpone
 
@@ -51,6 +53,7 @@ func (t *attempt) reset(inv *host.Invocation) {
 	t.effects, t.effectBytes, t.written, t.singles = nil, 0, nil, nil
 	t.reason, t.description, t.failText, t.said, t.unanswered = "", "", "", "", ""
 	t.pause, t.spans, t.denied, t.seen, t.next, t.refusal.call = -1, nil, "", nil, nil, ""
+	t.failCause, t.exceededLimit = "", ""
 	t.startError, t.deniedAddress, t.postponed = "", "", false
 	t.sqlOutcome, t.inStatement, t.computed, t.instruction = nil, false, nil, nil
 	if !t.logs.empty() {

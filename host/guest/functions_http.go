@@ -5,6 +5,7 @@ import (
 	"errors"
 	"maps"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/tetratelabs/wazero/api"
@@ -39,6 +40,9 @@ func httpStart(in *instance, mem api.Memory, stack []uint64) int64 {
 		no := in.httpFailed(err)
 		in.startError = in.said
 		return no
+	}
+	if strings.Contains(in.exceededLimit, "limits.http_open") { // the guest has waited for its turn
+		in.exceededLimit = ""
 	}
 	return int64(call.Number())
 }
@@ -86,6 +90,7 @@ func (in *instance) httpFailed(err error) int64 {
 		in.deniedAddress = in.said
 		return int64(abi.ErrDenied)
 	case errors.Is(err, outbound.ErrTooLarge):
+		in.exceededLimit = in.said
 		return int64(abi.ErrTooLarge)
 	case errors.Is(err, outbound.ErrUnreachable):
 		return int64(abi.ErrUnreachable)

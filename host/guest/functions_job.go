@@ -20,6 +20,9 @@ func jobResult(in *instance, mem api.Memory, stack []uint64) int64 {
 		return int64(abi.ErrNoJob)
 	}
 	result := broker.Effect{Kind: broker.EffectJobResult, Queue: in.inv.Queue, Value: value}
+	if in.next != nil {
+		result.IsText = broker.IsAmbiguousText(in.next.message.ContentType, value)
+	}
 	earlier := slices.IndexFunc(in.effects, func(e broker.Effect) bool { return e.Kind == broker.EffectJobResult })
 	if n := in.stage(result); n < 0 || earlier < 0 {
 		return n

@@ -3,6 +3,7 @@ package guest
 import (
 	"io"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/tetratelabs/wazero/api"
@@ -83,7 +84,11 @@ func fail(in *instance, mem api.Memory, stack []uint64) int64 {
 	if a.err != 0 {
 		return int64(a.err)
 	}
-	in.failText = text
+	if cause, isCause := strings.CutPrefix(text, abi.CausePrefix); isCause {
+		in.failCause = cause
+	} else {
+		in.failText = text
+	}
 	return 0
 }
 

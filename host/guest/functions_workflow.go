@@ -70,7 +70,7 @@ func workflowNext(in *instance, mem api.Memory, stack []uint64) int64 {
 func workflowDo(in *instance, mem api.Memory, stack []uint64) int64 {
 	a := args{in: in, mem: mem, rest: stack}
 	command := abi.Command{Kind: a.u32(), Name: a.name(), Queue: a.name()}
-	if command.Kind == abi.DoThrow {
+	if command.Kind == abi.DoThrow || command.Kind == abi.DoCause || command.Kind == abi.DoInvalidValue {
 		command.Data = []byte(a.text())
 	} else {
 		command.Data = a.view()

@@ -18,12 +18,15 @@ import (
 // settle turns the number the handler answered into a settlement and reports whether the instance may be used again.
 func (in *instance) settle(res *host.Result, answer int32) (keep bool) {
 	s := &res.Settlement
+	if in.failCause != "" && in.inv.Unit.Messages[0].IsJob() {
+		s.Cause = broker.BoundCause(in.failCause)
+	}
 	switch answer {
 	case abi.Commit:
 		s.Verdict, s.Effects = broker.VerdictCommit, in.effects
 		return true
 	case abi.DeadLetter:
-		s.Verdict, s.Reason, s.Description = broker.VerdictDeadLetter, in.reason, in.description
+		s.Verdict, s.Reason, s.Description = broker.VerdictDeadLetter, in.reason, in.withExceededLimit(in.description)
 		return true // the handler ended as it wanted to; only what it staged is dropped
 	}
 	text := in.failText
@@ -45,7 +48,15 @@ func (in *instance) rollback(res *host.Result, reason, text string) {
 			text = in.deniedAddress + ": " + text
 		}
 	}
-	s.Verdict, s.FailReason, s.FailText, s.Pause = broker.VerdictRollback, reason, text, in.pause
+	s.Verdict, s.FailReason, s.FailText, s.Pause = broker.VerdictRollback, reason, in.withExceededLimit(text), in.pause
+}
+
+// withExceededLimit names the limit that a call has exceeded, since libraries replace that error with one such as "Connection error.".
+func (in *instance) withExceededLimit(text string) string {
+	if strings.Contains(text, in.exceededLimit) {
+		return text
+	}
+	return text + " (an HTTP call failed: " + in.exceededLimit + ")"
 }
 
 // settleError turns the error of a guest call into a settlement. The instance is never used again.

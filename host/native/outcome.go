@@ -9,6 +9,7 @@ import (
 
 	"parley/broker"
 	"parley/host"
+	"parley/sdk/flow"
 )
 
 // crash is a panic or a runtime.Goexit in the handler.
@@ -18,6 +19,7 @@ func (c *crash) Error() string { return c.text }
 
 // handlerError is what a handler's error asks for.
 type handlerError struct {
+	cause     string
 	text      string
 	dead      *deadLetter
 	postponed bool
@@ -27,7 +29,7 @@ type handlerError struct {
 func (e *handlerError) Error() string { return e.text }
 
 func classify(err error) *handlerError {
-	e := &handlerError{text: err.Error(), pause: -1}
+	e := &handlerError{text: err.Error(), pause: -1, cause: flow.EncodeCause(err)}
 	e.dead, _ = errors.AsType[*deadLetter](err)
 	if retry, ok := errors.AsType[*retryAfter](err); ok {
 		e.pause = retry.pause
@@ -70,6 +72,9 @@ func (r *Runner) fail(res *host.Result, a *attempt, err error, interrupted, time
 	default:
 		rollback(broker.ReasonHandlerError, asked.text)
 		s.Pause = asked.pause
+		if s.Unit.Messages[0].IsJob() {
+			s.Cause = broker.BoundCause(asked.cause)
+		}
 	}
 }
 

@@ -54,7 +54,7 @@ func (d *delivery) run(ctx context.Context, step int) (broker.Settlement, error)
 func (d *delivery) begin() *Journal {
 	m := &d.Unit.Messages[0]
 	j := newJournal(m.MessageID)
-	j.add(entry{kind: kindStart, at: d.now(), text: broker.IdempotencyKey(d.Namespace, m.UID(d.Queue), "workflow"), data: m.Body})
+	j.add(entry{kind: kindStart, at: d.now(), text: broker.IdempotencyKey(d.Namespace, m.UID(d.Queue), "workflow"), data: m.Body, number: inputType(m)})
 	return j
 }
 
@@ -64,7 +64,7 @@ func (d *delivery) givenOutcome(step *entry) *entry {
 	if test := d.engine.Test; test != nil && test.Mock != nil {
 		switch result, failure, found := test.Mock(step.name); {
 		case failure != "":
-			return &entry{kind: kindRejected, text: abi.RejectStep, data: []byte(failure)}
+			return &entry{kind: kindRejected, text: abi.RejectStep, data: []byte(failure), name: broker.BoundCause(result)}
 		case found:
 			return &entry{kind: kindResolved, data: []byte(result)}
 		}
@@ -199,6 +199,7 @@ func (d *delivery) commitAt(ctx context.Context, effects []broker.Effect, behind
 	}
 	requests, wake := d.requestChildren()
 	j := d.journal
+	c.Cause = j.thrown
 	if j.end != 0 { // a cancel has nothing to add, and must not interrupt an undo step
 		c.Heeded = max(c.Heeded, broker.CancelAndUndo)
 	}

@@ -55,6 +55,7 @@ type function struct {
 	fed     int    // entries that it has passed
 	issued  int    // commands that it has made
 	clock   int64
+	typed   bool // it has made abi.DoTypedOutcomes
 }
 
 // Functions tracks the suspended functions of one instance of a plugin, or of one native handler. The host chooses which of them the SDK drops.

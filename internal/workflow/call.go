@@ -213,6 +213,7 @@ func (c *Call) feed() abi.Instruction {
 		default:
 			continue
 		}
+		f.addType(&next, e)
 		f.clock = max(f.clock, e.at)
 		return next
 	}
@@ -225,6 +226,9 @@ func (c *Call) Do(command abi.Command, staged []broker.Effect) (uint32, error) {
 	defer c.mu.Unlock()
 	if err := c.usable(); err != nil {
 		return 0, err
+	}
+	if c.describesValue(command) {
+		return 0, c.usable()
 	}
 	reportsStep := command.Kind == abi.DoStepResult || command.Kind == abi.DoStepFatal
 	e := entry{kind: kind(command.Kind), name: command.Name, text: command.Queue, number: command.Number, data: command.Data}

@@ -32,7 +32,7 @@ type Engine struct {
 
 // Test makes a replay also compare the data of commands, which shows a function that is not deterministic.
 type Test struct {
-	// Mock returns the outcome of a step that is not to run. It may be nil.
+	// Mock returns the outcome of a step that is not to run. With a failure, result is its cause. It may be nil.
 	Mock func(step string) (result, failure string, found bool)
 }
 
@@ -75,6 +75,7 @@ type delivery struct {
 	mail      []broker.JobMail
 	seen      int64 // see Call
 	lastError string
+	lastCause string
 	digest    string
 	report    *Report // nil unless the job is a workflow
 }
@@ -154,6 +155,7 @@ func (d *delivery) load(ctx context.Context) error {
 		return broker.ErrLockLost.With("another host has gone on with job %q", m.MessageID)
 	}
 	d.journal, d.mail, d.lastError, d.seen = j, part.Mail, part.LastError, part.Now.UnixMilli()
+	d.lastCause = part.LastCause
 	if part.MoreMail {
 		d.seen = 0
 	}

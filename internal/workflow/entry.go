@@ -23,9 +23,9 @@ const (
 	kindThrow   kind = abi.DoThrow   // data: the message
 	kindRestart kind = abi.DoRestart // data: the input
 
-	kindStart    kind = 32 // text: the seed; name: keys of the latest signals before a restart; data: the input
-	kindResolved kind = 33 // number: a step's attempts, or the index of the signal that ends a wait; data: the result
-	kindRejected kind = 34 // number: a step's attempts; text: the reason; data: the message
+	kindStart    kind = 32 // text: the seed; name: keys of the latest signals before a restart; data: the input; number: its type
+	kindResolved kind = 33 // number: a step's attempts, or the index of the signal that ends a wait; data: the result; name: its type
+	kindRejected kind = 34 // number: a step's attempts; text: the reason; data: the message; name: the cause
 	kindSignal   kind = 35 // text: its key; data: its body
 	kindCancel   kind = 36
 )

@@ -32,6 +32,7 @@ type Journal struct {
 
 	home     *Functions // where its function ran last
 	mismatch string     // the digest of a version on which it does not replay
+	thrown   string     // the cause of the function's error; the job's record stores it
 }
 
 type command struct{ entry, outcome int }

@@ -82,7 +82,7 @@ func (j *Journal) describeOutcome(step *api.JobStep, outcome *entry) {
 	switch {
 	case outcome.kind == kindResolved:
 		step.Status = "completed"
-		step.SetResult(j.result(outcome))
+		step.SetResult(typedResult(outcome, j.result(outcome)))
 	case outcome.text == abi.RejectTimeout:
 		step.Status = "timed_out"
 	case outcome.text == abi.RejectCancelled:

@@ -14,7 +14,7 @@ type Instruction struct {
 
 // Kinds of Instruction. Except after NextDrop, the SDK runs the function until it blocks before it asks for the next.
 const (
-	NextStart   = 1 + iota // call the function with the input Data. Text seeds its random numbers
+	NextStart   = 1 + iota // call the function with the input Data. Text seeds its random numbers. Command is 1 if Data is a string that reads as other JSON
 	NextResolve            // Command has the result Data
 	NextReject             // Command has failed with the reason Text and the message Data
 	NextRun                // run the body of the step or undo step Command, with the idempotency key Text, and report DoStepResult
@@ -28,6 +28,12 @@ const (
 	RejectCancelled = "ChildCancelled"
 	RejectTimeout   = "Timeout" // of a signal
 )
+
+// TextPrefix precedes the JSON string that the host makes of plain text which would otherwise read as another JSON value.
+const TextPrefix = "\t\r"
+
+// CausePrefix begins an argument of fail that is not the error's text, but its cause as JSON. A call with the text must follow.
+const CausePrefix = "\x00cause:"
 
 const instructionHeader = 24
 
@@ -54,6 +60,13 @@ type Command struct {
 	Data   []byte
 	Number int64
 }
+
+// Kinds of Command that describe a value or an error.
+const (
+	DoTypedOutcomes = 20 + iota // the function takes results with TextPrefix, and a line with the cause after the reason in the Text of a NextReject
+	DoCause                     // the DoThrow that follows has the cause Data, as JSON
+	DoInvalidValue              // a result or an input is no JSON, as the message Data says; the attempt is about to fail
+)
 
 // Kinds of Command.
 const (

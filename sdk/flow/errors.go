@@ -1,17 +1,58 @@
 package flow
 
 import (
+	"encoding/json"
 	"errors"
 	"fmt"
+	"strings"
 
 	"parley/sdk/abi"
+	"parley/sdk/internal/cause"
 )
 
 // Error is the failure of a step, a child or a wait for a signal.
 type Error struct {
 	Name    string // of the step, child or signal
 	Reason  string // StepFailed, ChildFailed, ChildCancelled or Timeout
-	Message string // only the text of the original error survives in the journal
+	Message string // the text of the original error
+	Code    string // the first code among its causes, or ""
+	Cause   *Cause // the original error; nil if only its text is known
+}
+
+// Cause is what the journal keeps of an error: its Name, Message, Code, Details (its fields, as a JSON object) and its own Cause. Through it,
+// errors.Is finds a sentinel error, and errors.As rebuilds a struct that has only exported fields.
+type Cause = cause.Cause
+
+// EncodeCause returns the Cause of err as JSON, which api.Settlement takes. Steps and handlers only need to return their error.
+func EncodeCause(err error) string { return cause.Encode(err) }
+
+// Unwrap returns the Cause.
+func (e *Error) Unwrap() error {
+	if e.Cause == nil {
+		return nil
+	}
+	return e.Cause
+}
+
+// encodeFailure gives the host the cause of the error that ends the function, and returns its message.
+func (w *Workflow) encodeFailure(err error) []byte {
+	if h := w.currentHost(); h != nil {
+		_, _ = h.Do(abi.Command{Kind: abi.DoCause, Data: []byte(cause.Encode(err))}) // an older host keeps only the message
+	}
+	return []byte(err.Error())
+}
+
+// decodeFailure returns the error of a NextReject.
+func decodeFailure(name string, outcome *abi.Instruction) *Error {
+	reason, encoded, hasCause := strings.Cut(outcome.Text, "\n")
+	e := &Error{Name: name, Reason: reason, Message: string(outcome.Data)}
+	if hasCause {
+		_ = json.Unmarshal([]byte(encoded), &e.Cause) // the host has checked it
+	}
+	for c := e.Cause; c != nil && e.Code == ""; c = c.Cause {
+		e.Code = c.Code
+	}
+	return e
 }
 
 // ErrTimeout matches, with errors.Is, the Error of a signal that did not come in time.
@@ -35,7 +76,7 @@ type fatal struct{ error }
 
 func (f fatal) Unwrap() error { return f.error }
 
-// Fatal marks the error of a step as one that no retry mends. The step fails at once, and Step returns its text as an *Error. Fatal(nil) is nil.
+// Fatal marks the error of a step as one that no retry mends. The step fails at once, and Step returns it in an *Error. Fatal(nil) is nil.
 func Fatal(err error) error {
 	if err == nil {
 		return nil

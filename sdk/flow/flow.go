@@ -3,7 +3,6 @@ package flow
 import (
 	"context"
 	"crypto/sha256"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"math/rand/v2"
@@ -158,24 +157,4 @@ func (restart) Error() string { return "the workflow restarts" }
 // are forgotten, and signals that it has not awaited stay.
 func (w *Workflow) Restart(input any) error {
 	return restart{w.encode(input, "the input of the restart")}
-}
-
-func (w *Workflow) encode(value any, what string) []byte {
-	data, err := json.Marshal(value)
-	if err != nil {
-		w.abort(fmt.Errorf("%s is not JSON: %w", what, err))
-	}
-	return data
-}
-
-// decode also takes plain text for a string, since other handlers and senders need not write JSON.
-func decode(data []byte, into any) error {
-	if len(data) == 0 {
-		return nil
-	}
-	err := json.Unmarshal(data, into)
-	if text, isText := into.(*string); isText && err != nil {
-		*text, err = string(data), nil
-	}
-	return err
 }

@@ -3,7 +3,6 @@ package flow
 import (
 	"bytes"
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"math/rand/v2"
@@ -81,7 +80,7 @@ func (w *Workflow) run(function func() ([]byte, error)) {
 	case errors.As(err, &again):
 		w.issue(abi.Command{Kind: abi.DoRestart, Data: again.input}, nil)
 	default:
-		w.issue(abi.Command{Kind: abi.DoThrow, Data: []byte(err.Error())}, nil)
+		w.issue(abi.Command{Kind: abi.DoThrow, Data: w.encodeFailure(err)}, nil)
 	}
 }
 
@@ -163,7 +162,7 @@ func (w *Workflow) await(id uint32, name string) ([]byte, error) {
 		w.mu.Unlock()
 	}
 	if outcome.Kind == abi.NextReject {
-		return nil, &Error{Name: name, Reason: outcome.Text, Message: string(outcome.Data)}
+		return nil, decodeFailure(name, &outcome)
 	}
 	return outcome.Data, nil
 }
@@ -203,8 +202,8 @@ func (w *Workflow) runStep(ctx context.Context, h Host, step abi.Instruction) er
 	}
 	var result []byte
 	if value != nil {
-		if result, err = json.Marshal(value); err != nil {
-			return fmt.Errorf("its result is not JSON: %w", err)
+		if result, err = encodeValue(h, value, "its result"); err != nil {
+			return err
 		}
 	}
 	_, err = h.Do(abi.Command{Kind: abi.DoStepResult, Data: result})

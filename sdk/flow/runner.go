@@ -73,6 +73,7 @@ func (r *Runner) Run(ctx context.Context, jobID string, h Host) error {
 			return nil
 		case next.Kind == abi.NextStart:
 			handle, w = next.Function, newWorkflow(jobID, h, &next)
+			requestTypes(h, &next)
 			started := w
 			err = w.start(ctx, func() ([]byte, error) { return r.function(started, next.Data) })
 		default:

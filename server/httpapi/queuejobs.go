@@ -108,7 +108,7 @@ func (h *Handler) queueJobRoutes() {
 	const lock = "POST /v1/queues/{queue}/locks/{lock_token}/"
 	add(g, lock+"result", route{id: "completeJob", summary: "Complete a received job, with the body as its result", need: api.PermissionListen, scope: scopeEntity, rawBody: anyBody},
 		func(ctx context.Context, c *call, _ *none) (api.Settled, error) {
-			return h.settle(ctx, c, api.Settlement{Action: api.ActionComplete, Result: append([]byte{}, c.body...)})
+			return h.settle(ctx, c, api.Settlement{Action: api.ActionComplete, Result: append([]byte{}, c.body...), ResultType: c.r.Header.Get("Content-Type")})
 		})
 	add(g, lock+"progress", route{
 		id: "reportProgress", summary: "Store the body as a received job's progress, and renew its lock", need: api.PermissionListen, scope: scopeEntity, rawBody: anyBody,

@@ -120,7 +120,7 @@ func pluginKey(folder string) (key [sha256.Size]byte, err error) {
 	}
 	inputs := fmt.Appendln(nil, runtime.Version(), os.Getenv("GOEXPERIMENT"), folder)
 	dirs := []string{folder, root}
-	for _, part := range []string{"", "abi", "build", "flow", "http", "sql", "internal/attempt", "internal/current"} {
+	for _, part := range []string{"", "abi", "build", "flow", "http", "sql", "internal/attempt", "internal/cause", "internal/current"} {
 		dirs = append(dirs, filepath.Join(root, "sdk", part))
 	}
 	for _, dir := range dirs {

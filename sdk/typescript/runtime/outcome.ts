@@ -2,12 +2,15 @@
 import { inspect } from "./console";
 import { DeadLetter, Postpone, RetryAfter } from "./errors";
 import { host, LEVEL_ERROR } from "./host";
+import { NotJson } from "./json";
 import { placeOf } from "./stack";
+import { encodeCause, rejectInStep } from "./values";
 
 export const COMMIT = 0;
 export const ROLLBACK = 1;
 const DEAD_LETTER = 2;
 const MAX_CAUSES = 10;
+const CAUSE_PREFIX = "\0cause:";
 
 /** What to do without the globals that packages take for granted. */
 const REMEDIES: Record<string, string | undefined> = {
@@ -25,15 +28,19 @@ export function chainOf(thrown: unknown): Error[] {
   return chain;
 }
 
-/** Sets the message's last error, which also reaches the span and the dead letter, and logs the stack trace. */
-function report(prefix: string, thrown: unknown): void {
+function summaryOf(thrown: unknown): string {
   let summary = `a value that is not an Error was thrown: ${inspect(thrown)}`;
   if (thrown instanceof Error) {
     const place = chainOf(thrown).map(placeOf).find(Boolean);
     summary = `${thrown.name}${place ? ` at ${place}` : ""}: ${thrown.message}`;
     if (thrown instanceof ReferenceError && REMEDIES[thrown.message]) summary += `; ${REMEDIES[thrown.message]}`;
   }
-  host.fail(prefix + summary);
+  return summary;
+}
+
+/** Sets the message's last error, which also reaches the span and the dead letter, and logs the stack trace. */
+function report(prefix: string, thrown: unknown): void {
+  host.fail(prefix + summaryOf(thrown));
   host.log(LEVEL_ERROR, prefix + inspect(thrown));
 }
 
@@ -51,6 +58,10 @@ export function outcomeOf(thrown: unknown, prefix = ""): number {
       host.dead_letter(String(error.reason), error.message);
       return DEAD_LETTER;
     }
+    if (error === thrown && error instanceof NotJson && !rejectInStep(error)) {
+      host.dead_letter("InvalidValue", summaryOf(error));
+      return DEAD_LETTER;
+    }
     if (error instanceof Postpone) {
       host.postpone(error.delay);
       return ROLLBACK;
@@ -60,6 +71,7 @@ export function outcomeOf(thrown: unknown, prefix = ""): number {
       break;
     }
   }
+  host.fail(CAUSE_PREFIX + encodeCause(thrown));
   report(prefix, thrown);
   return ROLLBACK;
 }

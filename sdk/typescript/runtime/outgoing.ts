@@ -1,7 +1,8 @@
 // Prepares the body and the properties of a message for a send.
 import type { Body, MessageOptions, PropertyValue } from "parley";
-import { toJson, viewOf } from "./bytes";
+import { viewOf } from "./bytes";
 import { host, type Input } from "./host";
+import { stringify } from "./json";
 
 export const STANDARD_FIELDS = { contentType: 20, correlationId: 21, partitionKey: 22, replyTo: 23, replyToSessionId: 24, subject: 25, to: 26 } as const;
 
@@ -10,7 +11,7 @@ export const PROPERTY_FLOAT = 2;
 export const PROPERTY_BOOLEAN = 3;
 export const PROPERTY_TIME = 4;
 
-export function encodeBody(body: Body): Input {
+export function encodeBody(body: Body, toJson = stringify): Input {
   if (body === undefined) return undefined;
   return typeof body === "string" ? body.toWellFormed() : (viewOf(body) ?? toJson(body));
 }

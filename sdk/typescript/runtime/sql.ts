@@ -2,9 +2,10 @@
 import type { QueryOptions, Rows, SqlValue } from "parley";
 import { hostFor } from "./attempt";
 import { parseBytes } from "./bytea";
-import { BYTES_MARKER, decode, NULL_LENGTH, toJson, unpackList, viewOf } from "./bytes";
+import { BYTES_MARKER, decode, NULL_LENGTH, unpackList, viewOf } from "./bytes";
 import { checked, ERR_SQL, required, SqlError } from "./errors";
 import type { Bytes } from "./host";
+import { stringify } from "./json";
 
 /** Joins the literal parts of a tagged template with $1, $2 and so on. */
 export function templateText(parts: TemplateStringsArray): string {
@@ -16,7 +17,7 @@ function textOf(value: SqlValue): string {
   if (value === undefined) throw new TypeError("an SQL parameter is undefined: pass null for NULL");
   if (value instanceof Date) return value.toISOString();
   if (Array.isArray(value)) return `{${Array.from(value, arrayElement).join(",")}}`;
-  return typeof value === "object" || typeof value === "function" ? toJson(value) : String(value);
+  return typeof value === "object" || typeof value === "function" ? stringify(value) : String(value);
 }
 
 function arrayElement(value: SqlValue): string {

@@ -2,10 +2,11 @@
 import type * as api from "parley";
 import { currentAttempt, hostFor } from "./attempt";
 import { toJson } from "./bytes";
-import { checked, HostError, integer, milliseconds, optional, required } from "./errors";
+import { checked, DeadLetter, HostError, integer, milliseconds, optional, required } from "./errors";
 import { host } from "./host";
+import { NotJson, parse, stringify } from "./json";
 import { Conversation, Message, peekedMessages } from "./message";
-import { encodeBody, optionalText, stageProperties } from "./outgoing";
+import { encodeBody, optionalText, STANDARD_FIELDS, stageProperties } from "./outgoing";
 import { runStatement, templateText } from "./sql";
 
 const FOREVER = -1;
@@ -19,11 +20,11 @@ class State implements api.State {
 
   get<Value>(key: string): Value | undefined {
     const json = optional(hostFor(this.#attempt).state_get(key), "read the state");
-    return json === undefined ? undefined : JSON.parse(json);
+    return json === undefined ? undefined : (parse(json) as Value);
   }
 
   set(key: string, value: unknown) {
-    this.setBytes(key, toJson(value));
+    this.setBytes(key, stringify(value));
   }
 
   getBytes(key: string) {
@@ -42,7 +43,12 @@ class State implements api.State {
 /** Stores what a handler returned, if its message is a job. On other queues it may be anything, so it is not even encoded there. */
 export function storeResult(value: unknown): void {
   if (value === undefined || host.job_result(undefined) < 0) return;
-  checked(host.job_result(encodeBody(value as api.Body)), "store the job's result, which may be as large as the queue's max_message_size");
+  if (typeof value === "string") host.send_field(STANDARD_FIELDS.contentType, "text/plain");
+  try {
+    checked(host.job_result(encodeBody(value as api.Body)), "store the job's result, which may be as large as the queue's max_message_size");
+  } catch (error) {
+    throw error instanceof NotJson ? new DeadLetter("InvalidResult", error.message) : error;
+  }
 }
 
 export class Unit implements api.Unit {
@@ -95,7 +101,7 @@ export class Unit implements api.Unit {
   }
 
   progress(value: api.Body) {
-    checked(hostFor(this.#attempt).job_progress(encodeBody(value)), "report progress, which may have 1 KiB");
+    checked(hostFor(this.#attempt).job_progress(encodeBody(value, toJson)), "report progress, which may have 1 KiB");
   }
 
   beginDialog({ from, to, contract, group, lifetime = 0 }: api.DialogOptions) {

@@ -1,17 +1,99 @@
 // How values and errors travel through a workflow's journal.
-import { toJson } from "./bytes";
+import { host } from "./host";
+import { NotJson, parse, stringify } from "./json";
+import { type Cause, causeOf } from "./lossy";
 
-export const encodeValue = (value: unknown) => (value === undefined ? undefined : toJson(value));
+const DO_TYPED_OUTCOMES = 20;
+const DO_CAUSE = 21;
+const DO_INVALID_VALUE = 22;
+const TEXT_INPUT = 1;
+
+/** An older host rejects these commands, and the workflow goes on without them. */
+const tellHost = (kind: number, data?: string) => host.workflow_do(kind, undefined, undefined, data, 0);
+
+/** Asks for typed outcomes for the function that starts, and returns its input in the same form. */
+export function requestTypes(inputType: number, input: string): string {
+  tellHost(DO_TYPED_OUTCOMES);
+  return inputType === TEXT_INPUT ? JSON.stringify(input) : input;
+}
+
+/** Reports whether the host takes the error as the last failure of a step, which the function can catch. */
+export const rejectInStep = (error: NotJson): boolean => tellHost(DO_INVALID_VALUE, error.message) === 0;
+
+export function encodeValue(value: unknown): string | undefined {
+  if (value === undefined) return undefined;
+  const json = stringify(value);
+  if (host.contains(json, '{"type":"Buffer",')) JSON.stringify(value, rejectBuffer);
+  return json;
+}
+
+/** A Buffer has a JSON form, but the function would get that form in its place. */
+function rejectBuffer(this: Record<string, unknown>, key: string, member: unknown): unknown {
+  if (ArrayBuffer.isView(this[key])) throw new NotJson("a Buffer cannot be written as JSON; encode bytes as base64");
+  return typeof member === "bigint" ? null : member;
+}
+
+/** Only the timeline shows what an undo step returns, so a value that is no JSON is dropped. */
+export function withOptionalResult<Step>(body: (step: Step) => unknown): (step: Step) => unknown {
+  if (typeof body !== "function") return body;
+  return async (step) => {
+    const result = await body(step);
+    try {
+      return parse(stringify(result));
+    } catch {
+      return undefined;
+    }
+  };
+}
 
 /** Other handlers and senders need not write JSON, so other text is taken as a string. */
 export function decodeValue(data: string): unknown {
   try {
-    return data === "" ? undefined : JSON.parse(data);
+    return data === "" ? undefined : parse(data);
   } catch (error) {
     if (error instanceof SyntaxError) return data;
     throw error;
   }
 }
 
-/** The error that a failed step or child throws into the function. */
-export const decodeFailure = (description: string, reason: string, message: string): Error => Object.assign(new Error(`${description} failed: ${message}`), { name: reason });
+/** The failure of a step or a child. It is never of the original's class, so a step's TypeError is not taken for a bug of the function. */
+class Failure extends Error {}
+
+/** Returns "" for a value that cannot be read. A failure that is passed on stands for its original. */
+export function encodeCause(thrown: unknown): string {
+  try {
+    return stringify(causeOf((thrown instanceof Failure && thrown.cause) || thrown, stringify));
+  } catch {
+    return "";
+  }
+}
+
+/** Gives the host the cause of the error that ends a function, and returns its message. */
+export function encodeFailure(thrown: unknown): string {
+  tellHost(DO_CAUSE, encodeCause(thrown));
+  return thrown instanceof Error ? thrown.message : String(thrown);
+}
+
+/** Adds the details and the code that the error does not have yet. */
+function addDetails(error: Error, { code, details }: Cause): void {
+  for (const [key, value] of Object.entries({ code, ...details })) {
+    if (value !== undefined && !(key in error)) Reflect.set(error, key, value);
+  }
+}
+
+function rebuild(cause: Cause): Error {
+  const error = new Error(cause.message, cause.cause && { cause: rebuild(cause.cause) });
+  error.name = cause.name || "Error";
+  addDetails(error, cause);
+  return error;
+}
+
+/** The error that a failed step or child throws into the function. text is the reason, and perhaps a line with the cause. */
+export function decodeFailure(description: string, text: string, message: string): Error {
+  const [reason, json] = text.split("\n");
+  const cause = json ? (parse(json) as Cause) : undefined;
+  const error = new Failure(`${description} failed: ${message}`, cause && { cause: rebuild(cause) });
+  error.name = reason;
+  for (let link = cause; link; link = link.cause) addDetails(error, link);
+  return error;
+}

@@ -4,11 +4,12 @@ import { decode } from "./bytes";
 import { checked, DeadLetter, Fatal, HostError, integer, milliseconds, Postpone, required } from "./errors";
 import { dropWaitingCalls } from "./fetch";
 import { host } from "./host";
+import { parse } from "./json";
 import { dropEvents, hasTimers } from "./loop";
 import { chainOf } from "./outcome";
 import { settle, unhandled } from "./settle";
 import { Unit } from "./unit";
-import { decodeFailure, decodeValue, encodeValue } from "./values";
+import { decodeFailure, decodeValue, encodeFailure, encodeValue, requestTypes, withOptionalResult } from "./values";
 
 const NEXT = { start: 1, resolve: 2, reject: 3, run: 4, drop: 5 };
 const DO = { step: 1, undo: 2, sleep: 3, signal: 4, child: 5, changed: 6, return: 7, throw: 8, restart: 9, stepResult: 10, stepFatal: 11 };
@@ -51,7 +52,7 @@ const waitOf = (duration: number) => milliseconds(typeof duration === "number" ?
 function decodeInput(data: string): unknown {
   if (!/^\s*[[{]/.test(data)) return decodeValue(data);
   try {
-    return JSON.parse(data);
+    return parse(data);
   } catch (error) {
     throw error instanceof SyntaxError ? new TypeError(`the job's input is malformed JSON (${error.message}); start the job again with a corrected body`) : error;
   }
@@ -124,7 +125,7 @@ class Run {
     return {
       id,
       step: (name, body, { attempts } = {}) => this.outcomeOf(this.issueBody(DO.step, name, body, attempts), `step "${name}"`),
-      undo: (name, body) => void this.issueBody(DO.undo, name, body),
+      undo: (name, body) => void this.issueBody(DO.undo, name, withOptionalResult(body)),
       sleep: (name, duration) => this.outcomeOf(this.issue(DO.sleep, name, () => ({ number: waitOf(duration) })), name),
       signal: (name, { timeout = Infinity } = {}) =>
         this.outcomeOf(this.issue(DO.signal, name, () => ({ number: timeout === Infinity ? NO_TIMEOUT : waitOf(timeout) })), name, true),
@@ -144,7 +145,7 @@ class Run {
       result = await definition(this.methods(id), decodeInput(input) as never);
     } catch (thrown) {
       if (isBug(thrown)) this.bug ??= { thrown };
-      else this.issue(DO.throw, "", () => ({ data: thrown instanceof Error ? thrown.message : String(thrown) }));
+      else this.issue(DO.throw, "", () => ({ data: encodeFailure(thrown) }));
       return;
     }
     this.issue(DO.return, "", () => ({ data: encodeValue(result) }));
@@ -235,7 +236,7 @@ export function workflow<Input>(definition: (w: api.Workflow, input: Input) => u
       } else if (kind === NEXT.start) {
         const run = new Run(text, time);
         runs.set(handle, run);
-        run.resume(time, () => run.start(definition, message.id, data));
+        run.resume(time, () => run.start(definition, message.id, requestTypes(next.command, data)));
       } else if (kind === NEXT.run) {
         runs.get(handle)?.runStep(next);
       } else {

@@ -83,6 +83,9 @@ func (en *Encoder) EncodeEffects(ctx context.Context, c *List, u int, queue stri
 		c.Effects = append(c.Effects, u)
 		c.Effects = append(c.Effects, args...)
 		c.Neffects++
+		if effects[i].IsText {
+			c.markText(u, args)
+		}
 		growsState = growsState || effects[i].Kind == broker.EffectPutState
 	}
 	if growsState {

@@ -56,3 +56,12 @@ func encodeResult(unit *broker.Unit, e *broker.Effect) []any {
 	}
 	return []any{"J", uid, e.Value}
 }
+
+// typeMark begins the uid of an effect J that holds the type of the result before it. No job has such a uid, so hosts of cf3bcd95 ignore it in a receipt.
+const typeMark = ":"
+
+// markText follows the effect of unit number u that encodeResult returned.
+func (c *List) markText(u int, result []any) {
+	c.Effects = append(c.Effects, u, "J", typeMark+result[1].(string), "text")
+	c.Neffects++
+}

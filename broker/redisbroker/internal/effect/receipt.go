@@ -25,6 +25,11 @@ func (en *Encoder) EncodeReceipt(ctx context.Context, queue string, unit *broker
 	list.describeJob(unit, effects)
 	effects = slices.DeleteFunc(slices.Clone(effects), func(e broker.Effect) bool { return single(&e) })
 	count := list.Neffects + len(effects)
+	for i := range effects {
+		if effects[i].IsText { // see markText
+			count++
+		}
+	}
 	if count == 0 {
 		return nil, nil
 	}

@@ -47,7 +47,7 @@ func JobOfReceipt(r *broker.DatabaseReceipt) []any {
 		case describesJob(stored):
 			uid, origin, _ = strings.Cut(strings.TrimPrefix(text(1), descriptionMark), "|")
 			kind, rest = "completes", text(2)
-		case text(0) == "J":
+		case text(0) == "J" && !strings.HasPrefix(text(1), typeMark):
 			kind, uid = cmp.Or(kind, "other"), text(1)
 		case text(0) == "W":
 			var isFirst bool

@@ -46,7 +46,7 @@ func decode(reply []string) broker.Job {
 		ID: record.Unescape(f["id"]), UID: f["uid"], Status: broker.JobStatus(f["status"]), Owner: record.Unescape(f["owner"]),
 		Progress: f.bytes("progress"), Result: f.bytes("result"), Reason: record.Unescape(f["reason"]), Attempt: int(record.Int(f["attempts"])),
 		SequenceNumber: record.Int(f["message"]), DeadLettered: f["state"] == "dead", TraceID: f["trace"], AlsoCancelled: f["took"],
-		CreatedAt: f.time("created"), StartedAt: f.time("started"), FinishedAt: f.time("finished"),
+		CreatedAt: f.time("created"), StartedAt: f.time("started"), FinishedAt: f.time("finished"), ResultIsText: f["resulttype"] == "text",
 	}
 	job.Cancelling = f["cancel"] != "" && (!job.Status.Done() || job.DeadLettered)
 	if parent := strings.SplitN(f["parent"], ",", 3); len(parent) == 3 {

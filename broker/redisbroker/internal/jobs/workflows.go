@@ -30,6 +30,7 @@ func (js *Jobs) ReadJournal(ctx context.Context, queue, uid string, first int, m
 	}
 	part.JournalHead = *record.DecodeJournalHead(reply[0])
 	part.LastError, _ = record.ParseErrors(reply[1])
+	part.LastCause = record.CauseIn(reply[1])
 	items, pages := reply[4:], record.Int(reply[3])
 	for _, page := range items[:pages] {
 		part.Read = append(part.Read, []byte(page))
@@ -46,10 +47,14 @@ func decodeMail(item string) broker.JobMail {
 	var f [5]string
 	copy(f[:], strings.SplitN(item, "|", len(f)))
 	mail := broker.JobMail{Kind: f[0], ID: record.Unescape(f[1]), At: record.Time(f[2]), Name: record.Unescape(f[3]), Data: []byte(f[4])}
+	if mail.Kind == string(broker.JobCompleted) {
+		mail.IsText, mail.Name = mail.Name == "text", ""
+	}
 	if mail.Kind == string(broker.JobFailed) {
 		var why [3]string
 		copy(why[:], strings.SplitN(f[4], "|", len(why)))
 		mail.Data = []byte(whyFailed(record.Unescape(why[0]), record.Unescape(why[1]), record.Unescape(why[2])))
+		mail.Cause, mail.Name = cmp.Or(mail.Name, broker.CauseOfReason(record.Unescape(why[0]), string(mail.Data))), ""
 	}
 	return mail
 }

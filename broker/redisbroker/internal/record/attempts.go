@@ -61,6 +61,15 @@ func ParseErrors(v string) (last string, attempts []broker.Attempt) {
 	return Unescape(last), ParseHistory(history)
 }
 
+// CauseIn returns the cause of the last error, which follows the attempts as an item of its own.
+func CauseIn(errors string) string {
+	_, cause, _ := strings.Cut(errors, "&=")
+	if strings.Contains(cause, "&") { // an earlier release has added an attempt since
+		return ""
+	}
+	return Unescape(cause)
+}
+
 // ParseHistory reads the attempts of a message, oldest first. What has another form is left out.
 func ParseHistory(v string) []broker.Attempt {
 	var all []broker.Attempt

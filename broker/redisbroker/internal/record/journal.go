@@ -32,8 +32,12 @@ func JournalArgs(m *broker.Message, c *broker.JournalCommit) []any {
 	if c.Outcome == broker.JobFailed {
 		result = []byte(EscapeReason(string(result)))
 	}
+	target := []string{Escape(m.MessageID), m.JobUID, c.Digest, upgrade, Escape(c.WaitsFor)}
+	if c.Cause != "" {
+		target = append(target, "cause="+Escape(c.Cause))
+	}
 	return []any{
-		strings.Join([]string{Escape(m.MessageID), m.JobUID, c.Digest, upgrade, Escape(c.WaitsFor)}, "|"),
+		strings.Join(target, "|"),
 		fmt.Sprintf("%s,%s,%d,%s,%d,%d,%d,%s", wake, c.Outcome, c.Heeded, Flag(c.Children), c.Signals, c.Bytes, c.Pages, c.Position),
 		c.Page, read.String(), result,
 	}

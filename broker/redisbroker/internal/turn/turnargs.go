@@ -241,6 +241,9 @@ func verdictOf(s *broker.Settlement, client string) verdict {
 		}
 		v.reason, v.changes = "", record.Changes(&broker.Outgoing{Properties: s.Properties, PropertyTypes: s.PropertyTypes}, s.Removed)
 	}
+	if v.by != "" && s.Cause != "" {
+		v.by += "&=" + record.Escape(s.Cause) // see record.CauseIn
+	}
 	return v
 }
 

@@ -95,14 +95,20 @@ end
 
 -- attempted returns what att keeps of the last error and the attempts of a message, old, when one more has ended with why: a text, behind which may stand | and
 -- who made it: host,digest,trace. last is the last error then, '' for the one there was.
+-- why may end in &= and the error's cause, which is kept as a last item until the next attempt.
 function attempted(old, now, why, last)
+  local cause_at = find(why, '&=', 1, true)
+  local cause = cause_at and sub(why, cause_at) or ''
+  if cause_at then why = sub(why, 1, cause_at - 1) end
   local p, q = old and find(old, '|', 1, true), find(why, '|', 1, true)
   local list = {}
-  for one in string.gmatch(p and sub(old, p + 1) or '', '[^&]+') do list[#list + 1] = one end
+  for one in string.gmatch(p and sub(old, p + 1) or '', '[^&]+') do
+    if sub(one, 1, 1) ~= '=' then list[#list + 1] = one end
+  end
   if #list >= KEPT then table.remove(list, 1) end
   list[#list + 1] = int(now) .. ',' .. (q and sub(why, q + 1) or ',,') .. ',' .. cut(q and sub(why, 1, q - 1) or why)
   if last == '' and old then last = sub(old, 1, (p or #old + 1) - 1) end
-  return last .. '|' .. table.concat(list, '&')
+  return last .. '|' .. table.concat(list, '&') .. cause
 end
 
 -- client_of is the client in the name of a host's reader (ClientOf in package record), nil when the name is none.

@@ -56,23 +56,30 @@ function report_to_parent(c, job)
   reports[#reports + 1] = {c = c, job = job}
 end
 
+-- outcome_of returns a child's status, its result or error, and perhaps a detail: the result's type, or the error's cause.
 local function outcome_of(c, job)
   if job.state == 'cancelled' then return 'cancelled', '' end
   if job.state == 'deleted' then return 'failed', 'MessageLost|the queue ' .. c.name .. ' was deleted, and the child may have run before that|' end
   local key = c.P .. 'job:' .. job.number
-  if job.state == 'completed' then return 'completed', call('HGET', key, 'result') or '' end
-  local reason, description, errors = unpack(call('HMGET', key, 'reason', 'description', 'errors'))
-  return 'failed', (reason or '') .. '|' .. (description or '') .. '|' .. string.match(errors or '', '^[^|]*')
+  if job.state == 'completed' then
+    local result, result_type = unpack(call('HMGET', key, 'result', 'resulttype'))
+    return 'completed', result or '', result_type
+  end
+  local reason, description, errors, cause = unpack(call('HMGET', key, 'reason', 'description', 'errors', 'cause'))
+  if reason ~= 'WorkflowFailed' then cause = string.match(errors or '', '&=([^&]*)$') end
+  return 'failed', (reason or '') .. '|' .. (description or '') .. '|' .. string.match(errors or '', '^[^|]*'), cause
 end
 
-local function tell_workflow(c, parent, kind, child, data)
+local function tell_workflow(c, parent, kind, child, data, detail)
   local job = c.jobs and unfinished(job_with_id(c, parent))
   if not (job and job.flow) then return end
+  if kind == 'failed' and detail and not journal_has_room(job, #data + #detail) then detail = nil end
   if #data > SMALL_OUTCOME and not journal_has_room(job, #data) then
     kind, data = 'failed', "JournalLimitExceeded|its outcome does not fit in the parent's journal; return a reference to the data|"
+    detail = nil
   end
   if kind ~= 'rejected' and call('HSETNX', c.P .. 'job:' .. job.number, ended_field(child), '1') == 0 then return end
-  add_mail(c, job, kind, child, '', data)
+  add_mail(c, job, kind, child, detail or '', data)
 end
 
 -- is_answered reports whether m is a request to a child whose outcome is in the mail of its parent on c.
@@ -107,13 +114,14 @@ function send_reports()
   for _, report in ipairs(reports) do
     local c, job = report.c, report.job
     local queue, parent = string.match(job.parent, ',([^,]*),(.*)$')
-    local outcome, body = outcome_of(c, job)
+    local outcome, body, detail = outcome_of(c, job)
     local target = queue_at(c, namespace(c.P), c.direct, queue)
     local is_heard_at_once = target and can_send(target) and not behind_others(target, 'queue:' .. c.name)
     if is_heard_at_once then
-      tell_workflow(target, parent, outcome, job.id, body)
+      tell_workflow(target, parent, outcome, job.id, body, detail)
     else
       local rest = job.id .. '||parley.family=' .. outcome .. ',' .. queue .. ',' .. parent .. '&parley.from=' .. c.name
+      if detail then rest = rest .. '&parley.detail=' .. detail end
       call('HSET', c.P .. 'jobs:answers', job.id, rest .. '\n' .. body)
       send_answer(c, job.id)
     end
@@ -153,7 +161,7 @@ local function was_deleted(c, m)
 end
 
 local function hear_answer(c, m, outcome, parent, child)
-  tell_workflow(c, parent, outcome, child, m.body)
+  tell_workflow(c, parent, outcome, child, m.body, string.match(m.rest, '&parley%.detail=([^&]*)'))
   local from = string.match(m.rest, '&parley%.from=([^&]*)')
   if from then send_family(c, from, child .. '||parley.family=heard,,', '') end
 end

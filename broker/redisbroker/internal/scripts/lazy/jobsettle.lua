@@ -118,11 +118,13 @@ function continue_workflows(c, X)
 end
 
 -- store_result applies the effect J. Without a uid it is for the job that the unit has completed. Outside a turn, X.job is the receipt's job,
--- which may still wait for the delivery that ends it.
+-- which may still wait for the delivery that ends it. With a colon before the uid, the effect has the result's type.
 function store_result(c, X, uid, result)
+  local field = 'result'
+  if sub(uid, 1, 1) == ':' then field, uid = 'resulttype', sub(uid, 2) end
   local job = X.job or uid == '' and X.completed and X.completed[tonumber(X.applying)] or uid ~= '' and job_with_uid(c, uid)
   if job and (job.state == 'completed' or job.state == 'active' or job.state == 'scheduled' or job.state == 'dead' and may_have_committed(c, job)) then
-    update_job(c, job, 'result', result, 'size', grown_size(job, result))
+    update_job(c, job, field, result, 'size', grown_size(job, result))
   end
 end
 
@@ -143,7 +145,7 @@ function reopen_job(c, header)
   if not job then return end
   if job.parent then give_up_child(c, job) end -- earlier releases told the parent, and left the dead letter
   move_job(c, job, 'active', 'finished', '', 'reason', '', 'description', '')
-  if not may_have_committed(c, job) then update_job(c, job, 'result', '') end
+  if not may_have_committed(c, job) then update_job(c, job, 'result', '', 'resulttype', '') end
   return job
 end
 

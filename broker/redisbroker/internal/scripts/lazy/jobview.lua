@@ -1,7 +1,7 @@
 -- jobview: jobs as clients see them.
 -- lib: jobrecord
 local SUMMARY = {'id', 'uid', 'message', 'attempts', 'created', 'due', 'started', 'finished', 'cancel', 'owner', 'trace', 'progress', 'reason', 'description', 'errors',
-  'digest', 'flow', 'waits', 'parent', 'took'}
+  'digest', 'flow', 'waits', 'parent', 'took', 'resulttype'}
 
 -- job_status reads running and retrying from the session's lock, so that they cannot disagree with the queue.
 function job_status(c, job)

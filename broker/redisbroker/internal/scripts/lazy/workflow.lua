@@ -117,8 +117,13 @@ function write_journal(c, job, target, flow, page, taken, result)
   pin_version(c, job, digest)
   if taken ~= '' then take_mail(c, job, taken) end
   if job.cancel and not owes_cancel(job) then call('ZREM', c.P .. 'jobs:cancelling', job.number) end
+  local cause = string.match(target, '|cause=([^|]*)')
+  if cause then write_job(c, job, 'cause', cause) end
   if state.outcome == 'completed' then write_job(c, job, 'result', result, 'size', grown_size(job, result)) end
-  if state.outcome == 'failed' then write_job(c, job, 'reason', 'WorkflowFailed', 'description', result, 'size', grown_size(job, result)) end
+  if state.outcome == 'failed' then
+    cause = call('HGET', c.P .. 'job:' .. job.number, 'cause') or ''
+    write_job(c, job, 'reason', 'WorkflowFailed', 'description', result, 'size', grown_size(job, result .. cause))
+  end
 end
 
 -- continue_workflow ends a workflow whose message, with that header, was consumed, or files its next message. Only the record decides, since the

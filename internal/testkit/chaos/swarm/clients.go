@@ -91,6 +91,9 @@ func (w *world) runClient(b *redisbroker.Broker, c *client) {
 		return
 	}
 	w.spawn(&w.background, func() { w.awaitEnd(c) })
+	if c.aimedAt != "" {
+		w.holdRequests(c)
+	}
 	started := time.Now()
 	for _, r := range c.requests {
 		if r.patient {

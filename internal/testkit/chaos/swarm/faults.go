@@ -2,6 +2,7 @@ package main
 
 import (
 	"bytes"
+	"slices"
 	"strings"
 	"syscall"
 	"time"
@@ -50,16 +51,31 @@ func (p *plan) drawFaults(d dice) {
 		names = append(names, "rewind")
 	}
 	d.Shuffle(len(names), func(i, j int) { names[i], names[j] = names[j], names[i] })
+	if i := slices.Index(names, "rewind"); i > 0 && d.chance(80) { // the first fault meets the most work
+		names[0], names[i] = names[i], names[0]
+	}
 	for _, name := range names {
-		p.faults = append(p.faults, fault{name, d.between(100, activeMillis*3/2/len(names)), d.between(200, 3000), d.IntN(6)})
+		longestPause := activeMillis * 3 / 2 / len(names)
+		if p.aimedClients() > 0 && len(p.faults) == 0 {
+			longestPause = 200 // it has waited for the requests already
+		}
+		millis := d.between(200, pick(d, 600, 3000)) // a short fault ends while the work that it met is unfinished
+		p.faults = append(p.faults, fault{name, d.between(100, longestPause), millis, d.IntN(6)})
 	}
 }
 
 func (w *world) injectFaults() {
+	defer w.aim.release()
+	if len(w.faults) > 0 {
+		w.awaitHeldRequests()
+	}
 	for _, f := range w.faults {
 		for _, injection := range injections {
 			if injection.name == f.name && w.sleep(millis(f.pause)) {
 				begin := time.Now()
+				if f.name != "rewind" { // which begins with its snapshot
+					w.aim.release()
+				}
 				injection.inject(w, f)
 				w.history.add(event{verb: "inject", subject: f.name, begin: begin})
 			}
@@ -92,6 +108,7 @@ func (w *world) rewind(f fault) {
 		node.Resume(w.t)
 	}
 	before := w.marksWritten()
+	w.aim.release()
 	w.sleep(millis(f.millis))
 	for deadline := begin.Add(millis(f.millis) + 2*time.Second); time.Now().Before(deadline); { // a busy machine needs longer to have something to lose
 		if w.marksWritten() > before+f.millis/100 || !w.sleep(200*time.Millisecond) {

@@ -25,6 +25,8 @@ var features = []feature{
 	{name: "cluster", percent: 15},
 	{name: "redis8", percent: 25},
 	{name: "valkey", percent: 20, excludes: []string{"redis8"}},
+	{name: "upgrade-redis", percent: 85, excludes: []string{"redis8", "valkey"}}, // Redis 8 loads the snapshots
+	{name: "backups", percent: 75},
 	{name: "small-nodes", percent: 50}, // of streams
 	{name: "latest-format", percent: 45},
 	{name: "database", percent: 50},
@@ -35,7 +37,7 @@ var features = []feature{
 	{name: "lock-token", percent: 15},
 
 	{name: "plain", percent: 45},
-	{name: "sessions", percent: 45},
+	{name: "sessions", percent: 55},
 	{name: "dialogs", percent: 20},
 	{name: "jobs", percent: 40},
 	{name: "debounce", percent: 35, needs: needs("jobs")},
@@ -48,11 +50,11 @@ var features = []feature{
 	{name: "forwarding", percent: 15},
 	{name: "chains", percent: 30},
 	{name: "failures", percent: 50},
-	{name: "bursts", percent: 50},
+	{name: "bursts", percent: 70},
 	{name: "large", percent: 15},
 	{name: "slow", percent: 12, needs: needs("workflows")},
-	{name: "sleep", percent: 60, needs: needs("workflows")},
-	{name: "signal", percent: 60, needs: needs("workflows")},
+	{name: "sleep", percent: 75, needs: needs("workflows")},
+	{name: "signal", percent: 75, needs: needs("workflows")},
 	{name: "child", percent: 70, needs: needs("workflows")},
 	{name: "undo", percent: 70, needs: needs("workflows")},
 	{name: "throw", percent: 30, needs: needs("workflows")},
@@ -70,7 +72,8 @@ var features = []feature{
 	{name: "upgrade-format", percent: 25, excludes: []string{"latest-format"}},
 
 	{name: "faults", percent: 70},
-	{name: "rewind", percent: 60, needs: needs("faults"), excludes: []string{"replica"}},
+	{name: "aimed", percent: 85, needs: needs("faults", "signal")}, // see aim
+	{name: "rewind", percent: 70, needs: needs("faults"), excludes: []string{"replica"}},
 	{name: "kill-host", percent: 35, needs: needs("faults")},
 	{name: "stop-host", percent: 12, needs: needs("faults")},
 	{name: "freeze-host", percent: 12, needs: needs("faults")},
@@ -92,7 +95,7 @@ const lastRelease = "cf3bcd95"
 
 // notWithRelease are the features that lastRelease lacks, or with which it loses work; see docs/upgrading.md.
 var notWithRelease = []string{
-	"one-host", "redis8", "rewind", "purge", "recreate", "reconfigure", "failures",
+	"one-host", "redis8", "upgrade-redis", "rewind", "purge", "recreate", "reconfigure", "failures",
 	"max_size", "max_delivery_count", "max_postponement", "max_unanswered", "jobs.retention", "jobs.max_finished",
 }
 
@@ -171,6 +174,9 @@ func newDice(seed uint64, purpose string) dice {
 	_, _ = fmt.Fprint(hash, seed, purpose)
 	return dice{rand.New(rand.NewPCG(hash.Sum64(), seed))}
 }
+
+// fork returns dice for a smaller part, so that a new draw in it leaves the other parts as they are.
+func (d dice) fork() dice { return newDice(d.Uint64(), "") }
 
 func (d dice) chance(percent int) bool { return d.IntN(100) < percent }
 

@@ -8,8 +8,6 @@ import (
 	"time"
 
 	"parley/broker"
-	"parley/internal/testkit/chaos/rig"
-	"parley/internal/testkit/redistest"
 )
 
 // checkLeftovers empties the sinks and lets the retention end. Before and after that, the audit must be clean and Redis must load its own snapshot.
@@ -98,18 +96,4 @@ func (w *world) leftovers() (problems []string, err error) {
 		}
 	}
 	return problems, nil
-}
-
-// loadSnapshots starts a second server on the snapshot of each node.
-func (w *world) loadSnapshots() (problems []string) {
-	for _, node := range w.nodes {
-		w.command(node, "SAVE")
-		err := rig.Catch(func() {
-			redistest.Start(w.t, w.serverProgram(), redistest.Config(fmt.Sprintf("dir %q", node.Dir()))).Kill(w.t)
-		})
-		if err != nil {
-			problems = append(problems, fmt.Sprintf("rule 5: Redis does not restart from its snapshot: %v", err))
-		}
-	}
-	return problems
 }

@@ -41,8 +41,9 @@ var operations = []struct {
 	{"upgrade-format", 1, worker, func(w *world, _ operation) { _ = w.record("upgrade", w.upgradeFormat, "the format") }},
 }
 
-func (p *plan) drawOperations(d dice) {
+func (p *plan) drawOperations() {
 	for _, kind := range operations {
+		d := newDice(p.seed, "operator "+kind.name)
 		for n := d.between(1, kind.most); p.has[kind.name] && n > 0; n-- {
 			o := operation{name: kind.name, at: d.between(200, activeMillis), millis: d.IntN(1500), queue: pick(d, p.all(kind.on)...)}
 			switch o.name {

@@ -96,9 +96,9 @@ func drawPlan(seed uint64, forced narrowing) *plan {
 	p.drawWorkers(d)
 	p.drawSinks(d)
 	p.drawInlets(d)
-	p.drawClients(newDice(seed, "clients"))
+	p.drawClients()
 	p.drawSettings()
-	p.drawOperations(newDice(seed, "operator"))
+	p.drawOperations()
 	p.drawFaults(newDice(seed, "schedule of faults"))
 	return p
 }

@@ -34,6 +34,7 @@ type client struct {
 	outbox   bool
 	messages []message
 	requests []request
+	aimedAt  string // a signal: the requests begin with the first fault, while the job awaits it
 }
 
 type message struct {
@@ -57,7 +58,8 @@ type request struct {
 func (c *client) sharesID() bool { return c.style == debounced || c.style == reusedID }
 
 func (c *client) String() string {
-	text := fmt.Sprintf("client at %d ms: %s %q to %q, batch %t, inlet %t, outbox %t, requests %+v", c.at, c.style, c.name, c.queue.name, c.batch, c.viaInlet, c.outbox, c.requests)
+	text := fmt.Sprintf("client at %d ms: %s %q to %q, batch %t, inlet %t, outbox %t, requests %+v, aimed at %q",
+		c.at, c.style, c.name, c.queue.name, c.batch, c.viaInlet, c.outbox, c.requests, c.aimedAt)
 	for _, m := range c.messages {
 		short := *m.Program
 		short.Pad = ""
@@ -66,10 +68,11 @@ func (c *client) String() string {
 	return text
 }
 
-func (p *plan) drawClients(d dice) {
+func (p *plan) drawClients() {
 	add := func(feature string, s style, q *entity, least, most int) {
+		d := newDice(p.seed, "clients "+feature+" "+q.name)
 		for n := d.between(least, most); p.has[feature] && n > 0; n-- {
-			p.clients = append(p.clients, p.drawClient(d, s, q))
+			p.clients = append(p.clients, p.drawClient(d.fork(), s, q))
 		}
 	}
 	for i, q := range p.all(worker) {
@@ -89,7 +92,7 @@ func (p *plan) drawClients(d dice) {
 			}
 		}
 		if q.is(messageQueue) && p.has["bursts"] {
-			p.drawBursts(d, q)
+			p.drawBursts(newDice(p.seed, "bursts "+q.name), q)
 		}
 		if !q.is(workflowQueue) {
 			add("schedule", scheduled, q, 1, 1)
@@ -97,28 +100,37 @@ func (p *plan) drawClients(d dice) {
 	}
 }
 
-// drawBursts adds batches that take no time to handle, so that readers prefetch and settle many at once. They come last, and leave the queue idle.
+// drawBursts adds batches that take no time to handle, so that readers prefetch and settle many at once. They come
+// last, in waves of a large batch and a small one that can overtake it, and leave the queue idle in between.
 func (p *plan) drawBursts(d dice, q *entity) {
 	at := activeMillis + d.IntN(1000)
-	sizes, most := []int{1, 2, 10, 20, 100}, 10
+	sizes := []int{8, 16, 32, 100}
 	if p.has["database"] {
-		sizes, most = sizes[:4], 4
+		sizes = sizes[:2]
 	}
-	for range d.between(2, most) {
-		size := pick(d, sizes...)
-		at += pick(d, 0, 0, 200)
-		c := &client{style: plainSends, queue: q, name: p.drawName(d, oddInID), tenant: "a", at: at, batch: true}
-		if p.has["sessions"] && (!p.has["plain"] || d.chance(50)) {
-			c.style = session
+	for range d.between(3, 6) {
+		large, small := p.drawBatch(d, q, pick(d, sizes...)), p.drawBatch(d, q, d.between(1, 7))
+		large.at, small.at = at, at+d.IntN(50)
+		if large.style == session { // one slow message holds back the whole batch
+			large.messages[d.IntN(len(large.messages))].Action.Millis = pick(d, 0, 150, 150)
 		}
-		q.lacksSession = q.lacksSession || c.style != session
-		for range size {
-			m := message{Program: p.drawProgram(d, q, origin{client: c, depth: maxDepth})}
-			m.Action.Millis, m.Action.Fail, m.Action.Reject = 0, 0, false
-			c.messages = append(c.messages, m)
-		}
-		p.clients = append(p.clients, c)
+		p.clients = append(p.clients, large, small)
+		at += d.between(200, 700)
 	}
+}
+
+func (p *plan) drawBatch(d dice, q *entity, size int) *client {
+	c := &client{style: plainSends, queue: q, name: p.drawName(d, oddInID), tenant: "a", batch: true}
+	if p.has["sessions"] && (!p.has["plain"] || d.chance(50)) {
+		c.style = session
+	}
+	q.lacksSession = q.lacksSession || c.style != session
+	for range size {
+		m := message{Program: p.drawProgram(d, q, origin{client: c, depth: maxDepth})}
+		m.Action.Millis, m.Action.Fail, m.Action.Reject = 0, 0, false
+		c.messages = append(c.messages, m)
+	}
+	return c
 }
 
 func (p *plan) drawClient(d dice, s style, q *entity) *client {
@@ -190,4 +202,12 @@ func (p *plan) drawRequests(d dice, c *client) {
 		add(retryJob, "")
 	}
 	slices.SortStableFunc(c.requests, func(a, b request) int { return cmp.Compare(a.at, b.at) })
+	endless := slices.IndexFunc(calls, func(call program.Call) bool { return call.Kind == program.Signal && call.Millis == 0 })
+	if p.has["aimed"] && endless >= 0 {
+		c.aimedAt = calls[endless].Name
+		for i := range c.requests {
+			c.requests[i].at /= 8
+			c.requests[i].patient = false
+		}
+	}
 }

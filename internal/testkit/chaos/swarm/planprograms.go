@@ -16,6 +16,7 @@ type origin struct {
 const maxDepth = 2
 
 func (p *plan) drawProgram(d dice, q *entity, from origin) *program.Program {
+	d = d.fork()
 	p.programs++
 	drawn := &program.Program{ID: "p" + strconv.Itoa(p.programs)}
 	if q.is(workflowQueue) {
@@ -31,6 +32,7 @@ func (p *plan) drawProgram(d dice, q *entity, from origin) *program.Program {
 }
 
 func (p *plan) drawAction(d dice, q *entity, from origin) *program.Action {
+	d = d.fork()
 	a := &program.Action{Millis: pick(d, 0, 0, 0, 5, 20, 150)}
 	if d.chance(p.failing) {
 		a.Fail = d.between(1, 3)
@@ -82,7 +84,7 @@ func callDraws() []callDraw {
 		{"workflows", 4, (*draft).step},
 		{"undo", 3, (*draft).undoAndStep},
 		{"sleep", 2, (*draft).sleep},
-		{"signal", 2, (*draft).signal},
+		{"signal", 3, (*draft).signal},
 		{"child", 3, (*draft).child},
 		{"child", 1, (*draft).join},
 	}
@@ -97,6 +99,7 @@ func (p *plan) drawCalls(d dice, q *entity, from origin) []program.Call {
 	}
 	w := &draft{plan: p, dice: d, queue: q, from: from}
 	for range d.between(1, 6-2*from.depth) {
+		w.dice = d.fork()
 		pick(d, draws...)(w)
 	}
 	for len(w.unjoined) > 0 && d.chance(90) {
@@ -148,7 +151,7 @@ func (w *draft) signal() {
 		call.Millis, call.Catch = w.between(1, 1500), w.chance(80)
 	}
 	w.calls = append(w.calls, call)
-	if w.has["sleep"] && w.chance(60) { // so that the workflow is still unfinished for a while after the signal
+	if w.has["sleep"] && w.chance(80) { // so that the workflow is still unfinished for a while after the signal
 		w.step()
 		w.sleep()
 	}

@@ -46,6 +46,7 @@ type world struct {
 
 	background sync.WaitGroup // consumers and waiters, which last until the end
 	remark     string         // for the report
+	aim        aim
 	dialogs    map[*client]string
 	configMu   sync.Mutex // guards the settings of the entities, and the config file
 }
@@ -107,13 +108,18 @@ func (w *world) start() {
 	w.startHosts()
 }
 
-// serverProgram is where .ci/tools installs the server.
+// Where .ci/tools installs the servers.
+const (
+	redis8 = "/opt/redis8/bin/redis-server"
+	valkey = "/opt/valkey/bin/valkey-server"
+)
+
 func (p *plan) serverProgram() redistest.Option {
 	switch {
 	case p.has["redis8"]:
-		return redistest.Program("/opt/redis8/bin/redis-server")
+		return redistest.Program(redis8)
 	case p.has["valkey"]:
-		return redistest.Program("/opt/valkey/bin/valkey-server")
+		return redistest.Program(valkey)
 	}
 	return redistest.Program("")
 }
@@ -216,6 +222,7 @@ func (w *world) play() {
 	senders := w.connect()
 	defer func() { _ = senders.Close() }() // it would go on repeating a send whose outcome is unknown
 	w.beginDialogs()
+	w.aim.begun, w.aim.release = context.WithCancel(w.ctx)
 	for _, q := range w.all(worker) {
 		if q.consumer == lockToken {
 			w.spawn(&w.background, func() { w.consume(q) })
@@ -236,10 +243,12 @@ func (w *world) play() {
 // run returns the violations that it found.
 func (w *world) run() []string {
 	w.start()
+	stopBackups := w.startBackups()
+	defer stopBackups()
 	w.play()
 	w.restoreService()
 	if problems := w.settle(); len(problems) > 0 {
 		return problems
 	}
-	return w.checkLeftovers()
+	return append(w.loadBackups(stopBackups()), w.checkLeftovers()...)
 }

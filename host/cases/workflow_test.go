@@ -67,3 +67,31 @@ func TestCasesOfWorkflows(t *testing.T) {
 		t.Error(diff)
 	}
 }
+
+func TestCausesReachAWorkflowUnderTest(t *testing.T) {
+	tier.Slow(t)
+	t.Parallel()
+	module := compiled.Plugin(t, "../../internal/workflow/testdata/causes")
+	r, err := Open(module, compiled.Dir(), func(*config.Plugin) (guest.Options, error) { return guest.Options{}, nil })
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer r.Close()
+	f, err := Parse("w.yaml", []byte(`cases:
+  - name: returned
+    steps: [{messages: [{message_id: o}], want: {result: '"declined"'}}]
+  - name: mocked
+    mocks: [{step: charge, error: too old, cause: '{"name": "cardError", "code": "expired"}'}]
+    steps: [{messages: [{message_id: o}], want: {result: '"expired"'}}]
+`))
+	if err == nil {
+		err = r.Each(t.Context(), f, func(string) bool { return true }, func(res *Result) {
+			if len(res.Differences) > 0 {
+				t.Errorf("%s: %+v", res.Case.Name, res.Differences)
+			}
+		})
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
+}

@@ -1,4 +1,5 @@
 import { bytesOf } from "./bytes.js";
+import { describeLoss, findLoss } from "./lossy.js";
 
 // JSON that keeps 64-bit integers. Node 20 can neither read a number's source text nor write one, so they pass through JSON as marked strings.
 
@@ -18,22 +19,15 @@ export function parse(text: string): unknown {
   return JSON.parse(marked, (_, value) => (typeof value === "string" && value.startsWith(mark) ? BigInt(value.slice(mark.length)) : value));
 }
 
-/** Rejects what JSON.stringify would silently write as {} or null. `member` is `original` after its toJSON. */
-function rejectLossy(original: unknown, member: unknown): void {
-  if (member instanceof Map) throw new TypeError("a Map cannot be written as JSON; convert it with Object.fromEntries");
-  if (member instanceof Set) throw new TypeError("a Set cannot be written as JSON; convert it to an array");
-  if (typeof member === "number" ? !Number.isFinite(member) : member === null && original instanceof Date)
-    throw new TypeError(`${member ?? original} cannot be written as JSON; use null or a string`);
-}
-
 /**
  * JSON.stringify, except that it rejects a value that has no JSON, and writes a bigint as an integer. A number that parse would take for a
  * bigint gets an exponent.
  */
 export function stringify(value: unknown): string {
+  const loss = findLoss(value);
+  if (loss) throw new TypeError(describeLoss(loss));
   let mark = "";
-  const text = JSON.stringify(value, function (this: Record<string, unknown>, key, member) {
-    rejectLossy(member === null ? this[key] : member, member);
+  const text = JSON.stringify(value, (_, member) => {
     const isLarge = Number.isInteger(member) && !Number.isSafeInteger(member);
     if (typeof member !== "bigint" && !isLarge) return member;
     mark ||= crypto.randomUUID();

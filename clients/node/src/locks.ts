@@ -159,7 +159,7 @@ export class Locks {
       const entries: Entry[] = settlement ? [[lock, { lock_token, ...settlement }]] : [];
       if (progress !== undefined) entries.unshift([lock, { lock_token, action: "renew", progress }]);
       else if (!settlement) entries.push([lock, { lock_token, action: "renew" }]);
-      characters += settlement?.result?.length ?? 0;
+      characters += (settlement?.result ?? settlement?.cause)?.length ?? 0;
       if (batch.length > 0 && (batch.length + entries.length > this.#batchSize || characters > maxBatchCharacters)) break;
       batch.push(...entries);
     }
@@ -219,6 +219,10 @@ export class Locks {
     if (isTransient(error) || (error.status !== 413 && error.code !== "InvalidValue")) {
       for (const [lock, item] of batch) lock.inDoubt ||= item.action !== "renew";
       return error;
+    }
+    if (batch.some(([, item]) => item.cause)) {
+      for (const [lock] of batch) delete lock.settlement?.cause; // an older host rejects the field
+      return undefined;
     }
     // One message's result or progress can get the whole request rejected, so halve it until that is found.
     const [lock, item] = batch.at(-1) as Entry;

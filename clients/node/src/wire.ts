@@ -258,6 +258,8 @@ export interface SettledItem {
 
 export interface SettlementInput {
   action: "complete" | "abandon" | "postpone" | "dead-letter" | "defer" | "release" | "renew";
+  /** With abandon and dead-letter: the error as JSON, for the job's parent workflow */
+  cause?: string;
   /** With abandon and postpone: replaces the backoff */
   delay?: string;
   /** With abandon, postpone and dead-letter: the error */

@@ -1,6 +1,7 @@
 import { DeadLetter, errorText, isDenied, isTransient, ParleyError, requestedSettlement, type Settlement } from "./errors.js";
-import { jsonOnly } from "./json.js";
+import { jsonOnly, stringify } from "./json.js";
 import { Lock, Locks, lockDuration, maxBatch } from "./locks.js";
+import { causeOf } from "./lossy.js";
 import { Message } from "./message.js";
 import { rejectUnknown } from "./outgoing.js";
 import { drainOnSignals } from "./shutdown.js";
@@ -179,7 +180,7 @@ export class Worker {
     } catch (error) {
       const requested = requestedSettlement(error);
       if (!lock.interruption && (!requested || !message)) this.#report(error, message);
-      settlement = requested ?? { action: "abandon", description: errorText(error) };
+      settlement = requested ?? { action: "abandon", description: errorText(error), ...(lock.isJob && causeField(error)) };
     }
     // An interrupted handler may return with its work half done.
     if (lock.interruption) settlement = { action: "release" };
@@ -194,6 +195,15 @@ export class Worker {
     const log = (error: unknown) => console.error(`parley: ${this.#queue}${message ? `, message ${message.id}` : ""}:`, error);
     const onError = this.#onError ?? log;
     (async () => onError(error, message))().catch(log);
+  }
+}
+
+/** For the job's parent, if it has one. Reading a thrown value can throw. */
+function causeField(thrown: unknown): { cause?: string } {
+  try {
+    return { cause: stringify(causeOf(thrown, stringify)) };
+  } catch {
+    return {};
   }
 }
 

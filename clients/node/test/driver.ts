@@ -46,6 +46,8 @@ async function handle({ queue, ms: defaultMs = 0 }: Order, message: Message): Pr
     switch (properties.do) {
       case "throw":
         throw new Error("no luck: größe \ud800");
+      case "decline":
+        throw Object.assign(new Error("no funds", { cause: new Error("below zero") }), { name: "CardError", code: "declined", left: 2 });
       case "dead-letter":
         throw new DeadLetter("Hopeless", "it will never work");
       case "postpone":

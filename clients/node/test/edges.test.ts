@@ -64,6 +64,9 @@ async function failureOf(handler: Parameters<Client["work"]>[1]): Promise<string
 
 test("a value that JSON would lose is rejected", async () => {
   for (const [value, want] of [
+    [{ a: [new Error("lost")] }, /an Error .*a\[0\]/],
+    [{ a: new Uint8Array(1) }, /base64/],
+    [{ a: Promise.resolve() }, /await it/],
     [new Map([[1, 2]]), /a Map .*Object.fromEntries/],
     [new Set([1]), /a Set .*array/],
     [Number.NaN, /NaN .*null or a string/],

@@ -22,6 +22,11 @@ seen: set[tuple[str, str]] = set()
 stops: dict[str, Any] = {}
 
 
+class CardError(Exception):
+    def __init__(self, code: str, left: int) -> None:
+        self.code, self.left = code, left
+
+
 def tag(value: Any) -> Any:
     if isinstance(value, bytes):
         return {"$bytes": base64.b64encode(value).decode()}
@@ -66,6 +71,8 @@ def begin(queue: str, message: Message, default_ms: int) -> float:
     match message.properties.get("do"):
         case "throw":
             raise RuntimeError("no luck: größe \ud800")
+        case "decline":
+            raise CardError("declined", 2) from ValueError("below zero")
         case "dead-letter":
             raise DeadLetter("Hopeless", "it will never work")
         case "postpone" if int(message.properties.get("parley.postponements", 0)) < 2:

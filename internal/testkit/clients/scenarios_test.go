@@ -44,6 +44,8 @@ var scenarios = []struct {
 	{name: "SIGTERM", run: terminatedWorker},
 	{name: "outbox", run: outbox, long: true},
 	{name: "push signatures", run: pushSignatures, long: true},
+	{name: "values and errors of children", run: childOutcomes, long: true},
+	{name: "a host without causes", run: hostWithoutCauses, long: true},
 	{name: "signals to a workflow", run: workflowSignals, long: true},
 	{name: "lost answers", run: lostAnswers, long: true},
 	{name: "a job's waiters outlive a dead host", run: waitersOutliveTheHost, long: true},

@@ -60,6 +60,8 @@ func (c *Cause) As(target any) bool {
 		switch field := t.Field(i); {
 		case !field.IsExported():
 			return false
+		case field.Name == "Code" && field.Type.Kind() == reflect.String && rebuilt.Elem().Field(i).IsZero():
+			rebuilt.Elem().Field(i).SetString(c.Code)
 		case field.Type == reflect.TypeFor[error]() && c.Cause != nil:
 			rebuilt.Elem().Field(i).Set(reflect.ValueOf(c.Cause))
 		}

@@ -158,7 +158,7 @@ class Locks:
         characters = 0
         for lock in self._due:
             items = lock.items()
-            characters += len(items[-1].get("result", ""))
+            characters += len(items[-1].get("result", "")) + len(items[-1].get("cause", ""))
             if batch and (len(batch) + len(items) > self._batch_size or characters > _MAX_BATCH_CHARACTERS):
                 break
             batch += [(lock, item) for item in items]
@@ -204,6 +204,10 @@ class Locks:
             for lock, item in batch:
                 lock.in_doubt |= item["action"] != "renew"
             return error
+        if any("cause" in item for _, item in batch):
+            for _, item in batch:
+                item.pop("cause", None)  # an older host rejects the field
+            return None
         # One message's result or progress can get the whole request rejected, so halve it until that is found.
         lock, item = batch[-1]
         if batch[0][0] is not lock:

@@ -243,6 +243,7 @@ SettledItem = TypedDict("SettledItem", {
 
 SettlementInput = TypedDict("SettlementInput", {
     "action": 'Literal["complete", "abandon", "postpone", "dead-letter", "defer", "release", "renew"]',
+    "cause": NotRequired['str'],
     "delay": NotRequired['str'],
     "description": NotRequired['str'],
     "lock_token": 'str',

@@ -10,6 +10,7 @@ from typing import Any
 
 from . import _wire, errors
 from ._calls import LONG_POLL, Call, Settings, is_denied, is_transient, queue_path
+from ._cause import cause_of
 from ._exceptions import DeadLetter, ParleyError, Postpone
 from ._locks import MAX_BATCH, Lock, Locks, clip, lock_duration, log
 from ._message import Message
@@ -44,6 +45,8 @@ class Attempt:
         settlement = self.lock.abandon(type(error).__name__)
         with contextlib.suppress(Exception):  # str of an exception can raise
             settlement = self._settlement_for(error)
+            if self.lock.is_job and settlement["action"] == "abandon":
+                settlement["cause"] = to_json(cause_of(error))
         if settlement["action"] == "abandon" and not self.lock.interrupted.is_set():
             log.error("%s, message %s: the handler failed", self._worker.queue, self.message.id, exc_info=error)
         self._worker.finish(self.lock, settlement)

@@ -1,0 +1,126 @@
+// The rule for values that JSON would empty or change beyond use. The plugin runtime and the Node client have identical copies of this file.
+
+/** By class. JSON keeps nothing useful of these, even if they have properties. */
+const remedies: Record<string, string | undefined> = {
+  Map: "convert it with Object.fromEntries",
+  Set: "convert it to an array",
+  Error: "throw it, or use its message",
+  Promise: "await it first",
+  Response: "use its status, or await its json() or text()",
+  Request: "use its url",
+  Headers: "convert it with Object.fromEntries",
+  URLSearchParams: "convert it to a string",
+  FormData: "convert it with Object.fromEntries",
+  RegExp: "use its source",
+  ArrayBuffer: "encode bytes as base64",
+  Blob: "await its text()",
+  File: "await its text()",
+  ReadableStream: "read it first",
+};
+
+export interface Loss {
+  what: string;
+  remedy: string;
+  path: string;
+}
+
+const loss = (what: string, remedy: string): Loss => ({ what, remedy, path: "" });
+const withArticle = (name: string) => `${/^[AEIO]/.test(name) ? "an" : "a"} ${name}`;
+
+function lossOfInstance(value: object, prototype: object): Loss | undefined {
+  const tag = value instanceof Error ? "Error" : Object.prototype.toString.call(value).slice("[object ".length, -1);
+  const remedy = remedies[ArrayBuffer.isView(value) ? "ArrayBuffer" : tag];
+  if (remedy) return loss(withArticle(tag), remedy);
+  if (Object.keys(value).length > 0 || ["Number", "String", "Boolean"].includes(tag)) return undefined;
+  const isPlain = tag === "Object" && (Object.getPrototypeOf(prototype) === null || Reflect.ownKeys(prototype).length <= 1);
+  if (isPlain) return undefined;
+  return loss(withArticle(value.constructor?.name || tag), "it has no public properties, so copy its data into an object or an array");
+}
+
+function lossOfMembers(value: object, ancestors: object[]): Loss | undefined {
+  if (Array.isArray(value)) {
+    for (let i = 0; i < value.length; i++) {
+      const found = findLoss(value[i], ancestors);
+      if (found) return { ...found, path: `[${i}]${found.path}` };
+    }
+    return undefined;
+  }
+  for (const key of Object.keys(value)) {
+    const member = (value as Record<string, unknown>)[key];
+    if (typeof member === "string") continue;
+    const isMethodBesideData = typeof member === "function" && Object.values(value).some((other) => typeof other !== "function");
+    const found = isMethodBesideData ? undefined : findLoss(member, ancestors);
+    if (found) return { ...found, path: `.${key}${found.path}` };
+  }
+  return undefined;
+}
+
+/** Returns the first part of a value that JSON cannot hold. An object with toJSON, such as a Date, chooses its own form. */
+export function findLoss(original: unknown, ancestors: object[] = []): Loss | undefined {
+  const convertible = original as { toJSON?: (key: string) => unknown } | null | undefined;
+  const value = typeof convertible?.toJSON === "function" ? convertible.toJSON("") : original;
+  if (typeof value === "number") return Number.isFinite(value) ? undefined : loss(String(value), "use null or a string");
+  if (typeof value === "function" || typeof value === "symbol") return loss(`a value of type ${typeof value}`, "use null for none");
+  if (typeof value !== "object") return undefined;
+  if (value === null) return original instanceof Date ? loss("Invalid Date", "use null or a string") : undefined;
+  if (ancestors.includes(original as object)) return loss("a circular reference", "leave it out");
+
+  const prototype = Object.getPrototypeOf(value);
+  const isInstance = prototype !== Object.prototype && prototype !== null && !Array.isArray(value);
+  ancestors.push(original as object);
+  const found = (isInstance ? lossOfInstance(value, prototype) : undefined) ?? lossOfMembers(value, ancestors);
+  ancestors.pop();
+  return found;
+}
+
+export function describeLoss({ what, remedy, path }: Loss): string {
+  return `${what} cannot be written as JSON; ${remedy}${path ? ` (at value${path})` : ""}`;
+}
+
+/** An error as data, for the workflow that catches it. */
+export interface Cause {
+  name: string;
+  message: string;
+  code?: string;
+  details?: Record<string, unknown>;
+  cause?: Cause;
+}
+
+// The host keeps less than this, but cuts only after it has redacted secrets.
+const maxCauses = 5;
+const maxMessage = 2048;
+const maxDetails = 4096;
+
+/** HTTP and database libraries attach the whole call to an error under the last four, with its credentials. */
+const notDetails = ["name", "message", "stack", "cause", "config", "options", "request", "headers"];
+
+function detailsOf(error: object, stringify: (value: unknown) => string): Record<string, unknown> {
+  const details: Record<string, unknown> = {};
+  let room = maxDetails;
+  for (const key of Object.keys(error).filter((key) => !notDetails.includes(key))) {
+    try {
+      const value: unknown = Reflect.get(error, key);
+      const text = stringify(value);
+      if (key.length + text.length > room || /"(?:authorization|cookie|headers)":/i.test(text)) continue;
+      details[key] = value;
+      room -= key.length + text.length;
+    } catch {
+      // One property that is no JSON must not cost the others.
+    }
+  }
+  return details;
+}
+
+/** `stringify` throws for a value that is no JSON. */
+export function causeOf(thrown: unknown, stringify: (value: unknown) => string, depth = maxCauses): Cause {
+  if (typeof thrown !== "object" || thrown === null) return { name: "Error", message: String(thrown).slice(0, maxMessage) };
+  const { name, message = "", code, cause } = thrown as Record<string, unknown>;
+  const className = thrown instanceof Error && name === "Error" ? thrown.constructor.name : name;
+  return {
+    name: String(className || "Error"),
+    message: String(message).slice(0, maxMessage),
+    details: detailsOf(thrown, stringify),
+    ...((typeof code === "string" || typeof code === "number") && { code: String(code) }),
+    ...(cause !== undefined && cause !== null && depth > 1 && { cause: causeOf(cause, stringify, depth - 1) }),
+  };
+}

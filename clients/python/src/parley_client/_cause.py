@@ -1,0 +1,36 @@
+"""An exception as data, for the workflow whose child has raised it."""
+
+import contextlib
+import re
+from typing import Any
+
+from ._locks import clip
+from ._outgoing import to_json
+
+_MAX_CAUSES = 5
+_MAX_DETAILS = 4096
+# HTTP and database libraries attach the whole call to an error, with its credentials.
+_NOT_DETAILS = ("config", "options", "request", "headers")
+_CREDENTIALS = re.compile(r'"(?:authorization|cookie|headers)":', re.IGNORECASE)
+
+
+def cause_of(error: BaseException, depth: int = _MAX_CAUSES) -> dict[str, Any]:
+    cause: dict[str, Any] = {"name": type(error).__name__, "message": clip(error), "details": _details_of(error)}
+    if isinstance(code := getattr(error, "code", None), str | int):
+        cause["code"] = clip(getattr(code, "value", code))  # of an Enum
+    if error.__cause__ is not None and depth > 1:
+        cause["cause"] = cause_of(error.__cause__, depth - 1)
+    return cause
+
+
+def _details_of(error: BaseException) -> dict[str, Any]:
+    details, room = {}, _MAX_DETAILS
+    for name, value in vars(error).items():
+        if name.startswith("_") or name in _NOT_DETAILS:
+            continue
+        with contextlib.suppress(Exception):  # one attribute that is no JSON must not cost the others
+            text = to_json(value)
+            size = len(name) + len(text.encode())
+            if size <= room and not _CREDENTIALS.search(text):
+                details[name], room = value, room - size
+    return details

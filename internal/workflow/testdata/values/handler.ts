@@ -1,0 +1,76 @@
+import { DeadLetter, Fatal, type Handler, secret, type Workflow, workflow } from "parley";
+
+class CardError extends TypeError {
+  override name = "CardError";
+  code = "declined";
+  details = { left: 2 };
+  large = "x".repeat(5000);
+  headers = { authorization: "hidden" };
+  token = secret("KEY");
+}
+
+function decline(): never {
+  throw new CardError("no funds", { cause: new RangeError("below zero") });
+}
+
+class Hidden {
+  #value = 1;
+  get value() {
+    return this.#value;
+  }
+}
+
+const circular: Record<string, unknown> = {};
+circular.self = circular;
+
+const lossy = () => [
+  ...[new Set([1]), new Map(), new WeakMap(), new CardError(), /a/, Promise.resolve(), new Response(""), new Headers(), new URLSearchParams("a=b")],
+  ...[new Uint8Array(1), new ArrayBuffer(1), Buffer.from("a"), new Blob([]), new Hidden(), [1].values(), circular, Number.NaN, 1 / 0, new Date("")],
+  ...[() => 1, Symbol("a"), { toJSON: () => new Set() }],
+];
+
+function describe(error: CardError & { cause: CardError & { cause: Error } }): string {
+  const { name, code, details, token, large, headers, cause } = error;
+  return [name, code, details?.left, token, large, headers, cause.name, cause.message, cause.cause?.name].filter(Boolean).join();
+}
+
+const typed = (value: unknown) => `${typeof value} ${value}`;
+
+/** By the job's id. */
+const scenarios: Record<string, (w: Workflow, input: unknown) => Promise<unknown>> = {
+  input: async (_, input) => typed(input),
+  strings: async (w) => (await Promise.all(["9400111899223197428490", "null", "", "[1]", 7].map((text) => w.child("plain", "kids", text)))).map(typed),
+  integers: async (w) => (await w.step("ids", () => [2n ** 63n - 1n, 1e20, 2 ** 60])).map(typed),
+  async lossy(w) {
+    const passed = [];
+    for (const [i, value] of lossy().entries()) {
+      const outcome = await w.step("value", (s) => s.attempt > 1 || { deep: [value] }, { attempts: 2 }).catch((error) => error.message);
+      if (!String(outcome).includes("cannot be written as JSON")) passed.push(i);
+    }
+    return passed;
+  },
+  harmless: (w) => w.step("value", () => ({ absent: undefined, method() {}, empty: new (class {})(), url: new URL("a:b") })),
+  set: (w) => w.step("tags", () => ({ tags: new Set([1]) })),
+  result: async () => new Map(),
+  async undo(w) {
+    w.undo("call", () => new Response(""));
+    await w.step("charge", decline, { attempts: 1 });
+  },
+  step: (w) => w.step("charge", decline, { attempts: 2 }).catch(describe),
+  fatal: (w) => w.step("charge", () => Promise.reject(new Fatal("stop", { cause: new CardError() }))).catch(describe),
+  workflow: (w) => w.child("charge", "kids").catch(describe),
+  job: (w) => w.child("plain", "kids", "decline").catch(describe),
+  dead: (w) => Promise.all(["dead", "set", "send"].map((input) => w.child("plain", "kids", input).catch((error) => error.code))),
+  limit: (w, url) => w.step("call", () => fetch(String(url), { method: "POST", body: "x".repeat(2000) }).catch(() => Promise.reject(new Error("Connection error.")))),
+};
+
+const run = workflow((w, input) => (scenarios[w.id] ?? scenarios.undo)(w, input));
+
+export default ((message, unit) => {
+  if (!message.id.includes("plain")) return run(message, unit);
+  const input = message.json<string>();
+  if (input === "decline") decline();
+  if (input === "dead") throw new DeadLetter("NoStock");
+  if (input === "send") unit.send("out", [new Set()]);
+  return input === "set" ? new Set() : input;
+}) satisfies Handler;

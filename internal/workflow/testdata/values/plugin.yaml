@@ -1,0 +1,2 @@
+name: values
+capabilities: [clock, random, http, secret:KEY, queue:kids, queue:out]

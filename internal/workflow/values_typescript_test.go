@@ -1,0 +1,63 @@
+//go:build sdks
+
+package workflow_test
+
+import (
+	"bytes"
+	"fmt"
+	"net/http"
+	"net/http/httptest"
+	"os"
+	"path/filepath"
+	"testing"
+
+	"parley/api"
+	"parley/internal/testkit/compiled"
+)
+
+func TestTypeScriptValuesAndErrors(t *testing.T) {
+	x := newRig(t)
+	source, err := filepath.Abs("testdata/values")
+	x.check(err)
+	secret := filepath.Join(t.TempDir(), "key")
+	x.check(os.WriteFile(secret, []byte("a secret value"), 0o600))
+	remote := httptest.NewServer(http.NotFoundHandler())
+	defer remote.Close()
+	plugin := fmt.Sprintf("source: %q, secrets: {KEY: %q}, limits: {http_request: 1KiB}", source, "file:"+secret)
+	x.config += fmt.Sprintf("host: {cache: %q}\nplugins: [{name: p, queue: in, %s}, {name: k, queue: kids, %[2]s}]", compiled.Dir(), plugin)
+	x.host()
+
+	const declined = `declined,2,***,CardError,no funds,RangeError"`
+	for id, want := range map[string]string{
+		"strings":  `["string 9400111899223197428490","string null","string ","object 1","number 7"]`,
+		"integers": `["bigint 9223372036854775807","number 100000000000000000000","number 1152921504606847000"]`,
+		"lossy":    "completed: []",
+		"harmless": `{"empty":{},"url":"a:b"}`,
+		"set":      `InvalidResult: step "tags": a Set cannot be written as JSON; convert it to an array (at value.tags)`,
+		"result":   "InvalidResult: before its first step: a Map cannot",
+		"undo":     `failed: step "charge" failed: CardError at handler.ts:`,
+		"step":     `"StepFailed,` + declined,
+		"fatal":    `"StepFailed,declined,2,***,Fatal,stop,CardError"`,
+		"workflow": `"ChildFailed,` + declined,
+		"job":      `"ChildFailed,` + declined,
+		"dead":     `["NoStock","InvalidResult","InvalidValue"]`,
+		"limit":    "limits.http_request is 1024",
+	} {
+		x.start(id, fmt.Sprintf("%q", remote.URL))
+		x.ends(id, want)
+	}
+	x.startText("input", "12345")
+	x.ends("input", `"string 12345"`)
+
+	x.start("plain", `"12345"`)
+	job := x.ends("plain", "completed: 12345")
+	x.equal("the result in JSON", string(api.NewJob("in", &job).Result), `"12345"`)
+}
+
+func TestPluginsAndTheNodeClientShareOneRule(t *testing.T) {
+	plugin, _ := os.ReadFile("../../sdk/typescript/runtime/lossy.ts")
+	client, err := os.ReadFile("../../clients/node/src/lossy.ts")
+	if err != nil || !bytes.Equal(plugin, client) {
+		t.Errorf("the copies of lossy.ts differ (%v)", err)
+	}
+}

@@ -10,8 +10,8 @@ func TestBoundCause(t *testing.T) {
 	t.Parallel()
 	long := strings.Repeat("€", 2000)
 	for text, want := range map[string]string{
-		"null":                 "",
-		`{"details":{"a":***}}`: "",
+		"null":                       "",
+		`{"details":{"a":***}}`:      "",
 		`{"message":"` + long + `"}`: `{"name":"","message":"` + long[:1023] + `"}`,
 		`{"details":{"a":"` + long + `","b":[` + "\n" + `9223372036854775807]}}`: `{"name":"","message":"","details":{"b":[9223372036854775807]}}`,
 	} {

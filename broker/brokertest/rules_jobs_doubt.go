@@ -18,6 +18,16 @@ var jobDoubtRules = []test{
 		e.equal("result", string(js.is("a", broker.JobCompleted).Result), "42")
 		js.empty()
 	}},
+	{"a receipt keeps the type of a result", func(e *env) {
+		js, text := e.jobs(), result("42")
+		text.IsText = true
+		js.start("a", 0)
+		u := js.inboxWorker().one("a")
+		e.expire()
+		js.applyReceipt(u, text)
+		job := js.is("a", broker.JobCompleted)
+		e.equal("result", []any{string(job.Result), job.ResultIsText}, "[42 true]")
+	}},
 	{"with a database, a retry drops the result of a commit that dead-lettered the job", func(e *env) {
 		js := e.jobs()
 		js.start("a", 0)

@@ -81,6 +81,9 @@ func (in *instance) redact(text string) string { return in.secrets.hide(text, fa
 // httpFailed notes why a call failed, and returns the code for it.
 func (in *instance) httpFailed(err error) int64 {
 	in.said = in.redact(err.Error())
+	if errors.Is(err, outbound.ErrTooLarge) || strings.Contains(in.said, "limits.http_time") {
+		in.exceededLimit = in.said
+	}
 	var missing *outbound.MissingGrantError
 	switch {
 	case errors.As(err, &missing):
@@ -90,7 +93,6 @@ func (in *instance) httpFailed(err error) int64 {
 		in.deniedAddress = in.said
 		return int64(abi.ErrDenied)
 	case errors.Is(err, outbound.ErrTooLarge):
-		in.exceededLimit = in.said
 		return int64(abi.ErrTooLarge)
 	case errors.Is(err, outbound.ErrUnreachable):
 		return int64(abi.ErrUnreachable)

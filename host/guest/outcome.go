@@ -26,7 +26,7 @@ func (in *instance) settle(res *host.Result, answer int32) (keep bool) {
 		s.Verdict, s.Effects = broker.VerdictCommit, in.effects
 		return true
 	case abi.DeadLetter:
-		s.Verdict, s.Reason, s.Description = broker.VerdictDeadLetter, in.reason, in.withExceededLimit(in.description)
+		s.Verdict, s.Reason, s.Description = broker.VerdictDeadLetter, in.reason, in.description
 		return true // the handler ended as it wanted to; only what it staged is dropped
 	}
 	text := in.failText
@@ -48,15 +48,18 @@ func (in *instance) rollback(res *host.Result, reason, text string) {
 			text = in.deniedAddress + ": " + text
 		}
 	}
-	s.Verdict, s.FailReason, s.FailText, s.Pause = broker.VerdictRollback, reason, in.withExceededLimit(text), in.pause
+	s.Verdict, s.FailReason, s.FailText, s.Pause = broker.VerdictRollback, reason, text, in.pause
 }
 
-// withExceededLimit names the limit that a call has exceeded, since libraries replace that error with one such as "Connection error.".
-func (in *instance) withExceededLimit(text string) string {
-	if strings.Contains(text, in.exceededLimit) {
-		return text
+// nameExceededLimit adds to an error the limit that a call has exceeded, since libraries replace that error with one such as "Connection error.".
+func (in *instance) nameExceededLimit(s *broker.Settlement) {
+	text := &s.FailText
+	if s.Verdict == broker.VerdictDeadLetter {
+		text = &s.Description
 	}
-	return text + " (an HTTP call failed: " + in.exceededLimit + ")"
+	if *text != "" && !strings.Contains(*text, in.exceededLimit) {
+		*text += " (an HTTP call failed: " + in.exceededLimit + ")"
+	}
 }
 
 // settleError turns the error of a guest call into a settlement. The instance is never used again.
@@ -171,6 +174,7 @@ func firstLine(s string) string {
 
 // collect adds what the guest printed and logged to res.
 func (in *instance) collect(res *host.Result) {
+	in.nameExceededLimit(&res.Settlement)
 	res.Spans = in.closeSpans()
 	if in.http != nil {
 		res.Calls = in.http.End()

@@ -21,9 +21,10 @@ func TestTypeScriptValuesAndErrors(t *testing.T) {
 	x.check(err)
 	secret := filepath.Join(t.TempDir(), "key")
 	x.check(os.WriteFile(secret, []byte("a secret value"), 0o600))
-	remote := httptest.NewServer(http.NotFoundHandler())
+	remote := httptest.NewServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) { <-r.Context().Done() }))
 	defer remote.Close()
-	plugin := fmt.Sprintf("source: %q, secrets: {KEY: %q}, limits: {http_request: 1KiB}", source, "file:"+secret)
+	plugin := fmt.Sprintf("source: %q, secrets: {KEY: %q}, limits: {http_request: 1KiB, http_time: 20ms}", source, "file:"+secret)
+	plugin += fmt.Sprintf(", on_unavailable: fail, capabilities: [clock, random, queue:kids, queue:out, %q]", "http:"+remote.URL)
 	x.config += fmt.Sprintf("host: {cache: %q}\nplugins: [{name: p, queue: in, %s}, {name: k, queue: kids, %[2]s}]", compiled.Dir(), plugin)
 	x.host()
 
@@ -41,6 +42,8 @@ func TestTypeScriptValuesAndErrors(t *testing.T) {
 		"workflow": `"ChildFailed,` + declined,
 		"job":      `"ChildFailed,` + declined,
 		"dead":     `["NoStock","InvalidResult","InvalidValue"]`,
+		"slow":     "limits.http_time",
+		"denied":   "lacks the capability http:https://127.0.0.1",
 		"limit":    "limits.http_request is 1024",
 	} {
 		x.start(id, fmt.Sprintf("%q", remote.URL))

@@ -54,6 +54,16 @@ declare module "parley" {
   /** Throw it in a step of a workflow to fail the step without a retry. */
   export class Fatal extends Error {}
 
+  /** What a failed step or child throws. It also has the original error's own properties, as far as they are JSON. */
+  export interface Failure extends Error {
+    name: "StepFailed" | "ChildFailed" | "ChildCancelled";
+    /** The first code among the causes. */
+    code?: string | number;
+    /** A copy of the original error, with its name, message, properties and cause. */
+    cause?: Error;
+    [detail: string]: unknown;
+  }
+
   /** A string is sent as UTF-8, bytes as they are, undefined as an empty body, and anything else as JSON. */
   export type Body = string | ArrayBuffer | ArrayBufferView | object | number | boolean | null | undefined;
 

@@ -27,7 +27,7 @@ type settlementInput struct {
 	Reason      string         `json:"reason,omitempty" doc:"With dead-letter"`
 	Delay       param.Duration `json:"delay,omitzero" doc:"With abandon and postpone: replaces the backoff"`
 	Result      *string        `json:"result,omitempty" doc:"With complete: the job's result"`
-	Cause string `json:"cause,omitempty" doc:"With abandon and dead-letter: the error as JSON, for the job's parent workflow"`
+	Cause       string         `json:"cause,omitempty" doc:"With abandon and dead-letter: the error as JSON, for the job's parent workflow"`
 	Progress    *string        `json:"progress,omitempty" doc:"With renew: the job's progress"`
 }
 
@@ -103,7 +103,7 @@ func (s *settlementInput) check() error {
 	case s.Description != "" && !takesDescription:
 		return invalid("a description is only valid with abandon, postpone and dead-letter")
 	case s.Cause != "" && s.Action == actionRenew:
- return invalid("renew takes no cause")
+		return invalid("renew takes no cause")
 	case s.Progress != nil && s.Action != actionRenew:
 		return invalid("progress is only valid with renew")
 	case s.Action == actionRenew && (s.Reason != "" || s.Delay.Set || s.Result != nil):

@@ -34,6 +34,9 @@ function describe(error: CardError & { cause: CardError & { cause: Error } }): s
   return [name, code, details?.left, token, large, headers, cause.name, cause.message, cause.cause?.name].filter(Boolean).join();
 }
 
+/** Hides the error, as API clients do. */
+const call = (w: Workflow, url: string, init?: RequestInit) => w.step("call", () => fetch(url, init).catch(() => Promise.reject(new Error("Connection error."))));
+
 const typed = (value: unknown) => `${typeof value} ${value}`;
 
 /** By the job's id. */
@@ -61,7 +64,9 @@ const scenarios: Record<string, (w: Workflow, input: unknown) => Promise<unknown
   workflow: (w) => w.child("charge", "kids").catch(describe),
   job: (w) => w.child("plain", "kids", "decline").catch(describe),
   dead: (w) => Promise.all(["dead", "set", "send"].map((input) => w.child("plain", "kids", input).catch((error) => error.code))),
-  limit: (w, url) => w.step("call", () => fetch(String(url), { method: "POST", body: "x".repeat(2000) }).catch(() => Promise.reject(new Error("Connection error.")))),
+  limit: (w, url) => call(w, String(url), { method: "POST", body: "x".repeat(2000) }),
+  slow: (w, url) => call(w, String(url)),
+  denied: (w, url) => call(w, String(url).replace("http", "https")),
 };
 
 const run = workflow((w, input) => (scenarios[w.id] ?? scenarios.undo)(w, input));

@@ -95,6 +95,7 @@ type Counts struct {
 	TransferDeadLetter int64 `json:"transfer_dead_letter"`
 	Retained           int64 `json:"retained"`
 	Total              int64 `json:"total"`
+	EarlySignals       int64 `json:"early_signals,omitempty"` // signals and cancels that wait for their job
 }
 
 // PoisonHandling says after how many rollbacks a queue turns OFF.

@@ -8,6 +8,7 @@ var systemReasons = []string{
 	ReasonEffectLimit, ReasonHostCallLimit, ReasonCapabilityDenied, ReasonHostCrash, ReasonLeaseLost, ReasonMaxDeliveryCount, ReasonTTLExpired,
 	ReasonMalformedEnvelope, ReasonEffectsRefused, ReasonForwardNotFound, ReasonForwardDisabled, ReasonForwardQuota, ReasonHops, ReasonEdited,
 	ReasonBeingEdited, ReasonNoSession, ReasonNoSubscription, ReasonRemoteUnavailable, ReasonNoConversation, ReasonCorruptBody,
+	ReasonJobNotFound, ReasonJobEnded,
 }
 
 // SystemReason reports whether the system itself gives that reason to failed attempts or dead letters. All others are invented by handlers

@@ -25,6 +25,11 @@ type SendOptions struct {
 	StoreWhileOff bool
 	// JobOwner is recorded in the jobs that the send starts, for access checks. A send with an owner debounces only that owner's jobs.
 	JobOwner string
+	// Signal goes to the job that the send's one message starts, or else to the unfinished job with its id. Both happen, or neither.
+	Signal *JobSignal
+	// AsSignal makes the send's one message a signal with this name, for the job whose id is its MessageID. It starts no job, but waits
+	// for one: for its TTL, or else for DefaultSignalWait. Then, or if the job has ended, it becomes a transfer dead letter of the queue.
+	AsSignal string
 }
 
 // SendResult is the result of a send with options.

@@ -252,6 +252,8 @@ type ScheduleInfo struct {
 // Counts are the exact counters of a queue.
 type Counts struct {
 	Ready, Locked, Deferred, Scheduled, Retrying, DeadLetter, Transmission, TransferDeadLetter, Retained, Total int64
+
+	EarlySignals int64 // signals and cancels that wait for their job; part of Total
 }
 
 // QueueInfo is what queue show prints.

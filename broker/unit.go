@@ -178,6 +178,8 @@ const (
 	EffectJobResult                           // Value is the result of the unit's job, on Queue
 	EffectJournal                             // Journal is a commit of the unit's workflow, which the host adds
 	EffectChild                               // the unit's workflow, on queue From, makes the request Text (such as ChildStart) of its child Message on Queue
+	EffectSignal                              // the job Message.MessageID of Queue gets the signal named Text, with Message.Body. Message.TTL is as for SendOptions.AsSignal
+	EffectCancelJob                           // cancel the job Message.MessageID of Queue; it waits for that job as a signal does
 )
 
 // Effect is one staged effect. Which fields count is said at its kind.

@@ -15,6 +15,16 @@ func (c *Client) SignalJob(ctx context.Context, ref api.JobRef, signal api.Signa
 	})
 }
 
+// StartAndSignalJob starts a job unless an unfinished one has the id m.MessageID, and signals the job with that id, in one atomic step.
+// Duplicate is set if the job existed. It is StartJobWith with the option Signal.
+func (c *Client) StartAndSignalJob(ctx context.Context, queue string, m api.Outgoing, signal api.Signal) (api.Job, error) {
+	opt := api.SendOptions{Signal: &signal}
+	if signal.Key != "" { // a repeat must not start the job again if the signal has ended it
+		opt.IdempotencyKey, opt.AnyContent = "signal/"+m.MessageID+"\n"+signal.Name+"\n"+signal.Key, true
+	}
+	return c.StartJobWith(ctx, queue, opt, m)
+}
+
 // ForceCancelJob is CancelJob without a workflow's undo steps. Its children are cancelled as usual, but not awaited.
 func (c *Client) ForceCancelJob(ctx context.Context, ref api.JobRef) (api.Job, error) {
 	return c.cancelJob(ctx, ref, c.broker.ForceCancelJob)

@@ -79,6 +79,8 @@ const (
 	EffectEnable   EffectKind = "queue_enable"     // Queue at Epoch
 
 	EffectJobResult EffectKind = "job_result" // Value
+	EffectSignal    EffectKind = "job_signal" // the signal named Text, with Value, to the job Outgoing.ID of Queue
+	EffectCancelJob EffectKind = "job_cancel" // the job Outgoing.ID of Queue
 )
 
 // Effect is one thing a handler asked for.

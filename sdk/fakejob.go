@@ -3,6 +3,7 @@
 package sdk
 
 import (
+	"encoding/json"
 	"slices"
 
 	"parley/sdk/abi"
@@ -24,4 +25,25 @@ func (f fakeJob) jobProgress(value []byte) int32 {
 	}
 	f.staged.Progress = append(f.staged.Progress, string(value))
 	return 0
+}
+
+func (f fakeJob) jobSignal(queue, id, name string, value []byte) int32 {
+	if name == "" || len(value) > 0 && !json.Valid(value) {
+		return int32(abi.ErrInvalid)
+	}
+	return f.stageForJob(Effect{Kind: EffectSignal, Queue: queue, Outgoing: Outgoing{ID: id}, Text: name, Value: slices.Clone(value)})
+}
+
+func (f fakeJob) jobCancel(queue, id string) int32 {
+	return f.stageForJob(Effect{Kind: EffectCancelJob, Queue: queue, Outgoing: Outgoing{ID: id}})
+}
+
+func (f fakeJob) stageForJob(e Effect) int32 {
+	switch {
+	case f.lacks("signal:" + e.Queue):
+		return int32(abi.ErrDenied)
+	case e.Outgoing.ID == "":
+		return int32(abi.ErrInvalid)
+	}
+	return f.stage(e)
 }

@@ -10,3 +10,14 @@ func (u *Unit) SetResult(result []byte) error {
 func (u *Unit) Progress(progress []byte) error {
 	return u.do(func(h host) int32 { return h.jobProgress(progress) })
 }
+
+// Signal stages a signal to the job with that id, and needs the capability signal:QUEUE. The value is JSON, or empty. If there is no such
+// job, the signal waits for an hour. Then, or if the job has ended, it becomes a transfer dead letter of the job's queue.
+func (u *Unit) Signal(queue, id, name string, value []byte) error {
+	return u.do(func(h host) int32 { return h.jobSignal(queue, id, name, value) })
+}
+
+// Cancel stages the cancellation of the job with that id, and needs the capability signal:QUEUE. It waits for the job as a signal does.
+func (u *Unit) Cancel(queue, id string) error {
+	return u.do(func(h host) int32 { return h.jobCancel(queue, id) })
+}

@@ -6,8 +6,20 @@ func abiJobResult(value *byte, valueLen uint32) int32
 //go:wasmimport parley_v1 job_progress
 func abiJobProgress(value *byte, valueLen uint32) int32
 
-// jobImports are the result and the progress of the unit's job.
+//go:wasmimport parley_v1 job_signal
+func abiJobSignal(queue, id, name string, value *byte, valueLen uint32) int32
+
+//go:wasmimport parley_v1 job_cancel
+func abiJobCancel(queue, id string) int32
+
+// jobImports are the host's functions for jobs.
 type jobImports struct{}
 
-func (jobImports) jobResult(value []byte) int32   { return abiJobResult(ptr(value)) }
-func (jobImports) jobProgress(value []byte) int32 { return abiJobProgress(ptr(value)) }
+func (jobImports) jobResult(value []byte) int32     { return abiJobResult(ptr(value)) }
+func (jobImports) jobProgress(value []byte) int32   { return abiJobProgress(ptr(value)) }
+func (jobImports) jobCancel(queue, id string) int32 { return abiJobCancel(queue, id) }
+
+func (jobImports) jobSignal(queue, id, name string, value []byte) int32 {
+	at, size := ptr(value)
+	return abiJobSignal(queue, id, name, at, size)
+}

@@ -92,6 +92,9 @@ func (s *Server) webhooks(ctx context.Context, f *config.File) ([]httpapi.Webhoo
 			Provider: w.Provider, Tolerance: time.Duration(stated(w.Tolerance)),
 			SignatureHeader: w.SignatureHeader, Algorithm: w.Algorithm, IDHeader: w.IDHeader, EventHeader: w.EventHeader,
 		}}
+		if w.Signal != nil {
+			all[i].Signal = &httpapi.WebhookSignal{Name: w.Signal.Name, Job: w.Signal.Job, Wait: time.Duration(stated(w.Signal.Wait))}
+		}
 		var err error
 		if all[i].Signing.Secrets, err = s.readWebhookSecrets(f, i); err != nil {
 			return nil, err

@@ -293,7 +293,7 @@ func (at *attempt) injectInto(u *broker.Unit, effects []broker.Effect) {
 // produced reports whether a message comes of e, and which step that is. The end of a conversation that the far side has ended before tells nobody.
 func produced(u *broker.Unit, e *broker.Effect) (kind string, ok bool) {
 	switch e.Kind {
-	case broker.EffectSend, broker.EffectSendTo:
+	case broker.EffectSend, broker.EffectSendTo, broker.EffectSignal, broker.EffectCancelJob:
 		return "", true
 	case broker.EffectChild:
 		return "", e.Text != broker.ChildCancel

@@ -15,7 +15,7 @@ type peer struct {
 // peerOf returns the peer of e, one of the effects of an attempt at u. The far service is known for conversations that the unit is on or that
 // the attempt begins.
 func peerOf(e *broker.Effect, u *broker.Unit, effects []broker.Effect) peer {
-	if e.Kind == broker.EffectSendTo || e.Kind == broker.EffectChild {
+	if e.Queue != "" {
 		return peer{destination: e.Queue}
 	}
 	if u != nil {

@@ -28,6 +28,7 @@ type Effect struct {
 	Message             *int            `yaml:"message,omitempty"`     // of message_dead_letter and message_defer: which of the unit, from 0
 	Reason              string          `yaml:"reason,omitempty"`      // of message_dead_letter
 	Epoch               int             `yaml:"epoch,omitempty"`       // of queue_enable
+	Signal              string          `yaml:"signal,omitempty"`      // of job_signal: its name. message_id is the job's id
 	Content             `yaml:",inline"`
 	TimeToLive          config.Duration `yaml:"time_to_live,omitempty"`
 	Delay               config.Duration `yaml:"delay,omitempty"`
@@ -68,6 +69,7 @@ var functions = map[broker.EffectKind]string{
 	broker.EffectPutState: "state_put", broker.EffectDeleteState: "state_delete",
 	broker.EffectCommandEnd: "conversation_end", broker.EffectCommandEnable: "queue_enable",
 	broker.EffectDeadLetter: "message_dead_letter", broker.EffectDefer: "message_defer", broker.EffectJobResult: "job_result",
+	broker.EffectSignal: "job_signal", broker.EffectCancelJob: "job_cancel",
 }
 
 // variants are names of functions whose effect has a kind in common with another.
@@ -109,6 +111,9 @@ func effectOf(e *broker.Effect) Effect {
 	out.MessageID, out.SessionID, out.MessageType = m.MessageID, m.SessionID, typeSaid(m.Type)
 	out.setBody(m.Body)
 	out.setProperties(m.Properties, m.PropertyTypes, m.StandardProperties)
+	if e.Kind == broker.EffectSignal {
+		out.Signal, out.Description = e.Text, ""
+	}
 	if e.Kind == broker.EffectJobResult {
 		out.Queue = ""
 		out.setBody(e.Value)
@@ -138,7 +143,7 @@ func effectsOf(all []broker.Effect) Effects {
 // String is the effect on one line: its function and what it is about.
 func (e *Effect) String() string {
 	text := e.Effect
-	for _, more := range []string{e.Queue, e.FarService, e.ConversationHandle, e.MessageType, e.Body} {
+	for _, more := range []string{e.Queue, e.FarService, e.ConversationHandle, e.MessageType, e.Signal, e.Body} {
 		if more != "" {
 			text += " " + more
 		}

@@ -261,6 +261,11 @@ func (w *world) CheckEffect(_ context.Context, unit *broker.Unit, e *broker.Effe
 		return broker.CheckEnding(broker.Ending{Code: e.Code, Text: e.Text})
 	case broker.EffectTimer:
 		return w.checkTimer(e)
+	case broker.EffectSignal, broker.EffectCancelJob:
+		if err := broker.CheckID("job id", e.Message.MessageID, broker.MaxIDChars); err != nil || e.Kind == broker.EffectCancelJob {
+			return err
+		}
+		return broker.JobSignal{Name: e.Text, Body: e.Message.Body}.Check(limit)
 	case broker.EffectJobResult:
 		if len(e.Value) > limit {
 			return broker.ErrJobDataSize.With("the result has %d bytes, and a queue takes %d by default", len(e.Value), limit)

@@ -3,6 +3,7 @@ package config
 import (
 	"fmt"
 	"regexp"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -33,11 +34,20 @@ type Webhook struct {
 	KeepHeaders    *[]string `yaml:"keep_headers"` // a pointer keeps Webhook comparable
 	Status         *int      `yaml:"status"`
 
+	Signal *WebhookSignal `yaml:"signal"`
+
 	// For the provider hmac only.
 	SignatureHeader string `yaml:"signature_header"`
 	Algorithm       string `yaml:"algorithm"`
 	IDHeader        string `yaml:"id_header"`
 	EventHeader     string `yaml:"event_header"`
+}
+
+// WebhookSignal makes the deliveries of a webhook signals to jobs.
+type WebhookSignal struct {
+	Name string    `yaml:"name"`
+	Job  string    `yaml:"job"`
+	Wait *Duration `yaml:"wait"`
 }
 
 // maxAPIBody keeps one atomic send from blocking Redis for long.
@@ -87,6 +97,26 @@ func (c *checker) webhooks() {
 			c.oneOf(strconv.Itoa(*w.Status), []string{"200", "201", "202", "204"}, "webhooks", i, "status")
 		}
 		c.keepHeaders(i, orZero(w.KeepHeaders))
+		if w.Signal != nil {
+			c.webhookSignal(i, w)
+		}
+	}
+}
+
+const maxSignalWait = 7 * 24 * time.Hour
+
+func (c *checker) webhookSignal(i int, w *Webhook) {
+	s := w.Signal
+	c.refuse(broker.CheckID("signal name", s.Name, broker.MaxIDChars), "webhooks", i, "signal", "name")
+	if slices.Contains(strings.Split(s.Job, "."), "") || strings.HasPrefix(s.Job, "$.") || strings.Contains(s.Job, "[") {
+		c.bad("signal.job says where the body has the job's id: write keys and indexes joined by dots, such as data.items.0.order", "webhooks", i, "signal", "job")
+	}
+	if s.Wait != nil && (time.Duration(*s.Wait) < time.Second || time.Duration(*s.Wait) > maxSignalWait) {
+		c.bad("signal.wait must be 1s to 7d", "webhooks", i, "signal", "wait")
+	}
+	lacksJobs := slices.ContainsFunc(c.f.Queues, func(q Queue) bool { return q.Name == w.Queue && !q.settings(false).Jobs.On() })
+	if lacksJobs || slices.ContainsFunc(c.f.Topics, func(t Topic) bool { return t.Name == w.Queue }) {
+		c.bad(fmt.Sprintf("a webhook with signal needs a queue with the setting jobs: {}, which %q is not", w.Queue), "webhooks", i, "queue")
 	}
 }
 

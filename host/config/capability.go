@@ -18,7 +18,7 @@ func CheckCapability(text string) error {
 	if origin, isHTTP := strings.CutPrefix(text, string(guest.ToHTTP)); isHTTP || strings.HasPrefix(text, "https://") {
 		return checkHTTPGrant(origin, isHTTP)
 	}
-	kinds := []guest.Capability{guest.ToQueue, guest.ToTopic, guest.ToService, guest.SecretOf, guest.ToDatabase}
+	kinds := []guest.Capability{guest.ToQueue, guest.ToTopic, guest.ToService, guest.SecretOf, guest.ToDatabase, guest.ToSignal}
 	known := []string{}
 	for _, c := range append(guest.Capabilities(), guest.State, guest.Clock, guest.Random) {
 		known = append(known, string(c))

@@ -218,7 +218,7 @@ plugins:
       http_response: 4MiB          # Size of a response body after decompression. Default: 4MiB.
       http_time: 10s               # Timeout of a call; at most limits.time. Default: 10s.
     config: {currency: SEK}        # String keys and values that the plugin can read. Default: none.
-    # Extra permissions: http:https://HOST, http:https://*, database:NAME, queue_peek, conversation_end, queue_enable. Listing any of state, clock, random,
+    # Extra permissions: http:https://HOST, http:https://*, database:NAME, signal:QUEUE, queue_peek, conversation_end, queue_enable. Listing any of state, clock, random,
     # queue:NAME, topic:NAME or service:NAME makes this an allowlist that denies everything else. See parley docs manifest. Default: none.
     capabilities: []
     secrets: {}                    # Source of each secret that plugin.yaml requests: {API_KEY: env:VARIABLE} or file:PATH. Default: none.
@@ -261,7 +261,12 @@ webhooks:
   - name: payments
     provider: stripe
     secret: file:stripe.secret
-    queue: hooks
+    queue: reports
+    # Each delivery is a signal to a job of the queue, with the body as its value. Repeats without an id are dropped by body. Default: none.
+    signal:
+      name: paid                   # Required. The signal's name.
+      job: data.object.metadata.order # Required. Where the JSON body has the job's id: keys and array indexes, joined by dots.
+      wait: 1h                     # How long it waits for a job that does not exist yet, 1s to 7d. Default: 1h.
     tolerance: 5m                  # For stripe and standard-webhooks: how far the signed timestamp may be from now. Default: 5m.
   - name: shop
     provider: hmac

@@ -21,6 +21,7 @@ const (
 	SecretOf        Capability = "secret:"          // read the secret of that name
 	ToHTTP          Capability = "http:"            // call that origin; see outbound.ParseGrant
 	ToDatabase      Capability = "database:"        // run SQL in that database; a plugin has at most one
+	ToSignal        Capability = "signal:"          // signal and cancel the jobs of that queue
 )
 
 // What a plugin may do anyway, unless it is confined: see Options.Confined.
@@ -67,7 +68,7 @@ func (c Capability) known() bool {
 		return name != "" && !strings.Contains(name, "*")
 	}
 	if named {
-		return name != "" && slices.Contains([]Capability{SecretOf, ToQueue, ToTopic, ToService}, Capability(kind+":"))
+		return name != "" && slices.Contains([]Capability{SecretOf, ToQueue, ToTopic, ToService, ToSignal}, Capability(kind+":"))
 	}
 	return slices.Contains(Capabilities(), c) || c == State || c == Clock || c == Random
 }
@@ -79,7 +80,7 @@ func (c Capability) confines() bool {
 		return false
 	}
 	has := func(kind Capability) bool { return strings.HasPrefix(string(c), string(kind)) }
-	return !has(SecretOf) && !has(ToHTTP) && !has(ToDatabase)
+	return !has(SecretOf) && !has(ToHTTP) && !has(ToDatabase) && !has(ToSignal)
 }
 
 // httpGrant reads a valid capability of the kind ToHTTP.

@@ -76,6 +76,8 @@ var functions = map[string]function{
 
 	"job_result":   jobResult,
 	"job_progress": jobProgress,
+	"job_signal":   jobSignal,
+	"job_cancel":   jobCancel,
 
 	"workflow_next": workflowNext,
 	"workflow_do":   workflowDo,

@@ -43,3 +43,29 @@ func jobProgress(in *instance, mem api.Memory, stack []uint64) int64 {
 	}
 	return 0
 }
+
+// jobSignal stages a signal to a job of any queue.
+func jobSignal(in *instance, mem api.Memory, stack []uint64) int64 {
+	a := args{in: in, mem: mem, rest: stack}
+	e := broker.Effect{Kind: broker.EffectSignal, Queue: a.name()}
+	e.Message.MessageID, e.Text, e.Message.Body = a.name(), a.name(), a.clone()
+	return in.stageForJob(&a, e)
+}
+
+// jobCancel stages the cancellation of a job of any queue.
+func jobCancel(in *instance, mem api.Memory, stack []uint64) int64 {
+	a := args{in: in, mem: mem, rest: stack}
+	e := broker.Effect{Kind: broker.EffectCancelJob, Queue: a.name()}
+	e.Message.MessageID = a.name()
+	return in.stageForJob(&a, e)
+}
+
+func (in *instance) stageForJob(a *args, e broker.Effect) int64 {
+	switch {
+	case a.err != 0:
+		return int64(a.err)
+	case in.deny(ToSignal, e.Queue):
+		return int64(abi.ErrDenied)
+	}
+	return in.stage(e)
+}

@@ -37,3 +37,28 @@ func TestTheOutputOfACommandIsTheResultOfItsJob(t *testing.T) {
 	wantCommit(t, r)
 	wantEffects(t, r.Settlement.Effects, []broker.Effect{{Kind: broker.EffectJobResult, Queue: inv.Queue, Value: []byte("HELLO")}})
 }
+
+func TestOnlyItsOwnGrantLetsAPluginSignalOrCancel(t *testing.T) {
+	for name, c := range map[string]struct {
+		grants []Capability
+		want   abi.Errno
+	}{
+		"no list":         {nil, abi.ErrDenied},
+		"released grants": {slices.Concat(Freedoms(), Capabilities()), abi.ErrDenied},
+		"another queue":   {[]Capability{"signal:other"}, abi.ErrDenied},
+		"granted":         {[]Capability{"signal:orders"}, 0},
+	} {
+		p := newProxy(t, Options{Capabilities: c.grants}, invocation(plain("x")))
+		p.put(0, "orderso1paid42")
+		signal, cancel := p.call("job_signal", 0, 6, 6, 2, 8, 4, 12, 2), p.call("job_cancel", 0, 6, 6, 2)
+		if signal != int64(c.want) || cancel != int64(c.want) || p.in.lacks(ToQueue, "any") {
+			t.Errorf("%s: got %d and %d, want %d and the freedom to send", name, signal, cancel, c.want)
+		}
+		if p.wipe(); c.want == 0 {
+			wantEffects(t, p.in.effects, []broker.Effect{
+				{Kind: broker.EffectSignal, Queue: "orders", Text: "paid", Message: broker.Outgoing{MessageID: "o1", Body: []byte("42")}},
+				{Kind: broker.EffectCancelJob, Queue: "orders", Message: broker.Outgoing{MessageID: "o1"}},
+			})
+		}
+	}
+}

@@ -54,7 +54,7 @@ func (o Options) withDefaults() (Options, error) {
 	}
 	for _, c := range o.Capabilities {
 		if !c.known() {
-			return o, fmt.Errorf("capability %q is unknown: use one of %v", c, slices.Concat(Capabilities(), Freedoms(), []Capability{SecretOf + "NAME", ToHTTP + "https://HOST", ToDatabase + "NAME"}))
+			return o, fmt.Errorf("capability %q is unknown: use one of %v", c, slices.Concat(Capabilities(), Freedoms(), []Capability{SecretOf + "NAME", ToHTTP + "https://HOST", ToDatabase + "NAME", ToSignal + "NAME"}))
 		}
 		o.Confined = o.Confined || c.confines()
 	}

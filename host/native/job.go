@@ -23,3 +23,15 @@ func (m *Message) Progress(progress []byte) error {
 	}
 	return a.inv.ReportProgress(progress)
 }
+
+// Signal stages a signal to the job with that id. The value is JSON, or empty. If there is no such job, the signal waits for
+// broker.DefaultSignalWait. Then, or if the job has ended, it becomes a transfer dead letter of the job's queue.
+func (m *Message) Signal(queue, id, name string, value []byte) error {
+	signal := broker.Outgoing{MessageID: id, Body: bytes.Clone(value)}
+	return m.attempt.stage(&broker.Effect{Kind: broker.EffectSignal, Queue: queue, Text: name, Message: signal})
+}
+
+// Cancel stages the cancellation of the job with that id. It waits for the job as a signal does.
+func (m *Message) Cancel(queue, id string) error {
+	return m.attempt.stage(&broker.Effect{Kind: broker.EffectCancelJob, Queue: queue, Message: broker.Outgoing{MessageID: id}})
+}

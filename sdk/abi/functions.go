@@ -75,6 +75,8 @@ var Functions = [...]Function{
 
 	{"job_result", "value:i32 value_len:i32", "i32"},
 	{"job_progress", "value:i32 value_len:i32", "i32"},
+	{"job_signal", "queue:i32 queue_len:i32 id:i32 id_len:i32 name:i32 name_len:i32 value:i32 value_len:i32", "i32"},
+	{"job_cancel", "queue:i32 queue_len:i32 id:i32 id_len:i32", "i32"},
 
 	{"workflow_next", "buf:i32 buf_len:i32", "i32"},
 	{"workflow_do", "kind:i32 name:i32 name_len:i32 queue:i32 queue_len:i32 data:i32 data_len:i32 number:i64", "i32"},

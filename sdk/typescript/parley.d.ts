@@ -223,6 +223,10 @@ declare module "parley" {
     publish(this: Unit<T>, topic: string, body?: Body, options?: SendOptions): void;
     /** Reports how far the job is, in at most 1 KiB. It is visible within about a second, and is not rolled back. */
     progress(this: Unit<T>, value: Body): void;
+    /** Signals a job when the unit commits, with a JSON value. It waits an hour for a job that does not exist yet. Needs `signal:QUEUE`. */
+    signal(this: Unit<T>, queue: string, id: string, name: string, value?: unknown): void;
+    /** Cancels a job when the unit commits. It waits for the job as a signal does. Needs `signal:QUEUE`. */
+    cancel(this: Unit<T>, queue: string, id: string): void;
     beginDialog(this: Unit<T>, options: DialogOptions): Conversation;
     /** The conversation with a handle that an earlier attempt stored. */
     conversation(this: Unit<T>, handle: string): Conversation;

@@ -31,7 +31,7 @@ var access = []struct {
 	{"send manage", rejectsForeign, "sendToQueue sendToTopic sendBatchToQueue sendBatchToTopic sendCloudEventsToQueue sendCloudEventsToTopic " +
 		"call beginDialog sendOnDialog endDialog setTimer cancelTimer"},
 	{"listen manage", rejectsForeign, "receive complete abandon deadLetter defer release renew postpone settleBatch"},
-	{"send manage", rejectsForeign, "startJob cancelJob signalJob"},
+	{"send manage", rejectsForeign, "startJob cancelJob signalJob startAndSignalJob"},
 	{"send read manage", rejectsForeign, "getJob waitForJob streamJob"},
 	{"read manage", rejectsForeign, "listJobs"},
 	{"manage", rejectsForeign, "retryJob"},

@@ -33,7 +33,7 @@ var prerequisites = map[string]string{
 // unprobed are the parameters whose effect needs a running plugin, a clock or a stream.
 var unprobed = regexp.MustCompile(`^(deployPlugin|rollBackPlugin|promotePlugin|replay|listPlugins|listHosts|streamEvents)\.|ResubmitJob\.rate$|^resumeResubmitJob\.wait$` +
 	`|^startBulk|\.in_bodies$` + // TestSearchAndBulkActions has them
-	`|^(startJob|listJobs|getJob|waitForJob|streamJob|cancelJob|signalJob|retryJob)\.` + // they need a job queue; queuejobs_test.go has them
+	`|^(startJob|listJobs|getJob|waitForJob|streamJob|cancelJob|signalJob|startAndSignalJob|retryJob)\.` + // they need a job queue; queuejobs_test.go has them
 	`|\.Parley-Idempotency-Window$|^receive\.one_per_group$` + // workers_test.go has them
 	`|^(getPlugin|listPluginLogs|streamPluginLogs)\.` + // pluginactivity_test.go has them
 	`|^getTrace\.sequence_number$` + // it needs a long queue

@@ -1,6 +1,7 @@
 package httpapi
 
 import (
+	"bytes"
 	"cmp"
 	"context"
 	"encoding/json"
@@ -100,6 +101,13 @@ func (h *Handler) queueJobRoutes() {
 		}
 		return h.admin.SignalJob(ctx, c.job(in.UID), api.Signal{Name: c.param("name"), Body: c.body, Key: key})
 	})
+	add(g, "POST"+job+"/signals/{name}/start", route{
+		id: "startAndSignalJob", summary: "Start a job unless it exists, and signal it", need: api.PermissionSend, scope: scopeEntity, status: http.StatusCreated,
+		description: "Both happen in one atomic step. A token with the role send can signal only a job that it started.",
+		also:        map[int]string{http.StatusOK: "An unfinished job has the id, and got the signal"},
+		rawBody:     map[string]*huma.Schema{"application/json": schemaOf[startAndSignalRequest](h)},
+		headers:     append(messageParameters("Parley-Message-Id", "Parley-Session-Id", "Parley-Ttl"), keyHeader, windowHeader),
+	}, h.startAndSignalJob)
 	add(g, "POST"+job+"/retry", route{id: "retryJob", summary: "Resubmit a failed job, or end the backoff of a retrying one", need: api.PermissionManage, scope: scopeEntity},
 		func(ctx context.Context, c *call, in *param.Job) (api.Job, error) {
 			return h.admin.RetryJob(ctx, c.job(in.UID))
@@ -130,10 +138,42 @@ func (h *Handler) startQueueJob(ctx context.Context, c *call, _ *none) (api.Job,
 	if err != nil {
 		return api.Job{}, err
 	}
+	return h.startJobWith(ctx, c, m, nil)
+}
+
+type startAndSignalRequest struct {
+	Input json.RawMessage `json:"input,omitempty" doc:"The job's input, if it is started"`
+	Value json.RawMessage `json:"value,omitempty" doc:"The signal's value"`
+}
+
+func (h *Handler) startAndSignalJob(ctx context.Context, c *call, _ *none) (api.Job, error) {
+	m, err := c.message()
+	if err != nil {
+		return api.Job{}, err
+	}
+	if m.MessageID != "" && m.MessageID != c.param("job_id") {
+		return api.Job{}, invalid("the path has the job's id; leave out Parley-Message-Id")
+	}
+	var request startAndSignalRequest
+	body := withoutBOM(c.body)
+	decoder := json.NewDecoder(bytes.NewReader(body))
+	decoder.DisallowUnknownFields()
+	if len(body) > 0 && (!json.Valid(body) || decoder.Decode(&request) != nil) {
+		return api.Job{}, invalid(`the body must be one JSON object such as {"input": {"cart": 7}, "value": "lamp"}; both fields are optional`)
+	}
+	m.MessageID, m.Body, m.ContentType = c.param("job_id"), request.Input, ""
+	if request.Input != nil {
+		m.ContentType = "application/json"
+	}
+	return h.startJobWith(ctx, c, m, &api.Signal{Name: c.param("name"), Body: request.Value})
+}
+
+func (h *Handler) startJobWith(ctx context.Context, c *call, m api.Outgoing, signal *api.Signal) (api.Job, error) {
 	opt, err := c.sendOptions(api.SendOptions{})
 	if err != nil {
 		return api.Job{}, err
 	}
+	opt.Signal = signal
 	job, err := h.client.StartJobWith(ctx, c.entity(), opt, m)
 	if err = c.noteSend(opt, job.Replayed, err); err != nil {
 		return api.Job{}, err

@@ -26,12 +26,15 @@ type Webhook struct {
 	Name    string
 	Queue   string // or topic
 	Signing Signing
-	// Deduplicate drops repeats by "id" or by "body", or is "off". The default is "id" if the sender's deliveries have one, else "off".
+	// Deduplicate drops repeats by "id" or by "body", or is "off". The default is "id" if the sender's deliveries have one,
+	// else "off", or "body" with a Signal.
 	Deduplicate string
 	// KeepHeaders are request headers to store as properties, under the names as written here.
 	KeepHeaders []string
 	// Status answers a stored or repeated delivery: 200, 201 (the default), 202 or 204.
 	Status int
+	// Signal makes each delivery a signal to a job of Queue, instead of a message.
+	Signal *WebhookSignal
 }
 
 var errNoWebhook = newProblem(http.StatusNotFound, "WebhookNotFound", "this host has no webhook with that name")
@@ -58,12 +61,17 @@ func (h *Handler) PrepareWebhooks(webhooks []Webhook) (serve func(), err error) 
 		case "":
 			if w.Deduplicate = "off"; verifier.HasIDs() {
 				w.Deduplicate = "id"
+			} else if w.Signal != nil {
+				w.Deduplicate = "body"
 			}
 		default:
 			return nil, invalid("webhook %s: deduplicate must be id, body or off, got %q", w.Name, w.Deduplicate)
 		}
 		if _, other := otherDeliveryStatuses[w.Status]; !other && w.Status != 0 && w.Status != http.StatusCreated {
 			return nil, invalid("webhook %s: status must be 200, 201, 202 or 204, got %d", w.Name, w.Status)
+		}
+		if w.Signal != nil && (w.Signal.Name == "" || w.Signal.Job == "") {
+			return nil, invalid("webhook %s: signal needs name and job", w.Name)
 		}
 		if endpoints[w.Name] != nil {
 			return nil, invalid("webhook %s is defined twice", w.Name)
@@ -161,6 +169,13 @@ func (h *Handler) storeDelivery(ctx context.Context, c *call, hook *endpoint, de
 	}
 	if delivery.Event != "" {
 		m.Properties["event"] = delivery.Event
+	}
+	if hook.Signal != nil {
+		id, err := jobIDAt(c.body, hook.Signal.Job)
+		if err != nil {
+			return api.Sent{}, err
+		}
+		opt.AsSignal, m.MessageID, m.TTL = hook.Signal.Name, id, hook.Signal.Wait
 	}
 	addTraceContext(c.r.Header, &m)
 	return h.store(ctx, c, hook.Queue, opt, m)

@@ -110,6 +110,27 @@ export class Client<Queues extends object = Record<string, unknown>> {
     return new Job(this.#transport, queue, started.id, started.uid, started.duplicate ?? false);
   }
 
+  /** Starts a job unless an unfinished one has the id, and signals the job with that id, in one atomic step. Body and value are JSON. */
+  async startAndSignalJob<Result = unknown, Q extends keyof Queues & string = keyof Queues & string>(
+    queue: Q,
+    body: Queues[Q],
+    name: string,
+    value: unknown,
+    options: Omit<JobOptions, "debounce"> & { id: string },
+  ): Promise<Job<Result>> {
+    if (options?.id === undefined) throw new TypeError("pass the job's id as an option: { id }");
+    const { idempotencyKey, signal, id, ...rest } = options;
+    const input = `"input":${jsonOnly("the input of a workflow", body ?? null)}`;
+    const call = {
+      method: "POST",
+      path: `${queuePath(queue)}/jobs/${segment(id)}/signals/${segment(name)}/start`,
+      body: value === undefined ? `{${input}}` : `{${input},"value":${jsonOnly("a signal", value)}}`,
+      headers: asHeaders(outgoing(null, rest).fields),
+    };
+    const job = await this.#store<wire.Job>(call, { idempotencyKey, signal });
+    return new Job(this.#transport, queue, job.id, job.uid, job.duplicate ?? false);
+  }
+
   /** Names a job that was started elsewhere. Without `uid` it is the id's oldest unfinished job, or else its latest. */
   job<Result = unknown>(queue: keyof Queues & string, id: string, uid?: string): Job<Result> {
     return new Job(this.#transport, queue, id, uid, false);

@@ -92,6 +92,8 @@ async function perform(order: Order): Promise<unknown> {
       return client.sendBatch(queue, body.map(camelCase), options);
     case "start_job":
       return client.startJob(queue, body, options);
+    case "start_and_signal":
+      return client.startAndSignalJob(queue, 1, order.signal, body, { id: name });
     case "result":
       return job().result(options);
     case "signal":

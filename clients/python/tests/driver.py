@@ -103,6 +103,8 @@ def start(client: Any, order: dict[str, Any]) -> Any:
     match order["op"]:
         case "send" | "start_job":
             return getattr(client, order["op"])(queue, body, **options)
+        case "start_and_signal":
+            return client.start_and_signal_job(queue, 1, order["signal"], body, id=name)
         case "send_batch":
             return client.send_batch(queue, map(converted, order["body"]), **options)
         case "result" | "cancel":

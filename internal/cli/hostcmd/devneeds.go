@@ -107,9 +107,11 @@ func (d *developer) createTargets(ctx context.Context, capabilities []string) er
 		kind, name, _ := strings.Cut(c, ":")
 		var err error
 		switch to := guest.Capability(kind + ":"); {
-		case d.provided[c] || to != guest.ToQueue && to != guest.ToTopic && to != guest.ToService:
+		case d.provided[c] || to != guest.ToQueue && to != guest.ToTopic && to != guest.ToService && to != guest.ToSignal:
 		case to == guest.ToService || strings.HasSuffix(name, "*"):
 			d.Out.Warn("dev creates no target for the capability " + c + ": define it with parley apply in another terminal, or run parley dev -f FILE")
+		case slices.Contains(capabilities, string(guest.ToSignal)+name):
+			err = d.createTarget(ctx, name, fmt.Sprintf("queues: [{name: %q, jobs: {}}]", name))
 		case to == guest.ToTopic:
 			err = d.createTarget(ctx, name, fmt.Sprintf("topics: [{name: %q, subscriptions: [{name: %s}]}]", name, devSubscription))
 		default:

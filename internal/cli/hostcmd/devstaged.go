@@ -61,6 +61,10 @@ func stagedText(u *broker.Unit, e *broker.Effect) string {
 		return "next: " + cmp.Or(e.Journal.WaitsFor, "the workflow goes on")
 	case broker.EffectChild:
 		return "asked a child on " + e.Queue + " to " + strings.Replace(e.Text, broker.ChildWait, broker.ChildStart, 1)
+	case broker.EffectSignal:
+		return fmt.Sprintf("sent signal %q to job %s of %s", e.Text, e.Message.MessageID, e.Queue)
+	case broker.EffectCancelJob:
+		return "cancelled job " + e.Message.MessageID + " of " + e.Queue
 	case broker.EffectCommandEnd:
 		return "ended a dialog of " + e.Queue
 	case broker.EffectCommandEnable:

@@ -27,22 +27,34 @@ func (g commands) start() *cobra.Command {
 	var m cmdutil.MessageFlags
 	var out broker.Outgoing
 	var debounce, wait time.Duration
+	var signal api.Signal
+	var signalBody string
 	cmd := &cobra.Command{
 		Use:   "start QUEUE [--body S | --body-file F | -]",
 		Short: "Start a job, and optionally wait for its result",
 		Long: `Start a job, and optionally wait for its result. The body is given as for send.
 
-If an unfinished job has the id, nothing is started, and that job is printed with duplicate set.
+If an unfinished job has the id, nothing is started, and that job is printed with duplicate set. --signal then goes
+to that job, and otherwise to the new one, in one atomic step.
 
 With --wait it ` + waitExitCodes,
 		Args: cmdutil.Between(1, "QUEUE", "-"),
 		PreRunE: func(cmd *cobra.Command, args []string) (err error) {
+			if signal.Body = []byte(signalBody); signal.Name == "" && (cmd.Flags().Changed("signal") || signalBody != "" || signal.Key != "") {
+				return cmdutil.Usagef("the signal has no name: give --signal NAME")
+			}
 			out, err = m.Message(cmd, args[1:])
 			out.Debounce = debounce
 			return err
 		},
 		RunE: g.Conn.Action(func(cmd *cobra.Command, c *cmdutil.Connection, args []string) error {
-			job, err := c.Client.StartJob(cmd.Context(), args[0], out)
+			var job api.Job
+			var err error
+			if signal.Name != "" {
+				job, err = c.Client.StartAndSignalJob(cmd.Context(), args[0], out, signal)
+			} else {
+				job, err = c.Client.StartJob(cmd.Context(), args[0], out)
+			}
 			switch {
 			case err != nil:
 				return err
@@ -58,6 +70,9 @@ With --wait it ` + waitExitCodes,
 	f.Var(cmdutil.DurationFlag{To: &m.Delay}, "delay", "run the job after this duration")
 	f.StringVar(&m.At, "at", "", "run the job at this timestamp, such as 2026-01-31T02:00:00Z")
 	f.Var(cmdutil.DurationFlag{To: &debounce}, "debounce", "run the job once its --id has not been started for this duration, with the latest body")
+	f.StringVar(&signal.Name, "signal", "", "also send this signal to the job with the --id, whether it is new or not")
+	f.StringVar(&signalBody, "signal-body", "", "the signal's value, as JSON (default: none)")
+	f.StringVar(&signal.Key, "signal-key", "", "idempotency key: a repeat with this id, signal and key does nothing")
 	f.Var(cmdutil.DurationFlag{To: &wait}, "wait", "wait this long for the job to end (default: do not wait)")
 	return cmd
 }

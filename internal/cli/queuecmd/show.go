@@ -200,6 +200,9 @@ func queueDetail(q *broker.QueueInfo, state *api.QueueState) []any {
 		h := &q.Holders[i]
 		pairs = append(pairs, "  "+english.Plural(h.Messages, "message")+" held by", term.HolderText(h))
 	}
+	if n.EarlySignals > 0 {
+		pairs = append(pairs, "early signals", n.EarlySignals)
+	}
 	pairs = append(pairs,
 		"ready", n.Ready, "locked", n.Locked, "retrying", n.Retrying, "scheduled", n.Scheduled, "deferred", n.Deferred,
 		"dead-letter", n.DeadLetter, "in transmission", n.Transmission, "transfer dead-letter", n.TransferDeadLetter,

@@ -329,4 +329,10 @@ export default workflow(async (w) => [await w.signal("go on"), await w.signal("g
 	s.do("signal", object{"name": "w", "signal": "go on"})
 	s.equal("result and the watch's error", []any{s.do("result", object{"name": "w"}), watched().Code}, []any{[]any{foreign, true}, ""})
 	s.fails("JobStatusConflict", "", "signal", object{"name": "w", "signal": "go on"})
+
+	lost.Store(false)
+	first := s.do("start_and_signal", object{"name": "w", "signal": "go on", "body": foreign})
+	second := s.do("start_and_signal", object{"name": "w", "signal": "go on"})
+	s.equal("duplicate", []any{field(first, "duplicate"), field(second, "duplicate")}, []any{false, true})
+	s.equal("result of the second job", s.do("result", object{"name": "w"}), []any{foreign, true})
 }

@@ -104,6 +104,17 @@ export class Unit implements api.Unit {
     checked(hostFor(this.#attempt).job_progress(encodeBody(value, toJson)), "report progress, which may have 1 KiB");
   }
 
+  signal(queue: string, id: string, name: string, value?: unknown) {
+    const [to, job] = [optionalText(queue, "the queue"), optionalText(id, "the job id")];
+    const json = value === undefined ? undefined : toJson(value);
+    checked(hostFor(this.#attempt).job_signal(to, job, optionalText(name, "the signal name"), json), `signal job ${job} of ${to}`);
+  }
+
+  cancel(queue: string, id: string) {
+    const [to, job] = [optionalText(queue, "the queue"), optionalText(id, "the job id")];
+    checked(hostFor(this.#attempt).job_cancel(to, job), `cancel job ${job} of ${to}`);
+  }
+
   beginDialog({ from, to, contract, group, lifetime = 0 }: api.DialogOptions) {
     const handle = hostFor(this.#attempt).dialog_begin(from, to, contract, group, lifetime === Infinity ? FOREVER : milliseconds(lifetime));
     return this.conversation(required(handle, `begin a dialog from ${from} to ${to}`));

@@ -7,7 +7,7 @@ import (
 
 var (
 	unfinishedIndexes = []string{"scheduled", "active", "waiting", "failed"}
-	jobIndexes        = append(slices.Clip(unfinishedIndexes), "completed", "cancelled")
+	jobIndexes        = append(slices.Clip(unfinishedIndexes), "completed", "cancelled", "early")
 )
 
 // jobs compares the records of a job queue with their messages, timers, journals and parents.

@@ -52,7 +52,7 @@ func (df *Definer) checkJobSwitches(ctx context.Context, p *plan) error {
 		if err != nil && !errors.Is(err, broker.ErrUnknownEntity) { // its keys may be gone
 			return err
 		}
-		if n := info.Counts; n.Ready+n.Locked+n.Retrying+n.Scheduled+n.Deferred+n.DeadLetter > 0 {
+		if n := info.Counts; n.Ready+n.Locked+n.Retrying+n.Scheduled+n.Deferred+n.DeadLetter+n.EarlySignals > 0 {
 			return broker.ErrQueueInUse.With("jobs can be turned %s only while queue %q is empty; drain or purge it and its dead letters, or use a new queue",
 				broker.OnOff(q.Jobs.On()), q.Name)
 		}

@@ -168,6 +168,8 @@ func (en *Encoder) encodeEffect(ctx context.Context, prefix string, e *broker.Ef
 		return append([]any{"W"}, record.JournalArgs(&unit.Messages[0], e.Journal)...), nil
 	case broker.EffectChild:
 		return en.encodeChild(unit, e), nil
+	case broker.EffectSignal, broker.EffectCancelJob:
+		return encodeSignal(e), nil
 	case broker.EffectPutState:
 		return []any{"P", group, record.Escape(e.Key), e.Value}, nil
 	case broker.EffectDeleteState:

@@ -45,6 +45,8 @@ func (en *Encoder) CheckEffect(ctx context.Context, unit *broker.Unit, eff *brok
 		return en.CheckResult(ctx, eff.Queue, unit, eff.Value)
 	case broker.EffectChild:
 		return en.checkChild(ctx, eff)
+	case broker.EffectSignal, broker.EffectCancelJob:
+		return en.checkSignal(ctx, eff)
 	case broker.EffectPutState, broker.EffectDeleteState:
 		if unit != nil && unit.Group == "" {
 			return broker.ErrNoState

@@ -121,23 +121,24 @@ func (qs *Queues) readOverview(ctx context.Context, name string, a conn.AnswerOf
 
 // parseOverview reads a reply of overview; ok is false when there is no such queue.
 func parseOverview(f []string) (q broker.QueueInfo, ok bool) {
-	if len(f) < 27 {
+	if len(f) < 28 {
 		return q, false
 	}
 	q.At, q.Oldest, q.Readers, q.Open, q.Ended = record.Time(f[0]), record.Time(f[2]), int(record.Int(f[3])), record.Int(f[4]), record.Int(f[5])
-	m := f[6:20]
+	m := f[6:21]
 	q.Status = broker.QueueStatus(m[0])
 	q.Disabled = record.ParseDisabled(q.Status, m[1])
 	c := broker.Counts{
 		Ready: record.Int(m[2]), Locked: record.Int(m[3]), Retrying: record.Int(m[4]), Scheduled: record.Int(m[5]), Transmission: record.Int(m[6]), Retained: record.Int(m[7]),
 		Deferred:           record.Int(m[13]),
-		TransferDeadLetter: record.Int(f[23]) + record.Int(f[24]) + record.Int(f[25]),
+		EarlySignals:       record.Int(m[14]),
+		TransferDeadLetter: record.Int(f[24]) + record.Int(f[25]) + record.Int(f[26]),
 	}
-	q.DeadLetters = summed(broker.Counts{Ready: record.Int(f[20]), Locked: record.Int(f[21]), Retrying: record.Int(f[22])})
+	q.DeadLetters = summed(broker.Counts{Ready: record.Int(f[21]), Locked: record.Int(f[22]), Retrying: record.Int(f[23])})
 	c.DeadLetter = q.DeadLetters.Total
 	q.Counts, q.Bytes, q.EntriesLost, q.Parked = summed(c), record.Int(m[8]), record.Int(m[9]), record.Int(m[10])
-	q.Blocked = record.ParseBlocked(f[26])
-	for t := range slices.Chunk(f[27:], 3) {
+	q.Blocked = record.ParseBlocked(f[27])
+	for t := range slices.Chunk(f[28:], 3) {
 		i := broker.TransmitInfo{Target: record.Unescape(t[0]), Waiting: record.Int(t[2])}
 		i.NextTry, i.Status = record.ParseTransmission(t[1])
 		q.Transmit = append(q.Transmit, i)

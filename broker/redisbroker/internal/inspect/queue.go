@@ -81,7 +81,8 @@ func (qs *Queues) fillSent(ctx context.Context, prefix string, i *broker.QueueIn
 // fillQuota adds up what counts towards max_size, as no_room of lazy/gate.lua does.
 func (qs *Queues) fillQuota(ctx context.Context, prefix string, i *broker.QueueInfo) error {
 	i.QuotaBytes = i.Bytes
-	for key, field := range map[string]string{"meta": "schb", "d:meta": "bytes", "t:meta": "bytes", "jobs:signals": "total"} {
+	for _, place := range [][2]string{{"meta", "schb"}, {"meta", "earlybytes"}, {"d:meta", "bytes"}, {"t:meta", "bytes"}, {"jobs:signals", "total"}} {
+		key, field := place[0], place[1]
 		v, err := qs.conn.Redis().HMGet(ctx, prefix+key, field).Result()
 		if err != nil {
 			return qs.conn.Fault("look at queue "+i.Name, err)
@@ -96,7 +97,7 @@ func (qs *Queues) fillQuota(ctx context.Context, prefix string, i *broker.QueueI
 func CountsOf(m, dead, trans map[string]string) broker.Counts {
 	c := broker.Counts{
 		Ready: record.Int(m["ready"]), Locked: record.Int(m["locked"]), Retrying: record.Int(m["retrying"]), Scheduled: record.Int(m["scheduled"]),
-		Deferred:     record.Int(m["deferred"]),
+		Deferred: record.Int(m["deferred"]), EarlySignals: record.Int(m["early"]),
 		Transmission: record.Int(m["tx"]), Retained: record.Int(m["retained"]), DeadLetter: allDead(dead), TransferDeadLetter: allDead(trans),
 	}
 	return summed(c)
@@ -109,7 +110,7 @@ func allDead(sub map[string]string) int64 {
 
 // summed fills in the total.
 func summed(c broker.Counts) broker.Counts {
-	c.Total = c.Ready + c.Locked + c.Retrying + c.Scheduled + c.Deferred + c.DeadLetter + c.TransferDeadLetter + c.Transmission
+	c.Total = c.Ready + c.Locked + c.Retrying + c.Scheduled + c.Deferred + c.DeadLetter + c.TransferDeadLetter + c.Transmission + c.EarlySignals
 	return c
 }
 

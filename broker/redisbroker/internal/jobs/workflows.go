@@ -3,8 +3,6 @@ package jobs
 import (
 	"cmp"
 	"context"
-	"encoding/json"
-	"fmt"
 	"strings"
 
 	"parley/broker"
@@ -61,15 +59,10 @@ func decodeMail(item string) broker.JobMail {
 
 func (js *Jobs) checkSignal(ctx context.Context, queue string, signal *broker.JobSignal) error {
 	e, err := js.dir.QueueEntry(ctx, queue)
-	switch {
-	case err != nil:
+	if err != nil {
 		return err
-	case len(signal.Body) > e.Settings.MaxMessageSize:
-		return broker.ErrJobDataSize.With("the signal has %d bytes, and queue %q takes %d; send a reference to the data", len(signal.Body), queue, e.Settings.MaxMessageSize)
-	case len(signal.Body) > 0 && !json.Valid(signal.Body):
-		return broker.ErrInvalid.With(`the body of a signal must be JSON, such as true, "yes" or {"by": "finance"}, or be empty`)
 	}
-	return broker.CheckID("signal name", signal.Name, broker.MaxIDChars)
+	return signal.Check(e.Settings.MaxMessageSize)
 }
 
 // SignalJob implements broker.Workflows. It finds the uid first, so that a repeated call cannot reach a later job with the same id.
@@ -82,10 +75,10 @@ func (js *Jobs) SignalJob(ctx context.Context, queue, id, uid string, signal bro
 	if err != nil {
 		return job, err
 	}
-	key := broker.DeriveUID(signal.Name, signal.Key) // short, and one key may serve several names
+	key := record.SignalKey(&signal)
+	rest := record.WithUID(record.WithSignal(record.RestOf(&broker.Outgoing{}, job.ID), signal.Name), key)
 	confirming, replicas := js.replicas.Confirming(ctx, queue)
-	reply, err := js.conn.RepeatStrings(confirming, "job_signal", js.conn.Keys().Prefix(queue)+"meta", js.conn.Now(),
-		job.UID, key, record.Escape(signal.Name), signal.Body, broker.MaxUnreadSignals, record.Escape(fmt.Sprintf("signal %q", signal.Name)))
+	reply, err := js.conn.RepeatStrings(confirming, "job_signal", js.conn.Keys().Prefix(queue)+"meta", js.conn.Now(), job.UID, key, rest, signal.Body)
 	if err != nil || len(reply) == 0 {
 		return job, cmp.Or(err, unknown(queue, id))
 	}

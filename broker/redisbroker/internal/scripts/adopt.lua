@@ -1,5 +1,5 @@
 -- adopt: dead letters of other queues that are forwarded to this one, each once, whoever brings it and however often.
--- lib: names base entry stored scheduled foreign waits notify reach gate fairindex
+-- lib: names base entry lock stored scheduled foreign waits notify park giveback dialog transmit reach gate fairindex
 -- KEYS 1: meta of the queue.
 -- ARGV 1: now in ms, '' for the server's  2: the queue's name, escaped  then for each dead letter: its own name, owner ('' or s:<session>), rest, body.
 -- RETURNS OK, also for none; REFUSED and why nothing is taken now; NOENT.

@@ -10,6 +10,8 @@
 --   and 'behind' when a queue that forwards has kept them behind its backlog; for a
 --   repeat SAME and the same again; OFF; FULL, a text and the size of the messages; NOENT; DUP when the counter
 --   is older than the last call of this producer.
+-- In a call with times, the last message may be a signal (lazy/jobsignal.lua), alone or after the start of its job. It counts as dropped.
+-- Such a call can also return REJECTED and a code.
 -- The counter of a producer unused for an hour is dropped when a new one comes.
 -- What nearly every call does is written out, without the functions of scripts/lib: to make these takes longer than to store a message.
 local call, fmt = redis.call, string.format
@@ -17,7 +19,7 @@ local P, producer, first, n = string.sub(KEYS[1], 1, -5), ARGV[2], tonumber(ARGV
 
 -- anything does any call.
 local function anything()
-  -- parts here: names base entry producers stored scheduled foreign waits notify reach gate idempotency fairindex
+  -- parts here: names base entry lock producers stored scheduled foreign waits notify park giveback dialog transmit reach gate idempotency fairindex
   local now = clock(ARGV[1])
   local c = open(P)
   if not c then return {'NOENT'} end
@@ -37,11 +39,19 @@ local function anything()
       if not dropped[i] then return {'OFF', c.status} end -- repeats are answered whatever the status
     end
   end
+  local last_at = 7 + each * (n - 1)
+  local signal = each == 6 and not dropped[n] and ARGV[last_at + 3] ~= '' and
+    {owner = '', rest = ARGV[last_at + 1], body = ARGV[last_at + 2], ttl = ARGV[last_at + 3]}
+  signal = signal and is_signal(signal) and signal
+  if signal and not c.jobs then return {'REJECTED', 'NO_JOBS'} end
+  if signal then dropped[n] = true end
   if c.gate then
-    local rests, size = {}, 0
+    local rests, size = {}, signal and signal_quota_needed(c, signal) or 0
     for i = 1, n do rests[i] = dropped[i] and '' or ARGV[8 + each * (i - 1)] end
     local known = duplicates(c, now, rests)
     for i in pairs(known) do dropped[i] = true end
+    local rejection = signal and n == 2 and start_signal_rejection(c, rests[1], dropped[1], signal)
+    if rejection then return {'REJECTED', rejection} end
     for i = 1, n do size = size + (dropped[i] and 0 or bytes_of(rests[i], ARGV[9 + each * (i - 1)])) end
     local full = size > 0 and no_room(c, now, size)
     if full then return {'FULL', full, int(size)} end
@@ -66,6 +76,7 @@ local function anything()
     end
     from, numbers[i] = from or id, id
   end
+  if signal then deliver_signal(c, signal) end
   local answer = (from or int(c.seq)) .. places .. (keyed and record_keys(keyed, now, numbers) or '')
   call('HSET', c.P .. 'pc', producer, int(first) .. '|' .. answer .. '|' .. int(now))
   flush()

@@ -208,6 +208,7 @@ if c.gate and find(c.gate, 'd', 1, true) then ids_go, more_ids = forget_ids(c, n
 local letters_go, more_letters = 0, false
 next_task()
 if c.kind == 'q' and c.keep > 0 then letters_go, more_letters = forget_dead(c, now) end
+for number in each_due('early:due') do check_early_signal(c, number) end
 if c.jobs then
   for number in each_due('jobs:cancelling') do resume_cancelling(c, number) end
   for child in each_due('jobs:unheard') do answer_again(c, child) end
@@ -218,8 +219,8 @@ more = more or jobs_go == now
 local dead = call('ZRANGEBYSCORE', P .. 'rd', '-inf', '(' .. int(now), 'LIMIT', '0', int(max))
 if c.ready <= 0 then unblock(c, 'fan-out') end -- what waited at a topic may have expired or been purged
 local blocked, next_due = blocked_tasks(c)
-for _, k in ipairs({'retry', 'sch', 'tm', 'sd', 'lt', 'cl', 'rd', c.jobs and 'jobs:cancelling' or nil, c.jobs and 'jobs:unheard' or nil}) do
-  if can_send(c) or k == 'retry' or sub(k, 1, 5) == 'jobs:' or k == 'cl' or k == 'rd' then
+for _, k in ipairs({'retry', 'sch', 'tm', 'sd', 'lt', 'cl', 'rd', 'early:due', c.jobs and 'jobs:cancelling' or nil, c.jobs and 'jobs:unheard' or nil}) do
+  if can_send(c) or k == 'retry' or sub(k, 1, 5) == 'jobs:' or k == 'cl' or k == 'rd' or k == 'early:due' then
     local r = call('ZRANGE', P .. k, 0, 0, 'WITHSCORES')
     if r[2] then
       local s = math.ceil(tonumber(r[2]))

@@ -1,7 +1,8 @@
 -- job_audit: compare a page of one index of jobs with their records, messages, timers and journals. Each call is atomic, so it works on a busy queue.
 -- lib: names base entry lock stored scheduled foreign waits notify park giveback dialog transmit reach gate fairindex jobsettle
 -- KEYS 1: meta of the queue.
--- ARGV 1: now in ms, '' for the server's  2: the index, such as active  3: only jobs with lower numbers, 0 for all  4: 1 to repair.
+-- ARGV 1: now in ms, '' for the server's  2: the index, such as active, or early for early signals
+--   3: only jobs with lower numbers, 0 for all  4: 1 to repair.
 -- RETURNS the number to go on below, 0 at the end; then for each difference the rule, what it wants, what is there, and 1 if it was repaired.
 --   Among them stand the children that can go on: uid, queue and id of the parent, and the word child.
 clock(ARGV[1])
@@ -79,6 +80,32 @@ local function check(number)
   end
   if unfinished(job) then check_unfinished(job, 'job ' .. job.id) end
   if job.state == 'completed' then check_completed(job, 'job ' .. job.id) end
+end
+
+-- check_early_signals goes up the numbers. It can compare the counters only if one call has read all signals.
+local function check_early_signals()
+  local bytes = 0
+  for i, number in ipairs(call('ZRANGEBYSCORE', c.P .. 'early:all', '(' .. below, '+inf', 'LIMIT', '0', int(PAGE_ENTRIES))) do
+    local m, name = early_signal(c, number), 'signal number ' .. number
+    if not m then
+      differs('an early signal has its record', name, 'no record', function() remove_early_signal(c, number) end)
+    elseif not is_early_signal_indexed(c, number, m) then
+      differs('an early signal is listed for its job and its expiry', name, 'not listed', function() index_early_signal(c, number, m) end)
+    end
+    bytes = bytes + (m and signal_size(m) or 0)
+    if i == PAGE_ENTRIES or exhausted() then return number end
+  end
+  local counted = call('HGET', c.P .. 'meta', 'earlybytes') or '0'
+  if below == '0' and counted ~= int(bytes) then
+    differs('the bytes of early signals are counted', int(bytes), counted, function() call('HSET', c.P .. 'meta', 'earlybytes', int(bytes)) end)
+  end
+  return '0'
+end
+
+if index == 'early' then
+  reply[1] = check_early_signals()
+  flush()
+  return reply
 end
 
 local numbers = call('ZRANGEBYSCORE', key, below == '0' and '-inf' or '(-' .. below, '+inf', 'LIMIT', '0', int(PAGE_ENTRIES))

@@ -3,10 +3,10 @@
 -- KEYS 1: meta of the queue; its sub-queues are looked at too.
 -- ARGV 1: now in ms, '' for the server's
 -- RETURNS NOENT; or now in ms, when due has to be called for this to be right (ms, 0: never), when the oldest message that waits or is held was
---   enqueued (ms, '' when none is), slots of open readers, conversations that have not ended here, those that have; 14 fields of meta
+--   enqueued (ms, '' when none is), slots of open readers, conversations that have not ended here, those that have; 15 fields of meta
 --   and three of each sub-queue, as named below, '' for none; the blocked maintenance tasks, a line each (see lazy/tasks.lua); then for each target of transmissions: its name, its record in txs, how many wait.
 local call, P = redis.call, string.sub(KEYS[1], 1, -5)
-local FIELDS = {'status', 'off', 'ready', 'locked', 'retrying', 'scheduled', 'tx', 'retained', 'bytes', 'lost', 'parked', 'nextdue', 'lanes', 'deferred'}
+local FIELDS = {'status', 'off', 'ready', 'locked', 'retrying', 'scheduled', 'tx', 'retained', 'bytes', 'lost', 'parked', 'nextdue', 'lanes', 'deferred', 'early'}
 local SUB = {'ready', 'locked', 'retrying'}
 local meta = call('HMGET', KEYS[1], unpack(FIELDS))
 meta[1] = meta[1] or call('HGET', KEYS[1], 'state')

@@ -11,7 +11,8 @@ local c = open(sub(KEYS[1], 1, -5))
 if not c then return {0, '0', -1} end
 if ARGV[2] == '0' then
   local cancelling = call('ZCARD', (c.kind == 'q' and c.P or sub(c.P, 1, -3)) .. 'jobs:cancelling')
-  return {c.ready + c.retrying + (c.kind == 'q' and c.scheduled or 0), int(last_number(c)), cancelling > 0 and cancelling or nil}
+  local not_yet_due = c.kind == 'q' and c.scheduled + call('HLEN', c.P .. 'early') or 0
+  return {c.ready + c.retrying + not_yet_due, int(last_number(c)), cancelling > 0 and cancelling or nil}
 end
 call('HDEL', c.P .. 'meta', '_') -- a full Redis can be purged
 if c.jobs then notice_rewind(c) end
@@ -93,7 +94,11 @@ local function purge_scheduled(pass)
 end
 
 local pass = c.kind == 'q' and tonumber(ARGV[5]) or -1
-if pass >= 0 then pass = purge_scheduled(pass) end
+if pass >= 0 then
+  local signals, has_more = purge_early_signals(c, ARGV[4] == '' and '+inf' or ARGV[4], n)
+  deleted = deleted + signals
+  if not has_more then pass = purge_scheduled(pass) end
+end
 if c.kind == 'd' and last == '0' and park().forget_lost(c) then pass = 0 end -- so that the caller asks again
 flush()
 return {deleted, last, pass}

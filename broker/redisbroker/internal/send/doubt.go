@@ -31,7 +31,7 @@ func (s *sender) unknown(ids []string, why error) error {
 // are stored. It leaves the others in job and returns which they are; nil when nothing was in doubt.
 func (s *sender) recall(ctx context.Context, job *sendJob, out []broker.Receipt) (rest []int, err error) {
 	found := s.found(job.ids)
-	if len(found) == 0 || job.key != nil { // the server recognises a key itself
+	if len(found) == 0 || job.key != nil || job.signal != nil { // the server recognises a key itself, and signals share their id
 		return nil, nil
 	}
 	wait := time.NewTimer(sendTimeout)
@@ -86,7 +86,7 @@ func (s *sender) forget(out []broker.Receipt) {
 
 // doubt notes that the caller of job is told that its fate is unknown.
 func (s *sender) doubt(job *sendJob) {
-	if job.key != nil { // the server recognises its repeat
+	if job.key != nil || job.signal != nil { // see recall
 		return
 	}
 	if job.known == nil {

@@ -50,11 +50,21 @@ func (ss *Senders) Send(ctx context.Context, queue string, msgs ...broker.Outgoi
 
 // SendWith implements broker.OptionSender.
 func (ss *Senders) SendWith(ctx context.Context, queue string, opt broker.SendOptions, msgs ...broker.Outgoing) (broker.SendResult, error) {
+	if opt.Signal != nil || opt.AsSignal != "" {
+		return ss.sendSignal(ctx, queue, opt, msgs)
+	}
+	return ss.sendWith(ctx, queue, opt, nil, msgs)
+}
+
+func (ss *Senders) sendWith(ctx context.Context, queue string, opt broker.SendOptions, signal *broker.JobSignal, msgs []broker.Outgoing) (broker.SendResult, error) {
 	key, err := newIdempotency(&opt, msgs)
 	if err != nil || len(msgs) == 0 {
 		return broker.SendResult{}, err
 	}
-	job := &sendJob{key: key, whileOff: opt.StoreWhileOff, owner: opt.JobOwner}
+	if key != nil && signal != nil && !opt.AnyContent {
+		key.fingerprint = broker.DeriveUID(key.fingerprint, signal.Name)
+	}
+	job := &sendJob{key: key, whileOff: opt.StoreWhileOff, owner: opt.JobOwner, signal: signal}
 	receipts, err := ss.send(ctx, queue, job, msgs)
 	if key != nil && (errors.Is(err, broker.ErrQueueDisabled) || errors.Is(err, broker.ErrQuota)) && job.joined {
 		// The call was rejected as a whole. This job may be a repeat, which needs neither room nor an active queue.
@@ -89,6 +99,10 @@ func (ss *Senders) send(ctx context.Context, queue string, job *sendJob, msgs []
 	job.done, job.args, job.ids, job.n = make(chan struct{}), make([]any, 0, 6*len(msgs)), make([]string, 0, len(msgs)), len(msgs)
 	out := make([]broker.Receipt, len(msgs))
 	for i := range msgs {
+		if job.signal != nil && i == len(msgs)-1 {
+			job.encodeSignal(&msgs[i], &out[i])
+			break
+		}
 		if err := ss.encodeOutgoing(job, &msgs[i], &e.Settings, &out[i]); err != nil {
 			return nil, err
 		}

@@ -44,12 +44,13 @@ type sendJob struct {
 	bodies   []record.Body // as they are stored; only for a topic with compression
 	share    bool          // the messages go to the subscriptions of a topic at once, in so many copies
 	copies   int
-	key      *idempotency // nil: none
-	replay   string       // the record of the key, if the server knew it
-	whileOff bool         // it is stored in a queue that is off, too
-	owner    string       // of the jobs that it starts on a job queue
-	alone    bool         // no other job may join its call
-	joined   bool         // others were in its call
+	key      *idempotency      // nil: none
+	replay   string            // the record of the key, if the server knew it
+	whileOff bool              // it is stored in a queue that is off, too
+	owner    string            // of the jobs that it starts on a job queue
+	signal   *broker.JobSignal // its last message is a signal with this name and key
+	alone    bool              // no other job may join its call
+	joined   bool              // others were in its call
 	ids      []string
 	n        int
 	bytes    int
@@ -298,6 +299,8 @@ func (s *sender) call(f *flight) (answer, error) {
 		return answer{}, broker.ErrQueueDisabled.With("nothing can be sent to %q, which is %s", s.queue, r[1]).WithHint(": parley queue show tells why, parley queue enable turns it on")
 	case "FULL":
 		return answer{}, broker.ErrQuota.With("nothing is stored: queue %s, and this has %s: receive or purge some of it, or of its dead letters, or raise its max_size", r[1], r[2])
+	case "REJECTED":
+		return answer{}, signalRejection(r[1], s.queue, f.jobs[0].ids[0])
 	case "NOENT":
 		return answer{}, broker.ErrUnknownEntity.With("queue %q is gone from Redis: apply its definition again", s.queue)
 	default:

@@ -76,6 +76,14 @@ class Settings:
             segment(fields["message_id"])  # or the job could not be awaited
         return self._storing(Call("POST", queue_path(queue) + "/jobs", encoded, as_headers(fields)), key)
 
+    def start_and_signal_job(self, queue: str, body: object, name: str, value: object, options: Mapping[str, Any], key: str | None) -> Call:
+        _, fields = outgoing(None, options, JobOptions)
+        if "message_id" not in fields:
+            raise ValueError("pass the job's id, as in id='cart-7'")
+        path = f"{queue_path(queue)}/jobs/{segment(fields['message_id'])}/signals/{segment(name)}/start"
+        request = {"input": body} if value is None else {"input": body, "value": value}
+        return self._storing(Call("POST", path, to_json(request), as_headers(fields)), key)
+
     def _storing(self, call: Call, key: str | None) -> Call:
         if key is None:
             call.headers["parley-idempotency-window"] = duration_text("timeout", max(_GENERATED_KEY_WINDOW, 2 * self.timeout))

@@ -114,6 +114,14 @@ class Client:
         started: _wire.Job = self._transport.retrying(self._settings.start_job(queue, body, options, idempotency_key))
         return Job(self._transport, queue, started["id"], started["uid"], started.get("duplicate", False))
 
+    def start_and_signal_job(
+        self, queue: str, body: object, name: str, value: object = None, *, idempotency_key: str | None = None, **options: Unpack[JobOptions]
+    ) -> Job:
+        """Starts a job unless an unfinished one has the id, and signals the job with that id, in one atomic step."""
+        call = self._settings.start_and_signal_job(queue, body, name, value, options, idempotency_key)
+        job: _wire.Job = self._transport.retrying(call)
+        return Job(self._transport, queue, job["id"], job["uid"], job.get("duplicate", False))
+
     def job(self, queue: str, id: str, uid: str | None = None) -> Job:
         """Names a job that was started elsewhere. Without uid it is the id's oldest unfinished job, or else its latest."""
         return Job(self._transport, queue, id, uid)

@@ -20,13 +20,14 @@ function send_again(c, now, direct, number)
   local rest = rest_again(f)
   local far = queue_at(c, ns, direct, q)
   if far ~= nil then
-    local reason, text = refusal(far, q, now, {rest = rest, body = b})
+    local reason, text = refusal(far, q, now, {rest = rest, body = b, resubmitted_from = c})
     if reason then return {reason == 'ForwardDestinationQuotaExceeded' and 'FULL' or 'REFUSED', text} end
     if not can_send(far) then return {'REFUSED', 'the queue ' .. q .. ' is ' .. far.status} end
   end
   consume(t, {id}, 1, 1, {[id] = f[13]})
   uncount_dead(t, id, size_of(h, b), at, handed)
-  local new = send_to(c, now, ns, direct, q, {owner = f[10], ttl = string.match(f[4], '^%+(%d+)$') or '', delay = '', rest = rest, body = b}) or '0'
+  local m = {owner = f[10], ttl = string.match(f[4], '^%+(%d+)$') or '', delay = '', rest = rest, body = b, resubmitted_from = c}
+  local new = send_to(c, now, ns, direct, q, m) or '0'
   call('ZADD', t.P .. 'rs', number, new .. ' ' .. number)
   if call('ZCARD', t.P .. 'rs') > 10000 then call('ZPOPMIN', t.P .. 'rs') end
   return {'OK', new}

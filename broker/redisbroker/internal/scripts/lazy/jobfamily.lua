@@ -3,7 +3,7 @@
 -- completed, failed or cancelled. All may be repeated, and the parent repeats its requests until it has an answer.
 -- A repeated start must not run a child again whose record was evicted. So the parent's queue sends no request once it has the outcome, and says
 -- heard, which travels behind all earlier requests. Until then the child's queue keeps the answer in jobs:answers.
--- lib: reach gate workflow
+-- lib: reach gate workflow jobsignal
 local REQUESTS = {start = true, wait = true, cancel = true}
 local PERMANENT = {ForwardDestinationNotFound = true, NotAJobQueue = true}
 local SMALL_OUTCOME = 256 -- bytes that a full journal still takes, so that every child can end
@@ -18,7 +18,7 @@ local function send_family(c, queue, rest, body)
   send_to(c, the_time, namespace(c.P), c.direct, queue, {owner = '', ttl = '', delay = '', rest = rest, body = body})
 end
 
-local function request_cancel(c, job)
+function request_cancel(c, job)
   if job.cancel then return end
   update_job(c, job, 'cancel', the_time_text)
   call('ZADD', c.P .. 'jobs:cancelling', the_time_text, job.number)

@@ -2,7 +2,7 @@
 -- job:<number> is the record; the number is the sequence number of its first message. jobs:ids maps each id to its oldest unfinished job, or
 -- else to its latest. A job's state is scheduled, active (queued, running or retrying, as its lock says), waiting (lazy/workflow.lua), dead
 -- (failed, with a dead letter) or final: completed, cancelled or failed. docs/internals/redis.md lists the fields.
--- Scripts that only start jobs lack the parts for workflows, so those are called through lazy.
+-- Scripts that only read jobs lack the parts for workflows, so those are called through lazy.
 -- lib: jobevict
 local INDEX = {scheduled = 'scheduled', active = 'active', waiting = 'waiting', dead = 'failed', failed = 'failed', completed = 'completed', cancelled = 'cancelled'}
 local UNFINISHED = {scheduled = true, active = true, waiting = true, dead = true}

@@ -5,8 +5,8 @@ local RECHECK = 60000 -- ms by which a follower is put off while the job before 
 
 local function id_in(rest) return string.match(rest, '^[^|,]+') end
 
--- options_in returns the debounce period in ms, or false, and the owner.
-local function options_in(rest)
+-- start_options returns the debounce period in ms, or false, and the owner.
+function start_options(rest)
   local debounce, owner = string.match(rest, '[|&]parley%.start=(%d+):([^&]*)')
   return debounce and debounce ~= '0' and tonumber(debounce), owner or ''
 end
@@ -36,7 +36,7 @@ function mark_repeated_jobs(c, rests, dropped)
     elseif id then
       local job = not owners[id] and unfinished(job_with_id(c, id))
       if job then owners[id] = call('HGET', c.P .. 'job:' .. job.number, 'owner') or '' end
-      local debounce, owner = options_in(rest)
+      local debounce, owner = start_options(rest)
       if not owners[id] then
         owners[id] = owner
       elseif not debounce or owner ~= '' and owner ~= owners[id] then
@@ -78,7 +78,7 @@ function start_job(c, now, due, rest, body)
   local number = int(c.seq + 1)
   rest = pin_uid(rest, c.name, number, the_time_text)
   local random = uid_in(rest)
-  local id, debounce, owner = id_in(rest) or random, options_in(rest)
+  local id, debounce, owner = id_in(rest) or random, start_options(rest)
   local current = unfinished(job_with_id(c, id))
   if debounce or current then due = now + (debounce or 0) end
   local waiting = current and (current.next and job_numbered(c, current.next) or can_debounce(c, current) and current)
@@ -97,6 +97,8 @@ function start_job(c, now, due, rest, body)
     update_job(c, current, 'next', number)
   else
     make_current(c, job)
+    if c.jobs.has_early == nil then c.jobs.has_early = call('EXISTS', c.P .. 'early') == 1 end
+    if c.jobs.has_early then release_early_signals(c, id) end
   end
   return message
 end

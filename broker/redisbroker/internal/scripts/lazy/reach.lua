@@ -26,6 +26,11 @@ end
 -- is_family reports whether a message is between a workflow and its child (lazy/jobfamily.lua).
 local function is_family(m) return find(m.rest, '|parley.family=', 1, true) or find(m.rest, '&parley.family=', 1, true) end
 
+-- is_signal reports whether a message is a signal or a cancel for a job (lazy/jobsignal.lua).
+function is_signal(m)
+  return find(m.rest, '&parley.awaited=', 1, true) or find(m.rest, '|parley.cancel=', 1, true) or find(m.rest, '&parley.cancel=', 1, true)
+end
+
 -- takes_now reports whether the status of t lets it take m.
 function takes_now(t, m) return can_send(t) or t.jobs and is_family(m) and lazy.cancels_child(t, m) end
 
@@ -34,6 +39,7 @@ function refusal(t, q, now, m)
   local reason, text = closed(t, q)
   if reason and not (t and takes_now(t, m)) then return reason, text end
   if is_family(m) then return lazy.family_refusal(t, q, now, m) end
+  if is_signal(m) then return signal_refusal(t, q, now, m) end
   if m.forwarded and lacks_session(t, m.owner) then return 'Session%20ID%20is%20null.', 'the queue ' .. q .. ' takes only messages that have a session id' end
   local forbidden = t.jobs and job_refusal(m)
   if forbidden then return 'NotAllowedForJobs', 'the job queue ' .. q .. ' takes no message with ' .. forbidden end
@@ -62,6 +68,7 @@ end
 -- deliver stores m, also with delay in ms or '', in the queue t, and returns its number; none when it is a duplicate there.
 function deliver(t, now, m)
   if t.jobs and is_family(m) then return lazy.deliver_family(t, now, m) end
+  if t.jobs and is_signal(m) then return deliver_signal(t, m) end
   if t.gate and repeated(t, now, m.rest) then return end
   if t.jobs then return start_job(t, now, m.delay ~= '' and now + tonumber(m.delay), m.rest, m.body) end
   if m.delay ~= '' then return append_scheduled(t, now + tonumber(m.delay), m.owner, m.ttl, m.rest, m.body) end

@@ -4,7 +4,9 @@
 
 function has_quota(c) return find(c.gate, 'q', 1, true) ~= nil end
 
-function signal_bytes(c) return tonumber(call('HGET', c.P .. 'jobs:signals', 'total') or 0) end
+function signal_bytes(c)
+  return (call('HGET', c.P .. 'jobs:signals', 'total') or 0) + (call('HGET', c.P .. 'meta', 'earlybytes') or 0)
+end
 
 function count_signal(c, job, bytes)
   call('HINCRBY', c.P .. 'jobs:signals', job.number, int(bytes))

@@ -1,0 +1,27 @@
+package record
+
+import (
+	"cmp"
+	"fmt"
+
+	"parley/broker"
+)
+
+// WithSignal marks the rest of a header as that of a signal, or of a cancel if name is empty. The uid must follow.
+// The property parley.awaited has the words with which JournalCommit.WaitsFor would name the signal.
+func WithSignal(rest, name string) string {
+	if rest[len(rest)-1] != '|' {
+		rest += "&"
+	}
+	if name == "" {
+		return rest + "parley.cancel=true"
+	}
+	return rest + "parley.signal=" + Escape(name) + "&parley.awaited=" + Escape(fmt.Sprintf("signal %q", name))
+}
+
+// SignalKey is the uid of a signal with an idempotency key. It is short, and one key may serve several names.
+func SignalKey(signal *broker.JobSignal) string { return broker.DeriveUID(signal.Name, signal.Key) }
+
+// SignalWait is the time to live of a signal. It always has one: a host of cf3bcd95 then makes a transfer dead letter
+// of it, where it would otherwise start a job.
+func SignalWait(m *broker.Outgoing) string { return Duration(cmp.Or(m.TTL, broker.DefaultSignalWait)) }

@@ -1,0 +1,104 @@
+-- jobsignal: signals and cancels that travel as messages (record.WithSignal). Such a message has the id of its job, and
+-- the property parley.signal or parley.cancel. Its uid is the signal's key, and its time to live is how long it waits
+-- for the job (lazy/earlysignals.lua). One that its job cannot take becomes a transfer dead letter.
+-- lib: reach gate workflow earlysignals
+local MAX_UNREAD = 1000 -- MaxUnreadSignals in package broker
+local FOR_STEPS, SMALL_SIGNAL = 2097152, 256 -- bytes of the journal that only small signals may take, so that a flood cannot fill it
+
+function signal_job_id(m) return string.match(m.rest, '^[^|,]*') end
+
+-- signal_name is nil for a cancel.
+function signal_name(m) return string.match(m.rest, '[|&]parley%.signal=([^&]*)') end
+
+-- awaited_words is how the field waits of a job names the signal.
+local function awaited_words(m) return string.match(m.rest, '&parley%.awaited=([^&]*)') end
+
+-- signal_limit returns TOO_MANY or TOO_LARGE if an unfinished job has no room for m. Its second result says that m is
+-- exempt from the queue's max_size.
+function signal_limit(c, job, m)
+  if not signal_name(m) then return nil, true end
+  local in_mail, waits = unpack(call('HMGET', c.P .. 'job:' .. job.number, 'signals', 'waits'))
+  in_mail = tonumber(in_mail or 0)
+  -- Unread signals go only when the job goes on, so no limit may keep out the one that it awaits. The mail bounds those.
+  local is_awaited = find(waits or '', awaited_words(m), 1, true)
+  local unread = in_mail + (job.flow and flow_of(job).signals or 0)
+  if unread >= MAX_UNREAD and not (is_awaited and in_mail <= MAX_UNREAD) then return 'TOO_MANY' end
+  local is_next = is_awaited and in_mail == 0
+  local reserved = #m.body > SMALL_SIGNAL and not is_next and FOR_STEPS or 0
+  if not journal_has_room(job, #m.body + reserved) then return 'TOO_LARGE' end
+  return nil, is_next
+end
+
+function signal_size(m) return #(signal_name(m) or 'cancel') + #m.body end
+
+-- signal_quota_needed is how many bytes of max_size must be free for m.
+function signal_quota_needed(c, m)
+  local job = unfinished(job_with_id(c, signal_job_id(m)))
+  local is_exempt = job and select(2, signal_limit(c, job, m))
+  return is_exempt and 0 or signal_size(m)
+end
+
+-- signal_rejection returns the reason and description of a dead letter if the job cannot take m.
+local function signal_rejection(c, job, m)
+  local is_cancel = not signal_name(m)
+  if is_cancel and job.state == 'cancelled' then return end
+  if not unfinished(job) then return 'JobEnded', 'job ' .. job.id .. ' has ended as ' .. job.state end
+  if is_cancel and is_behind_database(c, job) then
+    return 'ReceiptLost', 'job ' .. job.id .. ' may have completed in its database, so only an operator can cancel it'
+  end
+  if signal_limit(c, job, m) then
+    return 'JournalLimitExceeded', 'job ' .. job.id .. ' has no room for more signals until it awaits some, or restarts'
+  end
+end
+
+-- signal_refusal is refusal (lazy/reach.lua) for a signal. m.resubmitted_from is the queue that has it as a dead letter.
+function signal_refusal(t, q, now, m)
+  if not t.jobs then return 'NotAJobQueue', 'the queue ' .. q .. ' has no jobs' end
+  local job = m.resubmitted_from and job_with_id(t, signal_job_id(m))
+  if job then
+    local reason, description = signal_rejection(t, job, m)
+    if reason then return reason, description end
+  end
+  if t.status == 'off' or m.resubmitted_from == t then return end
+  local size = signal_quota_needed(t, m)
+  local full = size > 0 and no_room(t, now, size)
+  if full then return 'ForwardDestinationQuotaExceeded', 'the queue ' .. full end
+end
+
+local function cancel_with_follower(c, job)
+  if not job.cancel then event(c, the_time, 'job_cancelled', 'message_id', job.id, 'client', 'handler') end
+  local follower = job.next and job_numbered(c, job.next)
+  if follower then
+    update_job(c, job, 'took', follower.uid)
+    request_cancel(c, follower)
+  end
+  request_cancel(c, job)
+end
+
+-- apply_signal gives m to a job in any state, or dead-letters it.
+function apply_signal(c, job, m)
+  local reason, description = signal_rejection(c, job, m)
+  if reason then return undelivered(c, the_time, c.name, m, reason, description) end
+  local name = signal_name(m)
+  if not name then return unfinished(job) and cancel_with_follower(c, job) end
+  if has_quota(c) then count_signal(c, job, signal_size(m)) end
+  call('HINCRBY', c.P .. 'job:' .. job.number, 'signals', '1')
+  add_mail(c, job, 'signal', string.match(m.rest, '&parley%.uid=([^&]*)'), name, m.body)
+end
+
+-- deliver_signal applies m, or keeps it until its job exists and has all earlier signals.
+function deliver_signal(c, m)
+  local id = signal_job_id(m)
+  local job = job_with_id(c, id)
+  if job and release_early_signals(c, id) then apply_signal(c, job, m) else keep_early_signal(c, m) end
+end
+
+-- start_signal_rejection says why a start and its signal m must both be rejected. It only reads.
+function start_signal_rejection(c, start_rest, is_duplicate, m)
+  if not is_duplicate then return signal_limit(c, {number = 'new'}, m) end
+  local job = unfinished(job_with_id(c, signal_job_id(m)))
+  if not job then return 'ENDED' end
+  local _, owner = start_options(start_rest)
+  if owner ~= '' and owner ~= call('HGET', c.P .. 'job:' .. job.number, 'owner') then return 'OTHER_OWNER' end
+  return signal_limit(c, job, m)
+end

@@ -1,0 +1,25 @@
+package postgres
+
+import (
+	"testing"
+
+	"parley/broker"
+)
+
+func TestAReceiptSignalsAndCancelsOnce(t *testing.T) {
+	r := newJobRig(t, "")
+	waiter := r.start("waiter", "")
+	r.settle(r.step("waits", ""))
+	r.start("sender", "")
+	d := r.receive(1).claim().commit(
+		broker.Effect{Kind: broker.EffectSignal, Queue: "work", Text: "go", Message: broker.Outgoing{MessageID: "waiter"}},
+		broker.Effect{Kind: broker.EffectCancelJob, Queue: "work", Message: broker.Outgoing{MessageID: "later"}},
+	)
+	r.settle(d)
+	r.sweep()
+	mail := must(r.b.ReadJournal(r.Context(), "work", waiter.UID, 0, true)).Mail
+	early := must(r.b.Queue(r.Context(), "work")).Counts.EarlySignals
+	if len(mail) != 1 || mail[0].Name != "go" || len(mail[0].Data) != 0 || early != 1 {
+		t.Errorf("got the mail %+v and %d early cancels, want one of each", mail, early)
+	}
+}

@@ -4,18 +4,22 @@ import (
 	"testing"
 
 	"parley/broker"
+	"parley/internal/testkit/tier"
 )
 
 func TestAReceiptSignalsAndCancelsOnce(t *testing.T) {
+	tier.Slow(t)
 	r := newJobRig(t, "")
 	waiter := r.start("waiter", "")
-	r.settle(r.step("waits", ""))
+	r.step("waits", "").settle()
 	r.start("sender", "")
+	written := r.redis.Written(t)
 	d := r.receive(1).claim().commit(
 		broker.Effect{Kind: broker.EffectSignal, Queue: "work", Text: "go", Message: broker.Outgoing{MessageID: "waiter"}},
 		broker.Effect{Kind: broker.EffectCancelJob, Queue: "work", Message: broker.Outgoing{MessageID: "later"}},
 	)
-	r.settle(d)
+	d.settle()
+	r.recoverFrom(written, nil)
 	r.sweep()
 	mail := must(r.b.ReadJournal(r.Context(), "work", waiter.UID, 0, true)).Mail
 	early := must(r.b.Queue(r.Context(), "work")).Counts.EarlySignals

@@ -65,26 +65,16 @@ func (x *rig) awaitDeadSignals(queue string, want int) (letters []broker.Message
 	return letters
 }
 
-func onEachServer(t *testing.T, test func(*rig)) {
-	t.Parallel()
-	t.Run("redis", func(t *testing.T) { test(newRig(t)) })
-	t.Run("cluster", func(t *testing.T) { test(clusterRig(t)) })
-	t.Run("embedded", func(t *testing.T) {
-		x, _ := damageable(t, true)
-		test(x)
-	})
-}
-
 func TestSignalsAndCancelsAsEffects(t *testing.T) {
-	onEachServer(t, func(x *rig) {
+	onBothTopologies(t, func(x *rig) {
 		x.config = strings.Replace(queues, "max_delivery_count: 1", "retry: {initial: 1ms}", 1)
-		x.host(collector(), func(_ context.Context, m *parley.Message) error {
+		x.host(collector(), parley.HandlerFunc(func(_ context.Context, m *parley.Message) error {
 			err := errors.Join(m.Signal("in", "running", "add", []byte(`"a"`)), m.Cancel("in", "doomed"))
 			if m.Attempt == 1 {
 				return errors.New("rolled back")
 			}
 			return errors.Join(err, m.Signal("in", "running", "add", []byte(`"end"`)))
-		})
+		}))
 		for _, id := range []string{"running", "doomed"} {
 			x.start(id, "")
 			x.await(id, "waiting")
@@ -106,13 +96,13 @@ func TestSignalsAndCancelsAsEffects(t *testing.T) {
 		for _, letter := range x.awaitDeadSignals("in", 2) {
 			x.equal("dead letter", letter.MessageID+" "+letter.Dead.Reason, "running JobEnded")
 			_, err := x.Resubmit(x.ctx, broker.FormatTransferDeadLetterPath("in"), letter.SequenceNumber)
-			x.equal(fmt.Sprint("resubmit: ", err), strings.Contains(fmt.Sprint(err), "has ended as completed"), true)
+			x.equal(fmt.Sprint("resubmit: ", err), errors.Is(err, broker.ErrJobStatus), true)
 		}
 	})
 }
 
 func TestExpiredSignalsCanBeResubmitted(t *testing.T) {
-	onEachServer(t, func(x *rig) {
+	onBothTopologies(t, func(x *rig) {
 		x.host(collector())
 		var effects []broker.Effect
 		for _, value := range strings.Fields("a b c d e f g h i j k end") {
@@ -156,8 +146,9 @@ func TestEarlySignalsAreLimitedAuditedPurgedAndDeleted(t *testing.T) {
 	_, err := x.client.StartAndSignalJob(x.ctx, "in", broker.Outgoing{MessageID: "p"}, signal)
 	x.equal("a start whose signal does not fit", fmt.Sprint(errors.Is(err, broker.ErrQuota), x.jobs("in", broker.JobQueued)), "true 0")
 
-	do("DEL", "early:due")
-	do("HSET", "meta", "earlybytes", "1")
+	prefix := "{" + x.client.Namespace() + "/in}:"
+	do("DEL", prefix+"early:due")
+	do("HSET", prefix+"meta", "earlybytes", "1")
 	report, err := x.Audit(x.ctx)
 	x.check(err)
 	x.equal("differences", len(report.Differences), 3)

@@ -161,6 +161,8 @@ func stays(where string, seq int64, a []string) error {
 	switch a[0] {
 	case "REFUSED":
 		return broker.ErrQueueDisabled.With("dead letter %d of %s stays where it is: %s", seq, where, why)
+	case "JOB_STATUS":
+		return broker.ErrJobStatus.With("dead letter %d of %s stays where it is: %s", seq, where, why)
 	case "FULL":
 		return broker.ErrQuota.With("dead letter %d of %s stays where it is: %s", seq, where, why)
 	case "MALFORMED":

@@ -1,4 +1,6 @@
 -- again: transfer dead letters that go to the queue that did not take them.
+local ANSWERS = {ForwardDestinationQuotaExceeded = 'FULL', JournalLimitExceeded = 'FULL', JobEnded = 'JOB_STATUS', ReceiptLost = 'JOB_STATUS'}
+
 -- send_again sends the one that has that number in the transfer dead-letter queue of c, once: what it was, with its own time to live from the start. It returns
 -- what the script resend answers.
 function send_again(c, now, direct, number)
@@ -21,7 +23,7 @@ function send_again(c, now, direct, number)
   local far = queue_at(c, ns, direct, q)
   if far ~= nil then
     local reason, text = refusal(far, q, now, {rest = rest, body = b, resubmitted_from = c})
-    if reason then return {reason == 'ForwardDestinationQuotaExceeded' and 'FULL' or 'REFUSED', text} end
+    if reason then return {ANSWERS[reason] or 'REFUSED', text} end
     if not can_send(far) then return {'REFUSED', 'the queue ' .. q .. ' is ' .. far.status} end
   end
   consume(t, {id}, 1, 1, {[id] = f[13]})

@@ -20,7 +20,7 @@ local function check_at(c, number, time)
   setdue(c, time)
 end
 
-local function count(c, bytes)
+local function count_early(c, bytes)
   local signals = call('HLEN', c.P .. 'early')
   c.dirty = true
   if signals == 0 then return call('HDEL', c.P .. 'meta', 'early', 'earlybytes') end
@@ -43,7 +43,7 @@ function keep_early_signal(c, m)
   local new = number(c, nil)
   call('HSET', c.P .. 'early', new, table.concat({the_time_text, m.ttl, m.rest, m.body}, '\n'))
   index_early_signal(c, new, m)
-  count(c, signal_size(m))
+  count_early(c, signal_size(m))
   c.jobs.has_early = true
 end
 
@@ -53,10 +53,10 @@ function remove_early_signal(c, number, m)
   call('ZREM', c.P .. 'early:all', number)
   call('ZREM', c.P .. 'early:due', number)
   if m then call('ZREM', numbers_key(c, signal_job_id(m)), number) end
-  count(c, m and -signal_size(m) or 0)
+  count_early(c, m and -signal_size(m) or 0)
 end
 
-local function expire(c, m)
+local function expire_signal(c, m)
   local description = 'no job ' .. signal_job_id(m) .. ' was started within ' .. int(math.ceil(m.ttl / 1000)) .. ' s'
   undelivered(c, the_time, c.name, m, 'JobNotFound', description)
 end
@@ -75,7 +75,7 @@ function release_early_signals(c, id)
     elseif job then
       apply_signal(c, job, m)
     else
-      expire(c, m)
+      expire_signal(c, m)
     end
     first = call('ZRANGE', key, '0', '0')[1]
     if first and exhausted() then

@@ -8,13 +8,17 @@ import (
 
 // TestSystemReasonKnowsAll: each constant of a reason is one of them.
 func TestSystemReasonKnowsAll(t *testing.T) {
-	text, err := os.ReadFile("unit.go")
-	if err != nil {
-		t.Fatal(err)
+	var text []byte
+	for _, name := range []string{"unit.go", "signal.go"} {
+		source, err := os.ReadFile(name)
+		if err != nil {
+			t.Fatal(err)
+		}
+		text = append(text, source...)
 	}
 	found := regexp.MustCompile(`(?m)^\tReason\w+ += "([^"]+)"`).FindAllStringSubmatch(string(text), -1)
 	if len(found) != len(systemReasons) {
-		t.Errorf("unit.go has %d reasons, systemReasons %d", len(found), len(systemReasons))
+		t.Errorf("the files have %d reasons, systemReasons %d", len(found), len(systemReasons))
 	}
 	for _, f := range found {
 		if !SystemReason(f[1]) {

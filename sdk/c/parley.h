@@ -306,6 +306,8 @@ int32_t PARLEY_HOST(compute_run)(const void *operation, uint32_t operation_len, 
 int32_t PARLEY_HOST(compute_read)(void *buf, uint32_t buf_len);
 int32_t PARLEY_HOST(job_result)(const void *value, uint32_t value_len);
 int32_t PARLEY_HOST(job_progress)(const void *value, uint32_t value_len);
+int32_t PARLEY_HOST(job_signal)(const void *queue, uint32_t queue_len, const void *id, uint32_t id_len, const void *name, uint32_t name_len, const void *value, uint32_t value_len);
+int32_t PARLEY_HOST(job_cancel)(const void *queue, uint32_t queue_len, const void *id, uint32_t id_len);
 int32_t PARLEY_HOST(workflow_next)(void *buf, uint32_t buf_len);
 int32_t PARLEY_HOST(workflow_do)(uint32_t kind, const void *name, uint32_t name_len, const void *queue, uint32_t queue_len, const void *data, uint32_t data_len, int64_t number);
 
@@ -703,6 +705,22 @@ PARLEY_CHECKED int32_t parley_job_result(parley_bytes value) {
 // value: the progress, at most 1 KiB
 PARLEY_CHECKED int32_t parley_job_progress(parley_bytes value) {
 	return parley_v1_job_progress(value.at, value.len);
+}
+
+// Sends a signal to a job with the commit. It needs the capability `signal:QUEUE`.
+// queue: a job queue
+// id: the job, which need not exist yet
+// name: the signal's name
+// value: JSON, or empty
+PARLEY_CHECKED int32_t parley_job_signal(parley_bytes queue, parley_bytes id, parley_bytes name, parley_bytes value) {
+	return parley_v1_job_signal(queue.at, queue.len, id.at, id.len, name.at, name.len, value.at, value.len);
+}
+
+// Cancels a job with the commit. It needs the capability `signal:QUEUE`.
+// queue: a job queue
+// id: the job, which need not exist yet
+PARLEY_CHECKED int32_t parley_job_cancel(parley_bytes queue, parley_bytes id) {
+	return parley_v1_job_cancel(queue.at, queue.len, id.at, id.len);
 }
 
 // Returns the next instruction. If it does not fit, the next call returns it again.

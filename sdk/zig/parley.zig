@@ -314,6 +314,8 @@ const host = struct {
     extern "parley_v1" fn compute_read([*]u8, usize) i32;
     extern "parley_v1" fn job_result([*]const u8, usize) i32;
     extern "parley_v1" fn job_progress([*]const u8, usize) i32;
+    extern "parley_v1" fn job_signal([*]const u8, usize, [*]const u8, usize, [*]const u8, usize, [*]const u8, usize) i32;
+    extern "parley_v1" fn job_cancel([*]const u8, usize, [*]const u8, usize) i32;
     extern "parley_v1" fn workflow_next([*]u8, usize) i32;
     extern "parley_v1" fn workflow_do(u32, [*]const u8, usize, [*]const u8, usize, [*]const u8, usize, i64) i32;
 };
@@ -772,6 +774,22 @@ pub fn jobResult(value: []const u8) Error!void {
 /// value: the progress, at most 1 KiB
 pub fn jobProgress(value: []const u8) Error!void {
     _ = try check(host.job_progress(at(value), value.len));
+}
+
+/// Sends a signal to a job with the commit. It needs the capability `signal:QUEUE`.
+/// queue: a job queue
+/// id: the job, which need not exist yet
+/// name: the signal's name
+/// value: JSON, or empty
+pub fn jobSignal(queue: []const u8, id: []const u8, name: []const u8, value: []const u8) Error!void {
+    _ = try check(host.job_signal(at(queue), queue.len, at(id), id.len, at(name), name.len, at(value), value.len));
+}
+
+/// Cancels a job with the commit. It needs the capability `signal:QUEUE`.
+/// queue: a job queue
+/// id: the job, which need not exist yet
+pub fn jobCancel(queue: []const u8, id: []const u8) Error!void {
+    _ = try check(host.job_cancel(at(queue), queue.len, at(id), id.len));
 }
 
 /// Returns the next instruction. If it does not fit, the next call returns it again.

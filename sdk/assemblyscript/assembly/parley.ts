@@ -423,6 +423,12 @@ declare function host_job_result(value: usize, value_len: i32): i32;
 @external("parley_v1", "job_progress")
 declare function host_job_progress(value: usize, value_len: i32): i32;
 // @ts-ignore: decorator
+@external("parley_v1", "job_signal")
+declare function host_job_signal(queue: usize, queue_len: i32, id: usize, id_len: i32, name: usize, name_len: i32, value: usize, value_len: i32): i32;
+// @ts-ignore: decorator
+@external("parley_v1", "job_cancel")
+declare function host_job_cancel(queue: usize, queue_len: i32, id: usize, id_len: i32): i32;
+// @ts-ignore: decorator
 @external("parley_v1", "workflow_next")
 declare function host_workflow_next(buf: usize, buf_len: i32): i32;
 // @ts-ignore: decorator
@@ -1088,6 +1094,31 @@ export function jobResult(value: ArrayBuffer): void {
  */
 export function jobProgress(value: ArrayBuffer): void {
   check(host_job_progress(at(value), value.byteLength));
+}
+
+/**
+ * Sends a signal to a job with the commit. It needs the capability `signal:QUEUE`.
+ * queue: a job queue
+ * id: the job, which need not exist yet
+ * name: the signal's name
+ * value: JSON, or empty
+ */
+export function jobSignal(queue: string, id: string, name: string, value: ArrayBuffer): void {
+  const queue_ = bytes(queue);
+  const id_ = bytes(id);
+  const name_ = bytes(name);
+  check(host_job_signal(at(queue_), queue_.byteLength, at(id_), id_.byteLength, at(name_), name_.byteLength, at(value), value.byteLength));
+}
+
+/**
+ * Cancels a job with the commit. It needs the capability `signal:QUEUE`.
+ * queue: a job queue
+ * id: the job, which need not exist yet
+ */
+export function jobCancel(queue: string, id: string): void {
+  const queue_ = bytes(queue);
+  const id_ = bytes(id);
+  check(host_job_cancel(at(queue_), queue_.byteLength, at(id_), id_.byteLength));
 }
 
 /**

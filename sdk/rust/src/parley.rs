@@ -365,6 +365,8 @@ mod host {
         pub fn compute_read(buf: *mut u8, buf_len: usize) -> i32;
         pub fn job_result(value: *const u8, value_len: usize) -> i32;
         pub fn job_progress(value: *const u8, value_len: usize) -> i32;
+        pub fn job_signal(queue: *const u8, queue_len: usize, id: *const u8, id_len: usize, name: *const u8, name_len: usize, value: *const u8, value_len: usize) -> i32;
+        pub fn job_cancel(queue: *const u8, queue_len: usize, id: *const u8, id_len: usize) -> i32;
         pub fn workflow_next(buf: *mut u8, buf_len: usize) -> i32;
         pub fn workflow_do(kind: u32, name: *const u8, name_len: usize, queue: *const u8, queue_len: usize, data: *const u8, data_len: usize, number: i64) -> i32;
     }
@@ -779,6 +781,23 @@ pub fn job_result(value: impl AsRef<[u8]>) -> Result<()> {
 pub fn job_progress(value: impl AsRef<[u8]>) -> Result<()> {
     let value = value.as_ref();
     check(unsafe { host::job_progress(value.as_ptr(), value.len()) }).map(drop)
+}
+
+/// Sends a signal to a job with the commit. It needs the capability `signal:QUEUE`.
+/// queue: a job queue
+/// id: the job, which need not exist yet
+/// name: the signal's name
+/// value: JSON, or empty
+pub fn job_signal(queue: &str, id: &str, name: &str, value: impl AsRef<[u8]>) -> Result<()> {
+    let value = value.as_ref();
+    check(unsafe { host::job_signal(queue.as_ptr(), queue.len(), id.as_ptr(), id.len(), name.as_ptr(), name.len(), value.as_ptr(), value.len()) }).map(drop)
+}
+
+/// Cancels a job with the commit. It needs the capability `signal:QUEUE`.
+/// queue: a job queue
+/// id: the job, which need not exist yet
+pub fn job_cancel(queue: &str, id: &str) -> Result<()> {
+    check(unsafe { host::job_cancel(queue.as_ptr(), queue.len(), id.as_ptr(), id.len()) }).map(drop)
 }
 
 /// Returns the next instruction. If it does not fit, the next call returns it again.

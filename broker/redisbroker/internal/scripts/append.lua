@@ -42,7 +42,7 @@ local function anything()
   local last_at = 7 + each * (n - 1)
   local signal = each == 6 and not dropped[n] and ARGV[last_at + 3] ~= '' and
     {owner = '', rest = ARGV[last_at + 1], body = ARGV[last_at + 2], ttl = ARGV[last_at + 3]}
-  signal = signal and is_signal(signal) and signal
+  if signal and not is_signal(signal) then signal = false end
   if signal and not c.jobs then return {'REJECTED', 'NO_JOBS'} end
   if signal then dropped[n] = true end
   if c.gate then

@@ -87,6 +87,10 @@ func (c *checker) checkClient(client *client) {
 			continue
 		case job:
 			t.jobID, t.signals = client.name, client.requests
+			if client.listener != nil {
+				t.signals = client.listener.signals
+				c.checkLateSignals(client.listener)
+			}
 			t.stoppable = c.since(time.Time{}, cancelJob, m.ID) || c.since(time.Time{}, forceCancel, m.ID)
 		case debounced:
 			replaces := func(later message) bool { return c.since(time.Time{}, sendMessage, later.ID) }

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"sync"
 	"time"
 
 	"parley/broker"
@@ -77,6 +78,11 @@ func (w *world) beginDialogs() {
 }
 
 func (w *world) runClient(b *redisbroker.Broker, c *client) {
+	if c.listener != nil {
+		var webhooks sync.WaitGroup
+		w.spawn(&webhooks, func() { w.signalListener(c.listener) })
+		defer webhooks.Wait()
+	}
 	w.sleep(millis(c.at))
 	if c.batch {
 		w.send(b, c, c.messages...)
@@ -146,7 +152,7 @@ func (w *world) send(b *redisbroker.Broker, c *client, messages ...message) {
 		w.insert(c, &out[0], messages[0])
 		return
 	}
-	var options broker.SendOptions
+	options := broker.SendOptions{Signal: c.startSignal}
 	if messages[0].repeat && c.style != dialog && c.style != scheduled {
 		options.IdempotencyKey = ids[0]
 	}

@@ -70,6 +70,7 @@ var features = []feature{
 	{name: "deploy", percent: 60, needs: needs("plugin", "workflows")},
 	{name: "roll-back", percent: 50, needs: needs("deploy")},
 	{name: "upgrade-format", percent: 25, excludes: []string{"latest-format"}},
+	{name: "early-signals", percent: 50, needs: needs("workflows"), excludes: []string{"purge", "recreate"}},
 
 	{name: "faults", percent: 70},
 	{name: "aimed", percent: 85, needs: needs("faults", "signal")}, // see aim
@@ -95,7 +96,7 @@ const lastRelease = "cf3bcd95"
 
 // notWithRelease are the features that lastRelease lacks, or with which it loses work; see docs/upgrading.md.
 var notWithRelease = []string{
-	"one-host", "redis8", "upgrade-redis", "rewind", "purge", "recreate", "reconfigure", "failures",
+	"one-host", "redis8", "upgrade-redis", "rewind", "purge", "recreate", "reconfigure", "failures", "early-signals",
 	"max_size", "max_delivery_count", "max_postponement", "max_unanswered", "jobs.retention", "jobs.max_finished",
 }
 

@@ -29,6 +29,7 @@ func (w *world) checkLeftovers() []string {
 			return err
 		})
 	}
+	w.purgeEarlySignals()
 	w.configMu.Lock()
 	for _, q := range w.all(anyJobQueue) {
 		q.settings["jobs.retention"] = "1s"

@@ -161,6 +161,10 @@ func (w *world) resubmit(q *entity) {
 				_ = w.record(discarded, func() error { return w.broker.DeleteMessage(w.ctx, path, m.SequenceNumber) }, body.Attempt)
 				continue
 			}
+			if m.Dead.Reason == broker.ReasonJobEnded {
+				_ = w.record(lateSignal, func() error { return w.broker.DeleteMessage(w.ctx, path, m.SequenceNumber) }, m.MessageID)
+				continue
+			}
 			if !m.Dead.Parks {
 				w.history.add(event{verb: reordered, subject: body.ID + body.Attempt, begin: time.Now()})
 			}

@@ -97,6 +97,7 @@ func drawPlan(seed uint64, forced narrowing) *plan {
 	p.drawSinks(d)
 	p.drawInlets(d)
 	p.drawClients()
+	p.drawListeners(newDice(seed, "listeners"))
 	p.drawSettings()
 	p.drawOperations()
 	p.drawFaults(newDice(seed, "schedule of faults"))

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"parley/broker"
 	"parley/internal/testkit/chaos/swarm/program"
 )
 
@@ -34,7 +35,10 @@ type client struct {
 	outbox   bool
 	messages []message
 	requests []request
-	aimedAt  string // a signal: the requests begin with the first fault, while the job awaits it
+
+	listener    *listener // if its job is one
+	startSignal *broker.JobSignal
+	aimedAt     string // a signal: the requests begin with the first fault, while the job awaits it
 }
 
 type message struct {

@@ -108,6 +108,9 @@ func (w *world) help(b *backlog) {
 		w.resubmit(q)
 	}
 	for _, c := range w.clients {
+		if c.listener != nil {
+			w.helpListener(c.listener)
+		}
 		if c.queue.is(workflowQueue) && len(c.requests) > 0 {
 			if j, err := w.broker.Job(w.ctx, c.queue.name, c.name, ""); err == nil && j.Status == broker.JobWaiting {
 				w.repeatSignal(c, &j)

@@ -31,6 +31,7 @@ type Delivery struct {
 	Failures    int
 	Resubmitted bool
 	Run         string // the planned time of a schedule's message
+	Jobs        Jobs
 	Unit
 }
 
@@ -92,6 +93,9 @@ func (a *Action) run(d *Delivery, mark *Mark, doomed bool) error {
 		next := *start.Program
 		next.From = d.Attempt
 		errs = append(errs, d.Send(start.Queue, next.ID, "", properties, Encode(next)))
+	}
+	if a.Request != nil {
+		errs = append(errs, a.Request.stage(d.Jobs))
 	}
 	if a.Reply {
 		errs = append(errs, d.Reply(text))

@@ -21,6 +21,8 @@ type Action struct {
 	Millis int      `json:",omitempty"` // of work
 	Fail   int      `json:",omitempty"` // attempts that fail, unless the message was resubmitted
 	Reject bool     `json:",omitempty"` // dead-letter the message, unless it was resubmitted
+
+	Request *JobRequest `json:",omitempty"`
 }
 
 // Start sends a program to a queue.

@@ -1,0 +1,144 @@
+package main
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	"parley/broker"
+	"parley/internal/testkit/chaos/swarm/program"
+)
+
+// listener is a workflow whose signals come with its start, from a webhook or as the effects of other jobs, often before
+// it exists. It awaits each without a timeout, and nobody repeats one. So a lost signal strands it, and a doubled one is
+// heard twice or becomes a dead letter.
+type listener struct {
+	*client
+	signals  []request // all of them
+	webhooks []request
+	carriers []*client // their jobs have a signal or the cancel as an effect
+}
+
+const (
+	listenedSignal      = "event"
+	lateSignal     verb = "discard a late signal to"
+)
+
+func (p *plan) drawListeners(d dice) {
+	for n := d.between(3, 6); p.has["early-signals"] && n > 0; n-- {
+		p.drawListener(d, pick(d, p.all(workflowQueue)...))
+	}
+}
+
+func (p *plan) drawListener(d dice, q *entity) {
+	l := &listener{client: p.drawOneActionJob(d, q, nil)}
+	l.listener = l
+	workflow, wait := l.messages[0].Program, program.Call{Kind: program.Signal, Name: listenedSignal}
+	sources := slices.DeleteFunc(p.all(anyJobQueue), func(e *entity) bool { return e.consumer != handler })
+	carry := func(name, value string) {
+		effect := &program.JobRequest{Queue: q.name, Job: l.name, Name: name, Value: value}
+		l.carriers = append(l.carriers, p.drawOneActionJob(d, pick(d, sources...), effect))
+	}
+	for i := range d.between(1, 4) {
+		r := request{at: d.IntN(activeMillis), verb: signalJob, name: listenedSignal, value: fmt.Sprintf("%s-%d", workflow.ID, i)}
+		switch {
+		case i == 0 && d.chance(40):
+			l.startSignal = &broker.JobSignal{Name: r.name, Body: program.Encode(r.value)}
+		case !p.has["plugin"] && d.chance(60):
+			carry(r.name, r.value)
+		default:
+			l.webhooks = append(l.webhooks, r)
+		}
+		l.signals, workflow.Calls = append(l.signals, r), slices.Insert(workflow.Calls, 0, wait)
+	}
+	if !p.has["plugin"] && d.chance(25) {
+		carry("", "")
+		workflow.Calls = slices.Insert(workflow.Calls, 0, wait) // only the cancel ends this wait
+	}
+	q.largest = max(q.largest, len(program.Encode(workflow)))
+}
+
+// drawOneActionJob adds a client whose job is one action or step.
+func (p *plan) drawOneActionJob(d dice, q *entity, effect *program.JobRequest) *client {
+	p.programs++
+	drawn := &program.Program{ID: fmt.Sprint("p", p.programs), Action: p.drawAction(d, q, origin{depth: maxDepth})}
+	drawn.Action.Request = effect
+	if q.is(workflowQueue) {
+		drawn.Calls, drawn.Action = []program.Call{{Kind: program.Step, Action: drawn.Action}}, nil
+	}
+	q.largest = max(q.largest, len(program.Encode(drawn)))
+	c := &client{style: job, queue: q, name: p.drawName(d, oddInID), tenant: "a", at: d.IntN(activeMillis), messages: []message{{Program: drawn}}}
+	p.clients = append(p.clients, c)
+	return c
+}
+
+func (l *listener) awaitsCancel() bool { return len(l.messages[0].Calls) > len(l.signals)+1 }
+
+// signalListener delivers each webhook twice. The other requests can happen at any time from now on.
+func (w *world) signalListener(l *listener) {
+	begin := time.Now()
+	if l.awaitsCancel() {
+		w.history.add(event{verb: cancelJob, subject: l.messages[0].ID, begin: begin, answer: unknown, detail: "planned"})
+	}
+	for _, r := range l.signals {
+		if !slices.Contains(l.webhooks, r) {
+			w.history.add(event{verb: signalJob, subject: r.value, begin: begin, answer: unknown, detail: "planned"})
+		}
+	}
+	for _, r := range l.webhooks {
+		w.sleep(time.Until(begin.Add(millis(r.at))))
+		deliver := func() error {
+			options := broker.SendOptions{AsSignal: r.name, IdempotencyKey: r.value, AnyContent: true, StoreWhileOff: true}
+			_, err := w.broker.SendWith(w.ctx, l.queue.name, options, broker.Outgoing{MessageID: l.name, Body: program.Encode(r.value)})
+			return err
+		}
+		_ = w.persist(signalJob, deliver, r.value) // the history has the answers
+		_ = w.record(signalJob, deliver, r.value)
+	}
+}
+
+// isInDoubt reports whether a call that the listener depends on was rejected, unanswered or lost by Redis.
+func (h *history) isInDoubt(l *listener) bool {
+	least := surely
+	for _, c := range append([]*client{l.client}, l.carriers...) {
+		sent, _ := h.sent(c, c.messages[0].ID)
+		least = min(least, sent)
+	}
+	for _, r := range l.webhooks {
+		sent, _ := h.happened(signalJob, r.value)
+		least = min(least, sent)
+	}
+	return least != surely
+}
+
+// helpListener cancels a listener that may wait in vain.
+func (w *world) helpListener(l *listener) {
+	if j, err := w.broker.Job(w.ctx, l.queue.name, l.name, ""); err == nil && j.Status == broker.JobWaiting && w.isInDoubt(l) {
+		cancel := func() error { return w.request(l.client, request{verb: cancelJob}) }
+		_ = w.record(cancelJob, cancel, l.messages[0].ID) // the next round tries again
+	}
+}
+
+// mayMissSignals reports whether a signal can find the listener ended or gone. After lost writes, receipts can restore
+// its end before they repeat a signal.
+func (h *history) mayMissSignals(l *listener) bool {
+	return l.awaitsCancel() || h.isInDoubt(l) || len(h.find(lostWrites, "Redis")) > 0
+}
+
+// purgeEarlySignals spares the run the hour for which a signal waits for a listener that will not come.
+func (w *world) purgeEarlySignals() {
+	for _, c := range w.clients {
+		if c.listener != nil && w.mayMissSignals(c.listener) {
+			w.insist("purge early signals", func() error {
+				_, err := w.broker.Purge(w.ctx, c.queue.name)
+				return err
+			})
+		}
+	}
+}
+
+func (c *checker) checkLateSignals(l *listener) {
+	if len(c.find(lateSignal, l.name)) > 0 && !c.mayMissSignals(l) {
+		c.fail(3, "%s had heard all its signals when one more came", l.messages[0].ID)
+	}
+}

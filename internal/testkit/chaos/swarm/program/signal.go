@@ -1,0 +1,22 @@
+package program
+
+// JobRequest is a signal that an action stages, or a cancel if it has no name.
+type JobRequest struct {
+	Queue, Job  string
+	Name, Value string `json:",omitempty"`
+}
+
+// Jobs stages signals and cancels. Only native handlers have it, because the last release must be able to load the plugin.
+type Jobs interface {
+	// Signal stages a signal.
+	Signal(queue, id, name string, value []byte) error
+	// Cancel stages a cancel.
+	Cancel(queue, id string) error
+}
+
+func (r *JobRequest) stage(jobs Jobs) error {
+	if r.Name == "" {
+		return jobs.Cancel(r.Queue, r.Job)
+	}
+	return jobs.Signal(r.Queue, r.Job, r.Name, Encode(r.Value))
+}

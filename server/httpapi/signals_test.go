@@ -54,8 +54,9 @@ func TestASendTokenStartsAndSignalsOnlyItsOwnJobs(t *testing.T) {
 	x.equal("second call", anna.want(200, route, "").get("uid"), uid)
 	x.equal("input", x.bodies("shop-reports"), "9400111899223197428490")
 	ben.rejects(409, "JobStatusConflict", `has used the id "cart"`, route, body)
-	ben.want(422, "POST"+reports+"/batch", `{"messages": [{"message_id": "cart", "properties": {"parley.cancel": "true"}}]}`)
+	ben.want(201, "POST"+reports+"/batch", `{"messages": [{"message_id": "cart", "properties": {"parley.cancel": "true"}}]}`)
+	x.equal("after a message that claims to be a cancel", x.want(200, "GET"+reportJobs+"/cart", "").get("is_cancelling"), "false")
 	anna.rejects(422, "InvalidValue", "one JSON object", route, `{"body": 1}`)
-	anna.rejects(422, "InvalidValue", "debounced", route, body, "Parley-Debounce: 1s")
+	anna.rejects(422, "InvalidValue", "does not apply", route, body, "Parley-Debounce: 1s")
 	anna.want(422, strings.Replace(route, "add", "remove", 1), body, "Idempotency-Key: k")
 }

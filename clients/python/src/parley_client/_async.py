@@ -113,7 +113,14 @@ class AsyncClient:
         return AsyncJob(self._transport, queue, started["id"], started["uid"], started.get("duplicate", False))
 
     async def start_and_signal_job(
-        self, queue: str, body: object, name: str, value: object = None, *, idempotency_key: str | None = None, **options: Unpack[JobOptions]
+        self,
+        queue: str,
+        body: object,
+        name: str,
+        value: object = None,
+        *,
+        idempotency_key: str | None = None,
+        **options: Unpack[JobOptions],
     ) -> AsyncJob:
         """Starts a job unless an unfinished one has the id, and signals the job with that id, in one atomic step."""
         call = self._settings.start_and_signal_job(queue, body, name, value, options, idempotency_key)

@@ -115,7 +115,14 @@ class Client:
         return Job(self._transport, queue, started["id"], started["uid"], started.get("duplicate", False))
 
     def start_and_signal_job(
-        self, queue: str, body: object, name: str, value: object = None, *, idempotency_key: str | None = None, **options: Unpack[JobOptions]
+        self,
+        queue: str,
+        body: object,
+        name: str,
+        value: object = None,
+        *,
+        idempotency_key: str | None = None,
+        **options: Unpack[JobOptions],
     ) -> Job:
         """Starts a job unless an unfinished one has the id, and signals the job with that id, in one atomic step."""
         call = self._settings.start_and_signal_job(queue, body, name, value, options, idempotency_key)

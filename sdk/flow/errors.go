@@ -19,10 +19,6 @@ type Error struct {
 	Cause   *Cause // the original error; nil if only its text is known
 }
 
-// Cause is what the journal keeps of an error: its Name, Message, Code, Details (its fields, as a JSON object) and its own Cause. Through it,
-// errors.Is finds a sentinel error, and errors.As rebuilds a struct that has only exported fields.
-type Cause = cause.Cause
-
 // EncodeCause returns the Cause of err as JSON, which api.Settlement takes. Steps and handlers only need to return their error.
 func EncodeCause(err error) string { return cause.Encode(err) }
 

@@ -1,13 +1,10 @@
-// Package cause turns a Go error into data for a workflow's journal, and back.
+// Package cause turns a Go error into the JSON of a flow.Cause. Every plugin links it, so it avoids encoding/json and fmt, which would add 1 MB.
 package cause
 
 import (
-	"cmp"
-	"encoding/json"
 	"errors"
-	"fmt"
 	"reflect"
-	"strings"
+	"strconv"
 )
 
 // The host keeps less than this, but cuts only after it has redacted secrets.
@@ -18,103 +15,71 @@ const (
 	maxDetails = 4 << 10
 )
 
-// Cause is what a journal keeps of an error.
-type Cause struct {
-	Name    string          `json:"name"`           // of its type or class, such as CardError
-	Type    string          `json:"type,omitempty"` // of a Go error, such as billing.CardError
-	Message string          `json:"message"`
-	Code    string          `json:"code,omitempty"`    // its field Code, or the result of its method Code or ErrorCode
-	Details json.RawMessage `json:"details,omitempty"` // an object with its exported fields or own properties
-	Cause   *Cause          `json:"cause,omitempty"`   // the error that it wrapped
-}
+// Recorded returns the JSON of an error that came from a journal. Package flow sets it.
+var Recorded = func(error) (text []byte, isCause bool) { return nil, false }
 
-// Error returns the original's text.
-func (c *Cause) Error() string { return c.Message }
-
-// Unwrap returns the next cause.
-func (c *Cause) Unwrap() error {
-	if c.Cause == nil {
-		return nil
-	}
-	return c.Cause
-}
-
-// Is matches a sentinel error by its type and text.
-func (c *Cause) Is(target error) bool {
-	return c.Type == indirect(reflect.TypeOf(target)).String() && c.Message == target.Error()
-}
-
-// As rebuilds an error of the original's type, if that is a struct with only exported fields. An error of another language matches by name.
-func (c *Cause) As(target any) bool {
-	into := reflect.ValueOf(target).Elem()
-	t := indirect(into.Type())
-	isSameType := c.Type == t.String() || c.Type == "" && c.Name == t.Name() && c.Name != "Error"
-	if !isSameType || t.Kind() != reflect.Struct {
-		return false
-	}
-	rebuilt := reflect.New(t)
-	if len(c.Details) > 0 && json.Unmarshal(c.Details, rebuilt.Interface()) != nil {
-		return false
-	}
-	for i := range t.NumField() {
-		switch field := t.Field(i); {
-		case !field.IsExported():
-			return false
-		case field.Name == "Code" && field.Type.Kind() == reflect.String && rebuilt.Elem().Field(i).IsZero():
-			rebuilt.Elem().Field(i).SetString(c.Code)
-		case field.Type == reflect.TypeFor[error]() && c.Cause != nil:
-			rebuilt.Elem().Field(i).Set(reflect.ValueOf(c.Cause))
-		}
-	}
-	if into.Kind() != reflect.Pointer {
-		rebuilt = rebuilt.Elem()
-	}
-	into.Set(rebuilt)
-	return true
-}
-
-func indirect(t reflect.Type) reflect.Type {
+// Indirect returns the type that a pointer type points to, and any other type itself.
+func Indirect(t reflect.Type) reflect.Type {
 	if t.Kind() == reflect.Pointer {
 		return t.Elem()
 	}
 	return t
 }
 
-// Encode returns the JSON of the Cause of err, or "" if a method of err panics, as that of a wrapped nil pointer may.
+// Encode returns the JSON of err, or "" if a method of err panics, as that of a wrapped nil pointer may.
 func Encode(err error) string {
 	defer func() { _ = recover() }()
-	text, _ := json.Marshal(describe(err, maxDepth)) // it holds only strings and valid JSON
-	return string(text)
+	return string(appendError(nil, err, maxDepth))
 }
 
-func describe(err error, depth int) *Cause {
+func appendError(b []byte, err error, depth int) []byte {
 	if err == nil || depth == 0 {
-		return nil
+		return append(b, "null"...)
 	}
 	for i := 0; i < maxWraps && isWrapper(err); i++ {
 		err = unwrap(err)
 	}
-	if known, ok := err.(*Cause); ok {
-		return known
+	if text, isCause := Recorded(err); isCause {
+		return append(b, text...)
 	}
-	t, message := indirect(reflect.TypeOf(err)), err.Error()
-	c := &Cause{Name: t.Name(), Type: t.String(), Message: message[:min(len(message), maxMessage)], Cause: describe(unwrap(err), depth-1)}
+	t := Indirect(reflect.TypeOf(err))
+	name, message := t.Name(), err.Error()
 	if t.PkgPath() == "errors" || t.PkgPath() == "fmt" {
-		c.Name = "Error"
+		name = "Error"
 	}
+	b = appendString(append(b, `{"name":`...), name)
+	b = appendString(append(b, `,"type":`...), t.String())
+	b = appendString(append(b, `,"message":`...), message[:min(len(message), maxMessage)])
+	b = appendString(append(b, `,"code":`...), codeOf(err))
 	if t.Kind() == reflect.Struct {
-		details := map[string]json.RawMessage{}
-		if c.addFields(details, reflect.Indirect(reflect.ValueOf(err)), maxDetails); len(details) > 0 {
-			c.Details, _ = json.Marshal(details) // each is valid JSON
-		}
+		details := writer{text: []byte{'{'}}
+		details.fields(reflect.Indirect(reflect.ValueOf(err)), 0)
+		details.close('}')
+		b = append(append(b, `,"details":`...), details.text...)
 	}
+	return append(appendError(append(b, `,"cause":`...), unwrap(err), depth-1), '}')
+}
+
+func codeOf(err error) string {
 	switch coded := err.(type) {
 	case interface{ Code() string }:
-		c.Code = coded.Code()
+		return coded.Code()
 	case interface{ ErrorCode() string }:
-		c.Code = coded.ErrorCode()
+		return coded.ErrorCode()
 	}
-	return c
+	value := reflect.Indirect(reflect.ValueOf(err))
+	if value.Kind() != reflect.Struct {
+		return ""
+	}
+	switch code := reflect.Indirect(value.FieldByName("Code")); {
+	case code.Kind() == reflect.String:
+		return code.String()
+	case code.CanInt():
+		return strconv.FormatInt(code.Int(), 10)
+	case code.CanUint():
+		return strconv.FormatUint(code.Uint(), 10)
+	}
+	return ""
 }
 
 // unwrap follows the first of joined errors.
@@ -127,47 +92,9 @@ func unwrap(err error) error {
 
 // isWrapper reports whether err adds only text, or an instruction to Parley, to another error.
 func isWrapper(err error) bool {
-	switch indirect(reflect.TypeOf(err)).PkgPath() {
+	switch Indirect(reflect.TypeOf(err)).PkgPath() {
 	case "fmt", "errors", "parley/sdk", "parley/sdk/flow", "parley/host/native":
 		return unwrap(err) != nil
-	}
-	return false
-}
-
-// addFields adds the fields of a struct to details while there is room, and returns the room that is left.
-func (c *Cause) addFields(details map[string]json.RawMessage, value reflect.Value, room int) int {
-	for i := range value.NumField() {
-		field, member := value.Type().Field(i), value.Field(i)
-		key, options, _ := strings.Cut(field.Tag.Get("json"), ",")
-		if field.Anonymous && key == "" && reflect.Indirect(member).Kind() == reflect.Struct {
-			room = c.addFields(details, reflect.Indirect(member), room)
-			continue
-		}
-		hasMethods := member.Kind() == reflect.Interface && field.Type.NumMethod() > 0
-		if !field.IsExported() || key == "-" || hasMethods || mayHoldCredentials(field.Name) {
-			continue
-		}
-		text, err := json.Marshal(member.Interface())
-		if err != nil || len(text) > room {
-			continue
-		}
-		if field.Name == "Code" && !member.IsZero() {
-			c.Code = fmt.Sprint(reflect.Indirect(member).Interface())
-		}
-		if strings.Contains(options, "string") {
-			text, _ = json.Marshal(string(text)) // a string always encodes
-		}
-		details[cmp.Or(key, field.Name)] = text
-		room -= len(text)
-	}
-	return room
-}
-
-// mayHoldCredentials names the fields in which HTTP and database libraries attach the whole call to an error.
-func mayHoldCredentials(field string) bool {
-	switch field {
-	case "Config", "Options", "Request", "Header", "Headers":
-		return true
 	}
 	return false
 }

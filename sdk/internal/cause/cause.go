@@ -94,7 +94,8 @@ func unwrap(err error) error {
 func isWrapper(err error) bool {
 	switch Indirect(reflect.TypeOf(err)).PkgPath() {
 	case "fmt", "errors", "parley/sdk", "parley/sdk/flow", "parley/host/native":
-		return unwrap(err) != nil
+		_, isCause := Recorded(err)
+		return !isCause && unwrap(err) != nil
 	}
 	return false
 }

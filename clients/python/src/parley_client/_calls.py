@@ -80,7 +80,7 @@ class Settings:
         _, fields = outgoing(None, options, JobOptions)
         if "message_id" not in fields:
             raise ValueError("pass the job's id, as in id='cart-7'")
-        path = f"{queue_path(queue)}/jobs/{segment(fields['message_id'])}/signals/{segment(name)}/start"
+        path = f"{queue_path(queue)}/jobs/{segment(fields.pop('message_id'))}/signals/{segment(name)}/start"
         request = {"input": body} if value is None else {"input": body, "value": value}
         return self._storing(Call("POST", path, to_json(request), as_headers(fields)), key)
 

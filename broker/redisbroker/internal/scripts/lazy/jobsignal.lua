@@ -34,7 +34,8 @@ function signal_size(m) return #(signal_name(m) or 'cancel') + #m.body end
 -- signal_quota_needed is how many bytes of max_size must be free for m.
 function signal_quota_needed(c, m)
   local job = unfinished(job_with_id(c, signal_job_id(m)))
-  local is_exempt = job and select(2, signal_limit(c, job, m))
+  if not job then return signal_size(m) end
+  local _, is_exempt = signal_limit(c, job, m)
   return is_exempt and 0 or signal_size(m)
 end
 

@@ -44,7 +44,7 @@ func TestThePageNamesEveryKey(t *testing.T) {
 func keyStem(key string) string {
 	key, _, _ = strings.Cut(key, "<")
 	key, _, _ = strings.Cut(key, "…")
-	if family, _, _ := strings.Cut(key, ":"); key != family && (family == "fair" || family == "jobs") {
+	if family, _, _ := strings.Cut(key, ":"); key != family && (family == "fair" || family == "jobs" || family == "early") {
 		return family + ":"
 	}
 	return key

@@ -151,9 +151,6 @@ func (h *Handler) startAndSignalJob(ctx context.Context, c *call, _ *none) (api.
 	if err != nil {
 		return api.Job{}, err
 	}
-	if m.MessageID != "" && m.MessageID != c.param("job_id") {
-		return api.Job{}, invalid("the path has the job's id; leave out Parley-Message-Id")
-	}
 	var request startAndSignalRequest
 	body := withoutBOM(c.body)
 	decoder := json.NewDecoder(bytes.NewReader(body))

@@ -98,7 +98,8 @@ func (c *checker) checkClient(client *client) {
 				t.started = min(t.started, maybe)
 			}
 		}
-		if ends := c.checkTask(t); len(ends) > 0 && sent == surely && len(c.find(reordered, m.ID)) == 0 {
+		ends := slices.DeleteFunc(c.checkTask(t), c.mayBeForgotten)
+		if len(ends) > 0 && sent == surely && len(c.find(reordered, m.ID)) == 0 {
 			ordered = append(ordered, ends[0])
 		}
 	}

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"slices"
 	"time"
 
 	"parley/internal/testkit/chaos/swarm/program"
@@ -47,4 +48,10 @@ func (c *checker) checkSinkOrder(place string) {
 		}
 		latest[mark.Session] = mark
 	}
+}
+
+// mayBeForgotten reports whether an external consumer completed an attempt in writes that Redis lost. It proves no
+// order, since the message before it may have been dead-lettered in the same writes.
+func (c *checker) mayBeForgotten(end *program.Mark) bool {
+	return slices.ContainsFunc(c.find(completed, end.Program), func(e event) bool { return e.mark == end && c.overlapsLoss(&e) })
 }

@@ -87,13 +87,17 @@ const (
 	surely
 )
 
+func (h *history) overlapsLoss(e *event) bool {
+	overlaps := func(loss event) bool { return e.end.After(loss.begin) && e.begin.Before(loss.end) }
+	return slices.ContainsFunc(h.find(lostWrites, "Redis"), overlaps)
+}
+
 // certaintyOf doubts an accepted call only if Redis lost the writes of that time. That is the only loss that the checker excuses.
 func (h *history) certaintyOf(e *event) certainty {
-	overlaps := func(loss event) bool { return e.end.After(loss.begin) && e.begin.Before(loss.end) }
 	switch {
 	case e.answer == rejected:
 		return never
-	case e.answer == unknown, e.verb != insertRow && slices.ContainsFunc(h.find(lostWrites, "Redis"), overlaps):
+	case e.answer == unknown, e.verb != insertRow && h.overlapsLoss(e):
 		return maybe
 	}
 	return surely

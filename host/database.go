@@ -33,6 +33,10 @@ type Revised interface {
 // runInTransaction makes an attempt of a plugin that has a database. It returns the transaction if it is still open.
 func (a *attempts) runInTransaction(ctx context.Context, p *plugin, inv *Invocation, res *Result) Transaction {
 	unit := inv.Unit
+	if journal := unit.Messages[0].Journal; journal != nil && a.m.pinned != nil {
+		// A receipt restores a workflow's pin, but not its hold. If the module is gone, loading it reports that.
+		_ = a.m.pinned.Hold(ctx, journal.Digest)
+	}
 	tx, skipped := a.m.database.Begin(ctx, inv, a.currentName())
 	if tx == nil {
 		*res = skipped

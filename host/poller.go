@@ -69,6 +69,11 @@ func (p *poller) schedule(m *monitor, next wakeUp) {
 
 // run polls until ctx ends.
 func (p *poller) run(ctx context.Context) {
+	for _, m := range p.h.allMonitors() {
+		if m.database != nil { // its reader tells the broker so before the first job, whose delivery Redis may lose
+			m.wake(true)
+		}
+	}
 	p.poll(ctx, true)
 	tick := time.NewTicker(p.h.cfg.PollInterval)
 	defer tick.Stop()

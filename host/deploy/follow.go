@@ -1,6 +1,7 @@
 package deploy
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"log/slog"
@@ -105,6 +106,9 @@ func (mgr *Manager) followAll(ctx context.Context, changed map[string]bool) map[
 		}
 		if err == nil {
 			err = mgr.followOne(ctx, v, d)
+		}
+		if v.pinned != nil { // a reconnect counts as a change of all plugins
+			err = cmp.Or(err, v.pinned.restoreHolds(ctx))
 		}
 		if err != nil {
 			failed[v.name] = err

@@ -6,7 +6,6 @@ import (
 	"slices"
 	"sync"
 	"sync/atomic"
-	"time"
 
 	"parley/broker"
 	"parley/host"
@@ -153,7 +152,7 @@ func (mgr *Manager) check(i int, m Module) (*pluginState, error) {
 	if v.runner, err = guest.Check(m.Code, o); err != nil {
 		return nil, mgr.File.Refuse(err, "plugins", i, "source")
 	}
-	v.pinned = &pinnedVersions{mgr: mgr, plugin: v, held: map[string]time.Time{}}
+	v.pinned = &pinnedVersions{mgr: mgr, plugin: v, held: map[string]ownHold{}}
 	v.activation = Activation(p, v.runner)
 	v.activation.Pinned = v.pinned
 	v.source = broker.DeployedVersion{Digest: v.runner.Digest(), Bytes: len(m.Code), From: m.From, Signatures: m.Signatures}

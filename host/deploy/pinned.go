@@ -18,7 +18,8 @@ const (
 	maxLoaded   = 8                // earlier versions of one plugin
 	unloadAfter = 2 * time.Minute  // without an attempt
 	reloadAfter = 10 * time.Second // a failure to load
-	holdEvery   = time.Minute      // far below the broker's hour, and soon after Redis has lost a hold
+	holdEvery   = time.Minute      // far below the broker's hour
+	holdMemory  = time.Hour        // for which a host repeats a hold when it reconnects
 )
 
 // pinnedVersions loads the earlier versions of one plugin for its workflows, and unloads them when idle. It implements host.PinnedVersions.
@@ -28,11 +29,17 @@ type pinnedVersions struct {
 	deployment atomic.Pointer[broker.Deployment]
 
 	holding sync.Mutex // guards held, and makes attempts wait for one upload
-	held    map[string]time.Time
+	held    map[string]ownHold
 
 	mu     sync.Mutex       // guards the fields below
 	loaded []*loadedVersion // least recently used first
 	closed bool
+}
+
+// ownHold is a hold that this host has made.
+type ownHold struct {
+	version broker.DeployedVersion
+	renewed time.Time
 }
 
 type loadedVersion struct {
@@ -57,32 +64,62 @@ func (p *pinnedVersions) Withdrawn(digest string) bool {
 func (p *pinnedVersions) Hold(ctx context.Context, digest string) error {
 	p.holding.Lock()
 	defer p.holding.Unlock()
-	store := p.mgr.workflows
-	if store == nil || time.Since(p.held[digest]) < holdEvery {
+	if p.mgr.workflows == nil || time.Since(p.held[digest].renewed) < holdEvery {
 		return nil
 	}
+	version, err := p.describe(ctx, digest)
+	if err == nil {
+		err = p.storeHold(ctx, version)
+	}
+	if err == nil {
+		p.held[digest] = ownHold{version, time.Now()}
+	}
+	return err
+}
+
+// describe returns the details and signatures of a version, which a hold must not lose.
+func (p *pinnedVersions) describe(ctx context.Context, digest string) (broker.DeployedVersion, error) {
 	d, err := p.mgr.store.Deployment(ctx, p.plugin.name)
+	if version, deployed := d.Version(digest); deployed || err != nil {
+		return version, err
+	}
+	if digest == p.plugin.source.Digest {
+		return p.plugin.source, nil
+	}
+	held, err := p.mgr.workflows.HeldVersions(ctx)
+	if i := slices.IndexFunc(held, func(v broker.HeldVersion) bool { return v.Digest == digest }); i >= 0 {
+		return held[i].DeployedVersion, nil
+	}
+	return broker.DeployedVersion{Digest: digest}, err
+}
+
+func (p *pinnedVersions) storeHold(ctx context.Context, version broker.DeployedVersion) error {
+	hold := broker.HeldVersion{DeployedVersion: version, Plugin: p.plugin.name, Queue: p.plugin.queue}
+	if err := p.mgr.workflows.HoldVersion(ctx, hold); !errors.Is(err, broker.ErrUnknownModule) {
+		return err
+	}
+	code, err := p.mgr.cache.get(ctx, p.mgr.store, version.Digest)
+	if err == nil {
+		_, err = p.mgr.store.StoreModule(ctx, code)
+	}
 	if err != nil {
 		return err
 	}
-	version, deployed := d.Version(digest)
-	if version.Digest = digest; !deployed && digest == p.plugin.source.Digest {
-		version = p.plugin.source
-	}
-	hold := broker.HeldVersion{DeployedVersion: version, Plugin: p.plugin.name, Queue: p.plugin.queue}
-	if err = store.HoldVersion(ctx, hold); errors.Is(err, broker.ErrUnknownModule) {
-		var code []byte
-		if code, err = p.mgr.cache.get(ctx, p.mgr.store, digest); err == nil {
-			_, err = p.mgr.store.StoreModule(ctx, code)
+	return p.mgr.workflows.HoldVersion(ctx, hold)
+}
+
+// restoreHolds repeats this host's recent holds, which Redis may have lost while it kept or regains their workflows.
+func (p *pinnedVersions) restoreHolds(ctx context.Context) error {
+	p.holding.Lock()
+	defer p.holding.Unlock()
+	for digest, hold := range p.held {
+		if time.Since(hold.renewed) > holdMemory {
+			delete(p.held, digest)
+		} else if err := p.storeHold(ctx, hold.version); err != nil && !errors.Is(err, broker.ErrUnknownModule) {
+			return err
 		}
-		if err == nil {
-			err = store.HoldVersion(ctx, hold)
-		}
 	}
-	if err == nil {
-		p.held[digest] = time.Now()
-	}
-	return err
+	return nil
 }
 
 // offer holds the running version if the queue has workflows, so that job upgrade finds it even if it is a config file's and has begun none.

@@ -137,7 +137,10 @@ func (in *Inbox) begin(attempt, ctx context.Context, tx *transaction, reader str
 		result.Settlement = broker.Settlement{Verdict: broker.VerdictRollback, FailReason: broker.ReasonHostCrash, FailText: "its last attempt did not commit", Pause: -1}
 		return result, false
 	}
-	if wasConsumed := len(tx.fresh) == 0 && len(tx.repeatedFates) == 0; wasConsumed && tx.unit.Messages[0].Unjournaled {
+	switch lost, err := in.isBehindDatabase(ctx, tx); {
+	case err != nil:
+		return in.unavailable(attempt, err), false
+	case lost:
 		result.Settlement = lostReceipt(&tx.unit.Messages[0])
 		return result, false
 	}
@@ -145,11 +148,26 @@ func (in *Inbox) begin(attempt, ctx context.Context, tx *transaction, reader str
 	return result, len(tx.fresh) > 0
 }
 
-// lostReceipt parks a workflow that is behind the database. Its next messages would be new to the inbox, and repeat their steps.
+// isBehindDatabase reports whether the unit is a job that has committed, and whose receipt is lost.
+func (in *Inbox) isBehindDatabase(ctx context.Context, tx *transaction) (bool, error) {
+	m := &tx.unit.Messages[0]
+	wasConsumed := len(tx.fresh) == 0 && len(tx.repeatedFates) == 0
+	if !wasConsumed || !m.IsJob() || tx.path != tx.queue {
+		return false, nil
+	}
+	if m.Unjournaled || m.Journal != nil {
+		return m.Unjournaled, nil
+	}
+	// Its receipt would have ended it or begun a journal. Those of cf3bcd95 need not, so that alone is no proof.
+	return in.db.hasLostReceipts(ctx, tx.queue)
+}
+
+// lostReceipt parks a job that is behind the database. A plain job would complete without its sends and result. A
+// workflow's next messages would be new to the inbox, and repeat their steps.
 func lostReceipt(m *broker.Message) broker.Settlement {
 	remedy := "delete its dead letter, or retry it to repeat the steps that its journal lacks"
 	if m.Journal == nil {
-		remedy = "delete its dead letter"
+		remedy = "repeat its sends, which are lost, and delete its dead letter"
 	}
 	text := "Redis went back further than the database's horizon, and this job has committed since; check its work in the database, and then " + remedy
 	return broker.Settlement{Verdict: broker.VerdictDeadLetter, Reason: broker.ReasonReceiptLost, Description: text}

@@ -93,6 +93,16 @@ func (r *rig) wantNoMessage() {
 	}
 }
 
+func (r *rig) wantOneRecord() {
+	r.Helper()
+	if jobs := must(r.b.ListJobs(r.Context(), "work", "", "", 10)).Jobs; len(jobs) != 1 {
+		r.Errorf("the queue lists %+v", jobs)
+	}
+	if finished := r.redis.Client(r).LRange(r.Context(), "{shop/work}:jobs:finished", 0, -1).Val(); len(finished) != 1 {
+		r.Errorf("eviction knows of %q", finished)
+	}
+}
+
 func TestALostJobGetsItsResultBackUnderItsOldUID(t *testing.T) {
 	tier.Slow(t)
 	r := newJobRig(t, "")
@@ -437,25 +447,43 @@ func TestAWorkflowThatIsBehindTheDatabaseIsParked(t *testing.T) {
 func TestACancelBeforeTheSweepHidesNoCommit(t *testing.T) {
 	tier.Slow(t)
 	cancel := func(r *rig) broker.Job { return must(r.b.CancelJob(r.Context(), "work", "a", "")) }
-	for name, hasDelivered := range map[string]bool{"on a queue in use": true, "of a queue's first job": false} {
-		t.Run(name, func(t *testing.T) {
+	for _, before := range []string{"a delivery", "an idle reader", "no host"} {
+		t.Run("with "+before+" before the snapshot", func(t *testing.T) {
 			r := newJobRig(t, "")
-			r.start("a", "one")
-			if hasDelivered {
+			if before == "an idle reader" {
+				options := broker.ReaderOptions{Slots: 1, Limit: 1, Lease: r.lease, Inbox: true}
+				r.check(must(r.b.OpenReader(t.Context(), "work", options)).Close(t.Context()))
+			}
+			started := r.start("a", "one")
+			if before == "a delivery" {
 				r.receive(1).claim().end(broker.Settlement{Verdict: broker.VerdictRollback, FailReason: broker.ReasonHandlerError}).settle()
 			}
 			r.messages("work") // maintenance notes the server
 			written := r.redis.Written(t)
 			r.runJob().settle()
 			r.recoverFrom(written, func() {
-				if job := cancel(r); hasDelivered && (!job.Cancelling || !r.hasEvent("server_changed")) {
+				if job := cancel(r); before != "no host" && (!job.Cancelling || !r.hasEvent("server_changed")) {
 					t.Errorf("the cancel gave %+v, or the restart has no event", job)
 				}
 			})
-			r.wantJob("a", "", "completed one")
+			r.wantJob("a", started.UID, "completed one")
+			r.wantOneRecord()
 			r.wantLogged("one")
 		})
 	}
+	t.Run("of a workflow on a queue that had no host", func(t *testing.T) {
+		r := newJobRig(t, "")
+		started := r.start("a", "")
+		written := r.redis.Written(t)
+		r.step("charge", "").settle()
+		r.recoverFrom(written, func() { cancel(r) })
+		if job := r.wantJob("a", started.UID, "queued"); !job.Cancelling {
+			t.Error("the restored workflow is not cancelled")
+		}
+		r.step("refund", broker.JobCancelled).settle()
+		r.wantOneRecord()
+		r.wantLogged("charge refund")
+	})
 	t.Run("of a sender's retry", func(t *testing.T) {
 		r := newJobRig(t, "")
 		written := r.redis.Written(t)

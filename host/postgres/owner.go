@@ -27,6 +27,10 @@ var errOtherRedis = func() *broker.Error {
 	return &e
 }()
 
+// errTakingOver stands in for errOtherRedis while nothing shows that the last owner is live.
+var errTakingOver = errors.New("the Redis server has restarted or was replaced since the database was last used; " +
+	"work resumes within " + ownerLease.String() + ", unless hosts still run on the earlier server")
+
 // identified is a Broker that can tell its namespace from one of the same name on another server.
 type identified interface {
 	NamespaceIdentity(ctx context.Context) (string, error)
@@ -35,10 +39,11 @@ type identified interface {
 // ownership is what a host knows about its right to use the database.
 type ownership struct {
 	trustedUntil atomic.Pointer[time.Time]
-	accepted     atomic.Pointer[string] // the identity that last had the database
+	accepted     atomic.Pointer[string]    // the identity that last had the database
+	firstAsked   atomic.Pointer[time.Time] // by the database's clock, while another identity has it
 }
 
-// requireOwner returns errOtherRedis unless this Redis has the database. It makes calls only if the last renewal is old.
+// requireOwner fails unless this Redis has the database. It makes calls only if the last renewal is old.
 func (d *Database) requireOwner(ctx context.Context) error {
 	if until := d.owner.trustedUntil.Load(); until != nil && time.Now().Before(*until) {
 		return nil
@@ -47,7 +52,7 @@ func (d *Database) requireOwner(ctx context.Context) error {
 	return err
 }
 
-// attach claims the database or renews the claim. With errOtherRedis it returns since when the other Redis's hosts have been silent.
+// attach claims the database or renews the claim. If another identity has it, it returns since when its hosts have been silent.
 func (d *Database) attach(ctx context.Context) (silentSince time.Time, err error) {
 	ctx, cancel := context.WithTimeout(ctx, ownerLease)
 	defer cancel()
@@ -63,8 +68,13 @@ func (d *Database) attach(ctx context.Context) (silentSince time.Time, err error
 	}
 	if since != nil {
 		d.owner.trustedUntil.Store(nil)
+		d.owner.firstAsked.CompareAndSwap(nil, since)
+		if first := d.owner.firstAsked.Load(); first == nil || since.Sub(*first) < ownerRenewal {
+			return *since, errTakingOver
+		}
 		return *since, errOtherRedis
 	}
+	d.owner.firstAsked.Store(nil)
 	if previous != nil && *previous != identity { // the server has changed, and may have lost writes
 		d.hurrySweep()
 	}
@@ -93,17 +103,17 @@ func (d *Database) awaitOwnership(ctx context.Context) error {
 	var last time.Time
 	for answers := -1; ; {
 		since, err := d.attach(ctx)
-		if err != errOtherRedis {
+		if err != errOtherRedis && err != errTakingOver {
 			return err
 		}
 		if !since.Equal(last) {
 			answers, last = answers+1, since
 		}
 		if answers >= ownerAnswers {
-			return err
+			return errOtherRedis
 		}
 		if !pause(ctx, ownerRenewal/4) {
-			return errors.New("another Redis used it last; this one takes over after " + ownerLease.String() + " without a sign of that one's hosts")
+			return errTakingOver
 		}
 	}
 }

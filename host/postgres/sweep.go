@@ -174,10 +174,10 @@ func (s *sweeper) list(ctx context.Context, after int64) (page []listedReceipt, 
 }
 
 // collect passes the rows of a query to read, and returns the source of the database that answered.
-func (s *sweeper) collect(ctx context.Context, read func(pgx.Rows) error, query string, args ...any) (source string, err error) {
+func (d *Database) collect(ctx context.Context, read func(pgx.Rows) error, query string, args ...any) (source string, err error) {
 	ctx, cancel := context.WithTimeout(ctx, callTimeout)
 	defer cancel()
-	conn, err := s.pool.Acquire(ctx)
+	conn, err := d.pool.Acquire(ctx)
 	if err != nil {
 		return "", err
 	}

@@ -24,13 +24,40 @@ type witness struct {
 	LostLately bool
 }
 
+const witnessesSQL = "SELECT queue, n, applied_at, lost_lately FROM parley.list_witnesses()"
+
+func (d *Database) readWitnesses(ctx context.Context, query string, args ...any) (found []witness, source string, err error) {
+	source, err = d.collect(ctx, func(rows pgx.Rows) (err error) {
+		found, err = pgx.CollectRows(rows, pgx.RowToStructByPos[witness])
+		return err
+	}, query, args...)
+	return found, source, err
+}
+
+// isMissing reports whether Redis neither has w nor has forgotten it.
+func (d *Database) isMissing(ctx context.Context, source string, w *witness) (bool, error) {
+	if w.Number == nil {
+		return false, nil
+	}
+	known, err := d.broker.AppliedAt(ctx, w.Queue, source, []int64{*w.Number, forgottenBefore})
+	return err == nil && known[0].IsZero() && !known[1].After(w.AppliedAt), err
+}
+
+// hasLostReceipts reports whether a queue has gone back further than the horizon, whether or not a sweep has noticed.
+func (d *Database) hasLostReceipts(ctx context.Context, queue string) (bool, error) {
+	found, source, err := d.readWitnesses(ctx, witnessesSQL+" WHERE queue = $1", queue)
+	if err != nil || len(found) == 0 {
+		return false, err
+	}
+	if found[0].LostLately {
+		return true, nil
+	}
+	return d.isMissing(ctx, source, &found[0])
+}
+
 // checkWitnesses reports each queue for which Redis has gone back further than the horizon. It returns how many did in the last day.
 func (s *sweeper) checkWitnesses(ctx context.Context) (rewound int64, err error) {
-	var witnesses []witness
-	source, err := s.collect(ctx, func(rows pgx.Rows) (err error) {
-		witnesses, err = pgx.CollectRows(rows, pgx.RowToStructByPos[witness])
-		return err
-	}, "SELECT queue, n, applied_at, lost_lately FROM parley.list_witnesses()")
+	witnesses, source, err := s.readWitnesses(ctx, witnessesSQL)
 	for _, w := range witnesses {
 		lost, failed := s.checkWitness(ctx, source, &w)
 		if lost || w.LostLately {
@@ -45,13 +72,12 @@ func (s *sweeper) checkWitnesses(ctx context.Context) (rewound int64, err error)
 
 func (s *sweeper) checkWitness(ctx context.Context, source string, w *witness) (lost bool, err error) {
 	reporter, ok := s.broker.(lossReporter)
-	if !ok || w.Number == nil {
+	if !ok {
 		return false, nil
 	}
 	ctx, cancel := context.WithTimeout(ctx, callTimeout)
 	defer cancel()
-	known, err := s.broker.AppliedAt(ctx, w.Queue, source, []int64{*w.Number, forgottenBefore})
-	if err != nil || !known[0].IsZero() || known[1].After(w.AppliedAt) {
+	if missing, err := s.isMissing(ctx, source, w); !missing {
 		return false, err
 	}
 	if err := reporter.ReportLostReceipts(ctx, s.opt.Name, w.Queue, w.AppliedAt); err != nil {

@@ -66,7 +66,9 @@ func (js *Jobs) show(ctx context.Context, queue, id, uid, sent string, watchMS i
 }
 
 func unknown(queue, id string) error {
-	return broker.ErrUnknownJob.With("queue %q has no job %q; a finished job is kept only within jobs.retention, jobs.max_finished and max_size", queue, id)
+	return broker.ErrUnknownJob.With("queue %q has no job %q: it has not arrived, or has finished and was evicted "+
+		"(jobs.retention, jobs.max_finished, max_size), or Redis lost it in a failover; "+
+		"if it had committed in a database, ask again when the hosts have restored it", queue, id)
 }
 
 // ListJobs implements broker.Jobs.

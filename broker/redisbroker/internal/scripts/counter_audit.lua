@@ -1,6 +1,6 @@
 -- counter_audit: compare a queue's sequence counter with its messages. Release cf3bcd95 could store messages without it, and the next send or
 --   receive would take them for another program's. A repair advances it; that of the other counters follows.
--- lib: names base entry lock stored scheduled foreign waits notify park giveback dialog transmit reach gate fairindex
+-- lib: names base entry lock stored scheduled foreign waits notify park giveback dialog transmit reach gate fairindex ownheader
 -- KEYS 1: meta of the queue.
 -- ARGV 1: now in ms, '' for the server's  2: the cursor, unused  3: 1 to repair.
 -- RETURNS 0, or more if a repair has to go on; then for a difference the rule, what it wants, what is there, and 1 if it was repaired.
@@ -14,8 +14,7 @@ local function is_in_stream(number)
   if not entry then return false end
   charge_entries({entry})
   local header, body = entry[2][1], entry[2][2] or ''
-  local f, count = fields(header)
-  return count == 9 and tonumber(f[2]) == #body and find(header, '[|&]parley%.uid=') ~= nil
+  return stated_body_size(header) == #body
 end
 
 local last, last_in_stream = c.seq, nil

@@ -1,6 +1,6 @@
 -- expelled_audit: find the MalformedEnvelope dead letters that are messages of Parley, in a page of the DLQ. Release cf3bcd95 could leave a queue's
 --   counter behind its stream, and then took such a message for another program's. A repair enqueues it again.
--- lib: names base entry lock stored scheduled foreign waits notify park giveback dialog transmit reach gate fairindex back jobsettle
+-- lib: names base entry lock stored scheduled foreign waits notify park giveback dialog transmit reach gate fairindex back jobsettle jobremove ownheader
 -- KEYS 1: meta of the queue.
 -- ARGV 1: now in ms, '' for the server's  2: only entries after this one, 0 for all  3: 1 to repair.
 -- RETURNS the entry to go on after, 0 at the end; then for each difference the rule, what it wants, what is there, and 1 if it was repaired.
@@ -14,18 +14,10 @@ local function message_in(raw)
   local header_size, header_at = string.match(raw, '^(%d+):()')
   if not header_size then return end
   local header = sub(raw, header_at, header_at + header_size - 1)
-  local f, count = fields(header)
-  if count ~= 9 or not find(header, '[|&]parley%.uid=') or not find(f[2], '^%d+$') or not find(f[5], '^%d+$') then return end
-  local body = sub(raw, -f[2] - 1, -2)
+  local body_size = stated_body_size(header)
+  if not body_size then return end
+  local body = sub(raw, -body_size - 1, -2)
   if raw == #header .. ':' .. header .. ',' .. #body .. ':' .. body .. ',' then return header, body end
-end
-
-local function remove(id, dead, raw)
-  local place, delivered = dead_at(d, id)
-  if not place then return false end
-  uncount_dead(d, id, size_of(dead, raw), place, delivered)
-  consume(d, {id}, 1, 1)
-  return true
 end
 
 -- A resubmit that the queue rejects leaves an ordinary dead letter.
@@ -58,7 +50,7 @@ local function check(id, dead, raw)
   if not header then return end
   local repair = function() resubmit(f[12], header, body) end
   if c.jobs then repair = restart_of(header, body) end
-  local repaired = repairs and repair and remove(id, dead, raw)
+  local repaired = repairs and repair and remove_dead(d, id, dead, raw)
   if repaired then repair() end
   local got = 'dead letter ' .. f[12] .. (repair and '' or ', whose job has ended or was started again; delete it')
   for _, text in ipairs({'a message of Parley is not malformed', 'message ' .. fields(header)[7], got, repaired and '1' or '0'}) do reply[#reply + 1] = text end

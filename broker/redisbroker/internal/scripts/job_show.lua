@@ -1,5 +1,5 @@
 -- job_show: read one job.
--- lib: names base entry lock stored scheduled foreign waits notify park giveback dialog transmit reach gate fairindex jobview
+-- lib: names base entry lock stored scheduled foreign waits notify park giveback dialog transmit reach gate fairindex jobview jobuid
 -- KEYS 1: meta of the queue.
 -- ARGV 1: now in ms, '' for the server's  2: the job's id  3: its uid, '' for the id's current job  4: the sequence number that a send of this id
 --   got, to find the job that it started or joined; '' for none  5: for how many ms changes of jobs are to be published, 0 for none.
@@ -18,10 +18,8 @@ end
 
 -- renumbered finds a job that has another number since Redis lost its start (lazy/jobrestore.lua).
 local function renumbered()
-  local current, random = job_with_id(c, id), string.match(uid, '^%d+%-(.+)')
-  if not (current and random) then return end
-  local is_same = random == string.match(current.uid, '-(.*)') or random == call('HGET', c.P .. 'job:' .. current.number, 'adopted')
-  return is_same and current
+  local current = job_with_id(c, id)
+  return current and answers_to_uid(c, current, uid) and current
 end
 
 local job

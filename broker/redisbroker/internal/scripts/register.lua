@@ -1,5 +1,5 @@
 -- register: a new reader on a queue, with as many of the wanted slots as max_queue_readers leaves.
--- lib: names base shares
+-- lib: names base shares inbox
 -- KEYS 1: meta of the queue or dead-letter queue.
 -- ARGV 1: now in ms, '' for the server's  2: reader  3: lease ms  4: slots wanted  5: limit over all readers  6: 1 to leave waiting hosts their share
 -- RETURNS the slots granted (0: none, nothing registered), with ' plain' behind when the first turn may be one of plain and ' ranged' in format 4, or NOENT, OFF, EXISTS (a name is one incarnation).
@@ -21,6 +21,7 @@ if n <= 0 then return '0' end
 call('HDEL', c.P .. 'meta', '_') -- a full Redis lets readers in: they make room
 call('ZADD', c.P .. 'rd', int(now + tonumber(ARGV[3])), ARGV[2])
 call('HSET', c.P .. 'sl', ARGV[2], int(n))
+if c.jobs and has_inbox(ARGV[2]) then call('HSET', c.P .. 'meta', 'inbox', '1') end
 setdue(c, now + tonumber(ARGV[3]))
 c.dirty = true
 flush()

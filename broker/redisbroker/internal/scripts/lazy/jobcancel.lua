@@ -1,6 +1,6 @@
 -- jobcancel: cancelling jobs. A cancellation is a flag, and the job ends as soon as nobody holds its message. jobs:cancelling has the flagged jobs,
 -- scored by when maintenance tries again.
--- lib: jobsettle lists back
+-- lib: jobsettle jobremove back
 local RETRY = 1000 -- ms
 local MOST_UNCHECKED = 3 -- deliveries of a cancelled job in doubt to readers without a database, before it fails
 
@@ -22,11 +22,7 @@ local function cancel_active(c, job, in_doubt)
   end
   keep_errors(c, job)
   end_job(c, job, 'cancelled')
-  local header, body = read(c, ref)
-  if not header then return end
-  if place then unfile(c, g, g, ref) end
-  drop(c, ref, header, body)
-  if place == 'retry' then c.retrying = c.retrying - 1 else c.ready = c.ready - 1 end
+  remove_active(c, job, place)
 end
 
 local function cancel_dead(c, job, in_doubt)
@@ -36,10 +32,7 @@ local function cancel_dead(c, job, in_doubt)
   if id then header, body = read(d, id) end
   if not header then return end_job(c, job, 'cancelled') end
   if in_doubt then return bring_back(c, the_time, job.message) end
-  local place, delivered = dead_at(d, id)
-  if not place then return end
-  uncount_dead(d, id, size_of(header, body), place, delivered)
-  consume(d, {id}, 1, 1) -- which ends the job
+  remove_dead(d, id, header, body) -- which ends the job
 end
 
 local function cancel_waiting(c, job, in_doubt)

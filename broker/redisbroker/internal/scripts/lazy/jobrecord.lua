@@ -157,12 +157,18 @@ function end_job(c, job, state, ...)
   table.insert(cache_of(c).ended, job)
 end
 
+-- finished_entry returns a job's item in jobs:finished, and its size. max_finished bounds the rest of the records.
+function finished_entry(job, time)
+  local size = #job.id + (job.size or 0) + (job.flow and flow_of(job).bytes or 0)
+  return table.concat({time, job.number, job.state, int(size), job.id}, ' '), size
+end
+
 -- flush_jobs lists the jobs that this script ended, whose results are known only now, and notifies their waiters.
 function flush_jobs(c)
   local cache, entries, bytes = c.jobs, {}, 0
   for i, job in ipairs(cache.ended) do
-    local size = #job.id + (job.size or 0) + (job.flow and flow_of(job).bytes or 0) -- max_finished bounds the rest of the records
-    entries[i], bytes = table.concat({the_time_text, job.number, job.state, int(size), job.id}, ' '), bytes + size
+    local entry, size = finished_entry(job, the_time_text)
+    entries[i], bytes = entry, bytes + size
     if c.hasstate and not job.after then call('DEL', c.P .. 'st:s:' .. job.id) end
   end
   if #entries > 0 or c.seq > c.seq_was and find(c.gate, 'q', 1, true) then keep_finished(c, entries, bytes) end

@@ -2,16 +2,15 @@
 -- restores the job, and then ends it or has it go on. docs/internals/receipts.md has the rules.
 -- A commit is the receipt's description of its job: id, uid, origin (the record's fields, as job_origin writes them), rest (of its first header), and
 -- kind: completes (a plain job), begins or continues (a workflow, with or without its first page), or other (it may have left a dead letter).
--- lib: jobsettle lists back
+-- lib: jobsettle jobremove jobuid back
 local REMEMBERED_STARTS = 32 -- of one id
 local START_BYTES = 9 -- the random part of a uid, and a space
 
-local function random_of(uid) return string.match(uid, '-(.*)') end
 local function record_of(c, job) return c.P .. 'job:' .. job.number end
 
 local function stored_origin(c, job)
-  local created, debounced, adopted = unpack(call('HMGET', record_of(c, job), 'created', 'debounced', 'adopted'))
-  return {created = created, debounced = debounced, adopted = adopted}
+  local created, debounced = unpack(call('HMGET', record_of(c, job), 'created', 'debounced'))
+  return {created = created, debounced = debounced}
 end
 
 -- last_start returns the time of a job's start or last debounce, and the random part of that message's uid.
@@ -23,8 +22,7 @@ end
 -- is_job_of goes by random parts, since a start that comes again gets another number. A job that was debounced after the commit is another job.
 local function is_job_of(c, job, commit)
   if not job or job.id ~= commit.id then return false end
-  local stored, random = stored_origin(c, job), random_of(commit.uid)
-  local has_uid = random_of(job.uid) == random or stored.adopted == random
+  local stored, has_uid = stored_origin(c, job), answers_to_uid(c, job, commit.uid)
   if not commit.origin.created then return has_uid end
   local time, start = last_start(stored, job.uid)
   local commit_time, commit_start = last_start(commit.origin, commit.uid)
@@ -50,15 +48,9 @@ local function take_message(c, job)
     local _, _, rest, body = take_scheduled(c, job.message)
     return rest, body
   end
-  local g, ref = 's:' .. job.id, ref_of_job(job)
-  local header, body = read(c, ref)
-  if not header then return end
-  local stream, id = lane_of(c, ref)
-  local place = holder_of(c, stream, id, true)
-  if place then unfile(c, g, g, ref) end
-  drop(c, ref, header, body)
-  if place == 'retry' then c.retrying = c.retrying - 1 else c.ready = c.ready - 1 end
-  return table.concat(fields(header), '|', 7, 9), body
+  local stream, id = lane_of(c, ref_of_job(job))
+  local header, body = remove_active(c, job, (holder_of(c, stream, id, true)))
+  if header then return table.concat(fields(header), '|', 7, 9), body end
 end
 
 -- revive resubmits a dead job, and reports whether the job is alive. Otherwise its delivery catches up, after a retry.
@@ -75,12 +67,24 @@ local function finish(c, job, state, ...)
 end
 
 -- new_record makes a job that has no message yet, and that its id does not name yet.
-local function new_record(c, commit)
-  local job = new_job(c, number(c, nil))
+local function new_record(c, commit, reused_number)
+  local job = new_job(c, reused_number or number(c, nil))
   job.is_new = true
   move_job(c, job, 'active', 'id', commit.id, 'uid', job.number .. '-' .. random_of(commit.uid), 'message', job.number,
     'created', commit.origin.created or the_time_text)
   remember(c, tonumber(commit.origin.created or the_time), {commit.id .. '|'}, {})
+  return job
+end
+
+-- replace_cancelled is new_record in place of a job that was cancelled after the loss, although it had committed.
+local function replace_cancelled(c, commit, cancelled)
+  local entry, size = finished_entry(cancelled, call('HGET', record_of(c, cancelled), 'finished'))
+  if call('LREM', c.P .. 'jobs:finished', '-1', entry) == 0 then return end -- it is recent, so near the tail
+  call('HINCRBY', c.P .. 'meta', 'jobbytes', int(-size))
+  call('ZREM', c.P .. 'jobs:cancelled', cancelled.number)
+  call('DEL', record_of(c, cancelled))
+  local job = new_record(c, commit, cancelled.number)
+  if cancelled.restored then write_job(c, job, 'restored', cancelled.restored) end
   return job
 end
 
@@ -151,7 +155,7 @@ function job_for_receipt(c, id, kind, uid, origin, rest)
   if kind == 'other' or job and not unfinished(job) then return {job = job} end
   if not job and kind == 'continues' then return {job = report_lost(c, commit)} end
   local is_restored = not job
-  job = job or repeating_job(c, commit) or new_record(c, commit)
+  job = job or repeating_job(c, commit) or is_cancelled_unseen and replace_cancelled(c, commit, latest) or new_record(c, commit)
   if random_of(job.uid) ~= random_of(uid) then write_job(c, job, 'adopted', random_of(uid)) end
   if job.is_new then
     if latest and latest.state == 'cancelled' and (is_cancelled_unseen or not is_older(c, latest, commit)) then inherit_cancel(c, job, latest) end

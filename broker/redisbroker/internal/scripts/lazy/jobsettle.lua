@@ -1,8 +1,5 @@
 -- jobsettle: what deliveries, settlements and removals of messages do to their jobs.
--- lib: jobrecord jobfamily
-
--- has_inbox reports whether a reader's attempts commit in a database before they are settled here.
-local function has_inbox(reader) return sub(reader, 1, 2) == 'r:' and sub(reader, -1) == 'i' end
+-- lib: jobrecord jobfamily inbox
 
 -- may_have_committed reports whether only a database knows how an attempt of the job ended. That is also so if Redis may have lost the note of a
 -- delivery, which is before meta.rewound (lib/history.lua).
@@ -33,10 +30,16 @@ function fail_for_doubt(c, job)
   write_job(c, job, 'failure', 'MessageDeleted|its last attempt may have committed in the database|')
 end
 
+-- fail_for_lost_receipt does the same for the job of g, which has committed.
+function fail_for_lost_receipt(c, g, description)
+  local job = active_job(c, g)
+  if not job.flow then write_job(c, job, 'failure', 'ReceiptLost|' .. description .. '|') end
+end
+
 -- is_unjournaled reports whether a commit of the job's message would have reached its journal by now, and none has.
 local function is_unjournaled(c, job)
   if job.flow then return tonumber(job.filed or '') == flow_of(job).pages end
-  return call('HEXISTS', c.P .. 'meta', 'workflows') == 1
+  return job.filed or call('HEXISTS', c.P .. 'meta', 'workflows') == 1
 end
 
 -- deliver_jobs notes an attempt of each job that H hands out. The message of one that is being cancelled says so.
@@ -135,7 +138,7 @@ function fail_job(c, header, number, reason, description, errors)
   local size = grown_size(job, reason .. description .. errors)
   move_job(c, job, 'dead', 'message', number, 'finished', the_time_text, 'reason', reason, 'description', description, 'errors', errors, 'size', size)
   if job.ref then write_job(c, job, 'ref', '') end
-  if reason == 'ReceiptLost' then write_job(c, job, 'filed', '') end -- so a retry goes on
+  if reason == 'ReceiptLost' then write_job(c, job, 'filed', job.flow and '' or '0') end -- only a journal lets a retry go on
   if job.parent then give_up_child(c, job) end
 end
 

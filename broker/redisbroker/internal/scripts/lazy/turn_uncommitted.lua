@@ -65,6 +65,7 @@ local function apply_verdict(settlement, unit)
   if settlement.rejected[unit.number] then return 'back' end -- by stop_runs
   if group ~= '' and lock_parse(lock_get(queue, group)) ~= request.reader then return 'LOST' end
   if queue.jobs and cancels_attempt(queue, request.reader, group, verdict) then
+    if unit.reason == 'ReceiptLost' then fail_for_lost_receipt(queue, group, unit.description) end
     back(queue, group, refs)
     return 'cancelled'
   end

@@ -1,0 +1,9 @@
+-- jobuid: matching uids after Redis lost a job's start. The job comes back with another number, so only the random part counts.
+
+function random_of(uid) return string.match(uid, '^%d+%-(.+)') end
+
+-- answers_to_uid also accepts the uid of a job whose commits this one has adopted.
+function answers_to_uid(c, job, uid)
+  local random = random_of(uid)
+  return random and (random == random_of(job.uid) or random == call('HGET', c.P .. 'job:' .. job.number, 'adopted'))
+end

@@ -41,10 +41,12 @@ type JournalHead struct {
 	Digest   string // of the version that it is pinned to
 	HasMail  bool
 	Cancel   Cancellation
-	Upgrade  bool // its next delivery should try the current version
+	Upgrade  bool      // its next delivery should try the current version
+	RetryAt  time.Time // the end of its step's backoff, if other waits may interrupt that
 }
 
-// JournalCommit is what one delivery of a workflow changes. The broker interprets neither Page nor Position.
+// JournalCommit is what one delivery of a workflow changes. The broker does not interpret Page, and of Position only the
+// parts that begin with a capital letter (docs/internals/workflows.md).
 type JournalCommit struct {
 	Page     []byte // appended to the journal; nil: none. Page 1 replaces an earlier journal
 	Pages    int    // with Page

@@ -52,13 +52,13 @@ func JobOfJournalArgs(target, flow, page string) (uid string, isFirst bool) {
 	return names[1], state[6] == "1" && page != ""
 }
 
-// DecodeJournalHead reads what journal_head of lazy/workflow.lua writes: five values, and then the field flow.
+// DecodeJournalHead reads what journal_head of lazy/workflow.lua writes: five values, the field flow, and maybe the field backoff.
 func DecodeJournalHead(text string) *broker.JournalHead {
-	var f [13]string
+	var f [14]string
 	copy(f[:], strings.Split(text, ","))
 	return &broker.JournalHead{
 		Now: Time(f[0]), HasMail: f[1] == "1", Cancel: broker.Cancellation(Int(f[2])), Upgrade: f[3] == "1", Digest: f[4],
-		Pages: int(Int(f[11])), Position: f[12],
+		Pages: int(Int(f[11])), Position: f[12], RetryAt: Time(f[13]),
 	}
 }
 

@@ -215,6 +215,7 @@ end
 
 -- requeue puts refs back for their next attempt after rest ms, and unlocks their group.
 function requeue(c, now, g, keep, rest)
+  if c.jobs and #keep > 0 then rest = shortened_backoff(c, g, rest) end
   if g == '' then
     if #keep > 0 then
       if rest > 0 then

@@ -20,13 +20,13 @@ function job_numbered(c, number)
   local records = cache_of(c).records
   if records[number] == nil then
     local v = call('HMGET', c.P .. 'job:' .. number, 'id', 'uid', 'state', 'message', 'attempts', 'started', 'next', 'after', 'cancel', 'inbox', 'size',
-      'ref', 'flow', 'digest', 'force', 'upgrade', 'mail', 'parent', 'restored', 'filed')
+      'ref', 'flow', 'digest', 'force', 'upgrade', 'mail', 'parent', 'restored', 'filed', 'backoff')
     charge(1, 0)
     records[number] = v[1] and {
       number = number, id = v[1], uid = v[2], state = v[3], message = v[4], attempts = v[5], started = v[6],
       next = present(v[7]), after = present(v[8]), cancel = v[9], inbox = present(v[10]), size = present(v[11]), changed = false,
       ref = present(v[12]), flow = v[13], digest = v[14], force = v[15], upgrade = present(v[16]), mail = v[17], parent = v[18],
-      restored = v[19], filed = present(v[20]),
+      restored = v[19], filed = present(v[20]), backoff = present(v[21]),
     }
   end
   return records[number]

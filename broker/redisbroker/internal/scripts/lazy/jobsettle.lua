@@ -106,7 +106,8 @@ function complete_job(c, X, unit, g, ref, reader)
   if X.dead and X.dead[ref] then return job.inbox and has_inbox(reader) and update_job(c, job, 'inbox', '') end
   if job.flow or X.journaled and X.journaled[unit] then
     X.stepped = X.stepped or {}
-    return table.insert(X.stepped, {job = job, header = (read(c, ref))})
+    local attempts = job.backoff and call('HMGET', c.P .. 'att', ref, 'e' .. ref)
+    return table.insert(X.stepped, {job = job, header = (read(c, ref)), attempts = attempts})
   end
   if job.attempts ~= '1' then keep_errors(c, job) end
   end_job(c, job, 'completed')
@@ -116,7 +117,7 @@ end
 
 function continue_workflows(c, X)
   for _, stepped in ipairs(X.stepped) do
-    if stepped.header then continue_workflow(c, stepped.job, stepped.header) else end_lost_job(c, stepped.job) end
+    if stepped.header then continue_workflow(c, stepped.job, stepped.header, stepped.attempts) else end_lost_job(c, stepped.job) end
   end
 end
 

@@ -1,7 +1,7 @@
 -- workflow: jobs with a journal. Like any job, a workflow has exactly one message. Each commit consumes it and files the next, which is scheduled
 -- while the workflow waits. Signals and the outcomes of children go to its mail, and only wake it. The host owns the journal's content; the record's
 -- field flow has what scripts need of it.
--- lib: park scheduled giveback foreign signalquota
+-- lib: park scheduled giveback foreign signalquota stepbackoff
 local NEVER = 2147483647000 -- ms for which the message of a workflow without a deadline is scheduled
 local STEPS_IN_A_ROW = 64 -- then a workflow goes to the queue's tail, so that a long one cannot keep a worker from new jobs
 local JOURNAL_BYTES = 8388608 -- MaxJournalBytes in package broker
@@ -26,7 +26,7 @@ function journal_has_room(job, bytes) return (job.flow and flow_of(job).bytes or
 -- journal_head is what a delivery says about its workflow; record.DecodeJournalHead reads it.
 function journal_head(job)
   local has_mail = (job.mail or '0') ~= '0'
-  return table.concat({the_time_text, has_mail and '1' or '0', cancel_level(job), job.upgrade or '0', job.digest, job.flow}, ',')
+  return table.concat({the_time_text, has_mail and '1' or '0', cancel_level(job), job.upgrade or '0', job.digest, job.flow, job.backoff or nil}, ',')
 end
 
 -- count_pin adds to the number of unfinished workflows that hold a version.
@@ -52,10 +52,10 @@ function next_rest(c, job, header)
 end
 
 -- file_next makes a workflow's message ready, and returns its number and ref. It goes ahead of jobs that have not begun, and so to the reader that has
--- the workflow in memory.
-local function file_next(c, job, rest)
+-- the workflow in memory. A retry always does, because a message from the tail is delivered without its earlier attempts.
+local function file_next(c, job, rest, is_retry)
   local g = 's:' .. job.id
-  if flow_of(job).pages % STEPS_IN_A_ROW == 0 then return append_plain(c, the_time, g, '', rest, ''), '' end
+  if flow_of(job).pages % STEPS_IN_A_ROW == 0 and not is_retry then return append_plain(c, the_time, g, '', rest, ''), '' end
   park().open_lane(c)
   local number = park().put_back(c, g, g, job.number, header_of(g, 0, '', '', the_time_text, 'S', rest), '')
   return number, number .. '-' .. job.number .. '/b'
@@ -80,6 +80,7 @@ function add_mail(c, job, kind, id, name, data)
   call('RPUSH', mail_key(c, job), item)
   charge(SINGLY, #item)
   write_job(c, job, 'mail', int((job.mail or 0) + #item))
+  if job.backoff then interrupt_backoff(c, job) end
   wake_workflow(c, job)
 end
 
@@ -128,19 +129,22 @@ end
 
 -- continue_workflow ends a workflow whose message, with that header, was consumed, or files its next message. Only the record decides, since the
 -- commit's effects may have come earlier, as a database's receipt.
-function continue_workflow(c, job, header)
+function continue_workflow(c, job, header, attempts)
   local flow = job.flow and flow_of(job) or {wake = 0, pages = 0}
   if flow.outcome then return end_job(c, job, job.force or flow.outcome) end
   local rest = next_rest(c, job, header)
   if job.inbox then write_job(c, job, 'inbox', '', 'filed', job.flow and int(flow.pages) or '') end
+  if job.backoff then end_step_backoff(c, job, attempts) end
   if job.size then write_job(c, job, 'errors', '', 'size', '') end
   if job.mail and has_quota(c) then release_signals(c, job.number) end
   if not job.flow then -- its first receipt is still to come, and the delivery waits for that
     return write_job(c, job, 'message', append_plain(c, the_time, 's:' .. job.id, '', rest, ''))
   end
   if flow.wake and flow.wake <= the_time or (job.mail or '0') ~= '0' or job.upgrade or owes_cancel(job) then
-    local message, ref = file_next(c, job, rest)
-    return write_job(c, job, 'message', message, 'ref', ref, 'attempts', '0')
+    local is_retry = find(job.flow, '.R', 1, true)
+    local message, ref = file_next(c, job, rest, is_retry)
+    write_job(c, job, 'message', message, 'ref', ref, 'attempts', '0')
+    return is_retry and resume_attempts(c, job, ref)
   end
   local message = append_scheduled(c, flow.wake or the_time + NEVER, 's:' .. job.id, '', rest, '')
   move_job(c, job, 'waiting', 'message', message, 'ref', '', 'attempts', '0')

@@ -1,0 +1,38 @@
+-- stepbackoff: a workflow hears its sleeps, signals and children while one of its steps is in backoff. They end the backoff of its message early, and
+-- the host then commits without running the step. The record keeps the step's failed attempts in a slot meanwhile, so that no limit starts over.
+-- The host asks for this by parts of the position: I and the time at which to interrupt (0: only for mail), S and the slot that takes the attempts of
+-- the consumed message, R and the slot whose attempts the next message gets.
+local function position_part(job, letter) return job.flow and string.match(job.flow, '%.' .. letter .. '(%d+)%.') end
+
+-- shortened_backoff notes when a backoff of pause ms ends for the job of g, and returns how long its message is to wait.
+function shortened_backoff(c, g, pause)
+  local job = active_job(c, g)
+  local interrupt_at = job and tonumber(position_part(job, 'I') or '')
+  if not interrupt_at then return pause end
+  write_job(c, job, 'backoff', int(the_time + pause))
+  if (job.mail or '0') ~= '0' then return 0 end
+  if interrupt_at == 0 then return pause end
+  return math.max(math.min(pause, interrupt_at - the_time), 0)
+end
+
+function interrupt_backoff(c, job)
+  if call('ZADD', c.P .. 'retry', 'XX', 'CH', the_time_text, 's:' .. job.id) == 1 then setdue(c, the_time) end
+end
+
+-- end_step_backoff is for a commit of a message that had a backoff. attempts are its counts and errors, as att had them.
+function end_step_backoff(c, job, attempts)
+  write_job(c, job, 'backoff', '')
+  local slot = position_part(job, 'S')
+  if not (slot and attempts) then return end
+  call('HSET', c.P .. 'job:' .. job.number, 'counts:' .. slot, attempts[1] or '', 'errors:' .. slot, attempts[2] or '')
+end
+
+-- resume_attempts gives the message ref the attempts of the step that it is to retry.
+function resume_attempts(c, job, ref)
+  local key, slot = c.P .. 'job:' .. job.number, position_part(job, 'R')
+  local counts, errors = unpack(call('HMGET', key, 'counts:' .. slot, 'errors:' .. slot))
+  call('HDEL', key, 'counts:' .. slot, 'errors:' .. slot)
+  if not counts or counts == '' then return end
+  call('HSET', c.P .. 'att', ref, counts, 'e' .. ref, errors)
+  write_job(c, job, 'attempts', string.match(counts, '^%d+'))
+end

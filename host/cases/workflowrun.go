@@ -78,7 +78,7 @@ func (j *workflowJob) runUntil(ctx context.Context, end time.Time) {
 	w := j.world
 	for n := 0; j.err == nil && j.stopped == nil && (j.last == nil || j.last.Outcome == ""); n++ {
 		if j.last != nil && len(j.mail) == 0 && j.last.Heeded >= j.cancel {
-			if j.last.Wake.IsZero() || j.last.Wake.After(end) {
+			if j.last.Wake.IsZero() || (j.last.Wake.After(end) && j.last.Wake.After(w.now)) {
 				break
 			}
 			if j.last.Wake.After(w.now) {
@@ -91,7 +91,9 @@ func (j *workflowJob) runUntil(ctx context.Context, end time.Time) {
 		}
 		j.deliver(ctx)
 	}
-	w.now = end
+	if end.After(w.now) { // a step may have slept past it
+		w.now = end
+	}
 }
 
 func (j *workflowJob) deliver(ctx context.Context) {
@@ -100,7 +102,7 @@ func (j *workflowJob) deliver(ctx context.Context) {
 		m.Journal, m.Body = new(j.head()), nil
 	}
 	w.unit = &broker.Unit{Group: w.unit.Group, Messages: []broker.Message{m}, State: w.states[w.unit.Group]}
-	engine := workflow.Engine{Store: j, Test: &workflow.Test{Mock: j.mockStep}}
+	engine := workflow.Engine{Store: j, Test: &workflow.Test{Mock: j.mockStep, Slept: func(d time.Duration) { w.now = w.now.Add(d) }}}
 	s, _, err := engine.Deliver(ctx, workflow.Delivery{
 		Queue: w.queue, Unit: w.unit, Code: j, Now: func() time.Time { return w.now },
 		Check: func(ctx context.Context, e *broker.Effect) error { return w.CheckEffect(ctx, w.unit, e) },

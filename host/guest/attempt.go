@@ -44,7 +44,8 @@ type attempt struct {
 
 	computed []byte // the outcome of the last compute_run, until the guest has read it
 
-	instruction []byte // of workflow_next, until the guest has read it
+	stepTimeout time.Duration // of the workflow's step, or 0
+	instruction []byte        // of workflow_next, until the guest has read it
 }
 
 // reset forgets the attempt before. Field by field: assigning the whole struct costs more than a short guest call.
@@ -55,7 +56,7 @@ func (t *attempt) reset(inv *host.Invocation) {
 	t.pause, t.spans, t.denied, t.seen, t.next, t.refusal.call = -1, nil, "", nil, nil, ""
 	t.failCause, t.exceededLimit = "", ""
 	t.startError, t.deniedAddress, t.postponed = "", "", false
-	t.sqlOutcome, t.inStatement, t.computed, t.instruction = nil, false, nil, nil
+	t.sqlOutcome, t.inStatement, t.computed, t.instruction, t.stepTimeout = nil, false, nil, nil, 0
 	if !t.logs.empty() {
 		t.logs.reset()
 	}

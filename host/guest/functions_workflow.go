@@ -52,6 +52,9 @@ func workflowNext(in *instance, mem api.Memory, stack []uint64) int64 {
 	}
 	if in.instruction == nil {
 		next, err := in.inv.Workflow.Next(in.workflows)
+		if err == nil && next.Kind == abi.NextRun {
+			err = in.limitStep()
+		}
 		if err != nil {
 			return in.refuse(err)
 		}
@@ -67,13 +70,24 @@ func workflowNext(in *instance, mem api.Memory, stack []uint64) int64 {
 	return n
 }
 
+// limitStep ends the attempt at the timeout of the step that begins. If that hits the function after the step, the step commits all the same.
+func (in *instance) limitStep() error {
+	timeout, err := in.inv.Workflow.StepTimeout(in.plugin.opts.Limits.Time, "the plugin's limits.time")
+	if timeout > 0 {
+		in.lazy.end()
+		in.stepTimeout, in.deadline = timeout, min(in.deadline, mono()+int64(timeout))
+	}
+	return err
+}
+
 // workflowDo passes on a command of the workflow.
 func workflowDo(in *instance, mem api.Memory, stack []uint64) int64 {
 	a := args{in: in, mem: mem, rest: stack}
 	command := abi.Command{Kind: a.u32(), Name: a.name(), Queue: a.name()}
-	if command.Kind == abi.DoThrow || command.Kind == abi.DoCause || command.Kind == abi.DoInvalidValue {
+	switch command.Kind {
+	case abi.DoThrow, abi.DoCause, abi.DoInvalid, abi.DoInvalidValue:
 		command.Data = []byte(a.text())
-	} else {
+	default:
 		command.Data = a.view()
 	}
 	command.Number = a.i64()

@@ -200,7 +200,9 @@ func pollOneoff(in *instance, mem api.Memory, stack []uint64) int64 {
 	}
 	if wait > 0 {
 		in.sleep(wait)
-		in.ticks += int64(wait)
+		if in.ticks += int64(wait); in.handling() {
+			in.inv.Workflow.Slept(wait)
+		}
 	}
 	n := in.happened(subs, events, wait)
 	if !mem.WriteUint32Le(uint32(stack[3]), n) {

@@ -14,6 +14,7 @@ import (
 // attempt is the transaction of one unit. The handler may outlive it, so it touches the host's Invocation only under mu and before finish.
 type attempt struct {
 	ctx       context.Context
+	cancel    context.CancelFunc
 	opts      *Options
 	namespace string
 	messages  []Message
@@ -26,6 +27,7 @@ type attempt struct {
 	effects     []broker.Effect
 	effectBytes int
 	written     map[string]int // state key -> index of its last effect
+	step        *stepLimit     // of a workflow's step with a timeout
 	failure     error          // why the attempt cannot commit, whatever the handler returns
 }
 

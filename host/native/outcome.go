@@ -64,7 +64,11 @@ func (r *Runner) fail(res *host.Result, a *attempt, err error, interrupted, time
 		rollback(broker.ReasonRemoteUnavailable, asked.text)
 		s.Verdict, s.Pause = broker.VerdictPostpone, asked.pause
 	case timedOut || asked == nil:
-		text := fmt.Sprintf("timed out after %v", r.opts.Timeout)
+		limit := r.opts.Timeout
+		if a.step != nil {
+			limit = a.step.timeout
+		}
+		text := fmt.Sprintf("timed out after %v", limit)
 		if err != nil {
 			text += ": " + err.Error()
 		}

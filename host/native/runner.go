@@ -94,9 +94,13 @@ func (r *Runner) Run(ctx context.Context, inv *host.Invocation) (res host.Result
 	start := time.Now()
 	limited, cancel := context.WithDeadline(ctx, start.Add(r.opts.Timeout))
 	a := newAttempt(limited, &r.opts, inv)
+	a.cancel = cancel
 	err := r.invoke(a)
 	timedOut := errors.Is(limited.Err(), context.DeadlineExceeded)
-	a.finish()
+	if a.finish(); a.step != nil {
+		a.step.timer.Stop()
+		timedOut = timedOut || !time.Now().Before(a.step.end)
+	}
 	cancel()
 	res.Elapsed = time.Since(start)
 	if err == nil && a.failure == nil {

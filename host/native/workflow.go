@@ -3,6 +3,7 @@ package native
 import (
 	"context"
 	"errors"
+	"time"
 
 	"parley/internal/workflow"
 	"parley/sdk/abi"
@@ -56,12 +57,33 @@ type workflowHost struct {
 // Next implements flow.Host.
 func (h workflowHost) Next() (abi.Instruction, error) {
 	if h.attempt != nil {
-		return h.attempt.workflow.Next(h.functions)
+		next, err := h.attempt.workflow.Next(h.functions)
+		if err == nil && next.Kind == abi.NextRun {
+			err = h.attempt.limitStep()
+		}
+		return next, err
 	}
 	if handle, found := h.functions.NextDropped(); found {
 		return abi.Instruction{Kind: abi.NextDrop, Function: handle}, nil
 	}
 	return abi.Instruction{}, nil
+}
+
+// limitStep ends the attempt if its step ignores the deadline that package flow gives its context.
+func (a *attempt) limitStep() error {
+	timeout, err := a.workflow.StepTimeout(a.opts.Timeout, "the handler's timeout")
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	if timeout > 0 && a.inv != nil {
+		a.step = &stepLimit{timeout, time.Now().Add(timeout), time.AfterFunc(timeout+gracePeriod, a.cancel)}
+	}
+	return err
+}
+
+type stepLimit struct {
+	timeout time.Duration
+	end     time.Time
+	timer   *time.Timer
 }
 
 // Do implements flow.Host.

@@ -2,7 +2,9 @@ package workflow
 
 import (
 	"context"
+	"errors"
 	"fmt"
+	"math/rand/v2"
 	"time"
 
 	"parley/broker"
@@ -12,17 +14,22 @@ import (
 // atOnce is a time of waking that has always passed.
 const atOnce = 1
 
-// run calls the handler, with the body of that step unless it is 0. Only a step that an earlier commit has recorded ever runs. So each of its
+// run calls the handler, with the body of the call's step if it has one. Only a step that an earlier commit has recorded ever runs. So each of its
 // attempts sees the same state, and a cancel finds its undo step.
-func (d *delivery) run(ctx context.Context, step int) (broker.Settlement, error) {
-	m := &d.Unit.Messages[0]
-	call := &Call{job: d.job, journal: d.journal, clock: d.now, seen: d.seen, step: step, attempt: m.DeliveryCount + 1, strict: d.engine.Test != nil}
+func (d *delivery) run(ctx context.Context, call *Call) (broker.Settlement, error) {
+	call.job, call.journal, call.test = d.job, d.journal, d.engine.Test
+	call.clock, call.seen = d.now, d.seen
 	call.alone = d.began.UnixMilli() < d.engine.crowdedUntil.Load()
 	if d.journal == nil {
 		call.begin = d.begin
 	}
-	if step != 0 {
-		call.mail, call.given = d.mail, d.givenOutcome(d.journal.command(step))
+	if call.step != 0 {
+		call.attempt = d.Unit.Messages[0].DeliveryCount + 1
+		call.mail = d.mail
+		call.reread = func(stepEnd int64) ([]broker.JobMail, int64, bool) {
+			read := d.rereadMail(ctx, stepEnd)
+			return d.mail, d.seen, read
+		}
 	}
 	s, digest := d.Code.Run(ctx, d.digest, call)
 	call.end()
@@ -32,8 +39,8 @@ func (d *delivery) run(ctx context.Context, step int) (broker.Settlement, error)
 	if d.report == nil {
 		d.report = &Report{Began: d.began}
 	}
-	if call.given == nil && (call.inStep || call.afterStep != 0) {
-		ran := d.journal.command(step)
+	if call.given == nil && (call.inStep || call.ended != nil) {
+		ran := d.journal.command(call.step)
 		d.report.Kind, d.report.Step = kindNames[ran.kind], ran.name
 	}
 	if s.Verdict == broker.VerdictCommit && !call.finished && call.broken == nil {
@@ -84,25 +91,26 @@ func (d *delivery) givenOutcome(step *entry) *entry {
 // settle decides what becomes of a call whose handler ended with s.
 func (d *delivery) settle(ctx context.Context, call *Call, s broker.Settlement) (broker.Settlement, error) {
 	j := d.journal
-	if call.afterStep != 0 {
-		if err := d.checkEntries(ctx, call.afterStep-1, call.afterStep); err != nil {
-			call.inStep = true
-			return d.failStep(call, d.rollback(err)), unanswered(err)
+	if call.ended != nil && call.ended.outcome.kind == kindResolved && j.command(call.step).kind == kindStep {
+		if err := d.checkResult(ctx, call.ended.outcome.data); err != nil {
+			return d.rejectResult(call, err), unanswered(err)
 		}
 	}
 	var err error
 	if call.broken == nil && s.Verdict == broker.VerdictCommit {
-		if err = d.checkEntries(ctx, max(call.afterStep, j.stored), len(j.entries)); err == nil {
+		if err = d.checkCommands(ctx); err == nil {
 			settled, err := d.commit(ctx, call.effects)
 			settled.Trial = s.Trial && settled.Verdict == broker.VerdictCommit
 			return settled, err
 		}
 		trial := s.Trial
 		s = d.rollback(err)
-		s.Trial = trial
+		if s.Trial = trial; isPermanent(err) {
+			call.broken = &brokenRule{broker.ReasonInvalidWorkflow, err.Error()}
+		}
 	}
 	switch {
-	case call.afterStep != 0:
+	case call.ended != nil:
 		call.finished = false
 		return d.commitStepOnly(ctx, call)
 	case call.broken != nil && s.Trial: // a canary makes no dead letters
@@ -120,6 +128,22 @@ func (d *delivery) settle(ctx context.Context, call *Call, s broker.Settlement) 
 	}
 	d.keep()
 	return s, unanswered(err)
+}
+
+// isPermanent reports whether the broker has rejected the data itself, and not a queue that may be about to be defined.
+func isPermanent(err error) bool {
+	return !broker.Unanswered(err) && !errors.Is(err, broker.ErrUnknownEntity) && errors.As(err, new(*broker.Error))
+}
+
+// rejectResult fails a step whose result cannot be stored. A retry would repeat its calls in vain, so it counts as the last attempt.
+func (d *delivery) rejectResult(call *Call, err error) broker.Settlement {
+	s := d.rollback(err)
+	if isPermanent(err) {
+		if call.fatal = d.journal.command(call.step).number > 0; !call.fatal {
+			s = d.deadLetter(&brokenRule{broker.ReasonInvalidResult, err.Error()})
+		}
+	}
+	return d.failStep(call, s)
 }
 
 func unanswered(err error) error {
@@ -149,6 +173,7 @@ func (d *delivery) failStep(call *Call, s broker.Settlement) broker.Settlement {
 		s.Description = fmt.Sprintf("%s: %s", step, s.Description)
 	case broker.VerdictRollback, broker.VerdictPostpone:
 		s.FailText = fmt.Sprintf("%s: %s", step, s.FailText)
+		d.applyBackoff(call, &s)
 		switch {
 		case call.fatal && step.kind == kindUndo:
 			return d.deadLetter(&brokenRule{broker.ReasonFatalError, s.FailText})
@@ -163,13 +188,28 @@ func (d *delivery) failStep(call *Call, s broker.Settlement) broker.Settlement {
 	return s
 }
 
+// applyBackoff puts a step's own backoff in place of the usual one. A delay that the handler or a server has asked for stays.
+func (d *delivery) applyBackoff(call *Call, s *broker.Settlement) {
+	asked, failures := s.Pause >= 0, call.attempt
+	if s.Verdict == broker.VerdictPostpone {
+		asked, failures = s.Pause > 0, d.Unit.Messages[0].Postponements()+1
+	}
+	if own := call.function.stepOptions[call.step].Backoff; own != nil && !asked {
+		s.Pause = broker.RetryPause(failures, own.retry(), rand.Float64())
+	}
+}
+
 // commitStepOnly saves a step after which the function has failed, so that a bug never repeats a step that succeeded. The next delivery meets the bug.
 func (d *delivery) commitStepOnly(ctx context.Context, call *Call) (broker.Settlement, error) {
 	failed := d.journal
 	j := newJournal(failed.jobID)
-	for _, e := range failed.entries[:call.afterStep] {
+	for _, e := range failed.entries[:max(call.ended.safe, failed.stored)] {
 		j.add(e)
 	}
+	if j.commands[call.step-1].outcome == 0 {
+		j.add(call.ended.outcome)
+	}
+	j.retries.aside = failed.retries.aside
 	j.stored, j.storedCommands, j.pages, j.stamp = failed.stored, failed.storedCommands, failed.pages, failed.stamp
 	d.journal, d.mail = j, nil
 	s, err := d.commitAt(ctx, call.effects, true)
@@ -203,9 +243,10 @@ func (d *delivery) commitAt(ctx context.Context, effects []broker.Effect, behind
 	if j.end != 0 { // a cancel has nothing to add, and must not interrupt an undo step
 		c.Heeded = max(c.Heeded, broker.CancelAndUndo)
 	}
-	ended := j.end != 0 && len(j.children) == 0 && j.nextStep() == 0 || forced && wake != atOnce
+	finished := j.end != 0 && len(j.children) == 0 && j.nextStep() == 0
+	abandoned := forced && wake != atOnce
 	switch {
-	case !ended:
+	case !finished && !abandoned:
 	case j.ending() == kindRestart && !forced:
 		j = j.restarted(d.now())
 		d.journal, d.position, behind, c.Upgrade, c.Heeded = j, position{}, true, true, broker.NotCancelled
@@ -216,15 +257,17 @@ func (d *delivery) commitAt(ctx context.Context, effects []broker.Effect, behind
 	default:
 		c.Outcome = broker.JobCancelled
 	}
-	if wake = earlier(wake, j.nextDeadline()); behind && j.end == 0 || j.nextStep() != 0 {
+	if behind && j.end == 0 {
 		wake = atOnce
+	} else {
+		wake = j.chooseStep(d.seen, earlier(wake, j.nextDeadline()))
 	}
 	if wake != 0 {
 		c.Wake = time.UnixMilli(wake)
 	}
 	c.Page = j.seal(len(j.entries))
 	d.position.stamp, d.position.behind = j.stamp, behind
-	c.Pages, c.Bytes, c.Position, c.Signals, c.Children = j.pages, j.bytes, d.position.String(), len(j.unread), len(j.children) > 0
+	c.Pages, c.Bytes, c.Position, c.Signals, c.Children = j.pages, j.bytes, d.position.encode(j), len(j.unread), len(j.children) > 0
 	if c.Outcome != "" {
 		d.journal = nil
 	} else if c.WaitsFor = j.waitsFor(); rejection != "" {

@@ -56,6 +56,9 @@ type function struct {
 	issued  int    // commands that it has made
 	clock   int64
 	typed   bool // it has made abi.DoTypedOutcomes
+
+	stepOptions map[int]stepOptions // by command
+	lost        []int               // sorted: open waits that it no longer awaits
 }
 
 // Functions tracks the suspended functions of one instance of a plugin, or of one native handler. The host chooses which of them the SDK drops.

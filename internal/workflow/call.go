@@ -1,12 +1,9 @@
 package workflow
 
 import (
-	"bytes"
 	"errors"
 	"fmt"
-	"slices"
 	"sync"
-	"time"
 
 	"parley/broker"
 	"parley/sdk/abi"
@@ -22,11 +19,14 @@ type Call struct {
 	journal *Journal // nil until a first delivery turns out to be a workflow
 	begin   func() *Journal
 	clock   func() int64
-	mail    []broker.JobMail // is added once the step has ended
-	seen    int64            // all signals until then are known, so earlier deadlines have passed
-	verify  bool             // only replay
-	strict  bool             // see Test
-	alone   bool             // the instance is to drop its other functions
+	verify  bool // only replay
+	test    *Test
+	alone   bool // the instance is to drop its other functions
+
+	mail     []broker.JobMail // is added once the step has ended
+	reread   func(stepEnd int64) (mail []broker.JobMail, seen int64, read bool)
+	children []entry // outcomes that are not yet in the journal, oldest first
+	seen     int64   // all signals until then are known, so earlier deadlines have passed
 
 	step    int    // the command whose body is to run
 	attempt int    // of that step
@@ -37,7 +37,8 @@ type Call struct {
 	shared    bool // the instance has other functions
 	inStep    bool
 	fatal     bool
-	afterStep int             // the journal's length with the step's outcome; 0 until then
+	options   options         // of the next command
+	ended     *endedStep      // nil until the step has its outcome
 	effects   []broker.Effect // of the step
 	finished  bool            // Next has said that nothing is left
 	broken    *brokenRule
@@ -151,44 +152,6 @@ func (c *Call) Next(fs *Functions) (abi.Instruction, error) {
 	return next, c.usable()
 }
 
-// advance replays the journal, then runs the step, then lets the function go on with the mail and the deadlines that have passed.
-func (c *Call) advance() abi.Instruction {
-	j := c.journal
-	for {
-		if next := c.feed(); next.Kind != 0 || c.broken != nil || c.verify {
-			return next
-		}
-		switch {
-		case c.step != 0 && c.afterStep == 0 && c.given == nil:
-			c.inStep = true
-			return abi.Instruction{Kind: abi.NextRun, Command: uint32(c.step), Text: j.key(c.step)}
-		case c.step != 0 && c.afterStep == 0:
-			c.endStep(*c.given)
-		case len(c.mail) > 0:
-			j.addMail(c.mail)
-			c.mail = nil
-		case j.end != 0:
-			return abi.Instruction{}
-		default:
-			if outcome, found := j.dueOutcome(c.seen); found {
-				outcome.at = c.clock()
-				j.add(outcome)
-				continue
-			}
-			if len(j.steps)+len(j.waits)+len(j.children) == 0 {
-				_ = c.breakRule(broker.ReasonInvalidWorkflow, "%s the workflow awaits something that is no step, sleep, signal or child; do that inside a step", c.place())
-			}
-			return abi.Instruction{}
-		}
-	}
-}
-
-func (c *Call) endStep(outcome entry) {
-	outcome.command, outcome.at = c.step, c.clock()
-	c.journal.add(outcome)
-	c.inStep, c.afterStep = false, len(c.journal.entries)
-}
-
 const mismatchRemedy = "; run the code that it began with, or put the change behind changed(), and then retry the job. " +
 	"Outside steps, a workflow may depend only on its input and on earlier results"
 
@@ -215,98 +178,10 @@ func (c *Call) feed() abi.Instruction {
 		}
 		f.addType(&next, e)
 		f.clock = max(f.clock, e.at)
+		delete(f.stepOptions, e.command)
 		return next
 	}
 	return abi.Instruction{}
-}
-
-// Do takes a command of the function, and returns its number. staged has the effects of the attempt so far.
-func (c *Call) Do(command abi.Command, staged []broker.Effect) (uint32, error) {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	if err := c.usable(); err != nil {
-		return 0, err
-	}
-	if c.describesValue(command) {
-		return 0, c.usable()
-	}
-	reportsStep := command.Kind == abi.DoStepResult || command.Kind == abi.DoStepFatal
-	e := entry{kind: kind(command.Kind), name: command.Name, text: command.Queue, number: command.Number, data: command.Data}
-	switch {
-	case c.function == nil || command.Kind < abi.DoStep || command.Kind > abi.DoStepFatal || reportsStep && !c.inStep:
-		return 0, broker.ErrInvalid.With("the workflow command %d is unknown or out of place", command.Kind)
-	case command.Kind == abi.DoStepFatal:
-		c.fatal = true
-		return 0, nil
-	case reportsStep:
-		c.effects = slices.Clone(staged)
-		c.endStep(entry{kind: kindResolved, number: int64(c.attempt), data: bytes.Clone(command.Data)})
-		return 0, nil
-	case c.inStep:
-		return 0, c.breakRule(broker.ReasonInvalidWorkflow, "%s was begun inside %s; steps cannot be nested, so move it out, or make it a plain function", &e, c.journal.command(c.step))
-	case c.function.issued < len(c.journal.commands):
-		return c.match(&e)
-	}
-	if c.journal.end == 0 && !c.verify { // else the function only has to come as far as its journal
-		e.data = bytes.Clone(command.Data)
-		if err := c.record(e); err != nil {
-			return 0, err
-		}
-	}
-	c.function.issued++
-	return uint32(c.function.issued), nil
-}
-
-// match compares a command with the journal's by position and name. Inputs, durations and options may change.
-func (c *Call) match(e *entry) (uint32, error) {
-	n := c.function.issued + 1
-	switch recorded := c.journal.command(n); {
-	case recorded.kind == e.kind && recorded.name == e.name && recorded.text == e.text:
-		if c.strict && !bytes.Equal(recorded.data, e.data) {
-			return 0, c.breakRule(broker.ReasonJournalMismatch, "%s had the data %.100s, and in a replay has %.100s; outside steps, a workflow may depend only on its input "+
-				"and on what its steps return", e, recorded.data, e.data)
-		}
-		c.function.issued = n
-		return uint32(n), nil
-	case e.kind == kindChanged:
-		return 0, nil
-	default:
-		return 0, c.breakRule(broker.ReasonJournalMismatch, "entry %d of the journal is %s, but the code now has %s there%s", n, recorded, e, mismatchRemedy)
-	}
-}
-
-// maxWaitYears is low enough to catch a Unix time that was given as a duration.
-const maxWaitYears = 30
-
-// record adds a new command to the journal.
-func (c *Call) record(e entry) error {
-	j := c.journal
-	e.at = c.clock()
-	if e.kind.endsFunction() {
-		if step := j.unawaitedStep(); step != nil && e.kind != kindThrow {
-			return c.breakRule(broker.ReasonInvalidWorkflow, "the workflow ended without awaiting %s, which would never run; await it", step)
-		}
-		j.add(e)
-		return nil
-	}
-	if err := broker.CheckID("name of a "+kindNames[e.kind], e.name, broker.MaxIDChars); err != nil {
-		return c.breakRule(broker.ReasonInvalidWorkflow, "%s: %v", c.place(), err)
-	}
-	if len(j.commands) >= broker.MaxJournalEntries || j.bytes+e.size() > broker.MaxJournalBytes {
-		return c.breakRule(broker.ReasonJournalLimit, "%s does not fit in the journal, which has %d of %d entries and %d of %d bytes; deploy a version that calls restart "+
-			"here, or moves work to children, or returns less data, and then retry the job", &e, len(j.commands), broker.MaxJournalEntries, j.bytes, broker.MaxJournalBytes)
-	}
-	switch {
-	case e.kind == kindAwait && e.number < 0:
-		e.number = 0
-	case e.kind != kindAwait && e.kind != kindSleep:
-	case e.number > maxWaitYears*(365*24*time.Hour).Milliseconds():
-		return c.breakRule(broker.ReasonInvalidWorkflow, "%s would last %d ms, and the limit is %d years; give a duration, not a date", &e, e.number, maxWaitYears)
-	default:
-		e.number = e.at + max(e.number, 0)
-	}
-	j.add(e)
-	return nil
 }
 
 // end makes every later use of c fail, so that its fields may be read without the lock.

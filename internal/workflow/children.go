@@ -2,7 +2,9 @@ package workflow
 
 import (
 	"context"
+	"encoding/json"
 	"fmt"
+	"maps"
 	"strconv"
 	"time"
 
@@ -86,30 +88,50 @@ func (d *delivery) request(n int) broker.Effect {
 			e.Message.Properties[name] = value
 		}
 	}
+	if data := j.childOptions[n]; data != nil {
+		var o childOptions
+		_ = json.Unmarshal(data, &o) // record wrote it
+		o.applyTo(&e.Message)
+	}
 	if n <= j.storedCommands {
 		e.Message.Properties[sinceProperty] = strconv.FormatInt(j.command(n).at, 10)
 	}
 	return e
 }
 
-// checkEntries rejects new entries that the broker would never take: a child for a queue without jobs, or data above a queue's max_message_size.
-func (d *delivery) checkEntries(ctx context.Context, from, to int) error {
-	j := d.journal
-	for n := j.storedCommands + 1; n <= len(j.commands) && j.commands[n-1].entry < to; n++ {
-		if e := j.command(n); e.kind == kindChild && j.end == 0 {
-			request := d.request(n)
-			if err := d.Check(ctx, &request); err != nil {
-				return fmt.Errorf("%s: %w", e, err)
+// applyTo puts a child's own properties over those that it inherits.
+func (o *childOptions) applyTo(m *broker.Outgoing) {
+	m.Type, m.PropertyTypes = o.Type, maps.Clone(m.PropertyTypes)
+	for name, value := range o.Properties {
+		m.Properties[name] = value
+		delete(m.PropertyTypes, name)
+		if typed := o.PropertyTypes[name]; typed != broker.PropertyText {
+			if parsed, err := typed.Value(value); err != nil || m.SetProperty(name, parsed) != nil {
+				put(&m.PropertyTypes, name, typed) // for the broker's check to reject
 			}
 		}
 	}
-	for i := from; i < to; i++ {
-		e := &j.entries[i]
-		if e.kind == kindReturn || e.kind == kindRestart || e.kind == kindResolved && j.command(e.command).kind == kindStep {
-			if err := d.Check(ctx, &broker.Effect{Kind: broker.EffectJobResult, Queue: d.Queue, Value: e.data}); err != nil {
-				return err
-			}
+}
+
+// checkCommands rejects new commands that the broker would never take: a child for a queue without jobs, or data above a queue's max_message_size.
+func (d *delivery) checkCommands(ctx context.Context) error {
+	j := d.journal
+	for n := j.storedCommands + 1; n <= len(j.commands); n++ {
+		var err error
+		e := j.command(n)
+		switch {
+		case e.kind == kindChild && j.end == 0:
+			err = d.Check(ctx, new(d.request(n)))
+		case e.kind == kindReturn || e.kind == kindRestart:
+			err = d.checkResult(ctx, e.data)
+		}
+		if err != nil {
+			return fmt.Errorf("%s: %w", e, err)
 		}
 	}
 	return nil
+}
+
+func (d *delivery) checkResult(ctx context.Context, result []byte) error {
+	return d.Check(ctx, &broker.Effect{Kind: broker.EffectJobResult, Queue: d.Queue, Value: result})
 }

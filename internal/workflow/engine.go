@@ -34,6 +34,8 @@ type Engine struct {
 type Test struct {
 	// Mock returns the outcome of a step that is not to run. With a failure, result is its cause. It may be nil.
 	Mock func(step string) (result, failure string, found bool)
+	// Slept is told how long a step has slept. It may be nil.
+	Slept func(time.Duration)
 }
 
 // Code runs the handler of a queue, in the version that a job needs.
@@ -74,6 +76,7 @@ type delivery struct {
 	position  position
 	mail      []broker.JobMail
 	seen      int64 // see Call
+	reread    bool  // the mail
 	lastError string
 	lastCause string
 	digest    string
@@ -99,7 +102,7 @@ func (e *Engine) Deliver(ctx context.Context, of Delivery) (broker.Settlement, *
 func (d *delivery) deliver(ctx context.Context) (broker.Settlement, error) {
 	m := &d.Unit.Messages[0]
 	if m.Journal == nil {
-		return d.run(ctx, 0)
+		return d.run(ctx, new(Call))
 	}
 	d.head, d.digest, d.report = *m.Journal, m.Journal.Digest, new(Report)
 	switch err := d.load(ctx); {
@@ -112,24 +115,31 @@ func (d *delivery) deliver(ctx context.Context) (broker.Settlement, error) {
 	}
 	j := d.journal
 	d.report.Began = time.UnixMilli(j.entries[0].at)
-	step, signals := j.nextStep(), len(j.unread)
-	if d.head.Cancel != broker.NotCancelled && j.end == 0 || d.head.Cancel == broker.CancelAtOnce {
-		step = 0
+	call := new(Call)
+	beginsUndo := d.head.Cancel != broker.NotCancelled && j.end == 0
+	catchesUp := d.position.behind && j.end == 0 // its new commands are checked before a step could commit them
+	if step := j.nextStep(); step != 0 && !beginsUndo && !catchesUp && d.head.Cancel != broker.CancelAtOnce {
+		if call.given = d.givenOutcome(j.command(step)); call.given != nil || !d.setAsideIfInterrupted(step) {
+			call.step = step
+		}
 	}
-	if step == 0 {
-		j.addMail(d.mail)
+	if call.step == 0 {
+		call.children = j.addSignals(d.mail)
 	}
-	if d.head.Cancel != broker.NotCancelled && j.end == 0 {
+	if beginsUndo || j.end != 0 {
+		j.endChildren(call.children)
+	}
+	if beginsUndo {
 		j.add(entry{kind: kindCancel, at: d.now()})
 	}
 	_, due := j.dueOutcome(d.seen)
-	outcomes := len(j.entries) - j.stored - (len(j.unread) - signals)
-	needsFunction := step != 0 || j.end == 0 && (d.position.behind || due || outcomes > 0)
+	hasNews := j.end == 0 && (d.position.behind || due || len(call.children) > 0)
+	needsFunction := call.step != 0 || hasNews
 	if needsFunction || d.head.Upgrade {
 		d.tryCurrentVersion(ctx)
 	}
 	if needsFunction {
-		return d.run(ctx, step)
+		return d.run(ctx, call)
 	}
 	return d.commit(ctx, nil)
 }
@@ -145,6 +155,7 @@ func (d *delivery) load(ctx context.Context) error {
 	}
 	d.journal, d.position, d.seen = j, parsePosition(d.head.Position), d.head.Now.UnixMilli()
 	if found && j.stamp == d.position.stamp && !d.head.HasMail && m.DeliveryCount == 0 {
+		j.readRetries(d.head.Position)
 		return nil
 	}
 	j, part, err := catchUp(ctx, e.Store, j, d.Queue, d.job, true)
@@ -154,12 +165,46 @@ func (d *delivery) load(ctx context.Context) error {
 	if part.Position != d.head.Position {
 		return broker.ErrLockLost.With("another host has gone on with job %q", m.MessageID)
 	}
-	d.journal, d.mail, d.lastError, d.seen = j, part.Mail, part.LastError, part.Now.UnixMilli()
-	d.lastCause = part.LastCause
+	d.journal, d.lastError, d.lastCause = j, part.LastError, part.LastCause
+	d.takeMail(&part)
+	return nil
+}
+
+func (d *delivery) takeMail(part *broker.JournalPart) {
+	d.mail, d.seen = part.Mail, part.Now.UnixMilli()
 	if part.MoreMail {
 		d.seen = 0
+		if last := len(d.mail) - 1; last >= 0 {
+			d.seen = d.mail[last].At.UnixMilli() - 1
+		}
 	}
-	return nil
+}
+
+const (
+	quickStep   = 20              // ms within which a step wins against mail, which saves it a call
+	mailTimeout = 2 * time.Second // after which the step commits without knowing what came meanwhile
+)
+
+// rereadMail reads the mail a second time if a step races against something that may have happened meanwhile, and reports whether it did.
+func (d *delivery) rereadMail(ctx context.Context, stepEnd int64) bool {
+	j := d.journal
+	if d.reread || len(j.steps) == 0 {
+		return false
+	}
+	deadline := j.nextDeadline()
+	deadlinePassed := deadline != 0 && deadline < stepEnd
+	mayHaveMail := stepEnd-d.seen > quickStep && j.awaitsMail()
+	if d.reread = deadlinePassed || mayHaveMail; !d.reread {
+		return false
+	}
+	ctx, cancel := context.WithTimeout(ctx, mailTimeout)
+	defer cancel()
+	part, err := d.engine.Store.ReadJournal(ctx, d.Queue, d.job, j.pages, true)
+	if err != nil || part.Position != d.head.Position {
+		return false
+	}
+	d.takeMail(&part)
+	return true
 }
 
 // keep caches the journal, if it has only what is stored or about to be.
@@ -192,7 +237,7 @@ func (d *delivery) tryCurrentVersion(ctx context.Context) {
 
 // Replay checks that the code which run calls does what j records, without running a step. Commands beyond the journal are allowed.
 func Replay(j *Journal, test *Test, run func(*Call) broker.Settlement) error {
-	call := &Call{job: "replay", journal: j, verify: true, strict: test != nil}
+	call := &Call{job: "replay", journal: j, verify: true, test: test}
 	s := run(call)
 	if call.end(); call.function != nil {
 		call.functions.drop(call.function)

@@ -26,7 +26,7 @@ const (
 	kindStart    kind = 32 // text: the seed; name: keys of the latest signals before a restart; data: the input; number: its type
 	kindResolved kind = 33 // number: a step's attempts, or the index of the signal that ends a wait; data: the result; name: its type
 	kindRejected kind = 34 // number: a step's attempts; text: the reason; data: the message; name: the cause
-	kindSignal   kind = 35 // text: its key; data: its body
+	kindSignal   kind = 35 // text: its key; data: its body. Without a name, data has the options of the child before it
 	kindCancel   kind = 36
 )
 
@@ -36,6 +36,7 @@ var kindNames = map[kind]string{
 }
 
 func (k kind) isCommand() bool { return k >= kindStep && k <= kindRestart }
+func (k kind) isWait() bool    { return k == kindSleep || k == kindAwait }
 func (k kind) isOutcome() bool { return k == kindResolved || k == kindRejected }
 
 // endsFunction reports whether the function is fed nothing after an entry of this kind.

@@ -25,17 +25,20 @@ type Journal struct {
 	steps, waits []int          // open steps; open sleeps and waits for signals
 	undos        []int          // not yet run
 	children     map[string]int // open, by job id
+	childOptions map[int][]byte // of open children, by command
 	unread       []int          // entries of signals that no wait has taken
 	signalKeys   map[string]bool
 	lastChildAt  int64
 	end          int // the entry that ended the function
+	round        int // how many sleeps, signals and children have ended
+	retries      retries
 
 	home     *Functions // where its function ran last
 	mismatch string     // the digest of a version on which it does not replay
 	thrown   string     // the cause of the function's error; the job's record stores it
 }
 
-type command struct{ entry, outcome int }
+type command struct{ entry, outcome, round int }
 
 func newJournal(jobID string) *Journal { return &Journal{identity: rand.Uint64(), jobID: jobID} }
 
@@ -57,6 +60,8 @@ func (j *Journal) undoing() bool { return j.ending() == kindThrow || j.ending() 
 // nextStep is the step or undo step that is to run now, or 0.
 func (j *Journal) nextStep() int {
 	switch {
+	case j.end == 0 && (j.retries.current != 0 || j.retries.hasAside()):
+		return j.retries.current
 	case j.end == 0 && len(j.steps) > 0:
 		return j.steps[0]
 	case j.undoing() && len(j.children) == 0 && len(j.undos) > 0:
@@ -90,7 +95,7 @@ func (j *Journal) add(e entry) {
 	index := len(j.entries)
 	j.entries, j.bytes = append(j.entries, e), j.bytes+e.size()
 	if e.kind.isCommand() {
-		j.commands = append(j.commands, command{entry: index})
+		j.commands = append(j.commands, command{entry: index, round: j.round})
 	}
 	if e.kind.endsFunction() && j.end == 0 {
 		j.end = index
@@ -107,23 +112,28 @@ func (j *Journal) add(e entry) {
 	case kindSleep, kindAwait:
 		j.waits = append(j.waits, n)
 	case kindChild:
-		if j.children == nil {
-			j.children = map[string]int{}
-		}
-		j.children[j.childID(n)], j.lastChildAt = n, e.at
+		put(&j.children, j.childID(n), n)
+		j.lastChildAt = e.at
 	case kindSignal:
-		j.unread = append(j.unread, index)
-		j.noteSignal(e.text)
+		if e.name != "" {
+			j.unread = append(j.unread, index)
+			j.noteSignal(e.text)
+		} else if j.entries[index-1].kind == kindChild {
+			put(&j.childOptions, n, e.data)
+		}
 	case kindResolved, kindRejected:
 		j.close(index)
 	}
 }
 
-func (j *Journal) noteSignal(key string) {
-	if j.signalKeys == nil {
-		j.signalKeys = map[string]bool{}
+func (j *Journal) noteSignal(key string) { put(&j.signalKeys, key, true) }
+
+// put makes the map on first use, since most workflows need few of theirs.
+func put[K comparable, V any](m *map[K]V, key K, value V) {
+	if *m == nil {
+		*m = map[K]V{}
 	}
-	j.signalKeys[key] = true
+	(*m)[key] = value
 }
 
 // close gives a command its outcome.
@@ -136,11 +146,14 @@ func (j *Journal) close(outcome int) {
 	case kindUndo:
 		j.undos = without(j.undos, e.command)
 	case kindSleep, kindAwait:
+		j.round++
 		if j.waits = without(j.waits, e.command); k == kindAwait {
 			j.unread = without(j.unread, int(e.number))
 		}
 	case kindChild:
+		j.round++
 		delete(j.children, j.childID(e.command))
+		delete(j.childOptions, e.command)
 		j.lastChildAt = e.at
 	}
 }
@@ -215,7 +228,7 @@ const keptSignalKeys = 100
 func (j *Journal) restarted(now int64) *Journal {
 	keys := strings.Fields(j.entries[0].name)
 	for i := range j.entries {
-		if j.entries[i].kind == kindSignal {
+		if j.entries[i].kind == kindSignal && j.entries[i].name != "" {
 			keys = append(keys, j.entries[i].text)
 		}
 	}

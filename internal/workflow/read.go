@@ -24,16 +24,25 @@ type position struct {
 	behind    bool   // the function has not been fed all outcomes
 }
 
-func (p *position) String() string {
+// notBehind is a part of a position that claims to be behind. That makes a host of release cf3bcd95 run the function, which postpones the job,
+// before it would start a child without its options.
+const notBehind = "N."
+
+// encode returns the position of a commit of j.
+func (p *position) encode(j *Journal) string {
+	claimsBehind := !p.behind && len(j.childOptions) > 0
 	var behind uint64
-	if p.behind {
+	if p.behind || claimsBehind {
 		behind = 1
 	}
 	b := make([]byte, 0, 48)
 	for _, n := range [...]uint64{p.stamp, uint64(p.sent), uint64(p.holdUntil), uint64(p.repeatAt), behind} {
 		b = append(strconv.AppendUint(b, n, 36), '.')
 	}
-	return string(b)
+	if claimsBehind {
+		b = append(b, notBehind...)
+	}
+	return string(j.retries.appendTo(b))
 }
 
 func parsePosition(text string) position {
@@ -43,7 +52,7 @@ func parsePosition(text string) position {
 		digits, text, _ = strings.Cut(text, ".")
 		n[i], _ = strconv.ParseUint(digits, 36, 64) // a damaged stamp matches no page
 	}
-	return position{n[0], int(n[1]), int64(n[2]), int64(n[3]), n[4] == 1}
+	return position{n[0], int(n[1]), int64(n[2]), int64(n[3]), n[4] == 1 && !strings.HasPrefix(text, notBehind)}
 }
 
 // Read returns the journal of a job. It fails with broker.ErrUnknownJob if the job has none.
@@ -68,6 +77,7 @@ func catchUp(ctx context.Context, store Store, j *Journal, queue, uid string, ma
 			return nil, part, err
 		case continues && j.pages > 0 && j.stamp == parsePosition(part.Position).stamp:
 			j.head = part.JournalHead
+			j.readRetries(part.Position)
 			return j, part, nil
 		case !continues || len(part.Read) == 0 || j.pages >= part.Pages:
 			j, rereads = newJournal(j.jobID), rereads+1

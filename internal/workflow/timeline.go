@@ -70,6 +70,8 @@ func (j *Journal) describe(n int, job *broker.Job) api.JobStep {
 		}
 	case final || j.end != 0 && e.kind != kindUndo && e.kind != kindChild:
 		step.Status = "cancelled"
+	case j.retries.slotOf(n) >= 0:
+		step.Status, step.DueTime = string(broker.JobRetrying), timeOf(j.retries.aside[j.retries.slotOf(n)].until)
 	case isStep:
 		step.Status = "queued"
 	default:
@@ -85,7 +87,7 @@ func (j *Journal) describeOutcome(step *api.JobStep, outcome *entry) {
 		step.SetResult(typedResult(outcome, j.result(outcome)))
 	case outcome.text == abi.RejectTimeout:
 		step.Status = "timed_out"
-	case outcome.text == abi.RejectCancelled:
+	case outcome.text == abi.RejectCancelled || outcome.text == abi.RejectLost:
 		step.Status = "cancelled"
 	default:
 		step.Status, step.Error = "failed", string(outcome.data)

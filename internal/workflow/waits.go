@@ -2,21 +2,31 @@ package workflow
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 
 	"parley/broker"
 	"parley/sdk/abi"
 )
 
-// addMail records the signals and outcomes of children that j does not have yet.
-func (j *Journal) addMail(mail []broker.JobMail) {
+// addSignals records the signals that j does not have yet. It returns the outcomes of open children, which wait for their turn.
+func (j *Journal) addSignals(mail []broker.JobMail) (children []entry) {
 	for i := range mail {
-		m := &mail[i]
-		switch {
+		switch m := &mail[i]; {
 		case m.Kind == broker.MailSignal && !j.signalKeys[m.ID]:
 			j.add(entry{kind: kindSignal, at: m.At.UnixMilli(), name: m.Name, text: m.ID, data: m.Data})
 		case m.Kind != broker.MailSignal && m.Kind != broker.MailRejected && j.children[m.ID] != 0:
-			j.add(childOutcome(j.children[m.ID], m))
+			children = append(children, childOutcome(j.children[m.ID], m))
+		}
+	}
+	return children
+}
+
+// endChildren records outcomes from addSignals. A child may have answered twice.
+func (j *Journal) endChildren(outcomes []entry) {
+	for _, e := range outcomes {
+		if j.commands[e.command-1].outcome == 0 {
+			j.add(e)
 		}
 	}
 }
@@ -24,20 +34,19 @@ func (j *Journal) addMail(mail []broker.JobMail) {
 // dueOutcome returns the earliest outcome of a sleep or a wait for a signal. It goes by when things happened, not by when they are noticed, so
 // a signal that came in time wins even if no host ran until after the timeout. Deadlines count up to seen.
 func (j *Journal) dueOutcome(seen int64) (outcome entry, found bool) {
-	var earliest int64
 	for _, n := range j.waits {
 		wait := j.command(n)
-		candidate, at := entry{kind: kindResolved, command: n}, wait.number
+		candidate := entry{kind: kindResolved, command: n, at: wait.number}
 		switch signal := j.firstSignal(wait); {
 		case signal != 0:
-			candidate.number, at = int64(signal), j.entries[signal].at
+			candidate.number, candidate.at = int64(signal), j.entries[signal].at
 		case wait.number == 0 || wait.number > seen:
 			continue
 		case wait.kind == kindAwait:
 			candidate.kind, candidate.text = kindRejected, abi.RejectTimeout
 		}
-		if !found || at < earliest {
-			outcome, earliest, found = candidate, at, true
+		if !found || candidate.at < outcome.at {
+			outcome, found = candidate, true
 		}
 	}
 	return outcome, found
@@ -64,6 +73,12 @@ func (j *Journal) unawaitedStep() *entry {
 		}
 	}
 	return nil
+}
+
+// awaitsMail reports whether a signal or the end of a child would let the function go on.
+func (j *Journal) awaitsMail() bool {
+	isSignal := func(n int) bool { return j.command(n).kind == kindAwait }
+	return j.end == 0 && (len(j.children) > 0 || slices.ContainsFunc(j.waits, isSignal))
 }
 
 // nextDeadline returns when the first sleep or timeout ends, or 0.
@@ -113,6 +128,11 @@ func (j *Journal) waitsFor() string {
 	var parts []string
 	if step := j.nextStep(); step != 0 {
 		parts = append(parts, j.command(step).String())
+	}
+	for _, paused := range j.retries.aside {
+		if paused.step != 0 {
+			parts = append(parts, "a retry of "+j.command(paused.step).String())
+		}
 	}
 	if j.end == 0 {
 		parts = append(parts, j.describeWaits()...)

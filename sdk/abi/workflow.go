@@ -27,6 +27,7 @@ const (
 	RejectChild     = "ChildFailed"
 	RejectCancelled = "ChildCancelled"
 	RejectTimeout   = "Timeout" // of a signal
+	RejectLost      = "Lost"    // a wait is closed after DoLose. The message is its deadline in Unix milliseconds, or 0
 )
 
 // TextPrefix precedes the JSON string that the host makes of plain text which would otherwise read as another JSON value.
@@ -81,4 +82,7 @@ const (
 	DoRestart               // begin again with the input Data
 	DoStepResult            // the body that NextRun began has the result Data
 	DoStepFatal             // that body is about to fail the attempt, and must not be retried
+	DoOptions               // Data has options of the next command, as JSON
+	DoLose                  // nothing awaits the sleep or signal with the command Number any more. A negative Number takes that back
+	DoInvalid               // the code or its input has the fault Data, which no retry helps. With a Number, only if that step ran in this attempt
 )

@@ -1,0 +1,145 @@
+package workflow
+
+import (
+	"bytes"
+	"encoding/json"
+	"slices"
+
+	"parley/broker"
+	"parley/sdk/abi"
+)
+
+// Do takes a command of the function, and returns its number. staged has the effects of the attempt so far.
+func (c *Call) Do(command abi.Command, staged []broker.Effect) (uint32, error) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if err := c.usable(); err != nil {
+		return 0, err
+	}
+	switch k := command.Kind; {
+	case c.function == nil:
+	case c.describesValue(command):
+		return 0, c.usable()
+	case k >= abi.DoStep && k <= abi.DoRestart:
+		return c.issue(entry{kind: kind(k), name: command.Name, text: command.Queue, number: command.Number, data: command.Data})
+	case k == abi.DoStepResult && c.inStep:
+		c.effects = slices.Clone(staged)
+		c.endStep(entry{kind: kindResolved, number: int64(c.attempt), data: bytes.Clone(command.Data)})
+		return 0, nil
+	case k == abi.DoStepFatal && c.inStep:
+		c.fatal = true
+		return 0, nil
+	case k == abi.DoOptions:
+		var err error
+		if c.options, err = parseOptions(command.Data); err != nil {
+			return 0, c.breakRule(broker.ReasonInvalidWorkflow, "%s a call has invalid options: %v", c.place(), err)
+		}
+		return 0, nil
+	case k == abi.DoLose:
+		c.markLost(int(max(command.Number, -command.Number)), command.Number > 0)
+		return 0, nil
+	case k == abi.DoInvalid:
+		if isHistory := command.Number != 0 && command.Number != int64(c.step); isHistory {
+			return 0, nil
+		}
+		return 0, c.breakRule(broker.ReasonInvalidWorkflow, "%s: %s", c.place(), command.Data)
+	}
+	return 0, broker.ErrInvalid.With("the workflow command %d is unknown or out of place", command.Kind)
+}
+
+// markLost only notes the wait, because in a replay the function may await it again before the journal ends.
+func (c *Call) markLost(wait int, lost bool) {
+	f := c.function
+	f.lost = without(f.lost, wait)
+	if _, isOpen := slices.BinarySearch(c.journal.waits, wait); isOpen && lost {
+		i, _ := slices.BinarySearch(f.lost, wait)
+		f.lost = slices.Insert(f.lost, i, wait)
+	}
+}
+
+// issue matches or records a command that has an entry.
+func (c *Call) issue(e entry) (uint32, error) {
+	f, o := c.function, c.options
+	if c.options = (options{}); c.inStep {
+		return 0, c.breakRule(broker.ReasonInvalidWorkflow, "%s was begun inside %s; steps cannot be nested, so move it out, or make it a plain function", &e, c.journal.command(c.step))
+	}
+	if err := o.check(e.kind); err != nil {
+		return 0, c.breakRule(broker.ReasonInvalidWorkflow, "%s: %v", &e, err)
+	}
+	if o.stepOptions != (stepOptions{}) && f.issued < broker.MaxJournalEntries {
+		put(&f.stepOptions, f.issued+1, o.stepOptions)
+	}
+	if f.issued < len(c.journal.commands) {
+		return c.match(&e)
+	}
+	if c.journal.end == 0 && !c.verify { // else the function only has to come as far as its journal
+		e.data = bytes.Clone(e.data)
+		if err := c.record(e, &o); err != nil {
+			return 0, err
+		}
+	}
+	f.issued++
+	return uint32(f.issued), nil
+}
+
+// match compares a command with the journal's by position and name. Inputs, durations and options may change.
+func (c *Call) match(e *entry) (uint32, error) {
+	n := c.function.issued + 1
+	switch recorded := c.journal.command(n); {
+	case recorded.kind == e.kind && recorded.name == e.name && recorded.text == e.text:
+		if c.test != nil && !bytes.Equal(recorded.data, e.data) {
+			return 0, c.breakRule(broker.ReasonJournalMismatch, "%s had the data %.100s, and in a replay has %.100s; outside steps, a workflow may depend only on its input "+
+				"and on what its steps return", e, recorded.data, e.data)
+		}
+		c.function.issued = n
+		return uint32(n), nil
+	case e.kind == kindChanged:
+		return 0, nil
+	default:
+		return 0, c.breakRule(broker.ReasonJournalMismatch, "entry %d of the journal is %s, but the code now has %s there%s", n, recorded, e, mismatchRemedy)
+	}
+}
+
+// maxWaitYears is low enough to catch a Unix time that was given as a duration.
+const (
+	maxWaitYears = 30
+	maxWait      = maxWaitYears * 365 * 24 * 3600_000 // in milliseconds
+)
+
+// record adds a new command to the journal.
+func (c *Call) record(e entry, o *options) error {
+	j := c.journal
+	e.at = c.now()
+	if e.kind.endsFunction() {
+		if step := j.unawaitedStep(); step != nil && e.kind != kindThrow {
+			return c.breakRule(broker.ReasonInvalidWorkflow, "the workflow ended without awaiting %s, which would never run; await it", step)
+		}
+		j.add(e)
+		return nil
+	}
+	if err := broker.CheckID("name of a "+kindNames[e.kind], e.name, broker.MaxIDChars); err != nil {
+		return c.breakRule(broker.ReasonInvalidWorkflow, "%s: %v", c.place(), err)
+	}
+	if len(j.commands) >= broker.MaxJournalEntries || j.bytes+e.size() > broker.MaxJournalBytes {
+		return c.breakRule(broker.ReasonJournalLimit, "%s does not fit in the journal, which has %d of %d entries and %d of %d bytes; deploy a version that calls restart "+
+			"here, or moves work to children, or returns less data, and then retry the job", &e, len(j.commands), broker.MaxJournalEntries, j.bytes, broker.MaxJournalBytes)
+	}
+	switch {
+	case !e.kind.isWait():
+	case o.Until != nil && *o.Until > e.at+maxWait:
+		return c.breakRule(broker.ReasonInvalidWorkflow, "%s would end in more than %d years, at Unix millisecond %d", &e, maxWaitYears, *o.Until)
+	case o.Until != nil:
+		e.number = *o.Until
+	case e.kind == kindAwait && e.number < 0:
+		e.number = 0
+	case e.number > maxWait:
+		return c.breakRule(broker.ReasonInvalidWorkflow, "%s would last %d ms, and the limit is %d years; give a duration, not a date, or use sleepUntil", &e, e.number, maxWaitYears)
+	default:
+		e.number = e.at + max(e.number, 0)
+	}
+	if j.add(e); o.isSet() { // as a signal, since a host of release cf3bcd95 takes a new kind of entry for damage
+		data, _ := json.Marshal(o.childOptions) // strings and numbers
+		j.add(entry{kind: kindSignal, at: e.at, data: data})
+	}
+	return nil
+}

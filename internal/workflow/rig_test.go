@@ -42,6 +42,11 @@ func newRig(t *testing.T) *rig {
 	return rigOn(t, parley.Options{URL: redistest.Start(t).URL()})
 }
 
+func newEmbeddedRig(t *testing.T) *rig {
+	t.Parallel()
+	return rigOn(t, parley.Options{URL: redistest.StartEmbedded(t).URL()})
+}
+
 func rigOn(t testing.TB, o parley.Options) *rig {
 	patience := 2 * time.Minute
 	if _, measures := t.(*testing.B); measures {
@@ -91,7 +96,9 @@ func (x *rig) host(handlers ...parley.Handler) (stop func()) {
 	x.Helper()
 	s := parley.NewServer(x.client, parley.ServerOptions{Logger: slog.New(slog.NewTextHandler(x, nil)), Config: x.config})
 	for i, h := range handlers {
-		s.Handle([]string{"in", "kids"}[i], h)
+		if h != nil {
+			s.Handle([]string{"in", "kids"}[i], h)
+		}
 	}
 	x.check(s.Start(x.ctx))
 	stop = sync.OnceFunc(func() { _ = s.Shutdown(x.ctx) })

@@ -35,16 +35,21 @@ type Attempts int
 
 // Step runs body once for the job, in a transaction of its own, and returns its result as decoded from JSON.
 func Step[T any](w *Workflow, name string, body func(*Context) (T, error), attempts ...Attempts) (T, error) {
-	command := abi.Command{Kind: abi.DoStep, Name: name}
+	var o StepOptions
 	for _, n := range attempts {
-		command.Number = int64(n)
+		o.Attempts = n
 	}
-	id := w.issue(command, func(s *Context) (any, error) { return body(s) })
+	return StepWith(w, name, o, body)
+}
+
+// StepWith is Step with a timeout or a backoff of its own.
+func StepWith[T any](w *Workflow, name string, o StepOptions, body func(*Context) (T, error)) (T, error) {
+	id := w.issueStep(abi.DoStep, name, o, func(s *Context) (any, error) { return body(s) })
 	var result T
 	data, err := w.await(id, name)
 	if err == nil {
 		if err := decode(data, &result); err != nil { // a change of the code, which must not start the undo steps
-			w.abort(fmt.Errorf("the recorded result of step %q no longer fits its type: %w", name, err))
+			w.reject(fmt.Errorf("the recorded result of step %q no longer fits its type: %w", name, err))
 		}
 	}
 	return result, err
@@ -53,12 +58,38 @@ func Step[T any](w *Workflow, name string, body func(*Context) (T, error), attem
 // Undo registers a step that runs if the workflow fails or is cancelled. They run in reverse order. Register one before a step that calls
 // another service, because a call that fails may have had its effect.
 func (w *Workflow) Undo(name string, body func(*Context) error) {
-	w.issue(abi.Command{Kind: abi.DoUndo, Name: name}, func(s *Context) (any, error) { return nil, body(s) })
+	w.UndoWith(name, StepOptions{}, body)
+}
+
+// UndoWith is Undo with a timeout or a backoff of its own. It takes no Attempts, because an undo step is never given up.
+func (w *Workflow) UndoWith(name string, o StepOptions, body func(*Context) error) {
+	if o.Attempts != 0 {
+		w.reject(fmt.Errorf("undo %q has Attempts, but an undo step is never given up; remove the option", name))
+	}
+	w.issueStep(abi.DoUndo, name, o, func(s *Context) (any, error) { return nil, body(s) })
+}
+
+func (w *Workflow) issueStep(kind uint32, name string, o StepOptions, b body) uint32 {
+	w.setStepOptions(name, o)
+	return w.issue(abi.Command{Kind: kind, Name: name, Number: int64(o.Attempts)}, func(s *Context) (any, error) {
+		if o.Timeout > 0 {
+			var cancel context.CancelFunc
+			s.Context, cancel = context.WithTimeout(s.Context, time.Duration(milliseconds(o.Timeout))*time.Millisecond)
+			defer cancel()
+		}
+		return b(s)
+	})
 }
 
 // Sleep pauses the workflow, which holds no worker meanwhile.
 func (w *Workflow) Sleep(name string, d time.Duration) {
 	_, _ = w.await(w.issue(abi.Command{Kind: abi.DoSleep, Name: name, Number: milliseconds(d)}, nil), name) // a sleep cannot fail
+}
+
+// SleepUntil is Sleep until a time. It returns at once if that has passed.
+func (w *Workflow) SleepUntil(name string, t time.Time) {
+	w.setOptions(object{"until": t.Add(time.Millisecond - 1).UnixMilli()})
+	w.Sleep(name, 0)
 }
 
 // Forever is the timeout of a Signal that has none.
@@ -99,29 +130,35 @@ type ChildOption int64
 const AwaitRetry ChildOption = 1
 
 // Future is the result of children that run beside the workflow.
-type Future[T any] struct{ wait func() (T, error) }
+type Future[T any] struct {
+	children []uint32
+	wait     func() (T, error)
+}
 
 // Wait blocks until the children have ended.
 func (f Future[T]) Wait() (T, error) { return f.wait() }
 
 // Child starts a job on a job queue. It is cancelled if the workflow ends first; for a job that outlives the workflow, send from a step.
+// The input may be a Message.
 func Child[T any](w *Workflow, name, queue string, input any, options ...ChildOption) Future[T] {
+	input = w.setChildOptions(name, input)
 	command := abi.Command{Kind: abi.DoChild, Name: name, Queue: queue, Data: w.encode(input, "the input of child "+name)}
 	for _, option := range options {
 		command.Number |= int64(option)
 	}
 	id := w.issue(command, nil)
-	return Future[T]{func() (T, error) { return result[T](w, id, "child", name) }}
+	return Future[T]{[]uint32{id}, func() (T, error) { return result[T](w, id, "child", name) }}
 }
 
 // Children starts a child for each input. Wait returns when all have ended: their results in order, with zero values for those that failed,
 // and their errors joined.
 func Children[T, I any](w *Workflow, name, queue string, inputs []I, options ...ChildOption) Future[[]T] {
-	children := make([]Future[T], len(inputs))
+	children, ids := make([]Future[T], len(inputs)), make([]uint32, len(inputs))
 	for i, input := range inputs {
 		children[i] = Child[T](w, name, queue, input, options...)
+		ids[i] = children[i].children[0]
 	}
-	return Future[[]T]{func() ([]T, error) {
+	return Future[[]T]{ids, func() ([]T, error) {
 		results, failures := make([]T, len(children)), make([]error, len(children))
 		for i, child := range children {
 			results[i], failures[i] = child.Wait()

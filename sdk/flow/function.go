@@ -28,11 +28,19 @@ type Workflow struct {
 	state    state
 	awaited  uint32
 	bodies   map[uint32]body
-	outcomes map[uint32]abi.Instruction
+	outcomes map[uint32]fedOutcome
 	failure  error // of the attempt
 }
 
 type body func(*Context) (any, error)
+
+type fedOutcome struct {
+	abi.Instruction
+	order int
+}
+
+// anyCommand is awaited by a Select.
+const anyCommand = 1<<32 - 1
 
 type state int
 
@@ -122,6 +130,16 @@ func (w *Workflow) abort(err error) {
 	runtime.Goexit()
 }
 
+// reject is abort for a fault that no retry helps. The job becomes a dead letter at once.
+func (w *Workflow) reject(err error) {
+	w.mu.Lock()
+	if w.state == running {
+		_, _ = w.host.Do(abi.Command{Kind: abi.DoInvalid, Data: []byte(err.Error())}) // the attempt fails anyway
+	}
+	w.mu.Unlock()
+	w.abort(err)
+}
+
 // issue gives the host a command, and keeps the body of a step until the host asks for it.
 func (w *Workflow) issue(command abi.Command, b body) uint32 {
 	w.mu.Lock()
@@ -134,13 +152,13 @@ func (w *Workflow) issue(command abi.Command, b body) uint32 {
 	}
 	w.mu.Unlock()
 	if err != nil {
-		w.abort(err)
+		w.abort(leaveToNewerHost(command, err))
 	}
 	return id
 }
 
-// await blocks the function until a command has its outcome.
-func (w *Workflow) await(id uint32, name string) ([]byte, error) {
+// block suspends the function until a command has its outcome.
+func (w *Workflow) block(id uint32) abi.Instruction {
 	root := rootFrame()
 	w.mu.Lock()
 	outcome, known := w.outcomes[id]
@@ -161,6 +179,12 @@ func (w *Workflow) await(id uint32, name string) ([]byte, error) {
 		outcome = w.outcomes[id]
 		w.mu.Unlock()
 	}
+	return outcome.Instruction
+}
+
+// await returns the result or the error of a command.
+func (w *Workflow) await(id uint32, name string) ([]byte, error) {
+	outcome := w.block(id)
 	if outcome.Kind == abi.NextReject {
 		return nil, decodeFailure(name, &outcome)
 	}
@@ -170,9 +194,9 @@ func (w *Workflow) await(id uint32, name string) ([]byte, error) {
 // feed stores an outcome, and runs the function on if it waits for that one.
 func (w *Workflow) feed(ctx context.Context, outcome abi.Instruction) error {
 	w.mu.Lock()
-	w.outcomes[outcome.Command], w.clock = outcome, outcome.Time
+	w.outcomes[outcome.Command], w.clock = fedOutcome{outcome, len(w.outcomes)}, outcome.Time
 	delete(w.bodies, outcome.Command)
-	awaited, failure := w.awaited == outcome.Command, w.failure
+	awaited, failure := w.awaited == outcome.Command || w.awaited == anyCommand, w.failure
 	if awaited && failure == nil {
 		w.state = running
 	}

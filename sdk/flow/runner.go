@@ -1,6 +1,7 @@
 package flow
 
 import (
+	"bytes"
 	"context"
 	"fmt"
 	"sync"
@@ -28,8 +29,8 @@ type Runner struct {
 func NewRunner[I, O any](function func(*Workflow, I) (O, error)) *Runner {
 	return &Runner{suspended: map[uint32]*Workflow{}, function: func(w *Workflow, data []byte) ([]byte, error) {
 		var input I
-		if err := decode(data, &input); err != nil {
-			w.abort(fmt.Errorf("the job's body is not the JSON of a %T: %w", input, err))
+		if err := decode(bytes.TrimPrefix(data, []byte("\uFEFF")), &input); err != nil {
+			w.reject(fmt.Errorf("the job's body is not the JSON of a %T (%w); start the job again with a corrected body", input, err))
 		}
 		output, err := function(w, input)
 		if err != nil {
@@ -110,6 +111,6 @@ func (r *Runner) keep(handle uint32, w *Workflow) {
 func newWorkflow(jobID string, h Host, start *abi.Instruction) *Workflow {
 	return &Workflow{
 		id: jobID, seed: start.Text, clock: start.Time, host: h, resumed: make(chan struct{}, 1), blocked: make(chan struct{}, 1),
-		bodies: map[uint32]body{}, outcomes: map[uint32]abi.Instruction{},
+		bodies: map[uint32]body{}, outcomes: map[uint32]fedOutcome{},
 	}
 }

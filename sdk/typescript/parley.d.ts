@@ -29,18 +29,37 @@ declare module "parley" {
      * Runs body once, in a transaction of its own. It rejects after `attempts` failures or a Fatal error. Without `attempts`, a step that keeps
      * failing is dead-lettered, and the job waits for a fix and a retry.
      */
-    step<Result>(name: string, body: (s: Step) => Result, options?: { attempts?: number }): Promise<Journaled<Awaited<Result>>>;
+    step<Result>(name: string, body: (s: Step) => Result, options?: StepOptions): Promise<Journaled<Awaited<Result>>>;
     /** Registers a step that runs, last first, if the workflow throws or is cancelled. Register it before the step that it undoes. */
-    undo(name: string, body: (s: Step) => unknown): void;
+    undo(name: string, body: (s: Step) => unknown, options?: Omit<StepOptions, "attempts">): void;
     sleep(name: string, duration: number): Promise<void>;
-    /** Resolves with the next signal of that name, which is true if it has no body, or with undefined after the timeout. */
+    /** Takes a Date, Unix milliseconds or ISO 8601 text, which is UTC unless it has an offset. A past date ends the sleep at once. */
+    sleepUntil(name: string, date: Date | number | string): Promise<void>;
+    /** Resolves with the next signal of that name, which is true if it has no body, or with undefined after the timeout. If it loses a race, it takes none. */
     signal<Value = unknown>(name: string, options?: { timeout?: number }): Promise<Value | undefined>;
-    /** Starts a job on a job queue, and resolves with its result. With awaitRetry, its dead letter is not yet a failure. */
-    child<Result = unknown>(name: string, queue: string, input?: unknown, options?: { awaitRetry?: boolean }): Promise<Result>;
+    /** Starts a job on a job queue, and resolves with its result. */
+    child<Result = unknown>(name: string, queue: string, input?: unknown, options?: ChildOptions): Promise<Result>;
     /** False for a job that passed this point before the call was added, so that new code can replay its journal. */
     changed(label: string): boolean;
     /** Begins again with that input, an empty journal and the deployed version. Return it. */
     restart(input?: unknown): Promise<never>;
+  }
+
+  export interface StepOptions {
+    attempts?: number;
+    /** Of one attempt, which then counts as failed. At most the plugin's limits.time. */
+    timeout?: number;
+    /** In place of the queue's, up to 24 hours. A number is a fixed delay. By default max is 100 times initial, multiplier 2 and jitter 0. */
+    backoff?: number | { initial: number; max?: number; multiplier?: number; jitter?: number };
+  }
+
+  export interface ChildOptions {
+    /** The type of the child's message. */
+    type?: string;
+    /** Added to those that it inherits from its parent. */
+    properties?: Readonly<Record<string, Exclude<PropertyValue, Uint8Array> | undefined>>;
+    /** Its dead letter is not yet a failure. */
+    awaitRetry?: boolean;
   }
 
   /** The unit in which a step runs. Its sends and SQL commit with the step's result. */

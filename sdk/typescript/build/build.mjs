@@ -6,12 +6,13 @@ import { buildEngine, nativeNames, toBytecode } from "./engine.mjs";
 import { localeData, needsIntl } from "./intl/index.mjs";
 import { needsGlobal, usedMembers } from "./modules.mjs";
 import { withPayload } from "./payload.mjs";
+import { WORKFLOW_CALL } from "./workflow.mjs";
 
 /** `plugin inspect` lists the capability of each of these imports, so a module has one only if its code names the method. */
 const privileged = { queue_peek: /\bpeekQueue\b/, conversation_end: /\bendConversation\b/, queue_enable: /\benableQueue\b/ };
 
-/** Only a workflow imports these, so that other modules run on hosts without them. The call is that of bundle.mjs, which goes if it is unused. */
-const ofWorkflows = { workflow_next: /\.api\.workflow\(/, workflow_do: /\.api\.workflow\(/ };
+/** Only a workflow imports these, so that other modules run on hosts without them. */
+const ofWorkflows = { workflow_next: WORKFLOW_CALL, workflow_do: WORKFLOW_CALL };
 
 /**
  * Polyfills that a module has only if its code needs them. They are large, or packages take their globals as a sign of a browser or of Node.

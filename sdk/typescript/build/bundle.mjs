@@ -8,6 +8,7 @@ import { exactTransport, hostChecksums } from "./aws.mjs";
 import { checkLocale, LOCALE_MARK } from "./intl/index.mjs";
 import { preferSources } from "./minified.mjs";
 import { nodeModules, withoutFiles } from "./modules.mjs";
+import { prepareWorkflow } from "./workflow.mjs";
 
 /** @satisfies {import("esbuild").BuildOptions} */
 const common = {
@@ -60,7 +61,7 @@ const sdkModule = {
     bundler.onResolve({ filter: /^parley$/ }, () => ({ path: "sdk", namespace: "parley" }));
     bundler.onLoad({ filter: /^/, namespace: "parley" }, () => ({
       contents: `export const { config, secret, DeadLetter, Fatal, Postpone, RetryAfter, HostError, SqlError } = ${BRIDGE}.api;
-        export const workflow = (definition) => ${BRIDGE}.api.workflow(definition);`,
+        export const workflow = (...args) => ${BRIDGE}.api.workflow(...args);`,
     }));
     // intl/index.mjs finds the locale in the bundle, where this call does nothing.
     bundler.onResolve({ filter: /^parley\/intl\// }, ({ path }) => ({ path: path.slice("parley/intl/".length), namespace: "parley-intl" }));
@@ -120,7 +121,8 @@ export async function bundlePlugin(dir, entry) {
     .catch((/** @type {import("esbuild").BuildFailure} */ failure) => {
       throw failure.errors ? new BuildError(failure.errors.map(explain).join("\n")) : failure;
     });
-  const [map, code] = [".map", ".js"].map((suffix) => outputFiles.find((file) => file.path.endsWith(suffix))?.text ?? "");
+  const [bundleMap, bundle] = [".map", ".js"].map((suffix) => outputFiles.find((file) => file.path.endsWith(suffix))?.text ?? "");
+  const { code, map } = await prepareWorkflow(bundle, bundleMap, BRIDGE);
   const { sources: files, mappings } = JSON.parse(map);
   return { code, files: Buffer.from(JSON.stringify(files)), lines: lineTable(mappings) };
 }

@@ -9,6 +9,8 @@ import { host, PART_PLUGIN } from "./host";
 import { dropEvents } from "./loop";
 import { COMMIT, crash, outcomeOf, ROLLBACK } from "./outcome";
 import { helper, readLocaleData } from "./parts";
+import { runAsync, trackPromises } from "./promises";
+import { makeGlobalsReplayable } from "./replayable";
 import { type Ending, settle, trackRejection, unhandled } from "./settle";
 import { storeResult, Unit } from "./unit";
 
@@ -23,6 +25,9 @@ const bridge = {
   api: api satisfies Omit<typeof declared, "HostError" | "SqlError">,
   host: { compute_run: host.compute_run, compute_read: host.compute_read, packList: host.packList },
   defineLazily,
+  makeGlobalsReplayable,
+  trackPromises,
+  runAsync,
   helper,
   readLocaleData,
   /** By Node module; see usedMembers in build/modules.mjs. */

@@ -23,7 +23,7 @@ export function optionalText(value: unknown, name: string): string | undefined {
   throw new TypeError(`${name} must be a string, but is ${value === null ? "null" : `of type ${typeof value}`}`);
 }
 
-function typedProperty(name: string, value: PropertyValue): [name: string, type: number, text: string] {
+export function typedProperty(name: string, value: PropertyValue): [name: string, type: number, text: string] {
   if (typeof value === "bigint" || Number.isSafeInteger(value)) return [name, PROPERTY_INTEGER, String(value)];
   if (typeof value === "number") return [name, PROPERTY_FLOAT, String(value)];
   if (typeof value === "boolean") return [name, PROPERTY_BOOLEAN, String(value)];

@@ -1,8 +1,10 @@
 // Loads the files of web/ on first use, which keeps instances small and quick to start.
 import polyfills from "../web/globals.json";
 import { host, PART_FIRST_POLYFILL } from "./host";
+import { onTimeline } from "./replayable";
 
-const evaluatePolyfill = (name: string) => host.evaluatePart(PART_FIRST_POLYFILL + Object.keys(polyfills).indexOf(name));
+/** Only the first job of an instance loads one, so that must not use up the job's random numbers. */
+const evaluatePolyfill = (name: string) => onTimeline(undefined, () => host.evaluatePart(PART_FIRST_POLYFILL + Object.keys(polyfills).indexOf(name)));
 
 /** Reads a section of what build/intl recorded. Section 0 lists the others. */
 export const readLocaleData = (section: number) => JSON.parse(host.transcode(host.readPart(PART_FIRST_POLYFILL + Object.keys(polyfills).length + section)));

@@ -1,20 +1,25 @@
 // Suspends and resumes the functions of workflows as the host instructs. The host has the journal; docs/reference/abi.md has the protocol.
 import type * as api from "parley";
 import { decode } from "./bytes";
-import { checked, DeadLetter, Fatal, HostError, integer, milliseconds, Postpone, required } from "./errors";
+import { type Command, checkNoOptions, childCommand, decodeInput, NO_TIMEOUT, signalCommand, sleepCommand, sleepUntilCommand, stepCommand } from "./calls";
+import { checked, DeadLetter, Fatal, HostError, Postpone, required } from "./errors";
 import { dropWaitingCalls } from "./fetch";
 import { host } from "./host";
-import { parse } from "./json";
+import type { Interest } from "./interest";
+import { NotJson } from "./json";
 import { dropEvents, hasTimers } from "./loop";
 import { chainOf } from "./outcome";
+import { EnginePromise, interestIfTracked, observePromises, type RaceObserver } from "./promises";
+import { onTimeline, type Timeline } from "./replayable";
 import { settle, unhandled } from "./settle";
+import { placeOf } from "./stack";
 import { Unit } from "./unit";
 import { decodeFailure, decodeValue, encodeFailure, encodeValue, requestTypes, withOptionalResult } from "./values";
 
 const NEXT = { start: 1, resolve: 2, reject: 3, run: 4, drop: 5 };
-const DO = { step: 1, undo: 2, sleep: 3, signal: 4, child: 5, changed: 6, return: 7, throw: 8, restart: 9, stepResult: 10, stepFatal: 11 };
+const DO = { step: 1, undo: 2, sleep: 3, signal: 4, child: 5, changed: 6, return: 7, throw: 8, restart: 9, stepResult: 10, stepFatal: 11, options: 12, lose: 13, invalid: 14 };
 const HEADER_BYTES = 24;
-const NO_TIMEOUT = -1;
+const ERR_INVALID = -5;
 
 interface Instruction {
   kind: number;
@@ -27,13 +32,20 @@ interface Instruction {
 
 type Body = (step: api.Step) => unknown;
 
+/** A call that has no outcome yet. */
 interface Pending {
-  resolve(data: string): void;
-  reject(reason: string, message: string): void;
+  readonly kind: "step" | "sleep" | "signal" | "child";
+  readonly name: string;
+  command: number;
+  readonly interest: Interest | undefined;
+  /** Of a signal that lost a race, while the host has its wait closed: its deadline, or 0. */
+  closedUntil?: number;
+  resolve(value: unknown): void;
+  reject(error: Error): void;
 }
 
-/** The function whose own code runs now. It is undefined inside a step. */
-let running: Run | undefined;
+/** The function of the job that this attempt is for. */
+let current: Run | undefined;
 
 class Step extends Unit implements api.Step {
   constructor(readonly key: string) {
@@ -45,41 +57,34 @@ class Step extends Unit implements api.Step {
   }
 }
 
-/** The time until a date that has passed is no error. */
-const waitOf = (duration: number) => milliseconds(typeof duration === "number" ? Math.max(duration, 0) : duration);
-
-/** Text that only looks like an object or an array is a sender's mistake. As a string, it would run the job with every field undefined. */
-function decodeInput(data: string): unknown {
-  if (!/^\s*[[{]/.test(data)) return decodeValue(data);
-  try {
-    return parse(data);
-  } catch (error) {
-    throw error instanceof SyntaxError ? new TypeError(`the job's input is malformed JSON (${error.message}); start the job again with a corrected body`) : error;
-  }
-}
-
 /** A bug must wait for its fix. Any other error is the workflow's decision to fail, and starts the undo steps. */
 const isBug = (error: unknown) =>
   [TypeError, ReferenceError, RangeError, HostError, DeadLetter, Postpone].some((kind) => error instanceof kind) || (error instanceof Error && error.name === "InternalError");
 
-/** sfc32, whose 128 bits of state are those of a UUID. */
-function seededRandom(uuid: string): () => number {
-  const hex = uuid.replaceAll("-", "");
-  let [a, b, c, counter] = [0, 8, 16, 24].map((at) => Number.parseInt(hex.slice(at, at + 8), 16));
-  const next = () => {
-    const result = (a + b + counter) | 0;
-    [a, b, c, counter] = [b ^ (b >>> 9), (c + (c << 3)) | 0, (((c << 21) | (c >>> 11)) + result) | 0, (counter + 1) | 0];
-    return result >>> 0;
-  };
-  return () => ((next() >>> 11) * 2 ** 32 + next()) / 2 ** 53;
+const SHARED_STATE =
+  "the workflow was continued by another job; a limiter, lock or promise at module level, such as p-limit, is shared by jobs, so create it inside the workflow's function";
+
+const RACED_STEP =
+  "lost a race before it could begin, because the steps of a job run one at a time; race the calls inside one step, or race children. For a fallback, use try and catch";
+
+function rejectName(name: unknown): never {
+  throw new TypeError(`the first argument must be a name, but is of type ${typeof name}`);
+}
+
+function rejectTimer(): never {
+  throw new TypeError("a timer was set outside a step, where a replay cannot repeat it; use w.sleep");
 }
 
 /** One job's function, from its start until the host drops it. */
-class Run {
+class Run implements Timeline {
   now = 0;
   random: (() => number) | undefined;
   readonly bodies = new Map<number, Body>();
   readonly pending = new Map<number, Pending>();
+  /** Signals that have lost a race or are awaited again, since the function last blocked. */
+  readonly changed = new Set<Pending>();
+  /** The command whose outcome the function is handling. */
+  fed = 0;
   /** Fails the attempt, even if the function catches it. */
   bug: { thrown: unknown } | undefined;
 
@@ -88,12 +93,29 @@ class Run {
     readonly startTime: number,
   ) {}
 
-  /** Returns the command's number. describe runs here, so that an invalid argument counts as a bug. */
-  issue(kind: number, name: string, describe: () => { queue?: string; data?: string; number?: number } = () => ({})): number {
+  /** Returns what check does. What it throws makes a dead letter at once, because no retry helps an invalid argument or input. */
+  valid<Value>(check: () => Value): Value {
     try {
-      if (running && running !== this) throw new TypeError("the workflow of another job was used; keep it out of global variables");
-      if (typeof name !== "string") throw new TypeError(`the first argument must be a name, but is of type ${typeof name}`);
-      const { queue, data, number = 0 } = describe();
+      return check();
+    } catch (thrown) {
+      const isInvalid = thrown instanceof TypeError || thrown instanceof RangeError;
+      if (isInvalid && !(thrown instanceof NotJson)) {
+        const place = placeOf(thrown);
+        host.workflow_do(DO.invalid, undefined, undefined, thrown.message + (place ? ` (${place})` : ""), 0);
+      }
+      throw thrown;
+    }
+  }
+
+  /** Returns the command's number. */
+  issue(kind: number, name: string, describe: () => Command): number {
+    try {
+      if (current !== this) throw new TypeError(SHARED_STATE);
+      const { queue, data, number = 0, options } = this.valid(typeof name === "string" ? describe : () => rejectName(name));
+      if (options && host.workflow_do(DO.options, undefined, undefined, JSON.stringify(options), 0) === ERR_INVALID) {
+        host.fail("the workflow needs a newer version of Parley than this host has");
+        throw new Postpone();
+      }
       return checked(host.workflow_do(kind, name, queue, data, number), queue ? `start a child on ${queue}` : "continue the workflow");
     } catch (thrown) {
       this.bug ??= { thrown };
@@ -101,48 +123,73 @@ class Run {
     }
   }
 
-  outcomeOf<Value>(command: number, description: string, whenEmpty?: true): Promise<Value> {
-    return new Promise((resolve, reject) => {
-      this.pending.set(command, {
-        resolve: (data) => resolve((data === "" ? whenEmpty : decodeValue(data)) as Value),
-        reject: (reason, message) => (reason === "Timeout" ? resolve(undefined as Value) : reject(decodeFailure(description, reason, message))),
-      });
-    });
+  outcomeOf<Value>(kind: Pending["kind"], name: string, command: number): Promise<Value> {
+    const { promise, resolve, reject } = EnginePromise.withResolvers();
+    const interest = interestIfTracked(promise);
+    const pending: Pending = { kind, name, command, interest, resolve, reject };
+    this.pending.set(command, pending);
+    if (interest && kind === "step") interest.step = command;
+    if (interest && kind === "signal") interest.onChange = () => this.changed.add(pending);
+    return promise as Promise<Value>;
   }
 
-  issueBody(kind: number, name: string, body: Body, attempts?: number): number {
-    const command = this.issue(kind, name, () => {
-      if (typeof body !== "function") throw new TypeError(`the body of "${name}" must be a function, such as (s) => work(s), and not its result`);
-      if (attempts !== undefined && integer(attempts, "attempts") === 0) throw new RangeError("attempts must be at least 1; leave it out for the queue's limit");
-      return { number: attempts };
-    });
+  issueBody(kind: "step" | "undo", name: string, body: Body, options?: api.StepOptions): number {
+    const command = this.issue(DO[kind], name, () => stepCommand(kind, name, body, options));
     this.bodies.set(command, body);
     return command;
   }
 
   /** Its methods are closures, so that they may be destructured. */
   methods(id: string): api.Workflow {
+    const call = <Value>(kind: Pending["kind"], name: string, describe: () => Command) => this.outcomeOf<Value>(kind, name, this.issue(DO[kind], name, describe));
     return {
       id,
-      step: (name, body, { attempts } = {}) => this.outcomeOf(this.issueBody(DO.step, name, body, attempts), `step "${name}"`),
-      undo: (name, body) => void this.issueBody(DO.undo, name, withOptionalResult(body)),
-      sleep: (name, duration) => this.outcomeOf(this.issue(DO.sleep, name, () => ({ number: waitOf(duration) })), name),
-      signal: (name, { timeout = Infinity } = {}) =>
-        this.outcomeOf(this.issue(DO.signal, name, () => ({ number: timeout === Infinity ? NO_TIMEOUT : waitOf(timeout) })), name, true),
-      child: (name, queue, input, { awaitRetry } = {}) =>
-        this.outcomeOf(this.issue(DO.child, name, () => ({ queue, data: encodeValue(input), number: awaitRetry ? 1 : 0 })), `child "${name}"`),
-      changed: (label) => this.issue(DO.changed, label) !== 0,
-      restart: (input) => {
-        this.issue(DO.restart, "", () => ({ data: encodeValue(input) }));
-        return new Promise<never>(() => {});
+      step: (name, body, options) => this.outcomeOf("step", name, this.issueBody("step", name, body, options)),
+      undo: (name, body, options) => void this.issueBody("undo", name, withOptionalResult(body), options),
+      sleep: (name, duration, extra?: unknown) => call("sleep", name, () => sleepCommand(name, duration, extra)),
+      sleepUntil: (name, date, extra?: unknown) => call("sleep", name, () => sleepUntilCommand(name, date, extra)),
+      signal: (name, options) => call("signal", name, () => signalCommand(name, options)),
+      child: (name, queue, input, options) => call("child", name, () => childCommand(name, queue, input, options)),
+      changed: (label) => this.issue(DO.changed, label, () => ({})) !== 0,
+      restart: (input, extra?: unknown) => {
+        this.issue(DO.restart, "", () => {
+          checkNoOptions(extra, "restart");
+          return { data: encodeValue(input) };
+        });
+        return new EnginePromise<never>(() => {});
       },
     };
+  }
+
+  /** A step that wins against one that has not begun may be the slower of the two. The host ignores this for a step of the past. */
+  readonly observeRace: RaceObserver = (entrants) => {
+    const steps = entrants.map((entrant) => entrant.firstStep());
+    return () => {
+      const rival = steps.includes(this.fed) && steps.map((step) => this.pending.get(step)).find(Boolean);
+      if (rival) host.workflow_do(DO.invalid, undefined, undefined, `step "${rival.name}" ${RACED_STEP}`, this.fed);
+    };
+  };
+
+  /** Has the host close the waits for signals that lost, and opens those again that are awaited after all. An older host ignores the former. */
+  reportChanges(): void {
+    for (const wait of [...this.changed].sort((a, b) => a.command - b.command)) {
+      const { command, closedUntil: until } = wait;
+      const lost = wait.interest?.lost;
+      if (until === undefined) {
+        host.workflow_do(DO.lose, undefined, undefined, undefined, lost ? command : -command);
+      } else if (!lost) {
+        wait.closedUntil = undefined;
+        wait.command = this.issue(DO.signal, wait.name, () => (until === 0 ? { number: NO_TIMEOUT } : { options: { until } }));
+        this.pending.set(wait.command, wait);
+      }
+    }
+    this.changed.clear();
   }
 
   async start(definition: (w: api.Workflow, input: never) => unknown, id: string, input: string): Promise<void> {
     let result: unknown;
     try {
-      result = await definition(this.methods(id), decodeInput(input) as never);
+      result = await definition(this.methods(id), this.valid(() => decodeInput(input)) as never);
     } catch (thrown) {
       if (isBug(thrown)) this.bug ??= { thrown };
       else this.issue(DO.throw, "", () => ({ data: encodeFailure(thrown) }));
@@ -154,17 +201,20 @@ class Run {
   /** Runs the function after wake until it blocks. A rejection that nothing awaits yet may be awaited days later, so only bugs count. */
   resume(time: number, wake: () => void): void {
     this.now = time;
-    running = this;
+    observePromises(this.observeRace);
     try {
-      wake();
-      host.runJobs();
+      onTimeline(this, () => {
+        wake();
+        host.runJobs();
+      });
     } finally {
-      running = undefined;
+      observePromises(undefined);
     }
     for (const thrown of unhandled.values()) if (isBug(thrown)) this.bug ??= { thrown };
     unhandled.clear();
     if (this.bug) throw this.bug.thrown;
-    if (hasTimers()) throw new TypeError("a timer was set outside a step, where a replay cannot repeat it; use w.sleep");
+    if (hasTimers()) this.valid(rejectTimer);
+    if (this.changed.size > 0) this.reportChanges();
   }
 
   runStep({ command, text: key }: Instruction): void {
@@ -180,11 +230,27 @@ class Run {
     checked(host.workflow_do(DO.stepResult, undefined, undefined, ending.value as string | undefined, 0), "store the step's result");
   }
 
-  feed({ kind, command, time, text, data }: Instruction): void {
-    const pending = this.pending.get(command);
-    this.pending.delete(command);
-    this.bodies.delete(command);
-    this.resume(time, () => (kind === NEXT.resolve ? pending?.resolve(data) : pending?.reject(text, data)));
+  feed(outcome: Instruction): void {
+    const pending = this.pending.get(outcome.command);
+    this.pending.delete(outcome.command);
+    this.bodies.delete(outcome.command);
+    this.fed = outcome.command;
+    this.resume(outcome.time, () => pending && this.conclude(pending, outcome));
+  }
+
+  conclude(pending: Pending, { kind, text: reason, data }: Instruction): void {
+    if (kind === NEXT.reject && reason === "Lost") {
+      pending.closedUntil = Number(data);
+      this.changed.add(pending);
+      return;
+    }
+    if (pending.interest) {
+      pending.interest.step = 0;
+      pending.interest.onChange = undefined;
+    }
+    if (kind === NEXT.resolve) pending.resolve(data === "" && pending.kind === "signal" ? true : decodeValue(data));
+    else if (reason === "Timeout") pending.resolve(undefined);
+    else pending.reject(decodeFailure(`${pending.kind} "${pending.name}"`, reason, data));
   }
 }
 
@@ -203,44 +269,24 @@ function nextInstruction(): Instruction | undefined {
   };
 }
 
-/** Makes the time and random numbers outside steps the same in every replay. */
-function makeGlobalsReplayable(): void {
-  const [now, random, getRandomValues] = [Date.now, Math.random, crypto.getRandomValues];
-  Date.now = () => running?.now ?? now();
-  const monotonic = performance;
-  globalThis.performance = {
-    now: () => (running ? running.now - running.startTime : monotonic.now()),
-    get timeOrigin() {
-      return running?.startTime ?? monotonic.timeOrigin;
-    },
-  } as typeof performance;
-  Math.random = () => {
-    if (!running) return random();
-    running.random ??= seededRandom(running.seed);
-    return running.random();
-  };
-  crypto.getRandomValues = (array) => {
-    if (running) throw new TypeError("secure random values differ in a replay; make them inside a step and return them, or use Math.random");
-    return Reflect.apply(getRandomValues, crypto, [array]);
-  };
-}
-
-export function workflow<Input>(definition: (w: api.Workflow, input: Input) => unknown): api.Handler {
+export function workflow<Input>(definition: (w: api.Workflow, input: Input) => unknown, extra?: unknown): api.Handler {
+  if (typeof definition !== "function" || extra !== undefined) throw new TypeError("workflow takes only a function; retries and limits are settings of its queue and options of its steps");
   const runs = new Map<number, Run>();
-  makeGlobalsReplayable();
   return (message) => {
     for (let next = nextInstruction(); next; next = nextInstruction()) {
       const { kind, handle, time, text, data } = next;
+      current = runs.get(handle);
       if (kind === NEXT.drop) {
         runs.delete(handle);
       } else if (kind === NEXT.start) {
         const run = new Run(text, time);
         runs.set(handle, run);
+        current = run;
         run.resume(time, () => run.start(definition, message.id, requestTypes(next.command, data)));
       } else if (kind === NEXT.run) {
-        runs.get(handle)?.runStep(next);
+        current?.runStep(next);
       } else {
-        runs.get(handle)?.feed(next);
+        current?.feed(next);
       }
     }
   };

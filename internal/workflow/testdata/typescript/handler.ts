@@ -2,10 +2,20 @@ import { Fatal, type Step, type Workflow, workflow } from "parley";
 
 let kept: Step;
 
+// As lodash does.
+const { random } = Math;
+const { now } = await Promise.resolve(Date);
+
+/** A slot of a limiter that all jobs of an instance share. */
+const heldByAnother = new Promise(() => {});
+
+const pause = (ms: number) => new Promise((done) => setTimeout(done, ms, "step"));
+const down = () => Promise.reject(new Error("down"));
+
 /** By the job's id. */
 const scenarios: Record<string, (w: Workflow) => Promise<unknown>> = {
   async replay(w) {
-    const drawn = `${Math.random()} ${Date.now()} ${new Date().toISOString()} ${performance.now()} ${performance.timeOrigin}`;
+    const drawn = `${new URL("a:b")} ${random()} ${now()} ${new Date().toISOString()} ${performance.now()} ${performance.timeOrigin}`;
     const first = await w.step("first", () => ({ drawn, at: new Date(0) }));
     const [one, two] = await Promise.all([w.step("a", async () => 1), w.step("a", () => new Promise((done) => setTimeout(done, 1, 2)))]);
     const winner = await Promise.race([w.sleep("long", 1e9).then(() => "long"), w.sleep("short", 1).then(() => "short")]);
@@ -43,6 +53,42 @@ const scenarios: Record<string, (w: Workflow) => Promise<unknown>> = {
     await w.step("first", () => 1);
     w.step("mail", () => 2);
   },
+  async review(w) {
+    const next = async (name: string) => `${name} ${await w.signal(name)}`;
+    const heard: string[] = [];
+    while (heard.length < 2) {
+      const approval = next("approve");
+      approval.catch(() => {});
+      heard.push(await Promise.race([approval, w.signal("comment").then((text) => `comment ${text}`)]));
+      await w.signal("go on");
+    }
+    return heard;
+  },
+  slowStep: (w) => Promise.race([w.step("slow", () => pause(100)), w.sleep("short", 20).then(() => "the sleep")]),
+  twoSteps: (w) => Promise.race([w.step("slow", () => pause(20)), w.step("instant", () => 1)]),
+  fallback: (w) => Promise.any([w.step("first", down, { attempts: 1 }), w.step("second", () => "the second")]),
+  async inBackoff(w) {
+    await Promise.race([w.step("down", down, { backoff: 3_600_000 }), w.sleep("patience", 100)]);
+    return w.step("fallback", (s) => `fallback ${s.attempt}`);
+  },
+  async overtaken(w) {
+    const flaky = w.step("flaky", (s) => (s.attempt < 3 ? down() : s.attempt), { backoff: { initial: 150 } });
+    await Promise.race([flaky, w.sleep("patience", 30)]);
+    const start = now();
+    return [await w.step("warn", (s) => s.attempt), await flaky, now() - start >= 300];
+  },
+  timeout: (w) => w.step("slow", () => pause(20_000), { timeout: 30, attempts: 2 }),
+  async until(w) {
+    const date = new Date(now() + 30);
+    await w.sleepUntil("soon", date.toISOString());
+    return new Date() >= date;
+  },
+  typed: (w) => w.child("typed", "in", "describe", { type: "ship", properties: { rank: 2, tenant: "ada" } }),
+  retries: (w) => w.step("s", () => 1, { retries: 0 } as never),
+  positional: (w) => w.signal("e", 500 as never),
+  noDay: (w) => w.sleepUntil("d", "2031-02-30"),
+  seconds: (w) => w.sleepUntil("d", now() / 1000),
+  shared: (w) => heldByAnother.then(() => w.step("s", () => 1)),
   fetch: () => fetch("http://127.0.0.1:1/"),
   timer: () => new Promise((done) => setTimeout(done, 1)),
   stuck: () => new Promise(() => {}),
@@ -57,6 +103,8 @@ const scenarios: Record<string, (w: Workflow) => Promise<unknown>> = {
 
 export default workflow(async (w, input: unknown) => {
   if (input === "throw") throw new Error("thrown");
+  if (input === "describe") return w.step("s", ({ messages: [m] }) => [m.type, m.properties.rank, m.properties.tenant]);
+  if (input === "url") return new URL("a:b").href;
   if (typeof input === "number") return input > 3 ? input : w.restart(2 * input);
   return scenarios[w.id](w);
 });

@@ -131,7 +131,7 @@ const AwaitRetry ChildOption = 1
 
 // Future is the result of children that run beside the workflow.
 type Future[T any] struct {
-	children []uint32
+	children *childSet
 	wait     func() (T, error)
 }
 
@@ -147,7 +147,7 @@ func Child[T any](w *Workflow, name, queue string, input any, options ...ChildOp
 		command.Number |= int64(option)
 	}
 	id := w.issue(command, nil)
-	return Future[T]{[]uint32{id}, func() (T, error) { return result[T](w, id, "child", name) }}
+	return Future[T]{&childSet{commands: []uint32{id}}, func() (T, error) { return result[T](w, id, "child", name) }}
 }
 
 // Children starts a child for each input. Wait returns when all have ended: their results in order, with zero values for those that failed,
@@ -156,9 +156,9 @@ func Children[T, I any](w *Workflow, name, queue string, inputs []I, options ...
 	children, ids := make([]Future[T], len(inputs)), make([]uint32, len(inputs))
 	for i, input := range inputs {
 		children[i] = Child[T](w, name, queue, input, options...)
-		ids[i] = children[i].children[0]
+		ids[i] = children[i].children.commands[0]
 	}
-	return Future[[]T]{ids, func() ([]T, error) {
+	return Future[[]T]{&childSet{commands: ids}, func() ([]T, error) {
 		results, failures := make([]T, len(children)), make([]error, len(children))
 		for i, child := range children {
 			results[i], failures[i] = child.Wait()

@@ -15,10 +15,11 @@ import (
 
 // Workflow is one job's function. Use it only on the function's own goroutine, and not inside a step.
 type Workflow struct {
-	id, seed string
-	clock    int64
-	random   *rand.Rand
-	root     uintptr // rootFrame of the function's goroutine
+	id, seed  string
+	clock     int64
+	random    *rand.Rand
+	deadlines map[*abi.Command]int64 // of the sleeps that a Select has begun
+	root      uintptr                // rootFrame of the function's goroutine
 
 	resumed chan struct{} // closed to end the function
 	blocked chan struct{} // holds one when the function has stopped running

@@ -111,6 +111,6 @@ func (r *Runner) keep(handle uint32, w *Workflow) {
 func newWorkflow(jobID string, h Host, start *abi.Instruction) *Workflow {
 	return &Workflow{
 		id: jobID, seed: start.Text, clock: start.Time, host: h, resumed: make(chan struct{}, 1), blocked: make(chan struct{}, 1),
-		bodies: map[uint32]body{}, outcomes: map[uint32]fedOutcome{},
+		bodies: map[uint32]body{}, outcomes: map[uint32]fedOutcome{}, deadlines: map[*abi.Command]int64{},
 	}
 }

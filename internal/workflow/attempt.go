@@ -174,6 +174,9 @@ func (d *delivery) failStep(call *Call, s broker.Settlement) broker.Settlement {
 	case broker.VerdictRollback, broker.VerdictPostpone:
 		s.FailText = fmt.Sprintf("%s: %s", step, s.FailText)
 		d.applyBackoff(call, &s)
+		if s.Verdict == broker.VerdictRollback && step.number <= 0 && call.function.lostSteps[call.step] { // nothing awaits it, so it must not park the job
+			s.Trial, call.fatal = true, call.fatal || call.attempt >= broker.DefaultMaxDelivery
+		}
 		switch {
 		case call.fatal && step.kind == kindUndo:
 			return d.deadLetter(&brokenRule{broker.ReasonFatalError, s.FailText})
@@ -269,7 +272,9 @@ func (d *delivery) commitAt(ctx context.Context, effects []broker.Effect, behind
 	d.position.stamp, d.position.behind = j.stamp, behind
 	c.Pages, c.Bytes, c.Position, c.Signals, c.Children = j.pages, j.bytes, d.position.encode(j), len(j.unread), len(j.children) > 0
 	if c.Outcome != "" {
-		d.journal = nil
+		if d.journal = nil; !forced {
+			requests = append(requests, j.returnUnread(d.Queue)...)
+		}
 	} else if c.WaitsFor = j.waitsFor(); rejection != "" {
 		c.WaitsFor += " (" + rejection + ")"
 	}

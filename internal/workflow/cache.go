@@ -58,7 +58,8 @@ type function struct {
 	typed   bool // it has made abi.DoTypedOutcomes
 
 	stepOptions map[int]stepOptions // by command
-	lost        []int               // sorted: open waits that it no longer awaits
+	lostSteps   map[int]bool
+	lost        []int // sorted: open waits that it no longer awaits
 }
 
 // Functions tracks the suspended functions of one instance of a plugin, or of one native handler. The host chooses which of them the SDK drops.

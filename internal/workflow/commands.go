@@ -50,6 +50,9 @@ func (c *Call) Do(command abi.Command, staged []broker.Effect) (uint32, error) {
 // markLost only notes the wait, because in a replay the function may await it again before the journal ends.
 func (c *Call) markLost(wait int, lost bool) {
 	f := c.function
+	if _, isStep := slices.BinarySearch(c.journal.steps, wait); isStep {
+		put(&f.lostSteps, wait, lost)
+	}
 	f.lost = without(f.lost, wait)
 	if _, isOpen := slices.BinarySearch(c.journal.waits, wait); isOpen && lost {
 		i, _ := slices.BinarySearch(f.lost, wait)

@@ -63,7 +63,58 @@ func TestSelectGoesByWhenThingsHappened(t *testing.T) {
 	x.host(nil, parley.HandlerFunc(func(context.Context, *parley.Message) error { return nil }))
 	x.eventually("the children end", func() bool { return x.jobs("kids", "completed") == 2 })
 	x.host(parley.Workflow(parent))
-	x.await("j", `completed: ["signal","children","children"]`)
+	x.await("j", `waiting: signal "stop"`)
+	x.signal("j", "stop", "")
+	x.await("j", `completed: ["signal","children","signal"]`)
+}
+
+func TestASleepKeepsItsDeadlineInALoop(t *testing.T) {
+	x := newRig(t)
+	x.host(parley.Workflow(func(w *flow.Workflow, _ any) (any, error) {
+		deadline := flow.OnSleep("deadline", 200*time.Millisecond, func() error { return errors.New("expired") })
+		for range 5 {
+			if err := w.Select(deadline, flow.OnSleep("tick", 80*time.Millisecond, nil)); err != nil {
+				return nil, err
+			}
+		}
+		return nil, nil
+	}))
+	x.start("j", "")
+	x.await("j", "failed: expired")
+}
+
+func TestASignalThatIsNeverAwaitedBecomesADeadLetter(t *testing.T) {
+	x := newRig(t)
+	const deadLetters = "in/$Transfer/$DeadLetterQueue"
+	x.host(parley.Workflow(func(w *flow.Workflow, listens bool) (any, error) {
+		if listens {
+			return awaitSignal(w, "add") + awaitSignal(w, "add"), nil
+		}
+		x.signal("j", "add", `"from a client"`)
+		for i := range 3 { // the first signal reaches the journal, and the last only the mail
+			_, _ = flow.Step(w, "signal", func(s *flow.Context) (any, error) {
+				if i == 1 {
+					return nil, nil
+				}
+				return nil, parley.MessageOf(s).Signal("in", "j", "add", []byte(`"lamp "`))
+			})
+		}
+		return nil, nil
+	}))
+	x.start("j", "false")
+	x.await("j", "completed")
+	letters, err := x.Peek(x.ctx, deadLetters, 0, 10)
+	x.check(err)
+	for _, m := range letters {
+		x.note(fmt.Sprint(m.MessageID, m.Properties["parley.signal"], string(m.Body), m.Dead.Reason))
+	}
+	x.equal("dead letters", x.noted(), `jadd"lamp "JobEnded jadd"lamp "JobEnded`)
+	x.start("j", "true")
+	for _, m := range letters {
+		_, err := x.Resubmit(x.ctx, deadLetters, m.SequenceNumber)
+		x.check(err)
+	}
+	x.await("j", `completed: "lamp lamp "`)
 }
 
 // While a child is open, any mail interrupts the backoff of a step.

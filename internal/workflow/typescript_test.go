@@ -51,6 +51,10 @@ func TestTypeScriptWorkflows(t *testing.T) {
 		"noDay":      "an ISO 8601 date, but has 2031-02-30",
 		"seconds":    "its date is 1970-01-",
 		"shared":     "such as p-limit, other jobs share it; create it inside the workflow's function",
+		"lostStep":   "went on after attempt 10",
+		"classes":    `["Declined",true,true,false]`,
+		"allFail":    `child "a" failed: thrown; child "b" failed: thrown`,
+		"date":       "a Date becomes a string",
 		"bug":        `outside a step, after step "empty": TypeError at handler.ts:`,
 	} {
 		x.start(id, "")

@@ -22,6 +22,20 @@ func (j *Journal) addSignals(mail []broker.JobMail) (children []entry) {
 	return children
 }
 
+// mustBeRead begins the key of a signal from a handler, a webhook or a start; see lazy/jobsignal.lua.
+const mustBeRead = "must_"
+
+// returnUnread sends such signals to the job again as it ends, which makes dead letters of them.
+func (j *Journal) returnUnread(queue string) (effects []broker.Effect) {
+	for _, index := range j.unread {
+		if signal := &j.entries[index]; strings.HasPrefix(signal.text, mustBeRead) {
+			message := broker.Outgoing{MessageID: j.jobID, Body: signal.data}
+			effects = append(effects, broker.Effect{Kind: broker.EffectSignal, Queue: queue, Text: signal.name, Message: message})
+		}
+	}
+	return effects
+}
+
 // endChildren records outcomes from addSignals. A child may have answered twice.
 func (j *Journal) endChildren(outcomes []entry) {
 	for _, e := range outcomes {

@@ -83,6 +83,6 @@ const (
 	DoStepResult            // the body that NextRun began has the result Data
 	DoStepFatal             // that body is about to fail the attempt, and must not be retried
 	DoOptions               // Data has options of the next command, as JSON
-	DoLose                  // nothing awaits the sleep or signal with the command Number any more. A negative Number takes that back
+	DoLose                  // nothing awaits the step, sleep or signal with the command Number any more. A negative Number takes that back
 	DoInvalid               // the code or its input has the fault Data, which no retry helps. With a Number, only if that step ran in this attempt
 )

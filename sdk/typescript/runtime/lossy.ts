@@ -111,14 +111,22 @@ function detailsOf(error: object, stringify: (value: unknown) => string): Record
   return details;
 }
 
+/** The error of Promise.any says nothing by itself. */
+export function messageOf(error: { message?: unknown }): string {
+  const reasons: unknown[] = error instanceof AggregateError ? error.errors.slice(0, maxCauses) : [];
+  const texts = reasons.map((reason) => (reason instanceof Error ? reason.message : String(reason)));
+  return [String(error.message ?? ""), ...texts].filter(Boolean).join("; ");
+}
+
 /** `stringify` throws for a value that is no JSON. */
 export function causeOf(thrown: unknown, stringify: (value: unknown) => string, depth = maxCauses): Cause {
   if (typeof thrown !== "object" || thrown === null) return { name: "Error", message: String(thrown).slice(0, maxMessage) };
-  const { name, message = "", code, cause } = thrown as Record<string, unknown>;
-  const className = thrown instanceof Error && name === "Error" ? thrown.constructor.name : name;
+  const { name, code, cause } = thrown as Record<string, unknown>;
+  const mayBeInherited = thrown instanceof Error && thrown.constructor !== Error && (name === "Error" || name === "Fatal");
+  const className = mayBeInherited ? thrown.constructor.name : name;
   return {
     name: String(className || "Error"),
-    message: String(message).slice(0, maxMessage),
+    message: messageOf(thrown).slice(0, maxMessage),
     details: detailsOf(thrown, stringify),
     ...((typeof code === "string" || typeof code === "number") && { code: String(code) }),
     ...(cause !== undefined && cause !== null && depth > 1 && { cause: causeOf(cause, stringify, depth - 1) }),

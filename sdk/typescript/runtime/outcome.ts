@@ -3,6 +3,7 @@ import { inspect } from "./console";
 import { DeadLetter, Postpone, RetryAfter } from "./errors";
 import { host, LEVEL_ERROR } from "./host";
 import { NotJson } from "./json";
+import { messageOf } from "./lossy";
 import { placeOf } from "./stack";
 import { encodeCause, rejectInStep } from "./values";
 
@@ -32,7 +33,7 @@ function summaryOf(thrown: unknown): string {
   let summary = `a value that is not an Error was thrown: ${inspect(thrown)}`;
   if (thrown instanceof Error) {
     const place = chainOf(thrown).map(placeOf).find(Boolean);
-    summary = `${thrown.name}${place ? ` at ${place}` : ""}: ${thrown.message}`;
+    summary = `${thrown.name}${place ? ` at ${place}` : ""}: ${messageOf(thrown)}`;
     if (thrown instanceof ReferenceError && REMEDIES[thrown.message]) summary += `; ${REMEDIES[thrown.message]}`;
   }
   return summary;

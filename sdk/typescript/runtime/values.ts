@@ -1,7 +1,8 @@
 // How values and errors travel through a workflow's journal.
+import { DeadLetter, HostError, Postpone, RetryAfter } from "./errors";
 import { host } from "./host";
 import { NotJson, parse, stringify } from "./json";
-import { type Cause, causeOf } from "./lossy";
+import { type Cause, causeOf, messageOf } from "./lossy";
 
 const DO_TYPED_OUTCOMES = 20;
 const DO_CAUSE = 21;
@@ -56,8 +57,24 @@ export function decodeValue(data: string): unknown {
   }
 }
 
-/** The failure of a step or a child. It is never of the original's class, so a step's TypeError is not taken for a bug of the function. */
+/** The failure of a step or a child. It is no TypeError even if its cause was, so it is not taken for a bug of the function. */
 class Failure extends Error {}
+
+/** The errors that come from a journal. */
+const recorded = new WeakSet<object>();
+
+/** Makes instanceof go by name for a failure and its causes. Classes that decide how an attempt ends keep the usual rule. */
+export function matchFailuresByName(): void {
+  const isInstance = Function.prototype[Symbol.hasInstance];
+  const decisive: unknown[] = [TypeError, ReferenceError, RangeError, HostError, DeadLetter, Postpone, RetryAfter, NotJson];
+  function hasInstance(this: ErrorConstructor, value: Error): boolean {
+    if (isInstance.call(this, value)) return true;
+    const original = (isInstance.call(Failure, value) ? value.cause : value) as Error;
+    // The bundler puts _ before a class that names itself.
+    return recorded.has(original) && [original.name, `_${original.name}`].includes(this.name) && !decisive.includes(this);
+  }
+  Object.defineProperty(Error, Symbol.hasInstance, { value: hasInstance, writable: true, configurable: true });
+}
 
 /** Returns "" for a value that cannot be read. A failure that is passed on stands for its original. */
 export function encodeCause(thrown: unknown): string {
@@ -71,7 +88,7 @@ export function encodeCause(thrown: unknown): string {
 /** Gives the host the cause of the error that ends a function, and returns its message. */
 export function encodeFailure(thrown: unknown): string {
   tellHost(DO_CAUSE, encodeCause(thrown));
-  return thrown instanceof Error ? thrown.message : String(thrown);
+  return thrown instanceof Error ? messageOf(thrown) : String(thrown);
 }
 
 /** Adds the details and the code that the error does not have yet. */
@@ -85,6 +102,7 @@ function rebuild(cause: Cause): Error {
   const error = new Error(cause.message, cause.cause && { cause: rebuild(cause.cause) });
   error.name = cause.name || "Error";
   addDetails(error, cause);
+  recorded.add(error);
   return error;
 }
 

@@ -14,7 +14,7 @@ import { onTimeline, type Timeline } from "./replayable";
 import { settle, unhandled } from "./settle";
 import { placeOf } from "./stack";
 import { Unit } from "./unit";
-import { decodeFailure, decodeValue, encodeFailure, encodeValue, requestTypes, withOptionalResult } from "./values";
+import { decodeFailure, decodeValue, encodeFailure, encodeValue, matchFailuresByName, requestTypes, withOptionalResult } from "./values";
 
 const NEXT = { start: 1, resolve: 2, reject: 3, run: 4, drop: 5 };
 const DO = { step: 1, undo: 2, sleep: 3, signal: 4, child: 5, changed: 6, return: 7, throw: 8, restart: 9, stepResult: 10, stepFatal: 11, options: 12, lose: 13, invalid: 14 };
@@ -67,6 +67,14 @@ const SHARED_STATE =
 const RACED_STEP =
   "lost a race before it could begin, because the steps of a job run one at a time; race the calls inside one step, or race children. For a fallback, use try and catch";
 
+/** The engine does not say which method is missing, and mostly it is one that JSON has dropped. */
+function explained(bug: unknown): unknown {
+  if (bug instanceof TypeError && bug.message === "not a function") {
+    bug.message += "; inputs and results travel as JSON, so objects lose their methods, and a Date becomes a string for new Date(text)";
+  }
+  return bug;
+}
+
 function rejectName(name: unknown): never {
   throw new TypeError(`the first argument must be a name, but is of type ${typeof name}`);
 }
@@ -81,7 +89,7 @@ class Run implements Timeline {
   random: (() => number) | undefined;
   readonly bodies = new Map<number, Body>();
   readonly pending = new Map<number, Pending>();
-  /** Signals that have lost a race or are awaited again, since the function last blocked. */
+  /** Signals and steps that have lost a race or are awaited again, since the function last blocked. */
   readonly changed = new Set<Pending>();
   /** The command whose outcome the function is handling. */
   fed = 0;
@@ -129,7 +137,7 @@ class Run implements Timeline {
     const pending: Pending = { kind, name, command, interest, resolve, reject };
     this.pending.set(command, pending);
     if (interest && kind === "step") interest.step = command;
-    if (interest && kind === "signal") interest.onChange = () => this.changed.add(pending);
+    if (interest && (kind === "signal" || kind === "step")) interest.onChange = () => this.changed.add(pending);
     return promise as Promise<Value>;
   }
 
@@ -212,7 +220,7 @@ class Run implements Timeline {
     }
     for (const thrown of unhandled.values()) if (isBug(thrown)) this.bug ??= { thrown };
     unhandled.clear();
-    if (this.bug) throw this.bug.thrown;
+    if (this.bug) throw explained(this.bug.thrown);
     if (hasTimers()) this.valid(rejectTimer);
     if (this.changed.size > 0) this.reportChanges();
   }
@@ -272,6 +280,7 @@ function nextInstruction(): Instruction | undefined {
 export function workflow<Input>(definition: (w: api.Workflow, input: Input) => unknown, extra?: unknown): api.Handler {
   if (typeof definition !== "function" || extra !== undefined) throw new TypeError("workflow takes only a function; retries and limits are settings of its queue and options of its steps");
   const runs = new Map<number, Run>();
+  matchFailuresByName();
   return (message) => {
     for (let next = nextInstruction(); next; next = nextInstruction()) {
       const { kind, handle, time, text, data } = next;

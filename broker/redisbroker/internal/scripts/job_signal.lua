@@ -8,7 +8,7 @@ clock(ARGV[1])
 local c = open(sub(KEYS[1], 1, -5))
 local job = c and c.jobs and job_with_uid(c, ARGV[2])
 if not job then return {} end
-local key, m = ARGV[3], {owner = '', ttl = '1', rest = ARGV[4], body = ARGV[5]}
+local key, m = ARGV[3], {owner = '', ttl = '1', rest = ARGV[4], body = ARGV[5], may_go_unread = true}
 
 local function signal()
   local record = c.P .. 'job:' .. job.number

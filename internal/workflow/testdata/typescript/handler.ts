@@ -77,6 +77,24 @@ const scenarios: Record<string, (w: Workflow) => Promise<unknown>> = {
     const start = now();
     return [await w.step("warn", (s) => s.attempt), await flaky, now() - start >= 300];
   },
+  async lostStep(w) {
+    let end = "";
+    const loser = w.step("down", (s) => pause(5).then(() => Promise.reject(new Error(`attempt ${s.attempt}`))));
+    loser.catch((error) => {
+      end = error.cause.message;
+    });
+    await Promise.race([loser, w.sleep("patience", 0)]);
+    while (!end) await w.sleep("meanwhile", 100);
+    return `went on after ${end}`;
+  },
+  async classes(w) {
+    class Declined extends Fatal {}
+    class Outage extends Error {}
+    const error = await w.step("s", () => Promise.reject(new Declined("no"))).catch((thrown) => thrown);
+    return [error.cause.name, error.cause instanceof Declined, error instanceof Declined, error instanceof Outage];
+  },
+  allFail: (w) => Promise.any(["a", "b"].map((name) => w.child(name, "in", "throw"))),
+  date: async (w) => ((await w.step("s", () => new Date())) as unknown as Date).getTime(),
   timeout: (w) => w.step("slow", () => pause(20_000), { timeout: 30, attempts: 2 }),
   async until(w) {
     const date = new Date(now() + 30);

@@ -3,6 +3,8 @@
 -- for the job (lazy/earlysignals.lua). One that its job cannot take becomes a transfer dead letter.
 -- lib: reach gate workflow earlysignals
 local MAX_UNREAD = 1000 -- MaxUnreadSignals in package broker
+local DEFAULT_WAIT = '3600000' -- DefaultSignalWait
+local MUST_BE_READ = 'must_' -- begins the key of a signal that is dead-lettered if its workflow ends first
 local FOR_STEPS, SMALL_SIGNAL = 2097152, 256 -- bytes of the journal that only small signals may take, so that a flood cannot fill it
 
 function signal_job_id(m) return string.match(m.rest, '^[^|,]*') end
@@ -84,7 +86,21 @@ function apply_signal(c, job, m)
   if not name then return unfinished(job) and cancel_with_follower(c, job) end
   if has_quota(c) then count_signal(c, job, signal_size(m)) end
   call('HINCRBY', c.P .. 'job:' .. job.number, 'signals', '1')
-  add_mail(c, job, 'signal', string.match(m.rest, '&parley%.uid=([^&]*)'), name, m.body)
+  local key = (m.may_go_unread and '' or MUST_BE_READ) .. string.match(m.rest, '&parley%.uid=([^&]*)')
+  add_mail(c, job, 'signal', key, name, m.body)
+end
+
+-- dead_letter_unread is for the mail of a workflow that ends. The limits of a journal bound it.
+function dead_letter_unread(c, job)
+  for _, item in ipairs(call('LRANGE', mail_key(c, job), '0', '-1')) do
+    charge(SINGLY, #item)
+    local _, last, uid, name = find(item, '^signal|' .. MUST_BE_READ .. '([^|]*)|%d+|([^|]*)|')
+    if last then
+      local rest = job.id .. '||parley.signal=' .. name .. '&parley.awaited=' .. name .. '&parley.uid=' .. uid
+      local m = {owner = '', ttl = DEFAULT_WAIT, rest = rest, body = sub(item, last + 1)}
+      undelivered(c, the_time, c.name, m, 'JobEnded', 'job ' .. job.id .. ' has ended without awaiting the signal')
+    end
+  end
 end
 
 -- deliver_signal applies m, or keeps it until its job exists and has all earlier signals.

@@ -9,6 +9,7 @@ package pluginbuild
 
 import (
 	"context"
+	"errors"
 	"os"
 	"path/filepath"
 
@@ -67,6 +68,8 @@ func invalid(ctx context.Context, err error) error {
 		return nil
 	case ctx.Err() != nil:
 		return ctx.Err()
+	case errors.Is(err, broker.ErrInvalid):
+		return err
 	}
 	return broker.ErrInvalid.With("%v", err)
 }

@@ -57,6 +57,7 @@ var features = []feature{
 	{name: "signal", percent: 75, needs: needs("workflows")},
 	{name: "child", percent: 70, needs: needs("workflows")},
 	{name: "undo", percent: 70, needs: needs("workflows")},
+	{name: "variants", percent: 60, needs: needs("workflows")}, // see program.Call.Variant
 	{name: "throw", percent: 30, needs: needs("workflows")},
 
 	{name: "cancel", percent: 35},
@@ -96,7 +97,7 @@ const lastRelease = "cf3bcd95"
 
 // notWithRelease are the features that lastRelease lacks, or with which it loses work; see docs/upgrading.md.
 var notWithRelease = []string{
-	"one-host", "redis8", "upgrade-redis", "rewind", "purge", "recreate", "reconfigure", "failures", "early-signals",
+	"one-host", "redis8", "upgrade-redis", "rewind", "purge", "recreate", "reconfigure", "failures", "variants", "early-signals",
 	"max_size", "max_delivery_count", "max_postponement", "max_unanswered", "jobs.retention", "jobs.max_finished",
 }
 

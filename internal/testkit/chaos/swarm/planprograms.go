@@ -108,6 +108,10 @@ func (p *plan) drawCalls(d dice, q *entity, from origin) []program.Call {
 	if p.has["throw"] && d.chance(25) {
 		w.calls = append(w.calls, program.Call{Kind: program.Throw})
 	}
+	vary := newDice(uint64(p.programs), q.name)
+	for i := range w.calls {
+		w.calls[i].Variant = p.has["variants"] && vary.chance(60)
+	}
 	return append(w.calls, program.Call{Kind: program.Step, Action: w.action()})
 }
 

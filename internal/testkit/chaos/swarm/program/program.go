@@ -57,6 +57,10 @@ type Call struct {
 	AwaitRetry bool    `json:",omitempty"`
 	Of         int     `json:",omitempty"` // index of the call that started the joined child
 	Catch      bool    `json:",omitempty"` // the workflow goes on if the call fails
+
+	// Variant makes the call in another way, with the same outcome: a step has a timeout and a backoff, a sleep a date, a child a type and
+	// properties, and signals and children are awaited in a Select.
+	Variant bool `json:",omitempty"`
 }
 
 // Mark identifies one attempt at an action. It is also the result of a job, where it is that of the last step.

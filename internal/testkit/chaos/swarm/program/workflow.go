@@ -41,7 +41,11 @@ func (in Interpreter) Run(w *flow.Workflow, p Program) (Mark, error) {
 	e := &execution{Interpreter: in, Workflow: w, program: &p, children: map[int]flow.Future[Mark]{}}
 	for i := range p.Calls {
 		call := &p.Calls[i]
-		outcome, err := calls[call.Kind](e, call)
+		code := calls[call.Kind]
+		if variant := variants[call.Kind]; call.Variant && variant != nil {
+			code = variant
+		}
+		outcome, err := code(e, call)
 		if err != nil && !call.Catch {
 			return Mark{}, fmt.Errorf("call %d of %s: %w", i, p.ID, err)
 		}
@@ -66,7 +70,7 @@ func (e *execution) body(call *Call) func(*flow.Context) (Mark, error) {
 }
 
 func (e *execution) step(call *Call) (_ Outcome, err error) {
-	e.result, err = flow.Step(e.Workflow, e.name(), e.body(call), flow.Attempts(call.Attempts))
+	e.result, err = flow.StepWith(e.Workflow, e.name(), stepOptions(call), e.body(call))
 	return Outcome{Value: e.result.Attempt}, err
 }
 
@@ -99,7 +103,7 @@ func (e *execution) child(call *Call) (Outcome, error) {
 	if call.AwaitRetry {
 		options = append(options, flow.AwaitRetry)
 	}
-	e.children[len(e.outcomes)] = flow.Child[Mark](e.Workflow, e.name(), call.Child.Queue, call.Child.Program, options...)
+	e.children[len(e.outcomes)] = flow.Child[Mark](e.Workflow, e.name(), call.Child.Queue, childInput(call), options...)
 	return Outcome{}, nil
 }
 

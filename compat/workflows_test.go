@@ -46,15 +46,52 @@ func goWorkflows(t *testing.T) (versionA, versionB string) {
 
 func typeScriptWorkflows(t *testing.T) (versionA, versionB string) {
 	old, now := pair(t, fourth)
-	build := func(c cli, version string) string {
-		dir := filepath.Join(t.TempDir(), "flows")
-		c.run("plugin new flows --workflow --lang typescript --dir", dir)
-		source := bytes.Replace(readFile(t, "testdata/workflow/handler.ts"), []byte(`"A"`), []byte(version), 1)
-		check(t, os.WriteFile(filepath.Join(dir, "handler.ts"), source, 0o600))
-		c.run("plugin build --out", dir+".wasm", dir)
-		return dir + ".wasm"
+	source := readFile(t, "testdata/workflow/handler.ts")
+	return old.buildTypeScript(source), now.buildTypeScript(bytes.Replace(source, []byte(`"A"`), []byte(`"B"`), 1))
+}
+
+func (c cli) buildTypeScript(source []byte) (module string) {
+	dir := filepath.Join(c.t.TempDir(), "flows")
+	c.run("plugin new flows --workflow --lang typescript --dir", dir)
+	check(c.t, os.WriteFile(filepath.Join(dir, "handler.ts"), source, 0o600))
+	c.run("plugin build --out", dir+".wasm", dir)
+	return dir + ".wasm"
+}
+
+// TestJournalsWithRaces moves a journal of the release to rebuilt code, and gives a host of the release a journal with new entries.
+func TestJournalsWithRaces(t *testing.T) {
+	t.Parallel()
+	old, now := pair(t, fourth)
+	source := readFile(t, "testdata/workflow/races.ts")
+	begin := func(c cli, role string) {
+		c.run("job start flows --id", role, "--body", role)
+		c.run("job signal flows", role, "first", "--body", "1")
+		c.await("job show flows "+role, "waits_for", map[string]string{"plain": `signal "kept", signal "dropped"`, "typed": `signal "kept"`}[role])
+		c.run("job signal flows", role, "kept", "--body", "2")
 	}
-	return build(old, `"A"`), build(now, `"B"`)
+	stop := old.serveWorkflows(old.buildTypeScript(source))
+	begin(old, "plain")
+	old.await("job show flows plain", "waits_for", `signal "dropped", signal "last"`)
+	stop()
+
+	rebuilt := now.buildTypeScript(source)
+	stop = now.serveWorkflows(rebuilt)
+	now.run("job upgrade flows")
+	now.run("job signal flows plain dropped")
+	now.await("job show flows plain", "waits_for", `signal "last"`)
+	now.run("job signal flows plain last --body 3")
+	now.want("job wait flows plain --wait 2m", "result", "1 a 2 3")
+	begin(now, "typed")
+	now.await("job show flows typed", "waits_for", `signal "last"`)
+	stop()
+
+	stop = old.serveWorkflows(rebuilt)
+	old.run("job signal flows typed last --body 3")
+	old.await("job show flows typed", "status", "retrying") // postponed
+	stop()
+	defer now.serveWorkflows(rebuilt)()
+	now.want("job wait flows typed --wait 2m", "result", "1 ship 2 3")
+	now.run("audit")
 }
 
 func (c cli) serveWorkflows(module string) (stop func()) {

@@ -560,3 +560,22 @@ func TestAChildThatWasCancelledBeforeTheLossNeverRuns(t *testing.T) {
 		})
 	}
 }
+
+func TestATurnRecordsAnEmptyReceiptUnlessItIsLate(t *testing.T) {
+	tier.Slow(t)
+	r := newJobRig(t, "")
+	for _, id := range []string{"timely", "late"} {
+		r.start(id, "")
+		d := r.receive(1).claim().end(broker.Settlement{Verdict: broker.VerdictCommit})
+		receipt := d.receipt()
+		if id == "late" {
+			receipt.Deadline = time.UnixMilli(1)
+		}
+		d.settle()
+		r.wantJob(id, "", "completed")
+		at := must(r.b.AppliedAt(t.Context(), "work", receipt.Source, []int64{receipt.Number}))[0]
+		if at.IsZero() != (id == "late") {
+			t.Errorf("the %s receipt was applied at %v", id, at)
+		}
+	}
+}

@@ -20,27 +20,6 @@ function begin_receipt(c, X, own, source, number, deadline, earlier, group)
   X.receipts[X.unit] = {key = key, number = number, dropped = {}, skipped = why_skipped(c, X, own, key, number, deadline, earlier, group)}
 end
 
--- check_empty_receipts does the work of check_all if every effect in the list is an A, and reports whether that is so.
--- Jobs without effects commit such receipts, and loading lazy/effects.lua would cost more than applying them.
-function check_empty_receipts(c, X, list, group_of_unit)
-  local width = 7 -- the unit, the kind and five arguments
-  for at = list.first, list.last, width do
-    if ARGV[at + 1] ~= 'A' then return false end
-  end
-  for at = list.first, list.last, width do
-    X.unit = tonumber(ARGV[at])
-    begin_receipt(c, X, group_of_unit[X.unit], unpack(ARGV, at + 2, at + width - 1))
-  end
-  return true
-end
-
--- apply_empty_receipts does the work of apply_all after check_empty_receipts.
-function apply_empty_receipts(X, rejected)
-  for unit, receipt in pairs(X.receipts) do
-    if not (rejected[unit] or receipt.skipped) then call('ZADD', receipt.key, int(X.now), receipt.number) end
-  end
-end
-
 -- check_in_receipt runs check on the effect at ARGV[at]. It returns an error code only for the kinds that may refuse the unit.
 function check_in_receipt(c, X, own, at, check)
   local receipt, settles = X.receipts[X.unit], SETTLES[ARGV[at + 1]]

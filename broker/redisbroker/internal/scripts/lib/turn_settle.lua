@@ -13,7 +13,6 @@ local function new_settlement(queue, now)
     freed = {}, -- groups that the fetch stage hands over or unlocks
     idle_groups = false, -- groups that only need to be unlocked
     effect_answers = false,
-    only_empty_receipts = false,
   }
 end
 
@@ -54,10 +53,7 @@ local function check_commits(settlement)
   for i, group in ipairs(groups) do
     queue.lock[group], group_of_unit[plain_count + i] = locks[i], group
   end
-  local begins_with_receipt = request.effect_count > 0 and ARGV[request.effects.first + 1] == 'A'
-  if queue.jobs and begins_with_receipt and check_empty_receipts(queue, settlement.effects, request.effects, group_of_unit) then
-    settlement.only_empty_receipts = true
-  elseif request.effect_count > 0 then
+  if request.effect_count > 0 then
     settlement.rejected = check_all(queue, settlement.effects, request.effects.first, request.effect_count, group_of_unit)
   end
   for i, group in ipairs(groups) do
@@ -104,10 +100,7 @@ end
 
 local function apply_effects(settlement)
   local queue, effects = settlement.queue, settlement.effects
-  if settlement.only_empty_receipts then
-    apply_empty_receipts(effects, settlement.rejected)
-    settlement.effect_answers = {}
-  elseif request.effect_count > 0 then
+  if request.effect_count > 0 then
     settlement.effect_answers = apply_all(queue, effects, request.effects.first, request.effect_count, settlement.rejected)
   end
   if effects.stepped then continue_workflows(queue, effects) end

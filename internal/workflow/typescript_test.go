@@ -53,6 +53,7 @@ func TestTypeScriptWorkflows(t *testing.T) {
 		"shared":     "such as p-limit, other jobs share it; create it inside the workflow's function",
 		"lostStep":   "went on after attempt 10",
 		"classes":    `["Declined",true,true,false]`,
+		"headers":    `{"retry-after":"3"}`,
 		"allFail":    `child "a" failed: thrown; child "b" failed: thrown`,
 		"date":       "a Date becomes a string",
 		"bug":        `outside a step, after step "empty": TypeError at handler.ts:`,

@@ -45,9 +45,11 @@ function lossOfMembers(value: object, ancestors: object[]): Loss | undefined {
     }
     return undefined;
   }
-  for (const key of Object.keys(value)) {
+  const keys = Object.keys(value);
+  for (let i = 0; i < keys.length; i++) {
+    const key = keys[i] as string;
     const member = (value as Record<string, unknown>)[key];
-    if (typeof member === "string") continue;
+    if (typeof member === "string" || typeof member === "boolean" || Number.isFinite(member)) continue;
     const isMethodBesideData = typeof member === "function" && Object.values(value).some((other) => typeof other !== "function");
     const found = isMethodBesideData ? undefined : findLoss(member, ancestors);
     if (found) return { ...found, path: `.${key}${found.path}` };
@@ -94,8 +96,16 @@ const maxDetails = 4096;
 /** HTTP and database libraries attach the whole call to an error under the last four, with its credentials. */
 const notDetails = ["name", "message", "stack", "cause", "config", "options", "request", "headers"];
 
+/** The headers of a response that a catch may need. None of them holds a credential. */
+function harmlessHeaders(headers: unknown): [string, unknown][] {
+  if (typeof headers !== "object" || headers === null) return [];
+  const entries = Object.entries(headers instanceof Headers ? Object.fromEntries(headers) : headers);
+  return entries.filter(([name, value]) => typeof value === "string" && /^retry-after|request-?id$|rate-?limit/i.test(name));
+}
+
 function detailsOf(error: object, stringify: (value: unknown) => string): Record<string, unknown> {
   const details: Record<string, unknown> = {};
+  const headers = harmlessHeaders(Reflect.get(error, "headers"));
   let room = maxDetails;
   for (const key of Object.keys(error).filter((key) => !notDetails.includes(key))) {
     try {
@@ -108,6 +118,7 @@ function detailsOf(error: object, stringify: (value: unknown) => string): Record
       // One property that is no JSON must not cost the others.
     }
   }
+  if (headers.length > 0 && stringify(headers).length <= room) details.headers = Object.fromEntries(headers);
   return details;
 }
 

@@ -29,7 +29,8 @@ async function withObservableAwaits(bundle, bundleMap, bridge) {
 export async function prepareWorkflow(bundle, bundleMap, bridge) {
   const unchanged = { code: bundle, map: bundleMap };
   if (!WORKFLOW_CALL.test(bundle)) return unchanged;
-  const mayRace = /\bPromise\b/.test(bundle);
+  // Tracking costs CPU in every step. A Promise.all that rejects also leaves a signal without a listener.
+  const mayRace = /\bPromise\b(?!\.(?:all|allSettled|resolve|reject)\()/.test(bundle) || (/\bPromise\b/.test(bundle) && /\bsignal\b/.test(bundle));
   const { code, map } = mayRace ? await withObservableAwaits(bundle, bundleMap, bridge) : unchanged;
   return { code: `${bridge}.makeGlobalsReplayable(); ${code}`, map };
 }

@@ -18,13 +18,19 @@ export class Interest {
       source.dormantSource = undefined;
     }
     this.sources.push(source);
-    Interest.#count([source], this.lost ? 0 : 1);
+    if (this.lost || source.lost) Interest.#count([source], this.lost ? 0 : 1);
+    else source.#listeners++;
   }
 
   stopFollowing(): void {
     const sources = this.sources;
     this.sources = [];
     if (!this.lost) Interest.#count(sources, -1);
+  }
+
+  /** stopFollowing for sources that have settled, and so need not be told. */
+  forgetSources(): void {
+    this.sources.length = 0;
   }
 
   /** Makes it count as awaited for good. */

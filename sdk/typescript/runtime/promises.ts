@@ -2,6 +2,7 @@
 import { Interest } from "./interest";
 
 type Callback = (value: unknown) => unknown;
+type AsyncBody = (...args: unknown[]) => Generator;
 type Executor = (resolve: Callback, reject: Callback) => unknown;
 
 /** Is told of a Promise.race or Promise.any, and may return a function to call when that is decided. */
@@ -45,7 +46,7 @@ function then(this: Promise<unknown>, onFulfilled?: Callback | null, onRejected?
     typeof callback !== "function"
       ? undefined
       : (value: unknown) => {
-          interest.stopFollowing();
+          interest.forgetSources();
           computing = interest;
           return adopt(interest, callback(value));
         };
@@ -116,8 +117,28 @@ function trackCombinator(name: "all" | "allSettled" | "any" | "race"): void {
 }
 
 /** Runs an async function that the build has turned into a generator, because the engine's own await cannot be observed. */
-export function runAsync(self: unknown, args: unknown[] | null, body: (...args: unknown[]) => Generator): Promise<unknown> {
-  const interest = observer && new Interest();
+export function runAsync(self: unknown, args: unknown[] | null, body: AsyncBody): Promise<unknown> {
+  return observer ? runTracked(self, args, body) : runUntracked(self, args, body);
+}
+
+async function runUntracked(self: unknown, args: unknown[] | null, body: AsyncBody): Promise<unknown> {
+  const generator = body.apply(self, args ?? []);
+  let next = generator.next();
+  while (!next.done) {
+    let value: unknown;
+    try {
+      value = await next.value;
+    } catch (thrown) {
+      next = generator.throw(thrown);
+      continue;
+    }
+    next = generator.next(value);
+  }
+  return next.value;
+}
+
+function runTracked(self: unknown, args: unknown[] | null, body: AsyncBody): Promise<unknown> {
+  const interest = new Interest();
   const promise = new EnginePromise((resolve, reject) => {
     const generator = body.apply(self, args ?? []);
     const advance = (method: "next" | "throw", input?: unknown) => {
@@ -125,12 +146,12 @@ export function runAsync(self: unknown, args: unknown[] | null, body: (...args: 
       const outerComputing = computing;
       constructing = undefined;
       computing = interest;
-      interest?.stopFollowing();
+      interest.forgetSources();
       try {
         const { done, value } = generator[method](input);
-        if (done) return resolve(interest ? adopt(interest, value) : value);
+        if (done) return resolve(adopt(interest, value));
         const awaited = EnginePromise.resolve(value);
-        interest?.follow(interestIn(awaited));
+        interest.follow(interestIn(awaited));
         engineThen.call(awaited, onFulfilled, onRejected);
       } catch (thrown) {
         reject(thrown);
@@ -143,10 +164,8 @@ export function runAsync(self: unknown, args: unknown[] | null, body: (...args: 
     const onRejected = (reason: unknown) => advance("throw", reason);
     advance("next");
   });
-  if (interest) {
-    interests?.set(promise, interest);
-    constructing?.follow(interest);
-  }
+  interests?.set(promise, interest);
+  constructing?.follow(interest);
   return promise;
 }
 
@@ -163,5 +182,5 @@ export function observePromises(by: RaceObserver | undefined): void {
   if (!interests) return;
   observer = by;
   computing = undefined;
-  Reflect.set(globalThis, "Promise", by ? TrackedPromise : EnginePromise);
+  globalThis.Promise = by ? (TrackedPromise as unknown as PromiseConstructor) : EnginePromise;
 }

@@ -64,7 +64,8 @@ class Failure extends Error {}
 const recorded = new WeakSet<object>();
 
 /** Makes instanceof go by name for a failure and its causes. Classes that decide how an attempt ends keep the usual rule. */
-export function matchFailuresByName(): void {
+function matchFailuresByName(): void {
+  if (Object.hasOwn(Error, Symbol.hasInstance)) return;
   const isInstance = Function.prototype[Symbol.hasInstance];
   const decisive: unknown[] = [TypeError, ReferenceError, RangeError, HostError, DeadLetter, Postpone, RetryAfter, NotJson];
   function hasInstance(this: ErrorConstructor, value: Error): boolean {
@@ -108,6 +109,7 @@ function rebuild(cause: Cause): Error {
 
 /** The error that a failed step or child throws into the function. text is the reason, and perhaps a line with the cause. */
 export function decodeFailure(description: string, text: string, message: string): Error {
+  matchFailuresByName();
   const [reason, json] = text.split("\n");
   const cause = json ? (parse(json) as Cause) : undefined;
   const error = new Failure(`${description} failed: ${message}`, cause && { cause: rebuild(cause) });

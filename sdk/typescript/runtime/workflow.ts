@@ -14,7 +14,7 @@ import { onTimeline, type Timeline } from "./replayable";
 import { settle, unhandled } from "./settle";
 import { placeOf } from "./stack";
 import { Unit } from "./unit";
-import { decodeFailure, decodeValue, encodeFailure, encodeValue, matchFailuresByName, requestTypes, withOptionalResult } from "./values";
+import { decodeFailure, decodeValue, encodeFailure, encodeValue, requestTypes, withOptionalResult } from "./values";
 
 const NEXT = { start: 1, resolve: 2, reject: 3, run: 4, drop: 5 };
 const DO = { step: 1, undo: 2, sleep: 3, signal: 4, child: 5, changed: 6, return: 7, throw: 8, restart: 9, stepResult: 10, stepFatal: 11, options: 12, lose: 13, invalid: 14 };
@@ -75,6 +75,8 @@ function explained(bug: unknown): unknown {
   return bug;
 }
 
+const resultOf = async (body: Body | undefined, key: string) => encodeValue(await body?.(new Step(key)));
+
 function rejectName(name: unknown): never {
   throw new TypeError(`the first argument must be a name, but is of type ${typeof name}`);
 }
@@ -102,14 +104,15 @@ class Run implements Timeline {
   ) {}
 
   /** Returns what check does. What it throws makes a dead letter at once, because no retry helps an invalid argument or input. */
-  valid<Value>(check: () => Value): Value {
+  valid<Value>(check: () => Value, name = ""): Value {
     try {
       return check();
     } catch (thrown) {
       const isInvalid = thrown instanceof TypeError || thrown instanceof RangeError;
       if (isInvalid && !(thrown instanceof NotJson)) {
         const place = placeOf(thrown);
-        host.workflow_do(DO.invalid, undefined, undefined, thrown.message + (place ? ` (${place})` : ""), 0);
+        const call = name === "" || thrown.message.includes(`"${name}"`) ? "" : `, in "${name}"`;
+        host.workflow_do(DO.invalid, undefined, undefined, thrown.message + call + (place ? ` (${place})` : ""), 0);
       }
       throw thrown;
     }
@@ -119,7 +122,7 @@ class Run implements Timeline {
   issue(kind: number, name: string, describe: () => Command): number {
     try {
       if (current !== this) throw new TypeError(SHARED_STATE);
-      const { queue, data, number = 0, options } = this.valid(typeof name === "string" ? describe : () => rejectName(name));
+      const { queue, data, number = 0, options } = typeof name === "string" ? this.valid(describe, name) : this.valid<Command>(() => rejectName(name));
       if (options && host.workflow_do(DO.options, undefined, undefined, JSON.stringify(options), 0) === ERR_INVALID) {
         host.fail("the workflow needs a newer version of Parley than this host has");
         throw new Postpone();
@@ -206,27 +209,27 @@ class Run implements Timeline {
     this.issue(DO.return, "", () => ({ data: encodeValue(result) }));
   }
 
-  /** Runs the function after wake until it blocks. A rejection that nothing awaits yet may be awaited days later, so only bugs count. */
-  resume(time: number, wake: () => void): void {
+  /** Runs the function until it blocks. A rejection that nothing awaits yet may be awaited days later, so only bugs count. */
+  resume(time: number, begin?: () => void): void {
     this.now = time;
     observePromises(this.observeRace);
     try {
-      onTimeline(this, () => {
-        wake();
-        host.runJobs();
-      });
+      if (begin) onTimeline(this, begin);
+      onTimeline(this, host.runJobs);
     } finally {
       observePromises(undefined);
     }
-    for (const thrown of unhandled.values()) if (isBug(thrown)) this.bug ??= { thrown };
-    unhandled.clear();
+    if (unhandled.size > 0) {
+      for (const thrown of unhandled.values()) if (isBug(thrown)) this.bug ??= { thrown };
+      unhandled.clear();
+    }
     if (this.bug) throw explained(this.bug.thrown);
     if (hasTimers()) this.valid(rejectTimer);
     if (this.changed.size > 0) this.reportChanges();
   }
 
   runStep({ command, text: key }: Instruction): void {
-    const ending = settle((async () => encodeValue(await this.bodies.get(command)?.(new Step(key))))());
+    const ending = settle(resultOf(this.bodies.get(command), key));
     if (ending.state === "stuck") throw new Error("the step's promise never settles: no timer or fetch is left that could resolve it");
     if (ending.state === "rejected" || unhandled.size > 0) {
       const thrown = ending.state === "rejected" ? ending.reason : unhandled.values().next().value;
@@ -243,7 +246,8 @@ class Run implements Timeline {
     this.pending.delete(outcome.command);
     this.bodies.delete(outcome.command);
     this.fed = outcome.command;
-    this.resume(outcome.time, () => pending && this.conclude(pending, outcome));
+    if (pending) this.conclude(pending, outcome);
+    this.resume(outcome.time);
   }
 
   conclude(pending: Pending, { kind, text: reason, data }: Instruction): void {
@@ -280,7 +284,6 @@ function nextInstruction(): Instruction | undefined {
 export function workflow<Input>(definition: (w: api.Workflow, input: Input) => unknown, extra?: unknown): api.Handler {
   if (typeof definition !== "function" || extra !== undefined) throw new TypeError("workflow takes only a function; retries and limits are settings of its queue and options of its steps");
   const runs = new Map<number, Run>();
-  matchFailuresByName();
   return (message) => {
     for (let next = nextInstruction(); next; next = nextInstruction()) {
       const { kind, handle, time, text, data } = next;

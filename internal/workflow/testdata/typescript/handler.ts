@@ -93,6 +93,10 @@ const scenarios: Record<string, (w: Workflow) => Promise<unknown>> = {
     const error = await w.step("s", () => Promise.reject(new Declined("no"))).catch((thrown) => thrown);
     return [error.cause.name, error.cause instanceof Declined, error instanceof Declined, error instanceof Outage];
   },
+  headers(w) {
+    const error = Object.assign(new Error("slow down"), { headers: new Headers({ "Retry-After": "3", Authorization: "hidden" }) });
+    return w.step("s", () => Promise.reject(error), { attempts: 1 }).catch((failure) => failure.headers);
+  },
   allFail: (w) => Promise.any(["a", "b"].map((name) => w.child(name, "in", "throw"))),
   date: async (w) => ((await w.step("s", () => new Date())) as unknown as Date).getTime(),
   timeout: (w) => w.step("slow", () => pause(20_000), { timeout: 30, attempts: 2 }),

@@ -148,6 +148,24 @@ func TestAnInterruptedBackoffKeepsItsAttemptsAndItsEnd(t *testing.T) {
 	}
 }
 
+func TestMailThatCannotBeCommittedSkipsOnlyOneBackoff(t *testing.T) {
+	x := newRig(t)
+	stop := x.host(parley.Workflow(func(w *flow.Workflow, _ any) (any, error) {
+		flow.Child[any](w, "kid", "kids", nil)
+		return flow.Step(w, "flaky", func(*flow.Context) (any, error) { return nil, parley.Postpone(time.Hour) })
+	}))
+	x.start("j", "")
+	x.await("j", "retrying")
+	stop()
+	x.host(parley.HandlerFunc(func(context.Context, *parley.Message) error {
+		x.note("delivery")
+		return parley.Postpone(time.Hour)
+	}), parley.HandlerFunc(func(context.Context, *parley.Message) error { return nil }))
+	x.eventually("two deliveries", func() bool { return strings.Count(x.noted(), "delivery") >= 2 })
+	x.await("j", "retrying")
+	x.equal("deliveries", x.noted(), "delivery delivery")
+}
+
 func TestAStepHasATimeout(t *testing.T) {
 	x := newRig(t)
 	x.host(parley.Workflow(func(w *flow.Workflow, timeout time.Duration) (any, error) {

@@ -10,9 +10,11 @@ function shortened_backoff(c, g, pause)
   local interrupt_at = job and tonumber(position_part(job, 'I') or '')
   if not interrupt_at then return pause end
   write_job(c, job, 'backoff', int(the_time + pause))
-  if (job.mail or '0') ~= '0' then return 0 end
-  if interrupt_at == 0 then return pause end
-  return math.max(math.min(pause, interrupt_at - the_time), 0)
+  local until_deadline = interrupt_at == 0 and pause or interrupt_at - the_time
+  local is_due = (job.mail or '0') ~= '0' or (interrupt_at ~= 0 and until_deadline <= 0)
+  if not is_due then return math.min(pause, until_deadline) end
+  -- Only once, or a delivery that cannot commit, as while its database is down, would repeat without a pause.
+  return call('HSETNX', c.P .. 'job:' .. job.number, 'hurried', '1') == 1 and 0 or pause
 end
 
 function interrupt_backoff(c, job)
@@ -22,6 +24,7 @@ end
 -- end_step_backoff is for a commit of a message that had a backoff. attempts are its counts and errors, as att had them.
 function end_step_backoff(c, job, attempts)
   write_job(c, job, 'backoff', '')
+  call('HDEL', c.P .. 'job:' .. job.number, 'hurried')
   local slot = position_part(job, 'S')
   if not (slot and attempts) then return end
   call('HSET', c.P .. 'job:' .. job.number, 'counts:' .. slot, attempts[1] or '', 'errors:' .. slot, attempts[2] or '')

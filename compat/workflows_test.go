@@ -69,7 +69,8 @@ func TestJournalsWithRaces(t *testing.T) {
 		c.await("job show flows "+role, "waits_for", map[string]string{"plain": `signal "kept", signal "dropped"`, "typed": `signal "kept"`}[role])
 		c.run("job signal flows", role, "kept", "--body", "2")
 	}
-	stop := old.serveWorkflows(old.buildTypeScript(source))
+	released := old.buildTypeScript(source)
+	stop := old.serveWorkflows(released)
 	begin(old, "plain")
 	old.await("job show flows plain", "waits_for", `signal "dropped", signal "last"`)
 	stop()
@@ -85,9 +86,9 @@ func TestJournalsWithRaces(t *testing.T) {
 	now.await("job show flows typed", "waits_for", `signal "last"`)
 	stop()
 
-	stop = old.serveWorkflows(rebuilt)
+	stop = old.serveWorkflows(released)
 	old.run("job signal flows typed last --body 3")
-	old.await("job show flows typed", "status", "retrying") // postponed
+	old.await("job show flows typed", "status", "retrying") // it has read the journal, and cannot load the pinned module
 	stop()
 	defer now.serveWorkflows(rebuilt)()
 	now.want("job wait flows typed --wait 2m", "result", "1 ship 2 3")

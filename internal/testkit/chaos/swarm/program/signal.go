@@ -7,11 +7,10 @@ type JobRequest struct {
 }
 
 // Jobs stages signals and cancels. Only native handlers have it, because the last release must be able to load the plugin.
-type Jobs interface {
-	// Signal stages a signal.
-	Signal(queue, id, name string, value []byte) error
-	// Cancel stages a cancel.
-	Cancel(queue, id string) error
+// An interface would make the linker keep the methods of sdk.Unit that match it, and their imports.
+type Jobs struct {
+	Signal func(queue, id, name string, value []byte) error
+	Cancel func(queue, id string) error
 }
 
 func (r *JobRequest) stage(jobs Jobs) error {

@@ -24,7 +24,7 @@ type Backoff struct {
 	Jitter     float64       // from 0 to 1: the share that is taken off at random
 }
 
-// Message, as the input of a child, gives it a message type and properties beside those that it inherits.
+// Message is an input of a child that also gives it a message type and properties beside those that it inherits.
 type Message struct {
 	Type       string
 	Properties map[string]any // strings, booleans, numbers and times

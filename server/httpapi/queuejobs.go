@@ -1,7 +1,6 @@
 package httpapi
 
 import (
-	"bytes"
 	"cmp"
 	"context"
 	"encoding/json"
@@ -146,23 +145,41 @@ type startAndSignalRequest struct {
 	Value json.RawMessage `json:"value,omitempty" doc:"The signal's value"`
 }
 
+// startAndSignalField rejects unknown fields. A json.Decoder could too, but it buffers the body several times over.
+type startAndSignalField string
+
+// UnmarshalText implements encoding.TextUnmarshaler.
+func (f *startAndSignalField) UnmarshalText(name []byte) error {
+	if string(name) != "input" && string(name) != "value" {
+		return invalid("unknown field")
+	}
+	*f = startAndSignalField(name)
+	return nil
+}
+
+// bodyPart is a json.RawMessage that shares the memory of the request's body.
+type bodyPart []byte
+
+// UnmarshalJSON implements json.Unmarshaler.
+func (p *bodyPart) UnmarshalJSON(value []byte) error {
+	*p = value
+	return nil
+}
+
 func (h *Handler) startAndSignalJob(ctx context.Context, c *call, _ *none) (api.Job, error) {
 	m, err := c.message()
 	if err != nil {
 		return api.Job{}, err
 	}
-	var request startAndSignalRequest
-	body := withoutBOM(c.body)
-	decoder := json.NewDecoder(bytes.NewReader(body))
-	decoder.DisallowUnknownFields()
-	if len(body) > 0 && (!json.Valid(body) || decoder.Decode(&request) != nil) {
+	var request map[startAndSignalField]bodyPart
+	if body := withoutBOM(c.body); len(body) > 0 && json.Unmarshal(body, &request) != nil {
 		return api.Job{}, invalid(`the body must be one JSON object such as {"input": {"cart": 7}, "value": "lamp"}; both fields are optional`)
 	}
-	m.MessageID, m.Body, m.ContentType = c.param("job_id"), request.Input, ""
-	if request.Input != nil {
+	m.MessageID, m.Body, m.ContentType = c.param("job_id"), request["input"], ""
+	if request["input"] != nil {
 		m.ContentType = "application/json"
 	}
-	return h.startJobWith(ctx, c, m, &api.Signal{Name: c.param("name"), Body: request.Value})
+	return h.startJobWith(ctx, c, m, &api.Signal{Name: c.param("name"), Body: []byte(request["value"])})
 }
 
 func (h *Handler) startJobWith(ctx context.Context, c *call, m api.Outgoing, signal *api.Signal) (api.Job, error) {

@@ -72,9 +72,9 @@ const scenarios: Record<string, (w: Workflow) => Promise<unknown>> = {
     return w.step("fallback", (s) => `fallback ${s.attempt}`);
   },
   async overtaken(w) {
+    const start = now();
     const flaky = w.step("flaky", (s) => (s.attempt < 3 ? down() : s.attempt), { backoff: { initial: 150 } });
     await Promise.race([flaky, w.sleep("patience", 30)]);
-    const start = now();
     return [await w.step("warn", (s) => s.attempt), await flaky, now() - start >= 300];
   },
   async lostStep(w) {

@@ -50,7 +50,8 @@ func (h *Handler) settleBatch(ctx context.Context, c *call, in *body[settleBatch
 	var renewals sync.WaitGroup
 	slots := make(chan struct{}, concurrentRenewals)
 	for i, item := range items {
-		if errs[i] = item.check(); errs[i] == nil && item.Action == string(api.ActionDeadLetter) {
+		var settlement api.Settlement
+		if settlement, errs[i] = item.settlement(); errs[i] == nil && item.Action == string(api.ActionDeadLetter) {
 			errs[i] = mayDeadLetter()
 		}
 		switch {
@@ -62,7 +63,7 @@ func (h *Handler) settleBatch(ctx context.Context, c *call, in *body[settleBatch
 				<-slots
 			})
 		default:
-			requests, places = append(requests, api.SettleRequest{Path: c.entity(), LockToken: item.LockToken, Settlement: item.settlement()}), append(places, i)
+			requests, places = append(requests, api.SettleRequest{Path: c.entity(), LockToken: item.LockToken, Settlement: settlement}), append(places, i)
 		}
 	}
 	renewals.Wait()
@@ -107,22 +108,24 @@ func (s *settlementInput) check() error {
 		return invalid("progress is only valid with renew")
 	case s.Action == actionRenew && (s.Reason != "" || s.Delay != nil || s.Result != nil):
 		return invalid("renew takes no reason, delay or result")
-	case s.Delay != nil:
-		if _, err := api.ParseDuration(*s.Delay); err != nil {
-			return invalid("delay %v", err)
-		}
 	}
 	return nil
 }
 
-func (s *settlementInput) settlement() api.Settlement {
+func (s *settlementInput) settlement() (api.Settlement, error) {
+	if err := s.check(); err != nil {
+		return api.Settlement{}, err
+	}
 	settlement := api.Settlement{Action: api.Action(s.Action), Description: s.Description, Reason: s.Reason, Cause: s.Cause}
 	if s.Delay != nil {
-		delay, _ := api.ParseDuration(*s.Delay) // check has accepted it
+		delay, err := api.ParseDuration(*s.Delay)
+		if err != nil {
+			return api.Settlement{}, invalid("delay %v", err)
+		}
 		settlement.Delay = &delay
 	}
 	if s.Result != nil {
 		settlement.Result = append([]byte{}, *s.Result...)
 	}
-	return settlement
+	return settlement, nil
 }

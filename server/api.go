@@ -17,6 +17,9 @@ import (
 
 const noWebhooks = "this host serves no webhooks, because host.api.listen is not set"
 
+// recordStopTimeout bounds how long an unreachable Redis delays the API's shutdown.
+const recordStopTimeout = 2 * time.Second
+
 // listenAPI takes host.api.listen, if set, before anything is applied. Connections wait until Run.
 func (s *Server) listenAPI(context.Context) (err error) {
 	f := s.opt.Config
@@ -76,6 +79,11 @@ func (s *Server) serveAPI(ctx context.Context, handler *httpapi.Handler) {
 	defer cancel()
 	if err := s.api.Shutdown(drain); err != nil {
 		s.log.Warn("API requests outlasted the drain timeout, and were cut off", slog.Any("error", err))
+	}
+	closing, cancelClosing := context.WithTimeout(context.WithoutCancel(ctx), recordStopTimeout)
+	defer cancelClosing()
+	if err := s.broker.RecordAPIStop(closing); err != nil {
+		s.log.Warn("failed to record the shutdown; workers' locks that expire during it will count as attempts", slog.Any("error", err))
 	}
 }
 

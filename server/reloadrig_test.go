@@ -22,6 +22,7 @@ import (
 type reloadRig struct {
 	*pushRig
 	dir, file string
+	stop      func()
 }
 
 func newReloadRig(t *testing.T) *reloadRig {
@@ -74,6 +75,10 @@ func (x *reloadRig) start(yaml string, opt Options) *reloadRig {
 			x.t.Error(err)
 		}
 	})
+	x.stop = func() {
+		stop()
+		running.Wait()
+	}
 	x.t.Cleanup(func() {
 		stop()
 		if running.Wait(); x.t.Failed() {

@@ -48,6 +48,10 @@ func (b *Broker) ForgetHost(ctx context.Context, name string) error {
 	return b.hosts.ForgetHost(ctx, name)
 }
 
+// RecordAPIStop records that this host has shut down its HTTP API. If a lock that was taken through the API then expires without
+// another renewal, its attempt is uncertain instead of failed.
+func (b *Broker) RecordAPIStop(ctx context.Context) error { return b.conn.RecordAPIStop(ctx) }
+
 // ListHosts implements broker.Hosts.
 func (b *Broker) ListHosts(ctx context.Context) ([]broker.HostReport, error) {
 	return b.hosts.ListHosts(ctx)

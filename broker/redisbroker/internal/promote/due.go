@@ -99,8 +99,9 @@ func (pr *Promoter) dueAll(ctx context.Context, prefix string, rep *broker.Maint
 
 // FollowDue does what due cannot do itself: it reaps the dead readers that due named, and re-arms repeating timers.
 func (pr *Promoter) FollowDue(ctx context.Context, prefix string, d *DueReply, rep *broker.MaintenanceReport) error {
+	strandedUntil := pr.strandedUntil(ctx, prefix, d.Dead)
 	for _, name := range d.Dead {
-		if err := pr.reap(ctx, prefix, name, rep); err != nil {
+		if err := pr.reap(ctx, prefix, name, strandedUntil, rep); err != nil {
 			return err
 		}
 	}
@@ -111,9 +112,9 @@ func (pr *Promoter) FollowDue(ctx context.Context, prefix string, d *DueReply, r
 }
 
 // reap counts and frees what a dead reader held.
-func (pr *Promoter) reap(ctx context.Context, prefix, name string, rep *broker.MaintenanceReport) error {
+func (pr *Promoter) reap(ctx context.Context, prefix, name, strandedUntil string, rep *broker.MaintenanceReport) error {
 	lock := record.IsToken(name)
-	a, err := pr.conn.RepeatStrings(ctx, "reap", prefix+"meta", pr.conn.Now(), name, pr.conn.Direct(), record.Flag(lock), pr.conn.ExcusedLeases(prefix))
+	a, err := pr.conn.RepeatStrings(ctx, "reap", prefix+"meta", pr.conn.Now(), name, pr.conn.Direct(), record.Flag(lock), pr.conn.ExcusedLeases(prefix), strandedUntil)
 	if err != nil {
 		return err
 	}

@@ -6,7 +6,7 @@
 -- KEYS 1: meta of the queue or sub-queue.
 -- ARGV 1: now in ms, '' for the server's  2: reader  3: flags (d direct writes)  4: 1: peek-lock that expired, not a host's death
 --   5: start and end, in ms relative to now, of an outage that the caller saw, or ''. A lease that ended in it could not be renewed: it is
---   neither counted nor reported.
+--   neither counted nor reported.  6: the latest end of a lock that was not renewed after a host shut down its API, or ''.
 -- RETURNS LIVE when the lease has not ended, GONE when there is no such reader, else DEAD and for each message of an announced
 --   unit: ref, header, counts before, what followed ('uncertain' when not counted, 'excused' of such a lock token).
 local now = clock(ARGV[1])
@@ -61,6 +61,15 @@ if ARGV[4] == '1' and list[1] then
 end
 orphans(c, now, name, known, list)
 
+-- A worker on the HTTP API cannot renew while its host is stopped. It may also have crashed and taken the host down with it, so only
+-- the first such attempt of a message is uncertain.
+local is_api_lock = ARGV[4] == '1' and sub(client or '', 1, #'token:') == 'token:'
+local is_stranded = false
+if is_api_lock and held[1] and tonumber(lease) <= (tonumber(ARGV[6]) or 0) then
+  local _, _, uncertain_attempts = att_parse(call('HGET', c.P .. 'att', held[1]), c.epoch)
+  is_stranded = uncertain_attempts == 0
+end
+
 -- fail_unit counts and returns the messages refs of unit u.
 local function fail_unit(u, refs, counted)
   local at = #out
@@ -84,7 +93,7 @@ for i, slot in ipairs(slots) do
   local postponed = i > 1 and exhausted()
   for _, u in ipairs(of_slot[slot]) do
     local refs = present(have, u.refs)
-    local counted = per[u.slot] == 1
+    local counted = per[u.slot] == 1 and not is_stranded
     if counted then failed = failed + #refs else unsure = unsure + #refs end
     if postponed and (#refs > 0 or u.g ~= '') then -- orphans has dealt with a plain message that is gone
       later[#later + 1] = win_line(slot, table.concat(u.refs, ','), u.g)

@@ -135,7 +135,8 @@ var (
 	// Of these streams nothing else names an entry.
 	clockStream = regexp.MustCompile(`^stream .*:(events|archive|rt:.*)$`)
 	// The server's names are random, and the embedded one has none.
-	runName = regexp.MustCompile(`^( *)run = .*$`)
+	runName            = regexp.MustCompile(`^( *)run =.*$`)
+	trailingServerName = regexp.MustCompile(`(?:"(\S+)\|| ")[0-9a-f]{16} [0-9a-f]{16} master"`)
 	// The embedded server says otherwise that there is no id yet.
 	noID = regexp.MustCompile(`(last-generated-id|last-delivered-id)( 0?)?$`)
 )
@@ -143,6 +144,7 @@ var (
 // plain replaces what is long, and what another run would have otherwise. Ids are numbered in the order they were made.
 func (p *play) plain(s string) string {
 	s = strings.ReplaceAll(s, p.b.Namespace(), "ns")
+	s = trailingServerName.ReplaceAllString(s, "$1")
 	for _, sh := range shorthand {
 		s = strings.ReplaceAll(s, sh[1], sh[0])
 	}

@@ -1,5 +1,5 @@
 -- settle: end deliveries by their lock tokens, each independently (lazy/tokens.lua). The verdicts are those of turn.
--- lib: names base entry lock stored foreign waits notify park attempt dead giveback dialog retain transmit instant scheduled reach effects receipts tokens gate fairindex jobcancel settle_request commit
+-- lib: names base history entry lock stored foreign waits notify park attempt dead giveback dialog retain transmit instant scheduled reach effects receipts tokens gate fairindex jobcancel settle_request commit
 -- KEYS 1: meta of the queue or sub-queue.
 -- ARGV see lib/settle_request.lua. The unit of an effect is the number of its token. Each token is followed by its verdict and that verdict's
 --   details (lazy/verdicts.lua). There are two more verdicts here: C commit, F defer.
@@ -130,7 +130,8 @@ local function store_outcome()
   flush()
 end
 
-read_units()
+local server_has_changed = request.only_on_server ~= '' and request.only_on_server ~= server()
+if not server_has_changed then read_units() end
 if request.effect_count > 0 then check_effects() end
 consume_commits()
 apply_effects(settlement)

@@ -1,16 +1,19 @@
 -- txdone: the first entries of a transmission stream have arrived (or are known, or the only one bounced): remove them at the source.
--- lib: names base entry lock ids stored scheduled foreign waits notify park giveback dialog transmit reach gate fairindex
+-- lib: names base history entry lock ids stored scheduled foreign waits notify park giveback dialog transmit reach gate fairindex
 -- KEYS 1: meta of the source queue.
 -- ARGV 1: now in ms, '' for the server's  2: target  3: transmitter  4: what has become of them: done; bounce; bury: they are plain and
 --   become transfer dead letters; lost: the target does not know the conversation  5: code  6: text  then id and digest of each (txhead): another may have its id now, when
 --   the server lost its last writes
--- RETURNS OK, GONE when none of them is there any more, LOST when another transmitter has the lease.
+-- RETURNS OK, GONE when none of them is there any more, LOST when another transmitter has the lease, or another server granted it.
 local now = clock(ARGV[1])
 local c = open(sub(KEYS[1], 1, -5))
 if not c then return 'GONE' end
 local P, target = c.P, ARGV[2]
 local l = call('HGET', P .. 'txl', target)
 if not l or fields(l)[1] ~= ARGV[3] then return 'LOST' end
+-- A failover or restart may have kept the lease and lost the arrival. The transmitter then starts again at txhead.
+local granted_by = fields(l)[3]
+if granted_by and granted_by ~= server() then return 'LOST' end
 
 local FIRST, what, stream, there = 7, ARGV[4], P .. 'tx:' .. target, {}
 for _, e in ipairs(call('XRANGE', stream, ARGV[FIRST], ARGV[#ARGV - 1], 'COUNT', int(#ARGV))) do there[e[1]] = e[2] end

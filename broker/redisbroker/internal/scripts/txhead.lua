@@ -1,5 +1,5 @@
 -- txhead: the transmitter's look at one transmission stream: the oldest entries that are still wanted, under a lease.
--- lib: names base ids stored tasks
+-- lib: names base history ids stored tasks
 -- KEYS 1: meta of the source queue.
 -- ARGV 1: now in ms, '' for the server's  2: target  3: transmitter  4: lease ms, and when the target has called an entry behind:
 --   5: its id  6: its digest  7: the era it was sent in  8: a name for a new era, else ''  9: how many entries at most
@@ -64,7 +64,8 @@ if s then
   waited = f[4]
 end
 call('HDEL', P .. 'meta', '_') -- a full Redis is drained through here
-call('HSET', P .. 'txl', target, me .. '|' .. int(now + tonumber(ARGV[4])))
+local granted_by = server()
+call('HSET', P .. 'txl', target, me .. '|' .. int(now + tonumber(ARGV[4])) .. (granted_by ~= '' and '|' .. granted_by or ''))
 
 -- An empty stream stays: its last id is what keeps ids growing, whatever the server's clock does, and the target takes an id that is
 -- not above the last for a repeat.

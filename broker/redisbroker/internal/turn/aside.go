@@ -70,6 +70,6 @@ func (rc *Receiver) buryTokens(ctx context.Context, prefix string, tokens []stri
 			}})
 		}
 	}
-	_, err := rc.settleTokens(ctx, prefix, "", all)
+	_, err := rc.settleTokens(ctx, anyServer, prefix, "", all)
 	return err
 }

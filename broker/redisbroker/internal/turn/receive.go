@@ -310,7 +310,7 @@ func (rc *Receiver) giveBackTokens(ctx context.Context, prefix string, lock time
 		all[i] = broker.TokenSettlement{Token: tokens[i], Settlement: broker.Settlement{Verdict: broker.VerdictRelease}}
 		names[i] = record.TokenReader(tokens[i])
 	}
-	_, err := rc.settleTokens(ctx, prefix, "", all)
+	_, err := rc.settleTokens(ctx, anyServer, prefix, "", all)
 	if server.Infrastructure(err) {
 		rc.readers.owe(prefix+"meta", lock-time.Since(start), names)
 	}

@@ -22,6 +22,15 @@ func (rc *Receiver) Settle(ctx context.Context, path, token string, s broker.Set
 
 // SettleMany implements broker.Receiver.
 func (rc *Receiver) SettleMany(ctx context.Context, path string, many []broker.TokenSettlement) ([]broker.SettleResult, error) {
+	return rc.SettleManyOn(ctx, anyServer, path, many)
+}
+
+// anyServer is the server name of a settlement that depends on no earlier write.
+const anyServer = ""
+
+// SettleManyOn is SettleMany for settlements that depend on an earlier write to the named server. After a failover or restart, which
+// may have lost that write, each result is Lost and the locks are left to expire.
+func (rc *Receiver) SettleManyOn(ctx context.Context, serverName, path string, many []broker.TokenSettlement) ([]broker.SettleResult, error) {
 	prefix, queue := rc.conn.Keys().PathPrefix(path)
 	if _, err := rc.dir.QueueEntry(ctx, queue); err != nil {
 		return nil, err
@@ -49,7 +58,7 @@ func (rc *Receiver) SettleMany(ctx context.Context, path string, many []broker.T
 			n++
 		}
 		sctx, sure := rc.replicas.Confirming(ctx, queue)
-		res, err := rc.settleTokens(sctx, prefix, queue, many[:n])
+		res, err := rc.settleTokens(sctx, serverName, prefix, queue, many[:n])
 		if err != nil {
 			return out, rc.conn.Fault("settle on "+path, err)
 		}
@@ -89,10 +98,10 @@ func isOfWorkflow(e broker.Effect) bool {
 }
 
 // settleTokens makes one call of the script. One whose reply was lost is repeated as it was, and answers what it did before.
-func (rc *Receiver) settleTokens(ctx context.Context, prefix, queue string, many []broker.TokenSettlement) ([]broker.SettleResult, error) {
+func (rc *Receiver) settleTokens(ctx context.Context, serverName, prefix, queue string, many []broker.TokenSettlement) ([]broker.SettleResult, error) {
 	q := &Request{
 		Now: rc.conn.Now(), Direct: !rc.conn.Clustered(), Namespace: record.Escape(rc.conn.Namespace()),
-		Number: rc.conn.CallNumber(), Client: rc.conn.Actor(ctx), Others: make([]any, 0, 7*len(many)),
+		Number: rc.conn.CallNumber(), Client: rc.conn.Actor(ctx), Others: make([]any, 0, 7*len(many)), OnlyOnServer: serverName,
 	}
 	for i := range many {
 		q.token(&many[i])

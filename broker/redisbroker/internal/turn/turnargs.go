@@ -41,6 +41,8 @@ type Request struct {
 	Others                                             []any // units that do not commit, or tokens
 	Bytes                                              int
 	effect.List
+
+	OnlyOnServer string // see SettleManyOn
 }
 
 // eachUnit calls f(n, i) for each settlement i, in the order in which the script turn numbers their units n from 1: plain commits,

@@ -1,6 +1,6 @@
 -- settle_request: the arguments of settle. The items of a list are ARGV[first] to ARGV[last].
 -- Generated from package turn by: go test ./broker/redisbroker/internal/turn -run GeneratedLua -update
-local last_argument = 8
+local last_argument = 9
 local function next_list(length)
   length = tonumber(length)
   last_argument = last_argument + length
@@ -14,6 +14,7 @@ local request = {
   call_number = ARGV[4], -- never the same twice
   effect_count = tonumber(ARGV[5]), -- each has several items
   committer = ARGV[6], -- who settles, for the history of attempts
-  effects = next_list(ARGV[7]), -- see lazy/effects.lua
-  verdicts = next_list(ARGV[8]), -- seven items for each token; see settle.lua
+  only_on_server = ARGV[7], -- any other settles nothing; empty for any. See lib/history.lua
+  effects = next_list(ARGV[8]), -- see lazy/effects.lua
+  verdicts = next_list(ARGV[9]), -- seven items for each token; see settle.lua
 }

@@ -22,6 +22,9 @@ var (
 	errTaskEnded = errors.New("the task has ended")
 )
 
+// taskPollWait is long, as in the clients: a hundred idle workers that poll each second saturate Redis on a busy machine.
+const taskPollWait = 20 * time.Second
+
 // taskWorker runs one delivery of a workflow by the protocol of the Node and Python workers. It implements flow.Host and program.Unit.
 type taskWorker struct {
 	nativeHandler
@@ -42,7 +45,7 @@ type taskWorker struct {
 func (h nativeHandler) pollTasks(ctx context.Context, c *parley.Client) {
 	hosts := [2]*workflow.Dispatcher{c.WorkflowTasks(), c.WorkflowTasks()}
 	for ctx.Err() == nil {
-		tasks, _, err := hosts[0].Receive(ctx, h.Queue, 1, 1, time.Second)
+		tasks, _, err := hosts[0].Receive(ctx, h.Queue, 1, 1, taskPollWait)
 		if err != nil {
 			nativeUnit{ctx: ctx}.Work(100 * time.Millisecond)
 		}

@@ -34,7 +34,7 @@ func Hunt(t testing.TB, open New, steps int) {
 			if enough() {
 				return
 			}
-			d := newDriver(t, r, open, rapid.Bool().Draw(r, "fairness"))
+			d := newDriver(runScope{t, r}, r, open, rapid.Bool().Draw(r, "fairness"))
 			defer d.stop()
 			d.prefer("")
 			r.Repeat(map[string]func(*rapid.T){"": func(*rapid.T) { d.compare() }, "step": d.step})
@@ -53,6 +53,15 @@ func Hunt(t testing.TB, open New, steps int) {
 		t.Errorf("in %d steps it never happened: %s", made, strings.Join(never, ", "))
 	}
 }
+
+// runScope releases what a run opens when that run ends. Hundreds of runs would otherwise keep their clients and keys until the test does.
+type runScope struct {
+	testing.TB
+	run *rapid.T
+}
+
+// Cleanup implements testing.TB.
+func (s runScope) Cleanup(release func()) { s.run.Cleanup(release) }
 
 // missing is what must happen and was not seen.
 func missing(seen map[string]int) []string {

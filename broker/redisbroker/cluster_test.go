@@ -52,6 +52,7 @@ func clusterURL(c *redistest.Cluster) string {
 func openCluster(c *redistest.Cluster) brokertest.New {
 	return func(t testing.TB) brokertest.Harness {
 		h, fx := leastHarness(t, c.Nodes...)
+		t.Cleanup(fx.deleteKeys)
 		h.Broker = eager{fx.b, t}
 		h.Peer = eager{h.Peer.(*Broker), t}
 		return h

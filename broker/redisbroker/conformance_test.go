@@ -62,6 +62,7 @@ func flagOf(name string) string { return goflag.Lookup(name).Value.String() }
 func openReal(s *redistest.Server, plain *atomic.Int64) brokertest.New {
 	return func(t testing.TB) brokertest.Harness {
 		h, fx := leastHarness(t, s)
+		t.Cleanup(fx.deleteKeys)
 		fx.wire.plain = plain
 		h.Usage = func() (int, int64) { return fx.usage(t, true) }
 		h.Real = true
@@ -205,6 +206,22 @@ func (fx *fixture) spoil(t testing.TB, queue string, fields map[string]string) {
 		args = append(args, k, v)
 	}
 	fx.do(t, args...)
+}
+
+// deleteKeys keeps later tests on the server fast, since each snapshot scans all of its keys. A failure only slows them down.
+func (fx *fixture) deleteKeys() {
+	ctx := context.Background()
+	for _, prefix := range []string{"{" + fx.b.Namespace() + "}", fx.b.conn.Keys().Queues()} {
+		_ = fx.b.conn.EachKey(ctx, prefix, func(keys []string) error {
+			_, err := fx.server().Pipelined(ctx, func(p redis.Pipeliner) error {
+				for _, key := range keys {
+					p.Del(ctx, key)
+				}
+				return nil
+			})
+			return err
+		})
+	}
 }
 
 // usage counts the keys of the namespace, whichever entity they belong to, and if asked to weighs them.

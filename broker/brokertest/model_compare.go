@@ -178,8 +178,8 @@ func orderOf(row broker.StoredMessage) int64 {
 
 // pauses takes over the pauses that ended.
 func (c *comparison) pauses() {
-	for g, due := range c.q.pauses {
-		if l, ok := c.snap.Locks[g]; (!ok || !l.BackingOff) && !due.After(c.m.now) {
+	for g := range c.q.pauses {
+		if !c.snap.Locks[g].BackingOff && !c.q.mustBackOff(g) {
 			delete(c.q.pauses, g)
 		}
 	}

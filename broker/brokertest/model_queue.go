@@ -86,6 +86,17 @@ func (q *modelQueue) refuses() bool {
 	return q.status == broker.QueueDisabled || q.status == broker.QueueSendDisabled
 }
 
+// mustBackOff reports whether nothing of group may be delivered yet. Once its failed messages have left, a broker may end the backoff early.
+func (q *modelQueue) mustBackOff(group string) bool {
+	hasFailed := false
+	q.all(func(o *modelMessage) {
+		if o.fate == waiting && o.lock() == group && o.delivery > 0 {
+			hasFailed = true
+		}
+	})
+	return hasFailed && q.pauses[group].After(q.m.now)
+}
+
 // forgetPause forgets the pause of a group of which nothing is left.
 func (q *modelQueue) forgetPause(group string) {
 	if !q.alive(group) {

@@ -53,7 +53,7 @@ func (r *modelReader) take(u *broker.Unit, top int) error {
 	if by := r.queue.blocked[u.Group]; len(by) > 0 {
 		return fmt.Errorf("its group is held up by %v", by)
 	}
-	if due, ok := r.queue.pauses[u.Group]; ok && due.After(m.now) {
+	if due, ok := r.queue.pauses[u.Group]; ok && r.queue.mustBackOff(u.Group) {
 		return fmt.Errorf("its group is in a retry pause until %v", due)
 	}
 	uncertain := false

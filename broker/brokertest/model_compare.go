@@ -122,6 +122,8 @@ func (c *comparison) tooLate() {
 	c.q.all(func(o *modelMessage) {
 		if _, stored := c.rows[o]; !stored && c.q.reaped && o.told && o.fate == waiting && o.kind == broker.KindError {
 			o.fate, o.to.erred = flying, false
+		} else if !stored && o.raced && o.fate == waiting {
+			o.fate = dropped
 		}
 	})
 }

@@ -55,7 +55,7 @@ type modelMessage struct {
 	unheard   bool // its queue did not take it, and does not know its id
 	reaped    bool // its reader died just now
 	told      bool // a death sent it just now: where another turned its queue OFF in the same housekeeping, it may have come too late
-	raced     bool // a death ended its conversation just now and dropped it: the same housekeeping may have transmitted it before
+	raced     bool // its conversation ended in this step, which drops it unless it was transmitted before
 
 	delivery, poison, uncertain int // as they must be stored
 	failed, guessed             int // attempts that really failed or died; and those counted on suspicion
@@ -289,7 +289,7 @@ func (msg *modelMessage) bury() {
 		q.blocked[msg.lock()] = append(q.blocked[msg.lock()], msg)
 	case q.OnDeadLetter == "end" && msg.to != nil:
 		m.seen["dead letter ends its conversation"]++
-		msg.to.end(127)
+		msg.to.end(endedByDeadLetter)
 	}
 }
 

@@ -48,6 +48,9 @@ func (s *modelSide) flight() *modelMessage {
 	return found
 }
 
+// endedByDeadLetter is the error code of on_dead_letter: end, which discards nothing that was sent.
+const endedByDeadLetter = 127
+
 // end ends side s; its messages here are gone, and the far side is told unless it has left already.
 func (s *modelSide) end(code int) {
 	m := s.queue.m
@@ -75,7 +78,7 @@ func (s *modelSide) end(code int) {
 	if s.sent++; code > 0 {
 		msg.kind = broker.KindError
 	}
-	if msg.launch(); code > 0 { // an Error takes the way of what it drops
+	if msg.launch(); code > 0 && code != endedByDeadLetter { // an Error takes the way of what it drops
 		s.far.dropFlights()
 	}
 	m.system = append(m.system, msg)
@@ -86,6 +89,10 @@ func (s *modelSide) dropFlights() {
 	s.queue.all(func(o *modelMessage) {
 		if o.to == s && o.fate == flying {
 			o.fate, o.raced = dropped, s.queue.m.reaping
+		}
+		sentInThisStep := o.fate == waiting && o.number == 0 && o.kind == broker.KindApp
+		if o.to == s && sentInThisStep { // on a Cluster it is still in transmission
+			o.raced = true
 		}
 	})
 }

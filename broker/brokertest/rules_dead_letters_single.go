@@ -1,6 +1,7 @@
 package brokertest
 
 import (
+	"slices"
 	"time"
 
 	"parley/broker"
@@ -12,6 +13,7 @@ var singleDeadLetterRules = []test{
 	{"all messages of a unit are dead-lettered, and what it sends is sent (ST-4)", allOfSeveral},
 	{"a plain message is dead-lettered, and what its unit sends is sent (ST-4)", onePlain},
 	{"the last reason for a dead letter counts (ST-4)", lastReason},
+	{"a dead letter ends its conversation after what its unit sends", endAfterSingles},
 	{"a refused unit dead-letters nothing (ST-4)", refusedSingles},
 	{"messages of the system are dead-lettered (ST-4)", systemSingles},
 	{"a commit whose reply is lost dead-letters once (ST-4)", lostSingles}, // also DL-7
@@ -150,5 +152,19 @@ func tokenSingles(e *env) {
 	if _, err = e.h.Broker.Settle(e.ctx, dead, got[0].Token, commit(nil)); err != nil {
 		e.t.Fatal(err)
 	}
+	e.audit()
+}
+
+func endAfterSingles(e *env) {
+	e.alter(workQueue, func(q *broker.QueueSettings) { q.OnDeadLetter = "end" })
+	h := e.dialog.begunTarget("m0", "m1", "m2")
+	w := e.open(workQueue, 1)
+	w.top = 2
+	w.commit(w.one("m0", "m1"), bury(0, "Bad"), bury(1, "Worse"), broker.Effect{Kind: broker.EffectSend, Conversation: h, Message: message("reply")})
+	e.equal("ended here", w.drain(), "[]")
+	e.equal("dead", reasons(e, workQueue), "[m0 Bad m1 Worse]")
+	far := e.drainAll(homeQueue)
+	slices.Sort(far) // an Error overtakes
+	e.equal("at the far side", far, "[Error reply]")
 	e.audit()
 }

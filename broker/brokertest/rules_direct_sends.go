@@ -2,7 +2,6 @@ package brokertest
 
 import (
 	"fmt"
-	"slices"
 
 	"parley/broker"
 )
@@ -22,7 +21,6 @@ var directSendRules = []test{
 	}},
 	{"a send does not overtake what waits in transmission (G2)", sendBehindTransit},
 	{"what a handler sends to a queue keeps its order", handlerSendsInOrder},
-	{"a dead letter ends its conversation after what its unit sends", endAfterSingles},
 	{"what a handler publishes is shared out by the client that commits it, though nobody keeps house (RU-21)", func(e *env) {
 		e.topic(broker.Topic{}, sub("a"), sub("b", broker.Rule{Name: "none", SQL: "1 = 2"}))
 		e.send(plainQueue, "m0", "m1")
@@ -72,18 +70,4 @@ func handlerSendsInOrder(e *env) {
 	next(2)
 	e.equal("direct again", e.queue(plainQueue).Counts.Transmission, int64(0))
 	e.equal("order", e.drainAll(sinkQueue), "[m0 m1 m2]")
-}
-
-func endAfterSingles(e *env) {
-	e.alter(workQueue, func(q *broker.QueueSettings) { q.OnDeadLetter = "end" })
-	h := e.dialog.begunTarget("m0", "m1", "m2")
-	w := e.open(workQueue, 1)
-	w.top = 2
-	w.commit(w.one("m0", "m1"), bury(0, "Bad"), bury(1, "Worse"), broker.Effect{Kind: broker.EffectSend, Conversation: h, Message: message("reply")})
-	e.equal("ended here", w.drain(), "[]")
-	e.equal("dead", reasons(e, workQueue), "[m0 Bad m1 Worse]")
-	far := e.drainAll(homeQueue)
-	slices.Sort(far) // an Error overtakes
-	e.equal("at the far side", far, "[Error reply]")
-	e.audit()
 }

@@ -52,8 +52,8 @@ function send_on(c, now, ns, direct, h, conv, k, rest, body, code, text)
 end
 
 -- end_conversation is END CONVERSATION of the local side (EC). code '' is plain; text is the description; context is the trace context that the
--- far side gets with it, as properties, or ''.
-function end_conversation(c, now, ns, direct, h, conv, code, text, cleanup, context)
+-- far side gets with it, as properties, or ''. With keeps_sent, an Error follows the messages in transmission instead of discarding them.
+function end_conversation(c, now, ns, direct, h, conv, code, text, cleanup, context, keeps_sent)
   local ep = ep_get(c, h)
   local st = conv.st
   if cleanup then
@@ -67,7 +67,7 @@ function end_conversation(c, now, ns, direct, h, conv, code, text, cleanup, cont
   end
   if st == 'CO' then
     if code ~= '' then
-      if conv.txn > 0 then drop_waiting(c, h, conv, ep) end
+      if conv.txn > 0 and not keeps_sent then drop_waiting(c, h, conv, ep) end
       send_on(c, now, ns, direct, h, conv, 'E', T_ERROR .. context, error_body(code, text))
     else
       send_on(c, now, ns, direct, h, conv, 'D', T_END .. context, '')
@@ -108,7 +108,8 @@ function after_bury(c, now, h, header)
   if c.odl ~= 'end' then return end
   local conv = conv_get(c, h)
   if not conv then return end
-  end_conversation(c, now, namespace(c.P), c.direct, h, conv, '127', 'a message of the conversation was dead-lettered', false, context_in(header))
+  local text, cleanup, keeps_sent = 'a message of the conversation was dead-lettered', false, true
+  end_conversation(c, now, namespace(c.P), c.direct, h, conv, '127', text, cleanup, context_in(header), keeps_sent)
 end
 
 -- archive_rows moves rows from the stream key to the archive while the budget lasts, and returns how many. Sizes of rows are not known ahead.

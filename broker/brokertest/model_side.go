@@ -48,8 +48,9 @@ func (s *modelSide) flight() *modelMessage {
 	return found
 }
 
-// endedByDeadLetter is the error code of on_dead_letter: end, which discards nothing that was sent.
-const endedByDeadLetter = 127
+// endedByDeadLetter stands for the Error of on_dead_letter: end, which discards nothing that was sent. It is not that Error's code, 127,
+// because an application may end with that code too.
+const endedByDeadLetter = -1
 
 // end ends side s; its messages here are gone, and the far side is told unless it has left already.
 func (s *modelSide) end(code int) {
@@ -75,10 +76,10 @@ func (s *modelSide) end(code int) {
 		return // the far side hears of that
 	}
 	msg := &modelMessage{kind: broker.KindEndDialog, queue: s.far.queue, from: s.queue, to: s.far, seq: s.sent}
-	if s.sent++; code > 0 {
+	if s.sent++; code != 0 {
 		msg.kind = broker.KindError
 	}
-	if msg.launch(); code > 0 && code != endedByDeadLetter { // an Error takes the way of what it drops
+	if msg.launch(); code > 0 { // an Error takes the way of what it drops
 		s.far.dropFlights()
 	}
 	m.system = append(m.system, msg)

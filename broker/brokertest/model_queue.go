@@ -197,6 +197,9 @@ func (q *modelQueue) unresolved(stream any) []*modelMessage {
 func (q *modelQueue) starving() *modelMessage {
 	var found *modelMessage
 	q.all(func(o *modelMessage) {
+		if forwardedInThisStep := o.forwarded && o.number == 0; forwardedInThisStep { // on a Cluster it is still in transmission
+			return
+		}
 		g := o.lock()
 		if _, pausing := q.pauses[g]; o.fate == waiting && !o.expired() && !pausing && len(q.blocked[g]) == 0 && q.holder(g) == nil {
 			found = o

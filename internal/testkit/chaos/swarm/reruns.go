@@ -78,6 +78,13 @@ func (c *client) isRerunnable() bool {
 	return last.Fail == 0 && !last.Reject && len(last.Starts) == 0 && last.Request == nil
 }
 
+func (w *world) mayHaveDroppedInput(queue string, size int) bool {
+	const alwaysKeptBytes = 512
+	wasSet := func(key string) bool { return w.has[key] || len(w.history.find("apply", key)) > 0 }
+	mayBeEvicted := wasSet("max_size") || w.has["fill-redis"] && size > alwaysKeptBytes
+	return mayBeEvicted || wasSet("jobs.keep_input") || w.mayHaveLostRecords(queue)
+}
+
 // rerun returns the attempt that completed the new job, or "" if there is rightly none.
 func (w *world) rerun(c *client) (string, error) {
 	ctx, cancel := context.WithTimeout(w.ctx, w.patience)
@@ -87,10 +94,11 @@ func (w *world) rerun(c *client) (string, error) {
 		return "", nil // the checker has judged that
 	}
 	isKept := old.Input != nil && old.Input.Body != nil
-	if mayBeGone := w.mayHaveLostRecords(c.queue.name) || w.has["max_size"] || w.has["jobs.keep_input"]; !isKept && mayBeGone {
+	input := program.Encode(c.messages[0].Program)
+	if !isKept && w.mayHaveDroppedInput(c.queue.name, len(input)) {
 		return "", nil
 	}
-	if !isKept || !bytes.Equal(old.Input.Body, program.Encode(c.messages[0].Program)) {
+	if !isKept || !bytes.Equal(old.Input.Body, input) {
 		return "", fmt.Errorf("its kept input is %+v", old.Input)
 	}
 	how, first := api.RerunOptions{Key: "once"}, resultOf(&old)

@@ -37,6 +37,9 @@ func Hunt(t testing.TB, open New, steps int) {
 			d := newDriver(runScope{t, r}, r, open, rapid.Bool().Draw(r, "fairness"))
 			defer d.stop()
 			d.prefer("")
+			if d.chance("begins with a crash", 25) {
+				d.hosts.crashWithPrefetch()
+			}
 			r.Repeat(map[string]func(*rapid.T){"": func(*rapid.T) { d.compare() }, "step": d.step})
 			d.rest.finish()
 			made += d.steps

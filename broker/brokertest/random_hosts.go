@@ -40,6 +40,24 @@ func (d hosts) kill() {
 	r.closed = true // never to wake
 }
 
+// crashWithPrefetch kills a host that has prefetched, and gives its messages to another. Single random steps seldom get that far.
+func (d hosts) crashWithPrefetch() {
+	q := d.m.queues[plainQueue]
+	prefetch := func() {
+		d.openOn(q)
+		d.played(q.readers[len(q.readers)-1], broker.TurnRequest{Top: 1, Free: []int{0, 0}, Empty: 1}, 0)
+	}
+	send := func() { d.clients.sendTo(q) }
+	for _, step := range []func(){send, send, prefetch, d.kill, d.clock.expire, d.clock.keep, prefetch} {
+		d.touch(allQueues...)
+		step()
+		d.compare()
+		if !q.status.CanReceive() { // the crash has reached the poison limit
+			return
+		}
+	}
+}
+
 // stall stops a host for a while.
 func (d hosts) stall() {
 	r := pick(d, "reader", d.awake())

@@ -502,6 +502,55 @@ func TestACancelBeforeTheSweepHidesNoCommit(t *testing.T) {
 	})
 }
 
+func TestACancelAfterTheLossOutlivesItsRecord(t *testing.T) {
+	tier.Slow(t)
+	startCancelAndEvict := func(r *rig, force bool) {
+		r.messages("work") // maintenance notes the server
+		noted := time.Now()
+		redistest.Eventually(r, "a later millisecond", func() bool { return time.Since(noted) > time.Millisecond })
+		r.start("a", "")
+		cancel := r.b.CancelJob
+		if force {
+			cancel = r.b.ForceCancelJob
+		}
+		must(cancel(r.Context(), "work", "a", ""))
+		redistest.Eventually(r, "the eviction", func() bool {
+			r.messages("work")
+			_, err := r.b.Job(r.Context(), "work", "a", "")
+			return errors.Is(err, broker.ErrUnknownJob)
+		})
+	}
+	r := newJobRig(t, "")
+	r.apply("queues: [{name: work, jobs: {retention: 1s}}]")
+	options := broker.ReaderOptions{Slots: 1, Limit: 1, Lease: r.lease, Inbox: true}
+	r.check(must(r.b.OpenReader(t.Context(), "work", options)).Close(t.Context()))
+	const keptCancels, mostKept = "{shop/work}:jobs:evictedcancels", 10000
+	fill := "for i = 1, ARGV[1] do redis.call('ZADD', KEYS[1], i, '|' .. i) end return 0"
+	r.check(r.redis.Client(t).Eval(t.Context(), fill, []string{keptCancels}, mostKept).Err())
+	for _, tc := range []struct {
+		name    string
+		between func()
+		want    broker.Cancellation
+	}{
+		{"a cancel", func() { startCancelAndEvict(r, false) }, broker.CancelAndUndo},
+		{"a forced cancel", func() { startCancelAndEvict(r, true) }, broker.CancelAtOnce},
+		{"only the cancels of earlier jobs", nil, broker.NotCancelled},
+	} {
+		r.messages("work")
+		written := r.redis.Written(t)
+		r.start("a", "")
+		r.step("charge...", "").settle()
+		r.recoverFrom(written, tc.between)
+		d := r.step("end", broker.JobCancelled)
+		if d.settle(); d.unit.Messages[0].Journal.Cancel != tc.want {
+			t.Errorf("after %s, the restored workflow has the cancellation %d, want %d", tc.name, d.unit.Messages[0].Journal.Cancel, tc.want)
+		}
+	}
+	if kept := r.redis.Client(t).ZCard(t.Context(), keptCancels).Val(); kept != mostKept {
+		t.Errorf("%d cancels are kept, want %d", kept, mostKept)
+	}
+}
+
 // requestChild commits a page of the next workflow, with a request to its child kid on the queue kids.
 func (r *rig) requestChild(what string, pages int) {
 	page := broker.Effect{Kind: broker.EffectJournal, Journal: &broker.JournalCommit{Page: []byte(what), Pages: pages, Digest: "v1", Children: true}}

@@ -2,7 +2,7 @@
 -- restores the job, and then ends it or has it go on. docs/internals/receipts.md has the rules.
 -- A commit is the receipt's description of its job: id, uid, origin (the record's fields, as job_origin writes them), rest (of its first header), and
 -- kind: completes (a plain job), begins or continues (a workflow, with or without its first page), or other (it may have left a dead letter).
--- lib: jobsettle jobremove jobuid back
+-- lib: jobsettle jobremove jobuid back evictedcancels
 local REMEMBERED_STARTS = 32 -- of one id
 local START_BYTES = 9 -- the random part of a uid, and a space
 
@@ -159,6 +159,7 @@ function job_for_receipt(c, id, kind, uid, origin, rest)
   if random_of(job.uid) ~= random_of(uid) then write_job(job, 'adopted', random_of(uid)) end
   if job.is_new then
     if latest and latest.state == 'cancelled' and (is_cancelled_unseen or not is_older(latest, commit)) then inherit_cancel(job, latest) end
+    if commit.origin.created then inherit_cancel(job, evicted_cancel(c, id, tonumber(commit.origin.created))) end
     name_by_id(c, job)
   end
   if is_restored then note_start(c, commit) end

@@ -34,6 +34,9 @@ type Subscription interface {
 }
 
 // Subscribe subscribes to the namespace's notifications.
+// Inlined, it would lead its callers to redis.Client (see Client).
+//
+//go:noinline
 func (s *Server) Subscribe(ctx context.Context) Subscription {
 	return s.rdb.(redis.UniversalClient).Subscribe(ctx, s.ns.Channel())
 }

@@ -48,11 +48,12 @@ func (msg *modelMessage) follow(q *modelQueue, isDead bool) {
 	switch {
 	case msg.forwarded && msg.from == q && isDead && msg.fate == flying && msg.queue.refuses():
 		msg.turnBack()
-	case msg.queue.next() != q:
-	case msg.fate == waiting || msg.fate == paused: // it was there before, and housekeeping moved it
-		msg.goOn()
-	default:
+	case msg.queue.next() == q:
 		_ = msg.come() // what it must not do shows in where it is found
+		inBacklog := msg.queue != q && (msg.fate == waiting || msg.fate == paused)
+		if inBacklog { // maintenance has moved it, perhaps in the pass that brought it there
+			msg.goOn()
+		}
 	}
 }
 

@@ -86,11 +86,11 @@ func (q *modelQueue) refuses() bool {
 	return q.status == broker.QueueDisabled || q.status == broker.QueueSendDisabled
 }
 
-// mustBackOff reports whether nothing of group may be delivered yet. Once its failed messages have left, a broker may end the backoff early.
+// mustBackOff reports whether nothing of group may be delivered yet. Once its failed messages have left or expired, the backoff may end early.
 func (q *modelQueue) mustBackOff(group string) bool {
 	hasFailed := false
 	q.all(func(o *modelMessage) {
-		if o.fate == waiting && o.lock() == group && o.delivery > 0 {
+		if o.fate == waiting && o.lock() == group && o.delivery > 0 && !o.expired() {
 			hasFailed = true
 		}
 	})

@@ -28,7 +28,8 @@ var (
 	first    = release("0b9ef68", 1)
 	third    = release("bcae6ed7", 2)
 	fourth   = release("cf3bcd95", 4)
-	releases = []*build{first, release("eba9ce2", 1), third, fourth}
+	fifth    = release("9b772af9", 4)
+	releases = []*build{first, release("eba9ce2", 1), third, fourth, fifth}
 	current  = newBuild("current", func() (string, error) {
 		if *candidate != "" {
 			return checkOut(*candidate)

@@ -73,6 +73,8 @@ type AttemptLimits struct {
 	HTTPRequest  int           `json:"http_request,omitempty"`
 	HTTPResponse int           `json:"http_response,omitempty"`
 	HTTPTime     time.Duration `json:"http_time,omitempty"`
+	TmpBytes     int64         `json:"tmp_bytes,omitempty"`
+	TmpFiles     int           `json:"tmp_files,omitempty"`
 }
 
 // OpenBreakers are the open circuit breakers of one HTTP destination on one host. A destination with tenants has several.

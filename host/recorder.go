@@ -21,6 +21,9 @@ type Usage struct {
 	HostCalls, Effects, EffectBytes     int
 	Output, Reply                       int // bytes; Output of its longest stream
 	HTTPOpen, HTTPRequest, HTTPResponse int // the most calls that were open at once, and the largest sizes
+
+	TmpBytes int64 // the most that /tmp held at once, as is TmpFiles
+	TmpFiles int
 }
 
 // Inspected is a Runner that describes itself in the host's heartbeat.

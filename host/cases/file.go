@@ -31,6 +31,8 @@ type Setup struct {
 	Secrets      map[string]string `yaml:"secrets,omitempty"`      // that the plugin reads, by name: made up for the case
 	Limits       config.Limits     `yaml:"limits,omitempty"`       // of the plugin, as in the configuration file
 	Jobs         config.Switch     `yaml:"jobs,omitempty"`         // the queue is a job queue
+	Args         []string          `yaml:"args,omitempty"`         // of the plugin
+	Env          map[string]string `yaml:"env,omitempty"`          // of the plugin; a case adds to what its file has
 }
 
 // DefaultQueue is the queue of cases that name none.
@@ -158,6 +160,10 @@ func (f *File) setup(c *Case) Setup {
 	if s.Capabilities == nil {
 		s.Capabilities = f.Capabilities
 	}
+	if s.Args == nil {
+		s.Args = f.Args
+	}
+	s.Env = joined(f.Env, c.Env)
 	s.Config, s.Secrets = joined(f.Config, c.Config), joined(f.Secrets, c.Secrets)
 	return s
 }

@@ -74,7 +74,14 @@ func (r *Runner) run(ctx context.Context, f *File, i int) (*Result, error) {
 	c := &f.Cases[i]
 	setup := f.setup(c)
 	w := newWorld(c, &setup)
-	o, err := r.options(&config.Plugin{Name: c.Name, Config: setup.Config, Capabilities: setup.Capabilities, Limits: setup.Limits})
+	entry := &config.Plugin{
+		Name: c.Name, Config: setup.Config, Capabilities: setup.Capabilities, Limits: setup.Limits,
+		Args: setup.Args, Env: setup.Env, Secrets: map[string]config.Secret{},
+	}
+	for name := range setup.Secrets {
+		entry.Secrets[name] = config.Secret{Variable: name}
+	}
+	o, err := r.options(entry)
 	if err != nil {
 		return nil, f.doc.Refuse(err, "cases", i)
 	}

@@ -95,6 +95,7 @@ func (c *checker) plugins() {
 		for _, name := range slices.Sorted(maps.Keys(p.Secrets)) {
 			c.refuse(CheckCapability(string(guest.SecretOf)+name), "plugins", i, "secrets", name)
 		}
+		c.environment(i)
 		c.limits(&p.Limits, "plugins", i, "limits")
 	}
 }
@@ -118,7 +119,7 @@ func (c *checker) limits(l *Limits, at ...any) {
 	for _, s := range []struct {
 		key string
 		v   *Size
-	}{{"output", l.Output}, {"reply", l.Reply}, {"effect_bytes", l.EffectBytes}} {
+	}{{"output", l.Output}, {"reply", l.Reply}, {"effect_bytes", l.EffectBytes}, {"tmp_bytes", l.TmpBytes}} {
 		if s.v != nil && *s.v < 1 {
 			c.bad(s.key+" must be at least 1 byte", to(s.key)...)
 		}
@@ -126,6 +127,7 @@ func (c *checker) limits(l *Limits, at ...any) {
 	c.between(l.Fuel, 1, guest.MaxFuel, to("fuel")...)
 	c.atLeast(l.Effects, 1, to("effects")...)
 	c.atLeast(l.HostCalls, 1, to("host_calls")...)
+	c.atLeast(l.TmpFiles, 1, to("tmp_files")...)
 	c.httpLimits(l, to)
 }
 

@@ -195,6 +195,9 @@ type Plugin struct {
 	MaxPostponement     *Duration `yaml:"max_postponement"`     // the broker's default when nil
 	MaxUnanswered       *int      `yaml:"max_unanswered"`       // no limit when nil
 	UnavailableStatuses []int     `yaml:"unavailable_statuses"` // besides the usual ones
+
+	Args []string          `yaml:"args"` // command-line arguments, after the program name
+	Env  map[string]string `yaml:"env"`  // environment variables, besides the secrets
 }
 
 // Limits are the limits of a plugin; nil or 0 is the default of package guest.
@@ -213,6 +216,9 @@ type Limits struct {
 	HTTPRequest  *Size     `yaml:"http_request,omitempty" json:"http_request,omitempty"`
 	HTTPResponse *Size     `yaml:"http_response,omitempty" json:"http_response,omitempty"`
 	HTTPTime     *Duration `yaml:"http_time,omitempty" json:"http_time,omitempty"`
+
+	TmpBytes *Size `yaml:"tmp_bytes,omitempty" json:"tmp_bytes,omitempty"`
+	TmpFiles *int  `yaml:"tmp_files,omitempty" json:"tmp_files,omitempty"`
 }
 
 // Notification is one entry of event_notifications.

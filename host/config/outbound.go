@@ -190,6 +190,8 @@ func (c *checker) push(i int) {
 		{"instances", p.Instances != ""},
 		{"max_invocations", p.MaxInvocations != nil},
 		{"config", len(p.Config) > 0},
+		{"args", len(p.Args) > 0},
+		{"env", len(p.Env) > 0},
 		{"capabilities", len(p.Capabilities) > 0 && p.Push.URLProperty == ""},
 	} {
 		if key.stated {

@@ -237,11 +237,15 @@ plugins:
       http_request: 1MiB           # Size of a request. Default: 1MiB.
       http_response: 4MiB          # Size of a response body after decompression. Default: 4MiB.
       http_time: 10s               # Timeout of a call; at most limits.time. Default: 10s.
+      tmp_bytes: 64MiB             # Size of the files in /tmp, which is in memory and empty at each attempt. Default: 64MiB.
+      tmp_files: 10000             # Files and folders in /tmp. Default: 10000.
+    args: [--verbose]              # Command-line arguments, after the program name. Default: none.
+    env: {REGION: north}           # Environment variables. The plugin gets none of the host's. Default: none.
     config: {currency: SEK}        # String keys and values that the plugin can read. Default: none.
     # Extra permissions: http:https://HOST, http:https://*, database:NAME, signal:QUEUE, queue_peek, conversation_end, queue_enable. Listing any of state, clock, random,
     # queue:NAME, topic:NAME or service:NAME makes this an allowlist that denies everything else. See parley docs manifest. Default: none.
     capabilities: []
-    secrets: {}                    # Source of each secret that plugin.yaml requests: {API_KEY: env:VARIABLE} or file:PATH. Default: none.
+    secrets: {}                    # Source of each secret: {API_KEY: env:VARIABLE} or file:PATH. Each is a variable of the plugin too. Default: none.
     # postpone: a failure after an unreachable or overloaded destination does not count. fail: it counts like any other. Default: postpone.
     on_unavailable: postpone
     max_postponement: 24h          # Time after its first postponement until a message is dead-lettered. Default: 24h.

@@ -2,8 +2,10 @@ package deploy
 
 import (
 	"errors"
+	"maps"
 	"os"
 	"path/filepath"
+	"slices"
 	"time"
 
 	"parley/api"
@@ -104,9 +106,14 @@ func absolute(path string) string {
 
 // GuestOptions converts a plugin of a config file to the options of guest.Load.
 func GuestOptions(p *config.Plugin) guest.Options {
-	o := guest.Options{Name: p.Name, Config: p.Config, Instances: guest.Instances(p.Instances), Confined: p.Confined}
+	o := guest.Options{Name: p.Name, Config: p.Config, Instances: guest.Instances(p.Instances), Confined: p.Confined, Args: p.Args, Env: p.Env}
 	for _, c := range p.Capabilities {
 		o.Capabilities = append(o.Capabilities, guest.Capability(c))
+	}
+	if !p.Confined { // a manifest that lists capabilities gets only the secrets that it requests
+		for _, name := range slices.Sorted(maps.Keys(p.Secrets)) {
+			o.Capabilities = append(o.Capabilities, guest.SecretOf+guest.Capability(name))
+		}
 	}
 	if p.MaxInvocations != nil {
 		o.MaxInvocations = *p.MaxInvocations
@@ -116,6 +123,7 @@ func GuestOptions(p *config.Plugin) guest.Options {
 		Memory: int64(orZero(l.Memory)), Time: time.Duration(orZero(l.Time)), Fuel: uint64(orZero(l.Fuel)),
 		Output: int(orZero(l.Output)), Reply: int(orZero(l.Reply)), Effects: orZero(l.Effects),
 		EffectBytes: int(orZero(l.EffectBytes)), HostCalls: orZero(l.HostCalls), HTTP: l.HTTP(),
+		TmpBytes: int64(orZero(l.TmpBytes)), TmpFiles: orZero(l.TmpFiles),
 	}
 	return o
 }

@@ -176,6 +176,7 @@ func (mgr *Manager) grantedOptions(i int, module []byte) (o guest.Options, err e
 		return o, err
 	}
 	o = GuestOptions(&p)
+	o.DenialRemedy = denialRemedy(f, i, m)
 	o.CacheDir, o.TrustCache = CacheDir(f.Host.Cache), bool(f.Host.TrustCache)
 	return o, nil
 }

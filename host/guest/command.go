@@ -45,7 +45,7 @@ func (p *Plugin) runCommand(ctx context.Context, inv *host.Invocation) (res host
 
 // runMessage runs the command for one message, in the time that is left of the limit; what an instance needs to start is not part of it.
 func (p *Plugin) runMessage(ctx context.Context, inv *host.Invocation, m *broker.Message, left time.Duration) host.Result {
-	in, err := p.instantiate(ctx, inv, p.deadline(), environment(inv, m, p.opts.Config, p.secretVariables()))
+	in, err := p.instantiate(ctx, inv, p.deadline(), messageVariables(inv, m, p.opts.Config))
 	if err != nil {
 		return in.giveUp(inv, err)
 	}
@@ -77,7 +77,7 @@ func (p *Plugin) runMessage(ctx context.Context, inv *host.Invocation, m *broker
 	}
 	in.collect(&res)
 	res.Usage.Reply = replyBytes
-	in.memory.report()
+	in.memory.report(res.Usage.TmpBytes)
 	return res
 }
 
@@ -124,8 +124,8 @@ func (in *instance) stageReply(e broker.Effect) (n int64, stop error) {
 	return in.stage(e), nil
 }
 
-// environment tells the command about its message.
-func environment(inv *host.Invocation, m *broker.Message, config, secrets map[string]string) []string {
+// messageVariables tell the command about its message.
+func messageVariables(inv *host.Invocation, m *broker.Message, config map[string]string) map[string]string {
 	vars := map[string]string{
 		"PARLEY_QUEUE":           inv.Queue,
 		"PARLEY_ATTEMPT":         strconv.Itoa(inv.Attempt),
@@ -152,15 +152,8 @@ func environment(inv *host.Invocation, m *broker.Message, config, secrets map[st
 	}
 	addVariables(vars, "PARLEY_PROPERTY_", m.Properties)
 	addVariables(vars, "PARLEY_CONFIG_", config)
-	addVariables(vars, "PARLEY_SECRET_", secrets)
 	vars["PARLEY_PROPERTIES"], vars["PARLEY_PROPERTIES_BASE64"] = propertiesJSON(m)
-	environ := make([]string, 0, len(vars))
-	for _, k := range slices.Sorted(maps.Keys(vars)) {
-		if v := vars[k]; v != "" && !strings.ContainsRune(v, 0) {
-			environ = append(environ, k+"="+v)
-		}
-	}
-	return environ
+	return vars
 }
 
 // addVariables adds a variable for each value. Of names that become the same variable the first in the order of their bytes is there.

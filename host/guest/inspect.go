@@ -11,6 +11,7 @@ import (
 	"github.com/tetratelabs/wazero/api"
 
 	"parley/host/guest/meter"
+	"parley/host/internal/packed"
 )
 
 // Info describes a module and the limits it runs under.
@@ -31,6 +32,9 @@ type Info struct {
 func Inspect(wasm []byte, limits Limits) (Info, error) {
 	limits = limits.withDefaults()
 	if err := limits.check(); err != nil {
+		return Info{}, refused("", err)
+	}
+	if _, err := packed.Files(wasm); err != nil {
 		return Info{}, refused("", err)
 	}
 	module, err := decode(wasm)

@@ -16,6 +16,7 @@ import (
 
 	"parley/broker"
 	"parley/host"
+	"parley/host/guest/internal/memfs"
 	"parley/host/guest/meter"
 	"parley/internal/workflow"
 	"parley/sdk/abi"
@@ -37,9 +38,13 @@ type instance struct {
 	source  io.Reader  // of random bytes
 	ticks   int64      // the monotonic clock of a deterministic instance
 	stdin   []byte     // of a WASI command
-	environ []string   // the same's variables, NAME=value
 	cuts    cuts       // of JSON bodies
 	secrets *secretSet // nil: none. They stay the same for as long as it lives
+
+	files            *memfs.FS
+	startUsedTmp     bool              // so the start depended on the limits of /tmp
+	environ          []string          // nil until the guest asks for it
+	messageVariables map[string]string // what a WASI command is told about its message
 
 	workflows *workflow.Functions // that the guest keeps suspended; nil: none yet
 	wasQuick  bool                // its last attempt was a quickAttempt
@@ -78,8 +83,8 @@ func instanceOf(ctx context.Context) *instance {
 
 // instantiate makes an instance and runs its start functions, until deadline at most. When it fails the instance is
 // returned closed, for what it printed. inv is nil at load.
-func (p *Plugin) instantiate(ctx context.Context, inv *host.Invocation, deadline int64, environ []string) (*instance, error) {
-	in := p.newInstance(environ)
+func (p *Plugin) instantiate(ctx context.Context, inv *host.Invocation, deadline int64, messageVariables map[string]string) (*instance, error) {
+	in := p.newInstance(messageVariables)
 	return in, in.start(ctx, inv, deadline)
 }
 
@@ -120,12 +125,13 @@ func (in *instance) awaitStartOrIdle(on *processors, home *workflow.Functions) *
 }
 
 // newInstance returns one that has not started.
-func (p *Plugin) newInstance(environ []string) *instance {
-	in := &instance{source: rand.Reader, environ: environ, secrets: p.opts.Secrets.current()}
+func (p *Plugin) newInstance(messageVariables map[string]string) *instance {
+	in := &instance{source: rand.Reader, messageVariables: messageVariables, secrets: p.opts.Secrets.current()}
 	in.stdout.secrets, in.stderr.secrets = in.secrets, in.secrets
 	in.call.in, in.output.in = in, in
 	in.plugin = p
 	in.lazy.clock = &in.clock
+	in.files = memfs.New(p.program.files, memfs.Space{Bytes: p.opts.Limits.TmpBytes, Files: p.opts.Limits.TmpFiles}, fileOwner{in})
 	if p.opts.Budget == nil {
 		in.memory.spare = &p.memory
 	} else { // a memory that is kept for reuse would stay resident
@@ -177,15 +183,16 @@ func (in *instance) start(ctx context.Context, inv *host.Invocation, deadline in
 	if in.handle != nil {
 		in.calls = callStack(in.handle)
 	}
-	in.starting = false
+	in.starting, in.startUsedTmp = false, in.files.Peak.Files > 0
+	in.files.Reset()
 	return nil
 }
 
-// moduleConfig gives the guest its clocks and random numbers. It gets no arguments, files or sockets.
+// moduleConfig gives the guest its clocks, random numbers and files.
 func (p *Plugin) moduleConfig(in *instance) wazero.ModuleConfig {
 	return wazero.NewModuleConfig().
 		WithName("").
-		WithArgs("plugin"). // programs index argv[0] unchecked, such as Go's flag.Parse; a constant keeps fuel independent of the plugin's name
+		WithFSConfig(in.mounts()).
 		WithStartFunctions().
 		WithRandSource(randomOf(in)).
 		WithWalltime(func() (int64, int32) {
@@ -250,10 +257,11 @@ func (in *instance) run(ctx context.Context, inv *host.Invocation, res *host.Res
 		keep = in.settle(res, int32(in.stack[0]))
 	}
 	in.collect(res)
-	in.memory.report()
+	in.memory.report(res.Usage.TmpBytes)
+	in.files.Reset()
 	in.computed = nil
 	in.inv, in.effects = nil, nil // the caller's again
-	return keep
+	return keep && !in.leaksFiles()
 }
 
 // giveUp is the result of an attempt whose instance could not even be made: its unit goes back uncounted, since its handler was
@@ -262,6 +270,7 @@ func (in *instance) giveUp(inv *host.Invocation, err error) host.Result {
 	var res host.Result
 	res.Fuel, res.Elapsed = in.end()
 	in.settleError(&res, err)
+	in.explainFileError(&res.Settlement)
 	failed, elapsed := res.Settlement, res.Elapsed
 	res.Settlement = broker.Settlement{Unit: inv.Unit, Verdict: broker.VerdictRelease}
 	switch {
@@ -291,6 +300,6 @@ func (in *instance) reset(inv *host.Invocation) {
 func (in *instance) close() {
 	in.plugin.pool.dismissWaiters(in.workflows)
 	if in.module != nil {
-		_ = in.module.Close(context.Background()) // always nil: no file and no listener is behind it
+		_ = in.module.Close(context.Background()) // closing files in memory cannot fail
 	}
 }

@@ -20,6 +20,10 @@ type Limits struct {
 	HostCalls   int           // calls of functions of parley_v1
 
 	HTTP outbound.Limits // a call beyond them fails with an error code; zero fields stay zero, and mean outbound.DefaultLimits
+
+	// A call that would exceed one of these fails with ENOSPC.
+	TmpBytes int64 // total size of the files in /tmp
+	TmpFiles int   // files and folders in /tmp
 }
 
 // DefaultLimits is the limits of a plugin that states none.
@@ -31,6 +35,8 @@ var DefaultLimits = Limits{
 	Effects:     1000,
 	EffectBytes: 4 << 20,
 	HostCalls:   100_000,
+	TmpBytes:    64 << 20,
+	TmpFiles:    10_000,
 }
 
 const pageSize = 64 << 10
@@ -50,6 +56,8 @@ func (l Limits) withDefaults() Limits {
 		EffectBytes: orDefault(l.EffectBytes, d.EffectBytes),
 		HostCalls:   orDefault(l.HostCalls, d.HostCalls),
 		HTTP:        l.HTTP,
+		TmpBytes:    orDefault(l.TmpBytes, d.TmpBytes),
+		TmpFiles:    orDefault(l.TmpFiles, d.TmpFiles),
 	}
 }
 
@@ -74,6 +82,8 @@ func (l Limits) check() error {
 		return fmt.Errorf("limits.fuel is %d: it must be at most %d", l.Fuel, uint64(MaxFuel))
 	case l.Output < 0 || l.Reply < 0 || l.Effects < 0 || l.EffectBytes < 0 || l.HostCalls < 0:
 		return fmt.Errorf("limits.output, reply, effects, effect_bytes and host_calls must not be negative")
+	case l.TmpBytes < 0 || l.TmpFiles < 0:
+		return fmt.Errorf("limits.tmp_bytes and tmp_files must not be negative")
 	case min(l.HTTP.Calls, l.HTTP.Open, l.HTTP.Request, l.HTTP.Response) < 0 || l.HTTP.Time < 0:
 		return fmt.Errorf("limits.http_calls, http_open, http_request, http_response and http_time must not be negative")
 	case l.HTTP.Time > l.Time:

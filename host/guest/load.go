@@ -42,7 +42,7 @@ func Check(wasm []byte, opts Options) (*Plugin, error) {
 		return nil, refused(opts.Name, err)
 	}
 	p := &Plugin{
-		opts: opts, program: g,
+		opts: opts, program: g, argv: append([]string{programName}, opts.Args...),
 		logs: newLogSink(opts.Log, opts.Name),
 		stop: make(chan struct{}), idled: make(chan struct{}, 1), finished: make(chan struct{}, 1),
 	}
@@ -75,7 +75,7 @@ func (p *Plugin) prepare(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	if !first && p.program.startsWithin(p.opts.Limits) {
+	if !first && !p.hasStartupInputs() && p.program.startsWithin(p.opts.Limits) {
 		return nil
 	}
 	if err := p.start(ctx); err != nil {
@@ -127,7 +127,8 @@ func (p *Plugin) start(ctx context.Context) error {
 		}
 		return fmt.Errorf("it does not start: %s", strings.ReplaceAll(text, "\n", "; "))
 	}
-	if in.hostCalls == 0 {
+	dependsOnConfig := in.hostCalls > 0 || in.startUsedTmp || p.hasStartupInputs()
+	if !dependsOnConfig {
 		p.program.started(in.module)
 	}
 	if p.opts.Instances == Pooled {

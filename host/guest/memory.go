@@ -86,10 +86,10 @@ func (l *linear) count(size int64) {
 	l.counted = size
 }
 
-// report tells the budget, if there is one, how large the memory is after an attempt.
-func (l *linear) report() {
+// report tells the budget, if there is one, how much memory an attempt needed, including its files.
+func (l *linear) report(tmpBytes int64) {
 	if l.footprint != nil && l.counted > 0 {
-		l.footprint.observe(l.counted)
+		l.footprint.observe(l.counted + tmpBytes)
 	}
 }
 

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"log/slog"
 	"slices"
+	"strings"
 
 	"parley/broker"
 	"parley/host/outbound"
@@ -39,6 +40,11 @@ type Options struct {
 	HTTP           *outbound.Client  // sends the calls that Capabilities grant; nil: only an interceptor answers them
 	Budget         *Budget           // memory that it shares with the other plugins of its host; nil: no limit
 
+	Args []string          // command-line arguments, after the program name
+	Env  map[string]string // environment variables; each granted secret is one too
+	// DenialRemedy tells an operator how to grant a capability. Its answer goes into the error of an attempt that lacked it. It may be nil.
+	DenialRemedy func(Capability) string
+
 	timeless bool // it is confined without Clock
 }
 
@@ -52,6 +58,14 @@ func (o Options) withDefaults() (Options, error) {
 	}
 	if o.MaxInvocations < 0 || o.MaxInstances < 0 {
 		return o, fmt.Errorf("max_invocations and max_instances must not be negative")
+	}
+	if strings.ContainsRune(strings.Join(o.Args, ""), 0) {
+		return o, fmt.Errorf("args contains a zero byte: remove it")
+	}
+	for name, value := range o.Env {
+		if name == "" || strings.Contains(name, "=") || strings.ContainsRune(name+value, 0) {
+			return o, fmt.Errorf("env %q is invalid: give it a name without =, and remove any zero byte", name)
+		}
 	}
 	for _, c := range o.Capabilities {
 		if !c.known() {

@@ -42,7 +42,7 @@ func (in *instance) settle(res *host.Result, answer int32) (keep bool) {
 func (in *instance) rollback(res *host.Result, reason, text string) {
 	s := &res.Settlement
 	if in.denied != "" && reason == broker.ReasonHandlerError {
-		reason, text = broker.ReasonCapabilityDenied, fmt.Sprintf("the plugin lacks the capability %s: %s", in.secrets.hide(string(in.denied), false, false), text)
+		reason, text = broker.ReasonCapabilityDenied, fmt.Sprintf("the plugin lacks the capability %s: %s", in.describeDenial(), text)
 	}
 	if in.deniedAddress != "" && reason == broker.ReasonHandlerError {
 		if reason = broker.ReasonCapabilityDenied; !strings.Contains(text, in.deniedAddress) {
@@ -50,6 +50,18 @@ func (in *instance) rollback(res *host.Result, reason, text string) {
 		}
 	}
 	s.Verdict, s.FailReason, s.FailText, s.Pause = broker.VerdictRollback, reason, text, in.pause
+}
+
+// describeDenial names the missing capability, and how to grant it.
+func (in *instance) describeDenial() string {
+	text, remedy := string(in.denied), ""
+	if in.plugin.opts.DenialRemedy != nil {
+		remedy = in.plugin.opts.DenialRemedy(in.denied)
+	}
+	if remedy != "" {
+		text += " (" + remedy + ")"
+	}
+	return in.secrets.hide(text, false, false)
 }
 
 // nameExceededLimit adds to an error the limit that a call has exceeded, since libraries replace that error with one such as "Connection error.".
@@ -179,6 +191,7 @@ func firstLine(s string) string {
 // collect adds what the guest printed and logged to res.
 func (in *instance) collect(res *host.Result) {
 	in.nameExceededLimit(&res.Settlement)
+	in.explainFileError(&res.Settlement)
 	res.Spans = in.closeSpans()
 	if in.http != nil {
 		res.Calls = in.http.End()

@@ -20,6 +20,7 @@ type Plugin struct {
 	pool    pool
 	memory  memories
 	logs    *logSink
+	argv    []string
 
 	httpRules outbound.Rules
 	footprint footprint

@@ -15,7 +15,9 @@ import (
 	"github.com/tetratelabs/wazero/experimental"
 
 	"parley/host"
+	"parley/host/guest/internal/memfs"
 	"parley/host/guest/meter"
+	"parley/host/internal/packed"
 )
 
 // program is a module as compiled. All plugins of a process that run the same module share one: compiled code takes more memory than
@@ -29,6 +31,7 @@ type program struct {
 	wasm    []byte       // the rewritten module until it is made; protected by making
 	module  meter.Module // without its bytes
 	data    *sharedData  // nil: it is still in the module
+	files   *memfs.Tree
 	took    atomic.Pointer[host.Compilation]
 	starts  uint32 // pages of memory with which any plugin can start it; 0: not known. Protected by making
 	runtime wazero.Runtime
@@ -66,12 +69,15 @@ func programOf(wasm []byte, cacheDir string, trustCache bool) (*program, error) 
 	if g.made || g.wasm != nil {
 		return g, nil
 	}
-	var err error
-	if g.module, err = decode(wasm); err != nil {
+	files, err := packed.Files(wasm)
+	if err == nil {
+		g.module, err = decode(wasm)
+	}
+	if err != nil {
 		_ = g.release() // nothing is in it yet
 		return nil, err
 	}
-	g.data = shareData(&g.module)
+	g.data, g.files = shareData(&g.module), memfs.NewTree(files)
 	g.wasm, g.module.Bytes = g.module.Bytes, nil
 	return g, nil
 }

@@ -204,10 +204,10 @@ func secret(in *instance, mem api.Memory, stack []uint64) int64 {
 	return fill(in, buf, value)
 }
 
-// secretVariables are the secrets that a command finds in its environment.
-func (p *Plugin) secretVariables() map[string]string {
+// grantedSecrets returns those of set that the plugin may read. set may be nil.
+func (p *Plugin) grantedSecrets(set *secretSet) map[string]string {
 	granted := map[string]string{}
-	if set := p.opts.Secrets.current(); set != nil {
+	if set != nil {
 		for name, value := range set.values {
 			if slices.ContainsFunc(p.opts.Capabilities, func(c Capability) bool { return c.covers(SecretOf, name) }) {
 				granted[name] = value

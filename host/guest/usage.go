@@ -1,6 +1,9 @@
 package guest
 
-import "parley/host"
+import (
+	"parley/host"
+	"parley/host/guest/internal/memfs"
+)
 
 var _ host.Inspected = (*Plugin)(nil)
 
@@ -10,6 +13,7 @@ func (p *Plugin) Inspect() host.Inspection {
 	l := &state.Limits
 	l.Time, l.Memory, l.Fuel, l.HostCalls = own.Time, int64(own.pages())*pageSize, int64(own.Fuel), own.HostCalls
 	l.Effects, l.EffectBytes, l.Output = own.Effects, own.EffectBytes, own.Output
+	l.TmpBytes, l.TmpFiles = own.TmpBytes, own.TmpFiles
 	if p.info.Command {
 		l.Reply = own.Reply
 	}
@@ -20,6 +24,10 @@ func (p *Plugin) Inspect() host.Inspection {
 // addUsage adds what the attempt used, besides its HTTP calls.
 func (in *instance) addUsage(u *host.Usage) {
 	u.Memory, u.HostCalls, u.Effects, u.EffectBytes = in.memory.counted, in.hostCalls, len(in.effects), in.effectBytes
+	u.TmpBytes, u.TmpFiles = in.files.Peak.Bytes, in.files.Peak.Files
+	if in.files.Exceeded == memfs.TempBytes {
+		u.TmpBytes = in.plugin.opts.Limits.TmpBytes
+	}
 	if in.memory.refused {
 		u.Memory = int64(in.memory.limit)
 	}
@@ -32,5 +40,6 @@ func greaterUsage(a, b host.Usage) host.Usage {
 		Memory: max(a.Memory, b.Memory), HostCalls: max(a.HostCalls, b.HostCalls), Effects: max(a.Effects, b.Effects),
 		EffectBytes: max(a.EffectBytes, b.EffectBytes), Output: max(a.Output, b.Output), Reply: max(a.Reply, b.Reply),
 		HTTPOpen: max(a.HTTPOpen, b.HTTPOpen), HTTPRequest: max(a.HTTPRequest, b.HTTPRequest), HTTPResponse: max(a.HTTPResponse, b.HTTPResponse),
+		TmpBytes: max(a.TmpBytes, b.TmpBytes), TmpFiles: max(a.TmpFiles, b.TmpFiles),
 	}
 }

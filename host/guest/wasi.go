@@ -13,9 +13,13 @@ import (
 
 // WASI error numbers.
 const (
-	wasiBadf  = 8
-	wasiFault = 21
-	wasiInval = 28
+	wasiBadf        = 8
+	wasiFault       = 21
+	wasiInval       = 28
+	wasiIO          = 29
+	wasiTooManyOpen = 33
+	wasiNameTooLong = 37
+	wasiNoSpace     = 51
 )
 
 // maxVectors and maxSubscriptions bound the work of one WASI call, which the meter cannot see.
@@ -34,53 +38,19 @@ func exportWASI(b wazero.HostModuleBuilder) {
 		}
 		b.NewFunctionBuilder().WithGoModuleFunction(api.GoModuleFunc(g), params, []api.ValueType{i32}).Export(name)
 	}
-	override("fd_write", fdWrite, i32, i32, i32, i32)
-	override("fd_read", fdRead, i32, i32, i32, i32)
 	override("poll_oneoff", pollOneoff, i32, i32, i32, i32)
 	override("random_get", randomGet, i32, i32)
-	override("environ_sizes_get", environSizesGet, i32, i32)
-	override("environ_get", environGet, i32, i32)
-	for name, params := range filesystem {
-		override(name, noFile, params...)
-	}
-}
-
-// filesystem is the functions for files and sockets. There are none, and wazero's own would still walk through vectors and
-// names of any length before they say so.
-var filesystem = map[string][]api.ValueType{
-	"fd_pread":                valueBytes("iiiIi"),
-	"fd_pwrite":               valueBytes("iiiIi"),
-	"fd_readdir":              valueBytes("iiiIi"),
-	"path_create_directory":   valueBytes("iii"),
-	"path_filestat_get":       valueBytes("iiiii"),
-	"path_filestat_set_times": valueBytes("iiiiIIi"),
-	"path_link":               valueBytes("iiiiiii"),
-	"path_open":               valueBytes("iiiiiIIii"),
-	"path_readlink":           valueBytes("iiiiii"),
-	"path_remove_directory":   valueBytes("iii"),
-	"path_rename":             valueBytes("iiiiii"),
-	"path_symlink":            valueBytes("iiiii"),
-	"path_unlink_file":        valueBytes("iii"),
-	"sock_accept":             valueBytes("iii"),
-	"sock_recv":               valueBytes("iiiiii"),
-	"sock_send":               valueBytes("iiiii"),
-	"sock_shutdown":           valueBytes("ii"),
-}
-
-// valueBytes reads types from letters: i is i32, I is i64.
-func valueBytes(letters string) []api.ValueType {
-	types := make([]api.ValueType, len(letters))
-	for n, letter := range letters {
-		types[n] = api.ValueTypeI32
-		if letter == 'I' {
-			types[n] = api.ValueTypeI64
+	override("args_sizes_get", stringSizes((*instance).arguments), i32, i32)
+	override("args_get", stringContents((*instance).arguments), i32, i32)
+	override("environ_sizes_get", stringSizes((*instance).environment), i32, i32)
+	override("environ_get", stringContents((*instance).environment), i32, i32)
+	for name, original := range wazeroWASI() {
+		f := fileFunction(name, original)
+		if f != nil {
+			override(name, f, original.ParamTypes()...)
 		}
 	}
-	return types
 }
-
-// noFile answers for every file but the standard streams: there is none.
-func noFile(*instance, api.Memory, []uint64) int64 { return wasiBadf }
 
 // vectors calls each for every buffer of an array of (pointer, length) until it returns false. Each charges for its bytes.
 func vectors(in *instance, mem api.Memory, at, count uint32, each func(b []byte) bool) int64 {

@@ -58,13 +58,13 @@ func (m *Manifest) Grant(f *config.File, i int) (p config.Plugin, spare []string
 // spareSecrets are sentences about secrets that p grants and the plugin does not ask
 // for.
 func (m *Manifest) spareSecrets(p *config.Plugin) (spare []string) {
-	asked, whole := m.secrets(), ""
-	if m.Capabilities == nil { // whoever begins that list takes away all that is not in it
-		whole = ", along with every other capability that it needs"
+	if !m.Lists() { // it gets them all
+		return nil
 	}
+	asked := m.secrets()
 	for _, name := range slices.Sorted(maps.Keys(p.Secrets)) {
 		if !slices.Contains(asked, name) {
-			remedy := near.Hint(name, asked, fmt.Sprintf("add %s%s to capabilities: in its %s%s", guest.SecretOf, name, File, whole))
+			remedy := near.Hint(name, asked, fmt.Sprintf("add %s%s to capabilities: in its %s", guest.SecretOf, name, File))
 			spare = append(spare, fmt.Sprintf("secrets has %s, which plugin %s does not ask for; %s", name, p.Name, remedy))
 		}
 	}
@@ -134,6 +134,8 @@ func fit(asked, limits *config.Limits) (more map[string]string) {
 	fitOne(more, "effects", asked.Effects, &limits.Effects, standard.Effects)
 	fitOne(more, "effect_bytes", asked.EffectBytes, &limits.EffectBytes, config.Size(standard.EffectBytes))
 	fitOne(more, "host_calls", asked.HostCalls, &limits.HostCalls, standard.HostCalls)
+	fitOne(more, "tmp_bytes", asked.TmpBytes, &limits.TmpBytes, config.Size(standard.TmpBytes))
+	fitOne(more, "tmp_files", asked.TmpFiles, &limits.TmpFiles, standard.TmpFiles)
 	calls := outbound.DefaultLimits
 	fitOne(more, "http_calls", asked.HTTPCalls, &limits.HTTPCalls, calls.Calls)
 	fitOne(more, "http_open", asked.HTTPOpen, &limits.HTTPOpen, calls.Open)

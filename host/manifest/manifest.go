@@ -9,6 +9,7 @@ import (
 	"parley/broker"
 	"parley/host/config"
 	"parley/host/guest"
+	"parley/host/internal/packed"
 )
 
 // File is the name of the file in a plugin's folder.
@@ -27,6 +28,9 @@ type Manifest struct {
 	Capabilities []string           `yaml:"capabilities" json:"capabilities,omitzero"` // all that it may do; nil: what plugins may do anyway
 	Limits       config.Limits      `yaml:"limits" json:"limits,omitzero"`             // that an attempt needs
 	Config       map[string]Setting `yaml:"config" json:"config,omitzero"`             // that it reads; nil: any
+
+	Files  []string `yaml:"files" json:"files,omitempty"` // files, folders and patterns that the build packs into the module
+	Module string   `yaml:"module" json:"-"`              // a prebuilt module, which the build uses instead of compiling the folder
 }
 
 // Parse reads and checks the text of a plugin.yaml. name stands in front of
@@ -70,6 +74,11 @@ func (m *Manifest) check(d config.Document) error {
 		}
 		if strings.HasPrefix(c, string(guest.SecretOf)) && strings.HasSuffix(c, "*") {
 			return d.Refuse(fmt.Errorf("%s: name each secret", c), "capabilities", i)
+		}
+	}
+	for i, pattern := range m.Files {
+		if err := packed.CheckPattern(pattern); err != nil {
+			return d.Refuse(fmt.Errorf("files: %w", err), "files", i)
 		}
 	}
 	if err := d.CheckLimits(&m.Limits, "limits"); err != nil {

@@ -55,11 +55,26 @@ func compileWithManifest(ctx context.Context, dir string, report *Report) ([]byt
 	if err != nil {
 		return nil, err
 	}
-	code, err := compile(ctx, dir, report)
-	if err != nil || m == nil {
+	if m == nil {
+		code, err := compile(ctx, dir, report)
 		return code, invalid(ctx, err)
 	}
-	return manifest.Embed(code, m)
+	var code []byte
+	archive, files, err := archiveFiles(dir, m)
+	switch {
+	case err != nil:
+	case m.Module != "":
+		code, err = readPrebuilt(dir, m, report)
+	default:
+		code, err = compile(ctx, dir, report)
+	}
+	if report != nil {
+		report.Inputs = append(report.Inputs, files...)
+	}
+	if err == nil {
+		code, err = embed(code, m, archive)
+	}
+	return code, invalid(ctx, err)
 }
 
 // Manifest reads the plugin.yaml of a plugin's folder, nil when it has none. Errors are ErrInvalid with the line.

@@ -69,7 +69,7 @@ func compile(ctx context.Context, dir string, report *Report) ([]byte, error) {
 	}
 	l, found := languageOf(dir)
 	if !found {
-		return nil, fmt.Errorf("plugin folder %s: it contains no plugin: give a folder with Go files, Cargo.toml, main.zig, .c files, handler.ts, handler.js or asconfig.json", dir)
+		return nil, fmt.Errorf("plugin folder %s: it contains no plugin: give a folder with Go files, Cargo.toml, main.zig, .c files, handler.ts, handler.js or asconfig.json; for a prebuilt module, add module: FILE.wasm to its plugin.yaml", dir)
 	}
 	shown := dir
 	dir, err := filepath.Abs(dir)

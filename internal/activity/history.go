@@ -96,6 +96,7 @@ var limitNames = [limitCount]struct{ name, unit string }{
 	limitEffects: {"effects", "count"}, limitEffectBytes: {"effect_bytes", "bytes"}, limitOutput: {"output", "bytes"}, limitReply: {"reply", "bytes"},
 	limitHTTPCalls: {"http_calls", "count"}, limitHTTPOpen: {"http_open", "count"}, limitHTTPRequest: {"http_request", "bytes"},
 	limitHTTPResponse: {"http_response", "bytes"}, limitHTTPTime: {"http_time", "seconds"},
+	limitTmpBytes: {"tmp_bytes", "bytes"}, limitTmpFiles: {"tmp_files", "count"},
 }
 
 func limitsOf(l *broker.AttemptLimits) Peaks {
@@ -103,6 +104,7 @@ func limitsOf(l *broker.AttemptLimits) Peaks {
 		limitTime: int64(l.Time), limitMemory: l.Memory, limitFuel: l.Fuel, limitHostCalls: int64(l.HostCalls), limitEffects: int64(l.Effects),
 		limitEffectBytes: int64(l.EffectBytes), limitOutput: int64(l.Output), limitReply: int64(l.Reply), limitHTTPCalls: int64(l.HTTPCalls),
 		limitHTTPOpen: int64(l.HTTPOpen), limitHTTPRequest: int64(l.HTTPRequest), limitHTTPResponse: int64(l.HTTPResponse), limitHTTPTime: int64(l.HTTPTime),
+		limitTmpBytes: l.TmpBytes, limitTmpFiles: int64(l.TmpFiles),
 	}
 }
 

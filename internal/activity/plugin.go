@@ -98,6 +98,7 @@ func (p *plugin) Ended(inv *host.Invocation, res *host.Result) {
 		limitTime: int64(res.Elapsed), limitMemory: u.Memory, limitFuel: int64(res.Fuel), limitHostCalls: int64(u.HostCalls),
 		limitEffects: int64(u.Effects), limitEffectBytes: int64(u.EffectBytes), limitOutput: int64(u.Output), limitReply: int64(u.Reply),
 		limitHTTPCalls: int64(len(res.Calls)), limitHTTPOpen: int64(u.HTTPOpen), limitHTTPRequest: int64(u.HTTPRequest), limitHTTPResponse: int64(u.HTTPResponse),
+		limitTmpBytes: u.TmpBytes, limitTmpFiles: int64(u.TmpFiles),
 	}
 	p.lock()
 	t := p.pending.tally(inv.Digest)

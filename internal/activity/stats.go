@@ -50,6 +50,8 @@ const (
 	limitHTTPRequest
 	limitHTTPResponse
 	limitHTTPTime
+	limitTmpBytes
+	limitTmpFiles
 	limitCount
 )
 

@@ -32,11 +32,12 @@ var layers = append([]layer{
 	{"internal/joboutput", []string{"broker"}, "hosts and clients write output alike"},
 	{"internal/workflow", []string{"api", "broker", "sdk"}, "the journal knows neither Redis nor a runner"},
 	{"host", []string{"broker", "internal/joboutput", "internal/workflow"}, "activation and delivery know no Redis and no wasm"},
-	{"host/guest", []string{"broker", "host", "host/guest/meter", "host/guest/projection", "host/outbound", "host/redact", "internal/workflow", "sdk"}, "a runner of plugins is given to the host; the ABI is shared with the SDK"},
+	{"host/guest", []string{"broker", "host", "host/guest/meter", "host/guest/projection", "host/internal", "host/outbound", "host/redact", "internal/workflow", "sdk"}, "a runner of plugins is given to the host; the ABI is shared with the SDK"},
 	{"host/native", []string{"broker", "broker/sbxml", "host", "host/guest/projection", "host/postgres", "internal/workflow", "sdk"}, "a runner of Go functions; it links no WebAssembly runtime"},
 	{"host/outbound", []string{"broker", "host", "sdk"}, "every kind of runner makes its HTTP calls by the same rules"},
 	{"host/postgres", []string{"broker", "host"}, "the protocol needs only the broker's interfaces"},
 	{"host/push", []string{"broker", "host", "host/outbound"}, "a runner without WebAssembly"},
+	{"host/internal", nil, "formats that the build and the sandbox share"},
 	{"host/jsondiff", nil, "a pure comparison"},
 	{"host/rollout", []string{"broker", "host", "host/jsondiff", "host/outbound"}, "it shares work between runners, whatever they run and whoever adds up what it counts"},
 	{"host/guest/meter", nil, "a rewriter of modules is pure: bytes in, bytes out"},
@@ -56,7 +57,7 @@ var layers = append([]layer{
 	{"api", uses(), "every front end shares these types, so they link no runtime and no Redis"},
 	{"client", uses([]string{"broker/redisbroker", "internal/optionnames"}), "a producer links neither wazero nor cobra"},
 	{"admin", uses(hostParts(), []string{"broker/redisbroker", "client", "internal/activity", "internal/optionnames"}), "use cases know no front end"},
-	{"host/redact", nil, "it only edits text"},
+	{"host/redact", []string{"host/internal"}, "it only edits text"},
 	{"server", uses(hostParts(), []string{"admin", "broker/redisbroker", "client", "internal/activity", "server/console", "server/health", "server/httpapi", "tracing"}), "one start-up wires the parts of a host"},
 	{".", []string{"broker", "client", "host/config", "host/native", "internal/optionnames", "sdk", "server", "tracing"}, "the library's entry point only simplifies client and server"},
 	{"server/httpapi", uses([]string{"admin", "client", "host/signature"}), "a front end calls use cases, and never Redis"},
@@ -84,7 +85,7 @@ func brokerParts() []string {
 
 // hostParts are package host and the packages that run, describe and distribute plugins.
 func hostParts() []string {
-	return []string{"host", "host/cases", "host/config", "host/deploy", "host/guest", "host/jsondiff", "host/manifest", "host/native", "host/outbound", "host/pluginbuild", "host/postgres", "host/push", "host/redact", "host/registry", "host/rollout", "host/signature"}
+	return []string{"host", "host/cases", "host/config", "host/deploy", "host/guest", "host/internal", "host/jsondiff", "host/manifest", "host/native", "host/outbound", "host/pluginbuild", "host/postgres", "host/push", "host/redact", "host/registry", "host/rollout", "host/signature"}
 }
 
 // uses returns the given layers and those that everything above the broker may import.

@@ -209,6 +209,7 @@ func manifestRows(m *manifest.Manifest) []any {
 	add("handles queue", m.Queues)
 	add("handles type", m.Types)
 	add("asks for", m.Capabilities)
+	add("packs", m.Files)
 	for _, key := range slices.Sorted(maps.Keys(m.Config)) {
 		s := m.Config[key]
 		says := []string{s.Type}

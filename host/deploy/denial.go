@@ -1,0 +1,64 @@
+package deploy
+
+import (
+	"fmt"
+	"os"
+	"slices"
+	"strconv"
+	"strings"
+
+	"parley/host/config"
+	"parley/host/guest"
+	"parley/host/manifest"
+)
+
+// denialRemedy returns the guest.Options.DenialRemedy of plugin i of f, for a module with the manifest m.
+func denialRemedy(f *config.File, i int, m *manifest.Manifest) func(guest.Capability) string {
+	entry, file := f.Plugins[i], f.Files()[0]
+	place := fmt.Sprintf("plugin %s at %s:%d", entry.Name, file, f.Line("plugins", i))
+	if info, err := os.Stat(file); err != nil || info.IsDir() { // parley dev DIR and embedding programs generate their config
+		place = fmt.Sprintf("plugin %s in a config file", entry.Name)
+	}
+	return func(denied guest.Capability) string {
+		var steps []string
+		if m.Lists() && !requests(m, denied) {
+			steps = append(steps, fmt.Sprintf("add %q to capabilities in its %s", denied, manifest.File))
+		}
+		line := grantingLine(&entry, denied)
+		if line != "" {
+			steps = append(steps, fmt.Sprintf("give %s the line `%s`", place, line))
+		}
+		return strings.Join(steps, ", and ")
+	}
+}
+
+func requests(m *manifest.Manifest, c guest.Capability) bool {
+	requestsAnyOrigin := strings.HasPrefix(string(c), string(guest.ToHTTP)) && slices.Contains(m.Capabilities, manifest.AnyHTTP)
+	return requestsAnyOrigin || covers(m.Capabilities, c)
+}
+
+func covers(capabilities []string, c guest.Capability) bool {
+	return slices.ContainsFunc(capabilities, func(listed string) bool { return guest.Capability(listed).Grants(c) })
+}
+
+// grantingLine returns the line of a config entry that grants c along with what it grants now, or "" if it has c already.
+func grantingLine(entry *config.Plugin, c guest.Capability) string {
+	name, isSecret := strings.CutPrefix(string(c), string(guest.SecretOf))
+	_, hasSecret := entry.Secrets[name]
+	switch {
+	case isSecret && hasSecret, covers(entry.Capabilities, c):
+		return ""
+	case isSecret:
+		sources := []string{name + ": env:" + name}
+		for other, source := range entry.Secrets {
+			sources = append(sources, other+": "+source.String())
+		}
+		slices.Sort(sources)
+		return "secrets: {" + strings.Join(sources, ", ") + "}"
+	}
+	var quoted []string
+	for _, capability := range append(slices.Clone(entry.Capabilities), string(c)) {
+		quoted = append(quoted, strconv.Quote(capability))
+	}
+	return "capabilities: [" + strings.Join(quoted, ", ") + "]"
+}

@@ -1,0 +1,67 @@
+package guest
+
+import (
+	"fmt"
+	"strings"
+
+	"github.com/tetratelabs/wazero"
+	"github.com/tetratelabs/wazero/experimental/sysfs"
+
+	"parley/broker"
+	"parley/host/guest/internal/memfs"
+	"parley/host/internal/packed"
+)
+
+// fileOwner implements memfs.Owner.
+type fileOwner struct{ in *instance }
+
+func (o fileOwner) Pay(n int) { o.in.pay(n) }
+
+func (o fileOwner) Now() int64 { return o.in.walltime().UnixNano() }
+
+// mounts has a single mount, because languages differ in which of several becomes the working directory.
+func (in *instance) mounts() wazero.FSConfig {
+	return wazero.NewFSConfig().(sysfs.FSConfig).WithSysFSMount(in.files, "/")
+}
+
+// leaksFiles reports whether attempts have left so many files open that a later one could fail for it.
+func (in *instance) leaksFiles() bool { return in.files.OpenCount() > memfs.MaxOpen/4 }
+
+// explainFileError adds the remedy to the error of a failed attempt, since a guest only gets an error number.
+func (in *instance) explainFileError(s *broker.Settlement) {
+	text := &s.FailText
+	if s.Verdict == broker.VerdictDeadLetter && in.files.Exceeded != 0 {
+		text = &s.Description
+	}
+	if *text == "" {
+		return
+	}
+	remedy := in.fileRemedy(*text)
+	if remedy == "" {
+		return
+	}
+	first := firstLine(*text) // a stack trace may follow
+	*text = first + " (" + remedy + ")" + (*text)[len(first):]
+}
+
+func (in *instance) fileRemedy(failure string) string {
+	report, limits := &in.files.Report, &in.plugin.opts.Limits
+	// Libraries probe for optional files, so a path matters only if the error names it.
+	mentions := func(path string) bool { return len(path) > 1 && strings.Contains(failure, path[1:]) }
+	notFound := mentions(report.Missing) && strings.Contains(strings.ToLower(failure), "no such file")
+	switch {
+	case report.Exceeded == memfs.TempBytes:
+		return fmt.Sprintf("/tmp is limited to %d bytes: raise limits.tmp_bytes", limits.TmpBytes)
+	case report.Exceeded == memfs.TempFiles:
+		return fmt.Sprintf("/tmp is limited to %d files and folders: raise limits.tmp_files", limits.TmpFiles)
+	case report.Exceeded == memfs.OpenFiles:
+		return fmt.Sprintf("at most %d files can be open: close each after use", memfs.MaxOpen)
+	case mentions(report.ReadOnly):
+		return "only /tmp is writable"
+	case notFound && strings.HasPrefix(report.Missing, "/"+packed.TempFolder+"/"):
+		return "/tmp is empty at the start of each attempt and workflow step"
+	case notFound:
+		return "a plugin has only /tmp and what its plugin.yaml lists under files"
+	}
+	return ""
+}

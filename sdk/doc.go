@@ -53,7 +53,7 @@
 //
 // # HTTP
 //
-// Unit.HTTP calls a service that the plugin has a grant for; importing parley/sdk/http does the same for net/http and the libraries built on it.
+// Unit.HTTP calls a service that the plugin has a grant for; package parley/sdk/http does the same for net/http and the libraries built on it.
 // A call is made at least once and is never rolled back, so pass Message.Key as its idempotency key.
 //
 // # Time zones

@@ -170,12 +170,6 @@ func newUnit() *Unit {
 	return u
 }
 
-//go:wasmexport parley_handle
-func parleyHandle() int32 {
-	kept.reset()
-	return run(newUnit(), registered)
-}
-
 func ptr(b []byte) (*byte, uint32) { return unsafe.SliceData(b), uint32(len(b)) }
 
 func (messageImports) messageCount() int32 { return abiMessageCount() }

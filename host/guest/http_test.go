@@ -45,6 +45,8 @@ func newRemote(t *testing.T) *remote {
 			case <-time.After(20 * time.Millisecond):
 			case <-req.Context().Done():
 			}
+		case "encoding":
+			_, _ = io.WriteString(w, req.Header.Get("Accept-Encoding"))
 		case "redirect":
 			http.Redirect(w, req, req.URL.RawQuery, http.StatusFound)
 		default:
@@ -201,6 +203,18 @@ func TestNetHTTPInAPlugin(t *testing.T) {
 		{"goroutine", "/202", "", "202 Accepted GET", 1},
 		{"get", "/redirect?https://elsewhere.test/", broker.ReasonCapabilityDenied, "http:https://elsewhere.test", 1},
 		{"timeout", "/hang", broker.ReasonRemoteUnavailable, "Client.Timeout", 1},
+		{"own transport", "/encoding", "", "200 OK gzip", 1},
+		{"own transport", "/redirect?https://elsewhere.test/", broker.ReasonCapabilityDenied, "http:https://elsewhere.test", 1},
+		{"own server", "", "", "200 OK inside", 0},
+		{"usual", "/200", "", "200 OK GET", 1},
+		{"usual", "/redirect?https://elsewhere.test/", broker.ReasonCapabilityDenied, "http:https://elsewhere.test", 1},
+		{"no compression", "/encoding", "", "200 OK identity", 1},
+		{"header timeout", "/hang", broker.ReasonRemoteUnavailable, "ResponseHeaderTimeout", 1},
+		{"short headers", "/200", broker.ReasonHandlerError, "MaxResponseHeaderBytes", 1},
+		{"proxy", "/200", broker.ReasonHandlerError, "host.outbound.proxy", 0},
+		{"unix socket", "/200", broker.ReasonHandlerError, "connects to unix /tmp/api.sock", 0},
+		{"refusing dialer", "/200", broker.ReasonHandlerError, "not on the list", 0},
+		{"client certificate", "/redirect?https://elsewhere.test/", broker.ReasonHandlerError, "tls.Config.Certificates", 1},
 		{"leave", "/200", "", "", 0},
 		{"resume", "/200", broker.ReasonHandlerError, "not started by the running handler", 0},
 	} {

@@ -5,21 +5,21 @@
 // the compiler is shown them, by an overlay, as the plugin's module parley. The
 // plugin's folder is never written to.
 //
+// A program with a main function of its own and without the SDK becomes a WASI
+// command. In both kinds, net/http is connected to the host.
+//
 // It starts the go command and writes to a temporary folder and to the module
 // that was asked for. The command parley calls it, and tests that need a
 // plugin.
 package build
 
 import (
-	"bytes"
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
 	"io/fs"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -61,32 +61,12 @@ func Compile(ctx context.Context, dir string) ([]byte, error) {
 	if err != nil {
 		return nil, fmt.Errorf("go.mod of plugin folder %s: %w", dir, err)
 	}
-	wasm, err := compileToFit(ctx, root, temp, shown)
+	c := compiler{dir: root, temp: temp, shown: shown}
+	wasm, err := c.compileToFit(ctx)
 	if err != nil {
 		return nil, fmt.Errorf("plugin folder %s does not compile: %w", dir, err)
 	}
 	return wasm, nil
-}
-
-// compileToFit compiles what is shown, and once more when only the result tells what the plugin needs besides, or does not need.
-func compileToFit(ctx context.Context, dir, temp string, shown overlay) ([]byte, error) {
-	wasm, err := compile(ctx, dir, temp, "", shown)
-	if err != nil {
-		return nil, err
-	}
-	zones, tags := usesZones(wasm), ""
-	if carriesJSON(wasm) {
-		tags = withoutJSON
-	}
-	if !zones && tags == "" {
-		return wasm, nil
-	}
-	if zones {
-		if err := addZones(dir, temp, shown); err != nil {
-			return nil, err
-		}
-	}
-	return compile(ctx, dir, temp, tags, shown)
 }
 
 // folder is the real path of dir, by which the toolchain tells modules.
@@ -114,43 +94,6 @@ func Replace(path string, data []byte) error {
 		_ = os.Remove(path) // a link is replaced, not followed; WriteFile reports one that remains
 	}
 	return atomicwriter.WriteFile(path, data, 0o644)
-}
-
-// compile runs the Go toolchain in dir, which sees what is shown to it. Symbol
-// tables stay out, function names stay in, for the sake of traps.
-func compile(ctx context.Context, dir, temp, tags string, shown overlay) ([]byte, error) {
-	file, out := filepath.Join(temp, "overlay.json"), filepath.Join(temp, "plugin.wasm")
-	text, err := json.Marshal(map[string]any{"Replace": shown})
-	if err != nil {
-		return nil, err
-	}
-	if err := os.WriteFile(file, text, 0o600); err != nil {
-		return nil, err
-	}
-	err = command(ctx, dir, "build", "-tags="+tags, "-overlay="+file, "-buildmode=c-shared", "-trimpath", "-buildvcs=false", "-ldflags=-w", "-o", out, ".")
-	if err != nil {
-		return nil, err
-	}
-	return os.ReadFile(out)
-}
-
-// command is a run of the go command in dir.
-func command(ctx context.Context, dir string, args ...string) error {
-	cmd := exec.CommandContext(ctx, "go", args...)
-	cmd.Dir = dir
-	cmd.Env = append(os.Environ(), "GOOS=wasip1", "GOARCH=wasm", "GOWORK=off", "CGO_ENABLED=0", "GOFLAGS=")
-	var said bytes.Buffer
-	cmd.Stdout, cmd.Stderr = &said, &said
-	err := cmd.Run()
-	switch {
-	case err == nil:
-		return nil
-	case errors.Is(err, exec.ErrNotFound):
-		return ErrNoToolchain
-	case ctx.Err() != nil:
-		return ctx.Err()
-	}
-	return errors.New(firstLines(said.String(), err))
 }
 
 // shownLines is how much of the compiler's complaint an error of one line can hold.
@@ -194,6 +137,12 @@ func readModFile(name string) ([]byte, error) {
 // files, or where there are none.
 type overlay map[string]string
 
+// add gives the file at path that content. It stores it in temp, under the same base name.
+func (o overlay) add(temp, path, content string) error {
+	o[path] = filepath.Join(temp, filepath.Base(path))
+	return os.WriteFile(o[path], []byte(content), 0o600)
+}
+
 // prepare returns what the compiler has to see besides the package in dir.
 // Everything it writes lies in temp.
 func prepare(ctx context.Context, dir, temp string) (overlay, error) {
@@ -215,7 +164,7 @@ func prepare(ctx context.Context, dir, temp string) (overlay, error) {
 	if err := os.WriteFile(copied, text, 0o600); err != nil {
 		return nil, err
 	}
-	if err := command(ctx, temp, "mod", "edit", "-require="+sdkModule+"@v0.0.0", "-replace="+sdkModule+"=./"+sdkFolder, copied); err != nil {
+	if _, err := new(toolchain).run(ctx, temp, "mod", "edit", "-require="+sdkModule+"@v0.0.0", "-replace="+sdkModule+"=./"+sdkFolder, copied); err != nil {
 		return nil, err
 	}
 	shown := overlay{filepath.Join(root, "go.mod"): copied}

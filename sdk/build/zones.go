@@ -1,10 +1,6 @@
 package build
 
-import (
-	"bytes"
-	"os"
-	"path/filepath"
-)
+import "bytes"
 
 // zones is a file of the plugin's main package that brings the database of time
 // zones: a guest sees no files that it could read it from.
@@ -15,11 +11,4 @@ const zones = "package main\n\nimport _ \"time/tzdata\"\n"
 // plugin that does not ask would be larger for nothing.
 func usesZones(wasm []byte) bool {
 	return bytes.Contains(wasm, []byte("time.LoadLocation\x00")) && !bytes.Contains(wasm, []byte("time/tzdata"))
-}
-
-// addZones shows the compiler the file zones in dir.
-func addZones(dir, temp string, shown overlay) error {
-	file := filepath.Join(temp, "zones.go")
-	shown[filepath.Join(dir, "parley_zones.go")] = file
-	return os.WriteFile(file, []byte(zones), 0o600)
 }

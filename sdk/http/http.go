@@ -1,14 +1,18 @@
-// Package http makes net/http work inside a plugin, and with it the API clients that are built on it:
+// Package http makes net/http work inside a plugin, and with it the API clients that are built on it. When Parley builds a plugin that
+// uses net/http, it adds this package, and every http.Transport calls through the host. A setting that the host cannot apply, such as a client
+// certificate, fails the request with abi.ErrInvalid.
 //
-//	import _ "parley/sdk/http"
-//
-// The import replaces http.DefaultTransport. The host makes each call, under the same grants, limits and postponement rules as sdk.Unit.HTTP.
+// The host makes each call, under the same grants, limits and postponement rules as sdk.Unit.HTTP.
 // Response bodies are streamed. net/http adds about 8 MiB to a module; Unit.HTTP needs none of it.
 //
 // A call belongs to the attempt whose handler started the calling goroutine, directly or through other goroutines. A goroutine that an earlier
 // attempt left behind gets sdk.ErrUnitDone, and so does one started from init or by time.AfterFunc; give those a Client.
 //
-// A library that builds its own http.Transport tries to open a socket and reports "connection refused". Pass it http.DefaultClient or a Client.
+// A plain go build, or a go test with sdk.Fake, needs this import:
+//
+//	import _ "parley/sdk/http"
+//
+// There it only replaces http.DefaultTransport. Pass http.DefaultClient or a Client to a library that would build its own http.Transport.
 package http
 
 import (
@@ -25,8 +29,6 @@ import (
 	"parley/sdk/internal/current"
 )
 
-func init() { http.DefaultTransport = transport{} }
-
 // Client returns a client whose calls belong to u, whichever goroutine makes them.
 func Client(u *sdk.Unit) *http.Client { return &http.Client{Transport: transport{u}} }
 
@@ -39,6 +41,10 @@ func (t transport) RoundTrip(req *http.Request) (*http.Response, error) {
 	if err != nil {
 		return nil, err
 	}
+	return t.send(req, body)
+}
+
+func (t transport) send(req *http.Request, body []byte) (*http.Response, error) {
 	u := t.unit
 	if u == nil {
 		if u = current.Unit(); u == nil {

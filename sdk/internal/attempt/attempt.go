@@ -4,3 +4,6 @@ package attempt
 // Begin is called on the handler's goroutine with the *sdk.Unit of an attempt, and what it returns is called when the handler has returned.
 // It is nil in a plugin that imports neither sdk/http nor sdk/sql.
 var Begin func(unit any) (end func())
+
+// Command is the *sdk.Unit of all goroutines in a WASI command, and nil in a handler.
+var Command any

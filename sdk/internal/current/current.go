@@ -38,7 +38,10 @@ func init() {
 
 // Unit returns the unit of the running attempt that the calling goroutine descends from, or nil.
 func Unit() *sdk.Unit {
-	unit, _ := running.Load(getLabels())
+	unit, found := running.Load(getLabels())
+	if !found {
+		unit = attempt.Command
+	}
 	u, _ := unit.(*sdk.Unit)
 	return u
 }

@@ -8,7 +8,6 @@ import (
 	"time"
 
 	"parley/sdk"
-	_ "parley/sdk/http"
 )
 
 func init() { sdk.Handle(handle) }
@@ -29,7 +28,16 @@ func handle(u *sdk.Unit) error {
 		u.Log(sdk.Info, resp.Status+" "+string(body))
 		return errors.Join(err, resp.Body.Close())
 	}
+	if configure := transports[m.Type()]; configure != nil {
+		transport := http.DefaultTransport.(*http.Transport).Clone()
+		configure(transport)
+		client.Transport = transport
+	}
 	switch m.Type() {
+	case "own transport":
+		client.Transport = &http.Transport{}
+	case "own server":
+		url = serveOnce()
 	case "timeout":
 		client.Timeout = 200 * time.Millisecond
 	case "leave":

@@ -1,0 +1,68 @@
+package build
+
+import (
+	"bytes"
+	"context"
+	"encoding/json"
+	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
+)
+
+// commandTag makes the SDK serve a WASI command, and export no handler.
+const commandTag = "parley_command"
+
+// program is what a build must know about a main package before compiling it.
+type program struct {
+	isCommand       bool
+	importsNetHTTP  bool
+	needsHTTPImport bool // it lacks the import of parley/sdk/http, and its copy of the SDK is recent enough to supply it
+}
+
+// listedPackage is a part of the output of go list.
+type listedPackage struct {
+	ImportPath    string
+	GoFiles, Deps []string
+}
+
+// inspect leaves errors in the source to the compiler.
+func (c *compiler) inspect(ctx context.Context) (program, error) {
+	const sdkHTTP = sdkModule + "/sdk/http"
+	listed, err := c.runWithOverlay(ctx, "list", "-e", "-json=ImportPath,GoFiles,Deps", ".", sdkHTTP)
+	if err != nil {
+		return program{}, err
+	}
+	var main listedPackage
+	sdkHasHook := false
+	for decoder := json.NewDecoder(bytes.NewReader(listed)); decoder.More(); {
+		var p listedPackage
+		if err := decoder.Decode(&p); err != nil {
+			return program{}, err
+		}
+		if p.ImportPath == sdkHTTP {
+			sdkHasHook = slices.Contains(p.GoFiles, "hook.go")
+		} else {
+			main = p
+		}
+	}
+	importsSDK := slices.Contains(main.Deps, sdkModule+"/sdk")
+	p := program{
+		isCommand:      !importsSDK && !slices.ContainsFunc(main.GoFiles, c.hasEmptyMain),
+		importsNetHTTP: slices.Contains(main.Deps, "net/http"),
+	}
+	hasUnits := importsSDK || p.isCommand
+	p.needsHTTPImport = p.importsNetHTTP && hasUnits && sdkHasHook && !slices.Contains(main.Deps, sdkHTTP)
+	return p, nil
+}
+
+var emptyMain = regexp.MustCompile(`(?m)^func main\(\)\s*\{(\s|//.*)*\}`)
+
+// hasEmptyMain recognizes a plugin whose handler is missing. As a command, it would commit every message without doing anything.
+func (c *compiler) hasEmptyMain(file string) bool {
+	source, _ := os.ReadFile(filepath.Join(c.dir, file)) // the compiler reports an unreadable file
+	return emptyMain.Match(source)
+}
+
+// exportsHandler looks for the entry of the export section: the name's length, the name, and 0 for a function.
+func exportsHandler(wasm []byte) bool { return bytes.Contains(wasm, []byte("\x0dparley_handle\x00")) }

@@ -1,0 +1,58 @@
+package build
+
+import (
+	"bytes"
+	"context"
+	"encoding/json"
+	"errors"
+	"os"
+	"os/exec"
+	"path/filepath"
+)
+
+// toolchain runs the go command. The zero value uses the one on PATH.
+type toolchain struct{ goroot string }
+
+// run returns the standard output of the go command in dir.
+func (t *toolchain) run(ctx context.Context, dir string, args ...string) ([]byte, error) {
+	program, env := "go", append(os.Environ(), "GOOS=wasip1", "GOARCH=wasm", "GOWORK=off", "CGO_ENABLED=0", "GOFLAGS=")
+	if t.goroot != "" {
+		program, env = filepath.Join(t.goroot, "bin", "go"), append(env, "GOROOT="+t.goroot, "GOTOOLCHAIN=local")
+	}
+	var stderr bytes.Buffer
+	cmd := exec.CommandContext(ctx, program, args...)
+	cmd.Dir, cmd.Env, cmd.Stderr = dir, env, &stderr
+	out, err := cmd.Output()
+	switch {
+	case err == nil:
+		return out, nil
+	case errors.Is(err, exec.ErrNotFound):
+		return nil, ErrNoToolchain
+	case ctx.Err() != nil:
+		return nil, ctx.Err()
+	}
+	return nil, errors.New(firstLines(stderr.String(), err))
+}
+
+// patchableRoot returns a GOROOT whose files an overlay may replace. Go forbids that in the module cache, where it keeps the toolchains
+// that it downloads, so t switches to a link in temp for those. The cache is not modified.
+func (t *toolchain) patchableRoot(ctx context.Context, dir, temp string) (string, error) {
+	out, err := t.run(ctx, dir, "env", "-json", "GOROOT", "GOMODCACHE")
+	if err != nil {
+		return "", err
+	}
+	var env struct{ GOROOT, GOMODCACHE string }
+	if err := json.Unmarshal(out, &env); err != nil {
+		return "", err
+	}
+	relative, err := filepath.Rel(env.GOMODCACHE, env.GOROOT)
+	isInCache := err == nil && filepath.IsLocal(relative)
+	if !isInCache {
+		return env.GOROOT, nil
+	}
+	t.goroot = filepath.Join(temp, "goroot")
+	if err := os.Symlink(env.GOROOT, t.goroot); err != nil { // on Windows it takes a privilege
+		return t.goroot, os.CopyFS(t.goroot, os.DirFS(env.GOROOT))
+	}
+	return t.goroot, nil
+}

@@ -20,6 +20,8 @@ type HTTPResponse struct {
 	Status int
 	Header http.Header
 	Body   []byte
+	// Offset counts the bytes before Body, which the handler has streamed and the host no longer keeps. It is 0 within limits.http_response.
+	Offset int
 }
 
 // HTTPTransport performs one request. It runs on a goroutine of its own and must return soon after ctx ends. Its errors wrap those of package outbound.

@@ -52,11 +52,12 @@ type download struct {
 	err    error // set when the call is closed; io.EOF after a complete body
 }
 
-// collect takes what has arrived, without waiting, and returns how the body has ended, or nil.
+// collect takes what has arrived, without waiting, and returns how the body has ended, or nil. It takes two chunks at most, so that
+// a fast server cannot fill the plugin's memory. The second is empty if the body is complete.
 func (d *download) collect() error {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	for d.err == nil {
+	for chunks := 0; chunks < 2 && d.err == nil; chunks++ {
 		switch status := d.unit.call(func(h host) int32 { return h.httpWait(d.number, 0) }); {
 		case status == 0:
 			return nil

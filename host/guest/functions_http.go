@@ -71,7 +71,9 @@ var errHeaderList = errors.New("invalid request: the headers are not a property 
 
 func (in *instance) session() *outbound.Session {
 	if in.http == nil {
-		in.http = outbound.NewSession(context.WithoutCancel(in.parent), in.plugin.opts.HTTP, &in.plugin.httpRules, in.inv, in.redact)
+		rules := in.plugin.httpRules
+		rules.LimitUnread = in.plugin.opts.Limits.HTTP.Response == 0
+		in.http = outbound.NewSession(context.WithoutCancel(in.parent), in.plugin.opts.HTTP, &rules, in.inv, in.redact)
 	}
 	return in.http
 }
@@ -177,6 +179,8 @@ func httpRead(in *instance, mem api.Memory, stack []uint64) int64 {
 		return int64(abi.ErrNotFound)
 	case part == abi.PartHeaders:
 		return fill(in, buf, in.headerList(resp))
+	case part == abi.PartBody && resp.Offset > 0:
+		return int64(abi.ErrNotFound)
 	case part == abi.PartBody:
 		return fill(in, buf, resp.Body)
 	}

@@ -148,14 +148,15 @@ func (c *Client) roundTrip(ctx context.Context, call *Call, req *host.HTTPReques
 		resp.Body, _ = io.ReadAll(io.LimitReader(got.Body, int64(limit))) // the status alone decides
 		return resp, nil
 	}
-	if got.ContentLength > int64(limit) && req.Method != http.MethodHead {
+	announcesMore := got.ContentLength > int64(limit) && req.Method != http.MethodHead
+	if announcesMore && !call.arrival.mayExceedLimit(ctx) {
 		return nil, fmt.Errorf("%w: the response has %d bytes, and limits.http_response is %d", ErrTooLarge, got.ContentLength, limit)
 	}
 	body, err := decompressed(req, got)
 	if err != nil {
 		return resp, err
 	}
-	tooLarge, err := call.arrival.read(resp, body, limit)
+	tooLarge, err := call.arrival.read(ctx, resp, body, limit)
 	switch {
 	case tooLarge && got.Uncompressed:
 		err = fmt.Errorf("%w: the response decompresses to more than %d bytes (limits.http_response)", ErrTooLarge, limit)

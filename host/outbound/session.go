@@ -26,6 +26,8 @@ type Rules struct {
 	BreakerPerURL bool
 	// PostponeConflict makes 409 postpone, without counting towards a breaker: the first request with this idempotency key is still running.
 	PostponeConflict bool
+	// LimitUnread applies Limits.Response to the unread bytes of a streamed body, and not to its length.
+	LimitUnread bool
 }
 
 // Check returns an ErrInvalid or a MissingGrantError unless a grant covers req. Its address is checked only when it is dialled.
@@ -80,6 +82,9 @@ func (s *Session) Start(req *host.HTTPRequest) (*Call, error) {
 		return nil, err
 	}
 	c := &Call{number: len(s.calls) + 1, route: via, done: make(chan struct{})}
+	if s.rules.LimitUnread {
+		c.arrival.progress = make(chan struct{}, 1)
+	}
 	perform := host.HTTPTransport(func(ctx context.Context) (*host.HTTPResponse, error) {
 		s.sent.Store(true)
 		return s.client.send(ctx, c, req, s.rules, &s.called)
@@ -180,6 +185,7 @@ func (s *Session) Poll(c *Call) (*host.HTTPResponse, error) {
 	select {
 	case <-c.done:
 	default:
+		c.arrival.tell(func() { c.arrival.wantedWhole = !c.streams })
 		return nil, nil
 	}
 	if !c.seen && (!c.headersSeen || c.err != nil) {
@@ -200,6 +206,7 @@ func (s *Session) observe(c *Call, resp *host.HTTPResponse, err error) {
 
 // Wait returns the outcome of c once it has one.
 func (s *Session) Wait(c *Call) (*host.HTTPResponse, error) {
+	c.arrival.tell(func() { c.arrival.wantedWhole = true })
 	<-c.done
 	return s.Poll(c)
 }

@@ -56,7 +56,7 @@ func (s *Session) Next(c *Call) (*host.HTTPResponse, error) {
 		c.headersSeen = true
 		s.observe(c, resp, nil)
 		return resp, nil
-	case resp != nil && len(resp.Body) > c.taken:
+	case resp != nil && resp.Offset+len(resp.Body) > c.taken:
 		return resp, nil
 	case ended:
 		return s.Poll(c)
@@ -69,12 +69,13 @@ func (s *Session) Chunk(c *Call, room int) []byte {
 	if !c.streams {
 		c.streams = true
 		c.arrival.update(func() { c.arrival.changed = s.finished })
+		c.arrival.tell(func() { c.arrival.wantedWhole = false })
 	}
 	resp := c.Head()
 	if resp == nil {
 		return nil
 	}
-	chunk := resp.Body[c.taken:]
+	chunk := resp.Body[c.taken-resp.Offset:]
 	if c.offered > 0 {
 		chunk = chunk[:c.offered]
 	}
@@ -83,6 +84,7 @@ func (s *Session) Chunk(c *Call, room int) []byte {
 		c.offered = len(chunk)
 	case len(chunk) > 0:
 		c.taken, c.offered, c.waitingSince = c.taken+len(chunk), 0, time.Time{}
+		c.arrival.tell(func() { c.arrival.consumed = c.taken })
 	case c.waitingSince.IsZero():
 		c.waitingSince = time.Now()
 	}

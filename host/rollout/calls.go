@@ -48,7 +48,7 @@ func (r *recording) record(req *host.HTTPRequest, live host.HTTPTransport) (host
 	r.calls = append(r.calls, c)
 	return func(ctx context.Context) (*host.HTTPResponse, error) {
 		resp, err := live(ctx)
-		if resp == nil || r.bytes.Add(int64(len(resp.Body))) <= maxRecorded {
+		if resp == nil || r.bytes.Add(int64(resp.Offset+len(resp.Body))) <= maxRecorded {
 			c.resp, c.err, c.cancelled = resp, err, resp == nil && ctx.Err() != nil
 		}
 		return resp, err

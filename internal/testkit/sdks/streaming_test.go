@@ -14,6 +14,7 @@ import (
 
 	"parley/broker"
 	"parley/host/guest"
+	"parley/host/outbound"
 	"parley/internal/testkit/redistest"
 )
 
@@ -49,6 +50,14 @@ func writeStream(w http.ResponseWriter, r *http.Request) {
 		}
 	case "bomb":
 		send(strings.Repeat("x", 5<<20), 0)
+	case "tokens":
+		for range 16_000 {
+			send("data: "+strings.Repeat("x", 292)+"\n\n", 0)
+		}
+	case "huge": // more than the plugin's memory
+		for range 80 {
+			send(strings.Repeat("x", 1<<20), 0)
+		}
 	case "broken":
 		panic(http.ErrAbortHandler)
 	default:
@@ -65,7 +74,7 @@ func TestResponsesStreamIntoGoAndTypeScript(t *testing.T) {
 				open.Add(1)
 				defer open.Add(-1)
 				writeStream(w, r)
-			}), guest.Options{Limits: guest.Limits{Time: time.Minute}})
+			}), guest.Options{Limits: guest.Limits{Time: time.Minute, HTTP: outbound.Limits{Time: time.Minute}}})
 			const postponed, failed = broker.ReasonRemoteUnavailable, broker.ReasonHandlerError
 			for _, c := range []struct{ verb, path, reason, text, spanError string }{
 				{"first", "endless", "", "first", ""},
@@ -73,7 +82,9 @@ func TestResponsesStreamIntoGoAndTypeScript(t *testing.T) {
 				{"all", "slow", "", "first é", ""},
 				{"all", "large", "", "first" + strings.Repeat("0123456789", 20_000), ""},
 				{"all", "broken", postponed, "unexpected EOF", "no_response"},
-				{"all", "bomb", failed, "limits.http_response", "too_large"},
+				{"count", "bomb", "", "5242885", ""},
+				{"count", "tokens", "", "4800005", ""},
+				{"count", "huge", "", "83886085", ""},
 				{"timeout", "endless", postponed, "the handler cancelled the call", "canceled"},
 				{"reject", "endless", failed, "first", ""},
 				{"reject", "unavailable", postponed, "503", ""},
@@ -98,5 +109,15 @@ func TestResponsesStreamIntoGoAndTypeScript(t *testing.T) {
 				})
 			}
 		})
+	}
+}
+
+func TestAnExplicitResponseLimitBoundsAWholeStream(t *testing.T) {
+	t.Parallel()
+	limits := guest.Limits{Time: time.Minute, HTTP: outbound.Limits{Time: time.Minute, Response: outbound.DefaultLimits.Response}}
+	p, api := loadCaller(t, "testdata/streaming/typescript", http.HandlerFunc(writeStream), guest.Options{Limits: limits})
+	r := run(t, p, plain("count", api+"/bomb"))
+	if s := r.Settlement; s.FailReason != broker.ReasonHandlerError || !strings.Contains(s.FailText, "limits.http_response") || r.Calls[0].ErrorType != "too_large" {
+		t.Errorf("got %s: %s, and the spans %v", s.FailReason, s.FailText, r.Calls)
 	}
 }

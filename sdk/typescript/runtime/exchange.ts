@@ -5,12 +5,17 @@ import { Chunks, type Source } from "./chunks";
 import { concat } from "./concat";
 import { ERR_NO_UNIT, ERR_TOO_LARGE, HostError, required } from "./errors";
 import { type Bytes, host, type Input } from "./host";
-import { type Call, calls, waiting } from "./loop";
+import { type Call, calls, paused, waiting } from "./loop";
 
 const PART_HEADERS = 0;
 const PART_BODY = 1;
 const PART_ERROR = 2;
 const PART_CHUNK = 3;
+
+/** With more unread bytes than this, the rest of a body is left with the host. */
+const MAX_UNREAD = 4 << 20;
+/** As on Node. Parsers of event streams copy the rest of a chunk for each event in it. */
+const MAX_CHUNK = 64 << 10;
 
 /** A response as the host returned it. */
 export class Received {
@@ -37,8 +42,13 @@ export interface Outgoing {
   origin: Error;
 }
 
+function resume(call: Call, number: number): void {
+  if (paused.delete(number)) calls.set(number, call);
+}
+
 function close(call: number): void {
   calls.delete(call);
+  paused.delete(call);
   host.http_close(call);
   if (waiting.length > 0) for (const next of waiting.splice(0)) next.start();
 }
@@ -65,6 +75,7 @@ class Exchange implements Call, Source {
   private call = 0;
   /** Chunks are taken as they arrive, so that a body that nobody reads still ends and frees its call. */
   private unread: Bytes[] = [];
+  private unreadBytes = 0;
   private ended = false;
   private declare failed: { reason: unknown } | undefined;
   private declare wakeReader: (() => void) | undefined;
@@ -90,8 +101,9 @@ class Exchange implements Call, Source {
       // Asking for a chunk makes the call stream. An older host rejects that, and returns the response whole.
       host.http_read(result, PART_CHUNK);
       calls.set(result, this);
-    } else if (result === ERR_TOO_LARGE && calls.size > 0 && String(host.http_read(0, PART_ERROR)).includes("limits.http_open")) {
+    } else if (result === ERR_TOO_LARGE && calls.size + paused.size > 0 && String(host.http_read(0, PART_ERROR)).includes("limits.http_open")) {
       waiting.push(this);
+      paused.forEach(resume); // one of them must end first
     } else {
       this.advance(result);
     }
@@ -119,7 +131,11 @@ class Exchange implements Call, Source {
 
   private collect(first: number): void {
     let status = first;
-    while (status > 0 && this.takeChunk()) status = host.http_wait(this.call, 0);
+    while (status > 0 && this.takeChunk()) status = this.unreadBytes > MAX_UNREAD ? 0 : host.http_wait(this.call, 0);
+    if (this.unreadBytes > MAX_UNREAD && waiting.length === 0) {
+      calls.delete(this.call);
+      paused.set(this.call, this);
+    }
     if (status < 0) this.fail(hostFailure(this.request, this.call, status));
     else if (status > 0) this.end();
     else this.wakeReader?.();
@@ -128,13 +144,22 @@ class Exchange implements Call, Source {
   private takeChunk(): boolean {
     const chunk = readPart(this.call, PART_CHUNK);
     if (chunk.length > 0) this.unread.push(chunk);
+    this.unreadBytes += chunk.length;
     return chunk.length > 0;
   }
 
   private takeUnread(): Bytes {
     const chunks = this.unread;
-    this.unread = [];
-    return chunks.length === 1 ? chunks[0] : concat(chunks);
+    if (this.unreadBytes <= MAX_CHUNK && chunks[0].byteOffset === 0) {
+      this.unread = [];
+      this.unreadBytes = 0;
+      return chunks.length === 1 ? chunks[0] : concat(chunks);
+    }
+    const piece = chunks[0].slice(0, MAX_CHUNK);
+    chunks[0] = chunks[0].subarray(piece.length);
+    if (chunks[0].length === 0) chunks.shift();
+    this.unreadBytes -= piece.length;
+    return piece;
   }
 
   private end(): void {
@@ -151,10 +176,11 @@ class Exchange implements Call, Source {
   }
 
   private isOpen(): boolean {
-    return this.attempt === currentAttempt() && calls.has(this.call);
+    return this.attempt === currentAttempt() && (calls.has(this.call) || paused.has(this.call));
   }
 
   async read(): Promise<Bytes | undefined> {
+    if (this.unread.length === 0 && this.isOpen()) resume(this, this.call);
     // Asking in vain tells the host that the handler waits for this body.
     while (this.unread.length === 0 && this.isOpen() && !this.takeChunk()) {
       await new Promise<void>((resolve) => {

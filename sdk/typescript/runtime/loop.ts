@@ -24,6 +24,9 @@ export interface Call {
 /** The calls in flight, by their numbers. */
 export const calls = new Map<number, Call>();
 
+/** Open calls that are not polled until their body is read. */
+export const paused = new Map<number, Call>();
+
 /** Calls that wait because the attempt has as many open as it may. */
 export const waiting: Call[] = [];
 
@@ -92,5 +95,6 @@ export function runNextEvent(): boolean {
 export function dropEvents(): void {
   if (timers.size > 0) timers.clear();
   if (calls.size > 0) calls.clear();
+  if (paused.size > 0) paused.clear();
   if (waiting.length > 0) waiting.length = 0;
 }

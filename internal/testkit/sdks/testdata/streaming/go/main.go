@@ -5,6 +5,7 @@ import (
 	"errors"
 	"io"
 	"net/http"
+	"strconv"
 	"time"
 
 	"parley/sdk"
@@ -43,6 +44,10 @@ func read(verb, url string) ([]byte, error) {
 			err = errors.New(string(chunk[:n]))
 		}
 		return chunk[:n], err
+	case "count":
+		time.Sleep(500 * time.Millisecond) // the server gets ahead
+		n, err := io.Copy(io.Discard, resp.Body)
+		return strconv.AppendInt(nil, n, 10), err
 	case "ignore":
 		for i := 1; i < 40 && err == nil; i++ {
 			_, err = client.Get(url)

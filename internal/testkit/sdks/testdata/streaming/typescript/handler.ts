@@ -15,6 +15,13 @@ const verbs: Record<string, (url: string) => Promise<string>> = {
   async reject(url) {
     throw new Error(await first(url));
   },
+  async count(url) {
+    const response = await fetch(url);
+    await new Promise((resolve) => setTimeout(resolve, 500)); // the server gets ahead
+    let bytes = 0;
+    for await (const chunk of response.body ?? []) bytes += chunk.length;
+    return String(bytes);
+  },
   async ignore(url) {
     for (let i = 0; i < 40; i++) await fetch(url);
     return "ignored";

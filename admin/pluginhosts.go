@@ -13,6 +13,9 @@ import (
 // hostPollInterval is how often a rollout checks whether hosts have switched.
 const hostPollInterval = 100 * time.Millisecond
 
+// extendableWait is the wait that begins again while a host compiles. Tests shorten it.
+var extendableWait = api.DefaultRolloutWait
+
 // pluginHost is one host's monitor of a plugin.
 type pluginHost struct {
 	name string
@@ -114,7 +117,7 @@ func (a *Admin) awaitHosts(ctx context.Context, w hostWait) (hosts pluginHosts, 
 		if hosts, err = a.hostsOfPlugin(ctx, w.plugin); err != nil {
 			return hosts, "", err
 		}
-		slow, failure, switched := "", "", 0
+		slow, failure, switched, compiling := "", "", 0, 0
 		for i := range hosts {
 			switch done, failed := w.check(&hosts[i]); {
 			case failed != "":
@@ -123,17 +126,25 @@ func (a *Admin) awaitHosts(ctx context.Context, w hostWait) (hosts pluginHosts, 
 				switched++
 			default:
 				slow = hosts[i].name
+				if hosts[i].Compiling {
+					compiling++
+				}
 			}
 		}
 		if w.progress != nil {
-			w.progress(api.RolloutProgress{Switched: switched, Hosts: len(hosts)})
+			w.progress(api.RolloutProgress{Switched: switched, Hosts: len(hosts), Compiling: compiling})
 		}
 		if slow == "" {
 			return hosts, failure, nil
 		}
+		expired := deadline.C
+		if compiling > 0 && w.timeout == extendableWait {
+			deadline.Reset(w.timeout) // the host's compile limits end this
+			expired = nil
+		}
 		select {
 		case <-poll.C:
-		case <-deadline.C:
+		case <-expired:
 			return hosts, fmt.Sprintf("the version is deployed, but host %s is not running it after %v: check progress with parley plugin list", slow, w.timeout), nil
 		case <-ctx.Done():
 			return hosts, "", ctx.Err()

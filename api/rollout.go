@@ -6,7 +6,8 @@ import (
 	"parley/broker"
 )
 
-// DefaultRolloutWait is a suitable time to wait for hosts to switch versions.
+// DefaultRolloutWait is a suitable time to wait for hosts to switch versions. With this value, the wait begins again while a host compiles
+// a large module. Any other value is a fixed limit.
 const DefaultRolloutWait = 30 * time.Second
 
 // DeployRequest deploys a version of a plugin, or puts it on trial.
@@ -52,7 +53,10 @@ type Rollout struct {
 }
 
 // RolloutProgress says how many of a plugin's hosts have switched.
-type RolloutProgress struct{ Switched, Hosts int }
+type RolloutProgress struct {
+	Switched, Hosts int
+	Compiling       int // hosts that are compiling a large module
+}
 
 // Statuses of Deployed, Trial and PluginVersion.
 const (

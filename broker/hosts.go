@@ -56,6 +56,8 @@ type MonitorReport struct {
 	InstanceMemory int64         `json:"instance_memory,omitempty"` // bytes of all of them
 	Limits         AttemptLimits `json:"limits,omitzero"`
 	Breakers       string        `json:"breakers,omitempty"` // a JSON array of OpenBreakers, so that reports stay comparable; "": none is open
+
+	Compiling bool `json:"compiling,omitempty"` // a large version of the plugin is being compiled
 }
 
 // AttemptLimits are the limits of one attempt of a plugin. Zero is no limit.

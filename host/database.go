@@ -36,6 +36,7 @@ func (a *attempts) runInTransaction(ctx context.Context, p *plugin, inv *Invocat
 	if journal := unit.Messages[0].Journal; journal != nil && a.m.pinned != nil {
 		// A receipt restores a workflow's pin, but not its hold. If the module is gone, loading it reports that.
 		_ = a.m.pinned.Hold(ctx, journal.Digest)
+		a.m.preloadPinned(ctx, p, journal.Digest)
 	}
 	tx, skipped := a.m.database.Begin(ctx, inv, a.currentName())
 	if tx == nil {

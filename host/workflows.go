@@ -50,12 +50,11 @@ func (m *monitor) runJob(ctx context.Context, p *plugin, inv *Invocation) Result
 // Run implements workflow.Code. While a version cannot be loaded, its jobs are postponed.
 func (c *jobCode) Run(ctx context.Context, digest string, call *workflow.Call) (broker.Settlement, string) {
 	runner, inv := c.plugin.runner, c.inv
-	canary, _ := runner.(interface{ Tries(digest string) bool })
 	switch {
 	case digest == "":
 	case c.pinned == nil:
 		inv.Digest = c.plugin.digest
-	case digest == c.plugin.digest || canary != nil && canary.Tries(digest):
+	case c.plugin.runs(digest):
 		inv.Digest = digest
 	default:
 		var err error
@@ -72,6 +71,19 @@ func (c *jobCode) Run(ctx context.Context, digest string, call *workflow.Call) (
 		c.ran = Result{Settlement: unloadable(ctx, inv.Unit, digest, c.ran.Fault), Logs: c.ran.Logs}
 	}
 	return c.ran.Settlement, inv.Digest
+}
+
+// runs reports whether a version is the stable one or the canary.
+func (p *plugin) runs(digest string) bool {
+	canary, _ := p.runner.(interface{ Tries(digest string) bool })
+	return digest == p.digest || canary != nil && canary.Tries(digest)
+}
+
+// preloadPinned waits for the version that a workflow is pinned to. A database would end a transaction that stayed idle through its compilation.
+func (m *monitor) preloadPinned(ctx context.Context, p *plugin, digest string) {
+	if digest != "" && !p.runs(digest) {
+		_, _ = m.pinned.Load(ctx, digest) // the attempt reports a failure
+	}
 }
 
 func unloadable(ctx context.Context, unit *broker.Unit, digest string, err error) broker.Settlement {

@@ -43,6 +43,9 @@ type Host struct {
 	API          API      `yaml:"api"`
 	Console      Console  `yaml:"console"`
 
+	CompileMemory *Size     `yaml:"compile_memory"` // 4 GiB when nil
+	CompileTime   *Duration `yaml:"compile_time"`   // CPU time; 10 minutes when nil
+
 	RequireSignature Switch   `yaml:"require_signature"` // run only modules that a trusted key has signed
 	TrustedKeys      []string `yaml:"trusted_keys"`      // files with public keys, relative to the YAML file
 

@@ -124,6 +124,12 @@ func (c *checker) outbound() {
 	if h.MemoryBudget != nil && *h.MemoryBudget < guest.MinBudget {
 		c.bad(fmt.Sprintf("memory_budget must be at least %v", Size(guest.MinBudget)), "host", "memory_budget")
 	}
+	if h.CompileMemory != nil && *h.CompileMemory < guest.MinBudget {
+		c.bad(fmt.Sprintf("compile_memory must be at least %v", Size(guest.MinBudget)), "host", "compile_memory")
+	}
+	if h.CompileTime != nil && *h.CompileTime < Duration(time.Second) {
+		c.bad("compile_time must be at least 1s", "host", "compile_time")
+	}
 	if least := Size(256 << 10); h.LogStorage != nil && *h.LogStorage != 0 && *h.LogStorage < least {
 		c.bad(fmt.Sprintf("log_storage must be 0 or at least %v", least), "host", "log_storage")
 	}

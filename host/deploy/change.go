@@ -114,6 +114,8 @@ func (c *Change) swap(ctx context.Context, removeQueues []string, others []host.
 		<-drained
 		for _, v := range removed {
 			if v.runner != nil {
+				v.cancelLoad()
+				v.cancelRetry()
 				mgr.endTrial(v, nil)
 				v.pinned.close()
 				mgr.closeLater(v, v.runner)

@@ -42,8 +42,8 @@ func (n *changeSet) take() map[string]bool {
 	return changed
 }
 
-// follow switches plugins to new deployments until ctx ends, skipping versions that were replaced meanwhile. It also retries plugins that
-// failed to start, and calls allStarted whenever there are none.
+// follow switches plugins to new deployments until ctx ends, skipping versions that were replaced meanwhile. It also activates plugins as they
+// start, retries those that failed to, and calls allStarted whenever none is left.
 func (mgr *Manager) follow(ctx context.Context, allStarted func()) {
 	n := changeSet{plugins: map[string]bool{}, ready: make(chan struct{}, 1)}
 	var watch sync.WaitGroup
@@ -53,15 +53,24 @@ func (mgr *Manager) follow(ctx context.Context, allStarted func()) {
 		var retry <-chan time.Time
 		if at, pending := mgr.nextStartRetry(); pending {
 			retry = time.After(time.Until(at))
-		} else {
+		} else if mgr.Started() {
 			allStarted()
 		}
+		steps := mgr.steps
+		if !mgr.Started() {
+			steps = nil // a reload would change the indices of the plugins that are starting
+		}
 		select {
+		case result := <-mgr.startup.results:
+			v := mgr.plugins[result.index]
+			mgr.startup.activate(ctx, mgr.host.Load(), result, v, mgr.startFailed)
+			n.add(v.name)
+			continue
 		case <-n.ready:
 		case <-retry:
 			mgr.retryStarts(ctx)
 			continue
-		case step := <-mgr.steps:
+		case step := <-steps:
 			step()
 			continue
 		case <-mgr.recheck:
@@ -96,8 +105,9 @@ func (mgr *Manager) followAll(ctx context.Context, changed map[string]bool) map[
 		failed[""] = err
 		return failed
 	}
-	for _, v := range mgr.all {
-		if !changed[""] && !changed[v.name] {
+	for i, v := range mgr.all {
+		unchanged := !changed[""] && !changed[v.name]
+		if unchanged || mgr.startup.pending[i] {
 			continue
 		}
 		d, err := all[v.name], error(nil)
@@ -106,6 +116,9 @@ func (mgr *Manager) followAll(ctx context.Context, changed map[string]bool) map[
 		}
 		if err == nil {
 			err = mgr.followOne(ctx, v, d)
+		}
+		if errors.Is(err, errCompiling) {
+			err = nil
 		}
 		if v.pinned != nil { // a reconnect counts as a change of all plugins
 			err = cmp.Or(err, v.pinned.restoreHolds(ctx))
@@ -136,6 +149,7 @@ func (mgr *Manager) followOne(ctx context.Context, v *pluginState, d broker.Depl
 		mgr.rejectUnmanaged(ctx, v, &d)
 		return nil
 	}
+	v.followed = true
 	d, err := mgr.registerSource(ctx, v, d)
 	if err != nil {
 		return err
@@ -146,6 +160,7 @@ func (mgr *Manager) followOne(ctx context.Context, v *pluginState, d broker.Depl
 	}
 	mgr.endTrial(v, &d) // before the stable version changes
 	mgr.clearRejection(v, &d)
+	v.cancelOutdatedLoad(&d)
 	if d.Revision == 0 {
 		v.skippedTrial = 0 // trial numbers start again
 		return nil

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"sync"
 	"sync/atomic"
+	"time"
 
 	"parley/broker"
 	"parley/host"
@@ -63,6 +64,12 @@ type pluginState struct {
 	pinned      *pinnedVersions                            // nil if the plugin is not managed
 
 	sourceChanged bool // under this running host, so its file is not an outdated one
+
+	log       *slog.Logger
+	compiling atomic.Int32    // above 0 while a large version compiles
+	followed  bool            // its start-up is over, and follow has taken over
+	loading   *backgroundLoad // nil: none; owned by follow
+	retry     *startRetry     // nil: none; owned by follow
 
 	// Guarded by Manager.mu.
 	runner       *guest.Plugin // nil if the plugin is not managed; see rejectUnmanaged
@@ -142,6 +149,7 @@ func (mgr *Manager) check(i int, m Module) (*pluginState, error) {
 		return nil, err
 	}
 	v := &pluginState{name: p.Name, queue: broker.ParsePath(p.Queue).String(), index: i, unlisted: capabilityLines(guest.Unlisted(GuestOptions(p).Capabilities))}
+	v.log = mgr.Log
 	v.options = func(module []byte) (guest.Options, error) {
 		o, err := mgr.grantedOptions(i, module)
 		provide(&o)
@@ -154,7 +162,7 @@ func (mgr *Manager) check(i int, m Module) (*pluginState, error) {
 	if v.runner, err = guest.Check(m.Code, o); err != nil {
 		return nil, mgr.File.Refuse(err, "plugins", i, "source")
 	}
-	v.pinned = &pinnedVersions{mgr: mgr, plugin: v, held: map[string]ownHold{}}
+	v.pinned = newPinnedVersions(mgr, v)
 	v.activation = Activation(p, v.runner)
 	v.activation.Pinned = v.pinned
 	v.source = broker.DeployedVersion{Digest: v.runner.Digest(), Bytes: len(m.Code), From: m.From, Signatures: m.Signatures}
@@ -178,6 +186,12 @@ func (mgr *Manager) grantedOptions(i int, module []byte) (o guest.Options, err e
 	o = GuestOptions(&p)
 	o.DenialRemedy = denialRemedy(f, i, m)
 	o.CacheDir, o.TrustCache = CacheDir(f.Host.Cache), bool(f.Host.TrustCache)
+	if f.Host.CompileMemory != nil {
+		o.CompileMemory = int64(*f.Host.CompileMemory)
+	}
+	if f.Host.CompileTime != nil {
+		o.CompileTime = time.Duration(*f.Host.CompileTime)
+	}
 	return o, nil
 }
 
@@ -281,8 +295,10 @@ func (mgr *Manager) Run(ctx context.Context, allStarted func()) {
 	var eviction sync.WaitGroup
 	defer eviction.Wait()
 	eviction.Go(func() { mgr.collectModules(ctx) })
-	mgr.startup.activate(ctx, mgr.host.Load(), mgr.activations(), mgr.Log, mgr.startFailed)
 	mgr.follow(ctx, sync.OnceFunc(allStarted))
+	for _, v := range mgr.plugins {
+		v.pinned.cancelLargeLoads() // attempts that wait for one would delay the drain
+	}
 }
 
 // running returns the digest that each managed plugin runs.
@@ -296,7 +312,7 @@ func (mgr *Manager) running() map[string]string {
 	return all
 }
 
-// Close frees all versions after the host has stopped. A compilation cannot be interrupted, so if one is under way, they are freed when it ends.
+// Close frees all versions after the host has stopped. Parts of a compilation cannot be interrupted, so if one is under way, they are freed when it ends.
 func (mgr *Manager) Close(ctx context.Context) {
 	if mgr.startup != nil && mgr.startup.compiling() {
 		go func() {
@@ -306,6 +322,8 @@ func (mgr *Manager) Close(ctx context.Context) {
 		return
 	}
 	for _, v := range mgr.plugins {
+		v.cancelLoad()
+		v.cancelRetry()
 		mgr.endTrial(v, nil)
 		v.pinned.close()
 	}

@@ -28,12 +28,21 @@ type pinnedVersions struct {
 	plugin     *pluginState
 	deployment atomic.Pointer[broker.Deployment]
 
+	largeLoads       context.Context
+	cancelLargeLoads context.CancelFunc
+
 	holding sync.Mutex // guards held, and makes attempts wait for one upload
 	held    map[string]ownHold
 
 	mu     sync.Mutex       // guards the fields below
 	loaded []*loadedVersion // least recently used first
 	closed bool
+}
+
+func newPinnedVersions(mgr *Manager, plugin *pluginState) *pinnedVersions {
+	p := &pinnedVersions{mgr: mgr, plugin: plugin, held: map[string]ownHold{}}
+	p.largeLoads, p.cancelLargeLoads = context.WithCancel(context.Background())
+	return p
 }
 
 // ownHold is a hold that this host has made.
@@ -228,7 +237,14 @@ func (p *pinnedVersions) compile(ctx context.Context, digest string) (*guest.Plu
 	if err != nil {
 		return nil, err
 	}
-	return p.plugin.compile(ctx, code, false)
+	if len(code) <= largeModule {
+		return p.plugin.compile(ctx, code, false)
+	}
+	runner, err := p.plugin.compile(p.largeLoads, code, false)
+	if err != nil && p.largeLoads.Err() != nil {
+		return nil, errors.New("the host shut down while compiling it")
+	}
+	return runner, err
 }
 
 // unload frees a version once its attempts have ended, unless it is still loading. The caller holds mu.
@@ -244,6 +260,7 @@ func (p *pinnedVersions) unload(version *loadedVersion) {
 }
 
 func (p *pinnedVersions) close() {
+	p.cancelLargeLoads()
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.closed = true

@@ -31,6 +31,7 @@ func (mgr *Manager) report(m *broker.MonitorReport) {
 		return
 	}
 	m.MemoryLimit, m.Capabilities, m.Unlisted = v.runner.Info().Limits.Memory, capabilityLines(v.runner.Capabilities()), v.unlisted
+	m.Compiling = v.compiling.Load() > 0
 	if v.trial != nil {
 		v.trial.report(m)
 	}

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"parley/host"
+	"parley/host/guest"
 )
 
 // Backoff between attempts to start a plugin whose first start failed.
@@ -22,11 +23,14 @@ type startFault struct {
 	retryAt time.Time
 }
 
-// startFailed records that plugin i of the file did not start, and schedules the next attempt.
-func (mgr *Manager) startFailed(i int, err error) {
-	v := mgr.plugins[i]
+// startFailed records that a plugin did not start, and schedules the next attempt.
+func (mgr *Manager) startFailed(result startResult) {
+	v, err := mgr.plugins[result.index], result.err
 	mgr.mu.Lock()
 	backoff := min(max(2*v.fault.backoff, startRetryFirst), startRetryLast)
+	if errors.Is(err, guest.ErrCompileLimit) {
+		backoff = max(startRetryLast, 10*result.took) // each try may use all that the limits allow
+	}
 	isNew := v.fault.cause != errorText(err)
 	v.fault = startFault{errorText(err), backoff, time.Now().Add(backoff)}
 	mgr.mu.Unlock()
@@ -48,18 +52,25 @@ func (mgr *Manager) nextStartRetry() (at time.Time, ok bool) {
 	return at, ok
 }
 
-// retryStarts starts the plugins that are due. Only follow calls it, so no version is replaced and closed meanwhile.
+// retryStarts starts the plugins that are due. Only follow calls it.
 func (mgr *Manager) retryStarts(ctx context.Context) {
 	for i, v := range mgr.plugins {
 		if v.fault.cause == "" || time.Now().Before(v.fault.retryAt) {
 			continue
 		}
-		err := v.runner.Start(ctx)
+		result, done := v.startAgain(ctx)
 		if ctx.Err() != nil {
 			return
 		}
-		if err != nil {
-			mgr.startFailed(i, err)
+		if !done {
+			mgr.mu.Lock()
+			v.fault.retryAt = time.Now().Add(startRetryFirst)
+			mgr.mu.Unlock()
+			continue
+		}
+		if result.err != nil {
+			result.index = i
+			mgr.startFailed(result)
 			continue
 		}
 		mgr.mu.Lock()
@@ -68,6 +79,42 @@ func (mgr *Manager) retryStarts(ctx context.Context) {
 		_ = mgr.host.Load().Activate(v.queue, true) // the host has the queue
 		mgr.reportChange()
 		mgr.Log.Info("a plugin is ready", slog.String("plugin", v.name), slog.String("queue", v.queue))
+	}
+}
+
+// startRetry is another start of a plugin's runner.
+type startRetry struct {
+	cancel context.CancelFunc
+	result chan startResult // gets one
+}
+
+// startAgain starts the runner of v. A large one starts in the background, and a later call returns the result.
+func (v *pluginState) startAgain(ctx context.Context) (result startResult, done bool) {
+	if v.retry == nil {
+		ctx, cancel := context.WithCancel(ctx)
+		retry, runner := &startRetry{cancel, make(chan startResult, 1)}, v.runner
+		v.retry = retry
+		go func() {
+			defer cancel()
+			began := time.Now()
+			err := v.start(ctx, runner)
+			retry.result <- startResult{err: err, took: time.Since(began)}
+		}()
+	}
+	if v.runner.Info().Size > largeModule && len(v.retry.result) == 0 {
+		return result, false
+	}
+	result = <-v.retry.result
+	v.retry = nil
+	return result, true
+}
+
+// cancelRetry returns when the runner of v is not starting, so that it can be closed.
+func (v *pluginState) cancelRetry() {
+	if v.retry != nil {
+		v.retry.cancel()
+		<-v.retry.result
+		v.retry = nil
 	}
 }
 
@@ -109,6 +156,9 @@ func (mgr *Manager) scheduleRestart(v *pluginState, digest string, err error, to
 	backoff := startRetryFirst
 	if before.digest == digest {
 		backoff = min(2*before.backoff, startRetryLast)
+	}
+	if errors.Is(err, guest.ErrCompileLimit) {
+		backoff = startRetryLast
 	}
 	pause := max(backoff, 10*took)
 	v.restart = restart{digest, backoff, time.Now().Add(pause)}

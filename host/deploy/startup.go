@@ -2,8 +2,10 @@ package deploy
 
 import (
 	"context"
+	"errors"
 	"log/slog"
 	"slices"
+	"sync"
 	"time"
 
 	"parley/host"
@@ -24,7 +26,8 @@ type activator interface {
 	Activate(queue string, on bool) error
 }
 
-// startup compiles and starts plugins, smallest first. One at a time, because each compilation uses all processors.
+// startup compiles and starts plugins, smallest first. One at a time, because each compilation uses all processors. Large ones start
+// together and take turns in package guest, so that one from the cache does not wait for one that compiles.
 type startup struct {
 	results chan startResult // one for each plugin
 	ended   chan struct{}    // closed when nothing compiles any more
@@ -34,6 +37,7 @@ type startup struct {
 type startResult struct {
 	index int
 	err   error
+	took  time.Duration
 }
 
 // startAll returns at once.
@@ -47,8 +51,19 @@ func startAll(ctx context.Context, plugins []starter) *startup {
 	slices.SortStableFunc(order, func(a, b int) int { return plugins[a].Info().Size - plugins[b].Info().Size })
 	go func() {
 		defer close(s.ended)
+		var large sync.WaitGroup
+		defer large.Wait()
 		for _, i := range order {
-			s.results <- startResult{i, plugins[i].Start(ctx)}
+			start := func() {
+				began := time.Now()
+				err := plugins[i].Start(ctx)
+				s.results <- startResult{i, err, time.Since(began)}
+			}
+			if plugins[i].Info().Size > largeModule {
+				large.Go(start)
+			} else {
+				start()
+			}
 		}
 	}()
 	return s
@@ -63,13 +78,24 @@ func (s *startup) compiling() bool {
 	}
 }
 
-// wait waits for all plugins, up to timeout, and returns the first failure.
+// wait waits for all plugins, up to timeout, and returns the first failure. A plugin that exceeds a compile limit stays pending, so that the
+// host serves the others.
 func (s *startup) wait(timeout time.Duration) (failed startResult) {
 	late := time.NewTimer(timeout)
 	defer late.Stop()
-	for len(s.pending) > 0 {
+	var overLimit []startResult
+	defer func() {
+		for _, r := range overLimit {
+			s.results <- r
+		}
+	}()
+	for len(s.pending) > len(overLimit) {
 		select {
 		case r := <-s.results:
+			if errors.Is(r.err, guest.ErrCompileLimit) {
+				overLimit = append(overLimit, r)
+				continue
+			}
 			if delete(s.pending, r.index); r.err != nil {
 				return r
 			}
@@ -87,23 +113,14 @@ func (s *startup) pause(h activator, plugins []host.PluginConfig) {
 	}
 }
 
-// activate activates each remaining plugin once it has started, and passes failures to failed. It returns after the last one, or when ctx ends.
-func (s *startup) activate(ctx context.Context, h activator, plugins []host.PluginConfig, log *slog.Logger, failed func(index int, err error)) {
-	for len(s.pending) > 0 {
-		select {
-		case r := <-s.results:
-			p := plugins[r.index]
-			delete(s.pending, r.index)
-			if r.err != nil {
-				if ctx.Err() == nil {
-					failed(r.index, r.err)
-				}
-				continue
-			}
-			_ = h.Activate(p.Queue, true) // the host has the queue
-			log.Info("a plugin is ready", slog.String("plugin", p.Name), slog.String("queue", p.Queue))
-		case <-ctx.Done():
-			return
-		}
+// activate activates the plugin v if result says that it has started, and otherwise passes the failure to failed.
+func (s *startup) activate(ctx context.Context, h activator, result startResult, v *pluginState, failed func(startResult)) {
+	delete(s.pending, result.index)
+	switch {
+	case result.err == nil:
+		_ = h.Activate(v.queue, true) // the host has the queue
+		v.log.Info("a plugin is ready", slog.String("plugin", v.name), slog.String("queue", v.queue))
+	case ctx.Err() == nil:
+		failed(result)
 	}
 }

@@ -58,7 +58,11 @@ func TestASlowPluginKeepsNobodyWaiting(t *testing.T) {
 		}
 		told = nil
 		var failed []startResult
-		s.activate(t.Context(), &told, queues, slog.New(slog.DiscardHandler), func(i int, err error) { failed = append(failed, startResult{i, err}) })
+		for len(s.pending) > 0 {
+			result := <-s.results
+			v := &pluginState{queue: queues[result.index].Queue, log: slog.New(slog.DiscardHandler)}
+			s.activate(t.Context(), &told, result, v, func(r startResult) { failed = append(failed, r) })
+		}
 		if fmt.Sprint(told) != "[slow true]" {
 			t.Errorf("activated: %v", told)
 		}

@@ -1,10 +1,10 @@
 package deploy
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"log/slog"
-	"time"
 
 	"parley/broker"
 	"parley/host/guest"
@@ -41,8 +41,14 @@ type deployedStarter struct {
 	source *guest.Plugin
 }
 
-// Info implements starter. The config file's module is a good enough estimate.
-func (s *deployedStarter) Info() guest.Info { return s.source.Info() }
+// Info implements starter. Its size is that of the largest module that Start expects to compile.
+func (s *deployedStarter) Info() guest.Info {
+	info := s.source.Info()
+	stable, _ := s.d.Version(s.d.Digest)
+	canary, _ := s.d.Version(s.d.Canary.Digest)
+	info.Size = max(cmp.Or(stable.Bytes, info.Size), canary.Bytes)
+	return info
+}
 
 // Start implements starter. A canary must be up before the first attempt, so that its groups stay with it. A shadow can come later.
 func (s *deployedStarter) Start(ctx context.Context) error {
@@ -76,11 +82,12 @@ func (s *deployedStarter) startLatest(ctx context.Context) error {
 		}
 		s.mgr.Log.Warn("a version failed to start; trying the previous one", slog.String("plugin", s.v.name), slog.String("sha256", digest), slog.Any("error", err))
 	}
-	return s.source.Start(ctx)
+	return s.v.start(ctx, s.source)
 }
 
 // switchTo makes next the running version of v and frees the previous one.
 func (mgr *Manager) switchTo(v *pluginState, next *guest.Plugin) {
+	v.cancelRetry()
 	before := mgr.install(v, next)
 	mgr.reportChange()
 	mgr.Log.Info("a plugin switched versions", slog.String("plugin", v.name), slog.String("queue", v.queue), slog.String("sha256", next.Digest()),
@@ -88,8 +95,19 @@ func (mgr *Manager) switchTo(v *pluginState, next *guest.Plugin) {
 	mgr.closeLater(v, before)
 }
 
-// load compiles a version of v, and reports it as rejected if it cannot run here. A silent version does not log.
+// load compiles a version of v, and reports it as rejected if it cannot run here. A silent version does not log. For a large module it returns
+// errCompiling until the result is there.
 func (mgr *Manager) load(ctx context.Context, v *pluginState, digest string, silent bool) (*guest.Plugin, error) {
+	if v.loading != nil && v.loading.digest == digest && v.loading.silent == silent {
+		select {
+		case result := <-v.loading.result:
+			v.loading = nil
+			return mgr.finishLoad(ctx, v, digest, result)
+		default:
+			return nil, errCompiling
+		}
+	}
+	v.cancelLoad()
 	code, err := mgr.cache.get(ctx, mgr.store, digest)
 	if err != nil {
 		if errors.Is(err, broker.ErrUnknownModule) || errors.Is(err, broker.ErrCorrupt) {
@@ -97,23 +115,32 @@ func (mgr *Manager) load(ctx context.Context, v *pluginState, digest string, sil
 		}
 		return nil, err
 	}
-	began := time.Now()
-	next, err := v.compile(ctx, code, silent)
+	if len(code) > largeModule && v.followed {
+		mgr.loadInBackground(ctx, v, digest, code, silent)
+		return nil, errCompiling
+	}
+	return mgr.finishLoad(ctx, v, digest, v.timedCompile(ctx, code, silent))
+}
+
+func (mgr *Manager) finishLoad(ctx context.Context, v *pluginState, digest string, result loadResult) (*guest.Plugin, error) {
 	switch {
 	case ctx.Err() != nil:
-		if next != nil {
-			_ = next.Close(context.WithoutCancel(ctx)) // nothing runs in it
+		if result.runner != nil {
+			_ = result.runner.Close(context.WithoutCancel(ctx)) // nothing runs in it
 		}
 		return nil, ctx.Err()
-	case err != nil:
-		mgr.scheduleRestart(v, digest, err, time.Since(began))
-		mgr.reject(ctx, v, digest, err, false)
-		return nil, err
+	case result.err != nil:
+		mgr.scheduleRestart(v, digest, result.err, result.took)
+		mgr.reject(ctx, v, digest, result.err, false)
 	}
-	return next, nil
+	return result.runner, result.err
 }
 
 func (v *pluginState) compile(ctx context.Context, code []byte, silent bool) (*guest.Plugin, error) {
+	if len(code) > largeModule { // on a busy machine, even decoding it is slow
+		v.compiling.Add(1)
+		defer v.compiling.Add(-1)
+	}
 	o, err := v.options(code)
 	if err != nil {
 		return nil, err
@@ -122,10 +149,13 @@ func (v *pluginState) compile(ctx context.Context, code []byte, silent bool) (*g
 		o.Log = nil
 	}
 	next, err := guest.Check(code, o)
+	if errors.Is(err, guest.ErrCompileLimit) {
+		return nil, startError{err}
+	}
 	if err != nil {
 		return nil, err
 	}
-	if err := next.Start(ctx); err != nil {
+	if err := v.start(ctx, next); err != nil {
 		_ = next.Close(ctx) // nothing runs in it
 		return nil, startError{err}
 	}

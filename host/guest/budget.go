@@ -29,7 +29,6 @@ const (
 	fillPercent, shedPercent = 85, 92
 
 	executableBytes  = 32 << 20  // the resident part of the program itself
-	codeFactor       = 5         // bytes of native code for each byte of a module
 	instanceOverhead = 128 << 10 // what an attempt adds to the Go runtime before the next sample shows it
 	sampleInterval   = 20 * time.Millisecond
 )
@@ -91,7 +90,7 @@ func (b *Budget) committed() (bytes int64) {
 	return bytes
 }
 
-// join adds p to the budget, or removes it. b may be nil.
+// join adds p to the budget, or removes it, and counts the compiled code again. b may be nil.
 func (b *Budget) join(p *Plugin, member bool) {
 	if b == nil {
 		return
@@ -106,7 +105,10 @@ func (b *Budget) join(p *Plugin, member bool) {
 	for other := range b.plugins {
 		if !counted[other.program] {
 			counted[other.program] = true
-			b.code += codeFactor*int64(other.info.Size) + int64(other.program.data.size())
+			b.code += int64(other.program.data.size())
+			if other.Compilation() != nil {
+				b.code += other.program.module.Cost.MachineCode
+			}
 		}
 	}
 }

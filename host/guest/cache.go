@@ -11,6 +11,7 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
+	"sync"
 
 	"github.com/tetratelabs/wazero/api"
 	"github.com/tetratelabs/wazero/experimental"
@@ -24,9 +25,9 @@ const features = api.CoreFeaturesV2 | experimental.CoreFeaturesTailCall | experi
 // Each module has its own folder in the cache, named by the digest of its bytes, so that a broken entry (a file cut short
 // by a full disk, say) can be thrown away without touching the others. A second host may share the directory: entries
 // appear by renaming a finished file.
-func (g *program) compileCached(ctx context.Context) (cached bool, err error) {
+func (g *program) compileCached(ctx context.Context, o *Options) (cached bool, err error) {
 	if g.key.cacheDir == "" {
-		return false, g.compileIn(ctx, "")
+		return false, g.compileWithinLimits(ctx, "", o)
 	}
 	if g.key.trustCache {
 		err = os.MkdirAll(g.key.cacheDir, 0o700)
@@ -38,18 +39,42 @@ func (g *program) compileCached(ctx context.Context) (cached bool, err error) {
 	}
 	sum := sha256.Sum256(g.wasm)
 	dir := filepath.Join(g.key.cacheDir, hex.EncodeToString(sum[:]))
-	if !sealed(dir) && os.RemoveAll(dir) != nil {
-		return false, g.compileIn(ctx, "")
+	damaged := !sealed(dir)
+	if !damaged {
+		err = g.loadCached(ctx, dir, o)
+		if err == nil || ctx.Err() != nil || errors.Is(err, ErrCompileLimit) {
+			return err == nil, err
+		}
+		damaged = !errors.Is(err, errNotCached)
 	}
-	_, fresh := os.Lstat(dir)
-	err = g.compileIn(ctx, dir)
-	if err != nil && fresh == nil && os.RemoveAll(dir) == nil {
-		err = g.compileIn(ctx, dir)
+	if damaged && os.RemoveAll(dir) != nil {
+		dir = ""
 	}
-	if err != nil { // the module's fault, or the disk's
-		return false, g.compileIn(ctx, "")
+	return false, g.compileWithinLimits(ctx, dir, o)
+}
+
+var errNotCached = errors.New("it is not in the compile cache")
+
+// largeLoads is held while a large module is decoded or read from the cache, so that each sees the memory that the one before has taken.
+var largeLoads sync.Mutex
+
+// loadCached loads the module's machine code from dir, and never compiles.
+func (g *program) loadCached(ctx context.Context, dir string, o *Options) error {
+	seals, _ := fs.Glob(os.DirFS(dir), "*/*"+sealSuffix) // the pattern is valid
+	if len(seals) == 0 {
+		return errNotCached
 	}
-	return !seal(dir), nil
+	if g.module.Cost.Large {
+		largeLoads.Lock()
+		defer largeLoads.Unlock()
+	}
+	if err := g.requireMemoryToLoad(o); err != nil {
+		return err
+	}
+	// The entry may be for another CPU or version of wazero, which has no call to ask. But it reads its cache before it checks the context.
+	cancelled, cancel := context.WithCancelCause(context.WithoutCancel(ctx))
+	cancel(errNotCached)
+	return g.compileIn(cancelled, dir, minWorkers)
 }
 
 // secure makes the cache directory and refuses one that somebody else may write to, or put another in the place of: it holds code that
@@ -98,17 +123,14 @@ func sealed(dir string) bool {
 	}) == nil
 }
 
-// seal writes the digests, and says whether there was an entry without one: it is new. Without its digest it is made anew the next time, so a failure
-// needs no answer.
-func seal(dir string) (found bool) {
+// seal writes the digests. An entry without one is compiled again next time, so a failure can be ignored.
+func seal(dir string) {
 	_ = eachEntry(dir, func(path, digest string) error {
 		if old, err := os.ReadFile(path + sealSuffix); err == nil && string(old) == digest {
 			return nil
 		}
-		found = true
 		return os.WriteFile(path+sealSuffix, []byte(digest), 0o600)
 	})
-	return found
 }
 
 func eachEntry(dir string, do func(path, digest string) error) error {

@@ -10,6 +10,7 @@
 // # Parts
 //
 //	load, check, program, cache    from the bytes of a module to compiled code, which plugins share
+//	compile, compilelimits, child  where a module is compiled, and within which limits
 //	passive                        data that is kept out of the compiled code
 //	plugin, pool, instance         who runs an attempt
 //	attempt, functions, errno      what the handler asks for, function by function of the ABI

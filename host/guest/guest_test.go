@@ -16,6 +16,7 @@ import (
 var built struct{ dir string }
 
 func TestMain(m *testing.M) {
+	CompileInChildProcesses()
 	dir, err := os.MkdirTemp("", "guest-test-")
 	if err != nil {
 		panic(err)

@@ -2,6 +2,7 @@ package guest
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"strings"
 	"time"
@@ -71,10 +72,11 @@ func (p *Plugin) Start(ctx context.Context) error {
 // prepare compiles and starts the module. The first plugin of a module keeps its first instance; the others only show that they
 // can start, where that is not known, so that a thousand of them take neither memory nor time before they have work.
 func (p *Plugin) prepare(ctx context.Context) error {
-	first, err := p.program.compile(ctx)
+	first, err := p.program.compile(ctx, &p.opts)
 	if err != nil {
 		return err
 	}
+	p.opts.Budget.join(p, true)
 	if !first && !p.hasStartupInputs() && p.program.startsWithin(p.opts.Limits) {
 		return nil
 	}
@@ -88,6 +90,10 @@ func (p *Plugin) prepare(ctx context.Context) error {
 }
 
 func refused(name string, err error) error {
+	var limit limitError
+	if errors.As(err, &limit) {
+		return limitError{refused(name, limit.error)}
+	}
 	if name == "" {
 		return broker.ErrInvalid.With("%v", err)
 	}

@@ -5,6 +5,7 @@ import (
 	"log/slog"
 	"slices"
 	"strings"
+	"time"
 
 	"parley/broker"
 	"parley/host/outbound"
@@ -39,6 +40,8 @@ type Options struct {
 	Seed           uint64            // of the random bytes of a deterministic plugin; each instance begins with it
 	HTTP           *outbound.Client  // sends the calls that Capabilities grant; nil: only an interceptor answers them
 	Budget         *Budget           // memory that it shares with the other plugins of its host; nil: no limit
+	CompileMemory  int64             // bytes that compiling the module may take; 0: 4 GiB
+	CompileTime    time.Duration     // CPU time that it may take; 0: 10 minutes
 
 	Args []string          // command-line arguments, after the program name
 	Env  map[string]string // environment variables; each granted secret is one too

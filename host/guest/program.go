@@ -6,6 +6,7 @@ import (
 	"encoding/hex"
 	"fmt"
 	"runtime"
+	"runtime/debug"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -37,6 +38,8 @@ type program struct {
 	runtime wazero.Runtime
 	cache   wazero.CompilationCache // nil without a cache directory
 	code    wazero.CompiledModule
+
+	compiling contextMutex // held for a whole compilation; its holder may read made and wasm
 }
 
 // programKey is what two plugins must have in common to share a program.
@@ -51,6 +54,9 @@ var programs = struct {
 	byKey map[programKey]*program
 }{byKey: map[programKey]*program{}}
 
+// largeToDecode is the size above which modules are decoded one at a time.
+const largeToDecode = 16 << 20
+
 // programOf returns the program of a module, decoded at least. Its user releases it.
 func programOf(wasm []byte, cacheDir string, trustCache bool) (*program, error) {
 	sum := sha256.Sum256(wasm)
@@ -58,7 +64,7 @@ func programOf(wasm []byte, cacheDir string, trustCache bool) (*program, error) 
 	programs.Lock()
 	g := programs.byKey[key]
 	if g == nil {
-		g = &program{key: key}
+		g = &program{key: key, compiling: make(contextMutex, 1)}
 		programs.byKey[key] = g
 	}
 	g.users++
@@ -68,6 +74,14 @@ func programOf(wasm []byte, cacheDir string, trustCache bool) (*program, error) 
 	defer g.making.Unlock()
 	if g.made || g.wasm != nil {
 		return g, nil
+	}
+	if len(wasm) > largeToDecode {
+		largeLoads.Lock()
+		defer largeLoads.Unlock()
+		if err := requireMemoryToDecode(wasm); err != nil {
+			_ = g.release() // nothing is in it yet
+			return nil, err
+		}
 	}
 	files, err := packed.Files(wasm)
 	if err == nil {
@@ -113,19 +127,26 @@ func (g *program) free() error {
 }
 
 // compile makes native code of the module, once. first says that it was this call.
-func (g *program) compile(ctx context.Context) (first bool, err error) {
-	g.making.Lock()
-	defer g.making.Unlock()
+func (g *program) compile(ctx context.Context, o *Options) (first bool, err error) {
+	if err := g.compiling.lock(ctx); err != nil {
+		return false, err
+	}
+	defer g.compiling.unlock()
 	if g.made {
 		return false, nil
 	}
 	start := time.Now()
-	cached, err := g.compileCached(ctx)
+	cached, err := g.compileCached(ctx, o)
 	if err != nil {
 		return false, err
 	}
 	g.took.Store(&host.Compilation{Took: time.Since(start), Cached: cached})
+	g.making.Lock()
 	g.made, g.wasm = true, nil
+	g.making.Unlock()
+	if g.module.Cost.Large {
+		debug.FreeOSMemory() // an idle host would keep the garbage for minutes, and its budget counts that
+	}
 	return true, nil
 }
 
@@ -148,7 +169,7 @@ func (g *program) startsWithin(limits Limits) bool {
 }
 
 // compileIn compiles with a cache in dir, or without one. On an error nothing is left behind.
-func (g *program) compileIn(ctx context.Context, dir string) (err error) {
+func (g *program) compileIn(ctx context.Context, dir string, workers int) (err error) {
 	cfg := wazero.NewRuntimeConfig().WithCoreFeatures(features).WithDebugInfoEnabled(true)
 	if dir != "" {
 		if g.cache, err = wazero.NewCompilationCacheWithDir(dir); err != nil {
@@ -165,7 +186,7 @@ func (g *program) compileIn(ctx context.Context, dir string) (err error) {
 	if err := provide(ctx, g.runtime); err != nil {
 		return err
 	}
-	g.code, err = g.runtime.CompileModule(experimental.WithCompilationWorkers(ctx, g.workers()), g.wasm)
+	g.code, err = g.runtime.CompileModule(experimental.WithCompilationWorkers(ctx, workers), g.wasm)
 	if err != nil {
 		return fmt.Errorf("it does not compile: %w", err)
 	}

@@ -7,6 +7,7 @@ import (
 
 // Section ids and opcodes of the binary format.
 const (
+	customSection                 = 0
 	dataSection, dataCountSection = 11, 12
 	opI32Const, opEnd             = 0x41, 0x0b
 )
@@ -68,4 +69,19 @@ func (r *wasmReader) signed() int64 {
 	r.next(n)
 	unused := 64 - 7*n
 	return int64(value<<unused) >> unused
+}
+
+// sizeWithoutCustomSections adds up the other sections of an unchecked module, as far as it is well-formed.
+func sizeWithoutCustomSections(wasm []byte) (total int64) {
+	for rest := wasm[min(8, len(wasm)):]; len(rest) > 0; {
+		size, n := binary.Uvarint(rest[1:])
+		if n <= 0 || size > uint64(len(rest)-1-n) {
+			break
+		}
+		if rest[0] != customSection {
+			total += int64(size)
+		}
+		rest = rest[1+n+int(size):]
+	}
+	return total
 }

@@ -208,7 +208,7 @@ func TestBudgetCountsSharedData(t *testing.T) {
 	budget, wasm := NewBudget(1<<30), dataModule(false, segmentAt(66_000, minSharedData, "budget"))
 	p := load(t, wasm, Options{Budget: budget})
 	load(t, wasm, Options{Budget: budget})
-	if got := budget.code - codeFactor*int64(len(wasm)); got < minSharedData || got >= 2*minSharedData {
+	if got := budget.code - p.program.module.Cost.MachineCode; got < minSharedData || got >= 2*minSharedData {
 		t.Errorf("the budget counts %d bytes for the file, want one copy of %d", got, minSharedData)
 	}
 	if got := p.footprint.bytes.Load(); got != dataModulePages*pageSize {

@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"parley/host/guest"
 	"parley/internal/testkit/redistest"
 )
 
@@ -16,6 +17,7 @@ import (
 const asRuntime = "PARLEY_TEST_AS_RUNTIME"
 
 func TestMain(m *testing.M) {
+	guest.CompileInChildProcesses() // a child does not inherit asRuntime
 	if os.Getenv(asRuntime) != "" {
 		Main("", "")
 		return

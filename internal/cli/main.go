@@ -7,12 +7,14 @@ import (
 	"runtime/debug"
 	"syscall"
 
+	"parley/host/guest"
 	"parley/internal/buildinfo"
 	"parley/server"
 )
 
 // Main sets up the process, runs its command line and exits. version and commit are what the linker stamped, or empty.
 func Main(version, commit string) {
+	guest.CompileInChildProcesses()
 	buildinfo.Version, buildinfo.Commit = version, commit
 	server.ConfigureProcess()
 	if os.Getenv("GOTRACEBACK") == "" {

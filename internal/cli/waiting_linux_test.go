@@ -85,6 +85,10 @@ func (r *waitingRig) serve(host int, plugin, hostKeys string, workers int) *exec
 		keys = fmt.Sprintf(`source: p.wasm, config: {url: %q}, capabilities: ["http:%s"]`, url, r.url)
 	}
 	file := r.write(fmt.Sprint(host, ".yaml"), fmt.Sprintf("host: {%s}\nplugins: [{name: p, queue: q, max_queue_readers: %d, %s}]\n", hostKeys, workers, keys))
+	return r.serveFile(file)
+}
+
+func (r *waitingRig) serveFile(file string) *exec.Cmd {
 	cmd, out, errs := exec.Command(os.Args[0], "serve", "-f", file), &safeBuffer{}, &safeBuffer{}
 	cmd.Stdout, cmd.Stderr = out, errs
 	if err := cmd.Start(); err != nil {

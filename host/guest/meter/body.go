@@ -37,6 +37,7 @@ func (d *decoder) readCode() {
 		d.fail(ErrMalformed, start, "%d bodies for %d functions", n, own)
 		return
 	}
+	d.work.scale = max(1, float64(d.end-start)/baseCodeBytes)
 	costs := make([]int32, len(d.funcs))
 	d.valueOf = make([]uint32, len(d.funcs))
 	var b body

@@ -218,13 +218,32 @@ func TestCostlyFunctionIsNamed(t *testing.T) {
 func TestManyFunctionsAreCostlyTogether(t *testing.T) {
 	tier.Slow(t)
 	tier.NoRace(t)
-	body := cat([]byte{0}, times(1000, 0x43, 0, 0, 0, 0, 0xa8, 0x1a), []byte{0x0b})
-	if _, err := meter.Rewrite(functions(slicesRepeat(body, 100)...), meter.Options{}); err != nil {
+	calls := shapes["calls among many globals"]
+	if _, err := meter.Rewrite(calls.module(500, 10), meter.Options{}); err != nil {
 		t.Error(err)
 	}
-	_, err := meter.Rewrite(functions(slicesRepeat(body, 3000)...), meter.Options{})
+	_, err := meter.Rewrite(calls.module(500, 500), meter.Options{})
 	if !errors.Is(err, meter.ErrCostly) || !strings.Contains(err.Error(), "all functions together") {
 		t.Errorf("got %v", err)
+	}
+}
+
+func TestTheLimitsGrowWithTheCode(t *testing.T) {
+	tier.NoRace(t)
+	costly := cat([]byte{0}, times(50_000, 0x43, 0, 0, 0, 0, 0xa8, 0x1a), []byte{0x0b})
+	cheap := cat([]byte{0}, times(60_000, 0x44, 0, 0, 0, 0, 0, 0, 0, 0, 0x1a), []byte{0x0b})
+	files := section(secCustom, cat(sized([]byte("parley.files")...), make([]byte, 16<<20))...)
+	if _, err := meter.Rewrite(cat(functions(costly), files), meter.Options{}); !errors.Is(err, meter.ErrCostly) {
+		t.Errorf("beside a large custom section: %v", err)
+	}
+	m, err := meter.Rewrite(functions(append(slicesRepeat(cheap, 10), costly)...), meter.Options{})
+	if err != nil || !m.Cost.Large || m.CompileWorkers != 1 {
+		t.Errorf("beside 6 MB of code: %+v, %d workers, %v", m.Cost, m.CompileWorkers, err)
+	}
+	plain, _ := meter.Rewrite(functions(cheap), meter.Options{})
+	packed, err := meter.Rewrite(cat(functions(cheap), files), meter.Options{})
+	if err != nil || packed.Cost != plain.Cost || packed.Cost.Large || !bytes.Equal(packed.Bytes, plain.Bytes) {
+		t.Errorf("a custom section changed the result from %+v to %+v: %v", plain.Cost, packed.Cost, err)
 	}
 }
 

@@ -77,7 +77,7 @@ func newDecoder(module []byte, options Options) *decoder {
 			dataCount: -1,
 			start:     -1,
 		}},
-		work: work{costly: -1},
+		work: work{costly: -1, scale: 1},
 	}
 }
 

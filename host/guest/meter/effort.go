@@ -3,6 +3,7 @@ package meter
 import (
 	"fmt"
 	"math"
+	"time"
 )
 
 // effort is what the compiler has to do for one function, as far as it grows faster than the function.
@@ -75,9 +76,11 @@ const (
 	codeOfFloat    = 25 // more than for integers; copysign takes most
 )
 
-// What a module may take. The largest functions of real programs are estimated at 220 MiB and 1.5 seconds, a Go program of 14 MB
-// with 9 GiB in all, which is 15 seconds, and 60 MB of machine code.
+// What a module with up to baseCodeBytes of code may take. Above that, all four limits grow in proportion to its code. Go programs take about
+// a third of the time that this allows, and the largest function of the AWS SDK is estimated at 400 MiB.
 const (
+	baseCodeBytes = 4 << 20
+
 	maxFunctionBytes   = 384 << 20
 	maxFunctionSeconds = 5
 	maxModuleSeconds   = 16 // of processor time
@@ -101,6 +104,8 @@ type work struct {
 	bytes   float64 // of the largest function
 	code    float64 // of all
 	seconds float64 // of all
+	slowest float64 // seconds of one function
+	scale   float64 // of the limits
 	costly  int     // the first function that takes too much, -1: none does
 	at      int     // where it is
 	tooMuch string  // what it takes too much of
@@ -109,36 +114,45 @@ type work struct {
 // add adds function f, whose body is at pos.
 func (w *work) add(f, pos int, e *effort) {
 	w.bytes = max(w.bytes, e.bytes)
+	w.slowest = max(w.slowest, e.seconds())
 	w.code += e.code
 	w.seconds += secondsOfByteAgain*e.bytes + e.beyondBytes()
 	switch {
 	case w.costly >= 0:
-	case e.bytes > maxFunctionBytes:
+	case e.bytes > w.scale*maxFunctionBytes:
 		w.costly, w.at = f, pos
-		w.tooMuch = fmt.Sprintf("more than %d MiB of memory", maxFunctionBytes>>20)
-	case e.seconds() > maxFunctionSeconds:
+		w.tooMuch = fmt.Sprintf("more than %.0f MiB of memory", w.scale*(maxFunctionBytes>>20))
+	case e.seconds() > w.scale*maxFunctionSeconds:
 		w.costly, w.at = f, pos
-		w.tooMuch = fmt.Sprintf("about %.0f s, at most %d s are allowed", math.Ceil(e.seconds()), maxFunctionSeconds)
+		w.tooMuch = fmt.Sprintf("about %.0f s, at most %.0f s are allowed", math.Ceil(e.seconds()), w.scale*maxFunctionSeconds)
 	}
 }
 
-// workers is how many goroutines can compile the module within maxModuleBytes: each needs what the largest function does.
-func (w *work) workers() int {
-	return int((overestimated*maxModuleBytes - copiesOfCode*w.code) / max(w.bytes, 1<<20))
+// workers is how many goroutines can compile the module within that much memory: each needs what the largest function does.
+func (w *work) workers(memory float64) int {
+	return int((overestimated*memory - copiesOfCode*w.code) / max(w.bytes, 1<<20))
 }
 
-// judge refuses a module that would take the compiler too much.
+func (w *work) estimate() Estimate {
+	largeFunction := w.bytes > maxFunctionBytes || w.slowest > maxFunctionSeconds
+	return Estimate{
+		Time: time.Duration(w.seconds * float64(time.Second)), FunctionMemory: int64(w.bytes), MachineCode: int64(w.code),
+		Large: largeFunction || w.seconds > maxModuleSeconds || w.workers(maxModuleBytes) < 1,
+	}
+}
+
+// judge rejects a module whose compilation would cost too much for its size.
 func (d *decoder) judge() {
 	w := &d.work
 	d.section = sectionNames[secCode]
 	switch {
 	case w.costly >= 0:
 		d.fail(ErrCostly, w.at, "function %s would take %s: split it into smaller ones, or optimize it for size", d.functionName(w.costly), w.tooMuch)
-	case w.seconds > maxModuleSeconds:
-		d.fail(ErrCostly, d.spans[secCode].start, "all functions together would take about %.0f s of processor time, at most %d s are allowed: remove unused code, or split it into several modules",
-			math.Ceil(w.seconds), maxModuleSeconds)
-	case w.workers() < 1:
-		d.fail(ErrCostly, d.spans[secCode].start, "it would take more than %d MiB of memory, most of it for about %.0f MiB of machine code: remove unused code, or split it into several modules",
-			maxModuleBytes>>20, math.Ceil(w.code/(1<<20)))
+	case w.seconds > w.scale*maxModuleSeconds:
+		d.fail(ErrCostly, d.spans[secCode].start, "all functions together would take about %.0f s of processor time, at most %.0f s are allowed for its size: remove unused code, or split it into several modules",
+			math.Ceil(w.seconds), w.scale*maxModuleSeconds)
+	case w.workers(w.scale*maxModuleBytes) < 1:
+		d.fail(ErrCostly, d.spans[secCode].start, "it would take more than %.0f MiB of memory, most of it for about %.0f MiB of machine code: remove unused code, or split it into several modules",
+			w.scale*(maxModuleBytes>>20), math.Ceil(w.code/(1<<20)))
 	}
 }

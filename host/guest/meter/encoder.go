@@ -39,7 +39,11 @@ func newEncoder(d *decoder) *encoder {
 }
 
 func (e *encoder) encode() []byte {
-	e.out = make([]byte, 0, len(e.d.b)+e.d.inserts+64*len(e.thunks)+12*len(e.d.values)+1024)
+	kept := e.d.names.end - e.d.names.start // other custom sections are dropped, and can be large
+	for _, s := range e.d.spans {
+		kept += s.end - s.start
+	}
+	e.out = make([]byte, 0, kept+e.d.inserts+64*len(e.thunks)+12*len(e.d.values)+1024)
 	e.out = append(e.out, e.d.b[:8]...)
 	e.d.locals = 0
 	for _, id := range sectionOrder {

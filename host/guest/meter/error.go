@@ -17,7 +17,7 @@ var (
 	ErrReserved = errors.New("reserved name")
 	// ErrTooLarge: a limit that protects the host, such as the number of locals of a function, is exceeded.
 	ErrTooLarge = errors.New("limit exceeded")
-	// ErrCostly: compiling it would take more time or memory than a host has for one module.
+	// ErrCostly: compiling it would take more time or memory than a module of its size may.
 	ErrCostly = errors.New("too costly to compile")
 )
 

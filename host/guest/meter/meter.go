@@ -78,7 +78,8 @@ func Rewrite(module []byte, options Options) (Module, error) {
 		Checks:   e.checks,
 		Options:  options,
 
-		CompileWorkers: d.work.workers(),
+		CompileWorkers: max(d.work.workers(maxModuleBytes), 1),
+		Cost:           d.work.estimate(),
 		PassiveData:    e.passiveData,
 	}, nil
 }

@@ -1,6 +1,9 @@
 package meter
 
-import "strings"
+import (
+	"strings"
+	"time"
+)
 
 // Module is a rewritten module and what a host needs to know about it without decoding it again. The description is that of
 // the original: neither the counter nor the checkpoint appear in it.
@@ -17,6 +20,16 @@ type Module struct {
 
 	// PassiveData is the content of the passive data segments by their index, if [Options.DetachPassiveData] took it out of Bytes.
 	PassiveData map[int][]byte
+
+	Cost Estimate // of compiling it
+}
+
+// Estimate is what compiling a module is expected to take.
+type Estimate struct {
+	Time           time.Duration // CPU time
+	FunctionMemory int64         // bytes that one worker needs for the largest function
+	MachineCode    int64         // bytes
+	Large          bool          // it costs more than a small module may
 }
 
 // Export returns the export of that name.

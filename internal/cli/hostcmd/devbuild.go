@@ -3,6 +3,7 @@ package hostcmd
 import (
 	"context"
 	"errors"
+	"fmt"
 	"log/slog"
 	"os"
 	"runtime"
@@ -10,6 +11,7 @@ import (
 	"sync"
 	"time"
 
+	"parley/api"
 	"parley/broker"
 	"parley/cmd/runtime/watch"
 	"parley/host"
@@ -203,7 +205,7 @@ func (d *developer) install(ctx context.Context, s *devSource, m deploy.Module) 
 		loaded, err := d.server.CheckModule(s.places[i], m)
 		if err == nil {
 			fresh = append(fresh, loaded)
-			err = loaded.Start(ctx)
+			err = d.startWithProgress(ctx, p.Name, loaded)
 		}
 		if err != nil {
 			d.close(fresh)
@@ -217,6 +219,27 @@ func (d *developer) install(ctx context.Context, s *devSource, m deploy.Module) 
 	d.close(s.running)
 	s.module, s.running, s.digest = m, fresh, deploy.Digest(m.Code)
 	return nil
+}
+
+// startWithProgress compiles and starts a plugin. For a large one it prints a line every five seconds.
+func (d *developer) startWithProgress(ctx context.Context, name string, plugin *guest.Plugin) error {
+	const largeModule = 8 << 20
+	if plugin.Info().Size <= largeModule {
+		return plugin.Start(ctx)
+	}
+	began, result := time.Now(), make(chan error, 1)
+	go func() { result <- plugin.Start(ctx) }()
+	progress := time.NewTicker(5 * time.Second)
+	defer progress.Stop()
+	for {
+		select {
+		case err := <-result:
+			return err
+		case <-progress.C:
+			text := fmt.Sprintf("compiling %.0f MB (%.0f s)", float64(plugin.Info().Size)/1e6, time.Since(began).Seconds())
+			d.tell.line(&DevJSON{Step: "compile", Time: api.Time(d.now()), Plugin: name, Text: text}, name+": "+text)
+		}
+	}
 }
 
 // unbuilt stands for a plugin until it was built once. Its queue is not activated.

@@ -21,7 +21,7 @@ import (
 
 // DevJSON is one line of dev.
 type DevJSON struct {
-	Step     string   `json:"step"` // ready, build, config, attempt or clock
+	Step     string   `json:"step"` // ready, build, compile, config, attempt or clock
 	Time     api.Time `json:"time"`
 	Redis    string   `json:"redis"`
 	Plugin   string   `json:"plugin"`

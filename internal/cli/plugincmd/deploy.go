@@ -26,7 +26,7 @@ const deployHelp = `Deploy a new version of a plugin to all hosts, from a module
 The module is validated as in serve; an invalid one is rejected with exit code 2 before anything changes. Each host
 switches between attempts: running attempts finish on the old version, and delivery does not pause. A host that cannot
 run the new version keeps the previous one; the command then names that host and exits with 1. Deploying the running
-version does nothing.
+version does nothing. The default --wait is extended while a host compiles a large module.
 
 Added and removed capabilities are printed, and added ones require --allow. If no host is up, the comparison is with the
 deployed version; if there is none, every capability counts as added.
@@ -142,7 +142,11 @@ func (m *moduleFlags) module(ctx context.Context, out *term.Console, registries 
 // runRollout calls a use case that changes a plugin's version, and prints its result.
 func runRollout[R any](g commands, cmd *cobra.Command, plugin string, do func(context.Context, R, func(api.RolloutProgress)) (api.Rollout, error), req R) error {
 	waiting := g.Out.Progress("waiting for the hosts of "+plugin, 0)
-	result, err := do(cmd.Context(), req, nil)
+	result, err := do(cmd.Context(), req, func(p api.RolloutProgress) {
+		if p.Compiling > 0 {
+			waiting.Describe("compiling " + plugin + " on " + english.Plural(p.Compiling, "host"))
+		}
+	})
 	waiting.End()
 	for _, warning := range result.Warnings {
 		g.Out.Warn(warning)

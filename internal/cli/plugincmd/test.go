@@ -123,7 +123,9 @@ func (t *pluginTest) file(cmd *cobra.Command, r *cases.Runner, f *cases.File) er
 	var results []*cases.Result
 	var writeErr error
 	wanted := func(name string) bool { return writeErr == nil && strings.Contains(name, t.only) }
+	preparing := t.out.Progress("compiling the module and running the first case", 0)
 	err := r.Each(cmd.Context(), f, wanted, func(res *cases.Result) {
+		preparing.End()
 		results = append(results, res)
 		if t.update {
 			t.held++
@@ -131,6 +133,7 @@ func (t *pluginTest) file(cmd *cobra.Command, r *cases.Runner, f *cases.File) er
 		}
 		writeErr = t.tell(cmd, f, res)
 	})
+	preparing.End()
 	if err != nil || writeErr != nil || !t.update {
 		return cmp.Or(err, writeErr)
 	}

@@ -45,7 +45,8 @@ func (ds *Deployments) StoreModule(ctx context.Context, code []byte) (digest str
 func (ds *Deployments) Module(ctx context.Context, digest string) ([]byte, error) {
 	rdb, key := ds.conn.Redis(), ds.conn.Keys().Key("module:"+digest)
 	chunks, err := rdb.HGet(ctx, key, "chunks").Int()
-	var code []byte
+	const mostReserved = 256 // chunks; the stored count may be damaged
+	code := make([]byte, 0, min(max(chunks, 0), mostReserved)*chunkBytes)
 	for i := 0; err == nil && i < chunks; i++ {
 		var chunk []byte
 		chunk, err = rdb.HGet(ctx, key, strconv.Itoa(i)).Bytes()

@@ -1,0 +1,144 @@
+package guest
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"runtime"
+	"runtime/debug"
+	"time"
+)
+
+const (
+	// slowCompilation is the estimated CPU time from which compilations take turns, so that their memory does not add up.
+	slowCompilation = 5 * time.Second
+	// minWorkers is the least with which wazero notices the end of a context.
+	minWorkers = 2
+	// maxWorkers bounds the cores that a large module takes from running plugins.
+	maxWorkers = 4
+)
+
+// One slow and one large compilation run at a time, so an ordinary deploy never waits for a large one.
+var slowCompilations, largeCompilations = make(contextMutex, 1), make(contextMutex, 1)
+
+// contextMutex is a mutex whose waiters can give up. It must have a capacity of 1.
+type contextMutex chan struct{}
+
+func (m contextMutex) lock(ctx context.Context) error {
+	select {
+	case m <- struct{}{}:
+		return nil
+	case <-ctx.Done():
+		return ctx.Err()
+	}
+}
+
+func (m contextMutex) unlock() { <-m }
+
+// compileWithinLimits compiles a module that is not cached, into the cache folder dir unless that is "".
+func (g *program) compileWithinLimits(ctx context.Context, dir string, o *Options) error {
+	cost := g.module.Cost
+	if err := o.requireTime(cost.Time); err != nil {
+		return err
+	}
+	if cost.Large || cost.Time >= slowCompilation {
+		turn := slowCompilations
+		if cost.Large {
+			turn = largeCompilations
+		}
+		if err := turn.lock(ctx); err != nil {
+			return err
+		}
+		defer turn.unlock()
+	}
+	mayNotFit := g.memoryInProcess(g.workers()) > tighter(o.compileHeadroom(), containerHeadroom()).free()
+	if childProcesses.Load() && dir != "" && (cost.Large || mayNotFit) {
+		if err := g.compileInChild(ctx, dir, o); !errors.Is(err, errChildUnavailable) {
+			return err
+		}
+	}
+	return g.compileInProcess(ctx, dir, o)
+}
+
+func (g *program) compileInChild(ctx context.Context, dir string, o *Options) error {
+	debug.FreeOSMemory() // garbage would count as used
+	room, need := tighter(o.compileHeadroom(), containerHeadroom()), g.memoryInChild(1)
+	// A small module is simply tried: that is cheap, and its estimate may be far too high.
+	if g.module.Cost.Large {
+		if err := cmp.Or(room.require("compiling", need), g.requireMemoryToLoad(o)); err != nil {
+			return err
+		}
+	}
+	workers := workersWithin(room, 1, g.memoryInChild)
+	child := childCompilation{
+		wasm: g.wasm, dir: dir, workers: workers, memory: o.compileHeadroom(), cpuTime: o.compileTime(), estimate: need,
+		// The last two copies of the code are single allocations, which the garbage collector cannot foresee.
+		heapTarget: min(room.free(), g.memoryInChild(workers)) - 2*g.module.Cost.MachineCode,
+	}
+	if err := child.run(ctx); err != nil {
+		return err
+	}
+	seal(dir)
+	err := g.loadCached(ctx, dir, o)
+	if errors.Is(err, errNotCached) { // the cache was emptied meanwhile
+		return errChildUnavailable
+	}
+	return err
+}
+
+func (g *program) compileInProcess(ctx context.Context, dir string, o *Options) error {
+	room, workers := o.compileHeadroom(), g.workers()
+	if g.module.Cost.Large {
+		debug.FreeOSMemory() // garbage would count as used
+		room = tighter(room, o.processHeadroom())
+		workers = workersWithin(room, minWorkers, g.memoryInProcess)
+	} else if g.memoryInProcess(workers) > room.free() {
+		workers = 1
+	}
+	if err := room.require("compiling", g.memoryInProcess(workers)); err != nil {
+		return err
+	}
+	err := g.compileIn(ctx, dir, workers)
+	switch {
+	case dir == "":
+	case err == nil:
+		seal(dir)
+	case ctx.Err() == nil: // the disk may be full
+		return g.compileIn(ctx, "", workers)
+	}
+	return err
+}
+
+// workersWithin returns how many functions can be compiled at once.
+func workersWithin(room headroom, least int, memory func(workers int) int64) int {
+	workers := min(runtime.GOMAXPROCS(0)-int(reserved.Load()), maxWorkers)
+	for workers > least && memory(workers) > room.free() {
+		workers--
+	}
+	return max(workers, least)
+}
+
+// memoryInChild estimates the peak of a child process. It holds the module as bytes and decoded, and the machine code by function, linked, and
+// serialized for the cache.
+func (g *program) memoryInChild(workers int) int64 {
+	cost := g.module.Cost
+	return 3*int64(len(g.wasm)) + 3*cost.MachineCode + int64(workers)*cost.FunctionMemory
+}
+
+// memoryInProcess is higher, because a host's garbage collector has no memory limit.
+func (g *program) memoryInProcess(workers int) int64 { return g.memoryInChild(workers) * 3 / 2 }
+
+// requireMemoryToLoad returns an error unless this process can hold a large module's decoded form and machine code.
+func (g *program) requireMemoryToLoad(o *Options) error {
+	if !g.module.Cost.Large {
+		return nil
+	}
+	debug.FreeOSMemory() // garbage would count as used
+	return o.processHeadroom().require("loading", 2*int64(len(g.wasm))+g.module.Cost.MachineCode)
+}
+
+// requireMemoryToDecode returns an error unless the container has room for the copies that rewriting a module makes.
+func requireMemoryToDecode(wasm []byte) error {
+	debug.FreeOSMemory() // garbage would count as used
+	return containerHeadroom().require("decoding", sizeWithoutCustomSections(wasm)*5/2)
+}

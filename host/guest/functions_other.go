@@ -77,12 +77,19 @@ func retryAfter(in *instance, _ api.Memory, stack []uint64) int64 {
 	return 0
 }
 
+// discardInstance is an argument of fail. A function of its own would keep modules from loading on older hosts.
+const discardInstance = "\x00discard"
+
 // fail keeps the text of the failure that the handler is about to return.
 func fail(in *instance, mem api.Memory, stack []uint64) int64 {
 	a := args{in: in, mem: mem, rest: stack}
 	text := a.text()
 	if a.err != 0 {
 		return int64(a.err)
+	}
+	if text == discardInstance {
+		in.discard = true
+		return 0
 	}
 	if cause, isCause := strings.CutPrefix(text, abi.CausePrefix); isCause {
 		in.failCause = cause

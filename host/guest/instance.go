@@ -46,6 +46,10 @@ type instance struct {
 	environ          []string          // nil until the guest asks for it
 	messageVariables map[string]string // what a WASI command is told about its message
 
+	lastStart      time.Time // see catchUpTicks
+	lastStartTicks int64
+	discard        bool // the guest asked not to be reused
+
 	workflows *workflow.Functions // that the guest keeps suspended; nil: none yet
 	wasQuick  bool                // its last attempt was a quickAttempt
 }
@@ -218,6 +222,21 @@ func (in *instance) freezeTime() {
 	}
 }
 
+// catchUpTicks moves a simulated monotonic clock by the time since the previous attempt began. Without that, a guest's caches would never expire.
+func (in *instance) catchUpTicks() {
+	opts := &in.plugin.opts
+	hasTestClock := opts.Deterministic && in.inv.Now != nil
+	hasFrozenClock := opts.timeless && !opts.Deterministic
+	if !hasTestClock && !hasFrozenClock {
+		return
+	}
+	now := in.walltime()
+	if in.runs > 1 {
+		in.ticks = max(in.ticks, in.lastStartTicks+int64(now.Sub(in.lastStart)))
+	}
+	in.lastStart, in.lastStartTicks = now, in.ticks
+}
+
 // nanotime is the guest's monotonic clock. That of a deterministic instance, or of one without a clock, moves by 1 µs at each reading, and by what the
 // guest sleeps: a Go guest looks at it in its scheduler, so a real one makes its work differ a little each time.
 func (in *instance) nanotime() int64 {
@@ -245,6 +264,7 @@ func (in *instance) run(ctx context.Context, inv *host.Invocation, res *host.Res
 	}
 	in.reset(inv)
 	in.freezeTime()
+	in.catchUpTicks()
 	in.begin(ctx, in.plugin.opts.Limits.Fuel, 0)
 	err := in.handle.CallWithStack(&in.call, in.stack[:])
 	res.Fuel, res.Elapsed = in.end()
@@ -261,7 +281,7 @@ func (in *instance) run(ctx context.Context, inv *host.Invocation, res *host.Res
 	in.files.Reset()
 	in.computed = nil
 	in.inv, in.effects = nil, nil // the caller's again
-	return keep && !in.leaksFiles()
+	return keep && !in.discard && !in.leaksFiles()
 }
 
 // giveUp is the result of an attempt whose instance could not even be made: its unit goes back uncounted, since its handler was

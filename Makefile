@@ -132,7 +132,7 @@ test-oci: ## oras and cosign push, pull, sign and check what parley does, and th
 
 test-vendors: ## unmodified stripe-go, go-github and npm packages work inside a plugin, and Intl agrees with Node in more locales
 	@.ci/tools npm
-	$(GOTEST) -count=1 -tags 'sdks long' -run '^TestTypeScript(Vendors|Locales)$$' ./internal/testkit/sdks
+	$(GOTEST) -count=1 -tags 'sdks long' -run '^TestTypeScript(Vendors|ConfiguredVendors|Locales)$$' ./internal/testkit/sdks
 	cd sdk/http/vendortest && GOOS=wasip1 GOARCH=wasm go vet ./plugin && $(GOTEST) -count=1 .
 
 test-console: tools ## the web console in headless Chromium with axe-core, and type checks and lint for its JavaScript

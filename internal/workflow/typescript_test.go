@@ -34,6 +34,8 @@ func TestTypeScriptWorkflows(t *testing.T) {
 		"unawaited":  `InvalidWorkflow: the workflow ended without awaiting step "mail", which would never run`,
 		"fetch":      "EffectOutsideStep: the workflow made an HTTP call outside a step, before its first step",
 		"timer":      "a timer was set outside a step, where a replay cannot repeat it; use w.sleep",
+		"leftTimer":  "unharmed",
+		"leftFetch":  "unharmed",
 		"stuck":      "InvalidWorkflow: before its first step the workflow awaits something that is no step",
 		"uuid":       "secure random values differ in a replay; make them inside a step",
 		"nested":     `InvalidWorkflow: step "inner" was begun inside step "outer"`,

@@ -334,3 +334,39 @@ declare module "parley/pg" {
   // biome-ignore lint/suspicious/noExplicitAny: each library declares its own type of pool, which may not be installed
   export function pool(unit: Unit): any;
 }
+
+// Imported files. For another extension, add `with { type: "text" }` or `with { type: "bytes" }` to the import, and declare it likewise.
+declare module "*.css" { const text: string; export default text; }
+declare module "*.csv" { const text: string; export default text; }
+declare module "*.ejs" { const text: string; export default text; }
+declare module "*.gql" { const text: string; export default text; }
+declare module "*.graphql" { const text: string; export default text; }
+declare module "*.hbs" { const text: string; export default text; }
+declare module "*.htm" { const text: string; export default text; }
+declare module "*.html" { const text: string; export default text; }
+declare module "*.liquid" { const text: string; export default text; }
+declare module "*.md" { const text: string; export default text; }
+declare module "*.mustache" { const text: string; export default text; }
+declare module "*.pem" { const text: string; export default text; }
+declare module "*.sql" { const text: string; export default text; }
+declare module "*.svg" { const text: string; export default text; }
+declare module "*.tsv" { const text: string; export default text; }
+declare module "*.txt" { const text: string; export default text; }
+declare module "*.xml" { const text: string; export default text; }
+declare module "*.yaml" { const text: string; export default text; }
+declare module "*.yml" { const text: string; export default text; }
+declare module "*.bin" { const bytes: ReturnType<typeof Uint8Array.of>; export default bytes; }
+declare module "*.docx" { const bytes: ReturnType<typeof Uint8Array.of>; export default bytes; }
+declare module "*.gif" { const bytes: ReturnType<typeof Uint8Array.of>; export default bytes; }
+declare module "*.ico" { const bytes: ReturnType<typeof Uint8Array.of>; export default bytes; }
+declare module "*.jpeg" { const bytes: ReturnType<typeof Uint8Array.of>; export default bytes; }
+declare module "*.jpg" { const bytes: ReturnType<typeof Uint8Array.of>; export default bytes; }
+declare module "*.otf" { const bytes: ReturnType<typeof Uint8Array.of>; export default bytes; }
+declare module "*.pdf" { const bytes: ReturnType<typeof Uint8Array.of>; export default bytes; }
+declare module "*.png" { const bytes: ReturnType<typeof Uint8Array.of>; export default bytes; }
+declare module "*.ttf" { const bytes: ReturnType<typeof Uint8Array.of>; export default bytes; }
+declare module "*.webp" { const bytes: ReturnType<typeof Uint8Array.of>; export default bytes; }
+declare module "*.woff" { const bytes: ReturnType<typeof Uint8Array.of>; export default bytes; }
+declare module "*.woff2" { const bytes: ReturnType<typeof Uint8Array.of>; export default bytes; }
+declare module "*.xlsx" { const bytes: ReturnType<typeof Uint8Array.of>; export default bytes; }
+declare module "*.zip" { const bytes: ReturnType<typeof Uint8Array.of>; export default bytes; }

@@ -119,7 +119,7 @@ func TestTypeScriptSaysWhatIsMissing(t *testing.T) {
 		"handler.js": `import lib from "lib"; import zlib from "node:zlib"; import { pbkdf2Sync } from "node:crypto";
 			import { byType } from "parley"; Object.assign(globalThis, { byType, twice: 1, twice: 2 });
 			export default (message) => new Function("lib", "zlib", "pbkdf2Sync", message.text())(lib, zlib, pbkdf2Sync, Intl);`,
-		"node_modules/lib/index.js": `const fs = require("node:fs"); exports.read = (name) => fs.promises.readFile(name);
+		"node_modules/lib/index.js": `const fs = require("node:fs"); exports.read = (name) => fs.watch(name);
 			exports.agent = (options) => new (require("https").Agent)(options); exports.dial = require("./dial.mjs").dial;
 			const c = require("node:crypto"); const { scryptSync } = require("crypto"); exports.aes = () => c.createCipheriv();
 			exports.scrypt = () => scryptSync(); exports.draw = () => document.createElement("canvas");`,
@@ -127,7 +127,7 @@ func TestTypeScriptSaysWhatIsMissing(t *testing.T) {
 	})
 	wasm, report, err := pluginbuild.CompileAndReport(t.Context(), dir)
 	for _, want := range []string{
-		"packages (lib) import Node modules that plugins do not have (fs, https, net)", `Duplicate key "twice"`, "build of lib draws on a canvas",
+		"packages (lib) import Node modules that plugins do not have (https, net)", `Duplicate key "twice"`, "build of lib draws on a canvas",
 	} {
 		if err != nil || !strings.Contains(report.Warning, want) {
 			t.Fatalf("error %v, warning %q, want %q in it", err, report.Warning, want)
@@ -136,7 +136,7 @@ func TestTypeScriptSaysWhatIsMissing(t *testing.T) {
 	p := load(t, wasm, guest.Options{Limits: guest.Limits{Time: 2 * time.Second, Memory: 16 << 20}})
 	for script, want := range map[string]string{
 		`new Worker("a")`:            "Worker is not defined; a plugin has one thread",
-		`lib.read("a")`:              "fs.promises.readFile, which node_modules/lib/index.js calls, is not supported",
+		`lib.read("a")`:              "fs.watch, which node_modules/lib/index.js calls, is not supported",
 		`lib.aes()`:                  `createCipheriv of the Node module "crypto"`,
 		`lib.scrypt()`:               `scryptSync of the Node module "crypto"`,
 		`byType({a() {}}, {a() {}})`: `"a" has two handlers`,

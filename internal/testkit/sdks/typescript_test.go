@@ -142,9 +142,9 @@ func TestTypeScriptRuntime(t *testing.T) {
 			t.Errorf("logged %+v, want the stack trace", logs)
 		}
 	})
-	t.Run("leftovers never run in the next attempt", func(t *testing.T) {
+	t.Run("a kept unit cannot act in the next attempt", func(t *testing.T) {
 		wantSent(t, run(t, p, plain("leave", api)), "left")
-		wantSent(t, run(t, p, plain("afterwards", api)), "0 ERR_NO_UNIT")
+		wantSent(t, run(t, p, plain("afterwards", api)), "1 ERR_NO_UNIT")
 	})
 	t.Run("web globals", func(t *testing.T) {
 		for verb, want := range map[string]string{
@@ -239,17 +239,17 @@ func TestTypeScriptBuild(t *testing.T) {
 	}
 
 	// A missing Node module throws on use if a package imports it, and fails the build if the plugin itself does.
-	const importsFS = `export { readFile as x } from "node:fs";`
-	stubbed, err := compile(importsFS)
+	const importsNet = `export { connect as x } from "node:net";`
+	stubbed, err := compile(importsNet)
 	if err != nil {
 		t.Fatal(err)
 	}
-	const thrown = "fs.readFile, which node_modules/lib/for-worker.js calls, is not supported"
+	const thrown = "net.connect, which node_modules/lib/for-worker.js calls, is not supported"
 	if got := run(t, load(t, stubbed, guest.Options{}), plain("", "")).Settlement.FailText; !strings.Contains(got, thrown) {
 		t.Errorf("got %q, want %q", got, thrown)
 	}
-	const want = `handler.js:1:31: imports the Node module "node:fs"`
-	if _, err := compileScript(t, map[string]string{"handler.js": importsFS}); err == nil || !strings.Contains(err.Error(), want) {
+	const want = `handler.js:1:30: imports the Node module "node:net"`
+	if _, err := compileScript(t, map[string]string{"handler.js": importsNet}); err == nil || !strings.Contains(err.Error(), want) {
 		t.Errorf("got %v, want %s", err, want)
 	}
 }

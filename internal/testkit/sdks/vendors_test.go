@@ -18,6 +18,7 @@ import (
 	"io"
 	"math/big"
 	"net/http"
+	"net/http/httptest"
 	"net/url"
 	"os"
 	"os/exec"
@@ -121,4 +122,53 @@ func TestTypeScriptVendors(t *testing.T) {
 // TestTypeScriptLocales repeats the differential test with more locales. Each takes seconds to record.
 func TestTypeScriptLocales(t *testing.T) {
 	compareWithNode(t, strings.Fields("de en-GB es fr he hi ja pl pt-BR ru zh")...)
+}
+
+// TestTypeScriptConfiguredVendors: unmodified packages find their files and variables, and their caches expire.
+func TestTypeScriptConfiguredVendors(t *testing.T) {
+	dir := withPackages(t, "testdata/vendors/configured")
+	api := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		w.Header().Set("Content-Type", "application/json")
+		_, _ = fmt.Fprintf(w, `{"choices": [{"message": {"content": "%s %s"}}]}`, r.URL.Path, r.Header.Get("Authorization"))
+	}))
+	t.Cleanup(api.Close)
+	p := loadCallerOf(t, dir, api.URL, guest.Options{
+		Env:          map[string]string{"OPENAI_BASE_URL": api.URL + "/v1"},
+		Capabilities: []guest.Capability{guest.SecretOf + "OPENAI_API_KEY"},
+		Secrets:      guest.NewSecrets(map[string]string{"OPENAI_API_KEY": "key-of-the-mock"}),
+		Limits:       guest.Limits{Time: 2 * time.Minute},
+	})
+
+	t.Run("lru-cache", func(t *testing.T) {
+		wantSent(t, run(t, p, plain("set", "")), "cached")
+		const mostAttempts = 30
+		poll := time.Tick(100 * time.Millisecond)
+		for attempts := 2; attempts < mostAttempts; attempts++ {
+			<-poll
+			r := run(t, p, plain("get", ""))
+			wantLogged(t, r)
+			if string(r.Settlement.Effects[0].Message.Body) != "cached" {
+				wantSent(t, run(t, p, plain("attempts", "")), fmt.Sprint(attempts+1)) // it is still the same instance
+				return
+			}
+		}
+		t.Error("the entry never expired")
+	})
+	t.Run("openai", func(t *testing.T) {
+		for _, verb := range []string{"chat", "throttled", "throttled"} {
+			r := run(t, p, plain(verb, ""))
+			wantSent(t, r, "/v1/chat/completions Bearer key-of-the-mock")
+			wantLogged(t, r)
+		}
+	})
+	t.Run("pdf-lib", func(t *testing.T) {
+		node := exec.CommandContext(t.Context(), "node", "-e", `import("./invoice.js").then(async (m) => process.stdout.write(await m.invoice()))`)
+		node.Dir, node.Stderr = dir, os.Stderr
+		want, err := node.Output()
+		if err != nil || len(want) == 0 {
+			t.Fatalf("Node made no PDF: %v", err)
+		}
+		wantSent(t, run(t, p, plain("packedFont", "")), string(want))
+		wantSent(t, run(t, p, plain("importedFont", "")), string(want))
+	})
 }

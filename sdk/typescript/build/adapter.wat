@@ -178,6 +178,14 @@
   (call $integer (call $poll_oneoff
     (global.get $cell) (i32.add (global.get $cell) (i32.const 48)) (i32.const 1) (i32.add (global.get $cell) (i32.const 80)))))
 
+(func $native.memoryPages (param i32 i64 i32 i32) (result i64) (call $integer (memory.size)))
+
+(func $native.addressOf (param i32 i64 i32) (param $argv i32) (result i64) (call $integer (call $bytesOf (i64.load (local.get $argv)))))
+
+;; wasi.mjs generates $callWasi.
+(func $native.wasi (param i32 i64 i32) (param $argv i32) (result i64)
+  (call $integer (call $callWasi (i32.load (local.get $argv)) (call $bytesOf (i64.load offset=8 (local.get $argv))))))
+
 (func $native.trap (param i32 i64 i32 i32) (result i64) (unreachable))
 
 ;; JS_Call copies its arguments before it runs a script, so they can be passed in $cell.

@@ -1,6 +1,7 @@
 // Usage: node build.mjs DIR ENTRY OUT. Compiles the plugin in DIR to the module OUT, and lists its inputs in OUT.inputs.
 // `parley plugin build` runs it.
 import { readFileSync, realpathSync, writeFileSync } from "node:fs";
+import { linkAssets } from "./assets.mjs";
 import { BRIDGE, BuildError, bundlePlugin, bundleSdk } from "./bundle.mjs";
 import { cached } from "./cache.mjs";
 import { buildEngine, nativeNames, toBytecode } from "./engine.mjs";
@@ -10,6 +11,9 @@ import { needsGlobal, usedMembers } from "./modules.mjs";
 import { withPayload } from "./payload.mjs";
 import { functionSources } from "./sources.mjs";
 import { WORKFLOW_CALL } from "./workflow.mjs";
+
+/** As in runtime/host.ts. */
+const FIRST_POLYFILL = 4;
 
 /** `plugin inspect` lists the capability of each of these imports, so a module has one only if its code names the method. */
 const privileged = { queue_peek: /\bpeekQueue\b/, conversation_end: /\bendConversation\b/, queue_enable: /\benableQueue\b/ };
@@ -30,7 +34,6 @@ const onDemand = {
   compression: { isNeeded: (code) => /\b(?:C|Dec)ompressionStream\b/.test(code), globals: ["CompressionStream", "DecompressionStream"] },
   dom: { isNeeded: (code) => /\bnew (?:(?:globalThis|self)\.)?DOMParser\b/.test(code), globals: ["DOMParser", "Node"] },
   intl: { isNeeded: needsIntl, globals: ["Intl"], remedy: 'add import "parley/intl/en-US"' },
-  process: { isNeeded: (code) => needsGlobal(code, "process"), globals: ["process"] },
   subtle: { isNeeded: (code) => /\b(?:subtle|SubtleCrypto|CryptoKey)\b/.test(code), globals: ["SubtleCrypto", "CryptoKey"], remedy: "write crypto.subtle somewhere in the plugin" },
 };
 
@@ -51,25 +54,30 @@ const compileAbsent = (name, remedy) =>
 
 const [dir, entry, out] = process.argv.slice(2);
 try {
-  const { code, bundle, warning, lines, files } = await bundlePlugin(realpathSync(dir), entry);
+  const { code: unlinked, bundle, environment, warning, lines, files } = await bundlePlugin(realpathSync(dir), entry);
   if (warning) writeFileSync(`${out}.warning`, warning);
+  const hasFiles = bundle.includes("parley/web/fs/system.ts");
+  /** @type {Record<string, boolean | undefined>} Polyfills that other code loads, whether or not they have a global. */
+  const loadedByCode = { buffer: hasFiles, environment: environment !== "", process: environment.includes('"process"') };
   const polyfills = [];
-  let prelude = `${BRIDGE}.usedMembers = ${JSON.stringify(usedMembers(bundle))};`; // it shares the bundle's first line, which has no source position
+  let prelude = `${BRIDGE}.usedMembers = ${JSON.stringify(usedMembers(bundle))};${environment}`; // it shares the bundle's first line, which has no source position
   for (const name of Object.keys(JSON.parse(readFileSync(new URL("../web/globals.json", import.meta.url), "utf8")))) {
     const optional = onDemand[name];
-    const wanted = optional?.isNeeded(bundle) ?? true;
-    if (wanted) polyfills.push(await cached(name, () => compilePolyfill(name)));
+    const wanted = optional?.isNeeded(bundle) ?? loadedByCode[name] ?? true;
+    if (wanted || loadedByCode[name]) polyfills.push(await cached(name, () => compilePolyfill(name)));
     else polyfills.push(optional?.remedy ? await compileAbsent(name, optional.remedy) : Buffer.alloc(0));
     if (optional && wanted) prelude += `${BRIDGE}.defineLazily(${JSON.stringify(optional.globals)}, "${name}");`;
   }
+  const ofSdk = [...polyfills, ...(await localeData(unlinked))];
+  const { code, parts: assets } = linkAssets(unlinked, FIRST_POLYFILL + ofSdk.length, BRIDGE);
   const bytecode = await toBytecode(prelude + code, "<bundle>", "module").catch((error) => {
     throw new BuildError(`the engine cannot compile the bundle: ${error.message}`);
   });
   const omitted = Object.entries({ ...privileged, ...ofWorkflows, ...ofOutput }).flatMap(([name, method]) => (method.test(code) ? [] : [name]));
+  if (!hasFiles) omitted.push("files");
   const engine = await cached(["engine", ...omitted].join("-"), async () => buildEngine(await compileRuntime(), omitted));
-  const [ofPlugin, ofSdk] = [[bytecode, lines, files], [...polyfills, ...(await localeData(code))]];
-  const { table, pages } = functionSources(prelude + code, ofPlugin.length + 1 + ofSdk.length);
-  writeFileSync(out, withPayload(engine, [...ofPlugin, table, ...ofSdk, ...pages]));
+  const { table, pages } = functionSources(prelude + code, FIRST_POLYFILL + ofSdk.length + assets.length);
+  writeFileSync(out, withPayload(engine, [bytecode, lines, files, table, ...ofSdk, ...assets, ...pages]));
 } catch (error) {
   if (!(error instanceof BuildError)) throw error;
   for (const line of error.message.split("\n")) console.error(`error: ${line}`);

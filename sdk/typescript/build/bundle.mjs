@@ -3,12 +3,16 @@ import { isBuiltin } from "node:module";
 import { fileURLToPath } from "node:url";
 import { decode } from "@jridgewell/sourcemap-codec";
 import { build } from "esbuild";
+import { assets } from "./assets.mjs";
 import { exactTransport, hostChecksums } from "./aws.mjs";
+import { rewriteFiles } from "./chunks.mjs";
+import { ENVIRONMENT, environmentPrelude, hideProcess, PRODUCTION, productionPackages, readsEnvironment } from "./environment.mjs";
 import { recordInputs } from "./inputs.mjs";
 import { checkLocale, LOCALE_MARK } from "./intl/index.mjs";
+import { LOCATION_MARKS, withLocation } from "./locations.mjs";
 import { preferSources } from "./minified.mjs";
-import { nodeModules } from "./modules.mjs";
-import { browserWarnings, missingInPackages, stubsFor, warningAbout } from "./stubs.mjs";
+import { needsGlobal, nodeModules } from "./modules.mjs";
+import { browserWarnings, missingInPackages, stubsFor, warningsAbout } from "./stubs.mjs";
 import { prepareWorkflow } from "./workflow.mjs";
 
 /** @satisfies {import("esbuild").BuildOptions} */
@@ -20,7 +24,7 @@ const common = {
   target: "es2023",
   legalComments: "none",
   logLevel: "silent",
-  define: { "process.env.NODE_ENV": '"production"' },
+  define: PRODUCTION,
 };
 
 /**
@@ -78,7 +82,10 @@ export class BuildError extends Error {}
 function explain({ text, location }) {
   const place = location ? `${location.file}:${location.line}:${location.column + 1}: ` : "";
   const [, module, member] = /^No matching export in "parley-node:.*\/([\w-]+)\.ts" for import "(.*)"/.exec(text) ?? [];
-  if (member) return `${place}imports ${member} from the Node module "${module.replace("-", "/")}", of which plugins have only a part: use ${module === "crypto" ? "crypto.subtle" : "a web API"}, or a package that supports browsers or workers`;
+  if (member) return `${place}imports ${member} from the Node module "${module.replace("-streams", "").replace("-", "/")}", of which plugins have only a part: use ${module === "crypto" ? "crypto.subtle" : "a web API"}, or a package that supports browsers or workers`;
+  if (text.startsWith("No loader is configured") || text.startsWith("Do not know how to load")) {
+    return `${place}cannot import ${text.slice(text.indexOf(": ") + 2)} as code: add with { type: "text" } or with { type: "bytes" } to the import`;
+  }
   const missing = /^Could not resolve "(.*)"/.exec(text)?.[1];
   if (missing === undefined || missing.startsWith(".")) return place + text;
   if (isBuiltin(missing) || missing.startsWith("node:")) {
@@ -89,12 +96,14 @@ function explain({ text, location }) {
 
 /**
  * Returns the plugin as one ES module, and the tables that map its positions to the source. `bundle` is the code before a workflow's
- * transform, which drops the comments that name each file.
+ * transform, which drops the comments that name each file. `environment` is code that must run first.
  * @param {string} dir
  * @param {string} entry
  */
 export async function bundlePlugin(dir, entry) {
   const sources = preferSources((file) => build({ ...common, absWorkingDir: dir, entryPoints: [file], plugins: [nodeModules] }));
+  /** @type {Set<string>} */
+  const inProduction = new Set();
   const attempt = (/** @type {import("esbuild").Plugin[]} */ ...more) =>
     build({
       ...common,
@@ -105,26 +114,36 @@ export async function bundlePlugin(dir, entry) {
       outfile: "bundle.js",
       sourcemap: "external",
       sourcesContent: false,
-      plugins: [recordInputs, sdkModule, nodeModules, hostChecksums, exactTransport, ...more, sources],
+      metafile: true,
+      define: { ...LOCATION_MARKS, "process.env.NODE_ENV": `${ENVIRONMENT}.env.NODE_ENV` },
+      plugins: [recordInputs, assets, sdkModule, nodeModules, hostChecksums, exactTransport, productionPackages(inProduction), ...more, sources],
     });
   /** @type {string[]} */
   const notes = [];
-  const { outputFiles, warnings } = await attempt()
+  const { outputFiles, warnings, metafile } = await attempt()
     .catch((/** @type {import("esbuild").BuildFailure} */ failure) => {
       const missing = missingInPackages(failure.errors ?? []);
       if (missing.length === 0) throw failure;
-      notes.push(warningAbout(missing));
+      notes.push(...warningsAbout(missing));
       return attempt(stubsFor(missing, dir));
     })
     .catch((/** @type {import("esbuild").BuildFailure} */ failure) => {
       throw failure.errors ? new BuildError(failure.errors.map(explain).join("\n")) : failure;
     });
-  const [bundleMap, bundle] = [".map", ".js"].map((suffix) => outputFiles.find((file) => file.path.endsWith(suffix))?.text ?? "");
+  const [bundleMap, marked] = [".map", ".js"].map((suffix) => outputFiles.find((file) => file.path.endsWith(suffix))?.text ?? "");
+  let asksForEnvironment = false;
+  let bundle = rewriteFiles(marked, metafile.inputs, (text, file) => {
+    asksForEnvironment ||= readsEnvironment(text);
+    return withLocation(text, file);
+  });
+  const needsProcess = needsGlobal(bundle, "process");
+  if (asksForEnvironment && !needsProcess) bundle = rewriteFiles(bundle, metafile.inputs, hideProcess);
+  const environment = environmentPrelude({ needsProcess, asksForEnvironment, inProduction, readsNodeEnv: bundle.includes(ENVIRONMENT) }, BRIDGE);
   // The bundler warns only of the plugin's own code, as for a key that an object has twice.
   const warning = [...warnings.slice(0, MAX_WARNINGS).map(explain), ...notes, ...browserWarnings(bundle)].join("; ");
   const { code, map } = await prepareWorkflow(bundle, bundleMap, BRIDGE);
   const { sources: files, mappings } = JSON.parse(map);
-  return { code, bundle, warning, files: Buffer.from(JSON.stringify(files)), lines: lineTable(mappings) };
+  return { code, bundle, environment, warning, files: Buffer.from(JSON.stringify(files)), lines: lineTable(mappings) };
 }
 
 /**

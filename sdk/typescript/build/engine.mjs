@@ -5,6 +5,7 @@ import { CompileFlags, EvalFlags, QuickJS } from "quickjs-wasi";
 import { bindingOf, importOf, placeholderOf } from "./bindings.mjs";
 import { withPayload } from "./payload.mjs";
 import { takeSnapshot } from "./snapshot.mjs";
+import { wasiBindings } from "./wasi.mjs";
 import { activeSegment, leb128, Module, Reader, relocate, SECTION, sized } from "./wasm.mjs";
 
 const library = readFileSync(createRequire(import.meta.url).resolve("quickjs-wasi/quickjs.wasm"));
@@ -56,7 +57,7 @@ function adapterFor(snapshot) {
 /**
  * Returns the module in which the runtime has been loaded, with an empty payload.
  * @param {Buffer} runtime as bytecode
- * @param {string[]} omitted functions of the ABI that it must not import
+ * @param {string[]} omitted functions of the ABI that it must not import, and "files" for those of WASI's file system
  */
 export async function buildEngine(runtime, omitted) {
   const { stackTop } = declarationsOf(new Module(library));
@@ -76,9 +77,11 @@ async function link(omitted, snapshot) {
   const segmentCount = snapshot?.segments.length ?? ownSegments;
   const segments = snapshot?.segments.map(({ at, bytes }) => activeSegment(at, bytes)) ?? [data.rest()];
   const callbacks = imports.filter((i) => i.module === "env"); // they come first, and the adapter begins with them
+  const wasi = wasiBindings(!omitted.includes("files"), imports.map((i) => i.name));
   const newImports = [
     ...imports.slice(callbacks.length).map((i) => `(import "${i.module}" "${i.name}" (func $${i.name} (type ${i.type})))`),
     '(import "wasi_snapshot_preview1" "poll_oneoff" (func $poll_oneoff (param i32 i32 i32 i32) (result i32)))',
+    ...wasi.imports,
     ...abi.filter((f) => !omitted.includes(f.Name)).map(importOf),
   ];
   const firstOfAdapter = newImports.length + functions.length;
@@ -99,6 +102,7 @@ async function link(omitted, snapshot) {
     adapterFor(snapshot),
     ...abi.filter((f) => omitted.includes(f.Name)).map(placeholderOf),
     ...abi.map(bindingOf),
+    wasi.dispatcher,
   ];
   // A function can be exported under several names, so the adapter's calls are resolved here.
   const text = fields.join("\n").replace(/\(call \$(\w+)/g, (call, name) => (exported.has(name) ? `(call ${exported.get(name)}` : call));

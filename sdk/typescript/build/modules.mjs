@@ -1,11 +1,13 @@
-// Supplies the Node modules that need no operating system, from web/node and the packages that those files import.
+// Supplies the Node modules that plugins have, from web/node and the packages that those files import.
 import { readFileSync } from "node:fs";
 import { dirname, join, relative } from "node:path";
 import { fileURLToPath } from "node:url";
+import { isOfPackage } from "./chunks.mjs";
 
 const NAMESPACE = "parley-node";
 export const ROOT = fileURLToPath(new URL("..", import.meta.url));
 const MODULE = /^(?:node:)?(buffer|crypto|events|os|path|path\/posix|process|querystring|stream|stream\/promises|string_decoder|timers|url|util|zlib)$/;
+export const FS_MODULE = /^(?:node:)?fs(?:\/promises)?$/;
 
 /**
  * Names a file of the toolchain without the toolchain's own path, which would make the module's digest depend on the machine.
@@ -21,9 +23,18 @@ export function locate(file) {
  * @param {string} name
  * @param {import("esbuild").ImportKind} kind
  */
-function resolveModule(name, kind) {
+export function resolveModule(name, kind) {
   if (kind === "require-call") return { namespace: `${NAMESPACE}-required`, path: name };
   return locate(join(ROOT, "web", "node", `${name.replace("/posix", "").replace("/", "-")}.ts`));
+}
+
+/**
+ * Returns the variant of fs or fs/promises for a file. Streams are large, so only a file that names them gets them.
+ * @param {import("esbuild").OnResolveArgs} args
+ */
+export function fsModuleFor({ path, importer }) {
+  const name = path.replace("node:", "");
+  return /(?:Read|Write)Stream\b|export \* from ["'](?:node:)?fs/.test(readFileSync(importer, "utf8")) ? `${name}-streams` : name;
 }
 
 /** @type {import("esbuild").Plugin} */
@@ -38,6 +49,11 @@ export const nodeModules = {
       if (args.pluginData === NAMESPACE || (await resolveAsUsual(args)).errors.length === 0) return undefined;
       return resolveModule(args.path.replace("node:", ""), args.kind);
     });
+    // A package gets these from stubs.mjs, and only if it cannot do without.
+    bundler.onResolve({ filter: FS_MODULE, namespace: "file" }, async (args) => {
+      if (args.pluginData === NAMESPACE || isOfPackage(args.importer) || (await resolveAsUsual(args)).errors.length === 0) return undefined;
+      return resolveModule(fsModuleFor(args), args.kind);
+    });
     bundler.onResolve({ filter: /^/, namespace: NAMESPACE }, async (args) => {
       const name = MODULE.exec(args.path.replace(/^process\/$/, "process"))?.[1];
       if (name) return resolveModule(name, args.kind);
@@ -46,7 +62,7 @@ export const nodeModules = {
     });
     bundler.onLoad({ filter: /^/, namespace: NAMESPACE }, ({ pluginData: { file } }) => ({
       contents: readFileSync(file, "utf8").replace(/^\/\/# sourceMappingURL=.*/m, ""), // its sources would have the toolchain's path
-      loader: file.endsWith(".ts") ? "ts" : "js",
+      loader: file.endsWith(".ts") ? "ts" : file.endsWith(".json") ? "json" : "js",
       resolveDir: dirname(file),
     }));
 
@@ -64,11 +80,11 @@ export const nodeModules = {
 export function usedMembers(bundle) {
   /** @type {Record<string, string[]>} */
   const used = {};
-  for (const module of ["crypto", "os", "process", "timers", "url", "util", "zlib"]) {
-    if (!bundle.includes(`parley/web/node/${module}.ts`)) continue;
+  for (const module of ["crypto", "fs", "os", "process", "timers", "url", "util", "zlib"]) {
+    if (!bundle.includes(`parley/web/node/${module}`)) continue;
     // esbuild names an import after its module, as in zlib_default and import_node_zlib2.default.
     const usesOf = (/** @type {string} */ name, /** @type {string} */ code) => [...code.matchAll(new RegExp(`\\b${name}\\.(\\w+)([(.]?)`, "gi"))];
-    const uses = usesOf(`(?:import_(?:node_)?)?${module}\\d*(?:_default\\d*|\\.default)?`, bundle);
+    const uses = usesOf(`(?:import_(?:node_)?)?${module}(?:_promises)?(?:_streams)?\\d*(?:_default\\d*|\\.default)?(?:\\.promises)?`, bundle);
     // CommonJS chooses its own name for the module, or destructures it.
     const required = new RegExp(`(?:\\b(\\w+)|\\{([^{}]*)\\}) = (?:__import\\w+\\()?require_${module}\\d*\\(\\)`, "g");
     for (const file of bundle.split(/^\/\/ .*$/m).filter((code) => code.includes(`require_${module}`))) {
@@ -94,7 +110,7 @@ export function usedMembers(bundle) {
  */
 export function needsGlobal(bundle, name) {
   if (bundle.includes(`parley/web/node/${name.toLowerCase()}.ts`)) return true;
-  const use = new RegExp(`(?<![\\w$./"'\`-])(?:${name}\\.[a-z]|(?:new|instanceof) ${name}\\b)`);
+  const use = new RegExp(`(?<![\\w$./"'\`-])(?:${name}\\.[a-z]|(?:new|instanceof) ${name}\\b|\\} = ${name};)`);
   const question = new RegExp(`typeof (?:\\w+\\.)?${name}\\b`);
   return bundle.split(/^\/\/ .*$/m).some((file) => use.test(file) && !question.test(file));
 }

@@ -1,10 +1,12 @@
-// Lets a package build that imports a missing Node module for one of its features, such as proxies or uploading by file name.
+// Lets a package build that imports a missing Node module for one of its features, such as proxies. Of fs, only the missing members
+// are stubs.
 //
 // The stubs are for a second attempt, and only for the imports that failed the first: a package that requires a module inside `try` must go on
 // finding that there is none.
 import { isBuiltin } from "node:module";
-import { join, relative } from "node:path";
-import { locate, ROOT } from "./modules.mjs";
+import { relative } from "node:path";
+import { packageOf } from "./chunks.mjs";
+import { FS_MODULE, fsModuleFor, resolveModule } from "./modules.mjs";
 
 /** @typedef {{module: string, importer: string}} Missing */
 
@@ -25,13 +27,13 @@ export function missingInPackages(errors) {
   });
 }
 
-const packageOf = (/** @type {{importer: string}} */ { importer }) => importer.replace(/.*node_modules\/((?:@[^/]+\/)?[^/]+).*/, "$1");
-
-/** @param {Missing[]} missing */
-export function warningAbout(missing) {
+/** @param {Missing[]} imports */
+export function warningsAbout(imports) {
+  const missing = imports.filter(({ module }) => !FS_MODULE.test(module));
+  if (missing.length === 0) return [];
   const list = (/** @type {string[]} */ names) => [...new Set(names)].sort().join(", ");
   const modules = list(missing.map(({ module }) => module.replace("node:", "")));
-  return `packages (${list(missing.map(packageOf))}) import Node modules that plugins do not have (${modules}); a feature that calls one throws`;
+  return [`packages (${list(missing.map(({ importer }) => packageOf(importer)))}) import Node modules that plugins do not have (${modules}); a feature that calls one throws`];
 }
 
 /**
@@ -41,7 +43,7 @@ export function warningAbout(missing) {
 export function browserWarnings(bundle) {
   const files = bundle.split(/^\/\/ (?=\S*node_modules\/)/m).slice(1);
   const drawing = files.filter((code) => code.includes('document.createElement("canvas")') && !code.includes("typeof document"));
-  const packages = new Set(drawing.map((code) => packageOf({ importer: code.split("\n", 1)[0] })));
+  const packages = new Set(drawing.map((code) => packageOf(code.split("\n", 1)[0])));
   return Array.from(packages, (name) => `the browser build of ${name} draws on a canvas, which plugins do not have: use its SVG or text output`);
 }
 
@@ -54,7 +56,7 @@ export function stubsFor(missing, dir) {
   return {
     name: "stubs",
     setup(bundler) {
-      if (missing.map(packageOf).includes("node-fetch")) {
+      if (missing.some(({ importer }) => packageOf(importer) === "node-fetch")) {
         bundler.onResolve({ filter: /^node-fetch$/ }, ({ path }) => ({ namespace: `${NAMESPACE}-fetch`, path }));
         bundler.onLoad({ filter: /^/, namespace: `${NAMESPACE}-fetch` }, () => ({ contents: NODE_FETCH }));
       }
@@ -62,12 +64,14 @@ export function stubsFor(missing, dir) {
         const file = relative(dir, args.importer).replaceAll("\\", "/");
         if (!missing.some(({ module, importer }) => module === args.path && importer === file)) return undefined;
         const module = args.path.replace("node:", "");
-        return { namespace: NAMESPACE, path: `${file}/${module}`, pluginData: [module, file] };
+        const stub = `require("stub").stubOf(...${JSON.stringify([module, file])})`;
+        const value = FS_MODULE.test(module) ? `require("stub").withFallback(require("${fsModuleFor(args)}").default, ${stub})` : stub;
+        return { namespace: NAMESPACE, path: `${file}/${module}`, pluginData: value };
       });
       bundler.onLoad({ filter: /^/, namespace: NAMESPACE }, ({ pluginData }) => ({
-        contents: `module.exports = require("stub").stubOf(...${JSON.stringify(pluginData)});`,
+        contents: `module.exports = ${pluginData};`,
       }));
-      bundler.onResolve({ filter: /^/, namespace: NAMESPACE }, () => locate(join(ROOT, "web", "node", "stub.ts")));
+      bundler.onResolve({ filter: /^/, namespace: NAMESPACE }, ({ path }) => resolveModule(path, "import-statement"));
     },
   };
 }

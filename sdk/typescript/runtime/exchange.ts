@@ -5,7 +5,8 @@ import { Chunks, type Source } from "./chunks";
 import { concat } from "./concat";
 import { ERR_NO_UNIT, ERR_TOO_LARGE, HostError, required } from "./errors";
 import { type Bytes, host, type Input } from "./host";
-import { type Call, calls, paused, waiting } from "./loop";
+import { addCall, type Call, calls, paused, waiting } from "./loop";
+import { placeOf } from "./stack";
 
 const PART_HEADERS = 0;
 const PART_BODY = 1;
@@ -186,6 +187,7 @@ class Exchange implements Call, Source {
       await new Promise<void>((resolve) => {
         this.wakeReader = resolve;
       });
+      this.wakeReader = undefined;
     }
     if (this.unread.length > 0) return this.takeUnread();
     if (this.failed) throw this.failed.reason;
@@ -204,6 +206,14 @@ class Exchange implements Call, Source {
     return isUnreachable;
   }
 
+  isAwaited(): boolean {
+    return !this.ended && (this.promise !== undefined || this.wakeReader !== undefined);
+  }
+
+  place(): string {
+    return placeOf(this.request.origin) ?? "an unknown line";
+  }
+
   /** Called when the signal aborts. A signal can outlive the attempt, and the next one uses the same call numbers. */
   handleEvent(): void {
     if (this.attempt !== currentAttempt()) return;
@@ -212,4 +222,4 @@ class Exchange implements Call, Source {
   }
 }
 
-export const exchange = (request: Outgoing) => new Promise<Received>((resolve, reject) => new Exchange(request, { resolve, reject }).start());
+export const exchange = (request: Outgoing) => new Promise<Received>((resolve, reject) => addCall(new Exchange(request, { resolve, reject })));

@@ -1,5 +1,5 @@
 // fetch, on top of the host's HTTP calls.
-import { currentAttempt, hostFor } from "./attempt";
+import { checkRunning, currentAttempt } from "./attempt";
 import { bytesOf, type Content, type Extracted, extractBody, isPending, takeContent } from "./body";
 import { Chunks } from "./chunks";
 import { exchange, failure, type Outgoing, type Received } from "./exchange";
@@ -123,7 +123,7 @@ export async function fetch(input: string | URL | Request, init?: RequestInit): 
   };
   if (request.url.startsWith("data:") && !request.signal?.aborted) return fetchData(request.url);
   for (let redirects = 0; ; redirects++) {
-    hostFor(attempt);
+    checkRunning(attempt);
     const received = await exchange(request);
     const location = isRedirect(received.status) && options.redirect !== "manual" ? received.header("location") : undefined;
     if (location === undefined) {

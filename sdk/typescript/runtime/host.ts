@@ -82,6 +82,10 @@ interface Host {
   packList(items: readonly (string | Uint8Array | number)[]): Bytes;
   runJobs(): void;
   sleep(ms: number): void;
+  memoryPages(): number;
+  addressOf(bytes: Uint8Array): number;
+  /** See web/wasi.ts. */
+  wasi(number: number, args: Uint8Array): number;
   trap(): never;
 }
 
@@ -98,7 +102,7 @@ export const PART_PLUGIN = 0;
 export const PART_LINES = 1;
 export const PART_FILES = 2;
 export const PART_FUNCTIONS = 3;
-export const PART_FIRST_POLYFILL = 4; // the locale data and the pages of source follow the polyfills
+export const PART_FIRST_POLYFILL = 4; // the locale data, imported files and the pages of source follow the polyfills
 
 export const LEVEL_DEBUG = -4;
 export const LEVEL_INFO = 0;

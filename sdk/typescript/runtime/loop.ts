@@ -1,17 +1,17 @@
-// The event loop: timers, and HTTP calls in flight. Both belong to one attempt.
-import { host } from "./host";
-
-interface Timer {
-  due: number;
-  interval: number | undefined;
-  run: () => void;
-}
+// The event loop: timers, and HTTP calls in flight.
+import { isDetached } from "./attempt";
+import { host, LEVEL_WARN } from "./host";
+import { addLeftover, clearLeftover, leftovers, runLeftover, type Timer } from "./leftovers";
 
 const MAX_DELAY = 2 ** 31 - 1;
 const UNTIL_DONE = -1;
 
-const timers = new Map<number, Timer>();
+/** The timers of the running handler or step. */
+export const timers = new Map<number, Timer>();
 let lastTimer = 0;
+
+/** Until an instance has had a timer or a call, its attempts need not look for unfinished ones. */
+export let hasHadEvents = false;
 
 export interface Call {
   start(): void;
@@ -19,6 +19,10 @@ export interface Call {
   advance(status: number): void;
   /** Cancels the call if no script can read its body any more. */
   dropIfUnreachable(): boolean;
+  /** Reports whether a promise waits for its headers or its body. */
+  isAwaited(): boolean;
+  /** The file and line that made it. */
+  place(): string;
 }
 
 /** The calls in flight, by their numbers. */
@@ -30,11 +34,33 @@ export const paused = new Map<number, Call>();
 /** Calls that wait because the attempt has as many open as it may. */
 export const waiting: Call[] = [];
 
+/** Calls that a leftover timer has made. They start only if the handler has nothing else to wait for, and so seems to need them. */
+export const held: Call[] = [];
+let lastReportedHeld: Call | undefined;
+
+/** A promise's resolve function has neither a name nor a source file. */
+const isResolver = (callback: { name: string; length: number; fileName?: string }) => callback.length === 1 && callback.name === "" && callback.fileName === undefined;
+
+export function addCall(call: Call): void {
+  hasHadEvents = true;
+  if (isDetached()) held.push(call);
+  else call.start();
+}
+
 function addTimer(repeats: boolean, callback: unknown, delay: unknown, args: unknown[]): number {
   if (typeof callback !== "function") throw new TypeError("the callback of a timer must be a function");
   const given = Number(delay);
   const ms = given > 0 && given <= MAX_DELAY ? given : 0; // as on Node, a delay that is too long is none
-  timers.set(++lastTimer, { due: performance.now() + ms, interval: repeats ? Math.max(ms, 1) : undefined, run: () => callback(...args) });
+  const timer: Timer = {
+    id: ++lastTimer,
+    due: performance.now() + ms,
+    interval: repeats ? Math.max(ms, 1) : undefined,
+    run: () => callback(...args),
+    origin: args.length === 0 && isResolver(callback) ? new Error() : undefined,
+  };
+  hasHadEvents = true;
+  if (isDetached()) addLeftover(timer);
+  else timers.set(timer.id, timer);
   return lastTimer;
 }
 
@@ -42,17 +68,25 @@ export const setTimeout = (callback: unknown, delay?: number, ...args: unknown[]
 export const setInterval = (callback: unknown, delay?: number, ...args: unknown[]) => addTimer(true, callback, delay, args);
 
 export function clearTimeout(id: number): void {
-  timers.delete(Number(id));
+  if (!timers.delete(Number(id))) clearLeftover(Number(id));
 }
 
 export const hasTimers = (): boolean => timers.size > 0;
 
-function earliestTimer(): [number, Timer] | undefined {
-  let earliest: [number, Timer] | undefined;
-  for (const entry of timers) {
-    if (!earliest || entry[1].due < earliest[1].due) earliest = entry;
+function earliestTimer(): Timer | undefined {
+  let earliest: Timer | undefined = leftovers[0];
+  if (timers.size === 0) return earliest;
+  for (const timer of timers.values()) {
+    if (!earliest || timer.due < earliest.due) earliest = timer;
   }
   return earliest;
+}
+
+function reportHeld(): void {
+  if (lastReportedHeld === held[0]) return;
+  lastReportedHeld = held[0];
+  const remedy = "if the handler needs it, create its rate limiter or queue inside the handler";
+  host.log(LEVEL_WARN, `the fetch at ${held[0].place()} was made by a timer of an earlier attempt, and waits until the handler has no timer of its own: ${remedy}`);
 }
 
 /** Advances the calls that have news, after waiting up to `wait` for one. */
@@ -69,32 +103,35 @@ function advanceCalls(wait: number): void {
 
 /** Waits for the next timer or response and runs its callback. Returns false if there is nothing to wait for. */
 export function runNextEvent(): boolean {
-  const earliest = timers.size > 0 ? earliestTimer() : undefined;
-  if (!earliest) {
+  if (held.length > 0 && calls.size === 0) {
+    if (timers.size === 0) {
+      for (const call of held.splice(0)) call.start();
+      return true;
+    }
+    reportHeld();
+  }
+  const timer = earliestTimer();
+  if (!timer) {
     if (calls.size === 0) return false;
     // Only a positive wait also ends when another call does.
     advanceCalls(calls.size === 1 ? UNTIL_DONE : MAX_DELAY);
     return true;
   }
-  const [id, timer] = earliest;
   const wait = Math.max(Math.ceil(timer.due - performance.now()), 0);
   if (calls.size > 0) {
     advanceCalls(wait);
     host.runJobs();
-    if (wait > 0 || !timers.has(id)) return true;
+    const isStillSet = timers.has(timer.id) || timer === leftovers[0];
+    if (wait > 0 || !isStillSet) return true;
   } else if (wait > 0) {
     host.sleep(wait);
   }
-  if (timer.interval === undefined) timers.delete(id);
+  if (timer === leftovers[0]) {
+    runLeftover(timer);
+    return true;
+  }
+  if (timer.interval === undefined) timers.delete(timer.id);
   else timer.due = performance.now() + timer.interval;
   timer.run();
   return true;
-}
-
-/** Forgets all timers and calls, so that their callbacks never run. The host cancels the calls. */
-export function dropEvents(): void {
-  if (timers.size > 0) timers.clear();
-  if (calls.size > 0) calls.clear();
-  if (paused.size > 0) paused.clear();
-  if (waiting.length > 0) waiting.length = 0;
 }

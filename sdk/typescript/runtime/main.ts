@@ -5,12 +5,15 @@ import { endAttempt } from "./attempt";
 import { replaceBuiltins, replacePerformance } from "./builtins";
 import { defineLazily, installGlobals } from "./globals";
 import { host, PART_PLUGIN } from "./host";
-import { dropEvents } from "./loop";
+import { leftovers, runOverdue } from "./leftovers";
+import { hasHadEvents } from "./loop";
 import { COMMIT, crash, outcomeOf, ROLLBACK } from "./outcome";
 import { helper, readLocaleData } from "./parts";
 import { runAsync, trackPromises } from "./promises";
+import { trackRejection, unhandled } from "./rejections";
 import { makeGlobalsReplayable } from "./replayable";
-import { type Ending, settle, trackRejection, unhandled } from "./settle";
+import { type Ending, settle } from "./settle";
+import { discardIfUnfit, endWork } from "./unfinished";
 import { storeResult, Unit } from "./unit";
 
 interface Plugin {
@@ -20,9 +23,11 @@ interface Plugin {
 
 let plugin: Plugin = {};
 
+const { addressOf, compute_read, compute_run, packList, readPart, transcode, wasi } = host;
+
 const bridge = {
   api: api satisfies Omit<typeof declared, "HostError" | "SqlError">,
-  host: { compute_run: host.compute_run, compute_read: host.compute_read, packList: host.packList, transcode: host.transcode },
+  host: { addressOf, compute_read, compute_run, packList, readPart, transcode, wasi },
   defineLazily,
   makeGlobalsReplayable,
   trackPromises,
@@ -40,7 +45,6 @@ export type Bridge = typeof bridge;
 
 function cleanUp(): void {
   endAttempt();
-  dropEvents();
   if (unhandled.size > 0) unhandled.clear();
 }
 
@@ -63,6 +67,7 @@ function start(): void {
   if ((typeof plugin.default === "function") === (typeof plugin.batch === "function")) {
     refuseToStart("the plugin must export either a default function or a function named batch; for several handlers, export default byType({ ... })");
   }
+  endWork(false);
   cleanUp();
 }
 
@@ -85,7 +90,13 @@ function resultOf(ending: Ending): number {
 }
 
 function handle(): number {
-  const result = resultOf(settle(dispatch(new Unit())));
+  if (leftovers.length > 0) runOverdue();
+  const ending = settle(dispatch(new Unit()));
+  if (hasHadEvents) {
+    endWork(ending.state === "fulfilled");
+    discardIfUnfit();
+  }
+  const result = resultOf(ending);
   cleanUp();
   return result;
 }

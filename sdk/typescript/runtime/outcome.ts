@@ -29,7 +29,7 @@ export function chainOf(thrown: unknown): Error[] {
   return chain;
 }
 
-function summaryOf(thrown: unknown): string {
+export function summaryOf(thrown: unknown): string {
   let summary = `a value that is not an Error was thrown: ${inspect(thrown)}`;
   if (thrown instanceof Error) {
     const place = chainOf(thrown).map(placeOf).find(Boolean);

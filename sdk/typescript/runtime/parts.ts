@@ -11,8 +11,10 @@ export const readLocaleData = (section: number) => JSON.parse(host.transcode(hos
 
 /** The files that serve the runtime itself. */
 interface Helpers {
+  buffer: typeof import("../web/buffer");
   charsets: typeof import("../web/charsets");
   dates: typeof import("../web/dates");
+  environment: typeof import("../web/environment");
   formats: typeof import("../web/formats");
   intl: typeof import("../web/intl");
   locale: typeof import("../web/locale");

@@ -7,14 +7,6 @@ export type Ending = { state: "fulfilled"; value: unknown } | { state: "stuck" }
 
 const STUCK: Ending = { state: "stuck" };
 
-/** Rejected promises without a handler. They are judged when the attempt ends, because an await may come late. */
-export const unhandled = new Map<Promise<unknown>, unknown>();
-
-export function trackRejection(promise: Promise<unknown>, reason: unknown, handled: number): void {
-  if (handled) unhandled.delete(promise);
-  else unhandled.set(promise, reason);
-}
-
 /** Runs the event loop until work has settled. No job is left in the queue afterwards. */
 export function settle(work: Promise<unknown>): Ending {
   let ending = STUCK;

@@ -1,18 +1,21 @@
 // Suspends and resumes the functions of workflows as the host instructs. The host has the journal; docs/reference/abi.md has the protocol.
 import type * as api from "parley";
+import { isDetached } from "./attempt";
 import { decode } from "./bytes";
 import { type Command, checkNoOptions, childCommand, decodeInput, NO_TIMEOUT, signalCommand, sleepCommand, sleepUntilCommand, stepCommand } from "./calls";
 import { checked, DeadLetter, Fatal, HostError, Postpone, required } from "./errors";
 import { host } from "./host";
 import type { Interest } from "./interest";
 import { NotJson } from "./json";
-import { dropEvents, hasTimers } from "./loop";
+import { hasTimers } from "./loop";
 import { chainOf } from "./outcome";
 import { EnginePromise, interestIfTracked, observePromises, type RaceObserver } from "./promises";
 import { uuidFrom } from "./random";
+import { unhandled } from "./rejections";
 import { onTimeline, type Timeline } from "./replayable";
-import { settle, unhandled } from "./settle";
+import { settle } from "./settle";
 import { placeOf } from "./stack";
+import { endWork } from "./unfinished";
 import { Unit } from "./unit";
 import { decodeFailure, decodeValue, encodeFailure, encodeValue, requestTypes, withOptionalResult } from "./values";
 
@@ -124,7 +127,7 @@ class Run implements Timeline {
   /** Returns the command's number. */
   issue(kind: number, name: string, describe: () => Command): number {
     try {
-      if (current !== this) throw new TypeError(SHARED_STATE);
+      if (current !== this || isDetached()) throw new TypeError(SHARED_STATE);
       const { queue, data, number = 0, options } = typeof name === "string" ? this.valid(describe, name) : this.valid<Command>(() => rejectName(name));
       if (options && host.workflow_do(DO.options, undefined, undefined, JSON.stringify(options), 0) === ERR_INVALID) {
         host.fail("the workflow needs a newer version of Parley than this host has");
@@ -243,7 +246,7 @@ class Run implements Timeline {
       if (chainOf(thrown).some((error) => error instanceof Fatal)) host.workflow_do(DO.stepFatal, undefined, undefined, undefined, 0);
       throw thrown;
     }
-    dropEvents();
+    endWork(true);
     checked(host.workflow_do(DO.stepResult, undefined, undefined, ending.value as string | undefined, 0), "store the step's result");
   }
 

@@ -1,8 +1,11 @@
 // The global process: what packages read of it without an operating system.
+import { bridge } from "./bridge";
+
+const { env, argv } = bridge.helper("environment");
 
 export const process = {
-  env: { NODE_ENV: "production" },
-  argv: [],
+  env,
+  argv,
   title: "parley",
   version: "v20.0.0", // packages turn features on by it, such as jsonwebtoken's checks of a key; they recognize Node by versions.node
   versions: {},

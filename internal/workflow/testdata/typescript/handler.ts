@@ -116,6 +116,15 @@ const scenarios: Record<string, (w: Workflow) => Promise<unknown>> = {
   seconds: (w) => w.sleepUntil("d", now() / 1000),
   shared: (w) => heldByAnother.then(() => w.step("s", () => 1)),
   fetch: () => fetch("http://127.0.0.1:1/"),
+  async leftTimer(w) {
+    await w.step("leave", (s) => void setTimeout(() => s.send("out", "", { id: "late" }), 5));
+    return w.step("outlast", () => pause(20).then(() => "unharmed"));
+  },
+  async leftFetch(w) {
+    await w.step("leave", () => void setTimeout(() => fetch("http://ungranted.invalid/"), 5));
+    await w.step("outlast", () => pause(20));
+    return w.step("on a new instance", () => "unharmed");
+  },
   timer: () => new Promise((done) => setTimeout(done, 1)),
   stuck: () => new Promise(() => {}),
   uuid: async () => crypto.randomUUID(),

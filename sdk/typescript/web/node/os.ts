@@ -1,9 +1,10 @@
-// What packages put into a User-Agent header. It describes the sandbox, not the host.
+// Describes the sandbox, not the host.
 import { withAbsent } from "./absent";
 
 export const EOL = "\n";
 export const arch = () => "wasm32";
 export const platform = () => "wasi";
 export const release = () => "";
+export const tmpdir = () => "/tmp";
 
-export default withAbsent("os", { EOL, arch, platform, release });
+export default withAbsent("os", { EOL, arch, platform, release, tmpdir });

@@ -5,7 +5,7 @@ const POOL_OPTION = /^(?:keepAlive|keepAliveMsecs|max\w*Sockets|scheduling|timeo
 
 /** What a package gets for a missing Node module: every member is a function or class that throws when it is called. */
 export function stubOf(module: string, importer: string): object {
-  const remedy = module.startsWith("fs") ? "there are no files, so pass the content as a Buffer or string" : "avoid that feature, or use a package that supports browsers or workers";
+  const remedy = "avoid that feature, or use a package that supports browsers or workers";
   const reject = (path: string) => {
     throw unsupported(`${path}, which ${importer} calls,`, remedy);
   };
@@ -33,3 +33,7 @@ export function stubOf(module: string, importer: string): object {
   }
   return stub(module);
 }
+
+/** What a package gets for a module of which plugins have a part. */
+export const withFallback = (members: object, stub: object): object =>
+  Object.setPrototypeOf({ ...members }, new Proxy({}, { get: (_, name) => (name === "__esModule" || name === "default" ? undefined : (Reflect.get({}, name) ?? Reflect.get(stub, name))) }));

@@ -1,7 +1,8 @@
 import { format, parse, resolve } from "unenv/node/url";
+import { fileURLToPath, pathToFileURL } from "../fs/paths";
 import { withAbsent } from "./absent";
 
-export { format, parse, resolve };
+export { fileURLToPath, format, parse, pathToFileURL, resolve };
 export const { URL, URLSearchParams } = globalThis;
 
-export default withAbsent("url", { format, parse, resolve, URL, URLSearchParams });
+export default withAbsent("url", { fileURLToPath, format, parse, pathToFileURL, resolve, URL, URLSearchParams });

@@ -8,6 +8,7 @@ import stream from "node:stream";
 import url from "node:url";
 import util from "node:util";
 import zlib from "node:zlib";
+import * as files from "./files.js";
 import required from "./required.cjs";
 
 /** Errors are compared by name, because their messages are not standardized. */
@@ -30,6 +31,7 @@ function show(value, parents = []) {
 /** What the cases can use besides the globals. */
 const helpers = {
   ...{ buffer, nodeCrypto, events, path, querystring, stream, url, util, zlib, required },
+  ...files,
   utf8: (text) => new TextEncoder().encode(text),
   hex: (text) => new Uint8Array(Buffer.from(text, "hex")),
   sorted: (object) => Object.entries(object).sort(),

@@ -35,11 +35,9 @@ const verbs: Record<string, (api: string, unit: Unit) => unknown> = {
       } catch {}
     }
   },
-  leave(api, unit) {
+  leave(_, unit) {
     earlier = unit;
-    setInterval(() => leftovers++, 1);
     sleep(1).then(() => leftovers++);
-    fetch(`${api}/echo`).then(() => leftovers++);
     return "left";
   },
   async afterwards(api) {

@@ -1,0 +1,106 @@
+//go:build sdks
+
+package sdks
+
+import (
+	"fmt"
+	"io"
+	"net/http"
+	"strings"
+	"testing"
+	"time"
+
+	"parley/broker"
+	"parley/host"
+	"parley/host/guest"
+)
+
+// wantLogged fails unless an attempt committed, and logged one line for each text.
+func wantLogged(t *testing.T, r host.Result, texts ...string) {
+	t.Helper()
+	if r.Settlement.Verdict != broker.VerdictCommit || len(r.Logs) != len(texts) {
+		t.Fatalf("logged %v, want a commit with %q; failure: %s", r.Logs, texts, r.Settlement.FailText)
+	}
+	for i, text := range texts {
+		if !strings.Contains(r.Logs[i].Text, text) {
+			t.Errorf("logged %q, want %q in it", r.Logs[i].Text, text)
+		}
+	}
+}
+
+func TestTypeScriptLeftovers(t *testing.T) {
+	t.Parallel()
+	const dir = "testdata/typescript/leftovers"
+	mock := http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if r.URL.Path == "/late" {
+			t.Error("a timer made a call in another attempt")
+		}
+		_, _ = io.WriteString(w, r.URL.Path)
+	})
+	p, api := loadCaller(t, dir, mock, guest.Options{Limits: guest.Limits{Memory: 32 << 20}})
+	do := func(verb string) host.Result { return run(t, p, plain(verb, api)) }
+	scenario := func(name string, steps func(t *testing.T)) {
+		p.CloseIdle(0)
+		t.Run(name, steps)
+	}
+
+	scenario("a timer fires during a later attempt", func(t *testing.T) {
+		wantLogged(t, do("cache"))
+		wantSent(t, do("readLater"), "expired")
+		wantSent(t, do("attempts"), "3")
+	})
+	scenario("an overdue timer fires before the handler, also without the capability clock", func(t *testing.T) {
+		confined := loadCallerOf(t, dir, api, guest.Options{Confined: true, Capabilities: []guest.Capability{"queue:own"}})
+		for _, step := range []struct {
+			verb, want string
+			after      time.Duration
+		}{{"cacheLong", "", 0}, {"read", "cached", 59 * time.Minute}, {"read", "expired", 61 * time.Minute}, {"cacheLong", "", 2 * time.Hour}, {"clear", "", 2 * time.Hour}, {"read", "cached", 4 * time.Hour}} {
+			unit := &broker.Unit{ID: 1, Messages: []broker.Message{plain(step.verb, "")}}
+			now := func() time.Time { return instant.Add(step.after) }
+			wantSent(t, confined.Run(t.Context(), &host.Invocation{Queue: "orders", Unit: unit, Attempt: 1, Effects: shop{}, Now: now}), step.want)
+		}
+	})
+	scenario("a timer neither sends in another attempt nor fails it", func(t *testing.T) {
+		do("sendLater")
+		r := do("readLater")
+		wantSent(t, r, "expired")
+		wantLogged(t, r, "HostError at handler.ts:34")
+	})
+	scenario("a timer makes no call in another attempt", func(t *testing.T) {
+		do("fetchLater")
+		wantLogged(t, do("readLater"), "the fetch at handler.ts:11 was made by a timer", "was not sent")
+	})
+	scenario("a handler can wait for a timer of an earlier attempt", func(t *testing.T) {
+		wantSent(t, do("throttled"), "/throttled")
+		wantSent(t, do("throttled"), "/throttled")
+		wantSent(t, do("attempts"), "3")
+	})
+	scenario("a missing await is named", func(t *testing.T) {
+		wantLogged(t, do("forEachFetch"), "the fetch at handler.ts:11 outlasted")
+		wantLogged(t, do("forEachSleep"), "the sleep at handler.ts:10 outlasted")
+		wantLogged(t, do("readLater"), "handler.ts:33", "handler.ts:33")
+	})
+	scenario("an aborted call costs nothing", func(t *testing.T) {
+		wantLogged(t, do("abort"))
+		wantSent(t, do("attempts"), "2")
+	})
+	for _, verb := range []string{"prefetch", "prefetchAndReject", "prefetchAndPostpone"} {
+		scenario("a cached promise works after "+verb, func(t *testing.T) {
+			if settled := fmt.Sprint(do(verb).Settlement); strings.Contains(settled, "discard") {
+				t.Errorf("the request to discard the instance shows in %q", settled)
+			}
+			wantSent(t, do("token"), "/token")
+		})
+	}
+	scenario("timers do not use up the memory", func(t *testing.T) {
+		for range 40 {
+			wantLogged(t, do("hoard"))
+		}
+	})
+	scenario("timers do not pile up", func(t *testing.T) {
+		do("flood")
+		wantSent(t, do("attempts"), "2")
+		do("flood")
+		wantSent(t, do("attempts"), "1")
+	})
+}

@@ -1,0 +1,2 @@
+name: configured
+files: [node_modules/dejavu-fonts-ttf/ttf/DejaVuSerif.ttf]

@@ -1,0 +1,18 @@
+// Rewrites a bundle one source file at a time.
+
+/** @param {string} file */
+export const isOfPackage = (file) => /(?:^|[\\/:])node_modules[\\/]/.test(file);
+
+/** @param {string} file */
+export const packageOf = (file) => file.replaceAll("\\", "/").replace(/.*node_modules\/((?:@[^/]+\/)?[^/]+).*/, "$1");
+
+/**
+ * @param {string} bundle in which a comment with its name precedes each file
+ * @param {Record<string, unknown>} inputs by name, to tell those comments from lines of a template string
+ * @param {(code: string, file: string) => string} rewrite must keep the lines, which the source map refers to
+ */
+export function rewriteFiles(bundle, inputs, rewrite) {
+  const headers = [...bundle.matchAll(/^\/\/ (.*)$/gm)].filter(([, file]) => Object.hasOwn(inputs, file));
+  const files = headers.map((header, i) => rewrite(bundle.slice(header.index, headers[i + 1]?.index), header[1]));
+  return bundle.slice(0, headers[0]?.index) + files.join("");
+}

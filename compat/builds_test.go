@@ -18,9 +18,9 @@ var candidate = flag.String("candidate", "", "test this commit instead of the wo
 
 // build is one version of Parley, checked out and compiled on first use.
 type build struct {
-	name                                         string
-	format                                       int // the latest storage format that a release supports
-	source, binary, plugin, sqlPlugin, connected func() (string, error)
+	name                                                      string
+	format                                                    int // the latest storage format that a release supports
+	source, binary, plugin, sqlPlugin, connected, nodeProject func() (string, error)
 }
 
 // To add a release, name its commit here.
@@ -44,9 +44,12 @@ func release(commit string, format int) *build {
 	return b
 }
 
+func (b *build) isRelease() bool { return b.format > 0 }
+
 func newBuild(name string, source func() (string, error)) *build {
 	b := &build{name: name, source: sync.OnceValues(source)}
 	b.binary = sync.OnceValues(func() (string, error) { return b.compile("parley", "go", "build", "-buildvcs=false", "./cmd/runtime") })
+	b.nodeProject = sync.OnceValues(b.installNodeClient)
 	b.connected = sync.OnceValues(func() (string, error) {
 		source, err := filepath.Abs("testdata/connected/main.go")
 		if err != nil {

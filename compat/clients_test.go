@@ -4,6 +4,7 @@ package compat
 
 import (
 	"bytes"
+	"errors"
 	"fmt"
 	"os"
 	"os/exec"
@@ -11,36 +12,51 @@ import (
 	"testing"
 )
 
-// nodeProject returns a folder in which the Node client of a release is installed. It stays in the source tree for the next run.
-func nodeProject(t *testing.T, release *build) string {
-	source := need(t, release.source)
-	dir := filepath.Join(source, "bin", "compat", "node")
-	if _, err := os.Stat(filepath.Join(dir, "node_modules", "parley-client")); err != nil {
-		// This saves an npm ci if make test-clients has run. The link may exist, and the script ignores one that leads nowhere.
-		_ = os.Symlink(filepath.Join(need(t, current.source), "clients/node/node_modules"), filepath.Join(source, "clients/node/node_modules"))
-		check(t, runIn(source, "clients/dist", dir, "node"))
-		check(t, runIn(dir, "sh", "-ec", "echo {} > package.json; npm install --offline --no-audit --no-fund ./parley-client-*.tgz"))
+var languages = []string{"node", "python"}
+
+// installNodeClient returns a folder in which the Node client of b is installed. That of a release is kept for the next run.
+func (b *build) installNodeClient() (string, error) {
+	source, err := b.source()
+	if err != nil {
+		return "", err
 	}
-	return dir
+	dir := filepath.Join(source, "bin", "compat", "node")
+	if _, err := os.Stat(filepath.Join(dir, "node_modules", "parley-client")); err == nil && b.isRelease() {
+		return dir, nil
+	}
+	if b.isRelease() {
+		// This saves an npm ci if make test-clients has run. The link may exist, and the script ignores one that leads nowhere.
+		installed, _ := filepath.Abs("../clients/node/node_modules")
+		_ = os.Symlink(installed, filepath.Join(source, "clients/node/node_modules"))
+	}
+	if err := errors.Join(os.RemoveAll(dir), runIn(source, "clients/dist", dir, "node")); err != nil {
+		return "", err
+	}
+	return dir, runIn(dir, "sh", "-ec", "echo {} > package.json; npm install --offline --no-audit --no-fund ./parley-client-*.tgz")
+}
+
+// clientProgram returns the command that runs a program of testdata/clients with the client library of b.
+func clientProgram(t *testing.T, language string, b *build, name string) *exec.Cmd {
+	program := filepath.Join("testdata/clients", name)
+	if language == "python" {
+		path := "PYTHONPATH=" + filepath.Join(need(t, b.source), "clients/python/src")
+		return exec.CommandContext(t.Context(), "timeout", "--foreground", "300", "env", path, "/opt/pyclient/bin/python", "-B", program+".py")
+	}
+	cmd := exec.CommandContext(t.Context(), "timeout", "--foreground", "300", "node", "--input-type=module")
+	cmd.Dir, cmd.Stdin = need(t, b.nodeProject), bytes.NewReader(readFile(t, program+".mjs"))
+	return cmd
 }
 
 func TestTheClientsOfTheReleaseWorkWithTheCurrentHost(t *testing.T) {
-	t.Parallel()
-	for language, command := range map[string]func(t *testing.T) *exec.Cmd{
-		"node": func(t *testing.T) *exec.Cmd {
-			cmd := exec.CommandContext(t.Context(), "timeout", "300", "node", "--input-type=module")
-			cmd.Dir, cmd.Stdin = nodeProject(t, fourth), bytes.NewReader(readFile(t, "testdata/clients/main.mjs"))
-			return cmd
-		},
-		"python": func(t *testing.T) *exec.Cmd {
-			path := "PYTHONPATH=" + filepath.Join(need(t, fourth.source), "clients/python/src")
-			return exec.CommandContext(t.Context(), "timeout", "300", "env", path, "/opt/pyclient/bin/python", "testdata/clients/main.py")
-		},
-	} {
+	eachOf(t, []*build{fourth, fifth}, clientsWorkWithTheCurrentHost)
+}
+
+func clientsWorkWithTheCurrentHost(t *testing.T, release *build) {
+	for _, language := range languages {
 		t.Run(language, func(t *testing.T) {
 			t.Parallel()
-			cmd := command(t) // before the host, whose time is limited
-			old, now := pair(t, fourth)
+			cmd := clientProgram(t, language, release, "main") // before the host, whose time is limited
+			old, now := pair(t, release)
 			token, address := old.run("token create app --role manage").get("token"), freeAddress(t)
 			defer now.serve(fmt.Sprintf(`host: {api: {listen: %q}}
 storage_format: 4

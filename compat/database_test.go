@@ -15,7 +15,7 @@ import (
 )
 
 // schemaOf has the version of the PostgreSQL schema that each release creates.
-var schemaOf = map[*build]string{third: "1", fourth: "2"}
+var schemaOf = map[*build]string{third: "1", fourth: "2", fifth: "2"}
 
 // bank runs the transfer plugin of release bcae6ed7. It books each message in a table, and sends its number to the queue done.
 type bank struct {
@@ -129,7 +129,7 @@ func TestHostsOfSchema2RunBesideCurrentOnes(t *testing.T) {
 }
 
 func TestPendingReceiptsAndOutboxRowsSurviveTheUpgrade(t *testing.T) {
-	eachOf(t, []*build{third, fourth}, pendingReceiptsAndOutboxRows)
+	eachOf(t, []*build{third, fourth, fifth}, pendingReceiptsAndOutboxRows)
 }
 
 func pendingReceiptsAndOutboxRows(t *testing.T, release *build) {

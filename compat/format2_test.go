@@ -102,7 +102,7 @@ func TestAnOlderHostRejectsAnOperateToken(t *testing.T) {
 
 // TestHTTPRoutes compares the OpenAPI documents: operations, their parameters and statuses, and the fields of all schemas.
 func TestHTTPRoutes(t *testing.T) {
-	eachOf(t, []*build{third, fourth}, func(t *testing.T, release *build) {
+	eachOf(t, []*build{third, fourth, fifth}, func(t *testing.T, release *build) {
 		old, now := pair(t, release)
 		was, is := old.routeNames(), now.routeNames()
 		if len(was) < 100 {

@@ -29,7 +29,7 @@ func jobs(w cli) func(cli) {
 		r.want("job list jobs", "status", "scheduled queued running running retrying failed completed")
 		r.want("job show jobs completed", "result.rows", "42")
 		if r.build == current {
-			r.want("job show jobs completed", "is_input_kept", strconv.FormatBool(w.build == current))
+			r.want("job show jobs completed", "is_input_kept", strconv.FormatBool(w.build != fourth))
 			r.want("job show jobs queued", "input", "x")
 		}
 		r.want("job show jobs running", "progress.page", "7")

@@ -14,15 +14,16 @@ import (
 
 // TestHalfRunWorkflows stops a host of the release while its workflows wait. The current build must finish them on the module that began
 // them, although its config file has another one, which cannot replay their journals.
-func TestHalfRunWorkflows(t *testing.T) {
-	t.Parallel()
-	for language, modules := range map[string]func(*testing.T) (versionA, versionB string){"Go": goWorkflows, "TypeScript": typeScriptWorkflows} {
+func TestHalfRunWorkflows(t *testing.T) { eachOf(t, []*build{fourth, fifth}, halfRunWorkflows) }
+
+func halfRunWorkflows(t *testing.T, release *build) {
+	for language, modules := range map[string]func(*testing.T, *build) (versionA, versionB string){"Go": goWorkflows, "TypeScript": typeScriptWorkflows} {
 		t.Run(language, func(t *testing.T) {
 			t.Parallel()
-			versionA, versionB := modules(t)
+			versionA, versionB := modules(t, release)
 			for _, format := range []int{3, 4} { // in turn, so that the second finds the modules compiled
 				t.Run(fmt.Sprint("format ", format), func(t *testing.T) {
-					old, now := pair(t, fourth)
+					old, now := pair(t, release)
 					if format == 4 {
 						old.upgradeFormat()
 					}
@@ -34,18 +35,18 @@ func TestHalfRunWorkflows(t *testing.T) {
 	}
 }
 
-func goWorkflows(t *testing.T) (versionA, versionB string) {
+func goWorkflows(t *testing.T, release *build) (versionA, versionB string) {
 	source, err := filepath.Abs("testdata/workflow/main.go")
 	check(t, err)
-	versionA, err = fourth.compilePlugin("workflow.wasm", source)
+	versionA, err = release.compilePlugin("workflow.wasm", source)
 	check(t, err)
 	versionB = filepath.Join(t.TempDir(), "b.wasm")
 	check(t, os.WriteFile(versionB, bytes.Replace(readFile(t, versionA), []byte("workflow version A"), []byte("workflow version B"), 1), 0o600))
 	return versionA, versionB
 }
 
-func typeScriptWorkflows(t *testing.T) (versionA, versionB string) {
-	old, now := pair(t, fourth)
+func typeScriptWorkflows(t *testing.T, release *build) (versionA, versionB string) {
+	old, now := pair(t, release)
 	source := readFile(t, "testdata/workflow/handler.ts")
 	return old.buildTypeScript(source), now.buildTypeScript(bytes.Replace(source, []byte(`"A"`), []byte(`"B"`), 1))
 }

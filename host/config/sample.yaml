@@ -237,7 +237,7 @@ plugins:
       http_calls: 100              # HTTP calls per attempt. Default: 100.
       http_open: 16                # HTTP calls open at once. Default: 16.
       http_request: 1MiB           # Size of a request. Default: 1MiB.
-      http_response: 4MiB          # Size of a response body after decompression. Default: 4MiB.
+      http_response: 4MiB          # Size of a response body after decompression. If unset, only the unread bytes of a stream count. Default: 4MiB.
       http_time: 10s               # Timeout of a call; at most limits.time. Default: 10s.
       tmp_bytes: 64MiB             # Size of the files in /tmp, which is in memory and empty at each attempt. Default: 64MiB.
       tmp_files: 10000             # Files and folders in /tmp. Default: 10000.

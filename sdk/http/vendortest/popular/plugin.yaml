@@ -1,0 +1,2 @@
+name: popular
+files: [settings.yaml]

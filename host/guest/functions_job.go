@@ -39,6 +39,10 @@ func jobProgress(in *instance, mem api.Memory, stack []uint64) int64 {
 	if a.err != 0 {
 		return int64(a.err)
 	}
+	if in.secrets.price() > 0 && broker.CheckJobProgress(value) == nil {
+		in.charge(len(value) * in.secrets.price())
+		value = []byte(in.secrets.hide(string(value), false, false))
+	}
 	if err := in.inv.ReportProgress(value); err != nil {
 		return in.refuse(err)
 	}

@@ -93,3 +93,16 @@ func TestThePriorityPropertyBecomesThePriorityOfASend(t *testing.T) {
 		t.Errorf("staged %+v, want one send with priority 9 and only the property k", p.in.effects)
 	}
 }
+
+func TestAnEscapedSecretIsRedactedFromProgress(t *testing.T) {
+	inv := invocation(job("x"))
+	var progress string
+	inv.Progress = func(value []byte) { progress = string(value) }
+	p := newProxy(t, Options{Secrets: NewSecrets(map[string]string{"KEY": "Tr@in!2030x"})}, inv)
+	const text = `{"url":"/?key=Tr%40in!2030x"}`
+	p.put(0, text)
+	p.call("job_progress", 0, uint64(len(text)))
+	if progress != `{"url":"/?key=***"}` {
+		t.Errorf("the progress is %s", progress)
+	}
+}

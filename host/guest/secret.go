@@ -4,7 +4,6 @@ import (
 	"encoding/base64"
 	"encoding/json"
 	"maps"
-	"net/url"
 	"slices"
 	"strconv"
 	"strings"
@@ -13,6 +12,7 @@ import (
 
 	"github.com/tetratelabs/wazero/api"
 
+	"parley/host/internal/secrettext"
 	"parley/sdk/abi"
 )
 
@@ -26,7 +26,8 @@ type Secrets struct {
 // secretSet are the secrets of one time.
 type secretSet struct {
 	values map[string]string
-	hidden []string // what is taken out of texts, the longest first
+	hidden []string           // what is taken out of texts
+	finder *secrettext.Finder // of hidden
 }
 
 // NewSecrets returns secrets with these values by name.
@@ -51,13 +52,9 @@ func (s *Secrets) Replace(values map[string]string) {
 	for _, v := range values {
 		next.hidden = append(next.hidden, shapes(v)...)
 	}
-	slices.SortFunc(next.hidden, func(a, b string) int {
-		if len(a) != len(b) {
-			return len(b) - len(a)
-		}
-		return strings.Compare(a, b)
-	})
+	slices.Sort(next.hidden)
 	next.hidden = slices.Compact(next.hidden)
+	next.finder = secrettext.NewFinder(next.hidden)
 	s.now.Store(next)
 }
 
@@ -85,10 +82,10 @@ func (s *Secrets) current() *secretSet {
 // leastHidden is the length of the shortest secret that is hidden: a shorter one would garble other words, and so give itself away.
 const leastHidden = 8
 
-// shapes are the texts by which a secret is known: itself, each of its lines, and as it stands in quotes, in an address and in base64.
+// shapes are the texts by which a secret is known: itself, each of its lines, and as it stands in quotes and in base64. The finder adds their URL escapes.
 func shapes(secret string) []string {
 	lines := strings.FieldsFunc(secret, func(r rune) bool { return r == '\n' || r == '\r' })
-	all := slices.Concat(lines, []string{secret}, inQuotes(secret), inAddress(secret))
+	all := slices.Concat(lines, []string{secret}, inQuotes(secret))
 	if len(secret) >= leastHidden {
 		all = append(all, inBase64(secret)...)
 	}
@@ -111,12 +108,6 @@ func inQuotes(secret string) []string {
 	return all
 }
 
-// inAddress is the secret in each part of an address: they all escape other characters.
-func inAddress(secret string) []string {
-	query, u := url.QueryEscape(secret), url.URL{Path: secret, Fragment: secret}
-	return []string{query, strings.ReplaceAll(query, "+", "%20"), url.User(secret).String(), url.PathEscape(secret), u.EscapedPath(), u.EscapedFragment()}
-}
-
 // inBase64 is what any text that holds the secret has in base64, wherever the secret begins in it.
 func inBase64(secret string) []string {
 	var all []string
@@ -129,50 +120,16 @@ func inBase64(secret string) []string {
 	return all
 }
 
-// mask stands in the place of a secret.
-const mask = "***"
-
-// leastPart is how much of a secret at a cut is hidden too.
-const leastPart = 4
-
 // hide takes the secrets out of a text. front and back say that the text was cut there, perhaps inside of a secret.
 func (s *secretSet) hide(text string, front, back bool) string {
-	if s == nil || text == "" {
+	if s == nil || len(s.hidden) == 0 {
 		return text
 	}
-	for _, word := range s.hidden {
-		text = strings.ReplaceAll(text, word, mask)
-	}
-	if front {
-		n := s.longestPart(len(text), func(word string, n int) bool { return strings.HasPrefix(text, word[len(word)-n:]) })
-		if n > 0 {
-			text = mask + text[n:]
-		}
-	}
-	if back {
-		n := s.longestPart(len(text), func(word string, n int) bool { return strings.HasSuffix(text, word[:n]) })
-		if n > 0 {
-			text = text[:len(text)-n] + mask
-		}
-	}
-	return text
+	return s.finder.RedactExcerpt(text, front, back)
 }
 
 // Hide takes the plugin's secrets out of a text for people that was made of its effects.
 func (p *Plugin) Hide(text string) string { return p.opts.Secrets.current().hide(text, false, false) }
-
-// longestPart returns how long the longest part of a secret is, of at most that length, for which there says that it stands at the cut.
-func (s *secretSet) longestPart(most int, there func(word string, n int) bool) int {
-	longest := 0
-	for _, word := range s.hidden {
-		for n := min(len(word)-1, most); n > longest && n >= leastPart; n-- {
-			if there(word, n) {
-				longest = n
-			}
-		}
-	}
-	return longest
-}
 
 // hidePrice is how many bytes could be copied while one is compared with the shapes of a secret.
 const hidePrice = 16

@@ -154,7 +154,7 @@ func TestCommandSecrets(t *testing.T) {
 	p := loadCommand(t, Options{Capabilities: []Capability{SecretOf + "API_KEY"}, Secrets: NewSecrets(map[string]string{"API_KEY": "0123456789", "OTHER": "9876543210"})})
 	r := p.Run(t.Context(), invocation(dialogMessage("environment")))
 	wantCommit(t, r)
-	if got := string(r.Settlement.Effects[0].Message.Body); !strings.Contains(got, "PARLEY_SECRET_API_KEY=0123456789") || strings.Contains(got, "9876543210") {
+	if got := string(r.Settlement.Effects[0].Message.Body); !strings.Contains(got, "PARLEY_SECRET_API_KEY=0123456789") || strings.Count(got, "API_KEY=0123456789") != 2 || strings.Contains(got, "9876543210") {
 		t.Errorf("got\n%s", got)
 	}
 }
@@ -171,7 +171,7 @@ func TestEscapedSecrets(t *testing.T) {
 		"a path":            "pa&ss%22word%20x/@%3F",
 		"a fragment":        "pa&ss%22word%20x/@?",
 	} {
-		if got := set.hide(text, false, false); got != mask {
+		if got := set.hide(text, false, false); got != "***" {
 			t.Errorf("in %s: got %s", where, got)
 		}
 	}

@@ -9,12 +9,15 @@ import (
 	"slices"
 	"strings"
 	"sync"
+
+	"parley/host/internal/secrettext"
 )
 
 // Redactor replaces known secrets with ***. The zero value is ready to use, and it is safe for concurrent use.
 type Redactor struct {
-	mu    sync.RWMutex // guards words
-	words []string
+	mu     sync.RWMutex // guards the other fields
+	words  []string
+	finder *secrettext.Finder // of words; nil without any
 }
 
 // credentials matches the user and password of any URL.
@@ -32,8 +35,8 @@ func (s *Redactor) Redact(text string) string {
 	})
 	s.mu.RLock()
 	defer s.mu.RUnlock()
-	for _, secret := range s.words {
-		text = strings.ReplaceAll(text, secret, "***")
+	if s.finder != nil {
+		text, _ = s.finder.Redact(text, false)
 	}
 	return text
 }
@@ -77,6 +80,7 @@ func (s *Redactor) Add(word string) {
 	defer s.mu.Unlock()
 	if len(word) >= 4 && !slices.Contains(s.words, word) {
 		s.words = append(s.words, word)
+		s.finder = secrettext.NewFinder(s.words)
 	}
 }
 

@@ -24,7 +24,7 @@ func TestStreamRedactsWhereverChunksAreCut(t *testing.T) {
 		for rest := text; rest != ""; {
 			n := min(random.IntN(6), len(rest))
 			got, rest = got+string(stream.Next([]byte(rest[:n]))), rest[n:]
-			held := string(stream.held)
+			held := stream.held
 			if !slices.ContainsFunc(secrets, func(s string) bool { return s != held && strings.HasPrefix(s, held) }) {
 				t.Fatalf("seed %d: holds back %q, which starts none of %q", seed, held, secrets)
 			}

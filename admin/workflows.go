@@ -42,6 +42,15 @@ func (a *Admin) ForceCancelJob(ctx context.Context, ref api.JobRef) (api.Job, er
 // UpgradeJobs replays the unfinished workflows of a queue on the version that its hosts run, and moves those that pass. It calls report for each
 // one that is pinned to another version. The replay runs here, with no step, and without the hosts' config and secrets. cacheDir is for compiled code.
 func (a *Admin) UpgradeJobs(ctx context.Context, req api.UpgradeRequest, cacheDir string, report func(api.JobUpgrade) error) error {
+	return a.UpgradeJobsWith(ctx, req, func(module []byte) (guest.Options, error) {
+		_, options, err := a.loadUnconfigured(ctx, &api.ReplayRequest{Plugin: req.Queue, Module: module})
+		options.CacheDir = cacheDir
+		return options, err
+	}, report)
+}
+
+// UpgradeJobsWith is UpgradeJobs for a plugin that needs its config, variables or secrets outside its steps. optionsFor supplies them.
+func (a *Admin) UpgradeJobsWith(ctx context.Context, req api.UpgradeRequest, optionsFor func(module []byte) (guest.Options, error), report func(api.JobUpgrade) error) error {
 	if err := mayManage(ctx, wholeNamespace); err != nil {
 		return err
 	}
@@ -51,18 +60,17 @@ func (a *Admin) UpgradeJobs(ctx context.Context, req api.UpgradeRequest, cacheDi
 	if _, err := a.broker.ReportJobs(ctx, req.Queue, nil); err != nil { // only checks that it is a job queue
 		return err
 	}
-	target := api.ReplayRequest{Plugin: req.Queue, Module: req.Module}
-	if req.Module == nil {
+	module := req.Module
+	if module == nil {
 		var err error
-		if target.Module, err = a.holdRunningVersion(ctx, req.Queue); err != nil {
+		if module, err = a.holdRunningVersion(ctx, req.Queue); err != nil {
 			return err
 		}
 	}
-	module, options, err := a.loadUnconfigured(ctx, &target)
+	options, err := optionsFor(module)
 	if err != nil {
 		return err
 	}
-	options.CacheDir = cacheDir
 	plugin, err := guest.Load(ctx, module, options)
 	if err != nil {
 		return err

@@ -2,6 +2,7 @@ package jobcmd
 
 import (
 	"context"
+	"errors"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -10,6 +11,7 @@ import (
 	"parley/api"
 	"parley/broker"
 	"parley/host/deploy"
+	"parley/host/guest"
 	"parley/internal/cli/cmdutil"
 	"parley/internal/cli/term"
 	"parley/internal/english"
@@ -65,12 +67,13 @@ func (g commands) signal() *cobra.Command {
 
 func (g commands) upgrade() *cobra.Command {
 	var req api.UpgradeRequest
-	var source string
+	var source, configFile string
 	cmd := &cobra.Command{
 		Use:   "upgrade QUEUE [ID] [--dry-run [--module SOURCE]]",
 		Short: "Move workflows to the deployed version of their plugin",
 		Long: `Move unfinished workflows to the deployed version of their plugin, if their journals replay on it, and list the others.
-A replay runs in this process, without steps, config or secrets. It exits 3 if a job stays on its version.`,
+A replay runs in this process, without steps. It has the plugin's config, args, env and secrets only with --config.
+It exits 3 if a job stays on its version.`,
 		Args: cmdutil.Between(1, "QUEUE", "ID"),
 		RunE: g.Conn.Action(func(cmd *cobra.Command, c *cmdutil.Connection, args []string) error {
 			if req.Queue = args[0]; len(args) > 1 {
@@ -84,7 +87,7 @@ A replay runs in this process, without steps, config or secrets. It exits 3 if a
 				req.Module = module.Code
 			}
 			p, staying := g.Out.Rows(cmd, "JOB ID", "FROM", "TO", "OUTCOME", "ERROR"), 0
-			err := c.Admin.UpgradeJobs(cmd.Context(), req, deploy.CacheDir(""), func(u api.JobUpgrade) error {
+			err := g.upgradeJobs(cmd.Context(), c.Admin, req, configFile, func(u api.JobUpgrade) error {
 				if u.Outcome == api.UpgradeStays {
 					staying++
 				}
@@ -104,7 +107,24 @@ A replay runs in this process, without steps, config or secrets. It exits 3 if a
 	}
 	cmd.Flags().BoolVar(&req.DryRun, "dry-run", false, "only replay the journals")
 	cmd.Flags().StringVar(&source, "module", "", "with --dry-run: a module, plugin folder or registry reference that is not deployed yet")
+	cmd.Flags().StringVar(&configFile, "config", "", "host config file that defines the plugin")
 	return cmd
+}
+
+func (g commands) upgradeJobs(ctx context.Context, a *admin.Admin, req api.UpgradeRequest, configFile string, report func(api.JobUpgrade) error) error {
+	if configFile == "" {
+		err := a.UpgradeJobs(ctx, req, deploy.CacheDir(""), report)
+		rejected, ok := errors.AsType[*broker.Error](err)
+		if ok && errors.Is(err, broker.ErrInvalid) {
+			return rejected.WithHint("; if the plugin needs its config, env or secrets to start, add --config FILE")
+		}
+		return err
+	}
+	f, i, err := cmdutil.FindPlugin(configFile, "", req.Queue)
+	if err != nil {
+		return err
+	}
+	return a.UpgradeJobsWith(ctx, req, func(module []byte) (guest.Options, error) { return g.Settings.GuestOptions(f, i, module) }, report)
 }
 
 // How much of a timeline is printed as text.

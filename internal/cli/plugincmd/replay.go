@@ -15,7 +15,6 @@ import (
 	"parley/host/config"
 	"parley/host/deploy"
 	"parley/host/guest"
-	"parley/host/manifest"
 	"parley/host/outbound"
 	"parley/host/postgres"
 	"parley/internal/cli/cmdutil"
@@ -145,7 +144,7 @@ func (r *replay) version(cmd *cobra.Command, c *cmdutil.Connection, name, queue 
 	}
 	module = found.Code
 	if f != nil {
-		if o, err = r.granted(f, i, module); err == nil {
+		if o, err = r.settings.GuestOptions(f, i, module); err == nil {
 			o.HTTP, err = liveClient(c, f, i)
 		}
 		return module, o, err
@@ -169,25 +168,6 @@ func (r *replay) module(cmd *cobra.Command, c *cmdutil.Connection, name, source 
 		return found, asUsage(err)
 	}
 	return found, nil
-}
-
-// granted are the options of plugin i of a file for that module, as serve has them.
-func (r *replay) granted(f *config.File, i int, module []byte) (o guest.Options, err error) {
-	m, err := manifest.Of(module)
-	if err != nil {
-		return o, err
-	}
-	p, _, err := m.Grant(f, i)
-	if err != nil {
-		return o, err
-	}
-	secrets, err := r.settings.ReadSecrets(f, i)
-	if err != nil {
-		return o, err
-	}
-	o = deploy.GuestOptions(&p)
-	o.Secrets = guest.NewSecrets(secrets)
-	return o, nil
 }
 
 // openDatabase returns the plugin's database, or nil if it has none.

@@ -1,0 +1,24 @@
+package cmdutil
+
+import (
+	"parley/host/config"
+	"parley/host/deploy"
+	"parley/host/guest"
+	"parley/host/manifest"
+)
+
+// GuestOptions returns the grants, limits, config, variables and secrets that a host would give a module as plugin i of f.
+func (s *Settings) GuestOptions(f *config.File, i int, module []byte) (guest.Options, error) {
+	m, err := manifest.Of(module)
+	if err != nil {
+		return guest.Options{}, err
+	}
+	p, _, err := m.Grant(f, i)
+	if err != nil {
+		return guest.Options{}, err
+	}
+	secrets, err := s.ReadSecrets(f, i)
+	options := deploy.GuestOptions(&p)
+	options.Secrets, options.CacheDir = guest.NewSecrets(secrets), deploy.CacheDir("")
+	return options, err
+}

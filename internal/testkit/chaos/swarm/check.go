@@ -216,6 +216,9 @@ func (c *checker) checkEffects(t task, call int, a *program.Action, seen []sight
 	}
 	for _, s := range seen {
 		switch {
+		case s.SandboxFault != "":
+			c.fail(1, "call %d of %s ran in a wrong sandbox: %s", call, t.ID, s.SandboxFault)
+			return
 		case s.Doomed:
 			c.fail(1, "call %d of %s: attempt %s failed, but has an effect in %q", call, t.ID, s.Attempt, s.place)
 			return

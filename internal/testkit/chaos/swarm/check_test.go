@@ -107,6 +107,7 @@ func TestChecker(t *testing.T) {
 		{"doubled effect", func(e *example) { e.marks["sink"] = append(e.marks["sink"], e.marks["sink"][0]) }, "too many"},
 		{"second commit", func(e *example) { e.commit(9, program.Mark{Program: "parcel", Attempt: "again"}) }, "committed twice"},
 		{"effect of a failure", func(e *example) { e.change("first", func(m *program.Mark) { m.Doomed = true }) }, "failed, but has an effect"},
+		{"wrong sandbox", func(e *example) { e.change("first", func(m *program.Mark) { m.SandboxFault = "a leftover" }) }, "wrong sandbox"},
 		{"rejected, but run", func(e *example) { e.history.events[2].answer = rejected }, "m1 was never started"},
 		{"overtaken", func(e *example) { e.change("first", func(m *program.Mark) { m.At = second(14).UnixMicro() }) }, "m2 overtook m1"},
 		{"stale state", func(e *example) { e.change("second", func(m *program.Mark) { m.Count = 1 }) }, "saw the same state"},

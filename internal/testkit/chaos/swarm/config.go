@@ -19,11 +19,11 @@ const (
 
 // site is what a config file needs to know of the machine.
 type site struct {
-	cache, pushURL string
-	module         func(variant string) string
+	cache, pushURL, secretFile string
+	module                     func(variant string) string
 }
 
-var exampleSite = site{cache: "cache", pushURL: "http://127.0.0.1:8026", module: func(variant string) string { return variant + ".wasm" }}
+var exampleSite = site{cache: "cache", secretFile: "secret", pushURL: "http://127.0.0.1:8026", module: func(variant string) string { return variant + ".wasm" }}
 
 // config returns the hosts' config file, with one definition on each line.
 func (p *plan) config(at site) []byte {
@@ -101,7 +101,12 @@ func (p *plan) pluginConfig(e *entity, index int, at site) map[string]any {
 		return nest(keys)
 	}
 	keys["source"] = at.module(e.variant(cmp.Or(e.version, "A")))
-	keys["config"] = map[string]string{"jobs": strconv.FormatBool(e.is(jobQueue)), "ends": strconv.FormatBool(e.endsDialogs())}
+	keys["config"] = map[string]string{
+		"jobs": strconv.FormatBool(e.is(jobQueue)), "ends": strconv.FormatBool(e.endsDialogs()), "files": strconv.FormatBool(e.packsFiles),
+	}
+	if e.packsFiles { // testdata/plugin/sandbox.go expects these
+		keys["args"], keys["env.MODE"], keys["secrets.KEY"] = []string{"--swarm"}, "swarm", "file:"+at.secretFile
+	}
 	if p.has["database"] {
 		keys["capabilities"] = []string{"database:app"}
 	}
@@ -121,6 +126,9 @@ func (e *entity) endsDialogs() bool { return e.settings["auto_end"] == "off" }
 
 // variant names the queue's module in a version; see testdata/plugin.
 func (e *entity) variant(version string) string {
+	if e.packsFiles {
+		version += withFiles
+	}
 	if e.is(workflowQueue) {
 		return "W" + version
 	}

@@ -21,6 +21,7 @@ func needs(names ...string) []string { return names }
 var features = []feature{
 	{name: "plugin", percent: 20},                          // otherwise the handlers are native
 	{name: "release", percent: 20, needs: needs("plugin")}, // one host is of the last release
+	{name: "files", percent: 60, needs: needs("plugin")},   // with args, env and a secret
 	{name: "odd-names", percent: 30},
 	{name: "cluster", percent: 15},
 	{name: "redis8", percent: 25},
@@ -109,7 +110,7 @@ const lastRelease = "cf3bcd95"
 var notWithRelease = []string{
 	"one-host", "redis8", "upgrade-redis", "rewind", "purge", "recreate", "reconfigure", "failures", "variants", "early-signals",
 	"max_size", "max_delivery_count", "max_postponement", "max_unanswered", "jobs.retention", "jobs.max_finished", "revert-config",
-	"traces", "rerun", "jobs.keep_input",
+	"traces", "rerun", "jobs.keep_input", "files",
 }
 
 // allFeatures includes one for each setting, which is drawn only in the runs that have it.

@@ -69,6 +69,8 @@ type entity struct {
 	plugin   map[string]any // the same, of its consumer
 	version  string         // of the module that the config file names; "" is A
 
+	packsFiles bool // its module does
+
 	// What the programs ask of it, which limits its settings.
 	largest      int // program
 	feedsItself  bool
@@ -129,7 +131,7 @@ func (p *plan) drawName(d dice, odd string) string {
 }
 
 func (p *plan) add(d dice, k kind) *entity {
-	e := &entity{name: p.drawName(d, oddInName), kind: k, settings: map[string]any{}, plugin: map[string]any{}}
+	e := &entity{name: p.drawName(d, oddInName), kind: k, settings: map[string]any{}, plugin: map[string]any{}, packsFiles: p.has["files"]}
 	p.entities = append(p.entities, e)
 	return e
 }

@@ -14,7 +14,6 @@ const noCalls = "programs make no HTTP calls"
 
 // undrawn are the settings that no seed sets, with the reasons.
 var undrawn = map[string]string{
-	"plugins.secrets":              "a secret does not affect delivery",
 	"plugins.limits.reply":         "it limits only WASI commands, and the interpreter is none",
 	"plugins.limits.http_calls":    noCalls,
 	"plugins.limits.http_open":     noCalls,

@@ -46,6 +46,7 @@ func with(key string) func(*plan, *entity) bool {
 func isService(_ *plan, e *entity) bool      { return e.service != "" }
 func noSubscription(_ *plan, e *entity) bool { return e.topic == nil }
 func runsModule(p *plan, e *entity) bool     { return p.has["plugin"] && e.consumer == handler }
+func usesFiles(p *plan, e *entity) bool      { return runsModule(p, e) && e.packsFiles }
 func pushes(_ *plan, e *entity) bool         { return e.consumer == push }
 
 // quick is false where a limit on concurrency would make the run take minutes.
@@ -106,6 +107,8 @@ var settings = []setting{
 	{key: "limits.effects", of: worker, plugin: true, draw: when(runsModule, 100, 10000)},
 	{key: "limits.effect_bytes", of: worker, plugin: true, draw: when(runsModule, "64KiB", "8MiB")},
 	{key: "limits.host_calls", of: worker, plugin: true, draw: when(runsModule, 5000, 1000000)},
+	{key: "limits.tmp_bytes", of: worker, plugin: true, draw: when(usesFiles, "1KiB", "1GiB")},
+	{key: "limits.tmp_files", of: worker, plugin: true, draw: when(usesFiles, 1, 100000)},
 	{key: "limits.http_time", of: worker, plugin: true, draw: when(pushes, "1s", "5s")},
 	{key: "on_unavailable", of: worker, plugin: true, percent: 30, draw: when(pushes, "fail")},
 	{key: "max_postponement", of: worker, plugin: true, percent: 15, draw: drawPostponement("1s", "1h")},

@@ -27,6 +27,11 @@ type tools struct {
 
 func (w *tools) module(variant string) string { return filepath.Join(w.dir, variant+".wasm") }
 
+func (w *tools) secretFile() string { return filepath.Join(w.dir, "secret") }
+
+// withFiles ends the name of a variant that has packed files.
+const withFiles = "-files"
+
 // prepare builds and starts what the plans need.
 func (w *tools) prepare(t *rig.TB, plans []*plan) (err error) {
 	anyHas := func(feature string) bool {
@@ -72,9 +77,23 @@ func (w *tools) buildModules(t *rig.TB, variants []string) error {
 	code, err := os.ReadFile(w.module("MA"))
 	for _, variant := range variants {
 		patched := bytes.Replace(code, []byte("swarm variant MA"), []byte("swarm variant "+variant), 1)
-		err = errors.Join(err, os.WriteFile(w.module(variant), patched, 0o600))
+		err = errors.Join(err, os.WriteFile(w.module(variant), patched, 0o600), w.packFiles(t, variant))
 	}
-	return err
+	return errors.Join(err, os.WriteFile(w.secretFile(), []byte("swarm secret"), 0o600))
+}
+
+// packFiles makes a copy of a module with a file that names its version, so that an attempt can tell whether it has its own version's files.
+func (w *tools) packFiles(t *rig.TB, variant string) error {
+	dir := t.TempDir()
+	manifest := fmt.Appendf(nil, "name: swarm\nmodule: %q\nfiles: [version]\n", w.module(variant))
+	err := errors.Join(os.WriteFile(filepath.Join(dir, "plugin.yaml"), manifest, 0o600), os.WriteFile(filepath.Join(dir, "version"), []byte(variant[1:]), 0o600))
+	if err != nil {
+		return err
+	}
+	if out, err := exec.CommandContext(t.Ctx, w.parley, "plugin", "build", dir, "--out", w.module(variant+withFiles)).CombinedOutput(); err != nil {
+		return fmt.Errorf("pack files: %w\n%s", err, out)
+	}
+	return nil
 }
 
 // compileModules fills the cache of native code, or else the first hosts would all compile the same modules at once.

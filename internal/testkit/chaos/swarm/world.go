@@ -97,7 +97,7 @@ func (w *world) start() {
 	if w.has["database"] {
 		w.startPostgres()
 	}
-	w.site = site{cache: compiled.Dir(), module: w.tools.module}
+	w.site = site{cache: compiled.Dir(), module: w.tools.module, secretFile: w.tools.secretFile()}
 	if w.has["push"] {
 		w.site.pushURL = w.servePush()
 	}

@@ -38,6 +38,8 @@ type Delivery struct {
 	Run         string // the planned time of a schedule's message
 	Jobs        Jobs
 	Unit
+
+	SandboxFault string // as in Mark
 }
 
 // Unit is the transaction of a Delivery.
@@ -93,6 +95,7 @@ func (a *Action) run(d *Delivery, mark *Mark, doomed bool) error {
 		failure = ErrRejected
 	}
 	mark.Attempt, mark.At, mark.Doomed, mark.Job, mark.Version = d.Attempt, time.Now().UnixMicro(), failure != nil, d.ID, d.Version
+	mark.SandboxFault = d.SandboxFault
 	if parts := strings.Split(d.Traceparent, "-"); len(parts) > 1 {
 		mark.Trace = parts[1]
 	}

@@ -74,6 +74,8 @@ type Mark struct {
 	Doomed  bool   `json:",omitempty"` // the attempt went on to fail
 	Wrote   bool   `json:",omitempty"` // output
 
+	SandboxFault string `json:",omitempty"` // what was wrong with a plugin's files, arguments or environment
+
 	From     string    `json:",omitempty"` // as in Program
 	Job      string    `json:",omitempty"` // the message id
 	Version  string    `json:",omitempty"` // of the handler

@@ -25,7 +25,9 @@ func init() {
 		sdk.Handle(handle)
 		return
 	}
-	ofStep := func(step *flow.Context) *program.Delivery { return delivery(step.Unit(), step.Unit().Message(0)) }
+	ofStep := func(step *flow.Context) *program.Delivery {
+		return delivery(step.Unit(), step.Unit().Message(0), sandboxFault(step.Unit()))
+	}
 	workflows := sdk.ByType{}
 	for _, messageType := range program.Types {
 		workflows[messageType] = flow.Handler(program.Interpreter{Version: version, Delivery: ofStep}.Function(messageType))
@@ -36,22 +38,23 @@ func init() {
 func main() {}
 
 func handle(u *sdk.Unit) error {
+	fault := sandboxFault(u)
 	for m := range u.Messages() {
-		if err := handleMessage(u, m); err != nil {
+		if err := handleMessage(u, m, fault); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-func handleMessage(u *sdk.Unit, m sdk.Message) error {
+func handleMessage(u *sdk.Unit, m sdk.Message, sandboxFault string) error {
 	if m.Kind() != sdk.Application {
 		if u.Config("ends") == "true" {
 			return m.Conversation().End()
 		}
 		return nil
 	}
-	d, isJob := delivery(u, m), u.Config("jobs") == "true"
+	d, isJob := delivery(u, m, sandboxFault), u.Config("jobs") == "true"
 	if !isJob {
 		d.Session = m.Session() + m.Group()
 	}
@@ -65,12 +68,13 @@ func handleMessage(u *sdk.Unit, m sdk.Message) error {
 	return err
 }
 
-func delivery(u *sdk.Unit, m sdk.Message) *program.Delivery {
+func delivery(u *sdk.Unit, m sdk.Message, sandboxFault string) *program.Delivery {
 	var random [5]byte
 	u.Random(random[:])
 	return &program.Delivery{
 		ID: m.ID(), Attempt: hex.EncodeToString(random[:]), Version: version, Failures: m.DeliveryCount(), Unit: unit{u, m},
 		Resubmitted: m.Property("parley.resubmit_count") != "", Run: m.Property("parley.planned"), Traceparent: u.Traceparent(),
+		SandboxFault: sandboxFault,
 	}
 }
 

@@ -8,10 +8,13 @@ import (
 	"fmt"
 	"io/fs"
 	"os"
+	"path/filepath"
 	"strings"
 
 	"parley/broker"
 	"parley/host/config"
+	"parley/host/internal/packed"
+	"parley/host/manifest"
 	"parley/host/pluginbuild"
 	"parley/host/registry"
 	"parley/host/signature"
@@ -51,8 +54,25 @@ func Load(ctx context.Context, registries registry.Client, source string) (Modul
 	if err != nil {
 		return Module{}, fmt.Errorf("source %s cannot be read: %w", source, err)
 	}
+	if err := checkPacked(source, code); err != nil {
+		return Module{}, err
+	}
 	signatures, err := ReadSignatures(source)
 	return Module{code, source, signatures}, err
+}
+
+// checkPacked rejects a prebuilt module that would run without the files of the manifest beside it.
+func checkPacked(source string, code []byte) error {
+	dir, name := filepath.Dir(source), filepath.Base(source)
+	beside, _ := pluginbuild.Manifest(dir) // only a build needs a valid one
+	if beside == nil || len(beside.Files) == 0 || packed.Section(code, manifest.Section) != nil {
+		return nil
+	}
+	hasNoOtherCode := beside.Module == "" && pluginbuild.Language(dir) == ""
+	if hasNoOtherCode || filepath.Clean(beside.Module) == name {
+		return broker.ErrInvalid.With("%s does not contain the files of the %s beside it; set module: %s there, and use the folder as the source", source, manifest.File, name)
+	}
+	return nil
 }
 
 // Pull fetches a module from a registry.

@@ -16,6 +16,7 @@
 //	attempt, functions, errno      what the handler asks for, function by function of the ABI
 //	capability, secret             what a plugin may do, and what no text of it may show
 //	wasi, command                  the part of WASI that guests need, and plugins that are commands
+//	files, wasifiles, wasienviron  packed files and /tmp; arguments and variables
 //	bound, processors, memory      limits of work, time, call stack and memory
 //	output, logsink, capture       what a guest prints and logs
 //	outcome                        how an attempt ended, as a Settlement

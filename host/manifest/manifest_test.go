@@ -187,8 +187,7 @@ func TestSpareGrants(t *testing.T) {
 		t.Errorf("%v\n%s", err, diff)
 	}
 	_, spare, err = mustParse(t, "name: p").Grant(entry(t, ", secrets: {KEY: env:K}"), 0)
-	const whole = "secrets has KEY, which plugin p does not ask for; add secret:KEY to capabilities: in its plugin.yaml, along with every other capability that it needs"
-	if err != nil || len(spare) != 1 || spare[0] != whole {
+	if err != nil || len(spare) != 0 {
 		t.Errorf("without a list: got %q, %v", spare, err)
 	}
 }

@@ -2,5 +2,8 @@
 # which configuration it reads: then "parley serve" refuses to run it with less. "parley docs manifest" lists every key.
 name: newplugin
 
-# A list of capabilities denies everything that is not in it. To use a secret or an API, start from this one:
+# Files that the plugin reads at run time:
+# files: [templates]
+
+# The config file alone can grant a secret or an API. A list here denies everything that is not in it:
 # capabilities: [clock, random, state, "queue:*", http, secret:API_KEY]

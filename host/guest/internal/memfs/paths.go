@@ -73,10 +73,15 @@ func (f *FS) existing(name string) (place, wasi.Errno) {
 // removable follows a path to a file or folder below /tmp.
 func (f *FS) removable(name string) (place, wasi.Errno) {
 	at, errno := f.existing(name)
-	if errno == 0 && !at.parent.writable {
+	switch {
+	case errno != 0:
+		return at, errno
+	case path.Base(name) == ".":
+		return at, wasi.EINVAL
+	case !at.parent.writable:
 		return at, f.rejectChange(at)
 	}
-	return at, errno
+	return at, 0
 }
 
 func (f *FS) reportMissing(at place) wasi.Errno {

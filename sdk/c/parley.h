@@ -564,9 +564,9 @@ static inline parley_bytes parley_config(parley_bytes key) {
 	PARLEY_READ(parley_v1_config(key.at, key.len, buf, buf_len));
 }
 
-// A secret of the plugin, such as a key with which it signs what it sends. The plugin's manifest asks for it as the capability
-// `secret:NAME`, and the operator's file says where it is. It may be called inside `_initialize`. Secrets are redacted from the
-// guest's log, output, errors, reasons and span names.
+// A secret of the plugin, such as a key with which it signs what it sends. The config file says where it is, and a manifest that
+// lists capabilities must request `secret:NAME`. It may be called inside `_initialize`. Secrets are redacted from the guest's
+// log, output, errors, reasons and span names.
 // name: the secret's name
 static inline parley_bytes parley_secret(parley_bytes name) {
 	PARLEY_READ(parley_v1_secret(name.at, name.len, buf, buf_len));

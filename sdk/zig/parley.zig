@@ -605,9 +605,9 @@ pub fn config(key: []const u8) Error!?[]const u8 {
     return buf;
 }
 
-/// A secret of the plugin, such as a key with which it signs what it sends. The plugin's manifest asks for it as the capability
-/// `secret:NAME`, and the operator's file says where it is. It may be called inside `_initialize`. Secrets are redacted from the
-/// guest's log, output, errors, reasons and span names.
+/// A secret of the plugin, such as a key with which it signs what it sends. The config file says where it is, and a manifest that
+/// lists capabilities must request `secret:NAME`. It may be called inside `_initialize`. Secrets are redacted from the guest's
+/// log, output, errors, reasons and span names.
 /// name: the secret's name
 pub fn secret(name: []const u8) Error!?[]const u8 {
     const n = check(host.secret(at(name), name.len, &scratch, scratch.len)) catch |err| return absent(err);

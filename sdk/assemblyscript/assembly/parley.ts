@@ -863,9 +863,9 @@ export function config(key: string): string | null {
 }
 
 /**
- * A secret of the plugin, such as a key with which it signs what it sends. The plugin's manifest asks for it as the capability
- * `secret:NAME`, and the operator's file says where it is. It may be called inside `_initialize`. Secrets are redacted from the
- * guest's log, output, errors, reasons and span names.
+ * A secret of the plugin, such as a key with which it signs what it sends. The config file says where it is, and a manifest that
+ * lists capabilities must request `secret:NAME`. It may be called inside `_initialize`. Secrets are redacted from the guest's
+ * log, output, errors, reasons and span names.
  * name: the secret's name
  */
 export function secret(name: string): ArrayBuffer | null {

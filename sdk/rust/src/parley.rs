@@ -633,9 +633,9 @@ pub fn config(key: &str) -> Option<String> {
     value(|buf, buf_len| unsafe { host::config(key.as_ptr(), key.len(), buf, buf_len) }).ok().map(text)
 }
 
-/// A secret of the plugin, such as a key with which it signs what it sends. The plugin's manifest asks for it as the capability
-/// `secret:NAME`, and the operator's file says where it is. It may be called inside `_initialize`. Secrets are redacted from the
-/// guest's log, output, errors, reasons and span names.
+/// A secret of the plugin, such as a key with which it signs what it sends. The config file says where it is, and a manifest that
+/// lists capabilities must request `secret:NAME`. It may be called inside `_initialize`. Secrets are redacted from the guest's
+/// log, output, errors, reasons and span names.
 /// name: the secret's name
 pub fn secret(name: &str) -> Result<Option<Vec<u8>>> {
     present(value(|buf, buf_len| unsafe { host::secret(name.as_ptr(), name.len(), buf, buf_len) }))

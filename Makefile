@@ -130,10 +130,10 @@ test-oci: ## oras and cosign push, pull, sign and check what parley does, and th
 	@.ci/tools registry oras cosign
 	@.ci/select oci env $(GOTEST)
 
-test-vendors: ## unmodified stripe-go, go-github and npm packages work inside a plugin, and Intl agrees with Node in more locales
+test-vendors: ## unmodified Go libraries and npm packages work inside a plugin, net/http does with other Go versions, and Intl agrees with Node in more locales
 	@.ci/tools npm
 	$(GOTEST) -count=1 -tags 'sdks long' -run '^TestTypeScript(Vendors|ConfiguredVendors|Locales)$$' ./internal/testkit/sdks
-	cd sdk/http/vendortest && GOOS=wasip1 GOARCH=wasm go vet ./plugin && $(GOTEST) -count=1 .
+	cd sdk/http/vendortest && GOOS=wasip1 GOARCH=wasm go vet ./plugin && $(GOTEST) -count=1 -timeout 60m -tags long .
 
 test-console: tools ## the web console in headless Chromium with axe-core, and type checks and lint for its JavaScript
 	@.ci/tools chromium npm

@@ -91,6 +91,9 @@ func (r *Runner) run(ctx context.Context, f *File, i int) (*Result, error) {
 	o.Secrets = guest.NewSecrets(setup.Secrets)
 	o.CacheDir, o.Peeker, o.Retainer, o.Deterministic, o.Seed = r.cacheDir, w, w, true, uint64(setup.Seed)
 	p, err := guest.Load(ctx, r.module, o)
+	if err != nil && ctx.Err() != nil { // an interrupted compilation is no fault of the case
+		return nil, ctx.Err()
+	}
 	if err != nil {
 		return nil, f.doc.Refuse(err, "cases", i)
 	}

@@ -228,7 +228,7 @@ func (mgr *Manager) startupError(bad startResult) error {
 	return nil
 }
 
-// Started reports whether all plugins compiled during Start. Call it before Run.
+// Started reports whether no plugin is still in its first start. Do not call it concurrently with Run.
 func (mgr *Manager) Started() bool { return len(mgr.startup.pending) == 0 }
 
 // NewHost returns a host that runs the managed plugins and those of cfg. The latter reject deployments.

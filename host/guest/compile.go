@@ -126,7 +126,7 @@ func (g *program) memoryInChild(workers int) int64 {
 }
 
 // memoryInProcess is higher, because a host's garbage collector has no memory limit.
-func (g *program) memoryInProcess(workers int) int64 { return g.memoryInChild(workers) * 3 / 2 }
+func (g *program) memoryInProcess(workers int) int64 { return g.memoryInChild(workers) * 5 / 4 }
 
 // requireMemoryToLoad returns an error unless this process can hold a large module's decoded form and machine code.
 func (g *program) requireMemoryToLoad(o *Options) error {

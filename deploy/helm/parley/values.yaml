@@ -38,7 +38,7 @@ registrySecret: ""
 
 # A volume for pulled and compiled modules. {emptyDir: {}} outlasts a container; {persistentVolumeClaim: {claimName: NAME}}, with
 # ReadWriteMany, also a pod. Hosts run the machine code in it, so let nothing else write to it.
-# Without one, large modules are compiled in the host's own process, which takes more memory.
+# Without one, large modules are compiled in the host's own process, and only an estimate limits that.
 cache: {}
 
 # For the pods of hosts and hooks. Sidecars start before Parley and stop after it; their securityContext defaults to Parley's.

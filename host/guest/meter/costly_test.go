@@ -164,7 +164,8 @@ func BenchmarkCompileAtTheLimit(b *testing.B) {
 		b.Run(name+"/many", func(b *testing.B) {
 			copies := 1
 			for ; copies < 1<<12; copies += max(1, copies/4) {
-				if _, err := meter.Rewrite(shape.module(n/4, copies+max(1, copies/4)), meter.Options{}); err != nil {
+				m, err := meter.Rewrite(shape.module(n/4, copies+max(1, copies/4)), meter.Options{})
+				if err != nil || m.Cost.Large {
 					break
 				}
 			}

@@ -42,6 +42,7 @@ func TestSummaryDescribesTheOriginal(t *testing.T) {
 		Memories:       []meter.Memory{{Module: "env", Name: "m", Imported: true, Min: 3, Max: 10, HasMax: true}},
 		Checks:         m.Checks,
 		CompileWorkers: m.CompileWorkers,
+		Cost:           m.Cost,
 		Options:        meter.Options{TableElements: meter.DefaultTableElements},
 		Bytes:          m.Bytes,
 	}

@@ -47,6 +47,9 @@ func (p *position) encode(j *Journal) string {
 			b = append(b, attemptLimitPart(step.number)...)
 		}
 	}
+	if j.stepsCountAlone() {
+		b = fmt.Appendf(b, "E%d.", j.worker.deliveryCount)
+	}
 	return string(j.worker.appendTo(j.retries.appendTo(b)))
 }
 

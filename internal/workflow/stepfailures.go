@@ -29,6 +29,16 @@ func (j *Journal) countFailure(index int) {
 	put(&j.failures, e.command, failures)
 }
 
+// stepsCountAlone reports whether a worker runs only steps for which the queue's limits on their message would be wrong: each has a limit of
+// its own, or has failed less often than the message. If the worker dies, the next delivery applies each step's limit.
+func (j *Journal) stepsCountAlone() bool {
+	followsMessage := func(n int) bool {
+		hasOwnLimit := j.command(n).kind == kindStep && j.command(n).number > 0
+		return !hasOwnLimit && j.failures[n].counted >= j.worker.deliveryCount
+	}
+	return len(j.worker.running) > 0 && !slices.ContainsFunc(j.worker.running, followsMessage)
+}
+
 // wantedSteps returns the open steps that are still to succeed. Undo steps run one at a time.
 func (j *Journal) wantedSteps() []int {
 	if j.end == 0 {

@@ -114,3 +114,43 @@ func TestReadersLearnThatTheEndOfAStepsOutputWasLost(t *testing.T) {
 	}
 	x.equal("events", x.want(200, "GET /v1/queues/shop-flows/jobs/j0/output", "").column("type"), "attempt chunk attempt chunk truncated")
 }
+
+func TestADyingWorkerUsesOnlyTheAttemptsOfItsRunningSteps(t *testing.T) {
+	const tasks = "POST /v1/queues/shop-flows/tasks"
+	for name, c := range map[string]struct {
+		attempts   int  // of each step; 0 is the queue's limit
+		progresses bool // a step ends before each death but the first
+		deaths     int
+		want       string // the call and attempt of the next task's step; none for a dead letter
+	}{
+		"in one step":                 {deaths: 2},
+		"in a step with more":         {attempts: 20, deaths: 3, want: "1 4"},
+		"each time in the next steps": {progresses: true, deaths: 3, want: "5 2"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			x := newTaskRig(t, 1)
+			x.want(200, "POST /v1/apply", `queues: [{name: shop-flows, jobs: {}, max_delivery_count: 2}]`)
+			calls := strings.Repeat(fmt.Sprintf(`,{"kind":"step","name":"s","number":%d}`, c.attempts), 8)[1:]
+			for death := range c.deaths {
+				task := x.want(200, tasks+"?parallel=2", "")
+				token, stamp := task.get("items", 0, "lock_token"), task.get("items", 0, "stamp")
+				reply := func(fields string) {
+					stamp = x.want(200, tasks+"/"+token, replyWith(stamp, `"parallel":2,`+fields)).get("stamp")
+				}
+				if death == 0 {
+					reply(`"calls":[` + calls + `]`)
+				} else if c.progresses {
+					reply(fmt.Sprintf(`"result":{"call":%d,"attempt":2,"time":1,"fed":true}`, 2*death-1))
+					reply(fmt.Sprintf(`"result":{"call":%d,"attempt":2,"time":1,"fed":true}`, 2*death))
+				}
+				x.want(200, "POST /v1/queues/shop-flows/locks/"+token+"/abandon", `{"delay":"0s"}`) // it counts as an expired lock does
+			}
+			if c.want == "" {
+				x.equal("status", x.want(200, "GET /v1/queues/shop-flows/jobs/j0", "").get("status"), "failed")
+				return
+			}
+			task := x.want(200, tasks, "")
+			x.equal("the next step", task.get("items", 0, "steps", 0, "call")+" "+task.get("items", 0, "steps", 0, "attempt"), c.want)
+		})
+	}
+}

@@ -259,8 +259,9 @@ local function without_limit_mark(changed) return sub((string.gsub('&' .. change
 -- Returns 'again', 'bury' (nothing is left of the unit) or 'trip'.
 function fail(c, now, g, refs, why, ask, rnd, counted, died, changes)
   local keep, trip, turned, worst, gonerefs, dead = {}, nil, false, 1, {}, {}
-  local trial = counted == 'trial'
-  local atts, errors, several = hmget(c.P .. 'att', refs, #refs), errors_of(c, refs), #refs > 1 or trial
+  local atts, errors = hmget(c.P .. 'att', refs, #refs), errors_of(c, refs)
+  local trial = counted == 'trial' or (c.jobs and steps_count_alone(c, g, atts[1]))
+  local several = #refs > 1 or trial
   local sets, text = {}, error_in(why)
   local confirms_crash = not died and sub(text, 1, 9) == 'HostCrash' and atts[1] and find(atts[1], 'parley.limit_reached=', 1, true)
   if confirms_crash then text = error_in(errors[1] or text) end

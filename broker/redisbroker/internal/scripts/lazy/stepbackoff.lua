@@ -17,6 +17,13 @@ function shortened_backoff(c, g, pause)
   return call('HSETNX', job.key, 'hurried', '1') == 1 and 0 or pause
 end
 
+-- steps_count_alone reports whether the host has exempted this delivery of the job of g from the queue's limits, by the part E. That names the
+-- message's earlier failures, so that it cannot exempt a later delivery too. counts is the message's value in att.
+function steps_count_alone(c, g, counts)
+  local job = active_job(c, g)
+  return job and position_part(job, 'E') == string.match(counts or '0', '^%d+')
+end
+
 function interrupt_backoff(c, job)
   if call('ZADD', c.P .. 'retry', 'XX', 'CH', the_time_text, 's:' .. job.id) == 1 then setdue(c, the_time) end
 end

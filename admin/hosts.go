@@ -15,7 +15,7 @@ func (a *Admin) Hosts(ctx context.Context) ([]api.Host, error) {
 	reports, err := a.broker.ListHosts(ctx)
 	p, hosts := principal(ctx), make([]api.Host, 0, len(reports))
 	for _, report := range reports {
-		host := api.Host{Name: report.Name}
+		host := api.Host{Name: report.Name, Monitors: []api.HostMonitor{}}
 		for k := range report.Monitors {
 			if m := &report.Monitors[k]; p.InScope(m.Queue) {
 				host.Monitors = append(host.Monitors, api.NewHostMonitor(report.Name, m))

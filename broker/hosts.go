@@ -90,7 +90,7 @@ type OpenBreakers struct {
 // Hosts is where hosts publish their queue monitors and operators read them.
 type Hosts interface {
 	// PublishHost stores the monitors of h that are given, beside those stored before, and keeps all of them for ttl. Without
-	// monitors it only prolongs.
+	// monitors it only prolongs, or registers a host that has none.
 	PublishHost(ctx context.Context, h HostReport, ttl time.Duration) error
 	// ForgetHost removes what the host of that name published. It is no error when there is nothing.
 	ForgetHost(ctx context.Context, name string) error

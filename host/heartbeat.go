@@ -114,9 +114,10 @@ func (b *heartbeat) publish(ctx context.Context, now time.Time) {
 		return
 	}
 	var err error
-	if len(monitors) == 0 && len(removed) > 0 { // a host that stayed registered without monitors would be reported as lost
+	if len(monitors) == 0 && len(removed) > 0 { // it registers anew, or its missing monitors would be taken for a crash
 		err = cfg.Hosts.ForgetHost(ctx, cfg.Name)
-	} else {
+	}
+	if err == nil {
 		err = cfg.Hosts.PublishHost(ctx, r, heartbeatTTL)
 	}
 	if err != nil {

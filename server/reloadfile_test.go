@@ -48,7 +48,7 @@ func TestReloadAddsChangesAndRemovesPlugins(t *testing.T) {
 	}
 
 	x.must(x.reloadWith("plugins: []"))
-	if n, err := x.broker.ListHosts(t.Context()); len(n) != 0 || err != nil || !x.isDefined("q") {
+	if n, err := x.broker.ListHosts(t.Context()); len(n) != 1 || len(n[0].Monitors) != 0 || err != nil || !x.isDefined("q") {
 		t.Errorf("got %v, %v", n, err)
 	}
 	x.must(x.reloadWith(onePlugin))

@@ -1,6 +1,7 @@
 package redisbroker
 
 import (
+	"io"
 	"testing"
 	"time"
 
@@ -91,4 +92,21 @@ func TestHosts(t *testing.T) {
 		}
 	}
 	p.want(broker.HostReport{Name: "three:3", Monitors: []broker.MonitorReport{orders}})
+}
+
+func TestAHostWithoutPluginsIsListedAndBlocksAnExport(t *testing.T) {
+	x := newBackupRig(t)
+	p := published{t, x.source}
+	p.publish("api:1", time.Hour)
+	p.publish("crashed:2", time.Millisecond)
+	redistest.Eventually(t, "the silent host to expire", func() bool { return len(p.list()) < 2 })
+	p.want(broker.HostReport{Name: "api:1"})
+	_, err := x.source.Export(t.Context(), io.Discard, nil)
+	x.want(err, broker.ErrQueueInUse, "api:1")
+
+	monitor := broker.MonitorReport{Queue: "q"}
+	p.publish("api:1", time.Hour, monitor)
+	p.want(broker.HostReport{Name: "api:1", Monitors: []broker.MonitorReport{monitor}})
+	x.ok(nil, x.source.ForgetHost(t.Context(), "api:1"))
+	p.want()
 }

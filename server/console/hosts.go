@@ -19,6 +19,9 @@ func showHosts(v *visit) error {
 	hosts := v.visibleHosts(s)
 	p := hostsPage{Hosts: len(hosts)}
 	for _, h := range hosts {
+		if len(h.Monitors) == 0 && v.matchesSearch(h.Name) {
+			p.Monitors = append(p.Monitors, &api.HostMonitor{Host: h.Name})
+		}
 		for i := range h.Monitors {
 			if m := &h.Monitors[i]; v.matchesSearch(m.Host, m.Name, m.Plugin) {
 				p.Monitors = append(p.Monitors, m)

@@ -64,7 +64,7 @@ func (hs *Hosts) PublishHost(ctx context.Context, h broker.HostReport, ttl time.
 		fields = append(fields, h.Monitors[i].Queue, v)
 	}
 	key := hs.hostKey(h.Name)
-	added := new(redis.IntCmd)
+	added, hasMonitors := new(redis.IntCmd), new(redis.BoolCmd)
 	_, err := hs.conn.Redis().Pipelined(ctx, func(pipe redis.Pipeliner) error {
 		if len(fields) > 0 { // else a host without plugins, which has no hash, would be taken for lost
 			added = pipe.SAdd(ctx, hs.conn.Keys().Key("hosts"), h.Name)
@@ -75,9 +75,12 @@ func (hs *Hosts) PublishHost(ctx context.Context, h broker.HostReport, ttl time.
 		for chunk := range slices.Chunk(h.Removed, 1000) {
 			pipe.HDel(ctx, key, chunk...)
 		}
-		pipe.PExpire(ctx, key, ttl)
+		hasMonitors = pipe.PExpire(ctx, key, ttl)
 		return nil
 	})
+	if err == nil && !hasMonitors.Val() {
+		err = hs.publishPluginless(ctx, h.Name, ttl)
+	}
 	if err != nil || added.Val() == 0 && !hs.hostSweep.due(time.Now()) {
 		return hs.conn.Fault("publish the monitors of host "+h.Name, err)
 	}
@@ -121,6 +124,7 @@ func (hs *Hosts) ForgetHost(ctx context.Context, name string) error {
 	_, err := hs.conn.Redis().Pipelined(ctx, func(pipe redis.Pipeliner) error {
 		pipe.Del(ctx, hs.hostKey(name))
 		pipe.SRem(ctx, hs.conn.Keys().Key("hosts"), name)
+		pipe.ZRem(ctx, hs.pluginlessKey(), name)
 		return nil
 	})
 	return hs.conn.Fault("forget host "+name, err)
@@ -148,7 +152,14 @@ func (hs *Hosts) ListHosts(ctx context.Context) ([]broker.HostReport, error) {
 		slices.SortFunc(h.Monitors, func(a, b broker.MonitorReport) int { return strings.Compare(a.Queue, b.Queue) })
 		hosts = append(hosts, h)
 	}
-	return hosts, nil
+	pluginless, err := hs.listPluginless(ctx)
+	for _, name := range pluginless {
+		at, listed := slices.BinarySearchFunc(hosts, name, func(h broker.HostReport, name string) int { return strings.Compare(h.Name, name) })
+		if !listed {
+			hosts = slices.Insert(hosts, at, broker.HostReport{Name: name})
+		}
+	}
+	return hosts, err
 }
 
 // hostHashes returns every host's name, sorted, and its hash, which is empty when it has expired.

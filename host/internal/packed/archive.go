@@ -13,7 +13,7 @@ import (
 	"strings"
 )
 
-// FilesSection names the custom section that holds a plugin's files: a tar archive, followed by its IEEE CRC32 in little-endian order.
+// FilesSection names the custom section that holds a plugin's files: a tar archive, followed by its crc32.ChecksumIEEE in little-endian order.
 // It is not compressed, so that a host reads the files in place and a digest does not depend on a compressor's version.
 const FilesSection = "parley.files"
 

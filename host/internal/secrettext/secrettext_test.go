@@ -31,10 +31,7 @@ func FuzzRedact(f *testing.F) {
 		f.Add([]string{"Tr@in!2030x", `%25%%\\x41\`, "+ %2B é%"}[seed%3], seed)
 	}
 	f.Fuzz(func(t *testing.T, secret string, seed uint64) {
-		if len(secret) > 100 {
-			t.Skip()
-		}
-		secret = "<" + secret + ">"
+		secret = "<" + secret[:min(len(secret), 100)] + ">"
 		random, text := rand.New(rand.NewPCG(seed, 0)), "z"
 		for _, b := range []byte(secret) {
 			forms := []string{string([]byte{b}), fmt.Sprintf("%%%02X", b), fmt.Sprintf("%%25%02x", b), fmt.Sprintf(`\u%04x`, b)}

@@ -26,7 +26,10 @@ var httpPatches = []patch{
 
 const dialWrappers = `package net
 
-import "context"
+import (
+	"context"
+	"runtime"
+)
 
 // Go simulates a network within the module, so a program can reach its own listeners.
 var parleyListeners = map[string]bool{}
@@ -52,7 +55,42 @@ func (d *Dialer) DialContext(ctx context.Context, network, address string) (Conn
 			return conn, nil
 		}
 	}
+	if parleyIsRehearsal() {
+		return parleyStandIn(ctx)
+	}
 	return nil, &OpError{Op: "dial", Net: network, Err: &parleyDialError{d, network, address}}
+}
+
+func (*parleyDialError) ParleyRehearse(dial func() (Conn, error)) (Conn, error) { return dial() }
+
+// The stack decides, because Dial has no context, and other goroutines may be dialing too.
+func parleyIsRehearsal() bool {
+	var callers [64]uintptr
+	frames := runtime.CallersFrames(callers[:runtime.Callers(2, callers[:])])
+	for {
+		frame, more := frames.Next()
+		if frame.Function == "net.(*parleyDialError).ParleyRehearse" {
+			return true
+		}
+		if !more {
+			return false
+		}
+	}
+}
+
+// parleyStandIn returns a simulated loopback connection on which reads and writes fail.
+func parleyStandIn(ctx context.Context) (Conn, error) {
+	listener, err := new(ListenConfig).originalListen(ctx, "tcp", "127.0.0.1:0")
+	if err != nil {
+		return nil, err
+	}
+	defer listener.Close()
+	conn, err := new(Dialer).originalDialContext(ctx, "tcp", listener.Addr().String())
+	if err == nil {
+		conn.(*TCPConn).CloseRead()
+		conn.(*TCPConn).CloseWrite()
+	}
+	return conn, err
 }
 
 type parleyDialError struct {

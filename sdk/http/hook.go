@@ -56,6 +56,9 @@ func roundTripThroughHost(t *http.Transport, req *http.Request, original roundTr
 	if err := checkSettings(t, req.URL, dial); err != nil {
 		return nil, err
 	}
+	if err := checkAfterDial(req.Context(), t, dial); err != nil {
+		return nil, err
+	}
 	if t.DisableCompression && req.Header.Get("Accept-Encoding") == "" { // or the host would ask for gzip and decompress it
 		copied.Header = req.Header.Clone()
 		copied.Header.Set("Accept-Encoding", "identity")

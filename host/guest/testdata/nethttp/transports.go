@@ -28,6 +28,12 @@ var transports = map[string]func(*http.Transport){
 	"unix socket": func(t *http.Transport) {
 		t.DialContext = func(context.Context, string, string) (net.Conn, error) { return net.Dial("unix", "/tmp/api.sock") }
 	},
+	"checking dialer": afterDial(func(c net.Conn) error { return errors.New("private address " + c.RemoteAddr().String()) }),
+	"tuning dialer":   afterDial(func(c net.Conn) error { return c.(*net.TCPConn).SetKeepAlive(true) }),
+	"greeting dialer": afterDial(func(c net.Conn) error {
+		_, err := c.Write([]byte("PROXY UNKNOWN\r\n"))
+		return err
+	}),
 	"refusing dialer": func(t *http.Transport) {
 		t.DialContext = func(context.Context, string, string) (net.Conn, error) { return nil, errors.New("not on the list") }
 	},
@@ -50,4 +56,16 @@ func serveOnce() string {
 		_, _ = io.WriteString(conn, "HTTP/1.0 200 OK\r\n\r\ninside")
 	}()
 	return "http://" + listener.Addr().String()
+}
+
+func afterDial(use func(net.Conn) error) func(*http.Transport) {
+	return func(t *http.Transport) {
+		t.DialContext = func(_ context.Context, network, address string) (net.Conn, error) {
+			conn, err := net.Dial(network, address)
+			if err == nil {
+				err = use(conn)
+			}
+			return conn, err
+		}
+	}
 }

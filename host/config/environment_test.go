@@ -24,3 +24,15 @@ func TestBadArgumentsAndVariablesAreRejected(t *testing.T) {
 		}
 	}
 }
+
+func TestATimeZoneVariableGetsAWarning(t *testing.T) {
+	for zone, want := range map[string]int{"UTC": 0, "Europe/Stockholm": 1} {
+		f, err := Parse("parley.yaml", []byte("queues: [{name: q}]\nplugins: [{name: p, queue: q, source: p, env: {TZ: "+zone+"}}]"))
+		if err != nil {
+			t.Fatal(err)
+		}
+		if got := f.Warnings(); len(got) != want {
+			t.Errorf("%s: got %q", zone, got)
+		}
+	}
+}

@@ -23,6 +23,12 @@ func (f *File) Warnings() (warnings []string) {
 	for i := range f.Queues {
 		fairness(f.Queues[i].Fairness.Key, "queues", i)
 	}
+	for i := range f.Plugins {
+		if !slices.Contains([]string{"", "UTC", "Etc/UTC"}, f.Plugins[i].Env["TZ"]) {
+			warnings = append(warnings, fmt.Sprintf("%s:%d: TZ does not change a plugin's local time, which is UTC; pass the zone to time.LoadLocation, or as the timeZone of Intl",
+				f.name, f.line("plugins", i, "env", "TZ")))
+		}
+	}
 	for i, w := range f.Webhooks {
 		if slices.ContainsFunc(f.Queues, func(q Queue) bool { return q.Name == w.Queue && q.settings(false).RequiresSession }) {
 			warnings = append(warnings, fmt.Sprintf("%s:%d: queue %q has requires_session, and webhook %s sets no session, so every delivery gets 422; use another queue",

@@ -134,6 +134,7 @@ test-vendors: ## unmodified Go libraries and npm packages work inside a plugin, 
 	@.ci/tools npm
 	$(GOTEST) -count=1 -tags 'sdks long' -run '^TestTypeScript(Vendors|ConfiguredVendors|Locales)$$' ./internal/testkit/sdks
 	cd sdk/http/vendortest && GOOS=wasip1 GOARCH=wasm go vet ./plugin && $(GOTEST) -count=1 -timeout 60m -tags long .
+	$(GOTEST) -count=1 -tags long -run '^TestGoFileTests$$' ./host/guest
 
 test-console: tools ## the web console in headless Chromium with axe-core, and type checks and lint for its JavaScript
 	@.ci/tools chromium npm

@@ -35,7 +35,8 @@ func (a *Admin) DeployPlugin(ctx context.Context, req api.DeployRequest, progres
 	if len(hosts) > 0 && !slices.ContainsFunc(hosts, func(h pluginHost) bool { return h.Digest != native.Digest }) {
 		return api.Rollout{}, broker.ErrInvalid.With("%s is a native handler, which a module cannot replace", req.Plugin).WithHint(": release the program that contains it")
 	}
-	info, invalid := guest.Inspect(req.Module, guest.Limits{Memory: hosts.memoryLimit()})
+	const anyMemory = 4 << 30 // without a host, nothing says what its limit will be
+	info, invalid := guest.Inspect(req.Module, guest.Limits{Memory: cmp.Or(hosts.memoryLimit(), anyMemory)})
 	if invalid != nil {
 		return api.Rollout{}, withSource(req.Source, invalid)
 	}

@@ -34,7 +34,8 @@ type Options func(*config.Plugin) (guest.Options, error)
 // Open makes a runner of a module. Compiled code is kept in cacheDir, unless that is
 // "". The error is that of guest.Check. The caller closes the runner.
 func Open(module []byte, cacheDir string, options Options) (*Runner, error) {
-	p, err := guest.Check(module, guest.Options{CacheDir: cacheDir})
+	anyMemory := guest.Limits{Memory: 4 << 30} // each case checks its own limit
+	p, err := guest.Check(module, guest.Options{CacheDir: cacheDir, Limits: anyMemory})
 	if err != nil {
 		return nil, err
 	}

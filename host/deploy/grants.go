@@ -67,9 +67,15 @@ func manifestAt(source string) (*manifest.Manifest, error) {
 
 // CheckModuleGrants checks the module at path against the plugins of a config file that have it as their source, or else its name.
 func CheckModuleGrants(file, path string, m *manifest.Manifest, warn func(string, ...any)) error {
+	_, err := ModuleGrants(file, path, m, warn)
+	return err
+}
+
+// ModuleGrants is CheckModuleGrants, and returns those plugins as they would run.
+func ModuleGrants(file, path string, m *manifest.Manifest, warn func(string, ...any)) ([]config.Plugin, error) {
 	f, err := config.Load(file)
 	if err != nil {
-		return err
+		return nil, err
 	}
 	var same, named []int
 	for i, p := range f.Plugins {
@@ -87,14 +93,15 @@ func CheckModuleGrants(file, path string, m *manifest.Manifest, warn func(string
 		same = named
 	}
 	if len(same) == 0 {
-		return broker.ErrInvalid.With("%s has no plugin with the source %s or with that module's name", file, path)
+		return nil, broker.ErrInvalid.With("%s has no plugin with the source %s or with that module's name", file, path)
 	}
-	for _, i := range same {
-		if _, err := Grant(f, i, m, warn); err != nil {
-			return err
+	granted := make([]config.Plugin, len(same))
+	for n, i := range same {
+		if granted[n], err = Grant(f, i, m, warn); err != nil {
+			return nil, err
 		}
 	}
-	return nil
+	return granted, nil
 }
 
 func absolute(path string) string {

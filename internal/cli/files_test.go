@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"bytes"
 	"os"
 	"path/filepath"
 	"testing"
@@ -58,4 +59,20 @@ cases:
 	s.must("job", "upgrade", "q")
 	s.refused(2, []string{"job", "upgrade", "q", "--config", write("crash.yaml", entry+"env: {CRASH: 1}}]")}, "CRASH is set")
 	wantContains(t, host.end().err, "--port", "080", "DEBUG=no", "KEY=***", "first text", "second text", "true")
+}
+
+func TestARaisedMemoryLimitHoldsForEveryCommand(t *testing.T) {
+	t.Parallel()
+	s := newCLI(t)
+	onePage, pagesOf128MiB := []byte{5, 3, 1, 0, 1}, []byte{5, 4, 1, 0, 0x80, 0x10}
+	module := writeFile(t, "p.wasm", string(bytes.Replace(handlerModule(1, "parley_handle"), onePage, pagesOf128MiB, 1)))
+	s.refused(2, []string{"plugin", "inspect", module}, "raise limits.memory")
+	s.must("plugin", "inspect", module, "-f", writeFile(t, "parley.yaml", "queues: [{name: q}]\nplugins: [{name: p, queue: q, limits: {memory: 256MiB}, source: "+module+"}]"))
+
+	folder := filepath.Dir(writeFile(t, "plugin.yaml", "name: p\nlimits: {memory: 256MiB}\nmodule: "+module))
+	built := filepath.Join(folder, "built.wasm")
+	s.must("plugin", "build", folder, "--out", built)
+	s.must("plugin", "inspect", built)
+	s.must("plugin", "test", built, "--cases", writeFile(t, "a.yaml", "cases: [{name: runs, steps: [{messages: [{body: x}]}]}]"))
+	s.must("plugin", "deploy", "p", "--file", built, "--allow")
 }

@@ -35,9 +35,9 @@ A deployed version overrides source: in the hosts' config files, even after a re
 that no host has had before.
 
 With --canary, the version gets a share of the work: whole conversations and sessions, or individual plain messages. Its
-failed attempts are retried at once on the running version, and it is aborted automatically if it fails more often. With
---shadow, it repeats attempts and its effects are discarded. Check the results with plugin trial, then run plugin
-promote or plugin rollback.`
+failed attempts are retried at once on the running version, and it is aborted automatically if it fails more often. A
+workflow stays on the version that began it, also for its retries. With --shadow, the version repeats attempts and its
+effects are discarded. Check the results with plugin trial, then run plugin promote or plugin rollback.`
 
 // deployFlags are what plugin deploy was asked for.
 type deployFlags struct {

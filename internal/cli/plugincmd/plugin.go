@@ -1,6 +1,7 @@
 package plugincmd
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"maps"
@@ -42,6 +43,9 @@ func (g commands) command() *cobra.Command {
 	)
 }
 
+// anyMemory validates a module that is not about to run. Only the host that runs it knows its memory limit.
+var anyMemory = guest.Limits{Memory: 4 << 30}
+
 // build also inspects what it has written: a program that compiles need not be
 // a plugin.
 func (g commands) build() *cobra.Command {
@@ -68,7 +72,7 @@ func (g commands) build() *cobra.Command {
 			if err := build.Replace(out, code); err != nil {
 				return broker.ErrInvalid.With("%s cannot be written: %v", out, err)
 			}
-			info, err := guest.Inspect(code, guest.Limits{})
+			info, err := guest.Inspect(code, anyMemory)
 			if err != nil {
 				return fmt.Errorf("%s was written, but it is not a valid plugin: %w", out, err)
 			}
@@ -101,14 +105,17 @@ prints the reason and exits with 2. With -f, also checks the module against the 
 			if refused != nil {
 				return nameFile(args[0], refused)
 			}
+			if g.Settings.FromEnv["file"] { // what the environment names is for serve
+				file = ""
+			}
+			raised, notGranted := g.raisedMemory(file, args[0], m)
+			limits.Memory = cmp.Or(limits.Memory, raised)
 			info, refused := guest.Inspect(code, limits)
 			if refused != nil {
 				return nameFile(args[0], refused)
 			}
-			if file != "" && !g.Settings.FromEnv["file"] { // what the environment names is for serve
-				if err := deploy.CheckModuleGrants(file, args[0], m, g.Out.Warn); err != nil {
-					return err
-				}
+			if notGranted != nil {
+				return notGranted
 			}
 			return g.print(cmd, info, m)
 		},
@@ -117,6 +124,23 @@ prints the reason and exits with 2. With -f, also checks the module against the 
 	cmd.Flags().StringVar(&memory, "memory", "", fmt.Sprintf("memory limit to check against, such as 128MiB (default %dMiB)", guest.DefaultLimits.Memory>>20))
 	cmd.Flags().StringVar(&limit, "time", "", "time limit to show, such as 5s (default "+guest.DefaultLimits.Time.String()+")")
 	return cmd
+}
+
+// raisedMemory returns the highest memory limit among the default, the manifest and the module's entries in a config file, which may be "".
+// The error names what that file does not grant.
+func (g commands) raisedMemory(file, module string, m *manifest.Manifest) (limit int64, err error) {
+	var entries []config.Plugin
+	if file != "" {
+		entries, err = deploy.ModuleGrants(file, module, m, g.Out.Warn)
+	}
+	if m != nil {
+		entries = append(entries, config.Plugin{Limits: m.Limits})
+	}
+	limit = guest.DefaultLimits.Memory
+	for i := range entries {
+		limit = max(limit, deploy.GuestOptions(&entries[i]).Limits.Memory)
+	}
+	return limit, err
 }
 
 // inspectLimits reads the flags; what is not given stays zero, the default of

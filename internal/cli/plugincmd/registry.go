@@ -54,7 +54,7 @@ func (g commands) pluginOf(ctx context.Context, source string) (deploy.Module, g
 	if p.End(); err != nil {
 		return m, guest.Info{}, asUsage(err)
 	}
-	info, err := guest.Inspect(m.Code, guest.Limits{})
+	info, err := guest.Inspect(m.Code, anyMemory)
 	if err != nil {
 		return m, info, nameFile(source, err)
 	}

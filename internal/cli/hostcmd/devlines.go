@@ -163,6 +163,7 @@ type devAttempt struct {
 	messages int
 	ended    broker.Settlement
 	fault    error
+	lastTry  bool // of a workflow's step
 }
 
 // Traceparent implements host.AttemptSpan.
@@ -171,6 +172,7 @@ func (a *devAttempt) Traceparent() string { return "" }
 // Ran implements host.AttemptSpan.
 func (a *devAttempt) Ran(res *host.Result) {
 	a.ended, a.fault = res.Settlement, res.Fault
+	a.lastTry = res.Workflow != nil && res.Workflow.LastTry
 	for _, l := range res.Logs {
 		a.line.Logs = append(a.line.Logs, l.Text)
 	}
@@ -183,6 +185,9 @@ func (a *devAttempt) Ran(res *host.Result) {
 func (a *devAttempt) Settled(s host.Settled) {
 	a.line.Time, a.line.Outcome, a.line.Text = api.Time(a.p.now()), tracing.Outcome(s.Consequence), a.why(s)
 	outcome := devOutcomes[s.Consequence]
+	if s.Consequence == broker.RolledBack && a.lastTry {
+		outcome = "failed, and the step has no attempt left"
+	}
 	if s.CancelledJob(&a.ended) {
 		outcome = string(broker.JobCancelled)
 		a.line.Outcome, a.line.Text, a.line.Staged = outcome, "", nil

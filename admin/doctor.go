@@ -165,6 +165,9 @@ func persistenceFinding(s *redisbroker.ServerInfo) api.Finding {
 		if s.Snapshots != "" {
 			f.Value = "snapshots only (" + s.Snapshots + ")"
 		}
+	case len(s.NeedAOFRewrite) > 0:
+		f.Value, f.Level = "append-only file, not rewritten since a restart of "+strings.Join(s.NeedAOFRewrite, ", "), api.LevelWarning
+		f.Advice = "after a power loss, the next restart can lose or repeat messages: run BGREWRITEAOF, or grant the hosts' user +bgrewriteaof"
 	case s.AppendSync == "no":
 		f.Level, f.Advice = api.LevelWarning, "a machine crash may lose 30 seconds of messages: set appendfsync everysec or always"
 	}

@@ -32,6 +32,7 @@ func TestDoctor(t *testing.T) {
 		"no limit":      {func(s *redisbroker.ServerInfo) { s.MaxMemory = 0 }, "memory", api.LevelWarning},
 		"no AOF":        {func(s *redisbroker.ServerInfo) { s.AppendOnly = "no" }, "persistence", api.LevelWarning},
 		"never syncs":   {func(s *redisbroker.ServerInfo) { s.AppendSync = "no" }, "persistence", api.LevelWarning},
+		"restarted":     {func(s *redisbroker.ServerInfo) { s.NeedAOFRewrite = []string{"127.0.0.1:1"} }, "persistence", api.LevelWarning},
 		"disk broken":   {func(s *redisbroker.ServerInfo) { s.LastWriteFailed = true }, "disk", api.LevelError},
 		"cluster down": {func(s *redisbroker.ServerInfo) {
 			s.Mode, s.ClusterState, s.URL = "cluster", "fail", "redis-cluster://h:1"

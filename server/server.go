@@ -172,6 +172,7 @@ func (s *Server) Run(ctx context.Context) error {
 			stop()
 		}
 	})
+	go s.broker.RewriteAfterRestarts(ctx) // not awaited, so that a silent node cannot delay a shutdown
 	for _, task := range s.tasks {
 		tasks.Go(func() { task(ctx) })
 	}

@@ -333,3 +333,7 @@ func (b *Broker) Maintain(ctx context.Context) (broker.MaintenanceReport, error)
 func (b *Broker) Sweep(ctx context.Context, queues []string) ([]string, error) {
 	return b.sweeper.Sweep(ctx, queues)
 }
+
+// RewriteAfterRestarts has Redis rewrite its append-only file after each restart, until ctx ends, and logs a warning if Redis rejects that.
+// After a power loss the file can hold half of a script's writes, which Redis would apply at its next restart.
+func (b *Broker) RewriteAfterRestarts(ctx context.Context) { b.conn.RewriteAfterRestarts(ctx) }

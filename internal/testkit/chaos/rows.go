@@ -39,7 +39,7 @@ func serverFaults() []scenario {
 		{name: "Redis stands still past the lease (SIGSTOP 11 s)", lease: 10 * time.Second, every: 4 * time.Second, fault: func(w *world, _ int) error {
 			return w.pause(11 * time.Second)
 		}},
-		{name: "Redis rewrites its append-only file", server: always, every: 500 * time.Millisecond, fault: func(w *world, _ int) error {
+		{name: "Redis rewrites its append-only file", server: rewritable, every: 500 * time.Millisecond, fault: func(w *world, _ int) error {
 			if w.do("BGREWRITEAOF") != nil {
 				return errNoFault // one may be under way
 			}

@@ -32,6 +32,8 @@ type scenario struct {
 
 var always = []redistest.Option{redistest.Persistent()}
 
+var rewritable = []redistest.Option{redistest.Config("appendonly yes"), redistest.Config("appendfsync always")}
+
 // unsynced writes each command to the append-only file before it answers, so the file shows all that a fault takes. With everysec, a slow
 // sync delays the writes.
 var unsynced = []redistest.Option{redistest.Persistent(), redistest.Config("appendfsync no")}

@@ -44,7 +44,7 @@ func Password(password string) Option {
 // [Server.Restart], all of it or, with [Server.Lose], up to a point.
 func Persistent() Option {
 	return func(o *options) {
-		o.lines = append(o.lines, "appendonly yes", "appendfsync always", "auto-aof-rewrite-percentage 0")
+		o.lines = append(o.lines, "appendonly yes", "appendfsync always", "auto-aof-rewrite-percentage 0", `rename-command BGREWRITEAOF ""`)
 	}
 }
 

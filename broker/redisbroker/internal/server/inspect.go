@@ -36,6 +36,7 @@ type Info struct {
 	Format            int           // the storage format of the namespace; 0 if it cannot be read, and on the embedded server
 	LatestFormat      int           // that this build supports
 	DeclaredKeysOnly  bool          // scripts cannot use undeclared keys, which Parley needs
+	NeedAOFRewrite    []string      // addresses of the masters that have restarted, and not rewritten their append-only files since
 }
 
 // NodeInfo is what each master of a Cluster has of its own.
@@ -75,6 +76,9 @@ func Inspect(ctx context.Context, opt Options, ns record.Namespace) (Info, error
 	info.DeclaredKeysOnly = b.rejectsUndeclaredKeys(ctx)
 	if text, err := rdb.Info(ctx).Result(); err == nil { // else it does not tell
 		info.readInfo(parseInfo(text))
+		for _, m := range b.mastersNeedingRewrite(ctx, false) {
+			info.NeedAOFRewrite = append(info.NeedAOFRewrite, m.client.Options().Addr)
+		}
 	}
 	if !slices.ContainsFunc(nodes, func(n node) bool { return n.err == nil && !n.config }) {
 		info.readConfig(ctx, rdb)

@@ -31,13 +31,7 @@ func (s *Server) Memory(ctx context.Context) ([]broker.ServerMemory, error) {
 		}
 		return nil
 	}
-	var err error
-	switch c := s.rdb.(type) {
-	case *redis.ClusterClient:
-		err = c.ForEachMaster(ctx, ask)
-	case *redis.Client:
-		err = ask(ctx, c)
-	}
+	err := s.eachMaster(ctx, ask)
 	slices.SortFunc(all, func(x, y broker.ServerMemory) int { return strings.Compare(x.Addr, y.Addr) })
 	return all, s.Fault("ask for the memory", err)
 }

@@ -100,3 +100,14 @@ func globEscape(s string) string {
 	r := strings.NewReplacer("*", "\\*", "?", "\\?", "[", "\\[", "]", "\\]", "\\", "\\\\")
 	return r.Replace(s)
 }
+
+// eachMaster visits the server, or all masters of a Cluster at once.
+func (s *Server) eachMaster(ctx context.Context, visit func(context.Context, *redis.Client) error) error {
+	switch c := s.rdb.(type) {
+	case *redis.ClusterClient:
+		return c.ForEachMaster(ctx, visit)
+	case *redis.Client:
+		return visit(ctx, c)
+	}
+	return nil
+}

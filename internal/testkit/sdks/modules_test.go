@@ -37,13 +37,15 @@ func TestTypeScriptModuleHasOnlyWhatItUses(t *testing.T) {
 	t.Parallel()
 	traces := map[string]string{
 		"Buffer": "readBigUInt64BE", "DOMParser": "normalizeLineEndings", "process": "emitWarning", "zlib": "maxOutputLength",
-		"subtle": "unwrapKey", "streams": "deflate-raw",
+		"subtle": "unwrapKey", "streams": "deflate-raw", "parseArgs": "allowPositionals",
 		"Intl": "supportedLocalesOf", "dates": "Wednesday", "zones": "Asia/Kolkata", "zoneNames": "Eastern Standard Time", "currencies": "Swiss franc",
 	}
 	for _, c := range []struct{ script, has string }{
 		{`import * as zlib from "zlib"; export default () => [zlib, typeof DOMParser, typeof Buffer !== "undefined" && Buffer.from(""), process.env.NODE_ENV]`, ""},
 		{`export default () => [Buffer.from(process.env.A), new DOMParser()]`, "Buffer DOMParser process"},
 		{`export { gunzipSync as default } from "node:zlib"`, "Buffer zlib streams"},
+		{`import util from "node:util"; export default () => util.format(1)`, "process"},
+		{`export { parseArgs as default } from "node:util"`, "process parseArgs"},
 		{`export default () => [crypto.subtle, CompressionStream]`, "subtle streams"},
 		{`export default () => new Date().toLocaleDateString()`, "Intl dates"},
 		{`export default () => new Intl.DateTimeFormat("en", {timeZone: "UTC"})`, "Intl dates zones"},
@@ -102,6 +104,31 @@ func TestTypeScriptPrefersSourcesToAMinifiedBuildAndNamesWhatIsAbsent(t *testing
 	}
 }
 
+func TestTypeScriptSuppliesWhatCodeForNodeAssumes(t *testing.T) {
+	t.Parallel()
+	const manifest = `{"main": "index.js", "browser": "lib.min.js"}`
+	wasm, err := compileScript(t, map[string]string{
+		"handler.js": `import assumes from "assumes"; import asks from "asks"; import located from "located";
+			import reader from "reader"; import data from "data"; import { parseArgs } from "node:util";
+			const timer = setInterval(() => {}, 1e5).unref();
+			function refresh() { try { timer.refresh() } catch (error) { return error.name } }
+			const { size } = parseArgs({ options: { size: { type: "string" } } }).values;
+			export default (_, unit) => { unit.send("own", [assumes, asks, located, reader, data, typeof timer, typeof timer.ref, refresh(), size].join(" ")) }`,
+		"node_modules/assumes/index.js":    `module.exports = global.Math === Math && require("constants").hasOwnProperty("O_RDWR")`,
+		"node_modules/asks/index.js":       `module.exports = typeof global === "undefined" ? "browser" : global.process.title`,
+		"node_modules/located/index.js":    `if (import.meta.url == null) { throw new Error("no URL") } export default import.meta.url`,
+		"node_modules/reader/package.json": manifest, "node_modules/reader/lib.min.js": `module.exports = "minified"`,
+		"node_modules/reader/index.js":   `module.exports = typeof require("node:fs").readFileSync`,
+		"node_modules/data/package.json": manifest, "node_modules/data/lib.min.js": `module.exports = "minified"`,
+		"node_modules/data/index.js": `module.exports = require("fs").readFileSync(__dirname + "/table")`,
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+	p := load(t, wasm, guest.Options{Args: []string{"--size", "A4"}})
+	wantSent(t, run(t, p, plain("", "")), "true browser file:///node_modules/located/index.js function minified number undefined NotSupportedError A4")
+}
+
 func TestTypeScriptRejectsAnUnknownLocale(t *testing.T) {
 	t.Parallel()
 	for tag, want := range map[string]string{"de_DE": "is not a locale", "qq": `no data for the locale "qq"`} {
@@ -120,6 +147,7 @@ func TestTypeScriptSaysWhatIsMissing(t *testing.T) {
 			import { byType } from "parley"; Object.assign(globalThis, { byType, twice: 1, twice: 2 });
 			export default (message) => new Function("lib", "zlib", "pbkdf2Sync", message.text())(lib, zlib, pbkdf2Sync, Intl);`,
 		"node_modules/lib/index.js": `const fs = require("node:fs"); exports.read = (name) => fs.watch(name);
+			exports.table = () => fs.readFileSync(__dirname + "/table");
 			exports.agent = (options) => new (require("https").Agent)(options); exports.dial = require("./dial.mjs").dial;
 			const c = require("node:crypto"); const { scryptSync } = require("crypto"); exports.aes = () => c.createCipheriv();
 			exports.scrypt = () => scryptSync(); exports.draw = () => document.createElement("canvas");`,
@@ -137,6 +165,7 @@ func TestTypeScriptSaysWhatIsMissing(t *testing.T) {
 	for script, want := range map[string]string{
 		`new Worker("a")`:            "Worker is not defined; a plugin has one thread",
 		`lib.read("a")`:              "fs.watch, which node_modules/lib/index.js calls, is not supported",
+		`lib.table()`:                `add node_modules/lib/table or its folder to "files" in plugin.yaml`,
 		`lib.aes()`:                  `createCipheriv of the Node module "crypto"`,
 		`lib.scrypt()`:               `scryptSync of the Node module "crypto"`,
 		`byType({a() {}}, {a() {}})`: `"a" has two handlers`,

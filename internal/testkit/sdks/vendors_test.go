@@ -161,6 +161,14 @@ func TestTypeScriptConfiguredVendors(t *testing.T) {
 			wantLogged(t, r)
 		}
 	})
+	for verb, want := range map[string]string{
+		"ejsFile":   "<h1>a &amp; b</h1>",
+		"fsExtra":   `[["page.ejs","title.ejs"],false,{"a":1},"{\"a\":1}\n",[]]`,
+		"pdfkit":    "1 page, Helvetica-Bold",
+		"pdfkitOld": "1 page, Helvetica-Bold",
+	} {
+		t.Run(verb, func(t *testing.T) { wantSent(t, run(t, p, plain(verb, "")), want) })
+	}
 	t.Run("pdf-lib", func(t *testing.T) {
 		node := exec.CommandContext(t.Context(), "node", "-e", `import("./invoice.js").then(async (m) => process.stdout.write(await m.invoice()))`)
 		node.Dir, node.Stderr = dir, os.Stderr

@@ -5,9 +5,10 @@ import { linkAssets } from "./assets.mjs";
 import { BRIDGE, BuildError, bundlePlugin, bundleSdk } from "./bundle.mjs";
 import { cached } from "./cache.mjs";
 import { buildEngine, nativeNames, toBytecode } from "./engine.mjs";
+import { timerPrelude } from "./globals.mjs";
 import { listInputs } from "./inputs.mjs";
 import { localeData, needsIntl } from "./intl/index.mjs";
-import { needsGlobal, usedMembers } from "./modules.mjs";
+import { namesParseArgs, needsGlobal, usedMembers } from "./modules.mjs";
 import { withPayload } from "./payload.mjs";
 import { functionSources } from "./sources.mjs";
 import { WORKFLOW_CALL } from "./workflow.mjs";
@@ -27,9 +28,10 @@ const ofOutput = { job_output: /[."'`]output\b/ };
 /**
  * Polyfills that a module has only if its code needs them. They are large, or packages take their globals as a sign of a browser or of Node.
  * Those with a remedy can be reached without a global, by a name that is computed at run time.
- * @type {Record<string, {isNeeded: (code: string) => boolean, globals: string[], remedy?: string} | undefined>}
+ * @type {Record<string, {isNeeded: (code: string) => boolean, globals: string[], remedy?: string, define?: Record<string, string>} | undefined>}
  */
 const onDemand = {
+  args: { isNeeded: namesParseArgs, globals: [], remedy: "write util.parseArgs somewhere in the plugin", define: { global: "globalThis" } },
   buffer: { isNeeded: (code) => needsGlobal(code, "Buffer"), globals: ["Buffer"] },
   compression: { isNeeded: (code) => /\b(?:C|Dec)ompressionStream\b/.test(code), globals: ["CompressionStream", "DecompressionStream"] },
   dom: { isNeeded: (code) => /\bnew (?:(?:globalThis|self)\.)?DOMParser\b/.test(code), globals: ["DOMParser", "Node"] },
@@ -43,7 +45,7 @@ async function compileRuntime() {
 }
 
 /** @param {string} name */
-const compilePolyfill = async (name) => toBytecode(await bundleSdk(`web/${name}.ts`), "parley", "script");
+const compilePolyfill = async (name) => toBytecode(await bundleSdk(`web/${name}.ts`, onDemand[name]?.define), "parley", "script");
 
 /**
  * @param {string} name
@@ -58,9 +60,9 @@ try {
   if (warning) writeFileSync(`${out}.warning`, warning);
   const hasFiles = bundle.includes("parley/web/fs/system.ts");
   /** @type {Record<string, boolean | undefined>} Polyfills that other code loads, whether or not they have a global. */
-  const loadedByCode = { buffer: hasFiles, environment: environment !== "", process: environment.includes('"process"') };
+  const loadedByCode = { buffer: hasFiles, environment: environment !== "" || namesParseArgs(bundle), process: environment.includes('"process"') };
   const polyfills = [];
-  let prelude = `${BRIDGE}.usedMembers = ${JSON.stringify(usedMembers(bundle))};${environment}`; // it shares the bundle's first line, which has no source position
+  let prelude = `${BRIDGE}.usedMembers = ${JSON.stringify(usedMembers(bundle))};${timerPrelude(bundle)}${environment}`; // it shares the bundle's first line, which has no source position
   for (const name of Object.keys(JSON.parse(readFileSync(new URL("../web/globals.json", import.meta.url), "utf8")))) {
     const optional = onDemand[name];
     const wanted = optional?.isNeeded(bundle) ?? loadedByCode[name] ?? true;

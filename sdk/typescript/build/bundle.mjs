@@ -7,6 +7,7 @@ import { assets } from "./assets.mjs";
 import { exactTransport, hostChecksums } from "./aws.mjs";
 import { rewriteFiles } from "./chunks.mjs";
 import { ENVIRONMENT, environmentPrelude, hideProcess, PRODUCTION, productionPackages, readsEnvironment } from "./environment.mjs";
+import { GLOBAL_MARK, withGlobal } from "./globals.mjs";
 import { recordInputs } from "./inputs.mjs";
 import { checkLocale, LOCALE_MARK } from "./intl/index.mjs";
 import { LOCATION_MARKS, withLocation } from "./locations.mjs";
@@ -101,7 +102,7 @@ function explain({ text, location }) {
  * @param {string} entry
  */
 export async function bundlePlugin(dir, entry) {
-  const sources = preferSources((file) => build({ ...common, absWorkingDir: dir, entryPoints: [file], plugins: [nodeModules] }));
+  const sources = preferSources((file, external) => build({ ...common, absWorkingDir: dir, entryPoints: [file], external, format: "esm", plugins: [nodeModules] }));
   /** @type {Set<string>} */
   const inProduction = new Set();
   const attempt = (/** @type {import("esbuild").Plugin[]} */ ...more) =>
@@ -115,7 +116,7 @@ export async function bundlePlugin(dir, entry) {
       sourcemap: "external",
       sourcesContent: false,
       metafile: true,
-      define: { ...LOCATION_MARKS, "process.env.NODE_ENV": `${ENVIRONMENT}.env.NODE_ENV` },
+      define: { ...LOCATION_MARKS, global: GLOBAL_MARK, "process.env.NODE_ENV": `${ENVIRONMENT}.env.NODE_ENV` },
       plugins: [recordInputs, assets, sdkModule, nodeModules, hostChecksums, exactTransport, productionPackages(inProduction), ...more, sources],
     });
   /** @type {string[]} */
@@ -134,7 +135,7 @@ export async function bundlePlugin(dir, entry) {
   let asksForEnvironment = false;
   let bundle = rewriteFiles(marked, metafile.inputs, (text, file) => {
     asksForEnvironment ||= readsEnvironment(text);
-    return withLocation(text, file);
+    return withLocation(withGlobal(text), file);
   });
   const needsProcess = needsGlobal(bundle, "process");
   if (asksForEnvironment && !needsProcess) bundle = rewriteFiles(bundle, metafile.inputs, hideProcess);

@@ -8,6 +8,9 @@ export const LOCATION_MARKS = { __dirname: "__parleyAt_dirname", __filename: "__
 const MARK = /\b__parleyAt_(dirname|filename|meta)\b/g;
 const TESTED = /(?:typeof |if \(!?)__parleyAt_|__parleyAt_[\w.]+ (?:\?|&&|\|\|)/;
 
+/** A test that only leads to an error does not make them optional. */
+const ASSERTION = /\bif \((?:!__parleyAt_[\w.]+|(?:typeof )?__parleyAt_[\w.]+ (?:===? (?:null|void 0|"undefined")|!==? "string"))\)[\s{]*throw\b/g;
+
 /**
  * @param {string} code
  * @param {string} file relative to the plugin's folder
@@ -15,7 +18,7 @@ const TESTED = /(?:typeof |if \(!?)__parleyAt_|__parleyAt_[\w.]+ (?:\?|&&|\|\|)/
 export function withLocation(code, file) {
   if (!code.includes("__parleyAt_")) return code;
   // A package that tests for them works without them, and might take them as a sign of Node.
-  if (isOfPackage(file) && TESTED.test(code)) return code.replace(MARK, (_, name) => (name === "meta" ? "({})" : `__${name}`));
+  if (isOfPackage(file) && TESTED.test(code.replace(ASSERTION, ""))) return code.replace(MARK, (_, name) => (name === "meta" ? "({})" : `__${name}`));
   const filename = posix.join("/", file);
   /** @type {Record<string, string>} */
   const meta = { filename, dirname: posix.dirname(filename), url: `file://${encodeURI(filename).replace(/[?#]/g, encodeURIComponent)}` };

@@ -114,3 +114,9 @@ export function needsGlobal(bundle, name) {
   const question = new RegExp(`typeof (?:\\w+\\.)?${name}\\b`);
   return bundle.split(/^\/\/ .*$/m).some((file) => use.test(file) && !question.test(file));
 }
+
+/** @param {string} bundle */
+export function namesParseArgs(bundle) {
+  const util = "parley/web/node/util.ts";
+  return bundle.includes(util) && bundle.split(/^\/\/ /m).some((file) => /\bparseArgs\d*\b/.test(file) && !file.includes(util));
+}

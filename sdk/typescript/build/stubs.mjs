@@ -1,4 +1,4 @@
-// Lets a package build that imports a missing Node module for one of its features, such as proxies. Of fs, only the missing members
+// Lets a package build that imports a missing Node module for one of its features, such as proxies. Of fs and constants, only the missing members
 // are stubs.
 //
 // The stubs are for a second attempt, and only for the imports that failed the first: a package that requires a module inside `try` must go on
@@ -65,7 +65,8 @@ export function stubsFor(missing, dir) {
         if (!missing.some(({ module, importer }) => module === args.path && importer === file)) return undefined;
         const module = args.path.replace("node:", "");
         const stub = `require("stub").stubOf(...${JSON.stringify([module, file])})`;
-        const value = FS_MODULE.test(module) ? `require("stub").withFallback(require("${fsModuleFor(args)}").default, ${stub})` : stub;
+        const partial = FS_MODULE.test(module) ? fsModuleFor(args) : module === "constants" && module;
+        const value = partial ? `require("stub").withFallback(require("${partial}").default, ${stub})` : stub;
         return { namespace: NAMESPACE, path: `${file}/${module}`, pluginData: value };
       });
       bundler.onLoad({ filter: /^/, namespace: NAMESPACE }, ({ pluginData }) => ({

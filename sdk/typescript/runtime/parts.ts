@@ -11,6 +11,7 @@ export const readLocaleData = (section: number) => JSON.parse(host.transcode(hos
 
 /** The files that serve the runtime itself. */
 interface Helpers {
+  args: typeof import("../web/args");
   buffer: typeof import("../web/buffer");
   charsets: typeof import("../web/charsets");
   dates: typeof import("../web/dates");

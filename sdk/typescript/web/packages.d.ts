@@ -1,4 +1,5 @@
 // Polyfills that come without usable types.
+declare module "@pkgjs/parseargs";
 declare module "buffer/index.js";
 declare module "events/events.js";
 declare module "path-browserify";

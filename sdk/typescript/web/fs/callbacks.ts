@@ -1,4 +1,5 @@
 // The calls in their callback form.
+import { type CopyOptions, cp as copy } from "./copy";
 import { invalidType } from "./errors";
 import { readInto, writeFrom } from "./handle";
 import type { PathLike } from "./paths";
@@ -26,6 +27,7 @@ function withCallback<Args extends unknown[], Result>(work: (...args: Args) => R
 
 export const access = withCallback(sync.accessSync);
 export const appendFile = withCallback(sync.appendFileSync);
+export const chmod = withCallback(sync.chmodSync);
 export const copyFile = withCallback(sync.copyFileSync);
 export const fstat = withCallback(sync.fstatSync);
 export const fsync = withCallback(sync.fsyncSync);
@@ -34,6 +36,7 @@ export const lstat = withCallback(sync.lstatSync);
 export const mkdir = withCallback(sync.mkdirSync);
 export const mkdtemp = withCallback(sync.mkdtempSync);
 export const open = withCallback(sync.openSync);
+export const opendir = withCallback(sync.opendirSync);
 export const readdir = withCallback(sync.readdirSync);
 export const readFile = withCallback(sync.readFileSync);
 export const readlink = withCallback(sync.readlinkSync);
@@ -52,6 +55,12 @@ export const write = withCallback(writeFrom, Object.values);
 Object.assign(realpath, { native: realpath });
 
 export const close = (fd: number, callback?: unknown): void => (callback === undefined ? sync.closeSync(fd) : withCallback(sync.closeSync)(fd, callback));
+
+export function cp(from: PathLike, to: PathLike, ...rest: unknown[]): void {
+  const callback = rest.pop();
+  if (typeof callback !== "function") throw invalidType("the last argument must be a callback");
+  copy(from, to, rest[0] as CopyOptions).then(() => callback(null), (error) => callback(error));
+}
 
 export function exists(path: PathLike, callback: (found: boolean) => void): void {
   const found = sync.existsSync(path);

@@ -26,7 +26,9 @@ export const codeOf = (wasiErrno: number): Code => (Object.keys(SYSTEM_ERRORS) a
 export function systemError(code: Code, syscall: string, ...paths: string[]): Error {
   const [, errno, text] = SYSTEM_ERRORS[code];
   const [path, dest] = paths;
-  const error = new Error(`${code}: ${text}, ${syscall}${paths.map((each) => ` '${each}'`).join(" ->")}`);
+  const isPackageData = code === "ENOENT" && path?.startsWith("/node_modules/");
+  const remedy = isPackageData ? `; add ${path.slice(1)} or its folder to "files" in plugin.yaml` : "";
+  const error = new Error(`${code}: ${text}, ${syscall}${paths.map((each) => ` '${each}'`).join(" ->")}${remedy}`);
   return Object.assign(error, { errno: -errno, code, syscall }, paths.length > 0 && { path }, paths.length > 1 && { dest });
 }
 

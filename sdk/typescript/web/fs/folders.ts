@@ -32,7 +32,7 @@ function readEntries(fd: number, folder: string): Dirent[] {
   return entries.sort((a, b) => (a.name < b.name ? -1 : 1));
 }
 
-const entriesOf = (folder: string) => withOpen("scandir", folder, constants.O_DIRECTORY, (fd) => readEntries(fd, folder));
+export const entriesOf = (folder: string) => withOpen("scandir", folder, constants.O_DIRECTORY, (fd) => readEntries(fd, folder));
 
 export function readdirSync(path: PathLike, options?: Options<{ recursive?: boolean; withFileTypes?: boolean }>) {
   const { encoding, recursive, withFileTypes } = optionsOf(options);
@@ -47,6 +47,18 @@ export function readdirSync(path: PathLike, options?: Options<{ recursive?: bool
     }
   }
   return found;
+}
+
+export function opendirSync(path: PathLike, options?: { recursive?: boolean }) {
+  const entries = readdirSync(path, { ...options, withFileTypes: true }).reverse();
+  const readSync = () => entries.pop() ?? null;
+  const closeSync = () => void entries.splice(0);
+  const later = (work: () => unknown) => (callback?: (error: null, result: unknown) => void) =>
+    callback ? queueMicrotask(() => callback(null, work())) : Promise.resolve(work());
+  async function* iterate() {
+    while (entries.length > 0) yield readSync();
+  }
+  return { path, readSync, closeSync, read: later(readSync), close: later(closeSync), [Symbol.asyncIterator]: iterate };
 }
 
 /** With recursive, it returns the first folder that it made. */

@@ -6,6 +6,7 @@ import type { PathLike } from "./paths";
 import * as sync from "./sync";
 
 export { constants } from "./constants";
+export { cp } from "./copy";
 
 const promised =
   <Args extends unknown[], Result>(work: (...args: Args) => Result) =>
@@ -13,10 +14,12 @@ const promised =
     work(...args);
 
 export const access = promised(sync.accessSync);
+export const chmod = promised(sync.chmodSync);
 export const copyFile = promised(sync.copyFileSync);
 export const lstat = promised(sync.lstatSync);
 export const mkdir = promised(sync.mkdirSync);
 export const mkdtemp = promised(sync.mkdtempSync);
+export const opendir = promised(sync.opendirSync);
 export const readdir = promised(sync.readdirSync);
 export const readlink = promised(sync.readlinkSync);
 export const realpath = promised(sync.realpathSync);

@@ -1,5 +1,4 @@
 // What is known of a file without reading it.
-import { unsupported } from "../../runtime/unsupported";
 import { constants } from "./constants";
 import { nameIn, type Options, optionsOf } from "./encoding";
 import { invalidType, systemError } from "./errors";
@@ -8,6 +7,7 @@ import { descriptorCall, pathCall } from "./system";
 
 type StatOptions = { bigint?: boolean; throwIfNoEntry?: boolean };
 
+const FILESTAT_FIELDS = 8;
 const DIRECTORY = 3;
 const REGULAR_FILE = 4;
 const SET_BOTH_TIMES = 5;
@@ -44,6 +44,8 @@ export class Dirent extends Entry {
 
 export class Stats extends Entry {
   readonly size: number;
+  declare readonly atime: Date;
+  declare readonly mtime: Date;
 
   constructor(filestat: BigUint64Array) {
     const [dev, ino, type, nlink, size, atime, mtime, ctime] = Array.from(filestat, Number);
@@ -58,20 +60,25 @@ export class Stats extends Entry {
   }
 }
 
-function emptyFilestat(options?: StatOptions): BigUint64Array {
-  if (options?.bigint) throw unsupported("The option bigint", "use the numbers");
-  return new BigUint64Array(8);
+function toStats(filestat: BigUint64Array, options?: StatOptions): Stats {
+  const stats = new Stats(filestat);
+  if (!options?.bigint) return stats;
+  for (const [name, value] of Object.entries(stats)) {
+    if (typeof value === "number") Reflect.set(stats, name, BigInt(Math.floor(value)));
+  }
+  const [dev, ino, , , , atimeNs, mtimeNs, ctimeNs] = filestat;
+  return Object.assign(stats, { dev, ino, atimeNs, mtimeNs, ctimeNs, birthtimeNs: ctimeNs });
 }
 
 export function statsOf(syscall: string, path: PathLike, options?: StatOptions): Stats | undefined {
-  const filestat = emptyFilestat(options);
+  const filestat = new BigUint64Array(FILESTAT_FIELDS);
   try {
     pathCall(syscall, "path_filestat_get", 0, pathOf(path), filestat);
   } catch (error) {
     if (options?.throwIfNoEntry === false && ["ENOENT", "ENOTDIR"].includes((error as { code: string }).code)) return undefined;
     throw error;
   }
-  return new Stats(filestat);
+  return toStats(filestat, options);
 }
 
 export const statSync = (path: PathLike, options?: StatOptions) => statsOf("stat", path, options);
@@ -79,9 +86,9 @@ export const statSync = (path: PathLike, options?: StatOptions) => statsOf("stat
 export const lstatSync = (path: PathLike, options?: StatOptions) => statsOf("lstat", path, options);
 
 export function fstatSync(fd: number, options?: StatOptions): Stats {
-  const filestat = emptyFilestat(options);
+  const filestat = new BigUint64Array(FILESTAT_FIELDS);
   descriptorCall("fstat", "fd_filestat_get", fd, filestat);
-  return new Stats(filestat);
+  return toStats(filestat, options);
 }
 
 export function existsSync(path: PathLike): boolean {
@@ -93,11 +100,19 @@ export function existsSync(path: PathLike): boolean {
   }
 }
 
+const isWritable = (path: string) => absolute(`${path}/`).startsWith("/tmp/");
+
 export function accessSync(given: PathLike, mode = constants.F_OK): void {
   const path = pathOf(given);
   const stats = statsOf("access", path);
-  if (mode & constants.W_OK && !absolute(`${path}/`).startsWith("/tmp/")) throw systemError("EROFS", "access", path);
+  if (mode & constants.W_OK && !isWritable(path)) throw systemError("EROFS", "access", path);
   if (mode & constants.X_OK && stats?.isFile()) throw systemError("EACCES", "access", path);
+}
+
+/** Files have no permissions, so it only checks the path. */
+export function chmodSync(path: PathLike): void {
+  statsOf("chmod", path);
+  if (!isWritable(pathOf(path))) throw systemError("EROFS", "chmod", pathOf(path));
 }
 
 export function realpathSync(path: PathLike, options?: Options) {

@@ -1,3 +1,4 @@
+import { bridge } from "../bridge";
 import { withAbsent } from "./absent";
 import { format, formatWithOptions, inspect, stripVTControlCharacters } from "./inspect";
 
@@ -23,10 +24,12 @@ export function inherits(child: Callable, parent: Callable): void {
   Object.setPrototypeOf(child.prototype, parent.prototype);
 }
 
+export const parseArgs = (config?: object) => bridge.helper("args").parseArgs(config);
+
 /** As with node --no-deprecation. */
 export const deprecate = (original: Callable) => original;
 
 /** As without NODE_DEBUG. */
 export const debuglog = () => Object.assign(() => {}, { enabled: false });
 
-export default withAbsent("util", { debuglog, deprecate, format, formatWithOptions, inherits, inspect, promisify, stripVTControlCharacters, TextDecoder, TextEncoder });
+export default withAbsent("util", { debuglog, deprecate, format, formatWithOptions, inherits, inspect, parseArgs, promisify, stripVTControlCharacters, TextDecoder, TextEncoder });

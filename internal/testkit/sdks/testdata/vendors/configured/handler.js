@@ -3,6 +3,7 @@ import font from "dejavu-fonts-ttf/ttf/DejaVuSerif.ttf";
 import { LRUCache } from "lru-cache";
 import OpenAI from "openai";
 import pThrottle from "p-throttle";
+import * as files from "./files.js";
 import { invoice } from "./invoice.js";
 
 const client = new OpenAI();
@@ -14,6 +15,7 @@ async function chat() {
 }
 
 const verbs = {
+  ...files,
   chat,
   throttled: pThrottle({ limit: 1, interval: 200 })(chat),
   packedFont: () => invoice(),

@@ -26,9 +26,16 @@ func IsParleyError(err error) bool {
 	return errors.As(err, &e)
 }
 
-// Usagef returns an error about the command line itself.
+// Usagef returns an error about the command line itself. An ErrInvalid among args does not repeat its prefix.
 func Usagef(format string, args ...any) error {
-	return broker.ErrInvalid.With("%s", fmt.Sprintf(format, args...))
+	text := fmt.Sprintf(format, args...)
+	for _, arg := range args {
+		err, _ := arg.(error)
+		if errors.Is(err, broker.ErrInvalid) {
+			text = strings.Replace(text, broker.ErrInvalid.Reason+": ", "", 1)
+		}
+	}
+	return broker.ErrInvalid.With("%s", text)
 }
 
 // Group makes a command that only holds others: alone, or with a word that is

@@ -30,9 +30,9 @@ type aofMaster struct {
 }
 
 // aofMasters returns those that answer, and an error if another did not.
-func (s *Server) aofMasters(ctx context.Context) (masters []aofMaster, err error) {
+func aofMasters(ctx context.Context, s *Server) (masters []aofMaster, err error) {
 	var mu sync.Mutex // guards masters
-	err = s.eachMaster(ctx, func(ctx context.Context, c *redis.Client) error {
+	err = eachMaster(ctx, s, func(ctx context.Context, c *redis.Client) error {
 		text, err := c.Info(ctx, "server", "persistence").Result()
 		info := parseInfo(text)
 		if info["aof_enabled"] != "1" {
@@ -51,8 +51,8 @@ func (s *Server) aofMasters(ctx context.Context) (masters []aofMaster, err error
 }
 
 // mastersNeedingRewrite leaves out what it cannot ask. With record, it notes the first masters if no host has.
-func (s *Server) mastersNeedingRewrite(ctx context.Context, record bool) []aofMaster {
-	masters, incomplete := s.aofMasters(ctx)
+func mastersNeedingRewrite(ctx context.Context, s *Server, record bool) []aofMaster {
+	masters, incomplete := aofMasters(ctx, s)
 	if len(masters) == 0 {
 		return nil
 	}
@@ -71,12 +71,12 @@ func (s *Server) mastersNeedingRewrite(ctx context.Context, record bool) []aofMa
 
 // RewriteAfterRestarts asks each master that has restarted to rewrite its append-only file, until ctx ends.
 func (s *Server) RewriteAfterRestarts(ctx context.Context) {
-	askedAt := map[string]time.Time{} // by run id
+	retryIn := map[string]time.Duration{} // by run id
 	poll := time.NewTicker(restartPoll)
 	defer poll.Stop()
 	for ctx.Err() == nil {
 		if !s.noInfo.Load() {
-			s.requestRewrites(ctx, askedAt)
+			s.requestRewrites(ctx, retryIn)
 		}
 		select {
 		case <-poll.C:
@@ -85,9 +85,10 @@ func (s *Server) RewriteAfterRestarts(ctx context.Context) {
 	}
 }
 
-func (s *Server) requestRewrites(ctx context.Context, askedAt map[string]time.Time) {
-	for _, m := range s.mastersNeedingRewrite(ctx, true) {
-		if m.rewriting || time.Since(askedAt[m.runID]) < rewriteRetry {
+func (s *Server) requestRewrites(ctx context.Context, retryIn map[string]time.Duration) {
+	for _, m := range mastersNeedingRewrite(ctx, s, true) {
+		retryIn[m.runID] -= restartPoll
+		if m.rewriting || retryIn[m.runID] > 0 {
 			continue
 		}
 		err := m.client.BgRewriteAOF(ctx).Err()
@@ -95,7 +96,7 @@ func (s *Server) requestRewrites(ctx context.Context, askedAt map[string]time.Ti
 		if ctx.Err() != nil || otherHostWasFirst || (Infrastructure(err) && !isDenial(err)) {
 			continue
 		}
-		askedAt[m.runID] = time.Now()
+		retryIn[m.runID] = rewriteRetry
 		if err != nil {
 			s.Log("Redis has restarted and rejects BGREWRITEAOF; run it before the next restart, which could otherwise lose or repeat messages after a power loss",
 				"server", m.client.Options().Addr, "reason", err.Error())

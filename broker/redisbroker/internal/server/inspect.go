@@ -76,7 +76,7 @@ func Inspect(ctx context.Context, opt Options, ns record.Namespace) (Info, error
 	info.DeclaredKeysOnly = b.rejectsUndeclaredKeys(ctx)
 	if text, err := rdb.Info(ctx).Result(); err == nil { // else it does not tell
 		info.readInfo(parseInfo(text))
-		for _, m := range b.mastersNeedingRewrite(ctx, false) {
+		for _, m := range mastersNeedingRewrite(ctx, b, false) {
 			info.NeedAOFRewrite = append(info.NeedAOFRewrite, m.client.Options().Addr)
 		}
 	}

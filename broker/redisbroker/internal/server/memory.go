@@ -31,7 +31,7 @@ func (s *Server) Memory(ctx context.Context) ([]broker.ServerMemory, error) {
 		}
 		return nil
 	}
-	err := s.eachMaster(ctx, ask)
+	err := eachMaster(ctx, s, ask)
 	slices.SortFunc(all, func(x, y broker.ServerMemory) int { return strings.Compare(x.Addr, y.Addr) })
 	return all, s.Fault("ask for the memory", err)
 }

@@ -102,7 +102,7 @@ func globEscape(s string) string {
 }
 
 // eachMaster visits the server, or all masters of a Cluster at once.
-func (s *Server) eachMaster(ctx context.Context, visit func(context.Context, *redis.Client) error) error {
+func eachMaster(ctx context.Context, s *Server, visit func(context.Context, *redis.Client) error) error {
 	switch c := s.rdb.(type) {
 	case *redis.ClusterClient:
 		return c.ForEachMaster(ctx, visit)

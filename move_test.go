@@ -122,8 +122,8 @@ func TestANamespaceMovesThroughEveryKindOfServer(t *testing.T) {
 func stableCounts(ctx context.Context, b *redisbroker.Broker) (counts []broker.Counts) {
 	for _, queue := range []string{"orders", "parcels", "fair", "outlet", "news/Subscriptions/all"} {
 		n := must(b.Queue(ctx, queue)).Counts
-		if queue == "orders" { // a parent's timer to ask its child again can become due during a move
-			n.Ready, n.Scheduled = n.Ready+n.Scheduled, 0
+		if queue == "orders" { // a parent's timer, or its backoff while the database changes owner, can end during a move
+			n.Ready, n.Scheduled, n.Retrying = n.Ready+n.Scheduled+n.Retrying, 0, 0
 		}
 		counts = append(counts, n)
 	}

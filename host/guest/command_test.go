@@ -164,3 +164,10 @@ func TestCommandReplyRefused(t *testing.T) {
 		t.Errorf("%q", r.Settlement.FailText)
 	}
 }
+
+func TestACommandReportsItsMemoryAfterItExits(t *testing.T) {
+	p := loadCommand(t, Options{})
+	if got, least := attemptOf(t, p, "exit0").Usage.Memory, int64(p.info.Memory.Min)*pageSize; got < least {
+		t.Errorf("got %d bytes, want at least %d", got, least)
+	}
+}

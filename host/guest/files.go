@@ -2,6 +2,7 @@ package guest
 
 import (
 	"fmt"
+	"regexp"
 	"strings"
 
 	"github.com/tetratelabs/wazero"
@@ -44,11 +45,14 @@ func (in *instance) explainFileError(s *broker.Settlement) {
 	*text = first + " (" + remedy + ")" + (*text)[len(first):]
 }
 
+// saysNotFound matches the usual text of ENOENT, and that of a glob without matches.
+var saysNotFound = regexp.MustCompile(`(?i)no such file|no files`)
+
 func (in *instance) fileRemedy(failure string) string {
 	report, limits := &in.files.Report, &in.plugin.opts.Limits
 	// Libraries probe for optional files, so a path matters only if the error names it.
 	mentions := func(path string) bool { return len(path) > 1 && strings.Contains(failure, path[1:]) }
-	notFound := mentions(report.Missing) && strings.Contains(strings.ToLower(failure), "no such file")
+	notFound := mentions(report.Missing) && saysNotFound.MatchString(failure)
 	switch {
 	case report.Exceeded == memfs.TempBytes:
 		return fmt.Sprintf("/tmp is limited to %d bytes: raise limits.tmp_bytes", limits.TmpBytes)

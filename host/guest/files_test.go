@@ -65,6 +65,7 @@ func TestFiles(t *testing.T) {
 			"remove templates/é.html":            "Read-only file system (only /tmp is writable)",
 			"remove /tmp":                        "Read-only file system",
 			"read fonts/a.ttf":                   "what its plugin.yaml lists under files)",
+			"glob mail/*.txt":                    "what its plugin.yaml lists under files)",
 			"read /tmp/start":                    "(/tmp is empty at the start of each attempt",
 			"leak;forever write-leaked":          "No space left on device (/tmp is limited to 3145728 bytes: raise limits.tmp_bytes)",
 			"forever create":                     "No space left on device (/tmp is limited to 300 files and folders: raise limits.tmp_files)",

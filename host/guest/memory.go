@@ -22,6 +22,7 @@ type linear struct {
 	footprint *footprint    // nil without a budget
 	total     *atomic.Int64 // of the plugin's instances; may be nil
 	counted   int64         // bytes that footprint knows of
+	peak      int64         // it outlasts Free, which an exit calls before the attempt ends
 }
 
 // memories keeps the reserved memories of a plugin's last instances for its next ones: clearing one costs less than having the system give the same pages
@@ -83,13 +84,13 @@ func (l *linear) count(size int64) {
 	if l.total != nil {
 		l.total.Add(size - l.counted)
 	}
-	l.counted = size
+	l.counted, l.peak = size, max(l.peak, size)
 }
 
 // report tells the budget, if there is one, how much memory an attempt needed, including its files.
 func (l *linear) report(tmpBytes int64) {
-	if l.footprint != nil && l.counted > 0 {
-		l.footprint.observe(l.counted + tmpBytes)
+	if l.footprint != nil && l.peak > 0 {
+		l.footprint.observe(l.peak + tmpBytes)
 	}
 }
 

@@ -23,7 +23,7 @@ func (p *Plugin) Inspect() host.Inspection {
 
 // addUsage adds what the attempt used, besides its HTTP calls.
 func (in *instance) addUsage(u *host.Usage) {
-	u.Memory, u.HostCalls, u.Effects, u.EffectBytes = in.memory.counted, in.hostCalls, len(in.effects), in.effectBytes
+	u.Memory, u.HostCalls, u.Effects, u.EffectBytes = in.memory.peak, in.hostCalls, len(in.effects), in.effectBytes
 	u.TmpBytes, u.TmpFiles = in.files.Peak.Bytes, in.files.Peak.Files
 	if in.files.Exceeded == memfs.TempBytes {
 		u.TmpBytes = in.plugin.opts.Limits.TmpBytes

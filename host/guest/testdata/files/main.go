@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io/fs"
 	"os"
+	"path/filepath"
 	"strings"
 
 	"parley/sdk"
@@ -49,6 +50,10 @@ func run(verb, name string) error {
 	case "optional":
 		_, err := os.ReadFile(name)
 		fmt.Println(errors.Is(err, fs.ErrNotExist))
+	case "glob":
+		if matches, _ := filepath.Glob(name); matches == nil {
+			return fmt.Errorf("pattern matches no files: %#q", name) // as template.ParseGlob
+		}
 	case "walk":
 		return fs.WalkDir(os.DirFS("/"), name, func(path string, _ fs.DirEntry, err error) error {
 			fmt.Println(path)

@@ -98,7 +98,7 @@ func TestDocsPrintsTheManual(t *testing.T) {
 	if list := s.table("docs"); !slices.Contains(strings.Fields(list), "reference/filters") {
 		t.Errorf("parley docs printed:\n%s", list)
 	}
-	s.refused(2, []string{"docs", "fitlers"}, "InvalidValue", "filters")
+	s.refused(2, []string{"docs", "filtrs"}, "InvalidValue", "filters")
 }
 
 func TestSampleConfigPrintsTheSample(t *testing.T) {

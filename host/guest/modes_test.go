@@ -8,6 +8,8 @@ import (
 	"time"
 
 	"github.com/tetratelabs/wazero"
+
+	"parley/host/guest/internal/memfs"
 )
 
 // mode is a way to bound a guest. Load makes metered plugins only; the others are here to be compared with.
@@ -32,7 +34,7 @@ func loadAs(t testing.TB, m mode, wasm []byte, opts Options) *Plugin {
 	if err != nil {
 		t.Fatal(err)
 	}
-	p := &Plugin{opts: opts, program: &program{users: 1}, logs: newLogSink(nil, ""), stop: make(chan struct{}), finished: make(chan struct{}, 1)}
+	p := &Plugin{opts: opts, program: &program{files: memfs.NewTree(nil), users: 1}, logs: newLogSink(nil, ""), stop: make(chan struct{}), finished: make(chan struct{}, 1)}
 	if p.program.cache, err = wazero.NewCompilationCacheWithDir(filepath.Join(built.dir, "cache-"+m.String())); err != nil {
 		t.Fatal(err)
 	}

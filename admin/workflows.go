@@ -107,16 +107,28 @@ func (a *Admin) holdRunningVersion(ctx context.Context, queue string) ([]byte, e
 		case !hosts.allRun(digest):
 			return nil, broker.ErrDeployedMeanwhile.With("the hosts of plugin %s run different versions; upgrade the jobs when its rollout has ended", name)
 		}
-		version, err := a.knownVersion(ctx, name, digest)
-		if err == nil {
-			err = a.broker.HoldVersion(ctx, broker.HeldVersion{DeployedVersion: version, Plugin: name, Queue: queue})
-		}
-		if err != nil {
+		if err := a.holdOnceStored(ctx, name, queue, digest); err != nil {
 			return nil, err
 		}
 		return a.broker.Module(ctx, digest)
 	}
 	return nil, broker.ErrUnknownEntity.With("no host runs a plugin on queue %q; start one, so that there is a version to move to", queue)
+}
+
+// holdOnceStored waits as a deploy does, because a starting host stores the module of its config file only after compiling it.
+func (a *Admin) holdOnceStored(ctx context.Context, plugin, queue, digest string) error {
+	hold := func() error {
+		version, err := a.knownVersion(ctx, plugin, digest)
+		if err != nil {
+			return err
+		}
+		return a.broker.HoldVersion(ctx, broker.HeldVersion{DeployedVersion: version, Plugin: plugin, Queue: queue})
+	}
+	isStored := func(*pluginHost) (bool, string) { return !errors.Is(hold(), broker.ErrUnknownModule), "" }
+	if _, _, err := a.awaitHosts(ctx, hostWait{plugin, extendableWait, nil, isStored}); err != nil {
+		return err
+	}
+	return hold()
 }
 
 // knownVersion returns the details and signatures of a version, which a hold must not lose.

@@ -14,7 +14,7 @@ NO_INLINING := $(LARGE_LIBRARIES:%=-gcflags=%/...=-l)
 # Each package that imports go-redis compiles its generic wrappers, which takes a third of the time without inlining and debug
 # information. The variable is exported so that the binaries that tests build share these packages. Benchmarks do not use it,
 # and projection is inlined because a test counts its allocations.
-test test-slow test-libxml2 test-servers test-sdks test-console test-api test-clients test-bench test-deploy test-stack test-compat race lint fuzz chaos swarm compile compile-race compile-static: \
+test test-slow test-libxml2 test-servers test-sdks test-console test-api test-clients test-bench test-deploy test-stack test-compat race lint fuzz chaos swarm compile compile-race: \
 	export GOFLAGS += -trimpath -ldflags=-w '-gcflags=parley/...=-l -dwarf=false' -gcflags=parley/host/guest/projection= $(NO_INLINING)
 
 # Instrumented, the embedded server's Lua interpreter and wazero's code generator are ten times slower. Each works on data
@@ -22,7 +22,7 @@ test test-slow test-libxml2 test-servers test-sdks test-console test-api test-cl
 NOT_INSTRUMENTED := github.com/yuin/gopher-lua $(addprefix github.com/tetratelabs/wazero/internal/engine/wazevo/,ssa frontend backend)
 RACE             := -race $(NOT_INSTRUMENTED:%=-gcflags=%/...=-race=false)
 
-.PHONY: help build install dist reference tools compile compile-race compile-static test check test-long test-slow test-libxml2 race test-servers test-sdks test-api test-bench \
+.PHONY: help build install dist reference tools compile compile-race test check test-long test-slow test-libxml2 race test-servers test-sdks test-api test-bench \
 	test-clients test-frameworks test-console test-deploy test-compat lint fuzz test-install test-oci test-vendors test-jaeger test-stack random formats failovers chaos swarm bench bench-pages bench-postgres bench-guest bench-sdks
 
 help: ## list the targets
@@ -63,18 +63,15 @@ compile:
 compile-race:
 	go list -export -deps -test $(RACE) ./... >/dev/null
 
-compile-static:
-	CGO_ENABLED=0 go list -export -deps ./cmd/runtime >/dev/null
-
 test: tools ## tier 1: the product's packages and the conformance suite on a real Redis
 	$(GOTEST) -short ./...
 
 check: ## tier 2: make test and everything else that a change must pass
 	@.ci/run
 
-LONG := test-install test-clients test-frameworks test-oci test-vendors test-jaeger test-stack random formats failovers chaos swarm
+LONG := test-install test-deploy test-bench fuzz test-clients test-frameworks test-oci test-vendors test-jaeger test-stack random formats failovers chaos swarm
 
-test-long: ## tier 3: packages, OCI tools, Jaeger, the Helm chart and Compose file, and the random, chaos and swarm tests at full length; run as root
+test-long: ## tier 3: packages, the image, the bench module, fuzzing, OCI tools, Jaeger, the Helm chart and Compose file, and the random, chaos and swarm tests at full length; run as root
 	$(MAKE) -k $(LONG)
 
 SLOW       ?= slow

@@ -13,6 +13,7 @@ import (
 	"os/signal"
 	"strconv"
 	"strings"
+	"sync"
 	"sync/atomic"
 	"syscall"
 	"time"
@@ -91,6 +92,8 @@ func (c *childCompilation) run(ctx context.Context) error {
 	ctx, cancel := context.WithTimeoutCause(ctx, wallTime,
 		limitError{fmt.Errorf("compiling it was stopped after %v: reduce the machine's load, or raise host.compile_time", wallTime)})
 	defer cancel()
+	var watcher sync.WaitGroup
+	defer watcher.Wait()
 	ctx, kill := context.WithCancelCause(ctx)
 	defer kill(nil)
 
@@ -101,7 +104,7 @@ func (c *childCompilation) run(ctx context.Context) error {
 	if err != nil || os.MkdirAll(c.dir, 0o700) != nil || startAtLowPriority(cmd) != nil {
 		return cmp.Or(ctx.Err(), errChildUnavailable)
 	}
-	go func() { kill(c.watch(ctx, cmd.Process.Pid)) }()
+	watcher.Go(func() { kill(c.watch(ctx, cmd.Process.Pid)) })
 	_, _ = stdin.Write(c.wasm) // Wait reports why the child did not read it
 	err = cmd.Wait()
 	reason, _, _ := strings.Cut(stderr.String(), "\n")

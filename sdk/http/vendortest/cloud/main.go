@@ -16,7 +16,7 @@ import (
 	"github.com/go-resty/resty/v2"
 	"github.com/xuri/excelize/v2"
 
-	"parley/sdk/http/vendortest/dispatch"
+	"parley/sdk/http/vendortest/internal/dispatch"
 )
 
 func init() {

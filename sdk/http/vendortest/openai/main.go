@@ -8,7 +8,7 @@ import (
 
 	"github.com/openai/openai-go/v3"
 
-	"parley/sdk/http/vendortest/dispatch"
+	"parley/sdk/http/vendortest/internal/dispatch"
 )
 
 var client = openai.NewClient()

@@ -24,7 +24,7 @@ import (
 	"golang.org/x/net/http2"
 	"golang.org/x/oauth2/clientcredentials"
 
-	"parley/sdk/http/vendortest/dispatch"
+	"parley/sdk/http/vendortest/internal/dispatch"
 )
 
 func init() {

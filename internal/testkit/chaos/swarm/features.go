@@ -103,19 +103,9 @@ var features = []feature{
 	{name: "repeats", percent: 25, excludes: []string{"rewind"}},
 }
 
-// lastRelease is a commit.
-const lastRelease = "cf3bcd95"
-
-// notWithRelease are the features that lastRelease lacks, or with which it loses work; see docs/upgrading.md.
-var notWithRelease = []string{
-	"one-host", "redis8", "upgrade-redis", "rewind", "purge", "recreate", "reconfigure", "failures", "variants", "early-signals",
-	"max_size", "max_delivery_count", "max_postponement", "max_unanswered", "jobs.retention", "jobs.max_finished", "revert-config",
-	"traces", "rerun", "jobs.keep_input", "files",
-}
-
 // allFeatures includes one for each setting, which is drawn only in the runs that have it.
 func allFeatures() []feature {
-	all := slices.Clone(features)
+	all := slices.Concat(features, setupFeatures)
 	for _, s := range settings {
 		if !slices.ContainsFunc(all, func(f feature) bool { return f.name == s.feature() }) {
 			all = append(all, feature{name: s.feature(), percent: s.percent})

@@ -237,7 +237,7 @@ func drawRule(d dice, route string) map[string]any {
 // featureList leaves out the settings.
 func (p *plan) featureList() string {
 	var names []string
-	for _, f := range features {
+	for _, f := range slices.Concat(features, setupFeatures) {
 		if p.has[f.name] {
 			names = append(names, f.name)
 		}

@@ -1,8 +1,8 @@
 -- adopt: dead letters of other queues that are forwarded to this one, each once, whoever brings it and however often.
--- lib: names base history entry lock stored scheduled foreign waits notify park giveback dialog transmit reach gate fairindex
+-- lib: names base entry lock stored scheduled foreign waits notify park giveback dialog transmit reach gate fairindex
 -- KEYS 1: meta of the queue.
 -- ARGV 1: now in ms, '' for the server's  2: the queue's name, escaped  then for each dead letter: its own name, owner ('' or s:<session>), rest, body.
--- RETURNS OK, also for none, and the name of the server that stored them if it has one; REFUSED and why nothing is taken now; NOENT.
+-- RETURNS OK, also for none; REFUSED and why nothing is taken now; NOENT.
 -- A dead letter stays where it is until this was answered, and is handed out again when its lock has ended. ad knows for a day which ones came.
 local now = clock(ARGV[1])
 local c = open(sub(KEYS[1], 1, -5))
@@ -22,5 +22,4 @@ call('ZADD', c.P .. 'ad', unpack(came)) -- for a repeat, too: a server may let a
 local old = call('ZRANGEBYSCORE', c.P .. 'ad', '-inf', int(now - 24 * 60 * 60 * 1000), 'LIMIT', '0', '1000')
 if #old > 0 then call('ZREM', c.P .. 'ad', unpack(old)) end
 flush()
-local stored_on = server()
-return {'OK', stored_on ~= '' and stored_on or nil}
+return {'OK'}

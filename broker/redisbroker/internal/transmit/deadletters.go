@@ -30,7 +30,7 @@ func (t *Transmitter) ForwardDeadLetters(ctx context.Context, queue string, rep 
 	if err != nil || n == "0" {
 		return t.conn.Fault("forward dead letters", err)
 	}
-	if _, err := t.adopt(ctx, to, e.Number, nil); err != nil {
+	if err := t.adopt(ctx, to, e.Number, nil); err != nil {
 		return err
 	}
 	if t.lastStop(to).Topic != nil { // rules that are out of date may want what the topic would drop
@@ -51,17 +51,29 @@ func (t *Transmitter) ForwardDeadLetters(ctx context.Context, queue string, rep 
 			return cmp.Or(err, why)
 		}
 		run, refused := t.sortDead(ctx, queue, to, got)
-		storedOn := ""
+		serverName := ""
 		if refused == nil {
-			storedOn, refused = t.adopt(ctx, to, e.Number, run.going)
+			serverName, refused = t.serverOf(ctx, queue)
 		}
-		if _, err := t.receiver.SettleManyOn(ctx, storedOn, path, run.settlements(got, refused)); err != nil || refused != nil {
+		if refused == nil {
+			refused = t.adopt(ctx, to, e.Number, run.going)
+		}
+		if _, err := t.receiver.SettleManyOn(ctx, serverName, path, run.settlements(got, refused)); err != nil || refused != nil {
 			return cmp.Or(refused, err)
 		}
 		rep.Transmitted += len(run.going)
 		why = cmp.Or(why, run.why)
 	}
 	return why
+}
+
+// serverOf names the server process that has the queue. If another one has it when the dead letters are settled, a failover or restart
+// may have lost their copies, so they must stay. The source is asked because on a Cluster only it can make that comparison.
+func (t *Transmitter) serverOf(ctx context.Context, queue string) (string, error) {
+	const onlyTheName = "?"
+	reply, err := t.conn.Repeat(ctx, "look", t.conn.Keys().Prefix(queue)+"meta", t.conn.Now(), onlyTheName)
+	name, _ := reply.(string)
+	return name, t.conn.Fault("forward dead letters", err)
 }
 
 // sortedDead says which of some dead letters go on.
@@ -133,10 +145,9 @@ func (t *Transmitter) takes(ctx context.Context, to *broker.QueueSettings, m *br
 }
 
 // adopt has the queue to store dead letters of the queue with that number, or only asks whether it would.
-// It names the server that stored them, unless the source may be on another shard.
-func (t *Transmitter) adopt(ctx context.Context, to, number string, got []broker.Delivery) (storedOn string, err error) {
+func (t *Transmitter) adopt(ctx context.Context, to, number string, got []broker.Delivery) error {
 	if _, err := t.dir.QueueEntry(ctx, to); err != nil {
-		return "", err
+		return err
 	}
 	args := []any{t.conn.Now(), record.Escape(to)}
 	for i := range got {
@@ -153,17 +164,15 @@ func (t *Transmitter) adopt(ctx context.Context, to, number string, got []broker
 	a, err := t.conn.RepeatStrings(ctx, "adopt", t.conn.Keys().Prefix(to)+"meta", args...)
 	switch {
 	case err != nil:
-		return "", err
+		return err
 	case a[0] == "REFUSED":
-		return "", broker.ErrQueueDisabled.With("dead letters wait for queue %q: %s", to, record.Unescape(a[1]))
+		return broker.ErrQueueDisabled.With("dead letters wait for queue %q: %s", to, record.Unescape(a[1]))
 	case a[0] != "OK":
-		return "", broker.ErrUnknownEntity.With("dead letters wait for queue %q, which is gone", to)
+		return broker.ErrUnknownEntity.With("dead letters wait for queue %q, which is gone", to)
 	case len(got) > 0 && !sure.Met():
-		return "", sure.Missing(to)
-	case len(a) > 1 && !t.conn.Clustered():
-		return a[1], nil
+		return sure.Missing(to)
 	}
-	return "", nil
+	return nil
 }
 
 // asForwarded is a dead letter as the other queue gets it: a message that says, in properties of the system, what it was.

@@ -77,7 +77,7 @@ func AskedPause(asked time.Duration, r Retry) time.Duration {
 
 // AutoEnd adds to a commit the END of each conversation whose EndDialog or Error is in the unit and which the handler did not end
 // itself, when the queue asks for it. A message that it dead-letters was not handled, so it ends nothing. Other
-// verdicts stay as they are.
+// verdicts stay as they are. An Error overtakes the messages before it, and no handler chose to discard those, so they become dead letters.
 func AutoEnd(s *Settlement) {
 	if s.Verdict != VerdictCommit || !s.Unit.AutoEnd {
 		return
@@ -85,7 +85,7 @@ func AutoEnd(s *Settlement) {
 	for i := range s.Unit.Messages {
 		m := &s.Unit.Messages[i]
 		if (m.Kind == KindEndDialog || m.Kind == KindError) && !buries(s.Effects, i) && !ends(s.Effects, m.Conversation) {
-			s.Effects = append(s.Effects, Effect{Kind: EffectEnd, Conversation: m.Conversation})
+			s.Effects = append(s.Effects, Effect{Kind: EffectEnd, Conversation: m.Conversation, Reason: ReasonNoConversation})
 		}
 	}
 }

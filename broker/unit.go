@@ -61,7 +61,7 @@ const (
 	ReasonForwardQuota    = "ForwardDestinationQuotaExceeded" // it has no room for the message by its max_size
 	ReasonNoSession       = "Session ID is null."             // it requires a session, and the message has none
 	ReasonNoSubscription  = "NoMatchingSubscription"          // it is a topic, and no subscription wants this dead letter of another queue
-	ReasonNoConversation  = "ConversationUnavailable"         // its conversation ended after the database transaction that sent it had committed
+	ReasonNoConversation  = "ConversationUnavailable"         // its conversation ended, expired or was lost before it could be delivered
 	ReasonHops            = "MaxTransferHopCountExceeded"     // it was forwarded MaxHops times before
 )
 
@@ -199,7 +199,7 @@ type Effect struct {
 	Code         int           // 0: plain END
 	Text         string
 	Index        int    // of a message of the unit
-	Reason       string // of a dead letter
+	Reason       string // of a dead letter; an END with ReasonNoConversation dead-letters the messages that it would discard
 	Cleanup      bool   // END WITH CLEANUP; an administrator's verb, refused to handlers
 	After        time.Duration
 	Cron, Zone   string

@@ -24,6 +24,11 @@ func (c *comparison) transfers() error {
 		if msg == nil || msg.from != c.q || there[msg] {
 			return fmt.Errorf("%s is no message that was sent from here, or there twice", rowName(row))
 		}
+		expiredInTransmission := msg.to != nil && msg.fate == dropped && msg.to.over(c.m.now) && msg.to.far.ended
+		if expiredInTransmission {
+			there[msg] = true
+			continue
+		}
 		if msg.fate == flying && msg.queue.refuses() {
 			msg.refuse()
 		}

@@ -69,6 +69,8 @@ var lifetimeRules = []test{
 		e.equal("initiator", errorCodes(e, homeQueue), "[-8489]")
 		e.equal("target", e.drainAll(workQueue), "[]")
 	}},
+	{"the automatic END dead-letters the messages that an Error overtook (EC-4)", autoEndKeepsUnread},
+	{"a message whose lifetime ends in transmission is dead-lettered if its sender has ended (EC-4)", expiresAfterSenderEnded},
 	{"the endpoint of a closed target stays for half an hour (ST-3)", closedTargetStays},
 	{"a queue that is off gets the Error when it is on (DG-11)", func(e *env) {
 		c := e.dialog.beginFor(time.Minute)
@@ -111,6 +113,53 @@ func lifetimeEnds(e *env) {
 	e.wantErr("ended initiator", err, broker.ErrUnknownConversation)
 	e.equal("ended target", e.dialog.endpoint(h).State, broker.StateClosed)
 	e.equal("heard", []any{e.drainAll(homeQueue), e.drainAll(workQueue)}, "[[] []]")
+}
+
+// withoutConversation returns the ids of the dead letters that have that reason.
+func withoutConversation(e *env, path string) (ids []string) {
+	for _, m := range e.dead(path) {
+		if m.Dead.Reason == broker.ReasonNoConversation {
+			ids = append(ids, m.MessageID)
+		}
+	}
+	return ids
+}
+
+func autoEndKeepsUnread(e *env) {
+	c := e.dialog.beginFor(8 * time.Second)
+	e.dialog.say(c, "m0")
+	w := e.open(workQueue, 2)
+	held := w.one("m0")
+	e.dialog.say(c, "filed")
+	w.none()
+	e.dialog.say(c, "unread")
+	e.dialog.end(c, 0)
+	e.advance(8 * time.Second)
+	w.commit(held)
+
+	settlement := broker.Settlement{Unit: w.one("Error"), Verdict: broker.VerdictCommit}
+	broker.AutoEnd(&settlement)
+	w.commit(settlement.Unit, settlement.Effects...)
+	e.keep()
+	w.none()
+
+	e.equal("dead letters", withoutConversation(e, broker.FormatDeadLetterPath(workQueue)), "[filed unread]")
+	e.equal("events", len(e.events(workQueue, "dead_letters")), 1)
+	e.audit(workQueue)
+}
+
+func expiresAfterSenderEnded(e *env) {
+	e.status(workQueue, broker.QueueDisabled)
+	c := e.dialog.beginFor(8 * time.Second)
+	e.dialog.say(c, "m0", "m1")
+	e.dialog.end(c, 0)
+	e.advance(8 * time.Second)
+	e.status(workQueue, broker.QueueActive)
+	e.advance(time.Minute)
+	e.equal("target", e.drainAll(workQueue), "[]")
+	e.equal("transfer dead letters", withoutConversation(e, broker.FormatTransferDeadLetterPath(homeQueue)), "[m0 m1]")
+	e.equal("events", len(e.events(homeQueue, "dead_letters")), 1)
+	e.audit(homeQueue, workQueue)
 }
 
 func lifetimeValues(e *env) {

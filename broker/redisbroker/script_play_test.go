@@ -136,7 +136,7 @@ var (
 	clockStream = regexp.MustCompile(`^stream .*:(events|archive|rt:.*)$`)
 	// The server's names are random, and the embedded one has none.
 	runName            = regexp.MustCompile(`^( *)run =.*$`)
-	trailingServerName = regexp.MustCompile(`(?:"(\S+)\|| ")[0-9a-f]{16} [0-9a-f]{16} master"`)
+	trailingServerName = regexp.MustCompile(`"(\S+)\|[0-9a-f]{16} [0-9a-f]{16} master"`)
 	// The embedded server says otherwise that there is no id yet.
 	noID = regexp.MustCompile(`(last-generated-id|last-delivered-id)( 0?)?$`)
 )

@@ -141,7 +141,11 @@ func (en *Encoder) encodeEffect(ctx context.Context, prefix string, e *broker.Ef
 		if e.Code != 0 {
 			code = strconv.Itoa(e.Code)
 		}
-		return []any{"E", e.Conversation, code, strings.ToValidUTF8(e.Text, "\uFFFD"), record.Flag(e.Cleanup), record.Context(&e.Message)}, nil
+		mode := record.Flag(e.Cleanup)
+		if e.Reason == broker.ReasonNoConversation {
+			mode = "keep" // to older releases, a plain END
+		}
+		return []any{"E", e.Conversation, code, strings.ToValidUTF8(e.Text, "\uFFFD"), mode, record.Context(&e.Message)}, nil
 	case broker.EffectTimer:
 		return en.encodeTimer(ctx, prefix, e)
 	case broker.EffectCancelTimer:

@@ -43,6 +43,11 @@ local function done(id)
     c.cvd[m.from] = true
     if what == 'bounce' or what == 'lost' and (conv.st == 'SO' or conv.st == 'CO') then broker_error(c, now, m.from, conv, ARGV[5], ARGV[6], m.rest) end
   end
+  local has_expired = what == 'bounce' and ARGV[5] == '-8489'
+  if has_expired and not conv then -- the sender has ended its side, so no Error can tell it
+    local message = {owner = m.from, ttl = '', rest = m.rest, body = m.body}
+    undelivered(c, now, '', message, 'ConversationUnavailable', 'the lifetime of its conversation ended while it was in transmission')
+  end
   if what == 'bury' then undelivered(c, now, m.to, m, ARGV[5], ARGV[6]) end
 end
 for _, id in ipairs(gone) do done(id) end

@@ -4,6 +4,7 @@
 -- gr: group → service|conversations. A handle is <queue number>-xxxx-Rxxx-…: R is 4 at the initiator, 8 at the target; the
 -- rest is the conversation's, so each side computes the other's handle from its own.
 local TARGET_LINGER = 30 * 60 * 1000
+local WEEK = 7 * 24 * 60 * 60 * 1000
 
 function ep_get(c, h)
   local e = c.eps[h]
@@ -18,6 +19,9 @@ function ep_get(c, h)
   c.eps[h] = e
   return e
 end
+
+-- knows_conversation reports whether h is open here, or is remembered to have ended. Any other may have been lost, and may arrive again.
+function knows_conversation(c, h) return call('HEXISTS', c.P .. 'ep', h) == 1 or call('HEXISTS', c.P .. 'cw', h) == 1 end
 
 function far_handle(t, h) return t.qn .. sub(h, 9, 14) .. '8' .. sub(h, 16) end
 
@@ -135,7 +139,7 @@ end
 
 -- cleaned notes that h was ended here WITH CLEANUP, for as long as the far side may send: that is dropped, and it hears nothing (EC-6).
 function cleaned(c, now, h, ep)
-  local till = ep and ep.expires ~= '' and tonumber(ep.expires) or now + 7 * 24 * 60 * 60 * 1000
+  local till = ep and ep.expires ~= '' and tonumber(ep.expires) or now + WEEK
   call('HSET', c.P .. 'cw', h, int(now))
   call('ZADD', c.P .. 'cl', int(till), h)
   setdue(c, till)
@@ -173,7 +177,12 @@ function leave(c, h, conv)
   for from, to in string.gmatch(conv.lost or '', '(%d+)-(%d+)') do lost = lost + math.max(0, tonumber(to) - math.max(tonumber(from), done)) end
   if c.parked then park().drop(c, conv.g, nil, h) end
   c.retrying = c.retrying - rested
-  c.ready = c.ready - (conv.rcv - done - early - lost) - conv.w + rested
+  local unread = conv.rcv - done - early - lost + conv.w
+  c.ready = c.ready - unread + rested
+  if conv.keeps_unread and unread > 0 then -- for drop, which meets them later
+    call('ZADD', c.P .. 'cl', int(the_time + WEEK), 'unread:' .. h)
+    setdue(c, the_time + WEEK)
+  end
   c.dirty = true
   c.cv[h] = false
   c.cvd[h] = true
@@ -221,6 +230,8 @@ function arrive(t, now, m)
     if ed and sub(ed, 1, 2) == 'DO' then close_endpoint(t, now, h, ep_get(t, h)) end
     return 'stored'
   end
+  local is_repeat = conv and m.seq < conv.rcv
+  if m.k == 'S' and over(m, now) and not is_repeat then return 'bounce', '-8489', 'The dialog has exceeded the specified LIFETIME.' end
   if not conv then
     local ed = call('HGET', t.P .. 'ed', h)
     if not ed and call('HEXISTS', t.P .. 'cw', h) == 1 then return 'dropped' end
@@ -243,7 +254,7 @@ function arrive(t, now, m)
     append_system(t, now, h, conv, 'E', m.rest, m.body, int(m.seq))
     return 'stored'
   end
-  if m.seq < conv.rcv then -- the far side lost its last writes and gave the number again; what has it here may be another message
+  if is_repeat then -- the far side lost its last writes and gave the number again; what has it here may be another message
     event(t, now, 'sequence_repeated', 'conversation_handle', h, 'message_sequence_number', int(m.seq), 'message_id', string.match(m.rest, '^[^|]*'))
     return 'known'
   end

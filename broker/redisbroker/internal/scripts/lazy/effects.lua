@@ -4,7 +4,7 @@
 -- Q send to queue: queue, owner, ttl, delay, rest, body         q the same without the three: queue, rest, body
 -- B begin: handle, from, to, contract, group, lifetime ms, level
 -- E end: handle, code, text, cleanup, context     T timer: handle, when (see instant), cron record or '', context
--- context is that of the trace, as properties; '' for none.
+-- cleanup is 1 for WITH CLEANUP, or keep to dead-letter the unread messages. context is that of the trace, as properties; '' for none.
 -- X cancel timer: handle    M move: handle, group    P put state: group, key, value    Z delete state: group, key
 -- D dead-letter one message of the unit: ref, reason, description              F defer one: ref
 -- C command to another queue, after the commit and at least once: queue, what (end, enable), handle, code, text, epoch
@@ -91,16 +91,14 @@ function check.M(c, X, own, h, g2)
 end
 local function check_state(c, X, g, key, value)
   if g == '' then return 'NoState' end
+  local may_outlive_group = X.receipts and X.receipts[X.unit] and sub(g, 1, 2) == 'g:'
+  if may_outlive_group and call('HEXISTS', c.P .. 'gr', g) == 0 then return '8426' end -- nothing would ever delete that state
   if X.outside and lock_parse(lock_get(c, g)) ~= '' then return 'GroupLocked' end -- a handler has read it
   X.staged = X.staged or {}
   X.staged[g] = X.staged[g] or {}
   X.staged[g][key] = value and #key + #value or 0
 end
-function check.P(c, X, own, g, key, value)
-  local may_outlive_group = X.receipts and X.receipts[X.unit] and sub(g, 1, 2) == 'g:'
-  if may_outlive_group and call('HEXISTS', c.P .. 'gr', g) == 0 then return '8426' end -- nothing would ever delete that state
-  return check_state(c, X, g, key, value)
-end
+function check.P(c, X, own, g, key, value) return check_state(c, X, g, key, value) end
 function check.Z(c, X, own, g, key) return check_state(c, X, g, key) end
 
 -- State that is above the limit already may still shrink.
@@ -337,6 +335,7 @@ function apply.E(c, X, h, code, text, cleanup, context)
     cleaned(c, X.now, h, ep)
     return
   end
+  conv.keeps_unread = cleanup == 'keep'
   end_conversation(c, X.now, X.ns, X.direct, h, conv, code, text, cleanup == '1', context)
 end
 function apply.T(c, X, h, due, cron, context)
@@ -386,6 +385,15 @@ function apply.Z(c, X, g, key)
   c.dirty = true
 end
 
+-- apply_late applies one effect of a receipt that was impossible when the others were applied, or returns why it still is.
+function apply_late(c, now, direct, kind, ...)
+  c.direct = direct
+  local X = {ns = namespace(c.P), direct = direct, now = now, sh = {}, undo = {}, outside = true, unit = 1, receipts = {{}}}
+  local code = check[kind](c, X, '', ...)
+  if code then return code end
+  apply[kind](c, X, ...)
+end
+
 -- apply_all does the effects of units that are not bad. answers[i] is what the i-th effect gave (a send: its number).
 function apply_all(c, X, at, n, bad)
   local answers, all = {}, next(bad) == nil
@@ -393,7 +401,7 @@ function apply_all(c, X, at, n, bad)
   for i = 1, n do
     local k = ARGV[at + 1]
     local receipt = X.receipts and X.receipts[tonumber(ARGV[at])]
-    if (all or not bad[tonumber(ARGV[at])]) and not (receipt and receipt_handles(c, X, receipt, at)) then
+    if (all or not bad[tonumber(ARGV[at])]) and not (receipt and receipt_handles(c, X, receipt, at, ARITY[k])) then
       X.applying = ARGV[at]
       answers[i] = apply[k](c, X, ARGV[at + 2], ARGV[at + 3], ARGV[at + 4], ARGV[at + 5], ARGV[at + 6], ARGV[at + 7], ARGV[at + 8])
     end

@@ -105,21 +105,27 @@ function strange_ref(c, ref)
   return l ~= 't' and l ~= 'e' and l ~= 'b' and strange(c, l, sub(ref, 1, p - 1))
 end
 
+-- store_dead stores dead letter n of q without attempts, and returns the sub-queue. Unlike bury, it needs none of the parts for jobs.
+function store_dead(q, n, header, body, reason, description)
+  local dl = open(q.P .. 'd:')
+  local at = put(dl, '5', dead_header(header, n, reason, description, the_time_text, 0, 0, '', '', q.name), body)
+  list_dead(dl, n, at .. '-0', reason)
+  call('HINCRBY', q.P .. 'reasons', reason, 1)
+  dl.ready = dl.ready + 1
+  if q.keep > 0 then setdue(q, the_time + q.keep) end
+  wake(dl)
+  return dl
+end
+
 -- dead_as_it_is makes a dead letter of an entry that has been taken out of its stream: its body is all raw fields as netstrings. In a
 -- sub-queue it becomes one of the queue's dead letters, too. Its kind, M, is one that nothing else has.
 function dead_as_it_is(c, lane, id, f)
   local q = c.kind == 'q' and c or open(sub(c.P, 1, -3))
-  local dl, raw = open(q.P .. 'd:'), {}
+  local raw = {}
   for i = 1, #f do raw[i] = #f[i] .. ':' .. f[i] .. ',' end
   local body, n = table.concat(raw), number(q, nil)
-  local at = put(dl, '5', dead_header(header_of('', #body, '', '', the_time_text, 'M', '||'), n, 'MalformedEnvelope', 'the entry ' .. id ..
-    ' of the stream ' .. sub(c.P, #q.P + 1) .. 's:' .. lane .. ' is no message of Parley; these are its raw fields', the_time_text, 0, 0, '', '',
-    q.name), body)
-  list_dead(dl, n, at .. '-0', 'MalformedEnvelope')
-  call('HINCRBY', q.P .. 'reasons', 'MalformedEnvelope', 1)
-  dl.ready = dl.ready + 1
-  if q.keep > 0 then setdue(q, the_time + q.keep) end
-  wake(dl)
+  local description = 'the entry ' .. id .. ' of the stream ' .. sub(c.P, #q.P + 1) .. 's:' .. lane .. ' is no message of Parley; these are its raw fields'
+  store_dead(q, n, header_of('', #body, '', '', the_time_text, 'M', '||'), body, 'MalformedEnvelope', description)
 end
 
 -- expel moves entries of a lane, as a read gave them, to the dead-letter queue.

@@ -89,10 +89,17 @@ function group_of(c, head)
 end
 
 -- drop consumes one message for good, with what is kept of its attempts. ready and retrying are the caller's: they do not have one of a conversation
--- that has ended.
+-- that has ended. If that was the automatic END, an application's message becomes a dead letter.
 function drop(c, ref, h, b)
   charge(SINGLY, 0)
   consume(c, {ref}, 1, 1)
+  local handle = owner_of(h)
+  local of_dialog = handle ~= '' and sub(handle, 1, 2) ~= 's:'
+  if of_dialog and fields(h)[6] == 'S' and call('ZSCORE', c.P .. 'cl', 'unread:' .. handle) then
+    local n, reason = int(seq_of(ref)), 'ConversationUnavailable'
+    local dead_letters = store_dead(c, n, h, b, reason, 'an Error overtook it, and its conversation was then ended automatically')
+    lazy.first_dead(c, the_time, dead_letters, reason, n, string.match(fields(h)[7], '^[^,]*'))
+  end
   call('HDEL', c.P .. 'att', ref, 'e' .. ref)
   c.bytes = c.bytes - size_of(h, b)
 end

@@ -377,6 +377,51 @@ func TestAReceiptWaitsOnlyAHorizonForALostConversation(t *testing.T) {
 	}
 }
 
+func TestTheEffectsOfAConversationThatArrivesAfterTheHorizonCanBeResubmitted(t *testing.T) {
+	tier.Slow(t)
+	const transferDeadLetters = "in/$Transfer/$DeadLetterQueue"
+	r := newRig(t)
+	r.check(r.b.SetStatus(t.Context(), "in", broker.QueueSendDisabled))
+	r.dialog("a|%7C")
+	inTransit := r.redis.Written(t)
+	r.check(r.b.SetStatus(t.Context(), "in", broker.QueueActive))
+	d := r.receive(1).claim()
+	handle := d.unit.Messages[0].Conversation
+	d.commit(
+		broker.Effect{Kind: broker.EffectPutState, Key: "draft", Value: []byte("x")},
+		broker.Effect{Kind: broker.EffectDeleteState, Key: "draft"},
+		broker.Effect{Kind: broker.EffectSend, Conversation: handle, Message: broker.Outgoing{Body: []byte("reply")}},
+		broker.Effect{Kind: broker.EffectTimer, Conversation: handle, After: time.Second},
+	).settle()
+	r.loseWrites(inTransit)
+	r.db.opt.Horizon = time.Second
+	redistest.Eventually(t, "the receipt to be applied", func() bool { return r.sweep() == 0 })
+	r.db.opt.Horizon = time.Minute
+
+	letters := r.messages(transferDeadLetters)
+	if len(letters) != 5 {
+		t.Fatalf("%d of 5 effects are dead letters", len(letters))
+	}
+	for _, m := range letters {
+		if _, err := r.b.Resubmit(t.Context(), transferDeadLetters, m.SequenceNumber); !errors.Is(err, broker.ErrResubmitEnded) {
+			t.Errorf("resubmitting letter %d without its conversation: %v", m.SequenceNumber, err)
+		}
+	}
+
+	r.check(r.b.SetStatus(t.Context(), "in", broker.QueueActive))
+	r.receive(1).claim().wantSkipped(broker.VerdictCommit).settle()
+	for _, m := range letters {
+		must(r.b.Resubmit(t.Context(), transferDeadLetters, m.SequenceNumber))
+	}
+	r.wantBodies(transferDeadLetters, "")
+	r.wantBodies("home", "reply")
+	r.want("a|%7C", "a|%7C")
+	timer := r.receive(1).unit
+	if timer.Messages[0].Kind != broker.KindDialogTimer || len(timer.State) != 1 || string(timer.State["seen"]) != "a|%7C" {
+		t.Errorf("got a message of kind %c with the state %q", timer.Messages[0].Kind, timer.State)
+	}
+}
+
 func TestTheBackoffOfAUnitThatAwaitsAReceiptIsCapped(t *testing.T) {
 	tier.Slow(t)
 	r := newRig(t)

@@ -168,7 +168,7 @@ func stays(where string, seq int64, a []string) error {
 	case "MALFORMED":
 		return broker.ErrResubmitMalformed.With("dead letter %d of %s; send what it should say as a new message, then purge it", seq, where)
 	case "ENDED":
-		return broker.ErrResubmitEnded.With("dead letter %d of %s cannot be sent, since its conversation has ended: send what it says in a new one", seq, where)
+		return broker.ErrResubmitEnded.With("dead letter %d of %s cannot be sent, since its conversation has ended or has not arrived again: try later, or send what it says in a new one", seq, where)
 	case "LOCKED":
 		return broker.ErrGroupLocked.With("dead letter %d of %s is held by a receiver: try again when it has settled it", seq, where)
 	}

@@ -15,8 +15,7 @@ c.direct = find(ARGV[2], 'd', 1, true) ~= nil
 local function awaits_conversation(group, horizon)
   local handle = string.match(group, '^g:(.*)')
   if not handle or call('HEXISTS', c.P .. 'gr', group) == 1 then return false end
-  local is_known = call('HEXISTS', c.P .. 'ep', handle) == 1 or call('HEXISTS', c.P .. 'cw', handle) == 1
-  if is_known then return false end
+  if knows_conversation(c, handle) then return false end
   local key = c.P .. 'awaited:' .. handle
   local remembered_for = horizon + 60 * 1000 -- so that several sweeps find the wait over
   call('SET', key, int(now + horizon), 'NX', 'PX', int(remembered_for))

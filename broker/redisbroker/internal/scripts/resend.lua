@@ -5,7 +5,7 @@
 --   4: for an event: how many are asked for together, '' none  5: who asked.
 -- RETURNS OK and its number there, 0 while it is on its way; DONE and the same when it was sent again before; REFUSED and why, when the queue
 --   would not take it again, or is off; FULL and why; GONE; LOCKED when a receiver holds it; MALFORMED when it is no message of ours, or names no queue;
---   ENDED when it was for a conversation.
+--   ENDED when its conversation is not open here.
 --   JOB_STATUS and why, for a signal that its job cannot take.
 local now = clock(ARGV[1])
 local c = open(sub(KEYS[1], 1, -5))

@@ -1,5 +1,13 @@
--- again: transfer dead letters that go to the queue that did not take them.
+-- again: transfer dead letters that go to the queue that did not take them, or to the conversation that was not there for them.
+-- lib: attempt dead retain instant effects receipts
 local ANSWERS = {ForwardDestinationQuotaExceeded = 'FULL', JournalLimitExceeded = 'FULL', JobEnded = 'JOB_STATUS', ReceiptLost = 'JOB_STATUS'}
+
+-- note_sent remembers the new number of a dead letter for a repeated resubmit, and returns the script's answer.
+local function note_sent(t, number, new)
+  call('ZADD', t.P .. 'rs', number, new .. ' ' .. number)
+  if call('ZCARD', t.P .. 'rs') > 10000 then call('ZPOPMIN', t.P .. 'rs') end
+  return {'OK', new}
+end
 
 -- send_again sends the one that has that number in the transfer dead-letter queue of c, once: what it was, with its own time to live from the start. It returns
 -- what the script resend answers.
@@ -17,7 +25,16 @@ function send_again(c, now, direct, number)
   if not at then return {'LOCKED'} end
   local f = fields(h)
   local q = string.match(f[19] or '', '^queue:(.+)$')
-  if not q and f[13] == 'ConversationUnavailable' then return {'ENDED'} end
+  local function remove()
+    consume(t, {id}, 1, 1, {[id] = f[13]})
+    uncount_dead(t, id, size_of(h, b), at, handed)
+  end
+  if not q and f[13] == 'ConversationUnavailable' then
+    local code = apply_late(c, now, direct, unpack(effect_in(f, b)))
+    if code then return {code == 'GroupLocked' and 'LOCKED' or 'ENDED'} end
+    remove()
+    return note_sent(t, number, '0')
+  end
   if f[6] == 'M' or not q then return {'MALFORMED'} end
   local rest = rest_again(f)
   local far = queue_at(c, ns, direct, q)
@@ -26,11 +43,7 @@ function send_again(c, now, direct, number)
     if reason then return {ANSWERS[reason] or 'REFUSED', text} end
     if not can_send(far) then return {'REFUSED', 'the queue ' .. q .. ' is ' .. far.status} end
   end
-  consume(t, {id}, 1, 1, {[id] = f[13]})
-  uncount_dead(t, id, size_of(h, b), at, handed)
+  remove()
   local m = {owner = f[10], ttl = string.match(f[4], '^%+(%d+)$') or '', delay = '', rest = rest, body = b, resubmitted_from = c}
-  local new = send_to(c, now, ns, direct, q, m) or '0'
-  call('ZADD', t.P .. 'rs', number, new .. ' ' .. number)
-  if call('ZCARD', t.P .. 'rs') > 10000 then call('ZPOPMIN', t.P .. 'rs') end
-  return {'OK', new}
+  return note_sent(t, number, send_to(c, now, ns, direct, q, m) or '0')
 end

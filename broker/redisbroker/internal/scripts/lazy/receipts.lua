@@ -34,19 +34,40 @@ function check_in_receipt(c, X, own, at, check)
   for h, old in pairs(X.undo) do X.sh[h] = old end
 end
 
-local function drop_effect(c, X, receipt, at)
+local EFFECT_NAMES = {B = 'begin', E = 'end', T = 'timer', X = 'cancel_timer', M = 'move', P = 'put_state', Z = 'delete_state'}
+local EFFECT_PROPERTY = 'parley.effect='
+
+-- drop_effect keeps an impossible effect as a transfer dead letter, unless it is no send and its conversation is known to be past it.
+-- A send is stored as its message. The body of any other has its kind and arguments, which effect_in reads.
+local function drop_effect(c, X, receipt, at, arity)
   local kind, code = ARGV[at + 1], receipt.dropped[at]
+  local handle = string.gsub(ARGV[at + 2], '^g:', '') -- state belongs to a group, which is usually named after its conversation
   if kind == 'S' then
-    local message = {owner = '', ttl = '', rest = ARGV[at + 3], body = ARGV[at + 4]}
-    undelivered(c, X.now, '', message, 'ConversationUnavailable', code .. ': conversation ' .. ARGV[at + 2] .. ' no longer takes messages')
+    local is_valid = ARGV[at + 5] == '' -- an invalid body gets no owner, so that no resubmit delivers it
+    local message = {owner = is_valid and handle or '', ttl = '', rest = ARGV[at + 3], body = ARGV[at + 4]}
+    undelivered(c, X.now, '', message, 'ConversationUnavailable', code .. ': conversation ' .. handle .. ' no longer takes messages')
     return
   end
-  local names = {B = 'begin', E = 'end', T = 'timer', X = 'cancel_timer', M = 'move', P = 'put_state', Z = 'delete_state'}
-  event(c, X.now, 'effect_dropped', 'effect', names[kind] or kind, 'conversation_handle', ARGV[at + 2], 'reason', code)
+  local name = EFFECT_NAMES[kind]
+  event(c, X.now, 'effect_dropped', 'effect', name or kind, 'conversation_handle', ARGV[at + 2], 'reason', code)
+  if not name or knows_conversation(c, handle) then return end
+  local values = {}
+  for i = 1, 1 + arity do values[i] = string.gsub(ARGV[at + i], '[%%|]', {['%'] = '%25', ['|'] = '%7C'}) end
+  local message = {owner = handle, ttl = '', rest = '||' .. EFFECT_PROPERTY .. name, body = table.concat(values, '|')}
+  undelivered(c, X.now, '', message, 'ConversationUnavailable', code .. ': the committed effect ' .. name .. ' found no conversation')
+end
+
+-- effect_in returns the kind and arguments of the effect that drop_effect stored with those header fields and that body.
+function effect_in(header_fields, body)
+  local handle, properties = header_fields[10], header_fields[9]
+  if sub(properties, 1, #EFFECT_PROPERTY) ~= EFFECT_PROPERTY then return {'S', handle, rest_again(header_fields), body, '', ''} end
+  local values = fields(body)
+  for i, value in ipairs(values) do values[i] = plain_text(value) end
+  return values
 end
 
 -- receipt_handles does the receipt's part of applying the effect at ARGV[at], and reports whether that was all.
-function receipt_handles(c, X, receipt, at)
+function receipt_handles(c, X, receipt, at, arity)
   local kind = ARGV[at + 1]
   if SETTLES[kind] then return false end
   if receipt.skipped then return true end
@@ -54,6 +75,6 @@ function receipt_handles(c, X, receipt, at)
     call('ZADD', receipt.key, int(X.now), receipt.number)
     return true
   end
-  if receipt.dropped[at] then drop_effect(c, X, receipt, at) end
+  if receipt.dropped[at] then drop_effect(c, X, receipt, at, arity) end
   return receipt.dropped[at] ~= nil
 end

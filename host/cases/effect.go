@@ -109,6 +109,9 @@ func effectOf(e *broker.Effect) Effect {
 	if e.Kind == broker.EffectDeadLetter || e.Kind == broker.EffectDefer {
 		out.Message = &e.Index
 	}
+	if e.Kind == broker.EffectEnd {
+		out.Reason = "" // of the automatic END, which a case cannot tell from the handler's own
+	}
 	m := &e.Message
 	out.MessageID, out.SessionID, out.MessageType = m.MessageID, m.SessionID, typeSaid(m.Type)
 	out.setBody(m.Body)

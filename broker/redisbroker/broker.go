@@ -36,6 +36,7 @@ type Broker struct {
 	conn          *conn.Client
 	dir           *catalog.Directory
 	hub           *wake.Hub
+	census        *wake.Census
 	endpoints     *catalog.Endpoints
 	replicas      *catalog.Replicas
 	promoter      *promote.Promoter
@@ -98,6 +99,7 @@ func assemble(c *conn.Client) *Broker {
 	b.deadletters = deadletter.New(c, b.dir, b.messages, b.topics)
 	b.jobs = jobs.New(c, b.dir, b.hub, b.replicas, b.deadletters)
 	b.events, b.hosts = events.New(b.hub, c, b.dir, events.NewTail()), hosts.New(c)
+	b.census = wake.NewCensus(c)
 	b.deployments, b.trail = deployment.New(b.hub, c), trail.New(c, b.dir)
 	b.history = timeseries.New(c, b.dir, b.hosts)
 	b.access = access.New(c)

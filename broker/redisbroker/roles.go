@@ -40,7 +40,11 @@ func (b *Broker) WatchRights(ctx context.Context) error {
 
 // PublishHost implements broker.Hosts.
 func (b *Broker) PublishHost(ctx context.Context, h broker.HostReport, ttl time.Duration) error {
-	return b.hosts.PublishHost(ctx, h, ttl)
+	err := b.hosts.PublishHost(ctx, h, ttl)
+	if err == nil {
+		b.census.HasOlder(ctx) // a count just after a failover could miss a host, so the census must know of it before
+	}
+	return err
 }
 
 // ForgetHost implements broker.Hosts.

@@ -23,7 +23,7 @@ func (d *delivery) run(ctx context.Context, call *Call) (broker.Settlement, erro
 	call.clock, call.seen = d.now, d.seen
 	call.alone = d.began.UnixMilli() < d.engine.crowdedUntil.Load()
 	if d.journal == nil {
-		call.begin = d.begin
+		call.begin = func() *Journal { return d.begin(ctx) }
 	}
 	if call.step != 0 {
 		call.attempt = d.Unit.Messages[0].DeliveryCount + 1
@@ -60,11 +60,11 @@ func (d *delivery) run(ctx context.Context, call *Call) (broker.Settlement, erro
 	return settled, err
 }
 
-func (d *delivery) begin() *Journal {
+func (d *delivery) begin(ctx context.Context) *Journal {
 	m := &d.Unit.Messages[0]
 	j := newJournal(m.MessageID)
 	j.add(entry{
-		kind: kindStart, at: d.now(), name: withMessageType(m.Type, ""),
+		kind: kindStart, at: d.now(), name: withMessageType(m.Type, d.engine.startMarks(ctx)),
 		text: broker.IdempotencyKey(d.Namespace, m.UID(d.Queue), "workflow"), data: m.Body, number: inputType(m),
 	})
 	return j

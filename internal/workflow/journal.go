@@ -3,7 +3,6 @@ package workflow
 import (
 	"math/rand/v2"
 	"slices"
-	"strconv"
 	"strings"
 
 	"parley/broker"
@@ -37,6 +36,7 @@ type Journal struct {
 	retries      retries
 	failures     map[int]stepFailures // by open step
 	worker       workerState
+	keys         keyState
 
 	home     *Functions // where its function ran last
 	mismatch string     // the digest of a version on which it does not replay
@@ -52,6 +52,7 @@ type pageEnd struct {
 type command struct {
 	entry, outcome, round int
 	seed                  int // the entry that has the seed of its key
+	identity              callIdentity
 }
 
 func newJournal(jobID string) *Journal { return &Journal{identity: rand.Uint64(), jobID: jobID} }
@@ -84,11 +85,6 @@ func (j *Journal) nextStep() int {
 	return 0
 }
 
-// key is the idempotency key of command n. The seed differs for each job, restart and rerun.
-func (j *Journal) key(n int) string {
-	return broker.IdempotencyKey(j.entries[j.commands[n-1].seed].text, strconv.Itoa(n), j.command(n).name)
-}
-
 // childID names the job of command n after its parent, and makes it unique by the command's key.
 func (j *Journal) childID(n int) string {
 	key := j.key(n)
@@ -110,6 +106,7 @@ func (j *Journal) add(e entry) {
 	j.entries, j.bytes = append(j.entries, e), j.bytes+e.size()
 	if e.kind.isCommand() {
 		j.commands = append(j.commands, command{entry: index, round: j.round, seed: j.seed})
+		j.identify(len(j.commands))
 	}
 	if e.kind.endsFunction() && j.end == 0 {
 		j.end = index
@@ -117,7 +114,11 @@ func (j *Journal) add(e entry) {
 	switch n := len(j.commands); e.kind {
 	case kindStart:
 		for key := range strings.FieldsSeq(e.name) {
-			j.noteSignal(key)
+			if key == namedKeysMark {
+				j.keys.isNamed = true
+			} else {
+				j.noteSignal(key)
+			}
 		}
 	case kindRerun:
 		j.reseed(index)
@@ -147,6 +148,7 @@ func (j *Journal) add(e entry) {
 		}
 	case kindResolved, kindRejected:
 		j.close(index)
+		j.noteOutcome(index)
 	}
 }
 
@@ -255,15 +257,19 @@ const keptSignalKeys = 100
 // restarted returns the journal that follows j after its restart. Signals that were not awaited move to it.
 func (j *Journal) restarted(now int64) *Journal {
 	messageType, signalKeys := j.splitStart()
-	keys := strings.Fields(signalKeys)
+	keys := strings.Fields(strings.Replace(signalKeys, namedKeysMark, "", 1))
 	for i := range j.entries {
 		if j.entries[i].kind == kindSignal && j.entries[i].name != "" {
 			keys = append(keys, j.entries[i].text)
 		}
 	}
+	keys = keys[max(len(keys)-keptSignalKeys, 0):]
+	if j.keys.isNamed {
+		keys = append(keys, namedKeysMark)
+	}
 	next := newJournal(j.jobID)
 	next.add(entry{
-		kind: kindStart, at: now, name: withMessageType(messageType, strings.Join(keys[max(len(keys)-keptSignalKeys, 0):], " ")),
+		kind: kindStart, at: now, name: withMessageType(messageType, strings.Join(keys, " ")),
 		text: broker.IdempotencyKey(j.entries[j.seed].text, "restart", ""), data: j.entries[j.end].data,
 	})
 	for _, signal := range j.unread {

@@ -81,7 +81,7 @@ func (e *Engine) Task(ctx context.Context, l Lease, parallel int) (Round, error)
 		}
 	}
 	if t.behind = t.position.behind; t.journal == nil || t.hasEditedInput() {
-		t.journal, t.behind = t.begin(), true
+		t.journal, t.behind = t.begin(ctx), true
 	}
 	j := t.journal
 	if len(j.commands) > 0 {

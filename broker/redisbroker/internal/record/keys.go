@@ -91,6 +91,9 @@ func (ns Namespace) Key(name string) string { return "{" + string(ns) + "}:" + n
 // Channel is where hints are published.
 func (ns Namespace) Channel() string { return "parley:" + string(ns) + ":wake" }
 
+// CensusChannel carries no news. Releases after 9b772af9 subscribe to it along with Channel, so that older ones can be counted.
+func (ns Namespace) CensusChannel() string { return "parley:" + string(ns) + ":census" }
+
 // QueueOf returns the name of the queue whose keys have that prefix, also when it is one of its sub-queues; "" when it is none.
 func (ns Namespace) QueueOf(prefix string) string {
 	s, ok := strings.CutPrefix(prefix, ns.Queues())

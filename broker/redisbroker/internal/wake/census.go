@@ -1,0 +1,85 @@
+package wake
+
+import (
+	"context"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/redis/go-redis/v9"
+
+	"parley/broker/redisbroker/internal/conn"
+)
+
+const (
+	censusInterval = 5 * time.Second
+	censusTimeout  = 2 * time.Second
+	// olderGrace is how long older clients must stay away. After a failover they take a moment to subscribe again.
+	olderGrace = 15 * time.Second
+)
+
+// countOlder returns how many of a node's clients have subscribed to the first channel and not to the second. Clients ignore the empty
+// payload. PUBSUB NUMSUB would need a permission that existing ACL users lack.
+const countOlder = `return redis.call('PUBLISH', ARGV[1], '') - redis.call('PUBLISH', ARGV[2], '')`
+
+// Census finds clients of release 9b772af9 and earlier by their subscriptions, because their hosts have no heartbeat without a plugin.
+type Census struct {
+	conn  *conn.Client
+	first sync.Once
+
+	mu         sync.Mutex // guards the fields below
+	triedAt    time.Time
+	takenAt    time.Time
+	foundOlder bool      // by the last count
+	trustedAt  time.Time // the end of olderGrace
+}
+
+// NewCensus returns one for the namespace of conn.
+func NewCensus(conn *conn.Client) *Census { return &Census{conn: conn} }
+
+// HasOlder reports whether an older client is connected, or may be. While Redis does not answer, the last count stands.
+func (c *Census) HasOlder(ctx context.Context) bool {
+	c.first.Do(func() { c.refresh(ctx, time.Now()) }) // only the first count makes other callers wait
+	c.refresh(ctx, time.Now())
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	isInGrace := c.takenAt.Before(c.trustedAt) // by the last count, so that an outage does not use it up
+	return c.takenAt.IsZero() || c.foundOlder || isInGrace
+}
+
+// refresh counts if that is due.
+func (c *Census) refresh(ctx context.Context, now time.Time) {
+	c.mu.Lock()
+	isDue := now.Sub(c.triedAt) >= censusInterval
+	if isDue {
+		c.triedAt = now
+	}
+	c.mu.Unlock()
+	if !isDue {
+		return
+	}
+	foundOlder, err := c.findOlder(ctx)
+	if err != nil {
+		return
+	}
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if c.foundOlder && !foundOlder {
+		c.trustedAt = now.Add(olderGrace)
+	}
+	c.takenAt, c.foundOlder = now, foundOlder
+}
+
+func (c *Census) findOlder(ctx context.Context) (bool, error) {
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), censusTimeout)
+	defer cancel()
+	var found atomic.Bool
+	err := c.conn.EachMaster(ctx, func(node redis.Cmdable) error {
+		older, err := node.Eval(ctx, countOlder, nil, c.conn.Keys().Channel(), c.conn.Keys().CensusChannel()).Int()
+		if older > 0 {
+			found.Store(true)
+		}
+		return err
+	})
+	return found.Load(), err
+}

@@ -180,7 +180,7 @@ const (
 	EffectDefer                               // message Index of the unit is set aside, to be received by its number; of no conversation
 	EffectReceipt                             // last of a unit, added by the host: Receipt replaces all effects but EffectDeadLetter and EffectDefer
 	EffectJobResult                           // Value is the result of the unit's job, on Queue
-	EffectJournal                             // Journal is a commit of the unit's workflow, which the host adds
+	EffectJournal                             // Journal is a commit of the unit's workflow, which the host adds. Key is that of the step whose effects it follows
 	EffectChild                               // the unit's workflow, on queue From, makes the request Text (such as ChildStart) of its child Message on Queue
 	EffectSignal                              // the job Message.MessageID of Queue gets the signal named Text, with Message.Body. Message.TTL is as for SendOptions.AsSignal
 	EffectCancelJob                           // cancel the job Message.MessageID of Queue; it waits for that job as a signal does
@@ -207,7 +207,7 @@ type Effect struct {
 	Key          string
 	Value        []byte
 	IsText       bool   // of an EffectJobResult: Value is a string; see IsAmbiguousText
-	UID          string // of the message of an EffectSendTo; "": a new one
+	UID          string // of the message of an EffectSendTo; "": derived from the unit and the message
 	Receipt      *DatabaseReceipt
 	Journal      *JournalCommit
 }

@@ -45,6 +45,9 @@ func (d *delivery) run(ctx context.Context, call *Call) (broker.Settlement, erro
 		ran := d.journal.command(call.step)
 		d.report.Kind, d.report.Step = kindNames[ran.kind], ran.name
 	}
+	if len(call.effects) > 0 {
+		d.stepKey = d.journal.key(call.step)
+	}
 	if s.Verdict == broker.VerdictCommit && !call.finished && call.broken == nil {
 		call.broken = errNoWorkflow
 	}
@@ -305,6 +308,6 @@ func (d *delivery) prepareCommit(behind bool, schedule func(behind bool, wake in
 
 func (d *delivery) commitOf(effects []broker.Effect, c *broker.JournalCommit, requests []broker.Effect) broker.Settlement {
 	d.report.Outcome = c.Outcome
-	effects = append(append(effects, broker.Effect{Kind: broker.EffectJournal, Journal: c}), requests...)
+	effects = append(append(effects, broker.Effect{Kind: broker.EffectJournal, Journal: c, Key: d.stepKey}), requests...)
 	return broker.Settlement{Unit: d.Unit, Verdict: broker.VerdictCommit, Effects: effects}
 }

@@ -73,6 +73,7 @@ type delivery struct {
 	lastError string
 	lastCause string
 	digest    string
+	stepKey   string       // of the step whose effects are to commit
 	idle      map[int]bool // as function.idle, from a worker's reply
 	report    *Report      // nil unless the job is a workflow
 }

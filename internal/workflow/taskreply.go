@@ -192,6 +192,9 @@ func (t *taskRound) takeResult(ctx context.Context, r *TaskResult) (err error) {
 	if t.effects, err = t.checkEffects(ctx, r.Effects); err != nil {
 		return asRejection(err)
 	}
+	if len(t.effects) > 0 {
+		t.stepKey = j.key(r.Call)
+	}
 	j.add(outcome)
 	t.reportAttempt(r)
 	t.behind = true

@@ -66,6 +66,7 @@ func (en *Encoder) EncodeEffects(ctx context.Context, c *List, u int, queue stri
 		}
 	}
 	growsState := false
+	ids := identities{queue: queue, unit: unit, effects: effects}
 	for i := range effects {
 		if overruled(effects, i) {
 			continue
@@ -76,7 +77,7 @@ func (en *Encoder) EncodeEffects(ctx context.Context, c *List, u int, queue stri
 		if effects[i].Kind == broker.EffectBegin { // later effects of this unit may be on it
 			info = withBegun(info, &effects[i])
 		}
-		args, err := en.encodeEffect(ctx, en.conn.Keys().Prefix(queue), &effects[i], unit, info)
+		args, err := en.encodeEffect(ctx, en.conn.Keys().Prefix(queue), &effects[i], unit, info, &ids)
 		if err != nil {
 			return err
 		}
@@ -115,7 +116,7 @@ func withBegun(info map[string]*record.Endpoint, e *broker.Effect) map[string]*r
 	return info
 }
 
-func (en *Encoder) encodeEffect(ctx context.Context, prefix string, e *broker.Effect, unit *broker.Unit, info map[string]*record.Endpoint) ([]any, error) {
+func (en *Encoder) encodeEffect(ctx context.Context, prefix string, e *broker.Effect, unit *broker.Unit, info map[string]*record.Endpoint, ids *identities) ([]any, error) {
 	group := ""
 	if unit != nil {
 		group = unit.Group
@@ -131,9 +132,9 @@ func (en *Encoder) encodeEffect(ctx context.Context, prefix string, e *broker.Ef
 		if endpoint != nil && len(body.Bytes) >= record.MinCompressed {
 			body = known.StoredBody(known.QueueServing(endpoint.FarService), body.Bytes)
 		}
-		return []any{"S", e.Conversation, body.Mark(record.WithUID(record.RestOf(&e.Message, e.Message.MessageID), record.NewUID())), body.Bytes, code, text}, nil
+		return []any{"S", e.Conversation, body.Mark(record.WithUID(record.RestOf(&e.Message, e.Message.MessageID), ids.next(e).uid)), body.Bytes, code, text}, nil
 	case broker.EffectSendTo:
-		return en.encodeSendTo(e), nil
+		return en.encodeSendTo(e, ids.next(e)), nil
 	case broker.EffectBegin:
 		return encodeBegin(e), nil
 	case broker.EffectEnd:
@@ -173,7 +174,7 @@ func (en *Encoder) encodeEffect(ctx context.Context, prefix string, e *broker.Ef
 	case broker.EffectChild:
 		return en.encodeChild(unit, e), nil
 	case broker.EffectSignal, broker.EffectCancelJob:
-		return encodeSignal(e), nil
+		return encodeSignal(e, ids.next(e).uid), nil
 	case broker.EffectPutState:
 		return []any{"P", group, record.Escape(e.Key), e.Value}, nil
 	case broker.EffectDeleteState:
@@ -229,14 +230,10 @@ func checkSingle(unit *broker.Unit, e *broker.Effect) error {
 	return nil
 }
 
-func (en *Encoder) encodeSendTo(e *broker.Effect) []any {
+func (en *Encoder) encodeSendTo(e *broker.Effect, id identity) []any {
 	m := &e.Message
-	uid := e.UID
-	if uid == "" {
-		uid = record.NewUID()
-	}
 	body := en.dir.Now().StoredBody(e.Queue, m.Body)
-	rest := body.Mark(record.WithUID(record.WithJobOptions(en.rest(m, m.MessageID, e.Queue), m, ""), uid))
+	rest := body.Mark(record.WithUID(record.WithJobOptions(en.rest(m, id.messageID, e.Queue), m, ""), id.uid))
 	owner := ""
 	if m.SessionID != "" {
 		owner = record.SessionGroup(m.SessionID)
@@ -247,12 +244,15 @@ func (en *Encoder) encodeSendTo(e *broker.Effect) []any {
 	return []any{"Q", record.Escape(e.Queue), owner, record.Duration(m.TTL), record.Duration(m.Delay), rest, body.Bytes}
 }
 
-// rest is the rest of the header of a message to a queue; id "": the sender gave none.
-func (en *Encoder) rest(m *broker.Outgoing, id, queue string) string {
-	if id != "" {
-		return record.RestOf(m, id)
+// rest is the rest of the header of a message to a queue. If m has no id it gets derivedID, or else a new one.
+func (en *Encoder) rest(m *broker.Outgoing, derivedID, queue string) string {
+	if m.MessageID != "" {
+		return record.RestOf(m, m.MessageID)
 	}
-	rest := record.RestOf(m, en.NewMessageID())
+	if derivedID == "" {
+		derivedID = en.NewMessageID()
+	}
+	rest := record.RestOf(m, derivedID)
 	if to, _ := en.dir.Now().Queue(queue); record.MarksUnnamed(&to.Settings) {
 		return record.Unnamed(rest)
 	}

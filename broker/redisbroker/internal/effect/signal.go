@@ -27,11 +27,11 @@ func (en *Encoder) checkSignal(ctx context.Context, eff *broker.Effect) error {
 }
 
 // encodeSignal writes a send, so that a signal keeps its order with the sends to its queue, and receipts need no new kind.
-func encodeSignal(e *broker.Effect) []any {
+func encodeSignal(e *broker.Effect, uid string) []any {
 	m, name := &e.Message, ""
 	if e.Kind == broker.EffectSignal {
 		name = e.Text
 	}
-	rest := record.WithUID(record.WithSignal(record.RestOf(m, m.MessageID), name), record.NewUID())
+	rest := record.WithUID(record.WithSignal(record.RestOf(m, m.MessageID), name), uid)
 	return []any{"Q", record.Escape(e.Queue), "", record.SignalWait(m), "", rest, m.Body}
 }

@@ -4,9 +4,7 @@ import (
 	"cmp"
 	"crypto/sha256"
 	"encoding/base64"
-	"encoding/binary"
 	"fmt"
-	"maps"
 	"slices"
 	"strconv"
 	"strings"
@@ -59,22 +57,14 @@ func (k *idempotency) uid(i int) string {
 	return base64.RawURLEncoding.EncodeToString(sum[:12])
 }
 
-// fingerprint hashes what the sender chose of msgs, except for trace context, which differs between the tries of one request.
+// fingerprint hashes what the sender chose of msgs.
 func fingerprint(msgs []broker.Outgoing) string {
 	h := sha256.New()
 	var head []byte
-	add := func(s string) { head = append(binary.AppendUvarint(head, uint64(len(s))), s...) }
 	for _, m := range msgs {
-		m.Properties = maps.Clone(m.Properties)
-		maps.DeleteFunc(m.Properties, func(name, _ string) bool { return broker.TraceProperty(name) })
-		add(record.WithJobOptions(record.RestOf(&m, m.MessageID), &m, ""))
-		add(m.SessionID)
-		for _, n := range []int64{int64(m.TTL), int64(m.Delay), m.At.UnixMilli(), int64(len(m.Body))} {
-			head = binary.AppendVarint(head, n)
-		}
+		head = record.AppendContent(head[:0], m)
 		h.Write(head)
 		h.Write(m.Body)
-		head = head[:0]
 	}
 	return base64.RawURLEncoding.EncodeToString(h.Sum(nil)[:9])
 }

@@ -8,6 +8,7 @@ import (
 
 	"parley/broker"
 	"parley/broker/redisbroker/internal/catalog"
+	"parley/broker/redisbroker/internal/effect"
 	"parley/broker/redisbroker/internal/record"
 )
 
@@ -105,7 +106,11 @@ func (rc *Receiver) settleTokens(ctx context.Context, serverName, prefix, queue 
 	}
 	for i := range many {
 		q.token(&many[i])
-		if err := q.addEffects(ctx, rc.effects, i+1, queue, &many[i].Settlement); err != nil {
+		s := many[i].Settlement
+		if broker.Defers(&s) || broker.Buries(&s) { // a deferred message keeps its number, so nothing else tells such commits apart
+			s.Effects = effect.WithNewUIDs(s.Effects)
+		}
+		if err := q.addEffects(ctx, rc.effects, i+1, queue, &s); err != nil {
 			return nil, err
 		}
 	}

@@ -1,0 +1,94 @@
+package effect
+
+import (
+	"crypto/sha256"
+	"encoding/base32"
+	"encoding/base64"
+	"encoding/binary"
+	"slices"
+	"strconv"
+	"strings"
+
+	"parley/broker"
+	"parley/broker/redisbroker/internal/record"
+)
+
+// identity is the uid of a message that an effect sends, and its id in case the sender gave none. An empty id is generated later.
+type identity struct{ uid, messageID string }
+
+// identities gives the messages of one commit the identities that they get again if Redis loses the commit and the attempt is repeated.
+// The repeat may send other messages, or in another order. So a uid hashes the message's content, and only equal messages are numbered.
+type identities struct {
+	queue   string
+	unit    *broker.Unit
+	effects []broker.Effect
+
+	cause string // computed for the first message
+	equal map[[sha256.Size]byte]uint64
+}
+
+// next returns the identity of the next message of the commit.
+func (ids *identities) next(e *broker.Effect) identity {
+	if e.UID != "" {
+		return identity{uid: e.UID}
+	}
+	if ids.equal == nil {
+		ids.cause, ids.equal = causeOf(ids.queue, ids.unit, ids.effects), map[[sha256.Size]byte]uint64{}
+	}
+	if ids.cause == "" {
+		return identity{uid: record.NewUID()}
+	}
+	sum := hashMessage(ids.cause, e)
+	before := ids.equal[sum]
+	ids.equal[sum]++
+	if before > 0 {
+		sum = sha256.Sum256(binary.AppendUvarint(sum[:], before))
+	}
+	// The uid has the length of record.NewUID, and the id about that of NewMessageID.
+	return identity{base64.RawURLEncoding.EncodeToString(sum[:12]), base32.StdEncoding.EncodeToString(sum[12:22])[:14]}
+}
+
+func hashMessage(cause string, e *broker.Effect) (sum [sha256.Size]byte) {
+	head := append(make([]byte, 0, 256), byte(e.Kind))
+	for _, part := range [...]string{cause, e.Queue, e.Conversation, e.Text} {
+		head = append(binary.AppendUvarint(head, uint64(len(part))), part...)
+	}
+	h := sha256.New()
+	h.Write(record.AppendContent(head, e.Message))
+	h.Write(e.Message.Body)
+	h.Sum(sum[:0])
+	return sum
+}
+
+// causeOf returns a text that a commit shares only with its repeats, or "" if there is none.
+func causeOf(queue string, unit *broker.Unit, effects []broker.Effect) string {
+	// A workflow's messages get new uids after a loss, and a worker commits many steps with one.
+	if i := slices.IndexFunc(effects, func(e broker.Effect) bool { return e.Kind == broker.EffectJournal }); i >= 0 {
+		return effects[i].Key
+	}
+	if unit == nil || len(unit.Messages) == 0 {
+		return ""
+	}
+	// A message is consumed once, but it can be dead-lettered or deferred with sends before that. A resubmit gives it a new number.
+	mayReturn := slices.ContainsFunc(effects, func(e broker.Effect) bool { return single(&e) })
+	parts := append(make([]string, 0, 4), queue)
+	for i := range unit.Messages { // all of them, since nothing says which one led to a send
+		m := &unit.Messages[i]
+		parts = append(parts, m.UID(queue))
+		if mayReturn {
+			parts = append(parts, strconv.FormatInt(m.SequenceNumber, 10))
+		}
+	}
+	return strings.Join(parts, "\n")
+}
+
+// WithNewUIDs returns a copy of effects whose messages are not the repeats of any others.
+func WithNewUIDs(effects []broker.Effect) []broker.Effect {
+	effects = slices.Clone(effects)
+	for i := range effects {
+		if effects[i].UID == "" {
+			effects[i].UID = record.NewUID()
+		}
+	}
+	return effects
+}

@@ -1,5 +1,5 @@
 -- arrive: the target's side of a transmission: store a run of entries, each once, whoever sends it and however often.
--- lib: names base entry lock ids stored scheduled foreign waits notify park giveback dialog transmit reach gate fairindex
+-- lib: names base entry lock ids stored scheduled foreign waits notify park giveback dialog transmit reach gate fairindex arrivals
 -- KEYS 1: meta of the target queue.
 -- ARGV 1: now in ms, '' for the server's  2: source (its prefix and stream)  3: number of the queue that is meant, '' any: one deleted and made
 --   anew since is another, and refuses  4: era (see txhead)  5: flags: 1 the first has waited since a gap was found, so what is missing will not come;
@@ -72,6 +72,9 @@ if reason then
   return {int((at - FIRST) / FIELDS), 'skipped', reason, text}
 end
 
+-- A queue sends its own dead letters to itself again, with their uids.
+local drops_repeats = c.jobs and sub(src, 1, #P) ~= P
+
 -- take stores the entry that begins at ARGV[i].
 local function take(i)
   if ARGV[i + 2] ~= 'Q' then
@@ -81,7 +84,7 @@ local function take(i)
   end
   local m = message(i)
   if i > FIRST and refusal(c, c.name, now, m) or not takes_now(c, m) then return 'refused', 'the queue ' .. c.name .. ' is ' .. c.status end
-  deliver(c, now, m)
+  if not (drops_repeats and has_arrived_before(c, m.rest)) then deliver(c, now, m) end
   return 'stored'
 end
 
@@ -95,6 +98,7 @@ while at < #ARGV and ARGV[at + 2] ~= '' do
   how, high, digest = is, ARGV[at], ARGV[at + 1]
   at = at + FIELDS
 end
+if drops_repeats then trim_arrivals(c) end
 passed()
 flush()
 return {int((at - FIRST) / FIELDS), how}

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"parley/api"
+	"parley/broker"
 	"parley/host/postgres"
 )
 
@@ -26,6 +27,19 @@ func (a *Admin) Databases(ctx context.Context) ([]api.Database, error) {
 		}
 	}
 	return all, err
+}
+
+// LiftFence stops the queues from waiting for a database after a restart or failover of Redis, and returns how many knew it.
+// Work that the database had committed, and that Redis has lost, may then run out of order.
+func (a *Admin) LiftFence(ctx context.Context, database string) (api.FenceLifted, error) {
+	if err := mayManage(ctx, wholeNamespace); err != nil {
+		return api.FenceLifted{}, err
+	}
+	queues, err := a.broker.LiftFence(ctx, database)
+	if err == nil && queues == 0 {
+		err = broker.ErrUnknownEntity.With("no queue waits for a database %q; parley queue show names the one that a queue waits for", database)
+	}
+	return api.FenceLifted{Database: database, Queues: queues}, err
 }
 
 // DiagnoseDatabase checks the version and schema of a database, and the privileges of the role that hosts connect as. It changes nothing.

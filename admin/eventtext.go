@@ -127,6 +127,7 @@ var eventTexts = map[string]func(eventFields) string{
 	"effect_dropped": func(f eventFields) string {
 		return "the committed effect " + f.text("effect") + " on " + f.owner() + " had become impossible (" + f.text("reason") + ")"
 	},
+	"fence_lifted": func(f eventFields) string { return "the queues no longer wait for database " + f.text("database") },
 	"receipts_lost": func(f eventFields) string {
 		return "Redis has lost effects that database " + f.text("database") + " committed up to " + f.text("until")
 	},

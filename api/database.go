@@ -30,3 +30,9 @@ type DatabaseMigration struct {
 	Role        string `json:"role"`          // that hosts connect as
 	SQL         string `json:"sql,omitempty"` // of a migration that was only printed
 }
+
+// FenceLifted is the result of parley database lift-fence.
+type FenceLifted struct {
+	Database string `json:"database"`
+	Queues   int    `json:"queues"` // that no longer wait for it
+}

@@ -8,3 +8,6 @@ type BlockedTask struct {
 	Reason string
 	Since  time.Time
 }
+
+// FencedTask is the BlockedTask.Task of a queue behind the recovery fence; see Recovery.
+const FencedTask = "delivery"

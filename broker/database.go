@@ -35,6 +35,16 @@ type Receipts interface {
 	QueueClock(ctx context.Context, queue string) (time.Time, error)
 }
 
+// Recovery is the sweep of one database's receipts after the broker has restarted or failed over. Until it ends, job queues and queues with
+// database readers are behind the recovery fence: they deliver nothing, and calls that depend on their state return ErrUnreachable.
+// Both methods return ErrUnreachable if the broker has changed again.
+type Recovery interface {
+	// ApplyReceipt is that of Receipts, but passes the fence. locked says that only a reader's lock keeps r back.
+	ApplyReceipt(ctx context.Context, queue string, r *DatabaseReceipt) (applied, locked bool, err error)
+	// End lifts the fence, unless another database has yet to sweep.
+	End(ctx context.Context) error
+}
+
 // DatabaseReport is the state of a database's receipts and outbox, as a host last saw it.
 type DatabaseReport struct {
 	Name  string        `json:"name"`

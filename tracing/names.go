@@ -11,6 +11,7 @@ import (
 var metricNames = struct {
 	Attempts, ProcessDuration, HandlerDuration, SettleDuration, Fuel, LeaseLosses              string
 	QueueMessages, QueueAge, QueueArrivals, QueueConversations, QueueOff, QueueReaders         string
+	QueueFenced                                                                                string
 	QueueTransmission, QueueBlocked, QueueTimers, DeadLetters, DeadAge, DeadAdded, DeadReasons string
 	QueueReady, Readers, ReadersMax, ReadersStarted, ReadersLimited, Running                   string
 	Turns, Activation, Instances, Spares, CompileDuration                                      string
@@ -37,6 +38,7 @@ var metricNames = struct {
 	QueueOff:           "parley.queue.off",
 	QueueReaders:       "parley.queue.readers",
 	QueueTransmission:  "parley.queue.transmission",
+	QueueFenced:        "parley.queue.fenced",
 	QueueBlocked:       "parley.queue.maintenance.blocked",
 	QueueTimers:        "parley.queue.timers",
 	DeadLetters:        "parley.queue.dead_letters",

@@ -21,6 +21,7 @@ import (
 	"parley/broker/redisbroker/internal/promote"
 	"parley/broker/redisbroker/internal/publish"
 	"parley/broker/redisbroker/internal/receipts"
+	"parley/broker/redisbroker/internal/recovery"
 	"parley/broker/redisbroker/internal/schedule"
 	"parley/broker/redisbroker/internal/send"
 	"parley/broker/redisbroker/internal/timeseries"
@@ -56,6 +57,7 @@ type Broker struct {
 	deployments   *deployment.Deployments
 	access        *access.Tokens
 	receipts      *receipts.Receipts
+	fences        *recovery.Fences
 	trail         *trail.Trail
 	history       *timeseries.History
 	store         *audit.Store
@@ -121,6 +123,7 @@ func (b *Broker) administer() {
 	b.restorer = define.NewRestorer(b.conn, b.dir, b.applied, b.definer)
 	b.transmitter = transmit.New(b.conn, b.dir, b.replicas, b.dialogs, b.status, b.receiver, b.topics)
 	b.maintainer = maintain.NewMaintainer(b.hub, b.conn, b.dir, b.promoter, b.schedules, b.definer, b.restorer, b.transmitter)
+	b.fences = recovery.New(b.conn, b.dir, b.receipts, b.transmitter, b.maintainer.Published)
 	b.migrator, b.tokens = migrate.New(b.conn, b.dir, b.definer), migrate.Tokens{Receiver: b.receiver, Conn: b.conn}
 	reconciler := define.NewReconciler(b.definer)
 	b.maintainer.OnServerChange(reconciler.RunSoon)

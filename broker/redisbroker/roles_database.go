@@ -44,6 +44,17 @@ func (b *Broker) QueueClock(ctx context.Context, queue string) (time.Time, error
 	return b.conn.TimeWithin(ctx, b.conn.Keys().Prefix(queue), resync)
 }
 
+// Recovery returns the recovery that a database owes after a restart or failover of Redis, or nil if it owes none. The first call registers the
+// database, so that each later change raises the recovery fence. Hosts call it twice a second.
+func (b *Broker) Recovery(ctx context.Context, database string) (broker.Recovery, error) {
+	return b.fences.Recovery(ctx, database)
+}
+
+// LiftFence stops the queues from waiting for a database, until one of its hosts registers it again. It returns how many queues knew the database.
+func (b *Broker) LiftFence(ctx context.Context, database string) (queues int, err error) {
+	return b.fences.Forget(ctx, database)
+}
+
 // ReportDatabase stores the latest report about a database, for metrics and operators.
 func (b *Broker) ReportDatabase(ctx context.Context, r broker.DatabaseReport) error {
 	return b.hosts.ReportDatabase(ctx, r)

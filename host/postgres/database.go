@@ -55,7 +55,6 @@ type Database struct {
 	hurry  chan struct{} // asks for a sweep now
 
 	owner     ownership
-	recovery  recovery
 	unapplied sync.Map // by queue, the receiptName of the last outbox rows if it is not applied
 
 	mu         sync.Mutex
@@ -83,10 +82,9 @@ func (d *Database) Ping(ctx context.Context) error { return d.awaitOwnership(ctx
 
 // Run sweeps receipts, deletes old inbox keys and relays the outbox until ctx ends. Any number of hosts may run it at once.
 func (d *Database) Run(ctx context.Context) {
-	d.recovery.sweeping.Store(true)
-	defer d.recovery.sweeping.Store(false)
 	var tasks sync.WaitGroup
 	tasks.Go(func() { d.keepOwnership(ctx) })
+	tasks.Go(func() { d.watchFence(ctx) })
 	tasks.Go(func() { newSweeper(d).run(ctx) })
 	tasks.Go(func() { newCleaner(d).run(ctx) })
 	if d.opt.Outbox {

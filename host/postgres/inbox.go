@@ -121,14 +121,11 @@ func (in *Inbox) begin(attempt, ctx context.Context, tx *transaction, reader str
 			result.Settlement.Verdict = broker.VerdictRelease
 			return result, false
 		case !applied:
-			return in.awaitSweep(tx.unit, "an earlier commit"), false
+			return in.awaitSweep(tx.unit), false
 		}
 	}
 	if tx.skipHandled(handled); len(handled) > 0 {
 		in.db.hurrySweep() // the host that handled them may have died before it applied their receipt
-	}
-	if len(tx.fresh) > 0 && in.db.awaitsParent(ctx, tx.queue, &tx.unit.Messages[0]) {
-		return in.awaitSweep(tx.unit, "its parent's commits"), false
 	}
 	if len(tx.fresh) > 0 && reader != "" && reachedLimit(tx.unit) {
 		result.Settlement = broker.Settlement{Verdict: broker.VerdictRollback, FailReason: broker.ReasonHostCrash, FailText: "its last attempt did not commit", Pause: -1}
@@ -146,10 +143,10 @@ func (in *Inbox) begin(attempt, ctx context.Context, tx *transaction, reader str
 }
 
 // awaitSweep postpones a unit whose receipts Redis lacks. Applying them does not end its backoff, so that is capped.
-func (in *Inbox) awaitSweep(unit *broker.Unit, commits string) host.Result {
+func (in *Inbox) awaitSweep(unit *broker.Unit) host.Result {
 	in.db.hurrySweep()
 	s := broker.Settlement{Unit: unit}
-	postpone(&s, "database "+in.db.opt.Name+": waiting for the effects of "+commits)
+	postpone(&s, "database "+in.db.opt.Name+": waiting for the effects of an earlier commit")
 	s.Pause = min(s.PostponePause(rand.Float64()), longestSweepInterval)
 	return host.Result{Settlement: s}
 }

@@ -64,7 +64,7 @@ func (r *rig) wantJob(id, uid, want string) broker.Job {
 	return job
 }
 
-// recoverFrom sets Redis back, lets between act before any host does, and sweeps.
+// recoverFrom sets Redis back, lets between act before any host does, and sweeps. No fence stops between, as for a client of an older release.
 func (r *rig) recoverFrom(written int64, between func()) {
 	r.Helper()
 	r.loseWrites(written)
@@ -302,34 +302,6 @@ func TestAStartThatComesAgainRunsNoJobTwice(t *testing.T) {
 	r.wantNoMessage()
 }
 
-func TestTheNextRunOfAnIDWaitsForTheEndOfTheLast(t *testing.T) {
-	tier.Slow(t)
-	r := newJobRig(t, "", withOutbox)
-	r.start("a", "one")
-	r.lease = time.Second
-	d := r.receive(1)
-	written := r.redis.Written(t) // with the job locked
-	d.claim().commit().settle()
-	stop := r.run()
-	r.sql("INSERT INTO parley.outbox (queue, message_id, body) VALUES ('work', 'a', 'two')")
-	r.wantBodies("work", "two")
-	stop()
-	r.loseWrites(written)
-	swept := make(chan error, 1)
-	go func() {
-		_, err := newSweeper(r.db).sweep(t.Context())
-		swept <- err
-	}()
-	redistest.Eventually(t, "the sweep", func() bool {
-		_, _ = r.b.Maintain(t.Context())
-		return len(swept) > 0
-	})
-	r.check(<-swept)
-	r.lease = time.Minute
-	r.runJob().settle()
-	r.wantLogged("one two")
-}
-
 func TestAJobThatCannotBeRestoredIsNamed(t *testing.T) {
 	tier.Slow(t)
 	r := newJobRig(t, "", func(o *Options, _ pgtest.Database) { o.Horizon = 200 * time.Millisecond })
@@ -502,52 +474,25 @@ func TestACancelBeforeTheSweepHidesNoCommit(t *testing.T) {
 	})
 }
 
-func TestACancelAfterTheLossOutlivesItsRecord(t *testing.T) {
+func TestACancelThatAnOlderReleaseEvictedPassesToTheRestoredWorkflow(t *testing.T) {
 	tier.Slow(t)
-	startCancelAndEvict := func(r *rig, force bool) {
-		r.messages("work") // maintenance notes the server
-		noted := time.Now()
-		redistest.Eventually(r, "a later millisecond", func() bool { return time.Since(noted) > time.Millisecond })
-		r.start("a", "")
-		cancel := r.b.CancelJob
-		if force {
-			cancel = r.b.ForceCancelJob
-		}
-		must(cancel(r.Context(), "work", "a", ""))
-		redistest.Eventually(r, "the eviction", func() bool {
-			r.messages("work")
-			_, err := r.b.Job(r.Context(), "work", "a", "")
-			return errors.Is(err, broker.ErrUnknownJob)
-		})
-	}
 	r := newJobRig(t, "")
-	r.apply("queues: [{name: work, jobs: {retention: 1s}}]")
-	options := broker.ReaderOptions{Slots: 1, Limit: 1, Lease: r.lease, Inbox: true}
-	r.check(must(r.b.OpenReader(t.Context(), "work", options)).Close(t.Context()))
-	const keptCancels, mostKept = "{shop/work}:jobs:evictedcancels", 10000
-	fill := "for i = 1, ARGV[1] do redis.call('ZADD', KEYS[1], i, '|' .. i) end return 0"
-	r.check(r.redis.Client(t).Eval(t.Context(), fill, []string{keptCancels}, mostKept).Err())
 	for _, tc := range []struct {
-		name    string
-		between func()
+		member  string
+		created time.Duration // from now
 		want    broker.Cancellation
-	}{
-		{"a cancel", func() { startCancelAndEvict(r, false) }, broker.CancelAndUndo},
-		{"a forced cancel", func() { startCancelAndEvict(r, true) }, broker.CancelAtOnce},
-		{"only the cancels of earlier jobs", nil, broker.NotCancelled},
-	} {
-		r.messages("work")
+	}{{"|a", time.Hour, broker.CancelAndUndo}, {"cancelled|a", time.Hour, broker.CancelAtOnce}, {"|a", -time.Hour, broker.NotCancelled}} {
+		r.check(r.redis.Client(t).Del(t.Context(), "{shop/work}:jobs:evictedcancels").Err())
 		written := r.redis.Written(t)
 		r.start("a", "")
 		r.step("charge...", "").settle()
-		r.recoverFrom(written, tc.between)
+		r.recoverFrom(written, func() {
+			r.check(r.redis.Client(t).Do(t.Context(), "ZADD", "{shop/work}:jobs:evictedcancels", time.Now().Add(tc.created).UnixMilli(), tc.member).Err())
+		})
 		d := r.step("end", broker.JobCancelled)
 		if d.settle(); d.unit.Messages[0].Journal.Cancel != tc.want {
-			t.Errorf("after %s, the restored workflow has the cancellation %d, want %d", tc.name, d.unit.Messages[0].Journal.Cancel, tc.want)
+			t.Errorf("after %+v, the restored workflow has the cancellation %d", tc, d.unit.Messages[0].Journal.Cancel)
 		}
-	}
-	if kept := r.redis.Client(t).ZCard(t.Context(), keptCancels).Val(); kept != mostKept {
-		t.Errorf("%d cancels are kept, want %d", kept, mostKept)
 	}
 }
 
@@ -582,32 +527,6 @@ func TestDeletingAParkedParentUndoesNoChildThatHadCompleted(t *testing.T) {
 		t.Errorf("the child is %+v", kid)
 	}
 	r.wantLogged("pack... ship")
-}
-
-func TestAChildThatWasCancelledBeforeTheLossNeverRuns(t *testing.T) {
-	tier.Slow(t)
-	for _, claims := range []string{"before the sweep", "after the sweep"} {
-		t.Run(claims, func(t *testing.T) {
-			r := newJobRig(t, "")
-			r.apply("queues: [{name: kids, jobs: {}}]")
-			r.db.recovery.sweeping.Store(true)
-			r.report()
-			r.start("a", "")
-			r.requestChild(broker.ChildStart, 1)
-			written := r.redis.Written(t)
-			r.signal("a")
-			r.requestChild(broker.ChildCancel, 2)
-			r.loseWrites(written)
-
-			r.queue = "kids"
-			d := r.receive(1)
-			if claims == "after the sweep" {
-				must(r.db.attach(t.Context()))
-				r.report()
-			}
-			d.claim().wantSkipped(broker.VerdictPostpone).wantVerdict(broker.VerdictPostpone, "its parent's commits").settle()
-		})
-	}
 }
 
 func TestATurnRecordsAnEmptyReceiptUnlessItIsLate(t *testing.T) {

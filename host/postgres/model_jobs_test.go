@@ -9,7 +9,7 @@ import (
 // A model of the rules for jobs in docs/internals/receipts.md. It has one host, since model_test.go covers several.
 //
 // The workflow order starts a child with its first commit, needs a signal for the second and the child's result for the third. The child has two
-// commits. repeat is a plain job with order's id: a sender's retry, or the id's next run.
+// commits. repeat is a plain job with order's id: a sender's retry, or the id's next run. With "cancel", order's last commit cancels a delayed job.
 
 type jobName uint8
 
@@ -50,6 +50,8 @@ type jobRedis struct {
 	orderSent     bool  // by an upstream queue, which sends again after a loss
 	childTravels  bool  // its start is on the way between two nodes
 	orderRestored bool
+	fenced        bool
+	cancelled     bool // the delayed job is
 }
 
 // jobReceipt is a commit of a job. With page 0 it is the outbox's, and starts that job.
@@ -75,6 +77,8 @@ type jobWorld struct {
 	sql             [4]uint8 // commits of each job
 	repeatSent      bool
 	repeatOwed      bool // it came after order's last commit, so it must run
+	endSeen         bool // Redis has shown order as ended, so a client expects its id to be free
+	cancelHeld      bool // Redis has had the cancel
 }
 
 type jobModel struct{ model }
@@ -99,7 +103,7 @@ func (m *jobModel) report(w *jobWorld, record *jobRecord) {
 
 func (m *jobModel) end(w *jobWorld, record *jobRecord) {
 	m.require(record.pages == commitsOf[record.runs] && record.result, "completed half-run")
-	record.state = jobEnded
+	record.state, w.endSeen = jobEnded, w.endSeen || record.runs == order
 	m.report(w, record)
 }
 
@@ -124,9 +128,15 @@ func (m *jobModel) applyReceipt(w *jobWorld, number int, inTurn bool) {
 	if w.redis.applied&(1<<number) != 0 || r.page > 0 && m.lacksReceipt(w, idOf[r.job], number) {
 		return
 	}
+	if inTurn && w.redis.fenced {
+		return
+	}
 	if w.redis.applied |= 1 << number; r.page == 0 {
 		m.start(w, r.job)
 		return
+	}
+	if m.may("cancel") && r.job == order && r.page == commitsOf[order] {
+		w.redis.cancelled, w.cancelHeld = true, true
 	}
 	w.redis.childTravels = w.redis.childTravels || r.job == order && r.page == 1
 	record := &w.redis.jobs[idOf[r.job]]
@@ -139,7 +149,7 @@ func (m *jobModel) applyReceipt(w *jobWorld, number int, inTurn bool) {
 	record.pages, record.result = r.page, r.page == commitsOf[r.job]
 	switch {
 	case inTurn:
-	case record.result && record.started != r.deliveredAs && m.has("a repeat after the end"):
+	case record.result && record.started != r.deliveredAs && m.has("a repeat after the end") && m.may("older release"):
 		*record = jobRecord{started: repeat, runs: repeat, key: uint8(repeat) << 3}
 	case record.result && m.has("a receipt ends its job"):
 		m.end(w, record)
@@ -152,7 +162,7 @@ func (m *jobModel) restore(w *jobWorld, record *jobRecord, job jobName) {
 	w.redis.orderRestored = w.redis.orderRestored || job == order
 	switch taken := record.started != noJob && record.state != jobEnded; {
 	case !m.has("restore"):
-	case taken && m.has("adoption"):
+	case taken && m.has("adoption") && m.may("older release"):
 		record.runs = job
 	case !taken:
 		*record = jobRecord{started: job, runs: job, key: uint8(job)<<3 | 4}
@@ -226,18 +236,23 @@ func (m *jobModel) work(w jobWorld) (next []jobWorld) {
 		}
 		w.dropHost()
 	})
-	step(w.redis.childTravels, func(w *jobWorld) { w.redis.childTravels = false; m.start(w, child) })
-	step(m.may("upstream") && !w.redis.orderSent, func(w *jobWorld) { w.redis.orderSent = true; m.start(w, order) })
+	isOpen, isSwept := !w.redis.fenced, w.redis.applied == 1<<w.sealed-1
+	step(isSwept || !m.has("the whole sweep"), func(w *jobWorld) { w.redis.fenced = false })
+	if isDelivered := m.may("cancel") && isOpen && !w.redis.cancelled; isDelivered {
+		m.require(!w.cancelHeld, "cancelled job ran")
+	}
+	step((isOpen || isSwept) && w.redis.childTravels, func(w *jobWorld) { w.redis.childTravels = false; m.start(w, child) })
+	step(isOpen && m.may("upstream") && !w.redis.orderSent, func(w *jobWorld) { w.redis.orderSent = true; m.start(w, order) })
 	for id, record := range w.redis.jobs {
 		inUse := w.host.step != idle && !w.host.fromReset && idOf[w.host.unit.runs] == id
 		step(record.held && !inUse, func(w *jobWorld) { w.redis.jobs[id].held = false }) // the lock of a snapshot expires
-		step(w.host.step == idle && record.runs != noJob && record.state == jobReady && !record.held, func(w *jobWorld) {
+		step(isOpen && w.host.step == idle && record.runs != noJob && record.state == jobReady && !record.held, func(w *jobWorld) {
 			w.host, w.redis.jobs[id].held = jobHost{step: received, unit: record}, true
 		})
 	}
 	// A signal that a commit has read is never sent again. A parent repeats its request to a silent child.
 	parent := w.redis.jobs[0]
-	waiting := parent.runs == order && parent.state == jobWaiting
+	waiting := isOpen && parent.runs == order && parent.state == jobWaiting
 	step(waiting && w.sql[order] == 1, func(w *jobWorld) { w.redis.jobs[0].signal, w.redis.jobs[0].state = true, jobReady })
 	step(waiting && parent.waits() && parent.pages == 2, func(w *jobWorld) { m.start(w, child) })
 	return next
@@ -255,12 +270,14 @@ func (m *jobModel) faults(w jobWorld) (next []jobWorld) {
 	step(w.losses == 0, func(w *jobWorld) { w.snapshot, w.losses = w.redis, 1 })
 	step(w.losses == 1, func(w *jobWorld) {
 		w.redis, w.snapshot, w.losses, w.host.fromReset = w.snapshot, jobRedis{}, 2, w.host.step != idle
+		w.redis.fenced = m.has("fence")
 	})
 	step(m.may("client") && w.losses < 2 && !w.redis.orderSent, func(w *jobWorld) { w.redis.orderSent = true; m.start(w, order) })
 
 	current := w.redis.jobs[0]
 	idIsFree, orderEnded := current.started == noJob || current.state == jobEnded, w.sql[order] == commitsOf[order]
-	step(m.may("retry") && !w.repeatSent && w.losses == 2 && idIsFree, func(w *jobWorld) {
+	mayRetry := m.may("retry") && !w.redis.fenced && (idIsFree || w.endSeen) || m.may("older release") && idIsFree
+	step(mayRetry && !w.repeatSent && w.losses == 2, func(w *jobWorld) {
 		w.repeatSent, w.repeatOwed = true, orderEnded
 		m.start(w, repeat)
 	})
@@ -291,7 +308,7 @@ func (m *jobModel) search() int {
 }
 
 func TestTheModelOfJobsKeepsTheGuarantee(t *testing.T) {
-	for _, events := range []string{"client, retry", "client, outbox", "upstream"} {
+	for _, events := range []string{"client, retry", "client, outbox", "upstream", "client, cancel", "client, older release"} {
 		m := jobModel{model{events: events}}
 		if states := m.search(); m.breach != "" || states < 1000 {
 			t.Errorf("%s: %q after %d states", events, m.breach, states)
@@ -305,8 +322,11 @@ func TestTheModelOfJobsNeedsEachRule(t *testing.T) {
 		{"restore", "client", "completed half-run|stranded"},
 		{"timer", "client", "stranded"},
 		{"a start that returns", "upstream", "completed half-run"},
-		{"adoption", "client, retry", "two jobs with one id"},
-		{"a repeat after the end", "client, retry", "start lost"},
+		{"fence", "client, retry", "two jobs with one id|start lost"},
+		{"fence", "client, cancel", "cancelled job ran"},
+		{"the whole sweep", "client, cancel", "cancelled job ran"},
+		{"adoption", "client, older release", "two jobs with one id"},
+		{"a repeat after the end", "client, older release", "start lost"},
 		{"a receipt ends its job", "client, outbox", "start lost"},
 		{"commit order", "client, outbox", "start lost"},
 	} {

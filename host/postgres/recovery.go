@@ -2,50 +2,70 @@ package postgres
 
 import (
 	"context"
-	"strings"
-	"sync/atomic"
+	"errors"
 	"time"
 
 	"parley/broker"
 )
 
-// recovery is how far this host's sweeps have caught up with the Redis server that runs now.
-type recovery struct {
-	sweeping atomic.Bool // Run is active, so a sweep will come
-	swept    atomic.Pointer[sweptServer]
+// fenceCheckInterval is how soon a host notices that Redis has changed. The scripts notice it at once.
+const fenceCheckInterval = 500 * time.Millisecond
+
+// fencer is a Broker with a recovery fence.
+type fencer interface {
+	Recovery(ctx context.Context, database string) (broker.Recovery, error)
 }
 
-// sweptServer is the first sweep that this host has made for an identity.
-type sweptServer struct {
-	identity string
-	ended    time.Time
+// owedRecovery returns nil unless queues wait for a sweep of this database.
+func (d *Database) owedRecovery(ctx context.Context) (broker.Recovery, error) {
+	b, ok := d.broker.(fencer)
+	if !ok {
+		return nil, nil
+	}
+	ctx, cancel := context.WithTimeout(ctx, callTimeout)
+	defer cancel()
+	return b.Recovery(ctx, d.opt.Name)
 }
 
-// jobReader is a Broker that can read a job.
-type jobReader interface {
-	Job(ctx context.Context, queue, id, uid string) (broker.Job, error)
-}
-
-func (r *recovery) noteSweep(identity *string) {
-	if last := r.swept.Load(); identity != nil && (last == nil || last.identity != *identity) {
-		r.swept.Store(&sweptServer{*identity, time.Now()})
+// watchFence needs no connection to the database, so new queues are registered during its outages too.
+func (d *Database) watchFence(ctx context.Context) {
+	for running := true; running; running = pause(ctx, fenceCheckInterval) {
+		if recovery, _ := d.owedRecovery(ctx); recovery != nil { // the sweeps report errors
+			d.hurrySweep()
+		}
 	}
 }
 
-// awaitsParent reports whether m starts a child whose parent may have cancelled it in writes that Redis lost. Until its first commit, a
-// child has no receipt of its own that would hold it back.
-func (d *Database) awaitsParent(ctx context.Context, queue string, m *broker.Message) bool {
-	jobs, ok := d.broker.(jobReader)
-	if isChild := strings.Contains(m.JobOrigin, ",parent:"); !ok || !isChild || !d.recovery.sweeping.Load() {
-		return false
+// recoverySweep is the state of a sweep that lifts the fence. It keeps the order of the commits, since a later receipt may start the id of a
+// job that an earlier one ends.
+type recoverySweep struct {
+	broker.Recovery
+	// isHeld says that a receipt could not be applied for a reason that passes, so no later one may be. A receipt that Redis rejects holds nothing.
+	isHeld bool
+	// lastOwed is the ordinal of the last receipt that the first try saw. Later ones belong to running attempts, which hold their locks rightly.
+	lastOwed int64
+}
+
+// apply applies r unless an earlier receipt holds the sweep.
+func (rs *recoverySweep) apply(ctx context.Context, r *sweptReceipt) (bool, error) {
+	if rs.isHeld {
+		return false, nil
 	}
-	swept := d.recovery.swept.Load()
-	if identity, err := d.identity(ctx, nil); err != nil || swept == nil || swept.identity != identity {
-		return true
+	applied, locked, err := rs.ApplyReceipt(ctx, r.queue, &r.DatabaseReceipt)
+	isOwed := rs.lastOwed == 0 || r.ordinal <= rs.lastOwed
+	rs.isHeld = locked && isOwed || errors.Is(err, broker.ErrUnreachable) || ctx.Err() != nil
+	return applied, err
+}
+
+// endRecovery lifts the fence unless the sweep was held. Either way another sweep follows: it tries again, or applies the
+// receipts that turns and the outbox have left to it meanwhile.
+func (s *sweeper) endRecovery(ctx context.Context) error {
+	defer s.hurrySweep()
+	if s.recovery.isHeld {
+		return nil
 	}
-	if time.Since(swept.ended) > d.opt.Horizon {
-		return false
-	}
-	job, err := jobs.Job(ctx, queue, m.MessageID, m.JobUID) // the sweep may have ended since the delivery
-	return err != nil || job.Cancelling && m.Properties[broker.PropertyCancelled] == ""
+	s.recovery.lastOwed = 0
+	ctx, cancel := context.WithTimeout(ctx, callTimeout)
+	defer cancel()
+	return s.recovery.End(ctx)
 }

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"crypto/rand"
-	"errors"
 	"slices"
 	"time"
 
@@ -18,8 +17,6 @@ const (
 	longestSweepInterval = 10 * time.Second
 	// sweepDelay lets the host give back the unit that asked for a sweep: a locked group gets no receipts. It also spaces such sweeps.
 	sweepDelay = 200 * time.Millisecond
-	// firstLockPause is doubled up to sweepDelay while a sweep waits for a job's lock.
-	firstLockPause = 2 * time.Millisecond
 )
 
 // sweeper applies the receipts that Redis lacks, and deletes those that it has had for a horizon. Each sweep reads all receipts,
@@ -29,8 +26,8 @@ type sweeper struct {
 	name  string
 	leads bool
 	began time.Time // of the current sweep
-	// keepsOrder is false once the current sweep has waited for a receipt in vain.
-	keepsOrder bool
+	// recovery has no Recovery unless the current sweep lifts the fence.
+	recovery recoverySweep
 	// forgettable says, for each queue, what Redis may forget once a horizon has passed. Until then somebody may still try to apply a
 	// receipt that was read before its deletion.
 	forgettable map[string]forgetting
@@ -101,11 +98,14 @@ func (s *sweeper) sweepIfDue(ctx context.Context, hurried bool) error {
 	if err == nil {
 		var unchecked error
 		report.RewoundQueues, unchecked = s.checkWitnesses(ctx) // before the sweep replaces them
-		identity := s.owner.accepted.Load()
-		if report.PendingReceipts, err = s.sweep(ctx); !broker.Unanswered(err) {
-			s.recovery.noteSweep(identity)
+		recovery, unknown := s.owedRecovery(ctx)
+		if s.recovery.Recovery, s.recovery.isHeld = recovery, false; recovery == nil {
+			s.recovery.lastOwed = 0
 		}
-		err = cmp.Or(err, unchecked, s.measureOutbox(ctx, &report))
+		if report.PendingReceipts, err = s.sweep(ctx); recovery != nil {
+			err = cmp.Or(err, s.endRecovery(ctx))
+		}
+		err = cmp.Or(err, unchecked, unknown, s.measureOutbox(ctx, &report))
 	}
 	if err != nil {
 		report.Error = oneLine(err)
@@ -118,22 +118,25 @@ func (s *sweeper) sweepIfDue(ctx context.Context, hurried bool) error {
 
 // sweep returns the number of receipts that are still not applied.
 func (s *sweeper) sweep(ctx context.Context) (waiting int64, err error) {
-	s.began, s.keepsOrder = time.Now(), true
+	s.began = time.Now()
 	queues := map[string]*queueSweep{}
 	for queue := range s.forgettable { // these may have no receipts left
 		if _, err := s.begin(ctx, queues, queue); err != nil {
+			s.recovery.isHeld = true
 			return 0, err
 		}
 	}
 	var failed error // of single receipts
 	var source string
-	for after, more := int64(0), true; more; {
+	var last int64 // ordinal
+	for more := true; more; {
 		var page []listedReceipt
-		if page, source, err = s.list(ctx, after); err != nil {
+		if page, source, err = s.list(ctx, last); err != nil {
+			s.recovery.isHeld = true
 			return 0, err
 		}
-		if more = len(page) == sweepPage; more {
-			after = page[sweepPage-1].Ordinal
+		if more = len(page) == sweepPage; len(page) > 0 {
+			last = page[len(page)-1].Ordinal
 		}
 		byQueue := map[string][]int64{}
 		for _, r := range page {
@@ -141,17 +144,14 @@ func (s *sweeper) sweep(ctx context.Context) (waiting int64, err error) {
 		}
 		lacking := map[int64]bool{}
 		for queue, numbers := range byQueue {
-			failed = cmp.Or(failed, s.sweepQueue(ctx, queues, source, queue, numbers, lacking))
+			err := s.sweepQueue(ctx, queues, source, queue, numbers, lacking)
+			failed, s.recovery.isHeld = cmp.Or(failed, err), s.recovery.isHeld || err != nil
 		}
-		for _, r := range page {
-			if !lacking[r.Number] {
-				continue
-			}
-			applied, err := s.applyInOrder(ctx, source, r)
-			if failed = cmp.Or(failed, err); !applied {
-				queues[r.Queue].waiting++
-			}
-		}
+		page = slices.DeleteFunc(page, func(r listedReceipt) bool { return !lacking[r.Number] })
+		failed = cmp.Or(failed, s.applyAll(ctx, source, page, queues))
+	}
+	if s.recovery.Recovery != nil && s.recovery.lastOwed == 0 {
+		s.recovery.lastOwed = last
 	}
 	for queue, q := range queues {
 		waiting += q.waiting
@@ -231,53 +231,6 @@ func (s *sweeper) sweepQueue(ctx context.Context, queues map[string]*queueSweep,
 		}
 	}
 	return nil
-}
-
-// applyInOrder waits while a reader holds the job of r, for as long as a lease can last. A later receipt may start the job's id again, and that
-// start would be dropped as a duplicate.
-func (s *sweeper) applyInOrder(ctx context.Context, source string, r listedReceipt) (bool, error) {
-	giveUp := time.Now().Add(s.opt.Horizon / 2)
-	for wait := firstLockPause; ; wait = min(2*wait, sweepDelay) {
-		applied, err := s.apply(ctx, source, r.Queue, r.Number)
-		if applied || err != nil || !s.keepsOrder || !s.waitsForJob(ctx, source, r) {
-			return applied, err
-		}
-		s.keepsOrder = time.Now().Before(giveUp) && pause(ctx, wait)
-	}
-}
-
-// waitsForJob reports whether only the lock of a job keeps r back. An earlier receipt that Redis lacks comes only with the next sweep.
-func (s *sweeper) waitsForJob(ctx context.Context, source string, r listedReceipt) bool {
-	ctx, cancel := context.WithTimeout(ctx, callTimeout)
-	defer cancel()
-	if info, err := s.broker.Queue(ctx, r.Queue); err != nil || !info.Jobs.On() {
-		return false
-	}
-	var earlier []int64
-	if err := s.pool.QueryRow(ctx, "SELECT earlier FROM parley.read_receipt($1)", r.Number).Scan(&earlier); err != nil {
-		return false
-	}
-	appliedAt, err := s.broker.AppliedAt(ctx, r.Queue, source, earlier)
-	return err == nil && !slices.ContainsFunc(appliedAt, time.Time.IsZero)
-}
-
-// apply reads a receipt and applies it. The deadline is taken first, so it has passed before Redis can forget a receipt deleted since.
-func (d *Database) apply(ctx context.Context, source, queue string, number int64) (bool, error) {
-	ctx, cancel := context.WithTimeout(ctx, callTimeout)
-	defer cancel()
-	now, err := d.broker.QueueClock(ctx, queue)
-	if err != nil {
-		return false, err
-	}
-	r := broker.DatabaseReceipt{Source: source, Number: number, Deadline: now.Add(d.opt.Horizon)}
-	err = d.pool.QueryRow(ctx, "SELECT grp, effects, earlier FROM parley.read_receipt($1)", number).Scan(&r.Group, &r.Effects, &r.After)
-	if errors.Is(err, pgx.ErrNoRows) { // another sweep has deleted it
-		return true, nil
-	}
-	if err != nil {
-		return false, err
-	}
-	return d.broker.ApplyReceipt(ctx, queue, &r)
 }
 
 // forget lets Redis drop what an earlier sweep deleted, and notes what this one did.

@@ -15,7 +15,7 @@ var redisOrder = []struct{ name, imports, reason string }{
 	{"scripts", "", "scripts are text: who runs them is not their business"},
 	{"record", "broker", "the stored form is text: it needs no connection and no directory"},
 	{"server", "broker record", "a server is known by how it answers; of what is stored, only where a key is"},
-	{"conn", "record scripts server", "a call carries scripts and arguments, whatever they are about"},
+	{"conn", "broker record scripts server", "a call carries scripts and arguments, whatever they are about"},
 	{"wake", "conn server", "a hint says that there is something, never what"},
 	{"hosts", "broker conn record server", "hosts report what no queue depends on"},
 	{"backup", "broker conn record server hosts", "a namespace is copied key by key, whatever the keys mean"},
@@ -42,6 +42,7 @@ var redisOrder = []struct{ name, imports, reason string }{
 	{"define", "schedule broker broker/filter broker/near record server conn wake hosts catalog promote dialog inspect deadletter", "a change of definitions looks at queues, and empties those that go"},
 	{"migrate", "broker record server conn hosts catalog define", "old data is converted in one place, so that the other packages know one form only"},
 	{"transmit", "broker record server conn catalog publish promote dialog define turn", "a transmission is stored like a send, for a target that may have gone; dead letters that go on are received as by anybody, and a topic is asked whether it wants them"},
+	{"recovery", "broker record conn catalog receipts transmit", "the fence lifts when receipts are applied and their sends have arrived"},
 	{"maintain", "broker record server conn wake catalog promote define transmit", "housekeeping calls whoever has something due, and only redisbroker calls it"},
 }
 

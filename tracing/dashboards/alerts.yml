@@ -48,6 +48,13 @@ groups:
         annotations:
           summary: "Queue {{ $labels.messaging_destination_name }} is off: nothing is received from it"
           runbook: docs/operations/runbook.md#a-queue-is-off
+      - alert: ParleyQueueFenced
+        expr: max by (service_namespace, messaging_destination_name) (parley_queue_fenced) > 0
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "Queue {{ $labels.messaging_destination_name }} waits for a database after a restart or failover of Redis"
+          runbook: docs/operations/runbook.md#a-queue-is-fenced
       - alert: ParleyDeadLettersArrive
         expr: max by (service_namespace, messaging_destination_name) (increase(parley_queue_dead_letters_added_total[10m])) > 0
         labels: {severity: warning}

@@ -26,6 +26,24 @@ tests:
       - {series: 'parley_queue_off{service_namespace="shop",messaging_destination_name="orders"}', values: '1x5 0x20'}
     alert_rule_test:
       - {eval_time: 8m, alertname: ParleyQueueOff, exp_alerts: []}
+  - name: ParleyQueueFenced fires
+    interval: 1m
+    input_series:
+      - {series: 'parley_queue_fenced{service_namespace="shop",messaging_destination_name="orders"}', values: '_x5 1x20'}
+    alert_rule_test:
+      - eval_time: 8m
+        alertname: ParleyQueueFenced
+        exp_alerts:
+          - exp_labels: {service_namespace: shop, messaging_destination_name: orders, severity: critical}
+            exp_annotations:
+              summary: "Queue orders waits for a database after a restart or failover of Redis"
+              runbook: docs/operations/runbook.md#a-queue-is-fenced
+  - name: "ParleyQueueFenced is silent: the sweep has lifted the fence"
+    interval: 1m
+    input_series:
+      - {series: 'parley_queue_fenced{service_namespace="shop",messaging_destination_name="orders"}', values: '_x5 1 stale'}
+    alert_rule_test:
+      - {eval_time: 7m, alertname: ParleyQueueFenced, exp_alerts: []}
   - name: ParleyDeadLettersArrive fires
     interval: 1m
     input_series:

@@ -23,7 +23,7 @@ type commands cmdutil.Deps
 // Command returns parley database.
 func Command(d cmdutil.Deps) *cobra.Command {
 	g := commands(d)
-	return cmdutil.Group("database", "Migrate PostgreSQL databases, and show their receipts and outbox", g.migrate(), g.list(), g.stuck())
+	return cmdutil.Group("database", "Migrate PostgreSQL databases, and show their receipts and outbox", g.migrate(), g.list(), g.stuck(), g.liftFence())
 }
 
 // migration has the flags of database migrate.
@@ -193,6 +193,28 @@ again every 5 s, and holds up only the later rows of its session. Remove the cau
 				return p.End(noReports)
 			}
 			return p.End("no stuck rows in the last report; parley database list says if that is old")
+		}),
+	}
+}
+
+func (g commands) liftFence() *cobra.Command {
+	return &cobra.Command{
+		Use:   "lift-fence NAME",
+		Short: "Let queues go on without the recovery of a database",
+		Long: `After Redis has restarted or failed over, job queues and queues with a database wait until a host has applied that database's receipts.
+This command ends the wait. Use it for a database that you have removed from the config, or that stays down for too long.
+
+If Redis has lost writes, a job that the database had cancelled can then run, and a signal can go to a job that had ended. SQL still
+commits once. A running host of the database registers it again for the next failover.`,
+		Args: cmdutil.Exactly("NAME"),
+		RunE: g.Conn.Action(func(cmd *cobra.Command, c *cmdutil.Connection, args []string) error {
+			lifted, err := c.Admin.LiftFence(cmd.Context(), args[0])
+			if err != nil {
+				return err
+			}
+			p := g.Out.Rows(cmd, "DATABASE", "QUEUES")
+			p.Row(lifted, lifted.Database, strconv.Itoa(lifted.Queues))
+			return p.End("")
 		}),
 	}
 }

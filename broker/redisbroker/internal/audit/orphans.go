@@ -18,7 +18,13 @@ type child struct{ uid, parentQueue, parentID string }
 // orphans returns the children on queue that can go on although no workflow awaits them, and cancels them if asked to. The parents may be in other
 // slots, so it reads them first and the children last: a child that is still going then was not just being cancelled.
 func (au *Auditor) orphans(ctx context.Context, queue string, children []child, cancel bool) ([]broker.Difference, error) {
+	if err := au.awaitFences(ctx, children); err != nil {
+		return nil, err
+	}
 	suspects, err := au.notAwaited(ctx, queue, children)
+	if err == nil {
+		err = au.awaitFences(ctx, suspects) // their parents' server may have changed in between
+	}
 	if err != nil || len(suspects) == 0 {
 		return nil, au.conn.Fault("find the parents of the jobs of "+queue, err)
 	}
@@ -35,6 +41,21 @@ func (au *Auditor) orphans(ctx context.Context, queue string, children []child, 
 		}
 	}
 	return found, err
+}
+
+// awaitFences fails if the queue of a parent stays behind the recovery fence, since a sweep may yet restore that parent.
+func (au *Auditor) awaitFences(ctx context.Context, children []child) error {
+	asked := map[string]bool{}
+	for _, c := range children {
+		if asked[c.parentQueue] {
+			continue
+		}
+		asked[c.parentQueue] = true
+		if _, err := au.conn.RepeatStrings(ctx, "job_orphans", au.conn.Keys().Prefix(c.parentQueue)+"meta", au.conn.Now(), "", ""); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // notAwaited returns the children whose parent is gone or has no open children, unless a cancel may be on its way from there.

@@ -15,7 +15,16 @@ import (
 func (cl *Client) CallNumber() string { return cl.boot + "/" + strconv.FormatInt(cl.callN.Add(1), 36) }
 
 // Run calls a script once. It falls back to sending the text when the server does not know it (restart, SCRIPT FLUSH).
+// A call that meets the recovery fence has done nothing, and is repeated for a few seconds.
 func (cl *Client) Run(ctx context.Context, name, key string, args ...any) (any, error) {
+	v, err := cl.runOnce(ctx, name, key, args)
+	if _, fenced := fencedBy(err); fenced {
+		return cl.awaitFence(ctx, key, func() (any, error) { return cl.runOnce(ctx, name, key, args) })
+	}
+	return v, err
+}
+
+func (cl *Client) runOnce(ctx context.Context, name, key string, args []any) (any, error) {
 	s := cl.scripts[name]()
 	if cl.mustPack(ctx, key, args) {
 		s, args = newScript(unpackArguments+s.source), pack(args)

@@ -32,6 +32,7 @@ local function anything()
     end
     if tonumber(f[1]) > first then return {'DUP'} end
   end
+  if c.jobs and is_fenced(c) then return fence_error(c) end
   local each, dropped = ARGV[6] ~= '' and 6 or 3, {}
   local keyed = #ARGV > 6 + each * n and keyed_sends(c, now, 7 + each * n, dropped)
   if not can_send(c) and not (ARGV[6] == 'o' and c.status == 'off') then

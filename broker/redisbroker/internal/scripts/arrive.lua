@@ -8,7 +8,7 @@
 --   to, four empty ones, rest, body. A dialog kind: the sender's handle, its role, its service, to, handle here when the sender is the target, contract, expires,
 --   conversation seq, rest, body. No kind: it is not wanted any more and only tells what the source still has.
 -- RETURNS of how many of the first entries the answer is, and then: stored, known, dropped: they are through; skipped, with the reason and
---   the description of their dead letters: they never will be; or of the first alone: anew; refused or gap and a status text; lost and code and text of an Error; bounce, with these when it is not for the body; behind:
+--   the description of their dead letters: they never will be; or of the first alone: anew; fenced (lazy/recovery.lua); refused or gap and a status text; lost and code and text of an Error; bounce, with these when it is not for the body; behind:
 --   something came already that is later, and that the source does not have. Or NOENT.
 -- What bounces, or finds its conversation lost, leaves no trace here: the Error is made at the source, and whoever sends it again hears
 -- the same.
@@ -16,6 +16,7 @@ local now = clock(ARGV[1])
 local c = open(sub(KEYS[1], 1, -5))
 if not c then return {'1', 'NOENT'} end
 if ARGV[3] ~= '' and ARGV[3] ~= c.qn then return {'1', 'anew'} end
+if awaits_receipts(c) then return {'1', 'fenced'} end
 local P, src, FIRST, FIELDS = c.P, ARGV[2], 6, 14
 if find(ARGV[5], 'm', 1, true) then call('HDEL', P .. 'meta', '_') end
 local name = ARGV[4] == '' and src or src .. '#' .. ARGV[4]

@@ -16,6 +16,7 @@ local jobs = c.P .. (transfer and 't:jobs' or 'd:jobs')
 local done = c.P .. 'done:' .. ARGV[4]
 local before = call('GET', done)
 if before then return fields(before) end
+if is_fenced(c) then return fence_error(c) end
 if not transfer and not can_send(c) then return {'OFF', c.status} end
 
 -- A job: reached|last|letters|moved|refused|began|latest part|client|choice.

@@ -8,6 +8,7 @@ local c = open(sub(KEYS[1], 1, -5))
 if not c then return {'NOENT'} end
 local done = c.P .. 'done:' .. ARGV[2]
 if call('EXISTS', done) == 1 then return {'OK'} end
+if is_fenced(c) then return fence_error(c) end
 local answer = {'MISSING'}
 for i = 3, #ARGV do
   if call('HEXISTS', c.P .. 'schm', ARGV[i]) == 0 then answer[#answer + 1] = ARGV[i] end

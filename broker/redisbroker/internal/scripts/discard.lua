@@ -10,6 +10,7 @@ if not d then return 'NOENT' end
 local done = d.P .. 'done:' .. ARGV[2]
 local before = call('GET', done)
 if before then return before end
+if is_fenced(d) then return fence_error(d) end
 call('HDEL', d.P .. 'meta', '_') -- also on a full Redis
 if ARGV[3] ~= '' then event(open(sub(d.P, 1, -3)), now, 'purged', 'path', ARGV[5], 'messages', ARGV[3], 'up_to', ARGV[4], 'client', ARGV[6]) end
 local ids, reasons = {}, {}

@@ -19,6 +19,21 @@ local full = (has_runtime_schedules or has_inputs) and redis_is_full(c)
 call('HDEL', P .. 'meta', '_')
 grace(c)
 
+local function dead_readers() return call('ZRANGEBYSCORE', P .. 'rd', '-inf', '(' .. int(now), 'LIMIT', '0', int(max)) end
+
+-- Behind the recovery fence nothing comes due. Dead readers must still release their groups, and only a host can sweep.
+if c.swept and is_fenced(c) then
+  local database = recovery_of(c)
+  local reason = 'Redis has restarted or failed over, and the receipts of database ' .. database .. ' are not applied yet. ' ..
+    'Start a host that can reach it, or run parley database lift-fence ' .. database
+  block(c, 'delivery', (string.gsub(reason, ' ', '%%20')))
+  if c.actq then activate(c) end
+  c.nextdue, c.dirty = now + 1000, true
+  flush()
+  local dead = dead_readers()
+  return {int(c.nextdue), '0', '0', int(#dead), the_time_text, '0', int(call('EXISTS', P .. 'txs')), (blocked_tasks(c)), unpack(dead)}
+end
+
 -- each_due iterates over the due members of a sorted set while the budget lasts. numbered: they are messages, whose order matters.
 local function each_due(key, numbered)
   next_task()
@@ -219,7 +234,7 @@ end
 local jobs_go = call('EXISTS', P .. 'jobs:finished', P .. 'jobs:inputs') > 0 and evict_finished(c, now) or 0
 if jobs_go > 0 and call('EXISTS', P .. 'jobs:inputs') == 1 then jobs_go = math.min(jobs_go, yield_inputs(c, full)) end
 more = more or jobs_go == now
-local dead = call('ZRANGEBYSCORE', P .. 'rd', '-inf', '(' .. int(now), 'LIMIT', '0', int(max))
+local dead = dead_readers()
 if c.ready <= 0 then unblock(c, 'fan-out') end -- what waited at a topic may have expired or been purged
 local blocked, next_due = blocked_tasks(c)
 for _, k in ipairs({'retry', 'sch', 'tm', 'sd', 'lt', 'cl', 'rd', 'early:due', c.jobs and 'jobs:cancelling' or nil, c.jobs and 'jobs:unheard' or nil}) do

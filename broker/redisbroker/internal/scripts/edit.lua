@@ -11,6 +11,7 @@ if not c then return {'NOENT'} end
 local done = c.P .. 'done:' .. ARGV[2]
 local before = call('GET', done)
 if before then return {'OK', before} end
+if is_fenced(c) then return fence_error(c) end
 local answer = bring_back(c, now, ARGV[3], {rest = ARGV[4], body = ARGV[5], owner = ARGV[7]})
 if answer[1] ~= 'OK' then return answer end
 event(c, now, 'message_edited', 'sequence_number', ARGV[3], 'new_sequence_number', answer[2], 'client', ARGV[6])

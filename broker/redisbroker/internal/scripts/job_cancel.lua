@@ -5,6 +5,7 @@
 -- RETURNS the job as it is afterwards (lazy/jobview.lua), or an empty list.
 local now = clock(ARGV[1])
 local c = open(sub(KEYS[1], 1, -5))
+if c and is_fenced(c) then return fence_error(c) end
 local job = c and c.jobs and job_with_uid(c, ARGV[2])
 if not job then return {} end
 call('HDEL', c.P .. 'meta', '_') -- also on a full Redis

@@ -5,6 +5,7 @@
 -- RETURNS for each child its id, or '' if it has ended or is ending.
 local now = clock(ARGV[1])
 local c = open(sub(KEYS[1], 1, -5))
+if c and is_fenced(c) then return fence_error(c) end
 local cancels, reply = ARGV[2] == '1', {}
 if c and cancels then call('HDEL', c.P .. 'meta', '_') end -- also on a full Redis
 for i = 4, #ARGV do

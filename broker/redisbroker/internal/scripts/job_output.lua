@@ -8,6 +8,7 @@
 local PAGE_TEXT = 262144
 clock(ARGV[1])
 local c = open(sub(KEYS[1], 1, -5))
+if c and is_fenced(c) then return fence_error(c) end
 if not c or not c.jobs then return {} end
 local id, uid, owner, seen = ARGV[2], ARGV[3], ARGV[4], tonumber(ARGV[5])
 local job = uid == '' and job_with_id(c, id) or uid ~= '' and job_answering_to(c, id, uid)

@@ -6,6 +6,7 @@
 -- RETURNS MOVED, LATER, or ENDED.
 clock(ARGV[1])
 local c = open(sub(KEYS[1], 1, -5))
+if c and is_fenced(c) then return fence_error(c) end
 local job = c and c.jobs and unfinished(job_with_uid(c, ARGV[2]))
 if not (job and job.flow) then return 'ENDED' end
 local position, digest = ARGV[3], ARGV[4]

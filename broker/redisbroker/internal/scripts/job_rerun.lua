@@ -6,6 +6,7 @@
 -- RETURNS OK and the new job's uid. Or GONE; UNFINISHED; NO_INPUT; LATER and the uid of a later job with its id; OFF and the status; FULL and why.
 local now = clock(ARGV[1])
 local c = open(sub(KEYS[1], 1, -5))
+if c and is_fenced(c) then return fence_error(c) end
 local old = c and c.jobs and job_with_uid(c, ARGV[2])
 if not old then return {'GONE'} end
 local message_uid, step, flow, page = ARGV[3], ARGV[5], ARGV[6], ARGV[7]

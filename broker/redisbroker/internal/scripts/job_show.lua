@@ -6,9 +6,10 @@
 -- RETURNS the job (lazy/jobview.lua), or an empty list.
 clock(ARGV[1])
 -- Each waiter calls this several times for its job, and open would be a fifth of its cost.
-local gate = call('HGET', KEYS[1], 'gate') or ''
-if not find(gate, 'j', 1, true) then return {} end
-local c = {P = sub(KEYS[1], 1, -5), gate = gate, jobs = {}, lock = {}}
+local gate, swept = unpack(call('HMGET', KEYS[1], 'gate', 'swept'))
+if not find(gate or '', 'j', 1, true) then return {} end
+local c = {P = sub(KEYS[1], 1, -5), kind = 'q', gate = gate, swept = swept, jobs = {}, lock = {}}
+if is_fenced(c) then return fence_error(c) end
 local id, uid, sent, watch = ARGV[2], ARGV[3], ARGV[4], tonumber(ARGV[5])
 
 local function started_or_joined()

@@ -6,6 +6,7 @@
 -- RETURNS OK, ENDED, TOO_MANY, TOO_LARGE or FULL, and then the job (lazy/jobview.lua). Or an empty list.
 clock(ARGV[1])
 local c = open(sub(KEYS[1], 1, -5))
+if c and is_fenced(c) then return fence_error(c) end
 local job = c and c.jobs and job_with_uid(c, ARGV[2])
 if not job then return {} end
 local key, m = ARGV[3], {owner = '', ttl = '1', rest = ARGV[4], body = ARGV[5], may_go_unread = true}

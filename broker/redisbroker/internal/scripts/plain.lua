@@ -1,7 +1,7 @@
 -- plain: the fast path of turn, for a queue with only plain messages and a reader that only commits them. It keeps bodies out of Lua.
 -- With by_range it delivers a range (lib/range.lua), which the reader then reads. Otherwise an XREADGROUP earlier in the same transaction has read the
 -- next messages, and this script counts them in.
--- lib: chunks budget trim range plain_request plain_lines fence
+-- lib: chunks budget trim range plain_request plain_lines fence swept
 -- KEYS 1: meta of the queue.
 -- ARGV see lib/plain_request.lua.
 -- RETURNS the lines of lib/plain_lines.lua, in a list with the entries if it had to read them. Or NO (this call needs turn),
@@ -37,8 +37,8 @@ local function decline(answer, registered)
   return answer
 end
 
-local status, state, plain, ready, locked, bytes, next_due, changes, asleep, rollbacks, issued, tops, first_expiry, largest = unpack(call('HMGET', KEYS[1],
-  'status', 'state', 'plain', 'ready', 'locked', 'bytes', 'nextdue', 'chg', 'asleep', 'pcount', 'seq', 'tops', 'minexp', 'largest'))
+local status, state, plain, ready, locked, bytes, next_due, changes, asleep, rollbacks, issued, tops, first_expiry, largest, swept, inbox = unpack(call('HMGET',
+  KEYS[1], 'status', 'state', 'plain', 'ready', 'locked', 'bytes', 'nextdue', 'chg', 'asleep', 'pcount', 'seq', 'tops', 'minexp', 'largest', 'swept', 'inbox'))
 local ranged = state ~= false
 status = status or state
 if not status then return 'NOENT' end
@@ -49,6 +49,7 @@ if not now then
 end
 local admitted, lease_end = fence(P, now)
 if not admitted then return decline('FENCED', lease_end) end
+if swept and inbox and unswept_database(swept) then return decline('NO', true) end
 
 -- No unread message expires before minexp. Once that time has passed, it moves on to the first expiry that remains (see lazy/lapse.lua).
 local expiring, next_expiry = first_expiry and first_expiry ~= '0', nil

@@ -14,6 +14,7 @@ if ARGV[2] == '0' then
   local not_yet_due = c.kind == 'q' and c.scheduled + call('HLEN', c.P .. 'early') or 0
   return {c.ready + c.retrying + not_yet_due, int(last_number(c)), cancelling > 0 and cancelling or nil}
 end
+if is_fenced(c) then return fence_error(c) end
 call('HDEL', c.P .. 'meta', '_') -- a full Redis can be purged
 if c.jobs then notice_rewind(c) end
 if ARGV[6] ~= '' then

@@ -7,6 +7,7 @@
 -- RETURNS what receive returns; or NOENT, OFF, EXISTS when one of the tokens is in use, MISSING and the numbers that are not deferred, joined by blanks.
 local now = clock(ARGV[1])
 local c = open(sub(KEYS[1], 1, -5))
+if c and is_fenced(c) then return fence_error(c) end
 if not c then return 'NOENT' end
 if not can_receive(c) then return 'OFF' end
 local P, ms, client = c.P, tonumber(ARGV[2]), ARGV[3]

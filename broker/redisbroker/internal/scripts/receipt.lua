@@ -1,14 +1,17 @@
 -- receipt: apply the effects that a database transaction committed, when no turn has: its host died, or Redis lost the turn.
 -- lib: names base entry lock stored foreign waits notify park attempt dead giveback dialog retain transmit instant scheduled reach effects receipts gate fairindex jobrestore
 -- KEYS 1: meta of the queue.
--- ARGV 1: now in ms, '' for the server's  2: flags (d direct writes)  3: namespace  4: number of effects, then the effects; the first is an A.
+-- ARGV 1: now in ms, '' for the server's  2: flags (d direct writes; then @ and a replication id, for the sweep that lifts the fence)
+--   3: namespace  4: number of effects, then the effects; the first is an A.
 --   The receipt of a job ends with the kind, uid, origin and rest of lazy/jobrestore.lua.
 -- RETURNS OK; APPLIED when that happened before; LATE after its deadline; EARLY while an earlier receipt is not applied, or its
---   conversation may still arrive; LOCKED while a reader has a group that it changes; NOENT.
+--   conversation may still arrive; LOCKED while a reader has a group that it changes; CHANGED if the sweep began on another server; NOENT.
 local now = clock(ARGV[1])
 local c = open(sub(KEYS[1], 1, -5))
 if not c then return 'NOENT' end
-c.direct = find(ARGV[2], 'd', 1, true) ~= nil
+c.direct = sub(ARGV[2], 1, 1) == 'd'
+local swept_server = string.match(ARGV[2], '@(.*)')
+if swept_server and not pass_fence(swept_server) then return 'CHANGED' end
 
 -- Redis can go back to when a dialog's first message was in transit. It then arrives again, and creates the same conversation in the
 -- group named after it. Only the far side knows whether it will, so the receipts of that group wait for up to a horizon.

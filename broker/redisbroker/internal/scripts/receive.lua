@@ -33,6 +33,7 @@ call('HDEL', P .. 'meta', '_')
 local me = ARGV[tokens]
 local H = hand_new(c, me, now, 1, slots, most, false, '')
 H.places = math.min(most, ngroups)
+if is_fenced(c) then most = 0 end
 if c.limited then most = math.min(most, limit_hand(H)) end
 open_round(H)
 

@@ -8,6 +8,7 @@
 --   that this one forwards to would not take it.
 local now = clock(ARGV[1])
 local c = open(sub(KEYS[1], 1, -5))
+if c and is_fenced(c) then return fence_error(c) end
 if not c then return {'NOENT'} end
 local answer = bring_back(c, now, ARGV[2])
 if answer[1] ~= 'OK' then return answer end

@@ -15,6 +15,7 @@ c.direct = find(ARGV[2], 'd', 1, true) ~= nil
 local P, number, buries = c.P, ARGV[4], ARGV[5] == 'D'
 local done = P .. 'done:' .. ARGV[3]
 if call('EXISTS', done) == 1 then return {'OK'} end
+if is_fenced(c) then return fence_error(c) end
 
 -- find_it returns lane, stream id, header and body of the message.
 local function find_it()

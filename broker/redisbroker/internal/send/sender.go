@@ -162,10 +162,13 @@ func (s *sender) run() {
 		}
 		a, err := s.call(open)
 		if s.finish(open, a, err) {
+			if errors.Is(err, conn.ErrFenced) { // otherwise each further call would make its callers wait again
+				s.reject(err)
+			}
 			open = nil
 			continue
 		}
-		s.refuse()
+		s.reject(broker.ErrUnreachable.With("send to queue %q: nothing is stored, since an earlier send has no answer yet", s.queue))
 		if time.Since(open.since) > repeatFor || !p.Wait(s.senders.conn.Life()) {
 			s.finish(open, answer{}, broker.ErrUnreachable)
 			open = nil
@@ -264,12 +267,12 @@ func (j *sendJob) tell(err error) {
 	close(j.done)
 }
 
-// refuse tells all that is pending that nothing of it was sent, since the call before has no answer yet.
-func (s *sender) refuse() {
+// reject fails the pending sends, of which nothing has gone out.
+func (s *sender) reject(err error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	for _, j := range s.pending {
-		j.tell(broker.ErrUnreachable.With("send to queue %q: nothing is stored, since an earlier send has no answer yet", s.queue))
+		j.tell(err)
 	}
 	s.pending = nil
 }

@@ -116,6 +116,8 @@ func (t *Transmitter) arrived(ctx context.Context, prefix, target, queue string,
 	switch a[0] {
 	case "refused":
 		return t.transmitFail(ctx, prefix, target, a[1], "")
+	case "fenced":
+		return t.retryAfterFence(ctx, prefix)
 	case "gap":
 		return t.transmitFail(ctx, prefix, target, a[1], "1")
 	case "NOENT":

@@ -1,6 +1,6 @@
 -- jobevict: the bounds on finished jobs. The list jobs:finished has "time number state size id" of each, oldest first, so that eviction reads no
 -- record. meta.jobbytes is the sum of the sizes, and meta.jobs has retention in ms, max_finished and max_wait in ms.
--- lib: jobinput evictedcancels
+-- lib: jobinput
 local FINISHED_BYTES = 268435456 -- MaxFinishedJobBytes in package broker
 local SLACK = 1000 -- ms that a job outlives its retention, so that many go at once
 local FOR_WAITERS = 2000 -- ms for which max_finished and max_size spare a job, so that those who wait for it can read its result
@@ -35,7 +35,6 @@ local function delete_jobs(c, jobs)
     table.insert(by_state[job.state], job.number)
   end
   call('LPOP', c.P .. 'jobs:finished', int(#jobs))
-  if by_state.cancelled then lazy.keep_cancels(c, by_state.cancelled) end
   call('UNLINK', unpack(keys)) -- a record with output has many fields
   if #journals > 0 then call('UNLINK', unpack(journals)) end
   for _, state in ipairs({'completed', 'cancelled', 'failed'}) do

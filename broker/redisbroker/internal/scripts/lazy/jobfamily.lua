@@ -115,7 +115,7 @@ function send_reports()
     local queue, parent = string.match(job.parent, ',([^,]*),(.*)$')
     local outcome, body, detail = outcome_of(c, job)
     local target = queue_at(c, namespace(c.P), c.direct, queue)
-    local is_heard_at_once = target and can_send(target) and not behind_others(target, 'queue:' .. c.name)
+    local is_heard_at_once = target and can_send(target) and not awaits_receipts(target) and not behind_others(target, 'queue:' .. c.name)
     if is_heard_at_once then
       tell_workflow(target, parent, outcome, job.id, body, detail)
     else

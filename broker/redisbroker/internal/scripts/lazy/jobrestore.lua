@@ -2,7 +2,7 @@
 -- restores the job, and then ends it or has it go on. docs/internals/receipts.md has the rules.
 -- A commit is the receipt's description of its job: id, uid, origin (the record's fields, as job_origin writes them), rest (of its first header), and
 -- kind: completes (a plain job), begins or continues (a workflow, with or without its first page), or other (it may have left a dead letter).
--- lib: jobsettle jobremove jobuid back evictedcancels
+-- lib: jobsettle jobremove jobuid back
 local REMEMBERED_STARTS = 32 -- of one id
 local START_BYTES = 9 -- the random part of a uid, and a space
 
@@ -125,6 +125,15 @@ end
 local function inherit_cancel(job, cancelled)
   if cancelled.cancel then write_job(job, 'cancel', cancelled.cancel) end
   if cancelled.force then write_job(job, 'force', cancelled.force) end
+end
+
+-- evicted_cancel returns the cancel of a job with that id that an older release evicted before the sweep, unless it was created before since.
+local function evicted_cancel(c, id, since)
+  for _, force in ipairs({'cancelled', ''}) do
+    local created = call('ZSCORE', c.P .. 'jobs:evictedcancels', force .. '|' .. id)
+    if created and tonumber(created) >= since then return {cancel = the_time_text, force = force ~= '' and force} end
+  end
+  return {}
 end
 
 local function name_by_id(c, job)

@@ -1,6 +1,7 @@
 -- notify: events as messages, and external activation, which is one (AC-19, AC-20). meta.actq: queues that are told when a reader is
 -- needed, joined by commas, behind a + when every queue is in reach. meta.act: when they were told last|when somebody received first
 -- since then|when a receive found nothing last.
+-- lib: recovery
 -- behind_others says that older messages of c wait for a target: one more has to wait behind them
 function behind_others(c, target) return c.tx > 0 and call('XLEN', c.P .. 'tx:' .. target) > 0 end
 
@@ -58,12 +59,13 @@ end
 -- activate tells that a reader would have useful work: something can be handed out, nobody found the queue empty in the last 5 s, and
 -- since it was told last somebody has been receiving for 5 s, or nobody came for a minute. Returns when to look again, if ever.
 function activate(c)
-  if c.ready <= 0 or not can_receive(c) then return nil end
+  local needs_sweep = is_fenced(c) -- its senders may be rejected, so no message would ever call for a host
+  if c.ready <= 0 and not needs_sweep or not can_receive(c) then return nil end
   local told, received, empty = string.match(c.act or '||', '^(%d*)|(%d*)|(%d*)$')
   local at = empty ~= '' and tonumber(empty) + 5000 or 0
   if told ~= '' then at = math.max(at, received ~= '' and tonumber(received) + 5000 or tonumber(told) + 60000) end
   if at > the_time and at <= the_time + 60000 then return at end -- what is further away was noted before the clock was set back
-  if not deliverable(c) then return nil end -- whatever changes that wakes
+  if not (needs_sweep or deliverable(c)) then return nil end -- whatever changes that wakes
   c.act = the_time_text .. '||' .. empty
   call('HSET', c.P .. 'meta', 'act', c.act)
   event(c, the_time, 'queue_activation', 'ready', int(c.ready))

@@ -1,6 +1,6 @@
 -- reach: a message of no conversation from one queue to another: straight into it when this script reaches it and nothing older of theirs waits,
 -- else into the transmission stream for it; and what becomes of one that the other queue does not take.
--- lib: jobstart
+-- lib: jobstart recovery
 -- queue_at finds a queue by its name: nil when it is out of reach of this script, false when there is none. A subscription is found by itself only: what
 -- repairs its dead letters sends them back there.
 function queue_at(c, ns, direct, q)
@@ -30,6 +30,10 @@ local function is_family(m) return find(m.rest, '|parley.family=', 1, true) or f
 function is_signal(m)
   return find(m.rest, '&parley.awaited=', 1, true) or find(m.rest, '|parley.cancel=', 1, true) or find(m.rest, '&parley.cancel=', 1, true)
 end
+
+-- awaits_receipts reports whether messages for t must stay in transmission. To a job queue they are starts, signals and cancels, whose
+-- effect depends on the jobs that a sweep may yet restore or end.
+function awaits_receipts(t) return t.jobs and t.swept and lacks_receipts(t) end
 
 -- takes_now reports whether the status of t lets it take m.
 function takes_now(t, m) return can_send(t) or t.jobs and is_family(m) and lazy.cancels_child(t, m) end
@@ -79,6 +83,7 @@ end
 function send_to(c, now, ns, direct, q, m)
   if c.jobs and is_family(m) and lazy.is_answered(c, m) then return end
   local t = queue_at(c, ns, direct, q)
+  if t and t.swept and awaits_receipts(t) then t = nil end -- as if it were out of reach
   local reason, text
   if t ~= nil then reason, text = refusal(t, q, now, m) end
   if reason then return nil, undelivered(c, now, q, m, reason, text) end

@@ -7,6 +7,7 @@ local SETTLES = {D = true, F = true, N = true, R = true}
 local function why_skipped(c, X, own, key, number, deadline, earlier, group)
   if call('ZSCORE', key, number) then return 'APPLIED' end
   if X.now > tonumber(deadline) then return 'LATE' end -- its number may have been forgotten since it was read
+  if c.swept and lacks_receipts(c) then return 'EARLY' end -- the sweep applies it, after the lost ones
   for n in string.gmatch(earlier, '%d+') do
     if not call('ZSCORE', key, n) then return 'EARLY' end
   end

@@ -61,7 +61,7 @@ local function open(P)
   local c = ctxs[P]
   if c ~= nil then return c end
   local v = call('HMGET', P .. 'meta', 'status', 'seq', 'ready', 'locked', 'bytes', 'nextdue', 'chg', 'asleep', 'ttlf', 'hasstate', 'shared',
-    'lanes', 'kind', 'pcount', 'ttl', 'age', 'retention', 'gate', 'plain', 'tx', 'tops', 'minexp', 'deferred', 'largest', 'state')
+    'lanes', 'kind', 'pcount', 'ttl', 'age', 'retention', 'gate', 'plain', 'tx', 'tops', 'minexp', 'deferred', 'largest', 'state', 'swept', 'inbox')
   if not (v[1] or v[25]) then
     ctxs[P] = false
     return false
@@ -76,10 +76,10 @@ local function open(P)
     pcount = tonumber(v[14] or 0), ttl = tonumber(v[15] or 0), age = tonumber(v[16] or 0), retention = v[17] == '1', gate = v[18] ~= '' and v[18],
     minexp = v[9] == '1' and 1 or minexp, minexp_was = minexp, expiries = false, plain = v[19] == '1', tops = v[21] ~= '' and v[21], top = false, tops_moved = false, parking = false, passing = false, short = 0,
     largest = v[24] and math.min(tonumber(v[24]), bytes) or 0, largest_was = v[24] and tonumber(v[24]) or 0,
-    lock = {}, lockd = {}, nlockd = 0, cv = {}, cvd = {}, eps = {}, dirty = false, direct = false, limited = false, fair = false, jobs = false}
+    lock = {}, lockd = {}, nlockd = 0, cv = {}, cvd = {}, eps = {}, dirty = false, direct = false, limited = false, fair = false, jobs = false, swept = v[27] and v[26]}
   if c.gate then
     c.limited, c.fair = find(c.gate, 'r', 1, true) ~= nil, find(c.gate, 'k', 1, true) ~= nil
-    if find(c.gate, 'j', 1, true) then c.jobs = {} end -- the cache of lazy/jobrecord.lua
+    if find(c.gate, 'j', 1, true) then c.jobs, c.swept = {}, v[26] end -- jobs is the cache of lazy/jobrecord.lua
   end
   if v[18] == '' then c.actq = false end -- the usual queue; one that an earlier version wrote has no gate, and is asked
   ctxs[P], ctxs[#ctxs + 1] = setmetatable(c, rest_of), c
@@ -104,6 +104,9 @@ local function set_status(c, status)
   c.status = status
   call('HSET', c.P .. 'meta', c.ranged and 'state' or 'status', status)
 end
+
+-- is_fenced reports whether the queue of c waits for a sweep of receipts (lazy/recovery.lua). swept is false unless the queue can be fenced.
+local function is_fenced(c) return (c.swept or c.kind ~= 'q') and lazy.recovery_of(c) ~= nil end
 
 local function can_receive(c) return c.status == 'active' or c.status == 'send_disabled' end
 -- only_plain says that nothing but plain messages can be waiting and that nothing has to be done with them on the way, so that their

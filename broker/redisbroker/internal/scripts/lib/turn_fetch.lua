@@ -63,7 +63,7 @@ end
 -- fetch_units returns the hand, with the fields again (more may be deliverable) and off (the queue delivers nothing).
 local function fetch_units(queue, now, settlement)
   local on = can_receive(queue)
-  local wanted = on and request.free_slots.length > 0
+  local wanted = on and request.free_slots.length > 0 and not is_fenced(queue)
   local hand = new_hand(queue, now)
   hand.off, hand.again = not on, fill_hand(hand, settlement, wanted)
   if hand.msgs > 0 then

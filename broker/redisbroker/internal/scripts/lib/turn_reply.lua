@@ -33,7 +33,7 @@ local function turn_reply(queue, now, settlement, hand)
     alone = hand.alone,
     ready = queue.ready,
     next_due = queue.nextdue,
-    only_plain = only_plain(queue) and (hand.noplain or call('EXISTS', queue.P .. 'bp') == 0),
+    only_plain = only_plain(queue) and not is_fenced(queue) and (hand.noplain or call('EXISTS', queue.P .. 'bp') == 0),
     entry_size = hand.bound,
     with_state = hand.state,
     results = settlement.results,

@@ -1,0 +1,58 @@
+package conn
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"strings"
+	"time"
+
+	"parley/broker"
+	"parley/broker/redisbroker/internal/record"
+	"parley/broker/redisbroker/internal/server"
+)
+
+const (
+	// recoveringCode begins the error of a script that met the recovery fence. The name of a database follows.
+	recoveringCode = "RECOVERING"
+	// fenceWait covers an ordinary sweep, and ends before the timeouts of the callers.
+	fenceWait = 4 * time.Second
+	fencePoll = 100 * time.Millisecond
+)
+
+// ErrFenced is wrapped by the error of a call that did nothing, because its queue is behind the recovery fence.
+var ErrFenced = errors.New("try again when it has ended")
+
+// awaitFence repeats call while it meets the recovery fence. It gives up before ctx ends, since a call that ctx cuts short has an unknown outcome.
+func (cl *Client) awaitFence(ctx context.Context, key string, call func() (any, error)) (any, error) {
+	giveUp := time.Now().Add(fenceWait)
+	if deadline, ok := ctx.Deadline(); ok && time.Until(deadline) < fenceWait+2*fencePoll {
+		giveUp = deadline.Add(-2 * fencePoll)
+	}
+	for {
+		server.PauseFor(ctx, fencePoll)
+		if ctx.Err() != nil {
+			return nil, ctx.Err()
+		}
+		v, err := call()
+		if database, fenced := fencedBy(err); !fenced {
+			return v, err
+		} else if time.Now().After(giveUp) {
+			return nil, cl.fenceError(key, database)
+		}
+	}
+}
+
+func fencedBy(err error) (database string, fenced bool) {
+	if err == nil || !server.HasCode(err, recoveringCode) {
+		return "", false
+	}
+	_, database, _ = strings.Cut(err.Error(), " ")
+	return record.Unescape(database), true
+}
+
+func (cl *Client) fenceError(key, database string) error {
+	queue := cl.Keys().QueueOf(strings.TrimSuffix(key, "meta"))
+	e := broker.ErrUnreachable.With("nothing was done: Redis has restarted or failed over, and queue %q waits for the recovery of database %s", queue, database)
+	return fmt.Errorf("%w; %w", e.WithHint(" (if this lasts, start a host that can reach the database, or run parley database lift-fence %s)", database), ErrFenced)
+}

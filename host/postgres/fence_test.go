@@ -1,0 +1,349 @@
+package postgres
+
+import (
+	"errors"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+
+	"parley/broker"
+	"parley/internal/testkit/redistest"
+	"parley/internal/testkit/tier"
+)
+
+// newFencedRig is newJobRig with the database registered, as a running host does.
+func newFencedRig(t *testing.T, moreQueues string) *rig {
+	tier.Slow(t)
+	r := newJobRig(t, "", withOutbox)
+	r.apply("queues: [" + moreQueues + "]")
+	r.register()
+	return r
+}
+
+func (r *rig) register() {
+	r.Helper()
+	if must(r.db.owedRecovery(r.Context())) != nil {
+		r.Fatal("a database that is new owes a recovery")
+	}
+}
+
+// recover sweeps until the fence has lifted.
+func (r *rig) recover() {
+	r.Helper()
+	s := newSweeper(r.db)
+	redistest.Eventually(r, "the fence to lift", func() bool {
+		_, _ = r.b.Maintain(r.Context())
+		_ = s.sweepIfDue(r.Context(), true)
+		recovery, err := r.db.owedRecovery(r.Context())
+		return recovery == nil && err == nil
+	})
+	r.sweep()
+}
+
+// wantFenced checks that each call waits, and then gets the error that clients retry.
+func (r *rig) wantFenced(calls map[string]func() error) {
+	var waiting sync.WaitGroup
+	for what, call := range calls {
+		waiting.Go(func() {
+			if err := call(); !errors.Is(err, broker.ErrUnreachable) || !strings.Contains(err.Error(), "lift-fence db") {
+				r.Errorf("%s behind the fence: %v", what, err)
+			}
+		})
+	}
+	waiting.Wait()
+}
+
+func (r *rig) wantNoJobShown() {
+	r.wantFenced(map[string]func() error{"show": func() error { return second(r.b.Job(r.Context(), "work", "a", "")) }})
+}
+
+// wantNoDelivery asks as a lock-token receiver and as a reader.
+func (r *rig) wantNoDelivery(queue string) {
+	r.Helper()
+	r.messages(queue)
+	if got := must(r.b.Receive(r.Context(), queue, broker.ReceiveOptions{Max: 1})); len(got) > 0 {
+		r.Errorf("a lock token got a message of %s", queue)
+	}
+	reader := must(r.b.OpenReader(r.Context(), queue, broker.ReaderOptions{Slots: 1, Limit: 100, Lease: r.lease}))
+	for range 2 { // only one of the calls takes the fast path
+		if units := must(reader.Turn(r.Context(), broker.TurnRequest{Free: []int{0}, Empty: 1, Top: 1})).Units; len(units) > 0 {
+			r.Errorf("a reader got %s of %s", units[0].Messages[0].MessageID, queue)
+		}
+	}
+	r.check(reader.Close(r.Context()))
+}
+
+func (r *rig) startAndSignal(id string) error {
+	options := broker.SendOptions{Signal: &broker.JobSignal{Name: "add", Body: []byte("1")}}
+	_, err := r.b.SendWith(r.Context(), "work", options, broker.Outgoing{MessageID: id})
+	return err
+}
+
+// wantNewCart checks that the cart is queued again, with the signal add.
+func (r *rig) wantNewCart() {
+	r.Helper()
+	uid := r.wantJob("cart", "", "queued").UID
+	r.step("wait again", "").settle()
+	if mail := must(r.b.ReadJournal(r.Context(), "work", uid, 0, true)).Mail; len(mail) != 1 || mail[0].Name != "add" {
+		r.Errorf("the new cart has the signals %+v", mail)
+	}
+}
+
+// completeCartAndGoBack leaves Redis with a waiting cart that has completed in the database.
+func (r *rig) completeCartAndGoBack() {
+	r.start("cart", "")
+	r.step("wait", "").settle()
+	written := r.redis.Written(r)
+	r.signal("cart")
+	r.step("checkout", broker.JobCompleted).settle()
+	r.loseWrites(written)
+}
+
+func TestASignalAfterTheLossGoesToANewJobIfTheOldOneHadEnded(t *testing.T) {
+	t.Run("from a client", func(t *testing.T) {
+		r := newFencedRig(t, "")
+		r.completeCartAndGoBack()
+		if err := r.startAndSignal("cart"); !errors.Is(err, broker.ErrUnreachable) {
+			t.Fatalf("before the sweep: %v", err)
+		}
+		r.run()
+		redistest.Eventually(t, "the signal", func() bool { return r.startAndSignal("cart") == nil })
+		r.wantNewCart()
+	})
+	effects := []broker.Effect{
+		{Kind: broker.EffectSendTo, Queue: "work", Message: broker.Outgoing{MessageID: "cart"}},
+		{Kind: broker.EffectSignal, Queue: "work", Text: "add", Message: broker.Outgoing{MessageID: "cart"}},
+	}
+	t.Run("from a handler without a database", func(t *testing.T) {
+		r := newFencedRig(t, "")
+		r.send("", "add")
+		r.completeCartAndGoBack()
+		reader := must(r.b.OpenReader(t.Context(), "in", broker.ReaderOptions{Slots: 1, Limit: 1, Lease: r.lease}))
+		unit := must(reader.Turn(t.Context(), broker.TurnRequest{Free: []int{0}, Empty: 1, Top: 1})).Units[0]
+		must(reader.Turn(t.Context(), broker.TurnRequest{Settle: []broker.Settlement{{Unit: unit, Verdict: broker.VerdictCommit, Effects: effects}}, Top: 1}))
+		r.messages("work")
+		r.recover()
+		redistest.Eventually(t, "the transmission", func() bool {
+			return len(r.messages("work")) > 0 && must(r.b.Queue(t.Context(), "in")).Counts == broker.Counts{}
+		})
+		r.wantNewCart()
+	})
+	t.Run("from a transaction that was open", func(t *testing.T) {
+		r := newFencedRig(t, "")
+		r.send("", "add")
+		r.queue = "in"
+		d := r.receive(1).claim()
+		r.queue = "work"
+		r.completeCartAndGoBack()
+		d.commit(effects...).settle()
+		r.recover()
+		r.wantNewCart()
+		r.want("wait checkout add wait again", "add")
+	})
+}
+
+func TestALostCancelEndsItsJobBeforeThatComesDue(t *testing.T) {
+	r := newFencedRig(t, "{name: ship, jobs: {}}")
+	r.start("refund", "refund")
+	d := r.receive(1).claim()
+	must(r.b.Send(t.Context(), "ship", broker.Outgoing{MessageID: "order", Delay: time.Millisecond}))
+	written := r.redis.Written(t)
+	d.commit(broker.Effect{Kind: broker.EffectCancelJob, Queue: "ship", Message: broker.Outgoing{MessageID: "order"}}).settle()
+	r.loseWrites(written)
+	r.wantNoDelivery("ship")
+	if scheduled := must(r.b.Queue(t.Context(), "ship")).Counts.Scheduled; scheduled != 1 {
+		t.Errorf("%d jobs are scheduled behind the fence, want 1", scheduled)
+	}
+	r.expireLeases("work")
+	r.recover()
+	r.wantNoDelivery("ship")
+	if job := must(r.b.Job(t.Context(), "ship", "order", "")); job.Status != broker.JobCancelled {
+		t.Errorf("the shipment is %s", job.Status)
+	}
+	r.wantLogged("refund")
+}
+
+// expireLeases stands for the time that passes until the readers of a snapshot count as dead.
+func (r *rig) expireLeases(queue string) {
+	const expire = "for _, name in ipairs(redis.call('ZRANGE', KEYS[1], 0, -1)) do redis.call('ZADD', KEYS[1], 1, name) end return 0"
+	r.check(r.redis.Client(r).Eval(r.Context(), expire, []string{"{shop/" + queue + "}:rd"}).Err())
+}
+
+func TestAChildThatWasCancelledBeforeTheLossNeverRuns(t *testing.T) {
+	r := newFencedRig(t, "{name: kids, jobs: {}}")
+	r.start("a", "")
+	r.requestChild(broker.ChildStart, 1)
+	written := r.redis.Written(t)
+	r.signal("a")
+	r.requestChild(broker.ChildCancel, 2)
+	r.loseWrites(written)
+	r.wantNoDelivery("kids")
+	r.recover()
+	r.wantNoDelivery("kids")
+	if kid := must(r.b.Job(t.Context(), "kids", "kid", "")); kid.Status != broker.JobCancelled {
+		t.Errorf("the child is %s", kid.Status)
+	}
+}
+
+func TestCallsThatDependOnAJobWaitForTheSweep(t *testing.T) {
+	r := newFencedRig(t, "{name: kids, jobs: {}}")
+	started := r.start("a", "one")
+	written := r.redis.Written(t)
+	r.runJob().settle()
+	r.loseWrites(written)
+	ctx := t.Context()
+	r.wantFenced(map[string]func() error{
+		"start":  func() error { return second(r.b.Send(ctx, "work", broker.Outgoing{MessageID: "a"})) },
+		"show":   func() error { return second(r.b.Job(ctx, "work", "a", "")) },
+		"cancel": func() error { return second(r.b.CancelJob(ctx, "work", "a", "")) },
+		"retry":  func() error { return second(r.b.RetryJob(ctx, "work", "a", "")) },
+		"signal": func() error {
+			return second(r.b.SignalJob(ctx, "work", "a", "", broker.JobSignal{Name: "go"}))
+		},
+		"purge":    func() error { return second(r.b.Purge(ctx, "work")) },
+		"resubmit": func() error { return second(r.b.Resubmit(ctx, "work", 1)) },
+	})
+	r.send("", "a plain send goes on")
+	if blocked := must(r.b.Queue(t.Context(), "work")).Blocked; len(blocked) != 1 || !strings.Contains(blocked[0].Reason, "lift-fence db") {
+		t.Errorf("operators see %+v", blocked)
+	}
+	r.recover()
+	if _, err := r.b.CancelJob(t.Context(), "work", "a", ""); !errors.Is(err, broker.ErrJobStatus) {
+		t.Errorf("the cancel of a job that had committed: %v", err)
+	}
+	if blocked := must(r.b.Queue(t.Context(), "work")).Blocked; len(blocked) > 0 {
+		t.Errorf("after the sweep, operators see %+v", blocked)
+	}
+	r.wantJob("a", started.UID, "completed one")
+	r.wantOneRecord()
+	r.wantLogged("one")
+}
+
+func second[T any](_ T, err error) error { return err }
+
+func TestARepairBehindTheFenceUndoesNoChild(t *testing.T) {
+	r := newFencedRig(t, "{name: kids, jobs: {}}")
+	r.start("a", "")
+	r.requestChild(broker.ChildStart, 1)
+	written := r.redis.Written(t)
+	r.loseWrites(written)
+	// As if only the parent's node had changed, and had lost the parent.
+	r.check(r.redis.Client(t).HDel(t.Context(), "{shop/work}:jobs:ids", "a").Err())
+	r.check(r.redis.Client(t).HDel(t.Context(), "{shop/kids}:meta", "swept").Err())
+	r.wantFenced(map[string]func() error{"repair": func() error { return second(r.b.Repair(t.Context())) }})
+	r.recover()
+	if kid := must(r.b.Job(t.Context(), "kids", "kid", "")); kid.Cancelling || kid.Status != broker.JobQueued {
+		t.Errorf("the child is %+v", kid)
+	}
+}
+
+func TestTheFenceWaitsForALockedJobBeforeTheNextRunOfItsID(t *testing.T) {
+	r := newFencedRig(t, "")
+	r.start("a", "one")
+	d := r.receive(1)
+	written := r.redis.Written(t) // with the job locked
+	d.claim().commit().settle()
+	stop := r.run()
+	r.sql("INSERT INTO parley.outbox (queue, message_id, body) VALUES ('work', 'a', 'two')")
+	r.wantBodies("work", "two")
+	stop()
+	r.loseWrites(written)
+	r.check(newSweeper(r.db).sweepIfDue(t.Context(), true))
+	r.wantNoJobShown()
+	r.expireLeases("work")
+	r.recover()
+	r.runJob().settle()
+	r.wantLogged("one two")
+}
+
+func TestOnlyQueuesWithJobsOrADatabaseAreFenced(t *testing.T) {
+	r := newFencedRig(t, "")
+	r.send("", "one", "two")
+	r.queue = "in"
+	r.receive(1).claim().commit().settle()
+	r.loseWrites(r.redis.Written(t))
+	r.wantNoDelivery("in")
+	if got := must(r.b.Receive(t.Context(), "out", broker.ReceiveOptions{Max: 1})); len(got) != 1 {
+		t.Errorf("a queue without a database delivered %d messages, want 1", len(got))
+	}
+	r.recover()
+	r.receive(1).claim().commit().settle()
+	r.wantLogged("one two")
+}
+
+func TestTheFenceWaitsForEachDatabaseUntilAnOperatorLiftsIt(t *testing.T) {
+	r := newFencedRig(t, "")
+	must(r.b.Recovery(t.Context(), "removed"))
+	r.start("a", "one")
+	r.loseWrites(r.redis.Written(t))
+	r.recover()
+	r.wantNoDelivery("work")
+	if queues := must(r.b.LiftFence(t.Context(), "removed")); queues == 0 || !r.hasEvent("fence_lifted") {
+		t.Errorf("%d queues were freed, or there is no event", queues)
+	}
+	r.runJob().settle()
+	r.loseWrites(r.redis.Written(t))
+	r.recover()
+	r.wantJob("a", "", "completed one")
+}
+
+func TestASecondFailoverDuringTheSweepKeepsTheFence(t *testing.T) {
+	r := newFencedRig(t, "")
+	written := r.redis.Written(t)
+	r.start("a", "one")
+	d := r.runJob()
+	d.settle()
+	r.loseWrites(written)
+	recovery := must(r.db.owedRecovery(t.Context()))
+	r.loseWrites(written)
+	if _, _, err := recovery.ApplyReceipt(t.Context(), "work", d.receipt()); !errors.Is(err, broker.ErrUnreachable) {
+		t.Errorf("a receipt of the first sweep: %v", err)
+	}
+	if err := recovery.End(t.Context()); !errors.Is(err, broker.ErrUnreachable) {
+		t.Errorf("the end of the first sweep: %v", err)
+	}
+	r.wantNoJobShown()
+	r.recover()
+	r.wantJob("a", "", "completed one")
+}
+
+func TestACancelAfterTheFenceHidesNoCommitOfAnOpenTransaction(t *testing.T) {
+	r := newFencedRig(t, "")
+	r.check(must(r.b.OpenReader(t.Context(), "work", broker.ReaderOptions{Slots: 1, Limit: 1, Lease: r.lease, Inbox: true})).Close(t.Context()))
+	r.start("a", "one")
+	written := r.redis.Written(t)
+	d := r.receive(1).claim()
+	r.loseWrites(written)
+	r.recover()
+	if job := must(r.b.CancelJob(t.Context(), "work", "a", "")); job.Status == broker.JobCancelled {
+		t.Error("the cancel did not wait for the database")
+	}
+	d.commit()
+	r.sweep()
+	r.wantJob("a", "", "completed")
+	r.wantLogged("one")
+}
+
+func TestTheFenceCallsForAHost(t *testing.T) {
+	tier.Slow(t)
+	r := newJobRig(t, "")
+	r.apply("event_notifications: [{queue: work, event: queue_activation, to: //t/Home}]")
+	r.register()
+	r.loseWrites(r.redis.Written(t))
+	redistest.Eventually(t, "an activation of the empty queue", func() bool { return strings.Contains(r.bodies("home"), "queue_activation") })
+}
+
+func TestAFullRedisLiftsTheFence(t *testing.T) {
+	r := newFencedRig(t, "")
+	r.start("a", "one")
+	r.start("b", "two")
+	written := r.redis.Written(t)
+	r.runJob().settle()
+	r.loseWrites(written)
+	r.check(r.redis.Client(t).ConfigSet(t.Context(), "maxmemory", "1").Err())
+	r.recover()
+	r.runJob().settle()
+	r.wantJob("a", "", "completed one")
+	r.wantJob("b", "", "completed two")
+}

@@ -39,10 +39,17 @@ type Receipts interface {
 // database readers are behind the recovery fence: they deliver nothing, and calls that depend on their state return ErrUnreachable.
 // Both methods return ErrUnreachable if the broker has changed again.
 type Recovery interface {
-	// ApplyReceipt is that of Receipts, but passes the fence. locked says that only a reader's lock keeps r back.
-	ApplyReceipt(ctx context.Context, queue string, r *DatabaseReceipt) (applied, locked bool, err error)
+	// ApplyReceipts passes the fence, applies one or more of the first receipts in order, and returns how many. If it returns 0, the first
+	// cannot be applied now, as for Receipts.ApplyReceipt, and locked says whether only a reader's lock is in its way.
+	ApplyReceipts(ctx context.Context, receipts []QueueReceipt) (applied int, locked bool, err error)
 	// End lifts the fence, unless another database has yet to sweep.
 	End(ctx context.Context) error
+}
+
+// QueueReceipt is a receipt with the queue of its transaction.
+type QueueReceipt struct {
+	Queue string
+	DatabaseReceipt
 }
 
 // DatabaseReport is the state of a database's receipts and outbox, as a host last saw it.

@@ -3,88 +3,101 @@ package postgres
 import (
 	"cmp"
 	"context"
-	"slices"
 
 	"github.com/jackc/pgx/v5"
 
 	"parley/broker"
 )
 
-// receiptsPerRead bounds for how long a sweep holds a connection. The rows are streamed, so it does not bound memory.
-const receiptsPerRead = 200
-
-// sweptReceipt is a receipt that Redis lacks.
-type sweptReceipt struct {
-	broker.DatabaseReceipt
-	queue   string
-	ordinal int64
-}
+// The bounds of one read. The rows that come after bytesPerRead are discarded, so a sweep reads fewer at a time while they are large.
+const (
+	receiptsPerRead = 256
+	bytesPerRead    = 4 << 20
+)
 
 // applyAll applies receipts in their order, and counts in queues those that must wait.
 func (s *sweeper) applyAll(ctx context.Context, source string, lacking []listedReceipt, queues map[string]*queueSweep) (failed error) {
-	for _, r := range lacking {
-		queues[r.Queue].waiting++
-	}
-	for some := range slices.Chunk(lacking, receiptsPerRead) {
-		if s.recovery.Recovery != nil && s.recovery.isHeld {
+	var read []broker.QueueReceipt // the first of lacking
+	for most := receiptsPerRead; len(lacking) > 0; {
+		isHeld := s.recovery.Recovery != nil && s.recovery.isHeld
+		if len(read) == 0 && !isHeld {
+			var err error
+			read, err = s.readReceipts(ctx, source, lacking[:min(most, len(lacking))])
+			failed, s.recovery.isHeld = cmp.Or(failed, err), s.recovery.isHeld || err != nil
+			most = min(2*len(read), receiptsPerRead)
+		}
+		if len(read) == 0 {
 			break
 		}
-		err := s.readReceipts(ctx, source, some, func(r *sweptReceipt) {
-			applied, err := s.applySwept(ctx, r)
-			if failed = cmp.Or(failed, err); applied {
-				queues[r.queue].waiting--
-			}
-		})
-		failed, s.recovery.isHeld = cmp.Or(failed, err), s.recovery.isHeld || err != nil
+		applied, err := s.applySome(ctx, read, lacking[0].Ordinal)
+		if failed = cmp.Or(failed, err); applied == 0 {
+			queues[lacking[0].Queue].waiting++
+		}
+		read, lacking = read[max(applied, 1):], lacking[max(applied, 1):]
+	}
+	for _, r := range lacking {
+		queues[r.Queue].waiting++
 	}
 	return failed
 }
 
-func (s *sweeper) applySwept(ctx context.Context, r *sweptReceipt) (bool, error) {
-	switch {
-	case r.Effects == nil: // another sweep has deleted it
-		return true, nil
-	case s.recovery.Recovery != nil:
-		return s.recovery.apply(ctx, r)
+// applySome returns how many of the first receipts are applied or gone.
+func (s *sweeper) applySome(ctx context.Context, receipts []broker.QueueReceipt, ordinal int64) (int, error) {
+	stored := 0
+	for stored < len(receipts) && receipts[stored].Effects != nil {
+		stored++
 	}
-	return s.broker.ApplyReceipt(ctx, r.queue, &r.DatabaseReceipt)
+	if stored == 0 {
+		return 1, nil
+	}
+	if s.recovery.Recovery != nil {
+		return s.recovery.apply(ctx, receipts[:stored], ordinal)
+	}
+	applied, err := s.broker.ApplyReceipt(ctx, receipts[0].Queue, &receipts[0].DatabaseReceipt)
+	if !applied {
+		return 0, err
+	}
+	return 1, err
 }
 
-const readReceiptsSQL = `SELECT wanted.place, coalesce(r.grp, ''), r.effects, r.earlier
+const readReceiptsSQL = `SELECT coalesce(r.grp, ''), r.effects, r.earlier
 	FROM unnest($1::bigint[]) WITH ORDINALITY wanted (n, place) LEFT JOIN LATERAL parley.read_receipt(wanted.n) r ON true ORDER BY wanted.place`
 
-// readReceipts calls visit for each of listed, in order. The deadlines are taken first, so they have passed before Redis can forget a
-// receipt that was deleted since.
-func (d *Database) readReceipts(ctx context.Context, source string, listed []listedReceipt, visit func(*sweptReceipt)) error {
-	receipts, numbers := make([]sweptReceipt, len(listed)), make([]int64, len(listed))
+// readReceipts reads at least the first of listed. One that another sweep has deleted has no effects. The deadlines are taken first, so they
+// have passed before Redis can forget a receipt that was deleted since.
+func (d *Database) readReceipts(ctx context.Context, source string, listed []listedReceipt) ([]broker.QueueReceipt, error) {
+	receipts, numbers := make([]broker.QueueReceipt, len(listed)), make([]int64, len(listed))
 	for i, l := range listed {
 		now, err := d.broker.QueueClock(ctx, l.Queue)
 		if err != nil {
-			return err
+			return nil, err
 		}
-		receipts[i] = sweptReceipt{broker.DatabaseReceipt{Source: source, Number: l.Number, Deadline: now.Add(d.opt.Horizon)}, l.Queue, l.Ordinal}
-		numbers[i] = l.Number
+		receipts[i].Queue, numbers[i] = l.Queue, l.Number
+		receipts[i].DatabaseReceipt = broker.DatabaseReceipt{Source: source, Number: l.Number, Deadline: now.Add(d.opt.Horizon)}
 	}
+	count := 0
 	_, err := d.collect(ctx, func(rows pgx.Rows) error {
-		var place int
-		var stored broker.DatabaseReceipt
-		_, err := pgx.ForEachRow(rows, []any{&place, &stored.Group, &stored.Effects, &stored.After}, func() error {
-			r := receipts[place-1]
-			r.Group, r.Effects, r.After = stored.Group, stored.Effects, stored.After
-			visit(&r)
-			return nil
-		})
-		return err
+		for size := 0; size < bytesPerRead && rows.Next(); count++ {
+			r := &receipts[count]
+			if err := rows.Scan(&r.Group, &r.Effects, &r.After); err != nil {
+				break // rows.Err has it
+			}
+			size += len(r.Effects)
+		}
+		rows.Close()
+		return rows.Err()
 	}, readReceiptsSQL, numbers)
-	return err
+	if err != nil {
+		return nil, err
+	}
+	return receipts[:count], nil
 }
 
 // apply reads one receipt and applies it.
-func (d *Database) apply(ctx context.Context, source, queue string, number int64) (applied bool, err error) {
-	unread := d.readReceipts(ctx, source, []listedReceipt{{Number: number, Queue: queue}}, func(r *sweptReceipt) {
-		if applied = r.Effects == nil; !applied {
-			applied, err = d.broker.ApplyReceipt(ctx, queue, &r.DatabaseReceipt)
-		}
-	})
-	return applied, cmp.Or(unread, err)
+func (d *Database) apply(ctx context.Context, source, queue string, number int64) (bool, error) {
+	read, err := d.readReceipts(ctx, source, []listedReceipt{{Number: number, Queue: queue}})
+	if err != nil || read[0].Effects == nil {
+		return err == nil, err
+	}
+	return d.broker.ApplyReceipt(ctx, queue, &read[0].DatabaseReceipt)
 }

@@ -34,5 +34,6 @@ func BenchmarkFence(b *testing.B) {
 		stop()
 		r.wantJob(fmt.Sprint("job-", lost-1), "", "completed done")
 	}
+	b.Log(r.redis.Client(b).Info(b.Context(), "cpu").Val()) // of the last round
 	b.ReportMetric(fenced.Seconds()/float64(b.N), "s/fence")
 }

@@ -297,7 +297,7 @@ func TestASecondFailoverDuringTheSweepKeepsTheFence(t *testing.T) {
 	r.loseWrites(written)
 	recovery := must(r.db.owedRecovery(t.Context()))
 	r.loseWrites(written)
-	if _, _, err := recovery.ApplyReceipt(t.Context(), "work", d.receipt()); !errors.Is(err, broker.ErrUnreachable) {
+	if _, _, err := recovery.ApplyReceipts(t.Context(), []broker.QueueReceipt{{Queue: "work", DatabaseReceipt: *d.receipt()}}); !errors.Is(err, broker.ErrUnreachable) {
 		t.Errorf("a receipt of the first sweep: %v", err)
 	}
 	if err := recovery.End(t.Context()); !errors.Is(err, broker.ErrUnreachable) {

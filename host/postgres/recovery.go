@@ -46,13 +46,13 @@ type recoverySweep struct {
 	lastOwed int64
 }
 
-// apply applies r unless an earlier receipt holds the sweep.
-func (rs *recoverySweep) apply(ctx context.Context, r *sweptReceipt) (bool, error) {
+// apply applies the first of some receipts and perhaps more, and returns how many. ordinal is that of the first.
+func (rs *recoverySweep) apply(ctx context.Context, receipts []broker.QueueReceipt, ordinal int64) (int, error) {
 	if rs.isHeld {
-		return false, nil
+		return 0, nil
 	}
-	applied, locked, err := rs.ApplyReceipt(ctx, r.queue, &r.DatabaseReceipt)
-	isOwed := rs.lastOwed == 0 || r.ordinal <= rs.lastOwed
+	applied, locked, err := rs.ApplyReceipts(ctx, receipts)
+	isOwed := rs.lastOwed == 0 || ordinal <= rs.lastOwed
 	rs.isHeld = locked && isOwed || errors.Is(err, broker.ErrUnreachable) || ctx.Err() != nil
 	return applied, err
 }

@@ -9,9 +9,7 @@ import (
 
 	"github.com/redis/go-redis/v9"
 
-	"parley/broker"
 	"parley/broker/redisbroker/internal/conn"
-	"parley/broker/redisbroker/internal/effect"
 	"parley/broker/redisbroker/internal/record"
 	"parley/broker/redisbroker/internal/server"
 )
@@ -26,37 +24,6 @@ func New(conn *conn.Client) *Receipts { return &Receipts{conn: conn} }
 
 func (rs *Receipts) appliedKey(queue, source string) string {
 	return rs.conn.Keys().Prefix(queue) + "ap:" + source
-}
-
-// ErrServerChanged ends a sweep that must begin again.
-var ErrServerChanged = broker.ErrUnreachable.With("Redis has restarted or failed over during the sweep of receipts")
-
-// Apply implements broker.Receipts.ApplyReceipt.
-func (rs *Receipts) Apply(ctx context.Context, queue string, r *broker.DatabaseReceipt) (bool, error) {
-	applied, _, err := rs.ApplyInSweep(ctx, queue, r, "")
-	return applied, err
-}
-
-// ApplyInSweep passes the recovery fence if the queue's server still has the replication id serverID.
-func (rs *Receipts) ApplyInSweep(ctx context.Context, queue string, r *broker.DatabaseReceipt, serverID string) (applied, locked bool, err error) {
-	var list effect.List
-	if err := list.AddReceipt(1, r); err != nil {
-		return false, false, err
-	}
-	flags := rs.conn.Direct()
-	if serverID != "" {
-		flags += "@" + serverID
-	}
-	args := append([]any{rs.conn.Now(), flags, record.Escape(rs.conn.Namespace()), list.Neffects}, list.Effects...)
-	args = append(args, effect.JobOfReceipt(r)...)
-	reply, err := rs.conn.Repeat(ctx, "receipt", rs.conn.Keys().Prefix(queue)+"meta", args...)
-	switch reply {
-	case "NOENT":
-		return false, false, broker.ErrUnknownEntity.With("queue %q has committed receipts but does not exist: create it again", queue)
-	case "CHANGED":
-		return false, false, ErrServerChanged
-	}
-	return reply == "OK" || reply == "APPLIED", reply == "LOCKED", rs.conn.Fault("apply a receipt on queue "+queue, err)
 }
 
 // AppliedAt implements broker.Receipts.

@@ -28,11 +28,13 @@ func (r *recovery) isBehind() bool {
 	return false
 }
 
-// ApplyReceipt implements broker.Recovery.
-func (r *recovery) ApplyReceipt(ctx context.Context, queue string, receipt *broker.DatabaseReceipt) (applied, locked bool, err error) {
-	applied, locked, err = r.receipts.ApplyInSweep(ctx, queue, receipt, r.marks[r.conn.Keys().Prefix(queue)].server)
-	if applied && r.dir.Now().Topics.Is(queue) {
-		r.published(queue)
+// ApplyReceipts implements broker.Recovery.
+func (r *recovery) ApplyReceipts(ctx context.Context, receipts []broker.QueueReceipt) (applied int, locked bool, err error) {
+	applied, locked, err = r.receipts.ApplyInOrder(ctx, receipts, r.marks[r.conn.Keys().Prefix(receipts[0].Queue)].server)
+	for i := range applied {
+		if queue := receipts[i].Queue; r.dir.Now().Topics.Is(queue) {
+			r.published(queue)
+		}
 	}
 	return applied, locked, err
 }

@@ -19,8 +19,9 @@ end
 
 -- lacks_receipts reports whether what this call brings to the queue must wait, because receipts that were committed earlier may be missing.
 function lacks_receipts(c)
+  if is_sweep then return false end
   local _, may_lack = recovery_of(c)
-  return may_lack and not is_sweep
+  return may_lack
 end
 
 -- fence_error is the reply of a call that has done nothing. Package conn repeats the call for a while.

@@ -1,8 +1,9 @@
 -- transmit: from one endpoint to the other: straight into the target's queue when this script reaches it and nothing older of the
 -- conversation waits, else into the transmission stream for that target.
 -- route finds the context of the queue that serves svc: our own, or, when this server is no cluster, any other's.
-local routes = {}
 local function route(c, ns, direct, svc)
+  local routes = rawget(c, 'routes') or {}
+  c.routes = routes
   local r = routes[svc]
   if r ~= nil then return r end
   if call('HEXISTS', c.P .. 'svc', svc) == 1 then

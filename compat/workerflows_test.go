@@ -45,6 +45,24 @@ func TestHalfRunWorkerWorkflows(t *testing.T) {
 	}
 }
 
+// TestWorkflowsThatBeginDuringAnUpgrade has the release finish a job that the current host began. The release's host has no plugin, and so no heartbeat.
+func TestWorkflowsThatBeginDuringAnUpgrade(t *testing.T) {
+	t.Parallel()
+	old, now := pair(t, fifth)
+	old.apply("queues: [{name: orders, jobs: {}, max_delivery_count: 1000, retry: {initial: 500ms, max: 500ms}}]")
+	defer old.serve(fmt.Sprintf("host: {api: {listen: %q}}", freeAddress(t)))()
+	old.run("job start orders --id order --body {}")
+	seen := now.runWorker("python", fifth, "OUTAGE=1", func(keys func() stepKeys) {
+		redistest.Eventually(t, "the parallel steps to run", func() bool { return len(keys()) == 4 })
+	})
+	got := old.finishOrder("python", fifth)
+	for _, step := range []string{"charge-a", "charge-b", "mail"} {
+		if got[step] != seen[step] {
+			t.Errorf("the key of %s was %s, and on the release's host is %s", step, seen[step], got[step])
+		}
+	}
+}
+
 // stepKeys has the idempotency key of each step that has run.
 type stepKeys map[string]string
 

@@ -291,6 +291,9 @@ func (d *delivery) prepareCommit(behind bool, schedule func(behind bool, wake in
 	if wake = schedule(behind, earlier(wake, j.nextDeadline(d.idle))); wake != 0 {
 		c.Wake = time.UnixMilli(wake)
 	}
+	if d.receiptNeedsHistory() {
+		j.forgetPages()
+	}
 	c.Page = j.seal(len(j.entries))
 	d.position.stamp, d.position.behind = j.stamp, behind
 	c.Pages, c.Bytes, c.Position, c.Signals, c.Children = j.pages, j.bytes, d.position.encode(j), len(j.unread), len(j.children) > 0

@@ -163,6 +163,18 @@ func (j *Journal) before(cut, target int, now time.Time) *Journal {
 	return next
 }
 
+// receiptNeedsHistory reports whether this is the first commit of a rerun from a step, and has a database's receipt. Only Redis has
+// the history that the rerun kept, so the commit writes it again. The receipt can then restore the job like any other.
+func (d *delivery) receiptNeedsHistory() bool {
+	m := &d.Unit.Messages[0]
+	return m.Journal != nil && m.Journal.Digest == "" && m.JobOrigin != ""
+}
+
+// forgetPages makes the next page the first, with all entries.
+func (j *Journal) forgetPages() {
+	j.pages, j.stamp, j.stored, j.pageEnds = 0, 0, 0, nil
+}
+
 // reseed gives the open and later commands new idempotency keys, and so their children new ids. The function's random numbers
 // keep the first seed, because the results that are kept may depend on them.
 func (j *Journal) reseed(rerun int) {

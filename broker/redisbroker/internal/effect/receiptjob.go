@@ -25,7 +25,7 @@ func (c *List) describeJob(unit *broker.Unit, effects []broker.Effect) {
 		return
 	}
 	var rest string
-	if isWorkflow && m.Journal == nil {
+	if isFirstCommit := m.Journal == nil || m.Journal.Digest == ""; isWorkflow && isFirstCommit {
 		first := broker.Outgoing{Type: m.Type, Properties: m.Properties, PropertyTypes: m.PropertyTypes, StandardProperties: m.StandardProperties}
 		rest = record.RestOf(&first, m.MessageID)
 	}

@@ -116,7 +116,7 @@ end
 
 local function restore_fields(job, origin)
   if call('HEXISTS', job.key, 'repeats') == 1 then return end
-  for _, name in ipairs({'owner', 'trace', 'parent', 'priority', 'rerunof', 'cancel', 'force', 'failure'}) do
+  for _, name in ipairs({'owner', 'trace', 'parent', 'priority', 'rerunof', 'rerunfrom', 'cancel', 'force', 'failure'}) do
     if origin[name] and not job[name] then write_job(job, name, origin[name]) end
   end
 end
@@ -172,6 +172,8 @@ function job_for_receipt(c, id, kind, uid, origin, rest)
     name_by_id(c, job)
   end
   if is_restored then note_start(c, commit) end
+  local original = job.is_new and commit.origin.rerunof and job_with_uid(c, commit.origin.rerunof)
+  if original then write_job(original, 'rerun', job.uid) end -- so that a repeated request finds this rerun
   commit.job, commit.is_alive = job, revive(c, job)
   restore_fields(job, commit.origin)
   if kind == 'completes' and commit.is_alive then finish(c, job, 'completed') end

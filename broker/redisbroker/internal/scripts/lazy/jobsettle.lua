@@ -14,8 +14,16 @@ end
 -- job_origin returns the fields of a record that no effect sets, for a receipt to restore: those of its start until the first commit, and those of a cancel.
 -- They are escaped with ~, because a reader takes a header with an unexpected % for damaged.
 local function job_origin(job)
-  if job.flow and not job.cancel then return '' end
-  local names = job.flow and {'cancel', 'force', 'failure'} or {'created', 'debounced', 'owner', 'trace', 'parent', 'priority', 'rerunof'}
+  local names
+  if not job.flow then
+    names = {'created', 'debounced', 'owner', 'trace', 'parent', 'priority', 'rerunof'}
+  elseif job.digest == '' then -- a rerun from a step has a journal before its first commit
+    names = {'created', 'owner', 'priority', 'rerunof', 'rerunfrom', 'cancel', 'force', 'failure'}
+  elseif job.cancel then
+    names = {'cancel', 'force', 'failure'}
+  else
+    return ''
+  end
   local origin = '&parley.origin='
   for i, value in ipairs(call('HMGET', job.key, unpack(names))) do
     if value and value ~= '' then

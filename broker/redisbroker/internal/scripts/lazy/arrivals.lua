@@ -7,8 +7,9 @@ local MOST_KEPT, MOST_DROPPED = 100000, 1000 -- the second is per call, which ad
 -- has_arrived_before notes the message with that rest of a header, and reports whether it is a repeat. A parent repeats its requests on
 -- purpose, and a forwarded dead letter comes back with its uid.
 function has_arrived_before(c, rest)
-  local may_repeat = find(rest, '[|&]parley%.family=') or find(rest, '[|&]parley%.dead_letter_time=')
-  local uid = not may_repeat and string.match(rest, '[|&]parley%.uid=([^&]*)')
+  local may_repeat = find(rest, 'parley.family=', 1, true) or find(rest, 'parley.dead_letter_time=', 1, true)
+  local at = not may_repeat and (find(rest, '|parley.uid=', 1, true) or find(rest, '&parley.uid=', 1, true))
+  local uid = at and string.match(rest, '^[^=]*=([^&]*)', at)
   if not uid or call('ZADD', c.P .. 'jobs:arrivals', 'NX', the_time_text, uid) == 1 then return false end
   call('HINCRBY', c.P .. 'meta', 'dups', '1')
   return true

@@ -123,7 +123,7 @@ func (f *Fences) servers(ctx context.Context, prefixes []string) (map[string]str
 		if len(onNode) == 0 {
 			continue
 		}
-		reply, err := f.conn.RepeatStrings(ctx, "recovery_mark", onNode[0]+"meta", "", "", ask)
+		reply, err := f.conn.RepeatStrings(ctx, "recovery_mark", onNode[0]+"meta", "", "", ask, "")
 		if err != nil {
 			return nil, err
 		}

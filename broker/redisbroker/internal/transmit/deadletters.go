@@ -71,7 +71,7 @@ func (t *Transmitter) ForwardDeadLetters(ctx context.Context, queue string, rep 
 // may have lost their copies, so they must stay. The source is asked because on a Cluster only it can make that comparison.
 func (t *Transmitter) serverOf(ctx context.Context, queue string) (string, error) {
 	const onlyTheName = "?"
-	reply, err := t.conn.Repeat(ctx, "look", t.conn.Keys().Prefix(queue)+"meta", t.conn.Now(), onlyTheName)
+	reply, err := t.conn.Repeat(ctx, "look", t.conn.Keys().Prefix(queue)+"meta", t.conn.Now(), onlyTheName, "")
 	name, _ := reply.(string)
 	return name, t.conn.Fault("forward dead letters", err)
 }

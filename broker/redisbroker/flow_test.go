@@ -3,6 +3,7 @@ package redisbroker
 import (
 	"slices"
 	"strings"
+	"sync"
 	"testing"
 	"time"
 
@@ -11,9 +12,17 @@ import (
 )
 
 // failOnReindex makes an index that disagrees with its queue an error. Otherwise its repair would hide a script that forgets to update it.
-func failOnReindex(_, source string) string {
-	return strings.Replace(source, "call('HINCRBY', c.P .. 'meta', 'reindexed', 1)", "error('the index of a fair queue is wrong')", 1)
+func failOnReindex(name, source string) string {
+	patched, known := withoutReindex.Load(name)
+	if !known {
+		patched = strings.Replace(source, "call('HINCRBY', c.P .. 'meta', 'reindexed', 1)", "error('the index of a fair queue is wrong')", 1)
+		withoutReindex.Store(name, patched)
+	}
+	return patched.(string)
 }
+
+// withoutReindex has the results of failOnReindex, which each client of the conformance suite calls for every script.
+var withoutReindex sync.Map
 
 func TestADamagedFairIndexIsRebuilt(t *testing.T) {
 	for _, lost := range []string{"fair:waiting", "fair:ring", "fair:keys"} {

@@ -47,8 +47,8 @@ func (cl *Client) loadScripts(ctx context.Context) error {
 	if cl.patch != nil {
 		cl.scripts = make(map[string]func() script, len(linked))
 		for name, original := range linked {
-			patched := newScript(cl.patch(name, original().source)) // at once: callers learn the digests from it
-			cl.scripts[name] = func() script { return patched }
+			patched := cl.patch(name, original().source) // at once: callers learn the digests from it
+			cl.scripts[name] = sync.OnceValue(func() script { return newScript(patched) })
 		}
 	}
 	if err := cl.LoadScript(ctx, cl.Redis(), piped); err != nil && !(cl.Clustered() && server.Infrastructure(err)) { // a node that is away gets it with its first turn

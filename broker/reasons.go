@@ -8,7 +8,8 @@ var systemReasons = []string{
 	ReasonEffectLimit, ReasonHostCallLimit, ReasonCapabilityDenied, ReasonHostCrash, ReasonLeaseLost, ReasonMaxDeliveryCount, ReasonTTLExpired,
 	ReasonMalformedEnvelope, ReasonEffectsRefused, ReasonForwardNotFound, ReasonForwardDisabled, ReasonForwardQuota, ReasonHops, ReasonEdited,
 	ReasonBeingEdited, ReasonNoSession, ReasonNoSubscription, ReasonRemoteUnavailable, ReasonNoConversation, ReasonCorruptBody,
-	ReasonJobNotFound, ReasonJobEnded,
+	ReasonJobNotFound, ReasonJobEnded, ReasonWorkflowFailed, ReasonFatalError, ReasonJournalMismatch, ReasonJournalLimit, ReasonOutsideStep,
+	ReasonReceiptLost, ReasonInvalidWorkflow, ReasonInvalidResult,
 }
 
 // SystemReason reports whether the system itself gives that reason to failed attempts or dead letters. All others are invented by handlers

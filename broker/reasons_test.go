@@ -2,6 +2,7 @@ package broker
 
 import (
 	"os"
+	"path/filepath"
 	"regexp"
 	"testing"
 )
@@ -9,14 +10,18 @@ import (
 // TestSystemReasonKnowsAll: each constant of a reason is one of them.
 func TestSystemReasonKnowsAll(t *testing.T) {
 	var text []byte
-	for _, name := range []string{"unit.go", "signal.go"} {
+	files, err := filepath.Glob("*.go")
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, name := range files {
 		source, err := os.ReadFile(name)
 		if err != nil {
 			t.Fatal(err)
 		}
 		text = append(text, source...)
 	}
-	found := regexp.MustCompile(`(?m)^\tReason\w+ += "([^"]+)"`).FindAllStringSubmatch(string(text), -1)
+	found := regexp.MustCompile(`(?m)^(?:\t|const )Reason\w+ += "([^"]+)"`).FindAllStringSubmatch(string(text), -1)
 	if len(found) != len(systemReasons) {
 		t.Errorf("the files have %d reasons, systemReasons %d", len(found), len(systemReasons))
 	}

@@ -77,7 +77,10 @@ queues: [{name: orders, jobs: {}}, {name: parcels, jobs: {}}]`, fileWith(t, pg.U
 	if child.ParentID != id {
 		t.Errorf("the child's parent is %q", child.ParentID)
 	}
-	must(b.SignalJob(ctx, "parcels", child.ID, "", broker.JobSignal{Name: "collected", Body: []byte("{}")}))
+	redistest.Eventually(t, "the fence to let a signal through", func() bool {
+		_, err := b.SignalJob(ctx, "parcels", child.ID, "", broker.JobSignal{Name: "collected", Body: []byte("{}"), Key: "once"})
+		return err == nil
+	})
 	await("orders", broker.JobCompleted)
 	if result := must(b.Job(ctx, "orders", id, "")).Result; string(result) != `"tracking number"` {
 		t.Errorf("the order's result is %s", result)

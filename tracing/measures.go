@@ -29,7 +29,7 @@ func makeQueueGauges(k *maker) queueGauges {
 		queueReaders:  k.gauge(metricNames.QueueReaders, "Slots of the readers of all hosts"),
 		transmission:  k.gauge(metricNames.QueueTransmission, "Messages in the transmission queue, by the reason that blocks the first"),
 		blocked:       k.gauge(metricNames.QueueBlocked, "Maintenance tasks that cannot make progress; parley queue show has the reasons"),
-		fenced:        k.gauge(metricNames.QueueFenced, "1 while the queue waits for a database after Redis has restarted or failed over; absent otherwise"),
+		fenced:        k.gauge(metricNames.QueueFenced, "1 while the queue waits for a database after Redis has restarted or failed over"),
 		timers:        k.gauge(metricNames.QueueTimers, "Timers, schedules and scheduled messages that wait for their time, and those that are late"),
 		jobs:          k.gauge(metricNames.QueueJobs, "Jobs by status; finished ones while they are kept"),
 		rateLimit:     k.fraction(metricNames.QueueRateLimit, "Deliveries per second that the rate limit allows; absent without one"),
@@ -94,9 +94,8 @@ func (g *queueGauges) readQueue(q *broker.QueueMeasures, limit *reasonLimit, o m
 	o.ObserveInt64(g.timers, q.Armed-q.Late, metric.WithAttributes(name, attr.State.String("armed")))
 	o.ObserveInt64(g.timers, q.Late, metric.WithAttributes(name, attr.State.String("late")))
 	o.ObserveInt64(g.blocked, int64(len(q.Blocked)), set)
-	if slices.ContainsFunc(q.Blocked, func(t broker.BlockedTask) bool { return t.Task == broker.FencedTask }) {
-		o.ObserveInt64(g.fenced, 1, set)
-	}
+	isFenced := slices.ContainsFunc(q.Blocked, func(t broker.BlockedTask) bool { return t.Task == broker.FencedTask })
+	o.ObserveInt64(g.fenced, oneIf(isFenced), set)
 	waiting := map[string]int64{}
 	for _, t := range q.Transmit {
 		waiting[limit.label(q.Name, cmp.Or(t.Status, notTried))] += t.Waiting

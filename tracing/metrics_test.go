@@ -68,7 +68,7 @@ func TestMetricsPage(t *testing.T) {
 			orders := broker.QueueInfo{
 				QueueSettings: broker.QueueSettings{Name: "orders"}, Status: broker.QueueOff, At: at, Oldest: at.Add(-90 * time.Second), Readers: 6,
 				Counts:      broker.Counts{Ready: 3, DeadLetter: 2},
-				Blocked:     []broker.BlockedTask{{Task: "fan-out"}, {Task: "forwarding"}},
+				Blocked:     []broker.BlockedTask{{Task: "fan-out"}, {Task: broker.FencedTask}},
 				Transmit:    []broker.TransmitInfo{{Target: "a", Waiting: 4}, {Target: "b", Waiting: 1}, {Target: "c", Waiting: 7, Status: "the queue c is off"}},
 				DeadReasons: []broker.ReasonCount{{Reason: "NoPrice", Now: 2, Ever: 5}, {Reason: "other", Ever: 1}, {Reason: "other", Ever: 2}},
 			}
@@ -98,6 +98,7 @@ func TestMetricsPage(t *testing.T) {
 		`parley_queue_messages_age_seconds{messaging_destination_name="orders",service_namespace="shop"} 90`,
 		`parley_queue_off{messaging_destination_name="orders",service_namespace="shop"} 1`,
 		`parley_queue_readers{messaging_destination_name="orders",service_namespace="shop"} 6`,
+		`parley_queue_fenced{messaging_destination_name="orders",service_namespace="shop"} 1`,
 		`parley_queue_maintenance_blocked{messaging_destination_name="orders",service_namespace="shop"} 2`,
 		`parley_queue_transmission{messaging_destination_name="orders",parley_reason="not_tried",service_namespace="shop"} 5`,
 		`parley_queue_transmission{messaging_destination_name="orders",parley_reason="the queue c is off",service_namespace="shop"} 7`,

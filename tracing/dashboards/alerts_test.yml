@@ -29,7 +29,7 @@ tests:
   - name: ParleyQueueFenced fires
     interval: 1m
     input_series:
-      - {series: 'parley_queue_fenced{service_namespace="shop",messaging_destination_name="orders"}', values: '_x5 1x20'}
+      - {series: 'parley_queue_fenced{service_namespace="shop",messaging_destination_name="orders"}', values: '0x5 1x20'}
     alert_rule_test:
       - eval_time: 8m
         alertname: ParleyQueueFenced
@@ -41,9 +41,9 @@ tests:
   - name: "ParleyQueueFenced is silent: the sweep has lifted the fence"
     interval: 1m
     input_series:
-      - {series: 'parley_queue_fenced{service_namespace="shop",messaging_destination_name="orders"}', values: '_x5 1 stale'}
+      - {series: 'parley_queue_fenced{service_namespace="shop",messaging_destination_name="orders"}', values: '0x5 1 0x10'}
     alert_rule_test:
-      - {eval_time: 7m, alertname: ParleyQueueFenced, exp_alerts: []}
+      - {eval_time: 8m, alertname: ParleyQueueFenced, exp_alerts: []}
   - name: ParleyDeadLettersArrive fires
     interval: 1m
     input_series:

@@ -168,5 +168,5 @@ func (f *Fences) Forget(ctx context.Context, database string) (queues int, err e
 	if err != nil || queues == 0 {
 		return queues, err
 	}
-	return queues, f.conn.NamespaceEvent(ctx, "type", "fence_lifted", "database", record.Escape(database), "client", record.Escape(f.conn.Actor(ctx)))
+	return queues, f.conn.NamespaceEvent(ctx, "type", "fence_lifted", "queue", "", "database", record.Escape(database), "client", record.Escape(f.conn.Actor(ctx)))
 }

@@ -47,3 +47,25 @@ func TestARestartKeepsTheKindOfKeys(t *testing.T) {
 		}
 	}
 }
+
+func TestKeysPassToTheSameSignalOnly(t *testing.T) {
+	identitiesAfter := func(signalKey, item string) [3]string {
+		j := startedWithNamedKeys()
+		j.add(entry{kind: kindAwait, name: "add"})
+		j.add(entry{kind: kindSignal, name: "add", text: signalKey, data: []byte(item)})
+		j.add(entry{kind: kindResolved, command: 1, number: int64(len(j.entries) - 1)})
+		j.add(entry{kind: kindStep, name: "charge"})
+		j.add(entry{kind: kindChild, name: "ship"})
+		j.add(entry{kind: kindRestart})
+		return [3]string{j.key(2), j.childID(3), j.restarted(1).entries[0].text}
+	}
+	lamp := identitiesAfter("lost", "lamp")
+	if again := identitiesAfter("sent again", "lamp"); again != lamp {
+		t.Errorf("the same signal gives %q, and then %q", lamp, again)
+	}
+	for i, identity := range identitiesAfter("next", "piano") {
+		if identity == lamp[i] {
+			t.Errorf("the piano has the lamp's %s", [...]string{"step key", "child", "keys after a restart"}[i])
+		}
+	}
+}

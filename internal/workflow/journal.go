@@ -270,7 +270,7 @@ func (j *Journal) restarted(now int64) *Journal {
 	next := newJournal(j.jobID)
 	next.add(entry{
 		kind: kindStart, at: now, name: withMessageType(messageType, strings.Join(keys, " ")),
-		text: broker.IdempotencyKey(j.entries[j.seed].text, "restart", ""), data: j.entries[j.end].data,
+		text: broker.IdempotencyKey(j.entries[j.seed].text, "restart", signalsText(j.keys.signals)), data: j.entries[j.end].data,
 	})
 	for _, signal := range j.unread {
 		next.add(j.entries[signal])

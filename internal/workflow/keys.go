@@ -2,6 +2,8 @@ package workflow
 
 import (
 	"context"
+	"crypto/sha256"
+	"encoding/binary"
 	"math/bits"
 	"strconv"
 
@@ -10,7 +12,8 @@ import (
 
 // After Redis loses writes, a function makes its calls again, and parallel branches may reach them in another order. So a key hashes a call's
 // name and how often that name has occurred, not the call's number. Where that may not tell one branch from another, it also hashes the order
-// of all outcomes so far: the key then changes with that order, instead of passing to the other branch's work.
+// of all outcomes so far: the key then changes with that order, instead of passing to the other branch's work. A lost signal may be followed by
+// another, so a key also hashes the signals that the function has read.
 
 // namedKeysMark is among the signal keys of the start entry of a job that has such keys. Release 9b772af9 ignores it and hashes the number.
 const namedKeysMark = "\x00named-keys"
@@ -31,6 +34,7 @@ type keyState struct {
 
 	cause        int    // the latest outcome's entry
 	order        uint64 // a hash of the order of all outcomes
+	signals      uint64 // the sum of the hashes of the signals that were read, so their order does not count
 	isParallel   bool   // the latest outcome left other calls open
 	wasParallel  bool   // any outcome did
 	currentTwins *twins // of the latest outcome's call, if some of them are still open
@@ -54,6 +58,7 @@ type twins struct{ open int }
 type callIdentity struct {
 	occurrence int    // of its name, from 1. 0: the key hashes the call's number
 	order      uint64 // 0 if the occurrence is enough
+	signals    uint64
 	twins      *twins
 }
 
@@ -71,9 +76,9 @@ func (j *Journal) identify(n int) {
 	}
 	put(&k.names, name, calls)
 
-	// After a downgrade, a child with another id would run twice. So children go by their numbers until branches can change those.
-	if e.kind != kindChild || k.wasParallel {
-		id.occurrence = calls.count
+	// After a downgrade, a child with another id would run twice. So children go by their numbers until branches or signals can change those.
+	if e.kind != kindChild || k.wasParallel || k.signals != 0 {
+		id.occurrence, id.signals = calls.count, k.signals
 	}
 	isUsedInParallel := calls.parallelSince != 0 && calls.parallelSince != k.cause
 	if isUsedInParallel || k.currentTwins != nil {
@@ -106,6 +111,9 @@ func (j *Journal) noteOutcome(outcome int) {
 	k.cause, k.order = outcome, bits.RotateLeft64((k.order^uint64(n))*goldenRatio, 31)
 	k.isParallel = len(j.steps)+len(j.waits)+len(j.children) > 0
 	k.wasParallel = k.wasParallel || k.isParallel
+	if e := &j.entries[outcome]; k.isNamed && e.kind == kindResolved && j.command(n).kind == kindAwait {
+		k.signals += hashSignal(&j.entries[e.number])
+	}
 	k.currentTwins = nil
 	if twins := j.commands[n-1].identity.twins; twins != nil {
 		if twins.open--; twins.open > 0 {
@@ -114,12 +122,28 @@ func (j *Journal) noteOutcome(outcome int) {
 	}
 }
 
+// hashSignal leaves out the signal's own key, which differs when a sender repeats it.
+func hashSignal(signal *entry) uint64 {
+	h := sha256.New()
+	h.Write([]byte(signal.name + "\x00"))
+	h.Write(signal.data)
+	return binary.BigEndian.Uint64(h.Sum(nil))
+}
+
+// signalsText is "" until a signal was read.
+func signalsText(sum uint64) string {
+	if sum == 0 {
+		return ""
+	}
+	return " " + strconv.FormatUint(sum, 36)
+}
+
 // key is the idempotency key of command n. The seed differs for each job, restart and rerun.
 func (j *Journal) key(n int) string {
 	c, e := &j.commands[n-1], j.command(n)
 	place := strconv.Itoa(n)
 	if id := &c.identity; id.occurrence != 0 {
-		place = kindNames[e.kind] + " " + strconv.Itoa(id.occurrence) + " " + strconv.FormatUint(id.order, 36)
+		place = kindNames[e.kind] + " " + strconv.Itoa(id.occurrence) + " " + strconv.FormatUint(id.order, 36) + signalsText(id.signals)
 	}
 	return broker.IdempotencyKey(j.entries[c.seed].text, place, e.name)
 }

@@ -70,13 +70,18 @@ type Diagnosis struct {
 // Err returns an error that lists the findings of LevelError, or nil if there are none.
 func (d Diagnosis) Err() error {
 	var problems []string
+	isRedisAtFault := false
 	for _, f := range d.Findings {
 		if f.Level == LevelError {
 			problems = append(problems, f.Check+" is "+f.Value+": "+f.Advice)
+			isRedisAtFault = isRedisAtFault || !strings.HasPrefix(f.Check, "database ")
 		}
 	}
 	if len(problems) == 0 {
 		return nil
+	}
+	if !isRedisAtFault {
+		return broker.ErrInvalid.With("%s", strings.Join(problems, "; "))
 	}
 	return broker.ErrInvalid.With("%s is not usable: %s", d.URL, strings.Join(problems, "; "))
 }

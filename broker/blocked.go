@@ -1,6 +1,9 @@
 package broker
 
-import "time"
+import (
+	"slices"
+	"time"
+)
 
 // BlockedTask is background work on a queue that cannot make progress. Hosts keep retrying it.
 type BlockedTask struct {
@@ -9,5 +12,8 @@ type BlockedTask struct {
 	Since  time.Time
 }
 
-// FencedTask is the BlockedTask.Task of a queue behind the recovery fence; see Recovery.
-const FencedTask = "delivery"
+// IsFenced reports whether the queue is behind the recovery fence; see Recovery.
+func (q *QueueInfo) IsFenced() bool {
+	const fencedTask = "delivery"
+	return slices.ContainsFunc(q.Blocked, func(t BlockedTask) bool { return t.Task == fencedTask })
+}

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"slices"
 	"time"
 
 	"go.opentelemetry.io/otel/metric"
@@ -94,8 +93,7 @@ func (g *queueGauges) readQueue(q *broker.QueueMeasures, limit *reasonLimit, o m
 	o.ObserveInt64(g.timers, q.Armed-q.Late, metric.WithAttributes(name, attr.State.String("armed")))
 	o.ObserveInt64(g.timers, q.Late, metric.WithAttributes(name, attr.State.String("late")))
 	o.ObserveInt64(g.blocked, int64(len(q.Blocked)), set)
-	isFenced := slices.ContainsFunc(q.Blocked, func(t broker.BlockedTask) bool { return t.Task == broker.FencedTask })
-	o.ObserveInt64(g.fenced, oneIf(isFenced), set)
+	o.ObserveInt64(g.fenced, oneIf(q.IsFenced()), set)
 	waiting := map[string]int64{}
 	for _, t := range q.Transmit {
 		waiting[limit.label(q.Name, cmp.Or(t.Status, notTried))] += t.Waiting

@@ -68,7 +68,7 @@ func TestMetricsPage(t *testing.T) {
 			orders := broker.QueueInfo{
 				QueueSettings: broker.QueueSettings{Name: "orders"}, Status: broker.QueueOff, At: at, Oldest: at.Add(-90 * time.Second), Readers: 6,
 				Counts:      broker.Counts{Ready: 3, DeadLetter: 2},
-				Blocked:     []broker.BlockedTask{{Task: "fan-out"}, {Task: broker.FencedTask}},
+				Blocked:     []broker.BlockedTask{{Task: "fan-out"}, {Task: "delivery"}},
 				Transmit:    []broker.TransmitInfo{{Target: "a", Waiting: 4}, {Target: "b", Waiting: 1}, {Target: "c", Waiting: 7, Status: "the queue c is off"}},
 				DeadReasons: []broker.ReasonCount{{Reason: "NoPrice", Now: 2, Ever: 5}, {Reason: "other", Ever: 1}, {Reason: "other", Ever: 2}},
 			}

@@ -119,9 +119,7 @@ func TestASignalAfterTheLossGoesToANewJobIfTheOldOneHadEnded(t *testing.T) {
 		r := newFencedRig(t, "")
 		r.send("", "add")
 		r.completeCartAndGoBack()
-		reader := must(r.b.OpenReader(t.Context(), "in", broker.ReaderOptions{Slots: 1, Limit: 1, Lease: r.lease}))
-		unit := must(reader.Turn(t.Context(), broker.TurnRequest{Free: []int{0}, Empty: 1, Top: 1})).Units[0]
-		must(reader.Turn(t.Context(), broker.TurnRequest{Settle: []broker.Settlement{{Unit: unit, Verdict: broker.VerdictCommit, Effects: effects}}, Top: 1}))
+		r.commitWithoutDatabase(effects...)
 		r.messages("work")
 		r.recover()
 		redistest.Eventually(t, "the transmission", func() bool {
@@ -346,4 +344,62 @@ func TestAFullRedisLiftsTheFence(t *testing.T) {
 	r.runJob().settle()
 	r.wantJob("a", "", "completed one")
 	r.wantJob("b", "", "completed two")
+}
+
+func TestARepeatedSignalOrCancelSparesTheNextJobWithItsID(t *testing.T) {
+	signal := broker.Effect{Kind: broker.EffectSignal, Queue: "work", Text: "end", Message: broker.Outgoing{MessageID: "a"}}
+	cancel := broker.Effect{Kind: broker.EffectCancelJob, Queue: "work", Message: broker.Outgoing{MessageID: "a"}}
+	for name, c := range map[string]struct {
+		effect broker.Effect
+		end    broker.JobStatus // "": the first job never runs
+	}{"signal": {signal, broker.JobCompleted}, "cancel": {cancel, broker.JobCancelled}, "cancel before any commit": {cancel, ""}} {
+		t.Run(name, func(t *testing.T) {
+			r := newFencedRig(t, "")
+			if r.start("a", ""); c.end != "" {
+				r.step("charge", "").settle()
+			}
+			r.send("", "upstream")
+			written := r.redis.Written(t)
+			r.commitWithoutDatabase(c.effect)
+			if r.messages("work"); c.end != "" {
+				r.step("end", c.end).settle()
+			}
+			next := r.start("a", "")
+			r.step("charge again...", "").settle()
+			r.loseWrites(written)
+			r.recover()
+			r.commitWithoutDatabase(c.effect)
+			job := r.wantJob("a", next.UID, "queued")
+			if mail := must(r.b.ReadJournal(t.Context(), "work", job.UID, 0, true)).Mail; job.Cancelling || len(mail) > 0 {
+				t.Errorf("the next job is %+v, with the mail %+v", job, mail)
+			}
+			r.wantBodies(broker.FormatTransferDeadLetterPath("work"), "")
+		})
+	}
+}
+
+func TestAnIDAloneMarksARepeatWhereDuplicatesAreDetected(t *testing.T) {
+	r := newFencedRig(t, "{name: ledger, requires_duplicate_detection: on}")
+	r.send("", "upstream")
+	written := r.redis.Written(t)
+	entry := func(at string) broker.Effect {
+		return broker.Effect{Kind: broker.EffectSendTo, Queue: "ledger", Message: broker.Outgoing{MessageID: "y", Body: []byte(at)}}
+	}
+	r.queue = "ledger"
+	r.commitWithoutDatabase(entry("12:00"))
+	r.receive(1).claim().commit().settle()
+	r.loseWrites(written)
+	r.recover()
+	r.commitWithoutDatabase(entry("12:01"))
+	r.receive(1).claim().wantSkipped(broker.VerdictCommit).settle()
+	r.wantLogged("12:00")
+}
+
+// commitWithoutDatabase handles the next message of the queue in.
+func (r *rig) commitWithoutDatabase(effects ...broker.Effect) {
+	reader := must(r.b.OpenReader(r.Context(), "in", broker.ReaderOptions{Slots: 1, Limit: 10, Lease: r.lease}))
+	unit := must(reader.Turn(r.Context(), broker.TurnRequest{Free: []int{0}, Empty: 1, Top: 1})).Units[0]
+	d := delivery{rig: r, reader: reader}
+	d.result.Settlement = broker.Settlement{Unit: unit, Verdict: broker.VerdictCommit, Effects: effects}
+	d.settle()
 }

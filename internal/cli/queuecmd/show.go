@@ -27,7 +27,7 @@ func (g commands) listOf(what string, shown func(*broker.QueueInfo) bool) *cobra
 		Use:   "list",
 		Short: "List all " + what + " with their counts",
 		Long: "List all " + what + ` with their counts, the age of the oldest waiting or locked message, and their open readers. With no open reader,
-READERS shows "idle" if a host has a plugin for the queue (or the status that blocks it), and "no host" otherwise. Notes
+READERS shows "idle" if a host has a plugin for the queue (or "fenced", or the status that blocks it), and "no host" otherwise. Notes
 below the table say since when and why a queue is not active, and which queues have transfer dead letters.
 
 The JSON field health has the worst state of each, as the console shows it: off, blocked, disabled, no_host, lagging,
@@ -158,6 +158,8 @@ func RoundDuration(d time.Duration) string {
 // ReadersCell is how many readers are open, or why none is.
 func ReadersCell(q *broker.QueueInfo, hosts []string) string {
 	switch {
+	case q.IsFenced():
+		return "fenced"
 	case q.Readers > 0:
 		return fmt.Sprint(q.Readers)
 	case len(hosts) > 0 && !q.Status.CanReceive():

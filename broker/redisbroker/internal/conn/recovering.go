@@ -54,5 +54,5 @@ func fencedBy(err error) (database string, fenced bool) {
 func (cl *Client) fenceError(key, database string) error {
 	queue := cl.Keys().QueueOf(strings.TrimSuffix(key, "meta"))
 	e := broker.ErrUnreachable.With("nothing was done: Redis has restarted or failed over, and queue %q waits for the recovery of database %s", queue, database)
-	return fmt.Errorf("%w; %w", e.WithHint(" (if this lasts, start a host that can reach the database, or run parley database lift-fence %s)", database), ErrFenced)
+	return fmt.Errorf("%w; %w", e.WithHint(" (if this lasts, check that the database and one of its hosts are up; the last resort is parley database lift-fence %s)", database), ErrFenced)
 }

@@ -134,7 +134,7 @@ func (en *Encoder) encodeEffect(ctx context.Context, prefix string, e *broker.Ef
 		}
 		return []any{"S", e.Conversation, body.Mark(record.WithUID(record.RestOf(&e.Message, e.Message.MessageID), ids.next(e).uid)), body.Bytes, code, text}, nil
 	case broker.EffectSendTo:
-		return en.encodeSendTo(e, ids.next(e)), nil
+		return en.encodeSendTo(e, ids.next(en.identifying(e))), nil
 	case broker.EffectBegin:
 		return encodeBegin(e), nil
 	case broker.EffectEnd:

@@ -92,3 +92,11 @@ func WithNewUIDs(effects []broker.Effect) []broker.Effect {
 	}
 	return effects
 }
+
+// identifying returns what tells the message of an EffectSendTo from others. On a queue with duplicate detection, its owner has said that the id alone does.
+func (en *Encoder) identifying(e *broker.Effect) *broker.Effect {
+	if to, _ := en.dir.Now().Queue(e.Queue); !to.Settings.DetectDuplicates || e.Message.MessageID == "" {
+		return e
+	}
+	return &broker.Effect{Kind: e.Kind, Queue: e.Queue, UID: e.UID, Message: broker.Outgoing{MessageID: e.Message.MessageID}}
+}

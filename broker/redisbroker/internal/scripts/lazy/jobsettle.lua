@@ -16,11 +16,11 @@ end
 local function job_origin(job)
   local names
   if not job.flow then
-    names = {'created', 'debounced', 'owner', 'trace', 'parent', 'priority', 'rerunof'}
+    names = {'created', 'debounced', 'owner', 'trace', 'parent', 'priority', 'rerunof', 'cancelledby'}
   elseif job.digest == '' then -- a rerun from a step has a journal before its first commit
     names = {'created', 'owner', 'priority', 'rerunof', 'rerunfrom', 'cancel', 'force', 'failure'}
   elseif job.cancel then
-    names = {'cancel', 'force', 'failure'}
+    names = {'cancel', 'force', 'failure', 'cancelledby'}
   else
     return ''
   end

@@ -8,6 +8,8 @@ local DEFAULT_WAIT = '3600000' -- DefaultSignalWait
 local MUST_BE_READ = 'must_' -- begins the key of a signal that is dead-lettered if its workflow ends first
 local FOR_STEPS, SMALL_SIGNAL = 2097152, 256 -- bytes of the journal that only small signals may take, so that a flood cannot fill it
 
+local function signal_uid(m) return string.match(m.rest, '&parley%.uid=([^&]*)') end
+
 function signal_job_id(m) return string.match(m.rest, '^[^|,]*') end
 
 -- signal_name is nil for a cancel.
@@ -69,8 +71,9 @@ function signal_refusal(t, q, now, m)
   if full then return 'ForwardDestinationQuotaExceeded', 'the queue ' .. full end
 end
 
-local function cancel_with_follower(c, job)
+local function cancel_with_follower(c, job, m)
   if not job.cancel then event(c, the_time, 'job_cancelled', 'message_id', job.id, 'client', 'handler') end
+  if c.swept then write_job(job, 'cancelledby', signal_uid(m)) end
   local follower = job.next and job_numbered(c, job.next)
   if follower then
     update_job(c, job, 'took', follower.uid)
@@ -84,10 +87,10 @@ function apply_signal(c, job, m)
   local reason, description = signal_rejection(job, m)
   if reason then return undelivered(c, the_time, c.name, m, reason, description) end
   local name = signal_name(m)
-  if not name then return unfinished(job) and cancel_with_follower(c, job) end
+  if not name then return unfinished(job) and cancel_with_follower(c, job, m) end
   if has_quota(c) then count_signal(c, job, signal_size(m)) end
   local in_mail = call('HINCRBY', job.key, 'signals', '1')
-  local key = (m.may_go_unread and '' or MUST_BE_READ) .. string.match(m.rest, '&parley%.uid=([^&]*)')
+  local key = (m.may_go_unread and '' or MUST_BE_READ) .. signal_uid(m)
   local sender = in_mail <= TRACED_SIGNALS and string.match(m.rest, '[|&]traceparent=([%x-]+)')
   if sender then call('HSETNX', job.key, 'sender:' .. key, sender) end
   add_mail(c, job, 'signal', key, name, m.body)
@@ -109,6 +112,8 @@ end
 -- deliver_signal applies m, or keeps it until its job exists and has all earlier signals.
 function deliver_signal(c, m)
   local id = signal_job_id(m)
+  local is_repeat = c.swept and call('ZSCORE', c.P .. 'jobs:used', id .. '|' .. signal_uid(m)) -- see lazy/usedsignals.lua
+  if is_repeat then return end
   local job = job_with_id(c, id)
   if job and release_early_signals(c, id) then apply_signal(c, job, m) else keep_early_signal(c, m) end
 end

@@ -138,7 +138,8 @@ function start_job(c, now, due, rest, body)
     random = uid_in(rest)
   end
   local id, debounce, owner = id_in(rest) or random, start_options(rest)
-  local current = unfinished(job_with_id(c, id))
+  local latest = job_with_id(c, id)
+  local current = unfinished(latest)
   if debounce or current then due = now + (debounce or 0) end
   local waiting = current and (current.next and job_numbered(c, current.next) or can_debounce(c, current) and current)
   if waiting then return debounce_job(c, waiting, due, rest, body) end
@@ -155,6 +156,9 @@ function start_job(c, now, due, rest, body)
   local trace = property_in(rest, 'traceparent=', '[|&]traceparent=%x%x%-(%x+)%-') or ''
   move_job(c, job, state, 'id', id, 'uid', uid, 'message', message, 'created', the_time_text, 'trace', trace, input_fields(c, rest, body))
   if job.priority then write_job(job, 'priority', job.priority, 'ref', ref) end
+  -- The job before may have been cancelled without a commit. Only this one's receipt can then keep a repeat of that cancel from ending it.
+  local earlier_cancel = latest and latest.cancel and call('HGET', latest.key, 'cancelledby')
+  if earlier_cancel then write_job(job, 'cancelledby', earlier_cancel) end
   if owner ~= '' then update_job(c, job, 'owner', owner) end
   if due then update_job(c, job, 'due', int(due), 'inputdue', int(due)) end
   if debounce then write_job(job, 'debounced', debounced_by(rest)) end

@@ -1,0 +1,18 @@
+-- usedsignals: the signals and cancels that lost commits had acted on. Their sender may have lost its commit too, and then sends them again with
+-- the same uids. By then their job may have ended, and another may have its id. jobs:used has "job id|uid" of each, scored by when a receipt named it.
+local KEPT_FOR = 900000 -- ms, for the senders' backlog after a failover
+local MOST_KEPT = 100000
+
+function note_used_signal(c, id, uid)
+  local key = c.P .. 'jobs:used'
+  call('ZADD', key, the_time_text, id .. '|' .. uid)
+  local excess = math.max(call('ZCOUNT', key, '-inf', int(the_time - KEPT_FOR)), call('ZCARD', key) - MOST_KEPT)
+  if excess > 0 then call('ZPOPMIN', key, int(math.min(excess, 2))) end -- more than it adds
+  call('PEXPIRE', key, int(KEPT_FOR))
+  charge(1, 0)
+end
+
+-- note_read_signals is for the mail that a receipt's commit has read, as take_mail (lazy/workflow.lua) gets it.
+function note_read_signals(c, id, taken)
+  for key in string.gmatch(taken, 'signal|([^|]*)|') do note_used_signal(c, id, (string.gsub(key, '^must_', ''))) end
+end

@@ -59,7 +59,7 @@ func (e *example) event(v verb, subject string, at int) {
 }
 
 func (e *example) commit(at int, mark program.Mark) []byte {
-	mark.At = second(at).UnixMicro()
+	mark.At, mark.Key = second(at).UnixMicro(), "key of "+mark.Attempt
 	e.marks["sink"], e.marks[sqlTable] = append(e.marks["sink"], mark), append(e.marks[sqlTable], mark)
 	return program.Encode(mark)
 }
@@ -76,12 +76,29 @@ func (e *example) remove(attempt string, places ...string) {
 	}
 }
 
+func (e *example) expireAfter(ttl string) {
+	messages := e.plan.entity("messages")
+	messages.drops, messages.initial = true, map[string]any{"default_message_time_to_live": ttl}
+}
+
+func (e *example) limitAttempts(limit int) {
+	e.plan.entity("messages").initial = map[string]any{"max_delivery_count": limit}
+}
+
 // cancel ends the order before it closes, and has it undo at that second. 0: never.
 func (e *example) cancel(undoAt int) {
 	e.event(cancelJob, "order", 2)
 	e.remove("close", "sink", sqlTable)
 	if e.jobs["flows"][0] = (broker.Job{ID: "o", Status: broker.JobCancelled}); undoAt > 0 {
 		e.commit(undoAt, program.Mark{Program: "order", Job: "o", Attempt: "refund"})
+	}
+}
+
+func (e *example) expect(t *testing.T, name, want string) {
+	t.Helper()
+	got := strings.Join(check(e.plan, &e.history, &e.evidence), "\n")
+	if !strings.Contains(got, want) || want == "" && got != "" {
+		t.Errorf("%s: got %q, want %q", name, got, want)
 	}
 }
 
@@ -103,6 +120,13 @@ func TestChecker(t *testing.T) {
 		{"lost, but sent after them", func(e *example) { lose(e); e.event(lostWrites, "Redis", 10) }, "m2 was accepted"},
 		{"purged", func(e *example) { lose(e); e.event(purgeQueue, "messages", 12) }, ""},
 		{"lost after a purge", func(e *example) { lose(e); e.event(purgeQueue, "messages", 9) }, "m2 was accepted"},
+		{"lost before a purge", func(e *example) { lose(e); e.event(sawEmpty, "messages", 12); e.event(purgeQueue, "messages", 13) }, "m2 was accepted"},
+		{"expired", func(e *example) { lose(e); e.expireAfter("2s"); e.event(sawEmpty, "messages", 14) }, ""},
+		{"lost before its expiry", func(e *example) { lose(e); e.expireAfter("5s"); e.event(sawEmpty, "messages", 14) }, "m2 was accepted"},
+		{"key changes", func(e *example) { e.attempts = []program.Mark{{Program: "m1", Key: "other"}} }, "has the key"},
+		{"key passes on", func(e *example) { e.change("second", func(m *program.Mark) { m.Key = "key of first" }) }, "has too"},
+		{"last attempt", func(e *example) { e.limitAttempts(3); e.change("first", func(m *program.Mark) { m.Failures = 2 }) }, ""},
+		{"attempt too many", func(e *example) { e.limitAttempts(2); e.change("first", func(m *program.Mark) { m.Failures = 2 }) }, "may have 2 attempts"},
 		{"lost effect", func(e *example) { e.remove("charge", "sink") }, "lacks 1 effects"},
 		{"doubled effect", func(e *example) { e.marks["sink"] = append(e.marks["sink"], e.marks["sink"][0]) }, "too many"},
 		{"second commit", func(e *example) { e.commit(9, program.Mark{Program: "parcel", Attempt: "again"}) }, "committed twice"},
@@ -116,18 +140,17 @@ func TestChecker(t *testing.T) {
 		{"lost record", func(e *example) { e.jobs["flows"] = e.jobs["flows"][1:] }, "order has 0 records"},
 		{"wrong result of a child", func(e *example) { e.change("close", func(m *program.Mark) { m.Outcomes[4].Value = "" }) }, "went on with the result"},
 		{"signal after the timeout", func(e *example) { timeOut(e, 1) }, ""},
+		{"early timeout", func(e *example) { timeOut(e, 9) }, "timed out before"},
 		{"lost signal", func(e *example) { timeOut(e, 4) }, `the signal "s1" was accepted`},
 		{"undone", func(e *example) { e.cancel(6) }, ""},
 		{"not undone", func(e *example) { e.cancel(0) }, "undo step 0 never ran"},
 		{"child outlives the undo", func(e *example) { e.cancel(3) }, "after its parent began to undo"},
 		{"cancelled by nobody", func(e *example) { e.cancel(6); e.history.events = e.history.events[:4] }, "nobody cancelled it"},
+		{"undone before its cancel", func(e *example) { e.cancel(6); e.history.events[4].begin = second(7) }, "nothing failed or cancelled it"},
 		{"step after a cancel", func(e *example) { e.event(cancelJob, "order", 3) }, "but then committed"},
 	} {
 		e := newExample()
 		tc.edit(e)
-		got := strings.Join(check(e.plan, &e.history, &e.evidence), "\n")
-		if !strings.Contains(got, tc.want) || tc.want == "" && got != "" {
-			t.Errorf("%s: got %q, want %q", tc.name, got, tc.want)
-		}
+		e.expect(t, tc.name, tc.want)
 	}
 }

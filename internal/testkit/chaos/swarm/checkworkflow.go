@@ -1,10 +1,10 @@
 package main
 
 import (
-	"cmp"
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 
 	"parley/broker"
 	"parley/internal/testkit/chaos/swarm/program"
@@ -19,14 +19,13 @@ type trace struct {
 	reached  int               // the last call that it surely came to
 	failedAt int               // the call that its error names, or -1
 	undoneAt int64             // when its first undo step ran, or 0
-	endedAt  int64             // or 0
 	children map[int]*childTrace
-	heard    []string
 }
 
 type childTrace struct {
 	ends    []*program.Mark
 	mayFail bool
+	doubt   *excuse // why its parent may have seen another result
 }
 
 // callRules say for each kind of call whether it can fail, and check an outcome that the workflow saw. Either may be nil.
@@ -34,11 +33,12 @@ var callRules = map[program.Kind]struct {
 	mayFail func(w *trace, call *program.Call) bool
 	check   func(w *trace, index int, outcome program.Outcome)
 }{
-	program.Step:   {func(_ *trace, call *program.Call) bool { return call.Fatal || call.Attempts > 0 }, (*trace).checkStep},
-	program.Sleep:  {nil, (*trace).checkSleep},
-	program.Signal: {func(_ *trace, call *program.Call) bool { return call.Millis > 0 }, (*trace).checkSignal},
-	program.Join:   {func(w *trace, call *program.Call) bool { return w.children[call.Of].mayFail }, (*trace).checkJoin},
-	program.Throw:  {func(*trace, *program.Call) bool { return true }, nil},
+	program.Step:    {func(_ *trace, call *program.Call) bool { return call.Fatal || call.Attempts > 0 }, (*trace).checkStep},
+	program.Sleep:   {nil, (*trace).checkSleep},
+	program.Signal:  {func(_ *trace, call *program.Call) bool { return call.Millis > 0 }, (*trace).checkSignal},
+	program.Join:    {func(w *trace, call *program.Call) bool { return w.children[call.Of].mayFail }, (*trace).checkJoin},
+	program.Changed: {nil, (*trace).checkChanged},
+	program.Throw:   {func(*trace, *program.Call) bool { return true }, nil},
 }
 
 func (w *trace) mayFail(index int) bool {
@@ -51,12 +51,11 @@ func (c *checker) checkWorkflow(t task) *program.Mark {
 	w := &trace{checker: c, task: t, failedAt: -1, children: map[int]*childTrace{}}
 	w.readCommits()
 	end := c.endOf(w.task)
-	if end != nil && !end.FinishedAt.IsZero() {
-		w.endedAt = end.FinishedAt.UnixMicro() + roundingMicros
-	}
+	w.ended = c.finishOf(w.task)
 	for i := range t.Calls {
 		if end != nil && strings.Contains(end.Error, fmt.Sprintf("call %d of %s:", i, t.ID)) {
 			w.failedAt, w.reached = i, max(w.reached, i)
+			w.checkGivenUp(i, program.AttemptIn(end.Error))
 		}
 	}
 	w.checkChildren()
@@ -68,10 +67,11 @@ func (c *checker) checkWorkflow(t task) *program.Mark {
 			rule(w, i, outcome)
 		}
 	}
-	c.checkCancel(w.task, w.marksOf(program.Step)...)
+	c.checkCancel(w.task, cancelJob, w.marksOf(program.Step)...)
+	c.checkCancel(w.task, forceCancel, w.commits...)
 	last := w.commits[len(t.Calls)-1]
 	// If mail arrives during the last step, the function returns only in the next delivery, and a cancel can come first.
-	wasCancelled := end != nil && end.Status == broker.JobCancelled && w.stoppable
+	wasCancelled := end != nil && end.Status == broker.JobCancelled && w.mayBeCancelledBy(w.ended)
 	if last != nil && w.undoneAt == 0 && !wasCancelled {
 		c.checkJob(w.task, []*program.Mark{last})
 		return last
@@ -101,13 +101,17 @@ func (w *trace) readCommits() {
 		if w.commits = append(w.commits, mark); mark == nil {
 			continue
 		}
-		if before != nil && (!slices.Equal(mark.Outcomes[:before.Call], before.Outcomes) || mark.Version != before.Version) {
+		if before == nil && !w.lostBetween(w.task.since, time.Time{}) {
+			w.arrived = time.UnixMicro(mark.At)
+		}
+		isSameRound := before != nil && !w.restartsBetween(before.Call, i)
+		if before != nil && (!slices.Equal(mark.Outcomes[:len(before.Outcomes)], before.Outcomes) || isSameRound && mark.Version != before.Version) {
 			w.fail(2, "calls %d and %d of %s saw different pasts: %v on version %q, and %v on %q", before.Call, i, w.ID, before.Outcomes, before.Version, mark.Outcomes, mark.Version)
 		}
 		if w.has["traces"] && mark.Trace == "" {
 			w.fail(2, "call %d of %s ran in no trace", i, w.ID)
 		}
-		if before != nil && mark.Trace != before.Trace {
+		if isSameRound && mark.Trace != before.Trace {
 			w.fail(2, "calls %d and %d of %s ran in different traces: %q and %q", before.Call, i, w.ID, before.Trace, mark.Trace)
 		}
 		before, w.outcomes, w.reached, w.jobID = mark, mark.Outcomes, i, w.jobOf(w.task, mark)
@@ -115,6 +119,10 @@ func (w *trace) readCommits() {
 			w.undoneAt = mark.At
 		}
 	}
+}
+
+func (w *trace) restartsBetween(first, last int) bool {
+	return first < last && slices.ContainsFunc(w.Calls[first:last], func(call program.Call) bool { return call.Kind == program.Restart })
 }
 
 // barrier returns the first step that the workflow cannot have passed.
@@ -127,38 +135,28 @@ func (w *trace) barrier() int {
 	return len(w.Calls) - 1
 }
 
-func (w *trace) checkChildren() {
-	for i, call := range w.Calls {
-		if call.Kind != program.Child {
-			continue
-		}
-		child := task{Program: call.Child.Program, queue: w.entity(call.Child.Queue), started: maybe, since: w.task.since, stoppable: true}
-		if !w.wiped(w.task) {
-			child.givenUpAt = cmp.Or(w.undoneAt, w.endedAt, w.givenUpAt)
-		}
-		// Its parent hears of a dead letter as a failure, and may then cancel it.
-		failsByChance := child.queue.deadLetters && !call.AwaitRetry || w.wiped(child)
-		join := slices.IndexFunc(w.Calls, func(c program.Call) bool { return c.Kind == program.Join && c.Of == i })
-		switch {
-		case join >= 0 && join < len(w.outcomes):
-			child.started, child.stoppable = surely, w.outcomes[join].Failed && failsByChance
-		case join >= 0 && join == w.failedAt:
-			child.started, child.stoppable = surely, failsByChance
-		case (i > w.barrier() || w.started == never) && !w.deleted(w.task):
-			child.started = never
-		}
-		ends := w.checkTask(child)
-		w.children[i] = &childTrace{ends, len(ends) == 0 || failsByChance}
-	}
-}
-
 func (w *trace) checkStep(index int, outcome program.Outcome) {
 	mark := w.commits[index]
 	switch {
-	case mark == nil && !outcome.Failed && !w.deleted(w.task):
+	case outcome.Failed && mark == nil:
+		w.checkGivenUp(index, outcome.Attempts)
+	case mark == nil && !w.excused(w.deletion(w.task), w.ID):
 		w.fail(1, "%s went on after its call %d, whose attempt %s has no effect", w.ID, index, outcome.Value)
 	case mark != nil && mark.Attempt != outcome.Value:
 		w.fail(2, "call %d of %s committed %s, but returned %+v", index, w.ID, describe(mark), outcome)
+	}
+}
+
+// checkGivenUp checks that a step threw after as many attempts as it may have. The number is 0 if the last attempt did not fail on purpose.
+func (w *trace) checkGivenUp(index, attempts int) {
+	if call := &w.Calls[index]; call.Kind == program.Step && call.Attempts > 0 && attempts > 0 && attempts != call.Attempts {
+		w.fail(2, "call %d of %s may have %d attempts, but failed after %d", index, w.ID, call.Attempts, attempts)
+	}
+}
+
+func (w *trace) checkChanged(index int, outcome program.Outcome) {
+	if w.Calls[index].Millis == 0 && outcome.Value != program.NewCode {
+		w.fail(2, "call %d of %s took the path of old code, although its code never changed", index, w.ID)
 	}
 }
 
@@ -173,63 +171,50 @@ func (w *trace) checkSleep(index int, _ program.Outcome) {
 	}
 }
 
-func (w *trace) checkJoin(index int, outcome program.Outcome) {
-	call := &w.Calls[w.Calls[index].Of]
-	isResult := func(m *program.Mark) bool { return m.Attempt == outcome.Value }
-	deleted := w.deleted(task{queue: w.entity(call.Child.Queue), since: w.task.since})
-	if !outcome.Failed && !deleted && !slices.ContainsFunc(w.children[w.Calls[index].Of].ends, isResult) {
-		w.fail(2, "%s went on with the result %q of its child %s, which is not that of the child's last step", w.ID, outcome.Value, call.Child.Program.ID)
-	}
-}
-
-// checkSignal checks that a wait heard a signal once, and passed over none that was confirmed earlier.
-func (w *trace) checkSignal(index int, outcome program.Outcome) {
-	name, due := w.Calls[index].Name, outcome.Deadline*1000-roundingMicros
-	if !outcome.Failed {
-		sends := w.find(signalJob, outcome.Value)
-		isIt := func(r request) bool { return r.value == outcome.Value && r.name == name }
-		if sent, _ := w.happened(signalJob, outcome.Value); sent == never || slices.Contains(w.heard, outcome.Value) || !slices.ContainsFunc(w.signals, isIt) {
-			w.fail(3, "call %d of %s heard the signal %q, which was not sent to it, or was heard before", index, w.ID, outcome.Value)
-			return
-		}
-		w.heard, due = append(w.heard, outcome.Value), sends[0].begin.UnixMicro()
-	}
-	for _, r := range w.signals {
-		stored, e := w.happened(signalJob, r.value)
-		if r.name == name && stored == surely && e.end.UnixMicro() < due && !slices.Contains(w.heard, r.value) {
-			w.fail(3, "call %d of %s returned %+v, although the signal %q was accepted at %s", index, w.ID, outcome, r.value, clock(e.end))
-		}
-	}
-}
-
 // checkUndone checks a workflow that has not completed: it had a reason to stop, and has undone its steps in reverse order.
 func (w *trace) checkUndone(end *broker.Job) {
 	steps := w.marksOf(program.Step)
-	hasBegun := w.started == surely || end != nil || len(steps) > 0 || w.undoneAt != 0
-	if !hasBegun || w.wiped(w.task) {
+	if hasBegun := w.started == surely || end != nil || len(steps) > 0 || w.undoneAt != 0; !hasBegun {
+		w.excused(w.doubt, w.ID)
 		return
 	}
-	hasReason := w.stoppable
+	if problem := w.undoProblem(end, steps); problem != "" && !w.excused(w.removal(w.task), w.ID) {
+		w.fail(2, "%s", problem)
+	}
+}
+
+func (w *trace) undoProblem(end *broker.Job, steps []*program.Mark) string {
+	stoppedBy := w.ended
+	if w.undoneAt != 0 {
+		stoppedBy = time.UnixMicro(w.undoneAt)
+	}
+	hasThrown := end != nil && end.Reason == broker.ReasonWorkflowFailed
+	hasReason := w.mayBeCancelledBy(stoppedBy) && !hasThrown
 	for i := w.reached; i <= w.barrier(); i++ {
 		hasReason = hasReason || !w.Calls[i].Catch && w.commits[i] == nil && w.mayFail(i) && (w.failedAt < 0 || w.failedAt == i)
 	}
 	if !hasReason {
-		w.fail(2, "%s stopped before its call %d, although nothing failed or cancelled it", w.ID, w.barrier())
-		return
+		return fmt.Sprintf("%s stopped before its call %d, although nothing failed or cancelled it", w.ID, w.barrier())
 	}
 	var previous int64
-	if len(steps) > 0 {
-		previous = steps[len(steps)-1].At
+	for _, step := range steps {
+		previous = max(previous, step.At)
 	}
+	mayHaveRestarted := w.undoneAt == 0 && w.failedAt < 0 && w.restartsBetween(w.reached, w.barrier())
 	for i := w.reached; i >= 0; i-- {
+		isForgotten := w.restartsBetween(i, w.reached)
 		switch mark := w.commits[i]; {
 		case w.Calls[i].Kind != program.Undo:
-		case mark == nil && i < w.reached:
-			w.fail(2, "%s came to its call %d and did not complete, but its undo step %d never ran", w.ID, w.reached, i)
-		case mark != nil && mark.At < previous:
-			w.fail(2, "the undo step %d of %s ran out of order", i, w.ID)
-		case mark != nil:
+		case mark == nil && i < w.reached && !isForgotten && !mayHaveRestarted:
+			return fmt.Sprintf("%s came to its call %d and did not complete, but its undo step %d never ran", w.ID, w.reached, i)
+		case mark == nil:
+		case isForgotten:
+			return fmt.Sprintf("the undo step %d of %s ran after a restart, which forgets it", i, w.ID)
+		case mark.At < previous:
+			return fmt.Sprintf("the undo step %d of %s ran out of order", i, w.ID)
+		default:
 			previous = mark.At
 		}
 	}
+	return ""
 }

@@ -17,6 +17,12 @@ const (
 	horizon = 12 * time.Second
 )
 
+// Settings of the worker queues that draw none.
+const (
+	usualDeliveryLimit = 1000
+	usualBackoff       = 50 * time.Millisecond
+)
+
 // site is what a config file needs to know of the machine.
 type site struct {
 	cache, pushURL, secretFile string
@@ -68,7 +74,7 @@ func (e *entity) config() map[string]any {
 	}
 	if e.is(worker) {
 		maps.Copy(keys, map[string]any{
-			"max_delivery_count": 1000, "retry.initial": "50ms", "retry.max": "400ms", "lock_duration": "2s", "poison_message_handling.status": "off",
+			"max_delivery_count": usualDeliveryLimit, "retry.initial": usualBackoff.String(), "retry.max": "400ms", "lock_duration": "2s", "poison_message_handling.status": "off",
 		})
 	}
 	maps.Copy(keys, e.settings)
@@ -107,7 +113,7 @@ func (p *plan) pluginConfig(e *entity, index int, at site) map[string]any {
 	if e.packsFiles { // testdata/plugin/sandbox.go expects these
 		keys["args"], keys["env.MODE"], keys["secrets.KEY"] = []string{"--swarm"}, "swarm", "file:"+at.secretFile
 	}
-	if p.has["database"] {
+	if e.database {
 		keys["capabilities"] = []string{"database:app"}
 	}
 	return nest(keys)

@@ -30,21 +30,23 @@ var features = []feature{
 	{name: "backups", percent: 75},
 	{name: "small-nodes", percent: 50}, // of streams
 	{name: "latest-format", percent: 45},
-	{name: "database", percent: 50},
+	{name: "database", percent: 55},
 	{name: "one-host", percent: 40},
 	{name: "traces", percent: 40},
 	{name: "replica", percent: 5, excludes: []string{"cluster"}},
 
 	{name: "push", percent: 12},
-	{name: "lock-token", percent: 15},
+	{name: "lock-token", percent: 30},
+	{name: "batch-settle", percent: 65, needs: needs("lock-token")},
+	{name: "late-settle", percent: 50, needs: needs("lock-token")}, // after the lock has expired
 
 	{name: "plain", percent: 45},
 	{name: "sessions", percent: 55},
 	{name: "dialogs", percent: 20},
-	{name: "jobs", percent: 40},
+	{name: "jobs", percent: 50},
 	{name: "debounce", percent: 35, needs: needs("jobs")},
 	{name: "reuse-ids", percent: 30, needs: needs("jobs")},
-	{name: "workflows", percent: 60},
+	{name: "workflows", percent: 65},
 	{name: "delays", percent: 25},
 	{name: "schedule", percent: 12},
 	{name: "outbox", percent: 30, needs: needs("database")},
@@ -62,7 +64,10 @@ var features = []feature{
 	{name: "variants", percent: 60, needs: needs("workflows")}, // see program.Call.Variant
 	{name: "types", percent: 50, needs: needs("workflows")},    // the message type chooses among several functions
 	{name: "throw", percent: 30, needs: needs("workflows")},
-	{name: "tasks", percent: 60, needs: needs("workflows"), excludes: []string{"plugin", "database", "traces"}}, // see taskWorker
+	{name: "restart", percent: 55, needs: needs("workflows"), excludes: []string{"release"}},
+	{name: "changed", percent: 45, needs: needs("workflows"), excludes: []string{"release"}},
+	{name: "tasks", percent: 65, needs: needs("workflows"), excludes: []string{"plugin", "traces"}}, // see taskWorker
+	{name: "parallel", percent: 85, needs: needs("tasks")},
 
 	{name: "cancel", percent: 35},
 	{name: "force-cancel", percent: 20, needs: needs("cancel", "workflows")},
@@ -75,10 +80,18 @@ var features = []feature{
 	{name: "deploy", percent: 60, needs: needs("plugin", "workflows")},
 	{name: "roll-back", percent: 50, needs: needs("deploy")},
 	{name: "upgrade-format", percent: 25, excludes: []string{"latest-format"}},
-	{name: "early-signals", percent: 50, needs: needs("workflows"), excludes: []string{"purge", "recreate"}},
-	{name: "priority", percent: 50},
+	{name: "early-signals", percent: 60, needs: needs("workflows"), excludes: []string{"purge", "recreate"}},
+	{name: "priority", percent: 65},
 	{name: "rerun", percent: 50, excludes: []string{"deploy"}}, // no version replays the steps of another
 	{name: "output", percent: 50},                              // of native handlers and lock tokens
+
+	// A workflow that begins again on another version has other steps, whose sends are no repeats.
+	{name: "some-databases", percent: 40, needs: needs("database"), excludes: []string{"deploy", "release"}},
+
+	// See sceneDraws.
+	{name: "job-batches", percent: 75, excludes: []string{"release"}},
+	{name: "carts", percent: 70, needs: needs("workflows"), excludes: []string{"release"}},
+	{name: "cancel-effects", percent: 60, excludes: []string{"plugin"}},
 
 	{name: "faults", percent: 70},
 	{name: "aimed", percent: 85, needs: needs("faults", "signal")}, // see aim

@@ -22,6 +22,16 @@ const (
 	cancelJob   verb = "cancel"
 	forceCancel verb = "force-cancel"
 	retryJob    verb = "retry"
+	rerunJob    verb = "rerun"
+	lateSignal  verb = "discard the late signal"
+	received    verb = "receive"             // with a lock token
+	abandoned   verb = "abandon"             // the same
+	heldLate    verb = "outstay the lock of" // the same
+	sawEmpty    verb = "saw no work in"
+	sawFreeID   verb = "saw no unfinished job with the id"
+	sawFault    verb = "saw a violation in" // which its detail describes
+	enableQueue verb = "make active"
+	injected    verb = "inject"
 	sawEnd      verb = "saw the end of"
 	sawRun      verb = "saw a run of"
 	completed   verb = "complete" // by an external consumer
@@ -48,14 +58,16 @@ type event struct {
 	begin, end time.Time
 	answer     answer
 	detail     string
-	job        *broker.Job   // of sawEnd
-	mark       *program.Mark // of completed
+	job        *broker.Job   // of sawEnd; the old job of rerunJob
+	mark       *program.Mark // of completed; the counts of a delivery under a lock token
 }
 
 // history is safe for concurrent use.
 type history struct {
 	mu     sync.Mutex // guards events
 	events []event
+
+	usedExcuses
 }
 
 // add ends e now.
@@ -78,6 +90,18 @@ func (h *history) find(v verb, subject string) (found []event) {
 	return found
 }
 
+// every returns the events of that kind, whatever their subject.
+func (h *history) every(v verb) (found []event) {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	for _, e := range h.events {
+		if e.verb == v {
+			found = append(found, e)
+		}
+	}
+	return found
+}
+
 // certainty says whether something has happened, and has lasted.
 type certainty int
 
@@ -87,10 +111,13 @@ const (
 	surely
 )
 
-func (h *history) overlapsLoss(e *event) bool {
-	overlaps := func(loss event) bool { return e.end.After(loss.begin) && e.begin.Before(loss.end) }
-	return slices.ContainsFunc(h.find(lostWrites, "Redis"), overlaps)
+// lostBetween reports whether Redis lost writes of that time. A zero end is the end of the run.
+func (h *history) lostBetween(begin, end time.Time) bool {
+	overlaps := func(loss event) bool { return (end.IsZero() || end.After(loss.begin)) && begin.Before(loss.end) }
+	return slices.ContainsFunc(h.every(lostWrites), overlaps)
 }
+
+func (h *history) overlapsLoss(e *event) bool { return h.lostBetween(e.begin, e.end) }
 
 // certaintyOf doubts an accepted call only if Redis lost the writes of that time. That is the only loss that the checker excuses.
 func (h *history) certaintyOf(e *event) certainty {
@@ -111,6 +138,23 @@ func (h *history) happened(v verb, subject string) (best certainty, first event)
 		}
 	}
 	return best, first
+}
+
+// doubtOf returns why an event is not sure to have lasted, or nil.
+func (h *history) doubtOf(e *event) *excuse {
+	if e.answer == unknown {
+		return unansweredCall
+	}
+	return lostCall.onlyIf(e.answer == accepted && h.certaintyOf(e) == maybe)
+}
+
+// mayHaveRun is happened for a call that the library repeats by itself. If Redis lost its first try, whose work a receipt restored, it can be rejected.
+func (h *history) mayHaveRun(v verb, subject string) (certainty, *excuse) {
+	best, first := h.happened(v, subject)
+	if best == never && slices.ContainsFunc(h.find(v, subject), func(e event) bool { return h.overlapsLoss(&e) }) {
+		return maybe, lostCall
+	}
+	return best, h.doubtOf(&first)
 }
 
 // since reports whether such an event may have happened after t.

@@ -8,11 +8,12 @@ import (
 	"time"
 
 	"parley/broker"
+	"parley/internal/workflow"
 )
 
 // checkLeftovers empties the sinks and lets the retention end. Before and after that, the audit must be clean and Redis must load its own snapshot.
 func (w *world) checkLeftovers() []string {
-	if problems := slices.Concat(w.eventually(w.audit), w.loadSnapshots()); len(problems) > 0 {
+	if problems := slices.Concat(w.reportedFaults(), w.checkJournals(), w.eventually(w.audit), w.loadSnapshots()); len(problems) > 0 {
 		return problems
 	}
 	for _, handle := range w.dialogs {
@@ -37,6 +38,20 @@ func (w *world) checkLeftovers() []string {
 	w.configMu.Unlock()
 	w.insist("shorten the retention", w.apply)
 	return slices.Concat(w.eventually(w.leftovers), w.eventually(w.audit), w.loadSnapshots())
+}
+
+// checkJournals reads the journal of each workflow, as job show does. A host that has one in memory would not notice that it is damaged.
+func (w *world) checkJournals() (problems []string) {
+	for _, q := range w.all(workflowQueue) {
+		page, err := w.broker.ListJobs(w.ctx, q.name, broker.JobCompleted, "", broker.MaxJobPage)
+		w.must(err)
+		for _, j := range page.Jobs {
+			if _, err := workflow.Read(w.ctx, w.broker, q.name, j.ID, j.UID); err != nil && !errors.Is(err, broker.ErrUnknownJob) {
+				problems = append(problems, fmt.Sprintf("rule 2: the journal of the job %q of %q: %v", j.ID, q.name, err))
+			}
+		}
+	}
+	return problems
 }
 
 // eventually returns the problems that find still has after the patience.

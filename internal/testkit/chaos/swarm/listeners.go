@@ -11,7 +11,7 @@ import (
 
 // listener is a workflow whose signals come with its start, from a webhook or as the effects of other jobs, often before
 // it exists. It awaits each without a timeout, and nobody repeats one. So a lost signal strands it, and a doubled one is
-// heard twice or becomes a dead letter.
+// heard twice or becomes a dead letter. It also gets signals that it never awaits, before or after its end.
 type listener struct {
 	*client
 	signals  []request // all of them
@@ -20,8 +20,8 @@ type listener struct {
 }
 
 const (
-	listenedSignal      = "event"
-	lateSignal     verb = "discard a late signal to"
+	listenedSignal = "event"
+	ignoredSignal  = "noise"
 )
 
 func (p *plan) drawListeners(d dice) {
@@ -34,31 +34,42 @@ func (p *plan) drawListener(d dice, q *entity) {
 	l := &listener{client: p.drawOneActionJob(d, q, nil)}
 	l.listener = l
 	workflow, wait := l.messages[0].Program, program.Call{Kind: program.Signal, Name: listenedSignal}
-	sources := slices.DeleteFunc(p.all(anyJobQueue), func(e *entity) bool { return e.consumer != handler })
+	sources := p.handled(anyJobQueue)
 	carry := func(name, value string) {
 		effect := &program.JobRequest{Queue: q.name, Job: l.name, Name: name, Value: value}
 		l.carriers = append(l.carriers, p.drawOneActionJob(d, pick(d, sources...), effect))
 	}
-	for i := range d.between(1, 4) {
+	awaited := d.between(1, 4)
+	for i := range awaited + d.between(1, 2) {
 		r := request{at: d.IntN(activeMillis), verb: signalJob, name: listenedSignal, value: fmt.Sprintf("%s-%d", workflow.ID, i)}
+		if i < awaited {
+			workflow.Calls = slices.Insert(workflow.Calls, 0, wait)
+		} else {
+			r.name, r.patient = ignoredSignal, d.chance(40)
+		}
 		switch {
 		case i == 0 && d.chance(40):
 			l.startSignal = &broker.JobSignal{Name: r.name, Body: program.Encode(r.value)}
-		case !p.has["plugin"] && d.chance(60):
+		case !p.has["plugin"] && !r.patient && d.chance(60):
 			carry(r.name, r.value)
 		default:
 			l.webhooks = append(l.webhooks, r)
 		}
-		l.signals, workflow.Calls = append(l.signals, r), slices.Insert(workflow.Calls, 0, wait)
+		l.signals = append(l.signals, r)
+	}
+	if p.has["restart"] && d.chance(50) { // which must keep the unread signals
+		workflow.Calls = slices.Insert(workflow.Calls, 1, program.Call{Kind: program.Restart})
 	}
 	if !p.has["plugin"] && d.chance(25) {
 		carry("", "")
+		l.cancellers = l.carriers[len(l.carriers)-1:]
 		workflow.Calls = slices.Insert(workflow.Calls, 0, wait) // only the cancel ends this wait
 	}
 	q.largest = max(q.largest, len(program.Encode(workflow)))
+	p.clients = append(append(p.clients, l.client), l.carriers...)
 }
 
-// drawOneActionJob adds a client whose job is one action or step.
+// drawOneActionJob returns a client whose job is one action or step.
 func (p *plan) drawOneActionJob(d dice, q *entity, effect *program.JobRequest) *client {
 	p.programs++
 	drawn := &program.Program{ID: fmt.Sprint("p", p.programs), Action: p.drawAction(d, q, origin{depth: maxDepth})}
@@ -67,19 +78,13 @@ func (p *plan) drawOneActionJob(d dice, q *entity, effect *program.JobRequest) *
 		drawn.Calls, drawn.Action = []program.Call{{Kind: program.Step, Action: drawn.Action}}, nil
 	}
 	q.largest = max(q.largest, len(program.Encode(drawn)))
-	c := &client{style: job, queue: q, name: p.drawName(d, oddInID), tenant: "a", at: d.IntN(activeMillis), messages: []message{{Program: drawn}}}
-	p.clients = append(p.clients, c)
-	return c
+	q.lacksSession = true
+	return &client{style: job, queue: q, name: p.drawName(d, oddInID), tenant: "a", at: d.IntN(activeMillis), messages: []message{{Program: drawn}}}
 }
 
-func (l *listener) awaitsCancel() bool { return len(l.messages[0].Calls) > len(l.signals)+1 }
-
-// signalListener delivers each webhook twice. The other requests can happen at any time from now on.
+// signalListener delivers each webhook twice. The other signals can happen at any time from now on.
 func (w *world) signalListener(l *listener) {
 	begin := time.Now()
-	if l.awaitsCancel() {
-		w.history.add(event{verb: cancelJob, subject: l.messages[0].ID, begin: begin, answer: unknown, detail: "planned"})
-	}
 	for _, r := range l.signals {
 		if !slices.Contains(l.webhooks, r) {
 			w.history.add(event{verb: signalJob, subject: r.value, begin: begin, answer: unknown, detail: "planned"})
@@ -87,6 +92,11 @@ func (w *world) signalListener(l *listener) {
 	}
 	for _, r := range l.webhooks {
 		w.sleep(time.Until(begin.Add(millis(r.at))))
+		for deadline := begin.Add(millis(activeMillis * 3 / 2)); r.patient && time.Now().Before(deadline); { // so that it comes late
+			if len(w.find(sawEnd, l.messages[0].ID)) > 0 || !w.sleep(50*time.Millisecond) {
+				break
+			}
+		}
 		deliver := func() error {
 			options := broker.SendOptions{AsSignal: r.name, IdempotencyKey: r.value, AnyContent: true, StoreWhileOff: true}
 			_, err := w.broker.SendWith(w.ctx, l.queue.name, options, broker.Outgoing{MessageID: l.name, Body: program.Encode(r.value)})
@@ -119,28 +129,17 @@ func (w *world) helpListener(l *listener) {
 	}
 }
 
-// mayMissSignals reports whether a signal can find the listener ended or gone. After lost writes, receipts can restore
-// its end before they repeat a signal.
-func (h *history) mayMissSignals(l *listener) bool {
-	return l.awaitsCancel() || h.isInDoubt(l) || len(h.find(lostWrites, "Redis")) > 0
-}
-
-// purgeEarlySignals spares the run the hour for which a signal waits for a listener that will not come. Until
-// the purge, a signal can still find that its listener has ended.
+// purgeEarlySignals spares the run the hour for which a signal or cancel waits for a job that is gone or will not come. The checker has judged
+// them. Until the purge, one can still find that its job has ended.
 func (w *world) purgeEarlySignals() {
-	for _, c := range w.clients {
-		if c.listener != nil && w.mayMissSignals(c.listener) {
-			w.insist("purge early signals", func() error {
-				_, err := w.broker.Purge(w.ctx, c.queue.name)
-				return err
-			})
-			w.resubmit(c.queue)
+	for _, q := range w.all(anyJobQueue) {
+		if !w.has["early-signals"] && !w.has["cancel-effects"] && !w.has["carts"] {
+			continue
 		}
-	}
-}
-
-func (c *checker) checkLateSignals(l *listener) {
-	if len(c.find(lateSignal, l.name)) > 0 && !c.mayMissSignals(l) {
-		c.fail(3, "%s had heard all its signals when one more came", l.messages[0].ID)
+		w.insist("purge early signals", func() error {
+			_, err := w.broker.Purge(w.ctx, q.name)
+			return err
+		})
+		w.handleDeadLetters(q, true)
 	}
 }

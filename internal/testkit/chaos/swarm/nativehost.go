@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"path/filepath"
 	"time"
 
 	"parley"
@@ -19,7 +20,7 @@ const nativeHostCommand = "native-host"
 
 type nativeHost struct {
 	URL, Namespace, ConfigFile string
-	Database, Tasks            bool
+	Tasks                      bool
 	Handlers                   []nativeHandler
 }
 
@@ -29,13 +30,19 @@ type nativeHandler struct {
 	Concurrency int
 	EndsDialogs bool
 	Writes      bool // output
+	Database    bool
+
+	attempts *attemptLog
 }
 
 func (w *world) nativeHost() nativeHost {
-	host := nativeHost{URL: w.url, Namespace: w.namespace, ConfigFile: w.path(configFile), Database: w.has["database"], Tasks: w.has["tasks"]}
+	host := nativeHost{URL: w.url, Namespace: w.namespace, ConfigFile: w.path(configFile), Tasks: w.has["tasks"]}
 	for _, q := range w.all(worker) {
 		if q.consumer == handler {
-			host.Handlers = append(host.Handlers, nativeHandler{q.name, q.kind, w.readers(q), q.endsDialogs(), w.has["output"] && q.is(anyJobQueue)})
+			host.Handlers = append(host.Handlers, nativeHandler{
+				Queue: q.name, Kind: q.kind, Concurrency: w.readers(q), EndsDialogs: q.endsDialogs(),
+				Writes: w.has["output"] && q.is(anyJobQueue), Database: q.database,
+			})
 		}
 	}
 	return host
@@ -52,9 +59,14 @@ func serveNatively(ctx context.Context, description string) error {
 	}
 	defer func() { _ = c.Close() }()
 	server := parley.NewServer(c, parley.ServerOptions{ConfigFile: host.ConfigFile})
+	attempts, err := openAttemptLog(filepath.Dir(host.ConfigFile))
+	if err != nil {
+		return err
+	}
 	for _, h := range host.Handlers {
+		h.attempts = attempts
 		options := []parley.HandlerOption{parley.Concurrency(h.Concurrency)}
-		if host.Database {
+		if h.Database {
 			options = append(options, parley.Database("app"))
 		}
 		if h.Kind != workflowQueue {
@@ -99,7 +111,7 @@ func (h nativeHandler) handle(ctx context.Context, m *parley.Message) error {
 	result, err := program.Handle(d, m.Body)
 	switch {
 	case errors.Is(err, program.ErrRejected):
-		return parley.DeadLetter("Rejected", "on purpose")
+		return parley.DeadLetter(rejectedReason, "on purpose")
 	case err == nil && h.Kind == jobQueue:
 		return m.SetResult(result)
 	}
@@ -112,6 +124,7 @@ func (h nativeHandler) delivery(ctx context.Context, m *parley.Message) *program
 	d := &program.Delivery{
 		ID: m.MessageID, Attempt: newAttempt(), Failures: m.DeliveryCount, Unit: nativeUnit{m, ctx}, Jobs: program.Jobs{Signal: m.Signal, Cancel: m.Cancel},
 		Resubmitted: m.ResubmitCount > 0, Run: m.Properties[broker.PropertyPlanned], Traceparent: m.Traceparent(),
+		Key: m.Key(program.KeyLabel), Note: h.attempts.note,
 	}
 	if h.Writes {
 		d.Jobs.Output = m.Output

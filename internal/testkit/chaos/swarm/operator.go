@@ -1,7 +1,6 @@
 package main
 
 import (
-	"encoding/json"
 	"errors"
 	"fmt"
 	"os"
@@ -32,7 +31,7 @@ var operations = []struct {
 	on   kind
 	run  func(*world, operation)
 }{
-	{"resubmit", 4, worker, func(w *world, o operation) { w.resubmit(o.queue) }},
+	{"resubmit", 4, worker, func(w *world, o operation) { w.handleDeadLetters(o.queue, false) }},
 	{"purge", 2, worker, (*world).purge},
 	{"disable", 3, anyQueue, (*world).disable},
 	{"recreate", 2, worker, (*world).recreate},
@@ -61,6 +60,22 @@ func (p *plan) drawOperations() {
 			p.operator = append(p.operator, o)
 		}
 	}
+}
+
+// operates reports whether the operator does one of these to the entity.
+func (p *plan) operates(e *entity, names ...string) bool {
+	return slices.ContainsFunc(p.operator, func(o operation) bool { return o.queue == e && slices.Contains(names, o.name) })
+}
+
+// valuesOf returns all values that a setting has during the run. The first is nil if the config file leaves it out.
+func (p *plan) valuesOf(e *entity, key string) []any {
+	values := []any{e.initial[key]}
+	for _, o := range p.operator {
+		if o.queue == e && o.key == key && o.value != nil {
+			values = append(values, o.value)
+		}
+	}
+	return values
 }
 
 // operate ignores errors, which are in the history. A fault may be under way, and restoreService finishes what is half done.
@@ -148,40 +163,6 @@ func (w *world) deploy(o operation) {
 		_ = w.record("roll back", func() error {
 			return change(func(was broker.Deployment) (broker.Deployment, error) { return was.RollBack("") })
 		}, "version B")
-	}
-}
-
-// resubmit sends back all dead letters of a queue, unless it forwards them.
-func (w *world) resubmit(q *entity) {
-	paths := []string{q.name + "/$Transfer/$DeadLetterQueue"}
-	if info, err := w.broker.Queue(w.ctx, q.name); err == nil && info.ForwardDeadTo == "" {
-		paths = append(paths, q.name+"/$DeadLetterQueue")
-	}
-	for _, path := range paths {
-		letters, _ := w.broker.List(w.ctx, path, 0, 1000)
-		for i := range letters {
-			m := &letters[i]
-			var body struct{ ID, Attempt string }           // of a program or a mark
-			_ = json.Unmarshal(m.Body, &body)               // the checker misses what is neither
-			if m.Dead.Reason == "ConversationUnavailable" { // it cannot be resubmitted
-				_ = w.record(discarded, func() error { return w.broker.DeleteMessage(w.ctx, path, m.SequenceNumber) }, body.Attempt)
-				continue
-			}
-			if m.Dead.Reason == broker.ReasonJobEnded {
-				_ = w.record(lateSignal, func() error { return w.broker.DeleteMessage(w.ctx, path, m.SequenceNumber) }, m.MessageID)
-				continue
-			}
-			if !m.Dead.Parks {
-				w.history.add(event{verb: reordered, subject: body.ID + body.Attempt, begin: time.Now()})
-			}
-			err := w.record("resubmit", func() error {
-				_, err := w.broker.Resubmit(w.ctx, path, m.SequenceNumber)
-				return err
-			}, fmt.Sprintf("%q of %s (%s: %.200s)", m.MessageID, path, m.Dead.Reason, m.Dead.LastError+m.Dead.Description))
-			if errors.Is(err, broker.ErrQuota) {
-				break
-			}
-		}
 	}
 }
 

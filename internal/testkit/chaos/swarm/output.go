@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"strings"
+	"time"
 
 	"parley/broker"
 	"parley/internal/testkit/chaos/swarm/program"
@@ -30,11 +31,20 @@ func (w *world) checkOutput() (problems []string) {
 	}
 	found, err := w.collect()
 	w.must(err)
+	calls := map[string]int{} // by attempt
+	for _, a := range found.attempts {
+		calls[a.Attempt] = a.Call
+	}
 	for queue, jobs := range found.jobs {
 		for _, job := range jobs {
 			kept, err := w.keptOutput(queue, &job)
+			for i := range kept { // the steps after a restart have the names of those before it
+				if attempt, _, _ := strings.Cut(kept[i].text, " "); w.has["restart"] {
+					kept[i].step += fmt.Sprint(" as call ", calls[attempt])
+				}
+			}
 			if err == nil {
-				err = checkKept(&job, kept, w.mayHaveLostRecords(queue))
+				err = w.checkKept(&job, kept, w.restoredRecord(queue, job.CreatedAt, job.FinishedAt))
 			}
 			if err != nil && !errors.Is(err, broker.ErrUnknownJob) {
 				problems = append(problems, fmt.Sprintf("rule 2: the output of the job %q of %q, %+v: %v", job.ID, queue, kept, err))
@@ -44,12 +54,11 @@ func (w *world) checkOutput() (problems []string) {
 	return problems
 }
 
-// mayHaveLostRecords reports whether jobs of a queue may lack their input and output, which no receipt restores. A commit that races with
-// the deletion of its queue also leaves a receipt to restore its job.
-func (w *world) mayHaveLostRecords(queue string) bool {
-	wasDeleted := len(w.history.find(deleteQueue, queue)) > 0
-	wasRewound := len(w.history.find(lostWrites, "Redis")) > 0
-	return wasRewound || w.has["database"] && wasDeleted
+// restoredRecord excuses what a job wrote between two times, if a receipt may have restored the job without it. A commit that races with the
+// deletion of its queue also leaves such a receipt.
+func (w *world) restoredRecord(queue string, begin, end time.Time) *excuse {
+	wasLost := w.lostBetween(begin, end.Add(time.Millisecond)) || w.since(begin, deleteQueue, queue)
+	return restoredRecord.onlyIf(wasLost && w.entity(queue).database)
 }
 
 func (w *world) keptOutput(queue string, job *broker.Job) (kept []keptAttempt, err error) {
@@ -71,23 +80,25 @@ func (w *world) keptOutput(queue string, job *broker.Job) (kept []keptAttempt, e
 	return kept, err
 }
 
-func checkKept(job *broker.Job, kept []keptAttempt, mayBeLost bool) error {
+func (w *world) checkKept(job *broker.Job, kept []keptAttempt, mayBeLost *excuse) error {
 	steps, result := map[string]bool{}, resultOf(job)
 	for _, attempt := range kept {
 		switch {
-		case steps[attempt.step]:
+		case steps[attempt.step] && !attempt.truncated:
 			return errors.New("two attempts at one step are kept")
 		case !attempt.truncated && strings.Count(attempt.text, program.Succeeded) != 1:
 			return errors.New("an attempt is kept that is incomplete, doubled or has failed")
 		case job.Version == "" && job.Status != broker.JobCompleted:
 			return errors.New("an attempt is kept, but the job has not completed")
 		}
-		steps[attempt.step] = true
+		steps[attempt.step] = steps[attempt.step] || !attempt.truncated
 	}
-	if !result.Wrote || mayBeLost {
+	if !result.Wrote {
 		return nil
 	}
-	if last := len(kept) - 1; last < 0 || !kept[last].truncated && kept[last].text != result.Attempt+program.Succeeded {
+	last := len(kept) - 1
+	endsWithResult := last >= 0 && (kept[last].truncated || kept[last].text == result.Attempt+program.Succeeded)
+	if !endsWithResult && !w.excused(mayBeLost, job.ID) {
 		return fmt.Errorf("it does not end with that of the attempt %s, which gave the result", result.Attempt)
 	}
 	return nil

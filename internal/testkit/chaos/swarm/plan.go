@@ -21,6 +21,7 @@ type plan struct {
 	home      *entity             // of the clients' side of dialogs; may be nil
 	morgue    *entity             // gets forwarded dead letters; may be nil
 	clients   []*client
+	scenes    []*scene
 	operator  []operation
 	faults    []fault
 
@@ -70,6 +71,9 @@ type entity struct {
 	version  string         // of the module that the config file names; "" is A
 
 	packsFiles bool // its module does
+	database   bool // its handler has one
+
+	initial map[string]any // settings, before the operator changes any
 
 	// What the programs ask of it, which limits its settings.
 	largest      int // program
@@ -97,12 +101,17 @@ func drawPlan(seed uint64, forced narrowing) *plan {
 	}
 	p.namespace = pick(d, "default", p.drawName(d, "-_.é"))
 	p.drawWorkers(d)
+	p.drawDatabases(newDice(seed, "databases"))
 	p.drawSinks(d)
 	p.drawInlets(d)
 	p.drawClients()
 	p.drawListeners(newDice(seed, "listeners"))
+	p.drawScenes()
 	p.drawSettings()
 	p.drawOperations()
+	for _, e := range p.entities {
+		e.initial = maps.Clone(e.settings)
+	}
 	p.drawFaults(newDice(seed, "schedule of faults"))
 	return p
 }
@@ -177,7 +186,33 @@ func (p *plan) drawWorkers(d dice) {
 		p.add(d, pick(d, kinds...)).consumer = push
 	}
 	if p.has["lock-token"] {
+		if p.has["batch-settle"] { // which can mix up the results of jobs
+			kinds = append(kinds, jobQueue, jobQueue)
+		}
 		p.add(d, pick(d, kinds...)).consumer = lockToken
+	}
+}
+
+// handled returns the queues of that kind whose consumer is a handler.
+func (p *plan) handled(k kind) []*entity {
+	return slices.DeleteFunc(p.all(k), func(e *entity) bool { return e.consumer != handler })
+}
+
+func (p *plan) runsTasks(q *entity) bool { return p.has["tasks"] && q.is(workflowQueue) }
+
+// drawDatabases chooses the handlers that have the database. If only some do, the first queue lacks it and the last has it, so that one feeds the other.
+func (p *plan) drawDatabases(d dice) {
+	if !p.has["database"] {
+		return
+	}
+	queues := p.handled(worker)
+	isAlone := p.has["some-databases"] && len(queues) == 1
+	if isAlone || p.runsTasks(queues[len(queues)-1]) {
+		queues = append(queues, p.add(d, jobQueue))
+	}
+	for i, q := range queues {
+		isChosen := i == len(queues)-1 || i > 0 && d.chance(50)
+		q.database = !p.runsTasks(q) && (isChosen || !p.has["some-databases"])
 	}
 }
 
@@ -249,6 +284,14 @@ func (p *plan) print(out io.Writer) {
 	_, _ = fmt.Fprintf(out, "seed %d: %s\n%s", p.seed, p.featureList(), p.config(exampleSite))
 	for _, c := range p.clients {
 		_, _ = fmt.Fprintln(out, c)
+	}
+	for _, s := range p.scenes {
+		for _, c := range s.clients {
+			_, _ = fmt.Fprintln(out, "scene", s.name+",", c)
+		}
+	}
+	for _, q := range p.all(worker) {
+		_, _ = fmt.Fprintf(out, "queue %q: database %t\n", q.name, q.database)
 	}
 	for _, o := range p.operator {
 		_, _ = fmt.Fprintln(out, o)

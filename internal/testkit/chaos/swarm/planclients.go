@@ -37,6 +37,9 @@ type client struct {
 	messages []message
 	requests []request
 
+	cancellers []*client // their jobs cancel its job, as an effect
+	items      []request // if it is a cart: the signal of each start
+
 	listener    *listener // if its job is one
 	startSignal *broker.JobSignal
 	aimedAt     string // a signal: the requests begin with the first fault, while the job awaits it
@@ -53,7 +56,7 @@ type message struct {
 // request is a call about the client's job.
 type request struct {
 	at      int  // milliseconds after the start
-	patient bool // at counts from when the job waits
+	patient bool // at counts from when the job waits; a listener's webhook comes after its end
 	verb    verb
 	name    string // of a signal
 	value   string // and its key
@@ -201,6 +204,12 @@ func (p *plan) drawRequests(d dice, c *client) {
 		}
 		if d.chance(15) {
 			add(signalJob, call.Name)
+		}
+	}
+	for _, r := range c.requests {
+		if again := newDice(p.seed, "repeat "+r.value); p.has["repeats"] && again.chance(60) { // its key must make it a duplicate
+			r.at, r.patient = r.at+again.IntN(500), false
+			c.requests = append(c.requests, r)
 		}
 	}
 	if p.has["cancel"] && d.chance(35) {

@@ -40,13 +40,22 @@ func (p *plan) drawAction(d dice, q *entity, from origin) *program.Action {
 	if q.consumer != handler {
 		return a
 	}
-	a.SQL = p.has["database"] && d.chance(80)
+	a.SQL = q.database && d.chance(80)
 	for n := pick(d, 0, 1, 1, 2); n > 0 || !a.SQL && len(a.Sends) == 0; n-- {
 		a.Sends = append(a.Sends, pick(d, p.targets...))
 	}
 	runsOnce := from.client == nil || from.client.style != scheduled
-	if p.has["chains"] && runsOnce && from.depth < maxDepth && d.chance(15) {
-		a.Starts = append(a.Starts, *p.drawStart(d, q, worker, from))
+	percent := 0
+	switch {
+	case p.has["database"] && !q.database:
+		percent = 35
+	case p.has["chains"]:
+		percent = 15
+	}
+	if runsOnce && from.depth < maxDepth && percent > 0 && d.chance(percent) {
+		start := p.drawStart(d, q, worker, from)
+		start.Repeatable = !q.database
+		a.Starts = append(a.Starts, *start)
 	}
 	return a
 }
@@ -87,6 +96,9 @@ func callDraws() []callDraw {
 		{"signal", 3, (*draft).signal},
 		{"child", 3, (*draft).child},
 		{"child", 1, (*draft).join},
+		{"restart", 2, (*draft).restart},
+		{"changed", 1, (*draft).changed},
+		{"parallel", 3, (*draft).parallel},
 	}
 }
 
@@ -138,12 +150,47 @@ func (w *draft) action() *program.Action {
 
 func (w *draft) step() {
 	call := program.Call{Kind: program.Step, Action: w.action()}
-	if w.has["failures"] && w.chance(15) {
+	if w.has["failures"] && w.chance(25) {
 		if call.Fatal, call.Catch = w.chance(30), w.chance(40); !call.Fatal {
 			call.Attempts, call.Action.Fail = w.between(1, 3), w.between(0, 3)
 		}
 	}
 	w.calls = append(w.calls, call)
+}
+
+// restart leaves the children that are not joined, which it cancels.
+func (w *draft) restart() {
+	for len(w.unjoined) > 0 && w.chance(60) {
+		w.join()
+	}
+	w.calls, w.unjoined = append(w.calls, program.Call{Kind: program.Restart}), nil
+}
+
+// changed comes before a step, so that a rerun from the last step never passes it for the first time.
+func (w *draft) changed() {
+	call := program.Call{Kind: program.Changed}
+	if !w.has["plugin"] { // a plugin may not read the clock outside a step
+		call.Millis = pick(w.dice, 0, 200, 1000)
+	}
+	w.calls = append(w.calls, call)
+	w.step()
+}
+
+// parallel adds branches of two steps each, as a loop over items makes them. Their names are distinct, or the same in each branch.
+func (w *draft) parallel() {
+	if last := len(w.calls) - 1; last >= 0 && w.calls[last].Branch != 0 {
+		w.step()
+	}
+	names := pick(w.dice, []string{"", ""}, []string{"check", "charge"})
+	from := w.from
+	if names[0] != "" {
+		from.depth = maxDepth // the keys of such steps may change after a loss, and with them the uids of what they start
+	}
+	for branch := range w.between(2, 3) {
+		for _, name := range names {
+			w.calls = append(w.calls, program.Call{Kind: program.Step, Branch: branch + 1, Name: name, Action: w.drawAction(w.dice, w.queue, from)})
+		}
+	}
 }
 
 func (w *draft) undoAndStep() {
@@ -175,6 +222,11 @@ func (w *draft) child() {
 	if w.from.depth >= maxDepth {
 		w.step()
 		return
+	}
+	for i := range w.calls {
+		if call := &w.calls[i]; call.Kind == program.Changed && !w.queue.database {
+			call.Millis = 0 // a workflow that runs again on other code after a loss may give its children other ids
+		}
 	}
 	w.unjoined = append(w.unjoined, len(w.calls))
 	w.calls = append(w.calls, program.Call{Kind: program.Child, Child: w.drawStart(w.dice, w.queue, anyJobQueue, w.from), AwaitRetry: w.chance(20)})

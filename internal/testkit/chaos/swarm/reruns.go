@@ -2,6 +2,7 @@ package main
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -78,11 +79,13 @@ func (c *client) isRerunnable() bool {
 	return last.Fail == 0 && !last.Reject && len(last.Starts) == 0 && last.Request == nil
 }
 
-func (w *world) mayHaveDroppedInput(queue string, size int) bool {
+// inputLoss returns why a job may lack its input, or nil.
+func (w *world) inputLoss(q *entity, j *broker.Job, size int) *excuse {
 	const alwaysKeptBytes = 512
-	wasSet := func(key string) bool { return w.has[key] || len(w.history.find("apply", key)) > 0 }
-	mayBeEvicted := wasSet("max_size") || w.has["fill-redis"] && size > alwaysKeptBytes
-	return mayBeEvicted || wasSet("jobs.keep_input") || w.mayHaveLostRecords(queue)
+	isOff := slices.Contains(w.valuesOf(q, "jobs.keep_input"), any("off"))
+	isFull := w.hasTinyQuota(q) || w.has["fill-redis"] && size > alwaysKeptBytes
+	created := j.CreatedAt
+	return cmp.Or(evictedInput.onlyIf(isOff || isFull), w.restoredRecord(q.name, created, created))
 }
 
 // rerun returns the attempt that completed the new job, or "" if there is rightly none.
@@ -95,7 +98,7 @@ func (w *world) rerun(c *client) (string, error) {
 	}
 	isKept := old.Input != nil && old.Input.Body != nil
 	input := program.Encode(c.messages[0].Program)
-	if !isKept && w.mayHaveDroppedInput(c.queue.name, len(input)) {
+	if !isKept && w.excused(w.inputLoss(c.queue, &old, len(input)), old.ID) {
 		return "", nil
 	}
 	if !isKept || !bytes.Equal(old.Input.Body, input) {
@@ -103,7 +106,7 @@ func (w *world) rerun(c *client) (string, error) {
 	}
 	how, first := api.RerunOptions{Key: "once"}, resultOf(&old)
 	if old.Version != "" {
-		how.From = fmt.Sprint(first.Version, first.Call)
+		how.From = c.messages[0].NameOf(first.Version, first.Call)
 	}
 	var again broker.Job
 	for range 2 {
@@ -115,7 +118,7 @@ func (w *world) rerun(c *client) (string, error) {
 		err = w.broker.WatchJob(ctx, c.queue.name, started.ID, started.UID, func(j broker.Job) bool { again = j; return true })
 	}
 	second := resultOf(&again)
-	if again.Status != broker.JobCompleted || second.Attempt == first.Attempt || !slices.Equal(second.Outcomes, first.Outcomes) {
+	if again.Status != broker.JobCompleted || second.Key == first.Key || !slices.Equal(second.Outcomes, first.Outcomes) {
 		return "", errors.Join(err, fmt.Errorf("it is %s (%s) with %s, after %s", again.Status, again.Error, again.Result, old.Result))
 	}
 	return second.Attempt, nil

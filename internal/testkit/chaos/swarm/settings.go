@@ -1,6 +1,7 @@
 package main
 
 import (
+	"slices"
 	"strings"
 
 	"parley/internal/testkit/chaos/swarm/program"
@@ -57,8 +58,8 @@ var settings = []setting{
 	{key: "retention", of: messageQueue, percent: 30, draw: when(isService, "on")},
 	{key: "archive", of: messageQueue, percent: 50, draw: when(with("retention"), "on")},
 	{key: "auto_end", of: messageQueue, percent: 30, draw: when(isService, "off")},
-	{key: "poison_message_handling.status", of: worker, percent: 10, draw: oneOf("on")},
-	{key: "poison_message_handling.rollbacks", of: worker, draw: oneOf(3, 5, 1000)},
+	{key: "poison_message_handling.status", of: worker, percent: 15, draw: oneOf("on")},
+	{key: "poison_message_handling.rollbacks", of: worker, draw: oneOf(2, 3, 5, 1000)},
 	{key: "poison_message_handling.scope", of: worker, draw: oneOf("message", "queue")},
 	{key: "max_delivery_count", of: worker, percent: 50, live: true, draw: drawDeliveryLimit},
 	{key: "retry.initial", of: worker, percent: 25, live: true, draw: oneOf("0s", "1ms", "300ms")},
@@ -157,13 +158,19 @@ func drawMessageLimit(_ *plan, d dice, e *entity) any {
 	return "1MiB"
 }
 
+const roomyQuota = "1GiB"
+
 // drawQuota gives no tiny one to a queue that could fill up with programs that wait for room in it, or that nobody receives from.
 func drawQuota(_ *plan, d dice, e *entity) any {
 	if e.is(worker) && !e.feedsItself && d.chance(40) {
 		e.evicts, e.settings["max_message_size"] = true, e.largest+headroom
 		return 2*e.largest + headroom
 	}
-	return "1GiB"
+	return roomyQuota
+}
+
+func (p *plan) hasTinyQuota(e *entity) bool {
+	return slices.ContainsFunc(p.valuesOf(e, "max_size"), func(value any) bool { return value != nil && value != roomyQuota })
 }
 
 func drawTimeToLive(p *plan, d dice, e *entity) any {

@@ -66,7 +66,7 @@ func (w *world) readBacklog(faultsEnded time.Time) (b backlog, err error) {
 }
 
 // settle waits while there is progress, until all work has ended and the checker agrees. Its only help is what the manual asks of an operator: it
-// resubmits dead letters, and enables a queue that a poison message turned off.
+// resubmits the dead letters that the plan explains, and enables a queue that a poison message turned off.
 func (w *world) settle() (problems []string) {
 	faultsEnded := time.Now()
 	progressed, helped := faultsEnded, faultsEnded
@@ -76,6 +76,9 @@ func (w *world) settle() (problems []string) {
 			if host.Exited() {
 				return []string{"rule 4: a host has exited: " + host.LastLines()}
 			}
+		}
+		if faults := w.reportedFaults(); len(faults) > 0 {
+			return faults
 		}
 		b, err := w.readBacklog(faultsEnded)
 		if err == nil && (b.unfinished < least || b.effects > most) {
@@ -103,10 +106,13 @@ func (w *world) settle() (problems []string) {
 
 func (w *world) help(b *backlog) {
 	for _, q := range b.off {
+		if w.poisonLimit(q) == 0 {
+			w.reportFault(q, "it is OFF, although no message can reach its poison limit")
+		}
 		_ = w.setStatus(q, broker.QueueActive) // the next round tries again
 	}
 	for _, q := range b.troubled {
-		w.resubmit(q)
+		w.handleDeadLetters(q, true)
 	}
 	for _, c := range w.clients {
 		if c.listener != nil {
@@ -143,14 +149,16 @@ const sqlTable = "the table marks"
 
 // evidence is what the servers have at the end.
 type evidence struct {
-	marks   map[string][]program.Mark // by sink, in their order
-	jobs    map[string][]broker.Job   // by queue
-	morgue  map[string]bool           // programs
-	garbage []string
+	marks    map[string][]program.Mark // by sink, in their order
+	jobs     map[string][]broker.Job   // by queue
+	morgue   map[string]bool           // programs
+	attempts []program.Mark            // see attemptLog
+	early    map[string]int64          // by queue: signals and cancels that wait for a job
+	garbage  []string
 }
 
 func (w *world) collect() (*evidence, error) {
-	found := &evidence{marks: map[string][]program.Mark{}, jobs: map[string][]broker.Job{}, morgue: map[string]bool{}}
+	found := &evidence{marks: map[string][]program.Mark{}, jobs: map[string][]broker.Job{}, morgue: map[string]bool{}, early: map[string]int64{}}
 	for _, q := range w.all(sink) {
 		err := w.eachMessage(q, func(m *broker.Message) {
 			var p program.Program
@@ -165,6 +173,10 @@ func (w *world) collect() (*evidence, error) {
 		}
 	}
 	for _, q := range w.all(anyJobQueue) {
+		info, err := w.broker.Queue(w.ctx, q.name)
+		if found.early[q.name] = info.Counts.EarlySignals; err != nil {
+			return nil, err
+		}
 		page, err := w.broker.ListJobs(w.ctx, q.name, "", "", broker.MaxJobPage)
 		for i := 0; err == nil && i < len(page.Jobs); i++ {
 			if j := &page.Jobs[i]; j.Status == broker.JobCompleted { // a list has no results
@@ -178,11 +190,12 @@ func (w *world) collect() (*evidence, error) {
 			return nil, err
 		}
 	}
-	if w.sql == nil {
-		return found, nil
+	var err error
+	if found.attempts, err = readAttemptLog(w.t.Dir); err != nil || w.sql == nil {
+		return found, err
 	}
 	var rows []string
-	err := w.sql.QueryRow(w.ctx, "SELECT array_agg(mark ORDER BY serial) FROM marks").Scan(&rows)
+	err = w.sql.QueryRow(w.ctx, "SELECT array_agg(mark ORDER BY serial) FROM marks").Scan(&rows)
 	for _, row := range rows {
 		found.addMark(sqlTable, []byte(row))
 	}

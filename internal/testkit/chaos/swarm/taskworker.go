@@ -25,21 +25,23 @@ var (
 // taskPollWait is long, as in the clients: a hundred idle workers that poll each second saturate Redis on a busy machine.
 const taskPollWait = 20 * time.Second
 
-// taskWorker runs one delivery of a workflow by the protocol of the Node and Python workers. It implements flow.Host and program.Unit.
+// taskWorker runs one delivery of a workflow by the protocol of the Node and Python workers. It implements flow.Host.
 type taskWorker struct {
 	nativeHandler
-	nativeUnit // for Work; a worker has no transaction, dialog or state
+	nativeUnit // for Work
 	client     *parley.Client
 	hosts      [2]*workflow.Dispatcher // each reply goes to either
 	job, task  workflow.Task
 
 	reply    workflow.TaskReply
 	options  []byte
-	names    []string // of the calls so far
-	recorded int
+	names    []string                   // of the calls so far
+	recorded map[int]workflow.TaskEvent // the journal's calls
+	after    int                        // the call whose outcome the function is handling
 	clock    int64
 	running  *workflow.TaskResult
 	isFatal  bool
+	branches
 }
 
 func (h nativeHandler) pollTasks(ctx context.Context, c *parley.Client) {
@@ -61,7 +63,7 @@ func (t *taskWorker) deliver(ctx context.Context) {
 	t.ctx, interrupt = context.WithCancel(ctx)
 	defer interrupt()
 	go t.renew(interrupt)
-	runner := flow.NewRunner(program.Interpreter{Delivery: t.ofStep}.Function(t.job.Type))
+	runner := flow.NewRunner(program.Interpreter{Delivery: t.ofStep, Parallel: t.planBranches}.Function(t.job.Type))
 	for rejections := 0; !t.task.Done && t.ctx.Err() == nil; {
 		err := t.send(&workflow.TaskReply{})
 		if err == nil {
@@ -104,15 +106,24 @@ func (t *taskWorker) send(reply *workflow.TaskReply) error {
 	}
 	t.task, t.reply.Calls = task, nil
 	if task.Since == "" { // the function begins again, also when Redis has lost the page that it had reached
-		t.names, t.recorded, t.clock, t.reply.Lost = nil, 0, 0, nil
+		t.names, t.recorded, t.clock, t.reply.Lost = nil, map[int]workflow.TaskEvent{}, 0, nil
+		t.block = nil
 	}
-	if result != nil && !slices.ContainsFunc(task.Steps, func(s workflow.TaskStep) bool { return s.Call == result.Call && s.Attempt == result.Attempt }) {
+	if result != nil && !t.isListed(result) {
 		t.reply.Result = nil
 	}
+	t.dropUnlistedRuns()
 	for _, event := range task.Events {
-		t.recorded = max(t.recorded, event.Call)
+		if event.Type == "call" {
+			t.recorded[event.Call] = event
+		}
 	}
 	return nil
+}
+
+// isListed reports whether the latest task still wants that attempt.
+func (t *taskWorker) isListed(r *workflow.TaskResult) bool {
+	return slices.ContainsFunc(t.task.Steps, func(s workflow.TaskStep) bool { return s.Call == r.Call && s.Attempt == r.Attempt })
 }
 
 // Next implements flow.Host.
@@ -122,14 +133,21 @@ func (t *taskWorker) Next() (abi.Instruction, error) {
 		switch {
 		case len(t.task.Events) > 0:
 			e := t.task.Events[0]
-			if t.task.Events, t.clock = t.task.Events[1:], max(t.clock, e.Time); e.Type != "call" {
+			if t.task.Events, t.clock = t.task.Events[1:], max(t.clock, e.Time); e.Type == "call" {
+				continue
+			}
+			if t.after = e.Call; !t.block.has(e.Call) {
 				return abi.Instruction{Kind: kinds[e.Type], Command: uint32(e.Call), Time: t.clock, Text: e.Seed + e.Reason, Data: []byte(e.Data)}, nil
 			}
-		case len(t.task.Steps) > 0 && t.reply.Result == nil:
+			if outcome, ended := t.continueBranch(&e); ended {
+				return outcome, nil
+			}
+		case len(t.task.Steps) > 0 && t.reply.Result == nil && !t.block.has(t.task.Steps[0].Call):
 			step := t.task.Steps[0]
 			t.running, t.isFatal = &workflow.TaskResult{Call: step.Call, Attempt: step.Attempt}, false
 			return abi.Instruction{Kind: abi.NextRun, Command: uint32(step.Call), Time: t.clock, Text: step.Key}, nil
 		default:
+			t.runBranchSteps()
 			t.reply.Stamp = t.task.Stamp
 			if err := t.send(&t.reply); err != nil {
 				return abi.Instruction{}, err
@@ -142,13 +160,12 @@ func (t *taskWorker) Next() (abi.Instruction, error) {
 // Do implements flow.Host.
 func (t *taskWorker) Do(c abi.Command) (uint32, error) {
 	switch {
+	case c.Kind == abi.DoStep && c.Name == allBranches:
+		return t.beginBranches(), nil
+	case c.Kind == abi.DoChanged && t.hasOtherCallNext(c):
+		return 0, nil
 	case int(c.Kind) < len(callKinds):
-		if t.names = append(t.names, c.Name); len(t.names) > t.recorded {
-			call := workflow.TaskCall{Kind: callKinds[c.Kind], Name: c.Name, Queue: c.Queue, Data: string(c.Data), Number: c.Number, Options: t.options}
-			t.reply.Calls = append(t.reply.Calls, call)
-		}
-		t.options = nil
-		return uint32(len(t.names)), nil
+		return uint32(t.call(c)), nil
 	case c.Kind == abi.DoOptions:
 		t.options = c.Data
 	case c.Kind == abi.DoLose:
@@ -162,6 +179,22 @@ func (t *taskWorker) Do(c abi.Command) (uint32, error) {
 		}
 	}
 	return 0, nil
+}
+
+// call returns the number of the command, and adds it to the reply unless the journal has it.
+func (t *taskWorker) call(c abi.Command) int {
+	if t.names = append(t.names, c.Name); len(t.names) > len(t.recorded) {
+		t.reply.Calls = append(t.reply.Calls, workflow.TaskCall{
+			Kind: callKinds[c.Kind], Name: c.Name, Queue: c.Queue, Data: string(c.Data), Number: c.Number, Options: t.options, After: t.after,
+		})
+	}
+	t.options = nil
+	return len(t.names)
+}
+
+func (t *taskWorker) hasOtherCallNext(c abi.Command) bool {
+	next, isRecorded := t.recorded[len(t.names)+1]
+	return isRecorded && (next.Kind != callKinds[c.Kind] || next.Name != c.Name)
 }
 
 func (t *taskWorker) endStep() *workflow.TaskResult {
@@ -180,15 +213,7 @@ func (t *taskWorker) failStep(err error) {
 }
 
 func (t *taskWorker) ofStep(*flow.Context) *program.Delivery {
-	held, _ := t.client.Broker().Locked(t.ctx, t.Queue, []string{t.job.LockToken}) // without it, the step may fail once more
-	d := &program.Delivery{ID: t.job.ID, Attempt: newAttempt(), Failures: t.running.Attempt - 1, Unit: t}
-	d.Resubmitted = len(held) > 0 && held[0].Unit.Messages[0].ResubmitCount > 0
-	d.Jobs.Cancel = func(queue, id string) error {
-		return t.stage(workflow.TaskEffect{Kind: "cancel", Queue: queue, ID: id})
-	}
-	d.Jobs.Signal = func(queue, id, name string, value []byte) error {
-		return t.stage(workflow.TaskEffect{Kind: "signal", Queue: queue, ID: id, Name: name, Data: string(value)})
-	}
+	d := t.deliveryOf(t.running)
 	if t.Writes {
 		d.Jobs.Output = func(chunk []byte) error {
 			t.running.Output++
@@ -200,13 +225,33 @@ func (t *taskWorker) ofStep(*flow.Context) *program.Delivery {
 	return d
 }
 
-// Send implements program.Unit.
-func (t *taskWorker) Send(queue, id, session string, properties map[string]string, body []byte) error {
-	message := program.Encode(map[string]any{"message_id": id, "session_id": session, "properties": properties, "body_base64": body})
-	return t.stage(workflow.TaskEffect{Kind: "send", Queue: queue, Message: message})
+// deliveryOf returns an attempt that stages its effects in result. Any goroutine may call it.
+func (t *taskWorker) deliveryOf(result *workflow.TaskResult) *program.Delivery {
+	held, _ := t.client.Broker().Locked(t.ctx, t.Queue, []string{t.job.LockToken}) // without it, the step may fail once more
+	unit := taskUnit{t.nativeUnit, result}
+	d := &program.Delivery{ID: t.job.ID, Attempt: newAttempt(), Failures: result.Attempt - 1, Unit: unit, Note: t.attempts.note}
+	d.Resubmitted = len(held) > 0 && held[0].Unit.Messages[0].ResubmitCount > 0
+	d.Jobs.Cancel = func(queue, id string) error {
+		return unit.stage(workflow.TaskEffect{Kind: "cancel", Queue: queue, ID: id})
+	}
+	d.Jobs.Signal = func(queue, id, name string, value []byte) error {
+		return unit.stage(workflow.TaskEffect{Kind: "signal", Queue: queue, ID: id, Name: name, Data: string(value)})
+	}
+	return d
 }
 
-func (t *taskWorker) stage(e workflow.TaskEffect) error {
-	t.running.Effects = append(t.running.Effects, e)
+// taskUnit implements program.Unit.
+type taskUnit struct {
+	nativeUnit // for Work; a worker has no transaction, dialog or state
+	result     *workflow.TaskResult
+}
+
+func (u taskUnit) Send(queue, id, session string, properties map[string]string, body []byte) error {
+	message := program.Encode(map[string]any{"message_id": id, "session_id": session, "properties": properties, "body_base64": body})
+	return u.stage(workflow.TaskEffect{Kind: "send", Queue: queue, Message: message})
+}
+
+func (u taskUnit) stage(e workflow.TaskEffect) error {
+	u.result.Effects = append(u.result.Effects, e)
 	return nil
 }

@@ -15,6 +15,9 @@ const (
 	Route  = "route"  // what subscriptions filter on
 )
 
+// KeyLabel is the label of a message's idempotency key.
+const KeyLabel = "work"
+
 // InsertMark is the statement of an action with SQL.
 const InsertMark = "INSERT INTO marks (mark) VALUES ($1)"
 
@@ -27,16 +30,32 @@ var (
 	ErrRejected = errors.New("rejected on purpose") // asks for a dead letter
 )
 
+const atAttempt = " at attempt "
+
+// Failure is ErrFailed with the number of its attempt, so that whatever records the error shows when Parley gave up.
+func Failure(earlierFailures int) error {
+	return fmt.Errorf("%w%s%d", ErrFailed, atAttempt, earlierFailures+1)
+}
+
+// AttemptIn returns the number of the Failure in a text, or 0.
+func AttemptIn(text string) (attempt int) {
+	_, rest, _ := strings.Cut(text, ErrFailed.Error()+atAttempt)
+	_, _ = fmt.Sscanf(rest, "%d", &attempt) // absent: 0
+	return attempt
+}
+
 // Delivery is one attempt at one message, as a handler sees it.
 type Delivery struct {
 	ID, Session string // Session is also a conversation's handle
 	Attempt     string // random
+	Key         string // the idempotency key
 	Version     string
 	Traceparent string
 	Failures    int
 	Resubmitted bool
 	Run         string // the planned time of a schedule's message
 	Jobs        Jobs
+	Note        func(Mark) // records the attempt outside its transaction; may be nil
 	Unit
 
 	SandboxFault string // as in Mark
@@ -82,6 +101,12 @@ func Handle(d *Delivery, body []byte) ([]byte, error) {
 
 // run completes mark, and stages the effects.
 func (a *Action) run(d *Delivery, mark *Mark, doomed bool) error {
+	mark.Attempt, mark.Key, mark.Failures = d.Attempt, d.Key, d.Failures
+	if d.Note != nil {
+		begun := *mark
+		begun.At, begun.Outcomes = time.Now().UnixMicro(), nil
+		d.Note(begun)
+	}
 	var errs []error
 	if mark.Wrote = d.Jobs.Output != nil; mark.Wrote {
 		errs = append(errs, d.Jobs.Output([]byte(d.Attempt)))
@@ -90,11 +115,11 @@ func (a *Action) run(d *Delivery, mark *Mark, doomed bool) error {
 	var failure error
 	switch {
 	case doomed, d.Failures < a.Fail && !d.Resubmitted:
-		failure = ErrFailed
+		failure = Failure(d.Failures)
 	case a.Reject && !d.Resubmitted:
 		failure = ErrRejected
 	}
-	mark.Attempt, mark.At, mark.Doomed, mark.Job, mark.Version = d.Attempt, time.Now().UnixMicro(), failure != nil, d.ID, d.Version
+	mark.At, mark.Doomed, mark.Job, mark.Version = time.Now().UnixMicro(), failure != nil, d.ID, d.Version
 	mark.SandboxFault = d.SandboxFault
 	if parts := strings.Split(d.Traceparent, "-"); len(parts) > 1 {
 		mark.Trace = parts[1]
@@ -108,7 +133,9 @@ func (a *Action) run(d *Delivery, mark *Mark, doomed bool) error {
 	}
 	for _, start := range a.Starts {
 		next := *start.Program
-		next.From = d.Attempt
+		if !start.Repeatable {
+			next.From = d.Attempt
+		}
 		errs = append(errs, d.Send(start.Queue, next.ID, "", properties, Encode(next)))
 	}
 	if a.Request != nil {

@@ -11,6 +11,8 @@ type Program struct {
 	Calls  []Call  `json:",omitempty"` // the last is a step
 	From   string  `json:",omitempty"` // the attempt that sent it, if a handler did
 	Pad    string  `json:",omitempty"`
+
+	Past []Outcome `json:",omitempty"` // of the calls up to a Restart, after which the workflow goes on
 }
 
 // Action is what one attempt does. It stages its effects before it fails, so that a leak is visible.
@@ -30,6 +32,9 @@ type Action struct {
 type Start struct {
 	Queue   string
 	Program *Program
+
+	// Repeatable leaves out From, so that each attempt sends the same message. Only then can a receiver recognize a repeat.
+	Repeatable bool `json:",omitempty"`
 }
 
 // Kind is a kind of Call.
@@ -44,6 +49,15 @@ const (
 	Child  Kind = "child" // starts one
 	Join   Kind = "join"  // awaits it
 	Throw  Kind = "throw"
+
+	Restart Kind = "restart" // begins the function again, at the next call
+	Changed Kind = "changed" // its outcome is OldCode or NewCode
+)
+
+// Outcomes of Changed.
+const (
+	OldCode = "old"
+	NewCode = "new"
 )
 
 // Call is one call of a workflow.
@@ -52,8 +66,9 @@ type Call struct {
 	Action     *Action `json:",omitempty"` // of a step or undo
 	Attempts   int     `json:",omitempty"` // of a step; 0: no limit of its own
 	Fatal      bool    `json:",omitempty"` // the step fails without a retry
-	Millis     int     `json:",omitempty"` // of a sleep, or a signal's timeout; 0: none
-	Name       string  `json:",omitempty"` // of a signal
+	Millis     int     `json:",omitempty"` // of a sleep; a signal's timeout, 0: none; how long the code lacks a Changed
+	Name       string  `json:",omitempty"` // of a signal; of a step that shares its name with others
+	Branch     int     `json:",omitempty"` // from 1; adjacent steps run in parallel if their branches differ
 	Child      *Start  `json:",omitempty"`
 	AwaitRetry bool    `json:",omitempty"`
 	Of         int     `json:",omitempty"` // index of the call that started the joined child
@@ -74,6 +89,10 @@ type Mark struct {
 	Doomed  bool   `json:",omitempty"` // the attempt went on to fail
 	Wrote   bool   `json:",omitempty"` // output
 
+	Key       string `json:",omitempty"` // the idempotency key
+	Failures  int    `json:",omitempty"` // that Parley had counted before this attempt
+	Resubmits int    `json:",omitempty"` // of the message; only lock tokens report them
+
 	SandboxFault string `json:",omitempty"` // what was wrong with a plugin's files, arguments or environment
 
 	From     string    `json:",omitempty"` // as in Program
@@ -90,4 +109,5 @@ type Outcome struct {
 	Value    string `json:"v,omitempty"` // the attempt of a step, or of a child's result; the body of a signal
 	Failed   bool   `json:"f,omitempty"`
 	Deadline int64  `json:"d,omitempty"` // before which a signal cannot have timed out, in Unix milliseconds
+	Attempts int    `json:"n,omitempty"` // after which a step failed, if the last one failed on purpose
 }

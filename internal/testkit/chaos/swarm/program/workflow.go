@@ -13,6 +13,10 @@ import (
 type Interpreter struct {
 	Version  string // is part of each step's name, so no version replays the steps of another
 	Delivery func(step *flow.Context) *Delivery
+
+	// Parallel runs branches at once, which package flow cannot. It returns the name of a step that stands for them all, and whose result
+	// is their marks in order. Only a task worker has it.
+	Parallel func(branches [][]BranchStep) string
 }
 
 // execution is one run of a workflow's function.
@@ -20,6 +24,7 @@ type execution struct {
 	Interpreter
 	*flow.Workflow
 	program  *Program
+	began    time.Time // by the journal
 	outcomes []Outcome // of the calls so far
 	children map[int]flow.Future[Mark]
 	result   Mark
@@ -27,20 +32,32 @@ type execution struct {
 
 // calls has the code of each Kind. An error fails the workflow, unless the call has Catch.
 var calls = map[Kind]func(*execution, *Call) (Outcome, error){
-	Step:   (*execution).step,
-	Undo:   (*execution).undo,
-	Sleep:  (*execution).sleep,
-	Signal: (*execution).signal,
-	Child:  (*execution).child,
-	Join:   (*execution).join,
-	Throw:  func(*execution, *Call) (Outcome, error) { return Outcome{}, ErrFailed },
+	Step:    (*execution).step,
+	Undo:    (*execution).undo,
+	Sleep:   (*execution).sleep,
+	Signal:  (*execution).signal,
+	Child:   (*execution).child,
+	Join:    (*execution).join,
+	Changed: (*execution).changed,
+	Throw:   func(*execution, *Call) (Outcome, error) { return Outcome{}, ErrFailed },
 }
 
 // Run is the workflow's function. Its result is the mark of the last step.
 func (in Interpreter) Run(w *flow.Workflow, p Program) (Mark, error) {
-	e := &execution{Interpreter: in, Workflow: w, program: &p, children: map[int]flow.Future[Mark]{}}
-	for i := range p.Calls {
+	e := &execution{Interpreter: in, Workflow: w, program: &p, began: w.Now(), outcomes: p.Past, children: map[int]flow.Future[Mark]{}}
+	for len(e.outcomes) < len(p.Calls) {
+		i := len(e.outcomes)
 		call := &p.Calls[i]
+		if call.Kind == Restart {
+			p.Past, p.Pad = append(e.outcomes, Outcome{}), ""
+			return Mark{}, w.Restart(p)
+		}
+		if call.Branch != 0 {
+			if err := e.runBranches(); err != nil {
+				return Mark{}, err
+			}
+			continue
+		}
 		code := calls[call.Kind]
 		if variant := variants[call.Kind]; call.Variant && variant != nil {
 			code = variant
@@ -55,13 +72,27 @@ func (in Interpreter) Run(w *flow.Workflow, p Program) (Mark, error) {
 	return e.result, nil
 }
 
-func (e *execution) name() string { return fmt.Sprint(e.Version, len(e.outcomes)) }
+// NameOf returns the name of a call in the journal. The calls after a restart have the names of those before it.
+func (p *Program) NameOf(version string, call int) string {
+	first := call
+	for first > 0 && p.Calls[first-1].Kind != Restart {
+		first--
+	}
+	return fmt.Sprint(version, call-first)
+}
+
+func (e *execution) name() string { return e.program.NameOf(e.Version, len(e.outcomes)) }
+
+func (e *execution) newMark(call int) Mark {
+	return Mark{Program: e.program.ID, From: e.program.From, Call: call, Outcomes: slices.Clone(e.outcomes)}
+}
 
 func (e *execution) body(call *Call) func(*flow.Context) (Mark, error) {
-	begun := Mark{Program: e.program.ID, From: e.program.From, Call: len(e.outcomes), Outcomes: slices.Clone(e.outcomes)}
+	begun := e.newMark(len(e.outcomes))
 	return func(step *flow.Context) (Mark, error) {
-		mark := begun
-		err := call.Action.run(e.Delivery(step), &mark, call.Fatal)
+		mark, d := begun, e.Delivery(step)
+		d.Key = step.Key()
+		err := call.Action.run(d, &mark, call.Fatal)
 		if call.Fatal && errors.Is(err, ErrFailed) {
 			err = flow.Fatal(err)
 		}
@@ -71,7 +102,19 @@ func (e *execution) body(call *Call) func(*flow.Context) (Mark, error) {
 
 func (e *execution) step(call *Call) (_ Outcome, err error) {
 	e.result, err = flow.StepWith(e.Workflow, e.name(), stepOptions(call), e.body(call))
-	return Outcome{Value: e.result.Attempt}, err
+	if err != nil {
+		return Outcome{Attempts: AttemptIn(err.Error())}, err
+	}
+	return Outcome{Value: e.result.Attempt}, nil
+}
+
+// changed acts like a deploy that adds the call some time after the workflow began. Later replays must take the path that the old code took.
+func (e *execution) changed(call *Call) (Outcome, error) {
+	isOldCode := call.Millis > 0 && time.Since(e.began) < time.Duration(call.Millis)*time.Millisecond
+	if isOldCode || !e.Changed(e.name()) {
+		return Outcome{Value: OldCode}, nil
+	}
+	return Outcome{Value: NewCode}, nil
 }
 
 func (e *execution) undo(call *Call) (Outcome, error) {

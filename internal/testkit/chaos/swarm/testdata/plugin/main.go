@@ -55,7 +55,7 @@ func handleMessage(u *sdk.Unit, m sdk.Message, sandboxFault string) error {
 		return nil
 	}
 	d, isJob := delivery(u, m, sandboxFault), u.Config("jobs") == "true"
-	if !isJob {
+	if d.Key = m.Key(program.KeyLabel); !isJob {
 		d.Session = m.Session() + m.Group()
 	}
 	result, err := program.Handle(d, m.Body())

@@ -1,0 +1,84 @@
+package main
+
+import (
+	"slices"
+	"sync"
+	"time"
+
+	"parley/broker"
+	"parley/broker/redisbroker"
+)
+
+// scene is a group of clients whose calls depend on each other, or on the time of the first fault. The checker treats them like all others, and
+// then applies the scene's own rule.
+type scene struct {
+	name    string
+	clients []*client
+	play    func(w *world, senders *redisbroker.Broker)
+	check   func(c *checker)
+}
+
+// sceneDraws have the queues that each kind of scene fits, and how many of them each queue gets.
+var sceneDraws = []struct {
+	feature     string
+	on          func(*plan) []*entity
+	least, most int
+	draw        func(*plan, dice, *entity) *scene
+}{
+	{"job-batches", func(p *plan) []*entity { return p.all(jobQueue) }, 1, 1, (*plan).drawJobBatch},
+	{"carts", func(p *plan) []*entity { return p.all(workflowQueue) }, 1, 2, (*plan).drawCart},
+	{"cancel-effects", func(p *plan) []*entity { return p.handled(anyJobQueue) }, 1, 1, (*plan).drawCancelEffects},
+	{"rerun", func(p *plan) []*entity { return p.handled(anyJobQueue) }, 1, 2, (*plan).drawRerun},
+}
+
+func (p *plan) drawScenes() {
+	for _, kind := range sceneDraws {
+		for _, q := range kind.on(p) {
+			d := newDice(p.seed, "scenes "+kind.feature+" "+q.name)
+			for n := d.between(kind.least, kind.most); p.has[kind.feature] && n > 0; n-- {
+				s := kind.draw(p, d.fork(), q)
+				s.name, p.scenes = kind.feature, append(p.scenes, s)
+			}
+		}
+	}
+}
+
+// allClients includes those of scenes.
+func (p *plan) allClients() []*client {
+	all := slices.Clone(p.clients)
+	for _, s := range p.scenes {
+		all = append(all, s.clients...)
+	}
+	return all
+}
+
+// startScenes also starts to watch the queues from which a setting or the operator may remove work.
+func (w *world) startScenes(actors *sync.WaitGroup, senders *redisbroker.Broker) {
+	for _, s := range w.scenes {
+		w.spawn(actors, func() { s.play(w, senders) })
+	}
+	for _, q := range w.all(worker) {
+		if q.drops || w.operates(q, "purge", "recreate") {
+			w.spawn(&w.background, func() { w.watchForEmpty(q) })
+		}
+	}
+}
+
+// watchForEmpty records when a queue has no work. What it had accepted by then cannot be the victim of a later purge or expiry.
+func (w *world) watchForEmpty(q *entity) {
+	for deadline := time.Now().Add(3 * millis(activeMillis)); time.Now().Before(deadline) && w.sleep(100*time.Millisecond); {
+		begin := time.Now()
+		if info, err := w.broker.Queue(w.ctx, q.name); err == nil && info.Counts == (broker.Counts{}) {
+			w.history.add(event{verb: sawEmpty, subject: q.name, begin: begin})
+		}
+	}
+}
+
+// awaitFaultEnd returns as soon as Redis has lost writes, which is before it restarts, or else when the first fault has ended.
+func (w *world) awaitFaultEnd() {
+	for deadline := time.Now().Add(aimTimeout + horizon); time.Now().Before(deadline) && w.sleep(10*time.Millisecond); {
+		if len(w.every(lostWrites))+len(w.every(injected)) > 0 {
+			return
+		}
+	}
+}

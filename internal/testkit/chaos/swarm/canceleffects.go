@@ -49,7 +49,7 @@ func (w *world) playCancelEffects(senders *redisbroker.Broker, targets []*client
 	}
 }
 
-// checkCancelEffect checks that a job never ran if a cancel that committed had reached it before it was due.
+// checkCancelEffect checks that a job never ran if a cancel that committed had reached it before it was due, or before its first delivery.
 func (c *checker) checkCancelEffect(target, canceller *client) {
 	m := target.messages[0]
 	sent, send := c.sent(target, m.ID)
@@ -57,18 +57,22 @@ func (c *checker) checkCancelEffect(target, canceller *client) {
 	if sent != surely || len(ran) == 0 || len(cancelled) == 0 {
 		return
 	}
-	due := send.begin.Add(millis(m.delay) - roundingMicros*time.Microsecond)
+	earliest := send.begin.Add(millis(m.delay) - roundingMicros*time.Microsecond)
+	end := c.endOf(task{Program: m.Program, queue: target.queue, jobID: target.name})
+	if end != nil && end.StartedAt.After(earliest) && !c.lostBetween(send.begin, time.Time{}) && !c.since(send.begin, deleteQueue, target.queue.name) {
+		earliest = end.StartedAt // a busy queue delivers both jobs late
+	}
 	endedInTime := func(of *client, status broker.JobStatus) bool {
 		return slices.ContainsFunc(c.find(sawEnd, of.messages[0].ID), func(e event) bool {
 			lasts := canceller.queue.database || !c.overlapsLoss(&e) // a receipt repeats the cancel
-			return e.job.Status == status && e.job.FinishedAt.Before(due) && lasts
+			return e.job.Status == status && e.job.FinishedAt.Before(earliest) && lasts
 		})
 	}
 	// Otherwise the cancel may have waited in a transmission queue, or as a transfer dead letter. The recovery fence waits only for receipts.
 	mayMeetFence := c.has["database"] && !canceller.queue.database && (len(c.faults) > 0 || c.has["move"])
 	arrivesWithCommit := !c.has["cluster"] && !c.mayReject(target.queue) && !mayMeetFence
 	if endedInTime(target, broker.JobCancelled) || arrivesWithCommit && endedInTime(canceller, broker.JobCompleted) {
-		c.fail(2, "%s cancelled %s in %s, before it was due at %s, but it has committed %s",
-			canceller.messages[0].ID, m.ID, describe(cancelled[0].Mark), clock(due), describe(ran[0].Mark))
+		c.fail(2, "%s cancelled %s in %s, before it could begin at %s, but it has committed %s",
+			canceller.messages[0].ID, m.ID, describe(cancelled[0].Mark), clock(earliest), describe(ran[0].Mark))
 	}
 }

@@ -50,7 +50,7 @@ func TestCancelEffectsAreChecked(t *testing.T) {
 		hasDatabase bool
 		want        string
 	}{
-		{"a receipt repeats the cancel", 2, true, "before it was due"},
+		{"a receipt repeats the cancel", 2, true, "before it could begin"},
 		{"the cancel came too late", 6, true, ""},
 		{"the cancel was lost", 2, false, ""},
 	} {

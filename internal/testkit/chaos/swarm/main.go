@@ -194,7 +194,7 @@ func (s *swarm) report(w *world, problems []string, details string, took time.Du
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if len(problems) == 0 {
-		_, _ = fmt.Fprintf(s.out, "ok    seed %-4d %3.0f s  %s%s\n", w.seed, took.Seconds(), w.featureList(), w.remark)
+		_, _ = fmt.Fprintf(s.out, "ok    seed %-4d %3.0f s  %s%s%s\n", w.seed, took.Seconds(), w.featureList(), w.remark, w.excuseCounts())
 		return
 	}
 	s.failed = append(s.failed, w.seed)

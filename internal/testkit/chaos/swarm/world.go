@@ -240,6 +240,7 @@ func (w *world) play() {
 	for _, o := range w.operator {
 		w.spawn(&actors, func() { w.operate(o) })
 	}
+	w.startScenes(&actors, senders)
 	w.spawn(&actors, w.injectFaults)
 	actors.Wait()
 }

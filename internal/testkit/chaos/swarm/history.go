@@ -60,6 +60,7 @@ type event struct {
 	detail     string
 	job        *broker.Job   // of sawEnd; the old job of rerunJob
 	mark       *program.Mark // of completed; the counts of a delivery under a lock token
+	lasts      bool          // no loss of writes can take it back
 }
 
 // history is safe for concurrent use.
@@ -67,6 +68,7 @@ type history struct {
 	mu     sync.Mutex // guards events
 	events []event
 
+	confirmed []verb // calls that succeed only once a replica has them
 	usedExcuses
 }
 
@@ -75,6 +77,7 @@ func (h *history) add(e event) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	e.end, e.answer = time.Now(), cmp.Or(e.answer, accepted)
+	e.lasts = e.lasts || e.answer == accepted && slices.Contains(h.confirmed, e.verb)
 	h.events = append(h.events, e)
 }
 
@@ -117,7 +120,7 @@ func (h *history) lostBetween(begin, end time.Time) bool {
 	return slices.ContainsFunc(h.every(lostWrites), overlaps)
 }
 
-func (h *history) overlapsLoss(e *event) bool { return h.lostBetween(e.begin, e.end) }
+func (h *history) overlapsLoss(e *event) bool { return !e.lasts && h.lostBetween(e.begin, e.end) }
 
 // certaintyOf doubts an accepted call only if Redis lost the writes of that time. That is the only loss that the checker excuses.
 func (h *history) certaintyOf(e *event) certainty {

@@ -37,7 +37,7 @@ func startNodes(t testing.TB, opts []Option) *Cluster {
 	t.Helper()
 	c := &Cluster{}
 	for range masters {
-		bus, err := freePort()
+		bus, err := FreePort()
 		if err != nil {
 			t.Fatalf("redistest: bus port: %v", err)
 		}

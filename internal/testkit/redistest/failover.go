@@ -26,17 +26,35 @@ func (s *Server) Succeed(t testing.TB, lag time.Duration, cluster bool) {
 	}
 }
 
+// ReplaceWith kills the server, promotes its replica and moves that to the server's port, as a failover behind a virtual address does.
+// From then on s is the promoted process, with its files. Do not use replica again.
+func (s *Server) ReplaceWith(t testing.TB, replica *Server) {
+	t.Helper()
+	s.proc.stop()
+	c := replica.Client(t).Conn() // it outlasts the change of port
+	defer func() { _ = c.Close() }()
+	if err := c.Do(t.Context(), "REPLICAOF", "NO", "ONE").Err(); err != nil {
+		t.Fatalf("redistest: failover: %v", err)
+	}
+	if err := c.ConfigSet(t.Context(), "port", fmt.Sprint(s.proc.port)).Err(); err != nil {
+		t.Fatalf("redistest: failover: %v", err)
+	}
+	s.proc.mu.Lock()
+	defer s.proc.mu.Unlock()
+	s.proc.dir, s.proc.cmd, s.proc.exited = replica.proc.dir, replica.proc.cmd, replica.proc.exited
+}
+
 // History is what a [Persistent] server has written down: for a test that asks whether something was ever there.
 func (s *Server) History(t testing.TB) History {
 	t.Helper()
-	files, err := filepath.Glob(filepath.Join(s.proc.dir, "appendonlydir", "*.aof"))
+	files, err := filepath.Glob(filepath.Join(s.Dir(), "appendonlydir", "*.aof"))
 	if err != nil || len(files) == 0 {
 		t.Fatalf("redistest: the server is not persistent: %v", err)
 	}
 	var h History
 	for _, f := range files {
 		text, err := os.ReadFile(f)
-		if err != nil {
+		if err != nil && !os.IsNotExist(err) { // a rewrite deletes the old file
 			t.Fatalf("redistest: %v", err)
 		}
 		h = append(h, text...)
@@ -53,7 +71,7 @@ func (h History) Has(text string) bool { return bytes.Contains(h, []byte(text)) 
 // AddReplica runs a node that follows node i for the rest of the test, and returns when it does.
 func (c *Cluster) AddReplica(t testing.TB, i int, opts ...Option) *Server {
 	t.Helper()
-	bus, err := freePort()
+	bus, err := FreePort()
 	if err != nil {
 		t.Fatalf("redistest: bus port: %v", err)
 	}

@@ -33,7 +33,10 @@ func NewFront(t testing.TB, addr string) *Front {
 }
 
 // URL is the redis:// address of the front.
-func (f *Front) URL() string { return "redis://" + f.listener.Addr().String() }
+func (f *Front) URL() string { return "redis://" + f.Addr() }
+
+// Addr is the front's host:port.
+func (f *Front) Addr() string { return f.listener.Addr().String() }
 
 // Switch cuts what is connected and leads to the server at addr from now on.
 func (f *Front) Switch(addr string) {

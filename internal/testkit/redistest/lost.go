@@ -2,8 +2,10 @@ package redistest
 
 import (
 	"bytes"
+	"cmp"
 	"os"
 	"path/filepath"
+	"slices"
 	"testing"
 )
 
@@ -35,6 +37,19 @@ func (s *Server) Lose(t testing.TB, written int64) {
 	s.Restart(t)
 }
 
+// Tear kills the server and starts it as after a power loss: its file ends at the
+// first 4 KiB boundary from written on, usually in the middle of a transaction.
+func (s *Server) Tear(t testing.TB, written int64) {
+	t.Helper()
+	const page = 4096
+	s.proc.stop()
+	boundary := (written + page - 1) / page * page
+	if err := os.Truncate(s.history(t), min(boundary, s.Written(t))); err != nil {
+		t.Fatalf("redistest: %v", err)
+	}
+	s.Restart(t)
+}
+
 // wholeTransactions returns the length of commands without an unfinished transaction at its end; Written may have seen half of a write. Redis would
 // drop only the last partial command, and apply the rest of that transaction at its next restart.
 func wholeTransactions(commands []byte) int64 {
@@ -45,13 +60,13 @@ func wholeTransactions(commands []byte) int64 {
 	return int64(begin)
 }
 
-// history is the append-only file that grows. A [Persistent] server never
-// rewrites it, so there is one.
+// history is the append-only file that grows. During a rewrite there are two.
 func (s *Server) history(t testing.TB) string {
 	t.Helper()
-	found, err := filepath.Glob(filepath.Join(s.proc.dir, "appendonlydir", "*.incr.aof"))
-	if err != nil || len(found) != 1 {
-		t.Fatalf("redistest: the server is not persistent, or rewrote its file: %v, %v", found, err)
+	found, err := filepath.Glob(filepath.Join(s.Dir(), "appendonlydir", "*.incr.aof"))
+	if err != nil || len(found) == 0 {
+		t.Fatalf("redistest: the server is not persistent: %v", err)
 	}
-	return found[0]
+	byNumber := func(a, b string) int { return cmp.Or(cmp.Compare(len(a), len(b)), cmp.Compare(a, b)) }
+	return slices.MaxFunc(found, byNumber)
 }

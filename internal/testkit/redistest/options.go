@@ -44,7 +44,16 @@ func Password(password string) Option {
 // [Server.Restart], all of it or, with [Server.Lose], up to a point.
 func Persistent() Option {
 	return func(o *options) {
-		o.lines = append(o.lines, "appendonly yes", "appendfsync always", "auto-aof-rewrite-percentage 0", `rename-command BGREWRITEAOF ""`)
+		Rewritable()(o)
+		o.lines = append(o.lines, `rename-command BGREWRITEAOF ""`)
+	}
+}
+
+// Rewritable is [Persistent], except that clients may have the file rewritten. A
+// rewrite begins a new file, so [Server.Lose] cannot go back past one.
+func Rewritable() Option {
+	return func(o *options) {
+		o.lines = append(o.lines, "appendonly yes", "appendfsync always", "auto-aof-rewrite-percentage 0")
 	}
 }
 

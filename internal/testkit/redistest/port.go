@@ -14,9 +14,9 @@ const (
 	highestPort = 32000
 )
 
-// freePort is a port that nobody listens on now. Another process may still take
+// FreePort is a port that nobody listens on now. Another process may still take
 // it first: callers try again.
-func freePort() (int, error) {
+func FreePort() (int, error) {
 	for range 100 {
 		port := lowestPort + rand.IntN(highestPort-lowestPort)
 		l, err := net.Listen("tcp", fmt.Sprintf("127.0.0.1:%d", port))

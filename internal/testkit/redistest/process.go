@@ -20,10 +20,10 @@ import (
 type process struct {
 	opts options
 	port int
-	dir  string
 	log  *tail
 
 	mu     sync.Mutex // guards the fields below
+	dir    string     // changed only by ReplaceWith, never during a start
 	cmd    *exec.Cmd
 	exited chan struct{} // closed when cmd has ended
 }

@@ -43,13 +43,13 @@ func Start(t testing.TB, opts ...Option) *Server {
 func newServer(dir string, opts []Option) (*Server, error) {
 	p := &process{opts: newOptions(opts), dir: dir, log: &tail{}}
 	for range 20 {
-		port, err := freePort()
+		port, err := FreePort()
 		if err != nil {
 			return nil, err
 		}
 		p.port = port
 		if p.opts.tls != nil {
-			if p.opts.tls.port, err = freePort(); err != nil {
+			if p.opts.tls.port, err = FreePort(); err != nil {
 				return nil, err
 			}
 		}
@@ -73,7 +73,11 @@ func (s *Server) URL() string {
 }
 
 // Dir is the folder of the server's files.
-func (s *Server) Dir() string { return s.proc.dir }
+func (s *Server) Dir() string {
+	s.proc.mu.Lock()
+	defer s.proc.mu.Unlock()
+	return s.proc.dir
+}
 
 // Pid is the process id of the running server, or of the last one that ran.
 func (s *Server) Pid() int {

@@ -1,7 +1,6 @@
 package main
 
 import (
-	"bytes"
 	"slices"
 	"strings"
 	"syscall"
@@ -24,6 +23,10 @@ var injections = []struct {
 	inject func(*world, fault)
 }{
 	{"rewind", (*world).rewind},
+	{"failover", (*world).failOver},
+	{"durable-failover", (*world).failOver},
+	{"node-rewind", (*world).rewindNode},
+	{"torn-aof", (*world).tearAOF},
 	{"kill-host", func(w *world, f fault) { w.must(w.host(f).Restart(w.ctx, syscall.SIGKILL)) }},
 	{"stop-host", func(w *world, f fault) { w.must(w.host(f).Restart(w.ctx, syscall.SIGTERM)) }},
 	{"freeze-host", (*world).freezeHost},
@@ -38,6 +41,7 @@ var injections = []struct {
 }
 
 func (p *plan) drawFaults(d dice) {
+	p.fitSetup()
 	var names []string
 	for _, injection := range injections {
 		if p.has[injection.name] {
@@ -51,7 +55,7 @@ func (p *plan) drawFaults(d dice) {
 		names = append(names, "rewind")
 	}
 	d.Shuffle(len(names), func(i, j int) { names[i], names[j] = names[j], names[i] })
-	if i := slices.Index(names, "rewind"); i > 0 && d.chance(80) { // the first fault meets the most work
+	if i := slices.IndexFunc(names, losesWrites); i > 0 && d.chance(80) { // the first fault meets the most work
 		names[0], names[i] = names[i], names[0]
 	}
 	for _, name := range names {
@@ -73,7 +77,7 @@ func (w *world) injectFaults() {
 		for _, injection := range injections {
 			if injection.name == f.name && w.sleep(millis(f.pause)) {
 				begin := time.Now()
-				if f.name != "rewind" { // which begins with its snapshot
+				if !losesWrites(f.name) { // those begin with their lost interval
 					w.aim.release()
 				}
 				w.processMu.Lock()
@@ -91,64 +95,6 @@ func (w *world) node(f fault) *redistest.Server { return w.nodes[f.victim%len(w.
 func (w *world) command(node *redistest.Server, args ...any) {
 	c := node.Client(w.t)
 	w.insist("a command to Redis", func() error { return c.Do(w.ctx, args...).Err() })
-}
-
-// rewind takes Redis back to an earlier snapshot. A Cluster goes back as a whole, while its hosts are stopped: the manual allows losses and repeats
-// between nodes that go back to different moments.
-func (w *world) rewind(f fault) {
-	for try := 0; try < 15 && w.marksWritten() < 15*(f.victim-2); try++ { // half of the snapshots have work under way; the others precede its start
-		w.sleep(200 * time.Millisecond)
-	}
-	begin, written := time.Now(), make([]int64, len(w.nodes))
-	for _, node := range w.nodes {
-		node.Pause(w.t)
-	}
-	for i, node := range w.nodes {
-		written[i] = node.Written(w.t)
-	}
-	for _, node := range w.nodes {
-		node.Resume(w.t)
-	}
-	before := w.marksWritten()
-	w.aim.release()
-	w.sleep(millis(f.millis))
-	for deadline := begin.Add(millis(f.millis) + 2*time.Second); time.Now().Before(deadline); { // a busy machine needs longer to have something to lose
-		if w.marksWritten() > before+f.millis/100 || !w.sleep(200*time.Millisecond) {
-			break
-		}
-	}
-	for _, node := range w.nodes {
-		node.Kill(w.t)
-	}
-	beyondHorizon := w.has["database"] && time.Since(begin) > horizon-time.Second // on an overloaded machine
-	if beyondHorizon {
-		w.remark = " (too slow for a rewind, so Redis only restarted)"
-	} else {
-		w.history.add(event{verb: lostWrites, subject: "Redis", begin: begin})
-	}
-	for i := 0; w.cluster != nil && i < len(w.hosts); i++ {
-		w.hosts[i].Kill()
-	}
-	for i, node := range w.nodes {
-		if beyondHorizon {
-			written[i] = node.Written(w.t)
-		}
-		node.Lose(w.t, written[i])
-	}
-	if w.cluster != nil {
-		w.cluster.AwaitUsable(w.t)
-		for _, host := range w.hosts {
-			w.must(host.Start(w.ctx))
-		}
-	}
-}
-
-// marksWritten measures how much work has committed. It reads files, because a busy server might answer only after the horizon.
-func (w *world) marksWritten() (marks int) {
-	for _, node := range w.nodes {
-		marks += bytes.Count(node.History(w.t), []byte(`"Attempt":`))
-	}
-	return marks
 }
 
 func (w *world) freezeHost(f fault) {

@@ -1,14 +1,33 @@
 package main
 
+import "slices"
+
 // setupFeatures choose servers, their failures and the front ends that clients use. They are drawn after features.
-var setupFeatures = []feature{}
+var setupFeatures = []feature{
+	// Like rewind, the losses exclude repeats, since one that follows a loss changes the order of its session.
+	{name: "durable-failover", percent: 35, needs: needs("faults"), excludes: []string{"cluster", "replica", "rewind", "repeats"}},
+	{name: "failover", percent: 20, needs: needs("faults"), excludes: []string{"cluster", "replica", "durable-failover", "repeats"}},
+	// Hosts have its file rewritten, so no other fault can go back in it.
+	{name: "torn-aof", percent: 70, needs: needs("faults"), excludes: []string{"cluster", "replica", "rewind", "durable-failover", "failover", "repeats"}},
+	{name: "node-rewind", percent: 60, needs: needs("faults", "cluster"), excludes: []string{"repeats"}},
+	{name: "namespace-node", percent: 35, needs: needs("node-rewind")}, // the namespace's own keys go back too
+	{name: "queue-apart", percent: 70, needs: needs("node-rewind", "database")},
+}
+
+// fitSetup changes the drawn queues and programs as the set-up requires.
+func (p *plan) fitSetup() {
+	for _, e := range p.entities {
+		if p.has["durable-failover"] && e.topic == nil {
+			e.settings["durable"] = 1
+		}
+	}
+	if q := p.queueApart(); q != nil {
+		p.isolate(q)
+	}
+}
 
 // lastRelease is a commit.
-const lastRelease = "cf3bcd95"
+const lastRelease = "9b772af9"
 
-// notWithRelease are the features that lastRelease lacks, or with which it loses work; see docs/upgrading.md.
-var notWithRelease = []string{
-	"one-host", "redis8", "upgrade-redis", "rewind", "purge", "recreate", "reconfigure", "failures", "variants", "early-signals",
-	"max_size", "max_delivery_count", "max_postponement", "max_unanswered", "jobs.retention", "jobs.max_finished", "revert-config",
-	"traces", "rerun", "jobs.keep_input", "files",
-}
+// notWithRelease are the features that lastRelease lacks, and the losses, from which it does not always recover; see docs/upgrading.md.
+var notWithRelease = slices.Concat([]string{"one-host", "files"}, losses)

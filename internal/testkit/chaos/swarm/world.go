@@ -35,6 +35,7 @@ type world struct {
 	nodes    []*redistest.Server // the masters
 	cluster  *redistest.Cluster  // may be nil
 	proxy    *redistest.Proxy    // may be nil
+	replica  replica             // for a failover
 	url      string
 	postgres *pgtest.Server
 	database pgtest.Database
@@ -103,6 +104,7 @@ func (w *world) start() {
 	}
 	w.broker = w.connect()
 	w.insist("apply the config", w.apply)
+	w.checkPlacement()
 	if w.has["latest-format"] {
 		w.insist("upgrade the format", w.upgradeFormat)
 	}
@@ -125,20 +127,35 @@ func (p *plan) serverProgram() redistest.Option {
 	return redistest.Program("")
 }
 
-func (w *world) startRedis() {
+func (p *plan) serverOptions() []redistest.Option {
+	persistence := redistest.Persistent()
+	if p.has["torn-aof"] {
+		persistence = redistest.Rewritable()
+	}
 	// A killed process loses nothing that it has written, so fsync would only cost time.
-	options := []redistest.Option{w.serverProgram(), redistest.Persistent(), redistest.Config("appendfsync no")}
-	if w.has["small-nodes"] {
+	options := []redistest.Option{p.serverProgram(), persistence, redistest.Config("appendfsync no")}
+	if p.has["small-nodes"] {
 		options = append(options, redistest.Config("stream-node-max-entries 7"))
 	}
+	return options
+}
+
+func (w *world) startRedis() {
+	options := w.serverOptions()
 	if w.has["cluster"] {
-		w.cluster = redistest.StartCluster(w.t, append(options, redistest.Config("cluster-node-timeout 15000"))...)
+		w.cluster = w.startCluster(append(options, redistest.Config("cluster-node-timeout 15000")))
 		w.nodes, w.url = w.cluster.Nodes, "redis-cluster://"+strings.Join(w.cluster.Addrs(), ",")
 		return
 	}
 	server := redistest.Start(w.t, options...)
 	if w.nodes, w.url = []*redistest.Server{server}, server.URL(); w.has["replica"] {
 		server.StartReplica(w.t, w.serverProgram())
+	}
+	if w.has["failover"] || w.has["durable-failover"] {
+		w.startReplica()
+	}
+	if w.has["durable-failover"] {
+		w.history.confirmed = durableCalls
 	}
 	if w.has["cut-replies"] {
 		w.proxy = redistest.NewProxy(w.t, server.Addr())

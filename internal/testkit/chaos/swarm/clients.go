@@ -153,15 +153,18 @@ func (w *world) send(b *redisbroker.Broker, c *client, messages ...message) {
 		w.insert(c, &out[0], messages[0])
 		return
 	}
-	options := broker.SendOptions{Signal: c.startSignal}
-	if messages[0].repeat && c.style != dialog && c.style != scheduled {
-		options.IdempotencyKey = ids[0]
+	front, options := w.frontEndOf(c), broker.SendOptions{Signal: c.startSignal}
+	repeats := messages[0].repeat && c.style != dialog && c.style != scheduled
+	if repeats || w.retriesAfterLoss(c) {
+		options.IdempotencyKey, options.IdempotencyWindow = ids[0], w.keyWindow
 	}
 	call := func() (err error) {
-		switch c.style {
-		case dialog:
+		switch {
+		case front != nil:
+			err = front(c.sendOrder(options, out))
+		case c.style == dialog:
 			_, err = b.SendOn(w.ctx, w.dialogs[c], out[0])
-		case scheduled:
+		case c.style == scheduled:
 			_, err = b.SetSchedule(w.ctx, broker.RuntimeSchedule{Name: c.name, Cron: "* * * * * *", Queue: c.queue.name, Type: out[0].Type, Body: string(out[0].Body)}, nil)
 		default:
 			var result broker.SendResult
@@ -171,8 +174,15 @@ func (w *world) send(b *redisbroker.Broker, c *client, messages ...message) {
 		}
 		return err
 	}
-	if err := w.persist(sendMessage, call, ids...); options.IdempotencyKey != "" && answerOf(sendMessage, err) != rejected {
+	begin := time.Now()
+	if err := w.persist(sendMessage, call, ids...); answerOf(sendMessage, err) == rejected {
+		return
+	}
+	if repeats {
 		_ = w.record("repeat", call, ids...) // it must change nothing
+	}
+	if w.retriesAfterLoss(c) {
+		w.keyed.remember(begin, ids, call)
 	}
 }
 
@@ -204,6 +214,9 @@ func (r request) subject(c *client) string {
 }
 
 func (w *world) request(c *client, r request) (err error) {
+	if front := w.frontEndOf(c); front != nil && (r.verb == signalJob || r.verb == cancelJob) {
+		return front(c.requestOrder(r))
+	}
 	switch r.verb {
 	case signalJob:
 		_, err = w.broker.SignalJob(w.ctx, c.queue.name, c.name, "", broker.JobSignal{Name: r.name, Body: program.Encode(r.value), Key: r.value})

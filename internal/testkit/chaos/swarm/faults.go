@@ -3,6 +3,7 @@ package main
 import (
 	"slices"
 	"strings"
+	"sync"
 	"syscall"
 	"time"
 
@@ -69,6 +70,8 @@ func (p *plan) drawFaults(d dice) {
 }
 
 func (w *world) injectFaults() {
+	var retries sync.WaitGroup
+	defer retries.Wait()
 	defer w.aim.release()
 	if len(w.faults) > 0 {
 		w.awaitHeldRequests()
@@ -84,6 +87,9 @@ func (w *world) injectFaults() {
 				w.guard(func() { injection.inject(w, f) })
 				w.processMu.Unlock()
 				w.history.add(event{verb: "inject", subject: f.name, begin: begin})
+				if losesWrites(f.name) {
+					w.spawn(&retries, w.retryDuringRecovery)
+				}
 			}
 		}
 	}

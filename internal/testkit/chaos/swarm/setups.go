@@ -12,6 +12,13 @@ var setupFeatures = []feature{
 	{name: "node-rewind", percent: 60, needs: needs("faults", "cluster"), excludes: []string{"repeats"}},
 	{name: "namespace-node", percent: 35, needs: needs("node-rewind")}, // the namespace's own keys go back too
 	{name: "queue-apart", percent: 70, needs: needs("node-rewind", "database")},
+	{name: "keyed-retry", percent: 40, needs: needs("faults"), excludes: []string{"recreate"}}, // deleting a queue deletes its keys
+
+	// These need one more host, and the clients a process each.
+	{name: "http-api", percent: 18},
+	{name: "node", percent: 30, needs: needs("http-api")},
+	{name: "python", percent: 30, needs: needs("http-api")},
+	{name: "typescript", percent: 60, needs: needs("plugin"), excludes: []string{"files"}}, // for all but workflows
 }
 
 // fitSetup changes the drawn queues and programs as the set-up requires.
@@ -30,4 +37,4 @@ func (p *plan) fitSetup() {
 const lastRelease = "9b772af9"
 
 // notWithRelease are the features that lastRelease lacks, and the losses, from which it does not always recover; see docs/upgrading.md.
-var notWithRelease = slices.Concat([]string{"one-host", "files"}, losses)
+var notWithRelease = slices.Concat([]string{"one-host", "files", "typescript"}, losses)

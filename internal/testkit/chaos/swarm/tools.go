@@ -19,6 +19,7 @@ import (
 
 // tools are what all seeds share.
 type tools struct {
+	source   string // this package's folder
 	dir      string
 	parley   string // the command, for runs with plugins
 	release  string // the same of lastRelease
@@ -32,6 +33,9 @@ func (w *tools) secretFile() string { return filepath.Join(w.dir, "secret") }
 // withFiles ends the name of a variant that has packed files.
 const withFiles = "-files"
 
+// typeScript is the variant that testdata/typescript builds.
+const typeScript = "TS"
+
 // prepare builds and starts what the plans need.
 func (w *tools) prepare(t *rig.TB, plans []*plan) (err error) {
 	anyHas := func(feature string) bool {
@@ -40,13 +44,24 @@ func (w *tools) prepare(t *rig.TB, plans []*plan) (err error) {
 	if w.dir = t.TempDir(); anyHas("database") {
 		w.postgres = pgtest.Start(t, "max_connections=1500")
 	}
-	if !anyHas("plugin") {
+	if !anyHas("plugin") && !anyHas("http-api") {
 		return nil
 	}
+	folder, err := exec.CommandContext(t.Ctx, "go", "list", "-f", "{{.Dir}}", "parley/internal/testkit/chaos/swarm").Output()
+	if err != nil {
+		return fmt.Errorf("find the plugins and clients; run this inside the checkout: %w", err)
+	}
+	w.source = strings.TrimSpace(string(folder))
 	if w.parley == "" {
 		if w.parley, err = compiled.Parley(t.Ctx); err != nil {
 			return err
 		}
+	}
+	if anyHas("node") {
+		w.bundleNodeClient(t)
+	}
+	if !anyHas("plugin") {
+		return nil
 	}
 	if w.release == "" && anyHas("release") {
 		if w.release, err = compiled.Release(t.Ctx, lastRelease); err != nil {
@@ -63,15 +78,42 @@ func (w *tools) prepare(t *rig.TB, plans []*plan) (err error) {
 	if anyHas("release") {
 		err = w.compileModules(t, w.release, variants)
 	}
+	if anyHas("typescript") {
+		output(t, w.source, w.parley, "plugin", "build", "testdata/typescript", "--out", w.module(typeScript))
+		variants = append(variants, typeScript)
+	}
 	return errors.Join(err, w.compileModules(t, w.parley, variants))
 }
 
-func (w *tools) buildModules(t *rig.TB, variants []string) error {
-	folder, err := exec.CommandContext(t.Ctx, "go", "list", "-f", "{{.Dir}}", "parley/internal/testkit/chaos/swarm").Output()
+// output runs a command in a folder, and returns what it printed.
+func output(t *rig.TB, folder, name string, args ...string) string {
+	cmd := exec.CommandContext(t.Ctx, name, args...)
+	cmd.Dir = folder
+	out, err := cmd.CombinedOutput()
 	if err != nil {
-		return fmt.Errorf("find the plugin's source; run this inside the checkout: %w", err)
+		t.Fatalf("%s %q: %v\n%s", name, args, err, out)
 	}
-	if err := build.Build(t.Ctx, filepath.Join(strings.TrimSpace(string(folder)), "testdata", "plugin"), w.module("MA")); err != nil {
+	return string(out)
+}
+
+func (w *tools) clientSource(language string) string {
+	return filepath.Join(w.source, "../../../../clients", language)
+}
+
+func (w *tools) nodeClient() string { return filepath.Join(w.dir, "client.mjs") }
+
+func (w *tools) bundleNodeClient(t *rig.TB) {
+	folder := w.clientSource("node")
+	esbuild := filepath.Join(folder, "node_modules/.bin/esbuild")
+	if _, err := os.Stat(esbuild); err != nil {
+		output(t, folder, "npm", "ci", "--ignore-scripts", "--no-audit", "--no-fund")
+	}
+	output(t, folder, esbuild, filepath.Join(w.source, "testdata/client.mjs"), "--bundle", "--platform=node", "--format=esm",
+		"--alias:parley-client=./src/index.ts", "--outfile="+w.nodeClient())
+}
+
+func (w *tools) buildModules(t *rig.TB, variants []string) error {
+	if err := build.Build(t.Ctx, filepath.Join(w.source, "testdata", "plugin"), w.module("MA")); err != nil {
 		return err
 	}
 	code, err := os.ReadFile(w.module("MA"))
@@ -90,9 +132,7 @@ func (w *tools) packFiles(t *rig.TB, variant string) error {
 	if err != nil {
 		return err
 	}
-	if out, err := exec.CommandContext(t.Ctx, w.parley, "plugin", "build", dir, "--out", w.module(variant+withFiles)).CombinedOutput(); err != nil {
-		return fmt.Errorf("pack files: %w\n%s", err, out)
-	}
+	output(t, "", w.parley, "plugin", "build", dir, "--out", w.module(variant+withFiles))
 	return nil
 }
 

@@ -48,6 +48,9 @@ type world struct {
 	background sync.WaitGroup // consumers and waiters, which last until the end
 	remark     string         // for the report
 	aim        aim
+	keyed      keyedSends
+	keyWindow  time.Duration // of idempotency keys
+	frontEnds  []frontEnd    // besides the library
 	dialogs    map[*client]string
 	processMu  sync.Mutex // a fault and a move must not restart the same processes at once
 	configMu   sync.Mutex // guards the settings of the entities, and the config file
@@ -94,11 +97,12 @@ func (w *world) insist(what string, f func() error) {
 }
 
 func (w *world) start() {
+	w.keyWindow = idempotencyWindow()
 	w.startRedis()
 	if w.has["database"] {
 		w.startPostgres()
 	}
-	w.site = site{cache: compiled.Dir(), module: w.tools.module, secretFile: w.tools.secretFile()}
+	w.site = site{cache: compiled.Dir(), module: w.module, secretFile: w.tools.secretFile()}
 	if w.has["push"] {
 		w.site.pushURL = w.servePush()
 	}
@@ -109,6 +113,15 @@ func (w *world) start() {
 		w.insist("upgrade the format", w.upgradeFormat)
 	}
 	w.startHosts()
+	w.startFrontEnds()
+}
+
+// module returns the file of a variant; see entity.variant.
+func (w *world) module(variant string) string {
+	if w.has["typescript"] && variant == "MA" {
+		variant = typeScript
+	}
+	return w.tools.module(variant)
 }
 
 // Where .ci/tools installs the servers.
@@ -222,20 +235,26 @@ func (w *world) startHosts() {
 		binary, args = self, []string{nativeHostCommand, string(program.Encode(w.nativeHost()))}
 	}
 	for i := 0; i < 1 || i < 2 && !w.has["one-host"]; i++ {
-		log, err := os.Create(w.path(fmt.Sprintf("host-%d.log", i)))
-		w.must(err)
-		w.t.Cleanup(func() { _ = log.Close() })
-		host := &rig.Host{Binary: binary, Args: args, Log: log}
+		host := &rig.Host{Binary: binary, Args: args}
 		if w.has["traces"] {
 			host.Env = []string{"OTEL_TRACES_SAMPLER=parentbased_traceidratio", "OTEL_TRACES_SAMPLER_ARG=0.5"}
 		}
 		if i == 1 && w.has["release"] {
 			host.Binary = w.tools.release
 		}
-		w.must(host.Start(w.ctx))
-		w.t.Cleanup(host.Kill)
+		w.startProcess(fmt.Sprint("host-", i), host)
 		w.hosts = append(w.hosts, host)
 	}
+}
+
+// startProcess runs a host or a client until the run ends. Its log is among the run's files.
+func (w *world) startProcess(name string, process *rig.Host) {
+	log, err := os.Create(w.path(name + ".log"))
+	w.must(err)
+	w.t.Cleanup(func() { _ = log.Close() })
+	process.Log = log
+	w.must(process.Start(w.ctx))
+	w.t.Cleanup(process.Kill)
 }
 
 // play runs the clients, the operator and the faults, until all of them have ended.
@@ -260,6 +279,7 @@ func (w *world) play() {
 	w.startScenes(&actors, senders)
 	w.spawn(&actors, w.injectFaults)
 	actors.Wait()
+	w.retryAfterFaults()
 }
 
 // run returns the violations that it found.

@@ -64,8 +64,8 @@ var features = []feature{
 	{name: "variants", percent: 60, needs: needs("workflows")}, // see program.Call.Variant
 	{name: "types", percent: 50, needs: needs("workflows")},    // the message type chooses among several functions
 	{name: "throw", percent: 30, needs: needs("workflows")},
-	{name: "restart", percent: 55, needs: needs("workflows"), excludes: []string{"release"}},
-	{name: "changed", percent: 45, needs: needs("workflows"), excludes: []string{"release"}},
+	{name: "restart", percent: 55, needs: needs("workflows")},
+	{name: "changed", percent: 45, needs: needs("workflows")},
 	{name: "tasks", percent: 65, needs: needs("workflows"), excludes: []string{"plugin", "traces"}}, // see taskWorker
 	{name: "parallel", percent: 85, needs: needs("tasks")},
 
@@ -86,11 +86,11 @@ var features = []feature{
 	{name: "output", percent: 50},                              // of native handlers and lock tokens
 
 	// A workflow that begins again on another version has other steps, whose sends are no repeats.
-	{name: "some-databases", percent: 40, needs: needs("database"), excludes: []string{"deploy", "release"}},
+	{name: "some-databases", percent: 40, needs: needs("database"), excludes: []string{"deploy"}},
 
 	// See sceneDraws.
-	{name: "job-batches", percent: 75, excludes: []string{"release"}},
-	{name: "carts", percent: 70, needs: needs("workflows"), excludes: []string{"release"}},
+	{name: "job-batches", percent: 75},
+	{name: "carts", percent: 70, needs: needs("workflows")},
 	{name: "cancel-effects", percent: 60, excludes: []string{"plugin"}},
 
 	{name: "faults", percent: 70},

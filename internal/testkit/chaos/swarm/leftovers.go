@@ -85,9 +85,6 @@ var lastingKeys = regexp.MustCompile(`^\{[^}]*\}:(s/[^:]*:)?(d:|t:)?(` +
 	`events|reasons|rl|archive|st:s:.*|` +
 	`pc|rs|dd|ad|ap:\w+|ep|ed|cl)$`)
 
-// unheardKeys have the answers of children. A host of an older release takes one without confirming it, so it stays and is repeated each minute.
-var unheardKeys = regexp.MustCompile(`\}:jobs:(answers|unheard)$`)
-
 func (w *world) leftovers() (problems []string, err error) {
 	for _, e := range w.entities {
 		info, err := w.broker.Queue(w.ctx, e.name)
@@ -106,8 +103,7 @@ func (w *world) leftovers() (problems []string, err error) {
 		c := node.Client(w.t)
 		keys, err := c.Keys(w.ctx, "{*/*}:*").Result()
 		for _, key := range keys {
-			mayStay := lastingKeys.MatchString(key) || w.has["release"] && unheardKeys.MatchString(key)
-			if !mayStay && c.PTTL(w.ctx, key).Val() == -1 {
+			if !lastingKeys.MatchString(key) && c.PTTL(w.ctx, key).Val() == -1 {
 				problems = append(problems, fmt.Sprintf("rule 5: the key %q is left", key))
 			}
 		}

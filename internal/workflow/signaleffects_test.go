@@ -91,9 +91,11 @@ func TestSignalsAndCancelsAsEffects(t *testing.T) {
 		x.await("late", `completed: "12"`)
 		x.start("never", "")
 		x.equal("the version of a job that never began", x.await("never", "cancelled").Version, "")
+		unread := x.awaitDeadSignals("in", 1)[0]
+		x.equal("its signal", unread.MessageID+" "+unread.Dead.Reason, "never JobEnded")
 
 		x.commitEffects(cancelEffect("doomed"), cancelEffect("running"), addEffect("running", "b", 0))
-		for _, letter := range x.awaitDeadSignals("in", 2) {
+		for _, letter := range x.awaitDeadSignals("in", 3)[1:] {
 			x.equal("dead letter", letter.MessageID+" "+letter.Dead.Reason, "running JobEnded")
 			_, err := x.Resubmit(x.ctx, broker.FormatTransferDeadLetterPath("in"), letter.SequenceNumber)
 			x.equal(fmt.Sprint("resubmit: ", err), errors.Is(err, broker.ErrJobStatus), true)

@@ -198,6 +198,11 @@ function end_job(c, job, state, ...)
   end
   if job.cancel then call('ZREM', c.P .. 'jobs:cancelling', job.number) end
   if job.flow and job.digest then lazy.count_pin(c, job.digest, '-1') end
+  if (job.mail or '0') ~= '0' then
+    local may_be_workflow = job.flow or state ~= 'completed' -- one has no journal before its first commit
+    local is_discarded = job.force or job.is_deleted
+    if may_be_workflow and not is_discarded then lazy.dead_letter_unread(c, job) end
+  end
   if job.mail then call('UNLINK', lazy.mail_key(job)) end
   if job.mail or job.output then lazy.release_signals(c, job.number) end
   if job.parent then lazy.report_to_parent(c, job) end

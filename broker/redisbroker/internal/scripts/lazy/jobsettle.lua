@@ -193,6 +193,7 @@ function job_deleted(c, header)
   if abandon_workflow(c, job, header, 'cancelled') then return true end
   keep_errors(c, job)
   if may_have_committed(c, job) then fail_for_doubt(job) end
+  job.is_deleted = true
   end_job(c, job, 'cancelled')
 end
 

@@ -162,10 +162,7 @@ end
 -- to it; see lazy/turn_continued.lua.
 function continue_workflow(c, job, header, attempts, continued)
   local flow = job.flow and flow_of(job) or {wake = 0, pages = 0}
-  if flow.outcome then
-    if (job.mail or '0') ~= '0' and not job.force then lazy.dead_letter_unread(c, job) end
-    return end_job(c, job, job.force or flow.outcome)
-  end
+  if flow.outcome then return end_job(c, job, job.force or flow.outcome) end
   local rest = next_rest(c, job, header)
   if job.inbox then write_job(job, 'inbox', '', 'filed', job.flow and int(flow.pages) or '') end
   if job.backoff then end_step_backoff(job, attempts) end

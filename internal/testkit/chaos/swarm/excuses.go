@@ -28,7 +28,8 @@ var (
 	sharedStepName    = newExcuse("shared-step-name", "Steps that share a name can get new keys when they run again.")
 	repeatedSignal    = newExcuse("repeated-signal", "A signal that a workflow with a database has heard can arrive again after its end, and become a dead letter too.")
 	restoredRecord    = newExcuse("restored-record", "Receipts restore no input, output or time of the first attempt.")
-	lostDialog        = newExcuse("lost-dialog", "After that its state is lost, and its replies become dead letters.")
+	lostOutput        = newExcuse("lost-output", "Output that an attempt wrote in the lost interval can be missing, although the attempt commits.")
+	lostDialog        = newExcuse("lost-dialog", "After that its effects become dead letters, which a resubmit applies once the dialog exists.")
 	commitAfterCancel = newExcuse("commit-after-cancel", "With a database, the attempt that was running may still commit.")
 )
 

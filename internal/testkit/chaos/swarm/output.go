@@ -47,8 +47,8 @@ func (w *world) checkOutput() (problems []string) {
 			if err == nil {
 				// An attempt can outlast a loss, and commit without the output that it wrote meanwhile. Its job may have a new record by then.
 				begin := min(job.StartedAt.UnixMicro(), resultOf(&job).At)
-				lostOutput := lostCall.onlyIf(w.lostBetween(time.UnixMicro(begin), job.FinishedAt))
-				err = w.checkKept(&job, kept, cmp.Or(w.restoredRecord(queue, job.CreatedAt, job.FinishedAt), lostOutput))
+				outlastedLoss := lostOutput.onlyIf(w.lostBetween(time.UnixMicro(begin), job.FinishedAt))
+				err = w.checkKept(&job, kept, cmp.Or(w.restoredRecord(queue, job.CreatedAt, job.FinishedAt), outlastedLoss))
 			}
 			if err != nil && !errors.Is(err, broker.ErrUnknownJob) {
 				problems = append(problems, fmt.Sprintf("rule 2: the output of the job %q of %q, %+v: %v", job.ID, queue, kept, err))

@@ -16,6 +16,10 @@ local writer = ARGV[4] ~= '' and ARGV[4] or holder
 
 local function answer() return {out.truncated ~= '' and 'TRUNCATED' or 'OK'} end
 
+-- A worker keeps its lock if Redis loses the end of its step, and then runs the step again.
+local is_first_of_worker_step = id == '' and step ~= '' and sequence == 1
+if is_first_of_worker_step and out.writer == writer and (call('HGET', out.key, 'out:first') or digest) ~= digest then out.writer = '' end
+
 if out.writer == writer and sequence <= tonumber(out.sequence) then
   return sequence == tonumber(out.sequence) and digest ~= out.digest and {'REUSED'} or answer()
 end
@@ -64,6 +68,7 @@ local function append()
 end
 
 if out.writer ~= writer then open_attempt() end
+if is_first_of_worker_step then call('HSET', out.key, 'out:first', digest) end
 if out.truncated == '' then append() end
 out.sequence, out.digest = ARGV[5], digest
 if ARGV[8] == '1' then out.phase = 'sealed' end

@@ -230,6 +230,7 @@ func TestARepairBehindTheFenceUndoesNoChild(t *testing.T) {
 	r.check(r.redis.Client(t).HDel(t.Context(), "{shop/work}:jobs:ids", "a").Err())
 	r.check(r.redis.Client(t).HDel(t.Context(), "{shop/kids}:meta", "swept").Err())
 	r.wantFenced(map[string]func() error{"repair": func() error { return second(r.b.Repair(t.Context())) }})
+	r.wantLogged("") // an audit that only reads passes over the children
 	r.recover()
 	if kid := must(r.b.Job(t.Context(), "kids", "kid", "")); kid.Cancelling || kid.Status != broker.JobQueued {
 		t.Errorf("the child is %+v", kid)
@@ -402,4 +403,38 @@ func (r *rig) commitWithoutDatabase(effects ...broker.Effect) {
 	d := delivery{rig: r, reader: reader}
 	d.result.Settlement = broker.Settlement{Unit: unit, Verdict: broker.VerdictCommit, Effects: effects}
 	d.settle()
+}
+
+func TestARepairUndoesNoChildWhoseParentHadHeardOfItsCompletion(t *testing.T) {
+	r := newFencedRig(t, "{name: kids, jobs: {}}")
+	r.start("a", "")
+	r.requestChild(broker.ChildStart, 1)
+	written := r.redis.Written(t)
+	kid := must(r.b.Receive(t.Context(), "kids", broker.ReceiveOptions{Max: 1}))[0]
+	must(r.b.Settle(t.Context(), "kids", kid.Token, broker.Settlement{Verdict: broker.VerdictCommit}))
+	r.step("book", broker.JobCompleted).settle()
+	r.loseWrites(written)
+	r.recover()
+	r.wantLogged("book")
+	must(r.b.Repair(t.Context()))
+	if job := must(r.b.Job(t.Context(), "kids", "kid", "")); job.Status != broker.JobQueued || job.Cancelling {
+		t.Errorf("the child is %+v", job)
+	}
+}
+
+func TestAStartThatComesAgainIsDroppedAfterItsJobWasEvicted(t *testing.T) {
+	r := newFencedRig(t, "")
+	r.apply("queues: [{name: work, jobs: {max_finished: 1}}]")
+	r.send("", "upstream")
+	written := r.redis.Written(t)
+	start := broker.Effect{Kind: broker.EffectSendTo, Queue: "work", Message: broker.Outgoing{MessageID: "a", Body: []byte("one")}}
+	r.commitWithoutDatabase(start)
+	r.runJob().settle()
+	r.start("evicts it", "two")
+	r.runJob().settle()
+	r.loseWrites(written)
+	r.recover()
+	r.messages("work")
+	r.commitWithoutDatabase(start)
+	r.wantNoMessage()
 }

@@ -2,6 +2,7 @@ package audit
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -9,16 +10,19 @@ import (
 	"github.com/redis/go-redis/v9"
 
 	"parley/broker"
+	"parley/broker/redisbroker/internal/conn"
 	"parley/broker/redisbroker/internal/record"
 )
 
 // child is an unfinished job that a workflow has started.
-type child struct{ uid, parentQueue, parentID string }
+type child struct{ uid, escapedID, parentQueue, parentID string }
 
 // orphans returns the children on queue that can go on although no workflow awaits them, and cancels them if asked to. The parents may be in other
 // slots, so it reads them first and the children last: a child that is still going then was not just being cancelled.
 func (au *Auditor) orphans(ctx context.Context, queue string, children []child, cancel bool) ([]broker.Difference, error) {
-	if err := au.awaitFences(ctx, children); err != nil {
+	if err := au.awaitFences(ctx, children); errors.Is(err, conn.ErrFenced) && !cancel {
+		return nil, nil // a restored snapshot is audited before its hosts start
+	} else if err != nil {
 		return nil, err
 	}
 	suspects, err := au.notAwaited(ctx, queue, children)
@@ -75,7 +79,7 @@ func (au *Auditor) notAwaited(ctx context.Context, queue string, children []chil
 	for i, c := range children {
 		prefix := au.conn.Keys().Prefix(c.parentQueue)
 		number, _ := numbers[i].Val()[0].(string)
-		parents[i] = pipe.HMGet(ctx, prefix+"job:"+number, "state", "flow")
+		parents[i] = pipe.HMGet(ctx, prefix+"job:"+number, "state", "flow", "heard:"+c.escapedID)
 		inTransit[i] = pipe.XLen(ctx, prefix+"tx:queue:"+record.Escape(queue))
 	}
 	if _, err := pipe.Exec(ctx); err != nil {
@@ -84,7 +88,8 @@ func (au *Auditor) notAwaited(ctx context.Context, queue string, children []chil
 	for i, c := range children {
 		state, _ := parents[i].Val()[0].(string)
 		flow, _ := parents[i].Val()[1].(string)
-		if !awaitsChildren(state, flow) && inTransit[i].Val() == 0 {
+		hadCompleted := parents[i].Val()[2] != nil // in writes that Redis lost, so it must finish and not be undone
+		if !awaitsChildren(state, flow) && !hadCompleted && inTransit[i].Val() == 0 {
 			suspects = append(suspects, c)
 		}
 	}

@@ -3,6 +3,7 @@ package audit
 import (
 	"context"
 	"slices"
+	"strings"
 
 	"parley/broker"
 	"parley/broker/redisbroker/internal/record"
@@ -36,7 +37,8 @@ func decodePage(queue string, rows []string) (p page) {
 		difference := broker.Difference{Queue: queue, Rule: f[0], Want: record.Unescape(f[1]), Got: f[2]}
 		switch f[3] {
 		case "child":
-			p.children = append(p.children, child{uid: f[0], parentQueue: record.Unescape(f[1]), parentID: record.Unescape(f[2])})
+			uid, id, _ := strings.Cut(f[0], "|")
+			p.children = append(p.children, child{uid: uid, escapedID: id, parentQueue: record.Unescape(f[1]), parentID: record.Unescape(f[2])})
 		case "1":
 			p.repaired = append(p.repaired, difference)
 		default:

@@ -4,7 +4,7 @@
 -- ARGV 1: now in ms, '' for the server's  2: the index, such as active, or early for early signals
 --   3: only jobs with lower numbers, 0 for all  4: 1 to repair.
 -- RETURNS the number to go on below, 0 at the end; then for each difference the rule, what it wants, what is there, and 1 if it was repaired.
---   Among them stand the children that can go on: uid, queue and id of the parent, and the word child.
+--   Among them stand the children that can go on: uid|id, queue and id of the parent, and the word child.
 clock(ARGV[1])
 local c = open(sub(KEYS[1], 1, -5))
 if not c or not c.jobs then return {'0'} end
@@ -62,7 +62,7 @@ local function check_unfinished(job, name)
   if job.state == 'waiting' then check_timer(job, name) end
   if job.parent and not is_ending(job) and not is_behind_database(job) then
     local queue, parent = string.match(job.parent, ',([^,]*),(.*)$')
-    for _, text in ipairs({job.uid, queue, parent, 'child'}) do reply[#reply + 1] = text end
+    for _, text in ipairs({job.uid .. '|' .. job.id, queue, parent, 'child'}) do reply[#reply + 1] = text end
   end
   if job.cancel and owes_cancel(job) and not call('ZSCORE', c.P .. 'jobs:cancelling', job.number) then
     differs('maintenance knows each job that is being cancelled', name, 'not listed', function()

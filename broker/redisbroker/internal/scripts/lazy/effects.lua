@@ -296,7 +296,7 @@ function apply.J(c, X, uid, result)
   if c.jobs then store_result(c, X, uid, result) end
 end
 function apply.W(c, X, target, flow, page, taken, result)
-  if X.job then lazy.note_read_signals(c, X.job.id, taken) end
+  if X.job then lazy.note_read_mail(c, X.job, taken) end
   if c.jobs then write_journal(c, X.job, target, flow, page, taken, result) end
 end
 function apply.C(c, X, q, what, h, code, text, epoch)

@@ -2,7 +2,7 @@
 -- restores the job, and then ends it or has it go on. docs/internals/receipts.md has the rules.
 -- A commit is the receipt's description of its job: id, uid, origin (the record's fields, as job_origin writes them), rest (of its first header), and
 -- kind: completes (a plain job), begins or continues (a workflow, with or without its first page), or other (it may have left a dead letter).
--- lib: jobsettle jobremove jobuid back usedsignals
+-- lib: jobsettle jobremove jobuid back used
 local REMEMBERED_STARTS = 32 -- of one id
 local START_BYTES = 9 -- the random part of a uid, and a space
 
@@ -93,6 +93,7 @@ local function note_start(c, commit)
   local current = job_with_id(c, commit.id)
   local _, start = last_start(commit.origin, commit.uid)
   local starts = (current.restored or '') .. random_of(commit.uid) .. ' ' .. (commit.origin.debounced and start .. ' ' or '')
+  note_used(c, commit.id, random_of(commit.uid)) -- this outlives the record
   write_job(current, 'restored', sub(starts, -REMEMBERED_STARTS * START_BYTES))
 end
 
@@ -158,7 +159,7 @@ end
 -- job_for_receipt returns the commit, whose field job is where its effects go. A plain job ends now, so that those can start its id again.
 function job_for_receipt(c, id, kind, uid, origin, rest)
   local commit = {id = id, kind = kind, uid = uid, origin = parse_origin(origin), rest = rest ~= '' and rest or id .. '||'}
-  if commit.origin.cancelledby then note_used_signal(c, id, commit.origin.cancelledby) end
+  if commit.origin.cancelledby then note_used(c, id, commit.origin.cancelledby) end
   local job, latest = find_job(c, commit), job_with_id(c, id)
   local is_cancelled_unseen = job and job.state == 'cancelled' and not job.flow and (kind == 'begins' or kind == 'completes')
   if is_cancelled_unseen then job, latest = nil, job end

@@ -112,7 +112,7 @@ end
 -- deliver_signal applies m, or keeps it until its job exists and has all earlier signals.
 function deliver_signal(c, m)
   local id = signal_job_id(m)
-  local is_repeat = c.swept and call('ZSCORE', c.P .. 'jobs:used', id .. '|' .. signal_uid(m)) -- see lazy/usedsignals.lua
+  local is_repeat = c.swept and call('ZSCORE', c.P .. 'jobs:used', id .. '|' .. signal_uid(m)) -- see lazy/used.lua
   if is_repeat then return end
   local job = job_with_id(c, id)
   if job and release_early_signals(c, id) then apply_signal(c, job, m) else keep_early_signal(c, m) end

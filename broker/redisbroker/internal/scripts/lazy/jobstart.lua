@@ -30,8 +30,12 @@ local function uid_in(rest) return property_in(rest, 'parley.uid=', '[|&]parley%
 -- was_restored reports whether a start has run already, as a receipt has shown after Redis lost it.
 local function was_restored(c, id, rest)
   local latest = job_with_id(c, id)
-  local uid = latest and latest.restored and uid_in(rest)
-  return uid and find(latest.restored, sub(uid, 1, 8) .. ' ', 1, true)
+  local restored = latest and latest.restored
+  if c.jobs.has_used == nil then c.jobs.has_used = c.swept and call('EXISTS', c.P .. 'jobs:used') == 1 end
+  local uid = (restored or c.jobs.has_used) and uid_in(rest)
+  if not uid then return false end
+  local random = sub(uid, 1, 8)
+  return restored and find(restored, random .. ' ', 1, true) or c.jobs.has_used and call('ZSCORE', c.P .. 'jobs:used', id .. '|' .. random)
 end
 
 -- mark_repeated_jobs sets dropped[i] if rests[i] has the id of an unfinished job and may not debounce it, or has run already. It only reads.

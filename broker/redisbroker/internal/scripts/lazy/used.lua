@@ -1,0 +1,23 @@
+-- used: the starts, signals and cancels that lost commits had acted on. Their sender may have lost its commit too, and then sends them again with
+-- the same uids. By then their job may have ended or been evicted, and another may have its id. jobs:used has "job id|uid" of each, scored by
+-- when a receipt named it. Of a start it has only the part of the uid that its job's uid has.
+local KEPT_FOR = 900000 -- ms, for the senders' backlog after a failover
+local MOST_KEPT = 100000
+
+function note_used(c, id, uid)
+  local key = c.P .. 'jobs:used'
+  call('ZADD', key, the_time_text, id .. '|' .. uid)
+  local excess = math.max(call('ZCOUNT', key, '-inf', int(the_time - KEPT_FOR)), call('ZCARD', key) - MOST_KEPT)
+  if excess > 0 then call('ZPOPMIN', key, int(math.min(excess, 2))) end -- more than it adds
+  call('PEXPIRE', key, int(KEPT_FOR))
+  charge(1, 0)
+end
+
+-- note_read_mail is for the mail that a receipt's commit has read, as take_mail (lazy/workflow.lua) gets it. A child without a database may have
+-- gone back to before it completed. The field heard keeps an audit from undoing it as an orphan.
+function note_read_mail(c, job, taken)
+  for kind, id in string.gmatch(taken, '(%a+)|([^|]*)|%d+|') do
+    if kind == 'signal' then note_used(c, job.id, (string.gsub(id, '^must_', ''))) end
+    if kind == 'completed' then call('HSET', job.key, 'heard:' .. id, '1') end
+  end
+end

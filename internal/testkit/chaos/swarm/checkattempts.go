@@ -50,9 +50,8 @@ func (c *checker) checkAttempts(t task, call int, attempts []*program.Mark) {
 	mayChangeKey := cmp.Or(lostCall.onlyIf(t.mayStartAgain), sharedStepName.onlyIf(own.Name != "" && c.lostBetween(t.since, time.Time{})))
 	firstAfter := map[string]*program.Mark{} // by the signals that the workflow had read, since other signals make it other work
 	for _, a := range attempts {
-		signals := signalsRead(t, a)
-		firstAfter[signals] = cmp.Or(firstAfter[signals], a)
-		switch first := firstAfter[signals]; {
+		firstAfter[a.Heard] = cmp.Or(firstAfter[a.Heard], a)
+		switch first := firstAfter[a.Heard]; {
 		case a.Key != first.Key && !c.excused(mayChangeKey, t.ID):
 			c.fail(1, "call %d of %s has the key %s in %s, but %s in %s", call, t.ID, first.Key, describe(first), a.Key, describe(a))
 		case a.Failures >= limit && !t.queue.batches():
@@ -66,15 +65,6 @@ func (c *checker) checkAttempts(t task, call int, attempts []*program.Mark) {
 		}
 		return
 	}
-}
-
-func signalsRead(t task, a *program.Mark) (values string) {
-	for i, outcome := range a.Outcomes {
-		if i < len(t.Calls) && t.Calls[i].Kind == program.Signal {
-			values += outcome.Value + "\n"
-		}
-	}
-	return values
 }
 
 // passedPoisonLimit reports whether an attempt came although its queue should have been OFF. Faults and the operator can reset the count.

@@ -90,6 +90,7 @@ type Mark struct {
 	Wrote   bool   `json:",omitempty"` // output
 
 	Key       string `json:",omitempty"` // the idempotency key
+	Heard     string `json:",omitempty"` // the signals that its workflow had read
 	Failures  int    `json:",omitempty"` // that Parley had counted before this attempt
 	Resubmits int    `json:",omitempty"` // of the message; only lock tokens report them
 

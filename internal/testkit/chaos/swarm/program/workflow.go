@@ -84,7 +84,13 @@ func (p *Program) NameOf(version string, call int) string {
 func (e *execution) name() string { return e.program.NameOf(e.Version, len(e.outcomes)) }
 
 func (e *execution) newMark(call int) Mark {
-	return Mark{Program: e.program.ID, From: e.program.From, Call: call, Outcomes: slices.Clone(e.outcomes)}
+	mark := Mark{Program: e.program.ID, From: e.program.From, Call: call, Outcomes: slices.Clone(e.outcomes)}
+	for i, outcome := range e.outcomes {
+		if e.program.Calls[i].Kind == Signal && !outcome.Failed {
+			mark.Heard += outcome.Value + " "
+		}
+	}
+	return mark
 }
 
 func (e *execution) body(call *Call) func(*flow.Context) (Mark, error) {

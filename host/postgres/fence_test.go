@@ -230,7 +230,7 @@ func TestARepairBehindTheFenceUndoesNoChild(t *testing.T) {
 	r.check(r.redis.Client(t).HDel(t.Context(), "{shop/work}:jobs:ids", "a").Err())
 	r.check(r.redis.Client(t).HDel(t.Context(), "{shop/kids}:meta", "swept").Err())
 	r.wantFenced(map[string]func() error{"repair": func() error { return second(r.b.Repair(t.Context())) }})
-	r.wantLogged("") // an audit that only reads passes over the children
+	must(r.b.Audit(t.Context())) // one that only reads passes over the children
 	r.recover()
 	if kid := must(r.b.Job(t.Context(), "kids", "kid", "")); kid.Cancelling || kid.Status != broker.JobQueued {
 		t.Errorf("the child is %+v", kid)
@@ -436,5 +436,20 @@ func TestAStartThatComesAgainIsDroppedAfterItsJobWasEvicted(t *testing.T) {
 	r.recover()
 	r.messages("work")
 	r.commitWithoutDatabase(start)
+	r.wantNoMessage()
+}
+
+func TestADebounceThatComesAgainRunsNoSecondJob(t *testing.T) {
+	r := newFencedRig(t, "")
+	r.startWith(broker.Outgoing{MessageID: "a", Body: []byte("stale"), Debounce: time.Hour})
+	r.send("", "upstream")
+	written := r.redis.Written(t)
+	debounce := broker.Effect{Kind: broker.EffectSendTo, Queue: "work", Message: broker.Outgoing{MessageID: "a", Body: []byte("one"), Debounce: time.Millisecond}}
+	r.commitWithoutDatabase(debounce)
+	r.runJob().settle()
+	r.loseWrites(written)
+	r.recover()
+	r.commitWithoutDatabase(debounce)
+	r.wantJob("a", "", "completed one")
 	r.wantNoMessage()
 }

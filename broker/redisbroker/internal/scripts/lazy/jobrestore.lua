@@ -174,7 +174,10 @@ function job_for_receipt(c, id, kind, uid, origin, rest)
     name_by_id(c, job)
   end
   if is_restored then note_start(c, commit) end
-  if commit.origin.debounced then note_used(c, id, (select(2, last_start(commit.origin, uid)))) end -- Redis may have lost only this start
+  if commit.origin.debounced then -- Redis may have lost only this start
+    local _, start = last_start(commit.origin, uid)
+    note_used(c, id, start)
+  end
   local original = job.is_new and commit.origin.rerunof and job_with_uid(c, commit.origin.rerunof)
   if original then write_job(original, 'rerun', job.uid) end -- so that a repeated request finds this rerun
   commit.job, commit.is_alive = job, revive(c, job)

@@ -106,7 +106,7 @@ func (w *world) explain(q *entity, m *broker.Message) string {
 	case broker.ReasonMaxDeliveryCount:
 		return w.explainDeliveryLimit(q, m)
 	case rejectedReason, "DestinationGone":
-		isExplained = action != nil && action.Reject
+		isExplained = action != nil && action.Reject || q.batches() && w.sharesGroupWithRejected(bodyOf(m).ID)
 	case broker.ReasonTTLExpired:
 		earliest := m.EnqueuedAt.Add(q.timeToLive())
 		isExplained = q.expires && (q.initial["expire_whole_sessions"] != nil || !m.Dead.At.Before(earliest))
@@ -155,4 +155,13 @@ func (w *world) explainDeliveryLimit(q *entity, m *broker.Message) string {
 		return "lacks its last error"
 	}
 	return ""
+}
+
+// sharesGroupWithRejected reports whether a message's session or dialog has one that asks for a dead letter. A handler dead-letters its whole batch.
+func (w *world) sharesGroupWithRejected(id string) bool {
+	isIt := func(m message) bool { return m.ID == id }
+	rejects := func(m message) bool { return m.Action != nil && m.Action.Reject }
+	return slices.ContainsFunc(w.clients, func(c *client) bool {
+		return slices.ContainsFunc(c.messages, isIt) && slices.ContainsFunc(c.messages, rejects)
+	})
 }

@@ -7,10 +7,12 @@ import (
 	"parley/api"
 	"parley/broker"
 	"parley/internal/testkit/redistest"
+	"parley/internal/testkit/tier"
 	"parley/sdk/flow"
 )
 
 func TestARerunFromAStepGoesOnAfterRedisLosesItsStart(t *testing.T) {
+	tier.Slow(t)
 	x := newLossy(t, "jobs: {}", func(s *parley.Server) {
 		s.Handle("in", parley.Workflow(func(w *flow.Workflow, input string) (string, error) {
 			_, _ = logStep(w, "reserve"), logStep(w, "charge")

@@ -30,7 +30,6 @@ type lossy struct {
 }
 
 func newLossy(t *testing.T, inSettings string, register func(*parley.Server)) (x lossy) {
-	tier.Slow(t)
 	t.Parallel()
 	x = lossy{T: t, redis: redistest.Start(t, redistest.Persistent())}
 	x.pg = pgtest.Start(t).NewDatabase(t, "CREATE TABLE log (entry text)")
@@ -103,6 +102,7 @@ func (x lossy) repeatSender(run *atomic.Int32, attempt func()) {
 }
 
 func TestARepeatedAttemptAddsOnlyItsNewMessagesToADatabase(t *testing.T) {
+	tier.Slow(t)
 	t.Parallel()
 	sendAll := func(m *parley.Message, run *atomic.Int32) error {
 		for _, send := range sendsOfRun[run.Load()] {
@@ -153,6 +153,7 @@ func (x lossy) runWorkerStep(sends [][2]string) {
 }
 
 func TestARepeatedAttemptRepeatsTheUIDsOfItsReplyAndSignal(t *testing.T) {
+	tier.Slow(t)
 	x := newLossy(t, "", func(s *parley.Server) {
 		s.HandleFunc("talk", func(_ context.Context, m *parley.Message) error {
 			return errors.Join(m.Reply(parley.Outgoing{}), m.Signal("flows", "w", "go", nil))
@@ -184,6 +185,7 @@ func TestARepeatedAttemptRepeatsTheUIDsOfItsReplyAndSignal(t *testing.T) {
 }
 
 func TestEqualSendsOfNewRunsAreNewMessages(t *testing.T) {
+	tier.Slow(t)
 	t.Parallel()
 	send := func(m *parley.Message, body string) error { return m.Send("rows", parley.Outgoing{Body: []byte(body)}) }
 	t.Run("resubmitted dead letter", func(t *testing.T) {

@@ -14,7 +14,6 @@ import (
 
 // newFencedRig is newJobRig with the database registered, as a running host does.
 func newFencedRig(t *testing.T, moreQueues string) *rig {
-	tier.Slow(t)
 	r := newJobRig(t, "", withOutbox)
 	r.apply("queues: [" + moreQueues + "]")
 	r.register()
@@ -101,6 +100,7 @@ func (r *rig) completeCartAndGoBack() {
 }
 
 func TestASignalAfterTheLossGoesToANewJobIfTheOldOneHadEnded(t *testing.T) {
+	tier.Slow(t)
 	t.Run("from a client", func(t *testing.T) {
 		r := newFencedRig(t, "")
 		r.completeCartAndGoBack()
@@ -142,6 +142,7 @@ func TestASignalAfterTheLossGoesToANewJobIfTheOldOneHadEnded(t *testing.T) {
 }
 
 func TestALostCancelEndsItsJobBeforeThatComesDue(t *testing.T) {
+	tier.Slow(t)
 	r := newFencedRig(t, "{name: ship, jobs: {}}")
 	r.start("refund", "refund")
 	d := r.receive(1).claim()
@@ -169,6 +170,7 @@ func (r *rig) expireLeases(queue string) {
 }
 
 func TestAChildThatWasCancelledBeforeTheLossNeverRuns(t *testing.T) {
+	tier.Slow(t)
 	r := newFencedRig(t, "{name: kids, jobs: {}}")
 	r.start("a", "")
 	r.requestChild(broker.ChildStart, 1)
@@ -185,6 +187,7 @@ func TestAChildThatWasCancelledBeforeTheLossNeverRuns(t *testing.T) {
 }
 
 func TestCallsThatDependOnAJobWaitForTheSweep(t *testing.T) {
+	tier.Slow(t)
 	r := newFencedRig(t, "{name: kids, jobs: {}}")
 	started := r.start("a", "one")
 	written := r.redis.Written(t)
@@ -221,6 +224,7 @@ func TestCallsThatDependOnAJobWaitForTheSweep(t *testing.T) {
 func second[T any](_ T, err error) error { return err }
 
 func TestARepairBehindTheFenceUndoesNoChild(t *testing.T) {
+	tier.Slow(t)
 	r := newFencedRig(t, "{name: kids, jobs: {}}")
 	r.start("a", "")
 	r.requestChild(broker.ChildStart, 1)
@@ -238,6 +242,7 @@ func TestARepairBehindTheFenceUndoesNoChild(t *testing.T) {
 }
 
 func TestTheFenceWaitsForALockedJobBeforeTheNextRunOfItsID(t *testing.T) {
+	tier.Slow(t)
 	r := newFencedRig(t, "")
 	r.start("a", "one")
 	d := r.receive(1)
@@ -257,6 +262,7 @@ func TestTheFenceWaitsForALockedJobBeforeTheNextRunOfItsID(t *testing.T) {
 }
 
 func TestOnlyQueuesWithJobsOrADatabaseAreFenced(t *testing.T) {
+	tier.Slow(t)
 	r := newFencedRig(t, "")
 	r.send("", "one", "two")
 	r.queue = "in"
@@ -272,6 +278,7 @@ func TestOnlyQueuesWithJobsOrADatabaseAreFenced(t *testing.T) {
 }
 
 func TestTheFenceWaitsForEachDatabaseUntilAnOperatorLiftsIt(t *testing.T) {
+	tier.Slow(t)
 	r := newFencedRig(t, "")
 	must(r.b.Recovery(t.Context(), "removed"))
 	r.start("a", "one")
@@ -288,6 +295,7 @@ func TestTheFenceWaitsForEachDatabaseUntilAnOperatorLiftsIt(t *testing.T) {
 }
 
 func TestASecondFailoverDuringTheSweepKeepsTheFence(t *testing.T) {
+	tier.Slow(t)
 	r := newFencedRig(t, "")
 	written := r.redis.Written(t)
 	r.start("a", "one")
@@ -308,6 +316,7 @@ func TestASecondFailoverDuringTheSweepKeepsTheFence(t *testing.T) {
 }
 
 func TestACancelAfterTheFenceHidesNoCommitOfAnOpenTransaction(t *testing.T) {
+	tier.Slow(t)
 	r := newFencedRig(t, "")
 	r.check(must(r.b.OpenReader(t.Context(), "work", broker.ReaderOptions{Slots: 1, Limit: 1, Lease: r.lease, Inbox: true})).Close(t.Context()))
 	r.start("a", "one")
@@ -334,6 +343,7 @@ func TestTheFenceCallsForAHost(t *testing.T) {
 }
 
 func TestAFullRedisLiftsTheFence(t *testing.T) {
+	tier.Slow(t)
 	r := newFencedRig(t, "")
 	r.start("a", "one")
 	r.start("b", "two")
@@ -348,6 +358,7 @@ func TestAFullRedisLiftsTheFence(t *testing.T) {
 }
 
 func TestARepeatedSignalOrCancelSparesTheNextJobWithItsID(t *testing.T) {
+	tier.Slow(t)
 	signal := broker.Effect{Kind: broker.EffectSignal, Queue: "work", Text: "end", Message: broker.Outgoing{MessageID: "a"}}
 	cancel := broker.Effect{Kind: broker.EffectCancelJob, Queue: "work", Message: broker.Outgoing{MessageID: "a"}}
 	for name, c := range map[string]struct {
@@ -380,6 +391,7 @@ func TestARepeatedSignalOrCancelSparesTheNextJobWithItsID(t *testing.T) {
 }
 
 func TestAnIDAloneMarksARepeatWhereDuplicatesAreDetected(t *testing.T) {
+	tier.Slow(t)
 	r := newFencedRig(t, "{name: ledger, requires_duplicate_detection: on}")
 	r.send("", "upstream")
 	written := r.redis.Written(t)
@@ -406,6 +418,7 @@ func (r *rig) commitWithoutDatabase(effects ...broker.Effect) {
 }
 
 func TestARepairUndoesNoChildWhoseParentHadHeardOfItsCompletion(t *testing.T) {
+	tier.Slow(t)
 	r := newFencedRig(t, "{name: kids, jobs: {}}")
 	r.start("a", "")
 	r.requestChild(broker.ChildStart, 1)
@@ -423,6 +436,7 @@ func TestARepairUndoesNoChildWhoseParentHadHeardOfItsCompletion(t *testing.T) {
 }
 
 func TestAStartThatComesAgainIsDroppedAfterItsJobWasEvicted(t *testing.T) {
+	tier.Slow(t)
 	r := newFencedRig(t, "")
 	r.apply("queues: [{name: work, jobs: {max_finished: 1}}]")
 	r.send("", "upstream")
@@ -440,6 +454,7 @@ func TestAStartThatComesAgainIsDroppedAfterItsJobWasEvicted(t *testing.T) {
 }
 
 func TestADebounceThatComesAgainRunsNoSecondJob(t *testing.T) {
+	tier.Slow(t)
 	r := newFencedRig(t, "")
 	r.startWith(broker.Outgoing{MessageID: "a", Body: []byte("stale"), Debounce: time.Hour})
 	r.send("", "upstream")

@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"parley/broker"
@@ -117,7 +118,8 @@ func (c *checker) checkCart(cart *client) {
 				return isInTime && !c.lostBetween(previous.begin, start.end)
 			}
 			mayBeDuplicate := previous.answer == rejected && previous.detail != errDuplicate.Error() || cart.queue.initial["requires_duplicate_detection"] != nil
-			if start.detail == errDuplicate.Error() && !mayBeDuplicate && slices.ContainsFunc(c.find(sawFreeID, cart.name), provesFree) {
+			wasDuplicate := strings.Contains(start.detail, "duplicate") // if its job has ended, the whole call is rejected
+			if wasDuplicate && !mayBeDuplicate && slices.ContainsFunc(c.find(sawFreeID, cart.name), provesFree) {
 				c.fail(2, "%s was dropped as a duplicate at %s, although the last job %q had completed", t.ID, clock(start.end), cart.name)
 			}
 			previous = start

@@ -70,7 +70,7 @@ var features = []feature{
 	{name: "parallel", percent: 85, needs: needs("tasks")},
 
 	{name: "cancel", percent: 35},
-	{name: "force-cancel", percent: 20, needs: needs("cancel", "workflows")},
+	{name: "force-cancel", percent: 65, needs: needs("cancel", "workflows")},
 	{name: "retry", percent: 20},
 	{name: "resubmit", percent: 25},
 	{name: "purge", percent: 10},

@@ -53,6 +53,7 @@ func (w *world) killForLoss(begin time.Time, nodes ...*redistest.Server) (mayLos
 		return false
 	}
 	w.history.add(event{verb: lostWrites, subject: "Redis", begin: begin})
+	w.rereadEnds(begin)
 	return true
 }
 

@@ -98,7 +98,10 @@ func TestANamespaceMovesThroughEveryKindOfServer(t *testing.T) {
 		}
 		must(b.Renew(ctx, "work", token))
 		must(b.Send(ctx, "inlet", broker.Outgoing{}))
-		must(b.Send(ctx, "orders", broker.Outgoing{Body: []byte("null")}))
+		redistest.Eventually(t, "the fence to lift", func() bool {
+			_, err := b.Send(ctx, "orders", broker.Outgoing{Body: []byte("null")})
+			return err == nil
+		})
 		waiting := awaitJobsOf(t, b, "parcels", broker.JobWaiting, hop+1)
 		redistest.Eventually(t, "forwarding", func() bool { return must(b.Queue(ctx, "outlet")).Counts.Ready == int64(hop+1) })
 		if hop == len(urls)-1 {

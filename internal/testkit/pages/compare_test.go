@@ -17,7 +17,7 @@ var varying = []struct {
 	{regexp.MustCompile(`\b\d\d:\d\d:\d\d(\.\d+)?\b`), "TIME"},
 	{regexp.MustCompile(`\b[0-9a-f]{8}-[0-9a-f]{4}-[0-9a-f]{4}-[0-9a-f]{4}-[0-9a-f]{12}\b`), "UUID"},
 	{regexp.MustCompile(`\b([0-9a-f]{64}|[0-9a-f]{12})\b`), "SHA256"}, // whole, or as much as people need
-	{regexp.MustCompile(`\b[0-9A-Z]{11}\b`), "ID"},                    // of a message
+	{regexp.MustCompile(`\b([0-9A-Z]{11}|[2-7A-Z]{14})\b`), "ID"},     // of a message, from a client or a handler
 	{regexp.MustCompile(`\b\d{13}-\d+\b`), "ID"},                      // of an event
 	{regexp.MustCompile(`\b[\w.-]+:\d{3,}\b`), "HOST"},
 	{regexp.MustCompile(`\b(\d+(\.\d+)?(µs|ms|s|m|h))+\b`), "SPAN"},

@@ -76,9 +76,8 @@ func (c *checker) checkSignalFate(t task, value string, sent certainty, mayVanis
 	if c.heard[value] {
 		fates++
 	}
-	mayRepeat := t.queue.database && c.lostBetween(t.since, t.ended)
 	switch {
-	case fates > 1 && !c.excused(repeatedSignal.onlyIf(mayRepeat), value):
+	case fates > 1:
 		c.fail(3, "the signal %q to %s came more than once: heard %t, and %d dead letters", value, t.ID, c.heard[value], letters)
 	case fates == 0 && sent == surely && len(c.find(lateSignal, value)) == 0 && !c.excused(mayVanish, value):
 		c.fail(3, "the signal %q to %s was accepted, but was not heard and left no dead letter", value, t.ID)

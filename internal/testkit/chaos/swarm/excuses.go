@@ -26,7 +26,6 @@ var (
 	lostSender        = newExcuse("lost-sender", "The receiver's commit stays even if the sender never runs again.")
 	lostRelative      = newExcuse("lost-relative", "If only one of a parent and its child has a database, the other can run again with another outcome than the first has seen.")
 	sharedStepName    = newExcuse("shared-step-name", "Steps that share a name can get new keys when they run again.")
-	repeatedSignal    = newExcuse("repeated-signal", "A signal that a workflow with a database has heard can arrive again after its end, and become a dead letter too.")
 	restoredRecord    = newExcuse("restored-record", "Receipts restore no input, output or time of the first attempt.")
 	lostOutput        = newExcuse("lost-output", "Output that an attempt wrote in the lost interval can be missing, although the attempt commits.")
 	lostDialog        = newExcuse("lost-dialog", "After that its effects become dead letters, which a resubmit applies once the dialog exists.")

@@ -1,8 +1,8 @@
 -- arrivals: the uids of the starts, signals and cancels that a job queue has received through transmission. On a Cluster their sender's node
 -- can lose writes alone, and then sends them again. By then their job may have ended, been evicted, or been followed by another with its id.
 -- jobs:arrivals has each uid, scored by its arrival.
-local KEPT_FOR = 900000 -- ms, for a failover and the backlog after it
-local MOST_KEPT, MOST_DROPPED = 100000, 1000 -- the second is per call, which adds no more than that
+-- lib: recent
+local MOST_ARRIVALS = 1000 -- in one call
 
 -- has_arrived_before notes the message with that rest of a header, and reports whether it is a repeat. A parent repeats its requests on
 -- purpose, and a forwarded dead letter comes back with its uid.
@@ -15,9 +15,4 @@ function has_arrived_before(c, rest)
   return true
 end
 
-function trim_arrivals(c)
-  local key = c.P .. 'jobs:arrivals'
-  local excess = math.max(call('ZCOUNT', key, '-inf', int(the_time - KEPT_FOR)), call('ZCARD', key) - MOST_KEPT)
-  if excess > 0 then call('ZPOPMIN', key, int(math.min(excess, MOST_DROPPED))) end
-  call('PEXPIRE', key, int(KEPT_FOR))
-end
+function trim_arrivals(c) trim_recent(c.P .. 'jobs:arrivals', MOST_ARRIVALS) end

@@ -72,10 +72,8 @@ function release_early_signals(c, id)
     remove_early_signal(c, first, m)
     if not m then
       call('ZREM', key, first)
-    elseif job then
-      apply_signal(c, job, m)
-    else
-      expire_signal(c, m)
+    elseif not is_repeated_signal(c, m) then
+      if job then apply_signal(c, job, m) else expire_signal(c, m) end
     end
     first = call('ZRANGE', key, '0', '0')[1]
     if first and exhausted() then

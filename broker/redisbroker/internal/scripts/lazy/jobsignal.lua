@@ -12,6 +12,11 @@ local function signal_uid(m) return string.match(m.rest, '&parley%.uid=([^&]*)')
 
 function signal_job_id(m) return string.match(m.rest, '^[^|,]*') end
 
+-- was_used reports whether a commit that Redis lost had read the signal or cancel with that uid; see lazy/used.lua.
+local function was_used(c, job_id, uid) return c.swept and call('ZSCORE', c.P .. 'jobs:used', job_id .. '|' .. uid) end
+
+function is_repeated_signal(c, m) return was_used(c, signal_job_id(m), signal_uid(m)) end
+
 -- signal_name is nil for a cancel.
 function signal_name(m) return string.match(m.rest, '[|&]parley%.signal=([^&]*)') end
 
@@ -101,7 +106,7 @@ function dead_letter_unread(c, job)
   for _, item in ipairs(call('LRANGE', mail_key(job), '0', '-1')) do
     charge(SINGLY, #item)
     local _, last, uid, name = find(item, '^signal|' .. MUST_BE_READ .. '([^|]*)|%d+|([^|]*)|')
-    if last then
+    if last and not was_used(c, job.id, uid) then
       local rest = job.id .. '||parley.signal=' .. name .. '&parley.awaited=' .. name .. '&parley.uid=' .. uid
       local m = {owner = '', ttl = DEFAULT_WAIT, rest = rest, body = sub(item, last + 1)}
       undelivered(c, the_time, c.name, m, 'JobEnded', 'job ' .. job.id .. ' has ended without awaiting the signal')
@@ -111,9 +116,8 @@ end
 
 -- deliver_signal applies m, or keeps it until its job exists and has all earlier signals.
 function deliver_signal(c, m)
+  if is_repeated_signal(c, m) then return end
   local id = signal_job_id(m)
-  local is_repeat = c.swept and call('ZSCORE', c.P .. 'jobs:used', id .. '|' .. signal_uid(m)) -- see lazy/used.lua
-  if is_repeat then return end
   local job = job_with_id(c, id)
   if job and release_early_signals(c, id) then apply_signal(c, job, m) else keep_early_signal(c, m) end
 end

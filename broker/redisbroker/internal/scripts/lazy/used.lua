@@ -1,15 +1,12 @@
 -- used: the starts, signals and cancels that lost commits had acted on. Their sender may have lost its commit too, and then sends them again with
 -- the same uids. By then their job may have ended or been evicted, and another may have its id. jobs:used has "job id|uid" of each, scored by
 -- when a receipt named it. Of a start it has only the part of the uid that its job's uid has.
-local KEPT_FOR = 900000 -- ms, for the senders' backlog after a failover
-local MOST_KEPT = 100000
+-- lib: recent
 
 function note_used(c, id, uid)
   local key = c.P .. 'jobs:used'
   call('ZADD', key, the_time_text, id .. '|' .. uid)
-  local excess = math.max(call('ZCOUNT', key, '-inf', int(the_time - KEPT_FOR)), call('ZCARD', key) - MOST_KEPT)
-  if excess > 0 then call('ZPOPMIN', key, int(math.min(excess, 2))) end -- more than it adds
-  call('PEXPIRE', key, int(KEPT_FOR))
+  trim_recent(key, 2)
   charge(1, 0)
 end
 

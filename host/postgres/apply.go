@@ -23,7 +23,7 @@ func (s *sweeper) applyAll(ctx context.Context, source string, lacking []listedR
 		if len(read) == 0 && !isHeld {
 			var err error
 			read, err = s.readReceipts(ctx, source, lacking[:min(most, len(lacking))])
-			failed, s.recovery.isHeld = cmp.Or(failed, err), s.recovery.isHeld || err != nil
+			failed = cmp.Or(failed, s.recovery.holdOn(err))
 			most = min(2*len(read), receiptsPerRead)
 		}
 		if len(read) == 0 {

@@ -46,6 +46,20 @@ type recoverySweep struct {
 	lastOwed int64
 }
 
+// begin starts a try at the recovery that is owed, which may be nil.
+func (rs *recoverySweep) begin(owed broker.Recovery) {
+	rs.Recovery, rs.isHeld = owed, false
+	if owed == nil {
+		rs.lastOwed = 0
+	}
+}
+
+// holdOn keeps the fence up if err is not nil, since the try may then have missed a receipt. It returns err.
+func (rs *recoverySweep) holdOn(err error) error {
+	rs.isHeld = rs.isHeld || err != nil
+	return err
+}
+
 // apply applies the first of some receipts and perhaps more, and returns how many. ordinal is that of the first.
 func (rs *recoverySweep) apply(ctx context.Context, receipts []broker.QueueReceipt, ordinal int64) (int, error) {
 	if rs.isHeld {

@@ -99,9 +99,7 @@ func (s *sweeper) sweepIfDue(ctx context.Context, hurried bool) error {
 		var unchecked error
 		report.RewoundQueues, unchecked = s.checkWitnesses(ctx) // before the sweep replaces them
 		recovery, unknown := s.owedRecovery(ctx)
-		if s.recovery.Recovery, s.recovery.isHeld = recovery, false; recovery == nil {
-			s.recovery.lastOwed = 0
-		}
+		s.recovery.begin(recovery)
 		if report.PendingReceipts, err = s.sweep(ctx); recovery != nil {
 			err = cmp.Or(err, s.endRecovery(ctx))
 		}
@@ -122,8 +120,7 @@ func (s *sweeper) sweep(ctx context.Context) (waiting int64, err error) {
 	queues := map[string]*queueSweep{}
 	for queue := range s.forgettable { // these may have no receipts left
 		if _, err := s.begin(ctx, queues, queue); err != nil {
-			s.recovery.isHeld = true
-			return 0, err
+			return 0, s.recovery.holdOn(err)
 		}
 	}
 	var failed error // of single receipts
@@ -132,8 +129,7 @@ func (s *sweeper) sweep(ctx context.Context) (waiting int64, err error) {
 	for more := true; more; {
 		var page []listedReceipt
 		if page, source, err = s.list(ctx, last); err != nil {
-			s.recovery.isHeld = true
-			return 0, err
+			return 0, s.recovery.holdOn(err)
 		}
 		if more = len(page) == sweepPage; len(page) > 0 {
 			last = page[len(page)-1].Ordinal
@@ -145,7 +141,7 @@ func (s *sweeper) sweep(ctx context.Context) (waiting int64, err error) {
 		lacking := map[int64]bool{}
 		for queue, numbers := range byQueue {
 			err := s.sweepQueue(ctx, queues, source, queue, numbers, lacking)
-			failed, s.recovery.isHeld = cmp.Or(failed, err), s.recovery.isHeld || err != nil
+			failed = cmp.Or(failed, s.recovery.holdOn(err))
 		}
 		page = slices.DeleteFunc(page, func(r listedReceipt) bool { return !lacking[r.Number] })
 		failed = cmp.Or(failed, s.applyAll(ctx, source, page, queues))

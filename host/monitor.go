@@ -92,6 +92,7 @@ func newMonitor(h *Host, p *PluginConfig) *monitor {
 		m.recorder = h.cfg.Recorder(m.name, m.queue)
 	}
 	m.workflows.Store, _ = h.cfg.Readers.(workflow.Store)
+	m.workflows.Warn = h.cfg.Log.Warn
 	m.pinned = p.Pinned
 	m.breaker.base = time.Now()
 	m.mayHaveIdleInstance, m.idleSince = true, m.breaker.base // a Runner may start with an instance

@@ -266,6 +266,7 @@ func (d *delivery) prepareCommit(behind bool, schedule func(behind bool, wake in
 	j := d.journal
 	c.Cause = j.thrown
 	d.reportWaits()
+	d.warnOfSharedName()
 	if j.end != 0 { // a cancel has nothing to add, and must not interrupt an undo step
 		c.Heeded = max(c.Heeded, broker.CancelAndUndo)
 	}

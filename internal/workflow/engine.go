@@ -24,10 +24,13 @@ const crowdedFor = 10 * time.Minute
 type Engine struct {
 	Store Store
 	Test  *Test // nil outside plugin tests
+	// Warn logs a likely mistake in a workflow's code, as slog.Warn does. It may be nil.
+	Warn func(message string, args ...any)
 
 	mu           sync.Mutex // guards journals
 	journals     cache[*Journal]
 	crowdedUntil atomic.Int64
+	warned       sync.Map // has the names of queues
 }
 
 // Test makes a replay also compare the data of commands, which shows a function that is not deterministic.

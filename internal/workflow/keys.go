@@ -38,6 +38,7 @@ type keyState struct {
 	isParallel   bool   // the latest outcome left other calls open
 	wasParallel  bool   // any outcome did
 	currentTwins *twins // of the latest outcome's call, if some of them are still open
+	sharedBy     int    // the latest call that showed its name to be shared by branches; see sharesFirstKey
 }
 
 type callName struct {
@@ -60,6 +61,8 @@ type callIdentity struct {
 	order      uint64 // 0 if the occurrence is enough
 	signals    uint64
 	twins      *twins
+	after      int  // the call whose outcome led to this one, or 0
+	isRacing   bool // another branch could have made this call, and got its key
 }
 
 // identify gives the new command n its identity.
@@ -83,6 +86,10 @@ func (j *Journal) identify(n int) {
 	isUsedInParallel := calls.parallelSince != 0 && calls.parallelSince != k.cause
 	if isUsedInParallel || k.currentTwins != nil {
 		id.order = k.order
+	}
+	id.after, id.isRacing = j.entries[k.cause].command, k.isParallel && id.order == 0
+	if calls.count == 2 && j.sharesFirstKey(earlier.last, n) {
+		k.sharedBy = n
 	}
 	if e.kind == kindStep || e.kind == kindChild || e.kind.isWait() {
 		j.joinTwins(id, earlier.last)

@@ -46,6 +46,7 @@ type lossRig struct {
 	*rig
 	redis   *redistest.Server
 	written int64
+	warned  []any // the call of each warning
 }
 
 func newLossRig(t *testing.T) *lossRig {
@@ -72,6 +73,7 @@ func (x *lossRig) run(s script, order ...work) map[work]string {
 	host := x.client.WorkflowTasks()
 	held := &stepper{TaskBroker: x.Broker}
 	host.Broker = held
+	host.Engine.Warn = func(_ string, args ...any) { x.warned = append(x.warned, args[len(args)-1]) }
 	tasks, _, err := host.Receive(x.ctx, "in", 1, 10, time.Minute)
 	x.check(err)
 	task, keys := tasks[0], map[work]string{}
@@ -146,6 +148,28 @@ func TestKeysAfterALossDoNotDependOnTheOrderOfBranches(t *testing.T) {
 			}
 			x.lose()
 			x.equal("the keys in the first order", x.run(c.script, list(c.first)...), before)
+			x.equal("warnings", len(x.warned), 0)
+		})
+	}
+}
+
+func TestBranchesThatCouldSwapAKeyGetOneWarning(t *testing.T) {
+	t.Parallel()
+	list := strings.Fields
+	shared := branches(list("checkA charge/a mail/a"), list("checkB charge/b mail/b"))
+	for name, c := range map[string]struct {
+		script script
+		order  string
+		want   []any
+	}{
+		"side by side":           {shared, "checkA checkB charge/a charge/b mail/a mail/b", []any{`step "charge"`}},
+		"one after the other":    {shared, "checkB charge/b mail/b checkA charge/a mail/a", []any{`step "charge"`}},
+		"a loop beside a branch": {branches(list("check poll/1 wait poll/2"), list("slow")), "check poll/1 wait poll/2 slow", nil},
+	} {
+		t.Run(name, func(t *testing.T) {
+			x := newLossRig(t)
+			x.run(c.script, list(c.order)...)
+			x.equal("the warnings", x.warned, c.want)
 		})
 	}
 }

@@ -33,6 +33,7 @@ type taskRoutes struct {
 
 func (h *Handler) workflowTaskRoutes() {
 	g, routes := group{h, "receive"}, taskRoutes{h, h.client.WorkflowTasks()}
+	routes.tasks.Engine.Warn = h.options.Logger.Warn
 	add(g, "POST /v1/queues/{queue}/tasks", route{
 		id: "receiveTasks", summary: "Receive workflow tasks under a lock", need: api.PermissionListen, scope: scopeDeadLetter, waits: true,
 		description: "For the workflow workers of the Node and Python clients. A long poll: items is empty if nothing came within wait.",

@@ -112,6 +112,7 @@ func (r *Runner) run(ctx context.Context, f *File, i int) (*Result, error) {
 	runner := stepRunner{plugin: p, database: db, mayQuery: mayQuery}
 	if isWorkflow(p.Info()) {
 		runner.job = &workflowJob{onlyJobs: w.jobs, world: w, plugin: p, seed: o.Seed, mocks: slices.Clone(c.Mocks)}
+		defer runner.job.close()
 	}
 	return w.steps(ctx, f, i, runner)
 }

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"strconv"
 	"strings"
 	"time"
 
@@ -19,8 +18,8 @@ import (
 // maxDeliveries ends a step of a case whose workflow never waits.
 const maxDeliveries = 1000
 
-// workflowJob plays the broker for the one workflow of a case. Each delivery has a new engine and a new instance with other random numbers, so
-// the function is replayed from its start every time. Retries take no time.
+// workflowJob runs the one workflow of a case on an embedded broker. Each delivery has a new engine and a new instance with other random numbers, so
+// the function is replayed from its start every time.
 type workflowJob struct {
 	world  *world
 	plugin *guest.Plugin
@@ -28,28 +27,31 @@ type workflowJob struct {
 	mocks  []Mock
 	run    func(context.Context, *host.Invocation) (host.Result, error) // in the current step of the case
 
-	onlyJobs bool         // the case says jobs: true
-	plain    *host.Result // of the current step, if its message went to a handler that is no workflow
+	onlyJobs bool // the case says jobs: true
 
-	message   broker.Message
-	pages     [][]byte
-	mail      []broker.JobMail
-	last      *broker.JournalCommit // nil before the first
-	signals   int
-	cancel    broker.Cancellation
-	failures  int    // of the current message, with postponements
-	lastError string // of that message
-	lastCause string
-	stopped   *broker.Settlement
-	answered  map[string]bool // children, by id
+	broker   *jobBroker     // nil until a handler turns out to be a workflow
+	message  broker.Message // as the case states it
+	children map[string]Mock
+
+	last          *broker.JournalCommit // nil before the first
+	journal       *workflow.Journal     // as of last
+	job           broker.Job
+	postponements int                // since last
+	stopped       *broker.Settlement // why the job gets no further delivery
 
 	ran host.Result // what the current step of the case has logged and committed
-	err error       // that ends the case
+	err error       // of the plugin's runner
+}
+
+func (j *workflowJob) close() {
+	if j.broker != nil {
+		j.broker.close()
+	}
 }
 
 // takes reports whether s concerns a job. A plugin with workflows may also have handlers for batches, sessions and dialogs.
 func (j *workflowJob) takes(s *Step) bool {
-	if j.onlyJobs || j.answered != nil || s.forWorkflow() {
+	if j.onlyJobs || j.broker != nil || s.forWorkflow() {
 		return true
 	}
 	if len(s.Messages) != 1 {
@@ -61,41 +63,69 @@ func (j *workflowJob) takes(s *Step) bool {
 
 // play does what a step of the case says, and runs the workflow until it waits or ends.
 func (j *workflowJob) play(ctx context.Context, s *Step) (Want, error) {
-	w := j.world
-	j.ran, j.plain = host.Result{}, nil
-	if starts := len(s.Messages) > 0; starts == (j.answered != nil) || s.Timer != "" {
+	j.ran = host.Result{}
+	starts := len(s.Messages) > 0
+	if starts == (j.broker != nil) || s.Timer != "" {
 		return Want{}, errors.New("the first step of a workflow's case starts it with one message; the others have a signal, cancel or only after")
-	} else if starts {
-		if err := w.begin(s, true); err != nil {
-			return Want{}, err
-		}
-		j.message, j.answered = w.unit.Messages[0], map[string]bool{}
-		j.failures = j.message.DeliveryCount
-		if j.deliver(ctx); j.plain != nil {
-			return j.endPlainJob()
+	}
+	var err error
+	if starts {
+		var plain *host.Result
+		if plain, err = j.start(ctx, s); plain != nil {
+			return j.endPlainJob(plain)
 		}
 	} else {
-		w.refuse = s.Refuse
-		j.runUntil(ctx, w.now.Add(time.Duration(s.After)))
+		j.world.refuse = s.Refuse
+		if err = j.runUntil(ctx, j.world.now.Add(time.Duration(s.After)), false); err == nil {
+			err = j.sendEvent(ctx, s)
+		}
 	}
-	switch {
-	case j.err != nil || s.Signal == nil && !bool(s.Cancel):
-	case j.last != nil && j.last.Outcome != "":
-		return Want{}, fmt.Errorf("the workflow has already ended as %s", j.last.Outcome)
+	if err == nil {
+		err = j.runUntil(ctx, j.world.now, true)
+	}
+	return j.describe(), err
+}
+
+// start makes the first attempt, and returns its result if the handler is no workflow. Only a workflow needs the broker.
+func (j *workflowJob) start(ctx context.Context, step *Step) (plain *host.Result, err error) {
+	if err := j.world.begin(step, true); err != nil {
+		return nil, err
+	}
+	j.message, j.children = j.world.unit.Messages[0], map[string]Mock{}
+	s, isWorkflow, err := j.attempt(ctx, j.message)
+	if !isWorkflow {
+		return &host.Result{Settlement: s, Logs: j.ran.Logs, Fault: j.ran.Fault}, nil
+	}
+	if err != nil {
+		return nil, err
+	}
+	failures := min(j.message.DeliveryCount, broker.DefaultMaxDelivery-1)
+	if j.broker, s.Unit, err = openJobBroker(ctx, j.world.now, failures); err != nil {
+		return nil, err
+	}
+	return nil, j.settle(ctx, s)
+}
+
+func (j *workflowJob) hasEnded() bool { return j.job.Status.Done() && !j.job.DeadLettered }
+
+// sendEvent sends the signal or the cancel of a step, if it has one.
+func (j *workflowJob) sendEvent(ctx context.Context, s *Step) (err error) {
+	switch b := j.broker.broker; {
+	case s.Signal == nil && !bool(s.Cancel):
+	case j.hasEnded():
+		err = fmt.Errorf("the workflow has already ended as %s", j.job.Status)
 	case s.Signal != nil:
-		j.signals++
-		j.mail = append(j.mail, broker.JobMail{Kind: broker.MailSignal, ID: strconv.Itoa(j.signals), At: w.now, Name: s.Signal.Name, Data: []byte(s.Signal.Body)})
+		j.job, err = b.SignalJob(ctx, workflowQueue, workflowID, "", broker.JobSignal{Name: s.Signal.Name, Body: []byte(s.Signal.Body)})
 	default:
-		j.cancel, j.stopped, j.failures = broker.CancelAndUndo, nil, 0
+		j.stopped, j.postponements = nil, 0
+		j.job, err = b.CancelJob(ctx, workflowQueue, workflowID, "")
 	}
-	j.runUntil(ctx, w.now)
-	return j.describe(ctx), j.err
+	return err
 }
 
 // endPlainJob describes the one attempt of a handler that is no workflow. The next step can start another job.
-func (j *workflowJob) endPlainJob() (Want, error) {
-	j.answered = nil
-	got := j.world.settle(j.plain)
+func (j *workflowJob) endPlainJob(plain *host.Result) (Want, error) {
+	got := j.world.settle(plain)
 	if got.Outcome != Committed {
 		return got, j.err
 	}
@@ -103,7 +133,7 @@ func (j *workflowJob) endPlainJob() (Want, error) {
 		return got, fmt.Errorf("the handler of the message type %s is no workflow, so the case can have no mocks", j.message.Type)
 	}
 	got.Status = string(broker.JobCompleted)
-	for _, e := range j.plain.Settlement.Effects {
+	for _, e := range plain.Settlement.Effects {
 		switch e.Kind {
 		case broker.EffectJobResult:
 			got.Result = string(e.Value)
@@ -114,145 +144,163 @@ func (j *workflowJob) endPlainJob() (Want, error) {
 	return got, j.err
 }
 
-// runUntil jumps the clock from one deadline to the next.
-func (j *workflowJob) runUntil(ctx context.Context, end time.Time) {
-	w := j.world
-	for n := 0; j.err == nil && j.stopped == nil && (j.last == nil || j.last.Outcome == ""); n++ {
-		if j.last != nil && len(j.mail) == 0 && j.last.Heeded >= j.cancel {
-			if j.last.Wake.IsZero() || (j.last.Wake.After(end) && j.last.Wake.After(w.now)) {
-				break
-			}
-			if j.last.Wake.After(w.now) {
-				w.now = j.last.Wake
-			}
+// runUntil jumps the clock from one deadline to the next. With awaitsRetries it goes past end for as long as a step is in backoff.
+func (j *workflowJob) runUntil(ctx context.Context, end time.Time, awaitsRetries bool) error {
+	for n := 0; j.stopped == nil && !j.hasEnded(); n++ {
+		if n == 2*maxDeliveries { // each may follow a jump
+			return fmt.Errorf("the workflow is still busy after %d deliveries; give it a smaller input or less time", maxDeliveries)
 		}
-		if n == maxDeliveries {
-			j.err = fmt.Errorf("the workflow is still busy after %d deliveries; give it a smaller input or less time", n)
-			return
+		unit, err := j.broker.next(ctx, j.broker.workflow)
+		if unit != nil {
+			err = j.deliver(ctx, unit)
+		} else if err == nil {
+			j.job, err = j.broker.job(ctx)
 		}
-		j.deliver(ctx)
+		if err != nil {
+			return err
+		}
+		if unit == nil && !j.jumpToDeadline(end, awaitsRetries) {
+			break
+		}
 	}
-	if end.After(w.now) { // a step may have slept past it
-		w.now = end
+	j.advance(end)
+	return nil
+}
+
+// jumpToDeadline reports whether the waiting job has one that runUntil is to reach.
+func (j *workflowJob) jumpToDeadline(end time.Time, awaitsRetries bool) bool {
+	due := j.job.DueAt
+	isInBackoff := j.job.Status == broker.JobRetrying || j.hasEntry(broker.JobRetrying)
+	isInReach := !due.After(end) || awaitsRetries && isInBackoff
+	if due.IsZero() || !isInReach {
+		return false
+	}
+	j.advance(due)
+	return true
+}
+
+// advance moves the clock, but never back.
+func (j *workflowJob) advance(to time.Time) {
+	if to.After(j.world.now) {
+		j.world.now = to.In(j.world.now.Location())
+	}
+	if j.broker != nil {
+		j.broker.setClock(j.world.now)
 	}
 }
 
-func (j *workflowJob) deliver(ctx context.Context) {
-	w, m := j.world, j.message
-	if m.DeliveryCount = j.failures; j.last != nil {
-		m.Journal, m.Body = new(j.head()), nil
+// deliver shows the handler the case's message, with the broker's counts and journal.
+func (j *workflowJob) deliver(ctx context.Context, unit *broker.Unit) error {
+	m, delivered := j.message, &unit.Messages[0]
+	m.DeliveryCount, m.Journal = delivered.DeliveryCount, delivered.Journal
+	if m.Journal != nil {
+		m.Body = nil
 	}
+	s, _, err := j.attempt(ctx, m)
+	if err != nil {
+		return err
+	}
+	s.Unit = unit
+	return j.settle(ctx, s)
+}
+
+func (j *workflowJob) attempt(ctx context.Context, m broker.Message) (s broker.Settlement, isWorkflow bool, err error) {
+	w := j.world
 	w.unit = &broker.Unit{Group: w.unit.Group, Messages: []broker.Message{m}, State: w.states[w.unit.Group]}
-	engine := workflow.Engine{Store: j, Test: &workflow.Test{Mock: j.mockStep, Slept: func(d time.Duration) { w.now = w.now.Add(d) }}}
+	engine := workflow.Engine{Store: j.broker, Test: &workflow.Test{Mock: j.mockStep, Slept: func(d time.Duration) { j.advance(w.now.Add(d)) }}}
 	s, report, err := engine.Deliver(ctx, workflow.Delivery{
 		Queue: w.queue, Unit: w.unit, Code: j, Now: func() time.Time { return w.now },
 		Check: func(ctx context.Context, e *broker.Effect) error { return w.CheckEffect(ctx, w.unit, e) },
 	})
-	if j.err = errors.Join(j.err, err); report == nil && j.lastError == "" {
-		j.plain = &host.Result{Settlement: s, Logs: j.ran.Logs, Fault: j.ran.Fault}
-		return
-	}
-	if s.Verdict == broker.VerdictCommit {
-		j.commit(ctx, s)
-		return
-	}
-	j.failures, j.lastError = j.failures+1, s.FailReason+": "+s.FailText
-	j.lastCause = s.Cause
-	limit := broker.DefaultMaxDelivery
-	switch {
-	case s.Verdict == broker.VerdictRollback && (s.Trial || j.failures < limit):
-	case s.Verdict == broker.VerdictPostpone && j.failures < limit:
-	case s.Verdict == broker.VerdictRollback:
-		j.stopped = &broker.Settlement{Verdict: broker.VerdictDeadLetter, Reason: broker.ReasonMaxDeliveryCount, Description: j.lastError}
-	default:
-		j.stopped = &s
-	}
+	return s, report != nil, errors.Join(j.err, err)
 }
 
-func (j *workflowJob) commit(ctx context.Context, s broker.Settlement) {
-	j.world.commit(s)
-	j.failures, j.message.SequenceNumber = 0, j.message.SequenceNumber+1
-	var requests []broker.Effect
+func (j *workflowJob) settle(ctx context.Context, s broker.Settlement) error {
+	if s.Verdict == broker.VerdictCommit {
+		return j.commit(ctx, s)
+	}
+	if s.Verdict == broker.VerdictPostpone {
+		j.postponements++
+	}
+	consequence, err := settle(ctx, j.broker.workflow, j.withoutIdleBackoff(s))
+	if err == nil {
+		j.job, err = j.broker.job(ctx)
+	}
+	switch isRetried := s.Verdict == broker.VerdictRollback || s.Verdict == broker.VerdictPostpone; {
+	case isRetried && consequence == broker.DeadLettered:
+		j.stopped = &broker.Settlement{Verdict: broker.VerdictDeadLetter, Reason: j.job.Reason, Description: s.FailReason + ": " + s.FailText}
+	case !isRetried, j.postponements >= broker.DefaultMaxDelivery:
+		j.stopped = &s
+	}
+	return err
+}
+
+// withoutIdleBackoff skips a backoff that the program has not asked for, unless a sleep, signal or child could end during it. Nothing has jitter.
+func (j *workflowJob) withoutIdleBackoff(s broker.Settlement) broker.Settlement {
+	isRacing := j.hasEntry(broker.JobWaiting)
+	switch {
+	case s.Verdict == broker.VerdictRollback && s.Pause < 0 && !isRacing:
+		s.Pause = 0
+	case s.Verdict == broker.VerdictPostpone && s.Pause <= 0 && !isRacing:
+		s.Verdict = broker.VerdictRelease
+	case s.Verdict == broker.VerdictPostpone:
+		s.Pause = s.PostponePause(0)
+	}
+	return s
+}
+
+// commit gives the broker the effects on the job and its children. The others belong to the case.
+func (j *workflowJob) commit(ctx context.Context, s broker.Settlement) error {
+	j.world.commit(broker.Settlement{Unit: j.world.unit, Effects: s.Effects})
+	j.postponements, j.message.SequenceNumber = 0, j.message.SequenceNumber+1
+	var own, requests []broker.Effect
 	for _, e := range s.Effects {
-		switch c := e.Journal; e.Kind {
+		switch e.Kind {
 		case broker.EffectJournal:
-			if j.last, j.mail = c, j.mail[len(c.Read):]; c.Page != nil {
-				j.pages = append(j.pages[:c.Pages-1], c.Page)
-			}
+			j.last = e.Journal
 		case broker.EffectChild:
+			e.From, e.Queue = workflowQueue, childQueue
 			requests = append(requests, e)
 		case broker.EffectDeadLetter:
 			j.stopped = &broker.Settlement{Verdict: broker.VerdictDeadLetter, Reason: e.Reason, Description: e.Text}
 		default:
 			j.ran.Settlement.Effects = append(j.ran.Settlement.Effects, e)
+			continue
+		}
+		own = append(own, e)
+	}
+	s.Effects = own
+	_, err := settle(ctx, j.broker.workflow, s)
+	if err == nil {
+		j.journal, err = workflow.Read(ctx, j.broker, workflowQueue, j.message.MessageID, j.broker.uid)
+	}
+	if err == nil && len(requests) > 0 {
+		if err = j.mockChildren(requests, j.timeline()); err == nil {
+			err = j.runChildren(ctx)
 		}
 	}
-	if len(requests) > 0 {
-		j.answer(requests, j.timeline(ctx))
+	if err != nil {
+		return err
 	}
-	if j.last.Outcome == broker.JobCompleted || j.last.Outcome == broker.JobFailed { // no later delivery replays its end
-		if err := workflow.Replay(j.journal(ctx), &workflow.Test{}, func(call *workflow.Call) broker.Settlement {
-			logs := j.ran.Logs
-			replayed, _ := j.Run(ctx, "", call)
-			j.ran.Logs = logs
-			return replayed
-		}); err != nil {
-			reason, text, _ := strings.Cut(err.Error(), ": ")
-			j.stopped = &broker.Settlement{Verdict: broker.VerdictDeadLetter, Reason: reason, Description: text}
-		}
+	if j.last.Outcome == broker.JobCompleted || j.last.Outcome == broker.JobFailed {
+		j.replayEnd(ctx)
 	}
+	j.job, err = j.broker.job(ctx)
+	return errors.Join(j.err, err)
 }
 
-// answer ends the children that a commit has started or cancelled, as their mocks say.
-func (j *workflowJob) answer(requests []broker.Effect, timeline []api.JobStep) {
-	for _, e := range requests {
-		id := e.Message.MessageID
-		mail := broker.JobMail{Kind: string(broker.JobCancelled), ID: id, At: j.world.now}
-		if e.Text != broker.ChildCancel {
-			if j.answered[id] {
-				continue
-			}
-			name := timeline[slices.IndexFunc(timeline, func(s api.JobStep) bool { return s.Child != nil && s.Child.ID == id })].Name
-			mock, found := j.mock(func(m Mock) bool { return m.Child == name })
-			if j.answered[id] = true; !found {
-				j.err = fmt.Errorf("the workflow starts the child %q, which has no mock; add mocks: [{child: %s, result: ...}] to the case", name, name)
-				return
-			}
-			if mail.Kind, mail.Data = string(broker.JobCompleted), []byte(mock.Result); mock.Pending {
-				continue
-			}
-			if mock.Error != "" {
-				mail.Kind, mail.Data, mail.Cause = string(broker.JobFailed), []byte(mock.Error), broker.BoundCause(mock.Cause)
-			}
-		}
-		j.mail = append(j.mail, mail)
+// replayEnd checks the end of the function, which no later delivery replays.
+func (j *workflowJob) replayEnd(ctx context.Context) {
+	err := workflow.Replay(j.journal, &workflow.Test{}, func(call *workflow.Call) broker.Settlement {
+		logs := j.ran.Logs
+		replayed, _ := j.Run(ctx, "", call)
+		j.ran.Logs = logs
+		return replayed
+	})
+	if err != nil {
+		reason, text, _ := strings.Cut(err.Error(), ": ")
+		j.stopped = &broker.Settlement{Verdict: broker.VerdictDeadLetter, Reason: reason, Description: text}
 	}
-}
-
-func (j *workflowJob) mock(named func(Mock) bool) (Mock, bool) {
-	i := slices.IndexFunc(j.mocks, named)
-	if i < 0 {
-		return Mock{}, false
-	}
-	mock := j.mocks[i]
-	if slices.ContainsFunc(j.mocks[i+1:], named) {
-		j.mocks = slices.Delete(j.mocks, i, i+1)
-	}
-	return mock, true
-}
-
-func (j *workflowJob) mockStep(name string) (result, failure string, found bool) {
-	mock, found := j.mock(func(m Mock) bool { return m.Step == name })
-	return first(mock.Result, mock.Cause), mock.Error, found
-}
-
-func (j *workflowJob) head() broker.JournalHead {
-	return broker.JournalHead{Now: j.world.now, Pages: len(j.pages), Position: j.last.Position, Digest: j.last.Digest, HasMail: len(j.mail) > 0, Cancel: j.cancel}
-}
-
-// ReadJournal implements workflow.Store.
-func (j *workflowJob) ReadJournal(_ context.Context, _, _ string, first int, _ bool) (broker.JournalPart, error) {
-	return broker.JournalPart{JournalHead: j.head(), Read: j.pages[first:], Mail: j.mail, LastError: j.lastError, LastCause: j.lastCause}, nil
 }
 
 // Run implements workflow.Code.
@@ -272,35 +320,35 @@ func (*workflowJob) Current(pinned string) (digest string, withdrawn bool) { ret
 // Hold implements workflow.Code.
 func (*workflowJob) Hold(context.Context, string) error { return nil }
 
-func (j *workflowJob) journal(ctx context.Context) *workflow.Journal {
-	journal, _ := workflow.Read(ctx, j, j.world.queue, j.message.MessageID, j.message.JobUID) // its pages are the engine's own
-	return journal
-}
-
-func (j *workflowJob) status() broker.Job {
+func (j *workflowJob) status() *broker.Job {
 	switch {
-	case j.stopped == nil && j.last != nil:
-		return broker.Job{Status: first(j.last.Outcome, broker.JobWaiting)}
-	case j.stopped != nil && j.stopped.Verdict == broker.VerdictDeadLetter:
-		return broker.Job{Status: broker.JobFailed, DeadLettered: true}
+	case j.stopped == nil:
+		return &j.job
+	case j.stopped.Verdict == broker.VerdictDeadLetter:
+		return &broker.Job{Status: broker.JobFailed, DeadLettered: true}
 	}
-	return broker.Job{Status: broker.JobRetrying}
+	return &broker.Job{Status: broker.JobRetrying}
 }
 
-func (j *workflowJob) timeline(ctx context.Context) []api.JobStep {
-	if j.last == nil {
+func (j *workflowJob) timeline() []api.JobStep {
+	if j.journal == nil {
 		return nil
 	}
-	return j.journal(ctx).Timeline(new(j.status()))
+	return j.journal.Timeline(j.status())
 }
 
-func (j *workflowJob) describe(ctx context.Context) Want {
+// hasEntry reports whether the timeline has an entry with that status.
+func (j *workflowJob) hasEntry(status broker.JobStatus) bool {
+	return slices.ContainsFunc(j.timeline(), func(s api.JobStep) bool { return s.Status == string(status) })
+}
+
+func (j *workflowJob) describe() Want {
 	if j.stopped != nil {
 		j.ran.Settlement = *j.stopped
 	}
 	got := WantOf(&j.ran)
 	got.Status = string(j.status().Status)
-	for _, step := range j.timeline(ctx) {
+	for _, step := range j.timeline() {
 		got.Timeline = append(got.Timeline, strings.Join(strings.Fields(step.Kind+" "+step.Name+" "+step.Status), " "))
 	}
 	switch {

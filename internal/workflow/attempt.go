@@ -207,7 +207,11 @@ func (d *delivery) applyBackoff(call *Call, s *broker.Settlement) {
 		asked, failures = s.Pause > 0, d.Unit.Messages[0].Postponements()+1
 	}
 	if own := call.function.stepOptions[call.step].Backoff; own != nil && !asked {
-		s.Pause = broker.RetryPause(failures, own.retry(), rand.Float64())
+		random := rand.Float64()
+		if d.engine.Test != nil { // a case ends the same each time
+			random = 0
+		}
+		s.Pause = broker.RetryPause(failures, own.retry(), random)
 	}
 }
 

@@ -94,7 +94,7 @@ func (d *delivery) requestChildren() (requests []broker.Effect, wake int64) {
 	if p.holdUntil = 0; len(requests) > 0 || j.lastChildAt >= p.repeatAt-minRepeat.Milliseconds() {
 		p.repeatAt = d.childBackoff(minRepeat, maxRepeat)
 	}
-	if repeatSuspensions.Load() > 0 {
+	if d.engine.Test != nil || repeatSuspensions.Load() > 0 {
 		return requests, 0
 	}
 	return requests, p.repeatAt

@@ -36,14 +36,15 @@ type generatedCase struct {
 		Name  string
 		Value json.RawMessage
 	}
-	Want []string // nil: it waits for ever
+	Children map[string]string // by name: the input, as JSON
+	Want     []string          // nil: it waits for ever
 }
 
-// generateCases returns the folder of the programs. Their steps are serial or parallel.
-func generateCases(t *testing.T, steps string) (string, []generatedCase) {
+// generateCases returns the folder of the programs. Their steps are serial, parallel or retried.
+func generateCases(t *testing.T, steps string, count int) (string, []generatedCase) {
 	x, dir := &rig{TB: t}, t.TempDir()
 	x.check(os.CopyFS(dir, os.DirFS("testdata/differential")))
-	node := exec.CommandContext(t.Context(), "node", "generate.mjs", strconv.Itoa(*firstSeed), strconv.Itoa(*programs), steps)
+	node := exec.CommandContext(t.Context(), "node", "generate.mjs", strconv.Itoa(*firstSeed), strconv.Itoa(count), steps)
 	node.Dir, node.Stderr = dir, t.Output()
 	out, err := node.Output()
 	x.check(err)
@@ -56,7 +57,7 @@ func generateCases(t *testing.T, steps string) (string, []generatedCase) {
 func TestDifferential(t *testing.T) {
 	t.Parallel()
 	x := &rig{TB: t}
-	dir, cases := generateCases(t, "serial")
+	dir, cases := generateCases(t, "serial", *programs)
 	wasm, err := pluginbuild.Compile(t.Context(), dir)
 	x.check(err)
 	plugin, err := guest.Load(t.Context(), wasm, guest.Options{CacheDir: compiled.Dir()})

@@ -22,7 +22,7 @@ import (
 func TestDifferentialOnTheNodeWorker(t *testing.T) {
 	t.Parallel()
 	x := &rig{TB: t, ctx: t.Context()}
-	dir, cases := generateCases(t, "parallel")
+	dir, cases := generateCases(t, "parallel", *programs)
 	module := filepath.Join(dir, "run.mjs")
 	x.check(exec.CommandContext(x.ctx, "../../sdk/typescript/node_modules/.bin/esbuild", "../../clients/node/src/workflow/run.ts",
 		"--bundle", "--format=esm", "--outfile="+module).Run())

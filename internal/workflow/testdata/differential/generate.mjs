@@ -1,9 +1,11 @@
-// Usage: node generate.mjs FIRST COUNT [parallel]. Writes the programs of those seeds to programs.mjs, and prints their signals and their results on Node.
+// Usage: node generate.mjs FIRST COUNT [parallel|retried]. Writes the programs of those seeds to programs.mjs, and prints their signals and their results on Node.
 import { createHash } from "node:crypto";
 import { writeFileSync } from "node:fs";
 import { runReference } from "./reference.mjs";
 
 const isParallel = process.argv[4] === "parallel";
+// Steps then fail at first and take no time, and there is no result on Node, whose reference has no retries.
+const hasRetries = process.argv[4] === "retried";
 
 function generate(seed) {
   let draws = 0;
@@ -12,11 +14,15 @@ function generate(seed) {
   // So many values make it unlikely that two things happen in the same millisecond.
   const duration = () => 100_000 + below(10_000_000);
   const signalName = () => pick("a", "b", "c");
+  const children = {}; // the work of any that has that name
 
   function call(mayStep) {
     const name = `"n${draws}"`;
-    const work = JSON.stringify({ takes: duration(), fails: below(5) === 0, value: draws });
+    const [takes, fails] = [duration(), below(5) === 0];
+    const work = JSON.stringify({ takes, fails, value: draws });
     const step = `w.step(${name}, (s) => perform(s, ${work}), { attempts: 1 })`;
+    const retried = `w.step(${name}, (s) => failFirst(s, ${work}), { attempts: 3, backoff: ${takes} })`;
+    children[JSON.parse(name)] = work;
     return pick(
       `w.sleep(${name}, ${duration()})`,
       `w.sleepUntil(${name}, start + ${3 * duration()})`,
@@ -24,7 +30,7 @@ function generate(seed) {
       `w.signal("${signalName()}")`,
       `w.signal("${signalName()}", { timeout: ${duration()} })`,
       `w.child(${name}, "kids", ${work})`,
-      ...(mayStep ? [step, step, step] : []),
+      ...(mayStep ? Array(3).fill(hasRetries ? retried : step) : []),
     );
   }
 
@@ -59,12 +65,12 @@ function generate(seed) {
     at += duration() >> 1;
     return { at, name: signalName(), value };
   });
-  return { seed, signals, source: `async (w, { start, note, scoped, keep, perform, raceByHand }) => {\n${parts.join("\n")}\n}` };
+  return { seed, signals, children, source: `async (w, { start, note, scoped, keep, perform, failFirst, raceByHand }) => {\n${parts.join("\n")}\n}` };
 }
 
 const [first, count] = process.argv.slice(2).map(Number);
 const cases = Array.from({ length: count }, (_, i) => generate(first + i));
 writeFileSync("programs.mjs", `export default {\n${cases.map(({ seed, source }) => `${seed}: ${source}`).join(",\n")}};`);
 const { default: programs } = await import("./programs.mjs");
-for (const one of cases) one.want = await runReference(programs[one.seed], one.signals, isParallel);
+for (const one of hasRetries ? [] : cases) one.want = await runReference(programs[one.seed], one.signals, isParallel);
 console.log(JSON.stringify(cases));

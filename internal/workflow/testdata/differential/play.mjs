@@ -29,4 +29,8 @@ export const helpers = {
     if (fails) throw new Error("it fails");
     return value;
   },
+  failFirst(step, { fails, value }) {
+    if (fails || step.attempt <= 1 + (value % 2)) throw new Error("it fails");
+    return value;
+  },
 };

@@ -71,6 +71,12 @@ const scenarios: Record<string, (w: Workflow) => Promise<unknown>> = {
     await Promise.race([w.step("down", down, { backoff: 3_600_000 }), w.sleep("patience", 100)]);
     return w.step("fallback", (s) => `fallback ${s.attempt}`);
   },
+  async queuesBackoff(w) {
+    const start = now();
+    await w.step("alone", (s) => (s.attempt < 3 ? down() : "the step"));
+    const flaky = w.step("racing", (s) => (s.attempt < 3 ? down() : "the step"));
+    return [await Promise.race([flaky, w.sleep("patience", 2000).then(() => "the sleep")]), now() - start];
+  },
   async overtaken(w) {
     const start = now();
     const flaky = w.step("flaky", (s) => (s.attempt < 3 ? down() : s.attempt), { backoff: { initial: 150 } });

@@ -86,7 +86,7 @@ test-slow: tools ## the tests that make test skips: those marked with tier.Slow
 test-libxml2: tools ## XML Schema validation, which only the build with libxml2 has
 	@.ci/tools libxml2
 	$(GOTEST) -tags libxml2 ./broker/validate
-	@PACKAGES=./internal/cli/... .ci/select libxml2 env $(GOTEST)
+	@PACKAGES=./cmd/internal/cli/... .ci/select libxml2 env $(GOTEST)
 
 random: tools ## the random tests at their full length: 10,000 steps on each server, 2,000 with losses of its last writes
 	PARLEY_RANDOM_STEPS=10000 go test -timeout 60m -run '^TestConformance(Real|Embedded)$$/^Random$$' ./broker/redisbroker
@@ -213,5 +213,5 @@ bench-guest: ## what metering costs guests, when they are stopped, and how fast 
 	go test -run '^$$' -bench '^Benchmark($(GUEST))$$' -benchtime $(or $(ROUNDS),25)x -timeout 30m ./host/guest
 
 reference: ## regenerate the CLI, config and error references under docs/reference, and the clients' wire types
-	go test ./internal/cli -run TestReferencePages -update
+	go test ./cmd/internal/cli -run TestReferencePages -update
 	go test ./internal/testkit/clients -run TestWireTypes -update

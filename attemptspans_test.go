@@ -81,7 +81,7 @@ func (x *attemptRig) module(file func() string) {
 }
 
 func (x *attemptRig) plugin() {
-	x.module(func() string { return compiled.PluginFile(x.t, "internal/cli/testdata/acts") })
+	x.module(func() string { return compiled.PluginFile(x.t, "cmd/internal/cli/testdata/acts") })
 }
 
 func (x *attemptRig) work(ctx context.Context) {

@@ -154,11 +154,13 @@ func eachOf(t *testing.T, builds []*build, test func(t *testing.T, old *build)) 
 	}
 }
 
-// cliTestdata is the testdata folder of the command line, relative to the source. Releases up to eba9ce2 had it beside main.
+// cliTestdata is the testdata folder of the command line, relative to the source. Releases have had it in three places.
 func (b *build) cliTestdata() (string, error) {
 	dir, err := b.source()
-	if _, missing := os.Stat(filepath.Join(dir, "internal/cli")); missing != nil {
-		return "./cmd/runtime/testdata", err
+	for _, cli := range []string{"./cmd/internal/cli", "./internal/cli"} {
+		if _, missing := os.Stat(filepath.Join(dir, cli)); missing == nil {
+			return cli + "/testdata", err
+		}
 	}
-	return "./internal/cli/testdata", err
+	return "./cmd/runtime/testdata", err
 }

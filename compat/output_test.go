@@ -81,7 +81,8 @@ func jsonShapes(t *testing.T, b *build) (shapes [][]string) {
 
 // TestJSONTags covers the optional fields that no example has.
 func TestJSONTags(t *testing.T) {
-	compareNames(t, "tag", inSource(regexp.MustCompile("`json:\"(\\w+)"), "cmd/runtime", "api", "admin", "client", "server", "host/deploy", "internal/cli", "internal/cli/*"))
+	compareNames(t, "tag", inSource(regexp.MustCompile("`json:\"(\\w+)"), "cmd/runtime", "api", "admin", "client", "server", "host/deploy",
+		"internal/cli", "internal/cli/*", "cmd/internal/cli", "cmd/internal/cli/*"))
 }
 
 // TestTelemetryNames covers span attributes, and the metrics that one attempt does not produce.

@@ -30,7 +30,7 @@ func TestTwentyReloadsUnderLoad(t *testing.T) {
 	defer receiver.Close()
 	const base = "host: {cache: CACHE, memory_budget: 4GiB}\n" +
 		"queues: [{name: changed, max_delivery_count: 1}, {name: toggled, max_delivery_count: 1}, {name: steady, max_delivery_count: 1}, {name: pushed, max_delivery_count: 1}]\n"
-	forward := compiled.PluginFile(t, "../internal/cli/testdata/forward")
+	forward := compiled.PluginFile(t, "../cmd/internal/cli/testdata/forward")
 	file := func(n int) string {
 		text := base + fmt.Sprintf("plugins:\n- {name: steady, queue: steady, source: %[1]q}\n"+
 			"- {name: changed, queue: changed, source: %[1]q, top: %[2]d, max_queue_readers: %[2]d, limits: {memory: %[3]dMiB}}\n"+

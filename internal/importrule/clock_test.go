@@ -53,11 +53,11 @@ var timeOfDay = map[string]string{
 	"broker/redisbroker/internal/send/send.go":         "which period of an idempotency key's window names its uids",
 	"broker/redisbroker/internal/send/sender.go":       "how long a call without an answer is repeated",
 	"broker/redisbroker/internal/maintain/sweep.go":    "how long a node is passed over that did not answer",
-	"internal/cli/jobcmd/search.go":                    "--since and --until can be durations before now",
-	"internal/cli/cmdutil/deadletterfilter.go":         "which instant somebody means who says how long ago",
-	"internal/cli/hostcmd/devbuild.go":                 "how long a build takes, to be shown",
-	"internal/cli/hostcmd/devclock.go":                 "what the embedded server's clock shows, which is the broker's",
-	"internal/cli/monitorcmd/events.go":                "which day a time of day is of, that somebody asks for",
+	"cmd/internal/cli/jobcmd/search.go":                "--since and --until can be durations before now",
+	"cmd/internal/cli/cmdutil/deadletterfilter.go":     "which instant somebody means who says how long ago",
+	"cmd/internal/cli/hostcmd/devbuild.go":             "how long a build takes, to be shown",
+	"cmd/internal/cli/hostcmd/devclock.go":             "what the embedded server's clock shows, which is the broker's",
+	"cmd/internal/cli/monitorcmd/events.go":            "which day a time of day is of, that somebody asks for",
 	"host/deploy/follow.go":                            "backoff between starts of a plugin",
 	"host/deploy/startretry.go":                        "backoff between starts of a plugin",
 	"host/deploy/background.go":                        "how long a version takes to compile and start",
@@ -66,10 +66,10 @@ var timeOfDay = map[string]string{
 	"host/outage.go":                                   "how long a backoff is watched; the broker checks its end",
 	"host/deploy/cache.go":                             "since when a file on the disk of this host is unused",
 	"api/messageinput.go":                              "the time to live of a line that has only expires_at",
-	"internal/cli/monitorcmd/monitor.go":               "how old what is shown is",
+	"cmd/internal/cli/monitorcmd/monitor.go":           "how old what is shown is",
 	"admin/replay.go":                                  "what time it is for a handler",
 	"admin/trace.go":                                   "how far back somebody looks",
-	"internal/cli/messagecmd/send.go":                  "whether to say that an instant has passed, which the broker decides",
+	"cmd/internal/cli/messagecmd/send.go":              "whether to say that an instant has passed, which the broker decides",
 	"host/attempt.go":                                  "when an attempt began, for its span",
 	"host/circuitbreaker.go":                           "pauses",
 	"host/delivery.go":                                 "how long calls take, and since when nothing was heard",
@@ -90,7 +90,7 @@ var timeOfDay = map[string]string{
 }
 
 // clocked are the folders that the rule is about, and those inside of redisbroker.
-var clocked = append([]string{"broker/redisbroker", "broker/cronspec", "broker/filter", "host", "host/deploy", "server", "internal/cli", "api", "admin", "client"}, redisPackages()...)
+var clocked = append([]string{"broker/redisbroker", "broker/cronspec", "broker/filter", "host", "host/deploy", "server", "cmd/internal/cli", "api", "admin", "client"}, redisPackages()...)
 
 // looksAtTheClock are the places where a file reads this host's clock.
 func looksAtTheClock(f source) (places []string) {
@@ -110,7 +110,7 @@ func wrongClocks(files []source, known map[string]string) []string {
 	var bad []string
 	looks := map[string]bool{}
 	for _, f := range files {
-		if f.test || !slices.Contains(clocked, f.dir) && !under(f.dir, "internal/cli") {
+		if f.test || !slices.Contains(clocked, f.dir) && !under(f.dir, "cmd/internal/cli") {
 			continue
 		}
 		places := looksAtTheClock(f)

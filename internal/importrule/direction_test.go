@@ -16,7 +16,7 @@ type layer struct {
 }
 
 // layers are the directions of imports:
-// internal/cli → {server, admin} → {client, host/…, tracing} → {redisbroker, api, host} → broker → standard library.
+// cmd/internal/cli → {server, admin} → {client, host/…, tracing} → {redisbroker, api, host} → broker → standard library.
 // The packages inside of redisbroker have an order of their own: redisLayers.
 // Tests may import anything of the module.
 var layers = append([]layer{
@@ -65,16 +65,16 @@ var layers = append([]layer{
 	{"internal/sso", uses(), "the config file and the console check the same rules"},
 	{"server/console/internal/openid", uses([]string{"internal/sso"}), "it talks only to the provider"},
 	{"server/console/internal/view", uses(), "it draws results, and calls no use case"},
-	{"internal/livedemo", uses(hostParts(), []string{"admin", "client", "plugins", "sdk", "server"}), "the console's demo uses Parley as an embedding program would"},
+	{"cmd/internal/livedemo", uses(hostParts(), []string{"admin", "client", "plugins", "sdk", "server"}), "the console's demo uses Parley as an embedding program would"},
 	{"server/health", nil, "probes are plain HTTP"},
 	{"internal/activity", uses([]string{"host"}), "it records attempts and reads them back, against a store that it is given"},
 	{"internal/cgroup", nil, "it only reads the kernel's files"},
 	{"internal/english", nil, "it only formats text"},
 	{"internal/optionnames", []string{"api"}, "it only rewords errors"},
 	{"internal/buildinfo", []string{"api"}, "it only identifies the build"},
-	{"internal/cli", uses(hostParts(), []string{"admin", "client", "cmd/runtime", "docs", "host/guest/meter", "internal/livedemo", "sdk", "server", "server/console", "tracing"}), "commands call use cases"},
-	{"cmd/parley", []string{"internal/cli"}, "main only starts the command line"},
-	{"cmd/runtime", uses(hostParts(), []string{"broker/redisbroker", "client", "internal/cli", "plugins", "sdk", "server", "server/health", "tracing"}), "the binary wires everything that is no test helper"},
+	{"cmd/internal/cli", uses(hostParts(), []string{"admin", "client", "cmd/runtime", "docs", "host/guest/meter", "cmd/internal/livedemo", "sdk", "server", "server/console", "tracing"}), "commands call use cases"},
+	{"cmd/parley", []string{"cmd/internal/cli"}, "main only starts the command line"},
+	{"cmd/runtime", uses(hostParts(), []string{"broker/redisbroker", "client", "cmd/internal/cli", "plugins", "sdk", "server", "server/health", "tracing"}), "the binary wires everything that is no test helper"},
 	{"internal/testkit/chaos/swarm", []string{"internal/workflow", ".", "api", "broker", "broker/redisbroker", "client", "host/config", "host/postgres", "sdk"}, "the swarm test is a user of the library"},
 	{"internal", append(brokerParts(), "host/postgres", "broker/redisbroker", "host", "host/guest", "host/guest/meter", "sdk", "tracing"), "test helpers know everything below the binary"},
 }, redisLayers()...)
@@ -169,9 +169,9 @@ func TestWrongDirectionsAreFound(t *testing.T) {
 		{"the meter knows nobody", "host/guest/meter/x.go", "parley/broker", true},
 		{"a plugin sees the SDK", "plugins/examples/echo/main.go", "parley/sdk", false},
 		{"a plugin sees no host", "plugins/examples/echo/main.go", "parley/host", true},
-		{"commands reach Redis only through use cases", "internal/cli/queuecmd/x.go", "parley/broker/redisbroker", true},
-		{"the binary holds no test helper", "internal/cli/x.go", "parley/internal/testkit/redistest", true},
-		{"the binary holds no conformance suite", "internal/cli/x.go", "parley/broker/brokertest", true},
+		{"commands reach Redis only through use cases", "cmd/internal/cli/queuecmd/x.go", "parley/broker/redisbroker", true},
+		{"the binary holds no test helper", "cmd/internal/cli/x.go", "parley/internal/testkit/redistest", true},
+		{"the binary holds no conformance suite", "cmd/internal/cli/x.go", "parley/broker/brokertest", true},
 		{"nobody imports the binary", "tracing/x.go", "parley/cmd/runtime", true},
 		{"a new folder needs a layer", "newfolder/x.go", "fmt", true},
 	} {

@@ -51,13 +51,13 @@ var dependencies = []dependency{
 	{
 		"go.opentelemetry.io/",
 		[]string{"tracing", "."}, // the root package takes the caller's providers
-		[]string{"internal/cli"},
+		[]string{"cmd/internal/cli"},
 		"one package knows telemetry; tests of the binary decode what it exports",
 	},
 	{
 		"github.com/prometheus/",
 		[]string{"tracing"},
-		[]string{"internal/cli"},
+		[]string{"cmd/internal/cli"},
 		"one package knows metrics",
 	},
 	{"github.com/coreos/go-oidc", []string{"server/console/internal/openid"}, []string{"server/console"}, "single sign-on"},
@@ -66,10 +66,10 @@ var dependencies = []dependency{
 	{"github.com/klauspost/compress/", []string{"broker/redisbroker/internal/record", "broker/redisbroker/internal/backup"}, nil, "compression is part of the stored form of a message, and of an export"},
 	{"github.com/go-logr/logr", []string{"tracing"}, nil, "OpenTelemetry says by it what it cannot use"},
 	{"github.com/cespare/xxhash/v2", []string{"tracing"}, nil, "it decides which traces are kept, alike on every host"},
-	{"google.golang.org/", []string{"tracing"}, []string{"internal/cli"}, "it carries OTLP and nothing else"},
+	{"google.golang.org/", []string{"tracing"}, []string{"cmd/internal/cli"}, "it carries OTLP and nothing else"},
 	{"github.com/go-json-experiment/json", []string{"host/guest/projection", "api", "host/config", "server/httpapi/internal/jsonlimit"}, nil, "it reads JSON as tokens, and strictly; whoever decodes into Go values has encoding/json"},
 	{"oras.land/oras-go/v2", []string{"host/registry"}, nil, "one package speaks to registries"},
-	{"github.com/google/go-containerregistry", nil, []string{"internal/cli", "host/registry"}, "tests have a registry in their process"},
+	{"github.com/google/go-containerregistry", nil, []string{"cmd/internal/cli", "host/registry"}, "tests have a registry in their process"},
 	{"github.com/opencontainers/", []string{"host/registry", "host/signature"}, nil, "manifests of registries, and what is signed of them"},
 	{"github.com/secure-systems-lab/", []string{"host/signature"}, nil, "it opens the keys that cosign encrypts"},
 	{"github.com/agnivade/levenshtein", []string{"broker/near"}, nil, "one package finds the name that was meant"},
@@ -78,10 +78,10 @@ var dependencies = []dependency{
 	{"github.com/santhosh-tekuri/jsonschema/v6", []string{"broker/validate"}, nil, "one package validates bodies"},
 	{"github.com/terminalstatic/go-xsd-validate", []string{"broker/validate"}, nil, "one package validates bodies; in builds with libxml2 only"},
 	{"github.com/danielgtaylor/huma/v2", []string{"server/httpapi"}, nil, "it derives the OpenAPI document, and validates requests by it"},
-	{"github.com/spf13/", []string{"internal/cli"}, nil, "flags are the binary's"},
-	{"github.com/rivo/uniseg", []string{"internal/cli"}, nil, "how wide text is matters to who prints it"},
-	{"go.yaml.in/yaml/", []string{"host/config", "host/cases"}, []string{"internal/cli"}, "only these packages read YAML files"},
-	{"github.com/google/uuid", []string{"broker/redisbroker", "internal/cli"}, nil, "ids are made where they are stored"},
+	{"github.com/spf13/", []string{"cmd/internal/cli"}, nil, "flags are the binary's"},
+	{"github.com/rivo/uniseg", []string{"cmd/internal/cli"}, nil, "how wide text is matters to who prints it"},
+	{"go.yaml.in/yaml/", []string{"host/config", "host/cases"}, []string{"cmd/internal/cli"}, "only these packages read YAML files"},
+	{"github.com/google/uuid", []string{"broker/redisbroker", "cmd/internal/cli"}, nil, "ids are made where they are stored"},
 	{"github.com/google/go-cmp", []string{"broker/brokertest", "internal"}, []string{""}, "comparing is for tests"},
 	{"github.com/standard-webhooks/", nil, []string{"host/push"}, "the reference library verifies our signatures"},
 	{"pgregory.net/rapid", []string{"broker/brokertest", "internal"}, []string{""}, "random tests are tests"},
@@ -89,7 +89,7 @@ var dependencies = []dependency{
 	{"golang.org/x/net/idna", []string{"host/push", "host/guest/internal/compute"}, nil, "customers have international domain names"},
 	{"golang.org/x/net/http/httpguts", []string{"host/outbound"}, nil, "it knows which headers net/http accepts"},
 	{"golang.org/x/sync/semaphore", []string{"broker/redisbroker", "server/httpapi"}, nil, "it bounds the memory for decoding JSON"},
-	{"golang.org/x/", []string{"broker/redisbroker", "client", "internal/cli", "host/config", "host/guest", "tracing"}, []string{""}, "vocabulary and pure rules use the standard library"},
+	{"golang.org/x/", []string{"broker/redisbroker", "client", "cmd/internal/cli", "host/config", "host/guest", "tracing"}, []string{""}, "vocabulary and pure rules use the standard library"},
 }
 
 // pure are folders below an owner that have no share in what it owns.
@@ -152,12 +152,12 @@ func TestForeignImportsAreFound(t *testing.T) {
 		{"nor do filters", "broker/filter/x.go", goredis, true},
 		{"test helpers speak to Redis", "internal/testkit/redistest/x.go", goredis, false},
 		{"the conformance suite does not", "broker/brokertest/x.go", goredis, true},
-		{"the binary does not", "internal/cli/x.go", goredis, true},
-		{"the OpenTelemetry SDK is tracing's", "internal/cli/x.go", "go.opentelemetry.io/otel/sdk/trace", true},
+		{"the binary does not", "cmd/internal/cli/x.go", goredis, true},
+		{"the OpenTelemetry SDK is tracing's", "cmd/internal/cli/x.go", "go.opentelemetry.io/otel/sdk/trace", true},
 		{"cron is cronspec's", "broker/redisbroker/x.go", "github.com/robfig/cron/v3", true},
 		{"any test compares", "host/x_test.go", "github.com/google/go-cmp/cmp", false},
 		{"no product code compares", "host/x.go", "github.com/google/go-cmp/cmp", true},
-		{"a new dependency needs an owner", "internal/cli/x.go", "example.org/new", true},
+		{"a new dependency needs an owner", "cmd/internal/cli/x.go", "example.org/new", true},
 		{"the standard library is free", "broker/x.go", "crypto/sha256", false},
 	} {
 		t.Run(tc.name, func(t *testing.T) {

@@ -89,7 +89,7 @@ func start(t *testing.T, definitions string) *system {
 		}
 		return resp.Body.Close() == nil && resp.StatusCode == http.StatusOK
 	})
-	acts := filepath.Join(root, "internal", "cli", "testdata", "acts")
+	acts := filepath.Join(root, "cmd", "internal", "cli", "testdata", "acts")
 	file := store(t, dir, "parley.yaml", strings.NewReplacer("ACTS", acts, "ROOT", root).Replace(definitions))
 	said := s.run(exec.Command(s.bin, "serve", "-f", file))
 	s.eventually("the host to be ready", func() bool { return strings.Contains(said.String(), "ready") })

@@ -1,0 +1,76 @@
+package deadlettercmd
+
+import (
+	"cmp"
+
+	"github.com/spf13/cobra"
+
+	"parley/api"
+	"parley/cmd/internal/cli/cmdutil"
+	"parley/cmd/internal/cli/messagecmd"
+)
+
+// command is the group.
+func (g commands) command() *cobra.Command {
+	return cmdutil.Group("deadletter", "Inspect, resubmit and purge dead letters",
+		g.list(), g.search(), g.groups(), g.export(), g.show(), g.resubmit(), g.purge(),
+		messagecmd.EditCommand(cmdutil.Deps(g), "Resubmit a dead letter with a changed body or properties", api.DeadLetterPath),
+	)
+}
+
+// list reads the bodies of those only that it shows.
+func (g commands) list() *cobra.Command {
+	var from int64
+	var most int
+	var s cmdutil.DeadLetterFlags
+	cmd := &cobra.Command{
+		Use:   "list PATH [--from SEQ] [--max N] [--since T] [--until T] [--where CONDITION] [--group G]",
+		Short: "List dead letters",
+		Args:  cmdutil.Exactly("PATH"),
+		PreRunE: func(*cobra.Command, []string) error {
+			return cmp.Or(cmdutil.Positive("--max", most), s.Read())
+		},
+		RunE: g.Conn.Action(func(cmd *cobra.Command, c *cmdutil.Connection, args []string) error {
+			p := g.Out.MessageRows(cmd, true)
+			skipped, err := c.Admin.EachDeadLetter(cmd.Context(), api.DeadLettersRequest{Path: args[0], From: from, Max: most, Filter: s.Filter}, p.Yield)
+			if err != nil {
+				return err
+			}
+			g.Out.WarnSkipped(skipped)
+			return p.End("no dead letters on " + args[0])
+		}),
+	}
+	cmd.Flags().Int64Var(&from, "from", 0, "first sequence number to show")
+	cmd.Flags().IntVar(&most, "max", 100, "maximum number of dead letters to show")
+	s.Flags(cmd)
+	s.GroupFlag(cmd)
+	return cmd
+}
+
+// show prints all of one dead letter, the stack of a guest that panicked included.
+func (g commands) show() *cobra.Command {
+	var seq int64
+	var asCase bool
+	var file string
+	cmd := &cobra.Command{
+		Use:   "show PATH SEQ [--as-case [--config FILE]]",
+		Short: "Show a dead letter in full",
+		Long: `Show a dead letter in full. With --as-case, print a test case that reproduces its last attempt and the outcome. The case
+uses the current state of the session or conversation.`,
+		Args:    cmdutil.Exactly("PATH", "SEQ"),
+		PreRunE: cmdutil.ParseSequenceArg(&seq),
+		RunE: g.Conn.Action(func(cmd *cobra.Command, c *cmdutil.Connection, args []string) error {
+			m, err := c.Admin.DeadLetter(cmd.Context(), args[0], seq)
+			switch {
+			case err != nil:
+				return err
+			case asCase || file != "":
+				return printAsCase(cmd, c, m.Stored, file)
+			}
+			return g.Out.WholeMessage(cmd, m)
+		}),
+	}
+	cmd.Flags().BoolVar(&asCase, "as-case", false, "print a case for parley plugin test (see parley docs plugin-tests)")
+	cmd.Flags().StringVar(&file, "config", "", "host config file; the queue's plugin in it supplies the case's config, capabilities and limits")
+	return cmd
+}

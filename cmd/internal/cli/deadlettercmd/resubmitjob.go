@@ -1,0 +1,80 @@
+package deadlettercmd
+
+import (
+	"cmp"
+	"fmt"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"parley/api"
+	"parley/broker"
+	"parley/cmd/internal/cli/cmdutil"
+	"parley/cmd/internal/cli/term"
+	"parley/internal/english"
+)
+
+// anyJob is --resume without a name.
+const anyJob = "any"
+
+// run begins a job, or goes on with one, until it has ended.
+func (r *resubmission) run(cmd *cobra.Command, c *cmdutil.Connection, path string) error {
+	job, err := r.job(cmd, c, path)
+	if err != nil {
+		return err
+	}
+	if r.dryRun {
+		return r.out.Object(cmd, api.ResubmitSummary{Path: path, Letters: job.Letters, DryRun: true}, "path", path, "would be resubmitted", job.Letters)
+	}
+	if r.resume == "" && job.Letters > 0 {
+		if err := r.sure.Ask("resubmits %s of %s", english.Plural(job.Letters, "dead letter"), path); err != nil {
+			return err
+		}
+	}
+	p := r.out.Rows(cmd, "DEAD LETTER", "NEW SEQ", "MESSAGE ID", "ERROR")
+	t := term.Tally{All: int(job.Letters), Done: int(job.Moved), Refused: int(job.Refused), Noun: "dead letter", Verb: "resubmitted"}
+	far := r.out.Progress("resubmitting the dead letters of "+path, t.All)
+	far.Add(t.Done + t.Refused)
+	done, err := c.Admin.RunResubmit(cmd.Context(), &job, api.ResubmitOptions{Rate: r.rate.PerSecond, Each: func(result api.Resubmitted) {
+		far.Add(1)
+		if t.Note(result.Err); result.Err != nil {
+			resubmitRow(r.out, p, result)
+		}
+	}})
+	far.End()
+	r.out.WarnSkipped(done.Skipped)
+	writeErr := p.End("")
+	if err != nil {
+		err = t.Result(cmd.Context(), err)
+		if !job.Began.Time().IsZero() {
+			err = fmt.Errorf("%w; then resume with parley deadletter resubmit %s --resume=%s", err, path, job.Name)
+		}
+		return err
+	}
+	done.Path = path
+	writeErr = cmp.Or(writeErr, r.out.Object(cmd, done, "path", path, "resubmitted", job.Moved, "rejected", job.Refused))
+	return cmp.Or(t.Result(cmd.Context(), nil), writeErr)
+}
+
+// job returns the job that --resume names, or plans a new one.
+func (r *resubmission) job(cmd *cobra.Command, c *cmdutil.Connection, path string) (api.ResubmitJob, error) {
+	if r.resume == "" {
+		defer r.out.Progress("reading the dead letters of "+path, 0).End()
+		return c.Admin.PlanResubmit(cmd.Context(), path, r.choice.Filter)
+	}
+	jobs, err := c.Admin.ResubmitJobs(cmd.Context(), path)
+	if err != nil {
+		return api.ResubmitJob{}, err
+	}
+	var choices []string
+	for _, job := range jobs {
+		if job.Name == r.resume || r.resume == anyJob && len(jobs) == 1 {
+			return job, nil
+		}
+		choices = append(choices, fmt.Sprintf("--resume=%s (%d of %d, begun %s by %s)", job.Name, job.Moved+job.Refused, job.Letters, term.Cell(job.Began), job.Client))
+	}
+	if len(jobs) == 0 {
+		return api.ResubmitJob{}, broker.ErrUnknownMessage.With("no resubmit of %s was interrupted: start a new one without --resume", path)
+	}
+	return api.ResubmitJob{}, cmdutil.Usagef("choose which resubmit of %s to resume: %s", path, strings.Join(choices, ", "))
+}

@@ -1,0 +1,35 @@
+package deadlettercmd
+
+import (
+	"github.com/spf13/cobra"
+
+	"parley/broker"
+	"parley/cmd/internal/cli/cmdutil"
+	"parley/cmd/internal/cli/term"
+	"parley/host/cases"
+)
+
+// printAsCase prints the file of a case that makes the last attempt at a dead letter again.
+func printAsCase(cmd *cobra.Command, c *cmdutil.Connection, m *broker.Message, file string) error {
+	if m.Dead.Raw != nil {
+		return broker.ErrResubmitMalformed
+	}
+	state, err := c.Admin.DeadLetterState(cmd.Context(), m)
+	if err != nil {
+		return err
+	}
+	f := cases.Record(m, state)
+	if file != "" {
+		from, i, err := cmdutil.FindPlugin(file, "", m.Dead.Source)
+		if err != nil {
+			return err
+		}
+		p := &from.Plugins[i]
+		f.Config, f.Capabilities, f.Limits = p.Config, p.Capabilities, p.Limits
+	}
+	text, err := cases.Text(f)
+	if err != nil {
+		return err
+	}
+	return term.WriteText(cmd.OutOrStdout(), string(text))
+}

@@ -1,0 +1,157 @@
+package dialogcmd
+
+import (
+	"fmt"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"parley/api"
+	"parley/broker"
+	"parley/cmd/internal/cli/cmdutil"
+	"parley/cmd/internal/cli/term"
+	"parley/internal/english"
+)
+
+// shownMessages is how many messages of each place dialog show shows: a
+// conversation is one screen.
+const shownMessages = 5
+
+// show asks both sides, on whatever queues they are, with one call.
+func (g commands) show() *cobra.Command {
+	return &cobra.Command{
+		Use:   "show HANDLE",
+		Short: "Show both sides of a conversation and its pending messages",
+		Long: `Show both sides of a conversation, its pending messages, and why they are waiting.
+
+HANDLE is the handle of either side, or the conversation id that both sides share. All other commands require a handle.`,
+		Args: cmdutil.Exactly("HANDLE"),
+		RunE: g.Conn.Action(func(cmd *cobra.Command, c *cmdutil.Connection, args []string) error {
+			j, err := c.Admin.Dialog(cmd.Context(), args[0], shownMessages)
+			if err != nil {
+				return err
+			}
+			sides := j.Sides
+			near := &sides[0]
+			pairs := []any{"conversation id", near.ConversationID, "contract", near.Contract, "created", near.CreatedAt, "expires", term.OrNever(near.ExpiresAt)}
+			for i := range sides {
+				pairs = append(pairs, sidePairs([]string{"THIS SIDE", "FAR SIDE"}[i], &sides[i])...)
+			}
+			if len(sides) == 1 {
+				pairs = append(pairs, "FAR SIDE", near.FarService+": nothing of it is here (not begun there yet, or gone)")
+			}
+			if j.Attempts > 0 || j.LastError != "" {
+				pairs = append(pairs, "failed attempts", j.Attempts, "last error", j.LastError)
+			}
+			return g.Out.Object(cmd, j, append(pairs, "trace id", j.TraceID)...)
+		}),
+	}
+}
+
+// sidePairs is one side, a line a fact.
+func sidePairs(title string, s *broker.DialogSide) []any {
+	role := "target"
+	if s.Initiator {
+		role = "initiator"
+	}
+	pairs := []any{
+		title, fmt.Sprintf("%s, the %s, on queue %s (%s)", s.Service, role, s.Queue, s.QueueStatus),
+		"  handle", s.Handle, "  group", s.Group, "  state", string(s.State) + " " + s.State.Description(), "  priority", s.Priority,
+	}
+	if len(s.ParkedBy) > 0 {
+		pairs = append(pairs, "  parked", "until "+english.Plural(len(s.ParkedBy), "dead letter")+" "+english.Numbers(s.ParkedBy)+" of queue "+s.Queue+" is dealt with, or the conversation ends")
+	}
+	if !s.ClosedAt.IsZero() {
+		pairs = append(pairs, "  closed", s.ClosedAt)
+	}
+	if !s.TimerDue.IsZero() {
+		pairs = append(pairs, "  timer due", s.TimerDue, "  timer repeats", s.TimerCron)
+	}
+	pairs = append(pairs, "  sent, received", sentReceived(&s.Endpoint), "  waiting here", s.Waiting)
+	pairs = append(pairs, messagePairs(s.Messages, s.Waiting)...)
+	pairs = append(pairs, "  in transmission", s.InTransmission)
+	if s.InTransmission > 0 {
+		status := s.TransmitStatus
+		if status == "" {
+			status = "not tried yet"
+		}
+		pairs = append(pairs, "  transmission", status, "  next try", s.NextTry)
+	}
+	return append(pairs, messagePairs(s.Transit, s.InTransmission)...)
+}
+
+// sentReceived is how many messages each way; the numbers go when this side ends.
+func sentReceived(e *broker.Endpoint) string {
+	if e.Ended() {
+		return ""
+	}
+	return fmt.Sprintf("%d, %d", e.NextSend, e.NextReceive)
+}
+
+// messagePairs is a line for each of the messages, and one for how many more
+// there are.
+func messagePairs(messages []broker.Message, all int64) []any {
+	var pairs []any
+	for i := range messages {
+		m := &messages[i]
+		label := "    unsequenced"
+		if m.MessageSeq >= 0 {
+			label = fmt.Sprintf("    message %d", m.MessageSeq)
+		}
+		facts := []string{term.ShortType(m.Type), string(m.Status)}
+		if waits := term.WaitsFor(m); waits != "" {
+			facts = append(facts, waits)
+		}
+		if m.DeliveryCount > 0 {
+			facts = append(facts, english.Plural(m.DeliveryCount, "failed attempt"))
+		}
+		if m.LastError != "" {
+			facts = append(facts, "last error "+term.Preview([]byte(m.LastError)))
+		}
+		if id := api.TraceID(m); id != "" {
+			facts = append(facts, "trace "+id)
+		}
+		pairs = append(pairs, label, strings.Join(facts, ", "))
+	}
+	if more := all - int64(len(messages)); more > 0 && len(messages) > 0 {
+		pairs = append(pairs, "    more", more)
+	}
+	return pairs
+}
+
+// retained prints the numbers that Service Broker has in the column status of a
+// queue with retention.
+func (g commands) retained() *cobra.Command {
+	return &cobra.Command{
+		Use:   "retained HANDLE",
+		Short: "Show the retained messages of a conversation, oldest first",
+		Long: `Show the retained messages of this side of a conversation, oldest first: received (status 0), waiting (1) and sent (3).
+They are deleted when this side ends the conversation.`,
+		Args: cmdutil.Exactly("HANDLE"),
+		RunE: g.Conn.Action(func(cmd *cobra.Command, c *cmdutil.Connection, args []string) error {
+			rows, err := c.Admin.RetainedMessages(cmd.Context(), args[0])
+			if err != nil {
+				return err
+			}
+			p := g.Out.Rows(cmd, "STATUS", "SEQ", "MESSAGE", "TYPE", "ENQUEUED", "BODY")
+			for _, row := range rows {
+				m := row.Stored
+				p.Row(row, retainedText(row.Status), m.SequenceNumber, m.MessageSeq, term.ShortType(m.Type), m.EnqueuedAt, term.ByValidation(m))
+			}
+			return p.End("nothing is kept of " + args[0])
+		}),
+	}
+}
+
+// retainedText is such a number with its meaning.
+func retainedText(status int) string {
+	switch status {
+	case 0:
+		return "0 received"
+	case 1:
+		return "1 ready"
+	case 3:
+		return "3 sent"
+	}
+	return fmt.Sprint(status)
+}

@@ -1,0 +1,79 @@
+package cli
+
+import (
+	"cmp"
+	"regexp"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"parley/cmd/internal/cli/cmdutil"
+	"parley/cmd/internal/cli/term"
+)
+
+// globalFlagsNote replaces the list of global flags in a subcommand's help, where it would crowd out the command's own flags.
+const globalFlagsNote = `Use "parley --help" for global flags such as --redis, --namespace and -o json.`
+
+// help prints what cobra does, in lines that a terminal has room for.
+func help(cmd *cobra.Command, _ []string) {
+	w := cmd.OutOrStdout()
+	text := strings.TrimSpace(cmp.Or(cmd.Long, cmd.Short)) + pathText(cmd)
+	usage := strings.TrimLeft(cmd.UsageString(), "\n")
+	if cmd.HasParent() {
+		usage = strings.Replace(usage, "Global Flags:\n"+strings.TrimRight(cmd.InheritedFlags().FlagUsages(), " \n"), globalFlagsNote, 1)
+	}
+	if cmd.HasAvailableSubCommands() { // alone it is a usage error
+		usage = strings.Replace(usage, "\n  "+cmd.UseLine()+"\n", "\n", 1)
+	}
+	if width := term.WidthOf(w); width > 0 {
+		text, usage = wrapLines(paragraphs(text), width), wrapLines(usage, width)
+	}
+	_ = term.WriteText(w, text+"\n\n"+usage)
+}
+
+// helpCommand is cobra's, but for a command that there is not.
+func helpCommand() *cobra.Command {
+	return &cobra.Command{
+		Use:   "help [COMMAND...]",
+		Short: "Show help for a command",
+		RunE: func(cmd *cobra.Command, args []string) error {
+			found, rest, err := cmd.Root().Find(args)
+			if err != nil {
+				return cmdutil.UnknownCommand(cmd.Root(), args[0])
+			}
+			if len(rest) > 0 && found.HasSubCommands() {
+				return cmdutil.UnknownCommand(found, rest[0])
+			}
+			found.InitDefaultHelpFlag()
+			return found.Help()
+		},
+	}
+}
+
+// paragraphs joins the lines of each paragraph; what is indented keeps its lines.
+func paragraphs(text string) string {
+	return regexp.MustCompile(`([^\n])\n([^\s])`).ReplaceAllString(text, "$1 $2")
+}
+
+// described is what stands before the description of a flag or a command.
+var described = regexp.MustCompile(`^ +\S.*?   *`)
+
+// wrapLines folds lines that are too long, each below where its text began.
+func wrapLines(text string, width int) string {
+	var b strings.Builder
+	for _, line := range strings.Split(strings.TrimSuffix(text, "\n"), "\n") {
+		indent := len(described.FindString(line))
+		if indent == 0 || width-indent < term.LeastText {
+			indent = len(line) - len(strings.TrimLeft(line, " "))
+		}
+		for i, part := range term.WrapWords(line[indent:], width-indent) {
+			if i == 0 {
+				b.WriteString(line[:indent])
+			} else {
+				b.WriteString(strings.Repeat(" ", indent))
+			}
+			b.WriteString(part + "\n")
+		}
+	}
+	return strings.TrimSuffix(b.String(), "\n") + "\n"
+}

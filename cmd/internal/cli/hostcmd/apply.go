@@ -1,0 +1,190 @@
+package hostcmd
+
+import (
+	"context"
+	"math"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"parley/api"
+	"parley/broker"
+	"parley/cmd/internal/cli/cmdutil"
+	"parley/cmd/internal/cli/term"
+	"parley/host/config"
+	"parley/host/deploy"
+	"parley/internal/english"
+)
+
+// apply is broker.EntityAdmin's Apply for people: it prints the plan as it was
+// carried out.
+func (g commands) apply() *cobra.Command {
+	p := &applying{Deps: cmdutil.Deps(g), sure: cmdutil.Confirmation{Out: g.Out}}
+	cmd := &cobra.Command{
+		Use:   "apply -f FILE [--dry-run] [--strict] [--allow-rollback] [--prune [--yes]]",
+		Short: "Create and update entities from a config file; only --prune removes any",
+		Long: `Create and update entities from a config file, and print the changes.
+
+Entities defined by other files are kept. So are entities that this file no longer lists, unless you pass --prune, which
+asks for confirmation (or takes --yes) and removes those that no other file defines. A file is identified by its name:
+key, or else by its path. Without --allow-rollback, a file never overwrites settings from a higher revision.`,
+		Args: cmdutil.NoArgsButFile,
+		PreRunE: func(*cobra.Command, []string) error {
+			if !p.prune || p.dryRun {
+				return nil
+			}
+			return p.sure.Require("may permanently remove definitions, and queues with their messages")
+		},
+		RunE: p.run,
+	}
+	cmdutil.FileFlag(cmd, &p.file)
+	cmd.Flags().BoolVar(&p.dryRun, "dry-run", false, "print the plan and change nothing")
+	cmd.Flags().BoolVar(&p.prune, "prune", false, "remove entities that this file defined earlier and no longer lists")
+	cmd.Flags().BoolVar(&p.strict, "strict", false, "treat warnings about the file as errors: change nothing and exit with 2")
+	cmd.Flags().BoolVar(&p.allowRollback, "allow-rollback", false, "replace a higher revision of this file, and return plugins to its earlier sources")
+	g.Settings.RegistryFlags(cmd.Flags())
+	p.sure.Flag(cmd)
+	return cmd
+}
+
+// applying is one run of apply.
+type applying struct {
+	cmdutil.Deps
+	sure          cmdutil.Confirmation
+	file          string
+	dryRun, prune bool
+	strict        bool
+	allowRollback bool
+}
+
+// run reads the file, connects where it belongs, and applies it.
+func (p *applying) run(cmd *cobra.Command, _ []string) error {
+	f, opt, err := p.Settings.Load(p.file)
+	if err != nil {
+		return err
+	}
+	if err := p.check(f); err != nil {
+		return err
+	}
+	opt.Log = p.Out.Warn
+	c, err := cmdutil.Connect(cmd.Context(), opt)
+	if err != nil {
+		return err
+	}
+	defer c.Close()
+	defs, err := c.Admin.ResolveDefinitions(cmd.Context(), f)
+	if err != nil {
+		return err
+	}
+	defs.Origin.Prune = p.prune
+	if p.allowRollback {
+		defs.Origin.Replaces = math.MaxInt64
+	}
+	changes, err := p.apply(cmd.Context(), c, defs)
+	if err != nil {
+		return err
+	}
+	if p.allowRollback {
+		restored, err := deploy.RestoreSources(cmd.Context(), c.Client.Broker(), p.Settings.Registries, f, p.dryRun)
+		if err != nil {
+			return err
+		}
+		for _, change := range restored {
+			changes = append(changes, api.Change(change))
+		}
+	} else {
+		warnOfEarlierSources(cmd.Context(), c.Client.Broker(), f, p.Out.Warn)
+	}
+	return p.print(cmd, f, opt, changes)
+}
+
+// warnOfEarlierSources names the plugins whose source only --allow-rollback deploys. It builds and pulls nothing.
+func warnOfEarlierSources(ctx context.Context, store broker.Deployments, f *config.File, warn func(string, ...any)) {
+	for i := range f.Plugins {
+		plugin := &f.Plugins[i]
+		code, err := config.ReadFile(f.Path(plugin.Source), config.MaxModuleBytes)
+		if err != nil {
+			continue
+		}
+		d, err := store.Deployment(ctx, plugin.Name)
+		if err != nil {
+			return // the file has been applied, and this is only advice
+		}
+		digest := deploy.Digest(code)
+		if d, _ = d.Meet(broker.DeployedVersion{Digest: digest}, true); d.Source != "" && d.Source != digest && d.Digest != digest {
+			warn("the source of plugin " + plugin.Name + " is an earlier version; to run it, apply with --allow-rollback")
+		}
+	}
+}
+
+// check prints the warnings about the file, and with --strict rejects a file that has any.
+func (p *applying) check(f *config.File) error {
+	warnings := 0
+	warn := func(text string, args ...any) {
+		warnings++
+		p.Out.Warn(text, args...)
+	}
+	for _, text := range f.Warnings() {
+		warn(text)
+	}
+	if err := deploy.CheckGrants(f, warn); err != nil || !p.strict || warnings == 0 {
+		return err
+	}
+	return cmdutil.Usagef("%s has %s, so nothing was applied; fix the file, or leave out --strict", p.file, english.Plural(warnings, "warning"))
+}
+
+// changeRows says which namespace was meant, on standard error, and prints a row for each change. The caller ends the table.
+func changeRows(cmd *cobra.Command, d cmdutil.Deps, opt cmdutil.ConnectOptions, changes []api.Change, dryRun bool) (*term.Printer, error) {
+	if !d.Settings.JSON() {
+		done := "Applied to"
+		if dryRun {
+			done = "Plan (dry run) for"
+		}
+		if err := term.Printf(d.Out.Stderr, "%s %s\n", done, d.Settings.Where(opt)); err != nil {
+			return nil, err
+		}
+	}
+	out := d.Out.Rows(cmd, "ACTION", "KIND", "NAME", "DETAIL")
+	for _, ch := range changes {
+		out.Row(ch, ch.Action, strings.ReplaceAll(ch.Kind, "_", " "), ch.Name, ch.Detail)
+	}
+	return out, nil
+}
+
+func (p *applying) print(cmd *cobra.Command, f *config.File, opt cmdutil.ConnectOptions, changes []api.Change) error {
+	out, err := changeRows(cmd, p.Deps, opt, changes, p.dryRun)
+	if err != nil {
+		return err
+	}
+	if f.Empty() {
+		return out.End("the file defines no entities")
+	}
+	return out.End("nothing to do: every list of the file is empty, and it has defined nothing before")
+}
+
+// apply previews defs, or applies them after confirming any removals.
+func (p *applying) apply(ctx context.Context, c *cmdutil.Connection, defs broker.Definitions) ([]api.Change, error) {
+	if p.dryRun {
+		return c.Admin.PreviewApply(ctx, defs)
+	}
+	plan, err := c.Admin.PlanApply(ctx, defs)
+	if err != nil {
+		return nil, err
+	}
+	var removed []string
+	for _, r := range plan.Removals {
+		ref := broker.Ref{Kind: broker.EntityKind(r.Kind), Name: r.Name}
+		what := ref.String()
+		if ref.Kind == broker.KindQueue {
+			what += " and its " + english.Plural(r.Messages, "message")
+		}
+		removed = append(removed, what)
+	}
+	if len(removed) > 0 {
+		if err := p.sure.Ask("permanently removes %s", strings.Join(removed, ", ")); err != nil {
+			return nil, err
+		}
+	}
+	defer p.Out.Progress("applying", 0).End()
+	return c.Admin.Apply(ctx, plan)
+}

@@ -1,0 +1,119 @@
+package hostcmd
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"time"
+
+	"parley/admin"
+	"parley/broker"
+	"parley/cmd/internal/cli/cmdutil"
+	"parley/host/config"
+)
+
+// loadConfig reads the file of -f, prints the warnings that are new, and watches the files that it names.
+func (d *developer) loadConfig() (*config.File, error) {
+	if d.file == nil { // before the first read, so that no edit is missed
+		d.configFiles.Set([]string{d.configPath}, time.Time{})
+	}
+	f, err := config.Load(d.configPath)
+	switch {
+	case err != nil:
+		return nil, err
+	case len(f.Plugins)+len(f.Queues) == 0:
+		return nil, cmdutil.Usagef("%s has no plugins or queues: there is nothing to run", d.configPath)
+	case d.client != nil && d.namespaceOf(f) != d.client.Namespace():
+		return nil, cmdutil.Usagef("%s changes the namespace, which needs a restart of parley dev", d.configPath)
+	}
+	warnings := append(f.Warnings(), dropUnusedKeys(f, d.dataDir == "")...)
+	for _, text := range warnings {
+		if !slices.Contains(d.warned, text) {
+			d.Out.Warn(text)
+		}
+	}
+	d.warned = warnings
+	d.configFiles.Set(configFiles(f), time.Time{})
+	return f, nil
+}
+
+// configFiles returns all files that a server reads for f, except the sources of plugins.
+func configFiles(f *config.File) []string {
+	files := slices.DeleteFunc(f.Files(), func(file string) bool {
+		return slices.ContainsFunc(f.Plugins, func(p config.Plugin) bool { return f.Path(p.Source) == file })
+	})
+	readAtStart := []string{f.Host.Outbound.CA}
+	for _, database := range f.Databases {
+		readAtStart = append(readAtStart, database.URL.File)
+	}
+	for _, file := range readAtStart {
+		if file != "" {
+			files = append(files, f.Path(file))
+		}
+	}
+	return files
+}
+
+// awaitConfig returns the config once it or one of its files has changed and it is valid, or nil when ctx ends.
+func (d *developer) awaitConfig(ctx context.Context) *config.File {
+	for awaitPoll(ctx) {
+		if !d.configFiles.Changed() {
+			continue
+		}
+		f, err := d.loadConfig()
+		if err == nil {
+			return f
+		}
+		d.tell.configFailed(textOf(err), "nothing of it was applied", "")
+	}
+	return nil
+}
+
+// replaceServer opens a server for next, or else for the previous config. If neither starts, for example because a secret is gone,
+// it keeps the data and waits for a fix. It reports false when ctx ends.
+func (d *developer) replaceServer(ctx context.Context, next *config.File) bool {
+	for ; next != nil; next = d.awaitConfig(ctx) {
+		switch err := d.openServer(ctx, next); {
+		case err == nil:
+			d.tell.reloaded(d.configPath, d.loginURL())
+			return true
+		case ctx.Err() != nil:
+		case d.openServer(ctx, d.file) == nil:
+			d.tell.configFailed(textOf(err), "the previous config keeps running", d.loginURL())
+			return true
+		default:
+			d.tell.configFailed(textOf(err), "nothing runs until that is fixed, and messages wait", "")
+		}
+	}
+	return false
+}
+
+// prune removes the definitions that were deleted from the config file, unless that would lose messages.
+func (d *developer) prune(ctx context.Context) {
+	if d.configPath == "" {
+		return
+	}
+	a := admin.New(d.client)
+	defs, err := a.ResolveDefinitions(ctx, d.file)
+	if err == nil {
+		defs.Origin.Prune = true
+		err = applyWithoutLoss(ctx, a, defs)
+	}
+	if err != nil && ctx.Err() == nil {
+		d.Out.Warn("definitions that were deleted from the config file stay in force: " + textOf(err))
+	}
+}
+
+func applyWithoutLoss(ctx context.Context, a *admin.Admin, defs broker.Definitions) error {
+	plan, err := a.PlanApply(ctx, defs)
+	if err != nil || len(plan.Removals) == 0 {
+		return err
+	}
+	for _, removal := range plan.Removals {
+		if removal.Messages > 0 {
+			return fmt.Errorf("%s %s still has messages; remove it with parley apply --prune", removal.Kind, removal.Name)
+		}
+	}
+	_, err = a.Apply(ctx, plan)
+	return err
+}

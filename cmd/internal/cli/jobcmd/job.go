@@ -1,0 +1,149 @@
+// Package jobcmd has the command job.
+package jobcmd
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+
+	"github.com/spf13/cobra"
+
+	"parley/admin"
+	"parley/api"
+	"parley/broker"
+	"parley/cmd/internal/cli/cmdutil"
+	"parley/cmd/internal/cli/term"
+	"parley/host/native"
+)
+
+type commands cmdutil.Deps
+
+const defaultPriority = 5
+
+// Command returns the command "job".
+func Command(d cmdutil.Deps) *cobra.Command {
+	g := commands(d)
+	return cmdutil.Group("job", "Start, find, await, signal, cancel and rerun jobs and workflows",
+		g.start(), g.wait(), g.output(), g.list(),
+		g.onJob("show", "Show a job's status, input, progress, result and attempts, and a workflow's timeline", "", (*admin.Admin).JobWithSteps),
+		g.signal(), g.cancel(), g.upgrade(), g.rerun(), g.bulk(),
+		g.onJob("retry", "Resubmit a failed job, or end the backoff of a retrying one", "", (*admin.Admin).RetryJob))
+}
+
+// onJob makes a command that calls a use case on one job, and prints the job.
+func (g commands) onJob(verb, short, more string, do func(*admin.Admin, context.Context, api.JobRef) (api.Job, error)) *cobra.Command {
+	var uid string
+	cmd := &cobra.Command{
+		Use:   verb + " QUEUE ID",
+		Short: short,
+		Long:  short + "." + more,
+		Args:  cmdutil.Exactly("QUEUE", "ID"),
+		RunE: g.Conn.Action(func(cmd *cobra.Command, c *cmdutil.Connection, args []string) error {
+			job, err := do(c.Admin, cmd.Context(), api.JobRef{Queue: args[0], ID: args[1], UID: uid})
+			if err != nil {
+				return err
+			}
+			return g.print(cmd, &job)
+		}),
+	}
+	uidFlag(cmd, &uid)
+	return cmd
+}
+
+func uidFlag(cmd *cobra.Command, uid *string) {
+	cmd.Flags().StringVar(uid, "uid", "", "which of the jobs that had this id (default: the oldest unfinished one, or else the latest)")
+}
+
+func statusText(job *api.Job) string {
+	if job.Cancelling {
+		return string(job.Status) + " (cancelling)"
+	}
+	return string(job.Status)
+}
+
+func (g commands) print(cmd *cobra.Command, job *api.Job) error {
+	pairs := []any{"id", job.ID, "uid", job.UID, "status", statusText(job)}
+	if job.Stored.DeadLettered && job.WaitsFor != "" {
+		pairs = append(pairs, "parked at", job.WaitsFor+"; job retry continues there")
+	} else {
+		pairs = append(pairs, "waits for", job.WaitsFor)
+	}
+	if job.Duplicate {
+		pairs = append(pairs, "duplicate", "nothing was started: this job already has the id")
+	}
+	pairs = slices.Concat(pairs, startPairs(job), dataPair("progress", job.Stored.Progress), dataPair("result", job.Stored.Result))
+	pairs = append(pairs, "error", job.Error.String())
+	if job.Version == "" || len(job.AttemptHistory) > 0 { // a workflow counts them for each step
+		pairs = append(pairs, "attempts", job.Attempts)
+	}
+	for _, a := range job.AttemptHistory {
+		pairs = append(pairs, "  failed", fmt.Sprintf("%s, %s: %s", term.Cell(a.Time), a.Outcome, term.FirstFrame(a.Text)))
+	}
+	if job.Parent != nil {
+		pairs = append(pairs, "parent", job.Parent.Queue+" "+job.Parent.ID)
+	}
+	if job.Version != native.Digest {
+		pairs = append(pairs, "version", broker.ShortDigest(job.Version))
+	}
+	due := ifSet(job.ScheduledTime)
+	if job.Status == broker.JobWaiting { // it may be only the next check on its children; the timeline has the deadlines
+		due = nil
+	}
+	pairs = append(pairs, "waits for uid", job.After, "also cancelled uid", job.AlsoCancelled, "trace id", job.TraceID,
+		"created", job.CreatedTime, "due", due, "started", ifSet(job.StartedTime), "finished", ifSet(job.FinishedTime))
+	if err := g.Out.Object(cmd, job, pairs...); err != nil {
+		return err
+	}
+	return g.printSteps(cmd, job.Steps)
+}
+
+// startPairs say what a job was started with.
+func startPairs(job *api.Job) []any {
+	pairs := []any{"rerun of uid", job.RerunOf, "rerun from", job.RerunFrom, "rerun as uid", job.RerunAs}
+	if job.Priority != defaultPriority {
+		pairs = append(pairs, "priority", job.Priority)
+	}
+	if job.InputKept == nil {
+		return pairs
+	}
+	if job.MessageType != broker.TypeDefault {
+		pairs = append(pairs, "type", job.MessageType)
+	}
+	for _, name := range slices.Sorted(maps.Keys(job.Properties)) {
+		if !broker.TraceProperty(name) {
+			pairs = append(pairs, "property", name+"="+job.Stored.Input.Properties[name])
+		}
+	}
+	if !*job.InputKept {
+		return append(pairs, "input", "(no input was kept)")
+	}
+	return append(pairs, "input", job.Stored.Input.Body)
+}
+
+func (g commands) rerun() *cobra.Command {
+	var opt api.RerunOptions
+	cmd := g.onJob("rerun", "Start a job that has ended again, from its kept input", `
+
+The new job has the same id, type, properties and priority, and runs the current code. With --from, a workflow keeps the
+results of its earlier steps, and the others get new idempotency keys.`, func(a *admin.Admin, ctx context.Context, ref api.JobRef) (api.Job, error) {
+		return a.RerunJob(ctx, ref, opt)
+	})
+	cmd.Flags().StringVar(&opt.From, "from", "", "the first step to run again; NAME#2 is the second of that name")
+	cmd.PreRunE = func(cmd *cobra.Command, _ []string) error { return rejectEmpty(cmd, "from") }
+	return cmd
+}
+
+func dataPair(label string, data []byte) []any {
+	if data == nil {
+		return nil
+	}
+	return []any{label, data}
+}
+
+func ifSet(t api.Time) any {
+	if t.Time().IsZero() {
+		return nil
+	}
+	return t
+}

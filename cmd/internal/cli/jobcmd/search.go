@@ -1,0 +1,220 @@
+package jobcmd
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
+
+	"parley/api"
+	"parley/broker"
+	"parley/cmd/internal/cli/cmdutil"
+	"parley/cmd/internal/cli/term"
+	"parley/internal/english"
+)
+
+// searchFlags select jobs.
+type searchFlags struct {
+	where        cmdutil.ConditionFlags
+	since, until string
+	given        []string
+
+	queue  string
+	filter api.JobFilter
+}
+
+func (s *searchFlags) add(cmd *cobra.Command) {
+	f := cmd.Flags()
+	s.where.Flag(cmd)
+	f.Lookup("where").Usage = `only jobs whose properties match this condition, such as "customer = 'ada'" (see parley docs filters)`
+	f.StringVar((*string)(&s.filter.Status), "status", "", "only jobs with this status: scheduled, queued, running, retrying, waiting, completed, failed or cancelled")
+	f.StringVar(&s.filter.Type, "type", "", "only jobs of this message type")
+	f.StringVar(&s.filter.IDPrefix, "id-prefix", "", "only jobs whose id begins with this")
+	f.StringVar(&s.since, "since", "", "only jobs created since this time: a duration (15m), a time of day (02:30) or a timestamp (2026-01-31T02:00:00Z)")
+	f.StringVar(&s.until, "until", "", "only jobs created before this time; same formats as --since")
+	for _, name := range filterFlags {
+		flag := f.Lookup(name)
+		flag.Value = countedValue{flag.Value, func() { s.given = append(s.given, name) }}
+	}
+}
+
+var filterFlags = []string{"where", "status", "type", "id-prefix", "since", "until"}
+
+// countedValue reports each use of a flag.
+type countedValue struct {
+	pflag.Value
+	used func()
+}
+
+func (v countedValue) Set(text string) error {
+	v.used()
+	return v.Value.Set(text)
+}
+
+// repeated describes the first flag that was given twice, or is empty.
+func (s *searchFlags) repeated() string {
+	for i, name := range s.given {
+		if slices.Contains(s.given[:i], name) {
+			return fmt.Sprintf("--%s is given twice and takes one value: run one command for each, or join conditions with AND or OR", name)
+		}
+	}
+	return ""
+}
+
+// read takes the optional argument QUEUE.
+func (s *searchFlags) read(args []string) (err error) {
+	if s.queue = cmp.Or(args...); slices.Contains(args, "") {
+		return cmdutil.Usagef("QUEUE is empty: name one, or leave it out for all queues")
+	}
+	now := time.Now()
+	if s.filter.Since, err = api.ParseTime("--since", s.since, now); err != nil {
+		return err
+	}
+	s.filter.Until, err = api.ParseTime("--until", s.until, now)
+	s.filter.Condition = s.where.Condition
+	return cmp.Or(err, s.where.Check())
+}
+
+// rejectEmpty keeps a shell variable that is not set from widening an action.
+func rejectEmpty(cmd *cobra.Command, flags ...string) error {
+	for _, name := range flags {
+		if flag := cmd.Flags().Lookup(name); flag.Changed && flag.Value.String() == "" {
+			return cmdutil.Usagef("--%s is empty: give it a value, or leave it out", name)
+		}
+	}
+	return nil
+}
+
+// jobRows has a column for the queue unless the search names one.
+func (g commands) jobRows(cmd *cobra.Command, s *searchFlags) (*term.Printer, func([]api.Job)) {
+	first := min(len(s.queue), 1)
+	p := g.Out.Rows(cmd, []string{"QUEUE", "JOB ID", "STATUS", "ATTEMPTS", "CREATED", "PROGRESS", "WAITS FOR", "ERROR"}[first:]...)
+	return p, func(jobs []api.Job) {
+		for _, job := range jobs {
+			cells := []any{job.Queue, job.ID, statusText(&job), job.Attempts, job.CreatedTime, job.Stored.Progress, job.WaitsFor, term.FirstFrame(job.Error.String())}
+			p.Row(job, cells[first:]...)
+		}
+	}
+}
+
+func (g commands) list() *cobra.Command {
+	var s searchFlags
+	var limit int
+	cmd := &cobra.Command{
+		Use:   "list [QUEUE]",
+		Short: "List or search the jobs of one queue or all, newest first",
+		Args:  cmdutil.Between(0, "QUEUE"),
+		PreRunE: func(_ *cobra.Command, args []string) error {
+			return cmp.Or(cmdutil.Positive("max", limit), s.read(args))
+		},
+		RunE: g.Conn.Action(func(cmd *cobra.Command, c *cmdutil.Connection, _ []string) error {
+			if problem := s.repeated(); problem != "" {
+				g.Out.Warn(problem + "; using the last") // not an error, because release cf3bcd95 accepts it
+			}
+			p, addRows := g.jobRows(cmd, &s)
+			req := api.JobSearchRequest{Queue: s.queue, Filter: s.filter}
+			for left := limit; left > 0 && p.Err == nil; {
+				req.Max = min(left, broker.MaxJobPage)
+				page, err := c.Admin.SearchJobs(cmd.Context(), req)
+				if err != nil {
+					_ = p.Flush()
+					return err
+				}
+				if addRows(page.Jobs); page.Incomplete != "" {
+					g.Out.Warn(page.Incomplete)
+				}
+				if left, req.Cursor = left-len(page.Jobs), page.Next; page.Next == "" {
+					break
+				}
+			}
+			if err := p.End(s.nothingFound()); err != nil || p.JSON || req.Cursor == "" {
+				return err
+			}
+			return term.Printf(cmd.OutOrStdout(), "there may be more: raise --max\n")
+		}),
+	}
+	s.add(cmd)
+	cmd.Flags().IntVar(&limit, "max", api.DefaultPageSize, "maximum number of jobs")
+	return cmd
+}
+
+func (s *searchFlags) nothingFound() string {
+	text := "no matching jobs on " + cmp.Or(s.queue, "any queue")
+	if s.filter.Where != "" {
+		text += "; --where reads a job's properties, not its input or status"
+	}
+	return text
+}
+
+var whySkipped = map[string]string{
+	api.JobsCancel: "they have ended, or are being cancelled",
+	api.JobsRetry:  "it takes jobs that are in backoff or have a dead letter; use rerun for others that have ended",
+	api.JobsRerun:  "it takes jobs that have ended, were not rerun before and are not children; use retry for those with a dead letter",
+}
+
+func (g commands) bulk() *cobra.Command {
+	var s searchFlags
+	var dryRun bool
+	var rate cmdutil.RateFlag
+	sure := cmdutil.Confirmation{Out: g.Out}
+	cmd := &cobra.Command{
+		Use:   "bulk cancel|retry|rerun [QUEUE]",
+		Short: "Cancel, retry or rerun the jobs that a search finds",
+		Long: `Cancel, retry or rerun the jobs that a search finds, in all queues or in one. Jobs that start later are left alone.
+A rerun also leaves out children, and jobs whose id has been used again.
+
+The work runs in this process. The console and parley bulk can watch, cancel and resume it from anywhere.`,
+		Args: cmdutil.Between(1, "ACTION", "QUEUE"),
+		PreRunE: func(cmd *cobra.Command, args []string) error {
+			if problem := s.repeated(); problem != "" {
+				return cmdutil.Usagef("%s", problem)
+			}
+			if err := cmp.Or(rejectEmpty(cmd, filterFlags...), s.read(args[1:])); err != nil || dryRun {
+				return err
+			}
+			return sure.Require("acts on multiple jobs")
+		},
+		RunE: g.Conn.Action(func(cmd *cobra.Command, c *cmdutil.Connection, args []string) error {
+			jobs := api.BulkJobsRequest{Action: args[0], Filter: s.filter}
+			preview, err := c.Admin.PreviewBulkJobs(cmd.Context(), s.queue, jobs)
+			if err != nil {
+				return err
+			}
+			if preview.Incomplete != "" {
+				g.Out.Warn(preview.Incomplete)
+			}
+			if skipped := preview.Matched - preview.Eligible; skipped > 0 {
+				g.Out.Warn(fmt.Sprintf("%s skips %s: %s", jobs.Action, english.Plural(skipped, "matching job"), whySkipped[jobs.Action]))
+			}
+			summary := fmt.Sprintf("%s %d of %s", jobs.Action, preview.Eligible, english.Plural(preview.Matched, "matching job"))
+			if dryRun {
+				return g.printPreview(cmd, &s, &preview, summary)
+			}
+			if preview.Eligible > 0 {
+				if err := sure.Ask("will %s", summary); err != nil {
+					return err
+				}
+			}
+			jobs.Filter.Until = preview.Until.Time()
+			req := api.BulkRequest{Queue: s.queue, Jobs: &jobs, Rate: rate.PerSecond, Expected: preview.Eligible}
+			return cmdutil.RunBulk(g.Out, cmd)(c.Admin.StartBulkAction(cmd.Context(), req))
+		}),
+	}
+	s.add(cmd)
+	sure.Flag(cmd)
+	cmd.Flags().BoolVar(&dryRun, "dry-run", false, "only count the jobs, and show the newest")
+	cmd.Flags().Var(&rate, "rate", "rate limit, such as 50/s or 100/m (default: unlimited)")
+	return cmd
+}
+
+func (g commands) printPreview(cmd *cobra.Command, s *searchFlags, preview *api.BulkJobsPreview, summary string) error {
+	p, addRows := g.jobRows(cmd, s)
+	if p.JSON {
+		return g.Out.Object(cmd, preview)
+	}
+	addRows(preview.Sample)
+	return cmp.Or(p.Flush(), term.Printf(cmd.OutOrStdout(), "would %s\n", summary))
+}

@@ -1,0 +1,177 @@
+package jobcmd
+
+import (
+	"context"
+	"errors"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"parley/admin"
+	"parley/api"
+	"parley/broker"
+	"parley/cmd/internal/cli/cmdutil"
+	"parley/cmd/internal/cli/term"
+	"parley/host/deploy"
+	"parley/host/guest"
+	"parley/internal/english"
+)
+
+func (g commands) cancel() *cobra.Command {
+	var force bool
+	cmd := g.onJob("cancel", "Cancel a job in any status", `
+
+For a running job this waits up to 3 s, so the answer is normally final and the id can be used again. Otherwise the job
+has is_cancelling, and ends when its worker lets go of it. A workflow first cancels its children and runs its undo steps.
+A job that has completed or finally failed exits 3.`, func(a *admin.Admin, ctx context.Context, ref api.JobRef) (api.Job, error) {
+		if force {
+			return a.ForceCancelJob(ctx, ref)
+		}
+		return a.CancelJob(ctx, ref)
+	})
+	cmd.Flags().BoolVar(&force, "force", false, "skip the undo steps of a workflow, and do not wait for its children")
+	return cmd
+}
+
+func (g commands) signal() *cobra.Command {
+	var uid, body, file string
+	var signal api.Signal
+	cmd := &cobra.Command{
+		Use:   "signal QUEUE ID NAME [--body JSON | --body-file F]",
+		Short: "Send a signal to a workflow",
+		Long:  "Send a signal to a workflow, which keeps it until it awaits that name. A job that has ended exits 3.",
+		Args:  cmdutil.Exactly("QUEUE", "ID", "NAME"),
+		PreRunE: func(cmd *cobra.Command, args []string) (err error) {
+			switch signal.Name, signal.Body = args[2], []byte(body); {
+			case file != "" && body != "":
+				return cmdutil.Usagef("both --body and --body-file are given: give one")
+			case file != "":
+				signal.Body, err = cmdutil.ReadInput(cmd, "body", file)
+			}
+			return err
+		},
+		RunE: g.Conn.Action(func(cmd *cobra.Command, c *cmdutil.Connection, args []string) error {
+			job, err := c.Admin.SignalJob(cmd.Context(), api.JobRef{Queue: args[0], ID: args[1], UID: uid}, signal)
+			if err != nil {
+				return err
+			}
+			return g.print(cmd, &job)
+		}),
+	}
+	uidFlag(cmd, &uid)
+	cmd.Flags().StringVar(&body, "body", "", "the signal's value, as JSON (default: none)")
+	cmd.Flags().StringVar(&file, "body-file", "", `file with the value; "-" is standard input`)
+	cmd.Flags().StringVar(&signal.Key, "key", "", "idempotency key: a second signal with this name and key is dropped")
+	return cmd
+}
+
+func (g commands) upgrade() *cobra.Command {
+	var req api.UpgradeRequest
+	var source, configFile string
+	cmd := &cobra.Command{
+		Use:   "upgrade QUEUE [ID] [--dry-run [--module SOURCE]]",
+		Short: "Move workflows to the deployed version of their plugin",
+		Long: `Move unfinished workflows to the deployed version of their plugin, if their journals replay on it, and list the others.
+A replay runs in this process, without steps. It has the plugin's config, args, env and secrets only with --config.
+It exits 3 if a job stays on its version.`,
+		Args: cmdutil.Between(1, "QUEUE", "ID"),
+		RunE: g.Conn.Action(func(cmd *cobra.Command, c *cmdutil.Connection, args []string) error {
+			if req.Queue = args[0]; len(args) > 1 {
+				req.ID = args[1]
+			}
+			if source != "" {
+				module, err := deploy.Load(cmd.Context(), g.Settings.Registries, source)
+				if err != nil {
+					return cmdutil.Usagef("--module: %v", err)
+				}
+				req.Module = module.Code
+			}
+			p, staying := g.Out.Rows(cmd, "JOB ID", "FROM", "TO", "OUTCOME", "ERROR"), 0
+			err := g.upgradeJobs(cmd.Context(), c.Admin, req, configFile, func(u api.JobUpgrade) error {
+				if u.Outcome == api.UpgradeStays {
+					staying++
+				}
+				why, _, _ := strings.Cut(term.FirstFrame(u.Error), "; ") // the remedy is for a job that has failed
+				p.Row(u, u.ID, broker.ShortDigest(u.From), broker.ShortDigest(u.To), u.Outcome, why)
+				return p.Err
+			})
+			if err != nil {
+				_ = p.Flush()
+				return err
+			}
+			if err := p.End("no workflow of " + req.Queue + " is pinned to another version"); err != nil || staying == 0 {
+				return err
+			}
+			return broker.ErrJobStatus.With("%s cannot move, and will finish on the old code; to allow a move, put the change behind changed()", english.Plural(staying, "job"))
+		}),
+	}
+	cmd.Flags().BoolVar(&req.DryRun, "dry-run", false, "only replay the journals")
+	cmd.Flags().StringVar(&source, "module", "", "with --dry-run: a module, plugin folder or registry reference that is not deployed yet")
+	cmd.Flags().StringVar(&configFile, "config", "", "host config file that defines the plugin")
+	return cmd
+}
+
+func (g commands) upgradeJobs(ctx context.Context, a *admin.Admin, req api.UpgradeRequest, configFile string, report func(api.JobUpgrade) error) error {
+	if configFile == "" {
+		err := a.UpgradeJobs(ctx, req, deploy.CacheDir(""), report)
+		rejected, ok := errors.AsType[*broker.Error](err)
+		if ok && errors.Is(err, broker.ErrInvalid) {
+			return rejected.WithHint("; if the plugin needs its config, env or secrets to start, add --config FILE")
+		}
+		return err
+	}
+	f, i, err := cmdutil.FindPlugin(configFile, "", req.Queue)
+	if err != nil {
+		return err
+	}
+	return a.UpgradeJobsWith(ctx, req, func(module []byte) (guest.Options, error) { return g.Settings.GuestOptions(f, i, module) }, report)
+}
+
+// How much of a timeline is printed as text.
+const (
+	shownSteps  = 50 // the latest entries
+	shownResult = 80 // the start of each result
+)
+
+func (g commands) printSteps(cmd *cobra.Command, steps []api.JobStep) error {
+	p := g.Out.Rows(cmd, "KIND", "NAME", "STATUS", "TIME", "DETAIL")
+	if p.JSON || len(steps) == 0 {
+		return nil
+	}
+	var err error
+	if hidden := len(steps) - shownSteps; hidden > 0 {
+		steps, err = steps[hidden:], term.Printf(cmd.OutOrStdout(), "\nthe last %d of %d entries; -o json has all\n", shownSteps, len(steps))
+	} else {
+		err = term.Printf(cmd.OutOrStdout(), "\n")
+	}
+	if err != nil {
+		return err
+	}
+	for _, step := range steps {
+		at := step.FinishedTime
+		if at.Time().IsZero() {
+			at = step.StartedTime
+		}
+		p.Row(step, step.Kind, step.Name, step.Status, at, stepDetail(&step))
+	}
+	return p.End("")
+}
+
+func stepDetail(step *api.JobStep) string {
+	var parts []string
+	if step.Child != nil {
+		parts = append(parts, step.Child.Queue+" "+step.Child.ID)
+	}
+	if step.Attempts > 1 {
+		parts = append(parts, english.Plural(step.Attempts, "attempt"))
+	}
+	switch {
+	case step.Error != "":
+		parts = append(parts, term.FirstFrame(step.Error))
+	case step.Status == "waiting" && !step.DueTime.Time().IsZero():
+		parts = append(parts, "until "+term.Cell(step.DueTime))
+	case step.Result != nil:
+		parts = append(parts, english.Truncate(string(step.Result), shownResult))
+	}
+	return strings.Join(parts, ": ")
+}

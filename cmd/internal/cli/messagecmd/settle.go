@@ -1,0 +1,110 @@
+package messagecmd
+
+import (
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"parley/api"
+	"parley/cmd/internal/cli/cmdutil"
+)
+
+// settle ends what receive --settle none began. It knows the delivery by its
+// lock token alone.
+func (g commands) settle() *cobra.Command {
+	var how settling
+	var job jobReport
+	cmd := &cobra.Command{
+		Use:   "settle PATH TOKEN complete|abandon|postpone|defer|dead-letter|renew",
+		Short: "Settle a message that receive --settle none left locked, or renew its lock",
+		Long: `Settle a message that receive --settle none left locked, or renew its lock.
+
+On a job queue, complete takes a result and renew takes progress. Both exit 3 with JobCancelled once the job is
+cancelled. After such a renew, stop working on the job and abandon its message.`,
+		Args: cmdutil.Exactly("PATH", "TOKEN", "complete|abandon|postpone|defer|dead-letter|renew"),
+		PreRunE: func(cmd *cobra.Command, args []string) error {
+			if err := job.read(cmd, args[2]); err != nil {
+				return err
+			}
+			if args[2] == settleRenew {
+				return nil
+			}
+			how.verb = args[2]
+			_, err := how.settlement(args[0])
+			return err
+		},
+		RunE: g.Conn.Action(func(cmd *cobra.Command, c *cmdutil.Connection, args []string) error {
+			path, token, verb := args[0], args[1], args[2]
+			if verb == settleRenew {
+				renewed, err := job.renew(cmd, c, path, token)
+				if err != nil {
+					return err
+				}
+				return g.Out.Object(cmd, renewed, "outcome", renewed.Outcome, "locked until", renewed.LockedUntil)
+			}
+			s, err := how.settlement(path)
+			if err != nil {
+				return err
+			}
+			s.Result = job.result
+			settled, err := c.Client.Settle(cmd.Context(), api.SettleRequest{Path: path, LockToken: token, Settlement: s})
+			if err != nil {
+				return err
+			}
+			return g.Out.Object(cmd, settled, "outcome", settled.Outcome)
+		}),
+	}
+	how.flags(cmd)
+	job.flags(cmd)
+	return cmd
+}
+
+// settling is how messages are settled, as the flags of receive and settle say.
+type settling struct {
+	verb, reason, description string
+	delay                     time.Duration // of an abandon; below 0: the queue's retry pause
+	props, removed            []string
+}
+
+// flags adds those that go with a verb.
+func (s *settling) flags(cmd *cobra.Command) {
+	f := cmd.Flags()
+	f.StringVar(&s.reason, "reason", "", "dead-letter reason")
+	f.StringVar(&s.description, "description", "", "dead-letter description, or the error of an abandon")
+	s.delay = -1
+	f.Var(cmdutil.DurationFlag{To: &s.delay}, "delay", "with abandon or postpone, the delay before redelivery (default: their backoff)")
+	f.StringArrayVar(&s.props, "prop", nil, "with abandon, a property to set or replace; same format as for send")
+	f.StringArrayVar(&s.removed, "prop-remove", nil, "with abandon, the name of a property to remove")
+	cmdutil.AliasFlag(f, "remove-prop", "prop-remove")
+}
+
+// changes reports whether the message is to have other properties.
+func (s *settling) changes() bool { return len(s.props)+len(s.removed) > 0 }
+
+// settlement builds and validates the settlement before anything is received.
+func (s *settling) settlement(path string) (api.Settlement, error) {
+	result := api.Settlement{Action: api.Action(s.verb), Reason: s.reason, Description: s.description, RemoveProperties: s.removed}
+	switch {
+	case s.reason != "" && s.verb != settleDeadLetter:
+		return result, cmdutil.Usagef("--reason is only valid with dead-letter")
+	case s.verb != settleAbandon && (s.changes() || s.delay >= 0 && result.Action != api.ActionPostpone):
+		return result, cmdutil.Usagef("--delay, --prop and --prop-remove are only valid with abandon, and --delay also with postpone")
+	case s.changes() && api.IsDeadLetterPath(path):
+		return result, cmdutil.Usagef("messages in %s cannot be modified: remove --prop and --prop-remove", path)
+	}
+	var changed api.Outgoing
+	if err := cmdutil.SetProperties(&changed, s.props); err != nil {
+		return result, err
+	}
+	for _, name := range s.removed {
+		if _, has := changed.Properties[name]; has || name == "" {
+			return result, cmdutil.Usagef("--prop-remove must name a property that --prop does not set, got %q", name)
+		}
+	}
+	result.Properties, result.PropertyTypes = changed.Properties, changed.PropertyTypes
+	if s.delay >= 0 {
+		result.Delay = &s.delay
+	}
+	_, err := result.Broker(path)
+	return result, err
+}

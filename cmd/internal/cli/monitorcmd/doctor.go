@@ -1,0 +1,85 @@
+package monitorcmd
+
+import (
+	"cmp"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"parley/admin"
+	"parley/client"
+	"parley/cmd/internal/cli/cmdutil"
+	"parley/cmd/internal/cli/term"
+	"parley/host/config"
+)
+
+// doctor opens no broker: a server that is not fit would refuse it.
+func (g commands) doctor() *cobra.Command {
+	var acl bool
+	var file string
+	cmd := &cobra.Command{
+		Use:   "doctor [-f FILE]",
+		Short: "Check a Redis server: version, eviction, ACL permissions, persistence, cluster, clock, latency",
+		Long: `Check whether a Redis server is suitable: version, eviction policy, ACL permissions, persistence, cluster, clock and
+latency. On a Cluster, every master is checked. It also shows the namespace's storage format, and suggests a faster one
+if there is one. Nothing is changed.
+
+With -f, the server is the one of that config file, and its PostgreSQL databases are checked too: version, schema,
+durability, and whether the role is too powerful for a plugin.
+
+--acl skips the checks and needs no Redis: it prints an ACL SETUSER command that grants the URL's user the minimum
+permissions for the namespace. Add the password yourself (>password, or a hash).
+
+Exits with 0 if there are no errors (warnings are allowed), and with 2 if a setting must be changed.`,
+		Args: cmdutil.Exactly(),
+		RunE: func(cmd *cobra.Command, _ []string) error {
+			f, opt, err := g.doctorTarget(file)
+			if err != nil {
+				return err
+			}
+			at := opt.Client()
+			if acl {
+				return g.printACL(cmd, at)
+			}
+			diagnosis, err := admin.Doctor(cmd.Context(), at)
+			if err != nil {
+				return err
+			}
+			for i := range f.Databases {
+				database, err := g.Settings.Database(f, i, opt.Namespace)
+				if err != nil {
+					return err
+				}
+				diagnosis.Findings = append(diagnosis.Findings, admin.DiagnoseDatabase(cmd.Context(), database)...)
+			}
+			p := g.Out.Rows(cmd, "CHECK", "LEVEL", "VALUE", "ADVICE")
+			for _, f := range diagnosis.Findings {
+				p.Row(f, f.Check, f.Level, f.Value, f.Advice)
+			}
+			return cmp.Or(p.End(""), diagnosis.Err())
+		},
+	}
+	cmd.Flags().BoolVar(&acl, "acl", false, "print an ACL SETUSER command with the minimum permissions that Parley needs")
+	cmd.Flags().StringVarP(&file, "file", "f", "", "config file whose Redis server and databases to check")
+	return cmd
+}
+
+func (g commands) doctorTarget(file string) (*config.File, cmdutil.ConnectOptions, error) {
+	if file != "" {
+		return g.Settings.Load(file)
+	}
+	opt, err := g.Settings.ConnectOptions(nil)
+	return &config.File{}, opt, err
+}
+
+// printACL prints the minimum permissions as a command for redis-cli.
+func (g commands) printACL(cmd *cobra.Command, opt client.Options) error {
+	acl, err := admin.MinimumACL(opt)
+	if err != nil {
+		return err
+	}
+	if g.Settings.JSON() {
+		return term.WriteJSON(cmd.OutOrStdout(), acl)
+	}
+	return term.Printf(cmd.OutOrStdout(), "%s\n# to enable all doctor checks, add: +%s\n", acl.Line, strings.Join(acl.Advised, " +"))
+}

@@ -1,0 +1,75 @@
+package monitorcmd
+
+import (
+	"github.com/spf13/cobra"
+
+	"parley/api"
+	"parley/cmd/internal/cli/cmdutil"
+	"parley/cmd/internal/cli/term"
+)
+
+// trace shows what became of a message, without any collector.
+func (g commands) trace() *cobra.Command {
+	var queue string
+	cmd := &cobra.Command{
+		Use:   "trace MESSAGE_ID|TRACE_ID",
+		Short: "Trace a message: its attempts, effects and current location",
+		Long: `Trace a message: its attempts, the messages its handlers sent and their outcomes, and its current location, with the
+command to act on it.
+
+Attempts that did not commit are kept for 24 hours, about 10,000 per queue. Committed attempts and sends are kept only
+if their trace is sampled, which requires a collector or OTEL_TRACES_SAMPLER=always_on on hosts and senders. A waiting
+or dead-lettered message is found, with its last ten failures, if it is among the oldest or newest 2,000 of its queue.
+--queue searches one queue in full.`,
+		Args: cmdutil.Exactly("MESSAGE_ID|TRACE_ID"),
+		RunE: g.Conn.Action(func(cmd *cobra.Command, c *cmdutil.Connection, args []string) error {
+			steps, err := c.Admin.Trace(cmd.Context(), api.TraceRequest{ID: args[0], Queue: queue}, nil)
+			if err != nil {
+				return err
+			}
+			p := g.Out.Rows(cmd, "WHAT", "TIME", "OUTCOME", "ERROR", "WHAT TO DO")
+			var failures []api.PluginFailure
+			for i, step := range steps {
+				if step.Failure != nil {
+					failures = append(failures, *step.Failure)
+				}
+				p.Row(step, branch(steps, i)+step.Summary, step.Time.Time(), step.Outcome+step.Status, step.Text, step.Command)
+			}
+			if err := p.End(""); err != nil || p.JSON {
+				return err
+			}
+			return term.WriteLastOutput(cmd.OutOrStdout(), failures)
+		}),
+	}
+	cmd.Flags().StringVar(&queue, "queue", "", "search only this queue for a waiting or dead-lettered message, but all of it")
+	return cmd
+}
+
+// branch stands in front of what line i says, below something else: the lines of a tree.
+func branch(lines []api.TraceStep, i int) string {
+	b := ""
+	for depth := 1; depth <= lines[i].Depth; depth++ {
+		own := depth == lines[i].Depth
+		switch goesOn := another(lines[i+1:], depth); {
+		case own && goesOn:
+			b += "├─ "
+		case own:
+			b += "└─ "
+		case goesOn:
+			b += "│  "
+		default:
+			b += "   "
+		}
+	}
+	return b
+}
+
+// another reports whether a line of that depth follows below the same one.
+func another(rest []api.TraceStep, depth int) bool {
+	for i := range rest {
+		if rest[i].Depth <= depth {
+			return rest[i].Depth == depth
+		}
+	}
+	return false
+}

@@ -1,0 +1,208 @@
+package plugincmd
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"maps"
+	"os"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"parley/api"
+	"parley/broker"
+	"parley/cmd/internal/cli/cmdutil"
+	"parley/cmd/internal/cli/term"
+	"parley/host/deploy"
+	"parley/host/registry"
+	"parley/internal/english"
+)
+
+const deployHelp = `Deploy a new version of a plugin to all hosts, from a module, a registry, or a folder that is built first.
+
+The module is validated as in serve; an invalid one is rejected with exit code 2 before anything changes. Each host
+switches between attempts: running attempts finish on the old version, and delivery does not pause. A host that cannot
+run the new version keeps the previous one; the command then names that host and exits with 1. Deploying the running
+version does nothing. The default --wait is extended while a host compiles a large module.
+
+Added and removed capabilities are printed, and added ones require --allow. If no host is up, the comparison is with the
+deployed version; if there is none, every capability counts as added.
+
+A deployed version overrides source: in the hosts' config files, even after a restart, until that source changes to one
+that no host has had before.
+
+With --canary, the version gets a share of the work: whole conversations and sessions, or individual plain messages. Its
+failed attempts are retried at once on the running version, and it is aborted automatically if it fails more often. A
+workflow stays on the version that began it, also for its retries. With --shadow, the version repeats attempts and its
+effects are discarded. Check the results with plugin trial, then run plugin promote or plugin rollback.`
+
+// deployFlags are what plugin deploy was asked for.
+type deployFlags struct {
+	from  moduleFlags
+	trial tryFlags
+	allow bool
+	wait  time.Duration
+}
+
+// deploy stores a module that was checked, and has all hosts run it.
+func (g commands) deploy() *cobra.Command {
+	f := deployFlags{wait: api.DefaultRolloutWait}
+	cmd := &cobra.Command{
+		Use:     "deploy PLUGIN --file FILE.wasm | --dir DIR | --from oci://HOST/REPOSITORY:TAG [--allow] [--canary 10% | --shadow]",
+		Short:   "Deploy a new version of a plugin to all hosts",
+		Long:    deployHelp,
+		Args:    cmdutil.Exactly("PLUGIN"),
+		PreRunE: func(*cobra.Command, []string) error { return cmp.Or(f.trial.check(), f.from.check(g.Settings)) },
+		RunE: g.Conn.Action(func(cmd *cobra.Command, c *cmdutil.Connection, args []string) error {
+			return g.runDeploy(cmd, c, &f, args[0])
+		}),
+	}
+	cmd.Flags().StringVar(&f.from.file, "file", "", "the module")
+	cmd.Flags().StringVar(&f.from.dir, "dir", "", "plugin folder to build and deploy")
+	cmd.Flags().StringVar(&f.from.ref, "from", "", "the module in a registry, oci://HOST/REPOSITORY:TAG")
+	g.Settings.RegistryFlags(cmd.Flags())
+	cmd.Flags().BoolVar(&f.allow, "allow", false, "allow capabilities that the running version does not have")
+	cmd.Flags().Var(cmdutil.DurationFlag{To: &f.wait}, "wait", "how long to wait for the hosts to run it")
+	f.trial.add(cmd.Flags())
+	return cmd
+}
+
+func (g commands) runDeploy(cmd *cobra.Command, c *cmdutil.Connection, f *deployFlags, name string) error {
+	ctx := cmd.Context()
+	if err := c.Admin.CheckPluginName(ctx, name); err != nil {
+		return err
+	}
+	code, err := f.from.module(ctx, g.Out, g.Settings.Registries)
+	if err != nil {
+		return err
+	}
+	req := api.DeployRequest{
+		Plugin: name, Module: code, Source: f.from.name(), Signatures: f.from.signatures,
+		Allow: f.allow, Canary: f.trial.share, Shadow: f.trial.shadow, Wait: f.wait,
+	}
+	return runRollout(g, cmd, name, c.Admin.DeployPlugin, req)
+}
+
+// moduleFlags say which module is meant.
+type moduleFlags struct {
+	file, dir, ref string
+	signatures     []broker.ModuleSignature // that came with the module, once it was read
+}
+
+// check wants one of the three. Another one wins over a file that only the
+// environment names: that may be the one of serve.
+func (m *moduleFlags) check(s *cmdutil.Settings) error {
+	if m.dir+m.ref != "" && s.FromEnv["file"] {
+		m.file = ""
+	}
+	given := 0
+	for _, name := range []string{m.file, m.dir, m.ref} {
+		if name != "" {
+			given++
+		}
+	}
+	if given != 1 {
+		return cmdutil.Usagef("pass a module with --file FILE.wasm, a folder with --dir DIR, or a registry reference with --from oci://HOST/REPOSITORY:TAG")
+	}
+	return nil
+}
+
+// name is what was given, with its digest once it came from a registry.
+func (m *moduleFlags) name() string { return m.file + m.dir + m.ref }
+
+// module reads, pulls or builds it.
+func (m *moduleFlags) module(ctx context.Context, out *term.Console, registries registry.Client) ([]byte, error) {
+	if m.ref != "" {
+		defer out.Progress("pulling "+m.ref, 0).End()
+		pulled, err := pullModule(ctx, registries, m.ref)
+		if err == nil {
+			m.ref, m.signatures = pulled.From, pulled.Signatures
+		}
+		return pulled.Code, err
+	}
+	info, err := os.Stat(m.name())
+	switch {
+	case err != nil:
+		return nil, cmdutil.Usagef("there is no %s", m.name())
+	case m.file != "" && info.IsDir():
+		return nil, cmdutil.Usagef("%s is a folder: build it with --dir %s", m.file, m.file)
+	case m.dir != "" && !info.IsDir():
+		return nil, cmdutil.Usagef("%s is not a folder: deploy a module with --file %s", m.dir, m.dir)
+	case m.dir != "":
+		defer out.Progress("compiling "+m.dir, 0).End()
+	}
+	read, err := deploy.Load(ctx, registries, m.name())
+	m.signatures = read.Signatures
+	return read.Code, err
+}
+
+// runRollout calls a use case that changes a plugin's version, and prints its result.
+func runRollout[R any](g commands, cmd *cobra.Command, plugin string, do func(context.Context, R, func(api.RolloutProgress)) (api.Rollout, error), req R) error {
+	waiting := g.Out.Progress("waiting for the hosts of "+plugin, 0)
+	result, err := do(cmd.Context(), req, func(p api.RolloutProgress) {
+		if p.Compiling > 0 {
+			waiting.Describe("compiling " + plugin + " on " + english.Plural(p.Compiling, "host"))
+		}
+	})
+	waiting.End()
+	for _, warning := range result.Warnings {
+		g.Out.Warn(warning)
+	}
+	if err == nil && result.Incomplete != "" {
+		err = errors.New(result.Incomplete)
+	}
+	switch {
+	case result.Deployed != nil:
+		return cmp.Or(g.printDeployed(cmd, result.Deployed), err)
+	case result.Trial != nil:
+		return cmp.Or(g.printTrial(cmd, result.Trial), err)
+	}
+	return err
+}
+
+func (g commands) printDeployed(cmd *cobra.Command, d *api.Deployed) error {
+	before, module := any(nil), any(nil)
+	if deploy.InRegistry(d.Module) { // its tag may mean another module tomorrow
+		module = d.Module
+	}
+	if d.Before != "" && d.Before != d.SHA256 {
+		before = broker.ShortDigest(d.Before)
+	}
+	return g.Out.Object(cmd, d, "plugin", d.Plugin, "module", module, "version", broker.ShortDigest(d.SHA256), "status", rolloutText[d.Status], "before", before,
+		"may now", orNone(d.Added), "may no more", orNone(d.Dropped), "runs on", cmp.Or(hostsText(d.Hosts, d.SHA256), "none; those that start run it"))
+}
+
+// rolloutText is the status of a deploy or a trial in a table.
+var rolloutText = map[string]string{
+	api.RolloutDeployed: "deployed", api.RolloutUnchanged: "unchanged: this version runs already", api.RolloutRolledBack: "rolled back",
+	api.RolloutTrialEnded: "the trial has ended", api.RolloutRefused: "rejected by every host",
+	api.TrialCanary: "canary", api.TrialShadow: "shadow", api.TrialAborted: "aborted: too many failures",
+}
+
+// hostsText counts hosts by version, and names the versions other than digest.
+func hostsText(hosts []api.HostVersion, digest string) string {
+	running := map[string]int{}
+	for _, h := range hosts {
+		running[h.SHA256]++
+	}
+	var parts []string
+	for _, version := range slices.Sorted(maps.Keys(running)) {
+		text := english.Plural(running[version], "host")
+		if version != digest {
+			text += " with " + broker.ShortDigest(version)
+		}
+		parts = append(parts, text)
+	}
+	return strings.Join(parts, ", ")
+}
+
+// orNone is a list on one line, or nil for an empty one.
+func orNone(list []string) any {
+	if len(list) == 0 {
+		return nil
+	}
+	return strings.Join(list, ", ")
+}

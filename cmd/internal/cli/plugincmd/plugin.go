@@ -1,0 +1,254 @@
+package plugincmd
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"parley/broker"
+	"parley/cmd/internal/cli/cmdutil"
+	"parley/host/config"
+	"parley/host/deploy"
+	"parley/host/guest"
+	"parley/host/manifest"
+	"parley/host/pluginbuild"
+	"parley/sdk/build"
+)
+
+// command is the group.
+func (g commands) command() *cobra.Command {
+	return cmdutil.Group(
+		"plugin", "Create, test, build, deploy and inspect plugins",
+		g.create(), g.sdk(),
+		g.test(),
+		g.build(),
+		g.inspect(),
+		g.push(),
+		g.pull(),
+		g.sign(),
+		g.verify(),
+		g.signingKey(),
+		g.replay(),
+		g.deploy(),
+		g.list(), g.show(), g.logs(),
+		g.history(),
+		g.rollback(),
+		g.promote(),
+		g.trial(),
+	)
+}
+
+// anyMemory validates a module that is not about to run. Only the host that runs it knows its memory limit.
+var anyMemory = guest.Limits{Memory: 4 << 30}
+
+// build also inspects what it has written: a program that compiles need not be
+// a plugin.
+func (g commands) build() *cobra.Command {
+	var out string
+	cmd := &cobra.Command{
+		Use:   "build DIR --out FILE.wasm",
+		Short: "Compile a plugin folder: Go, TypeScript, JavaScript, Rust, C, AssemblyScript or Zig",
+		Args:  cmdutil.Exactly("DIR"),
+		RunE: func(cmd *cobra.Command, args []string) error {
+			if out == "" {
+				return cmdutil.Usagef("--out FILE.wasm is missing")
+			}
+			p := g.Out.Progress("compiling "+args[0], 0)
+			code, report, err := pluginbuild.CompileAndReport(cmd.Context(), args[0])
+			if p.End(); err != nil {
+				return err
+			}
+			if report.Warning != "" {
+				g.Out.Warn(report.Warning)
+			}
+			if len(code) > config.MaxModuleBytes {
+				return broker.ErrInvalid.With("the module has %d bytes, and the limit is %d", len(code), config.MaxModuleBytes)
+			}
+			if err := build.Replace(out, code); err != nil {
+				return broker.ErrInvalid.With("%s cannot be written: %v", out, err)
+			}
+			info, err := guest.Inspect(code, anyMemory)
+			if err != nil {
+				return fmt.Errorf("%s was written, but it is not a valid plugin: %w", out, err)
+			}
+			return g.Out.Object(cmd, BuiltJSON{out, info.Digest, info.Size}, "module", out, "sha256", info.Digest, "bytes", info.Size)
+		},
+	}
+	cmd.Flags().StringVar(&out, "out", "", "output file for the module")
+	return cmd
+}
+
+// inspect makes the checks that serve makes, under the limits that the flags say.
+func (g commands) inspect() *cobra.Command {
+	var memory, limit, file string
+	cmd := &cobra.Command{
+		Use:   "inspect FILE [-f CONFIG]",
+		Short: "Show what a module imports and exports, and whether it can run",
+		Long: `Show a module's imports and exports, the limits that would apply, and whether it can run under them. If it cannot,
+prints the reason and exits with 2. With -f, also checks the module against the grants in that config file.`,
+		Args: cmdutil.Exactly("FILE"),
+		RunE: func(cmd *cobra.Command, args []string) error {
+			limits, err := inspectLimits(memory, limit)
+			if err != nil {
+				return err
+			}
+			code, err := config.ReadFile(args[0], config.MaxModuleBytes)
+			if err != nil {
+				return cmdutil.Usagef("the module %s cannot be read: %v", args[0], err)
+			}
+			m, refused := manifest.Of(code)
+			if refused != nil {
+				return nameFile(args[0], refused)
+			}
+			if g.Settings.FromEnv["file"] { // what the environment names is for serve
+				file = ""
+			}
+			raised, notGranted := g.raisedMemory(file, args[0], m)
+			limits.Memory = cmp.Or(limits.Memory, raised)
+			info, refused := guest.Inspect(code, limits)
+			if refused != nil {
+				return nameFile(args[0], refused)
+			}
+			if notGranted != nil {
+				return notGranted
+			}
+			return g.print(cmd, info, m)
+		},
+	}
+	cmdutil.FileFlag(cmd, &file)
+	cmd.Flags().StringVar(&memory, "memory", "", fmt.Sprintf("memory limit to check against, such as 128MiB (default %dMiB)", guest.DefaultLimits.Memory>>20))
+	cmd.Flags().StringVar(&limit, "time", "", "time limit to show, such as 5s (default "+guest.DefaultLimits.Time.String()+")")
+	return cmd
+}
+
+// raisedMemory returns the highest memory limit among the default, the manifest and the module's entries in a config file, which may be "".
+// The error names what that file does not grant.
+func (g commands) raisedMemory(file, module string, m *manifest.Manifest) (limit int64, err error) {
+	var entries []config.Plugin
+	if file != "" {
+		entries, err = deploy.ModuleGrants(file, module, m, g.Out.Warn)
+	}
+	if m != nil {
+		entries = append(entries, config.Plugin{Limits: m.Limits})
+	}
+	limit = guest.DefaultLimits.Memory
+	for i := range entries {
+		limit = max(limit, deploy.GuestOptions(&entries[i]).Limits.Memory)
+	}
+	return limit, err
+}
+
+// inspectLimits reads the flags; what is not given stays zero, the default of
+// package guest.
+func inspectLimits(memory, limit string) (guest.Limits, error) {
+	var l guest.Limits
+	if memory != "" {
+		size, err := config.ParseSize(memory)
+		if err != nil {
+			return l, cmdutil.Usagef("--memory %v", err)
+		}
+		l.Memory = int64(size)
+	}
+	if limit != "" {
+		d, err := config.ParseDuration(limit)
+		if err != nil {
+			return l, cmdutil.Usagef("--time %v", err)
+		}
+		l.Time = d
+	}
+	return l, nil
+}
+
+// nameFile puts the name of a module in front of why it is refused.
+func nameFile(file string, err error) error {
+	var e *broker.Error
+	if !errors.As(err, &e) {
+		return fmt.Errorf("%s: %w", file, err)
+	}
+	c := *e
+	c.Text = file + ": " + e.Text
+	return &c
+}
+
+// print shows what a module needs and has, and the limits that apply to it.
+func (g commands) print(cmd *cobra.Command, info guest.Info, m *manifest.Manifest) error {
+	kind := "handler (exports parley_handle)"
+	if info.Command {
+		kind = "WASI command (body on stdin, reply on stdout)"
+	}
+	j := NewInspectJSON(&info)
+	j.Manifest = m
+	pairs := []any{
+		"sha256", info.Digest, "bytes", info.Size, "kind", kind,
+		"memory", fmt.Sprintf("%s at the start, at most %s", kib(j.Memory.MinBytes), kib(j.Memory.MaxBytes)),
+		"limit memory", kib(info.Limits.Memory), "limit time", info.Limits.Time, "limit fuel", fuelText(info.Limits.Fuel),
+		"limit output", kib(int64(info.Limits.Output)), "limit effects", info.Limits.Effects,
+		"limit effect bytes", kib(int64(info.Limits.EffectBytes)), "limit host calls", info.Limits.HostCalls,
+	}
+	pairs = append(pairs, manifestRows(m)...)
+	for _, c := range info.Needs {
+		pairs = append(pairs, "needs capability", string(c))
+	}
+	for _, f := range j.Imports {
+		pairs = append(pairs, "imports", f.Module+"."+f.Name+" "+f.Kind)
+	}
+	for _, f := range j.Exports {
+		pairs = append(pairs, "exports", f.Name+" "+f.Kind)
+	}
+	return g.Out.Object(cmd, j, pairs...)
+}
+
+// kib is a size in the greatest unit that leaves no rest.
+func kib(n int64) string {
+	if n%(1<<20) == 0 {
+		return fmt.Sprintf("%d MiB", n>>20)
+	}
+	return fmt.Sprintf("%d KiB", n>>10)
+}
+
+// fuelText is a limit of work, of which there may be none.
+func fuelText(n uint64) string {
+	if n == 0 {
+		return "none"
+	}
+	return fmt.Sprint(n)
+}
+
+// manifestRows are what people see of a manifest.
+func manifestRows(m *manifest.Manifest) []any {
+	if m == nil {
+		return nil
+	}
+	rows := []any{"name", m.Name, "abi", m.ABI}
+	add := func(key string, values []string) {
+		for _, v := range values {
+			rows = append(rows, key, v)
+		}
+	}
+	add("handles queue", m.Queues)
+	add("handles type", m.Types)
+	add("asks for", m.Capabilities)
+	add("packs", m.Files)
+	for _, key := range slices.Sorted(maps.Keys(m.Config)) {
+		s := m.Config[key]
+		says := []string{s.Type}
+		switch {
+		case bool(s.Required):
+			says = append(says, "required")
+		case s.Default != nil:
+			says = append(says, fmt.Sprintf("default %q", *s.Default))
+		}
+		rows = append(rows, "config "+key, strings.Join(says, ", "))
+	}
+	return rows
+}
+
+type commands cmdutil.Deps
+
+// Command returns the command "plugin".
+func Command(d cmdutil.Deps) *cobra.Command { return commands(d).command() }

@@ -1,0 +1,211 @@
+package plugincmd
+
+import (
+	"cmp"
+	"fmt"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"parley/admin"
+	"parley/api"
+	"parley/broker"
+	"parley/cmd/internal/cli/cmdutil"
+	"parley/cmd/internal/cli/term"
+	"parley/host"
+	"parley/host/cases"
+	"parley/host/config"
+	"parley/host/deploy"
+	"parley/host/guest"
+	"parley/host/outbound"
+	"parley/host/postgres"
+)
+
+// replay is what plugin replay was asked for.
+type replay struct {
+	out      *term.Console
+	settings *cmdutil.Settings
+	file     string // module or folder
+	path     string // of the dead letter
+	with     string // configuration file
+	to       string // digest of a version that was deployed
+
+	commit bool // do what the version would do
+	live   bool // send its HTTP calls
+
+	config *config.File // of --config, once the version is loaded
+	plugin *config.Plugin
+}
+
+// replay runs a dead letter where nobody sees it.
+func (g commands) replay() *cobra.Command {
+	r := replay{out: g.Out, settings: g.Settings}
+	cmd := &cobra.Command{
+		Use:   "replay [PLUGIN] --deadletter PATH SEQ [--digest VERSION] [--file DIR|FILE.wasm] [--config FILE] [--live | --commit]",
+		Short: "Replay a dead letter against a plugin version",
+		Long: `Replay a dead letter against a plugin version, and show the outcome, the effects, and the resulting session or
+conversation state. By default this is a dry run: the dead letter stays and nothing is sent. With --commit, a successful
+attempt is committed and the dead letter is removed atomically; otherwise the dead letter stays and the exit code is 1.
+
+The default version is the one deployed as PLUGIN. Choose one from parley plugin history with --digest, or any folder or
+module with --file. --config names the host's config file: its plugin of that name, or the queue's plugin, supplies
+grants, config, secrets and limits, and the source if nothing is deployed. --commit requires --config, so that the
+replay has the same permissions as on a host.
+
+A replay stops at the handler's first HTTP call or SQL statement and prints it. With --live or --commit, HTTP calls are sent
+and are not rolled back. SQL is rolled back with --live, and committed with --commit.`,
+		Args:    cmdutil.Between(1, "PLUGIN", "SEQ"),
+		PreRunE: r.read,
+		RunE:    g.Conn.Action(r.run),
+	}
+	f := cmd.Flags()
+	f.StringVar(&r.path, "deadletter", "", "queue that owns the dead letter")
+	f.BoolVar(&r.commit, "commit", false, "commit the effects and remove the dead letter; requires --config")
+	f.BoolVar(&r.live, "live", false, "send the handler's HTTP calls and run its SQL, but commit nothing; needs --config")
+	f.StringVar(&r.to, "digest", "", "version to run, as a SHA-256 prefix (default: the deployed version)")
+	f.StringVar(&r.file, "file", "", "plugin folder or module to run")
+	f.StringVar(&r.with, "config", "", "host config file that defines the plugin")
+	return cmd
+}
+
+func (r *replay) read(cmd *cobra.Command, args []string) error {
+	switch named := len(args) > 1; {
+	case r.path == "":
+		return cmdutil.Usagef("--deadletter is missing: %s", cmd.UseLine())
+	case r.file != "" && r.to != "":
+		return cmdutil.Usagef("--file and --digest both name a version: pass only one")
+	case r.to != "" && !named:
+		return cmdutil.Usagef("--digest requires a plugin name: %s", cmd.UseLine())
+	case r.commit && r.with == "":
+		return cmdutil.Usagef("--commit needs the plugin's grants: add --config FILE with the config file of parley serve")
+	case r.live && r.with == "":
+		return cmdutil.Usagef("--live needs the plugin's grants: add --config FILE, with the config file of parley serve")
+	case r.file == "" && r.with == "" && !named:
+		return cmdutil.Usagef("no version given: name a deployed plugin, a folder or module with --file, or a config file that defines the plugin with --config")
+	}
+	return nil
+}
+
+func (r *replay) run(cmd *cobra.Command, c *cmdutil.Connection, args []string) error {
+	seq, err := cmdutil.ParseSequence(args[len(args)-1])
+	if err != nil {
+		return err
+	}
+	req := api.ReplayRequest{Path: r.path, SequenceNumber: seq, Live: r.live, Commit: r.commit}
+	var db *postgres.Database
+	result, err := c.Admin.ReplayDeadLetter(cmd.Context(), req, admin.ReplayOptions{
+		CacheDir: deploy.CacheDir(""),
+		Load: func(queue string) ([]byte, guest.Options, error) {
+			return r.version(cmd, c, strings.Join(args[:len(args)-1], ""), queue)
+		},
+		Database: func() (inbox host.Database, err error) {
+			if db, err = r.openDatabase(c); db == nil {
+				return nil, err
+			}
+			return db.Inbox(deploy.InboxOptions(r.plugin))
+		},
+	})
+	if db != nil {
+		db.Close()
+	}
+	if result.Outcome == "" {
+		return err
+	}
+	return cmp.Or(r.print(cmd, &result), err)
+}
+
+// version is the module that is meant, with its options.
+func (r *replay) version(cmd *cobra.Command, c *cmdutil.Connection, name, queue string) (module []byte, o guest.Options, err error) {
+	source := r.file
+	var f *config.File
+	i := 0
+	if r.with != "" {
+		if f, i, err = cmdutil.FindPlugin(r.with, name, queue); err != nil {
+			return nil, o, err
+		}
+		name, r.config, r.plugin = f.Plugins[i].Name, f, &f.Plugins[i]
+		if f.Plugins[i].Push != nil {
+			return nil, o, cmdutil.Usagef("%s is a push plugin and has no module to replay: resubmit the dead letter instead", name)
+		}
+		d, err := c.Client.Broker().Deployment(cmd.Context(), name)
+		if err != nil {
+			return nil, o, err
+		}
+		if r.to == "" && d.Digest == "" {
+			source = cmp.Or(source, f.Path(f.Plugins[i].Source))
+		}
+	}
+	found, err := r.module(cmd, c, name, source)
+	if err == nil && f != nil {
+		err = deploy.Verify(f, f.Plugins[i].Name, &found)
+	}
+	if err != nil {
+		return nil, o, err
+	}
+	module = found.Code
+	if f != nil {
+		if o, err = r.settings.GuestOptions(f, i, module); err == nil {
+			o.HTTP, err = liveClient(c, f, i)
+		}
+		return module, o, err
+	}
+	options, err := allowed(module)
+	if err != nil {
+		return nil, o, err
+	}
+	o, err = options(&config.Plugin{Name: name})
+	return module, o, err
+}
+
+// module is that of source, or without one a version that was deployed.
+func (r *replay) module(cmd *cobra.Command, c *cmdutil.Connection, name, source string) (deploy.Module, error) {
+	if source == "" {
+		stored, err := c.Admin.PluginModule(cmd.Context(), name, r.to)
+		return deploy.Module{Code: stored.Code, From: stored.Source, Signatures: stored.Signatures}, err
+	}
+	found, err := deploy.Load(cmd.Context(), r.settings.Registries, source)
+	if err != nil {
+		return found, asUsage(err)
+	}
+	return found, nil
+}
+
+// openDatabase returns the plugin's database, or nil if it has none.
+func (r *replay) openDatabase(c *cmdutil.Connection) (*postgres.Database, error) {
+	if r.plugin.Database() == "" {
+		return nil, nil
+	}
+	i, _ := r.config.FindDatabase(r.plugin.Database()) // loading the file has checked it
+	opt, err := r.settings.Database(r.config, i, c.Opt.Namespace)
+	if err != nil {
+		return nil, err
+	}
+	return postgres.Open(c.Client.Broker(), opt)
+}
+
+// liveClient returns the client with which a replay calls out as plugin i of the file would.
+func liveClient(c *cmdutil.Connection, f *config.File, i int) (*outbound.Client, error) {
+	network, err := deploy.Network(f, c.Client.Broker().ServerAddresses)
+	return outbound.NewClient(outbound.Options{Network: network, Unavailable: f.Plugins[i].UnavailableStatuses}), err
+}
+
+// print shows the result in the form of a plugin test's expectation, so that it can be copied into one.
+func (r *replay) print(cmd *cobra.Command, result *admin.Replayed) error {
+	if r.settings.JSON() {
+		return term.WriteJSON(cmd.OutOrStdout(), result.Replay)
+	}
+	text, err := cases.Text(&result.Case)
+	if err != nil {
+		return err
+	}
+	head := "# version " + broker.ShortDigest(result.Digest) + "\n"
+	if call := result.StoppedCall; call != nil && call.URL == "" {
+		head += fmt.Sprintf("# not run: %q\n", call.Body)
+	} else if call != nil {
+		head += fmt.Sprintf("# not sent: %s %q\n# body: %q\n", call.Method, call.URL, call.Body)
+	}
+	if result.StoppedCall != nil {
+		head += "# to continue past it, pass --live\n"
+	}
+	return term.WriteText(cmd.OutOrStdout(), head+string(text))
+}

@@ -1,0 +1,85 @@
+package plugincmd
+
+import (
+	"fmt"
+
+	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
+
+	"parley/api"
+	"parley/broker"
+	"parley/cmd/internal/cli/cmdutil"
+	"parley/internal/english"
+)
+
+// tryFlags say that a version is to be tried, not to run.
+type tryFlags struct {
+	share  float64 // of a canary; 0: it is none
+	shadow bool
+}
+
+func (f *tryFlags) add(flags *pflag.FlagSet) {
+	flags.Var(shareFlag{&f.share}, "canary", "run it as a canary on this share of the work, 1% to 99%")
+	flags.BoolVar(&f.shadow, "shadow", false, "run it as a shadow: repeat attempts without effects, and count the differences")
+}
+
+// check wants one of the two at most.
+func (f *tryFlags) check() error {
+	if f.shadow && f.share > 0 {
+		return cmdutil.Usagef("--canary and --shadow are mutually exclusive: pass only one")
+	}
+	return nil
+}
+
+// promote has the version on trial run everywhere.
+func (g commands) promote() *cobra.Command {
+	wait := api.DefaultRolloutWait
+	cmd := &cobra.Command{
+		Use:   "promote PLUGIN",
+		Short: "Promote a plugin's canary or shadow to handle all work",
+		Long: `Promote a plugin's canary or shadow to handle all work on all hosts, as plugin deploy does. Use plugin rollback to end a
+trial without promoting, or to undo a promotion. A version that every host rejects is not promoted.`,
+		Args: cmdutil.Exactly("PLUGIN"),
+		RunE: g.Conn.Action(func(cmd *cobra.Command, c *cmdutil.Connection, args []string) error {
+			return runRollout(g, cmd, args[0], c.Admin.PromotePlugin, api.PromoteRequest{Plugin: args[0], Wait: wait})
+		}),
+	}
+	cmd.Flags().Var(cmdutil.DurationFlag{To: &wait}, "wait", "how long to wait for the hosts to run it")
+	return cmd
+}
+
+// trial shows how the version on trial does.
+func (g commands) trial() *cobra.Command {
+	return &cobra.Command{
+		Use:   "trial PLUGIN",
+		Short: "Show the results of a plugin's canary or shadow",
+		Long: `Show a canary's failure rate next to the running version's, or the fields in which a shadow's results differ, with an
+example message. For an aborted canary, shows the reason.`,
+		Args: cmdutil.Exactly("PLUGIN"),
+		RunE: g.Conn.Action(func(cmd *cobra.Command, c *cmdutil.Connection, args []string) error {
+			trial, err := c.Admin.PluginTrial(cmd.Context(), args[0])
+			if err != nil {
+				return err
+			}
+			return g.printTrial(cmd, &trial)
+		}),
+	}
+}
+
+func (g commands) printTrial(cmd *cobra.Command, t *api.Trial) error {
+	pairs := []any{"plugin", t.Plugin, "version", broker.ShortDigest(t.SHA256), "status", rolloutText[t.Status], "may now", orNone(t.Added), "may no more", orNone(t.Dropped)}
+	switch t.Status {
+	case api.RolloutRefused:
+		return g.Out.Object(cmd, t, pairs...)
+	case api.TrialShadow:
+		pairs = append(pairs, "repeated", english.Plural(t.Compared, "attempt"), "left out", t.LeftOut, "different", t.Different)
+		for _, f := range t.Differences {
+			pairs = append(pairs, "differs", fmt.Sprintf("%s, in %s, such as at message %d of %s", f.Field, english.Plural(f.Count, "attempt"), f.SequenceNumber, f.Queue))
+		}
+		return g.Out.Object(cmd, t, pairs...)
+	case api.TrialCanary:
+		pairs = append(pairs, "share", api.Percent(t.Share))
+	}
+	pairs = append(pairs, "failed", api.Failures(t.Units, t.Failed), "beside it", broker.ShortDigest(t.Kept), "of that failed", api.Failures(t.KeptUnits, t.KeptFailed))
+	return g.Out.Object(cmd, t, pairs...)
+}

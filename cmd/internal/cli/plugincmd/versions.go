@@ -1,0 +1,79 @@
+package plugincmd
+
+import (
+	"cmp"
+
+	"github.com/spf13/cobra"
+
+	"parley/api"
+	"parley/broker"
+	"parley/cmd/internal/cli/cmdutil"
+)
+
+// list shows the plugins that hosts serve, and those that were deployed.
+func (g commands) list() *cobra.Command {
+	return &cobra.Command{
+		Use:   "list",
+		Short: "List all plugins with their deployed and running versions",
+		Args:  cmdutil.Exactly(),
+		RunE: g.Conn.Action(func(cmd *cobra.Command, c *cmdutil.Connection, _ []string) error {
+			plugins, err := c.Admin.Plugins(cmd.Context())
+			if err != nil {
+				return err
+			}
+			p := g.Out.Rows(cmd, "PLUGIN", "VERSION", "DEPLOYED", "BY", "VERSIONS", "RUNS ON", "TRIAL", "ERROR")
+			for _, plugin := range plugins {
+				rejection := ""
+				for _, h := range plugin.Hosts {
+					if h.Refused != "" {
+						rejection = h.Host + " cannot run " + broker.ShortDigest(h.Refused) + ": " + h.Refusal
+					}
+				}
+				p.Row(plugin, plugin.Plugin, broker.ShortDigest(plugin.SHA256), plugin.Deployed.Time(), plugin.Client, plugin.Versions,
+					hostsText(plugin.Hosts, plugin.SHA256), plugin.Trial.Text(), cmp.Or(rejection, plugin.Error))
+			}
+			return p.End("no plugins in namespace " + c.Opt.Namespace)
+		}),
+	}
+}
+
+// history shows the versions of one plugin.
+func (g commands) history() *cobra.Command {
+	return &cobra.Command{
+		Use:   "history PLUGIN",
+		Short: "Show the stored versions of a plugin, most recently deployed first",
+		Args:  cmdutil.Exactly("PLUGIN"),
+		RunE: g.Conn.Action(func(cmd *cobra.Command, c *cmdutil.Connection, args []string) error {
+			versions, err := c.Admin.PluginVersions(cmd.Context(), args[0])
+			if err != nil {
+				return err
+			}
+			p := g.Out.Rows(cmd, "VERSION", "STATUS", "DEPLOYED", "BY", "BYTES", "JOBS", "MODULE")
+			for _, v := range versions {
+				p.Row(v, broker.ShortDigest(v.SHA256), v.Status, v.Deployed.Time(), v.Client, v.Bytes, v.Jobs, v.Module)
+			}
+			return p.End("")
+		}),
+	}
+}
+
+// rollback has all hosts run an earlier version again.
+func (g commands) rollback() *cobra.Command {
+	var to string
+	wait := api.DefaultRolloutWait
+	cmd := &cobra.Command{
+		Use:   "rollback PLUGIN [--to VERSION]",
+		Short: "Roll all hosts back to an earlier version of a plugin",
+		Long: `Roll all hosts back to the previous version of a plugin, or with --to to any version in plugin history. Hosts switch as
+they do for plugin deploy. During a canary or shadow trial, rollback without --to only ends the trial. After a canary
+was aborted automatically, it reports that and keeps the running version; use --to to go further back.`,
+		Args: cmdutil.Exactly("PLUGIN"),
+		RunE: g.Conn.Action(func(cmd *cobra.Command, c *cmdutil.Connection, args []string) error {
+			return runRollout(g, cmd, args[0], c.Admin.RollBackPlugin, api.RollbackRequest{Plugin: args[0], To: to, Wait: wait})
+		}),
+	}
+	cmd.Flags().StringVar(&to, "to", "", "version to restore, as a SHA-256 prefix (default: the previous version)")
+	_ = cmd.RegisterFlagCompletionFunc("to", cobra.NoFileCompletions) // elsewhere it is a service
+	cmd.Flags().Var(cmdutil.DurationFlag{To: &wait}, "wait", "how long to wait for the hosts to run it")
+	return cmd
+}

@@ -1,0 +1,76 @@
+package queuecmd
+
+import (
+	"github.com/spf13/cobra"
+
+	"parley/broker"
+	"parley/cmd/internal/cli/cmdutil"
+	"parley/cmd/internal/cli/term"
+)
+
+// command is the group "queue".
+func (g commands) command() *cobra.Command {
+	return cmdutil.Group("queue", "Inspect and manage queues",
+		g.list(), g.show(),
+		g.enable(), g.disable(),
+		g.purge(), g.remove(),
+	)
+}
+
+// enable turns ON what poison handling turned OFF, and what disable disabled.
+func (g commands) enable() *cobra.Command {
+	return &cobra.Command{
+		Use:   "enable QUEUE...",
+		Short: "Enable a queue and reset its poison counters",
+		Args:  cmdutil.AtLeastOne("QUEUE"),
+		RunE: g.Conn.Action(func(cmd *cobra.Command, c *cmdutil.Connection, args []string) error {
+			return g.switchAll(cmd, c, args, broker.QueueActive)
+		}),
+	}
+}
+
+// disable can leave one direction open: a queue that only drains, or only fills.
+func (g commands) disable() *cobra.Command {
+	var what string
+	var status broker.QueueStatus
+	cmd := &cobra.Command{
+		Use:   "disable QUEUE... [--what all|send|receive]",
+		Short: "Disable a queue, or only sending or receiving",
+		Long: `Disable a queue, or only sending or receiving.
+
+While sending is disabled, what handlers send to the queue goes to their own queue's transfer dead-letter queue, and stays
+there until it is resubmitted. To pause processing only, use --what receive.`,
+		Args: cmdutil.AtLeastOne("QUEUE"),
+		PreRunE: func(*cobra.Command, []string) error {
+			var ok bool
+			status, ok = map[string]broker.QueueStatus{
+				"all": broker.QueueDisabled, "send": broker.QueueSendDisabled, "receive": broker.QueueReceiveDisabled,
+			}[what]
+			if !ok {
+				return cmdutil.Usagef("--what must be all, send or receive, got %q", what)
+			}
+			return nil
+		},
+		RunE: g.Conn.Action(func(cmd *cobra.Command, c *cmdutil.Connection, args []string) error {
+			return g.switchAll(cmd, c, args, status)
+		}),
+	}
+	cmd.Flags().StringVar(&what, "what", "all", "all, send or receive")
+	return cmd
+}
+
+// switchAll gives each queue the status, whatever becomes of the others.
+func (g commands) switchAll(cmd *cobra.Command, c *cmdutil.Connection, names []string, s broker.QueueStatus) error {
+	return g.Out.Each(cmd, term.Tally{Noun: "queue", Verb: "switched"}, "queue", "status", names, func(name string) (any, any, error) {
+		set, err := c.Admin.SetQueueStatus(cmd.Context(), name, s)
+		return set, set.Status, err
+	})
+}
+
+// parkedName is a session, or a conversation group.
+func parkedName(g *broker.ParkedGroup) string {
+	if g.Group != "" {
+		return "group " + g.Group
+	}
+	return "session " + g.SessionID
+}

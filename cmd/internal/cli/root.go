@@ -1,0 +1,109 @@
+package cli
+
+import (
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"parley/client"
+	"parley/cmd/internal/cli/cmdutil"
+	"parley/cmd/internal/cli/consolecmd"
+	"parley/cmd/internal/cli/databasecmd"
+	"parley/cmd/internal/cli/deadlettercmd"
+	"parley/cmd/internal/cli/definitioncmd"
+	"parley/cmd/internal/cli/dialogcmd"
+	"parley/cmd/internal/cli/hostcmd"
+	"parley/cmd/internal/cli/jobcmd"
+	"parley/cmd/internal/cli/messagecmd"
+	"parley/cmd/internal/cli/monitorcmd"
+	"parley/cmd/internal/cli/namespacecmd"
+	"parley/cmd/internal/cli/plugincmd"
+	"parley/cmd/internal/cli/queuecmd"
+	"parley/cmd/internal/cli/schedulecmd"
+	"parley/cmd/internal/cli/sessioncmd"
+	"parley/cmd/internal/cli/tokencmd"
+	"parley/cmd/internal/cli/topiccmd"
+	"parley/internal/buildinfo"
+)
+
+// rootCommand is parley itself, with all commands below it.
+func rootCommand(d cmdutil.Deps) *cobra.Command {
+	root := &cobra.Command{
+		Use:   "parley",
+		Short: "Run event-driven workers written as WebAssembly plugins, on queues in Redis",
+		Long: `Run event-driven workers written as WebAssembly plugins, on queues in Redis.
+
+Every flag has an environment variable, except ` + flagsWithoutVariable() + `: --redis is PARLEY_REDIS and --body-file is
+PARLEY_BODY_FILE. A flag overrides its variable, and a variable overrides the config file. To read the Redis URL or a password from
+a file, add _FILE to the variable's name, as in PARLEY_REDIS_FILE.
+
+Redis URLs (write rediss for TLS, which also applies to the Sentinels):
+` + redisForms() + `
+
+Exit codes: 0 success; 1 failure, or a limit was exceeded; 2 invalid flag, file or module; 3 not allowed in the entity's current
+state; 4 entity, handle or sequence number not found; 5 a server is unreachable,
+or denies access. After waiting for a job: 6 it failed; 7 it was cancelled; 8 it is not done.`,
+		Version:       buildinfo.Current().String(),
+		SilenceUsage:  true,
+		SilenceErrors: true,
+		PersistentPreRunE: func(cmd *cobra.Command, _ []string) error {
+			if completing([]string{cmd.CalledAs()}) {
+				return nil // the flags are those of another command
+			}
+			return d.Settings.Prepare(cmd)
+		},
+	}
+	root.SetFlagErrorFunc(cmdutil.BadFlag)
+	root.SetHelpFunc(help)
+	root.SetHelpCommand(helpCommand())
+	root.InitDefaultHelpFlag() // else what follows it is taken for its value
+	root.InitDefaultVersionFlag()
+	root.Flags().Lookup("version").Usage = "print the version"
+	f := root.PersistentFlags()
+	f.StringVar(&d.Settings.Redis, "redis", "", "Redis URL, redis://[user][:password]@host:port/db or another form listed above; prefer PARLEY_REDIS if it has a password (default "+client.DefaultURL+")")
+	d.Settings.AddAccess(f)
+	f.StringVar(&d.Settings.Namespace, "namespace", "", "namespace to use (default \""+client.DefaultNamespace+"\")")
+	f.StringVarP(&d.Settings.Output, "output", "o", "table", "output format: table or json")
+	f.BoolVar(&d.Settings.AllowEviction, "allow-eviction", false, "accept a Redis that may evict keys, and so lose messages")
+	f.BoolVar(&d.Settings.Wide, "wide", false, "show all columns and full values, regardless of terminal width")
+	f.BoolVar(&d.Settings.UTC, "utc", false, "show times in UTC instead of the local time zone (JSON always has UTC)")
+	addSection(root, "Develop", append(hostcmd.DevelopCommands(d), plugincmd.Command(d))...)
+	addSection(root, "Run", append(hostcmd.RunCommands(d), tokencmd.Command(d), databasecmd.Command(d),
+		namespacecmd.Command(d, monitorcmd.AuditCommand(d)), sampleConfigCommand())...)
+	addSection(root, "Messages", append(messagecmd.Commands(d), jobcmd.Command(d), deadlettercmd.Command(d), deadlettercmd.BulkCommand(d))...)
+	addSection(root, "Queues and topics", append([]*cobra.Command{queuecmd.Command(d), sessioncmd.Command(d)}, topiccmd.Commands(d)...)...)
+	addSection(root, "Dialogs and schedules", append([]*cobra.Command{dialogcmd.Command(d), schedulecmd.Command(d)}, definitioncmd.Commands(d)...)...)
+	addSection(root, "Monitor and diagnose", append([]*cobra.Command{consolecmd.Command(d)}, monitorcmd.Commands(d)...)...)
+	addSection(root, helpSection, docsCommand())
+	root.SetHelpCommandGroupID(helpSection)
+	root.SetCompletionCommandGroupID(helpSection)
+	addExamples(root)
+	return root
+}
+
+// helpSection is the last section of parley --help.
+const helpSection = "Help"
+
+// addSection adds commands to root under a heading of its help.
+func addSection(root *cobra.Command, title string, commands ...*cobra.Command) {
+	root.AddGroup(&cobra.Group{ID: title, Title: title + ":"})
+	for _, cmd := range commands {
+		cmd.GroupID = title
+		root.AddCommand(cmd)
+	}
+}
+
+// flagsWithoutVariable lists the flags that the environment cannot set.
+func flagsWithoutVariable() string {
+	last := len(cmdutil.WithoutTwin) - 1
+	return "--" + strings.Join(cmdutil.WithoutTwin[:last], ", --") + " and --" + cmdutil.WithoutTwin[last]
+}
+
+// redisForms are the forms of --redis, a line each.
+func redisForms() string {
+	var lines []string
+	for _, form := range client.URLForms() {
+		lines = append(lines, "  "+form)
+	}
+	return strings.Join(lines, "\n")
+}

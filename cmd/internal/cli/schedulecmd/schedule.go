@@ -1,0 +1,131 @@
+package schedulecmd
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+
+	"github.com/spf13/cobra"
+
+	"parley/api"
+	"parley/broker"
+	"parley/cmd/internal/cli/cmdutil"
+	"parley/cmd/internal/cli/term"
+)
+
+func (g commands) command() *cobra.Command {
+	return cmdutil.Group("schedule", "Set, inspect, pause, resume or remove schedules",
+		g.list(), g.show(), g.set(), g.remove(), g.pause("pause", true), g.pause("resume", false),
+	)
+}
+
+// list tells of each schedule when it ran and when it will.
+func (g commands) list() *cobra.Command {
+	req := api.SchedulesRequest{Limit: 1000}
+	cmd := &cobra.Command{
+		Use:   "list [--queue QUEUE]",
+		Short: "List all schedules with their last and next runs",
+		Args:  cmdutil.Exactly(),
+		RunE: g.Conn.Action(func(cmd *cobra.Command, c *cmdutil.Connection, _ []string) error {
+			if cmd.Flags().Changed("queue") && req.Queue == "" {
+				return cmdutil.Usagef("--queue is empty: name a queue or topic, or leave the flag out")
+			}
+			p := g.Out.Rows(cmd, "NAME", "CRON", "TO", "LAST RUN", "NEXT RUN")
+			for more := true; more; more = req.After != "" {
+				page, next, err := c.Admin.SchedulePage(cmd.Context(), req)
+				if err != nil {
+					return err
+				}
+				for _, schedule := range page {
+					s := schedule.Info
+					p.Row(schedule, s.Name, cronText(s), cmp.Or(s.To, s.ToQueue), term.OrNever(s.Last), nextRun(s))
+				}
+				req.After = next
+			}
+			if req.Queue != "" {
+				return p.End("no schedules send to " + req.Queue)
+			}
+			return p.End("no schedules in namespace " + c.Opt.Namespace)
+		}),
+	}
+	cmd.Flags().StringVar(&req.Queue, "queue", "", "only those that send to this queue or topic")
+	return cmd
+}
+
+// show tells of one schedule several runs to come, by which people check a cron spec.
+func (g commands) show() *cobra.Command {
+	return &cobra.Command{
+		Use:   "show NAME",
+		Short: "Show one schedule with its last and next runs",
+		Args:  cmdutil.Exactly("NAME"),
+		RunE: g.Conn.Action(func(cmd *cobra.Command, c *cmdutil.Connection, args []string) error {
+			schedule, err := c.Admin.Schedule(cmd.Context(), args[0])
+			if err != nil {
+				return err
+			}
+			return g.print(cmd, schedule)
+		}),
+	}
+}
+
+func (g commands) print(cmd *cobra.Command, schedule api.Schedule) error {
+	s := schedule.Info
+	pairs := []any{
+		"name", s.Name, "cron", s.Cron, "time_zone", s.Zone, "to", s.To, "type", s.Type,
+		"queue", s.Queue, "last run", term.OrNever(s.Last), "next run", nextRun(s),
+	}
+	for _, at := range s.Runs[min(1, len(s.Runs)):] {
+		pairs = append(pairs, "then", at)
+	}
+	if s.Body != "" {
+		pairs = append(pairs, "body", term.Preview([]byte(s.Body)))
+	}
+	for _, name := range slices.Sorted(maps.Keys(s.Properties)) {
+		pairs = append(pairs, "property", term.Preview([]byte(name+"="+s.Properties[name])))
+	}
+	if s.Runtime {
+		pairs = append(pairs, "set", "at run time")
+	}
+	return g.Out.Object(cmd, schedule, pairs...)
+}
+
+// pause makes the commands pause and resume.
+func (g commands) pause(use string, paused bool) *cobra.Command {
+	short := "Resume a paused schedule from its next run"
+	if paused {
+		short = "Pause a schedule until it is resumed; apply does not resume it"
+	}
+	return &cobra.Command{
+		Use:   use + " NAME",
+		Short: short,
+		Args:  cmdutil.Exactly("NAME"),
+		RunE: g.Conn.Action(func(cmd *cobra.Command, c *cmdutil.Connection, args []string) error {
+			result, err := c.Admin.PauseSchedule(cmd.Context(), args[0], paused)
+			if err != nil {
+				return err
+			}
+			return g.Out.Object(cmd, result, "schedule", result.Name, "status", result.Status)
+		}),
+	}
+}
+
+// cronText is the spec with its zone.
+func cronText(s *broker.ScheduleInfo) string {
+	if s.Zone == "" {
+		return s.Cron
+	}
+	return s.Cron + " " + s.Zone
+}
+
+// nextRun is when a schedule runs next, which a paused one does not.
+func nextRun(s *broker.ScheduleInfo) any {
+	if s.Paused {
+		return "paused"
+	}
+	return term.OrNever(s.Next)
+}
+
+type commands cmdutil.Deps
+
+// Command returns the command "schedule".
+func Command(d cmdutil.Deps) *cobra.Command { return commands(d).command() }

@@ -1,0 +1,88 @@
+package sessioncmd
+
+import (
+	"github.com/spf13/cobra"
+
+	"parley/cmd/internal/cli/cmdutil"
+)
+
+// command is the group for sessions, which messages with the same session id make.
+func (g commands) command() *cobra.Command {
+	return cmdutil.Group("session", "Inspect the sessions of a queue and their state", g.list(),
+		cmdutil.Group("state", "Read and write session state", g.get(), g.set(), g.clear()))
+}
+
+func (g commands) list() *cobra.Command {
+	return &cobra.Command{
+		Use:   "list QUEUE",
+		Short: "List the sessions that have messages or state",
+		Args:  cmdutil.Exactly("QUEUE"),
+		RunE: g.Conn.Action(func(cmd *cobra.Command, c *cmdutil.Connection, args []string) error {
+			all, err := c.Admin.Sessions(cmd.Context(), args[0])
+			if err != nil {
+				return err
+			}
+			p := g.Out.Rows(cmd, "SESSION", "READY", "LOCKED", "RETRYING", "DEFERRED", "OLDEST", "STATE KEYS")
+			for _, s := range all {
+				p.Row(s, s.Session, s.Ready, s.Locked, s.Retrying, s.Deferred, s.Oldest, s.StateKeys)
+			}
+			return p.End("no sessions on " + args[0])
+		}),
+	}
+}
+
+func (g commands) get() *cobra.Command {
+	return &cobra.Command{
+		Use:   "get QUEUE SESSION [KEY]",
+		Short: "Show the state of a session, or one value of it",
+		Args:  cmdutil.Between(2, "QUEUE", "SESSION", "KEY"),
+		RunE: g.Conn.Action(func(cmd *cobra.Command, c *cmdutil.Connection, args []string) error {
+			state, err := c.Admin.SessionState(cmd.Context(), args[0], args[1])
+			if err != nil {
+				return err
+			}
+			p := g.Out.Rows(cmd, "KEY", "VALUE")
+			for _, value := range state {
+				if len(args) == 2 || value.Key == args[2] {
+					p.Row(value, value.Key, value.ValueBase64)
+				}
+			}
+			return p.End("session " + args[1] + " has no such state on " + args[0])
+		}),
+	}
+}
+
+func (g commands) set() *cobra.Command {
+	return &cobra.Command{
+		Use:   "set QUEUE SESSION KEY VALUE",
+		Short: "Set one state value of an unlocked session",
+		Args:  cmdutil.Exactly("QUEUE", "SESSION", "KEY", "VALUE"),
+		RunE: g.Conn.Action(func(cmd *cobra.Command, c *cmdutil.Connection, args []string) error {
+			changed, err := c.Admin.SetSessionState(cmd.Context(), args[0], args[1], args[2], []byte(args[3]))
+			if err != nil {
+				return err
+			}
+			return g.Out.Object(cmd, changed, "session", changed.Session, "outcome", changed.Outcome)
+		}),
+	}
+}
+
+func (g commands) clear() *cobra.Command {
+	return &cobra.Command{
+		Use:   "clear QUEUE SESSION [KEY]",
+		Short: "Delete the state of an unlocked session, or one value of it",
+		Args:  cmdutil.Between(2, "QUEUE", "SESSION", "KEY"),
+		RunE: g.Conn.Action(func(cmd *cobra.Command, c *cmdutil.Connection, args []string) error {
+			changed, err := c.Admin.ClearSessionState(cmd.Context(), args[0], args[1], args[2:]...)
+			if err != nil {
+				return err
+			}
+			return g.Out.Object(cmd, changed, "session", changed.Session, "outcome", changed.Outcome)
+		}),
+	}
+}
+
+type commands cmdutil.Deps
+
+// Command returns the command "session".
+func Command(d cmdutil.Deps) *cobra.Command { return commands(d).command() }

@@ -1,0 +1,61 @@
+package topiccmd
+
+import (
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"parley/cmd/internal/cli/cmdutil"
+	"parley/cmd/internal/cli/queuecmd"
+	"parley/cmd/internal/cli/term"
+)
+
+// topic is the group "topic".
+func (g commands) topic() *cobra.Command {
+	return cmdutil.Group("topic", "Inspect topics", g.listTopics(), g.showTopic())
+}
+
+func (g commands) listTopics() *cobra.Command {
+	return &cobra.Command{
+		Use:   "list",
+		Short: "List all topics with their subscriptions and unrouted message counts",
+		Args:  cmdutil.Exactly(),
+		RunE: g.Conn.Action(func(cmd *cobra.Command, c *cmdutil.Connection, _ []string) error {
+			topics, err := c.Admin.Topics(cmd.Context())
+			if err != nil {
+				return err
+			}
+			p := g.Out.Rows(cmd, "NAME", "STATUS", "SCHEDULED", "UNROUTED", "SUBSCRIPTIONS")
+			for _, t := range topics {
+				p.Row(t, t.Topic, t.Status, t.Counts.Scheduled, t.Unrouted, strings.Join(t.Subscriptions, ", "))
+			}
+			return p.End("no topics in namespace " + c.Opt.Namespace)
+		}),
+	}
+}
+
+func (g commands) showTopic() *cobra.Command {
+	return &cobra.Command{
+		Use:   "show TOPIC",
+		Short: "Show a topic's status, subscriptions, settings and pending messages",
+		Args:  cmdutil.Exactly("TOPIC"),
+		RunE: g.Conn.Action(func(cmd *cobra.Command, c *cmdutil.Connection, args []string) error {
+			t, err := c.Admin.Topic(cmd.Context(), args[0])
+			if err != nil {
+				return err
+			}
+			q := t.Info
+			pairs := []any{
+				"name", q.Name, "status", queuecmd.StatusText(q), "subscriptions", strings.Join(t.Subscriptions, ", "), "scheduled", q.Counts.Scheduled,
+				"awaiting fan-out", q.Counts.Ready, "dead letters", q.Counts.DeadLetter,
+				"unrouted", q.Unrouted, "unrouted messages go to", q.Topic.Unrouted, "duplicates dropped", q.Duplicates,
+				"max message size", q.MaxMessageSize, "time to live", term.OrForever(q.DefaultTTL), "durable", term.DurableText(q.Durable),
+			}
+			pairs = append(pairs, "compression", q.Compression)
+			if q.Topic.FilterDialect != "" {
+				pairs = append(pairs, "filter dialect", q.Topic.FilterDialect)
+			}
+			return g.Out.Object(cmd, t, append(pairs, queuecmd.BlockedPairs(q)...)...)
+		}),
+	}
+}

@@ -96,7 +96,7 @@ random: tools ## the random tests at their full length: 10,000 steps on each ser
 formats: tools ## the conformance suite, the random tests at full length, the data of each release and every chaos scenario on the latest storage format
 	PARLEY_TEST_FORMAT=latest PARLEY_RANDOM_STEPS=10000 go test -count=1 -timeout 60m -run '^TestConformance(Real|Cluster)$$' ./broker/redisbroker
 	PARLEY_TEST_FORMAT=first go test -count=1 -run '^TestConformanceCluster$$' ./broker/redisbroker
-	PARLEY_TEST_FORMAT=first go test -count=1 -timeout 60m . ./host/postgres ./internal/workflow
+	PARLEY_TEST_FORMAT=first go test -count=1 -timeout 60m ./test ./host/postgres ./internal/workflow
 	cd compat && for format in first latest; do PARLEY_TEST_FORMAT=$$format go test -count=1 -timeout 60m -tags compat -run '^TestStoredData$$//full_stop' . || exit 1; done
 	$(MAKE) chaos CHAOS='-upgraded $(CHAOS)'
 	$(MAKE) chaos CHAOS='-upgraded -plain $(CHAOS)'

@@ -76,6 +76,7 @@ var layers = append([]layer{
 	{"cmd/parley", []string{"cmd/internal/cli"}, "main only starts the command line"},
 	{"cmd/runtime", uses(hostParts(), []string{"broker/redisbroker", "client", "cmd/internal/cli", "plugins", "sdk", "server", "server/health", "tracing"}), "the binary wires everything that is no test helper"},
 	{"internal/testkit/chaos/swarm", []string{"internal/workflow", ".", "api", "broker", "broker/redisbroker", "client", "host/config", "host/postgres", "sdk"}, "the swarm test is a user of the library"},
+	{"test", nil, "it has only tests"},
 	{"internal", append(brokerParts(), "host/postgres", "broker/redisbroker", "host", "host/guest", "host/guest/meter", "sdk", "tracing"), "test helpers know everything below the binary"},
 }, redisLayers()...)
 

@@ -33,7 +33,7 @@ var dependencies = []dependency{
 	{
 		"github.com/redis/go-redis/v9",
 		[]string{"broker/redisbroker", "internal/testkit/redistest", "internal/testkit/chaos"},
-		[]string{"internal", "admin", "client", "server"},
+		[]string{"internal", "cmd/internal", "admin", "client", "server"},
 		"one package speaks to Redis; tests of the whole look at the keyspace",
 	},
 	{
@@ -51,7 +51,7 @@ var dependencies = []dependency{
 	{
 		"go.opentelemetry.io/",
 		[]string{"tracing", "."}, // the root package takes the caller's providers
-		[]string{"cmd/internal/cli"},
+		[]string{"cmd/internal/cli", "test"},
 		"one package knows telemetry; tests of the binary decode what it exports",
 	},
 	{

@@ -1,4 +1,4 @@
-package parley_test
+package test
 
 import (
 	"context"
@@ -81,7 +81,7 @@ func (x *attemptRig) module(file func() string) {
 }
 
 func (x *attemptRig) plugin() {
-	x.module(func() string { return compiled.PluginFile(x.t, "cmd/internal/cli/testdata/acts") })
+	x.module(func() string { return compiled.PluginFile(x.t, "../cmd/internal/cli/testdata/acts") })
 }
 
 func (x *attemptRig) work(ctx context.Context) {
@@ -216,7 +216,7 @@ func TestEachAttemptHasOneSpanAndOneCount(t *testing.T) {
 	t.Parallel()
 	file := filepath.Join(t.TempDir(), "command.wasm")
 	command := sync.OnceValue(func() string {
-		build := exec.Command("go", "build", "-o", file, "./host/guest/testdata/command")
+		build := exec.Command("go", "build", "-o", file, "../host/guest/testdata/command")
 		build.Env = append(build.Environ(), "GOOS=wasip1", "GOARCH=wasm")
 		check(build.Run())
 		return file

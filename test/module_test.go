@@ -1,4 +1,4 @@
-package parley_test
+package test
 
 import (
 	"bufio"
@@ -53,7 +53,7 @@ func buildShop(t *testing.T) shell {
 	t.Helper()
 	const remote = "git.example.test/team/parley" // git maps it to a local repository, so nothing is dialled
 	repo := filepath.Join(t.TempDir(), "parley.git")
-	here := shell{t: t, dir: "."}
+	here := shell{t: t, dir: ".."}
 	here.run("git", "init", "-q", "--bare", "-b", "main", repo)
 	// With fixed dates, an unchanged tree is the same version and adds nothing to the module cache.
 	for _, who := range []string{"AUTHOR", "COMMITTER"} {
@@ -67,7 +67,7 @@ func buildShop(t *testing.T) shell {
 		"GIT_CONFIG_COUNT=1", "GIT_CONFIG_KEY_0=url.file://" + repo + ".insteadOf", "GIT_CONFIG_VALUE_0=https://" + remote,
 	}}
 	sh.write("main.go", string(must(os.ReadFile("testdata/shop/main.go"))))
-	_, documented, _ := strings.Cut(string(must(os.ReadFile("docs/operations/embedding.md"))), "// worker/main.go\n")
+	_, documented, _ := strings.Cut(string(must(os.ReadFile("../docs/operations/embedding.md"))), "// worker/main.go\n")
 	documented, _, _ = strings.Cut(documented, "```")
 	check(os.Mkdir(filepath.Join(sh.dir, "worker"), 0o700))
 	sh.write("worker/main.go", documented)

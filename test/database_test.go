@@ -1,4 +1,4 @@
-package parley_test
+package test
 
 import (
 	"context"
@@ -84,7 +84,7 @@ func (s shop) want(logged string, sent int) {
 func TestSQLXWorksInAPlugin(t *testing.T) {
 	tier.Slow(t)
 	server := pgtest.Start(t)
-	plugin := fmt.Sprintf(`{name: p, queue: in, source: %q, capabilities: ["database:shop"], limits: {time: 3s}}`, compiled.PluginFile(t, "sdk/sql/testdata/sqlx"))
+	plugin := fmt.Sprintf(`{name: p, queue: in, source: %q, capabilities: ["database:shop"], limits: {time: 3s}}`, compiled.PluginFile(t, "../sdk/sql/testdata/sqlx"))
 	for _, route := range []string{"directly", "through PgBouncer"} {
 		t.Run(route, func(t *testing.T) {
 			pg := server.NewDatabase(t, shopTables)

@@ -1,8 +1,6 @@
 package redisbroker
 
 import (
-	"io/fs"
-	"path"
 	"regexp"
 	"slices"
 	"strconv"
@@ -22,16 +20,16 @@ type scriptHeader struct {
 	libs                         []string
 }
 
-// readHeader reads the comment lines at the top of scripts/<name>.lua. Parts begin with their word and go on over the next lines.
+// readHeader reads the comment lines at the top of a script. Parts begin with their word and go on over the next lines.
 func readHeader(t *testing.T, name string) scriptHeader {
 	t.Helper()
-	text, err := scripts.ScriptFiles.ReadFile(name + ".lua")
+	text, err := scripts.Text(name)
 	if err != nil {
 		t.Fatal(err)
 	}
 	var h scriptHeader
 	at := &h.purpose
-	for line := range strings.Lines(string(text)) {
+	for line := range strings.Lines(text) {
 		line, ok := strings.CutPrefix(strings.TrimRight(line, "\n"), "-- ")
 		if !ok {
 			break
@@ -39,7 +37,7 @@ func readHeader(t *testing.T, name string) scriptHeader {
 		word := regexp.MustCompile(`^(lib|KEYS|ARGV|RETURNS)\b`).FindString(line)
 		switch word {
 		case "lib":
-			h.libs = scripts.Parts(string(text))
+			h.libs = scripts.Parts(text)
 			continue
 		case "KEYS":
 			at = &h.keys
@@ -50,25 +48,15 @@ func readHeader(t *testing.T, name string) scriptHeader {
 		}
 		*at += " " + strings.TrimSpace(strings.TrimPrefix(line, word))
 	}
-	_, inner, _ := scripts.CutInner(string(text))
+	_, inner, _ := scripts.CutInner(text)
 	h.libs = append(h.libs, inner...)
 	return h
 }
 
-// allParts returns the names of the files of scripts/lib and scripts/lazy.
-func allParts(t *testing.T) []string {
-	t.Helper()
-	var names []string
-	for _, dir := range []string{"lib", "lazy"} {
-		files, err := fs.ReadDir(scripts.ScriptFiles, dir)
-		if err != nil {
-			t.Fatal(err)
-		}
-		for _, f := range files {
-			names = append(names, strings.TrimSuffix(f.Name(), ".lua"))
-		}
+func TestNoTwoLuaFilesShareAName(t *testing.T) {
+	if files := len(scripts.Names) + len(scripts.PartNames); len(scripts.Files) != files {
+		t.Errorf("%d files have only %d names, so the linker cannot tell them apart", files, len(scripts.Files))
 	}
-	return names
 }
 
 func TestEveryScriptHasItsContract(t *testing.T) {
@@ -105,13 +93,13 @@ var openEnded = []string{
 
 func TestScriptsReadNoArgumentThatTheirHeaderDoesNotNumber(t *testing.T) {
 	for _, name := range scripts.Names {
-		text, err := scripts.ScriptFiles.ReadFile(name + ".lua")
+		text, err := scripts.Text(name)
 		if err != nil {
 			t.Fatal(err)
 		}
 		h := readHeader(t, name)
 		last := len(argumentNumbers(h))
-		for _, m := range regexp.MustCompile(`ARGV\[(\d+)\]`).FindAllStringSubmatch(string(text), -1) {
+		for _, m := range regexp.MustCompile(`ARGV\[(\d+)\]`).FindAllStringSubmatch(text, -1) {
 			if n, _ := strconv.Atoi(m[1]); n > last {
 				t.Errorf("%s reads ARGV[%d]; its header numbers %d", name, n, last)
 			}
@@ -147,15 +135,13 @@ func TestEveryPartBelongsToAScript(t *testing.T) {
 			used[part] = true
 		}
 	}
-	for _, part := range allParts(t) {
-		for _, dir := range []string{"lib/", "lazy/"} {
-			text, _ := scripts.ScriptFiles.ReadFile(dir + part + ".lua")
-			for _, needed := range scripts.Parts(string(text)) {
-				used[needed] = true
-			}
+	for _, part := range scripts.PartNames {
+		text, _ := scripts.Text(part)
+		for _, needed := range scripts.Parts(text) {
+			used[needed] = true
 		}
 	}
-	for _, part := range allParts(t) {
+	for _, part := range scripts.PartNames {
 		if !used[part] {
 			t.Errorf("no script lists the part %s", part)
 		}
@@ -166,16 +152,15 @@ func TestEveryPartBelongsToAScript(t *testing.T) {
 func undefined(t *testing.T, name string, parts []string) []string {
 	t.Helper()
 	var src strings.Builder
-	for _, part := range append(parts[:len(parts):len(parts)], "../"+name) {
-		text, err := scripts.ScriptFiles.ReadFile(path.Join("lib", part+".lua"))
-		if err != nil {
-			text, err = scripts.ScriptFiles.ReadFile(path.Join("lazy", part+".lua"))
-			text = []byte("do\n" + string(text) + "\nend") // as when it is linked, its locals are its own
+	for _, part := range append(parts[:len(parts):len(parts)], name) {
+		text, err := scripts.Text(part)
+		if scripts.IsLazy(text) {
+			text = "do\n" + text + "\nend" // as when it is linked, its locals are its own
 		}
 		if err != nil {
 			t.Fatal(err)
 		}
-		src.WriteString(perhaps.ReplaceAllString(string(text), "$1") + "\n")
+		src.WriteString(perhaps.ReplaceAllString(text, "$1") + "\n")
 	}
 	read, set := globals(compileLua(t, name, src.String()))
 	return slices.DeleteFunc(read, func(g string) bool { return slices.Contains(set, g) || slices.Contains(luaNames, g) })

@@ -11,7 +11,7 @@ import (
 // Lua allows each such function 60 names from outside, and 200 of its own.
 var opening = []string{"base", "entry", "lock", "take", "fresh"}
 
-// noneLazy is where lib/base.lua is told which part of scripts/lazy has which function.
+// noneLazy is where lib/base.lua is told which lazy part has which function.
 const noneLazy = "lazy_parts, lazy_where = {}, ''"
 
 const endOfLazyPart = "end -- of a lazy part"
@@ -36,11 +36,11 @@ type segment struct {
 }
 
 func linkScript(name string) (*linker, error) {
-	main, err := ScriptFiles.ReadFile(name + ".lua")
+	main, err := Text(name)
 	if err != nil {
 		return nil, err
 	}
-	l, err := link(Parts(string(main)), name+".lua", string(main))
+	l, err := link(Parts(main), Files[name], main)
 	if err != nil {
 		return nil, fmt.Errorf("script %s: %w", name, err)
 	}
@@ -68,14 +68,14 @@ func (l *linker) include(parts []string, mayNest bool) error {
 			continue
 		}
 		l.included = append(l.included, part)
-		text, lazy, err := partText(part)
+		text, err := Text(part)
 		if err == nil {
 			err = l.include(Parts(text), mayNest)
 		}
 		if err != nil {
 			return err
 		}
-		if lazy {
+		if IsLazy(text) {
 			l.writeLazy(part, text)
 			continue
 		}
@@ -83,7 +83,7 @@ func (l *linker) include(parts []string, mayNest bool) error {
 			l.write("return (function()\n")
 			l.nested++
 		}
-		l.writeFile("lib/"+part+".lua", 0, text)
+		l.writeFile(Files[part], 0, text)
 	}
 	return nil
 }
@@ -95,7 +95,7 @@ func (l *linker) writeLazy(part, text string) {
 		fmt.Fprintf(&l.lazyIndex, `\n%s:\%03d`, name, l.lazyParts)
 	}
 	l.write(fmt.Sprintf("lazy_parts[%d] = function()\n", l.lazyParts))
-	l.writeFile("lazy/"+part+".lua", 0, text)
+	l.writeFile(Files[part], 0, text)
 	l.write(endOfLazyPart + "\n")
 }
 

@@ -5,7 +5,6 @@ package scripts
 import (
 	"errors"
 	"fmt"
-	"io/fs"
 	"maps"
 	"os"
 	"os/exec"
@@ -59,13 +58,9 @@ func TestLuacheck(t *testing.T) {
 			}
 		}
 	}
-	parts, err := fs.Glob(ScriptFiles, "*/*.lua")
-	if err != nil {
-		t.Fatal(err)
-	}
-	for _, part := range parts {
-		if includedBy[part] == 0 {
-			t.Errorf("%s%s: no script includes this part", scriptsFolder, part)
+	for _, part := range PartNames {
+		if includedBy[Files[part]] == 0 {
+			t.Errorf("%s%s: no script includes this part", scriptsFolder, Files[part])
 		}
 	}
 

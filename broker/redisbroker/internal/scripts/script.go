@@ -1,32 +1,50 @@
 package scripts
 
 import (
+	"cmp"
 	"embed"
 	"io/fs"
+	"path"
 	"regexp"
+	"slices"
 	"strings"
 	"sync"
 )
 
-//go:embed *.lua lib/*.lua lazy/*.lua
+//go:embed *.lua */*.lua
 var ScriptFiles embed.FS
 
 // Names are the scripts, in order: one file, and one atomic transition, each. Each has one typed wrapper; nothing else calls them.
-var Names = names()
+// PartNames are all other files, which scripts include. Files has the path of both by name, so a name is unique across the folders.
+var Names, PartNames, Files = listFiles()
 
-func names() []string {
-	files, err := fs.Glob(ScriptFiles, "*.lua")
-	if err != nil {
-		panic(err) // the pattern is wrong, which no run survives
+func listFiles() (scripts, parts []string, files map[string]string) {
+	top, _ := fs.Glob(ScriptFiles, "*.lua") // Glob fails only for a malformed pattern
+	nested, _ := fs.Glob(ScriptFiles, "*/*.lua")
+	files = map[string]string{}
+	for _, file := range append(top, nested...) {
+		name := strings.TrimSuffix(path.Base(file), ".lua")
+		files[name] = file
+		if isScript := path.Dir(file) == "." || strings.HasPrefix(file, "job/job_"); isScript {
+			scripts = append(scripts, name)
+		} else {
+			parts = append(parts, name)
+		}
 	}
-	for i, file := range files {
-		files[i] = strings.TrimSuffix(file, ".lua")
-	}
-	return files
+	slices.Sort(scripts)
+	return scripts, parts, files
 }
 
-// Source returns the joined text of one script, its parts first: those of scripts/lib as they stand, those of
-// scripts/lazy so that their functions are made when first called.
+// Text returns the file of a script or a part as it is written.
+func Text(name string) (string, error) {
+	text, err := ScriptFiles.ReadFile(cmp.Or(Files[name], name+".lua"))
+	return string(text), err
+}
+
+// IsLazy reports whether the header of a part asks for its functions to be created only when one of them is first called.
+func IsLazy(text string) bool { return strings.HasPrefix(text, "-- link: lazy\n") }
+
+// Source returns the joined text of one script, with its parts first.
 func Source(name string) (string, error) {
 	l, err := linkScript(name)
 	if err != nil {
@@ -42,16 +60,6 @@ func JoinParts(parts []string, main string) (string, error) {
 		return "", err
 	}
 	return l.source(), nil
-}
-
-// partText reads a part, and says whether it is one of scripts/lazy.
-func partText(part string) (text string, lazy bool, err error) {
-	b, err := ScriptFiles.ReadFile("lazy/" + part + ".lua")
-	if err == nil {
-		return string(b), true, nil
-	}
-	b, err = ScriptFiles.ReadFile("lib/" + part + ".lua")
-	return string(b), false, err
 }
 
 // innerLine is where a script wants parts that it needs inside of one function only: what a turn that does not call it
@@ -80,7 +88,7 @@ func Parts(main string) []string {
 	return nil
 }
 
-// globalFunctions returns the functions that a part of scripts/lazy has for others; those it has for itself are local.
+// globalFunctions returns the functions that a lazy part has for others; those it has for itself are local.
 func globalFunctions(text string) []string {
 	var names []string
 	for line := range strings.Lines(text) {

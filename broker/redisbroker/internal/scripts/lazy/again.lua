@@ -1,3 +1,4 @@
+-- link: lazy
 -- again: transfer dead letters that go to the queue that did not take them, or to the conversation that was not there for them.
 -- lib: attempt dead retain instant effects receipts
 local ANSWERS = {ForwardDestinationQuotaExceeded = 'FULL', JournalLimitExceeded = 'FULL', JobEnded = 'JOB_STATUS', ReceiptLost = 'JOB_STATUS'}

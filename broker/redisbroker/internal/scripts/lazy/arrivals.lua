@@ -1,3 +1,4 @@
+-- link: lazy
 -- arrivals: the uids of the starts, signals and cancels that a job queue has received through transmission. On a Cluster their sender's node
 -- can lose writes alone, and then sends them again. By then their job may have ended, been evicted, or been followed by another with its id.
 -- jobs:arrivals has each uid, scored by its arrival.

@@ -1,3 +1,4 @@
+-- link: lazy
 -- attempt: counting failed attempts and what follows. The decisions (verdict, pause) are pure; broker/rules.go states the same
 -- rules in Go and a test compares the two.
 -- att_parse reads it: deliveries, rollbacks in that epoch, uncertain attempts, and the properties that receivers changed.

@@ -1,3 +1,4 @@
+-- link: lazy
 -- back: dead letters that go back to their queue.
 -- turned_away is the answer for a message that the queue which c forwards to would not take, as far as this script reaches that.
 local function turned_away(c, now, rest, body)

@@ -1,3 +1,4 @@
+-- link: lazy
 -- backlog: handing out what waited in a group's lists or among the plain messages that come again.
 local RANK = {t = 1, e = 2, s = 3}
 -- order sorts the messages of one unit: conversations by priority then age, inside one timers, errors, sequence (RC-3, G6).

@@ -1,3 +1,4 @@
+-- link: lazy
 -- cleanup: what END leaves for later, so that END itself takes constant time. gc: handle → group of each ended conversation that still has filed
 -- messages, or retained rows to archive.
 -- drop_filed deletes the filed messages of h while the budget lasts, and reports whether none is left.

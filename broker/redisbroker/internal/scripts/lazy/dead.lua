@@ -1,3 +1,4 @@
+-- link: lazy
 -- dead: what becomes a dead letter.
 -- lib: jobsettle
 -- count_reason counts for good that a message of c died of reason. Handlers invent reasons: beside 100 of them the others are one.

@@ -1,3 +1,4 @@
+-- link: lazy
 -- dialog: conversation endpoints. cv: handle → group|lane|state|next send|next receive|in transmission|unsequenced waiting|
 -- timer waiting|numbers that were lost on the way; it exists while this side has not ended. ep: handle → role|service|far service|far handle|contract|created|
 -- expires|lane (never altered). ed: handle → DO or CD and when. dc: handle → how many sequenced messages are resolved.

@@ -1,3 +1,4 @@
+-- link: lazy
 -- earlysignals: signals and cancels that wait for their job. Each has a sequence number of the queue. They are no
 -- scheduled messages, because hosts of cf3bcd95 would deliver those to the handler.
 -- early: number → arrival time, wait in ms, rest of the header and body, a line each. early:all has the numbers in order,

@@ -1,3 +1,4 @@
+-- link: lazy
 -- effects: what a unit of work staged. ARGV holds, for each effect: unit number, kind, and the kind's arguments (ARITY). All effects
 -- of all units are checked first (reads only); a unit with an effect that must fail is refused as a whole (G1).
 -- S send: handle, rest, body, code, text          (code, text: the body is invalid for its type; it bounces)

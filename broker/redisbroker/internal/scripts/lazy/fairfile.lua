@@ -1,3 +1,4 @@
+-- link: lazy
 -- fairfile: the script that stores a message in a fair queue also files and indexes it. Left unread, it would be behind other keys' backlogs.
 local arrivals -- contexts that have some to file; each has arrived: lane → how many
 

@@ -1,3 +1,4 @@
+-- link: lazy
 -- fairindex: the index of a fair queue. What can be delivered stays in bp and ready, as in any queue; the index orders the same items by key, and can
 -- be rebuilt from them (fairrepair.lua). A flow is the items of one key at one priority, named by a letter for the priority and the key.
 -- fair:waiting has a member "flow order item" for each, sorted as text. fair:ring has the flows in the order in which they are served.

@@ -1,3 +1,4 @@
+-- link: lazy
 -- fairlimits: what a key of a fair queue may be handed now. A flow whose key is at a limit leaves the ring, so it costs other keys nothing. It returns
 -- when a slot is released (fairslots.lua), or at its time in fair:throttled. fair:buckets: key → its token bucket, until that is full.
 -- lib: ratelimit fairindex

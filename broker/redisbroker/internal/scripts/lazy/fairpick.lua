@@ -1,3 +1,4 @@
+-- link: lazy
 -- fairpick: handing out from a fair queue: the best priority first, its flows round robin, and within a flow the oldest item.
 -- lib: fairlimits fairrepair
 -- next_flows returns up to n flows from the front of the ring, all of the best priority.

@@ -1,3 +1,4 @@
+-- link: lazy
 -- fairrepair: building the index of a fair queue whose key was just set, or whose index disagrees with what waits. meta.reindex lists the steps that
 -- are left: bp, ready, each lane (for fair:sizes), and unread. Deliveries go on meanwhile, from what is indexed so far.
 -- lib: fairindex fairreset tasks

@@ -1,3 +1,4 @@
+-- link: lazy
 -- fairreset: dropping what a fair queue keeps beside its messages. The keys are a fixed few, and UNLINK frees them in the background.
 -- reset_index drops the index. If the queue is fair, maintenance builds it again (fairrepair.lua).
 function reset_index(c)

@@ -1,3 +1,4 @@
+-- link: lazy
 -- fairslots: max_concurrency of the keys of a fair queue. fair:held: first ref of each unit in flight → its key. fair:running: key → how many these
 -- are. A slot is released by the step that consumes its message or puts it back, so it needs no lease of its own.
 -- resume_key returns the flows of a key that have items to the ring, and wakes the readers if one was not there.

@@ -1,3 +1,4 @@
+-- link: lazy
 -- foreign: entries that others wrote into our streams. None of our counters ever had them; they become dead letters as they are, each with
 -- a number of its own, wherever they are found. They are told by their ids, never by their form: Redis takes an entry only behind the
 -- last one of its stream, so what others write is above the last number that we gave to that lane (its top), and whoever puts an entry

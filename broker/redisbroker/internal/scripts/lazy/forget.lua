@@ -1,3 +1,4 @@
+-- link: lazy
 -- forget: dead letters that are older than their queue keeps them (dead_letter_retention, meta.keep). They stand in the order in which they came.
 local TASK = 'dead letter retention'
 local LOCKED = 2000 -- ms until locked dead letters are checked again

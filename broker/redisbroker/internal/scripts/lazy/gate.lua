@@ -1,3 +1,4 @@
+-- link: lazy
 -- gate: what few queues want of whoever sends to them, each by a letter in meta.gate (Gate in package define).
 -- d, duplicate detection. dd: message id → when the first message with it was accepted. For ddw ms from then
 -- on others with it are dropped, whatever became of the first (DD-3). An id that has a comma behind it was not the sender's, or is that of a

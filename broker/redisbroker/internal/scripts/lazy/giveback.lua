@@ -1,3 +1,4 @@
+-- link: lazy
 -- giveback: putting units back where they waited, or dropping messages that have no place any more.
 -- raise moves a group that waits to the place that what was added to it gives it. It never falls back.
 function raise(c, g)

@@ -1,3 +1,4 @@
+-- link: lazy
 -- goon: what waits in a queue when it begins to forward is forwarded too, oldest first. New messages wait behind it (behind_backlog).
 local TASK = 'forwarding'
 

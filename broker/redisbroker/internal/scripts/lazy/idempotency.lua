@@ -1,3 +1,4 @@
+-- link: lazy
 -- idempotency: sends with an idempotency key. ik:<digest> holds the end of the key's window, the sender's note, and the answer of the first send.
 -- Redis expires the key; its end is compared as well, because the embedded server expires nothing.
 

@@ -1,3 +1,4 @@
+-- link: lazy
 -- inbox: readers with a database.
 
 -- has_inbox reports whether a reader's attempts commit in a database before they are settled here.

@@ -1,3 +1,4 @@
+-- link: lazy
 -- inorder: due members of a sorted set in the order of their sequence numbers. Redis orders equal scores as text, which puts 10 before 2.
 local RANK_AT_ONCE = 2000
 

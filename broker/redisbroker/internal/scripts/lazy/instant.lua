@@ -1,3 +1,4 @@
+-- link: lazy
 -- instant: instants by cron. Only a client can compute them; it knows what this server's clock showed a while ago, and says so.
 -- first_instant reads when something is to happen: absolute ms; +ms from now; ~ms from now, up to the next whole second (an interval); or
 -- at@basis, the first instant that a calendar has after basis. When that is no longer the next one by now, since the clock was moved, it

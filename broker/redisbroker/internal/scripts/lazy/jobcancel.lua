@@ -1,3 +1,4 @@
+-- link: lazy
 -- jobcancel: cancelling jobs. A cancellation is a flag, and the job ends as soon as nobody holds its message. jobs:cancelling has the flagged jobs,
 -- scored by when maintenance tries again.
 -- lib: jobsettle jobremove back

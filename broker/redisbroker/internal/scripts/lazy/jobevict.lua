@@ -1,3 +1,4 @@
+-- link: lazy
 -- jobevict: the bounds on finished jobs. The list jobs:finished has "time number state size id" of each, oldest first, so that eviction reads no
 -- record. meta.jobbytes is the sum of the sizes, and meta.jobs has retention in ms, max_finished and max_wait in ms.
 -- lib: jobinput

@@ -1,3 +1,4 @@
+-- link: lazy
 -- jobfamily: messages between a workflow and its children, which travel like any send. Their id is the child's, and their property parley.family is
 -- "what,queue,id" with the parent's queue and id. A parent says start, wait (a start whose dead letter is no outcome) or cancel; a child answers
 -- completed, failed or cancelled. All may be repeated, and the parent repeats its requests until it has an answer.

@@ -1,3 +1,4 @@
+-- link: lazy
 -- jobinput: the input that a job keeps. The record's field header has the type and properties of its first message, and input has the body.
 -- A start copies small ones, which max_finished bounds. A large one is copied only when its message goes, so that a backlog does not take
 -- twice the memory: large is the size of its body, and copied that of the copy. jobs:inputs lists the copies of finished jobs as

@@ -1,3 +1,4 @@
+-- link: lazy
 -- jobrecord: the records of a job queue (gate letter j). A job is a session with one message, which names its job in the property parley.job.
 -- job:<number> is the record; the number is the sequence number of its first message. jobs:ids maps each id to its oldest unfinished job, or
 -- else to its latest. A job's state is scheduled, active (queued, running or retrying, as its lock says), waiting (lazy/workflow.lua), dead

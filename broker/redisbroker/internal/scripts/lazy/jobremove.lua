@@ -1,3 +1,4 @@
+-- link: lazy
 -- jobremove: removing a job's message or dead letter, which no reader holds.
 -- lib: jobrecord lists
 

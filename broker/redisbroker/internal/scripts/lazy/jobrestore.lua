@@ -1,3 +1,4 @@
+-- link: lazy
 -- jobrestore: the job of a receipt that no turn applies. Redis may have lost any of the job's history, even its start, so the receipt finds or
 -- restores the job, and then ends it or has it go on. docs/internals/receipts.md has the rules.
 -- A commit is the receipt's description of its job: id, uid, origin (the record's fields, as job_origin writes them), rest (of its first header), and

@@ -1,3 +1,4 @@
+-- link: lazy
 -- jobsettle: what deliveries, settlements and removals of messages do to their jobs.
 -- lib: jobrecord jobfamily inbox joboutput
 

@@ -1,3 +1,4 @@
+-- link: lazy
 -- jobsignal: signals and cancels that travel as messages (record.WithSignal). Such a message has the id of its job, and
 -- the property parley.signal or parley.cancel. Its uid is the signal's key, and its time to live is how long it waits
 -- for the job (lazy/earlysignals.lua). One that its job cannot take becomes a transfer dead letter.

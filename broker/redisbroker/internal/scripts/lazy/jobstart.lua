@@ -1,3 +1,4 @@
+-- link: lazy
 -- jobstart: a message that comes to a job queue starts a job, is a duplicate, or debounces one. A sender's options stand in the property
 -- parley.start, as "debounce ms:owner", which is not stored.
 -- lib: jobrecord scheduled uid

@@ -1,3 +1,4 @@
+-- link: lazy
 -- jobuid: matching uids after Redis lost a job's start. The job comes back with another number, so only the random part counts.
 
 function random_of(uid) return string.match(uid, '^%d+%-(.+)') end

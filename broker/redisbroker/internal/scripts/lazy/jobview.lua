@@ -1,3 +1,4 @@
+-- link: lazy
 -- jobview: jobs as clients see them.
 -- lib: jobrecord
 local SUMMARY = {'id', 'uid', 'message', 'attempts', 'created', 'due', 'started', 'finished', 'cancel', 'owner', 'trace', 'progress', 'reason', 'description', 'errors',

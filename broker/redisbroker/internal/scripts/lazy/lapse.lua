@@ -1,3 +1,4 @@
+-- link: lazy
 -- lapse: times to live. A header has the end of the message's own; that of the queue's default is found when somebody looks, so that a changed
 -- default counts for what waits already (TL-3). ex: ref → when it expires, for each message of a queue that does, also while a reader has it.
 -- meta.minexp: before that nothing that is unread can have expired; 0 when ex and xd are empty. meta.ttlf is 1 while ex does not know all: since

@@ -1,3 +1,4 @@
+-- link: lazy
 -- lists: taking entries out of the lists in which they wait, and ending the pause of a group.
 -- shrink notes that n entries have left the lists of owner in g.
 local function shrink(c, g, owner, n)

@@ -1,3 +1,4 @@
+-- link: lazy
 -- notify: events as messages, and external activation, which is one (AC-19, AC-20). meta.actq: queues that are told when a reader is
 -- needed, joined by commas, behind a + when every queue is in reach. meta.act: when they were told last|when somebody received first
 -- since then|when a receive found nothing last.

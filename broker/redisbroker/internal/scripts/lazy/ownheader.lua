@@ -1,3 +1,4 @@
+-- link: lazy
 -- ownheader: telling a message of Parley from another program's entry by its form, for the audits.
 
 -- stated_body_size returns the size that a header of ours with a uid states, and nil for any other text.

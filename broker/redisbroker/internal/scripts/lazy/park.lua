@@ -1,3 +1,4 @@
+-- link: lazy
 -- park: groups that dead letters hold up (on_dead_letter: park). pk: group → number:place:owner of each dead letter that holds it up,
 -- joined by blanks. A group is in pk exactly while its lock is !N: nothing of it is handed out. What an operator puts back goes to the
 -- lane back, filed as it comes, and stands in its group's list where it stood before. meta.parked counts the groups of pk.

@@ -1,3 +1,4 @@
+-- link: lazy
 -- pick: receive from one group or one conversation (RC-5). What is unread is filed first, so that the group's lists are complete.
 -- lib: tasks
 local FILE_AT_ONCE = 500

@@ -1,3 +1,4 @@
+-- link: lazy
 -- postpone: attempts that failed because a remote service is unavailable. They raise neither count. How often and since when a message was postponed
 -- is kept among its changed properties in att, where release eba9ce2 preserves it.
 local function postponement_of(changes)

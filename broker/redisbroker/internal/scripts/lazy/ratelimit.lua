@@ -1,3 +1,4 @@
+-- link: lazy
 -- ratelimit: token buckets, and the one that limits a whole queue. A bucket is stored as one number, the time at which it is full again, so a full
 -- one needs no record. meta.rate: ms per token and burst. meta.bucket: the queue's bucket. meta.throttled: when its next token comes, while it has none.
 local ROUNDING = 0.001 -- ms; a time since 1970 has four exact decimals

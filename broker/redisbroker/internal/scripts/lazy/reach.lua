@@ -1,3 +1,4 @@
+-- link: lazy
 -- reach: a message of no conversation from one queue to another: straight into it when this script reaches it and nothing older of theirs waits,
 -- else into the transmission stream for it; and what becomes of one that the other queue does not take.
 -- lib: jobstart recovery

@@ -1,3 +1,4 @@
+-- link: lazy
 -- receipts: effects that a database transaction has already committed. They are applied once and in order, and never refused as a whole.
 -- ap:<source> has the numbers of the applied receipts, scored by time. X.receipts[u] is the receipt of unit u: skipped says why none of its
 -- effects is applied now, and dropped maps the ARGV position of each effect that has become impossible to its error code.

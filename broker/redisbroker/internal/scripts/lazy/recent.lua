@@ -1,3 +1,4 @@
+-- link: lazy
 -- recent: sorted sets of uids that may come again after a failover, scored by when they were noted.
 local KEPT_FOR = 900000 -- ms, for a failover and the senders' backlog after it
 local MOST_KEPT = 100000

@@ -1,3 +1,4 @@
+-- link: lazy
 -- recovery: the recovery fence. After a restart or failover, Redis may lack what a database has committed. Until each database has swept its
 -- receipts, a job queue or a queue with database readers changes only through that sweep. Callers ask is_fenced (lib/base.lua) first.
 -- lib: swept

@@ -1,3 +1,4 @@
+-- link: lazy
 -- refund: returning the rate-limit tokens of a unit whose attempt reached no remote service.
 -- lib: ratelimit fairindex
 local function with_tokens(rate, stored, tokens, now)

@@ -1,3 +1,4 @@
+-- link: lazy
 -- retain: rows kept until the conversation ends on this side (RT). rt:<handle> is a stream: status (0 received, 3 sent), seq, header, body.
 local function retain(c, now, h, status, seq, header, body)
   call('XADD', c.P .. 'rt:' .. h, '*', 'status', status, 'seq', seq, 'time', int(now), 'header', header, 'body', body)

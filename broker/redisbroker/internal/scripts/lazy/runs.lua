@@ -1,3 +1,4 @@
+-- link: lazy
 -- runs: handing out consecutive messages of a session in one call, each as a unit of its own. The reader runs them in order in one slot and settles them
 -- in one call. The first is the head; the others, its followers, each use up one of the places that the reader offered.
 

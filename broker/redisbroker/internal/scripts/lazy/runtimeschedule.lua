@@ -1,3 +1,4 @@
+-- link: lazy
 -- runtimeschedule: the runs of schedules that were set at run time (schedule_arm.lua). rsd: name → next run; rsdr: spec|zone|digest|revision;
 -- rsdm: the message; rsdn: the run that has fired and awaits rearming; rsdl: the last run.
 -- lib: uid reach

@@ -1,3 +1,4 @@
+-- link: lazy
 -- scheduled: messages whose time has not come. sch: number → when; schm: number → owner, time to live, rest of the header, body; schn: the numbers in their
 -- order, by which they are paged.
 -- append_scheduled keeps a message until due; it has its sequence number already.

@@ -1,3 +1,4 @@
+-- link: lazy
 -- shares: how the hosts of a queue divide max_queue_readers. The hash wt has the hosts that want more slots than they got: host → "until slots".
 local WAITING_MS = 3000 -- a host that was refused asks again every second
 

@@ -1,3 +1,4 @@
+-- link: lazy
 -- signalquota: the signals that count towards max_size. The hash jobs:signals has their bytes for each job number, and the sum as total. Scripts
 -- cannot read a journal, so a job's signals count until it has awaited them all, and never for more than its journal and mail hold.
 -- The output of an unfinished job counts as its signals do.

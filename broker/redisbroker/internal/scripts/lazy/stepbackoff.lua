@@ -1,3 +1,4 @@
+-- link: lazy
 -- stepbackoff: a workflow hears its sleeps, signals and children while one of its steps is in backoff. They end the backoff of its message early, and
 -- the host then commits without running the step. The record keeps the step's failed attempts in a slot meanwhile, so that no limit starts over.
 -- The host asks for this by parts of the position: I and the time at which to interrupt (0: only for mail), S and the slot that takes the attempts of

@@ -1,3 +1,4 @@
+-- link: lazy
 -- stored: entries by their references: how headers and references are written and read (lib/entry.lua explains them), and reading, renaming and
 -- consuming any entry. internal/record has the same forms in Go.
 -- lib: uid unlisted

@@ -1,3 +1,4 @@
+-- link: lazy
 -- switch: the status of a queue. Turning it on raises the epoch, so that poison counts start from 0 (PM-4), and wakes everybody; turning it off wakes
 -- waiting receivers, which then fail (RC-7). who: who switches it, for people.
 function switch(c, now, status, who)

@@ -1,3 +1,4 @@
+-- link: lazy
 -- tasks: what all maintenance tasks share. A task that exhausts the budget saves a cursor and resumes there. A task that cannot go on says why; hosts
 -- log that, and metrics and `queue show` read it.
 -- cursors: task → position. blocked: task → since|last confirmed|reason, escaped.

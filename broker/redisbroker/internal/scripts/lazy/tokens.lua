@@ -1,3 +1,4 @@
+-- link: lazy
 -- tokens: lock tokens. A token is a reader of its own, p:<UUID>, that holds one message until its end in rd; the one line of its record in win
 -- has the size of the message where a host's has a slot; behind it stands, after an @, who received it. Tokens that one receive gave of one group share the group's lock: tk:<group> keeps
 -- those that are open in the order they were given, the lock names the first of them, and the group is let go with the last. What a failure asked for

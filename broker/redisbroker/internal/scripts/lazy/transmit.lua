@@ -1,3 +1,4 @@
+-- link: lazy
 -- transmit: from one endpoint to the other: straight into the target's queue when this script reaches it and nothing older of the
 -- conversation waits, else into the transmission stream for that target.
 -- route finds the context of the queue that serves svc: our own, or, when this server is no cluster, any other's.

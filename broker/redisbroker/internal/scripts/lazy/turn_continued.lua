@@ -1,3 +1,4 @@
+-- link: lazy
 -- turn_continued: a workflow whose next step is due stays with its reader. Its lock does not change, and its next message goes straight into
 -- the reply instead of through the session's backlog.
 

@@ -1,3 +1,4 @@
+-- link: lazy
 -- turn_rejected: the commits of turn that need a look at each unit: those that are rejected, end a job, or dead-letter single messages.
 
 -- committing_units returns the number, group and refs of each unit that is to commit. A plain unit's group is empty.

@@ -1,3 +1,4 @@
+-- link: lazy
 -- turn_uncommitted: the units of turn that do not commit.
 
 -- uncommitted_units reads request.uncommitted, which Request.other writes.

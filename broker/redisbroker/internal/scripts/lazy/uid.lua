@@ -1,3 +1,4 @@
+-- link: lazy
 -- uid: the identity of a message, kept in the property parley.uid. Message.UID in package broker derives the same values.
 -- derive_uid is DeriveUID in package broker.
 function derive_uid(cause, detail) return sub(redis.sha1hex(cause .. '\n' .. detail), 1, 24) end

@@ -1,3 +1,4 @@
+-- link: lazy
 -- unlisted: entries of the usual lane that have been read but are not in the pending list, in format 4. There are two kinds.
 -- Plain messages that a reader holds. Only its record names them: by the line ">after last time" of its latest range (lib/range.lua), or by a line
 -- of their own once they have outlasted a call. Each effective call rewrites the record, so it names nothing that the reader has settled. Lines

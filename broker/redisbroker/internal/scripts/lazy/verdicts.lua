@@ -1,3 +1,4 @@
+-- link: lazy
 -- verdicts: what turn and settle do with a unit that does not simply commit. A unit has a number, a group, refs, and one of these verdicts:
 --   R rollback   T rollback that reaches no limit   U rollback that may not have run   P postpone   D dead-letter   M dead-letter as malformed
 --   G release    K release by a reader whose database has not committed the unit

@@ -1,3 +1,4 @@
+-- link: lazy
 -- waits: whether a reader would find something, when the counters do not tell.
 -- last_read returns the id up to which a lane has been read; nil when it has lost its group.
 function last_read(key)

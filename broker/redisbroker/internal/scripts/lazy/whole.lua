@@ -1,3 +1,4 @@
+-- link: lazy
 -- whole: sessions that expire whole (TL-11). xs: session → when one of its messages expired|the last number of the queue when that was seen. What was
 -- enqueued before that time has expired too (with_session). xd: session → when due looks at it. Both have a session until nothing of that can be left,
 -- and so long meta.minexp is not 0 and not behind xd, so that whoever hands out looks at each message.

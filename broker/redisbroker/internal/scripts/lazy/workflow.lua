@@ -1,3 +1,4 @@
+-- link: lazy
 -- workflow: jobs with a journal. Like any job, a workflow has exactly one message. Each commit consumes it and files the next, which is scheduled
 -- while the workflow waits. Signals and the outcomes of children go to its mail, and only wake it. The host owns the journal's content; the record's
 -- field flow has what scripts need of it.

@@ -2,7 +2,7 @@
 -- lib: chunks budget
 -- A context is one entity (a queue or a sub-queue) as this script sees it: its meta hash and caches of what it touched.
 -- All changes of meta, locks and endpoints are made in the context and written once, by flush.
--- lazy holds the functions of the parts in scripts/lazy, which few calls need: making the closures of all of them would cost a call
+-- lazy holds the functions of the parts marked "link: lazy", which few calls need: making the closures of all of them would cost a call
 -- more than what it does for one message. A part is run, and so its functions defined, when one of them is first called. lazy_where
 -- names each function with its part, name:part; one string costs a call nothing, a table of them would.
 local lazy_parts, lazy_where = {}, ''

@@ -8,7 +8,7 @@ import (
 )
 
 // retries lets a workflow go on while a step is in backoff. Such a step is set aside in a slot, under which the broker keeps its failed attempts
-// (lazy/stepbackoff.lua). It is part of the position.
+// (job/stepbackoff.lua). It is part of the position.
 type retries struct {
 	aside   [retrySlots]pausedStep
 	current int // the step to run, unless that is simply the first

@@ -15,7 +15,7 @@ const (
 
 	// A worker gives up the lock between steps after this long, so that an urgent job can pass, and at the page that sends a job to its queue's tail.
 	longestTurn = time.Second
-	stepsInARow = 64 // as in lazy/workflow.lua
+	stepsInARow = 64 // as in job/workflow.lua
 
 	mailInterval = 250    // ms between two looks at the mail while steps run
 	stopGrace    = 10_000 // ms; a step that hangs must not keep its job from failing

@@ -22,7 +22,7 @@ func (j *Journal) addSignals(mail []broker.JobMail) (children []entry) {
 	return children
 }
 
-// mustBeRead begins the key of a signal from a handler, a webhook or a start; see lazy/jobsignal.lua.
+// mustBeRead begins the key of a signal from a handler, a webhook or a start; see job/jobsignal.lua.
 const mustBeRead = "must_"
 
 // returnUnread sends such signals to the job again as it ends, which makes dead letters of them.

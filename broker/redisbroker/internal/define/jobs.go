@@ -10,7 +10,7 @@ import (
 	"parley/broker"
 )
 
-// jobsField is what job_settings of lazy/jobevict.lua reads. It is empty for a queue without jobs.
+// jobsField is what job_settings of job/jobevict.lua reads. It is empty for a queue without jobs.
 func jobsField(s broker.JobSettings) string {
 	if !s.On() {
 		return ""

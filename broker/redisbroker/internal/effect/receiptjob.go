@@ -37,7 +37,7 @@ func describesJob(stored []any) bool {
 	return string(stored[0].([]byte)) == "J" && bytes.HasPrefix(stored[1].([]byte), []byte(descriptionMark))
 }
 
-// JobOfReceipt returns the arguments of job_for_receipt in lazy/jobrestore.lua, or none if r is not a job's. A receipt of cf3bcd95 has no description.
+// JobOfReceipt returns the arguments of job_for_receipt in job/jobrestore.lua, or none if r is not a job's. A receipt of cf3bcd95 has no description.
 func JobOfReceipt(r *broker.DatabaseReceipt) []any {
 	effects, _ := decodeEffects(r.Effects)
 	var kind, uid, origin, rest string

@@ -13,7 +13,7 @@ import (
 	"parley/broker/redisbroker/internal/record"
 )
 
-// fields are the names and values that describe_job of lazy/jobview.lua returns.
+// fields are the names and values that describe_job of job/jobview.lua returns.
 type fields map[string]string
 
 func fieldsOf(reply []string) fields {

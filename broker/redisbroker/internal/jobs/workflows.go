@@ -40,7 +40,7 @@ func (js *Jobs) ReadJournal(ctx context.Context, queue, uid string, first int, m
 	return part, nil
 }
 
-// decodeMail reads what add_mail of lazy/workflow.lua writes.
+// decodeMail reads what add_mail of job/workflow.lua writes.
 func decodeMail(item string) broker.JobMail {
 	var f [5]string
 	copy(f[:], strings.SplitN(item, "|", len(f)))

@@ -17,7 +17,7 @@ const (
 	priorityProperty = "parley.priority"
 )
 
-// WithJobOptions appends what start_job of lazy/jobstart.lua takes from a sender to the rest of a header. The uid must follow.
+// WithJobOptions appends what start_job of job/jobstart.lua takes from a sender to the rest of a header. The uid must follow.
 func WithJobOptions(rest string, m *broker.Outgoing, owner string) string {
 	add := func(name, value string) {
 		if rest[len(rest)-1] != '|' {
@@ -35,7 +35,7 @@ func WithJobOptions(rest string, m *broker.Outgoing, owner string) string {
 	return rest
 }
 
-// DecodeJobInput reads what kept_input of lazy/jobinput.lua returns. It returns nil without a header, and takes a nil body.
+// DecodeJobInput reads what kept_input of job/jobinput.lua returns. It returns nil without a header, and takes a nil body.
 func DecodeJobInput(id, header string, body []byte) *broker.Message {
 	rest, ok := ParseRest(header)
 	if !ok {

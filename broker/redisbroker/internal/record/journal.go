@@ -15,7 +15,7 @@ const (
 	unjournaledMark = "parley.unjournaled"
 )
 
-// JournalArgs returns the arguments of write_journal in lazy/workflow.lua, for a commit of m.
+// JournalArgs returns the arguments of write_journal in job/workflow.lua, for a commit of m.
 func JournalArgs(m *broker.Message, c *broker.JournalCommit) []any {
 	var upgrade string
 	if c.Upgrade || m.Journal != nil && m.Journal.Upgrade { // a request that came after the delivery stays
@@ -54,7 +54,7 @@ func JobOfJournalArgs(target, flow, page string) (uid string, isFirst bool) {
 	return names[1], state[6] == "1" && page != ""
 }
 
-// DecodeJournalHead reads what journal_head of lazy/workflow.lua writes: five values, the field flow, and maybe the field backoff.
+// DecodeJournalHead reads what journal_head of job/workflow.lua writes: five values, the field flow, and maybe the field backoff.
 func DecodeJournalHead(text string) *broker.JournalHead {
 	var f [14]string
 	copy(f[:], strings.Split(text, ","))
@@ -64,7 +64,7 @@ func DecodeJournalHead(text string) *broker.JournalHead {
 	}
 }
 
-// WithFamily appends a request to a child to the rest of its header; see lazy/jobfamily.lua. The uid must follow.
+// WithFamily appends a request to a child to the rest of its header; see job/jobfamily.lua. The uid must follow.
 func WithFamily(rest, request, parentQueue, parentID string) string {
 	if rest[len(rest)-1] != '|' {
 		rest += "&"

@@ -10,7 +10,7 @@
 --   and 'behind' when a queue that forwards has kept them behind its backlog; for a
 --   repeat SAME and the same again; OFF; FULL, a text and the size of the messages; NOENT; DUP when the counter
 --   is older than the last call of this producer.
--- In a call with times, the last message may be a signal (lazy/jobsignal.lua), alone or after the start of its job. It counts as dropped.
+-- In a call with times, the last message may be a signal (job/jobsignal.lua), alone or after the start of its job. It counts as dropped.
 -- Such a call can also return REJECTED and a code.
 -- The counter of a producer unused for an hour is dropped when a new one comes.
 -- What nearly every call does is written out, without the functions of scripts/lib: to make these takes longer than to store a message.

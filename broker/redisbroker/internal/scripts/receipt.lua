@@ -2,7 +2,7 @@
 -- lib: names base entry lock stored foreign waits notify park attempt dead giveback dialog retain transmit instant scheduled reach effects receipts gate fairindex jobrestore
 -- KEYS 1: meta of the queue.
 -- ARGV 1: now in ms, '' for the server's  2: flags (d direct writes; then @ and a replication id, for the sweep that lifts the fence)
---   3: namespace  4: number of effects, then the effects; the first is an A. Then the kind, uid, origin and rest of lazy/jobrestore.lua,
+--   3: namespace  4: number of effects, then the effects; the first is an A. Then the kind, uid, origin and rest of job/jobrestore.lua,
 --   empty unless it is the receipt of a job. Further receipts follow in the same form, each after the key prefix of its queue.
 -- RETURNS a word per receipt, up to the first that is neither OK nor APPLIED, and while the budget lasts. OK; APPLIED when that happened before;
 --   LATE after its deadline; EARLY while an earlier receipt is not applied, or its conversation may still arrive; LOCKED while a reader has a

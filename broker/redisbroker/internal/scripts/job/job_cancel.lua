@@ -2,7 +2,7 @@
 -- lib: names base history entry lock stored scheduled foreign waits notify park giveback dialog transmit reach gate fairindex jobcancel jobview
 -- KEYS 1: meta of the queue.
 -- ARGV 1: now in ms, '' for the server's  2: the job's uid  3: who asked  4: 1 to skip a workflow's undo steps.
--- RETURNS the job as it is afterwards (lazy/jobview.lua), or an empty list.
+-- RETURNS the job as it is afterwards (job/jobview.lua), or an empty list.
 local now = clock(ARGV[1])
 local c = open(sub(KEYS[1], 1, -5))
 if c and is_fenced(c) then return fence_error(c) end

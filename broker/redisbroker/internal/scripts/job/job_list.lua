@@ -2,7 +2,7 @@
 -- lib: names base entry lock stored scheduled foreign waits notify park giveback dialog transmit reach gate fairindex jobview
 -- KEYS 1: meta of the queue.
 -- ARGV 1: now in ms, '' for the server's  2: status, '' for any  3: only jobs with lower numbers, 0 for all  4: how many at most.
--- RETURNS the number to go on below, 0 at the end; each status with its count; then the jobs (lazy/jobview.lua). Or an empty list.
+-- RETURNS the number to go on below, 0 at the end; each status with its count; then the jobs (job/jobview.lua). Or an empty list.
 clock(ARGV[1])
 local c = open(sub(KEYS[1], 1, -5))
 if not c or not c.jobs then return {} end

@@ -4,7 +4,7 @@
 -- ARGV 1: now in ms, '' for the server's  2: the job's id  3: its uid, '' for the id's current job  4: its owner, '' for any  5: the number of
 --   events that the reader has  6: the stamp of its last  7: for how many ms changes of jobs are to be published, 0 for none.
 -- RETURNS the uid, the status, the number of events, the number of those before this page (0 if the reader's are not the job's), and the
---   page's events (lazy/joboutput.lua). Or an empty list.
+--   page's events (job/joboutput.lua). Or an empty list.
 local PAGE_TEXT = 262144
 clock(ARGV[1])
 local c = open(sub(KEYS[1], 1, -5))

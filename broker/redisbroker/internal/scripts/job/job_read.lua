@@ -2,7 +2,7 @@
 -- lib: names base entry lock stored scheduled foreign waits notify park giveback dialog transmit reach gate fairindex jobview
 -- KEYS 1: meta of the queue.
 -- ARGV 1: now in ms, '' for the server's  2: 1 to add their inputs  3…: the uids.
--- RETURNS for as many uids as the budget allows, the job (lazy/jobview.lua) or an empty list.
+-- RETURNS for as many uids as the budget allows, the job (job/jobview.lua) or an empty list.
 clock(ARGV[1])
 local c = open(sub(KEYS[1], 1, -5))
 local reply = {}

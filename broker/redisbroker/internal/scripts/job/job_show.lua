@@ -3,7 +3,7 @@
 -- KEYS 1: meta of the queue.
 -- ARGV 1: now in ms, '' for the server's  2: the job's id  3: its uid, '' for the id's current job  4: the sequence number that a send of this id
 --   got, to find the job that it started or joined; '' for none  5: for how many ms changes of jobs are to be published, 0 for none.
--- RETURNS the job (lazy/jobview.lua), or an empty list.
+-- RETURNS the job (job/jobview.lua), or an empty list.
 clock(ARGV[1])
 -- Each waiter calls this several times for its job, and open would be a fifth of its cost.
 local gate, swept = unpack(call('HMGET', KEYS[1], 'gate', 'swept'))

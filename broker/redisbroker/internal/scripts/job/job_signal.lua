@@ -1,9 +1,9 @@
 -- job_signal: add a signal to the mail of an unfinished job, and wake it. The host drops a repeated key.
 -- lib: names base entry lock stored scheduled foreign waits notify park giveback dialog transmit reach gate fairindex jobview
 -- KEYS 1: meta of the queue.
--- ARGV 1: now in ms, '' for the server's  2: the job's uid  3: the signal's key  4: the rest of its header (lazy/jobsignal.lua)
+-- ARGV 1: now in ms, '' for the server's  2: the job's uid  3: the signal's key  4: the rest of its header (job/jobsignal.lua)
 --   5: its body.
--- RETURNS OK, ENDED, TOO_MANY, TOO_LARGE or FULL, and then the job (lazy/jobview.lua). Or an empty list.
+-- RETURNS OK, ENDED, TOO_MANY, TOO_LARGE or FULL, and then the job (job/jobview.lua). Or an empty list.
 clock(ARGV[1])
 local c = open(sub(KEYS[1], 1, -5))
 if c and is_fenced(c) then return fence_error(c) end

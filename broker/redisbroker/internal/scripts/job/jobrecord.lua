@@ -1,7 +1,7 @@
 -- link: lazy
 -- jobrecord: the records of a job queue (gate letter j). A job is a session with one message, which names its job in the property parley.job.
 -- job:<number> is the record; the number is the sequence number of its first message. jobs:ids maps each id to its oldest unfinished job, or
--- else to its latest. A job's state is scheduled, active (queued, running or retrying, as its lock says), waiting (lazy/workflow.lua), dead
+-- else to its latest. A job's state is scheduled, active (queued, running or retrying, as its lock says), waiting (job/workflow.lua), dead
 -- (failed, with a dead letter) or final: completed, cancelled or failed. docs/internals/redis.md lists the fields.
 -- Scripts that only read jobs lack the parts for workflows, so those are called through lazy.
 -- lib: jobevict jobinput
@@ -16,7 +16,7 @@ end
 
 local function present(value) return value ~= '' and value end
 
--- is_large_header reports whether a header of that size is too large to stay as long as its job; see lazy/jobinput.lua.
+-- is_large_header reports whether a header of that size is too large to stay as long as its job; see job/jobinput.lua.
 function is_large_header(bytes) return bytes > 1024 end
 
 -- The fields that a job without a journal does not need in order to complete are read when the first of them is asked for.
@@ -158,7 +158,7 @@ function new_job(c, number)
   return job
 end
 
--- make_current has the id name job. The field restored (lazy/jobrestore.lua) is about the id, so it moves along.
+-- make_current has the id name job. The field restored (job/jobrestore.lua) is about the id, so it moves along.
 function make_current(c, job)
   local before = job_with_id(c, job.id)
   if before and before.restored then write_job(job, 'restored', before.restored) end

@@ -1,7 +1,7 @@
 -- link: lazy
 -- jobsignal: signals and cancels that travel as messages (record.WithSignal). Such a message has the id of its job, and
 -- the property parley.signal or parley.cancel. Its uid is the signal's key, and its time to live is how long it waits
--- for the job (lazy/earlysignals.lua). One that its job cannot take becomes a transfer dead letter.
+-- for the job (job/earlysignals.lua). One that its job cannot take becomes a transfer dead letter.
 -- lib: reach gate workflow earlysignals
 local MAX_UNREAD = 1000 -- MaxUnreadSignals in package broker
 local TRACED_SIGNALS = 16 -- for so many signals in its mail, a job's record has the sender's traceparent
@@ -13,7 +13,7 @@ local function signal_uid(m) return string.match(m.rest, '&parley%.uid=([^&]*)')
 
 function signal_job_id(m) return string.match(m.rest, '^[^|,]*') end
 
--- was_used reports whether a commit that Redis lost had read the signal or cancel with that uid; see lazy/used.lua.
+-- was_used reports whether a commit that Redis lost had read the signal or cancel with that uid; see job/used.lua.
 local function was_used(c, job_id, uid) return c.swept and call('ZSCORE', c.P .. 'jobs:used', job_id .. '|' .. uid) end
 
 function is_repeated_signal(c, m) return was_used(c, signal_job_id(m), signal_uid(m)) end

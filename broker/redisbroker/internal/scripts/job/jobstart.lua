@@ -3,7 +3,7 @@
 -- parley.start, as "debounce ms:owner", which is not stored.
 -- lib: jobrecord scheduled uid
 local RECHECK = 60000 -- ms by which a follower is put off while the job before it is unfinished; the end of that job releases it at once
-local SMALL_BODY = 512 -- bytes of an input that its start copies; see lazy/jobinput.lua
+local SMALL_BODY = 512 -- bytes of an input that its start copies; see job/jobinput.lua
 
 local function id_in(rest) return string.match(rest, '^[^|,]+') end
 

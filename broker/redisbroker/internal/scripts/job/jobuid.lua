@@ -9,7 +9,7 @@ function answers_to_uid(job, uid)
   return random and (random == random_of(job.uid) or random == call('HGET', job.key, 'adopted'))
 end
 
--- job_answering_to also finds a job that has another number since Redis lost its start (lazy/jobrestore.lua).
+-- job_answering_to also finds a job that has another number since Redis lost its start (job/jobrestore.lua).
 function job_answering_to(c, id, uid)
   local job = job_with_uid(c, uid)
   if job then return job end

@@ -11,7 +11,7 @@ function note_used(c, id, uid)
   charge(1, 0)
 end
 
--- note_read_mail is for the mail that a receipt's commit has read, as take_mail (lazy/workflow.lua) gets it. A child without a database may have
+-- note_read_mail is for the mail that a receipt's commit has read, as take_mail (job/workflow.lua) gets it. A child without a database may have
 -- gone back to before it completed. The field heard keeps an audit from undoing it as an orphan.
 function note_read_mail(c, job, taken)
   for kind, id in string.gmatch(taken, '(%a+)|([^|]*)|%d+|') do

@@ -129,7 +129,7 @@ local function take_mail(job, taken)
   if bytes > 0 then write_job(job, 'mail', int(job.mail - bytes)) end
 end
 
--- write_journal applies the effect W. Outside a turn, the caller has found the job (lazy/jobrestore.lua).
+-- write_journal applies the effect W. Outside a turn, the caller has found the job (job/jobrestore.lua).
 function write_journal(c, job, target, flow, page, taken, result)
   local uid, digest, upgrade, waits, options = string.match(target, '^[^|]*|([^|]*)|([^|]*)|([^|]*)|([^|]*)(.*)')
   job = unfinished(job or job_with_uid(c, uid))
@@ -160,7 +160,7 @@ end
 
 -- continue_workflow ends a workflow whose message, with that header, was consumed, or files its next message. Only the record decides, since the
 -- commit's effects may have come earlier, as a database's receipt. If the list continued is given, one whose next step is due is only added
--- to it; see lazy/turn_continued.lua.
+-- to it; see job/turn_continued.lua.
 function continue_workflow(c, job, header, attempts, continued)
   local flow = job.flow and flow_of(job) or {wake = 0, pages = 0}
   if flow.outcome then return end_job(c, job, job.force or flow.outcome) end

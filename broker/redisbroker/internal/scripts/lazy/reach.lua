@@ -24,10 +24,10 @@ function lacks_session(t, owner)
   return t.sess
 end
 
--- is_family reports whether a message is between a workflow and its child (lazy/jobfamily.lua).
+-- is_family reports whether a message is between a workflow and its child (job/jobfamily.lua).
 local function is_family(m) return find(m.rest, '|parley.family=', 1, true) or find(m.rest, '&parley.family=', 1, true) end
 
--- is_signal reports whether a message is a signal or a cancel for a job (lazy/jobsignal.lua).
+-- is_signal reports whether a message is a signal or a cancel for a job (job/jobsignal.lua).
 function is_signal(m)
   return find(m.rest, '&parley.awaited=', 1, true) or find(m.rest, '|parley.cancel=', 1, true) or find(m.rest, '&parley.cancel=', 1, true)
 end

@@ -79,7 +79,7 @@ local function open(P)
     lock = {}, lockd = {}, nlockd = 0, cv = {}, cvd = {}, eps = {}, dirty = false, direct = false, limited = false, fair = false, jobs = false, swept = v[27] and v[26]}
   if c.gate then
     c.limited, c.fair = find(c.gate, 'r', 1, true) ~= nil, find(c.gate, 'k', 1, true) ~= nil
-    if find(c.gate, 'j', 1, true) then c.jobs, c.swept = {}, v[26] end -- jobs is the cache of lazy/jobrecord.lua
+    if find(c.gate, 'j', 1, true) then c.jobs, c.swept = {}, v[26] end -- jobs is the cache of job/jobrecord.lua
   end
   if v[18] == '' then c.actq = false end -- the usual queue; one that an earlier version wrote has no gate, and is asked
   ctxs[P], ctxs[#ctxs + 1] = setmetatable(c, rest_of), c
@@ -256,7 +256,7 @@ local function activations()
 end
 
 local before_flush -- set while a fair queue has arrivals to file (lazy/fairfile.lua)
-local reports -- set while children have outcomes for their parents (lazy/jobfamily.lua)
+local reports -- set while children have outcomes for their parents (job/jobfamily.lua)
 
 -- flush writes everything the script changed in its contexts.
 local function flush()

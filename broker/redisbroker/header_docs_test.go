@@ -11,6 +11,7 @@ import (
 	"parley/broker"
 	"parley/broker/redisbroker/internal/catalog"
 	"parley/broker/redisbroker/internal/record"
+	"parley/broker/redisbroker/internal/scripts"
 )
 
 const keysPage = "../../docs/internals/redis.md"
@@ -58,6 +59,11 @@ var (
 // keysInUse finds the keys in the text of the scripts and of the Go files.
 func keysInUse(t *testing.T) map[string]bool {
 	out := map[string]bool{}
+	for name, key := range scripts.Layout()["JOB_KEY"] {
+		if !strings.HasSuffix(name, "_suffix") {
+			out[keyStem(key)] = true
+		}
+	}
 	err := filepath.WalkDir(".", func(path string, d fs.DirEntry, err error) error {
 		if err != nil || d.IsDir() || strings.HasSuffix(path, "_test.go") || !strings.HasSuffix(path, ".go") && !strings.HasSuffix(path, ".lua") {
 			return err

@@ -54,8 +54,8 @@ func readHeader(t *testing.T, name string) scriptHeader {
 }
 
 func TestNoTwoLuaFilesShareAName(t *testing.T) {
-	if files := len(scripts.Names) + len(scripts.PartNames); len(scripts.Files) != files {
-		t.Errorf("%d files have only %d names, so the linker cannot tell them apart", files, len(scripts.Files))
+	if files := len(scripts.Names) + len(scripts.PartNames) + 1; len(scripts.Files) != files {
+		t.Errorf("%d files, with the layout, have only %d names, so the linker cannot tell them apart", files, len(scripts.Files))
 	}
 }
 

@@ -3,11 +3,13 @@ package audit
 import (
 	"context"
 	"slices"
+
+	"parley/broker/redisbroker/internal/layout"
 )
 
 var (
-	unfinishedIndexes = []string{"scheduled", "active", "waiting", "failed"}
-	jobIndexes        = append(slices.Clip(unfinishedIndexes), "completed", "cancelled", "early")
+	unfinishedIndexes = []string{layout.IndexScheduled, layout.IndexActive, layout.IndexWaiting, layout.IndexFailed}
+	jobIndexes        = append(slices.Clip(unfinishedIndexes), layout.IndexCompleted, layout.IndexCancelled, layout.KeyEarly)
 )
 
 // jobs compares the records of a job queue with their messages, timers, journals and parents.

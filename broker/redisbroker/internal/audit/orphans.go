@@ -11,6 +11,7 @@ import (
 
 	"parley/broker"
 	"parley/broker/redisbroker/internal/conn"
+	"parley/broker/redisbroker/internal/layout"
 	"parley/broker/redisbroker/internal/record"
 )
 
@@ -70,7 +71,7 @@ func (au *Auditor) notAwaited(ctx context.Context, queue string, children []chil
 	pipe := au.conn.Redis().Pipeline()
 	numbers := make([]*redis.SliceCmd, len(children))
 	for i, c := range children {
-		numbers[i] = pipe.HMGet(ctx, au.conn.Keys().Prefix(c.parentQueue)+"jobs:ids", record.Escape(c.parentID))
+		numbers[i] = pipe.HMGet(ctx, au.conn.Keys().Prefix(c.parentQueue)+layout.KeyIDs, record.Escape(c.parentID))
 	}
 	if _, err := pipe.Exec(ctx); err != nil {
 		return nil, err
@@ -79,7 +80,7 @@ func (au *Auditor) notAwaited(ctx context.Context, queue string, children []chil
 	for i, c := range children {
 		prefix := au.conn.Keys().Prefix(c.parentQueue)
 		number, _ := numbers[i].Val()[0].(string)
-		parents[i] = pipe.HMGet(ctx, prefix+"job:"+number, "state", "flow", "heard:"+c.escapedID)
+		parents[i] = pipe.HMGet(ctx, prefix+layout.KeyRecord+number, layout.FieldState, layout.FieldFlow, layout.FieldHeard+c.escapedID)
 		inTransit[i] = pipe.XLen(ctx, prefix+"tx:queue:"+record.Escape(queue))
 	}
 	if _, err := pipe.Exec(ctx); err != nil {
@@ -107,7 +108,7 @@ func awaitsChildren(state, flow string) bool {
 // Deleting runs remove, which deletes a queue, and then cancels the children that the queue's workflows have left on other queues.
 func (au *Auditor) Deleting(ctx context.Context, queue string, remove func() error) error {
 	queue = broker.EntityName(queue)
-	workflows, err := au.conn.Redis().Exists(ctx, au.conn.Keys().Prefix(queue)+"jobs:pins").Result()
+	workflows, err := au.conn.Redis().Exists(ctx, au.conn.Keys().Prefix(queue)+layout.KeyPins).Result()
 	if err != nil {
 		return au.conn.Fault("delete queue "+queue, err)
 	}

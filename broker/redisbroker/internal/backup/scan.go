@@ -11,6 +11,7 @@ import (
 
 	"parley/broker"
 	"parley/broker/redisbroker/internal/conn"
+	"parley/broker/redisbroker/internal/layout"
 	"parley/broker/redisbroker/internal/record"
 	"parley/broker/redisbroker/internal/server"
 )
@@ -128,7 +129,7 @@ func (s *scanner) describe(ctx context.Context, names []string) ([]storedKey, er
 	keys := make([]storedKey, 0, len(names))
 	for i, name := range names {
 		key, lifetime := storedKey{name: name, redisType: types[i].Val(), count: firstPage}, lifetimes[i].Val()
-		if _, rest := record.SplitKey(name); rest == "schm" || rest == "early" {
+		if _, rest := record.SplitKey(name); rest == "schm" || rest == layout.KeyEarly {
 			key.count = firstBodies
 		}
 		if lifetime >= 0 {

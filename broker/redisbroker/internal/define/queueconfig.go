@@ -7,6 +7,7 @@ import (
 
 	"parley/broker"
 	"parley/broker/redisbroker/internal/catalog"
+	"parley/broker/redisbroker/internal/layout"
 	"parley/broker/redisbroker/internal/record"
 )
 
@@ -24,7 +25,7 @@ func (df *Definer) configOf(name string, known *catalog.Known, services []string
 		"retention", record.Flag(q.Retention), "archive", record.Flag(q.Archive), "odl", onDeadLetterField(&q), "age", q.PriorityAging.Milliseconds(), "notify", known.Notified(broker.EventQueueDisabled, name),
 		"actq", actq, "gate", Gate(&q, actq), "ddw", q.DuplicateWindow.Milliseconds(), "maxsize", q.MaxSize, "keep", q.KeepDead.Milliseconds(),
 		"fwd", forwarding(&q, df.conn.Clustered()), "ndl", df.schedules.told(known, broker.EventDeadLetters, name), "said", string(q.Said),
-		"rate", rateField(q.RateLimit.Rate, q.RateLimit.Burst), "fair", fairField(q.Fairness), "jobs", jobsField(q.Jobs),
+		"rate", rateField(q.RateLimit.Rate, q.RateLimit.Burst), "fair", fairField(q.Fairness), layout.MetaSettings, jobsField(q.Jobs),
 	}
 	if q.RequiresSession { // it is never altered
 		set = append(set, "sess", "1")

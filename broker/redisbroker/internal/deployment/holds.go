@@ -10,6 +10,7 @@ import (
 
 	"parley/broker"
 	"parley/broker/redisbroker/internal/conn"
+	"parley/broker/redisbroker/internal/layout"
 	"parley/broker/redisbroker/internal/record"
 	"parley/broker/redisbroker/internal/server"
 )
@@ -56,7 +57,7 @@ func (ds *Deployments) holds(ctx context.Context) ([]hold, error) {
 		if err := json.Unmarshal([]byte(version), &h.HeldVersion); err != nil {
 			return nil, broker.ErrCorrupt.With("the hold of module %s: %v", broker.ShortDigest(digest), err)
 		}
-		if h.Jobs, err = ds.conn.Redis().HGet(ctx, ds.conn.Keys().Prefix(h.Queue)+"jobs:pins", digest).Int64(); err != nil && !server.IsNil(err) {
+		if h.Jobs, err = ds.conn.Redis().HGet(ctx, ds.conn.Keys().Prefix(h.Queue)+layout.KeyPins, digest).Int64(); err != nil && !server.IsNil(err) {
 			return nil, ds.conn.Fault("count the workflows of "+h.Queue, err)
 		}
 		all = append(all, h)

@@ -8,6 +8,7 @@ import (
 	"parley/broker"
 	"parley/broker/redisbroker/internal/catalog"
 	"parley/broker/redisbroker/internal/conn"
+	"parley/broker/redisbroker/internal/layout"
 	"parley/broker/redisbroker/internal/promote"
 	"parley/broker/redisbroker/internal/record"
 )
@@ -81,7 +82,7 @@ func (qs *Queues) fillSent(ctx context.Context, prefix string, i *broker.QueueIn
 // fillQuota adds up what counts towards max_size, as no_room of lazy/gate.lua does.
 func (qs *Queues) fillQuota(ctx context.Context, prefix string, i *broker.QueueInfo) error {
 	i.QuotaBytes = i.Bytes
-	for _, place := range [][2]string{{"meta", "schb"}, {"meta", "earlybytes"}, {"d:meta", "bytes"}, {"t:meta", "bytes"}, {"jobs:signals", "total"}} {
+	for _, place := range [][2]string{{"meta", "schb"}, {"meta", layout.MetaEarlyBytes}, {"d:meta", "bytes"}, {"t:meta", "bytes"}, {layout.KeyQuota, layout.QuotaTotal}} {
 		key, field := place[0], place[1]
 		v, err := qs.conn.Redis().HMGet(ctx, prefix+key, field).Result()
 		if err != nil {
@@ -97,7 +98,7 @@ func (qs *Queues) fillQuota(ctx context.Context, prefix string, i *broker.QueueI
 func CountsOf(m, dead, trans map[string]string) broker.Counts {
 	c := broker.Counts{
 		Ready: record.Int(m["ready"]), Locked: record.Int(m["locked"]), Retrying: record.Int(m["retrying"]), Scheduled: record.Int(m["scheduled"]),
-		Deferred: record.Int(m["deferred"]), EarlySignals: record.Int(m["early"]),
+		Deferred: record.Int(m["deferred"]), EarlySignals: record.Int(m[layout.MetaEarlyCount]),
 		Transmission: record.Int(m["tx"]), Retained: record.Int(m["retained"]), DeadLetter: allDead(dead), TransferDeadLetter: allDead(trans),
 	}
 	return summed(c)

@@ -10,6 +10,7 @@ import (
 
 	"parley/broker"
 	"parley/broker/redisbroker/internal/conn"
+	"parley/broker/redisbroker/internal/layout"
 	"parley/broker/redisbroker/internal/record"
 )
 
@@ -43,36 +44,48 @@ func (f fields) time(name string) time.Time {
 func decode(reply []string) broker.Job {
 	f := fieldsOf(reply)
 	job := broker.Job{
-		ID: record.Unescape(f["id"]), UID: f["uid"], Status: broker.JobStatus(f["status"]), Owner: record.Unescape(f["owner"]),
-		Progress: f.bytes("progress"), Result: f.bytes("result"), Reason: record.Unescape(f["reason"]), Attempt: int(record.Int(f["attempts"])),
-		SequenceNumber: record.Int(f["message"]), DeadLettered: f["state"] == "dead", TraceID: f["trace"], AlsoCancelled: f["took"],
-		CreatedAt: f.time("created"), StartedAt: f.time("started"), FinishedAt: f.time("finished"), ResultIsText: f["resulttype"] == "text",
+		ID:             record.Unescape(f[layout.FieldID]),
+		UID:            f[layout.FieldUID],
+		Status:         broker.JobStatus(f["status"]),
+		Owner:          record.Unescape(f[layout.FieldOwner]),
+		Progress:       f.bytes(layout.FieldProgress),
+		Result:         f.bytes(layout.FieldResult),
+		Reason:         record.Unescape(f[layout.FieldReason]),
+		Attempt:        int(record.Int(f[layout.FieldAttempts])),
+		SequenceNumber: record.Int(f[layout.FieldMessage]),
+		DeadLettered:   f[layout.FieldState] == "dead",
+		TraceID:        f[layout.FieldTrace],
+		AlsoCancelled:  f[layout.FieldTook],
+		CreatedAt:      f.time(layout.FieldCreated),
+		StartedAt:      f.time(layout.FieldStarted),
+		FinishedAt:     f.time(layout.FieldFinished),
+		ResultIsText:   f[layout.FieldResultType] == "text",
 	}
-	job.Priority = cmp.Or(int(record.Int(f["priority"])), 5)
-	job.RerunOf, job.RerunFrom, job.RerunAs = f["rerunof"], f["rerunfrom"], f["rerun"]
+	job.Priority = cmp.Or(int(record.Int(f[layout.FieldPriority])), 5)
+	job.RerunOf, job.RerunFrom, job.RerunAs = f[layout.FieldRerunOf], f[layout.FieldRerunFrom], f[layout.FieldRerun]
 	var body []byte
-	if input, kept := f["input"]; kept {
+	if input, kept := f[layout.FieldInput]; kept {
 		body = []byte(input)
 	}
-	job.Input = record.DecodeJobInput(job.ID, f["header"], body)
-	job.Cancelling = f["cancel"] != "" && (!job.Status.Done() || job.DeadLettered)
-	if parent := strings.SplitN(f["parent"], ",", 3); len(parent) == 3 {
+	job.Input = record.DecodeJobInput(job.ID, f[layout.FieldHeader], body)
+	job.Cancelling = f[layout.FieldCancel] != "" && (!job.Status.Done() || job.DeadLettered)
+	if parent := strings.SplitN(f[layout.FieldParent], ",", 3); len(parent) == 3 {
 		job.ParentQueue, job.ParentID = record.Unescape(parent[1]), record.Unescape(parent[2])
 	}
-	if job.Version = f["digest"]; !job.Status.Done() || job.DeadLettered {
-		job.WaitsFor = record.Unescape(f["waits"])
+	if job.Version = f[layout.FieldDigest]; !job.Status.Done() || job.DeadLettered {
+		job.WaitsFor = record.Unescape(f[layout.FieldWaits])
 	}
-	job.Error, job.Attempts = record.ParseErrors(f["errors"])
+	job.Error, job.Attempts = record.ParseErrors(f[layout.FieldErrors])
 	switch job.Status {
 	case broker.JobScheduled, broker.JobRetrying:
-		job.DueAt, job.After = f.time("due"), f["after"]
+		job.DueAt, job.After = f.time(layout.FieldDue), f[layout.FieldAfter]
 	case broker.JobWaiting:
-		f["wake"], _, _ = strings.Cut(f["flow"], ",")
+		f["wake"], _, _ = strings.Cut(f[layout.FieldFlow], ",")
 		job.DueAt = f.time("wake")
 	case broker.JobCompleted, broker.JobCancelled:
 		job.Error, job.Reason = "", ""
 	case broker.JobFailed:
-		job.Error = whyFailed(job.Reason, record.Unescape(f["description"]), job.Error)
+		job.Error = whyFailed(job.Reason, record.Unescape(f[layout.FieldDescription]), job.Error)
 	}
 	return job
 }

@@ -6,15 +6,7 @@ import (
 	"time"
 
 	"parley/broker"
-)
-
-// jobProperty holds the uid of a message's job. The script that starts the job writes it.
-const jobProperty = "parley.job"
-
-// A sender's options. Only the priority stays in the message.
-const (
-	startProperty    = "parley.start"
-	priorityProperty = "parley.priority"
+	"parley/broker/redisbroker/internal/layout"
 )
 
 // WithJobOptions appends what start_job of job/jobstart.lua takes from a sender to the rest of a header. The uid must follow.
@@ -26,11 +18,11 @@ func WithJobOptions(rest string, m *broker.Outgoing, owner string) string {
 		rest += name + "=" + value
 	}
 	if m.Priority != 0 {
-		add(priorityProperty, strconv.Itoa(m.Priority))
+		add(layout.PropertyPriority, strconv.Itoa(m.Priority))
 	}
 	if m.Debounce != 0 || owner != "" {
 		ms := (m.Debounce + time.Millisecond - 1).Milliseconds()
-		add(startProperty, strconv.FormatInt(ms, 10)+":"+Escape(owner))
+		add(layout.PropertyStart, strconv.FormatInt(ms, 10)+":"+Escape(owner))
 	}
 	return rest
 }
@@ -47,7 +39,7 @@ func DecodeJobInput(id, header string, body []byte) *broker.Message {
 	} else {
 		DecodeContent(m, rest.Properties, body)
 	}
-	delete(m.Properties, startProperty)
+	delete(m.Properties, layout.PropertyStart)
 	delete(m.Properties, broker.PropertyTraceparent) // the job has its trace id
 	return m
 }

@@ -6,13 +6,7 @@ import (
 	"strings"
 
 	"parley/broker"
-)
-
-// These are added to the delivery of a job, and never stored.
-const (
-	journalProperty = "parley.journal"
-	originProperty  = "parley.origin"
-	unjournaledMark = "parley.unjournaled"
+	"parley/broker/redisbroker/internal/layout"
 )
 
 // JournalArgs returns the arguments of write_journal in job/workflow.lua, for a commit of m.
@@ -69,5 +63,5 @@ func WithFamily(rest, request, parentQueue, parentID string) string {
 	if rest[len(rest)-1] != '|' {
 		rest += "&"
 	}
-	return rest + "parley.family=" + request + "," + Escape(parentQueue) + "," + Escape(parentID)
+	return rest + layout.PropertyFamily + "=" + request + "," + Escape(parentQueue) + "," + Escape(parentID)
 }

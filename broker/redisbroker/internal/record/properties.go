@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"parley/broker"
+	"parley/broker/redisbroker/internal/layout"
 )
 
 // The list of properties in a header is name=value joined by &. A comma, which no escaped name has, marks what the system says of a
@@ -107,23 +108,23 @@ func decodeProperties(m *broker.Message, list string) (originalSize string) {
 			m.StoredUID = v
 			continue
 		}
-		if k == jobProperty {
+		if k == layout.PropertyJob {
 			m.JobUID = v
 			continue
 		}
-		if k == priorityProperty {
+		if k == layout.PropertyPriority {
 			m.Priority = int(Int(v))
 			continue
 		}
-		if k == journalProperty {
+		if k == layout.PropertyJournal {
 			m.Journal = DecodeJournalHead(v)
 			continue
 		}
-		if k == originProperty {
+		if k == layout.PropertyOrigin {
 			m.JobOrigin = v
 			continue
 		}
-		if k == unjournaledMark {
+		if k == layout.PropertyUnjournaled {
 			m.Unjournaled = true
 			continue
 		}

@@ -5,6 +5,7 @@ import (
 	"fmt"
 
 	"parley/broker"
+	"parley/broker/redisbroker/internal/layout"
 )
 
 // WithSignal marks the rest of a header as that of a signal, or of a cancel if name is empty. The uid must follow.
@@ -14,9 +15,9 @@ func WithSignal(rest, name string) string {
 		rest += "&"
 	}
 	if name == "" {
-		return rest + "parley.cancel=true"
+		return rest + layout.PropertyCancel + "=true"
 	}
-	return rest + "parley.signal=" + Escape(name) + "&parley.awaited=" + Escape(fmt.Sprintf("signal %q", name))
+	return rest + layout.PropertySignal + "=" + Escape(name) + "&" + layout.PropertyAwaited + "=" + Escape(fmt.Sprintf("signal %q", name))
 }
 
 // SignalKey is the uid of a signal with an idempotency key. It is short, and one key may serve several names.

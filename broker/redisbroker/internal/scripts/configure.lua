@@ -35,7 +35,7 @@ else
 end
 call('HSET', P .. 'meta', 'note', 'kept by the scripts of Parley, several fields at a time: look, and change nothing by hand')
 local calls_before, ttl_before, said_before, forwards_before, rate_before, fair_before, jobs_before =
-  unpack(call('HMGET', P .. 'meta', 'actq', 'ttl', 'said', 'fwd', 'rate', 'fair', 'jobs'))
+  unpack(call('HMGET', P .. 'meta', 'actq', 'ttl', 'said', 'fwd', 'rate', 'fair', JOB_META.settings))
 local n = tonumber(ARGV[3])
 local at = 4
 local set = {}
@@ -70,8 +70,8 @@ for _, meta in ipairs(call('HGET', P .. 'meta', 'format') and {P .. 'meta', P ..
 end
 local c = open(P)
 if c.actq or c.limited or c.fair or c.jobs then not_plain(c) end
-if c.jobs and (jobs_before or '') == '' then call('HSET', P .. 'meta', 'jobsince', the_time_text) end
-if not c.jobs and (jobs_before or '') ~= '' then call('UNLINK', P .. 'jobs:answers', P .. 'jobs:unheard') end
+if c.jobs and (jobs_before or '') == '' then call('HSET', P .. 'meta', JOB_META.since, the_time_text) end
+if not c.jobs and (jobs_before or '') ~= '' then call('UNLINK', P .. JOB_KEY.answers, P .. JOB_KEY.unheard) end
 reconfigure_flow(c, rate_before or '', fair_before or '')
 if c.actq and c.actq ~= calls_before then -- what waits already may need a reader: due finds out
   call('HDEL', P .. 'meta', 'act')
@@ -81,7 +81,7 @@ if c.fwd and c.fwd ~= forwards_before then setdue(c, now) end -- what waits alre
 local said = call('HGET', P .. 'meta', 'said') or ''
 if said ~= '' and said ~= said_before and said ~= c.status and c.status ~= 'off' then switch(c, now, said, ARGV[at] or '') end
 if not new and c.ttl ~= tonumber(ttl_before or 0) and call('EXISTS', P .. 's:5') == 1 then relist(c) end -- for what waits already, too
-if call('EXISTS', P .. 'jobs:finished') == 1 then setdue(c, now) end -- their bounds may have shrunk
+if call('EXISTS', P .. JOB_KEY.finished) == 1 then setdue(c, now) end -- their bounds may have shrunk
 if c.keep > 0 then setdue(c, now) end -- what is dead already may have been so for long enough
 if not find(c.gate or '', 'x', 1, true) then call('DEL', P .. 'xs', P .. 'xd') end -- what is left of expired sessions stays
 flush()

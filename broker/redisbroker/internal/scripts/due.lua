@@ -14,7 +14,7 @@ c.direct = find(ARGV[2], 'd', 1, true) ~= nil
 local max = tonumber(ARGV[3])
 local P, promoted, more = c.P, 0, false
 local has_runtime_schedules = call('EXISTS', P .. 'rsd') == 1
-local has_inputs = c.jobs and call('EXISTS', P .. 'jobs:inputs') == 1
+local has_inputs = c.jobs and call('EXISTS', P .. JOB_KEY.inputs) == 1
 local full = (has_runtime_schedules or has_inputs) and redis_is_full(c)
 call('HDEL', P .. 'meta', '_')
 grace(c)
@@ -224,21 +224,21 @@ if c.gate and find(c.gate, 'd', 1, true) then ids_go, more_ids = forget_ids(c, n
 local letters_go, more_letters = 0, false
 next_task()
 if c.kind == 'q' and c.keep > 0 then letters_go, more_letters = forget_dead(c, now) end
-for number in each_due('early:due') do check_early_signal(c, number) end
+for number in each_due(JOB_KEY.early_due) do check_early_signal(c, number) end
 if c.jobs then
-  for number in each_due('jobs:cancelling') do resume_cancelling(c, number) end
-  for child in each_due('jobs:unheard') do answer_again(c, child) end
+  for number in each_due(JOB_KEY.cancelling) do resume_cancelling(c, number) end
+  for child in each_due(JOB_KEY.unheard) do answer_again(c, child) end
   if c.jobs.records then flush_jobs(c) end -- so that what ended here counts below
 end
 -- Hosts of cf3bcd95 evict jobs without their entries in jobs:inputs.
-local jobs_go = call('EXISTS', P .. 'jobs:finished', P .. 'jobs:inputs') > 0 and evict_finished(c, now) or 0
-if jobs_go > 0 and call('EXISTS', P .. 'jobs:inputs') == 1 then jobs_go = math.min(jobs_go, yield_inputs(c, full)) end
+local jobs_go = call('EXISTS', P .. JOB_KEY.finished, P .. JOB_KEY.inputs) > 0 and evict_finished(c, now) or 0
+if jobs_go > 0 and call('EXISTS', P .. JOB_KEY.inputs) == 1 then jobs_go = math.min(jobs_go, yield_inputs(c, full)) end
 more = more or jobs_go == now
 local dead = dead_readers()
 if c.ready <= 0 then unblock(c, 'fan-out') end -- what waited at a topic may have expired or been purged
 local blocked, next_due = blocked_tasks(c)
-for _, k in ipairs({'retry', 'sch', 'tm', 'sd', 'lt', 'cl', 'rd', 'early:due', c.jobs and 'jobs:cancelling' or nil, c.jobs and 'jobs:unheard' or nil}) do
-  if can_send(c) or k == 'retry' or sub(k, 1, 5) == 'jobs:' or k == 'cl' or k == 'rd' or k == 'early:due' then
+for _, k in ipairs({'retry', 'sch', 'tm', 'sd', 'lt', 'cl', 'rd', JOB_KEY.early_due, c.jobs and JOB_KEY.cancelling or nil, c.jobs and JOB_KEY.unheard or nil}) do
+  if can_send(c) or k == 'retry' or sub(k, 1, 5) == JOB_KEY.index or k == 'cl' or k == 'rd' or k == JOB_KEY.early_due then
     local r = call('ZRANGE', P .. k, 0, 0, 'WITHSCORES')
     if r[2] then
       local s = math.ceil(tonumber(r[2]))

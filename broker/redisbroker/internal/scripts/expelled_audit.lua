@@ -32,14 +32,14 @@ end
 -- The next start took the job's number, unless the dead letter came first. Its id still names that number, unless it was started again.
 local function restart_of(header, body)
   local rest = table.concat(fields(header), '|', 7, 9)
-  local id, number, random = string.match(rest, '^([^|,]*).*[|&]parley%.job=(%d+)(%-[^&]*)')
-  if not id or call('HGET', c.P .. 'jobs:ids', id) ~= number then return end
+  local id, number, random = string.match(rest, '^([^|,]*).*[|&]' .. PATTERN.job .. '=(%d+)(%-[^&]*)')
+  if not id or call('HGET', c.P .. JOB_KEY.ids, id) ~= number then return end
   local job = job_with_uid(c, number .. random)
   if job and job.state ~= 'active' then return end
   return function()
-    if job then return update_job(c, job, 'message', append_plain(c, now, 's:' .. id, '', rest, body)) end
-    call('HDEL', c.P .. 'jobs:ids', id)
-    start_job(c, now, false, (string.gsub(rest, 'parley%.job=[^&]*&', '')), body)
+    if job then return update_job(c, job, FIELD.message, append_plain(c, now, 's:' .. id, '', rest, body)) end
+    call('HDEL', c.P .. JOB_KEY.ids, id)
+    start_job(c, now, false, (string.gsub(rest, PATTERN.job .. '=[^&]*&', '')), body)
   end
 end
 

@@ -112,7 +112,7 @@ func (l *linker) write(text string) {
 // source is the whole text, before prune. Its rewrites add no lines before the end, so the segments stay valid.
 func (l *linker) source() string {
 	index := strings.TrimSuffix(noneLazy, "'") + l.lazyIndex.String() + "'"
-	return strings.Replace(inLazy(l.text.String(), l.lazyNames), noneLazy, index, 1) + strings.Repeat("\nend)()\n", l.nested)
+	return strings.Replace(inLazy(withLiterals(l.text.String()), l.lazyNames), noneLazy, index, 1) + strings.Repeat("\nend)()\n", l.nested)
 }
 
 // Locate returns the source file and line, such as "lazy/dead.lua:12", of a line of a joined script, or "" when there is none.

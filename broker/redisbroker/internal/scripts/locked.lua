@@ -16,7 +16,7 @@ for i = 1, #ARGV - 1 do
     ref, header, failures = held[i].ref, with_changes(stored, changes), int(deliveries)
     local job = c.jobs and active_job(c, held[i].g)
     if job and job.flow then
-      header = header .. '&parley.journal=' .. journal_head(job) .. (can_receive(c) and '' or '&parley.paused=1')
+      header = header .. '&' .. PROPERTY.journal .. '=' .. journal_head(job) .. (can_receive(c) and '' or '&' .. PROPERTY.paused .. '=1')
     end
   end
   reply[3 * i - 2], reply[3 * i - 1], reply[3 * i] = ref, header, failures

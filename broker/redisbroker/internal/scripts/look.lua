@@ -45,8 +45,8 @@ end
 if moved or calls or not none(meta[14]) or call('EXISTS', P .. 'gc', P .. 'blocked') > 0 then due = 1 end
 
 -- On an idle queue none of these keys is there.
-if call('EXISTS', P .. 'retry', P .. 'sch', P .. 'tm', P .. 'sd', P .. 'rsd', P .. 'lt', P .. 'ex', P .. 'xd', P .. 'cl', P .. 'rd', P .. 'txs', P .. 'win', P .. 'lock', P .. 'sl', P .. 'dd', P .. 'jobs:finished',
-  P .. 'jobs:inputs', P .. 'jobs:unheard', P .. 'early:due', P .. 'd:rd', P .. 'd:retry', P .. 'd:win', P .. 'd:lock', P .. 'd:sl', P .. 't:rd', P .. 't:retry', P .. 't:win', P .. 't:lock', P .. 't:sl') == 0 then
+if call('EXISTS', P .. 'retry', P .. 'sch', P .. 'tm', P .. 'sd', P .. 'rsd', P .. 'lt', P .. 'ex', P .. 'xd', P .. 'cl', P .. 'rd', P .. 'txs', P .. 'win', P .. 'lock', P .. 'sl', P .. 'dd', P .. JOB_KEY.finished,
+  P .. JOB_KEY.inputs, P .. JOB_KEY.unheard, P .. JOB_KEY.early_due, P .. 'd:rd', P .. 'd:retry', P .. 'd:win', P .. 'd:lock', P .. 'd:sl', P .. 't:rd', P .. 't:retry', P .. 't:win', P .. 't:lock', P .. 't:sl') == 0 then
   if due == 0 and not ghosts then return 'IDLE' end
   return string.format('%d 0 0 0 %d', due, ghosts and 1 or 0)
 end
@@ -58,9 +58,9 @@ local function when(said, ...)
   return at
 end
 if meta[1] == 'active' or meta[1] == 'receive_disabled' then due = when(due, P .. 'sch', P .. 'tm', P .. 'sd', P .. 'rsd', P .. 'lt') end
-due = when(due, P .. 'retry', P .. 'ex', P .. 'xd', P .. 'cl', P .. 'rd', P .. 'dd', P .. 'jobs:finished', P .. 'jobs:cancelling', P .. 'jobs:unheard')
-if call('EXISTS', P .. 'jobs:inputs') > call('EXISTS', P .. 'jobs:finished') then due = 1 end -- see due
-local early = tonumber(call('ZRANGE', P .. 'early:due', '0', '0', 'WITHSCORES')[2] or '') -- hosts of cf3bcd95 leave it out of nextdue
+due = when(due, P .. 'retry', P .. 'ex', P .. 'xd', P .. 'cl', P .. 'rd', P .. 'dd', P .. JOB_KEY.finished, P .. JOB_KEY.cancelling, P .. JOB_KEY.unheard)
+if call('EXISTS', P .. JOB_KEY.inputs) > call('EXISTS', P .. JOB_KEY.finished) then due = 1 end -- see due
+local early = tonumber(call('ZRANGE', P .. JOB_KEY.early_due, '0', '0', 'WITHSCORES')[2] or '') -- hosts of cf3bcd95 leave it out of nextdue
 if early and (due == 0 or early < due) then due = early end
 local dead = when(call('HGET', P .. 'd:meta', 'nextdue'), P .. 'd:rd', P .. 'd:retry')
 local transfer = when(call('HGET', P .. 't:meta', 'nextdue'), P .. 't:rd', P .. 't:retry')

@@ -7,7 +7,7 @@
 --   and its number, of about 100 reasons; these; then the same of those that ever were. Last, of a job queue, how many jobs are scheduled,
 --   completed, failed and cancelled, with commas between them; '' of another queue.
 local call, P = redis.call, string.sub(KEYS[1], 1, -5)
-local seq = call('HMGET', KEYS[1], 'name', 'seq', 'jobs')
+local seq = call('HMGET', KEYS[1], 'name', 'seq', JOB_META.settings)
 if not seq[1] then return 'NOENT' end
 local now = ARGV[1]
 if now == '' then
@@ -28,7 +28,7 @@ local ever = call('HSCAN', P .. 'reasons', '0', 'COUNT', '200')[2]
 for i = 1, #ever do out[#out + 1] = ever[i] end
 local jobs = {}
 if seq[3] and seq[3] ~= '' then
-  for i, status in ipairs({'scheduled', 'completed', 'failed', 'cancelled', 'waiting'}) do jobs[i] = string.format('%d', call('ZCARD', P .. 'jobs:' .. status)) end
+  for i, status in ipairs({JOB_INDEX.scheduled, JOB_INDEX.completed, JOB_INDEX.failed, JOB_INDEX.cancelled, JOB_INDEX.waiting}) do jobs[i] = string.format('%d', call('ZCARD', P .. JOB_KEY.index .. status)) end
 end
 out[#out + 1] = table.concat(jobs, ',')
 return out

@@ -7,7 +7,7 @@
 --   and three of each sub-queue, as named below, '' for none; the blocked maintenance tasks, a line each (see lazy/tasks.lua);
 --   how many workflows wait, and when one last failed; then for each target of transmissions: its name, its record in txs, how many wait.
 local call, P = redis.call, string.sub(KEYS[1], 1, -5)
-local FIELDS = {'status', 'off', 'ready', 'locked', 'retrying', 'scheduled', 'tx', 'retained', 'bytes', 'lost', 'parked', 'nextdue', 'lanes', 'deferred', 'early'}
+local FIELDS = {'status', 'off', 'ready', 'locked', 'retrying', 'scheduled', 'tx', 'retained', 'bytes', 'lost', 'parked', 'nextdue', 'lanes', 'deferred', JOB_META.early_count}
 local SUB = {'ready', 'locked', 'retrying'}
 local meta = call('HMGET', KEYS[1], unpack(FIELDS))
 meta[1] = meta[1] or call('HGET', KEYS[1], 'state')
@@ -60,8 +60,8 @@ local blocked, lines = call('HGETALL', P .. 'blocked'), {}
 for i = 1, #blocked, 2 do lines[#lines + 1] = blocked[i] .. '|' .. blocked[i + 1] end
 table.sort(lines)
 out[#out + 1] = table.concat(lines, '\n')
-out[#out + 1] = string.format('%d', call('ZCARD', P .. 'jobs:waiting'))
-out[#out + 1] = call('HGET', KEYS[1], 'workflow_failed') or ''
+out[#out + 1] = string.format('%d', call('ZCARD', P .. JOB_KEY.index .. JOB_INDEX.waiting))
+out[#out + 1] = call('HGET', KEYS[1], JOB_META.workflow_failed) or ''
 local targets = call('HGETALL', P .. 'txs')
 for i = 1, #targets, 2 do
   out[#out + 1] = targets[i]

@@ -38,7 +38,7 @@ local function decline(answer, registered)
 end
 
 local status, state, plain, ready, locked, bytes, next_due, changes, asleep, rollbacks, issued, tops, first_expiry, largest, swept, inbox = unpack(call('HMGET',
-  KEYS[1], 'status', 'state', 'plain', 'ready', 'locked', 'bytes', 'nextdue', 'chg', 'asleep', 'pcount', 'seq', 'tops', 'minexp', 'largest', 'swept', 'inbox'))
+  KEYS[1], 'status', 'state', 'plain', 'ready', 'locked', 'bytes', 'nextdue', 'chg', 'asleep', 'pcount', 'seq', 'tops', 'minexp', 'largest', 'swept', JOB_META.inbox))
 local ranged = state ~= false
 status = status or state
 if not status then return 'NOENT' end

@@ -10,8 +10,8 @@ local now = clock(ARGV[1])
 local c = open(sub(KEYS[1], 1, -5))
 if not c then return {0, '0', -1} end
 if ARGV[2] == '0' then
-  local cancelling = call('ZCARD', (c.kind == 'q' and c.P or sub(c.P, 1, -3)) .. 'jobs:cancelling')
-  local not_yet_due = c.kind == 'q' and c.scheduled + call('HLEN', c.P .. 'early') or 0
+  local cancelling = call('ZCARD', (c.kind == 'q' and c.P or sub(c.P, 1, -3)) .. JOB_KEY.cancelling)
+  local not_yet_due = c.kind == 'q' and c.scheduled + call('HLEN', c.P .. JOB_KEY.early) or 0
   return {c.ready + c.retrying + not_yet_due, int(last_number(c)), cancelling > 0 and cancelling or nil}
 end
 if is_fenced(c) then return fence_error(c) end

@@ -14,8 +14,8 @@ if request.promoted_until > 0 then
 end
 if not can_receive(c) then return 'OFF' end
 if request.runs_workflows then
-  if call('HEXISTS', c.P .. 'meta', 'workflows') == 1 then return 'DATABASE' end
-elseif c.jobs and call('EXISTS', c.P .. 'jobs:pins') == 1 then
+  if call('HEXISTS', c.P .. 'meta', JOB_META.workflows) == 1 then return 'DATABASE' end
+elseif c.jobs and call('EXISTS', c.P .. JOB_KEY.pins) == 1 then
   return 'WORKFLOWS'
 end
 local ms, ngroups, top, tokens = request.lease_ms, request.most_groups, request.top, request.tokens.first

@@ -14,7 +14,7 @@ local c = open(sub(KEYS[1], 1, -5))
 if not c then return {'NOENT'} end
 if (verb == 'applied' or verb == 'swept') and ARGV[4] ~= current then return {'CHANGED'} end
 
-local stored, inbox = unpack(call('HMGET', KEYS[1], 'swept', 'inbox'))
+local stored, inbox = unpack(call('HMGET', KEYS[1], 'swept', JOB_META.inbox))
 local others, before = '', nil
 for name, mark in string.gmatch(stored or '', '([^=]*)=([^,]*),') do
   if name == database then before = mark else others = others .. name .. '=' .. mark .. ',' end

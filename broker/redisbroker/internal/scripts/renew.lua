@@ -13,12 +13,12 @@ local lease_end, is_cancelled = now + tonumber(ARGV[3]), false
 if ARGV[4] ~= '' then
   local number = string.match(call('HGET', P .. 'win', ARGV[2]) or '#0', '^#(%d+)')
   if tonumber(number or 0) < tonumber(ARGV[4]) then return 'FENCED' end
-elseif call('EXISTS', P .. 'jobs:cancelling') == 1 then
+elseif call('EXISTS', P .. JOB_KEY.cancelling) == 1 then
   local id = string.match(call('HGET', P .. 'win', ARGV[2]) or '', '^%d+ %S+ s:([^\n]*)\n')
-  local number = id and call('HGET', P .. 'jobs:ids', id)
-  is_cancelled = number and call('ZSCORE', P .. 'jobs:cancelling', number)
+  local number = id and call('HGET', P .. JOB_KEY.ids, id)
+  is_cancelled = number and call('ZSCORE', P .. JOB_KEY.cancelling, number)
   if is_cancelled then -- the lock keeps the id from another job until the handler has stopped
-    local limit = tonumber(call('HGET', P .. 'job:' .. number, 'cancel') or 0) + tonumber(ARGV[5])
+    local limit = tonumber(call('HGET', P .. JOB_KEY.record .. number, FIELD.cancel) or 0) + tonumber(ARGV[5])
     lease_end = math.max(tonumber(lease), math.min(lease_end, limit))
   end
 end

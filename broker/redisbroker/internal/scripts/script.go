@@ -15,7 +15,7 @@ import (
 var ScriptFiles embed.FS
 
 // Names are the scripts, in order: one file, and one atomic transition, each. Each has one typed wrapper; nothing else calls them.
-// PartNames are all other files, which scripts include. Files has the path of both by name, so a name is unique across the folders.
+// PartNames are the files that scripts include. Files has the path of both by name, so a name is unique across the folders.
 var Names, PartNames, Files = listFiles()
 
 func listFiles() (scripts, parts []string, files map[string]string) {
@@ -27,7 +27,7 @@ func listFiles() (scripts, parts []string, files map[string]string) {
 		files[name] = file
 		if isScript := path.Dir(file) == "." || strings.HasPrefix(file, "job/job_"); isScript {
 			scripts = append(scripts, name)
-		} else {
+		} else if file != LayoutFile {
 			parts = append(parts, name)
 		}
 	}

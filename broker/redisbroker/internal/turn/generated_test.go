@@ -3,7 +3,11 @@ package turn
 import (
 	"flag"
 	"fmt"
+	"go/ast"
+	"go/parser"
+	"go/token"
 	"os"
+	"regexp"
 	"strings"
 	"testing"
 
@@ -14,17 +18,17 @@ var update = flag.Bool("update", false, "rewrite the generated Lua files")
 
 const generatedNote = "-- Generated from package turn by: go test ./broker/redisbroker/internal/turn -run GeneratedLua -update\n"
 
-// TestGeneratedLua keeps the Lua side of each request and reply equal to its table.
+// TestGeneratedLua keeps the Lua side of each request and reply, and of package layout, equal to its table.
 func TestGeneratedLua(t *testing.T) {
-	files := map[string]string{}
+	files := map[string]string{"job/layout": layoutLua(t)}
 	for _, l := range []*Layout{&TurnLayout, &PlainLayout, &ReceiveLayout, &SettleLayout} {
-		files[l.script+"_request"] = requestLua(l)
+		files["lib/"+l.script+"_request"] = requestLua(l)
 	}
 	for _, l := range []*replyLayout{&deliveryLines, &plainLines} {
-		files[l.name] = replyLua(l)
+		files["lib/"+l.name] = replyLua(l)
 	}
 	for name, want := range files {
-		path := "../scripts/lib/" + name + ".lua"
+		path := "../scripts/" + name + ".lua"
 		if *update {
 			if err := os.WriteFile(path, []byte(want), 0o600); err != nil {
 				t.Fatal(err)
@@ -77,4 +81,44 @@ func replyLua(l *replyLayout) string {
 	}
 	return fmt.Sprintf("-- %[1]s: the lines with which a reply begins. A field that is left out is empty, 0 or false.\n%[2]s"+
 		"local function %[1]s(reply)\n  return string.format('%[3]s',\n%[4]s)\nend\n", l.name, generatedNote, strings.Join(formats, ""), strings.Join(values, ",\n"))
+}
+
+// layoutTables are the Lua tables for the constants of package layout, by the first word of their names.
+var layoutTables = []struct{ word, table, doc string }{
+	{"Key", "JOB_KEY", "The keys of a job queue."},
+	{"Index", "JOB_INDEX", "The indexes, whose names follow JOB_KEY.index."},
+	{"Field", "FIELD", "The fields of a job's record."},
+	{"Output", "OUTPUT", "The state of a job's output, whose names follow FIELD.output_state."},
+	{"Quota", "QUOTA", "The fields of JOB_KEY.quota that are no job numbers."},
+	{"Meta", "JOB_META", "The fields of a queue's hash meta that concern its jobs."},
+	{"Property", "PROPERTY", "The hidden properties of messages."},
+	{"Property", "PATTERN", "The same properties, escaped for Lua patterns."},
+}
+
+func layoutLua(t *testing.T) string {
+	file, err := parser.ParseFile(token.NewFileSet(), "../layout/job.go", nil, 0)
+	if err != nil {
+		t.Fatal(err)
+	}
+	wordBreak := regexp.MustCompile(`([a-z])([A-Z])`)
+	var lua strings.Builder
+	lua.WriteString("-- layout: the names under which jobs are stored, as layout/job.go explains them. The linker substitutes their strings.\n")
+	lua.WriteString(strings.Replace(generatedNote, "package turn", "package layout", 1))
+	for _, group := range layoutTables {
+		fmt.Fprintf(&lua, "\n-- %s\nlocal %s = {\n", group.doc, group.table)
+		for node := range ast.Preorder(file) {
+			constant, ok := node.(*ast.ValueSpec)
+			if !ok || !strings.HasPrefix(constant.Names[0].Name, group.word) {
+				continue
+			}
+			name := wordBreak.ReplaceAllString(strings.TrimPrefix(constant.Names[0].Name, group.word), "${1}_$2")
+			value := strings.Trim(constant.Values[0].(*ast.BasicLit).Value, `"`)
+			if group.table == "PATTERN" {
+				value = strings.ReplaceAll(value, ".", "%.")
+			}
+			fmt.Fprintf(&lua, "  %s = '%s',\n", strings.ToLower(name), value)
+		}
+		lua.WriteString("}\n")
+	}
+	return lua.String()
 }

@@ -5,10 +5,10 @@
 -- early:due by their next check, and early:job:<id> those of one job. meta.early and meta.earlybytes count them.
 local SOONEST_CHECK, LATEST_CHECK = 1000, 60000 -- ms. Checks find jobs that a receipt restored or an older client started
 
-local function numbers_key(c, id) return c.P .. 'early:job:' .. id end
+local function numbers_key(c, id) return c.P .. JOB_KEY.early_of_job .. id end
 
 function early_signal(c, number)
-  local stored = call('HGET', c.P .. 'early', number) or ''
+  local stored = call('HGET', c.P .. JOB_KEY.early, number) or ''
   charge(SINGLY, #stored)
   local _, last, arrived, wait, rest = find(stored, '^(%d+)\n(%d+)\n([^\n]*)\n')
   return last and {
@@ -17,32 +17,32 @@ function early_signal(c, number)
 end
 
 local function check_at(c, number, time)
-  call('ZADD', c.P .. 'early:due', int(time), number)
+  call('ZADD', c.P .. JOB_KEY.early_due, int(time), number)
   setdue(c, time)
 end
 
 local function count_early(c, bytes)
-  local signals = call('HLEN', c.P .. 'early')
+  local signals = call('HLEN', c.P .. JOB_KEY.early)
   c.dirty = true
-  if signals == 0 then return call('HDEL', c.P .. 'meta', 'early', 'earlybytes') end
-  call('HSET', c.P .. 'meta', 'early', int(signals))
-  call('HINCRBY', c.P .. 'meta', 'earlybytes', int(bytes))
+  if signals == 0 then return call('HDEL', c.P .. 'meta', JOB_META.early_count, JOB_META.early_bytes) end
+  call('HSET', c.P .. 'meta', JOB_META.early_count, int(signals))
+  call('HINCRBY', c.P .. 'meta', JOB_META.early_bytes, int(bytes))
 end
 
 -- index_early_signal puts a cancel ahead of the job's signals, so that no number of them lets the job begin.
 function index_early_signal(c, number, m)
-  call('ZADD', c.P .. 'early:all', number, number)
+  call('ZADD', c.P .. JOB_KEY.early_all, number, number)
   call('ZADD', numbers_key(c, signal_job_id(m)), signal_name(m) and number or '0', number)
   check_at(c, number, the_time + SOONEST_CHECK)
 end
 
 function is_early_signal_indexed(c, number, m)
-  return call('ZSCORE', c.P .. 'early:due', number) and call('ZSCORE', numbers_key(c, signal_job_id(m)), number)
+  return call('ZSCORE', c.P .. JOB_KEY.early_due, number) and call('ZSCORE', numbers_key(c, signal_job_id(m)), number)
 end
 
 function keep_early_signal(c, m)
   local new = number(c, nil)
-  call('HSET', c.P .. 'early', new, table.concat({the_time_text, m.ttl, m.rest, m.body}, '\n'))
+  call('HSET', c.P .. JOB_KEY.early, new, table.concat({the_time_text, m.ttl, m.rest, m.body}, '\n'))
   index_early_signal(c, new, m)
   count_early(c, signal_size(m))
   c.jobs.has_early = true
@@ -50,9 +50,9 @@ end
 
 -- remove_early_signal takes no m if the signal's record is lost.
 function remove_early_signal(c, number, m)
-  call('HDEL', c.P .. 'early', number)
-  call('ZREM', c.P .. 'early:all', number)
-  call('ZREM', c.P .. 'early:due', number)
+  call('HDEL', c.P .. JOB_KEY.early, number)
+  call('ZREM', c.P .. JOB_KEY.early_all, number)
+  call('ZREM', c.P .. JOB_KEY.early_due, number)
   if m then call('ZREM', numbers_key(c, signal_job_id(m)), number) end
   count_early(c, m and -signal_size(m) or 0)
 end
@@ -96,7 +96,7 @@ end
 
 -- purge_early_signals deletes at most limit of those up to a number. It returns how many, and whether more may be left.
 function purge_early_signals(c, up_to, limit)
-  local numbers = call('ZRANGEBYSCORE', c.P .. 'early:all', '-inf', up_to, 'LIMIT', '0', int(limit))
+  local numbers = call('ZRANGEBYSCORE', c.P .. JOB_KEY.early_all, '-inf', up_to, 'LIMIT', '0', int(limit))
   for i, number in ipairs(numbers) do
     remove_early_signal(c, number, early_signal(c, number))
     if i == limit or exhausted() then return i, true end

@@ -9,7 +9,7 @@ clock(ARGV[1])
 local c = open(sub(KEYS[1], 1, -5))
 if not c or not c.jobs then return {'0'} end
 local index, below, repairs = ARGV[2], ARGV[3], ARGV[4] == '1'
-local key, reply = c.P .. 'jobs:' .. index, {'0'}
+local key, reply = c.P .. JOB_KEY.index .. index, {'0'}
 if repairs then call('HDEL', c.P .. 'meta', '_') end
 
 local function differs(rule, want, got, repair)
@@ -64,9 +64,9 @@ local function check_unfinished(job, name)
     local queue, parent = string.match(job.parent, ',([^,]*),(.*)$')
     for _, text in ipairs({job.uid .. '|' .. job.id, queue, parent, 'child'}) do reply[#reply + 1] = text end
   end
-  if job.cancel and owes_cancel(job) and not call('ZSCORE', c.P .. 'jobs:cancelling', job.number) then
+  if job.cancel and owes_cancel(job) and not call('ZSCORE', c.P .. JOB_KEY.cancelling, job.number) then
     differs('maintenance knows each job that is being cancelled', name, 'not listed', function()
-      call('ZADD', c.P .. 'jobs:cancelling', the_time_text, job.number)
+      call('ZADD', c.P .. JOB_KEY.cancelling, the_time_text, job.number)
       setdue(c, the_time)
     end)
   end
@@ -85,7 +85,7 @@ end
 -- check_early_signals goes up the numbers. It can compare the counters only if one call has read all signals.
 local function check_early_signals()
   local bytes = 0
-  for i, number in ipairs(call('ZRANGEBYSCORE', c.P .. 'early:all', '(' .. below, '+inf', 'LIMIT', '0', int(PAGE_ENTRIES))) do
+  for i, number in ipairs(call('ZRANGEBYSCORE', c.P .. JOB_KEY.early_all, '(' .. below, '+inf', 'LIMIT', '0', int(PAGE_ENTRIES))) do
     local m, name = early_signal(c, number), 'signal number ' .. number
     if not m then
       differs('an early signal has its record', name, 'no record', function() remove_early_signal(c, number) end)
@@ -95,14 +95,14 @@ local function check_early_signals()
     bytes = bytes + (m and signal_size(m) or 0)
     if i == PAGE_ENTRIES or exhausted() then return number end
   end
-  local counted = call('HGET', c.P .. 'meta', 'earlybytes') or '0'
+  local counted = call('HGET', c.P .. 'meta', JOB_META.early_bytes) or '0'
   if below == '0' and counted ~= int(bytes) then
-    differs('the bytes of early signals are counted', int(bytes), counted, function() call('HSET', c.P .. 'meta', 'earlybytes', int(bytes)) end)
+    differs('the bytes of early signals are counted', int(bytes), counted, function() call('HSET', c.P .. 'meta', JOB_META.early_bytes, int(bytes)) end)
   end
   return '0'
 end
 
-if index == 'early' then
+if index == JOB_KEY.early then
   reply[1] = check_early_signals()
   flush()
   return reply
@@ -116,7 +116,7 @@ for i, number in ipairs(numbers) do
     break
   end
 end
-local messages = ({scheduled = c.scheduled - call('ZCARD', c.P .. 'jobs:waiting'), active = c.ready + c.locked + c.retrying})[index]
+local messages = ({scheduled = c.scheduled - call('ZCARD', c.P .. JOB_KEY.index .. JOB_INDEX.waiting), active = c.ready + c.locked + c.retrying})[index]
 if reply[1] == '0' and messages and call('ZCARD', key) < messages then
   differs('each message of a job queue has a job', int(messages) .. ' ' .. index, int(call('ZCARD', key)))
 end

@@ -14,7 +14,7 @@ if unfinished(job) then
   if not job.cancel then event(c, now, 'job_cancelled', 'message_id', job.id, 'client', ARGV[3]) end
   local follower = job.next and job_numbered(c, job.next)
   if follower then
-    update_job(c, job, 'took', follower.uid)
+    update_job(c, job, FIELD.took, follower.uid)
     cancel_job(c, follower)
   end
   cancel_job(c, job, ARGV[4] == '1')

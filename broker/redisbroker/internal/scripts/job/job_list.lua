@@ -7,12 +7,12 @@ clock(ARGV[1])
 local c = open(sub(KEYS[1], 1, -5))
 if not c or not c.jobs then return {} end
 local status, below, most = ARGV[2], ARGV[3], tonumber(ARGV[4])
-local OWN_INDEX = {'scheduled', 'waiting', 'completed', 'failed', 'cancelled'}
+local OWN_INDEX = {JOB_INDEX.scheduled, JOB_INDEX.waiting, JOB_INDEX.completed, JOB_INDEX.failed, JOB_INDEX.cancelled}
 
 local count = {queued = c.ready, running = c.locked, retrying = c.retrying}
 local counts = {'queued', int(c.ready), 'running', int(c.locked), 'retrying', int(c.retrying)}
 for _, name in ipairs(OWN_INDEX) do
-  count[name] = call('ZCARD', c.P .. 'jobs:' .. name)
+  count[name] = call('ZCARD', c.P .. JOB_KEY.index .. name)
   counts[#counts + 1] = name
   counts[#counts + 1] = int(count[name])
 end

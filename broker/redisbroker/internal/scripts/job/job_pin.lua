@@ -15,7 +15,7 @@ local unchanged = sub(job.flow, -#position - 1) == ',' .. position and not job.i
 if unchanged then
   pin_version(c, job, digest)
 else
-  write_job(job, 'upgrade', '1')
+  write_job(job, FIELD.upgrade, '1')
   wake_workflow(c, job)
 end
 flush()

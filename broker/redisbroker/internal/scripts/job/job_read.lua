@@ -11,7 +11,7 @@ for i = 3, #ARGV do
   local described = job and describe_job(c, job, false) or {}
   if job and ARGV[2] == '1' then
     local header, body = kept_input(c, job)
-    for _, text in ipairs({'header', header or '', body and 'input' or nil, body or nil}) do described[#described + 1] = text end
+    for _, text in ipairs({FIELD.header, header or '', body and FIELD.input or nil, body or nil}) do described[#described + 1] = text end
   end
   reply[#reply + 1] = described
   charge(SINGLY, 0)

@@ -11,9 +11,9 @@ local old = c and c.jobs and job_with_uid(c, ARGV[2])
 if not old then return {'GONE'} end
 local message_uid, step, flow, page = ARGV[3], ARGV[5], ARGV[6], ARGV[7]
 
-local last_rerun, owner = unpack(call('HMGET', old.key, 'rerun', 'owner'))
+local last_rerun, owner = unpack(call('HMGET', old.key, FIELD.rerun, FIELD.owner))
 if last_rerun and sub(last_rerun, -8) == sub(message_uid, 1, 8) then
-  write_job(old, 'rerun', last_rerun) -- so that a WAIT has a write to wait for
+  write_job(old, FIELD.rerun, last_rerun) -- so that a WAIT has a write to wait for
   return {'OK', last_rerun}
 end
 if unfinished(old) then return {'UNFINISHED'} end
@@ -26,7 +26,7 @@ if not can_send(c) then return {'OFF', c.status} end
 
 -- is_inherited leaves out what was about the first start, such as its trace and its uid.
 local function is_inherited(name)
-  if sub(name, 1, 7) == 'parley.' then return name == 'parley.priority' or name == 'parley.planned' end
+  if sub(name, 1, 7) == 'parley.' then return name == PROPERTY.priority or name == 'parley.planned' end
   return name ~= 'traceparent' and name ~= 'tracestate'
 end
 
@@ -41,11 +41,11 @@ if full then return {'FULL', full} end
 
 start_job(c, now, false, rest, body)
 local job = job_with_id(c, old.id)
-write_job(job, 'rerunof', old.uid)
-write_job(old, 'rerun', job.uid)
-if owner then write_job(job, 'owner', owner) end
+write_job(job, FIELD.rerun_of, old.uid)
+write_job(old, FIELD.rerun, job.uid)
+if owner then write_job(job, FIELD.owner, owner) end
 if step and unfinished(job) then
-  write_job(job, 'rerunfrom', step, 'flow', flow, 'digest', '') -- its first delivery pins the current version
+  write_job(job, FIELD.rerun_from, step, FIELD.flow, flow, FIELD.digest, '') -- its first delivery pins the current version
   call('RPUSH', journal_key(job), page)
 end
 event(c, now, 'job_rerun', 'message_id', old.id, 'client', ARGV[4])

@@ -47,25 +47,25 @@ local cancel_in_state = {scheduled = cancel_scheduled, waiting = cancel_waiting,
 -- a workflow, until a commit has begun to undo it.
 local function try_cancel(c, job, in_doubt)
   charge(SINGLY, 0)
-  if ends_through_host(job) and not owes_cancel(job) then return call('ZREM', c.P .. 'jobs:cancelling', job.number) end
+  if ends_through_host(job) and not owes_cancel(job) then return call('ZREM', c.P .. JOB_KEY.cancelling, job.number) end
   cancel_in_state[job.state](c, job, in_doubt or ends_through_host(job))
   if not unfinished(job) then return end
-  call('ZADD', c.P .. 'jobs:cancelling', int(the_time + RETRY), job.number)
+  call('ZADD', c.P .. JOB_KEY.cancelling, int(the_time + RETRY), job.number)
   setdue(c, the_time + RETRY)
 end
 
 -- cancel_job flags an unfinished job and tries to end it. With force, a workflow skips its undo steps.
 function cancel_job(c, job, force)
-  if force and not job.force then update_job(c, job, 'force', 'cancelled') end
-  if force and job.parent then write_job(job, 'failure', '') end
-  if not job.cancel then update_job(c, job, 'cancel', the_time_text) end
+  if force and not job.force then update_job(c, job, FIELD.force, 'cancelled') end
+  if force and job.parent then write_job(job, FIELD.failure, '') end
+  if not job.cancel then update_job(c, job, FIELD.cancel, the_time_text) end
   try_cancel(c, job, may_have_committed(c, job))
 end
 
 -- resume_cancelling is for a member of jobs:cancelling that is due.
 function resume_cancelling(c, number)
   local job = unfinished(job_numbered(c, number))
-  if job then cancel_job(c, job) else call('ZREM', c.P .. 'jobs:cancelling', number) end
+  if job then cancel_job(c, job) else call('ZREM', c.P .. JOB_KEY.cancelling, number) end
 end
 
 -- cancelling_job returns the active job of g, if it has a cancellation that no commit has acted on.
@@ -78,7 +78,7 @@ end
 function end_interrupted(c)
   for _, job in ipairs(c.jobs.interrupted) do
     local in_doubt = unfinished(job) and not job.is_checked and may_have_committed(c, job)
-    if in_doubt and call('HINCRBY', job.key, 'unchecked', '1') >= MOST_UNCHECKED then
+    if in_doubt and call('HINCRBY', job.key, FIELD.unchecked, '1') >= MOST_UNCHECKED then
       fail_for_doubt(job)
       in_doubt = false
     end

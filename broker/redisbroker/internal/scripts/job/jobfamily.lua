@@ -11,7 +11,7 @@ local SMALL_OUTCOME = 256 -- bytes that a full journal still takes, so that ever
 local ANSWER_AGAIN = 60000 -- ms after which an answer is repeated that was not heard
 
 local function parse(rest)
-  local what, queue, parent = string.match(rest, '[|&]parley%.family=(%a+),([^,]*),([^&]*)')
+  local what, queue, parent = string.match(rest, '[|&]' .. PATTERN.family .. '=(%a+),([^,]*),([^&]*)')
   return what, queue, parent, string.match(rest, '^[^|,]*')
 end
 
@@ -21,8 +21,8 @@ end
 
 function request_cancel(c, job)
   if job.cancel then return end
-  update_job(c, job, 'cancel', the_time_text)
-  call('ZADD', c.P .. 'jobs:cancelling', the_time_text, job.number)
+  update_job(c, job, FIELD.cancel, the_time_text)
+  call('ZADD', c.P .. JOB_KEY.cancelling, the_time_text, job.number)
   setdue(c, the_time)
 end
 
@@ -32,15 +32,15 @@ function is_ending(job) return job.cancel or job.flow and flow_of(job).heeded > 
 -- is_behind_database reports whether a job is parked because Redis has lost its commits. It and its children may have completed, so only an
 -- operator's own cancel undoes them.
 function is_behind_database(job)
-  return job.state == 'dead' and call('HGET', job.key, 'reason') == 'ReceiptLost'
+  return job.state == 'dead' and call('HGET', job.key, FIELD.reason) == 'ReceiptLost'
 end
 
 -- give_up_child is for a child with a dead letter. Unless its parent awaits a retry, it must never go on, because the parent acts on its failure.
 -- So it is cancelled, which runs its undo steps, and the field failure keeps its error for its end. An undo step that has failed stays parked.
 function give_up_child(c, job)
   if is_ending(job) or sub(job.parent, 1, 5) == 'wait,' or is_behind_database(job) then return end
-  local why = call('HMGET', job.key, 'reason', 'description', 'errors')
-  write_job(job, 'failure', (why[1] or '') .. '|' .. (why[2] or '') .. '|' .. (why[3] or ''))
+  local why = call('HMGET', job.key, FIELD.reason, FIELD.description, FIELD.errors)
+  write_job(job, FIELD.failure, (why[1] or '') .. '|' .. (why[2] or '') .. '|' .. (why[3] or ''))
   request_cancel(c, job)
 end
 
@@ -62,10 +62,10 @@ local function outcome_of(c, job)
   if job.state == 'cancelled' then return 'cancelled', '' end
   if job.state == 'deleted' then return 'failed', 'MessageLost|the queue ' .. c.name .. ' was deleted, and the child may have run before that|' end
   if job.state == 'completed' then
-    local result, result_type = unpack(call('HMGET', job.key, 'result', 'resulttype'))
+    local result, result_type = unpack(call('HMGET', job.key, FIELD.result, FIELD.result_type))
     return 'completed', result or '', result_type
   end
-  local reason, description, errors, cause = unpack(call('HMGET', job.key, 'reason', 'description', 'errors', 'cause'))
+  local reason, description, errors, cause = unpack(call('HMGET', job.key, FIELD.reason, FIELD.description, FIELD.errors, FIELD.cause))
   if reason ~= 'WorkflowFailed' then cause = string.match(errors or '', '&=([^&]*)$') end
   return 'failed', (reason or '') .. '|' .. (description or '') .. '|' .. string.match(errors or '', '^[^|]*'), cause
 end
@@ -90,15 +90,15 @@ function is_answered(c, m)
 end
 
 local function forget_answer(c, child)
-  if call('ZREM', c.P .. 'jobs:unheard', child) == 1 then call('HDEL', c.P .. 'jobs:answers', child) end
+  if call('ZREM', c.P .. JOB_KEY.unheard, child) == 1 then call('HDEL', c.P .. JOB_KEY.answers, child) end
 end
 
 -- send_answer sends the answer that is kept for a child, and reports whether there is one.
 local function send_answer(c, child, unless_behind)
-  local rest, body = string.match(call('HGET', c.P .. 'jobs:answers', child) or '', '^([^\n]*)\n(.*)$')
+  local rest, body = string.match(call('HGET', c.P .. JOB_KEY.answers, child) or '', '^([^\n]*)\n(.*)$')
   if not rest then return false end
   charge(1, #body)
-  call('ZADD', c.P .. 'jobs:unheard', int(the_time + ANSWER_AGAIN), child)
+  call('ZADD', c.P .. JOB_KEY.unheard, int(the_time + ANSWER_AGAIN), child)
   setdue(c, the_time + ANSWER_AGAIN)
   local _, queue = parse(rest)
   if not (unless_behind and behind_others(c, 'queue:' .. queue)) then send_family(c, queue, rest, body) end
@@ -120,9 +120,9 @@ function send_reports()
     if is_heard_at_once then
       tell_workflow(target, parent, outcome, job.id, body, detail)
     else
-      local rest = job.id .. '||parley.family=' .. outcome .. ',' .. queue .. ',' .. parent .. '&parley.from=' .. c.name
-      if detail then rest = rest .. '&parley.detail=' .. detail end
-      call('HSET', c.P .. 'jobs:answers', job.id, rest .. '\n' .. body)
+      local rest = job.id .. '||' .. PROPERTY.family .. '=' .. outcome .. ',' .. queue .. ',' .. parent .. '&' .. PROPERTY.from .. '=' .. c.name
+      if detail then rest = rest .. '&' .. PROPERTY.detail .. '=' .. detail end
+      call('HSET', c.P .. JOB_KEY.answers, job.id, rest .. '\n' .. body)
       send_answer(c, job.id)
     end
   end
@@ -156,14 +156,14 @@ end
 
 -- was_deleted reports whether m repeats a start that went to an earlier queue with the name of c.
 local function was_deleted(c, m)
-  local first_sent = string.match(m.rest, '[|&]parley%.since=(%d+)')
-  return first_sent and tonumber(first_sent) < tonumber(call('HGET', c.P .. 'meta', 'jobsince') or 0)
+  local first_sent = string.match(m.rest, '[|&]' .. PATTERN.since .. '=(%d+)')
+  return first_sent and tonumber(first_sent) < tonumber(call('HGET', c.P .. 'meta', JOB_META.since) or 0)
 end
 
 local function hear_answer(c, m, outcome, parent, child)
-  tell_workflow(c, parent, outcome, child, m.body, string.match(m.rest, '&parley%.detail=([^&]*)'))
-  local from = string.match(m.rest, '&parley%.from=([^&]*)')
-  if from then send_family(c, from, child .. '||parley.family=heard,,', '') end
+  tell_workflow(c, parent, outcome, child, m.body, string.match(m.rest, '&' .. PATTERN.detail .. '=([^&]*)'))
+  local from = string.match(m.rest, '&' .. PATTERN.from .. '=([^&]*)')
+  if from then send_family(c, from, child .. '||' .. PROPERTY.family .. '=heard,,', '') end
 end
 
 function deliver_family(c, now, m)
@@ -175,11 +175,11 @@ function deliver_family(c, now, m)
     if send_answer(c, child) then return end
     if what == 'cancel' then return report_to_parent(c, {id = child, parent = link, state = 'cancelled'}) end
     if was_deleted(c, m) then return report_to_parent(c, {id = child, parent = link, state = 'deleted'}) end
-    local rest = string.gsub(m.rest, '([|&])parley%.family=[^&]*&', '%1')
-    start_job(c, now, false, (string.gsub(rest, '([|&])parley%.since=%d+&', '%1')), m.body)
-    return write_job(job_with_id(c, child), 'parent', link)
+    local rest = string.gsub(m.rest, '([|&])' .. PATTERN.family .. '=[^&]*&', '%1')
+    start_job(c, now, false, (string.gsub(rest, '([|&])' .. PATTERN.since .. '=%d+&', '%1')), m.body)
+    return write_job(job_with_id(c, child), FIELD.parent, link)
   end
-  if not job.parent then write_job(job, 'parent', link) end -- its id was started again by hand
+  if not job.parent then write_job(job, FIELD.parent, link) end -- its id was started again by hand
   if not unfinished(job) then return report_to_parent(c, job) end
   if what == 'cancel' then return cancel_child(c, job) end
   if job.state == 'dead' then give_up_child(c, job) end

@@ -33,7 +33,7 @@ end
 -- kept_input returns the header and the body. Either may be missing.
 function kept_input(c, job)
   if find(c.gate, 'n', 1, true) then return end
-  local header, body, due, due_then = unpack(call('HMGET', job.key, 'header', 'input', 'due', 'inputdue'))
+  local header, body, due, due_then = unpack(call('HMGET', job.key, FIELD.header, FIELD.input, FIELD.due, FIELD.input_due))
   charge(1, #(header or '') + #(body or ''))
   local is_outdated = due_then and due ~= due_then -- an older release has debounced the job
   if is_outdated then return first_message_of(c, job) end
@@ -44,12 +44,12 @@ end
 
 -- copy_large_input is for a job whose message is about to go. It returns the size of the copy, if there is one.
 function copy_large_input(c, job)
-  local copied = call('HGET', job.key, 'copied')
+  local copied = call('HGET', job.key, FIELD.copied)
   if copied or find(c.gate, 'n', 1, true) then return copied end
   local header, body = first_message_of(c, job)
   if not header then return end
   copied = int(#header + #body)
-  call('HSET', job.key, 'header', header, 'input', body, 'copied', copied)
+  call('HSET', job.key, FIELD.header, header, FIELD.input, body, FIELD.copied, copied)
   return copied
 end
 
@@ -57,29 +57,29 @@ end
 function list_large_input(c, job)
   local copied = copy_large_input(c, job)
   if not copied then return end
-  call('RPUSH', c.P .. 'jobs:inputs', job.number .. ' ' .. copied)
-  call('HINCRBY', c.P .. 'meta', 'inputbytes', copied)
+  call('RPUSH', c.P .. JOB_KEY.inputs, job.number .. ' ' .. copied)
+  call('HINCRBY', c.P .. 'meta', JOB_META.input_bytes, copied)
   setdue(c, the_time + MEMORY_CHECK)
 end
 
 -- drop_inputs deletes the oldest copies until they fit in room, and forgets those of evicted jobs. It reports whether it stopped after most.
 function drop_inputs(c, bytes, room, most)
   for _ = 1, most do
-    local number, size = string.match(call('LINDEX', c.P .. 'jobs:inputs', '0') or '', '^(%d+) (%d+)$')
+    local number, size = string.match(call('LINDEX', c.P .. JOB_KEY.inputs, '0') or '', '^(%d+) (%d+)$')
     if not number then return false end
-    local key = c.P .. 'job:' .. number
+    local key = c.P .. JOB_KEY.record .. number
     if bytes <= math.min(room, KEPT_BYTES) and call('EXISTS', key) == 1 then return false end
-    local header_bytes = size - (call('HGET', key, 'large') or size)
-    call('HDEL', key, 'input', is_large_header(header_bytes) and 'header' or 'input') -- a small one stays, for searches
-    call('LPOP', c.P .. 'jobs:inputs')
-    bytes = call('HINCRBY', c.P .. 'meta', 'inputbytes', '-' .. size)
+    local header_bytes = size - (call('HGET', key, FIELD.large) or size)
+    call('HDEL', key, FIELD.input, is_large_header(header_bytes) and FIELD.header or FIELD.input) -- a small one stays, for searches
+    call('LPOP', c.P .. JOB_KEY.inputs)
+    bytes = call('HINCRBY', c.P .. 'meta', JOB_META.input_bytes, '-' .. size)
   end
   return true
 end
 
 -- yield_inputs drops the copies if Redis is full, so that draining a backlog makes room for sends. It returns when to check again.
 function yield_inputs(c, is_full)
-  local has_more = is_full and drop_inputs(c, tonumber(call('HGET', c.P .. 'meta', 'inputbytes') or 0), 0, PAGE_ENTRIES)
+  local has_more = is_full and drop_inputs(c, tonumber(call('HGET', c.P .. 'meta', JOB_META.input_bytes) or 0), 0, PAGE_ENTRIES)
   if has_more then return the_time end
   -- Every receive comes here. A time that moved with each would be a write, and an idle queue would never hold still for the audit.
   local is_planned = c.nextdue > the_time and c.nextdue <= the_time + MEMORY_CHECK

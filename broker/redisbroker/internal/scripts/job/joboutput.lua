@@ -5,12 +5,12 @@
 -- Settlements know nothing of output. How the open attempt ended follows from the record, until the next delivery stores that as an event.
 -- lib: jobrecord signalquota
 local EVENT_OVERHEAD = 64 -- bytes, which also bounds the number of events
-local FIELDS = {'count', 'stamp', 'capped', 'attempt', 'writer', 'delivery', 'flow', 'phase', 'sequence', 'digest', 'tail', 'truncated'}
+local FIELDS = {OUTPUT.count, OUTPUT.stamp, OUTPUT.capped, OUTPUT.attempt, OUTPUT.writer, OUTPUT.delivery, OUTPUT.flow, OUTPUT.phase, OUTPUT.sequence, OUTPUT.digest, OUTPUT.tail, OUTPUT.truncated}
 
 -- output_of returns the stream of a job. Fields that are not set are ''.
 function output_of(job)
   local out, names = {job = job, key = job.key, added = {}, bytes = 0}, {}
-  for i, name in ipairs(FIELDS) do names[i] = 'out:' .. name end
+  for i, name in ipairs(FIELDS) do names[i] = FIELD.output_state .. name end
   for i, value in ipairs(call('HMGET', out.key, unpack(names))) do out[FIELDS[i]] = value or '' end
   if out.count == '' then out.count, out.attempt = '0', '0' end
   return out
@@ -25,14 +25,14 @@ function add_output(out, kind, data)
 end
 
 function store_output(c, out)
-  local changes = {'output', int((out.job.output or 0) + out.bytes)}
+  local changes = {FIELD.output, int((out.job.output or 0) + out.bytes)}
   local function set(name, value) changes[#changes + 1], changes[#changes + 2] = name, value end
-  for _, name in ipairs(FIELDS) do set('out:' .. name, out[name]) end
-  for i, text in ipairs(out.added) do set('o:' .. int(out.count - #out.added + i), text) end
+  for _, name in ipairs(FIELDS) do set(FIELD.output_state .. name, out[name]) end
+  for i, text in ipairs(out.added) do set(FIELD.output_event .. int(out.count - #out.added + i), text) end
   write_job(out.job, unpack(changes))
   if #out.added == 0 then return end
   if has_quota(c) then count_signal(c, out.job, out.bytes) end
-  if tonumber(call('HGET', c.P .. 'meta', 'jobwatch') or 0) >= the_time then publish(c, 'j o' .. out.job.number .. ' ' .. c.P) end
+  if tonumber(call('HGET', c.P .. 'meta', JOB_META.watched_until) or 0) >= the_time then publish(c, 'j o' .. out.job.number .. ' ' .. c.P) end
 end
 
 function delivery_of(job) return job.message .. ' ' .. (job.attempts or '') end

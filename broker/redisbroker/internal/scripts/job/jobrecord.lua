@@ -5,7 +5,7 @@
 -- (failed, with a dead letter) or final: completed, cancelled or failed. docs/internals/redis.md lists the fields.
 -- Scripts that only read jobs lack the parts for workflows, so those are called through lazy.
 -- lib: jobevict jobinput
-local INDEX = {scheduled = 'scheduled', active = 'active', waiting = 'waiting', dead = 'failed', failed = 'failed', completed = 'completed', cancelled = 'cancelled'}
+local INDEX = {scheduled = JOB_INDEX.scheduled, active = JOB_INDEX.active, waiting = JOB_INDEX.waiting, dead = JOB_INDEX.failed, failed = JOB_INDEX.failed, completed = JOB_INDEX.completed, cancelled = JOB_INDEX.cancelled}
 local UNFINISHED = {scheduled = true, active = true, waiting = true, dead = true}
 
 local function cache_of(c)
@@ -21,7 +21,7 @@ function is_large_header(bytes) return bytes > 1024 end
 
 -- The fields that a job without a journal does not need in order to complete are read when the first of them is asked for.
 local further_fields = {__index = function(job, field)
-  local v = call('HMGET', job.key, 'started', 'inbox', 'digest', 'force', 'upgrade', 'restored', 'filed', 'backoff', 'priority')
+  local v = call('HMGET', job.key, FIELD.started, FIELD.inbox, FIELD.digest, FIELD.force, FIELD.upgrade, FIELD.restored, FIELD.filed, FIELD.backoff, FIELD.priority)
   local further = {
     started = v[1], inbox = present(v[2]), digest = v[3], force = v[4], upgrade = present(v[5]), restored = v[6],
     filed = present(v[7]), backoff = present(v[8]), priority = present(v[9]),
@@ -34,9 +34,9 @@ end}
 function job_numbered(c, number)
   local records = cache_of(c).records
   if records[number] == nil then
-    local key = c.P .. 'job:' .. number
-    local v = call('HMGET', key, 'id', 'uid', 'state', 'message', 'attempts', 'ref', 'size', 'flow', 'cancel', 'next', 'after', 'mail', 'parent',
-      'large', 'output')
+    local key = c.P .. JOB_KEY.record .. number
+    local v = call('HMGET', key, FIELD.id, FIELD.uid, FIELD.state, FIELD.message, FIELD.attempts, FIELD.ref, FIELD.size, FIELD.flow, FIELD.cancel, FIELD.next, FIELD.after, FIELD.mail, FIELD.parent,
+      FIELD.large, FIELD.output)
     charge(1, 0)
     records[number] = v[1] and setmetatable({
       number = number, key = key, changed = false, id = v[1], uid = v[2], state = v[3], message = v[4], attempts = v[5], ref = present(v[6]),
@@ -55,7 +55,7 @@ end
 
 function job_with_id(c, id)
   local ids = cache_of(c).ids
-  if ids[id] == nil then ids[id] = call('HGET', c.P .. 'jobs:ids', id) end
+  if ids[id] == nil then ids[id] = call('HGET', c.P .. JOB_KEY.ids, id) end
   return ids[id] and job_numbered(c, ids[id])
 end
 
@@ -63,7 +63,7 @@ end
 function look_up_jobs(c, groups)
   local known, ids = cache_of(c).ids, {}
   for i, group in ipairs(groups) do ids[i] = sub(group, 3) end
-  for i, number in ipairs(hmget(c.P .. 'jobs:ids', ids, #ids)) do known[ids[i]] = number end
+  for i, number in ipairs(hmget(c.P .. JOB_KEY.ids, ids, #ids)) do known[ids[i]] = number end
 end
 
 function unfinished(job) return job and UNFINISHED[job.state] and job end
@@ -81,8 +81,8 @@ end
 
 -- job_number_in returns the number of a message's job, by its header or the rest of it.
 function job_number_in(header)
-  local _, last = find(header, '|parley.job=', 1, true)
-  if not last then _, last = find(header, '&parley.job=', 1, true) end
+  local _, last = find(header, '|' .. PROPERTY.job .. '=', 1, true)
+  if not last then _, last = find(header, '&' .. PROPERTY.job .. '=', 1, true) end
   return last and string.match(header, '^%d+', last + 1)
 end
 
@@ -97,11 +97,11 @@ end
 function note_first_attempt(c, number)
   local cache = cache_of(c)
   if cache.records[number] ~= nil then return false end
-  local key = c.P .. 'job:' .. number
-  local state, attempts, flow, cancel = unpack(call('HMGET', key, 'state', 'attempts', 'flow', 'cancel'))
+  local key = c.P .. JOB_KEY.record .. number
+  local state, attempts, flow, cancel = unpack(call('HMGET', key, FIELD.state, FIELD.attempts, FIELD.flow, FIELD.cancel))
   if state ~= 'active' or attempts or flow or cancel then return false end
   charge(1, 0)
-  call('HSET', key, 'attempts', '1', 'started', the_time_text)
+  call('HSET', key, FIELD.attempts, '1', FIELD.started, the_time_text)
   cache.changed[#cache.changed + 1] = number
   return true
 end
@@ -144,16 +144,16 @@ function move_job(c, job, state, ...)
   if from == 'active' and to == 'completed' then
     table.insert(cache_of(c).completed, job.number) -- flush_jobs moves them all at once
   elseif from ~= to then
-    if from then call('ZREM', c.P .. 'jobs:' .. from, job.number) end
-    if from == 'active' and job.started then call('ZREM', c.P .. 'jobs:started', job.number) end
-    call('ZADD', c.P .. 'jobs:' .. to, '-' .. job.number, job.number)
+    if from then call('ZREM', c.P .. JOB_KEY.index .. from, job.number) end
+    if from == 'active' and job.started then call('ZREM', c.P .. JOB_KEY.index .. JOB_INDEX.started, job.number) end
+    call('ZADD', c.P .. JOB_KEY.index .. to, '-' .. job.number, job.number)
   end
-  update_job(c, job, 'state', state, ...)
+  update_job(c, job, FIELD.state, state, ...)
 end
 
 -- new_job returns a job that has no record until move_job gives it a state.
 function new_job(c, number)
-  local job = {number = number, key = c.P .. 'job:' .. number}
+  local job = {number = number, key = c.P .. JOB_KEY.record .. number}
   cache_of(c).records[number] = job
   return job
 end
@@ -161,9 +161,9 @@ end
 -- make_current has the id name job. The field restored (job/jobrestore.lua) is about the id, so it moves along.
 function make_current(c, job)
   local before = job_with_id(c, job.id)
-  if before and before.restored then write_job(job, 'restored', before.restored) end
+  if before and before.restored then write_job(job, FIELD.restored, before.restored) end
   cache_of(c).ids[job.id] = job.number
-  call('HSET', c.P .. 'jobs:ids', job.id, job.number)
+  call('HSET', c.P .. JOB_KEY.ids, job.id, job.number)
 end
 
 -- grown_size is the job's size after storing text in it.
@@ -171,8 +171,8 @@ function grown_size(job, text) return int((job.size or 0) + #text) end
 
 -- release_follower lets the job that a debounced start left behind an unfinished one become due.
 local function release_follower(c, follower)
-  local due = math.max(the_time, tonumber(call('HGET', follower.key, 'due')))
-  update_job(c, follower, 'after', '')
+  local due = math.max(the_time, tonumber(call('HGET', follower.key, FIELD.due)))
+  update_job(c, follower, FIELD.after, '')
   make_current(c, follower)
   if call('HEXISTS', c.P .. 'schm', follower.message) == 1 then call('ZADD', c.P .. 'sch', int(due), follower.message) end
   setdue(c, due)
@@ -180,11 +180,11 @@ end
 
 -- restore_failure applies the field failure, and reports whether it is set. It has the error with which a job fails once a cancel has ended it.
 local function restore_failure(job)
-  local failure = call('HGET', job.key, 'failure') or ''
+  local failure = call('HGET', job.key, FIELD.failure) or ''
   local reason, description, errors = string.match(failure, '^([^|]*)|([^|]*)|(.*)$')
   if not reason then return false end
-  if errors ~= '' then write_job(job, 'errors', errors, 'size', '') end
-  write_job(job, 'reason', reason, 'description', description, 'size', grown_size(job, failure), 'failure', '')
+  if errors ~= '' then write_job(job, FIELD.errors, errors, FIELD.size, '') end
+  write_job(job, FIELD.reason, reason, FIELD.description, description, FIELD.size, grown_size(job, failure), FIELD.failure, '')
   return true
 end
 
@@ -195,9 +195,9 @@ function end_job(c, job, state, ...)
   if job.state == 'dead' and state == 'failed' then
     move_job(c, job, state, ...) -- it finished when it failed
   else
-    move_job(c, job, state, 'finished', the_time_text, ...)
+    move_job(c, job, state, FIELD.finished, the_time_text, ...)
   end
-  if job.cancel then call('ZREM', c.P .. 'jobs:cancelling', job.number) end
+  if job.cancel then call('ZREM', c.P .. JOB_KEY.cancelling, job.number) end
   if job.flow and job.digest then lazy.count_pin(c, job.digest, '-1') end
   if (job.mail or '0') ~= '0' then
     local may_be_workflow = job.flow or state ~= 'completed' -- one has no journal before its first commit
@@ -208,7 +208,7 @@ function end_job(c, job, state, ...)
   if job.mail or job.output then lazy.release_signals(c, job.number) end
   if job.parent then lazy.report_to_parent(c, job) end
   local earlier, follower = job.after and job_numbered(c, job.after), job.next and job_numbered(c, job.next)
-  if earlier then update_job(c, earlier, 'next', '') end
+  if earlier then update_job(c, earlier, FIELD.next, '') end
   if follower then release_follower(c, follower) end
   table.insert(cache_of(c).ended, job)
 end
@@ -223,22 +223,22 @@ end
 function index_jobs(c, index, numbers)
   local scored = {}
   for i, number in ipairs(numbers) do scored[2 * i - 1], scored[2 * i] = '-' .. number, number end
-  call_chunked('ZADD', c.P .. 'jobs:' .. index, scored, 1, #scored)
+  call_chunked('ZADD', c.P .. JOB_KEY.index .. index, scored, 1, #scored)
 end
 
 -- flush_jobs lists the jobs that this script ended, whose results are known only now, and notifies their waiters.
 function flush_jobs(c)
   local cache, entries, bytes = c.jobs, {}, 0
-  call_chunked('ZREM', c.P .. 'jobs:active', cache.completed, 1, #cache.completed)
-  call_chunked('ZREM', c.P .. 'jobs:started', cache.completed, 1, #cache.completed)
-  index_jobs(c, 'completed', cache.completed)
+  call_chunked('ZREM', c.P .. JOB_KEY.index .. JOB_INDEX.active, cache.completed, 1, #cache.completed)
+  call_chunked('ZREM', c.P .. JOB_KEY.index .. JOB_INDEX.started, cache.completed, 1, #cache.completed)
+  index_jobs(c, JOB_INDEX.completed, cache.completed)
   for i, job in ipairs(cache.ended) do
     local entry, size = finished_entry(job, the_time_text)
     entries[i], bytes = entry, bytes + size
     if c.hasstate and not job.after then call('DEL', c.P .. 'st:s:' .. job.id) end
   end
   if #entries > 0 or c.seq > c.seq_was and find(c.gate, 'q', 1, true) then keep_finished(c, entries, bytes) end
-  if #cache.changed > 0 and tonumber(call('HGET', c.P .. 'meta', 'jobwatch') or 0) >= the_time then
+  if #cache.changed > 0 and tonumber(call('HGET', c.P .. 'meta', JOB_META.watched_until) or 0) >= the_time then
     publish(c, 'j ' .. table.concat(cache.changed, ',') .. ' ' .. c.P)
   end
   c.jobs = {}

@@ -8,7 +8,7 @@ local REMEMBERED_STARTS = 32 -- of one id
 local START_BYTES = 9 -- the random part of a uid, and a space
 
 local function stored_origin(job)
-  local created, debounced = unpack(call('HMGET', job.key, 'created', 'debounced'))
+  local created, debounced = unpack(call('HMGET', job.key, FIELD.created, FIELD.debounced))
   return {created = created, debounced = debounced}
 end
 
@@ -62,7 +62,7 @@ end
 local function finish(c, job, state, ...)
   if job.state == 'active' then keep_errors(c, job) end
   if not job.is_new then take_message(c, job) end
-  if not job.attempts or job.attempts == '0' then write_job(job, 'attempts', '1', 'started', job.started or the_time_text) end
+  if not job.attempts or job.attempts == '0' then write_job(job, FIELD.attempts, '1', FIELD.started, job.started or the_time_text) end
   end_job(c, job, state, ...)
 end
 
@@ -70,22 +70,22 @@ end
 local function new_record(c, commit, reused_number)
   local job = new_job(c, reused_number or number(c, nil))
   job.is_new = true
-  move_job(c, job, 'active', 'id', commit.id, 'uid', job.number .. '-' .. random_of(commit.uid), 'message', job.number,
-    'created', commit.origin.created or the_time_text)
+  move_job(c, job, 'active', FIELD.id, commit.id, FIELD.uid, job.number .. '-' .. random_of(commit.uid), FIELD.message, job.number,
+    FIELD.created, commit.origin.created or the_time_text)
   remember(c, tonumber(commit.origin.created or the_time), {commit.id .. '|'}, {})
   return job
 end
 
 -- replace_cancelled is new_record in place of a job that was cancelled after the loss, although it had committed.
 local function replace_cancelled(c, commit, cancelled)
-  local entry, size = finished_entry(cancelled, call('HGET', cancelled.key, 'finished'))
-  if call('LREM', c.P .. 'jobs:finished', '-1', entry) == 0 then return end -- it is recent, so near the tail
-  call('HINCRBY', c.P .. 'meta', 'jobbytes', int(-size))
-  call('ZREM', c.P .. 'jobs:cancelled', cancelled.number)
+  local entry, size = finished_entry(cancelled, call('HGET', cancelled.key, FIELD.finished))
+  if call('LREM', c.P .. JOB_KEY.finished, '-1', entry) == 0 then return end -- it is recent, so near the tail
+  call('HINCRBY', c.P .. 'meta', JOB_META.finished_bytes, int(-size))
+  call('ZREM', c.P .. JOB_KEY.index .. JOB_INDEX.cancelled, cancelled.number)
   local restored = cancelled.restored -- this loads all its further fields while the record exists; inherit_cancel needs them too
   call('DEL', cancelled.key)
   local job = new_record(c, commit, cancelled.number)
-  if restored then write_job(job, 'restored', restored) end
+  if restored then write_job(job, FIELD.restored, restored) end
   return job
 end
 
@@ -95,7 +95,7 @@ local function note_start(c, commit)
   local _, start = last_start(commit.origin, commit.uid)
   local starts = (current.restored or '') .. random_of(commit.uid) .. ' ' .. (commit.origin.debounced and start .. ' ' or '')
   note_used(c, commit.id, random_of(commit.uid)) -- this outlives the record
-  write_job(current, 'restored', sub(starts, -REMEMBERED_STARTS * START_BYTES))
+  write_job(current, FIELD.restored, sub(starts, -REMEMBERED_STARTS * START_BYTES))
 end
 
 -- is_duplicate reports whether duplicate detection would have dropped the start of job.
@@ -111,28 +111,28 @@ local function repeating_job(c, commit)
   if is_duplicate(c, job, commit) then return job end
   local can_follow = not job.next and (job.state == 'scheduled' or stored_origin(job).debounced)
   if commit.kind == 'begins' and not can_follow then
-    write_job(job, 'repeats', '1')
+    write_job(job, FIELD.repeats, '1')
     return job
   end
 end
 
 local function restore_fields(job, origin)
-  if call('HEXISTS', job.key, 'repeats') == 1 then return end
-  for _, name in ipairs({'owner', 'trace', 'parent', 'priority', 'rerunof', 'rerunfrom', 'cancel', 'force', 'failure'}) do
+  if call('HEXISTS', job.key, FIELD.repeats) == 1 then return end
+  for _, name in ipairs({FIELD.owner, FIELD.trace, FIELD.parent, FIELD.priority, FIELD.rerun_of, FIELD.rerun_from, FIELD.cancel, FIELD.force, FIELD.failure}) do
     if origin[name] and not job[name] then write_job(job, name, origin[name]) end
   end
 end
 
 -- inherit_cancel is for a cancel that came after the loss, and ended a job that stood for this one.
 local function inherit_cancel(job, cancelled)
-  if cancelled.cancel then write_job(job, 'cancel', cancelled.cancel) end
-  if cancelled.force then write_job(job, 'force', cancelled.force) end
+  if cancelled.cancel then write_job(job, FIELD.cancel, cancelled.cancel) end
+  if cancelled.force then write_job(job, FIELD.force, cancelled.force) end
 end
 
 -- evicted_cancel returns the cancel of a job with that id that an older release evicted before the sweep, unless it was created before since.
 local function evicted_cancel(c, id, since)
   for _, force in ipairs({'cancelled', ''}) do
-    local created = call('ZSCORE', c.P .. 'jobs:evictedcancels', force .. '|' .. id)
+    local created = call('ZSCORE', c.P .. JOB_KEY.evicted_cancels, force .. '|' .. id)
     if created and tonumber(created) >= since then return {cancel = the_time_text, force = force ~= '' and force} end
   end
   return {}
@@ -146,7 +146,7 @@ local function report_lost(c, commit)
   local job = new_record(c, commit)
   name_by_id(c, job)
   restore_fields(job, commit.origin)
-  finish(c, job, 'failed', 'reason', 'MessageLost', 'description', 'a step has committed in the database, but Redis no longer has the job or its journal')
+  finish(c, job, 'failed', FIELD.reason, 'MessageLost', FIELD.description, 'a step has committed in the database, but Redis no longer has the job or its journal')
   event(c, the_time, 'job_lost', 'message_id', commit.id)
   return job
 end
@@ -168,7 +168,7 @@ function job_for_receipt(c, id, kind, uid, origin, rest)
   if not job and kind == 'continues' then return {job = report_lost(c, commit)} end
   local is_restored = not job
   job = job or repeating_job(c, commit) or is_cancelled_unseen and replace_cancelled(c, commit, latest) or new_record(c, commit)
-  if random_of(job.uid) ~= random_of(uid) then write_job(job, 'adopted', random_of(uid)) end
+  if random_of(job.uid) ~= random_of(uid) then write_job(job, FIELD.adopted, random_of(uid)) end
   if job.is_new then
     if latest and latest.state == 'cancelled' and (is_cancelled_unseen or not is_older(latest, commit)) then inherit_cancel(job, latest) end
     if commit.origin.created then inherit_cancel(job, evicted_cancel(c, id, tonumber(commit.origin.created))) end
@@ -180,7 +180,7 @@ function job_for_receipt(c, id, kind, uid, origin, rest)
     note_used(c, id, start)
   end
   local original = job.is_new and commit.origin.rerunof and job_with_uid(c, commit.origin.rerunof)
-  if original then write_job(original, 'rerun', job.uid) end -- so that a repeated request finds this rerun
+  if original then write_job(original, FIELD.rerun, job.uid) end -- so that a repeated request finds this rerun
   commit.job, commit.is_alive = job, revive(c, job)
   restore_fields(job, commit.origin)
   if kind == 'completes' and commit.is_alive then finish(c, job, 'completed') end
@@ -200,14 +200,14 @@ local function make_room(c, commit)
     local rest, body = take_message(c, current)
     local message = rest and append_scheduled(c, the_time, 's:' .. job.id, '', rest, body)
     if message then
-      move_job(c, current, 'scheduled', 'message', message, 'ref', '', 'due', the_time_text, 'inputdue', the_time_text)
+      move_job(c, current, 'scheduled', FIELD.message, message, FIELD.ref, '', FIELD.due, the_time_text, FIELD.input_due, the_time_text)
     else
       end_lost_job(c, current)
     end
   end
   if unfinished(current) then
-    update_job(c, current, 'after', job.number)
-    update_job(c, job, 'next', current.number)
+    update_job(c, current, FIELD.after, job.number)
+    update_job(c, job, FIELD.next, current.number)
   end
   make_current(c, job)
 end
@@ -215,11 +215,11 @@ end
 -- end_adopted is for a workflow that had ended before the job that adopted it was started. So that start was no repeat, and gets its record back.
 local function end_adopted(c, commit, outcome)
   local job, key = commit.job, commit.job.key
-  local result, reason, description = unpack(call('HMGET', key, 'result', 'reason', 'description'))
-  finish(c, new_record(c, commit), outcome, 'result', result or '', 'reason', reason or '', 'description', description or '', 'size', job.size or '')
+  local result, reason, description = unpack(call('HMGET', key, FIELD.result, FIELD.reason, FIELD.description))
+  finish(c, new_record(c, commit), outcome, FIELD.result, result or '', FIELD.reason, reason or '', FIELD.description, description or '', FIELD.size, job.size or '')
   count_pin(c, job.digest, '-1')
   call('UNLINK', journal_key(job))
-  call('HDEL', key, 'flow', 'waits', 'digest', 'upgrade', 'result', 'reason', 'description', 'size', 'adopted', 'repeats')
+  call('HDEL', key, FIELD.flow, FIELD.waits, FIELD.digest, FIELD.upgrade, FIELD.result, FIELD.reason, FIELD.description, FIELD.size, FIELD.adopted, FIELD.repeats)
   job.flow, job.digest, job.size = false, false, false
 end
 
@@ -228,7 +228,7 @@ function catch_up_workflow(c, commit)
   local job = commit.job
   if not (commit.is_alive and unfinished(job) and job.flow) then return end
   local outcome = flow_of(job).outcome
-  local is_adopted = random_of(job.uid) ~= random_of(commit.uid) and call('HEXISTS', job.key, 'repeats') == 1
+  local is_adopted = random_of(job.uid) ~= random_of(commit.uid) and call('HEXISTS', job.key, FIELD.repeats) == 1
   if outcome and is_adopted then return end_adopted(c, commit, outcome) end
   if outcome then return finish(c, job, job.force or outcome) end
   make_room(c, commit)

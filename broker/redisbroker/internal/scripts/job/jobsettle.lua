@@ -6,9 +6,9 @@
 -- delivery, which is before meta.rewound (lib/history.lua).
 function may_have_committed(c, job)
   if job.inbox then return true end
-  local inbox, rewound = unpack(call('HMGET', c.P .. 'meta', 'inbox', 'rewound'))
+  local inbox, rewound = unpack(call('HMGET', c.P .. 'meta', JOB_META.inbox, JOB_META.rewound))
   if not (inbox and rewound) then return false end
-  local due, created = unpack(call('HMGET', job.key, 'due', 'created'))
+  local due, created = unpack(call('HMGET', job.key, FIELD.due, FIELD.created))
   return tonumber(due or created) <= tonumber(rewound)
 end
 
@@ -17,15 +17,15 @@ end
 local function job_origin(job)
   local names
   if not job.flow then
-    names = {'created', 'debounced', 'owner', 'trace', 'parent', 'priority', 'rerunof', 'cancelledby'}
+    names = {FIELD.created, FIELD.debounced, FIELD.owner, FIELD.trace, FIELD.parent, FIELD.priority, FIELD.rerun_of, FIELD.cancelled_by}
   elseif job.digest == '' then -- a rerun from a step has a journal before its first commit
-    names = {'created', 'owner', 'priority', 'rerunof', 'rerunfrom', 'cancel', 'force', 'failure'}
+    names = {FIELD.created, FIELD.owner, FIELD.priority, FIELD.rerun_of, FIELD.rerun_from, FIELD.cancel, FIELD.force, FIELD.failure}
   elseif job.cancel then
-    names = {'cancel', 'force', 'failure', 'cancelledby'}
+    names = {FIELD.cancel, FIELD.force, FIELD.failure, FIELD.cancelled_by}
   else
     return ''
   end
-  local origin = '&parley.origin='
+  local origin = '&' .. PROPERTY.origin .. '='
   for i, value in ipairs(call('HMGET', job.key, unpack(names))) do
     if value and value ~= '' then
       origin = origin .. names[i] .. ':' .. string.gsub(value, '[~%%,&|]', function(char) return fmt('~%02X', byte(char)) end) .. ','
@@ -36,39 +36,39 @@ end
 
 -- fail_for_doubt has a job that is about to be cancelled fail instead, because nobody can ask the database.
 function fail_for_doubt(job)
-  write_job(job, 'failure', 'MessageDeleted|its last attempt may have committed in the database|')
+  write_job(job, FIELD.failure, 'MessageDeleted|its last attempt may have committed in the database|')
 end
 
 -- fail_for_lost_receipt does the same for the job of g, which has committed.
 function fail_for_lost_receipt(c, g, description)
   local job = active_job(c, g)
-  if not job.flow then write_job(job, 'failure', 'ReceiptLost|' .. description .. '|') end
+  if not job.flow then write_job(job, FIELD.failure, 'ReceiptLost|' .. description .. '|') end
 end
 
 -- is_unjournaled reports whether a commit of the job's message would have reached its journal by now, and none has.
 local function is_unjournaled(c, job)
   if job.flow then return tonumber(job.filed or '') == flow_of(job).pages end
-  return job.filed or call('HEXISTS', c.P .. 'meta', 'workflows') == 1
+  return job.filed or call('HEXISTS', c.P .. 'meta', JOB_META.workflows) == 1
 end
 
 -- note_attempt records a delivery of the job, and returns the properties that its message gets for it.
 local function note_attempt(c, job, inbox)
   if job.output then close_output(c, job) end
   if job.is_continued then
-    write_job(job, 'message', job.message, 'ref', job.ref, 'attempts', '1')
+    write_job(job, FIELD.message, job.message, FIELD.ref, job.ref, FIELD.attempts, '1')
   elseif job.attempts == '0' then -- waiters are not told of each step of a workflow
-    write_job(job, 'attempts', '1')
+    write_job(job, FIELD.attempts, '1')
   else
-    update_job(c, job, 'attempts', int((job.attempts or 0) + 1), 'started', job.started or the_time_text)
+    update_job(c, job, FIELD.attempts, int((job.attempts or 0) + 1), FIELD.started, job.started or the_time_text)
   end
   local properties = ''
   if inbox then
-    write_job(job, 'inbox', '1')
-    properties = job_origin(job) .. (is_unjournaled(c, job) and '&parley.unjournaled=1' or '')
+    write_job(job, FIELD.inbox, '1')
+    properties = job_origin(job) .. (is_unjournaled(c, job) and '&' .. PROPERTY.unjournaled .. '=1' or '')
   end
-  if not job.flow then return job.cancel and properties .. '&parley.cancelled=1' or properties end
-  if job.cancel then write_job(job, 'told', '1') end
-  return properties .. '&parley.journal=' .. journal_head(job)
+  if not job.flow then return job.cancel and properties .. '&' .. PROPERTY.cancelled .. '=1' or properties end
+  if job.cancel then write_job(job, FIELD.told, '1') end
+  return properties .. '&' .. PROPERTY.journal .. '=' .. journal_head(job)
 end
 
 -- deliver_jobs notes an attempt of each job that H hands out.
@@ -84,8 +84,8 @@ function deliver_jobs(H)
       if job and not job.is_continued then started[#started + 1] = number end
     end
   end
-  index_jobs(c, 'started', started)
-  if inbox then call('HSET', c.P .. 'meta', 'inbox', '1') end
+  index_jobs(c, JOB_INDEX.started, started)
+  if inbox then call('HSET', c.P .. 'meta', JOB_META.inbox, '1') end
 end
 
 -- After these kinds of settlement (see lazy/verdicts.lua), a reader with an inbox knows that no transaction has committed the message.
@@ -93,7 +93,7 @@ local NOT_COMMITTED = {R = true, T = true, D = true, K = true}
 
 -- has_missed_cancel reports whether a cancelled workflow was delivered before its cancel, and is not being undone already.
 local function has_missed_cancel(job)
-  return flow_of(job).heeded == 0 and call('HEXISTS', job.key, 'told') == 0
+  return flow_of(job).heeded == 0 and call('HEXISTS', job.key, FIELD.told) == 0
 end
 
 -- cancels_attempt reports whether a settlement of that kind yields to the cancellation of the job of g. The caller then releases the message, and
@@ -101,7 +101,7 @@ end
 function cancels_attempt(c, reader, g, kind)
   local job = active_job(c, g)
   if not job or has_inbox(reader) and not NOT_COMMITTED[kind] then return false end
-  if has_inbox(reader) and job.inbox then update_job(c, job, 'inbox', '') end
+  if has_inbox(reader) and job.inbox then update_job(c, job, FIELD.inbox, '') end
   if not job.cancel or ends_through_host(job) and not (kind == 'C' and has_missed_cancel(job)) then return false end
   job.is_checked = has_inbox(reader)
   c.jobs.interrupted = c.jobs.interrupted or {}
@@ -112,7 +112,7 @@ end
 -- keep_errors copies the failed attempts of a message, which is about to go, to its job.
 function keep_errors(c, job)
   local errors = job.attempts and call('HGET', c.P .. 'att', 'e' .. ref_of_job(job))
-  if errors then update_job(c, job, 'errors', errors, 'size', grown_size(job, errors)) end
+  if errors then update_job(c, job, FIELD.errors, errors, FIELD.size, grown_size(job, errors)) end
 end
 
 -- complete_job ends the job whose message ref commits as a unit, unless the commit makes a dead letter of it. A workflow is left
@@ -120,7 +120,7 @@ end
 function complete_job(c, X, unit, g, ref, reader)
   local job = active_job(c, g)
   if not job or ref_of_job(job) ~= ref then return end
-  if X.dead and X.dead[ref] then return job.inbox and has_inbox(reader) and update_job(c, job, 'inbox', '') end
+  if X.dead and X.dead[ref] then return job.inbox and has_inbox(reader) and update_job(c, job, FIELD.inbox, '') end
   if job.flow or X.journaled and X.journaled[unit] then
     X.stepped = X.stepped or {}
     if job.large then copy_large_input(c, job) end
@@ -146,11 +146,11 @@ end
 -- store_result applies the effect J. Without a uid it is for the job that the unit has completed. Outside a turn, X.job is the receipt's job,
 -- which may still wait for the delivery that ends it. With a colon before the uid, the effect has the result's type.
 function store_result(c, X, uid, result)
-  local field = 'result'
-  if sub(uid, 1, 1) == ':' then field, uid = 'resulttype', sub(uid, 2) end
+  local field = FIELD.result
+  if sub(uid, 1, 1) == ':' then field, uid = FIELD.result_type, sub(uid, 2) end
   local job = X.job or uid == '' and X.completed and X.completed[tonumber(X.applying)] or uid ~= '' and job_with_uid(c, uid)
   if job and (job.state == 'completed' or job.state == 'active' or job.state == 'scheduled' or job.state == 'dead' and may_have_committed(c, job)) then
-    update_job(c, job, field, result, 'size', grown_size(job, result))
+    update_job(c, job, field, result, FIELD.size, grown_size(job, result))
   end
 end
 
@@ -159,9 +159,9 @@ function fail_job(c, header, number, reason, description, errors)
   local job = job_in(c, header)
   if not job then return end
   local size = grown_size(job, reason .. description .. errors)
-  move_job(c, job, 'dead', 'message', number, 'finished', the_time_text, 'reason', reason, 'description', description, 'errors', errors, 'size', size)
-  if job.ref then write_job(job, 'ref', '') end
-  if reason == 'ReceiptLost' then write_job(job, 'filed', job.flow and '' or '0') end -- only a journal lets a retry go on
+  move_job(c, job, 'dead', FIELD.message, number, FIELD.finished, the_time_text, FIELD.reason, reason, FIELD.description, description, FIELD.errors, errors, FIELD.size, size)
+  if job.ref then write_job(job, FIELD.ref, '') end
+  if reason == 'ReceiptLost' then write_job(job, FIELD.filed, job.flow and '' or '0') end -- only a journal lets a retry go on
   if job.parent then give_up_child(c, job) end
 end
 
@@ -170,8 +170,8 @@ function reopen_job(c, header)
   local job = job_in(c, header)
   if not job then return end
   if job.parent then give_up_child(c, job) end -- earlier releases told the parent, and left the dead letter
-  move_job(c, job, 'active', 'finished', '', 'reason', '', 'description', '')
-  if not may_have_committed(c, job) then update_job(c, job, 'result', '', 'resulttype', '') end
+  move_job(c, job, 'active', FIELD.finished, '', FIELD.reason, '', FIELD.description, '')
+  if not may_have_committed(c, job) then update_job(c, job, FIELD.result, '', FIELD.result_type, '') end
   return job
 end
 
@@ -199,7 +199,7 @@ function job_deleted(c, header)
 end
 
 function end_lost_job(c, job)
-  end_job(c, job, 'failed', 'reason', 'MessageLost', 'description', 'another program deleted or damaged its entry in Redis')
+  end_job(c, job, 'failed', FIELD.reason, 'MessageLost', FIELD.description, 'another program deleted or damaged its entry in Redis')
 end
 
 -- job_lost fails the job of g if its message, ref, has vanished or cannot be read.

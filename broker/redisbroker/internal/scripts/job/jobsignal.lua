@@ -14,21 +14,21 @@ local function signal_uid(m) return string.match(m.rest, '&parley%.uid=([^&]*)')
 function signal_job_id(m) return string.match(m.rest, '^[^|,]*') end
 
 -- was_used reports whether a commit that Redis lost had read the signal or cancel with that uid; see job/used.lua.
-local function was_used(c, job_id, uid) return c.swept and call('ZSCORE', c.P .. 'jobs:used', job_id .. '|' .. uid) end
+local function was_used(c, job_id, uid) return c.swept and call('ZSCORE', c.P .. JOB_KEY.used, job_id .. '|' .. uid) end
 
 function is_repeated_signal(c, m) return was_used(c, signal_job_id(m), signal_uid(m)) end
 
 -- signal_name is nil for a cancel.
-function signal_name(m) return string.match(m.rest, '[|&]parley%.signal=([^&]*)') end
+function signal_name(m) return string.match(m.rest, '[|&]' .. PATTERN.signal .. '=([^&]*)') end
 
 -- awaited_words is how the field waits of a job names the signal.
-local function awaited_words(m) return string.match(m.rest, '&parley%.awaited=([^&]*)') end
+local function awaited_words(m) return string.match(m.rest, '&' .. PATTERN.awaited .. '=([^&]*)') end
 
 -- signal_limit returns TOO_MANY or TOO_LARGE if an unfinished job has no room for m. Its second result says that m is
 -- exempt from the queue's max_size.
 function signal_limit(job, m)
   if not signal_name(m) then return nil, true end
-  local in_mail, waits = unpack(call('HMGET', job.key, 'signals', 'waits'))
+  local in_mail, waits = unpack(call('HMGET', job.key, FIELD.signals, FIELD.waits))
   in_mail = tonumber(in_mail or 0)
   -- Unread signals go only when the job goes on, so no limit may keep out the one that it awaits. The mail bounds those.
   local is_awaited = find(waits or '', awaited_words(m), 1, true)
@@ -79,10 +79,10 @@ end
 
 local function cancel_with_follower(c, job, m)
   if not job.cancel then event(c, the_time, 'job_cancelled', 'message_id', job.id, 'client', 'handler') end
-  if c.swept then write_job(job, 'cancelledby', signal_uid(m)) end
+  if c.swept then write_job(job, FIELD.cancelled_by, signal_uid(m)) end
   local follower = job.next and job_numbered(c, job.next)
   if follower then
-    update_job(c, job, 'took', follower.uid)
+    update_job(c, job, FIELD.took, follower.uid)
     request_cancel(c, follower)
   end
   request_cancel(c, job)
@@ -95,10 +95,10 @@ function apply_signal(c, job, m)
   local name = signal_name(m)
   if not name then return unfinished(job) and cancel_with_follower(c, job, m) end
   if has_quota(c) then count_signal(c, job, signal_size(m)) end
-  local in_mail = call('HINCRBY', job.key, 'signals', '1')
+  local in_mail = call('HINCRBY', job.key, FIELD.signals, '1')
   local key = (m.may_go_unread and '' or MUST_BE_READ) .. signal_uid(m)
   local sender = in_mail <= TRACED_SIGNALS and string.match(m.rest, '[|&]traceparent=([%x-]+)')
-  if sender then call('HSETNX', job.key, 'sender:' .. key, sender) end
+  if sender then call('HSETNX', job.key, FIELD.sender .. key, sender) end
   add_mail(c, job, 'signal', key, name, m.body)
 end
 
@@ -108,7 +108,7 @@ function dead_letter_unread(c, job)
     charge(SINGLY, #item)
     local _, last, uid, name = find(item, '^signal|' .. MUST_BE_READ .. '([^|]*)|%d+|([^|]*)|')
     if last and not was_used(c, job.id, uid) then
-      local rest = job.id .. '||parley.signal=' .. name .. '&parley.awaited=' .. name .. '&parley.uid=' .. uid
+      local rest = job.id .. '||' .. PROPERTY.signal .. '=' .. name .. '&' .. PROPERTY.awaited .. '=' .. name .. '&parley.uid=' .. uid
       local m = {owner = '', ttl = DEFAULT_WAIT, rest = rest, body = sub(item, last + 1)}
       undelivered(c, the_time, c.name, m, 'JobEnded', 'job ' .. job.id .. ' has ended without awaiting the signal')
     end
@@ -125,10 +125,10 @@ end
 
 -- start_signal_rejection says why a start and its signal m must both be rejected. It only reads.
 function start_signal_rejection(c, start_rest, is_duplicate, m)
-  if not is_duplicate then return signal_limit({key = c.P .. 'job:new'}, m) end
+  if not is_duplicate then return signal_limit({key = c.P .. JOB_KEY.record .. 'new'}, m) end
   local job = unfinished(job_with_id(c, signal_job_id(m)))
   if not job then return 'ENDED' end
   local _, owner = start_options(start_rest)
-  if owner ~= '' and owner ~= call('HGET', job.key, 'owner') then return 'OTHER_OWNER' end
+  if owner ~= '' and owner ~= call('HGET', job.key, FIELD.owner) then return 'OTHER_OWNER' end
   return signal_limit(job, m)
 end

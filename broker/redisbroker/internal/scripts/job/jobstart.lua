@@ -16,7 +16,7 @@ end
 
 -- start_options returns the debounce period in ms, or false, and the owner.
 function start_options(rest)
-  local debounce, owner = property_in(rest, 'parley.start=', '[|&]parley%.start=(%d+):([^&]*)')
+  local debounce, owner = property_in(rest, PROPERTY.start .. '=', '[|&]' .. PATTERN.start .. '=(%d+):([^&]*)')
   return debounce and debounce ~= '0' and tonumber(debounce), owner or ''
 end
 
@@ -32,11 +32,11 @@ local function uid_in(rest) return property_in(rest, 'parley.uid=', '[|&]parley%
 local function was_restored(c, id, rest)
   local latest = job_with_id(c, id)
   local restored = latest and latest.restored
-  if c.jobs.has_used == nil then c.jobs.has_used = c.swept and call('EXISTS', c.P .. 'jobs:used') == 1 end
+  if c.jobs.has_used == nil then c.jobs.has_used = c.swept and call('EXISTS', c.P .. JOB_KEY.used) == 1 end
   local uid = (restored or c.jobs.has_used) and uid_in(rest)
   if not uid then return false end
   local random = sub(uid, 1, 8)
-  return restored and find(restored, random .. ' ', 1, true) or c.jobs.has_used and call('ZSCORE', c.P .. 'jobs:used', id .. '|' .. random)
+  return restored and find(restored, random .. ' ', 1, true) or c.jobs.has_used and call('ZSCORE', c.P .. JOB_KEY.used, id .. '|' .. random)
 end
 
 -- mark_repeated_jobs sets dropped[i] if rests[i] has the id of an unfinished job and may not debounce it, or has run already. It only reads.
@@ -48,7 +48,7 @@ function mark_repeated_jobs(c, rests, dropped)
       dropped[i] = true
     elseif id then
       local job = not owners[id] and unfinished(job_with_id(c, id))
-      if job then owners[id] = call('HGET', job.key, 'owner') or '' end
+      if job then owners[id] = call('HGET', job.key, FIELD.owner) or '' end
       local debounce, owner = start_options(rest)
       if not owners[id] then
         owners[id] = owner
@@ -61,9 +61,9 @@ end
 
 -- marked returns the rest of a header with the job's uid, and without the sender's options.
 local function marked(rest, uid)
-  local bare = find(rest, 'parley.start=', 1, true) and string.gsub(rest, '([|&])parley%.start=[^&]*&', '%1') or rest
+  local bare = find(rest, PROPERTY.start .. '=', 1, true) and string.gsub(rest, '([|&])' .. PATTERN.start .. '=[^&]*&', '%1') or rest
   local at = find(bare, '|parley.uid=', 1, true) or find(bare, '&parley.uid=', 1, true)
-  return sub(bare, 1, at) .. 'parley.job=' .. uid .. '&' .. sub(bare, at + 1)
+  return sub(bare, 1, at) .. PROPERTY.job .. '=' .. uid .. '&' .. sub(bare, at + 1)
 end
 
 -- without_property keeps a header short. Redis stores a hash compactly only while each value has at most 64 bytes.
@@ -82,12 +82,12 @@ local function input_fields(c, rest, body)
   if find(c.gate, 'n', 1, true) then return end
   local header = sub(rest, (find(rest, '|', 1, true)))
   if #header > 64 then header = without_property(without_property(header, 'parley.uid='), 'traceparent=') end
-  if is_large_header(#header) then return 'large', int(#body) end
-  if #body > SMALL_BODY then return 'header', header, 'large', int(#body) end
-  return 'header', header, 'input', body
+  if is_large_header(#header) then return FIELD.large, int(#body) end
+  if #body > SMALL_BODY then return FIELD.header, header, FIELD.large, int(#body) end
+  return FIELD.header, header, FIELD.input, body
 end
 
-local function priority_in(rest) return property_in(rest, 'parley.priority=', '[|&]parley%.priority=(%d+)') end
+local function priority_in(rest) return property_in(rest, PROPERTY.priority .. '=', '[|&]' .. PATTERN.priority .. '=(%d+)') end
 
 -- append_job makes a message of the job ready, in the lane of its priority. It returns the number, and the record's field ref.
 function append_job(c, job, rest, body)
@@ -102,7 +102,7 @@ end
 -- requeue_job gives a job that has no message a ready one, and returns its number.
 function requeue_job(c, job, rest, body)
   local message, ref = append_job(c, job, rest, body)
-  move_job(c, job, 'active', 'message', message, 'ref', ref)
+  move_job(c, job, 'active', FIELD.message, message, FIELD.ref, ref)
   return message
 end
 
@@ -111,27 +111,27 @@ local function debounced_by(rest) return the_time_text .. ' ' .. sub(uid_in(rest
 
 -- debounce_job replaces the message of a scheduled job. The job waits no longer than max_wait, or than its first period if that is more.
 local function debounce_job(c, job, due, rest, body)
-  local created, was_due = unpack(call('HMGET', job.key, 'created', 'due'))
+  local created, was_due = unpack(call('HMGET', job.key, FIELD.created, FIELD.due))
   due = math.min(due, math.max(tonumber(created) + job_settings(c).max_wait, tonumber(was_due)))
   if call('HEXISTS', c.P .. 'schm', job.message) == 1 then take_scheduled(c, job.message) end
   local priority = priority_in(rest)
   if priority then
-    write_job(job, 'priority', priority)
+    write_job(job, FIELD.priority, priority)
   elseif job.priority then
-    rest = string.gsub(rest, '([|&])(parley%.uid=)', '%1parley.priority=' .. job.priority .. '&%2', 1)
+    rest = string.gsub(rest, '([|&])(parley%.uid=)', '%1' .. PROPERTY.priority .. '=' .. job.priority .. '&%2', 1)
   end
   local message = append_scheduled(c, due, 's:' .. job.id, '', marked(rest, job.uid), body)
-  call('HDEL', job.key, 'header', 'input', 'large')
+  call('HDEL', job.key, FIELD.header, FIELD.input, FIELD.large)
   job.large = false
-  update_job(c, job, 'message', message, 'due', int(due), 'inputdue', int(due), 'debounced', debounced_by(rest), input_fields(c, rest, body))
+  update_job(c, job, FIELD.message, message, FIELD.due, int(due), FIELD.input_due, int(due), FIELD.debounced, debounced_by(rest), input_fields(c, rest, body))
   return message
 end
 
 -- can_debounce reports whether a start may replace the job's message. After lost writes, an overdue one may have committed in a database.
 local function can_debounce(c, job)
   if job.state ~= 'scheduled' or job.cancel then return false end
-  local is_overdue = tonumber(call('HGET', job.key, 'due')) <= the_time
-  return not (is_overdue and call('HEXISTS', c.P .. 'meta', 'inbox') == 1)
+  local is_overdue = tonumber(call('HGET', job.key, FIELD.due)) <= the_time
+  return not (is_overdue and call('HEXISTS', c.P .. 'meta', JOB_META.inbox) == 1)
 end
 
 -- start_job stores a message that mark_repeated_jobs has let pass, and returns its sequence number. due is false for now.
@@ -159,20 +159,20 @@ function start_job(c, now, due, rest, body)
   end
   local state = due and 'scheduled' or 'active'
   local trace = property_in(rest, 'traceparent=', '[|&]traceparent=%x%x%-(%x+)%-') or ''
-  move_job(c, job, state, 'id', id, 'uid', uid, 'message', message, 'created', the_time_text, 'trace', trace, input_fields(c, rest, body))
-  if job.priority then write_job(job, 'priority', job.priority, 'ref', ref) end
+  move_job(c, job, state, FIELD.id, id, FIELD.uid, uid, FIELD.message, message, FIELD.created, the_time_text, FIELD.trace, trace, input_fields(c, rest, body))
+  if job.priority then write_job(job, FIELD.priority, job.priority, FIELD.ref, ref) end
   -- The job before may have been cancelled without a commit. Only this one's receipt can then keep a repeat of that cancel from ending it.
-  local earlier_cancel = latest and latest.cancel and call('HGET', latest.key, 'cancelledby')
-  if earlier_cancel then write_job(job, 'cancelledby', earlier_cancel) end
-  if owner ~= '' then update_job(c, job, 'owner', owner) end
-  if due then update_job(c, job, 'due', int(due), 'inputdue', int(due)) end
-  if debounce then write_job(job, 'debounced', debounced_by(rest)) end
+  local earlier_cancel = latest and latest.cancel and call('HGET', latest.key, FIELD.cancelled_by)
+  if earlier_cancel then write_job(job, FIELD.cancelled_by, earlier_cancel) end
+  if owner ~= '' then update_job(c, job, FIELD.owner, owner) end
+  if due then update_job(c, job, FIELD.due, int(due), FIELD.input_due, int(due)) end
+  if debounce then write_job(job, FIELD.debounced, debounced_by(rest)) end
   if current then
-    update_job(c, job, 'after', current.number)
-    update_job(c, current, 'next', number)
+    update_job(c, job, FIELD.after, current.number)
+    update_job(c, current, FIELD.next, number)
   else
     make_current(c, job)
-    if c.jobs.has_early == nil then c.jobs.has_early = call('EXISTS', c.P .. 'early') == 1 end
+    if c.jobs.has_early == nil then c.jobs.has_early = call('EXISTS', c.P .. JOB_KEY.early) == 1 end
     if c.jobs.has_early then release_early_signals(c, id) end
   end
   return message

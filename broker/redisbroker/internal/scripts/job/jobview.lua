@@ -1,8 +1,8 @@
 -- link: lazy
 -- jobview: jobs as clients see them.
 -- lib: jobrecord
-local SUMMARY = {'id', 'uid', 'message', 'attempts', 'created', 'due', 'started', 'finished', 'cancel', 'owner', 'trace', 'progress', 'reason', 'description', 'errors',
-  'digest', 'flow', 'waits', 'parent', 'took', 'resulttype', 'priority', 'rerunof', 'rerunfrom', 'rerun'}
+local SUMMARY = {FIELD.id, FIELD.uid, FIELD.message, FIELD.attempts, FIELD.created, FIELD.due, FIELD.started, FIELD.finished, FIELD.cancel, FIELD.owner, FIELD.trace, FIELD.progress, FIELD.reason, FIELD.description, FIELD.errors,
+  FIELD.digest, FIELD.flow, FIELD.waits, FIELD.parent, FIELD.took, FIELD.result_type, FIELD.priority, FIELD.rerun_of, FIELD.rerun_from, FIELD.rerun}
 
 -- job_status reads running and retrying from the session's lock, so that they cannot disagree with the queue.
 function job_status(c, job)
@@ -13,8 +13,8 @@ end
 
 -- watch_job has scripts publish the changes of the queue's jobs for about that many ms.
 function watch_job(c, job, ms)
-  if ms > 0 and unfinished(job) and math.abs(tonumber(call('HGET', c.P .. 'meta', 'jobwatch') or 0) - the_time - ms) > ms / 2 then
-    pcall_('HSET', c.P .. 'meta', 'jobwatch', int(the_time + ms)) -- on a full Redis the waiter's polling remains
+  if ms > 0 and unfinished(job) and math.abs(tonumber(call('HGET', c.P .. 'meta', JOB_META.watched_until) or 0) - the_time - ms) > ms / 2 then
+    pcall_('HSET', c.P .. 'meta', JOB_META.watched_until, int(the_time + ms)) -- on a full Redis the waiter's polling remains
   end
 end
 
@@ -28,19 +28,19 @@ function describe_job(c, job, with_result)
     charge(0, #value)
   end
   for i, value in ipairs(call('HMGET', key, unpack(SUMMARY))) do add(SUMMARY[i], value) end
-  add('header', not find(c.gate, 'n', 1, true) and call('HGET', key, 'header'))
+  add(FIELD.header, not find(c.gate, 'n', 1, true) and call('HGET', key, FIELD.header))
   add('status', status)
-  add('state', job.state)
-  add('after', job.after and call('HGET', c.P .. 'job:' .. job.after, 'uid'))
-  add('errors', job.state == 'active' and call('HGET', c.P .. 'att', 'e' .. ref_of_job(job)))
-  add('due', status == 'retrying' and call('ZSCORE', c.P .. 'retry', 's:' .. job.id))
-  add('result', with_result and status == 'completed' and call('HGET', key, 'result'))
+  add(FIELD.state, job.state)
+  add(FIELD.after, job.after and call('HGET', c.P .. JOB_KEY.record .. job.after, FIELD.uid))
+  add(FIELD.errors, job.state == 'active' and call('HGET', c.P .. 'att', 'e' .. ref_of_job(job)))
+  add(FIELD.due, status == 'retrying' and call('ZSCORE', c.P .. 'retry', 's:' .. job.id))
+  add(FIELD.result, with_result and status == 'completed' and call('HGET', key, FIELD.result))
   return described
 end
 
 -- Jobs that are queued, running or retrying have no index of their own, so their locks must be read.
-local ALL_INDEXES = {'active', 'scheduled', 'waiting', 'completed', 'failed', 'cancelled'}
-local SHARED_INDEX = {queued = 'active', running = 'started', retrying = 'started'}
+local ALL_INDEXES = {JOB_INDEX.active, JOB_INDEX.scheduled, JOB_INDEX.waiting, JOB_INDEX.completed, JOB_INDEX.failed, JOB_INDEX.cancelled}
+local SHARED_INDEX = {queued = JOB_INDEX.active, running = JOB_INDEX.started, retrying = JOB_INDEX.started}
 
 function shares_index(status) return SHARED_INDEX[status] end
 
@@ -57,7 +57,7 @@ end
 function job_numbers(c, status, below, count)
   local numbers, oldest = {}, '+inf'
   for _, index in ipairs(status == '' and ALL_INDEXES or {SHARED_INDEX[status] or status}) do
-    local found = call('ZRANGEBYSCORE', c.P .. 'jobs:' .. index, below == '0' and '-inf' or '(-' .. below, oldest, 'LIMIT', '0', int(count))
+    local found = call('ZRANGEBYSCORE', c.P .. JOB_KEY.index .. index, below == '0' and '-inf' or '(-' .. below, oldest, 'LIMIT', '0', int(count))
     if #found > 0 then numbers = #numbers == 0 and found or merged(numbers, found, count) end
     if numbers[count] then oldest = '-' .. numbers[count] end
   end

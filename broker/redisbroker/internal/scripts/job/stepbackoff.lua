@@ -10,12 +10,12 @@ function shortened_backoff(c, g, pause)
   local job = active_job(c, g)
   local interrupt_at = job and tonumber(position_part(job, 'I') or '')
   if not interrupt_at then return pause end
-  write_job(job, 'backoff', int(the_time + pause))
+  write_job(job, FIELD.backoff, int(the_time + pause))
   local until_deadline = interrupt_at == 0 and pause or interrupt_at - the_time
   local is_due = (job.mail or '0') ~= '0' or (interrupt_at ~= 0 and until_deadline <= 0)
   if not is_due then return math.min(pause, until_deadline) end
   -- Only once, or a delivery that cannot commit, as while its database is down, would repeat without a pause.
-  return call('HSETNX', job.key, 'hurried', '1') == 1 and 0 or pause
+  return call('HSETNX', job.key, FIELD.hurried, '1') == 1 and 0 or pause
 end
 
 -- steps_count_alone reports whether the host has exempted this delivery of the job of g from the queue's limits, by the part E. That names the
@@ -31,19 +31,19 @@ end
 
 -- end_step_backoff is for a commit of a message that had a backoff. attempts are its counts and errors, as att had them.
 function end_step_backoff(job, attempts)
-  write_job(job, 'backoff', '')
-  call('HDEL', job.key, 'hurried')
+  write_job(job, FIELD.backoff, '')
+  call('HDEL', job.key, FIELD.hurried)
   local slot = position_part(job, 'S')
   if not (slot and attempts) then return end
-  call('HSET', job.key, 'counts:' .. slot, attempts[1] or '', 'errors:' .. slot, attempts[2] or '')
+  call('HSET', job.key, FIELD.slot_counts .. slot, attempts[1] or '', FIELD.slot_errors .. slot, attempts[2] or '')
 end
 
 -- resume_attempts gives the message ref the attempts of the step that it is to retry.
 function resume_attempts(c, job, ref)
   local key, slot = job.key, position_part(job, 'R')
-  local counts, errors = unpack(call('HMGET', key, 'counts:' .. slot, 'errors:' .. slot))
-  call('HDEL', key, 'counts:' .. slot, 'errors:' .. slot)
+  local counts, errors = unpack(call('HMGET', key, FIELD.slot_counts .. slot, FIELD.slot_errors .. slot))
+  call('HDEL', key, FIELD.slot_counts .. slot, FIELD.slot_errors .. slot)
   if not counts or counts == '' then return end
   call('HSET', c.P .. 'att', ref, counts, 'e' .. ref, errors)
-  write_job(job, 'attempts', string.match(counts, '^%d+'))
+  write_job(job, FIELD.attempts, string.match(counts, '^%d+'))
 end

@@ -5,7 +5,7 @@
 -- lib: recent
 
 function note_used(c, id, uid)
-  local key = c.P .. 'jobs:used'
+  local key = c.P .. JOB_KEY.used
   call('ZADD', key, the_time_text, id .. '|' .. uid)
   trim_recent(key, 2)
   charge(1, 0)
@@ -16,6 +16,6 @@ end
 function note_read_mail(c, job, taken)
   for kind, id in string.gmatch(taken, '(%a+)|([^|]*)|%d+|') do
     if kind == 'signal' then note_used(c, job.id, (string.gsub(id, '^must_', ''))) end
-    if kind == 'completed' then call('HSET', job.key, 'heard:' .. id, '1') end
+    if kind == 'completed' then call('HSET', job.key, FIELD.heard .. id, '1') end
   end
 end

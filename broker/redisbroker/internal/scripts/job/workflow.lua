@@ -7,11 +7,11 @@ local NEVER = 2147483647000 -- ms for which the message of a workflow without a 
 local STEPS_IN_A_ROW = 64 -- then a workflow goes to the queue's tail, so that a long one cannot keep a worker from new jobs
 local JOURNAL_BYTES = 8388608 -- MaxJournalBytes in package broker
 
-function journal_key(job) return job.key .. ':journal' end
-function mail_key(job) return job.key .. ':mail' end
+function journal_key(job) return job.key .. JOB_KEY.journal_suffix end
+function mail_key(job) return job.key .. JOB_KEY.mail_suffix end
 
 -- ended_field is set in the record of a workflow while the outcome of that child is in its mail.
-function ended_field(child) return 'ended:' .. child end
+function ended_field(child) return FIELD.ended .. child end
 
 -- cancel_level is broker.Cancellation.
 function cancel_level(job) return job.force and 2 or job.cancel and 1 or 0 end
@@ -32,14 +32,14 @@ end
 
 -- count_pin adds to the number of unfinished workflows that hold a version.
 function count_pin(c, digest, change)
-  if call('HINCRBY', c.P .. 'jobs:pins', digest, change) <= 0 then call('HDEL', c.P .. 'jobs:pins', digest) end
+  if call('HINCRBY', c.P .. JOB_KEY.pins, digest, change) <= 0 then call('HDEL', c.P .. JOB_KEY.pins, digest) end
 end
 
 function pin_version(c, job, digest)
   if job.digest == digest then return end
-  if job.digest then count_pin(c, job.digest, '-1') elseif job.inbox then call('HSET', c.P .. 'meta', 'workflows', '1') end
+  if job.digest then count_pin(c, job.digest, '-1') elseif job.inbox then call('HSET', c.P .. 'meta', JOB_META.workflows, '1') end
   count_pin(c, digest, '1')
-  write_job(job, 'digest', digest)
+  write_job(job, FIELD.digest, digest)
 end
 
 -- next_rest is the rest of the header of a workflow's next message, given the header of the last one or its rest. The sender's properties stay, for
@@ -48,8 +48,8 @@ function next_rest(c, job, header)
   local message_type, properties = string.match(header, '^[^|]*|[^|]*|[^|]*|[^|]*|[^|]*|[^|]*|[^|]*|([^|]*)|([^|]*)')
   if not properties then message_type, properties = string.match(header, '^[^|]*|([^|]*)|([^|]*)') end
   properties = sub(string.gsub('&' .. properties, '&parley%.[^&]*', ''), 2, -1)
-  local rest = job.id .. '|' .. message_type .. '|' .. properties .. (properties == '' and '' or '&') .. 'parley.job=' .. job.uid
-  if job.priority then rest = rest .. '&parley.priority=' .. job.priority end
+  local rest = job.id .. '|' .. message_type .. '|' .. properties .. (properties == '' and '' or '&') .. PROPERTY.job .. '=' .. job.uid
+  if job.priority then rest = rest .. '&' .. PROPERTY.priority .. '=' .. job.priority end
   return with_uid(rest, sub(derive_uid(job.uid, int(c.seq) .. '@' .. the_time_text), 1, 16))
 end
 
@@ -73,7 +73,7 @@ end
 
 function file_next_step(c, job, rest, is_retry)
   local message, ref = file_next(c, job, rest, is_retry)
-  write_job(job, 'message', message, 'ref', ref, 'attempts', '0')
+  write_job(job, FIELD.message, message, FIELD.ref, ref, FIELD.attempts, '0')
   if is_retry then resume_attempts(c, job, ref) end
 end
 
@@ -92,13 +92,13 @@ function wake_workflow(c, job)
   if job.state ~= 'waiting' or call('HEXISTS', c.P .. 'schm', job.message) == 0 then return end
   local _, _, rest = take_scheduled(c, job.message)
   local message, ref = file_next(c, job, rest)
-  move_job(c, job, 'active', 'message', message, 'ref', ref)
+  move_job(c, job, 'active', FIELD.message, message, FIELD.ref, ref)
 end
 
 -- revive_workflow gives a waiting workflow whose message is lost a new one. Only the sender's properties were not in its journal.
 function revive_workflow(c, job)
   local message, ref = file_next(c, job, next_rest(c, job, job.id .. '||'))
-  move_job(c, job, 'active', 'message', message, 'ref', ref)
+  move_job(c, job, 'active', FIELD.message, message, FIELD.ref, ref)
 end
 
 -- add_mail appends an item for the host; broker.JobMail describes the parts.
@@ -106,7 +106,7 @@ function add_mail(c, job, kind, id, name, data)
   local item = table.concat({kind, id, the_time_text, name, data}, '|')
   call('RPUSH', mail_key(job), item)
   charge(SINGLY, #item)
-  write_job(job, 'mail', int((job.mail or 0) + #item))
+  write_job(job, FIELD.mail, int((job.mail or 0) + #item))
   if job.backoff then interrupt_backoff(c, job) end
   wake_workflow(c, job)
 end
@@ -121,12 +121,12 @@ local function take_mail(job, taken)
       charge(1, #item)
       local kind, id = string.match(item, '^(%a+)|([^|]*)')
       bytes, signals = bytes + #item, signals + (kind == 'signal' and 1 or 0)
-      if kind == 'signal' then call('HDEL', job.key, 'sender:' .. id) end
+      if kind == 'signal' then call('HDEL', job.key, FIELD.sender .. id) end
       if kind ~= 'signal' and kind ~= 'rejected' then call('HDEL', job.key, ended_field(id)) end
     end
   end
-  if signals > 0 then call('HINCRBY', job.key, 'signals', int(-signals)) end
-  if bytes > 0 then write_job(job, 'mail', int(job.mail - bytes)) end
+  if signals > 0 then call('HINCRBY', job.key, FIELD.signals, int(-signals)) end
+  if bytes > 0 then write_job(job, FIELD.mail, int(job.mail - bytes)) end
 end
 
 -- write_journal applies the effect W. Outside a turn, the caller has found the job (job/jobrestore.lua).
@@ -134,12 +134,12 @@ function write_journal(c, job, target, flow, page, taken, result)
   local uid, digest, upgrade, waits, options = string.match(target, '^[^|]*|([^|]*)|([^|]*)|([^|]*)|([^|]*)(.*)')
   job = unfinished(job or job_with_uid(c, uid))
   if not job then return end
-  if job.cancel then call('ZADD', c.P .. 'jobs:cancelling', int(the_time + 1000), job.number) end
-  write_job(job, 'flow', flow, 'waits', waits)
+  if job.cancel then call('ZADD', c.P .. JOB_KEY.cancelling, int(the_time + 1000), job.number) end
+  write_job(job, FIELD.flow, flow, FIELD.waits, waits)
   local trace = find(flow, '.T00x', 1, true) and string.match(flow, '%.T00x(%x+)x')
-  if trace then call('HSET', job.key, 'trace', trace) end
-  if job.filed then write_job(job, 'filed', '') end
-  if upgrade ~= '' then write_job(job, 'upgrade', upgrade == '1' and '1' or '') end
+  if trace then call('HSET', job.key, FIELD.trace, trace) end
+  if job.filed then write_job(job, FIELD.filed, '') end
+  if upgrade ~= '' then write_job(job, FIELD.upgrade, upgrade == '1' and '1' or '') end
   local state = flow_of(job)
   if page ~= '' then
     if state.pages == 1 then call('UNLINK', journal_key(job)) end -- a restart
@@ -147,14 +147,14 @@ function write_journal(c, job, target, flow, page, taken, result)
   end
   pin_version(c, job, digest)
   if taken ~= '' then take_mail(job, taken) end
-  if job.cancel and not owes_cancel(job) then call('ZREM', c.P .. 'jobs:cancelling', job.number) end
+  if job.cancel and not owes_cancel(job) then call('ZREM', c.P .. JOB_KEY.cancelling, job.number) end
   local cause = string.match(options, '|cause=([^|]*)')
-  if cause then write_job(job, 'cause', cause) end
-  if state.outcome == 'completed' then write_job(job, 'result', result, 'size', grown_size(job, result)) end
+  if cause then write_job(job, FIELD.cause, cause) end
+  if state.outcome == 'completed' then write_job(job, FIELD.result, result, FIELD.size, grown_size(job, result)) end
   if state.outcome == 'failed' then
-    call('HSET', c.P .. 'meta', 'workflow_failed', the_time_text)
-    cause = call('HGET', job.key, 'cause') or ''
-    write_job(job, 'reason', 'WorkflowFailed', 'description', result, 'size', grown_size(job, result .. cause))
+    call('HSET', c.P .. 'meta', JOB_META.workflow_failed, the_time_text)
+    cause = call('HGET', job.key, FIELD.cause) or ''
+    write_job(job, FIELD.reason, 'WorkflowFailed', FIELD.description, result, FIELD.size, grown_size(job, result .. cause))
   end
 end
 
@@ -165,9 +165,9 @@ function continue_workflow(c, job, header, attempts, continued)
   local flow = job.flow and flow_of(job) or {wake = 0, pages = 0}
   if flow.outcome then return end_job(c, job, job.force or flow.outcome) end
   local rest = next_rest(c, job, header)
-  if job.inbox then write_job(job, 'inbox', '', 'filed', job.flow and int(flow.pages) or '') end
+  if job.inbox then write_job(job, FIELD.inbox, '', FIELD.filed, job.flow and int(flow.pages) or '') end
   if job.backoff then end_step_backoff(job, attempts) end
-  if job.size then write_job(job, 'errors', '', 'size', '') end
+  if job.size then write_job(job, FIELD.errors, '', FIELD.size, '') end
   if job.mail and has_quota(c) then release_signals(c, job.number) end
   if not job.flow then -- its first receipt is still to come, and the delivery waits for that
     return requeue_job(c, job, rest, '')
@@ -178,7 +178,7 @@ function continue_workflow(c, job, header, attempts, continued)
     return file_next_step(c, job, rest, is_retry)
   end
   local message = append_scheduled(c, flow.wake or the_time + NEVER, 's:' .. job.id, '', rest, '')
-  move_job(c, job, 'waiting', 'message', message, 'ref', '', 'attempts', '0')
+  move_job(c, job, 'waiting', FIELD.message, message, FIELD.ref, '', FIELD.attempts, '0')
 end
 
 -- abandon_workflow is for a job whose message, with that header, an operator removes. If it has children, it gets one more delivery, which cancels
@@ -186,8 +186,8 @@ end
 function abandon_workflow(c, job, header, state)
   if not job.flow or not flow_of(job).children or lazy.is_behind_database(job) then return false end
   requeue_job(c, job, next_rest(c, job, header), '')
-  write_job(job, 'cancel', job.cancel or the_time_text, 'force', job.force or state)
-  call('ZADD', c.P .. 'jobs:cancelling', int(the_time + 1000), job.number)
+  write_job(job, FIELD.cancel, job.cancel or the_time_text, FIELD.force, job.force or state)
+  call('ZADD', c.P .. JOB_KEY.cancelling, int(the_time + 1000), job.number)
   setdue(c, the_time + 1000)
   return true
 end

@@ -25,11 +25,11 @@ function lacks_session(t, owner)
 end
 
 -- is_family reports whether a message is between a workflow and its child (job/jobfamily.lua).
-local function is_family(m) return find(m.rest, '|parley.family=', 1, true) or find(m.rest, '&parley.family=', 1, true) end
+local function is_family(m) return find(m.rest, '|' .. PROPERTY.family .. '=', 1, true) or find(m.rest, '&' .. PROPERTY.family .. '=', 1, true) end
 
 -- is_signal reports whether a message is a signal or a cancel for a job (job/jobsignal.lua).
 function is_signal(m)
-  return find(m.rest, '&parley.awaited=', 1, true) or find(m.rest, '|parley.cancel=', 1, true) or find(m.rest, '&parley.cancel=', 1, true)
+  return find(m.rest, '&' .. PROPERTY.awaited .. '=', 1, true) or find(m.rest, '|' .. PROPERTY.cancel .. '=', 1, true) or find(m.rest, '&' .. PROPERTY.cancel .. '=', 1, true)
 end
 
 -- awaits_receipts reports whether messages for t must stay in transmission. To a job queue they are starts, signals and cancels, whose

@@ -61,7 +61,7 @@ end
 -- priority_of_job is that of the job whose message is ref. In the lane back, its place is the job's number.
 function priority_of_job(c, ref)
   local lane = string.match(ref, '/(.*)') or '5'
-  return tonumber(lane) or tonumber(call('HGET', c.P .. 'job:' .. int(place_of(ref)), 'priority') or '') or 5
+  return tonumber(lane) or tonumber(call('HGET', c.P .. JOB_KEY.record .. int(place_of(ref)), FIELD.priority) or '') or 5
 end
 
 -- bylane calls f(stream key, ids, n) once a lane for the refs of t[i..j], in chunks that unpack can take.

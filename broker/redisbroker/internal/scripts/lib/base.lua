@@ -61,7 +61,7 @@ local function open(P)
   local c = ctxs[P]
   if c ~= nil then return c end
   local v = call('HMGET', P .. 'meta', 'status', 'seq', 'ready', 'locked', 'bytes', 'nextdue', 'chg', 'asleep', 'ttlf', 'hasstate', 'shared',
-    'lanes', 'kind', 'pcount', 'ttl', 'age', 'retention', 'gate', 'plain', 'tx', 'tops', 'minexp', 'deferred', 'largest', 'state', 'swept', 'inbox')
+    'lanes', 'kind', 'pcount', 'ttl', 'age', 'retention', 'gate', 'plain', 'tx', 'tops', 'minexp', 'deferred', 'largest', 'state', 'swept', JOB_META.inbox)
   if not (v[1] or v[25]) then
     ctxs[P] = false
     return false

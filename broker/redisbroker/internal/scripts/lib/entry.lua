@@ -37,7 +37,7 @@ end
 -- the system. A compressed body counts with its original size, which its mark holds (record/body.go), so reads are sized by what they expand to.
 local function size_of(h, b)
   if find(h, '|parley.uid=', -28, true) or byte(h, -1) == 124 then return #b end -- no property but a uid of 16 characters
-  local job_at = find(h, '|parley.job=', 1, true)
+  local job_at = find(h, '|' .. PROPERTY.job .. '=', 1, true)
   if job_at and find(h, '^[^&|]*&parley%.uid=[^&|]*$', job_at + 1) then return #b end -- or only that and its job
   local n, props = #b, string.match(h, '^[^|]*|[^|]*|[^|]*|[^|]*|[^|]*|[^|]*|[^|]*|[^|]*|([^|]*)') or ''
   local escaped = find(props, '%', 1, true)

@@ -22,7 +22,7 @@ local function grace(c)
     till = math.max(till, tonumber(last[2] or 0))
     call('HSET', c.P .. 'meta', 'grace', int(till))
     if c.jobs then
-      call('HSET', c.P .. 'meta', 'rewound', the_time_text)
+      call('HSET', c.P .. 'meta', JOB_META.rewound, the_time_text)
       event(c, the_time, 'server_changed')
     end
   end
@@ -32,5 +32,5 @@ end
 
 -- notice_rewind brings meta.rewound of a job queue up to date, before a script ends a job that a database may have committed.
 local function notice_rewind(c)
-  if call('HEXISTS', c.P .. 'meta', 'inbox') == 1 then grace(c) end
+  if call('HEXISTS', c.P .. 'meta', JOB_META.inbox) == 1 then grace(c) end
 end

@@ -59,7 +59,7 @@ local function check_commits(settlement)
   end
   -- A cancelled job is in jobs:cancelling, unless it is a workflow.
   local may_be_cancelled = queue.jobs and #groups > 0 and
-    (settlement.effects.journaled or call('EXISTS', queue.P .. 'jobs:cancelling', queue.P .. 'jobs:pins') > 0)
+    (settlement.effects.journaled or call('EXISTS', queue.P .. JOB_KEY.cancelling, queue.P .. JOB_KEY.pins) > 0)
   for i, group in ipairs(groups) do
     if may_be_cancelled and cancels_attempt(queue, reader, group, 'C') then settlement.rejected[plain_count + i] = 'cancelled' end
     if locks[i] ~= reader and lock_parse(locks[i]) ~= reader then settlement.rejected[plain_count + i] = 'LOST' end

@@ -43,6 +43,21 @@ type JournalHead struct {
 	Cancel   Cancellation
 	Upgrade  bool      // its next delivery should try the current version
 	RetryAt  time.Time // the end of its step's backoff, if other waits may interrupt that
+
+	// Step is the step that was due. It is set only in the message of a DeadAttempt.
+	Step WorkflowStep
+}
+
+// WorkflowStep names a step of a workflow. It is zero for none.
+type WorkflowStep struct {
+	Kind string // "step" or "undo"
+	Name string
+}
+
+// PendingWork is what a workflow does next or awaits.
+type PendingWork struct {
+	Step    WorkflowStep // that its next delivery runs
+	Signals []string     // the names that it awaits; such a signal is exempt from the limits on unread ones
 }
 
 // JournalCommit is what one delivery of a workflow changes. The broker does not interpret Page, and of Position only the
@@ -59,7 +74,8 @@ type JournalCommit struct {
 	Signals  int          // in the journal and not yet awaited
 	Children bool         // some have not ended
 	Heeded   Cancellation // that the workflow acts on
-	WaitsFor string       // in words. A signal that it names, as in signal "approved", is exempt from the limits on unread ones
+	WaitsFor string       // Pending in words, as in signal "approved"
+	Pending  *PendingWork // nil: the broker takes it from WaitsFor, as older releases do
 	Wake     time.Time    // when it is delivered next at the latest; zero: only for mail or a cancel
 
 	Outcome JobStatus // JobCompleted, JobFailed or JobCancelled end the job

@@ -30,7 +30,7 @@ func TestAWorkflowCountsEachStepAndEndsOnce(t *testing.T) {
 
 func TestACrashCountsAsAFailedStepUnlessItIsUncertain(t *testing.T) {
 	b := setup(t, func(o *Options) { o.Prometheus = "127.0.0.1:0" })
-	m := broker.Message{Journal: &broker.JournalHead{}, Properties: map[string]string{"parley.waits": `step "charge"`}}
+	m := broker.Message{Journal: &broker.JournalHead{Step: broker.WorkflowStep{Kind: "step", Name: "charge"}}}
 	for _, uncertain := range []bool{false, false, true} {
 		b.Died(&broker.DeadAttempt{Queue: "q", Message: m, Uncertain: uncertain, Consequence: broker.RolledBack})
 	}

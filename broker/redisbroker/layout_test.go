@@ -86,7 +86,6 @@ func TestNoGoFileSpellsANameOfTheLayout(t *testing.T) {
 		`internal/define/format.go "jobs"`:                        true,
 		`../../internal/workflow/children.go "parley.since"`:      true,
 		`../../internal/workflow/taskschedule.go "parley.paused"`: true,
-		`../../internal/workflow/report.go "parley.waits"`:        true,
 	}
 	exceptions := maps.Clone(unseen)
 	var files []string

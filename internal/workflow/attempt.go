@@ -308,7 +308,10 @@ func (d *delivery) prepareCommit(behind bool, schedule func(behind bool, wake in
 		if d.journal = nil; !forced {
 			requests = append(requests, j.returnUnread(d.Queue)...)
 		}
-	} else if c.WaitsFor = j.waitsFor(); rejection != "" {
+		return c, requests
+	}
+	c.Pending, c.WaitsFor = j.pendingWork(), j.waitsFor()
+	if rejection != "" {
 		c.WaitsFor += " (" + rejection + ")"
 	}
 	return c, requests

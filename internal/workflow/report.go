@@ -103,18 +103,13 @@ func (d *delivery) reportCancelled(commands []int) {
 	}
 }
 
-// CrashReport names the step that was due when the host of m died, or returns nil. reap.lua adds the text of
-// Journal.waitsFor to the message, which begins with that step.
+// CrashReport names the step that was due when the host of m died, or returns nil.
 func CrashReport(m *broker.Message) *Report {
-	kind, rest, _ := strings.Cut(m.Properties["parley.waits"], " ")
-	isStep := kind == kindNames[kindStep] || kind == kindNames[kindUndo]
-	quoted, err := strconv.QuotedPrefix(rest)
-	if m.Journal == nil || !isStep || err != nil {
+	if m.Journal == nil || m.Journal.Step.Kind == "" {
 		return nil
 	}
-	name, _ := strconv.Unquote(quoted) // QuotedPrefix has checked it
 	lastTry := strings.Contains(m.Journal.Position, "."+attemptLimitPart(int64(m.DeliveryCount)+1))
-	return &Report{Kind: kind, Step: name, LastTry: lastTry}
+	return &Report{Kind: m.Journal.Step.Kind, Step: m.Journal.Step.Name, LastTry: lastTry}
 }
 
 func (d *delivery) senderOf(signal *entry) string {

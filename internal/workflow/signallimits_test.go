@@ -81,3 +81,47 @@ func TestUnreadSignalsCountTowardsMaxSize(t *testing.T) {
 	do("HSET", "{default/in}:jobs:signals", "1", 10240, "total", 10240) // as when a host of an earlier release ends the job
 	x.start("next", jsonText(1000))
 }
+
+// The description of a workflow names only its first three waits, so it cannot say which signals are awaited.
+func TestAFullQueueAcceptsEverySignalOfARace(t *testing.T) {
+	names := []string{"a", "b", "c", "d", "e, f"}
+	x, do := damageable(t, false)
+	x.config = strings.Replace(queues, "max_delivery_count: 3", "max_delivery_count: 3, max_size: 10KiB, max_message_size: 2KiB", 1)
+	x.host(parley.Workflow(func(w *flow.Workflow, _ any) (winner string, err error) {
+		var cases []flow.Case
+		for _, name := range names {
+			cases = append(cases, flow.OnSignal(name, func(any) error { winner = name; return nil }))
+		}
+		err = w.Select(cases...)
+		return winner, err
+	}))
+	for _, id := range append([]string{"filler", "older"}, names...) {
+		x.start(id, "")
+		x.await(id, "waiting")
+	}
+	x.flood("filler", jsonText(1000), broker.ErrQuota)
+	wantFull := func(id, name string) {
+		t.Helper()
+		if _, err := x.SignalJob(x.ctx, "in", id, "", broker.JobSignal{Name: name, Body: []byte(jsonText(1000))}); !errors.Is(err, broker.ErrQuota) {
+			t.Errorf("signal %q to job %q, which does not await it: %v", name, id, err)
+		}
+	}
+	for _, name := range names {
+		wantFull(name, "e")
+		x.signal(name, name, jsonText(1000))
+		x.await(name, `completed: "`+name+`"`)
+	}
+
+	// An older host commits a step. It writes only these two fields, and leaves the others stale.
+	do("HSET", "{default/in}:job:"+x.number("older"), "flow", ",,0,0,0,100,1,position.", "waits", `signal%20"z"`)
+	wantFull("older", "a")
+	x.signal("older", "z", jsonText(1000))
+}
+
+// number returns the number of a job, which begins its uid.
+func (x *rig) number(id string) string {
+	job, err := x.Job(x.ctx, "in", id, "")
+	x.check(err)
+	number, _, _ := strings.Cut(job.UID, "-")
+	return number
+}

@@ -124,10 +124,27 @@ func earlier(a, b int64) int64 {
 	return a
 }
 
+// pendingWork returns the next step and the awaited signals, each name once.
+func (j *Journal) pendingWork() *broker.PendingWork {
+	var pending broker.PendingWork
+	if n := j.nextStep(); n != 0 {
+		pending.Step = broker.WorkflowStep{Kind: kindNames[j.command(n).kind], Name: j.command(n).name}
+	}
+	for _, n := range j.waits {
+		if wait := j.command(n); wait.kind == kindAwait && j.end == 0 {
+			pending.Signals = append(pending.Signals, wait.name)
+		}
+	}
+	slices.Sort(pending.Signals)
+	pending.Signals = slices.Compact(pending.Signals)
+	return &pending
+}
+
 // namedWaits is how many sleeps and signals waitsFor lists.
 const namedWaits = 3
 
-// describeWaits names the first waits. While signals are unread it names every awaited one, so that the broker accepts those beyond its limits.
+// describeWaits names the first waits. While signals are unread it names every awaited one, because older releases
+// search these words to accept a signal beyond their limits.
 func (j *Journal) describeWaits() (parts []string) {
 	unnamed, named := 0, map[string]bool{}
 	for i, n := range j.waits {

@@ -85,6 +85,7 @@ const (
 
 	FieldFlow       = "flow"    // what scripts need of a workflow's last commit
 	FieldWaits      = "waits"   // what the workflow does next or awaits, in words
+	FieldPending    = "pending" // the same as data: a hash of FieldFlow, the next step and the awaited signals
 	FieldDigest     = "digest"  // the version that it is pinned to
 	FieldUpgrade    = "upgrade" // its next delivery is to try the current version
 	FieldMail       = "mail"    // the bytes in its mail
@@ -162,5 +163,6 @@ const (
 	PropertyUnjournaled = "parley.unjournaled" // no commit of the message has reached the journal
 	PropertyCancelled   = "parley.cancelled"   // broker.PropertyCancelled
 	PropertyPaused      = "parley.paused"      // the queue delivers nothing; the engine reads it
-	PropertyWaits       = "parley.waits"       // FieldWaits, in the report of a crash
+	PropertyStep        = "parley.step"        // the step of FieldPending, in the report of a crash
+	PropertyWaits       = "parley.waits"       // FieldWaits in its place, if an older host made the last commit
 )

@@ -27,6 +27,9 @@ func JournalArgs(m *broker.Message, c *broker.JournalCommit) []any {
 	if c.Cause != "" {
 		target = append(target, "cause="+Escape(c.Cause))
 	}
+	if c.Pending != nil {
+		target = append(target, "pending="+encodePending(c.Pending))
+	}
 	return []any{strings.Join(target, "|"), Flow(c), c.Page, read.String(), result}
 }
 

@@ -120,6 +120,14 @@ func decodeProperties(m *broker.Message, list string) (originalSize string) {
 			m.Journal = DecodeJournalHead(v)
 			continue
 		}
+		if k == layout.PropertyStep && m.Journal != nil {
+			m.Journal.Step = decodeStep(v)
+			continue
+		}
+		if k == layout.PropertyWaits && m.Journal != nil {
+			m.Journal.Step = stepInWords(Unescape(v))
+			continue
+		}
 		if k == layout.PropertyOrigin {
 			m.JobOrigin = v
 			continue

@@ -9,7 +9,7 @@ import (
 )
 
 // WithSignal marks the rest of a header as that of a signal, or of a cancel if name is empty. The uid must follow.
-// The property parley.awaited has the words with which JournalCommit.WaitsFor would name the signal.
+// The property parley.awaited has the words with which JournalCommit.WaitsFor would name the signal, for the commits of older hosts.
 func WithSignal(rest, name string) string {
 	if rest[len(rest)-1] != '|' {
 		rest += "&"

@@ -46,8 +46,7 @@ local function report(refs, what)
     header = header and with_changes(header, changes) or ''
     local job = c.jobs and job_in(c, header)
     if job and job.flow then -- these name the trace and the step
-      local waits_for = call('HGET', job.key, FIELD.waits) or ''
-      header = header .. '&' .. PROPERTY.journal .. '=' .. journal_head(job) .. '&' .. PROPERTY.waits .. '=' .. waits_for
+      header = header .. '&' .. PROPERTY.journal .. '=' .. journal_head(job) .. '&' .. step_property(job)
     end
     out[#out + 1] = r
     out[#out + 1] = header

@@ -219,7 +219,7 @@ local function end_adopted(c, commit, outcome)
   finish(c, new_record(c, commit), outcome, FIELD.result, result or '', FIELD.reason, reason or '', FIELD.description, description or '', FIELD.size, job.size or '')
   count_pin(c, job.digest, '-1')
   call('UNLINK', journal_key(job))
-  call('HDEL', key, FIELD.flow, FIELD.waits, FIELD.digest, FIELD.upgrade, FIELD.result, FIELD.reason, FIELD.description, FIELD.size, FIELD.adopted, FIELD.repeats)
+  call('HDEL', key, FIELD.flow, FIELD.waits, FIELD.pending, FIELD.digest, FIELD.upgrade, FIELD.result, FIELD.reason, FIELD.description, FIELD.size, FIELD.adopted, FIELD.repeats)
   job.flow, job.digest, job.size = false, false, false
 end
 

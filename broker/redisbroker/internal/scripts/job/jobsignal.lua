@@ -21,17 +21,22 @@ function is_repeated_signal(c, m) return was_used(c, signal_job_id(m), signal_ui
 -- signal_name is nil for a cancel.
 function signal_name(m) return string.match(m.rest, '[|&]' .. PATTERN.signal .. '=([^&]*)') end
 
--- awaited_words is how the field waits of a job names the signal.
-local function awaited_words(m) return string.match(m.rest, '&' .. PATTERN.awaited .. '=([^&]*)') end
+-- awaits_signal reports whether the job waits for a signal with the name of m. After a commit of an older host, only the field waits tells, in
+-- words that m carries too.
+local function awaits_signal(job, m)
+  local _, awaited = pending_of(job)
+  if awaited then return find(',' .. awaited, ',' .. signal_name(m) .. ',', 1, true) end
+  local words = string.match(m.rest, '&' .. PATTERN.awaited .. '=([^&]*)')
+  return find(call('HGET', job.key, FIELD.waits) or '', words, 1, true)
+end
 
 -- signal_limit returns TOO_MANY or TOO_LARGE if an unfinished job has no room for m. Its second result says that m is
 -- exempt from the queue's max_size.
 function signal_limit(job, m)
   if not signal_name(m) then return nil, true end
-  local in_mail, waits = unpack(call('HMGET', job.key, FIELD.signals, FIELD.waits))
-  in_mail = tonumber(in_mail or 0)
+  local in_mail = tonumber(call('HGET', job.key, FIELD.signals) or 0)
   -- Unread signals go only when the job goes on, so no limit may keep out the one that it awaits. The mail bounds those.
-  local is_awaited = find(waits or '', awaited_words(m), 1, true)
+  local is_awaited = awaits_signal(job, m)
   local unread = in_mail + (job.flow and flow_of(job).signals or 0)
   if unread >= MAX_UNREAD and not (is_awaited and in_mail <= MAX_UNREAD) then return 'TOO_MANY' end
   local is_next = is_awaited and in_mail == 0

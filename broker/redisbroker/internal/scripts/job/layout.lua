@@ -81,6 +81,7 @@ local FIELD = {
   told = 'told',
   flow = 'flow',
   waits = 'waits',
+  pending = 'pending',
   digest = 'digest',
   upgrade = 'upgrade',
   mail = 'mail',
@@ -156,6 +157,7 @@ local PROPERTY = {
   unjournaled = 'parley.unjournaled',
   cancelled = 'parley.cancelled',
   paused = 'parley.paused',
+  step = 'parley.step',
   waits = 'parley.waits',
 }
 
@@ -176,5 +178,6 @@ local PATTERN = {
   unjournaled = 'parley%.unjournaled',
   cancelled = 'parley%.cancelled',
   paused = 'parley%.paused',
+  step = 'parley%.step',
   waits = 'parley%.waits',
 }

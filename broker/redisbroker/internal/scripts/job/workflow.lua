@@ -24,6 +24,25 @@ function ends_through_host(job) return job.flow and (not job.force or flow_of(jo
 
 function journal_has_room(job, bytes) return (job.flow and flow_of(job).bytes or 0) + (job.mail or 0) + bytes <= JOURNAL_BYTES end
 
+local function hash_of(flow) return sub(redis.sha1hex(flow), 1, 8) end
+
+-- pending_of returns a workflow's next step as "kind,name", and the names of the signals that it awaits, each followed by a comma. It returns
+-- nothing if an older host made the last commit. Such a host leaves the field as it was, so the field begins with a hash of the flow that it
+-- was written with.
+function pending_of(job)
+  local pending = job.flow and call('HGET', job.key, FIELD.pending)
+  if not pending then return end
+  local written_with, step, signals = string.match(pending, '^(%x+) ([^ ]*) (.*)')
+  if written_with == hash_of(job.flow) then return step, signals end
+end
+
+-- step_property names the next step of a workflow, for the report of a crash.
+function step_property(job)
+  local step = pending_of(job)
+  if step then return PROPERTY.step .. '=' .. step end
+  return PROPERTY.waits .. '=' .. (call('HGET', job.key, FIELD.waits) or '')
+end
+
 -- journal_head is what a delivery says about its workflow; record.DecodeJournalHead reads it.
 function journal_head(job)
   local has_mail = (job.mail or '0') ~= '0'
@@ -135,7 +154,12 @@ function write_journal(c, job, target, flow, page, taken, result)
   job = unfinished(job or job_with_uid(c, uid))
   if not job then return end
   if job.cancel then call('ZADD', c.P .. JOB_KEY.cancelling, int(the_time + 1000), job.number) end
-  write_job(job, FIELD.flow, flow, FIELD.waits, waits)
+  local pending = string.match(options, '|pending=([^|]*)')
+  if pending then
+    write_job(job, FIELD.flow, flow, FIELD.waits, waits, FIELD.pending, hash_of(flow) .. ' ' .. pending)
+  else
+    write_job(job, FIELD.flow, flow, FIELD.waits, waits)
+  end
   local trace = find(flow, '.T00x', 1, true) and string.match(flow, '%.T00x(%x+)x')
   if trace then call('HSET', job.key, FIELD.trace, trace) end
   if job.filed then write_job(job, FIELD.filed, '') end

@@ -105,6 +105,9 @@ type Settlement struct {
 	// Trial says that the handler is on trial, as a canary is: a failure counts as a delivery of each message, and carries none to a limit. So it makes
 	// no dead letter and turns no queue OFF. It also counts when a commit is refused.
 	Trial bool
+	// HasOwnLimit is set on the rollback of a workflow's step whose attempts the engine counts itself. As with Trial, the failure counts
+	// as a delivery, but makes no dead letter and turns no queue OFF.
+	HasOwnLimit bool
 
 	// Cause is the error of a job's failed attempt as data, for the workflow that catches it. BoundCause makes it.
 	Cause string

@@ -183,16 +183,17 @@ func (d *delivery) failStep(call *Call, s broker.Settlement) broker.Settlement {
 		s.FailText = fmt.Sprintf("%s: %s", step, s.FailText)
 		d.applyBackoff(call, &s)
 		if s.Verdict == broker.VerdictRollback && step.number <= 0 && call.function.lostSteps[call.step] { // nothing awaits it, so it must not park the job
-			s.Trial, call.fatal = true, call.fatal || call.attempt >= broker.DefaultMaxDelivery
+			s.HasOwnLimit, call.fatal = true, call.fatal || call.attempt >= broker.DefaultMaxDelivery
 		}
 		switch {
 		case call.fatal && step.kind == kindUndo:
 			return d.deadLetter(&brokenRule{broker.ReasonFatalError, s.FailText})
 		case call.fatal:
-			s.Verdict, s.FailReason, s.Trial, s.Pause = broker.VerdictRollback, broker.ReasonFatalError, true, 0
+			s.Verdict, s.FailReason, s.HasOwnLimit, s.Pause = broker.VerdictRollback, broker.ReasonFatalError, true, 0
 			d.report.LastTry = true
 		case s.Verdict == broker.VerdictRollback && step.kind == kindStep && step.number > 0:
-			if s.Trial = true; int64(call.attempt) >= step.number {
+			s.HasOwnLimit = true
+			if int64(call.attempt) >= step.number {
 				s.Pause, d.report.LastTry = 0, true
 			}
 		}

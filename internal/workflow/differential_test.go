@@ -109,7 +109,7 @@ func (j *simulatedJob) play(ctx context.Context, c *generatedCase, cold bool) (r
 			Queue: "in", Unit: j.unit, Code: j, Now: j.clock, Check: func(context.Context, *broker.Effect) error { return nil },
 		})
 		switch {
-		case s.Verdict == broker.VerdictRollback && s.Trial:
+		case s.Verdict == broker.VerdictRollback && s.HasOwnLimit:
 			m.DeliveryCount, j.lastError = 1, s.FailReason+": "+s.FailText
 		case err != nil || s.Verdict != broker.VerdictCommit:
 			return nil, fmt.Errorf("%v %s%s: %w", s.Verdict, s.FailText, s.Description, err)

@@ -75,7 +75,7 @@ func (w *simulatedWorker) run(c *generatedCase, cold bool) (result []string) {
 			round, err = engine.Complete(w.x.ctx, w.lease(), reply)
 		}
 		w.x.check(err)
-		if s := round.Settlement; s.Verdict != broker.VerdictCommit && !s.Trial {
+		if s := round.Settlement; s.Verdict != broker.VerdictCommit && !s.HasOwnLimit {
 			return []string{s.FailText + s.Description}
 		}
 		w.x.check(w.commit(round.Settlement.Effects))

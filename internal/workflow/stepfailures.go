@@ -133,10 +133,10 @@ func (t *taskRound) failStep(r *TaskResult, own *backoff) {
 	// The queue's poison rules apply while the message's count is the step's.
 	exempt := limit > 0 || e.kind == kindRejected || count != t.message().DeliveryCount+1
 	t.rollback = &broker.Settlement{
-		Verdict: broker.VerdictRollback, FailReason: reason, FailText: fmt.Sprintf("%s: %s", &step, f.Message), Cause: cause, Trial: exempt,
+		Verdict: broker.VerdictRollback, FailReason: reason, FailText: fmt.Sprintf("%s: %s", &step, f.Message), Cause: cause, HasOwnLimit: exempt,
 	}
 	if attempt.Postponed {
-		t.rollback.Verdict, t.rollback.Trial = broker.VerdictPostpone, false
+		t.rollback.Verdict, t.rollback.HasOwnLimit = broker.VerdictPostpone, false
 	}
 }
 

@@ -178,7 +178,7 @@ func (t *taskRound) beginSteps() {
 // park leaves the last failure to the queue's own rules if they have counted all of them.
 func (t *taskRound) park(failure *entry) *broker.Settlement {
 	isOwn := t.rollback != nil && t.reply.Result.Call == failure.command
-	if isOwn && !t.rollback.Trial && failure.text == broker.ReasonMaxDeliveryCount {
+	if isOwn && !t.rollback.HasOwnLimit && failure.text == broker.ReasonMaxDeliveryCount {
 		return t.rollback
 	}
 	s := t.deadLetter(&brokenRule{failure.text, fmt.Sprintf("%s: %s", t.journal.command(failure.command), failure.data)})

@@ -249,7 +249,7 @@ func verdictOf(s *broker.Settlement, client string) verdict {
 	case broker.VerdictRollback:
 		v.by = "|" + record.AttemptBy(client, s.Ran)
 		v.kind, v.random = "R", strconv.FormatFloat(rand.Float64(), 'f', 4, 64)
-		if s.Trial {
+		if s.Trial || s.HasOwnLimit {
 			v.kind = "T"
 		}
 		if s.Pause >= 0 {

@@ -118,6 +118,9 @@ type JournalPart struct {
 	MoreMail  bool
 	LastError string // of the workflow's current message
 	LastCause string // of that error, as in Settlement
+
+	// LastReason and LastText are the FailReason and FailText of the Settlement from which LastError was made.
+	LastReason, LastText string
 }
 
 // JobSignal is a named value for a workflow.

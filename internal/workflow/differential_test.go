@@ -87,11 +87,11 @@ type simulatedJob struct {
 	now    time.Time
 	unit   *broker.Unit
 
-	pages     [][]byte
-	last      *broker.JournalCommit
-	mail      []broker.JobMail // by time, with that of the future
-	started   map[string]bool
-	lastError string
+	pages   [][]byte
+	last    *broker.JournalCommit
+	mail    []broker.JobMail // by time, with that of the future
+	started map[string]bool
+	failure broker.Settlement
 }
 
 func (j *simulatedJob) start(c *generatedCase) {
@@ -110,7 +110,7 @@ func (j *simulatedJob) play(ctx context.Context, c *generatedCase, cold bool) (r
 		})
 		switch {
 		case s.Verdict == broker.VerdictRollback && s.HasOwnLimit:
-			m.DeliveryCount, j.lastError = 1, s.FailReason+": "+s.FailText
+			m.DeliveryCount, j.failure = 1, s
 		case err != nil || s.Verdict != broker.VerdictCommit:
 			return nil, fmt.Errorf("%v %s%s: %w", s.Verdict, s.FailText, s.Description, err)
 		default:
@@ -189,7 +189,7 @@ func (j *simulatedJob) head() broker.JournalHead {
 }
 
 func (j *simulatedJob) ReadJournal(_ context.Context, _, _ string, first int, _ bool) (broker.JournalPart, error) {
-	return broker.JournalPart{JournalHead: j.head(), Read: j.pages[first:], Mail: j.arrived(), LastError: j.lastError}, nil
+	return broker.JournalPart{JournalHead: j.head(), Read: j.pages[first:], Mail: j.arrived(), LastReason: j.failure.FailReason, LastText: j.failure.FailText}, nil
 }
 
 func (j *simulatedJob) Run(ctx context.Context, _ string, call *workflow.Call) (broker.Settlement, string) {

@@ -67,18 +67,17 @@ type delivery struct {
 	job    string
 	began  time.Time
 
-	head      broker.JournalHead // zero on the first delivery
-	journal   *Journal
-	position  position
-	mail      []broker.JobMail
-	seen      int64 // see Call
-	reread    bool  // the mail
-	lastError string
-	lastCause string
-	digest    string
-	stepKey   string       // of the step whose effects are to commit
-	idle      map[int]bool // as function.idle, from a worker's reply
-	report    *Report      // nil unless the job is a workflow
+	head                            broker.JournalHead // zero on the first delivery
+	journal                         *Journal
+	position                        position
+	mail                            []broker.JobMail
+	seen                            int64  // see Call
+	reread                          bool   // the mail
+	lastReason, lastText, lastCause string // of the message's last failed attempt
+	digest                          string
+	stepKey                         string       // of the step whose effects are to commit
+	idle                            map[int]bool // as function.idle, from a worker's reply
+	report                          *Report      // nil unless the job is a workflow
 }
 
 // now is never behind the broker's clock, which decides when a sleep ends. The host's clock covers the time that the unit waited here.
@@ -171,7 +170,7 @@ func (d *delivery) load(ctx context.Context) error {
 	if part.Position != d.head.Position {
 		return broker.ErrLockLost.With("another host has gone on with job %q", m.MessageID)
 	}
-	d.journal, d.lastError, d.lastCause = j, part.LastError, part.LastCause
+	d.journal, d.lastReason, d.lastText, d.lastCause = j, part.LastReason, part.LastText, part.LastCause
 	d.takeMail(&part)
 	return nil
 }

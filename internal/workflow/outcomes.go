@@ -76,9 +76,9 @@ func (c *Call) rejectValue(why []byte) {
 
 // lastFailure returns the error of the message's last attempt as the outcome of its step, and whether the step asked for no retry.
 func (d *delivery) lastFailure(step *entry) (outcome entry, fatal bool) {
-	reason, text, _ := strings.Cut(d.lastError, ": ")
-	cause := d.lastCause
-	if text = strings.TrimPrefix(text, step.String()+": "); reason != broker.ReasonFatalError && reason != broker.ReasonHandlerError {
+	reason, cause := d.lastReason, d.lastCause
+	text := strings.TrimPrefix(d.lastText, step.String()+": ") // failStep names the step for operators, and the function knows it
+	if reason != broker.ReasonFatalError && reason != broker.ReasonHandlerError {
 		cause = cmp.Or(cause, broker.CauseOfReason(reason, text))
 		text = reason + ": " + text
 	}

@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 	"slices"
-	"strings"
 	"time"
 
 	"parley/broker"
@@ -114,8 +113,7 @@ func (t *taskRound) resume() {
 			j.add(entry{kind: kindRetried, at: t.now()})
 		}
 	case len(j.worker.running) > 0 && m.DeliveryCount > j.worker.deliveryCount:
-		failure := TaskFailure{Kind: failedWithError}
-		failure.Reason, failure.Message, _ = strings.Cut(t.lastError, ": ")
+		failure := TaskFailure{Kind: failedWithError, Reason: t.lastReason, Message: t.lastText}
 		for _, n := range j.worker.running {
 			if slices.Contains(j.wantedSteps(), n) { // the message has had its backoff
 				t.failStep(&TaskResult{Call: n, Attempt: j.failures[n].tries + 1, Time: t.now(), Failure: &failure}, new(backoff))

@@ -28,6 +28,7 @@ func (js *Jobs) ReadJournal(ctx context.Context, queue, uid string, first int, m
 	}
 	part.JournalHead = *record.DecodeJournalHead(reply[0])
 	part.LastError, _ = record.ParseErrors(reply[1])
+	part.LastReason, part.LastText = record.SplitError(part.LastError)
 	part.LastCause = record.CauseIn(reply[1])
 	items, pages := reply[4:], record.Int(reply[3])
 	for _, page := range items[:pages] {

@@ -61,6 +61,12 @@ func ParseErrors(v string) (last string, attempts []broker.Attempt) {
 	return Unescape(last), ParseHistory(history)
 }
 
+// SplitError returns the two parts of a stored error. The reason is a code that Parley chooses, so no text of a handler can pass for one.
+func SplitError(stored string) (reason, text string) {
+	reason, text, _ = strings.Cut(stored, ": ")
+	return reason, text
+}
+
 // CauseIn returns the cause of the last error, which follows the attempts as an item of its own.
 func CauseIn(errors string) string {
 	_, cause, _ := strings.Cut(errors, "&=")
@@ -78,7 +84,7 @@ func ParseHistory(v string) []broker.Attempt {
 		if len(f) < 5 {
 			continue
 		}
-		outcome, text, _ := strings.Cut(strings.ToValidUTF8(Unescape(f[4]), ""), ": ")
+		outcome, text := SplitError(strings.ToValidUTF8(Unescape(f[4]), ""))
 		all = append(all, broker.Attempt{At: Time(f[0]), Host: Unescape(f[1]), Digest: Unescape(f[2]), TraceID: Unescape(f[3]), Outcome: outcome, Text: text})
 	}
 	return all

@@ -36,7 +36,10 @@ var (
 	// A comparison, or the kind of a mail item, is about a value that happens to be the name of a field too.
 	valueContext = regexp.MustCompile(`([=~]= |add_mail\(c, job, |signal_name\(m\) or )$`)
 	// These take names and values in turn, after the arguments that the pattern has.
-	fieldWriter = regexp.MustCompile(`\b(?:write_job\(|update_job\(c, |(?:move_job|end_job)\(c, [^,]+, )[^,]+, (.*)`)
+	fieldWriter = regexp.MustCompile(`\b(?:write_job\(|store_fields\(|update_job\(c, |(?:move_job|end_job)\(c, [^,]+, )[^,]+, (.*)`)
+	// These take a name first.
+	fieldReader = regexp.MustCompile(`\b(?:read_fields?|has_field|delete_fields|store_new_field|try_store_field|add_to_field)\(\w+, '`)
+	recordKey   = regexp.MustCompile(`JOB_KEY\.record\b|call_?\('H\w+', (record_key\(|\w+\.key\b)`)
 	innerCall   = regexp.MustCompile(`\([^()]*\)`)
 )
 
@@ -52,10 +55,11 @@ func TestNoScriptSpellsANameOfTheLayout(t *testing.T) {
 					t.Errorf("%s:%d spells %s; use %s", file, i+1, literal, spelled)
 				}
 			}
-			for _, field := range writtenFields(line) {
-				if strings.HasPrefix(field, "'") {
-					t.Errorf("%s:%d writes a field that is not in package layout; add it there", file, i+1)
-				}
+			if fieldReader.MatchString(line) || slices.Contains(writtenFields(line), "''") {
+				t.Errorf("%s:%d uses a field that is not in package layout; add it there", file, i+1)
+			}
+			if name != "jobhash" && recordKey.MatchString(line) {
+				t.Errorf("%s:%d reaches a job's record by itself; use job/jobhash.lua", file, i+1)
 			}
 		}
 	}

@@ -28,7 +28,9 @@ local ever = call('HSCAN', P .. 'reasons', '0', 'COUNT', '200')[2]
 for i = 1, #ever do out[#out + 1] = ever[i] end
 local jobs = {}
 if seq[3] and seq[3] ~= '' then
-  for i, status in ipairs({JOB_INDEX.scheduled, JOB_INDEX.completed, JOB_INDEX.failed, JOB_INDEX.cancelled, JOB_INDEX.waiting}) do jobs[i] = string.format('%d', call('ZCARD', P .. JOB_KEY.index .. status)) end
+  for i, status in ipairs({JOB_INDEX.scheduled, JOB_INDEX.completed, JOB_INDEX.failed, JOB_INDEX.cancelled, JOB_INDEX.waiting}) do
+    jobs[i] = string.format('%d', call('ZCARD', P .. JOB_KEY.index .. status))
+  end
 end
 out[#out + 1] = table.concat(jobs, ',')
 return out

@@ -1,5 +1,5 @@
 -- renew: prolong a reader's lease. An expired lease is lost, even when nobody has reaped it yet.
--- lib: names base
+-- lib: names base jobhash
 -- KEYS 1: meta of the queue or sub-queue.
 -- ARGV 1: now in ms, '' for the server's  2: reader  3: lease ms  4: number of the reader's last answered call that settled or handed
 --   out something (see lib/fence.lua), '' of a token  5: of a token, for how many ms after its job's cancellation it can be renewed
@@ -18,7 +18,7 @@ elseif call('EXISTS', P .. JOB_KEY.cancelling) == 1 then
   local number = id and call('HGET', P .. JOB_KEY.ids, id)
   is_cancelled = number and call('ZSCORE', P .. JOB_KEY.cancelling, number)
   if is_cancelled then -- the lock keeps the id from another job until the handler has stopped
-    local limit = tonumber(call('HGET', P .. JOB_KEY.record .. number, FIELD.cancel) or 0) + tonumber(ARGV[5])
+    local limit = tonumber(read_field(record_of(P, number), FIELD.cancel) or 0) + tonumber(ARGV[5])
     lease_end = math.max(tonumber(lease), math.min(lease_end, limit))
   end
 end

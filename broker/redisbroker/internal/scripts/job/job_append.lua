@@ -18,7 +18,7 @@ local function answer() return {out.truncated ~= '' and 'TRUNCATED' or 'OK'} end
 
 -- A worker keeps its lock if Redis loses the end of its step, and then runs the step again.
 local is_first_of_worker_step = id == '' and step ~= '' and sequence == 1
-if is_first_of_worker_step and out.writer == writer and (call('HGET', out.key, FIELD.output_state .. OUTPUT.first) or digest) ~= digest then out.writer = '' end
+if is_first_of_worker_step and out.writer == writer and (read_field(job, FIELD.output_state .. OUTPUT.first) or digest) ~= digest then out.writer = '' end
 
 if out.writer == writer and sequence <= tonumber(out.sequence) then
   return sequence == tonumber(out.sequence) and digest ~= out.digest and {'REUSED'} or answer()
@@ -27,7 +27,7 @@ if out.writer == writer and out.phase == '' then return {'LOST'} end
 if out.writer ~= writer and out.capped ~= '' then return {'TRUNCATED'} end
 
 -- A full Redis rejects only a script's first write. It gets no chunks, but readers must learn that.
-local is_redis_full = type(pcall_('HSET', out.key, FIELD.output_state .. OUTPUT.count, out.count)) == 'table'
+local is_redis_full = not try_store_field(job, FIELD.output_state .. OUTPUT.count, out.count)
 if is_redis_full then call('HDEL', KEYS[1], '_') end
 
 local function open_attempt()
@@ -68,7 +68,7 @@ local function append()
 end
 
 if out.writer ~= writer then open_attempt() end
-if is_first_of_worker_step then call('HSET', out.key, FIELD.output_state .. OUTPUT.first, digest) end
+if is_first_of_worker_step then store_fields(job, FIELD.output_state .. OUTPUT.first, digest) end
 if out.truncated == '' then append() end
 out.sequence, out.digest = ARGV[5], digest
 if ARGV[8] == '1' then out.phase = 'sealed' end

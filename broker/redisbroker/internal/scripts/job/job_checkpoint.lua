@@ -24,7 +24,7 @@ local X, effect_count = {ns = ARGV[3], direct = c.direct, now = now, sh = {}}, t
 local rejected = check_all(c, X, 10, effect_count, {'s:' .. job.id})
 if rejected[1] then return rejected[1] end
 
-call('HDEL', job.key, FIELD.hurried) -- as the first write, it also lets a full Redis drain
+delete_fields(job, FIELD.hurried) -- as the first write, it also lets a full Redis drain
 local out = job.output and output_of(job)
 local has_open_output = out and out.phase ~= ''
 if has_open_output and output_ending == 'discard' then close_attempt(out) end

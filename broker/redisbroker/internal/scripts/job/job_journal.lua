@@ -30,7 +30,7 @@ reply[4] = int(pages)
 if first + pages >= total then add_items(mail_key(job), 0, math.min(mail, most_mail)) end
 for i = 5 + pages, #reply do
   local key = string.match(reply[i], '^signal|([^|]*)')
-  local sender = key and call('HGET', job.key, FIELD.sender .. key)
+  local sender = key and read_field(job, FIELD.sender .. key)
   if sender then reply[i] = 'signal,' .. sender .. sub(reply[i], #'signal|') end
 end
 return reply

@@ -14,12 +14,12 @@ local id, uid, owner, seen = ARGV[2], ARGV[3], ARGV[4], tonumber(ARGV[5])
 local job = uid == '' and job_with_id(c, id) or uid ~= '' and job_answering_to(c, id, uid)
 if not job or job.id ~= id then return {} end
 local out, status = output_of(job), job_status(c, job)
-if owner ~= '' and call('HGET', out.key, FIELD.owner) ~= owner then return {} end
+if owner ~= '' and read_field(job, FIELD.owner) ~= owner then return {} end
 watch_job(c, job, tonumber(ARGV[7]))
 
 local stored = tonumber(out.count)
 if is_attempt_decided(out, status == 'running') then close_attempt(out) end
-local function event_at(n) return out.added[n - stored] or call('HGET', out.key, FIELD.output_event .. int(n)) or '' end
+local function event_at(n) return out.added[n - stored] or read_field(job, FIELD.output_event .. int(n)) or '' end
 
 if seen > 0 and string.match(event_at(seen), '^%x+') ~= ARGV[6] then seen = 0 end
 local reply, bytes = {job.uid, status, out.count, int(seen)}, 0

@@ -11,7 +11,7 @@ local old = c and c.jobs and job_with_uid(c, ARGV[2])
 if not old then return {'GONE'} end
 local message_uid, step, flow, page = ARGV[3], ARGV[5], ARGV[6], ARGV[7]
 
-local last_rerun, owner = unpack(call('HMGET', old.key, FIELD.rerun, FIELD.owner))
+local last_rerun, owner = unpack(read_fields(old, FIELD.rerun, FIELD.owner))
 if last_rerun and sub(last_rerun, -8) == sub(message_uid, 1, 8) then
   write_job(old, FIELD.rerun, last_rerun) -- so that a WAIT has a write to wait for
   return {'OK', last_rerun}

@@ -8,13 +8,13 @@ local c = open(sub(KEYS[1], 1, -5))
 if not c or not c.jobs then return {'0'} end
 local status, look_at = ARGV[2], tonumber(ARGV[4])
 local needs_lock, keeps_input = shares_index(status), not find(c.gate, 'n', 1, true)
-local numbers, reply, records = job_numbers(c, status, ARGV[3], look_at + 1), {'0'}, c.P .. JOB_KEY.record
+local numbers, reply = job_numbers(c, status, ARGV[3], look_at + 1), {'0'}
 for i, number in ipairs(numbers) do
   if i > 1 and (i > look_at or exhausted()) then
     reply[1] = numbers[i - 1]
     break
   end
-  local uid, id, created, header, state = unpack(call('HMGET', records .. number, FIELD.uid, FIELD.id, FIELD.created, FIELD.header, FIELD.state))
+  local uid, id, created, header, state = unpack(read_fields(record_of(c.P, number), FIELD.uid, FIELD.id, FIELD.created, FIELD.header, FIELD.state))
   if needs_lock then charge(SINGLY, 0) end
   if uid and (not needs_lock or job_status(c, job_numbered(c, number)) == status) then
     if keeps_input and not header and state ~= 'completed' then header = kept_input(c, job_numbered(c, number)) end

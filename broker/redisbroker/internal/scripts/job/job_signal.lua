@@ -12,15 +12,15 @@ if not job then return {} end
 local key, m = ARGV[3], {owner = '', ttl = '1', rest = ARGV[4], body = ARGV[5], may_go_unread = true}
 
 local function signal()
-  if call('HGET', job.key, FIELD.last_signal) == key then -- also when that signal has ended the job
-    call('HSET', job.key, FIELD.last_signal, key) -- a WAIT behind a repeat waits only for its own writes
+  if read_field(job, FIELD.last_signal) == key then -- also when that signal has ended the job
+    store_fields(job, FIELD.last_signal, key) -- a WAIT behind a repeat waits only for its own writes
     return 'OK'
   end
   if not unfinished(job) then return 'ENDED' end
   local exceeded, is_exempt = signal_limit(job, m)
   if exceeded then return exceeded end
   if not is_exempt and no_room(c, the_time, signal_size(m)) then return 'FULL' end
-  call('HSET', job.key, FIELD.last_signal, key)
+  store_fields(job, FIELD.last_signal, key)
   if job.after then apply_signal(c, job, m) else deliver_signal(c, m) end -- the id does not name a follower yet
   return 'OK'
 end

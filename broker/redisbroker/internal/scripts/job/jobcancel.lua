@@ -78,7 +78,7 @@ end
 function end_interrupted(c)
   for _, job in ipairs(c.jobs.interrupted) do
     local in_doubt = unfinished(job) and not job.is_checked and may_have_committed(c, job)
-    if in_doubt and call('HINCRBY', job.key, FIELD.unchecked, '1') >= MOST_UNCHECKED then
+    if in_doubt and add_to_field(job, FIELD.unchecked, '1') >= MOST_UNCHECKED then
       fail_for_doubt(job)
       in_doubt = false
     end

@@ -28,15 +28,15 @@ local function trim_inputs(c, settings, most)
 end
 
 local function delete_jobs(c, jobs)
-  local keys, journals, ids, by_state, unused = {}, {}, {}, {}, {}
+  local journals, ids, by_state, unused = {}, {}, {}, {}
   for i, job in ipairs(jobs) do
-    keys[i], ids[i] = c.P .. JOB_KEY.record .. job.number, job.id
-    if job.size > #job.id then journals[#journals + 1] = keys[i] .. JOB_KEY.journal_suffix end
+    ids[i] = job.id
+    if job.size > #job.id then journals[#journals + 1] = journal_key(job) end
     by_state[job.state] = by_state[job.state] or {}
     table.insert(by_state[job.state], job.number)
   end
   call('LPOP', c.P .. JOB_KEY.finished, int(#jobs))
-  call('UNLINK', unpack(keys)) -- a record with output has many fields
+  delete_records(jobs)
   if #journals > 0 then call('UNLINK', unpack(journals)) end
   for _, state in ipairs({'completed', 'cancelled', 'failed'}) do
     if by_state[state] then call('ZREM', c.P .. JOB_KEY.index .. state, unpack(by_state[state])) end
@@ -59,7 +59,7 @@ local function evict(c, settings, count, most, expired)
       again = kept_until
       break
     end
-    jobs[#jobs + 1] = {number = number, state = state, id = id, size = tonumber(size)}
+    jobs[#jobs + 1] = {number = number, key = record_key(c.P, number), state = state, id = id, size = tonumber(size)}
     count, settings.bytes = count - 1, settings.bytes - tonumber(size)
   end
   if #jobs > 0 then delete_jobs(c, jobs) end

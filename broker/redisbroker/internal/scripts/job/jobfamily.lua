@@ -32,14 +32,14 @@ function is_ending(job) return job.cancel or job.flow and flow_of(job).heeded > 
 -- is_behind_database reports whether a job is parked because Redis has lost its commits. It and its children may have completed, so only an
 -- operator's own cancel undoes them.
 function is_behind_database(job)
-  return job.state == 'dead' and call('HGET', job.key, FIELD.reason) == 'ReceiptLost'
+  return job.state == 'dead' and read_field(job, FIELD.reason) == 'ReceiptLost'
 end
 
 -- give_up_child is for a child with a dead letter. Unless its parent awaits a retry, it must never go on, because the parent acts on its failure.
 -- So it is cancelled, which runs its undo steps, and the field failure keeps its error for its end. An undo step that has failed stays parked.
 function give_up_child(c, job)
   if is_ending(job) or sub(job.parent, 1, 5) == 'wait,' or is_behind_database(job) then return end
-  local why = call('HMGET', job.key, FIELD.reason, FIELD.description, FIELD.errors)
+  local why = read_fields(job, FIELD.reason, FIELD.description, FIELD.errors)
   write_job(job, FIELD.failure, (why[1] or '') .. '|' .. (why[2] or '') .. '|' .. (why[3] or ''))
   request_cancel(c, job)
 end
@@ -62,10 +62,10 @@ local function outcome_of(c, job)
   if job.state == 'cancelled' then return 'cancelled', '' end
   if job.state == 'deleted' then return 'failed', 'MessageLost|the queue ' .. c.name .. ' was deleted, and the child may have run before that|' end
   if job.state == 'completed' then
-    local result, result_type = unpack(call('HMGET', job.key, FIELD.result, FIELD.result_type))
+    local result, result_type = unpack(read_fields(job, FIELD.result, FIELD.result_type))
     return 'completed', result or '', result_type
   end
-  local reason, description, errors, cause = unpack(call('HMGET', job.key, FIELD.reason, FIELD.description, FIELD.errors, FIELD.cause))
+  local reason, description, errors, cause = unpack(read_fields(job, FIELD.reason, FIELD.description, FIELD.errors, FIELD.cause))
   if reason ~= 'WorkflowFailed' then cause = string.match(errors or '', '&=([^&]*)$') end
   return 'failed', (reason or '') .. '|' .. (description or '') .. '|' .. string.match(errors or '', '^[^|]*'), cause
 end
@@ -78,7 +78,7 @@ local function tell_workflow(c, parent, kind, child, data, detail)
     kind, data = 'failed', "JournalLimitExceeded|its outcome does not fit in the parent's journal; return a reference to the data|"
     detail = nil
   end
-  if kind ~= 'rejected' and call('HSETNX', job.key, ended_field(child), '1') == 0 then return end
+  if kind ~= 'rejected' and not store_new_field(job, ended_field(child), '1') then return end
   add_mail(c, job, kind, child, detail or '', data)
 end
 
@@ -86,7 +86,7 @@ end
 function is_answered(c, m)
   local what, _, parent, child = parse(m.rest)
   local job = REQUESTS[what] and job_with_id(c, parent)
-  return job and (job.mail or '0') ~= '0' and call('HEXISTS', job.key, ended_field(child)) == 1
+  return job and (job.mail or '0') ~= '0' and has_field(job, ended_field(child))
 end
 
 local function forget_answer(c, child)

@@ -3,6 +3,7 @@
 -- A start copies small ones, which max_finished bounds. A large one is copied only when its message goes, so that a backlog does not take
 -- twice the memory: large is the size of its body, and copied that of the copy. jobs:inputs lists the copies of finished jobs as
 -- "number size", oldest first, and meta.inputbytes is their sum. A queue with the gate letter n keeps nothing.
+-- lib: jobhash
 local KEPT_BYTES = 67108864 -- MaxKeptInputBytes in package broker
 local MEMORY_CHECK = 5000 -- ms
 
@@ -33,7 +34,7 @@ end
 -- kept_input returns the header and the body. Either may be missing.
 function kept_input(c, job)
   if find(c.gate, 'n', 1, true) then return end
-  local header, body, due, due_then = unpack(call('HMGET', job.key, FIELD.header, FIELD.input, FIELD.due, FIELD.input_due))
+  local header, body, due, due_then = unpack(read_fields(job, FIELD.header, FIELD.input, FIELD.due, FIELD.input_due))
   charge(1, #(header or '') + #(body or ''))
   local is_outdated = due_then and due ~= due_then -- an older release has debounced the job
   if is_outdated then return first_message_of(c, job) end
@@ -44,12 +45,12 @@ end
 
 -- copy_large_input is for a job whose message is about to go. It returns the size of the copy, if there is one.
 function copy_large_input(c, job)
-  local copied = call('HGET', job.key, FIELD.copied)
+  local copied = read_field(job, FIELD.copied)
   if copied or find(c.gate, 'n', 1, true) then return copied end
   local header, body = first_message_of(c, job)
   if not header then return end
   copied = int(#header + #body)
-  call('HSET', job.key, FIELD.header, header, FIELD.input, body, FIELD.copied, copied)
+  store_fields(job, FIELD.header, header, FIELD.input, body, FIELD.copied, copied)
   return copied
 end
 
@@ -67,10 +68,10 @@ function drop_inputs(c, bytes, room, most)
   for _ = 1, most do
     local number, size = string.match(call('LINDEX', c.P .. JOB_KEY.inputs, '0') or '', '^(%d+) (%d+)$')
     if not number then return false end
-    local key = c.P .. JOB_KEY.record .. number
-    if bytes <= math.min(room, KEPT_BYTES) and call('EXISTS', key) == 1 then return false end
-    local header_bytes = size - (call('HGET', key, FIELD.large) or size)
-    call('HDEL', key, FIELD.input, is_large_header(header_bytes) and FIELD.header or FIELD.input) -- a small one stays, for searches
+    local record = record_of(c.P, number)
+    if bytes <= math.min(room, KEPT_BYTES) and has_record(record) then return false end
+    local header_bytes = size - (read_field(record, FIELD.large) or size)
+    delete_fields(record, FIELD.input, is_large_header(header_bytes) and FIELD.header or FIELD.input) -- a small one stays, for searches
     call('LPOP', c.P .. JOB_KEY.inputs)
     bytes = call('HINCRBY', c.P .. 'meta', JOB_META.input_bytes, '-' .. size)
   end

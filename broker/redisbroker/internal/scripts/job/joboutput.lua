@@ -5,13 +5,16 @@
 -- Settlements know nothing of output. How the open attempt ended follows from the record, until the next delivery stores that as an event.
 -- lib: jobrecord signalquota
 local EVENT_OVERHEAD = 64 -- bytes, which also bounds the number of events
-local FIELDS = {OUTPUT.count, OUTPUT.stamp, OUTPUT.capped, OUTPUT.attempt, OUTPUT.writer, OUTPUT.delivery, OUTPUT.flow, OUTPUT.phase, OUTPUT.sequence, OUTPUT.digest, OUTPUT.tail, OUTPUT.truncated}
+local FIELDS = {
+  OUTPUT.count, OUTPUT.stamp, OUTPUT.capped, OUTPUT.attempt, OUTPUT.writer, OUTPUT.delivery, OUTPUT.flow,
+  OUTPUT.phase, OUTPUT.sequence, OUTPUT.digest, OUTPUT.tail, OUTPUT.truncated,
+}
 
 -- output_of returns the stream of a job. Fields that are not set are ''.
 function output_of(job)
-  local out, names = {job = job, key = job.key, added = {}, bytes = 0}, {}
+  local out, names = {job = job, added = {}, bytes = 0}, {}
   for i, name in ipairs(FIELDS) do names[i] = FIELD.output_state .. name end
-  for i, value in ipairs(call('HMGET', out.key, unpack(names))) do out[FIELDS[i]] = value or '' end
+  for i, value in ipairs(read_fields(job, unpack(names))) do out[FIELDS[i]] = value or '' end
   if out.count == '' then out.count, out.attempt = '0', '0' end
   return out
 end

@@ -4,8 +4,11 @@
 -- else to its latest. A job's state is scheduled, active (queued, running or retrying, as its lock says), waiting (job/workflow.lua), dead
 -- (failed, with a dead letter) or final: completed, cancelled or failed. docs/internals/redis.md lists the fields.
 -- Scripts that only read jobs lack the parts for workflows, so those are called through lazy.
--- lib: jobevict jobinput
-local INDEX = {scheduled = JOB_INDEX.scheduled, active = JOB_INDEX.active, waiting = JOB_INDEX.waiting, dead = JOB_INDEX.failed, failed = JOB_INDEX.failed, completed = JOB_INDEX.completed, cancelled = JOB_INDEX.cancelled}
+-- lib: jobhash jobevict jobinput
+local INDEX = {
+  scheduled = JOB_INDEX.scheduled, active = JOB_INDEX.active, waiting = JOB_INDEX.waiting, dead = JOB_INDEX.failed,
+  failed = JOB_INDEX.failed, completed = JOB_INDEX.completed, cancelled = JOB_INDEX.cancelled,
+}
 local UNFINISHED = {scheduled = true, active = true, waiting = true, dead = true}
 
 local function cache_of(c)
@@ -21,7 +24,7 @@ function is_large_header(bytes) return bytes > 1024 end
 
 -- The fields that a job without a journal does not need in order to complete are read when the first of them is asked for.
 local further_fields = {__index = function(job, field)
-  local v = call('HMGET', job.key, FIELD.started, FIELD.inbox, FIELD.digest, FIELD.force, FIELD.upgrade, FIELD.restored, FIELD.filed, FIELD.backoff, FIELD.priority)
+  local v = read_fields(job, FIELD.started, FIELD.inbox, FIELD.digest, FIELD.force, FIELD.upgrade, FIELD.restored, FIELD.filed, FIELD.backoff, FIELD.priority)
   local further = {
     started = v[1], inbox = present(v[2]), digest = v[3], force = v[4], upgrade = present(v[5]), restored = v[6],
     filed = present(v[7]), backoff = present(v[8]), priority = present(v[9]),
@@ -34,12 +37,12 @@ end}
 function job_numbered(c, number)
   local records = cache_of(c).records
   if records[number] == nil then
-    local key = c.P .. JOB_KEY.record .. number
-    local v = call('HMGET', key, FIELD.id, FIELD.uid, FIELD.state, FIELD.message, FIELD.attempts, FIELD.ref, FIELD.size, FIELD.flow, FIELD.cancel, FIELD.next, FIELD.after, FIELD.mail, FIELD.parent,
-      FIELD.large, FIELD.output)
+    local record = record_of(c.P, number)
+    local v = read_fields(record, FIELD.id, FIELD.uid, FIELD.state, FIELD.message, FIELD.attempts, FIELD.ref, FIELD.size, FIELD.flow,
+      FIELD.cancel, FIELD.next, FIELD.after, FIELD.mail, FIELD.parent, FIELD.large, FIELD.output)
     charge(1, 0)
     records[number] = v[1] and setmetatable({
-      number = number, key = key, changed = false, id = v[1], uid = v[2], state = v[3], message = v[4], attempts = v[5], ref = present(v[6]),
+      number = number, key = record.key, changed = false, id = v[1], uid = v[2], state = v[3], message = v[4], attempts = v[5], ref = present(v[6]),
       size = present(v[7]), flow = v[8], cancel = v[9], next = present(v[10]), after = present(v[11]), mail = v[12], parent = v[13],
       large = present(v[14]), output = v[15],
     }, further_fields)
@@ -97,11 +100,11 @@ end
 function note_first_attempt(c, number)
   local cache = cache_of(c)
   if cache.records[number] ~= nil then return false end
-  local key = c.P .. JOB_KEY.record .. number
-  local state, attempts, flow, cancel = unpack(call('HMGET', key, FIELD.state, FIELD.attempts, FIELD.flow, FIELD.cancel))
+  local record = record_of(c.P, number)
+  local state, attempts, flow, cancel = unpack(read_fields(record, FIELD.state, FIELD.attempts, FIELD.flow, FIELD.cancel))
   if state ~= 'active' or attempts or flow or cancel then return false end
   charge(1, 0)
-  call('HSET', key, FIELD.attempts, '1', FIELD.started, the_time_text)
+  store_fields(record, FIELD.attempts, '1', FIELD.started, the_time_text)
   cache.changed[#cache.changed + 1] = number
   return true
 end
@@ -126,7 +129,7 @@ function ref_of_job(job) return job.ref or job.message .. '-0' end
 function write_job(job, ...)
   local changes = {...}
   for i = 1, #changes, 2 do job[changes[i]] = present(changes[i + 1]) end
-  call('HSET', job.key, ...)
+  store_fields(job, ...)
 end
 
 -- update_job is write_job for a change that waiters are told of.
@@ -153,7 +156,7 @@ end
 
 -- new_job returns a job that has no record until move_job gives it a state.
 function new_job(c, number)
-  local job = {number = number, key = c.P .. JOB_KEY.record .. number}
+  local job = record_of(c.P, number)
   cache_of(c).records[number] = job
   return job
 end
@@ -171,7 +174,7 @@ function grown_size(job, text) return int((job.size or 0) + #text) end
 
 -- release_follower lets the job that a debounced start left behind an unfinished one become due.
 local function release_follower(c, follower)
-  local due = math.max(the_time, tonumber(call('HGET', follower.key, FIELD.due)))
+  local due = math.max(the_time, tonumber(read_field(follower, FIELD.due)))
   update_job(c, follower, FIELD.after, '')
   make_current(c, follower)
   if call('HEXISTS', c.P .. 'schm', follower.message) == 1 then call('ZADD', c.P .. 'sch', int(due), follower.message) end
@@ -180,7 +183,7 @@ end
 
 -- restore_failure applies the field failure, and reports whether it is set. It has the error with which a job fails once a cancel has ended it.
 local function restore_failure(job)
-  local failure = call('HGET', job.key, FIELD.failure) or ''
+  local failure = read_field(job, FIELD.failure) or ''
   local reason, description, errors = string.match(failure, '^([^|]*)|([^|]*)|(.*)$')
   if not reason then return false end
   if errors ~= '' then write_job(job, FIELD.errors, errors, FIELD.size, '') end

@@ -8,7 +8,7 @@ local REMEMBERED_STARTS = 32 -- of one id
 local START_BYTES = 9 -- the random part of a uid, and a space
 
 local function stored_origin(job)
-  local created, debounced = unpack(call('HMGET', job.key, FIELD.created, FIELD.debounced))
+  local created, debounced = unpack(read_fields(job, FIELD.created, FIELD.debounced))
   return {created = created, debounced = debounced}
 end
 
@@ -78,12 +78,12 @@ end
 
 -- replace_cancelled is new_record in place of a job that was cancelled after the loss, although it had committed.
 local function replace_cancelled(c, commit, cancelled)
-  local entry, size = finished_entry(cancelled, call('HGET', cancelled.key, FIELD.finished))
+  local entry, size = finished_entry(cancelled, read_field(cancelled, FIELD.finished))
   if call('LREM', c.P .. JOB_KEY.finished, '-1', entry) == 0 then return end -- it is recent, so near the tail
   call('HINCRBY', c.P .. 'meta', JOB_META.finished_bytes, int(-size))
   call('ZREM', c.P .. JOB_KEY.index .. JOB_INDEX.cancelled, cancelled.number)
   local restored = cancelled.restored -- this loads all its further fields while the record exists; inherit_cancel needs them too
-  call('DEL', cancelled.key)
+  delete_records({cancelled})
   local job = new_record(c, commit, cancelled.number)
   if restored then write_job(job, FIELD.restored, restored) end
   return job
@@ -117,7 +117,7 @@ local function repeating_job(c, commit)
 end
 
 local function restore_fields(job, origin)
-  if call('HEXISTS', job.key, FIELD.repeats) == 1 then return end
+  if has_field(job, FIELD.repeats) then return end
   for _, name in ipairs({FIELD.owner, FIELD.trace, FIELD.parent, FIELD.priority, FIELD.rerun_of, FIELD.rerun_from, FIELD.cancel, FIELD.force, FIELD.failure}) do
     if origin[name] and not job[name] then write_job(job, name, origin[name]) end
   end
@@ -160,7 +160,7 @@ end
 -- job_for_receipt returns the commit, whose field job is where its effects go. A plain job ends now, so that those can start its id again.
 function job_for_receipt(c, id, kind, uid, origin, rest)
   local commit = {id = id, kind = kind, uid = uid, origin = parse_origin(origin), rest = rest ~= '' and rest or id .. '||'}
-  if commit.origin.cancelledby then note_used(c, id, commit.origin.cancelledby) end
+  if commit.origin[FIELD.cancelled_by] then note_used(c, id, commit.origin[FIELD.cancelled_by]) end
   local job, latest = find_job(c, commit), job_with_id(c, id)
   local is_cancelled_unseen = job and job.state == 'cancelled' and not job.flow and (kind == 'begins' or kind == 'completes')
   if is_cancelled_unseen then job, latest = nil, job end
@@ -179,7 +179,7 @@ function job_for_receipt(c, id, kind, uid, origin, rest)
     local _, start = last_start(commit.origin, uid)
     note_used(c, id, start)
   end
-  local original = job.is_new and commit.origin.rerunof and job_with_uid(c, commit.origin.rerunof)
+  local original = job.is_new and commit.origin[FIELD.rerun_of] and job_with_uid(c, commit.origin[FIELD.rerun_of])
   if original then write_job(original, FIELD.rerun, job.uid) end -- so that a repeated request finds this rerun
   commit.job, commit.is_alive = job, revive(c, job)
   restore_fields(job, commit.origin)
@@ -214,12 +214,13 @@ end
 
 -- end_adopted is for a workflow that had ended before the job that adopted it was started. So that start was no repeat, and gets its record back.
 local function end_adopted(c, commit, outcome)
-  local job, key = commit.job, commit.job.key
-  local result, reason, description = unpack(call('HMGET', key, FIELD.result, FIELD.reason, FIELD.description))
+  local job = commit.job
+  local result, reason, description = unpack(read_fields(job, FIELD.result, FIELD.reason, FIELD.description))
   finish(c, new_record(c, commit), outcome, FIELD.result, result or '', FIELD.reason, reason or '', FIELD.description, description or '', FIELD.size, job.size or '')
   count_pin(c, job.digest, '-1')
   call('UNLINK', journal_key(job))
-  call('HDEL', key, FIELD.flow, FIELD.waits, FIELD.pending, FIELD.digest, FIELD.upgrade, FIELD.result, FIELD.reason, FIELD.description, FIELD.size, FIELD.adopted, FIELD.repeats)
+  delete_fields(job, FIELD.flow, FIELD.waits, FIELD.pending, FIELD.digest, FIELD.upgrade, FIELD.result,
+    FIELD.reason, FIELD.description, FIELD.size, FIELD.adopted, FIELD.repeats)
   job.flow, job.digest, job.size = false, false, false
 end
 
@@ -228,7 +229,7 @@ function catch_up_workflow(c, commit)
   local job = commit.job
   if not (commit.is_alive and unfinished(job) and job.flow) then return end
   local outcome = flow_of(job).outcome
-  local is_adopted = random_of(job.uid) ~= random_of(commit.uid) and call('HEXISTS', job.key, FIELD.repeats) == 1
+  local is_adopted = random_of(job.uid) ~= random_of(commit.uid) and has_field(job, FIELD.repeats)
   if outcome and is_adopted then return end_adopted(c, commit, outcome) end
   if outcome then return finish(c, job, job.force or outcome) end
   make_room(c, commit)

@@ -8,7 +8,7 @@ function may_have_committed(c, job)
   if job.inbox then return true end
   local inbox, rewound = unpack(call('HMGET', c.P .. 'meta', JOB_META.inbox, JOB_META.rewound))
   if not (inbox and rewound) then return false end
-  local due, created = unpack(call('HMGET', job.key, FIELD.due, FIELD.created))
+  local due, created = unpack(read_fields(job, FIELD.due, FIELD.created))
   return tonumber(due or created) <= tonumber(rewound)
 end
 
@@ -26,7 +26,7 @@ local function job_origin(job)
     return ''
   end
   local origin = '&' .. PROPERTY.origin .. '='
-  for i, value in ipairs(call('HMGET', job.key, unpack(names))) do
+  for i, value in ipairs(read_fields(job, unpack(names))) do
     if value and value ~= '' then
       origin = origin .. names[i] .. ':' .. string.gsub(value, '[~%%,&|]', function(char) return fmt('~%02X', byte(char)) end) .. ','
     end
@@ -93,7 +93,7 @@ local NOT_COMMITTED = {R = true, T = true, D = true, K = true}
 
 -- has_missed_cancel reports whether a cancelled workflow was delivered before its cancel, and is not being undone already.
 local function has_missed_cancel(job)
-  return flow_of(job).heeded == 0 and call('HEXISTS', job.key, FIELD.told) == 0
+  return flow_of(job).heeded == 0 and not has_field(job, FIELD.told)
 end
 
 -- cancels_attempt reports whether a settlement of that kind yields to the cancellation of the job of g. The caller then releases the message, and
@@ -159,7 +159,8 @@ function fail_job(c, header, number, reason, description, errors)
   local job = job_in(c, header)
   if not job then return end
   local size = grown_size(job, reason .. description .. errors)
-  move_job(c, job, 'dead', FIELD.message, number, FIELD.finished, the_time_text, FIELD.reason, reason, FIELD.description, description, FIELD.errors, errors, FIELD.size, size)
+  move_job(c, job, 'dead', FIELD.message, number, FIELD.finished, the_time_text, FIELD.reason, reason,
+    FIELD.description, description, FIELD.errors, errors, FIELD.size, size)
   if job.ref then write_job(job, FIELD.ref, '') end
   if reason == 'ReceiptLost' then write_job(job, FIELD.filed, job.flow and '' or '0') end -- only a journal lets a retry go on
   if job.parent then give_up_child(c, job) end

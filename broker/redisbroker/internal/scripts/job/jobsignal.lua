@@ -27,14 +27,14 @@ local function awaits_signal(job, m)
   local _, awaited = pending_of(job)
   if awaited then return find(',' .. awaited, ',' .. signal_name(m) .. ',', 1, true) end
   local words = string.match(m.rest, '&' .. PATTERN.awaited .. '=([^&]*)')
-  return find(call('HGET', job.key, FIELD.waits) or '', words, 1, true)
+  return find(read_field(job, FIELD.waits) or '', words, 1, true)
 end
 
 -- signal_limit returns TOO_MANY or TOO_LARGE if an unfinished job has no room for m. Its second result says that m is
 -- exempt from the queue's max_size.
 function signal_limit(job, m)
   if not signal_name(m) then return nil, true end
-  local in_mail = tonumber(call('HGET', job.key, FIELD.signals) or 0)
+  local in_mail = tonumber(read_field(job, FIELD.signals) or 0)
   -- Unread signals go only when the job goes on, so no limit may keep out the one that it awaits. The mail bounds those.
   local is_awaited = awaits_signal(job, m)
   local unread = in_mail + (job.flow and flow_of(job).signals or 0)
@@ -100,10 +100,10 @@ function apply_signal(c, job, m)
   local name = signal_name(m)
   if not name then return unfinished(job) and cancel_with_follower(c, job, m) end
   if has_quota(c) then count_signal(c, job, signal_size(m)) end
-  local in_mail = call('HINCRBY', job.key, FIELD.signals, '1')
+  local in_mail = add_to_field(job, FIELD.signals, '1')
   local key = (m.may_go_unread and '' or MUST_BE_READ) .. signal_uid(m)
   local sender = in_mail <= TRACED_SIGNALS and string.match(m.rest, '[|&]traceparent=([%x-]+)')
-  if sender then call('HSETNX', job.key, FIELD.sender .. key, sender) end
+  if sender then store_new_field(job, FIELD.sender .. key, sender) end
   add_mail(c, job, 'signal', key, name, m.body)
 end
 
@@ -130,10 +130,10 @@ end
 
 -- start_signal_rejection says why a start and its signal m must both be rejected. It only reads.
 function start_signal_rejection(c, start_rest, is_duplicate, m)
-  if not is_duplicate then return signal_limit({key = c.P .. JOB_KEY.record .. 'new'}, m) end
+  if not is_duplicate then return signal_limit(record_of(c.P, 'new'), m) end
   local job = unfinished(job_with_id(c, signal_job_id(m)))
   if not job then return 'ENDED' end
   local _, owner = start_options(start_rest)
-  if owner ~= '' and owner ~= call('HGET', job.key, FIELD.owner) then return 'OTHER_OWNER' end
+  if owner ~= '' and owner ~= read_field(job, FIELD.owner) then return 'OTHER_OWNER' end
   return signal_limit(job, m)
 end

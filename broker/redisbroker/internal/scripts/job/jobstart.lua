@@ -48,7 +48,7 @@ function mark_repeated_jobs(c, rests, dropped)
       dropped[i] = true
     elseif id then
       local job = not owners[id] and unfinished(job_with_id(c, id))
-      if job then owners[id] = call('HGET', job.key, FIELD.owner) or '' end
+      if job then owners[id] = read_field(job, FIELD.owner) or '' end
       local debounce, owner = start_options(rest)
       if not owners[id] then
         owners[id] = owner
@@ -111,7 +111,7 @@ local function debounced_by(rest) return the_time_text .. ' ' .. sub(uid_in(rest
 
 -- debounce_job replaces the message of a scheduled job. The job waits no longer than max_wait, or than its first period if that is more.
 local function debounce_job(c, job, due, rest, body)
-  local created, was_due = unpack(call('HMGET', job.key, FIELD.created, FIELD.due))
+  local created, was_due = unpack(read_fields(job, FIELD.created, FIELD.due))
   due = math.min(due, math.max(tonumber(created) + job_settings(c).max_wait, tonumber(was_due)))
   if call('HEXISTS', c.P .. 'schm', job.message) == 1 then take_scheduled(c, job.message) end
   local priority = priority_in(rest)
@@ -121,7 +121,7 @@ local function debounce_job(c, job, due, rest, body)
     rest = string.gsub(rest, '([|&])(parley%.uid=)', '%1' .. PROPERTY.priority .. '=' .. job.priority .. '&%2', 1)
   end
   local message = append_scheduled(c, due, 's:' .. job.id, '', marked(rest, job.uid), body)
-  call('HDEL', job.key, FIELD.header, FIELD.input, FIELD.large)
+  delete_fields(job, FIELD.header, FIELD.input, FIELD.large)
   job.large = false
   update_job(c, job, FIELD.message, message, FIELD.due, int(due), FIELD.input_due, int(due), FIELD.debounced, debounced_by(rest), input_fields(c, rest, body))
   return message
@@ -130,7 +130,7 @@ end
 -- can_debounce reports whether a start may replace the job's message. After lost writes, an overdue one may have committed in a database.
 local function can_debounce(c, job)
   if job.state ~= 'scheduled' or job.cancel then return false end
-  local is_overdue = tonumber(call('HGET', job.key, FIELD.due)) <= the_time
+  local is_overdue = tonumber(read_field(job, FIELD.due)) <= the_time
   return not (is_overdue and call('HEXISTS', c.P .. 'meta', JOB_META.inbox) == 1)
 end
 
@@ -162,7 +162,7 @@ function start_job(c, now, due, rest, body)
   move_job(c, job, state, FIELD.id, id, FIELD.uid, uid, FIELD.message, message, FIELD.created, the_time_text, FIELD.trace, trace, input_fields(c, rest, body))
   if job.priority then write_job(job, FIELD.priority, job.priority, FIELD.ref, ref) end
   -- The job before may have been cancelled without a commit. Only this one's receipt can then keep a repeat of that cancel from ending it.
-  local earlier_cancel = latest and latest.cancel and call('HGET', latest.key, FIELD.cancelled_by)
+  local earlier_cancel = latest and latest.cancel and read_field(latest, FIELD.cancelled_by)
   if earlier_cancel then write_job(job, FIELD.cancelled_by, earlier_cancel) end
   if owner ~= '' then update_job(c, job, FIELD.owner, owner) end
   if due then update_job(c, job, FIELD.due, int(due), FIELD.input_due, int(due)) end

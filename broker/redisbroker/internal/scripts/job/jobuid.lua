@@ -6,7 +6,7 @@ function random_of(uid) return string.match(uid, '^%d+%-(.+)') end
 -- answers_to_uid also accepts the uid of a job whose commits this one has adopted.
 function answers_to_uid(job, uid)
   local random = random_of(uid)
-  return random and (random == random_of(job.uid) or random == call('HGET', job.key, FIELD.adopted))
+  return random and (random == random_of(job.uid) or random == read_field(job, FIELD.adopted))
 end
 
 -- job_answering_to also finds a job that has another number since Redis lost its start (job/jobrestore.lua).

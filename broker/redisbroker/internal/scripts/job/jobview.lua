@@ -1,8 +1,11 @@
 -- link: lazy
 -- jobview: jobs as clients see them.
 -- lib: jobrecord
-local SUMMARY = {FIELD.id, FIELD.uid, FIELD.message, FIELD.attempts, FIELD.created, FIELD.due, FIELD.started, FIELD.finished, FIELD.cancel, FIELD.owner, FIELD.trace, FIELD.progress, FIELD.reason, FIELD.description, FIELD.errors,
-  FIELD.digest, FIELD.flow, FIELD.waits, FIELD.parent, FIELD.took, FIELD.result_type, FIELD.priority, FIELD.rerun_of, FIELD.rerun_from, FIELD.rerun}
+local SUMMARY = {
+  FIELD.id, FIELD.uid, FIELD.message, FIELD.attempts, FIELD.created, FIELD.due, FIELD.started, FIELD.finished, FIELD.cancel,
+  FIELD.owner, FIELD.trace, FIELD.progress, FIELD.reason, FIELD.description, FIELD.errors,
+  FIELD.digest, FIELD.flow, FIELD.waits, FIELD.parent, FIELD.took, FIELD.result_type, FIELD.priority, FIELD.rerun_of, FIELD.rerun_from, FIELD.rerun,
+}
 
 -- job_status reads running and retrying from the session's lock, so that they cannot disagree with the queue.
 function job_status(c, job)
@@ -20,21 +23,21 @@ end
 
 -- describe_job returns the names and values of a job's fields. Of two with the same name, the later one counts.
 function describe_job(c, job, with_result)
-  local key, status, described = job.key, job_status(c, job), {}
+  local status, described = job_status(c, job), {}
   local function add(name, value)
     if not value then return end
     described[#described + 1] = name
     described[#described + 1] = value
     charge(0, #value)
   end
-  for i, value in ipairs(call('HMGET', key, unpack(SUMMARY))) do add(SUMMARY[i], value) end
-  add(FIELD.header, not find(c.gate, 'n', 1, true) and call('HGET', key, FIELD.header))
+  for i, value in ipairs(read_fields(job, unpack(SUMMARY))) do add(SUMMARY[i], value) end
+  add(FIELD.header, not find(c.gate, 'n', 1, true) and read_field(job, FIELD.header))
   add('status', status)
   add(FIELD.state, job.state)
-  add(FIELD.after, job.after and call('HGET', c.P .. JOB_KEY.record .. job.after, FIELD.uid))
+  add(FIELD.after, job.after and read_field(record_of(c.P, job.after), FIELD.uid))
   add(FIELD.errors, job.state == 'active' and call('HGET', c.P .. 'att', 'e' .. ref_of_job(job)))
   add(FIELD.due, status == 'retrying' and call('ZSCORE', c.P .. 'retry', 's:' .. job.id))
-  add(FIELD.result, with_result and status == 'completed' and call('HGET', key, FIELD.result))
+  add(FIELD.result, with_result and status == 'completed' and read_field(job, FIELD.result))
   return described
 end
 

@@ -18,7 +18,7 @@ end
 local function bytes_still_held(job)
   if not unfinished(job) then return 0 end
   local flow = job.flow and flow_of(job) or {signals = 0, bytes = 0}
-  local unread = flow.signals + tonumber(call('HGET', job.key, FIELD.signals) or 0)
+  local unread = flow.signals + tonumber(read_field(job, FIELD.signals) or 0)
   return (unread > 0 and flow.bytes + (job.mail or 0) or 0) + (job.output or 0)
 end
 

@@ -15,7 +15,7 @@ function shortened_backoff(c, g, pause)
   local is_due = (job.mail or '0') ~= '0' or (interrupt_at ~= 0 and until_deadline <= 0)
   if not is_due then return math.min(pause, until_deadline) end
   -- Only once, or a delivery that cannot commit, as while its database is down, would repeat without a pause.
-  return call('HSETNX', job.key, FIELD.hurried, '1') == 1 and 0 or pause
+  return store_new_field(job, FIELD.hurried, '1') and 0 or pause
 end
 
 -- steps_count_alone reports whether the host has exempted this delivery of the job of g from the queue's limits, by the part E. That names the
@@ -32,17 +32,17 @@ end
 -- end_step_backoff is for a commit of a message that had a backoff. attempts are its counts and errors, as att had them.
 function end_step_backoff(job, attempts)
   write_job(job, FIELD.backoff, '')
-  call('HDEL', job.key, FIELD.hurried)
+  delete_fields(job, FIELD.hurried)
   local slot = position_part(job, 'S')
   if not (slot and attempts) then return end
-  call('HSET', job.key, FIELD.slot_counts .. slot, attempts[1] or '', FIELD.slot_errors .. slot, attempts[2] or '')
+  store_fields(job, FIELD.slot_counts .. slot, attempts[1] or '', FIELD.slot_errors .. slot, attempts[2] or '')
 end
 
 -- resume_attempts gives the message ref the attempts of the step that it is to retry.
 function resume_attempts(c, job, ref)
-  local key, slot = job.key, position_part(job, 'R')
-  local counts, errors = unpack(call('HMGET', key, FIELD.slot_counts .. slot, FIELD.slot_errors .. slot))
-  call('HDEL', key, FIELD.slot_counts .. slot, FIELD.slot_errors .. slot)
+  local slot = position_part(job, 'R')
+  local counts, errors = unpack(read_fields(job, FIELD.slot_counts .. slot, FIELD.slot_errors .. slot))
+  delete_fields(job, FIELD.slot_counts .. slot, FIELD.slot_errors .. slot)
   if not counts or counts == '' then return end
   call('HSET', c.P .. 'att', ref, counts, 'e' .. ref, errors)
   write_job(job, FIELD.attempts, string.match(counts, '^%d+'))

@@ -16,6 +16,6 @@ end
 function note_read_mail(c, job, taken)
   for kind, id in string.gmatch(taken, '(%a+)|([^|]*)|%d+|') do
     if kind == 'signal' then note_used(c, job.id, (string.gsub(id, '^must_', ''))) end
-    if kind == 'completed' then call('HSET', job.key, FIELD.heard .. id, '1') end
+    if kind == 'completed' then store_fields(job, FIELD.heard .. id, '1') end
   end
 end

@@ -7,9 +7,6 @@ local NEVER = 2147483647000 -- ms for which the message of a workflow without a 
 local STEPS_IN_A_ROW = 64 -- then a workflow goes to the queue's tail, so that a long one cannot keep a worker from new jobs
 local JOURNAL_BYTES = 8388608 -- MaxJournalBytes in package broker
 
-function journal_key(job) return job.key .. JOB_KEY.journal_suffix end
-function mail_key(job) return job.key .. JOB_KEY.mail_suffix end
-
 -- ended_field is set in the record of a workflow while the outcome of that child is in its mail.
 function ended_field(child) return FIELD.ended .. child end
 
@@ -30,7 +27,7 @@ local function hash_of(flow) return sub(redis.sha1hex(flow), 1, 8) end
 -- nothing if an older host made the last commit. Such a host leaves the field as it was, so the field begins with a hash of the flow that it
 -- was written with.
 function pending_of(job)
-  local pending = job.flow and call('HGET', job.key, FIELD.pending)
+  local pending = job.flow and read_field(job, FIELD.pending)
   if not pending then return end
   local written_with, step, signals = string.match(pending, '^(%x+) ([^ ]*) (.*)')
   if written_with == hash_of(job.flow) then return step, signals end
@@ -40,7 +37,7 @@ end
 function step_property(job)
   local step = pending_of(job)
   if step then return PROPERTY.step .. '=' .. step end
-  return PROPERTY.waits .. '=' .. (call('HGET', job.key, FIELD.waits) or '')
+  return PROPERTY.waits .. '=' .. (read_field(job, FIELD.waits) or '')
 end
 
 -- journal_head is what a delivery says about its workflow; record.DecodeJournalHead reads it.
@@ -140,11 +137,11 @@ local function take_mail(job, taken)
       charge(1, #item)
       local kind, id = string.match(item, '^(%a+)|([^|]*)')
       bytes, signals = bytes + #item, signals + (kind == 'signal' and 1 or 0)
-      if kind == 'signal' then call('HDEL', job.key, FIELD.sender .. id) end
-      if kind ~= 'signal' and kind ~= 'rejected' then call('HDEL', job.key, ended_field(id)) end
+      if kind == 'signal' then delete_fields(job, FIELD.sender .. id) end
+      if kind ~= 'signal' and kind ~= 'rejected' then delete_fields(job, ended_field(id)) end
     end
   end
-  if signals > 0 then call('HINCRBY', job.key, FIELD.signals, int(-signals)) end
+  if signals > 0 then add_to_field(job, FIELD.signals, int(-signals)) end
   if bytes > 0 then write_job(job, FIELD.mail, int(job.mail - bytes)) end
 end
 
@@ -161,7 +158,7 @@ function write_journal(c, job, target, flow, page, taken, result)
     write_job(job, FIELD.flow, flow, FIELD.waits, waits)
   end
   local trace = find(flow, '.T00x', 1, true) and string.match(flow, '%.T00x(%x+)x')
-  if trace then call('HSET', job.key, FIELD.trace, trace) end
+  if trace then store_fields(job, FIELD.trace, trace) end
   if job.filed then write_job(job, FIELD.filed, '') end
   if upgrade ~= '' then write_job(job, FIELD.upgrade, upgrade == '1' and '1' or '') end
   local state = flow_of(job)
@@ -177,7 +174,7 @@ function write_journal(c, job, target, flow, page, taken, result)
   if state.outcome == 'completed' then write_job(job, FIELD.result, result, FIELD.size, grown_size(job, result)) end
   if state.outcome == 'failed' then
     call('HSET', c.P .. 'meta', JOB_META.workflow_failed, the_time_text)
-    cause = call('HGET', job.key, FIELD.cause) or ''
+    cause = read_field(job, FIELD.cause) or ''
     write_job(job, FIELD.reason, 'WorkflowFailed', FIELD.description, result, FIELD.size, grown_size(job, result .. cause))
   end
 end

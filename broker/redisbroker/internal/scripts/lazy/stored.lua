@@ -1,7 +1,7 @@
 -- link: lazy
 -- stored: entries by their references: how headers and references are written and read (lib/entry.lua explains them), and reading, renaming and
 -- consuming any entry. internal/record has the same forms in Go.
--- lib: uid unlisted
+-- lib: uid unlisted jobhash
 -- ref_of is the reference of the entry id of a lane; its header h tells a timer from an Error.
 function ref_of(lane, id, h)
   if lane == '5' then return id end
@@ -61,7 +61,7 @@ end
 -- priority_of_job is that of the job whose message is ref. In the lane back, its place is the job's number.
 function priority_of_job(c, ref)
   local lane = string.match(ref, '/(.*)') or '5'
-  return tonumber(lane) or tonumber(call('HGET', c.P .. JOB_KEY.record .. int(place_of(ref)), FIELD.priority) or '') or 5
+  return tonumber(lane) or tonumber(read_field(record_of(c.P, int(place_of(ref))), FIELD.priority) or '') or 5
 end
 
 -- bylane calls f(stream key, ids, n) once a lane for the refs of t[i..j], in chunks that unpack can take.

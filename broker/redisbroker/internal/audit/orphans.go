@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"strings"
 
 	"github.com/redis/go-redis/v9"
 
@@ -97,12 +96,10 @@ func (au *Auditor) notAwaited(ctx context.Context, queue string, children []chil
 	return suspects, nil
 }
 
-// awaitsChildren takes the fields of a job's record; record.JournalArgs writes flow.
+// awaitsChildren takes the fields of a job's record.
 func awaitsChildren(state, flow string) bool {
-	const hasChildren = 3
-	parts := strings.Split(flow, ",")
 	isUnfinished := state == "active" || state == "waiting" || state == "dead" || state == "scheduled"
-	return isUnfinished && len(parts) > hasChildren && parts[hasChildren] == "1"
+	return isUnfinished && record.ParseFlow(flow).Children
 }
 
 // Deleting runs remove, which deletes a queue, and then cancels the children that the queue's workflows have left on other queues.

@@ -80,8 +80,7 @@ func decode(reply []string) broker.Job {
 	case broker.JobScheduled, broker.JobRetrying:
 		job.DueAt, job.After = f.time(layout.FieldDue), f[layout.FieldAfter]
 	case broker.JobWaiting:
-		f["wake"], _, _ = strings.Cut(f[layout.FieldFlow], ",")
-		job.DueAt = f.time("wake")
+		job.DueAt = record.ParseFlow(f[layout.FieldFlow]).Wake
 	case broker.JobCompleted, broker.JobCancelled:
 		job.Error, job.Reason = "", ""
 	case broker.JobFailed:

@@ -2,7 +2,6 @@ package record
 
 import (
 	"fmt"
-	"strconv"
 	"strings"
 
 	"parley/broker"
@@ -33,31 +32,21 @@ func JournalArgs(m *broker.Message, c *broker.JournalCommit) []any {
 	return []any{strings.Join(target, "|"), Flow(c), c.Page, read.String(), result}
 }
 
-// Flow returns the field flow of a job's record after a commit.
-func Flow(c *broker.JournalCommit) string {
-	var wake string
-	if !c.Wake.IsZero() {
-		wake = strconv.FormatInt(c.Wake.UnixMilli(), 10)
-	}
-	return fmt.Sprintf("%s,%s,%d,%s,%d,%d,%d,%s", wake, c.Outcome, c.Heeded, Flag(c.Children), c.Signals, c.Bytes, c.Pages, c.Position)
-}
-
 // JobOfJournalArgs reads the first three of JournalArgs. It returns the job's uid, and whether the commit has the first page of its journal.
 func JobOfJournalArgs(target, flow, page string) (uid string, isFirst bool) {
 	var names [2]string
-	var state [7]string
 	copy(names[:], strings.Split(target, "|"))
-	copy(state[:], strings.Split(flow, ","))
-	return names[1], state[6] == "1" && page != ""
+	return names[1], ParseFlow(flow).Pages == 1 && page != ""
 }
 
 // DecodeJournalHead reads what journal_head of job/workflow.lua writes: five values, the field flow, and maybe the field backoff.
 func DecodeJournalHead(text string) *broker.JournalHead {
-	var f [14]string
-	copy(f[:], strings.Split(text, ","))
+	var f [6]string
+	copy(f[:], strings.SplitN(text, ",", len(f)))
+	flow, backoff := cutFlow(f[5])
 	return &broker.JournalHead{
 		Now: Time(f[0]), HasMail: f[1] == "1", Cancel: broker.Cancellation(Int(f[2])), Upgrade: f[3] == "1", Digest: f[4],
-		Pages: int(Int(f[11])), Position: f[12], RetryAt: Time(f[13]),
+		Pages: flow.Pages, Position: flow.Position, RetryAt: Time(backoff),
 	}
 }
 

@@ -11,7 +11,7 @@ local c = open(sub(KEYS[1], 1, -5))
 local token, old_position, cancellation, new_position, output_ending = unpack(ARGV, 4, 8)
 local job = c and c.jobs and held_job(c, token, '')
 if not job then return 'LOST' end
-local position = job.flow and string.match(job.flow, '^.*,(.*)') or '' -- its last part
+local position = job.flow and flow_of(job).position or ''
 if position ~= old_position then return position == new_position and 'OK' or 'STALE' end
 if cancellation == '' then
   local has_news = job.cancel or job.upgrade or (job.mail or '0') ~= '0' or not can_receive(c)

@@ -11,7 +11,7 @@ local job = c and c.jobs and unfinished(job_with_uid(c, ARGV[2]))
 if not (job and job.flow) then return 'ENDED' end
 local position, digest = ARGV[3], ARGV[4]
 if job.digest == digest then return 'MOVED' end
-local unchanged = sub(job.flow, -#position - 1) == ',' .. position and not job.inbox and job_status(c, job) ~= 'running'
+local unchanged = flow_of(job).position == position and not job.inbox and job_status(c, job) ~= 'running'
 if unchanged then
   pin_version(c, job, digest)
 else

@@ -4,7 +4,7 @@
 -- else to its latest. A job's state is scheduled, active (queued, running or retrying, as its lock says), waiting (job/workflow.lua), dead
 -- (failed, with a dead letter) or final: completed, cancelled or failed. docs/internals/redis.md lists the fields.
 -- Scripts that only read jobs lack the parts for workflows, so those are called through lazy.
--- lib: jobhash jobevict jobinput
+-- lib: jobhash flow jobevict jobinput
 local INDEX = {
   scheduled = JOB_INDEX.scheduled, active = JOB_INDEX.active, waiting = JOB_INDEX.waiting, dead = JOB_INDEX.failed,
   failed = JOB_INDEX.failed, completed = JOB_INDEX.completed, cancelled = JOB_INDEX.cancelled,
@@ -70,17 +70,6 @@ function look_up_jobs(c, groups)
 end
 
 function unfinished(job) return job and UNFINISHED[job.state] and job end
-
--- flow_of decodes the field flow, as record.JournalArgs writes it.
-function flow_of(job)
-  if job.decoded_flow and job.decoded_flow.text == job.flow then return job.decoded_flow end
-  local wake, outcome, heeded, children, signals, bytes, pages = string.match(job.flow, '^(%d*),(%a*),(%d),(%d),(%d+),(%d+),(%d+),')
-  job.decoded_flow = {
-    wake = tonumber(wake), outcome = outcome ~= '' and outcome, heeded = tonumber(heeded), children = children == '1',
-    signals = tonumber(signals), bytes = tonumber(bytes), pages = tonumber(pages), text = job.flow,
-  }
-  return job.decoded_flow
-end
 
 -- job_number_in returns the number of a message's job, by its header or the rest of it.
 function job_number_in(header)

@@ -157,7 +157,7 @@ function write_journal(c, job, target, flow, page, taken, result)
   else
     write_job(job, FIELD.flow, flow, FIELD.waits, waits)
   end
-  local trace = find(flow, '.T00x', 1, true) and string.match(flow, '%.T00x(%x+)x')
+  local trace = position_of(job).trace_id
   if trace then store_fields(job, FIELD.trace, trace) end
   if job.filed then write_job(job, FIELD.filed, '') end
   if upgrade ~= '' then write_job(job, FIELD.upgrade, upgrade == '1' and '1' or '') end
@@ -194,7 +194,7 @@ function continue_workflow(c, job, header, attempts, continued)
     return requeue_job(c, job, rest, '')
   end
   if flow.wake and flow.wake <= the_time or (job.mail or '0') ~= '0' or job.upgrade or owes_cancel(job) then
-    local is_retry = find(job.flow, '.R', 1, true)
+    local is_retry = position_of(job).resume_slot
     if continued and not (is_retry or goes_to_tail(job)) then return table.insert(continued, {job = job, rest = rest}) end
     return file_next_step(c, job, rest, is_retry)
   end

@@ -158,9 +158,10 @@ func (d *delivery) load(ctx context.Context) error {
 	if !found {
 		j = newJournal(m.MessageID)
 	}
-	d.journal, d.position, d.seen = j, parsePosition(d.head.Position), d.head.Now.UnixMilli()
+	stored := parsePosition(d.head.Position)
+	d.journal, d.position, d.seen = j, stored.position, d.head.Now.UnixMilli()
 	if found && j.stamp == d.position.stamp && !d.head.HasMail && m.DeliveryCount == 0 {
-		j.readRetries(d.head.Position)
+		j.readRetries(stored)
 		return nil
 	}
 	j, part, err := catchUp(ctx, e.Store, j, d.Queue, d.job, true)

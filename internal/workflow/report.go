@@ -2,7 +2,6 @@ package workflow
 
 import (
 	"slices"
-	"strconv"
 	"strings"
 	"time"
 
@@ -108,7 +107,7 @@ func CrashReport(m *broker.Message) *Report {
 	if m.Journal == nil || m.Journal.Step.Kind == "" {
 		return nil
 	}
-	lastTry := strings.Contains(m.Journal.Position, "."+attemptLimitPart(int64(m.DeliveryCount)+1))
+	lastTry := parsePosition(m.Journal.Position).attemptLimit == int64(m.DeliveryCount)+1
 	return &Report{Kind: m.Journal.Step.Kind, Step: m.Journal.Step.Name, LastTry: lastTry}
 }
 
@@ -120,35 +119,4 @@ func (d *delivery) senderOf(signal *entry) string {
 		return d.mail[i].Traceparent
 	}
 	return ""
-}
-
-// Trace is where the spans of a workflow go. It is the last part of the position, so that each delivery has it before
-// it runs. Package tracing writes it, and the engine carries it over.
-type Trace struct {
-	Parent string // the traceparent of the span that the deliveries are children of
-	Signal string // that of a signal to which the next step links, or ""
-	Spans  int    // about how many the trace has
-}
-
-// cutTrace splits a position before its Trace.
-func cutTrace(position string) (rest, trace string) {
-	if i := strings.Index(position, ".T"); i >= 0 {
-		return position[:i+1], position[i+1:]
-	}
-	return position, ""
-}
-
-// TraceIn returns the Trace of a position, which is zero without one.
-func TraceIn(position string) Trace {
-	_, part := cutTrace(position)
-	var fields [3]string
-	copy(fields[:], strings.Split(strings.ReplaceAll(strings.Trim(part, "T."), "x", "-"), "y"))
-	spans, _ := strconv.Atoi(fields[2])
-	return Trace{Parent: fields[0], Signal: fields[1], Spans: spans}
-}
-
-// Into returns position with t in place of its Trace.
-func (t Trace) Into(position string) string {
-	rest, _ := cutTrace(position)
-	return rest + "T" + strings.ReplaceAll(t.Parent+"y"+t.Signal, "-", "x") + "y" + strconv.Itoa(t.Spans) + "."
 }

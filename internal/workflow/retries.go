@@ -1,11 +1,6 @@
 package workflow
 
-import (
-	"fmt"
-	"slices"
-	"strconv"
-	"strings"
-)
+import "slices"
 
 // retries lets a workflow go on while a step is in backoff. Such a step is set aside in a slot, under which the broker keeps its failed attempts
 // (job/stepbackoff.lua). It is part of the position.
@@ -105,43 +100,19 @@ func (j *Journal) chooseStep(now, wake int64) int64 {
 	return atOnce
 }
 
-// appendTo adds the parts of a position. The broker reads I, S and R.
-func (r *retries) appendTo(b []byte) []byte {
-	for slot, p := range r.aside {
-		if p.step != 0 {
-			b = fmt.Appendf(b, "A%dx%dx%d.", slot, p.step, p.until)
+// readRetries takes from a position what later deliveries need of its retries and its worker, as far as that names open commands.
+func (j *Journal) readRetries(p storedPosition) {
+	r := p.retries
+	r.stored, r.resumed = 0, 0 // these were requests to the broker, which has carried them out
+	for slot, paused := range r.aside {
+		if !slices.Contains(j.steps, paused.step) {
+			r.aside[slot] = pausedStep{}
 		}
 	}
-	if r.interruptible {
-		b = fmt.Appendf(b, "I%d.", r.interruptAt)
+	if !slices.Contains(j.steps, r.current) {
+		r.current = 0
 	}
-	for i, n := range [...]int{r.current, r.stored, r.resumed} {
-		if n != 0 {
-			b = fmt.Appendf(b, "%c%d.", "CSR"[i], n)
-		}
-	}
-	return b
-}
-
-// readRetries takes from a position what appendTo wrote for later deliveries, as far as it names open steps.
-func (j *Journal) readRetries(position string) {
-	var r retries
-	for part := range strings.SplitSeq(position, ".") {
-		switch {
-		case strings.HasPrefix(part, "A"):
-			var slot uint
-			var p pausedStep
-			if _, err := fmt.Sscanf(part, "A%dx%dx%d", &slot, &p.step, &p.until); err == nil && slot < retrySlots && slices.Contains(j.steps, p.step) {
-				r.aside[slot] = p
-			}
-		case strings.HasPrefix(part, "C"):
-			if step, _ := strconv.Atoi(part[1:]); slices.Contains(j.steps, step) {
-				r.current = step
-			}
-		case strings.HasPrefix(part, "I"):
-			r.interruptAt, _ = strconv.ParseInt(part[1:], 10, 64)
-			r.interruptible = true
-		}
-	}
-	j.retries, j.worker = r, j.readWorkerState(position)
+	isClosed := func(n int) bool { return n < 1 || n > len(j.commands) || j.commands[n-1].outcome != 0 }
+	p.worker.running = slices.DeleteFunc(slices.Clone(p.worker.running), isClosed)
+	j.retries, j.worker = r, p.worker
 }

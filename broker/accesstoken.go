@@ -32,7 +32,8 @@ type AccessTokenStore interface {
 	CreateAccessToken(ctx context.Context, t AccessToken, ttl time.Duration) (AccessToken, error)
 	// RevokeAccessToken deletes a token, or returns ErrUnknownToken.
 	RevokeAccessToken(ctx context.Context, name string) error
-	// AccessTokens returns all tokens. While they are still those of known, an earlier result or the zero value, it costs one small read.
+	// AccessTokens returns all tokens. If they have not changed since known (an earlier result, or the zero value), the call costs one
+	// small read.
 	AccessTokens(ctx context.Context, known AccessTokenSet) (AccessTokenSet, error)
 }
 

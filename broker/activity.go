@@ -5,7 +5,7 @@ import "time"
 // ActivityEntry is one entry of an activity log, a capped list of diagnostics such as a plugin's log. No queue depends on an activity log.
 type ActivityEntry struct {
 	ID   string   // assigned when it is stored
-	Keys []string // by which it can be looked up; without spaces. Not read back
+	Keys []string // lookup keys, without spaces; not returned by reads
 	Data []byte
 }
 

@@ -30,7 +30,8 @@ type cause struct {
 }
 
 // BoundCause returns the JSON of an error as Settlement.Cause takes it, or "" if text is not such JSON. It is an object with the strings name,
-// message, code and type (a Go type), the object details, and a cause of the same form. Long texts are cut, and the largest details are dropped.
+// message, code and type (a Go type), the object details, and a cause of the same form. Long strings are truncated, and the largest details are
+// dropped.
 func BoundCause(text string) string {
 	var first *cause
 	if text == "" || json.Unmarshal([]byte(text), &first) != nil || first == nil {

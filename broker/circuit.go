@@ -8,7 +8,7 @@ type CircuitChange struct {
 	Destination string // scheme, host and port
 	Open        bool
 	Reason      string // the last failure; "" when it closed
-	Queue       string // that the plugin reads
+	Queue       string // the queue that the plugin reads
 }
 
 // CircuitReporter records circuit breaker changes as events.

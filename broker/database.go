@@ -21,13 +21,14 @@ type Receipts interface {
 	// EncodeEffects fixes the ids in effects and returns their stored form; nil if there is nothing to store. It leaves out EffectDeadLetter
 	// and EffectDefer. unit may be nil. It returns ErrStateSize if the state would outgrow its limit.
 	EncodeEffects(ctx context.Context, queue string, unit *Unit, effects []Effect) ([]byte, error)
-	// ApplyReceipt reports whether r is applied now or was before. It is not after its deadline, while an earlier receipt is not applied,
-	// and while a reader has locked a group that r changes.
+	// ApplyReceipt applies r and reports whether it is applied, by this call or an earlier one. It does not apply r after its deadline,
+	// while an earlier receipt is unapplied, or while a reader has locked a group that r changes.
 	ApplyReceipt(ctx context.Context, queue string, r *DatabaseReceipt) (applied bool, err error)
 	// AppliedAt returns when each receipt was applied, or zero if it was not. For the number 0 it returns a time after that of
 	// every forgotten receipt.
 	AppliedAt(ctx context.Context, queue, source string, numbers []int64) ([]time.Time, error)
-	// GroupIsCurrent reports whether reader has locked group, and the given receipts are applied. An empty reader asks whether nobody has.
+	// GroupIsCurrent reports whether reader has locked group, and the given receipts are applied. With an empty reader, holds reports
+	// whether the group is unlocked.
 	GroupIsCurrent(ctx context.Context, queue, reader, group, source string, numbers []int64) (holds, applied bool, err error)
 	// ForgetReceipts drops the numbers of the receipts that were applied before a time.
 	ForgetReceipts(ctx context.Context, queue, source string, before time.Time) error
@@ -62,7 +63,7 @@ type DatabaseReport struct {
 	PendingReceipts int64         `json:"pending_receipts"` // committed, and not yet applied
 	OutboxLag       time.Duration `json:"outbox_lag"`       // age of the oldest unsent row
 	StuckRows       int64         `json:"stuck_rows"`
-	RewoundQueues   int64         `json:"rewound_queues,omitempty"` // for which the broker was found, in the last day, to have lost more than the horizon
+	RewoundQueues   int64         `json:"rewound_queues,omitempty"` // queues for which the broker was found, in the last day, to have lost data older than the horizon
 	Stuck           []StuckRow    `json:"stuck,omitempty"`          // the first MaxStuckRows
 }
 

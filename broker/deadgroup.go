@@ -8,19 +8,19 @@ import (
 	"unicode"
 )
 
-// DeadLetterGroup is dead letters that died alike.
+// DeadLetterGroup is a set of dead letters with the same reason, plugin version, error pattern and message type.
 type DeadLetterGroup struct {
-	ID          string // stands for the four fields below, whatever the queue: hexadecimal digits
-	Reason      string // of all of them, as the three that follow
-	Digest      string // SHA-256 of the plugin that had them last; "" when none is known
+	ID          string // hex hash of the four fields below, independent of the queue
+	Reason      string // dead-letter reason; all members share it and the next three fields
+	Digest      string // SHA-256 of the plugin that last handled them; "" if unknown
 	Error       string // ErrorPattern of what went wrong
 	Type        string // message type
 	Count       int64
-	First, Last time.Time // when the first and the last of them died
+	First, Last time.Time // when the first and the last were dead-lettered
 	Example     int64     // the least sequence number among them
 }
 
-// GroupOf returns the group of a dead letter, with m as the only one in it. m needs no body; of what is no dead letter the group is empty.
+// GroupOf returns a group with the dead letter m as its only member. m needs no body. If m is not a dead letter, the group is empty.
 func GroupOf(m *Message) DeadLetterGroup {
 	d := m.Dead
 	if d == nil {
@@ -33,7 +33,7 @@ func GroupOf(m *Message) DeadLetterGroup {
 			g.Digest = a.Digest
 		}
 		if a.Outcome == OutcomeDeadLettered {
-			text = "" // it died of no error, but because somebody said so
+			text = "" // it was dead-lettered on request, not because of an error
 		}
 	}
 	if text == "" {
@@ -45,10 +45,10 @@ func GroupOf(m *Message) DeadLetterGroup {
 	return g
 }
 
-// groupIDBytes is how much of a hash names a group: enough for thousands of them, and short enough to be typed.
+// groupIDBytes is the length of a group's hash: enough for thousands of groups, and short enough to type.
 const groupIDBytes = 5
 
-// Add counts another one of the same group.
+// Add merges one, which has the same ID, into g.
 func (g *DeadLetterGroup) Add(one DeadLetterGroup) {
 	g.Count += one.Count
 	g.Example = min(g.Example, one.Example)
@@ -60,7 +60,7 @@ func (g *DeadLetterGroup) Add(one DeadLetterGroup) {
 	}
 }
 
-// maxPattern is how many bytes of an error its pattern has, about.
+// maxPattern is the approximate maximum length of an error pattern, in bytes.
 const maxPattern = 200
 
 // ErrorPattern is the first line of an error with # for each number and each id, so that errors which differ in these only are the same.
@@ -108,7 +108,7 @@ func isUUID(text string) bool {
 
 func isHex(r rune) bool { return '0' <= r && r <= '9' || 'a' <= r && r <= 'f' || 'A' <= r && r <= 'F' }
 
-// longID is how long a word of hexadecimal digits is that is taken for an id, though some of them are letters.
+// longID is the length from which a word of hex digits counts as an id even if it contains letters.
 const longID = 8
 
 // wordPattern is a word of letters and digits with # for its numbers, or for all of it when it looks like an id.

@@ -5,54 +5,53 @@ import (
 	"time"
 )
 
-// ManyDeadLetters works on the dead-letter queue of path, however many dead letters it has. No step of it holds the store up, and what it keeps in
-// memory is a page.
+// ManyDeadLetters performs bulk operations on a dead-letter queue of any size. No step blocks the store for long, and only one page is kept in
+// memory.
 type ManyDeadLetters interface {
-	// WalkDead calls each with the dead letters that w is about, by ascending sequence numbers, until it returns false. What leaves meanwhile may
-	// be missed; nothing is told twice. ErrUnknownEntity.
+	// WalkDead calls each for the dead letters that w selects, in sequence number order, until each returns false. One removed meanwhile may be
+	// missed; none is visited twice. It returns ErrUnknownEntity for an unknown path.
 	WalkDead(ctx context.Context, path string, w DeadLetterWalk, each func(*Message) bool) error
-	// PlanResubmit begins a job that brings dead letters of path back: those that it has now, so what comes later stays out. Nothing is changed or
-	// noted yet. ErrQueueDisabled, when the queue takes nothing; ErrUnknownEntity. Transfer dead letters go to the queues that did not take them, each to its own,
-	// so whether these take it is found out one by one.
+	// PlanResubmit plans a job that resubmits the current dead letters of path, excluding later arrivals. It stores nothing yet. It returns ErrQueueDisabled if
+	// the queue accepts no messages, or ErrUnknownEntity. Each transfer dead letter goes to the queue that rejected it, so those queues are checked later, one
+	// message at a time.
 	PlanResubmit(ctx context.Context, path string) (ResubmitJob, error)
-	// ResubmitMany goes on with job until its end: it brings back the dead letters that o wants, in the order of their numbers, as Resubmit does it, and
-	// calls each with what became of every one. How far it is stands in the store, changed by the same step that brings some back, so a job that was
-	// killed goes on by ResubmitJobs, and brings nothing back twice. An error says that it stopped, and job how far it is: ErrQueueDisabled, when the
-	// queue was turned off; ErrJobElsewhere; that of ctx.
+	// ResubmitMany runs job to its end: it resubmits the dead letters that o selects in sequence number order, as Resubmit does, and calls each with
+	// every outcome. Progress is stored atomically with each batch, so a killed job can be found with ResubmitJobs and resumed without resubmitting
+	// anything twice. On an error, job holds the progress so far. Errors: ErrQueueDisabled if the queue was turned off, ErrJobElsewhere, or ctx's error.
 	ResubmitMany(ctx context.Context, job *ResubmitJob, o ResubmitOptions, each func(seq int64, r Receipt, err error)) error
-	// ResubmitJobs returns the jobs of path that were begun and have not ended, the last one first. They are known for a week.
+	// ResubmitJobs returns the unfinished resubmit jobs of path, newest first. They are kept for a week.
 	ResubmitJobs(ctx context.Context, path string) ([]ResubmitJob, error)
-	// Discard deletes the dead letters of path that w is about for good, but what a receiver holds, and returns how many. An event says that letters of them were
-	// to go, and who asked. Nothing is undone by an error.
+	// Discard permanently deletes the dead letters of path that w selects, except locked ones, and returns how many. An event records the expected count,
+	// letters, and the actor. An error does not undo earlier deletions.
 	Discard(ctx context.Context, path string, w DeadLetterWalk, letters int64) (int64, error)
 }
 
-// ResubmitJob is many dead letters that are brought back bit by bit.
+// ResubmitJob is a resumable bulk resubmit of dead letters.
 type ResubmitJob struct {
 	Name    string
 	Path    string
-	Letters int64     // how many it is about, as far as the caller knows: it may say so before the job begins
-	Choice  string    // what the caller chose them by, for whoever goes on with the job
-	Last    int64     // the last arrival that belongs to it, as in DeadLetterWalk
-	Reached int64     // sequence number up to which all is done; 0: nothing is
-	Moved   int64     // how many came back
-	Refused int64     // how many were to come back and did not
-	Began   time.Time // zero: it has not
-	Latest  time.Time // when its latest part was done
+	Letters int64     // expected number of dead letters; the caller may set it before the job begins
+	Choice  string    // the caller's selection criteria, for the client that resumes the job
+	Last    int64     // last arrival included, as in DeadLetterWalk
+	Reached int64     // sequence number up to which the job is done; 0: no progress yet
+	Moved   int64     // number resubmitted
+	Refused int64     // number selected but rejected
+	Began   time.Time // zero: not started
+	Latest  time.Time // when the latest batch finished
 	Client  string    // who began it
 }
 
-// ResubmitOptions says which dead letters come back, and how fast.
+// ResubmitOptions selects the dead letters to resubmit and limits the rate.
 type ResubmitOptions struct {
-	Wanted func(*Message) bool // as in DeadLetterWalk; it must choose the same when a job goes on
-	Rate   float64             // how many a second at most; 0: as fast as they can
+	Wanted func(*Message) bool // as in DeadLetterWalk; it must select the same messages when a job is resumed
+	Rate   float64             // maximum per second; 0: unlimited
 }
 
-// DeadLetterWalk says which dead letters a walk is about, and what it tells of them. The zero value is all of them without their bodies.
+// DeadLetterWalk selects the dead letters of a walk, and how much of each is read. The zero value selects all, without bodies.
 type DeadLetterWalk struct {
 	From   int64               // sequence number to begin with
-	Last   int64               // the last arrival that belongs to it, as PurgePlan.Last has it; 0: also what comes meanwhile
-	Wanted func(*Message) bool // chooses by all but the body, which Message.Omitted measures; nil: all
-	Most   int                 // how many are told; 0: all
-	Bodies bool                // tell them whole, as List does
+	Last   int64               // last arrival included, as in PurgePlan.Last; 0: include new arrivals
+	Wanted func(*Message) bool // filter; it sees no body, only its size in Message.Omitted; nil: all
+	Most   int                 // maximum number to visit; 0: all
+	Bodies bool                // include bodies, as List does
 }

@@ -5,9 +5,9 @@ import (
 	"time"
 )
 
-// Names of the properties by which handlers read why a message is a dead letter. No sender can write them, and a resubmit leaves none of them behind.
+// Names of the properties by which handlers read why a message is a dead letter. No sender can write them, and a resubmit removes them.
 const (
-	PropertyDeadLetterSource      = "parley.dead_letter_source"      // queue in which it died
+	PropertyDeadLetterSource      = "parley.dead_letter_source"      // queue in which it was dead-lettered
 	PropertyDeadLetterReason      = "parley.dead_letter_reason"      // "" when none was given
 	PropertyDeadLetterDescription = "parley.dead_letter_description" // "" when none was given
 	PropertyDeadLetterTime        = "parley.dead_letter_time"        // RFC 3339, in UTC
@@ -15,7 +15,8 @@ const (
 	PropertyAttempts              = "parley.attempts"                // JSON, a list of objects with the fields of Attempt; [] when there are none
 )
 
-// DeadLetterProperty returns one of these properties; ok is false of a message that is no dead letter, and for any other name.
+// DeadLetterProperty returns a dead-letter property such as PropertyDeadLetterReason. ok is false for any other name, or if m
+// is not a dead letter.
 func (m *Message) DeadLetterProperty(name string) (value string, ok bool) {
 	d := m.Dead
 	if d == nil {

@@ -8,25 +8,26 @@ import (
 	"time"
 )
 
-// KeptVersions is how many versions of a plugin are kept, beside those that run and the one that a rollback returns to.
+// KeptVersions is how many versions of a plugin are kept, in addition to those that run and the one that a rollback returns to.
 const KeptVersions = 10
 
 // Deployment says which versions of a plugin run in a namespace. One whose Revision is 0 was never stored: then each host runs the module
-// that its file names.
+// that its config file names.
 type Deployment struct {
 	Plugin   string `json:"plugin"`
-	Revision int64  `json:"-"`      // one more with each change
+	Revision int64  `json:"-"`      // incremented by each change
 	Digest   string `json:"digest"` // of the module that runs: its sha256, in hexadecimal
-	// Source is the digest of the module that the file of a host names. What was deployed wins over it until it is a new one. "": no host
-	// has said it yet.
+	// Source is the digest of the module in the hosts' config file. A deployed version overrides it until the config names a new module.
+	// "": no host has reported it yet.
 	Source  string            `json:"source,omitempty"`
 	Canary  Canary            `json:"canary,omitzero"`
 	Shadow  string            `json:"shadow,omitempty"`   // digest of a version that runs beside the others, without effects; "": none
 	Trial   int64             `json:"trial,omitempty"`    // number of the trial that the canary or shadow is in; a later one has a greater number
-	GivenUp *GivenUp          `json:"given_up,omitempty"` // why there is no canary any more; nil: somebody ended its trial, or there was none
-	History []DeployedVersion `json:"history"`            // the versions that are kept, the one that was deployed last first
+	GivenUp *GivenUp          `json:"given_up,omitempty"` // why the canary was aborted; nil if its trial was ended manually or there was none
+	History []DeployedVersion `json:"history"`            // the versions that are kept, most recently deployed first
 
-	// OtherSources are the digests that files of hosts have named beside Source or before it, the latest first. None of them is new when a host starts with it.
+	// OtherSources are other digests that hosts' config files name or have named, latest first. A host that starts with one of them does not replace the
+	// deployed version.
 	OtherSources []string `json:"other_sources,omitempty"`
 }
 
@@ -40,17 +41,17 @@ type Canary struct {
 type DeployedVersion struct {
 	Digest string    `json:"digest"`
 	Bytes  int       `json:"bytes"`
-	From   string    `json:"from,omitempty"`   // the file or folder that it was made of, for people
+	From   string    `json:"from,omitempty"`   // the file or folder it was built from, for display
 	Before string    `json:"before,omitempty"` // digest of the version that ran until then, to which a rollback returns; "": none
 	Time   time.Time `json:"time"`             // when it was deployed last, by the broker's clock; zero in a change: now
 	Client string    `json:"client"`           // who deployed it; "" in a change: this client
 
-	// Signatures travel with the module, so that hosts can check what they take from the broker. Nobody has checked them before.
+	// Signatures are stored with the module, so that hosts can verify what they load from the broker. They are unverified here.
 	Signatures []ModuleSignature `json:"signatures,omitempty"`
 }
 
-// ModuleSignature is what somebody has signed for a module: the module itself, or a payload that names a manifest of a registry by its sha256,
-// which names the module by its own.
+// ModuleSignature is a signature over a module: either over its bytes, or over a payload that holds the sha256 of a registry manifest, which
+// in turn holds the module's sha256.
 type ModuleSignature struct {
 	Signature []byte `json:"signature"`
 	Payload   []byte `json:"payload,omitempty"`  // nil: the module is signed
@@ -59,33 +60,34 @@ type ModuleSignature struct {
 
 // Deployments keeps the modules of plugins, and which of their versions run.
 type Deployments interface {
-	// StoreModule keeps code under the digest that it returns, its sha256 in hexadecimal. What no deployment names within an hour is forgotten.
-	// ErrQuota when there is no room.
+	// StoreModule keeps code under the digest that it returns, its sha256 in hexadecimal. A module that no deployment references within an hour
+	// is deleted. ErrQuota when there is no room.
 	StoreModule(ctx context.Context, code []byte) (digest string, err error)
-	// Module returns the module with that digest, whole and compared with it. ErrUnknownModule.
+	// Module returns the module with that digest after verifying its hash, or ErrUnknownModule.
 	Module(ctx context.Context, digest string) ([]byte, error)
 	// Deployments returns all that are stored, sorted by plugin.
 	Deployments(ctx context.Context) ([]Deployment, error)
-	// Deployment returns that of a plugin, with Revision 0 when there is none.
+	// Deployment returns a plugin's deployment, with Revision 0 when there is none.
 	Deployment(ctx context.Context, plugin string) (Deployment, error)
-	// ChangeDeployment stores to in place of was, which was read before, and returns it with its revision. All hosts are told. Modules that no
-	// deployment names any more are forgotten. ErrDeployedMeanwhile: somebody else has changed it since. ErrUnknownModule: one that to names is
-	// not stored. Nothing has changed then.
+	// ChangeDeployment replaces was, read earlier, with to (compare-and-swap), and returns to with its new revision. It notifies all hosts and
+	// deletes modules that are no longer referenced. It changes nothing and returns ErrDeployedMeanwhile if was is stale, or ErrUnknownModule
+	// if to references a module that is not stored.
 	ChangeDeployment(ctx context.Context, was, to Deployment) (Deployment, error)
 	// WatchDeployments calls changed with the name of each plugin whose deployment has changed, and with "" when any may have, as at its start. It
 	// returns when ctx ends. changed must not block.
 	WatchDeployments(ctx context.Context, changed func(plugin string)) error
-	// CountTrial adds what this host has counted of a version on trial since its last call, and returns what all hosts have, and the parts of conversation
-	// groups that went back to the version that runs and that this one has not heard of. A call that failed may have counted. ErrDeployedMeanwhile: that
-	// trial is over.
+	// CountTrial adds this host's counts for a canary or shadow since its last call. It returns the totals of all hosts, and the partitions of
+	// conversation groups that fell back to the current version and are new to this host. A failed call may still have counted. It returns
+	// ErrDeployedMeanwhile if the trial is over.
 	CountTrial(ctx context.Context, plugin string, trial int64, own TrialReport) (Trial, []uint16, error)
 	// Trial returns what all hosts have counted in the trial of a plugin with that number. Only the last one is kept, for 30 days: others have no counts.
 	Trial(ctx context.Context, plugin string, trial int64) (Trial, error)
-	// TellUndeployed leaves an event: this client cannot run the version digest of a plugin for that reason, and goes on with the version kept.
+	// TellUndeployed emits an event saying that this client cannot run version digest of a plugin, and why, and that it keeps running version
+	// kept.
 	TellUndeployed(ctx context.Context, plugin, digest, kept, reason string) error
 }
 
-// Deploy returns d with v as the version that runs, and nothing on trial, or as it is when v runs already. What is too old is no longer in its history.
+// Deploy returns d with v as the running version and no canary or shadow, and trims the history. If v already runs, it returns d unchanged.
 func (d Deployment) Deploy(v DeployedVersion) Deployment {
 	if d.Digest == v.Digest {
 		return d
@@ -113,7 +115,7 @@ func (d Deployment) Sign(digest string, signatures []ModuleSignature) (signed De
 // keptSignatures is how many signatures of a version are kept.
 const keptSignatures = 8
 
-// joined are the signatures of both lists, the later ones first, as many as are kept.
+// joined merges two lists of signatures, later ones first, up to keptSignatures.
 func joined(later, earlier []ModuleSignature) []ModuleSignature {
 	all := slices.Clone(later)
 	for _, s := range earlier {
@@ -131,15 +133,14 @@ func among(all []ModuleSignature, s ModuleSignature) bool {
 // keptSources is how many other sources of a plugin are remembered.
 const keptSources = 100
 
-// Meet returns what becomes of d when a host names the module source in its file, and whether that is a change. starts says that the host starts
-// now: then a source that no host has named before and that is not in the history wins over what was deployed. Who was deployed before any host named its source goes on, and a rollback
-// returns to the source.
+// Meet reconciles d with source, the module in a host's config file, and reports whether d changed. starts means that the host is starting: then a source that no host has named before
+// and that is not in the history replaces the deployed version. A version deployed before any host reported a source keeps running, and a rollback returns to the source.
 func (d Deployment) Meet(source DeployedVersion, starts bool) (met Deployment, changed bool) {
 	switch {
 	case d.Revision == 0:
 		return d, false
 	case d.Source == source.Digest || slices.Contains(d.OtherSources, source.Digest):
-		if starts { // it may have been signed since; once, so that hosts with other signatures do not take turns
+		if starts { // it may have been signed since; only at start, so that hosts with different signatures do not overwrite each other forever
 			return d.Sign(source.Digest, source.Signatures)
 		}
 		return d, false
@@ -149,11 +150,11 @@ func (d Deployment) Meet(source DeployedVersion, starts bool) (met Deployment, c
 	case d.Source != "" && starts:
 		d = d.Deploy(source).withOtherSource(d.Source)
 	case d.Source != "":
-		if len(d.OtherSources) >= keptSources { // hosts that run would push each other out for ever
+		if len(d.OtherSources) >= keptSources { // running hosts would evict each other's sources forever
 			return d, false
 		}
 		return d.withOtherSource(source.Digest), true
-	case d.Digest == "": // something was tried before any host had said what runs
+	case d.Digest == "": // a trial began before any host reported its module
 		d.Digest = source.Digest
 		d = d.withOldest(source)
 	case d.Digest != source.Digest:
@@ -175,7 +176,7 @@ func (d Deployment) keeps(digest string) bool {
 	return kept
 }
 
-// withOtherSource returns d with one more source that is not new any more.
+// withOtherSource returns d with digest added to OtherSources.
 func (d Deployment) withOtherSource(digest string) Deployment {
 	d.OtherSources = append([]string{digest}, d.OtherSources[:min(len(d.OtherSources), keptSources-1)]...)
 	return d
@@ -190,9 +191,8 @@ func (d Deployment) withOldest(v DeployedVersion) Deployment {
 	return d
 }
 
-// RollBack returns d with an earlier version as the one that runs: the one with the digest to, of which the beginning will do, or with "" the one that
-// ran before the present one. Nothing is on trial any more; while something is, "" only ends that, and after a canary was aborted ""
-// changes nothing. ErrUnknownModule: there is none such.
+// RollBack returns d with an earlier version running: the one whose digest starts with to, or the previous one if to is "". It ends any trial. During
+// a trial, "" only ends the trial, and after an aborted canary "" changes nothing. It returns ErrUnknownModule if there is no such version.
 func (d Deployment) RollBack(to string) (Deployment, error) {
 	if to == "" && d.GivenUp != nil {
 		return d, nil
@@ -224,7 +224,7 @@ func (d Deployment) RollBack(to string) (Deployment, error) {
 	return d, ErrInvalid.With("%d versions of plugin %s begin with %s: give more of the digest", len(found), d.Plugin, to)
 }
 
-// WayBack returns the digest of the version that is deployed, and then those to which one rollback after the other would lead, each once.
+// WayBack returns the deployed digest, followed by the digests that successive rollbacks would reach, without duplicates.
 func (d Deployment) WayBack() (digests []string) {
 	for v, kept := d.Version(d.Digest); kept && !slices.Contains(digests, v.Digest); v, kept = d.Version(v.Before) {
 		digests = append(digests, v.Digest)
@@ -264,7 +264,7 @@ func (d Deployment) with(v DeployedVersion) Deployment {
 	}
 	old, needed := d.History, append(d.running(), current.Before)
 	if same, known := d.Version(v.Digest); known {
-		v.Signatures = joined(v.Signatures, same.Signatures) // they hold for the same bytes
+		v.Signatures = joined(v.Signatures, same.Signatures) // they are valid for the same bytes
 	}
 	d.History = []DeployedVersion{v}
 	for _, o := range old {
@@ -275,7 +275,7 @@ func (d Deployment) with(v DeployedVersion) Deployment {
 	return d
 }
 
-// ShortDigest is as much of a digest as people need to tell versions apart; "-" is none.
+// ShortDigest abbreviates a digest for display. It returns "-" for an empty one.
 func ShortDigest(digest string) string {
 	if digest == "" {
 		return "-"

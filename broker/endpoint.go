@@ -37,7 +37,7 @@ func (s State) Description() string {
 // CanSend reports whether SEND is legal in s (SN-2).
 func (s State) CanSend() bool { return s == StateStartedOutbound || s == StateConversing }
 
-// Ended reports whether this side has ended: nothing is counted of it any more.
+// Ended reports whether this side has ended the conversation, after which it is no longer counted.
 func (e *Endpoint) Ended() bool {
 	return e.State == StateDisconnectedOutbound || e.State == StateClosed
 }

@@ -9,8 +9,8 @@ import (
 // Exit codes of the command line. Every error of the catalogue carries the one it leads to.
 const (
 	ExitDone        = 0 // the command did what it says
-	ExitFailed      = 1 // it failed, or a limit (size, quota) refused it
-	ExitUsage       = 2 // a value in a flag, a file or a module is refused
+	ExitFailed      = 1 // it failed, or a limit (size, quota) rejected it
+	ExitUsage       = 2 // a value in a flag, a file or a module is invalid
 	ExitConflict    = 3 // the state of an entity forbids it
 	ExitNotFound    = 4 // an entity, a handle or a sequence number is unknown
 	ExitUnreachable = 5 // the broker is unreachable, or refuses the credentials
@@ -24,8 +24,8 @@ type Error struct {
 	Kind   ErrorKind // its class, for front ends other than the command line
 	Exit   int       // exit code of the command line
 	Text   string    // what happened, without the name of the entity
-	Hint   string    // the part of Text that tells a user of the command line what to do; see Explain
-	vague  bool      // the text says no more than the reason, so what With adds stands in its place
+	Hint   string    // the part of Text that suggests a remedy on the command line; see Explain
+	vague  bool      // Text adds nothing to Reason, so With replaces it instead of appending
 }
 
 // Error returns the text with its number or reason in front. It omits a Hint that names a flag, which is of no use to a Go program.
@@ -69,8 +69,8 @@ func ExitCode(err error) int {
 	return ExitFailed
 }
 
-// Unanswered reports whether err says that the broker could not answer, rather than what it answered: it was out of reach, its call was
-// given up, or what it has stored cannot be read. Such an error is nobody's failure who asked, least of all a handler's (G9).
+// Unanswered reports whether err is an infrastructure failure rather than an answer: ErrUnreachable, ErrCorrupt, or any error that is
+// not an *Error, such as a cancelled context. Such an error never counts against the caller or a handler (G9).
 func Unanswered(err error) bool {
 	var e *Error
 	if err == nil || !errors.As(err, &e) {
@@ -102,7 +102,7 @@ var (
 	ErrUnknownGroup = &Error{Number: 8436, Reason: "ConversationGroupNotFound", Kind: ErrorNotFound, Exit: ExitNotFound, Text: "the conversation group was not found on this queue"}
 	// ErrGroupService is returned when a dialog would join a group of another service (DG-6).
 	ErrGroupService = &Error{Number: 8414, Reason: "ConversationGroupService", Kind: ErrorConflict, Exit: ExitConflict, Text: "the conversation group belongs to another service"}
-	// ErrGroupLocked is returned when a reader holds the group that a verb from outside would change (GL-4).
+	// ErrGroupLocked is returned when a reader holds the group that an external call would change (GL-4).
 	ErrGroupLocked = &Error{Reason: "GroupLocked", Kind: ErrorConflict, Exit: ExitConflict, Text: "a reader has locked the conversation group: retry later", vague: true}
 	// ErrTypeNotInContract is returned by a send of a message type the contract does not list (CT-7).
 	ErrTypeNotInContract = &Error{Number: 8431, Reason: "MessageTypeNotInContract", Kind: ErrorInvalid, Exit: ExitUsage, Text: "the message type is not part of the contract", vague: true}
@@ -118,7 +118,7 @@ var (
 	ErrUnknownService = &Error{Number: 8423, Reason: "ServiceNotFound", Kind: ErrorNotFound, Exit: ExitNotFound, Text: "the service was not found", vague: true}
 	// ErrUnknownContract is returned by BEGIN DIALOG when the contract does not exist (DG-1).
 	ErrUnknownContract = &Error{Number: 8425, Reason: "ContractNotFound", Kind: ErrorNotFound, Exit: ExitNotFound, Text: "the contract was not found", vague: true}
-	// ErrHandleMissing is returned when a verb that needs a conversation handle gets none (SN-1).
+	// ErrHandleMissing is returned when an operation that needs a conversation handle gets none (SN-1).
 	ErrHandleMissing = &Error{Number: 8418, Reason: "HandleMissing", Kind: ErrorInvalid, Exit: ExitUsage, Text: "the conversation handle is missing"}
 	// ErrLifetime is returned for a lifetime outside 1…2147483647 seconds (DG-10).
 	ErrLifetime = &Error{Number: 8411, Reason: "LifetimeOutOfRange", Kind: ErrorInvalid, Exit: ExitUsage, Text: "the dialog lifetime is out of range"}
@@ -144,27 +144,27 @@ var (
 	ErrPropertyCount = &Error{Reason: "TooManyProperties", Kind: ErrorTooLarge, Exit: ExitFailed, Text: "the message has too many properties"}
 	// ErrTraceContextSize is returned by a send whose traceparent or tracestate is above MaxTraceContext, or whose baggage is above MaxBaggage.
 	ErrTraceContextSize = &Error{Reason: "TraceContextSizeExceeded", Kind: ErrorTooLarge, Exit: ExitFailed, Text: "the trace context is too large"}
-	// ErrPropertyValue is returned for a property whose value is none of its type, or of a type that properties do not have (SE-4).
+	// ErrPropertyValue is returned for a property whose value does not match its type, or whose type is unsupported (SE-4).
 	ErrPropertyValue = &Error{Reason: "InvalidPropertyValue", Kind: ErrorInvalid, Exit: ExitUsage, Text: "the property value is invalid", vague: true}
 	// ErrReservedProperty is returned by a send with a property whose name begins with parley. or $, which are the system's.
 	ErrReservedProperty = &Error{Reason: "ReservedProperty", Kind: ErrorInvalid, Exit: ExitUsage, Text: "the property name is reserved"}
 	// ErrQuota is returned by a send to an entity that is over its quota, or while Redis is out of memory (SE-5).
 	ErrQuota = &Error{Reason: "QuotaExceeded", Kind: ErrorQuota, Exit: ExitFailed, Text: "the entity or the Redis server is full", vague: true}
-	// ErrConversations is returned by a look at conversation endpoints that finds more than it was told to expect.
+	// ErrConversations is returned by a query for conversation endpoints that finds more than the caller expected.
 	ErrConversations = &Error{Reason: "TooManyConversations", Kind: ErrorConflict, Exit: ExitFailed, Text: "more conversation endpoints are open than expected"}
 	// ErrUnknownEntity is returned for a queue, topic or path that does not exist (SE-6).
 	ErrUnknownEntity = &Error{Reason: "MessagingEntityNotFound", Kind: ErrorNotFound, Exit: ExitNotFound, Text: "the queue, topic or subscription was not found", vague: true}
 	// ErrUnknownMessage is returned for a sequence number that names no message (ST-6).
 	ErrUnknownMessage = &Error{Reason: "MessageNotFound", Kind: ErrorNotFound, Exit: ExitNotFound, Text: "the message was not found", vague: true}
-	// ErrMessageHeld is returned by taking out a message that a host or a receiver has.
+	// ErrMessageHeld is returned by an attempt to remove a message that a host or a receiver has locked.
 	ErrMessageHeld = &Error{Reason: "MessageHeld", Kind: ErrorConflict, Exit: ExitConflict, Text: "a host or receiver has locked the message", vague: true}
-	// ErrInSequence is returned by taking out a message that its conversation cannot do without (G2).
+	// ErrInSequence is returned by an attempt to remove a message whose removal would break its conversation's order (G2).
 	ErrInSequence = &Error{Reason: "MessageInSequence", Kind: ErrorConflict, Exit: ExitConflict, Text: "removing the message would break the order of its conversation", vague: true}
 	// ErrLockLost is returned by a settlement whose reader or token no longer holds the unit (RM-7, G4).
 	ErrLockLost = &Error{Reason: "MessageLockLost", Kind: ErrorConflict, Exit: ExitConflict, Text: "the lock was lost: the message was redelivered or already settled", vague: true}
 	// ErrName is returned for a name that is too long or holds a reserved character or segment (EN-5).
 	ErrName = &Error{Reason: "InvalidName", Kind: ErrorInvalid, Exit: ExitUsage, Text: "the name is invalid", vague: true}
-	// ErrInvalid is returned for a setting or a flag whose value is refused.
+	// ErrInvalid is returned for a setting or a flag whose value is invalid.
 	ErrInvalid = &Error{Reason: "InvalidValue", Kind: ErrorInvalid, Exit: ExitUsage, Text: "a flag or setting has an invalid value", vague: true}
 	// ErrImmutable is returned by apply for a change of something that cannot be altered (CT-3, EN-6).
 	ErrImmutable = &Error{Reason: "ImmutableProperty", Kind: ErrorConflict, Exit: ExitConflict, Text: "the setting cannot be changed after creation", vague: true}
@@ -178,30 +178,30 @@ var (
 	ErrRulesChanging = &Error{Reason: "RulesChanging", Kind: ErrorUnavailable, Exit: ExitConflict, Text: "the topic's rules are being changed: retry the send", vague: true}
 	// ErrDeadLetterAgain is returned by dead-lettering a message of a dead-letter queue (DL-2).
 	ErrDeadLetterAgain = &Error{Reason: "DeadLetterOfDeadLetter", Kind: ErrorConflict, Exit: ExitConflict, Text: "a message in a dead-letter queue cannot be dead-lettered"}
-	// ErrNoSession is returned by a send without a session id to a queue with requires_session (SE-7), and by a receive from one that says neither which
-	// session it is for nor that any will do (SS-1).
+	// ErrNoSession is returned by a send without a session id to a queue with requires_session (SE-7), and by a receive from one that neither names a
+	// session nor accepts any session (SS-1).
 	ErrNoSession = &Error{Reason: "SessionMissing", Kind: ErrorInvalid, Exit: ExitUsage, Text: "the queue requires a session id", vague: true}
 	// ErrDeferDead is returned by deferring a message of a dead-letter queue, and by a receive of deferred messages from one.
 	ErrDeferDead = &Error{Reason: "DeferOfDeadLetter", Kind: ErrorConflict, Exit: ExitConflict, Text: "a message in a dead-letter queue cannot be deferred"}
 	// ErrDeferDialog is returned by deferring a message of a conversation, whose order forbids it (G2).
 	ErrDeferDialog = &Error{Reason: "DeferOfDialog", Kind: ErrorConflict, Exit: ExitConflict, Text: "a dialog message cannot be deferred: later messages would overtake it"}
-	// ErrResubmitted is returned by a resubmit of what was resubmitted already, beside the number that it got then.
+	// ErrResubmitted is returned by a repeated resubmit, together with the sequence number that the first one assigned.
 	ErrResubmitted = &Error{Reason: "Resubmitted", Kind: ErrorConflict, Exit: ExitConflict, Text: "the dead letter was already resubmitted", vague: true}
 	// ErrResubmitEnded is returned by a resubmit of a dialog message whose conversation has ended.
 	ErrResubmitEnded = &Error{Reason: "ResubmitEnded", Kind: ErrorConflict, Exit: ExitConflict, Text: "the dead letter's conversation has ended", vague: true}
-	// ErrResubmitMalformed is returned by a resubmit of what was no message of ours (reason MalformedEnvelope).
+	// ErrResubmitMalformed is returned by a resubmit of an entry that was not a valid Parley message (reason MalformedEnvelope).
 	ErrResubmitMalformed = &Error{Reason: "ResubmitMalformed", Kind: ErrorConflict, Exit: ExitConflict, Text: "the dead letter is a raw stream entry from another program and cannot be resubmitted"}
 	// ErrResubmitNoSession is returned by a resubmit or an edit of a dead letter without a session id, when the queue that would get it requires one.
 	ErrResubmitNoSession = &Error{Reason: "DeadLetterWithoutSession", Kind: ErrorConflict, Exit: ExitConflict, Text: "the dead letter has no session id and the queue requires one", vague: true}
-	// ErrNoSubscription is returned by a resubmit of a transfer dead letter to a topic that would only count it, since no subscription wants it.
+	// ErrNoSubscription is returned by a resubmit of a transfer dead letter to a topic that would drop it because no subscription matches.
 	ErrNoSubscription = &Error{Reason: "NoMatchingSubscription", Kind: ErrorConflict, Exit: ExitConflict, Text: "no subscription of the topic matches the message", vague: true}
-	// ErrJobElsewhere is returned by a part of a job when another process has gone on with the job meanwhile, or has ended it.
+	// ErrJobElsewhere is returned by a step of a resubmit job when another process has resumed or finished the job meanwhile.
 	ErrJobElsewhere = &Error{Reason: "JobElsewhere", Kind: ErrorConflict, Exit: ExitConflict, Text: "another process has taken over the job", vague: true}
 	// ErrUnknownJob is returned for a job that was never started, or is no longer kept.
 	ErrUnknownJob = &Error{Reason: "JobNotFound", Kind: ErrorNotFound, Exit: ExitNotFound, Text: "the job was not found", vague: true}
-	// ErrNotJobQueue is returned for what only jobs have, on a queue without them.
+	// ErrNotJobQueue is returned for a job operation on a queue that is not a job queue.
 	ErrNotJobQueue = &Error{Reason: "NotAJobQueue", Kind: ErrorInvalid, Exit: ExitUsage, Text: "the queue has no jobs", vague: true}
-	// ErrNotForJobs is returned for what would remove or change the message of a job behind its back.
+	// ErrNotForJobs is returned for an operation that would remove or change a job's message without updating the job.
 	ErrNotForJobs = &Error{Reason: "NotAllowedForJobs", Kind: ErrorInvalid, Exit: ExitUsage, Text: "a job queue does not allow it", vague: true}
 	// ErrJobStatus is returned by a cancel or a retry that the job's status rules out.
 	ErrJobStatus = &Error{Reason: "JobStatusConflict", Kind: ErrorConflict, Exit: ExitConflict, Text: "the job's status does not allow it", vague: true}
@@ -209,7 +209,7 @@ var (
 	ErrJobCancelled = &Error{Reason: "JobCancelled", Kind: ErrorConflict, Exit: ExitConflict, Text: "the job was cancelled: stop working on it, and abandon its message if you still hold it"}
 	// ErrJobDataSize is returned for a job's result above the queue's max_message_size, or progress above MaxJobProgress.
 	ErrJobDataSize = &Error{Reason: "JobDataSizeExceeded", Kind: ErrorTooLarge, Exit: ExitFailed, Text: "the job's result or progress is too large", vague: true}
-	// ErrLockedHeader is returned by an edit of a message that would change what it keeps.
+	// ErrLockedHeader is returned by an edit of a message that would change a header that cannot be edited.
 	ErrLockedHeader = &Error{Reason: "LockedHeader", Kind: ErrorConflict, Exit: ExitConflict, Text: "the edit changes a read-only field of the message", vague: true}
 	// ErrForwardToItself is returned by apply for a queue whose forward_to or forward_dead_letters_to names the queue itself (FW-1).
 	ErrForwardToItself = &Error{Reason: "ForwardToItself", Kind: ErrorInvalid, Exit: ExitUsage, Text: "a queue cannot forward to itself"}
@@ -219,14 +219,14 @@ var (
 	ErrForwardOfSessions = &Error{Reason: "ForwardOfSessions", Kind: ErrorInvalid, Exit: ExitUsage, Text: "a queue that requires sessions cannot forward"}
 	// ErrForwardOfService is returned by apply for a queue with forward_to that serves a service: a dialog would never be received there.
 	ErrForwardOfService = &Error{Reason: "ForwardOfService", Kind: ErrorInvalid, Exit: ExitUsage, Text: "a queue that serves a service cannot forward"}
-	// ErrForwardOfPlugin is returned for a file in which a plugin is for a queue with forward_to, or for dead letters with forward_dead_letters_to: it would
-	// never get a message.
+	// ErrForwardOfPlugin is returned for a config file that binds a plugin to a queue with forward_to, or to a dead-letter queue with
+	// forward_dead_letters_to: it would never get a message.
 	ErrForwardOfPlugin = &Error{Reason: "ForwardOfPlugin", Kind: ErrorInvalid, Exit: ExitUsage, Text: "a queue with a plugin cannot forward"}
 	// ErrForwardOfParked is returned by apply for a queue with forward_dead_letters_to and on_dead_letter: park.
 	ErrForwardOfParked = &Error{Reason: "ForwardOfParked", Kind: ErrorInvalid, Exit: ExitUsage, Text: "a queue with on_dead_letter: park cannot forward its dead letters"}
-	// ErrForwards is returned by a receive from a queue with forward_to, whoever asks: nothing is kept there (FW-1).
+	// ErrForwards is returned by a receive from a queue with forward_to, which keeps no messages (FW-1).
 	ErrForwards = &Error{Reason: "QueueForwards", Kind: ErrorConflict, Exit: ExitConflict, Text: "the queue forwards all its messages"}
-	// ErrQueueInUse is returned by a deletion of a queue that somebody reads or sends to.
+	// ErrQueueInUse is returned by a deletion of a queue that is being read or sent to.
 	ErrQueueInUse = &Error{Reason: "QueueInUse", Kind: ErrorConflict, Exit: ExitConflict, Text: "the queue is in use", vague: true}
 	// ErrInUse is returned for the removal of a definition that others refer to (SV-3).
 	ErrInUse = &Error{Reason: "DefinitionInUse", Kind: ErrorConflict, Exit: ExitConflict, Text: "other definitions still refer to the definition", vague: true}
@@ -240,9 +240,9 @@ var (
 	ErrUntrusted = &Error{Reason: "ModuleNotTrusted", Kind: ErrorForbidden, Exit: ExitUsage, Text: "no trusted key has signed the module", vague: true}
 	// ErrDeployedMeanwhile is returned by a change of a deployment that somebody else has changed since it was read.
 	ErrDeployedMeanwhile = &Error{Reason: "DeployedMeanwhile", Kind: ErrorConflict, Exit: ExitConflict, Text: "another deployment happened concurrently: check parley plugin history and retry", Hint: "check parley plugin history and retry"}
-	// ErrNoTrial is returned for the promotion of a plugin none of whose versions is on trial.
+	// ErrNoTrial is returned for the promotion of a plugin that has no canary or shadow.
 	ErrNoTrial = &Error{Reason: "NoTrial", Kind: ErrorConflict, Exit: ExitConflict, Text: "no version is on trial: start one with parley plugin deploy --canary 10%", Hint: "start one with parley plugin deploy --canary 10%"}
-	// ErrParked is returned for a move of a conversation that a dead letter holds up (on_dead_letter: park).
+	// ErrParked is returned for a move of a conversation that a dead letter blocks (on_dead_letter: park).
 	ErrParked = &Error{Reason: "ConversationParked", Kind: ErrorConflict, Exit: ExitConflict, Text: "a dead letter blocks the conversation: resubmit it, delete it or end the conversation"}
 	// ErrNotAvailable is returned for a part of the interface that this version does not have yet.
 	ErrNotAvailable = &Error{Reason: "NotAvailable", Kind: ErrorInvalid, Exit: ExitUsage, Text: "this version does not support the operation"}
@@ -257,12 +257,13 @@ var (
 	// ErrRights is returned at connect, and while a host runs, when the user of Redis may not run a command, use a key or use a channel
 	// that Parley needs.
 	ErrRights = &Error{Reason: "MissingRights", Kind: ErrorUnavailable, Exit: ExitUnreachable, Text: "the Redis user lacks ACL permissions that Parley needs", vague: true}
-	// ErrFormat is returned at connect, and by whatever looks at definitions, when a version of Parley has the namespace that stores in another format.
+	// ErrFormat is returned at connect, and by calls that read definitions, when the namespace belongs to a Parley version with a different storage
+	// format.
 	ErrFormat = &Error{Reason: "OtherFormat", Kind: ErrorConflict, Exit: ExitConflict, Text: "the namespace uses a storage format that this version does not support", vague: true}
 	// ErrUnreachable is returned when Redis does not answer, or refuses the credentials.
 	ErrUnreachable = &Error{Reason: "BrokerUnreachable", Kind: ErrorUnavailable, Exit: ExitUnreachable, Text: "Redis is unreachable or rejected the credentials", vague: true}
-	// ErrUnknownStored is returned by a send of which nobody can say whether it is stored: the answer never came, or the replicas that the
-	// queue wants (durable) did not confirm it in time. It names the message ids: a repeat with these is recognised, another may double.
+	// ErrUnknownStored is returned by a send whose outcome is unknown: no reply came, or the replicas that the queue requires (durable)
+	// did not confirm in time. It lists the message ids. A retry with these ids is deduplicated; one with other ids may create duplicates.
 	ErrUnknownStored = &Error{Reason: "UnknownWhetherStored", Kind: ErrorOutcomeUnknown, Exit: ExitFailed, Text: "it is unknown whether the message was stored"}
 	// ErrIdempotencyKeyReused is returned by a send whose idempotency key was used for different messages within its window.
 	ErrIdempotencyKeyReused = &Error{Reason: "IdempotencyKeyReused", Kind: ErrorConflict, Exit: ExitConflict, Text: "the idempotency key was already used for different content"}

@@ -5,30 +5,30 @@ import (
 	"time"
 )
 
-// Event is one thing that happened to a queue, a host or the namespace. docs/reference/events.md tells every type and its fields.
+// Event is one thing that happened to a queue, a host or the namespace. docs/reference/events.md lists every type and its fields.
 type Event struct {
-	ID    string // where it stands among all events of the namespace: EventQuery.After takes it
+	ID    string // position in the namespace's event order; pass it as EventQuery.After
 	Type  string // queue_disabled, host_lost, purged, …
-	Queue string // "" when it is of none
+	Queue string // "" if the event concerns no queue
 	Time  time.Time
-	// Fields are what else is known: texts, int64, []int64 and, of a message's properties, map[string]string. What is not known is absent.
+	// Fields holds the event's details as string, int64, []int64 or, for message properties, map[string]string. Unknown values are absent.
 	Fields map[string]any
 }
 
 // EventQuery says which events are read. The zero value is all that are kept.
 type EventQuery struct {
-	After  string        // only those behind the event with that ID
-	Since  time.Time     // only those from then on
-	Within time.Duration // only those of so long ago at most, by the server's clock; 0: any
+	After  string        // only events after this ID
+	Since  time.Time     // only events at or after this time
+	Within time.Duration // maximum age, by the server's clock; 0: any
 	Queues []string      // only those of these queues; none: of all
 	Types  []string      // only those of these types; none: all
-	Last   int           // only so many of what is kept, the newest; 0: all
-	Follow bool          // go on with what happens then, until the context ends
+	Last   int           // only the newest Last stored events; 0: all
+	Follow bool          // keep streaming new events until the context ends
 }
 
 // EventReader reads the events of all queues in one order.
 type EventReader interface {
-	// Events calls yield with each event that q asks for, oldest first, until it returns false. About 10,000 of each queue are kept. Whoever
-	// goes on After the last ID that it was given misses none and gets none twice. The end of a queue is an event; those before it are gone with it.
+	// Events calls yield with each event that matches q, oldest first, until it returns false. About 10,000 are kept per queue. Resuming with After
+	// set to the last ID neither skips nor repeats events. Deleting a queue emits an event and deletes the queue's earlier events.
 	Events(ctx context.Context, q EventQuery, yield func(Event) bool) error
 }

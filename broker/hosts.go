@@ -5,7 +5,7 @@ import (
 	"time"
 )
 
-// HostReport is what a host tells operators of itself.
+// HostReport is the status that a host publishes for operators.
 type HostReport struct {
 	Name     string // of the host and its process
 	Monitors []MonitorReport
@@ -20,40 +20,40 @@ type MonitorReport struct {
 	State      string `json:"state"`            // INACTIVE, NOTIFIED or RECEIVES_OCCURRING (AC-6)
 	Off        bool   `json:"off,omitempty"`
 	Paused     bool   `json:"paused,omitempty"` // activation is off
-	MaxReaders int    `json:"max"`              // slots all hosts together may have
-	Readers    int    `json:"readers"`          // open here
-	Slots      int    `json:"slots"`            // granted here
+	MaxReaders int    `json:"max"`              // limit on workers across all hosts
+	Readers    int    `json:"readers"`          // readers open on this host
+	Slots      int    `json:"slots"`            // worker slots granted to this host
 	Running    int    `json:"running"`          // attempts that run now
-	Waiting    int64  `json:"waiting"`          // messages ready on the queue at the last turn
+	Waiting    int64  `json:"waiting"`          // ready messages at the last settle-and-fetch call
 
 	ReadersStarted int64 `json:"started"`
 	ReadersStopped int64 `json:"stopped"`
-	LimitReached   int64 `json:"limited"` // starts that the limit refused (AC-11)
+	LimitReached   int64 `json:"limited"` // reader starts denied by the limit (AC-11)
 	Errors         int64 `json:"errors"`
 	LeaseLosses    int64 `json:"lease_losses"`
-	Units          int64 `json:"units"` // attempts handed out
+	Units          int64 `json:"units"` // attempts delivered
 	Committed      int64 `json:"committed"`
-	RolledBack     int64 `json:"rolled_back"` // those that turned the queue OFF or were refused included
+	RolledBack     int64 `json:"rolled_back"` // includes attempts that turned the queue OFF or were rejected
 	DeadLettered   int64 `json:"dead_lettered"`
 	Lost           int64 `json:"lost"`
 	Postponed      int64 `json:"postponed,omitempty"`
 
-	Recess        string    `json:"recess,omitempty"`     // why the plugin cannot handle messages, which wait uncounted; "": it can
-	RecessEnds    time.Time `json:"recess_ends"`          // when it is tried again
+	Recess        string    `json:"recess,omitempty"`     // why the plugin is suspended; its messages wait and no attempt is counted. "": not suspended
+	RecessEnds    time.Time `json:"recess_ends"`          // when the suspended plugin is retried
 	Refused       string    `json:"refused,omitempty"`    // digest of the version that is deployed and cannot run on this host; "": none
-	Refusal       string    `json:"refusal,omitempty"`    // why it cannot
+	Refusal       string    `json:"refusal,omitempty"`    // why the Refused version cannot run
 	MemoryLimit   int64     `json:"memory,omitempty"`     // bytes of memory that the plugin may have here
-	OnTrial       string    `json:"on_trial,omitempty"`   // digest of the canary or shadow beside it; "": none
-	Canary        Tally     `json:"canary,omitzero"`      // of a canary here
-	Current       Tally     `json:"current,omitzero"`     // of the version beside it here, in the same time
-	Capabilities  string    `json:"may,omitempty"`        // all that the version that runs may do, one a line, as configuration files call it
-	Unlisted      string    `json:"unlisted,omitempty"`   // the same of a version that lists no capabilities; "": the host does not say
+	OnTrial       string    `json:"on_trial,omitempty"`   // digest of the canary or shadow; "": none
+	Canary        Tally     `json:"canary,omitzero"`      // the canary's counts on this host
+	Current       Tally     `json:"current,omitzero"`     // the current version's counts on this host, over the same period
+	Capabilities  string    `json:"may,omitempty"`        // capabilities of the running version, one per line, in config file syntax
+	Unlisted      string    `json:"unlisted,omitempty"`   // capabilities of a version that declares none, in the same format; "": not reported
 	LastError     string    `json:"last_error,omitempty"` // "" when the last call succeeded
 	LastActivated time.Time `json:"last_activated"`       // zero: never
 	LastEmpty     time.Time `json:"last_empty"`           // zero: never
 
 	Instances      int           `json:"instances,omitempty"`       // idle and busy
-	InstanceMemory int64         `json:"instance_memory,omitempty"` // bytes of all of them
+	InstanceMemory int64         `json:"instance_memory,omitempty"` // total bytes of all instances
 	Limits         AttemptLimits `json:"limits,omitzero"`
 	Breakers       string        `json:"breakers,omitempty"` // a JSON array of OpenBreakers, so that reports stay comparable; "": none is open
 
@@ -89,8 +89,8 @@ type OpenBreakers struct {
 
 // Hosts is where hosts publish their queue monitors and operators read them.
 type Hosts interface {
-	// PublishHost stores the monitors of h that are given, beside those stored before, and keeps all of them for ttl. Without
-	// monitors it only prolongs, or registers a host that has none.
+	// PublishHost merges h's monitors into those stored for the host, and keeps all of them for ttl. With no monitors it only
+	// renews the ttl, or registers the host.
 	PublishHost(ctx context.Context, h HostReport, ttl time.Duration) error
 	// ForgetHost removes what the host of that name published. It is no error when there is nothing.
 	ForgetHost(ctx context.Context, name string) error

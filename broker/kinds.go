@@ -39,9 +39,9 @@ func (r Ref) String() string {
 type Definition interface {
 	// Ref is its kind and name.
 	Ref() Ref
-	// Uses are the definitions that it cannot be without; what everybody has, such as the contract DEFAULT, is none.
+	// Uses returns the definitions that this one depends on, excluding built-ins such as the contract DEFAULT.
 	Uses() []Ref
-	// Words are all its settings in the words of the configuration file.
+	// Words returns all settings as config file keys and values.
 	Words() []Setting
 }
 
@@ -102,8 +102,8 @@ func (s Service) Ref() Ref { return Ref{KindService, s.Name} }
 // Ref implements Definition.
 func (p PriorityRule) Ref() Ref { return Ref{KindPriority, p.Name} }
 
-// Ref implements Definition. A notification has no name of its own: it is its event, its queue and its service, with blanks between and
-// blanks inside of them as %20.
+// Ref implements Definition. A notification has no name of its own: it is its event, its queue and its service, separated by spaces,
+// with spaces inside them escaped as %20.
 func (n EventNotification) Ref() Ref {
 	part := strings.NewReplacer("%", "%25", " ", "%20")
 	return Ref{KindNotification, part.Replace(n.Event) + " " + part.Replace(n.Queue) + " " + part.Replace(n.To)}
@@ -126,7 +126,7 @@ func (c Contract) Uses() []Ref {
 	return uses
 }
 
-// Uses implements Definition. A subscription is one of its topic.
+// Uses implements Definition. A subscription depends on its topic.
 func (q QueueSettings) Uses() []Ref {
 	if topic, _, ok := SplitSubscription(q.Name); ok {
 		return []Ref{{KindQueue, topic}}
@@ -143,7 +143,7 @@ func (s Service) Uses() []Ref {
 	return uses
 }
 
-// Uses implements Definition. The far service of a rule may be anybody's.
+// Uses implements Definition. The far service of a rule need not be defined here.
 func (p PriorityRule) Uses() []Ref {
 	uses := appendContract(nil, p.Contract)
 	if p.Local != "" {

@@ -9,15 +9,15 @@ import (
 	"golang.org/x/text/unicode/norm"
 )
 
-// unseen are the characters that show nothing or alter how the text around them looks, so that two names could look the same: controls, marks of
-// direction, joiners, selectors of variants, fillers, and every space but the plain one.
+// unseen are the characters that are invisible or alter the text around them, so that two names could look the same: controls, direction marks,
+// joiners, variation selectors, fillers, and all spaces but U+0020.
 var unseen = []*unicode.RangeTable{
 	unicode.Cc, unicode.Cf, unicode.Zl, unicode.Zp, unicode.Zs, unicode.Variation_Selector,
 	unicode.Other_Default_Ignorable_Code_Point, unicode.Noncharacter_Code_Point,
 	{R16: []unicode.Range16{{Lo: 0x2800, Hi: 0x2800, Stride: 1}}},
 }
 
-// checkLetters returns ErrName for a name that people could take for another one. what says what it names.
+// checkLetters returns ErrName for a name that could be visually confused with another. what labels it in the error.
 func checkLetters(what, name string) error {
 	if name != strings.Trim(name, " ") {
 		return ErrName.With("the %s %q begins or ends with a space; leave it out", what, name)
@@ -36,7 +36,7 @@ func checkLetters(what, name string) error {
 	return nil
 }
 
-// plain reports whether name has the characters that show themselves in ASCII and no other.
+// plain reports whether name contains only printable ASCII.
 func plain(name string) bool {
 	for i := range len(name) {
 		if name[i] < ' ' || name[i] > '~' {
@@ -46,13 +46,14 @@ func plain(name string) bool {
 	return true
 }
 
-// escaped is name in quotes with every r in it as a number; what does not print is one already.
+// escaped returns name quoted, with each r and each unprintable character written as an escape sequence.
 func escaped(name string, r rune) string {
 	quoted := strconv.Quote(name)
 	return strings.ReplaceAll(quoted, string(r), strings.Trim(strconv.QuoteRuneToASCII(r), "'"))
 }
 
-// checkPropertyName takes what any name may be but the system's: a value may be bytes, a name is what people and filters ask for.
+// checkPropertyName accepts any valid name that is not reserved for the system. Values may be binary, but people and filters must
+// be able to type names.
 func checkPropertyName(name string) error {
 	switch {
 	case name == "":

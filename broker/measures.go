@@ -5,7 +5,7 @@ import (
 	"time"
 )
 
-// Measures are what people watch of a namespace over time.
+// Measures is a snapshot of a namespace's metrics.
 type Measures struct {
 	Queues  []QueueMeasures
 	Hosts   int            // that publish queue monitors
@@ -16,21 +16,21 @@ type Measures struct {
 	Masters map[string]bool
 }
 
-// QueueMeasures is what is known of a queue in few words, and what only Measure tells.
+// QueueMeasures is a queue's summary plus the metrics that only Measure reports.
 type QueueMeasures struct {
 	QueueInfo            // as EachQueue has it, and DeadReasons with at most MaxMeasuredReasons, then one named "other" for the rest
-	Arrived    int64     // numbers that messages ever got here: a scheduled one gets another when its time has come
-	Armed      int64     // what waits for its time: timers of conversations, schedules, scheduled messages
-	Late       int64     // of them, what should have happened LateAfter ago or earlier
-	OldestDead time.Time // when the oldest dead letter died; zero: there is none
+	Arrived    int64     // sequence numbers ever assigned; a scheduled message gets a second one when it is due
+	Armed      int64     // pending conversation timers, schedules and scheduled messages
+	Late       int64     // those of Armed that are overdue by LateAfter or more
+	OldestDead time.Time // when the oldest dead letter was dead-lettered; zero: there is none
 
 	JobCounts map[JobStatus]int64 // nil unless it is a job queue
 }
 
-// MaxMeasuredReasons is how many reasons of dead letters Measure tells of one queue: handlers invent them.
+// MaxMeasuredReasons caps the dead-letter reasons that Measure reports per queue, because handlers can make up any number.
 const MaxMeasuredReasons = 100
 
-// LateAfter is how long after its time something counts as late. Housekeeping does it within a second or two.
+// LateAfter is how overdue a timer, schedule or scheduled message must be to count as late. Maintenance normally takes a second or two.
 const LateAfter = 5 * time.Second
 
 // ServerMemory is the memory of one server.
@@ -40,12 +40,11 @@ type ServerMemory struct {
 	Limit int64 // bytes; 0: none
 }
 
-// Meter tells what is watched over time.
+// Meter provides metrics for monitoring.
 type Meter interface {
-	// Measure looks at all queues and servers in a few round trips. It costs more with more queues, not with more messages. What cannot be looked at is
-	// left out, and the error says so.
+	// Measure reads all queues and servers in a few round trips. Its cost grows with queues, not with messages. Unreadable ones are omitted and
+	// reported in the error.
 	Measure(ctx context.Context) (Measures, error)
-	// ObserveScripts has f told of each call of a script from now on: its name, and how long the answer took. f is called where messages are
-	// delivered, from many goroutines.
+	// ObserveScripts registers f to receive the name and latency of each script call. f runs on the delivery path, on many goroutines.
 	ObserveScripts(f func(script string, took time.Duration))
 }

@@ -2,7 +2,7 @@ package broker
 
 import "time"
 
-// Kind tells an application message from the three system messages.
+// Kind distinguishes an application message from the three system messages.
 type Kind byte
 
 // The kinds, as stored: one letter each.
@@ -29,7 +29,7 @@ type Status string
 const (
 	StatusReady     Status = "ready"      // may be received, now or when its group is free
 	StatusLocked    Status = "locked"     // in a unit of work
-	StatusRetrying  Status = "retrying"   // waits for its retry pause
+	StatusRetrying  Status = "retrying"   // waits for its backoff to end
 	StatusDeferred  Status = "deferred"   // received by sequence number only
 	StatusScheduled Status = "scheduled"  // waits for its enqueue time
 	StatusDead      Status = "dead"       // in a dead-letter queue
@@ -67,38 +67,38 @@ type Message struct {
 	DeliveryCount  int               // finished failed deliveries (DC-1); see Delivery
 	PoisonCount    int               // consecutive rollbacks (PM-5)
 	LastError      string            // "<OutcomeReason>: text" of the last failed attempt; only Peek and InspectDialog fill it in
-	Resubmitted    int64             // the number it had as a dead letter, when it came back from there; else 0
-	ResubmitCount  int               // how often it came back from a dead-letter queue
+	Resubmitted    int64             // its sequence number as a dead letter, if it was resubmitted; else 0
+	ResubmitCount  int               // how often it was resubmitted from a dead-letter queue
 	Properties     map[string]string // the sender's own, trace context and what the system adds (see SystemProperty); nil when there are none
-	Holder         *Holder           // who has it, when Status is StatusLocked, or has its group, so that it waits; only Peek and InspectDialog fill it in
-	Parked         bool              // dead letters hold up its group (on_dead_letter: park); told as Holder is
+	Holder         *Holder           // holder of its lock (StatusLocked) or of its group's lock; only Peek and InspectDialog fill it in
+	Parked         bool              // dead letters block its group (on_dead_letter: park); filled in like Holder
 	Body           []byte            // opaque; empty and absent are the same (MT-7)
 	Omitted        int               // bytes of the body where it was left out, as WalkDead does; with PropertyCorruptBody, what Body lacks of its original size
-	Attempts       []Attempt         // that failed, the last MaxAttempts of them, oldest first; filled in as LastError is
+	Attempts       []Attempt         // the last MaxAttempts failed attempts, oldest first; filled in like LastError
 	Dead           *DeadLetter       // set in a dead-letter queue only
 
-	PropertyTypes map[string]PropertyType // of those Properties that are no texts, nil when all are; see Property
+	PropertyTypes map[string]PropertyType // types of the non-string Properties; nil if all are strings; see Property
 	StandardProperties
 }
 
-// Delivery is the number of the delivery by which somebody has m, from 1: what Service Bus shows to receivers (DC-2). Who peeks sees DeliveryCount.
+// Delivery returns the number of the current delivery of m, from 1, as Service Bus shows it to receivers (DC-2). A peek shows DeliveryCount.
 func (m *Message) Delivery() int { return m.DeliveryCount + 1 }
 
 // DeadLetter says why and from where a message was dead-lettered (DL-4).
 type DeadLetter struct {
 	Reason      string        // a documented reason or the application's, at most MaxReasonChars characters
 	Description string        // free text, at most MaxReasonChars characters
-	Source      string        // path of the entity it died in
-	Target      string        // of a transfer dead letter: the queue that did not take it; "" of any other
+	Source      string        // path of the entity in which it was dead-lettered
+	Target      string        // for a transfer dead letter, the queue that rejected it; else ""
 	At          time.Time     // Redis's clock
 	LastError   string        // "<OutcomeReason>: text" of the last failed attempt, "" when there was none
-	TTL         time.Duration // how long its sender let it live, which a resubmit begins anew; 0: for ever
-	Parks       bool          // it holds up its conversation or session (on_dead_letter: park); told by List only
+	TTL         time.Duration // the sender's time to live, which a resubmit restarts; 0: forever
+	Parks       bool          // it blocks its conversation or session (on_dead_letter: park); only List fills it in
 	Attempts    []Attempt     // those that failed, and the one that asked for the dead letter: the last MaxAttempts of them, oldest first
-	Raw         [][]byte      // of what was no message (ReasonMalformedEnvelope): name and value of each field of the entry, in order
+	Raw         [][]byte      // for a malformed entry (ReasonMalformedEnvelope): its field names and values, in order
 }
 
-// MaxAttempts is how many attempts are kept of a message, and MaxAttemptText how many bytes of the text of each, about.
+// MaxAttempts is how many attempts are recorded per message. MaxAttemptText is the approximate size limit of each one's text, in bytes.
 const (
 	MaxAttempts    = 10
 	MaxAttemptText = 200
@@ -111,7 +111,7 @@ type Attempt struct {
 	Outcome string    `json:"outcome"`  // an outcome reason such as ReasonTrap; OutcomeDeadLettered
 	Text    string    `json:"text"`     // the beginning of the error, or the reason of the dead letter
 	Digest  string    `json:"sha256"`   // SHA-256 of the plugin's module; "" without one
-	TraceID string    `json:"trace_id"` // of the attempt; "" when nobody observed it
+	TraceID string    `json:"trace_id"` // of the attempt; "" if it was not traced
 }
 
 // OutcomeDeadLettered is the Outcome of an attempt whose handler or receiver asked for a dead letter.
@@ -135,13 +135,13 @@ type Outgoing struct {
 	Debounce time.Duration
 	Priority int // of a job: 1 (last) to 10 (first). 0 means 5, or for a debounced start the priority that the job has
 
-	PropertyTypes map[string]PropertyType // of those Properties that are no texts; SetProperty writes both
+	PropertyTypes map[string]PropertyType // types of the non-string Properties; SetProperty writes both maps
 	StandardProperties
 }
 
 // Receipt is the answer to an accepted send.
 type Receipt struct {
-	SequenceNumber int64 // 0 of a duplicate
+	SequenceNumber int64 // 0 for a duplicate
 	MessageID      string
 	Duplicate      bool // it was dropped, because its id is that of an unfinished job, or of a recent message in a queue that detects duplicates
 }

@@ -41,7 +41,7 @@ func CheckSubscriptionName(name string) error {
 	return checkName("subscription", name, MaxSubscriptionName)
 }
 
-// CheckEntityName returns nil or ErrName for what may be a queue or a subscription.
+// CheckEntityName returns ErrName unless name is a valid queue or subscription name.
 func CheckEntityName(name string) error {
 	topic, sub, ok := SplitSubscription(name)
 	if !ok {
@@ -53,7 +53,7 @@ func CheckEntityName(name string) error {
 	return CheckSubscriptionName(sub)
 }
 
-// systemServices begin names that the broker gives to what is no service: transmission streams, and the far side of schedules.
+// systemServices are the service name prefixes that the broker reserves for transmission streams and for the far side of schedules.
 var systemServices = [...]string{"queue:", "command:", "parley/"}
 
 // CheckServiceName returns nil or ErrName for the name of a service.
@@ -87,7 +87,7 @@ func checkName(kind, name string, longest int) error {
 	return checkLoose(kind, name, longest)
 }
 
-// checkLoose allows what service, type and contract names hold in the field (such as //shop/Stock).
+// checkLoose applies the looser rules for service, type and contract names, which in practice look like //shop/Stock.
 func checkLoose(kind, name string, longest int) error {
 	if err := CheckID(kind+" name", name, longest); err != nil {
 		return err
@@ -95,8 +95,8 @@ func checkLoose(kind, name string, longest int) error {
 	return checkLetters(kind+" name", name)
 }
 
-// CheckID returns nil or ErrName for a message id or session id. These are values that other systems choose, so any text will do that has no
-// control characters. what says what it is.
+// CheckID returns nil or ErrName for a message id or session id. Other systems choose these values, so any string without control characters
+// is valid. what labels it in the error.
 func CheckID(what, id string, longest int) error {
 	switch {
 	case id == "":

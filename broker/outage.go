@@ -11,7 +11,8 @@ import (
 type OutageReader interface {
 	// FairKey returns the fairness key of u as PROPERTY=VALUE, or "" if the queue is not fair.
 	FairKey(ctx context.Context, u *Unit) string
-	// EndBackoffs makes postponed units deliverable now. It skips one whose backoff is over, or lasts beyond its Until and so is a later one.
+	// EndBackoffs makes postponed units deliverable now. It skips one whose backoff is over, or ends after Until, which means that a later
+	// failure set it.
 	EndBackoffs(ctx context.Context, units []Backoff) error
 }
 

@@ -6,7 +6,7 @@ import (
 	"unicode/utf8"
 )
 
-// Names of the properties that carry W3C Trace Context and W3C Baggage. Tracing writes them for whoever did not.
+// Names of the properties that carry W3C Trace Context and W3C Baggage. Tracing sets them if the sender did not.
 const (
 	PropertyTraceparent = "traceparent"
 	PropertyTracestate  = "tracestate"
@@ -17,24 +17,24 @@ const (
 const (
 	MaxPropertySize = 32 << 10 // one property
 	MaxHeaderSize   = 64 << 10 // all of the sender's own
-	MaxProperties   = 1000     // of the sender's own in one message: a number, not bytes
-	MaxTraceContext = 512      // traceparent, and tracestate: what W3C asks everybody to pass on
+	MaxProperties   = 1000     // the sender's own properties per message (a count, not bytes)
+	MaxTraceContext = 512      // each of traceparent and tracestate: the size that W3C requires to be propagated
 	MaxBaggage      = 8 << 10  // baggage, for the same reason
 )
 
-// PropertyResubmitted is how the number that a message had as a dead letter is shown to people and handlers. What the system itself goes
-// by is Message.Resubmitted.
+// PropertyResubmitted exposes Message.Resubmitted, a message's former sequence number as a dead letter, to users and handlers. The
+// broker itself uses only the field.
 const PropertyResubmitted = "parley.resubmitted"
 
-// PropertyResubmitCount is how Message.ResubmitCount is shown in the same way.
+// PropertyResubmitCount exposes Message.ResubmitCount to users and handlers.
 const PropertyResubmitCount = "parley.resubmit_count"
 
-// PropertyPlanned is when what repeats was to happen, in ms: a run of a schedule has it, and a timer that a cron expression arms.
+// PropertyPlanned is the planned time, in ms, of a schedule's run or of a cron timer.
 const PropertyPlanned = "parley.planned"
 
 // Names of the properties of a message that was forwarded (forward_to of a queue).
 const (
-	PropertyHops           = "parley.hops"                     // how often, at most MaxHops
+	PropertyHops           = "parley.hops"                     // times forwarded, at most MaxHops
 	PropertyEnqueuedNumber = "parley.enqueued_sequence_number" // its sequence number in the first queue
 )
 
@@ -43,13 +43,13 @@ func SystemProperty(name string) bool {
 	return strings.HasPrefix(name, "parley.") || strings.HasPrefix(name, "$")
 }
 
-// TraceProperty reports whether the property of that name carries the context of a trace: it counts towards no limit of the sender's own properties,
-// and no rule of a subscription sees it.
+// TraceProperty reports whether the named property carries trace context. Such properties do not count towards the sender's property limits, and
+// subscription rules do not see them.
 func TraceProperty(name string) bool {
 	return name == PropertyTraceparent || name == PropertyTracestate || name == PropertyBaggage
 }
 
-// maxTraceProperty is how many bytes the value of a property may have for which TraceProperty says true.
+// maxTraceProperty returns the size limit, in bytes, of the named trace context property.
 func maxTraceProperty(name string) int {
 	if name == PropertyBaggage {
 		return MaxBaggage
@@ -57,8 +57,8 @@ func maxTraceProperty(name string) int {
 	return MaxTraceContext
 }
 
-// SystemType reports whether the message type of that name belongs to the system: Service Broker's, in either spelling, and ours. What
-// arrives as one tells a handler what the system did, so nobody else may send it (CT-9).
+// SystemType reports whether the message type of that name belongs to the system: Service Broker's, in either spelling, and Parley's.
+// Handlers trust these types to report what the system did, so applications may not send them (CT-9).
 func SystemType(name string) bool {
 	if strings.HasPrefix(name, "parley/") {
 		return true
@@ -69,7 +69,7 @@ func SystemType(name string) bool {
 	return name == TypeError || name == TypeEndDialog || name == TypeDialogTimer
 }
 
-// typeSize is what the type of a property counts: the bytes that it takes in the stored list.
+// typeSize is the bytes that a property's type adds to the message size.
 const typeSize = 2
 
 // Size returns what the size limit counts, in bytes: the body, the sender's own properties, and the standard ones with their names.
@@ -77,12 +77,12 @@ func (m *Outgoing) Size() int {
 	return len(m.Body) + ownSize(m.Properties, m.PropertyTypes) + m.StandardProperties.size()
 }
 
-// Size returns what a queue's counter of bytes has of m: the same as Outgoing.Size.
+// Size returns the bytes that m adds to its queue's size counter, computed as in Outgoing.Size.
 func (m *Message) Size() int {
 	return len(m.Body) + m.Omitted + ownSize(m.Properties, m.PropertyTypes) + m.StandardProperties.size()
 }
 
-// ownSize is how long the names and values of the sender's own properties are, with their types. Trace context is the system's here, so a
+// ownSize returns the size of the names and values of the sender's own properties, with their types. Trace context is not counted, so a
 // message at the limit can still be traced. The script library states the same rule; a test compares the two.
 func ownSize(props map[string]string, types map[string]PropertyType) int {
 	n := 0
@@ -110,7 +110,7 @@ func (p *StandardProperties) size() int {
 	return n
 }
 
-// CheckOutgoing says what no queue with that size limit would take of m, whoever sends it: ErrReservedProperty, ErrPropertySize, ErrPropertyValue,
+// CheckOutgoing validates m for a queue with the given size limit. It returns nil, ErrReservedProperty, ErrPropertySize, ErrPropertyValue,
 // ErrTraceContextSize, ErrHeaderSize, ErrPropertyCount, ErrMessageSize, ErrName or ErrInvalid.
 func CheckOutgoing(m *Outgoing, limit int) error {
 	own, err := checkProperties(m)
@@ -142,10 +142,10 @@ func CheckOutgoing(m *Outgoing, limit int) error {
 	return nil
 }
 
-// headers adds up the properties of a message for the limits that they have one by one and together.
+// headers sums a message's property sizes to enforce the per-property and total limits.
 type headers struct {
 	own, count  int
-	largest     string // name of the property that takes most
+	largest     string // name of the largest property
 	largestSize int
 }
 
@@ -161,7 +161,7 @@ func (h *headers) add(name string, n int) error {
 	return nil
 }
 
-// checkProperties returns the size of all properties too: what Outgoing.Size has beside the body, since none is the system's.
+// checkProperties validates m's properties and returns their total size, which is Outgoing.Size minus the body.
 func checkProperties(m *Outgoing) (own int, err error) {
 	said := !m.StandardProperties.Empty()
 	if len(m.Properties) == 0 && len(m.PropertyTypes) == 0 && !said {
@@ -242,7 +242,7 @@ func (h *headers) addStandard(p *StandardProperties) error {
 	return nil
 }
 
-// improper says what is wrong with a value that is not written as its type wants.
+// improper returns the error for a value that is not in the canonical form of its type.
 func improper(name, text string, t PropertyType) error {
 	v, err := t.Value(text)
 	if err == nil {
@@ -253,8 +253,8 @@ func improper(name, text string, t PropertyType) error {
 	return fmt.Errorf("the property %.100q: %w", name, err)
 }
 
-// CheckPlainType refuses the types of the system for a message that is sent to a queue or by a schedule; on a conversation the contract
-// does (CT-9).
+// CheckPlainType rejects system message types in a send to a queue or by a schedule. On a conversation, the contract rejects them
+// (CT-9).
 func CheckPlainType(name string) error {
 	if SystemType(name) {
 		return ErrName.With("the message type %q belongs to the system", name)

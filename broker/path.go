@@ -24,8 +24,8 @@ type Path struct {
 	Sub    SubQueue
 }
 
-// ParsePath splits a path. The segments that are ours match in any case (EN-2); the transfer form is tried first, since it ends like
-// the other.
+// ParsePath splits a path. Reserved segments match case-insensitively (EN-2); the transfer form is tried first, since it ends like
+// the dead-letter form.
 func ParsePath(path string) Path {
 	rest, ok := cutFold(path, "/"+segDeadLetter)
 	if !ok {
@@ -37,7 +37,7 @@ func ParsePath(path string) Path {
 	return Path{Entity: EntityName(rest), Sub: SubDeadLetter}
 }
 
-// EntityName returns the one form in which a queue, a topic or a subscription is known: topic/subscriptions/name is topic/Subscriptions/name.
+// EntityName returns the canonical name of a queue, topic or subscription: topic/subscriptions/name becomes topic/Subscriptions/name.
 func EntityName(name string) string {
 	if topic, sub, ok := SplitSubscription(name); ok {
 		return FormatSubscriptionPath(topic, sub)

@@ -7,9 +7,9 @@ import (
 
 // System properties of a message that was postponed. A resubmit removes them.
 const (
-	PropertyPostponements  = "parley.postponements"        // how often
+	PropertyPostponements  = "parley.postponements"        // number of postponements
 	PropertyPostponedSince = "parley.postponed_since"      // when it first happened, in Unix milliseconds
-	PropertyUnanswered     = "parley.postponed_unanswered" // how often after a call without a response, if Settlement.MaxUnanswered was set
+	PropertyUnanswered     = "parley.postponed_unanswered" // postponements after a call without a response, if Settlement.MaxUnanswered was set
 )
 
 // DefaultMaxPostponement is how long a message may be postponed, from the first time on.

@@ -11,19 +11,19 @@ import (
 	"unicode/utf8"
 )
 
-// PropertyType says what the text of a property stands for. A filter that asks for the number 2 does not find the text "2" (RU-7).
+// PropertyType is the type that a property's string value encodes. A filter for the number 2 does not match the string "2" (RU-7).
 type PropertyType uint8
 
-// The types of properties. Each has one form of text, which PropertyOf writes and no sender may replace by another.
+// The property types. Each has one canonical string form, which PropertyOf writes and senders must use.
 const (
 	PropertyText    PropertyType = iota // the text itself; bytes when it is not UTF-8
 	PropertyInteger                     // int64: -9
 	PropertyFloat                       // float64, neither infinite nor NaN: 1.5, 2.0, 1e+21
 	PropertyBoolean                     // true or false
-	PropertyTime                        // an instant by RFC 3339 in UTC, to the nanosecond: 2026-11-30T00:00:00Z
+	PropertyTime                        // an RFC 3339 timestamp in UTC, to the nanosecond: 2026-11-30T00:00:00Z
 )
 
-// typeNames are the types in the words of the documents.
+// typeNames are the documented names of the types.
 var typeNames = [...]string{"text", "integer", "float", "boolean", "time"}
 
 // String returns the name of the type: text, integer, float, boolean or time.
@@ -34,8 +34,8 @@ func (t PropertyType) String() string {
 	return "type " + strconv.Itoa(int(t))
 }
 
-// Value returns what text stands for: a string, int64, float64, bool or time.Time. It takes other forms than the one that PropertyOf writes too,
-// such as 1.50 and times of other zones. For a text that is no value of the type it returns ErrPropertyValue.
+// Value parses text as type t into a string, int64, float64, bool or time.Time. It also accepts non-canonical forms, such as 1.50 and other time
+// zones. It returns ErrPropertyValue if text is not a value of the type.
 func (t PropertyType) Value(text string) (any, error) {
 	var v any
 	var err error
@@ -86,7 +86,7 @@ func PropertyFromJSON(v any) (any, error) {
 }
 
 // PropertyOf returns text and type of a property with that value: a string, []byte, int, int64, float64, bool or time.Time. For any other kind of
-// value, a float that is no number, and a time outside of the years 0 to 9999 it returns ErrPropertyValue.
+// value, a non-finite float, and a time outside of the years 0 to 9999 it returns ErrPropertyValue.
 func PropertyOf(value any) (text string, t PropertyType, err error) {
 	switch v := value.(type) {
 	case string:
@@ -103,7 +103,7 @@ func PropertyOf(value any) (text string, t PropertyType, err error) {
 		}
 		text = strconv.FormatFloat(v, 'g', -1, 64)
 		if !strings.ContainsAny(text, ".e") {
-			text += ".0" // what reads it as a number of JSON sees that it is a float
+			text += ".0" // so that a JSON reader sees a float
 		}
 		return text, PropertyFloat, nil
 	case bool:
@@ -117,7 +117,7 @@ func PropertyOf(value any) (text string, t PropertyType, err error) {
 	return "", 0, ErrPropertyValue.With("a %T; a property is a text, bytes, a whole number, a float, a boolean or a time", value)
 }
 
-// ProperValue reports whether text is the one form in which PropertyOf writes its value of that type.
+// ProperValue reports whether text is in the canonical form that PropertyOf writes for type t.
 func (t PropertyType) ProperValue(text string) bool {
 	v, err := t.Value(text)
 	if err != nil {
@@ -127,8 +127,8 @@ func (t PropertyType) ProperValue(text string) bool {
 	return err == nil && proper == text
 }
 
-// SetProperty gives m a property with the type of value, in place of one of that name; PropertyOf says which values there are. Senders
-// of texts only can write Properties themselves.
+// SetProperty sets or replaces a property of m, typed after value; see PropertyOf for the supported types. String properties can also
+// be written to Properties directly.
 func (m *Outgoing) SetProperty(name string, value any) error {
 	text, t, err := PropertyOf(value)
 	if err != nil {
@@ -157,13 +157,13 @@ func (m *Message) Property(name string) any {
 	}
 	v, err := m.PropertyTypes[name].Value(text)
 	if err != nil {
-		return text // no broker hands such a message out
+		return text // unreachable: no broker delivers such a message
 	}
 	return v
 }
 
-// PropertyJSON returns what JSON has for a property of m: the literal of a number or a boolean, with every digit and the point of a float, else its
-// text. ok is false when that is no UTF-8, which JSON cannot hold.
+// PropertyJSON returns a property of m as a JSON value: a number literal that keeps every digit and a float's point, a boolean, or else a string.
+// ok is false if the string is not UTF-8, which JSON cannot hold.
 func (m *Message) PropertyJSON(name string) (v any, ok bool) {
 	text := m.Properties[name]
 	switch m.PropertyTypes[name] {
@@ -173,27 +173,27 @@ func (m *Message) PropertyJSON(name string) (v any, ok bool) {
 	return text, utf8.ValidString(text)
 }
 
-// StandardProperties is what a sender says of a message in words that other systems know as well; Service Bus calls them system properties
-// (RU-15). Parley keeps and shows them, and acts on none. Each is UTF-8, and empty when the sender did not say it.
+// StandardProperties are well-known message headers set by the sender; Service Bus calls them system properties (RU-15). Parley stores and
+// shows them, but acts on none. Each is UTF-8, and empty if unset.
 type StandardProperties struct {
 	ContentType      string // what the body is, such as application/json
-	CorrelationID    string // what the message belongs to: of an answer, the id of the question
+	CorrelationID    string // relates messages: in a reply, the id of the request
 	PartitionKey     string // at most MaxIDChars characters
-	ReplyTo          string // where answers are wanted, such as the name of a queue
+	ReplyTo          string // reply address, such as the name of a queue
 	ReplyToSessionID string // session of the answers; at most MaxIDChars characters
 	Subject          string // what the message is about; once called Label
-	To               string // whom it is for
+	To               string // destination address
 }
 
 // StandardNames are the names of the standard properties, as they are stored and as filters will ask for them.
 var StandardNames = [...]string{"ContentType", "CorrelationId", "PartitionKey", "ReplyTo", "ReplyToSessionId", "Subject", "To"}
 
-// Empty reports whether the sender said none of them.
-func (p *StandardProperties) Empty() bool { // lengths, since every send asks: to compare the texts takes ten times as long
+// Empty reports whether no standard property is set.
+func (p *StandardProperties) Empty() bool { // compares lengths: every send calls this, and comparing strings takes ten times as long
 	return len(p.ContentType)|len(p.CorrelationID)|len(p.PartitionKey)|len(p.ReplyTo)|len(p.ReplyToSessionID)|len(p.Subject)|len(p.To) == 0
 }
 
-// Standard returns where the standard property of that name is; nil when there is none.
+// Standard returns a pointer to the named standard property, or nil for an unknown name.
 func (p *StandardProperties) Standard(name string) *string {
 	switch name {
 	case "ContentType":

@@ -5,35 +5,35 @@ import (
 	"time"
 )
 
-// QueueLister looks at all queues at once.
+// QueueLister reads the state of all queues at once.
 type QueueLister interface {
-	// EachQueue calls yield for every queue, by name, until it returns false. All are looked at in a few round trips; what keeps one from
-	// being looked at is told with its name and says nothing of the others. One that was deleted meanwhile is left out.
+	// EachQueue calls yield for every queue in name order until it returns false. It reads all of them in a few round trips. An error
+	// reading one queue is passed with its name and does not affect the others. Queues deleted meanwhile are omitted.
 	EachQueue(ctx context.Context, yield func(name string, q QueueInfo, err error) bool) error
 }
 
 // Reasons why a queue is not active.
 const (
 	DisabledByPoison   = "poison"   // a message failed as often as the queue allows (PM-3)
-	DisabledByOperator = "operator" // somebody switched it
+	DisabledByOperator = "operator" // an operator changed its status
 )
 
-// Disabled tells since when a queue is not active, and why. What is said of a message is that of the one whose failure was one too many.
+// Disabled says since when a queue is not active, and why. The message fields describe the message whose failure reached the limit.
 type Disabled struct {
 	Since          time.Time // zero: not recorded, as by an older version
 	Reason         string    // DisabledByPoison or DisabledByOperator
-	Client         string    // who switched it
-	Failures       int       // in a row
-	Together       bool      // they are those of the whole queue (scope: queue), not of the message alone
+	Client         string    // who changed the status
+	Failures       int       // consecutive failures
+	Together       bool      // Failures counts the whole queue (scope: queue), not just this message
 	SequenceNumber int64
 	MessageID      string
 	LastError      string // "<OutcomeReason>: text"
 }
 
-// Holder is who has received messages and has not settled them.
+// Holder is a host or client that has locked messages and not yet settled them.
 type Holder struct {
 	Name     string    // of the host or client
-	Host     bool      // a host's plugin handles them: it keeps them as long as it lives
+	Host     bool      // a host's plugin handles them, so the locks last while the host is alive
 	Messages int64     // how many
 	Since    time.Time // when it got the oldest of them
 	Until    time.Time // when the first of its locks ends, unless it is renewed

@@ -12,6 +12,6 @@ var systemReasons = []string{
 	ReasonReceiptLost, ReasonInvalidWorkflow, ReasonInvalidResult,
 }
 
-// SystemReason reports whether the system itself gives that reason to failed attempts or dead letters. All others are invented by handlers
-// and receivers, as many as they like.
+// SystemReason reports whether reason is a built-in reason for failed attempts or dead letters. Any other comes from a handler or
+// receiver, so their number is unbounded.
 func SystemReason(reason string) bool { return slices.Contains(systemReasons, reason) }

@@ -9,7 +9,7 @@ import (
 // AfterFailure is what a failed delivery attempt leads to for one message.
 type AfterFailure string
 
-// The ways on after a failed attempt, in the order they are tried.
+// The outcomes of a failed attempt, in order of precedence.
 const (
 	FailureExpires AfterFailure = "expire" // its time to live is over: dead-lettered or dropped, as the queue says (TL-5)
 	FailureBuries  AfterFailure = "bury"   // the delivery limit is reached: MaxDeliveryCountExceeded (DC-4)
@@ -17,10 +17,10 @@ const (
 	FailureRetries AfterFailure = "again"  // it waits for its next attempt
 )
 
-// DecideFailure is the rule of one message after a failed attempt. deliveries and rollbacks include this failure. maxDelivery 0
-// and rollbackLimit 0 mean no limit. Expiry comes first; on a tie the dead letter wins, since it frees the queue.
-// A unit of several messages carries none of them to a limit: nobody knows which of them failed.
-// Each is handed out alone next time, and then it shows. The script library states the same rule; a test compares the two.
+// DecideFailure decides what happens to a message after a failed attempt. deliveries and rollbacks include this failure. A
+// maxDelivery or rollbackLimit of 0 means no limit. Expiry comes first; if both limits are reached, dead-lettering wins, since
+// it frees the queue. If the unit had several messages, no limit applies, because the culprit is unknown; each is delivered
+// alone next time. The script library states the same rule; a test compares the two.
 func DecideFailure(deliveries, rollbacks int, expired, several bool, maxDelivery, rollbackLimit int) AfterFailure {
 	switch {
 	case expired:
@@ -36,8 +36,8 @@ func DecideFailure(deliveries, rollbacks int, expired, several bool, maxDelivery
 }
 
 // Expiry is when a message expires: at the end of its own time to live or of its queue's default, whichever is sooner; zero for never. own is
-// the former end, zero for none; queue is the default, 0 for none, and goes from enqueued. So a changed default counts for what waits
-// already (TL-1, TL-3). Dialog messages never expire: their dialog has a lifetime.
+// the message's own expiry, zero for none. queue is the default TTL, 0 for none, counted from enqueued, so changing the default also affects
+// waiting messages (TL-1, TL-3). Dialog messages never expire: their dialog has a lifetime.
 func Expiry(enqueued, own time.Time, queue time.Duration) time.Time {
 	if end := enqueued.Add(queue); queue > 0 && (own.IsZero() || end.Before(own)) {
 		return end
@@ -45,8 +45,8 @@ func Expiry(enqueued, own time.Time, queue time.Duration) time.Time {
 	return own
 }
 
-// RetryPause is the pause after the deliveries-th failure: Initial × Multiplier^(deliveries−1), at most Max or, when Max is 0,
-// MaxLifetime, less a share of Jitter chosen by random (0…1). Whole milliseconds, rounded down. No Initial, no pause.
+// RetryPause is the backoff after the deliveries-th failure: Initial × Multiplier^(deliveries−1), at most Max or, when Max is
+// 0, MaxLifetime, less a share of Jitter chosen by random (0…1). Whole milliseconds, rounded down. It is 0 if Initial is 0.
 func RetryPause(deliveries int, r Retry, random float64) time.Duration {
 	if r.Initial <= 0 {
 		return 0
@@ -66,11 +66,11 @@ func RetryPause(deliveries int, r Retry, random float64) time.Duration {
 	return time.Duration(math.Floor(ms*(1-r.Jitter*random))) * time.Millisecond
 }
 
-// MaxAskedPause is the longest pause that a handler gets with retry_after, unless the queue's own greatest pause is longer. More would be
-// a message that nobody sees again.
+// MaxAskedPause caps the delay that a handler can request with retry_after, unless the queue's Retry.Max is longer. A longer delay would
+// in effect hide the message for good.
 const MaxAskedPause = 24 * time.Hour
 
-// AskedPause is the pause that a handler gets which asks for one.
+// AskedPause returns the retry delay granted to a handler that requests asked; see MaxAskedPause.
 func AskedPause(asked time.Duration, r Retry) time.Duration {
 	return min(asked, max(r.Max, MaxAskedPause))
 }
@@ -90,7 +90,7 @@ func AutoEnd(s *Settlement) {
 	}
 }
 
-// Buries reports whether s makes dead letters: of the whole unit, or of single messages of it.
+// Buries reports whether s dead-letters the whole unit or any of its messages.
 func Buries(s *Settlement) bool {
 	if s.Verdict != VerdictCommit {
 		return s.Verdict == VerdictDeadLetter
@@ -103,12 +103,12 @@ func Buries(s *Settlement) bool {
 	return false
 }
 
-// Defers reports whether s sets messages aside.
+// Defers reports whether s defers any message.
 func Defers(s *Settlement) bool {
 	return s.Verdict == VerdictDefer || s.Verdict == VerdictCommit && slices.ContainsFunc(s.Effects, func(e Effect) bool { return e.Kind == EffectDefer })
 }
 
-// buries reports whether effects make a dead letter of message i of the unit.
+// buries reports whether effects dead-letter message i of the unit.
 func buries(effects []Effect, i int) bool {
 	for k := range effects {
 		if effects[k].Kind == EffectDeadLetter && effects[k].Index == i {

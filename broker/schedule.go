@@ -14,7 +14,7 @@ type RuntimeSchedule struct {
 	// The message of each run. Body and properties together have at most MaxScheduleBody bytes.
 	Type, Body    string
 	Properties    map[string]string
-	PropertyTypes map[string]PropertyType // of those that are not strings
+	PropertyTypes map[string]PropertyType // types of the non-string properties
 }
 
 // MaxRuntimeScheduleName is the longest name of a RuntimeSchedule, in characters. It keeps NAME@PLANNED-TIME a valid message id.

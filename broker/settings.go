@@ -27,11 +27,11 @@ type Poison struct {
 	Scope     string // "message" (each message counts for itself) or "queue" (the literal queue-wide count)
 }
 
-// Retry is the pause between attempts.
+// Retry configures the backoff between attempts.
 type Retry struct {
 	Initial    time.Duration // first pause; 0: at once
 	Max        time.Duration // greatest pause
-	Multiplier float64       // of each next pause; 2
+	Multiplier float64       // factor between successive delays; default 2
 	Jitter     float64       // 0…1: up to this share is taken off at random
 }
 
@@ -48,12 +48,12 @@ type QueueSettings struct {
 	DefaultTTL     time.Duration // 0: forever
 	DeadLetterTTL  bool          // dead_lettering_on_message_expiration
 	OnDeadLetter   string        // "continue", "park" or "end"
-	AutoEnd        bool          // END on EndDialog and Error when the handler commits without
-	Durable        int           // replicas that confirm each send to it and each commit on it; 0: none is waited for
-	PriorityAging  time.Duration // 0: off; else a waiting group gains one level each such span
+	AutoEnd        bool          // END the conversation when a handler commits an EndDialog or Error without ending it
+	Durable        int           // replicas that must confirm each send and commit; 0: do not wait
+	PriorityAging  time.Duration // a waiting group gains one priority level per interval; 0: off
 	MaxSize        int           // max_size: bytes of all its messages, dead letters too, by Message.Size; 0: no limit
 
-	KeepDead time.Duration // dead_letter_retention: dead letters are deleted when they are so old; 0: never, else 1 min at least
+	KeepDead time.Duration // dead_letter_retention: age at which dead letters are deleted; 0: never, else at least 1 min
 
 	// ExpireSessions (expire_whole_sessions) has all messages of a session expire when one of them does (TL-11).
 	ExpireSessions bool `json:",omitempty"`
@@ -72,21 +72,21 @@ type QueueSettings struct {
 	// Compression (compression) is CompressionZstd to store bodies compressed, or "". A subscription follows its topic.
 	Compression string `json:",omitempty"`
 
-	// Said is the status that a file states: active, disabled, send_disabled, receive_disabled, or "" for none. It acts when another one was stated
-	// before, and never on a queue that poison handling turned OFF.
+	// Said is the status set in the config file: active, disabled, send_disabled, receive_disabled, or "" for none. It takes effect only when it
+	// differs from the previously configured one, and never on a queue that poison handling turned OFF.
 	Said QueueStatus
 
-	RequiresSession  bool          // requires_session: each message sent to it names its session; never altered
-	DetectDuplicates bool          // requires_duplicate_detection: drop what has the message id of one that was accepted before; never altered
+	RequiresSession  bool          // requires_session: every message must have a session id; immutable
+	DetectDuplicates bool          // requires_duplicate_detection: drop messages whose id was accepted before; immutable
 	DuplicateWindow  time.Duration // duplicate_detection_history_time_window: how long an id is known; 10 min, 20 s…7 d
 	ForwardDeadTo    string        // forward_dead_letters_to: the queue that gets the dead letters of this one; "": none, they stay here
-	ForwardTo        string        // the queue that gets all that comes to this one; "": none, it is kept here
+	ForwardTo        string        // forward_to: the queue that receives all of this one's messages; "": none
 
 	Topic        *Topic        `json:",omitempty"` // nil unless it is a topic
 	Subscription *Subscription `json:",omitempty"` // nil unless it is a subscription, whose path is its name
 }
 
-// MaxHops is how often a message is forwarded at most (FW-4). One that would go on once more is a dead letter where it is.
+// MaxHops is how often a message is forwarded at most (FW-4). A message that would exceed it is dead-lettered in its current queue.
 const MaxHops = 4
 
 // Defaults of queue settings: the one place they are stated.
@@ -106,7 +106,7 @@ const (
 	LongestDuplicateWindow  = 7 * 24 * time.Hour
 )
 
-// DefaultQueue returns the settings of a queue that states none. They depend on whether it serves a service.
+// DefaultQueue returns the default settings of a queue, which depend on whether it serves a service.
 func DefaultQueue(name string, servesService bool) QueueSettings {
 	q := QueueSettings{
 		Name:           name,
@@ -126,7 +126,7 @@ func DefaultQueue(name string, servesService bool) QueueSettings {
 	return q
 }
 
-// GreatestMessageSize is the greatest max_message_size: what Redis takes for one value.
+// GreatestMessageSize is the upper bound of max_message_size: Redis's limit for one value.
 const GreatestMessageSize = 512 << 20
 
 // MessageType is a message type and how bodies of it are validated on arrival (MT).
@@ -180,13 +180,14 @@ type Definitions struct {
 	StorageFormat int
 }
 
-// Origin says who applies definitions, and what that means for those of others. The zero value is nobody: it creates and alters.
+// Origin identifies the source of applied definitions and says how to treat existing ones. The zero value is anonymous, and only
+// creates and alters.
 type Origin struct {
-	Source   string // a name that stays the same from one revision of the same file to the next; Prune goes by it
-	Was      string // another name that the source had before, "" none: what that has brought is its own
-	Revision int64  // of the source; what one has set no lower one alters, nor one that states none (0)
-	Yield    bool   // leave what a higher revision has set as it is, instead of refusing all
-	Prune    bool   // remove what this source alone has brought and does not name any more
+	Source   string // name that is stable across revisions of one config file; Prune is scoped by it
+	Was      string // the source's previous name, whose definitions it takes over; "": none
+	Revision int64  // of the source; a lower revision, or none (0), cannot alter what this one sets
+	Yield    bool   // skip definitions that a higher revision has set, instead of rejecting the whole apply
+	Prune    bool   // remove definitions that only this source defined and that it no longer lists
 	// Purge are queues that Prune may delete with their messages, as PlanPurge found them. Others are only deleted when they are empty.
 	Purge map[string]PurgePlan
 	// Relayed definitions are applied on behalf of somebody else. They do not replace those that this client restores after a data loss.
@@ -210,7 +211,7 @@ const (
 	EventQueueActivation = "queue_activation" // messages wait and nobody receives them: a reader is needed (AC-19)
 )
 
-// Schedule sends a message again and again: to the service To, on a dialog that the system owns, or as a plain message to ToQueue.
+// Schedule sends a message periodically: to the service To, on a dialog that the system owns, or as a plain message to ToQueue.
 type Schedule struct {
 	Name, Cron, Zone, To, Type string
 
@@ -226,7 +227,7 @@ type Change struct {
 	Action string // one of the Action constants
 	Kind   string // an EntityKind
 	Name   string
-	Detail string // what changes, in the words of the configuration file, with old and new values; or why it stays
+	Detail string // the changed config keys with old and new values, or why nothing changes
 }
 
 // The actions of a plan.
@@ -234,8 +235,8 @@ const (
 	ActionCreate = "create"
 	ActionAlter  = "alter"
 	ActionRemove = "remove"
-	ActionNone   = "none" // it is as it should be
-	ActionKeep   = "keep" // it stays as it is although the file says otherwise, or has no word of it any more
+	ActionNone   = "none" // already up to date
+	ActionKeep   = "keep" // left unchanged although the config file differs or no longer lists it
 )
 
 // ScheduleInfo is what schedule list prints.
@@ -243,7 +244,7 @@ type ScheduleInfo struct {
 	Schedule
 	Queue  string // ToQueue, or that of its service
 	Paused bool
-	Last   time.Time   // the instant for which it ran last; zero: it has not
+	Last   time.Time   // planned time of the last run; zero: none yet
 	Next   time.Time   // zero: never, or not while it is paused
 	Runs   []time.Time // Next and some after it
 
@@ -268,28 +269,29 @@ type QueueInfo struct {
 	Services    []string
 	Readers     int // slots of live readers, all hosts
 	Bytes       int64
-	QuotaBytes  int64 // what counts towards MaxSize: Bytes, dead letters of both kinds, what is scheduled and unread signals; only of Queue, and with a MaxSize
+	QuotaBytes  int64 // bytes counted towards MaxSize: Bytes, both kinds of dead letters, scheduled messages and unread signals; only Queue fills it in, if MaxSize is set
 	Open, Ended int64 // conversation endpoints: not ended on this side, and ended ones that are still known
 	Transmit    []TransmitInfo
 	Blocked     []BlockedTask // maintenance that cannot make progress, by task name
-	Parked      int64         // groups that dead letters hold up
-	ParkedFirst []ParkedGroup // some of them, those with the oldest dead letters first
+	Parked      int64         // groups blocked by dead letters
+	ParkedFirst []ParkedGroup // a sample of the parked groups, oldest dead letters first
 	Disabled    *Disabled     // why and since when it is not active; nil while it is
-	Oldest      time.Time     // when the oldest message was enqueued that waits or is held; zero: there is none
-	At          time.Time     // of this look, by the clock that Oldest is of
+	Oldest      time.Time     // enqueue time of the oldest waiting or locked message; zero: there is none
+	At          time.Time     // when this was read, by the same clock as Oldest
 	Created     time.Time     // when it was defined; zero: not recorded, as by an earlier build
 	Updated     time.Time     // when its settings were last changed, or else defined; zero as Created
-	Holders     []Holder      // who holds messages, those longest first; only Queue fills it in
+	Holders     []Holder      // lock holders, longest-held first; only Queue fills it in
 	DeadLetters Counts        // of the dead-letter queue itself: Ready, Locked, Retrying and Total
 	DeadReasons []ReasonCount // why there are dead letters, the most frequent first; only Queue fills it in, with at most MaxReasonCounts
-	Unrouted    int64         // of a topic: messages that no subscription wanted, ever
-	Duplicates  int64         // messages that it dropped, since it has had their ids; only of Queue
+	Unrouted    int64         // for a topic: total messages that matched no subscription
+	Duplicates  int64         // messages dropped as duplicates; only Queue fills it in
 
-	FilterErrors int64 // of a subscription with DropFailures: messages for which a rule failed, ever; only of Queue
+	FilterErrors int64 // for a subscription with DropFailures: total messages on which a rule failed; only Queue fills it in
 
 	LargestKeys []KeyBacklog // fairness keys with the most messages, largest first; only Queue fills it in, with at most MaxLargestKeys
 	FairKeys    int64        // fairness keys with messages
-	// NextToken is when the next rate-limit token of the queue or of a key comes, while ready messages wait for one; else zero. Only of Queue.
+	// NextToken is when the next rate-limit token of the queue or of a key comes, while ready messages wait for one; else zero. Only Queue
+	// fills it in.
 	NextToken time.Time
 
 	WaitingWorkflows int64     // their messages are part of Counts.Scheduled
@@ -302,20 +304,20 @@ const AdvisedStateSize = 64 << 10
 // ReasonCount is how many messages of a queue became dead letters for one reason.
 type ReasonCount struct {
 	Reason string
-	Now    int64 // that are in the dead-letter queue
-	Ever   int64 // since the queue was made
+	Now    int64 // currently in the dead-letter queue
+	Ever   int64 // total since the queue was created
 }
 
-// MaxReasonCounts is how many reasons are told of one queue: handlers invent them.
+// MaxReasonCounts caps the reasons reported per queue, because handlers can make up any number.
 const MaxReasonCounts = 20
 
-// ParkedGroup is a group that dead letters hold up (on_dead_letter: park): nothing of it is handed out until each is resubmitted, has
-// left the dead-letter queue, or its conversation has ended.
+// ParkedGroup is a group blocked by dead letters (on_dead_letter: park). None of its messages is delivered until each dead letter is
+// resubmitted or removed, or its conversation has ended.
 type ParkedGroup struct {
 	SessionID   string  // of a session
 	Group       string  // conversation group id, of dialogs
 	DeadLetters []int64 // their sequence numbers, ascending
-	Waiting     int64   // messages in its backlog; those that nobody has read yet are not among them
+	Waiting     int64   // messages in its backlog, excluding those that no reader has seen yet
 }
 
 // TransmitInfo tells what waits for one target and why (TX-6).

@@ -2,9 +2,9 @@ package broker
 
 import "time"
 
-// Snapshot is all that a broker keeps about one queue at one instant, told without the words of its store. The
-// conformance suite holds it to the rules of package invariant. Taking one walks the whole queue: it is for tests and
-// operators, never for a running host.
+// Snapshot is a storage-independent view of everything that a broker keeps about one queue at one moment. The
+// conformance suite checks it against the rules of package invariant. Taking one walks the whole queue: it is for tests
+// and operators, never for a running host.
 //
 // Locks are named as in Unit.Group: "s:" and a session id, or "g:" and a conversation group id.
 type Snapshot struct {
@@ -17,21 +17,21 @@ type Snapshot struct {
 
 	// Messages has one row for each place a message was found in, so a message that is in two places has two rows, and
 	// each row says in which. Dead letters and what waits in this queue's transmission streams are rows too. Rows of one
-	// place stand in the order in which that place gives them out.
+	// place are in delivery order.
 	Messages []StoredMessage
 
 	Conversations map[string]string         // handle → lock name of its group; a handle is in it until its side has ended
 	Locks         map[string]Lock           // lock name → lock; a group that is free and has nothing in its backlog has none
 	Ready         []string                  // lock names of groups that are free and have a backlog, best first
-	Parked        map[string][]int64        // lock name of a group that dead letters hold up → their sequence numbers
-	Retry         map[string]time.Time      // lock name of a parked group, or Ref of a plain message → when its pause ends
+	Parked        map[string][]int64        // lock name of a group that dead letters block → their sequence numbers
+	Retry         map[string]time.Time      // lock name of a group in backoff, or Ref of a plain message → end of the backoff
 	Readers       map[string]ReaderSnapshot // reader name → reader; peek-lock tokens are readers of their own
 	Timers        map[string]time.Time      // handle → when its conversation timer is due; armed ones only
 	States        map[string]GroupState     // lock name → state of the group; none for a group without any
 
 	Attempts int    // attempt records kept (counts of messages that failed before and wait for the next attempt)
 	Counts   Counts // the queue's own counters, as QueueInfo has them
-	Expiring *int64 // messages that housekeeping knows will expire; nil while it finds out
+	Expiring *int64 // messages that maintenance tracks for expiry; nil while it is still scanning
 }
 
 // Place is where a row of a Snapshot was found.
@@ -41,8 +41,8 @@ type Place string
 const (
 	PlaceUnread    Place = "unread"    // arrived, not yet looked at by any reader
 	PlaceBacklog   Place = "backlog"   // in the backlog of its group
-	PlaceBack      Place = "back"      // a plain message that came back and waits to be taken again
-	PlaceRetry     Place = "retry"     // its retry pause runs; a group's message stands in the backlog of its parked group all the same
+	PlaceBack      Place = "back"      // a plain message that was returned and awaits redelivery
+	PlaceRetry     Place = "retry"     // in backoff; a group's message also stays in its group's backlog
 	PlaceScheduled Place = "scheduled" // waits for its enqueue time
 	PlaceHeld      Place = "held"      // in a unit of Holder
 	PlaceDeferred  Place = "deferred"  // received by sequence number only
@@ -59,18 +59,18 @@ type StoredMessage struct {
 	Place     Place  // where it was found
 	Holder    string // name of the reader, for PlaceHeld
 	Target    string // where it goes, for PlaceTransit and PlaceTransDead
-	OldNumber int64  // of a message that was put back in its place: the number it had first, which orders it; else 0
-	Uncertain int    // attempts that may have died in it without being counted
-	LockName  string // in a backlog or a unit: the lock of that group; elsewhere that of its group as of now; "" plain, or ended and unread
-	Ended     bool   // its conversation has ended here: it is forgotten as soon as anybody looks at it, and counts nowhere
+	OldNumber int64  // for a message restored to its old position: its original sequence number, which orders it; else 0
+	Uncertain int    // uncounted attempts at it that may have crashed their host
+	LockName  string // lock of the backlog or unit that it is in, else of its current group; "" if plain, or ended and unread
+	Ended     bool   // its conversation has ended here: it is not counted, and is dropped when next read
 }
 
 // Lock is the lock of one group.
 type Lock struct {
 	Holder     string // the reader that holds it, or ""
-	BackingOff bool   // it waits for a retry pause to end; never together with Holder
-	Parked     bool   // dead letters hold it up; never together with Holder or BackingOff
-	More       bool   // held, and the lock says that more waits in its backlog
+	BackingOff bool   // it waits for a backoff to end; never together with Holder
+	Parked     bool   // dead letters block it; never together with Holder or BackingOff
+	More       bool   // held, and flagged as having more messages in its backlog
 	// Shared are the lock tokens that hold messages of the group when one receive gave several, in the order of the messages; Holder is the first.
 	Shared []string
 }
@@ -84,7 +84,7 @@ type ReaderSnapshot struct {
 // GroupState is the state that handlers keep for a group: key → value.
 type GroupState map[string][]byte
 
-// UnitSnapshot is the store's record of one unit in the hands of a reader.
+// UnitSnapshot is the store's record of one unit locked by a reader.
 type UnitSnapshot struct {
 	Name      string // lock name of its group, or Ref of the plain message
 	Slot      int

@@ -6,10 +6,11 @@ import (
 	"strings"
 )
 
-// Topic is what makes a queue a topic (EN-1). Its settings are those of a queue without readers: DefaultTTL, MaxMessageSize, Durable and those about duplicates. What is sent to it
-// becomes a copy in each subscription that wants it. Messages whose time has not come wait at the topic.
+// Topic is what makes a queue a topic (EN-1). Its settings are those of a queue without readers: DefaultTTL, MaxMessageSize, Durable and those about duplicates. Each message sent
+// to it is copied to every matching subscription. Scheduled messages wait at the topic until they are due.
 type Topic struct {
-	// Unrouted is the name of the subscription that gets what no other one gets (BT-9); "": that is only counted. It has no rules.
+	// Unrouted names the subscription, without rules, that gets the messages that match no other one (BT-9). If it is "", they are
+	// counted and dropped.
 	Unrouted string `json:",omitempty"`
 	// FilterDialect is "" for Parley's own evaluation of rules, or DialectAzure.
 	FilterDialect string `json:",omitempty"`
@@ -20,8 +21,8 @@ const DialectAzure = "azure"
 
 // Subscription is what makes a queue a subscription of a topic. Its name is FormatSubscriptionPath; nobody sends to it.
 type Subscription struct {
-	Rules []Rule // by which it gets messages, in the order of their names; none: no message
-	// DropFailures leaves out messages that a rule cannot judge. Otherwise they are dead letters of the subscription (RU-17).
+	Rules []Rule // select its messages; sorted by name. With no rules it gets nothing
+	// DropFailures skips messages on which a rule's evaluation fails. Otherwise they become dead letters of the subscription (RU-17).
 	DropFailures bool `json:",omitempty"`
 }
 
@@ -29,7 +30,7 @@ type Subscription struct {
 type Rule struct {
 	Name        string
 	SQL         string          `json:",omitempty"` // a condition
-	Correlation []RuleProperty  `json:",omitempty"` // what must be equal, all of it. Without a condition either the rule selects every message
+	Correlation []RuleProperty  `json:",omitempty"` // values that must all match. With neither this nor SQL, the rule selects every message
 	Action      string          `json:",omitempty"` // SET and REMOVE, in the copy alone; "" changes nothing
 	Parameters  []RuleParameter `json:",omitempty"` // values of the @names in SQL and Action
 }
@@ -64,14 +65,14 @@ const DefaultRule = "$Default"
 // MaxSubscriptions is how many subscriptions a topic may have (RU-6).
 const MaxSubscriptions = 2000
 
-// DefaultTopic returns the settings of a topic that states none.
+// DefaultTopic returns the default settings of a topic.
 func DefaultTopic(name string) QueueSettings {
 	q := DefaultQueue(name, false)
 	q.Topic = &Topic{}
 	return q
 }
 
-// DefaultSubscription returns the settings of a subscription that states none: it gets every message.
+// DefaultSubscription returns the default settings of a subscription, with which it gets every message.
 func DefaultSubscription(topic, name string) QueueSettings {
 	q := DefaultQueue(FormatSubscriptionPath(topic, name), false)
 	q.Subscription = &Subscription{Rules: []Rule{{Name: DefaultRule}}}
@@ -113,7 +114,7 @@ func checkTopic(q *QueueSettings) error {
 	return errors.Join(errs...)
 }
 
-// bare is a topic without what only a topic has.
+// bare returns q without its topic-only settings.
 func bare(q QueueSettings) QueueSettings {
 	q.Topic = &Topic{}
 	return q
@@ -131,7 +132,7 @@ func uniqueRules(q *QueueSettings) error {
 	return nil
 }
 
-// CheckTopics returns what is wrong with topics, their subscriptions and services together: all that there will be.
+// CheckTopics validates topics, subscriptions and services against each other. The arguments must be the complete resulting set.
 func CheckTopics(queues []QueueSettings, services []Service) error {
 	there, count := map[string]*QueueSettings{}, map[string]int{}
 	for i := range queues {
@@ -162,7 +163,7 @@ func CheckTopics(queues []QueueSettings, services []Service) error {
 	return errors.Join(errs...)
 }
 
-// checkUnrouted checks the subscription for what no other one gets; s is nil when there is none.
+// checkUnrouted validates s, the topic's catch-all subscription (Topic.Unrouted); s is nil if it does not exist.
 func checkUnrouted(topic, s *QueueSettings) error {
 	switch name := topic.Topic.Unrouted; {
 	case s == nil:
@@ -173,7 +174,7 @@ func checkUnrouted(topic, s *QueueSettings) error {
 	return nil
 }
 
-// words are the settings of a topic and of a subscription in the words of the configuration file.
+// words returns the settings of a topic or subscription as config file keys and values.
 func (t *Topic) words() []Setting {
 	return []Setting{{"topic", "on"}, {"unrouted", t.Unrouted}, {"filter_dialect", t.FilterDialect}}
 }

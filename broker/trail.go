@@ -5,27 +5,27 @@ import (
 	"time"
 )
 
-// What a Step tells of.
+// The kinds of Step.
 const (
-	StepSend    = "send"    // of a message, from outside of a handler
-	StepAttempt = "attempt" // at a message
-	StepEnd     = "end"     // of a conversation, by a handler
-	StepTimer   = "timer"   // that a handler set
+	StepSend    = "send"    // a send from outside a handler
+	StepAttempt = "attempt" // a delivery attempt
+	StepEnd     = "end"     // a handler ended a conversation
+	StepTimer   = "timer"   // a handler set a timer
 )
 
-// Bounds of what is kept of each queue.
+// Retention limits of each queue's trail.
 const (
-	KeptSteps = 10_000         // about so many steps of a queue, the newest
-	KeptFor   = 24 * time.Hour // how long, at least while there are no more than that
+	KeptSteps = 10_000         // approximate number of newest steps kept
+	KeptFor   = 24 * time.Hour // how long steps are kept, within KeptSteps
 )
 
-// Step is something that happened to a message, for people who ask what became of it (parley trace). Attempts that did not commit are kept always,
-// others and sends when their trace is sampled.
+// Step is one event in a message's history, as parley trace shows it. Attempts that did not commit are always recorded; other attempts and sends
+// only if their trace is sampled.
 type Step struct {
 	Kind      string    `json:"kind"`
-	At        time.Time `json:"at"`    // when it ended, by the clock of who did it
+	At        time.Time `json:"at"`    // when it ended, by the recording process's clock
 	Queue     string    `json:"queue"` // path of the entity
-	MessageID string    `json:"id"`    // "" of several messages that were sent together
+	MessageID string    `json:"id"`    // "" for a batch send
 	Number    int64     `json:"number,omitempty"`
 	Attempt   int       `json:"attempt,omitempty"` // from 1
 	Outcome   string    `json:"outcome,omitempty"` // of an attempt, as the attribute parley.outcome has it
@@ -34,15 +34,15 @@ type Step struct {
 	Plugin    string    `json:"plugin,omitempty"`
 	Reader    string    `json:"reader,omitempty"`
 
-	Took time.Duration `json:"took,omitempty"` // how long before At it began; 0 unless its trace was sampled
+	Took time.Duration `json:"took,omitempty"` // duration; 0 unless its trace was sampled
 
 	Hops        string `json:"hops,omitempty"`        // how often the message had been forwarded, as PropertyHops has it
 	Resubmitted int64  `json:"resubmitted,omitempty"` // the number that it had as a dead letter
 
-	TraceID string     `json:"trace,omitempty"` // of its span; "" when nothing observed it
+	TraceID string     `json:"trace,omitempty"` // of its span; "" if it was not traced
 	SpanID  string     `json:"span,omitempty"`
-	Origin  string     `json:"origin,omitempty"` // trace of who sent the message
-	Sender  string     `json:"sender,omitempty"` // span of who sent it
+	Origin  string     `json:"origin,omitempty"` // the sender's trace id
+	Sender  string     `json:"sender,omitempty"` // the sender's span id
 	Sent    []SentStep `json:"sent,omitempty"`   // what a handler sent with its commit, and the conversations that it ended or set the timer of
 
 	WorkflowStep string `json:"step,omitempty"` // what an attempt at a workflow did, such as "undo refund"
@@ -55,9 +55,9 @@ type SentStep struct {
 	SpanID string `json:"span"`
 }
 
-// Trail keeps steps for a while.
+// Trail stores the recent history of messages as Steps.
 type Trail interface {
-	// KeepSteps adds steps to what is kept of their queues, at best: nothing depends on them.
+	// KeepSteps appends steps to the trails of their queues. It is best effort: nothing depends on them.
 	KeepSteps(ctx context.Context, steps []Step) error
 	// Steps calls yield with the steps of all queues since then, those of a queue in their order, until it returns false.
 	Steps(ctx context.Context, since time.Time, yield func(*Step) bool) error

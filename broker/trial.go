@@ -2,13 +2,13 @@ package broker
 
 import "time"
 
-// Tally counts the units that one version of a plugin had, each at its first attempt: what comes again has shown already that it is harder.
+// Tally counts the units that one plugin version handled. Only first attempts count, because retries are more likely to fail.
 type Tally struct {
 	Units  int64 `json:"units"`
 	Failed int64 `json:"failed"` // rolled back, refused at their commit, or with a dead letter
 }
 
-// FailureShare is the share of units that failed, 0 to 1; 0 of none.
+// FailureShare is the share of units that failed, 0 to 1; 0 if there were no units.
 func (t Tally) FailureShare() float64 {
 	if t.Units == 0 {
 		return 0
@@ -21,51 +21,51 @@ func (t Tally) Plus(o Tally) Tally {
 	return Tally{Units: t.Units + o.Units, Failed: t.Failed + o.Failed}
 }
 
-// Less returns what t has counted since it was o.
+// Less returns t minus the earlier tally o.
 func (t Tally) Less(o Tally) Tally {
 	return Tally{Units: t.Units - o.Units, Failed: t.Failed - o.Failed}
 }
 
-// Trial is what was counted since a version of a plugin is on trial, as a canary or as a shadow.
+// Trial holds the counts since a plugin version started as a canary or shadow.
 type Trial struct {
 	Canary  Tally `json:"canary"`
 	Current Tally `json:"current"` // the version that runs beside the canary, in the same time
 
 	Compared    int64                      `json:"compared"`    // attempts that the shadow repeated
-	Different   int64                      `json:"different"`   // of them, those in which it did something else
-	LeftOut     int64                      `json:"left_out"`    // attempts that it did not repeat, since it had enough to do
+	Different   int64                      `json:"different"`   // compared attempts in which the shadow's result differed
+	LeftOut     int64                      `json:"left_out"`    // attempts that the shadow skipped because it was busy
 	Differences map[string]FieldDifference `json:"differences"` // what was different, by the field's name, as in effects[0].body.total
 }
 
-// FieldDifference tells how often a shadow differed in one field, and where somebody can look.
+// FieldDifference says how often a shadow differed in one field, and points to an example.
 type FieldDifference struct {
 	Count          int64  `json:"count"`
 	Queue          string `json:"queue"`           // of an example
 	SequenceNumber int64  `json:"sequence_number"` // of its first message
 }
 
-// MaxDifferences is how many fields are told apart in a Trial. What is more counts as OtherDifferences.
+// MaxDifferences caps the distinct fields in a Trial. Further ones count under OtherDifferences.
 const MaxDifferences = 100
 
-// OtherDifferences stands for the fields that are too many.
+// OtherDifferences is the key in Trial.Differences for fields beyond MaxDifferences.
 const OtherDifferences = "others"
 
-// TrialReport is what a host tells of a version on trial, and what it knows already.
+// TrialReport is a host's input to CountTrial: its new counts, and how much it already knows.
 type TrialReport struct {
 	Trial
-	WentBack []uint16 // parts of the conversation groups that the canary failed at here
-	Known    int      // how many such parts the host has heard of, of all hosts
+	WentBack []uint16 // partitions of conversation groups on which the canary failed on this host
+	Known    int      // how many such partitions, from all hosts, this host already knows
 }
 
-// GivenUp tells of a canary that failed too much.
+// GivenUp describes a canary that was aborted for failing too often.
 type GivenUp struct {
 	Digest  string `json:"digest"`
 	Canary  Tally  `json:"canary"`
 	Current Tally  `json:"current"` // the version that ran beside it, and still does
 }
 
-// Try returns d with v on trial beside the version that runs: as a canary that gets a share of the units, 0 to 1, or, with a share of 0, as a shadow. What was
-// on trial before is not any more. For the same canary with another share the trial goes on.
+// Try returns d with v on trial beside the version that runs: as a canary that gets a share of the units, 0 to 1, or, with a share of 0, as a shadow. It
+// replaces any earlier trial, but changing only the share of the same canary continues its trial.
 func (d Deployment) Try(v DeployedVersion, share float64) Deployment {
 	if d.Canary.Digest != v.Digest || share == 0 {
 		d = d.endTrial()
@@ -100,7 +100,7 @@ func (d Deployment) Promote() (Deployment, error) {
 	return d.Deploy(v), nil
 }
 
-// GiveUp returns d without its canary, which has failed too much, as counts tell.
+// GiveUp returns d with its canary aborted, and records counts as the reason.
 func (d Deployment) GiveUp(counts *Trial) Deployment {
 	why := &GivenUp{Digest: d.Canary.Digest, Canary: counts.Canary, Current: counts.Current}
 	d = d.endTrial()
@@ -108,13 +108,13 @@ func (d Deployment) GiveUp(counts *Trial) Deployment {
 	return d
 }
 
-// endTrial returns d with the version that runs alone.
+// endTrial returns d without a canary or shadow.
 func (d Deployment) endTrial() Deployment {
 	d.Canary, d.Shadow, d.Trial, d.GivenUp = Canary{}, "", 0, nil
 	return d
 }
 
-// Add counts what o tells too.
+// Add adds the counts of o to t.
 func (t *Trial) Add(o *Trial) {
 	t.Canary, t.Current = t.Canary.Plus(o.Canary), t.Current.Plus(o.Current)
 	t.Compared, t.Different, t.LeftOut = t.Compared+o.Compared, t.Different+o.Different, t.LeftOut+o.LeftOut

@@ -2,17 +2,17 @@ package broker
 
 import "time"
 
-// Unit is one unit of work as it is handed out: messages of one conversation group, or one plain message.
+// Unit is one unit of work as delivered: messages of one conversation group, or one plain message.
 type Unit struct {
 	ID       uint64            // names the unit within its reader
 	Slot     int               // the reader's slot that shall run it; slots run their units one after the other
 	Group    string            // lock name of the group; "" for a plain message
 	Messages []Message         // in receive order (G6): never empty
-	State    map[string][]byte // state of the conversation group; nil when it has none, and from Receive, which is for people
-	// EndpointState is the state of the last message's conversation at hand-out, so that a send that must fail is known
-	// at once; "" for plain messages and sessions.
+	State    map[string][]byte // state of the conversation group; nil if it has none, and always nil from Receive
+	// EndpointState is the state of the last message's conversation at delivery, so that a send that must fail is known at
+	// once; "" for plain messages and sessions.
 	EndpointState State
-	AutoEnd       bool // the queue ends conversations whose EndDialog or Error a handler leaves
+	AutoEnd       bool // the queue ends a conversation if the handler of its EndDialog or Error does not
 	// Following are the next units of the same session, in order, if TurnRequest.Run allowed any. They run after this one in its slot. Each may start only
 	// if the one before it ended with VerdictCommit, and gets its State from that one; the rest must be released. One Turn must settle them all, in order.
 	// If the broker rejects a commit, it releases the units after it.
@@ -32,7 +32,7 @@ const (
 	VerdictPostpone                  // put everything back uncounted after a pause, because a remote service is unavailable
 )
 
-// Outcome reasons of failed attempts. They stand in front of last_error and in the span.
+// Outcome reasons of failed attempts. They prefix last_error and appear in the span.
 const (
 	ReasonHandlerError      = "HandlerError"
 	ReasonTrap              = "Trap"
@@ -54,18 +54,19 @@ const (
 	ReasonRemoteUnavailable = "RemoteUnavailable" // of a postponement, and of the dead letter after Settlement.MaxPostponement
 )
 
-// Reasons of dead letters that another queue did not take: of a transfer dead letter, which a handler sent there, and of one that was forwarded.
+// Reasons for dead-lettering a message that its destination queue rejected, whether a handler sent it (a transfer dead letter) or it was
+// forwarded.
 const (
 	ReasonForwardNotFound = "ForwardDestinationNotFound"      // there is no such queue any more
 	ReasonForwardDisabled = "ForwardDestinationDisabled"      // it is disabled or send_disabled
 	ReasonForwardQuota    = "ForwardDestinationQuotaExceeded" // it has no room for the message by its max_size
 	ReasonNoSession       = "Session ID is null."             // it requires a session, and the message has none
-	ReasonNoSubscription  = "NoMatchingSubscription"          // it is a topic, and no subscription wants this dead letter of another queue
+	ReasonNoSubscription  = "NoMatchingSubscription"          // it is a topic, and no subscription matches this forwarded dead letter
 	ReasonNoConversation  = "ConversationUnavailable"         // its conversation ended, expired or was lost before it could be delivered
 	ReasonHops            = "MaxTransferHopCountExceeded"     // it was forwarded MaxHops times before
 )
 
-// Reasons of dead letters for which an edited message stands, or is about to stand. Nobody else should give them.
+// Reasons of dead letters that an edited message has replaced or is about to replace. They are reserved for EditMessage.
 const (
 	ReasonEdited      = "MessageEdited"
 	ReasonBeingEdited = "MessageBeingEdited"
@@ -93,17 +94,17 @@ type Settlement struct {
 	// database has no commit of the message.
 	JobCancelled bool
 
-	// Properties are, of a rollback by lock token, what the message has from now on beside its own, or in their place; PropertyTypes as in Outgoing. They stay with
-	// it until it is consumed, also as a dead letter.
+	// Properties are added to the message, or overwritten, by a rollback with a lock token; PropertyTypes as in Outgoing. They stay until it is consumed, even if
+	// it is dead-lettered.
 	Properties    map[string]string
 	PropertyTypes map[string]PropertyType
-	Removed       []string // names of properties that it has no more from now on, unless they are among Properties
+	Removed       []string // names of properties to remove, unless they are also in Properties
 
 	Reason      string // dead-letter: reason
 	Description string // dead-letter: description
 
-	// Trial says that the handler is on trial, as a canary is: a failure counts as a delivery of each message, and carries none to a limit. So it makes
-	// no dead letter and turns no queue OFF. It also counts when a commit is refused.
+	// Trial marks an attempt by a canary. A failure, including a rejected commit, increments each message's delivery count but triggers no limit, so it
+	// neither dead-letters nor turns the queue OFF.
 	Trial bool
 
 	// Cause is the error of a job's failed attempt as data, for the workflow that catches it. BoundCause makes it.
@@ -112,10 +113,10 @@ type Settlement struct {
 	Ran *Ran // rollback and dead-letter: the handler that ran; nil: none, or it is not known
 }
 
-// Ran is the handler of an attempt, for the history of its messages.
+// Ran identifies the handler that ran an attempt, for the message's attempt history.
 type Ran struct {
 	Digest  string // SHA-256 of the plugin's module, in hexadecimal digits
-	TraceID string // of the attempt's span, 32 hexadecimal digits; "": nobody observed it
+	TraceID string // of the attempt's span, 32 hex digits; "": not traced
 
 	Step string // as Step.WorkflowStep
 }
@@ -130,7 +131,7 @@ const (
 	DeadLettered                    // every message of the unit went to the dead-letter queue
 	QueueTurned                     // put back, and this rollback turned the queue OFF (PM-2)
 	Released                        // put back uncounted
-	Refused                         // a commit whose effects were refused: rolled back; a message that cannot be deferred: its token has it still. Err says why
+	Refused                         // a commit's effects were rejected and it was rolled back, or a defer was rejected and the lock is still held; Err says why
 	Lost                            // the reader no longer held it: ErrLockLost, nothing was done
 	Deferred                        // set aside
 	Postponed                       // put back uncounted, after a pause
@@ -177,7 +178,7 @@ const (
 	EffectCommandEnd                          // after the commit, at least once: END Conversation of Queue WITH ERROR Code, Text
 	EffectCommandEnable                       // after the commit: turn Queue ON if its epoch is still Epoch, so that ON happens once
 	EffectDeadLetter                          // message Index of the unit becomes a dead letter with Reason and Text; the others are consumed
-	EffectDefer                               // message Index of the unit is set aside, to be received by its number; of no conversation
+	EffectDefer                               // defer message Index of the unit, to be received by its number; not for dialog messages
 	EffectReceipt                             // last of a unit, added by the host: Receipt replaces all effects but EffectDeadLetter and EffectDefer
 	EffectJobResult                           // Value is the result of the unit's job, on Queue
 	EffectJournal                             // Journal is a commit of the unit's workflow, which the host adds. Key is that of the step whose effects it follows
@@ -186,7 +187,7 @@ const (
 	EffectCancelJob                           // cancel the job Message.MessageID of Queue; it waits for that job as a signal does
 )
 
-// Effect is one staged effect. Which fields count is said at its kind.
+// Effect is one staged effect. Each EffectKind lists the fields that it uses.
 type Effect struct {
 	Kind         EffectKind
 	Conversation string
@@ -200,10 +201,10 @@ type Effect struct {
 	Text         string
 	Index        int    // of a message of the unit
 	Reason       string // of a dead letter; an END with ReasonNoConversation dead-letters the messages that it would discard
-	Cleanup      bool   // END WITH CLEANUP; an administrator's verb, refused to handlers
+	Cleanup      bool   // END WITH CLEANUP; for administrators only, not handlers
 	After        time.Duration
 	Cron, Zone   string
-	Epoch        int64 // of the queue, as its queue_disabled event tells it
+	Epoch        int64 // the queue's epoch, from its queue_disabled event
 	Key          string
 	Value        []byte
 	IsText       bool   // of an EffectJobResult: Value is a string; see IsAmbiguousText

@@ -99,7 +99,7 @@ func (s Schedule) Words() []Setting {
 	return words
 }
 
-// Altered says what the file's words for old and now differ in: key, what it was → what it is. "" when nothing does.
+// Altered describes the settings that differ between old and now, as key, old value → new value. It returns "" if none does.
 func Altered(old, now Definition) string {
 	was, is := map[string]string{}, map[string]string{}
 	var keys []string
@@ -129,7 +129,7 @@ func orNone(value string) string {
 	return value
 }
 
-// OnOff is a switch in the words of the configuration file.
+// OnOff formats a boolean as the config file does: on or off.
 func OnOff(on bool) string {
 	if on {
 		return "on"
@@ -137,7 +137,7 @@ func OnOff(on bool) string {
 	return "off"
 }
 
-// spanText is a duration without the zeros that Go puts behind whole minutes and hours.
+// spanText formats d without the zero units that Go appends to whole minutes and hours.
 func spanText(d time.Duration) string {
 	text := d.String()
 	if d != 0 && d%time.Minute == 0 {
@@ -160,7 +160,7 @@ func sizeText(n int) string {
 	return strconv.Itoa(n)
 }
 
-// Stated says what is particular about a new definition: of a queue what other queues have not by default, of others all that is set.
+// Stated summarizes a new definition: a queue's non-default settings, or all settings that are set for other kinds.
 func Stated(d Definition) string {
 	usual := map[string]string{}
 	if q, ok := d.(QueueSettings); ok {

@@ -9,7 +9,8 @@ import (
 	"parley/broker"
 )
 
-// attempts makes the attempts of one reader. Each slot runs one unit at a time, and neither a Runner nor an Observer keeps anything of what it is given.
+// attempts runs the attempts of one reader. Each slot runs one unit at a time, and neither a Runner nor an Observer retains its arguments, so they can
+// be reused.
 type attempts struct {
 	m       *monitor
 	reader  string
@@ -17,14 +18,14 @@ type attempts struct {
 	slots   []attemptSlot
 
 	currentName func() string       // of the reader, which changes when it recovers from a lost reply
-	outages     broker.OutageReader // the reader; nil if it is none
+	outages     broker.OutageReader // the reader, or nil if it is not an OutageReader
 }
 
-// attemptSlot is what the attempts in one slot use again and again.
+// attemptSlot holds the values that successive attempts in one slot reuse.
 type attemptSlot struct {
 	inv  Invocation
-	told Attempt // to the observer
-	ran  Result  // what it is shown
+	told Attempt // passed to the observer
+	ran  Result  // the result passed to the observer
 }
 
 func newAttempts(m *monitor, reader string, slots int) *attempts {

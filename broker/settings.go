@@ -89,7 +89,7 @@ type QueueSettings struct {
 // MaxHops is how often a message is forwarded at most (FW-4). A message that would exceed it is dead-lettered in its current queue.
 const MaxHops = 4
 
-// Defaults of queue settings: the one place they are stated.
+// Defaults of queue settings.
 const (
 	DefaultRollbacks      = 5
 	DefaultMaxDelivery    = 10

@@ -50,7 +50,8 @@ func (a *attempts) run(ctx context.Context, slot int, u *broker.Unit) finished {
 	return a.attempt(ctx, slot, u, m.runner.Load(), before, throttled)
 }
 
-// attempt is run once u is admitted. before is the breaker's openUntil from then, and throttled what admit said.
+// attempt runs u once the throttle has admitted it. before is the breaker's openUntil at that time, and throttled is
+// admit's counted result.
 func (a *attempts) attempt(ctx context.Context, slot int, u *broker.Unit, p *plugin, before int64, throttled bool) finished {
 	m := a.m
 	own := &a.slots[slot]
@@ -104,7 +105,7 @@ func (a *attempts) attempt(ctx context.Context, slot int, u *broker.Unit, p *plu
 	return f
 }
 
-// released is a unit that goes back without an attempt.
+// released returns the result that releases u without an attempt.
 func released(u *broker.Unit) finished {
 	return finished{settlement: broker.Settlement{Unit: u, Verdict: broker.VerdictRelease, Refund: true}}
 }
@@ -133,7 +134,7 @@ func (a *attempts) startSpan(own *attemptSlot) AttemptSpan {
 	return span
 }
 
-// attemptNumber counts attempts from 1: one more than any message of u has failed or was postponed.
+// attemptNumber returns the 1-based attempt number: one more than the highest count of failures and postponements among u's messages.
 func attemptNumber(u *broker.Unit) int {
 	n := 0
 	for i := range u.Messages {

@@ -6,27 +6,26 @@ import (
 	"time"
 )
 
-// Pauses after an error: never under the first, so that a broken broker is not hammered and no log is flooded (field
-// case 1), and never much over the last, so that delivery is back soon after the cause is gone.
+// Bounds of the backoff after an error. The minimum keeps the host from hammering a broken broker and flooding the log
+// (field case 1). The maximum lets delivery resume soon after the cause is gone.
 const (
 	backoffFirst = 100 * time.Millisecond
 	backoffLast  = 2 * time.Second
 )
 
-// backoff gives the pauses of one run of errors.
+// backoff computes the delays between consecutive errors.
 type backoff struct {
 	next time.Duration
 }
 
-// pause returns how long to wait now: doubling, with up to half as much again at random so that many readers do not
-// come back at the same instant.
+// pause returns the next delay. It doubles each time, plus up to 50% jitter so that many readers do not retry at once.
 func (b *backoff) pause() time.Duration {
 	d := max(b.next, backoffFirst)
 	b.next = min(2*d, backoffLast)
 	return d + rand.N(d/2)
 }
 
-// reset ends the run of errors.
+// reset restarts the backoff from its first delay.
 func (b *backoff) reset() { b.next = 0 }
 
 // sleep waits for d or the end of ctx, and reports whether d passed.

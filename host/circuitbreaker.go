@@ -17,10 +17,10 @@ const (
 	noAnswerLast    = 5 * time.Second
 )
 
-// circuitBreaker stops receiving for one plugin while its attempts end with a fault: whatever it received would only be given back. After each
-// pause the next attempts show whether the plugin is well again.
+// circuitBreaker stops receiving for one plugin while its attempts end with a fault: any message received would only be released. After each
+// pause, the next attempts test whether the plugin has recovered.
 type circuitBreaker struct {
-	base      time.Time    // openUntil counts from it, so that a step of the wall clock moves nothing
+	base      time.Time    // origin of openUntil, so that wall clock changes have no effect
 	openUntil atomic.Int64 // nanoseconds; 0: the last attempt had no fault. Written under the monitor's mu
 
 	lastPause time.Duration // guarded by the monitor's mu, as is fault
@@ -41,7 +41,7 @@ func (b *circuitBreaker) retryAt() time.Time {
 	return time.Time{}
 }
 
-// nextPause returns how long the plugin rests after fault.
+// nextPause returns how long the breaker stays open after fault.
 func (b *circuitBreaker) nextPause(fault error) time.Duration {
 	first, last := noAnswerFirst, noAnswerLast
 	if errors.Is(fault, ErrNotStarted) {
@@ -51,7 +51,7 @@ func (b *circuitBreaker) nextPause(fault error) time.Duration {
 	return b.lastPause
 }
 
-// attemptEnded takes the result of an attempt into account. before is what openUntil was when the attempt began.
+// attemptEnded updates the breaker with an attempt's result. before is what openUntil was when the attempt began.
 func (m *monitor) attemptEnded(res *Result, before int64) {
 	switch {
 	case res.Fault != nil:
@@ -61,7 +61,7 @@ func (m *monitor) attemptEnded(res *Result, before int64) {
 	}
 }
 
-// openBreaker stops receiving after an attempt with a fault, has the readers give back what they do not run, and logs a fault that is new. An
+// openBreaker stops receiving after an attempt with a fault, has the readers release their prefetched units, and logs a fault that is new. An
 // attempt that began before the breaker last opened changes nothing.
 func (m *monitor) openBreaker(fault error, before int64) {
 	m.mu.Lock()
@@ -95,7 +95,7 @@ func (m *monitor) closeBreaker(before int64) {
 	m.host.cfg.Log.Info("the plugin recovered and handles messages again", slog.String("queue", m.queue), slog.String("plugin", m.name))
 }
 
-// replaced lets another version of the plugin receive at once, whatever the one before could not do.
+// replaced resets the breaker after a version change, so that the new version receives at once.
 func (m *monitor) replaced() {
 	m.mu.Lock()
 	m.mayHaveIdleInstance, m.idleSince = true, time.Now()

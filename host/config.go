@@ -10,7 +10,7 @@ import (
 	"parley/broker"
 )
 
-// Defaults of Config and PluginConfig: the one place they are stated.
+// Defaults of Config and PluginConfig.
 const (
 	DefaultMaxReaders   = 4
 	DefaultTop          = 1
@@ -31,8 +31,8 @@ var (
 	ErrConfig = errors.New("host: the configuration is not valid")
 	// ErrRan is returned by Run when the Host has been run before: a Host runs once.
 	ErrRan = errors.New("host: a host runs once")
-	// ErrAbandoned is returned by Run when something of this host did not end with the drain, and names the queues whose attempts go on.
-	// Their messages come back when the lease of their reader ends. The process should end now.
+	// ErrAbandoned is returned by Run when work is still running after the drain, and names the affected queues. Their messages are
+	// redelivered when their reader's lease expires. The process should exit.
 	ErrAbandoned = errors.New("host: the drain timed out with work still running")
 	// ErrNoPlugin is returned for a queue that no plugin of this host is activated on.
 	ErrNoPlugin = errors.New("host: no plugin is activated on the queue")
@@ -42,9 +42,9 @@ var (
 type Config struct {
 	// Readers opens readers. If it is a Sweeper too, the host polls idle queues without opening a reader on each.
 	Readers broker.Readers
-	// Waker tells which queues have work.
+	// Waker notifies the host when queues have work.
 	Waker broker.Waker
-	// Maintainer does the housekeeping; nil: this host does none.
+	// Maintainer runs maintenance; nil: this host runs none.
 	Maintainer broker.Maintainer
 	// Hosts receives the host's heartbeat. Without it, operators do not see the host and an idle queue looks unused. Defaults to none.
 	Hosts broker.Hosts
@@ -54,17 +54,17 @@ type Config struct {
 	Plugins []PluginConfig
 	// Drain is how long Run lets running attempts finish after its context ended. Defaults to 30 s; <0: not at all.
 	Drain time.Duration
-	// Lease is how long a reader keeps what it holds without a call: at least broker.MinLease. Defaults to
+	// Lease is how long a reader keeps its locks without calling the broker: at least broker.MinLease. Defaults to
 	// broker.DefaultLease.
 	Lease time.Duration
-	// IdleTimeout is how long a reader stays open that finds nothing. Defaults to 1 s, and is never more than half the lease, which an
-	// idle reader does not renew.
+	// IdleTimeout is how long an idle reader stays open. Defaults to 1 s, and is never more than half the lease, which an idle reader
+	// does not renew.
 	IdleTimeout time.Duration
 	// PollInterval is how often the host looks at idle queues, in case a wake-up was lost. Defaults to 5 s.
 	PollInterval time.Duration
 	// Observer sees every attempt. Defaults to none, which costs nothing.
 	Observer Observer
-	// Failures hears of attempts that did not commit where there is no Observer. Defaults to none.
+	// Failures is notified of attempts that did not commit and that no Observer saw. Defaults to none.
 	Failures Failures
 	// Recorder returns the Recorder of a plugin on a queue. Defaults to none.
 	Recorder func(plugin, queue string) Recorder
@@ -73,7 +73,7 @@ type Config struct {
 	Restore RestoreFunc
 	// Log receives state changes and trouble. Defaults to slog.Default().
 	Log *slog.Logger
-	// Name is shown to people who look at Redis. Defaults to the host's name and the process id.
+	// Name identifies the host in Redis and to operators. Defaults to the hostname and the process id.
 	Name string
 	// Namespace is part of idempotency keys, so all hosts of a queue must agree on it. Defaults to that of Readers, if it has a method Namespace.
 	Namespace string
@@ -88,11 +88,11 @@ type Config struct {
 
 // PluginConfig activates one plugin on one queue.
 type PluginConfig struct {
-	// Name of the plugin, for people.
+	// Name is the plugin's display name.
 	Name string
 	// Queue is the path of the queue whose messages it handles, or of its dead-letter queue. Monitors and spans name it in the form of broker.Path.
 	Queue string
-	// Runner runs it.
+	// Runner runs the plugin's handler.
 	Runner Runner
 	// MaxReaders is how many slots all hosts together may have on the queue (max_queue_readers). Defaults to 4;
 	// NoReaders: nothing is started.
@@ -103,7 +103,7 @@ type PluginConfig struct {
 	NoState bool
 	// MaxPostponement is how long a message may be postponed before it becomes a dead letter. Defaults to broker.DefaultMaxPostponement.
 	MaxPostponement time.Duration
-	// MaxUnanswered is after how many attempts with a call that got no response a message becomes a dead letter. Defaults to no limit.
+	// MaxUnanswered dead-letters a message after this many attempts in which a call got no response. Defaults to no limit.
 	MaxUnanswered int
 	// FailWhenUnavailable makes every postponement a failure that counts (on_unavailable: fail).
 	FailWhenUnavailable bool

@@ -9,7 +9,7 @@ import (
 	"parley/broker"
 )
 
-// consequences is how many consequences a settlement can have.
+// consequences is the number of broker.Consequence values.
 const consequences = int(broker.Postponed) + 1
 
 // counters is what a monitor counts. Safe for concurrent use.
@@ -30,7 +30,7 @@ func (c *counters) turn(units int, waiting int64) {
 	c.waiting.Store(waiting)
 }
 
-// MonitorInfo is what is known of one queue monitor (AC-18). Counters count from the start of the host.
+// MonitorInfo is a snapshot of one queue monitor (AC-18). Counters count from the start of the host.
 type MonitorInfo struct {
 	Queue, Plugin string
 	Digest        string // of the plugin's module
@@ -41,42 +41,42 @@ type MonitorInfo struct {
 	Readers       int  // readers open here
 	Slots         int  // slots they were granted
 	Running       int  // attempts that run now
-	Window        int  // units a slot holds at most, by the measured speed
+	Window        int  // maximum units prefetched per slot, derived from measured latency
 	UnitTime      time.Duration
-	Waiting       int64 // messages ready on the queue at the last turn
+	Waiting       int64 // ready messages at the last settle-and-fetch call
 	Idle, Busy    int   // instances of the plugin; 0 when the runner keeps none
-	SparesMade    int64 // instances made ready after an attempt had cost one
-	SparesTaken   int64 // of them, by an attempt
+	SparesMade    int64 // spare instances created to replace ones that attempts lost
+	SparesTaken   int64 // spare instances that an attempt then used
 
 	Compilation *Compilation // of the plugin's module; nil before that, and when the runner compiles nothing
 	Inspection  *Inspection  // nil when the runner is not Inspected
 
 	ReadersStarted int64
 	ReadersStopped int64
-	LimitReached   int64 // starts that the limit refused (AC-11)
+	LimitReached   int64 // reader starts denied by the limit (AC-11)
 	Errors         int64
 	LeaseLosses    int64
 	Turns          int64
 	EmptyTurns     int64
-	Units          int64                        // handed out
-	Settled        map[broker.Consequence]int64 // by what came of it; every consequence is present
+	Units          int64                        // units delivered
+	Settled        map[broker.Consequence]int64 // settled units by consequence; every consequence is present
 
-	Fault         string    // why the plugin cannot handle messages; "": it can, or was not asked yet
-	RetryAt       time.Time // when it is tried again; zero: it was never given up
+	Fault         string    // why the plugin cannot handle messages; "" if it can, or has not run yet
+	RetryAt       time.Time // when the plugin is retried after a fault; zero: no fault
 	LastError     string    // "" when the last call succeeded
 	LastActivated time.Time // zero: never
-	LastEmpty     time.Time // last turn that found nothing; zero: never
+	LastEmpty     time.Time // last fetch that found nothing; zero: never
 }
 
 // Pooled is a Runner that keeps instances.
 type Pooled interface {
-	// Instances returns how many instances wait for work and how many work.
+	// Instances returns the number of idle and busy instances.
 	Instances() (idle, busy int)
 }
 
 // Compiled is a Runner that compiles its module.
 type Compiled interface {
-	// Compilation tells how that went, nil when it is not done.
+	// Compilation describes the module's compilation, or returns nil until it is done.
 	Compilation() *Compilation
 }
 

@@ -18,7 +18,7 @@ type Transaction interface {
 	SQL
 	// Unit returns the messages that the handler gets: those that no earlier transaction has handled.
 	Unit() *broker.Unit
-	// Handled takes the handler's result. It makes it a result for the whole unit, and a failure if a statement failed.
+	// Handled extends the handler's result to the whole unit, and turns it into a failure if a statement failed.
 	Handled(res *Result)
 	// End commits if the verdict is VerdictCommit, and otherwise rolls back. If the commit fails, it changes the verdict.
 	End(ctx context.Context, res *Result)
@@ -34,7 +34,8 @@ type Revised interface {
 func (a *attempts) runInTransaction(ctx context.Context, p *plugin, inv *Invocation, res *Result) Transaction {
 	unit := inv.Unit
 	if journal := unit.Messages[0].Journal; journal != nil && a.m.pinned != nil {
-		// A receipt restores a workflow's pin, but not its hold. If the module is gone, loading it reports that.
+		// A receipt restores the version that a workflow is pinned to, but not the hold that keeps that module stored. If the
+		// module is gone, loading it reports that.
 		_ = a.m.pinned.Hold(ctx, journal.Digest)
 		a.m.preloadPinned(ctx, p, journal.Digest)
 	}

@@ -5,17 +5,17 @@ import "time"
 // state is everything that the next step of a delivery depends on.
 type state struct {
 	slots       slotCounts
-	mayHaveMore bool // the last receive found something, or somebody woke the reader since
+	mayHaveMore bool // the last receive found messages, or the reader was woken since
 	queueOff    bool
-	retired     bool // the reader is to finish what runs and to receive nothing
+	retired     bool // the reader must finish its running units and receive no more
 	delegated   bool // another reader was woken since the last turn
 
 	now       time.Time
-	batchEnd  time.Time // until then the loop waits for units that should end soon
+	batchEnd  time.Time // deadline for batching: the loop waits until then for units about to finish
 	renewal   time.Time // when the lease must be renewed
 	shareAt   time.Time // when the slots are next compared with the host's share; zero: never
 	releaseAt time.Time // when the next prefetched unit is overdue; zero: never
-	idleEnd   time.Time // when a reader closes that has found nothing since
+	idleEnd   time.Time // when the reader closes if it stays idle
 }
 
 // action is what a delivery does in one step.
@@ -29,11 +29,11 @@ const (
 	actionShare        // give up or take slots
 )
 
-// step is an action with what it needs to know. All fields but action belong to actionWait.
+// step is an action with its parameters. All fields but action apply only to actionWait.
 type step struct {
 	action      action
 	until       time.Time // the wait ends then at the latest
-	notifyOn    condition // the wait ends when the slots fulfil it
+	notifyOn    condition // the wait ends when the slots meet this condition
 	wakeAnother bool      // another reader must look at the queue meanwhile
 }
 
@@ -55,7 +55,7 @@ func decide(s *state) step {
 	case batching:
 		return step{until: s.batchEnd, notifyOn: fastFinished}
 	case holds:
-		// While every slot is taken nobody receives, so nobody learns whether more waits, and the broker announces no arrival.
+		// While all slots are busy this reader does not receive, so it cannot see a backlog, and the broker publishes no wake-up.
 		full := receives && s.mayHaveMore && s.slots.free == 0
 		until := earliest(s.renewal, s.releaseAt)
 		if shares {

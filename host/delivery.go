@@ -12,14 +12,14 @@ import (
 // batchWindow is how long the loop waits, once there is something to settle, for units that should end soon.
 const batchWindow = time.Millisecond
 
-// batchExtension bounds what is added to batchWindow for the expected work of a fetch. A fetch that is settled whole is trimmed off its stream,
-// which costs Redis less than deleting each message.
+// batchExtension bounds what is added to batchWindow for the expected work of a fetch. A fetch that is settled as a whole is trimmed off its
+// stream, which costs Redis less than deleting each message.
 const batchExtension = 3 * time.Millisecond
 
 // renewShare is the share of the lease after which a reader without a turn renews it.
 const renewShare = 0.4
 
-// errLeaseOver is the cause of a guest's end when its reader lost the lease.
+// errLeaseOver is the cause with which attempts are cancelled when their reader loses its lease.
 var errLeaseOver = fmt.Errorf("host: the reader's lease ended: %w", broker.ErrLockLost)
 
 // delivery runs one open broker.Reader: it settles what finished and receives what comes next. decide says what it does, and
@@ -30,25 +30,25 @@ type delivery struct {
 	sharer broker.SlotSharer // rd, if its slots can change
 	slots  *slots
 	owner  loopOwner
-	guests context.Context // ends what runs
+	guests context.Context // context of the running attempts; cancelling it interrupts them
 	cancel context.CancelCauseFunc
 	timer  *time.Timer
 
 	state    state // now and slots are those of the current step
 	alone    bool  // the next turn offers empty slots only, one unit each
-	widest   int   // limit of the window, by the last turn that offered places
+	widest   int   // upper bound on the window, from the last turn that offered slots
 	received bool  // a turn has received something
 	holding  holding
 	backlog  backlogWatch
 	contact  time.Time
-	stalled  bool         // the lease was over before the call that found it lost, so no outage excuses it
-	ended    chan outcome // holds one
+	stalled  bool         // the lease had expired before the failing call began, so the host stalled and no outage is to blame
+	ended    chan outcome // capacity 1
 
 	req  broker.TurnRequest
 	sent []finished // what req settles
 }
 
-// outcome is how a session ended.
+// outcome is how a reader's session (one open broker.Reader) ended.
 type outcome struct {
 	end ending
 	err error
@@ -76,7 +76,8 @@ func newDelivery(r *reader, rd broker.Reader) *delivery {
 	return d
 }
 
-// run returns when the session has ended and this goroutine runs no unit any more. Another one may have ended the loop.
+// run returns when the session has ended and this goroutine runs no unit any more. Another goroutine may have taken
+// over the loop and ended it.
 func (d *delivery) run() (ending, error) {
 	defer d.owner.timer.Stop()
 	d.loop()
@@ -92,7 +93,7 @@ func (d *delivery) loop() {
 			d.timer.Stop()
 			d.stalled = errors.Is(err, broker.ErrLockLost) && d.state.now.Sub(d.contact) >= d.r.m.host.cfg.Lease
 			if end == endLost || end == endFailed {
-				d.cancel(errLeaseOver) // also the unit of a goroutine that the loop was taken from
+				d.cancel(errLeaseOver) // also cancels a unit still running on the goroutine that lost the loop
 			}
 			d.ended <- outcome{end, err}
 			return
@@ -124,7 +125,7 @@ func (d *delivery) step() (end ending, over bool, err error) {
 	return 0, false, nil
 }
 
-// observe brings state up to date. Units that ran longer than the loop waits for are slow from now on.
+// observe brings state up to date. It marks units as slow that have outlasted the loop's wait.
 func (d *delivery) observe(now time.Time) {
 	s, window := &d.state, d.window()
 	s.now, s.releaseAt = now, d.slots.releaseOverdue(now)
@@ -150,7 +151,7 @@ func (d *delivery) window() int {
 	return min(d.r.m.window(), d.widest)
 }
 
-// stop ends the session, unless somebody woke the reader in this very moment.
+// stop ends the session, unless the reader has just been woken.
 func (d *delivery) stop() (end ending, over bool, err error) {
 	switch {
 	case d.state.queueOff:
@@ -174,7 +175,7 @@ func (d *delivery) wait(next *step) {
 	}
 	retired := d.r.retired
 	if d.state.retired {
-		retired = nil // known already
+		retired = nil // already handled
 	}
 	select {
 	case <-d.slots.signal:
@@ -187,13 +188,13 @@ func (d *delivery) wait(next *step) {
 	}
 }
 
-// retire has d finish what runs and give back the rest.
+// retire makes d finish its running units and release the rest.
 func (d *delivery) retire() {
 	d.state.retired = true
 	d.slots.release()
 }
 
-// setIdleEnd says when d closes if nothing comes after now. A probe that never found anything closes at once.
+// setIdleEnd sets when d closes if no more work arrives. A probe that never found anything closes at once.
 func (d *delivery) setIdleEnd(now time.Time) {
 	d.state.idleEnd = now
 	if !d.r.probe || d.received {
@@ -216,8 +217,8 @@ func (d *delivery) abandon() {
 	d.reportLost(append(d.sent, left...))
 }
 
-// callContext gives a call as long as the lease, so that a failover of Redis does not make failures of what the handlers did. Once
-// the host shuts down it is settleLimit.
+// callContext lets a broker call take as long as the lease, so that a Redis failover does not fail finished attempts. During
+// shutdown the limit is settleLimit.
 func (d *delivery) callContext() (context.Context, context.CancelFunc) {
 	h := d.r.m.host
 	if d.state.retired {
@@ -240,7 +241,7 @@ func (d *delivery) holdsUnits() bool {
 	return len(d.sent) > 0 || d.state.slots.unfinished > 0 || d.state.slots.done > 0
 }
 
-// renew prolongs the lease. An error is no reason to give up what runs before the lease is over.
+// renew prolongs the lease. After an error, attempts keep running until the lease expires.
 func (d *delivery) renew() (end ending, over bool, err error) {
 	ctx, cancel := d.callContext()
 	defer cancel()

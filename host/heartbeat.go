@@ -24,7 +24,7 @@ const (
 // heartbeat publishes the host's queue monitors, which is how operators and the in-use guards know that it exists.
 type heartbeat struct {
 	h         *Host
-	requested chan struct{} // holds one
+	requested chan struct{} // capacity 1
 
 	mu         sync.Mutex                      // guards the fields below
 	published  map[string]broker.MonitorReport // by queue
@@ -114,7 +114,7 @@ func (b *heartbeat) publish(ctx context.Context, now time.Time) {
 		return
 	}
 	var err error
-	if len(monitors) == 0 && len(removed) > 0 { // it registers anew, or its missing monitors would be taken for a crash
+	if len(monitors) == 0 && len(removed) > 0 { // re-register the host, or its missing monitors would look like a crash
 		err = cfg.Hosts.ForgetHost(ctx, cfg.Name)
 	}
 	if err == nil {

@@ -28,8 +28,8 @@ type Host struct {
 	spares      spares
 	jobs        broker.Jobs // Readers, if it has jobs
 	heartbeat   heartbeat
-	opening     chan struct{} // holds one for each reader that is being opened
-	readers     atomic.Int32  // of all monitors
+	opening     chan struct{} // semaphore: one token per reader being opened
+	readers     atomic.Int32  // open readers of all monitors
 	ran         atomic.Bool
 	lateInDrain atomic.Bool // at most settleLimit of the drain is left
 	unreleased  atomic.Bool // the drain has left messages locked
@@ -43,7 +43,7 @@ type Host struct {
 	// The contexts of a run, set by Run before anything starts.
 	receiving context.Context // opens readers; ends with Run's
 	calls     context.Context // of turns and renewals; ends settleLimit after that
-	settling  context.Context // of turns with attempts at stake; ends settleLimit after lateInDrain is set
+	settling  context.Context // for turns whose failure would discard attempts; ends settleLimit after lateInDrain is set
 	guests    context.Context // of attempts; ends when the drain is over
 }
 
@@ -71,9 +71,9 @@ func New(cfg Config) (*Host, error) {
 	return h, nil
 }
 
-// Run activates and delivers until ctx ends, and then drains: running attempts may finish within Config.Drain and are settled, and what has not
-// started is given back uncounted. It returns nil after a drain, also when that cancelled attempts, ErrAbandoned when an attempt did not end although
-// it was cancelled, and ErrRan when the host has run before.
+// Run activates and delivers until ctx ends, and then drains: running attempts may finish within Config.Drain and are settled, and prefetched units
+// are released uncounted. It returns nil after a drain, also when that cancelled attempts, ErrAbandoned when an attempt did not end although it was
+// cancelled, and ErrRan when the host has run before.
 func (h *Host) Run(ctx context.Context) error {
 	if h.ran.Swap(true) {
 		return ErrRan
@@ -133,7 +133,7 @@ func (h *Host) drain(endCalls, endSettling context.CancelFunc, endGuests context
 	return nil
 }
 
-// left names the attempts that still run.
+// left describes the attempts that are still running.
 func (h *Host) left() string {
 	var all []string
 	for _, m := range h.allMonitors() {
@@ -160,8 +160,8 @@ func (h *Host) warnUnread(monitors []*monitor) {
 	}
 }
 
-// Activate turns activation of queue on or off (AC-17). Off: what runs goes on, nothing new is received. On: a reader is
-// started at once if work waits. ErrNoPlugin.
+// Activate turns activation of queue on or off (AC-17). When off, running attempts finish and nothing new is received.
+// When on, a reader starts at once if work is waiting. It returns ErrNoPlugin if no plugin serves queue.
 func (h *Host) Activate(queue string, on bool) error {
 	m, err := h.monitor(queue)
 	if err != nil {
@@ -171,8 +171,8 @@ func (h *Host) Activate(queue string, on bool) error {
 	return nil
 }
 
-// SetMaxReaders changes max_queue_readers of queue (AC-17): 0 stops activation. What runs goes on. ErrNoPlugin, or
-// ErrConfig for a number outside 0…MaxReadersLimit.
+// SetMaxReaders changes max_queue_readers of queue (AC-17): 0 stops activation. Running attempts continue. It returns
+// ErrNoPlugin, or ErrConfig for a number outside 0…MaxReadersLimit.
 func (h *Host) SetMaxReaders(queue string, n int) error {
 	m, err := h.monitor(queue)
 	if err != nil {
@@ -185,8 +185,8 @@ func (h *Host) SetMaxReaders(queue string, n int) error {
 	return nil
 }
 
-// SetRunner switches the plugin of queue between attempts: attempts that run go on with the old one, which the caller
-// may Close at once. It returns the old one. A plugin that rested, since it could not handle messages, is tried at once. ErrNoPlugin.
+// SetRunner replaces the runner of queue between attempts and returns the old one. Running attempts finish on the old runner, which the
+// caller may Close at once. A plugin suspended after a fault is retried at once. It returns ErrNoPlugin if no plugin serves queue.
 func (h *Host) SetRunner(queue string, r Runner) (old Runner, err error) {
 	m, err := h.monitor(queue)
 	if err != nil {
@@ -207,7 +207,7 @@ func (h *Host) monitor(queue string) (*monitor, error) {
 
 func noPlugin(queue string) error { return fmt.Errorf("%w: %s", ErrNoPlugin, queue) }
 
-// wake takes a wake-up of the broker for a queue, or for all when queue is "".
+// wake handles the broker's wake-up for a queue, or for all queues if queue is "".
 func (h *Host) wake(queue string) {
 	if queue == "" {
 		h.poller.pollNow()

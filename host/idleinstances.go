@@ -2,10 +2,10 @@ package host
 
 import "time"
 
-// IdleCloser is what a Runner may implement that keeps instances which wait for work. The host leaves it one instance when a queue's last reader
-// closes, and none when the queue has stayed idle for a minute: a burst leaves no memory behind, and an idle plugin costs its compiled code only.
+// IdleCloser is an optional interface of a Runner that keeps idle instances. The host keeps one instance when a queue's last reader closes, and
+// none after a minute of idleness. So a burst leaves no memory behind, and an idle plugin costs only its compiled code.
 type IdleCloser interface {
-	// CloseIdle closes instances that wait until at most keep are left. It is safe for concurrent use, also with Run.
+	// CloseIdle closes idle instances until at most keep are left. It is safe for concurrent use, also with Run.
 	CloseIdle(keep int)
 }
 

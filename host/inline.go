@@ -5,10 +5,10 @@ import (
 	"time"
 )
 
-// loopOwner knows whether the goroutine that runs units inside of the loop still owns the loop.
+// loopOwner tracks whether a goroutine that runs units inline still owns the delivery loop.
 type loopOwner struct {
 	runs    int64        // how often the loop ran units itself; only the owner touches it
-	current atomic.Int64 // the number of the run under way whose goroutine owns the loop; 0: none, or the loop was taken over
+	current atomic.Int64 // number of the inline run in progress; 0: none, or the loop was taken over
 	timer   *time.Timer  // calls takeOver when a run takes long
 }
 
@@ -32,7 +32,7 @@ func (d *delivery) runInline() bool {
 	return true
 }
 
-// takeOver has a new goroutine go on with the loop if the present one still runs units.
+// takeOver continues the loop on a new goroutine if the current one is still running units.
 func (d *delivery) takeOver() {
 	if run := d.owner.current.Load(); run != 0 && d.owner.current.CompareAndSwap(run, 0) {
 		d.r.m.host.tasks.start(d.loop)

@@ -52,12 +52,12 @@ type jobAttempt struct {
 	output *attemptOutput // only the attempt uses it
 
 	progress         []byte
-	reported, stored int // how often the handler set progress, and which of these the broker has
+	reported, stored int // versions of the progress: the latest that the handler set, and the latest that the broker stored
 	storedAt         time.Time
 	written          chan struct{} // closed when the last write of its progress has returned
 }
 
-// beforeJobKey leads from the context of a job's attempt to its parent, which the job's cancellation does not end.
+// beforeJobKey is the context key for the parent of a job attempt's context. Cancelling the job does not cancel that parent.
 type beforeJobKey struct{}
 
 // WithoutJobCancel returns a context that ends like ctx, the one of Runner.Run, except for a cancellation of the job. A Runner that cannot stop its
@@ -105,7 +105,7 @@ func (a *attempts) runHandler(ctx context.Context, p *plugin, inv *Invocation) R
 	res := m.runJob(ctx, p, inv)
 	inv.Progress, inv.Output = nil, nil
 	m.jobEnded(job)
-	stepCommits := message.Journal != nil && res.Settlement.Verdict == broker.VerdictCommit // the undo steps come after it
+	stepCommits := message.Journal != nil && res.Settlement.Verdict == broker.VerdictCommit // a workflow step that commits is kept despite a cancellation; the undo steps follow it
 	if errors.Is(context.Cause(ctx), broker.ErrJobCancelled) && !stepCommits {
 		res.Settlement, res.Fault, res.Outage = cancelled, nil, nil
 	}

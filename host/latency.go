@@ -14,7 +14,7 @@ type latencyEstimate struct {
 	mean atomic.Int64 // nanoseconds; 0: nothing measured
 }
 
-// add takes one unit's duration into account. A rise counts more than a fall, so that a plugin that turns slow has a window of one at once.
+// add records one unit's duration. A rise counts more than a fall, so that a plugin that turns slow stops prefetching at once.
 func (e *latencyEstimate) add(d time.Duration) {
 	d = max(d, 1)
 	old := time.Duration(e.mean.Load())

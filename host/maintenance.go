@@ -12,15 +12,15 @@ import (
 
 // Pauses between passes of maintenance.
 const (
-	maintenanceInterval = time.Second           // on an idle namespace; a timer fires at most so late
-	maintenanceMinPause = 20 * time.Millisecond // whatever is due
+	maintenanceInterval = time.Second           // on an idle namespace; this bounds how late a timer fires
+	maintenanceMinPause = 20 * time.Millisecond // even if more is due
 )
 
 // maintenance has the broker do what is due (retries, timers, lost hosts, transmissions): once a second, and sooner when a reply says so.
 type maintenance struct {
 	h           *Host
-	rescheduled chan struct{} // holds one: nextPass came closer
-	idlePasses  int           // passes in a row that did nothing although something was said to be due
+	rescheduled chan struct{} // capacity 1: nextPass moved earlier
+	idlePasses  int           // consecutive passes that did nothing although work was reported due
 
 	mu       sync.Mutex // guards nextPass
 	nextPass time.Time  // by this host's clock
@@ -28,7 +28,7 @@ type maintenance struct {
 
 func (m *maintenance) init(h *Host) { m.h, m.rescheduled = h, make(chan struct{}, 1) }
 
-// dueAt says that something is due at an instant of the broker's clock. It never blocks.
+// dueAt schedules a pass for at, a time on the broker's clock. It never blocks.
 func (m *maintenance) dueAt(at time.Time) {
 	local := m.h.clock.local(at)
 	m.mu.Lock()
@@ -101,8 +101,8 @@ func (m *maintenance) pass(ctx context.Context, pauses *backoff) {
 	}
 }
 
-// scheduleNext schedules the pass for what report says is due next. Where the clocks differ, something may be due here and not there: then
-// the pauses grow, so that the passes do not spin.
+// scheduleNext schedules the pass for what report says is due next. With clock skew, work may look due here but not to the broker; the
+// delay then grows so that the passes do not spin.
 func (m *maintenance) scheduleNext(report *broker.MaintenanceReport) {
 	if report.Promoted+report.Transmitted+len(report.DeadReaders) > 0 {
 		m.idlePasses = 0
@@ -119,7 +119,7 @@ func (m *maintenance) scheduleNext(report *broker.MaintenanceReport) {
 	m.idlePasses++
 }
 
-// tell passes on what a pass did: attempts that died with their host to the observer, and queues with work to their monitors.
+// tell reports a pass's results: attempts lost in host crashes to the observer, and queues with work to their monitors.
 func (m *maintenance) tell(ctx context.Context, report *broker.MaintenanceReport) {
 	o := m.h.cfg.Observer
 	dead := make(map[string]int)

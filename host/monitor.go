@@ -24,7 +24,7 @@ const (
 // for the broker.
 const maxReadersPerQueue = 2
 
-// limitPause is the longest that a monitor waits after all slots that max_queue_readers allows were taken.
+// limitPause is the longest that a monitor waits before retrying when max_queue_readers leaves it no slot.
 const limitPause = time.Second
 
 // monitor is the queue monitor of one activated queue. It starts readers when work waits, and they close by themselves when there is none. It has
@@ -64,22 +64,22 @@ type monitor struct {
 	draining            bool
 	onDrained           func()        // called once, when the last reader of a removed plugin has closed
 	limitedUntil        time.Time     // no reader is started before it: all slots were taken
-	limitedFor          time.Duration // the pause that ends then
-	startPending        bool          // a reader is to start as soon as one of those that close has closed
+	limitedFor          time.Duration // length of the pause that ends at limitedUntil
+	startPending        bool          // start a reader as soon as a closing one has closed
 	rebalancing         bool          // max changed, and readers from before the change are still open
 	lastErr             string
 	lastStart           time.Time // last reader's start
 	lastEmpty           time.Time // last empty turn
-	mayHaveIdleInstance bool      // of the plugin
-	idleSince           time.Time // when the last reader closed that had work
-	unitsBefore         int64     // units handed out until then
+	mayHaveIdleInstance bool      // the plugin may still hold an idle instance
+	idleSince           time.Time // when the last reader that had work closed
+	unitsBefore         int64     // units delivered as of idleSince
 }
 
 // plugin is a Runner with its digest, swapped as one.
 type plugin struct {
 	runner   Runner
 	digest   string
-	versions Versioned // runner, when it has several
+	versions Versioned // runner, if it implements Versioned
 	callsOut bool      // see Caller
 	isolated bool      // see Isolated
 }
@@ -99,8 +99,8 @@ func newMonitor(h *Host, p *PluginConfig) *monitor {
 	return m
 }
 
-// wake has a reader look at the queue: an open one with a free slot, else a new one. probe says that the broker announced nothing; then a reader
-// that finds nothing closes at once.
+// wake makes a reader check the queue: an open one with a free slot, else a new one. probe means that no notification came, so a reader that
+// finds nothing closes at once.
 func (m *monitor) wake(probe bool) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -116,7 +116,7 @@ func (m *monitor) wake(probe bool) {
 	m.startReader(probe)
 }
 
-// wakeAnother has another reader than r look at the queue, because r has no slot left or more waits than it took.
+// wakeAnother wakes a reader other than r, because r has no free slot or left messages waiting.
 func (m *monitor) wakeAnother(r *reader) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -181,7 +181,7 @@ func (m *monitor) stopIfIdle(r *reader) bool {
 	return true
 }
 
-// removed takes r out of the monitor's readers, and starts the reader that waited for its place.
+// removed takes r out of the monitor's readers, and starts the reader that was waiting for r to close.
 func (m *monitor) removed(r *reader) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -196,8 +196,8 @@ func (m *monitor) removed(r *reader) {
 	m.reportDrained()
 }
 
-// rebalance shares out the slots after a change of max_queue_readers. Once the readers from before the change have closed, those that got fewer slots
-// than they wanted open again. The caller holds mu.
+// rebalance redistributes the slots after a change of max_queue_readers. Once the readers from before the change have closed, those that got fewer
+// slots than they wanted open again. The caller holds mu.
 func (m *monitor) rebalance() {
 	if !m.rebalancing {
 		return
@@ -255,7 +255,7 @@ func (m *monitor) sawEmpty(at time.Time) {
 	m.mu.Unlock()
 }
 
-// idle reports whether the poller should look at the queue, since no reader does.
+// idle reports whether the poller should check the queue because it has no reader.
 func (m *monitor) idle() bool {
 	m.mu.Lock()
 	defer m.mu.Unlock()

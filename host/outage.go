@@ -12,7 +12,7 @@ import (
 
 // Outage describes the unavailable destination that postponed an attempt.
 type Outage struct {
-	// Partial says that it concerns one tenant, or one of many destinations. It does not slow the plugin down.
+	// Partial means that the outage affects only one tenant, or one of many destinations, so the plugin is not throttled.
 	Partial bool
 	// Unanswered says that a request was sent and got no response, so it may have taken effect.
 	Unanswered bool
@@ -23,7 +23,7 @@ type Outage struct {
 }
 
 const (
-	maxWatchedBackoffs = 100_000 // of one plugin; further ones run their full time
+	maxWatchedBackoffs = 100_000 // per plugin; further backoffs are not shortened
 	recoveryPoll       = 250 * time.Millisecond
 	// A message's backoff is cut short at most once in this time. Otherwise messages that always fail would reopen the breaker whenever it closes.
 	shortenEvery = time.Minute
@@ -38,13 +38,14 @@ type backoffWatcher struct {
 }
 
 type watchedBackoff struct {
-	recovered   func() bool // nil once it has been ended
+	recovered   func() bool // nil once the backoff has been ended
 	until       time.Time   // by the broker's clock
-	expires     time.Time   // by ours
+	expires     time.Time   // by this host's clock
 	shortenedAt time.Time
 }
 
-// applyOutage completes the settlement of an attempt that a destination postponed. It returns what tells that its backoff can end, or nil.
+// applyOutage completes the settlement of an attempt that a destination postponed. It returns a function that reports whether the backoff
+// can end early, or nil.
 func (m *monitor) applyOutage(res *Result) (recovered func() bool) {
 	s, o := &res.Settlement, res.Outage
 	if o == nil || s.Verdict != broker.VerdictPostpone {
@@ -58,7 +59,7 @@ func (m *monitor) applyOutage(res *Result) (recovered func() bool) {
 			"a call timed out and will be repeated; if the service is slow and not down, raise the limit; max_unanswered bounds the repeats",
 			slog.String("queue", m.queue), slog.String("plugin", m.name), slog.String("raise", o.Limit))
 	}
-	if s.Pause > 0 { // the handler or the server asked for it
+	if s.Pause > 0 { // the handler or the server requested this delay
 		return neverRecovered
 	}
 	s.Pause = s.PostponePause(rand.Float64()) // the watcher must know it
@@ -89,7 +90,7 @@ func (w *backoffWatcher) recoverAll() {
 	}
 }
 
-// watchBackoffs takes over the postponements of the turn that has just ended.
+// watchBackoffs starts watching the backoffs of the units that the last turn postponed.
 func (d *delivery) watchBackoffs(reply *broker.TurnReply) {
 	for i := range min(len(d.sent), len(reply.Results)) {
 		if f := &d.sent[i]; f.recovered != nil && reply.Results[i].Consequence == broker.Postponed {

@@ -9,12 +9,12 @@ import (
 
 const (
 	outcomeInterval = 10 * time.Second // between two lines about the same outcome
-	maxReasons      = 20               // of one plugin that are told apart, since plugins invent them
+	maxReasons      = 20               // distinct reasons logged per plugin, since plugins can make up any number
 	otherReason     = "other"          // all that come beyond maxReasons
 )
 
-// outcomeLog keeps the log short where many messages end alike: the first is logged at once with its details, and how many came after it every
-// outcomeInterval. Events and dead letters tell of each. It is safe for concurrent use.
+// outcomeLog aggregates repeated outcomes in the log: the first is logged at once with details, then a count every outcomeInterval. Events and
+// dead letters still record each one. It is safe for concurrent use.
 type outcomeLog struct {
 	log *slog.Logger
 
@@ -22,10 +22,10 @@ type outcomeLog struct {
 	counts map[*monitor]map[loggedOutcome]int // how many came since the last line
 }
 
-// loggedOutcome is what is the same in messages that end alike: the text of their line, and the reason.
+// loggedOutcome is the aggregation key of an outcome: its log text and its reason.
 type loggedOutcome struct{ text, reason string }
 
-// outcomeCount is a line about how many messages ended alike.
+// outcomeCount is a summary line: how many messages had the same outcome.
 type outcomeCount struct {
 	m *monitor
 	loggedOutcome
@@ -61,7 +61,7 @@ func (l *outcomeLog) first(m *monitor, o loggedOutcome) bool {
 	return false
 }
 
-// run writes summaries until ctx ends. What comes later is for the caller to summarize.
+// run writes summaries until ctx ends. The caller must summarize outcomes that come later.
 func (l *outcomeLog) run(ctx context.Context) {
 	tick := time.NewTicker(outcomeInterval)
 	defer tick.Stop()

@@ -11,12 +11,11 @@ import (
 	"parley/broker"
 )
 
-// Sweeper is what Config.Readers may implement beside broker.Readers, so that polling idle queues costs next to nothing.
+// Sweeper is an optional interface of Config.Readers that makes polling idle queues cheap.
 type Sweeper interface {
-	// Sweep looks at queues without opening a reader on any. It marks each that has nothing deliverable, so that the next
-	// arrival wakes its readers, and returns the others: those with deliverable work and those it cannot tell about. It
-	// passes over queues that are off. It returns an error that wraps broker.ErrUnknownEntity, beside what it found, when
-	// one of queues does not exist.
+	// Sweep checks queues without opening readers. It marks those with nothing deliverable, so that the next arrival wakes
+	// their readers, and returns those that have work or whose state is unknown. It skips queues that are off. If a queue
+	// does not exist, it returns its findings and an error that wraps broker.ErrUnknownEntity.
 	Sweep(ctx context.Context, queues []string) ([]string, error)
 }
 
@@ -25,11 +24,11 @@ const (
 	probesPerPoll = 100  // readers opened on idle queues in one poll, where there is no Sweeper
 )
 
-// poller looks at queues that nobody reads, because a wake-up may have been lost. It also wakes monitors at a time they ask for.
+// poller polls queues without a reader, because a wake-up may have been lost. It also wakes monitors at a time they ask for.
 type poller struct {
 	h           *Host
-	requests    chan struct{}      // holds one: poll every queue now
-	rescheduled chan struct{}      // holds one: scheduled has grown
+	requests    chan struct{}      // capacity 1: poll every queue now
+	rescheduled chan struct{}      // capacity 1: scheduled has grown
 	nextProbe   int                // where the probes of the next poll begin
 	turns       map[*monitor]int64 // how many turns the readers of each monitor had made at the last poll
 
@@ -56,7 +55,7 @@ func (p *poller) pollNow() {
 	}
 }
 
-// schedule has m woken at that time: after a pause, or when the limit may leave it a slot.
+// schedule arranges to wake m at next: after a backoff, or when the limit may leave it a slot.
 func (p *poller) schedule(m *monitor, next wakeUp) {
 	p.mu.Lock()
 	p.scheduled[m] = next
@@ -70,7 +69,7 @@ func (p *poller) schedule(m *monitor, next wakeUp) {
 // run polls until ctx ends.
 func (p *poller) run(ctx context.Context) {
 	for _, m := range p.h.allMonitors() {
-		if m.database != nil { // its reader tells the broker so before the first job, whose delivery Redis may lose
+		if m.database != nil { // its reader must register the database with the broker before the first job, whose delivery Redis may lose
 			m.wake(true)
 		}
 	}
@@ -120,7 +119,7 @@ func (p *poller) wakeScheduled(ctx context.Context, now time.Time) time.Duration
 	return next
 }
 
-// poll looks at the idle queues. Without a Sweeper it looks at the next few only, unless all is set.
+// poll checks the idle queues. Without a Sweeper it checks only the next few, unless all is set.
 func (p *poller) poll(ctx context.Context, all bool) {
 	idle := p.idleMonitors()
 	if _, ok := p.h.cfg.Readers.(Sweeper); !ok && !all && len(idle) > probesPerPoll {
@@ -131,8 +130,8 @@ func (p *poller) poll(ctx context.Context, all bool) {
 	p.wakeThoseWithWork(ctx, idle)
 }
 
-// pollReady looks at queues that became ready. The broker announced them, but the announcement may have been lost, and a reader that waits may
-// close before it looks again.
+// pollReady checks queues that became ready. The broker's notification may have been lost, and a waiting reader may close before it polls
+// again.
 func (p *poller) pollReady(ctx context.Context, queues []string) {
 	var idle []*monitor
 	for _, q := range queues {
@@ -148,7 +147,7 @@ func (p *poller) pollReady(ctx context.Context, queues []string) {
 }
 
 // idleMonitors returns the monitors without a reader. It wakes a monitor whose readers made no turn since the last poll, since their handlers
-// take long and nobody has looked at the queue.
+// take long and the queue has gone unchecked.
 func (p *poller) idleMonitors() []*monitor {
 	monitors, lastTurns := p.h.allMonitors(), p.turns
 	p.turns = make(map[*monitor]int64, len(lastTurns))

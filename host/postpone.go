@@ -2,7 +2,8 @@ package host
 
 import "parley/broker"
 
-// applyPostponementRules gives a postponement the limit of its plugin, or makes it a failure that counts. Only a handler can fail.
+// applyPostponementRules applies the plugin's limits to a postponement, or turns it into a counted failure. It does the latter
+// only if the handler ran.
 func (m *monitor) applyPostponementRules(s *broker.Settlement, handlerRan bool) {
 	if s.Verdict != broker.VerdictPostpone {
 		return

@@ -46,7 +46,7 @@ func (s *slots) releaseOverdue(now time.Time) (next time.Time) {
 // holding counts what a reader has received and not settled.
 type holding struct{ messages, bytes int }
 
-// add counts a unit in, with sign 1, or out, with sign -1.
+// add adds u to the counts if sign is 1, or subtracts it if sign is -1.
 func (h *holding) add(u *broker.Unit, sign int) {
 	h.messages += sign * len(u.Messages)
 	for i := range u.Messages {

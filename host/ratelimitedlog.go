@@ -15,7 +15,7 @@ type rateLimitedLog struct {
 	keys map[string]*lineQuota
 }
 
-// lineQuota is what one key has used of its second.
+// lineQuota counts one key's log lines in the current second.
 type lineQuota struct {
 	since   time.Time
 	used    int

@@ -11,8 +11,8 @@ import (
 	"parley/broker"
 )
 
-// settleLimit is how long a call may take that settles or gives back while the host shuts down. Such a call has a context of its own, since one that
-// ended with the host would lose what the handlers did.
+// settleLimit is the timeout of a settle or release call during shutdown. Such a call has its own context, because cancelling it with the host would
+// lose the handlers' work.
 const settleLimit = 2 * time.Second
 
 // reader holds one broker.Reader at a time. It opens one, delivers, and opens the next after an error. It ends when the queue is idle or off, when
@@ -22,7 +22,7 @@ type reader struct {
 	wantedSlots  int
 	probe        bool // close at once when the queue is empty
 	started      time.Time
-	woken        chan struct{} // holds one: there may be work
+	woken        chan struct{} // capacity 1: there may be work
 	retired      chan struct{} // closed by retire
 	hasFreeSlot  atomic.Bool   // wake-ups go to such a reader
 	grantedSlots atomic.Int32
@@ -40,7 +40,7 @@ func newReader(m *monitor, wanted int, probe bool) *reader {
 	return r
 }
 
-// phase is how far a reader is, for the monitor's state.
+// phase is a reader's stage, from which the monitor's state is derived.
 type phase int32
 
 const (
@@ -57,7 +57,7 @@ func (r *reader) wake() {
 	}
 }
 
-// retire has r finish what runs, give back the rest, and close. The caller holds the monitor's mu.
+// retire makes r finish its running units, release the rest, and close. The caller holds the monitor's mu.
 func (r *reader) retire() {
 	if r.stopping {
 		return
@@ -77,7 +77,7 @@ const (
 	endFailed                // an error
 )
 
-// run makes one session after another.
+// run runs sessions, each with its own broker.Reader, until r stops.
 func (r *reader) run() {
 	defer r.m.stopped()
 	defer r.m.removed(r)
@@ -86,12 +86,12 @@ func (r *reader) run() {
 	}
 }
 
-// nextSession makes one session and reports whether another should follow.
+// nextSession runs one session and reports whether another should follow.
 func (r *reader) nextSession(pauses *backoff) bool {
 	switch r.session(pauses) {
 	case endOff:
 		r.m.turnedOff()
-		return !r.m.stopIfIdle(r) // it may have been turned on in this very moment
+		return !r.m.stopIfIdle(r) // the queue may just have been turned on again
 	case endLimited:
 		r.m.limitReached(r)
 	case endLost:
@@ -186,7 +186,7 @@ func (r *reader) closeReader(rd broker.Reader) error {
 	defer cancel()
 	err := rd.Close(ctx)
 	if errors.Is(err, broker.ErrLockLost) {
-		return nil // others have taken over what it held
+		return nil // other readers have taken over its messages
 	}
 	return err
 }

@@ -3,26 +3,26 @@ package host
 import "parley/broker"
 
 // Recorder keeps the statistics, log and failures of one plugin for operators. Its methods are called on the paths of delivery, from many
-// goroutines at once: they never block, and keep nothing of what they are given.
+// goroutines at once: they never block, and must not retain their arguments.
 type Recorder interface {
-	// Ended is told the result of every attempt, before it is settled.
+	// Ended is called with the result of every attempt, before it is settled.
 	Ended(inv *Invocation, res *Result)
-	// Refused is told that the broker rejected the effects of an attempt that ended with a commit. res has only its Settlement and Logs.
+	// Refused is called when the broker rejected the effects of an attempt that ended with a commit. res has only its Settlement and Logs.
 	Refused(inv *Invocation, res *Result, why error)
-	// Logged is told a line while its attempt runs.
+	// Logged is called with each log line while its attempt runs.
 	Logged(inv *Invocation, line LogLine)
-	// Dropped counts lines that Logged was not told.
+	// Dropped counts log lines that were not passed to Logged.
 	Dropped(lines int)
 }
 
-// Usage is how much an attempt used of the limits that the rest of its Result does not show.
+// Usage is an attempt's consumption of the limits that Result does not otherwise cover.
 type Usage struct {
 	Memory                              int64 // bytes of its instance
 	HostCalls, Effects, EffectBytes     int
-	Output, Reply                       int // bytes; Output of its longest stream
+	Output, Reply                       int // bytes; for Output, of the longest stream
 	HTTPOpen, HTTPRequest, HTTPResponse int // the most calls that were open at once, and the largest sizes
 
-	TmpBytes int64 // the most that /tmp held at once, as is TmpFiles
+	TmpBytes int64 // peak usage of /tmp, like TmpFiles
 	TmpFiles int
 }
 
@@ -39,7 +39,8 @@ type Inspection struct {
 	Breakers []broker.OpenBreakers
 }
 
-// Inspect implements Inspected, by the current version and the memory of all. The versions share their circuit breakers.
+// Inspect implements Inspected. It describes the current version, with the memory of all versions. The versions share
+// their circuit breakers.
 func (w Wrapper) Inspect() (all Inspection) {
 	if r, ok := w[0].(Inspected); ok {
 		all = r.Inspect()

@@ -9,7 +9,7 @@ import (
 	"parley/broker"
 )
 
-// report tells what the turn between start and end led to.
+// report passes the results of the turn between start and end to the observer, counters and log.
 func (d *delivery) report(results []broker.SettleResult, start, end time.Time) {
 	m, lost := d.r.m, 0
 	for i := range results {
@@ -41,7 +41,7 @@ func (d *delivery) report(results []broker.SettleResult, start, end time.Time) {
 	d.sent = d.sent[:0]
 }
 
-// tellFailure tells f of an attempt that nothing observed.
+// tellFailure reports an unobserved failed attempt to f.
 func (d *delivery) tellFailure(f Failures, s *broker.Settlement, settled Settled) {
 	a := Attempt{Queue: d.r.m.queue, Plugin: d.r.m.name, Reader: d.rd.Name(), Number: attemptNumber(s.Unit), Unit: s.Unit}
 	if s.Ran != nil {
@@ -50,7 +50,7 @@ func (d *delivery) tellFailure(f Failures, s *broker.Settlement, settled Settled
 	f.Failed(&a, s, settled)
 }
 
-// reportLost tells that attempts ended whose settlement did not come through. What was never started is no attempt.
+// reportLost reports the attempts that ended but could not be settled. Units that never started do not count.
 func (d *delivery) reportLost(left []finished) {
 	lost := 0
 	for i := range left {
@@ -72,7 +72,7 @@ func (d *delivery) reportLost(left []finished) {
 	d.leaseLost(lost)
 }
 
-// interrupted is how an attempt ended whose handler had to stop: its reader lost the lease, or the host ends.
+// interrupted returns the outcome of an attempt that was stopped by a lost lease or by shutdown.
 func (d *delivery) interrupted() Settled {
 	if errors.Is(context.Cause(d.guests), errLeaseOver) {
 		return Settled{Consequence: broker.Lost, Err: broker.ErrLockLost, Stalled: d.stalled}
@@ -93,7 +93,7 @@ func (d *delivery) leaseLost(units int) {
 	}
 }
 
-// logFailure says why an attempt did not commit, unless others ended alike a moment ago.
+// logFailure logs why an attempt did not commit, unless the same outcome was logged recently.
 func (m *monitor) logFailure(s *broker.Settlement, res *broker.SettleResult) {
 	text := failureText[res.Consequence]
 	if !m.host.outcomes.first(m, loggedOutcome{text, s.ReasonFor(res.Consequence)}) {
@@ -115,7 +115,7 @@ func (m *monitor) logFailure(s *broker.Settlement, res *broker.SettleResult) {
 	m.host.cfg.Log.LogAttrs(context.Background(), slog.LevelWarn, text, attrs...)
 }
 
-// logDeadLetters says which messages a unit that committed made dead letters, and why.
+// logDeadLetters logs the messages that a committed unit dead-lettered, and why.
 func (m *monitor) logDeadLetters(s *broker.Settlement) {
 	for i := range s.Effects {
 		e := &s.Effects[i]

@@ -12,12 +12,12 @@ type RestoreFunc func(ctx context.Context) error
 // restorer calls Config.Restore when the broker does not know an entity any more.
 type restorer struct {
 	h        *Host
-	requests chan struct{} // holds one
+	requests chan struct{} // capacity 1
 }
 
 func (r *restorer) init(h *Host) { r.h, r.requests = h, make(chan struct{}, 1) }
 
-// request has the entities defined again. It never blocks.
+// request asks for the entities to be restored. It never blocks.
 func (r *restorer) request() {
 	select {
 	case r.requests <- struct{}{}:

@@ -28,7 +28,7 @@ type Invocation struct {
 	Unit    *broker.Unit
 	Attempt int          // 1 for the first delivery; postponed attempts count too
 	Trace   TraceContext // of the attempt's span; nil when tracing is off
-	Digest  string       // of the module that makes it; see Versioned
+	Digest  string       // of the module that runs the attempt; see Versioned
 	Now     func() time.Time
 	Effects EffectChecker
 
@@ -58,9 +58,9 @@ func (inv *Invocation) Traceparent() string {
 	return inv.Trace.Traceparent()
 }
 
-// TraceContext is the part of an AttemptSpan that a Runner needs. Few handlers ask for it, so it is written only then.
+// TraceContext is the part of an AttemptSpan that a Runner needs. Few handlers ask for it, so it is formatted on demand.
 type TraceContext interface {
-	// Traceparent is the context as W3C writes it.
+	// Traceparent returns the context as a W3C traceparent header value.
 	Traceparent() string
 }
 
@@ -72,7 +72,8 @@ type ContextCarrier interface {
 
 // LateSpanIDs is implemented by a TraceContext whose child spans may get their ids only after the attempt.
 type LateSpanIDs interface {
-	// AssignsSpanIDs reports whether they do. An outbound call then names the attempt's span as its parent.
+	// AssignsSpanIDs reports whether child spans get their ids after the attempt. An outbound call then names the
+	// attempt's span as its parent.
 	AssignsSpanIDs() bool
 }
 
@@ -90,7 +91,7 @@ type EffectChecker interface {
 	CheckEffect(ctx context.Context, unit *broker.Unit, eff *broker.Effect) error
 }
 
-// Result is how an attempt ended and what it left for people to look at.
+// Result is an attempt's outcome and diagnostics.
 type Result struct {
 	Settlement broker.Settlement
 	Fuel       uint64        // work units used; 0 when the plugin is not metered
@@ -101,25 +102,25 @@ type Result struct {
 	Spans      []GuestSpan   // custom spans the guest opened
 	Calls      []HTTPCall    // outbound calls, in the order of their start
 	Statements []SQLCall     // that the handler ran in its database transaction
-	// Workflow is nil unless the job is one.
+	// Workflow is nil unless the job is a workflow.
 	Workflow *workflow.Report
 	// CircuitOpen says that the attempt was postponed by an open circuit breaker, without a call.
 	CircuitOpen bool
 	// Outage is nil unless a destination postponed the attempt.
 	Outage *Outage
-	// InstanceLost says that the attempt's instance is not used again: a Spared runner makes another one ready.
+	// InstanceLost means that the attempt's instance was discarded. A Spared runner then prepares a replacement.
 	InstanceLost bool
-	// Fault is nil, or why the attempt says nothing about the handler: it wraps ErrNotStarted or ErrNoAnswer. The verdict is
-	// VerdictRelease then, and the host gives the plugin a rest, since the next attempt would end the same way.
+	// Fault is set if the attempt failed for a reason unrelated to the message. It wraps ErrNotStarted or ErrNoAnswer. The
+	// verdict is then VerdictRelease, and the host suspends the plugin for a while, since the next attempt would fail too.
 	Fault error
 }
 
-// Faults of attempts; none of them counts for a message.
+// Faults of attempts. None counts as a failure of the message.
 var (
 	// ErrNotStarted is the fault of an attempt whose plugin failed before its handler was entered: it could not be instantiated or
 	// initialized.
 	ErrNotStarted = errors.New("the plugin does not start")
-	// ErrNoAnswer is the fault of an attempt that was ended because the broker did not answer what the handler asked of it.
+	// ErrNoAnswer is the fault of an attempt that was ended because the broker did not answer a request of the handler.
 	ErrNoAnswer = errors.New("the broker did not answer the handler")
 )
 

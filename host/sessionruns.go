@@ -66,7 +66,7 @@ func (a *attempts) runAll(ctx context.Context, slot int, head *broker.Unit) fini
 			effects, bytes = effects+1, bytes+last.Effects[i].Message.Size()+len(last.Effects[i].Value)
 		}
 		continues := continuesRun(last) && effects < runEffects && bytes < runBytes && time.Since(start) < runSpan
-		p := a.m.runner.Load() // a deploy may have replaced it
+		p := a.m.runner.Load() // a deploy may have replaced the runner
 		a.m.streak.add(continues)
 		if !continues || !p.isolated || ctx.Err() != nil {
 			break

@@ -8,7 +8,7 @@ import (
 	"parley/broker"
 )
 
-// The longest pauses of an open reader between comparing its slots with its fair share, and while it is giving some up.
+// The longest intervals between an open reader's fair-share checks: normally, and while it is giving up slots.
 const (
 	shareInterval     = 500 * time.Millisecond
 	shrinkingInterval = 100 * time.Millisecond
@@ -31,7 +31,7 @@ type backlogWatch struct {
 	pause   time.Duration // before the pending check
 }
 
-// observe takes a receive into account, and reports whether a backlog began after a quiet period.
+// observe records a receive, and reports whether a backlog began after a quiet period.
 func (w *backlogWatch) observe(present bool, now time.Time) (began bool) {
 	began = present && !w.present && now.Sub(w.endedAt) >= shareInterval
 	if began {
@@ -100,13 +100,13 @@ func (d *delivery) share() (end ending, over bool, err error) {
 	return 0, false, nil
 }
 
-// limitReached closes a reader for which other readers leave no slot, and has the queue looked at again later.
+// limitReached closes a reader for which other readers leave no slot, and schedules a later retry.
 func (m *monitor) limitReached(r *reader) {
 	m.count.limited.Add(1)
 	now := time.Now()
 	m.mu.Lock()
 	r.retire()
-	hasOther := slices.ContainsFunc(m.readers, func(other *reader) bool { return !other.stopping }) // which takes the host's share
+	hasOther := slices.ContainsFunc(m.readers, func(other *reader) bool { return !other.stopping }) // another reader, which holds this host's share
 	switch {
 	case hasOther, !m.host.sharesEarly():
 		m.limitedFor = limitPause

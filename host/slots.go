@@ -13,17 +13,17 @@ type slots struct {
 	tasks   *taskGroup
 	run     func(slot int, u *broker.Unit) finished
 	latency *latencyEstimate
-	signal  chan struct{} // holds one: notifyOn was fulfilled
-	base    time.Time     // slot.began counts from it: reading the monotonic clock alone costs half
+	signal  chan struct{} // capacity 1: the notifyOn condition was met
+	base    time.Time     // origin of slot.began; reading only the monotonic clock costs half as much
 
 	mu         sync.Mutex // guards everything below
 	work       sync.Cond  // signalled when queue grows, or closed
 	slots      []slot
-	open       int   // the first so many slots take new units; the others were given up, or not granted
+	open       int   // number of leading slots that take new units; the others were given up or not granted
 	queue      []int // slots with units that no worker has taken, oldest first
 	done       []finished
 	unfinished int // assigned units that have not finished
-	fast       int // those of them that the loop should wait for: in slots not marked slow
+	fast       int // unfinished units worth waiting for: those in slots not marked slow
 	workers    int
 	idle       int  // workers that wait for work
 	inline     bool // the loop is to run the queue itself
@@ -31,17 +31,17 @@ type slots struct {
 	closed     bool
 }
 
-// slot is one slot: at most one unit of it runs.
+// slot runs at most one unit at a time and queues the others.
 type slot struct {
-	units   []waitingUnit // not started: from next on
+	units   []waitingUnit // units[next:] have not started
 	next    int
 	held    int // unfinished units, the running one included
 	queued  bool
 	running bool
 	slow    bool          // its running unit takes long: the loop does not wait for it
 	stalled bool          // it takes no units until the running one ends: see releaseOverdue
-	alone   bool          // its unit must have no other beside it in the slot
-	began   time.Duration // of the running unit
+	alone   bool          // its unit must be the only one in the slot
+	began   time.Duration // start of the running unit, since slots.base
 }
 
 // waitingUnit is a unit that has not started.
@@ -111,7 +111,7 @@ func (s *slots) assign(units []*broker.Unit, alone bool) bool {
 	return true
 }
 
-// notifyWhen has the slots send one signal as soon as c is so, which may be now.
+// notifyWhen makes the slots send one signal as soon as c holds, which may be at once.
 func (s *slots) notifyWhen(c condition) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -171,7 +171,7 @@ func (s *slots) collect(done []finished, free []int, window int, offer, alone bo
 	done, s.done = s.done, done[:0]
 	s.notifyOn = never
 	select {
-	case <-s.signal: // sent for what was just taken
+	case <-s.signal: // drop a stale signal for the units just collected
 	default:
 	}
 	free = free[:0]
@@ -198,7 +198,7 @@ func (s *slots) collect(done []finished, free []int, window int, offer, alone bo
 	return done, free, empty
 }
 
-// release makes every unit that has not started a finished one that is given back uncounted.
+// release marks every unit that has not started as finished, to be released uncounted.
 func (s *slots) release() {
 	s.mu.Lock()
 	defer s.mu.Unlock()

@@ -2,18 +2,20 @@ package host
 
 import "context"
 
-// Spared is what a Runner may implement whose attempts can cost it an instance: the host has a spare made where no message waits for it.
+// Spared is an optional interface of a Runner whose attempts can destroy an instance. The host creates a spare in the background, so
+// that no message waits for it.
 type Spared interface {
-	// MakeSpare makes an instance ready unless one waits. It is safe for concurrent use, also with Run and Close.
+	// MakeSpare creates an instance unless an idle one exists. It is safe for concurrent use, also with Run and Close.
 	MakeSpare(ctx context.Context)
 	// Spares returns how many were made and how many of them an attempt took.
 	Spares() (made, taken int64)
 }
 
-// maxSpareRequests is how many plugins may wait for a spare. What is more gets none, and its next attempt makes its own instance.
+// maxSpareRequests is how many plugins may wait for a spare. Further ones get none, and their next attempt creates its own instance.
 const maxSpareRequests = 64
 
-// spares makes one spare at a time for the whole host, and the plugins take turns, so that one that always fails takes little from the others.
+// spares creates one spare instance at a time for the whole host. Plugins are served in turn, so one that always fails cannot starve the
+// others.
 type spares struct{ wanted chan *monitor }
 
 // request asks for a spare for m, unless it waits for one. It never blocks.
@@ -28,7 +30,7 @@ func (s *spares) request(m *monitor) {
 	}
 }
 
-// run makes what is requested until ctx ends.
+// run creates the requested spares until ctx ends.
 func (s *spares) run(ctx context.Context) {
 	for {
 		select {
@@ -44,7 +46,7 @@ func (s *spares) run(ctx context.Context) {
 	}
 }
 
-// sparedInstance has the spare closed when the queue stays idle.
+// sparedInstance records that a spare exists, so that it is closed if the queue stays idle.
 func (m *monitor) sparedInstance() {
 	m.mu.Lock()
 	defer m.mu.Unlock()

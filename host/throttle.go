@@ -9,7 +9,7 @@ import (
 	"parley/broker"
 )
 
-// The throttle engages when at least this many attempts, for at least this long, did nothing but meet open circuit breakers.
+// The throttle engages when at least this many attempts, for at least this long, were all postponed by open circuit breakers.
 const (
 	throttleAttempts = 5
 	throttleAfter    = time.Second
@@ -52,7 +52,7 @@ func (t *throttle) admit(ctx context.Context, retired <-chan struct{}) (counted,
 	return false, false
 }
 
-// withdraw takes a waiting attempt out of the line, or frees the place that it got meanwhile.
+// withdraw takes a waiting attempt off the wait list, or frees the permit that it got meanwhile.
 func (t *throttle) withdraw(admitted chan struct{}) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -66,7 +66,7 @@ func (t *throttle) withdraw(admitted chan struct{}) {
 	t.admitWaiting()
 }
 
-// ended takes the result of an attempt into account.
+// ended adjusts the limit to the result of an attempt.
 func (t *throttle) ended(res *Result, counted bool) {
 	if !counted && !res.CircuitOpen && !t.armed.Load() {
 		return

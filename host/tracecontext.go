@@ -25,8 +25,8 @@ func traceContextOf(properties map[string]string) (c traceContext) {
 	return c
 }
 
-// passTraceContext gives the context that the messages of u share to each effect that neither the handler nor an
-// Observer gave one. So a host that makes no spans does not cut a trace in two.
+// passTraceContext copies the trace context that u's messages share to each effect that has none from the handler or an
+// Observer. So a host with tracing off does not break a trace.
 func passTraceContext(u *broker.Unit, effects []broker.Effect) {
 	shared := traceContextOf(u.Messages[0].Properties)
 	for i := 1; i < len(u.Messages); i++ {

@@ -54,7 +54,7 @@ func (d *delivery) buildRequest() {
 	}
 }
 
-// applyReply takes over what a reply says about the queue.
+// applyReply updates the delivery's view of the queue from a turn's reply.
 func (d *delivery) applyReply(reply *broker.TurnReply, now time.Time) {
 	m, s, offered, got := d.r.m, &d.state, len(d.req.Free), countUnits(reply.Units)
 	m.count.turn(got, reply.Waiting)

@@ -6,16 +6,16 @@ import (
 	"parley/broker"
 )
 
-// Versioned is what a Runner may implement that shares the attempts between versions of its plugin.
+// Versioned is an optional interface of a Runner that splits attempts between versions of its plugin.
 type Versioned interface {
-	// Version returns the digest of the version that shall make the attempt of inv. Run finds it in inv.Digest, and changes it there when another one
-	// had to make the attempt.
+	// Version returns the digest of the version that should run inv. Run reads it from inv.Digest, and overwrites it if another version had to run
+	// instead.
 	Version(inv *Invocation) string
-	// Refused is told that the broker refused the effects with which a version on trial committed u (broker.Settlement.Trial).
+	// Refused is called when the broker rejected a canary's commit of u (broker.Settlement.Trial).
 	Refused(u *broker.Unit)
 }
 
-// newPlugin is r as a monitor keeps it.
+// newPlugin wraps r for a monitor.
 func newPlugin(r Runner) *plugin {
 	p := &plugin{runner: r, digest: r.Digest()}
 	p.versions, _ = r.(Versioned)
@@ -28,7 +28,7 @@ func newPlugin(r Runner) *plugin {
 	return p
 }
 
-// digestFor is the digest of the module that shall make the attempt of inv.
+// digestFor returns the digest of the module that should run inv.
 func (p *plugin) digestFor(inv *Invocation) string {
 	if head := inv.Unit.Messages[0].Journal; head != nil {
 		return head.Digest
@@ -39,7 +39,7 @@ func (p *plugin) digestFor(inv *Invocation) string {
 	return p.versions.Version(inv)
 }
 
-// refused tells the plugin of a commit on trial that failed. One that only came in the way of another reader did not.
+// refused reports a canary's rejected commit to the plugin, unless the cause was only a conflict with another reader.
 func (m *monitor) refused(s *broker.Settlement, res *broker.SettleResult) {
 	if !s.Trial || res.Consequence != broker.Refused || errors.Is(res.Err, broker.ErrGroupLocked) {
 		return

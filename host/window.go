@@ -6,15 +6,15 @@ import (
 	"parley/broker"
 )
 
-// How many units a slot may hold. The number of units in a turn decides the speed: two readers of 8 slots
-// spend a sixth less of Redis a message with 8 a slot than with 4, and a tenth less again with 16. A slow handler has one announced unit only, so that a crash counts exactly.
+// The prefetch window: how many units a slot may hold. Throughput depends on the units per turn. With two readers of 8 slots, Redis spends a sixth less per message at 8 per
+// slot than at 4, and another tenth less at 16. A slow handler gets only one announced unit, so that crashes are counted exactly.
 const (
 	windowSpan  = 2 * time.Millisecond // a slot gets as many units as it should finish in this time
-	windowUsual = 16                   // and no more than these,
-	windowMax   = 32                   // or these where widest allows it
+	windowUsual = 16                   // the usual upper bound
+	windowMax   = 32                   // the upper bound where widest allows it
 
-	wideTurn = 256     // a window beyond windowUsual makes no turn larger than so many units
-	wideUnit = 1 << 10 // and is for units whose bodies have at most so many bytes on average
+	wideTurn = 256     // a window above windowUsual must keep a turn within this many units
+	wideUnit = 1 << 10 // and needs bodies of at most this many bytes on average
 )
 
 // window returns how many announced units a slot may hold, going by the speed of the handler alone.
@@ -26,7 +26,8 @@ func (e *latencyEstimate) window() int {
 	return int(min(max(windowSpan/d, 1), windowMax))
 }
 
-// window is that of the latency estimate, or 1 for a plugin that calls out: a fast unit must not wait behind a slow call.
+// window returns the prefetch window from the latency estimate, or 1 for a plugin that makes network calls: a fast unit
+// must not wait behind a slow call.
 func (m *monitor) window() int {
 	if m.runner.Load().callsOut || m.database != nil {
 		return 1
@@ -34,10 +35,10 @@ func (m *monitor) window() int {
 	return m.latency.window()
 }
 
-// widest returns the limit of the window of a reader with so many slots, after a turn that offered places and got units.
+// widest returns the upper bound on a reader's prefetch window, after a turn that offered room for offered units and got units.
 //
-// A turn that falls short has found the queue empty, or messages of groups that are held. Redis must file those, which costs it several times as
-// much, and a wider window would hold more groups. Large bodies gain nothing from a larger turn.
+// A turn that gets fewer has found the queue empty, or messages of locked groups. Redis must move those to backlogs, which costs several times
+// as much, and a wider window would lock more groups. Large bodies gain nothing from a larger turn.
 func widest(slots, offered int, units []*broker.Unit) int {
 	if countUnits(units) < offered {
 		return windowUsual

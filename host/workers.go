@@ -8,7 +8,7 @@ import "time"
 // inlineSpan is how much work the loop does itself, and how much work makes it worth waking one more worker.
 const inlineSpan = 500 * time.Microsecond
 
-// runsInline reports whether the loop is to run what is queued.
+// runsInline reports whether the delivery loop should run the queued slots itself.
 func (s *slots) runsInline() bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -41,7 +41,7 @@ func (s *slots) workersFor(n int, d time.Duration, known bool) int {
 	return min(int(time.Duration(n)*d/inlineSpan)+1, len(s.queue))
 }
 
-// wakeWorkers has n workers look at the queue. The caller holds mu.
+// wakeWorkers wakes or starts n workers. The caller holds mu.
 func (s *slots) wakeWorkers(n int) {
 	for range min(n, s.idle) {
 		s.work.Signal()
@@ -124,7 +124,7 @@ func (s *slots) markSlow() {
 	s.wakeWorkers(len(s.queue))
 }
 
-// close gives back what has not started, ends the workers, and returns when the last one has ended.
+// close releases the units that have not started, stops the workers, and waits for them.
 func (s *slots) close() {
 	s.release()
 	s.mu.Lock()

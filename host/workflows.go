@@ -38,7 +38,7 @@ func (m *monitor) runJob(ctx context.Context, p *plugin, inv *Invocation) Result
 	})
 	res := code.ran
 	res.Workflow = report
-	if settlement.Verdict != res.Settlement.Verdict { // what the handler left belongs to the verdict that was overruled
+	if settlement.Verdict != res.Settlement.Verdict { // the rest of the handler's result belongs to the overruled verdict
 		res.Fault, res.Outage, res.CircuitOpen = nil, nil, false
 	}
 	if res.Settlement = settlement; broker.Unanswered(err) && ctx.Err() == nil {

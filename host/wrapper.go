@@ -42,7 +42,7 @@ func (w Wrapper) MakeSpare(ctx context.Context) {
 	}
 }
 
-// Spares implements Spared, by the sums.
+// Spares implements Spared by summing over the runners.
 func (w Wrapper) Spares() (made, taken int64) {
 	for r := range wrapped[Spared](w) {
 		m, t := r.Spares()
@@ -65,7 +65,7 @@ func (w Wrapper) CloseUnused(idle time.Duration) {
 	}
 }
 
-// MaxAttempts implements Bounded, by the current version.
+// MaxAttempts implements Bounded by delegating to the current version.
 func (w Wrapper) MaxAttempts() int {
 	if r, ok := w[0].(Bounded); ok {
 		return r.MaxAttempts()
@@ -83,7 +83,7 @@ func (w Wrapper) CallsOut() bool {
 	return false
 }
 
-// Instances implements Pooled, by the sums.
+// Instances implements Pooled by summing over the runners.
 func (w Wrapper) Instances() (idle, busy int) {
 	for r := range wrapped[Pooled](w) {
 		i, b := r.Instances()
@@ -92,7 +92,7 @@ func (w Wrapper) Instances() (idle, busy int) {
 	return idle, busy
 }
 
-// Compilation implements Compiled, by the current version.
+// Compilation implements Compiled by delegating to the current version.
 func (w Wrapper) Compilation() *Compilation {
 	if r, ok := w[0].(Compiled); ok {
 		return r.Compilation()
@@ -100,13 +100,13 @@ func (w Wrapper) Compilation() *Compilation {
 	return nil
 }
 
-// IsIsolated implements Isolated. Several versions never are, because comparing them would count attempts that the host discards.
+// IsIsolated implements Isolated. It is false with several versions, because comparing them would count attempts that the host discards.
 func (w Wrapper) IsIsolated() bool {
 	r, ok := w[0].(Isolated)
 	return len(w) == 1 && ok && r.IsIsolated()
 }
 
-// Version implements Versioned, by the first runner.
+// Version implements Versioned by delegating to the first runner.
 func (w Wrapper) Version(inv *Invocation) string {
 	if r, ok := w[0].(Versioned); ok {
 		return r.Version(inv)
@@ -114,7 +114,7 @@ func (w Wrapper) Version(inv *Invocation) string {
 	return w.Digest()
 }
 
-// Refused implements Versioned, by the first runner.
+// Refused implements Versioned by delegating to the first runner.
 func (w Wrapper) Refused(u *broker.Unit) {
 	if r, ok := w[0].(Versioned); ok {
 		r.Refused(u)

@@ -6,7 +6,7 @@ import (
 	"strings"
 )
 
-// ByType has a handler for each message type. That of "*" gets all other types, and that of "DEFAULT" the messages without one.
+// ByType maps message types to handlers. The "*" handler gets all other types, and the "DEFAULT" handler gets untyped messages.
 //
 //	func init() { sdk.Handle(sdk.ByType{"checkout": flow.Handler(checkout), "receipt": receipt}.Handle) }
 type ByType map[string]func(*Unit, Message) error

@@ -12,7 +12,7 @@ import (
 // Outgoing is a message to be sent. The zero value of each field is its default.
 type Outgoing struct {
 	Type       string            // message type; "" is DEFAULT
-	Properties map[string]string // names that begin with parley. or $ are the system's: abi.ErrInvalid
+	Properties map[string]string // names that begin with parley. or $ are reserved: abi.ErrInvalid
 	Body       []byte
 	ID         string        // message id; "": the host makes one. Send only
 	Session    string        // session id; "": none. Send only
@@ -20,7 +20,7 @@ type Outgoing struct {
 	TTL        time.Duration // time to live; 0: forever. Send only
 	Priority   int           // of a job: 1 (last) to 10 (first); 0 is 5. Send only
 
-	Values   map[string]Value // properties with types, beside Properties; of a name in both this one counts
+	Values   map[string]Value // typed properties; they override Properties of the same name
 	Standard Standard         // subject, where to reply and the like
 }
 
@@ -53,7 +53,7 @@ func (u *Unit) properties(p map[string]string) []byte {
 	return list
 }
 
-// Dialog says what conversation to begin.
+// Dialog describes a conversation to begin.
 type Dialog struct {
 	From, To string        // services; From must be served by the plugin's own queue
 	Contract string        // "" is DEFAULT
@@ -80,13 +80,13 @@ type Conversation struct {
 	handle string
 }
 
-// Conversation returns the conversation of a handle that was kept, in state for instance.
+// Conversation returns the conversation with the given handle, such as one saved in state.
 func (u *Unit) Conversation(handle string) Conversation { return Conversation{u, handle} }
 
 // Handle names the conversation; "" for that of a plain message.
 func (c Conversation) Handle() string { return c.handle }
 
-// do calls the host for a conversation that there is.
+// do calls the host for c, and converts the result to an error.
 func (c Conversation) do(f func(h host) int32) error { return result(c.call(f)) }
 
 func (c Conversation) call(f func(h host) int32) int32 {
@@ -98,7 +98,7 @@ func (c Conversation) call(f func(h host) int32) int32 {
 	})
 }
 
-// Send sends out on the conversation. Of out only Type, the properties and Body count.
+// Send sends out on the conversation. Only Type, the properties and Body of out are used.
 func (c Conversation) Send(out Outgoing) error {
 	return c.do(func(h host) int32 {
 		return h.dialogSend(c.handle, &out, out.withPriority(c.unit.properties(out.Properties)))
@@ -124,8 +124,8 @@ func (c Conversation) MoveTo(group string) error {
 	return c.do(func(h host) int32 { return h.dialogMove(c.handle, group) })
 }
 
-// Timer asks for a DialogTimer message on this conversation after d, replacing the timer it may have. Parts of a millisecond
-// count as a whole one, since a timer never fires early. 0 cancels; a d below 0 is refused.
+// Timer asks for a DialogTimer message on this conversation after d, replacing the timer it may have. d is rounded up to
+// whole milliseconds, since a timer never fires early. 0 cancels; a negative d is rejected.
 func (c Conversation) Timer(d time.Duration) error {
 	ms := d.Milliseconds()
 	switch whole := time.Duration(ms) * time.Millisecond; {
@@ -137,12 +137,12 @@ func (c Conversation) Timer(d time.Duration) error {
 	return c.do(func(h host) int32 { return h.timerAfter(c.handle, ms) })
 }
 
-// TimerCron asks for a DialogTimer message at every instant of a cron spec in a time zone ("" is UTC).
+// TimerCron asks for a DialogTimer message at every time that a cron spec matches, in a time zone ("" is UTC).
 func (c Conversation) TimerCron(spec, zone string) error {
 	return c.do(func(h host) int32 { return h.timerCron(c.handle, spec, zone) })
 }
 
-// CancelTimer takes the conversation's timer away. It is no error when there is none.
+// CancelTimer cancels the conversation's timer, if it has one.
 func (c Conversation) CancelTimer() error {
 	return c.do(func(h host) int32 { return h.timerCancel(c.handle) })
 }

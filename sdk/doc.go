@@ -17,18 +17,16 @@
 //		return nil
 //	}
 //
-// `parley plugin build DIR --out FILE.wasm` compiles it with the stock Go toolchain. main is never run; registration
-// belongs into init.
+// `parley plugin build DIR --out FILE.wasm` compiles it with the stock Go toolchain. main is never run; register the handler in init.
 //
 // # One unit of work
 //
-// The handler gets a Unit: the messages of one conversation group, or one plain message. Whatever it asks for (sends,
-// dialogs, state) is staged and happens, together with the consumption of the messages, when it returns nil; otherwise
-// nothing of it ever happened. An error rolls back and is shown as the message's last error; DeadLetter and RetryAfter say
-// more. Message.DeadLetter takes single messages of the unit out and commits the rest. A panic rolls back too and costs the
-// instance, so package variables never keep what a failed attempt wrote.
+// The handler gets a Unit: the messages of one conversation group, or one plain message. Whatever it asks for (sends, dialogs, state) is staged
+// and happens, together with the consumption of the messages, when it returns nil; otherwise it is all discarded. An error rolls back and is
+// shown as the message's last error; DeadLetter and RetryAfter control what happens next. Message.DeadLetter dead-letters single messages and
+// commits the rest. A panic rolls back too and discards the instance, so package variables never keep what a failed attempt wrote.
 //
-// # Messages of the system
+// # System messages
 //
 // On a conversation a handler gets more than what the far side sends: an Error when the far side or the broker gave up, an EndDialog when the far
 // side is done, a DialogTimer. Every handler of a service has to expect the first two:
@@ -43,18 +41,18 @@
 //
 // # JSON
 //
-// Message.JSON decodes a body like json.Unmarshal, and has the host read what the handler does not want:
+// Message.JSON decodes a body like json.Unmarshal, but lets the host skip the members that the handler does not need:
 //
 //	var hook struct{ Action string }
 //	err := m.JSON(&hook)
 //
-// It pays for large bodies of which little is wanted: a guest decodes JSON several times slower than its host. Into a map or an any, which want
-// everything, it is json.Unmarshal. `parley plugin build` leaves encoding/json out of a plugin that does not need it.
+// This pays off when little of a large body is needed: a guest decodes JSON several times slower than its host. Decoding into a map or an any is
+// plain json.Unmarshal. `parley plugin build` leaves encoding/json out of a plugin that does not need it.
 //
 // # HTTP
 //
-// Unit.HTTP calls a service that the plugin has a grant for; package parley/sdk/http does the same for net/http and the libraries built on it.
-// A call is made at least once and is never rolled back, so pass Message.Key as its idempotency key.
+// Unit.HTTP calls a service that the plugin has a grant for; package parley/sdk/http does the same for net/http and the libraries built on it. A
+// call is made at least once and is never rolled back, so pass Message.Key as its idempotency key.
 //
 // # Time zones
 //
@@ -68,13 +66,12 @@
 //	fake := sdk.Fake{Messages: []sdk.FakeMessage{{Type: "order", Body: []byte(`{}`)}}}
 //	outcome := fake.Run(handle)
 //
-// A Unit and what it returned belong to one attempt, and to the handler's goroutine: keep nothing of them after the handler
-// returned. A goroutine that is left behind goes on in the instance's next attempt, at whatever time that is; its Unit answers
-// ErrUnitDone from then on, and bytes that it read are overwritten. What shall never go on needs `instances: per_attempt` in the
-// plugin's configuration.
+// A Unit and what it returned belong to one attempt, and to the handler's goroutine: keep nothing of them after the handler returned. A goroutine
+// that is left behind resumes during the instance's next attempt; its Unit then returns ErrUnitDone, and bytes that it read are overwritten. To
+// rule that out, set `instances: per_attempt` in the plugin's configuration.
 //
-// # What the package may touch
+// # Dependencies
 //
-// It is called by plugins, and by package host/guest for the numbers in sdk/abi. It uses the standard library and the functions that the
-// host gives a guest: a plugin is smaller for each import that it does not have.
+// It is called by plugins, and by package host/guest for the numbers in sdk/abi. It uses the standard library and the functions that the host
+// gives a guest: every further import would make plugins larger.
 package sdk

@@ -6,17 +6,18 @@ import (
 	"strings"
 )
 
-// Failure is what the body of an Error message says. Every handler of a service gets such messages: the far side ended the conversation
+// Failure is the parsed body of an Error message. Every handler of a service gets such messages: the far side ended the conversation
 // with it, or the broker could not go on.
 type Failure struct {
 	Code        int    // above 0 an application's own, below 0 the broker's
-	Description string // for people
+	Description string // human-readable text
 }
 
 // ErrNoFailure is returned for a body that is not that of an Error message.
 var ErrNoFailure = errors.New("the body is not that of an Error message: it has no Error with a Code and a Description")
 
-// Failure reads the body of an Error message, one whose Kind is ErrorKind. Its error is ErrNoFailure, or that of a unit that is done.
+// Failure reads the body of an Error message, one whose Kind is ErrorKind. It returns ErrNoFailure for any other body, and
+// ErrUnitDone after the handler has returned.
 func (m Message) Failure() (Failure, error) {
 	body, n := m.unit.bytes(func(h host, buf []byte) int32 { return h.messageBody(m.index, buf) })
 	if err := result(n); err != nil {
@@ -25,8 +26,8 @@ func (m Message) Failure() (Failure, error) {
 	return ParseFailure(body)
 }
 
-// ParseFailure reads the body of an Error message, whoever wrote it: names count without their namespace, and the text may be called
-// Message. Its error is ErrNoFailure.
+// ParseFailure parses the body of an Error message from any source: XML namespaces are ignored, and the text element may be named
+// Message. It returns ErrNoFailure for any other body.
 func ParseFailure(body []byte) (Failure, error) {
 	lines := strings.ReplaceAll(string(body), "\r\n", "\n") // an XML reader sees each kind of line end as \n
 	r := failureReader{rest: strings.ReplaceAll(lines, "\r", "\n")}
@@ -39,8 +40,8 @@ func ParseFailure(body []byte) (Failure, error) {
 	return Failure{Code: int(code), Description: r.text.String()}, nil
 }
 
-// Body writes the body of an Error message, for a FakeMessage or a program that speaks to others. On a conversation the broker writes it: see
-// Conversation.EndWithError.
+// Body writes the body of an Error message, for a FakeMessage or a program that talks to other systems. On a conversation the broker writes
+// it: see Conversation.EndWithError.
 func (f Failure) Body() []byte {
 	var b strings.Builder
 	b.WriteString(`<?xml version="1.0"?><Error xmlns="http://schemas.microsoft.com/SQL/ServiceBroker"><Code>` + strconv.Itoa(f.Code) + `</Code><Description>`)
@@ -55,7 +56,7 @@ func (f Failure) Body() []byte {
 		case r == '\r':
 			b.WriteString("&#xD;")
 		case r < ' ' && r != '\t' && r != '\n', r == 0xFFFE, r == 0xFFFF:
-			b.WriteRune('\uFFFD') // no XML can hold it
+			b.WriteRune('\uFFFD') // not a valid XML character
 		default:
 			b.WriteRune(r)
 		}
@@ -64,8 +65,8 @@ func (f Failure) Body() []byte {
 	return []byte(b.String())
 }
 
-// failureReader goes through an Error message tag by tag. It is here because encoding/xml would make every plugin that reads one larger by
-// 440 KB, and every service's handler gets them.
+// failureReader parses an Error message tag by tag. encoding/xml would add 440 KB to every plugin that reads one, and every service's
+// handler gets them.
 type failureReader struct {
 	rest       string
 	open       []string // local names of the elements that are open
@@ -73,7 +74,7 @@ type failureReader struct {
 	described  bool
 }
 
-// next reads a text or a tag; it is false at the end, or where the rest is none.
+// next consumes character data or a tag. It returns false at the end of the input, or if the rest is malformed.
 func (r *failureReader) next() bool {
 	at := strings.IndexByte(r.rest, '<')
 	if at < 0 {
@@ -104,7 +105,7 @@ func (r *failureReader) next() bool {
 	return true
 }
 
-// cutTag cuts at the end of a tag, which is no > within the quotes of an attribute.
+// cutTag splits text at the > that ends a tag, ignoring any inside quoted attribute values.
 func cutTag(text string) (inside, rest string, ended bool) {
 	var quote rune
 	for i, r := range text {
@@ -136,7 +137,7 @@ func (r *failureReader) tag(inside string) {
 	}
 }
 
-// at reports whether what comes belongs to that child of the root, which is an Error.
+// at reports whether the reader is inside the named child of the root Error element.
 func (r *failureReader) at(name string) bool {
 	return len(r.open) == 2 && r.open[0] == "Error" && r.open[1] == name
 }
@@ -150,7 +151,7 @@ func (r *failureReader) take(text string) {
 	}
 }
 
-// unescape writes out the references of a text.
+// unescape expands the XML entity and character references in text.
 func unescape(text string) string {
 	var b strings.Builder
 	for {

@@ -8,8 +8,8 @@ import (
 	"parley/sdk/abi"
 )
 
-// Fake is a host for unit tests of handlers outside WebAssembly. Fill in what the handler shall see, call Run, look at the
-// Outcome. State lasts from one Run to the next when they commit, as in the real thing. A Fake is for one goroutine.
+// Fake is a host for unit tests of handlers outside WebAssembly. Fill in the handler's input, call Run, and check the
+// Outcome. As on a real host, committed state carries over to the next Run. A Fake is not safe for concurrent use.
 type Fake struct {
 	Queue    string                   // queue the messages come from
 	Attempt  int                      // number of the attempt; 0 counts as 1
@@ -22,10 +22,11 @@ type Fake struct {
 	Lacks    []string                 // capabilities the plugin does not have, such as queue_peek, state or queue:orders
 	Time     time.Time                // what Now returns; the zero time: the real clock
 
-	// Refuse, when set, is asked before anything is staged; an Errno it returns is what the handler gets.
+	// Refuse, if set, is called before each effect is staged. If it returns an Errno, the handler gets that error.
 	Refuse func(Effect) error
 
-	// HTTP answers the handler's calls, also those of net/http. A Status of 0 is 200; an error that is no abi.Errno is abi.ErrUnreachable. nil: calls are denied.
+	// HTTP answers the handler's calls, also those of net/http. A Status of 0 is 200; an error other than an abi.Errno becomes abi.ErrUnreachable. nil: calls are
+	// denied.
 	HTTP func(Request) (*Response, error)
 
 	// SQL answers the handler's statements, also those of database/sql. A nil result has no rows. nil: statements are denied.
@@ -53,9 +54,9 @@ type FakeMessage struct {
 	Properties                                         map[string]string
 	Body                                               []byte
 
-	Values   map[string]Value // properties with types, beside Properties
+	Values   map[string]Value // typed properties, in addition to Properties
 	Standard Standard
-	UID      string // what Key goes by; "": made of ID and Sequence
+	UID      string // the input of Key; "": derived from ID and Sequence
 }
 
 // EffectKind says what an Effect does.
@@ -110,14 +111,14 @@ type Outcome struct {
 	Reason      string        // of a dead letter
 	Description string        // of a dead letter
 	Pause       time.Duration // asked for by RetryAfter; negative: not asked for
-	Logs        []string      // lines, kept whatever the result
+	Logs        []string      // log lines, whatever the result
 	Spans       []string      // names of the spans, in the order they were opened
 	Calls       []Request     // HTTP calls, made whatever the result
 	Postponed   bool          // the handler returned Postpone, with Pause. A host also postpones by itself; see Unit.HTTP
 
-	Statements []SQLStatement // that the handler ran, whatever the result
-	Progress   []string       // that it reported, whatever the result
-	Output     string         // that it appended to its job, whatever the result
+	Statements []SQLStatement // SQL statements run, whatever the result
+	Progress   []string       // progress reports, whatever the result
+	Output     string         // job output appended, whatever the result
 }
 
 // Run makes one attempt with h, or with the handler that was registered when h is nil.
@@ -163,7 +164,7 @@ func (f *Fake) apply(e Effect) {
 	}
 }
 
-// host is what a Unit talks to, by what it is about; inside WebAssembly it is the imports.
+// host is a Unit's interface to the host, grouped by topic. Inside WebAssembly it is the imported functions.
 type host struct {
 	fakeMessages
 	fakeDialogs
@@ -179,7 +180,7 @@ func (f *Fake) host() host {
 	return host{fakeMessages{f}, fakeDialogs{f}, fakeQueues{f}, fakeState{f}, fakeAttempt{f}, fakeHTTP{f}, fakeSQL{f}, fakeJob{f}}
 }
 
-// stage keeps an effect until the end of the attempt, unless the test has it refused.
+// stage records an effect until the attempt ends, unless Fake.Refuse rejects it.
 func (f *Fake) stage(e Effect) int32 {
 	if f.Refuse != nil {
 		if err := f.Refuse(e); err != nil {
@@ -193,7 +194,7 @@ func (f *Fake) stage(e Effect) int32 {
 	return 0
 }
 
-// fill answers with a value as the real host does: its length, and the bytes when there is room for all.
+// fill returns a value as the real host does: it returns the length, and copies the bytes only if all fit in buf.
 func fill(buf []byte, value string) int32 {
 	if len(value) <= len(buf) {
 		copy(buf, value)

@@ -18,7 +18,7 @@ func (f fakeState) grouped() bool {
 	return len(f.Messages) > 0 && (f.Messages[0].Conversation != "" || f.Messages[0].Session != "")
 }
 
-// refused is the code with which state is refused, 0 when there is some.
+// refused returns the error code for a state access, or 0 if state is available.
 func (f fakeState) refused() int32 {
 	switch {
 	case !f.grouped():
@@ -61,7 +61,7 @@ func (f fakeState) stateDelete(key string) int32 {
 	return f.stage(Effect{Kind: EffectDeleteState, Key: key})
 }
 
-// fakeAttempt is what a Fake knows of the attempt, and notes of its end.
+// fakeAttempt implements the host functions about the attempt and its outcome.
 type fakeAttempt struct{ *Fake }
 
 func (f fakeAttempt) deadLetter(reason, desc string) int32 {

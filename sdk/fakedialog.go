@@ -10,7 +10,7 @@ import (
 	"parley/sdk/abi"
 )
 
-// fakeDialogs is what a Fake does on conversations.
+// fakeDialogs implements the host functions for conversations.
 type fakeDialogs struct{ *Fake }
 
 func (f fakeDialogs) dialogBegin(d *Dialog, _ int64, buf []byte) int32 {

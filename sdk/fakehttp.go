@@ -75,7 +75,7 @@ func (f fakeHTTP) messageKey(i uint32, label string, buf []byte) int32 {
 	return fill(buf, fmt.Sprintf("%x-%x-4%03x-8%03x-%x", k[:4], k[4:6], k[6], k[8], k[10:16]))
 }
 
-// uid is that of message i: the stated one, or one that differs with id and place.
+// uid returns the uid of message i: m.UID, or one derived from its id and position.
 func (m *FakeMessage) uid(i uint32) string {
 	return cmp.Or(m.UID, m.ID+"#"+strconv.FormatInt(m.Sequence+int64(i), 10))
 }

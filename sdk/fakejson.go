@@ -10,7 +10,7 @@ import (
 	"parley/sdk/abi"
 )
 
-// messageJSON does what message_json of a host does, by the decoder of the standard library: slowly, and plain to see.
+// messageJSON implements message_json with the standard library's decoder: slow, but easy to verify.
 func (f fakeMessages) messageJSON(i uint32, spec string, buf []byte) int32 {
 	m := f.message(i)
 	if m == nil {
@@ -23,7 +23,7 @@ func (f fakeMessages) messageJSON(i uint32, spec string, buf []byte) int32 {
 	return fill(buf, string(doc))
 }
 
-// cutDown returns what a JSON document has of the members that spec names. Its errors are of type abi.Errno.
+// cutDown returns a JSON document reduced to the members that spec names. Its errors are of type abi.Errno.
 func cutDown(body []byte, spec string) ([]byte, error) {
 	want, ok := parseSpec(spec)
 	if !ok {
@@ -45,7 +45,7 @@ func cutDown(body []byte, spec string) ([]byte, error) {
 // wanted is an object of a spec: the members to keep, by folded name, each with what to keep of it. nil is everything.
 type wanted map[string]wanted
 
-// others stands for the members that no other name takes. No folded name is the same.
+// others is the key for members that match no other name. No folded name can equal it.
 const others = "\xff"
 
 // cutter copies the wanted parts of a document that is known to be JSON.

@@ -10,7 +10,7 @@ import (
 	"parley/sdk/abi"
 )
 
-// fakeMessages is what a Fake answers about messages: those of the unit, and those that the last Peek or Retained found.
+// fakeMessages implements the host functions for messages: those of the unit, and those that the last Peek or Retained found.
 type fakeMessages struct{ *Fake }
 
 func (f fakeMessages) messageCount() int32 { return int32(len(f.Messages)) }
@@ -51,7 +51,7 @@ func (f fakeMessages) messageField(i, field uint32, buf []byte) int32 {
 	return fill(buf, fields[field])
 }
 
-// status is where message i is: those of the unit are locked.
+// status returns the status of message i. The unit's own messages are locked.
 func status(i uint32, m *FakeMessage) string {
 	switch {
 	case i < abi.FirstSeen:
@@ -106,7 +106,7 @@ func (f fakeMessages) messageProperty(i uint32, name string, buf []byte) int32 {
 	return fill(buf, v.text)
 }
 
-// value is a property of message i, or why there is none.
+// value returns a property of message i, or an error code.
 func (f fakeMessages) value(i uint32, name string) (Value, abi.Errno) {
 	m := f.message(i)
 	if m == nil {
@@ -119,7 +119,7 @@ func (f fakeMessages) value(i uint32, name string) (Value, abi.Errno) {
 	return v, 0
 }
 
-// value is a property of m, whichever way it was given.
+// value looks up a property in m's Values and Properties.
 func (m *FakeMessage) value(name string) (Value, bool) {
 	if v, ok := m.Values[name]; ok {
 		return v, true
@@ -177,7 +177,7 @@ func (f fakeMessages) messageDefer(i uint32) int32 {
 	return f.single(Effect{Kind: EffectDefer, Index: int(i)})
 }
 
-// single stages what becomes of one message of the unit. Of a message it keeps the last call, as the real host does.
+// single stages a dead-letter or defer of one message. As on a real host, the last call for a message wins.
 func (f fakeMessages) single(one Effect) int32 {
 	if uint64(one.Index) >= uint64(len(f.Messages)) {
 		return int32(abi.ErrIndex)

@@ -11,7 +11,7 @@ import (
 	"parley/sdk/abi"
 )
 
-// fakeQueues is what a Fake does on queues other than the handler's.
+// fakeQueues implements the host functions for queues other than the handler's.
 type fakeQueues struct{ *Fake }
 
 func (f fakeQueues) queueSend(queue string, out *Outgoing, _ []byte) int32 {

@@ -8,13 +8,13 @@ import (
 	"unicode/utf8"
 )
 
-// maxSpecDepth is how many objects of a spec may lie in one another.
+// maxSpecDepth is the maximum nesting depth of a spec.
 const maxSpecDepth = 100
 
-// specReader reads a spec, as docs/reference/abi.md has it.
+// specReader parses a message_json spec; docs/reference/abi.md defines the syntax.
 type specReader struct{ rest string }
 
-// parseSpec returns what a spec wants, nil when that is everything.
+// parseSpec returns the members that spec selects, or nil if it selects everything.
 func parseSpec(spec string) (want wanted, ok bool) {
 	if len(spec) > maxSpec || !utf8.ValidString(spec) {
 		return nil, false

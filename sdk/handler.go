@@ -9,12 +9,12 @@ import (
 	"parley/sdk/internal/cause"
 )
 
-// Handler handles one unit of work. nil commits it; an error rolls it back, or dead-letters it when it is of DeadLetter.
+// Handler handles one unit of work. nil commits it; an error rolls it back, or dead-letters it if it comes from DeadLetter.
 type Handler func(*Unit) error
 
 var registered Handler
 
-// Handle registers the handler of the plugin. Call it from init; the last call counts.
+// Handle registers the handler of the plugin. Call it from init; the last call wins.
 func Handle(h Handler) { registered = h }
 
 // deadLetter is the error that asks for the dead-letter queue.
@@ -43,20 +43,20 @@ type retryAfter struct {
 func (r *retryAfter) Error() string { return r.err.Error() }
 func (r *retryAfter) Unwrap() error { return r.err }
 
-// RetryAfter returns err with the wish that the next attempt be made after pause, instead of the queue's own pause. The
-// rollback counts like any other. Pauses are whole milliseconds, 0 or more.
+// RetryAfter wraps err to request the next attempt after pause, instead of the queue's backoff. The rollback counts
+// like any other. Pauses are whole milliseconds, 0 or more.
 func RetryAfter(err error, pause time.Duration) error {
 	return &retryAfter{err, pause}
 }
 
-// run makes one attempt and returns the number parley_handle answers with.
+// run runs one attempt and returns the result code of parley_handle.
 func run(u *Unit, h Handler) int32 {
 	if h == nil {
 		u.host.fail("the plugin registered no handler: call sdk.Handle from init")
 		return abi.Rollback
 	}
 	err := invoke(u, h)
-	u.life.end() // without defer, which costs a guest a tenth of a short attempt: a panic ends the instance too
+	u.life.end() // not deferred: that costs a tenth of a short attempt, and a panic discards the instance anyway
 	if err == nil {
 		return abi.Commit
 	}
@@ -88,7 +88,7 @@ func invoke(u *Unit, h Handler) error {
 	return err
 }
 
-// result turns the number a function answered into an error; nil when it is not negative.
+// result converts a host function's return value to an error, or nil if it is not negative.
 func result(n int32) error {
 	if n < 0 {
 		return abi.Errno(n)

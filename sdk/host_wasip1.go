@@ -125,7 +125,7 @@ func abiSpanStart(name string) int32
 //go:wasmimport parley_v1 span_end
 func abiSpanEnd(span int32) int32
 
-// host is the way to the imports, by what they are about. Outside WebAssembly it is a Fake.
+// host gives access to the imported functions, grouped by topic. Outside WebAssembly it is backed by a Fake.
 type host struct {
 	messageImports
 	dialogImports
@@ -145,8 +145,8 @@ type (
 	attemptImports struct{} // the attempt and its end
 )
 
-// life says whether a unit is over. Go runs one goroutine of a module at a time and lets another run where one waits only, so
-// between enter and the call of the host nothing else happens.
+// life records whether a unit has ended. It needs no lock: in WebAssembly, Go runs one goroutine at a time and switches only
+// when it blocks, so nothing runs between enter and the host call.
 type life struct{ over bool }
 
 func (l *life) enter() bool { return !l.over }
@@ -155,11 +155,11 @@ func (l *life) end()        { l.over = true }
 
 var kept buffers
 
-// units are those of the next attempts. They are made many at a time: to allocate one costs as much as
-// all else that a short handler does.
+// units are preallocated for the next attempts, in batches: one allocation costs as much as the rest of a short
+// handler.
 var units []Unit
 
-// newUnit returns a Unit that no attempt had before: whoever still holds one of an attempt before must not act in this one.
+// newUnit returns a Unit that no earlier attempt used, so that code which kept an old Unit cannot act in this attempt.
 func newUnit() *Unit {
 	if len(units) == 0 {
 		units = make([]Unit, 128)
@@ -212,7 +212,7 @@ func (dialogImports) dialogBegin(d *Dialog, lifetimeMS int64, buf []byte) int32 
 	return abiDialogBegin(d.From, d.To, d.Contract, d.Group, lifetimeMS, p, n)
 }
 
-// say tells the host what the next send has besides its arguments; most have nothing.
+// say passes the optional attributes of the next send to the host. Most sends have none.
 func (out *Outgoing) say() {
 	for name, v := range out.Values {
 		abiSendProperty(name, v.typ, v.text)

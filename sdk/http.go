@@ -13,7 +13,7 @@ import (
 // Header has HTTP headers, as in package net/http.
 type Header map[string][]string
 
-// Get returns the first value of the header of that name, in any case, or "".
+// Get returns the first value of the header of that name, case-insensitively, or "".
 func (h Header) Get(name string) string {
 	for key, values := range h {
 		if len(values) > 0 && strings.EqualFold(key, name) {
@@ -30,7 +30,7 @@ type Request struct {
 	Header  Header
 	Body    []byte
 	Timeout time.Duration   // shortens the plugin's limits.http_time; 0: that limit
-	Cancel  <-chan struct{} // gives up the call when it is closed, as ctx.Done() is; nil: never
+	Cancel  <-chan struct{} // closing it cancels the call, like ctx.Done(); nil: never
 }
 
 // Response is a complete HTTP response.
@@ -52,7 +52,7 @@ func (r *Response) Err() error {
 	return errors.New(text)
 }
 
-// HTTPError says why a call has no response. errors.Is finds its Code.
+// HTTPError says why a call has no response. It wraps Code, for errors.Is.
 type HTTPError struct {
 	Code abi.Errno // abi.ErrDenied, ErrInvalid, ErrTooLarge, ErrUnreachable, ErrNoAnswer, or ErrUnitDone
 	Text string
@@ -199,7 +199,7 @@ func (m Message) Key(label string) string {
 // all others still load on older hosts.
 type postponement struct{ ask func(h host) int32 }
 
-// Error is the last error of the message.
+// Error returns the text that becomes the message's last error.
 func (*postponement) Error() string { return "the handler asked to be postponed" }
 
 // Postpone returns an error that, returned by the handler (wrapped or not), rolls the unit back without counting a failure. The next attempt comes after

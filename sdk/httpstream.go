@@ -104,7 +104,7 @@ func (d *download) take(p []byte) (int, error) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	if len(d.unread) == 0 && d.err == nil && !d.gaveUp() {
-		d.takeChunk() // which also tells the host that the handler waits for this body
+		d.takeChunk() // this also tells the host that the handler waits for this body
 	}
 	if len(d.unread) == 0 {
 		return 0, d.err

@@ -1,6 +1,6 @@
 package sdk
 
-// SetResult stages the result of the unit's job, which is stored with the commit. The last call counts. The error is abi.ErrNoJob if the queue
+// SetResult stages the result of the unit's job, which is stored with the commit. The last call wins. The error is abi.ErrNoJob if the queue
 // has no jobs, and abi.ErrTooLarge above its max_message_size.
 func (u *Unit) SetResult(result []byte) error {
 	return u.do(func(h host) int32 { return h.jobResult(result) })

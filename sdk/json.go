@@ -9,11 +9,11 @@ import (
 )
 
 // JSON decodes the body into what v points to. It does what json.Unmarshal(m.Body(), v) does, with the same errors; only the Offset of an
-// UnmarshalTypeError may be another.
+// UnmarshalTypeError may differ.
 //
-// The host checks the body and hands over the members alone that the type of v has room for, so what the handler does not want costs it
-// next to nothing. That pays for large bodies of which little is wanted. Where all of a body is wanted, as by a map or an any, it is as
-// fast as json.Unmarshal. It is fastest for a struct that holds only strings, numbers, booleans and such structs.
+// The host checks the body and passes only the members that the type of v can hold, so the others cost the handler almost nothing. That
+// pays off when little of a large body is needed. When all of it is needed, as for a map or an any, it is as fast as json.Unmarshal. It
+// is fastest for a struct that holds only strings, numbers, booleans and such structs.
 func (m Message) JSON(v any) error {
 	if plan := jsonPlanFor(v); plan.spec != everything {
 		doc, n := m.unit.bytes(func(h host, buf []byte) int32 { return h.messageJSON(m.index, plan.spec, buf) })
@@ -24,7 +24,7 @@ func (m Message) JSON(v any) error {
 			return json.Unmarshal(doc, v)
 		}
 	}
-	// What the host refuses is judged here, so that the error is the one that encoding/json has for it.
+	// If the host rejects the body, decode it here, so that the error is that of encoding/json.
 	body, n := m.unit.bytes(func(h host, buf []byte) int32 { return h.messageBody(m.index, buf) })
 	if n == int32(abi.ErrNoUnit) {
 		return ErrUnitDone

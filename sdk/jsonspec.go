@@ -17,7 +17,7 @@ import (
 // everything is the spec of the whole document.
 const everything = ""
 
-// maxSpec is how long a spec may be that the host takes.
+// maxSpec is the longest spec that the host accepts.
 const maxSpec = 64 << 10
 
 // jsonPlan says how to decode into a pointer type.
@@ -44,7 +44,7 @@ func jsonPlanFor(v any) *jsonPlan {
 	return plan
 }
 
-// typeSpecs holds the specs of the types that were met. A type that is still being looked at has everything, which ends recursion.
+// typeSpecs caches specs by type. While a type is being analyzed its entry is everything, which ends recursion.
 type typeSpecs map[reflect.Type]string
 
 func (s typeSpecs) of(t reflect.Type) string {
@@ -99,15 +99,15 @@ func (s typeSpecs) ofStruct(t reflect.Type) string {
 	return spec.String()
 }
 
-// members is what a struct has room for.
+// members are the JSON members that a struct can hold.
 type members struct {
-	names    []string          // as the first field of each has it
+	names    []string          // each spelled as in its first field
 	specs    map[string]string // by folded name
 	embedded map[reflect.Type]bool
 }
 
-// add adds the fields of t and of the structs embedded in it. Which of several fields of one name gets a value is for encoding/json to say;
-// here they get everything. It reports false when t has a tag whose meaning is not known.
+// add adds the fields of t and of the structs embedded in it. If several fields share a name, encoding/json decides which one is set, so
+// the member is kept whole. It reports false when t has a tag whose meaning is not known.
 func (m *members) add(t reflect.Type, s typeSpecs) bool {
 	if m.embedded[t] {
 		return true
@@ -157,7 +157,7 @@ func jsonTag(f reflect.StructField) (name, options string, ignored bool) {
 	return name, options, tag == "-" || !f.IsExported() && !f.Anonymous
 }
 
-// plainTag reports whether encoding/json takes a name from a tag as it stands, and whether its options change nothing of what is read.
+// plainTag reports whether encoding/json uses a tag's name unchanged, and its options do not affect decoding.
 func plainTag(name, options string) bool {
 	for option := range strings.SplitSeq(options, ",") {
 		switch option {
@@ -172,7 +172,7 @@ func plainTag(name, options string) bool {
 	return strings.IndexFunc(name, odd) < 0
 }
 
-// fold returns what names that differ in case only have in common, by the rule of encoding/json.
+// fold case-folds name as encoding/json does.
 func fold(name string) string {
 	return strings.Map(func(r rune) rune {
 		for {

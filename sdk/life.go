@@ -4,7 +4,7 @@ package sdk
 
 import "sync"
 
-// life says whether a unit is over. Between enter and leave it does not end, whatever goroutine ends it.
+// life records whether a unit has ended. No goroutine can end it between enter and leave.
 type life struct {
 	mu   sync.Mutex
 	over bool

@@ -7,13 +7,13 @@ import (
 	"parley/sdk/abi"
 )
 
-// Message is one message of a unit, or one that Peek or Retained found. Each method asks the host anew.
+// Message is one message of a unit, or one that Peek or Retained found. Each method calls the host; nothing is cached.
 type Message struct {
 	unit  *Unit
 	index uint32
 }
 
-// Kind tells application messages from system messages.
+// Kind distinguishes application messages from system messages.
 type Kind string
 
 // The kinds.
@@ -24,8 +24,8 @@ const (
 	DialogTimer Kind = "T" // the conversation's timer fired
 )
 
-// A message has a method for each fact, more than a type of Parley has otherwise. Plugins call them all, and go doc lists what can be
-// asked: grouped they would break plugins, and promoted from parts they would be missing there.
+// Message has one method per attribute, which is more than other Parley types have. Grouping them would break plugins, and promoting
+// them from embedded types would hide them from go doc.
 
 func (m Message) field(n uint32) string {
 	s, _ := m.unit.text(func(h host, buf []byte) int32 { return h.messageField(m.index, n, buf) })
@@ -69,10 +69,10 @@ func (m Message) Status() string { return m.field(abi.FieldStatus) }
 // Queue is the queue the message was received from, or is on.
 func (m Message) Queue() string { return m.field(abi.FieldQueue) }
 
-// Kind tells application messages from system messages.
+// Kind distinguishes application messages from system messages.
 func (m Message) Kind() Kind { return Kind(m.field(abi.FieldKind)) }
 
-// Sequence is the sequence number of the queue.
+// Sequence is the message's sequence number in its queue.
 func (m Message) Sequence() int64 { return m.number(abi.NumberSequence) }
 
 // MessageSequence is the place in the conversation, from 0; -1 for a plain message.
@@ -93,10 +93,11 @@ func (m Message) Expires() time.Time {
 	return time.UnixMilli(ms)
 }
 
-// Rollbacks is how often in a row units with the message rolled back, as poison handling counts.
+// Rollbacks is the message's count of consecutive rollbacks, as used by poison message handling.
 func (m Message) Rollbacks() int { return int(m.number(abi.NumberRollbacks)) }
 
-// Delivery is the number of this delivery, from 1, as parley receive shows it; of a message that Peek or Retained found the number of those that failed.
+// Delivery is the number of this delivery, from 1, as parley receive shows it. For a message from Peek or Retained it is the number of failed
+// deliveries.
 func (m Message) Delivery() int { return int(m.number(abi.NumberDelivery)) }
 
 // DeliveryCount is the number of failed deliveries so far.
@@ -111,7 +112,7 @@ func (m Message) Body() []byte {
 	return b
 }
 
-// Property is the value of a property, one of the system's too (such as parley.schedule); "" when the message has none of that name.
+// Property returns the value of a property, including system properties such as parley.schedule, or "" if it is absent.
 func (m Message) Property(name string) string {
 	s, _ := m.unit.text(func(h host, buf []byte) int32 { return h.messageProperty(m.index, name, buf) })
 	return s
@@ -134,20 +135,20 @@ func (m Message) Conversation() Conversation {
 	return Conversation{m.unit, m.field(abi.FieldConversation)}
 }
 
-// Reply sends out on the conversation of m. Of out only Type, the properties and Body count.
+// Reply sends out on the conversation of m. Only Type, the properties and Body of out are used.
 func (m Message) Reply(out Outgoing) error { return m.Conversation().Send(out) }
 
-// DeadLetter has m moved to the dead-letter queue when the unit commits, while its other messages are consumed and what was staged
-// happens: all in one step. The last call for a message counts. What it means for the messages behind m is on_dead_letter of the
-// queue. The package's DeadLetter, returned by the handler, moves all messages of the unit and drops what was staged. Reason and
-// description are cut at 4,096 characters.
+// DeadLetter stages moving m to the dead-letter queue. The commit does that atomically with consuming the unit's other messages
+// and applying its effects. The last call for a message wins. The queue's on_dead_letter decides what happens to the messages
+// after m. By contrast, returning the package-level DeadLetter error moves all messages of the unit and drops its effects. reason
+// and description are truncated to 4,096 characters.
 func (m Message) DeadLetter(reason, description string) error {
 	return m.unit.do(func(h host) int32 { return h.messageDeadLetter(m.index, reason, description) })
 }
 
-// Defer has m set aside when the unit commits, while its other messages are consumed and what was staged happens: all in one step. From then on m is
-// received by its sequence number only (parley receive --seq). Of this and DeadLetter the last call for a message counts. A message of a conversation
-// cannot be deferred, since those behind it would overtake it: abi.ErrInvalid.
+// Defer stages deferring m. The commit does that atomically with consuming the unit's other messages and applying its effects. Afterwards m can be
+// received only by its sequence number (parley receive --seq). The last call of Defer or DeadLetter for a message wins. Deferring a dialog message
+// returns abi.ErrInvalid, since later messages would overtake it.
 func (m Message) Defer() error {
 	return m.unit.do(func(h host) int32 { return h.messageDefer(m.index) })
 }

@@ -2,7 +2,7 @@ package sdk
 
 import "parley/sdk/abi"
 
-// Peek looks at up to most (1 to 100) messages of a queue with sequence numbers from a number on, ascending, whatever their
+// Peek returns up to most (1 to 100) messages of a queue, starting at sequence number from, ascending, whatever their
 // status, also while the queue is off. Nothing is received, locked or counted. It waits for the broker. The messages can be
 // read until the next Peek or Retained. It needs the capability queue_peek.
 func (u *Unit) Peek(queue string, from int64, most int) ([]Message, error) {
@@ -22,22 +22,22 @@ func (u *Unit) EndConversation(queue, conversation string, code int, text string
 	return u.do(func(h host) int32 { return h.conversationEnd(queue, conversation, int32(code), text) })
 }
 
-// Enable turns another queue ON once the unit has committed and all that EndConversation asked for on that queue before is done.
+// Enable turns another queue ON once the unit has committed and earlier EndConversation calls for that queue have taken effect.
 // It does so only while the queue's epoch is the one of the queue_disabled event, so that it happens once. It needs the
 // capability queue_enable.
 func (u *Unit) Enable(queue string, epoch int64) error {
 	return u.do(func(h host) int32 { return h.queueEnable(queue, epoch) })
 }
 
-// Retained is one message of what retention keeps of a conversation.
+// Retained is one message of a conversation's retained history.
 type Retained struct{ Message }
 
 // Kept is 0 for a message that was received, 1 for one that was not consumed yet (those of this unit included), 3 for one that
 // was sent.
 func (r Retained) Kept() int { return int(r.number(abi.NumberRetained)) }
 
-// Retained returns what retention keeps of the conversation, which must be one of the unit's, oldest first. What this attempt
-// stages is not among it. It waits for the broker. The messages can be read until the next Peek or Retained.
+// Retained returns the retained messages of the conversation, which must be one of the unit's, oldest first. Sends staged by
+// this attempt are not included. It waits for the broker. The messages can be read until the next Peek or Retained.
 func (c Conversation) Retained() ([]Retained, error) {
 	messages, err := c.unit.found(c.call(func(h host) int32 { return h.dialogRetained(c.handle) }))
 	if err != nil {
@@ -50,7 +50,7 @@ func (c Conversation) Retained() ([]Retained, error) {
 	return rows, nil
 }
 
-// found is the messages that the host found, of which it answered the number.
+// found returns the n messages that the host found for Peek or Retained, or the error if n is negative.
 func (u *Unit) found(n int32) ([]Message, error) {
 	if err := result(n); err != nil {
 		return nil, err

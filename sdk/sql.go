@@ -27,7 +27,7 @@ type SQLResult struct {
 	Count   int // rows returned or affected
 }
 
-// SQLError is a statement that the database rejected. errors.Is finds abi.ErrSQL in it.
+// SQLError is a statement that the database rejected. It wraps abi.ErrSQL.
 type SQLError struct {
 	Code    string // the SQLSTATE, such as 23505 for a duplicate key
 	Message string
@@ -78,7 +78,7 @@ func (u *Unit) SQL(text string, params ...SQLParam) (*SQLResult, error) {
 	var outcome []byte
 	count := u.call(func(h host) int32 {
 		count := h.sqlRun(text, paramList(params, true))
-		// Hosts of release bcae6ed7 know no variants, and they can take a large list over the limit.
+		// Hosts of release bcae6ed7 do not support variants, and variants can push a large list over the size limit.
 		if no := abi.Errno(count); no == abi.ErrInvalid || no == abi.ErrTooLarge {
 			count = h.sqlRun(text, paramList(params, false))
 		}

@@ -6,9 +6,9 @@ import (
 	"parley/sdk/abi"
 )
 
-// Get returns the value that the state of the unit's conversation group has for key, with what this attempt has staged
-// taken into account. ok is false when there is none. The value is valid until the handler returns. The error is
-// abi.ErrNoState for a plain message.
+// Get returns the value of key in the state of the unit's conversation group, including changes staged by this attempt.
+// ok is false when there is none. The value is valid until the handler returns. The error is abi.ErrNoState for a plain
+// message.
 func (u *Unit) Get(key string) (value []byte, ok bool, err error) {
 	value, n := u.bytes(func(h host, buf []byte) int32 { return h.stateGet(key, buf) })
 	if err := result(n); err != nil {

@@ -9,25 +9,25 @@ import (
 
 // Unit is one unit of work: the messages of one conversation group, or one plain message.
 //
-// It is over once its handler has returned. Whatever still holds it then, a goroutine that the handler left behind for instance,
-// can do nothing with it, nor with its messages and conversations: what returns an error returns ErrUnitDone and everything else
-// the zero value. So nothing acts in a unit that somebody else's messages are in. Now and Random belong to no unit and go on.
+// A Unit is valid until its handler returns. After that (in a leftover goroutine, for example), its methods and those of its
+// messages and conversations return ErrUnitDone or zero values, so they cannot affect a later attempt. Now and Random keep
+// working.
 type Unit struct {
 	host host
 	life life
 	buf  *buffers
 }
 
-// ErrUnitDone is what the methods of a unit, and of what came of it, return once its handler has returned.
+// ErrUnitDone is returned by the methods of a Unit, and of its messages and conversations, after its handler has returned.
 var ErrUnitDone error = abi.ErrNoUnit
 
 // buffers holds what was read from the host. Units that follow one another in an instance share one.
 type buffers struct {
-	scratch []byte // short values on their way to a string
-	arena   []byte // bodies and values handed out in this attempt
+	scratch []byte // temporary buffer for values that become strings
+	arena   []byte // bodies and values returned to the handler in this attempt
 }
 
-// reset makes b ready for the next attempt. What was handed out in the last one is overwritten.
+// reset makes b ready for the next attempt. Bytes returned in the previous one will be overwritten.
 func (b *buffers) reset() {
 	if b.scratch == nil {
 		b.scratch = make([]byte, 256)
@@ -45,7 +45,7 @@ func (u *Unit) call(f func(h host) int32) int32 {
 	return n
 }
 
-// do is call for what answers with success or an error.
+// do is call for host functions that return only success or an error.
 func (u *Unit) do(f func(h host) int32) error { return result(u.call(f)) }
 
 // Len is the number of messages, 1 or more.
@@ -90,16 +90,16 @@ func (u *Unit) Random(b []byte) {
 	}
 }
 
-// maxRandom keeps one request within what the host gives at a time.
+// maxRandom is the most random bytes that the host returns per call.
 const maxRandom = 64 << 10
 
-// Traceparent is the W3C context of this attempt's span; "" when tracing is off. Sends carry it by themselves.
+// Traceparent is the W3C context of this attempt's span; "" when tracing is off. Sends carry it automatically.
 func (u *Unit) Traceparent() string {
 	s, _ := u.text(host.traceparent)
 	return s
 }
 
-// Span opens a span inside that of the attempt and returns what ends it.
+// Span starts a child of the attempt's span and returns the function that ends it.
 func (u *Unit) Span(name string) (end func()) {
 	id := u.call(func(h host) int32 { return h.spanStart(name) })
 	return func() { u.call(func(h host) int32 { return h.spanEnd(id) }) }

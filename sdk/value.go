@@ -7,36 +7,36 @@ import (
 	"parley/sdk/abi"
 )
 
-// Value is the value of a property with its type: a text, or what Integer, Float, Boolean or Time made. The zero Value is an empty text.
+// Value is a typed property value, made by Text, Integer, Float, Boolean or Time. The zero Value is the empty string.
 type Value struct {
 	typ  uint32
 	text string
 }
 
-// Text is a text, or any bytes.
+// Text returns a string Value. s may hold any bytes.
 func Text(s string) Value { return Value{abi.PropertyText, s} }
 
-// Integer is a whole number.
+// Integer returns an integer Value.
 func Integer(n int64) Value { return Value{abi.PropertyInteger, strconv.FormatInt(n, 10)} }
 
-// Float is a number with a fraction. A message with one that is infinite or NaN is refused: abi.ErrInvalid.
+// Float returns a floating-point Value. Sending an infinite or NaN value fails with abi.ErrInvalid.
 func Float(f float64) Value {
 	return Value{abi.PropertyFloat, strconv.FormatFloat(f, 'g', -1, 64)}
 }
 
-// Boolean is true or false.
+// Boolean returns a boolean Value.
 func Boolean(b bool) Value { return Value{abi.PropertyBoolean, strconv.FormatBool(b)} }
 
-// Time is an instant, to the nanosecond.
+// Time returns a timestamp Value, with nanosecond precision.
 func Time(t time.Time) Value { return Value{abi.PropertyTime, t.UTC().Format(time.RFC3339Nano)} }
 
 // String returns the text of v, whatever its type.
 func (v Value) String() string { return v.text }
 
-// IsText reports whether v is a text: 9 is none, "9" is one.
+// IsText reports whether v is a string: true for Text("9"), false for Integer(9).
 func (v Value) IsText() bool { return v.typ == abi.PropertyText }
 
-// Integer returns the number that v is; ok is false when it is no integer.
+// Integer returns v as an integer; ok is false if it has another type.
 func (v Value) Integer() (n int64, ok bool) {
 	if v.typ != abi.PropertyInteger {
 		return 0, false
@@ -45,7 +45,7 @@ func (v Value) Integer() (n int64, ok bool) {
 	return n, err == nil
 }
 
-// Float returns the number that v is, a float or an integer; ok is false when it is neither.
+// Float returns v as a float64; ok is false unless v is a float or an integer.
 func (v Value) Float() (f float64, ok bool) {
 	if v.typ != abi.PropertyFloat && v.typ != abi.PropertyInteger {
 		return 0, false
@@ -54,10 +54,10 @@ func (v Value) Float() (f float64, ok bool) {
 	return f, err == nil
 }
 
-// Boolean returns what v is; ok is false when it is no boolean.
+// Boolean returns v as a bool; ok is false if it has another type.
 func (v Value) Boolean() (b, ok bool) { return v.text == "true", v.typ == abi.PropertyBoolean }
 
-// Time returns the instant that v is; ok is false when it is none.
+// Time returns v as a timestamp; ok is false if it has another type.
 func (v Value) Time() (t time.Time, ok bool) {
 	if v.typ != abi.PropertyTime {
 		return t, false
@@ -66,7 +66,7 @@ func (v Value) Time() (t time.Time, ok bool) {
 	return t, err == nil
 }
 
-// Value is the value of a property with its type; an empty text when the message has none of that name.
+// Value returns the typed value of a property, or the zero Value if it is absent.
 func (m Message) Value(name string) Value {
 	n := m.unit.call(func(h host) int32 { return h.messagePropertyType(m.index, name) })
 	return Value{uint32(max(n, 0)), m.Property(name)}
@@ -86,23 +86,23 @@ func (m Message) Values() map[string]Value {
 	return values
 }
 
-// Standard is what a sender says of a message in words that other systems know too. Parley keeps it and acts on none of it.
+// Standard holds well-known message headers set by the sender. Parley stores them but acts on none.
 type Standard struct {
 	ContentType    string // what the body is, such as application/json
-	CorrelationID  string // what the message belongs to: of an answer, the id of the question
+	CorrelationID  string // relates messages: in a reply, the id of the request
 	PartitionKey   string // at most 128 characters
-	ReplyTo        string // where answers are wanted, such as the name of a queue
+	ReplyTo        string // reply address, such as the name of a queue
 	ReplyToSession string // session of the answers; at most 128 characters
 	Subject        string // what the message is about
-	To             string // whom it is for
+	To             string // destination address
 }
 
-// fields is s by the numbers of the ABI, from abi.FieldContentType on.
+// fields returns pointers to s's fields in ABI order, starting at abi.FieldContentType.
 func (s *Standard) fields() [7]*string {
 	return [...]*string{&s.ContentType, &s.CorrelationID, &s.PartitionKey, &s.ReplyTo, &s.ReplyToSession, &s.Subject, &s.To}
 }
 
-// Standard is the standard properties of the message. It asks for all of them: Subject, ReplyTo and CorrelationID ask for one.
+// Standard returns all standard properties of the message. Subject, ReplyTo and CorrelationID are cheaper for a single one.
 func (m Message) Standard() (s Standard) {
 	for i, text := range s.fields() {
 		*text = m.field(abi.FieldContentType + uint32(i))
@@ -110,11 +110,11 @@ func (m Message) Standard() (s Standard) {
 	return s
 }
 
-// Subject is what the message is about; "" when its sender did not say.
+// Subject is what the message is about; "" if unset.
 func (m Message) Subject() string { return m.field(abi.FieldSubject) }
 
-// ReplyTo is where answers are wanted, such as the name of a queue; "" when the sender did not say.
+// ReplyTo is the reply address, such as the name of a queue; "" if unset.
 func (m Message) ReplyTo() string { return m.field(abi.FieldReplyTo) }
 
-// CorrelationID is what the message belongs to: of an answer, the id of the question; "" when its sender did not say.
+// CorrelationID relates messages: in a reply it is the id of the request. It is "" if unset.
 func (m Message) CorrelationID() string { return m.field(abi.FieldCorrelationID) }

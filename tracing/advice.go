@@ -10,11 +10,11 @@ import (
 	"time"
 )
 
-// lookLimit is how long finding out what listens at an address may take.
+// lookLimit is the timeout for probing which protocol an address speaks.
 const lookLimit = 2 * time.Second
 
-// advice says what to write instead when something else listens at e than a collector that is spoken to like this; "" when that is not known. What an
-// exporter says of it is a broken frame, or a time that is over.
+// advice suggests a corrected endpoint if the server at e speaks another protocol than the configured one, or returns "". The exporter itself would
+// report only a broken frame or a timeout.
 func (e *endpoint) advice(ctx context.Context) string {
 	ctx, cancel := context.WithTimeout(ctx, lookLimit)
 	defer cancel()
@@ -36,7 +36,7 @@ func (e *endpoint) advice(ctx context.Context) string {
 	return fmt.Sprintf("the server at %s speaks %s, not %s: use %s://%s, or the port for %s", host, protocolNames[found], protocolNames[said], found, host, protocolNames[said])
 }
 
-// protocolNames are for people.
+// protocolNames are the display names of the protocols.
 var protocolNames = map[string]string{"http": "HTTP", "https": "HTTP with TLS", "grpc": "gRPC", "grpcs": "gRPC with TLS"}
 
 // address is the host and port of e.
@@ -51,8 +51,8 @@ func (e *endpoint) address() string {
 	return net.JoinHostPort(e.url.Hostname(), port)
 }
 
-// listener finds out what speaks at an address: http, https, grpc, grpcs, other, or "" when nobody answers. Of a server that speaks several it names
-// expected, if that is one of them.
+// listener probes the protocol at host: http, https, grpc, grpcs, other, or "" if nothing answers. If the server speaks several, it prefers
+// expected.
 func listener(ctx context.Context, host, expected string) string {
 	order := []string{"https", "grpcs"}
 	if expected == "grpcs" {

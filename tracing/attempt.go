@@ -12,16 +12,16 @@ import (
 	"parley/internal/workflow"
 )
 
-// attempt is what is kept of a delivery attempt until its span is made.
+// attempt holds the data of a delivery attempt until its span is emitted.
 type attempt struct {
 	t      *Telemetry
-	traced bool // a span will be made of it
+	traced bool // a span will be emitted for it
 
 	queue, plugin, digest, reader string
 
 	number    int
 	messages  int
-	lead      lead // the message that names the attempt
+	lead      lead // the message that identifies the attempt
 	bodySize  int
 	parent    trace.SpanContext   // the producer's, when this is its child
 	links     []trace.SpanContext // producers
@@ -29,7 +29,7 @@ type attempt struct {
 	context   trace.SpanContext
 	live      trace.Span // of Options.TracerProvider; nil without one
 	baggage   string     // passed on to what the handler sends; "" when there is none, or its messages differ in it
-	malformed []string   // context of its messages that is none
+	malformed []string   // invalid trace context values found in its messages
 	start     time.Time
 	ended     time.Time // of the handler; zero when it never ran to an end
 	result    host.Result
@@ -46,25 +46,25 @@ type attempt struct {
 	earlierSpans int            // of the steps that a worker has run in this attempt
 }
 
-// lead is what is kept of the message that names an attempt. The message itself would keep all of its properties alive.
+// lead holds the fields needed of the message that identifies an attempt. Keeping the message itself would retain all its properties.
 type lead struct {
 	id, kind, conversation, session string
 	hops                            string // how often it was forwarded
 	number, resubmitted             int64
-	repeats                         bool // it comes again and again, of what one attempt did
+	repeats                         bool // it recurs, as a cron timer does, but stems from a single attempt
 	deliveries                      int
 	sender                          trace.SpanContext // not valid without one
 	jobEnqueued                     time.Time         // zero unless it is the message of a job
 }
 
-// leadOf is the message of a unit that names the attempt: the one that failed most often, the first of those. It
-// is the same for the next attempt at the same unit, whatever joins behind it.
+// leadOf picks the message that identifies a unit's attempt: the first with the most failures. The next attempt at the
+// unit picks the same one, even if later messages have joined it.
 func leadOf(messages []broker.Message) lead {
 	m := &messages[leading(messages)]
 	return newLead(m, extract(m.Properties))
 }
 
-// leading is the index of that message.
+// leading returns the index of the message that leadOf picks.
 func leading(messages []broker.Message) int {
 	found := 0
 	for i := range messages {
@@ -91,26 +91,26 @@ func jobEnqueued(m *broker.Message) time.Time {
 	return m.EnqueuedAt
 }
 
-// apart is a message of a unit that commits without consuming it.
+// apart is a message that its unit's commit dead-letters or defers instead of consuming.
 type apart struct {
 	id                  string
 	dead                bool   // it becomes a dead letter; else it is deferred
 	reason, description string // of the dead letter
 }
 
-// send is a staged message that carries a context of its own, or an END or a timer that brings one.
+// send is a staged message with its own trace context, or an END or timer that will produce such a message.
 type send struct {
-	kind    string // broker.StepEnd or StepTimer; "" of a message
+	kind    string // broker.StepEnd or StepTimer; "" for a message
 	to      peer
 	id      trace.SpanID
 	live    trace.Span // of Options.TracerProvider; it is ended only if the attempt commits
 	message string     // its id, "" when the client will make one
 }
 
-// spare holds attempts that are over, to be used again: they are large, and a host makes a hundred thousand a second.
+// spare pools finished attempts for reuse: they are large, and a host runs a hundred thousand per second.
 var spare = sync.Pool{New: func() any { return new(attempt) }}
 
-// free implements ended. Nothing that was made of at refers to it.
+// free implements ended. No span or step built from at refers to it.
 func (at *attempt) free() {
 	*at = attempt{}
 	spare.Put(at)
@@ -138,7 +138,7 @@ func (t *Telemetry) newAttempt(a *host.Attempt) *attempt {
 	return at
 }
 
-// identify finds the attempt's place: whose child it is, what it links to, and its own context.
+// identify determines the attempt's parent, its links and its own span context.
 func (at *attempt) identify(messages []broker.Message) {
 	first := leading(messages)
 	for i := range messages {
@@ -178,7 +178,7 @@ func (at *attempt) addProducer(sc trace.SpanContext) {
 	at.links = append(at.links, sc)
 }
 
-// place finds the attempt's own context, its parent and the attempt before.
+// place computes the span contexts of the attempt, its parent and the previous attempt.
 func (at *attempt) place() {
 	if at.t.tracer != nil {
 		at.placeLive()
@@ -194,8 +194,9 @@ func (at *attempt) place() {
 	}
 }
 
-// parentOf returns what attempt n is the child of, not valid for a root. The first attempt is the child of its producer; the others, and those at a
-// resubmitted message or a timer that repeats, only where all attempts belong into one trace. A unit of several producers is the child of none.
+// parentOf returns the parent of attempt n, or an invalid context for a root. The first attempt is the child of its producer. Retries, and attempts
+// at a resubmitted message or a repeating timer, are so only if all attempts are configured to share one trace. A unit with several producers has
+// no parent.
 func (at *attempt) parentOf(n int) trace.SpanContext {
 	one := at.t.opt.OneTrace
 	isJob := !at.lead.jobEnqueued.IsZero()
@@ -251,7 +252,7 @@ func (at *attempt) takeResult(res *host.Result) {
 		at.setApart(res.Settlement.Unit.Messages, res.Settlement.Effects)
 	}
 	at.result, at.deadLetters = *res, deadLetters(&res.Settlement)
-	at.result.Settlement.Effects = nil // not kept alive by a span that waits
+	at.result.Settlement.Effects = nil // so that a queued span does not retain them
 	at.result.Settlement.Unit = nil
 	if !at.traced {
 		at.result.Logs, at.result.Spans, at.result.Calls, at.result.Statements = nil, nil, nil, nil
@@ -274,8 +275,8 @@ func (at *attempt) Revise(res *host.Result) {
 	at.takeResult(res)
 }
 
-// injectInto puts the context of its own PRODUCER span into each staged message, and into what makes the broker write one. A context that the handler
-// chose stays, if it belongs to this trace and is not merely the incoming one, copied with the other properties.
+// injectInto gives each staged message, and each effect that makes the broker write one, the context of its own PRODUCER span. A context that the
+// handler set is kept if it belongs to this trace and is not just a copy of the incoming one.
 func (at *attempt) injectInto(u *broker.Unit, effects []broker.Effect) {
 	for i := range effects {
 		e := &effects[i]
@@ -301,7 +302,7 @@ func (at *attempt) injectInto(u *broker.Unit, effects []broker.Effect) {
 	}
 }
 
-// produced reports whether a message comes of e, and which step that is. The end of a conversation that the far side has ended before tells nobody.
+// produced reports whether e results in a message, and the kind of step. Ending a conversation that the far side has already ended sends nothing.
 func produced(u *broker.Unit, e *broker.Effect) (kind string, ok bool) {
 	switch e.Kind {
 	case broker.EffectSend, broker.EffectSendTo, broker.EffectSignal, broker.EffectCancelJob:
@@ -318,7 +319,7 @@ func produced(u *broker.Unit, e *broker.Effect) (kind string, ok bool) {
 	return "", false
 }
 
-// setApart notes which messages the handler dead-letters or defers, while it commits.
+// setApart records which messages a committing handler dead-letters or defers.
 func (at *attempt) setApart(messages []broker.Message, effects []broker.Effect) {
 	for i := range effects {
 		e := &effects[i]
@@ -341,7 +342,7 @@ func (at *attempt) Settled(s host.Settled) {
 	at.free()
 }
 
-// Died implements host.Observer: the span of an attempt whose host cannot make it any more (G9).
+// Died implements host.Observer. It emits the span of an attempt whose host crashed (G9).
 func (t *Telemetry) Died(d *broker.DeadAttempt) {
 	if d.Token != "" {
 		t.lockExpired(d)

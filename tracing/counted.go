@@ -11,9 +11,9 @@ import (
 	"go.opentelemetry.io/otel/sdk/metric/metricdata"
 )
 
-// counted is all that grows with each attempt. An instrument of the OpenTelemetry SDK takes about half a microsecond for each value, and an attempt has
-// five: a tenth of the time in which a host handles a plain message. These are found in one step and take nanoseconds. The SDK reads them when somebody
-// collects: counted is one of its producers.
+// counted holds the metrics that every attempt updates. An OpenTelemetry SDK instrument takes about half a microsecond per value, and an attempt
+// records five: a tenth of the time that a host needs for a plain message. These take one lookup and nanoseconds. counted is a metric producer, which
+// the SDK reads on collection.
 type counted struct {
 	start                                   time.Time
 	attempts, fuel, losses, webhooks, steps family[*counter]
@@ -50,7 +50,7 @@ type series[T any] struct {
 	value T
 }
 
-// of returns the series with these attributes, made when it is asked for first.
+// of returns the series with these attributes, creating it on first use.
 func (f *family[T]) of(attributes ...attribute.KeyValue) T {
 	set := attribute.NewSet(attributes...)
 	f.mu.Lock()
@@ -67,7 +67,7 @@ func newFamily[T any](name, what string, create func(attribute.Set) T) family[T]
 	return family[T]{name: name, what: what, create: create, all: map[attribute.Distinct]series[T]{}}
 }
 
-// Bounds of histograms, in seconds. There are many scripts.
+// Histogram bucket bounds, in seconds. Scripts get fewer buckets, because there are many scripts.
 var (
 	durations       = []float64{.00005, .0001, .00025, .0005, .001, .0025, .005, .01, .025, .05, .1, .25, .5, 1, 2.5, 5, 10, 30}
 	scriptDurations = []float64{.0001, .00025, .0005, .001, .0025, .005, .01, .05, .25, 1, 5}

@@ -23,11 +23,11 @@ var system = attr.System.String("parley")
 // emit makes the spans of at.
 func (at *attempt) emit() {
 	if !at.traced {
-		return // it is kept as a step only
+		return // it is only recorded as a trail step
 	}
 	own := at.context
 	if at.live == nil && at.numberRepeats() {
-		own = own.WithSpanID(randomIDs().span) // the counted attempt of the same number has the derived one, whichever host makes its span
+		own = own.WithSpanID(randomIDs().span) // the derived id belongs to the counted attempt with the same number, on whichever host
 	}
 	s := &span{
 		t: at.t, live: at.live, name: clean(at.spanName()), kind: trace.SpanKindConsumer, context: own, parent: at.parent, start: at.start, end: at.end(),
@@ -137,8 +137,8 @@ func (at *attempt) attributes() []attribute.KeyValue {
 	return a
 }
 
-// addLogs makes events of the last lines the guest logged. It returns those of lines that were logged while the guest had a span of its own open, by the
-// index of that span; the others are the attempt's.
+// addLogs turns the guest's last log lines into span events. Lines logged inside one of the guest's own spans are returned by that span's index; the
+// others are added to s.
 func (at *attempt) addLogs(s *span) (within map[int][]sdktrace.Event) {
 	lines := at.result.Logs
 	if n := len(lines) - maxEvents; n > 0 {
@@ -163,7 +163,7 @@ func (at *attempt) addLogs(s *span) (within map[int][]sdktrace.Event) {
 	return within
 }
 
-// openAt is the index of the span that the guest had open then, of several the one that it opened last; -1 without one.
+// openAt returns the index of the innermost guest span that was open at when, or -1.
 func (at *attempt) openAt(when time.Time) int {
 	own := at.result.Spans
 	for i := min(len(own), maxEvents) - 1; i >= 0; i-- {
@@ -189,7 +189,7 @@ func (at *attempt) addApart(s *span) {
 	}
 }
 
-// emitGuest makes the span of the guest's call and the guest's own below it, with the events of each.
+// emitGuest emits the span of the guest call and, as its children, the guest's own spans, with their events.
 func (at *attempt) emitGuest(s *span, within map[int][]sdktrace.Event) {
 	if at.ended.IsZero() || at.external {
 		return
@@ -234,7 +234,7 @@ func (at *attempt) emitSends(s *span, start, end time.Time) {
 	}
 }
 
-// operation is what a handler did that a message comes of.
+// operation names the handler action that produced the message.
 func (s *send) operation() string {
 	if s.kind == "" {
 		return "send"
@@ -242,7 +242,7 @@ func (s *send) operation() string {
 	return s.kind
 }
 
-// attributes are those of its span. A timer is no message yet: it makes one.
+// attributes returns the attributes of s's span. A timer is not a message yet; it produces one later.
 func (s *send) attributes() []attribute.KeyValue {
 	operationType := "send"
 	if s.kind == broker.StepTimer {

@@ -10,15 +10,15 @@ import (
 	"time"
 )
 
-// environment is what the standard OTEL_ variables say. They win over what stands in Options, as the environment does everywhere in Parley.
-// What the exporters read themselves is not here: OTEL_EXPORTER_OTLP_HEADERS, _TIMEOUT, _COMPRESSION, _CERTIFICATE and _CLIENT_…. A value that
-// cannot be obeyed is one warning, and counts as not set.
+// environment reads the standard OTEL_ variables. They override Options, as the environment does everywhere in Parley. The exporters read
+// OTEL_EXPORTER_OTLP_HEADERS, _TIMEOUT, _COMPRESSION, _CERTIFICATE and _CLIENT_… themselves. An unsupported value logs one warning and counts
+// as unset.
 type environment struct {
 	get func(string) string // nil: there are no variables
 	log *slog.Logger
 }
 
-// The signals, as the names of variables and the paths of OTLP have them.
+// The signals, as spelled in variable names and OTLP paths.
 const (
 	signalTraces  = "traces"
 	signalMetrics = "metrics"
@@ -43,12 +43,12 @@ func (e environment) of(signal, name string) (value, from string) {
 	return e.value(prefix + name), prefix + name
 }
 
-// ignored says that a variable is not obeyed.
+// ignored warns that a variable's value is ignored.
 func (e environment) ignored(name, value, wants string) {
 	e.log.Warn(name+" is ignored: expected "+wants, slog.String("value", value))
 }
 
-// fixed are the variables of what Parley does in one way only, with the values that say so.
+// fixed lists the variables for behavior that Parley cannot change, with the values that match that behavior.
 var fixed = []struct {
 	name   string
 	values []string
@@ -62,7 +62,7 @@ var fixed = []struct {
 	{"OTEL_LINK_ATTRIBUTE_COUNT_LIMIT", nil},
 }
 
-// tellFixed warns of those that ask for another way.
+// tellFixed warns about each variable in fixed that has an unsupported value.
 func (e environment) tellFixed() {
 	for _, f := range fixed {
 		if v := e.value(f.name); v != "" && !slices.Contains(f.values, strings.ToLower(strings.ReplaceAll(v, " ", ""))) {
@@ -74,12 +74,12 @@ func (e environment) tellFixed() {
 // disabled reports whether OTEL_SDK_DISABLED switches all telemetry off.
 func (e environment) disabled() bool { return strings.EqualFold(e.value("OTEL_SDK_DISABLED"), "true") }
 
-// millis is a variable with a number of milliseconds above 0, or otherwise.
+// millis returns a variable as a positive number of milliseconds, or the default otherwise.
 func (e environment) millis(name string, otherwise time.Duration) time.Duration {
 	return time.Duration(e.number(name, int(otherwise/time.Millisecond))) * time.Millisecond
 }
 
-// number is a variable with a whole number above 0, or otherwise.
+// number returns a variable as a positive integer, or the default otherwise.
 func (e environment) number(name string, otherwise int) int {
 	v := e.value(name)
 	if v == "" {
@@ -112,7 +112,7 @@ func (e environment) sampler(ratio float64) (share float64, follow bool) {
 	return ratio, true
 }
 
-// ratio is the argument of a sampler by ratio.
+// ratio returns the argument of a ratio-based sampler.
 func (e environment) ratio() float64 {
 	const name = "OTEL_TRACES_SAMPLER_ARG"
 	v := e.value(name)
@@ -125,12 +125,12 @@ func (e environment) ratio() float64 {
 		return 1
 	}
 	if r == 0 {
-		return -1 // none; 0 is the default of Options.Ratio
+		return -1 // sample nothing; 0 would mean the default of Options.Ratio
 	}
 	return r
 }
 
-// endpoint says where a signal goes: as the variables say, or else to otlp, which has been checked. nil: nowhere.
+// endpoint returns a signal's endpoint from the variables, or else otlp, which is already validated. nil means no export.
 func (e environment) endpoint(signal string, otlp *endpoint) *endpoint {
 	to := otlp
 	text, from := e.of(signal, "ENDPOINT")
@@ -177,7 +177,7 @@ func (e environment) withScheme(signal, endpoint string) string {
 	return "grpcs://" + endpoint
 }
 
-// speaking is e with the protocol of that name, "" for its own.
+// speaking returns e with the named protocol; "" keeps its own. It calls bad for an unsupported one.
 func (e *endpoint) speaking(protocol string, bad func()) *endpoint {
 	c := *e
 	switch protocol {

@@ -13,7 +13,7 @@ import (
 	sdktrace "go.opentelemetry.io/otel/sdk/trace"
 )
 
-// exportSpans gives a batch to every exporter. It counts what one did not take, and says so once in a while.
+// exportSpans sends a batch to every exporter. It counts failed spans and logs them at a limited rate.
 func (t *Telemetry) exportSpans(life context.Context, spans []sdktrace.ReadOnlySpan) {
 	for _, e := range t.exporters {
 		ctx, cancel := context.WithTimeout(life, t.exportLimit)
@@ -26,10 +26,10 @@ func (t *Telemetry) exportSpans(life context.Context, spans []sdktrace.ReadOnlyS
 	}
 }
 
-// partial is how the exporters say that a collector took a part of a batch. Their error has no type that others can name.
+// partial matches the exporters' error for a partially accepted batch, which has no exported type.
 var partial = regexp.MustCompile(`OTLP partial success: (?s:.*) \((\d+) spans rejected\)`)
 
-// rejected is how many of a batch of n spans err is about.
+// rejected returns how many of a batch's n spans were lost according to err.
 func rejected(err error, n int) int {
 	if found := partial.FindStringSubmatch(err.Error()); found != nil {
 		if few, err := strconv.Atoi(found[1]); err == nil {
@@ -39,7 +39,7 @@ func rejected(err error, n int) int {
 	return n
 }
 
-// spanExporter makes the OTLP exporter of spans. It connects later, and again and again, by itself.
+// spanExporter makes the OTLP exporter of spans. It connects lazily and reconnects by itself.
 func (e *endpoint) spanExporter(ctx context.Context, retry bool) (sdktrace.SpanExporter, error) {
 	overGRPC := []otlptracegrpc.Option{otlptracegrpc.WithEndpointURL(e.of(signalTraces))}
 	overHTTP := []otlptracehttp.Option{otlptracehttp.WithEndpointURL(e.of(signalTraces))}

@@ -98,8 +98,8 @@ func (t *Telemetry) lockExpired(d *broker.DeadAttempt) {
 // maxOpenAttempts bounds each generation of openAttempts.
 const maxOpenAttempts = 4096
 
-// openAttempts caches the attempts that began here, by token. That saves a call at their settlement, and keeps the span
-// of a TracerProvider, whose id cannot be derived. Those that end elsewhere go with their generation.
+// openAttempts caches the attempts that began here, by token. That saves a call at their settlement, and keeps the span of a
+// TracerProvider, whose id cannot be derived. Attempts settled by another process are evicted with their generation.
 type openAttempts struct {
 	mu            sync.Mutex // guards the maps
 	recent, older map[string]*attempt

@@ -13,7 +13,7 @@ import (
 	"parley/host"
 )
 
-// gauges is the instruments that are read when somebody looks.
+// gauges holds the instruments that are read at collection time.
 type gauges struct {
 	t *Telemetry
 	m *metrics
@@ -25,7 +25,7 @@ type gauges struct {
 	build, reloadFailed metric.Int64ObservableGauge
 
 	mu    sync.Mutex // guards the rest
-	stale time.Time  // when known is to be asked for again
+	stale time.Time  // when known must be refreshed
 	known reading
 }
 
@@ -109,7 +109,7 @@ func makeHostGauges(k *maker) hostGauges {
 	}
 }
 
-// read is called by whoever collects.
+// read is the collection callback.
 func (g *gauges) read(ctx context.Context, o metric.Observer) error {
 	g.m.mu.Lock()
 	monitors := g.m.monitors

@@ -12,7 +12,7 @@ import (
 
 // histogram counts durations. All of it is safe for concurrent use.
 type histogram struct {
-	bounds    []float64                  // in seconds, the greatest that belongs to a bucket
+	bounds    []float64                  // inclusive upper bound of each bucket, in seconds
 	counts    []atomic.Uint64            // of each bucket; the last one has no bound
 	exemplars []atomic.Pointer[exemplar] // of each bucket, nil for none
 	sum       atomic.Int64               // in nanoseconds
@@ -20,14 +20,14 @@ type histogram struct {
 	mirror func(time.Duration, trace.SpanContext) // records in Options.MeterProvider too; nil without one
 }
 
-// exemplar leads from a bucket to the trace of an attempt in it.
+// exemplar links a bucket to the trace of one of its attempts.
 type exemplar struct {
 	at   time.Time
 	took time.Duration
 	span trace.SpanContext
 }
 
-// exemplarLife is how long an exemplar stands before another takes its place: one for each attempt would cost more than the counting.
+// exemplarLife is how long an exemplar is kept before it is replaced: storing one per attempt would cost more than the counting.
 const exemplarLife = time.Second
 
 func newHistogram(bounds []float64) *histogram {
@@ -35,7 +35,7 @@ func newHistogram(bounds []float64) *histogram {
 	return &histogram{bounds: bounds, counts: make([]atomic.Uint64, n), exemplars: make([]atomic.Pointer[exemplar], n)}
 }
 
-// record counts d. span is that of the trace that has it, not valid without one.
+// record counts d. span identifies its trace, and is invalid if there is none.
 func (h *histogram) record(d time.Duration, span trace.SpanContext, at time.Time) {
 	i := sort.SearchFloat64s(h.bounds, d.Seconds())
 	h.counts[i].Add(1)
@@ -51,7 +51,7 @@ func (h *histogram) record(d time.Duration, span trace.SpanContext, at time.Time
 	}
 }
 
-// point is what is exported.
+// point returns the histogram's data point for export.
 func (h *histogram) point(set attribute.Set, start, now time.Time) metricdata.HistogramDataPoint[float64] {
 	p := metricdata.HistogramDataPoint[float64]{
 		Attributes: set, StartTime: start, Time: now, Bounds: h.bounds, BucketCounts: make([]uint64, len(h.counts)),

@@ -15,7 +15,7 @@ type ids struct {
 	span  trace.SpanID
 }
 
-// attemptIDs derives the ids of attempt n at the message with that id and number: the trace counts only where the attempt is a root.
+// attemptIDs derives the ids of attempt n at the message with that id and number. The trace id is used only if the attempt is a root.
 func attemptIDs(namespace, queue, id string, number int64, n int) ids {
 	var buf [256]byte
 	name := attemptName(buf[:0], namespace, queue, id, number, n)
@@ -24,15 +24,15 @@ func attemptIDs(namespace, queue, id string, number int64, n int) ids {
 	return i
 }
 
-// samplingBits is the trace of attemptIDs with only the half that decides whether it is kept. That half has a hash of its own, a cheap one, since
-// every attempt needs it.
+// samplingBits returns only the half of attemptIDs' trace id that decides sampling. That half uses a separate, cheap hash, since every attempt
+// needs it.
 func samplingBits(namespace, queue, id string, number int64, n int) (half trace.TraceID) {
 	var buf [128]byte
 	binary.BigEndian.PutUint64(half[8:], xxhash.Sum64(attemptName(buf[:0], namespace, queue, id, number, n)))
 	return half
 }
 
-// attemptName appends what tells an attempt from all others.
+// attemptName appends the bytes that uniquely identify an attempt.
 func attemptName(b []byte, namespace, queue, id string, number int64, n int) []byte {
 	b = append(append(b, namespace...), 0)
 	b = append(append(b, queue...), 0)
@@ -51,7 +51,7 @@ func hashed(b []byte) (i ids) {
 	h := sha256.Sum256(b)
 	copy(i.trace[:], h[:16])
 	copy(i.span[:], h[16:24])
-	if i.span == (trace.SpanID{}) { // the one value that means none
+	if i.span == (trace.SpanID{}) { // the all-zero id is invalid
 		i.span[0] = 1
 	}
 	return i

@@ -9,8 +9,8 @@ import (
 	"parley/broker"
 )
 
-// Bounds of what handlers can write onto a metrics page, where each text is kept for good and sent with every look: they invent reasons of dead
-// letters. Those of the system have series of their own always.
+// Cardinality limits for labels that handlers control, such as dead-letter reasons: each value is kept forever and sent with every scrape.
+// Built-in reasons always get their own series.
 const (
 	maxLabel          = 128 // bytes of a value
 	maxReasonsOfQueue = 100
@@ -18,7 +18,8 @@ const (
 	otherReason       = "other"
 )
 
-// label makes s fit for the attribute of a metric. What is too long ends with a digest of all of it, so that two names stay two.
+// label makes s a valid metric attribute value. A value that is too long is truncated and ends with a hash of the whole, so
+// distinct names stay distinct.
 func label(s string) string {
 	s = strings.ToValidUTF8(s, "\uFFFD")
 	if len(s) <= maxLabel {
@@ -30,7 +31,7 @@ func label(s string) string {
 	return cut(s, maxLabel-len(mark)) + mark
 }
 
-// reasonLimit decides which reasons have series of their own. One that has them keeps them, so that no counter ever goes back.
+// reasonLimit decides which reasons get their own series. A reason never loses its series, so that no counter decreases.
 type reasonLimit struct {
 	mu      sync.Mutex // guards the rest
 	byQueue map[string]map[string]bool
@@ -63,7 +64,7 @@ func (l *reasonLimit) label(queue, reason string) string {
 	return reason
 }
 
-// systemReason is reason if it is one of the system, else "other": for histograms, whose series are many lines each.
+// systemReason returns reason if it is built in, else "other". It is for histograms, where each series takes many lines.
 func systemReason(reason string) string {
 	if reason == "" || broker.SystemReason(reason) {
 		return reason

@@ -13,11 +13,11 @@ import (
 // badVariable is how the exporters of log records begin an error that quotes the whole value of a variable.
 var badVariable = regexp.MustCompile(`^invalid (OTEL_\w+) value `)
 
-// errHeaders stands for any error about headers: they hold credentials.
+// errHeaders replaces any error about headers, because they hold credentials.
 var errHeaders = errors.New("OTEL_EXPORTER_OTLP_HEADERS and its per-signal variants must be comma-separated name=value pairs")
 
-// hearLibrary has what OpenTelemetry says become lines of the log. By itself it writes to standard error, in a form of its own and with the values of
-// variables. It has one listener in a process: the last one.
+// hearLibrary redirects OpenTelemetry's diagnostics to the log. By default they go to standard error, in their own format and with the values of
+// variables. The handler is process-wide, so the last call wins.
 func (t *trouble) hearLibrary() {
 	otel.SetLogger(logr.New(librarySink{t}))
 	otel.SetErrorHandler(otel.ErrorHandlerFunc(func(err error) {
@@ -29,7 +29,7 @@ func (t *trouble) hearLibrary() {
 	}))
 }
 
-// setting warns, once, of what the library cannot use. It leaves the line a minute to exports that fail.
+// setting warns once about a setting that the library cannot use. It does not use up the one line per minute that failed exports get.
 func (t *trouble) setting(what string, err error) {
 	if strings.Contains(strings.ToLower(what), "header") {
 		what, err = "headers", errHeaders

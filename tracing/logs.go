@@ -18,7 +18,7 @@ import (
 	"google.golang.org/grpc/status"
 )
 
-// maxRecords is how many log records may wait for their export; what is more is dropped and counted.
+// maxRecords is how many log records may wait for their export; further ones are dropped and counted.
 const maxRecords = 4096
 
 // logs exports log records.
@@ -29,7 +29,7 @@ type logs struct {
 	to       *endpoint
 	limit    time.Duration // of one export
 	pipe     pipe[sdklog.Record]
-	off      atomic.Bool // the collector takes no log records
+	off      atomic.Bool // the collector does not accept log records
 }
 
 func (t *Telemetry) setupLogs(ctx context.Context, e *endpoint, res *resource.Resource) (err error) {
@@ -78,7 +78,7 @@ func (l *logs) Shutdown(context.Context) error { return nil }
 // ForceFlush implements sdklog.Processor.
 func (l *logs) ForceFlush(context.Context) error { return nil }
 
-// export gives records to the collector. One that has no place for them, as Jaeger, is asked no more.
+// export sends records to the collector. It stops for good if the collector does not support logs, as with Jaeger.
 func (l *logs) export(life context.Context, records []sdklog.Record) {
 	if l.off.Load() {
 		return
@@ -97,7 +97,7 @@ func (l *logs) export(life context.Context, records []sdklog.Record) {
 	}
 }
 
-// end exports the records that wait, as long as ctx lasts.
+// end flushes the queued records until ctx ends.
 func (l *logs) end(ctx context.Context) error {
 	if l.exporter == nil {
 		return nil // the provider is the caller's
@@ -107,7 +107,7 @@ func (l *logs) end(ctx context.Context) error {
 	case <-l.pipe.ended:
 	case <-ctx.Done():
 		l.t.abandon()
-		<-l.pipe.ended // soon: nothing is exported any more
+		<-l.pipe.ended // returns soon, since nothing is exported any more
 	}
 	return l.exporter.Shutdown(ctx)
 }
@@ -121,18 +121,18 @@ func sizeOfRecord(r sdklog.Record) int {
 	return n
 }
 
-// LogHandler is a slog.Handler that exports lines as log records, from the moment Use names a Telemetry that does. A line with trace_id and span_id, as
-// those of handlers have them, belongs to that span. Safe for concurrent use.
+// LogHandler is a slog.Handler that exports lines as OpenTelemetry log records, once Use has given it a Telemetry that exports logs. A line with
+// trace_id and span_id, such as a handler's, belongs to that span. Safe for concurrent use.
 type LogHandler struct {
 	used  *atomic.Pointer[logs]
 	attrs []attribute.KeyValue
-	group string // what stands in front of names
+	group string // prefix of attribute names
 }
 
 // NewLogHandler makes a LogHandler.
 func NewLogHandler() *LogHandler { return &LogHandler{used: &atomic.Pointer[logs]{}} }
 
-// Use has h, and every handler made of it, export through t.
+// Use makes h, and every handler derived from it, export through t.
 func (h *LogHandler) Use(t *Telemetry) { h.used.Store(t.logs) }
 
 // Enabled implements slog.Handler.
@@ -171,7 +171,7 @@ func (h *LogHandler) Handle(ctx context.Context, line slog.Record) error {
 	var r log.Record
 	r.SetTimestamp(line.Time)
 	r.SetBody(attribute.StringValue(clean(line.Message)))
-	r.SetSeverity(log.Severity(min(max(int(line.Level)+int(log.SeverityInfo), 1), int(log.SeverityFatal4)))) // the steps of both are the same
+	r.SetSeverity(log.Severity(min(max(int(line.Level)+int(log.SeverityInfo), 1), int(log.SeverityFatal4)))) // slog levels and OTel severities have the same spacing
 	r.SetSeverityText(line.Level.String())
 	var at trace.SpanContextConfig
 	for _, a := range all {
@@ -191,7 +191,7 @@ func (h *LogHandler) Handle(ctx context.Context, line slog.Record) error {
 	return nil
 }
 
-// appendAttr adds an attribute under the name that spans have for it.
+// appendAttr appends a log attribute, renamed to its span attribute name if it has one.
 func appendAttr(all []attribute.KeyValue, group string, a slog.Attr) []attribute.KeyValue {
 	v := a.Value.Resolve()
 	if v.Kind() == slog.KindGroup {

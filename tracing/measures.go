@@ -11,7 +11,7 @@ import (
 	"parley/broker"
 )
 
-// queueGauges are those of queues, which any host can tell.
+// queueGauges are the per-queue gauges, which any host can report.
 type queueGauges struct {
 	messages, conversations, off, queueReaders, transmission, blocked, fenced, timers, dead, jobs metric.Int64ObservableGauge
 	arrivals, deadAdded, deadReasons                                                              metric.Int64ObservableCounter
@@ -69,7 +69,7 @@ func states(c *broker.Counts) map[string]int64 {
 	}
 }
 
-// notTried is the reason why messages wait whose target has not been asked yet.
+// notTried is the status label for transmissions whose target has not been tried yet.
 const notTried = "not_tried"
 
 func (g *queueGauges) readQueue(q *broker.QueueMeasures, limit *reasonLimit, o metric.Observer) {
@@ -122,7 +122,7 @@ func (g *queueGauges) readDead(q *broker.QueueMeasures, limit *reasonLimit, o me
 	o.ObserveFloat64(g.deadAge, since(q.OldestDead, q.At), metric.WithAttributes(name))
 }
 
-// since is the time from one instant to another in seconds, 0 when there was none.
+// since returns to minus from in seconds, or 0 if from is zero.
 func since(from, to time.Time) float64 {
 	if from.IsZero() {
 		return 0
@@ -170,13 +170,13 @@ const (
 	checkLimit   = 2 * time.Second
 )
 
-// freshFor is how long measures are used again that took so long, of which each of that many hosts has its own: thousands of queues are looked at less
-// often, so that all hosts together keep Redis busy with it for a twentieth of the time at most. Older than a minute they would be of no use.
+// freshFor returns how long to cache measures that took took to read, given that each of hosts reads its own. With thousands of queues they are read
+// less often, so that all hosts together use at most 5% of Redis's time. The limit is a minute, beyond which they would be useless.
 func freshFor(took time.Duration, hosts int) time.Duration {
 	return min(max(5*time.Second, 20*took*time.Duration(max(hosts, 1))), time.Minute)
 }
 
-// measure returns what the broker tells, asked again when it is stale. An error leaves out what could not be read, not the rest.
+// measure returns the broker's measures, refreshing them when stale. After an error it returns the part that could be read.
 func (g *gauges) measure(ctx context.Context) reading {
 	g.mu.Lock()
 	defer g.mu.Unlock()

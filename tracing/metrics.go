@@ -16,7 +16,7 @@ import (
 	"parley/host"
 )
 
-// metrics is what is counted of delivery. A nil metrics does nothing.
+// metrics holds the delivery metrics. A nil metrics does nothing.
 type metrics struct {
 	*counted
 	reasons, destinations, sqlStates reasonLimit
@@ -37,7 +37,7 @@ type jobKey struct {
 	status broker.JobStatus
 }
 
-// attemptSeries are those that attempts of one attemptKey add to.
+// attemptSeries are the series that attempts with one attemptKey update.
 type attemptSeries struct {
 	attempts, fuel           *counter
 	process, handler, settle *histogram
@@ -66,7 +66,8 @@ func (t *Telemetry) setupMetrics(ctx context.Context, e *endpoint, res *resource
 	if len(readers) == 0 {
 		return nil
 	}
-	// Without a limit of its own a metric would lose the series of all queues behind the first 2,000: what handlers invent is bounded in labels.go.
+	// Override the SDK's cardinality limit, which would drop the series of all queues after the first 2,000. labels.go bounds the labels that
+	// handlers control.
 	t.meters = sdkmetric.NewMeterProvider(append(readers, sdkmetric.WithResource(res), sdkmetric.WithCardinalityLimit(0))...)
 	t.metrics = m
 	return t.observe(t.meters.Meter(scope), m)
@@ -137,7 +138,7 @@ func (m *metrics) seriesOf(k attemptKey) *attemptSeries {
 	s, _ := m.found.LoadOrStore(k, &attemptSeries{
 		attempts: m.attempts.of(present(append(outcome, attr.ErrorType.String(k.reason), system)...)...),
 		fuel:     m.fuel.of(append(of[:len(of):len(of)], system)...),
-		process: m.process.of(present(append(outcome, attr.ErrorType.String(systemReason(k.reason)), // with what OpenTelemetry wants of this metric
+		process: m.process.of(present(append(outcome, attr.ErrorType.String(systemReason(k.reason)), // with the attributes that OpenTelemetry's conventions require
 			system, attr.OperationName.String("process"))...)...),
 		handler: m.handler.of(of...),
 		settle:  m.settle.of(of...),
@@ -156,7 +157,7 @@ func present(all ...attribute.KeyValue) []attribute.KeyValue {
 	return some
 }
 
-// ScriptObserver returns what broker.Meter.ObserveScripts wants, nil when nothing becomes metrics.
+// ScriptObserver returns the callback for broker.Meter.ObserveScripts, or nil if metrics are off.
 func (t *Telemetry) ScriptObserver() func(script string, took time.Duration) {
 	m := t.metrics
 	if m == nil {
@@ -171,8 +172,8 @@ func (t *Telemetry) ScriptObserver() func(script string, took time.Duration) {
 	}
 }
 
-// Watch has the queue monitors of a host become metrics: pass host.Host.Monitors. Their counters begin with 0, since who watches how one grows would
-// not see the first time.
+// Watch exports a host's queue monitors as metrics; pass host.Host.Monitors. Their counters are initialized to 0, because a rate query would
+// otherwise miss the first increment.
 func (t *Telemetry) Watch(monitors func() []host.MonitorInfo) {
 	m := t.metrics
 	if m == nil {

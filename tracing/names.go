@@ -5,7 +5,7 @@ import (
 	semconv "go.opentelemetry.io/otel/semconv/v1.43.0"
 )
 
-// Every name that somebody may build a query or an alarm on stands in this file, and docs/reference/metrics.md explains it.
+// This file holds every name that a query or an alert may depend on. docs/reference/metrics.md explains them.
 
 // metricNames are the metrics.
 var metricNames = struct {
@@ -78,7 +78,7 @@ var metricNames = struct {
 
 // attr are the attributes of spans, of their events and links, and of metrics.
 var attr = struct {
-	ServiceName, ServiceNamespace, ServiceInstance, ServiceVersion  attribute.Key // of all that a host exports
+	ServiceName, ServiceNamespace, ServiceInstance, ServiceVersion  attribute.Key // resource attributes
 	System, OperationType, OperationName, Destination               attribute.Key
 	MessageID, Conversation, BatchCount, BodySize, ErrorType        attribute.Key
 	Namespace, SequenceNumber, SessionID, MessageType               attribute.Key
@@ -142,7 +142,7 @@ var attr = struct {
 	LogStream:        "log.stream",
 }
 
-// lineNames are the attributes of log lines that spans have too, by the names that the log gives them.
+// lineNames maps log attribute names to the matching span attribute names.
 var lineNames = map[attribute.Key]attribute.Key{
 	"queue": attr.Destination, "message_id": attr.MessageID, "sequence_number": attr.SequenceNumber, "plugin": attr.Plugin, "attempt": attr.Attempt,
 	"stream": attr.LogStream,

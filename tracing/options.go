@@ -17,24 +17,24 @@ import (
 	"parley/broker"
 )
 
-// Defaults of Options: the one place they are stated.
+// Defaults of Options.
 const (
 	DefaultService  = "parley"
 	DefaultQueue    = 8192             // ended attempts that wait to become spans
 	DefaultInterval = 15 * time.Second // between two exports of metrics by OTLP
 )
 
-// ErrEndpoint is returned by Setup for an OTLP endpoint that is no URL of http, https, grpc or grpcs.
+// ErrEndpoint is returned by Setup for an OTLP endpoint that is not an http, https, grpc or grpcs URL.
 var ErrEndpoint = errors.New("tracing: the OTLP endpoint is not usable")
 
 // Options says what is exported and where to. The zero value exports nothing.
 type Options struct {
 	// OTLP is where spans and metrics go: http://host:4318, https://…, grpc://host:4317 or grpcs://…. "": nowhere.
 	OTLP string
-	// Prometheus is the address of the metrics page, such as 127.0.0.1:9464; the path is /metrics. Without a host (:9464) every network can read
-	// it. "": none.
+	// Prometheus is the address of the metrics endpoint, such as 127.0.0.1:9464; the path is /metrics. Without a host (:9464) it listens on all
+	// interfaces. "": none.
 	Prometheus string
-	// Page gets the metrics page, for a server that is there already. nil: nobody does.
+	// Page, if set, receives the metrics endpoint's handler, to mount on an existing server.
 	Page func(http.Handler)
 	// Exporter gets every span too, such as a TreePrinter. nil: none.
 	Exporter sdktrace.SpanExporter
@@ -44,32 +44,32 @@ type Options struct {
 	Instance string
 	// Namespace is the namespace of the broker; it goes into ids and attributes.
 	Namespace string
-	// Getenv returns the standard OTEL_ variables, which win over what stands here. nil: there are none.
+	// Getenv looks up the standard OTEL_ variables, which override these options. nil: they are ignored.
 	Getenv func(string) string
 	// Ratio is the share of new traces that is kept; a producer's decision is followed. Defaults to 1; <0: none.
 	Ratio float64
-	// SpansOnly leaves out metrics, for what ends soon.
+	// SpansOnly disables metrics, for short-lived processes.
 	SpansOnly bool
-	// NoRetry drops spans that the collector does not take at the first try, for a command that somebody waits for.
+	// NoRetry drops spans that the collector does not accept at the first try, for interactive commands.
 	NoRetry bool
 	// OneTrace has all attempts at a message, and those at a resubmitted one, be children of its producer, in one trace. By default a later attempt is a
 	// trace of its own that links to the producer and to the attempt before.
 	OneTrace bool
-	// Queue is how many ended attempts may wait to become spans; what is more is dropped and counted. Defaults to 8192.
+	// Queue is how many ended attempts may wait to become spans; further ones are dropped and counted. Defaults to 8192.
 	Queue int
 	// Interval between two exports of metrics by OTLP. Defaults to 15 s.
 	Interval time.Duration
-	// Keep stores steps for parley trace: attempts that did not commit, and what is sampled. nil: none are kept.
+	// Keep stores steps for parley trace: attempts that did not commit, and sampled traces. nil: none are kept.
 	Keep func(context.Context, []broker.Step) error
-	// Measure returns what is known of queues, hosts and servers, which becomes metrics: broker.Meter.Measure. It is called at most once in 5 s, less often when it takes long. nil: none does.
+	// Measure supplies the metrics of queues, hosts and servers; pass broker.Meter.Measure. It is called at most every 5 s, less often if it is slow. nil: these metrics are omitted.
 	Measure func(context.Context) (broker.Measures, error)
 	// Check returns an error while Redis does not answer or rejects writes, for the metric parley.redis.up. It is called after Measure. nil: Measure alone decides.
 	Check func(context.Context) error
 	// Deprecated: Use Measure. With Queues, the metrics that only Measure provides are 0.
 	Queues func(context.Context) ([]broker.QueueInfo, error)
-	// Version is what this program calls itself, in service.version and the metric parley.build.info. Defaults to "unknown".
+	// Version is the program's version, for service.version and the metric parley.build.info. Defaults to "unknown".
 	Version string
-	// Log gets trouble of exporters, at most a line a minute. Defaults to slog.Default().
+	// Log receives exporter errors, at most a line a minute. Defaults to slog.Default().
 	Log *slog.Logger
 
 	// TracerProvider gets the spans instead of OTLP and Exporter, and decides on sampling. The caller shuts it down, after Telemetry.Shutdown.
@@ -111,7 +111,7 @@ type endpoint struct {
 	url   *url.URL
 	grpc  bool
 	tls   bool
-	exact bool // url is that of the signal itself, not what its path is below
+	exact bool // url is the signal's full URL, not a base to which its path is appended
 }
 
 // parseEndpoint reads a URL of http, https, grpc or grpcs.
@@ -138,7 +138,7 @@ func parseEndpoint(text string) (*endpoint, error) {
 	return e, nil
 }
 
-// of returns the URL to which a signal is sent, with the scheme http or https whatever the protocol: that is how the exporters take it.
+// of returns the URL to which a signal is sent, with the scheme http or https whatever the protocol, as the exporters require.
 func (e *endpoint) of(signal string) string {
 	u := *e.url
 	u.User, u.Scheme = nil, "http"

@@ -15,7 +15,7 @@ var outcomes = [...]string{
 	broker.Postponed:    "postponed",
 }
 
-// Outcome is what parley.outcome says of a consequence.
+// Outcome returns the value of the attribute parley.outcome for a consequence.
 func Outcome(c broker.Consequence) string { return outcomes[c] }
 
 // outcome returns the value of parley.outcome.
@@ -31,7 +31,7 @@ func (at *attempt) cancelled() bool { return at.settled.CancelledJob(&at.result.
 // reason says why the attempt did not commit: an outcome reason, the dead-letter reason, or "".
 func (at *attempt) reason() string { return at.result.Settlement.ReasonFor(at.settled.Consequence) }
 
-// description is the text beside reason.
+// description returns the text that accompanies reason.
 func (at *attempt) description() string {
 	s := &at.result.Settlement
 	switch {
@@ -47,8 +47,8 @@ func (at *attempt) description() string {
 	return s.FailText
 }
 
-// final reports whether nothing follows by itself: only such an outcome is an error of the span, so that an attempt that
-// the next one cured does not make the trace an error.
+// final reports whether the outcome is terminal. Only then is the span's status Error, so that a failure that a retry
+// fixes does not mark the trace as failed.
 func (at *attempt) final() bool {
 	switch at.settled.Consequence {
 	case broker.DeadLettered, broker.QueueTurned:

@@ -15,7 +15,8 @@ import (
 	sdkmetric "go.opentelemetry.io/otel/sdk/metric"
 )
 
-// servePage makes the metrics page for whoever wants it, and returns what fills it: nil without a page. It shows what also produces, too.
+// servePage sets up the Prometheus endpoint and returns its reader, or nil if there is no endpoint. The endpoint includes the metrics of
+// the producer also.
 func servePage(t *Telemetry, also sdkmetric.Producer) sdkmetric.Reader {
 	if t.opt.Prometheus == "" && t.opt.Page == nil {
 		return nil

@@ -5,30 +5,30 @@ import (
 	"time"
 )
 
-// Limits of one request to a collector. Collectors refuse what is larger than 4 MiB unless they are told otherwise.
+// maxBatchBytes limits one export request. By default, collectors reject requests above 4 MiB.
 const maxBatchBytes = 3 << 20
 
 // pipe takes finished items to an exporter, in batches and on a goroutine of its own. An item that could not be exported is counted by export.
 type pipe[T any] struct {
 	export func(context.Context, []T) // returns soon after its context has ended
-	size   func(T) int                // how many bytes a request has for it, at most
+	size   func(T) int                // upper bound on an item's size in a request
 	count  int                        // greatest number of items in a batch
-	delay  time.Duration              // how long an item waits for others
-	life   context.Context            // once it has ended nothing is exported any more, only counted
+	delay  time.Duration              // how long an item waits for its batch to fill
+	life   context.Context            // after it ends, items are counted as dropped instead of exported
 
 	items chan piped[T]
 	stop  chan struct{} // closed when no more items come
 	ended chan struct{} // closed when the last one has been exported or counted
 
-	batch []T // as those below it belongs to the goroutine
+	batch []T // this and the following fields belong to the goroutine
 	bytes int
-	due   <-chan time.Time // when the first of batch has waited long enough; nil without any
+	due   <-chan time.Time // fires when the batch's delay is over; nil while the batch is empty
 }
 
-// piped is an item, or the wish to know when everything before it has been exported.
+// piped is an item or a flush request.
 type piped[T any] struct {
 	item    T
-	flushed chan struct{} // not nil: there is no item
+	flushed chan struct{} // set for a flush request, which has no item
 }
 
 // start starts the goroutine; room is how many items may wait for it.
@@ -78,7 +78,7 @@ func (p *pipe[T]) add(i piped[T]) {
 	}
 }
 
-// flush exports what is there.
+// flush exports the current batch.
 func (p *pipe[T]) flush() {
 	if len(p.batch) > 0 {
 		p.export(p.life, p.batch)

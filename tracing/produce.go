@@ -9,7 +9,7 @@ import (
 	"parley/broker"
 )
 
-// Production is the sending of messages from outside of a handler.
+// Production traces a send from outside a handler.
 type Production struct {
 	t       *Telemetry
 	to      peer
@@ -17,7 +17,7 @@ type Production struct {
 	count   int // of messages
 	size    int
 	parent  trace.SpanContext
-	baggage string // of whoever started this process
+	baggage string // inherited from the parent process
 	ids     ids
 	live    trace.Span // of Options.TracerProvider; nil without one
 	start   time.Time
@@ -26,9 +26,8 @@ type Production struct {
 	err     error
 }
 
-// Produce gives m, which is about to be sent to the queue or conversation to, a context of its own: that of the PRODUCER
-// span which End makes. A context that m carries already, from whoever caused it, becomes its parent. Without an exporter
-// m stays as it is.
+// Produce injects into m, which is about to be sent to the queue or conversation to, the context of a new PRODUCER span,
+// which End emits. A context that m already carries becomes the span's parent. Without an exporter m is unchanged.
 func (t *Telemetry) Produce(to string, m *broker.Outgoing) *Production {
 	return t.produce(context.Background(), to, m)
 }
@@ -65,10 +64,10 @@ func (p *Production) add(m *broker.Outgoing) {
 	}
 }
 
-// free implements ended: who produced may still ask.
+// free implements ended. It does nothing, because the sender may still use p.
 func (p *Production) free() {}
 
-// context is that of the span.
+// context returns the span's context.
 func (p *Production) context() trace.SpanContext {
 	if p.live != nil {
 		return p.live.SpanContext()
@@ -76,12 +75,12 @@ func (p *Production) context() trace.SpanContext {
 	return contextOf(p.ids, p.t.flags(p.ids.trace, p.parent), p.parent.TraceState())
 }
 
-// ambient is the context of whoever started this process, in the variables that OpenTelemetry names for it.
+// ambient returns the trace context that the parent process passed in OpenTelemetry's environment variables.
 func (t *Telemetry) ambient() carried {
 	return carried{t.env.value("TRACEPARENT"), t.env.value("TRACESTATE"), t.env.value("BAGGAGE")}
 }
 
-// End makes the span, of a message that was stored as r, or was not for err. A nil Production makes none.
+// End emits the span with the send's receipt r or its error err. It does nothing on a nil Production.
 func (p *Production) End(r broker.Receipt, err error) {
 	if p == nil || !p.context().IsSampled() {
 		return
@@ -90,7 +89,7 @@ func (p *Production) End(r broker.Receipt, err error) {
 	p.t.queue(p)
 }
 
-// messageID is that of the one message, "" of several.
+// messageID returns the message's id, or "" for a batch.
 func (p *Production) messageID() string {
 	switch {
 	case p.count > 1:

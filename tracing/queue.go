@@ -13,13 +13,13 @@ type job struct {
 	flushed chan struct{} // closed when everything before has been exported
 }
 
-// ended is what spans are made of. One that is a stepper is kept as a step too.
+// ended is a finished operation from which spans are built. If it is also a stepper, it is recorded as a trail step.
 type ended interface {
 	emit()
-	free() // says that nobody needs it any more
+	free() // called when it is no longer needed
 }
 
-// queue has spans made of what ended. It never blocks: what has no room is dropped and counted.
+// queue enqueues of for span creation. It never blocks: if the queue is full, of is dropped and counted.
 func (t *Telemetry) queue(of ended) {
 	select {
 	case <-t.stop:
@@ -37,19 +37,19 @@ func (t *Telemetry) queue(of ended) {
 	}
 }
 
-// drop counts what no span is made of.
+// drop counts an operation whose spans are dropped.
 func (t *Telemetry) drop(of ended) {
 	t.full.Add(1)
 	of.free()
 }
 
-// Jobs gather before they are done: where few traces are kept, each would wake two goroutines.
+// Jobs are batched, because with a low sampling ratio each would otherwise wake two goroutines.
 const (
 	gatherFor  = 20 * time.Millisecond
 	gatherMost = 64
 )
 
-// hurry has the jobs that gather done now.
+// hurry has the batched jobs processed now.
 func (t *Telemetry) hurry() {
 	select {
 	case t.enough <- struct{}{}:
@@ -57,7 +57,7 @@ func (t *Telemetry) hurry() {
 	}
 }
 
-// run is the loop that makes spans, until Shutdown; then it makes those that wait.
+// run is the loop that makes spans, until Shutdown; then it drains the queue.
 func (t *Telemetry) run() {
 	defer close(t.pipe.stop)
 	for {
@@ -100,9 +100,9 @@ func (t *Telemetry) do(j job) {
 	}
 }
 
-// sizeOf is how many bytes a span takes in a request, about and rather too many.
+// sizeOf estimates a span's size in an export request, erring on the high side.
 func sizeOf(s sdktrace.ReadOnlySpan) int {
-	const each, of = 256, 48 // a span, link or event, and what an attribute has beside its text
+	const each, of = 256, 48 // overhead in bytes per span, link or event, and per attribute
 	n := each + len(s.Name()) + len(s.Status().Description)
 	add := func(all []attribute.KeyValue) {
 		for i := range all {
@@ -129,7 +129,7 @@ func sizeOf(s sdktrace.ReadOnlySpan) int {
 	return n
 }
 
-// Defaults of how spans are gathered; the standard variables OTEL_BSP_… say otherwise.
+// Defaults for batching spans; the standard OTEL_BSP_… variables override them.
 const (
 	defaultBatch       = 512
 	defaultDelay       = time.Second

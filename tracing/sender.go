@@ -7,8 +7,8 @@ import (
 	"parley/broker"
 )
 
-// Sender returns s with a PRODUCER span for each call, whose context the messages carry. Those that bring a context of their own have a span below that
-// one; messages of a call that bring the same share a span. Without an exporter it is s itself.
+// Sender wraps s to emit a PRODUCER span for each call and inject its context into the messages. Messages that already carry a context get a child span
+// of that context, one per distinct context. Without an exporter it returns s.
 func (t *Telemetry) Sender(s broker.Sender) broker.Sender {
 	if !t.traces {
 		return s
@@ -23,7 +23,7 @@ type tracedSender struct {
 
 // Send implements broker.Sender.
 func (s tracedSender) Send(ctx context.Context, queue string, msgs ...broker.Outgoing) ([]broker.Receipt, error) {
-	msgs = slices.Clone(msgs) // the caller's keep their properties
+	msgs = slices.Clone(msgs) // do not modify the caller's messages
 	shared := map[carried]*production{}
 	for i := range msgs {
 		c := carriedBy(msgs[i].Properties)
@@ -44,7 +44,7 @@ func (s tracedSender) Send(ctx context.Context, queue string, msgs ...broker.Out
 	return receipts, err
 }
 
-// production is a span of a call, and the first message that it is about.
+// production is one span of a Send call, with the first message that it covers.
 type production struct {
 	*Production
 	first int

@@ -19,7 +19,7 @@ import (
 	"parley/host"
 )
 
-// scope names what makes the spans and metrics.
+// scope is the instrumentation scope of the spans and metrics.
 const scope = "parley"
 
 // Telemetry exports spans and metrics. It is a host.Observer. All methods are safe for concurrent use; those of a
@@ -27,15 +27,15 @@ const scope = "parley"
 type Telemetry struct {
 	opt      Options
 	env      environment
-	traces   bool               // there are spans
-	res      *resource.Resource // who exports
+	traces   bool               // spans are enabled
+	res      *resource.Resource // the OpenTelemetry resource of this process
 	meters   meterProvider      // nil: no metrics
 	metrics  *metrics
 	page     *http.Server
 	pageAddr string
 	trouble  trouble
 	limit    uint64 // a trace is kept when the first 63 bits of its id's second half are below; see keeps
-	follow   bool   // a producer's decision counts instead
+	follow   bool   // follow the producer's sampling decision instead of limit
 
 	tracer    trace.Tracer // of Options.TracerProvider; nil without one
 	callbacks []metric.Registration
@@ -50,10 +50,10 @@ type Telemetry struct {
 	logs  *logs              // nil: no log records
 	steps *pipe[broker.Step] // nil: none are kept
 
-	life    context.Context // ended when nothing is exported any more, only counted
+	life    context.Context // after it ends, data is counted as dropped instead of exported
 	abandon context.CancelFunc
 	jobs    chan job
-	enough  chan struct{} // holds one: the jobs are to wait for no others
+	enough  chan struct{} // capacity 1: process the batched jobs now
 	stop    chan struct{} // closed by Shutdown
 	pipe    pipe[sdktrace.ReadOnlySpan]
 	once    sync.Once
@@ -70,8 +70,8 @@ type meterProvider interface {
 	Shutdown(context.Context) error
 }
 
-// Setup starts what o asks for. Errors: ErrEndpoint. A metrics address that is taken is one warning, no error: a host
-// works without its page.
+// Setup starts the exporters that o configures, or returns ErrEndpoint. If the metrics address is in use, it only logs
+// a warning: a host works without that endpoint.
 func Setup(ctx context.Context, o Options) (*Telemetry, error) {
 	o = o.withDefaults()
 	t := &Telemetry{opt: o, trouble: trouble{log: o.Log}, env: environment{o.Getenv, o.Log}}
@@ -107,7 +107,7 @@ func Setup(ctx context.Context, o Options) (*Telemetry, error) {
 	return t, nil
 }
 
-// resource says who exports: what Options say, and over it what OTEL_SERVICE_NAME and OTEL_RESOURCE_ATTRIBUTES do.
+// resource builds the OpenTelemetry resource from Options, overridden by OTEL_SERVICE_NAME and OTEL_RESOURCE_ATTRIBUTES.
 func (t *Telemetry) resource(ctx context.Context) *resource.Resource {
 	own := resource.NewSchemaless(append(present(attr.ServiceInstance.String(clean(t.opt.Instance))), attr.ServiceName.String(clean(t.opt.Service)),
 		attr.ServiceNamespace.String(clean(t.opt.Namespace)), attr.ServiceVersion.String(clean(t.opt.Version)))...)
@@ -125,7 +125,7 @@ func (t *Telemetry) resource(ctx context.Context) *resource.Resource {
 	return all
 }
 
-// Observer returns t for host.Config, or nil when nothing is exported, so that the host does not even ask.
+// Observer returns t for host.Config, or nil when nothing is exported, so that the host skips tracing altogether.
 func (t *Telemetry) Observer() host.Observer {
 	if !t.traces && t.metrics == nil {
 		return nil
@@ -133,10 +133,10 @@ func (t *Telemetry) Observer() host.Observer {
 	return t
 }
 
-// MetricsAddr returns the address that the metrics page listens on, "" without one.
+// MetricsAddr returns the address that the metrics endpoint listens on, "" without one.
 func (t *Telemetry) MetricsAddr() string { return t.pageAddr }
 
-// Dropped returns how many attempts had no room and how many spans could not be exported.
+// Dropped returns how many attempts were dropped because the queue was full, and how many spans could not be exported.
 func (t *Telemetry) Dropped() (noRoom, notExported int64) { return t.full.Load(), t.failed.Load() }
 
 func (t *Telemetry) setupSpans(ctx context.Context, e *endpoint) error {
@@ -176,7 +176,7 @@ func (t *Telemetry) setupSpans(ctx context.Context, e *endpoint) error {
 	return nil
 }
 
-// limitOf turns a share into a bound for keeps.
+// limitOf converts a sampling ratio to the threshold that keeps uses.
 func limitOf(ratio float64) uint64 {
 	switch {
 	case ratio >= 1:
@@ -191,7 +191,7 @@ func limitOf(ratio float64) uint64 {
 // host decides the same.
 func (t *Telemetry) keeps(id trace.TraceID) bool { return binary.BigEndian.Uint64(id[8:])>>1 < t.limit }
 
-// flags are those of a context in the trace id: whether it is sampled. parent is not valid for a root.
+// flags returns the trace flags, that is the sampled bit, for a span in trace id. parent is invalid for a root.
 func (t *Telemetry) flags(id trace.TraceID, parent trace.SpanContext) trace.TraceFlags {
 	if parent.IsValid() && t.follow {
 		return parent.TraceFlags()
@@ -222,7 +222,7 @@ func (t *Telemetry) Flush(ctx context.Context) error {
 	return nil
 }
 
-// Shutdown exports what has ended and frees everything. It takes hardly longer than ctx; what is left then is dropped. The log says how much was
+// Shutdown flushes finished spans and releases all resources. It returns soon after ctx ends, dropping what is left, and logs how much was
 // dropped since Setup.
 func (t *Telemetry) Shutdown(ctx context.Context) error {
 	var spans, meters, records error
@@ -254,14 +254,14 @@ func (t *Telemetry) Shutdown(ctx context.Context) error {
 	return errors.Join(spans, meters, records)
 }
 
-// endSpans exports the spans that wait, as long as ctx lasts.
+// endSpans flushes the queued spans until ctx ends.
 func (t *Telemetry) endSpans(ctx context.Context) error {
 	close(t.stop)
 	select {
 	case <-t.pipe.ended:
 	case <-ctx.Done():
 		t.abandon()
-		<-t.pipe.ended // soon: nothing is exported any more
+		<-t.pipe.ended // returns soon, since nothing is exported any more
 	}
 	if t.steps != nil {
 		t.endSteps(ctx)

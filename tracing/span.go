@@ -11,10 +11,10 @@ import (
 	"go.opentelemetry.io/otel/trace"
 )
 
-// span is a span that has ended, as exporters take it. All of it is known at once, so nothing records it step by step, which would cost more
-// than the rest.
+// span is a finished span in the form that exporters take. It is built in one go, because recording it through the SDK would cost more than
+// everything else.
 type span struct {
-	sdktrace.ReadOnlySpan // nil: it is here for a method that only the SDK can write, and that nobody calls
+	sdktrace.ReadOnlySpan // nil; embedded only for the interface's unexported method, which is never called
 
 	t          *Telemetry
 	live       trace.Span // the same span in Options.TracerProvider; nil without one
@@ -53,7 +53,7 @@ func (s *span) InstrumentationScope() instrumentation.Scope {
 	return instrumentation.Scope{Name: scope}
 }
 
-// InstrumentationLibrary is the old name of the same.
+// InstrumentationLibrary is the deprecated name of InstrumentationScope.
 func (s *span) InstrumentationLibrary() instrumentation.Scope { return s.InstrumentationScope() }
 
 // fail makes the status an error.
@@ -61,7 +61,7 @@ func (s *span) fail(why string) {
 	s.status = sdktrace.Status{Code: codes.Error, Description: clean(why)}
 }
 
-// below makes a span of the same trace inside s.
+// below creates a child span of s.
 func (s *span) below(name string, kind trace.SpanKind, id trace.SpanID, start, end time.Time, attributes ...attribute.KeyValue) *span {
 	var live trace.Span
 	if s.live != nil {
@@ -71,7 +71,7 @@ func (s *span) below(name string, kind trace.SpanKind, id trace.SpanID, start, e
 	return s.child(live, name, kind, id, start, end, attributes...)
 }
 
-// child is below for a span that a TracerProvider, if there is one, has started already.
+// child is like below, for a span that the TracerProvider, if any, has already started.
 func (s *span) child(live trace.Span, name string, kind trace.SpanKind, id trace.SpanID, start, end time.Time, attributes ...attribute.KeyValue) *span {
 	s.children++
 	return &span{

@@ -17,7 +17,7 @@ func (e environment) spanLimits() spanLimits {
 	}
 }
 
-// apply cuts s down to them.
+// apply truncates s to the limits.
 func (l spanLimits) apply(s *span) {
 	s.attributes, s.dropped.attributes = atMost(s.attributes, l.attributes)
 	s.events, s.dropped.events = atMost(s.events, l.events)

@@ -11,14 +11,14 @@ import (
 	"parley/host"
 )
 
-// Bounds of what waits to be kept, and of one call that keeps it.
+// Limits on the trail steps that are queued, and on those stored per call.
 const (
 	maxSteps      = 4096
 	stepsTogether = 256
 	keepLimit     = 5 * time.Second
 )
 
-// setupSteps starts what keeps steps.
+// setupSteps starts the pipe that stores trail steps.
 func (t *Telemetry) setupSteps() {
 	if t.opt.Keep == nil {
 		return
@@ -30,7 +30,7 @@ func (t *Telemetry) setupSteps() {
 	t.steps.start(maxSteps)
 }
 
-// keep has steps stored. What cannot be is missing in parley trace, and nowhere else.
+// keep stores steps. A failure only leaves a gap in parley trace.
 func (t *Telemetry) keep(life context.Context, steps []broker.Step) {
 	ctx, cancel := context.WithTimeout(life, keepLimit)
 	defer cancel()
@@ -39,7 +39,7 @@ func (t *Telemetry) keep(life context.Context, steps []broker.Step) {
 	}
 }
 
-// note hands a step over, unless too many wait.
+// note queues a trail step, or drops it if the queue is full.
 func (t *Telemetry) note(of stepper) {
 	if t.steps == nil {
 		return
@@ -50,10 +50,10 @@ func (t *Telemetry) note(of stepper) {
 	}
 }
 
-// stepper is what is kept as a step.
+// stepper is an operation that is recorded as a trail step.
 type stepper interface{ step() broker.Step }
 
-// endSteps stores the steps that wait. Nothing notes any more.
+// endSteps flushes the queued steps. note must not be called afterwards.
 func (t *Telemetry) endSteps(ctx context.Context) {
 	close(t.steps.stop)
 	select {
@@ -64,7 +64,7 @@ func (t *Telemetry) endSteps(ctx context.Context) {
 	}
 }
 
-// kept reports whether the attempt is to be found by parley trace: always when it did not commit.
+// kept reports whether the attempt is recorded for parley trace, as it always is if it did not commit.
 func (at *attempt) kept() bool {
 	c := at.settled.Consequence
 	return at.t.steps != nil && (at.traced || at.cancelled() || c != broker.Committed && c != broker.Released)

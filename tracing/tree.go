@@ -45,10 +45,10 @@ func (p *TreePrinter) ExportSpans(_ context.Context, spans []sdktrace.ReadOnlySp
 	return nil
 }
 
-// Shutdown implements sdktrace.SpanExporter. What is kept stays.
+// Shutdown implements sdktrace.SpanExporter. The stored spans remain available.
 func (p *TreePrinter) Shutdown(context.Context) error { return nil }
 
-// Traces returns the ids of the kept traces in which a span of a message with that id is, oldest first; "" : all.
+// Traces returns the ids of the stored traces that contain a span for messageID, oldest first. "" selects all traces.
 func (p *TreePrinter) Traces(messageID string) []trace.TraceID {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -63,7 +63,7 @@ func (p *TreePrinter) Traces(messageID string) []trace.TraceID {
 	return found
 }
 
-// Print writes the tree of one trace to w: a line a span with its duration and attributes, links and log lines below it.
+// Print writes the tree of one trace to w: one line per span with its duration and attributes, and its links and log lines below it.
 func (p *TreePrinter) Print(w io.Writer, id trace.TraceID) error {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -98,7 +98,7 @@ func (p *TreePrinter) sorted() []sdktrace.ReadOnlySpan {
 	return s
 }
 
-// branch prints s, with first before its own line and rest before those below.
+// branch prints the subtree of s. first prefixes its own line, and rest the lines below it.
 func (p *TreePrinter) branch(b *strings.Builder, all []sdktrace.ReadOnlySpan, s sdktrace.ReadOnlySpan, first, rest string) {
 	fmt.Fprintf(b, "%s%s  %s%s\n", first, s.Name(), roundDuration(s.EndTime().Sub(s.StartTime())), p.details(s))
 	var below []sdktrace.ReadOnlySpan
@@ -173,7 +173,7 @@ func eventText(e sdktrace.Event) string {
 	return strings.Join(texts, " ")
 }
 
-// roundDuration keeps three digits or so, for people.
+// roundDuration rounds d to about three digits for display.
 func roundDuration(d time.Duration) time.Duration {
 	switch {
 	case d >= time.Second:

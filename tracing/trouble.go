@@ -7,11 +7,11 @@ import (
 	"time"
 )
 
-// trouble logs what goes wrong with exporters, at most a line in troublePause.
+// trouble logs exporter errors, at most one line per troublePause.
 type trouble struct {
 	log *slog.Logger
 
-	told sync.Map // warnings about variables that were written
+	told sync.Map // warnings about variables that were already logged
 
 	mu   sync.Mutex // guards last and held
 	last time.Time
@@ -20,7 +20,7 @@ type trouble struct {
 
 const troublePause = time.Minute
 
-// may reports whether a line may be written now, and how many were held back before.
+// may reports whether a line may be written now, and how many were suppressed before.
 func (t *trouble) may() (now bool, held int) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -40,7 +40,7 @@ func (t *trouble) say(msg string, err error) {
 	}
 }
 
-// export is say for an export to that endpoint, nil for one that is no collector. It looks whether something else listens there than what is spoken to.
+// export logs a failed export to the endpoint to, which is nil unless it is a collector. It probes whether the server there speaks another protocol.
 func (t *trouble) export(ctx context.Context, msg string, err error, to *endpoint) {
 	now, held := t.may()
 	if !now {

@@ -10,8 +10,8 @@ import (
 	"parley/host"
 )
 
-// untraced follows an attempt of which no span will be made: nearly every one, where few traces are kept. It holds what metrics need, and becomes a
-// whole attempt when its context is wanted or it does not commit.
+// untraced follows an attempt that gets no span, as nearly all do at a low sampling ratio. It holds only what metrics need, and is upgraded to a
+// full attempt if its context is requested or it does not commit.
 type untraced struct {
 	t     *Telemetry
 	told  host.Attempt
@@ -24,7 +24,8 @@ type untraced struct {
 
 var spareUntraced = sync.Pool{New: func() any { return new(untraced) }}
 
-// unsampled reports whether a is easily seen to get no span: there are none, or it is the first at one message without a context, in a trace that is not kept.
+// unsampled is a fast check that a gets no span: spans are off, or a is the first attempt at a single message without trace context and its trace is not
+// sampled.
 func (t *Telemetry) unsampled(a *host.Attempt) bool {
 	if !t.traces {
 		return true

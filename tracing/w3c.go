@@ -21,11 +21,11 @@ const (
 
 var w3c propagation.TraceContext
 
-// carried is the context that a message brings, as it stands in its properties.
+// carried is a message's trace context, as raw property values.
 type carried struct{ parent, state, baggage string }
 
-// carriedBy finds the context in props. The names are found in any case, since producers of other languages write Traceparent too; the name
-// as W3C spells it wins.
+// carriedBy finds the context in props. The names are matched case-insensitively, since producers of other languages write Traceparent too;
+// the name as W3C spells it wins.
 func carriedBy(props map[string]string) (c carried) {
 	for k, v := range props {
 		for _, f := range [...]struct {
@@ -49,7 +49,7 @@ func carriedByContext(ctx context.Context) carried {
 	return carried{traceparent(sc), stateOf(sc), baggage.FromContext(ctx).String()}
 }
 
-// context returns what c says in trace terms, which is not valid when c has none or a malformed one. A malformed tracestate costs only itself.
+// context parses c. The result is invalid if the traceparent is missing or malformed. A malformed tracestate is just dropped.
 func (c *carried) context() trace.SpanContext {
 	if c.parent == "" {
 		return trace.SpanContext{}
@@ -61,7 +61,7 @@ func (c *carried) context() trace.SpanContext {
 	return trace.SpanContextFromContext(w3c.Extract(context.Background(), carrier))
 }
 
-// malformed lists what of c is none of W3C's forms, as "name: value": nothing is lost of what another program wrote wrongly. sc is c.context().
+// malformed lists the values of c that are not valid W3C, as "name: value", so that the span preserves them. sc is c.context().
 func (c *carried) malformed(sc trace.SpanContext) (all []string) {
 	if c.parent != "" && !sc.IsValid() {
 		all = append(all, Traceparent+": "+c.parent)
@@ -137,7 +137,7 @@ func inject(props map[string]string, sc trace.SpanContext, bag string) map[strin
 	return out
 }
 
-// stateOf writes the tracestate of sc. Of one that no queue would take the last entries go, which are the oldest.
+// stateOf formats the tracestate of sc. If it exceeds the size limit, the last entries, which are the oldest, are dropped.
 func stateOf(sc trace.SpanContext) string {
 	s := sc.TraceState().String()
 	for len(s) > broker.MaxTraceContext {

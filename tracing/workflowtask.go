@@ -10,7 +10,8 @@ import (
 	"parley/internal/workflow"
 )
 
-// Advancing implements client.Telemetry. A worker runs many steps in one attempt, so each gets a span below the attempt's, from the host that stores it.
+// Advancing implements client.Telemetry. A worker runs many steps in one attempt, so each gets a child span of the attempt's, from the host that stores
+// it.
 func (t *Telemetry) Advancing(path string, d broker.Delivery, round *workflow.Round) (stored func()) {
 	if t.Observer() == nil {
 		return func() {}
@@ -67,11 +68,11 @@ func statusOfStep(step *workflow.StepAttempt) string {
 	return string(broker.JobCompleted)
 }
 
-// taskSpans are those of one reply of a worker.
+// taskSpans are the spans for one reply of a workflow worker.
 type taskSpans struct {
 	at        *attempt
 	report    *workflow.Report
-	withWaits bool // those of a commit come with the attempt's span
+	withWaits bool // include the spans of waits; on a commit they are emitted with the attempt's span instead
 }
 
 func (*taskSpans) free() {}

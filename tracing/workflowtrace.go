@@ -25,7 +25,7 @@ type workflowTrace struct {
 
 func (w *workflowTrace) hasRoom() bool { return w != nil && w.spans < maxWorkflowSpans }
 
-// joinWorkflow takes the trace that the workflow's last commit has stored, in place of the sender's.
+// joinWorkflow adopts the trace that the workflow's last commit has stored, in place of the sender's.
 func (at *attempt) joinWorkflow(head *broker.JournalHead) {
 	if head == nil {
 		return
@@ -59,7 +59,7 @@ func (at *attempt) workflowParent() trace.SpanContext {
 	return at.context
 }
 
-// storeWorkflowTrace adds to a workflow's commit where its next delivery belongs.
+// storeWorkflowTrace adds to a workflow's commit the trace context that its next delivery continues.
 func (at *attempt) storeWorkflowTrace(res *host.Result) {
 	report := res.Workflow
 	if report == nil {
@@ -120,7 +120,7 @@ func (at *attempt) addWorkflow(s *span) {
 	}
 }
 
-// emitWaits returns the parent of their spans.
+// emitWaits emits a span for each wait and returns their parent.
 func (at *attempt) emitWaits(waits []workflow.Wait) *span {
 	parent := &span{t: at.t, live: at.live, context: at.workflowParent().WithTraceFlags(at.context.TraceFlags())}
 	for _, wait := range waits {

@@ -75,7 +75,7 @@ func newEnv(t testing.TB, open New) *env {
 	return e
 }
 
-// atOnce takes the retry pause off q.
+// atOnce takes the backoff off q.
 func atOnce(q broker.QueueSettings) broker.QueueSettings {
 	q.Retry.Initial, q.Retry.Max = 0, 0
 	return q

@@ -6,7 +6,7 @@ import (
 	"parley/broker"
 )
 
-// keep makes one pass of housekeeping.
+// keep makes one pass of maintenance.
 func (e *env) keep() broker.MaintenanceReport {
 	e.t.Helper()
 	rep, err := e.h.Broker.Maintain(e.ctx)
@@ -16,7 +16,7 @@ func (e *env) keep() broker.MaintenanceReport {
 	return rep
 }
 
-// advance moves the clock and makes one pass of housekeeping.
+// advance moves the clock and makes one pass of maintenance.
 func (e *env) advance(d time.Duration) broker.MaintenanceReport {
 	e.t.Helper()
 	e.h.Advance(d)
@@ -29,7 +29,7 @@ func (e *env) expire() broker.MaintenanceReport {
 	return e.advance(broker.DefaultLease + time.Second)
 }
 
-// transmitAll does housekeeping until nothing of queue waits in transmission. The back-off reaches 64 s at most.
+// transmitAll does maintenance until nothing of queue waits in transmission. The back-off reaches 64 s at most.
 func (e *env) transmitAll(queue string) {
 	e.t.Helper()
 	for range 40 {
@@ -44,7 +44,7 @@ func (e *env) transmitAll(queue string) {
 	e.t.Fatalf("transmission never ends: %+v", e.queue(queue).Transmit)
 }
 
-// faultyCalls runs scene with the fault put at the 1st, 2nd, 3rd … call of the housekeeping, until a pass has fewer.
+// faultyCalls runs scene with the fault put at the 1st, 2nd, 3rd … call of the maintenance, until a pass has fewer.
 func faultyCalls(e *env, scene func(k int, keep func())) {
 	e.t.Helper()
 	hit := 0
@@ -65,7 +65,7 @@ func faultyCalls(e *env, scene func(k int, keep func())) {
 	e.t.Fatalf("one pass of housekeeping makes more than 100 calls")
 }
 
-// peerKeep makes one pass of housekeeping in the other host.
+// peerKeep makes one pass of maintenance in the other host.
 func (e *env) peerKeep() {
 	e.t.Helper()
 	if _, err := e.h.Peer.Maintain(e.ctx); err != nil {
@@ -73,7 +73,7 @@ func (e *env) peerKeep() {
 	}
 }
 
-// keepFor does housekeeping every second for d.
+// keepFor does maintenance every second for d.
 func (e *env) keepFor(d time.Duration) {
 	e.t.Helper()
 	for range d / time.Second {

@@ -61,14 +61,14 @@ type Harness struct {
 	// asked for have not happened.
 	Calm func() (untouched bool)
 
-	// Hints has housekeeping of Broker look only at what it was told is due, as a host does between two looks at everything, or at everything
+	// Hints has maintenance of Broker look only at what it was told is due, as a host does between two looks at everything, or at everything
 	// again. It returns when the client was told all that there is to tell.
 	Hints func(alone bool)
 
 	// LoseEntry deletes the stored record of the waiting or held message ref behind the broker's back, as a foreign XDEL
 	// or a trimmed stream does.
 	LoseEntry func(queue, ref string)
-	// Acknowledge takes the message ref off those that are handed out behind the broker's back, as a foreign XACK does.
+	// Acknowledge takes the message ref off those that are delivered behind the broker's back, as a foreign XACK does.
 	Acknowledge func(queue, ref string)
 	// Spoil adds a record to queue that no sender of ours made.
 	Spoil func(queue string, fields map[string]string)

@@ -116,7 +116,7 @@ func (c *comparison) settleTrip() {
 	c.q.unsure = false
 }
 
-// tooLate is for Errors about what died in another queue, when a death turned this one OFF in the same housekeeping: which of the two came first
+// tooLate is for Errors about what died in another queue, when a death turned this one OFF in the same maintenance: which of the two came first
 // nobody knows, so they may be in transmission.
 func (c *comparison) tooLate() {
 	c.q.all(func(o *modelMessage) {
@@ -227,8 +227,7 @@ func (c *comparison) leases() error {
 	return nil
 }
 
-// conversations: those that have not ended here, each in its group; retry pauses with the right end; readers as
-// registered.
+// conversations: those that have not ended here, each in its group; backoffs with the right end; readers as registered.
 func (c *comparison) conversations() error {
 	want := map[string]string{}
 	for _, s := range c.m.sides {
@@ -245,7 +244,7 @@ func (c *comparison) conversations() error {
 		}
 	}
 	for g, l := range c.snap.Locks {
-		// A group whose conversations have all ended may stay in a retry pause: what is left of it is dead.
+		// A group whose conversations have all ended may stay in a backoff: what is left of it is dead.
 		if _, ok := c.q.pauses[g]; l.BackingOff && !ok && c.q.alive(g) {
 			return fmt.Errorf("%s is in a retry pause that nothing began", g)
 		}

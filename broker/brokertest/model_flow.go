@@ -111,7 +111,7 @@ func (m *flowModel) forgetLeads() {
 	}
 }
 
-// deliver checks the units that one call handed out, and holds them. It returns the first rule that is broken.
+// deliver checks the units that one call delivered, and holds them. It returns the first rule that is broken.
 func (m *flowModel) deliver(units []*broker.Unit, keys []string) error {
 	m.forgetLeads()
 	units = slices.SortedFunc(slices.Values(units), func(a, b *broker.Unit) int {

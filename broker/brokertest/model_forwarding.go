@@ -57,7 +57,7 @@ func (msg *modelMessage) follow(q *modelQueue, isDead bool) {
 	}
 }
 
-// forwards takes over what housekeeping sent on of what waited in the queue: it may be on its way still, or a dead letter here, which got its number
+// forwards takes over what maintenance sent on of what waited in the queue: it may be on its way still, or a dead letter here, which got its number
 // as it came.
 func (c *comparison) forwards() {
 	if c.q.next() == nil {
@@ -65,7 +65,7 @@ func (c *comparison) forwards() {
 	}
 	c.q.all(func(o *modelMessage) {
 		row, stored := c.rows[o]
-		came := o.fate == scheduled && !o.due.After(c.m.now) // by the same housekeeping
+		came := o.fate == scheduled && !o.due.After(c.m.now) // by the same maintenance
 		if o.to != nil || !came && (o.fate != waiting && o.fate != paused || o.expired()) || stored && row.Place != broker.PlaceDead {
 			return
 		}

@@ -13,9 +13,9 @@ type fate uint8
 
 const (
 	flying    fate = iota // in transmission
-	waiting               // arrived; can be taken when its group is free and in no retry pause
+	waiting               // arrived; can be taken when its group is free and in no backoff
 	held                  // in a unit
-	paused                // a plain message in its retry pause
+	paused                // a plain message in its backoff
 	scheduled             // its time has not come
 	dead                  // in the dead-letter queue
 	done                  // consumed by a commit
@@ -48,13 +48,13 @@ type modelMessage struct {
 	landed  time.Time // when it was enqueued
 	expires time.Time // end of its own time to live; zero: never
 	lapsed  bool      // it is dead since it expired
-	aside   bool      // it was deferred: nothing orders it any more, and it is deferred again whenever it is given back
+	aside   bool      // it was deferred: nothing orders it any more, and it is deferred again whenever it is released
 	unit    *modelUnit
 
 	forwarded bool // from forwards to queue, and sent it on
 	unheard   bool // its queue did not take it, and does not know its id
 	reaped    bool // its reader died just now
-	told      bool // a death sent it just now: where another turned its queue OFF in the same housekeeping, it may have come too late
+	told      bool // a death sent it just now: where another turned its queue OFF in the same maintenance, it may have come too late
 	raced     bool // its conversation ended in this step, which drops it unless it was transmitted before
 
 	delivery, poison, uncertain int // as they must be stored

@@ -16,7 +16,7 @@ type modelQueue struct {
 	broker.QueueSettings
 	m       *model
 	status  broker.QueueStatus
-	pauses  map[string]time.Time         // lock name → when its retry pause ends
+	pauses  map[string]time.Time         // lock name → when its backoff ends
 	blocked map[string][]*modelMessage   // lock name → dead letters that hold it up
 	states  map[string]map[string]string // lock name → state of the group
 	once    map[string]int               // lock name → best priority of the group since it waits
@@ -25,7 +25,7 @@ type modelQueue struct {
 	trips   int                          // times that poison turned it OFF
 	unsure  bool                         // several died, and which was counted first decides whether the queue is OFF
 	rolled  int                          // rollbacks since the last commit, for the scope queue
-	reaped  bool                         // a death turned it OFF just now: what the same housekeeping transmitted may have come before
+	reaped  bool                         // a death turned it OFF just now: what the same maintenance transmitted may have come before
 }
 
 // register notes a reader that was opened on q.
@@ -144,7 +144,7 @@ func (q *modelQueue) scheduled(row broker.StoredMessage) (*modelMessage, error) 
 	return msg, nil
 }
 
-// overdue is what housekeeping left undone on q although its time had come, or nil.
+// overdue is what maintenance left undone on q although its time had come, or nil.
 func (q *modelQueue) overdue() error {
 	m := q.m
 	for g, due := range q.pauses {
@@ -193,7 +193,7 @@ func (q *modelQueue) unresolved(stream any) []*modelMessage {
 	return all
 }
 
-// starving returns a message that could have been handed out to a reader of q, or nil.
+// starving returns a message that could have been delivered to a reader of q, or nil.
 func (q *modelQueue) starving() *modelMessage {
 	var found *modelMessage
 	q.all(func(o *modelMessage) {

@@ -19,7 +19,7 @@ type modelReader struct {
 	closed   bool
 }
 
-// handOut checks the units that a turn of r handed out for req, and gives them to r. It returns the first rule that is
+// handOut checks the units that a turn of r delivered for req, and gives them to r. It returns the first rule that is
 // broken.
 func (r *modelReader) handOut(req broker.TurnRequest, units []*broker.Unit) error {
 	if len(units) > 0 && !r.queue.status.CanReceive() {

@@ -28,7 +28,7 @@ func (u *modelUnit) uncertain() bool {
 	return false
 }
 
-// legal checks that msg may be handed out in u as got.
+// legal checks that msg may be delivered in u as got.
 func (u *modelUnit) legal(msg *modelMessage, got broker.Message) error {
 	q := u.reader.queue
 	if err := msg.come(); err != nil {

@@ -119,12 +119,12 @@ type driver struct {
 	steps int
 	names int           // messages named so far
 	late  []func() bool // calls that are still on the wire
-	hints bool          // housekeeping looks only at what it was told is due
+	hints bool          // maintenance looks only at what it was told is due
 	pure  bool          // no sessions in the queue plain: a broker may have a shorter way there
 	likes likes
 	story []string        // what was done, for the failure message
 	dirty map[string]bool // queues that the last steps may have changed
-	kept  bool            // housekeeping was done just now: nothing is overdue
+	kept  bool            // maintenance was done just now: nothing is overdue
 }
 
 // newDriver opens a broker with settings drawn at random. The caller decides on fair queues, since one more draw here would change the runs

@@ -39,7 +39,7 @@ func (d clock) pass(by time.Duration) {
 	}
 }
 
-// keep makes one pass of housekeeping.
+// keep makes one pass of maintenance.
 func (d clock) keep() {
 	lost := d.chance("lost reply", 10)
 	d.h.Hints(d.hints && !lost)

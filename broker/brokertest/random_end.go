@@ -47,7 +47,7 @@ func (d rest) finish() {
 	d.nothingLeft()
 }
 
-// tidy makes one round: housekeeping, and a reader on each queue that commits all it gets and goes.
+// tidy makes one round: maintenance, and a reader on each queue that commits all it gets and goes.
 func (d rest) tidy() {
 	d.clock.pass(5 * time.Second)
 	if _, err := d.h.Broker.Maintain(d.ctx); err != nil {

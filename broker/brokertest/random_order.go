@@ -210,7 +210,7 @@ func (p *orderPlay) settleOne() {
 	p.turn(w, []broker.Settlement{st}, free)
 }
 
-// turn makes one turn and checks what it hands out.
+// turn makes one turn and checks what it delivers.
 func (p *orderPlay) turn(w *worker, settle []broker.Settlement, free []int) int {
 	empty := 0
 	for _, s := range slices.Compact(slices.Clone(free)) {

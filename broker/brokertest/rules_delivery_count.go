@@ -83,7 +83,7 @@ func lastCompletes(e *env) {
 	e.audit()
 }
 
-// raceWithExpiry has a receiver abandon while housekeeping takes the message from it, at the end of the lock and behind it.
+// raceWithExpiry has a receiver abandon while maintenance takes the message from it, at the end of the lock and behind it.
 func raceWithExpiry(e *env) {
 	e.send(plainQueue, "m")
 	for i, at := range []time.Duration{0, time.Millisecond, 0, time.Millisecond} {

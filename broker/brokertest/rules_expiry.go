@@ -83,7 +83,7 @@ var expiryRules = []test{
 	{"reading commands never show as ready what has expired (TL-7)", func(e *env) {
 		e.living(plainQueue, time.Second, "old")
 		e.send(plainQueue, "m")
-		e.h.Advance(time.Second) // without housekeeping
+		e.h.Advance(time.Second) // without maintenance
 		err := e.h.Broker.EachQueue(e.ctx, func(name string, q broker.QueueInfo, err error) bool {
 			if name == plainQueue {
 				e.equal("listed", []any{q.Counts.Ready, err}, []any{1, nil})

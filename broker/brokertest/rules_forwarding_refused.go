@@ -22,7 +22,7 @@ var refusedForwardRules = []test{
 	{"what is forwarded through a topic keeps its hops and first number, and actions can change it (FW-4)", throughTopic},
 }
 
-// keepUntil does housekeeping, a second at a time, until ok.
+// keepUntil does maintenance, a second at a time, until ok.
 func (e *env) keepUntil(what string, ok func() bool) {
 	e.t.Helper()
 	e.until(what, func() bool {

@@ -16,7 +16,7 @@ var lifetimeRules = []test{
 		h := e.dialog.target("m")
 		e.h.Advance(999 * time.Millisecond)
 		e.dialog.say(c, "n")
-		e.h.Advance(time.Millisecond) // without housekeeping
+		e.h.Advance(time.Millisecond) // without maintenance
 		for _, side := range []string{c, h} {
 			_, err := e.h.Broker.SendOn(e.ctx, side, message("late"))
 			e.wantErr("send after the lifetime", err, broker.ErrConversationEnded)

@@ -122,7 +122,7 @@ func bestWaiting(e *env) {
 	e.equal("then", w.drain(), "[o0 b0]")
 }
 
-// bestWherever has messages wait in every way: unread, filed, and given back.
+// bestWherever has messages wait in every way: unread, filed, and released.
 func bestWherever(e *env) {
 	a, b, other := e.priority.twoLevels()
 	e.dialog.say(other, "o0", "o1")

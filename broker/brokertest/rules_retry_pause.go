@@ -50,7 +50,7 @@ func endInPause(e *env) {
 	e.equal("counts", e.snapshot(workQueue).Counts, broker.Counts{})
 }
 
-// pauseBehindEnded gives a group a retry pause after a unit with messages of two conversations, and ends the one that stands in front.
+// pauseBehindEnded gives a group a backoff after a unit with messages of two conversations, and ends the one that stands in front.
 func pauseBehindEnded(e *env) {
 	a, b := e.dialog.sharedGroup()
 	w := e.open(homeQueue, 1)
@@ -88,7 +88,7 @@ func timerInPause(e *env) {
 	w.want(broker.RolledBack, pause(w.one("m1"), 3*time.Second))
 	e.dialog.say(c, "m2")
 	e.advance(2500 * time.Millisecond)
-	w.none() // the timer waits with its group, which is in a retry pause
+	w.none() // the timer waits with its group, which is in a backoff
 	e.advance(600 * time.Millisecond)
 	e.equal("order", w.drain(), "[Timer m1 m2]")
 }

@@ -33,7 +33,7 @@ var clockRules = []test{
 				e.advance(time.Millisecond)
 				e.equal("run", e.schedule.runs(), []string{e.schedule.plannedAt(at)})
 				e.equal("timer", e.drainAll(homeQueue), "[Timer]")
-				e.advance(300 * time.Millisecond) // housekeeping is late
+				e.advance(300 * time.Millisecond) // maintenance is late
 				e.h.Advance(-300 * time.Millisecond)
 			}
 			e.dialog.end(c, 0)

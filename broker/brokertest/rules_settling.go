@@ -59,7 +59,7 @@ func lostRollback(e *env) {
 	w := e.open(workQueue, 1)
 	u := w.one("m")
 	e.h.LoseReply(0, 1)
-	rep := w.settleTake(failure(u)) // comes back at once and is handed out again in the same step
+	rep := w.settleTake(failure(u)) // comes back at once and is delivered again in the same step
 	e.equal("handed out again", names(rep.Units), "[m]")
 	e.equal("count", rep.Units[0].Messages[0].PoisonCount, 1)
 	e.equal("stored", e.stored(workQueue, "m").PoisonCount, 1)

@@ -188,7 +188,7 @@ func sharedLock(e *env) {
 	e.equal("then the rest", e.drainAll(plainQueue), "[m3]")
 }
 
-// sharedOrder abandons the first while a later one is open: the later may be settled, and the first is handed out again before all that
+// sharedOrder abandons the first while a later one is open: the later may be settled, and the first is delivered again before all that
 // waits behind.
 func sharedOrder(e *env) {
 	e.sendSession(plainQueue, "x", numbered("m", 6)...)

@@ -96,7 +96,7 @@ var transmissionRules = []test{
 	}},
 }
 
-// pauses does housekeeping until homeQueue's only transmission was tried n times, and returns the pause after each.
+// pauses does maintenance until homeQueue's only transmission was tried n times, and returns the pause after each.
 func pauses(e *env, n int) []time.Duration {
 	e.t.Helper()
 	var got []time.Duration

@@ -142,7 +142,7 @@ func sendToSink(e *env, id string) {
 	e.h.Advance(65 * time.Second)
 }
 
-// giveUp deletes the target queue, and the other client's housekeeping gives up what was on the way to it.
+// giveUp deletes the target queue, and the other client's maintenance gives up what was on the way to it.
 func giveUp(e *env) {
 	e.t.Helper()
 	if err := e.h.Broker.DeleteQueue(e.ctx, sinkQueue); err != nil {

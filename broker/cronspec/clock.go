@@ -2,7 +2,7 @@ package cronspec
 
 import "time"
 
-// A wall is what the clock of a zone shows, written as a UTC time so that arithmetic on it knows no clock changes.
+// In this file, a "wall" is a zone's wall-clock reading, stored as a UTC time so that arithmetic on it ignores clock changes.
 
 // period is a stretch of real time in which the zone's offset from UTC stays the same: [start, end).
 type period struct {
@@ -29,13 +29,13 @@ func (p period) wall(t time.Time) time.Time { return t.Add(p.offset) }
 // instant returns when the clock would show wall under this period's offset, inside the period or not.
 func (p period) instant(wall time.Time) time.Time { return wall.Add(-p.offset) }
 
-// holds reports whether the period goes on beyond t.
+// holds reports whether the period ends after t.
 func (p period) holds(t time.Time) bool { return p.end.IsZero() || t.Before(p.end) }
 
 // farthest is more than any zone's distance from UTC plus any jump of a zone's clock (a whole day in Samoa, 2011).
 const farthest = 48 * time.Hour
 
-// place returns when the zone's clock first shows wall; if it never does, the first instant after the skip and true.
+// place returns when the zone's clock first shows wall. If a clock change skips wall, it returns the first instant after the gap, and true.
 func place(wall time.Time, zone *time.Location) (at time.Time, skipped bool) {
 	p := periodAt(wall.Add(-farthest), zone)
 	for !p.holds(p.instant(wall)) {
@@ -48,8 +48,8 @@ func place(wall time.Time, zone *time.Location) (at time.Time, skipped bool) {
 	return at, false
 }
 
-// reached returns the latest reading the zone's clock has shown up to t. It differs from what it shows at t only while a
-// stretch of the clock repeats, where everything up to the moment it was put back has been shown already.
+// reached returns the latest wall-clock reading that the zone has shown up to t. It differs from the reading at t only
+// while the clock repeats an interval after being set back.
 func reached(t time.Time, zone *time.Location) time.Time {
 	p := periodAt(t, zone)
 	now := p.wall(t)
@@ -82,8 +82,8 @@ func (s Schedule) plannedAt(t time.Time) bool {
 	return s.nextWall(wall.Add(-time.Nanosecond)).Equal(wall)
 }
 
-// nextInRhythm is Next for a spec that fires in every hour: the clock's readings count each time they are shown, and
-// those that are skipped do not.
+// nextInRhythm is Next for a spec that fires in every hour: repeated wall-clock times fire each time, and skipped ones
+// do not fire.
 func (s Schedule) nextInRhythm(after time.Time) time.Time {
 	p := periodAt(after, s.zone)
 	from := p.wall(after)

@@ -18,8 +18,7 @@ func (s Schedule) Coming(after time.Time, n int) []time.Time {
 	return all
 }
 
-// Preview says when s fires next after now, n times, on the clock of its zone: it shows people what a spec means. Seconds are there when the
-// spec has any.
+// Preview formats the next n firing times after now in s's zone, to show users what a spec means. It includes seconds if the spec has any.
 func (s Schedule) Preview(now time.Time, n int) string {
 	form := "Mon 2006-01-02 15:04"
 	all := s.Coming(now, n)

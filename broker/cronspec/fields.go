@@ -7,10 +7,10 @@ import (
 	"strings"
 )
 
-// descriptors are the named calendar specs; @every is read apart.
+// descriptors are the named calendar specs; @every is parsed separately.
 var descriptors = []string{"@yearly", "@annually", "@monthly", "@weekly", "@daily", "@midnight", "@hourly"}
 
-// field is what may stand in one field of a spec.
+// field describes the values allowed in one field of a spec.
 type field struct {
 	name        string
 	least, most int
@@ -18,7 +18,7 @@ type field struct {
 	words       []string // names of values from least on
 }
 
-// fields go with six of them; a spec of five has no seconds.
+// fields are those of a six-field spec; a five-field spec omits the seconds.
 var fields = [6]field{
 	{"second", 0, 59, 60, nil},
 	{"minute", 0, 59, 60, nil},
@@ -98,7 +98,7 @@ func (f *field) value(text string) (v int, ok bool) {
 	return i + f.least, i >= 0
 }
 
-// span is what an item that is right goes through: from the first to the last value in steps. A range of weekdays may end on a Sunday.
+// span returns the first value, last value and step of a valid item. A range of weekdays may end on Sunday.
 func (f *field) span(match []string) (first, last, step int) {
 	first, last, step = f.least, f.most, 1
 	if match[1] != "" {
@@ -118,7 +118,8 @@ func (f *field) span(match []string) (first, last, step int) {
 	return first, last, step
 }
 
-// weekdays writes what reaches the 7 that stands for Sunday too (crontab(5)) as single days, since the library knows 0 to 6 only.
+// weekdays rewrites items that include 7, crontab(5)'s other number for Sunday, as lists of single days, since the library
+// accepts only 0 to 6.
 func weekdays(all string) string {
 	parts := strings.Split(all, ",")
 	for i, part := range parts {

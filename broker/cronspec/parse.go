@@ -40,7 +40,7 @@ func Parse(spec, timeZone string, now time.Time) (Schedule, error) {
 	return s, err
 }
 
-// refusal is an error of one kind whose text says all.
+// refusal is an error that wraps a sentinel but has its own complete text.
 type refusal struct {
 	kind error
 	text string
@@ -87,7 +87,7 @@ func parse(spec, timeZone string, now time.Time) (Schedule, error) {
 	return s, nil
 }
 
-// checkText keeps everything but printable ASCII, space and tab from the rest of the package.
+// checkText rejects a spec with characters other than printable ASCII, space and tab.
 func checkText(spec string) error {
 	if len(spec) > MaxSpec {
 		return refuse(ErrSpec, "it has %d bytes, at most %d are allowed", len(spec), MaxSpec)
@@ -119,7 +119,7 @@ func parseEvery(words []string) (time.Duration, error) {
 	return d, nil
 }
 
-// parsePlan reads fields or a descriptor into a plan on the clock without changes.
+// parsePlan reads fields or a descriptor into a schedule in UTC, which has no clock changes.
 func parsePlan(words []string) (*cron.SpecSchedule, error) {
 	if err := checkWords(words); err != nil {
 		return nil, err
@@ -134,8 +134,8 @@ func parsePlan(words []string) (*cron.SpecSchedule, error) {
 		return nil, refuse(ErrSpec, "it is not a calendar spec")
 	}
 	plan.Location = time.UTC
-	// A field that begins with a star does not restrict (crontab(5)), whatever its step: days must be in both then. The library forgets the star
-	// when there is a step.
+	// A field that begins with a star does not restrict (crontab(5)), whatever its step: a day must then match both day fields. The library
+	// forgets the star when there is a step.
 	if n := len(words); n > 1 {
 		plan.Dom |= starred(words[n-dayOfMonth])
 		plan.Dow |= starred(words[n-dayOfWeek])
@@ -143,7 +143,7 @@ func parsePlan(words []string) (*cron.SpecSchedule, error) {
 	return plan, nil
 }
 
-// starred is the library's mark of a field that does not restrict, when it is one.
+// starred returns the library's star bit if field begins with * or ?, and so does not restrict; else 0.
 func starred(field string) uint64 {
 	if strings.HasPrefix(field, "*") || strings.HasPrefix(field, "?") {
 		return 1 << 63

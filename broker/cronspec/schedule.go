@@ -16,7 +16,7 @@ type Schedule struct {
 	spec  string
 	zone  *time.Location
 	every time.Duration      // above 0 for an interval
-	plan  *cron.SpecSchedule // else; its location is UTC, the clock without changes
+	plan  *cron.SpecSchedule // for a calendar spec; its location is UTC, which has no clock changes
 }
 
 // String returns the spec as it was given, without a zone prefix and with single spaces.
@@ -53,9 +53,9 @@ func (s Schedule) Next(after time.Time) (next time.Time, moved bool) {
 	return next, moved
 }
 
-// Following returns the instant after a run that was planned for planned, when the clock shows now. An interval goes on from the planned
-// instant, so that it does not drift. When that is over too, since nobody ran it for so long, or has not come, since the clock was set
-// back, the next run is the next valid one from now: what was missed is not made up for.
+// Following returns the next run time after a run planned for planned, given the time now. An interval continues from planned, so that
+// it does not drift. If that time has already passed, or planned is in the future because the clock was set back, it returns the next
+// valid time from now. Missed runs are skipped.
 func (s Schedule) Following(planned, now time.Time) time.Time {
 	if s.every > 0 && !planned.After(now) {
 		if next := planned.Add(s.every); next.After(now) {
@@ -66,14 +66,14 @@ func (s Schedule) Following(planned, now time.Time) time.Time {
 	return next
 }
 
-// TooFar reports whether a run that is armed for armed is further away than the spec allows when the clock shows now: it was armed before
-// the clock was set back.
+// TooFar reports whether a run scheduled for armed is further from now than the spec allows, which means that the clock was set back
+// since.
 func (s Schedule) TooFar(armed, now time.Time) bool {
 	next, _ := s.Next(now)
 	return !next.IsZero() && armed.After(next)
 }
 
-// Interval returns the interval of an @every, 0 of a calendar.
+// Interval returns the interval of an @every, or 0 for a calendar spec.
 func (s Schedule) Interval() time.Duration { return s.every }
 
 // nextInterval rounds up where the library rounds down, so that an interval armed inside a second is never early.

@@ -12,7 +12,7 @@ type Action struct{ statements []statement }
 type statement struct{ property, value *node }
 
 // CompileAction reads statements such as SET quantity = quantity + 1; REMOVE color. A semicolon, a comma or white space separates them. parameters
-// and errors are those of CompileSQL; more than MaxStatements statements wrap ErrLimit too.
+// and errors are as for CompileSQL; more than MaxStatements statements wrap ErrLimit too.
 func CompileAction(text string, parameters map[string]Value) (*Action, error) {
 	p, err := newParser("action", text, parameters)
 	if err != nil {
@@ -73,8 +73,8 @@ func (p *parser) statement() (s statement, err error) {
 	return s, err
 }
 
-// Apply is a copy of the message with the changes; the message itself stays as it is. The statements work in their order, and each sees what those
-// before it did. When one fails nothing is changed at all: the error is a *Failure with the reason RuleActionException.
+// Apply returns a changed copy of m and leaves m unchanged. The statements run in order, each seeing the earlier ones' changes. If one fails,
+// Apply returns a *Failure with the reason RuleActionException.
 func (a *Action) Apply(m *Message) (*Message, error) {
 	changed := m.clone()
 	changed.acting = true
@@ -88,7 +88,7 @@ func (a *Action) Apply(m *Message) (*Message, error) {
 }
 
 func (s statement) apply(m *Message) error {
-	var v Value // missing: it goes
+	var v Value // the missing value removes the property
 	if s.value != nil {
 		var err error
 		if v, err = s.value.evaluate(m); err != nil {
@@ -132,7 +132,7 @@ func (s statement) applySystem(m *Message, v Value) error {
 	return nil
 }
 
-// String is the action as a text that means the same when it is read again.
+// String formats the action as text that compiles to an equivalent action.
 func (a *Action) String() string {
 	var texts []string
 	for _, s := range a.statements {

@@ -7,8 +7,8 @@ import (
 	"parley/broker"
 )
 
-// calculate is the value of an operator of arithmetic. Numbers behave as in C#: two integers give an integer, an integer beside a float becomes one
-// (RU-9). Where C# would wrap an integer around, the calculation fails: no message is selected by a wrong number.
+// calculate evaluates an arithmetic operator. As in C#, two integers give an integer, and an integer combined with a float is promoted (RU-9).
+// Unlike in C#, integer overflow fails, so that a wrapped number never selects a message.
 func (n *node) calculate(m *Message) (Value, error) {
 	a, err := n.parts[0].evaluate(m)
 	if err != nil {
@@ -55,7 +55,7 @@ func (n *node) sign(v Value) (Value, error) {
 	return n.integers(0, v.num, v.kind)
 }
 
-// times is the arithmetic of instants and spans.
+// times does arithmetic on timestamps and durations.
 func (n *node) times(a, b Value) (Value, error) {
 	sum, difference := n.op == opAdd, n.op == opSubtract
 	switch {
@@ -73,7 +73,7 @@ func (n *node) times(a, b Value) (Value, error) {
 	return a, fail(n, "%s does not join %s and %s", n.op.sign(), a.shown(), b.shown())
 }
 
-// integers calculates with integers or nanoseconds. A sign is a difference from 0.
+// integers calculates with integers or nanoseconds. Negation is subtraction from 0.
 func (n *node) integers(a, b int64, kind Kind) (Value, error) {
 	var result int64
 	fits := true

@@ -8,18 +8,18 @@ import (
 	"parley/broker"
 )
 
-// Names of the sender's properties that a dead letter has besides (DL-4).
+// Names of the extra user properties that rules see on a dead letter (DL-4).
 const (
 	DeadLetterReason           = "DeadLetterReason"
 	DeadLetterErrorDescription = "DeadLetterErrorDescription"
-	DeadLetterLastError        = "DeadLetterLastError"    // ours, as all that follow
+	DeadLetterLastError        = "DeadLetterLastError"    // this and the following are Parley extensions
 	DeadLetterAttempts         = "DeadLetterAttempts"     // its history, as the JSON that handlers read
 	DeadLetterPluginDigest     = "DeadLetterPluginDigest" // of the last attempt that has one
 	DeadLetterTraceID          = "DeadLetterTraceId"      // of the last attempt that has one
 	ResubmitCount              = "ResubmitCount"
 )
 
-// setDead has the message say why it died.
+// setDead sets the properties that say why the message was dead-lettered.
 func (m *Message) setDead(d *broker.DeadLetter) {
 	var digest, trace string
 	for _, a := range d.Attempts {
@@ -35,7 +35,7 @@ func (m *Message) setDead(d *broker.DeadLetter) {
 	m.Set(DeadLetterTraceID, String(trace))
 }
 
-// setForwarded has the message say what forwarding noted among its properties: its first number, and why it died, if it was a dead letter.
+// setForwarded exposes what forwarding recorded in props: the original sequence number and, for a dead letter, its reason.
 func (m *Message) setForwarded(props map[string]string) {
 	if text, ok := props[broker.PropertyEnqueuedNumber]; ok {
 		if n, err := strconv.ParseInt(text, 10, 64); err == nil {
@@ -49,6 +49,6 @@ func (m *Message) setForwarded(props map[string]string) {
 		Source: props[broker.PropertyDeadLetterSource], Reason: props[broker.PropertyDeadLetterReason],
 		Description: props[broker.PropertyDeadLetterDescription], LastError: props[broker.PropertyLastError],
 	}
-	_ = json.Unmarshal([]byte(props[broker.PropertyAttempts]), &d.Attempts) // what an earlier build forwarded has none
+	_ = json.Unmarshal([]byte(props[broker.PropertyAttempts]), &d.Attempts) // absent if an earlier build forwarded it
 	m.setDead(&d)
 }

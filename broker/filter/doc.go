@@ -3,12 +3,12 @@
 // A rule is a Filter and, if it has one, an Action. A Filter is an SQL condition (CompileSQL), a set of values that must all be equal
 // (CompileCorrelation), True or False. Both look at properties only, never at a body. Route applies the rules of a subscription to a message.
 //
-// A condition has three verdicts. A property that a message does not have makes what is calculated or compared with it Unknown, and only True selects
-// a message: color <> 'red' does not select one without a color. What cannot be judged at all, such as a system property that does not exist, is a
-// Failure, whose Reason a dead letter bears. docs/reference/filters.md has the grammar and the types, for those who write rules.
+// A condition has three verdicts. A property that a message does not have makes any expression that uses it Unknown, and only True selects a message:
+// color <> 'red' does not select one without a color. An evaluation error, such as an unknown system property, is a Failure, whose Reason becomes the
+// dead-letter reason. docs/reference/filters.md has the grammar and the types, for those who write rules.
 //
 // Filters, actions and rules do not change once they are compiled, so any number of goroutines may use one. A message is prepared once, as a Message,
-// and then shown to every rule; judging it allocates nothing as long as nothing fails.
+// and then passed to every rule; evaluation allocates nothing as long as nothing fails.
 //
-// The package owns what a rule means. It reads no clock and no store: brokers call it.
+// The package defines the semantics of rules. It reads no clock and no store: brokers call it.
 package filter

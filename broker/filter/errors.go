@@ -5,7 +5,7 @@ import (
 	"fmt"
 )
 
-// ErrLimit is returned for what is longer, or more, than a rule may have. The text names the limit.
+// ErrLimit is returned for a rule that exceeds a length or count limit. The text names the limit.
 var ErrLimit = errors.New("it is beyond the limit of a rule")
 
 // Limits of a rule (RU-6), in characters and in statements.
@@ -15,14 +15,14 @@ const (
 	MaxStatements = 32
 )
 
-// SyntaxError is returned for the text of a filter or an action that cannot be read. The rule is refused; nothing was judged yet.
+// SyntaxError is returned for a filter or an action that cannot be parsed.
 type SyntaxError struct {
-	Line, Column int    // where it stands, in characters from 1
-	Found        string // what stands there
-	Expected     string // what may stand there
+	Line, Column int    // position, in characters from 1
+	Found        string // the text found there
+	Expected     string // what is allowed there
 }
 
-// Error names the place, what stands there and what may.
+// Error gives the position, what was found and what was expected.
 func (e *SyntaxError) Error() string {
 	return fmt.Sprintf("line %d, column %d: found %s, expected %s", e.Line, e.Column, e.Found, e.Expected)
 }
@@ -43,12 +43,12 @@ type Failure struct {
 // Error is the reason with the description.
 func (f *Failure) Error() string { return f.Reason + ": " + f.Description }
 
-// fail is the failure of a part of a filter. An action gives it its own reason.
+// fail returns the Failure of a filter's node n. An action replaces the reason with its own.
 func fail(n *node, format string, args ...any) error {
 	return &Failure{FilterException, first(n.String(), 2*longestShown) + ": " + fmt.Sprintf(format, args...)}
 }
 
-// failureOf is the Failure that every error of an evaluation is.
+// failureOf returns an evaluation error as the *Failure that it always is.
 func failureOf(err error) *Failure {
 	if f := new(Failure); errors.As(err, &f) {
 		return f

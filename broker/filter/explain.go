@@ -5,12 +5,12 @@ import (
 	"strings"
 )
 
-// Part tells what became of one part of a filter.
+// Part is the evaluation result of one subexpression of a filter.
 type Part struct {
 	Depth   int     // 0 is the whole filter, whose parts follow it with 1
 	Text    string  // the part as Filter.String writes it
-	Verdict Verdict // Unknown when it failed or was passed over
-	Passed  bool    // it was passed over: the parts before it had decided
+	Verdict Verdict // Unknown if it failed or was skipped
+	Passed  bool    // skipped by short-circuit evaluation
 	Err     error   // the *Failure, or nil
 	Saw     []Seen  // the properties that a comparison looked at
 }
@@ -21,17 +21,17 @@ type Seen struct {
 	Value Value  // missing when the message does not have it
 }
 
-// Explanation says why a filter judged a message as it did. Each part comes before its own parts.
+// Explanation shows how a filter reached its verdict. It lists the parts in preorder.
 type Explanation []Part
 
-// Explain judges a message as Evaluate does, and tells the verdict of each part with what it saw.
+// Explain evaluates m like Evaluate, and reports each part's verdict and the property values that it read.
 func (f *Filter) Explain(m *Message) Explanation {
 	var e Explanation
 	e.explain(f.root, m, 0)
 	return e
 }
 
-// explain adds a node and what is below it, and returns what became of the node.
+// explain appends n and its descendants, and returns n's result.
 func (e *Explanation) explain(n *node, m *Message, depth int) Part {
 	at := len(*e)
 	*e = append(*e, Part{Depth: depth, Text: n.String()})

@@ -12,7 +12,7 @@ import (
 type Filter struct{ root *node }
 
 // CompileSQL reads an SQL condition such as color = 'red' AND quantity > @least. parameters are the values of its @names, without the @; nil when it
-// has none. What cannot be read is a *SyntaxError, and a text of more than MaxText characters wraps ErrLimit.
+// has none. Invalid syntax returns a *SyntaxError, and a text of more than MaxText characters wraps ErrLimit.
 func CompileSQL(text string, parameters map[string]Value) (*Filter, error) {
 	p, err := newParser("filter", text, parameters)
 	if err != nil {
@@ -31,14 +31,14 @@ func Everything() *Filter { return &Filter{&node{op: opAlways}} }
 // Nothing is the filter that no message passes.
 func Nothing() *Filter { return &Filter{&node{op: opNever}} }
 
-// Correlation is what all must be equal in a message, in value and type: 2 is neither "2" nor 2.0. Empty fields ask for nothing.
+// Correlation lists values that a message must all match, in value and type: 2 is neither "2" nor 2.0. Empty fields match anything.
 type Correlation struct {
 	ContentType, CorrelationID, Subject, MessageID, ReplyTo, ReplyToSessionID, SessionID, To string
 
-	Properties map[string]Value // the sender's, by name in any case
+	Properties map[string]Value // user properties; names are case-insensitive
 }
 
-// CompileCorrelation makes a filter of what must be equal. It must name something, and null is equal to nothing.
+// CompileCorrelation compiles c into a filter. c must set at least one value, and null matches nothing.
 func CompileCorrelation(c Correlation) (*Filter, error) {
 	root := &node{op: opAnd}
 	same := func(property *node, v Value) {
@@ -77,7 +77,7 @@ func CompileCorrelation(c Correlation) (*Filter, error) {
 	return &Filter{root}, nil
 }
 
-// Evaluate judges a message. The error is a *Failure; the verdict is Unknown then.
+// Evaluate returns the filter's verdict on m. On an error, which is a *Failure, the verdict is Unknown.
 func (f *Filter) Evaluate(m *Message) (Verdict, error) {
 	v, err := f.root.judge(m)
 	if err != nil {
@@ -90,7 +90,7 @@ func (f *Filter) Evaluate(m *Message) (Verdict, error) {
 // same.
 func (f *Filter) String() string { return f.root.String() }
 
-// CheckName says what is wrong with the name of a rule.
+// CheckName validates the name of a rule.
 func CheckName(name string) error {
 	switch n := utf8.RuneCountInString(name); {
 	case strings.TrimSpace(name) == "":

@@ -5,20 +5,20 @@ import (
 	"unicode/utf8"
 )
 
-// pattern is a pattern of LIKE (RU-12), as an automaton: bit n of its state says that the text so far fits the first n characters. So each character
-// of a text is looked at once, whatever the pattern; trying out where each % ends would let a rule take a second for a message.
+// pattern is a LIKE pattern (RU-12) compiled to a bit-parallel automaton: bit n of its state means that the text so far matches the first n
+// characters. Each character is read once, whatever the pattern. Backtracking over each % could take a second per message.
 type pattern struct {
 	length int                    // characters, without the %
-	ascii  [utf8.RuneSelf]uint16  // the class of each; 0 is that of characters that the pattern does not name
-	others map[rune]uint16        // the class of further ones
-	takes  [][patternWords]uint64 // by class, the places that take such a character
-	rests  [patternWords]uint64   // the places where a % stands, which take anything and stay
+	ascii  [utf8.RuneSelf]uint16  // character class of each ASCII character; 0 if the pattern does not contain it
+	others map[rune]uint16        // classes of non-ASCII characters
+	takes  [][patternWords]uint64 // by class, the pattern positions that accept such a character
+	rests  [patternWords]uint64   // positions of %, which accept any character without advancing
 }
 
 // patternWords hold a bit for each character of the longest pattern, and one for its end.
 const patternWords = MaxText/64 + 1
 
-// newPattern reads a pattern. The problem says what would be right, and is empty when nothing is wrong.
+// newPattern compiles a pattern. If it is invalid, problem says what was expected.
 func newPattern(text, escape string) (p *pattern, problem string) {
 	if n := utf8.RuneCountInString(text); n > MaxText || !utf8.ValidString(text) {
 		return nil, fmt.Sprintf("a pattern of at most %d characters in UTF-8", MaxText)
@@ -54,7 +54,7 @@ func newPattern(text, escape string) (p *pattern, problem string) {
 	return p, ""
 }
 
-// named is the class of a character of the pattern, a new one for a character that is new.
+// named returns the class of the pattern character r, allocating one on first use.
 func (p *pattern) named(r rune) uint16 {
 	class := p.class(r)
 	if class == 0 {
@@ -76,7 +76,7 @@ func (p *pattern) class(r rune) uint16 {
 	return p.others[r]
 }
 
-// matches tells whether the whole text fits. A byte of it that is no UTF-8 is a character that only wildcards take.
+// matches reports whether the whole text matches. An invalid UTF-8 byte matches only wildcards.
 func (p *pattern) matches(text string) bool {
 	state := [patternWords]uint64{1}
 	words := p.length/64 + 1
@@ -119,12 +119,12 @@ func patternOf(text, escape Value) (p *pattern, problem string) {
 	return newPattern(text.text, escape.text)
 }
 
-// compilePattern prepares a pattern that is the same for every message, and says what would be right in place of a wrong one.
+// compilePattern precompiles a constant pattern. If it is invalid, problem says what was expected.
 func (n *node) compilePattern() (problem string) {
 	var values [2]Value
 	for i, part := range n.parts[1:] {
 		if part.op != opConstant || part.value.absent() {
-			return "" // it is read for each message, or the verdict is unknown for each
+			return "" // not constant, or the verdict is always unknown
 		}
 		values[i] = part.value
 	}

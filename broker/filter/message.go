@@ -6,8 +6,8 @@ import (
 	"strings"
 )
 
-// Message is what rules see of a message. The zero Message has no properties. Fill it, and then show it to as many rules as you like, also at the
-// same time; nobody may set anything meanwhile.
+// Message is what rules see of a message. The zero Message has no properties. Once filled, it may be evaluated by many rules concurrently, but
+// must not be modified meanwhile.
 type Message struct {
 	system [systems]Value
 	user   []property // by key, then by name
@@ -16,13 +16,13 @@ type Message struct {
 	acting bool       // an action is changing it
 }
 
-// property is one of the sender's.
+// property is a user property, set by the sender.
 type property struct {
-	key, name string // the key is the name in lower case: rules do not tell cases apart
+	key, name string // key is the name in lower case, since rules are case-insensitive
 	value     Value
 }
 
-// Set gives the message a property of the sender's, or another value to the one of exactly that name. A value that is missing removes it.
+// Set adds a user property, or replaces the one with exactly that name. The missing (zero) Value removes it.
 func (m *Message) Set(name string, v Value) {
 	at, found := slices.BinarySearchFunc(m.user, property{key: strings.ToLower(name), name: name}, func(a, b property) int {
 		if order := strings.Compare(a.key, b.key); order != 0 {
@@ -40,14 +40,14 @@ func (m *Message) Set(name string, v Value) {
 	}
 }
 
-// CompareStrictly makes common slips fail instead of not matching: = across types, text without single quotes, and a name without its brackets.
+// CompareStrictly makes common mistakes fail instead of not matching: = across types, text without single quotes, and a name without its
+// brackets.
 func (m *Message) CompareStrictly() { m.strict = true }
 
-// SetSystem gives the message a system property, whose type is the one that stands behind the constant.
+// SetSystem sets a system property. v must have the type documented at the constant s.
 func (m *Message) SetSystem(s System, v Value) { m.system[s] = v }
 
-// Get is the sender's property that a rule means by this name: the one that is written exactly so, or else the first that differs in case only.
-// Without one the value is missing.
+// Get returns the user property with exactly that name, or else the first that differs only in case, or else the missing Value.
 func (m *Message) Get(name string) Value {
 	if p := m.find(strings.ToLower(name), name); p != nil {
 		return p.value
@@ -63,7 +63,7 @@ func (m *Message) System(s System) Value {
 	return Null()
 }
 
-// All are the sender's properties with their names as the sender wrote them, in the order of the names without regard to case.
+// All yields the user properties under their original names, sorted case-insensitively.
 func (m *Message) All() iter.Seq2[string, Value] {
 	return func(yield func(string, Value) bool) {
 		for _, p := range m.user {
@@ -99,7 +99,7 @@ func (m *Message) clone() *Message {
 	return &Message{system: m.system, user: slices.Clone(m.user), azure: m.azure}
 }
 
-// remove takes away what rules mean by a name, in all its spellings.
+// remove deletes all properties whose lower-case name is key.
 func (m *Message) remove(key string) {
 	m.user = slices.DeleteFunc(m.user, func(p property) bool { return p.key == key })
 }

@@ -68,7 +68,7 @@ type node struct {
 	name    string   // of a property or parameter, as it was written
 	key     string   // the name in lower case
 	value   Value    // of a constant
-	parts   []*node  // of IN, the first is looked for among the others; of LIKE, pattern and escape follow
+	parts   []*node  // operands. For IN: the value, then the list. For LIKE: the value, the pattern and the escape
 	pattern *pattern // of LIKE, when it is the same for every message
 
 	spellOnce sync.Once
@@ -82,7 +82,7 @@ func (n *node) condition() bool { return n.op <= lastCondition }
 
 func (n *node) property() bool { return n.op == opUser || n.op == opSystem || n.op == opNamed }
 
-// judge is the verdict of a condition.
+// judge evaluates a condition.
 func (n *node) judge(m *Message) (Verdict, error) {
 	switch n.op {
 	case opAnd, opOr:
@@ -111,8 +111,8 @@ func (n *node) judge(m *Message) (Verdict, error) {
 	return n.compareParts(m)
 }
 
-// join is the verdict of AND and OR. The parts are judged from the left until one decides; a failure behind it is not met (RU-14).
-// In a strict comparison a later part may still decide.
+// join evaluates AND and OR from left to right and short-circuits, so a failure in a later part goes unnoticed (RU-14). In a
+// strict comparison a later part may still decide.
 func (n *node) join(m *Message) (Verdict, error) {
 	var failure error
 	joined := n.neutral()
@@ -137,7 +137,7 @@ func (n *node) neutral() Verdict { return verdict(n.op == opAnd) }
 // decided is true when no further part can change the verdict.
 func (n *node) decided(v Verdict) bool { return v == verdict(n.op == opOr) }
 
-// with is the verdict with one more part: for AND the least of False, Unknown and True, for OR the greatest.
+// with combines v with one more part's verdict: the minimum for AND and the maximum for OR, where False < Unknown < True.
 func (n *node) with(v, part Verdict) Verdict {
 	if n.op == opAnd {
 		return min(v, part)
@@ -171,7 +171,7 @@ func (n *node) operand(m *Message, part *node, left Value) (Value, error) {
 	return v, err
 }
 
-// isIn is that of OR over an = for each value of the list, except that a missing left side decides at once.
+// isIn evaluates IN as an OR of equality tests, except that a missing left side decides at once.
 func (n *node) isIn(m *Message) (Verdict, error) {
 	wanted, err := n.parts[0].evaluate(m)
 	if err != nil || m.unknown(wanted) {
@@ -198,7 +198,7 @@ func (n *node) isIn(m *Message) (Verdict, error) {
 	return found, failure
 }
 
-// evaluate is the value of a node that is no condition.
+// evaluate returns the value of a node that is not a condition.
 func (n *node) evaluate(m *Message) (Value, error) {
 	switch n.op {
 	case opConstant:

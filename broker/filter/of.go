@@ -8,8 +8,8 @@ import (
 	"parley/broker"
 )
 
-// Of is a message of the broker as rules see it. What the system keeps among its properties stays out, trace context too; a dead letter says why it
-// died, also where it was forwarded to.
+// Of converts a broker message to the form that rules see. It omits system-reserved properties and trace context. A dead letter, even a forwarded
+// one, gets properties with its reason.
 func Of(m *broker.Message) *Message {
 	f, noted := &Message{}, false
 	for name := range m.Properties {
@@ -70,7 +70,7 @@ func valueOf(v any) Value {
 	return Value{}
 }
 
-// stateOf is the state in the words of Service Bus, which has three.
+// stateOf maps a status to one of Service Bus's three message states.
 func stateOf(s broker.Status) string {
 	switch s {
 	case broker.StatusDeferred:

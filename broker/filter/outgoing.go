@@ -6,9 +6,9 @@ import (
 	"parley/broker"
 )
 
-// Changed is the message out with the properties that m has, which an action may have changed: those of the sender's, and the system properties that
-// belong to a message that is sent. When it is to be enqueued stays as it is (RU-5), and so does what the system keeps among the properties. What is null
-// is left out, and a duration becomes a text. The result may be more than any queue takes: broker.CheckOutgoing says so.
+// Changed returns out with m's properties, which an action may have changed: the user properties and the settable system ones. The scheduled enqueue time
+// (RU-5) and the system-reserved properties are unchanged. Null values are omitted, and durations become strings. The result may exceed a queue's limits;
+// check it with broker.CheckOutgoing.
 func (m *Message) Changed(out *broker.Outgoing) (broker.Outgoing, error) {
 	c := *out
 	c.Properties, c.PropertyTypes = nil, nil
@@ -19,7 +19,7 @@ func (m *Message) Changed(out *broker.Outgoing) (broker.Outgoing, error) {
 			}
 		}
 	}
-	var noted Message // rules see this as the sender's, and it is not stored a second time
+	var noted Message // rules see these as user properties, but they must not be stored twice
 	noted.setForwarded(out.Properties)
 	for name, v := range m.All() {
 		if v.absent() || len(noted.user) > 0 && noted.Get(name) == v {
@@ -45,7 +45,7 @@ func (m *Message) Changed(out *broker.Outgoing) (broker.Outgoing, error) {
 	return c, nil
 }
 
-// Sent is a message as the rules of a topic see it, which accepted it at that time. It has no number yet.
+// Sent converts out, accepted by a topic at the time at, to the form that rules see. It has no sequence number yet.
 func Sent(out *broker.Outgoing, at time.Time) *Message {
 	m := broker.Message{
 		MessageID: out.MessageID, SessionID: out.SessionID, EnqueuedAt: at, Body: out.Body, Properties: out.Properties, PropertyTypes: out.PropertyTypes,

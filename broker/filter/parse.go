@@ -9,9 +9,9 @@ import (
 	"unicode/utf8"
 )
 
-// parser reads a text once, from the left to the right, and never goes back, so its work is in proportion to the text's length.
+// parser is single-pass and never backtracks, so it runs in linear time.
 //
-// Conditions and values share the parentheses: behind "((" either may follow. So both are nodes, and each place that takes one of them checks what it
+// Conditions and values share the parentheses: after "((" either may follow. So both are nodes, and each place that takes one of them checks what it
 // got.
 type parser struct {
 	source
@@ -19,14 +19,14 @@ type parser struct {
 	token      token // the next one
 }
 
-// What may stand somewhere, for errors.
+// Descriptions of what was expected, for syntax errors.
 const (
 	expectedValue      = "a value: a property, a constant such as 5, 'red' or TRUE, or ("
 	expectedComparison = "a comparison: = <> < <= > >=, IN, LIKE or IS NULL"
 	expectedJunction   = "AND, OR"
 )
 
-// newParser looks at the length and the encoding of a text and at its first token. what names the text in errors.
+// newParser checks the length and encoding of text and reads its first token. what names the text in errors.
 func newParser(what, text string, parameters map[string]Value) (*parser, error) {
 	if n := utf8.RuneCountInString(text); n > MaxText {
 		return nil, fmt.Errorf("the %s has %d characters, at most %d are allowed: %w", what, n, MaxText, ErrLimit)
@@ -50,7 +50,7 @@ func (p *parser) next() error {
 	return err
 }
 
-// accept goes on behind a sign or word of the language, when it is the next token.
+// accept consumes the next token if it is the given symbol or keyword.
 func (p *parser) accept(text string) (bool, error) {
 	if !p.token.is(text) {
 		return false, nil
@@ -58,7 +58,7 @@ func (p *parser) accept(text string) (bool, error) {
 	return true, p.next()
 }
 
-// demand goes on behind a sign or word that must come now.
+// demand consumes the given symbol or keyword, or returns a syntax error.
 func (p *parser) demand(text, expected string) error {
 	if found, err := p.accept(text); found || err != nil {
 		return err
@@ -81,7 +81,7 @@ func (p *parser) condition() (*node, error) {
 	return n, nil
 }
 
-// junction reads what OR joins, or what AND joins, or the only part of it. AND binds more strongly (RU-8).
+// junction parses one or more operands joined by OR or by AND. AND binds more tightly (RU-8).
 func (p *parser) junction(by op) (*node, error) {
 	part := p.negation
 	if by == opOr {
@@ -123,7 +123,7 @@ func (p *parser) negation() (*node, error) {
 	return &node{op: opNot, parts: []*node{n}}, err
 }
 
-// test reads a comparison or another question about a value; or, inside of parentheses, a value alone.
+// test parses a comparison or another predicate, or a bare value inside parentheses.
 func (p *parser) test() (*node, error) {
 	left, err := p.arithmetic(sums)
 	if err != nil || left.condition() {
@@ -215,13 +215,13 @@ func (p *parser) like(left *node, negated bool) (*node, error) {
 	return n, nil
 }
 
-// Operators of arithmetic, by how strongly they bind.
+// Arithmetic operators, by precedence.
 var (
 	products = map[string]op{"*": opMultiply, "/": opDivide, "%": opRemainder}
 	sums     = map[string]op{"+": opAdd, "-": opSubtract}
 )
 
-// arithmetic reads what operators of one strength join. What it returns may be a condition in parentheses.
+// arithmetic parses operands joined by operators of one precedence level. The result may be a parenthesized condition.
 func (p *parser) arithmetic(operators map[string]op) (*node, error) {
 	part := p.signed
 	if _, weak := operators["+"]; weak {
@@ -249,7 +249,7 @@ func (p *parser) arithmetic(operators map[string]op) (*node, error) {
 	return left, err
 }
 
-// value reads what must not be a condition.
+// value parses an expression that must not be a condition.
 func (p *parser) value() (*node, error) {
 	at := p.token.at
 	n, err := p.arithmetic(sums)

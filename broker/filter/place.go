@@ -10,7 +10,7 @@ import (
 // unexpected is the error for the next token.
 func (p *parser) unexpected(expected string) error { return p.wrong(p.token.at, expected) }
 
-// unnamed is the error for the next token where a property may stand.
+// unnamed returns the syntax error for the next token where a property name is allowed.
 func (p *parser) unnamed(expected string) error {
 	if word := p.token.word(); word != "" {
 		expected += "; a property of this name is written [" + p.token.text + "]"
@@ -18,7 +18,7 @@ func (p *parser) unnamed(expected string) error {
 	return p.unexpected(expected)
 }
 
-// wrong is the error for the token that begins at a byte.
+// wrong returns the syntax error for the token at byte offset at.
 func (s *source) wrong(at int, expected string) error {
 	t, err := s.scan(at)
 	if err != nil {
@@ -46,7 +46,7 @@ func (s *source) refuse(at int, found, expected string) error {
 	return &SyntaxError{Line: line, Column: column, Found: found, Expected: expected}
 }
 
-// place is the line and the column of a byte.
+// place converts a byte offset to a line and column.
 func (s *source) place(at int) (line, column int) {
 	before := s.text[:at]
 	return strings.Count(before, "\n") + 1, utf8.RuneCountInString(before[strings.LastIndex(before, "\n")+1:]) + 1

@@ -2,14 +2,14 @@ package filter
 
 import "strings"
 
-// String is the part as a text that means the same when it is read again.
+// String formats n as text that parses to an equivalent node.
 func (n *node) String() string {
 	var b strings.Builder
 	n.print(&b, 0)
 	return b.String()
 }
 
-// strength is how strongly a node holds its parts together, so that parentheses stand where they are needed.
+// strength returns n's operator precedence, which decides where parentheses are needed.
 func (n *node) strength() int {
 	switch n.op {
 	case opOr:
@@ -30,7 +30,7 @@ func (n *node) strength() int {
 	return 4 // a comparison
 }
 
-// print writes the node, in parentheses when it is weaker than its surroundings ask for.
+// print writes n, in parentheses if its precedence is below least.
 func (n *node) print(b *strings.Builder, least int) {
 	own := n.strength()
 	if own < least {
@@ -107,7 +107,7 @@ func (n *node) leaf() string {
 	return quoted(n.name)
 }
 
-// quoted is a name as it stands in a filter, in brackets when it must.
+// quoted formats a name for a filter, in brackets if necessary.
 func quoted(name string) string {
 	if name != "" && regular(name) == name && !reserved[strings.ToUpper(name)] {
 		return name

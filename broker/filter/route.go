@@ -18,15 +18,15 @@ type Copy struct {
 	Message *Message // the message itself when nothing was changed
 }
 
-// Refusal is a message that is to be the subscription's dead letter, because a rule could not be applied.
+// Refusal is a rule failure for which the subscription dead-letters the message.
 type Refusal struct {
 	Rule    string
 	Failure *Failure
 }
 
 // Route applies the rules of a subscription to a message. All rules without an action share one copy, which comes first, and each rule with one makes
-// a copy of its own (RU-3). Every rule is judged, so one that fails takes nothing from the others and is told whatever their order (RU-18). Without
-// rules there is nothing.
+// a copy of its own (RU-3). All rules are evaluated, so a failing one does not affect the others and is reported whatever their order (RU-18).
+// Without rules there are no copies.
 func Route(rules []Rule, m *Message) (copies []Copy, refused []Refusal) {
 	shared := false
 	for _, r := range rules {

@@ -11,7 +11,7 @@ import (
 // systemScope begins the name of a system property in a filter.
 const systemScope = "sys."
 
-// Compile reads a rule as a subscription's definition has it. Errors are those of CheckName, CompileSQL, CompileCorrelation and CompileAction; a rule with
+// Compile compiles a rule from a subscription's definition. Errors are those of CheckName, CompileSQL, CompileCorrelation and CompileAction; a rule with
 // both a condition and a correlation is refused.
 func Compile(r broker.Rule) (Rule, error) {
 	out := Rule{Name: r.Name, Filter: Everything()}
@@ -57,7 +57,7 @@ func Parameters(all []broker.RuleParameter) (map[string]Value, error) {
 	return values, nil
 }
 
-// correlate compiles the properties that a rule wants to be equal.
+// correlate compiles a rule's correlation properties.
 func correlate(all []broker.RuleProperty) (*Filter, error) {
 	c := Correlation{Properties: map[string]Value{}}
 	system := map[System]*string{

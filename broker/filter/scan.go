@@ -15,28 +15,28 @@ type tokenKind uint8
 const (
 	tokenEnd       tokenKind = iota
 	tokenSign                // = <> ( …
-	tokenWord                // a word of the language, or a name that begins with a letter
+	tokenWord                // a keyword, or a name that begins with a letter
 	tokenName                // a name in brackets or double quotes
 	tokenConstant            // a number or a string
 	tokenParameter           // @name
 )
 
-// token is one of the pieces that a text is made of.
+// token is one lexical token.
 type token struct {
 	kind  tokenKind
 	at    int    // its first byte
-	end   int    // the byte behind it
-	text  string // a sign, a word as it was written, a name without its marks
+	end   int    // offset just after it
+	text  string // a symbol, a word as written, or a name without its delimiters
 	value Value  // of a constant
 }
 
-// reserved are the words of the language. A property of such a name stands in brackets.
+// reserved are the keywords. A property with such a name must be written in brackets.
 var reserved = map[string]bool{
 	"AND": true, "OR": true, "NOT": true, "IN": true, "LIKE": true, "ESCAPE": true, "IS": true, "NULL": true, "TRUE": true, "FALSE": true, "EXISTS": true,
 	"SET": true, "REMOVE": true,
 }
 
-// word is the token's word of the language in capitals, and empty for anything else.
+// word returns the token's keyword in upper case, or "" if it is not a keyword.
 func (t token) word() string {
 	if t.kind == tokenWord {
 		if upper := strings.ToUpper(t.text); reserved[upper] {
@@ -46,7 +46,7 @@ func (t token) word() string {
 	return ""
 }
 
-// is tells whether the token is this sign or word of the language.
+// is reports whether the token is the given symbol or keyword.
 func (t token) is(text string) bool {
 	return t.kind == tokenSign && t.text == text || t.word() == text
 }
@@ -57,7 +57,7 @@ var signs = []string{"<>", "!=", "<=", ">=", "=", "<", ">", "(", ")", ",", ";", 
 // source is a text that is read token by token.
 type source struct{ text string }
 
-// scan reads the token that begins at a byte, or behind the white space there.
+// scan reads the next token from byte offset at, skipping white space.
 func (s *source) scan(at int) (token, error) {
 	at += len(s.text[at:]) - len(strings.TrimLeftFunc(s.text[at:], unicode.IsSpace))
 	rest := s.text[at:]
@@ -101,7 +101,7 @@ func regular(text string) string {
 	return text
 }
 
-// scanQuoted reads a string or a name to its closing mark, which stands twice where it is meant itself.
+// scanQuoted reads a string or name up to its closing delimiter. A doubled delimiter stands for itself.
 func (s *source) scanQuoted(at int, mark byte, kind tokenKind, what string) (token, error) {
 	doubled := false
 	for end := at + 1; end < len(s.text); end++ {
@@ -170,12 +170,12 @@ func (s *source) scanNumber(at int) (token, error) {
 	return t, nil
 }
 
-// leastInt is the one integer that exists only behind a minus. Its token has the negative value.
+// leastInt is the magnitude of the smallest int64, which is valid only after a minus. Its token has the negative value.
 const leastInt = "9223372036854775808"
 
 func (t token) beyondInt() bool { return t.kind == tokenConstant && t.value == Int(math.MinInt64) }
 
-// digits is the first byte from here on that is no digit.
+// digits returns the offset of the first non-digit at or after at.
 func (s *source) digits(at int) int {
 	for at < len(s.text) && '0' <= s.text[at] && s.text[at] <= '9' {
 		at++

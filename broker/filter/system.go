@@ -5,7 +5,7 @@ import "strings"
 // System is a property that the broker knows, written sys.NAME in a filter. One that a message does not have is null.
 type System uint8
 
-// The system properties (RU-15). They are strings unless another type stands behind.
+// The system properties (RU-15). They are strings unless noted otherwise.
 const (
 	ContentType   System = iota
 	CorrelationID        // sys.CorrelationId
@@ -41,7 +41,7 @@ var systemNames = [systems]string{
 	"ViaPartitionKey", "EnqueuedTimeUtc", "SequenceNumber", "EnqueuedSequenceNumber", "ExpiresAtUtc", "DeliveryCount", "DeadLetterSource", "Size", "State",
 }
 
-// String is the name as it stands behind "sys." in a filter.
+// String returns the name that follows "sys." in a filter.
 func (s System) String() string { return systemNames[s] }
 
 // kind is the type of its values.
@@ -57,7 +57,7 @@ func (s System) kind() Kind {
 	return KindString
 }
 
-// systemOf finds a system property by its name in any case; noSystem when there is none.
+// systemOf finds a system property by name, case-insensitively; noSystem when there is none.
 func systemOf(name string) System {
 	if strings.EqualFold(name, "Subject") {
 		return Subject

@@ -39,7 +39,7 @@ type Value struct {
 	text string // a string, or bytes
 }
 
-// Null is the value of a property that is there and has none.
+// Null returns the value of a property that exists but has no value.
 func Null() Value { return Value{kind: KindNull} }
 
 // String is a string. It is compared byte by byte.
@@ -59,7 +59,7 @@ func Bool(b bool) Value {
 	return Value{kind: KindBool}
 }
 
-// Time is an instant; its zone is forgotten.
+// Time returns a timestamp value, without its zone.
 func Time(t time.Time) Value {
 	return Value{kind: KindTime, num: t.Unix(), nano: int32(t.Nanosecond())}
 }
@@ -67,7 +67,7 @@ func Time(t time.Time) Value {
 // Duration is a span of time.
 func Duration(d time.Duration) Value { return Value{kind: KindDuration, num: int64(d)} }
 
-// Bytes is a copy of b. Bytes are equal or not, and nothing else can be asked of them.
+// Bytes returns a value with a copy of b. Bytes support only equality tests.
 func Bytes(b []byte) Value { return Value{kind: KindBytes, text: string(b)} }
 
 // Kind is the value's type.
@@ -121,7 +121,7 @@ func (v Value) String() string {
 // longestShown is how many characters of a value an explanation or an error shows.
 const longestShown = 60
 
-// shown is the value with its type, cut to a length that people read.
+// shown formats the value with its type, truncated for display.
 func (v Value) shown() string {
 	if v.kind == KindMissing || v.kind == KindNull {
 		return v.kind.String()
@@ -130,7 +130,7 @@ func (v Value) shown() string {
 	head.text = first(v.text, longestShown)
 	text := strings.TrimPrefix(head.String(), "bytes ")
 	if v.kind == KindString && strings.ContainsFunc(head.text, unprintable) {
-		text = strconv.Quote(head.text) // a sender must not write on somebody's terminal
+		text = strconv.Quote(head.text) // keep a sender's control characters off the terminal
 	}
 	s := "the " + v.kind.String() + " " + text
 	if len(head.text) < len(v.text) {
@@ -141,7 +141,7 @@ func (v Value) shown() string {
 
 func unprintable(r rune) bool { return r == utf8.RuneError || !unicode.IsPrint(r) }
 
-// first is the text up to its n-th character.
+// first returns the first n characters of text.
 func first(text string, n int) string {
 	for i := range text {
 		if n == 0 {
@@ -174,7 +174,7 @@ func (v Value) absent() bool { return v.kind == KindMissing || v.kind == KindNul
 
 func (v Value) number() bool { return v.kind == KindInt || v.kind == KindFloat }
 
-// convert is the value as another type, and whether it has an equal there.
+// convert returns v as another type, and whether that type has an equal value.
 func (v Value) convert(to Kind) (Value, bool) {
 	switch {
 	case v.kind == to || v.absent():

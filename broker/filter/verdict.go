@@ -34,8 +34,8 @@ func (v Verdict) notIf(negated bool) Verdict {
 	return v
 }
 
-// compare is the verdict of a comparison, and false when the types have no such order. Numbers are compared as in C#: an integer beside a float
-// becomes one. Other types that differ are not equal.
+// compare is the verdict of a comparison, and false when the types have no such order. Numbers are compared as in C#: an integer compared with
+// a float is promoted. Other types that differ are not equal.
 func compare(by op, a, b Value) (Verdict, bool) {
 	if a.absent() || b.absent() {
 		return Unknown, true

@@ -7,46 +7,46 @@ import (
 	"parley/broker"
 )
 
-// Checker holds an entity, a queue or a sub-queue, to the rules. It is told of the messages one by one and of all else at the end, so
-// that what it keeps grows with the groups that are in use, never with the messages.
+// Checker verifies the invariants of one queue or sub-queue. It takes the messages one by one and everything else at the end, so its
+// memory grows with the active groups, not with the messages.
 type Checker struct {
 	path     string
 	readers  map[string]bool
 	last     *broker.StoredMessage // the row before
 	held     map[string]int        // lock name → messages of it in units
-	resting  map[string]bool       // lock names and refs that rest and were met
+	resting  map[string]bool       // lock names and refs seen in backoff
 	counts   broker.Counts
 	messages int64
 	expiring int64 // messages with a time to live
 	found    []Difference
 }
 
-// Rest is what is stored of an entity beside its messages.
+// Rest is an entity's stored state other than its messages.
 type Rest struct {
-	Groups      iter.Seq[Group] // each that has a lock or a backlog, is ready or is held up
-	Pauses      []string        // what retry pauses are kept for: lock names, and refs of plain messages
-	DeadLetters map[int64]bool  // numbers that are dead letters, of those at least that hold up groups
-	Counts      broker.Counts   // as the entity's counters have them; those of places that Row was not told of are 0
+	Groups      iter.Seq[Group] // every group that has a lock or a backlog, or is ready or parked
+	Pauses      []string        // lock names, and refs of plain messages, that have a backoff entry
+	DeadLetters map[int64]bool  // sequence numbers of dead letters; at least those that park groups
+	Counts      broker.Counts   // the entity's stored counters; 0 for places whose rows were not passed to Row
 	Counters    []Counter       // further ones
-	Expiring    *int64          // how many messages are listed to expire; nil while that is being found out
+	Expiring    *int64          // messages in the expiry index; nil while it is being rebuilt
 	Index       *int64          // how many messages the index of a sub-queue lists; nil where there is none
 }
 
-// Group is all that is stored of one group, wherever it stands.
+// Group gathers everything that is stored about one group.
 type Group struct {
 	Name     string
 	Locked   bool // it has a lock
 	Lock     broker.Lock
-	Waiting  int     // how many wait in its backlog, as its lock has it
+	Waiting  int     // backlog length according to its lock
 	Text     string  // its lock as it is stored, to be shown
-	Backlog  int     // how many do wait there
-	Ready    bool    // it is among the groups that can be taken
-	Pause    bool    // a retry pause is kept for it
-	HeldUp   bool    // it is among the groups that dead letters hold up
-	HeldUpBy []int64 // the numbers of these
+	Backlog  int     // actual backlog length
+	Ready    bool    // it is in the set of deliverable groups
+	Pause    bool    // it has a backoff entry
+	HeldUp   bool    // it is in the set of groups parked by dead letters
+	HeldUpBy []int64 // sequence numbers of those dead letters
 }
 
-// Counter is a counter, and what was counted.
+// Counter pairs a stored counter with the actual count.
 type Counter struct {
 	Name      string
 	Of        string // what it counts, in words
@@ -58,7 +58,7 @@ func NewChecker(path string, readers map[string]bool) *Checker {
 	return &Checker{path: path, readers: readers, held: map[string]int{}, resting: map[string]bool{}}
 }
 
-// Messages is how many messages there were that a counter has.
+// Messages returns how many of the messages seen belong to a counter.
 func (c *Checker) Messages() int64 { return c.messages }
 
 func (c *Checker) report(r Rule, a About, want, got any) {
@@ -67,7 +67,7 @@ func (c *Checker) report(r Rule, a About, want, got any) {
 	c.found = append(c.found, d)
 }
 
-// Row takes one row for each place that a message is in; rows of one message follow each other. It keeps m until the next call.
+// Row checks one row. A message has one row per place that it is in, and its rows must be consecutive. Row retains m until the next call.
 func (c *Checker) Row(m *broker.StoredMessage) {
 	if !m.Ended {
 		for _, k := range counters {
@@ -115,7 +115,7 @@ func unitOf(m *broker.StoredMessage) string {
 	return m.Ref
 }
 
-// missing is what is wanted and found when a name names nothing.
+// missing holds the expected and actual texts for each kind of dangling reference.
 var missing = map[Rule]struct{ want, got string }{
 	Stored:    {"its keys", "none"},
 	Listed:    {"message {ref}", "none"},
@@ -126,11 +126,11 @@ var missing = map[Rule]struct{ want, got string }{
 	Instant:   {"an instant", "none"},
 }
 
-// Missing says that something names what is not there, or for Instant that nothing names a message that is. The rule says where.
+// Missing reports a dangling reference or, for the rule Instant, a message that nothing references. r says where.
 func (c *Checker) Missing(r Rule, a About) {
 	switch r {
 	case Scheduled:
-		c.counts.Scheduled-- // its row was made of its instant
+		c.counts.Scheduled-- // its row was derived from its schedule entry
 	case Instant:
 		c.counts.Scheduled++
 	}
@@ -138,7 +138,7 @@ func (c *Checker) Missing(r Rule, a About) {
 	c.report(r, a, d.Fill(missing[r].want), d.Fill(missing[r].got))
 }
 
-// End checks what only the whole can tell, and returns all that was found.
+// End runs the checks that need the whole entity, and returns all differences found.
 func (c *Checker) End(r Rest) []Difference {
 	groups := map[string]bool{}
 	for g := range r.Groups {

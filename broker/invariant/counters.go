@@ -9,8 +9,8 @@ import (
 // placeCounter is a counter of the messages in some places.
 type placeCounter struct {
 	name   string // as it is stored
-	word   string // as people know it
-	what   string // it counts
+	word   string // its display name
+	what   string // what it counts
 	of     func(*broker.Counts) *int64
 	places []broker.Place
 }

@@ -10,14 +10,14 @@ import (
 
 // Difference is one breach of a rule.
 type Difference struct {
-	broker.Difference // as audit tells it
+	broker.Difference // as audit reports it
 	Broken            Rule
 	About             About
 }
 
 // About is what a difference is about; only what its rule names is filled.
 type About struct {
-	Name    string       // for people: a message's id, number and place, or the word for a counter
+	Name    string       // for display: a message's id, number and place, or a counter's name
 	Ref     string       // where the message is stored
 	Place   broker.Place // where it was found
 	Group   string       // lock name
@@ -28,7 +28,7 @@ type About struct {
 	Other   string // what the rule compares it with
 }
 
-// Fill puts what the difference is about into a text with names in braces, such as {group}.
+// Fill replaces placeholders in text, such as {group}, with the difference's fields.
 func (d Difference) Fill(text string) string {
 	a := d.About
 	return strings.NewReplacer(
@@ -37,7 +37,7 @@ func (d Difference) Fill(text string) string {
 	).Replace(text)
 }
 
-// String tells what is wrong, for who reads a test.
+// String describes the difference for a test failure.
 func (d Difference) String() string {
 	if d.Broken.Fault == "" {
 		return fmt.Sprintf("%s: want %s, got %s", d.Rule, d.Want, d.Got)
@@ -45,7 +45,7 @@ func (d Difference) String() string {
 	return d.Fill(d.Broken.Fault)
 }
 
-// RowName names a row for people.
+// RowName returns a display name for a row.
 func RowName(m *broker.StoredMessage) string {
 	id := m.MessageID
 	if m.Kind != broker.KindApp {

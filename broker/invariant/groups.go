@@ -4,13 +4,13 @@ import (
 	"fmt"
 )
 
-// How tests tell that what is stored of a group does not go together.
+// Test failure texts for inconsistent group state.
 const (
 	readyAllTheSame = "free: false, but ready: true"
 	restsAllTheSame = "parked: false, but in retry: true"
 )
 
-// group: whoever has a group has a message of it, and what waits in a free one can be taken.
+// group checks that a locked group's holder has one of its messages, and that a free group with a backlog is deliverable.
 func (c *Checker) group(g Group) {
 	a := About{Group: g.Name, Reader: g.Lock.Holder}
 	if !g.Locked {
@@ -59,13 +59,13 @@ func (c *Checker) heldGroup(g Group, a About) {
 	}
 }
 
-// heldUpMark is how a difference shows the lock that is wanted of a group that dead letters hold up.
+// heldUpMark is how a difference shows the expected lock of a parked group.
 const heldUpMark = "!"
 
-// heldUp: a group is held up exactly while dead letters that are there hold it up.
+// heldUp checks that a group is parked if and only if existing dead letters park it.
 func (c *Checker) heldUp(g Group, dead map[int64]bool) {
 	a := About{Group: g.Name, Other: fmt.Sprint(g.HeldUpBy)}
-	if g.HeldUp && g.Lock.Holder == "" && !g.Lock.Parked { // what was received of it together is settled first
+	if g.HeldUp && g.Lock.Holder == "" && !g.Lock.Parked { // messages received together with the dead letter are settled before the group parks
 		c.report(HeldUpLocked, a, heldUpMark, g.Text)
 	}
 	for _, n := range g.HeldUpBy {

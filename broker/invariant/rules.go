@@ -1,16 +1,15 @@
-// Package invariant has the rules that what is stored of a queue keeps at every instant, whatever led there. `parley audit` and the
-// conformance suite hold a queue to this one list: [Checker] takes its messages row by row, [Check] a whole Snapshot.
+// Package invariant defines the invariants that a queue's stored state must satisfy at all times. `parley audit` and the
+// conformance suite check this one list: [Checker] takes messages row by row, [Check] a whole Snapshot.
 package invariant
 
 import "slices"
 
-// Rule is one invariant. Its texts name what a difference is about in braces: {group}, {ref} and the other fields of About, {want} and
-// {got}.
+// Rule is one invariant. Its texts may contain placeholders: {group}, {ref} and the other fields of About, {want} and {got}.
 type Rule struct {
-	Words string // what holds, as audit tells it
-	Code  string // the guarantee that would be broken, as broker/brokertest/rules.md has it
-	Fault string // what is wrong when it does not hold, as tests tell it; "" where a Snapshot cannot show it
-	Whole bool   // asked of a whole Snapshot only, never by audit
+	Words string // the invariant, as audit reports it
+	Code  string // the guarantee at stake, as coded in broker/brokertest/rules.md
+	Fault string // the violation, as tests report it; "" if a Snapshot cannot show it
+	Whole bool   // checked only on a whole Snapshot, never by audit
 }
 
 // The rules about messages.
@@ -31,7 +30,7 @@ var (
 	Awake         = whole("AC-9", "readers are woken for message {ref}", "readers sleep, but {name} can be delivered")
 )
 
-// The rules about names of messages, each of which is to name one that is there. A Snapshot has no such names.
+// The rules against dangling references to messages. A Snapshot contains no such references.
 var (
 	Listed    = rule("G5", "backlog of {group} names messages that are there", "")
 	CameBack  = rule("G5", "what waits again is there", "")
@@ -65,7 +64,7 @@ var (
 	ReadyOnce  = whole("G3", "group {group} is ready once", "ready without a lock, or twice: {group}")
 )
 
-// The rules about what is counted.
+// The rules about counters.
 var (
 	Counted  = rule("G5", "counter {counter} equals the {other}", "counter {name} is {got}, but there are {want}")
 	Indexed  = rule("G5", "the index of a sub-queue lists its messages", "")

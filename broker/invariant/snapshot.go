@@ -9,7 +9,7 @@ import (
 	"parley/broker"
 )
 
-// Check holds a whole Snapshot to all rules.
+// Check verifies a whole Snapshot against all rules and returns the violations.
 func Check(s broker.Snapshot) []Difference {
 	readers := make(map[string]bool, len(s.Readers))
 	for name := range s.Readers {
@@ -29,14 +29,14 @@ func Check(s broker.Snapshot) []Difference {
 	return w.End(Rest{Groups: slices.Values(groups), Pauses: slices.Sorted(maps.Keys(s.Retry)), DeadLetters: w.dead, Counts: s.Counts, Expiring: s.Expiring})
 }
 
-// byMessage are rows such that those of one message follow each other.
+// byMessage sorts rows so that those of one message are adjacent.
 func byMessage(rows []broker.StoredMessage) []*broker.StoredMessage {
 	out := make([]*broker.StoredMessage, len(rows))
 	for i := range rows {
 		out[i] = &rows[i]
 	}
 	slices.SortStableFunc(out, func(a, b *broker.StoredMessage) int {
-		if d := a.Place == broker.PlaceDead; d != (b.Place == broker.PlaceDead) { // whose refs are others
+		if d := a.Place == broker.PlaceDead; d != (b.Place == broker.PlaceDead) { // dead letters have their own refs
 			if d {
 				return 1
 			}
@@ -47,7 +47,7 @@ func byMessage(rows []broker.StoredMessage) []*broker.StoredMessage {
 	return out
 }
 
-// wholeCheck asks the rules that need all of a Snapshot at once.
+// wholeCheck checks the rules that need the entire Snapshot.
 type wholeCheck struct {
 	*Checker
 	s       broker.Snapshot
@@ -55,9 +55,9 @@ type wholeCheck struct {
 	dead    map[int64]bool // numbers of dead letters
 }
 
-// groups are all that the Snapshot tells of each group.
+// groups gathers what the Snapshot holds about each group.
 func (w *wholeCheck) groups() []Group {
-	names := map[string]int{} // → how often it is ready
+	names := map[string]int{} // lock name → occurrences in the ready list
 	for _, g := range w.s.Ready {
 		if names[g]++; names[g] == 2 {
 			w.report(ReadyOnce, About{Group: g}, "once", "twice")
@@ -72,7 +72,7 @@ func (w *wholeCheck) groups() []Group {
 		g := Group{Name: name, Backlog: w.backlog[name], Ready: ready[name] > 0}
 		g.Lock, g.Locked = w.s.Locks[name]
 		g.Text = fmt.Sprintf("%+v", g.Lock)
-		if g.Lock.Holder == "" || g.Lock.More { // a Snapshot does not tell how many a lock counts
+		if g.Lock.Holder == "" || g.Lock.More { // a Snapshot does not include a lock's backlog count
 			g.Waiting = g.Backlog
 		}
 		_, g.Pause = w.s.Retry[name]
@@ -114,7 +114,7 @@ func keys[V any](m map[string]V) map[string]int {
 	return out
 }
 
-// rows asks what depends on the order of the rows, or on more than one.
+// rows checks the rules that depend on the order of rows, or on several rows.
 func (w *wholeCheck) rows() {
 	numbers, last := map[int64]*broker.StoredMessage{}, map[string]int64{}
 	for i := range w.s.Messages {
@@ -174,7 +174,7 @@ func rank(k broker.Kind) broker.Kind {
 func (w *wholeCheck) inUnit(m *broker.StoredMessage) {
 	r, registered := w.s.Readers[m.Holder]
 	if !registered {
-		return // which is a difference of its own
+		return // reported as a separate difference
 	}
 	if l := w.s.Locks[m.LockName]; m.LockName != "" && l.Holder != m.Holder && !slices.Contains(l.Shared, m.Holder) {
 		w.report(HolderHasLock, aboutRow(m), m.Holder, l.Holder)
@@ -184,7 +184,7 @@ func (w *wholeCheck) inUnit(m *broker.StoredMessage) {
 	}
 }
 
-// records: a reader's record names nothing but what it holds.
+// records checks that a reader's record lists only units that it holds.
 func (w *wholeCheck) records() {
 	type holding struct{ unit, holder string }
 	held := map[holding]bool{}
@@ -202,7 +202,7 @@ func (w *wholeCheck) records() {
 	}
 }
 
-// attempts: there is no record of an attempt of a message that has gone.
+// attempts checks that no attempt record outlives its message.
 func (w *wholeCheck) attempts() {
 	failed := 0
 	for i := range w.s.Messages {

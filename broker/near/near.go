@@ -1,6 +1,6 @@
-// Package near finds the name that somebody meant who wrote another, for what an error says.
+// Package near suggests the intended name for a misspelled one, for "did you mean" errors.
 //
-// It is pure. The command and brokers call it where they refuse a name.
+// It has no side effects. The command and brokers call it when they reject a name.
 package near
 
 import (
@@ -12,8 +12,8 @@ import (
 	"parley/broker"
 )
 
-// Name returns the one of known that is most like got, "" when none is like it: a third of its letters may differ, at least one, never
-// all. Capitals count for nothing.
+// Name returns the entry of known that is closest to got, ignoring case, or "" if none is close. Up to a third of the letters may
+// differ (at least one, but never all).
 func Name(got string, known []string) string {
 	n := len([]rune(got))
 	best, least := "", min(max(1, n/3), n-1)
@@ -29,7 +29,7 @@ func Name(got string, known []string) string {
 	return best
 }
 
-// Hint asks for the one of known that was meant; it is otherwise when none is like got.
+// Hint returns a "did you mean" question for the entry of known that is closest to got, or otherwise if none is close.
 func Hint(got string, known []string, otherwise string) string {
 	if n := Name(got, known); n != "" {
 		return fmt.Sprintf("did you mean %q?", n)
@@ -43,7 +43,7 @@ var lists = map[broker.EntityKind]string{
 	broker.KindPriority: "priority", broker.KindNotification: "notification", broker.KindSchedule: "schedule",
 }
 
-// Missing says that a namespace has no r, and what to do: known are the names of that kind that it has.
+// Missing returns a message that the namespace has no r, with a remedy. known are the existing names of that kind.
 func Missing(r broker.Ref, namespace string, known []string) string {
 	fact, hint := missing(r, namespace, known)
 	return fact + hint

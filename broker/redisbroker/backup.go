@@ -12,7 +12,7 @@ import (
 
 // ExportSummary describes an exported namespace.
 type ExportSummary struct {
-	Namespace   string    // that was exported
+	Namespace   string    // the exported namespace
 	Time        time.Time // when the export began
 	Keys, Bytes int64     // Bytes is before compression
 	Tokens      int       // how many API tokens it has
@@ -26,8 +26,8 @@ type ImportOptions struct {
 	Progress func(stage string, keys, bytes int64)
 }
 
-// Export writes the whole namespace to out. progress may be nil; it is called very often, with the totals of the current stage.
-// It fails with broker.ErrQueueInUse beside a live host, or if anything changes meanwhile. Import rejects the output of a failed export.
+// Export writes the whole namespace to out. progress may be nil; it is called very often, with the totals of the current stage. It fails
+// with broker.ErrQueueInUse while a host is running, or if anything changes meanwhile. Import rejects the output of a failed export.
 func (b *Broker) Export(ctx context.Context, out io.Writer, progress func(stage string, keys, bytes int64)) (ExportSummary, error) {
 	summary, err := backup.Export(ctx, b.conn, out, progress)
 	return ExportSummary(summary), err
@@ -35,7 +35,7 @@ func (b *Broker) Export(ctx context.Context, out io.Writer, progress func(stage 
 
 // Import fills the empty namespace of target from an export. Open fails until it is complete, and it can be repeated after any failure.
 // Errors: those of Open; broker.ErrInvalid for a damaged file or another name; broker.ErrInUse if the namespace is not empty;
-// broker.ErrQueueInUse beside a live host.
+// broker.ErrQueueInUse while a host is running.
 func Import(ctx context.Context, target Options, in io.Reader, opt ImportOptions) (ExportSummary, error) {
 	target.URL = cmp.Or(target.URL, defaultURL)
 	line, err := server.Dial(serverOptions(target))

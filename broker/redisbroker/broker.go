@@ -31,8 +31,8 @@ import (
 	"parley/broker/redisbroker/internal/wake"
 )
 
-// Broker implements every role of package broker. Safe for concurrent use. It has nothing but its parts: each exported method is one
-// call of the part that does the work.
+// Broker implements every interface of package broker. It is safe for concurrent use. It is a facade: each exported method delegates
+// to an internal component.
 type Broker struct {
 	conn          *conn.Client
 	dir           *catalog.Directory
@@ -74,11 +74,11 @@ type Broker struct {
 	migrator      *migrate.Migrator
 	tokens        migrate.Tokens
 	sweeper       *maintain.Sweeper
-	line          line      // to the server; nil when it is the in-process one
-	embedded      *embedded // that one
+	line          line      // connection to the server; nil for the embedded server
+	embedded      *embedded // the in-process server, if used
 }
 
-// assemble makes the parts of a broker, each behind those that it uses.
+// assemble builds a broker's components in dependency order.
 func assemble(c *conn.Client) *Broker {
 	b := &Broker{conn: c, dir: catalog.NewDirectory(c)}
 	b.hub = wake.New(c, wake.Hooks{
@@ -112,7 +112,7 @@ func assemble(c *conn.Client) *Broker {
 	return b
 }
 
-// administer makes the parts that change definitions and do housekeeping.
+// administer builds the components that change definitions and run maintenance.
 func (b *Broker) administer() {
 	b.applied = &define.Applied{}
 	b.status = define.NewStatus(b.hub, b.conn, b.dir)

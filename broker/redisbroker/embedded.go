@@ -12,8 +12,8 @@ import (
 	"parley/broker/redisbroker/internal/server"
 )
 
-// OpenEmbedded starts an in-process server and connects to it. It keeps nothing: when the Broker is closed, or the process
-// ends, everything is gone. Other processes of this machine reach it at URL.
+// OpenEmbedded starts an in-process server and connects to it. It persists nothing: when the Broker is closed, or the
+// process ends, everything is gone. Other processes of this machine reach it at URL.
 func OpenEmbedded(ctx context.Context, opt Options) (*Broker, error) {
 	m := miniredis.NewMiniRedis()
 	if err := m.Start(); err != nil {
@@ -79,12 +79,12 @@ func (e *embedded) expireKeys() {
 	e.expiredAt = now
 }
 
-// clockStep is how often a clock that was set ahead moves on.
+// clockStep is how often a clock that was set ahead is advanced.
 const clockStep = 2 * time.Millisecond
 
 // SetClockAhead sets the clock of the embedded server ahead of the machine's by d, from now on and for all its clients; on any other server
-// it does nothing. What becomes due thereby is found as it always is, within a second. Locks and leases go by that clock too: whoever
-// holds a message at a large step has held it for too long.
+// it does nothing. Work that becomes due is picked up as usual, within a second. Locks and leases use that clock too, so a large step
+// expires them.
 func (b *Broker) SetClockAhead(d time.Duration) {
 	if b.embedded != nil {
 		b.embedded.setAhead(d)
@@ -100,7 +100,7 @@ func (e *embedded) setAhead(d time.Duration) {
 	e.moving.Do(func() { e.tasks.Go(e.move) })
 }
 
-// move sets the server's clock again and again, since it stands still between two settings.
+// move keeps advancing the server's clock, which stands still once it has been set.
 func (e *embedded) move() {
 	tick := time.NewTicker(clockStep)
 	defer tick.Stop()

@@ -8,30 +8,30 @@ import (
 )
 
 type (
-	// Credentials are what a client proves itself with beside the URL, and whom it trusts.
+	// Credentials are a client's authentication and TLS trust settings, in addition to the URL.
 	Credentials = server.Credentials
-	// ServerInfo is what a look at a server found: its version, memory, persistence, clock and latency.
+	// ServerInfo is the result of Inspect: a server's version, memory, persistence, clock and latency.
 	ServerInfo = server.Info
-	// NodeInfo is what each master of a Cluster has of its own.
+	// NodeInfo describes one master of a Cluster.
 	NodeInfo = server.NodeInfo
-	// Rights are what a user of Redis must be allowed to do, or lacks: commands, keys and channels. Line is the command that gives them.
+	// Rights are ACL permissions that a Redis user needs or lacks: commands, keys and channels. Line returns the command that grants them.
 	Rights = server.Rights
 )
 
-// Forms are those that Options.URL may have: what each leads to, and how it is written. With a scheme that begins with rediss in place of redis it is the
-// same over TLS.
+// Forms returns the supported forms of Options.URL, each as a description and its syntax. A scheme that begins with rediss instead of redis uses TLS.
 func Forms() [][2]string { return server.Forms }
 
-// Inspect looks at the server of opt.URL and changes nothing. Unlike Open it accepts a server that Open would refuse, so
-// that it can say what is wrong with it. Errors: broker.ErrUnreachable, broker.ErrInvalid for the URL.
+// Inspect examines the server at opt.URL without changing anything. Unlike Open it accepts a server that Open would
+// refuse, so that it can say what is wrong with it. Errors: broker.ErrUnreachable, broker.ErrInvalid for the URL.
 func Inspect(ctx context.Context, opt Options) (ServerInfo, error) {
 	return server.Inspect(ctx, serverOptions(opt), record.Namespace(opt.Namespace))
 }
 
-// LeastRights returns what the user of opt.URL needs for opt.Namespace, and nothing beyond. Errors: broker.ErrInvalid, broker.ErrName.
+// LeastRights returns the minimal ACL permissions that the user of opt.URL needs for opt.Namespace. Errors: broker.ErrInvalid,
+// broker.ErrName.
 func LeastRights(opt Options) (Rights, error) {
 	return server.LeastRights(serverOptions(opt), record.Namespace(opt.Namespace))
 }
 
-// Wishes returns the commands without which doctor sees less, as an ACL names them.
+// Wishes returns the ACL names of optional commands that let parley doctor report more.
 func Wishes() []string { return server.Wishes() }

@@ -24,7 +24,7 @@ func (b *Broker) Measure(ctx context.Context) (m broker.Measures, err error) {
 // ObserveScripts implements broker.Meter.
 func (b *Broker) ObserveScripts(f func(script string, took time.Duration)) { b.conn.ObserveScripts(f) }
 
-// ObserveReaped calls f with each attempt whose expired lock is found by another call than Maintain, such as a receive.
+// ObserveReaped calls f with each attempt whose expired lock is found by a call other than Maintain, such as a receive.
 // It replaces the previous f, which must not block.
 func (b *Broker) ObserveReaped(f func(*broker.DeadAttempt)) { b.promoter.Reaped.Store(&f) }
 

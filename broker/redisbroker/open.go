@@ -20,7 +20,7 @@ const defaultURL = "redis://127.0.0.1:6379"
 type Options struct {
 	// URL of the server, in one of Forms. Defaults to redis://127.0.0.1:6379. Add ?sharded=true behind a proxy that routes keys by hash tag.
 	URL string
-	// Credentials are what the client proves itself with beside the URL, and whom it trusts.
+	// Credentials are the authentication and TLS trust settings, in addition to the URL.
 	Credentials Credentials
 	// Namespace separates systems on one server. Defaults to "default".
 	Namespace string
@@ -30,14 +30,14 @@ type Options struct {
 	AllowEviction bool
 	// Loading is how long to wait for a server that is loading its data. Defaults to a minute.
 	Loading time.Duration
-	// Build names the build of Parley, for clients that store in another format. Defaults to "(devel)".
+	// Build identifies this build of Parley to clients with another storage format. Defaults to "(devel)".
 	Build string
 	// Log takes the broker's warnings. Defaults to nothing.
 	Log func(msg string, args ...any)
 
 	// Now overrides the server's clock in scripts, in milliseconds; 0 means the server's. Tests only.
 	Now func() int64
-	// PatchScript may change the text of a script before it is loaded. Tests of the tests only.
+	// PatchScript may change the text of a script before it is loaded. For mutation tests only.
 	PatchScript func(name, source string) string
 
 	embedded   bool // the server is the one of OpenEmbedded
@@ -50,12 +50,11 @@ type line interface {
 	Peers() []netip.AddrPort
 }
 
-// Open connects to a server, checks that it can be used (version, role, rights of the user, eviction policy; on a Cluster of each
-// master) and loads the scripts that run in pipelines. It writes nothing except to migrate data of release 0b9ef68, and waits while the server is loading its data.
+// Open connects to a server, checks that it can be used (version, role, ACL permissions, eviction policy; on a Cluster of each master) and loads the scripts that run in pipelines. It writes nothing except
+// to migrate data of release 0b9ef68, and waits while the server is loading its data.
 //
-// Errors: broker.ErrUnreachable when it does not answer, refuses the credentials (the password is never part of the text) or is not what
-// the URL says, with the remedy; broker.ErrFormat when another version of Parley has the namespace; broker.ErrRights, broker.ErrEviction, broker.ErrInvalid for a URL or namespace that cannot be understood
-// or a version that is too old.
+// Errors: broker.ErrUnreachable when it does not answer, refuses the credentials (the password is never part of the text) or is not what the URL says, with the remedy; broker.ErrFormat when another
+// version of Parley has the namespace; broker.ErrRights, broker.ErrEviction, broker.ErrInvalid for a URL or namespace that cannot be understood or a version that is too old.
 func Open(ctx context.Context, opt Options) (*Broker, error) {
 	if opt.URL == "" {
 		opt.URL = defaultURL
@@ -75,12 +74,12 @@ func Open(ctx context.Context, opt Options) (*Broker, error) {
 	return b, nil
 }
 
-// Reconnect takes the credentials of opt, and those in its URL, for every connection from now on, and reads the files that they name anew. Calls under way are
-// not disturbed. It makes a call with them first: after an error, which says what Open would, all stays as it was. broker.ErrInvalid when the URL names
-// another server.
+// Reconnect switches to the credentials in opt and its URL for all new connections, and reloads the files that they name. Calls in progress are unaffected. It
+// tests the credentials first; on failure it changes nothing and returns the error that Open would. It returns broker.ErrInvalid if the URL names another
+// server.
 func (b *Broker) Reconnect(ctx context.Context, opt Options) error {
 	if b.line == nil {
-		return nil // the embedded server asks for none
+		return nil // the embedded server needs no credentials
 	}
 	return b.line.Renew(ctx, serverOptions(opt))
 }
@@ -114,7 +113,7 @@ func start(ctx context.Context, opt Options, rdb redis.UniversalClient, cluster 
 	return b, b.migrator.AtConnect(ctx)
 }
 
-// serverOptions are those that say which server is meant, and what is asked of it.
+// serverOptions extracts from opt the options that select the server and state its requirements.
 func serverOptions(opt Options) server.Options {
 	return server.Options{URL: opt.URL, Credentials: opt.Credentials, ClientName: opt.ClientName, AllowEviction: opt.AllowEviction, Loading: opt.Loading, Log: opt.Log, Embedded: opt.embedded, CheckLogin: opt.checkLogin}
 }

@@ -17,7 +17,7 @@ func (b *Broker) Namespace() string {
 	return b.conn.Namespace()
 }
 
-// Embedded reports whether the server is the in-process one, which keeps nothing.
+// Embedded reports whether the server is the in-process one, which persists nothing.
 func (b *Broker) Embedded() bool {
 	return b.conn.Embedded()
 }
@@ -42,7 +42,7 @@ func (b *Broker) WatchRights(ctx context.Context) error {
 func (b *Broker) PublishHost(ctx context.Context, h broker.HostReport, ttl time.Duration) error {
 	err := b.hosts.PublishHost(ctx, h, ttl)
 	if err == nil {
-		b.census.HasOlder(ctx) // a count just after a failover could miss a host, so the census must know of it before
+		b.census.HasOlder(ctx) // record older hosts now, because a census just after a failover could miss one
 	}
 	return err
 }
@@ -86,7 +86,7 @@ func (b *Broker) Send(ctx context.Context, queue string, msgs ...broker.Outgoing
 	return b.senders.Send(ctx, queue, msgs...)
 }
 
-// Begin implements broker.Dialogs. ErrUnknownStored names the handle: the endpoint may be there, which Endpoint tells later.
+// Begin implements broker.Dialogs. ErrUnknownStored names the handle: call Endpoint later to learn whether it was created.
 func (b *Broker) Begin(ctx context.Context, d broker.Dialog) (broker.Endpoint, error) {
 	return b.dialogs.Begin(ctx, d)
 }
@@ -136,7 +136,7 @@ func (b *Broker) Renew(ctx context.Context, path, token string) (time.Time, erro
 	return b.tokens.Renew(ctx, path, token)
 }
 
-// Settle implements broker.Receiver. Whoever knows the token may settle (RM-8).
+// Settle implements broker.Receiver. Any client with the token may settle (RM-8).
 func (b *Broker) Settle(ctx context.Context, path, token string, s broker.Settlement) (broker.SettleResult, error) {
 	return b.tokens.Settle(ctx, path, token, s)
 }
@@ -146,13 +146,13 @@ func (b *Broker) SettleMany(ctx context.Context, path string, many []broker.Toke
 	return b.tokens.SettleMany(ctx, path, many)
 }
 
-// List implements broker.DeadLetters: by number through the index, so that every page costs the same.
+// List implements broker.DeadLetters. It reads by sequence number through the index, so that every page costs the same.
 func (b *Broker) List(ctx context.Context, path string, from int64, limit int) ([]broker.Message, error) {
 	return b.messages.List(ctx, path, from, limit)
 }
 
-// Peek implements broker.Peeker. What is due is promoted first; then each lane is read by number, so a page costs the same
-// wherever it starts.
+// Peek implements broker.Peeker. Due messages are promoted first; then each lane is read by number, so a page costs the
+// same wherever it starts.
 func (b *Broker) Peek(ctx context.Context, path string, from int64, limit int) ([]broker.Message, error) {
 	return b.messages.Peek(ctx, path, from, limit)
 }
@@ -193,7 +193,7 @@ func (b *Broker) PlanPurge(ctx context.Context, path string) (broker.PurgePlan, 
 	return b.deadletters.PlanPurge(ctx, path)
 }
 
-// PurgePlanned implements broker.QueueAdmin. Its first step leaves the event, so one that is cut short has left it too.
+// PurgePlanned implements broker.QueueAdmin. Its first step emits the event, so an interrupted purge is recorded too.
 func (b *Broker) PurgePlanned(ctx context.Context, plan broker.PurgePlan) (int64, error) {
 	return b.deadletters.PurgePlanned(ctx, plan)
 }
@@ -233,7 +233,7 @@ func (b *Broker) Resubmit(ctx context.Context, path string, seq int64) (broker.R
 	return b.deadletters.Resubmit(ctx, path, seq)
 }
 
-// ResubmitEach implements broker.DeadLetters. The first that comes back leaves the event.
+// ResubmitEach implements broker.DeadLetters. The first successful resubmit emits the event.
 func (b *Broker) ResubmitEach(ctx context.Context, path string, seqs []int64, each func(seq int64, r broker.Receipt, err error)) error {
 	return b.deadletters.ResubmitEach(ctx, path, seqs, each)
 }
@@ -272,7 +272,7 @@ func (b *Broker) Events(ctx context.Context, q broker.EventQuery, yield func(bro
 	return b.events.Events(ctx, q, yield)
 }
 
-// Snapshot tells all that is kept about a queue. It walks the whole queue and is consistent only while nothing else runs.
+// Snapshot returns the complete stored state of a queue. It walks the whole queue and is consistent only while nothing else runs.
 func (b *Broker) Snapshot(ctx context.Context, queue string) (broker.Snapshot, error) {
 	return b.store.Snapshot(ctx, queue)
 }
@@ -325,15 +325,15 @@ func (b *Broker) Restore(ctx context.Context) error {
 	return b.restorer.Restore(ctx)
 }
 
-// Maintain implements broker.Maintainer. Queues with something due, as far as is known, are kept; all of them are looked at every sweepEvery. Each
-// node of a Cluster, each queue and each transmission stream is on its own feet: a pass waits for none longer than a second.
+// Maintain implements broker.Maintainer. It maintains the queues known to have due work, and checks all queues every sweepEvery. Cluster nodes,
+// queues and transmission streams are handled independently: a pass waits at most a second for any of them.
 func (b *Broker) Maintain(ctx context.Context) (broker.MaintenanceReport, error) {
 	return b.maintainer.Maintain(ctx)
 }
 
-// Sweep looks at queues without opening a reader on any, in few round trips: those with nothing deliverable are marked asleep, those
-// with work are returned, those that are off are passed over. The error wraps broker.ErrUnknownEntity when one of queues does not
-// exist; what was found stands beside it.
+// Sweep checks queues in a few round trips, without opening readers. It returns those with work, marks those with nothing
+// deliverable as asleep, and skips those that are off. If a queue does not exist, it returns its findings and an error that wraps
+// broker.ErrUnknownEntity.
 func (b *Broker) Sweep(ctx context.Context, queues []string) ([]string, error) {
 	return b.sweeper.Sweep(ctx, queues)
 }

@@ -44,8 +44,8 @@ func (b *Broker) QueueClock(ctx context.Context, queue string) (time.Time, error
 	return b.conn.TimeWithin(ctx, b.conn.Keys().Prefix(queue), resync)
 }
 
-// Recovery returns the recovery that a database owes after a restart or failover of Redis, or nil if it owes none. The first call registers the
-// database, so that each later change raises the recovery fence. Hosts call it twice a second.
+// Recovery returns the recovery that a database must run after a restart or failover of Redis, or nil if none is due. The first call registers
+// the database, so that each later change raises the recovery fence. Hosts call it twice a second.
 func (b *Broker) Recovery(ctx context.Context, database string) (broker.Recovery, error) {
 	return b.fences.Recovery(ctx, database)
 }
@@ -60,8 +60,8 @@ func (b *Broker) ReportDatabase(ctx context.Context, r broker.DatabaseReport) er
 	return b.hosts.ReportDatabase(ctx, r)
 }
 
-// NamespaceIdentity returns a random name that tells this namespace from one of the same name on another server. A flush changes it, and
-// so does another server process: a restart, a failover or a copy.
+// NamespaceIdentity returns a random name that distinguishes this namespace from one of the same name on another server. A flush changes
+// it, and so does another server process: a restart, a failover or a copy.
 func (b *Broker) NamespaceIdentity(ctx context.Context) (string, error) {
 	return b.hosts.NamespaceIdentity(ctx)
 }

@@ -14,7 +14,8 @@ func (b *Broker) StorageFormat(ctx context.Context) (current, latest int, err er
 }
 
 // UpgradeFormat raises the namespace to the latest storage format, which older releases cannot open. Hosts keep running. It cannot be
-// undone, and repeating it changes nothing. Errors: broker.ErrFormat beside an older host, broker.ErrNotAvailable on the embedded server.
+// undone, and repeating it changes nothing. Errors: broker.ErrFormat while an older host is running, broker.ErrNotAvailable on the
+// embedded server.
 func (b *Broker) UpgradeFormat(ctx context.Context, dryRun bool) ([]broker.Change, error) {
 	return b.definer.UpgradeFormat(ctx, dryRun)
 }

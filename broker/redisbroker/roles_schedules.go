@@ -6,9 +6,9 @@ import (
 	"parley/broker"
 )
 
-// SetSchedule creates or replaces a run-time schedule. Its next run stays as long as its cron spec and time zone do, and a paused one stays
-// paused. If the name exists, guard, which may be nil, gets the schedule's present queue and can reject the change. Errors:
-// broker.ErrScheduleOwner for the name of a config file's schedule, broker.ErrFormat beside an older host, and those of a send.
+// SetSchedule creates or replaces a run-time schedule. Its next run time is kept unless the cron spec or time zone changes, and a paused
+// one stays paused. If the name exists, guard, which may be nil, gets the schedule's present queue and can reject the change. Errors:
+// broker.ErrScheduleOwner for the name of a config file's schedule, broker.ErrFormat while an older host is running, and those of a send.
 func (b *Broker) SetSchedule(ctx context.Context, s broker.RuntimeSchedule, guard func(queue string) error) (created bool, err error) {
 	return b.definer.SetSchedule(ctx, &s, guard)
 }
@@ -23,8 +23,8 @@ func (b *Broker) Schedule(ctx context.Context, name string) (broker.ScheduleInfo
 	return b.registry.Get(ctx, name)
 }
 
-// SchedulePage returns up to limit schedules of both kinds whose names sort behind after, and the after of the next page, "" on the last.
-// include selects schedules by their queue; nil takes all.
+// SchedulePage returns up to limit schedules of both kinds whose names sort later than the cursor after, and the next page's cursor (""
+// on the last page). include selects schedules by their queue; nil takes all.
 func (b *Broker) SchedulePage(ctx context.Context, after string, limit int, include func(queue string) bool) (page []broker.ScheduleInfo, next string, err error) {
 	return b.registry.Page(ctx, after, limit, include)
 }

@@ -15,7 +15,7 @@ import (
 type Budget struct {
 	limit  int64
 	linear atomic.Int64  // of all instances
-	freed  chan struct{} // holds one: an instance became idle or was closed
+	freed  chan struct{} // capacity 1: an instance became idle or was closed
 
 	mu        sync.Mutex // guards everything below
 	plugins   map[*Plugin]bool

@@ -30,7 +30,7 @@ type Plugin struct {
 	lostAt                  atomic.Int64 // mono: when an attempt last cost an instance; 0: never
 
 	slots    chan struct{} // nil, or as many tokens as instances may run
-	idled    chan struct{} // holds one: wakes one attempt that waits to start an instance
+	idled    chan struct{} // capacity 1: wakes one attempt that waits to start an instance
 	running  atomic.Int64  // Runs in flight
 	closing  atomic.Bool
 	stopped  atomic.Bool   // Close ran out of patience: attempts end at their next check

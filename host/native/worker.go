@@ -16,7 +16,7 @@ import (
 // growing a new stack for each attempt costs a fifth of the CPU time of a typical JSON handler.
 type worker struct {
 	attempts chan *attempt // closed to end the goroutine
-	results  chan error    // holds one
+	results  chan error    // capacity 1
 }
 
 // workerPool holds the idle workers of a Runner.

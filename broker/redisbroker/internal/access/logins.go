@@ -13,7 +13,8 @@ import (
 	"parley/broker/redisbroker/internal/server"
 )
 
-// Logins stores the console sessions of people. They are apart from the tokens, so that neither the API nor an older host accepts one.
+// Logins stores the console sessions of users. They are kept separate from the tokens, so that neither the API nor an older host
+// accepts one.
 type Logins struct{ tokens *Tokens }
 
 // Logins returns the sessions of the same namespace.

@@ -13,7 +13,7 @@ import (
 	"parley/broker/redisbroker/internal/server"
 )
 
-// revisionField is the field of the tokens hash that names the call that last changed it. No token has an empty name.
+// revisionField is the field of the tokens hash that holds the id of the call that last changed it. No token has an empty name.
 const revisionField = ""
 
 // Tokens implements broker.AccessTokenStore.

@@ -15,11 +15,11 @@ import (
 
 // Bounds of one call.
 const (
-	appendBytes = 128 << 10 // of costs, which also bounds the entries and keys
+	appendBytes = 128 << 10 // total cost per call, which also bounds the entries and keys
 	readEntries = 100
 )
 
-// What Redis needs besides the bytes of an entry.
+// Redis's memory overhead beyond the bytes of an entry.
 const (
 	entryOverhead = 128
 	keyOverhead   = 192

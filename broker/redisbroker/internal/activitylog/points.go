@@ -21,7 +21,7 @@ func (s *Store) PutPoints(ctx context.Context, plugin, writer string, points []b
 			key, kept := s.pointKey(plugin, p.Resolution.Step, p.Start), time.Duration(p.Resolution.Points+1)*p.Resolution.Step
 			pipe.HSet(ctx, key, writer, p.Data)
 			pipe.PExpire(ctx, key, kept)
-			if s.conn.Embedded() { // its keys never expire
+			if s.conn.Embedded() { // the embedded server's keys never expire
 				pipe.Del(ctx, s.pointKey(plugin, p.Resolution.Step, p.Start.Add(-kept)))
 			}
 		}

@@ -22,22 +22,22 @@ type Auditor struct {
 	store *Store
 }
 
-// NewAuditor returns one that looks through store.
+// NewAuditor returns an Auditor that reads through store.
 func NewAuditor(conn *conn.Client, dir *catalog.Directory, store *Store) *Auditor {
 	return &Auditor{conn: conn, dir: dir, store: store}
 }
 
 const (
-	// AuditLooks is how often a queue that moves is looked at before audit says that it could not be compared.
+	// AuditLooks is how often audit reads a changing queue before it reports that the queue could not be compared.
 	AuditLooks = 5
-	// auditPause is how long audit waits before it looks again at a queue that moved; it doubles each time.
+	// auditPause is how long audit waits before rereading a queue that changed; it doubles each time.
 	auditPause = 20 * time.Millisecond
-	// repairRounds bounds how often a queue is repaired and looked at again: one repair may uncover the next.
+	// repairRounds bounds how often a queue is repaired and audited again: one repair may uncover the next.
 	repairRounds = 20
 )
 
-// Audit implements broker.Auditor. A queue is read under its change counter, in steps of bounded size; a difference counts only when
-// it is seen twice while the counter stood still.
+// Audit implements broker.Auditor. It reads a queue in bounded steps, and reports a difference only if it sees it twice while the
+// queue's change counter stays the same.
 func (au *Auditor) Audit(ctx context.Context, queues ...string) (broker.AuditReport, error) {
 	return au.auditAll(ctx, queues, false)
 }
@@ -114,7 +114,7 @@ func (a *auditor) queue(ctx context.Context, queue string, repair bool) error {
 	return a.jobs(ctx, queue, repair)
 }
 
-// entity looks at one entity until it is known to be right, wrong or restless, and repairs it in all rounds but the last.
+// entity audits one entity until it is known to be consistent, inconsistent or still changing. It repairs it in all rounds but the last.
 func (a *auditor) entity(ctx context.Context, path, prefix string, rounds int) error {
 	for round := 1; ; round++ {
 		l, settled, err := a.settle(ctx, path, prefix)
@@ -129,7 +129,7 @@ func (a *auditor) entity(ctx context.Context, path, prefix string, rounds int) e
 		if err != nil {
 			return err
 		}
-		if n == 0 { // nothing of it can be mended by itself
+		if n == 0 { // none of the findings can be fixed automatically
 			a.count(path, l, settled)
 			return nil
 		}
@@ -138,11 +138,11 @@ func (a *auditor) entity(ctx context.Context, path, prefix string, rounds int) e
 				a.rep.Repaired = append(a.rep.Repaired, f.Difference)
 			}
 		}
-		a.names = nil // what was repaired has other keys now
+		a.names = nil // the repair changed the set of keys
 	}
 }
 
-// count adds the last look at an entity to the report.
+// count adds the last read of an entity to the report.
 func (a *auditor) count(path string, l *look, settled bool) {
 	if !settled {
 		a.rep.Unsettled = append(a.rep.Unsettled, path)
@@ -162,7 +162,7 @@ func (a *auditor) count(path string, l *look, settled bool) {
 	}
 }
 
-// settle looks at an entity until two looks agree, or one finds it right.
+// settle rereads an entity until two reads agree, or one finds no difference.
 func (a *auditor) settle(ctx context.Context, path, prefix string) (last *look, settled bool, err error) {
 	var before []finding
 	pause := auditPause
@@ -200,16 +200,16 @@ func sameFindings(a, b []finding) []finding {
 	})
 }
 
-// look is one look at an entity.
+// look is the result of one read of an entity.
 type look struct {
 	r        *raw
-	chg      string // the change counter while it was looked at
-	moved    bool   // it changed meanwhile: what was seen says nothing
+	chg      string // the change counter during the read
+	moved    bool   // the entity changed during the read, so the findings are void
 	messages int64
 	found    []finding
 }
 
-// look reads an entity once and says what is wrong there.
+// look reads an entity once and checks it.
 func (au *Auditor) look(ctx context.Context, path, prefix string, names *keyNames) (*look, error) {
 	r, err := au.store.readRaw(ctx, prefix, names)
 	if err != nil {
@@ -242,7 +242,7 @@ func (au *Auditor) look(ctx context.Context, path, prefix string, names *keyName
 	return l, nil
 }
 
-// mend mends what a look found, unless the entity changed since, and returns how much it did; -1 when it changed.
+// mend fixes the findings of l and returns the number of fixes, or -1 if the entity has changed since.
 func (au *Auditor) mend(ctx context.Context, prefix string, l *look) (int, error) {
 	fixes := fixesOf(l.found)
 	if len(fixes) == 0 {

@@ -14,10 +14,10 @@ import (
 	"parley/broker/redisbroker/internal/record"
 )
 
-// fix is one step of the script repair: what it does is in the script's header.
+// fix is one step of the repair script, whose header describes each kind.
 type fix struct{ kind, a, b string }
 
-// finding is a difference and how it is mended; a counter is mended only when nothing else is wrong, since it counts the rest.
+// finding is a difference with its fixes. A counter is fixed only when nothing else is wrong, since it depends on the rest.
 type finding struct {
 	broker.Difference
 	fixes []fix
@@ -26,7 +26,7 @@ type finding struct {
 // maxFixes is how many steps one repair makes; the next round makes more.
 const maxFixes = 1000
 
-// fixesOf chooses what to mend first.
+// fixesOf chooses the fixes to apply first.
 func fixesOf(found []finding) []fix {
 	var counters, others []fix
 	for _, f := range found {
@@ -45,7 +45,7 @@ func fixesOf(found []finding) []fix {
 	return counters
 }
 
-// mends are the steps that mend a breach of each rule, with what it is about in braces; a rule without any is not mended.
+// mends maps each rule to the steps that fix a violation, with placeholders in braces. A rule without steps is not repaired.
 var mends = map[invariant.Rule][]fix{
 	invariant.Placed:         {{"stray", "{ref}", ""}},
 	invariant.MessageHeld:    {{"ghost", "{reader}", ""}},
@@ -75,7 +75,7 @@ var mends = map[invariant.Rule][]fix{
 	invariant.Expiring:       {{"expiries", "", ""}},
 }
 
-// anew makes the lock of a group anew from what is there.
+// anew is the fix that rebuilds a group's lock from its stored messages.
 var anew = fix{"group", "{group}", ""}
 
 func findingOf(d invariant.Difference) finding {
@@ -90,14 +90,14 @@ func findingOf(d invariant.Difference) finding {
 	return f
 }
 
-// check tells what is stored of an entity to the checker of the invariants.
+// check feeds an entity's stored state to the invariant checker.
 type check struct {
 	r        *raw
 	rules    *invariant.Checker
 	messages int64
-	dead     map[int64]bool // numbers that hold up groups → whether they are dead letters
+	dead     map[int64]bool // sequence numbers that park groups → whether that dead letter exists
 	noBody   []string       // scheduled numbers without a message
-	orphans  []string       // scheduled messages without an instant
+	orphans  []string       // scheduled messages without a due time
 	index    int64          // entries of ix, in a sub-queue
 	indexed  bool
 }
@@ -110,7 +110,7 @@ func newCheck(path string, r *raw) *check {
 	return &check{r: r, rules: invariant.NewChecker(path, readers), dead: map[int64]bool{}}
 }
 
-// nothing tells of an entity of which nothing is there.
+// nothing returns the finding for an entity whose keys are all missing.
 func (c *check) nothing() []finding {
 	c.rules.Missing(invariant.Stored, invariant.About{})
 	return c.findings(invariant.Rest{Groups: func(func(invariant.Group) bool) {}})
@@ -121,7 +121,7 @@ func (c *check) row(m *broker.StoredMessage, _ rowOrder) {
 	c.messages = c.rules.Messages()
 }
 
-// end tells the rest, and returns all that was found.
+// end passes the remaining state to the checker and returns all findings.
 func (c *check) end(p *placer) []finding {
 	c.missing(p)
 	rest := invariant.Rest{Groups: c.groups(p), Pauses: slices.Sorted(maps.Keys(p.resting)), DeadLetters: c.dead, Counts: broker.Counts{
@@ -139,7 +139,7 @@ func (c *check) end(p *placer) []finding {
 	return c.findings(rest)
 }
 
-// findings are the differences with what mends them.
+// findings pairs the checker's differences with their fixes.
 func (c *check) findings(rest invariant.Rest) []finding {
 	var out []finding
 	for _, d := range c.rules.End(rest) {
@@ -150,7 +150,7 @@ func (c *check) findings(rest invariant.Rest) []finding {
 
 func (c *check) meta(counter string) int64 { return record.Int(c.r.meta[counter]) }
 
-// missing tells which names of messages name none.
+// missing reports dangling references to messages.
 func (c *check) missing(p *placer) {
 	for _, ref := range slices.Sorted(maps.Keys(p.inList)) {
 		for _, l := range p.inList[ref] {
@@ -174,7 +174,7 @@ func (c *check) missing(p *placer) {
 	}
 }
 
-// groups puts together what the keys tell of each group.
+// groups assembles each group's state from the keys.
 func (c *check) groups(p *placer) iter.Seq[invariant.Group] {
 	ready := map[string]bool{}
 	for _, z := range c.r.ready {
@@ -206,8 +206,8 @@ func (c *check) groups(p *placer) iter.Seq[invariant.Group] {
 	}
 }
 
-// lookAround reads what rows do not tell: whether scheduled messages are there, whether dead letters that hold groups up are, and how
-// long the index of a sub-queue is.
+// lookAround reads what the rows do not show: whether the scheduled messages and the dead letters that park groups exist, and the
+// size of a sub-queue's index.
 func (au *Auditor) lookAround(ctx context.Context, c *check) error {
 	if err := au.lookScheduled(ctx, c); err != nil {
 		return err
@@ -242,7 +242,7 @@ func (au *Auditor) lookAround(ctx context.Context, c *check) error {
 	return nil
 }
 
-// lookScheduled compares the instants of scheduled messages with the messages, whose bodies stay where they are.
+// lookScheduled matches the due times of scheduled messages against the messages, without fetching bodies.
 func (au *Auditor) lookScheduled(ctx context.Context, c *check) error {
 	known := make(map[string]bool, len(c.r.sch))
 	for some := range slices.Chunk(c.r.sch, lookFields) {
@@ -268,7 +268,7 @@ func (au *Auditor) lookScheduled(ctx context.Context, c *check) error {
 	if err != nil || stored == int64(len(known)-len(c.noBody)) {
 		return au.conn.Fault("audit", err)
 	}
-	all, err := au.store.hashOf(ctx, c.r.prefix+"schm") // only when somebody damaged it: this reads bodies
+	all, err := au.store.hashOf(ctx, c.r.prefix+"schm") // only if the data is damaged, since this reads bodies
 	for n := range all {
 		if !known[n] {
 			c.orphans = append(c.orphans, n)

@@ -1,3 +1,3 @@
-// Package audit owns the comparison of what is stored with the list of package invariant, and its repair. It may use package
-// inspect, and what is below. It is used by redisbroker.
+// Package audit checks stored data against the rules of package invariant, and repairs it. It may use package inspect and
+// lower layers. It is used by redisbroker.
 package audit

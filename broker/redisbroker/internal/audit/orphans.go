@@ -17,8 +17,8 @@ import (
 // child is an unfinished job that a workflow has started.
 type child struct{ uid, escapedID, parentQueue, parentID string }
 
-// orphans returns the children on queue that can go on although no workflow awaits them, and cancels them if asked to. The parents may be in other
-// slots, so it reads them first and the children last: a child that is still going then was not just being cancelled.
+// orphans returns the children on queue that can still run although no workflow awaits them, and cancels them if asked to. The parents may be in
+// other slots, so it reads them first and the children last: a child that is still running then was not just being cancelled.
 func (au *Auditor) orphans(ctx context.Context, queue string, children []child, cancel bool) ([]broker.Difference, error) {
 	if err := au.awaitFences(ctx, children); errors.Is(err, conn.ErrFenced) && !cancel {
 		return nil, nil // a restored snapshot is audited before its hosts start
@@ -88,7 +88,7 @@ func (au *Auditor) notAwaited(ctx context.Context, queue string, children []chil
 	for i, c := range children {
 		state, _ := parents[i].Val()[0].(string)
 		flow, _ := parents[i].Val()[1].(string)
-		hadCompleted := parents[i].Val()[2] != nil // in writes that Redis lost, so it must finish and not be undone
+		hadCompleted := parents[i].Val()[2] != nil // it completed in writes that Redis lost, so it must finish and not be undone
 		if !awaitsChildren(state, flow) && !hadCompleted && inTransit[i].Val() == 0 {
 			suspects = append(suspects, c)
 		}
@@ -96,7 +96,7 @@ func (au *Auditor) notAwaited(ctx context.Context, queue string, children []chil
 	return suspects, nil
 }
 
-// awaitsChildren takes the fields of a job's record; record.JournalArgs writes flow.
+// awaitsChildren reports whether a workflow has open children, given two fields of its job record. record.JournalArgs writes flow.
 func awaitsChildren(state, flow string) bool {
 	const hasChildren = 3
 	parts := strings.Split(flow, ",")

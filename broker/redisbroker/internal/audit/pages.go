@@ -15,7 +15,7 @@ type page struct {
 	children              []child // only from job_audit
 }
 
-// eachPage calls such a script until it has seen all. The cursor and the repair flag follow args.
+// eachPage calls a paged audit script until its cursor is exhausted. The cursor and the repair flag follow args.
 func (au *Auditor) eachPage(ctx context.Context, script, queue string, repair bool, each func(page) error, args ...any) error {
 	c := au.conn
 	for cursor := "0"; ; {

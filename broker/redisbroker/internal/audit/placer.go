@@ -9,9 +9,9 @@ import (
 	"parley/broker/redisbroker/internal/record"
 )
 
-// rowOrder is where a row stands among those of a snapshot.
+// rowOrder is the sort key of a row in a snapshot.
 type rowOrder struct {
-	class int    // backlogs, what waits again, other entries, scheduled, dead, in transmission, transfer-dead
+	class int    // backlogs, returned messages, other entries, scheduled, dead, in transmission, transfer-dead
 	name  string // of a backlog or a transmission stream
 	pos   int64
 }
@@ -27,21 +27,21 @@ const (
 	rowTransit
 )
 
-// placer finds out where each message is, entry by entry; what it keeps is in proportion to what waits in backlogs.
+// placer determines each message's place, entry by entry. Its memory grows with the messages in backlogs.
 type placer struct {
 	store    *Store
 	r        *raw
 	add      func(m *broker.StoredMessage, at rowOrder)
-	inList   map[string][]listed // ref → where it waits; what is left at the end names no entry
-	inBP     map[string]int64    // ref → its place in bp; likewise
+	inList   map[string][]listed // ref → the lists that it waits in; refs left at the end are dangling
+	inBP     map[string]int64    // ref → its position in bp; refs left at the end are dangling
 	resting  map[string]bool     // plain refs in retry
-	numbers  map[string]bool     // ref of what was deferred → whether it can be received by its number now; what is left at the end names no entry
-	gone     []goneEntry         // pending, but no entry is there
+	numbers  map[string]bool     // ref of a deferred message → whether it is receivable by number now; refs left at the end are dangling
+	gone     []goneEntry         // pending, but the entry is missing
 	moved    func(chg string) bool
 	ours     record.Tops
 	unlisted record.Unlisted
 	scratch  []byte
-	size     int // of all entries of ours, also of those that nobody will get
+	size     int // bytes of all well-formed entries, including undeliverable ones
 }
 
 type listed struct {
@@ -117,7 +117,7 @@ func (p *placer) walk(ctx context.Context) error {
 // entry makes the rows of one entry: one for each place that it is in.
 func (p *placer) entry(lane string, e *lookedAt) {
 	if p.ours.Foreign(lane, e.id, e.unread) {
-		return // whoever reads it, or a sweep, makes a dead letter of it: no counter has it
+		return // a reader or a sweep will dead-letter it; no counter includes it
 	}
 	if lane == record.UsualLane && e.holder == "" && !e.unread {
 		e.holder = p.unlistedHolder(e.id)
@@ -141,7 +141,7 @@ func (p *placer) entry(lane string, e *lookedAt) {
 		case record.Retry:
 			place = broker.PlaceRetry
 		case record.Backlog:
-		default: // in a list and in somebody's hands
+		default: // both in a list and locked
 			put(*m, broker.PlaceHeld, rowOrder{rowBacklog, l.group, l.pos})
 		}
 		c := *m
@@ -165,7 +165,7 @@ func (p *placer) entry(lane string, e *lookedAt) {
 	}
 }
 
-// unlistedHolder returns who has an entry of the usual lane that has been read and is not pending, or "" if nobody does.
+// unlistedHolder returns the holder of a default-lane entry that has been read but is not pending, or "".
 func (p *placer) unlistedHolder(id string) string {
 	if p.r.meta["state"] != "" && len(p.inList[id]) > 0 {
 		return record.Backlog
@@ -174,7 +174,7 @@ func (p *placer) unlistedHolder(id string) string {
 	return reader
 }
 
-// alone is the place of an entry that no list names.
+// alone returns the place of an entry that is in no list.
 func (p *placer) alone(m *broker.StoredMessage, e *lookedAt) broker.Place {
 	switch {
 	case e.unread:
@@ -187,7 +187,7 @@ func (p *placer) alone(m *broker.StoredMessage, e *lookedAt) broker.Place {
 	return broker.PlaceHeld
 }
 
-// stored decodes one entry and what is known of it.
+// stored decodes one entry with its stored attributes.
 func (p *placer) stored(lane string, e *lookedAt) *broker.StoredMessage {
 	if len(p.scratch) < e.size {
 		p.scratch = make([]byte, e.size)
@@ -208,7 +208,7 @@ func (p *placer) stored(lane string, e *lookedAt) *broker.StoredMessage {
 		m.Uncertain = record.FillAttempts(&m.Message, s, p.r.meta["epoch"])
 	}
 	switch {
-	case m.Dead != nil: // its conversation is its queue's, it waits alone
+	case m.Dead != nil: // its conversation belongs to the parent queue, so it has no group here
 	case m.SessionID != "":
 		m.LockName = record.SessionGroup(m.SessionID)
 	case m.Conversation != "":

@@ -11,7 +11,7 @@ import (
 	"parley/broker/redisbroker/internal/record"
 )
 
-// Sessions implements broker.Sessions. What it keeps is in proportion to the sessions.
+// Sessions implements broker.Sessions. Its memory use grows with the number of sessions.
 func (st *Store) Sessions(ctx context.Context, queue string) ([]broker.SessionInfo, error) {
 	if _, err := st.dir.QueueEntry(ctx, queue); err != nil {
 		return nil, err
@@ -69,7 +69,7 @@ func countIn(s *broker.SessionInfo, m *broker.StoredMessage) {
 	}
 }
 
-// countStates counts the keys of the states of sessions; those of conversation groups are among groups, too.
+// countStates counts the state keys of each session. groups also includes conversation groups, which it skips.
 func (st *Store) countStates(ctx context.Context, p string, groups []string, session func(id string) *broker.SessionInfo) error {
 	groups = slices.DeleteFunc(groups, record.IsDialogGroup)
 	for some := range slices.Chunk(groups, lookFields) {

@@ -17,19 +17,19 @@ import (
 	"parley/broker/redisbroker/internal/record"
 )
 
-// Store reads all that is stored of an entity, in steps that hold nobody up.
+// Store reads an entity's complete stored state, in short steps that do not block the server.
 type Store struct {
 	conn     *conn.Client
 	dir      *catalog.Directory
 	messages *inspect.Messages
 }
 
-// NewStore returns one that reads by conn.
+// NewStore returns a Store that reads through conn.
 func NewStore(conn *conn.Client, dir *catalog.Directory, messages *inspect.Messages) *Store {
 	return &Store{conn: conn, dir: dir, messages: messages}
 }
 
-// raw is what is stored of one entity, a queue or a sub-queue, but for its entries; snapshot and audit read it.
+// raw is the stored state of a queue or sub-queue, except its stream entries. Snapshot and audit use it.
 type raw struct {
 	prefix             string
 	meta, dmeta, tmeta map[string]string
@@ -40,14 +40,14 @@ type raw struct {
 	bp, tm, sch, df    []redis.Z
 	lists              map[string][]string // lock name → refs, in receive order
 	shared             map[string][]string // lock name → lock tokens that share the lock
-	held               map[string][]string // reader → what it holds of lane 5, oldest first; filled while the entries are looked at
+	held               map[string][]string // reader → its entries in lane 5, oldest first; filled while the entries are read
 	transit            []string            // names of transmission streams, sorted
 	retained           int64
-	expiring           *int64 // what ex lists; nil while it is being made
+	expiring           *int64 // size of the expiry index ex; nil while it is being built
 	now                int64
 }
 
-// Snapshot tells all that is kept about a queue. It walks the whole queue and is consistent only while nothing else runs.
+// Snapshot returns the complete stored state of a queue. It walks the whole queue and is consistent only while nothing else runs.
 func (st *Store) Snapshot(ctx context.Context, queue string) (broker.Snapshot, error) {
 	if _, err := st.dir.QueueEntry(ctx, queue); err != nil {
 		return broker.Snapshot{}, err
@@ -76,7 +76,7 @@ func (st *Store) Snapshot(ctx context.Context, queue string) (broker.Snapshot, e
 	return s, err
 }
 
-// fillScheduled says which messages the rows are whose time has not come, and when it comes.
+// fillScheduled fills in the message and due time of each scheduled row.
 func (st *Store) fillScheduled(ctx context.Context, p string, rows []broker.StoredMessage) error {
 	all, err := st.messages.ScheduledHeads(ctx, p, len(rows))
 	for _, m := range all {
@@ -156,7 +156,7 @@ func (st *Store) snapshotOf(ctx context.Context, queue string, r *raw) (broker.S
 	return s, nil
 }
 
-// snapshotRows collects rows, and puts those of one place in the order in which it gives them out.
+// snapshotRows collects rows, and sorts those of each place into delivery order.
 type snapshotRows struct {
 	list []placedRow
 }
@@ -189,7 +189,7 @@ func zTimes(zs []redis.Z) map[string]time.Time {
 	return out
 }
 
-// unitsOf are the units of a reader that holds the entries held in the usual lane.
+// unitsOf returns a reader's units, given its window record and the entries that it holds in the default lane.
 func unitsOf(w record.Window, held []string) []broker.UnitSnapshot {
 	var out []broker.UnitSnapshot
 	for _, u := range w.Units {
@@ -210,8 +210,8 @@ func unitsOf(w record.Window, held []string) []broker.UnitSnapshot {
 	return out
 }
 
-// readRaw reads what is stored of one entity but for its entries, in steps that hold nothing up. meta comes first: its change
-// counter says later whether the entity moved meanwhile.
+// readRaw reads an entity's stored state, except its entries, in short steps. It reads meta first, so that its change counter
+// later shows whether the entity changed meanwhile.
 func (st *Store) readRaw(ctx context.Context, p string, names *keyNames) (*raw, error) {
 	r := &raw{prefix: p, lists: map[string][]string{}, shared: map[string][]string{}, held: map[string][]string{}}
 	var err error
@@ -283,7 +283,7 @@ func (st *Store) readLists(ctx context.Context, r *raw, names *keyNames) error {
 	return nil
 }
 
-// readLines reads what waits for group g: in its own lists, and in those of the guests that bw names.
+// readLines reads group g's backlog: its own lists, and those of the guest conversations that bw names.
 func (st *Store) readLines(ctx context.Context, r *raw, g string) error {
 	lines := []string{g}
 	if record.IsDialogGroup(g) {
@@ -334,7 +334,7 @@ type keyNames struct {
 	states   []string        // lock names of groups with a state
 }
 
-// scanNames walks the keys that begin with prefix once: prefix of an entity → names.
+// scanNames scans the keys that begin with prefix once, and returns their names by entity prefix.
 func (st *Store) scanNames(ctx context.Context, prefix string) (map[string]*keyNames, error) {
 	out := map[string]*keyNames{}
 	err := st.conn.EachKey(ctx, prefix, func(keys []string) error {
@@ -350,7 +350,7 @@ func (st *Store) scanNames(ctx context.Context, prefix string) (map[string]*keyN
 			case "b":
 				g := name[:max(0, strings.LastIndexByte(name, ':'))]
 				if record.IsDialogGroup(g) {
-					g, _, _ = strings.Cut(g, "/") // a guest of it
+					g, _, _ = strings.Cut(g, "/") // the list of a guest conversation of the group
 				}
 				n.groups[g] = true
 			case "tx":

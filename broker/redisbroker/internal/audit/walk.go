@@ -9,14 +9,14 @@ import (
 	"parley/broker/redisbroker/internal/record"
 )
 
-// How much one command of a look reads. Nothing that audit calls may hold the server up, whatever a queue holds.
+// Limits on what one audit command reads, so that audit never blocks the server, whatever a queue holds.
 const (
 	lookFields  = 1000    // of a hash, a list or a sorted set
 	lookEntries = 1000    // of a stream
-	lookBytes   = 1 << 20 // of bodies that a script passes over, at most about twice as many
+	lookBytes   = 1 << 20 // bodies that one script call scans; it may scan up to about twice this
 )
 
-// lookedAt is one entry of a stream as chunk tells of it.
+// lookedAt is one stream entry as the chunk script reports it.
 type lookedAt struct {
 	id     string
 	fields int
@@ -26,11 +26,11 @@ type lookedAt struct {
 	kind   string // of a transmission entry: kind and number in the conversation
 	rest   string // of a transmission entry: the rest of the header
 	holder string // the consumer name it is pending for, or ""
-	unread bool   // the group has not given it out
+	unread bool   // the consumer group has not delivered it
 }
 
-// lookStream calls f with every entry of a stream in order, and gone with each pending entry that is no more there. It stops
-// when f or moved says so; moved is told the change counter at each step.
+// lookStream calls f with every entry of a stream in order, and gone with each pending entry that no longer exists. It
+// passes the change counter to moved at each step, and stops when f or moved asks it to.
 func (st *Store) lookStream(ctx context.Context, prefix, name string, moved func(chg string) bool, f func(*lookedAt), gone func(id, holder string)) error {
 	for start := "-"; start != ""; {
 		a, err := st.conn.RepeatStrings(ctx, "chunk", prefix+"meta", name, start, lookEntries, lookBytes)

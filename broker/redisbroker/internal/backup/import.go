@@ -15,7 +15,8 @@ import (
 // cleanupTime bounds the removal of a failed import. The next import removes what is left.
 const cleanupTime = time.Minute
 
-// importer holds a namespace by a marker in place of its catalog's version. Clients reject the marker, and a later import replaces it.
+// importer locks a namespace by storing a marker in place of its catalog's version. Clients reject the marker, and a later import
+// replaces it.
 type importer struct {
 	conn   *conn.Client
 	marker string
@@ -90,7 +91,8 @@ func (im importer) notEmpty(content string) error {
 
 var errOvertaken = broker.ErrInUse.With("another import or client has taken over the namespace; run one import at a time")
 
-// swapVersion is a change of no definitions. A full Redis allows it, so that an unfinished import can be removed.
+// swapVersion swaps the catalog's version without changing definitions. It works on a full Redis, so that an unfinished
+// import can be removed.
 func (im importer) swapVersion(ctx context.Context, from, to string) error {
 	reply, err := im.conn.Repeat(ctx, "define", keyPrefix(im.conn)+versionKey, im.conn.Now(), from, to, "f", 0, 0, 0)
 	if err == nil && reply != "DONE" {
@@ -99,7 +101,7 @@ func (im importer) swapVersion(ctx context.Context, from, to string) error {
 	return im.conn.Fault("import", err)
 }
 
-// checkClaim precedes each batch of writes.
+// checkClaim verifies, before each batch of writes, that this import still holds the namespace.
 func (im importer) checkClaim(ctx context.Context) error {
 	version, err := readVersion(ctx, im.conn)
 	if err == nil && version != im.marker {
@@ -124,7 +126,8 @@ func (im importer) clear(ctx context.Context) error {
 	})
 }
 
-// fill reads back what it has written. That finds writes that a failover lost, a Cluster's client repeated, or another client added.
+// fill writes the file's keys and reads them back. That finds writes that a failover lost, a Cluster's client repeated, or another
+// client added.
 func (im importer) fill(ctx context.Context, file *fileReader, written *tally) error {
 	if err := im.clear(ctx); err != nil {
 		return err

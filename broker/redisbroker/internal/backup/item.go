@@ -91,7 +91,7 @@ const (
 	databasesKey = ownKeys + "databases"
 )
 
-// inNamespace tells the keys of a namespace from those of one whose name begins with its name.
+// inNamespace distinguishes the keys of a namespace from those of one whose name begins with its name.
 func inNamespace(name string) bool {
 	return strings.HasPrefix(name, ownKeys) || strings.HasPrefix(name, queueKeys)
 }
@@ -103,12 +103,12 @@ func hasSubject(name string, subjects ...string) bool {
 	return isOwn && slices.Contains(subjects, subject)
 }
 
-// isCopied leaves out the hosts' heartbeats, console sessions, and the version, which is in the header.
+// isCopied reports whether a key is exported. Host heartbeats, console sessions and the version, which is in the header, are not.
 func isCopied(name string) bool {
 	return inNamespace(name) && name != versionKey && !hasSubject(name, "hosts", "host", "logins")
 }
 
-// isUserData leaves out what a host writes merely by running, which an import may replace.
+// isUserData is false for keys that a host writes merely by running, which an import may replace.
 func isUserData(name string) bool {
 	return isCopied(name) && !hasSubject(name, "history", "stats", "activity", "events", "boot", "migrated", "databases")
 }

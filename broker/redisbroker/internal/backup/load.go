@@ -16,7 +16,7 @@ import (
 // batchItems also keeps a command below conn.MaxArguments.
 const batchItems = 1000
 
-// loader writes items in batches. A file chooses neither the commands nor the beginning of their keys.
+// loader writes items in batches. The file cannot choose the commands or the key prefix.
 type loader struct {
 	importer
 	source record.Namespace

@@ -63,7 +63,7 @@ type scanner struct {
 	conn     *conn.Client
 	tally    *tally
 	file     *fileWriter // nil for a pass that only verifies
-	together int         // keys whose first pages are read in one round trip
+	together int         // number of keys whose first pages are read in one round trip
 }
 
 func scan(ctx context.Context, c *conn.Client, t *tally, file *fileWriter) error {

@@ -1,5 +1,5 @@
-// Package bulkstate stores the progress of bulk actions, so that any client can watch, cancel or resume one. It may use package conn and what
-// is below. It is used by redisbroker.
+// Package bulkstate stores the progress of bulk actions, so that any client can watch, cancel or resume one. It may use package conn and
+// lower layers. It is used by redisbroker.
 package bulkstate
 
 import (
@@ -16,7 +16,7 @@ import (
 // Limits of a namespace's bulk actions.
 const (
 	maxRunning = 16
-	maxOfToken = 4 // running ones of one scoped token
+	maxOfToken = 4 // running actions per scoped token
 	maxKept    = 50
 	keptFor    = 7 * 24 * time.Hour
 	lease      = 15 * time.Second // without a save for this long, the runner counts as dead
@@ -45,7 +45,8 @@ type Record struct {
 	Data   string
 }
 
-// NewRunner returns a unique name for one run of an action. scopedToken is whose share it counts towards, or "" for a caller without a scope.
+// NewRunner returns a unique name for one run of an action. scopedToken is the token whose quota it counts towards, or "" for a caller
+// without a scope.
 func (Store) NewRunner(scopedToken string) string {
 	return rand.Text() + "@" + record.Escape(scopedToken)
 }

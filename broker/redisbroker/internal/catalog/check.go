@@ -36,7 +36,7 @@ func NewChecker(t broker.MessageType) (checker, error) {
 const (
 	decodingMemory = 128 << 20 // of all checks under way
 	decodedPerByte = 64        // a list of tiny objects takes the most
-	smallBody      = 4 << 10   // is checked without waiting
+	smallBody      = 4 << 10   // checked without waiting for memory
 )
 
 var decoding = semaphore.NewWeighted(decodingMemory)
@@ -55,8 +55,8 @@ func withinDecodingMemory(check func(context.Context, []byte) error) func(contex
 	}
 }
 
-// storedChecker is the checker of a type that is defined already. One with schemas that are refused by now (an older version took them) fits no
-// body: its messages bounce with the reason, and everything else of the namespace goes on.
+// storedChecker returns the checker of a stored message type. If its schemas no longer compile (an older version accepted them), it rejects
+// every body: those messages bounce with the reason, and the rest of the namespace keeps working.
 func storedChecker(t broker.MessageType) (checker, error) {
 	c, err := NewChecker(t)
 	if !errors.Is(err, validate.ErrSchema) {
@@ -69,10 +69,10 @@ func storedChecker(t broker.MessageType) (checker, error) {
 	return checker{letter: "N", check: refuse}, nil
 }
 
-// Arrival is the check of a body that the receiving side makes (MT-4): the code and text of the Error that bounces, or "". Both
-// sides share the namespace's definitions, so it is made where the body is at hand: at the sender's commit or by the transmitter.
-// Whether the service lists the contract (CT-8) is asked by the script that begins the conversation there, and never again.
-// A check is bounded, and ends with ctx: that is the error.
+// Arrival runs the receiving side's body validation (MT-4). It returns the code and text of the Error to bounce, or "". Both
+// sides share the definitions, so it runs where the body is available: at the sender's commit or in the transmitter. Whether the
+// service lists the contract (CT-8) is checked once, by the script that begins the conversation there. err is set if ctx ends
+// during the check.
 func (d *Known) Arrival(ctx context.Context, ep *record.Endpoint, m *broker.Outgoing) (code, text string, err error) {
 	if ep == nil {
 		return "", "", nil
@@ -84,8 +84,8 @@ func (d *Known) Arrival(ctx context.Context, ep *record.Endpoint, m *broker.Outg
 	return d.invalid(ctx, typ, m.Body, ep.Role == "T")
 }
 
-// invalid returns the negative code and the text of the Error that bounces, or "" when body is fit for its type. initiator says
-// which side receives it (MT-4).
+// invalid returns the negative code and the text of the Error that bounces, or "" when body is valid for its type. initiator
+// says which side receives it (MT-4).
 func (d *Known) invalid(ctx context.Context, typ string, body []byte, toInitiator bool) (code, text string, err error) {
 	c, ok := d.checks[typ]
 	if !ok {

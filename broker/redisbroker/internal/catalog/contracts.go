@@ -8,7 +8,7 @@ import (
 	"parley/broker/redisbroker/internal/record"
 )
 
-// Contract returns a contract; a name that is not known is looked for on the server.
+// Contract returns a contract. On a cache miss it asks the server.
 func (d *Directory) Contract(ctx context.Context, name string) (broker.Contract, bool, error) {
 	return seek(ctx, d, func(k *Known) (broker.Contract, bool) {
 		c, ok := k.contract[name]
@@ -16,8 +16,8 @@ func (d *Directory) Contract(ctx context.Context, name string) (broker.Contract,
 	})
 }
 
-// CheckContract is the sender's side check (CT-7, CT-9). A dialog lives on when the directory has lost its contract: then anything may
-// be sent on it but system types.
+// CheckContract is the sender's side check (CT-7, CT-9). If the directory has lost a dialog's contract, the dialog continues and
+// allows all but system types.
 func (d *Directory) CheckContract(ctx context.Context, contract string, initiator bool, typ string) error {
 	if typ == "" {
 		typ = broker.TypeDefault
@@ -39,7 +39,7 @@ func (d *Directory) CheckContract(ctx context.Context, contract string, initiato
 	return broker.CheckDirection(c, initiator, typ)
 }
 
-// ContractsOf returns the contracts that a service lists as they stand in the hash svc, where scripts look for one between commas.
+// ContractsOf returns a service's contracts in the comma-delimited form of the hash svc, which scripts search.
 func (d *Known) ContractsOf(service string) string {
 	out := ","
 	for _, c := range d.services[service].Contracts {

@@ -5,13 +5,13 @@ import (
 	"parley/broker/redisbroker/internal/record"
 )
 
-// Decode makes a message of an entry. What no entry says is added from the directory.
+// Decode decodes a stream entry into a message, and fills in the fields that come from the directory.
 func (d *Directory) Decode(ref, head string, body []byte) (m broker.Message, ok bool) {
 	ok = d.DecodeInto(&m, ref, head, body)
 	return m, ok
 }
 
-// DecodeInto is Decode into a message that is zero.
+// DecodeInto is like Decode, but fills m, which must be zero.
 func (d *Directory) DecodeInto(m *broker.Message, ref, head string, body []byte) bool {
 	ok := record.DecodeInto(m, ref, head, body)
 	if ok {
@@ -20,7 +20,7 @@ func (d *Directory) DecodeInto(m *broker.Message, ref, head string, body []byte)
 	return ok
 }
 
-// DecodeOf is DecodeInto for an entry of a queue or sub-queue that is handed out.
+// DecodeOf is DecodeInto for an entry of a queue or sub-queue that is being delivered.
 func (d *Directory) DecodeOf(queue string, m *broker.Message, ref, head string, body []byte) bool {
 	ok := d.DecodeInto(m, ref, head, body)
 	if ok {
@@ -45,7 +45,7 @@ func (d *Directory) DecodeIn(lane, id, head string, body []byte) (broker.Message
 	return m, stored
 }
 
-// Letter is how the body of a message is validated, as Service Broker writes it.
+// Letter returns Service Broker's letter for the validation of m's body.
 func (d *Directory) Letter(m *broker.Message) string {
 	switch m.Kind {
 	case broker.KindDialogTimer, broker.KindEndDialog:
@@ -56,7 +56,7 @@ func (d *Directory) Letter(m *broker.Message) string {
 	return d.Now().letter(m.Type)
 }
 
-// EntryFields is the only field of an entry: its header and its body.
+// EntryFields splits the single field of a stream entry into header and body.
 func EntryFields(v map[string]any) (head string, body []byte) {
 	for k, x := range v {
 		s, _ := x.(string)

@@ -15,25 +15,25 @@ import (
 	"parley/broker/validate"
 )
 
-// Directory is what a client knows of its namespace: {ns}:entities, read again when {ns}:version moved. Looking never blocks
-// on Redis more often than once in refreshEvery, except for a name that is not known. What is known is used when it cannot be
-// refreshed: a node that is down is no reason to stop the queues of the others.
+// Directory is a client's cache of its namespace's definitions: {ns}:entities, reloaded when {ns}:version changes. Lookups
+// call Redis at most once per refreshEvery, except for unknown names. If a refresh fails, the cache is still used, so that
+// one dead node does not stop the queues on the others.
 type Directory struct {
 	conn       *conn.Client
 	content    atomic.Pointer[Known]
-	refreshing atomic.Bool // one looks, the others use what is known
+	refreshing atomic.Bool // one goroutine refreshes while the others use the cache
 	foreign    context.Context
-	refuse     context.CancelCauseFunc // ends foreign
+	refuse     context.CancelCauseFunc // cancels foreign
 
 	unvalidated sync.Map // the pairs of queue and message type that ValidatePlain has warned of
 
-	mu      sync.Mutex // guards everything below, and that content is replaced
+	mu      sync.Mutex // guards the fields below, and the replacement of content
 	checked time.Time
-	failing bool // the last refresh failed, and it was said
-	// Looks are numbered as they begin, since their answers come in any order.
-	looks   uint64 // the last that began
-	taken   uint64 // the one that content is from
-	doubted uint64 // the last that began before a change was heard of
+	failing bool // the last refresh failed, and that was logged
+	// Reads are numbered when they begin, since their replies may arrive in any order.
+	looks   uint64 // the latest read that began
+	taken   uint64 // the read that content came from
+	doubted uint64 // the latest read that began before a change notification
 }
 
 // NewDirectory returns a directory that was not read yet.
@@ -46,10 +46,10 @@ func NewDirectory(conn *conn.Client) *Directory {
 
 const (
 	refreshEvery = 5 * time.Second
-	refreshAgain = time.Second // after one that failed
+	refreshAgain = time.Second // delay after a failed refresh
 )
 
-// Load reads the directory when its version moved. Errors: broker.ErrFormat, those of a look at the server.
+// Load reloads the directory if its version changed. Errors: broker.ErrFormat, and those of a Redis call.
 func (d *Directory) Load(ctx context.Context) error {
 	d.mu.Lock()
 	d.looks++
@@ -62,7 +62,7 @@ func (d *Directory) Load(ctx context.Context) error {
 	if err := d.accept(v); err != nil {
 		return err
 	}
-	if now := d.Now(); v != "" && now.Version == v && now.IsRead() { // after a flush there is none, as after forget
+	if now := d.Now(); v != "" && now.Version == v && now.IsRead() { // the version is empty after a flush, and after Forget
 		d.mu.Lock()
 		defer d.mu.Unlock()
 		d.confirm(look)
@@ -75,7 +75,7 @@ func (d *Directory) Load(ctx context.Context) error {
 	return d.fill(look, v, all)
 }
 
-// fill takes over a directory that was read, all or nothing of it; nothing when a later look was quicker.
+// fill atomically installs the directory that was read, unless a later read has already been installed.
 func (d *Directory) fill(look uint64, version string, all map[string]string) error {
 	fresh := newKnown(version)
 	for k, v := range all {
@@ -99,18 +99,17 @@ func (d *Directory) fill(look uint64, version string, all map[string]string) err
 	return nil
 }
 
-// confirm notes that what is known is fresh, unless a change was heard of since the look began; d.mu is held.
+// confirm marks the cache as fresh, unless a change notification came since the read began. The caller holds d.mu.
 func (d *Directory) confirm(look uint64) {
 	if look > d.doubted {
 		d.checked = time.Now()
 	}
 }
 
-// Now returns what is known, whatever comes next.
+// Now returns the cached definitions as an immutable snapshot, without refreshing.
 func (d *Directory) Now() *Known { return d.content.Load() }
 
-// Fresh makes sure that what is known is not older than refreshEvery, or cannot be refreshed. Errors: broker.ErrFormat; those of a look at the server when
-// nothing is known.
+// Fresh refreshes the cache if it is older than refreshEvery. It returns broker.ErrFormat, or the Redis error if the refresh failed and nothing is cached.
 func (d *Directory) Fresh(ctx context.Context) error {
 	if err := context.Cause(d.foreign); err != nil {
 		return err
@@ -140,7 +139,7 @@ func (d *Directory) Fresh(ctx context.Context) error {
 	return nil
 }
 
-// refreshed notes how a refresh ended, and says when that changed.
+// refreshed records a refresh's result, and logs when refreshes start or stop failing.
 func (d *Directory) refreshed(err error) {
 	d.mu.Lock()
 	was := d.failing
@@ -156,7 +155,7 @@ func (d *Directory) refreshed(err error) {
 	}
 }
 
-// seek finds what is known under a name; one that is not known is looked for on the server.
+// seek looks up a definition in the cache, and reloads from the server on a miss.
 func seek[T any](ctx context.Context, d *Directory, find func(*Known) (T, bool)) (x T, ok bool, err error) {
 	for try := 0; ; try++ {
 		if x, ok = find(d.Now()); ok || try == 1 {
@@ -168,7 +167,7 @@ func seek[T any](ctx context.Context, d *Directory, find func(*Known) (T, bool))
 	}
 }
 
-// QueueEntry returns a queue's entry. Errors: broker.ErrUnknownEntity, those of a look at the server.
+// QueueEntry returns a queue's entry. Errors: broker.ErrUnknownEntity, and those of a Redis call.
 func (d *Directory) QueueEntry(ctx context.Context, name string) (QueueEntry, error) {
 	if err := d.Fresh(ctx); err != nil {
 		return QueueEntry{}, err
@@ -211,8 +210,8 @@ func (d *Directory) QueueOfHandle(ctx context.Context, handle string) (string, e
 	return q, err
 }
 
-// Forget makes the next look read all of it again: behind a new connection there may be a server with another history, whose version
-// says nothing about what is known here.
+// Forget forces a full reload at the next lookup. A new connection may lead to a server with another history, whose version is not
+// comparable with the cached one.
 func (d *Directory) Forget() {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -222,7 +221,7 @@ func (d *Directory) Forget() {
 	d.checked, d.doubted = time.Time{}, d.looks
 }
 
-// Stale makes the next look ask the server.
+// Stale makes the next lookup check the version on the server.
 func (d *Directory) Stale() {
 	d.mu.Lock()
 	defer d.mu.Unlock()

@@ -1,4 +1,4 @@
-// Package catalog owns what a client knows of its namespace: queues, services, types, contracts, endpoints. What is known is a
-// value that never changes; a refresh replaces it. It may use package conn, and what is below. It is used by every package
-// above it; none of them reads the directory by itself.
+// Package catalog caches a namespace's definitions in the client: queues, services, types, contracts, endpoints. The cache is
+// an immutable value that a refresh replaces. It may use package conn and lower layers. Every higher layer uses it, and none
+// reads the directory directly.
 package catalog

@@ -14,7 +14,7 @@ import (
 	"parley/broker/redisbroker/internal/server"
 )
 
-// Endpoints tells what never changes of conversations: it keeps those lately seen, so that a hand-out needs no look-up for a known one.
+// Endpoints caches the immutable fields of recently seen conversation endpoints, so that a delivery needs no lookup for them.
 type Endpoints struct {
 	conn *conn.Client
 	dir  *Directory
@@ -31,14 +31,14 @@ func NewEndpoints(conn *conn.Client, dir *Directory) *Endpoints {
 // maxSeen is how many endpoints are kept.
 const maxSeen = 50_000
 
-// Seen returns what is kept of an endpoint, or nil.
+// Seen returns a cached endpoint, or nil.
 func (es *Endpoints) Seen(handle string) *record.Endpoint {
 	es.mu.RLock()
 	defer es.mu.RUnlock()
 	return es.seen[handle]
 }
 
-// Note keeps what the server told of an endpoint.
+// Note caches an endpoint that the server returned.
 func (es *Endpoints) Note(handle string, e *record.Endpoint) {
 	es.mu.Lock()
 	defer es.mu.Unlock()
@@ -48,8 +48,8 @@ func (es *Endpoints) Note(handle string, e *record.Endpoint) {
 	es.seen[handle] = e
 }
 
-// EndpointInfo returns what never changes of the endpoints of handles, all of the queue with that prefix. Unknown ones are absent.
-// What is not known here it asks the server for, until limit has passed.
+// EndpointInfo returns the immutable fields of the endpoints of handles, which all belong to the queue at prefix. It fetches cache
+// misses from the server, with limit as the timeout. Endpoints that do not exist are omitted.
 func (es *Endpoints) EndpointInfo(ctx context.Context, prefix string, handles []string, limit time.Duration) (map[string]*record.Endpoint, error) {
 	out := make(map[string]*record.Endpoint, len(handles))
 	var missing []string

@@ -7,10 +7,11 @@ import (
 	"parley/broker/redisbroker/internal/record"
 )
 
-// Foreign ends when the namespace was found in another format than this client's, with broker.ErrFormat as its cause. Nothing of it is used from then on.
+// Foreign returns a context that is cancelled with broker.ErrFormat once the namespace is found in a storage format that this client does not support.
+// The client then stops using the namespace.
 func (d *Directory) Foreign() context.Context { return d.foreign }
 
-// accept refuses a directory of that version when it is in another format.
+// accept returns an error if the directory's version has an unsupported storage format.
 func (d *Directory) accept(version string) error {
 	format, build := record.Stamped(version)
 	if format >= record.FirstFormat && format <= record.LatestFormat {

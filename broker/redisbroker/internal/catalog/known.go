@@ -20,22 +20,23 @@ type QueueEntry struct {
 	Updated  int64 `json:",omitempty"` // ms, when its settings were last changed
 }
 
-// Mark is what the directory holds about a definition besides itself. It outlives it, so that no host brings back what was removed.
+// Mark is the directory's metadata about a definition. It outlives the definition as a tombstone, so that no host recreates what
+// was removed.
 type Mark struct {
-	Sources  []string `json:",omitempty"` // who has brought it and not given it up
-	Revision int64    `json:",omitempty"` // the highest that named it, or removed it
+	Sources  []string `json:",omitempty"` // the sources that currently define it
+	Revision int64    `json:",omitempty"` // the highest revision that defined or removed it
 	By       string   `json:",omitempty"` // the source of that revision
 	Removed  int64    `json:",omitempty"` // ms, when it was removed on purpose; 0: it was not, or was defined again
 	Client   string   `json:",omitempty"` // who removed it
-	Paused   bool     `json:",omitempty"` // of a schedule
+	Paused   bool     `json:",omitempty"` // the schedule is paused
 
 	RolledBackTo *int64 `json:",omitempty"` // the lower revision of By that is in force instead of Revision
 }
 
-// Known is the content of a directory; without a map of queues it is none. It is never changed, only replaced as a whole.
+// Known is an immutable snapshot of a directory. A nil map of queues means that none was read.
 type Known struct {
 	Version  string
-	Format   int // of storage
+	Format   int // storage format
 	Topics   Topics
 	queues   map[string]QueueEntry
 	byNumber map[string]string
@@ -47,7 +48,7 @@ type Known struct {
 	notify   map[string]broker.EventNotification
 	schedule map[string]broker.Schedule
 	marks    map[broker.Ref]Mark
-	Lists    []string // entries of an earlier version, which hold all of a kind
+	Lists    []string // legacy entries, each holding all definitions of one kind
 }
 
 func newKnown(version string) *Known {
@@ -62,7 +63,7 @@ func newKnown(version string) *Known {
 	}
 }
 
-// fieldsOf are the kinds of definitions by the start of their entries in the directory.
+// fieldsOf maps the prefixes of directory entries to kinds of definitions.
 var fieldsOf = map[string]broker.EntityKind{
 	"q": broker.KindQueue, "s": broker.KindService, "m": broker.KindMessageType, "c": broker.KindContract,
 	"priority": broker.KindPriority, "notification": broker.KindNotification, "schedule": broker.KindSchedule,
@@ -78,16 +79,16 @@ func Field(r broker.Ref) string {
 	return ""
 }
 
-// MarkField names the entry of what the directory remembers about a definition.
+// MarkField names the directory entry that holds a definition's Mark.
 func MarkField(r broker.Ref) string { return "mark/" + Field(r) }
 
-// refOf is the definition of an entry.
+// refOf returns the definition that a directory field names.
 func refOf(field string) broker.Ref {
 	start, name, _ := strings.Cut(field, "/")
 	return broker.Ref{Kind: fieldsOf[start], Name: name}
 }
 
-// add takes over one entry. Those of kinds that it does not know are a later version's.
+// add parses one directory entry. It ignores unknown kinds, which a later version wrote.
 func (d *Known) add(entry string, v []byte) error {
 	kind, name, _ := strings.Cut(entry, "/")
 	switch kind {
@@ -126,8 +127,8 @@ func (d *Known) add(entry string, v []byte) error {
 	return nil
 }
 
-// addList takes over an entry of an earlier version. It overrides single entries: writing those removes the lists, so a list
-// beside them was applied later.
+// addList parses a legacy list entry. It overrides single entries: writing those removes the lists, so a list beside them
+// was applied later.
 func (d *Known) addList(kind string, v []byte) error {
 	switch kind {
 	case "p":
@@ -165,7 +166,7 @@ func has[K comparable, T any](m map[K]T, k K) bool {
 	return ok
 }
 
-// IsRead reports whether it is the content of a directory at all.
+// IsRead reports whether d was loaded from a directory.
 func (d *Known) IsRead() bool { return d.queues != nil }
 
 // Queue returns what the directory holds of a queue.
@@ -192,7 +193,7 @@ func (d *Known) service(name string) (broker.Service, bool) {
 // Mark returns what the directory remembers about a definition.
 func (d *Known) Mark(r broker.Ref) Mark { return d.marks[r] }
 
-// Marked are all definitions that the directory remembers something about, also those that were removed.
+// Marked returns all definitions that have a Mark, including removed ones.
 func (d *Known) Marked() []broker.Ref { return slices.Collect(maps.Keys(d.marks)) }
 
 // letter is the validation letter of a message type.
@@ -270,7 +271,7 @@ func byName[T broker.Definition](m map[string]T) []T {
 	return slices.SortedFunc(maps.Values(m), func(a, b T) int { return cmp.Compare(a.Ref().Name, b.Ref().Name) })
 }
 
-// Touched returns the queues that change when a definition goes, nil for all.
+// Touched returns the queues affected by removing a definition; nil means all.
 func (d *Known) Touched(r broker.Ref) []string {
 	switch r.Kind {
 	case broker.KindPriority:
@@ -311,7 +312,7 @@ func (d *Known) Schedules() []broker.Schedule { return byName(d.schedule) }
 // QueueServing is the queue of a service, "" when there is none.
 func (d *Known) QueueServing(service string) string { return d.services[service].Queue }
 
-// QueueArming is the queue that keeps a schedule.
+// QueueArming returns the queue that stores a schedule's timer.
 func (d *Known) QueueArming(schedule string) string {
 	s := d.schedule[schedule]
 	if s.ToQueue != "" {

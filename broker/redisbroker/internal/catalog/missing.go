@@ -33,5 +33,5 @@ func (d *Directory) NotFound(base *broker.Error, kind broker.EntityKind, name st
 	return near.NotFound(base, broker.Ref{Kind: kind, Name: name}, d.conn.Namespace(), d.Now().Names(kind))
 }
 
-// LostToken is what a lock token says that holds nothing (any more).
+// LostToken is the error text for a lock token that holds no message.
 const LostToken = "the lock token %s holds no message: it was settled, or its lock has ended and the message waits again; receive it anew"

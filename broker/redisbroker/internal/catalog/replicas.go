@@ -11,7 +11,7 @@ import (
 	"parley/broker/redisbroker/internal/record"
 )
 
-// Replicas has calls on a durable queue wait for the replicas that the queue wants, and tells when they did not confirm.
+// Replicas makes calls on a durable queue wait for its required replicas, and emits an event if they do not confirm.
 type Replicas struct {
 	conn *conn.Client
 	dir  *Directory
@@ -19,7 +19,7 @@ type Replicas struct {
 	doubts doubts
 }
 
-// NewReplicas returns one for the queues that dir knows.
+// NewReplicas returns a Replicas for the queues in dir.
 func NewReplicas(conn *conn.Client, dir *Directory) *Replicas {
 	return &Replicas{conn: conn, dir: dir}
 }
@@ -27,8 +27,8 @@ func NewReplicas(conn *conn.Client, dir *Directory) *Replicas {
 // notDurableEvery is the least time between two not_durable events of one client on one queue.
 const notDurableEvery = 10 * time.Second
 
-// Confirming returns a context whose script calls wait for the replicas that queue wants, and the confirmation that they fill in. Where
-// it wants none, that is ctx and one that is always met.
+// Confirming returns a context whose script calls wait for queue's required replicas, and the Confirmation that they fill in. If the
+// queue requires none, it returns ctx and a Confirmation that is always met.
 func (r *Replicas) Confirming(ctx context.Context, queue string) (context.Context, *conn.Confirmation) {
 	q, _ := r.dir.Now().Queue(queue)
 	c := &conn.Confirmation{Want: q.Settings.Durable}
@@ -38,13 +38,14 @@ func (r *Replicas) Confirming(ctx context.Context, queue string) (context.Contex
 	return conn.Confirming(ctx, c), c
 }
 
-// doubts remembers, of each queue, when this client last told that a turn was not confirmed.
+// doubts remembers, per queue, when this client last reported an unconfirmed turn.
 type doubts struct {
 	mu   sync.Mutex // guards told
 	told map[string]time.Time
 }
 
-// due reports whether an event is due, and notes that it is written. A turn that was confirmed makes the next doubt a change.
+// due reports whether a not_durable event should be emitted now, and records that. After a confirmed turn, the next
+// unconfirmed one is reported at once.
 func (d *doubts) due(queue string, met bool, now time.Time) bool {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -64,8 +65,8 @@ func (d *doubts) due(queue string, met bool, now time.Time) bool {
 	return true
 }
 
-// Settled tells, now and then, that a turn's commits were not confirmed. They count as done: to run them again would be worse than
-// what a failover may make of them.
+// Settled emits a rate-limited event if replicas did not confirm a turn's commits. The commits still count as done: rerunning them
+// would be worse than the risk of a failover.
 func (r *Replicas) Settled(ctx context.Context, queue string, c *conn.Confirmation) {
 	if c.Want == 0 || !r.doubts.due(queue, c.Met(), time.Now()) {
 		return

@@ -32,8 +32,8 @@ func (t Topics) Subscriptions(topic string) []broker.QueueSettings {
 	return subs
 }
 
-// RulesVersion tells whether two clients know the same of how a topic's messages are shared out: a digest of its settings and of its subscriptions with
-// their rules. The topic's meta has it too, so that nothing is stored by rules that have changed.
+// RulesVersion returns a digest of a topic's settings, subscriptions and rules, which shows whether two clients would fan out alike. The topic's meta
+// stores it too, so that nothing is stored under outdated rules.
 func RulesVersion(topic *broker.QueueSettings, subs []broker.QueueSettings) string {
 	sum := sha256.New()
 	w := json.NewEncoder(sum)

@@ -13,7 +13,7 @@ type Applied struct {
 	defs     broker.Definitions
 	removed  map[broker.Ref]bool // of those: by somebody, on purpose
 	seen     *catalog.Known      // what was compared with them last
-	repaired []string            // queues that were brought back outside of a housekeeping pass, which reports them
+	repaired []string            // queues that were brought back outside of a maintenance pass, which reports them
 }
 
 func (a *Applied) set(defs broker.Definitions) {
@@ -67,7 +67,7 @@ func (a *Applied) lost(known *catalog.Known) (lost broker.Definitions, removed [
 	return lost, removed
 }
 
-// broughtBack notes queues for the report of the next housekeeping pass.
+// broughtBack notes queues for the report of the next maintenance pass.
 func (a *Applied) broughtBack(queues []string) {
 	a.mu.Lock()
 	defer a.mu.Unlock()

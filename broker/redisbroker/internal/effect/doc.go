@@ -1,3 +1,3 @@
 // Package effect owns effects that a handler stages: the check at staging time and the form in which scripts take them. It may
-// use packages catalog and promote, and what is below. It is used by turn and dialog. A new effect begins here.
+// use packages catalog and promote and lower layers. It is used by turn and dialog. A new effect begins here.
 package effect

@@ -60,7 +60,7 @@ func diedIn(unit *broker.Unit, queue string) bool {
 	return unit != nil && unit.Messages[0].Dead != nil && unit.Messages[0].Dead.Source == queue
 }
 
-// checkSend finds out at staging time what can be known: the state at hand-out, the size, the contract.
+// checkSend finds out at staging time what can be known: the state at delivery, the size, the contract.
 func (en *Encoder) checkSend(ctx context.Context, unit *broker.Unit, eff *broker.Effect) error {
 	queue, err := en.dir.QueueOfHandle(ctx, eff.Conversation)
 	if err != nil {

@@ -1,3 +1,3 @@
 // Package inspect owns views of queues, messages and conversations. They change nothing but what is due. It may use packages
-// promote, catalog and dialog, and what is below. It is used by redisbroker, and the packages that act on what they show.
+// promote, catalog and dialog and lower layers. It is used by redisbroker, and the packages that act on what they show.
 package inspect

@@ -16,7 +16,7 @@ import (
 // those that wait for replicas): together they leave readers some of the client's connections.
 const ChoresAtOnce = 8
 
-// chore is a piece of housekeeping that takes several calls and holds up nothing else: a node, or something of one queue.
+// chore is a piece of maintenance that takes several calls and holds up nothing else: a node, or something of one queue.
 type chore struct{ again bool } // it was asked for while it ran
 
 // choreFunc does a chore and adds to the report what it did.

@@ -19,7 +19,7 @@ const (
 	dueLeast     = 50   // what a queue may promote in one call, however many there are
 )
 
-// nodeAgenda is what is known to want housekeeping on one node. agenda.mu guards all of it.
+// nodeAgenda is what is known to want maintenance on one node. agenda.mu guards all of it.
 type nodeAgenda struct {
 	due     map[string]int64 // key prefix, of a sub-queue too → when due has to be called, in ms of the node's clock
 	soonest int64            // no entry of due is sooner; 0: there is none

@@ -15,7 +15,7 @@ import (
 	"parley/broker/redisbroker/internal/wake"
 )
 
-// Maintainer does the housekeeping of a namespace: what is due, transmissions, dead readers, lost queues.
+// Maintainer does the maintenance of a namespace: what is due, transmissions, dead readers, lost queues.
 type Maintainer struct {
 	hub         *wake.Hub
 	conn        *conn.Client
@@ -40,7 +40,7 @@ func NewMaintainer(hub *wake.Hub, conn *conn.Client, dir *catalog.Directory, pro
 	return &Maintainer{hub: hub, conn: conn, dir: dir, promoter: promoter, schedules: schedules, definer: definer, restorer: restorer, transmitter: transmitter, state: newAgenda(), blockages: blockages{tasks: map[string]map[string]bool{}}}
 }
 
-// agenda is what the housekeeping of this client remembers between passes.
+// agenda is what the maintenance of this client remembers between passes.
 type agenda struct {
 	mu     sync.Mutex             // guards everything below, and the nodes
 	nodes  map[string]*nodeAgenda // by address; "" on a server that is no Cluster
@@ -56,7 +56,7 @@ type agenda struct {
 	tried     map[string]bool                // nodes that were called in this pass
 	failed    map[string]error               // those of them that could not be kept
 
-	changed chan struct{}  // holds one: a chore ended, or something is due that was not known
+	changed chan struct{}  // capacity 1: a chore ended, or something is due that was not known
 	running sync.WaitGroup // chores
 }
 

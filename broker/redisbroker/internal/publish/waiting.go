@@ -68,7 +68,7 @@ func (p *Publisher) storeWaiting(ctx context.Context, name string, msgs []*Messa
 	return stored, nil
 }
 
-// waiting makes messages of entries. What others wrote there, and what has expired, is for housekeeping.
+// waiting makes messages of entries. What others wrote there, and what has expired, is for maintenance.
 func (p *Publisher) waiting(ctx context.Context, name string, list []redis.XMessage) ([]*Message, error) {
 	now, err := p.Now(ctx, name)
 	if err != nil {

@@ -12,8 +12,8 @@ type LockState byte
 // The states of a lock, by the character with which they are stored.
 const (
 	LockHeld    LockState = 0   // a reader has it, or it is free and nothing waits
-	LockReady   LockState = '-' // it can be handed out
-	LockResting LockState = '~' // a retry pause runs
+	LockReady   LockState = '-' // it can be delivered
+	LockResting LockState = '~' // a backoff runs
 	LockParked  LockState = '!' // dead letters hold it up
 )
 

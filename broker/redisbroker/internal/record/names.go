@@ -11,7 +11,7 @@ import (
 const (
 	ConsumerGroup = "w"        // the group of every lane
 	Backlog       = "backlog"  // it waits for its group, or among the plain messages that come again
-	Retry         = "retry"    // it waits for the end of a retry pause
+	Retry         = "retry"    // it waits for the end of a backoff
 	Deferred      = "deferred" // it was set aside
 )
 
@@ -78,7 +78,7 @@ func SplitGroup(lock string) (session, group string) {
 	return "", strings.TrimPrefix(lock, dialogGroup)
 }
 
-// RestingName is the name under which a message waits for a retry pause to end: that of its group's lock, or, of a plain message, its reference.
+// RestingName is the name under which a message waits for a backoff to end: that of its group's lock, or, of a plain message, its reference.
 func RestingName(m *broker.Message) string {
 	switch {
 	case m.SessionID != "":

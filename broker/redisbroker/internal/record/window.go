@@ -11,7 +11,7 @@ import (
 
 // Window is the record of a host's reader in win: what it holds.
 type Window struct {
-	Call    string // number of its last call that settled or handed out anything; "" when there is none
+	Call    string // number of its last call that settled or delivered anything; "" when there is none
 	Units   []Unit
 	Range   Range   // in format 4, the ids of the messages of Plain
 	Earlier []Range // in format 4, those in which some of Units came; only their times matter

@@ -33,7 +33,7 @@ type sender struct {
 	doubts   map[string]doubt
 	doubtful []string
 	counter  int64         // of the next call; only the goroutine touches it
-	more     chan struct{} // holds one: a job may be pending
+	more     chan struct{} // capacity 1: a job may be pending
 	works    *works
 }
 

@@ -41,7 +41,7 @@ func (ss *Senders) sendToTopic(ctx context.Context, settings *broker.QueueSettin
 	}
 	r, err := ss.store(ctx, topic, job, out)
 	if err == nil && later < len(msgs) {
-		if _, err := ss.topics.Waiting(ctx, topic); err != nil { // they are stored, and housekeeping goes on
+		if _, err := ss.topics.Waiting(ctx, topic); err != nil { // they are stored, and maintenance goes on
 			ss.conn.Log("what waits at a topic is not shared out yet", "topic", topic, "error", err)
 		}
 	}

@@ -1,4 +1,4 @@
-// Package timeseries keeps the traffic history behind the console's charts. It may use packages catalog and hosts, and what is below. It is used by
+// Package timeseries keeps the traffic history behind the console's charts. It may use packages catalog and hosts and lower layers. It is used by
 // redisbroker.
 //
 // Once per interval, one client claims the sample, reads the cumulative counters of all queues and hosts, subtracts the previous sample and adds

@@ -7,7 +7,7 @@ import (
 	"parley/broker"
 )
 
-// setAside takes units with messages that cannot be decoded off what a turn handed out, and lets the next call of this reader settle
+// setAside takes units with messages that cannot be decoded off what a turn delivered, and lets the next call of this reader settle
 // them: these become dead letters as they are, counting nothing, and the others of their units go back.
 func (h *holdings) setAside(units []*broker.Unit, broken map[string]bool) []*broker.Unit {
 	left := units[:0]

@@ -70,7 +70,7 @@ func (c *Cursor) Take(n int) string {
 	return b
 }
 
-// Units reads how many units are handed out, and skips those of the record that the reader had before.
+// Units reads how many units are delivered, and skips those of the record that the reader had before.
 func (c *Cursor) Units() int {
 	n := c.count()
 	for range strings.Count(c.record, "\n") - n {

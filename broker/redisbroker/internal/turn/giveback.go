@@ -8,7 +8,7 @@ import (
 	"parley/broker/redisbroker/internal/server"
 )
 
-// owed are names whose units are still to be given back, after the caller went on.
+// owed are names whose units are still to be released, after the caller went on.
 type owed struct {
 	mu   sync.Mutex // guards stop and closed
 	stop []context.CancelFunc

@@ -14,7 +14,7 @@ type holdings struct {
 	nextID  uint64
 	autoEnd bool
 	streaks map[string]*streak // of the groups that a turn settles; kept between turns only for its memory
-	// returns are units that were handed out to this reader and not by it, because what belongs to them could not be looked up.
+	// returns are units that were delivered to this reader and not by it, because what belongs to them could not be looked up.
 	returns []*broker.Unit
 	aside   []broker.Settlement // units that no handler may see
 
@@ -76,7 +76,7 @@ func (h *holdings) kept(settle []broker.Settlement) (string, map[int]bool) {
 	return string(line), closed
 }
 
-// exchange takes off what was settled and notes what was handed out. It returns that which handlers may see.
+// exchange takes off what was settled and notes what was delivered. It returns that which handlers may see.
 func (h *holdings) exchange(settle []broker.Settlement, t *turnReply, now time.Time) []*broker.Unit {
 	h.continueStreaks(settle, t.units, now)
 	for i := range settle {
@@ -113,7 +113,7 @@ func (h *holdings) sortOut(pending []broker.Settlement, still map[uint64]bool, c
 	return open
 }
 
-// allPlain reports whether all of settle are commits without effects of plain messages that were never handed out before.
+// allPlain reports whether all of settle are commits without effects of plain messages that were never delivered before.
 func (h *holdings) allPlain(settle []broker.Settlement) bool {
 	for i := range settle {
 		s := &settle[i]

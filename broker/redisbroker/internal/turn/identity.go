@@ -14,9 +14,9 @@ type identity struct {
 	mu      sync.Mutex // guards the fields up to freed: Renew may run beside a Turn that resumes
 	current string
 	next    string // the new name of a resume that has no answer yet
-	last    int64  // number of the last answered call that settled or handed out something
+	last    int64  // number of the last answered call that settled or delivered something
 	gone    bool
-	freed   bool  // what it held was given back, or somebody is at it
+	freed   bool  // what it held was released, or somebody is at it
 	calls   int64 // how many were made
 	// call is the number of the call whose outcome resume is to find out, "" when it was never sent.
 	call string
@@ -35,7 +35,7 @@ func (id *identity) isGone() bool {
 	return id.gone
 }
 
-// leave ends the life under these names. It returns them, none when what they held was given back already: a resume that was not
+// leave ends the life under these names. It returns them, none when what they held was released already: a resume that was not
 // answered may have given the new one.
 func (id *identity) leave() []string {
 	id.mu.Lock()
@@ -58,7 +58,7 @@ func (id *identity) fail() {
 	id.gone = true
 }
 
-// answered notes that the server has answered the call that was made, which settled or handed out something.
+// answered notes that the server has answered the call that was made, which settled or delivered something.
 func (id *identity) answered() {
 	id.mu.Lock()
 	defer id.mu.Unlock()

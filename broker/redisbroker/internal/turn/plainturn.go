@@ -16,8 +16,8 @@ func readsPlain(ctx context.Context, r *Reader) bool {
 	return r.Plain && !r.NoPlain && (r.ranged || !r.readers.conn.Clustered() && conn.ConfirmationOf(ctx) == nil)
 }
 
-// plainTurn makes a turn by the script plain, with a range or behind an XREADGROUP in one transaction.
-// It returns nothing when the script declined: then nothing was settled or handed out.
+// plainTurn makes a turn by the script plain, with a range or behind an XREADGROUP in one transaction. It returns
+// nothing when the script declined: then nothing was settled or delivered.
 func (r *Reader) plainTurn(ctx context.Context, q *Request) (*turnReply, error) {
 	q.Number, q.First = r.callNumber(), firstOfRow(q.Plain)
 	if r.ranged {
@@ -34,7 +34,7 @@ func (r *Reader) plainTurn(ctx context.Context, q *Request) (*turnReply, error) 
 	return handedOut(r, q, &a)
 }
 
-// handedOut is what the script plain handed out of what was read, nil when it declined: then it has put back what was read.
+// handedOut is what the script plain delivered of what was read, nil when it declined: then it has put back what was read.
 func handedOut(r *Reader, q *Request, a *ahead) (*turnReply, error) {
 	word, _, _ := strings.Cut(a.Said, "\n")
 	switch word {

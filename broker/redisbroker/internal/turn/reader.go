@@ -260,8 +260,8 @@ func (r *Reader) request(req *broker.TurnRequest, settle []broker.Settlement) *R
 	return q
 }
 
-// once makes one turn call. Once that has answered, nothing can fail what it says was done: units that cannot be completed are given
-// back by the next turn.
+// once makes one turn call. Once that has answered, nothing can fail what it says was done: units that cannot be completed are
+// released by the next turn.
 func (r *Reader) once(ctx context.Context, q *Request) (rep broker.TurnReply, err error) {
 	var t *turnReply
 	if readsPlain(ctx, r) {

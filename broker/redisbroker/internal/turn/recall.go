@@ -9,7 +9,7 @@ import (
 )
 
 // recall receives the deferred messages that opt names by their numbers, all or none. A call whose reply was lost is made again, once what it
-// had handed out is given back.
+// had delivered is released.
 func (rc *Receiver) recall(ctx context.Context, prefix, path string, opt *broker.ReceiveOptions) ([]broker.Delivery, error) {
 	var numbers []int64
 	for _, n := range opt.Numbers {

@@ -18,7 +18,7 @@ import (
 	"parley/broker/redisbroker/internal/wake"
 )
 
-// Receiver hands out messages under lock tokens, and settles them.
+// Receiver delivers messages under lock tokens, and settles them.
 type Receiver struct {
 	hub      *wake.Hub
 	conn     *conn.Client
@@ -36,7 +36,7 @@ func NewReceiver(hub *wake.Hub, conn *conn.Client, dir *catalog.Directory, repli
 	return &Receiver{hub: hub, conn: conn, dir: dir, replicas: replicas, promoter: promoter, effects: effects, readers: readers}
 }
 
-// maxTokens is how many messages one call of a script hands out or settles, so that none holds the server for long.
+// maxTokens is how many messages one call of a script delivers or settles, so that none holds the server for long.
 const maxTokens = 256
 
 // Receive implements broker.Receiver.
@@ -224,7 +224,7 @@ func (q *Request) tokens(n int) []string {
 	return tokens
 }
 
-// deliveries are what a script handed out under tokens when it answered v to q, with the rest of its reply.
+// deliveries are what a script delivered under tokens when it answered v to q, with the rest of its reply.
 func (rc *Receiver) deliveries(ctx context.Context, prefix, path string, lock time.Duration, q *Request, tokens []string, messages decode, v any, err error) ([]broker.Delivery, broker.TurnReply, error) {
 	if server.Infrastructure(err) {
 		if err := rc.giveBackTokens(ctx, prefix, lock, tokens); err != nil {
@@ -244,7 +244,7 @@ func (rc *Receiver) deliveries(ctx context.Context, prefix, path string, lock ti
 	if err = corruptTurn(path); ok && t.refusal == "" {
 		rep, err = r.received(ctx, q, t)
 	}
-	if err != nil { // nobody has seen what was handed out
+	if err != nil { // nobody has seen what was delivered
 		_ = rc.giveBackTokens(ctx, prefix, lock, tokens) // what fails here as well is for the locks' end
 		return nil, broker.TurnReply{}, err
 	}

@@ -12,7 +12,7 @@ import (
 	"parley/broker/redisbroker/internal/record"
 )
 
-// Request is one call that settles messages, hands out others, or both: of a reader by the scripts turn and plain, by lock tokens
+// Request is one call that settles messages, delivers others, or both: of a reader by the scripts turn and plain, by lock tokens
 // by receive and settle. A layout says what of it a script takes. The args point into it, so what they took stays as it is.
 type Request struct {
 	Reader    string // its name
@@ -26,7 +26,7 @@ type Request struct {
 	Namespace string // escaped
 	Client    string // for people: who receives, escaped, or who settles
 	Number    string // of this call; "" before it is sent
-	Last      string // number of the last answered call that settled or handed out something
+	Last      string // number of the last answered call that settled or delivered something
 	First     int64  // least number of the committed messages when the others follow it without a gap, else 0
 
 	Group, Conversation string // to receive from; "" is any

@@ -10,7 +10,7 @@ import (
 	"parley/broker/redisbroker/internal/record"
 )
 
-// turnReply is what a script answered that settles or hands out messages. It is read whole before anything goes by it.
+// turnReply is what a script answered that settles or delivers messages. It is read whole before anything goes by it.
 type turnReply struct {
 	refusal               string // the one word that it answered in place of all the rest
 	status                string // ON, OFF, or NOGROUP when a lane has lost its group
@@ -30,12 +30,12 @@ type turnReply struct {
 	ranged                bool            // the queue is in format 4
 	rangeAfter, rangeLast string          // ids; see scripts/lib/range.lua
 	top                   int64           // the greatest number that is ours
-	broken                map[string]bool // refs of what is handed out and is no message of ours
+	broken                map[string]bool // refs of what is delivered and is no message of ours
 	endpoints             bool            // what never changes of the endpoints follows, at rest
 	rest                  Cursor          // what is not read yet
 }
 
-// held is a unit that was handed out, with what settling it needs.
+// held is a unit that was delivered, with what settling it needs.
 type held struct {
 	unit    *broker.Unit
 	atts    bool          // its messages have stored counts, to be dropped at commit

@@ -22,7 +22,7 @@ var ErrNotError = errors.New("not the body of an Error message")
 
 // Parse returns the code and the description of the body of an Error message, whatever its namespace. The text element
 // may be called Description or Message; its text is returned as it is, white space included. Unknown elements are
-// passed over. Code must be a 32-bit integer. Errors wrap ErrNotError.
+// skipped. Code must be a 32-bit integer. Errors wrap ErrNotError.
 func Parse(body []byte) (code int, description string, err error) {
 	if len(body) > MaxBody {
 		return 0, "", fmt.Errorf("%w: %d bytes, at most %d are read", ErrNotError, len(body), MaxBody)

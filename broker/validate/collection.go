@@ -16,7 +16,7 @@ import (
 // schemaNamespace is that of XML Schema itself.
 const schemaNamespace = "http://www.w3.org/2001/XMLSchema"
 
-// entry is the file of a collection that leads to all others.
+// entry is the root file of a collection, which imports all others.
 const entry = "all.xsd"
 
 // collection is a schema collection laid out as files that refer to each other by name only.
@@ -31,7 +31,7 @@ type document struct {
 	imports []importTag
 }
 
-// importTag is the start tag of an import: where it stands and which namespace it wants.
+// importTag is the start tag of an import: its position and the namespace that it imports.
 type importTag struct {
 	start, end int
 	namespace  string

@@ -7,15 +7,15 @@ import (
 	"github.com/santhosh-tekuri/jsonschema/v6"
 )
 
-// schemaSize adds up what the compiler's time depends on. It takes the square of the parts, and goes through all of them again for each
-// reference to a place where it does not expect a schema.
+// schemaSize sums what the compile time depends on. That time is quadratic in the number of parts, with another pass over all of them
+// for each reference to a non-schema location.
 type schemaSize struct {
 	parts int
 	stray map[string]bool
 }
 
-// add counts a document and refuses what is too much, and a dialect that is itself among the schemas: it would be applied to them without
-// any bound.
+// add counts a document and rejects it if a limit is exceeded. It also rejects a dialect that is one of the schemas, which would be
+// applied to them without any bound.
 func (c *schemaSize) add(v any) error {
 	switch v := v.(type) {
 	case bool:
@@ -49,7 +49,7 @@ func (c *schemaSize) add(v any) error {
 	return nil
 }
 
-// places are the keywords that hold schemas, and how many names of a pointer lead to one of them.
+// places maps the keywords that hold schemas to the number of JSON pointer segments that lead to a schema.
 var places = map[string]int{
 	"additionalProperties": 1, "additionalItems": 1, "propertyNames": 1, "contains": 1, "not": 1, "if": 1, "then": 1, "else": 1,
 	"unevaluatedProperties": 1, "unevaluatedItems": 1, "contentSchema": 1, "items": 1,
@@ -57,7 +57,7 @@ var places = map[string]int{
 	"allOf": 2, "anyOf": 2, "oneOf": 2, "prefixItems": 2,
 }
 
-// isStray reports whether a reference points to a place where nobody looks for schemas.
+// isStray reports whether a reference points outside the standard schema locations.
 func isStray(ref string) bool {
 	_, pointer, ok := strings.Cut(ref, "#/")
 	if !ok {
@@ -88,7 +88,7 @@ func isDialect(url string) bool {
 	return false
 }
 
-// anchored makes the compiler note the schemas that a dynamic reference may lead to: the library shows them to vocabularies only.
+// anchored makes the compiler record the possible targets of dynamic references, which the library exposes only to vocabularies.
 func anchored(compiler *jsonschema.Compiler) *[]*jsonschema.Schema {
 	var all []*jsonschema.Schema
 	compiler.RegisterVocabulary(&jsonschema.Vocabulary{
@@ -104,7 +104,7 @@ func anchored(compiler *jsonschema.Compiler) *[]*jsonschema.Schema {
 	return &all
 }
 
-// reach returns the schemas that a check which begins with any of from may apply.
+// reach returns the schemas reachable from any of from.
 func reach(from ...*jsonschema.Schema) []*jsonschema.Schema {
 	var all []*jsonschema.Schema
 	seen := map[*jsonschema.Schema]bool{}
@@ -120,8 +120,8 @@ func reach(from ...*jsonschema.Schema) []*jsonschema.Schema {
 	return all
 }
 
-// checkChains refuses schemas that lead to each other, on the same value, in a circle or more than MaxSchemaChain deep: the first match
-// nothing, and for the others each level of a body would take as many levels of the stack.
+// checkChains rejects schemas that apply each other to the same value in a cycle, or more than MaxSchemaChain deep. A cycle matches
+// nothing, and a deep chain would take that many stack frames for each level of a body.
 func checkChains(all []*jsonschema.Schema) error {
 	c := chains{length: map[*jsonschema.Schema]int{}, anchors: map[string][]*jsonschema.Schema{}}
 	for _, s := range all {
@@ -140,11 +140,11 @@ func checkChains(all []*jsonschema.Schema) error {
 	return nil
 }
 
-// chains has the length of the longest chain from each schema on; 0 while it is being sought.
+// chains memoizes the length of the longest chain from each schema; 0 while it is being computed.
 type chains struct {
 	length    map[*jsonschema.Schema]int
-	anchors   map[string][]*jsonschema.Schema // where a dynamic reference may lead
-	recursive []*jsonschema.Schema            // where a recursive one may
+	anchors   map[string][]*jsonschema.Schema // possible targets of dynamic references
+	recursive []*jsonschema.Schema            // possible targets of recursive references
 }
 
 // next returns the schemas that s may lead to for the same value.
@@ -189,7 +189,7 @@ func tooLong(s *jsonschema.Schema) error {
 	return fmt.Errorf("%s is part of more than %d schemas that lead to each other for one value", at(s), MaxSchemaChain)
 }
 
-// at is where a schema stands, without the address that we gave it.
+// at returns a schema's location, without the internal base address.
 func at(s *jsonschema.Schema) string {
 	_, pointer, _ := strings.Cut(s.Location, "#")
 	return whole(pointer)

@@ -8,7 +8,8 @@ import (
 	"github.com/santhosh-tekuri/jsonschema/v6"
 )
 
-// What errors may take while the reason of a refusal is sought, and what one takes at least and for each level that it lies deep.
+// The memory budget for errors while the reason of a rejection is determined, and the cost of one error: a base, plus an amount
+// per nesting level.
 const (
 	maxErrorBytes = 32 << 20
 	errorBytes    = 256
@@ -18,22 +19,22 @@ const (
 // errSteps ends a check that has used up its steps.
 var errSteps = errors.New("no steps are left")
 
-// meter bounds the work of one check. The library knows neither budgets nor contexts, but asks a schema's format before it looks into the
-// value, so each schema gets a format that counts and that ends the check with a panic when nothing is left.
+// meter bounds the work of one check. The library supports neither budgets nor contexts, but it checks a schema's format before it
+// examines the value. So each schema gets a format that counts steps and panics when none are left.
 type meter struct {
 	ctx  context.Context
 	left int
-	look int // steps until ctx is looked at again
+	look int // steps until ctx is checked again
 	uses int // schemas that may still be applied: each may leave errors behind
 }
 
-// lookEvery is how many steps, of well under a microsecond each, lie between two looks at the context.
+// lookEvery is the number of steps, each well under a microsecond, between two checks of the context.
 const lookEvery = 4096
 
 // over is the panic that ends a check.
 type over struct{ err error }
 
-// run calls check with that many steps and uses. It returns nil, errSteps, or the end of ctx.
+// run calls check with that many steps and uses. It returns nil, errSteps, or ctx's error.
 func (m *meter) run(ctx context.Context, steps, uses int, check func()) (err error) {
 	m.ctx, m.left, m.look, m.uses = ctx, steps, 0, uses
 	defer func() {
@@ -65,7 +66,7 @@ func (m *meter) spend(steps int) {
 	}
 }
 
-// attach makes a schema count what it is applied to.
+// attach instruments s so that each application of it is charged to m.
 func (m *meter) attach(s *jsonschema.Schema) {
 	p := priceOf(s)
 	format := s.Format
@@ -130,7 +131,7 @@ func (m *meter) charge(p *price, v any) {
 	}
 }
 
-// members counts what the library prepares for each member before it asks that member's schema.
+// members charges for the library's setup work for each member, before it applies that member's schema.
 func (m *meter) members(p *price, n int, all func(func(any) bool)) {
 	if !p.prepares || n == 0 {
 		return

@@ -14,7 +14,7 @@ type patterns struct {
 	size  int
 }
 
-// pattern is a compiled pattern and the number of its instructions, about which the time of a match is in proportion to.
+// pattern is a compiled pattern and the number of its instructions, to which match time is roughly proportional.
 type pattern struct {
 	*regexp.Regexp
 	size int
@@ -65,7 +65,7 @@ func instructions(tree *syntax.Regexp) int {
 	return n
 }
 
-// sizeOf is the size of a pattern of ours.
+// sizeOf returns the instruction count of a pattern that patterns compiled.
 func sizeOf(r jsonschema.Regexp) int {
 	if p, ok := r.(*pattern); ok {
 		return p.size
@@ -73,7 +73,7 @@ func sizeOf(r jsonschema.Regexp) int {
 	return MaxPatternSize
 }
 
-// pattern is the format regex: a text of the body that must be a pattern. It is parsed, not compiled.
+// pattern implements the format regex: a string in the body must be a valid pattern. It is parsed, not compiled.
 func (m *meter) pattern(text string) error {
 	m.spend(min(len(text), MaxPatternBytes))
 	_, err := patternSize(text)

@@ -6,18 +6,18 @@ import (
 	"github.com/santhosh-tekuri/jsonschema/v6"
 )
 
-// price is what applying one schema costs, in steps. Schemas that it leads to are paid for here as far as they work before they are asked
-// for their format: type, const, enum, and the list of what is not evaluated.
+// price is the cost of applying one schema, in steps. It includes the work that its subschemas do before their format is checked: type,
+// const, enum, and the list of unevaluated members.
 type price struct {
 	fixed    int  // for any value
-	beside   int  // for the schemas that look at the same value
+	beside   int  // for the subschemas applied to the same value
 	below    int  // for each member or item
 	names    int  // size of the patterns that each name is matched with
 	pattern  int  // size of the pattern that a text is matched with
-	prepares bool // whether members' schemas list what is not evaluated
+	prepares bool // whether members' schemas track unevaluated members
 }
 
-// dynamicSteps is the price of a reference that is resolved while the check runs, through all that leads to the value.
+// dynamicSteps is the price of a dynamic reference, which is resolved during the check by walking the path to the value.
 const dynamicSteps = 64
 
 func priceOf(s *jsonschema.Schema) price {
@@ -52,7 +52,7 @@ func priceOf(s *jsonschema.Schema) price {
 	return p
 }
 
-// early is what a schema costs before it is asked for its format.
+// early returns what a schema costs before its format is checked.
 func early(s *jsonschema.Schema) int {
 	n := 16
 	if s.Const != nil {
@@ -122,7 +122,7 @@ func below(s *jsonschema.Schema) []*jsonschema.Schema {
 	return appendAny(all, s.Items)
 }
 
-// appendAny appends what an old dialect has in a place for several kinds of value.
+// appendAny appends the schemas in v, a keyword of an old dialect that allows several kinds of value.
 func appendAny(all []*jsonschema.Schema, v any) []*jsonschema.Schema {
 	switch v := v.(type) {
 	case *jsonschema.Schema:

@@ -13,8 +13,7 @@ import (
 // base is where the documents of a collection live for the compiler; nothing is ever fetched from there.
 const base = "schema:///"
 
-// The schema of a body, and one that matches whatever the first does not: the library makes no errors inside of a not, so asking the
-// second costs no memory to speak of.
+// The body's schema, and its negation. The library builds no errors inside a not, so checking the negation takes almost no memory.
 const (
 	schemaURL  = base + "0"
 	refusedURL = base + "refused"
@@ -23,7 +22,7 @@ const (
 // nowhere is the loader of everything that is not in the collection.
 type nowhere struct{}
 
-// Load refuses.
+// Load always fails.
 func (nowhere) Load(string) (any, error) {
 	return nil, errors.New("it is not among the schemas, and nothing is loaded from elsewhere")
 }
@@ -35,8 +34,8 @@ type compiled struct {
 	meter   *meter
 }
 
-// compileJSON compiles the first schema, with the others at hand. A second check at the same time compiles it once more, up to one for each
-// processor; after that checks wait for each other.
+// compileJSON compiles the first schema, which may refer to the others. Concurrent checks compile further copies, up to one per processor;
+// beyond that they wait for each other.
 func compileJSON(schemas [][]byte) (checkFunc, error) {
 	documents, err := decodeSchemas(schemas)
 	if err != nil {
@@ -132,7 +131,7 @@ func compileDocuments(documents []any) (*compiled, error) {
 	return c, nil
 }
 
-// apply checks a value of that many bytes and levels. It returns nil, an *Error with the first thing that does not match, or the end of ctx.
+// apply validates a value with the given size in bytes and nesting depth. It returns nil, an *Error for the first mismatch, or ctx's error.
 func (c *compiled) apply(ctx context.Context, value any, size, depth int) error {
 	matches, steps := false, MaxSteps+MaxStepsByte*size
 	err := c.meter.run(ctx, steps, steps, func() { matches = c.refused.Validate(value) != nil })
@@ -142,7 +141,7 @@ func (c *compiled) apply(ctx context.Context, value any, size, depth int) error 
 	if err != nil || matches {
 		return err
 	}
-	// Only now with errors, of which the library makes all there are: with fewer uses, so that they stay small.
+	// Validate again to get the errors. The library builds all of them, so allow fewer uses to bound their memory.
 	var mismatch error
 	err = c.meter.run(ctx, steps, maxErrorBytes/(errorBytes+levelBytes*depth), func() { mismatch = c.schema.Validate(value) })
 	if errors.Is(err, errSteps) {
@@ -154,7 +153,7 @@ func (c *compiled) apply(ctx context.Context, value any, size, depth int) error 
 	return firstMismatch(mismatch)
 }
 
-// firstWrong is err, or of a schema that is none only the first thing that is wrong with it.
+// firstWrong returns err or, for an invalid schema, only its first problem.
 func firstWrong(err error) error {
 	var wrong *jsonschema.SchemaValidationError
 	if errors.As(err, &wrong) {
@@ -163,7 +162,7 @@ func firstWrong(err error) error {
 	return err
 }
 
-// firstMismatch makes our error of the first of the library's.
+// firstMismatch converts the library's first error to an *Error.
 func firstMismatch(err error) error {
 	var mismatch *jsonschema.ValidationError
 	if !errors.As(err, &mismatch) {

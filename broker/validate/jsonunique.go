@@ -36,7 +36,7 @@ func (m *meter) unique(items []any) error {
 	return nil
 }
 
-// canonical appends a text of v that only equal values share.
+// canonical appends a canonical encoding of v, which is the same exactly for equal values.
 func (m *meter) canonical(to []byte, v any) []byte {
 	m.spend(1)
 	switch v := v.(type) {

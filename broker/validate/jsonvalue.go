@@ -27,8 +27,8 @@ func decodeJSON(document []byte) (value any, depth int, failed *Error) {
 	return value, depth, nil
 }
 
-// place is where a value stands, innermost name first. It is only made for what is refused: a pointer for each value would cost the length
-// of all names above it.
+// place is a value's path, innermost name first. It is built only for a rejected value, since a pointer for every value would cost the
+// length of all names above it.
 type place []string
 
 func (p place) pointer() string {
@@ -67,7 +67,7 @@ func checkNumbers(value any) (depth int, bad place) {
 	return depth, nil
 }
 
-// whole writes the empty pointer, which means the whole document, so that it can be seen.
+// whole formats a JSON pointer so that the empty one, which means the whole document, is visible.
 func whole(pointer string) string {
 	if pointer == "" {
 		return "/"

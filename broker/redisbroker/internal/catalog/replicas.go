@@ -44,8 +44,8 @@ type doubts struct {
 	told map[string]time.Time
 }
 
-// due reports whether a not_durable event should be emitted now, and records that. After a confirmed turn, the next
-// unconfirmed one is reported at once.
+// due reports whether a not_durable event should be emitted now, at most once per notDurableEvery, and records that. It is
+// false if the turn was confirmed.
 func (d *doubts) due(queue string, met bool, now time.Time) bool {
 	d.mu.Lock()
 	defer d.mu.Unlock()

@@ -44,7 +44,7 @@ func RulesVersion(topic *broker.QueueSettings, subs []broker.QueueSettings) stri
 	return hex.EncodeToString(sum.Sum(nil)[:8])
 }
 
-// Readable returns the entry of a queue that somebody wants to receive from. A topic is none: ErrTopicReceive names what to receive from instead.
+// Readable returns the entry of a queue to receive from. For a topic it returns ErrTopicReceive, which names what to receive from instead.
 func (d *Directory) Readable(ctx context.Context, name string) (QueueEntry, error) {
 	e, err := d.QueueEntry(ctx, name)
 	if err != nil || e.Settings.Topic == nil {
@@ -61,7 +61,7 @@ func (d *Directory) Readable(ctx context.Context, name string) (QueueEntry, erro
 	return e, broker.ErrTopicReceive.With("%s is a topic: receive from one of its %d subscriptions, such as %s", name, len(subs), strings.Join(names, ", "))
 }
 
-// Sendable returns the entry of a queue or topic that somebody wants to send to. A subscription is none: ErrSubscriptionSend.
+// Sendable returns the entry of a queue or topic to send to. For a subscription it returns ErrSubscriptionSend.
 func (d *Directory) Sendable(ctx context.Context, name string) (QueueEntry, error) {
 	e, err := d.QueueEntry(ctx, name)
 	if err == nil && e.Settings.Subscription != nil {

@@ -11,7 +11,7 @@ import (
 	"parley/broker/redisbroker/internal/server"
 )
 
-// CallNumber names one call of a script; it is unique among all clients, since a token may be settled by anybody.
+// CallNumber returns a new id for a script call. It is unique across clients, since any client may settle a token.
 func (cl *Client) CallNumber() string { return cl.boot + "/" + strconv.FormatInt(cl.callN.Add(1), 36) }
 
 // Run calls a script once. It falls back to sending the text when the server does not know it (restart, SCRIPT FLUSH).
@@ -36,11 +36,11 @@ func (cl *Client) runOnce(ctx context.Context, name, key string, args []any) (an
 	return v, Locate(name, err)
 }
 
-// onceCmd is a command that a Cluster's client must not send again by itself when a connection breaks: it may have happened.
-// Redirections are followed all the same, since then it has not.
+// onceCmd is a command that a Cluster's client must not send again by itself when a connection breaks: it may have been
+// executed. Redirections are followed all the same, since a redirected command was not executed.
 type onceCmd struct{ *redis.Cmd }
 
-// NoRetry tells the client.
+// NoRetry stops go-redis from retrying the command.
 func (onceCmd) NoRetry() bool { return true }
 
 func (cl *Client) eval(ctx context.Context, verb, script, key string, args []any) (any, error) {
@@ -83,7 +83,7 @@ func (cl *Client) RepeatStrings(ctx context.Context, name, key string, args ...a
 	return ToStrings(v), nil
 }
 
-// ToStrings is what a script answered as a list: one element when it answered no list.
+// ToStrings converts a script's reply to a list of strings. A scalar reply becomes one element.
 func ToStrings(v any) []string {
 	switch x := v.(type) {
 	case []any:
@@ -105,11 +105,11 @@ func ToStrings(v any) []string {
 	return nil
 }
 
-// ErrNoAnswer says that a call may have been done.
+// ErrNoAnswer means that a call got no reply, so it may or may not have been executed.
 var ErrNoAnswer = errors.New("no answer")
 
-// Known calls a script that recognises a repeat, at most server.MaxCallTries times, until it answers. maybe notes that a try may have been done:
-// then the error wraps ErrNoAnswer, else nothing was done.
+// Known calls a script that deduplicates retries, until it answers or server.MaxCallTries is reached. It sets *maybe if a try may have been
+// executed; the error then wraps ErrNoAnswer. Any other error means that nothing was done.
 func (cl *Client) Known(ctx context.Context, maybe *bool, name, key string, args []any) (any, error) {
 	var r retries
 	for {
@@ -128,5 +128,5 @@ func (cl *Client) Known(ctx context.Context, maybe *bool, name, key string, args
 	}
 }
 
-// EndCalls ends the calls that go on in the background.
+// EndCalls cancels background calls.
 func (cl *Client) EndCalls() { cl.end() }

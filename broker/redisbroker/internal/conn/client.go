@@ -9,7 +9,7 @@ import (
 	"parley/broker/redisbroker/internal/server"
 )
 
-// Clock is a server with what is known of its clocks.
+// Clock is a server together with estimates of its nodes' clocks.
 type Clock struct {
 	*server.Server
 	override func() int64 // gives the time in place of the server; tests only
@@ -38,7 +38,7 @@ type Options struct {
 	Patch func(name, source string) string // may change the text of a script before it is loaded. Tests only
 }
 
-// Open connects to a server and loads the scripts that run in pipelines. name is what people call the client.
+// Open connects to a server and loads the scripts that run in pipelines. name is the client's display name.
 func Open(ctx context.Context, s *server.Server, name string, opt Options) (*Client, error) {
 	c := &Client{Clock: &Clock{Server: s, override: opt.Now}, patch: opt.Patch, build: cmp.Or(opt.Build, "(devel)"), producer: server.RandomName()}
 	if err := s.Connect(ctx); err != nil {
@@ -52,7 +52,7 @@ func Open(ctx context.Context, s *server.Server, name string, opt Options) (*Cli
 	return c, nil
 }
 
-// Incarnation is the name of this client that no other ever has; the names of its readers begin with it.
+// Incarnation returns this client's unique name, which is never reused. Its readers' names begin with it.
 func (cl *Client) Incarnation() string { return cl.boot }
 
 // Producer is the name under which the server counts what this client sends.

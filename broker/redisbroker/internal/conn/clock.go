@@ -7,25 +7,25 @@ import (
 	"time"
 )
 
-// serverClock is what a client knows of its server's clock: the last time it saw in a reply, and how long ago that was by the
-// monotonic clock of this host. The host's time of day plays no part. On a Cluster each node has its own. What it says is never
-// ahead of the server's clock, unless that was set back since.
+// serverClock estimates the server's clock, per Cluster node, from the last time seen in a reply plus the time elapsed on the
+// local monotonic clock. The host's wall clock plays no part. The estimate is never ahead, unless the server's clock was set
+// back.
 type serverClock struct {
 	mu   sync.Mutex // guards seen
 	seen map[string]sighting
 }
 
-// sighting is one look at a server's clock.
+// sighting is one reading of a server's clock.
 type sighting struct {
 	ms int64
 	at time.Time // with the monotonic clock's reading
 }
 
-// FreshClock is how old a sighting may be where an instant by cron is computed from it: else the server is asked.
+// FreshClock is the maximum age of a clock reading used to compute a cron time. If it is older, the server is asked.
 const FreshClock = time.Second
 
-// saw notes what the clock of a node showed in a reply that came now. It returns how far that is from what was expected: above 0
-// when the clock was set forward, below when it was set back, 0 at the first sight.
+// saw records a node's time from a reply that has just arrived. It returns the deviation from the estimate: positive if the
+// clock was set forward, negative if set back, 0 for the first reading.
 func (c *serverClock) saw(node string, ms int64) (moved time.Duration) {
 	now := time.Now()
 	c.mu.Lock()
@@ -40,7 +40,7 @@ func (c *serverClock) saw(node string, ms int64) (moved time.Duration) {
 	return moved
 }
 
-// now is what the clock of a node shows, and how long ago it was seen; ok is false when it never was.
+// now returns the estimate of a node's clock and the age of the last reading; ok is false if there is none.
 func (c *serverClock) now(node string) (t time.Time, age time.Duration, ok bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -52,13 +52,14 @@ func (c *serverClock) now(node string) (t time.Time, age time.Duration, ok bool)
 	return time.UnixMilli(s.ms).Add(age), age, true
 }
 
-// Time is what the clock of the server shows that has the keys of a prefix, as far as is known: it says when to look, or is shown. It asks
-// only when it has never seen that clock.
+// Time estimates the clock of the server that holds the keys of prefix, for scheduling polls and for display. It asks the server only if
+// it has no reading yet.
 func (c *Clock) Time(ctx context.Context, prefix string) (time.Time, error) {
 	return c.TimeWithin(ctx, prefix, 1<<62)
 }
 
-// TimeWithin is Time, asking the server when it was last seen longer ago than limit. An answer that does not come leaves what is known.
+// TimeWithin is like Time, but asks the server if the last reading is older than limit. If the server does not answer, it uses the
+// estimate.
 func (c *Clock) TimeWithin(ctx context.Context, prefix string, limit time.Duration) (time.Time, error) {
 	if t, ok := c.TestClock(); ok {
 		return t, nil
@@ -91,16 +92,16 @@ func (c *Clock) TestClock() (time.Time, bool) {
 	return time.UnixMilli(ms), ms != 0
 }
 
-// TestsTime reports whether a test gives the time.
+// TestsTime reports whether a test overrides the clock.
 func (c *Clock) TestsTime() bool { return c.override != nil }
 
-// SeenClock is what the clock of a node shows by what was seen of it, whatever a test says.
+// SeenClock returns the estimate of a node's real clock, ignoring any test override.
 func (c *Clock) SeenClock(node string) (time.Time, bool) {
 	t, _, ok := c.nodes.now(node)
 	return t, ok
 }
 
-// KnownClock is what the clock of a node shows, without asking it.
+// KnownClock returns a node's time, or the test override, without calling the server.
 func (c *Clock) KnownClock(node string) (time.Time, bool) {
 	if t, ok := c.TestClock(); ok {
 		return t, true
@@ -108,7 +109,7 @@ func (c *Clock) KnownClock(node string) (time.Time, bool) {
 	return c.SeenClock(node)
 }
 
-// Now is the clock override every script takes.
+// Now returns the clock override argument that every script takes.
 func (c *Clock) Now() string {
 	if c.override == nil {
 		return ""

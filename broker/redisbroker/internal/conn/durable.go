@@ -13,8 +13,8 @@ import (
 // DurableWait is how long a call on a queue with durable waits for the replicas. It is well below callTimeout, which bounds the reply.
 const DurableWait = time.Second
 
-// Confirmation is what a call on a queue with durable: N wants and gets. It goes with the context, so that each repeat of a call asks
-// again; the last answer counts.
+// Confirmation holds the required and actual replica acknowledgments of a call on a queue with durable: N. It travels in the context,
+// so each retry waits again; the last result wins.
 type Confirmation struct {
 	Want int
 	Got  int64
@@ -29,7 +29,7 @@ func Confirming(ctx context.Context, c *Confirmation) context.Context {
 	return context.WithValue(ctx, confirmationKey{}, c)
 }
 
-// ConfirmationOf is what the calls of a context have to fill in, nil when they wait for no replica.
+// ConfirmationOf returns the Confirmation in ctx, or nil if its calls wait for no replica.
 func ConfirmationOf(ctx context.Context) *Confirmation {
 	c, _ := ctx.Value(confirmationKey{}).(*Confirmation)
 	return c
@@ -38,8 +38,8 @@ func ConfirmationOf(ctx context.Context) *Confirmation {
 // Met reports whether enough replicas confirmed.
 func (c *Confirmation) Met() bool { return c.Got >= int64(c.Want) }
 
-// Missing is the error of a send that was not confirmed. It is as good as one without an answer: made again as it was, the server knows it,
-// and only the replicas are waited for; where a failover has lost it, it is stored.
+// Missing returns the error for a send that replicas did not confirm. It is treated like a lost reply: an identical retry is deduplicated
+// and only waits for the replicas, or stores the message if a failover lost it.
 func (c *Confirmation) Missing(queue string) error {
 	if c.rejected != nil {
 		return fmt.Errorf("%w to WAIT, which the durable queue %q needs: %v", ErrNoAnswer, queue, c.rejected)
@@ -56,7 +56,7 @@ func waitMillis(ctx context.Context) int64 {
 	return max(1, limit.Milliseconds()) // 0 waits forever
 }
 
-// evalDurably is eval with a WAIT behind it on the same connection, whose offset is what WAIT waits for.
+// evalDurably runs the script and then WAIT on the same connection, since WAIT uses that connection's offset.
 func (cl *Client) evalDurably(ctx context.Context, c *Confirmation, cmd *redis.Cmd, key string) (any, error) {
 	clustered := cl.Redirects()
 	for try := 1; ; try++ {

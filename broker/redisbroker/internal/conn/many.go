@@ -8,14 +8,14 @@ import (
 	"parley/broker/redisbroker/internal/server"
 )
 
-// AnswerOf is what a script answered for one of many queues.
+// AnswerOf is a script's reply for one queue in a CallMany.
 type AnswerOf struct {
 	Value any
 	Err   error
 }
 
 // CallMany calls an idempotent script for many key prefixes of one node, in one round trip, until each is answered, at most
-// server.MaxCallTries times. One that fails says nothing about the others.
+// server.MaxCallTries times. Each call succeeds or fails independently.
 func (cl *Client) CallMany(ctx context.Context, name string, prefixes []string, args ...any) []AnswerOf {
 	out := make([]AnswerOf, len(prefixes))
 	todo := make([]int, len(prefixes))
@@ -45,7 +45,7 @@ func (cl *Client) CallMany(ctx context.Context, name string, prefixes []string, 
 	}
 }
 
-// callTogether makes one try, in one pipeline. With teach the first call brings the script's text, which the others find then.
+// callTogether makes one try, in one pipeline. With teach, the first call sends the script's source, which caches it for the others.
 func (cl *Client) callTogether(ctx context.Context, name string, prefixes []string, todo []int, teach bool, args []any, out []AnswerOf) {
 	s := cl.scripts[name]()
 	cmds := make([]*redis.Cmd, len(todo))

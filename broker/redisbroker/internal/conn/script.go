@@ -15,7 +15,7 @@ import (
 	"parley/broker/redisbroker/internal/server"
 )
 
-// script is one script as it is loaded: its library parts in front.
+// script is a script as loaded into Redis, with its library parts prepended.
 type script struct{ source, sha string }
 
 func newScript(source string) script {
@@ -30,7 +30,7 @@ var linked = func() map[string]func() script {
 		all[name] = sync.OnceValue(func() script {
 			source, err := scripts.Source(name)
 			if err != nil {
-				panic(err) // an embedded script names a part that does not exist, which its tests do not survive
+				panic(err) // an embedded script includes a missing part; tests would have caught that
 			}
 			return newScript(source)
 		})
@@ -38,8 +38,8 @@ var linked = func() map[string]func() script {
 	return all
 }()
 
-// piped is the script that runs inside transactions, where a missing script costs more than one round trip. The others come to the server
-// with their first call.
+// piped is the script that runs inside transactions, where a missing script costs more than one round trip. The others are loaded by
+// their first call.
 const piped = "plain"
 
 func (cl *Client) loadScripts(ctx context.Context) error {
@@ -47,23 +47,23 @@ func (cl *Client) loadScripts(ctx context.Context) error {
 	if cl.patch != nil {
 		cl.scripts = make(map[string]func() script, len(linked))
 		for name, original := range linked {
-			patched := cl.patch(name, original().source) // at once: callers learn the digests from it
+			patched := cl.patch(name, original().source) // eagerly, because callers learn the digests from it
 			cl.scripts[name] = sync.OnceValue(func() script { return newScript(patched) })
 		}
 	}
-	if err := cl.LoadScript(ctx, cl.Redis(), piped); err != nil && !(cl.Clustered() && server.Infrastructure(err)) { // a node that is away gets it with its first turn
+	if err := cl.LoadScript(ctx, cl.Redis(), piped); err != nil && !(cl.Clustered() && server.Infrastructure(err)) { // an unreachable node loads it with its first turn
 		return cl.Fault("load script "+piped, err)
 	}
 	return nil
 }
 
-// DigestOf is by what a server that has a script calls it.
+// DigestOf returns a script's SHA for EVALSHA.
 func (cl *Client) DigestOf(name string) string { return cl.scripts[name]().sha }
 
-// TextOf is what a script says.
+// TextOf returns a script's source.
 func (cl *Client) TextOf(name string) string { return cl.scripts[name]().source }
 
-// LoadScript brings a script to a server, or to all: at the start, and when one has lost it (restart, SCRIPT FLUSH).
+// LoadScript loads a script into one server or all: at startup, and after one has lost it (restart, SCRIPT FLUSH).
 func (cl *Client) LoadScript(ctx context.Context, server redis.Cmdable, name string) error {
 	return server.ScriptLoad(ctx, cl.TextOf(name)).Err()
 }

@@ -7,7 +7,7 @@ import (
 	"github.com/redis/go-redis/v9"
 )
 
-// ObserveScripts has f told how long each call of a script takes, from now on. The first call that a server gets of a script, which brings its text, is not told.
+// ObserveScripts registers f to receive the latency of each script call. The first call of a script on a server, which sends its source, is not reported.
 func (cl *Client) ObserveScripts(f func(script string, took time.Duration)) {
 	names := make(map[string]string, len(cl.scripts))
 	for name, s := range cl.scripts {
@@ -16,8 +16,8 @@ func (cl *Client) ObserveScripts(f func(script string, took time.Duration)) {
 	cl.Redis().AddHook(scriptTimes{names, f})
 }
 
-// scriptTimes is the hook that takes the time. Of scripts in one pipeline or transaction each has the time of the whole, which its caller waits for; the
-// same script is told once.
+// scriptTimes is the go-redis hook that times scripts. In a pipeline or transaction, each distinct script is reported once with the duration of the
+// whole, since that is what its caller waits for.
 type scriptTimes struct {
 	names map[string]string // by digest
 	tell  func(script string, took time.Duration)
@@ -33,10 +33,10 @@ func (h scriptTimes) nameOf(cmd redis.Cmder) string {
 	return h.names[digest]
 }
 
-// DialHook is none.
+// DialHook passes dials through unchanged.
 func (h scriptTimes) DialHook(next redis.DialHook) redis.DialHook { return next }
 
-// ProcessHook looks at single commands.
+// ProcessHook times single commands.
 func (h scriptTimes) ProcessHook(next redis.ProcessHook) redis.ProcessHook {
 	return func(ctx context.Context, cmd redis.Cmder) error {
 		name := h.nameOf(cmd)
@@ -50,7 +50,7 @@ func (h scriptTimes) ProcessHook(next redis.ProcessHook) redis.ProcessHook {
 	}
 }
 
-// ProcessPipelineHook looks at pipelines and transactions.
+// ProcessPipelineHook times pipelines and transactions.
 func (h scriptTimes) ProcessPipelineHook(next redis.ProcessPipelineHook) redis.ProcessPipelineHook {
 	return func(ctx context.Context, cmds []redis.Cmder) error {
 		start := time.Now()

@@ -14,7 +14,7 @@ import (
 	"parley/broker/redisbroker/internal/record"
 )
 
-// How much one part of a job moves, so that Redis is held for 2 or 3 ms, and no busy machine stops it in the middle.
+// Limits of one batch of a resubmit job, so that it blocks Redis for only 2 or 3 ms and is unlikely to be preempted on a busy machine.
 const (
 	partLetters = 25
 	partBytes   = 1 << 20
@@ -27,7 +27,7 @@ func (d *DeadLetters) PlanResubmit(ctx context.Context, path string) (broker.Res
 		return broker.ResubmitJob{}, err
 	}
 	where := broker.FormatTransferDeadLetterPath(queue)
-	if !isTransfer(path) { // else each goes to a queue of its own
+	if !isTransfer(path) { // each transfer dead letter has its own target queue
 		where = broker.FormatDeadLetterPath(queue)
 		status, err := catalog.ReadStatus(ctx, d.conn.Redis(), d.conn.Keys().Prefix(queue)).Result()
 		if err != nil {
@@ -44,7 +44,7 @@ func (d *DeadLetters) PlanResubmit(ctx context.Context, path string) (broker.Res
 	return broker.ResubmitJob{Name: strings.ToLower(rand.Text()[:8]), Path: path, Letters: plan.Messages, Last: plan.Last, Client: d.conn.Actor(ctx)}, err
 }
 
-// part is dead letters that come back in one step.
+// part is a batch of dead letters that one script call resubmits.
 type part struct {
 	letters []*broker.Message // without their bodies
 	bytes   int
@@ -53,7 +53,7 @@ type part struct {
 // ResubmitMany implements broker.ManyDeadLetters.
 func (d *DeadLetters) ResubmitMany(ctx context.Context, job *broker.ResubmitJob, o broker.ResubmitOptions, each func(seq int64, r broker.Receipt, err error)) error {
 	queue, err := d.target(ctx, job.Path)
-	if err != nil || job.Last == 0 { // there was none
+	if err != nil || job.Last == 0 { // there were no dead letters
 		return err
 	}
 	most := partLetters
@@ -70,7 +70,7 @@ func (d *DeadLetters) ResubmitMany(ctx context.Context, job *broker.ResubmitJob,
 		return stopped == nil
 	}
 	err = d.messages.WalkDead(ctx, job.Path, broker.DeadLetterWalk{From: job.Reached + 1, Last: job.Last, Wanted: o.Wanted}, func(m *broker.Message) bool {
-		if m.Dead != nil && m.Dead.Reason == broker.ReasonEdited { // another stands for it
+		if m.Dead != nil && m.Dead.Reason == broker.ReasonEdited { // an edited message has replaced it
 			return true
 		}
 		if len(next.letters) > 0 && (len(next.letters) == most || next.bytes+m.Omitted > partBytes) && !move(false) {
@@ -98,7 +98,7 @@ func pause(ctx context.Context, d time.Duration) error {
 	}
 }
 
-// move brings the dead letters of p back, and notes in job that they are done.
+// move resubmits the batch p and records the progress in job.
 func (d *DeadLetters) move(ctx context.Context, queue string, job *broker.ResubmitJob, p *part, last bool, each func(seq int64, r broker.Receipt, err error)) error {
 	if err := ctx.Err(); err != nil {
 		return err
@@ -147,7 +147,7 @@ func (d *DeadLetters) move(ctx context.Context, queue string, job *broker.Resubm
 		return broker.ErrUnknownEntity.With("there is no queue %q any more", queue)
 	}
 	if job.Reached = to; job.Began.IsZero() {
-		job.Began = time.UnixMilli(1) // it has, whenever that was
+		job.Began = time.UnixMilli(1) // mark it as begun; the exact time does not matter here
 	}
 	for i, answer := range v[1:] {
 		m := p.letters[i]

@@ -7,7 +7,7 @@ import (
 	"parley/broker/redisbroker/internal/record"
 )
 
-// Discard implements broker.ManyDeadLetters. Its first step leaves the event.
+// Discard implements broker.ManyDeadLetters. Its first step emits the event.
 func (d *DeadLetters) Discard(ctx context.Context, path string, w broker.DeadLetterWalk, letters int64) (deleted int64, err error) {
 	prefix, queue := d.conn.Keys().DeadPrefix(path)
 	where := broker.FormatDeadLetterPath(queue)

@@ -1,3 +1,3 @@
-// Package deadletter owns what people do with dead letters, resubmit and purge, and with single messages that wait. It may use package inspect and lower layers.
-// It is used by redisbroker and define.
+// Package deadletter implements operator actions on dead letters and single waiting messages: resubmit, purge, edit and delete. It may use package inspect and
+// lower layers. It is used by redisbroker and define.
 package deadletter

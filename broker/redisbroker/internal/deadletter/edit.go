@@ -9,11 +9,11 @@ import (
 	"parley/broker/redisbroker/internal/record"
 )
 
-// idLength is how many letters the id of an edited message has: as many as that of one whose sender gave none.
+// idLength is the length of an edited message's id, the same as that of any generated id.
 const idLength = 11
 
-// EditMessage implements broker.MessageAdmin. A message that waits becomes a dead letter first, so one that is cut short in between is there still, and
-// can be edited there.
+// EditMessage implements broker.MessageAdmin. A waiting message is dead-lettered first, so after an interruption it still exists and can be edited
+// there.
 func (d *DeadLetters) EditMessage(ctx context.Context, path string, seq int64, m broker.Outgoing) (broker.Receipt, error) {
 	_, queue := d.conn.Keys().PathPrefix(path)
 	e, err := d.dir.QueueEntry(ctx, queue)
@@ -45,7 +45,7 @@ func (d *DeadLetters) EditMessage(ctx context.Context, path string, seq int64, m
 	return d.replace(ctx, queue, seq, &m)
 }
 
-// unlocked refuses an edit of old to m that changes what a message keeps.
+// unlocked rejects an edit of old to m that changes a header that cannot be edited.
 func unlocked(path string, old *broker.Message, m *broker.Outgoing) error {
 	no := func(format string, args ...any) error {
 		return broker.ErrLockedHeader.With("message %d of %s "+format, append([]any{old.SequenceNumber, path}, args...)...)

@@ -8,7 +8,8 @@ import (
 	"parley/broker/redisbroker/internal/catalog"
 )
 
-// destination is the queue that queue forwards to, itself if it is a topic, or nil. It refuses one that would make a dead letter again of whatever is resubmitted. One that is off takes it later.
+// destination returns the queue that queue forwards to, queue itself if it is a topic, or nil. It returns an error if the destination would dead-letter every resubmitted message again. One that
+// is off accepts them later.
 func (d *DeadLetters) destination(ctx context.Context, queue string) (*broker.QueueSettings, error) {
 	from, err := d.dir.QueueEntry(ctx, queue)
 	if err == nil && from.Settings.Topic != nil { // its own rules decide
@@ -32,7 +33,8 @@ func (d *DeadLetters) destination(ctx context.Context, queue string) (*broker.Qu
 	return &e.Settings, d.conn.Fault("ask queue "+to, err)
 }
 
-// notForwarded is stay for the dead letters of a queue, which go to another one if it forwards. The error may also say that none can go.
+// notForwarded is like stay, for the dead letters of a queue that may forward them to another one. The error may also mean that none can
+// be resubmitted.
 func (d *DeadLetters) notForwarded(ctx context.Context, path string, letters []*broker.Message) ([]error, error) {
 	why := make([]error, len(letters))
 	_, queue := d.conn.Keys().DeadPrefix(path)
@@ -41,7 +43,7 @@ func (d *DeadLetters) notForwarded(ctx context.Context, path string, letters []*
 		return why, err
 	}
 	for i, m := range letters {
-		if m.Dead == nil || m.Dead.Reason == broker.ReasonEdited || m.Dead.Raw != nil { // the script says why these do not go
+		if m.Dead == nil || m.Dead.Reason == broker.ReasonEdited || m.Dead.Raw != nil { // the script reports why these cannot be resubmitted
 			continue
 		}
 		if why[i] = d.wants(ctx, path, m, to); broker.Unanswered(why[i]) {

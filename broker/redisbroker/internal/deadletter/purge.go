@@ -28,7 +28,7 @@ func (d *DeadLetters) PlanPurge(ctx context.Context, path string) (broker.PurgeP
 	return plan, nil
 }
 
-// PurgePlanned implements broker.QueueAdmin. Its first step leaves the event, so one that is cut short has left it too.
+// PurgePlanned implements broker.QueueAdmin. Its first step emits the event, so an interrupted purge is recorded too.
 func (d *DeadLetters) PurgePlanned(ctx context.Context, plan broker.PurgePlan) (int64, error) {
 	prefix, _ := d.conn.Keys().PathPrefix(plan.Path)
 	var total int64

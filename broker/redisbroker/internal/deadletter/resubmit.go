@@ -22,7 +22,7 @@ type DeadLetters struct {
 	topics   *publish.Publisher
 }
 
-// New returns one for the queues that dir knows.
+// New returns a DeadLetters for the queues in dir.
 func New(conn *conn.Client, dir *catalog.Directory, messages *inspect.Messages, topics *publish.Publisher) *DeadLetters {
 	return &DeadLetters{conn: conn, dir: dir, messages: messages, topics: topics}
 }
@@ -38,7 +38,7 @@ func (d *DeadLetters) Resubmit(ctx context.Context, path string, seq int64) (bro
 	return receipt, refused
 }
 
-// ResubmitEach implements broker.DeadLetters. The first that comes back leaves the event.
+// ResubmitEach implements broker.DeadLetters. The first successful resubmit emits the event.
 func (d *DeadLetters) ResubmitEach(ctx context.Context, path string, seqs []int64, each func(seq int64, r broker.Receipt, err error)) error {
 	queue, err := d.target(ctx, path)
 	if err != nil {
@@ -64,7 +64,7 @@ func (d *DeadLetters) ResubmitEach(ctx context.Context, path string, seqs []int6
 	return nil
 }
 
-// target is the queue whose dead letters path has.
+// target returns the queue that owns the dead letters at path.
 func (d *DeadLetters) target(ctx context.Context, path string) (queue string, err error) {
 	_, queue = d.conn.Keys().DeadPrefix(path)
 	if _, err := d.dir.QueueEntry(ctx, queue); err != nil {
@@ -96,10 +96,11 @@ func (d *DeadLetters) resubmit(ctx context.Context, queue string, seq int64, tel
 	return outcome(where, m, a)
 }
 
-// filedAtOnce is how many messages one call files: Redis does nothing else meanwhile.
+// filedAtOnce is how many messages one call moves to backlogs, since Redis is blocked meanwhile.
 const filedAtOnce = 2000
 
-// catchUp has the queue know the order of what came to it up to number last, before dead letters up to that come back to their old places.
+// catchUp moves unread messages up to number last into their groups' backlogs, so that their order is known before dead letters are
+// restored to their old positions.
 func (d *DeadLetters) catchUp(ctx context.Context, queue string, last int64) error {
 	for {
 		a, err := d.conn.Repeat(ctx, "catchup", d.conn.Keys().Prefix(queue)+"meta", d.conn.Now(), last, filedAtOnce)
@@ -109,7 +110,7 @@ func (d *DeadLetters) catchUp(ctx context.Context, queue string, last int64) err
 	}
 }
 
-// find returns the dead letter seq of that path, or one that has nothing but the number.
+// find returns the dead letter seq at where, or a stub with only that number.
 func (d *DeadLetters) find(ctx context.Context, where string, seq int64) (*broker.Message, error) {
 	list, err := d.messages.List(ctx, where, seq, 1)
 	if err != nil {
@@ -121,8 +122,8 @@ func (d *DeadLetters) find(ctx context.Context, where string, seq int64) (*broke
 	return &broker.Message{SequenceNumber: seq}, nil
 }
 
-// outcome is what became of the dead letter m of path, of what the script answered: an OK or none, and its new number; or why it stays, and the number that it got
-// before, if that is why.
+// outcome converts the script's reply a for the dead letter m into a receipt with its new number, or into an error. For an earlier resubmit, the receipt has the
+// number assigned then.
 func outcome(path string, m *broker.Message, a []string) (broker.Receipt, error) {
 	if _, err := strconv.ParseInt(a[0], 10, 64); err == nil {
 		a = []string{"OK", a[0]}
@@ -139,7 +140,8 @@ func outcome(path string, m *broker.Message, a []string) (broker.Receipt, error)
 	return broker.Receipt{SequenceNumber: n}, err
 }
 
-// refusal is why the dead letter seq of queue did not come back, of what the script answered, and the number that it got before, if that is why.
+// refusal converts the script's reply a into the error for a dead letter that was not resubmitted. If it was resubmitted before, it also returns
+// the number assigned then.
 func refusal(queue string, seq int64, conversation string, a []string) (int64, error) {
 	where := broker.FormatDeadLetterPath(queue)
 	switch a[0] {
@@ -155,7 +157,7 @@ func refusal(queue string, seq int64, conversation string, a []string) (int64, e
 	return 0, stays(where, seq, a)
 }
 
-// stays is why the dead letter seq of that path stays, by an answer that dead letters of both kinds may get.
+// stays converts the rejections that ordinary and transfer dead letters share into an error.
 func stays(where string, seq int64, a []string) error {
 	why := record.Unescape(strings.TrimSuffix(strings.Join(a[1:], ":"), ":")) // a name may have a colon
 	switch a[0] {
@@ -175,12 +177,12 @@ func stays(where string, seq int64, a []string) error {
 	return broker.ErrUnknownMessage.With("%s has no message %d", where, seq).WithHint(": parley deadletter list shows those it has")
 }
 
-// off is the refusal of a queue with that status, which takes nothing.
+// off returns the error for a queue whose status rejects all messages.
 func off(queue, status, so string) error {
 	return broker.ErrQueueDisabled.With("%s, since queue %q is %s", so, queue, status).WithHint(": turn it on with parley queue enable %s", queue)
 }
 
-// noSession is the refusal of a queue with requires_session.
+// noSession returns the error for resubmitting a message without a session to a queue with requires_session.
 func noSession(where string, seq int64, queue string) error {
 	return broker.ErrResubmitNoSession.With("dead letter %d of %s stays where it is, since queue %q requires a session id", seq, where, queue).WithHint(": give it one with parley deadletter edit --session")
 }

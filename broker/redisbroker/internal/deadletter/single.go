@@ -9,7 +9,7 @@ import (
 	"parley/broker/redisbroker/internal/record"
 )
 
-// What becomes of a message that is taken out of its queue, as the script takeout takes it.
+// The actions of the takeout script on a message that it removes from its queue.
 const (
 	nothing    = "X"
 	deadLetter = "D"
@@ -57,7 +57,7 @@ func (d *DeadLetters) Cancel(ctx context.Context, queue string, seqs ...int64) e
 	return broker.ErrUnknownMessage.With("nothing was cancelled, since these are not scheduled on %s (any more): %s", queue, strings.Join(a[1:], ", ")).WithHint("; parley peek shows what is")
 }
 
-// takeOut makes one call of the script. One whose reply was lost is repeated as it was, and answers what it did before.
+// takeOut calls the takeout script. After a lost reply it repeats the call, which then returns the earlier result.
 func (d *DeadLetters) takeOut(ctx context.Context, path string, seq int64, becomes, reason, description string) error {
 	prefix, queue := d.conn.Keys().PathPrefix(path)
 	if _, err := d.dir.QueueEntry(ctx, queue); err != nil {
@@ -85,7 +85,8 @@ func (d *DeadLetters) takeOut(ctx context.Context, path string, seq int64, becom
 	return broker.ErrUnknownMessage.With("%s has no message %d that waits", path, seq).WithHint(": parley peek shows those it has")
 }
 
-// heldError says who has a message, or its group, and until when, of the reader's name, the end of its lease and its record.
+// heldError returns the error that says who has locked a message or its group, and until when. reader holds the reader's
+// name, lease expiry and record.
 func heldError(path string, seq int64, reader []string) error {
 	who := "host " + record.ClientOf(reader[0])
 	if record.IsToken(reader[0]) {

@@ -8,10 +8,11 @@ import (
 	"parley/broker/redisbroker/internal/record"
 )
 
-// isTransfer reports whether path is that of a transfer dead-letter queue. What is there has numbers of its own, and goes to queues of its own.
+// isTransfer reports whether path is that of a transfer dead-letter queue. Its messages have their own sequence numbers and their own target
+// queues.
 func isTransfer(path string) bool { return broker.ParsePath(path).Sub == broker.SubTransfer }
 
-// resend sends the transfer dead letter seq of queue to the queue that did not take it. tell is as for resubmit.
+// resend sends the transfer dead letter seq of queue to the queue that rejected it. tell is as for resubmit.
 func (d *DeadLetters) resend(ctx context.Context, queue string, seq int64, tell string) (broker.Receipt, error) {
 	where := broker.FormatTransferDeadLetterPath(queue)
 	m, err := d.find(ctx, where, seq)
@@ -33,7 +34,7 @@ func (d *DeadLetters) resend(ctx context.Context, queue string, seq int64, tell 
 	return outcome(where, m, a)
 }
 
-// unsent is what refusal is for a transfer dead letter.
+// unsent is the counterpart of refusal for a transfer dead letter.
 func unsent(queue string, seq int64, _ string, a []string) (int64, error) {
 	where := broker.FormatTransferDeadLetterPath(queue)
 	if a[0] == "DONE" {
@@ -42,8 +43,8 @@ func unsent(queue string, seq int64, _ string, a []string) (int64, error) {
 	return 0, stays(where, seq, a)
 }
 
-// stay says of each of some dead letters why the other queue that it is for would not take it now, or nil. On a
-// Cluster the script cannot ask, and no script knows the rules of a topic. The error says that nobody could be asked.
+// stay returns, for each dead letter, why its target queue would reject it now, or nil. The script cannot check that: on a
+// Cluster the target is in another slot, and scripts do not know topic rules. The final error means that the check itself failed.
 func (d *DeadLetters) stay(ctx context.Context, path string, letters []*broker.Message) ([]error, error) {
 	if !isTransfer(path) {
 		return d.notForwarded(ctx, path, letters)
@@ -62,7 +63,7 @@ func (d *DeadLetters) stay(ctx context.Context, path string, letters []*broker.M
 	return why, nil
 }
 
-// takes refuses what the queue of a transfer dead letter would not take now. status has what is known of queues.
+// takes returns an error if the target queue of a transfer dead letter would reject it now. status caches queue statuses.
 func (d *DeadLetters) takes(ctx context.Context, where string, m *broker.Message, status map[string]broker.QueueStatus) error {
 	target := m.Dead.Target
 	e, err := d.dir.QueueEntry(ctx, target)
@@ -83,7 +84,7 @@ func (d *DeadLetters) takes(ctx context.Context, where string, m *broker.Message
 	return d.wants(ctx, where, m, &e.Settings)
 }
 
-// wants refuses a dead letter that nobody could receive from the queue or topic to.
+// wants returns an error if no receiver could get the dead letter from the queue or topic to.
 func (d *DeadLetters) wants(ctx context.Context, where string, m *broker.Message, to *broker.QueueSettings) error {
 	target := to.Name
 	if to.RequiresSession && m.SessionID == "" {

@@ -7,13 +7,13 @@ import (
 	"parley/broker/redisbroker/internal/catalog"
 )
 
-// Applied is what this client has applied last: what it brings back when the server has lost it.
+// Applied holds the definitions that this client applied last, which it restores if the server loses them.
 type Applied struct {
 	mu       sync.Mutex // guards everything below
 	defs     broker.Definitions
-	removed  map[broker.Ref]bool // of those: by somebody, on purpose
-	seen     *catalog.Known      // what was compared with them last
-	repaired []string            // queues that were brought back outside of a maintenance pass, which reports them
+	removed  map[broker.Ref]bool // applied definitions that were since removed on purpose
+	seen     *catalog.Known      // the catalog snapshot that they were last compared with
+	repaired []string            // queues restored outside a maintenance pass, for the next pass to report
 }
 
 func (a *Applied) set(defs broker.Definitions) {
@@ -28,7 +28,8 @@ func (a *Applied) queues() []broker.QueueSettings {
 	return a.defs.Queues
 }
 
-// news reports whether known is other than at the last call. Its version does not tell: what was forgotten has none, whatever it holds.
+// news reports whether known changed since the last call. It cannot compare versions, because Forget clears the version whatever the
+// content.
 func (a *Applied) news(known *catalog.Known) bool {
 	a.mu.Lock()
 	defer a.mu.Unlock()
@@ -37,9 +38,9 @@ func (a *Applied) news(known *catalog.Known) bool {
 	return was != known
 }
 
-// lost returns what of the definitions that this client has applied is not there, though nobody has removed it, or is as a lower revision had
-// it: a host with that was the first to restore. Beside it are the queues that somebody did remove. What was removed once is remembered, since
-// a flush takes the marks.
+// lost returns this client's applied definitions that are missing although nobody removed them, or that are at a lower revision because a host
+// with that revision restored first. It also returns the queues that were removed on purpose. It remembers removals, since a flush erases the
+// marks.
 func (a *Applied) lost(known *catalog.Known) (lost broker.Definitions, removed []string) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
@@ -67,14 +68,14 @@ func (a *Applied) lost(known *catalog.Known) (lost broker.Definitions, removed [
 	return lost, removed
 }
 
-// broughtBack notes queues for the report of the next maintenance pass.
+// broughtBack records restored queues for the report of the next maintenance pass.
 func (a *Applied) broughtBack(queues []string) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	a.repaired = append(a.repaired, queues...)
 }
 
-// takeRepaired takes what broughtBack has noted.
+// takeRepaired returns and clears the queues that broughtBack recorded.
 func (a *Applied) takeRepaired() []string {
 	a.mu.Lock()
 	defer a.mu.Unlock()

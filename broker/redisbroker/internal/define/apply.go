@@ -13,7 +13,7 @@ import (
 	"parley/broker/redisbroker/internal/record"
 )
 
-// Definer applies and removes definitions: it plans, writes the directory at once, then brings it to each queue.
+// Definer applies and removes definitions: it plans, writes the directory atomically, then updates each queue.
 type Definer struct {
 	conn      *conn.Client
 	dir       *catalog.Directory
@@ -24,7 +24,7 @@ type Definer struct {
 	retirer   *Retirer
 }
 
-// NewDefiner returns one that notes in applied what was applied.
+// NewDefiner returns a Definer that records what it applies in applied.
 func NewDefiner(conn *conn.Client, dir *catalog.Directory, promoter *promote.Promoter, applied *Applied, status *Status, schedules *Schedules, retirer *Retirer) *Definer {
 	return &Definer{conn: conn, dir: dir, promoter: promoter, applied: applied, status: status, schedules: schedules, retirer: retirer}
 }
@@ -69,7 +69,7 @@ func (df *Definer) Apply(ctx context.Context, defs broker.Definitions, dryRun bo
 	return p.changes, df.wakeTargets(ctx, defs)
 }
 
-// checkDefinitions refuses the whole when any part is wrong by itself, joining all that is.
+// checkDefinitions validates each definition on its own and returns all errors, joined.
 func (df *Definer) checkDefinitions(ctx context.Context, defs *broker.Definitions) error {
 	err := broker.CheckDefinitions(defs)
 	if defs.StorageFormat < 0 || defs.StorageFormat > record.LatestFormat {
@@ -96,8 +96,8 @@ func (df *Definer) checkDefinitions(ctx context.Context, defs *broker.Definition
 	return err
 }
 
-// carryOut brings what was planned and written to the queues. If it is interrupted, Reconcile completes it.
-// only are the queues that it is about, nil all.
+// carryOut applies a written plan to the queues in only, or to all if only is nil. If it is interrupted, Reconcile
+// completes it.
 func (df *Definer) carryOut(ctx context.Context, p *plan, only []string) error {
 	for _, r := range p.gone {
 		if r.Kind == broker.KindQueue {
@@ -167,7 +167,7 @@ func routesOf(known *catalog.Known) map[string]string {
 	return routes
 }
 
-// wakeTargets retries what waited for a service or queue that exists now.
+// wakeTargets retries transmissions that waited for a service or queue that now exists.
 func (df *Definer) wakeTargets(ctx context.Context, defs broker.Definitions) error {
 	var targets []string
 	for _, s := range defs.Services {
@@ -182,7 +182,7 @@ func (df *Definer) wakeTargets(ctx context.Context, defs broker.Definitions) err
 	return df.status.retryTransmissions(ctx, targets)
 }
 
-// foresee adds to a plan when new and altered schedules run next, on the clock of their zone. An interval speaks for itself.
+// foresee adds the next run times of new and altered schedules to the plan, in their time zones. Intervals need none.
 func (p *plan) foresee() {
 	now := time.UnixMilli(p.now)
 	for i := range p.changes {

@@ -13,8 +13,8 @@ import (
 	"parley/broker/redisbroker/internal/server"
 )
 
-// change plans what fill says and, unless it is a dry run, writes it: all or nothing, and only into what was planned for. When somebody else
-// was quicker it plans again. What else has to be done follows from the plan (see carryOut).
+// change builds a plan with fill and, unless dryRun is set, writes it atomically if the directory is still the one that it planned against.
+// After a concurrent change it plans again. carryOut does the remaining work.
 func (df *Definer) change(ctx context.Context, origin broker.Origin, dryRun bool, fill func(*plan) error) (*plan, error) {
 	now, err := df.conn.Time(ctx, df.conn.Keys().Key(""))
 	if err != nil {
@@ -105,14 +105,14 @@ func (df *Definer) define(ctx context.Context, p *plan) (done bool, err error) {
 	return true, df.dir.Load(ctx)
 }
 
-// newVersion is a version that the directory never had. It is random, since one that counts is given again when the server has lost
+// newVersion returns a version that the directory never had. It is random, because a counter would repeat after the server has lost
 // its last writes.
 func (df *Definer) newVersion(format int) string {
 	return record.Stamp(rand.Int64N(1<<62), format, df.conn.Build())
 }
 
-// number gives new queues their numbers. One that is new to the directory only, since the directory was lost, has its number in its own
-// slot, where the handles of its conversations begin with it; no other queue gets one of these.
+// number assigns numbers to new queues. A queue that is new only because the directory was lost keeps the number stored in its own
+// slot, since its conversation handles begin with it. No other queue gets such a number.
 func (df *Definer) number(ctx context.Context, p *plan) error {
 	writes := p.set
 	var greatest int64

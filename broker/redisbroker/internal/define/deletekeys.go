@@ -12,7 +12,7 @@ import (
 // again. Its sweep empties them.
 var appliedReceipts = regexp.MustCompile(`^(s/.*:)?ap:[0-9a-f]{12}$`)
 
-// dropRemoved deletes the keys of a queue as long as the catalog has it as removed. meta goes after the others, so that an interrupted deletion is found.
+// dropRemoved deletes the keys of a queue as long as the catalog has it as removed. meta is deleted last, so that an interrupted deletion is found.
 func (df *Definer) dropRemoved(ctx context.Context, name string) error {
 	prefix := df.conn.Keys().Prefix(name)
 	if err := df.dir.Load(ctx); err != nil || df.dir.Now().NumberOf(name) != "" {
@@ -42,7 +42,7 @@ func (df *Definer) dropRemoved(ctx context.Context, name string) error {
 	if err := drop(prefix + "meta"); err != nil {
 		return err
 	}
-	return df.conn.EachKey(ctx, prefix, dropOthers) // until meta went, commits and receipts could add keys
+	return df.conn.EachKey(ctx, prefix, dropOthers) // until meta was deleted, commits and receipts could add keys
 }
 
 // dropLeftovers deletes the keys of those queues that still have some.

@@ -25,8 +25,8 @@ type drift struct {
 // queuesPerRead is how many queues are compared in one round trip.
 const queuesPerRead = 100
 
-// findDrift returns the drift of some queues, or of all for none, in the order in which to fix it. With an error it still returns the
-// drift on the nodes that answered.
+// findDrift returns the drift of the queues in only, or of all if it is empty, in the order in which to fix it. With an error it
+// still returns the drift on the nodes that answered.
 func (df *Definer) findDrift(ctx context.Context, known *catalog.Known, only []string) (found []drift, failed error) {
 	skipped := func(queue string) bool { return len(only) > 0 && !slices.Contains(only, queue) }
 	add := func(more []drift, err error) {
@@ -45,7 +45,7 @@ func (df *Definer) findDrift(ctx context.Context, known *catalog.Known, only []s
 	return slices.DeleteFunc(found, func(d drift) bool { return skipped(d.Queue) }), failed
 }
 
-// storedConfig is what a queue has in place of its queueConfig and its schedules.
+// storedConfig is the configuration and schedules that a queue actually has in Redis.
 type storedConfig struct {
 	meta, services, priorities, schedules *redis.MapStringStringCmd
 	armed                                 *redis.StringSliceCmd
@@ -138,7 +138,7 @@ func differingFields(a, b map[string]string) []string {
 	})
 }
 
-// undeletedQueues finds removed queues that still have keys. Deletion takes meta last.
+// undeletedQueues finds removed queues that still have keys. Deletion removes meta last.
 func (df *Definer) undeletedQueues(ctx context.Context, known *catalog.Known) (found []drift, err error) {
 	status := map[string]catalog.StatusCmd{}
 	_, err = df.conn.Redis().Pipelined(ctx, func(pipe redis.Pipeliner) error {

@@ -9,7 +9,7 @@ import (
 	"parley/broker/redisbroker/internal/record"
 )
 
-// forwards refuses what queues cannot forward to, or not while they are what they are.
+// forwards validates forwarding in the resulting definitions, for example that targets exist and that no service's queue forwards.
 func (p *plan) forwards(will func(broker.Ref) bool) (errs []error) {
 	serving := map[string]string{}
 	for _, s := range p.was.Definitions().Services {
@@ -31,7 +31,7 @@ func (p *plan) forwards(will func(broker.Ref) bool) (errs []error) {
 		to := broker.Ref{Kind: broker.KindQueue, Name: q.ForwardTo}
 		switch {
 		case q.ForwardTo == "":
-		case p.named[q.Ref()] != nil && !will(to): // one that is gone later makes dead letters
+		case p.named[q.Ref()] != nil && !will(to): // a target that is removed later causes dead letters instead
 			errs = append(errs, nowhere(q.Ref(), to))
 		case serving[name] != "":
 			errs = append(errs, broker.ErrForwardOfService.With("queue %q serves %s: bind that to another queue, or take forward_to away", name, serving[name]))
@@ -40,8 +40,8 @@ func (p *plan) forwards(will func(broker.Ref) bool) (errs []error) {
 	return slices.Concat(errs, p.circles(queues), checkJobQueues(queues, serving))
 }
 
-// circles refuses a queue that forwards, and whose dead letters can come back to it without anybody receiving them. Their hops begin anew each time, so
-// nothing would end that. A circle that is stored already stands in the way of no plan that leaves it alone.
+// circles rejects a forwarding queue whose dead letters can be forwarded back to it without being received. Their hop count restarts each time, so the
+// cycle would never end. An existing cycle does not block a plan that leaves it unchanged.
 func (p *plan) circles(queues map[string]broker.QueueSettings) (errs []error) {
 	next, names := map[string][]string{}, slices.Sorted(maps.Keys(queues))
 	for _, name := range names {
@@ -63,7 +63,7 @@ func (p *plan) circles(queues map[string]broker.QueueSettings) (errs []error) {
 	return errs
 }
 
-// way is the queues by which a message gets from one to another, both included; nil when it does not.
+// way returns the forwarding path between two queues, both included, or nil if there is none.
 func way(next map[string][]string, from, to string, seen map[string]bool) []string {
 	if from == to {
 		return []string{to}
@@ -80,7 +80,7 @@ func way(next map[string][]string, from, to string, seen map[string]bool) []stri
 	return nil
 }
 
-// forwarding is the field fwd of a queue: d when a script reaches the other queue, and its name.
+// forwarding returns a queue's meta field fwd: the target's name, prefixed with d if scripts can write to it directly.
 func forwarding(q *broker.QueueSettings, clustered bool) string {
 	switch {
 	case q.ForwardTo == "":

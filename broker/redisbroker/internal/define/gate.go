@@ -6,21 +6,21 @@ import (
 	"parley/broker"
 )
 
-// The letters of a queue's gate: what a queue wants of whoever sends to it, beside storing the message. Scripts that store messages leave their
-// short way when there is any, and read the settings that a letter stands for in the fields of meta named here.
+// A queue's gate is a string of flags for the extra work that a send to it needs. If any is set, scripts that store messages leave their fast
+// path and read the meta fields named here.
 const (
-	gateActivation = "a" // actq: somebody is told when a reader is needed
+	gateActivation = "a" // actq: notify a service when a reader is needed
 	gateDuplicates = "d" // ddw: messages with a known id are dropped
-	gateQuota      = "q" // maxsize: what does not fit is refused
-	gateForwarding = "f" // fwd: all goes on to another queue
+	gateQuota      = "q" // maxsize: messages over the quota are rejected
+	gateForwarding = "f" // fwd: all messages are forwarded to another queue
 	gateRateLimit  = "r" // rate: sends do not wake readers that wait for a token
 	gateFairness   = "k" // fair: each message is indexed by its key as it arrives
 	gateJobs       = "j" // jobs: each message starts a job
 	gateNoInput    = "n" // jobs keep no input
-	gateSessions   = "x" // sessions expire whole; it asks nothing of senders, but here other queues read no more for it
+	gateSessions   = "x" // sessions expire as a whole; it needs nothing of senders, but being here saves other queues a read
 )
 
-// Gate joins the letters of a queue; actq is its field of that name. Most queues have none, and are asked for nothing else.
+// Gate returns a queue's gate flags; actq is its meta field of that name. Most queues have none, so sends to them read no further settings.
 func Gate(q *broker.QueueSettings, actq string) string {
 	var g strings.Builder
 	if actq != "" {

@@ -14,19 +14,19 @@ import (
 	"parley/broker/redisbroker/internal/record"
 )
 
-// plan is what definitions, or a removal, change of what is known.
+// plan is the set of changes that an apply or a removal makes to the directory.
 type plan struct {
 	was    *catalog.Known
 	origin broker.Origin
 	client string
 	now    int64 // ms
-	format int   // of storage, after the change
+	format int   // storage format after the change
 
-	needs        gatedFeature // one that no definition has
-	runtimeNames []string     // of run-time schedules, which the definitions have too
+	needs        gatedFeature // a required feature that does not come from a definition
+	runtimeNames []string     // names of run-time schedules that the definitions also use
 
 	changes []broker.Change
-	named   map[broker.Ref]broker.Definition // as they will be
+	named   map[broker.Ref]broker.Definition // the definitions as they will be
 	gone    []broker.Ref                     // removed, each before what it refers to
 	errs    []error
 
@@ -35,8 +35,8 @@ type plan struct {
 	events [][]any
 	grows  bool // something is created
 
-	purge map[string]broker.PurgePlan // what of queues that are removed may go; one that is not named here has to be empty
-	force bool                        // also when receivers hold messages of them
+	purge map[string]broker.PurgePlan // the messages that may be deleted with each removed queue; an unlisted queue must be empty
+	force bool                        // remove queues even if receivers hold their messages
 }
 
 // entityWrite is one entry of the directory that is written.
@@ -82,7 +82,7 @@ func (p *plan) add(d broker.Definition) {
 	}
 }
 
-// fixed refuses to alter what cannot be altered.
+// fixed rejects a change to an immutable setting.
 func fixed(old, d broker.Definition) error {
 	switch d := d.(type) {
 	case broker.Contract:
@@ -124,7 +124,7 @@ func (p *plan) write(d broker.Definition, number string) {
 	p.set = append(p.set, entityWrite{catalog.Field(d.Ref()), v})
 }
 
-// claim notes that the source has brought a definition.
+// claim records the plan's source as an owner of a definition.
 func (p *plan) claim(r broker.Ref, m catalog.Mark) {
 	now := m
 	now.Removed, now.Client = 0, ""
@@ -138,12 +138,12 @@ func (p *plan) claim(r broker.Ref, m catalog.Mark) {
 	}
 }
 
-// others are the other sources that have brought a definition.
+// others returns the other sources that own a definition.
 func (p *plan) others(m catalog.Mark) []string {
 	return slices.DeleteFunc(slices.Clone(m.Sources), func(s string) bool { return s == p.origin.Source || s == p.origin.Was })
 }
 
-// tell plans an event of the namespace.
+// tell adds a namespace event to the plan.
 func (p *plan) tell(kind string, r broker.Ref, more ...any) {
 	queue := ""
 	if r.Kind == broker.KindQueue {
@@ -159,9 +159,9 @@ func (p *plan) tell(kind string, r broker.Ref, more ...any) {
 	p.events = append(p.events, e)
 }
 
-// leftovers plans what becomes of definitions that the source has brought and does not name any more.
+// leftovers plans what happens to definitions that the source owns but no longer lists.
 func (p *plan) leftovers() {
-	strangers := map[string]int{} // files, and how much they have brought
+	strangers := map[string]int{} // other config files, and how many definitions each owns
 	for _, r := range slices.SortedFunc(slices.Values(p.was.Marked()), usersFirst) {
 		m := p.was.Mark(r)
 		others := p.others(m)
@@ -202,7 +202,7 @@ func (p *plan) leftovers() {
 	}
 }
 
-// isKnown reports whether the source has brought anything before.
+// isKnown reports whether the source has applied any definition before.
 func (p *plan) isKnown() bool {
 	for _, r := range p.was.Marked() {
 		m := p.was.Mark(r)
@@ -213,7 +213,7 @@ func (p *plan) isKnown() bool {
 	return false
 }
 
-// kindsInOrder has each kind behind those that it refers to.
+// kindsInOrder lists each kind after those that it refers to.
 var kindsInOrder = []broker.EntityKind{
 	broker.KindMessageType, broker.KindContract, broker.KindQueue, broker.KindService, broker.KindPriority, broker.KindNotification, broker.KindSchedule,
 }
@@ -222,7 +222,7 @@ func usersFirst(a, b broker.Ref) int {
 	return cmp.Or(-cmp.Compare(slices.Index(kindsInOrder, a.Kind), slices.Index(kindsInOrder, b.Kind)), cmp.Compare(a.Name, b.Name))
 }
 
-// remove plans the end of a definition that is there.
+// remove plans the removal of an existing definition.
 func (p *plan) remove(r broker.Ref) {
 	p.changes = append(p.changes, broker.Change{Action: broker.ActionRemove, Kind: string(r.Kind), Name: r.Name})
 	p.gone = append(p.gone, r)
@@ -231,12 +231,12 @@ func (p *plan) remove(r broker.Ref) {
 	now := catalog.Mark{Revision: m.Revision, By: m.By, RolledBackTo: m.RolledBackTo, Removed: p.now, Client: p.client}
 	p.stampRevision(&now)
 	p.set = append(p.set, entityWrite{catalog.MarkField(r), now})
-	if r.Kind != broker.KindQueue { // its event tells of its messages too
+	if r.Kind != broker.KindQueue { // a queue's event is emitted separately, with its message count
 		p.tell("definition_removed", r)
 	}
 }
 
-// weigh says how many messages go with a queue.
+// weigh records how many messages are deleted with a queue.
 func (p *plan) weigh(queue broker.Ref, messages int64) {
 	for i := range p.changes {
 		if c := &p.changes[i]; messages > 0 && c.Kind == string(queue.Kind) && c.Name == queue.Name {
@@ -248,7 +248,7 @@ func (p *plan) weigh(queue broker.Ref, messages int64) {
 	}
 }
 
-// queues are the settings of all queues that there will be.
+// queues returns the settings of all queues as they will be after the plan.
 func (p *plan) queues() map[string]broker.QueueSettings {
 	will := map[string]broker.QueueSettings{}
 	for _, q := range p.was.Definitions().Queues {
@@ -264,7 +264,7 @@ func (p *plan) queues() map[string]broker.QueueSettings {
 	return will
 }
 
-// finish checks that what will be there is whole, and returns all that is wrong, joined.
+// finish checks that the resulting definitions are consistent, and returns all errors, joined.
 func (p *plan) finish() error {
 	will := func(r broker.Ref) bool { return p.named[r] != nil || p.was.Get(r) != nil }
 	for _, r := range slices.SortedFunc(maps.Keys(p.named), usersFirst) {
@@ -289,7 +289,7 @@ func (p *plan) finish() error {
 	return nil
 }
 
-// nowhere is the error of a definition that refers to what there is not.
+// nowhere returns the error for a definition r that refers to the missing definition use.
 func nowhere(r, use broker.Ref) error {
 	e := broker.ErrUnknownEntity
 	switch use.Kind {
@@ -323,7 +323,7 @@ func (p *plan) stillUsed() error {
 	return errors.Join(errs...)
 }
 
-// forget drops the marks of what was removed long ago.
+// forget drops the oldest tombstones of removed definitions.
 func (p *plan) forget() {
 	if len(p.gone) == 0 {
 		return
@@ -342,7 +342,7 @@ func (p *plan) forget() {
 	}
 }
 
-// single gives each definition of an earlier version's lists an entry of its own.
+// single migrates the definitions in legacy list entries to one entry each.
 func (p *plan) single() {
 	if len(p.set)+len(p.unset) == 0 || len(p.was.Lists) == 0 {
 		return

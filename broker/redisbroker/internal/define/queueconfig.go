@@ -45,7 +45,7 @@ func (df *Definer) configOf(name string, known *catalog.Known, services []string
 	return c
 }
 
-// Configure writes what is known of a queue into its own slot.
+// Configure writes a queue's configuration from the catalog into its own hash slot.
 func (df *Definer) Configure(ctx context.Context, name string, known *catalog.Known, services []string) error {
 	e, _ := known.Queue(name)
 	c, args := df.configOf(name, known, services), []any{df.conn.Now(), e.Number}

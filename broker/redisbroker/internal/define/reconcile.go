@@ -32,7 +32,8 @@ func (e *QueueError) Error() string { return e.Err.Error() }
 // Unwrap returns the cause.
 func (e *QueueError) Unwrap() error { return e.Err }
 
-// Reconcile completes interrupted changes of some queues, or of all for none, and returns what it fixed. One failure does not stop the rest.
+// Reconcile completes interrupted changes of the queues in only, or of all if it is empty, and returns what it fixed. One failure does not
+// stop the rest.
 func (df *Definer) Reconcile(ctx context.Context, only ...string) (fixed []broker.Difference, err error) {
 	if err := df.dir.Load(ctx); err != nil {
 		return nil, err
@@ -114,7 +115,8 @@ func (r *Reconciler) Run(ctx context.Context) error {
 	return err
 }
 
-// RunSoon is also for after a restart or failover, which may keep a change of the catalog and lose its writes to the queues.
+// RunSoon schedules a run shortly. Call it after a restart or failover too, which may keep a catalog change but lose its
+// writes to the queues.
 func (r *Reconciler) RunSoon() {
 	r.mu.Lock()
 	defer r.mu.Unlock()

@@ -15,7 +15,7 @@ import (
 	"parley/broker/redisbroker/internal/record"
 )
 
-// Retirer takes queues and services out of use when their definitions go.
+// Retirer takes queues and services out of use when their definitions are removed.
 type Retirer struct {
 	conn        *conn.Client
 	dialogs     *dialog.Dialogs
@@ -24,7 +24,7 @@ type Retirer struct {
 	status      *Status
 }
 
-// NewRetirer returns one for the queues of a server.
+// NewRetirer returns a Retirer for the queues of a server.
 func NewRetirer(conn *conn.Client, dialogs *dialog.Dialogs, queues *inspect.Queues, deadletters *deadletter.DeadLetters, status *Status) *Retirer {
 	return &Retirer{conn: conn, dialogs: dialogs, queues: queues, deadletters: deadletters, status: status}
 }
@@ -72,15 +72,15 @@ func (df *Definer) remove(ctx context.Context, r broker.Ref, how func(*plan)) er
 	if len(p.gone) > 0 {
 		return df.carryOut(ctx, p, p.was.Touched(r))
 	}
-	if p.was.Mark(r).Removed != 0 { // perhaps somebody was interrupted behind the first step
+	if p.was.Mark(r).Removed != 0 { // an earlier removal may have been interrupted after its first step
 		p.gone = append(p.gone, r)
 		err = df.carryOut(ctx, p, nil)
 	}
 	return errors.Join(err, df.dir.NotFound(broker.ErrUnknownEntity, r.Kind, r.Name))
 }
 
-// retire disables the queues that are to be removed, so that nothing comes to them any more, and notes in retired what they were. It refuses
-// one that got messages since it was looked at, or that a receiver holds messages of, unless that is forced.
+// retire disables the queues to be removed, so that they accept no more messages, and saves their previous status in retired. Unless forced,
+// it fails if a queue received messages since the plan was made, or a receiver holds some.
 func (rt *Retirer) retire(ctx context.Context, p *plan, retired map[string]broker.QueueStatus) error {
 	for _, r := range p.gone {
 		if r.Kind != broker.KindQueue {
@@ -102,7 +102,7 @@ func (rt *Retirer) retire(ctx context.Context, p *plan, retired map[string]broke
 	return nil
 }
 
-// weigh adds to the plan how many messages go with each queue.
+// weigh adds to the plan how many messages are deleted with each queue.
 func (rt *Retirer) weigh(ctx context.Context, p *plan) error {
 	for _, r := range p.gone {
 		if r.Kind != broker.KindQueue {
@@ -149,7 +149,7 @@ func (rt *Retirer) retireOne(ctx context.Context, p *plan, q *broker.QueueInfo, 
 	return nil
 }
 
-// reopen gives queues that were not deleted after all the status that they had.
+// reopen restores the previous status of queues that were not deleted after all.
 func (rt *Retirer) reopen(ctx context.Context, retired map[string]broker.QueueStatus) {
 	for name, was := range retired {
 		if err := rt.status.Enable(ctx, name, was, ""); err != nil {
@@ -158,11 +158,11 @@ func (rt *Retirer) reopen(ctx context.Context, retired map[string]broker.QueueSt
 	}
 }
 
-// serviceDropped is what the far side of a conversation is told when its service is removed (SV-3).
+// serviceDropped is the error code that a conversation's far side gets when its service is removed (SV-3).
 const serviceDropped = -8470
 
-// endService ends the conversations of a service that is gone: what waits of them goes, and the far sides get an Error. queue is that of the
-// service, "" when nobody knows any more. The route goes last, so that an interruption is found.
+// endService ends the conversations of a removed service: their waiting messages are deleted, and the far sides get an Error. queue is the
+// service's queue, or "" if unknown. The route is deleted last, so that an interruption can be detected.
 func (rt *Retirer) endService(ctx context.Context, name, queue string) error {
 	var open []string
 	err := rt.dialogs.Endpoints(ctx, queue, "", func(e broker.Endpoint) bool {

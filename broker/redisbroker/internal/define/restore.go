@@ -21,7 +21,7 @@ type Restorer struct {
 	definer *Definer
 }
 
-// NewRestorer returns one for what applied has noted.
+// NewRestorer returns a Restorer for the definitions in applied.
 func NewRestorer(conn *conn.Client, dir *catalog.Directory, applied *Applied, definer *Definer) *Restorer {
 	return &Restorer{conn: conn, dir: dir, applied: applied, definer: definer}
 }
@@ -37,8 +37,8 @@ func (r *Restorer) Restore(ctx context.Context) error {
 	return err
 }
 
-// RestoreDefinitions restores when the definitions are gone from Redis (a flush), or the keys of a queue that is defined: acceptance resumes from
-// what the hosts have applied.
+// RestoreDefinitions restores what this client applied if the definitions, or the keys of a defined queue, are gone from Redis, as after a flush.
+// Sends are then accepted again.
 func (r *Restorer) RestoreDefinitions(ctx context.Context, rep *broker.MaintenanceReport) error {
 	rep.Repaired = append(rep.Repaired, r.applied.takeRepaired()...)
 	queues := r.applied.queues()
@@ -54,9 +54,9 @@ func (r *Restorer) RestoreDefinitions(ctx context.Context, rep *broker.Maintenan
 	}
 	at := slices.IndexFunc(queues, func(q broker.QueueSettings) bool { return known.Get(q.Ref()) != nil })
 	var meta, entities *redis.IntCmd
-	_, err := r.conn.Redis().Pipelined(ctx, func(pipe redis.Pipeliner) error { // of two slots
+	_, err := r.conn.Redis().Pipelined(ctx, func(pipe redis.Pipeliner) error { // the keys are in two hash slots
 		entities = pipe.Exists(ctx, r.conn.Keys().Key("entities"))
-		if at >= 0 && !r.conn.Clustered() { // remake looks after single queues of a Cluster
+		if at >= 0 && !r.conn.Clustered() { // on a Cluster, remake handles single queues
 			meta = pipe.Exists(ctx, r.conn.Keys().Prefix(queues[at].Name)+"meta")
 		}
 		return nil
@@ -90,7 +90,7 @@ func (r *Restorer) restore(ctx context.Context, rep *broker.MaintenanceReport) (
 			return err
 		}
 		for _, d := range lost.All() {
-			if p.was.Get(d.Ref()) == nil || p.was.Mark(d.Ref()).Revision < lost.Origin.Revision { // else somebody was quicker
+			if p.was.Get(d.Ref()) == nil || p.was.Mark(d.Ref()).Revision < lost.Origin.Revision { // otherwise another client restored it first
 				p.add(d)
 			}
 		}
@@ -112,7 +112,7 @@ func (r *Restorer) restore(ctx context.Context, rep *broker.MaintenanceReport) (
 	return removed, nil
 }
 
-// withoutKeys returns those of the queues that have no keys, but for those that were removed.
+// withoutKeys returns the queues that have no keys in Redis, except removed ones.
 func (r *Restorer) withoutKeys(ctx context.Context, queues []broker.QueueSettings, removed []string) ([]string, error) {
 	there := make([]*redis.IntCmd, len(queues))
 	_, err := r.conn.Redis().Pipelined(ctx, func(pipe redis.Pipeliner) error {

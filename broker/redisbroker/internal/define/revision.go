@@ -20,7 +20,7 @@ func (p *plan) replaces(m catalog.Mark) bool {
 	return sameFile && p.origin.Replaces > 0 && p.origin.Replaces >= revisionInForce(m)
 }
 
-// stampRevision records the plan's revision. A rollback leaves Revision high, or hosts that still run it would restore it as lost.
+// stampRevision records the plan's revision. A rollback does not lower Revision, or hosts that still run it would restore it as lost.
 func (p *plan) stampRevision(m *catalog.Mark) {
 	switch revision := p.origin.Revision; {
 	case revision > m.Revision, revision == m.Revision && p.replaces(*m):

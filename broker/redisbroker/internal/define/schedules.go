@@ -16,7 +16,7 @@ import (
 	"parley/broker/redisbroker/internal/schedule"
 )
 
-// Schedules gives queues their schedules, and tells when these run.
+// Schedules stores schedules in their queues, and reports their run times.
 type Schedules struct {
 	conn     *conn.Client
 	dir      *catalog.Directory
@@ -24,17 +24,17 @@ type Schedules struct {
 	registry *schedule.Registry // of those that are set at run time
 }
 
-// NewSchedules returns one for the schedules that dir knows.
+// NewSchedules returns a Schedules for the schedules in dir.
 func NewSchedules(conn *conn.Client, dir *catalog.Directory, promoter *promote.Promoter, registry *schedule.Registry) *Schedules {
 	return &Schedules{conn: conn, dir: dir, promoter: promoter, registry: registry}
 }
 
-// activated is notified for queue_activation, as told has it.
+// activated returns the recipients of a queue's queue_activation event, in the format of told.
 func (sc *Schedules) activated(known *catalog.Known, queue string) string {
 	return sc.told(known, broker.EventQueueActivation, queue)
 }
 
-// told is who is notified of an event of a queue, behind a + when every queue is in reach of every script.
+// told returns the queues to notify of a queue's event, prefixed with + if scripts can write to every queue directly.
 func (sc *Schedules) told(known *catalog.Known, event, queue string) string {
 	list := known.Notified(event, queue)
 	if list != "" && !sc.conn.Clustered() {
@@ -43,8 +43,8 @@ func (sc *Schedules) told(known *catalog.Known, event, queue string) string {
 	return list
 }
 
-// armSchedules gives every queue the schedules whose service it serves. The first instant counts from now; one that is armed
-// already stays. removed says that there may be some to take away; only are the queues that it is about, nil all.
+// armSchedules stores each schedule in the queue of its service. The first run time is computed from now; an armed schedule
+// keeps its time. removed means that some may have to be deleted. only limits the queues; nil means all.
 func (sc *Schedules) armSchedules(ctx context.Context, removed bool, only []string) error {
 	known := sc.dir.Now()
 	if len(known.Schedules()) == 0 && !removed {
@@ -91,7 +91,7 @@ func (sc *Schedules) arm(ctx context.Context, queues []string, known *catalog.Kn
 			}
 			complete = complete && stored
 		}
-		// A newer apply that looked before these calls has not removed what they added.
+		// A newer apply that read the queue before these calls has not removed what they added.
 		if err := sc.dir.Load(ctx); err != nil || complete && sc.dir.Now().Version == known.Version {
 			return err
 		}
@@ -120,7 +120,7 @@ func (sc *Schedules) readStored(ctx context.Context, queues []string, known *cat
 	return found, nil
 }
 
-// scheduleChange is one entry of the script schedule. An empty record removes the schedule, and a paused one has no first instant.
+// scheduleChange is one entry of the script schedule. An empty record removes the schedule, and a paused one has no first run time.
 type scheduleChange struct{ name, record, first string }
 
 // changes lists the schedules that known has for a queue, and the removal of the other stored ones.

@@ -18,7 +18,7 @@ type Status struct {
 	dir  *catalog.Directory
 }
 
-// NewStatus returns one that tells hub when what waited may be tried again.
+// NewStatus returns a Status that notifies hub when waiting transmissions can be retried.
 func NewStatus(hub *wake.Hub, conn *conn.Client, dir *catalog.Directory) *Status {
 	return &Status{hub: hub, conn: conn, dir: dir}
 }
@@ -36,7 +36,7 @@ func (st *Status) SetStatus(ctx context.Context, name string, s broker.QueueStat
 	return st.Enable(ctx, name, s, "")
 }
 
-// Enable switches a queue, only if its epoch is still epoch ("": whatever it is), and has what waits to be sent there tried at once.
+// Enable sets a queue's status if its epoch still equals epoch ("" matches any), and retries the transmissions that wait for it.
 func (st *Status) Enable(ctx context.Context, name string, s broker.QueueStatus, epoch string) error {
 	v, err := st.conn.Repeat(ctx, "status", st.conn.Keys().Prefix(name)+"meta", st.conn.Now(), string(s), epoch, record.Escape(st.conn.Actor(ctx)))
 	if err != nil {
@@ -55,7 +55,7 @@ func (st *Status) Enable(ctx context.Context, name string, s broker.QueueStatus,
 	return st.retryTransmissions(ctx, targets)
 }
 
-// retryTransmissions makes everything that waits for a target be tried at once: its queue was turned on, or its service appeared.
+// retryTransmissions retries at once all transmissions that wait for targets, because a queue was turned on or a service was created.
 func (st *Status) retryTransmissions(ctx context.Context, targets []string) error {
 	for _, q := range st.dir.Now().QueueNames() {
 		p := st.conn.Keys().Prefix(q)

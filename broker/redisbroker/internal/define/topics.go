@@ -11,7 +11,7 @@ import (
 	"parley/broker/redisbroker/internal/catalog"
 )
 
-// checkRules refuses the rules of a subscription that cannot be read, with the place where they are wrong.
+// checkRules rejects subscription rules that do not compile, with the position of the error.
 func checkRules(q *broker.QueueSettings) error {
 	if q.Subscription == nil {
 		return nil
@@ -25,7 +25,7 @@ func checkRules(q *broker.QueueSettings) error {
 	return errors.Join(errs...)
 }
 
-// checkTopics checks the topics that there will be with their subscriptions and with services, when the plan is about any of them.
+// checkTopics validates the resulting topics against their subscriptions and the services, if the plan changes any of them.
 func (p *plan) checkTopics() error {
 	about := false
 	var services []broker.Service
@@ -45,7 +45,8 @@ func (p *plan) checkTopics() error {
 	return broker.CheckTopics(queues, services)
 }
 
-// topicsLast are the names of all queues. A topic comes behind its subscriptions: once it has the version of its new rules, messages are stored by them.
+// topicsLast returns all queue names with each topic after its subscriptions, because messages are routed by a topic's new rules as soon as it has their
+// version.
 func topicsLast(known *catalog.Known) []string {
 	names := known.QueueNames()
 	slices.SortStableFunc(names, func(a, b string) int {
@@ -60,7 +61,7 @@ func topicsLast(known *catalog.Known) []string {
 	return names
 }
 
-// ofTopic is what the meta of a topic has more than that of a queue. It is asleep, so that what comes to wait there is announced.
+// ofTopic returns the extra meta fields of a topic. It starts asleep, so that a message that has to wait there triggers a notification.
 func ofTopic(known *catalog.Known, topic *broker.QueueSettings) []any {
 	return []any{"rules", catalog.RulesVersion(topic, known.Topics.Subscriptions(topic.Name)), "asleep", "1"}
 }

@@ -98,7 +98,7 @@ func (ds *Deployments) ChangeDeployment(ctx context.Context, was, to broker.Depl
 	return to, nil
 }
 
-// sign says of each new version when it was deployed, and by whom.
+// sign sets the deployment time and client of each new version.
 func (ds *Deployments) sign(ctx context.Context, d *broker.Deployment, now time.Time) {
 	d.History = slices.Clone(d.History)
 	for i := range d.History {
@@ -111,7 +111,7 @@ func (ds *Deployments) sign(ctx context.Context, d *broker.Deployment, now time.
 	}
 }
 
-// event is what people are told of a change, which is nothing when the same version goes on.
+// event returns the event fields for a change, or none if the same version keeps running.
 func (ds *Deployments) event(ctx context.Context, was, to *broker.Deployment) []any {
 	by := record.Escape(ds.conn.Actor(ctx))
 	switch {
@@ -134,7 +134,7 @@ func (ds *Deployments) event(ctx context.Context, was, to *broker.Deployment) []
 	return e
 }
 
-// publish sends a hint: a lost one costs time only.
+// publish sends a pub/sub notification. Losing one only causes a delay.
 func (ds *Deployments) publish(ctx context.Context, hint string) {
 	_ = ds.conn.Redis().Publish(ctx, ds.conn.Keys().Channel(), hint).Err()
 }

@@ -16,8 +16,8 @@ import (
 // chunkBytes is how much of a module one call carries: Redis does nothing else meanwhile.
 const chunkBytes = 512 << 10
 
-// StoreModule implements broker.Deployments. The number of the chunks is written last: without it the module is not there. All of them are written, since
-// one that is there may be damaged.
+// StoreModule implements broker.Deployments. The number of the chunks is written last: the module exists only from then on. All chunks are rewritten,
+// since a stored one may be damaged.
 func (ds *Deployments) StoreModule(ctx context.Context, code []byte) (digest string, err error) {
 	sum := sha256.Sum256(code)
 	digest = hex.EncodeToString(sum[:])
@@ -26,7 +26,7 @@ func (ds *Deployments) StoreModule(ctx context.Context, code []byte) (digest str
 		return "", err
 	}
 	rdb, key := ds.conn.Redis(), ds.conn.Keys().Key("module:"+digest)
-	// Announced first, so that no deployment that ends meanwhile takes it away.
+	// Register the upload first, so that a concurrent deployment change does not garbage-collect it.
 	err = rdb.ZAdd(ctx, ds.conn.Keys().Key("uploads"), redis.Z{Score: float64(now.UnixMilli()), Member: digest}).Err()
 	chunks := 0
 	for chunk := range slices.Chunk(code, chunkBytes) {

@@ -11,7 +11,7 @@ import (
 	"parley/broker/redisbroker/internal/record"
 )
 
-// Names of the counts of a trial. In front of the name of a field in which a shadow differed stands differs, and seen in front of that of an example.
+// Field names of a trial's counts. The count for a field in which a shadow differed has the prefix differs, and its example the prefix seen.
 const (
 	canaryUnits, canaryFailed   = "canary", "canary_failed"
 	currentUnits, currentFailed = "current", "current_failed"
@@ -37,7 +37,7 @@ func (ds *Deployments) CountTrial(ctx context.Context, plugin string, trial int6
 		return broker.Trial{}, nil, broker.ErrDeployedMeanwhile.With("the trial of plugin %s is over", plugin)
 	}
 	if len(own.WentBack) > 0 {
-		ds.publish(ctx, "p "+plugin) // so that the other hosts ask for the parts at once
+		ds.publish(ctx, "p "+plugin) // so that the other hosts fetch the fallen-back partitions at once
 	}
 	var parts []uint16
 	for _, text := range strings.FieldsFunc(answer[0], func(r rune) bool { return r == ',' }) {

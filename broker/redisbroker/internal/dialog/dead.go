@@ -69,7 +69,7 @@ func (ds *Dialogs) lockOf(ctx context.Context, m *broker.Message) (string, error
 	return "", nil
 }
 
-// stateText is a state as one text, in the form of scripts/lazy/effects.lua.
+// stateText encodes a group's state as one string, in the format of scripts/lazy/effects.lua.
 func stateText(state broker.GroupState) string {
 	kept := make(map[string]string, len(state))
 	for k, v := range state {

@@ -18,7 +18,7 @@ import (
 	"parley/broker/redisbroker/internal/server"
 )
 
-// Dialogs begins, uses, ends and looks at conversations from outside of a handler.
+// Dialogs begins, uses, ends and inspects conversations from outside of a handler.
 type Dialogs struct {
 	conn      *conn.Client
 	dir       *catalog.Directory
@@ -27,7 +27,7 @@ type Dialogs struct {
 	senders   *send.Senders
 }
 
-// New returns one that runs effects as units of work of its own.
+// New returns a Dialogs that runs each call as its own unit of work.
 func New(conn *conn.Client, dir *catalog.Directory, endpoints *catalog.Endpoints, effects *effect.Encoder, senders *send.Senders) *Dialogs {
 	return &Dialogs{conn: conn, dir: dir, endpoints: endpoints, effects: effects, senders: senders}
 }
@@ -61,8 +61,8 @@ func (ds *Dialogs) Work(ctx context.Context, queue string, effects ...broker.Eff
 	return out, nil
 }
 
-// repeatKey identifies effects that can only be a repeat when they come again: a send with an id of its own, or an END. For others it is "".
-// It is not made from their encoding, in which every send has a new uid.
+// repeatKey returns a deduplication key for effects whose second occurrence can only be a retry: a send with its own id, or an END. For
+// others it returns "". It is not derived from their encoding, in which every send has a new uid.
 func repeatKey(effects []broker.Effect) string {
 	if e := &effects[0]; len(effects) == 1 && (e.Kind == broker.EffectEnd || e.Kind == broker.EffectSend && e.Message.MessageID != "") {
 		rest := *e
@@ -72,7 +72,7 @@ func repeatKey(effects []broker.Effect) string {
 	return ""
 }
 
-// Begin implements broker.Dialogs. ErrUnknownStored names the handle: the endpoint may be there, which Endpoint tells later.
+// Begin implements broker.Dialogs. ErrUnknownStored names the handle: call Endpoint later to learn whether it was created.
 func (ds *Dialogs) Begin(ctx context.Context, d broker.Dialog) (broker.Endpoint, error) {
 	s, ok, err := ds.dir.Service(ctx, d.From)
 	if err != nil {
@@ -234,7 +234,7 @@ func (ds *Dialogs) lookupMany(ctx context.Context, queue string, handles []strin
 	return found, nil
 }
 
-// fillState reads cv (an open side) or ed (an ended one). dc has the two fields of a conversation.
+// fillState fills in e from its stored record: cv for an open side, ed for an ended one. dc holds the conversation's two shared fields.
 func fillState(e *broker.Endpoint, cv, ed string, dc []any) {
 	c, open := record.ParseConversation(cv)
 	if !open {

@@ -16,7 +16,7 @@ const scanCount = 500
 
 var errCursor = broker.ErrInvalid.With("the cursor is not a next_cursor of this list")
 
-// position is where a list of endpoints goes on. Queues come in the order of their numbers, with which their handles start.
+// position is the cursor of an endpoint listing. Queues come in the order of their numbers, with which their handles start.
 //
 // In a queue that is listed in order, its text is the last handle. In a larger one it is NUMBER:SCAN:HANDLES: the cursor of HSCAN, and the
 // few handles that the last step returned beyond the page.

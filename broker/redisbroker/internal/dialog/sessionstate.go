@@ -29,7 +29,7 @@ func (ds *Dialogs) DialogState(ctx context.Context, handle string) (broker.Group
 	return ds.state(ctx, prefix, lock)
 }
 
-// group returns the lock name of the group that a conversation is in, and what the keys of its queue begin with.
+// group returns the lock name of the group that a conversation is in, and its queue's key prefix.
 func (ds *Dialogs) group(ctx context.Context, handle string) (prefix, lock string, err error) {
 	queue, err := ds.dir.QueueOfHandle(ctx, handle)
 	if err != nil {
@@ -46,7 +46,7 @@ func (ds *Dialogs) group(ctx context.Context, handle string) (prefix, lock strin
 	return prefix, record.LockOf(conv), nil
 }
 
-// state is that of the group with that lock name.
+// state reads the state of the group with the given lock name.
 func (ds *Dialogs) state(ctx context.Context, prefix, lock string) (broker.GroupState, error) {
 	kept, err := ds.conn.Redis().HGetAll(ctx, prefix+"st:"+lock).Result()
 	if err != nil {

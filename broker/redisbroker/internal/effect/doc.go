@@ -1,3 +1,3 @@
-// Package effect owns effects that a handler stages: the check at staging time and the form in which scripts take them. It may
-// use packages catalog and promote and lower layers. It is used by turn and dialog. A new effect begins here.
+// Package effect validates the effects that a handler stages and encodes them for the scripts. It may use packages catalog and
+// promote and lower layers. It is used by turn and dialog. To add a kind of effect, start here.
 package effect

@@ -26,7 +26,7 @@ type Encoder struct {
 	promoter  *promote.Promoter
 }
 
-// New returns one that knows the definitions in dir.
+// New returns an Encoder that uses the definitions in dir.
 func New(conn *conn.Client, dir *catalog.Directory, endpoints *catalog.Endpoints, promoter *promote.Promoter) *Encoder {
 	return &Encoder{conn: conn, dir: dir, endpoints: endpoints, promoter: promoter}
 }
@@ -38,7 +38,7 @@ type List struct {
 	Ids      []string // of the messages that they send
 }
 
-// OnTrial says that unit number u is on trial. It stands before the effects of the unit.
+// OnTrial marks unit number u as run by a canary. It must precede the unit's effects.
 func (c *List) OnTrial(u int) {
 	c.Effects = append(c.Effects, u, "N")
 	c.Neffects++
@@ -103,7 +103,7 @@ func (en *Encoder) limitState(c *List, u int, queue string) {
 	}
 }
 
-// withBegun adds what will never change of a dialog that this very unit begins.
+// withBegun adds the immutable endpoint fields of a dialog that this unit begins.
 func withBegun(info map[string]*record.Endpoint, e *broker.Effect) map[string]*record.Endpoint {
 	if info == nil {
 		info = map[string]*record.Endpoint{}
@@ -188,14 +188,14 @@ func single(e *broker.Effect) bool {
 	return e.Kind == broker.EffectDeadLetter || e.Kind == broker.EffectDefer
 }
 
-// overruled reports whether effect i dead-letters or defers a message of which a later one says otherwise: the last counts.
+// overruled reports whether a later effect overrides effect i's dead-letter or defer of the same message. The last one wins.
 func overruled(effects []broker.Effect, i int) bool {
 	return single(&effects[i]) && slices.ContainsFunc(effects[i+1:], func(e broker.Effect) bool {
 		return single(&e) && e.Index == effects[i].Index
 	})
 }
 
-// checkDefer checks that the message of an EffectDefer is one of the unit that can be set aside.
+// checkDefer checks that an EffectDefer names a message of the unit that can be deferred.
 func checkDefer(unit *broker.Unit, e *broker.Effect) error {
 	if err := checkSingle(unit, e); err != nil {
 		return err
@@ -211,7 +211,7 @@ func checkDefer(unit *broker.Unit, e *broker.Effect) error {
 	return nil
 }
 
-// checkBurial checks that the message of an EffectDeadLetter is one of the unit that is no dead letter yet.
+// checkBurial checks that an EffectDeadLetter names a message of the unit that is not already a dead letter.
 func checkBurial(unit *broker.Unit, e *broker.Effect) error {
 	if err := checkSingle(unit, e); err != nil {
 		return err
@@ -244,7 +244,7 @@ func (en *Encoder) encodeSendTo(e *broker.Effect, id identity) []any {
 	return []any{"Q", record.Escape(e.Queue), owner, record.Duration(m.TTL), record.Duration(m.Delay), rest, body.Bytes}
 }
 
-// rest is the rest of the header of a message to a queue. If m has no id it gets derivedID, or else a new one.
+// rest encodes the variable part of the header of a message to a queue. If m has no id it gets derivedID, or else a new one.
 func (en *Encoder) rest(m *broker.Outgoing, derivedID, queue string) string {
 	if m.MessageID != "" {
 		return record.RestOf(m, m.MessageID)
@@ -279,7 +279,7 @@ func encodeBegin(e *broker.Effect) []any {
 	return []any{"B", e.Conversation, record.Escape(e.From), record.Escape(e.To), record.Escape(contract), record.DialogGroup(group), ms, ""}
 }
 
-// encodeTimer gives a delay as +ms, counted by the script on Redis's clock, and what a cron spec says as in scripts/lazy/instant.lua.
+// encodeTimer encodes a delay as +ms, which the script adds to Redis's clock, and a cron spec as in scripts/lazy/instant.lua.
 func (en *Encoder) encodeTimer(ctx context.Context, prefix string, e *broker.Effect) ([]any, error) {
 	if e.Cron == "" {
 		if e.After < 0 || e.After > broker.MaxLifetime {
@@ -338,13 +338,13 @@ func EffectError(code string) error {
 
 var idCounter atomic.Int64
 
-// NewMessageID makes the id of a message that has none from its sender. It is short: it stands in every entry, and Redis
-// rounds the memory of a dozen entries up to the allocator's next size.
+// NewMessageID generates an id for a message that has none. It is short, because every entry stores it and Redis rounds
+// the memory of a dozen entries up to the allocator's next size.
 func (en *Encoder) NewMessageID() string {
 	return en.conn.Producer()[:10] + strconv.FormatInt(idCounter.Add(1), 36)
 }
 
-// CheckPlain refuses what may not be sent to queue q, before anything is.
+// CheckPlain validates a plain message for queue q before anything is sent.
 func CheckPlain(m *broker.Outgoing, q *broker.QueueSettings) error {
 	if q.RequiresSession && m.SessionID == "" {
 		return broker.ErrNoSession.With("queue %q has requires_session: give each message a session id", q.Name).WithHint(" (send --session)")

@@ -60,7 +60,7 @@ func diedIn(unit *broker.Unit, queue string) bool {
 	return unit != nil && unit.Messages[0].Dead != nil && unit.Messages[0].Dead.Source == queue
 }
 
-// checkSend finds out at staging time what can be known: the state at delivery, the size, the contract.
+// checkSend runs the checks that are possible at staging time: the endpoint's state at delivery, the size and the contract.
 func (en *Encoder) checkSend(ctx context.Context, unit *broker.Unit, eff *broker.Effect) error {
 	queue, err := en.dir.QueueOfHandle(ctx, eff.Conversation)
 	if err != nil {
@@ -96,8 +96,8 @@ func (en *Encoder) checkSend(ctx context.Context, unit *broker.Unit, eff *broker
 	return en.dir.CheckContract(ctx, ep.Contract, ep.Role == "I", eff.Message.Type)
 }
 
-// CheckGroup refuses what is no name of a conversation group. It must hold before a group is written: the records of a queue are
-// texts with separators.
+// CheckGroup rejects an invalid conversation group id. It must pass before a group is written, since a queue's records are
+// delimited strings.
 func CheckGroup(group string) error {
 	if !record.IsHandle(group) {
 		return broker.ErrInvalid.With("conversation group %q: use a UUID in lower case", group)

@@ -60,7 +60,7 @@ func hashMessage(cause string, e *broker.Effect) (sum [sha256.Size]byte) {
 	return sum
 }
 
-// causeOf returns a text that a commit shares only with its repeats, or "" if there is none.
+// causeOf returns a string that identifies a commit and is the same for its retries, or "" if there is none.
 func causeOf(queue string, unit *broker.Unit, effects []broker.Effect) string {
 	// A workflow's messages get new uids after a loss, and a worker commits many steps with one.
 	if i := slices.IndexFunc(effects, func(e broker.Effect) bool { return e.Kind == broker.EffectJournal }); i >= 0 {
@@ -82,7 +82,7 @@ func causeOf(queue string, unit *broker.Unit, effects []broker.Effect) string {
 	return strings.Join(parts, "\n")
 }
 
-// WithNewUIDs returns a copy of effects whose messages are not the repeats of any others.
+// WithNewUIDs returns a copy of effects with fresh uids, so that no message counts as a retry of another.
 func WithNewUIDs(effects []broker.Effect) []broker.Effect {
 	effects = slices.Clone(effects)
 	for i := range effects {
@@ -93,7 +93,7 @@ func WithNewUIDs(effects []broker.Effect) []broker.Effect {
 	return effects
 }
 
-// identifying returns what tells the message of an EffectSendTo from others. On a queue with duplicate detection, its owner has said that the id alone does.
+// identifying returns the parts of an EffectSendTo that identify its message. On a queue with duplicate detection, the message id alone does.
 func (en *Encoder) identifying(e *broker.Effect) *broker.Effect {
 	if to, _ := en.dir.Now().Queue(e.Queue); !to.Settings.DetectDuplicates || e.Message.MessageID == "" {
 		return e

@@ -13,7 +13,7 @@ import (
 )
 
 // receiptFormat is the first byte of stored effects. The number of effects follows, then the arguments of lazy/effects.lua without unit
-// numbers, each behind its length. Databases hold these across upgrades, so a change to an effect's arguments needs a new format.
+// numbers, each prefixed with its length. Databases hold these across upgrades, so a change to an effect's arguments needs a new format.
 const receiptFormat = 1
 
 // storedArity is the number of arguments of each kind of effect that a receipt can hold.

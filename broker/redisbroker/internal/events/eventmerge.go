@@ -17,22 +17,22 @@ import (
 // merge reads event streams as one, a page of each at a time: with thousands of queues, all that they keep would not fit into memory.
 type merge struct {
 	events *Events
-	after  place  // events behind it
+	after  place  // only events after this position
 	till   uint64 // and before this time in ms
 	newest bool   // from the newest to the oldest
 	heads  []*eventStream
 }
 
-// eventStream is what was read of one stream and not yet given out.
+// eventStream buffers the events read from one stream and not yet returned.
 type eventStream struct {
 	queue string // "" for that of the namespace
 	page  []redis.XMessage
-	want  int64 // how many it was to have
-	last  bool  // fewer came: there are no more behind it
-	at    place // of page[0]
+	want  int64 // requested page size
+	last  bool  // the page was short, so no more events follow
+	at    place // position of page[0]
 }
 
-// The first page of a stream is short, since most have little to tell; each further one is twice as long.
+// A stream's first page is short, since most streams have few events. Each further page is twice as long.
 const (
 	firstEvents = 16
 	mostEvents  = 1000
@@ -80,10 +80,10 @@ func (m *merge) open(ctx context.Context, queues []string) error {
 	return nil
 }
 
-// bounds are the least and the greatest stream id that s has still to tell.
+// bounds returns the range of stream ids that remain to be read from s.
 func (m *merge) bounds(s *eventStream) (from, to string) {
 	from, to = strconv.FormatUint(m.after.ms, 10)+"-"+strconv.FormatUint(m.after.n, 10), strconv.FormatUint(m.till-1, 10)
-	if s.queue <= m.after.queue { // what has the same id stands in the order of the names
+	if s.queue <= m.after.queue { // events with equal ids are ordered by queue name
 		from = "(" + from
 	}
 	if len(s.page) > 0 && m.newest {
@@ -109,7 +109,7 @@ func (s *eventStream) fill(page []redis.XMessage) {
 	s.page, s.last = page, int64(len(page)) < s.want
 }
 
-// locate notes where the first event of the page stands; false when there is none.
+// locate sets at to the position of the page's first event, and returns false if there is none.
 func (s *eventStream) locate() bool {
 	if len(s.page) == 0 {
 		return false
@@ -119,7 +119,7 @@ func (s *eventStream) locate() bool {
 	return true
 }
 
-// next returns the next event of all; ok is false behind the last.
+// next returns the next event across all streams; ok is false after the last.
 func (m *merge) next(ctx context.Context) (e broker.Event, ok bool, err error) {
 	if len(m.heads) == 0 {
 		return e, false, nil

@@ -25,13 +25,13 @@ type Events struct {
 	tail *Tail
 }
 
-// New returns one whose followers share tail.
+// New returns an Events whose followers share tail.
 func New(hub *wake.Hub, conn *conn.Client, dir *catalog.Directory, tail *Tail) *Events {
 	return &Events{hub: hub, conn: conn, dir: dir, tail: tail}
 }
 
-// Each queue keeps its events in a stream of its own, since a script reaches no other slot; the namespace has one for what is of no queue that
-// is there. All of them are one sequence by their stream ids, which the server's clock gives: place is where an event stands in it.
+// place is an event's position in the merged sequence. Each queue has its own event stream, since a script cannot reach other slots, and the
+// namespace has one for events of no existing queue. They are merged by stream id, which comes from the server's clock.
 type place struct {
 	ms, n uint64
 	queue string
@@ -50,7 +50,7 @@ func (p place) String() string {
 	return id
 }
 
-// before is the place in front of all that happens in that ms.
+// before returns the position just before all events of the millisecond ms.
 func before(ms uint64) place { return place{ms - 1, math.MaxUint64, "\xff"} }
 
 // orBehind is the later of two places.
@@ -115,13 +115,14 @@ func (es *Events) Cursor(ctx context.Context) (string, error) {
 	return place{ms: now - 1, n: math.MaxUint64}.String(), err
 }
 
-// wasDeleted reports whether the namespace has an event of a queue that is not there.
+// wasDeleted reports whether the namespace's stream has an event for a queue that no longer exists.
 func (es *Events) wasDeleted(ctx context.Context, queue string) bool {
 	x, err := es.conn.Redis().XRange(ctx, es.conn.Keys().Key("events"), "-", "+").Result()
 	return err == nil && slices.ContainsFunc(x, func(m redis.XMessage) bool { return m.Values["queue"] == record.Escape(queue) })
 }
 
-// keptEvents calls yield with the events that q asks for, behind after and before the time till. more is false when yield wants no more.
+// keptEvents calls yield with the stored events that match q, from the position after up to the time till. more is false if yield
+// stopped it.
 func (es *Events) keptEvents(ctx context.Context, q *broker.EventQuery, after place, till uint64, yield func(broker.Event) bool) (more bool, err error) {
 	m := merge{events: es, after: after, till: till, newest: q.Last > 0}
 	if err := m.open(ctx, es.eventStreams(q)); err != nil {
@@ -174,7 +175,7 @@ func eventOf(at place, values map[string]any) broker.Event {
 		case k == "time":
 			e.Time = record.Time(s)
 		case s == "":
-		case k == "group": // the name of a lock
+		case k == "group": // the value is a lock name
 			if session, group := record.SplitGroup(s); session != "" {
 				e.Fields["session_id"] = session
 			} else {
@@ -197,7 +198,7 @@ var eventNumbers = []string{
 	"attempts", "bytes", "confirmed", "from", "max_size", "message_sequence_number", "messages", "ready", "rollbacks", "sequence_number", "steps", "to", "uncertain", "up_to", "wanted",
 }
 
-// eventValue is a field as what it is.
+// eventValue converts an event field to its proper type.
 func eventValue(name, s string) any {
 	switch {
 	case slices.Contains(eventNumbers, name):

@@ -12,30 +12,30 @@ import (
 	"parley/broker/redisbroker/internal/server"
 )
 
-// Tail is the end of the event streams as all who follow them in this process see it: who is told first that there is news reads it for all.
-// It is complete from one time to another, both by the server's clock; who is behind reads by himself what is kept.
+// Tail caches the newest events for all followers in this process: the first one notified reads for all. It is complete between two times on
+// the server's clock. A follower that lags behind that range reads the streams itself.
 type Tail struct {
-	turn     chan struct{} // has room while nobody reads; guards the fields below
+	turn     chan struct{} // semaphore held by the reader; guards the fields below
 	from, to uint64        // ms; 0: nothing was read yet
 	list     []broker.Event
-	news     uint64 // how often there was news when it was read
+	news     uint64 // hub.NewsSoFar at the last read
 }
 
 const (
-	tailEvents = 1000 // as many are remembered for those who are slower
-	// Reading the streams of many queues takes a while; the pause behind it is so many times as long, so that followers of busy queues leave
-	// the server to others.
+	tailEvents = 1000 // events cached for slower followers
+	// Reading many queues' streams takes a while. The pause after a read is this many times as long, so that followers of busy queues do not
+	// monopolize the server.
 	tailRest  = 10
 	tailRetry = time.Second
 
-	clocksApart = 100 * time.Millisecond // how far those of a Cluster may be apart without an event being late
+	clocksApart = 100 * time.Millisecond // clock skew between Cluster masters that is tolerated without delaying events
 )
 
 // NewTail returns a tail of which nothing was read.
 func NewTail() *Tail { return &Tail{turn: make(chan struct{}, 1)} }
 
-// read returns the tail as it is now: no event from the time from on and before to is missing in list. late says that more may have happened
-// already, on a master of a Cluster whose clock is behind.
+// read returns the current tail: list has every event from the time from up to, but excluding, to. late means that more may already have
+// happened on a Cluster master whose clock is behind.
 func (t *Tail) read(ctx context.Context, b *Events) (list []broker.Event, from, to uint64, late bool, err error) {
 	select {
 	case t.turn <- struct{}{}:
@@ -51,7 +51,7 @@ func (t *Tail) read(ctx context.Context, b *Events) (list []broker.Event, from, 
 	if err != nil {
 		return nil, 0, 0, false, err
 	}
-	if t.to == 0 || now < t.to || len(t.list) > tailEvents { // who has not seen what is forgotten here reads it himself
+	if t.to == 0 || now < t.to || len(t.list) > tailEvents { // a follower that missed the dropped events reads them itself
 		t.from, t.to, t.list = now, now, nil
 	}
 	if _, err = b.keptEvents(ctx, &broker.EventQuery{}, before(t.to), now, func(e broker.Event) bool {
@@ -68,8 +68,8 @@ func (t *Tail) read(ctx context.Context, b *Events) (list []broker.Event, from, 
 	return t.list, t.from, t.to, late, nil
 }
 
-// settledTime waits until the clock has gone on since the call, and so past all that was written before it, and returns it, in ms. On a Cluster
-// whose clocks are apart it does not wait for long: first is the earliest of them, last the latest, in which something may have been written.
+// settledTime waits until the server's clock has passed everything written before the call, and returns it in ms. On a Cluster with clock skew
+// it waits only briefly: first is the earliest clock, and last the latest at which something may have been written.
 func (es *Events) settledTime(ctx context.Context) (first, last uint64, err error) {
 	begun := time.Now()
 	if _, last, err = es.mastersTime(ctx); err != nil {
@@ -99,12 +99,13 @@ func (es *Events) mastersTime(ctx context.Context) (first, last uint64, err erro
 		return nil
 	})
 	if first > 0 {
-		err = nil // on a master that is away nothing happens
+		err = nil // an unreachable master produces no events
 	}
 	return first, last, err
 }
 
-// follow calls yield with what is kept behind after, then with what happens, until ctx ends. While the server is away it waits.
+// follow calls yield with the stored events past the position after, then with new ones, until ctx ends. It waits while the
+// server is unreachable.
 func (es *Events) follow(ctx context.Context, q broker.EventQuery, after place, yield func(broker.Event) bool) error {
 	news := make(chan struct{}, 1)
 	defer es.hub.ListenNews(func() {
@@ -144,7 +145,7 @@ func (es *Events) follow(ctx context.Context, q broker.EventQuery, after place, 
 	}
 }
 
-// eventsUpToNow calls yield with what happened behind after, and returns where to go on.
+// eventsUpToNow calls yield with the events past the position after, and returns the position to resume from.
 func (es *Events) eventsUpToNow(ctx context.Context, q *broker.EventQuery, after place, yield func(broker.Event) bool) (next place, more, late bool, err error) {
 	list, from, to, late, err := es.tail.read(ctx, es)
 	if err != nil {

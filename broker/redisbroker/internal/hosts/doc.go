@@ -1,2 +1,2 @@
-// Package hosts owns what hosts report of themselves. It may use package conn and lower layers. It is used by redisbroker.
+// Package hosts stores the hosts' heartbeats and status reports. It may use package conn and lower layers. It is used by redisbroker.
 package hosts

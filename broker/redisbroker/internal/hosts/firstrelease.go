@@ -10,7 +10,7 @@ import (
 	"parley/broker/redisbroker/internal/server"
 )
 
-// FirstRelease is what a namespace shows of release 0b9ef68.
+// FirstRelease describes the traces of release 0b9ef68 in a namespace.
 type FirstRelease struct {
 	Connects string   // how many of its clients have ever connected; "" for none
 	Hosts    []string // its live hosts
@@ -31,7 +31,8 @@ func FindFirstRelease(ctx context.Context, c *conn.Client) (FirstRelease, error)
 }
 
 // CheckMix rejects definitions that are unsafe beside the live hosts of 0b9ef68. Those hosts would strand the messages of a dialog that a
-// later build has filed, cannot read its transmission records, which a Cluster needs for every handler's send, and bypass newer settings.
+// later build has moved to a backlog, cannot read its transmission records, which a Cluster needs for every handler's send, and bypass
+// newer settings.
 func (old FirstRelease) CheckMix(defs []broker.Definition, clustered bool) error {
 	if len(old.Hosts) == 0 {
 		return nil

@@ -15,7 +15,7 @@ import (
 	"parley/broker/redisbroker/internal/record"
 )
 
-// Hosts publishes what hosts report of themselves, and notices those that went without a word.
+// Hosts stores the hosts' status reports, and detects hosts that vanished without unregistering.
 type Hosts struct {
 	conn *conn.Client
 
@@ -27,13 +27,13 @@ func New(conn *conn.Client) *Hosts {
 	return &Hosts{conn: conn}
 }
 
-// Keys of the namespace: the set hosts of names, and for each host a hash from queue to monitor that expires with the host's
-// silence. A name whose hash has expired is swept out by the others.
+// Keys of the namespace: the set hosts holds the names, and each host has a hash from queue to monitor that expires when its
+// heartbeats stop. Other hosts remove a name whose hash has expired.
 
-// sweepHostsEvery is how often each host looks whether others are lost.
+// sweepHostsEvery is how often each host checks for lost hosts.
 const sweepHostsEvery = 10 * time.Second
 
-// sometimes is due once in a while.
+// sometimes limits an action to once per interval.
 type sometimes struct {
 	mu   sync.Mutex // guards last
 	last time.Time
@@ -90,7 +90,7 @@ func (hs *Hosts) PublishHost(ctx context.Context, h broker.HostReport, ttl time.
 	return hs.sweepHosts(ctx)
 }
 
-// sweepHosts forgets the names of hosts that went without a word, each with an event.
+// sweepHosts removes hosts that vanished without unregistering, and emits an event for each.
 func (hs *Hosts) sweepHosts(ctx context.Context) error {
 	names, err := hs.conn.Redis().SMembers(ctx, hs.conn.Keys().Key("hosts")).Result()
 	if err != nil || len(names) == 0 {
@@ -111,8 +111,8 @@ func (hs *Hosts) sweepHosts(ctx context.Context) error {
 	return hs.conn.Fault("forget lost hosts", err)
 }
 
-// loseHost forgets a host whose hash has expired, and writes the event that it is lost: once, whoever notices it.
-// KEYS 1: hosts  2: the hash of the host  3: events of the namespace. ARGV 1: name  2: the same, escaped  3: the channel
+// loseHost removes a host whose hash has expired and emits host_lost, exactly once even if several hosts notice. KEYS 1:
+// hosts  2: the hash of the host  3: events of the namespace. ARGV 1: name  2: the same, escaped  3: the channel
 const loseHost = `if redis.call('EXISTS', KEYS[2]) == 1 or redis.call('SREM', KEYS[1], ARGV[1]) == 0 then return 0 end
 local t = redis.call('TIME')
 redis.call('XADD', KEYS[3], 'MAXLEN', '~', '10000', '*', 'type', 'host_lost', 'queue', '', 'time', t[1] .. string.sub('000' .. math.floor(t[2] / 1000), -3), 'host', ARGV[2])

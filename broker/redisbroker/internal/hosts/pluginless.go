@@ -25,7 +25,7 @@ func (hs *Hosts) publishPluginless(ctx context.Context, name string, ttl time.Du
 const readPluginless = `local time = redis.call('TIME')
 return redis.call('ZRANGEBYSCORE', KEYS[1], string.format('(%.0f', time[1] * 1000 + math.floor(time[2] / 1000)), '+inf')`
 
-// listPluginless may include a host that has just got its first plugin.
+// listPluginless lists the hosts without monitors. It may include one that has just got its first plugin.
 func (hs *Hosts) listPluginless(ctx context.Context) ([]string, error) {
 	names, err := hs.conn.Redis().Eval(ctx, readPluginless, []string{hs.pluginlessKey()}).StringSlice()
 	return names, hs.conn.Fault("list hosts", err)

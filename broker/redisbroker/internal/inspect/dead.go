@@ -32,7 +32,7 @@ func (ms *Messages) listStored(ctx context.Context, path string, from int64, lim
 	return ms.whole(ctx, path, ids, bodies)
 }
 
-// whole reads the dead letters with these ids in the dead-letter queue of path. Those that have gone meanwhile are left out.
+// whole reads the dead letters with these ids, including bodies, from the dead-letter queue of path. It omits those removed meanwhile.
 func (ms *Messages) whole(ctx context.Context, path string, ids []string, bodies compressedBodies) ([]broker.Message, error) {
 	prefix, queue := ms.conn.Keys().DeadPrefix(path)
 	rows := make([]*redis.XMessageSliceCmd, len(ids))
@@ -58,7 +58,7 @@ func (ms *Messages) whole(ctx context.Context, path string, ids []string, bodies
 	return out, ms.fillParks(ctx, queue, out)
 }
 
-// fillDead adds what is still known of the conversations that dead letters came from.
+// fillDead adds the conversation details of dead letters, where the endpoint still exists.
 func (ms *Messages) fillDead(ctx context.Context, queue string, list []broker.Message) {
 	var handles []string
 	for i := range list {

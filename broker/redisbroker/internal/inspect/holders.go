@@ -14,10 +14,10 @@ import (
 	"parley/broker/redisbroker/internal/server"
 )
 
-// timedReaders is of how many readers a look at a queue finds out since when they have what they have.
+// timedReaders is for how many readers a queue inspection determines since when they hold their messages.
 const timedReaders = 500
 
-// holders tells who has received messages of a queue and not settled them, one entry for each host and client.
+// holders returns who has locked messages of a queue, one entry per host or client.
 func (qs *Queues) holders(ctx context.Context, prefix string, now time.Time, locked int64) ([]broker.Holder, error) {
 	if locked == 0 {
 		return nil, nil
@@ -75,7 +75,7 @@ func (qs *Queues) holders(ctx context.Context, prefix string, now time.Time, loc
 	return together(all), nil
 }
 
-// nameReaders tells of each reader, by its name in Redis, whose it is and how long it has what it holds.
+// nameReaders maps each reader's name in Redis to its host or client and its lock times.
 func (ms *Messages) nameReaders(ctx context.Context, prefix string, counts map[string]int64) (map[string]*broker.Holder, error) {
 	out := make(map[string]*broker.Holder, len(counts))
 	ends, records := map[string]*redis.FloatCmd{}, map[string]*redis.StringCmd{}
@@ -104,7 +104,7 @@ func (ms *Messages) nameReaders(ctx context.Context, prefix string, counts map[s
 	return out, nil
 }
 
-// together makes one entry of all readers of a host or client, those that have theirs longest first.
+// together merges all readers of a host or client into one entry, longest-held first.
 func together(readers map[string]*broker.Holder) []broker.Holder {
 	type who struct {
 		name string
@@ -128,7 +128,7 @@ func together(readers map[string]*broker.Holder) []broker.Holder {
 	return out
 }
 
-// earlier is the earlier of two instants, of which either may be unknown.
+// earlier returns the earlier of two times, ignoring one that is zero.
 func earlier(x, y time.Time) time.Time {
 	if x.IsZero() || !y.IsZero() && y.Before(x) {
 		return y
@@ -136,8 +136,8 @@ func earlier(x, y time.Time) time.Time {
 	return x
 }
 
-// fillHolders says who has the messages that are locked: until then their Holder has a reader's name, and for how long it has had each. Of
-// those that are ready it says who has their group, or that dead letters park it.
+// fillHolders resolves the Holder of locked messages, which until then has only a reader's name and how long it has held each. For ready
+// messages it reports who holds their group, or that dead letters park it.
 func (ms *Messages) fillHolders(ctx context.Context, prefix string, msgs []broker.Message) error {
 	if err := ms.fillGroups(ctx, prefix, msgs); err != nil {
 		return err
@@ -173,7 +173,7 @@ func (ms *Messages) fillHolders(ctx context.Context, prefix string, msgs []broke
 	return nil
 }
 
-// fillGroups notes who has the groups of messages that are ready, by the name of the reader.
+// fillGroups sets the Holder of ready messages to the reader that has locked their group.
 func (ms *Messages) fillGroups(ctx context.Context, prefix string, msgs []broker.Message) error {
 	var groups []string
 	var of []*broker.Message

@@ -16,7 +16,7 @@ import (
 	"parley/broker/redisbroker/internal/server"
 )
 
-// Conversations shows both sides of a conversation, with what waits and what retention keeps.
+// Conversations shows both sides of a conversation, with their waiting and retained messages.
 type Conversations struct {
 	conn      *conn.Client
 	dir       *catalog.Directory
@@ -26,7 +26,7 @@ type Conversations struct {
 	messages  *Messages
 }
 
-// NewConversations returns one that changes nothing but what is due.
+// NewConversations returns a Conversations. Its only side effect is to promote due messages.
 func NewConversations(conn *conn.Client, dir *catalog.Directory, endpoints *catalog.Endpoints, promoter *promote.Promoter, dialogs *dialog.Dialogs, messages *Messages) *Conversations {
 	return &Conversations{conn: conn, dir: dir, endpoints: endpoints, promoter: promoter, dialogs: dialogs, messages: messages}
 }
@@ -115,7 +115,7 @@ func (c *Conversations) fillTransit(ctx context.Context, prefix string, s *broke
 	})
 }
 
-// inTransit is one entry of a transmission stream as a message to the far side.
+// inTransit decodes one entry of a transmission stream as a message to the far side.
 func (c *Conversations) inTransit(s *broker.DialogSide, f func(string) string) broker.Message {
 	m := broker.Message{
 		Kind: broker.Kind((f("k") + "S")[0]), Conversation: s.FarHandle, MessageSeq: record.Int(f("seq")), Status: broker.StatusInTransit,
@@ -134,8 +134,8 @@ func (c *Conversations) inTransit(s *broker.DialogSide, f func(string) string) b
 	return m
 }
 
-// sideOf finds the handle of a side of the conversation with that id, the initiator's when it is there: a handle begins with the number of its
-// queue where the id has none.
+// sideOf returns a handle of the conversation with that id, preferring the initiator's. A handle differs from the id in starting with its
+// queue's number.
 func (c *Conversations) sideOf(ctx context.Context, id string) (string, error) {
 	queues, err := c.dir.QueueNames(ctx)
 	if err != nil {

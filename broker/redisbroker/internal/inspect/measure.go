@@ -12,11 +12,10 @@ import (
 	"parley/broker/redisbroker/internal/record"
 )
 
-// otherReasons stands for the reasons of dead letters that are not told one by one.
+// otherReasons is the name under which the remaining dead-letter reasons are summed.
 const otherReasons = "other"
 
-// Measure looks at every queue as it is: it does nothing that is due, or nobody would see that it is late. A queue that cannot be looked at is left out, and
-// the error says why.
+// Measure reads every queue without promoting due work, which would hide that it is late. A queue that cannot be read is omitted and reported in the error.
 func (qs *Queues) Measure(ctx context.Context) ([]broker.QueueMeasures, error) {
 	names, err := qs.dir.QueueNames(ctx)
 	if err != nil {
@@ -77,7 +76,7 @@ func jobCounts(field string, c *broker.Counts) map[broker.JobStatus]int64 {
 	}
 }
 
-// restOfReasons keeps the first of all reasons, and makes one of the others. There are now so many dead letters.
+// restOfReasons keeps the first reasons and sums the rest as otherReasons. now is the current total of dead letters.
 func restOfReasons(all []broker.ReasonCount, now int64) []broker.ReasonCount {
 	kept := min(len(all), broker.MaxMeasuredReasons)
 	rest := broker.ReasonCount{Reason: otherReasons, Now: now}
@@ -88,7 +87,7 @@ func restOfReasons(all []broker.ReasonCount, now int64) []broker.ReasonCount {
 			rest.Ever += c.Ever
 		}
 	}
-	rest.Now = max(rest.Now, 0) // some died between two looks
+	rest.Now = max(rest.Now, 0) // messages were dead-lettered between the two reads
 	if rest.Now+rest.Ever == 0 {
 		return all[:kept]
 	}

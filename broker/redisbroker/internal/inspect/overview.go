@@ -14,7 +14,7 @@ import (
 	"parley/broker/redisbroker/internal/server"
 )
 
-// QueuesTogether is how many queues are looked at in one round trip.
+// QueuesTogether is how many queues are read in one round trip.
 const QueuesTogether = 500
 
 // EachQueue implements broker.QueueLister.
@@ -38,13 +38,13 @@ func (qs *Queues) EachQueue(ctx context.Context, yield func(name string, q broke
 	return ctx.Err()
 }
 
-// askEach calls a script that only reads for each of some queues, and returns the answers by their prefixes.
+// askEach calls a read-only script for each named queue, and returns the replies by key prefix.
 func (qs *Queues) askEach(ctx context.Context, names []string, script string, args ...any) map[string]conn.AnswerOf {
 	prefixes := make([]string, len(names))
 	for i, n := range names {
 		prefixes[i] = qs.conn.Keys().Prefix(n)
 	}
-	var nodes sync.WaitGroup // one that is away holds up none of the others
+	var nodes sync.WaitGroup // an unreachable node does not block the others
 	var mu sync.Mutex        // guards seen
 	seen := make(map[string]conn.AnswerOf, len(names))
 	for _, of := range qs.conn.ByNode(ctx, prefixes) {
@@ -59,7 +59,7 @@ func (qs *Queues) askEach(ctx context.Context, names []string, script string, ar
 	return seen
 }
 
-// askNode asks one node about its queues. When it does not answer for any of some, the others are not asked: each would take as long.
+// askNode calls the script for one node's queues. If a whole batch gets no reply, it skips the rest, since each would time out too.
 func (qs *Queues) askNode(ctx context.Context, prefixes []string, script string, args []any) map[string]conn.AnswerOf {
 	seen := make(map[string]conn.AnswerOf, len(prefixes))
 	for some := range slices.Chunk(prefixes, QueuesTogether) {
@@ -81,7 +81,7 @@ func (qs *Queues) askNode(ctx context.Context, prefixes []string, script string,
 	return seen
 }
 
-// overviewOf reads an answer of overview. Where something is due that no host has seen to, that is done first.
+// overviewOf parses a reply of the overview script. If the queue has due work that no host has done, it promotes that first.
 func (qs *Queues) overviewOf(ctx context.Context, name string, a conn.AnswerOf) (broker.QueueInfo, error) {
 	p := qs.conn.Keys().Prefix(name)
 	if f := conn.ToStrings(a.Value); a.Err == nil && len(f) > 1 && record.Int(f[1]) > 0 && record.Int(f[1]) <= record.Int(f[0]) {
@@ -96,7 +96,7 @@ func (qs *Queues) overviewOf(ctx context.Context, name string, a conn.AnswerOf) 
 	return q, err
 }
 
-// readOverview is what an answer of overview says of a queue, as it is.
+// readOverview parses a reply of the overview script, without promoting anything.
 func (qs *Queues) readOverview(ctx context.Context, name string, a conn.AnswerOf) (broker.QueueInfo, error) {
 	if a.Err != nil {
 		return broker.QueueInfo{}, qs.conn.Fault("look at queue "+name, a.Err)

@@ -12,10 +12,10 @@ import (
 	"parley/broker/redisbroker/internal/server"
 )
 
-// shownParked is how many groups that dead letters hold up queue show names.
+// shownParked is how many parked groups `queue show` lists.
 const shownParked = 20
 
-// parkedGroups returns some of the groups of a queue that dead letters hold up, those with the oldest ones first.
+// parkedGroups returns a sample of a queue's parked groups, those with the oldest dead letters first.
 func (qs *Queues) parkedGroups(ctx context.Context, prefix string) ([]broker.ParkedGroup, error) {
 	kv, _, err := qs.conn.Redis().HScan(ctx, prefix+"pk", 0, "", 500).Result()
 	if err != nil || len(kv) == 0 {
@@ -41,7 +41,7 @@ func (qs *Queues) parkedGroups(ctx context.Context, prefix string) ([]broker.Par
 	return all[:min(len(all), shownParked)], nil
 }
 
-// parkedBy returns the numbers of the dead letters that hold up the group with that id.
+// parkedBy returns the numbers of the dead letters that park the group with that id.
 func (ms *Messages) parkedBy(ctx context.Context, prefix, group string) ([]int64, error) {
 	v, err := ms.conn.Redis().HGet(ctx, prefix+"pk", record.DialogGroup(group)).Result()
 	if err != nil && !server.IsNil(err) {
@@ -50,7 +50,7 @@ func (ms *Messages) parkedBy(ctx context.Context, prefix, group string) ([]int64
 	return record.ParkedBy(v), nil
 }
 
-// fillParks notes which of some dead letters hold up their groups.
+// fillParks marks the dead letters in list that park their groups.
 func (ms *Messages) fillParks(ctx context.Context, queue string, list []broker.Message) error {
 	records := make([]*redis.StringCmd, len(list))
 	_, err := ms.conn.Redis().Pipelined(ctx, func(pipe redis.Pipeliner) error {

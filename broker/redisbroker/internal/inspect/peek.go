@@ -18,7 +18,7 @@ import (
 	"parley/broker/redisbroker/internal/server"
 )
 
-// Messages shows messages where they are: in a queue, in somebody's hands, in a dead-letter queue.
+// Messages inspects messages wherever they are: waiting, locked or dead-lettered.
 type Messages struct {
 	conn      *conn.Client
 	dir       *catalog.Directory
@@ -26,13 +26,13 @@ type Messages struct {
 	promoter  *promote.Promoter
 }
 
-// NewMessages returns one that changes nothing but what is due.
+// NewMessages returns a Messages. Its only side effect is to promote due messages.
 func NewMessages(conn *conn.Client, dir *catalog.Directory, endpoints *catalog.Endpoints, promoter *promote.Promoter) *Messages {
 	return &Messages{conn: conn, dir: dir, endpoints: endpoints, promoter: promoter}
 }
 
-// Peek implements broker.Peeker. What is due is promoted first; then each lane is read by number, so a page costs the same
-// wherever it starts.
+// Peek implements broker.Peeker. Due messages are promoted first; then each lane is read by number, so a page costs the
+// same wherever it starts.
 func (ms *Messages) Peek(ctx context.Context, path string, from int64, limit int) ([]broker.Message, error) {
 	bodies := compressedBodies{}
 	msgs, err := ms.peekStored(ctx, path, from, limit, bodies)
@@ -82,7 +82,7 @@ func (ms *Messages) peekStored(ctx context.Context, path string, from int64, lim
 	return msgs, ms.fillPeeked(ctx, prefix, msgs)
 }
 
-// lanes names all lanes of a queue, and tells what in them was written by others.
+// lanes lists a queue's lanes, and returns the Tops that identify entries written by other programs.
 func (ms *Messages) lanes(ctx context.Context, prefix string) ([]string, record.Tops, error) {
 	v, err := ms.conn.Redis().HMGet(ctx, prefix+"meta", "lanes", "parked", "seq", "tops").Result()
 	if err != nil {
@@ -105,7 +105,7 @@ func (ms *Messages) peekLanes(ctx context.Context, prefix string, from int64, li
 	}
 	var msgs []broker.Message
 	for _, lane := range lanes {
-		got := 0 // entries of ended conversations are passed over
+		got := 0 // entries of ended conversations are skipped
 		err := ms.eachPage(ctx, prefix+"s:"+lane, strconv.FormatInt(max(from, 0), 10), count, func(page []redis.XMessage) (bool, error) {
 			live, err := ms.peekEntries(ctx, prefix, lane, page, &ours, bodies)
 			msgs, got = append(msgs, live...), got+len(live)
@@ -118,8 +118,8 @@ func (ms *Messages) peekLanes(ctx context.Context, prefix string, from int64, li
 	return msgs, ms.markUnlisted(ctx, prefix, msgs)
 }
 
-// peekEntries decodes entries, finds out where each is from its consumer's name, and leaves out those of ended conversations and what
-// others wrote.
+// peekEntries decodes entries and derives each one's status from its consumer name. It omits those of ended conversations and those
+// that other programs wrote.
 func (ms *Messages) peekEntries(ctx context.Context, prefix, lane string, x []redis.XMessage, ours *record.Tops, bodies compressedBodies) ([]broker.Message, error) {
 	if len(x) == 0 {
 		return nil, nil
@@ -160,7 +160,7 @@ func (ms *Messages) peekEntries(ctx context.Context, prefix, lane string, x []re
 		if p := where[i].Val(); len(p) > 0 {
 			msgs[i].Status = record.StatusOf(p[0].Consumer)
 		}
-		if msgs[i].Status == broker.StatusLocked { // fillHolders makes a name and an instant of it
+		if msgs[i].Status == broker.StatusLocked { // fillHolders resolves this to a name and a time
 			msgs[i].Holder = &broker.Holder{Name: where[i].Val()[0].Consumer, Messages: 1, Since: time.UnixMilli(0).Add(where[i].Val()[0].Idle)}
 		}
 		out = append(out, msgs[i])
@@ -195,7 +195,7 @@ func (ms *Messages) peekScheduled(ctx context.Context, prefix string, from int64
 	}
 	out := make([]broker.Message, 0, len(ids))
 	for i, id := range ids {
-		if stored[i].Err() != nil || due[i].Err() != nil { // its time has come since
+		if stored[i].Err() != nil || due[i].Err() != nil { // it has become due meanwhile
 			continue
 		}
 		m, body, ok := record.DecodeScheduled(id, stored[i].Val(), record.ScoreTime(due[i].Val()))
@@ -209,8 +209,8 @@ func (ms *Messages) peekScheduled(ctx context.Context, prefix string, from int64
 	return out, nil
 }
 
-// scheduledFrom returns up to limit numbers of scheduled messages from a number on, ascending. While some are left that an earlier version stored, which are
-// not listed in the order of their numbers, all are looked at.
+// scheduledFrom returns up to limit numbers of scheduled messages starting at from, ascending. It must read all of them while any remain from an earlier
+// version, which did not list them by number.
 func (ms *Messages) scheduledFrom(ctx context.Context, prefix string, from int64, limit int) ([]string, error) {
 	var page *redis.StringSliceCmd
 	var listed, all *redis.IntCmd
@@ -274,7 +274,7 @@ func (ms *Messages) fillPeeked(ctx context.Context, prefix string, msgs []broker
 	return nil
 }
 
-// fillResting says until when messages rest that are to be tried again.
+// fillResting fills in when the backoff of each retrying message ends.
 func (ms *Messages) fillResting(ctx context.Context, prefix string, msgs []broker.Message) error {
 	until := map[int]*redis.FloatCmd{}
 	_, err := ms.conn.Redis().Pipelined(ctx, func(pipe redis.Pipeliner) error {
@@ -289,14 +289,14 @@ func (ms *Messages) fillResting(ctx context.Context, prefix string, msgs []broke
 		return ms.conn.Fault("peek", err)
 	}
 	for i, at := range until {
-		if at.Err() == nil { // else it was given out since
+		if at.Err() == nil { // otherwise it was delivered meanwhile
 			msgs[i].ScheduledAt = time.UnixMilli(int64(at.Val()))
 		}
 	}
 	return nil
 }
 
-// attempts reads the counts and, after each, the last error of refs.
+// attempts reads the attempt counts and the last error of each ref, alternating in the result.
 func (ms *Messages) attempts(ctx context.Context, prefix string, refs []string) ([]any, error) {
 	names := make([]string, 0, 2*len(refs))
 	for _, r := range refs {

@@ -20,7 +20,7 @@ type Queues struct {
 	messages *Messages
 }
 
-// NewQueues returns one that changes nothing but what is due.
+// NewQueues returns a Queues. Its only side effect is to promote due messages.
 func NewQueues(conn *conn.Client, dir *catalog.Directory, promoter *promote.Promoter, messages *Messages) *Queues {
 	return &Queues{conn: conn, dir: dir, promoter: promoter, messages: messages}
 }
@@ -67,7 +67,7 @@ func (qs *Queues) Queue(ctx context.Context, name string) (broker.QueueInfo, err
 	return i, err
 }
 
-// fillSent adds what became of sends that are not stored.
+// fillSent adds the counts of sent messages that were dropped instead of stored.
 func (qs *Queues) fillSent(ctx context.Context, prefix string, i *broker.QueueInfo) error {
 	v, err := qs.conn.Redis().HMGet(ctx, prefix+"meta", "unrouted", "dups", "filter_errors").Result()
 	if err != nil {
@@ -103,7 +103,7 @@ func CountsOf(m, dead, trans map[string]string) broker.Counts {
 	return summed(c)
 }
 
-// allDead is how many messages a sub-queue has, by its meta: a dead letter that somebody failed at may rest, too.
+// allDead returns a sub-queue's message count from its meta, including dead letters in backoff after a failed attempt.
 func allDead(sub map[string]string) int64 {
 	return record.Int(sub["ready"]) + record.Int(sub["locked"]) + record.Int(sub["retrying"])
 }
@@ -114,7 +114,7 @@ func summed(c broker.Counts) broker.Counts {
 	return c
 }
 
-// reasonsRead is about how many reasons of a queue are looked at.
+// reasonsRead is about how many reasons of a queue are read.
 const reasonsRead = 1000
 
 // reasons counts the dead letters of the queue with that prefix by their reasons.
@@ -137,7 +137,7 @@ func (qs *Queues) reasons(ctx context.Context, prefix string) ([]broker.ReasonCo
 	return all[:min(len(all), broker.MaxReasonCounts)], nil
 }
 
-// countReasons adds what a hash says, reasons and their numbers in turn.
+// countReasons adds to counts the reasons of a hash, given as alternating reason and count.
 func countReasons(counts map[string]*broker.ReasonCount, hash []string, add func(c *broker.ReasonCount, n int64)) {
 	for i := 0; i+1 < len(hash); i += 2 {
 		c := counts[hash[i]]

@@ -25,7 +25,8 @@ func (ms *Messages) unlisted(ctx context.Context, prefix string) (record.Unliste
 	return record.ParseUnlisted(records), ms.conn.Fault("look at readers", err)
 }
 
-// markUnlisted marks as locked those of msgs that a reader holds outside the pending list. Their holder is as peekEntries leaves it.
+// markUnlisted marks as locked those of msgs that a reader holds outside the pending list. It sets Holder in the same unresolved
+// form as peekEntries.
 func (ms *Messages) markUnlisted(ctx context.Context, prefix string, msgs []broker.Message) error {
 	unlisted, err := ms.unlisted(ctx, prefix)
 	if err != nil || len(unlisted.Windows) == 0 {

@@ -9,20 +9,21 @@ import (
 	"parley/broker/redisbroker/internal/record"
 )
 
-// How much one step of a walk reads, so that it holds Redis for a few milliseconds and the client keeps a page only.
+// Limits on one step of a walk, so that it blocks Redis for only a few milliseconds and the client holds only one page.
 const (
 	headsTogether  = 100
 	bodiesTogether = 100
-	passedBytes    = 4 << 20 // of bodies that the script heads passes over, and of those that are read together
+	passedBytes    = 4 << 20 // bodies that the heads script scans per call, and bodies fetched per read
 )
 
-// WalkDead implements broker.ManyDeadLetters: headers a page at a time, through the index by number, and then the bodies of those that are wanted.
+// WalkDead implements broker.ManyDeadLetters. It reads headers a page at a time through the sequence number index, and then the bodies of the
+// selected ones.
 func (ms *Messages) WalkDead(ctx context.Context, path string, w broker.DeadLetterWalk, each func(*broker.Message) bool) error {
 	prefix, queue := ms.conn.Keys().DeadPrefix(path)
 	if _, err := ms.dir.QueueEntry(ctx, queue); err != nil {
 		return err
 	}
-	if err := ms.promoter.Promote(ctx, ms.conn.Keys().Prefix(queue)); err != nil { // what has expired is a dead letter, though no host is there to say so
+	if err := ms.promoter.Promote(ctx, ms.conn.Keys().Prefix(queue)); err != nil { // dead-letter expired messages first, even if no host is running
 		return err
 	}
 	page := headsTogether
@@ -64,7 +65,7 @@ func decodeHeads(pairs []string) []broker.Message {
 	return heads
 }
 
-// tellHeads calls tell with each of heads, whole when bodies are wanted, and reports whether it wants more.
+// tellHeads calls tell with each of heads, with its body if bodies is set, and reports whether tell wants more.
 func (ms *Messages) tellHeads(ctx context.Context, path string, heads []broker.Message, bodies bool, tell func(*broker.Message) bool) (more bool, err error) {
 	for len(heads) > 0 {
 		some := heads

@@ -48,7 +48,7 @@ func (b *blockages) add(prefix, task string) {
 func (m *Maintainer) recordFailure(ctx context.Context, prefix, task string, err error) {
 	unreachable := errors.Is(err, broker.ErrUnreachable) || errors.Is(err, context.DeadlineExceeded)
 	if ctx.Err() != nil || errors.Is(err, broker.ErrRights) || unreachable && !strings.HasPrefix(task, transmitTask) {
-		return // the queue's own server cannot be asked; a transmission may have failed at another one
+		return // the queue's own server is unreachable; a transmission's failure may come from another server
 	}
 	prefix, task = m.owner(prefix, task)
 	if m.storeReason(ctx, prefix, task, record.EscapeReason(err.Error())) {
@@ -60,7 +60,7 @@ func (m *Maintainer) recordFailure(ctx context.Context, prefix, task string, err
 
 // clearFailure removes the stored failure of a task that works again, whichever host stored it.
 func (m *Maintainer) clearFailure(prefix, task string) {
-	if task == everything { // the queue is idle, so Redis has no reason left
+	if task == everything { // the queue is idle, so Redis stores no failure any more
 		m.noteBlocked(prefix, nil)
 		return
 	}

@@ -12,14 +12,14 @@ import (
 	"parley/broker/redisbroker/internal/server"
 )
 
-// ChoresAtOnce is how many chores of one pool run side by side. A node is called by three pools (its queues' own chores, transmissions, and
-// those that wait for replicas): together they leave readers some of the client's connections.
+// ChoresAtOnce is how many chores of one pool run concurrently. A node is called by three pools (its queues' own chores, transmissions, and
+// those that wait for replicas). Together they must leave some of the client's connections to readers.
 const ChoresAtOnce = 8
 
-// chore is a piece of maintenance that takes several calls and holds up nothing else: a node, or something of one queue.
-type chore struct{ again bool } // it was asked for while it ran
+// chore is a background maintenance task for a node or one queue. It may take several calls and blocks no other chore.
+type chore struct{ again bool } // requested again while it was running
 
-// choreFunc does a chore and adds to the report what it did.
+// choreFunc runs a chore and records its results in the report.
 type choreFunc func(context.Context, *broker.MaintenanceReport) error
 
 // start begins a chore of a queue unless it runs already; then it runs once more.
@@ -27,8 +27,8 @@ func (m *Maintainer) start(ctx context.Context, prefix, what string, do choreFun
 	m.startIn(ctx, "chores of "+m.conn.HomeOf(ctx, prefix), prefix, what, do)
 }
 
-// startIn is start for a chore of another pool than that of the queue's node. Chores that may all wait for the same share one, and take no
-// places from others.
+// startIn is like start, but uses the named pool instead of the node's. Chores that may block on the same cause share a pool, so that they
+// do not starve others.
 func (m *Maintainer) startIn(ctx context.Context, pool, prefix, what string, do choreFunc) {
 	m.state.mu.Lock()
 	defer m.state.mu.Unlock()
@@ -38,14 +38,14 @@ func (m *Maintainer) startIn(ctx context.Context, pool, prefix, what string, do 
 			m.worked(prefix, what)
 			return
 		}
-		_ = m.queueFailed(ctx, prefix, what, err) // what is wrong with a node is said by its own chore
+		_ = m.queueFailed(ctx, prefix, what, err) // a node's failure is logged by the node's own chore
 		if now, ok := m.conn.KnownClock(m.conn.HomeOf(ctx, prefix)); ok {
 			m.planDue(prefix, now.Add(againAfter).UnixMilli())
 		}
 	})
 }
 
-// pool returns the places of a pool; k.mu is held.
+// pool returns a pool's semaphore. The caller holds k.mu.
 func (k *agenda) pool(name string) chan struct{} {
 	p := k.pools[name]
 	if p == nil {
@@ -55,8 +55,8 @@ func (k *agenda) pool(name string) chan struct{} {
 	return p
 }
 
-// start runs do in the background when pool has a place; nil always has. k.mu is held. It ends with ctx, that of the pass, or when the client is
-// closed.
+// start runs do in the background once pool has room; a nil pool is unlimited. do is cancelled with ctx, the pass's context, or when the client
+// is closed. The caller holds k.mu.
 func (k *agenda) start(ctx context.Context, pool chan struct{}, name string, do func(context.Context, *broker.MaintenanceReport)) {
 	if c := k.chores[name]; c != nil {
 		c.again = true
@@ -86,16 +86,16 @@ func (k *agenda) start(ctx context.Context, pool chan struct{}, name string, do 
 	})
 }
 
-// troubles are the queues and nodes that could not be kept: what failed there → how.
+// troubles records failed maintenance: queue or node → task → error text.
 type troubles map[string]map[string]string
 
-// everything stands for all that can fail at a queue.
+// everything is the task name that stands for all tasks of a queue.
 const everything = ""
 
 // againAfter is the pause after a chore that failed.
 const againAfter = time.Second
 
-// say notes how something went, and returns whether that changed: it fails in another way, or all of it works again.
+// say records a task's result and reports whether it changed: it fails differently, or everything works again.
 func (t troubles) say(who, what string, err error) bool {
 	if err == nil {
 		if t[who] == nil {
@@ -115,7 +115,7 @@ func (t troubles) say(who, what string, err error) bool {
 	return old != err.Error()
 }
 
-// worked notes that something of a queue could be done.
+// worked records that a task of a queue succeeded.
 func (m *Maintainer) worked(prefix, what string) {
 	m.clearFailure(prefix, what)
 	queue := m.conn.Keys().QueueOf(prefix)
@@ -127,7 +127,7 @@ func (m *Maintainer) worked(prefix, what string) {
 	}
 }
 
-// queueFailed says once what is wrong with a queue. An error that is not the queue's own but that of its server is returned.
+// queueFailed logs a queue's failure once. If the error is the server's and not the queue's, it returns it instead.
 func (m *Maintainer) queueFailed(ctx context.Context, prefix, what string, err error) error {
 	err = m.conn.Fault(what, err)
 	m.recordFailure(ctx, prefix, what, err)
@@ -146,14 +146,14 @@ func (m *Maintainer) queueFailed(ctx context.Context, prefix, what string, err e
 	return nil
 }
 
-// dueAnswered goes on from one of many answers of due. It returns an error when the node has failed.
+// dueAnswered handles one queue's reply in a batch of due calls. It returns an error if the node has failed.
 func (m *Maintainer) dueAnswered(ctx context.Context, prefix string, a conn.AnswerOf) error {
 	if a.Err != nil {
 		return m.queueFailed(ctx, prefix, "due", a.Err)
 	}
 	m.worked(prefix, "due")
 	d, ok := promote.ParseDue(conn.ToStrings(a.Value))
-	if !ok { // a look finds out what became of the queue
+	if !ok { // the next inspection finds out what happened to the queue
 		return nil
 	}
 	if d.Promoted > 0 {
@@ -176,7 +176,7 @@ func (m *Maintainer) dueAnswered(ctx context.Context, prefix string, a conn.Answ
 	return nil
 }
 
-// Published has what a handler has sent to a topic shared out by the client that committed it, at once and whether or not it keeps house.
+// Published makes the client that committed a handler's send to topic fan it out at once, even if that client runs no maintenance.
 func (m *Maintainer) Published(topic string) { m.shareOut(m.conn.Life(), topic) }
 
 func (m *Maintainer) shareOut(ctx context.Context, topic string) {
@@ -185,7 +185,7 @@ func (m *Maintainer) shareOut(ctx context.Context, topic string) {
 	})
 }
 
-// dueAgain has due called again in this pass, when the others have had their turn.
+// dueAgain schedules another due call for prefix in this pass, after the other queues.
 func (m *Maintainer) dueAgain(ctx context.Context, prefix string) {
 	node := m.conn.HomeOf(ctx, prefix)
 	m.state.mu.Lock()

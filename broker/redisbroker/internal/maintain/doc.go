@@ -1,4 +1,4 @@
-// Package maintain owns maintenance: when which queue is looked at, by how many calls at once, and what becomes of a node that
-// is away. It may use packages transmit, define and promote and lower layers. It is used by redisbroker, for the role of
-// package broker.
+// Package maintain schedules maintenance: when each queue is checked, with how much concurrency, and how unreachable nodes are
+// handled. It may use packages transmit, define and promote and lower layers. It is used by redisbroker, to implement
+// broker.Maintainer.
 package maintain

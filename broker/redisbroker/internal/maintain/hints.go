@@ -1,7 +1,7 @@
 package maintain
 
-// HintsAlone has no pass look at every queue any more, except behind a new subscription: what no hint and no earlier look told of is not done.
-// It is how tests see that hints suffice.
+// HintsAlone turns off the periodic check of all queues, except after a resubscribe, so that only notified or already known work is done.
+// Tests use it to show that notifications suffice.
 func (m *Maintainer) HintsAlone(alone bool) {
 	m.state.mu.Lock()
 	defer m.state.mu.Unlock()

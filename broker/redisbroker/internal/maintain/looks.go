@@ -11,11 +11,11 @@ import (
 	"parley/broker/redisbroker/internal/server"
 )
 
-// looksTogether is how many looks go to a node together, as duesTogether.
+// looksTogether is how many calls of the look script are pipelined to a node; compare duesTogether.
 const looksTogether = 200
 
-// lookLater has the queues of part looked at. Those that the last look has not reached stay in front, so that each has its turn however slow the
-// server is.
+// lookLater queues the prefixes in part for inspection. Those that the last round did not reach stay first, so that none starves on a slow
+// server.
 func (n *nodeAgenda) lookLater(part []string) {
 	if len(n.unseen) == 0 {
 		n.unseen = part
@@ -35,8 +35,8 @@ func (n *nodeAgenda) lookLater(part []string) {
 	n.unseen = next
 }
 
-// lookOver looks at the queues of a node that are to be looked at, and has what it finds due done beside it. It returns an error when the
-// node has failed; where that left no answer the look comes again, behind the others.
+// lookOver inspects a node's pending queues, and starts the due work that it finds concurrently. It returns an error if the node has
+// failed; unanswered queues are retried after the others.
 func (m *Maintainer) lookOver(ctx context.Context, n *nodeAgenda) error {
 	m.state.mu.Lock()
 	some := n.unseen[0]
@@ -70,7 +70,8 @@ func (m *Maintainer) nodeIdentity(ctx context.Context, prefix string, now time.T
 	return identity, m.conn.Fault("look", a.Err)
 }
 
-// OnServerChange has changed called when a node is first seen, and after its restart or failover. Call it before the first pass.
+// OnServerChange registers changed to be called when a node is first seen, and after its restart or failover. Call it before the
+// first pass.
 func (m *Maintainer) OnServerChange(changed func()) { m.serverChanged = changed }
 
 func (m *Maintainer) noteIdentity(n *nodeAgenda, identity string) {
@@ -82,7 +83,7 @@ func (m *Maintainer) noteIdentity(n *nodeAgenda, identity string) {
 	}
 }
 
-// takeLooks takes the next queues to look at.
+// takeLooks dequeues the next batch of queues to inspect.
 func (k *agenda) takeLooks(n *nodeAgenda) []string {
 	k.mu.Lock()
 	defer k.mu.Unlock()
@@ -91,7 +92,7 @@ func (k *agenda) takeLooks(n *nodeAgenda) []string {
 	return looks
 }
 
-// lookSome looks at queues and plans what it finds. server names the node as the scripts do.
+// lookSome runs the look script on queues and schedules the work that it finds. server names the node as the scripts do.
 func (m *Maintainer) lookSome(ctx context.Context, n *nodeAgenda, prefixes []string, now time.Time, server string) error {
 	var failed error
 	var haunted, again []string
@@ -120,7 +121,7 @@ func (m *Maintainer) lookSome(ctx context.Context, n *nodeAgenda, prefixes []str
 	return failed
 }
 
-// looked plans what a look said, and reports whether ghosts has to look too.
+// looked schedules the work in a reply of the look script, and reports whether the ghosts script must check the queue for orphans too.
 func (m *Maintainer) looked(ctx context.Context, prefix, said string) bool {
 	switch said {
 	case "IDLE":

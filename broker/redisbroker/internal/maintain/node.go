@@ -11,24 +11,24 @@ import (
 	"parley/broker/redisbroker/internal/promote"
 )
 
-// What goes to a node together. Redis serves others between two reads of a connection, which take in a hundred calls or so.
+// Pipeline limits per node. Redis serves other clients between two reads of a connection, each of which takes in about a hundred calls.
 const (
 	duesTogether = 50
-	pipes        = 4    // such pipelines side by side
+	pipes        = 4    // concurrent pipelines
 	dueInPipe    = 2500 // messages that one pipeline promotes at most, of each kind
-	dueLeast     = 50   // what a queue may promote in one call, however many there are
+	dueLeast     = 50   // minimum promotion limit per call, however many queues there are
 )
 
-// nodeAgenda is what is known to want maintenance on one node. agenda.mu guards all of it.
+// nodeAgenda is the pending maintenance of one node. agenda.mu guards all of it.
 type nodeAgenda struct {
-	due     map[string]int64 // key prefix, of a sub-queue too → when due has to be called, in ms of the node's clock
+	due     map[string]int64 // key prefix of a queue or sub-queue → when to call the due script, in ms of the node's clock
 	soonest int64            // no entry of due is sooner; 0: there is none
-	served  map[string]int64 // was called in this pass → the time by then
-	todo    map[string]bool  // due has to be called now: it said that there is more
-	unseen  []string         // queues to look at, those that wait longest in front
+	served  map[string]int64 // prefixes for which due was called in this pass → the time of that call
+	todo    map[string]bool  // prefixes for which due must be called now, as when it reported more work
+	unseen  []string         // queues to inspect, longest-waiting first
 	asked   bool             // the clock was read in this pass
 
-	identity string // of its server process, at the last look
+	identity string // of its server process, at the last inspection
 }
 
 func newNodeAgenda() *nodeAgenda {
@@ -44,7 +44,8 @@ func (n *nodeAgenda) plan(prefix string, ms int64) {
 	}
 }
 
-// ripen moves what is due at now to todo. What was due already when due was called in this pass waits for the next: due cannot help it now.
+// ripen moves the prefixes that are due at now to todo. One that was already due at this pass's last due call waits for the next pass,
+// since another call would not help.
 func (n *nodeAgenda) ripen(now int64) {
 	if n.soonest == 0 || n.soonest > now {
 		return
@@ -60,7 +61,7 @@ func (n *nodeAgenda) ripen(now int64) {
 	}
 }
 
-// some is a key prefix for which due may have to be called, "" when there is none.
+// some returns any key prefix that may need a due call, or "" if there is none.
 func (n *nodeAgenda) some() string {
 	for p := range n.todo {
 		return p
@@ -71,7 +72,7 @@ func (n *nodeAgenda) some() string {
 	return ""
 }
 
-// startNodes starts chores for each node that has something to do: what is due waits for no look. It reports whether any chore runs.
+// startNodes starts chores for each node that has work; due work does not wait for inspections. It reports whether any chore is running.
 func (m *Maintainer) startNodes(ctx context.Context) bool {
 	k := &m.state
 	k.mu.Lock()
@@ -119,7 +120,7 @@ func (m *Maintainer) maintainNode(ctx context.Context, n *nodeAgenda) error {
 	return err
 }
 
-// takeDue takes what is due at now.
+// takeDue removes and returns the prefixes that are due at now.
 func (k *agenda) takeDue(n *nodeAgenda, now time.Time) []string {
 	k.mu.Lock()
 	defer k.mu.Unlock()
@@ -129,7 +130,7 @@ func (k *agenda) takeDue(n *nodeAgenda, now time.Time) []string {
 	return due
 }
 
-// dueSome calls due once for each of these prefixes, some side by side. It returns an error when the node has failed.
+// dueSome calls the due script once per prefix, in concurrent pipelines. It returns an error when the node has failed.
 func (m *Maintainer) dueSome(ctx context.Context, prefixes []string) error {
 	var mu sync.Mutex // guards failed
 	var failed error

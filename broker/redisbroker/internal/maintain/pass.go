@@ -15,7 +15,7 @@ import (
 	"parley/broker/redisbroker/internal/wake"
 )
 
-// Maintainer does the maintenance of a namespace: what is due, transmissions, dead readers, lost queues.
+// Maintainer runs a namespace's maintenance: due messages and timers, transmissions, dead readers and lost queues.
 type Maintainer struct {
 	hub         *wake.Hub
 	conn        *conn.Client
@@ -35,35 +35,35 @@ type Maintainer struct {
 	serverChanged func()
 }
 
-// NewMaintainer returns one that has done nothing yet.
+// NewMaintainer returns a Maintainer with an empty agenda.
 func NewMaintainer(hub *wake.Hub, conn *conn.Client, dir *catalog.Directory, promoter *promote.Promoter, schedules *define.Schedules, definer *define.Definer, restorer *define.Restorer, transmitter *transmit.Transmitter) *Maintainer {
 	return &Maintainer{hub: hub, conn: conn, dir: dir, promoter: promoter, schedules: schedules, definer: definer, restorer: restorer, transmitter: transmitter, state: newAgenda(), blockages: blockages{tasks: map[string]map[string]bool{}}}
 }
 
-// agenda is what the maintenance of this client remembers between passes.
+// agenda is this client's maintenance state between passes.
 type agenda struct {
 	mu     sync.Mutex             // guards everything below, and the nodes
-	nodes  map[string]*nodeAgenda // by address; "" on a server that is no Cluster
-	looked time.Time              // when a look at every queue began last
-	anew   bool                   // look at every queue in the next pass
-	hinted bool                   // look at none that is not known to be due: set by tests
-	chores map[string]*chore      // that run, by name
+	nodes  map[string]*nodeAgenda // by address; "" for a standalone server
+	looked time.Time              // when the last inspection of all queues began
+	anew   bool                   // inspect every queue in the next pass
+	hinted bool                   // inspect only queues known to be due; set by tests
+	chores map[string]*chore      // running chores, by name
 	pools  map[string]chan struct{}
 	troubles
 
 	followUps map[string][]*promote.DueReply // by key prefix: replies that wait for followUp
 	rep       broker.MaintenanceReport       // what was done since the last pass ended
 	tried     map[string]bool                // nodes that were called in this pass
-	failed    map[string]error               // those of them that could not be kept
+	failed    map[string]error               // nodes whose maintenance failed in this pass
 
-	changed chan struct{}  // capacity 1: a chore ended, or something is due that was not known
+	changed chan struct{}  // capacity 1: a chore ended, or new work is due
 	running sync.WaitGroup // chores
 }
 
 const (
-	// sweepEvery is less than the 5 s in which a look is thorough (scripts/look.lua), so that each queue has one of those in 30 s.
+	// sweepEvery is shorter than the 5 s window in which scripts/look.lua does a thorough check, so that each queue gets one every 30 s.
 	sweepEvery = 4 * time.Second
-	// PassPatience is how long a pass waits for its chores. What takes longer goes on beside the next ones.
+	// PassPatience is how long a pass waits for its chores. Slower ones keep running during later passes.
 	PassPatience = time.Second
 )
 
@@ -74,20 +74,20 @@ func newAgenda() agenda {
 	}
 }
 
-// HintDue notes that something of prefix is due at ms: published by the script that arranged it.
+// HintDue handles a script's notification that prefix has work due at the time ms.
 func (m *Maintainer) HintDue(prefix string, ms int64) {
 	m.planDue(prefix, ms)
 	m.state.stir()
 }
 
-// Woken notes that messages wait at prefix, when that is a topic: nobody receives them there.
+// Woken handles a wake-up for prefix. It matters only for a topic, which has no receivers and must be fanned out.
 func (m *Maintainer) Woken(prefix string) {
 	if m.dir.Now().Topics.Is(m.conn.Keys().QueueOf(prefix)) && !record.IsSubQueue(prefix) {
 		m.HintDue(prefix, promote.AtOnce)
 	}
 }
 
-// planDue notes when due has to be called for prefix, unless that is sooner already. 0 is never.
+// planDue schedules a due call for prefix at ms, unless one is scheduled earlier. 0 means never.
 func (m *Maintainer) planDue(prefix string, ms int64) {
 	if ms == 0 {
 		return
@@ -98,7 +98,8 @@ func (m *Maintainer) planDue(prefix string, ms int64) {
 	m.state.node(node).plan(prefix, ms)
 }
 
-// forgetDues has the next pass look at every queue: what was known to be due may be what the server has lost, and hints may have been missed.
+// forgetDues makes the next pass inspect every queue, because the server may have lost the known due work and notifications may have been
+// missed.
 func (k *agenda) forgetDues() {
 	k.mu.Lock()
 	k.anew = true
@@ -123,8 +124,8 @@ func (k *agenda) node(name string) *nodeAgenda {
 	return n
 }
 
-// Maintain implements broker.Maintainer. Queues with something due, as far as is known, are kept; all of them are looked at every sweepEvery. Each
-// node of a Cluster, each queue and each transmission stream is on its own feet: a pass waits for none longer than passPatience.
+// Maintain implements broker.Maintainer. It maintains the queues known to have due work, and inspects all queues every sweepEvery. Cluster nodes,
+// queues and transmission streams are handled independently: a pass waits at most PassPatience for any of them.
 func (m *Maintainer) Maintain(ctx context.Context) (broker.MaintenanceReport, error) {
 	m.passMu.Lock()
 	defer m.passMu.Unlock()
@@ -167,7 +168,7 @@ func (k *agenda) untilDue(clock *conn.Client) time.Duration {
 	return left
 }
 
-// begin forgets what the last pass was about.
+// begin resets the per-pass state.
 func (k *agenda) begin() {
 	k.mu.Lock()
 	defer k.mu.Unlock()
@@ -179,14 +180,15 @@ func (k *agenda) begin() {
 	}
 }
 
-// tells says that messages became deliverable. A pass ends then, though chores go on: the host has to know, in case the wake-up was lost.
+// tells reports whether messages became deliverable. The pass then ends while its chores continue, so that the host finds out even if the
+// wake-up was lost.
 func (k *agenda) tells() bool {
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	return len(k.rep.Ready) > 0
 }
 
-// report takes what was done since it was called last.
+// report returns and resets the results since its last call.
 func (k *agenda) report() broker.MaintenanceReport {
 	k.mu.Lock()
 	defer k.mu.Unlock()
@@ -195,7 +197,7 @@ func (k *agenda) report() broker.MaintenanceReport {
 	return rep
 }
 
-// did adds what a chore did.
+// did merges a chore's results into the report.
 func (k *agenda) did(rep *broker.MaintenanceReport) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
@@ -203,14 +205,14 @@ func (k *agenda) did(rep *broker.MaintenanceReport) {
 	k.rep.Transmitted += rep.Transmitted
 	k.rep.DeadReaders = append(k.rep.DeadReaders, rep.DeadReaders...)
 	for _, q := range rep.Ready {
-		if n := len(k.rep.Ready); n == 0 || k.rep.Ready[n-1] != q { // one with much that is due is named step by step
+		if n := len(k.rep.Ready); n == 0 || k.rep.Ready[n-1] != q { // a queue with much due work is reported by several steps in a row
 			k.rep.Ready = append(k.rep.Ready, q)
 		}
 	}
 	k.rep.Repaired = append(k.rep.Repaired, rep.Repaired...)
 }
 
-// maintainDefinitions sees to what the whole namespace has in common. On a Cluster that is on one of the nodes; while it is away what is known is
+// maintainDefinitions maintains the namespace-wide keys. On a Cluster they are on one node; while it is unreachable, the cached definitions are
 // used.
 func (m *Maintainer) maintainDefinitions(ctx context.Context) error {
 	keep := func(ctx context.Context, rep *broker.MaintenanceReport) error {
@@ -223,7 +225,7 @@ func (m *Maintainer) maintainDefinitions(ctx context.Context) error {
 		m.state.mu.Lock()
 		defer m.state.mu.Unlock()
 		m.state.start(ctx, nil, "definitions", func(ctx context.Context, rep *broker.MaintenanceReport) {
-			_ = keep(ctx, rep) // they are asked for again in the next pass; what is wrong with the node is said by its own chore
+			_ = keep(ctx, rep) // the next pass retries; a node's failure is logged by the node's own chore
 		})
 		return nil
 	}
@@ -233,7 +235,7 @@ func (m *Maintainer) maintainDefinitions(ctx context.Context) error {
 	return err
 }
 
-// unsee has every queue looked at when that is due.
+// unsee schedules an inspection of every queue, if one is due.
 func (m *Maintainer) unsee(ctx context.Context) {
 	m.state.mu.Lock()
 	due := m.state.anew || !m.state.hinted && (m.conn.TestsTime() || time.Since(m.state.looked) >= sweepEvery)
@@ -257,7 +259,7 @@ func (m *Maintainer) unsee(ctx context.Context) {
 	}
 }
 
-// endPass says what the pass did, and when the next one has something to do. It returns an error when no node could be kept.
+// endPass returns the pass's report, with the time of the next due work. It returns an error if maintenance failed on every node.
 func (m *Maintainer) endPass(ctx context.Context) (broker.MaintenanceReport, error) {
 	rep := m.state.report()
 	m.state.mu.Lock()
@@ -283,7 +285,7 @@ func (m *Maintainer) endPass(ctx context.Context) (broker.MaintenanceReport, err
 	return rep, nil
 }
 
-// nextPass is when the first thing is due on a node that works, or the next look at every queue; k.mu is held.
+// nextPass returns the earliest due time on a working node, or the time of the next full inspection. The caller holds k.mu.
 func (k *agenda) nextPass(b *Maintainer) time.Time {
 	var next time.Time
 	for name, n := range k.nodes {
@@ -302,13 +304,14 @@ func (k *agenda) nextPass(b *Maintainer) time.Time {
 	return next
 }
 
-// Missed is called when hints may have been missed, or lead to a server with another history.
+// Missed is called when notifications may have been missed, or the connection may now lead to a server with another history.
 func (m *Maintainer) Missed() {
 	m.dir.Forget()
 	m.state.forgetDues()
 }
 
-// nodeDone notes how keeping a node went. It is said when the pass ends, since one server alone is what the pass returns.
+// nodeDone records the result of a node's maintenance. It is reported when the pass ends, because with a single server
+// the error is the pass's own result.
 func (k *agenda) nodeDone(ctx context.Context, node string, err error) {
 	if ctx.Err() != nil {
 		return

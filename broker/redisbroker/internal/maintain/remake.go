@@ -7,11 +7,11 @@ import (
 	"parley/broker/redisbroker/internal/conn"
 )
 
-// locksAtOnce is how many locks of a queue one call looks at for holders that are no readers.
+// locksAtOnce is how many locks of a queue one call checks for holders that are not registered readers.
 const locksAtOnce = 1000
 
-// ghostsAnswered goes on from one of many answers of ghosts: it repairs lanes that lost their consumer group. It returns an
-// error when the node has failed.
+// ghostsAnswered handles one queue's reply in a batch of ghosts calls, and repairs lanes that lost their consumer group. It
+// returns an error if the node has failed.
 func (m *Maintainer) ghostsAnswered(ctx context.Context, prefix string, a conn.AnswerOf) error {
 	if a.Err != nil {
 		return m.queueFailed(ctx, prefix, "ghosts", a.Err)

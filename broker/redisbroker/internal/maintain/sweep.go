@@ -18,12 +18,12 @@ type Sweeper struct {
 	away awayNodes
 }
 
-// NewSweeper returns one that has met no node yet.
+// NewSweeper returns a Sweeper that considers all nodes reachable.
 func NewSweeper(conn *conn.Client) *Sweeper {
 	return &Sweeper{conn: conn}
 }
 
-// awayFor is how long a sweep passes over a node of a Cluster that did not answer.
+// awayFor is how long a sweep skips a node of a Cluster that did not answer.
 const awayFor = 5 * time.Second
 
 // awayNodes are the nodes that did not answer a sweep.
@@ -33,9 +33,9 @@ type awayNodes struct {
 	why   map[string]error
 }
 
-// Sweep looks at queues without opening a reader on any, in few round trips: those with nothing deliverable are marked asleep, those
-// with work are returned, those that are off are passed over. The error wraps broker.ErrUnknownEntity when one of queues does not
-// exist; what was found stands beside it.
+// Sweep checks queues in a few round trips, without opening readers. It returns those with work, marks those with nothing
+// deliverable as asleep, and skips those that are off. If a queue does not exist, it returns its findings and an error that wraps
+// broker.ErrUnknownEntity.
 func (s *Sweeper) Sweep(ctx context.Context, queues []string) ([]string, error) {
 	prefixes := make([]string, len(queues))
 	for i, q := range queues {
@@ -57,7 +57,7 @@ func (s *Sweeper) Sweep(ctx context.Context, queues []string) ([]string, error) 
 	return work, err
 }
 
-// sweepNode sweeps queues of one node. One that is away is not waited for again and again.
+// sweepNode sweeps the queues of one node. A node that did not answer is skipped for awayFor.
 func (s *Sweeper) sweepNode(ctx context.Context, node string, prefixes []string) (work []string, err error) {
 	if s.conn.Clustered() {
 		if err := s.away.reason(node); err != nil {
@@ -67,10 +67,10 @@ func (s *Sweeper) sweepNode(ctx context.Context, node string, prefixes []string)
 		ctx, cancel = context.WithTimeout(ctx, server.LookTimeout)
 		defer cancel()
 	}
-	var failed error // the last that was noted: a dead server is one error, not a thousand
+	var failed error // the last error recorded: a dead server gives one error, not a thousand
 	for i, a := range s.conn.CallMany(ctx, "sweep", prefixes, s.conn.Now()) {
 		switch {
-		case a.Err != nil: // of this queue alone, or of its node: the others are looked at
+		case a.Err != nil: // this queue or its node failed; continue with the others
 			if ferr := s.conn.Fault("sweep", a.Err); failed == nil || ferr.Error() != failed.Error() {
 				failed = ferr
 				err = errors.Join(err, ferr)
@@ -87,7 +87,7 @@ func (s *Sweeper) sweepNode(ctx context.Context, node string, prefixes []string)
 	return work, err
 }
 
-// reason is why a node is passed over, nil when it is not.
+// reason returns why a node is being skipped, or nil.
 func (a *awayNodes) reason(node string) error {
 	a.mu.Lock()
 	defer a.mu.Unlock()

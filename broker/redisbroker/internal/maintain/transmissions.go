@@ -9,8 +9,8 @@ import (
 // transmitTask, followed by the target, names the chore of one transmission stream.
 const transmitTask = "transmit to "
 
-// startTransmissions has each transmission stream of a queue moved on beside the others, so that a target that is slow, or on a node that is
-// away, holds up none of them.
+// startTransmissions starts a separate chore for each transmission stream of a queue, so that a slow or unreachable target does not block
+// the others.
 func (m *Maintainer) startTransmissions(ctx context.Context, prefix string) {
 	m.start(ctx, prefix, "transmissions", func(ctx context.Context, _ *broker.MaintenanceReport) error {
 		targets, err := m.transmitter.Targets(ctx, prefix)
@@ -25,7 +25,7 @@ func (m *Maintainer) startTransmissions(ctx context.Context, prefix string) {
 	})
 }
 
-// forwardDeadLetters has the dead letters of those queues go on that forward them.
+// forwardDeadLetters starts forwarding the dead letters of those queues that have forward_dead_letters_to.
 func (m *Maintainer) forwardDeadLetters(ctx context.Context, queues []string) {
 	for _, q := range queues {
 		if e, _ := m.dir.Now().Queue(q); e.Settings.ForwardDeadTo != "" {

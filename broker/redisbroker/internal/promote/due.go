@@ -14,22 +14,23 @@ import (
 	"parley/broker/redisbroker/internal/record"
 )
 
-// Promoter makes what is due deliverable: scheduled messages, pauses that are over, timers, the locks of dead readers.
+// Promoter makes due work deliverable: scheduled messages, ended backoffs, timers, and the messages of dead readers.
 type Promoter struct {
 	conn   *conn.Client
 	dir    *catalog.Directory
 	topics *publish.Publisher
 
-	// Reaped is told of the attempts that Promote ends, which no maintenance report has.
+	// Reaped is called with each attempt that Promote reaps, since no maintenance report includes it.
 	Reaped atomic.Pointer[func(*broker.DeadAttempt)]
 }
 
-// New returns one for the queues of a server.
+// New returns a Promoter for the queues of a server.
 func New(conn *conn.Client, dir *catalog.Directory, topics *publish.Publisher) *Promoter {
 	return &Promoter{conn: conn, dir: dir, topics: topics}
 }
 
-// Promote makes what is due deliverable, without a host: receive, peek and counts are right by themselves. What is due at the topic of a subscription is too.
+// Promote makes a queue's due messages deliverable, so that receive, peek and counts are correct without a running host. For a subscription it promotes its
+// topic too.
 func (pr *Promoter) Promote(ctx context.Context, prefix string) error {
 	if err := pr.PromoteTopic(ctx, prefix); err != nil {
 		return err
@@ -44,21 +45,21 @@ func (pr *Promoter) Promote(ctx context.Context, prefix string) error {
 	return err
 }
 
-// DueReply is what due answered.
+// DueReply is the reply of the due script.
 type DueReply struct {
 	Next      int64 // ms; 0: never
 	Promoted  int
-	More      bool // it has not promoted all that is due
-	onlyRuns  bool // and what is left are run-time schedules
+	More      bool // more is due than this call promoted
+	onlyRuns  bool // all that is left are run-time schedules
 	now       time.Time
-	SetBack   bool // the clock was, since an instant by cron was armed
+	SetBack   bool // the clock was set back after a cron time was armed
 	Transmits bool // something waits for transmission
 	Blocked   []broker.BlockedTask
 	Dead      []string
 	Fired     []string // four strings each, see rearm
 }
 
-// dueHead is how many values stand in front of the names in the reply of due.
+// dueHead is the number of fixed values before the names in the due script's reply.
 const dueHead = 8
 
 // ParseDue reads a reply of due; ok is false when there is no such queue.
@@ -111,7 +112,7 @@ func (pr *Promoter) FollowDue(ctx context.Context, prefix string, d *DueReply, r
 	return pr.replan(ctx, prefix, d.now)
 }
 
-// reap counts and frees what a dead reader held.
+// reap releases a dead reader's messages and counts their attempts.
 func (pr *Promoter) reap(ctx context.Context, prefix, name, strandedUntil string, rep *broker.MaintenanceReport) error {
 	lock := record.IsToken(name)
 	a, err := pr.conn.RepeatStrings(ctx, "reap", prefix+"meta", pr.conn.Now(), name, pr.conn.Direct(), record.Flag(lock), pr.conn.ExcusedLeases(prefix), strandedUntil)
@@ -145,13 +146,13 @@ func (pr *Promoter) reap(ctx context.Context, prefix, name, strandedUntil string
 	return nil
 }
 
-// AtOnce is an instant, in ms, that is over on every clock.
+// AtOnce is a timestamp, in ms, that is in the past on every clock.
 const AtOnce = 1
 
 // DueAtOnce is how many messages of each kind one call may promote when there are few queues to call for.
 const DueAtOnce = 500
 
-// Rebuild makes the consumer groups anew that lanes of a queue have lost.
+// Rebuild recreates the consumer groups that a queue's lanes have lost.
 func (pr *Promoter) Rebuild(ctx context.Context, prefix string) error {
 	_, err := pr.conn.Repeat(ctx, "rebuild", prefix+"meta", pr.conn.Now())
 	return pr.conn.Fault("rebuild "+pr.conn.Keys().QueueOf(prefix), err)

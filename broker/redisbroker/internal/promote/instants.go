@@ -16,8 +16,8 @@ import (
 	"parley/broker/redisbroker/internal/server"
 )
 
-// FirstInstant is when a spec fires first, as scripts take it (scripts/lazy/instant.lua): an interval counts from what the script's clock
-// shows, a calendar's instant says which time it follows.
+// FirstInstant encodes a spec's first firing time for scripts/lazy/instant.lua. An interval is relative to the script's clock; a calendar
+// time includes the time from which it was computed.
 func (pr *Promoter) FirstInstant(ctx context.Context, prefix, spec, zone string) (string, error) {
 	now, err := pr.conn.TimeWithin(ctx, prefix, conn.FreshClock)
 	if err != nil {
@@ -37,7 +37,7 @@ func (pr *Promoter) FirstInstant(ctx context.Context, prefix, spec, zone string)
 	return strconv.FormatInt(next.UnixMilli(), 10) + "@" + strconv.FormatInt(now.UnixMilli(), 10), nil
 }
 
-// ParseCron reads a spec on the clock of a zone. Errors: broker.ErrTimerValue.
+// ParseCron parses a spec in a time zone. Errors: broker.ErrTimerValue.
 func ParseCron(spec, zone string, now time.Time) (cronspec.Schedule, error) {
 	s, err := cronspec.Parse(spec, zone, now)
 	if err != nil {
@@ -52,8 +52,8 @@ func cronOf(v string, now time.Time) (cronspec.Schedule, error) {
 	return ParseCron(spec, zone, now)
 }
 
-// rearm sets the next firing of repeating timers and schedules: kind, name, spec|zone|…, planned instant of each. now is what the server's
-// clock showed in the reply that named them.
+// rearm sets the next firing of repeating timers and schedules. fired has four strings for each: kind, name, spec|zone|… and planned time.
+// now is the server's time in the reply that listed them.
 func (pr *Promoter) rearm(ctx context.Context, prefix string, now time.Time, fired []string) error {
 	if len(fired) == 0 {
 		return nil
@@ -85,13 +85,13 @@ func (pr *Promoter) nextRun(now time.Time, name, spec, planned string) string {
 	return ""
 }
 
-// armAgain is how long after it fired a timer is named again that nobody armed (scripts/due.lua).
+// armAgain is how long after firing scripts/due.lua reports a timer again if no client has re-armed it.
 const armAgain = 5 * time.Second
 
-// replanChunk is how many repeating timers are looked at in one call.
+// replanChunk is how many repeating timers are checked in one call.
 const replanChunk = record.BudgetEntries / 4
 
-// replan plans again what is armed further away than its spec allows at now: the server's clock was set back since it was armed.
+// replan reschedules timers that are armed further from now than their spec allows, because the server's clock was set back.
 func (pr *Promoter) replan(ctx context.Context, prefix string, now time.Time) error {
 	for kind, records := range map[string]string{"sd": "sdr", "rsd": "rsdr", "tm": "tmc"} {
 		var cursor uint64
@@ -112,8 +112,7 @@ func (pr *Promoter) replan(ctx context.Context, prefix string, now time.Time) er
 	return pr.conn.Fault("plan timers again", err)
 }
 
-// replanSome is replan for some names and their records, one after the other in kv. One that fired before the clock was set back and waits
-// to be armed is armed.
+// replanSome is replan for the alternating names and records in kv. It also re-arms a timer that fired before the clock was set back.
 func (pr *Promoter) replanSome(ctx context.Context, prefix string, now time.Time, kind string, kv []string) error {
 	if len(kv) == 0 {
 		return nil

@@ -7,7 +7,7 @@ import (
 	"parley/broker/redisbroker/internal/record"
 )
 
-// PromoteTopic shares out what is due at a topic, when prefix is its own or that of one of its subscriptions.
+// PromoteTopic fans out a topic's due messages, if prefix belongs to the topic or one of its subscriptions.
 func (pr *Promoter) PromoteTopic(ctx context.Context, prefix string) error {
 	name := pr.conn.Keys().TopicOf(prefix)
 	if name == "" {
@@ -33,7 +33,7 @@ func (pr *Promoter) PromoteTopic(ctx context.Context, prefix string) error {
 	return err
 }
 
-// ShareOut shares out what waits at a topic, and leaves it so that what comes to wait next is announced.
+// ShareOut fans out the messages waiting at a topic, and marks it asleep so that the next one triggers a notification.
 func (pr *Promoter) ShareOut(ctx context.Context, topic string) error {
 	for {
 		n, err := pr.topics.Waiting(ctx, topic)

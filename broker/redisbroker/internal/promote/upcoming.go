@@ -6,7 +6,7 @@ import (
 	"parley/broker"
 )
 
-// ShownRuns is how many of a schedule's next runs are told: enough to see what a spec means.
+// ShownRuns is how many of a schedule's next runs are shown: enough to see what a spec means.
 const ShownRuns = 5
 
 // Upcoming returns the runs from first on, which is the next one.

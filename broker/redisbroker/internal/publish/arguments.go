@@ -9,25 +9,25 @@ import (
 	"parley/broker/redisbroker/internal/record"
 )
 
-// part is a message with the subscriptions whose copies one call stores: mostly all of them.
+// part is a message with the range of subscriptions whose copies one call stores, usually all of them.
 type part struct {
 	*Message
-	from, to int    // places of the first subscription and of the one behind the last
-	next     string // the last one, when others come later; "" when all have their copies then
+	from, to int    // half-open range of subscription indexes
+	next     string // the last subscription of this part if more follow; "" if the message is then complete
 }
 
-// whole is all of a message.
+// whole returns the part that covers all subscriptions.
 func (t *topic) whole(m *Message) part { return part{Message: m, to: len(t.subs)} }
 
 // call collects the arguments of the script publish.
 type call struct {
 	topic  *topic
-	places map[int]string // subscription → its place in names
+	places map[int]string // subscription → its index in names
 	names  []any
 	parts  []any
 	n      int    // messages
-	before *form  // the latest one
-	to     string // the subscriptions of before, as they are written
+	before *form  // the previous message's form
+	to     string // the encoded subscriptions of before
 }
 
 func (t *topic) newCall() *call { return &call{topic: t, places: map[int]string{}} }
@@ -58,10 +58,11 @@ func (c *call) add(p part) {
 	c.parts[at] = forms
 }
 
-// topicItself stands for the topic among the places of subscriptions.
+// topicItself is the subscription index that means the topic itself.
 const topicItself = "0"
 
-// keepDead has a forwarded dead letter that nobody wants become one of the topic: where it died it is gone already.
+// keepDead stores a forwarded dead letter that matches no subscription as a dead letter of the topic, since its source
+// queue has already deleted it.
 func (c *call) keepDead(m *Message) {
 	f := c.topic.form(m, &m.Outgoing, "")
 	text := record.EscapeReason("no subscription wants this dead letter of " + m.Properties[broker.PropertyDeadLetterSource])
@@ -69,7 +70,7 @@ func (c *call) keepDead(m *Message) {
 	c.before = nil
 }
 
-// alike reports whether a message that never waited differs from the form before in nothing but what it says: most do, and are stored faster so.
+// alike reports whether a message that never waited differs from the previous form only in its content. Most do, and are stored faster that way.
 func (c *call) alike(p part, s *sharing) bool {
 	if c.before == nil || len(s.forms) != 1 || s.unrouted || p.ref != "" {
 		return false
@@ -78,7 +79,7 @@ func (c *call) alike(p part, s *sharing) bool {
 	return f.reason == "" && f.owner == c.before.owner && f.ttl == c.before.ttl && slices.Equal(f.to, c.before.to)
 }
 
-// targets names those of some subscriptions that stand from one place to another.
+// targets encodes those of subs whose indexes are in the range from, to.
 func (c *call) targets(subs []int, from, to int) string {
 	var out strings.Builder
 	for _, i := range subs {
@@ -97,7 +98,8 @@ func (c *call) targets(subs []int, from, to int) string {
 	return out.String()
 }
 
-// arguments are those of the script. producer is "" for what waited at the topic; caughtUp is the number up to which that was fanned out first.
+// arguments returns the publish script's arguments. producer is "" for messages that waited at the topic; caughtUp is the number up to which
+// those were fanned out first.
 func (c *call) arguments(now, producer string, counter, caughtUp int64) []any {
 	args := make([]any, 0, 7+len(c.names)+len(c.parts))
 	args = append(args, now, producer, counter, c.n, c.topic.version, caughtUp, len(c.names))

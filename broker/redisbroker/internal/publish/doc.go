@@ -1,3 +1,3 @@
-// Package publish shares out the messages of a topic among its subscriptions: by their rules, which are judged here, in one step, which is the script
-// publish. A script cannot judge SQL, so it is told the version of the rules that were used, and refuses another than its own.
+// Package publish fans out a topic's messages to its subscriptions. It evaluates the rules in Go and stores the copies atomically with the publish
+// script. A script cannot evaluate SQL, so it gets the version of the rules that were used and rejects a stale one.
 package publish

@@ -13,7 +13,7 @@ import (
 	"parley/broker/redisbroker/internal/server"
 )
 
-// Publisher shares out messages of topics.
+// Publisher fans out the messages of topics.
 type Publisher struct {
 	conn *conn.Client
 	dir  *catalog.Directory
@@ -24,27 +24,27 @@ type Publisher struct {
 	topics map[string]*topic
 }
 
-// New returns one for the topics that dir knows.
+// New returns a Publisher for the topics in dir.
 func New(conn *conn.Client, dir *catalog.Directory) *Publisher {
 	return &Publisher{conn: conn, dir: dir, topics: map[string]*topic{}}
 }
 
-// What one call of the script stores at most, so that it holds the server for less than 50 ms. What a send has more waits at the topic first, and is shared out
-// in several calls.
+// Limits on one call of the script, so that it blocks the server for less than 50 ms. A larger send waits at the topic first, and is fanned out in several
+// calls.
 const (
 	MaxCopies     = 2000
 	MaxCopyBytes  = 8 << 20
 	rulesPatience = 5 * time.Second // how long a change of rules may take before a send is refused
 )
 
-// Batch is messages that are sent to a topic now, and what it costs to store them: how many copies, and how many bytes these have.
+// Batch is the messages of one send to a topic, with the cost of storing them in copies and bytes.
 type Batch struct {
 	Messages      []*Message
 	Copies, Bytes int
 	NeedsNumber   bool // a rule reads their sequence numbers, so they have to be stored at the topic first
 }
 
-// Accept judges messages that are sent to a topic at that time.
+// Accept evaluates a topic's rules on messages sent at the time at.
 func (p *Publisher) Accept(ctx context.Context, name string, at time.Time, msgs []Message) (b Batch, err error) {
 	t, err := p.topic(ctx, name)
 	if err != nil {
@@ -66,8 +66,8 @@ func (p *Publisher) Now(ctx context.Context, name string) (time.Time, error) {
 	return p.conn.Time(ctx, p.conn.Keys().Prefix(name))
 }
 
-// Send stores messages in the subscriptions of a topic, all or none, and returns the number of the first. counter is that of the call, by which a repeat is
-// recognised; maybe is as for conn.Known. Messages that wait at the topic are fanned out first; if they are many or blocked, these wait behind them.
+// Send stores messages in the subscriptions of a topic, all or none, and returns the number of the first. counter identifies the call, so that a retry is
+// deduplicated; maybe is as for conn.Known. Messages that wait at the topic are fanned out first; if they are many or blocked, these wait behind them.
 func (p *Publisher) Send(ctx context.Context, maybe *bool, name string, counter int64, msgs []*Message) ([]string, error) {
 	key := p.conn.Keys().Prefix(name) + "meta"
 	send := func(caughtUp int64) ([]string, error) {
@@ -92,7 +92,8 @@ func (p *Publisher) Send(ctx context.Context, maybe *bool, name string, counter 
 	return conn.ToStrings(v), err
 }
 
-// appendArguments have the script append store msgs at the topic itself. With times it counts their sizes itself.
+// appendArguments returns the arguments with which the append script stores msgs at the topic itself. Given times, the
+// script computes their sizes.
 func (p *Publisher) appendArguments(counter int64, msgs []*Message) []any {
 	args := []any{p.conn.Now(), p.conn.Producer(), counter, len(msgs), 0, "t"}
 	for _, m := range msgs {
@@ -102,7 +103,7 @@ func (p *Publisher) appendArguments(counter int64, msgs []*Message) []any {
 	return args
 }
 
-// store repeats a call with the rules as they are now while the server answers that they have changed.
+// store runs call, and retries it with reloaded rules as long as the server replies that they have changed.
 func (p *Publisher) store(ctx context.Context, name string, call func(*topic) ([]string, error)) ([]string, error) {
 	pause, left := 2*time.Millisecond, rulesPatience
 	for {
@@ -118,7 +119,7 @@ func (p *Publisher) store(ctx context.Context, name string, call func(*topic) ([
 			return nil, err
 		}
 		if now, err := p.topic(ctx, name); err != nil || now.version != t.version {
-			continue // the error shows again
+			continue // the next iteration returns the error
 		}
 		if left <= 0 {
 			return nil, broker.ErrRulesChanging.With("the subscriptions or rules of topic %q are being changed since %v; nothing was stored. If nobody does so now, an apply was cut short: apply its file again", name, rulesPatience)

@@ -25,7 +25,7 @@ type Message struct {
 	ref    string // where it waits at the topic; "" when it does not
 	done   string // the last subscription that has its copy already; "" none
 
-	shared *sharing // by the rules that were known last; nil: it was not judged yet
+	shared *sharing // routing result under the latest known rules; nil: not evaluated yet
 }
 
 // size is what limits and rules count of m.
@@ -39,18 +39,18 @@ func (m *Message) storedBytes() []byte {
 	return m.Body
 }
 
-// sharing is who gets what of a message.
+// sharing is a message's routing result: which subscriptions get which form of it.
 type sharing struct {
 	version  string
 	forms    []form
 	copies   int
-	unrouted bool // no subscription wanted it
+	unrouted bool // no subscription matched
 }
 
 // form is a message as some subscriptions get it.
 type form struct {
 	owner, rest, ttl string
-	reason, text     string // of a dead letter; no reason: it is none
+	reason, text     string // dead-letter reason and description; no reason: not a dead letter
 	to               []int  // subscriptions of the topic
 }
 
@@ -60,7 +60,7 @@ const headerSizeExceeded = "HeaderSizeExceeded"
 // onlyCounted, in the place of a reason, has the script count a filter error and store nothing.
 const onlyCounted = "-"
 
-// share judges m by the rules of t, unless that was done. Each message is prepared once and shown to all rules.
+// share routes m by the rules of t, unless the result is cached. Each message is prepared once for all rules.
 func (t *topic) share(m *Message) *sharing {
 	if m.shared != nil && m.shared.version == t.version {
 		return m.shared
@@ -113,7 +113,7 @@ func (t *topic) share(m *Message) *sharing {
 	return s
 }
 
-// Wants reports whether a subscription of a topic gets a message, dead or alive, that is sent there now. The body may be missing.
+// Wants reports whether any subscription of a topic would get m, even as a dead letter, if it were sent now. The body may be missing.
 func (p *Publisher) Wants(ctx context.Context, name string, m *broker.Message) (bool, error) {
 	t, err := p.topic(ctx, name)
 	if err != nil {
@@ -133,7 +133,7 @@ func (p *Publisher) Wants(ctx context.Context, name string, m *broker.Message) (
 	return t.share(&one).copies > 0, nil
 }
 
-// outgoing is what a message that is stored says, as one that is sent.
+// outgoing converts a stored message back to an Outgoing.
 func outgoing(m *broker.Message) broker.Outgoing {
 	return broker.Outgoing{
 		MessageID: m.MessageID, SessionID: m.SessionID, Type: m.Type, Properties: m.Properties, PropertyTypes: m.PropertyTypes, Body: m.Body,
@@ -144,7 +144,7 @@ func outgoing(m *broker.Message) broker.Outgoing {
 // lacksSession reports whether a subscription cannot take a message because it belongs to no session (SS-2).
 func (t *topic) lacksSession(sub int, f *form) bool { return t.subs[sub].sessions && f.owner == "" }
 
-// noSession makes a dead letter of what a subscription cannot take for that.
+// noSession turns f into a dead letter for lacking a session id.
 func (f *form) noSession() {
 	f.reason, f.text = record.Escape(broker.ReasonNoSession), record.Escape("the subscription takes only messages that have a session id")
 }
@@ -155,8 +155,8 @@ func (s *sharing) add(f form, to int) {
 	s.copies++
 }
 
-// form is out, which is m or a changed copy of it, as it is stored. The topic's own time to live counts where it is shorter (TL-1).
-// A subscription may get a copy for each rule with an action, so the copy of a rule has its own uid.
+// form returns the stored form of out, which is m or a changed copy of it. The topic's time to live applies if it is shorter
+// (TL-1). A subscription may get one copy per rule with an action, so each such copy has its own uid.
 func (t *topic) form(m *Message, out *broker.Outgoing, rule string) form {
 	uid := m.UID
 	if rule != "" {
@@ -180,7 +180,7 @@ func (t *topic) form(m *Message, out *broker.Outgoing, rule string) form {
 	return f
 }
 
-// changed is the copy that a rule with an action made. What no sender could send is a dead letter of the subscription, as it was before the action.
+// changed returns the copy that a rule's action made. If that copy is invalid, the original message becomes a dead letter of the subscription.
 func (t *topic) changed(m *Message, seen *filter.Message, rule string) form {
 	out, err := seen.Changed(&m.Outgoing)
 	if err == nil {
@@ -200,9 +200,9 @@ func (t *topic) changed(m *Message, seen *filter.Message, rule string) form {
 	return f
 }
 
-// check refuses a changed copy of m that no sender could send. What the system had noted in m, as forwarding does, is not held against it.
+// check validates a changed copy of m as a send would. It ignores system properties that m already had, such as those from forwarding.
 func (t *topic) check(m *Message, out broker.Outgoing) error {
-	if m.ref != "" { // only what has waited at the topic can have such notes
+	if m.ref != "" { // only a message that waited at the topic can have system properties
 		out.Properties = maps.Clone(out.Properties)
 		maps.DeleteFunc(out.Properties, func(name, value string) bool {
 			was, had := m.Properties[name]

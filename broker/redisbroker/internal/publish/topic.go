@@ -9,13 +9,13 @@ import (
 	"parley/broker/redisbroker/internal/catalog"
 )
 
-// topic is a topic with the rules of its subscriptions, ready to judge messages. It never changes.
+// topic is a topic with its subscriptions' compiled rules. It is immutable.
 type topic struct {
 	name     string
 	version  string
 	settings broker.QueueSettings
 	subs     []subscription // in the order of their names
-	rest     int            // the one that gets what no other one gets; -1: there is none
+	rest     int            // index of the catch-all subscription; -1: there is none
 
 	azure       bool // filter_dialect
 	needsNumber bool // a rule may read a sequence number, which that dialect sets
@@ -26,10 +26,10 @@ type subscription struct {
 	name         string
 	rules        []filter.Rule
 	dropFailures bool
-	sessions     bool // it takes only messages of sessions
+	sessions     bool // it requires sessions
 }
 
-// topic returns what is known of a topic. Rules are compiled when they have changed.
+// topic returns a topic from the cache, and recompiles its rules if they have changed.
 func (p *Publisher) topic(ctx context.Context, name string) (*topic, error) {
 	e, err := p.dir.QueueEntry(ctx, name)
 	if err != nil {
@@ -67,7 +67,7 @@ func newTopic(settings *broker.QueueSettings, subs []broker.QueueSettings, versi
 			for j, r := range of.Rules {
 				t.needsNumber = t.needsNumber || t.azure && strings.Contains(strings.ToLower(r.SQL+r.Action), "sequencenumber")
 				var err error
-				if s.rules[j], err = filter.Compile(r); err != nil { // it was checked when it was applied, by a later version
+				if s.rules[j], err = filter.Compile(r); err != nil { // it was valid for the later version that applied it
 					return nil, broker.ErrNotAvailable.With("%s, rule %q: %v; send with the version that applied it", subs[i].Ref(), r.Name, err)
 				}
 			}

@@ -13,18 +13,18 @@ import (
 )
 
 const (
-	readAtOnce   = 64 // messages that wait at a topic are read in one call at most
-	catchUpPages = 16 // of such reads a sender does before it queues its own messages behind the rest
+	readAtOnce   = 64 // maximum waiting messages read from a topic per call
+	catchUpPages = 16 // reads that a sender fans out before it queues its own messages after the rest
 )
 
-// Waiting shares out what waits at a topic: messages whose time has come, those that handlers sent, and those with very many copies. Any number of clients may do
-// so at once: each copy is stored once. It returns how many messages it has looked at, 0 also when the topic is disabled or a subscription is full.
+// Waiting fans out the messages waiting at a topic: scheduled ones that are due, those that handlers sent, and those with very many copies. Any number of clients
+// may call it at once; each copy is stored once. It returns how many messages it processed, which is 0 if the topic is disabled or a subscription is full.
 func (p *Publisher) Waiting(ctx context.Context, name string) (int, error) {
 	n, _, err := p.fanOut(ctx, name, "+", math.MaxInt)
 	return n, err
 }
 
-// fanOut is Waiting for the messages up to the number last, in so many reads at most. done says that none of them is left.
+// fanOut is Waiting for the messages up to the number last, in at most pages reads. done says that none of them is left.
 func (p *Publisher) fanOut(ctx context.Context, name, last string, pages int) (n int, done bool, err error) {
 	key, from := p.conn.Keys().Prefix(name), "-"
 	for range pages {
@@ -68,7 +68,7 @@ func (p *Publisher) storeWaiting(ctx context.Context, name string, msgs []*Messa
 	return stored, nil
 }
 
-// waiting makes messages of entries. What others wrote there, and what has expired, is for maintenance.
+// waiting decodes a topic's stream entries. It leaves foreign and expired entries to maintenance.
 func (p *Publisher) waiting(ctx context.Context, name string, list []redis.XMessage) ([]*Message, error) {
 	now, err := p.Now(ctx, name)
 	if err != nil {
@@ -102,7 +102,7 @@ func (p *Publisher) waiting(ctx context.Context, name string, list []redis.XMess
 	return msgs, p.progress(ctx, name, msgs)
 }
 
-// progress reads how far messages have come whose copies take several calls.
+// progress reads the fan-out progress of messages whose copies take several calls.
 func (p *Publisher) progress(ctx context.Context, name string, msgs []*Message) error {
 	if len(msgs) == 0 {
 		return nil
@@ -121,7 +121,7 @@ func (p *Publisher) progress(ctx context.Context, name string, msgs []*Message) 
 	return nil
 }
 
-// some shares out as many of msgs as one call may, or a part of the first. It returns the script's answer and what is left.
+// some fans out as many of msgs as fit in one call, or a part of the first. It returns the script's answer and what is left.
 func (p *Publisher) some(ctx context.Context, name string, msgs []*Message) (answer string, rest []*Message, err error) {
 	var last part
 	a, err := p.store(ctx, name, func(t *topic) ([]string, error) {
@@ -154,7 +154,7 @@ func (p *Publisher) some(ctx context.Context, name string, msgs []*Message) (ans
 	return a[0], rest, nil
 }
 
-// part is as much of what is left of a message as most copies are.
+// part returns the next part of m, with at most most copies.
 func (t *topic) part(m *Message, most int) part {
 	p := t.whole(m)
 	if m.done != "" {

@@ -7,16 +7,16 @@ import (
 	"parley/broker"
 )
 
-// Attempts is what att counts of a message that failed.
+// Attempts is a failed message's record in the hash att.
 type Attempts struct {
 	Deliveries int
-	Rollbacks  int    // failures in a row; they count in that epoch only
+	Rollbacks  int    // consecutive failures; valid only in Epoch
 	Epoch      string // of the queue
-	Uncertain  int    // deaths of a host that had announced several units in one slot
-	Changes    string // properties that receivers changed, a list as in a header; "" without any
+	Uncertain  int    // host crashes while the message shared a slot with other announced units
+	Changes    string // properties that receivers changed, encoded as in a header; "" if none
 }
 
-// ParseAttempts reads deliveries,rollbacks,epoch,uncertain and perhaps ,changes; ok is false when v is something else.
+// ParseAttempts parses "deliveries,rollbacks,epoch,uncertain[,changes]"; ok is false if v is malformed.
 func ParseAttempts(v string) (a Attempts, ok bool) {
 	f := strings.SplitN(v, ",", 5)
 	if len(f) < 4 {
@@ -44,7 +44,7 @@ func (a Attempts) String() string {
 // maxHostChars is how much of a host's name the history of a message keeps.
 const maxHostChars = 100
 
-// AttemptBy says who made an attempt, as the scripts take it behind its error: host,digest,trace. ran may be nil.
+// AttemptBy encodes who made an attempt as host,digest,trace, which the scripts take after its error. ran may be nil.
 func AttemptBy(client string, ran *broker.Ran) string {
 	if r := []rune(client); len(r) > maxHostChars {
 		client = string(r[:maxHostChars])
@@ -55,7 +55,7 @@ func AttemptBy(client string, ran *broker.Ran) string {
 	return Escape(client) + "," + Escape(ran.Digest) + "," + Escape(ran.TraceID)
 }
 
-// ParseErrors reads the last error of a message and the attempts behind it: error|time,host,digest,trace,error&… What an earlier version wrote has none.
+// ParseErrors parses a message's last error and attempt history: error|time,host,digest,trace,error&… Values from earlier versions have no history.
 func ParseErrors(v string) (last string, attempts []broker.Attempt) {
 	last, history, _ := strings.Cut(v, "|")
 	return Unescape(last), ParseHistory(history)
@@ -70,7 +70,7 @@ func CauseIn(errors string) string {
 	return Unescape(cause)
 }
 
-// ParseHistory reads the attempts of a message, oldest first. What has another form is left out.
+// ParseHistory reads the attempts of a message, oldest first. Malformed items are skipped.
 func ParseHistory(v string) []broker.Attempt {
 	var all []broker.Attempt
 	for one := range strings.SplitSeq(v, "&") {
@@ -87,10 +87,11 @@ func ParseHistory(v string) []broker.Attempt {
 // LastErrorField is the field of att that has the last error of a message, and its attempts.
 func LastErrorField(ref string) string { return "e" + ref }
 
-// IsLastError reports whether a field of att is one of those.
+// IsLastError reports whether a field of att is a LastErrorField.
 func IsLastError(field string) bool { return strings.HasPrefix(field, "e") }
 
-// FillAttempts notes in m what a value of att says in that epoch, changed properties too, and returns how many uncertain attempts there were.
+// FillAttempts sets m's counts and changed properties from v, a value of att, given the queue's current epoch. It returns the number of
+// uncertain attempts.
 func FillAttempts(m *broker.Message, v, epoch string) (uncertain int) {
 	a, ok := ParseAttempts(v)
 	if !ok {

@@ -16,15 +16,15 @@ type Conversation struct {
 	NextSend       int64
 	NextReceive    int64
 	InTransmission int64
-	Unsequenced    int64 // timers, Errors and what was resubmitted that wait here
+	Unsequenced    int64 // waiting timers, Errors and resubmitted messages
 	Timers         int64 // of these, timers
-	Lost           []Gap // numbers that were lost on the way
+	Lost           []Gap // sequence numbers lost in transmission
 }
 
-// Gap is a range of numbers, without the last.
+// Gap is a half-open range of sequence numbers.
 type Gap struct{ From, To int64 }
 
-// ParseConversation reads a value of cv; ok is false when it is none.
+// ParseConversation parses a value of the hash cv; ok is false if it is malformed.
 func ParseConversation(v string) (c Conversation, ok bool) {
 	f := strings.Split(v, "|")
 	if len(f) < 8 {
@@ -56,7 +56,7 @@ func (c Conversation) String() string {
 	return strings.Join(f, "|")
 }
 
-// Waiting is how many messages of the conversation wait here or are held, when done of its sequence are resolved.
+// Waiting returns how many of the conversation's messages are waiting or locked here, given that done sequenced ones are resolved.
 func (c *Conversation) Waiting(done int64) int64 {
 	n := c.NextReceive - done + c.Unsequenced
 	for _, g := range c.Lost {
@@ -71,8 +71,7 @@ func LockOf(v string) string {
 	return g
 }
 
-// Resolved is how many messages of a conversation's sequence are resolved, by its two fields of dc: those up to a number, and those that were
-// settled before an earlier one.
+// Resolved counts a conversation's resolved messages from its two fields of dc: those up to a number, and those settled out of order.
 func Resolved(upto, early string) int64 {
 	n := Int(upto)
 	done := n
@@ -86,14 +85,14 @@ func Resolved(upto, early string) int64 {
 
 // Endpoint is a value of ep: the part of an endpoint that never changes.
 type Endpoint struct {
-	Role                string // I of the initiator, T of the target
+	Role                string // I for the initiator, T for the target
 	Service, FarService string
 	FarHandle, Contract string
 	Created, Expires    string // ms
 	Lane                string
 }
 
-// ParseEndpoint reads a value of ep; nil when it is none.
+// ParseEndpoint parses a value of the hash ep, or returns nil if it is malformed.
 func ParseEndpoint(v string) *Endpoint {
 	f := strings.Split(v, "|")
 	if len(f) < 8 {
@@ -107,7 +106,7 @@ func (e *Endpoint) String() string {
 	return strings.Join([]string{e.Role, Escape(e.Service), Escape(e.FarService), e.FarHandle, Escape(e.Contract), e.Created, e.Expires, e.Lane}, "|")
 }
 
-// Priority is that of its messages.
+// Priority returns the priority of the endpoint's messages.
 func (e *Endpoint) Priority() int {
 	n, err := strconv.Atoi(e.Lane)
 	if err != nil {

@@ -1,7 +1,6 @@
-// Package record is the form in which a queue is stored: what the keys of a queue hold, as text, and how that is written and read. It is the only
-// place in Go that knows it; the scripts have theirs in scripts/lib and scripts/lazy, and a test holds the two equal. docs/internals/redis.md explains
-// every field.
+// Package record encodes and decodes the values that a queue's Redis keys hold. It is the only Go code that knows these formats; the scripts have
+// their own copy in scripts/lib and scripts/lazy, and a test checks that the two agree. docs/internals/redis.md explains every field.
 //
-// It owns forms and nothing else: no connection, no directory, no clock. It may use package broker, whose messages and settings it reads and
-// writes. Everything in redisbroker that looks into a stored value calls it.
+// It has no connection, directory or clock. It may use package broker, whose messages and settings it reads and writes. All code in redisbroker that
+// parses a stored value calls it.
 package record

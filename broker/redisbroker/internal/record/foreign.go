@@ -5,11 +5,11 @@ import (
 	"strings"
 )
 
-// Tops knows which entries of the lanes were written by others: those whose numbers were never given to their lane. See
-// scripts/lazy/foreign.lua, which states the same rule.
+// Tops identifies lane entries that other programs wrote: those whose sequence numbers Parley never assigned to that
+// lane. scripts/lazy/foreign.lua states the same rule.
 type Tops struct {
-	seq  int64            // the last number given
-	top  map[string]int64 // lane → the last number given to it, where that is not seq
+	seq  int64            // the last sequence number assigned
+	top  map[string]int64 // lane → the last number assigned in it, if that is not seq
 	gaps map[string][][2]int64
 }
 
@@ -33,8 +33,8 @@ func ParseTops(seq, text string) Tops {
 	return t
 }
 
-// Foreign reports whether the entry id of a lane was written by others. unread counts in the lanes whose own entries are filed
-// as they come.
+// Foreign reports whether another program wrote the entry id of a lane. In the system and back lanes, whose own entries are
+// read as they arrive, exactly the unread entries are foreign.
 func (t *Tops) Foreign(lane, id string, unread bool) bool {
 	if lane == SystemLane || lane == BackLane {
 		return unread

@@ -24,7 +24,7 @@ func IsHandle(h string) bool {
 	return true
 }
 
-// Handle is the handle that a side of a conversation has whose queue has that number. of is the handle of either side, or the conversation's id.
+// Handle returns the handle of the side with the given role and queue number. of is the handle of either side, or the conversation's id.
 func Handle(queueNumber, of, role string) string { return queueNumber + of[8:14] + role + of[15:] }
 
 // ConversationID is shared by both sides: the handle without queue number and role (DG-4).

@@ -6,46 +6,47 @@ import (
 	"parley/broker"
 )
 
-// Header is an entry's header, split: the name of its only field. Its parts are as they are stored, escaped.
+// Header is a parsed entry header, which is stored as the name of the entry's only field. Its parts stay escaped.
 type Header struct {
-	Owner    string // "" of a plain message, s:<session>, or the handle of a conversation
+	Owner    string // "" for a plain message, s:<session>, or the handle of a conversation
 	Size     string // bytes of the body
 	Seq      string // place in the conversation, from 0
-	Expires  string // ms; of a dead letter + and how long its sender let it live, which a resubmit begins anew
+	Expires  string // ms; for a dead letter, + and the sender's time to live, which a resubmit restarts
 	Enqueued string // ms
 	Kind     string
 	Rest
 	Dead *Dead // of a dead letter only
 }
 
-// Rest is what stands behind the kind: scripts never look into it.
+// Rest is the part of a header after the kind. Scripts do not parse it.
 type Rest struct {
 	ID         string
-	Again      string // number it had as a dead letter, behind the id and a comma; from its second return on another comma and how often it came back; or unnamed
+	Again      string // the mark after the id and a comma: its number as a dead letter (from the second resubmit on, plus a comma and the resubmit count), or unnamed
 	Type       string // "" is broker.TypeDefault
 	Properties string
 }
 
-// Dead is what a dead letter has behind its properties. It has no owner and conversation seq in their places, but here.
+// Dead holds the extra header fields of a dead letter, which follow its properties. Its owner and conversation seq are
+// stored here instead of in their usual fields.
 type Dead struct {
 	Owner, Seq            string
 	Number                string // its sequence number in the queue
 	Reason, Description   string
 	At                    string // ms
-	Deliveries, Rollbacks string // how often it was given out and failed
+	Deliveries, Rollbacks string // its failed deliveries and its rollbacks
 	LastError             string
-	Group                 string // name of the lock; of a transfer dead letter queue: and the name of the queue that did not take it
+	Group                 string // lock name; for a transfer dead letter, "queue:" and the name of the queue that rejected it
 	Source                string // path of the queue
-	History               string // of its attempts, as ParseHistory reads it; "" of what an earlier version wrote
+	History               string // its attempts, in the format of ParseHistory; "" from an earlier version
 }
 
-// undeliveredTo is what the name of the queue stands behind that did not take a transfer dead letter.
+// undeliveredTo prefixes the name of the queue that rejected a transfer dead letter.
 const undeliveredTo = "queue:"
 
-// KindBroken is the kind of a dead letter that was no message of ours: its body is all its raw fields.
+// KindBroken is the kind of a dead letter made from a malformed entry. Its body holds the entry's raw fields.
 const KindBroken = "M"
 
-// RestOf is the rest of the header of a message that is sent with that id.
+// RestOf encodes the Rest part of the header for m, sent with the given id.
 func RestOf(m *broker.Outgoing, id string) string {
 	typ := m.Type
 	if typ == broker.TypeDefault {
@@ -57,8 +58,8 @@ func RestOf(m *broker.Outgoing, id string) string {
 	return Escape(id) + "|" + Escape(typ) + "|" + Properties(m)
 }
 
-// Unnamed marks in the rest of a header that its sender gave the message no id, for a queue that detects duplicates: an id with a comma behind it is
-// neither looked for nor remembered (scripts/lazy/gate.lua).
+// Unnamed marks in the rest of a header that its sender gave the message no id, for a queue that detects duplicates: an id followed by a comma is
+// neither checked nor remembered (scripts/lazy/gate.lua).
 func Unnamed(rest string) string { return strings.Replace(rest, "|", ","+unnamed+"|", 1) }
 
 // MarksUnnamed reports whether a message sent to q needs that mark: q detects duplicates, or copies of the message may meet in a queue that does.
@@ -68,13 +69,13 @@ func MarksUnnamed(q *broker.QueueSettings) bool {
 
 const unnamed = "-"
 
-// splitID takes what is marked behind an id off it. ok is false when that is no mark of ours.
+// splitID splits an id from the mark that follows it. ok is false if the mark is invalid.
 func splitID(s string) (id, again string, ok bool) {
 	id, again, marked := strings.Cut(s, ",")
 	return id, again, !marked || again == unnamed || returned(again)
 }
 
-// ParseRest reads the rest of a header that is stored without what stands before it; ok is false when it is none.
+// ParseRest parses the Rest part of a header that is stored on its own; ok is false if it is malformed.
 func ParseRest(s string) (r Rest, ok bool) {
 	f := strings.SplitN(s, "|", 4)
 	if len(f) < 3 {
@@ -107,7 +108,7 @@ func (h Header) String() string {
 	return s
 }
 
-// ParseHeader splits a header; ok is false when it is not one of ours.
+// ParseHeader parses a header; ok is false if it is not a Parley header.
 func ParseHeader(s string) (h Header, ok bool) {
 	var f [9]string
 	for i := range 8 {
@@ -132,7 +133,7 @@ func ParseHeader(s string) (h Header, ok bool) {
 	return h, len(h.Kind) == 1 && (h.Dead != nil || h.sound())
 }
 
-// returned reports whether a mark behind a message id is one that a resubmit makes.
+// returned reports whether the mark after a message id comes from a resubmit.
 func returned(mark string) bool {
 	number, times, more := strings.Cut(mark, ",")
 	return digits(number) && (!more || digits(times))
@@ -150,7 +151,7 @@ func parseDead(s string) *Dead {
 	return &Dead{f[0], f[1], f[2], f[3], f[4], f[5], f[6], f[7], f[8], f[9], f[10], history}
 }
 
-// sound reports whether every field of a message that is not dead has a form in which we write it.
+// sound reports whether every field of a live message's header is well-formed.
 func (h *Header) sound() bool {
 	dialog := IsHandle(h.Owner)
 	if h.Owner != "" && !dialog && !(strings.HasPrefix(h.Owner, sessionGroup) && len(h.Owner) > 2 && wellEscaped(h.Owner)) {
@@ -172,7 +173,7 @@ func (h *Header) sound() bool {
 	return wellEscaped(h.ID) && wellEscaped(h.Type) && wellListed(h.Properties)
 }
 
-// Broken reports whether a dead letter was no message of ours. Until there was a kind for that they had no time.
+// Broken reports whether a dead letter was made from a malformed entry. Before KindBroken existed, those were marked by having no time.
 func (h *Header) Broken() bool {
 	return h.Dead != nil && (h.Kind == KindBroken || h.Enqueued == "" && h.Dead.Reason == broker.ReasonMalformedEnvelope)
 }

@@ -21,10 +21,10 @@ func (ns Namespace) Prefix(queue string) string {
 
 const (
 	tagEnd       = "}:"
-	subscription = "s/" // in front of a subscription's name, behind the tag of its topic
+	subscription = "s/" // precedes a subscription's name, after its topic's hash tag
 )
 
-// SplitKey returns the prefix of the entity that a key belongs to, a queue, a subscription or a sub-queue, and what stands behind it.
+// SplitKey splits a key into the prefix of its entity (a queue, subscription or sub-queue) and the rest.
 func SplitKey(key string) (prefix, rest string) {
 	i := strings.Index(key, tagEnd)
 	if i < 0 {
@@ -54,7 +54,7 @@ func IsSubQueue(prefix string) bool {
 	return strings.HasSuffix(prefix, ":d:") || strings.HasSuffix(prefix, ":t:")
 }
 
-// Queues is what the keys of all queues begin with.
+// Queues returns the common prefix of all queues' keys.
 func (ns Namespace) Queues() string { return "{" + string(ns) + "/" }
 
 // PathPrefix returns the prefix of the keys of a queue or of one of its sub-queues, and the queue's name.
@@ -73,10 +73,11 @@ func (ns Namespace) PathOf(prefix string) string {
 	return broker.Path{Entity: queue, Sub: broker.SubQueue(sub)}.String()
 }
 
-// subPrefix is what stands behind the prefix of a queue in that of a sub-queue.
+// subPrefix is the suffix that turns a queue's key prefix into that of a sub-queue.
 var subPrefix = [...]string{broker.SubDeadLetter: "d:", broker.SubTransfer: "t:"}
 
-// DeadPrefix returns the prefix of the dead-letter sub-queue that path means, and the queue's name: a queue means its own.
+// DeadPrefix returns the key prefix of the dead-letter sub-queue that path names, and the queue's name. A queue's own path
+// selects its dead-letter queue.
 func (ns Namespace) DeadPrefix(path string) (prefix, queue string) {
 	p := broker.ParsePath(path)
 	if p.Sub == broker.SubTransfer {
@@ -88,10 +89,10 @@ func (ns Namespace) DeadPrefix(path string) (prefix, queue string) {
 // Key names a key of the namespace itself.
 func (ns Namespace) Key(name string) string { return "{" + string(ns) + "}:" + name }
 
-// Channel is where hints are published.
+// Channel is the pub/sub channel for notifications.
 func (ns Namespace) Channel() string { return "parley:" + string(ns) + ":wake" }
 
-// CensusChannel carries no news. Releases after 9b772af9 subscribe to it along with Channel, so that older ones can be counted.
+// CensusChannel carries no messages. Releases after 9b772af9 subscribe to it along with Channel, so that older ones can be counted.
 func (ns Namespace) CensusChannel() string { return "parley:" + string(ns) + ":census" }
 
 // QueueOf returns the name of the queue whose keys have that prefix, also when it is one of its sub-queues; "" when it is none.

@@ -6,18 +6,18 @@ import (
 	"strings"
 )
 
-// LockState is why nobody has a group in which something waits.
+// LockState is the state of a group that has waiting messages but no holder.
 type LockState byte
 
 // The states of a lock, by the character with which they are stored.
 const (
-	LockHeld    LockState = 0   // a reader has it, or it is free and nothing waits
+	LockHeld    LockState = 0   // a reader holds it, or it is free and nothing waits
 	LockReady   LockState = '-' // it can be delivered
-	LockResting LockState = '~' // a backoff runs
-	LockParked  LockState = '!' // dead letters hold it up
+	LockResting LockState = '~' // it is in backoff
+	LockParked  LockState = '!' // dead letters block it
 )
 
-// Lock is a value of the hash lock: who has a group, and how many entries of its lists wait for it.
+// Lock is a value of the hash lock: a group's holder and its backlog length.
 type Lock struct {
 	Holder  string // the reader, or ""
 	State   LockState
@@ -48,14 +48,14 @@ func (l Lock) String() string {
 	return l.Holder
 }
 
-// Parking is a dead letter that holds up its group.
+// Parking is a dead letter that blocks its group.
 type Parking struct {
 	Number int64  // its sequence number
-	Place  int64  // the number that it had first
+	Place  int64  // its original sequence number
 	Owner  string // session or conversation, as in a header
 }
 
-// ParseParkings reads a value of pk: number:place:owner of each dead letter that holds up a group, joined by blanks.
+// ParseParkings reads a value of pk: number:place:owner of each dead letter that blocks a group, separated by spaces.
 func ParseParkings(v string) []Parking {
 	var out []Parking
 	for one := range strings.FieldsSeq(v) {

@@ -8,15 +8,15 @@ import (
 	"parley/broker"
 )
 
-// Decode makes a message of an entry's header and body, but for what only the directory knows: the validation letter. ref is where it is stored.
-// What is no message of ours has ok false, and keeps its reference, number and body.
+// Decode decodes an entry's header and body into a message, except for the validation letter, which only the directory knows. ref is where it is
+// stored. For a malformed entry ok is false, and m has only its reference, number and body.
 func Decode(ref, head string, body []byte) (m broker.Message, ok bool) {
 	ok = DecodeInto(&m, ref, head, body)
 	return m, ok
 }
 
-// DecodeInto is Decode into a message that is zero. Messages are large: a turn has them written once, where they stay.
-// It rejects a body that cannot be decompressed, except that of a dead letter, which has nowhere else to go.
+// DecodeInto is like Decode, but fills m, which must be zero. Messages are large, so a turn decodes them in place. It
+// rejects a body that cannot be decompressed, except that of a dead letter, which has nowhere else to go.
 func DecodeInto(m *broker.Message, ref, head string, body []byte) bool {
 	stored, ok := DecodeStored(m, ref, head, body)
 	return ok && (stored.Restore(m) || m.Dead != nil)
@@ -65,15 +65,15 @@ func decodeHeader(m *broker.Message, ref, head string, size int) (mark string, o
 	return mark, true
 }
 
-// Expire has m expire when the default of its queue ends it before its sender's own time to live does.
+// Expire shortens m's expiry to the queue's default time to live, if that ends sooner.
 func Expire(m *broker.Message, queue time.Duration) {
 	if m.Conversation == "" && m.Dead == nil && !m.EnqueuedAt.IsZero() {
 		m.ExpiresAt = broker.Expiry(m.EnqueuedAt, m.ExpiresAt, queue)
 	}
 }
 
-// resubmitted notes the number that m had as a dead letter, and how often it came back. The properties are for people and handlers: nothing here goes
-// by them, since senders could write them once.
+// resubmitted records m's former number as a dead letter, and its resubmit count. The matching properties are only for users and handlers: the broker
+// ignores them, since senders used to be able to write them.
 func resubmitted(m *broker.Message, mark string) {
 	number, times, more := strings.Cut(mark, ",")
 	if !more {
@@ -86,11 +86,11 @@ func resubmitted(m *broker.Message, mark string) {
 	m.Properties[broker.PropertyResubmitted], m.Properties[broker.PropertyResubmitCount] = number, times
 }
 
-// decodeDead fills in what a dead letter has more.
+// decodeDead fills in the extra fields of a dead letter.
 func (h *Header) decodeDead(m *broker.Message) {
 	d := h.Dead
 	m.SequenceNumber, _ = strconv.ParseInt(d.Number, 10, 64)
-	m.Status, m.ExpiresAt = broker.StatusDead, time.Time{} // in the place of its end stands how long it was to live
+	m.Status, m.ExpiresAt = broker.StatusDead, time.Time{} // a dead letter's expiry field holds its time to live instead
 	m.DeliveryCount, _ = strconv.Atoi(d.Deliveries)
 	m.PoisonCount, _ = strconv.Atoi(d.Rollbacks)
 	m.Group = strings.TrimPrefix(Unescape(d.Group), dialogGroup)
@@ -135,8 +135,8 @@ func IsPlain(head string, size int) bool {
 	return strings.HasPrefix(head, "|") && bodySize(head) == size
 }
 
-// DecodeScheduled makes a message of what schm keeps of one whose time has not come: owner, time to live, rest of the header and body, a line
-// each. Like DecodeStored, it does not decompress. ok is false when v is something else.
+// DecodeScheduled decodes a scheduled message from its value in schm: owner, time to live, rest of the header and body, one per line. Like
+// DecodeStored, it does not decompress. ok is false if v is malformed.
 func DecodeScheduled(number, v string, due time.Time) (m broker.Message, stored Body, ok bool) {
 	f := strings.SplitN(v, "\n", 4)
 	if len(f) != 4 {
@@ -152,8 +152,8 @@ func DecodeScheduled(number, v string, due time.Time) (m broker.Message, stored 
 	return m, stored, true
 }
 
-// rawFields reads the netstrings in which a dead letter keeps the fields of an entry that was no message. ok is false when body
-// is something else.
+// rawFields reads the netstrings in which a dead letter keeps the fields of a malformed entry. ok is false if body has another
+// format.
 func rawFields(body []byte) (fields [][]byte, ok bool) {
 	for len(body) > 0 {
 		digits, _, found := strings.Cut(string(body[:min(len(body), 20)]), ":")

@@ -7,12 +7,12 @@ import (
 	"parley/broker"
 )
 
-// A stream keeps by the name of a consumer what somebody has read of it. Those that are no reader's say where a message waits.
+// Consumer names in a stream's pending list. Those that do not belong to a reader say where a message is waiting.
 const (
 	ConsumerGroup = "w"        // the group of every lane
-	Backlog       = "backlog"  // it waits for its group, or among the plain messages that come again
+	Backlog       = "backlog"  // in its group's backlog, or among the plain messages to be redelivered
 	Retry         = "retry"    // it waits for the end of a backoff
-	Deferred      = "deferred" // it was set aside
+	Deferred      = "deferred" // it was deferred
 )
 
 const (
@@ -20,17 +20,17 @@ const (
 	tokenReader = "p:"
 )
 
-// Waits reports whether a consumer name says where messages wait, and is no reader's.
+// Waits reports whether a consumer name marks waiting messages rather than a reader.
 func Waits(consumer string) bool {
 	return consumer == Backlog || consumer == Retry || consumer == Deferred
 }
 
-// IsReader tells the name of a reader from those under which a queue keeps what waits.
+// IsReader reports whether a consumer name belongs to a reader.
 func IsReader(consumer string) bool {
 	return strings.HasPrefix(consumer, hostReader) || IsToken(consumer)
 }
 
-// ProcessName names a process: r:<client>:<random>. No two may have the same, ever.
+// ProcessName names a process: r:<client>:<random>. The name must never be reused.
 func ProcessName(client, random string) string { return hostReader + client + ":" + random }
 
 // ReaderName is the n-th reader of a process.
@@ -50,7 +50,7 @@ func ClientOf(reader string) string {
 	return name
 }
 
-// TokenReader is the reader that a lock token is in Redis: it holds one message.
+// TokenReader returns the reader name that represents a lock token in Redis. Such a reader holds one message.
 func TokenReader(token string) string { return tokenReader + token }
 
 // IsToken reports whether a reader is a lock token.
@@ -78,7 +78,7 @@ func SplitGroup(lock string) (session, group string) {
 	return "", strings.TrimPrefix(lock, dialogGroup)
 }
 
-// RestingName is the name under which a message waits for a backoff to end: that of its group's lock, or, of a plain message, its reference.
+// RestingName returns the name under which a message's backoff is stored: its group's lock name, or its reference for a plain message.
 func RestingName(m *broker.Message) string {
 	switch {
 	case m.SessionID != "":
@@ -89,7 +89,7 @@ func RestingName(m *broker.Message) string {
 	return m.Ref
 }
 
-// StatusOf is the status of a message that somebody has read, by the name of the consumer that it is kept for.
+// StatusOf returns the status of a pending message from the name of its consumer.
 func StatusOf(consumer string) broker.Status {
 	switch consumer {
 	case Backlog:

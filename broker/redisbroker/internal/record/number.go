@@ -5,7 +5,7 @@ import (
 	"time"
 )
 
-// Int reads a number; what is none is 0, as an absent field is.
+// Int parses a number. It returns 0 for malformed input, as for an absent field.
 func Int(s string) int64 {
 	n, err := strconv.ParseInt(s, 10, 64)
 	if err != nil {
@@ -14,7 +14,7 @@ func Int(s string) int64 {
 	return n
 }
 
-// Time reads an instant, which is stored in ms; what is none is the zero time.
+// Time parses a timestamp in ms. It returns the zero time for malformed input.
 func Time(s string) time.Time {
 	if s == "" {
 		return time.Time{}
@@ -26,7 +26,7 @@ func Time(s string) time.Time {
 	return time.UnixMilli(n).UTC()
 }
 
-// ScoreTime is the instant that the score of a sorted set stands for.
+// ScoreTime converts a sorted set score in ms to a time.
 func ScoreTime(score float64) time.Time { return time.UnixMilli(int64(score)).UTC() }
 
 // Duration writes a time to live or a delay in ms, at least 1; "" when there is none.
@@ -50,7 +50,7 @@ func digits(s string) bool {
 	return true
 }
 
-// Flag writes whether something is so: 1 or 0.
+// Flag encodes a boolean as 1 or 0.
 func Flag(on bool) string {
 	if on {
 		return "1"

@@ -8,13 +8,13 @@ import (
 	"parley/broker"
 )
 
-// The list of properties in a header is name=value joined by &. A comma, which no escaped name has, marks what the system says of a
-// property: name,i=9 is an integer, ,Subject=hello a standard property. What has no mark is a text.
+// A header's property list is name=value pairs joined by &. A comma, which no escaped name contains, introduces a mark: name,i=9 is
+// an integer, and ,Subject=hello is a standard property. An unmarked property is a string.
 
 // removedMark is the mark of a property that a receiver removed, in a list of changes.
 const removedMark = "-"
 
-// Changes writes what a receiver changes of a message: properties that it has from now on, and the names of those that it has no more.
+// Changes encodes a receiver's changes to a message: the properties that it sets, and the names of those that it removes.
 func Changes(m *broker.Outgoing, removed []string) string {
 	var s strings.Builder
 	s.WriteString(Properties(m))
@@ -26,7 +26,7 @@ func Changes(m *broker.Outgoing, removed []string) string {
 	return s.String()
 }
 
-// typeMarks are the letters behind the comma, by type.
+// typeMarks are the letters after the comma, by type.
 var typeMarks = [...]string{broker.PropertyInteger: "i", broker.PropertyFloat: "d", broker.PropertyBoolean: "b", broker.PropertyTime: "t"}
 
 // Properties writes the properties of a message: the standard ones, then the sender's, sorted.
@@ -54,7 +54,7 @@ func Properties(m *broker.Outgoing) string {
 	return s.String()
 }
 
-// RestOfForwarded is RestOf for a message that was forwarded. What that has noted stays behind all other properties, where the scripts look for it.
+// RestOfForwarded is RestOf for a message that was forwarded. The forwarding properties come last, where the scripts look for it.
 func RestOfForwarded(m broker.Outgoing, uid string) string {
 	var noted strings.Builder
 	m.Properties = maps.Clone(m.Properties)
@@ -65,7 +65,7 @@ func RestOfForwarded(m broker.Outgoing, uid string) string {
 	return WithUID(RestOf(&m, m.MessageID), uid) + "&" + noted.String()
 }
 
-// Context writes the trace context that m has, as its properties: all that a message of the system takes over of what caused it.
+// Context encodes m's trace context as a property list. That is all that a system message inherits from its cause.
 func Context(m *broker.Outgoing) string {
 	if len(m.Properties) == 0 {
 		return ""
@@ -93,7 +93,7 @@ func writeProperty(s *strings.Builder, name, mark, value string) {
 	s.WriteString(Escape(value))
 }
 
-// DecodeProperties gives m the properties that a list has. A mark that is none of ours stays part of the name, and the value a text.
+// DecodeProperties sets m's properties from an encoded list. An unknown mark stays part of the name, and its value is a string.
 func DecodeProperties(m *broker.Message, list string) { decodeProperties(m, list) }
 
 // decodeProperties also returns the value of compressedMark, which is not a property of the message.

@@ -32,7 +32,7 @@ func ParseDisabled(s broker.QueueStatus, v string) *broker.Disabled {
 	}
 }
 
-// Cron writes when something repeats: spec|zone, of a timer as it is, and in front of a schedule's record.
+// Cron encodes a recurrence as spec|zone. That is the whole record of a timer, and the start of a schedule's.
 func Cron(spec, zone string) string { return Escape(spec) + "|" + Escape(zone) }
 
 // ParseCron reads spec and zone of a record that begins with them.

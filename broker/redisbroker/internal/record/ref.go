@@ -7,15 +7,15 @@ import (
 	"parley/broker"
 )
 
-// The lanes of a queue that have a use of their own. Any other is named after its priority.
+// The special lanes of a queue. Every other lane is named after its priority.
 const (
 	UsualLane  = "5"
 	SystemLane = "sys"  // timers and Errors
-	BackLane   = "back" // what was resubmitted in its old place
+	BackLane   = "back" // messages resubmitted to their old position
 )
 
 // Ref names a stored message: its stream id for the usual lane, else id/lane. In the system lane it is id/t (timer) or id/e (Error), in the back
-// lane id/b. A stream id is <sequence number>-0, in the back lane <sequence number>-<number it had first>.
+// lane id/b. A stream id is <sequence number>-0, in the back lane <sequence number>-<original number>.
 type Ref struct {
 	ID    string // of the entry in the stream of its lane
 	Lane  string
@@ -69,7 +69,7 @@ func SeqOf(ref string) int64 {
 	return n
 }
 
-// FirstSeqOf is the sequence number that a message of the back lane had first, by its stream id.
+// FirstSeqOf returns the original sequence number from a stream id of the back lane.
 func FirstSeqOf(id string) int64 {
 	_, first, _ := strings.Cut(id, "-")
 	return Int(first)
@@ -85,7 +85,8 @@ func Later(a, b string) bool {
 	return Int(as) > Int(bs)
 }
 
-// Lanes names all lanes of a queue. lanes is what its meta says of them, and parked that a dead letter has parked a group of it once.
+// Lanes lists all lanes of a queue. lanes is its meta field of that name, and parked says whether a dead letter has ever parked one
+// of its groups.
 func Lanes(lanes string, parked bool) []string {
 	out := append([]string{SystemLane}, strings.Split(lanes, ",")...)
 	if parked {

@@ -57,7 +57,7 @@ func Unescape(s string) string {
 	return string(out)
 }
 
-// EscapeReason makes a text that people read fit for storage: valid UTF-8, at most broker.MaxReasonChars characters, marked when it was cut.
+// EscapeReason encodes human-readable text for storage: valid UTF-8, truncated to broker.MaxReasonChars characters with a marker.
 func EscapeReason(s string) string { return Escape(broker.Truncate(s)) }
 
 // wellEscaped reports whether s is UTF-8 when it is unescaped, and could have come from Escape.

@@ -25,7 +25,8 @@ func parseRange(text string) Range {
 	return Range{after, last, Time(since)}
 }
 
-// Unlisted tells which reader holds a plain message that is not in the pending list, as scripts/lazy/unlisted.lua does. The zero value knows none.
+// Unlisted tells which reader holds a plain message that is not in the pending list, as scripts/lazy/unlisted.lua does. The zero value has no
+// holders.
 type Unlisted struct {
 	Windows map[string]Window // by reader
 	byRef   map[string]string

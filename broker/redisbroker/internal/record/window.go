@@ -9,13 +9,13 @@ import (
 	"parley/broker"
 )
 
-// Window is the record of a host's reader in win: what it holds.
+// Window is a host reader's record in the hash win: the messages that it holds.
 type Window struct {
 	Call    string // number of its last call that settled or delivered anything; "" when there is none
 	Units   []Unit
 	Range   Range   // in format 4, the ids of the messages of Plain
-	Earlier []Range // in format 4, those in which some of Units came; only their times matter
-	Plain   []int   // slots of the plain messages that it holds in the usual lane beside those of Units, oldest first
+	Earlier []Range // in format 4, earlier ranges that some of Units came from; only their times matter
+	Plain   []int   // slots of the plain messages that it holds in the default lane, other than Units, oldest first
 }
 
 // Unit is a unit that a reader holds.
@@ -82,7 +82,7 @@ func (w Window) String() string {
 	return string(line)
 }
 
-// ParseWindow reads the record of a reader; of a lock token it reads the message as a unit.
+// ParseWindow parses a reader's record. For a lock token it returns the message as a unit.
 func ParseWindow(v string) Window {
 	var w Window
 	for line := range strings.Lines(v) {

@@ -42,7 +42,7 @@ type Fences struct {
 	checked map[string]check // by database
 }
 
-// check is a look at all queues.
+// check is the result of checking all queues.
 type check struct {
 	at      time.Time
 	servers map[string]string // key prefix → replication id of its node

@@ -12,7 +12,7 @@ import (
 	"parley/broker/redisbroker/internal/server"
 )
 
-// complete brings the registry's state of a name to its queues. strays are further queues that may have a copy.
+// complete writes the registry's state of a schedule to its queues. strays are other queues that may have a copy.
 func (r *Registry) complete(ctx context.Context, name string, strays ...string) error {
 	for seen := int64(0); ; {
 		read, err := r.conn.RepeatStrings(ctx, "schedule_read", r.key("version"), r.conn.Now(), name, seen)

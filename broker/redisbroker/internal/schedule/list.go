@@ -32,7 +32,7 @@ func (r *Registry) readAll(ctx context.Context, names []string) (entries []entry
 	return entries, nil
 }
 
-// Existing returns those of the names that run-time schedules have.
+// Existing returns those of names that are run-time schedules.
 func (r *Registry) Existing(ctx context.Context, names []string) (existing []string, err error) {
 	entries, err := r.readAll(ctx, names)
 	for i, e := range entries {
@@ -43,7 +43,7 @@ func (r *Registry) Existing(ctx context.Context, names []string) (existing []str
 	return existing, err
 }
 
-// NamesOn returns the first limit names that sort behind after, of the schedules of the given queues.
+// NamesOn returns the first limit names that sort later than after, of the schedules of the given queues.
 func (r *Registry) NamesOn(ctx context.Context, queues []string, after string, limit int) (names []string, err error) {
 	const queuesPerRead = 50
 	for some := range slices.Chunk(queues, queuesPerRead) {
@@ -71,8 +71,8 @@ func (r *Registry) NamesOn(ctx context.Context, queues []string, after string, l
 	return names, nil
 }
 
-// Page returns the first limit schedules whose names sort behind after, those of config files too, and the after of the next page, or "".
-// include selects them by their queue; nil takes all.
+// Page returns the first limit schedules whose names sort later than after, including those of config files, and the next page's cursor,
+// or "". include selects them by their queue; nil takes all.
 func (r *Registry) Page(ctx context.Context, after string, limit int, include func(queue string) bool) (page []broker.ScheduleInfo, next string, err error) {
 	if limit < 1 {
 		return nil, "", broker.ErrInvalid.With("a page has at least 1 schedule, not %d", limit)

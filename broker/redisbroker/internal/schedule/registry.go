@@ -26,7 +26,7 @@ type Registry struct {
 	promoter *promote.Promoter
 }
 
-// NewRegistry returns the one of conn's namespace.
+// NewRegistry returns the registry of conn's namespace.
 func NewRegistry(conn *conn.Client, dir *catalog.Directory, promoter *promote.Promoter) *Registry {
 	return &Registry{conn: conn, dir: dir, promoter: promoter}
 }
@@ -113,8 +113,8 @@ func (r *Registry) notFound(name string) error {
 		WithHint("; %s", near.Hint(name, r.dir.Now().Names(ref.Kind), "parley schedule list shows what it has"))
 }
 
-// change replaces an entry by what next makes of it, with an event, and brings that to the queues. It starts again if the entry or the
-// catalog changes in between.
+// change replaces an entry with the result of next, emits an event, and updates the queues. It retries if the entry or the catalog
+// changes in between.
 func (r *Registry) change(ctx context.Context, name string, guard Guard, next func(old entry) (entry, []any, error)) error {
 	if guard == nil {
 		guard = func(string) error { return nil }

@@ -19,7 +19,7 @@ import (
 // Mismatch is a queue whose checksum is not the registry's.
 type Mismatch struct{ Queue, Want, Got string }
 
-// settleTime is how long a mismatch must stay the same not to be taken for a change in progress.
+// settleTime is how long a mismatch must stay the same before it is no longer considered a change in progress.
 const settleTime = 200 * time.Millisecond
 
 // Mismatches compares the queues with the registry. With an error it still returns those of the nodes that answered.

@@ -8,14 +8,14 @@ import (
 	"parley/broker"
 )
 
-// answer is what became of the messages of a call, or of some of them that follow each other.
+// answer is the outcome of a call's messages, or of a consecutive range of them.
 type answer struct {
-	first      int64          // number of the first that is stored; the others have the next ones
-	duplicates []int          // places of those that were dropped as duplicates, ascending
-	replays    map[int]string // place of its first message → record of each send whose idempotency key was known; cut drops them
+	first      int64          // sequence number of the first stored message; the others follow consecutively
+	duplicates []int          // indexes of the messages dropped as duplicates, ascending
+	replays    map[int]string // for each send with a known idempotency key: index of its first message → stored record; cut drops them
 }
 
-// parseAnswer reads what the script append says: the first number, then the places of duplicates, joined by commas, then the replays.
+// parseAnswer parses the append script's reply: the first number, the comma-separated indexes of duplicates, then the replays.
 func parseAnswer(s string) (answer, error) {
 	s, replays, _ := strings.Cut(s, "&")
 	number, places, some := strings.Cut(s, ",")
@@ -53,7 +53,7 @@ func parseReplays(s string) (map[int]string, error) {
 	return replays, nil
 }
 
-// cut divides an answer behind the first n messages.
+// cut splits an answer after the first n messages.
 func (a answer) cut(n int) (these, others answer) {
 	if len(a.duplicates) == 0 { // nearly always
 		return a, answer{first: a.first + int64(n)}
@@ -66,7 +66,7 @@ func (a answer) cut(n int) (these, others answer) {
 	return these, others
 }
 
-// write tells what became of the message at place i.
+// write fills in r for the message at index i.
 func (a answer) write(i int, r *broker.Receipt) {
 	k, dropped := slices.BinarySearch(a.duplicates, i)
 	if r.Duplicate = dropped; !dropped {

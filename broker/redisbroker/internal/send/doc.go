@@ -1,3 +1,3 @@
-// Package send owns sends from outside of a handler, which are joined and repeated until their fate is known. It may use
-// packages effect and catalog and lower layers. It is used by dialog and redisbroker.
+// Package send implements sends from outside a handler. It batches them and retries until their outcome is known. It may
+// use packages effect and catalog and lower layers. It is used by dialog and redisbroker.
 package send

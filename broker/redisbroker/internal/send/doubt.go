@@ -10,13 +10,13 @@ import (
 	"parley/broker"
 )
 
-// doubt is one message of a job.
+// doubt identifies one message of a sendJob whose outcome is unknown.
 type doubt struct {
 	job   *sendJob
 	index int
 }
 
-// unknown is the error of a call of which nobody knows whether it was done, with the ids of its messages; why says what became of it.
+// unknown returns the error for a call with an unknown outcome, listing its message ids. why is the cause.
 func (s *sender) unknown(ids []string, why error) error {
 	e := broker.ErrUnknownStored.With("queue %q, ids %s; resending these ids is safe from the same running client, or if the queue has requires_duplicate_detection and "+
 		"you chose the ids; otherwise a new command may store them twice",
@@ -27,8 +27,8 @@ func (s *sender) unknown(ids []string, why error) error {
 	return fmt.Errorf("%w: %w", e, why)
 }
 
-// recall finds the messages of job that are in doubt from an earlier call, waits for their fate, and gives the numbers of those that
-// are stored. It leaves the others in job and returns which they are; nil when nothing was in doubt.
+// recall finds job's messages whose outcome was unknown in an earlier call, waits for that outcome, and fills in the receipts of
+// those that were stored. It leaves the others in job and returns their indexes, or nil if no message was in doubt.
 func (s *sender) recall(ctx context.Context, job *sendJob, out []broker.Receipt) (rest []int, err error) {
 	found := s.found(job.ids)
 	if len(found) == 0 || job.key != nil || job.signal != nil { // the server recognises a key itself, and signals share their id
@@ -59,7 +59,7 @@ func (s *sender) recall(ctx context.Context, job *sendJob, out []broker.Receipt)
 	return rest, nil
 }
 
-// found returns the doubts about messages with these ids, by their place.
+// found returns the doubts about the messages with these ids, by index.
 func (s *sender) found(ids []string) map[int]doubt {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -75,7 +75,7 @@ func (s *sender) found(ids []string) map[int]doubt {
 	return found
 }
 
-// forget ends the doubt about messages whose caller has been told now: the same ids again are new messages.
+// forget clears the doubts about messages whose outcome was just reported. Sending their ids again then makes new messages.
 func (s *sender) forget(out []broker.Receipt) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -84,7 +84,7 @@ func (s *sender) forget(out []broker.Receipt) {
 	}
 }
 
-// doubt notes that the caller of job is told that its fate is unknown.
+// doubt records that job's caller is being told that its outcome is unknown.
 func (s *sender) doubt(job *sendJob) {
 	if job.key != nil || job.signal != nil { // see recall
 		return

@@ -41,8 +41,9 @@ func newIdempotency(opt *broker.SendOptions, msgs []broker.Outgoing) (*idempoten
 	return k, nil
 }
 
-// derive gives a repeat the ids and uids of the first send, so that a database's inbox knows it after Redis has lost the key. They change twice
-// per window, because a send after the window is a new one, even by a clock that differs. queue tells a recreated queue from the earlier one.
+// derive gives a retry the ids and uids of the first send, so that a database's inbox recognizes it after Redis has lost the key. They change
+// twice per window, because a send after the window is a new one, even by a clock that differs. queue distinguishes a recreated queue from the
+// earlier one.
 func (k *idempotency) derive(queue *catalog.QueueEntry, now time.Time) {
 	period := now.UnixMicro() / (k.window / 2).Microseconds()
 	k.seed = broker.DeriveUID(k.digest, fmt.Sprintln(queue.Settings.Name, queue.Created, k.fingerprint, k.window, period))
@@ -57,7 +58,7 @@ func (k *idempotency) uid(i int) string {
 	return base64.RawURLEncoding.EncodeToString(sum[:12])
 }
 
-// fingerprint hashes what the sender chose of msgs.
+// fingerprint hashes the sender-supplied parts of msgs.
 func fingerprint(msgs []broker.Outgoing) string {
 	h := sha256.New()
 	var head []byte

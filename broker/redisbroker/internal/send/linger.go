@@ -2,7 +2,8 @@ package send
 
 import "time"
 
-// linger is how long the goroutine of a sender waits at least for the next send. A new one has to grow its stack, which delays a single send.
+// linger is the minimum time that a sender's goroutine waits for the next send. A new goroutine has to grow its stack, which delays a single
+// send.
 const linger = time.Second
 
 // serve is the goroutine of s. It ends when nothing was sent for a while, or the client is closed.

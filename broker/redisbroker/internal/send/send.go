@@ -16,7 +16,7 @@ import (
 	"parley/broker/redisbroker/internal/record"
 )
 
-// Senders sends to queues, one sender for each, which joins what is sent at the same time.
+// Senders keeps one sender per queue, which batches concurrent sends.
 type Senders struct {
 	conn     *conn.Client
 	dir      *catalog.Directory
@@ -29,7 +29,7 @@ type Senders struct {
 	sends  sync.WaitGroup // the goroutines of senders
 }
 
-// New returns one without senders.
+// New returns a Senders that creates its senders on demand.
 func New(conn *conn.Client, dir *catalog.Directory, replicas *catalog.Replicas, effects *effect.Encoder, topics *publish.Publisher) *Senders {
 	return &Senders{conn: conn, dir: dir, replicas: replicas, effects: effects, topics: topics, queues: map[string]*sender{}}
 }
@@ -116,7 +116,7 @@ func (ss *Senders) send(ctx context.Context, queue string, job *sendJob, msgs []
 	return ss.store(ctx, queue, job, out)
 }
 
-// store gives a job to the sender of its queue and waits for what becomes of it.
+// store submits a job to its queue's sender and waits for the outcome.
 func (ss *Senders) store(ctx context.Context, queue string, job *sendJob, out []broker.Receipt) ([]broker.Receipt, error) {
 	snd := ss.Sender(queue)
 	rest, err := snd.recall(ctx, job, out)

@@ -15,12 +15,11 @@ import (
 	"parley/broker/redisbroker/internal/server"
 )
 
-// sender coalesces the sends of one client to one queue: while a call is under way, what comes next gathers and goes out
-// together (group commit of appends). Calls are in order, each with the next counter, so a repeat is recognised. One goroutine makes
-// them while there is something to send, so that a caller leaves when its own message is stored or its context ends.
+// sender batches one client's sends to one queue: while a call is in flight, later sends accumulate and go out together (group
+// commit). Calls are sequential and numbered, so the server can detect a retry. One goroutine makes them, so a caller returns as
+// soon as its own messages are stored or its context ends.
 //
-// A call without an answer is made again, as it was, before anything newer, until its fate is known: the server tells whether
-// it had it already.
+// An unanswered call is retried unchanged, before any newer one, until the server reports its outcome.
 type sender struct {
 	senders *Senders
 	queue   string
@@ -28,8 +27,7 @@ type sender struct {
 	mu      sync.Mutex // guards the fields up to doubtful, and the jobs
 	pending []*sendJob
 	busy    bool // the goroutine runs
-	// doubts are the messages of which a caller was told that it is unknown whether they are stored, by id; doubtful has their ids, oldest
-	// first.
+	// doubts are the messages whose callers were told that their outcome is unknown, by id. doubtful lists their ids, oldest first.
 	doubts   map[string]doubt
 	doubtful []string
 	counter  int64         // of the next call; only the goroutine touches it
@@ -39,28 +37,28 @@ type sender struct {
 
 // sendJob is one Send call.
 type sendJob struct {
-	args     []any         // six of each message, as append takes them with flag t; of a job that is shared out the message and five times nothing
-	timed    bool          // one of them has times or a compressed body, so the fast path of append, which counts stored sizes, is not for them
+	args     []any         // six per message, as append takes them with flag t; in a fan-out job, the message and five empty ones
+	timed    bool          // a message has times or a compressed body, so append's fast path, which counts stored sizes, cannot be used
 	bodies   []record.Body // as they are stored; only for a topic with compression
-	share    bool          // the messages go to the subscriptions of a topic at once, in so many copies
+	share    bool          // the messages are fanned out to a topic's subscriptions at once
 	copies   int
 	key      *idempotency      // nil: none
 	replay   string            // the record of the key, if the server knew it
-	whileOff bool              // it is stored in a queue that is off, too
+	whileOff bool              // store it even if the queue is off
 	owner    string            // of the jobs that it starts on a job queue
 	signal   *broker.JobSignal // its last message is a signal with this name and key
 	alone    bool              // no other job may join its call
-	joined   bool              // others were in its call
+	joined   bool              // it shared its call with other jobs
 	ids      []string
 	n        int
 	bytes    int
 	props    int           // size of the senders' own properties
-	done     chan struct{} // closed when the caller can be told
+	done     chan struct{} // closed when the result for the caller is ready
 	answer
 	err   error
 	taken bool // it is, or was, in a call
 	told  bool // done is closed
-	// known is closed when it is known whether the messages are stored; nil unless somebody was told that it is unknown.
+	// known is closed once it is known whether the messages are stored. It is nil unless a caller got an unknown outcome.
 	known  chan struct{}
 	stored bool
 }
@@ -93,7 +91,7 @@ func (s *sender) Waiting() int {
 	return len(s.pending)
 }
 
-// number writes the numbers of a stored job to its receipts; rest is which of out it has, nil for all.
+// number writes a stored job's sequence numbers to its receipts. rest are its indexes in out; nil means all.
 func (j *sendJob) number(out []broker.Receipt, rest []int) {
 	for i := range j.n {
 		k := i
@@ -145,8 +143,8 @@ type flight struct {
 	args  []any
 	jobs  []*sendJob
 	since time.Time
-	maybe bool  // an earlier try of it may have been done
-	count int64 // by which a repeat is recognised
+	maybe bool  // an earlier try may have been executed
+	count int64 // call counter, by which the server detects a retry
 }
 
 // run makes calls until nothing is pending.
@@ -235,7 +233,7 @@ func (s *sender) cut() []*sendJob {
 	return jobs
 }
 
-// finish tells the callers what became of a call, and reports whether that is known.
+// finish reports a call's outcome to its callers, and returns whether that outcome is known.
 func (s *sender) finish(f *flight, a answer, err error) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -277,14 +275,14 @@ func (s *sender) reject(err error) {
 	s.pending = nil
 }
 
-// call makes the append call, a few times. A lost reply is repeated with the same counter: the script answers the same number.
+// call calls the append script, with a few retries. After a lost reply it reuses the counter, so the script returns the same numbers.
 func (s *sender) call(f *flight) (answer, error) {
 	ctx, cancel := context.WithTimeout(s.senders.conn.Life(), sendTimeout)
 	defer cancel()
 	sctx, sure := s.senders.replicas.Confirming(ctx, s.queue)
 	r, err := s.ask(sctx, f)
 	if err != nil {
-		if broker.Unanswered(err) { // whoever is answered is told all by the answer
+		if broker.Unanswered(err) { // a rejection by the server already has a complete message
 			err = fmt.Errorf("send to queue %q: %w", s.queue, err)
 		}
 		return answer{}, err

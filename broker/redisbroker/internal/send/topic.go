@@ -9,8 +9,8 @@ import (
 	"parley/broker/redisbroker/internal/record"
 )
 
-// sendToTopic stores messages in the subscriptions of a topic at once, all or none. Those with a time that has not come, those that may be duplicates or wait while it is off, and more copies than
-// one call should make, are stored at the topic first, all or none too.
+// sendToTopic atomically stores messages in a topic's subscriptions. It stores them at the topic first, also atomically, if they are scheduled, may be duplicates, must wait while the topic is
+// off, or make too many copies for one call.
 func (ss *Senders) sendToTopic(ctx context.Context, settings *broker.QueueSettings, job *sendJob, msgs []broker.Outgoing, out []broker.Receipt) ([]broker.Receipt, error) {
 	topic := settings.Name
 	clock, err := ss.topics.Now(ctx, topic)
@@ -19,7 +19,7 @@ func (ss *Senders) sendToTopic(ctx context.Context, settings *broker.QueueSettin
 	}
 	later, now := 0, make([]publish.Message, len(msgs))
 	for i := range msgs {
-		m := &now[i] // the caller may change its own when it has given up waiting
+		m := &now[i] // copy it: the caller may modify its own after it stops waiting
 		m.Outgoing, m.Unnamed, m.UID = msgs[i], msgs[i].MessageID == "", record.NewUID()
 		m.MessageID, m.Properties, m.PropertyTypes = out[i].MessageID, maps.Clone(m.Properties), maps.Clone(m.PropertyTypes)
 		if i < len(job.bodies) {
@@ -41,14 +41,14 @@ func (ss *Senders) sendToTopic(ctx context.Context, settings *broker.QueueSettin
 	}
 	r, err := ss.store(ctx, topic, job, out)
 	if err == nil && later < len(msgs) {
-		if _, err := ss.topics.Waiting(ctx, topic); err != nil { // they are stored, and maintenance goes on
+		if _, err := ss.topics.Waiting(ctx, topic); err != nil { // they are stored, and maintenance will finish the fan-out
 			ss.conn.Log("what waits at a topic is not shared out yet", "topic", topic, "error", err)
 		}
 	}
 	return r, err
 }
 
-// shareOut makes the job one whose messages go to the subscriptions at once.
+// shareOut makes j a job whose messages are fanned out to the subscriptions at once.
 func (j *sendJob) shareOut(b *publish.Batch) {
 	j.share, j.copies, j.bytes, j.args = true, b.Copies, max(j.bytes, b.Bytes), make([]any, 6*len(b.Messages))
 	for i, m := range b.Messages {
@@ -56,7 +56,7 @@ func (j *sendJob) shareOut(b *publish.Batch) {
 	}
 }
 
-// shared are the messages of a flight to the subscriptions of a topic.
+// shared returns the messages of a fan-out flight.
 func (f *flight) shared() []*publish.Message {
 	var msgs []*publish.Message
 	for _, j := range f.jobs {

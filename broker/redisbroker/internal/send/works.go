@@ -12,12 +12,12 @@ import (
 	"parley/broker/redisbroker/internal/record"
 )
 
-// works makes the units of work of one client on one queue from outside a handler, one after the other. As with sends, one without
-// an answer is made again, as it was, before anything newer.
+// works serializes one client's units of work on one queue from outside a handler. As with sends, an unanswered one is retried
+// unchanged before any newer one.
 type works struct {
-	turn   chan struct{} // has room while no call is under way
-	number int64         // of the next call; like open and said only touched by who has the turn
-	open   *workCall     // without an answer
+	turn   chan struct{} // semaphore held during a call
+	number int64         // of the next call; only the holder of turn uses it
+	open   *workCall     // the call that is still unanswered
 	mu     sync.Mutex    // guards said, and left of each call
 	said   map[string]*workCall
 }
@@ -26,7 +26,7 @@ type works struct {
 type workCall struct {
 	args  []any
 	ids   []string
-	key   string // equal for a repeat; "" when the same again is something new
+	key   string // equal for a retry; "" if an identical call is a new one
 	done  chan struct{}
 	v     any
 	err   error
@@ -65,7 +65,8 @@ func (s *sender) Work(ctx context.Context, c *effect.List, repeatKey string) (an
 	}
 }
 
-// doWork settles the fate of the call before, then makes call, or tells what an equal one led to whose caller does not know.
+// doWork resolves the previous unanswered call, and then makes call. If an identical call's outcome was unknown to its
+// caller, it returns that outcome instead.
 func (s *sender) doWork(call *workCall) {
 	w := s.works
 	if w.open != nil {
@@ -101,7 +102,7 @@ func (s *sender) doWork(call *workCall) {
 	}
 }
 
-// end notes what a call led to. When its caller does not know, that is kept for a repeat.
+// end records a call's result. If its caller got an unknown outcome, the result is kept for a retry.
 func (w *works) end(call *workCall, v any, err error) {
 	w.mu.Lock()
 	defer w.mu.Unlock()

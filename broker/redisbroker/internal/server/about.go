@@ -7,7 +7,7 @@ import (
 	"parley/broker"
 )
 
-// Log says something to whoever runs the client.
+// Log writes a warning through Options.Log.
 func (s *Server) Log(msg string, args ...any) {
 	if s.opt.Log != nil {
 		s.opt.Log(msg, args...)
@@ -28,7 +28,7 @@ func (s *Server) URL() string { return redact(s.opt.URL) }
 // Namespace returns the namespace.
 func (s *Server) Namespace() string { return string(s.ns) }
 
-// Direct is the flag of scripts that may write into other queues.
+// Direct returns the script flag that says whether a script may write into other queues.
 func (s *Server) Direct() string {
 	if s.sharded {
 		return ""
@@ -36,7 +36,7 @@ func (s *Server) Direct() string {
 	return "d"
 }
 
-// Embedded reports whether the server is the in-process one, which keeps nothing.
+// Embedded reports whether the server is the in-process one, which persists nothing.
 func (s *Server) Embedded() bool { return s.opt.Embedded }
 
 // Emulated reports whether the server is an embedded one, of this process or of another.

@@ -17,8 +17,7 @@ var badCredentials = regexp.MustCompile(`NOAUTH|WRONGPASS|ERR invalid password|E
 // undeclaredKey is how Dragonfly, by default, aborts each of our scripts.
 var undeclaredKey = regexp.MustCompile(`accessing undeclared key`)
 
-// remedies are what a server may answer to any call because of what it is, or how it was addressed, with what to do about it; %s is the
-// server's URL.
+// remedies maps errors that any call can get, because of the server's kind or how it was addressed, to advice. %s is the server's URL.
 var remedies = []struct {
 	says *regexp.Regexp
 	err  *broker.Error
@@ -36,7 +35,7 @@ var remedies = []struct {
 	{regexp.MustCompile(`ERR unknown command .(SENTINEL|sentinel)`), broker.ErrInvalid, "the server at %s is not a Sentinel: use redis:// in the URL, or the addresses of Sentinels"},
 }
 
-// during names what was tried, in front of what went wrong; a connect needs no name.
+// during returns the prefix that names the failed operation in an error; a connect has none.
 func during(op string) string {
 	if op == "connect" {
 		return ""
@@ -48,7 +47,7 @@ const replicaText = "%s is a replica, which is read-only: connect to its master,
 
 func isReplica(at string) error { return broker.ErrUnreachable.With(replicaText, at) }
 
-// remedied is the error of the catalogue for an answer of the server that has a remedy of its own, or nil.
+// remedied returns the broker error with advice for a server error listed in remedies, or nil.
 func (s *Server) remedied(op, msg string) error {
 	at := redact(s.opt.URL)
 	switch {
@@ -67,15 +66,14 @@ func (s *Server) remedied(op, msg string) error {
 	return nil
 }
 
-// unreachable is the error of a connect that failed. When there was no answer that Redis gives, whoever listens at the address is asked
-// who it is.
+// unreachable returns the error for a failed connect. If the reply was not from Redis, it probes what is listening at the address.
 func (s *Server) unreachable(ctx context.Context, err error) error {
 	var known *broker.Error
 	t, perr := parseTarget(s.opt)
 	if ctx.Err() != nil || errors.As(err, &known) || perr != nil {
 		return s.Fault("connect", err)
 	}
-	if t.MasterName != "" { // the library does not tell whether a Sentinel or the master refused
+	if t.MasterName != "" { // go-redis does not say whether a Sentinel or the master refused
 		if e := unlead(ctx, t, err); e != nil {
 			return e
 		}
@@ -84,7 +82,7 @@ func (s *Server) unreachable(ctx context.Context, err error) error {
 	if errors.As(err, &answer) {
 		return s.Fault("connect", err)
 	}
-	if e := s.remedied("connect", err.Error()); e != nil { // an answer inside of another error
+	if e := s.remedied("connect", err.Error()); e != nil { // a server reply wrapped in another error
 		return e
 	}
 	if t.MasterName == "" {
@@ -95,7 +93,7 @@ func (s *Server) unreachable(ctx context.Context, err error) error {
 	return s.Fault("connect", err)
 }
 
-// strangers says which of the addresses leads to no Redis that can be spoken to as the URL says, and why; "" when none does.
+// strangers names an address at which no Redis speaks the URL's protocol, and says why. It returns "" if there is none.
 func strangers(ctx context.Context, s *Server, t *target) string {
 	for _, addr := range t.Addrs {
 		text := whoAnswers(ctx, addr, t.TLSConfig)

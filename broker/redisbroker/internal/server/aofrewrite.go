@@ -50,7 +50,8 @@ func aofMasters(ctx context.Context, s *Server) (masters []aofMaster, err error)
 	return masters, err
 }
 
-// mastersNeedingRewrite leaves out what it cannot ask. With record, it notes the first masters if no host has.
+// mastersNeedingRewrite returns the restarted masters that need a rewrite, skipping unreachable ones. With record, it
+// stores the first run ids if no host has.
 func mastersNeedingRewrite(ctx context.Context, s *Server, record bool) []aofMaster {
 	masters, incomplete := aofMasters(ctx, s)
 	if len(masters) == 0 {

@@ -11,26 +11,25 @@ import (
 	"github.com/redis/go-redis/v9"
 )
 
-// errStale says that a connection was to be left before the command went out on it.
+// errStale means that a connection was retired before the command was written to it.
 var errStale = errors.New("redisbroker: the connection leads to a server that is a replica now")
 
-// WasLeft reports whether err only means that this client has left the connection, for new credentials or a new master.
+// WasLeft reports whether err only means that this client retired the connection, because of new credentials or a new master.
 func (*Server) WasLeft(err error) bool { return errors.Is(err, errStale) }
 
-// conns is what the connections of a client have in common. It lets the client leave those that it has. Behind an address that stays (a proxy, a name) the server may be another
-// after a failover: who is told READONLY must connect again to reach it. go-redis does so for one spelling of that answer, and
-// for the connection that got it.
+// conns is the state that a client's connections share, which lets the client retire them all. After a failover, a stable address (a proxy or a DNS name) may lead to another
+// server, so a client that gets READONLY must reconnect. go-redis does that only for one spelling of the error, and only for the connection that got it.
 type conns struct {
 	generation atomic.Int64
-	now        atomic.Pointer[identity] // what new ones are made with
+	now        atomic.Pointer[identity] // credentials for new connections
 	dialed     sync.Map                 // addresses that were connected to, as keys
 	peers      sync.Map                 // the netip.AddrPort that each of them resolved to, as keys
 }
 
-// leave has every connection that is open now closed instead of used again. Calls under way are not disturbed.
+// leave retires all open connections: they are closed instead of reused. Calls in progress are unaffected.
 func (c *conns) leave() { c.generation.Add(1) }
 
-// dialer wraps what dial connects.
+// dialer wraps each connection that dial makes, so that it can be retired.
 func (c *conns) dialer(dial func(context.Context, string, string) (net.Conn, error)) func(context.Context, string, string) (net.Conn, error) {
 	return func(ctx context.Context, network, addr string) (net.Conn, error) {
 		born := c.generation.Load()
@@ -49,7 +48,7 @@ func (c *conns) dialer(dial func(context.Context, string, string) (net.Conn, err
 	}
 }
 
-// leavable is a connection that refuses to carry another command once it was left.
+// leavable is a connection that rejects further commands once it is retired.
 type leavable struct {
 	net.Conn
 	conns *conns
@@ -66,7 +65,7 @@ func (l *leavable) Write(b []byte) (int, error) {
 	return l.Conn.Write(b)
 }
 
-// systemConn is one whose file descriptor go-redis looks at before it uses it again: there it finds out that it was left.
+// systemConn is a leavable whose file descriptor go-redis checks before reuse. That check reveals that it was retired.
 type systemConn struct {
 	leavable
 	sys syscall.Conn
@@ -80,13 +79,13 @@ func (s *systemConn) SyscallConn() (syscall.RawConn, error) {
 	return s.sys.SyscallConn()
 }
 
-// leaveReplicas is the hook that has a client leave its connections when a command was answered READONLY.
+// leaveReplicas is the hook that retires a client's connections after a READONLY error.
 type leaveReplicas struct{ conns *conns }
 
-// DialHook is none.
+// DialHook changes nothing.
 func (h leaveReplicas) DialHook(next redis.DialHook) redis.DialHook { return next }
 
-// ProcessHook looks at the answers of single commands.
+// ProcessHook checks the replies of single commands.
 func (h leaveReplicas) ProcessHook(next redis.ProcessHook) redis.ProcessHook {
 	return func(ctx context.Context, cmd redis.Cmder) error {
 		err := next(ctx, cmd)
@@ -97,7 +96,7 @@ func (h leaveReplicas) ProcessHook(next redis.ProcessHook) redis.ProcessHook {
 	}
 }
 
-// ProcessPipelineHook looks at the answers of pipelines and transactions.
+// ProcessPipelineHook checks the replies of pipelines and transactions.
 func (h leaveReplicas) ProcessPipelineHook(next redis.ProcessPipelineHook) redis.ProcessPipelineHook {
 	return func(ctx context.Context, cmds []redis.Cmder) error {
 		err := next(ctx, cmds)
@@ -111,8 +110,8 @@ func (h leaveReplicas) ProcessPipelineHook(next redis.ProcessPipelineHook) redis
 	}
 }
 
-// newClient makes a client that repeats nothing by itself (an automatic retry doubles what is not idempotent), bounds every call,
-// ends a call with its context, and leaves a server that became a replica.
+// newClient makes a client that never retries by itself (that would duplicate non-idempotent calls), has a timeout on every call,
+// honors contexts, and disconnects from a server that became a replica.
 func (c *conns) newClient(t *target) redis.UniversalClient {
 	u := &t.UniversalOptions
 	c.now.Store(&t.identity)
@@ -126,7 +125,7 @@ func (c *conns) newClient(t *target) redis.UniversalClient {
 	u.Dialer = c.dialer(func(ctx context.Context, network, addr string) (net.Conn, error) {
 		return redis.NewDialer(&redis.Options{DialTimeout: dialTimeout, TLSConfig: c.now.Load().tls})(ctx, network, addr)
 	})
-	if u.MasterName != "" { // go-redis would keep the password of Sentinels, and give them no name before it
+	if u.MasterName != "" { // go-redis would cache the Sentinels' password, and send them no client name before it
 		name := u.ClientName
 		u.ClientName, u.SentinelUsername, u.SentinelPassword = "", "", ""
 		u.OnConnect = func(ctx context.Context, cn *redis.Conn) error { return c.greet(ctx, cn, name) }

@@ -16,7 +16,7 @@ import (
 	"parley/broker"
 )
 
-// leastMajor is the oldest version of Redis that Parley works on; that of Valkey begins above it.
+// leastMajor is the oldest supported major version of Redis. Valkey's versions begin above it.
 const leastMajor = 7
 
 // How long Open waits while the server loads its data, unless Options says otherwise, and how often it asks.
@@ -25,7 +25,7 @@ const (
 	loadingPoll = 100 * time.Millisecond
 )
 
-// Options are those of Options that say which server is meant, and what is asked of it.
+// Options are the parts of redisbroker.Options that select the server and state its requirements.
 type Options struct {
 	URL           string
 	Credentials   Credentials
@@ -33,14 +33,14 @@ type Options struct {
 	AllowEviction bool
 	Loading       time.Duration
 	Log           func(msg string, args ...any)
-	Embedded      bool                        // it is the in-process server, which keeps nothing
+	Embedded      bool                        // it is the in-process server, which persists nothing
 	CheckLogin    func(context.Context) error // see Line.CheckLogin; may be nil
 }
 
-// node is what a look at one server told. What it did not tell is "".
+// node is what one server reported about itself. Unreported fields are "".
 type node struct {
 	addr        string
-	err         error // it could not be looked at
+	err         error // it could not be queried
 	product     string
 	version     string
 	mode        string // standalone, cluster or sentinel
@@ -48,12 +48,12 @@ type node struct {
 	lacks       Rights
 	unsupported []string // required commands that the server does not have
 	unavailable []Unavailable
-	config      bool   // its user may ask for settings
+	config      bool   // its user may run CONFIG GET
 	policy      string // of eviction
 }
 
-// admit waits until the server answers, and refuses one on which Parley could not work. On a Cluster each master is asked: users and
-// settings are its own. One that is away is left out, with a word, as long as another answers.
+// admit waits until the server answers, and rejects one that Parley cannot work on. On a Cluster it checks each master, since users
+// and settings are per node. An unreachable master is skipped with a warning, as long as another answers.
 func (s *Server) admit(ctx context.Context) error {
 	nodes, err := s.lookAtNodes(ctx)
 	if err != nil {
@@ -85,7 +85,7 @@ func (s *Server) admit(ctx context.Context) error {
 	return nil
 }
 
-// absent returns the nodes that could not be looked at.
+// absent returns the nodes that could not be queried.
 func absent(nodes []node) []node {
 	var out []node
 	for i := range nodes {
@@ -96,7 +96,7 @@ func absent(nodes []node) []node {
 	return out
 }
 
-// judge refuses a server that answers and on which Parley could not work.
+// judge returns an error if Parley cannot work on the reachable node n.
 func (s *Server) judge(n *node) error {
 	at := redact(s.opt.URL)
 	if s.cluster {
@@ -137,7 +137,7 @@ func (s *Server) judge(n *node) error {
 // embeddedProduct is what the embedded server calls itself; it has no users, no memory limit and no INFO about them.
 const embeddedProduct = "miniredis"
 
-// lookAtNodes looks at the server, or at each master of a Cluster, in the order of their addresses.
+// lookAtNodes queries the server, or each master of a Cluster, in the order of their addresses.
 func (s *Server) lookAtNodes(ctx context.Context) ([]node, error) {
 	load := s.patientLoading()
 	cc, ok := s.rdb.(*redis.ClusterClient)
@@ -163,8 +163,8 @@ func (s *Server) lookAtNodes(ctx context.Context) ([]node, error) {
 	return nodes, err
 }
 
-// patientLoading returns what makes a call again while the server is loading its data, all calls together no longer than the wait of
-// Options. It says once that it waits.
+// patientLoading returns a function that retries a call while the server is loading its data. All calls share the timeout from
+// Options. It logs once that it is waiting.
 func (s *Server) patientLoading() func(ctx context.Context, call func() error) error {
 	limit := s.opt.Loading
 	if limit == 0 {
@@ -245,7 +245,8 @@ func (n *node) readHello(cmd *redis.Cmd) {
 	n.product, n.version, n.mode, n.role = said["server"], said["version"], said["mode"], said["role"]
 }
 
-// evictionPolicy asks for it in the ways that the user may go. To ask without the right would leave a line in the server's ACL LOG.
+// evictionPolicy reads the eviction policy with a command that the user is permitted to run, since a denied one would add an entry
+// to the ACL LOG.
 func (n *node) evictionPolicy(ctx context.Context, c Client) string {
 	if n.has("info") {
 		if text, err := c.Info(ctx, "memory").Result(); err == nil {
@@ -273,7 +274,8 @@ func parseInfo(text string) map[string]string {
 	return m
 }
 
-// RandomName is 65 random bits. A number from the server would name two processes when the server lost its last writes.
+// RandomName returns 65 random bits as a name. A counter on the server could give two processes the same name after the
+// server lost its last writes.
 func RandomName() string { return rand.Text()[:13] }
 
 // CleanName makes a name fit for CLIENT SETNAME and for the names of readers.

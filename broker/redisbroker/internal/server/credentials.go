@@ -8,21 +8,21 @@ import (
 	"parley/broker"
 )
 
-// Credentials are what a client proves itself with beside the URL, and whom it trusts. The zero value is that of a client that has all in its URL.
+// Credentials are a client's authentication and TLS trust settings, in addition to the URL. With the zero value, only the URL is used.
 type Credentials struct {
 	// Password of the URL's user. Defaults to the one in the URL.
 	Password string
 	// SentinelUser and SentinelPassword are for the Sentinels; the URL's are those of the master. Default to none.
 	SentinelUser, SentinelPassword string
-	// CA is a file in PEM with the authorities that sign the certificates of servers. Defaults to those that the machine trusts.
+	// CA is a PEM file with the CAs that sign the servers' certificates. Defaults to the system's CAs.
 	CA string
-	// Cert and Key are files in PEM: the certificate that the client shows, and its key. Default to none.
+	// Cert and Key are the PEM files of the client certificate and its key. Default to none.
 	Cert, Key string
-	// ServerName is the name that the certificates of servers have to be made for. Defaults to the host that is connected to.
+	// ServerName is the name that server certificates must be valid for. Defaults to the host that is connected to.
 	ServerName string
 }
 
-// identity is what new connections are made with.
+// identity holds the credentials for new connections.
 type identity struct {
 	user, password string
 	tls            *tls.Config // nil: none
@@ -30,7 +30,7 @@ type identity struct {
 	sentinelUser, sentinelPassword string // "": none
 }
 
-// forTLS are the settings that only TLS has a use for, as the command line calls them.
+// forTLS returns the flag of the first TLS-only setting that is set, or "".
 func (c *Credentials) forTLS() string {
 	for _, s := range [][2]string{{c.CA, "redis-ca"}, {c.Cert, "redis-cert"}, {c.Key, "redis-key"}, {c.ServerName, "redis-server-name"}} {
 		if s[0] != "" {
@@ -40,7 +40,7 @@ func (c *Credentials) forTLS() string {
 	return ""
 }
 
-// tls reads the files.
+// tls builds the TLS configuration from the files.
 func (c *Credentials) tls() (*tls.Config, error) {
 	conf := &tls.Config{ServerName: c.ServerName, MinVersion: tls.VersionTLS12}
 	if c.CA != "" {

@@ -14,11 +14,11 @@ import (
 // connections is how many connections a client has at most.
 const connections = 32
 
-// Line leads to the server that a URL names.
+// Line is a connection pool to the server that a URL names.
 type Line struct {
-	// Client is that of the library. It connects with its first call.
+	// Client is the go-redis client. It connects on its first call.
 	Client redis.UniversalClient
-	// Cluster says whether the URL names one.
+	// Cluster says whether the URL names a Cluster.
 	Cluster bool
 
 	opt    Options
@@ -27,7 +27,7 @@ type Line struct {
 	master atomic.Value // address of the last new master that was logged
 }
 
-// Dial makes the line to the server of opt.URL, and calls nobody yet. Errors: broker.ErrInvalid for a URL that is not understood, and for files that cannot be used.
+// Dial creates the Line for opt.URL without connecting yet. It returns broker.ErrInvalid for a malformed URL or unusable files.
 func Dial(opt Options) (*Line, error) {
 	t, err := parseTarget(opt)
 	if err != nil {
@@ -39,9 +39,8 @@ func Dial(opt Options) (*Line, error) {
 	return l, nil
 }
 
-// Renew has every connection from now on made with what opt says of the user and of certificates, whose files are read anew, once a call that is made so has
-// succeeded. Calls under way are not disturbed. Errors: those of Dial and of a connect; broker.ErrInvalid when opt names another server. After an error all
-// stays as it was.
+// Renew switches new connections to opt's user and certificates, reloading their files, once a test call with them has succeeded. Calls in progress are
+// unaffected. It returns the errors of Dial and of a connect, or broker.ErrInvalid if opt names another server, and then changes nothing.
 func (l *Line) Renew(ctx context.Context, opt Options) error {
 	if was, is := redact(l.opt.URL), redact(opt.URL); was != is {
 		return broker.ErrInvalid.With("the Redis address is now %s, but was %s: restart to use another server", is, was)

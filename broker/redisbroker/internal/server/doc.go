@@ -1,4 +1,4 @@
-// Package server owns what a Redis, a Valkey or a Cluster is: its URL, its connections, its version, rights and settings, where
-// a key is, and what a failed call means. It may use package record for the names of keys, and go-redis and lower layers. It is
-// used by package conn; redisbroker for a look at a server that may be refused.
+// Package server manages access to a Redis, Valkey or Cluster: its URL, connections, version, ACL permissions and settings,
+// which node has a key, and what a failed call means. It may use go-redis, package record for key names, and lower layers. It
+// is used by package conn, and by redisbroker to inspect a server that Open would reject.
 package server

@@ -12,17 +12,17 @@ import (
 	"parley/broker"
 )
 
-// failure says what is known of a call that failed.
+// failure classifies a failed call.
 type failure uint8
 
 const (
 	// noFailure: there is no error.
 	noFailure failure = iota
-	// refusedForUs: it was answered, or never made, for a reason that stays: trying again changes nothing.
+	// refusedForUs: a permanent error; retrying does not help.
 	refusedForUs
-	// refusedWhole: nothing of it was done, for a reason that passes: it may be made again as it was.
+	// refusedWhole: a transient error, and nothing was executed; the call may be retried unchanged.
 	refusedWhole
-	// outcomeUnknown: it may have been done.
+	// outcomeUnknown: the call may have been executed.
 	outcomeUnknown
 )
 
@@ -31,8 +31,8 @@ func (f failure) String() string {
 	return [...]string{"none", "refused for a reason of ours", "refused whole", "outcome unknown"}[f]
 }
 
-// passing are the codes with which a server refuses a command before it does anything of it, for a reason that is not ours
-// and that passes. A script that has written is never refused with one of them.
+// passing are the transient error codes with which a server rejects a command before executing any of it. A script that
+// has already written never fails with one of them.
 var passing = map[string]bool{
 	"BUSY": true, "NOREPLICAS": true, "MISCONF": true, "LOADING": true, "READONLY": true, "CLUSTERDOWN": true, "TRYAGAIN": true,
 	"MASTERDOWN": true, "MOVED": true, "ASK": true,
@@ -61,14 +61,14 @@ func failureOf(err error) failure {
 	return outcomeUnknown
 }
 
-// passes reports whether a server's answer has one of the passing codes, or says in words that it takes no clients now.
-// Rejected credentials pass too: a host rereads its password file, and a commit must wait for that.
+// passes reports whether a server error is transient: it has a code in passing, or says that the server accepts no clients now.
+// Rejected credentials count too, because a host rereads its password file and a commit must wait for that.
 func passes(answer string) bool {
 	return passing[codeOf(answer)] || strings.HasPrefix(answer, "ERR max number of clients") || badCredentials.MatchString(answer)
 }
 
-// codeOf is the code of a server's answer. Some proxies, and older servers for a command in a script, put ERR in front of it, and a
-// transaction EXECABORT: then it is the first passing code of the text.
+// codeOf returns the code of a server error. Some proxies, and older servers inside scripts, prefix it with ERR, and a transaction
+// with EXECABORT; then it returns the first transient code in the text.
 func codeOf(answer string) string {
 	code, rest, _ := strings.Cut(answer, " ")
 	if code != "ERR" && code != "EXECABORT" {
@@ -94,10 +94,10 @@ func HasCode(err error, code string) bool {
 // MaybeDone reports whether a call that failed may have been done.
 func MaybeDone(err error) bool { return failureOf(err) == outcomeUnknown }
 
-// PassesBy reports whether a call that failed was refused whole, for a reason that passes.
+// PassesBy reports whether a call failed with a transient error and executed nothing.
 func PassesBy(err error) bool { return failureOf(err) == refusedWhole }
 
-// Infrastructure reports whether a call failed because of the server or the way to it: an idempotent one may be made again.
+// Infrastructure reports whether a call failed because of the server or the network, so that an idempotent one may be retried.
 func Infrastructure(err error) bool { return failureOf(err) >= refusedWhole }
 
 // Pauses between tries of a call.
@@ -106,7 +106,7 @@ const (
 	lastPause  = 500 * time.Millisecond
 )
 
-// Pauses gives the pauses between the tries of one call: growing, so that a server in trouble is not hammered.
+// Pauses is a growing backoff between the tries of one call, so that a struggling server is not hammered.
 type Pauses struct{ Tries int }
 
 // Wait waits before the next try, and reports false when ctx ended.
@@ -116,8 +116,7 @@ func (p *Pauses) Wait(ctx context.Context) bool {
 	return ctx.Err() == nil
 }
 
-// Patiently makes a call that may be made again after such failures as again says, until one of it succeeds, one fails
-// otherwise, or limit has passed.
+// Patiently retries call while again accepts its error, until it succeeds or limit has passed.
 func Patiently(ctx context.Context, limit time.Duration, again func(error) bool, call func(context.Context) error) error {
 	bounded, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
@@ -130,7 +129,7 @@ func Patiently(ctx context.Context, limit time.Duration, again func(error) bool,
 	}
 }
 
-// Patience bounds the tries of a call by the time since the first one failed.
+// Patience limits a call's retries by the time since its first failure.
 type Patience struct {
 	Pauses
 	until time.Time
@@ -145,7 +144,7 @@ func (p *Patience) More(ctx context.Context, limit time.Duration) bool {
 	return now.Before(p.until) && p.Wait(ctx)
 }
 
-// Answered is an error that a server answered inside of another reply.
+// Answered is a server error that arrived nested in another reply.
 type Answered string
 
 // Error implements error.
@@ -161,9 +160,9 @@ const (
 	dialTimeout = 2 * time.Second
 	// CallTimeout is how long the client waits for an answer.
 	CallTimeout = 5 * time.Second
-	// LookTimeout is how long a look may take for which a running handler waits.
+	// LookTimeout is the timeout of a read that a running handler waits for.
 	LookTimeout = time.Second
-	// MaxCallTries is how often a call is made that nobody answers.
+	// MaxCallTries is how often an unanswered call is tried.
 	MaxCallTries = 3
 )
 

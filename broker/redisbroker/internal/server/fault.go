@@ -14,7 +14,7 @@ import (
 	"parley/broker"
 )
 
-// Fault turns an error of the client into one of the catalogue, naming the server but never a password.
+// Fault converts a go-redis error to a broker error that names the server but never a password.
 func (s *Server) Fault(op string, err error) error {
 	if err == nil || errors.Is(err, context.Canceled) || errors.Is(err, context.DeadlineExceeded) {
 		return err
@@ -28,7 +28,7 @@ func (s *Server) Fault(op string, err error) error {
 	case strings.HasPrefix(msg, "OOM ") || strings.Contains(msg, "used memory > 'maxmemory'"):
 		return broker.ErrQuota.With("Redis at %s is full: raise its maxmemory, or free memory; receiving, purging, ending dialogs and deleting queues still work", redact(s.opt.URL))
 	}
-	if e := s.remedied(op, msg); e != nil { // what a server refuses at the start of a connection is wrapped
+	if e := s.remedied(op, msg); e != nil { // errors during connection setup arrive wrapped
 		return e
 	}
 	var answer redis.Error

@@ -11,8 +11,7 @@ import (
 	"parley/broker/redisbroker/internal/record"
 )
 
-// Info is what a look at a server found. A field that the server does not tell (a managed one may refuse CONFIG) is
-// "" or −1.
+// Info is the result of Inspect. A field that the server does not report (a managed one may reject CONFIG) is "" or −1.
 type Info struct {
 	URL               string // without credentials
 	Product           string // redis or valkey
@@ -39,12 +38,12 @@ type Info struct {
 	NeedAOFRewrite    []string      // addresses of the masters that have restarted, and not rewritten their append-only files since
 }
 
-// NodeInfo is what each master of a Cluster has of its own.
+// NodeInfo describes one master of a Cluster.
 type NodeInfo struct {
 	Addr           string
 	Version        string
-	EvictionPolicy string   // "" when it does not tell
-	Lacks          Rights   // what the user needs and may not do
+	EvictionPolicy string   // "" if it is not reported
+	Lacks          Rights   // required permissions that the user lacks
 	Unsupported    []string // required commands that the server does not have
 	Unavailable    []Unavailable
 }
@@ -52,8 +51,8 @@ type NodeInfo struct {
 // pings is how many round trips the latency is taken from.
 const pings = 50
 
-// Inspect looks at the server of opt.URL and changes nothing. Unlike Open it accepts a server that Open would refuse, so
-// that it can say what is wrong with it. Errors: broker.ErrUnreachable, broker.ErrInvalid for the URL.
+// Inspect examines the server at opt.URL without changing anything. Unlike Open it accepts a server that Open would
+// refuse, so that it can say what is wrong with it. Errors: broker.ErrUnreachable, broker.ErrInvalid for the URL.
 func Inspect(ctx context.Context, opt Options, ns record.Namespace) (Info, error) {
 	info := Info{URL: redact(opt.URL)}
 	t, err := parseTarget(opt)
@@ -74,7 +73,7 @@ func Inspect(ctx context.Context, opt Options, ns record.Namespace) (Info, error
 	}
 	info.readNodes(nodes)
 	info.DeclaredKeysOnly = b.rejectsUndeclaredKeys(ctx)
-	if text, err := rdb.Info(ctx).Result(); err == nil { // else it does not tell
+	if text, err := rdb.Info(ctx).Result(); err == nil { // otherwise these fields stay unknown
 		info.readInfo(parseInfo(text))
 		for _, m := range mastersNeedingRewrite(ctx, b, false) {
 			info.NeedAOFRewrite = append(info.NeedAOFRewrite, m.client.Options().Addr)
@@ -97,7 +96,7 @@ func Inspect(ctx context.Context, opt Options, ns record.Namespace) (Info, error
 	return info, nil
 }
 
-// rejectsUndeclaredKeys reads such a key as a script would: on a single server, one with another hash tag.
+// rejectsUndeclaredKeys tests whether a script may read an undeclared key: on a single server, one with another hash tag.
 func (s *Server) rejectsUndeclaredKeys(ctx context.Context) bool {
 	declared, undeclared := s.ns.Key("version"), s.ns.Prefix("")+"meta"
 	if s.sharded {
@@ -107,7 +106,7 @@ func (s *Server) rejectsUndeclaredKeys(ctx context.Context) bool {
 	return err != nil && undeclaredKey.MatchString(err.Error())
 }
 
-// readNodes takes over what a look at each node told; the worst of them stands for all.
+// readNodes summarizes the nodes' reports, taking the worst value of each.
 func (s *Info) readNodes(nodes []node) {
 	s.MaxMemory, s.UsedMemory, s.StreamNodeBytes, s.StreamNodeEntries = -1, -1, -1, -1
 	for _, n := range nodes {

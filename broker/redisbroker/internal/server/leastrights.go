@@ -15,7 +15,8 @@ var Accelerators = []string{"lset", "renamenx"}
 // BackupNeeds are the further commands of export and import. Connecting does not require them either.
 var BackupNeeds = []string{"pttl", "type", "xgroup|createconsumer", "xinfo|consumers"}
 
-// LeastRights returns what the user of opt.URL needs for a namespace, and nothing beyond. Errors: broker.ErrInvalid, broker.ErrName.
+// LeastRights returns the minimal ACL permissions that the user of opt.URL needs for a namespace. Errors: broker.ErrInvalid,
+// broker.ErrName.
 func LeastRights(opt Options, ns record.Namespace) (Rights, error) {
 	t, err := parseURL(opt.URL)
 	if err != nil {
@@ -35,5 +36,5 @@ func LeastRights(opt Options, ns record.Namespace) (Rights, error) {
 	return r, nil
 }
 
-// Wishes returns the commands without which doctor sees less, as an ACL names them.
+// Wishes returns the ACL names of optional commands that let parley doctor report more.
 func Wishes() []string { return slices.Clone(wished) }

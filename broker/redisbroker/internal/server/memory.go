@@ -11,7 +11,7 @@ import (
 	"parley/broker"
 )
 
-// Memory asks the server, or each master of a Cluster, how much memory it uses and may use. One that does not tell is left out.
+// Memory asks the server, or each master of a Cluster, how much memory it uses and may use. One that does not report it is omitted.
 func (s *Server) Memory(ctx context.Context) ([]broker.ServerMemory, error) {
 	if s.noInfo.Load() {
 		return nil, nil // each denied call would add an entry to the ACL LOG

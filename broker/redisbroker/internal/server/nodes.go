@@ -8,7 +8,7 @@ import (
 	"github.com/redis/go-redis/v9"
 )
 
-// ClockNode names the node that has the keys of a prefix: "" on a server that is no Cluster.
+// ClockNode names the node that has the keys of a prefix: "" on a standalone server.
 func (s *Server) ClockNode(ctx context.Context, prefix string) (name string, node Client, err error) {
 	cc, ok := s.rdb.(*redis.ClusterClient)
 	if !ok {
@@ -29,8 +29,7 @@ func (s *Server) NodeOf(ctx context.Context, key string) (redis.Cmdable, error) 
 	return s.rdb, nil
 }
 
-// ByNode parts key prefixes by the node that has them, so that one that is away holds up none of the others. On a server that is no Cluster
-// there is one, "".
+// ByNode groups key prefixes by node, so that an unreachable node does not block the others. A standalone server has the single group "".
 func (s *Server) ByNode(ctx context.Context, prefixes []string) map[string][]string {
 	if !s.cluster {
 		return map[string][]string{"": prefixes}
@@ -88,8 +87,8 @@ func (s *Server) EachMaster(ctx context.Context, f func(redis.Cmdable) error) er
 	return f(s.rdb)
 }
 
-// SeekNode asks a Cluster who has the slots now, when a node did not answer: its replica may have taken over. The client itself does so
-// only for commands that it may send again, and else once a minute.
+// SeekNode reloads a Cluster's slot map after a node did not answer, since its replica may have taken over. go-redis does that only for
+// commands that it may retry, and otherwise once a minute.
 func (s *Server) SeekNode(err error) {
 	if cc, ok := s.rdb.(*redis.ClusterClient); ok && Infrastructure(err) && !Migrating(err) {
 		cc.ReloadState(context.Background()) // it is read in the background, at most five times a second

@@ -5,7 +5,7 @@ import (
 	"strings"
 )
 
-// optional maps the commands that Parley can work without to the consequence.
+// optional maps the commands that Parley can work without to the consequence of lacking them.
 var optional = map[string]string{
 	"asking":  "reads and heartbeats fail while their hash slot migrates",
 	"command": "clients use their own table of commands, and lose no feature",

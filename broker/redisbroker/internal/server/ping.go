@@ -10,10 +10,10 @@ import (
 	"github.com/redis/go-redis/v9"
 )
 
-// Ping asks the server for a sign of life. Of a Cluster one master is enough: while another is away, the queues of the rest go on.
+// Ping checks that the server responds. On a Cluster one master is enough, since the other masters' queues keep working while one is down.
 func (s *Server) Ping(ctx context.Context) error { return s.Fault("ping", s.ping(ctx)) }
 
-// ping returns the error of the library.
+// ping is Ping with go-redis's raw error.
 func (s *Server) ping(ctx context.Context) error {
 	return s.anyMaster(ctx, func(c redis.Cmdable) error { return c.Ping(ctx).Err() })
 }
@@ -25,7 +25,7 @@ const writeProbe = "#!lua flags=allow-oom\nreturn 1"
 func (s *Server) CheckWritable(ctx context.Context) error {
 	return s.Fault("write check", s.anyMaster(ctx, func(c redis.Cmdable) error {
 		if s.cluster {
-			if err := c.Eval(ctx, writeProbe, nil).Err(); failureOf(err) != refusedForUs { // else it wants scripts to have a key
+			if err := c.Eval(ctx, writeProbe, nil).Err(); failureOf(err) != refusedForUs { // otherwise the server requires scripts to have a key
 				return err
 			}
 		}

@@ -13,9 +13,9 @@ import (
 	"parley/broker/redisbroker/internal/record"
 )
 
-// Needs are the commands that the scripts and the client call, as an ACL names them, and what stands behind the name when the
-// right to a key or to the channel is asked for. A script whose user lacks one of them would stop in its middle, behind its first
-// writes, so every connect asks for all of them. A test holds the list to the scripts and to the client's calls.
+// Needs lists the ACL names of the commands that the scripts and the client call, each followed by sample arguments where key or
+// channel access must be checked. A script whose user lacks one would stop halfway, after its first writes, so every connect
+// checks all of them. A test compares the list with the scripts and the client's calls.
 var Needs = []string{
 	"client|setname x", "eval s 0", "evalsha s 0", "exec", "info", "multi", "ping", "scan 0", "script|load s", "time", "wait 1 1",
 	"publish $channel h", "subscribe $channel",
@@ -31,20 +31,18 @@ var Needs = []string{
 	"zscore $key m", "zmscore $key m",
 }
 
-// ClusterNeeds are what the client of a Cluster calls besides.
+// ClusterNeeds are the additional commands that a Cluster client calls.
 var ClusterNeeds = []string{"asking", "cluster|info", "cluster|slots", "command"}
 
-// wished are commands without which doctor sees less: it says so, and works.
+// wished are optional commands. Without them parley doctor reports less, and says so.
 var wished = []string{"config|get"}
 
-// askRights is not one of the scripts: it asks which rights the user of the connection lacks, and runs nothing. A command that may not be
-// run is run then, since the text of the refusal tells what is missing: the command, the key or the channel. Each is asked for with all its
-// words: a server that looks for a key where no word stands reads what is none of its business.
-// KEYS none. ARGV 1, 2: a key of the namespace, one of a queue  3: the channel, then what is needed, as in needs, and what is wished, with
+// askRights is an ad hoc script that finds the ACL permissions that the connection's user lacks, and changes nothing. It runs a command only if that is denied,
+// since the error text says what is missing: the command, the key or the channel. Each command is checked with all its arguments, because a server that looks
+// for a key in a missing argument reads out of bounds. KEYS none. ARGV 1, 2: a key of the namespace, one of a queue  3: the channel, then the required commands,
+// as in Needs, and the optional ones with a ? in front. Those are not run, since each denial adds an entry to the ACL LOG.
 //
-//	a ? in front: that is not run, since each refusal leaves a line in the server's ACL LOG.
-//
-// RETURNS the names of commands that may not be run (with ! in front if the server lacks them), key 1, key 2 and channel; nil when the server has no ACL to ask.
+// RETURNS the names of denied commands (with ! in front if the server lacks them), key 1, key 2 and channel; nil if the server cannot check ACLs.
 const askRights = `if not redis.acl_check_cmd then return false end
 local lacks, deaf = {}, false
 local function missing(name, words, k)
@@ -77,7 +75,7 @@ for i = 4, #ARGV do
 end
 return lacks`
 
-// Rights are what a user of Redis must be allowed to do, or lacks.
+// Rights are ACL permissions that a Redis user needs or lacks.
 type Rights struct {
 	User     string
 	Commands []string // as an ACL names them
@@ -93,7 +91,7 @@ func userOf(t *target) string {
 	return t.Username
 }
 
-// Line is the command that gives these rights to the user.
+// Line returns the Redis command that grants these permissions to the user.
 func (r Rights) Line() string {
 	words := []string{"ACL SETUSER", r.User}
 	for _, c := range r.Commands {
@@ -127,10 +125,10 @@ func (r Rights) String() string {
 
 func (r Rights) empty() bool { return len(r.Commands)+len(r.Keys)+len(r.Channels) == 0 }
 
-// keyPattern is the pattern of an ACL for all that begins with prefix. An ACL knows no blank in a pattern.
+// keyPattern returns the ACL pattern for all keys that begin with prefix. ACL patterns cannot contain spaces.
 func keyPattern(prefix string) string { return strings.ReplaceAll(globEscape(prefix), " ", "?") + "*" }
 
-// access is what the user of a client of one namespace has to be allowed.
+// access describes the ACL permissions that a client of one namespace needs.
 type access struct {
 	ns      record.Namespace
 	cluster bool
@@ -152,7 +150,7 @@ func (a access) commands() []string {
 	return all
 }
 
-// question is the call of askRights, with the wishes too.
+// question builds the askRights call, including the optional commands.
 func (a access) question(ctx context.Context, keys ...any) *redis.Cmd {
 	args := slices.Concat([]any{"eval", askRights, len(keys)}, keys, []any{a.ns.Key("version"), a.ns.Prefix("") + "meta", a.ns.Channel()})
 	for _, n := range a.commands() {
@@ -167,7 +165,7 @@ func (a access) question(ctx context.Context, keys ...any) *redis.Cmd {
 	return redis.NewCmd(ctx, args...)
 }
 
-// lacking sorts the answer of askRights. A server that has no ACL to ask lets everybody do all.
+// lacking parses the reply of askRights. A server without ACL checks permits everything.
 func (a access) lacking(cmd *redis.Cmd, user string) (lacks Rights, err error) {
 	v, err := cmd.StringSlice()
 	if IsNil(err) {
@@ -195,13 +193,13 @@ func refuseRights(lacks Rights, at string) error {
 	return broker.ErrRights.With("user %s at %s lacks %s; add it: %s", lacks.User, at, lacks, lacks.Line())
 }
 
-// denial is the text with which a server refuses a call for want of a right; it differs between versions, and inside of scripts.
+// denial matches a server's permission errors, whose text differs between versions and inside scripts.
 var denial = regexp.MustCompile(`NOPERM|The user executing the script can't`)
 
 // deniedCommand is the command that such a text names.
 var deniedCommand = regexp.MustCompile(`run the '([^']+)' command`)
 
-// deniedBy is the error of a call that was refused for want of a right, as far as its text tells which.
+// deniedBy returns the error for a permission denial, naming what is missing if msg says so.
 func (o Options) deniedBy(op, msg string) error {
 	user := "default"
 	if t, err := parseURL(o.URL); err == nil {
@@ -213,27 +211,27 @@ func (o Options) deniedBy(op, msg string) error {
 	return broker.ErrRights.With("%s: user %s at %s: %s", op, user, redact(o.URL), msg).WithHint("; parley doctor --acl prints what it needs")
 }
 
-// isDenial reports whether a call was refused for want of a right, or since the user or its password is not valid any more.
+// isDenial reports whether a call failed for lack of a permission, or because the user or password is no longer valid.
 func isDenial(err error) bool {
 	return err != nil && (denial.MatchString(err.Error()) || badCredentials.MatchString(err.Error()))
 }
 
-// noticeDenials is the hook that tells WatchRights of a call that was refused for want of a right.
+// noticeDenials is the hook that notifies WatchRights of permission denials.
 type noticeDenials struct{ denied chan<- struct{} }
 
 func (h noticeDenials) look(err error) {
 	if isDenial(err) {
 		select {
 		case h.denied <- struct{}{}:
-		default: // it knows already
+		default: // a notification is already pending
 		}
 	}
 }
 
-// DialHook is none.
+// DialHook changes nothing.
 func (h noticeDenials) DialHook(next redis.DialHook) redis.DialHook { return next }
 
-// ProcessHook looks at the answers of single commands.
+// ProcessHook checks the replies of single commands.
 func (h noticeDenials) ProcessHook(next redis.ProcessHook) redis.ProcessHook {
 	return func(ctx context.Context, cmd redis.Cmder) error {
 		err := next(ctx, cmd)
@@ -244,7 +242,7 @@ func (h noticeDenials) ProcessHook(next redis.ProcessHook) redis.ProcessHook {
 	}
 }
 
-// ProcessPipelineHook looks at the answers of pipelines and transactions.
+// ProcessPipelineHook checks the replies of pipelines and transactions.
 func (h noticeDenials) ProcessPipelineHook(next redis.ProcessPipelineHook) redis.ProcessPipelineHook {
 	return func(ctx context.Context, cmds []redis.Cmder) error {
 		err := next(ctx, cmds)
@@ -257,7 +255,7 @@ func (h noticeDenials) ProcessPipelineHook(next redis.ProcessPipelineHook) redis
 	}
 }
 
-// rightsEvery is how often WatchRights asks without having heard of a refusal: hints that are refused fail nothing, and are not heard of.
+// rightsEvery is how often WatchRights checks without a denial: a denied pub/sub notification fails no call, so it would go unnoticed.
 const rightsEvery = time.Minute
 
 // WatchRights implements broker.RightsWatcher.
@@ -297,5 +295,5 @@ func (s *Server) checkLogin(ctx context.Context) error {
 	return s.opt.CheckLogin(ctx)
 }
 
-// NoticeDenial tells WatchRights of a call that was refused for want of a right, if err says so.
+// NoticeDenial notifies WatchRights if err is a permission denial.
 func (s *Server) NoticeDenial(err error) { noticeDenials{s.denied}.look(err) }

@@ -12,7 +12,7 @@ import (
 	"parley/broker"
 )
 
-// greet gives a new connection its name. One to a Sentinel, which the client asks for the master, is authenticated with what counts now.
+// greet sets a new connection's client name. It authenticates a connection to a Sentinel with the current credentials.
 func (c *conns) greet(ctx context.Context, cn *redis.Conn, name string) error {
 	pipe := cn.Pipeline()
 	said, named := pipe.Do(ctx, "HELLO"), pipe.ClientSetName(ctx, name)
@@ -23,7 +23,8 @@ func (c *conns) greet(ctx context.Context, cn *redis.Conn, name string) error {
 	return named.Err()
 }
 
-// bySentinel reports whether a Sentinel answered HELLO. A master knows the user already, so only a Sentinel asks for one.
+// bySentinel reports whether the reply to HELLO came from a Sentinel. A connection to a master is already authenticated,
+// so only a Sentinel asks for credentials.
 func bySentinel(said *redis.Cmd) bool {
 	switch v := said.Val().(type) {
 	case map[any]any:
@@ -35,7 +36,8 @@ func bySentinel(said *redis.Cmd) bool {
 	return HasCode(said.Err(), "NOAUTH")
 }
 
-// unlead says why the Sentinels of a URL led to no master that answers, after a call that failed with err; nil when the master itself refused it.
+// unlead explains why a URL's Sentinels led to no responsive master, after a call failed with err. It returns nil if the master itself rejected
+// the call.
 func unlead(ctx context.Context, t *target, err error) error {
 	var answer redis.Error
 	var first string
@@ -57,7 +59,7 @@ func unlead(ctx context.Context, t *target, err error) error {
 	return broker.ErrUnreachable.With("%s", first)
 }
 
-// askSentinel returns the address of the master by the Sentinel at addr, or why it tells none.
+// askSentinel asks the Sentinel at addr for the master's address, or returns why it gave none.
 func askSentinel(ctx context.Context, t *target, addr string) (master, why string) {
 	ctx, cancel := context.WithTimeout(ctx, askWait)
 	defer cancel()

@@ -9,7 +9,7 @@ import (
 	"parley/broker/redisbroker/internal/record"
 )
 
-// Server is the Redis, or the Cluster, that keeps one namespace: what it is, what the user may do there, and what its errors mean.
+// Server is the Redis or Cluster that stores one namespace. It knows the server's kind and the user's permissions, and classifies errors.
 type Server struct {
 	opt      Options
 	rdb      Client
@@ -19,10 +19,10 @@ type Server struct {
 	outages  *outages
 	noInfo   atomic.Bool   // INFO was unavailable at the last check
 	emulated atomic.Bool   // see Emulated
-	denied   chan struct{} // a call was refused for want of a right
+	denied   chan struct{} // signals a permission denial
 }
 
-// New returns the server that rdb is connected to. Nothing was asked of it yet.
+// New returns the server that rdb is connected to. It makes no call.
 func New(opt Options, ns record.Namespace, rdb redis.UniversalClient, cluster bool) *Server {
 	_, proxied := cutSharded(opt.URL)
 	s := &Server{opt: opt, ns: ns, rdb: rdb, cluster: cluster, sharded: cluster || proxied, denied: make(chan struct{}, 1)}
@@ -30,7 +30,7 @@ func New(opt Options, ns record.Namespace, rdb redis.UniversalClient, cluster bo
 	return s
 }
 
-// Connect admits the server, and from then on notices calls that are refused for want of a right.
+// Connect checks that the server is usable, and starts watching for permission denials.
 func (s *Server) Connect(ctx context.Context) error {
 	if err := s.admit(ctx); err != nil {
 		return err
@@ -40,7 +40,7 @@ func (s *Server) Connect(ctx context.Context) error {
 	return nil
 }
 
-// Redis returns the client of the library. It repeats nothing by itself.
+// Redis returns the go-redis client, which has automatic retries turned off.
 func (s *Server) Redis() Client { return s.rdb }
 
 // Clustered reports whether the server is a Cluster or a sharding proxy, where a script reaches one slot only.

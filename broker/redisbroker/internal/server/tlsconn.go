@@ -5,8 +5,8 @@ import (
 	"syscall"
 )
 
-// tlsSocket is what go-redis looks at before it uses a TLS connection again. It cannot look itself, since what waits below is encrypted, and would find out
-// only when a call fails: after a restart of the server that are more failures than a call is repeated.
+// tlsSocket lets go-redis check a TLS connection before reuse. It cannot inspect the encrypted socket itself, and would notice a dead connection only when
+// a call fails. After a server restart, that would be more failures than a call has retries.
 type tlsSocket struct{ below syscall.Conn }
 
 // socketOf is the socket of a connection, nil when it has none.
@@ -30,7 +30,7 @@ func (s tlsSocket) SyscallConn() (syscall.RawConn, error) {
 	return nothingWaits{}, nil
 }
 
-// nothingWaits is a socket that was looked at already.
+// nothingWaits is a no-op syscall.RawConn, for a socket that was already checked.
 type nothingWaits struct{}
 
 // Control implements syscall.RawConn.

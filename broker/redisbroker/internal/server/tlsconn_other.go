@@ -4,5 +4,5 @@ package server
 
 import "syscall"
 
-// ended is not known here: the next call finds out.
+// ended cannot check the socket on this platform, so the next call finds out.
 func ended(syscall.Conn) bool { return false }

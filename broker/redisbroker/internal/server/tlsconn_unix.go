@@ -7,8 +7,8 @@ import (
 	"syscall"
 )
 
-// ended reports whether anything waits on the socket below a TLS connection that rests: it was closed, or its last record says so. What TLS itself has
-// to say to a new client was read with the first answer.
+// ended reports whether an idle TLS connection's socket is readable, which means that it was closed or has a closing record. Post-handshake TLS
+// messages were already read with the first reply.
 func ended(below syscall.Conn) bool {
 	raw, err := below.SyscallConn()
 	if err != nil {

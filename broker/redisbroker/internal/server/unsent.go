@@ -7,11 +7,11 @@ import (
 	"github.com/redis/go-redis/v9"
 )
 
-// tellUnsent gives the commands of a pipeline that was never sent the error for which it was not. The library leaves them without one where a
-// connect was refused, for instance for its password, and who looks at a command would take it for answered.
+// tellUnsent is a hook that sets the error on each command of a pipeline that was never sent. go-redis leaves them without one if the connect
+// failed, for instance on a wrong password, so they would look answered.
 type tellUnsent struct{}
 
-// TellUnsent has a client do so, and the clients of its nodes.
+// TellUnsent installs the tellUnsent hook on a client and on the clients of its nodes.
 func TellUnsent(rdb redis.UniversalClient) {
 	rdb.AddHook(tellUnsent{})
 	if nodes, ok := rdb.(*redis.ClusterClient); ok {
@@ -25,7 +25,7 @@ func (tellUnsent) DialHook(next redis.DialHook) redis.DialHook { return next }
 // ProcessHook changes nothing: a single command has its error.
 func (tellUnsent) ProcessHook(next redis.ProcessHook) redis.ProcessHook { return next }
 
-// ProcessPipelineHook is for pipelines and transactions. One that was sent and failed has a command that says so.
+// ProcessPipelineHook handles pipelines and transactions. One that was sent and failed already has a command with an error.
 func (tellUnsent) ProcessPipelineHook(next redis.ProcessPipelineHook) redis.ProcessPipelineHook {
 	return func(ctx context.Context, cmds []redis.Cmder) error {
 		err := next(ctx, cmds)
@@ -38,7 +38,7 @@ func (tellUnsent) ProcessPipelineHook(next redis.ProcessPipelineHook) redis.Proc
 			}
 		}
 		said := err
-		if errors.Is(err, redis.Nil) { // a Sentinel's, that watches no such master: no answer to any of these
+		if errors.Is(err, redis.Nil) { // from a Sentinel that knows no such master; not a reply to any of these commands
 			said = errors.New(err.Error())
 		}
 		for _, cmd := range cmds {

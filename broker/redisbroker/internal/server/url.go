@@ -15,7 +15,7 @@ import (
 	"parley/broker"
 )
 
-// Forms are those that a URL may have, by what they lead to. Each has a twin for TLS, whose scheme begins with rediss.
+// Forms are the supported URL forms, each with a description. Each has a TLS variant, whose scheme begins with rediss.
 var Forms = [][2]string{
 	{"one server", "redis://[user:password@]host:port[/db]"},
 	{"a Cluster", "redis-cluster://[user:password@]host:port,host:port"},
@@ -33,17 +33,17 @@ func formOf(scheme string) string {
 	return Forms[0][1]
 }
 
-// nameOfMaster is what Sentinel allows.
+// nameOfMaster matches the master names that Sentinel allows.
 var nameOfMaster = regexp.MustCompile(`^[A-Za-z0-9._-]+$`)
 
-// target is the server that a URL and credentials name, as the library takes it.
+// target is a parsed URL with credentials, in the form that go-redis takes.
 type target struct {
 	redis.UniversalOptions
 	cluster  bool
 	identity identity
 }
 
-// parseTarget understands what Options say of the server.
+// parseTarget parses the URL and credentials in opt.
 func parseTarget(opt Options) (*target, error) {
 	t, err := parseURL(opt.URL)
 	if err != nil {
@@ -68,7 +68,7 @@ func parseTarget(opt Options) (*target, error) {
 	return t, nil
 }
 
-// parseURL understands the URL forms of Options.URL.
+// parseURL parses the URL forms of Options.URL.
 func parseURL(s string) (*target, error) {
 	s, _ = cutSharded(s)
 	scheme, rest, ok := strings.Cut(s, "://")
@@ -116,10 +116,10 @@ func cutSharded(s string) (rest string, sharded bool) {
 	return strings.TrimSuffix(front+"?"+options.Encode(), "?"), sharded
 }
 
-// optionName is how the options of the library look. Anything else may be a part of a password.
+// optionName matches the names of go-redis's URL options. Anything else may be part of a password.
 var optionName = regexp.MustCompile(`^[a-z_]+$`)
 
-// unknownOption names the first option behind the ? that would change nothing, "" when there is none.
+// unknownOption returns the first query option that Parley would ignore, or "".
 func unknownOption(rest, scheme string) string {
 	_, query, _ := strings.Cut(rest, "?")
 	options, err := url.ParseQuery(query)
@@ -134,7 +134,7 @@ func unknownOption(rest, scheme string) string {
 	return ""
 }
 
-// refuseOption is the error for an option that Parley does not obey, or bad when its name may be none.
+// refuseOption returns the error for an unsupported URL option, or bad if name may be part of a password.
 func refuseOption(name string, bad error) error {
 	switch {
 	case name == "skip_verify":
@@ -161,7 +161,7 @@ func parseMany(scheme, rest string) (t *target, path string, err error) {
 			return nil, "", err
 		}
 		if u.Port() == "" {
-			return nil, "", errNoPort // these are not completed
+			return nil, "", errNoPort // these addresses get no default port
 		}
 		t.Username = u.User.Username()
 		t.Password, _ = u.User.Password()
@@ -175,13 +175,13 @@ func parseMany(scheme, rest string) (t *target, path string, err error) {
 	return t, path, err
 }
 
-// errNoPort is never shown: the form of the URL is.
+// errNoPort is never shown to users, who see the expected URL form instead.
 var errNoPort = errors.New("no port")
 
 // harmless is the one option that is shown: another may be a password.
 var harmless = regexp.MustCompile(`^db=[0-9]+$`)
 
-// redact returns the URL without credentials. What stands in front of :// may be credentials too when s is no URL.
+// redact returns the URL without credentials. If s is not a URL, the text before :// may hold credentials too.
 func redact(s string) string {
 	scheme, rest, ok := strings.Cut(s, "://")
 	if !ok || strings.ContainsAny(scheme, ":@") {

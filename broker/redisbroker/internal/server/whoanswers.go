@@ -13,14 +13,14 @@ import (
 	"time"
 )
 
-// askWait is how long whoever listens has to say who it is.
+// askWait is the timeout for probing what listens at an address.
 const askWait = time.Second
 
-// protectedText is what a server in protected mode is told of.
+// protectedText is the error text for a server in protected mode.
 const protectedText = "is in protected mode and accepts only local connections: set a password for its user, or bind it to an address that only this machine can reach"
 
-// whoAnswers says what listens at addr and is no Redis that can be spoken to as the URL says, with the remedy; "" when nobody knows, or nobody listens. conf is
-// nil without TLS.
+// whoAnswers describes what listens at addr, with a remedy, if it is not a Redis that speaks the URL's protocol. It returns "" if that is unknown or nothing
+// listens. conf is nil without TLS.
 func whoAnswers(ctx context.Context, addr string, conf *tls.Config) string {
 	said, err := banner(ctx, addr)
 	var dns *net.DNSError
@@ -76,7 +76,7 @@ func refusedTLS(err error, shown bool) string {
 	case err == nil:
 		return ""
 	}
-	// What the other side refuses is an alert, which the standard library has as text only.
+	// The peer's rejection is a TLS alert, which the standard library exposes only as text.
 	alert := certificateAlert.FindStringSubmatch(err.Error())
 	switch {
 	case alert == nil:
@@ -87,11 +87,11 @@ func refusedTLS(err error, shown bool) string {
 	return "does not accept the client's certificate (" + alert[1] + "): pass another with --redis-cert and --redis-key"
 }
 
-// certificateAlert is what a server answers to the certificate of a client, or to none.
+// certificateAlert matches a server's alerts about a bad or missing client certificate.
 var certificateAlert = regexp.MustCompile(`remote error: tls: (handshake failure|error decrypting message|.*certificate.*)$`)
 
-// tryTLS connects as the URL says, and waits for an alert: what a server thinks of the client's certificate it says after the handshake. Nothing is sent, since
-// a server that closes the connection over it would take the alert back.
+// tryTLS connects and waits for an alert, since a server rejects a client certificate only after the handshake. It sends nothing, because the resulting
+// connection reset could discard the alert.
 func tryTLS(ctx context.Context, addr string, conf *tls.Config) error {
 	ctx, cancel := context.WithTimeout(ctx, askWait)
 	defer cancel()
@@ -106,7 +106,7 @@ func tryTLS(ctx context.Context, addr string, conf *tls.Config) error {
 	return err
 }
 
-// quoted shows the start of what a stranger said.
+// quoted returns the start of an unknown server's reply, quoted.
 func quoted(line []byte) string {
 	return strings.ToValidUTF8(strings.TrimSpace(strings.Map(printable, "“"+string(line[:min(len(line), 60)])+"”")), "?")
 }
@@ -118,7 +118,7 @@ func printable(r rune) rune {
 	return r
 }
 
-// banner is what whoever listens at addr answers to a PING without TLS. The error is that of the dial.
+// banner returns the reply from addr to a PING without TLS. The error is that of the dial.
 func banner(ctx context.Context, addr string) (said []byte, err error) {
 	d := net.Dialer{Timeout: askWait}
 	c, err := d.DialContext(ctx, "tcp", addr)
@@ -126,11 +126,11 @@ func banner(ctx context.Context, addr string) (said []byte, err error) {
 		return nil, err
 	}
 	defer func() { _ = c.Close() }()
-	said, _ = ping(c) // an error and no bytes say as much as silence
+	said, _ = ping(c) // an error without bytes counts as silence
 	return said, nil
 }
 
-// ping is what is answered to a PING.
+// ping sends a PING and returns the raw reply.
 func ping(c net.Conn) ([]byte, error) {
 	_ = c.SetDeadline(time.Now().Add(askWait))
 	if _, err := c.Write([]byte("PING\r\n")); err != nil {
@@ -141,7 +141,7 @@ func ping(c net.Conn) ([]byte, error) {
 	return buf[:n], err
 }
 
-// speaksTLS reports whether a TLS server listens at addr. Whom it belongs to does not matter here: nothing is sent to it.
+// speaksTLS reports whether a TLS server listens at addr. Its identity is not verified: nothing is sent to it.
 func speaksTLS(ctx context.Context, addr string) bool {
 	d := tls.Dialer{NetDialer: &net.Dialer{Timeout: askWait}, Config: &tls.Config{InsecureSkipVerify: true}}
 	ctx, cancel := context.WithTimeout(ctx, askWait)

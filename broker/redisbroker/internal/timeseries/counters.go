@@ -51,7 +51,7 @@ func (c *counters) pairs() (pairs []any) {
 	return pairs
 }
 
-// set takes over one of the pairs.
+// set parses one field and value of the hash.
 func (c *counters) set(field, value string) {
 	first, second, _ := strings.Cut(value, ",")
 	n := [2]int64{record.Int(first), record.Int(second)}

@@ -24,7 +24,7 @@ const (
 	sampledField = "sampled" // milliseconds
 )
 
-// fieldsPerCall bounds the size of one command or transaction. A field has at most the names of a host and a queue, and five numbers.
+// fieldsPerCall bounds the size of one command or transaction. A field holds at most the names of a host and a queue, and five numbers.
 const fieldsPerCall = 1000
 
 // History records and reads the traffic history of a namespace.

@@ -69,7 +69,7 @@ func (h *History) claimKey(at time.Time) string {
 	return h.key("claim:" + strconv.FormatInt(at.Truncate(broker.HistoryInterval).Unix(), 10))
 }
 
-// sampleQueues adds what the queues' own counters say to sample.
+// sampleQueues adds the traffic from the queues' own counters to sample.
 func (h *History) sampleQueues(ctx context.Context, previous, current *counters, sample map[string]broker.Traffic) error {
 	names, err := h.dir.QueueNames(ctx)
 	if err != nil {
@@ -113,7 +113,7 @@ func (h *History) sampleQueues(ctx context.Context, previous, current *counters,
 	return nil
 }
 
-// sampleHosts adds what the hosts' heartbeats say to sample.
+// sampleHosts adds the traffic from the hosts' heartbeats to sample.
 func (h *History) sampleHosts(ctx context.Context, previous, current *counters, sample map[string]broker.Traffic) error {
 	reports, err := h.hosts.ListHosts(ctx)
 	if err != nil {

@@ -15,7 +15,8 @@ import (
 	"parley/broker/redisbroker/internal/record"
 )
 
-// Trail implements broker.Trail. Each queue has a stream of its steps, in the slot of its other keys, that goes when nothing was added for long.
+// Trail implements broker.Trail. Each queue has a stream of its steps, in the slot of its other keys, that expires after a long time without
+// additions.
 type Trail struct {
 	conn  *conn.Client
 	dir   *catalog.Directory
@@ -27,7 +28,7 @@ func New(conn *conn.Client, dir *catalog.Directory) *Trail { return &Trail{conn:
 
 func (t *Trail) key(queue string) string { return t.conn.Keys().Prefix(queue) + "trail" }
 
-// home is the queue that keeps a step: of a sub-queue that which has it, of a conversation the queue of its handle.
+// home returns the queue that stores a step: the parent of a sub-queue, or the queue of a conversation's handle.
 func (t *Trail) home(ctx context.Context, path string) (string, error) {
 	if record.IsHandle(path) {
 		return t.dir.QueueOfHandle(ctx, path)
@@ -37,7 +38,7 @@ func (t *Trail) home(ctx context.Context, path string) (string, error) {
 
 // KeepSteps implements broker.Trail.
 func (t *Trail) KeepSteps(ctx context.Context, steps []broker.Step) error {
-	// XADD trims by number or by age: one call does this, the next one that.
+	// XADD trims either by count or by age, so calls alternate between the two.
 	byAge := t.calls.Add(1)%2 == 0
 	queues := map[string]bool{}
 	_, err := t.conn.Redis().Pipelined(ctx, func(pipe redis.Pipeliner) error {
@@ -109,7 +110,7 @@ func (t *Trail) stepsOf(ctx context.Context, queue string, since time.Time, yiel
 			text, _ := entry.Values["step"].(string)
 			var s broker.Step
 			if json.Unmarshal([]byte(text), &s) != nil {
-				continue // of another version
+				continue // written by another version
 			}
 			if !yield(&s) {
 				return false, nil

@@ -15,14 +15,14 @@ import (
 // deadRun is how many dead letters go to another queue at once.
 const deadRun = 32
 
-// A dead letter that cannot go on rests as long as it has been dead, within these bounds, before it is judged again.
+// A dead letter that cannot be forwarded is retried after a delay equal to its time in the dead-letter queue, within these bounds.
 const (
 	shortestRest = 30 * time.Second
 	longestRest  = 5 * time.Minute
 )
 
-// ForwardDeadLetters takes the dead letters of a queue to the one that its forward_dead_letters_to names, and returns how many went. It receives them
-// as anybody does, so each stays where it is, and can be looked at, until the other queue has it. The error says why they wait.
+// ForwardDeadLetters moves a queue's dead letters to its forward_dead_letters_to queue, and counts them in rep. It receives them under ordinary
+// locks, so each stays visible at the source until the target has it. The error says why they must wait.
 func (t *Transmitter) ForwardDeadLetters(ctx context.Context, queue string, rep *broker.MaintenanceReport) error {
 	e, _ := t.dir.Now().Queue(queue)
 	to := e.Settings.ForwardDeadTo
@@ -33,7 +33,7 @@ func (t *Transmitter) ForwardDeadLetters(ctx context.Context, queue string, rep 
 	if err := t.adopt(ctx, to, e.Number, nil); err != nil {
 		return err
 	}
-	if t.lastStop(to).Topic != nil { // rules that are out of date may want what the topic would drop
+	if t.lastStop(to).Topic != nil { // stale rules may match a message that the topic would drop
 		if err := t.dir.Load(ctx); err != nil {
 			return err
 		}
@@ -45,7 +45,7 @@ func (t *Transmitter) ForwardDeadLetters(ctx context.Context, queue string, rep 
 	}
 	most := record.Fitting(record.BudgetBytes, size, deadRun)
 	var why error
-	for left := int(record.Int(n)); left > 0; left -= most { // no more than there were: those that rest come again
+	for left := int(record.Int(n)); left > 0; left -= most { // at most the initial count, since postponed ones become ready again
 		got, err := t.receiver.Receive(ctx, path, broker.ReceiveOptions{Max: most})
 		if err != nil || len(got) == 0 {
 			return cmp.Or(err, why)
@@ -76,11 +76,11 @@ func (t *Transmitter) serverOf(ctx context.Context, queue string) (string, error
 	return name, t.conn.Fault("forward dead letters", err)
 }
 
-// sortedDead says which of some dead letters go on.
+// sortedDead divides dead letters into those to forward and those that must wait.
 type sortedDead struct {
 	going []broker.Delivery
-	rests map[string]time.Duration // of the others, by their tokens
-	why   error                    // the first of these stays
+	rests map[string]time.Duration // retry delays of those that wait, by lock token
+	why   error                    // why the first of those must wait
 }
 
 // sortDead finds out which dead letters of queue could be received where they are forwarded to.
@@ -104,7 +104,7 @@ func (t *Transmitter) sortDead(ctx context.Context, queue, to string, got []brok
 	return run, nil
 }
 
-// settlements end what went on and have the others rest; after a refusal they give all back.
+// settlements commits the forwarded dead letters and delays the others. If the target rejected the batch, it releases all of them.
 func (s *sortedDead) settlements(got []broker.Delivery, refused error) []broker.TokenSettlement {
 	all := make([]broker.TokenSettlement, len(got))
 	for i, d := range got {
@@ -119,7 +119,7 @@ func (s *sortedDead) settlements(got []broker.Delivery, refused error) []broker.
 	return all
 }
 
-// lastStop is the queue or topic that gets what comes to the one with that name, behind all that forward.
+// lastStop returns the queue or topic at the end of name's forwarding chain.
 func (t *Transmitter) lastStop(name string) broker.QueueSettings {
 	e, _ := t.dir.Now().Queue(name)
 	for hops := 0; hops < broker.MaxHops && e.Settings.ForwardTo != ""; hops++ {
@@ -128,7 +128,7 @@ func (t *Transmitter) lastStop(name string) broker.QueueSettings {
 	return e.Settings
 }
 
-// takes refuses a dead letter that nobody could receive from the queue or topic to.
+// takes returns an error if no receiver could get the dead letter from the queue or topic to.
 func (t *Transmitter) takes(ctx context.Context, to *broker.QueueSettings, m *broker.Message) error {
 	if to.RequiresSession && m.SessionID == "" {
 		return broker.ErrNoSession.With("dead letter %d of %s stays where it is, since it has no session id and queue %q requires one", m.SequenceNumber, m.Dead.Source, to.Name)
@@ -144,7 +144,7 @@ func (t *Transmitter) takes(ctx context.Context, to *broker.QueueSettings, m *br
 	return broker.ErrNoSubscription.With("dead letter %d of %s stays where it is, since no subscription of topic %q wants it", m.SequenceNumber, m.Dead.Source, to.Name)
 }
 
-// adopt has the queue to store dead letters of the queue with that number, or only asks whether it would.
+// adopt stores in the queue to the dead letters of the queue with that number. Without any, it only checks whether to would accept them.
 func (t *Transmitter) adopt(ctx context.Context, to, number string, got []broker.Delivery) error {
 	if _, err := t.dir.QueueEntry(ctx, to); err != nil {
 		return err
@@ -175,7 +175,7 @@ func (t *Transmitter) adopt(ctx context.Context, to, number string, got []broker
 	return nil
 }
 
-// asForwarded is a dead letter as the other queue gets it: a message that says, in properties of the system, what it was.
+// asForwarded converts a dead letter to the message that the target gets, with its dead-letter details in system properties.
 func asForwarded(m *broker.Message) broker.Outgoing {
 	out := broker.Outgoing{Type: m.Type, Properties: maps.Clone(m.Properties), PropertyTypes: m.PropertyTypes, StandardProperties: m.StandardProperties}
 	if out.Properties == nil {
@@ -185,13 +185,13 @@ func asForwarded(m *broker.Message) broker.Outgoing {
 		broker.PropertyDeadLetterSource, broker.PropertyDeadLetterReason, broker.PropertyDeadLetterDescription, broker.PropertyDeadLetterTime, broker.PropertyLastError,
 		broker.PropertyAttempts,
 	} {
-		delete(out.Properties, name) // of an earlier death
+		delete(out.Properties, name) // from an earlier dead-lettering
 		if v, ok := m.DeadLetterProperty(name); ok && v != "" {
 			out.Properties[name] = v
 		}
 	}
 	for _, name := range []string{broker.PropertyHops, broker.PropertyPostponements, broker.PropertyPostponedSince, broker.PropertyUnanswered} {
-		delete(out.Properties, name) // they begin anew
+		delete(out.Properties, name) // these start again at the target
 	}
 	out.Properties[broker.PropertyEnqueuedNumber] = strconv.FormatInt(m.SequenceNumber, 10)
 	return out

@@ -16,7 +16,7 @@ const (
 	drainPoll   = 20 * time.Millisecond
 )
 
-// Drain returns when each transmission stream of a queue is empty or in backoff, or at giveUp. It helps to move them.
+// Drain returns when each transmission stream of a queue is empty or in backoff, or at giveUp. Meanwhile it transmits them itself.
 func (t *Transmitter) Drain(ctx context.Context, prefix string, giveUp time.Time) error {
 	for time.Now().Before(giveUp) {
 		streams, err := t.conn.Redis().HGetAll(ctx, prefix+"txs").Result()

@@ -9,11 +9,11 @@ import (
 	"parley/broker/redisbroker/internal/record"
 )
 
-// TransmitRun is how many entries of a transmission stream go to their target at once, with three calls. One after the other a stream would carry
-// some hundred a second, and what waits after a node was away would take longer than it was away.
+// TransmitRun is how many entries of a transmission stream are moved per batch of three calls. One at a time, a stream would carry only a few
+// hundred per second, and the backlog from an outage would take longer than the outage.
 const TransmitRun = 64
 
-// ParseRun reads what txhead answers behind ENTRY.
+// ParseRun parses the entries after the word ENTRY in a reply of txhead.
 func ParseRun(a []string) []Transmission {
 	era, refused := a[0], a[1]
 	var run []Transmission
@@ -25,8 +25,8 @@ func ParseRun(a []string) []Transmission {
 	return run
 }
 
-// transmitSome takes a run to its target in one call, and removes at the source what has arrived in another. When the first entry is out of the
-// ordinary, it does what that asks for. It returns how many are through, and when to try again.
+// transmitSome delivers a run to its target in one call, and removes what arrived from the source in another. If the target does not simply
+// accept the first entry, it handles that reply. It returns how many were delivered, and when to try again.
 func (t *Transmitter) transmitSome(ctx context.Context, prefix, target string, run []Transmission) (through int, next int64, err error) {
 	if q, ok := strings.CutPrefix(target, "command:"); ok {
 		if err := t.command(ctx, record.Unescape(q), run[0].Fields); err != nil {
@@ -67,7 +67,7 @@ func (t *Transmitter) transmitSome(ctx context.Context, prefix, target string, r
 	return 0, next, err
 }
 
-// wanted is what of a run is to go to its target: from the first on that nobody wants any more, entries have no fields.
+// wanted returns the leading entries of a run that must be delivered. From the first obsolete entry on, entries have no fields.
 func wanted(run []Transmission) []Transmission {
 	if i := slices.IndexFunc(run, func(e Transmission) bool { return len(e.Fields) == 0 }); i >= 0 {
 		return run[:i]

@@ -21,7 +21,7 @@ import (
 	"parley/broker/redisbroker/internal/turn"
 )
 
-// Transmitter takes messages from the transmission streams of queues to their targets, in order and once.
+// Transmitter moves messages from the transmission streams of queues to their targets, in order and exactly once.
 type Transmitter struct {
 	conn     *conn.Client
 	dir      *catalog.Directory
@@ -31,11 +31,11 @@ type Transmitter struct {
 	receiver *turn.Receiver
 	topics   *publish.Publisher
 
-	// Together is how many entries of a stream go to their target at once; TransmitRun, unless a benchmark wants to know what that is worth.
+	// Together is the batch size of a transmission. It is TransmitRun, unless a benchmark changes it.
 	Together int
 }
 
-// New returns one that finds targets in dir.
+// New returns a Transmitter that resolves targets in dir.
 func New(conn *conn.Client, dir *catalog.Directory, replicas *catalog.Replicas, dialogs *dialog.Dialogs, status *define.Status, receiver *turn.Receiver,
 	topics *publish.Publisher,
 ) *Transmitter {
@@ -48,13 +48,13 @@ const (
 	transmitBatch = 1000 // entries of one stream in one pass
 )
 
-// Targets returns the transmission streams of a queue in which something waits.
+// Targets returns a queue's non-empty transmission streams.
 func (t *Transmitter) Targets(ctx context.Context, prefix string) ([]string, error) {
 	all, err := t.conn.Redis().HGetAll(ctx, prefix+"txs").Result()
 	return slices.Sorted(maps.Keys(all)), t.conn.Fault("transmit", err)
 }
 
-// queueBehind is the queue that a target means as far as is known, or "".
+// queueBehind resolves a target to its queue from the cached definitions, or returns "".
 func (t *Transmitter) queueBehind(target string) string {
 	for _, kind := range []string{"queue:", "command:"} {
 		if q, ok := strings.CutPrefix(target, kind); ok {
@@ -67,14 +67,14 @@ func (t *Transmitter) queueBehind(target string) string {
 // Transmission is the head of a transmission stream, as txhead answers it.
 type Transmission struct {
 	ID, Digest, era string
-	refused         string            // 1 when it has waited since the target refused one for a gap
-	Fields          map[string]string // none when it is not wanted any more, or behind such a one
-	behind          bool              // the target has called it behind
+	refused         string            // "1" if it has been waiting since the target rejected an entry for a sequence gap
+	Fields          map[string]string // empty if it is obsolete, or follows an obsolete entry
+	behind          bool              // the target answered "behind" for it
 }
 
-// TransmitStream moves one stream strictly in order until it is empty, refused, or another transmitter's.
+// TransmitStream moves one stream strictly in order until it is empty, rejected by the target, or leased by another transmitter.
 func (t *Transmitter) TransmitStream(ctx context.Context, prefix, target string, rep *broker.MaintenanceReport) (int64, error) {
-	var behind Transmission // what the target has just called so
+	var behind Transmission // the entry for which the target has just answered "behind"
 	for n := 0; n < transmitBatch; {
 		a, err := t.conn.RepeatStrings(ctx, "txhead", prefix+"meta", t.conn.Now(), target, t.conn.Incarnation(), TransmitLease.Milliseconds(),
 			behind.ID, behind.Digest, behind.era, rand.Text(), t.Together)
@@ -110,7 +110,7 @@ func flatFields(a []string) map[string]string {
 	return m
 }
 
-// arrived does at the source what the target's answer to its first entry asks for. It returns when to try again, 0 for at once.
+// arrived updates the source according to the target's reply to the first entry. It returns when to try again, 0 for at once.
 func (t *Transmitter) arrived(ctx context.Context, prefix, target, queue string, e *Transmission, a []string) (int64, error) {
 	what, code, text := "", "", ""
 	switch a[0] {
@@ -122,7 +122,7 @@ func (t *Transmitter) arrived(ctx context.Context, prefix, target, queue string,
 		return t.transmitFail(ctx, prefix, target, a[1], "1")
 	case "NOENT":
 		return t.transmitFail(ctx, prefix, target, "", "")
-	case "anew": // this client's directory is behind, and by now the entry may be another transmitter's
+	case "anew": // this client's directory is stale, and another transmitter may own the entry by now
 		known, _ := t.dir.Now().Queue(queue)
 		if err := t.dir.Load(ctx); err != nil {
 			return 0, err
@@ -145,7 +145,7 @@ func (t *Transmitter) arrived(ctx context.Context, prefix, target, queue string,
 	return 0, t.TransmitDone(ctx, prefix, target, what, code, text, *e)
 }
 
-// transmitTo finds the queue that a target means now; "" with a status text when there is none.
+// transmitTo resolves a target to its current queue; "" with a status text when there is none.
 func (t *Transmitter) transmitTo(ctx context.Context, target string) (queue, why string, err error) {
 	if q, ok := strings.CutPrefix(target, "queue:"); ok {
 		_, err := t.dir.QueueEntry(ctx, record.Unescape(q))
@@ -164,8 +164,8 @@ func (t *Transmitter) transmitTo(ctx context.Context, target string) (queue, why
 	return s.Queue, "", nil
 }
 
-// Arrive calls the target's side for a run, and returns how many of its first entries are through, or what the answer to the first is. What the
-// replicas of a durable target do not confirm is refused, so that the source keeps it.
+// Arrive stores a run at the target. It returns how many leading entries were accepted, or else the reply to the first. Entries that a durable
+// target's replicas do not confirm count as rejected, so that the source keeps them.
 func (t *Transmitter) Arrive(ctx context.Context, source, queue string, run []Transmission) (through int, answer []string, err error) {
 	ctx, sure := t.replicas.Confirming(ctx, queue)
 	a, err := t.conn.RepeatStrings(ctx, "arrive", t.conn.Keys().Prefix(queue)+"meta", t.arriveArgs(ctx, source, queue, run)...)
@@ -185,7 +185,7 @@ func (t *Transmitter) Arrive(ctx context.Context, source, queue string, run []Tr
 	return 0, a[1:], nil
 }
 
-// TransmitDone removes entries at their source, for what they have become. Code and text are those of an Error, or as a dead letter has them, escaped.
+// TransmitDone removes entries from the source; what is their outcome. code and text are those of the Error or the dead letter, escaped.
 func (t *Transmitter) TransmitDone(ctx context.Context, prefix, target, what, code, text string, run ...Transmission) error {
 	args := []any{t.conn.Now(), target, t.conn.Incarnation(), what, code, text}
 	for i := range run {
@@ -195,7 +195,7 @@ func (t *Transmitter) TransmitDone(ctx context.Context, prefix, target, what, co
 	return t.conn.Fault("transmit", err)
 }
 
-// transmitFail has the stream wait. gap is 1 when the entry was refused since one before it is missing, else "".
+// transmitFail puts the stream into backoff. gap is "1" if the entry was rejected because an earlier one is missing, else "".
 func (t *Transmitter) transmitFail(ctx context.Context, prefix, target, why, gap string) (int64, error) {
 	a, err := t.conn.RepeatStrings(ctx, "txfail", prefix+"meta", t.conn.Now(), target, t.conn.Incarnation(), record.Escape(why), gap)
 	if err != nil || a[0] == "LOST" {
@@ -204,8 +204,8 @@ func (t *Transmitter) transmitFail(ctx context.Context, prefix, target, why, gap
 	return strconv.ParseInt(a[0], 10, 64)
 }
 
-// command runs what a handler asked of another queue after its commit. It may run twice (a host died in between); what is done
-// already is no error, and ON is guarded by the queue's epoch.
+// command runs an operation that a committed handler requested on another queue. It may run twice if a host crashes, so
+// repeating it is not an error, and turning a queue ON is guarded by its epoch.
 func (t *Transmitter) command(ctx context.Context, queue string, m map[string]string) error {
 	switch m["what"] {
 	case "end":

@@ -14,12 +14,12 @@ import (
 	"parley/broker/redisbroker/internal/server"
 )
 
-// ahead is what a transaction answered whose messages are read ahead of the script plain.
+// ahead is the reply of a transaction that reads messages with XREADGROUP and then calls the plain script.
 type ahead struct {
-	Settled any    // by the script turn in front of it, if there is one
-	Said    string // by the script plain
+	Settled any    // reply of the preceding turn script, if there is one
+	Said    string // reply of the plain script
 	Entries []entry
-	Lost    bool // the stream has lost its group
+	Lost    bool // the stream has lost its consumer group
 }
 
 // evaluates is the command that runs a script for q.
@@ -28,8 +28,8 @@ func evaluates(ctx context.Context, r *Reader, script string, q *Request, l *Lay
 	return client.FitCall(ctx, script, r.key, q.Args(l, "evalsha", client.DigestOf(script), 1, r.key))
 }
 
-// ReadAhead executes the transaction: an XREADGROUP of count messages and plain, a call of that script; the script alone when nothing is to be
-// read. before are calls that come first.
+// ReadAhead runs a transaction of the calls in before, an XREADGROUP of count messages, and plain, a call of the plain script. With nothing to
+// read it omits the XREADGROUP.
 func (r *Reader) ReadAhead(ctx context.Context, plain []any, count int, before ...[]any) (a ahead, err error) {
 	ctx, cancel := r.try(ctx)
 	defer cancel()
@@ -59,12 +59,13 @@ func (r *Reader) ReadAhead(ctx context.Context, plain []any, count int, before .
 	return a, a.read(raw)
 }
 
-// failedCall is the error of a transaction in which a script was not run, or not to its end. What was read in it was not counted in then.
+// failedCall returns the error of a transaction in which a script did not run to its end. The messages that it read were then not
+// accounted for.
 func failedCall(ctx context.Context, r *Reader, calls []redis.Cmder, read bool) error {
 	aborted := func(c redis.Cmder) bool { return redis.HasErrorPrefix(c.Err(), "EXECABORT") }
 	i := slices.IndexFunc(calls, func(c redis.Cmder) bool { return c.Err() != nil && !aborted(c) })
 	if i < 0 {
-		return calls[len(calls)-1].Err() // nil, or nobody says why nothing was done
+		return calls[len(calls)-1].Err() // nil, or the only available explanation
 	}
 	script := "turn"
 	if i == len(calls)-1 {
@@ -72,11 +73,11 @@ func failedCall(ctx context.Context, r *Reader, calls []redis.Cmder, read bool) 
 	}
 	err := conn.Locate(script, calls[i].Err())
 	switch {
-	case slices.ContainsFunc(calls, aborted): // by this error, such as READONLY in a failover
+	case slices.ContainsFunc(calls, aborted): // aborted by this error, such as READONLY in a failover
 		return err
 	case redis.HasErrorPrefix(err, "NOSCRIPT"): // restart or SCRIPT FLUSH
 		r.Plain, r.hasTurn = false, false
-		node, err := r.readers.conn.NodeOf(ctx, r.key) // the others of a Cluster may be away
+		node, err := r.readers.conn.NodeOf(ctx, r.key) // only this node, since other Cluster nodes may be down
 		if err == nil {
 			err = r.readers.conn.LoadScript(ctx, node, "plain")
 		}
@@ -106,19 +107,19 @@ func (a *ahead) read(reply *rawReply) error {
 	return nil
 }
 
-// rawReply takes a reply as it comes off the wire. Messages share its memory. Large texts have their own, in order: in one piece the reply would be
-// copied again and again while it grows.
+// rawReply collects a raw reply, whose memory the messages share. Large strings get separate buffers, in order, so that the reply is not copied
+// repeatedly as it grows.
 type rawReply struct {
 	b     []byte
 	large [][]byte
 }
 
-// newRawReply has room for count entries, going by the last reply.
+// newRawReply returns a buffer for count entries, sized by the last reply.
 func (r *Reader) newRawReply(count int) *rawReply {
 	return &rawReply{b: make([]byte, 0, min(r.readSize+r.readSize/16, count*2*largeText))}
 }
 
-// largeText is how many bytes a large text has at least.
+// largeText is the size from which a string gets its own buffer.
 const largeText = 1 << 10
 
 // Write implements io.Writer.
@@ -127,7 +128,7 @@ func (w *rawReply) Write(p []byte) (int, error) {
 	return len(p), nil
 }
 
-// ReadFrom implements io.ReaderFrom, by which the client writes each text with the line end behind it.
+// ReadFrom implements io.ReaderFrom. go-redis uses it to write each string with its trailing CRLF.
 func (w *rawReply) ReadFrom(src io.Reader) (int64, error) {
 	limited, ok := src.(*io.LimitedReader)
 	if !ok {

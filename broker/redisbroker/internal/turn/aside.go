@@ -7,8 +7,8 @@ import (
 	"parley/broker"
 )
 
-// setAside takes units with messages that cannot be decoded off what a turn delivered, and lets the next call of this reader settle
-// them: these become dead letters as they are, counting nothing, and the others of their units go back.
+// setAside removes units with undecodable messages from a turn's deliveries, for this reader's next call to settle. Those messages
+// are dead-lettered as they are, without counting an attempt, and the rest of their units are released.
 func (h *holdings) setAside(units []*broker.Unit, broken map[string]bool) []*broker.Unit {
 	left := units[:0]
 	for _, u := range units {
@@ -52,7 +52,7 @@ func corruptBodies(msgs []broker.Message) (cause string) {
 }
 
 // rejectCorrupt dead-letters a message with a corrupt body like any other, so that on_dead_letter applies and it can be edited.
-// A unit of several is rolled back first, towards no limit: its messages then come one at a time.
+// A unit of several is first rolled back without counting towards a limit: its messages then come one at a time.
 func rejectCorrupt(u *broker.Unit, cause string) broker.Settlement {
 	if len(u.Messages) > 1 {
 		return broker.Settlement{Unit: u, Verdict: broker.VerdictRollback, Trial: true, FailReason: broker.ReasonCorruptBody, FailText: cause}
@@ -60,7 +60,7 @@ func rejectCorrupt(u *broker.Unit, cause string) broker.Settlement {
 	return broker.Settlement{Unit: u, Verdict: broker.VerdictDeadLetter, Reason: broker.ReasonCorruptBody, Description: cause}
 }
 
-// buryTokens dead-letters units of a receive that no receiver may see.
+// buryTokens dead-letters the undecodable units of a receive, which no receiver may see.
 func (rc *Receiver) buryTokens(ctx context.Context, prefix string, tokens []string, aside []broker.Settlement) error {
 	var all []broker.TokenSettlement
 	for _, s := range aside {

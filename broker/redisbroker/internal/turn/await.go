@@ -9,9 +9,9 @@ import (
 	"parley/broker/redisbroker/internal/record"
 )
 
-// How often a waiting receive looks at its queue without having been woken.
+// How often a waiting receive polls its queue without a wake-up.
 const (
-	// receivePoll bounds the delay after a lost wake-up, and of what becomes due while no host runs. A poll is one command.
+	// receivePoll bounds the delay after a lost wake-up, and of messages that become due while no host runs. A poll is one command.
 	receivePoll = 500 * time.Millisecond
 	// receiveWhole bounds the delay of what only a receive notices: foreign entries, and messages that woke a receiver that did not want them.
 	receiveWhole = 5 * time.Second
@@ -38,7 +38,7 @@ func (p *longPoll) run(ctx context.Context, selector string) ([]broker.Delivery,
 	line, leave := p.rc.lines.join(p.prefix, selector)
 	defer leave()
 	if p.line = line; !line.tryLead() {
-		// Receives of a busy queue run side by side; only those that find nothing wait in line.
+		// Receives of a busy queue run concurrently; only those that find nothing wait in line.
 		if d, err := p.receive(); err != nil || len(d) > 0 {
 			return d, err
 		}

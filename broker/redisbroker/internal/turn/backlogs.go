@@ -14,7 +14,8 @@ const promotionLasts = 100 * time.Millisecond
 // errDue is the answer to a receive that skipped the promotion, and needs it.
 var errDue = errors.New("the queue needs a promotion")
 
-// backlogs has the queues on which the last receive left ready messages. The next one skips the script due, and so takes one call.
+// backlogs tracks the queues on which the last receive left ready messages. The next receive there skips the due script, and so
+// takes one call.
 type backlogs struct {
 	until sync.Map // by prefix: when the last promotion is too old, in ms by the clock of Redis
 }
@@ -26,7 +27,7 @@ func (b *backlogs) promotedUntil(prefix string) int64 {
 	return until
 }
 
-// observe takes the reply of a receive, which is empty after an error.
+// observe records the reply of a receive, which is empty after an error.
 func (b *backlogs) observe(prefix string, reply broker.TurnReply, promoted bool) {
 	switch {
 	case len(reply.Units) == 0 || reply.Waiting == 0:

@@ -8,15 +8,15 @@ import (
 )
 
 const (
-	// singly is what a message costs, in entries of the budget, that takes several commands of its own: one that fails, or is read to be settled.
+	// singly is the cost, in budget entries, of a message that needs several commands of its own: one that fails, or must be read to be settled.
 	singly = 4
-	// worthwhileRead is from how many small messages on a read that bypasses Lua beats the script turn.
+	// worthwhileRead is the number of small messages from which a read that bypasses Lua is faster than the turn script.
 	worthwhileRead = 64
 )
 
 // sizes is what a reader knows about the sizes of its queue's messages.
 type sizes struct {
-	bound int // of any message, as the last reply said
+	bound int // upper bound on message size, from the last reply
 	usual int // mean of the last ones received
 }
 
@@ -32,8 +32,8 @@ func (s *sizes) observe(t *turnReply) {
 	s.usual = bytes / len(t.units)
 }
 
-// limitRead cuts what q offers to what one XREADGROUP may return. It leaves q alone and returns false when a few large messages would keep
-// the reads of many small ones short: the script turn goes by the sizes that it meets.
+// limitRead reduces q's free slots to what one XREADGROUP may return. It leaves q alone and returns false when a few large messages would
+// keep the reads of many small ones short: the turn script then uses the actual sizes.
 func (s *sizes) limitRead(q *Request) bool {
 	n := record.Fitting(record.ReadBytes, s.bound, min(len(q.Free), record.BudgetEntries))
 	if n < min(len(q.Free), worthwhileRead) && n*s.usual < record.BudgetBytes/8 {

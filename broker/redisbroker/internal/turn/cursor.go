@@ -16,7 +16,7 @@ type Cursor struct {
 	Bad     bool
 }
 
-// NewCursor stands at the start of the list that a script answered.
+// NewCursor returns a Cursor at the start of a script's reply.
 func NewCursor(list []any) Cursor {
 	if len(list) < 3 {
 		return Cursor{Bad: true}
@@ -49,7 +49,7 @@ func (c *Cursor) Int() int {
 	return n
 }
 
-// count reads how many of something follow: each takes a line at least, so more than there are bytes is broken.
+// count reads an item count. Each item takes at least one line, so a count above the remaining bytes means a broken reply.
 func (c *Cursor) count() int {
 	n := c.Int()
 	if n < 0 || n > len(c.S) {
@@ -59,7 +59,7 @@ func (c *Cursor) count() int {
 	return n
 }
 
-// Take reads n bytes and the line end behind them.
+// Take reads n bytes and the line end after them.
 func (c *Cursor) Take(n int) string {
 	if n < 0 || n >= len(c.S) || c.S[n] != '\n' {
 		c.Bad = true
@@ -70,7 +70,7 @@ func (c *Cursor) Take(n int) string {
 	return b
 }
 
-// Units reads how many units are delivered, and skips those of the record that the reader had before.
+// Units reads the number of delivered units, and skips the units that the reader's record already had.
 func (c *Cursor) Units() int {
 	n := c.count()
 	for range strings.Count(c.record, "\n") - n {
@@ -101,7 +101,7 @@ func (c *Cursor) Message() (state, counts, head string, body []byte) {
 	return state, counts, head, bytesOf(text)
 }
 
-// bytesOf is the bytes of a body that was read off the wire and that nobody else has.
+// bytesOf converts body to bytes without copying. Nothing else may refer to it.
 func bytesOf(body string) []byte {
 	if body == "" {
 		return []byte{}

@@ -23,7 +23,7 @@ func (rs *Readers) readable(ctx context.Context, path string) (catalog.QueueEntr
 	return e, forwards(path, &e.Settings)
 }
 
-// withoutBurials has units fail whose handlers wanted to make dead letters of them: they are some (DL-2).
+// withoutBurials turns dead-letter verdicts into failures, because the messages already are dead letters (DL-2).
 func withoutBurials(settle []broker.Settlement) []broker.Settlement {
 	settle = slices.Clone(settle)
 	for i := range settle {
@@ -35,7 +35,7 @@ func withoutBurials(settle []broker.Settlement) []broker.Settlement {
 	return settle
 }
 
-// refuseBurials tells of these units that they stay dead letters as they are.
+// refuseBurials sets the results of those settlements to say that the messages remain dead letters.
 func refuseBurials(asked []broker.Settlement, results []broker.SettleResult) {
 	for i := range results {
 		if asked[i].Verdict == broker.VerdictDeadLetter && results[i].Consequence == broker.RolledBack {

@@ -1,4 +1,4 @@
-// Package turn owns turns: one call settles what a reader has and delivers the next. Request and reply are values, with one
-// layout for all scripts that take and give them; receivers by lock token use the same. It may use packages effect, promote and
-// catalog and lower layers. It is used by redisbroker.
+// Package turn implements turns: single calls that settle a reader's finished units and deliver the next ones. Requests and
+// replies are values, with a shared layout for all scripts; receivers with lock tokens use them too. It may use packages
+// effect, promote and catalog, and lower layers. It is used by redisbroker.
 package turn

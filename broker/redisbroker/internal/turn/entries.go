@@ -15,9 +15,9 @@ type entry struct {
 	Body     []byte
 }
 
-// readEntries reads the reply of an XREADGROUP of one stream, in either version of the server's protocol, without a copy:
-// by the client's own reading of nested replies an entry costs ten allocations. An entry of another form than ours makes the
-// reply errRead. large are the texts of largeText and more, which do not stand in reply. refused is an error that the server answered.
+// readEntries parses the XREADGROUP reply of one stream, in RESP2 or RESP3, without copying; go-redis's parser would cost ten
+// allocations per entry. An entry that is not in Parley's format gives errRead. large holds the strings of at least largeText bytes,
+// which are not in reply. refused is the server's error, if any.
 func readEntries(reply []byte, large ...[]byte) (entries []entry, refused string, err error) {
 	p := &wireReply{b: reply, large: large}
 	switch kind, n := p.head(); {
@@ -56,14 +56,14 @@ func (p *wireReply) entries() ([]entry, error) {
 	return entries, nil
 }
 
-// wireReply is what has not been read yet of a reply.
+// wireReply is the unparsed rest of a raw reply.
 type wireReply struct {
 	b     []byte
 	large [][]byte
 	bad   bool
 }
 
-// head reads a line: the kind of a value and its number, of elements or of bytes.
+// head reads a RESP header line: the value's type and its length in elements or bytes.
 func (p *wireReply) head() (kind byte, n int) {
 	i := bytes.IndexByte(p.b, '\r')
 	if i < 1 || i+1 >= len(p.b) || p.b[i+1] != '\n' {
@@ -113,5 +113,5 @@ func (p *wireReply) string() string {
 	return unsafe.String(unsafe.SliceData(t), len(t))
 }
 
-// errRead says that the reader did not get the messages which its script counted: resume gives them back.
+// errRead means that the reader did not get the messages that its script accounted for. resume releases them.
 var errRead = fmt.Errorf("redisbroker: messages were read and not counted: %w", io.ErrUnexpectedEOF)

@@ -2,7 +2,7 @@ package turn
 
 import "parley/broker"
 
-// forwards refuses to receive from a queue that forwards: what is there is on its way.
+// forwards returns an error for a receive from a queue that forwards, since its messages are only in transit.
 func forwards(queue string, q *broker.QueueSettings) error {
 	if q.ForwardTo == "" {
 		return nil

@@ -8,7 +8,7 @@ import (
 	"parley/broker/redisbroker/internal/server"
 )
 
-// owed are names whose units are still to be released, after the caller went on.
+// owed tracks background releases of readers' units, which continue after the caller has returned.
 type owed struct {
 	mu   sync.Mutex // guards stop and closed
 	stop []context.CancelFunc
@@ -16,16 +16,16 @@ type owed struct {
 	shut bool
 }
 
-// Close implements broker.Reader. After a failed call, too, it gives back uncounted what the server has under the reader's names:
-// that of a resume that was not answered as well, the old one first, so that a resume which is late is fenced.
+// Close implements broker.Reader. Even after a failed call, it releases uncounted everything that the server holds under the
+// reader's names, including the new name of an unanswered resume. The old name goes first, so that a late resume is fenced.
 func (r *Reader) Close(ctx context.Context) error {
 	names := r.leave()
 	r.held = map[uint64]*held{}
 	return r.readers.conn.Fault("release a reader of "+r.queue, r.readers.giveBack(ctx, r.key, r.lease, names...))
 }
 
-// giveBack releases names, in order. When the server does not answer within ctx, it is tried on in the background until the lease must
-// have ended: from then on they are left to be reaped.
+// giveBack releases the units of the named readers, in order. If the server does not answer within ctx, it retries in the background
+// until the lease has expired; then they are left to the reaper.
 func (rs *Readers) giveBack(ctx context.Context, key string, lease time.Duration, names ...string) error {
 	start := time.Now()
 	for i, name := range names {
@@ -41,7 +41,7 @@ func (rs *Readers) giveBack(ctx context.Context, key string, lease time.Duration
 	return nil
 }
 
-// owe goes on with giveBack for as long as left.
+// owe retries giveBack in the background for the duration left.
 func (rs *Readers) owe(key string, left time.Duration, names []string) {
 	ctx, cancel := context.WithTimeout(context.Background(), left)
 	rs.owed.mu.Lock()
@@ -65,7 +65,7 @@ func (rs *Readers) owe(key string, left time.Duration, names []string) {
 	})
 }
 
-// close ends what is still tried.
+// close stops the background retries.
 func (o *owed) close() {
 	o.mu.Lock()
 	o.shut = true
@@ -78,5 +78,5 @@ func (o *owed) close() {
 	o.wg.Wait()
 }
 
-// StopGivingBack ends what is still tried after the caller went on.
+// StopGivingBack stops the background retries of releases.
 func (rs *Readers) StopGivingBack() { rs.owed.close() }

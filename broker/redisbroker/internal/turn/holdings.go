@@ -8,20 +8,21 @@ import (
 	"parley/broker/redisbroker/internal/record"
 )
 
-// holdings are the units that a reader has, and what its next turn settles by itself.
+// holdings are the units that a reader holds, including those that its next turn settles automatically.
 type holdings struct {
 	held    map[uint64]*held
 	nextID  uint64
 	autoEnd bool
 	streaks map[string]*streak // of the groups that a turn settles; kept between turns only for its memory
-	// returns are units that were delivered to this reader and not by it, because what belongs to them could not be looked up.
+	// returns are units that Redis delivered but that the reader withheld from the host, because a lookup for them failed.
 	returns []*broker.Unit
-	aside   []broker.Settlement // units that no handler may see
+	aside   []broker.Settlement // undecodable units, which no handler may see
 
 	runsPaused int // turns left; see runsPause
 }
 
-// describe adds to q what it settles, and the record of what stays. It returns the slots that a unit which stays has for itself.
+// describe adds to q the settlements and the record of the units that stay held. It returns the slots that a held unit occupies
+// exclusively.
 func (h *holdings) describe(q *Request, now time.Time) (closed map[int]bool) {
 	eachUnit(q.settle, func(_, i int) {
 		s, has := &q.settle[i], h.held[q.settle[i].Unit.ID]
@@ -42,7 +43,7 @@ func (h *holdings) describe(q *Request, now time.Time) (closed map[int]bool) {
 	return closed
 }
 
-// kept is the record of the units that stay held when settle is settled, and the slots that one of them has for itself.
+// kept returns the record of the units that stay held after settle, and the slots that one of them occupies exclusively.
 func (h *holdings) kept(settle []broker.Settlement) (string, map[int]bool) {
 	left := len(h.held)
 	for i := range settle {
@@ -76,7 +77,7 @@ func (h *holdings) kept(settle []broker.Settlement) (string, map[int]bool) {
 	return string(line), closed
 }
 
-// exchange takes off what was settled and notes what was delivered. It returns that which handlers may see.
+// exchange removes the settled units and adds the delivered ones. It returns those that handlers may see.
 func (h *holdings) exchange(settle []broker.Settlement, t *turnReply, now time.Time) []*broker.Unit {
 	h.continueStreaks(settle, t.units, now)
 	for i := range settle {
@@ -97,8 +98,8 @@ func (h *holdings) exchange(settle []broker.Settlement, t *turnReply, now time.T
 	return units
 }
 
-// sortOut goes by what resume found out of a call that was to settle pending: what it had settled goes to final, by codes, and what is
-// still held is to be settled again.
+// sortOut splits pending, the settlements of a call with a lost reply, by what resume found. Those that the call settled go into
+// final, by codes; those still held must be settled again.
 func (h *holdings) sortOut(pending []broker.Settlement, still map[uint64]bool, codes map[int]string, final map[uint64]broker.SettleResult) (open []broker.Settlement) {
 	code := make([]string, len(pending))
 	eachUnit(pending, func(n, i int) { code[i] = codes[n] })
@@ -113,7 +114,7 @@ func (h *holdings) sortOut(pending []broker.Settlement, still map[uint64]bool, c
 	return open
 }
 
-// allPlain reports whether all of settle are commits without effects of plain messages that were never delivered before.
+// allPlain reports whether all of settle are commits without effects, of plain messages on their first delivery.
 func (h *holdings) allPlain(settle []broker.Settlement) bool {
 	for i := range settle {
 		s := &settle[i]

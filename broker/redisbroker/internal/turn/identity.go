@@ -7,8 +7,8 @@ import (
 	"parley/broker"
 )
 
-// identity is what the server knows a reader by: its queue and name, and the number of its last answered call. The server must have the same
-// number, or it has lost its last writes.
+// identity is how the server identifies a reader: its queue, its name, and the number of its last answered call. If the server has another
+// number, it has lost its last writes.
 type identity struct {
 	queue   string
 	mu      sync.Mutex // guards the fields up to freed: Renew may run beside a Turn that resumes
@@ -16,8 +16,8 @@ type identity struct {
 	next    string // the new name of a resume that has no answer yet
 	last    int64  // number of the last answered call that settled or delivered something
 	gone    bool
-	freed   bool  // what it held was released, or somebody is at it
-	calls   int64 // how many were made
+	freed   bool  // its units were released, or a release is in progress
+	calls   int64 // number of calls made
 	// call is the number of the call whose outcome resume is to find out, "" when it was never sent.
 	call string
 }
@@ -35,8 +35,8 @@ func (id *identity) isGone() bool {
 	return id.gone
 }
 
-// leave ends the life under these names. It returns them, none when what they held was released already: a resume that was not
-// answered may have given the new one.
+// leave ends the reader and returns the names to release, or none if that was already done. An unanswered resume may have
+// registered the new name, so that is included.
 func (id *identity) leave() []string {
 	id.mu.Lock()
 	defer id.mu.Unlock()
@@ -51,7 +51,7 @@ func (id *identity) leave() []string {
 	return []string{id.current}
 }
 
-// fail ends the life on this side alone.
+// fail ends the reader locally, without telling the server.
 func (id *identity) fail() {
 	id.mu.Lock()
 	defer id.mu.Unlock()
@@ -74,7 +74,7 @@ func (id *identity) callNumber() string {
 // lastNumber is what the scripts compare with the reader's record.
 func (id *identity) lastNumber() string { return strconv.FormatInt(id.last, 10) }
 
-// refusal is the error a turn's one-word answer stands for; nil for a reply.
+// refusal converts a turn's one-word reply to an error, or returns nil for a regular reply.
 func (id *identity) refusal(s string) error {
 	switch s {
 	case "FENCED", "EXISTS":

@@ -8,13 +8,12 @@ import (
 	"parley/broker/redisbroker/internal/server"
 )
 
-// makeGroup makes the group of a lane that lost it. Its failure is kept for the next turn: it says nothing about this one, which was
-// done.
+// makeGroup recreates a lane's lost consumer group. A failure is saved for the next turn, because this turn has already succeeded.
 func (r *Reader) makeGroup(ctx context.Context) {
 	r.noGroup = r.readers.promoter.Rebuild(ctx, r.Prefix)
 }
 
-// mend makes, before a turn, the group that could not be made after the last one.
+// mend retries, before a turn, the consumer group creation that failed after the last one.
 func (r *Reader) mend(ctx context.Context) error {
 	if r.noGroup != nil {
 		r.makeGroup(ctx)
@@ -22,7 +21,7 @@ func (r *Reader) mend(ctx context.Context) error {
 	return r.noGroup
 }
 
-// withReturns adds to what the caller settles the units that r gives back, or makes dead letters of, by itself.
+// withReturns appends to settle the units that r itself releases or dead-letters.
 func (r *Reader) withReturns(settle []broker.Settlement) []broker.Settlement {
 	if len(r.returns) == 0 && len(r.aside) == 0 {
 		return settle
@@ -45,7 +44,7 @@ const triesInALease = 3
 // try bounds one try of a call that the lease depends on: a connection that went silent must leave time for another.
 func (r *Reader) try(ctx context.Context) (context.Context, context.CancelFunc) {
 	if r.lease <= 0 || r.lease >= triesInALease*server.CallTimeout {
-		return ctx, func() {} // the client does
+		return ctx, func() {} // the client's own timeout applies
 	}
 	return context.WithTimeout(ctx, r.lease/triesInALease)
 }

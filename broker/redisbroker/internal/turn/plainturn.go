@@ -16,15 +16,15 @@ func readsPlain(ctx context.Context, r *Reader) bool {
 	return r.Plain && !r.NoPlain && (r.ranged || !r.readers.conn.Clustered() && conn.ConfirmationOf(ctx) == nil)
 }
 
-// plainTurn makes a turn by the script plain, with a range or behind an XREADGROUP in one transaction. It returns
-// nothing when the script declined: then nothing was settled or delivered.
+// plainTurn runs a turn with the plain script, either with a range or after an XREADGROUP in one transaction. It
+// returns nil if the script declined; then nothing was settled or delivered.
 func (r *Reader) plainTurn(ctx context.Context, q *Request) (*turnReply, error) {
 	q.Number, q.First = r.callNumber(), firstOfRow(q.Plain)
 	if r.ranged {
 		return r.rangeTurn(ctx, q)
 	}
 	a, err := r.ReadAhead(ctx, evaluates(ctx, r, "plain", q, &PlainLayout), len(q.Free))
-	if redis.HasErrorPrefix(err, "OOM") { // a full Redis queues nothing of a transaction; it runs the script turn
+	if redis.HasErrorPrefix(err, "OOM") { // a full Redis rejects the whole transaction, but it does run the turn script
 		r.Plain = false
 		return nil, nil
 	}
@@ -34,7 +34,7 @@ func (r *Reader) plainTurn(ctx context.Context, q *Request) (*turnReply, error) 
 	return handedOut(r, q, &a)
 }
 
-// handedOut is what the script plain delivered of what was read, nil when it declined: then it has put back what was read.
+// handedOut returns what the plain script delivered of the entries read. It returns nil if the script declined and put them back.
 func handedOut(r *Reader, q *Request, a *ahead) (*turnReply, error) {
 	word, _, _ := strings.Cut(a.Said, "\n")
 	switch word {
@@ -54,7 +54,7 @@ func handedOut(r *Reader, q *Request, a *ahead) (*turnReply, error) {
 	return nil, r.refusal(word)
 }
 
-// leaveFastPath is for entries that are not what the script counted. Its error returns them to the queue, where the script turn finds out what they are.
+// leaveFastPath handles entries that differ from what the script counted. Its error returns them to the queue, where the turn script examines them.
 func (r *Reader) leaveFastPath() error {
 	r.NoPlain = true
 	return errRead

@@ -6,10 +6,10 @@ import (
 	"parley/broker"
 )
 
-// OnPublished has f called with each topic to which a unit that committed has sent. It is set before the first reader is opened, and must not wait.
+// OnPublished registers f to be called with each topic that a committed unit sent to. Call it before opening the first reader. f must not block.
 func (rs *Readers) OnPublished(f func(topic string)) { rs.onPublished = f }
 
-// published tells of the topics to which those of settle have sent that committed.
+// published calls the OnPublished callback for each topic that a committed settlement sent to.
 func (rs *Readers) published(settle []broker.Settlement, results []broker.SettleResult) {
 	var told []string
 	for i := range results {

@@ -19,7 +19,7 @@ import (
 	"parley/broker/redisbroker/internal/server"
 )
 
-// Readers opens readers, and gives back what those held whose server did not answer.
+// Readers opens readers, and releases in the background the units of those whose server did not answer.
 type Readers struct {
 	conn      *conn.Client
 	dir       *catalog.Directory
@@ -33,15 +33,15 @@ type Readers struct {
 	readerN atomic.Int64
 	owed    owed
 
-	largeState sync.Map // queues that warnOfLargeState has named
+	largeState sync.Map // queues that warnOfLargeState has warned about
 }
 
-// NewReaders returns one without readers.
+// NewReaders returns a Readers with no open reader.
 func NewReaders(conn *conn.Client, dir *catalog.Directory, endpoints *catalog.Endpoints, replicas *catalog.Replicas, promoter *promote.Promoter, effects *effect.Encoder) *Readers {
 	return &Readers{conn: conn, dir: dir, endpoints: endpoints, replicas: replicas, promoter: promoter, effects: effects}
 }
 
-// Reader implements broker.Reader: one name, its units, and the repair of unknown outcomes.
+// Reader implements broker.Reader. It tracks its name and its units, and recovers from calls with an unknown outcome.
 type Reader struct {
 	readers   *Readers
 	Prefix    string
@@ -56,15 +56,15 @@ type Reader struct {
 	identity
 	holdings
 	sizes
-	unreported error // ended the reader after a turn had settled some of its batches; the next turn returns it
+	unreported error // the error that ended the reader after a turn settled only some batches; the next turn returns it
 
 	wantsEps bool  // the next turn's reply is to carry endpoints
-	noGroup  error // why a group that was lost could not be made again yet
-	Plain    bool  // the next turn may be one of plainTurn: the last answer said that only plain messages are in the queue
+	noGroup  error // why a lost consumer group could not be recreated yet
+	Plain    bool  // the next turn may use plainTurn: the last reply said that the queue has only plain messages
 	ranged   bool  // the queue is in format 4, as the last answer said
-	NoPlain  bool  // no turn may, any more: something was read that the script plain cannot count
-	readSize int   // bytes of what was last read ahead; the next reply gets as much room at once
-	hasTurn  bool  // the server has the script turn: a transaction cannot bring it
+	NoPlain  bool  // plainTurn is off for good: a read found entries that the plain script cannot count
+	readSize int   // size of the last read-ahead reply, to preallocate the next
+	hasTurn  bool  // the server has cached the turn script; a transaction cannot load it
 
 	nameSuffix string // of each name that it gets
 }
@@ -92,7 +92,7 @@ func (rs *Readers) OpenReader(ctx context.Context, path string, opt broker.Reade
 	r.withState = !opt.NoState
 	for range server.MaxCallTries {
 		v, err := rs.conn.Run(ctx, "register", r.key, rs.conn.Now(), r.current, opt.Lease.Milliseconds(), opt.Slots, limit, record.Flag(opt.Share))
-		if server.Infrastructure(err) { // the orphan, if there is one, holds no messages, but slots
+		if server.Infrastructure(err) { // the reader may have been registered; such an orphan holds no messages, but it holds slots
 			_ = rs.giveBack(ctx, r.key, opt.Lease, r.current)
 			r.current = r.newName()
 			continue
@@ -146,7 +146,7 @@ func (r *Reader) newName() string { return r.readers.nextName() + r.nameSuffix }
 // Slots implements broker.Reader.
 func (r *Reader) Slots() int { return r.slots }
 
-// Turn implements broker.Reader. What it settles on a queue with durable counts as settled though the replicas do not confirm it.
+// Turn implements broker.Reader. On a durable queue, settlements count even if the replicas do not confirm them.
 func (r *Reader) Turn(ctx context.Context, req broker.TurnRequest) (broker.TurnReply, error) {
 	if len(req.Settle) == 0 {
 		return r.turn(ctx, req)
@@ -180,9 +180,9 @@ func (r *Reader) turn(ctx context.Context, req broker.TurnRequest) (broker.TurnR
 	if err := r.mend(ctx); err != nil {
 		return broker.TurnReply{}, r.failed(err)
 	}
-	var final map[uint64]broker.SettleResult // what a lost reply had settled
+	var final map[uint64]broker.SettleResult // results of a call whose reply was lost
 	var wait server.Patience
-	alone := false // it only settles
+	alone := false // true: only settle, do not fetch
 	pending := r.withReturns(req.Settle)
 	for {
 		q := r.request(&req, pending)
@@ -208,7 +208,7 @@ func (r *Reader) turn(ctx context.Context, req broker.TurnRequest) (broker.TurnR
 		if ctx.Err() == nil {
 			continue
 		}
-		// Nobody waits for new units any more. What has finished is settled all the same, for as long as the lease lets it.
+		// The caller no longer wants new units. Finished ones are still settled, as long as the lease allows.
 		switch {
 		case len(pending) == 0:
 			return mergeResults(req.Settle, final, broker.TurnReply{}), nil
@@ -224,7 +224,7 @@ func (r *Reader) turn(ctx context.Context, req broker.TurnRequest) (broker.TurnR
 
 func mergeResults(settle []broker.Settlement, final map[uint64]broker.SettleResult, rep broker.TurnReply) broker.TurnReply {
 	if len(final) == 0 {
-		rep.Results = rep.Results[:len(settle)] // not those of what the reader gave back by itself
+		rep.Results = rep.Results[:len(settle)] // drop the results of units that the reader released by itself
 		return rep
 	}
 	for _, x := range rep.Results {
@@ -242,13 +242,13 @@ func mergeResults(settle []broker.Settlement, final map[uint64]broker.SettleResu
 	return rep
 }
 
-// failed ends the reader's life on this side: whatever it held is lost to it.
+// failed ends the reader locally; it loses all its units.
 func (r *Reader) failed(err error) error {
 	r.fail()
 	return r.readers.conn.Fault("turn on queue "+r.queue, err)
 }
 
-// request is the call that settles settle and offers what req offers.
+// request builds the call that settles settle and offers req's free slots.
 func (r *Reader) request(req *broker.TurnRequest, settle []broker.Settlement) *Request {
 	q := &Request{
 		Reader: r.current, Now: r.readers.conn.Now(), Lease: r.lease.Milliseconds(), Top: max(1, req.Top),
@@ -260,8 +260,8 @@ func (r *Reader) request(req *broker.TurnRequest, settle []broker.Settlement) *R
 	return q
 }
 
-// once makes one turn call. Once that has answered, nothing can fail what it says was done: units that cannot be completed are
-// released by the next turn.
+// once makes one turn call. After the reply, no error can undo what it reports: units that cannot be completed are released by the
+// next turn.
 func (r *Reader) once(ctx context.Context, q *Request) (rep broker.TurnReply, err error) {
 	var t *turnReply
 	if readsPlain(ctx, r) {
@@ -282,7 +282,7 @@ func (r *Reader) once(ctx context.Context, q *Request) (rep broker.TurnReply, er
 	return rep, err
 }
 
-// scriptTurn makes a turn by the script turn, which leaves reading to another where it can.
+// scriptTurn runs a turn with the turn script, which leaves reading bodies to a separate command where it can.
 func (r *Reader) scriptTurn(ctx context.Context, q *Request) (*turnReply, error) {
 	q.Number = ""
 	var err error
@@ -313,7 +313,7 @@ func (r *Reader) scriptTurn(ctx context.Context, q *Request) (*turnReply, error)
 	return t, r.addRange(ctx, q, t)
 }
 
-// understand reads what the script turn answered.
+// understand parses the turn script's reply.
 func understand(r *Reader, v any) (*turnReply, error) {
 	t, ok := readTurn(v, r.decode, r.wantsEps)
 	if err := r.refusal(t.refusal); err != nil {
@@ -325,7 +325,7 @@ func understand(r *Reader, v any) (*turnReply, error) {
 	return t, nil
 }
 
-// accept takes on what the server said of a call, and returns it as the host is told.
+// accept updates the reader from a call's reply, and converts it for the host.
 func (r *Reader) accept(q *Request, t *turnReply) (broker.TurnReply, error) {
 	if t.endpoints {
 		if r.wantsEps = r.readEndpoints(&t.rest); t.rest.Bad {
@@ -349,8 +349,8 @@ func (r *Reader) accept(q *Request, t *turnReply) (broker.TurnReply, error) {
 	return rep, nil
 }
 
-// complete does what a reply leaves to do: a lost group is made again, now or before the next turn, and what the entries of units do
-// not carry is looked up. Its error says why nobody can see the units.
+// complete does the follow-up work of a reply: it recreates a lost consumer group, now or before the next turn, and looks up what
+// the units' entries do not carry. After an error the units cannot be delivered.
 func (r *Reader) complete(ctx context.Context, t *turnReply, units []*broker.Unit) error {
 	if t.status == "NOGROUP" {
 		r.makeGroup(ctx)
@@ -380,7 +380,7 @@ func (r *Reader) Renew(ctx context.Context) error {
 	}
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	// A resume that has no answer yet may have been done: then the old name is gone, which says nothing.
+	// An unanswered resume may have succeeded. Then the old name is gone, which does not mean that the lease is lost.
 	if v == "FENCED" && r.current == name && r.next == "" {
 		return broker.ErrLockLost.With("reader %s of queue %q: its lease has ended, or the server lost its last writes", name, r.queue)
 	}

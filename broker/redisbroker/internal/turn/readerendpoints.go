@@ -8,7 +8,7 @@ import (
 	"parley/broker/redisbroker/internal/record"
 )
 
-// readEndpoints reads the endpoints that a turn's reply carries, and reports whether one of them was news: then more may be.
+// readEndpoints parses the endpoints in a turn's reply, and reports whether any was not cached yet, in which case more may follow.
 func (r *Reader) readEndpoints(c *Cursor) (news bool) {
 	for range c.count() {
 		h, line, _ := strings.Cut(c.Line(), " ")
@@ -24,8 +24,8 @@ func (r *Reader) readEndpoints(c *Cursor) (news bool) {
 	return news
 }
 
-// fillDialogs adds what the entries of dialog messages do not carry: services, contract, priority. A turn whose reply did not carry
-// them, since the last one brought no news, looks for them; it has a part of the lease for that, and the next one brings them.
+// fillDialogs adds the fields that dialog entries do not carry: services, contract and priority. If the reply had no endpoints (because the
+// previous one had no new ones), it fetches them within a fraction of the lease, and the next reply includes them again.
 func (r *Reader) fillDialogs(ctx context.Context, units []*broker.Unit) error {
 	var handles []string
 	var lacking []*broker.Message

@@ -8,8 +8,8 @@ import (
 	"parley/broker/redisbroker/internal/record"
 )
 
-// recall receives the deferred messages that opt names by their numbers, all or none. A call whose reply was lost is made again, once what it
-// had delivered is released.
+// recall receives the deferred messages that opt names by their numbers, all or none. After a lost reply it releases what that call
+// delivered, and retries.
 func (rc *Receiver) recall(ctx context.Context, prefix, path string, opt *broker.ReceiveOptions) ([]broker.Delivery, error) {
 	var numbers []int64
 	for _, n := range opt.Numbers {

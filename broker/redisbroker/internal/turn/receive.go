@@ -31,7 +31,7 @@ type Receiver struct {
 	backlogs backlogs
 }
 
-// NewReceiver returns one that waits for messages by the hints of hub.
+// NewReceiver returns a Receiver that waits for messages through hub's notifications.
 func NewReceiver(hub *wake.Hub, conn *conn.Client, dir *catalog.Directory, replicas *catalog.Replicas, promoter *promote.Promoter, effects *effect.Encoder, readers *Readers) *Receiver {
 	return &Receiver{hub: hub, conn: conn, dir: dir, replicas: replicas, promoter: promoter, effects: effects, readers: readers}
 }
@@ -61,7 +61,7 @@ func (rc *Receiver) receive(ctx context.Context, path string, opt wanted) ([]bro
 	if err != nil {
 		return nil, err
 	}
-	if broker.ParsePath(path).Sub == broker.SubNone && len(opt.Numbers) == 0 { // what is deferred stays
+	if broker.ParsePath(path).Sub == broker.SubNone && len(opt.Numbers) == 0 { // deferred messages are not forwarded
 		if err := forwards(queue, &e.Settings); err != nil {
 			return nil, err
 		}
@@ -93,7 +93,7 @@ func (rc *Receiver) receive(ctx context.Context, path string, opt wanted) ([]bro
 	return poll.run(ctx, group+"|"+opt.Conversation)
 }
 
-// wantSession checks what a receive says of sessions, and has one that names a session take messages of one group.
+// wantSession validates a receive's session options, and limits a receive of a named session to one group.
 func wantSession(path string, required bool, opt *broker.ReceiveOptions) error {
 	sub := broker.ParsePath(path).Sub != broker.SubNone
 	switch wants := opt.Session != "" || opt.NextSession; {
@@ -126,7 +126,7 @@ func (rc *Receiver) receiveGroup(ctx context.Context, queue, prefix string, opt 
 		return record.LockOf(v), nil
 	}
 	if opt.Session != "" || opt.NextSession {
-		return record.SessionGroup(opt.Session), nil // the lock of no id stands for any session
+		return record.SessionGroup(opt.Session), nil // the lock name with an empty id means any session
 	}
 	if opt.Group == "" {
 		return "", nil
@@ -142,7 +142,7 @@ func (rc *Receiver) receiveGroup(ctx context.Context, queue, prefix string, opt 
 	return g, nil
 }
 
-// promoteAndReceive makes ready what is due, and receives. It never reports a queue as empty without a promotion.
+// promoteAndReceive promotes due messages, and receives. It never reports a queue as empty without a promotion.
 func (rc *Receiver) promoteAndReceive(ctx context.Context, prefix, path, group string, opt wanted) ([]broker.Delivery, error) {
 	if opt.promotedUntil = rc.backlogs.promotedUntil(prefix); opt.promotedUntil != 0 {
 		if err := rc.promoter.PromoteTopic(ctx, prefix); err != nil {
@@ -160,8 +160,8 @@ func (rc *Receiver) promoteAndReceive(ctx context.Context, prefix, path, group s
 	return rc.receiveMany(ctx, prefix, path, group, opt)
 }
 
-// receiveMany takes what is there, in calls of bounded size. What was taken before a call that fails is returned without its error.
-// Redis's memory does not limit what compressed bodies expand to, so it also stops at record.MaxExpandedBytes.
+// receiveMany receives the available messages in calls of bounded size. If a later call fails, it returns the messages so far
+// without an error. Redis's memory does not limit what compressed bodies expand to, so it also stops at record.MaxExpandedBytes.
 func (rc *Receiver) receiveMany(ctx context.Context, prefix, path, group string, opt wanted) ([]broker.Delivery, error) {
 	var out []broker.Delivery
 	groups, messages := opt.Max, max(opt.Max, opt.Top)
@@ -190,7 +190,7 @@ func (rc *Receiver) receiveMany(ctx context.Context, prefix, path, group string,
 	return out, nil
 }
 
-// countGroups is how many groups and plain messages d is of.
+// countGroups counts the distinct groups and the plain messages in d.
 func countGroups(d []broker.Delivery) int {
 	n, seen := 0, map[string]bool{}
 	for i := range d {
@@ -202,8 +202,8 @@ func countGroups(d []broker.Delivery) int {
 	return n
 }
 
-// receiveOnce takes up to n messages of up to that many groups, and says whether more may be there. When it cannot tell what it took, or not
-// show it, all of it goes back uncounted.
+// receiveOnce receives up to n messages from up to groups groups, and reports whether more may be waiting. If the reply is lost or cannot be
+// decoded, everything is released uncounted.
 func (rc *Receiver) receiveOnce(ctx context.Context, prefix, path, group string, n, groups int, messages decode, opt wanted) ([]broker.Delivery, broker.TurnReply, error) {
 	q := &Request{
 		Now: rc.conn.Now(), Direct: !rc.conn.Clustered(), Lease: opt.Lock.Milliseconds(), Most: groups, Top: opt.Top, Group: group, Conversation: opt.Conversation,
@@ -224,7 +224,7 @@ func (q *Request) tokens(n int) []string {
 	return tokens
 }
 
-// deliveries are what a script delivered under tokens when it answered v to q, with the rest of its reply.
+// deliveries parses v, a script's reply to q, into the deliveries under tokens and the rest of the reply.
 func (rc *Receiver) deliveries(ctx context.Context, prefix, path string, lock time.Duration, q *Request, tokens []string, messages decode, v any, err error) ([]broker.Delivery, broker.TurnReply, error) {
 	if server.Infrastructure(err) {
 		if err := rc.giveBackTokens(ctx, prefix, lock, tokens); err != nil {
@@ -244,8 +244,8 @@ func (rc *Receiver) deliveries(ctx context.Context, prefix, path string, lock ti
 	if err = corruptTurn(path); ok && t.refusal == "" {
 		rep, err = r.received(ctx, q, t)
 	}
-	if err != nil { // nobody has seen what was delivered
-		_ = rc.giveBackTokens(ctx, prefix, lock, tokens) // what fails here as well is for the locks' end
+	if err != nil { // the caller never saw these deliveries
+		_ = rc.giveBackTokens(ctx, prefix, lock, tokens) // if this fails too, the locks expire
 		return nil, broker.TurnReply{}, err
 	}
 	if len(r.aside) > 0 {
@@ -260,7 +260,7 @@ func (rc *Receiver) deliveries(ctx context.Context, prefix, path string, lock ti
 	return out, rep, nil
 }
 
-// nothingFrom is the error that a receive's one-word answer stands for; nil for a reply.
+// nothingFrom converts a receive's one-word reply to an error, or returns nil for a regular reply.
 func nothingFrom(path, word string) error {
 	word, numbers, _ := strings.Cut(word, " ")
 	switch word {
@@ -281,7 +281,7 @@ func nothingFrom(path, word string) error {
 	return nil
 }
 
-// received takes on all that receive answered, or says why nobody can see it.
+// received processes the receive script's reply, or returns why its messages cannot be delivered.
 func (r *Reader) received(ctx context.Context, q *Request, t *turnReply) (broker.TurnReply, error) {
 	for _, h := range t.units {
 		if h.unit.Slot < 0 || h.unit.Slot >= len(q.Free) {
@@ -299,8 +299,8 @@ func (r *Reader) received(ctx context.Context, q *Request, t *turnReply) (broker
 	return rep, unseen
 }
 
-// giveBackTokens releases, uncounted, whatever tokens hold that nobody was told of, also when the receiver has given up. When the
-// server does not answer it is tried on in the background.
+// giveBackTokens releases, uncounted, the messages of tokens that no caller got, even if the receiver's context has ended. If the
+// server does not answer, it retries in the background.
 func (rc *Receiver) giveBackTokens(ctx context.Context, prefix string, lock time.Duration, tokens []string) error {
 	start := time.Now()
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), server.CallTimeout)

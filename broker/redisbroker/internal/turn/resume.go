@@ -13,8 +13,8 @@ import (
 	"parley/broker/redisbroker/internal/server"
 )
 
-// resume takes the reader on under a new name after a call whose outcome is unknown, and returns which of its units it still
-// holds, and what that call did with units it settled otherwise than by a plain commit. It tries until the lease must have ended.
+// resume re-registers the reader under a new name after a call with an unknown outcome. It returns which units the reader still holds, and
+// the result codes of those that the call settled other than by a plain commit. It retries until the lease has expired.
 func (r *Reader) resume(ctx context.Context, settle []broker.Settlement) (map[uint64]bool, map[int]string, error) {
 	settling := map[uint64]bool{}
 	for i := range settle {

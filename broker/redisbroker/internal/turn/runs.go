@@ -7,7 +7,7 @@ import (
 )
 
 // runsPause is for how many turns a reader asks for no runs after it has released one because of a message that cannot be decoded. By then that
-// message has come alone.
+// message has been delivered on its own.
 const runsPause = 64
 
 // askForRuns has the script take TOP as the length of a run (lazy/runs.lua), if req allows runs.

@@ -12,7 +12,7 @@ import (
 	"parley/broker/redisbroker/internal/record"
 )
 
-// Settle implements broker.Receiver. Whoever knows the token may settle (RM-8).
+// Settle implements broker.Receiver. Any client with the token may settle (RM-8).
 func (rc *Receiver) Settle(ctx context.Context, path, token string, s broker.Settlement) (broker.SettleResult, error) {
 	res, err := rc.SettleMany(ctx, path, []broker.TokenSettlement{{Token: token, Settlement: s}})
 	if err != nil {
@@ -69,7 +69,7 @@ func (rc *Receiver) SettleManyOn(ctx context.Context, serverName, path string, m
 	return out, nil
 }
 
-// checkSettlement refuses what cannot be done to a message of path, before anything is settled.
+// checkSettlement rejects a settlement that is not allowed for a message of path, before anything is settled.
 func checkSettlement(path string, s *broker.Settlement) error {
 	changes := s.Verdict == broker.VerdictRollback && len(s.Properties)+len(s.Removed) > 0
 	switch dead := broker.ParsePath(path).Sub != broker.SubNone; {
@@ -98,7 +98,7 @@ func isOfWorkflow(e broker.Effect) bool {
 	return e.Kind == broker.EffectJournal || e.Kind == broker.EffectChild
 }
 
-// settleTokens makes one call of the script. One whose reply was lost is repeated as it was, and answers what it did before.
+// settleTokens calls the settle script once. After a lost reply it repeats the call, which then returns the earlier result.
 func (rc *Receiver) settleTokens(ctx context.Context, serverName, prefix, queue string, many []broker.TokenSettlement) ([]broker.SettleResult, error) {
 	q := &Request{
 		Now: rc.conn.Now(), Direct: !rc.conn.Clustered(), Namespace: record.Escape(rc.conn.Namespace()),

@@ -9,23 +9,24 @@ import (
 	"parley/broker"
 )
 
-// maySettleAndRead reports whether q may be a turn of settleAndRead. What is put back on the queue the script plain would not hand out.
+// maySettleAndRead reports whether q can use settleAndRead. It cannot if it puts messages back, since the plain script would not
+// deliver those.
 func maySettleAndRead(ctx context.Context, r *Reader, q *Request) bool {
 	return len(q.Free) > 0 && r.hasTurn && !r.ranged && readsPlain(ctx, r) && !slices.ContainsFunc(q.settle, func(s broker.Settlement) bool {
 		return s.Verdict != broker.VerdictCommit && s.Verdict != broker.VerdictDeadLetter
 	})
 }
 
-// settleAndRead makes a turn of a queue of plain messages that settles more than plain commits: the script turn settles, and what is received is
-// read behind it as plainTurn reads it, all in one transaction. So the bodies pass through no script here either. It returns nothing when the
-// server is full: then nothing was done.
+// settleAndRead runs a turn on a queue of plain messages whose settlements are not all plain commits. In one transaction, the turn script
+// settles and the next messages are read as in plainTurn, so bodies bypass Lua. It returns nil, with nothing done, if the server is out of
+// memory.
 func (r *Reader) settleAndRead(ctx context.Context, q *Request) (*turnReply, error) {
 	settling, reading := *q, *q
 	settling.Free, settling.Empty = nil, 0
-	reading.Plain, reading.Bytes, reading.Last = nil, 0, q.Number // what the first script does is done when the second begins
+	reading.Plain, reading.Bytes, reading.Last = nil, 0, q.Number // the first script has already settled when the second begins
 	a, err := r.ReadAhead(ctx, evaluates(ctx, r, "plain", &reading, &PlainLayout), len(q.Free), evaluates(ctx, r, "turn", &settling, &TurnLayout))
 	if err != nil {
-		r.Plain = false // what the script turn has to say it says alone
+		r.Plain = false // the next turn uses the turn script alone
 		if redis.HasErrorPrefix(err, "OOM") {
 			return nil, nil
 		}

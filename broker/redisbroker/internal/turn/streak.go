@@ -15,7 +15,7 @@ const (
 // streak is how long a reader has kept a group. It is nil for a plain message, and for a follower in a run.
 type streak struct {
 	began time.Time
-	units int // handed over since
+	units int // units delivered during the streak
 	ended bool
 }
 

@@ -12,25 +12,26 @@ import (
 	"parley/broker/redisbroker/internal/record"
 )
 
-// Request is one call that settles messages, delivers others, or both: of a reader by the scripts turn and plain, by lock tokens
-// by receive and settle. A layout says what of it a script takes. The args point into it, so what they took stays as it is.
+// Request is one call that settles messages, delivers others, or both. Readers use the turn and plain scripts; lock tokens use
+// receive and settle. A Layout selects the fields that a script takes. The arguments point into the Request, so it must not
+// change while they are in use.
 type Request struct {
 	Reader    string // its name
-	Now       string // in place of the server's clock, "" for that
+	Now       string // overrides the server's clock; "": no override
 	Lease     int64  // ms, of the reader or of each token
 	Top       int    // messages of one group at most
 	Most      int    // groups and plain messages at most, by tokens
-	Free      []any  // slots, or tokens, that may get something
-	Empty     int    // the first of these slots, which have no unit
+	Free      []any  // slots, or tokens, that may get a unit
+	Empty     int    // how many leading slots of Free hold no unit
 	Held      string // record of the units still held after the call
 	Namespace string // escaped
-	Client    string // for people: who receives, escaped, or who settles
+	Client    string // for display: the client that receives (escaped) or settles
 	Number    string // of this call; "" before it is sent
 	Last      string // number of the last answered call that settled or delivered something
-	First     int64  // least number of the committed messages when the others follow it without a gap, else 0
+	First     int64  // lowest number of the committed messages if they are consecutive, else 0
 
 	Group, Conversation string // to receive from; "" is any
-	Workflows           bool   // the receiver runs them
+	Workflows           bool   // the receiver runs workflows
 	PromotedUntil       int64  // see ReceiveLayout
 
 	Direct, WithState, WithEndpoints, ByRange bool
@@ -71,7 +72,7 @@ func passOf(s *broker.Settlement) int {
 	return 0
 }
 
-// offer makes free what req offers, without slots that an uncertain unit has for itself.
+// offer sets q.Free to req's free slots, except those that an uncertain unit occupies exclusively.
 func (q *Request) offer(req *broker.TurnRequest, closed map[int]bool) {
 	q.Free, q.Empty = make([]any, 0, len(req.Free)), req.Empty
 	for i, s := range req.Free {
@@ -85,7 +86,7 @@ func (q *Request) offer(req *broker.TurnRequest, closed map[int]bool) {
 	}
 }
 
-// joinedSlots is the free slots, each behind a blank.
+// joinedSlots returns the free slots, each preceded by a space.
 func (q *Request) joinedSlots() []byte {
 	text := make([]byte, 0, 3*len(q.Free))
 	for _, slot := range q.Free {
@@ -94,7 +95,7 @@ func (q *Request) joinedSlots() []byte {
 	return text
 }
 
-// sized returns vector, or for its first values a new one with room for so many a unit.
+// sized returns vector, or if it is still empty a new one with room for perUnit values per unit.
 func (q *Request) sized(vector []any, perUnit int) []any {
 	if vector == nil {
 		return make([]any, 0, perUnit*len(q.settle))
@@ -102,7 +103,7 @@ func (q *Request) sized(vector []any, perUnit int) []any {
 	return vector
 }
 
-// commit adds a unit that commits. hot: its group is not to be handed over.
+// commit adds a unit that commits. hot means that its group must be released rather than kept by this reader.
 func (q *Request) commit(u *broker.Unit, h *held, hot bool) {
 	grouped := u.Group != ""
 	q.Bytes += h.size
@@ -150,7 +151,7 @@ func (q *Request) consume(m *broker.Message, atts, grouped bool) {
 	}
 }
 
-// other adds a unit that does not commit. aside: it is of no messages of ours.
+// other adds a unit that does not commit. aside means that its messages are undecodable.
 func (q *Request) other(s *broker.Settlement, aside bool) {
 	v := verdictOf(s, record.ClientOf(q.Reader))
 	if aside && v.kind == "D" {
@@ -163,7 +164,7 @@ func (q *Request) other(s *broker.Settlement, aside bool) {
 	q.Others = v.append(q.Others)
 }
 
-// token adds what becomes of the message of a lock token.
+// token adds the settlement of a lock token.
 func (q *Request) token(s *broker.TokenSettlement) {
 	v := verdictOf(&s.Settlement, q.Client)
 	q.Others = v.append(append(q.Others, record.TokenReader(s.Token), v.kind))
@@ -180,7 +181,7 @@ func (q *Request) addEffects(ctx context.Context, encoder *effect.Encoder, n int
 	return encoder.EncodeEffects(ctx, &q.List, n, queue, s.Unit, s.Effects)
 }
 
-// shorten takes the shortcuts that the lists allow.
+// shorten replaces argument lists with compact forms where possible.
 func (q *Request) shorten() {
 	if !q.OtherLanes {
 		q.First = firstOfRow(q.Plain, q.Refs)
@@ -190,10 +191,10 @@ func (q *Request) shorten() {
 	}
 }
 
-// leastRow is from how many messages on it pays to ask whether they are the head of their stream.
+// leastRow is the number of messages from which it pays to check whether they are the head of their stream.
 const leastRow = 8
 
-// firstOfRow returns the least number of the refs when they are a row without a gap, in any order, else 0.
+// firstOfRow returns the lowest sequence number of the refs if they are consecutive, in any order, else 0.
 func firstOfRow(vectors ...[]any) int64 {
 	n, least, greatest := int64(0), int64(math.MaxInt64), int64(0)
 	for _, refs := range vectors {
@@ -212,17 +213,17 @@ func firstOfRow(vectors ...[]any) int64 {
 	return least
 }
 
-// verdict is how the scripts turn and settle are told what becomes of a unit.
+// verdict is a unit's settlement in the form that the turn and settle scripts take.
 type verdict struct {
 	kind                   string // C, F, or one of lazy/verdicts.lua
 	pause                  int64  // ms, −1: by the queue's settings
 	random                 string // 0…1, for the jitter of a pause
 	last, reason, describe string // the last error; of a dead letter, its reason and description
 	by                     string // who made the attempt, when it is kept; see record.AttemptBy
-	changes                string // properties for the next deliveries, in the place of a reason
+	changes                string // property changes for later deliveries, passed in the reason's position
 }
 
-// verdictOf is the verdict of client on a unit.
+// verdictOf converts client's settlement s to a verdict.
 func verdictOf(s *broker.Settlement, client string) verdict {
 	v := verdict{kind: "C", pause: -1, random: "0", last: s.FailReason, reason: s.Reason, describe: s.Description}
 	if s.FailText != "" {
@@ -263,7 +264,7 @@ func verdictOf(s *broker.Settlement, client string) verdict {
 	return v
 }
 
-// uncountedFlags stands in the place of the description of a unit that is postponed or released.
+// uncountedFlags returns the flags that are passed in the description's position for a postponed or released unit.
 func uncountedFlags(s *broker.Settlement) string {
 	switch {
 	case s.Refund:

@@ -10,28 +10,28 @@ import (
 	"parley/broker/redisbroker/internal/record"
 )
 
-// turnReply is what a script answered that settles or delivers messages. It is read whole before anything goes by it.
+// turnReply is the reply of a script that settles or delivers messages. It is parsed completely before it is acted on.
 type turnReply struct {
-	refusal               string // the one word that it answered in place of all the rest
+	refusal               string // the one-word reply, if the script rejected the call
 	status                string // ON, OFF, or NOGROUP when a lane has lost its group
 	again                 bool   // more may be deliverable
 	alone                 bool   // a unit waits that must run alone
-	plain                 bool   // the next turn may be one of the script plain
+	plain                 bool   // the next turn may use the plain script
 	state                 bool   // the units carry state
 	ready                 int64
 	entrySize             int // to assume for messages that were not read yet
 	now                   time.Time
 	due                   time.Time      // zero: nothing
-	codes                 map[int]string // what settling led to, by the number that the script gives the unit; a plain commit has none
-	tokens                []string       // the same of each token, by settle
+	codes                 map[int]string // settlement results by the script's unit number; a plain commit has none
+	tokens                []string       // the result of each token, from the settle script
 	units                 []*held
 	unitCount             int             // in the reply itself
-	counted               int             // plain messages that are read apart from the script
+	counted               int             // plain messages that are read outside the script
 	ranged                bool            // the queue is in format 4
 	rangeAfter, rangeLast string          // ids; see scripts/lib/range.lua
-	top                   int64           // the greatest number that is ours
-	broken                map[string]bool // refs of what is delivered and is no message of ours
-	endpoints             bool            // what never changes of the endpoints follows, at rest
+	top                   int64           // the highest sequence number that Parley assigned
+	broken                map[string]bool // refs of delivered entries that are malformed
+	endpoints             bool            // rest continues with the endpoints' immutable fields
 	rest                  Cursor          // what is not read yet
 }
 
@@ -40,14 +40,14 @@ type held struct {
 	unit    *broker.Unit
 	atts    bool          // its messages have stored counts, to be dropped at commit
 	alone   bool          // uncertain: nothing else may go into its slot
-	aside   bool          // its messages are no messages of ours
+	aside   bool          // its messages are malformed
 	follows bool          // another unit of its run comes before it
 	size    int           // of its messages
 	from    *record.Range // in which it came, or nil
 	streak  *streak
 }
 
-// decode makes m, which is zero, the message of an entry: where it is stored, its header and its body. It reports whether that is one of ours.
+// decode fills m, which must be zero, from an entry's ref, header and body. It reports whether the entry is a valid Parley message.
 type decode func(m *broker.Message, ref, head string, body []byte) bool
 
 func (t *turnReply) readResults(c *Cursor) {
@@ -61,8 +61,8 @@ func (t *turnReply) readResults(c *Cursor) {
 	}
 }
 
-// readTurn reads what turn or receive answered: one word, or the list that scripts/lib/turn_reply.lua describes. endpoints: it was asked for these. ok is false when
-// the reply is broken.
+// readTurn parses the reply of turn or receive: one word, or the list that scripts/lib/turn_reply.lua describes. endpoints says whether they were requested. ok is
+// false if the reply is malformed.
 func readTurn(v any, messages decode, endpoints bool) (t *turnReply, ok bool) {
 	t = &turnReply{}
 	if t.refusal, ok = v.(string); ok {
@@ -174,9 +174,9 @@ func (t *turnReply) add(h *held, messages decode, e *entry) *broker.Message {
 	return m
 }
 
-// answer is what the host is told of the call, besides units and results.
+// answer returns the TurnReply for the host, without units and results.
 func (t *turnReply) answer() broker.TurnReply {
-	again := t.again || t.status == "NOGROUP" || len(t.broken) > 0 // what could not be read now can be soon
+	again := t.again || t.status == "NOGROUP" || len(t.broken) > 0 // what could not be read now will be readable soon
 	return broker.TurnReply{Again: again, Alone: t.alone, Off: t.status == "OFF", Waiting: t.ready, Now: t.now, NextDue: t.due}
 }
 
@@ -216,7 +216,7 @@ func settleResult(s *broker.Settlement, code string) broker.SettleResult {
 	return res
 }
 
-// setCounts reads delivery,poison,uncertain, behind which may stand changed properties, and reports whether the unit is uncertain.
+// setCounts parses delivery,poison,uncertain and any changed properties after them, and reports whether the unit is uncertain.
 func setCounts(m *broker.Message, s string) bool {
 	f := strings.SplitN(s, ",", 4)
 	if len(f) < 3 {

@@ -17,7 +17,7 @@ type waitLines struct {
 type waitQueue struct {
 	lines map[string]*waitLine
 
-	probing  chan struct{} // has room while nobody probes; guards the fields below
+	probing  chan struct{} // semaphore held during a probe; guards the fields below
 	probed   probe
 	probedAt time.Time
 }
@@ -26,10 +26,10 @@ type waitQueue struct {
 type waitLine struct {
 	queue   *waitQueue
 	members int
-	head    chan struct{} // has room while nobody is first; Go serves blocked senders in order
+	head    chan struct{} // semaphore held by the first in line; Go serves blocked senders in order
 }
 
-// probe is what a queue's meta says to waiting receives.
+// probe is the part of a queue's meta that waiting receives poll.
 type probe struct {
 	atRest  bool      // nothing became deliverable since a receive found nothing, and nothing is due
 	changes string    // the queue's change counter

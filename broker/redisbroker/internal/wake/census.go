@@ -34,7 +34,7 @@ type Census struct {
 	trustedAt  time.Time // the end of olderGrace
 }
 
-// NewCensus returns one for the namespace of conn.
+// NewCensus returns a Census for the namespace of conn.
 func NewCensus(conn *conn.Client) *Census { return &Census{conn: conn} }
 
 // HasOlder reports whether an older client is connected, or may be. While Redis does not answer, the last count stands.
@@ -47,7 +47,7 @@ func (c *Census) HasOlder(ctx context.Context) bool {
 	return c.takenAt.IsZero() || c.foundOlder || isInGrace
 }
 
-// refresh counts if that is due.
+// refresh recounts the older clients if the last count is stale.
 func (c *Census) refresh(ctx context.Context, now time.Time) {
 	c.mu.Lock()
 	isDue := now.Sub(c.triedAt) >= censusInterval

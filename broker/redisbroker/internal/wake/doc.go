@@ -1,3 +1,3 @@
-// Package wake owns the one subscription of a client, with wake-ups, hints of what is due and news. It may use package conn
-// and lower layers. It is used by whoever waits for something: receivers, hosts, followers of events, maintenance.
+// Package wake manages a client's single pub/sub subscription, which carries wake-ups, due times and event notifications. It may
+// use package conn and lower layers. It is used by everything that waits: receivers, hosts, event followers and maintenance.
 package wake

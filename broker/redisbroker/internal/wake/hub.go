@@ -15,8 +15,8 @@ import (
 	"parley/broker/redisbroker/internal/server"
 )
 
-// Hub is the one subscription of a Broker: wake-ups, due hints and event hints of all queues of the namespace. It is made when
-// somebody first listens, and goes on until the Broker is closed.
+// Hub is a Broker's single pub/sub subscription, for the wake-ups, due times and event notifications of all queues of the
+// namespace. It starts with the first listener and runs until the Broker is closed.
 type Hub struct {
 	conn   *conn.Client
 	on     Hooks
@@ -27,18 +27,18 @@ type Hub struct {
 	plugs  map[int]func(plugin string)
 	jobs   map[jobName][]chan struct{}
 	news   map[int]func() // called when an event was written, or may have been
-	newsN  uint64         // how often they were
+	newsN  uint64         // number of event notifications so far
 	nextID int
 	closed bool
-	stop   chan struct{} // closed with it
+	stop   chan struct{} // closed when the hub is closed
 	onPong func()        // set by tests before the first subscription
-	ready  bool          // the subscription stands
+	ready  bool          // the subscription is established
 	done   chan struct{}
 }
 
-// Hooks are what this client does about what the hub hears, whoever else listens.
+// Hooks are the client's own callbacks for the hub's notifications, independent of other listeners.
 type Hooks struct {
-	Lost    func()                        // anything may have been missed: behind a new subscription there may be another server
+	Lost    func()                        // notifications may have been missed, and the new subscription may be on another server
 	Due     func(prefix string, ms int64) // something of prefix is due at ms
 	Woken   func(prefix string)           // something became deliverable there
 	Defined func()                        // the definitions have changed
@@ -49,7 +49,7 @@ func New(conn *conn.Client, on Hooks) *Hub {
 	return &Hub{conn: conn, on: on, chans: map[chan struct{}]string{}, wakes: map[int]func(string){}, news: map[int]func(){}, jobs: map[jobName][]chan struct{}{}, plugs: map[int]func(string){}, stop: make(chan struct{})}
 }
 
-// Watch returns a channel that gets a value when something of prefix was woken, and a function that ends it.
+// Watch returns a channel that is signalled by each wake-up for prefix, and a function that unregisters it.
 func (h *Hub) Watch(prefix string) (<-chan struct{}, func()) {
 	ch := make(chan struct{}, 1)
 	h.mu.Lock()
@@ -66,7 +66,7 @@ func (h *Hub) Watch(prefix string) (<-chan struct{}, func()) {
 // listen calls wake with the prefix of each woken queue, and "" when wake-ups may have been missed.
 func (h *Hub) listen(wake func(prefix string)) (stop func()) { return h.listenAmong(h.wakes, wake) }
 
-// listenAmong adds f to the listeners in all, and calls it with "" once the subscription stands.
+// listenAmong adds f to the listeners in all, and calls it with "" once the subscription is established.
 func (h *Hub) listenAmong(all map[int]func(string), f func(string)) (stop func()) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
@@ -91,7 +91,7 @@ func (h *Hub) Begin() {
 	h.start()
 }
 
-// start is begin; h.mu is held.
+// start is Begin with h.mu held.
 func (h *Hub) start() {
 	if h.sub != nil || h.closed {
 		return
@@ -101,12 +101,12 @@ func (h *Hub) start() {
 	go h.loop(h.sub, h.done)
 }
 
-// A subscription on which nothing comes for so long is asked for a sign of life, and made again when none comes for as long once more:
-// a connection that went silent looks like one on which nothing happens.
+// hubSilence is how long a subscription may be silent before it is pinged, and then again before it is replaced: a dead connection
+// looks like an idle one.
 const hubSilence = 1500 * time.Millisecond
 
-// loop reads the subscription without go-redis's channel, which saves a goroutine switch a wake-up. It says once that
-// wake-ups are lost, and once that they come again; then everything that sleeps looks.
+// loop reads the subscription without go-redis's channel, which saves a goroutine switch per wake-up. It logs once when
+// wake-ups are lost and once when they resume, and then wakes all listeners.
 func (h *Hub) loop(sub server.Subscription, done chan struct{}) {
 	defer close(done)
 	lost, said, asked := true, false, false
@@ -217,7 +217,7 @@ func (h *Hub) message(p string) {
 	}
 }
 
-// HintDue tells this client that something of prefix is due at ms, as a script tells all of them.
+// HintDue tells only this client that prefix has work due at ms, as a script's notification would tell all clients.
 func (h *Hub) HintDue(prefix string, ms int64) { h.on.Due(prefix, ms) }
 
 // ListenNews calls f when an event was written to any queue, and when that may have been missed.
@@ -235,7 +235,7 @@ func (h *Hub) ListenNews(f func()) (stop func()) {
 	}
 }
 
-// NewsSoFar is how often an event was written, or may have been, since this client listens.
+// NewsSoFar returns how many event notifications, including possibly missed ones, this client has had.
 func (h *Hub) NewsSoFar() uint64 {
 	h.mu.Lock()
 	defer h.mu.Unlock()

@@ -25,7 +25,7 @@ const (
 	MaxSchemaBytes = 4 << 20          // of them together
 	MaxXMLBytes    = 64 << 20         // of a body checked against an XML schema
 	MaxXMLParts    = 200_000          // elements and attributes of such a body
-	MaxXMLModel    = 10_000           // elements of a definition in an XML schema with its groups written out
+	MaxXMLModel    = 10_000           // elements in one XML schema definition, with its groups expanded
 	MaxXMLTime     = 30 * time.Second // of a check against an XML schema
 	MaxNumber      = 400              // characters of a JSON number, and size of its exponent, where a schema is applied
 )
@@ -33,12 +33,12 @@ const (
 // Bounds of JSON schemas and of the work of a check. A step is about one schema applied to one value.
 const (
 	MaxSteps        = 1 << 20 // of one check
-	MaxStepsByte    = 4       // more of them for each byte of the body
+	MaxStepsByte    = 4       // additional steps per byte of the body
 	MaxSchemaParts  = 10_000  // objects, true and false in the schemas of one message type
-	MaxStrayRefs    = 200     // different references to places where no keyword holds a schema
-	MaxSchemaChain  = 64      // schemas that lead to each other for the same value
+	MaxStrayRefs    = 200     // distinct references to locations where no keyword holds a schema
+	MaxSchemaChain  = 64      // length of a chain of schemas applied to the same value
 	MaxPatternBytes = 4 << 10 // of one pattern
-	MaxPatternSize  = 1 << 18 // instructions of all patterns of one message type, what is repeated counted as often
+	MaxPatternSize  = 1 << 18 // instructions in all patterns of one message type, with repetitions expanded
 )
 
 var (
@@ -74,10 +74,10 @@ type Validator struct {
 	check checkFunc // nil for none
 }
 
-// checkFunc checks a body that is not empty. It returns nil, an *Error, or the end of ctx.
+// checkFunc checks a body that is not empty. It returns nil, an *Error, or ctx's error.
 type checkFunc func(ctx context.Context, body []byte) error
 
-// quick is a check whose time is in proportion to the body and that needs no context.
+// quick adapts a linear-time check, which needs no context, to a checkFunc.
 func quick(check func(body []byte) *Error) checkFunc {
 	return func(_ context.Context, body []byte) error {
 		if err := check(body); err != nil {

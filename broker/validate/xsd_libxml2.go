@@ -73,7 +73,7 @@ func (g *grammar) check(body []byte) *Error {
 	if err != nil {
 		return malformed(ValidXML, err)
 	}
-	if parts > MaxXMLParts { // each may leave an error of 2 KiB behind, and the library keeps all of them
+	if parts > MaxXMLParts { // each part may produce an error of 2 KiB, and the library keeps all of them
 		return &Error{Kind: ValidXML, Reason: fmt.Sprintf("%d elements and attributes, at most %d are checked against a schema", parts, MaxXMLParts)}
 	}
 	err = g.handler.ValidateMem(body, xsdvalidate.ParsErrDefault)

@@ -11,8 +11,8 @@ import (
 	"time"
 )
 
-// patient lets callers give up a check that nobody can stop. Such a check runs on to its end and keeps its slot, so all checks of one
-// grammar together never take more than half of the processors. A body whose check takes longer than limit is refused.
+// patient lets callers stop waiting for a check that cannot be cancelled. The check runs to its end and keeps its slot, so the checks
+// of one grammar never use more than half of the processors. A body whose check takes longer than limit is rejected.
 func patient(check func(body []byte) *Error, limit time.Duration) checkFunc {
 	slots := make(chan struct{}, max(1, runtime.GOMAXPROCS(0)/2))
 	tooLong := &Error{Kind: ValidXML, Reason: fmt.Sprintf("the check was given up after %v: values match patterns of the schema in too many ways", limit)}
@@ -25,7 +25,7 @@ func patient(check func(body []byte) *Error, limit time.Duration) checkFunc {
 		ctx, cancel := context.WithTimeoutCause(ctx, limit, tooLong)
 		defer cancel()
 		result := make(chan *Error, 1)
-		body = bytes.Clone(body) // the caller may change his own as soon as he has given up
+		body = bytes.Clone(body) // the caller may modify its own copy once it stops waiting
 		go func() {
 			defer func() { <-slots }()
 			result <- check(body)
@@ -42,7 +42,7 @@ func patient(check func(body []byte) *Error, limit time.Duration) checkFunc {
 	}
 }
 
-// gaveUp is why ctx ended: an *Error when that is the fault of body and schema.
+// gaveUp returns why ctx ended: an *Error if the body and schema exceeded the time limit.
 func gaveUp(ctx context.Context) error {
 	var tooLong *Error
 	if errors.As(context.Cause(ctx), &tooLong) {

@@ -6,12 +6,12 @@ import (
 	"strings"
 )
 
-// models counts the elements of each definition of a collection with its groups written out, as libxml2 compiles them: a few groups that
-// have each other twice are millions.
+// models counts the elements of each definition with its groups expanded, as libxml2 compiles them: a few groups that each include the
+// next twice expand to millions.
 type models struct {
 	own    map[string]int      // elements of a definition itself
 	groups map[string][]string // groups that it refers to
-	size   map[string]int      // with these written out; 0 while it is being counted
+	size   map[string]int      // elements with groups expanded; 0 while being counted
 	open   string              // the definition that is being read
 }
 
@@ -34,7 +34,7 @@ func (m *models) element(t xml.StartElement, depth int) {
 	}
 }
 
-// check refuses a collection in which a definition is too large when it is written out.
+// check rejects a collection in which a definition is too large when expanded.
 func (m *models) check() error {
 	for definition := range m.groups {
 		if m.of(definition) > MaxXMLModel {
@@ -44,7 +44,7 @@ func (m *models) check() error {
 	return nil
 }
 
-// of returns at most MaxXMLModel+1. A group in itself counts as nothing there: libxml2 refuses it.
+// of returns a definition's expanded size, capped at MaxXMLModel+1. A recursive group counts as empty, since libxml2 rejects it.
 func (m *models) of(definition string) int {
 	if size, known := m.size[definition]; known {
 		return size

@@ -11,7 +11,7 @@ import (
 	"parley/host/guest"
 )
 
-// check refuses what no step can mean, and reads the bodies that stand in files.
+// check validates the cases, and loads the bodies that are in separate files.
 func (f *File) check() error {
 	if len(f.Cases) == 0 {
 		return f.doc.Refuse(errors.New("cases is missing or empty: a list of cases, each with a name and steps"), "cases")
@@ -40,12 +40,12 @@ func (f *File) check() error {
 	return nil
 }
 
-// refuse names the line of what stands at path, below at.
+// refuse adds to err the line of the value at path, relative to at.
 func (f *File) refuse(err error, at []any, path ...any) error {
 	return f.doc.Refuse(err, append(slices.Clone(at), path...)...)
 }
 
-// checkSeen reads what a handler may find beside its messages.
+// checkSeen validates and loads what a handler can read besides its own messages.
 func (f *File) checkSeen(c *Case, at []any) error {
 	if m := c.Steps[0].Messages; len(c.State)+len(c.StateBase64) > 0 && len(m) > 0 && m[0].group() == "" {
 		return f.refuse(errors.New("a plain message has no state: give the messages of the first step a session_id or conversation_handle"), at, "state")
@@ -103,7 +103,7 @@ func (f *File) checkStep(s *Step, first bool, at []any) error {
 	return f.checkWant(s.Want, append(slices.Clone(at), "want"))
 }
 
-// oneUnit refuses messages that no broker hands out together.
+// oneUnit rejects messages that a broker would never deliver in one unit.
 func oneUnit(all []Message) error {
 	for i := range all {
 		m, before := &all[i], &all[max(i-1, 0)]
@@ -130,7 +130,7 @@ func (m *Message) group() string {
 	return ""
 }
 
-// refusable are the functions that a broker can refuse.
+// refusable returns the ABI functions whose effects a broker can reject.
 func refusable() []string {
 	names := []string{endError, timerCron, "queue_peek", "dialog_retained"}
 	for _, name := range functions {
@@ -151,7 +151,7 @@ func checkRefusal(what, code string) error {
 	return nil
 }
 
-// checkWant reads what a step must lead to.
+// checkWant validates and loads a step's expected result.
 func (f *File) checkWant(w *Want, at []any) error {
 	if outcomes := []string{"", Committed, RolledBack, DeadLettered, Released, Postponed}; !slices.Contains(outcomes, w.Outcome) {
 		return f.refuse(fmt.Errorf("outcome must be one of %s, got %q", strings.Join(outcomes[1:], ", "), w.Outcome), at, "outcome")
@@ -176,7 +176,7 @@ func (f *File) checkWant(w *Want, at []any) error {
 	return nil
 }
 
-// content reads a body that stands in a file.
+// content loads a body from its body_file.
 func (f *File) content(c *Content, at []any) error {
 	stated := 0
 	for _, there := range []bool{c.Body != "", c.BodyBase64 != nil, c.BodyFile != ""} {

@@ -16,10 +16,10 @@ import (
 	"parley/host/jsondiff"
 )
 
-// Difference is one field in which a step did not end as the case wants.
+// Difference is one field in which a step's result differs from the expected one.
 type Difference struct {
 	Step  int    // from 1
-	Line  int    // of what is wanted
+	Line  int    // of the expected value
 	Field string // such as effects[0].body.left
 	Want  string
 	Got   string
@@ -29,7 +29,7 @@ type Difference struct {
 type comparison struct {
 	doc   config.Document
 	step  int
-	at    []any // the step's want
+	at    []any // path of the step's want
 	found []Difference
 }
 
@@ -37,17 +37,16 @@ func (c *comparison) differ(field, want, got string, path ...any) {
 	c.found = append(c.found, Difference{c.step, c.doc.Line(append(slices.Clone(c.at), path...)...), field, want, got})
 }
 
-// nothing stands for what is not there.
+// nothing is shown for an absent value.
 const nothing = "nothing"
 
-// matches reports whether got is the text that is wanted. One that ends with …
-// stands for every text that begins so.
+// matches reports whether got equals want. A want that ends with … matches by prefix.
 func matches(want, got string) bool {
 	start, open := strings.CutSuffix(want, "…")
 	return want == got || open && strings.HasPrefix(got, start)
 }
 
-// want compares what is stated.
+// want compares the fields that the case sets.
 func (c *comparison) want(want, got *Want) {
 	if outcome := first(want.Outcome, Committed); outcome != got.Outcome {
 		why := got.Outcome
@@ -56,9 +55,9 @@ func (c *comparison) want(want, got *Want) {
 				why += ": " + more
 			}
 		}
-		why, _, _ = strings.Cut(why, "\n") // a trap goes on with its stack
+		why, _, _ = strings.Cut(why, "\n") // drop the stack trace of a trap
 		c.differ("outcome", outcome, why, "outcome")
-		return // the rest follows from it
+		return // all other differences would follow from this one
 	}
 	for _, t := range []struct{ key, want, got string }{
 		{"last_error", want.LastError, got.LastError}, {"reason", want.Reason, got.Reason}, {"description", want.Description, got.Description},
@@ -181,15 +180,14 @@ func (c *comparison) value(field string, want, got reflect.Value, path ...any) {
 	}
 }
 
-// sameText reports whether got is a property with the text that is wanted, or begins
-// with it.
+// sameText reports whether got is a string property that matches want, exactly or by prefix.
 func sameText(want, got any) bool {
 	w, _ := want.(config.Value)
 	g, ok := got.(config.Value)
 	return ok && w.Type == broker.PropertyText && g.Type == w.Type && matches(w.Text, g.Text)
 }
 
-// show writes a value for people.
+// show formats a value for display.
 func show(v reflect.Value) string {
 	if !v.IsValid() || v.IsZero() && v.Type() != reflect.TypeFor[config.Value]() {
 		return nothing
@@ -211,8 +209,7 @@ func show(v reflect.Value) string {
 	return fmt.Sprint(v.Interface())
 }
 
-// body compares bytes, and JSON by its values: what a member is called, and what
-// it is.
+// body compares two bodies: JSON structurally, and anything else byte by byte.
 func (c *comparison) body(field string, want, got []byte, path ...any) {
 	if bytes.Equal(want, got) || matches(string(want), string(got)) {
 		return
@@ -228,8 +225,7 @@ func (c *comparison) body(field string, want, got []byte, path ...any) {
 	c.differ(field, a, b, path...)
 }
 
-// alike reports whether a text is one that is wanted, and anything else the same:
-// also a number that is written otherwise, as 30 and 30.0 are.
+// alike compares two JSON values: strings with matches, numbers by value (30 equals 30.0), and the rest exactly.
 func alike(want, got any) bool {
 	switch w := want.(type) {
 	case string:
@@ -256,10 +252,10 @@ func textOf(v any) string {
 	return string(text)
 }
 
-// shown is how much of a long text stands in a difference.
+// shown is how much of a long string a difference shows.
 const shown = 80
 
-// apart are two texts from shortly before the place where they part.
+// apart returns both strings from shortly before their first difference.
 func apart(want, got string) (a, b string) {
 	same := 0
 	for same < min(len(want), len(got)) && want[same] == got[same] {

@@ -9,15 +9,15 @@ import (
 	"parley/host/config"
 )
 
-// Effect is one thing that a handler asked for, called as the function of the ABI
-// that asks for it. Its other keys are those of messages where there are such.
+// Effect is one effect that a handler staged, named after the ABI function that stages it. Its other keys match those
+// of messages where they apply.
 type Effect struct {
 	Effect              string          `yaml:"effect"`
 	Queue               string          `yaml:"queue,omitempty"`
 	ConversationHandle  string          `yaml:"conversation_handle,omitempty"`
 	ConversationGroupID string          `yaml:"conversation_group_id,omitempty"` // of dialog_move, and of dialog_begin
-	Service             string          `yaml:"service,omitempty"`               // of dialog_begin: the one it is from
-	FarService          string          `yaml:"far_service,omitempty"`           // of dialog_begin: the one it is to
+	Service             string          `yaml:"service,omitempty"`               // for dialog_begin: the initiating service
+	FarService          string          `yaml:"far_service,omitempty"`           // for dialog_begin: the target service
 	Contract            string          `yaml:"contract,omitempty"`
 	Lifetime            Lifetime        `yaml:"lifetime,omitempty"`
 	After               config.Duration `yaml:"after,omitempty"` // of timer_after
@@ -25,7 +25,7 @@ type Effect struct {
 	TimeZone            string          `yaml:"time_zone,omitempty"`
 	ErrorCode           int             `yaml:"error_code,omitempty"`  // of dialog_end_error and conversation_end
 	Description         string          `yaml:"description,omitempty"` // of the error, or of the dead letter
-	Message             *int            `yaml:"message,omitempty"`     // of message_dead_letter and message_defer: which of the unit, from 0
+	Message             *int            `yaml:"message,omitempty"`     // for message_dead_letter and message_defer: index in the unit, from 0
 	Reason              string          `yaml:"reason,omitempty"`      // of message_dead_letter
 	Epoch               int             `yaml:"epoch,omitempty"`       // of queue_enable
 	Signal              string          `yaml:"signal,omitempty"`      // of job_signal: its name. message_id is the job's id
@@ -54,7 +54,7 @@ func (l *Lifetime) UnmarshalText(text []byte) error {
 // MarshalText writes a lifetime.
 func (l Lifetime) MarshalText() ([]byte, error) { return []byte(l.String()), nil }
 
-// String is the lifetime as it is read.
+// String formats the lifetime as UnmarshalText reads it.
 func (l Lifetime) String() string {
 	if time.Duration(l) == broker.Forever {
 		return forever
@@ -62,8 +62,8 @@ func (l Lifetime) String() string {
 	return config.Duration(l).String()
 }
 
-// functions are the names of effects. A commit shows changes of the state by what
-// they lead to.
+// functions maps effects to their ABI function names. State changes are absent, since a commit shows the resulting
+// state instead.
 var functions = map[broker.EffectKind]string{
 	broker.EffectSend: "dialog_send", broker.EffectBegin: "dialog_begin", broker.EffectEnd: "dialog_end", broker.EffectSendTo: "queue_send",
 	broker.EffectTimer: "timer_after", broker.EffectCancelTimer: "timer_cancel", broker.EffectMove: "dialog_move",
@@ -73,7 +73,7 @@ var functions = map[broker.EffectKind]string{
 	broker.EffectSignal: "job_signal", broker.EffectCancelJob: "job_cancel",
 }
 
-// variants are names of functions whose effect has a kind in common with another.
+// Names of ABI functions whose effect shares its kind with another function's.
 const (
 	endError  = "dialog_end_error"
 	timerCron = "timer_cron"
@@ -93,11 +93,11 @@ func nameOf(e *broker.Effect) string {
 	return fmt.Sprintf("effect %d", e.Kind)
 }
 
-// about is the name that a case can tell e from others of its function by: a
-// queue, a service, a conversation or a key of the state.
+// about returns the name that distinguishes e from other effects of its function: a queue, service, conversation or
+// state key.
 func about(e *broker.Effect) string { return first(e.Queue, e.To, e.Key, e.Conversation) }
 
-// effectOf is e as cases have it.
+// effectOf converts e to the case file format.
 func effectOf(e *broker.Effect) Effect {
 	out := Effect{
 		Effect: nameOf(e), Queue: e.Queue, ConversationHandle: e.Conversation, ConversationGroupID: e.Group,
@@ -126,7 +126,7 @@ func effectOf(e *broker.Effect) Effect {
 	return out
 }
 
-// typeSaid is a message type, or "" for the one that a message has without.
+// typeSaid returns a message type's name, or "" for the default type.
 func typeSaid(name string) string {
 	if name == broker.TypeDefault {
 		return ""

@@ -10,8 +10,7 @@ import (
 	"parley/host/config"
 )
 
-// File is one file of cases, checked. What it states beside them counts for each
-// case that does not state it itself.
+// File is a validated file of cases. Its top-level settings are defaults for every case.
 type File struct {
 	Setup `yaml:",inline"`
 	Cases []Case `yaml:"cases"`
@@ -21,14 +20,14 @@ type File struct {
 	data []byte
 }
 
-// Setup is what surrounds a handler.
+// Setup is a handler's test environment.
 type Setup struct {
-	Queue        string            `yaml:"queue,omitempty"`        // that the messages come from; DefaultQueue unless stated
-	Clock        time.Time         `yaml:"clock,omitempty"`        // what time it is first; DefaultClock unless stated
+	Queue        string            `yaml:"queue,omitempty"`        // source of the messages; defaults to DefaultQueue
+	Clock        time.Time         `yaml:"clock,omitempty"`        // the starting time; defaults to DefaultClock
 	Seed         int               `yaml:"seed,omitempty"`         // of the random numbers; 0 unless stated
 	Config       map[string]string `yaml:"config,omitempty"`       // of the plugin; a case adds to what its file has
-	Capabilities []string          `yaml:"capabilities,omitempty"` // of the plugin; those that it asks for unless stated
-	Secrets      map[string]string `yaml:"secrets,omitempty"`      // that the plugin reads, by name: made up for the case
+	Capabilities []string          `yaml:"capabilities,omitempty"` // of the plugin; defaults to those that its manifest requests
+	Secrets      map[string]string `yaml:"secrets,omitempty"`      // test values of the plugin's secrets, by name
 	Limits       config.Limits     `yaml:"limits,omitempty"`       // of the plugin, as in the configuration file
 	Jobs         config.Switch     `yaml:"jobs,omitempty"`         // the queue is a job queue
 	Args         []string          `yaml:"args,omitempty"`         // of the plugin
@@ -38,45 +37,46 @@ type Setup struct {
 // DefaultQueue is the queue of cases that name none.
 const DefaultQueue = "queue"
 
-// DefaultClock is the time at which cases begin that state none.
+// DefaultClock is the starting time of cases that set none.
 var DefaultClock = time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC)
 
-// Case is several units of work one after the other, with what they leave behind.
+// Case is a sequence of units of work with their expected results.
 type Case struct {
 	Name  string `yaml:"name"`
 	Setup `yaml:",inline"`
-	State State `yaml:"state,omitempty"` // of the first step's conversation group, before it
+	State State `yaml:"state,omitempty"` // initial state of the first step's conversation group
 
-	StateBase64 map[string]Bytes     `yaml:"state_base64,omitempty"` // values that are no UTF-8
-	Queues      map[string][]Message `yaml:"queues,omitempty"`       // what queue_peek finds; another queue does not exist for it
+	StateBase64 map[string]Bytes     `yaml:"state_base64,omitempty"` // values that are not UTF-8
+	Queues      map[string][]Message `yaml:"queues,omitempty"`       // what queue_peek finds; other queues do not exist for it
 	Retained    []Message            `yaml:"retained,omitempty"`     // what dialog_retained finds, beside the messages of the unit
 	Mocks       []Mock               `yaml:"mocks,omitempty"`        // of a workflow's steps and children
 	Steps       []Step               `yaml:"steps"`
 }
 
-// Step is one unit of work: messages, or a conversation timer that fires. For a workflow it is one event, after which that runs until it waits.
+// Step is one unit of work: messages, or a conversation timer that fires. For a workflow it is one event, after which the workflow runs until
+// it waits.
 type Step struct {
-	After    config.Duration   `yaml:"after,omitempty"`    // how far the clock moves before
+	After    config.Duration   `yaml:"after,omitempty"`    // how far the clock advances before the step
 	Messages []Message         `yaml:"messages,omitempty"` // all of one session or conversation group, or one plain message
 	Timer    string            `yaml:"timer,omitempty"`    // conversation whose timer fires now; the clock moves to when it is due
 	Signal   *Signal           `yaml:"signal,omitempty"`   // for the workflow
-	Cancel   config.Switch     `yaml:"cancel,omitempty"`   // the workflow
-	Refuse   map[string]string `yaml:"refuse,omitempty"`   // what the broker refuses: function, or function and name, to error code
+	Cancel   config.Switch     `yaml:"cancel,omitempty"`   // cancels the workflow
+	Refuse   map[string]string `yaml:"refuse,omitempty"`   // effects that the broker rejects: function, or function and name → error code
 	HTTP     []Call            `yaml:"http,omitempty"`     // all calls that the handler makes, with their answers
 	SQL      []Statement       `yaml:"sql,omitempty"`      // all statements that it runs, with their answers
-	Want     *Want             `yaml:"want,omitempty"`     // nil: it commits
+	Want     *Want             `yaml:"want,omitempty"`     // nil: the step is expected to commit
 }
 
-// Want is how a step must end. What it does not state is not compared; but an
-// effect that it lists is compared in all its fields.
+// Want is a step's expected result. Fields that are not set are not compared, but a listed effect is compared in all
+// its fields.
 type Want struct {
 	Outcome     string           `yaml:"outcome,omitempty"`     // Committed unless stated
 	LastError   string           `yaml:"last_error,omitempty"`  // of a rollback: outcome reason and text
 	RetryAfter  *config.Duration `yaml:"retry_after,omitempty"` // of a rollback: the pause that the handler asked for
 	Reason      string           `yaml:"reason,omitempty"`      // of a dead letter
 	Description string           `yaml:"description,omitempty"` // of a dead letter
-	Effects     Effects          `yaml:"effects,omitempty"`     // all, in order, but changes of the state
-	State       State            `yaml:"state,omitempty"`       // all of the conversation group's, after the step
+	Effects     Effects          `yaml:"effects,omitempty"`     // all effects in order, except state changes
+	State       State            `yaml:"state,omitempty"`       // the conversation group's whole state after the step
 	StateBase64 map[string]Bytes `yaml:"state_base64,omitempty"`
 	Progress    string           `yaml:"progress,omitempty"` // the last that a job reported
 	Output      string           `yaml:"output,omitempty"`   // all that a job appended, also in attempts that failed
@@ -87,7 +87,7 @@ type Want struct {
 	Logs        Logs             `yaml:"logs,omitempty"`     // all lines: the level, or stdout or stderr, and the text
 }
 
-// How a step can end, in the words of `parley trace`.
+// The outcomes of a step, as `parley trace` names them.
 const (
 	Committed    = "committed"
 	RolledBack   = "rolled_back"
@@ -96,22 +96,22 @@ const (
 	Released     = "released" // it never reached the handler
 )
 
-// State is the state of a conversation group. Nil is not stated, empty is none.
+// State is the state of a conversation group. Nil means unspecified; empty means no state.
 type State map[string]string
 
-// IsZero tells what writes YAML that an empty state is something to state.
+// IsZero makes the YAML encoder omit a nil state but write an empty one.
 func (s State) IsZero() bool { return s == nil }
 
-// Effects are what a handler staged. Nil is not stated, empty is none.
+// Effects are a handler's staged effects. Nil means unspecified; empty means none.
 type Effects []Effect
 
-// IsZero is as that of State.
+// IsZero makes the YAML encoder omit a nil list but write an empty one.
 func (e Effects) IsZero() bool { return e == nil }
 
-// Logs are lines of a handler. Nil is not stated, empty is none.
+// Logs are a handler's log lines. Nil means unspecified; empty means none.
 type Logs []string
 
-// IsZero is as that of State.
+// IsZero makes the YAML encoder omit a nil list but write an empty one.
 func (l Logs) IsZero() bool { return l == nil }
 
 // Load reads and checks a file of cases. Its error is an ErrInvalid that names the
@@ -124,8 +124,7 @@ func Load(path string) (*File, error) {
 	return Parse(path, data)
 }
 
-// Parse reads and checks data. path stands in front of errors, and bodies in files
-// are looked for from its folder.
+// Parse parses and validates data. path prefixes errors, and body files are relative to its folder.
 func Parse(path string, data []byte) (*File, error) {
 	f := &File{path: path, data: data}
 	var err error
@@ -138,7 +137,7 @@ func Parse(path string, data []byte) (*File, error) {
 	return f, nil
 }
 
-// Path is the file's own.
+// Path returns the file's path.
 func (f *File) Path() string { return f.path }
 
 // Text is the file as it was read.
@@ -149,7 +148,7 @@ func (f *File) Line(c *Case) int {
 	return f.doc.Line("cases", slices.IndexFunc(f.Cases, func(o Case) bool { return o.Name == c.Name }))
 }
 
-// setup is what surrounds the handler in c.
+// setup returns c's Setup with the file's defaults applied.
 func (f *File) setup(c *Case) Setup {
 	s := c.Setup
 	s.Queue = first(s.Queue, f.Queue, DefaultQueue)
@@ -168,7 +167,7 @@ func (f *File) setup(c *Case) Setup {
 	return s
 }
 
-// joined has what both have, and of one name what stands in own.
+// joined merges two maps; own wins on a conflict.
 func joined(all, own map[string]string) map[string]string {
 	both := make(map[string]string)
 	maps.Copy(both, all)
@@ -176,7 +175,7 @@ func joined(all, own map[string]string) map[string]string {
 	return both
 }
 
-// first is the first value that is stated.
+// first returns the first non-zero value.
 func first[T comparable](values ...T) (stated T) {
 	for _, v := range values {
 		if v != stated {
@@ -186,7 +185,7 @@ func first[T comparable](values ...T) (stated T) {
 	return stated
 }
 
-// beside is a path that the file names, from the file's folder.
+// beside resolves a path relative to the file's folder.
 func (f *File) beside(path string) string {
 	if filepath.IsAbs(path) {
 		return path

@@ -11,11 +11,11 @@ import (
 	"parley/host/config"
 )
 
-// Folder is the folder of cases in that of a plugin.
+// Folder is the subfolder of a plugin that holds its cases.
 const Folder = "cases"
 
-// Find loads the files of cases at path: one file, or all of a folder that end
-// with .yaml or .yml, by their names. Its error is an ErrInvalid.
+// Find loads the case files at path: one file, or all .yaml and .yml files of a folder, in name order. Its error is an
+// ErrInvalid.
 func Find(path string) ([]*File, error) {
 	paths := []string{path}
 	info, err := os.Stat(path)
@@ -39,7 +39,7 @@ func Find(path string) ([]*File, error) {
 	return files, nil
 }
 
-// within are the files of cases in a folder and its subfolders, by their names. What the folder is called is no pattern.
+// within returns the case files in dir and its subfolders, in name order. dir is not treated as a glob pattern.
 func within(dir string) (paths []string, err error) {
 	err = fs.WalkDir(os.DirFS(dir), ".", func(name string, e fs.DirEntry, err error) error {
 		ext, path := strings.ToLower(filepath.Ext(name)), filepath.Join(dir, name)
@@ -53,7 +53,8 @@ func within(dir string) (paths []string, err error) {
 
 var casesKey = regexp.MustCompile(`(?m)^[ {"']*cases["']? *:`)
 
-// hasCases tells a file of cases from other YAML that a subfolder may hold, such as message bodies. One that cannot be read is left for Load to report.
+// hasCases distinguishes a file of cases from other YAML that a subfolder may hold, such as message bodies. One that cannot be read is left for Load to
+// report.
 func hasCases(path string) bool {
 	text, err := config.ReadText(path, config.MaxFileBytes)
 	return err != nil || casesKey.Match(text)

@@ -81,7 +81,7 @@ type remote struct {
 	comparison
 	calls   []Call
 	made    map[int]bool
-	stopped bool // by a call that is not listed
+	stopped bool // an unlisted call stopped the handler
 }
 
 // intercept is a host.HTTPInterceptor. Each listed call answers one request, in the order of the list.
@@ -99,7 +99,7 @@ func (r *remote) intercept(req *host.HTTPRequest, _ host.HTTPTransport) (host.HT
 	return nil, fmt.Errorf("the step does not list the call %s %s", req.Method, url)
 }
 
-// matchesURL is matches for a URL, in which a case need not escape what the host does.
+// matchesURL is like matches for a URL, but the case need not percent-encode what the host does.
 func matchesURL(want, got string) bool {
 	start := strings.TrimSuffix(want, "…")
 	req, err := outbound.NewRequest("", start, nil)

@@ -6,9 +6,9 @@ import (
 	"parley/broker"
 )
 
-// late reports whether a real broker refuses a commit, since an effect is about a
-// conversation that one before it has ended, and makes a rollback of it. No call tells the handler:
-// what is staged is looked at as a whole when the unit commits.
+// late turns s into a rollback, and returns true, if a real broker would reject its commit because an effect uses a
+// conversation that an earlier effect ended. The handler gets no error for that, since effects are checked together at
+// commit.
 func late(s *broker.Settlement) bool {
 	ended := map[string]bool{}
 	for i := range s.Effects {

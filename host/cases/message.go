@@ -10,7 +10,7 @@ import (
 	"parley/host/config"
 )
 
-// Bytes is written in base64.
+// Bytes is a byte slice that is written as base64.
 type Bytes []byte
 
 // UnmarshalText reads base64.
@@ -26,14 +26,13 @@ func (b *Bytes) UnmarshalText(text []byte) error {
 // MarshalText writes base64.
 func (b Bytes) MarshalText() ([]byte, error) { return base64.StdEncoding.AppendEncode(nil, b), nil }
 
-// Content is what a sender says of a message. The keys are the fields that
-// `-o json` prints.
+// Content holds the sender-supplied fields of a message. The keys are the fields that `-o json` prints.
 type Content struct {
 	MessageID        string                  `yaml:"message_id,omitempty"`
 	SessionID        string                  `yaml:"session_id,omitempty"`
 	MessageType      string                  `yaml:"message_type,omitempty"`
 	Properties       map[string]config.Value `yaml:"properties,omitempty"`
-	PropertiesBase64 map[string]Bytes        `yaml:"properties_base64,omitempty"` // values that are no UTF-8
+	PropertiesBase64 map[string]Bytes        `yaml:"properties_base64,omitempty"` // values that are not UTF-8
 	ContentType      string                  `yaml:"content_type,omitempty"`
 	CorrelationID    string                  `yaml:"correlation_id,omitempty"`
 	PartitionKey     string                  `yaml:"partition_key,omitempty"`
@@ -42,12 +41,11 @@ type Content struct {
 	Subject          string                  `yaml:"subject,omitempty"`
 	To               string                  `yaml:"to,omitempty"`
 	Body             string                  `yaml:"body,omitempty"`
-	BodyBase64       Bytes                   `yaml:"body_base64,omitempty"` // in place of body, when it is no UTF-8
+	BodyBase64       Bytes                   `yaml:"body_base64,omitempty"` // instead of body, if it is not UTF-8
 	BodyFile         string                  `yaml:"body_file,omitempty"`   // in place of body: a file, from the folder of the cases
 }
 
-// Message is a message that a handler gets or finds. What is not stated is made
-// up, the same each time.
+// Message is a message that a handler gets or finds. Unset fields get deterministic defaults.
 type Message struct {
 	SequenceNumber        int `yaml:"sequence_number,omitempty"` // counts from 1 unless stated
 	Content               `yaml:",inline"`
@@ -61,14 +59,14 @@ type Message struct {
 	Priority              int       `yaml:"priority,omitempty"`      // 5 unless stated
 	EnqueuedTime          time.Time `yaml:"enqueued_time,omitempty"` // the clock's time unless stated
 	ExpiresAt             time.Time `yaml:"expires_at,omitempty"`
-	DeliveryCount         int       `yaml:"delivery_count,omitempty"` // deliveries that failed before
-	RollbackCount         int       `yaml:"rollback_count,omitempty"` // those of them in a row
+	DeliveryCount         int       `yaml:"delivery_count,omitempty"` // earlier failed deliveries
+	RollbackCount         int       `yaml:"rollback_count,omitempty"` // consecutive ones among them
 	Status                string    `yaml:"status,omitempty"`         // of a message in queues; ready unless stated
 	RetainedStatus        int       `yaml:"retained_status,omitempty"`
 	Dead                  `yaml:",inline"`
 }
 
-// Dead is what a dead letter has more.
+// Dead holds the extra fields of a dead letter.
 type Dead struct {
 	Reason           string          `yaml:"reason,omitempty"`
 	Description      string          `yaml:"description,omitempty"`
@@ -80,7 +78,7 @@ type Dead struct {
 	AttemptHistory   []Attempt       `yaml:"attempt_history,omitempty"`
 }
 
-// Attempt is one that failed.
+// Attempt is a failed delivery attempt.
 type Attempt struct {
 	Time    time.Time `yaml:"time,omitempty"`
 	Host    string    `yaml:"host,omitempty"`
@@ -93,13 +91,12 @@ type Attempt struct {
 // defaultPriority is that of plain messages.
 const defaultPriority = 5
 
-// kinds are the message types by which the system's own messages are known.
+// kinds maps the system message types to their kinds.
 var kinds = map[string]broker.Kind{
 	broker.TypeEndDialog: broker.KindEndDialog, broker.TypeError: broker.KindError, broker.TypeDialogTimer: broker.KindDialogTimer,
 }
 
-// message is m as a broker hands it out. What depends on messages before it is
-// filled in by the world.
+// message converts m to a broker.Message. The world fills in what depends on earlier messages.
 func (m *Message) message() broker.Message {
 	b := broker.Message{
 		SequenceNumber: int64(m.SequenceNumber), MessageID: m.MessageID, SessionID: m.SessionID,
@@ -134,7 +131,7 @@ func (d *Dead) letter() *broker.DeadLetter {
 	return l
 }
 
-// properties are those of c as a message has them.
+// properties converts c's properties to a message's values and types.
 func (c *Content) properties() (texts map[string]string, types map[string]broker.PropertyType) {
 	if len(c.Properties)+len(c.PropertiesBase64) == 0 {
 		return nil, nil
@@ -162,8 +159,7 @@ func (c *Content) standard() broker.StandardProperties {
 	}
 }
 
-// body is what stands in body or body_base64. A body in a file was read there
-// when the cases were.
+// body returns the content of body or body_base64. A body_file was loaded into them when the file was read.
 func (c *Content) body() []byte {
 	if c.BodyBase64 != nil {
 		return c.BodyBase64
@@ -171,7 +167,7 @@ func (c *Content) body() []byte {
 	return []byte(c.Body)
 }
 
-// setBody writes a body in the form that it can have.
+// setBody stores a body in body or, if it is not text, in body_base64.
 func (c *Content) setBody(body []byte) {
 	c.Body, c.BodyBase64 = "", nil
 	if utf8.Valid(body) {
@@ -181,7 +177,7 @@ func (c *Content) setBody(body []byte) {
 	}
 }
 
-// setProperties writes properties in the forms that they can have.
+// setProperties stores properties, using base64 for values that are not text.
 func (c *Content) setProperties(texts map[string]string, types map[string]broker.PropertyType, p broker.StandardProperties) {
 	for k, v := range texts {
 		if utf8.ValidString(v) {

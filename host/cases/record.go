@@ -8,8 +8,8 @@ import (
 	"parley/host/config"
 )
 
-// Record returns a case of the last attempt at a dead letter, with what came of it. state is that of its conversation group or session. A dead letter
-// that no handler had wants nothing.
+// Record returns a case that reproduces the last attempt at a dead letter, with its result. state is that of its conversation group or session. If no
+// handler ever had the dead letter, the case has no expected result.
 func Record(m *broker.Message, state broker.GroupState) *File {
 	before := Undead(m)
 	c := Case{Name: fmt.Sprintf("%s %d: %s", m.Dead.Source, m.SequenceNumber, m.Dead.Reason)}
@@ -33,7 +33,7 @@ func Record(m *broker.Message, state broker.GroupState) *File {
 	return &File{Cases: []Case{c}}
 }
 
-// start is the first line of a text, with a mark that more came: a trap goes on with its stack, which the next version of a plugin changes.
+// start returns the first line of text, with a wildcard if more follows: a trap's stack trace changes with each version of a plugin.
 func start(text string) string {
 	line, _, more := strings.Cut(text, "\n")
 	if cut, _, marked := strings.Cut(line, "… (truncated, "); marked {
@@ -45,7 +45,7 @@ func start(text string) string {
 	return line
 }
 
-// Undead is a dead letter as the handler had it last: a message, that had failed once less if that attempt failed.
+// Undead returns a dead letter as its last attempt saw it: a live message, with one failure fewer if that attempt failed.
 func Undead(m *broker.Message) broker.Message {
 	b := *m
 	b.Status, b.LastError, b.Dead = broker.StatusLocked, "", nil
@@ -55,7 +55,7 @@ func Undead(m *broker.Message) broker.Message {
 	return b
 }
 
-// messageOf is m as cases have it.
+// messageOf converts m to the case file format.
 func messageOf(m *broker.Message) Message {
 	out := Message{
 		SequenceNumber: int(m.SequenceNumber), ConversationHandle: m.Conversation, ConversationGroupID: m.Group, Service: m.Service, FarService: m.FarService,

@@ -28,7 +28,7 @@ type Runner struct {
 	compiled *guest.Plugin // holds the compiled code from one case to the next
 }
 
-// Options is what serve makes of a plugin of the configuration file.
+// Options converts a plugin's config file entry to guest options, as serve does.
 type Options func(*config.Plugin) (guest.Options, error)
 
 // Open makes a runner of a module. Compiled code is kept in cacheDir, unless that is
@@ -42,19 +42,18 @@ func Open(module []byte, cacheDir string, options Options) (*Runner, error) {
 	return &Runner{module: module, cacheDir: cacheDir, options: options, compiled: p}, nil
 }
 
-// Close frees compiled code. No case may run.
-func (r *Runner) Close() { _ = r.compiled.Close(context.Background()) } // nothing runs in it
+// Close frees compiled code. No case may be running.
+func (r *Runner) Close() { _ = r.compiled.Close(context.Background()) } // no attempt is running in it
 
 // Result is how a case ended.
 type Result struct {
 	Case        *Case
-	Steps       []Want       // what each step led to
-	Differences []Difference // to what the case wants; none: it holds
+	Steps       []Want       // each step's actual result
+	Differences []Difference // from the expected results; none: the case passes
 }
 
-// Each runs every case of f that wanted says yes to, and calls done for each. It
-// ends with the error of the first one that could not be run at all: the module
-// is refused, or ctx has ended.
+// Each runs every case of f that wanted accepts, and calls done for each. It stops with an error at the first case that
+// cannot run at all, because the module is rejected or ctx has ended.
 func (r *Runner) Each(ctx context.Context, f *File, wanted func(name string) bool, done func(*Result)) error {
 	for i := range f.Cases {
 		if !wanted(f.Cases[i].Name) {
@@ -69,8 +68,7 @@ func (r *Runner) Each(ctx context.Context, f *File, wanted func(name string) boo
 	return nil
 }
 
-// run makes the units of case i one after the other. Each case has a plugin of its
-// own, so that nothing of another one is in its memory.
+// run runs the steps of case i in order. Each case gets its own plugin, so that no memory carries over from another.
 func (r *Runner) run(ctx context.Context, f *File, i int) (*Result, error) {
 	c := &f.Cases[i]
 	setup := f.setup(c)
@@ -98,8 +96,8 @@ func (r *Runner) run(ctx context.Context, f *File, i int) (*Result, error) {
 	if err != nil {
 		return nil, f.doc.Refuse(err, "cases", i)
 	}
-	defer func() { _ = p.Close(context.WithoutCancel(ctx)) }() // nothing runs in it
-	p.CloseIdle(0)                                             // the instance that showed that it starts knew the real time
+	defer func() { _ = p.Close(context.WithoutCancel(ctx)) }() // no attempt is running in it
+	p.CloseIdle(0)                                             // the instance from the startup check has seen the real time
 
 	mayQuery := setup.Capabilities == nil || guest.DatabaseOf(o.Capabilities) != ""
 	var db Database
@@ -170,7 +168,7 @@ func (w *world) steps(ctx context.Context, f *File, i int, runner stepRunner) (*
 		}
 		got.Progress, got.Output = progress, string(output)
 		res.Steps = append(res.Steps, got)
-		calls.stopped = calls.stopped || statements.stopped // either keeps the handler from the rest of both
+		calls.stopped = calls.stopped || statements.stopped // either one stops the handler from making its remaining calls and statements
 		statements.stopped = calls.stopped
 		if res.Differences = slices.Concat(res.Differences, calls.differences(), statements.differences()); calls.stopped {
 			res.Steps = res.Steps[:j] // this outcome is the runner's doing, so --update must not record it
@@ -210,7 +208,7 @@ func (w *world) invocation() *host.Invocation {
 	return &host.Invocation{Queue: w.queue, Unit: w.unit, Attempt: number, Now: func() time.Time { return now }, Effects: w}
 }
 
-// settle commits what an attempt staged, and says what came of it.
+// settle commits what an attempt staged, and returns its result.
 func (w *world) settle(res *host.Result) Want {
 	if res.Settlement.Verdict == broker.VerdictCommit && !late(&res.Settlement) {
 		w.commit(res.Settlement)
@@ -222,7 +220,7 @@ func (w *world) settle(res *host.Result) Want {
 	return got
 }
 
-// WantOf is what came of an attempt, but the state.
+// WantOf converts an attempt's result to a Want, without the state.
 func WantOf(res *host.Result) Want {
 	s := &res.Settlement
 	got := Want{Logs: linesOf(res.Logs)}
@@ -248,13 +246,13 @@ func WantOf(res *host.Result) Want {
 	return got
 }
 
-// SetState has w want that state.
+// SetState sets the state that w expects.
 func (w *Want) SetState(state map[string][]byte) { w.State, w.StateBase64 = textsOf(state) }
 
-// Values is the state that w wants.
+// Values returns the state that w expects.
 func (w *Want) Values() map[string][]byte { return valuesOf(w.State, w.StateBase64) }
 
-// textsOf parts the values of a state that are texts from those that are none.
+// textsOf splits a state into its text values and its binary ones.
 func textsOf(state map[string][]byte) (texts State, others map[string]Bytes) {
 	texts = State{}
 	for k, v := range state {
@@ -270,7 +268,7 @@ func textsOf(state map[string][]byte) (texts State, others map[string]Bytes) {
 	return texts, others
 }
 
-// linesOf are a handler's lines as cases have them.
+// linesOf converts a handler's log lines to the case file format.
 func linesOf(all []host.LogLine) Logs {
 	lines := Logs{}
 	for _, l := range all {

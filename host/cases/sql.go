@@ -89,7 +89,7 @@ type scriptedSQL struct {
 	comparison
 	statements []Statement
 	ran        map[int]bool
-	stopped    bool // by a statement that is not listed
+	stopped    bool // an unlisted statement stopped the handler
 }
 
 func squeeze(text string) string { return strings.Join(strings.Fields(text), " ") }

@@ -38,8 +38,8 @@ func Text(v any) ([]byte, error) {
 	return shown.Bytes(), nil
 }
 
-// nodeOf is v as YAML. It is encoded between brackets, where every text of several lines is in quotes: without them the encoder writes one that begins
-// with a space, a tab or a line break in a way that nobody reads as that text, nor it itself.
+// nodeOf converts v to a YAML node. It encodes in flow style, which quotes multi-line strings. In block style, the encoder writes a string that begins
+// with a space, tab or line break in a form that does not round-trip.
 func nodeOf(v any) (*yaml.Node, error) {
 	var all yaml.Node
 	err := all.Encode(struct {
@@ -53,12 +53,12 @@ func nodeOf(v any) (*yaml.Node, error) {
 	return n, nil
 }
 
-// hidden reports whether r does not show itself, and the encoder writes it as it is.
+// hidden reports whether r is invisible but would not be escaped by the encoder.
 func hidden(r rune) bool {
 	return r >= 0x7f && unicode.In(r, unicode.Cc, unicode.Cf, unicode.Zl, unicode.Zp)
 }
 
-// layOut gives everything lines of its own, but texts that only quotes can hold: what is hidden can be escaped nowhere else.
+// layOut switches n to block style, except for strings that need quotes, the only place where invisible characters can be escaped.
 func layOut(n *yaml.Node) {
 	n.Style &^= yaml.FlowStyle
 	if n.Kind == yaml.ScalarNode {
@@ -74,7 +74,7 @@ func layOut(n *yaml.Node) {
 	}
 }
 
-// Plain is v as JSON can have it, with the keys of the file.
+// Plain converts v to JSON-compatible values, with the keys of the case file.
 func Plain(v any) (plain any, err error) {
 	n, err := nodeOf(v)
 	if err != nil {

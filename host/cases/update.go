@@ -12,10 +12,9 @@ import (
 	"parley/host/config"
 )
 
-// Update returns the text of the file in which each step of results that ended
-// otherwise than wanted, or wants nothing in particular, wants what happened. Of a
-// want that is there, only those keys are kept that it had, and what must be told
-// of another outcome; the rest of the file stays as it is.
+// Update returns the file's text with the actual results as the expected ones, for each step of results that failed or
+// had no want. An existing want keeps only the keys that it had, plus those that a different outcome needs. The rest of
+// the file is unchanged.
 func (f *File) Update(results []*Result) ([]byte, error) {
 	var root yaml.Node
 	if err := yaml.Unmarshal(f.data, &root); err != nil {
@@ -32,7 +31,7 @@ func (f *File) Update(results []*Result) ([]byte, error) {
 			}
 			step := child(child(child(child(root.Content[0], "cases"), i), "steps"), j)
 			if step != nil && step.Style&yaml.FlowStyle != 0 && !fails {
-				continue // there is no place for more, and it holds
+				continue // a flow-style step cannot take a want, and this one passes
 			}
 			if step == nil || step.Style&yaml.FlowStyle != 0 {
 				return nil, f.doc.Refuse(errors.New("cannot update a step in flow style ({ }): write it in block style"), "cases", i, "steps", j)
@@ -45,13 +44,13 @@ func (f *File) Update(results []*Result) ([]byte, error) {
 		}
 	}
 	text := bytes.Join(lines, nil)
-	if _, err := Parse(f.path, text); err != nil { // rather none than one that is broken
+	if _, err := Parse(f.path, text); err != nil { // better no update than a broken file
 		return nil, broker.ErrInvalid.With("%s cannot be updated, since a string or list in it is indented less than its key: indent it, and try again (%v)", f.path, err)
 	}
 	return text, nil
 }
 
-// keys are those of w that a step should want which wanted old.
+// keys returns the fields of w to write for a step whose previous want was old.
 func (w *Want) keys(old *Want) *Want {
 	n := *w
 	if len(n.Logs) == 0 || old != nil && old.Logs == nil {
@@ -79,7 +78,7 @@ func (w *Want) keys(old *Want) *Want {
 	return &n
 }
 
-// kept is what a text that was wanted becomes: itself while it matches.
+// kept returns old if it is empty or still matches now, else now.
 func kept(old, now string) string {
 	if old == "" || matches(old, now) {
 		return old
@@ -107,8 +106,8 @@ func child(n *yaml.Node, step any) *yaml.Node {
 	return nil
 }
 
-// replaceKey writes text, which begins with key, in the place of the key and its
-// value in a mapping that has lines of its own, or behind its last key.
+// replaceKey replaces key and its value in a block mapping with text, which begins with key. If the key is absent, it
+// appends text after the last key.
 func replaceKey(lines [][]byte, mapping *yaml.Node, key string, text []byte) [][]byte {
 	last := mapping.Content[len(mapping.Content)-2]
 	from, indent := endOf(lines, last), strings.Repeat(" ", last.Column-1)
@@ -126,15 +125,14 @@ func replaceKey(lines [][]byte, mapping *yaml.Node, key string, text []byte) [][
 		}
 		written, start = append(written, line), indent
 	}
-	if from > 0 && !bytes.HasSuffix(lines[from-1], []byte("\n")) { // the file ends without one
+	if from > 0 && !bytes.HasSuffix(lines[from-1], []byte("\n")) { // the file has no final newline
 		lines[from-1] = append(slices.Clone(lines[from-1]), '\n')
 	}
 	return slices.Concat(lines[:from], written, lines[to:])
 }
 
-// endOf is the index of the first line behind the value of a key: what belongs to
-// it is indented further, unless it closes a bracket. Comments that stand further
-// left belong to it when more of it follows.
+// endOf returns the index of the first line after key's value. The value's lines are indented further, unless they
+// close a bracket. Less indented comments belong to it if more of the value follows.
 func endOf(lines [][]byte, key *yaml.Node) int {
 	end := key.Line
 	for i := key.Line; i < len(lines); i++ {
@@ -144,7 +142,7 @@ func endOf(lines [][]byte, key *yaml.Node) int {
 		case len(bytes.TrimSpace(text)) == 0, indent < key.Column && text[0] == '#':
 			continue
 		case indent >= key.Column, bytes.ContainsAny(text[:1], "]}"):
-		case indent == key.Column-1 && bytes.HasPrefix(text, []byte("- ")): // a list may stand as far left as its key
+		case indent == key.Column-1 && bytes.HasPrefix(text, []byte("- ")): // a list may have the same indentation as its key
 		default:
 			return end
 		}

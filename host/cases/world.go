@@ -16,16 +16,15 @@ import (
 	"parley/host/guest"
 )
 
-// world is the broker of one case, as far as a handler can tell: it keeps state,
-// conversations and timers from one step to the next, refuses what any broker
-// refuses and what the step has it refuse, and delivers nothing. Every queue,
-// service and contract exists. It belongs to one goroutine.
+// world is the fake broker of one case. It keeps state, conversations and timers between steps, rejects what any broker
+// would and what the step tells it to, and delivers nothing. Every queue, service and contract exists. It is not safe
+// for concurrent use.
 type world struct {
 	c             *Case
 	queue         string
 	jobs          bool
 	now           time.Time
-	handles       int // given to dialogs that began here
+	handles       int // number of handles given to dialogs begun here
 	sequence      int64
 	states        map[string]map[string][]byte // by lock name of the group
 	conversations map[string]*conversation
@@ -33,14 +32,14 @@ type world struct {
 	unit          *broker.Unit      // of the step
 }
 
-// conversation is one side of a conversation that a case has shown.
+// conversation is one side of a conversation that appeared in a case.
 type conversation struct {
-	last  broker.Message // what is known of it
+	last  broker.Message // its latest known attributes
 	next  int64          // sequence number of its next message
 	state broker.State
 	due   time.Time // of its timer; zero: none
 	again cronspec.Schedule
-	cron  bool // the timer goes on by again
+	cron  bool // the timer repeats on the schedule again
 }
 
 func newWorld(c *Case, s *Setup) *world {
@@ -160,7 +159,7 @@ func (w *world) conversation(handle string) *conversation {
 	return c
 }
 
-// commit does what a commit leaves behind for the steps after it.
+// commit applies a commit's effects for the following steps.
 func (w *world) commit(s broker.Settlement) {
 	broker.AutoEnd(&s)
 	for i := range s.Effects {
@@ -201,7 +200,7 @@ func (w *world) setTimer(e *broker.Effect) {
 	}
 }
 
-// end forgets a conversation, and with the last of its group the state.
+// end forgets a conversation, and its group's state if it was the last one.
 func (w *world) end(handle string) {
 	group := w.conversation(handle).last.Group
 	delete(w.conversations, handle)
@@ -216,8 +215,7 @@ func (w *world) end(handle string) {
 // state is that of the unit's group.
 func (w *world) state() map[string][]byte { return w.states[w.unit.Group] }
 
-// refused is what the step has the broker refuse of function, for any name or for
-// that one.
+// refused returns the error that the step configures for function, either for all names or for name.
 func (w *world) refused(function, name string) error {
 	code := first(w.refuse[function+" "+name], w.refuse[function])
 	if code == "" {
@@ -334,7 +332,7 @@ func (w *world) Retained(_ context.Context, handle string) (rows []broker.Retain
 	return rows, nil
 }
 
-// valuesOf are the values of a state as a broker keeps them.
+// valuesOf merges a state's text and binary values into the broker's form.
 func valuesOf(texts State, others map[string]Bytes) map[string][]byte {
 	all := make(map[string][]byte, len(texts)+len(others))
 	for k, v := range texts {

@@ -43,7 +43,7 @@ type Webhook struct {
 	EventHeader     string `yaml:"event_header"`
 }
 
-// WebhookSignal makes the deliveries of a webhook signals to jobs.
+// WebhookSignal turns a webhook's deliveries into signals to jobs.
 type WebhookSignal struct {
 	Name string    `yaml:"name"`
 	Job  string    `yaml:"job"`

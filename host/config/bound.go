@@ -12,19 +12,17 @@ import (
 	"parley/broker"
 )
 
-// Bounds of a configuration file: far above any real one. Aliases of aliases
-// would grow without any.
+// Limits on a config file, far above any real one. Without them, nested aliases could expand without bound.
 const (
 	MaxFileBytes = 4 << 20
 	MaxDepth     = 32
-	MaxValues    = 500_000 // marks of the file, and values when every alias is written out
+	MaxValues    = 500_000 // separators in the file, and values with all aliases expanded
 )
 
 // MaxModuleBytes is the greatest size of a plugin's module.
 const MaxModuleBytes = 128 << 20
 
-// ReadFile reads a file that somebody named, which may be endless: at most
-// limit bytes. The error does not name it.
+// ReadFile reads at most limit bytes from a user-named file, which may be endless. The error omits the path.
 func ReadFile(path string, limit int) ([]byte, error) {
 	f, err := os.Open(path)
 	if err != nil {
@@ -41,7 +39,7 @@ func ReadFile(path string, limit int) ([]byte, error) {
 	return data, nil
 }
 
-// bare is err without the name of the file, which who asked for it puts in front.
+// bare strips the file name from err, since the caller adds it.
 func bare(err error) error {
 	var pe *os.PathError
 	if errors.As(err, &pe) {
@@ -50,7 +48,7 @@ func bare(err error) error {
 	return err
 }
 
-// checkBytes refuses what is another encoding than UTF-8.
+// checkBytes rejects data that is not UTF-8.
 func checkBytes(name string, data []byte) error {
 	line := 1
 	for rest := data; len(rest) > 0; {
@@ -66,8 +64,7 @@ func checkBytes(name string, data []byte) error {
 	return nil
 }
 
-// checkText refuses data that would take too much memory, by the marks that
-// divide values.
+// checkText rejects data that would take too much memory to parse, estimated by counting the separators between values.
 func checkText(name string, data []byte, maxMarks int) error {
 	marks := 0
 	for _, c := range data {
@@ -82,10 +79,10 @@ func checkText(name string, data []byte, maxMarks int) error {
 	return nil
 }
 
-// deep refuses what nests too much.
+// deep is the error text for excessive nesting.
 const deep = "nested more than %d deep; no key needs that depth"
 
-// extent counts the values of a document with every alias written out.
+// extent counts the values of a document with every alias expanded.
 type extent struct {
 	name string
 	size map[*yaml.Node]int // of each anchor; -1 while it is being counted

@@ -12,8 +12,7 @@ import (
 	"parley/host/outbound"
 )
 
-// CheckCapability returns nil for a capability as it stands in a list, such as
-// state or queue:orders, else an error that says what it may be.
+// CheckCapability validates a capability such as state or queue:orders. Its error lists the valid forms.
 func CheckCapability(text string) error {
 	if origin, isHTTP := strings.CutPrefix(text, string(guest.ToHTTP)); isHTTP || strings.HasPrefix(text, "https://") {
 		return checkHTTPGrant(origin, isHTTP)
@@ -60,8 +59,7 @@ func checkHTTPGrant(origin string, prefixed bool) error {
 	return nil
 }
 
-// checkNamed checks what stands behind the colon of a capability. One that ends
-// with * means every name that begins so.
+// checkNamed checks the name after a capability's colon. A name that ends with * matches by prefix.
 func checkNamed(kind guest.Capability, name string) error {
 	start, many := strings.CutSuffix(name, "*")
 	switch {
@@ -73,14 +71,13 @@ func checkNamed(kind guest.Capability, name string) error {
 		return nil
 	case kind == guest.ToService:
 		return broker.CheckServiceName(start)
-	case many: // it may end where no whole name does
+	case many: // a prefix may end where a complete name may not
 		return broker.CheckQueueName(strings.TrimSuffix(start, "/"))
 	}
 	return broker.CheckEntityName(name)
 }
 
-// checkGrant is CheckCapability for the configuration file, which grants secrets
-// by saying where they are.
+// checkGrant is CheckCapability for the configuration file, where secrets are granted by the key secrets instead.
 func checkGrant(text string) error {
 	if name, secret := strings.CutPrefix(text, string(guest.SecretOf)); secret {
 		return fmt.Errorf("grant a secret by giving its source: write secrets: {%s: env:%[1]s}", name)
@@ -88,7 +85,7 @@ func checkGrant(text string) error {
 	return CheckCapability(text)
 }
 
-// checkSecretName wants what can be a variable of a WASI command too.
+// checkSecretName requires a name that is also valid as an environment variable of a WASI command.
 func checkSecretName(name string) error {
 	for i, r := range name {
 		letter := r == '_' || r >= 'A' && r <= 'Z' || r >= 'a' && r <= 'z'
@@ -102,14 +99,14 @@ func checkSecretName(name string) error {
 	return nil
 }
 
-// Secret says where a secret is: in a variable of the environment (env:VARIABLE)
-// or in a file (file:PATH). The secret itself never stands in a file of ours.
+// Secret says where a secret is: in an environment variable (env:VARIABLE) or in a file (file:PATH). The secret itself
+// is never in the config file.
 type Secret struct {
 	Variable string // "": it is in a file
 	File     string // relative to the YAML file
 }
 
-// String is the place as the file has it.
+// String returns the reference as written in the config file.
 func (s Secret) String() string {
 	if s.Variable != "" {
 		return "env:" + s.Variable
@@ -117,7 +114,7 @@ func (s Secret) String() string {
 	return "file:" + s.File
 }
 
-// errSecret does not repeat what it refuses: that may be the secret.
+// errSecret does not quote the rejected value, which may be the secret itself.
 var errSecret = errors.New("must be env:VARIABLE or file:PATH; do not put the secret's value in the config file")
 
 // UnmarshalText reads env:VARIABLE or file:PATH.

@@ -14,14 +14,13 @@ import (
 	"parley/broker/cronspec"
 )
 
-// checker collects nothing: the first thing wrong ends it, as the first line to
-// repair.
+// checker validates a File. It keeps only the first error, which is the first line to fix.
 type checker struct {
 	f   *File
 	err error
 }
 
-// bad records what is wrong at path, unless something was wrong before.
+// bad records an error at path, unless there already is one.
 func (c *checker) bad(text string, path ...any) { c.refuse(errors.New(text), path...) }
 
 // refuse keeps the first error, with the line that path leads to.
@@ -47,7 +46,7 @@ func (c *checker) serviceName(list string, i int, key, value string) {
 	c.name(list, i, key, value, broker.CheckServiceName)
 }
 
-// otherName checks a name that is no service's.
+// otherName checks the name of anything but a service.
 func (c *checker) otherName(list string, i int, key, value string) {
 	c.name(list, i, key, value, func(name string) error { return broker.CheckTypeName(one(list), name) })
 }
@@ -77,7 +76,7 @@ func (c *checker) oneOf(value string, allowed []string, path ...any) {
 	}
 }
 
-// storageFormat accepts only the format that an operator turns on. A lower value would look like a pin, or a way back, and be neither.
+// storageFormat accepts only the format that an operator turns on. A lower value would look like a pin or a downgrade, and it is neither.
 func (c *checker) storageFormat() {
 	const supported = 4
 	switch format := c.f.StorageFormat; {
@@ -90,7 +89,7 @@ func (c *checker) storageFormat() {
 	}
 }
 
-// atLeast refuses a stated number below least, or too great for any use.
+// atLeast rejects a number below least, or unreasonably large. nil passes.
 func (c *checker) atLeast(v *int, least int, path ...any) {
 	c.between(v, least, math.MaxInt32, path...)
 }
@@ -102,7 +101,7 @@ func (c *checker) between(v *int, least, most int, path ...any) {
 	}
 }
 
-// address refuses a stated address to listen on that is none.
+// address rejects an invalid listen address. "" passes.
 func (c *checker) address(v string, path ...any) {
 	if v == "" {
 		return
@@ -208,7 +207,7 @@ func (c *checker) priorities() {
 	}
 }
 
-// later checks what depends on the rest of the file.
+// later runs the checks that depend on other parts of the file.
 func (c *checker) later() {
 	for i, n := range c.f.Notify {
 		c.entityName("event_notifications", i, "queue", n.Queue)
@@ -252,7 +251,7 @@ func (c *checker) scheduleTarget(i int, s Schedule) {
 	}
 }
 
-// cron refuses a schedule that is none, at the key that is wrong.
+// cron rejects an invalid cron spec or time zone, at the offending key.
 func (c *checker) cron(i int, s Schedule) {
 	if s.Cron == "" {
 		c.bad("schedule: cron is missing, such as 0 2 * * * for daily at 02:00", "schedules", i)
@@ -266,7 +265,7 @@ func (c *checker) cron(i int, s Schedule) {
 	c.refuse(err, "schedules", i, key)
 }
 
-// one is the name of one entry of a list.
+// one returns the singular of a list's name.
 func one(list string) string {
 	switch list {
 	case "priorities":

@@ -11,7 +11,7 @@ import (
 	"parley/host/guest"
 )
 
-// Bounds of a queue's lock duration, as documented (EN-4) with our least one.
+// Bounds of a queue's lock duration: the documented maximum (EN-4) and Parley's minimum.
 const (
 	leastLock    = time.Second
 	greatestLock = 5 * time.Minute
@@ -28,8 +28,7 @@ func (c *checker) queues() {
 	}
 }
 
-// settings checks what a queue or subscription states; filled has its defaults,
-// and at leads to it.
+// settings validates the settings of a queue or subscription. filled includes the defaults, and at is its path.
 func (c *checker) settings(q *Queue, filled *broker.QueueSettings, at ...any) {
 	to := func(path ...any) []any { return slices.Concat(at, path) }
 	c.atLeast(q.MaxDelivery, 1, to("max_delivery_count")...)
@@ -54,7 +53,7 @@ func (c *checker) messageSize(s *Size, path ...any) {
 	}
 }
 
-// retry checks the pauses of a queue.
+// retry checks a queue's backoff settings.
 func (c *checker) retry(r Retry, at ...any) {
 	if r.Multiplier != nil && !(*r.Multiplier >= 1 && *r.Multiplier <= 100) {
 		c.bad(fmt.Sprintf("multiplier must be 1 to 100, got %v", *r.Multiplier), append(at, "multiplier")...)
@@ -67,7 +66,7 @@ func (c *checker) retry(r Retry, at ...any) {
 	}
 }
 
-// plugins checks the list plugins. What is in a module, serve checks.
+// plugins checks the list plugins. serve checks the modules themselves.
 func (c *checker) plugins() {
 	seen := map[string]bool{}
 	owner := map[string]string{}
@@ -100,14 +99,14 @@ func (c *checker) plugins() {
 	}
 }
 
-// CheckLimits refuses limits of a plugin that nothing can have. at leads to them.
+// CheckLimits rejects invalid plugin limits. at is their path in the document.
 func (d Document) CheckLimits(l *Limits, at ...any) error {
 	c := &checker{f: &File{Document: d}}
 	c.limits(l, at...)
 	return c.err
 }
 
-// limits checks what a plugin may use.
+// limits checks a plugin's resource limits.
 func (c *checker) limits(l *Limits, at ...any) {
 	to := func(key string) []any { return append(slices.Clone(at), key) }
 	if l.Time != nil && time.Duration(*l.Time) < time.Millisecond {

@@ -13,22 +13,21 @@ import (
 	"parley/broker/near"
 )
 
-// decoder fills a File in from the nodes of a document. The YAML package's own
-// decoder names no key in what it refuses, and takes a text such as null for
-// none. Here a text is what stands in the file.
+// decoder fills a File from a document's nodes. The YAML package's own decoder names no key in its errors, and reads a
+// string such as null as absent. Here a string is exactly what the file says.
 type decoder struct {
 	name string // of the file
 }
 
-// wrong is a refusal of n. Its text begins with the key.
+// wrong returns an error at n. Its text begins with the key.
 func (d *decoder) wrong(n *yaml.Node, format string, args ...any) error {
 	return refuse(d.name, n.Line, format, args...)
 }
 
-// tags are those that say what a value is anyway.
+// tags are the accepted YAML tags: those that only restate a value's type.
 var tags = []string{"", "!!str", "!!int", "!!float", "!!bool", "!!null", "!!seq", "!!map", "!!merge", "!!timestamp"}
 
-// behind is what n or its alias stands for.
+// behind resolves n if it is an alias.
 func (d *decoder) behind(n *yaml.Node, key string) (*yaml.Node, error) {
 	if n.Kind == yaml.AliasNode {
 		n = n.Alias
@@ -39,14 +38,13 @@ func (d *decoder) behind(n *yaml.Node, key string) (*yaml.Node, error) {
 	return n, nil
 }
 
-// value puts what n says into to. Nothing at all, or a null where no text
-// belongs, is as if the key were not there.
+// value decodes n into to. An empty value, or a null for anything but a string, counts as an absent key.
 func (d *decoder) value(n *yaml.Node, to reflect.Value, key string) error {
 	n, err := d.behind(n, key)
 	if err != nil {
 		return err
 	}
-	if n.Tag == "!!null" && to.Kind() != reflect.String && to.Type() != reflect.TypeFor[*Jobs]() { // a bare jobs: is meant to turn them on
+	if n.Tag == "!!null" && to.Kind() != reflect.String && to.Type() != reflect.TypeFor[*Jobs]() { // a bare "jobs:" turns jobs on
 		return nil
 	}
 	if to.Kind() == reflect.Pointer {
@@ -73,7 +71,7 @@ func (d *decoder) value(n *yaml.Node, to reflect.Value, key string) error {
 	return d.scalar(n, to, key)
 }
 
-// scalar reads a value that stands in one text.
+// scalar decodes a scalar node.
 func (d *decoder) scalar(n *yaml.Node, to reflect.Value, key string) error {
 	if n.Kind != yaml.ScalarNode {
 		remedy := ""
@@ -122,10 +120,10 @@ func (d *decoder) list(n *yaml.Node, to reflect.Value, key string) error {
 	return nil
 }
 
-// texts reads a mapping of which the keys are the user's.
+// texts decodes a mapping with user-defined keys.
 func (d *decoder) texts(n *yaml.Node, to reflect.Value, key string) error {
 	if n.Kind != yaml.MappingNode && to.Type().Elem() == reflect.TypeFor[Secret]() {
-		return d.wrong(n, "%s must be a mapping such as {TOKEN: env:TOKEN}", key) // what stands there may be a secret
+		return d.wrong(n, "%s must be a mapping such as {TOKEN: env:TOKEN}", key) // do not quote the value, which may be a secret
 	}
 	pairs, err := d.pairs(n, key)
 	if err != nil {
@@ -150,7 +148,7 @@ var mappingExamples = map[reflect.Type]string{
 	reflect.TypeFor[Jobs]():      "{} or {retention: 24h}",
 }
 
-// fields reads a mapping of which the keys are ours.
+// fields decodes a mapping into a struct.
 func (d *decoder) fields(n *yaml.Node, to reflect.Value, key string) error {
 	if example, ok := mappingExamples[to.Type()]; ok && n.Kind != yaml.MappingNode {
 		return d.wrong(n, "%s must be a mapping such as %s, got %s", key, example, kindOf(n))
@@ -214,8 +212,7 @@ type pair struct {
 	name       string
 }
 
-// pairs are the keys and values of a mapping. What it merges in (<<) counts
-// where the mapping states no such key itself.
+// pairs returns a mapping's keys and values. Merged keys (<<) apply unless the mapping has them itself.
 func (d *decoder) pairs(n *yaml.Node, key string) ([]pair, error) {
 	if n.Kind != yaml.MappingNode {
 		remedy := ""
@@ -257,8 +254,7 @@ func (d *decoder) pairs(n *yaml.Node, key string) ([]pair, error) {
 	return all, nil
 }
 
-// merged are the keys and values of what stands behind <<: a mapping, or
-// several of which the first wins.
+// merged returns the keys and values of a << merge: one mapping, or several of which the first wins.
 func (d *decoder) merged(n *yaml.Node, key string) ([]pair, error) {
 	n, err := d.behind(n, key)
 	if err != nil || n.Tag == "!!null" {

@@ -7,9 +7,8 @@ import (
 	"parley/broker"
 )
 
-// Definitions is what the broker's Apply takes. A queue's defaults depend on
-// whether it serves a service; serves tells what the broker knows of services
-// that this file does not state, and may be nil.
+// Definitions converts the file to the input of the broker's Apply. A queue's defaults depend on whether it serves a
+// service; serves, which may be nil, reports that for services defined outside this file.
 func (f *File) Definitions(serves func(queue string) bool) (broker.Definitions, error) {
 	var d broker.Definitions
 	types, err := f.messageTypes()
@@ -54,8 +53,7 @@ func (f *File) Definitions(serves func(queue string) bool) (broker.Definitions, 
 	return d, nil
 }
 
-// path tells this file from others that define things in the same namespace,
-// unless it states a name.
+// path identifies this file among others in the same namespace, unless it has a name key.
 func (f *File) path() string {
 	path, err := filepath.Abs(f.name)
 	if err != nil {
@@ -64,12 +62,13 @@ func (f *File) path() string {
 	return path
 }
 
-// Empty reports whether the file has neither storage_format nor any of the lists that define something; one that is stated and empty is one.
+// Empty reports whether the file has neither storage_format nor any of the lists that define something. A list that is present but empty
+// counts.
 func (f *File) Empty() bool {
 	return f.StorageFormat == nil && f.MessageTypes == nil && f.Contracts == nil && f.Queues == nil && f.Topics == nil && f.Services == nil && f.Priorities == nil && f.Notify == nil && f.Schedules == nil
 }
 
-// messageTypes reads the schema files too.
+// messageTypes returns the message types, with their schema files loaded.
 func (f *File) messageTypes() ([]broker.MessageType, error) {
 	var types []broker.MessageType
 	for i, m := range f.MessageTypes {
@@ -98,7 +97,7 @@ func (q *Queue) settings(serves bool) broker.QueueSettings {
 	setDuration(&s.Retry.Initial, q.Retry.Initial)
 	setDuration(&s.Retry.Max, q.Retry.Max)
 	if q.Retry.Max == nil && s.Retry.Max < s.Retry.Initial {
-		s.Retry.Max = s.Retry.Initial // a stated first pause alone means that pause, not one cut to a default of 0
+		s.Retry.Max = s.Retry.Initial // an initial delay without a max must not be capped by the default max of 0
 	}
 	if q.Retry.Initial == nil && s.Retry.Initial > s.Retry.Max {
 		s.Retry.Initial = s.Retry.Max
@@ -133,8 +132,7 @@ func (q *Queue) settings(serves bool) broker.QueueSettings {
 	return s
 }
 
-// set leaves the default where the file states nothing; so do setText,
-// setSwitch and setDuration.
+// set overwrites a default if the file sets a value; so do setText, setSwitch and setDuration.
 func set[T any](to *T, stated *T) {
 	if stated != nil {
 		*to = *stated

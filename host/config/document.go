@@ -11,15 +11,14 @@ import (
 	"parley/broker"
 )
 
-// Document is a YAML file that was read, by which errors find their lines.
+// Document is a parsed YAML file, used to find the line numbers for errors.
 type Document struct {
 	name string     // of the file, for error messages
-	root *yaml.Node // nil for a file of comments
+	root *yaml.Node // nil if the file has only comments
 }
 
-// Decode reads data into the struct that to points to, as strictly as the
-// configuration file: the tag yaml of each field is its key, and any other key
-// is an error. name stands in front of errors, which are ErrInvalid.
+// Decode reads data into the struct that to points to, as strictly as the configuration file: the tag yaml of each
+// field is its key, and any other key is an error. name prefixes errors, which are ErrInvalid.
 func Decode(name string, data []byte, to any) (Document, error) {
 	d, err := read(name, data, MaxValues)
 	if err != nil {
@@ -30,8 +29,7 @@ func Decode(name string, data []byte, to any) (Document, error) {
 
 // read parses data. Nothing is decoded yet.
 func read(name string, data []byte, maxMarks int) (d Document, err error) {
-	// The parser is somebody else's: whatever bytes make it panic are a refused
-	// file, not a crash.
+	// A panic in the third-party parser becomes an error instead of a crash.
 	defer func() {
 		if r := recover(); r != nil {
 			err = broker.ErrInvalid.With("%s: the file is not YAML (%v)", name, r)
@@ -48,7 +46,7 @@ func read(name string, data []byte, maxMarks int) (d Document, err error) {
 	return d, err
 }
 
-// into decodes the document. Nothing is changed by one without any key.
+// into decodes the document into to. An empty document changes nothing.
 func (d Document) into(to any) error {
 	if d.root == nil {
 		return nil
@@ -57,10 +55,9 @@ func (d Document) into(to any) error {
 	return read.value(d.root, reflect.ValueOf(to).Elem(), "the file")
 }
 
-// Refuse names the file and the line of the value path leads to (keys and
-// indexes) in err. An entry of the catalogue that is a refused value stays that
-// entry, and so does an error that is no matter of the file, such as a
-// cancelled context; any other becomes ErrInvalid.
+// Refuse adds to err the file name and the line of the value at path (keys and indexes). A broker error about an
+// invalid value keeps its identity, as does an error unrelated to the file, such as a cancelled context. Any other
+// becomes ErrInvalid.
 func (d Document) Refuse(err error, path ...any) error {
 	if errors.Is(err, context.Canceled) || errors.Is(err, context.DeadlineExceeded) {
 		return err

@@ -5,7 +5,7 @@ import (
 	"golang.org/x/text/transform"
 )
 
-// ReadText is ReadFile for text that an editor or a shell has saved. A byte order mark is dropped, and UTF-16 behind one becomes UTF-8.
+// ReadText is ReadFile for text that an editor or a shell has saved. A byte order mark is dropped, and UTF-16 with one becomes UTF-8.
 // Without a mark the bytes stay as they are.
 func ReadText(path string, limit int) ([]byte, error) {
 	data, err := ReadFile(path, limit)

@@ -16,7 +16,7 @@ const (
 )
 
 // ParseEntities is Parse for a document from another machine. It accepts broker entities only, and rejects every key that would make this
-// process read a file or a variable, or fetch a URL. name stands in front of errors, and identifies a document without a name key.
+// process read a file or a variable, or fetch a URL. name prefixes errors, and identifies a document without a name key.
 func ParseEntities(name string, data []byte) (*File, error) {
 	if len(data) > MaxFileBytes {
 		return nil, broker.ErrInvalid.With("%s is larger than %v", name, Size(MaxFileBytes))

@@ -17,7 +17,7 @@ type File struct {
 	Notify       []Notification `yaml:"event_notifications"`
 	Schedules    []Schedule     `yaml:"schedules"`
 
-	StorageFormat *int `yaml:"storage_format"` // what the definitions need when nil
+	StorageFormat *int `yaml:"storage_format"` // nil: the format that the definitions need
 
 	Webhooks  []Webhook  `yaml:"webhooks"`
 	Databases []Database `yaml:"databases"`
@@ -27,7 +27,7 @@ type File struct {
 	remote bool   // it came from another machine; see ParseEntities
 }
 
-// Host is what concerns the process, not the namespace.
+// Host holds the settings of the process, as opposed to the namespace.
 type Host struct {
 	Redis     string    `yaml:"redis"` // "": not stated
 	HTTP      string    `yaml:"http"`  // address of the probes; "": none
@@ -36,7 +36,7 @@ type Host struct {
 	Lease     *Duration `yaml:"lease"` // the broker's default when nil
 	Cache     string    `yaml:"cache"` // folder of compiled plugins; "": the user's cache folder
 
-	TrustCache   Switch   `yaml:"trust_cache"`   // whatever its owner and mode
+	TrustCache   Switch   `yaml:"trust_cache"`   // use the cache folder whatever its owner and mode
 	MemoryBudget *Size    `yaml:"memory_budget"` // the cgroup's limit when nil
 	LogStorage   *Size    `yaml:"log_storage"`   // of each plugin; 8 MiB when nil
 	Outbound     Outbound `yaml:"outbound"`
@@ -49,7 +49,7 @@ type Host struct {
 	RequireSignature Switch   `yaml:"require_signature"` // run only modules that a trusted key has signed
 	TrustedKeys      []string `yaml:"trusted_keys"`      // files with public keys, relative to the YAML file
 
-	// How to get at Redis beside its address; "": not stated. Those that name files are relative to the YAML file.
+	// Redis connection settings besides the address; "": not set. File names are relative to the YAML file.
 	RedisCA                   string `yaml:"redis_ca"`
 	RedisCert                 string `yaml:"redis_cert"`
 	RedisKey                  string `yaml:"redis_key"`
@@ -157,7 +157,7 @@ type Topic struct {
 	ValidateMessages *Switch        `yaml:"validate_messages"`
 	Compression      string         `yaml:"compression"`    // none (the default) or zstd
 	FilterDialect    string         `yaml:"filter_dialect"` // parley (the default) or azure
-	Unrouted         string         `yaml:"unrouted"`       // the subscription that gets what no other one gets; "": none
+	Unrouted         string         `yaml:"unrouted"`       // the catch-all subscription; "": none
 	Subscriptions    []Subscription `yaml:"subscriptions"`
 }
 
@@ -190,8 +190,8 @@ type Plugin struct {
 	Limits         Limits            `yaml:"limits"`
 	Config         map[string]string `yaml:"config"`       // what the plugin reads as its configuration
 	Capabilities   []string          `yaml:"capabilities"` // what it may do; see guest.Capability
-	Secrets        map[string]Secret `yaml:"secrets"`      // where those are that it reads
-	Confined       bool              // may do no more than Capabilities says; no key: its manifest decides
+	Secrets        map[string]Secret `yaml:"secrets"`      // where to find each secret that it reads
+	Confined       bool              // limited to Capabilities; false if that key is absent, and then its manifest decides
 
 	Push                *Push     `yaml:"push"`                 // in place of Source; nil: it runs a module
 	OnUnavailable       string    `yaml:"on_unavailable"`       // postpone (the default) or fail

@@ -27,7 +27,7 @@ func (j *Jobs) applyTo(s *broker.QueueSettings) {
 	s.Jobs.DropInput = j.KeepInput != nil && !bool(*j.KeepInput)
 }
 
-// jobs reports at the key jobs what a job queue rules out.
+// jobs reports, at the key jobs, the settings that a job queue does not allow.
 func (c *checker) jobs(q *Queue, filled *broker.QueueSettings, at ...any) {
 	if q.Jobs == nil {
 		return

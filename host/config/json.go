@@ -36,7 +36,7 @@ type jsonParser struct {
 	name   string
 	data   []byte
 	tokens *jsontext.Decoder
-	offset int64 // up to which line is counted
+	offset int64 // offset up to which lines have been counted
 	line   int
 }
 

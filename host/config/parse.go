@@ -27,8 +27,7 @@ func Load(path string) (*File, error) {
 	return f, nil
 }
 
-// Parse reads and checks data. name stands in front of errors, and its folder
-// is where relative paths start.
+// Parse reads and checks data. name prefixes errors, and its folder is where relative paths start.
 func Parse(name string, data []byte) (*File, error) {
 	d, err := read(name, data, MaxValues)
 	if err != nil {
@@ -60,8 +59,8 @@ func (f *File) decode() error {
 // RegistryScheme begins the source of a plugin that is in a registry.
 const RegistryScheme = "oci://"
 
-// Path makes a path of the file relative to the file's folder, as source: and
-// schemas: are meant. What is in a registry stays as it is.
+// Path resolves p relative to the config file's folder, as for source: and schemas:. A registry reference is returned
+// unchanged.
 func (f *File) Path(p string) string {
 	if filepath.IsAbs(p) || strings.HasPrefix(p, RegistryScheme) {
 		return p
@@ -69,7 +68,7 @@ func (f *File) Path(p string) string {
 	return filepath.Join(f.dir, p)
 }
 
-// refuse is an error with its place, in the form that editors jump to.
+// refuse returns an error prefixed with file and line, in the form that editors can jump to.
 func refuse(name string, line int, format string, args ...any) error {
 	return broker.ErrInvalid.With("%s:%d: %s", name, line, fmt.Sprintf(format, args...))
 }

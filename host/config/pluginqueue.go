@@ -6,9 +6,8 @@ import (
 	"parley/broker"
 )
 
-// pluginQueue checks which messages plugin i handles, and returns the path of
-// their queue in its one form: of a queue, of a subscription, or of the
-// dead-letter queue of either.
+// pluginQueue checks which messages plugin i handles, and returns the path of their queue in canonical form: of a
+// queue, of a subscription, or of the dead-letter queue of either.
 func (c *checker) pluginQueue(i int) string {
 	at := []any{"plugins", i, "queue"}
 	p := broker.ParsePath(c.f.Plugins[i].Queue)

@@ -10,7 +10,7 @@ import (
 // KeepStartupKeys prepares f for a host that started with running. It replaces the keys that need a restart with those of running, and returns the
 // ones that differed. The error says why the result cannot be applied.
 func (f *File) KeepStartupKeys(running *File) (differing []string, err error) {
-	if f.isEmpty() && !running.isEmpty() { // more likely a failed write than a wish
+	if f.isEmpty() && !running.isEmpty() { // more likely a failed write than intentional
 		return nil, refuse(f.name, 1, "the file is empty; to remove all plugins, write plugins: []")
 	}
 	differing = differingKeys("host", reflect.ValueOf(f.Host), reflect.ValueOf(running.Host))

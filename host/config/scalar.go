@@ -50,8 +50,7 @@ func (s *Size) UnmarshalText(text []byte) (err error) {
 	return err
 }
 
-// String is the size in the greatest unit that leaves no rest, as the documents
-// spell it.
+// String formats the size in the largest unit that divides it evenly.
 func (s Size) String() string {
 	text := strconv.FormatInt(int64(s), 10)
 	for _, u := range sizeUnits {
@@ -139,7 +138,7 @@ func parseNumber(text string) (float64, error) {
 	return v, nil
 }
 
-// wanted says what a scalar of that type is.
+// wanted describes the expected form of a scalar of type t, for errors.
 func wanted(t reflect.Type) string {
 	switch t {
 	case reflect.TypeFor[Switch]():
@@ -160,7 +159,7 @@ func wanted(t reflect.Type) string {
 	return "a number"
 }
 
-// kindOf says what n is, in the words of YAML.
+// kindOf names n's YAML kind, for errors.
 func kindOf(n *yaml.Node) string {
 	switch n.Kind {
 	case yaml.SequenceNode:

@@ -7,8 +7,7 @@ import (
 	"parley/broker/validate"
 )
 
-// schemas reads the schemas of a message type, and compiles them to see that
-// they are some, before anything is applied.
+// schemas loads a message type's schemas and compiles them, to catch errors before anything is applied.
 func (f *File) schemas(i int, t *broker.MessageType) error {
 	for j, name := range f.MessageTypes[i].Schemas {
 		read := ReadFile // an XML schema declares its own encoding

@@ -10,15 +10,15 @@ import (
 	"go.yaml.in/yaml/v3"
 )
 
-// Bounds of the search for the line that the parser stumbled over: the greatest
-// file, and how often a list or text goes on further.
+// Limits on the search for a syntax error's line: the largest file searched, and how often to look ahead for the end of
+// a list or string.
 const (
 	maxSearched = 64 << 10
 	maxFurther  = 5
 )
 
-// located is an error of the YAML package as ours. The package names the line
-// where the list, mapping or quote began that it did not understand, or none.
+// located converts an error of the YAML package to one with the offending line. The package names only the line where
+// the broken list, mapping or quote began, or none.
 func located(name string, data []byte, err error) error {
 	line, text := 1, strings.TrimPrefix(err.Error(), "yaml: ")
 	if rest, found := strings.CutPrefix(text, "line "); found {
@@ -66,8 +66,7 @@ func lineOf(data []byte, line int) []byte {
 	return nil
 }
 
-// remedies say what to do about the mistakes that people make most, in the
-// place of what the YAML package says.
+// remedies replace the YAML package's messages for the most common mistakes with advice.
 var remedies = []struct{ said, remedy string }{
 	{"alphabetic or numeric character", "a string that begins with * or & must be in quotes, such as \"* * * * *\""},
 	{"unknown escape character", "a backslash in double quotes starts an escape: use single quotes, or write \\\\ for a backslash and / for \\/"},
@@ -81,8 +80,8 @@ var remedies = []struct{ said, remedy string }{
 	{"did not find expected ',' or", "the bracket opened here is never closed, or a comma is missing"},
 }
 
-// badLine finds the first line that data cannot go on with: up to the line before it is a document, and no more of data is one. A list between
-// brackets or a text in quotes is none until it ends, so after each line that was found a few more are tried.
+// badLine finds the first line of a syntax error: the lines before it parse, and no longer prefix of data does. A flow list or quoted string
+// does not parse until it ends, so a few more lines are tried after each candidate.
 func badLine(data []byte) int {
 	lines := bytes.SplitAfter(data, []byte("\n"))
 	good, bad := 0, len(lines)

@@ -56,7 +56,7 @@ func (c *checker) subscription(t *Topic, s *Subscription, filled *broker.QueueSe
 		c.bad(fmt.Sprintf("subscription %q receives the unrouted messages, so it cannot have rules", s.Name), to("rules")...)
 	}
 	for k, r := range filled.Subscription.Rules {
-		if s.Rules == nil { // the rule that everybody has
+		if s.Rules == nil { // the default rule applies
 			break
 		}
 		c.rule(s.Rules[k], r, to("rules", k))
@@ -64,7 +64,7 @@ func (c *checker) subscription(t *Topic, s *Subscription, filled *broker.QueueSe
 	c.settings(&s.Queue, filled, at...)
 }
 
-// rule refuses one that cannot be read, at the key that is wrong.
+// rule rejects a rule that does not compile, at the offending key.
 func (c *checker) rule(stated Rule, r broker.Rule, at []any) {
 	_, err := filter.Compile(r)
 	if err == nil {
@@ -110,7 +110,7 @@ func (t *Topic) settings() []broker.QueueSettings {
 	return all
 }
 
-// settings hides that of the queue in it.
+// settings returns the subscription's settings. It shadows the method of the embedded Queue.
 func (s *Subscription) settings(t *Topic, size int) broker.QueueSettings {
 	q := s.Queue.settings(false)
 	usual := broker.DefaultSubscription(t.Name, s.Name)
@@ -127,7 +127,7 @@ func (s *Subscription) settings(t *Topic, size int) broker.QueueSettings {
 	return q
 }
 
-// rule is what the broker calls it.
+// rule converts r to a broker.Rule.
 func (r Rule) rule() broker.Rule {
 	out := broker.Rule{Name: r.Name, SQL: strings.TrimSpace(r.SQL), Action: strings.TrimSpace(r.Action)}
 	for _, name := range slices.Sorted(maps.Keys(r.Correlation)) {
@@ -146,8 +146,7 @@ func (f *File) isTopic(name string) bool {
 	return slices.ContainsFunc(f.Topics, func(t Topic) bool { return t.Name == name })
 }
 
-// QueueNames are the names of what the file defines that a plugin can read from:
-// queues, and subscriptions by their paths.
+// QueueNames returns the entities in the file that a plugin can read from: queue names and subscription paths.
 func (f *File) QueueNames() []string {
 	var names []string
 	for _, q := range f.Queues {

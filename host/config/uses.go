@@ -14,8 +14,8 @@ var lists = map[broker.EntityKind]string{
 	broker.KindPriority: "priorities", broker.KindNotification: "event_notifications", broker.KindSchedule: "schedules",
 }
 
-// CheckUses refuses what refers to something that neither defs, the file's own
-// definitions, nor known has. It names the line.
+// CheckUses rejects references to definitions that are neither in defs, the file's own, nor in known. The error names
+// the line.
 func (f *File) CheckUses(defs, known *broker.Definitions) error {
 	there, names := map[broker.Ref]bool{}, map[broker.EntityKind][]string{}
 	for _, d := range append(known.All(), defs.All()...) {
@@ -37,7 +37,7 @@ func (f *File) CheckUses(defs, known *broker.Definitions) error {
 	return nil
 }
 
-// keyOf leads to the value of a definition that names use.
+// keyOf returns the path of the key in d that refers to use.
 func keyOf(d broker.Definition, use broker.Ref) []any {
 	for _, s := range d.Words() {
 		if s.Value == use.Name {

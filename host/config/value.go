@@ -9,10 +9,9 @@ import (
 	"parley/broker"
 )
 
-// Value is the value of a property, with its type: 5, 1.5, true and
-// 2026-11-30T00:00:00Z are what they look like, and anything else, also in
-// quotes, is a text. It is the only place of the file where quotes make a
-// difference, since 5 and "5" are not equal in a message either.
+// Value is a typed property value. 5, 1.5, true and 2026-11-30T00:00:00Z have their obvious types; anything else, or
+// anything quoted, is a string. This is the only place in the file where quotes matter, since 5 and "5" differ in a
+// message too.
 type Value struct {
 	Text string
 	Type broker.PropertyType

@@ -32,7 +32,7 @@ type backgroundLoad struct {
 	digest string
 	silent bool
 	cancel context.CancelFunc
-	result chan loadResult // gets one
+	result chan loadResult // receives one result
 }
 
 // loadInBackground begins to compile a version of v. A later call of load takes the result.
@@ -71,7 +71,7 @@ func (v *pluginState) cancelLoad() {
 	go func() {
 		result := <-load.result
 		if result.runner != nil {
-			_ = result.runner.Close(context.Background()) // nothing runs in it
+			_ = result.runner.Close(context.Background()) // no attempt is running in it
 		}
 	}()
 }

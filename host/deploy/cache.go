@@ -17,7 +17,7 @@ import (
 type moduleCache struct {
 	dir    string // "": nowhere
 	mu     sync.Mutex
-	memory map[string][]byte // what could not be written; guarded by mu
+	memory map[string][]byte // modules that could not be written to disk; guarded by mu
 }
 
 // newModuleCache uses a subfolder of the compiled-code cache.

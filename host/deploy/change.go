@@ -108,7 +108,7 @@ func (c *Change) swap(ctx context.Context, removeQueues []string, others []host.
 	mgr.trackUnmanaged(others)
 	c.staged.plugins, c.staged.all, c.staged.queues = nil, nil, nil // the options of each new plugin keep staged alive
 	c.staged.Provide, c.staged.Databases = nil, nil
-	mgr.requestRecheck() // for shadows, rejections, and deployments since Prepare
+	mgr.requestRecheck() // to pick up shadows, rejections, and deployments made since Prepare
 	mgr.closing.Go(func() {
 		mgr.tendHolds(ctx)
 		<-drained

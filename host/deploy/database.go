@@ -9,7 +9,7 @@ import (
 	"parley/host/redact"
 )
 
-// DatabaseOptions reads the URL of database i of f, teaches redactor its password, and returns the options for postgres.Open.
+// DatabaseOptions reads the URL of database i of f, registers its password with redactor, and returns the options for postgres.Open.
 func DatabaseOptions(f *config.File, i int, namespace string, getenv func(string) string, redactor *redact.Redactor) (postgres.Options, error) {
 	d := &f.Databases[i]
 	url, err := ReadSecret(f, d.URL, getenv)

@@ -19,7 +19,7 @@ const followBackoff = 2 * time.Second
 type changeSet struct {
 	mu      sync.Mutex // guards plugins
 	plugins map[string]bool
-	ready   chan struct{} // holds one while plugins is not empty
+	ready   chan struct{} // has a value while plugins is not empty
 }
 
 // add marks a plugin; "" marks all.

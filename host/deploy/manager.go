@@ -44,7 +44,7 @@ type Manager struct {
 	plugins []*pluginState          // those with a module, in the order of the file
 	all     []*pluginState          // plugins, then the host's other runners
 	queues  map[string]*pluginState // all, by queue
-	recheck chan struct{}           // holds one when all deployments should be read again
+	recheck chan struct{}           // signals that all deployments should be read again
 	steps   chan func()             // for follow to run
 	closing sync.WaitGroup
 
@@ -60,10 +60,10 @@ type pluginState struct {
 	options     func(module []byte) (guest.Options, error) // fails if the module lacks a signature or a grant
 	source      broker.DeployedVersion                     // the config file's
 	unlisted    string                                     // capabilities of a version without a list of its own, one a line
-	registered  bool                                       // the deployment knows the source
+	registered  bool                                       // the deployment has recorded source
 	pinned      *pinnedVersions                            // nil if the plugin is not managed
 
-	sourceChanged bool // under this running host, so its file is not an outdated one
+	sourceChanged bool // the source changed under this running host, so its config file is not an outdated one
 
 	log       *slog.Logger
 	compiling atomic.Int32    // above 0 while a large version compiles
@@ -75,7 +75,7 @@ type pluginState struct {
 	runner       *guest.Plugin // nil if the plugin is not managed; see rejectUnmanaged
 	rejected     string        // digest of a deployed version that cannot run here
 	rejection    string        // why
-	missing      bool          // only because its module is unavailable, so it is retried
+	missing      bool          // rejected only because its module is unavailable, so it is retried
 	fault        startFault    // of runner; written only by the goroutine that runs follow
 	restart      restart       // of the rejected version
 	trial        *trial        // nil: none

@@ -17,14 +17,14 @@ import (
 const (
 	maxLoaded   = 8                // earlier versions of one plugin
 	unloadAfter = 2 * time.Minute  // without an attempt
-	reloadAfter = 10 * time.Second // a failure to load
-	holdEvery   = time.Minute      // far below the broker's hour
-	holdMemory  = time.Hour        // for which a host repeats a hold when it reconnects
+	reloadAfter = 10 * time.Second // delay before retrying a failed load
+	holdEvery   = time.Minute      // far below the broker's one-hour hold expiry
+	holdMemory  = time.Hour        // a host repeats holds up to this age when it reconnects
 )
 
 // pinnedVersions loads the earlier versions of one plugin for its workflows, and unloads them when idle. It implements host.PinnedVersions.
 type pinnedVersions struct {
-	mgr        *Manager // only what a reload leaves alone: its stores, cache, verifier and log
+	mgr        *Manager // use only what a reload leaves unchanged: its stores, cache, verifier and log
 	plugin     *pluginState
 	deployment atomic.Pointer[broker.Deployment]
 
@@ -45,7 +45,7 @@ func newPinnedVersions(mgr *Manager, plugin *pluginState) *pinnedVersions {
 	return p
 }
 
-// ownHold is a hold that this host has made.
+// ownHold is a hold that this host has made. A hold keeps a module stored for pinned workflows.
 type ownHold struct {
 	version broker.DeployedVersion
 	renewed time.Time
@@ -59,7 +59,7 @@ type loadedVersion struct {
 	expiry *time.Timer
 }
 
-// Withdrawn implements host.PinnedVersions. No series of rollbacks leads to such a version.
+// Withdrawn implements host.PinnedVersions. A version is withdrawn if no series of rollbacks leads to it.
 func (p *pinnedVersions) Withdrawn(digest string) bool {
 	d := p.deployment.Load()
 	if d == nil || d.OnTrial() == digest {
@@ -131,10 +131,11 @@ func (p *pinnedVersions) restoreHolds(ctx context.Context) error {
 	return nil
 }
 
-// offer holds the running version if the queue has workflows, so that job upgrade finds it even if it is a config file's and has begun none.
+// offer holds the running version if the queue has workflows, so that `job upgrade` can find it even if it comes from a config file and has
+// started no workflow.
 func (p *pinnedVersions) offer(ctx context.Context, held []broker.HeldVersion, digest string) {
 	if slices.ContainsFunc(held, func(v broker.HeldVersion) bool { return v.Queue == p.plugin.queue && v.Jobs > 0 }) {
-		_ = p.Hold(ctx, digest) // only an upgrade would miss it, and says so
+		_ = p.Hold(ctx, digest) // a failure affects only `job upgrade`, which reports it
 	}
 }
 
@@ -156,7 +157,7 @@ func (mgr *Manager) tendHolds(ctx context.Context) {
 	for pinned, digest := range running {
 		pinned.offer(ctx, held, digest)
 	}
-	_ = mgr.workflows.ReleaseVersions(ctx) // the same
+	_ = mgr.workflows.ReleaseVersions(ctx) // also retried next time
 }
 
 // Load implements host.PinnedVersions.
@@ -191,7 +192,7 @@ func (p *pinnedVersions) use(digest string) *loadedVersion {
 	return version
 }
 
-// load outlives the attempt that asked, because others may wait for the same version.
+// load loads a version in the background. It outlives the attempt that asked, because others may wait for the same version.
 func (p *pinnedVersions) load(version *loadedVersion) {
 	runner, err := p.compile(context.Background(), version.digest)
 	lasts, keep := unloadAfter, maxLoaded
@@ -222,7 +223,7 @@ func (p *pinnedVersions) load(version *loadedVersion) {
 	}
 }
 
-// compile checks the version's signature and grants as for a deploy, by the config file of today.
+// compile checks the version's signature and grants as for a deploy, against the current config file.
 func (p *pinnedVersions) compile(ctx context.Context, digest string) (*guest.Plugin, error) {
 	held, err := p.mgr.workflows.HeldVersions(ctx)
 	if err != nil {

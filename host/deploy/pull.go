@@ -16,7 +16,7 @@ import (
 )
 
 // source returns the module of plugin i of the file. If its registry is unavailable, that is the module this host pulled last. Without
-// one, the error exits with 1, so that a service manager starts the host again.
+// one, the error has exit code 1, so that a service manager starts the host again.
 func (mgr *Manager) source(ctx context.Context, i int) (Module, error) {
 	source := mgr.File.Path(mgr.File.Plugins[i].Source)
 	got, err := Load(ctx, mgr.Registries, source)

@@ -49,7 +49,7 @@ func ReadSecrets(f *config.File, i int, getenv func(string) string) (map[string]
 	return values, nil
 }
 
-// ReadSecret reads one secret of f. The error is a predicate, to be put after the secret's name.
+// ReadSecret reads one secret of f. The error text is phrased to follow the secret's name.
 func ReadSecret(f *config.File, at config.Secret, getenv func(string) string) (string, error) {
 	if at.Variable != "" {
 		value := getenv(at.Variable)

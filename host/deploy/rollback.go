@@ -10,7 +10,7 @@ import (
 	"parley/host/registry"
 )
 
-// meetSource returns what becomes of d given the config file's module, and whether that is a change.
+// meetSource reconciles d with the config file's module, and reports whether d changed.
 func (v *pluginState) meetSource(d broker.Deployment) (broker.Deployment, bool) {
 	if v.sourceChanged && !v.registered && isEarlierSource(&d, v.source.Digest) {
 		return restoreSource(d, v.source), true
@@ -18,8 +18,8 @@ func (v *pluginState) meetSource(d broker.Deployment) (broker.Deployment, bool) 
 	return d.Meet(v.source, !v.registered)
 }
 
-// isEarlierSource reports whether a host that starts with this source would be taken for one with an outdated file. The current
-// source is not, so the second host to see a change does not undo what an operator has done since the first.
+// isEarlierSource reports whether digest is a former source, so that a host starting with it would be assumed to have an outdated
+// config file. The current source is not, so the second host to see a change does not undo what an operator did since the first.
 func isEarlierSource(d *broker.Deployment, digest string) bool {
 	_, kept := d.Version(digest)
 	return d.Source != "" && d.Source != digest && (kept || slices.Contains(d.OtherSources, digest))
@@ -28,7 +28,7 @@ func isEarlierSource(d *broker.Deployment, digest string) bool {
 // restoreSource makes an earlier source the current one, and runs it.
 func restoreSource(d broker.Deployment, source broker.DeployedVersion) broker.Deployment {
 	if slices.Index(d.WayBack(), source.Digest) > 0 {
-		d, _ = d.RollBack(source.Digest) // it is kept. Unlike a deploy, this also withdraws the later versions from workflows
+		d, _ = d.RollBack(source.Digest) // the version is in the history. Unlike a deploy, this also withdraws the later versions from workflows
 	}
 	d, _ = d.Deploy(source).Sign(source.Digest, source.Signatures)
 	d.OtherSources = slices.DeleteFunc(slices.Clone(d.OtherSources), func(digest string) bool { return digest == source.Digest })
@@ -46,11 +46,11 @@ func RestoreSources(ctx context.Context, store broker.Deployments, registries re
 		if err != nil {
 			return changes, err
 		}
-		if p.Push != nil || d.Source == "" { // hosts run what their file says
+		if p.Push != nil || d.Source == "" { // hosts run the module in their config file
 			continue
 		}
 		m, err := Load(ctx, registries, f.Path(p.Source))
-		if m.Code == nil { // unreadable signatures are for the hosts to judge
+		if m.Code == nil { // the hosts decide what to do about unreadable signatures
 			return changes, f.Refuse(err, "plugins", i, "source")
 		}
 		source := broker.DeployedVersion{Digest: Digest(m.Code), Bytes: len(m.Code), From: m.From, Signatures: m.Signatures}

@@ -29,7 +29,7 @@ func (mgr *Manager) startFailed(result startResult) {
 	mgr.mu.Lock()
 	backoff := min(max(2*v.fault.backoff, startRetryFirst), startRetryLast)
 	if errors.Is(err, guest.ErrCompileLimit) {
-		backoff = max(startRetryLast, 10*result.took) // each try may use all that the limits allow
+		backoff = max(startRetryLast, 10*result.took) // each try may use up the compile limits
 	}
 	isNew := v.fault.cause != errorText(err)
 	v.fault = startFault{errorText(err), backoff, time.Now().Add(backoff)}
@@ -76,7 +76,7 @@ func (mgr *Manager) retryStarts(ctx context.Context) {
 		mgr.mu.Lock()
 		v.fault = startFault{}
 		mgr.mu.Unlock()
-		_ = mgr.host.Load().Activate(v.queue, true) // the host has the queue
+		_ = mgr.host.Load().Activate(v.queue, true) // cannot fail: the host has the queue
 		mgr.reportChange()
 		mgr.Log.Info("a plugin is ready", slog.String("plugin", v.name), slog.String("queue", v.queue))
 	}
@@ -85,7 +85,7 @@ func (mgr *Manager) retryStarts(ctx context.Context) {
 // startRetry is another start of a plugin's runner.
 type startRetry struct {
 	cancel context.CancelFunc
-	result chan startResult // gets one
+	result chan startResult // receives one result
 }
 
 // startAgain starts the runner of v. A large one starts in the background, and a later call returns the result.

@@ -40,7 +40,7 @@ type startResult struct {
 	took  time.Duration
 }
 
-// startAll returns at once.
+// startAll begins starting the plugins in the background, and returns at once.
 func startAll(ctx context.Context, plugins []starter) *startup {
 	s := &startup{results: make(chan startResult, len(plugins)), ended: make(chan struct{}), pending: map[int]bool{}}
 	order := make([]int, len(plugins))
@@ -109,7 +109,7 @@ func (s *startup) wait(timeout time.Duration) (failed startResult) {
 // pause deactivates the queues of plugins that are still compiling.
 func (s *startup) pause(h activator, plugins []host.PluginConfig) {
 	for i := range s.pending {
-		_ = h.Activate(plugins[i].Queue, false) // the host has the queue
+		_ = h.Activate(plugins[i].Queue, false) // cannot fail: the host has the queue
 	}
 }
 
@@ -118,7 +118,7 @@ func (s *startup) activate(ctx context.Context, h activator, result startResult,
 	delete(s.pending, result.index)
 	switch {
 	case result.err == nil:
-		_ = h.Activate(v.queue, true) // the host has the queue
+		_ = h.Activate(v.queue, true) // cannot fail: the host has the queue
 		v.log.Info("a plugin is ready", slog.String("plugin", v.name), slog.String("queue", v.queue))
 	case ctx.Err() == nil:
 		failed(result)

@@ -10,8 +10,8 @@ import (
 	"parley/host/guest"
 )
 
-// logOverride explains how to run the config file's source when another version is deployed. If files have named several sources, somebody may have
-// restored this one on purpose, so that is a warning.
+// logOverride explains how to run the config file's source when another version is deployed. If config files have named several sources, somebody
+// may have restored this one on purpose, so that is a warning.
 func (mgr *Manager) logOverride(ctx context.Context, v *pluginState, d *broker.Deployment) {
 	if d.Digest == "" || d.Digest == v.source.Digest {
 		return
@@ -126,7 +126,7 @@ func (mgr *Manager) finishLoad(ctx context.Context, v *pluginState, digest strin
 	switch {
 	case ctx.Err() != nil:
 		if result.runner != nil {
-			_ = result.runner.Close(context.WithoutCancel(ctx)) // nothing runs in it
+			_ = result.runner.Close(context.WithoutCancel(ctx)) // no attempt is running in it
 		}
 		return nil, ctx.Err()
 	case result.err != nil:
@@ -156,7 +156,7 @@ func (v *pluginState) compile(ctx context.Context, code []byte, silent bool) (*g
 		return nil, err
 	}
 	if err := v.start(ctx, next); err != nil {
-		_ = next.Close(ctx) // nothing runs in it
+		_ = next.Close(ctx) // no attempt is running in it
 		return nil, startError{err}
 	}
 	return next, nil
@@ -178,7 +178,7 @@ func (mgr *Manager) install(v *pluginState, next *guest.Plugin) (before *guest.P
 	before, v.runner, v.rejected, v.rejection = v.runner, next, "", ""
 	v.fault, v.restart = startFault{}, restart{}
 	if mgr.host.Load() != nil {
-		_, _ = mgr.host.Load().SetRunner(v.queue, next) // the host has the queue
+		_, _ = mgr.host.Load().SetRunner(v.queue, next) // cannot fail: the host has the queue
 	}
 	return before
 }

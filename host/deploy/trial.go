@@ -32,7 +32,7 @@ type trial struct {
 	next    *guest.Plugin
 	canary  *rollout.Canary // nil for a shadow
 	shadow  *rollout.Shadow // nil for a canary
-	updated chan struct{}   // holds one when another host has reported
+	updated chan struct{}   // signals that another host has reported
 	stale   chan<- struct{} // makes the host read its deployments again
 	end     context.CancelFunc
 	loops   sync.WaitGroup
@@ -67,7 +67,7 @@ func (t *trial) continues(d *broker.Deployment, current string) bool {
 	return t.recordedIn(d) && t.share == d.Canary.Share && current == d.Digest
 }
 
-// recordedIn compares the digest too, because trial numbers repeat after Redis has lost data.
+// recordedIn reports whether d records this trial. It compares the digest too, because trial numbers repeat after Redis has lost data.
 func (t *trial) recordedIn(d *broker.Deployment) bool {
 	return t.number == d.Trial && t.next.Digest() == d.OnTrial()
 }
@@ -120,7 +120,7 @@ func (t *trial) run(ctx context.Context) {
 			t.log.Warn("failed to report trial counters; keeping them for the next report", slog.String("plugin", t.plugin), slog.Any("error", err))
 		}
 		failed = err != nil
-		select { // however often the canary fails
+		select { // rate-limit reports, however often the canary fails
 		case <-throttle.C:
 		case <-ctx.Done():
 		}
@@ -197,7 +197,7 @@ func (mgr *Manager) endTrial(v *pluginState, d *broker.Deployment) {
 	mgr.mu.Lock()
 	v.trial = nil
 	if d != nil {
-		_, _ = mgr.host.Load().SetRunner(v.queue, v.runner) // the host has the queue
+		_, _ = mgr.host.Load().SetRunner(v.queue, v.runner) // cannot fail: the host has the queue
 	}
 	mgr.mu.Unlock()
 	mgr.reportChange()
@@ -225,7 +225,7 @@ func (mgr *Manager) startTrial(ctx context.Context, v *pluginState, d *broker.De
 		return err
 	}
 	t := newTrial(mgr, d, v.runner, next)
-	if err := t.exchange(ctx); err != nil { // the canary must not get groups that were sent back
+	if err := t.exchange(ctx); err != nil { // first learn which groups fell back, since the canary must not get them
 		mgr.closeLater(v, next)
 		if errors.Is(err, broker.ErrDeployedMeanwhile) {
 			return nil // a notification follows
@@ -235,7 +235,7 @@ func (mgr *Manager) startTrial(ctx context.Context, v *pluginState, d *broker.De
 	mgr.mu.Lock()
 	v.trial, v.rejected, v.rejection, v.restart = t, "", "", restart{}
 	if mgr.host.Load() != nil {
-		_, _ = mgr.host.Load().SetRunner(v.queue, t.runner()) // the host has the queue
+		_, _ = mgr.host.Load().SetRunner(v.queue, t.runner()) // cannot fail: the host has the queue
 	}
 	mgr.mu.Unlock()
 	t.start(ctx)

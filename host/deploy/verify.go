@@ -119,7 +119,7 @@ func Verify(f *config.File, plugin string, m *Module) error {
 	return nil
 }
 
-// readDeployments has another name than its method, so that it can be embedded.
+// readDeployments renames broker.Deployments, so that embedding it does not clash with its method Deployments.
 type readDeployments = broker.Deployments
 
 // signedDeployments passes the signatures of every deployment that is read to a verifier.

@@ -10,10 +10,10 @@ import (
 	"parley/sdk/abi"
 )
 
-// attempt is what one attempt has staged and said so far.
+// attempt holds what one attempt has staged and reported so far.
 type attempt struct {
 	inv        *host.Invocation // nil between attempts
-	starting   bool             // the instance starts: there is no unit yet, although inv may be there for its clock
+	starting   bool             // the instance is starting: there is no unit yet, although inv may be set for its clock
 	frozenTime time.Time        // see freezeTime
 	hostCalls  int
 
@@ -21,18 +21,18 @@ type attempt struct {
 
 	effects     []broker.Effect
 	effectBytes int
-	written     map[string]int // key of the state -> its last effect
+	written     map[string]int // state key -> index of its last effect
 	singles     map[uint32]int // message of the unit -> the effect that dead-letters or defers it
 	reason      string         // of dead_letter
 	description string
 	pause       time.Duration // of retry_after; <0: not asked for
 	failText    string        // of fail
 	failCause   string        // of fail with abi.CausePrefix
-	refusal     refusal       // the last call that was refused
-	said        string        // why the broker refused the call that is made; "": it did not
+	refusal     refusal       // the last host call that failed
+	said        string        // why the broker rejected the current call; "" if it did not
 	unanswered  string        // why the broker did not answer
 	denied      Capability    // the last capability that was missing; "": none was
-	next        *said         // what was said of the next message to be sent
+	next        *said         // attributes set for the next message to be sent
 	seen        []seen        // messages of the last queue_peek or dialog_retained
 	logs        lines
 	spans       []host.GuestSpan
@@ -52,7 +52,7 @@ type attempt struct {
 	instruction []byte        // of workflow_next, until the guest has read it
 }
 
-// reset forgets the attempt before. Field by field: assigning the whole struct costs more than a short guest call.
+// reset clears the previous attempt. It goes field by field, since assigning the whole struct costs more than a short guest call.
 func (t *attempt) reset(inv *host.Invocation) {
 	t.inv, t.hostCalls, t.outputRedactor = inv, 0, nil
 	t.effects, t.effectBytes, t.written, t.singles = nil, 0, nil, nil
@@ -66,14 +66,14 @@ func (t *attempt) reset(inv *host.Invocation) {
 	}
 }
 
-// refusal is a call of the guest that did nothing.
+// refusal is a guest's host call that was rejected and had no effect.
 type refusal struct {
 	call string // the function; "": none was refused
 	no   abi.Errno
-	said string // the broker's words, if it was the broker
+	said string // the broker's error text, if the broker rejected it
 }
 
-// refused notes that a call was refused. A value that is not there is no refusal.
+// refused records a rejected call. A value that is merely absent does not count.
 func (t *attempt) refused(call string, no abi.Errno) {
 	if no != abi.ErrNotFound {
 		t.refusal = refusal{call, no, t.said}
@@ -81,7 +81,7 @@ func (t *attempt) refused(call string, no abi.Errno) {
 	t.said = ""
 }
 
-// blame is text, and what was refused last: a handler that fails and does not say why fails for that most of the time.
+// blame appends the last rejected call to text, since that is usually why a handler fails without a reason.
 func (t *attempt) blame(text string) string {
 	r := t.refusal
 	switch {
@@ -100,7 +100,7 @@ func (t *attempt) now() time.Time {
 	return time.Now()
 }
 
-// reading is the time that the guest reads.
+// reading returns the time that the guest sees.
 func (t *attempt) reading() time.Time {
 	if t.handling() && t.inv.Clock != nil {
 		return t.inv.Clock()
@@ -108,8 +108,8 @@ func (t *attempt) reading() time.Time {
 	return t.now()
 }
 
-// handling reports whether the guest has a unit of work: outside of parley_handle, or the main function of a command, nothing that
-// it asks for may become part of one.
+// handling reports whether the guest has a unit of work. Calls made outside parley_handle, or a command's main function, must not
+// become part of one.
 func (t *attempt) handling() bool { return t.inv != nil && !t.starting }
 
 // messages is empty while an instance starts.

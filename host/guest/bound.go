@@ -14,9 +14,9 @@ import (
 	"parley/host/guest/meter"
 )
 
-// How many work units a guest may use between two checkpoints, and how long that may take. A garbage collection of the host may have to
-// wait as long for a spinning guest. An instance begins with short slices, and they become longer while it comes by promptly: what a
-// unit takes depends on the guest, its memory and the machine.
+// A slice is how many work units a guest may use between two checkpoints. These bound its size and its duration, for which a host
+// garbage collection may have to wait on a spinning guest. An instance begins with short slices, which grow while it reaches
+// checkpoints promptly: the time per unit depends on the guest, its memory and the machine.
 const (
 	longestSlice = 1_000_000 // up to half a millisecond of dense code
 	firstSlice   = longestSlice / 64
@@ -27,7 +27,7 @@ const (
 	waitPerRun       = 8 // between yields, a start runs for at least its last wait divided by this
 )
 
-// sliceAfter returns the next slice after one that took so long.
+// sliceAfter returns the size of the next slice, given the last one's size and duration.
 func sliceAfter(slice, took int64) int64 {
 	switch {
 	case took > late:
@@ -42,12 +42,12 @@ const (
 	// maxStack is how many bytes of call stack a guest may use, as much as a native thread has. wazero's own limit is fifty times
 	// that for each instance, and copying the stack while it grows up to there takes longer than a short deadline.
 	maxStack = 8 << 20
-	// deepStack is from where on a guest comes by more often, as its next slice could take it far beyond maxStack.
+	// deepStack is the stack size above which a guest gets shorter slices, since a full one could take it far beyond maxStack.
 	deepStack  = maxStack / 8
-	deepSlices = 16 // of those, in place of a longest one
+	deepSlices = 16 // number of short slices that replace one longest slice
 )
 
-// callStack finds wazero's call stack behind a function, to ask for its length only. The zero Value when there is none.
+// callStack finds wazero's call stack for f by reflection, only to read its length. It returns the zero Value if there is none.
 func callStack(f api.Function) reflect.Value {
 	v := reflect.ValueOf(f)
 	if v.Kind() != reflect.Pointer || v.Elem().Kind() != reflect.Struct {
@@ -76,7 +76,7 @@ var epoch = time.Now()
 // mono is a clock for deadlines: nanoseconds since the process started. It is cheaper than time.Now.
 func mono() int64 { return int64(time.Since(epoch)) }
 
-// clock bounds what one instance does at a time: a call into it, or its own start.
+// clock enforces the time and fuel limits of an instance's current activity: a call into it, or its startup.
 type clock struct {
 	meter          meter.Meter
 	counter        api.MutableGlobal // units left; nil until the instance has started
@@ -85,17 +85,17 @@ type clock struct {
 	plugin         *Plugin
 	started        int64 // mono
 	resumed        int64 // mono: when the guest got its last slice
-	yielded        int64 // mono: when it came back from its last yield
+	yielded        int64 // mono: when it returned from its last yield
 	yieldWait      int64 // how long that yield took
-	slice          int64 // how long the next one is; it stays from attempt to attempt
+	slice          int64 // size of the next slice; kept across attempts
 	deadline       int64 // mono
-	excess         int64 // how much longer than promptly the broker took to answer
+	excess         int64 // how much longer than the allowance promptly the broker took to answer
 	lazy           lazyContext
-	counted        bool        // in busy
-	processorSince int64       // mono: since when it holds one (see processors); 0: it holds none
+	counted        bool        // it is counted in busy
+	processorSince int64       // mono: since when it has held a processor (see processors); 0: it holds none
 	startsOn       *processors // starters or growers, while it holds one of them
-	runningSince   int64       // mono: started, moved on by each wait
-	waited         int64       // in block, since started
+	runningSince   int64       // mono: started, advanced by each wait
+	waited         int64       // time spent in block since started
 }
 
 // busy counts the guests of this process that run.
@@ -133,14 +133,14 @@ func (c *clock) supply(fuel uint64) {
 func (c *clock) end() (fuel uint64, elapsed time.Duration) {
 	c.endBusy()
 	c.lazy.end()
-	c.parent = context.Background() // the caller's is his own again
+	c.parent = context.Background() // do not retain the caller's context
 	if c.counter != nil {
 		fuel = uint64(c.meter.Used(int64(c.counter.Get())))
 	}
 	return fuel, time.Duration(mono() - c.started)
 }
 
-// endBusy takes the guest off busy.
+// endBusy removes the guest from the busy count.
 func (c *clock) endBusy() {
 	c.releaseProcessor()
 	if c.counted {
@@ -160,20 +160,20 @@ func (c *clock) checkAt(now int64) error {
 	case now < c.deadline:
 		return nil
 	case now-c.excess < c.deadline:
-		return errNoAnswer // the guest would have had time left
+		return errNoAnswer // without the broker's delay the guest would have had time left
 	}
 	return meter.ErrDeadlineExceeded
 }
 
 const (
-	// promptly is within what time the broker answers a guest; what it takes beyond that is not the guest's time.
+	// promptly is the time in which the broker normally answers a guest. Any longer wait is not blamed on the guest.
 	promptly = int64(100 * time.Millisecond)
-	// fromMemory is within what time it does so without a call.
+	// fromMemory is the time in which the broker answers from its cache, without a call.
 	fromMemory = int64(50 * time.Microsecond)
 )
 
-// endWait notes how long a wait took that began at that time, and stops a guest whose time passed meanwhile. A guest that waits uses no work
-// units, so no checkpoint would stop it.
+// endWait records the duration of a wait that began at asked, and stops the guest if its deadline passed meanwhile. A waiting guest uses no
+// work units, so no checkpoint would stop it.
 func (c *clock) endWait(asked int64) {
 	took := mono() - asked
 	if took < fromMemory {
@@ -221,16 +221,16 @@ func (c *clock) resumeAfterYield(now int64) {
 	c.resumed, c.yielded = now, now
 }
 
-// givesWay reports whether other goroutines get a turn at this checkpoint. The Go scheduler interrupts what spins every 10 ms only, and a garbage
-// collection of the host needs many turns. While a processor is free it gets them there; giving up this one would wake the free one and move the guest
-// to it, away from its caches, which costs a third of a slice. A handler in its shortRun goes on to its end: else the attempts of all slots
-// would run by turns, each on an instance of its own and each several times as long.
+// givesWay reports whether other goroutines get a turn at this checkpoint. The Go scheduler preempts a spinning goroutine only every 10 ms, and a host
+// garbage collection needs many turns. While a processor is free, it gets them there; yielding would wake the free one and move the guest away from
+// its caches, which costs a third of a slice. A handler within its shortRun does not yield. Otherwise the attempts of all slots would interleave, each
+// on its own instance and each taking several times as long.
 //
-// A guest runs for minYieldInterval between yields, however short its slices are. An interpreter pays for its whole dispatch loop at every
-// instruction and uses up a slice in a microsecond, so on a busy host it would do little else but yield.
+// A guest runs for minYieldInterval between yields, however short its slices are. An interpreter pays for its whole dispatch loop at every instruction
+// and uses up a slice in a microsecond, so on a busy host it would do little else but yield.
 //
-// A start runs for longer after a long wait, up to processorShare. A yield puts it behind every runnable goroutine, so beside a hundred busy
-// readers it would otherwise take seconds.
+// A start runs for longer after a long wait, up to processorShare. A yield puts it behind every runnable goroutine, so beside a hundred busy readers
+// it would otherwise take seconds.
 func (c *clock) givesWay() bool {
 	interval := minYieldInterval
 	if c.startsOn != nil {
@@ -239,7 +239,7 @@ func (c *clock) givesWay() bool {
 	return (c.processorSince != 0 || c.startsOn != nil) && c.resumed-c.yielded >= interval && int(busy.Load()) >= runtime.GOMAXPROCS(0)
 }
 
-// bytesPerUnit is how many bytes the host copies or looks at for one work unit.
+// bytesPerUnit is how many bytes the host copies or scans for one work unit.
 const bytesPerUnit = 16
 
 // charge makes the guest pay for n bytes of work done on its behalf.
@@ -261,7 +261,7 @@ func (c *clock) pay(n int) {
 // sleep waits for d on behalf of the guest, or stops it.
 func (in *instance) sleep(d time.Duration) { in.block(d, nil) }
 
-// block is sleep that also ends when woken receives. It returns how long it took. Meanwhile the guest does not count as running.
+// block is like sleep, but also ends when woken receives. It returns how long it waited. Meanwhile the guest does not count as running.
 func (c *clock) block(d time.Duration, woken <-chan struct{}) time.Duration {
 	asked := c.beginWait()
 	busy.Add(-1)
@@ -282,17 +282,17 @@ func (c *clock) block(d time.Duration, woken <-chan struct{}) time.Duration {
 	return time.Duration(took)
 }
 
-// lazyContext is the context of the attempt for what the host does on the guest's behalf: it ends at the guest's
-// deadline. Only somebody who waits for that pays for the timer.
+// lazyContext is the context for host work on the guest's behalf. It ends at the guest's deadline, but creates its
+// timer only if a caller waits on it.
 type lazyContext struct {
 	clock  *clock
-	asked  atomic.Bool // somebody waited in this attempt
+	asked  atomic.Bool // a caller waited on it in this attempt
 	mu     sync.Mutex
-	timed  context.Context // nil until somebody waited; protected by mu
+	timed  context.Context // nil until a caller waits; protected by mu
 	cancel context.CancelFunc
 }
 
-// context returns the context that somebody waits for, and makes it first if need be.
+// context returns the underlying deadline context, creating it on first use.
 func (l *lazyContext) context() context.Context {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -323,8 +323,8 @@ func (l *lazyContext) Err() error {
 	return nil
 }
 
-// Value implements context.Context. Once somebody waited it is that of the context he waits for, under which package context then files what is
-// derived; else it starts a goroutine for each, which asks for Done when the attempt may have ended long ago.
+// Value implements context.Context. Once the deadline context exists, it delegates to that, so that package context registers derived contexts
+// as its children. Otherwise that package would start a goroutine for each, which might call Done long after the attempt has ended.
 func (l *lazyContext) Value(key any) any {
 	if l.asked.Load() {
 		return l.context().Value(key)

@@ -14,12 +14,12 @@ import (
 // what the Go runtime holds, and an estimate for code. Each plugin can always have one instance. It is safe for concurrent use.
 type Budget struct {
 	limit  int64
-	linear atomic.Int64  // of all instances
+	linear atomic.Int64  // linear memory of all instances
 	freed  chan struct{} // capacity 1: an instance became idle or was closed
 
 	mu        sync.Mutex // guards everything below
 	plugins   map[*Plugin]bool
-	code      int64 // of plugins
+	code      int64 // estimated code size of the plugins
 	runtime   int64 // held by the Go runtime at sampledAt
 	sampledAt int64 // mono
 }
@@ -50,7 +50,7 @@ type footprint struct {
 	typical   atomic.Int64 // moving average of an instance's memory after an attempt
 }
 
-// resized notes that a linear memory went from one size to another; 0 is none. f may be nil.
+// resized records that a linear memory changed size; 0 means that it does not exist. f may be nil.
 func (f *footprint) resized(from, to int64) {
 	if f == nil || from == to {
 		return
@@ -64,7 +64,7 @@ func (f *footprint) resized(from, to int64) {
 	}
 }
 
-// observe takes the memory of an instance after an attempt into account. A rise counts more than a fall; a race may lose an update.
+// observe updates typical with an instance's memory after an attempt. A rise counts more than a fall; a race may lose an update.
 func (f *footprint) observe(size int64) {
 	switch typical := f.typical.Load(); {
 	case typical == 0:
@@ -196,7 +196,8 @@ func (p *Plugin) awaitInstance(ctx context.Context, home *workflow.Functions) (i
 	}
 }
 
-// MaxAttempts returns how many instances fit in the budget beside what other plugins need of their equal shares. See host.Bounded.
+// MaxAttempts returns how many instances fit in the budget, after other plugins have taken what they need of their equal shares.
+// See host.Bounded.
 func (p *Plugin) MaxAttempts() int {
 	b := p.opts.Budget
 	if b == nil {

@@ -20,7 +20,7 @@ import (
 // features is what package meter understands, no more.
 const features = api.CoreFeaturesV2 | experimental.CoreFeaturesTailCall | experimental.CoreFeaturesExtendedConst
 
-// compileCached turns the rewritten module into native code, from the cache where it has it: then cached is true.
+// compileCached compiles the rewritten module to native code, or loads that from the cache and returns cached as true.
 //
 // Each module has its own folder in the cache, named by the digest of its bytes, so that a broken entry (a file cut short
 // by a full disk, say) can be thrown away without touching the others. A second host may share the directory: entries
@@ -71,14 +71,15 @@ func (g *program) loadCached(ctx context.Context, dir string, o *Options) error 
 	if err := g.requireMemoryToLoad(o); err != nil {
 		return err
 	}
-	// The entry may be for another CPU or version of wazero, which has no call to ask. But it reads its cache before it checks the context.
+	// The entry may be for another CPU or wazero version, and wazero has no API to ask. But it reads its cache before it checks the
+	// context, so a cancelled context loads without compiling.
 	cancelled, cancel := context.WithCancelCause(context.WithoutCancel(ctx))
 	cancel(errNotCached)
 	return g.compileIn(cancelled, dir, minWorkers)
 }
 
-// secure makes the cache directory and refuses one that somebody else may write to, or put another in the place of: it holds code that
-// this process will run as user.
+// secure creates the cache directory, and rejects one that another user could write to or replace: it holds code that this process
+// runs as user.
 func secure(dir string, user int) error {
 	if err := os.MkdirAll(dir, 0o700); err != nil {
 		return fmt.Errorf("compile cache: %w", err)
@@ -108,11 +109,11 @@ func secure(dir string, user int) error {
 	}
 }
 
-// sealSuffix is the end of the name of the file beside an entry that holds its digest.
+// sealSuffix is the file name suffix of a cache entry's checksum file.
 const sealSuffix = ".sha256"
 
-// sealed reports whether every entry in dir is as it was written. The runtime checks part of an entry only, and a wrong byte in the rest
-// ends the process.
+// sealed reports whether every entry in dir matches its checksum. wazero checks only part of an entry, and a corrupt byte in the rest
+// would crash the process.
 func sealed(dir string) bool {
 	return eachEntry(dir, func(path, digest string) error {
 		want, err := os.ReadFile(path + sealSuffix)

@@ -10,12 +10,12 @@ import (
 )
 
 // Capability is something a plugin may do, once its host grants it. One that ends with a colon is completed by a name, as in queue:orders; a
-// name that ends with * means all that begin so.
+// name that ends with * matches by prefix.
 type Capability string
 
-// What no plugin may do without a grant. Each is called as the function of module parley_v1 that needs it, but for secrets.
+// Capabilities that always need a grant. Except for secrets, each is named after the parley_v1 function that needs it.
 const (
-	QueuePeek       Capability = "queue_peek"       // look at the messages of any queue
+	QueuePeek       Capability = "queue_peek"       // peek at the messages of any queue
 	ConversationEnd Capability = "conversation_end" // end a conversation of another queue with an error
 	QueueEnable     Capability = "queue_enable"     // turn another queue ON
 	SecretOf        Capability = "secret:"          // read the secret of that name
@@ -24,25 +24,25 @@ const (
 	ToSignal        Capability = "signal:"          // signal and cancel the jobs of that queue
 )
 
-// What a plugin may do anyway, unless it is confined: see Options.Confined.
+// Capabilities that a plugin has by default, unless it is confined: see Options.Confined.
 const (
 	State     Capability = "state"    // read and change the state of its conversation group
-	Clock     Capability = "clock"    // know the time
+	Clock     Capability = "clock"    // read the time
 	Random    Capability = "random"   // ask for random bytes
-	ToQueue   Capability = "queue:"   // send to the queue of that name, also when a topic has it
-	ToTopic   Capability = "topic:"   // publish to the topic of that name, also when a queue has it
+	ToQueue   Capability = "queue:"   // send to the queue of that name, even if the name is a topic's
+	ToTopic   Capability = "topic:"   // publish to the topic of that name, even if the name is a queue's
 	ToService Capability = "service:" // begin conversations with the service of that name
 )
 
-// Capabilities returns those without a name behind them that no plugin has without a grant.
+// Capabilities returns the capabilities that always need a grant and take no name.
 func Capabilities() []Capability { return []Capability{QueuePeek, ConversationEnd, QueueEnable} }
 
-// Freedoms returns those that any plugin has unless it is confined.
+// Freedoms returns the capabilities that every plugin has unless it is confined.
 func Freedoms() []Capability {
 	return []Capability{State, Clock, Random, ToQueue + "*", ToTopic + "*", ToService + "*"}
 }
 
-// Capabilities returns all that the plugin may do.
+// Capabilities returns everything that the plugin may do.
 func (p *Plugin) Capabilities() []Capability {
 	if p.opts.Confined {
 		return p.opts.Capabilities
@@ -50,7 +50,7 @@ func (p *Plugin) Capabilities() []Capability {
 	return slices.Concat(Freedoms(), p.opts.Capabilities)
 }
 
-// Unlisted returns all that a plugin may do that has these grants and lists no capabilities itself.
+// Unlisted returns the effective capabilities of a plugin that has these grants and declares none itself.
 func Unlisted(granted []Capability) []Capability {
 	if slices.ContainsFunc(granted, Capability.confines) {
 		return granted
@@ -73,7 +73,7 @@ func (c Capability) known() bool {
 	return slices.Contains(Capabilities(), c) || c == State || c == Clock || c == Random
 }
 
-// confines reports whether a plugin with this grant may do nothing that was not granted.
+// confines reports whether granting c limits a plugin to its granted capabilities.
 func (c Capability) confines() bool {
 	switch c {
 	case QueuePeek, ConversationEnd, QueueEnable, SecretOf:
@@ -112,7 +112,7 @@ func (p *Plugin) IsIsolated() bool {
 	})
 }
 
-// Grants reports whether who has c may do what asked says.
+// Grants reports whether c covers the requested capability.
 func (c Capability) Grants(asked Capability) bool {
 	kind, name, named := strings.Cut(string(asked), ":")
 	if !named {
@@ -126,7 +126,7 @@ func (c Capability) Grants(asked Capability) bool {
 	return c.covers(Capability(kind+":"), name)
 }
 
-// covers is Grants for a kind and a name, which it does not join.
+// covers is like Grants for a kind and a name, without concatenating them.
 func (c Capability) covers(kind Capability, name string) bool {
 	granted, same := strings.CutPrefix(string(c), string(kind))
 	if !same {
@@ -136,7 +136,7 @@ func (c Capability) covers(kind Capability, name string) bool {
 	return granted == name || many && strings.HasPrefix(name, start)
 }
 
-// lacks reports that the plugin may not do c, of the kinds with a name what that name says.
+// lacks reports whether the plugin lacks capability c, completed by name for kinds that take one.
 func (in *instance) lacks(c Capability, name string) bool {
 	o := &in.plugin.opts
 	if !o.Confined && c.confines() {
@@ -145,7 +145,7 @@ func (in *instance) lacks(c Capability, name string) bool {
 	return !slices.ContainsFunc(o.Capabilities, func(granted Capability) bool { return granted.covers(c, name) })
 }
 
-// deny is lacks, and notes what was missing for the outcome.
+// deny is like lacks, and also records the missing capability for the outcome.
 func (in *instance) deny(c Capability, name string) bool {
 	if !in.lacks(c, name) {
 		return false
@@ -154,14 +154,14 @@ func (in *instance) deny(c Capability, name string) bool {
 	return true
 }
 
-// need stops a guest that may not do c, where no error code could say so or nobody would look at it.
+// need stops a guest that lacks c. It is for functions that cannot return an error code, or whose code would be ignored.
 func (in *instance) need(c Capability) {
 	if in.deny(c, "") {
 		panic(errDenied)
 	}
 }
 
-// capabilitiesOf returns what the functions that a module imports need.
+// capabilitiesOf returns the capabilities that a module's imported functions need.
 func capabilitiesOf(imports []meter.Import) []Capability {
 	var needs []Capability
 	for _, c := range Capabilities() {

@@ -21,7 +21,7 @@ type tail struct {
 	buf   []byte
 	total int64 // bytes written
 
-	secrets *secretSet // that are taken out when it becomes a text
+	secrets *secretSet // redacted when it is converted to a string
 }
 
 func (t *tail) reset() {
@@ -31,7 +31,7 @@ func (t *tail) reset() {
 	t.buf, t.total = t.buf[:0], 0
 }
 
-// keptBuffer is how large a buffer may be to stay with an idle instance.
+// keptBuffer is the largest buffer that an idle instance keeps.
 const keptBuffer = 4 << 10
 
 func (t *tail) write(p []byte) {
@@ -56,10 +56,10 @@ func (t *tail) text() string {
 	return t.secrets.hide(string(b), t.total > int64(len(b)), false)
 }
 
-// said is the text with every byte that is no UTF-8 replaced.
+// said returns text with invalid UTF-8 replaced.
 func (t *tail) said() string { return strings.ToValidUTF8(t.text(), "\uFFFD") }
 
-// lines appends what was kept to out, line by line, after a mark that says how much is missing.
+// lines appends what was kept to out, line by line, after a marker line that says how much was dropped.
 func (t *tail) lines(out []host.LogLine, now time.Time, level int, stream string) []host.LogLine {
 	if t.total == 0 {
 		return out

@@ -18,12 +18,12 @@ const (
 
 var magic = []byte("\x00asm")
 
-// isComponent reports whether wasm is a component, of any version: where a module has the rest of its version, it says layer 1.
+// isComponent reports whether wasm is a component of any version, by the layer field 1 in the upper half of its version.
 func isComponent(wasm []byte) bool {
 	return len(wasm) >= 8 && bytes.HasPrefix(wasm, magic) && wasm[6] == 1 && wasm[7] == 0
 }
 
-// decode rewrites the module. What is not WebAssembly at all gets a plainer error than the decoder has.
+// decode decodes and rewrites the module. Input that is not WebAssembly at all gets a simpler error than the decoder's.
 func decode(wasm []byte) (meter.Module, error) {
 	switch {
 	case isComponent(wasm):
@@ -98,7 +98,7 @@ func mib(pages uint32) string {
 	return fmt.Sprintf("%d KiB", pages*64)
 }
 
-// checkImport refuses an import that no host function stands behind.
+// checkImport rejects an import that the host does not provide.
 func checkImport(i meter.Import) error {
 	want, known := importType(i)
 	switch {

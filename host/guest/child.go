@@ -123,7 +123,7 @@ func (c *childCompilation) run(ctx context.Context) error {
 	return fmt.Errorf("the compiler's process failed (%w): %s", err, reason)
 }
 
-// environment leaves out the host's variables, which hold secrets.
+// environment returns the child's environment, without the host's variables, which hold secrets.
 func (c *childCompilation) environment() []string {
 	return []string{
 		fmt.Sprint("GOMAXPROCS=", c.workers),

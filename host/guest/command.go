@@ -43,7 +43,7 @@ func (p *Plugin) runCommand(ctx context.Context, inv *host.Invocation) (res host
 	return res
 }
 
-// runMessage runs the command for one message, in the time that is left of the limit; what an instance needs to start is not part of it.
+// runMessage runs the command for one message, within the remaining time left; instance startup does not count towards it.
 func (p *Plugin) runMessage(ctx context.Context, inv *host.Invocation, m *broker.Message, left time.Duration) host.Result {
 	in, err := p.instantiate(ctx, inv, p.deadline(), messageVariables(inv, m, p.opts.Config))
 	if err != nil {
@@ -81,7 +81,7 @@ func (p *Plugin) runMessage(ctx context.Context, inv *host.Invocation, m *broker
 	return res
 }
 
-// reply stages what the command wrote to stdout, when it commits.
+// reply stages the command's stdout as its reply, if it commits.
 func (in *instance) reply(res *host.Result, m *broker.Message) {
 	if res.Settlement.Verdict != broker.VerdictCommit || in.stdout.total == 0 {
 		return
@@ -110,7 +110,7 @@ func (in *instance) reply(res *host.Result, m *broker.Message) {
 	res.Settlement.Effects = in.effects
 }
 
-// stageReply stages outside of a guest call, where there is no guest to stop: what would have stopped it is returned.
+// stageReply stages e outside a guest call. There is no guest to stop, so it returns the error that would have stopped it.
 func (in *instance) stageReply(e broker.Effect) (n int64, stop error) {
 	defer func() {
 		switch r := recover().(type) {
@@ -124,7 +124,7 @@ func (in *instance) stageReply(e broker.Effect) (n int64, stop error) {
 	return in.stage(e), nil
 }
 
-// messageVariables tell the command about its message.
+// messageVariables returns the environment variables that describe a message to the command.
 func messageVariables(inv *host.Invocation, m *broker.Message, config map[string]string) map[string]string {
 	vars := map[string]string{
 		"PARLEY_QUEUE":           inv.Queue,
@@ -156,7 +156,7 @@ func messageVariables(inv *host.Invocation, m *broker.Message, config map[string
 	return vars
 }
 
-// addVariables adds a variable for each value. Of names that become the same variable the first in the order of their bytes is there.
+// addVariables adds a variable for each value. If several names map to the same variable, the first in byte order wins.
 func addVariables(vars map[string]string, prefix string, values map[string]string) {
 	for _, k := range slices.Sorted(maps.Keys(values)) {
 		name := prefix + variable(k)
@@ -166,8 +166,8 @@ func addVariables(vars map[string]string, prefix string, values map[string]strin
 	}
 }
 
-// propertiesJSON is every property of the sender under its own name, in two objects: texts, numbers and booleans, and in base64 what is no
-// UTF-8. One without any is "".
+// propertiesJSON returns the sender's properties under their own names as two JSON objects: one of strings, numbers and booleans, and one
+// of non-UTF-8 values in base64. An empty object is returned as "".
 func propertiesJSON(m *broker.Message) (texts, others string) {
 	text, other := map[string]any{}, map[string][]byte{}
 	for k := range m.Properties {
@@ -197,7 +197,7 @@ func jsonText(v any) string {
 	return strings.TrimSuffix(b.String(), "\n")
 }
 
-// variable makes the name of an environment variable of any text: letters in upper case, digits, the rest underscores.
+// variable converts name to an environment variable name: letters in upper case, digits, and underscores for the rest.
 func variable(name string) string {
 	return strings.Map(func(r rune) rune {
 		switch {

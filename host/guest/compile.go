@@ -12,7 +12,7 @@ import (
 const (
 	// slowCompilation is the estimated CPU time from which compilations take turns, so that their memory does not add up.
 	slowCompilation = 5 * time.Second
-	// minWorkers is the least with which wazero notices the end of a context.
+	// minWorkers is the fewest workers with which wazero notices a cancelled context.
 	minWorkers = 2
 	// maxWorkers bounds the cores that a large module takes from running plugins.
 	maxWorkers = 4

@@ -1,20 +1,20 @@
 // Package guest runs plugins. It owns the host side of ABI v1 (docs/reference/abi.md), the instances of a module, and every limit of what a handler may use; it
 // alone imports wazero.
 //
-// It may touch the bytes of modules and messages, and asks the broker only through the interfaces that its caller gives it. The command loads plugins
-// with Load and gives them to a host.Host, which runs them as a host.Runner.
+// It calls the broker only through the interfaces that its caller gives it. The command loads plugins with Load and gives them to a host.Host, which runs them
+// as a host.Runner.
 //
-// Load checks a module, rewrites it so that it counts its own work (package meter), compiles it and returns a Plugin. The host stages everything that a
-// handler asks for and hands it back in the Settlement, so nothing that a guest does has an effect by itself.
+// Load checks a module, rewrites it so that it counts its own work (package meter), compiles it and returns a Plugin. The host stages everything that a handler
+// asks for and hands it back in the Settlement, so nothing that a guest does has an effect by itself.
 //
 // # Parts
 //
 //	load, check, program, cache    from the bytes of a module to compiled code, which plugins share
 //	compile, compilelimits, child  where a module is compiled, and within which limits
 //	passive                        data that is kept out of the compiled code
-//	plugin, pool, instance         who runs an attempt
-//	attempt, functions, errno      what the handler asks for, function by function of the ABI
-//	capability, secret             what a plugin may do, and what no text of it may show
+//	plugin, pool, instance         the instances that run attempts
+//	attempt, functions, errno      the host functions of the ABI
+//	capability, secret             what a plugin may do, and secret redaction
 //	wasi, command                  the part of WASI that guests need, and plugins that are commands
 //	files, wasifiles, wasienviron  packed files and /tmp; arguments and variables
 //	bound, processors, memory      limits of work, time, call stack and memory
@@ -23,13 +23,12 @@
 //
 // # Instances
 //
-// A Plugin keeps a pool of instances, from none to as many as run at once. An instance that committed is used again; after
-// a rollback, a trap, a stop or an exit it is closed, so that the memory a failed attempt wrote is never seen by the next.
-// WASI commands get a fresh instance for each message.
+// A Plugin keeps a pool of instances, from none to as many as run at once. An instance that committed is used again; after a rollback, a trap, a stop or an
+// exit it is closed, so that the memory a failed attempt wrote is never seen by the next. WASI commands get a fresh instance for each message.
 //
 // # Bounds
 //
-// Each Plugin has a wazero.Runtime of its own, because two plugins with the same bytes may have different limits. Work and
-// time are bounded by the meter's checkpoint, memory by an allocator that refuses to grow, everything else (host calls,
-// effects, output) by counting. No timer and no goroutine is started for an attempt.
+// Each Plugin has a wazero.Runtime of its own, because two plugins with the same bytes may have different limits. Work and time are bounded by the meter's
+// checkpoint, memory by an allocator that refuses to grow, everything else (host calls, effects, output) by counting. No timer and no goroutine is started for
+// an attempt.
 package guest

@@ -8,7 +8,7 @@ import (
 	"parley/sdk/abi"
 )
 
-// errnos says which code a guest gets for which error of the broker. Everything else is abi.ErrRefused.
+// errnos maps broker errors to the codes that a guest gets. Any other error is abi.ErrRefused.
 var errnos = []struct {
 	err *broker.Error
 	no  abi.Errno
@@ -63,7 +63,7 @@ func errnoOf(err error) abi.Errno {
 	return abi.ErrRefused
 }
 
-// Refusals returns the names of the codes that a guest can get because the broker refuses something, as docs/reference/abi.md has them.
+// Refusals returns the names of the error codes that a guest can get when the broker rejects a call, as docs/reference/abi.md lists them.
 func Refusals() []string {
 	names := []string{abi.ErrRefused.Name()}
 	for _, e := range errnos {
@@ -74,8 +74,7 @@ func Refusals() []string {
 	return names
 }
 
-// RefusalOf returns an error of the broker for which a guest gets the code of that name, for brokers that are made up. It is nil for a name that is not
-// among Refusals.
+// RefusalOf returns a broker error that gives a guest the named code, for fake brokers. It returns nil for a name that is not among Refusals.
 func RefusalOf(code string) error {
 	if code == abi.ErrRefused.Name() {
 		return broker.ErrQuota

@@ -20,7 +20,8 @@ func (o fileOwner) Pay(n int) { o.in.pay(n) }
 
 func (o fileOwner) Now() int64 { return o.in.walltime().UnixNano() }
 
-// mounts has a single mount, because languages differ in which of several becomes the working directory.
+// mounts returns the file system configuration. It has a single mount, because languages differ in which of several
+// becomes the working directory.
 func (in *instance) mounts() wazero.FSConfig {
 	return wazero.NewFSConfig().(sysfs.FSConfig).WithSysFSMount(in.files, "/")
 }

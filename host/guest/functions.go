@@ -84,7 +84,7 @@ var functions = map[string]function{
 	"workflow_do":   workflowDo,
 }
 
-// unitless holds the functions that may be called where there is no unit of work. Of a message they say then that there is none.
+// unitless lists the functions that may be called without a unit of work. Those about a message then report that there is none.
 var unitless = map[string]bool{
 	"message_count": true, "message_field": true, "message_number": true, "message_property": true, "message_properties": true,
 	"message_body": true, "message_json": true, "message_json_offset": true, "fail": true, "log": true, "config": true, "secret": true, "now": true, "random": true,
@@ -102,7 +102,7 @@ func exportFunctions(b wazero.HostModuleBuilder) {
 	}
 }
 
-// adapt makes a host function of f: it counts the call, and refuses f outside of a unit unless anywhere is set.
+// adapt wraps f as a wazero host function that counts the call, and rejects it outside a unit unless anywhere is set.
 func adapt(is abi.Function, f function, anywhere bool) api.GoModuleFunc {
 	wide := is.Result == "i64"
 	if effect, found := stepOnly[is.Name]; found {
@@ -160,7 +160,7 @@ func (a *args) i64() int64 {
 	return v
 }
 
-// view reads a pointer and a length, and charges for the bytes. They are the guest's: copy what is kept.
+// view reads a pointer and a length, and charges for the bytes. The bytes are guest memory: copy them to keep them.
 func (a *args) view() []byte {
 	b := a.buf()
 	a.in.charge(len(b))
@@ -179,7 +179,7 @@ func (a *args) read(ptr, n uint32) []byte {
 	return b
 }
 
-// name reads a text that must be UTF-8 and of a sensible length, as all names are.
+// name reads a name, which must be UTF-8 and at most maxText bytes.
 func (a *args) name() string {
 	b := a.view()
 	if len(b) > maxText || !utf8.Valid(b) {
@@ -189,7 +189,7 @@ func (a *args) name() string {
 	return string(b)
 }
 
-// text reads a text for people: at most maxText bytes are kept, without secrets, and bytes that are no UTF-8 are replaced.
+// text reads human-readable text. It keeps at most maxText bytes, redacts secrets and replaces invalid UTF-8.
 func (a *args) text() string {
 	b := a.buf()
 	cut := len(b) > maxText
@@ -198,10 +198,10 @@ func (a *args) text() string {
 	return strings.ToValidUTF8(a.in.secrets.hide(string(b), false, cut), "\uFFFD")
 }
 
-// maxText is how much is kept of a text for people (reasons, descriptions, errors, span names), and how long a name may be.
+// maxText limits human-readable text (reasons, descriptions, errors, span names) and names, in bytes.
 const maxText = 64 << 10
 
-// textPrice is how many bytes could be copied while one of a text is looked at, copied and kept.
+// textPrice is the fuel cost of one byte of text, as a number of bytes copied.
 const textPrice = 32
 
 func (a *args) refuse(no abi.Errno) {
@@ -210,8 +210,8 @@ func (a *args) refuse(no abi.Errno) {
 	}
 }
 
-// fill answers a function that returns a value into a buffer of the guest: its whole length. The value is written only if
-// the buffer can hold all of it.
+// fill returns a value to the guest through its buffer. The result is the value's full length; it is written only if it
+// fits.
 func fill[T string | []byte](in *instance, buf []byte, value T) int64 {
 	if len(value) <= len(buf) {
 		copy(buf, value)

@@ -25,7 +25,7 @@ func conversationEnd(in *instance, mem api.Memory, stack []uint64) int64 {
 	return in.stage(e)
 }
 
-// queueEnable stages a command that turns another queue ON, unless somebody did so since the given epoch.
+// queueEnable stages a command that turns another queue ON, unless that has happened since the given epoch.
 func queueEnable(in *instance, mem api.Memory, stack []uint64) int64 {
 	a := args{in: in, mem: mem, rest: stack}
 	e := broker.Effect{Kind: broker.EffectCommandEnable, Queue: a.name(), Epoch: a.i64()}

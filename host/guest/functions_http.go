@@ -47,7 +47,7 @@ func httpStart(in *instance, mem api.Memory, stack []uint64) int64 {
 	return int64(call.Number())
 }
 
-// newRequest copies a request out of the guest's memory, unless it is too large to be worth it.
+// newRequest copies a request out of the guest's memory, unless it is already over the limits.
 func (in *instance) newRequest(method, url, headers, body []byte) (*host.HTTPRequest, error) {
 	if err := in.plugin.httpRules.Limits.CheckRequest(len(method) + len(url) + len(headers) + len(body)); err != nil {
 		return nil, err
@@ -139,7 +139,8 @@ func httpWait(in *instance, _ api.Memory, stack []uint64) int64 {
 	return int64(resp.Status)
 }
 
-// awaitCall blocks for ms, or with a negative ms until call has finished. Unlike a wait for the broker, all of it is the guest's time.
+// awaitCall blocks for ms, or with a negative ms until call has finished. Unlike a wait for the broker, all of it counts as the
+// guest's time.
 func (in *instance) awaitCall(call *outbound.Call, ms int64) {
 	wait, woken := in.plugin.opts.Limits.Time, call.Done()
 	if call.Streams() {
@@ -193,7 +194,7 @@ func (in *instance) headerList(resp *host.HTTPResponse) (list []byte) {
 			list = abi.AppendProperty(list, name, value)
 		}
 	}
-	in.charge(len(list) * bytesPerUnit) // they are many small pieces
+	in.charge(len(list) * bytesPerUnit) // the list is built from many small pieces
 	return list
 }
 

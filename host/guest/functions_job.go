@@ -81,7 +81,8 @@ func (in *instance) passOutput(redacted []byte) {
 	}
 }
 
-// flushOutput is for an attempt that commits. The output of any other may have broken off inside a secret.
+// flushOutput flushes the output that the redactor still holds. It is only for an attempt that commits, since any
+// other's output may end inside a secret.
 func (in *instance) flushOutput() {
 	if in.outputRedactor != nil {
 		in.passOutput(in.outputRedactor.Flush())

@@ -9,7 +9,7 @@ import (
 	"parley/sdk/abi"
 )
 
-// How many bytes could be copied while one is read as JSON, and while one of a spec is parsed. They cover the dearest of each; real ones take a tenth.
+// The fuel cost of one byte of JSON and of one byte of a spec, as a number of bytes copied. They cover the worst case; typical input takes a tenth.
 const (
 	jsonPrice = 16 * bytesPerUnit
 	specPrice = 64 * bytesPerUnit
@@ -18,19 +18,19 @@ const (
 // Bounds of what an instance keeps from one call, or attempt, to the next.
 const (
 	keptSpecs = 64 << 10 // bytes of all specs together; parsed they take up to a hundred times that
-	keptCut   = 64 << 10 // bytes of the buffer that a cut is made in
+	keptCut   = 64 << 10 // bytes of the buffer for projected documents
 )
 
-// cuts makes documents smaller for the guest of one instance. It remembers the last one, for a guest that asks again with a larger buffer.
+// cuts projects JSON documents for one instance's guest. It caches the last result, for a guest that asks again with a larger buffer.
 type cuts struct {
 	specs     map[string]*projection.Projection
 	specBytes int
-	body      []byte // what last was cut from; nil: there is none
+	body      []byte // the source of last; nil: there is none
 	by        *projection.Projection
 	last      []byte
 }
 
-// reset forgets the attempt before, except for its specs.
+// reset clears the previous attempt, but keeps its parsed specs.
 func (c *cuts) reset() {
 	if c.body == nil {
 		return
@@ -41,7 +41,7 @@ func (c *cuts) reset() {
 	}
 }
 
-// parse returns the projection of a spec, that of the call before where there was one.
+// parse returns the projection of a spec, from the cache if it was parsed before.
 func (c *cuts) parse(spec []byte) (*projection.Projection, error) {
 	if p := c.specs[string(spec)]; p != nil {
 		return p, nil
@@ -57,7 +57,7 @@ func (c *cuts) parse(spec []byte) (*projection.Projection, error) {
 	return p, nil
 }
 
-// made reports whether last is what p leaves of body.
+// made reports whether last is the result of applying p to body.
 func (c *cuts) made(body []byte, p *projection.Projection) bool {
 	return len(c.body) > 0 && len(body) == len(c.body) && &body[0] == &c.body[0] && p == c.by
 }
@@ -72,7 +72,7 @@ func messageJSON(in *instance, mem api.Memory, stack []uint64) int64 {
 	if len(spec) > projection.MaxSpec {
 		return int64(abi.ErrInvalid)
 	}
-	in.pay(len(spec) * specPrice) // also for one that is known: what a guest pays must not depend on what the instance did before
+	in.pay(len(spec) * specPrice) // even for a cached spec: fuel use must not depend on the instance's history
 	c := &in.cuts
 	p, err := c.parse(spec)
 	if err != nil {
@@ -97,7 +97,7 @@ func formatErrno(err error) abi.Errno {
 	return abi.ErrFormat
 }
 
-// messageJSONOffset returns where a body stops being JSON.
+// messageJSONOffset returns the offset of a body's JSON syntax error.
 func messageJSONOffset(in *instance, mem api.Memory, stack []uint64) int64 {
 	a := args{in: in, mem: mem, rest: stack}
 	m := in.message(&a)

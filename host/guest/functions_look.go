@@ -9,13 +9,13 @@ import (
 	"parley/sdk/abi"
 )
 
-// seen is a message that a guest may read: one of its unit, or one that it looked at.
+// seen is a message that a guest may read: one of its unit, or one that it peeked at.
 type seen struct {
 	*broker.Message
 	queue    string
 	status   broker.Status
 	retained int // as in broker.RetainedMessage
-	delivery int // of a message of the unit the number of its delivery, else its failed ones
+	delivery int // the delivery number for a message of the unit, else its failed deliveries
 }
 
 // retainedReady is the retained status of a message that was not consumed yet.
@@ -52,7 +52,8 @@ func queuePeek(in *instance, mem api.Memory, stack []uint64) int64 {
 	return in.keepSeen(found)
 }
 
-// dialogRetained is for conversations of the unit only: their group is locked, so what is kept of them stands still.
+// dialogRetained returns a conversation's retained messages. It is limited to the unit's conversations, whose group is
+// locked, so that they cannot change.
 func dialogRetained(in *instance, mem api.Memory, stack []uint64) int64 {
 	a := args{in: in, mem: mem, rest: stack}
 	handle := in.conversation(&a)
@@ -79,8 +80,8 @@ func dialogRetained(in *instance, mem api.Memory, stack []uint64) int64 {
 	return in.keepSeen(found)
 }
 
-// keepSeen keeps found in place of what was found before, and charges for it. The host holds at most as much of it as the
-// guest may hold of memory.
+// keepSeen replaces the peeked messages with found, and charges for them. Their total size is limited to the guest's
+// memory limit.
 func (in *instance) keepSeen(found []seen) int64 {
 	size := 0
 	for i := range found {

@@ -15,7 +15,7 @@ import (
 // messageCount returns how many messages the unit has.
 func messageCount(in *instance, _ api.Memory, _ []uint64) int64 { return int64(len(in.messages())) }
 
-// message reads the number of a message. When there is none it refuses, and what it returns holds no message.
+// message reads a message index and returns that message. For an invalid index it records an error and returns an empty result.
 func (t *attempt) message(a *args) seen {
 	messages, i := t.messages(), a.u32()
 	switch {
@@ -28,7 +28,7 @@ func (t *attempt) message(a *args) seen {
 	return seen{}
 }
 
-// messageField returns a text of a message: an id, a name, its kind, its queue or its status.
+// messageField returns a string field of a message: an id, a name, its kind, its queue or its status.
 func messageField(in *instance, mem api.Memory, stack []uint64) int64 {
 	a := args{in: in, mem: mem, rest: stack}
 	m, field, buf := in.message(&a), a.u32(), a.buf()
@@ -165,11 +165,11 @@ func messageProperties(in *instance, mem api.Memory, stack []uint64) int64 {
 	}
 	var list []byte
 	for _, name := range slices.Sorted(maps.Keys(m.Properties)) {
-		if !broker.SystemProperty(name) { // a copy of the list can be sent
+		if !broker.SystemProperty(name) { // omit system properties, so that the list can be sent again
 			list = abi.AppendProperty(list, name, m.Properties[name])
 		}
 	}
-	in.charge(len(list) * bytesPerUnit) // they are many small pieces
+	in.charge(len(list) * bytesPerUnit) // the list is built from many small pieces
 	return fill(in, buf, list)
 }
 

@@ -13,7 +13,7 @@ import (
 	"parley/sdk/abi"
 )
 
-// deadLetter keeps the reason for the dead letters that the handler is about to ask for by its result.
+// deadLetter stores the reason and description for the dead-letter result that the handler is about to return.
 func deadLetter(in *instance, mem api.Memory, stack []uint64) int64 {
 	a := args{in: in, mem: mem, rest: stack}
 	reason, description := a.text(), a.text()
@@ -24,7 +24,7 @@ func deadLetter(in *instance, mem api.Memory, stack []uint64) int64 {
 	return 0
 }
 
-// messageDeadLetter stages that a message of the unit becomes a dead letter. The last call for a message counts.
+// messageDeadLetter stages dead-lettering one message of the unit. The last call for a message wins.
 func messageDeadLetter(in *instance, mem api.Memory, stack []uint64) int64 {
 	a := args{in: in, mem: mem, rest: stack}
 	index := a.u32()
@@ -38,7 +38,7 @@ func messageDeadLetter(in *instance, mem api.Memory, stack []uint64) int64 {
 	return in.single(index, e)
 }
 
-// messageDefer stages that a message of the unit is set aside.
+// messageDefer stages deferring one message of the unit.
 func messageDefer(in *instance, _ api.Memory, stack []uint64) int64 {
 	a := args{in: in, rest: stack}
 	index := a.u32()
@@ -51,7 +51,7 @@ func messageDefer(in *instance, _ api.Memory, stack []uint64) int64 {
 	return in.single(index, broker.Effect{Kind: broker.EffectDefer, Index: int(index)})
 }
 
-// single stages what becomes of one message of the unit, in place of what was staged for it before.
+// single stages a dead-letter or defer for one message of the unit, replacing any earlier one.
 func (in *instance) single(index uint32, e broker.Effect) int64 {
 	if i, again := in.singles[index]; again {
 		return in.restage(i, e)
@@ -77,7 +77,8 @@ func retryAfter(in *instance, _ api.Memory, stack []uint64) int64 {
 	return 0
 }
 
-// discardInstance is an argument of fail. A function of its own would keep modules from loading on older hosts.
+// discardInstance is a special argument of fail that discards the instance. A separate function would keep modules from
+// loading on older hosts.
 const discardInstance = "\x00discard"
 
 // fail keeps the text of the failure that the handler is about to return.
@@ -155,8 +156,8 @@ func random(in *instance, mem api.Memory, stack []uint64) int64 {
 const maxRandom = 64 << 10
 
 const (
-	randomPrice = 128      // how many bytes could be copied while the system makes a random one
-	randomPiece = 16 << 10 // bytes that it makes at once, while nothing can interrupt it
+	randomPrice = 128      // fuel cost of one random byte, as a number of bytes copied
+	randomPiece = 16 << 10 // bytes generated per uninterruptible step
 )
 
 // randomize fills b for the guest, which pays for it.
@@ -170,7 +171,7 @@ func (in *instance) randomize(b []byte) error {
 	return nil
 }
 
-// needRandom stops a handler that may not have random bytes. While an instance starts, the runtime of its language seeds itself with some.
+// needRandom stops a handler that lacks the capability random. It is allowed during startup, when the language runtime seeds itself.
 func (in *instance) needRandom() {
 	if in.handling() {
 		in.need(Random)

@@ -9,7 +9,7 @@ import (
 	"parley/sdk/abi"
 )
 
-// standardName is the name of the standard property with that number of a field; "" when it is none.
+// standardName returns the name of the standard property with that field number, or "".
 func standardName(field uint32) string {
 	if i := uint64(field) - uint64(abi.FieldContentType); i < uint64(len(broker.StandardNames)) {
 		return broker.StandardNames[i]
@@ -17,15 +17,15 @@ func standardName(field uint32) string {
 	return ""
 }
 
-// said is what a guest has said of the next message that it sends.
+// said holds the properties that a guest has set for the next message that it sends.
 type said struct {
 	message broker.Outgoing // properties only
 	bytes   int
 }
 
-// say returns what was said of the next message, to which n bytes are added. It is bounded as if it was staged already.
+// say returns the pending properties of the next message, and accounts n more bytes against the limit on staged bytes.
 func (in *instance) say(n int) *broker.Outgoing {
-	in.charge(n * bytesPerUnit) // they are small pieces
+	in.charge(n * bytesPerUnit) // properties are many small pieces
 	if in.next == nil {
 		in.next = &said{}
 	}
@@ -36,7 +36,7 @@ func (in *instance) say(n int) *broker.Outgoing {
 	return &in.next.message
 }
 
-// give adds what was said to m. It replaces properties of the same name.
+// give adds the pending properties to m, replacing those of the same name.
 func (s *said) give(m *broker.Outgoing) {
 	m.StandardProperties, m.PropertyTypes = s.message.StandardProperties, s.message.PropertyTypes
 	if m.Properties == nil {
@@ -46,7 +46,8 @@ func (s *said) give(m *broker.Outgoing) {
 	maps.Copy(m.Properties, s.message.Properties)
 }
 
-// sendProperty keeps a property for the next message. A value that is none of its type is kept as it is: the broker refuses the message.
+// sendProperty keeps a property for the next message. A value that does not match its type is kept as it is, and the broker then rejects
+// the message.
 func sendProperty(in *instance, mem api.Memory, stack []uint64) int64 {
 	a := args{in: in, mem: mem, rest: stack}
 	name, typ, value := a.view(), a.u32(), a.view()
@@ -62,7 +63,7 @@ func sendProperty(in *instance, mem api.Memory, stack []uint64) int64 {
 			return 0
 		}
 	}
-	_ = m.SetProperty(string(name), text) // a text can always be set
+	_ = m.SetProperty(string(name), text) // setting a string cannot fail
 	if m.PropertyTypes == nil {
 		m.PropertyTypes = map[string]broker.PropertyType{}
 	}

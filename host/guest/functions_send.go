@@ -12,7 +12,7 @@ import (
 	"parley/sdk/abi"
 )
 
-// stage keeps e for the commit, unless the broker can tell already that it would refuse it.
+// stage keeps e for the commit, unless the broker already knows that it would reject it.
 func (in *instance) stage(e broker.Effect) int64 {
 	if !in.handling() {
 		return int64(abi.ErrNoUnit)
@@ -51,8 +51,8 @@ func effectSize(e *broker.Effect) int {
 	return e.Message.Size() + len(e.Key) + len(e.Value) + len(e.Text) + len(e.Cron) + len(e.Reason)
 }
 
-// refuse turns what the broker said into a code. Where it said nothing the guest is stopped: it must not be able to make anything of
-// that, neither a failure of its own nor a commit without what it wanted.
+// refuse converts a broker error to an ABI code. If the broker did not answer, it stops the guest instead, which must neither turn
+// that into its own failure nor commit without the effect.
 func (in *instance) refuse(err error) int64 {
 	if stop := in.check(); stop != nil {
 		panic(stop)
@@ -61,7 +61,7 @@ func (in *instance) refuse(err error) int64 {
 		in.unanswered = in.secrets.hide(err.Error(), false, false)
 		panic(errNoAnswer)
 	}
-	in.said = in.secrets.hide(err.Error(), false, false) // it may quote what the guest gave
+	in.said = in.secrets.hide(err.Error(), false, false) // it may quote the guest's input
 	return int64(errnoOf(err))
 }
 
@@ -76,7 +76,7 @@ func (a *args) outgoing(m *broker.Outgoing) {
 	}
 }
 
-// clone reads bytes that are staged. More than could ever be staged are not even copied.
+// clone copies bytes to be staged. It does not copy more than could ever be staged.
 func (a *args) clone() []byte {
 	b := a.view()
 	if len(b) > a.in.plugin.opts.Limits.EffectBytes {
@@ -92,7 +92,7 @@ func (a *args) properties(m *broker.Outgoing, list []byte) {
 	if len(list) > a.in.plugin.opts.Limits.EffectBytes {
 		panic(errEffectLimit)
 	}
-	a.in.charge(len(list) * bytesPerUnit) // they are many small pieces
+	a.in.charge(len(list) * bytesPerUnit) // the list is built from many small pieces
 	m.Properties = make(map[string]string)
 	ok := abi.ParseProperties(list, func(name, value []byte) { m.Properties[string(name)] = string(value) })
 	if text, given := m.Properties[abi.PriorityProperty]; given {
@@ -136,12 +136,12 @@ func queueSend(in *instance, mem api.Memory, stack []uint64) int64 {
 	return in.sendTo(ToQueue, mem, stack)
 }
 
-// topicPublish is queueSend, since the broker knows which of the two a name is.
+// topicPublish is the same as queueSend, since the broker knows whether a name is a topic or a queue.
 func topicPublish(in *instance, mem api.Memory, stack []uint64) int64 {
 	return in.sendTo(ToTopic, mem, stack)
 }
 
-// sendTo stages a message. A grant for a queue or topic is one for whatever has the name: it is never both.
+// sendTo stages a message. A queue grant and a topic grant are interchangeable, since a name is never both.
 func (in *instance) sendTo(kind Capability, mem api.Memory, stack []uint64) int64 {
 	a := args{in: in, mem: mem, rest: stack}
 	e := broker.Effect{Kind: broker.EffectSendTo, Queue: a.name()}
@@ -275,7 +275,7 @@ func timerCron(in *instance, mem api.Memory, stack []uint64) int64 {
 	return in.stage(e)
 }
 
-// timerCancel stages that a conversation timer is cancelled.
+// timerCancel stages cancelling a conversation timer.
 func timerCancel(in *instance, mem api.Memory, stack []uint64) int64 {
 	a := args{in: in, mem: mem, rest: stack}
 	e := broker.Effect{Kind: broker.EffectCancelTimer, Conversation: in.conversation(&a)}

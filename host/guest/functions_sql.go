@@ -101,7 +101,7 @@ func (in *instance) newStatement(text, params []byte) (*host.SQLStatement, abi.E
 	return s, 0
 }
 
-// query waits for a statement as the guest's own time, but without its processor. If the guest is stopped, so is the statement.
+// query runs a statement. The wait counts as the guest's time, but releases its processor. If the guest is stopped, so is the statement.
 func (in *instance) query(s *host.SQLStatement) (result *host.SQLResult, err error) {
 	ctx, cancel := context.WithCancel(context.WithoutCancel(in.parent))
 	done, sql := make(chan struct{}), in.inv.SQL

@@ -10,7 +10,7 @@ import (
 // stateful reports whether the unit belongs to a conversation group and therefore has state.
 func (t *attempt) stateful() bool { return t.handling() && t.inv.Unit.Group != "" }
 
-// stateGet returns a value of the group's state, as this attempt has left it.
+// stateGet returns a value of the group's state, including this attempt's staged changes.
 func stateGet(in *instance, mem api.Memory, stack []uint64) int64 {
 	a := args{in: in, mem: mem, rest: stack}
 	key, buf := a.view(), a.buf()
@@ -40,7 +40,7 @@ func statePut(in *instance, mem api.Memory, stack []uint64) int64 {
 	return in.write(&a, e)
 }
 
-// stateDelete stages that a value of the group's state goes.
+// stateDelete stages deleting a key of the group's state.
 func stateDelete(in *instance, mem api.Memory, stack []uint64) int64 {
 	a := args{in: in, mem: mem, rest: stack}
 	return in.write(&a, broker.Effect{Kind: broker.EffectDeleteState, Key: a.name()})

@@ -7,7 +7,7 @@ import (
 	"parley/sdk/abi"
 )
 
-// An instance keeps this many suspended workflows, whose journals may take this share of its memory.
+// How many suspended workflows an instance keeps, and what share of its memory their journals may take.
 const (
 	suspendedWorkflows = 64
 	suspendedShare     = 16
@@ -68,7 +68,8 @@ func workflowNext(in *instance, mem api.Memory, stack []uint64) int64 {
 	return n
 }
 
-// limitStep ends the attempt at the timeout of the step that begins. If that hits the function after the step, the step commits all the same.
+// limitStep ends the attempt at the timeout of the step that begins. If the timeout fires after the step has returned, the step still
+// commits.
 func (in *instance) limitStep() error {
 	timeout, err := in.inv.Workflow.StepTimeout(in.plugin.opts.Limits.Time, "the plugin's limits.time")
 	if timeout > 0 {

@@ -34,12 +34,12 @@ type instance struct {
 	memory  linear
 	stack   [1]uint64
 	runs    int
-	spare   bool       // made by MakeSpare, and no attempt had it yet
+	spare   bool       // made by MakeSpare, and not yet used by an attempt
 	source  io.Reader  // of random bytes
 	ticks   int64      // the monotonic clock of a deterministic instance
 	stdin   []byte     // of a WASI command
 	cuts    cuts       // of JSON bodies
-	secrets *secretSet // nil: none. They stay the same for as long as it lives
+	secrets *secretSet // nil: none. They do not change during the instance's life
 
 	files            *memfs.FS
 	startUsedTmp     bool              // so the start depended on the limits of /tmp
@@ -50,7 +50,7 @@ type instance struct {
 	lastStartTicks int64
 	discard        bool // the guest asked not to be reused
 
-	workflows *workflow.Functions // that the guest keeps suspended; nil: none yet
+	workflows *workflow.Functions // the guest's suspended workflows; nil: none yet
 	wasQuick  bool                // its last attempt was a quickAttempt
 }
 
@@ -92,9 +92,9 @@ func (p *Plugin) instantiate(ctx context.Context, inv *host.Invocation, deadline
 	return in, in.start(ctx, inv, deadline)
 }
 
-// replace is instantiate for a plugin that keeps its instances, when none waits: most often because an attempt has cost it one. It waits for its turn
-// (see starters), which takes nothing of the time that the start may last.
-// A pool that only grows may use every core. For an attempt, it may return an instance that became idle meanwhile.
+// replace is instantiate for a pooled plugin with no idle instance, usually because an attempt destroyed one. It waits for its turn (see starters),
+// which does not count against the start's timeout. A pool that is merely growing may use every core. For an attempt, it may return an instance that
+// became idle meanwhile.
 func (p *Plugin) replace(ctx context.Context, inv *host.Invocation, most time.Duration) (*instance, error) {
 	on := &growers
 	if lost := p.lostAt.Load(); lost != 0 && mono()-lost < recentLoss {
@@ -128,7 +128,7 @@ func (in *instance) awaitStartOrIdle(on *processors, home *workflow.Functions) *
 	return nil
 }
 
-// newInstance returns one that has not started.
+// newInstance returns an instance that has not started.
 func (p *Plugin) newInstance(messageVariables map[string]string) *instance {
 	in := &instance{source: rand.Reader, messageVariables: messageVariables, secrets: p.opts.Secrets.current()}
 	in.stdout.secrets, in.stderr.secrets = in.secrets, in.secrets
@@ -237,8 +237,8 @@ func (in *instance) catchUpTicks() {
 	in.lastStart, in.lastStartTicks = now, in.ticks
 }
 
-// nanotime is the guest's monotonic clock. That of a deterministic instance, or of one without a clock, moves by 1 µs at each reading, and by what the
-// guest sleeps: a Go guest looks at it in its scheduler, so a real one makes its work differ a little each time.
+// nanotime is the guest's monotonic clock. That of a deterministic instance, or of one without a clock, advances by 1 µs at each reading, and by what
+// the guest sleeps: a Go guest's scheduler reads it, so a real clock would make its fuel use vary.
 func (in *instance) nanotime() int64 {
 	if !in.plugin.opts.Deterministic && !in.plugin.opts.timeless {
 		return mono()
@@ -280,12 +280,12 @@ func (in *instance) run(ctx context.Context, inv *host.Invocation, res *host.Res
 	in.memory.report(res.Usage.TmpBytes)
 	in.files.Reset()
 	in.computed = nil
-	in.inv, in.effects = nil, nil // the caller's again
+	in.inv, in.effects = nil, nil // they belong to the caller again
 	return keep && !in.discard && !in.leaksFiles()
 }
 
-// giveUp is the result of an attempt whose instance could not even be made: its unit goes back uncounted, since its handler was
-// never entered.
+// giveUp returns the result of an attempt whose instance failed to start. Its unit is released uncounted, since the handler
+// never ran.
 func (in *instance) giveUp(inv *host.Invocation, err error) host.Result {
 	var res host.Result
 	res.Fuel, res.Elapsed = in.end()

@@ -7,8 +7,8 @@ import (
 	"parley/host/outbound"
 )
 
-// Limits bounds one attempt of a plugin. Zero fields have the default; only Fuel has none. A limit that is reached is a
-// rollback whose outcome reason names it, except for Output, which cuts.
+// Limits bounds one attempt of a plugin. Zero fields have the default; only Fuel has none. Reaching a limit causes a
+// rollback whose outcome reason names it, except that Output is truncated.
 type Limits struct {
 	Memory      int64         // linear memory, in bytes; rounded down to pages of 64 KiB
 	Time        time.Duration // wall time
@@ -26,7 +26,7 @@ type Limits struct {
 	TmpFiles int   // files and folders in /tmp
 }
 
-// DefaultLimits is the limits of a plugin that states none.
+// DefaultLimits are the limits of a plugin that sets none.
 var DefaultLimits = Limits{
 	Memory:      64 << 20,
 	Time:        30 * time.Second,

@@ -17,22 +17,22 @@ import (
 	"parley/sdk/abi"
 )
 
-// Load makes a plugin of a module that is ready to run: Check, and then Start. A module or option it refuses is a broker.ErrInvalid that
-// names what is wrong and what to do.
+// Load returns a plugin that is ready to run a module: it calls Check and then Start. An invalid module or option gives a
+// broker.ErrInvalid that says what is wrong and what to do.
 func Load(ctx context.Context, wasm []byte, opts Options) (*Plugin, error) {
 	p, err := Check(wasm, opts)
 	if err != nil {
 		return nil, err
 	}
 	if err := p.Start(ctx); err != nil {
-		_ = p.Close(ctx) // the other error is the one to tell
+		_ = p.Close(ctx) // report the other error instead
 		return nil, err
 	}
 	return p, nil
 }
 
-// Check makes a plugin of a module that may run, which takes a small part of the time of Load. It does not run before Start. The error is
-// that of Load.
+// Check validates a module and returns a plugin that cannot run until Start is called. It takes a fraction of Load's time, and returns
+// the same errors.
 func Check(wasm []byte, opts Options) (*Plugin, error) {
 	opts, err := opts.withDefaults()
 	if err != nil {
@@ -53,15 +53,15 @@ func Check(wasm []byte, opts Options) (*Plugin, error) {
 		p.slots = make(chan struct{}, opts.MaxInstances)
 	}
 	if p.info, err = describe(g.key.digest, len(wasm), g.module, opts.Limits); err != nil {
-		_ = p.Close(context.Background()) // nothing runs in it
+		_ = p.Close(context.Background()) // no attempt is running in it
 		return nil, refused(opts.Name, err)
 	}
 	opts.Budget.join(p, true)
 	return p, nil
 }
 
-// Start compiles the module, unless another plugin did, and starts an instance to see that it can. Close must not be called before it has
-// returned. The error is that of Load.
+// Start compiles the module, unless another plugin did, and starts an instance to verify that it starts. Close must not be called before
+// it has returned. The error is that of Load.
 func (p *Plugin) Start(ctx context.Context) error {
 	if err := p.prepare(ctx); err != nil {
 		return refused(p.opts.Name, err)
@@ -69,8 +69,8 @@ func (p *Plugin) Start(ctx context.Context) error {
 	return nil
 }
 
-// prepare compiles and starts the module. The first plugin of a module keeps its first instance; the others only show that they
-// can start, where that is not known, so that a thousand of them take neither memory nor time before they have work.
+// prepare compiles and starts the module. The first plugin of a module keeps its first instance. Others only verify that they
+// start, unless that is already known, so that a thousand idle plugins cost neither memory nor time.
 func (p *Plugin) prepare(ctx context.Context) error {
 	first, err := p.program.compile(ctx, &p.opts)
 	if err != nil {
@@ -100,7 +100,7 @@ func refused(name string, err error) error {
 	return broker.ErrInvalid.With("plugin %s: %v", name, err)
 }
 
-// describe says what the module is, after checking it.
+// describe checks the module and returns its Info.
 func describe(digest string, size int, module meter.Module, limits Limits) (Info, error) {
 	info := Info{
 		Digest: digest, Size: size, Checks: module.Checks, Limits: limits,
@@ -115,7 +115,7 @@ func describe(digest string, size int, module meter.Module, limits Limits) (Info
 	return info, check(module, info, limits)
 }
 
-// leastStart is what the first start may take whatever the limits: the machine is busiest when many plugins are loaded.
+// leastStart is the minimum timeout of the first start, whatever the limits: the machine is busiest while many plugins load.
 const leastStart = time.Second
 
 // start makes the first instance, which stays in the pool. A command is started by its first message only.

@@ -11,7 +11,8 @@ import (
 	"parley/host"
 )
 
-// What the guests of one plugin may write to the host's log. What is over it is left out there, and counted; an attempt's span has more.
+// Rate limits on what one plugin's guests write to the host's log. Excess lines are dropped and counted; an attempt's span has more of
+// them.
 const (
 	linesPerSecond = 100
 	bytesPerSecond = 64 << 10
@@ -20,7 +21,7 @@ const (
 
 // logSink passes guests' lines on to the host's log.
 type logSink struct {
-	log *slog.Logger // nil: nobody listens
+	log *slog.Logger // nil: lines are discarded
 
 	mu      sync.Mutex
 	second  int64 // the second that written and bytes count for; protected by mu
@@ -45,7 +46,7 @@ func (s *logSink) of(inv *host.Invocation) *slog.Logger {
 	return log
 }
 
-// leading is the id of the message that names an attempt, as it does in its span: the one that failed most often, the first of those.
+// leading returns the id of the message that identifies an attempt, as in its span: the first with the most failures.
 func leading(messages []broker.Message) string {
 	if len(messages) == 0 {
 		return ""
@@ -53,8 +54,8 @@ func leading(messages []broker.Message) string {
 	return slices.MaxFunc(messages, func(a, b broker.Message) int { return a.DeliveryCount - b.DeliveryCount }).MessageID
 }
 
-// share reports whether a line may be written in that second, and how many lines of earlier seconds have to be reported missing first. A line that
-// may not is counted.
+// share reports whether a line fits in that second's quota, and how many dropped lines of earlier seconds to report first. It counts a line that
+// does not fit.
 func (s *logSink) share(text string, second int64) (allowed bool, skipped int) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -75,14 +76,14 @@ func (s *logSink) share(text string, second int64) (allowed bool, skipped int) {
 	return true, skipped
 }
 
-// skip counts lines that are not even looked at.
+// skip counts lines that are dropped without being parsed.
 func (s *logSink) skip(lines int) {
 	s.mu.Lock()
 	s.skipped += lines
 	s.mu.Unlock()
 }
 
-// loggedBytes is about how much a line takes in a log, where what is no plain text is written as an escape.
+// loggedBytes estimates a line's size in a log, where special characters are escaped.
 func loggedBytes(text string) int {
 	n := 0
 	for _, c := range []byte(text[:min(len(text), maxLineBytes)]) {
@@ -94,7 +95,7 @@ func loggedBytes(text string) int {
 	return n
 }
 
-// cutLine shortens a line of that size to what a log takes, and says so.
+// cutLine truncates a line of the given size to the log's limit, and marks it as truncated.
 func cutLine(text string, size int) string {
 	if size > maxLineBytes {
 		return strings.ToValidUTF8(text[:min(len(text), maxLineBytes)], "") + fmt.Sprintf(" … (%d bytes in all)", size)

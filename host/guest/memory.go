@@ -9,7 +9,7 @@ import (
 )
 
 // linear is the memory of one instance. Where the system allows it, its whole limit is reserved once, so that growing
-// moves nothing; the system gives pages as they are touched.
+// moves nothing; the OS maps pages as they are touched.
 type linear struct {
 	limit   uint64
 	refused bool // a growth beyond limit was refused in this attempt
@@ -21,12 +21,12 @@ type linear struct {
 
 	footprint *footprint    // nil without a budget
 	total     *atomic.Int64 // of the plugin's instances; may be nil
-	counted   int64         // bytes that footprint knows of
+	counted   int64         // bytes already reported to footprint
 	peak      int64         // it outlasts Free, which an exit calls before the attempt ends
 }
 
-// memories keeps the reserved memories of a plugin's last instances for its next ones: clearing one costs less than having the system give the same pages
-// again, which is most of what a fresh instance costs otherwise. It is safe for concurrent use.
+// memories recycles the reserved memories of a plugin's closed instances. Clearing one is cheaper than faulting in new pages, which is otherwise most of
+// a fresh instance's cost. It is safe for concurrent use.
 type memories struct {
 	mu   sync.Mutex // guards kept
 	kept []leftover
@@ -37,10 +37,10 @@ type leftover struct {
 	used uint64
 }
 
-// maxMemories is how many memories a plugin keeps, as many as it has slots unless it asks for more: when all fail, all need a new instance.
+// maxMemories is how many memories a plugin keeps. It equals the default number of slots, since all need a new instance when all fail.
 const maxMemories = 4
 
-// maxSpare is how much a memory may have used to be kept.
+// maxSpare is the most that a memory may have used and still be recycled.
 const maxSpare = 16 << 20
 
 // Allocate implements experimental.MemoryAllocator. An instance has one memory.
@@ -133,7 +133,7 @@ func (m *memories) leave(buf []byte, used uint64) bool {
 	return true
 }
 
-// free gives back all memories but keep.
+// free unmaps all memories but keep.
 func (m *memories) free(keep int) {
 	m.mu.Lock()
 	defer m.mu.Unlock()

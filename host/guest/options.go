@@ -24,16 +24,16 @@ const (
 type Options struct {
 	Name           string            // of the plugin, for logs and errors
 	Limits         Limits            // DefaultLimits where zero
-	Config         map[string]string // what the function config answers
+	Config         map[string]string // the values that the host function config returns
 	CacheDir       string            // where compiled code is kept, a folder that only this user may write to; "": nowhere
 	TrustCache     bool              // skip the check of who may write to CacheDir
 	Instances      Instances         // "": Pooled
 	MaxInvocations int               // an instance is closed after so many attempts; 0: never for that reason
 	MaxInstances   int               // Run waits while so many instances run; 0: as many as there are callers
-	Log            *slog.Logger      // gets guests' log lines, at most 100 a second; nil: nobody does
+	Log            *slog.Logger      // gets guests' log lines, at most 100 a second; nil: they are discarded
 	Capabilities   []Capability      // what the plugin may do; see Confined
-	Confined       bool              // it may do nothing else; set anyway when Capabilities has a freedom, such as State or one that begins with ToQueue
-	Secrets        *Secrets          // what those of Capabilities that begin with SecretOf name; nil: none
+	Confined       bool              // it has only Capabilities; implied if those include one of Freedoms, such as State or a ToQueue grant
+	Secrets        *Secrets          // values for the SecretOf capabilities; nil: none
 	Peeker         broker.Peeker     // answers queue_peek; nil: it answers ERR_NOT_AVAILABLE
 	Retainer       broker.Retainer   // answers dialog_retained; nil: it answers ERR_NOT_AVAILABLE
 	Deterministic  bool              // fixed random bytes and a clock that only counts its readings: same fuel for the same input

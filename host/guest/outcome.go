@@ -15,7 +15,7 @@ import (
 	"parley/sdk/abi"
 )
 
-// settle turns the number the handler answered into a settlement and reports whether the instance may be used again.
+// settle converts the handler's return code to a settlement, and reports whether the instance may be reused.
 func (in *instance) settle(res *host.Result, answer int32) (keep bool) {
 	s := &res.Settlement
 	if in.failCause != "" && in.inv.Unit.Messages[0].IsJob() {
@@ -28,17 +28,17 @@ func (in *instance) settle(res *host.Result, answer int32) (keep bool) {
 		return true
 	case abi.DeadLetter:
 		s.Verdict, s.Reason, s.Description = broker.VerdictDeadLetter, in.reason, in.description
-		return true // the handler ended as it wanted to; only what it staged is dropped
+		return true // the handler returned normally; only its staged effects are dropped
 	}
 	text := in.failText
 	if text == "" {
 		text = in.blame(fmt.Sprintf("the handler returned %d", answer))
 	}
 	in.rollback(res, broker.ReasonHandlerError, text)
-	return in.postponeReturned(res) // an outage must not cost every instance
+	return in.postponeReturned(res) // an outage must not destroy every instance
 }
 
-// rollback settles that the unit comes again, because of reason.
+// rollback sets res to a rollback with the given reason.
 func (in *instance) rollback(res *host.Result, reason, text string) {
 	s := &res.Settlement
 	if in.denied != "" && reason == broker.ReasonHandlerError {
@@ -137,7 +137,7 @@ func (in *instance) settleError(res *host.Result, err error) {
 	}
 }
 
-// noAnswer is the fault of an attempt that the broker's silence ended.
+// noAnswer returns the fault for an attempt that ended because the broker did not answer.
 func (in *instance) noAnswer() error {
 	if in.unanswered != "" {
 		return fmt.Errorf("%w: %s", host.ErrNoAnswer, in.unanswered)
@@ -145,7 +145,7 @@ func (in *instance) noAnswer() error {
 	return fmt.Errorf("%w within its time limit of %v", host.ErrNoAnswer, in.plugin.opts.Limits.Time)
 }
 
-// exitText says with what code the guest exited and what it said at the end.
+// exitText describes the guest's exit code and its last output.
 func (in *instance) exitText(code uint32) string {
 	text := fmt.Sprintf("exit code %d", code)
 	if in.failText != "" {
@@ -157,7 +157,7 @@ func (in *instance) exitText(code uint32) string {
 	return in.blame(text)
 }
 
-// lastWords is the end of what was printed, or a Go panic in it from its beginning: its trace would hide the message.
+// lastWords returns the end of the output. For a Go panic it starts at the panic, whose message the stack trace would otherwise push out.
 func lastWords(said string) string {
 	for _, mark := range []string{"panic: ", "fatal error: "} {
 		if i := strings.LastIndex("\n"+said, "\n"+mark); i >= 0 {

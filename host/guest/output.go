@@ -10,14 +10,14 @@ import (
 	"parley/host"
 )
 
-// output is what a guest prints: to the host's log line by line while the attempt runs, and its last bytes for the result.
+// output captures what a guest prints. It streams lines to the host's log during the attempt, and keeps the last bytes for the result.
 type output struct {
 	in      *instance
 	stdout  tail
 	stderr  tail
 	outLine openLine     // of stdout, for the host's log
 	errLine openLine     // of stderr
-	replies bool         // stdout is the reply of a WASI command, and no log
+	replies bool         // stdout is a WASI command's reply, not a log
 	log     *slog.Logger // the host's, for this attempt; nil until it is used
 }
 
@@ -34,14 +34,14 @@ func (b *openLine) add(p []byte) {
 
 func (b *openLine) reset() { b.text, b.size = b.text[:0], 0 }
 
-// logsNow reports whether the host logs what the guest says now. What it says while it starts belongs to no attempt.
+// logsNow reports whether the guest's output currently goes to the host's log. Output during startup belongs to no attempt.
 func (o *output) logsNow() bool { return o.in.plugin.logs.log != nil && o.in.handling() }
 
 // forward writes a line to the host's log while the attempt runs, unless the plugin has used up its share of this second.
 func (o *output) forward(level int, stream, text string, size int) (told bool) {
 	s := o.in.plugin.logs
 	allowed, skipped := s.share(text, mono()/int64(time.Second))
-	if (allowed || skipped > 0) && o.in.counted { // the log's time is not the guest's
+	if (allowed || skipped > 0) && o.in.counted { // time spent logging does not count as the guest's
 		defer o.in.endWait(o.in.beginWait())
 	}
 	if skipped > 0 {
@@ -69,8 +69,8 @@ func (o *output) dropped(lines int) {
 	}
 }
 
-// print passes on the lines that end in p. When the share of this second is used up the rest of them is counted only, so that it takes
-// no longer than to copy it.
+// print forwards the complete lines in p. Once this second's quota is used up, it only counts the rest, which takes no longer than
+// copying them.
 func (o *output) print(b *openLine, level int, stream string, p []byte) {
 	for {
 		line, rest, ended := bytes.Cut(p, []byte("\n"))
@@ -100,7 +100,7 @@ func (o *output) endLine(b *openLine, level int, stream string) (told bool) {
 	return o.forward(level, stream, strings.TrimSuffix(text, "\r"), b.size)
 }
 
-// endLines passes on what the guest has begun when its attempt ends.
+// endLines forwards any unterminated lines when the attempt ends.
 func (o *output) endLines() {
 	if o.outLine.size > 0 {
 		o.endLine(&o.outLine, levelStdout, "stdout")

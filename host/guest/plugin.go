@@ -27,13 +27,13 @@ type Plugin struct {
 
 	sparesMade, sparesTaken atomic.Int64
 	memoryBytes             atomic.Int64 // of all instances
-	lostAt                  atomic.Int64 // mono: when an attempt last cost an instance; 0: never
+	lostAt                  atomic.Int64 // mono: when an attempt last destroyed an instance; 0: never
 
 	slots    chan struct{} // nil, or as many tokens as instances may run
 	idled    chan struct{} // capacity 1: wakes one attempt that waits to start an instance
 	running  atomic.Int64  // Runs in flight
 	closing  atomic.Bool
-	stopped  atomic.Bool   // Close ran out of patience: attempts end at their next check
+	stopped  atomic.Bool   // Close timed out: attempts end at their next check
 	stop     chan struct{} // closed together with stopped
 	finished chan struct{} // closed by the last Run of a closing plugin
 }
@@ -114,7 +114,8 @@ func (p *Plugin) putBack(in *instance, reusable bool) (lost bool) {
 	return false
 }
 
-// take returns an idle instance, nil when there is none. It prefers the one that has the workflows of home. Those that have old secrets are closed.
+// take returns an idle instance, nil when there is none. It prefers the one that has the workflows of home. It closes instances with outdated
+// secrets.
 func (p *Plugin) take(home *workflow.Functions) *instance {
 	for {
 		in := p.pool.takeHome(home)
@@ -128,7 +129,8 @@ func (p *Plugin) take(home *workflow.Functions) *instance {
 	}
 }
 
-// fresh makes an instance for an attempt. One for each attempt is not made in turns: then they would be all that the plugin waits for.
+// fresh creates an instance for an attempt. Per-attempt instances do not queue for a start, since that would be the plugin's only
+// bottleneck.
 func (p *Plugin) fresh(ctx context.Context, inv *host.Invocation) (*instance, error) {
 	if p.opts.Instances != Pooled {
 		return p.instantiate(ctx, inv, p.deadline(), nil)
@@ -136,7 +138,7 @@ func (p *Plugin) fresh(ctx context.Context, inv *host.Invocation) (*instance, er
 	return p.replace(ctx, inv, p.opts.Limits.Time)
 }
 
-// deadline is when an instance that starts now must have started: its time is not the handler's.
+// deadline returns the deadline for an instance that starts now. Startup does not count as the handler's time.
 func (p *Plugin) deadline() int64 { return mono() + int64(p.opts.Limits.Time) }
 
 func (p *Plugin) keeps(in *instance) bool {
@@ -182,14 +184,14 @@ func (p *Plugin) CloseUnused(idle time.Duration) {
 // Instances returns how many instances wait in the pool and how many attempts run. See host.Pooled.
 func (p *Plugin) Instances() (idle, busy int) { return p.pool.size(), int(p.running.Load()) }
 
-// Compilation tells how the module was compiled, nil before that. See host.Compiled.
+// Compilation describes how the module was compiled, nil before that. See host.Compiled.
 func (p *Plugin) Compilation() *host.Compilation { return p.program.took.Load() }
 
 // Idle is the number of instances that wait in the pool.
 func (p *Plugin) Idle() int { return p.pool.size() }
 
-// Close frees compiled code and idle instances. It waits for Runs in flight; when ctx ends first, it stops them, and they
-// give their units back uncounted. A second Close does nothing.
+// Close frees compiled code and idle instances. It waits for Runs in flight; when ctx ends first, it stops them, and
+// their units are released uncounted. A second Close does nothing.
 func (p *Plugin) Close(ctx context.Context) error {
 	if !p.closing.CompareAndSwap(false, true) {
 		return nil
@@ -213,7 +215,7 @@ func (p *Plugin) Close(ctx context.Context) error {
 	return nil
 }
 
-// released is the result of an attempt that gives its unit back uncounted.
+// released returns the result of an attempt whose unit is released uncounted.
 func released(u *broker.Unit) host.Result {
 	return host.Result{Settlement: broker.Settlement{Unit: u, Verdict: broker.VerdictRelease}}
 }

@@ -10,7 +10,7 @@ import (
 
 // pool keeps idle instances, last used first: those are warm, and the others can be closed.
 //
-// The most recent one lies in hot, which costs one atomic operation to take or put; the lock is for the rest.
+// The most recent one is kept in hot, which costs one atomic operation to take or put; the lock is for the rest.
 type pool struct {
 	hot  atomic.Pointer[instance]
 	mu   sync.Mutex
@@ -75,7 +75,7 @@ func (p *pool) takeUnusedSince(when int64) (unused []*instance) {
 	return unused
 }
 
-// size is how many instances wait.
+// size returns the number of idle instances.
 func (p *pool) size() int {
 	p.mu.Lock()
 	defer p.mu.Unlock()

@@ -7,7 +7,8 @@ import (
 	"parley/host"
 )
 
-// postponeReturned postpones a handler's own rollback if it asked for that, or if a destination was unavailable. A denied call always counts.
+// postponeReturned postpones a handler's own rollback if it asked for that, or if a destination was unavailable. A denied call always counts
+// as a failure.
 func (in *instance) postponeReturned(res *host.Result) bool {
 	s := &res.Settlement
 	if s.FailReason != broker.ReasonHandlerError {
@@ -23,7 +24,7 @@ func (in *instance) postponeReturned(res *host.Result) bool {
 }
 
 // postponeTimedOut postpones an attempt that spent most of its time waiting, for a call that hangs or between retries of an unavailable destination.
-// One that spent it computing, or on many calls that were answered, counts.
+// One that spent it computing, or on many calls that were answered, counts as a failure.
 func (in *instance) postponeTimedOut(res *host.Result) {
 	limit := in.plugin.opts.Limits.Time
 	if in.http == nil || in.waited < int64(limit/2) {

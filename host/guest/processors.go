@@ -36,7 +36,7 @@ func ReserveProcessor() {
 
 // processors is a semaphore that serves guests in the order in which they asked.
 type processors struct {
-	half bool // it gives out only half of them
+	half bool // it grants only half of the processors
 
 	mu      sync.Mutex
 	used    int             // protected by mu
@@ -46,8 +46,8 @@ type processors struct {
 // allProcessors are those of this process.
 var allProcessors processors
 
-// starters are the processors on which the instances of plugins start that keep theirs. A start is most of what a failed attempt costs, so without a
-// bound a plugin that fails a thousand times would take every core from all others, and from a broker on the same machine.
+// starters limits the concurrent instance starts of pooled plugins. A start is most of a failed attempt's cost, so without a limit a plugin that
+// fails a thousand times would take every core from the others, and from a broker on the same machine.
 var starters = processors{half: true}
 
 // growers are the processors on which instances start for a plugin that has not lost one within recentLoss.
@@ -55,7 +55,7 @@ var growers processors
 
 const recentLoss = int64(time.Second)
 
-// most is how many may be out.
+// most returns how many processors may be held at once.
 func (p *processors) most() int {
 	if p.half {
 		return max(1, runtime.GOMAXPROCS(0)/2)
@@ -113,7 +113,7 @@ func (p *processors) contended() bool {
 }
 
 // shareProcessor has the guest wait for a processor when it has run for long without one, or when it held one for long and others wait. It returns
-// the time after that.
+// the time after the wait.
 func (c *clock) shareProcessor(now int64) int64 {
 	switch {
 	case c.processorSince == 0 && now-c.runningSince < shortRun:
@@ -121,7 +121,7 @@ func (c *clock) shareProcessor(now int64) int64 {
 	case c.processorSince != 0 && (now-c.processorSince < processorShare || !allProcessors.contended()):
 		return now
 	}
-	c.endStart() // others start meanwhile: this one takes its turns with what runs for long
+	c.endStart() // let others start: this one now competes with the long-running guests
 	c.releaseProcessor()
 	allProcessors.acquire()
 	c.processorSince = mono()

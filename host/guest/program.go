@@ -21,20 +21,19 @@ import (
 	"parley/host/internal/packed"
 )
 
-// program is a module as compiled. All plugins of a process that run the same module share one: compiled code takes more memory than
-// anything else of a plugin that waits, and compiling more time than anything else of its start. What limits a plugin belongs to
-// its instances.
+// program is a compiled module. All plugins of a process that run the same module share one, since compiled code dominates an idle
+// plugin's memory and compiling dominates its start. Limits apply per instance, not here.
 type program struct {
 	key     programKey
 	users   int // protected by programs
 	making  sync.Mutex
-	made    bool         // protected by making
+	made    bool         // it is compiled; protected by making
 	wasm    []byte       // the rewritten module until it is made; protected by making
 	module  meter.Module // without its bytes
 	data    *sharedData  // nil: it is still in the module
 	files   *memfs.Tree
 	took    atomic.Pointer[host.Compilation]
-	starts  uint32 // pages of memory with which any plugin can start it; 0: not known. Protected by making
+	starts  uint32 // pages of memory with which it is known to start for any plugin; 0: unknown. Protected by making
 	runtime wazero.Runtime
 	cache   wazero.CompilationCache // nil without a cache directory
 	code    wazero.CompiledModule
@@ -57,7 +56,7 @@ var programs = struct {
 // largeToDecode is the size above which modules are decoded one at a time.
 const largeToDecode = 16 << 20
 
-// programOf returns the program of a module, decoded at least. Its user releases it.
+// programOf returns a module's shared program, decoded but not necessarily compiled. The caller must release it.
 func programOf(wasm []byte, cacheDir string, trustCache bool) (*program, error) {
 	sum := sha256.Sum256(wasm)
 	key := programKey{hex.EncodeToString(sum[:]), cacheDir, trustCache}
@@ -116,7 +115,7 @@ func (g *program) release() error {
 }
 
 func (g *program) free() error {
-	err := g.runtime.Close(context.Background()) // nothing runs in it
+	err := g.runtime.Close(context.Background()) // no attempt is running in it
 	if g.cache != nil {
 		if cerr := g.cache.Close(context.Background()); err == nil {
 			err = cerr
@@ -126,7 +125,7 @@ func (g *program) free() error {
 	return err
 }
 
-// compile makes native code of the module, once. first says that it was this call.
+// compile compiles the module to native code, once. first reports whether this call did.
 func (g *program) compile(ctx context.Context, o *Options) (first bool, err error) {
 	if err := g.compiling.lock(ctx); err != nil {
 		return false, err
@@ -150,7 +149,7 @@ func (g *program) compile(ctx context.Context, o *Options) (first bool, err erro
 	return true, nil
 }
 
-// started notes that an instance started that asked its host for nothing: whatever their configuration, all others will.
+// started records that an instance started without any host call, so all others will start too, whatever their configuration.
 func (g *program) started(m api.Module) {
 	pages, ok := m.Memory().Grow(0)
 	if !ok {
@@ -180,7 +179,7 @@ func (g *program) compileIn(ctx context.Context, dir string, workers int) (err e
 	g.runtime = wazero.NewRuntimeWithConfig(ctx, cfg)
 	defer func() {
 		if err != nil {
-			_ = g.free() // the other error is the one to tell
+			_ = g.free() // report the other error instead
 		}
 	}()
 	if err := provide(ctx, g.runtime); err != nil {

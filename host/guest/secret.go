@@ -16,17 +16,17 @@ import (
 	"parley/sdk/abi"
 )
 
-// Secrets are what the function secret answers. No text that leaves a guest holds one of them; see hide. The zero value has none. It is safe for
-// concurrent use.
+// Secrets holds the values that the host function secret returns. They are redacted in all diagnostics that leave a guest; see hide. The zero
+// value has none. It is safe for concurrent use.
 type Secrets struct {
 	now     atomic.Pointer[secretSet]
 	writing sync.Mutex // held by Replace
 }
 
-// secretSet are the secrets of one time.
+// secretSet is one generation of the secrets.
 type secretSet struct {
 	values map[string]string
-	hidden []string           // what is taken out of texts
+	hidden []string           // the strings that are redacted
 	finder *secrettext.Finder // of hidden
 }
 
@@ -37,8 +37,8 @@ func NewSecrets(values map[string]string) *Secrets {
 	return s
 }
 
-// Replace changes all values. Attempts that run go on with the old ones; instances that had them get no new attempt. The old ones stay hidden, since
-// something may still hold them. Values that are as they were change nothing.
+// Replace replaces all values. Running attempts keep the old ones, and instances that had those get no new attempt. Old values are still redacted,
+// since something may hold them. Passing the same values has no effect.
 func (s *Secrets) Replace(values map[string]string) {
 	s.writing.Lock()
 	defer s.writing.Unlock()
@@ -66,12 +66,12 @@ func (s *Secrets) Value(name string) string {
 	return ""
 }
 
-// Redact takes the secrets out of a text. truncated says that the text was cut at its end, perhaps inside a secret. s may be nil.
+// Redact redacts the secrets in text. truncated says that the text was cut at its end, perhaps inside a secret. s may be nil.
 func (s *Secrets) Redact(text string, truncated bool) string {
 	return s.current().hide(text, false, truncated)
 }
 
-// current is nil without secrets.
+// current returns the current secrets, or nil if there are none.
 func (s *Secrets) current() *secretSet {
 	if s == nil {
 		return nil
@@ -79,10 +79,10 @@ func (s *Secrets) current() *secretSet {
 	return s.now.Load()
 }
 
-// leastHidden is the length of the shortest secret that is hidden: a shorter one would garble other words, and so give itself away.
+// leastHidden is the length of the shortest secret that is redacted. A shorter one would garble other words, and so reveal itself.
 const leastHidden = 8
 
-// shapes are the texts by which a secret is known: itself, each of its lines, and as it stands in quotes and in base64. The finder adds their URL escapes.
+// shapes returns the forms in which a secret can appear: itself, each of its lines, quoted, and in base64. The finder adds their URL escapes.
 func shapes(secret string) []string {
 	lines := strings.FieldsFunc(secret, func(r rune) bool { return r == '\n' || r == '\r' })
 	all := slices.Concat(lines, []string{secret}, inQuotes(secret))
@@ -92,14 +92,14 @@ func shapes(secret string) []string {
 	return slices.DeleteFunc(all, func(s string) bool { return len(s) < leastHidden })
 }
 
-// inQuotes is the secret between the quotes of Go, and of JSON with and without escapes for HTML.
+// inQuotes returns the secret as escaped in a Go string, and in a JSON string with and without HTML escapes.
 func inQuotes(secret string) []string {
 	all := []string{strconv.Quote(secret), strconv.QuoteToASCII(secret)}
 	for _, html := range []bool{true, false} {
 		var text strings.Builder
 		out := json.NewEncoder(&text)
 		out.SetEscapeHTML(html)
-		_ = out.Encode(secret) // a text always encodes
+		_ = out.Encode(secret) // a string always encodes
 		all = append(all, strings.TrimSpace(text.String()))
 	}
 	for i, quoted := range all {
@@ -108,7 +108,7 @@ func inQuotes(secret string) []string {
 	return all
 }
 
-// inBase64 is what any text that holds the secret has in base64, wherever the secret begins in it.
+// inBase64 returns the substrings that the base64 of any text with the secret contains, one for each alignment.
 func inBase64(secret string) []string {
 	var all []string
 	for before := range 3 {
@@ -120,7 +120,7 @@ func inBase64(secret string) []string {
 	return all
 }
 
-// hide takes the secrets out of a text. front and back say that the text was cut there, perhaps inside of a secret.
+// hide redacts the secrets in text. front and back say that it was truncated at that end, perhaps inside a secret.
 func (s *secretSet) hide(text string, front, back bool) string {
 	if s == nil || len(s.hidden) == 0 {
 		return text
@@ -128,13 +128,14 @@ func (s *secretSet) hide(text string, front, back bool) string {
 	return s.finder.RedactExcerpt(text, front, back)
 }
 
-// Hide takes the plugin's secrets out of a text for people that was made of its effects.
+// Hide redacts the plugin's secrets in diagnostic text that is derived from its effects.
 func (p *Plugin) Hide(text string) string { return p.opts.Secrets.current().hide(text, false, false) }
 
-// hidePrice is how many bytes could be copied while one is compared with the shapes of a secret.
+// hidePrice is the fuel cost of scanning one byte for a secret, as a number of bytes copied.
 const hidePrice = 16
 
-// price is how many bytes could be copied while one of a text is looked at. It depends on no value, so that the same work costs the same.
+// price returns the fuel cost of redacting one byte, as a number of bytes copied. It does not depend on the secrets' values, so that the
+// same work costs the same.
 func (s *secretSet) price() int {
 	if s == nil {
 		return 0

@@ -9,7 +9,7 @@ import (
 )
 
 const (
-	// minSharedData is the least data that repays a mapping.
+	// minSharedData is the least data for which a mapping pays off.
 	minSharedData = 128 << 10
 	// maxDataSpread bounds the address range of shared data as a multiple of its bytes, because the gaps take memory too.
 	maxDataSpread = 4

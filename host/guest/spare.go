@@ -8,8 +8,8 @@ import (
 
 var _ host.Spared = (*Plugin)(nil)
 
-// MakeSpare makes an instance ready unless one waits. A command gets its variables with its message, and what a deterministic instance reads of the
-// clock belongs to its attempt, so these get none. See host.Spared.
+// MakeSpare creates an instance unless an idle one exists. Commands get none, since their variables come with the message; nor do deterministic
+// plugins, whose clock readings belong to an attempt. See host.Spared.
 func (p *Plugin) MakeSpare(ctx context.Context) {
 	p.running.Add(1)
 	defer p.leave()
@@ -21,7 +21,7 @@ func (p *Plugin) MakeSpare(ctx context.Context) {
 		case p.slots <- struct{}{}:
 			defer func() { <-p.slots }()
 		default:
-			return // as many instances as there may be
+			return // the instance limit is reached
 		}
 	}
 	started, fits := p.opts.Budget.reserve(p)
@@ -31,7 +31,7 @@ func (p *Plugin) MakeSpare(ctx context.Context) {
 	defer started()
 	in, err := p.replace(ctx, nil, min(p.opts.Limits.Time, leastStart))
 	if err != nil {
-		return // the next attempt finds out, and tells
+		return // the next attempt hits the same error and reports it
 	}
 	in.spare = true
 	p.sparesMade.Add(1)

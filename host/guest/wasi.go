@@ -74,7 +74,7 @@ func vectors(in *instance, mem api.Memory, at, count uint32, each func(b []byte)
 	return 0
 }
 
-// fdWrite takes what the guest prints.
+// fdWrite captures what the guest prints.
 func fdWrite(in *instance, mem api.Memory, stack []uint64) int64 {
 	out, line, level, stream := &in.stdout, &in.outLine, levelStdout, "stdout"
 	tells := in.logsNow() && !in.replaying()
@@ -222,7 +222,7 @@ func (in *instance) happened(subs, events []byte, waited time.Duration) (n uint3
 	return n
 }
 
-// exportAbort gives AssemblyScript what it calls when an assertion fails.
+// exportAbort adds the abort function that AssemblyScript calls when an assertion fails.
 func exportAbort(b wazero.HostModuleBuilder) {
 	const i32 = api.ValueTypeI32
 	abort := func(ctx context.Context, mod api.Module, stack []uint64) {

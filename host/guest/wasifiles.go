@@ -28,7 +28,7 @@ var wazeroWASI = sync.OnceValue(func() map[string]api.FunctionDefinition {
 	defer r.Close(ctx)
 	module, err := wasi_snapshot_preview1.NewBuilder(r).Compile(ctx)
 	if err != nil {
-		panic(err) // it has no input
+		panic(err) // cannot fail: it has no input
 	}
 	return module.ExportedFunctions()
 })

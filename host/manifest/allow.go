@@ -2,8 +2,8 @@ package manifest
 
 import "parley/host/config"
 
-// Allow fills in p, which nobody has restricted, as it runs where all that the
-// plugin asks for is granted. What p states stays. m may be nil.
+// Allow grants the unrestricted plugin p everything that the manifest requests. Settings that p already has are kept. m
+// may be nil.
 func (m *Manifest) Allow(p *config.Plugin) error {
 	if m == nil {
 		return nil

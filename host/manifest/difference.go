@@ -6,13 +6,12 @@ import (
 	"parley/host/guest"
 )
 
-// Lists reports whether there is a manifest, with a list of capabilities.
+// Lists reports whether m is not nil and has a list of capabilities.
 func (m *Manifest) Lists() bool { return m != nil && m.Capabilities != nil }
 
-// Difference returns which capabilities the plugin asks for that a version with
-// those of granted does not have, and which of them it asks for no more. Without a
-// manifest, or without a list there, it asks for unlisted: all that the operator's
-// file lets it do.
+// Difference returns the capabilities that the plugin requests beyond granted, those of another version, and the
+// granted ones that it no longer requests. Without a manifest or a list, it counts as requesting unlisted: all that the
+// config file allows.
 func (m *Manifest) Difference(granted, unlisted []string) (added, dropped []string) {
 	asked := unlisted
 	if m.Lists() {
@@ -24,7 +23,7 @@ func (m *Manifest) Difference(granted, unlisted []string) (added, dropped []stri
 	return beyond(asked, granted), beyond(granted, asked)
 }
 
-// beyond are those of list that granted does not have.
+// beyond returns the capabilities in list that granted does not cover.
 func beyond(list, granted []string) (more []string) {
 	for _, c := range list {
 		if !slices.ContainsFunc(granted, func(g string) bool { return guest.Capability(g).Grants(guest.Capability(c)) }) {

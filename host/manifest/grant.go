@@ -14,12 +14,10 @@ import (
 	"parley/host/outbound"
 )
 
-// Grant compares what the plugin asks for with what entry i of the file's
-// plugins grants. It returns that entry as it applies: with defaults filled in,
-// and no more capabilities than the plugin asks for. The error names everything
-// that is missing and the lines to add. spare are sentences about what the file
-// states and this module does not read: another version may, so that is no error.
-// m may be nil: then the file decides alone.
+// Grant compares the plugin's requests with what entry i of f's plugins grants. It returns the effective entry: with
+// defaults filled in, and only the requested capabilities. The error names everything that is missing and the lines to
+// add. spare are warnings about settings that this module does not read, which is no error since another version may.
+// If m is nil, the config file alone decides.
 func (m *Manifest) Grant(f *config.File, i int) (p config.Plugin, spare []string, err error) {
 	p = f.Plugins[i]
 	if m == nil {
@@ -55,8 +53,7 @@ func (m *Manifest) Grant(f *config.File, i int) (p config.Plugin, spare []string
 	return p, spare, nil
 }
 
-// spareSecrets are sentences about secrets that p grants and the plugin does not ask
-// for.
+// spareSecrets returns warnings about secrets that p grants but the plugin does not request.
 func (m *Manifest) spareSecrets(p *config.Plugin) (spare []string) {
 	if !m.Lists() { // it gets them all
 		return nil
@@ -71,8 +68,8 @@ func (m *Manifest) spareSecrets(p *config.Plugin) (spare []string) {
 	return spare
 }
 
-// missing is what the plugin asks for and p does not grant, and the lines that
-// would grant it. The limits of p are filled in from what is asked.
+// missing returns what the plugin requests and p does not grant, and the config lines that would grant it. It fills in
+// p's limits from the requested ones.
 func (m *Manifest) missing(p *config.Plugin) (missing, lines []string) {
 	granted := slices.Clone(p.Capabilities)
 	secrets := maps.Clone(p.Secrets)
@@ -113,7 +110,7 @@ func (m *Manifest) missing(p *config.Plugin) (missing, lines []string) {
 	return missing, lines
 }
 
-// joined is a mapping as it stands on one line of the file.
+// joined formats values as a one-line YAML mapping.
 func joined[V any](values map[string]V) string {
 	var pairs []string
 	for _, key := range slices.Sorted(maps.Keys(values)) {
@@ -122,8 +119,8 @@ func joined[V any](values map[string]V) string {
 	return strings.Join(pairs, ", ")
 }
 
-// fit makes limits what is asked where nothing is stated and the default is
-// enough, and returns by name what is asked beyond what there is.
+// fit sets each unset limit to the requested value if the default covers that. It returns, by name, the requests that
+// exceed the effective limits.
 func fit(asked, limits *config.Limits) (more map[string]string) {
 	more, standard := map[string]string{}, guest.DefaultLimits
 	fitOne(more, "memory", asked.Memory, &limits.Memory, config.Size(standard.Memory))
@@ -145,7 +142,7 @@ func fit(asked, limits *config.Limits) (more map[string]string) {
 	return more
 }
 
-// fitOne is fit for one limit. A standard of 0 is none.
+// fitOne is fit for one limit. standard is its default; 0 means unlimited.
 func fitOne[T ~int | ~int64](more map[string]string, key string, asked *T, limit **T, standard T) {
 	switch {
 	case asked == nil:
@@ -156,8 +153,7 @@ func fitOne[T ~int | ~int64](more map[string]string, key string, asked *T, limit
 	}
 }
 
-// typesOf refuses a queue to which a contract of the file brings messages that
-// the plugin does not handle.
+// typesOf rejects a queue if one of f's contracts brings it message types that the plugin does not handle.
 func (m *Manifest) typesOf(f *config.File, queue string) error {
 	if len(m.Types) == 0 {
 		return nil

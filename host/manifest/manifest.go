@@ -18,23 +18,21 @@ const File = "plugin.yaml"
 // ABI is the version of the ABI that this binary has; see docs/reference/abi.md.
 const ABI = 1
 
-// Manifest is what a plugin says of itself. A key that is not stated asks for
-// nothing, and restricts nothing.
+// Manifest is a plugin's declaration of itself. An absent key requests nothing and restricts nothing.
 type Manifest struct {
 	Name         string             `yaml:"name" json:"name"`                          // required
-	ABI          int                `yaml:"abi" json:"abi"`                            // ABI unless stated
-	Queues       []string           `yaml:"queues" json:"queues,omitempty"`            // that it can handle; nil: any
+	ABI          int                `yaml:"abi" json:"abi"`                            // defaults to ABI
+	Queues       []string           `yaml:"queues" json:"queues,omitempty"`            // queues that it can handle; nil: any
 	Types        []string           `yaml:"types" json:"types,omitempty"`              // message types that it can handle; nil: any
-	Capabilities []string           `yaml:"capabilities" json:"capabilities,omitzero"` // all that it may do; nil: what plugins may do anyway
-	Limits       config.Limits      `yaml:"limits" json:"limits,omitzero"`             // that an attempt needs
-	Config       map[string]Setting `yaml:"config" json:"config,omitzero"`             // that it reads; nil: any
+	Capabilities []string           `yaml:"capabilities" json:"capabilities,omitzero"` // all that it may do; nil: the default capabilities
+	Limits       config.Limits      `yaml:"limits" json:"limits,omitzero"`             // the limits that an attempt needs
+	Config       map[string]Setting `yaml:"config" json:"config,omitzero"`             // the config keys that it reads; nil: any
 
 	Files  []string `yaml:"files" json:"files,omitempty"` // files, folders and patterns that the build packs into the module
 	Module string   `yaml:"module" json:"-"`              // a prebuilt module, which the build uses instead of compiling the folder
 }
 
-// Parse reads and checks the text of a plugin.yaml. name stands in front of
-// errors, which are ErrInvalid with the line.
+// Parse reads and checks the text of a plugin.yaml. name prefixes errors, which are ErrInvalid with the line.
 func Parse(name string, text []byte) (*Manifest, error) {
 	m := &Manifest{ABI: ABI}
 	d, err := config.Decode(name, text, m)
@@ -103,8 +101,7 @@ func otherABI(version int) error {
 	return broker.ErrInvalid.With("the plugin needs ABI version %d, but this parley supports version %d: %s", version, ABI, remedy)
 }
 
-// named reports whether one of patterns is name, or ends with * and begins as
-// name does.
+// named reports whether name matches one of patterns: exactly, or by prefix if the pattern ends with *.
 func named(patterns []string, name string) bool {
 	return slices.ContainsFunc(patterns, func(p string) bool {
 		start, many := strings.CutSuffix(p, "*")

@@ -13,9 +13,8 @@ import (
 // Section is the name of the custom section that holds the manifest.
 const Section = "parley.manifest"
 
-// Embed returns the module with m in it, in place of one that it may have. The
-// error is ErrInvalid for what is no WebAssembly module. The same module and
-// manifest give the same bytes.
+// Embed returns module with m embedded, replacing any earlier manifest. It returns ErrInvalid if module is not
+// WebAssembly. The same module and manifest give the same bytes.
 func Embed(module []byte, m *Manifest) ([]byte, error) {
 	var text bytes.Buffer
 	enc := json.NewEncoder(&text)
@@ -30,8 +29,7 @@ func Embed(module []byte, m *Manifest) ([]byte, error) {
 	return out, nil
 }
 
-// escaped is JSON without the control characters that JSON may have as they are and
-// YAML may not: Of reads it as that.
+// escaped escapes the control characters that JSON allows raw but YAML does not, since Of parses the JSON as YAML.
 func escaped(text []byte) []byte {
 	out := make([]byte, 0, len(text))
 	for _, r := range string(text) {
@@ -44,9 +42,8 @@ func escaped(text []byte) []byte {
 	return out
 }
 
-// Of returns the manifest of a module, nil for a module that has none and for
-// what is no module: whoever loads that says what is wrong with it. The error is
-// ErrInvalid for a manifest that this version cannot read.
+// Of returns a module's manifest. It returns nil if there is none or module is not WebAssembly, which the loader
+// reports. It returns ErrInvalid for a manifest that this version cannot read.
 func Of(module []byte) (*Manifest, error) {
 	text := packed.Section(module, Section)
 	if text == nil {
@@ -58,7 +55,7 @@ func Of(module []byte) (*Manifest, error) {
 	if err := json.Unmarshal(text, &version); err != nil {
 		return nil, broker.ErrInvalid.With("the manifest of the module is not valid JSON (%v): rebuild the module", err)
 	}
-	if version.ABI != ABI { // its keys may be others
+	if version.ABI != ABI { // another ABI may have other keys
 		return nil, otherABI(version.ABI)
 	}
 	return Parse("manifest of the module", text)

@@ -15,14 +15,14 @@ import (
 	"parley/host/config"
 )
 
-// Setting is one key of the configuration that a plugin reads. Its words are
-// those of JSON Schema, and its values the texts that the plugin gets.
+// Setting describes one config key that a plugin reads. It uses JSON Schema's keywords, and applies to the string that
+// the plugin gets.
 type Setting struct {
 	Type        string        `yaml:"type" json:"type,omitempty"`               // string (the default), integer, number or boolean
-	Description string        `yaml:"description" json:"description,omitempty"` // for people
-	Default     *string       `yaml:"default" json:"default,omitempty"`         // nil: the plugin finds nothing
-	Required    config.Switch `yaml:"required" json:"required,omitempty"`       // the operator has to state it
-	Enum        []string      `yaml:"enum" json:"enum,omitempty"`               // what it may be; nil: anything of the type
+	Description string        `yaml:"description" json:"description,omitempty"` // human-readable text
+	Default     *string       `yaml:"default" json:"default,omitempty"`         // nil: the key is absent unless configured
+	Required    config.Switch `yaml:"required" json:"required,omitempty"`       // the operator must set it
+	Enum        []string      `yaml:"enum" json:"enum,omitempty"`               // allowed values; nil: any value of the type
 	Minimum     *float64      `yaml:"minimum" json:"minimum,omitempty"`
 	Maximum     *float64      `yaml:"maximum" json:"maximum,omitempty"`
 	MinLength   *int          `yaml:"minLength" json:"minLength,omitempty"` // characters
@@ -30,10 +30,10 @@ type Setting struct {
 	Pattern     string        `yaml:"pattern" json:"pattern,omitempty"` // a regular expression that matches a part of it
 }
 
-// types are those of settings, with what each wants.
+// types maps the setting types to their descriptions in errors.
 var types = map[string]string{"string": "a string", "integer": "a whole number", "number": "a number", "boolean": "true or false"}
 
-// check refuses a setting that says nothing sensible.
+// check rejects an invalid or contradictory setting.
 func (s *Setting) check(key string) error {
 	if s.Type == "" {
 		s.Type = "string"
@@ -56,7 +56,7 @@ func (s *Setting) check(key string) error {
 	return nil
 }
 
-// value is a text as JSON has it.
+// value parses text as a JSON value of the setting's type.
 func (s *Setting) value(text string) (any, error) {
 	var v any
 	wrong := fmt.Errorf("must be %s, got %q", types[s.Type], text)
@@ -69,7 +69,7 @@ func (s *Setting) value(text string) (any, error) {
 		}
 		return text == "true", nil
 	}
-	if json.Unmarshal([]byte(text), &v) != nil || text != strings.TrimSpace(text) { // the plugin gets the spaces too
+	if json.Unmarshal([]byte(text), &v) != nil || text != strings.TrimSpace(text) { // reject surrounding spaces, which the plugin would get too
 		return nil, wrong
 	}
 	_, number := v.(float64)
@@ -118,8 +118,7 @@ func (s *Setting) schema() (validate.Validator, error) {
 	return v, nil
 }
 
-// accepts returns nil for a text that the setting may have; else an error that
-// goes on behind its name.
+// accepts validates text as a value of the setting. The error text is phrased to follow the setting's name.
 func (s *Setting) accepts(text string) error {
 	v, err := s.value(text)
 	if err != nil {
@@ -142,9 +141,8 @@ func (s *Setting) accepts(text string) error {
 	}
 }
 
-// configure returns what the plugin gets: what is stated and, for the rest, the
-// defaults. unread are the keys that are stated and not in the manifest. The error
-// says what is wrong with key, which is "" for one that is missing.
+// configure returns the plugin's effective config: the stated values plus defaults. unread are stated keys that the
+// manifest lacks. An error concerns key, which is "" if a required key is missing.
 func (m *Manifest) configure(stated map[string]string) (all map[string]string, unread []string, key string, err error) {
 	if m.Config == nil {
 		return stated, nil, "", nil
@@ -182,7 +180,7 @@ func (m *Manifest) configure(stated map[string]string) (all map[string]string, u
 	return all, unread, "", nil
 }
 
-// inBrackets puts an explanation behind a sentence.
+// inBrackets formats text as a parenthesized suffix to a sentence.
 func inBrackets(text string) string {
 	if text == "" {
 		return ""

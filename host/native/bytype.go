@@ -10,7 +10,7 @@ import (
 	"parley/broker"
 )
 
-// ByType has a handler for each message type. That of "*" gets all other types, and that of "DEFAULT" the messages without one.
+// ByType maps message types to handlers. The "*" handler gets all other types, and the "DEFAULT" handler gets untyped messages.
 type ByType map[string]Handler
 
 // Handle implements Handler. A message without a handler is dead-lettered with the reason UnknownMessageType, unless it only

@@ -6,7 +6,7 @@ import (
 	"parley/broker"
 )
 
-// SetResult stages the result of the job, which is stored with the commit. The last call counts. It fails with broker.ErrNotJobQueue if
+// SetResult stages the result of the job, which is stored with the commit. The last call wins. It fails with broker.ErrNotJobQueue if
 // the queue has no jobs, and with broker.ErrJobDataSize above the queue's max_message_size.
 func (m *Message) SetResult(result []byte) error {
 	return m.attempt.stage(&broker.Effect{Kind: broker.EffectJobResult, Queue: m.Queue, Value: bytes.Clone(result)})

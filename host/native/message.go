@@ -18,7 +18,7 @@ type Outgoing = broker.Outgoing
 type Message struct {
 	// The message as stored: Body, Properties, Type, MessageID, SessionID, Kind, DeliveryCount and so on. Treat it as read-only.
 	broker.Message
-	Queue   string // that it was received from
+	Queue   string // the queue that it was received from
 	Attempt int    // 1 for the first delivery; postponed attempts count too
 
 	attempt *attempt
@@ -70,8 +70,8 @@ func (m *Message) DeadLetter(reason, description string) error {
 	return m.attempt.stage(&broker.Effect{Kind: broker.EffectDeadLetter, Index: m.index, Reason: truncate(reason), Text: truncate(description)})
 }
 
-// Defer has the commit set m aside, to be received by its sequence number only. A message of a conversation cannot be deferred. Of Defer and DeadLetter,
-// the last call counts.
+// Defer stages deferring m, after which it can be received only by its sequence number. A dialog message cannot be deferred. The last call of Defer or
+// DeadLetter wins.
 func (m *Message) Defer() error {
 	return m.attempt.stage(&broker.Effect{Kind: broker.EffectDefer, Index: m.index})
 }

@@ -49,7 +49,7 @@ func (r *Runner) fail(res *host.Result, a *attempt, err error, interrupted, time
 	asked, _ := err.(*handlerError)
 	crashed, _ := err.(*crash)
 	switch {
-	case errors.Is(a.failure, host.ErrNoAnswer) && !interrupted: // not the message's fault, whatever the handler made of it
+	case errors.Is(a.failure, host.ErrNoAnswer) && !interrupted: // not the message's fault, whatever the handler returned
 		res.Fault = a.failure
 	case errors.Is(a.failure, ErrEffectLimit):
 		rollback(broker.ReasonEffectLimit, a.failure.Error())

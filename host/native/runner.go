@@ -33,7 +33,7 @@ const maxAbandoned = 100
 type Options struct {
 	Name        string        // of the handler, for logs
 	Timeout     time.Duration // of one attempt
-	Effects     int           // that one attempt may stage
+	Effects     int           // maximum that one attempt may stage
 	EffectBytes int           // of bodies, properties and state values that one attempt may stage
 	Log         *slog.Logger  // gets panics, and is the base of Message.Logger; nil: slog.Default()
 }

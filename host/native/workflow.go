@@ -23,7 +23,7 @@ func Workflow[I, O any](function func(*flow.Workflow, I) (O, error)) Handler {
 
 type messageKey struct{}
 
-// MessageOf returns the transaction of a workflow's step, for its sends, SQL and progress. It is nil for a context of anything else.
+// MessageOf returns the transaction of a workflow's step, for its sends, SQL and progress. It is nil for any other context.
 func MessageOf(step context.Context) *Message {
 	m, _ := step.Value(messageKey{}).(*Message)
 	return m
@@ -55,7 +55,7 @@ func dropWorkflows(handler Handler) {
 	}
 }
 
-// workflowHost implements flow.Host. Without an attempt it only drops.
+// workflowHost implements flow.Host. Without an attempt it can only drop suspended workflows.
 type workflowHost struct {
 	attempt   *attempt
 	functions *workflow.Functions

@@ -12,8 +12,8 @@ import (
 	"parley/host"
 )
 
-// wholeBodyTime is how long a response is kept from a handler that streams. Most end sooner: they wake it only once, and their connection is
-// reused even if it reads no body.
+// wholeBodyTime is how long a response is withheld from a streaming handler, in case it completes. Most end sooner: they wake it only once,
+// and their connection is reused even if it reads no body.
 const wholeBodyTime = 5 * time.Millisecond
 
 // arrival is the part of a response that has arrived. The host reads ahead of the handler, up to limits.http_response, so a slow handler
@@ -26,7 +26,7 @@ type arrival struct {
 
 	consumed    int           // bytes of the body that the handler has read
 	wantedWhole bool          // the handler has asked for the response without streaming
-	progress    chan struct{} // signals a change of those two; nil without Rules.LimitUnread
+	progress    chan struct{} // signals a change of consumed or wantedWhole; nil without Rules.LimitUnread
 }
 
 func notify(changed chan<- struct{}) {

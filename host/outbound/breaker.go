@@ -20,7 +20,7 @@ const (
 
 	maxBreakers       = 10_000 // bounds the memory for any number of destinations
 	maxSuspects       = 32
-	openingsPerMinute = 60 // that are reported, so that other events and log lines can still be found
+	openingsPerMinute = 60 // reported openings, limited so that they do not drown other events and log lines
 )
 
 // breakers are the circuit breakers of one plugin. Only a destination that has failed since its last success has one.
@@ -60,8 +60,8 @@ type openError struct {
 func (e *openError) Error() string { return ErrCircuitOpen.Error() + " after: " + e.reason }
 func (*openError) Unwrap() error   { return ErrCircuitOpen }
 
-// admit returns an openError unless a call may be sent. An open breaker lets one probe through in each pause, and those that the call probes
-// are returned. timeout is the longest that the call can take.
+// admit returns an openError unless a call may be sent. An open breaker lets one probe through in each pause; admit returns the breakers
+// that this call probes. timeout is the longest that the call can take.
 func (bs *breakers) admit(r *route, timeout time.Duration) (probed []*breaker, err error) {
 	bs.mu.Lock()
 	defer bs.mu.Unlock()
@@ -125,7 +125,7 @@ func (bs *breakers) succeeded(r *route, id breakerID, start time.Time) {
 		return
 	}
 	if start.Before(b.openedAt) && time.Now().Before(b.retryAt) && slices.Contains(b.suspects, r.resource) {
-		return // the Retry-After is the later word
+		return // the Retry-After arrived after this call began, so it wins
 	}
 	bs.close(id, b)
 }

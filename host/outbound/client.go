@@ -22,7 +22,7 @@ type Options struct {
 	Unavailable []int
 	// NoBreaker disables the circuit breakers, for a plugin whose postponements count as failures.
 	NoBreaker bool
-	// OnCircuit is told when a breaker opens, with the last failure, and when it closes. It must not block. nil: nobody is.
+	// OnCircuit, if set, is called when a breaker opens, with the last failure, and when it closes. It must not block.
 	OnCircuit func(destination string, open bool, reason string)
 }
 
@@ -47,7 +47,7 @@ func (c *Client) Close() { c.pool.current.Load().closeIdle() }
 // CloseBreakers closes all circuit breakers, whatever a Retry-After has asked for.
 func (c *Client) CloseBreakers() { c.breakers.closeAll() }
 
-// unavailableStatuses say nothing about the request. 500 is not among them, because a message can cause it.
+// unavailableStatuses indicate an outage rather than a bad request. 500 is not among them, because a message can cause it.
 var unavailableStatuses = []int{
 	http.StatusRequestTimeout, http.StatusTooManyRequests, http.StatusBadGateway, http.StatusServiceUnavailable, http.StatusGatewayTimeout,
 	520, 521, 522, 523, 524, 525, 526, 530, // Cloudflare cannot get a response from the server behind it
@@ -125,7 +125,7 @@ func failure(err error, connected, responding, timedOut bool, rules *Rules) erro
 	return fmt.Errorf("%w: %v", ErrUnreachable, err)
 }
 
-// truncatedBodyTime is how long a body is read that does not decide the outcome. A receiver may keep its response open after the status.
+// truncatedBodyTime limits reading a body that does not affect the outcome. A receiver may keep its response open after the status.
 const truncatedBodyTime = time.Second
 
 // roundTrip returns the response also when reading its body fails.

@@ -10,7 +10,7 @@ import (
 	"strings"
 )
 
-// Origin is the destination of a call. Circuit breakers and grants go by it.
+// Origin is the destination of a call. Circuit breakers and grants are keyed by it.
 type Origin struct {
 	Scheme string // http or https
 	Host   string // a lower-case name, or an IP address in its canonical form

@@ -65,7 +65,7 @@ func narrowest(ranges []netip.Prefix, ip netip.Addr) int {
 	return bits
 }
 
-// denies reports whether Denied closes ip.
+// denies reports whether Denied blocks ip.
 func (g Guard) denies(ip netip.Addr) bool {
 	denied := narrowest(g.Denied, ip)
 	return denied >= 0 && (g.PublicOnly || narrowest(g.Allowed, ip) <= denied)

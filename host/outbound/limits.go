@@ -15,7 +15,7 @@ type Limits struct {
 	Time     time.Duration // of one call, from its start to the last byte of the response
 }
 
-// DefaultLimits are the limits of a plugin that states none.
+// DefaultLimits are the limits of a plugin that sets none.
 var DefaultLimits = Limits{Calls: 100, Open: 16, Request: 1 << 20, Response: 4 << 20, Time: 10 * time.Second}
 
 // CheckRequest returns an ErrTooLarge for a request of more bytes than allowed.

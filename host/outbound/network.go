@@ -26,7 +26,7 @@ type Network struct {
 	// Broker returns the addresses of the broker, which change with its topology. nil: none.
 	Broker func() []netip.AddrPort
 
-	// Resolve and Dial replace the system's resolver and TCP dialer. nil: those.
+	// Resolve and Dial replace the system's resolver and TCP dialer. nil: use the system's.
 	Resolve func(ctx context.Context, host string) ([]netip.Addr, error)
 	Dial    func(ctx context.Context, addr netip.AddrPort) (net.Conn, error)
 }
@@ -69,7 +69,7 @@ func (n guarded) guard() Guard {
 	return g
 }
 
-// viaProxy still guards an IP address that stands in the URL itself.
+// viaProxy returns the proxy for req, after checking a literal IP address in its URL against the guard.
 func (n guarded) viaProxy(req *http.Request) (*url.URL, error) {
 	if n.publicOnly && !n.ProxyFiltersAddresses {
 		return nil, fmt.Errorf("%w: http:https://* needs host.outbound.proxy_filters_addresses, because the proxy resolves names", ErrDenied)

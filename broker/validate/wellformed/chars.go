@@ -35,7 +35,7 @@ func beginsName(name string) bool {
 	return r != '-' && r != '.' && r != 0xB7 && !unicode.In(r, unicode.Nd, unicode.M)
 }
 
-// isReference reports whether text, what stands between &# and ;, names a character of XML.
+// isReference reports whether text, the part between &# and ;, names a character of XML.
 func isReference(text string) bool {
 	base := 10
 	if hex, found := strings.CutPrefix(text, "x"); found {

@@ -11,13 +11,13 @@ const (
 	xmlnsNamespace = "http://www.w3.org/2000/xmlns/"
 )
 
-// element is an open element: its name as written, and what its declarations hide until it closes.
+// element is an open element: its name as written, and the bindings that its declarations shadow until it closes.
 type element struct {
 	name   string
 	hidden []binding
 }
 
-// binding is a namespace prefix and what it stood for; a prefix that stood for nothing is not bound.
+// binding is a namespace prefix and its previous value, if it was bound.
 type binding struct {
 	prefix, namespace string
 	bound             bool
@@ -79,8 +79,8 @@ func (d *document) endElement(t xml.EndElement) error {
 	return nil
 }
 
-// declare puts the prefixes that t declares into scope and returns what they hide. A prefix declared twice is an
-// attribute that occurs twice, which names refuses.
+// declare puts the prefixes that t declares into scope and returns the bindings that they shadow. A prefix declared
+// twice is an attribute that occurs twice, which names refuses.
 func (d *document) declare(t xml.StartElement) (hidden []binding, err error) {
 	for _, a := range t.Attr {
 		prefix := ""

@@ -11,7 +11,7 @@ import (
 // MaxAttributes is how many attributes an element may have, namespace declarations included.
 const MaxAttributes = 256
 
-// MaxNamespace is how many bytes the name of a namespace may have: it is compared for each name that its prefix stands before.
+// MaxNamespace is how many bytes the name of a namespace may have, since it is compared for every name with its prefix.
 const MaxNamespace = 4 << 10
 
 // mark is the UTF-8 byte order mark.
@@ -148,7 +148,7 @@ func (d *document) text(data xml.CharData) error {
 	return d.references()
 }
 
-// references refuses the character references to nothing, which the decoder turns into U+FFFD without a word.
+// references rejects references to invalid characters, which the decoder silently turns into U+FFFD.
 func (d *document) references() error {
 	raw := d.raw()
 	for i := 0; ; {
@@ -159,7 +159,7 @@ func (d *document) references() error {
 		i += next
 		end := bytes.IndexByte(raw[i:], ';')
 		if end < 0 {
-			return nil // the decoder has seen to that
+			return nil // the decoder has checked that
 		}
 		if reference := string(raw[i+2 : i+end]); !isReference(reference) {
 			return d.fail(d.start+i, "&#%s; is not a character of XML", reference)

@@ -14,17 +14,17 @@ var (
 	ErrDeadlineExceeded = errors.New("deadline exceeded")
 )
 
-// Meter is the account of one instance: it hands out units in slices and decides at each checkpoint whether the guest goes on.
-// The zero value is ready. All methods but Stop belong to the goroutine that calls the guest; Stop may come from any.
+// Meter tracks one instance's fuel. It grants units in slices and decides at each checkpoint whether the guest continues. The
+// zero value is ready. Only the goroutine that calls the guest may use it, except for Stop.
 type Meter struct {
 	limit, slice, given int64
 	deadline            time.Time
 	cause               atomic.Pointer[error]
 }
 
-// Begin starts the account of one call and returns the value to set the counter to. The call may use limit units (0 means
-// without limit) and runs until deadline (the zero time means without); it visits the checkpoint at least every slice units,
-// which must be positive. A Stop from before is forgotten. How many units are used until a given point does not depend on slice.
+// Begin starts metering one call and returns the value to set the counter to. The call may use limit units (0 means without
+// limit) and runs until deadline (the zero time means without); it visits the checkpoint at least every slice units, which must
+// be positive. A Stop from before is forgotten. How many units are used until a given point does not depend on slice.
 func (m *Meter) Begin(limit, slice int64, deadline time.Time) (counter int64) {
 	m.cause.Store(nil)
 	m.limit, m.slice, m.deadline = limit, max(slice, 1), deadline
@@ -38,8 +38,8 @@ func (m *Meter) Begin(limit, slice int64, deadline time.Time) (counter int64) {
 // SetSlice changes the slice from the next checkpoint on.
 func (m *Meter) SetSlice(slice int64) { m.slice = max(slice, 1) }
 
-// Checkpoint is called with the counter when it has become negative. It returns the value, never negative, to set the counter
-// to, or the reason to stop: the cause given to Stop, [ErrFuelExhausted] or [ErrDeadlineExceeded]. Then the counter stays.
+// Checkpoint is called with the counter when it has become negative. It returns the value, never negative, to set the counter to, or the
+// reason to stop: the cause given to Stop, [ErrFuelExhausted] or [ErrDeadlineExceeded]. In that case the counter must be left as it is.
 func (m *Meter) Checkpoint(counter int64, now time.Time) (refilled int64, stop error) {
 	switch cause := m.cause.Load(); {
 	case cause != nil:

@@ -4,13 +4,13 @@ package meter
 type block struct {
 	op      uint8
 	stretch int   // index of the stretch that is charged for the next instruction in it
-	label   int32 // values that a branch to it carries
-	results int32 // values that its end carries
-	sets    int32 // of locals, in front of it
+	label   int32 // number of values that a branch to it carries
+	results int32 // number of values that its end carries
+	sets    int32 // number of local sets before it
 }
 
-// stretch is code that one check pays for: whoever runs any of it has passed the check before, and runs each instruction of it
-// at most once before passing the check again.
+// stretch is a region of code that one check pays for. Execution passes the check before entering it, and runs each
+// instruction at most once before passing the check again.
 type stretch struct {
 	pos  int // where the check is: before the instruction at this position
 	cost int64
@@ -20,12 +20,12 @@ type stretch struct {
 type body struct {
 	scope
 	start, end int // of the code in the module, without its size
-	code       int // position of the first instruction, behind the locals
+	code       int // position of the first instruction, after the locals
 	blocks     []block
 	stretches  []stretch // in the order of their positions; the first is the function entry
 	calls      bool
 	loops      int
-	sets       int32 // of locals so far
+	sets       int32 // number of local sets so far
 	bulk       bool  // has bulk instructions, which need a spare local
 }
 
@@ -46,7 +46,7 @@ func (d *decoder) readCode() {
 		if !b.calls && b.loops == 0 && len(b.stretches) == 1 && b.stretches[0].cost <= maxLeaf {
 			costs[f] = int32(b.stretches[0].cost)
 		}
-		d.inserts += 8 + 34*len(b.stretches) // bytes of a check at most, and of longer counts
+		d.inserts += 8 + 34*len(b.stretches) // upper bound in bytes for the checks and for longer size fields
 		if b.bulk {
 			d.inserts += 8
 		}
@@ -59,7 +59,7 @@ func (d *decoder) readCode() {
 	}
 }
 
-// readBody reads the next body, of function f, and prices it. Leaf functions are known from the second time on.
+// readBody reads the next body, of function f, and prices it. Leaf functions are known only in the second pass.
 func (d *decoder) readBody(f int, b *body) {
 	start := d.pos
 	size := d.count(1, noLimit, "bytes of a body")
@@ -90,8 +90,7 @@ func (d *decoder) readBody(f int, b *body) {
 	d.end = end
 }
 
-// readInstructions prices the instructions of function f. When it reads them for the first time it weighs what they mean for the
-// compiler as well.
+// readInstructions prices the instructions of function f. In the first pass it also estimates their compile effort.
 func (d *decoder) readInstructions(f int, b *body) {
 	first := d.leaf == nil
 	if first {
@@ -105,7 +104,7 @@ func (d *decoder) readInstructions(f int, b *body) {
 		d.price(b, i)
 		if first && d.err == nil {
 			if i.prefix == 0 && i.code == opLoop {
-				stretches++ // follow knows of its check
+				stretches++ // follow accounts for its check
 			}
 			if len(b.stretches) > stretches {
 				d.flow.check(d)
@@ -163,8 +162,8 @@ func (d *decoder) price(b *body, i instruction) {
 	}
 }
 
-// close ends a block. The locals that it sets come from several places then, and are moved to one on each way. With a loop that happens in
-// each turn of a loop around it, whether the inner one runs or not.
+// close ends a block. The locals that it set now come from several paths and must be moved to one location on each. For a loop, that
+// happens in each iteration of an enclosing loop, whether the inner one runs or not.
 func (b *body) close() {
 	last := len(b.blocks) - 1
 	top := b.blocks[last]
@@ -178,7 +177,8 @@ func (b *body) close() {
 	}
 }
 
-// cost is what one instruction costs, with the values that it moves; a call also bears the callee where that has no check of its own.
+// cost returns the price of one instruction, including the values that it moves. A call also pays for a callee that has no check of
+// its own.
 func (d *decoder) cost(b *body, i instruction) int64 {
 	top, cost := &b.blocks[len(b.blocks)-1], i.class.units()
 	switch {
@@ -208,9 +208,9 @@ func values(n int32) int64 { return int64(n) * classValue.units() }
 // values is the price of moving the parameters and results.
 func (s Signature) values() int64 { return values(int32(len(s.Params) + len(s.Results))) }
 
-// charge begins another stretch where the current one would become too long. Within a block that is sound without looking at
-// branches: what follows in the block is reached through the new check only, and behind the end of the block the stretch around
-// it goes on. So a block begins another one early: in a stretch that is nearly full, each block behind it would need a check of its own.
+// charge adds cost to the current stretch, and starts a new one if that would become too long. Within a block this is sound without
+// analyzing branches: the rest of the block is reached only through the new check, and after the block's end the enclosing stretch
+// continues. A block starts a new stretch early, because in a nearly full one each later block would need its own check.
 func (b *body) charge(top *block, i instruction, cost int64) {
 	s := &b.stretches[top.stretch]
 	full := cost > 0 && s.cost+cost > maxStretch || i.prefix == 0 && i.imm == immBlock && s.cost > maxStretch/2

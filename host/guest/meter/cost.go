@@ -31,8 +31,8 @@ const (
 	classes
 )
 
-// costs is the whole model. One unit is about one machine instruction of a compiled guest, some 0.2 to 0.4 ns. What matters is
-// that nothing is much dearer than its price, because then a guest could run longer between two checks than the slice says.
+// costs is the whole model. One unit is about one machine instruction of a compiled guest, some 0.2 to 0.4 ns. What matters is that nothing
+// is much more expensive than its price, because then a guest could run longer between two checks than the slice says.
 var costs = [classes]Cost{
 	classFree:         {"nop, drop, block, else, end", 0, "no machine code"},
 	classPlain:        {"everything not named below", 1, "one or two machine instructions"},
@@ -62,8 +62,8 @@ const (
 	// bulkShift: bulk instructions cost one unit for 16 bytes or elements, about what memory bandwidth allows.
 	bulkShift = 4
 
-	// maxStretch is the most that one check covers, apart from a single dearer instruction. Longer bodies get further checks
-	// within, so that a straight line of millions of instructions cannot run past a deadline.
+	// maxStretch is the most that one check covers, apart from a single more expensive instruction. Longer bodies get
+	// further checks within, so that a straight line of millions of instructions cannot run past a deadline.
 	maxStretch = 50_000
 
 	// maxLeaf is the most that a leaf function (no call, no loop) may cost to go without a check of its own. Every direct call of
@@ -74,11 +74,10 @@ const (
 	// charged over call.
 	maxSharedLeaf = 5
 
-	// inRegisters is how many locals a block may set before its end costs more than nothing.
+	// inRegisters is how many locals a block may set before its end has a cost.
 	inRegisters = 32
 
-	// frameShare of what a function costs beyond its first stretch is charged on entering it, where it calls others: that code may never
-	// run, but has its share in the frame, since each value in it may have a place of its own on the stack. So recursion
-	// cannot use much stack between two checks.
+	// A non-leaf function is charged 1/frameShare of its cost beyond the first stretch on entry. That code may never run, but each of
+	// its values may take a stack slot in the frame. So recursion cannot use much stack between two checks.
 	frameShare = 4
 )

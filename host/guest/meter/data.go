@@ -5,14 +5,14 @@ import (
 	"slices"
 )
 
-// longestGap is how many zeroes are written between two data segments to make one of them. Go's linker leaves out every 8, so a small Go module has
-// 27,000 segments, and placing one takes a runtime as long as copying hundreds of bytes: it was half of what an instance cost.
+// longestGap is the most zeroes that are inserted to merge two data segments. Go's linker omits every run of 8 zeroes, so a small Go module has
+// 27,000 segments. Placing one takes as long as copying hundreds of bytes, which was half the cost of an instance.
 const longestGap = 32
 
 // maxDetached bounds the memory that a module of many tiny passive segments takes. Further ones stay in the module.
 const maxDetached = 64
 
-// segment is a data segment whose place in memory is a plain number.
+// segment is a data segment with a constant address.
 type segment struct {
 	at      uint64
 	content span
@@ -20,7 +20,7 @@ type segment struct {
 
 func (s *segment) end() uint64 { return s.at + uint64(s.content.end-s.content.start) }
 
-// readSegment reads a data segment. ok is false when its place is no plain number.
+// readSegment reads a data segment. ok is false if its address is not a constant.
 func readSegment(d *declarations) (s segment, ok bool) {
 	if d.u32() != 0 || d.byte() != opI32Const {
 		return segment{}, false
@@ -35,8 +35,8 @@ func readSegment(d *declarations) (s segment, ok bool) {
 	return s, d.err == nil
 }
 
-// separateSegments returns the data segments by their place, nil when they have to stay as they are. They can be put in order and joined when none
-// overlaps another, no instruction knows them by number, and nobody but this module sees its memory, which is all zeroes before.
+// separateSegments returns the data segments sorted by address, or nil if they must stay as they are. They can be sorted and merged if none
+// overlap, no instruction refers to them by index, and the memory is private to this module and so starts zeroed.
 func separateSegments(d *declarations) []segment {
 	if d.dataCount >= 0 || len(d.memories) != 1 || d.memories[0].Imported || d.importedTables > 0 {
 		return nil

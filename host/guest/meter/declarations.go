@@ -19,12 +19,12 @@ type declarations struct {
 	tables          []table
 	importedTables  int
 	globals         int // imported and own
-	mutable         int // of them
+	mutable         int // how many globals are mutable
 	importedGlobals int
 	elements        int
 	dataCount       int      // -1 without a data count section
-	referenced      []bool   // per function: declared to be a value
-	values          []uint32 // functions that bodies make values
+	referenced      []bool   // per function: it is declared as a function reference
+	values          []uint32 // functions that bodies take references to
 	valueOf         []uint32 // per function, its place in values, counted from 1
 	start           int      // the start function, -1 without one
 
@@ -139,7 +139,7 @@ func (d *declarations) readTables() {
 	}
 }
 
-// mostElements is how many elements a table may come to have: an own one its share of what all together may have.
+// mostElements returns a table's maximum size. A table that the module defines gets its share of the limit for all tables.
 func (d *declarations) mostElements(i int) uint32 {
 	t := d.tables[i]
 	if i < d.importedTables || d.options.TableElements == math.MaxUint32 {
@@ -217,7 +217,7 @@ func (d *declarations) globalType() {
 	d.mutable += int(mut)
 }
 
-// readStart reads the start function. It becomes an export, where a wrong type would be none.
+// readStart reads the start function and checks its type, which would no longer be checked once it becomes an export.
 func (d *declarations) readStart() {
 	start := d.pos
 	f := d.index(len(d.funcs), "function")

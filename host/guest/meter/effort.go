@@ -6,17 +6,17 @@ import (
 	"time"
 )
 
-// effort is what the compiler has to do for one function, as far as it grows faster than the function.
+// effort estimates the compiler's work for one function, where that grows faster than the function's size.
 type effort struct {
 	bytes  float64 // of memory
 	code   float64 // bytes of machine code
 	walks  float64 // steps up the tree of blocks
 	finds  float64 // steps back to where a local was set
-	merges float64 // comparisons of values that come together
-	rounds int     // how deep loops lie in each other: how often those comparisons are made
+	merges float64 // comparisons of values at control flow merges
+	rounds int     // loop nesting depth: how often those comparisons are repeated
 }
 
-// What one of each costs in wazero 1.12.0, rounded up; measured on amd64.
+// The cost of each unit of effort in wazero 1.12.0, rounded up; measured on amd64.
 const (
 	bytesOfBlock  = 2_400
 	bytesOfCheck  = 3_000
@@ -32,7 +32,8 @@ const (
 	secondsOfMerge = 2e-9
 )
 
-// bytesOf is the memory for one instruction of each class. What may trap is dear: each place has code of its own to leave by.
+// bytesOf is the compiler's memory for one instruction of each class. Instructions that may trap are expensive, since each
+// gets its own exit code.
 var bytesOf = [classes]float64{
 	classFree:         0,
 	classPlain:        350,
@@ -50,8 +51,8 @@ var bytesOf = [classes]float64{
 	classVectorSlow:   2_800,
 }
 
-// codeOf is how long the machine code of one instruction of each class is, with what it takes from the stack. A few thousand values that
-// a call hands on are 9 MiB for a hundred bytes of a module.
+// codeOf is the machine code size of one instruction of each class, including its stack loads. A call that passes a few thousand values
+// makes 9 MiB from a hundred bytes of module.
 var codeOf = [classes]float64{
 	classPlain:        3,
 	classMemory:       52,
@@ -73,11 +74,11 @@ const (
 	codeOfCheck    = 38
 	codeOfMove     = 17
 	codeOfMerge    = 3.2
-	codeOfFloat    = 25 // more than for integers; copysign takes most
+	codeOfFloat    = 25 // extra bytes for a float instruction; copysign needs the most
 )
 
-// What a module with up to baseCodeBytes of code may take. Above that, all four limits grow in proportion to its code. Go programs take about
-// a third of the time that this allows, and the largest function of the AWS SDK is estimated at 400 MiB.
+// Compile limits for a module with up to baseCodeBytes of code. Above that, all four grow in proportion to its code. Go programs take about a
+// third of the time that this allows, and the largest function of the AWS SDK is estimated at 400 MiB.
 const (
 	baseCodeBytes = 4 << 20
 
@@ -85,14 +86,14 @@ const (
 	maxFunctionSeconds = 5
 	maxModuleSeconds   = 16 // of processor time
 	maxModuleBytes     = 512 << 20
-	copiesOfCode       = 3   // as it is made, as it runs, and on its way to the cache
-	overestimated      = 1.1 // what is estimated together is that much more than what it takes, at least
+	copiesOfCode       = 3   // while being generated, while running, and while being written to the cache
+	overestimated      = 1.1 // the least factor by which the total estimate exceeds the real cost
 
-	// secondsOfByteAgain is for memory that was used for a function before.
+	// secondsOfByteAgain is the time per byte of memory that is reused from an earlier function.
 	secondsOfByteAgain = 1.25e-9
 )
 
-// beyondBytes is the time for all that does not show in the memory.
+// beyondBytes returns the compile time that is not proportional to memory.
 func (e *effort) beyondBytes() float64 {
 	return secondsOfWalk*e.walks + secondsOfFind*e.finds + secondsOfMerge*e.merges*float64(1+e.rounds)
 }
@@ -105,10 +106,10 @@ type work struct {
 	code    float64 // of all
 	seconds float64 // of all
 	slowest float64 // seconds of one function
-	scale   float64 // of the limits
-	costly  int     // the first function that takes too much, -1: none does
-	at      int     // where it is
-	tooMuch string  // what it takes too much of
+	scale   float64 // factor by which the limits are scaled
+	costly  int     // the first function that exceeds a limit; -1: none
+	at      int     // its position
+	tooMuch string  // the resource that it exceeds
 }
 
 // add adds function f, whose body is at pos.

@@ -11,8 +11,8 @@ type encoder struct {
 	err    error
 	body   body
 
-	pieces   []uint8          // instructions that are made in pieces
-	piecesOf map[uint8]uint32 // function of each
+	pieces   []uint8          // instructions that are executed in pieces; see pieces.go
+	piecesOf map[uint8]uint32 // the helper function of each
 
 	passiveData map[int][]byte
 }
@@ -61,7 +61,7 @@ func (e *encoder) encodeSection(id int) {
 	s := e.d.spans[id]
 	switch id {
 	case secType, secImport, secGlobal, secExport: // always something to add
-	case secStart: // an export instead
+	case secStart: // it becomes an export instead
 		return
 	case secFunction, secCode:
 		if !s.present() && len(e.thunks) == 0 {
@@ -120,7 +120,7 @@ func (e *encoder) encodeContent(id int) {
 	}
 }
 
-// begin writes the count of a vector that gets more elements, and leaves the decoder at its first element.
+// begin writes a vector's count, increased by more, and leaves the decoder at its first element.
 func (e *encoder) begin(more int) int {
 	n := 0
 	if e.d.left() > 0 {
@@ -137,7 +137,7 @@ func (e *encoder) vector(more int) {
 	e.copyTo(e.d.end)
 }
 
-// encodeTables writes the own tables with a maximum that keeps all of them together within the limit.
+// encodeTables writes the module's own tables with a maximum that keeps all of them together within the limit.
 func (e *encoder) encodeTables() {
 	own := e.d.tables[e.d.importedTables:]
 	e.u32(uint32(len(own)))

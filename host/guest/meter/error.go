@@ -7,11 +7,11 @@ import (
 
 // Why a module is refused; errors.Is finds them in the error of Rewrite.
 var (
-	// ErrMalformed: the bytes are no WebAssembly module, or one that contradicts itself.
+	// ErrMalformed: the bytes are not a valid WebAssembly module.
 	ErrMalformed = errors.New("malformed module")
 	// ErrUnsupported: a proposal outside WebAssembly 2.0, tail calls and extended constants, such as threads or exceptions.
 	ErrUnsupported = errors.New("unsupported feature")
-	// ErrIndex: an index names nothing in the module.
+	// ErrIndex: an index refers to nothing in the module.
 	ErrIndex = errors.New("index out of range")
 	// ErrReserved: the module uses a name that only the rewriter may use, or was rewritten before.
 	ErrReserved = errors.New("reserved name")
@@ -24,7 +24,7 @@ var (
 // Error says where and why a module was refused.
 type Error struct {
 	Kind    error  // one of the Err… values of this package
-	Section string // name of the section, "header" for what is outside of all
+	Section string // name of the section, or "header" outside any section
 	Offset  int    // position in the module, in bytes
 	Reason  string // what was found there
 }

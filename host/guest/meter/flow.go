@@ -1,11 +1,10 @@
 package meter
 
-// flow follows a function as the compiler will, to know before it starts how much work that is. The compiler cuts a function into
-// blocks that have one way in at their beginning and one way out at their end; most of its work beyond one look at each instruction
-// is per block and whatever is alive there.
+// flow simulates the compiler's pass over a function, to estimate its work in advance. The compiler splits a function into basic
+// blocks; beyond one visit per instruction, most of its work is per block and per value live there.
 type flow struct {
 	nodes    []node
-	frames   []frame // open blocks of the text, the function's own first
+	frames   []frame // open structured blocks, outermost (the function) first
 	here     place
 	stamps   []uint32 // per local and global: the last function that used it
 	function uint32
@@ -14,14 +13,14 @@ type flow struct {
 	effort
 }
 
-// node is one block of the compiler, in the tree of dominators. jump is an ancestor far up, for finding common ones quickly.
+// node is a basic block in the dominator tree. jump is a distant ancestor, for finding common ancestors quickly.
 type node struct{ parent, jump, depth int32 }
 
-// place is what is so at one place of the code.
+// place is the analysis state at one point of the code.
 type place struct {
-	node   int32 // nowhere: no way leads here
-	chain  int64 // blocks since the last one that several ways lead to
-	known  int64 // accesses of memory on every way here
+	node   int32 // nowhere: the code is unreachable
+	chain  int64 // blocks since the last merge point
+	known  int64 // memory accesses common to all paths here
 	height int64 // values on the stack
 }
 
@@ -34,8 +33,8 @@ type frame struct {
 	below           int64 // values on the stack below the parameters
 	ways            int64 // branches to its label
 	touched         int64 // accesses of locals and globals in it
-	start           place // of an if: where its other branch starts
-	meet            place // what all ways to its end have in common
+	start           place // for an if: the state at the start of its else branch
+	meet            place // the merged state of all paths to its end
 }
 
 // begin starts a function.
@@ -47,7 +46,7 @@ func (f *flow) begin(s Signature) {
 	f.here, f.loops, f.effort = place{}, 0, effort{code: codeOfFunction}
 }
 
-// next starts a block behind that of p.
+// next starts a basic block after that of p.
 func (f *flow) next(p place) place {
 	up := f.nodes[p.node]
 	n := node{parent: p.node, jump: p.node, depth: up.depth + 1}
@@ -62,7 +61,7 @@ func (f *flow) next(p place) place {
 	return p
 }
 
-// meet is what two places have in common.
+// meet merges the states of two paths.
 func (f *flow) meet(a, b place) place {
 	if a.node == nowhere {
 		return b
@@ -92,7 +91,7 @@ func (f *flow) meet(a, b place) place {
 	return a
 }
 
-// branch adds a way from here to a label, through a block of its own.
+// branch adds an edge from here to a label, through its own basic block.
 func (f *flow) branch(label uint32) {
 	t := &f.frames[len(f.frames)-1-int(label)]
 	handed := t.results
@@ -102,7 +101,7 @@ func (f *flow) branch(label uint32) {
 	f.bytes += bytesOfMove * float64(handed)
 	f.code += codeOfMove * float64(handed)
 	f.finds += float64(f.used * f.here.chain)
-	f.walks += float64(t.ways) // the compiler looks for this way among them
+	f.walks += float64(t.ways) // the compiler searches the predecessors for this edge
 	t.ways++
 	way := f.next(f.here)
 	if t.op != opLoop {
@@ -110,7 +109,7 @@ func (f *flow) branch(label uint32) {
 	}
 }
 
-// call counts the values that a call hands over, and the mutable globals that are read anew after it.
+// call counts the values that a call passes, and the mutable globals that are reloaded after it.
 func (f *flow) call(params, results int, d *decoder) {
 	f.bytes += bytesOfMove*float64(params+results) + bytesOfReload*float64(d.mutable)
 	f.code += codeOfMove * float64(params+results)
@@ -143,10 +142,10 @@ func (f *flow) touch(i int) {
 	f.finds += float64(f.here.chain)
 }
 
-// follow goes over one instruction.
+// follow processes one instruction.
 func (f *flow) follow(d *decoder, i instruction) {
 	if f.bytes > maxFunctionBytes {
-		return // it is refused, and following it on would take memory as well
+		return // the module will be rejected, and analyzing further would take memory too
 	}
 	live := f.here.node != nowhere
 	switch {
@@ -189,7 +188,7 @@ func (f *flow) open(d *decoder, i instruction) {
 	f.frames = append(f.frames, t)
 }
 
-// arrive adds the way from the end of the text of a block to its end.
+// arrive adds the fall-through edge to a block's end.
 func (f *flow) arrive(t *frame) {
 	if f.here.node != nowhere {
 		f.bytes += bytesOfMove * float64(t.results)
@@ -206,7 +205,7 @@ func (f *flow) close() {
 	if t.op == opLoop {
 		f.loops--
 		values = t.params
-		t.ways++ // from above
+		t.ways++ // the edge that enters from above
 		t.meet = f.here
 		if f.here.node != nowhere {
 			f.walks += 4 * float64(f.nodes[f.here.node].depth)
@@ -218,7 +217,7 @@ func (f *flow) close() {
 		}
 		f.arrive(t)
 	}
-	shared := min(f.used, t.touched) + 3 // the counter, and where the memory is
+	shared := min(f.used, t.touched) + 3 // plus the counter and the memory's location
 	f.bytes += bytesOfMerge * float64(t.ways*shared)
 	f.code += codeOfMerge * float64(t.ways*shared)
 	f.merges += float64(t.ways) * float64(values+shared) * float64(values+shared)
@@ -277,7 +276,7 @@ func (f *flow) step(d *decoder, i instruction) {
 		case i.prefix == 0 && i.class == classPlain && (i.code >= 0x5b && i.code <= 0x66 || i.code >= 0x8b && i.code <= 0xa6):
 			f.code += codeOfFloat
 		case i.imm == immFuncRef:
-			f.bytes += bytesOf[classCall] // it asks the host
+			f.bytes += bytesOf[classCall] // it calls the host
 		case i.prefix == 0 && (i.code == 0x00 || i.code == 0x0f):
 			if i.code == 0x0f {
 				f.branch(uint32(len(f.frames) - 1))

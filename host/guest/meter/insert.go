@@ -88,8 +88,8 @@ func (e *encoder) charge(cost int64) {
 	e.check()
 }
 
-// chargeLength charges for a bulk instruction by the length, which is on top of the stack and stays there. More than most is charged as
-// nothing: it fails at once.
+// chargeLength charges for a bulk instruction by the length, which is on top of the stack and stays there. A length above most costs
+// nothing, since the instruction traps at once.
 func (e *encoder) chargeLength(spare, most uint32) {
 	e.add(opLocalTee)
 	e.u32(spare)

@@ -22,7 +22,7 @@ type scope struct {
 type instructions struct {
 	declarations
 	labels []uint32  // of the last br_table
-	long   [256]bool // instructions behind opMisc that are in use and are made in pieces
+	long   [256]bool // opMisc instructions that occur and are executed in pieces
 }
 
 // instruction reads the next instruction and checks every index in it.
@@ -131,7 +131,7 @@ func (d *instructions) rareImmediates(i *instruction) {
 	}
 }
 
-// access reads the immediates of a load or store. How far the alignment may go depends on the width: left to the runtime.
+// access reads the immediates of a load or store. The runtime checks the alignment, whose limit depends on the width.
 func (d *instructions) access(lane bool) {
 	start := d.pos
 	if align := d.u32(); d.err == nil && align > 31 {

@@ -14,14 +14,14 @@ const (
 	StartExport      = "__rt.start"           // exported function () -> () in place of a start function; only where there was one
 	CheckpointModule = "__rt"                 // import module of the checkpoint
 	CheckpointName   = "checkpoint"           // import name of the checkpoint, type () -> ()
-	reservedPrefix   = CheckpointModule + "." // with CheckpointModule itself the reserved space
+	reservedPrefix   = CheckpointModule + "." // this prefix and CheckpointModule itself are reserved
 )
 
-// DefaultTableElements is the total number of table elements a module may have when Options do not say: 8 MiB of pointers on a
-// 64-bit host. The largest tables of real modules (one element per function) hold some ten thousands.
+// DefaultTableElements is the total number of table elements a module may have by default: 8 MiB of pointers on a 64-bit host.
+// The largest tables of real modules (one element per function) hold some ten thousands.
 const DefaultTableElements = 1 << 20
 
-// Options of a rewriting. Hosts set only DetachPassiveData.
+// Options configures Rewrite. Hosts set only DetachPassiveData.
 type Options struct {
 	// TableElements bounds the number of elements of all own tables of the module together, now and after any table.grow, because
 	// a memory limit does not count them. A module that declares more is refused; growth beyond it fails as the specification

@@ -8,8 +8,8 @@ import (
 
 const functionNames = 1 // number of the subsection
 
-// encodeNames writes the function names anew, for readable traps. A name section that cannot be read has no effect, as the
-// specification wants it.
+// encodeNames rewrites the function names, for readable traps. As the specification requires, a malformed name section is
+// ignored.
 func (e *encoder) encodeNames() {
 	s := e.d.names
 	if !s.present() {
@@ -61,7 +61,7 @@ func (e *encoder) encodeNameMap(r reader) {
 	}
 }
 
-// functionName is what people call function f: its number and, where it has one, its name.
+// functionName formats function f for errors: its index and, if it has one, its name.
 func (d *decoder) functionName(f int) string {
 	r := reader{b: d.b, pos: d.names.start, end: d.names.end}
 	for r.err == nil && r.left() > 0 {

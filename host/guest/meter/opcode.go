@@ -36,7 +36,7 @@ const (
 
 	vecConst = 0x0c
 
-	miscCopy = 0x0a // of memory, behind opMisc
+	miscCopy = 0x0a // memory.copy, after opMisc
 	miscFill = 0x0b
 )
 

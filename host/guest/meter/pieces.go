@@ -1,9 +1,9 @@
 package meter
 
-// Long fills and copies of memory are made in pieces, each paid for on its own, by functions that are appended to the module: one instruction
-// runs to its end, and the pages that it is the first to touch may take a hundred times as long as the rest.
+// Long memory fills and copies are split into pieces, each charged separately, by functions appended to the module. A single instruction
+// cannot be interrupted, and pages that it touches first may take a hundred times as long as the rest.
 
-// pieceSize is how many bytes one instruction fills or copies. Less is left to the instruction where it stands.
+// pieceSize is how many bytes one instruction fills or copies. Shorter operations stay inline.
 const pieceSize = 1 << 16
 
 // Code of instructions on memory, immediates included.
@@ -12,7 +12,7 @@ const (
 	memoryFill = "\xfc\x0b\x00"
 )
 
-// piece is what the functions do for one of the two instructions. All take the three operands; n is the length.
+// piece describes the helper function for one of the two instructions. Each takes the three operands; n is the length.
 type piece struct {
 	instruction string
 	addresses   []byte // the operands that are addresses
@@ -23,7 +23,7 @@ var pieces = map[uint8]piece{
 	miscFill: {memoryFill, []byte{0}},
 }
 
-// inPieces are the instructions that have such functions, in the order of these.
+// inPieces are the instructions that have helper functions, in the order of those functions.
 var inPieces = []uint8{miscCopy, miscFill}
 
 // Snippets of the functions: operands are locals 0 to 2.
@@ -40,11 +40,11 @@ func (e *encoder) encodePieces(code uint8) {
 	price := classBulk.units() + pieceSize>>bulkShift
 	e.add(0) // locals
 	e.charge(classCall.units() + price)
-	for _, a := range p.addresses { // what reaches beyond the memory must trap before anything is written
+	for _, a := range p.addresses { // an out-of-bounds access must trap before anything is written
 		e.add(opLocalGet, a, opI64ExtendI32)
 		e.code("\x20\x02\xad\x7c\x3f\x00\xad\x42\x10\x86\x56\x04\x40" + operands + p.instruction + "\x0b") // if (a + n > memory.size << 16)
 	}
-	if code == miscCopy { // upwards where the source is above, so that no piece overwrites the source of a later one
+	if code == miscCopy { // copy upwards if the source is above the destination, so that no piece overwrites a later one's source
 		e.code("\x20\x00\x20\x01\x4d\x04\x40\x03\x40")
 		e.charge(price)
 		e.code("\x20\x00\x20\x01" + pieceConst + p.instruction)
@@ -64,7 +64,7 @@ func (e *encoder) encodePieces(code uint8) {
 	e.add(opEnd)
 }
 
-// encodeLong writes an instruction that has its function do what is longer than a piece.
+// encodeLong writes a bulk instruction that calls its helper function if the length exceeds one piece.
 func (e *encoder) encodeLong(i instruction, spare uint32) {
 	e.copyTo(i.start)
 	e.add(opLocalTee)

@@ -6,7 +6,7 @@ import (
 	"unicode/utf8"
 )
 
-// reader reads one stretch of the module. The first failure sticks: it moves to the end, so that every later read fails at once
+// reader reads one part of the module. The first failure sticks: it moves to the end, so that every later read fails at once
 // and loops only need to look at err. All positions are offsets in the whole module.
 type reader struct {
 	b       []byte
@@ -52,7 +52,7 @@ func (r *reader) u32() uint32 {
 }
 
 // unsigned reads an LEB128 number of at most bits bits, and refuses longer encodings and set bits beyond, as the
-// specification does: a lenient reader would make malformed modules valid by encoding them anew.
+// specification does: a lenient reader would make malformed modules valid by re-encoding them.
 func (r *reader) unsigned(bits int) uint64 {
 	start, v := r.pos, uint64(0)
 	for shift := 0; ; shift += 7 {

@@ -2,8 +2,8 @@ package meter
 
 import "math"
 
-// reference reads the index of a function in a place where it becomes a value that may be called from anywhere: exports,
-// element segments, ref.func in constant expressions.
+// reference reads the index of a function in a place where it becomes a reference that may be called from anywhere:
+// exports, element segments, ref.func in constant expressions.
 func (d *declarations) reference() uint32 {
 	start := d.pos
 	f := d.index(len(d.funcs), "function")
@@ -17,7 +17,7 @@ func (d *declarations) reference() uint32 {
 	return f
 }
 
-// value reads the index of a function that ref.func in a body makes a value. It must be declared outside of the bodies.
+// value reads the function index of a ref.func in a body. The function must be declared outside the bodies.
 func (d *declarations) value() uint32 {
 	start := d.pos
 	f := d.index(len(d.funcs), "function")
@@ -67,8 +67,8 @@ func (d *declarations) constant(globals int) {
 	}
 }
 
-// readElements reads the element segments, whose flags say: bit 0 no place (passive or declarative), bit 1 an explicit table or,
-// without a place, declarative, bit 2 expressions instead of function indices.
+// readElements reads the element segments, whose flags say: bit 0 no offset (passive or declarative), bit 1 an explicit table
+// or, without an offset, declarative, bit 2 expressions instead of function indices.
 func (d *declarations) readElements() {
 	n := d.count(2, noLimit, "element segments")
 	for i := 0; i < n && d.err == nil; i++ {

@@ -1,7 +1,7 @@
 package meter
 
-// effects are the numbers of values that instructions leave more than they take; 0 for all others. Blocks, branches and calls are
-// not here: theirs depends on types.
+// plainEffects holds each instruction's net change of the stack height, 0 unless listed. Blocks, branches and calls are absent,
+// since theirs depends on types.
 var plainEffects = effects([]effect{
 	{0x1a, 0x1a, -1},
 	{0x1b, 0x1c, -2},
@@ -32,7 +32,7 @@ var miscEffects = effects([]effect{
 	{0x11, 0x11, -3},
 })
 
-// vectorEffects: most are of two operands; later rows refine earlier ones.
+// vectorEffects is plainEffects for SIMD instructions. Most take two operands; later rows refine earlier ones.
 var vectorEffects = effects([]effect{
 	{0x0b, 0x0b, -2},
 	{0x0c, 0x0c, 1},

@@ -5,7 +5,7 @@ import (
 	"unicode/utf8"
 )
 
-// appendFolded appends name in a form that two names share exactly when encoding/json takes one for the other.
+// appendFolded appends name in a form that two names share exactly when encoding/json treats them as equal.
 func appendFolded(dst, name []byte) []byte {
 	for i := 0; i < len(name); {
 		c := name[i]
@@ -27,7 +27,7 @@ func appendFolded(dst, name []byte) []byte {
 // fold returns the least of the runes that differ from r by their case only.
 func fold(r rune) rune {
 	if r == utf8.RuneError {
-		return r // in place of each invalid byte, it is looked up a thousand times
+		return r // U+FFFD replaces each invalid byte, so it may be looked up thousands of times
 	}
 	for {
 		next := unicode.SimpleFold(r)

@@ -1,7 +1,7 @@
-// Package projection cuts a JSON document down to the members that somebody wants of it.
+// Package projection reduces a JSON document to selected members.
 //
 // It is pure: bytes in, bytes out. A guest decodes JSON several times slower than its host, so the host reads the whole document and leaves
-// the guest the few members that it names. Documents and specs may come from anybody: time is linear in both, and nesting is bounded.
+// the guest the few members that it names. Documents and specs may be untrusted: time is linear in both, and nesting is bounded.
 package projection
 
 import (
@@ -24,9 +24,10 @@ type Projection struct {
 	top *object // nil: the whole document
 }
 
-// Append appends what p wants of document to dst, without white space but that inside of whole values. It is never longer than the document.
+// Append appends the members of document that p selects to dst. White space is dropped, except inside values that are kept whole. The output
+// is never longer than the document.
 //
-// Accepted is what json.Valid accepts. With an error dst comes back as it was; what lies behind its end may have changed.
+// It accepts what json.Valid accepts. On an error it returns dst unchanged, although its spare capacity may have been overwritten.
 func (p *Projection) Append(dst, document []byte) ([]byte, error) {
 	out, err := p.read(dst, document)
 	if err != nil {
@@ -35,7 +36,7 @@ func (p *Projection) Append(dst, document []byte) ([]byte, error) {
 	return out, nil
 }
 
-// refusal is the error of this package for one of read.
+// refusal converts an error of read to this package's error.
 func refusal(err error) error {
 	var syntax *jsontext.SyntacticError
 	if errors.As(err, &syntax) && syntax.Err.Error() == "exceeded max depth" { // the library exports no error for it
@@ -44,7 +45,7 @@ func refusal(err error) error {
 	return ErrFormat
 }
 
-// errMore is the error of read for what stands behind a document.
+// errMore is read's error for data after the document.
 var errMore = errors.New("more than white space")
 
 // read is Append with the errors of the library, io.EOF for an empty document.
@@ -57,7 +58,7 @@ func (p *Projection) read(dst, document []byte) ([]byte, error) {
 		return dst, err
 	}
 	if _, err := r.decoder.ReadToken(); err != io.EOF {
-		return dst, errMore // whatever it is: the library would go on with a second document
+		return dst, errMore // reject any trailing data, which the library would parse as a second document
 	}
 	return dst, nil
 }
@@ -80,7 +81,7 @@ func (r *reader) reset(document []byte) {
 	r.decoder.Reset(&r.source, options...)
 }
 
-// value appends what o wants of the next value: all of it when o is nil.
+// value appends the parts of the next value that o selects, or all of it if o is nil.
 func (r *reader) value(dst []byte, o *object) ([]byte, error) {
 	if o != nil {
 		switch r.decoder.PeekKind() {
@@ -94,8 +95,8 @@ func (r *reader) value(dst []byte, o *object) ([]byte, error) {
 	return append(dst, v...), err
 }
 
-// elements appends the next value, an array, with what o wants of each element. Arrays in each other are one loop: with a call for each, a document
-// of nothing but brackets would need megabytes of stack.
+// elements appends the next value, an array, applying o to each element. It handles nested arrays in one loop, since recursion on a document of
+// only brackets would need megabytes of stack.
 func (r *reader) elements(dst []byte, o *object) ([]byte, error) {
 	for depth := 0; ; {
 		kind := r.decoder.PeekKind()
@@ -151,7 +152,7 @@ func (r *reader) members(dst []byte, o *object) ([]byte, error) {
 	return append(dst, '}'), err
 }
 
-// find returns the member of o that takes a name as it stands in a document, in quotes and with its escapes; nil when none does.
+// find returns the member of o that matches a raw name, with its quotes and escapes, or nil.
 func (r *reader) find(o *object, quoted []byte) *member {
 	if !o.begins[quoted[1]] || len(quoted) > o.longest {
 		return o.rest
@@ -164,7 +165,8 @@ func (r *reader) find(o *object, quoted []byte) *member {
 	return o.rest
 }
 
-// unquoted appends what a JSON string says. The library has an error for what is no Unicode in it, and replaces that as encoding/json does.
+// unquoted appends the decoded content of a JSON string. The library reports invalid Unicode as an error, but still replaces it as
+// encoding/json does.
 func unquoted(dst, quoted []byte) []byte {
 	dst, _ = jsontext.AppendUnquote(dst, quoted)
 	return dst

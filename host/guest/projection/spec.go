@@ -11,7 +11,7 @@ import (
 // Bounds of a spec.
 const (
 	MaxSpec  = 64 << 10 // bytes
-	MaxLevel = 100      // objects in each other
+	MaxLevel = 100      // nesting depth
 )
 
 // ErrSpec is the error of Parse.
@@ -20,9 +20,9 @@ var ErrSpec = errors.New("the spec names no members: it is not in the form {a b{
 // object says which members of an object are wanted, and what of each.
 type object struct {
 	members map[string]*member // by folded name
-	rest    *member            // takes each member that no name takes; nil: none does
-	begins  [256]bool          // bytes that a name of a document may begin with, behind its quote, when one of members takes it
-	longest int                // length that such a name has at most, with its quotes
+	rest    *member            // matches every member that no name matches; nil: none
+	begins  [256]bool          // possible first bytes, after the quote, of a raw name that matches one of members
+	longest int                // maximum length of such a raw name, with its quotes
 }
 
 // member is a wanted member.
@@ -35,12 +35,12 @@ type member struct {
 //	spec   = [ object ]              ; empty: the whole document
 //	object = "{" { member } "}"      ; of an array, of each of its elements; any other value is kept as it is
 //	member = name [ object ]         ; without an object: its whole value
-//	name   = "*" | bare | string     ; * takes every member that no other name of this object takes
+//	name   = "*" | bare | string     ; * matches every member that no other name of this object does
 //	bare   = one or more characters other than white space { } * " ,
 //	string = a JSON string
 //
-// White space and commas may stand between them. A name takes each member whose name equals it when capitals count for nothing, as encoding/json
-// folds them. A spec is UTF-8 of at most 64 KiB and 100 levels, and names no member of an object twice.
+// White space and commas may stand between them. Names match case-insensitively, as encoding/json folds them. A spec is UTF-8 of at most 64 KiB
+// and 100 levels, and names no member of an object twice.
 func Parse(spec string) (*Projection, error) {
 	if len(spec) > MaxSpec || !utf8.ValidString(spec) {
 		return nil, ErrSpec
@@ -59,18 +59,18 @@ func Parse(spec string) (*Projection, error) {
 // parser reads a spec from its front.
 type parser struct {
 	rest   string
-	failed bool // then nothing is left of rest
+	failed bool // rest is then empty
 }
 
 const (
-	between = " \t\r\n,"        // what may stand between the parts of a spec
+	between = " \t\r\n,"        // separators between the parts of a spec
 	ends    = between + "{}*\"" // what ends a bare name
 )
 
-// end is no byte of UTF-8, unlike 0.
+// end marks the end of input. Unlike 0, it never occurs in UTF-8.
 const end = 0xff
 
-// next returns the first byte of the next part, end behind the last one.
+// next returns the first byte of the next token, or end after the last.
 func (p *parser) next() byte {
 	p.rest = strings.TrimLeft(p.rest, between)
 	if p.rest == "" {
@@ -81,7 +81,7 @@ func (p *parser) next() byte {
 
 func (p *parser) fail() { p.rest, p.failed = "", true }
 
-// object reads an object that begins here, inside of level-1 others.
+// object parses an object at nesting depth level.
 func (p *parser) object(level int) *object {
 	if level > MaxLevel {
 		p.fail()
@@ -149,7 +149,7 @@ func (p *parser) name() (string, bool) {
 	return string(unquoted(nil, text)), text.IsValid(options...)
 }
 
-// add has m take the members of that name. It reports false when there is one for it.
+// add registers m for the members of that name. It reports false if the name is already registered.
 func (o *object) add(name string, m *member) bool {
 	folded := string(appendFolded(nil, []byte(name)))
 	if o.members[folded] != nil {
@@ -159,7 +159,7 @@ func (o *object) add(name string, m *member) bool {
 		o.members = make(map[string]*member)
 		o.begins['\\'] = true
 		for c := utf8.RuneSelf; c < len(o.begins); c++ {
-			o.begins[c] = true // ſ is an s, too
+			o.begins[c] = true // non-ASCII letters can fold to ASCII, as ſ does to s
 		}
 	}
 	o.members[folded] = m
@@ -168,7 +168,7 @@ func (o *object) add(name string, m *member) bool {
 	if 'A' <= first && first <= 'Z' {
 		o.begins[first+'a'-'A'] = true
 	}
-	const most = len(`\u0041`) // bytes that a document may write for one
+	const most = len(`\u0041`) // the most bytes that a document may use for one character
 	o.longest = max(o.longest, most*len(folded)+2)
 	return true
 }

@@ -69,7 +69,7 @@ type Transmission struct {
 	ID, Digest, era string
 	refused         string            // "1" if it has been waiting since the target rejected an entry for a sequence gap
 	Fields          map[string]string // empty if it is obsolete, or follows an obsolete entry
-	behind          bool              // the target answered "behind" for it
+	behind          bool              // the target has already received a later entry that the source lacks (reply "behind")
 }
 
 // TransmitStream moves one stream strictly in order until it is empty, rejected by the target, or leased by another transmitter.

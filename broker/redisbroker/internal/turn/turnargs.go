@@ -103,7 +103,7 @@ func (q *Request) sized(vector []any, perUnit int) []any {
 	return vector
 }
 
-// commit adds a unit that commits. hot means that its group must be released rather than kept by this reader.
+// commit adds a unit that commits. hot means that the reader has kept its group long enough and must release it.
 func (q *Request) commit(u *broker.Unit, h *held, hot bool) {
 	grouped := u.Group != ""
 	q.Bytes += h.size

@@ -49,7 +49,8 @@ func compress(c *call) ([]byte, error) {
 	return out.Bytes(), err
 }
 
-// paidInput pays as it is read, because a long input may have no output at all. As an io.ByteReader it keeps decompressors from reading ahead.
+// paidInput charges fuel as it is read, because a long input may have no output at all. As an io.ByteReader it keeps decompressors from
+// reading ahead.
 type paidInput struct {
 	rest []byte
 	paid int // bytes of rest

@@ -1,6 +1,6 @@
 // Package compute implements the operations of compute_run (docs/reference/abi.md): cryptography, compression, time zones and text.
 //
-// The caller is a guest, so every operation pays before it works, in steps that are short whatever the parameters are.
+// The caller is a guest, so every operation charges fuel before it works, in steps that are short whatever the parameters are.
 package compute
 
 import (
@@ -129,7 +129,7 @@ func (c *call) errTooLarge() error {
 	return failf(abi.ErrTooLarge, "the result is larger than limits.memory, which is %d bytes", c.MaxResult)
 }
 
-// paidWriter pays for each step before it writes it.
+// paidWriter charges fuel for each step before it writes it.
 type paidWriter struct {
 	to    io.Writer
 	pay   func(units int)

@@ -33,7 +33,7 @@ type savableHash interface {
 	encoding.BinaryUnmarshaler
 }
 
-// paidHash pays for its work, which also meters and stops the constructions that are built on it.
+// paidHash charges fuel for its work, which also meters and stops the constructions that are built on it.
 type paidHash struct {
 	savableHash
 	pay func(units int)

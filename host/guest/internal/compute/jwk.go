@@ -102,7 +102,7 @@ func (c *call) rsaKeyOf(k *jwk) (any, error) {
 	return private, nil
 }
 
-// marshalJWK takes nil for the private half of a public key.
+// marshalJWK encodes a key as a JWK. private is nil for a public key.
 func marshalJWK(public crypto.PublicKey, private crypto.Signer) (_ []byte, err error) {
 	var k jwk
 	switch key := public.(type) {

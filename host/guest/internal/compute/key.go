@@ -52,7 +52,7 @@ func keyPrice(key crypto.PublicKey) int {
 	return parsePrice
 }
 
-// admit pays for parsing a key.
+// admit charges fuel for parsing a key.
 func (c *call) admit(encoded []byte) error {
 	if len(encoded) > maxKeyBytes {
 		return failf(abi.ErrTooLarge, "a key may have at most %d KiB", maxKeyBytes>>10)
@@ -78,7 +78,7 @@ func checkPublic(key crypto.PublicKey) error {
 	return errKeyType
 }
 
-// admitRSA pays for validating a private key, and rejects numbers with which that would take long.
+// admitRSA charges fuel for validating a private key, and rejects numbers with which that would take long.
 func (c *call) admitRSA(n, p, q *big.Int) error {
 	if n.BitLen() < minRSABits || n.BitLen() > maxRSABits || max(p.BitLen(), q.BitLen()) > maxRSABits/2+64 {
 		return errRSASize

@@ -11,7 +11,7 @@ import (
 	"parley/host/internal/packed"
 )
 
-// place is where a path leads.
+// place is the result of resolving a path.
 type place struct {
 	path       string // absolute and clean
 	parent     *node

@@ -13,7 +13,7 @@ const (
 	ExitUsage       = 2 // a value in a flag, a file or a module is invalid
 	ExitConflict    = 3 // the state of an entity forbids it
 	ExitNotFound    = 4 // an entity, a handle or a sequence number is unknown
-	ExitUnreachable = 5 // the broker is unreachable, or refuses the credentials
+	ExitUnreachable = 5 // the broker is unreachable, or rejects the credentials
 )
 
 // Error is one entry of the catalogue. Compare with errors.Is against the Err… values: two Errors are the same when
@@ -260,7 +260,7 @@ var (
 	// ErrFormat is returned at connect, and by calls that read definitions, when the namespace belongs to a Parley version with a different storage
 	// format.
 	ErrFormat = &Error{Reason: "OtherFormat", Kind: ErrorConflict, Exit: ExitConflict, Text: "the namespace uses a storage format that this version does not support", vague: true}
-	// ErrUnreachable is returned when Redis does not answer, or refuses the credentials.
+	// ErrUnreachable is returned when Redis does not answer, or rejects the credentials.
 	ErrUnreachable = &Error{Reason: "BrokerUnreachable", Kind: ErrorUnavailable, Exit: ExitUnreachable, Text: "Redis is unreachable or rejected the credentials", vague: true}
 	// ErrUnknownStored is returned by a send whose outcome is unknown: no reply came, or the replicas that the queue requires (durable)
 	// did not confirm in time. It lists the message ids. A retry with these ids is deduplicated; one with other ids may create duplicates.

@@ -5,7 +5,7 @@ import "time"
 // Tally counts the units that one plugin version handled. Only first attempts count, because retries are more likely to fail.
 type Tally struct {
 	Units  int64 `json:"units"`
-	Failed int64 `json:"failed"` // rolled back, refused at their commit, or with a dead letter
+	Failed int64 `json:"failed"` // rolled back, rejected at their commit, or with a dead letter
 }
 
 // FailureShare is the share of units that failed, 0 to 1; 0 if there were no units.

@@ -156,7 +156,7 @@ func (s *Settlement) ReasonFor(c Consequence) string {
 type SettleResult struct {
 	Unit        *Unit
 	Consequence Consequence
-	Err         error // nil, or why a commit was refused or lost, or released with ErrJobCancelled
+	Err         error // nil, or why a commit was rejected or lost, or released with ErrJobCancelled
 
 	JobCancelled bool // a lock token's message was released because its job is cancelled
 }

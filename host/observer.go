@@ -52,7 +52,7 @@ type AttemptSpan interface {
 // Settled is how an attempt ended for the broker.
 type Settled struct {
 	Consequence broker.Consequence
-	Err         error     // why a commit was refused or lost
+	Err         error     // why a commit was rejected or lost
 	Start, End  time.Time // of the call that settled it; zero when no call did
 
 	// Stalled says that the attempt is Lost because this host stalled until its lease expired. Some host reports it as Died too.

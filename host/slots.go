@@ -57,7 +57,7 @@ type finished struct {
 	following  []finished    // the rest of its run, which the same turn must settle
 	recovered  func() bool   // see Outage; nil: its backoff is not watched
 	digest     string        // of the version that ran
-	logs       []LogLine     // in case its commit is refused
+	logs       []LogLine     // in case its commit is rejected
 	inHandler  time.Duration // 0 if the runner does not say
 }
 

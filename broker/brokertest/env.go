@@ -10,21 +10,20 @@ import (
 	"parley/broker"
 )
 
-// Names of the entities that most tests play with.
+// Names of the entities that most tests use.
 const (
-	plainQueue = "plain" // serves nothing; failed messages come back at once, dead-lettered at the tenth time
+	plainQueue = "plain" // serves no service; retries at once, and dead-letters at the tenth failure
 	workQueue  = "work"  // serves workSvc; goes OFF at the fifth rollback
 	homeQueue  = "home"  // serves homeSvc, which begins the dialogs
-	sinkQueue  = "sink"  // where handlers send to
+	sinkQueue  = "sink"  // the destination of handlers' sends
 	workSvc    = "//t/Work"
 	homeSvc    = "//t/Home"
 	testLimit  = 10 * time.Minute // no test may take longer: a lost message must fail, not hang
 
-	closedTargetLife = 31 * time.Minute // a closed target has gone by then
+	closedTargetLife = 31 * time.Minute // a closed target endpoint is deleted by then
 )
 
-// env is what a test plays with: a broker with the usual entities, and what is done to it again and again. What concerns one subject has a
-// part of its own.
+// env is the test fixture: a broker with the usual entities, and common helpers. Helpers for one subject are in a separate part.
 type env struct {
 	*base
 	dialog    dialogs
@@ -36,7 +35,7 @@ type env struct {
 	parking   parking
 }
 
-// base is the broker under test, and the ways to say that it is wrong.
+// base holds the broker under test and the assertion helpers.
 type base struct {
 	t   testing.TB
 	h   Harness
@@ -69,13 +68,13 @@ func newEnv(t testing.TB, open New) *env {
 			{Name: homeSvc, Queue: homeQueue, Contracts: []string{broker.ContractDefault}},
 		},
 	})
-	if _, err := e.h.Peer.Queue(ctx, plainQueue); err != nil { // so that it knows the entities from here on
+	if _, err := e.h.Peer.Queue(ctx, plainQueue); err != nil { // so that the peer has loaded the entities
 		t.Fatalf("the other client does not see what was applied: %v", err)
 	}
 	return e
 }
 
-// atOnce takes the backoff off q.
+// atOnce returns q without a retry backoff.
 func atOnce(q broker.QueueSettings) broker.QueueSettings {
 	q.Retry.Initial, q.Retry.Max = 0, 0
 	return q
@@ -128,7 +127,7 @@ func (e *env) sendSession(queue, session string, ids ...string) []int64 {
 	return seqs
 }
 
-// status switches queue.
+// status sets a queue's status.
 func (e *env) status(queue string, st broker.QueueStatus) {
 	e.t.Helper()
 	if err := e.h.Broker.SetStatus(e.ctx, queue, st); err != nil {
@@ -136,7 +135,7 @@ func (e *env) status(queue string, st broker.QueueStatus) {
 	}
 }
 
-// until calls ok again and again until it returns true, and fails the test when that takes too long.
+// until polls ok until it returns true, and fails the test if that takes too long.
 func (b *base) until(what string, ok func() bool) {
 	b.t.Helper()
 	limit := time.Now().Add(time.Minute)

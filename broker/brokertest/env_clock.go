@@ -6,7 +6,7 @@ import (
 	"parley/broker"
 )
 
-// keep makes one pass of maintenance.
+// keep runs one maintenance pass.
 func (e *env) keep() broker.MaintenanceReport {
 	e.t.Helper()
 	rep, err := e.h.Broker.Maintain(e.ctx)
@@ -16,20 +16,20 @@ func (e *env) keep() broker.MaintenanceReport {
 	return rep
 }
 
-// advance moves the clock and makes one pass of maintenance.
+// advance moves the clock and runs one maintenance pass.
 func (e *env) advance(d time.Duration) broker.MaintenanceReport {
 	e.t.Helper()
 	e.h.Advance(d)
 	return e.keep()
 }
 
-// expire lets every lease end that nobody renews, and reaps.
+// expire lets all unrenewed leases expire, and reaps their readers.
 func (e *env) expire() broker.MaintenanceReport {
 	e.t.Helper()
 	return e.advance(broker.DefaultLease + time.Second)
 }
 
-// transmitAll does maintenance until nothing of queue waits in transmission. The back-off reaches 64 s at most.
+// transmitAll runs maintenance until queue's transmission streams are empty. The backoff is at most 64 s.
 func (e *env) transmitAll(queue string) {
 	e.t.Helper()
 	for range 40 {
@@ -44,14 +44,14 @@ func (e *env) transmitAll(queue string) {
 	e.t.Fatalf("transmission never ends: %+v", e.queue(queue).Transmit)
 }
 
-// faultyCalls runs scene with the fault put at the 1st, 2nd, 3rd … call of the maintenance, until a pass has fewer.
+// faultyCalls runs scene with a fault injected at the 1st, 2nd, 3rd … call of a maintenance pass, until a pass makes fewer calls.
 func faultyCalls(e *env, scene func(k int, keep func())) {
 	e.t.Helper()
 	hit := 0
 	for k := range 100 {
 		struck := false
 		scene(k, func() {
-			_, _ = e.h.Broker.Maintain(e.ctx) // it may say that the connection broke
+			_, _ = e.h.Broker.Maintain(e.ctx) // it may report the broken connection
 			struck = !e.h.Calm()
 		})
 		if !struck {
@@ -65,7 +65,7 @@ func faultyCalls(e *env, scene func(k int, keep func())) {
 	e.t.Fatalf("one pass of housekeeping makes more than 100 calls")
 }
 
-// peerKeep makes one pass of maintenance in the other host.
+// peerKeep runs one maintenance pass in the other host.
 func (e *env) peerKeep() {
 	e.t.Helper()
 	if _, err := e.h.Peer.Maintain(e.ctx); err != nil {
@@ -73,7 +73,7 @@ func (e *env) peerKeep() {
 	}
 }
 
-// keepFor does maintenance every second for d.
+// keepFor runs a maintenance pass every second for d.
 func (e *env) keepFor(d time.Duration) {
 	e.t.Helper()
 	for range d / time.Second {

@@ -7,17 +7,17 @@ import (
 // The contract of these tests, and its message types.
 const (
 	askContract = "//t/Ask"
-	askType     = "//t/ask"    // by the initiator, well-formed XML
-	answerType  = "//t/answer" // by the target, well-formed XML
-	noteType    = "//t/note"   // by any, anything
-	bellType    = "//t/bell"   // by any, empty
-	jsonType    = "//t/json"   // by any, well-formed JSON
-	shapeType   = "//t/shape"  // by any, JSON of a schema
+	askType     = "//t/ask"    // sent by the initiator; well-formed XML
+	answerType  = "//t/answer" // sent by the target; well-formed XML
+	noteType    = "//t/note"   // sent by either side; not validated
+	bellType    = "//t/bell"   // sent by either side; empty
+	jsonType    = "//t/json"   // sent by either side; well-formed JSON
+	shapeType   = "//t/shape"  // sent by either side; validated against a JSON schema
 	askSvc      = "//t/Answers"
 	strictSvc   = "//t/Strict" // lists no contract: it can only initiate
 )
 
-// contracts is the contract askContract, and dialogs on it.
+// contracts has the helpers for askContract and dialogs on it.
 type contracts part
 
 // define defines the contract of these tests: workQueue serves it as askSvc.
@@ -51,7 +51,7 @@ func (cs contracts) begin() string {
 	return cs.env.dialog.beginWith(askSvc, askContract)
 }
 
-// running is a dialog on the contract of these tests in which both sides have been heard; c is the initiator's handle, h the target's.
+// running returns a dialog on the test contract in which both sides have sent a message; c is the initiator's handle, h the target's.
 func (cs contracts) running() (c, h string) {
 	cs.t.Helper()
 	cs.define()
@@ -74,7 +74,7 @@ func (cs contracts) lists(service string, contracts ...string) {
 	cs.env.apply(broker.Definitions{Services: []broker.Service{{Name: service, Queue: queue, Contracts: contracts}}})
 }
 
-// refusesNew wants a new dialog on the contract of these tests to end with an Error.
+// refusesNew asserts that a new dialog on the test contract ends with an Error.
 func (cs contracts) refusesNew() {
 	cs.t.Helper()
 	c := cs.env.dialog.beginWith(askSvc, askContract)

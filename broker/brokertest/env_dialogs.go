@@ -8,7 +8,7 @@ import (
 	"parley/broker"
 )
 
-// dialogs is what a test does to dialogs between homeSvc and workSvc.
+// dialogs has the helpers for dialogs between homeSvc and workSvc.
 type dialogs part
 
 // begin begins a dialog from homeSvc to workSvc and returns the initiator's handle.
@@ -59,8 +59,7 @@ func (ds dialogs) endpoint(handle string) broker.Endpoint {
 	return side
 }
 
-// target returns the handle that the target side of the dialog of the initiator's handle has, which must have a message
-// stored in workQueue with that id.
+// target returns the target-side handle of the dialog whose message with that id is stored in workQueue.
 func (ds dialogs) target(id string) string {
 	ds.t.Helper()
 	m := ds.env.stored(workQueue, id)
@@ -88,7 +87,7 @@ func (ds dialogs) sayTyped(handle, typ, body string) {
 	}
 }
 
-// between is what stands in text after the first before and in front of the next after.
+// between returns the part of text between the first occurrence of before and the next occurrence of after.
 func between(text, before, after string) string {
 	_, text, _ = strings.Cut(text, before)
 	text, _, _ = strings.Cut(text, after)
@@ -155,7 +154,7 @@ func (ds dialogs) sharedGroup() (a, b string) {
 	return a, b
 }
 
-// flip is another hexadecimal digit than c.
+// flip returns a hex digit other than c.
 func flip(c byte) string {
 	if c == '0' {
 		return "1"
@@ -163,7 +162,7 @@ func flip(c byte) string {
 	return "0"
 }
 
-// begun begins a dialog and says ids on it.
+// begun begins a dialog and sends messages named ids on it.
 func (ds dialogs) begun(ids ...string) string {
 	ds.t.Helper()
 	c := ds.begin()
@@ -171,7 +170,7 @@ func (ds dialogs) begun(ids ...string) string {
 	return c
 }
 
-// begunTarget begins a dialog, says ids on it and returns the handle of the target's side.
+// begunTarget begins a dialog, sends messages named ids on it, and returns the handle of the target's side.
 func (ds dialogs) begunTarget(ids ...string) string {
 	ds.t.Helper()
 	ds.begun(ids...)

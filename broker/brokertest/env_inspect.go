@@ -4,7 +4,7 @@ import (
 	"parley/broker"
 )
 
-// queue is what a queue says of itself.
+// queue returns a queue's QueueInfo.
 func (e *env) queue(name string) broker.QueueInfo {
 	e.t.Helper()
 	info, err := e.h.Broker.Queue(e.ctx, name)
@@ -14,7 +14,7 @@ func (e *env) queue(name string) broker.QueueInfo {
 	return info
 }
 
-// snapshot looks at queue and checks it against the invariants that hold for any queue at any time.
+// snapshot takes a snapshot of queue and checks it against the invariants.
 func (e *env) snapshot(queue string) broker.Snapshot {
 	e.t.Helper()
 	snap, err := e.h.Broker.Snapshot(e.ctx, queue)
@@ -65,7 +65,7 @@ func (e *env) events(queue, kind string) []broker.Event {
 	return found
 }
 
-// audit wants no difference in those queues, or in any.
+// audit asserts that an audit of the given queues, or of all, finds no difference.
 func (e *env) audit(queues ...string) {
 	e.t.Helper()
 	rep, err := e.h.Broker.Audit(e.ctx, queues...)
@@ -80,7 +80,7 @@ func (e *env) audit(queues ...string) {
 	}
 }
 
-// peek is the names of the messages that can be peeked as ready.
+// peek returns the names of the ready messages at path.
 func (e *env) peek(path string) []string {
 	e.t.Helper()
 	ms, err := e.h.Broker.Peek(e.ctx, path, 0, 1000)

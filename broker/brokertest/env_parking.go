@@ -4,10 +4,10 @@ import (
 	"parley/broker"
 )
 
-// parking is workQueue with on_dead_letter: park.
+// parking has the helpers for workQueue with on_dead_letter: park.
 type parking part
 
-// on lets workQueue park.
+// on sets on_dead_letter: park on workQueue.
 func (pk parking) on() {
 	pk.t.Helper()
 	pk.env.alter(workQueue, func(q *broker.QueueSettings) { q.OnDeadLetter = "park" })
@@ -26,7 +26,7 @@ func (pk parking) session(ids ...string) {
 	pk.env.audit()
 }
 
-// resubmit brings back dead letters of workQueue.
+// resubmit resubmits dead letters of workQueue.
 func (pk parking) resubmit(numbers ...int64) {
 	pk.t.Helper()
 	for _, n := range numbers {

@@ -6,7 +6,7 @@ import (
 	"parley/broker"
 )
 
-// priorities is the priority rules, and dialogs of different levels.
+// priorities has the helpers for priority rules and dialogs of different levels.
 type priorities part
 
 // set replaces all rules.

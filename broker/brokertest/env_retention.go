@@ -6,7 +6,7 @@ import (
 	"parley/broker"
 )
 
-// retention is dialogs on a queue that retains, and what it keeps of them.
+// retention has the helpers for dialogs on a queue with retention.
 type retention part
 
 // dialog begins a dialog with a target that retains: it has received m0, not m1, and sent r0.
@@ -23,7 +23,7 @@ func (rt retention) dialog() (initiator, target string) {
 	return c, h
 }
 
-// kept is what retention keeps of the conversation of handle.
+// kept returns the retained messages of the conversation of handle.
 func (rt retention) kept(handle string) []broker.RetainedMessage {
 	rt.t.Helper()
 	rows, err := rt.h.Broker.Retained(rt.ctx, handle)

@@ -7,10 +7,10 @@ import (
 	"parley/broker"
 )
 
-// schedules is the schedule tick and what comes of it.
+// schedules has the helpers for the schedule named tick and its runs.
 type schedules part
 
-// apply applies schedule tick, whose runs go to workSvc. The clock stands at a whole minute.
+// apply applies schedule tick, whose runs go to workSvc. The clock is at a whole minute.
 func (ss schedules) apply(spec string) {
 	ss.t.Helper()
 	ss.env.apply(broker.Definitions{Schedules: []broker.Schedule{{Name: "tick", Cron: spec, To: workSvc}}})

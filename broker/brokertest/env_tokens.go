@@ -6,10 +6,10 @@ import (
 	"parley/broker"
 )
 
-// tokens is what a test does with messages under lock tokens.
+// tokens has the helpers for messages under lock tokens.
 type tokens part
 
-// take receives up to n messages of path, also of one group, and says that they are these.
+// take receives up to n messages from path, possibly of one group, and asserts that they are ids.
 func (ts tokens) take(path string, n int, ids ...string) []broker.Delivery {
 	ts.t.Helper()
 	got, err := ts.h.Broker.Receive(ts.ctx, path, broker.ReceiveOptions{Max: n, Top: n})
@@ -23,14 +23,14 @@ func (ts tokens) take(path string, n int, ids ...string) []broker.Delivery {
 	return got
 }
 
-// settle settles one token and says what it led to.
+// settle settles one token and asserts the consequence.
 func (ts tokens) settle(path, token string, st broker.Settlement, want broker.Consequence) {
 	ts.t.Helper()
 	r, err := ts.h.Broker.Settle(ts.ctx, path, token, st)
 	ts.equal("settled", []any{r.Consequence, err}, []any{want, nil})
 }
 
-// lost says that token is worth nothing, to settle or to renew.
+// lost asserts that token can be neither settled nor renewed.
 func (ts tokens) lost(what, path, token string) {
 	ts.t.Helper()
 	for _, st := range []broker.Settlement{{}, failure(nil), release(nil), {Verdict: broker.VerdictDeadLetter}} {

@@ -83,7 +83,7 @@ func orderPerConversation(e *env) {
 	inOrder(e, done, convs*each)
 }
 
-// inOrder wants every conversation's messages ("c:nn") in order, total of all.
+// inOrder asserts that each conversation's messages ("c:nn") are in order, and that there are total in all.
 func inOrder(e *env, got []string, total int) {
 	e.t.Helper()
 	next := map[string]int{}
@@ -105,7 +105,7 @@ func oneHolder(e *env) {
 	v.one("b0")                         // a is skipped, not waited for
 	e.sendSession(workQueue, "a", "a2") // arrivals are never blocked
 	v.none()                            //
-	w.commit(u)                         // and not handed over: it took nothing
+	w.commit(u)                         // w offers no slot, so it does not get the group's next message
 	e.equal("now", names(v.receive().Units), "[a1]")
 }
 

@@ -8,7 +8,7 @@ import (
 	"parley/broker"
 )
 
-// Broker is every role together, as one client of one namespace plays them.
+// Broker combines all interfaces of package broker, as one client of one namespace implements them.
 type Broker interface {
 	broker.Sender
 	broker.Readers
@@ -26,9 +26,9 @@ type Broker interface {
 	broker.Meter
 	broker.Auditor
 	broker.Deployments
-	// Sweep names those of queues in which a reader would find something.
+	// Sweep returns those of queues that have deliverable work.
 	Sweep(ctx context.Context, queues []string) ([]string, error)
-	// Snapshot tells all that is kept about queue. Nothing else runs meanwhile.
+	// Snapshot returns the complete stored state of queue. Nothing else runs meanwhile.
 	Snapshot(ctx context.Context, queue string) (broker.Snapshot, error)
 }
 
@@ -47,36 +47,35 @@ type Harness struct {
 	// starts at a whole second.
 	Advance func(d time.Duration)
 
-	// The next three concern calls of Broker that run a script which may change something; skip such calls go through
-	// untouched first.
+	// The next three inject faults into Broker's calls of scripts that may write. The first skip such calls pass
+	// untouched.
 
-	// LoseReply lets n of them reach the store and happen, and loses their replies: the client sees a broken connection.
+	// LoseReply lets n calls execute but drops their replies: the client sees a broken connection.
 	LoseReply func(skip, n int)
-	// LoseCall loses n of them before they reach the store.
+	// LoseCall drops n calls before they reach the store.
 	LoseCall func(skip, n int)
-	// HoldCall takes one off the wire: the client sees a broken connection at once. The call happens when deliver is
-	// called, which returns when it has happened; deliver reports false, and does nothing, when no call was taken.
+	// HoldCall intercepts one call: the client sees a broken connection at once. deliver then executes the call and waits
+	// for it, or returns false if no call was intercepted.
 	HoldCall func(skip int) (deliver func() bool)
-	// Calm takes back what the three above still have in store, and reports whether that was everything: the faults
-	// asked for have not happened.
+	// Calm cancels the pending faults of the three above, and reports whether none of them had happened yet.
 	Calm func() (untouched bool)
 
-	// Hints has maintenance of Broker look only at what it was told is due, as a host does between two looks at everything, or at everything
-	// again. It returns when the client was told all that there is to tell.
+	// Hints(true) limits Broker's maintenance to work that was notified as due, as between a host's full scans; Hints(false) restores the
+	// scans. It returns once the client has received all notifications.
 	Hints func(alone bool)
 
 	// LoseEntry deletes the stored record of the waiting or held message ref behind the broker's back, as a foreign XDEL
 	// or a trimmed stream does.
 	LoseEntry func(queue, ref string)
-	// Acknowledge takes the message ref off those that are delivered behind the broker's back, as a foreign XACK does.
+	// Acknowledge removes the message ref from the pending list behind the broker's back, as a foreign XACK does.
 	Acknowledge func(queue, ref string)
-	// Spoil adds a record to queue that no sender of ours made.
+	// Spoil adds a record to queue that Parley did not write.
 	Spoil func(queue string, fields map[string]string)
-	// Write adds an entry to a stream of queue as others do; the names are those of docs/internals/redis.md.
+	// Write adds an entry to a stream of queue as another program would; the names are those of docs/internals/redis.md.
 	Write func(queue, stream, id string, fields ...string) error
 	// SetCounter makes a counter of queue wrong.
 	SetCounter func(queue, name string, n int)
-	// LoseGroup makes the lane 5 of queue lose its readers' group, as XGROUP DESTROY does.
+	// LoseGroup destroys the consumer group of queue's lane 5, as XGROUP DESTROY does.
 	LoseGroup func(queue string)
 	// Real says that the store is a server of its own, which can do some things the embedded one cannot.
 	Real bool
@@ -84,7 +83,7 @@ type Harness struct {
 	Flush func()
 	// Usage is how many records of the namespace the store has and, if it can tell, how many bytes they take.
 	Usage func() (records int, bytes int64)
-	// Full makes the store refuse writes for lack of memory until Full(false). Optional: the embedded store has no limit.
+	// Full makes the store reject writes for lack of memory until Full(false). Optional: the embedded store has no limit.
 	Full func(full bool)
 	// StarvePool opens a client whose connection pool has n connections only. Optional.
 	StarvePool func(n int) Broker

@@ -7,7 +7,7 @@ import (
 	"parley/broker/invariant"
 )
 
-// Violations holds a queue to the invariants, which are the same that audit looks for. It returns one line for each that is broken.
+// Violations checks a snapshot against the invariants that audit uses, and returns one line per violation.
 func Violations(snap broker.Snapshot) []string {
 	var found []string
 	for _, d := range invariant.Check(snap) {

@@ -6,21 +6,20 @@ import (
 	"parley/broker"
 )
 
-// model is what must be true of a namespace after everything that was done to it, in the simplest words: no scripts, no
-// streams, one step after the other. Where a broker has a choice (which group next, when a transmission moves on) the
-// model does not choose: it is told what happened and says whether that was legal.
+// model is a simple sequential reference model of a namespace, without scripts or streams. Where a broker has a choice
+// (which group is next, when a transmission advances), the model is told what happened and checks that it was legal.
 type model struct {
 	now    time.Time
 	queues map[string]*modelQueue
 	msgs   map[string]*modelMessage // application messages, by message id
 	system []*modelMessage          // system messages
 	sides  []*modelSide
-	busy   map[string]bool // lock names held as the present turn began
+	busy   map[string]bool // lock names held when the current turn began
 	seen   map[string]int  // what happened, and how often
 
-	reaping bool            // what happens now comes of a death
-	singles []*modelMessage // what commits of the present turn dead-letter
-	returns []func()        // what becomes of its rejected commits
+	reaping bool            // the current events result from a host crash
+	singles []*modelMessage // single messages that the current turn's commits dead-letter
+	returns []func()        // pending outcomes of the current turn's rejected commits
 }
 
 func newModel(queues ...broker.QueueSettings) *model {
@@ -34,7 +33,7 @@ func newModel(queues ...broker.QueueSettings) *model {
 	return m
 }
 
-// begin begins a dialog from a service of home to work that lives as long as life says; 0: longer than the test.
+// begin begins a dialog from a service of home to work with the lifetime life; 0: longer than the test.
 func (m *model) begin(service, handle, group string, life time.Duration) {
 	s := &modelSide{queue: m.queues[homeQueue], service: service, initiator: true, handle: handle, group: group}
 	if life > 0 {
@@ -60,8 +59,8 @@ func (m *model) pass(now time.Time) {
 	}
 }
 
-// committed makes dead letters of the single messages that commits of a turn dead-letter: after all else that these do, so what one of them sends on
-// a conversation comes before the END that a dead letter of another one brings. Rejected commits come last, so no commit sees an END that they bring.
+// committed applies the single-message dead-letters of a turn's commits after all their other effects, so a send on a conversation precedes the END
+// that another commit's dead letter causes. Rejected commits come last, so no commit sees an END that they cause.
 func (m *model) committed() {
 	for _, msg := range m.singles {
 		msg.bury()

@@ -10,7 +10,7 @@ import (
 	"parley/broker"
 )
 
-// comparison is a queue of the model beside what is stored of it.
+// comparison pairs a model queue with its stored snapshot.
 type comparison struct {
 	m    *model
 	q    *modelQueue
@@ -18,8 +18,8 @@ type comparison struct {
 	rows map[*modelMessage]broker.StoredMessage
 }
 
-// observe compares the snapshot of a queue with the model and takes over what the broker was free to do: transmissions
-// that arrived, timers that fired, pauses that ended. It returns the first difference.
+// observe compares the snapshot of a queue with the model and adopts the broker's legal choices: transmissions that
+// arrived, timers that fired, pauses that ended. It returns the first difference.
 func (m *model) observe(snap broker.Snapshot) error {
 	if vs := Violations(snap); len(vs) > 0 {
 		return errors.New(vs[0])
@@ -49,7 +49,7 @@ func (m *model) observe(snap broker.Snapshot) error {
 	return nil
 }
 
-// messages: each is where its fate says, with the right counts.
+// messages checks that each message is where its fate says, with the right counts.
 func (c *comparison) messages() error {
 	var err error
 	c.q.all(func(msg *modelMessage) {
@@ -60,7 +60,7 @@ func (c *comparison) messages() error {
 	return err
 }
 
-// retained: retention keeps what was received and sent on the conversations that have not ended here.
+// retained checks that retention has what was received and sent on the conversations that have not ended here.
 func (c *comparison) retained() error {
 	var want int64
 	for _, s := range c.m.sides {
@@ -74,8 +74,8 @@ func (c *comparison) retained() error {
 	return nil
 }
 
-// bestFirst: of the groups that were met before and wait, those with the best priority are first. A group keeps its place when its best
-// message is gone, so it may stand before better ones for what it once had.
+// bestFirst checks that waiting groups that readers have seen are ordered by priority. A group keeps its position when its best message
+// is gone, so it may precede better ones.
 func (c *comparison) bestFirst() error {
 	best := map[string]int{}
 	for _, row := range c.snap.Messages {
@@ -86,7 +86,7 @@ func (c *comparison) bestFirst() error {
 	once, before := map[string]int{}, ""
 	for _, g := range c.snap.Ready {
 		once[g] = max(best[g], c.q.once[g])
-		if best[g] == 0 { // all of it has ended: wherever it stands, it is passed over
+		if best[g] == 0 { // all its conversations have ended, so it is skipped wherever it is
 			continue
 		}
 		if before != "" && best[before] != best[g] {
@@ -101,8 +101,8 @@ func (c *comparison) bestFirst() error {
 	return nil
 }
 
-// settleTrip learns whether deaths turned q OFF. A unit of several messages raises the count of the whole queue and carries nothing to the
-// limit, so it depends on which of the dead units came first.
+// settleTrip learns from the snapshot whether crashes turned q OFF. A unit of several messages raises the queue-wide count but triggers no
+// limit, so the result depends on which crashed unit was counted first.
 func (c *comparison) settleTrip() {
 	st := c.snap.Status
 	switch {
@@ -116,8 +116,8 @@ func (c *comparison) settleTrip() {
 	c.q.unsure = false
 }
 
-// tooLate is for Errors about what died in another queue, when a death turned this one OFF in the same maintenance: which of the two came first
-// nobody knows, so they may be in transmission.
+// tooLate allows Errors about another queue's dead letters to be still in transmission, if a crash turned this queue OFF in the same maintenance
+// pass. The order of the two is unknown.
 func (c *comparison) tooLate() {
 	c.q.all(func(o *modelMessage) {
 		if _, stored := c.rows[o]; !stored && c.q.reaped && o.told && o.fate == waiting && o.kind == broker.KindError {
@@ -157,7 +157,7 @@ func (c *comparison) match() (map[*modelMessage]broker.StoredMessage, error) {
 			return nil, err
 		}
 		if msg.order = orderOf(row); msg.reaped && c.q.countsAll() && row.PoisonCount <= c.q.rolled {
-			msg.poison = row.PoisonCount // of the units of a dead reader any may be the first
+			msg.poison = row.PoisonCount // a dead reader's units may be counted in any order
 		}
 		if msg.stream() == nil || row.Place == broker.PlaceDead || msg.seq < 0 || msg.kind == broker.KindError {
 			continue
@@ -178,7 +178,7 @@ func orderOf(row broker.StoredMessage) int64 {
 	return row.SequenceNumber
 }
 
-// pauses takes over the pauses that ended.
+// pauses adopts the backoffs that have ended.
 func (c *comparison) pauses() {
 	for g := range c.q.pauses {
 		if !c.snap.Locks[g].BackingOff && !c.q.mustBackOff(g) {
@@ -192,7 +192,7 @@ func (c *comparison) pauses() {
 	})
 }
 
-// timers: an armed timer is kept with its instant; one that is kept no more has fired, and was due.
+// timers checks that an armed timer is stored with its due time, and that one that is no longer stored was due and has fired.
 func (c *comparison) timers() error {
 	for _, s := range c.m.sides {
 		if s.queue != c.q || s.handle == "" {
@@ -206,13 +206,13 @@ func (c *comparison) timers() error {
 			if s.timer.After(c.m.now) || s.pendingTimer() == nil {
 				return fmt.Errorf("the timer of %s, due at %v, is gone", s.handle, s.timer)
 			}
-			s.timer = zeroTime // it fired into the message that waits already
+			s.timer = zeroTime // its firing merged with the timer message that is already waiting
 		}
 	}
 	return nil
 }
 
-// leases learns how long each reader lives. The lock of a token ends when its receiver was told.
+// leases reads each reader's lease expiry from the snapshot. A token's lock must end at the time that its receiver was given.
 func (c *comparison) leases() error {
 	for _, r := range c.q.readers {
 		k, ok := c.snap.Readers[r.r.Name()]
@@ -227,7 +227,7 @@ func (c *comparison) leases() error {
 	return nil
 }
 
-// conversations: those that have not ended here, each in its group; backoffs with the right end; readers as registered.
+// conversations checks the open conversations and their groups, the ends of backoffs, and the registered readers.
 func (c *comparison) conversations() error {
 	want := map[string]string{}
 	for _, s := range c.m.sides {
@@ -244,7 +244,7 @@ func (c *comparison) conversations() error {
 		}
 	}
 	for g, l := range c.snap.Locks {
-		// A group whose conversations have all ended may stay in a backoff: what is left of it is dead.
+		// A group whose conversations have all ended may stay in backoff: its remaining entries are obsolete.
 		if _, ok := c.q.pauses[g]; l.BackingOff && !ok && c.q.alive(g) {
 			return fmt.Errorf("%s is in a retry pause that nothing began", g)
 		}
@@ -266,7 +266,7 @@ func (c *comparison) conversations() error {
 	return nil
 }
 
-// blocked: exactly those groups are held up of which dead letters do so, and by these.
+// blocked checks that exactly the expected groups are parked, by the expected dead letters.
 func (c *comparison) blocked() error {
 	want := map[string][]int64{}
 	for g, by := range c.q.blocked {
@@ -296,7 +296,7 @@ func (c *comparison) states() error {
 	return nil
 }
 
-// expiries takes over what was met after its time, and wants the right end of the others.
+// expiries adopts the messages that the broker has expired, and checks the expiry times of the others.
 func (c *comparison) expiries() error {
 	var err error
 	c.q.all(func(o *modelMessage) {

@@ -10,14 +10,14 @@ func (q *modelQueue) sessionStopped(lock string) bool {
 	return q.holder(lock) != nil || len(q.blocked[lock]) > 0
 }
 
-// behindBacklog reports whether msg, which comes to a queue that forwards, may have to wait there for older messages.
+// behindBacklog reports whether msg, which arrives at a queue that forwards, may have to wait there for older messages.
 func (msg *modelMessage) behindBacklog() bool {
 	behind := msg.queue.sessionStopped(msg.lock())
 	msg.queue.all(func(o *modelMessage) { behind = behind || o != msg && (o.fate == waiting || o.fate == paused) })
 	return behind
 }
 
-// goOn sends msg, which has come to a queue that forwards, on to the next: as new there, or as a dead letter of the first when that does not take it.
+// goOn forwards msg from a forwarding queue to the next one. If that rejects it, it becomes a dead letter of the first.
 func (msg *modelMessage) goOn() {
 	q := msg.queue
 	to, m := q.next(), q.m
@@ -37,19 +37,19 @@ func (msg *modelMessage) goOn() {
 	q.forgetPause(msg.lock())
 }
 
-// turnBack makes a dead letter of msg, which was forwarded, in the queue that forwards.
+// turnBack dead-letters the forwarded msg in the queue that forwarded it.
 func (msg *modelMessage) turnBack() {
 	msg.queue.m.seen["forwarded in vain"]++
 	msg.queue, msg.fate, msg.due = msg.from, dead, zeroTime // a new one, at which no handler has failed
 }
 
-// follow lets a message that is found in q have come there by forwarding, or be found in front of q when that did not take it.
+// follow accounts for finding msg in q: it was either forwarded there, or is found in the queue before because q rejected it.
 func (msg *modelMessage) follow(q *modelQueue, isDead bool) {
 	switch {
 	case msg.forwarded && msg.from == q && isDead && msg.fate == flying && msg.queue.refuses():
 		msg.turnBack()
 	case msg.queue.next() == q:
-		_ = msg.come() // what it must not do shows in where it is found
+		_ = msg.come() // an illegal arrival shows up in where the message is found
 		inBacklog := msg.queue != q && (msg.fate == waiting || msg.fate == paused)
 		if inBacklog { // maintenance has moved it, perhaps in the pass that brought it there
 			msg.goOn()
@@ -57,8 +57,7 @@ func (msg *modelMessage) follow(q *modelQueue, isDead bool) {
 	}
 }
 
-// forwards takes over what maintenance sent on of what waited in the queue: it may be on its way still, or a dead letter here, which got its number
-// as it came.
+// forwards adopts the waiting messages that maintenance has forwarded. Each may still be in transit, or be a dead letter here, numbered on arrival.
 func (c *comparison) forwards() {
 	if c.q.next() == nil {
 		return

@@ -20,8 +20,8 @@ const (
 	dead                  // in the dead-letter queue
 	done                  // consumed by a commit
 	dropped               // its conversation ended here
-	deferred              // set aside, to be received by its number
-	refused               // in the transfer dead-letter queue of where it came from
+	deferred              // deferred, to be received by its number
+	refused               // in the transfer dead-letter queue of its source
 )
 
 func (f fate) String() string {
@@ -38,28 +38,28 @@ type modelMessage struct {
 	session string
 	seq     int64 // of its conversation and direction
 	ref     string
-	number  int64 // sequence number of its queue, 0 until it was seen
-	ticket  int64 // the number by which it can be cancelled while its time has not come
+	number  int64 // its sequence number in the queue; 0 until observed
+	ticket  int64 // the number by which it can be cancelled while scheduled
 	fate    fate
 	order   int64     // place among the arrivals of its queue: number, or a guess until that is known
-	due     time.Time // end of the pause, when it arrives, or, of a dead letter, end of its rest
+	due     time.Time // end of its backoff, also as a dead letter, or its scheduled arrival
 	delay   time.Duration
 	ttl     time.Duration
 	landed  time.Time // when it was enqueued
 	expires time.Time // end of its own time to live; zero: never
-	lapsed  bool      // it is dead since it expired
-	aside   bool      // it was deferred: nothing orders it any more, and it is deferred again whenever it is released
+	lapsed  bool      // it was dead-lettered because it expired
+	aside   bool      // it was deferred: it is no longer ordered, and is deferred again whenever it is released
 	unit    *modelUnit
 
-	forwarded bool // from forwards to queue, and sent it on
-	unheard   bool // its queue did not take it, and does not know its id
-	reaped    bool // its reader died just now
-	told      bool // a death sent it just now: where another turned its queue OFF in the same maintenance, it may have come too late
+	forwarded bool // it was forwarded from the queue from to queue
+	unheard   bool // its queue rejected it, and so does not know its id
+	reaped    bool // its reader has just crashed
+	told      bool // a crash has just caused it; if another crash turned its queue OFF in the same pass, it may not have arrived
 	raced     bool // its conversation ended in this step, which drops it unless it was transmitted before
 
 	delivery, poison, uncertain int // as they must be stored
-	failed, guessed             int // attempts that really failed or died; and those counted on suspicion
-	spared                      int // of those counted, failures of a unit of several messages: they carry it to no limit
+	failed, guessed             int // attempts that really failed or crashed; and uncertain ones that were counted
+	spared                      int // counted failures in units of several messages, which trigger no limit
 }
 
 // blamed reports whether an attempt at msg failed, or may have died, since it was last settled.
@@ -167,7 +167,7 @@ func (msg *modelMessage) come() error {
 // never is the sequence number of what will not be stored.
 const never = -1
 
-// meet learns from a message what the model cannot know: where it is stored, and the handle of its conversation.
+// meet records what the model cannot predict from a delivered message: where it is stored, and its conversation handle.
 func (msg *modelMessage) meet(got broker.Message, group string) error {
 	if msg.number != 0 && msg.number != got.SequenceNumber {
 		return fmt.Errorf("%v had sequence number %d, has %d", msg, msg.number, got.SequenceNumber)
@@ -276,11 +276,11 @@ func placesOf(msg *modelMessage) []broker.Place {
 	return []broker.Place{broker.PlaceUnread, broker.PlaceBacklog}
 }
 
-// bury makes msg a dead letter, which may hold up its group or end its conversation.
+// bury makes msg a dead letter, which may block its group or end its conversation.
 func (msg *modelMessage) bury() {
 	m := msg.queue.m
 	msg.unit, msg.fate, msg.due = nil, dead, zeroTime
-	if msg.to != nil && msg.to.ended { // by the very unit
+	if msg.to != nil && msg.to.ended { // this same unit ended the conversation
 		return
 	}
 	switch q := msg.queue; {
@@ -293,7 +293,7 @@ func (msg *modelMessage) bury() {
 	}
 }
 
-// blocks reports whether msg holds up its group.
+// blocks reports whether msg blocks its group.
 func (msg *modelMessage) blocks() bool {
 	return slices.Contains(msg.queue.blocked[msg.lock()], msg)
 }
@@ -326,7 +326,7 @@ func (msg *modelMessage) otherTimer() bool {
 	})
 }
 
-// live begins the time to live of msg.
+// live starts msg's time to live.
 func (msg *modelMessage) live() {
 	msg.landed, msg.expires = msg.queue.m.now, zeroTime
 	if msg.ttl > 0 {
@@ -347,7 +347,7 @@ func (msg *modelMessage) expired() bool {
 	return !msg.end().IsZero() && !msg.end().After(msg.queue.m.now)
 }
 
-// expire is what becomes of a message whose time to live is over, once nobody has it. It holds nobody up.
+// expire applies the expiry of an unlocked message. It never parks a group.
 func (msg *modelMessage) expire() {
 	m := msg.queue.m
 	m.seen["expired"]++

@@ -19,13 +19,13 @@ type modelQueue struct {
 	pauses  map[string]time.Time         // lock name → when its backoff ends
 	blocked map[string][]*modelMessage   // lock name → dead letters that hold it up
 	states  map[string]map[string]string // lock name → state of the group
-	once    map[string]int               // lock name → best priority of the group since it waits
+	once    map[string]int               // lock name → the group's best priority since it began waiting
 	readers []*modelReader               // registered, alive or not
 	arrived int64                        // messages that ever arrived
 	trips   int                          // times that poison turned it OFF
-	unsure  bool                         // several died, and which was counted first decides whether the queue is OFF
+	unsure  bool                         // several readers crashed, and the order of counting decides whether the queue is OFF
 	rolled  int                          // rollbacks since the last commit, for the scope queue
-	reaped  bool                         // a death turned it OFF just now: what the same maintenance transmitted may have come before
+	reaped  bool                         // a crash has just turned it OFF; the same maintenance pass may have transmitted messages before that
 }
 
 // register notes a reader that was opened on q.
@@ -72,7 +72,7 @@ func (q *modelQueue) send(from *modelQueue, out broker.Outgoing) {
 	}
 }
 
-// behind reports whether something older that the same queue sent to q waits, which msg does not overtake.
+// behind reports whether an older message from the same source queue to q is still waiting, which msg must not overtake.
 func (q *modelQueue) behind(from *modelQueue, msg *modelMessage) bool {
 	older := false
 	q.all(func(o *modelMessage) {
@@ -125,7 +125,7 @@ func (q *modelQueue) holder(group string) *modelUnit {
 	return nil
 }
 
-// scheduled compares a row of a message whose time has not come. Its number is not that of the queue yet.
+// scheduled compares the row of a scheduled message, which has no final sequence number yet.
 func (q *modelQueue) scheduled(row broker.StoredMessage) (*modelMessage, error) {
 	msg := q.m.msgs[row.MessageID]
 	if msg == nil || msg.queue != q {
@@ -144,7 +144,7 @@ func (q *modelQueue) scheduled(row broker.StoredMessage) (*modelMessage, error) 
 	return msg, nil
 }
 
-// overdue is what maintenance left undone on q although its time had come, or nil.
+// overdue returns an error for due work that maintenance left undone on q, or nil.
 func (q *modelQueue) overdue() error {
 	m := q.m
 	for g, due := range q.pauses {
@@ -175,7 +175,7 @@ func (q *modelQueue) overdue() error {
 	return left
 }
 
-// unresolved is what arrived of a stream and is neither consumed nor dead nor dropped, in receive order.
+// unresolved returns the arrived messages of a stream that are not consumed, dead-lettered or dropped, in receive order.
 func (q *modelQueue) unresolved(stream any) []*modelMessage {
 	var all []*modelMessage
 	q.all(func(o *modelMessage) {
@@ -234,7 +234,7 @@ func (q *modelQueue) identify(got broker.Message, group string) (*modelMessage, 
 	if s != nil {
 		handle = s.handle
 	}
-	for _, msg := range m.system { // one that was not seen before, perhaps to a target that was not
+	for _, msg := range m.system { // a system message not seen before, perhaps to a target not seen before
 		if msg.kind == got.Kind && msg.queue == q && msg.number == 0 && msg.to.handle == handle {
 			return msg, msg.meet(got, group)
 		}
@@ -249,7 +249,7 @@ func (q *modelQueue) identify(got broker.Message, group string) (*modelMessage, 
 	return nil, fmt.Errorf("system message %c of %q out of nothing", got.Kind, got.Conversation)
 }
 
-// unblock lets go what the dead letters hold up for which gone is true.
+// unblock unparks the groups of the dead letters for which gone is true.
 func (q *modelQueue) unblock(gone func(*modelMessage) bool) {
 	for g, by := range q.blocked {
 		if left := slices.DeleteFunc(by, gone); len(left) > 0 {

@@ -93,8 +93,8 @@ func (r *modelReader) take(u *broker.Unit, top int) error {
 	return mu.ordered()
 }
 
-// reap gives back what the expired reader r held and counts what died in it: exactly where one unit was announced for a
-// slot, as uncertain where there were several.
+// reap releases the units of the expired reader r and counts their attempts: as failed where a slot had one announced
+// unit, as uncertain where it had several.
 func (r *modelReader) reap() {
 	m := r.queue.m
 	m.reaping = true
@@ -129,7 +129,7 @@ func (r *modelReader) reap() {
 	r.queue.unsure = r.queue.countsAll() && r.queue.rolled >= r.queue.Poison.Rollbacks
 }
 
-// release gives back what r held, uncounted.
+// release releases r's units, uncounted.
 func (r *modelReader) release() {
 	for _, slot := range r.slots {
 		for _, u := range slot {

@@ -28,7 +28,7 @@ type modelSide struct {
 // canSend reports whether SEND is legal on s.
 func (s *modelSide) canSend() bool { return !s.ended && !s.erred && !s.left && !s.over(s.queue.m.now) }
 
-// say sends an application message from s, which must be able to.
+// say sends an application message from s, which must be able to send.
 func (s *modelSide) say(id string) {
 	msg := &modelMessage{id: id, kind: broker.KindApp, queue: s.far.queue, from: s.queue, to: s.far, seq: s.sent}
 	s.sent++
@@ -73,13 +73,13 @@ func (s *modelSide) end(code int) {
 		return // the far side never knew of it
 	}
 	if s.over(m.now) {
-		return // the far side hears of that
+		return // the far side is told about that instead
 	}
 	msg := &modelMessage{kind: broker.KindEndDialog, queue: s.far.queue, from: s.queue, to: s.far, seq: s.sent}
 	if s.sent++; code != 0 {
 		msg.kind = broker.KindError
 	}
-	if msg.launch(); code > 0 { // an Error takes the way of what it drops
+	if msg.launch(); code > 0 { // an Error travels the same way as the messages that it drops
 		s.far.dropFlights()
 	}
 	m.system = append(m.system, msg)
@@ -109,7 +109,7 @@ func (s *modelSide) move(group string) {
 // zeroTime is no time at all: no timer armed.
 var zeroTime time.Time
 
-// keep notes that retention keeps one more message of s.
+// keep counts one more retained message of s.
 func (s *modelSide) keep() {
 	if s != nil && s.queue.Retention && !s.ended {
 		s.queue.m.seen["retained"]++
@@ -117,10 +117,10 @@ func (s *modelSide) keep() {
 	}
 }
 
-// mute reports whether nothing can be sent from s since its queue is off and keeps what is sent (RT-7).
+// mute reports whether s cannot send because its queue is off and retains sent messages (RT-7).
 func (s *modelSide) mute() bool { return s.queue.Retention && !s.queue.status.CanSend() }
 
-// levels are the priorities of the conversations of the random test: the two sides are rated apart.
+// levels are the priorities of the conversations of the random test: the two sides get separate priorities.
 var levels = []broker.PriorityRule{
 	{Name: "spare", Local: spareSvc, Level: 8},
 	{Name: "work for spare", Local: workSvc, Remote: spareSvc, Level: 3},
@@ -139,7 +139,7 @@ func (s *modelSide) level() int {
 // over reports whether the lifetime of s, which is that of the far side too, has ended: nothing more is sent or arrives (DG-11).
 func (s *modelSide) over(now time.Time) bool { return !s.expires.IsZero() && !s.expires.After(now) }
 
-// lapse puts the Error on s that the end of its lifetime brings, which got shows.
+// lapse gives s the lifetime-expired Error that was observed as got.
 func (s *modelSide) lapse(got broker.Message) (*modelMessage, error) {
 	m := s.queue.m
 	msg := &modelMessage{kind: broker.KindError, queue: s.queue, to: s, seq: -1}
@@ -160,7 +160,7 @@ func (s *modelSide) beyond(after time.Duration) bool {
 	return !s.expires.IsZero() && s.queue.m.now.Add(after).After(s.expires)
 }
 
-// fire lets the timer of s fire, which got shows.
+// fire fires the timer of s, which was observed as got.
 func (s *modelSide) fire(got broker.Message) (*modelMessage, error) {
 	m := s.queue.m
 	if s.ended { // it fired just before a death or a dead letter ended the conversation
@@ -175,7 +175,7 @@ func (s *modelSide) fire(got broker.Message) (*modelMessage, error) {
 		if !o.reaped {
 			return nil, fmt.Errorf("a second timer message waits on %q", s.handle)
 		}
-		o.fate = dropped // it came back when this one had fired
+		o.fate = dropped // it was released after this one had fired
 	}
 	msg := &modelMessage{kind: broker.KindDialogTimer, queue: s.queue, to: s, seq: -1}
 	m.seen["timer fired"]++
@@ -195,7 +195,7 @@ func (s *modelSide) pendingTimer() *modelMessage {
 	return nil
 }
 
-// holdsUp reports whether a dead letter of s holds up its group.
+// holdsUp reports whether a dead letter of s blocks its group.
 func (s *modelSide) holdsUp() bool {
 	return slices.ContainsFunc(s.queue.blocked[s.group], func(o *modelMessage) bool { return o.to == s })
 }

@@ -6,14 +6,14 @@ import (
 	"parley/broker"
 )
 
-// refuse is what becomes of a message that its queue does not take: a transfer dead letter of the queue that sent it.
+// refuse turns a message that its queue rejects into a transfer dead letter of the sending queue.
 func (msg *modelMessage) refuse() {
 	msg.queue.m.seen["transfer dead letter"]++
 	msg.fate, msg.unheard = refused, true
 }
 
-// transfers: what handlers of the queue sent to one that does not take it is a transfer dead letter there, once. What waited for a queue that was
-// off becomes one when that is disabled, and somebody looks.
+// transfers checks that each handler's send that its target rejected is exactly one transfer dead letter of this queue. A message that waited for
+// a queue that was off becomes one at the next try after that queue is disabled.
 func (c *comparison) transfers() error {
 	there := map[*modelMessage]bool{}
 	for _, row := range c.snap.Messages {

@@ -10,12 +10,12 @@ import (
 	"parley/broker"
 )
 
-// modelUnit is a unit in the hands of a reader.
+// modelUnit is a unit that a reader holds.
 type modelUnit struct {
 	unit   *broker.Unit
 	reader *modelReader
 	msgs   []*modelMessage
-	trial  bool // its failure carries no message to a limit
+	trial  bool // its failure triggers no limit
 }
 
 // uncertain reports whether an earlier attempt may have died in u without being counted.
@@ -46,7 +46,7 @@ func (u *modelUnit) legal(msg *modelMessage, got broker.Message) error {
 		return errors.New("its count is at the limit")
 	}
 	if msg.reaped && q.countsAll() && got.PoisonCount <= q.rolled {
-		msg.poison = got.PoisonCount // a receive reaped it just now: of the units of a dead reader any may be the first
+		msg.poison = got.PoisonCount // a receive has just reaped it; a dead reader's units may be counted in any order
 	}
 	if got.DeliveryCount != msg.delivery || q.Poison.On && got.PoisonCount != msg.poison {
 		return fmt.Errorf("counts %d/%d, want %d/%d", got.DeliveryCount, got.PoisonCount, msg.delivery, msg.poison)
@@ -63,8 +63,8 @@ func (u *modelUnit) legal(msg *modelMessage, got broker.Message) error {
 	return nil
 }
 
-// ordered checks invariant 5: what is in u of each conversation is the beginning of what is unresolved of it, in receive
-// order, and conversations are not mixed.
+// ordered checks invariant 5: u's messages of each conversation are a prefix of its unresolved messages in receive
+// order, and conversations are not interleaved.
 func (u *modelUnit) ordered() error {
 	seen := map[any]bool{}
 	for i := 0; i < len(u.msgs); {
@@ -89,7 +89,7 @@ func (u *modelUnit) ordered() error {
 	return nil
 }
 
-// settle does settlement st of u and returns what it must lead to.
+// settle applies settlement st to u and returns the expected consequence.
 func (u *modelUnit) settle(st broker.Settlement) broker.Consequence {
 	u.drop()
 	u.trial = st.Trial
@@ -120,8 +120,8 @@ func (u *modelUnit) drop() {
 	*slot = slices.DeleteFunc(*slot, func(o *modelUnit) bool { return o == u })
 }
 
-// giveBack puts the messages of u back, uncounted, and reports whether any waits then: of two timers of a conversation that
-// nobody received one is enough (SM-11).
+// giveBack releases u's messages uncounted, and reports whether any of them waits again. A conversation keeps only one
+// unreceived timer message (SM-11).
 func (u *modelUnit) giveBack() (waits bool) {
 	for _, msg := range u.msgs {
 		if msg.fate != held {
@@ -183,7 +183,7 @@ func singles(u *modelUnit, effects []broker.Effect) (dead []*modelMessage) {
 	return dead
 }
 
-// refusal says why a commit is refused.
+// refusal says why a commit is rejected.
 type refusal uint8
 
 const (
@@ -192,11 +192,12 @@ const (
 	illegal         // an effect cannot be done: the unit has failed
 )
 
-// refuses says whether one of the effects cannot be done. What other units of the same turn hold is held for all of it.
+// refuses reports whether one of the effects is impossible. Groups that other units of the same turn hold count as
+// locked for the whole turn.
 func (u *modelUnit) refuses(effects []broker.Effect) refusal {
 	m := u.reader.queue.m
 	foreign := func(group string) bool { return group != u.unit.Group && m.busy[group] }
-	parks, moved := map[*modelSide]bool{}, map[*modelSide]bool{} // by effects before
+	parks, moved := map[*modelSide]bool{}, map[*modelSide]bool{} // by earlier effects
 	for _, e := range effects {
 		s := m.side(e.Conversation)
 		if e.Kind == broker.EffectDefer && u.msgs[e.Index].to != nil && deferredLater(effects, e.Index) {
@@ -292,7 +293,7 @@ func (u *modelUnit) rollback(wait time.Duration) broker.Consequence {
 }
 
 // count adds one failure to every message of u, and those that were uncertain when convert is set. It returns how many
-// did not become dead letters, and whether one of those is at the limit. A unit of several carries none to a limit.
+// did not become dead letters, and whether one of those is at the limit. A unit of several messages triggers no limit.
 func (u *modelUnit) count(convert int) (alive int, trip bool) {
 	m := u.reader.queue.m
 	q, several := u.reader.queue, len(u.msgs) > 1 || u.trial

@@ -8,19 +8,19 @@ import (
 	"pgregory.net/rapid"
 )
 
-// plantedRun is how many steps a run makes that hunts a planted fault: most faults show early.
+// plantedRun is the number of steps per run when searching for an injected bug: most show early.
 const plantedRun = 60
 
-// Catch is how the randomised test found a planted fault.
+// Catch describes how the randomised test found an injected bug.
 type Catch struct {
 	Said  string // the difference, "" for none
 	Seed  int    // of the run that showed it
 	Steps int    // made until then, in all runs
 }
 
-// Catches lets the randomised test hunt brokers that open makes, which have a fault planted on purpose, in runs with the seeds from
-// seed on: one that showed the fault at once may need a few more after the test has changed. It ends with the first difference, and fails
-// t when steps steps show none. often names what the fault needs to show, a step or an effect on conversations, where that is rare; "" is for any other.
+// Catches runs the randomised test on brokers from open, which have an injected bug, with consecutive seeds starting at seed: a seed that once found the
+// bug may miss it after the test has changed. It stops at the first difference, and fails t if none shows within steps steps. often names a rare step or
+// conversation effect that the bug needs, to make it frequent, or is "".
 func Catches(t testing.TB, open New, seed, steps int, often string) Catch {
 	t.Helper()
 	for made := 0; made < steps; seed++ {

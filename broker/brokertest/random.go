@@ -16,9 +16,9 @@ import (
 // randomSteps is how many steps the randomised test makes in all.
 const randomSteps = 10_000
 
-// Hunt drives brokers that open makes with random steps against the model until that many were made in all; a whole run goes on, up to three times as
-// long, until all that must happen has. After every step it checks the invariants and compares everything that is stored with the model; at the end of each run it
-// lets all go well and wants everything to end consumed or dead, and nothing to be left over.
+// Hunt runs random steps on brokers from open against the model, until it has made steps in total. A full run continues, up to three times as long, until every
+// situation in mustHappen has occurred. After each step it checks the invariants and compares the stored state with the model. At the end of each run it stops
+// injecting faults and expects every message to end consumed or dead-lettered, with nothing left over.
 //
 // A difference fails t with the shortest run that shows it.
 func Hunt(t testing.TB, open New, steps int) {
@@ -66,12 +66,12 @@ type runScope struct {
 // Cleanup implements testing.TB.
 func (s runScope) Cleanup(release func()) { s.run.Cleanup(release) }
 
-// missing is what must happen and was not seen.
+// missing returns the entries of mustHappen that were not seen.
 func missing(seen map[string]int) []string {
 	return slices.DeleteFunc(slices.Clone(mustHappen), func(what string) bool { return seen[what] > 0 })
 }
 
-// mustHappen is what must happen in a whole run of the randomised test: it would prove less without.
+// mustHappen lists the situations that a full run of the randomised test must cover.
 var mustHappen = []string{
 	"unit of several messages", "rollback", "rollback of an uncertain unit", "pause", "poison turns a queue off",
 	"dead letter at the limit", "death in a unit", "uncertain death", "uncertain deaths become certain", "commit refused: locked",
@@ -87,14 +87,14 @@ var mustHappen = []string{
 	"dead letter repaired",
 }
 
-// runLimit ends a run that hangs. A long one takes seconds, but minutes on a machine that has little time for it; and a call that is cut
-// off by the end of its run says that the server does not answer.
+// runLimit ends a run that hangs. It is generous: a long run takes seconds, but minutes on a loaded machine, and a call that is cut off
+// would look like an unresponsive server.
 const runLimit = 10 * time.Minute
 
 // spareSvc is a second service of the queue home.
 const spareSvc = "//t/Spare"
 
-// defaultTTLs are the times that queues let messages live, unless these have less: mostly for ever.
+// defaultTTLs are the default TTLs that queues draw from; most are unlimited.
 var defaultTTLs = []time.Duration{0, 0, 0, 3 * time.Second, 20 * time.Second}
 
 // driver plays one random run.
@@ -118,11 +118,11 @@ type driver struct {
 
 	steps int
 	names int           // messages named so far
-	late  []func() bool // calls that are still on the wire
-	hints bool          // maintenance looks only at what it was told is due
-	pure  bool          // no sessions in the queue plain: a broker may have a shorter way there
+	late  []func() bool // intercepted calls that are not delivered yet
+	hints bool          // maintenance handles only work that was notified as due
+	pure  bool          // the queue plain has no sessions, so a broker may use its fast path
 	likes likes
-	story []string        // what was done, for the failure message
+	story []string        // log of the steps, for the failure message
 	dirty map[string]bool // queues that the last steps may have changed
 	kept  bool            // maintenance was done just now: nothing is overdue
 }
@@ -145,10 +145,10 @@ func newDriver(t testing.TB, r *rapid.T, open New, fair bool) *driver {
 		q.OnDeadLetter = rapid.SampledFrom([]string{"continue", "park", "end"}).Draw(r, "on dead letter of "+q.Name)
 		q.MaxDelivery = rapid.SampledFrom([]int{1, 2, 3, 10}).Draw(r, "delivery limit of "+q.Name)
 	}
-	for _, q := range []*broker.QueueSettings{&home, &sink} { // the others have the shorter ways
+	for _, q := range []*broker.QueueSettings{&home, &sink} { // the others keep their fast paths
 		q.DetectDuplicates, q.DuplicateWindow = true, broker.LongestDuplicateWindow // longer than a run
 	}
-	if fair { // the other two may come to forward, which a fair queue cannot
+	if fair { // the other two may be set to forward, which a fair queue cannot
 		work.Fairness.Key, home.Fairness.Key = tenantKey, tenantKey
 	}
 	defs := broker.Definitions{
@@ -177,8 +177,8 @@ func newDriver(t testing.TB, r *rapid.T, open New, fair bool) *driver {
 	return d
 }
 
-// number draws a number below n, each as likely as the others: rapid's own ranges prefer small numbers, which would make
-// rare what stands late in a list.
+// number draws a uniform number below n. rapid's own ranges prefer small numbers, which would make the end of a list
+// rare.
 func (d *driver) number(label string, n int) int {
 	v := 0
 	for _, bit := range rapid.SliceOfN(rapid.Bool(), 10, 10).Draw(d.t, label) {
@@ -190,12 +190,12 @@ func (d *driver) number(label string, n int) int {
 	return v % n
 }
 
-// note adds a line to the story.
+// note adds a line to the step log.
 func (d *driver) note(format string, args ...any) {
 	d.story = append(d.story, fmt.Sprintf(format, args...))
 }
 
-// fail fails the run and tells its story.
+// fail fails the run and prints its step log.
 func (d *driver) fail(format string, args ...any) {
 	d.t.Helper()
 	d.t.Fatalf("%s\nafter:\n  %s", fmt.Sprintf(format, args...), strings.Join(d.story, "\n  "))

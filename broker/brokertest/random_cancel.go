@@ -19,7 +19,7 @@ func (d clients) scheduled() []*modelMessage {
 	return all
 }
 
-// cancel cancels some scheduled messages of a queue, or none since one of the numbers is not there.
+// cancel cancels some scheduled messages of a queue, or expects none to be cancelled if one of the numbers is unknown.
 func (d clients) cancel() {
 	all, numbers, wrong := d.several("scheduled", d.scheduled(), func(o *modelMessage) int64 { return o.ticket }, 30)
 	queue := all[0].queue.Name

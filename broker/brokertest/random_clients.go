@@ -7,10 +7,10 @@ import (
 	"parley/broker"
 )
 
-// clients are who sends, holds dialogs and administers from outside.
+// clients has the steps of external senders, dialog clients and administrators.
 type clients struct{ *driver }
 
-// resubmit brings back a dead letter: one that holds up its group, or one of a session or of nobody.
+// resubmit resubmits a dead letter: one that parks its group, one of a session, or a plain one.
 func (d clients) resubmit() {
 	var all []*modelMessage
 	for _, msg := range d.deadLetters() {
@@ -69,7 +69,7 @@ func (d clients) someOff() bool {
 	return false
 }
 
-// send sends plain messages and messages of sessions from outside, perhaps over a bad line.
+// send sends plain messages and messages of sessions from outside, perhaps with connection faults.
 func (d clients) send() { d.sendTo(d.queue("queue")) }
 
 func (d clients) sendTo(q *modelQueue) {
@@ -101,14 +101,14 @@ func (d clients) sendTo(q *modelQueue) {
 		switch {
 		case m.Delay > 0:
 			msg.ticket = number
-		case msg.queue != q: // that is its number here, and it went on
+		case msg.queue != q: // that was its number here, and it was forwarded
 		default:
 			msg.number, msg.order = number, number
 		}
 	}
 }
 
-// wantOff fails the run unless err says that q, to which somebody sent, is off.
+// wantOff fails the run unless err says that q, the target of a send, is off.
 func (d *driver) wantOff(q *modelQueue, err error) {
 	if !errors.Is(err, broker.ErrQueueDisabled) {
 		d.fail("send to %s, which is off: %v", q.Name, err)
@@ -220,7 +220,7 @@ func (d clients) move() {
 	}
 }
 
-// limit changes how long messages of a queue live, also of those that wait.
+// limit changes a queue's default TTL, which also affects waiting messages.
 func (d clients) limit() {
 	q := d.queue("queue")
 	q.DefaultTTL = pick(d, "time to live", defaultTTLs)

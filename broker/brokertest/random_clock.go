@@ -6,7 +6,7 @@ import (
 	"parley/broker"
 )
 
-// clock lets time pass and what is due be done.
+// clock has the steps that advance time and run maintenance.
 type clock struct{ *driver }
 
 // wait lets a little time pass. Readers that are awake renew.
@@ -39,13 +39,13 @@ func (d clock) pass(by time.Duration) {
 	}
 }
 
-// keep makes one pass of maintenance.
+// keep runs one maintenance pass.
 func (d clock) keep() {
 	lost := d.chance("lost reply", 10)
 	d.h.Hints(d.hints && !lost)
 	if lost {
 		d.h.LoseReply(d.number("call", 3+1), 1)
-		_, _ = d.h.Broker.Maintain(d.ctx) // it may say that the connection broke; then the next pass does the rest
+		_, _ = d.h.Broker.Maintain(d.ctx) // it may report the broken connection; the next pass does the rest
 		d.h.Calm()
 	}
 	rep, err := d.h.Broker.Maintain(d.ctx)

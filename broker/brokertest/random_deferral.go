@@ -8,10 +8,10 @@ import (
 	"parley/broker"
 )
 
-// deferral is who sets messages aside, and receives them by their numbers.
+// deferral has the steps that defer messages and receive them by number.
 type deferral struct{ *driver }
 
-// defers sets msg aside.
+// defers marks msg as deferred.
 func (msg *modelMessage) defers() {
 	m := msg.queue.m
 	if m.seen["deferred"]++; msg.aside {
@@ -53,7 +53,7 @@ func (d deferral) all() []*modelMessage {
 	return all
 }
 
-// effects adds that a handler defers single messages, seldom such as cannot be.
+// effects adds defers of single messages to a handler's effects, occasionally invalid ones.
 func (d deferral) effects(u *modelUnit, all []broker.Effect) []broker.Effect {
 	if u.msgs[0].to != nil && !d.chance("defer of a conversation", 2) || u.msgs[0].to == nil && !d.chance("defer", 15) {
 		return all
@@ -87,8 +87,8 @@ func (d deferral) receive() {
 	d.take(wanted[0].queue, wanted, numbers, wrong)
 }
 
-// several draws some messages of one queue out of these, with their numbers. wrong says that there is one number more, which no message has: so in
-// percent of all cases.
+// several draws some messages of one queue from of, with their numbers. In percent of the cases it adds a number that no message has, and sets
+// wrong.
 func (d *driver) several(what string, of []*modelMessage, number func(*modelMessage) int64, percent int) (some []*modelMessage, numbers []int64, wrong bool) {
 	one := pick(d, what, of)
 	some = slices.DeleteFunc(of, func(o *modelMessage) bool { return o.queue != one.queue || o != one && d.chance("without", 50) })
@@ -114,7 +114,7 @@ func (d deferral) take(q *modelQueue, wanted []*modelMessage, numbers []int64, w
 		return nil
 	}
 	for _, o := range wanted {
-		if o.expired() { // it ends now, and the others stay
+		if o.expired() { // it expires now, and the others stay
 			d.m.seen["received by its number too late"]++
 			o.expire()
 			wrong = true

@@ -6,10 +6,10 @@ import (
 	"parley/broker"
 )
 
-// rest is how a run comes to its end.
+// rest has the steps that finish a run.
 type rest struct{ *driver }
 
-// finish lets everything go well from here on, and checks that everything ends (invariant 9).
+// finish stops injecting faults, and checks that every message reaches a final state (invariant 9).
 func (d rest) finish() {
 	for _, deliver := range d.late {
 		deliver()
@@ -47,7 +47,7 @@ func (d rest) finish() {
 	d.nothingLeft()
 }
 
-// tidy makes one round: maintenance, and a reader on each queue that commits all it gets and goes.
+// tidy runs one round: maintenance, then on each queue a reader that commits all it gets and closes.
 func (d rest) tidy() {
 	d.clock.pass(5 * time.Second)
 	if _, err := d.h.Broker.Maintain(d.ctx); err != nil {
@@ -73,7 +73,7 @@ func (d rest) tidy() {
 
 // serve commits everything that q can deliver.
 func (d rest) serve(q *modelQueue) {
-	if !q.status.CanReceive() { // what died with its reader turned it off
+	if !q.status.CanReceive() { // a crashed reader's attempt turned it off
 		if err := d.h.Broker.SetStatus(d.ctx, q.Name, broker.QueueActive); err != nil {
 			d.fail("on %s: %v", q.Name, err)
 		}
@@ -134,7 +134,7 @@ func (d rest) busy() bool {
 	return len(d.remaining())+len(armed) > 0
 }
 
-// nothingLeft checks that nothing but dead letters is kept of anything.
+// nothingLeft checks that only dead letters remain stored.
 func (d rest) nothingLeft() {
 	for _, name := range allQueues {
 		snap, err := d.h.Broker.Snapshot(d.ctx, name)

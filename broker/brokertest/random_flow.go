@@ -15,7 +15,7 @@ const flowSteps = 150 // of one run
 // flowKeys are the tenants of a run. The last needs escaping.
 var flowKeys = []string{"", "a", "ab", "b c|d"}
 
-// huntFlow plays seeded runs of random steps on a queue with random limits, and holds each delivery to flowModel.
+// huntFlow plays seeded runs of random steps on a queue with random limits, and checks each delivery against flowModel.
 func huntFlow(t *testing.T, open New, runs int) {
 	for seed := range runs {
 		p := newFlowPlay(newEnv(t, open), uint64(seed))

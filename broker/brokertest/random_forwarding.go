@@ -2,11 +2,11 @@ package brokertest
 
 import "parley/broker"
 
-// forwarding is who has the queue sink forward to the queue plain, and takes that back.
+// forwarding has the steps that turn forwarding from the queue sink to the queue plain on and off.
 type forwarding struct{ *driver }
 
-// turn takes forward_to away, or applies it and sends something that is to be forwarded: few messages come there otherwise. Each third time the queue
-// that it should go to is disabled.
+// turn removes forward_to, or sets it and sends a message to be forwarded, since few arrive there otherwise. One time in three, the target queue is
+// disabled.
 func (d forwarding) turn() {
 	q := d.m.queues[sinkQueue]
 	if q.ForwardTo != "" {

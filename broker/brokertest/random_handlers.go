@@ -7,10 +7,10 @@ import (
 	"parley/broker"
 )
 
-// handlers say how units end, and with which effects.
+// handlers draws how units end, and with which effects.
 type handlers struct{ *driver }
 
-// effects draws what a handler stages: at most one thing a conversation, mostly what is legal.
+// effects draws what a handler stages: at most one effect per conversation, mostly legal ones.
 func (d handlers) effects(u *modelUnit) []broker.Effect {
 	var all []broker.Effect
 	q := u.reader.queue
@@ -63,7 +63,7 @@ func (d handlers) beginning() broker.Effect {
 	return e
 }
 
-// singles adds dead letters of single messages, before or behind what else is staged.
+// singles adds dead letters of single messages, before or after the other effects.
 func (d handlers) singles(u *modelUnit, all []broker.Effect) []broker.Effect {
 	for range 2 {
 		if !d.chance("single dead letter", 12) {
@@ -105,7 +105,7 @@ func (d handlers) effect(s *modelSide, here []*modelSide) (broker.Effect, bool) 
 	return e, true
 }
 
-// settlement draws how a unit of a reader ends. Of the handlers that have a message first, some are on trial.
+// settlement draws how a unit of a reader ends. Some first attempts are marked as a canary's.
 func (d handlers) settlement(u *modelUnit) broker.Settlement {
 	st := d.ending(u)
 	m := &u.unit.Messages[0]
@@ -113,8 +113,8 @@ func (d handlers) settlement(u *modelUnit) broker.Settlement {
 	return st
 }
 
-// ending draws how a unit ends. A unit that may have killed its host fails more often than others: few runs have one, and what a failure makes
-// of it is the rule to be tried.
+// ending draws how a unit ends. A unit that may have crashed its host fails more often, because few runs have one and its failure is the rule
+// under test.
 func (d handlers) ending(u *modelUnit) broker.Settlement {
 	verdicts := []string{"commit", "commit", "commit", "fail", "fail", "pause", "dead", "release"}
 	if u.uncertain() {

@@ -8,7 +8,7 @@ import (
 	"parley/broker"
 )
 
-// hosts are those with readers: they make turns, stall, die and come back.
+// hosts has the steps of hosts with readers: they make turns, stall, crash and come back.
 type hosts struct{ *driver }
 
 // open opens a reader.
@@ -65,14 +65,14 @@ func (d hosts) stall() {
 	r.asleep = true
 }
 
-// wake lets a stalled host go on. It may find that it is too late.
+// wake lets a stalled host go on. Its lease may have expired.
 func (d hosts) wake() {
 	r := pick(d, "reader", d.stalled())
 	d.note("wake %s", r.r.Name())
 	r.asleep = false
 }
 
-// lost checks that a call of an expired reader was refused, and ends its play.
+// lost checks that a call of an expired reader was rejected, and retires that reader.
 func (d hosts) lost(r *modelReader, err error) {
 	d.m.seen["call of an expired reader"]++
 	if !errors.Is(err, broker.ErrLockLost) {
@@ -100,7 +100,7 @@ func (d hosts) closeReader() {
 	r.release()
 }
 
-// deliver lets a call arrive that was on the wire all the time.
+// deliver executes an intercepted call late.
 func (d hosts) deliver() {
 	for _, deliver := range d.late {
 		happened := deliver()
@@ -112,7 +112,7 @@ func (d hosts) deliver() {
 	d.late = nil
 }
 
-// lossy breaks the line for the next calls and returns how many.
+// lossy injects connection faults into the next calls and returns how many.
 func (d hosts) lossy() int {
 	n := 1 + d.number("lost", 3)
 	what := pick(d, "what is lost", []string{"reply", "call", "late"})
@@ -175,7 +175,7 @@ func (d hosts) played(r *modelReader, req broker.TurnRequest, lost int) {
 		d.fail("%d results of %d settlements", len(rep.Results), len(req.Settle))
 	}
 	for _, st := range req.Settle {
-		if len(st.Effects) > 0 || r.queue.OnDeadLetter == "end" { // which tells the far side
+		if len(st.Effects) > 0 || r.queue.OnDeadLetter == "end" { // which notifies the far side
 			d.touch(allQueues...)
 		}
 	}
@@ -197,14 +197,14 @@ func (d hosts) played(r *modelReader, req broker.TurnRequest, lost int) {
 	}
 }
 
-// settled plays the settlements in the model and compares what they led to. Over a broken line the reader may have to guess
-// which kind of failure it was, never whether it was one.
+// settled applies the settlements to the model and compares the consequences. After a connection fault the reader may be
+// unsure of a failure's kind, but never of whether it failed.
 func (d hosts) settled(r *modelReader, settle []broker.Settlement, results []broker.SettleResult, lost int) {
 	r.queue.hold()
 	if slices.ContainsFunc(results, func(r broker.SettleResult) bool {
 		return r.Consequence == broker.Committed || r.Consequence == broker.Deferred
 	}) {
-		r.queue.rolled = 0 // commits come first, and to set a message aside is one
+		r.queue.rolled = 0 // commits are settled first, and a defer counts as one
 	}
 	for _, i := range settleOrder(settle) {
 		st, got := settle[i], results[i]
@@ -229,8 +229,8 @@ func usable(r *modelReader, free []int, units []*broker.Unit) int {
 	return n
 }
 
-// settleOrder is the order in which a turn settles, which is the broker's own affair: plain units that commit, groups that
-// commit, everything else.
+// settleOrder is the order in which a turn settles, which is an implementation detail: plain units that commit, groups
+// that commit, everything else.
 func settleOrder(all []broker.Settlement) []int {
 	order := make([]int, len(all))
 	for i := range order {
@@ -249,7 +249,7 @@ func settleOrder(all []broker.Settlement) []int {
 	return order
 }
 
-// tell notes a turn.
+// tell adds a turn to the step log.
 func (d hosts) tell(r *modelReader, req broker.TurnRequest, rep broker.TurnReply, err error) {
 	d.note("turn of %s, free %v, top %d: %v", r.r.Name(), req.Free, req.Top, err)
 	for i, st := range req.Settle {

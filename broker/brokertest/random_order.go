@@ -19,8 +19,8 @@ const (
 	orderCasesPerEnv   = 250
 )
 
-// huntOrder plays cases random arrivals and hand-outs, and wants rule SM-5 to hold for every unit: of what waits of its
-// conversation a timer comes first, then an Error, then the sequence.
+// huntOrder plays random cases of arrivals and deliveries, and checks rule SM-5 for every unit: within a conversation a
+// timer comes first, then an Error, then the sequenced messages.
 func huntOrder(t *testing.T, open New, cases int) {
 	t.Helper()
 	defer hunting(t)()
@@ -42,7 +42,7 @@ func huntOrder(t *testing.T, open New, cases int) {
 	}
 }
 
-// talk is the target's side of one conversation, as it should be.
+// talk is the expected state of the target side of one conversation.
 type talk struct {
 	from, to string
 	due      time.Duration // of its timer, from the start of the case; 0: it has fired
@@ -183,7 +183,7 @@ func (p *orderPlay) tick() {
 	}
 	p.clock += time.Second
 	p.e.h.Advance(time.Second)
-	p.e.queue(workQueue) // a look promotes what is due
+	p.e.queue(workQueue) // inspecting the queue promotes what is due
 	for _, c := range p.talks {
 		if c.due > 0 && c.due <= p.clock {
 			c.due, c.timer = 0, true
@@ -238,7 +238,7 @@ func (p *orderPlay) turn(w *worker, settle []broker.Settlement, free []int) int 
 	return len(rep.Units)
 }
 
-// settled takes over what a settlement led to.
+// settled applies a settlement's consequence to the expected state.
 func (p *orderPlay) settled(st broker.Settlement) {
 	c := p.talkOf(st.Unit)
 	c.held = nil
@@ -270,7 +270,7 @@ func (p *orderPlay) talkOf(u *broker.Unit) *talk {
 	return nil
 }
 
-// finish commits everything, and wants everything to have come.
+// finish commits everything, and asserts that all messages were delivered.
 func (p *orderPlay) finish() {
 	for quiet := 0; quiet < 2; {
 		n := 0

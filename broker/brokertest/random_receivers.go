@@ -17,7 +17,7 @@ type token struct {
 	id            string
 }
 
-// Name is how a snapshot calls it.
+// Name returns the token's reader name in a snapshot.
 func (t token) Name() string { return "p:" + t.id }
 
 // tokens is every holder of a lock token that is open or has ended unnoticed.
@@ -25,11 +25,11 @@ func (d receivers) tokens() []*modelReader {
 	return d.readers(func(r *modelReader) bool { return strings.HasPrefix(r.r.Name(), "p:") })
 }
 
-// receive takes messages of a queue under lock tokens, one of a group.
+// receive takes messages of a queue under lock tokens, one per group.
 func (d receivers) receive() {
 	q := d.queue("queue")
 	d.touch(allQueues...)
-	d.clock.keep() // a receive does what is due first, and the model has to see what came of that before something of it is taken
+	d.clock.keep() // a receive promotes due work first, and the model must see the result before any of it is received
 	d.compare()
 	d.touch(q.Name)
 	opt := broker.ReceiveOptions{Max: 1 + d.number("greatest number", 4), Top: 1, Lock: pick(d, "lock", []time.Duration{0, 3 * time.Second, 20 * time.Second})}
@@ -95,7 +95,7 @@ func (d receivers) renewToken() {
 	r.leaseEnd = until
 }
 
-// lostToken reports whether the lock of r has ended, and wants err to say so.
+// lostToken reports whether the lock of r has ended, and expects err to say so.
 func (d receivers) lostToken(r *modelReader, err error) bool {
 	if !d.expired(r) {
 		return false

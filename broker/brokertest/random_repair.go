@@ -7,14 +7,14 @@ import (
 	"parley/broker"
 )
 
-// repair is a host whose handler gets dead letters.
+// repair has the steps of a host whose handler reads dead letters.
 type repair struct{ *driver }
 
 // handle has the handler get one dead letter of a queue, and settles it: it repairs some and fails at others.
 func (d repair) handle() {
 	q := pick(d.driver, "dead letter", d.clients.deadLetters()).queue
 	d.touch(allQueues...)
-	d.clock.keep() // rests end then
+	d.clock.keep() // so that backoffs end
 	d.compare()
 	d.touch(allQueues...)
 	r, err := d.h.Broker.OpenReader(d.ctx, broker.FormatDeadLetterPath(q.Name), broker.ReaderOptions{Slots: 1})
@@ -33,7 +33,7 @@ func (d repair) handle() {
 	}
 }
 
-// take receives a dead letter of q; nil when all of them rest.
+// take receives a dead letter of q; nil if all are in backoff.
 func (d repair) take(q *modelQueue, r broker.Reader) *broker.Unit {
 	rep, err := r.Turn(d.ctx, broker.TurnRequest{Free: []int{0}, Empty: 1, Top: 1})
 	if err != nil || len(rep.Units) > 1 {

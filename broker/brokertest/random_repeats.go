@@ -2,10 +2,11 @@ package brokertest
 
 import "parley/broker"
 
-// repeats is who sends ids again that their queue has had.
+// repeats has the steps that resend message ids that a queue has seen.
 type repeats struct{ *driver }
 
-// known are the plain messages that were accepted by queues which detect duplicates, whatever became of them since. What still flies may be overtaken.
+// known are the plain messages that were accepted by queues which detect duplicates, whatever happened to them since. One that is still in
+// transmission may be overtaken.
 func (d repeats) known() []*modelMessage {
 	var all []*modelMessage
 	for _, name := range allQueues {

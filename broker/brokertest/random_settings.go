@@ -7,14 +7,14 @@ import (
 	"testing"
 )
 
-// hunts is who hunts now. rapid's settings are flags of the whole test binary, and suites run side by side: they all want the same ones.
+// hunts counts the random tests in progress. rapid's settings are flags of the whole test binary, which concurrent suites share.
 var hunts struct {
 	mu      sync.Mutex // guards the fields below
 	n       int
 	restore []func()
 }
 
-// hunting sets rapid for random tests of a broker until the last of those that hunt has called the returned function.
+// hunting configures rapid for random broker tests, until the last concurrent caller has called the returned function.
 func hunting(t testing.TB) (done func()) {
 	t.Helper()
 	hunts.mu.Lock()
@@ -24,7 +24,7 @@ func hunting(t testing.TB) (done func()) {
 			setFlag(t, "rapid.steps", "100"),       // opening a broker costs more than some steps
 			setFlag(t, "rapid.nofailfile", "true"), // handles differ from run to run, so a file would not replay
 		}
-		// Whoever tests a change sees what that does, not what a new run finds: make random makes those.
+		// Use a fixed seed, so that a test run shows the effect of a change and not a new finding. make random uses new seeds.
 		if seed := flag.Lookup("rapid.seed"); os.Getenv("PARLEY_RANDOM_STEPS") == "" && seed != nil && seed.Value.String() == "0" {
 			hunts.restore = append(hunts.restore, setFlag(t, "rapid.seed", "7"))
 		}

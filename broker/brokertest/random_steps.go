@@ -6,14 +6,14 @@ import (
 	"pgregory.net/rapid"
 )
 
-// likes is what a run does often. A run that likes a few things meets what comes of them together, which one that does a little of
-// everything hardly ever does.
+// likes are the steps that a run favors. Favoring a few makes them interact, which a run with a little of everything hardly ever
+// does.
 type likes struct {
 	step, effect string
 }
 
-// prefer draws what the run likes, and begins one that likes conversations with some. often names a step, or an effect on conversations, that this run
-// likes whatever was drawn; "" names none.
+// prefer draws the run's favored steps, and begins some conversations if it favors those. often names a step or conversation effect to favor in any
+// case, or is "".
 func (d *driver) prefer(often string) {
 	var steps []string
 	for _, a := range d.actions() {

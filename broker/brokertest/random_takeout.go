@@ -6,10 +6,10 @@ import (
 	"parley/broker"
 )
 
-// single is who takes single messages out of their queues.
+// single has the steps that remove single messages from their queues.
 type single struct{ *driver }
 
-// candidates are the messages of no conversation whose number is known. What somebody holds is among them.
+// candidates returns the non-dialog messages with a known number, including locked ones.
 func (d single) candidates() []*modelMessage {
 	var all []*modelMessage
 	for _, name := range allQueues {
@@ -59,7 +59,7 @@ func (d single) takeOut() {
 	q.forgetPause(g)
 }
 
-// rests reports whether the pause of its group is one for msg itself.
+// rests reports whether its group's backoff is due to msg itself.
 func (d single) rests(msg *modelMessage) bool {
 	snap, err := d.h.Broker.Snapshot(d.ctx, msg.queue.Name)
 	if err != nil {

@@ -6,10 +6,10 @@ import (
 	"parley/broker"
 )
 
-// news is who publishes, and who reads what subscriptions get.
+// news has the steps that publish to the topic and read its subscriptions.
 type news struct{ *driver }
 
-// redCopy is what a rule puts behind the id of a copy.
+// redCopy is the suffix that a rule adds to the id of a copy.
 const redCopy = ".red"
 
 // newsSubscriptions are those of the topic: one gets every message, the other what is red, under an id of its own, since the model knows messages by
@@ -20,7 +20,7 @@ func newsSubscriptions() []broker.QueueSettings {
 	return []broker.QueueSettings{all, red}
 }
 
-// publish sends messages to the topic, perhaps over a bad line.
+// publish sends messages to the topic, perhaps with connection faults.
 func (d news) publish() {
 	d.touch(path("all"), path("red"))
 	msgs := make([]broker.Outgoing, 1+d.number("messages", 3))

@@ -6,7 +6,7 @@ import (
 	"parley/broker"
 )
 
-// transfer is who disables queues, so that what handlers send there becomes transfer dead letters, and sends these again.
+// transfer has the steps that disable queues, so that handlers' sends become transfer dead letters, and that resend those.
 type transfer struct{ *driver }
 
 // letters is every transfer dead letter.

@@ -7,7 +7,7 @@ import (
 	"parley/broker"
 )
 
-// abandonRules are about what a receiver says when it gives up a delivery.
+// abandonRules test the property changes that a receiver makes when it abandons a delivery.
 var abandonRules = []test{
 	{"properties that an abandon changes are those of the next deliveries (ST-2)", changedProperties},
 	{"a dead letter has the properties that receivers changed, and so has what is resubmitted (ST-2)", changedDies},
@@ -46,7 +46,7 @@ func (e *env) propertied(queue, id string) int64 {
 	return rs[0].SequenceNumber
 }
 
-// has says which properties m has, with their types.
+// has asserts m's properties and their types.
 func (e *env) has(what string, m *broker.Message, want string) {
 	e.t.Helper()
 	e.equal(what, []any{m.Subject, m.Properties, m.PropertyTypes}, "[subject "+want+" map[n:integer]]")
@@ -169,7 +169,7 @@ func changesRefused(e *env) {
 		e.equal("still held, and not counted", e.queue(plainQueue).Counts.Locked, 1)
 	}
 	st := failure(nil)
-	st.Properties = map[string]string{"b": strings.Repeat("y", 31<<10)} // in the place of what is there
+	st.Properties = map[string]string{"b": strings.Repeat("y", 31<<10)} // replaces the existing properties
 	e.token.settle(plainQueue, d.Token, st, broker.RolledBack)
 	e.equal("counted once", e.stored(plainQueue, "m").DeliveryCount, 1)
 	w := e.open(plainQueue, 1)

@@ -65,7 +65,7 @@ var activationRules = []test{
 	}},
 }
 
-// oneGroupOneReader lets five readers of two hosts at a thousand messages of one group.
+// oneGroupOneReader runs five readers of two hosts on a thousand messages of one group.
 func oneGroupOneReader(e *env) {
 	const n = 1000
 	e.sendSession(plainQueue, "g", numbered("m", n)...)
@@ -148,13 +148,13 @@ func oneCall(e *env) {
 	e.audit()
 }
 
-// calling has queue call for readers: events go to homeQueue.
+// calling turns on queue's activation events, which go to homeQueue.
 func calling(e *env, queue string) {
 	e.t.Helper()
 	e.apply(broker.Definitions{Notify: []broker.EventNotification{{Event: broker.EventQueueActivation, Queue: queue, To: homeSvc}}})
 }
 
-// calls is how many calls queue made, each with its event and its message.
+// calls returns how many activation events queue has emitted, each with its message.
 func calls(e *env, queue string) int {
 	e.t.Helper()
 	e.transmitAll(queue)
@@ -207,7 +207,7 @@ func emptyKeepsQuiet(e *env) {
 	e.equal("after 5 s", calls(e, plainQueue), 1)
 }
 
-// furtherReader has a reader that is busy while more waits: another one would have useful work, at most one every 5 s.
+// furtherReader checks that a busy reader with a backlog triggers an activation event, at most one every 5 s.
 func furtherReader(e *env) {
 	calling(e, plainQueue)
 	e.send(plainQueue, numbered("p", 3)...)

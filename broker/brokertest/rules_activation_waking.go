@@ -91,8 +91,8 @@ var wakingRules = []test{
 	}},
 }
 
-// wakes prepares a scene in which nothing of workQueue can be delivered, lets a reader fall asleep, acts, and wants that
-// reader to be woken and to get something.
+// wakes sets up workQueue with nothing deliverable, lets a reader go idle, runs the action, and asserts that the reader
+// is woken and gets a unit.
 func wakes(e *env, prepare func() (act func())) {
 	e.t.Helper()
 	count := listen(e, workQueue)
@@ -125,7 +125,7 @@ func listen(e *env, queue string) func() int {
 	return listenBy(e, queue, func() { e.send(queue, "hello") })
 }
 
-// listenBy is listen for a path to which hello brings a message of that name.
+// listenBy is listen for a path, with hello to send the probe message.
 func listenBy(e *env, queue string, hello func()) func() int {
 	e.t.Helper()
 	var (
@@ -157,7 +157,7 @@ func listenBy(e *env, queue string, hello func()) func() int {
 	return count
 }
 
-// holding sets up a held message with one more of its session behind it; act then is done to it.
+// holding sets up a locked message followed by another of its session, and then applies act to it.
 func holding(e *env, act func(*worker, *broker.Unit)) func() func() {
 	return func() func() {
 		e.sendSession(workQueue, "a", "m", "more")

@@ -7,7 +7,7 @@ import (
 	"parley/broker"
 )
 
-// administrationRules are about what an operator is told, and does to many messages.
+// administrationRules test operators' views and bulk actions.
 var administrationRules = []test{
 	{"a purge leaves what came after the count", func(e *env) {
 		e.send(plainQueue, "old1", "old2")

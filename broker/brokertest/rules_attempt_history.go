@@ -9,7 +9,7 @@ import (
 	"parley/broker"
 )
 
-// attemptHistoryRules are about what a dead letter tells of the attempts that led to it.
+// attemptHistoryRules test a dead letter's history of attempts.
 var attemptHistoryRules = []test{
 	{"a dead letter tells of its last ten attempts, in few bytes (BT-11)", lastTen},
 	{"each way to fail stands in the history, and a resubmit starts it anew", historyOfWays},

@@ -11,7 +11,7 @@ import (
 	"parley/broker"
 )
 
-// contentRules are about bodies and properties: what is refused, what comes out as it went in, and the exact counter of bytes (SE-4).
+// contentRules are about bodies and properties: what is rejected, what comes out as it went in, and the exact counter of bytes (SE-4).
 var contentRules = []test{
 	{"a binary body stays as it is, from send to dead letter and back", binaryBody},
 	{"bodies up to 256 KiB (SE-4)", sizeLimits},
@@ -150,7 +150,7 @@ func sizeLimits(e *env) {
 	e.equal("back", len(w.receive().Units), 1)
 }
 
-// refusedBySenders lets everybody who can send try m, and wants the same error each time and nothing stored.
+// refusedBySenders sends m in every possible way, and asserts the same error each time and that nothing is stored.
 func refusedBySenders(e *env, m broker.Outgoing, want error) {
 	e.t.Helper()
 	_, err := e.h.Broker.Send(e.ctx, plainQueue, m)
@@ -166,7 +166,7 @@ func refusedBySenders(e *env, m broker.Outgoing, want error) {
 	e.equal("stored", []any{e.queue(plainQueue).Counts.Total, e.queue(workQueue).Counts.Total}, []any{0, 0})
 }
 
-// forgedMark lets a message with the property of a resubmitted one into a conversation, past every check: nothing goes by it.
+// forgedMark sneaks a message with the resubmitted property into a conversation, and checks that the broker ignores that property.
 func forgedMark(e *env) {
 	c := e.dialog.begin()
 	e.send(homeQueue, "go")
@@ -198,7 +198,7 @@ func propertiesOf(n int) broker.Outgoing {
 	return m
 }
 
-// sized wants queue to say the size of msgs, which are all that is in it.
+// sized asserts that queue's byte counter equals the size of msgs, its only messages.
 func sized(e *env, queue string, msgs ...broker.Outgoing) {
 	e.t.Helper()
 	want := 0
@@ -209,7 +209,7 @@ func sized(e *env, queue string, msgs ...broker.Outgoing) {
 	e.audit(queue)
 }
 
-// exactBytes leads messages along all ways through a queue, and out of it: nothing may be left in the counter.
+// exactBytes sends messages along every path through a queue, and checks that the byte counter returns to zero.
 func exactBytes(e *env) {
 	p, q, t := propertied("p"), propertied("q"), propertied("t")
 	t.SessionID = "a"
@@ -226,7 +226,7 @@ func exactBytes(e *env) {
 		e.equal("bytes of "+queue+" after "+what, e.queue(queue).Bytes, 0)
 		e.audit()
 	}
-	for range 2 { // the second call of a client goes a shorter way
+	for range 2 { // a client's second call takes the fast path
 		send(plainQueue, p, q)
 	}
 	sized(e, plainQueue, p, q, p, q)
@@ -264,8 +264,7 @@ func exactBytes(e *env) {
 	empty("what handlers sent", workQueue)
 }
 
-// propertied is a message whose properties are of every kind: with bytes that are stored as several, with trace context, empty, with types,
-// standard ones.
+// propertied returns a message with every kind of property: escaped bytes, trace context, empty, typed and standard ones.
 func propertied(id string) broker.Outgoing {
 	return with(with(with(with(saying(id), "a b|&=%,", "\x00\xff %41=&"), "traceparent", "00-1-2-01"), "tracestate", "a=b,c=d"), "empty", "")
 }

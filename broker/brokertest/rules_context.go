@@ -14,7 +14,7 @@ var contextRules = []test{
 	{"an Error of the broker brings the context of the message that it is about (TC-2)", brokenContext},
 }
 
-// cause is e with the context of a span.
+// cause returns e with the trace context of a span.
 func cause(e broker.Effect, span string) broker.Effect {
 	e.Message.Properties = map[string]string{
 		broker.PropertyTraceparent: span, broker.PropertyTracestate: "a=b", broker.PropertyBaggage: "user=1&2", "other": "is nobody's",
@@ -22,7 +22,7 @@ func cause(e broker.Effect, span string) broker.Effect {
 	return e
 }
 
-// brought is the context that a message has, and what it must not have.
+// brought describes a message's trace context, and any properties that it must not have.
 func brought(m *broker.Message) string {
 	return fmt.Sprint(m.Properties[broker.PropertyTraceparent], " ", m.Properties[broker.PropertyTracestate], " ", m.Properties[broker.PropertyBaggage], " ", m.Properties["other"])
 }

@@ -101,7 +101,7 @@ var contractRules = []test{
 		e.equal("type and body", []any{u[0].Messages[0].Type, len(u[0].Messages[0].Body)}, []any{broker.TypeDefault, 0})
 	}},
 	{"a contract that another client has just defined can be used (CT-7)", func(e *env) {
-		if _, err := e.h.Peer.Queue(e.ctx, workQueue); err != nil { // so that what it knows is of now
+		if _, err := e.h.Peer.Queue(e.ctx, workQueue); err != nil { // refresh the peer's cached definitions
 			e.t.Fatal(err)
 		}
 		c := e.contract.begin()
@@ -245,5 +245,5 @@ func invalidInTransit(e *env) {
 	}
 }
 
-// second is the error of a call that returns something besides.
+// second returns the error of a call with two results.
 func second[T any](_ T, err error) error { return err }

@@ -6,7 +6,7 @@ import (
 	"parley/broker"
 )
 
-// serviceRules are about the contracts that a service lists (SV). They are asked for when a conversation begins at its target,
+// serviceRules are about the contracts that a service lists (SV). They are checked when a conversation begins at its target,
 // and never again.
 var serviceRules = []test{
 	{"a contract taken from the service of the target refuses new dialogs only (SV-5)", func(e *env) {

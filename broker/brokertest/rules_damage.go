@@ -7,7 +7,7 @@ import (
 	"parley/broker"
 )
 
-// damageRules are about what others did to the store behind the broker's back.
+// damageRules test foreign changes to the store.
 var damageRules = []test{
 	{"a counter that is wrong hides nothing", counterWrong},
 	{"a store that was flushed works again (G12)", flushed},
@@ -19,7 +19,7 @@ var damageRules = []test{
 	{"what is settled after a stream lost its group of readers leaves the counters right", settledWithoutGroup},
 }
 
-// counterWrong: whatever the counter of waiting messages says, a sweep finds what waits.
+// counterWrong checks that a sweep finds waiting messages even if their counter is wrong.
 func counterWrong(e *env) {
 	e.send(plainQueue, "a")
 	e.h.SetCounter(plainQueue, "ready", -1)
@@ -80,7 +80,7 @@ func bodyGone(e *env) {
 	w = e.open(plainQueue, 1)
 	u := w.one("a1")
 	v := e.open(plainQueue, 1)
-	v.none() // files the rest
+	v.none() // moves the rest to the backlog
 	e.h.LoseEntry(plainQueue, ref(e, plainQueue, "a2"))
 	w.commit(u)
 	e.equal("handled", w.drain(), "[a3]")
@@ -130,7 +130,7 @@ func (e *env) ignoresAcknowledgements() bool {
 	return format >= 4
 }
 
-// acknowledgedByHand: what was settled and was not pending any more leaves no counter wrong, whichever way it was settled.
+// acknowledgedByHand checks that settling a message that is no longer pending keeps the counters right, for every kind of settlement.
 func acknowledgedByHand(e *env) {
 	dead := broker.Settlement{Verdict: broker.VerdictDeadLetter, Reason: "Bad"}
 	noticed := 1
@@ -179,7 +179,7 @@ func notOurs(e *env) {
 	e.snapshot(plainQueue)
 }
 
-// settledWithoutGroup settles a unit when the readers' group of its stream is gone already, with which nothing is pending any more.
+// settledWithoutGroup settles a unit after its stream's consumer group, and with it the pending list, was destroyed.
 func settledWithoutGroup(e *env) {
 	e.sendSession(workQueue, "a", "m0")
 	e.sendSession(workQueue, "b", "m1", "m2")

@@ -108,7 +108,7 @@ func severalAtLimitOne(e *env) {
 	e.audit()
 }
 
-// severalEnd dead-letters a whole unit of several: with the first of them its conversation ends, and what waits behind the unit with it.
+// severalEnd dead-letters a unit of several messages. The first ends the conversation, which discards the messages waiting after the unit.
 func severalEnd(e *env) {
 	e.alter(workQueue, func(q *broker.QueueSettings) { q.OnDeadLetter = "end" })
 	w := e.open(workQueue, 1)
@@ -142,7 +142,7 @@ func sharedEndByDeadLetter(e *env) {
 	e.audit()
 }
 
-// endedInOneCall settles a message whose conversation the one before it in the call has ended: it is gone, and counted once.
+// endedInOneCall settles a message whose conversation was ended earlier in the same call: it is gone, and counted once.
 func endedInOneCall(e *env) {
 	e.alter(workQueue, func(q *broker.QueueSettings) { q.OnDeadLetter = "end" })
 	dead := broker.Settlement{Verdict: broker.VerdictDeadLetter, Reason: "Bad"}
@@ -174,7 +174,7 @@ func endedInOneCall(e *env) {
 	e.equal("events", len(e.events(workQueue, "settled_unheld")), 0)
 }
 
-// deadKeepsCounts has a dead letter fail in the dead-letter queue in every way: what is shown of it stays what its queue counted.
+// deadKeepsCounts fails a dead letter in every way, and checks that it still shows the counts from its source queue.
 func deadKeepsCounts(e *env) {
 	e.alter(plainQueue, func(q *broker.QueueSettings) { q.MaxDelivery = 2 })
 	e.send(plainQueue, "m")

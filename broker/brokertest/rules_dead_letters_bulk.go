@@ -8,7 +8,7 @@ import (
 	"parley/broker"
 )
 
-// bulkRules are about jobs that bring many dead letters back.
+// bulkRules test bulk resubmit jobs.
 var bulkRules = []test{
 	{"many come back in their old order, and what died later stays (BT-7)", manyComeBack},
 	{"a job that was cut short goes on where it was, whatever was lost on the way (BT-2)", jobGoesOn},
@@ -17,7 +17,7 @@ var bulkRules = []test{
 	{"what cannot come back stays, and the others do", someRefused},
 }
 
-// plan plans to bring back what is dead on queue.
+// plan plans a resubmit of queue's dead letters.
 func (e *env) plan(queue string) broker.ResubmitJob {
 	e.t.Helper()
 	job, err := e.h.Broker.PlanResubmit(e.ctx, queue)
@@ -27,7 +27,7 @@ func (e *env) plan(queue string) broker.ResubmitJob {
 	return job
 }
 
-// resubmitMany goes on with job, and returns the numbers of those that came back and of those that did not.
+// resubmitMany runs job, and returns the numbers of the dead letters that were resubmitted and of those that were not.
 func (e *env) resubmitMany(ctx context.Context, job *broker.ResubmitJob, o broker.ResubmitOptions, after func(n int)) (back, refused []int64, err error) {
 	err = e.h.Broker.ResubmitMany(ctx, job, o, func(seq int64, _ broker.Receipt, err error) {
 		if err != nil {

@@ -6,7 +6,7 @@ import (
 	"parley/broker"
 )
 
-// handledDeadLetterRules are about dead letters that a host's handler gets, or that somebody else tries to make good.
+// handledDeadLetterRules test dead letters that a host's handler receives, or that another client repairs.
 var handledDeadLetterRules = []test{
 	{"a handler of dead letters sees why each died, and its commit takes them away (DL-10)", repairedDeadLetter},
 	{"a dead letter at which its handler fails stays one, and rests as long as it has been dead (DL-3)", failedRepair},

@@ -7,7 +7,7 @@ import (
 	"parley/broker"
 )
 
-// manyDeadLetterRules are about looks at all dead letters of a queue.
+// manyDeadLetterRules test walks over all dead letters of a queue.
 var manyDeadLetterRules = []test{
 	{"a walk tells dead letters in the order of their numbers, from any of them, and what came later stays out", walkInOrder},
 	{"a walk judges without bodies, and tells those that are wanted whole", walkWanted},
@@ -25,7 +25,7 @@ func (e *env) bury(queue string, seqs ...int64) {
 	}
 }
 
-// walk returns the names of the dead letters that a walk tells.
+// walk returns the names of the dead letters that a walk visits.
 func (e *env) walk(queue string, w broker.DeadLetterWalk) []string {
 	e.t.Helper()
 	names := []string{}
@@ -77,7 +77,7 @@ func walkWanted(e *env) {
 			want := list[i]
 			if !whole {
 				want.Omitted, want.Body = len(want.Body), nil
-				want.Validation, want.Service, want.FarService, want.Contract = "", "", "", "" // for these it looks nothing up
+				want.Validation, want.Service, want.FarService, want.Contract = "", "", "", "" // a walk does not look these up
 				want.Priority = m.Priority
 			}
 			e.equal("why it died", *m.Dead, *want.Dead)

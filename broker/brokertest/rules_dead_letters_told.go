@@ -7,7 +7,7 @@ import (
 	"parley/broker"
 )
 
-// toldDeadLetterRules are about the event that tells of dead letters.
+// toldDeadLetterRules test the dead_letters event.
 var toldDeadLetterRules = []test{
 	{"the first dead letter of a reason is told, and again after a quiet time (BT-10)", func(e *env) {
 		e.apply(broker.Definitions{Notify: []broker.EventNotification{{Event: broker.EventDeadLetters, Queue: plainQueue, To: homeSvc}}})

@@ -8,7 +8,7 @@ import (
 	"parley/broker"
 )
 
-// deferralRules are about messages that are set aside, to be received by their numbers.
+// deferralRules test deferred messages, which are received by their numbers.
 var deferralRules = []test{
 	{"a deferred message is received by its number only, and its neighbours go on (ST-8)", byNumberOnly}, // also AST-3
 	{"of several numbers all are received or none (ST-6)", allOrNone},
@@ -32,7 +32,7 @@ func (ts tokens) putAside(queue, id string) {
 
 var setAside = broker.Settlement{Verdict: broker.VerdictDefer}
 
-// recall receives deferred messages by their numbers, and says that they are these.
+// recall receives deferred messages by their numbers, and asserts that they are ids.
 func (ts tokens) recall(queue string, ids string, numbers ...int64) []broker.Delivery {
 	ts.t.Helper()
 	got, err := ts.h.Broker.Receive(ts.ctx, queue, broker.ReceiveOptions{Numbers: numbers})
@@ -146,7 +146,7 @@ func deferredExpires(e *env) {
 		e.token.putAside(plainQueue, "old")
 		e.token.putAside(plainQueue, "m")
 		e.keepFor(5 * time.Second)
-		e.alter(plainQueue, func(q *broker.QueueSettings) { q.DefaultTTL = time.Hour }) // whatever expires is listed anew
+		e.alter(plainQueue, func(q *broker.QueueSettings) { q.DefaultTTL = time.Hour }) // this rebuilds the expiry index
 		e.keepFor(5 * time.Second)
 		e.equal("still there", e.queue(plainQueue).Counts.Deferred, 2)
 		e.audit()

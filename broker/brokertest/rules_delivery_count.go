@@ -8,7 +8,7 @@ import (
 	"parley/broker"
 )
 
-// deliveryCountRules are about what counts a delivery, and what the greatest number of them leads to.
+// deliveryCountRules test the delivery count and its limit.
 var deliveryCountRules = []test{
 	{"as many deliveries as the limit allows, whichever way they fail (DC-9)", upToTheLimit},
 	{"completing the last delivery that there is makes no dead letter (DC-9)", lastCompletes},
@@ -19,13 +19,13 @@ var deliveryCountRules = []test{
 	{"a dead letter can be abandoned any number of times (DC-8)", abandonDead},
 }
 
-// limit gives plainQueue a greatest number of deliveries.
+// limit sets plainQueue's max_delivery_count.
 func (e *env) limit(n int) {
 	e.t.Helper()
 	e.alter(plainQueue, func(q *broker.QueueSettings) { q.MaxDelivery = n })
 }
 
-// lose ends the next delivery of m, which is the n-th, without success: by its receiver, or by the end of its lock.
+// lose fails the n-th delivery of m: by an abandon, or by letting its lock expire.
 func (e *env) lose(n int, expires bool) {
 	e.t.Helper()
 	d := e.token.take(plainQueue, 1, "m")[0]
@@ -39,7 +39,7 @@ func (e *env) lose(n int, expires bool) {
 	}
 }
 
-// counted wants m to wait after n failed deliveries.
+// counted asserts that m is waiting, with n failed deliveries.
 func (e *env) counted(n int) {
 	e.t.Helper()
 	m, err := e.h.Broker.Peek(e.ctx, plainQueue, 0, 10)
@@ -83,7 +83,7 @@ func lastCompletes(e *env) {
 	e.audit()
 }
 
-// raceWithExpiry has a receiver abandon while maintenance takes the message from it, at the end of the lock and behind it.
+// raceWithExpiry has a receiver abandon a message while maintenance reaps it, at the lock's expiry and after it.
 func raceWithExpiry(e *env) {
 	e.send(plainQueue, "m")
 	for i, at := range []time.Duration{0, time.Millisecond, 0, time.Millisecond} {

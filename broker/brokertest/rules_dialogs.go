@@ -8,7 +8,7 @@ import (
 	"parley/broker"
 )
 
-// leakSlack is what the store may need more for the same keys: a stream that was long is not cut back to the byte.
+// leakSlack is the extra memory that the same keys may take: a stream that was long does not shrink to the byte.
 const leakSlack = 16 << 10
 
 // leakStep is how many effects one unit has.
@@ -27,8 +27,8 @@ var dialogRules = []test{
 	{"the states of both sides (ST-1)", states},
 }
 
-// neverEnded is about initiators that end and targets that do not, with retention. What they leave stays, in plain sight,
-// until the targets end too; half an hour later nothing of it is left in the store.
+// neverEnded has initiators end while their targets do not, with retention. What they leave stays visible until the
+// targets end too, and is gone from the store half an hour later.
 func neverEnded(e *env) {
 	n := 100
 	if e.h.Full != nil && !testing.Short() {

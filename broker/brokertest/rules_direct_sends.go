@@ -25,7 +25,7 @@ var directSendRules = []test{
 		e.topic(broker.Topic{}, sub("a"), sub("b", broker.Rule{Name: "none", SQL: "1 = 2"}))
 		e.send(plainQueue, "m0", "m1")
 		w := e.open(plainQueue, 1)
-		for i := 1; i <= 2; i++ { // the second finds the topic as the first has left it
+		for i := 1; i <= 2; i++ { // the second send sees the topic's state after the first
 			u := w.receive().Units[0]
 			w.commit(u, sendTo(newsTopic, fmt.Sprint("n", i)))
 			e.until("a copy", func() bool { return len(e.snapshot(path("a")).Messages) == i })

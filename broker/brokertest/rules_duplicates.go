@@ -107,7 +107,7 @@ var duplicateRules = []test{
 	}},
 }
 
-// detect makes onceQueue, which knows ids for so long, or gives it another window.
+// detect creates onceQueue with that duplicate detection window, or changes its window.
 func (e *env) detect(window time.Duration) {
 	e.t.Helper()
 	q := atOnce(broker.DefaultQueue(onceQueue, false))
@@ -115,7 +115,7 @@ func (e *env) detect(window time.Duration) {
 	e.apply(broker.Definitions{Queues: []broker.QueueSettings{q}})
 }
 
-// told sends messages to onceQueue in one call and returns what their sender is told: the number of each, or that it was a duplicate.
+// told sends messages to onceQueue in one call and returns each receipt: its number, or that it was a duplicate.
 func (e *env) told(msgs ...broker.Outgoing) []string {
 	e.t.Helper()
 	rs, err := e.h.Broker.Send(e.ctx, onceQueue, msgs...)

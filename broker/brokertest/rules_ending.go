@@ -23,7 +23,7 @@ var endingRules = []test{
 		e.dialog.say(c, "m1") // behind m0, which still waits for transmission
 		e.dialog.end(c, 127)
 		for _, m := range e.snapshot(homeQueue).Messages {
-			if m.Place != broker.PlaceTransit { // what it dropped waits there until the transmitter meets it
+			if m.Place != broker.PlaceTransit { // dropped messages stay there until the transmitter reaches them
 				e.t.Fatalf("an Error came back at once: %+v", m)
 			}
 		}
@@ -107,7 +107,7 @@ func endWaiting(e *env) {
 	e.dialog.say(c, "m0", "m1", "m2")
 	w := e.open(workQueue, 2)
 	u := w.one("m0")
-	w.none() // files m1 and m2
+	w.none() // moves m1 and m2 to the backlog
 	handle := u.Messages[0].Conversation
 	w.fail(u)
 	e.dialog.end(handle, 0)
@@ -219,7 +219,7 @@ func stateOf(e *env, handle string) broker.State {
 	return side.State
 }
 
-// outcomeOf is the table of EC. Closed initiators go at once.
+// outcomeOf returns the expected outcome according to the EC rules. A closed initiator is deleted at once.
 func outcomeOf(st broker.State, f form, initiator bool) outcome {
 	closed, farClosed := broker.StateClosed, broker.State("")
 	if initiator {

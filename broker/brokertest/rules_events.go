@@ -116,7 +116,7 @@ func eventsGoOn(e *env) {
 	e.wantErr("no id", err, broker.ErrInvalid)
 }
 
-// manyEvents makes events on two queues, in turns and, as far as they come at the same ms, at once.
+// manyEvents emits events on two queues, alternately and, within one millisecond, simultaneously.
 func manyEvents(e *env) {
 	for range 20 {
 		for _, q := range []string{workQueue, plainQueue} {

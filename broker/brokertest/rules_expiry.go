@@ -157,7 +157,7 @@ var expiryRules = []test{
 	}},
 }
 
-// living sends plain messages that live for ttl.
+// living sends plain messages with the time to live ttl.
 func (e *env) living(queue string, ttl time.Duration, ids ...string) {
 	e.t.Helper()
 	for _, id := range ids {
@@ -169,7 +169,7 @@ func (e *env) living(queue string, ttl time.Duration, ids ...string) {
 	}
 }
 
-// lives is what can be peeked, each message with the time that it has in all.
+// lives returns the peeked messages, each with its total time to live.
 func lives(e *env, queue string) []string {
 	e.t.Helper()
 	ms, err := e.h.Broker.Peek(e.ctx, queue, 0, 1000)
@@ -216,7 +216,7 @@ func changedDefault(e *env) {
 	e.audit()
 	limit(time.Second)
 	e.h.Advance(time.Second)
-	w.none() // before anybody has listed what is new
+	w.none() // before the new messages are indexed for expiry
 	e.equal("expired", ids(e.snapshot(plainQueue)), "[]")
 	e.keep()
 	e.audit()
@@ -239,7 +239,7 @@ func backTooLate(e *env) {
 		e.living(plainQueue, time.Second, id)
 		w := e.open(plainQueue, 1)
 		u := w.one(id)
-		e.advance(time.Second) // it is looked at again in 2 s, not sooner
+		e.advance(time.Second) // it is checked again in 2 s, not sooner
 		back(w, u)
 		e.equal("ready after "+id, e.peek(plainQueue), "[]")
 		e.equal("dead", len(e.dead(plainQueue)), i+1)
@@ -274,7 +274,7 @@ func expiredComesBack(e *env) {
 	e.equal("and again", e.peek(plainQueue), "[default]")
 }
 
-// expiredOfSessions has messages expire behind a unit, in front of others, and while their session rests.
+// expiredOfSessions expires messages that wait after a locked unit, ahead of others, and while their session is in backoff.
 func expiredOfSessions(e *env) {
 	e.alter(workQueue, func(q *broker.QueueSettings) {
 		q.Retry = broker.Retry{Initial: 10 * time.Second, Max: 10 * time.Second, Multiplier: 1}
@@ -295,7 +295,7 @@ func expiredOfSessions(e *env) {
 	us := w.receive().Units
 	e.equal("received", names(us), "[a0 b0]")
 	w.receive()
-	w.want(broker.RolledBack, failure(us[1])) // b rests
+	w.want(broker.RolledBack, failure(us[1])) // b is in backoff
 	e.advance(2 * time.Second)
 	e.equal("behind", slices.Sorted(slices.Values(ids(e.snapshot(workQueue)))), "[a0 a2 b0 b2]")
 	e.audit()

@@ -28,7 +28,7 @@ func sessionExpires(e *env) {
 	e.sendBrief("", "alone")
 	e.sendSession(workQueue, "b", "other")
 	e.send(workQueue, "plain")
-	for range 6 { // more than one call ends
+	for range 6 { // more than one call can expire
 		e.sendSession(workQueue, "a", slices.Repeat([]string{"behind"}, 100)...)
 	}
 	e.advance(time.Second)

@@ -179,7 +179,7 @@ func fairDialogs(e *env) {
 	e.equal("order", e.drainAll(workQueue), "[c0 c1 a0 b0 a1 a2]")
 }
 
-// fairArrivals has one message of its own key come by each way, behind a backlog, and expects it among the first.
+// fairArrivals delivers one message with its own key by each route, behind a backlog, and expects it among the first.
 func fairArrivals(e *env) {
 	e.fair(sinkQueue, broker.Fairness{})
 	e.sendAs(sinkQueue, "resubmitted", "resubmitted")

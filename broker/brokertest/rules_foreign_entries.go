@@ -9,7 +9,7 @@ import (
 	"parley/broker"
 )
 
-// foreignEntryRules hold the promise about what others write, for every kind, in every stream, between messages of ours.
+// foreignEntryRules test entries that other programs write: every kind, in every stream, between Parley's messages.
 var foreignEntryRules = []test{
 	{"foreign entries of each kind, read in a turn of plain messages", func(e *env) { writeForeign(e, plainQueue, "s:5", readAll) }},
 	{"foreign entries of each kind, read in a turn of dialogs", func(e *env) { writeForeign(e, workQueue, "s:5", readAll) }},
@@ -28,8 +28,8 @@ var foreignEntryRules = []test{
 	{"foreign entries are not resubmitted", foreignResubmit},
 }
 
-// writeForeign writes every kind between good messages into a stream, lets read find them, and wants each in the dead-letter queue
-// once, as it was, and everything else as if they had not been.
+// writeForeign writes every kind of foreign entry between valid messages and lets read find them. It asserts that each is
+// dead-lettered once, unchanged, and that the valid messages are unaffected.
 func writeForeign(e *env, queue, stream string, read func(e *env, queue string) []string) {
 	h := e.dialog.begin()
 	e.dialog.say(h, "d0")
@@ -69,7 +69,7 @@ func targetOf(e *env) string {
 	return ""
 }
 
-// write adds an entry to a stream of queue as others do.
+// write adds an entry to a stream of queue as another program would.
 func write(e *env, queue, stream, id string, fields ...string) {
 	e.t.Helper()
 	if err := e.h.Write(queue, stream, id, fields...); err != nil {
@@ -77,7 +77,7 @@ func write(e *env, queue, stream, id string, fields ...string) {
 	}
 }
 
-// wantForeignDead wants the dead letters of queue to be those kinds, each once, with a number of its own, and the queue at rest.
+// wantForeignDead expects the dead letters of queue to be those kinds, each once, with a number of its own, and the queue idle.
 func wantForeignDead(e *env, queue string, kinds []foreignEntry) {
 	e.t.Helper()
 	sweep(e, queue)
@@ -111,7 +111,7 @@ func wantForeignDead(e *env, queue string, kinds []foreignEntry) {
 	e.audit(queue)
 }
 
-// sweep looks at queue until it is quiet.
+// sweep sweeps queue until it reports no work.
 func sweep(e *env, queue string) {
 	e.t.Helper()
 	for range 100 {
@@ -139,7 +139,7 @@ func readAll(e *env, queue string) []string {
 	return handled
 }
 
-// foreignFirst: numbers that our counter has not reached yet are written by others; it never gives them to a message then.
+// foreignFirst writes foreign entries with numbers that the counter has not reached, and checks that no message gets those numbers.
 func foreignFirst(e *env) {
 	kinds := foreignEntries("00000001-aaaa-4aaa-8aaa-aaaaaaaaaaaa")
 	for i, k := range kinds {
@@ -189,8 +189,8 @@ func receiveAll(e *env, queue string) []string {
 	}
 }
 
-// foreignInGaps: messages that wait for their time, timers and other priorities take numbers that the stream does not get. What others
-// wrote there before is not ours although the counter passes it.
+// foreignInGaps checks that a foreign entry stays foreign when the counter passes its number, as happens when scheduled messages,
+// timers and other priorities use numbers outside the stream.
 func foreignInGaps(e *env) {
 	perfect := foreignEntry{"perfect", []string{header(), "x"}}
 	e.send(plainQueue, "a")
@@ -226,12 +226,12 @@ func foreignInGaps(e *env) {
 	wantForeignDead(e, workQueue, []foreignEntry{next})
 }
 
-// foreignFarAway: an id near the end of all ids leaves no room behind it.
+// foreignFarAway writes an id so high that it leaves no room for later ones.
 func foreignFarAway(e *env) {
 	var kinds []foreignEntry
 	for i, id := range []string{"9007199254740993-0", "9223372036854775807-5", "18446744073709551615-18446744073709551615"} {
 		if !e.h.Real && i > 0 {
-			break // the embedded server cannot take a stream's last id back
+			break // the embedded server cannot lower a stream's last id
 		}
 		k := foreignEntry{id, []string{header(6, fmt.Sprint("far", i)), "x"}}
 		if !e.h.Real {
@@ -249,7 +249,7 @@ func foreignFarAway(e *env) {
 	wantForeignDead(e, plainQueue, kinds)
 }
 
-// foreignTogether: entries of one millisecond have one number in their ids.
+// foreignTogether writes entries in one millisecond, whose ids have the same number.
 func foreignTogether(e *env) {
 	var kinds []foreignEntry
 	for i := range 20 {
@@ -261,7 +261,7 @@ func foreignTogether(e *env) {
 	wantForeignDead(e, plainQueue, kinds)
 }
 
-// foreignMany: more than one script moves at a time, in front of and behind messages of ours.
+// foreignMany writes more foreign entries than one script call moves, before and after valid messages.
 func foreignMany(e *env) {
 	var kinds []foreignEntry
 	var want []string
@@ -296,7 +296,7 @@ func foreignPurged(e *env) {
 	e.equal("handled", e.drainAll(plainQueue), "[b]")
 }
 
-// foreignRebuilt: a stream that lost its group is read again from its start, and what others wrote is none of it.
+// foreignRebuilt checks that a stream that lost its consumer group is reread from the start without delivering foreign entries.
 func foreignRebuilt(e *env) {
 	h := e.dialog.begin()
 	e.dialog.say(h, "m0")
@@ -326,7 +326,7 @@ func foreignResubmit(e *env) {
 	e.equal("exit code", broker.ExitCode(err), broker.ExitConflict)
 	wantForeignDead(e, plainQueue, []foreignEntry{{"foo", []string{"foo", "bar"}}})
 
-	// The reason alone is any handler's: its dead letter is a message.
+	// Any handler may use that reason, and its dead letter is still an ordinary message.
 	e.send(sinkQueue, "mine")
 	w := e.open(sinkQueue, 1)
 	u := w.one("mine")

@@ -7,7 +7,7 @@ import (
 	"parley/broker"
 )
 
-// foreignEntry is one kind of entry that others write straight into a stream.
+// foreignEntry is one kind of entry that another program writes directly into a stream.
 type foreignEntry struct {
 	name   string
 	fields []string // name and value of each field
@@ -26,8 +26,8 @@ func header(parts ...any) string {
 	return strings.Join(h, "|")
 }
 
-// foreignEntries are entries that no sender of ours wrote: broken in each part, and such as cannot be told from ours by their form. handle
-// is that of an open conversation of the queue.
+// foreignEntries returns entries that Parley did not write: some broken in each part, and some that look valid. handle is that of an open
+// conversation of the queue.
 func foreignEntries(handle string) []foreignEntry {
 	k := &foreignKinds{handle: handle}
 	k.forms()
@@ -52,12 +52,12 @@ func (k *foreignKinds) add(name string, fields ...string) {
 // one adds a header with some parts replaced, and a body of one byte.
 func (k *foreignKinds) one(name string, parts ...any) { k.add(name, header(parts...), "x") }
 
-// dialog is one for the next message of the conversation.
+// dialog is like one, for the next message of the conversation.
 func (k *foreignKinds) dialog(name string, parts ...any) {
 	k.one(name, append([]any{0, k.handle, 2, "0", 6, ""}, parts...)...)
 }
 
-// forms are entries that look like ours.
+// forms adds entries that look valid.
 func (k *foreignKinds) forms() {
 	k.one("the form of a plain message")
 	k.one("the form of a session's message", 0, "s:a")
@@ -69,7 +69,7 @@ func (k *foreignKinds) forms() {
 	k.add("the form of a dead letter that parks", header()+"|s:a||7|Mine|because|1772366400000|1|1||s:a|plain", "x")
 }
 
-// fields are entries with other names and values than ours.
+// fields adds entries with unexpected field names and values.
 func (k *foreignKinds) fields() {
 	k.add("a field and a value", "foreign", "field")
 	k.add("an empty field and an empty value", "", "")
@@ -85,7 +85,7 @@ func (k *foreignKinds) fields() {
 	k.add("a JSON object", `{"message":1}`, `{}`)
 }
 
-// separators are headers with too few parts, too many, or something around them.
+// separators adds headers with too few parts, too many, or extra text around them.
 func (k *foreignKinds) separators() {
 	k.add("no separators", "S", "x")
 	for n := 1; n < len(goodParts); n++ {
@@ -98,7 +98,7 @@ func (k *foreignKinds) separators() {
 	k.add("a line end behind", header()+"\n", "x")
 }
 
-// owners are those of nobody.
+// owners adds headers with invalid owners.
 func (k *foreignKinds) owners() {
 	other := k.handle[:35] + map[bool]string{true: "0", false: "1"}[k.handle[35] != '0']
 	k.one("an owner that is no UUID", 0, "conversation")
@@ -111,7 +111,7 @@ func (k *foreignKinds) owners() {
 	k.one("a lock name of a reader", 0, "r:host:1:1")
 }
 
-// numbers are lengths, sequences and times that are none.
+// numbers adds headers with invalid lengths, sequence numbers and times.
 func (k *foreignKinds) numbers() {
 	for _, bad := range []string{"", "0", "2", "-1", "01", "1.0", "1e0", "0x1", "one", " 1", "9223372036854775808"} {
 		k.one(fmt.Sprintf("the length %q", bad), 1, bad)
@@ -133,7 +133,7 @@ func (k *foreignKinds) numbers() {
 	}
 }
 
-// words are ids, types and properties that none of ours have.
+// words adds headers with invalid ids, types and properties.
 func (k *foreignKinds) words() {
 	k.one("no message id", 6, "")
 	k.one("a message id with a broken escape", 6, "%ZZ")

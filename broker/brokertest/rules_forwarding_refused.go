@@ -7,7 +7,7 @@ import (
 	"parley/broker"
 )
 
-// refusedForwardRules are about what is forwarded to a queue or topic that may have no use for it.
+// refusedForwardRules test forwarding to a queue or topic that may reject the message.
 var refusedForwardRules = []test{
 	{"a topic routes dead letters by reason and source, and those that nobody wants stay (DL-8)", deadToTopic},
 	{"a topic keeps a forwarded dead letter that nobody wants as one of its own (DL-8)", deadAtTopic},
@@ -22,7 +22,7 @@ var refusedForwardRules = []test{
 	{"what is forwarded through a topic keeps its hops and first number, and actions can change it (FW-4)", throughTopic},
 }
 
-// keepUntil does maintenance, a second at a time, until ok.
+// keepUntil runs maintenance, a second at a time, until ok.
 func (e *env) keepUntil(what string, ok func() bool) {
 	e.t.Helper()
 	e.until(what, func() bool {
@@ -34,7 +34,7 @@ func (e *env) keepUntil(what string, ok func() bool) {
 func deadToTopic(e *env) {
 	wants := sub("a", broker.Rule{Name: "r", SQL: "DeadLetterReason = 'Unwanted' AND sys.DeadLetterSource = 'plain'"})
 	e.topic(broker.Topic{}, wants)
-	e.bury(plainQueue, e.send(plainQueue, slices.Repeat([]string{"other"}, 40)...)...) // more than go at once
+	e.bury(plainQueue, e.send(plainQueue, slices.Repeat([]string{"other"}, 40)...)...) // more than one batch
 	e.died("m")
 	before := *e.dead(plainQueue)[0].Dead
 	e.alter(plainQueue, func(q *broker.QueueSettings) { q.ForwardDeadTo = newsTopic })

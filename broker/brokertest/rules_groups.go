@@ -6,7 +6,7 @@ import (
 	"parley/broker"
 )
 
-// groupRules are about conversation groups: who holds them, whose they are, what they remember, and moves between them.
+// groupRules test conversation groups: their locks, owners and state, and moves between them.
 var groupRules = []test{
 	{"state that is put behind the END of the last conversation is not kept", stateBehindEnd},
 	{"a held group is given to nobody else (G3)", heldGivenOnce},
@@ -159,9 +159,9 @@ func waitingMoved(e *env) {
 	v := e.open(workQueue, 2)
 	ua := v.one("a0")
 	e.dialog.say(a, "a2")
-	v.none() // files a1 and a2
+	v.none() // moves a1 and a2 to the backlog
 	e.dialog.say(b, "b0", "b1")
-	v.want(broker.RolledBack, pause(ua, time.Minute)) // a rests whole
+	v.want(broker.RolledBack, pause(ua, time.Minute)) // all of a is in backoff
 	ub := v.one("b0")
 	v.want(broker.Released, release(ub))
 	w.commit(p, broker.Effect{Kind: broker.EffectMove, Conversation: e.dialog.target("a0"), Group: e.dialog.endpoint(e.dialog.target("b0")).Group})
@@ -194,8 +194,8 @@ func heldNotMoved(e *env) {
 	v.commit(u)
 }
 
-// stateAfterEnd lets the initiator's side of a remember something, ends b, which is in the same group, and returns what the group
-// remembers when a hears the next message.
+// stateAfterEnd stores state on a's initiator side, ends b, which is in the same group, and returns the group's state at a's next
+// message.
 func stateAfterEnd(e *env, a, b string) string {
 	e.t.Helper()
 	home, w := e.open(homeQueue, 1), e.open(workQueue, 1)

@@ -64,7 +64,7 @@ var lifetimeRules = []test{
 		e.dialog.say(c, "m")
 		h := e.dialog.target("m")
 		e.h.Advance(time.Minute)
-		e.dialog.end(h, 12) // nobody has told it yet that the time is over
+		e.dialog.end(h, 12) // it has not received the lifetime Error yet
 		e.keep()
 		e.equal("initiator", errorCodes(e, homeQueue), "[-8489]")
 		e.equal("target", e.drainAll(workQueue), "[]")

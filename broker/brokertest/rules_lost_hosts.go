@@ -30,7 +30,7 @@ func killerPoison(e *env) {
 	e.equal("events", len(e.events(workQueue, "queue_disabled")), 1)
 }
 
-// crashes lets hosts die in the first message of queue until it stops coming, and returns how often that was.
+// crashes crashes hosts on the first message of queue until it is no longer delivered, and returns how many crashed.
 func crashes(e *env, queue, id string) int {
 	e.t.Helper()
 	for n := range 20 {
@@ -68,7 +68,7 @@ func lateClose(e *env) {
 	w := e.open(workQueue, 1)
 	w.one("m")
 	e.h.Advance(broker.DefaultLease + time.Second)
-	_ = w.r.Close(e.ctx) // expired is lost, even before anybody reaped it: this changes nothing
+	_ = w.r.Close(e.ctx) // an expired lease is lost even before it is reaped, so this changes nothing
 	e.keep()
 	e.equal("the lost lease was counted", e.stored(workQueue, "m").PoisonCount, 1)
 }
@@ -145,7 +145,7 @@ func expiredCommit(e *env) {
 	e.send(workQueue, "m")
 	w := e.open(workQueue, 1)
 	u := w.one("m")
-	e.h.Advance(broker.DefaultLease + time.Second) // expired is lost, even before anybody reaped it
+	e.h.Advance(broker.DefaultLease + time.Second) // an expired lease is lost even before it is reaped
 	_, err := w.turn(broker.TurnRequest{Settle: []broker.Settlement{
 		commit(u, broker.Effect{Kind: broker.EffectSendTo, Queue: sinkQueue, Message: message("out")}),
 	}})

@@ -7,7 +7,7 @@ import (
 	"parley/broker"
 )
 
-// measured is what is watched of a queue.
+// measured returns a queue's metrics.
 func (e *env) measured(queue string) broker.QueueMeasures {
 	e.t.Helper()
 	m, err := e.h.Broker.Measure(e.ctx)
@@ -21,7 +21,7 @@ func (e *env) measured(queue string) broker.QueueMeasures {
 	return broker.QueueMeasures{}
 }
 
-// measureRules are about what people watch over time.
+// measureRules test the metrics that Measure reports.
 var measureRules = []test{
 	{"a queue is measured as it is: what arrived, what waits for its time and what is late (BT-20)", func(e *env) { // also ACT-3
 		is := func(what string, arrived, armed, late, ready int64) {

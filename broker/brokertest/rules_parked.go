@@ -105,7 +105,7 @@ func dialogParked(e *env) {
 	e.parking.released()
 }
 
-// anyOrder has three dead letters of one session: two of a unit that failed as one, and one that came back before.
+// anyOrder parks a session with three dead letters: two from one failed unit, and one that was resubmitted before.
 func anyOrder(e *env) {
 	e.parking.on()
 	e.sendSession(workQueue, "a", numbered("m", 5)...)
@@ -245,7 +245,7 @@ func diesAtLimit(e *env) {
 	e.parking.released()
 }
 
-// noPauseBeside: what waits behind a dead letter rests as long as that parks it, and no longer.
+// noPauseBeside checks that messages after a dead letter wait only as long as it parks them, without a further backoff.
 func noPauseBeside(e *env) {
 	e.parking.on()
 	e.alter(workQueue, func(q *broker.QueueSettings) {
@@ -280,7 +280,7 @@ func expiredParksNobody(e *env) {
 	e.parking.released()
 }
 
-// parkedBehindUnit: what the handler had in its hands besides the dead letter is done, what waits behind the unit stands still.
+// parkedBehindUnit checks that the unit's other messages are consumed, while those after the unit stay parked.
 func parkedBehindUnit(e *env) {
 	e.parking.on()
 	e.sendSession(workQueue, "a", numbered("m", 5)...)

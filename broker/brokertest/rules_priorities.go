@@ -58,7 +58,8 @@ var priorityRules = []test{
 	{"ageing lets low priorities in (RC-10)", ageing},
 }
 
-// endedLiftsNobody ends the best conversation of a group, the one it is named after and a guest, while something of it waits.
+// endedLiftsNobody ends a group's highest-priority conversation while it has waiting messages: once the one that the group is
+// named after, and once a guest.
 func endedLiftsNobody(e *env) {
 	for _, order := range [][]int{{0, 1}, {1, 0}} {
 		a, b, other := e.priority.levelsBegun(order...)
@@ -67,7 +68,7 @@ func endedLiftsNobody(e *env) {
 		u := w.one("a0")
 		e.dialog.sayTyped(a, noteType, "a1")
 		e.dialog.say(b, "b0")
-		e.open(homeQueue, 1).none() // files them
+		e.open(homeQueue, 1).none() // moves them to the backlog
 		e.dialog.say(other, "o0")
 		w.commit(u, broker.Effect{Kind: broker.EffectEnd, Conversation: u.Messages[0].Conversation})
 		e.equal("level 5 before level 2", w.drain(), "[o0 b0]")
@@ -122,13 +123,13 @@ func bestWaiting(e *env) {
 	e.equal("then", w.drain(), "[o0 b0]")
 }
 
-// bestWherever has messages wait in every way: unread, filed, and released.
+// bestWherever has messages wait in every way: unread, in a backlog, and released.
 func bestWherever(e *env) {
 	a, b, other := e.priority.twoLevels()
 	e.dialog.say(other, "o0", "o1")
 	e.dialog.say(b, "b0")
 	w := e.open(homeQueue, 2)
-	rep := w.receive() // both are in a reader's hands
+	rep := w.receive() // a reader holds both
 	e.equal("received", names(rep.Units), "[o0 b0]")
 	for _, u := range rep.Units {
 		w.want(broker.Released, release(u))
@@ -148,7 +149,7 @@ func topCutsAfterOrder(e *env) {
 	e.dialog.say(b, "b1")
 	e.dialog.sayTyped(a, noteType, "a0")
 	e.dialog.sayTyped(a, noteType, "a1")
-	e.open(homeQueue, 1).none() // files them
+	e.open(homeQueue, 1).none() // moves them to the backlog
 	w.want(broker.Released, release(u))
 	w.top = 2
 	u = w.one("a0", "a1")

@@ -8,14 +8,14 @@ import (
 	"parley/broker"
 )
 
-// propertyRules are about what senders say beside the body: values with types, and the standard properties.
+// propertyRules test typed properties and standard properties.
 var propertyRules = []test{
 	{"properties keep their types wherever a message goes (RU-7)", func(e *env) {
 		m := saying("m")
 		if _, err := e.h.Broker.Send(e.ctx, plainQueue, m, m); err != nil {
 			e.t.Fatal(err)
 		}
-		for range 2 { // the second call of a client goes a shorter way
+		for range 2 { // a client's second call takes the fast path
 			if _, err := e.h.Broker.Send(e.ctx, plainQueue, m); err != nil {
 				e.t.Fatal(err)
 			}
@@ -58,7 +58,7 @@ var propertyRules = []test{
 	}},
 }
 
-// saying is a message with a property of each type and all standard ones.
+// saying returns a message with a property of each type and all standard ones.
 func saying(id string) broker.Outgoing {
 	m := message(id)
 	for name, v := range map[string]any{
@@ -74,7 +74,7 @@ func saying(id string) broker.Outgoing {
 	return m
 }
 
-// checkSaid wants m to have the properties with which want was sent.
+// checkSaid expects m to have the properties with which want was sent.
 func checkSaid(e *env, what string, m *broker.Message, want *broker.Outgoing) {
 	e.t.Helper()
 	if d := cmp.Diff([]any{want.Properties, want.PropertyTypes, want.StandardProperties}, []any{m.Properties, m.PropertyTypes, m.StandardProperties}); d != "" {
@@ -82,7 +82,7 @@ func checkSaid(e *env, what string, m *broker.Message, want *broker.Outgoing) {
 	}
 }
 
-// propertiesElsewhere leads messages along the other ways: sent by a handler, to a queue that is off, and at a later time.
+// propertiesElsewhere checks properties on the other paths: sent by a handler, to a queue that is off, and scheduled.
 func propertiesElsewhere(e *env) {
 	m, later := saying("m"), saying("later")
 	e.status(workQueue, broker.QueueOff)

@@ -7,7 +7,7 @@ import (
 	"parley/broker"
 )
 
-// quotaRules are about queues that take only so many bytes (SE-5).
+// quotaRules test queues with a size limit (SE-5).
 var quotaRules = []test{
 	{"a full queue refuses a send whole, and takes it when there is room (SE-5)", func(e *env) {
 		e.quota(plainQueue, 100)
@@ -101,7 +101,7 @@ var quotaRules = []test{
 	}},
 }
 
-// quota lets queue have so many bytes, and messages of at most 100.
+// quota limits queue to that many bytes, and its messages to 100.
 func (e *env) quota(queue string, bytes int) {
 	e.t.Helper()
 	e.alter(queue, func(q *broker.QueueSettings) { q.MaxSize, q.MaxMessageSize = bytes, 100 })

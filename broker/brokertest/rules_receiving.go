@@ -34,7 +34,7 @@ func endedGroupsHide(e *env) {
 	}
 }
 
-// backlogs makes n conversations with one filed message each, and returns their targets.
+// backlogs makes n conversations with one message in each backlog, and returns their targets.
 func backlogs(e *env, n int) (targets []string) {
 	e.t.Helper()
 	ids := numbered("c", n)
@@ -72,7 +72,7 @@ func expiredHide(e *env) {
 	e.send(plainQueue, "m")
 	w := e.open(plainQueue, 4)
 	for _, u := range w.receive().Units {
-		w.want(broker.Released, release(u)) // all wait as ones that came back
+		w.want(broker.Released, release(u)) // all now wait as released messages
 	}
 	e.advance(2 * time.Second)
 	w.close()
@@ -94,7 +94,7 @@ func waitingHides(e *env) {
 	w := e.open(workQueue, 1)
 	w.one("m0")
 	v := e.open(workQueue, 1)
-	v.one("p") // behind five entries that are filed, with one slot
+	v.one("p") // after five entries that go to backlogs, with one slot
 }
 
 func timerAlone(e *env) {

@@ -6,8 +6,8 @@ import (
 	"parley/broker"
 )
 
-// depthRules say that what comes next is found whatever waits before it (RC-2, RC-3, RC-5): around as many messages as a script might look
-// at in one go, and many: 5,000, or 500 on the embedded server, whose interpreter takes its time.
+// depthRules check that the next message is found whatever waits before it (RC-2, RC-3, RC-5). They use about as many messages as one
+// script call scans, and many more: 5,000, or 500 on the slow embedded server.
 var depthRules = func() (all []test) {
 	for _, n := range []int{63, 64, 70, 5000} {
 		for _, rule := range []struct {
@@ -41,7 +41,7 @@ func bestBehind(e *env, n int, order ...int) {
 	w.fileBehind(u)
 	e.dialog.say(other, "o0")
 	v := e.open(homeQueue, 2)
-	for _, u := range v.receive().Units { // o0 is filed too: the two groups wait on equal terms
+	for _, u := range v.receive().Units { // o0 goes to its backlog too, so the two groups wait on equal terms
 		v.want(broker.Released, release(u))
 	}
 	v.close()
@@ -60,7 +60,7 @@ func sayMany(e *env, handle string, n int) {
 	do(e, workQueue, effects)
 }
 
-// fileBehind has all that waits on home filed behind u, which w holds, and lets go of u.
+// fileBehind moves everything waiting on home into the backlog after u, which w holds, and then releases u.
 func (w *worker) fileBehind(u *broker.Unit) {
 	w.e.t.Helper()
 	v := w.e.open(homeQueue, 100)

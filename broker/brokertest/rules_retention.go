@@ -131,7 +131,7 @@ func keptRolledBack(e *env) {
 	e.equal("count", e.queue(workQueue).Counts.Retained, 2)
 }
 
-// keptBesideRefused settles two units in one turn, of which one is refused: what the other received and sent is kept.
+// keptBesideRefused settles two units in one turn, of which one is rejected: what the other received and sent is kept.
 func keptBesideRefused(e *env) {
 	c, h := e.retention.dialog()
 	d := e.dialog.begin()

@@ -8,7 +8,7 @@ import (
 	"parley/broker"
 )
 
-// retryPauseRules are about the pause after a failure: who waits, for how long, and what comes after it.
+// retryPauseRules test the backoff after a failure: what waits, for how long, and what follows.
 var retryPauseRules = []test{
 	{"a retry pause of 0 is none", pauseZero},
 	{"END of a conversation in a retry pause keeps the counters right (EC-4)", endInPause},
@@ -40,7 +40,7 @@ func endInPause(e *env) {
 	e.dialog.say(c, "m0", "m1")
 	w := e.open(workQueue, 1)
 	u := w.one("m0")
-	e.open(workQueue, 1).none() // files m1
+	e.open(workQueue, 1).none() // moves m1 to the backlog
 	w.want(broker.RolledBack, pause(u, time.Minute))
 	e.dialog.end(u.Messages[0].Conversation, 0)
 	e.equal("counts", e.snapshot(workQueue).Counts, broker.Counts{})
@@ -50,7 +50,7 @@ func endInPause(e *env) {
 	e.equal("counts", e.snapshot(workQueue).Counts, broker.Counts{})
 }
 
-// pauseBehindEnded gives a group a backoff after a unit with messages of two conversations, and ends the one that stands in front.
+// pauseBehindEnded gives a group a backoff after a unit with messages of two conversations, and ends the first of them.
 func pauseBehindEnded(e *env) {
 	a, b := e.dialog.sharedGroup()
 	w := e.open(homeQueue, 1)
@@ -93,7 +93,7 @@ func timerInPause(e *env) {
 	e.equal("order", w.drain(), "[Timer m1 m2]")
 }
 
-// longPause has a plain message, one of a session and one of a conversation come back after 292 years, which is a day.
+// longPause requests a delay of 292 years for a plain, a session and a dialog message, and checks that it is capped at a day.
 func longPause(e *env) {
 	e.send(workQueue, "plain")
 	e.sendSession(workQueue, "a|b %", "session")
@@ -111,7 +111,7 @@ func longPause(e *env) {
 	e.equal("after a day", len(w.receive().Units), 3)
 }
 
-// restsUntil is how long from now each message rests, as peeking shows it.
+// restsUntil returns each message's remaining backoff, as Peek shows it.
 func restsUntil(e *env, queue string) map[string]time.Duration {
 	e.t.Helper()
 	ms, err := e.h.Broker.Peek(e.ctx, queue, 0, 100)

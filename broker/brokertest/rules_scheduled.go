@@ -7,7 +7,7 @@ import (
 	"parley/broker"
 )
 
-// scheduledRules are about messages that wait for their time, and how they are cancelled.
+// scheduledRules test scheduled messages and their cancellation.
 var scheduledRules = []test{
 	{"scheduled messages are cancelled by the numbers of their receipts, all or none (SC-4)", cancelAllOrNone},
 	{"a cancellation whose reply is lost happens once", func(e *env) {
@@ -85,7 +85,7 @@ func cancelAllOrNone(e *env) {
 	e.audit()
 }
 
-// make1001 is one number more than one call cancels.
+// make1001 returns one more number than one call may cancel.
 func make1001() []int64 {
 	all := make([]int64, 1001)
 	for i := range all {

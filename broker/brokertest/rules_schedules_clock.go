@@ -7,7 +7,7 @@ import (
 	"parley/broker"
 )
 
-// clockRules are about the one clock, the store's: what repeats goes from the planned instant, and the clock may be set.
+// clockRules test the store's clock: recurring runs are computed from the planned time, and the clock may be changed.
 var clockRules = []test{
 	{"a daily run in the hour that is skipped in spring comes right after it", clockForward},
 	{"an interval goes from the planned instant", func(e *env) {
@@ -44,7 +44,7 @@ var clockRules = []test{
 		e.schedule.apply("@every 5s")
 		c := e.dialog.begin()
 		e.dialog.cron(c, "@every 5s", "")
-		e.advance(33 * time.Second) // a stop of everything, or a step forward
+		e.advance(33 * time.Second) // a full outage, or a clock jump forward
 		e.equal("runs", e.schedule.runs(), []string{e.schedule.planned(5 * time.Second)})
 		e.equal("timers", e.drainAll(homeQueue), "[Timer]")
 		e.advance(4999 * time.Millisecond)
@@ -101,8 +101,8 @@ func clockForward(e *env) {
 	e.equal("runs", e.schedule.runs(), want)
 }
 
-// clockSetBack sets the clock back between two runs, in steps small and large: the next run is the next valid one, once, and then all goes on
-// as ever. An instant may run twice then, under one message id.
+// clockSetBack sets the clock back between two runs, in steps small and large: the next run is the next valid one, once, and then the
+// schedule continues as usual. A run time may then fire twice, under one message id.
 func clockSetBack(e *env, spec string, every time.Duration) {
 	e.schedule.apply(spec)
 	c := e.dialog.begin()

@@ -18,7 +18,7 @@ var sendingRules = []test{
 		e.equal("stored, whatever the caller was told", e.drainAll(workQueue), "[m0]")
 		e.h.LoseCall(0, 1)
 		_, lost := e.h.Broker.SendOn(e.ctx, c, message("m1"))
-		want := "[m1]" // when the client repeats by itself; else it must say that it does not know
+		want := "[m1]" // if the client retries by itself; otherwise it must report an unknown outcome
 		if lost != nil {
 			want = "[]"
 		}

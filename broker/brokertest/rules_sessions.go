@@ -8,7 +8,7 @@ import (
 	"parley/broker"
 )
 
-// sessionRules are about sessions as receivers see them, and about queues that take nothing without one.
+// sessionRules test receiving from sessions, and queues that require them.
 var sessionRules = []test{
 	{"a queue with requires_session refuses messages without one, whoever sends them (SE-7)", sessionNeeded},
 	{"a queue with requires_session wants to know which session a receive is for (SS-1)", sessionAsked},
@@ -76,7 +76,7 @@ func sessionAsked(e *env) {
 	e.equal("a dead letter keeps its session", e.token.take(path, 1, "m0")[0].Unit.Messages[0].SessionID, "a")
 }
 
-// ofSession receives as opt says, and says that it got these.
+// ofSession receives with opt, and asserts that it got ids.
 func (e *env) ofSession(queue, ids string, opt broker.ReceiveOptions) []broker.Delivery {
 	e.t.Helper()
 	got, err := e.h.Broker.Receive(e.ctx, queue, opt)
@@ -90,7 +90,7 @@ func sessionChosen(e *env) {
 	e.sendSession(plainQueue, "b", "b0", "b1")
 	next := broker.ReceiveOptions{NextSession: true, Max: 9, Top: 2}
 	a := e.ofSession(plainQueue, "[a0 a1]", next)
-	e.ofSession(plainQueue, "[]", broker.ReceiveOptions{Session: "a"}) // somebody has it
+	e.ofSession(plainQueue, "[]", broker.ReceiveOptions{Session: "a"}) // it is locked
 	b := e.ofSession(plainQueue, "[b0]", broker.ReceiveOptions{Session: "b"})
 	e.ofSession(plainQueue, "[]", next)
 	e.ofSession(plainQueue, "[]", broker.ReceiveOptions{Session: "never was"})
@@ -124,7 +124,7 @@ func sessionsListed(e *env) {
 	e.equal("sessions", got, "[a2 1 0 0 0 false b&|1 0 0 0 1 false empty0 0 0 0 2 true]")
 }
 
-// putSession changes the state of a session that nobody has.
+// putSession changes the state of an unlocked session.
 func (ts tokens) putSession(queue, session string, change broker.GroupState) {
 	ts.t.Helper()
 	if err := ts.h.Broker.SetSessionState(ts.ctx, queue, session, change); err != nil {

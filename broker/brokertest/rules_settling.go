@@ -200,9 +200,9 @@ func handOverAndReceive(e *env) {
 	w := e.open(workQueue, 3)
 	u := w.one("m0")
 	e.sendSession(workQueue, "a", "m1")
-	w.none() // files m1
+	w.none() // moves m1 to the backlog
 	e.sendSession(workQueue, "a", "m2", "m3")
-	rep := w.settleTake(commit(u)) // hands m1 over and reads m2 and m3 in the same step
+	rep := w.settleTake(commit(u)) // delivers m1 and reads m2 and m3 in the same step
 	e.equal("handed out", names(rep.Units), "[m1]")
 	e.snapshot(workQueue)
 	w.commit(rep.Units[0])
@@ -248,20 +248,20 @@ func aloneUntilSettled(e *env) {
 	w.want(broker.Released, release(w.one("m0")))
 	e.status(workQueue, broker.QueueOff)
 	e.status(workQueue, broker.QueueActive)   // rollbacks count from 0 again, the failed delivery is remembered
-	e.sendSession(workQueue, "a", "m2", "m3") // would join
+	e.sendSession(workQueue, "a", "m2", "m3") // these would join the unit
 	u := w.one("m0")
 	e.equal("counts", []int{u.Messages[0].DeliveryCount, u.Messages[0].PoisonCount}, "[1 0]")
 	w.close()
 	w = e.open(workQueue, 1)
 	w.top = 4
 	w.want(broker.DeadLettered, deadLetter(w.one("m0")))
-	rep := w.settleTake(commit(w.one("m1"))) // hands over what waits
+	rep := w.settleTake(commit(w.one("m1"))) // delivers the waiting messages
 	e.equal("what never failed", names(rep.Units), "[m2+m3]")
 	w.commit(rep.Units[0])
 	e.equal("records", e.snapshot(workQueue).Attempts, 0)
 }
 
-// aloneBehindTimer: a timer that overtakes messages that failed is no company for them.
+// aloneBehindTimer checks that a timer that overtakes failed messages does not share a unit with them.
 func aloneBehindTimer(e *env) {
 	h := e.dialog.begunTarget("m0", "m1")
 	w := e.open(workQueue, 1)

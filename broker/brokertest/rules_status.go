@@ -6,7 +6,7 @@ import (
 	"parley/broker"
 )
 
-// statusRules are about the status that files state for a queue (ES).
+// statusRules test the queue status set in config files (ES).
 var statusRules = []test{
 	{"each status keeps all messages, and stops what it says (ES-1)", func(e *env) {
 		for _, st := range []broker.QueueStatus{broker.QueueDisabled, broker.QueueSendDisabled, broker.QueueReceiveDisabled, broker.QueueActive} {
@@ -82,7 +82,7 @@ var statusRules = []test{
 	}},
 }
 
-// say has a file state the status of plainQueue.
+// say applies a config that sets plainQueue's status.
 func (e *env) say(st broker.QueueStatus) {
 	e.t.Helper()
 	e.alter(plainQueue, func(q *broker.QueueSettings) { q.Said = st })

@@ -195,8 +195,8 @@ func overdueTimer(e *env) {
 	e.equal("again", e.drainAll(homeQueue), "[]")
 }
 
-// timerRolledBack fails units that armed or cancelled in each way to fail: an effect is refused at the commit, or the handler says so,
-// whatever it had staged.
+// timerRolledBack checks that arming or cancelling a timer is undone by each kind of failure: an effect rejected at commit, or the
+// handler's own rollback.
 func timerRolledBack(e *env) {
 	c, h := e.dialog.timerScene()
 	due := e.dialog.endpoint(h).TimerDue
@@ -255,7 +255,7 @@ func cancelTimer(e *env) {
 	e.equal("received", e.drainAll(homeQueue), "[]")
 	e.dialog.timer(c, time.Second)
 	e.advance(time.Second)
-	e.dialog.timer(c, 0) // it fired: that stays
+	e.dialog.timer(c, 0) // it has already fired, and its message stays
 	e.equal("received", e.drainAll(homeQueue), "[Timer]")
 }
 

@@ -48,7 +48,7 @@ func earlierToken(e *env) {
 	if err != nil || !until.After(second[0].LockedUntil.Add(-time.Millisecond)) {
 		e.t.Fatalf("renew: %v, %v", until, err)
 	}
-	r, err := e.h.Broker.Settle(e.ctx, plainQueue, second[0].Token, commit(second[0].Unit)) // whoever knows the token may settle
+	r, err := e.h.Broker.Settle(e.ctx, plainQueue, second[0].Token, commit(second[0].Unit)) // any client with the token may settle
 	e.equal("settled", []any{r.Consequence, err}, []any{broker.Committed, nil})
 	_, err = e.h.Peer.Settle(e.ctx, plainQueue, second[0].Token, commit(second[0].Unit))
 	e.wantErr("settle twice", err, broker.ErrLockLost)
@@ -188,8 +188,8 @@ func sharedLock(e *env) {
 	e.equal("then the rest", e.drainAll(plainQueue), "[m3]")
 }
 
-// sharedOrder abandons the first while a later one is open: the later may be settled, and the first is delivered again before all that
-// waits behind.
+// sharedOrder abandons the first message while a later one is locked. The later one can still be settled, and the first is redelivered
+// before all waiting ones.
 func sharedOrder(e *env) {
 	e.sendSession(plainQueue, "x", numbered("m", 6)...)
 	got := e.token.take(plainQueue, 5, "m0", "m1", "m2", "m3", "m4")
@@ -200,7 +200,7 @@ func sharedOrder(e *env) {
 	e.token.settle(plainQueue, got[1].Token, commit(nil), broker.Committed)
 	e.audit()
 	e.token.take(plainQueue, 9)
-	e.advance(tokenLock + time.Millisecond) // the last one ends by itself
+	e.advance(tokenLock + time.Millisecond) // the last lock expires
 	e.token.take(plainQueue, 9, "m0", "m2", "m3", "m4", "m5")
 	e.audit()
 }

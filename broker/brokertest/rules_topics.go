@@ -8,7 +8,7 @@ import (
 	"parley/broker"
 )
 
-// Names of the entities that tests of topics play with.
+// Names of the entities that topic tests use.
 const newsTopic = "news"
 
 // topicRules are about topics, and what their subscriptions get.
@@ -174,7 +174,7 @@ var topicRules = []test{
 	}},
 }
 
-// sub is a subscription of the topic news, which comes back at once after a failure; without rules it gets everything.
+// sub returns a subscription of the topic news that retries at once. Without rules it gets everything.
 func sub(name string, rules ...broker.Rule) broker.QueueSettings {
 	q := atOnce(broker.DefaultSubscription(newsTopic, name))
 	if rules != nil {
@@ -306,7 +306,7 @@ func scheduledAtTopic(e *env) {
 	n := message("n")
 	n.Delay, n.Subject = time.Minute, "x"
 	e.sendTo(newsTopic, n)
-	e.h.Advance(time.Minute) // and nobody keeps house
+	e.h.Advance(time.Minute) // and no maintenance runs
 	e.equal("without a host", e.peek(path("b")), "[n]")
 	e.audit()
 }
@@ -333,7 +333,7 @@ func handlerPublishes(e *env) {
 	e.audit()
 }
 
-// manyCopies sends more than one call of a script makes copies of, in one send and in one message.
+// manyCopies needs more copies than one script call makes: once in one send, and once for one message.
 func manyCopies(e *env) {
 	var subs []broker.QueueSettings
 	for i := range 12 {

@@ -6,7 +6,7 @@ import (
 	"parley/broker"
 )
 
-// transferRules are about what a handler sends to a queue that does not take it: transfer dead letters of the sender.
+// transferRules test handlers' sends that their target rejects, which become transfer dead letters of the sender.
 var transferRules = []test{
 	{"what a handler sends to a disabled queue is a transfer dead letter of the sender (FW-9)", func(e *env) {
 		for _, st := range []broker.QueueStatus{broker.QueueDisabled, broker.QueueSendDisabled} {
@@ -113,7 +113,7 @@ var transferRules = []test{
 
 const transferPath = plainQueue + "/$Transfer/$DeadLetterQueue"
 
-// refusedSend has a handler of plainQueue commit that effect, and lets what comes of it happen.
+// refusedSend has a handler of plainQueue commit that effect, and waits for the outcome.
 func refusedSend(e *env, eff broker.Effect) {
 	e.t.Helper()
 	e.send(plainQueue, "go")

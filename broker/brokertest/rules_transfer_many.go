@@ -11,7 +11,7 @@ import (
 	"parley/broker"
 )
 
-// manyTransferRules are about jobs that send many transfer dead letters again, and how long these are kept.
+// manyTransferRules test bulk resubmits of transfer dead letters, and their retention.
 var manyTransferRules = []test{
 	{"many transfer dead letters go to their queues, and what is not taken stays (FW-9)", func(e *env) {
 		e.apply(broker.Definitions{Queues: []broker.QueueSettings{broker.DefaultQueue("second", false)}})

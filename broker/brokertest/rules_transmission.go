@@ -69,7 +69,7 @@ var transmissionRules = []test{
 		e.keep()
 		e.apply(broker.Definitions{Services: []broker.Service{{Name: "//t/Late", Queue: workQueue, Contracts: []string{broker.ContractDefault}}}})
 		e.transmitAll(homeQueue)
-		e.equal("received", e.drainAll(workQueue), "[]") // the target never heard of the conversation: it has nobody to tell
+		e.equal("received", e.drainAll(workQueue), "[]") // the target never knew of the conversation, so nothing is delivered
 		e.snapshot(homeQueue)
 	}},
 	{"what a handler sends to a queue that is off waits", func(e *env) {
@@ -96,7 +96,7 @@ var transmissionRules = []test{
 	}},
 }
 
-// pauses does maintenance until homeQueue's only transmission was tried n times, and returns the pause after each.
+// pauses runs maintenance until homeQueue's only transmission was tried n times, and returns the pause after each.
 func pauses(e *env, n int) []time.Duration {
 	e.t.Helper()
 	var got []time.Duration
@@ -142,7 +142,7 @@ func unknownService(e *env) {
 	e.equal("in transmission", e.dialog.endpoint(c).InTransmission, 0)
 }
 
-// only is the elements of list that are among those named.
+// only returns the elements of list that are in named.
 func only(list []string, named ...string) []string {
 	var out []string
 	for _, v := range list {

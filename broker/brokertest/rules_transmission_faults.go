@@ -142,7 +142,7 @@ func sendToSink(e *env, id string) {
 	e.h.Advance(65 * time.Second)
 }
 
-// giveUp deletes the target queue, and the other client's maintenance gives up what was on the way to it.
+// giveUp deletes the target queue, so that the other client's maintenance dead-letters what was in transit to it.
 func giveUp(e *env) {
 	e.t.Helper()
 	if err := e.h.Broker.DeleteQueue(e.ctx, sinkQueue); err != nil {
@@ -157,13 +157,13 @@ func giveUp(e *env) {
 	})
 }
 
-// remake makes the sink queue anew.
+// remake recreates the sink queue.
 func remake(e *env) {
 	e.t.Helper()
 	e.apply(broker.Definitions{Queues: []broker.QueueSettings{atOnce(broker.DefaultQueue(sinkQueue, false))}})
 }
 
-// copies is how often a message of plainQueue's transmission exists: given up or delivered.
+// copies counts the copies of a message that plainQueue transmitted, whether dead-lettered or delivered.
 func copies(e *env, id string) int {
 	e.t.Helper()
 	n := 0

@@ -6,14 +6,14 @@ import (
 	"parley/broker"
 )
 
-// trial is failure for a handler on trial.
+// trial is like failure, for a canary's attempt.
 func trial(u *broker.Unit) broker.Settlement {
 	st := failure(u)
 	st.Trial = true
 	return st
 }
 
-// onTrial has messages fail on trial one after the other, under the strictest limits there are. Then the limits count for other handlers as ever.
+// onTrial fails messages on a canary under the strictest limits, and then checks that the limits still apply to other handlers.
 func onTrial(e *env) {
 	for _, scope := range []string{"message", "queue"} {
 		e.alter(workQueue, func(q *broker.QueueSettings) { q.Poison.Scope, q.Poison.Rollbacks, q.MaxDelivery = scope, 1, 1 })

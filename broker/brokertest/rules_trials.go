@@ -32,7 +32,7 @@ func countTrials(e *env) {
 	e.wantErr("a late count for the one before", err, broker.ErrDeployedMeanwhile)
 }
 
-// giveUpOnce has two hosts give up one canary.
+// giveUpOnce has two hosts abort the same canary.
 func giveUpOnce(e *env) {
 	running, canary := e.store([]byte("running")), e.store([]byte("canary"))
 	was := e.deploy("shop", running)

@@ -9,19 +9,19 @@ import (
 	"parley/broker"
 )
 
-// test is one test of the suite. Its name says the rule in words, with the code that broker/brokertest/rules.md has for it behind.
+// test is one test of the suite. Its name says the rule in words, followed by its code from broker/brokertest/rules.md.
 type test struct {
 	name string
 	run  func(*env)
 }
 
-// subject is the tests of one subject, whoever had the idea of them.
+// subject groups the tests of one topic.
 type subject struct {
 	name  string
 	tests []test
 }
 
-// dialogSubjects hold on every kind of store, also where all that is sent waits in transmission first.
+// dialogSubjects apply to every kind of store, including those where every send goes through transmission.
 var dialogSubjects = []subject{
 	{"sending", sendingRules},
 	{"bodies and properties", contentRules},
@@ -64,7 +64,7 @@ var dialogSubjects = []subject{
 	{"fairness", fairnessRules},
 }
 
-// storeSubjects hold on a store of one server, whose sends arrive at once.
+// storeSubjects apply to a single-server store, where sends arrive at once.
 var storeSubjects = []subject{
 	{"guarantees", guarantees},
 	{"direct sends", directSendRules},
@@ -79,7 +79,7 @@ var storeSubjects = []subject{
 	{"damage", damageRules},
 }
 
-// Run runs the whole suite, subjects beside one another. Each asks on for a store of its own, which its tests may flush and fill.
+// Run runs the whole suite, with subjects in parallel. Each calls on for its own store, which its tests may flush and fill.
 func Run(t *testing.T, on func(t testing.TB) New) {
 	h := on(t)(t)
 	subjects := slices.Concat(dialogSubjects, storeSubjects, optionalSubjects(h))
@@ -109,7 +109,7 @@ func runRandom(t *testing.T, on func(t testing.TB) New, h Harness, short bool) {
 	if short {
 		orders /= 50
 	}
-	t.Run("Random", func(t *testing.T) { // a group too, so that whoever asks for one test by its name gets that one alone
+	t.Run("Random", func(t *testing.T) { // a subtest, so that selecting another test by name does not run it
 		t.Parallel()
 		open := on(t)
 		t.Run("random arrivals are received in order (SM-5)", func(t *testing.T) { huntOrder(t, open, orders) })

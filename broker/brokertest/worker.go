@@ -9,8 +9,8 @@ import (
 	"parley/broker"
 )
 
-// worker is a reader that a test plays by hand. A worker that is no longer used is a host that was killed: nothing of it
-// goes on by itself.
+// worker is a reader that a test drives step by step. It does nothing by itself, so an unused worker acts like a killed
+// host.
 type worker struct {
 	e     *env
 	r     broker.Reader
@@ -43,7 +43,7 @@ func (e *env) openWith(b Broker, queue string, opt broker.ReaderOptions) *worker
 	return &worker{e: e, r: r, top: 1, slots: make([][]*broker.Unit, slots)}
 }
 
-// turn makes one turn and keeps the books of the slots.
+// turn makes one turn and tracks the slots' units.
 func (w *worker) turn(req broker.TurnRequest) (broker.TurnReply, error) {
 	w.e.t.Helper()
 	if req.Top == 0 {
@@ -90,7 +90,7 @@ func (w *worker) receive() broker.TurnReply {
 	return rep
 }
 
-// settleTake settles and asks for units for all slots that are empty then. It goes on while the broker says again.
+// settleTake settles and asks for units for all slots that are empty then. It repeats while the reply has Again set.
 func (w *worker) settleTake(settle ...broker.Settlement) broker.TurnReply {
 	w.e.t.Helper()
 	var all broker.TurnReply
@@ -130,7 +130,7 @@ func (w *worker) window(slot, n int) []*broker.Unit {
 	return rep.Units
 }
 
-// one receives and wants exactly one unit, with the messages named ids.
+// one receives and expects exactly one unit, with the messages named ids.
 func (w *worker) one(ids ...string) *broker.Unit {
 	w.e.t.Helper()
 	rep := w.receive()
@@ -138,7 +138,7 @@ func (w *worker) one(ids ...string) *broker.Unit {
 	return rep.Units[0]
 }
 
-// none receives and wants nothing.
+// none receives and expects nothing.
 func (w *worker) none() {
 	w.e.t.Helper()
 	if rep := w.receive(); len(rep.Units) != 0 {
@@ -170,13 +170,13 @@ func (w *worker) commit(u *broker.Unit, effects ...broker.Effect) {
 	w.want(broker.Committed, commit(u, effects...))
 }
 
-// fail rolls u back, and wants it back at once.
+// fail rolls u back with an immediate retry.
 func (w *worker) fail(u *broker.Unit) {
 	w.e.t.Helper()
 	w.want(broker.RolledBack, failure(u))
 }
 
-// close closes the reader, which gives back what it holds.
+// close closes the reader, which releases its units.
 func (w *worker) close() {
 	w.e.t.Helper()
 	if err := w.r.Close(w.e.ctx); err != nil {
@@ -321,7 +321,7 @@ func deadLetter(u *broker.Unit) broker.Settlement {
 	return broker.Settlement{Unit: u, Verdict: broker.VerdictDeadLetter, Reason: "Unwanted"}
 }
 
-// fileAll has everything that waits on home filed, by holding its group once.
+// fileAll moves everything waiting on home into its backlog, by holding its group once.
 func (w *worker) fileAll() {
 	w.e.t.Helper()
 	u := w.one("a0")

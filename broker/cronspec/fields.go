@@ -41,7 +41,7 @@ const (
 // as "5", and an empty list as "never".
 var item = regexp.MustCompile(`^(?:[*?]|([0-9]{1,2}|[A-Za-z]{3})(?:-([0-9]{1,2}|[A-Za-z]{3}))?)(?:/([0-9]{1,5}))?$`)
 
-// checkWords refuses whatever the library would misread.
+// checkWords rejects whatever the library would misread.
 func checkWords(words []string) error {
 	if strings.HasPrefix(words[0], "@") {
 		if len(words) > 1 || !slices.Contains(descriptors, words[0]) {

@@ -34,7 +34,7 @@ func splitZone(words []string, timeZone string) (string, []string, error) {
 	return name, words, nil
 }
 
-// loadZone returns the named zone. It refuses the names whose meaning depends on the host's own files.
+// loadZone returns the named zone. It rejects the names whose meaning depends on the host's own files.
 func loadZone(name string) (*time.Location, error) {
 	switch {
 	case !zoneName.MatchString(name):

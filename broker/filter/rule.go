@@ -12,7 +12,7 @@ import (
 const systemScope = "sys."
 
 // Compile compiles a rule from a subscription's definition. Errors are those of CheckName, CompileSQL, CompileCorrelation and CompileAction; a rule with
-// both a condition and a correlation is refused.
+// both a condition and a correlation is rejected.
 func Compile(r broker.Rule) (Rule, error) {
 	out := Rule{Name: r.Name, Filter: Everything()}
 	parameters, err := Parameters(r.Parameters)

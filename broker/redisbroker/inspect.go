@@ -22,7 +22,7 @@ type (
 func Forms() [][2]string { return server.Forms }
 
 // Inspect examines the server at opt.URL without changing anything. Unlike Open it accepts a server that Open would
-// refuse, so that it can say what is wrong with it. Errors: broker.ErrUnreachable, broker.ErrInvalid for the URL.
+// reject, so that it can say what is wrong with it. Errors: broker.ErrUnreachable, broker.ErrInvalid for the URL.
 func Inspect(ctx context.Context, opt Options) (ServerInfo, error) {
 	return server.Inspect(ctx, serverOptions(opt), record.Namespace(opt.Namespace))
 }

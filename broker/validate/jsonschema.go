@@ -73,7 +73,7 @@ func compileJSON(schemas [][]byte) (checkFunc, error) {
 	}, nil
 }
 
-// decodeSchemas decodes the documents and refuses what would take the compiler too long.
+// decodeSchemas decodes the documents and rejects what would take the compiler too long.
 func decodeSchemas(schemas [][]byte) ([]any, error) {
 	documents := make([]any, len(schemas))
 	size := schemaSize{stray: map[string]bool{}}

@@ -165,7 +165,7 @@ func (v Validator) Letter() string {
 	return "N"
 }
 
-// Check returns nil for a body the kind accepts, an *Error for one it refuses, and the error of ctx when that ends first. A nil body and an
+// Check returns nil for a body the kind accepts, an *Error for one it rejects, and the error of ctx when that ends first. A nil body and an
 // empty one are the same.
 func (v Validator) Check(ctx context.Context, body []byte) error {
 	if v.check == nil {

@@ -88,8 +88,8 @@ type extent struct {
 	size map[*yaml.Node]int // of each anchor; -1 while it is being counted
 }
 
-// checkExtent refuses a document that nests deeper than MaxDepth, or whose
-// aliases lead to more values than MaxValues or to themselves.
+// checkExtent rejects a document that nests deeper than MaxDepth, or whose aliases lead to more values than MaxValues
+// or to themselves.
 func checkExtent(name string, root *yaml.Node) error {
 	e := extent{name: name, size: map[*yaml.Node]int{}}
 	total, err := e.count(root, 0)

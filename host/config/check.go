@@ -30,13 +30,12 @@ func (c *checker) refuse(err error, path ...any) {
 	}
 }
 
-// queueName, serviceName and otherName refuse a missing or illegal name of an entry.
+// queueName, serviceName and otherName reject a missing or illegal name of an entry.
 func (c *checker) queueName(list string, i int, key, value string) {
 	c.name(list, i, key, value, broker.CheckQueueName)
 }
 
-// entityName refuses what is neither the name of a queue nor the path of a
-// subscription.
+// entityName rejects what is neither the name of a queue nor the path of a subscription.
 func (c *checker) entityName(list string, i int, key, value string) {
 	c.name(list, i, key, value, broker.CheckEntityName)
 }
@@ -51,7 +50,7 @@ func (c *checker) otherName(list string, i int, key, value string) {
 	c.name(list, i, key, value, func(name string) error { return broker.CheckTypeName(one(list), name) })
 }
 
-// name refuses an entry without a name, and one that check refuses.
+// name rejects an entry without a name, and one that check rejects.
 func (c *checker) name(list string, i int, key, value string, check func(string) error) {
 	if value == "" {
 		c.bad(fmt.Sprintf("%s: %s is missing", one(list), key), list, i)
@@ -60,7 +59,7 @@ func (c *checker) name(list string, i int, key, value string, check func(string)
 	c.refuse(check(value), list, i, key)
 }
 
-// unique refuses a name that the list had before.
+// unique rejects a name that the list had before.
 func (c *checker) unique(list string, i int, name string, seen map[string]bool) {
 	if seen[name] {
 		c.bad(fmt.Sprintf("%s %q is defined twice", one(list), name), list, i, "name")
@@ -68,8 +67,7 @@ func (c *checker) unique(list string, i int, name string, seen map[string]bool) 
 	seen[name] = true
 }
 
-// oneOf refuses value unless it is one of allowed; "" stands for a key that is
-// not stated.
+// oneOf rejects value unless it is one of allowed; "" stands for a key that is not stated.
 func (c *checker) oneOf(value string, allowed []string, path ...any) {
 	if value != "" && !slices.Contains(allowed, value) {
 		c.bad(fmt.Sprintf("%v must be one of %s, got %q", path[len(path)-1], strings.Join(allowed, ", "), value), path...)
@@ -94,7 +92,7 @@ func (c *checker) atLeast(v *int, least int, path ...any) {
 	c.between(v, least, math.MaxInt32, path...)
 }
 
-// between refuses a stated number outside of least to most.
+// between rejects a stated number outside of least to most.
 func (c *checker) between(v *int, least, most int, path ...any) {
 	if v != nil && (*v < least || *v > most) {
 		c.bad(fmt.Sprintf("%v must be a number from %d to %d, got %d", path[len(path)-1], least, most, *v), path...)

@@ -44,7 +44,7 @@ func (c *checker) settings(q *Queue, filled *broker.QueueSettings, at ...any) {
 	c.retry(q.Retry, to("retry")...)
 	c.flowControl(filled, at...)
 	c.jobs(q, filled, at...)
-	c.refuse(broker.CheckQueueSettings(filled), at...) // whatever else the broker refuses, before anything is applied
+	c.refuse(broker.CheckQueueSettings(filled), at...) // whatever else the broker rejects, before anything is applied
 }
 
 func (c *checker) messageSize(s *Size, path ...any) {

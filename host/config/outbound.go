@@ -25,7 +25,7 @@ type Outbound struct {
 	AllowNetworks []string `yaml:"allow_networks"`
 	DenyNetworks  []string `yaml:"deny_networks"`
 
-	ProxyFiltersAddresses Switch `yaml:"proxy_filters_addresses"` // the operator vouches that Proxy refuses private addresses
+	ProxyFiltersAddresses Switch `yaml:"proxy_filters_addresses"` // the operator vouches that Proxy rejects private addresses
 }
 
 // Push makes a plugin POST each message to a URL instead of running a module.

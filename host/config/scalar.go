@@ -69,8 +69,7 @@ var sizeUnits = []struct {
 	bytes  int64
 }{{"KiB", 1 << 10}, {"MiB", 1 << 20}, {"GiB", 1 << 30}, {"B", 1}}
 
-// ParseSize reads a size such as 64MiB, 512 KiB or 262144. It refuses a
-// negative one, a fraction, and any other unit.
+// ParseSize reads a size such as 64MiB, 512 KiB or 262144. It rejects a negative one, a fraction, and any other unit.
 func ParseSize(text string) (Size, error) {
 	digits, unit := text, int64(1)
 	for _, u := range sizeUnits {
@@ -114,8 +113,8 @@ func spanText(d time.Duration) string {
 	return text
 }
 
-// parseWhole reads a whole number: 1000000, 1_000_000 or 1e6. One that begins
-// with 0 is refused, since some read it as octal.
+// parseWhole reads a whole number: 1000000, 1_000_000 or 1e6. One that begins with 0 is rejected, since some read it as
+// octal.
 func parseWhole(text string) (int, error) {
 	digits := strings.TrimLeft(text, "+-")
 	if len(digits) < 2 || digits[0] != '0' || digits[1] < '0' || digits[1] > '9' {

@@ -68,7 +68,7 @@ func (t *attempt) reset(inv *host.Invocation) {
 
 // refusal is a guest's host call that was rejected and had no effect.
 type refusal struct {
-	call string // the function; "": none was refused
+	call string // the function; "": none was rejected
 	no   abi.Errno
 	said string // the broker's error text, if the broker rejected it
 }

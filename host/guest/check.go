@@ -39,7 +39,7 @@ func decode(wasm []byte) (meter.Module, error) {
 	return module, nil
 }
 
-// check refuses a module that cannot be a handler under limits.
+// check rejects a module that cannot be a handler under limits.
 func check(m meter.Module, info Info, limits Limits) error {
 	if err := checkMemory(m, limits); err != nil {
 		return err
@@ -75,7 +75,7 @@ func shape(k meter.Kind, f meter.Signature) string {
 	return "a " + k.String()
 }
 
-// checkMemory refuses a module that has no memory of its own, or whose memory is beyond its limit from the start.
+// checkMemory rejects a module that has no memory of its own, or whose memory is beyond its limit from the start.
 func checkMemory(m meter.Module, limits Limits) error {
 	e, ok := m.Export(abi.Memory)
 	switch {

@@ -27,7 +27,7 @@ type Info struct {
 	Limits  Limits         // that apply, defaults filled in
 }
 
-// Inspect describes a module without compiling it. The error says why Load would refuse it; the Info is then filled in as
+// Inspect describes a module without compiling it. The error says why Load would reject it; the Info is then filled in as
 // far as the module could be read.
 func Inspect(wasm []byte, limits Limits) (Info, error) {
 	limits = limits.withDefaults()

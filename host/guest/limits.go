@@ -71,7 +71,7 @@ func orDefault[T int | int64 | time.Duration](v, d T) T {
 // MaxFuel is the greatest limit of fuel.
 const MaxFuel = 1 << 62
 
-// check refuses limits that no module can run under.
+// check rejects limits that no module can run under.
 func (l Limits) check() error {
 	switch {
 	case l.Memory < pageSize || l.Memory > maxMemory:

@@ -45,7 +45,7 @@ func Parse(name string, text []byte) (*Manifest, error) {
 	return m, nil
 }
 
-// check refuses what no host could grant.
+// check rejects what no host could grant.
 func (m *Manifest) check(d config.Document) error {
 	if m.Name == "" {
 		return d.Refuse(fmt.Errorf("name is missing: set it to the plugin's name"))
@@ -92,7 +92,7 @@ func (m *Manifest) check(d config.Document) error {
 	return nil
 }
 
-// otherABI refuses a module for another version of the ABI.
+// otherABI rejects a module for another version of the ABI.
 func otherABI(version int) error {
 	remedy := "update Parley"
 	if version < ABI {

@@ -73,7 +73,7 @@ func (w *worker) run(h Handler) {
 func handleAll(h Handler, a *attempt) error {
 	for i := range a.messages {
 		if err := h.Handle(a.ctx, &a.messages[i]); err != nil {
-			return classify(err) // inside the recover, because the methods of the handler's error can panic too
+			return classify(err) // classify on the worker, because the methods of the handler's error can panic too
 		}
 	}
 	return nil

@@ -125,7 +125,7 @@ func (bs *breakers) succeeded(r *route, id breakerID, start time.Time) {
 		return
 	}
 	if start.Before(b.openedAt) && time.Now().Before(b.retryAt) && slices.Contains(b.suspects, r.resource) {
-		return // the Retry-After arrived after this call began, so it wins
+		return // the call began before the breaker opened, so the later Retry-After wins
 	}
 	bs.close(id, b)
 }

@@ -39,7 +39,7 @@ type outages struct {
 	rejected bool // some call failed in a way that the message may have caused
 }
 
-// observe takes an outcome into account when the handler sees it. started is how many calls it has started by then.
+// observe records a call's outcome when the handler sees it. started is how many calls it has started by then.
 func (known *outages) observe(c *Call, resp *host.HTTPResponse, err error, unavailable, conflict bool, started int) {
 	if !unavailable && !conflict {
 		known.rejected = known.rejected || err != nil || resp.Status >= http.StatusBadRequest

@@ -47,7 +47,7 @@ type Session struct {
 	calls    []*Call
 	open     int
 	usage    host.Usage    // the fields about HTTP
-	finished chan struct{} // capacity 1: a call has finished, or one that streams has received more
+	finished chan struct{} // capacity 1: a call has finished, or a streaming one has received more
 	outages  outages
 	sent     atomic.Bool // some call was not intercepted, so the attempt says something about the real destination
 	called   atomic.Bool // some call was not stopped by a breaker either

@@ -20,7 +20,7 @@ type reading struct {
 	headersSeen  bool
 	taken        int       // bytes of the body
 	offered      int       // length of the chunk that did not fit the handler's buffer
-	waitingSince time.Time // since when it has asked in vain for a chunk; zero: it has not
+	waitingSince time.Time // since when it has been waiting for a chunk; zero: it is not
 }
 
 // Streams reports whether the handler reads the body of c in chunks.

@@ -10,12 +10,12 @@ import (
 	"regexp"
 )
 
-// complaintsAS are an error and, some lines further, its place.
+// complaintsAS matches an asc error and, some lines later, its location.
 var complaintsAS = regexp.MustCompile(`(?m)^ERROR .*$|\S+\.ts\(\d+,\d+\)$`)
 
 // compileAssemblyScript compiles what asconfig.json names, or else assembly/index.ts or index.ts.
 func compileAssemblyScript(ctx context.Context, dir, temp string) ([]byte, error) {
-	asc := filepath.Join(dir, "node_modules", ".bin", "asc") // the version that the plugin asks for
+	asc := filepath.Join(dir, "node_modules", ".bin", "asc") // the version that the plugin depends on
 	if _, err := os.Stat(asc); err != nil {
 		if asc, err = exec.LookPath("asc"); err != nil {
 			return nil, &missingError{"a plugin in AssemblyScript needs asc, and there is none on PATH or in " + filepath.Join(dir, "node_modules"), "npm install --global assemblyscript"}

@@ -1,8 +1,8 @@
-// Package pluginbuild compiles plugin folders for commands: what a compiler refuses is the user's to mend, so it is a
-// broker.ErrInvalid here.
+// Package pluginbuild compiles plugin folders for the CLI. A compiler error is the user's to fix, so it becomes a
+// broker.ErrInvalid.
 //
-// What is in a folder tells its language, and each language has a file of this package, which knows its compiler. A folder's
-// plugin.yaml goes into its module. It is called by the commands plugin build, serve, dev and demo.
+// A folder's files determine its language, and each language has its own file in this package. A folder's plugin.yaml goes
+// into its module. It is called by the commands plugin build, serve, dev and demo.
 //
 // This package is part of Parley's implementation and is not meant for users. Start with package parley.
 package pluginbuild
@@ -19,8 +19,8 @@ import (
 	"parley/sdk/build"
 )
 
-// Build compiles the plugin in dir and writes the module to out, at once when it is complete. Errors are ErrInvalid,
-// on one line, or those of ctx.
+// Build compiles the plugin in dir and atomically writes the module to out. Errors are one-line ErrInvalid errors, or
+// those of ctx.
 func Build(ctx context.Context, dir, out string) error {
 	code, err := Compile(ctx, dir)
 	if err != nil {
@@ -32,7 +32,7 @@ func Build(ctx context.Context, dir, out string) error {
 	return nil
 }
 
-// Compile is Build with the module as its result.
+// Compile is like Build, but returns the module instead of writing it.
 func Compile(ctx context.Context, dir string) ([]byte, error) {
 	return compileWithManifest(ctx, dir, nil)
 }
@@ -51,7 +51,7 @@ func CompileAndReport(ctx context.Context, dir string) (code []byte, report Repo
 }
 
 func compileWithManifest(ctx context.Context, dir string, report *Report) ([]byte, error) {
-	m, err := Manifest(dir) // before the compiler has taken its time
+	m, err := Manifest(dir) // first, so that a bad manifest fails before a slow compilation
 	if err != nil {
 		return nil, err
 	}
@@ -82,7 +82,7 @@ func Manifest(dir string) (*manifest.Manifest, error) {
 	path := filepath.Join(dir, manifest.File)
 	if _, err := os.Lstat(path); err != nil {
 		other := filepath.Join(dir, "plugin.yml")
-		if _, err := os.Lstat(other); err == nil { // without it the plugin could do more than its author wants
+		if _, err := os.Lstat(other); err == nil { // ignoring a misnamed manifest would give the plugin more capabilities than its author intends
 			return nil, broker.ErrInvalid.With("%s is ignored: rename it to %s", other, manifest.File)
 		}
 		return nil, nil // the compiler says what is wrong with the folder

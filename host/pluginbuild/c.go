@@ -9,10 +9,10 @@ import (
 	"strings"
 )
 
-// complaintsC are the errors of clang and of its linker.
+// complaintsC matches the errors of clang and its linker.
 var complaintsC = regexp.MustCompile(`(?m)^.*error: .*$`)
 
-// freestanding are the headers that a compiler brings with it. With any other one a plugin needs the C library for WASI.
+// freestanding are the headers that come with the compiler. Any other needs the WASI C library.
 var freestanding = map[string]bool{
 	"float.h": true, "iso646.h": true, "limits.h": true, "stdalign.h": true, "stdarg.h": true, "stdbool.h": true, "stddef.h": true, "stdint.h": true,
 	"stdnoreturn.h": true, "wasm_simd128.h": true,
@@ -52,7 +52,7 @@ func compileC(ctx context.Context, dir, temp string) ([]byte, error) {
 		}
 		link = append(link, object)
 	}
-	// A step of its own, without -O: with it clang would run whatever wasm-opt is on PATH. A stack that comes first traps at its end.
+	// Link in a separate step without -O, since with it clang would run whatever wasm-opt is on PATH. With the stack first, an overflow traps.
 	out := filepath.Join(temp, "plugin.wasm")
 	if err := clang.run(ctx, append(link, "-Wl,--stack-first", "-Wl,-z,stack-size=262144", "-o", out)...); err != nil {
 		return nil, err
@@ -60,7 +60,7 @@ func compileC(ctx context.Context, dir, temp string) ([]byte, error) {
 	return os.ReadFile(out)
 }
 
-// wasiHeaders is there when the C library for WASI is.
+// wasiHeaders exists if the WASI C library is installed.
 const wasiHeaders = "/usr/include/wasm32-wasi/stdio.h"
 
 // wantsLibrary reports whether a source or header of dir includes a header of the C library.

@@ -14,16 +14,16 @@ import (
 	"parley/sdk/build"
 )
 
-// language is one whose plugins are compiled here.
+// language describes a supported plugin language.
 type language struct {
 	name  string
 	files []string // patterns: a folder with one of them is in this language
-	// compile makes a module of the folder dir, with temp as a folder for what it leaves behind.
+	// compile builds a module from the folder dir, with temp for intermediate files.
 	compile func(ctx context.Context, dir, temp string) ([]byte, error)
 	inputs  inputLister // nil: the compiler reads only the plugin's folder
 }
 
-// languages are told apart in this order. What other languages have beside them, such as package.json for tools, comes after them.
+// languages are detected in this order. A language whose marker files also occur in other projects, such as package.json, comes later.
 var languages = []language{
 	{"Go", []string{"go.mod", "*.go"}, func(ctx context.Context, dir, _ string) ([]byte, error) { return build.Compile(ctx, dir) }, goInputs},
 	{"Rust", []string{"Cargo.toml"}, compileRust, rustInputs},
@@ -49,13 +49,13 @@ func languageOf(dir string) (language, bool) {
 	return language{}, false
 }
 
-// Language is the language of the plugin in dir, in small letters; "" when it holds none.
+// Language returns the language of the plugin in dir, in lower case, or "" if none is detected.
 func Language(dir string) string {
 	l, _ := languageOf(dir)
 	return strings.ToLower(l.name)
 }
 
-// escape has a folder's name mean itself in a pattern.
+// escape escapes glob metacharacters in dir.
 func escape(dir string) string {
 	return regexp.MustCompile(`[*?\[\\]`).ReplaceAllString(dir, `\$0`)
 }
@@ -98,20 +98,20 @@ func compile(ctx context.Context, dir string, report *Report) ([]byte, error) {
 	return nil, fmt.Errorf("plugin folder %s does not compile: %w", shown, err)
 }
 
-// missingError is what a machine lacks to compile a language.
+// missingError names a tool that is needed to compile a language and is not installed.
 type missingError struct{ what, install string }
 
 func (e *missingError) Error() string { return e.what + ": install it by `" + e.install + "`" }
 
-// tool is a run of a compiler.
+// tool describes a compiler invocation.
 type tool struct {
 	program string
 	dir     string         // where it runs
-	env     []string       // beside that of this process
-	errors  *regexp.Regexp // what matters of its complaints
+	env     []string       // in addition to this process's environment
+	errors  *regexp.Regexp // matches the relevant lines of its output
 }
 
-// run runs the tool. Its error is what the tool complains about, on one line.
+// run runs the tool. Its error holds the tool's diagnostics on one line.
 func (t tool) run(ctx context.Context, args ...string) error {
 	cmd := exec.CommandContext(ctx, t.program, args...)
 	cmd.Dir, cmd.Env = t.dir, append(os.Environ(), t.env...)
@@ -124,13 +124,13 @@ func (t tool) run(ctx context.Context, args ...string) error {
 	return errors.New(complaint(colors.ReplaceAllString(said.String(), ""), t.errors, err))
 }
 
-// colors are what some compilers put around words where they think that a person looks: asc does so wherever CI is set.
+// colors matches the ANSI color codes that some compilers emit; asc does so whenever CI is set.
 var colors = regexp.MustCompile("\x1b\\[[0-9;]*m")
 
-// shownComplaints is how many complaints an error of one line can hold.
+// shownComplaints is how many diagnostics a one-line error shows.
 const shownComplaints = 4
 
-// complaint is what one line can hold of a compiler's words: what matches, or else its first lines.
+// complaint condenses a compiler's output to one line: the matches of matters, or else its first lines.
 func complaint(said string, matters *regexp.Regexp, err error) string {
 	lines := matters.FindAllString(said, -1)
 	if len(lines) == 0 {

@@ -25,7 +25,7 @@ func compileZig(ctx context.Context, dir, temp string) ([]byte, error) {
 	}
 	out := filepath.Join(temp, "plugin.wasm")
 	t := tool{program: "zig", dir: dir, errors: complaintsZig}
-	// With safety checks a handler's mistake is a trap, and not a wrong message.
+	// With safety checks, a handler's bug traps instead of producing a wrong message.
 	err := t.run(ctx, "build-exe", main, "-target", "wasm32-freestanding", "-O", "ReleaseSafe", "-fstrip", "-fno-entry", "-rdynamic", "--cache-dir", filepath.Join(temp, "cache"), "-femit-bin="+out)
 	if err != nil {
 		return nil, err

@@ -23,8 +23,9 @@ type cleaner struct {
 // oldestSeen is when the oldest message or dead letter of a queue was enqueued, as seen at some time. Both are by Redis's clock.
 type oldestSeen struct{ enqueued, at time.Time }
 
-// earlierLooks protect a resubmitted message, which has a new enqueue time but an old key. floor saw it as a dead letter, and holds until
-// everything that waited at the time of next is gone. It is zero at first, because what was resubmitted before is unknown.
+// earlierLooks protect a resubmitted message, which has a new enqueue time but an old inbox key. floor is an observation from when it was
+// still a dead letter, and applies until everything that waited at the time of next is gone. It is zero at first, because earlier
+// resubmits are unknown.
 type earlierLooks struct{ floor, next oldestSeen }
 
 func newCleaner(d *Database) *cleaner {
@@ -82,7 +83,7 @@ func (c *cleaner) oldest(ctx context.Context, path string) (seen oldestSeen, wai
 	if len(dead) == 0 {
 		return seen, waitingSince, err
 	}
-	// Old dead letters get young keys, so that they do not hold back the deletion of all others.
+	// Renew the keys of old dead letters, so that they do not hold back the deletion of all others.
 	if retention := c.opt.InboxRetention; q.At.Sub(dead[0].EnqueuedAt) > retention && q.At.Sub(c.kept[path].at) > retention/2 {
 		if err := c.renewKeys(ctx, path, broker.FormatDeadLetterPath(queue)); err != nil {
 			return seen, waitingSince, err

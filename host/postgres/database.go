@@ -24,7 +24,7 @@ type Broker interface {
 	broker.Receipts
 	host.EffectChecker
 	broker.Peeker
-	// Queue is that of broker.QueueAdmin.
+	// Queue is broker.QueueAdmin.Queue.
 	Queue(ctx context.Context, name string) (broker.QueueInfo, error)
 	// ReportDatabase publishes the state of the receipts and the outbox.
 	ReportDatabase(ctx context.Context, r broker.DatabaseReport) error

@@ -25,8 +25,8 @@ func sqlState(err error) string {
 
 func oneLine(err error) string { return strings.Join(strings.Fields(err.Error()), " ") }
 
-// transient reports whether an error after the claim says something about the database, and nothing about the message: a lost
-// connection, a shutdown, a deadlock, a lock timeout, or a server that is out of resources.
+// transient reports whether an error after the claim is caused by the database and not by the message: a lost connection, a
+// shutdown, a deadlock, a lock timeout, or a server that is out of resources.
 func transient(err error) bool {
 	failure, fromServer := errors.AsType[*pgconn.PgError](err)
 	if !fromServer {

@@ -161,12 +161,12 @@ func (in *Inbox) isBehindDatabase(ctx context.Context, tx *transaction) (bool, e
 	if m.Unjournaled || m.Journal != nil {
 		return m.Unjournaled, nil
 	}
-	// Its receipt would have ended it or begun a journal. Those of cf3bcd95 need not, so that alone is no proof.
+	// Its receipt would have ended it or begun a journal. Receipts of release cf3bcd95 need not have, so that alone is no proof.
 	return in.db.hasLostReceipts(ctx, tx.queue)
 }
 
-// lostReceipt parks a job that is behind the database. A plain job would complete without its sends and result. A
-// workflow's next messages would be new to the inbox, and repeat their steps.
+// lostReceipt parks a job whose commit the database has but Redis has lost. A plain job would complete without its
+// sends and result. A workflow's next messages would be new to the inbox, and repeat their steps.
 func lostReceipt(m *broker.Message) broker.Settlement {
 	remedy := "delete its dead letter, or retry it to repeat the steps that its journal lacks"
 	if m.Journal == nil {

@@ -15,7 +15,7 @@ const (
 	ownerRenewal = time.Second
 	ownerLease   = 10 * time.Second
 	ownerTrust   = ownerLease - 2*time.Second
-	// ownerAnswers is how often the other Redis's hosts must renew before a start is given up. One renewal can precede a flush.
+	// ownerAnswers is how often the other Redis's hosts must renew before this host's start fails. One renewal can precede a flush.
 	ownerAnswers = 3
 )
 
@@ -31,7 +31,7 @@ var errOtherRedis = func() *broker.Error {
 var errTakingOver = errors.New("the Redis server has restarted or was replaced since the database was last used; " +
 	"work resumes within " + ownerLease.String() + ", unless hosts still run on the earlier server")
 
-// identified is a Broker that can tell its namespace from one of the same name on another server.
+// identified is a Broker that can distinguish its namespace from one of the same name on another server.
 type identified interface {
 	NamespaceIdentity(ctx context.Context) (string, error)
 }
@@ -52,7 +52,7 @@ func (d *Database) requireOwner(ctx context.Context) error {
 	return err
 }
 
-// attach claims the database or renews the claim. If another identity has it, it returns since when its hosts have been silent.
+// attach claims the database or renews the claim. If another identity has it, it returns since when that one's hosts have been silent.
 func (d *Database) attach(ctx context.Context) (silentSince time.Time, err error) {
 	ctx, cancel := context.WithTimeout(ctx, ownerLease)
 	defer cancel()

@@ -40,9 +40,10 @@ func (d *Database) watchFence(ctx context.Context) {
 // job that an earlier one ends.
 type recoverySweep struct {
 	broker.Recovery
-	// isHeld says that a receipt could not be applied for a reason that passes, so no later one may be. A receipt that Redis rejects holds nothing.
+	// isHeld means that a receipt could not be applied for a transient reason, so no later one may be. A receipt that Redis rejects blocks nothing.
 	isHeld bool
-	// lastOwed is the ordinal of the last receipt that the first try saw. Later ones belong to running attempts, which hold their locks rightly.
+	// lastOwed is the ordinal of the last receipt that the first try saw. Later ones belong to running attempts, which hold their locks
+	// legitimately.
 	lastOwed int64
 }
 

@@ -162,7 +162,7 @@ func (d *Database) check(ctx context.Context, queue string, rows []outboxRow) (b
 	return batch, nil
 }
 
-// target returns why a queue takes no rows at all, if so.
+// target returns a queue's info, or why it accepts no rows at all.
 func (d *Database) target(ctx context.Context, queue string) (broker.QueueInfo, error) {
 	allowed := len(d.opt.OutboxQueues) == 0 || slices.ContainsFunc(d.opt.OutboxQueues, func(pattern string) bool {
 		prefix, wildcard := strings.CutSuffix(pattern, "*")

@@ -60,7 +60,8 @@ func newTransaction(in *Inbox, pooled *pgxpool.Conn, inv *host.Invocation) *tran
 	return tx
 }
 
-// skipHandled chooses the messages for the handler. The others are consumed, or meet the fate that their handler gave them.
+// skipHandled chooses the messages for the handler. The others are consumed, or dead-lettered or deferred as the earlier
+// transaction decided.
 func (tx *transaction) skipHandled(handled map[string]*fate) {
 	for i, key := range tx.keys {
 		var f *fate
@@ -106,7 +107,7 @@ func (tx *transaction) Handled(res *host.Result) {
 	}
 	tx.stale = stalePlan(tx.outage) || !tx.inUse && typesChanged(tx.pooled.Conn(), tx.anyFailed)
 	switch {
-	case tx.stale && tx.fatal == nil && s.Verdict != broker.VerdictRelease: // whatever the handler made of the error
+	case tx.stale && tx.fatal == nil && s.Verdict != broker.VerdictRelease: // whatever the handler did with the error
 		postpone(s, "database "+tx.inbox.db.opt.Name+": a table has changed under a cached plan")
 	case s.Verdict == broker.VerdictCommit:
 		for i := range s.Effects {

@@ -7,7 +7,7 @@ import (
 	"github.com/jackc/pgx/v5"
 )
 
-// forgottenBefore is the receipt number under which the broker tells up to when it has forgotten receipts.
+// forgottenBefore is the pseudo receipt number for which the broker returns the time up to which it has forgotten receipts.
 const forgottenBefore = 0
 
 // lossReporter is a Broker that can emit the event receipts_lost.
@@ -43,7 +43,7 @@ func (d *Database) isMissing(ctx context.Context, source string, w *witness) (bo
 	return err == nil && known[0].IsZero() && !known[1].After(w.AppliedAt), err
 }
 
-// hasLostReceipts reports whether a queue has gone back further than the horizon, whether or not a sweep has noticed.
+// hasLostReceipts reports whether a queue has lost writes older than the horizon, whether or not a sweep has noticed.
 func (d *Database) hasLostReceipts(ctx context.Context, queue string) (bool, error) {
 	found, source, err := d.readWitnesses(ctx, witnessesSQL+" WHERE queue = $1", queue)
 	if err != nil || len(found) == 0 {
@@ -55,7 +55,7 @@ func (d *Database) hasLostReceipts(ctx context.Context, queue string) (bool, err
 	return d.isMissing(ctx, source, &found[0])
 }
 
-// checkWitnesses reports each queue for which Redis has gone back further than the horizon. It returns how many did in the last day.
+// checkWitnesses reports each queue for which Redis has lost writes older than the horizon. It returns how many did in the last day.
 func (s *sweeper) checkWitnesses(ctx context.Context) (rewound int64, err error) {
 	witnesses, source, err := s.readWitnesses(ctx, witnessesSQL)
 	for _, w := range witnesses {

@@ -24,13 +24,13 @@ import (
 type Secrets interface {
 	// Value returns the secret of that name, or "".
 	Value(name string) string
-	// Redact takes the secrets out of a text, which may have been truncated.
+	// Redact redacts the secrets in text, which may have been truncated.
 	Redact(text string, truncated bool) string
 }
 
 // Options configures a Pusher.
 type Options struct {
-	URL     string            // is its own grant; ${NAME} in its path or query is replaced with that secret
+	URL     string            // granted implicitly; ${NAME} in its path or query is replaced with that secret
 	Headers map[string]string // ${NAME} in a value is replaced with that secret
 	// SigningSecrets name the secrets that sign each request as Standard Webhooks specifies. Use two while the receiver changes its key.
 	SigningSecrets []string

@@ -70,7 +70,7 @@ func sniffType(body []byte) string {
 	return "application/octet-stream"
 }
 
-// describe returns the metadata of a message as headers. Values are percent-encoded, so that no text of a sender can break out of one.
+// describe returns the metadata of a message as headers. Values are percent-encoded, so that a sender cannot inject headers.
 func (p *Pusher) describe(m *broker.Message, inv *host.Invocation) http.Header {
 	h := http.Header{"Parley-Attempt": {strconv.Itoa(inv.Attempt)}}
 	for _, field := range [...]struct{ name, value string }{

@@ -16,10 +16,10 @@ import (
 	"parley/host/signature"
 )
 
-// configType is the media type of what the layout calls the config of an artifact.
+// configType is the media type of an artifact's OCI config.
 const configType = "application/vnd.wasm.config.v0+json"
 
-// wasmConfig is the config of a module that is no component.
+// wasmConfig is the OCI config of a core module.
 type wasmConfig struct {
 	Created      string   `json:"created"` // always the same, so that the same module has the same digest
 	Architecture string   `json:"architecture"`
@@ -51,7 +51,7 @@ func (c Client) Push(ctx context.Context, ref Reference, module []byte) (Referen
 	return ref, err
 }
 
-// store uploads a blob, unless it is there.
+// store uploads a blob, unless it already exists.
 func (r *repository) store(ctx context.Context, d ocispec.Descriptor, data []byte) error {
 	there, err := r.Blobs().Exists(ctx, d)
 	if err == nil && !there {
@@ -63,7 +63,7 @@ func (r *repository) store(ctx context.Context, d ocispec.Descriptor, data []byt
 	return nil
 }
 
-// tag stores a manifest of layers that are there, with its config, and returns its digest.
+// tag uploads a config and a manifest of already uploaded layers, and returns the manifest's digest.
 func (r *repository) tag(ctx context.Context, tag, configType string, about []byte, layers []ocispec.Descriptor) (string, error) {
 	d := content.NewDescriptorFromBytes(configType, about)
 	if err := r.store(ctx, d, about); err != nil {
@@ -84,11 +84,11 @@ func (r *repository) tag(ctx context.Context, tag, configType string, about []by
 type Artifact struct {
 	Reference  // with its digest
 	Module     []byte
-	Signatures []broker.ModuleSignature // whoever made them
+	Signatures []broker.ModuleSignature // not verified
 }
 
-// Pull fetches a module with its signatures. ErrUnknownModule: there is no such artifact. ErrInvalid: it is none with a module, that is too
-// large, or what the registry sent is something else than the digests say. If only the signatures cannot be fetched, it returns the artifact with the error.
+// Pull fetches a module with its signatures. It returns ErrUnknownModule if the artifact does not exist, and ErrInvalid if it holds no module, is too large,
+// or does not match its digests. If only the signatures cannot be fetched, it returns the artifact with the error.
 func (c Client) Pull(ctx context.Context, ref Reference) (*Artifact, error) {
 	ctx, cancel := context.WithTimeout(ctx, patience)
 	defer cancel()
@@ -107,7 +107,7 @@ func (c Client) Pull(ctx context.Context, ref Reference) (*Artifact, error) {
 	return a, err
 }
 
-// find opens the repository of an artifact and resolves that.
+// find opens an artifact's repository and resolves its reference.
 func (c Client) find(ctx context.Context, ref Reference) (repo *repository, manifest []byte, layer ocispec.Descriptor, err error) {
 	if repo, err = c.open(ref); err == nil {
 		manifest, layer, err = repo.resolve(ctx)
@@ -115,7 +115,7 @@ func (c Client) find(ctx context.Context, ref Reference) (repo *repository, mani
 	return repo, manifest, layer, err
 }
 
-// resolve pins the reference of r to the digest that it has now, and returns the manifest and what that says of the module.
+// resolve pins the reference of r to the digest that it has now, and returns the manifest and the module's layer descriptor.
 func (r *repository) resolve(ctx context.Context) (manifest []byte, layer ocispec.Descriptor, err error) {
 	manifest, digest, err := r.manifest(ctx, r.ref.version(), signature.MaxManifestBytes)
 	if err != nil {

@@ -16,7 +16,7 @@ import (
 	"parley/host/signature"
 )
 
-// predicateAnnotation tells a signature from an attestation in the manifest of a bundle.
+// predicateAnnotation distinguishes a signature from an attestation in the manifest of a bundle.
 const predicateAnnotation = "dev.sigstore.bundle.predicateType"
 
 // Limits of the search for bundles: pages of referrers that are listed, and referrers that are fetched, the last ones.

@@ -27,13 +27,13 @@ import (
 	"parley/host/signature"
 )
 
-// patience is how long one push or pull may take, the greatest module over a slow line included.
+// patience is the timeout of one push or pull. It allows for the largest module over a slow link.
 const patience = 10 * time.Minute
 
-// answer is how long a registry may take to begin an answer. A host waits for that when it starts, also when it could do without.
+// answer is the default timeout for a registry's response headers. A starting host waits that long even if it has a cached module.
 const answer = 30 * time.Second
 
-// again repeats calls as the library does, but none that a registry has left without an answer: that took long enough.
+// again is the library's retry policy, except that a call that timed out is not retried.
 var again = &retry.GenericPolicy{
 	Retryable: func(resp *http.Response, err error) (bool, error) {
 		var late net.Error
@@ -45,20 +45,20 @@ var again = &retry.GenericPolicy{
 	Backoff: retry.DefaultBackoff, MinWait: 200 * time.Millisecond, MaxWait: 3 * time.Second, MaxRetry: 5,
 }
 
-// Client speaks to registries, with the credentials that docker login has stored. The zero value is ready.
+// Client accesses OCI registries with the credentials that docker login has stored. The zero value is ready to use.
 type Client struct {
-	PlainHTTP bool          // without TLS also to other machines than this one
-	Answer    time.Duration // how long a registry may take to begin an answer; 0: answer
+	PlainHTTP bool          // use plain HTTP for remote registries too, not only for local ones
+	Answer    time.Duration // timeout for a registry's response headers; 0: 30 s
 }
 
-// repository is where the artifact ref is.
+// repository is the repository that holds the artifact ref.
 type repository struct {
 	*remote.Repository
 	ref   Reference
 	login *login
 }
 
-// open does not connect yet.
+// open returns the repository of ref without connecting.
 func (c Client) open(ref Reference) (*repository, error) {
 	login := &login{}
 	repo, err := remote.NewRepository(ref.name())
@@ -73,7 +73,7 @@ func (c Client) open(ref Reference) (*repository, error) {
 	return &repository{repo, ref, login}, nil
 }
 
-// http makes the calls.
+// http returns the HTTP client for registry calls.
 func (c Client) http() *http.Client {
 	line := http.DefaultTransport.(*http.Transport).Clone()
 	line.ResponseHeaderTimeout = cmp.Or(c.Answer, answer)
@@ -106,7 +106,7 @@ func (r *repository) manifest(ctx context.Context, version string, limit int64) 
 	return text, found, nil
 }
 
-// blob fetches what d describes, which is compared with it.
+// blob fetches the blob that d describes and verifies it against d.
 func (r *repository) blob(ctx context.Context, d ocispec.Descriptor) ([]byte, error) {
 	what := fmt.Sprintf("the blob %s of %d bytes", d.Digest, d.Size)
 	body, err := r.Blobs().Fetch(ctx, d)
@@ -121,11 +121,11 @@ func (r *repository) blob(ctx context.Context, d ocispec.Descriptor) ([]byte, er
 	return data, nil
 }
 
-// query is what stands behind the ? of an address. A registry sends pulls on to a storage by an address of which that part lets anybody read the
-// module for a while, and errors end up in logs.
+// query matches a URL's query string, to keep it out of logged errors. A registry redirects pulls to storage with a signed URL, whose query lets
+// anybody read the module for a while.
 var query = regexp.MustCompile(`(https?://[^\s"?]*)\?[^\s"]*`)
 
-// explain names the artifact in an error, what was asked for, and what to do.
+// explain adds to err the artifact, what was requested, and a remedy.
 func (r *repository) explain(err error, what string) error {
 	explained := r.describe(err, what)
 	if answer, ok := errors.AsType[*errcode.ErrorResponse](err); ok && answer.StatusCode/100 == 4 &&
@@ -163,7 +163,7 @@ func (r *repository) describe(err error, what string) error {
 		return fmt.Errorf("%s: the registry asks for credentials: %s", r.ref, r.login.remedy(r.ref.Host))
 	case errors.As(err, &answer), errors.As(err, &call):
 		return fmt.Errorf("%s: %s: %s", r.ref, what, said)
-	case errors.Is(err, io.ErrUnexpectedEOF), errors.As(err, &line): // no fault of the artifact: a host then has what it pulled before
+	case errors.Is(err, io.ErrUnexpectedEOF), errors.As(err, &line): // not the artifact's fault, so a host may use its last pull
 		return fmt.Errorf("%s: the registry sent less than %s: %s", r.ref, what, said)
 	}
 	return badResponse("%s: the registry sent something else than %s: %s", r.ref, what, said)

@@ -10,7 +10,7 @@ import (
 	"parley/host/config"
 )
 
-// Reference names an artifact: oci://HOST/REPOSITORY:TAG, or with @sha256:… behind or in place of the tag.
+// Reference names an artifact: oci://HOST/REPOSITORY:TAG, or with @sha256:… after or in place of the tag.
 type Reference struct {
 	Host       string // with its port, if it has one
 	Repository string
@@ -40,7 +40,7 @@ func Parse(text string) (Reference, error) {
 	return ref, nil
 }
 
-// String is what Parse reads.
+// String formats r as Parse reads it.
 func (r Reference) String() string {
 	text := config.RegistryScheme + r.name()
 	if r.Tag != "" {
@@ -63,7 +63,7 @@ func (r Reference) version() string {
 	return r.Tag
 }
 
-// signatures is where cosign keeps the signatures of the artifact with that digest.
+// signatures returns the tag under which cosign keeps the artifact's signatures.
 func (r Reference) signatures() string { return strings.Replace(r.Digest, ":", "-", 1) + ".sig" }
 
 // local reports whether the registry is on this machine.

@@ -13,20 +13,20 @@ import (
 	"parley/host/signature"
 )
 
-// What cosign names signatures by.
+// The media type and annotation that cosign uses for signatures.
 const (
 	payloadType         = "application/vnd.dev.cosign.simplesigning.v1+json"
 	signatureAnnotation = "dev.cosignproject.cosign/signature"
 )
 
-// Bounds of the signatures of an artifact: how many are looked at, the last ones, and how large their manifest is, with the certificates that
-// others keep there.
+// Limits on an artifact's signatures: how many of the latest are examined, and the size of their manifest, which may include other tools'
+// certificates.
 const (
 	maxSignatures         = 8
 	maxSignaturesManifest = 1 << 20
 )
 
-// signatures fetches those of a manifest in both of cosign's formats, as they travel with its module.
+// signatures fetches a manifest's signatures in both of cosign's formats, and converts them to the form that is stored with a module.
 func (r *repository) signatures(ctx context.Context, manifest []byte) ([]broker.ModuleSignature, error) {
 	tagged, tagError := r.tagged(ctx, manifest)
 	if tagError != nil && !Refused(tagError) {
@@ -49,7 +49,7 @@ func (r *repository) tagged(ctx context.Context, manifest []byte) ([]broker.Modu
 	for _, layer := range layers[max(0, len(layers)-maxSignatures):] {
 		made, err := base64.StdEncoding.DecodeString(layer.Annotations[signatureAnnotation])
 		if layer.MediaType != payloadType || err != nil || len(made) == 0 || layer.Size > signature.MaxPayloadBytes {
-			continue // something else that somebody keeps there
+			continue // a layer that is not a signature
 		}
 		payload, err := r.blob(ctx, layer)
 		if err != nil {
@@ -60,7 +60,7 @@ func (r *repository) tagged(ctx context.Context, manifest []byte) ([]broker.Modu
 	return all, nil
 }
 
-// signed are the layers under the tag of the signatures, none when there is no such tag.
+// signed returns the layers under the signature tag, or none if the tag does not exist.
 func (r *repository) signed(ctx context.Context) ([]ocispec.Descriptor, error) {
 	text, _, err := r.manifest(ctx, r.ref.signatures(), maxSignaturesManifest)
 	if errors.Is(err, broker.ErrUnknownModule) {
@@ -76,7 +76,7 @@ func (r *repository) signed(ctx context.Context) ([]ocispec.Descriptor, error) {
 	return m.Layers, nil
 }
 
-// Signed is an artifact as its signatures see it.
+// Signed is an artifact with its signatures, but without its module.
 type Signed struct {
 	Reference         // with its digest
 	SHA256     string // of the module, in hexadecimal
@@ -119,7 +119,7 @@ func (c Client) Sign(ctx context.Context, ref Reference, by *signature.Signer) (
 	return s, repo.sign(ctx, payload, made)
 }
 
-// sign writes the signatures of an artifact anew, with one more.
+// sign rewrites an artifact's signature manifest with one more signature.
 func (r *repository) sign(ctx context.Context, payload, made []byte) error {
 	layers, err := r.signed(ctx)
 	if err != nil && !Refused(err) {

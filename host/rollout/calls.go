@@ -13,7 +13,7 @@ import (
 // maxRecorded is how many bytes of requests and responses are kept of one attempt. A shadow does not repeat one with more.
 const maxRecorded = 1 << 20
 
-// recording has the HTTP calls and SQL statements of the attempt that counts, and answers a shadow from them. A shadow never calls out.
+// recording holds the HTTP calls and SQL statements of the real attempt, and replays them to a shadow. A shadow never calls out.
 type recording struct {
 	next       host.HTTPInterceptor // of the original invocation; may be nil
 	calls      []*recordedCall
@@ -33,7 +33,7 @@ type recordedCall struct {
 	replayed    bool
 }
 
-// record is the host.HTTPInterceptor of the attempt that counts.
+// record is the host.HTTPInterceptor of the real attempt.
 func (r *recording) record(req *host.HTTPRequest, live host.HTTPTransport) (host.HTTPTransport, error) {
 	if r.next != nil {
 		var err error
@@ -83,7 +83,7 @@ func (c *recordedCall) answer(ctx context.Context) (*host.HTTPResponse, error) {
 	return c.resp, c.err
 }
 
-// differences names the request bodies that differ, and http or sql if the shadow made a call more or less.
+// differences names the request bodies that differ, and http or sql if the shadow made more or fewer calls.
 func (r *recording) differences() []string {
 	if r.stopped != "" { // it had no chance to make the others
 		r.found.add(r.stopped)

@@ -10,9 +10,9 @@ import (
 	"parley/host"
 )
 
-// Canary is a host.Runner that gives a share of the units to a new version of a plugin, and the others to the one that runs. What the new version
-// fails at comes again at once, uncounted towards any limit, and the version that runs gets it; so does the rest of its conversation group from then
-// on. All methods are safe for concurrent use.
+// Canary is a host.Runner that gives a share of the units to a new plugin version, and the rest to the current one. A unit that the new version
+// fails is retried at once on the current version, without counting towards any limit, and its conversation group stays there. All methods are safe
+// for concurrent use.
 type Canary struct {
 	versions
 	share   Share
@@ -20,13 +20,13 @@ type Canary struct {
 	alarm   chan struct{}
 
 	canary, current tally
-	back            [Parts / 64]atomic.Uint64 // the parts that went back to the version that runs
+	back            [Parts / 64]atomic.Uint64 // bitmap of the group partitions that fell back to the current version
 
 	mu       sync.Mutex
-	backHere []uint16 // those of them that failed on this host, in order; protected by mu
+	backHere []uint16 // those that fell back because of this host, in order; protected by mu
 }
 
-// tally is a broker.Tally that many may count in.
+// tally is a broker.Tally that is safe for concurrent use.
 type tally struct{ units, failed atomic.Int64 }
 
 func (t *tally) add(failed bool) {
@@ -37,11 +37,12 @@ func (t *tally) add(failed bool) {
 }
 
 func (t *tally) get() broker.Tally {
-	failed := t.failed.Load() // before the units, so that there are never more
+	failed := t.failed.Load() // read first, so that failures never exceed units
 	return broker.Tally{Units: t.units.Load(), Failed: failed}
 }
 
-// NewCanary returns one that gives the share of, 0 to 1, to canary. Both are still the caller's to close, when the host has another Runner.
+// NewCanary returns a Canary that gives the fraction of (0 to 1) of the units to canary. The caller must close both runners once the host
+// no longer uses them.
 func NewCanary(current, canary host.Runner, of float64) *Canary {
 	return &Canary{
 		versions: versions{current, canary}, share: Share{Digest: canary.Digest(), Of: of}, alarm: make(chan struct{}, 1),
@@ -67,7 +68,7 @@ func (c *Canary) gets(inv *host.Invocation) bool {
 	return c.share.holds(part) && !c.wentBack(part)
 }
 
-// Run implements host.Runner. It lasts as long as that of one version, and longer by the start of the other when the canary does not start.
+// Run implements host.Runner. If the canary fails to start, the call also takes the time to run the current version.
 func (c *Canary) Run(ctx context.Context, inv *host.Invocation) host.Result {
 	if inv.Workflow.IsWorkflow() {
 		return c.runPinned(ctx, inv)
@@ -76,7 +77,7 @@ func (c *Canary) Run(ctx context.Context, inv *host.Invocation) host.Result {
 		if res := c.versions[1].Run(ctx, inv); !errors.Is(res.Fault, host.ErrNotStarted) {
 			return c.onTrial(res, inv.Unit)
 		}
-		c.fails(inv.Unit) // its handler was not entered, so the other may have the unit at once
+		c.fails(inv.Unit) // its handler never ran, so the current version can take the unit at once
 		inv.Digest = c.versions[0].Digest()
 		return c.versions[0].Run(ctx, inv)
 	}
@@ -105,12 +106,13 @@ func (c *Canary) runPinned(ctx context.Context, inv *host.Invocation) host.Resul
 	return res
 }
 
-// failed reports whether a handler failed, was postponed, or gave up messages. Both versions are judged alike, so an outage that hits both aborts nothing.
+// failed reports whether a handler failed, was postponed, or dead-lettered messages. Both versions are evaluated alike, so an outage that hits both aborts
+// nothing.
 func failed(s *broker.Settlement) bool {
 	return s.Verdict == broker.VerdictRollback || s.Verdict == broker.VerdictPostpone || broker.Buries(s)
 }
 
-// onTrial counts an attempt of the canary, and makes of it what a canary may do: it commits, or the other version gets the unit.
+// onTrial counts an attempt of the canary and limits its result: either it commits, or the current version gets the unit.
 func (c *Canary) onTrial(res host.Result, u *broker.Unit) host.Result {
 	s := &res.Settlement
 	if s.Verdict == broker.VerdictRelease {
@@ -121,7 +123,7 @@ func (c *Canary) onTrial(res host.Result, u *broker.Unit) host.Result {
 		s.Trial = true
 		return res
 	}
-	if s.Verdict == broker.VerdictPostpone { // the group stays, or an outage would leave the canary no traffic to recover with
+	if s.Verdict == broker.VerdictPostpone { // the group stays with the canary, or an outage would leave it no traffic to recover with
 		c.canary.add(true)
 		c.judge()
 		s.Trial = true
@@ -142,7 +144,8 @@ func (c *Canary) Refused(u *broker.Unit) {
 	c.fails(u)
 }
 
-// fails counts a failure of the canary, sends the group of u back, and stops the canary when this host has seen enough.
+// fails counts a canary failure, moves u's group back to the current version, and stops the canary if this host's
+// counts show that it is worse.
 func (c *Canary) fails(u *broker.Unit) {
 	c.canary.add(true)
 	if u.Group != "" {
@@ -155,7 +158,7 @@ func (c *Canary) fails(u *broker.Unit) {
 	c.judge()
 }
 
-// judge stops the canary when this host has seen enough, and raises the alarm.
+// judge stops the canary if this host's counts show that it is worse, and signals Alarm.
 func (c *Canary) judge() {
 	if Worse(c.canary.get(), c.current.get()) {
 		c.stopped.Store(true)
@@ -166,23 +169,23 @@ func (c *Canary) judge() {
 	}
 }
 
-// wentBack reports whether the groups of a part are with the version that runs for good.
+// wentBack reports whether the groups of a partition have fallen back to the current version for good.
 func (c *Canary) wentBack(part uint16) bool { return c.back[part/64].Load()&(1<<(part%64)) != 0 }
 
-// goBack sends them there, and reports whether they were not there yet.
+// goBack moves a partition to the current version, and reports whether that is a change.
 func (c *Canary) goBack(part uint16) bool {
 	bit := uint64(1) << (part % 64)
 	return c.back[part/64].Or(bit)&bit == 0
 }
 
-// SendBack has the groups of parts stay with the version that runs, since the canary failed at some of them on another host.
+// SendBack moves the given partitions to the current version, because the canary failed on them on another host.
 func (c *Canary) SendBack(parts []uint16) {
 	for _, part := range parts {
 		c.goBack(part)
 	}
 }
 
-// WentBack returns the parts that went back because of this host, without the first n of them.
+// WentBack returns the partitions that fell back because of this host, skipping the first n.
 func (c *Canary) WentBack(n int) []uint16 {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -192,8 +195,8 @@ func (c *Canary) WentBack(n int) []uint16 {
 // Counts returns what this host has counted of both versions.
 func (c *Canary) Counts() (canary, current broker.Tally) { return c.canary.get(), c.current.get() }
 
-// Alarm says that the canary has failed since somebody last heard of it.
+// Alarm returns a channel that is signalled when the canary has failed since the last receive.
 func (c *Canary) Alarm() <-chan struct{} { return c.alarm }
 
-// Stop has the version that runs get everything.
+// Stop routes all units to the current version.
 func (c *Canary) Stop() { c.stopped.Store(true) }

@@ -15,8 +15,8 @@ import (
 // maxFields is how many differences of one attempt are named.
 const maxFields = 10
 
-// Differences names the fields in which b ends a unit otherwise than a, at most ten: outcome, reason, or those of an effect, such as
-// effects[0].body.total, whose last part is a member of a JSON body. The texts of errors may differ.
+// Differences names up to ten fields in which settlement b differs from a: outcome, reason, or an effect's field such as
+// effects[0].body.total, whose last part is a member of a JSON body. Error texts are not compared.
 func Differences(a, b *broker.Settlement) []string {
 	d := differences{}
 	switch {
@@ -75,7 +75,7 @@ func (d *differences) structs(at string, a, b reflect.Value) {
 	}
 }
 
-// values names what differs inside of two values, as far as it can be told.
+// values records the paths at which two values differ, as precisely as possible.
 func (d *differences) values(at string, a, b reflect.Value) {
 	switch va := a.Interface().(type) {
 	case []byte:
@@ -92,7 +92,7 @@ func (d *differences) values(at string, a, b reflect.Value) {
 	d.add(at)
 }
 
-// bodies compares two bodies that differ in their bytes. Of two JSON documents their order and form do not count.
+// bodies compares two bodies whose bytes differ. For JSON, member order and formatting are ignored.
 func (d *differences) bodies(at string, a, b []byte) {
 	if bytes.Equal(a, b) {
 		return
@@ -119,7 +119,7 @@ func anyMap(m map[string]string) map[string]any {
 	return out
 }
 
-// snake is a Go name as JSON output has it: MessageID is message_id.
+// snake converts a Go name to its JSON name: MessageID becomes message_id.
 func snake(name string) string {
 	var out strings.Builder
 	runes := []rune(name)

@@ -1,13 +1,13 @@
-// Package rollout tries a new version of a plugin beside the one that runs. It owns which of the two gets a unit of work, when a canary is given
-// up, and what a shadow does otherwise.
+// Package rollout tries a new version of a plugin beside the current one. It decides which of the two gets a unit of work, when a canary is aborted, and
+// how a shadow's results differ.
 //
-// It may touch host, for which its Canary and its Shadow are runners like any other, and the vocabulary of package broker. It knows no Redis: cmd/runtime
-// adds up what the hosts count, and changes the deployment.
+// It depends on package host, to which Canary and Shadow are ordinary runners, and on the types of package broker. It does not use Redis: package deploy
+// adds up the hosts' counts and changes the deployment.
 //
 //	share.go       which units a canary gets                     pure rule
-//	judge.go       when it is given up                           pure rule
+//	judge.go       when it is aborted                            pure rule
 //	difference.go  what two attempts at a unit did differently   pure rule
-//	canary.go      a Runner that shares the attempts
-//	shadow.go      a Runner that has each attempt repeated without effects, and what it sees
-//	versions.go    what the host asks of Runners, asked of both versions
+//	canary.go      a Runner that splits the attempts
+//	shadow.go      a Runner that repeats each attempt without effects, and compares the results
+//	versions.go    the host's optional Runner interfaces, for both versions
 package rollout

@@ -6,16 +6,16 @@ import (
 	"parley/broker"
 )
 
-// When a canary is given up.
+// A canary is aborted when all of these conditions hold.
 const (
-	MinUnits  = 20   // it had at least so many units,
-	MinFailed = 5    // of which at least so many failed,
-	Margin    = 0.02 // which is a greater share than that of the version that runs, by more than this,
-	surprise  = 14   // and chance explains the difference less than once in a million times: e^−14
+	MinUnits  = 20   // it handled at least this many units
+	MinFailed = 5    // at least this many of them failed
+	Margin    = 0.02 // its failure rate exceeds the current version's by more than this
+	surprise  = 14   // the difference has a probability under one in a million (e^−14) of being chance
 )
 
-// Worse reports whether a canary fails so much more than the version that runs beside it that it is to be given up. It may be asked as often as one
-// likes: it takes into account that chance has many opportunities.
+// Worse reports whether a canary fails so much more than the current version that it should be aborted. It may be called repeatedly: its threshold
+// allows for multiple testing.
 func Worse(canary, current broker.Tally) bool {
 	if canary.Units < MinUnits || canary.Failed < MinFailed || canary.FailureShare() <= current.FailureShare()+Margin {
 		return false
@@ -23,12 +23,12 @@ func Worse(canary, current broker.Tally) bool {
 	return likelihood(canary)+likelihood(current)-likelihood(canary.Plus(current)) > surprise
 }
 
-// likelihood is the logarithm of how likely the counts are when the version fails as often as they say.
+// likelihood returns the log-likelihood of the counts at their own observed failure rate.
 func likelihood(t broker.Tally) float64 {
 	return logOf(t.Failed, t.Units) + logOf(t.Units-t.Failed, t.Units)
 }
 
-// logOf is n·ln(n/all), which is 0 where n is.
+// logOf returns n·ln(n/all), or 0 if n is 0.
 func logOf(n, all int64) float64 {
 	if n == 0 {
 		return 0

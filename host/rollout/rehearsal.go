@@ -12,10 +12,10 @@ import (
 	"parley/host"
 )
 
-// rehearsal is one attempt with all that its handler learned from outside, so that another version can make it again.
+// rehearsal records one attempt with all of its handler's outside inputs, so that another version can repeat it.
 type rehearsal struct {
-	inv     host.Invocation // of the attempt that counts
-	unit    broker.Unit     // as it was handed out
+	inv     host.Invocation // of the real attempt
+	unit    broker.Unit     // as it was delivered
 	effects host.EffectChecker
 	did     broker.Settlement
 	seed    [32]byte // of the random bytes
@@ -57,7 +57,7 @@ func (r *rehearsal) clock() time.Time {
 	return now
 }
 
-// keep notes how the attempt ended. What is staged is the host's from now on, which adds to it.
+// keep records the attempt's settlement. It copies the effects, since the host goes on to modify them.
 func (r *rehearsal) keep(s *broker.Settlement) {
 	r.did = *s
 	r.did.Effects = slices.Clone(s.Effects)
@@ -67,7 +67,7 @@ func (r *rehearsal) keep(s *broker.Settlement) {
 	}
 }
 
-// again is the invocation for the other version.
+// again returns the invocation for the shadow version.
 func (r *rehearsal) again() *host.Invocation {
 	inv := r.inv
 	inv.Unit, inv.Progress, inv.Output = &r.unit, nil, nil
@@ -81,7 +81,7 @@ func (r *rehearsal) again() *host.Invocation {
 	return &inv
 }
 
-// recorder answers as the broker does, and keeps the answers.
+// recorder forwards calls to the broker and records the answers.
 type recorder struct{ r *rehearsal }
 
 // NewHandle implements host.EffectChecker.
@@ -102,7 +102,8 @@ func (rec recorder) CheckEffect(ctx context.Context, unit *broker.Unit, eff *bro
 	return err
 }
 
-// player gives the answers again. What the broker did not refuse then goes through: it is not asked again, since the unit may have ended.
+// player replays the recorded answers. Any effect that the broker did not reject is accepted without asking again, since the unit may
+// have ended.
 type player struct {
 	r       *rehearsal
 	handles []string

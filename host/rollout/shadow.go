@@ -11,12 +11,12 @@ import (
 	"parley/host"
 )
 
-// waitingRehearsals is how many attempts wait for a shadow. What is more is not repeated.
+// waitingRehearsals is how many attempts may queue for a shadow. Further ones are skipped.
 const waitingRehearsals = 16
 
-// Shadow is a host.Runner whose attempts a new version of the plugin repeats, one at a time, behind them: on the same unit with the same state, and it reads
-// the same time and the same random bytes. Nothing that it does goes anywhere; what it does otherwise is counted. It never holds up an
-// attempt: what it has no time for is left out. All methods are safe for concurrent use.
+// Shadow is a host.Runner that lets a new plugin version repeat each attempt afterwards, one at a time, with the same unit, state, clock and random bytes.
+// The shadow's effects are discarded and its differences are counted. It never delays an attempt, and skips those that it has no time for. All methods are
+// safe for concurrent use.
 type Shadow struct {
 	versions
 	waiting chan *rehearsal
@@ -25,7 +25,7 @@ type Shadow struct {
 	counts broker.Trial // protected by mu
 }
 
-// NewShadow returns one in which shadow repeats what current does, while somebody calls Rehearse. Both are still the caller's to close.
+// NewShadow returns a Shadow in which shadow repeats current's attempts while Rehearse runs. The caller must close both runners.
 func NewShadow(current, shadow host.Runner) *Shadow {
 	return &Shadow{
 		versions: versions{current, shadow}, waiting: make(chan *rehearsal, waitingRehearsals),
@@ -83,7 +83,8 @@ func (s *Shadow) Rehearse(ctx context.Context) {
 	}
 }
 
-// compare counts one repeated attempt. A version that does not start has another outcome; one that the broker did not answer has none.
+// compare counts one repeated attempt. A shadow that fails to start counts as a different outcome; one that the broker did not answer
+// is not compared.
 func (s *Shadow) compare(r *rehearsal, res *host.Result) {
 	if res.Settlement.Verdict == broker.VerdictRelease && !errors.Is(res.Fault, host.ErrNotStarted) {
 		s.leaveOut()
@@ -109,7 +110,7 @@ func (s *Shadow) compare(r *rehearsal, res *host.Result) {
 	}
 }
 
-// Hider is a host.Runner with secrets. A Shadow has it take them out of the names of fields, which handlers choose.
+// Hider is a host.Runner with secrets. A Shadow uses it to redact field names, which handlers choose.
 type Hider interface {
 	// Hide returns text without secrets.
 	Hide(text string) string
@@ -118,7 +119,7 @@ type Hider interface {
 // maxFieldBytes is how much of the name of a field is kept.
 const maxFieldBytes = 200
 
-// shown are the names of fields as they may be stored: without secrets, short, and each once.
+// shown prepares field names for storage: redacted, truncated and deduplicated.
 func (s *Shadow) shown(fields []string) []string {
 	var d differences
 	for _, name := range fields {
@@ -127,7 +128,7 @@ func (s *Shadow) shown(fields []string) []string {
 				name = h.Hide(name)
 			}
 		}
-		if len(name) > maxFieldBytes { // only now: half of a secret would not be found
+		if len(name) > maxFieldBytes { // truncate only after redacting, since half of a secret would not be found
 			name = strings.ToValidUTF8(name[:maxFieldBytes], "") + "…"
 		}
 		d.add(name)
@@ -147,12 +148,12 @@ func (s *Shadow) Take() broker.Trial {
 // pastReadings is how many readings of the clock are kept of an attempt.
 const pastReadings = 1000
 
-// clockOf gives the times that were read before, and from the end of them on goes on with now.
+// clockOf replays recorded clock readings, and then continues in real time from the last one.
 type clockOf struct {
 	now   func() time.Time
 	times []time.Time
 	next  int
-	since time.Time // when it went on by itself
+	since time.Time // when the recorded readings ran out
 }
 
 func (c *clockOf) read() time.Time {

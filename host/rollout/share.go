@@ -2,18 +2,18 @@ package rollout
 
 import "parley/broker"
 
-// Parts is how many parts conversation groups and sessions are divided into. A part is on one version as a whole.
+// Parts is the number of partitions into which conversation groups and sessions are hashed. A whole partition is on one version.
 const Parts = 1 << 16
 
 // Share says which units a canary gets.
 type Share struct {
-	Digest string  // of the canary: another one gets other groups
+	Digest string  // of the canary; each canary gets different groups
 	Of     float64 // the share of all units, 0 to 1. When it grows, the groups that were on the canary stay there
 }
 
-// Part returns the part that a conversation group or session belongs to. All hosts agree on it.
+// Part returns the partition that a conversation group or session belongs to. All hosts agree on it.
 func (s Share) Part(group string) uint16 {
-	h := uint64(14695981039346656037) // FNV-1a, of which the last step mixes the upper bits too
+	h := uint64(14695981039346656037) // FNV-1a, with a final step that also mixes the upper bits
 	for _, text := range [2]string{s.Digest, group} {
 		for i := range len(text) {
 			h = (h ^ uint64(text[i])) * 1099511628211
@@ -23,17 +23,17 @@ func (s Share) Part(group string) uint16 {
 	return uint16((h ^ h>>33) >> 48)
 }
 
-// holds reports whether the canary gets the part.
+// holds reports whether the canary gets the partition.
 func (s Share) holds(part uint16) bool { return float64(part) < s.Of*Parts }
 
-// holdsPlain reports whether the canary gets the plain message with that number. By the golden ratio the share is the same in every stretch of
-// numbers, also in those of each second or tenth message.
+// holdsPlain reports whether the canary gets the plain message with that sequence number. Golden-ratio hashing keeps the share even in every
+// range of numbers, and also among every second or tenth message.
 func (s Share) holdsPlain(number int64) bool {
 	return s.holds(uint16(uint64(number) * 0x9e3779b97f4a7c15 >> 48))
 }
 
-// mayTry reports whether a canary may get the unit of this attempt at all. What has failed before goes to the version that runs: so a canary has one
-// attempt at a message. In a dead-letter queue nothing counts attempts.
+// mayTry reports whether a canary is eligible for this attempt. Retries go to the current version, so a canary gets one attempt per message.
+// Dead-letter queues are excluded, since they do not count attempts.
 func mayTry(queue string, attempt int) bool {
 	return attempt == 1 && broker.ParsePath(queue).Sub == broker.SubNone
 }

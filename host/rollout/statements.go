@@ -9,7 +9,7 @@ import (
 	"parley/host"
 )
 
-// recordedStatement is an SQL statement of the attempt that counts, with its answer.
+// recordedStatement is an SQL statement of the real attempt, with its answer.
 type recordedStatement struct {
 	host.SQLStatement
 	result   *host.SQLResult

@@ -18,10 +18,10 @@ import (
 	"parley/broker"
 )
 
-// MaxKeyBytes is more than a file with keys has.
+// MaxKeyBytes is the size limit of a key file.
 const MaxKeyBytes = 64 << 10
 
-// How to make a pair of keys, for whoever has none that counts.
+// remedy tells users without a usable key how to generate a key pair.
 const remedy = "generate one with openssl genpkey -algorithm ed25519 -out parley.key, and its public key with openssl pkey -in parley.key -pubout -out parley.pub"
 
 // Key is a public key.
@@ -30,10 +30,10 @@ type Key struct {
 	public crypto.PublicKey
 }
 
-// Name is the file that the key is from.
+// Name returns the name of the key's file.
 func (k Key) Name() string { return k.name }
 
-// ParseKeys returns the public keys in text, which is PEM and has one at least. name is the file, for errors. They are ErrInvalid.
+// ParseKeys returns the public keys in PEM text, which must hold at least one. name is the file's name for errors, which are ErrInvalid.
 func ParseKeys(name string, text []byte) ([]Key, error) {
 	var keys []Key
 	for block, rest := pem.Decode(text); block != nil; block, rest = pem.Decode(rest) {
@@ -55,7 +55,7 @@ func ParseKeys(name string, text []byte) ([]Key, error) {
 	return keys, nil
 }
 
-// usable refuses keys of other kinds.
+// usable rejects unsupported key types.
 func usable(name string, public any) error {
 	kind := fmt.Sprintf("%T", public)
 	switch k := public.(type) {
@@ -70,7 +70,7 @@ func usable(name string, public any) error {
 	return broker.ErrInvalid.With("%s has an unsupported key type (%s): use ed25519 or ECDSA on P-256; %s", name, strings.TrimPrefix(kind, "*"), remedy)
 }
 
-// Verifies reports whether signature is that of message by this key. cosign signs with ed25519 in two ways, of which both count.
+// Verifies reports whether signature is a valid signature of message by this key. It accepts both of cosign's ed25519 variants.
 func (k Key) Verifies(message, signature []byte) bool {
 	switch public := k.public.(type) {
 	case ed25519.PublicKey:
@@ -89,8 +89,8 @@ type Signer struct {
 	key  crypto.Signer
 }
 
-// ParseSigner returns the private key in text: PKCS #8 or SEC 1 in PEM, or one that cosign has encrypted with password. name is the file, for
-// errors. They are ErrInvalid.
+// ParseSigner returns the private key in text: PKCS #8 or SEC 1 in PEM, or one that cosign has encrypted with password. name is the file's
+// name for errors, which are ErrInvalid.
 func ParseSigner(name string, text []byte, password string) (*Signer, error) {
 	block, rest := pem.Decode(text)
 	if block != nil && block.Type == "EC PARAMETERS" { // openssl ecparam writes them in front
@@ -134,7 +134,7 @@ func (s *Signer) Key() Key { return Key{s.name, s.key.Public()} }
 func (s *Signer) Sign(message []byte) ([]byte, error) {
 	sum := sha256.Sum256(message)
 	signed, options := sum[:], crypto.SignerOpts(crypto.SHA256)
-	if _, ok := s.key.(ed25519.PrivateKey); ok { // it takes the message as it is
+	if _, ok := s.key.(ed25519.PrivateKey); ok { // ed25519 signs the message itself, not a digest
 		signed, options = message, crypto.Hash(0)
 	}
 	signature, err := s.key.Sign(rand.Reader, signed, options)

@@ -12,10 +12,11 @@ import (
 // ModuleType is the media type of a module in a registry.
 const ModuleType = "application/wasm"
 
-// MaxManifestBytes is the greatest manifest that is read: a signature of it travels with the module.
+// MaxManifestBytes is the largest manifest that is read, since it is stored with the module's signature.
 const MaxManifestBytes = 16 << 10
 
-// ModuleIn returns what a manifest says of its module. The error goes on behind the name of the artifact, and says that it has no module, or several.
+// ModuleIn returns the descriptor of the module in a manifest. It fails if there is none, or several; the error text is phrased to follow the
+// artifact's name.
 func ModuleIn(manifest []byte) (ocispec.Descriptor, error) {
 	var m struct {
 		ocispec.Manifest

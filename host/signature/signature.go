@@ -13,7 +13,7 @@ import (
 	"parley/broker"
 )
 
-// Bounds of what is signed beside a module, and of a file with signatures.
+// Size limits of a signed payload, and of a signature file.
 const (
 	MaxPayloadBytes = 16 << 10
 	MaxFileBytes    = 1 << 20
@@ -22,7 +22,7 @@ const (
 // payloadType is what cosign calls such a payload.
 const payloadType = "cosign container image signature"
 
-// payload is what is signed of an artifact in a registry.
+// payload is the document that cosign signs for an artifact in a registry.
 type payload struct {
 	Critical struct {
 		Identity struct {
@@ -36,27 +36,27 @@ type payload struct {
 	Optional map[string]any `json:"optional"`
 }
 
-// Payload is what to sign of the manifest with that digest (sha256:…) in a repository (host/name).
+// Payload returns the document to sign for the manifest with that digest (sha256:…) in a repository (host/name).
 func Payload(repository, digest string) []byte {
 	var p payload
 	p.Critical.Identity.Reference, p.Critical.Image.Digest, p.Critical.Type = repository, digest, payloadType
-	text, _ := json.Marshal(p) // texts only
+	text, _ := json.Marshal(p) // cannot fail: it has only strings
 	return text
 }
 
-// DigestOf is how a registry names bytes.
+// DigestOf returns the OCI digest of data.
 func DigestOf(data []byte) string {
 	sum := sha256.Sum256(data)
 	return "sha256:" + hex.EncodeToString(sum[:])
 }
 
-// Module is what signatures are compared with.
+// Module is the subject against which signatures are verified.
 type Module struct {
 	SHA256 string // in hexadecimal
-	Code   []byte // nil: only signatures in a registry can hold
+	Code   []byte // nil: only registry signatures can be verified
 }
 
-// signed is what s is a signature of, nil when that is no word about the module.
+// signed returns the bytes that s signs, or nil if they do not refer to the module.
 func signed(m Module, s *broker.ModuleSignature) []byte {
 	if s.Payload == nil {
 		return m.Code
@@ -76,7 +76,7 @@ func payloadSigns(text, manifest []byte) bool {
 	return json.Unmarshal(text, &p) == nil && p.Critical.Type == payloadType && p.Critical.Image.Digest == DigestOf(manifest)
 }
 
-// Check returns the key by which one of the signatures holds for a module. ErrUntrusted: none does.
+// Check returns the key that verifies one of a module's signatures, or ErrUntrusted if none does.
 func Check(m Module, signatures []broker.ModuleSignature, keys []Key) (Key, error) {
 	for i := range signatures {
 		message := signed(m, &signatures[i])
@@ -100,8 +100,8 @@ func Check(m Module, signatures []broker.ModuleSignature, keys []Key) (Key, erro
 		broker.ShortDigest(m.SHA256), strings.Join(slices.Compact(names), ", "))
 }
 
-// Format writes signatures as the file beside a module has them, one a line: that of the module itself in base64, as cosign sign-blob does, and
-// one from a registry as JSON with what it needs.
+// Format encodes signatures for the file beside a module, one per line: a signature of the module itself in base64, as cosign sign-blob does,
+// and a registry signature as JSON with its payload and manifest.
 func Format(signatures []broker.ModuleSignature) []byte {
 	var b bytes.Buffer
 	for i := range signatures {
@@ -110,12 +110,12 @@ func Format(signatures []broker.ModuleSignature) []byte {
 			b.WriteString(base64.StdEncoding.EncodeToString(s.Signature) + "\n")
 			continue
 		}
-		_ = json.NewEncoder(&b).Encode(s) // bytes only, into memory
+		_ = json.NewEncoder(&b).Encode(s) // cannot fail: it writes byte slices to memory
 	}
 	return b.Bytes()
 }
 
-// Parse reads what Format has written, or cosign sign-blob with --output-signature or --bundle. The error says which line is no signature.
+// Parse reads what Format has written, or cosign sign-blob with --output-signature or --bundle. The error says which line is malformed.
 func Parse(text []byte) ([]broker.ModuleSignature, error) {
 	if all, err := ParseBundle(text, nil); err == nil {
 		return all, nil

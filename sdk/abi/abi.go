@@ -1,12 +1,12 @@
-// Package abi is version 1 of the contract between a handler module and its host, as Go constants: the import module, the
-// exports, the numbers of fields and results, and the functions with their parameters. docs/reference/abi.md explains each of them.
+// Package abi is version 1 of the contract between a handler module and its host, as Go constants: the import module, the exports, the
+// numbers of fields and results, and the functions with their parameters. docs/reference/abi.md explains each of them.
 //
 // Numbers and names never change their meaning; later versions of Parley add new ones.
 //
-// The package owns these names and numbers and imports nothing. The SDK calls the host by them, and package host/guest answers by them.
+// The package imports nothing. The SDK and package host/guest both use it.
 package abi
 
-// Names of what host and guest call each other by.
+// Names of the import module and of the exports.
 const (
 	Module     = "parley_v1"     // import module of every function of the table
 	Handle     = "parley_handle" // exported function () -> i32 that handles one unit of work
@@ -47,7 +47,7 @@ const (
 	PartChunk   uint32 = 3 // the next bytes of the response body; reading it makes the call stream
 )
 
-// Standard properties: what the sender says in words that other systems know too; empty when it did not. For message_field and send_field.
+// Standard properties: well-known headers set by the sender, empty if unset. For message_field and send_field.
 const (
 	FieldContentType      uint32 = 20 // what the body is, such as application/json
 	FieldCorrelationID    uint32 = 21 // what the message belongs to: of an answer, the id of the question

@@ -6,9 +6,9 @@ import (
 	"unicode/utf8"
 )
 
-// A property list is how a map of properties crosses the border: for each property the length of its name (4 bytes,
-// little-endian), the name, the length of its value (4 bytes, little-endian), the value. Nothing stands between them. The
-// host writes them sorted by name.
+// A property list encodes a map of properties between host and guest: for each property the length of its name (4 bytes,
+// little-endian), the name, the length of its value (4 bytes, little-endian) and the value, without separators. The host
+// writes them sorted by name.
 
 // PriorityProperty gives a job a priority from 1 to 10, in the property list of the send that starts it.
 const PriorityProperty = "parley.priority"
@@ -32,8 +32,8 @@ func AppendProperty(list []byte, name, value string) []byte {
 	return append(list, value...)
 }
 
-// ParseProperties calls add for each property of list. It reports false when list is no property list; add may then have
-// been called for its first properties. name and value lie inside list.
+// ParseProperties calls add for each property of list. It reports false if list is malformed; add may then have been
+// called for its first properties. name and value point into list.
 func ParseProperties(list []byte, add func(name, value []byte)) bool {
 	for len(list) > 0 {
 		name, rest, ok := cutSized(list)

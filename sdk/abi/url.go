@@ -2,8 +2,8 @@ package abi
 
 import "strings"
 
-// EscapePath percent-encodes the bytes that may not stand in the path of a URL, such as | and those outside ASCII, and leaves existing escapes as
-// they are. Given a path with such a byte, net/url would decode all its escapes and encode it again, which turns %2F into a slash.
+// EscapePath percent-encodes the bytes that are not allowed in the path of a URL, such as | and those outside ASCII, and leaves existing escapes
+// as they are. Given a path with such a byte, net/url would decode all its escapes and encode it again, which turns %2F into a slash.
 func EscapePath(path string) string {
 	const digits = "0123456789ABCDEF"
 	escaped := make([]byte, 0, len(path))

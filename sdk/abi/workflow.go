@@ -38,7 +38,8 @@ const CausePrefix = "\x00cause:"
 
 const instructionHeader = 24
 
-// Append encodes i behind b: kind, function, command and the length of the text as 32 bits each, the time as 64, all little-endian, then text and data.
+// Append appends the encoding of i to b: kind, function, command and the length of the text as 32 bits each, the time as 64, all little-endian, then
+// text and data.
 func (i *Instruction) Append(b []byte) []byte {
 	for _, n := range [...]uint32{i.Kind, i.Function, i.Command, uint32(len(i.Text))} {
 		b = binary.LittleEndian.AppendUint32(b, n)

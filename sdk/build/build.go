@@ -1,16 +1,14 @@
 // Package build compiles Go plugin folders with the stock Go toolchain.
 //
-// A plugin inside the module parley is compiled where it is. One that lives
-// elsewhere needs no download: the sources of the SDK are in this binary, and
-// the compiler is shown them, by an overlay, as the plugin's module parley. The
+// A plugin inside the module parley is compiled where it is. One that lives elsewhere needs no download: the sources of
+// the SDK are in this binary, and the compiler is shown them, by an overlay, as the plugin's module parley. The
 // plugin's folder is never written to.
 //
-// A program with a main function of its own and without the SDK becomes a WASI
-// command. In both kinds, net/http is connected to the host.
+// A program with a main function of its own and without the SDK becomes a WASI command. In both kinds, net/http is
+// connected to the host.
 //
-// It starts the go command and writes to a temporary folder and to the module
-// that was asked for. The command parley calls it, and tests that need a
-// plugin.
+// It runs the go command, and writes only to a temporary folder and the output module. The parley command and tests use
+// it.
 package build
 
 import (
@@ -43,10 +41,8 @@ func Build(ctx context.Context, dir, out string) error {
 	return nil
 }
 
-// Compile compiles the main package in dir to a WebAssembly module. The same
-// sources and toolchain give the same bytes. An error of the compiler is
-// returned with the first of the compiler's own words, on one line;
-// ErrNoToolchain when there is no go command.
+// Compile compiles the main package in dir to a WebAssembly module. The same sources and toolchain give the same bytes.
+// A compile error has the compiler's first lines, joined into one. Without a go command it returns ErrNoToolchain.
 func Compile(ctx context.Context, dir string) ([]byte, error) {
 	root, err := folder(dir)
 	if err != nil {
@@ -69,7 +65,7 @@ func Compile(ctx context.Context, dir string) ([]byte, error) {
 	return wasm, nil
 }
 
-// folder is the real path of dir, by which the toolchain tells modules.
+// folder returns the real path of dir, by which the toolchain identifies modules.
 func folder(dir string) (string, error) {
 	abs, err := filepath.Abs(dir)
 	if err != nil {
@@ -88,7 +84,7 @@ func folder(dir string) (string, error) {
 	return root, nil
 }
 
-// Replace writes a file so that nobody ever sees half of it.
+// Replace writes a file atomically.
 func Replace(path string, data []byte) error {
 	if _, err := os.Readlink(path); err == nil {
 		_ = os.Remove(path) // a link is replaced, not followed; WriteFile reports one that remains
@@ -96,10 +92,10 @@ func Replace(path string, data []byte) error {
 	return atomicwriter.WriteFile(path, data, 0o644)
 }
 
-// shownLines is how much of the compiler's complaint an error of one line can hold.
+// shownLines is how many lines of compiler output a one-line error shows.
 const shownLines = 4
 
-// firstLines is what an error of one line can hold of the compiler's words.
+// firstLines joins the first lines of the compiler's output into one.
 func firstLines(said string, err error) string {
 	var lines []string
 	for line := range strings.Lines(said) {
@@ -119,7 +115,7 @@ func firstLines(said string, err error) string {
 // maxModFile is far above the size of any go.mod.
 const maxModFile = 1 << 20
 
-// readModFile reads a go.mod that came with a plugin, and may be anything.
+// readModFile reads a plugin's go.mod, which is untrusted input.
 func readModFile(name string) ([]byte, error) {
 	f, err := os.Open(name)
 	if err != nil {
@@ -133,8 +129,7 @@ func readModFile(name string) ([]byte, error) {
 	return text, err
 }
 
-// overlay is where the compiler finds what it shall see in the place of other
-// files, or where there are none.
+// overlay is a go build -overlay map, from the paths that the compiler sees to the files that hold their content.
 type overlay map[string]string
 
 // add gives the file at path that content. It stores it in temp, under the same base name.
@@ -143,8 +138,7 @@ func (o overlay) add(temp, path, content string) error {
 	return os.WriteFile(o[path], []byte(content), 0o600)
 }
 
-// prepare returns what the compiler has to see besides the package in dir.
-// Everything it writes lies in temp.
+// prepare returns the overlay that the package in dir needs. It writes only to temp.
 func prepare(ctx context.Context, dir, temp string) (overlay, error) {
 	mod, err := moduleFile(dir)
 	if err != nil {
@@ -175,7 +169,7 @@ func prepare(ctx context.Context, dir, temp string) (overlay, error) {
 // module. A path that is the same everywhere makes the same bytes everywhere.
 const sdkFolder = ".parley-sdk"
 
-// writeSDK writes the module of the SDK to dir, and shows its files under seen.
+// writeSDK writes the SDK's module to dir, and overlays its files at the path seen.
 func writeSDK(dir, seen string, shown overlay) error {
 	for name, text := range Module() {
 		to := filepath.Join(dir, filepath.FromSlash(name))
@@ -190,7 +184,7 @@ func writeSDK(dir, seen string, shown overlay) error {
 	return nil
 }
 
-// replacesSDK reports whether a go.mod says itself where the SDK is.
+// replacesSDK reports whether a go.mod has its own replace directive for the SDK.
 func replacesSDK(text []byte) bool {
 	for line := range strings.Lines(string(text)) {
 		fields := strings.Fields(strings.TrimPrefix(strings.TrimSpace(line), "replace "))

@@ -17,7 +17,7 @@ type compiler struct {
 	isCommand bool // build a WASI command, not a handler
 }
 
-// compileToFit compiles the package, and once more if the result shows that it needs something else, or less.
+// compileToFit compiles the package, and recompiles it if the result shows that it needs other build settings.
 func (c *compiler) compileToFit(ctx context.Context) ([]byte, error) {
 	program, err := c.inspect(ctx)
 	if err != nil {

@@ -5,8 +5,8 @@ import "bytes"
 // withoutJSON is the build tag that leaves Message.JSON out of the SDK, and with it encoding/json.
 const withoutJSON = "parley_without_json"
 
-// carriesJSON reports whether a module has encoding/json only because the SDK imports it. The linker leaves out what is never called, but
-// not what packages do when they start, and a small plugin would be larger by 180 KB for nothing.
+// carriesJSON reports whether a module has encoding/json only because the SDK imports it. The linker leaves out unused functions but not
+// package initializers, which would add 180 KB to a small plugin.
 func carriesJSON(wasm []byte) bool {
 	if !bytes.Contains(wasm, []byte("encoding/json.init\x00")) {
 		return false

@@ -14,7 +14,7 @@ const sdkModule = "parley"
 // goVersion is the language version of the SDK.
 const goVersion = "1.24"
 
-// otherLanguages is the file with the SDKs of other languages, of which a plugin in Go has no use.
+// otherLanguages is the file that embeds the SDKs of other languages, which a Go plugin does not need.
 const otherLanguages = "languages.go"
 
 // Module returns the SDK as a Go module of its own, named parley: the content of its files by their path, with slashes. A plugin that has

@@ -72,7 +72,8 @@ type fatal struct{ error }
 
 func (f fatal) Unwrap() error { return f.error }
 
-// Fatal marks the error of a step as one that no retry mends. The step fails at once, and Step returns it in an *Error. Fatal(nil) is nil.
+// Fatal marks the error of a step as one that no retry can fix. The step fails at once, and Step returns it in an *Error. Fatal(nil) is
+// nil.
 func Fatal(err error) error {
 	if err == nil {
 		return nil

@@ -48,7 +48,7 @@ func StepWith[T any](w *Workflow, name string, o StepOptions, body func(*Context
 	var result T
 	data, err := w.await(id, name)
 	if err == nil {
-		if err := decode(data, &result); err != nil { // a change of the code, which must not start the undo steps
+		if err := decode(data, &result); err != nil { // the code has changed, which must not trigger the undo steps
 			w.reject(fmt.Errorf("the recorded result of step %q no longer fits its type: %w", name, err))
 		}
 	}
@@ -61,7 +61,7 @@ func (w *Workflow) Undo(name string, body func(*Context) error) {
 	w.UndoWith(name, StepOptions{}, body)
 }
 
-// UndoWith is Undo with a timeout or a backoff of its own. It takes no Attempts, because an undo step is never given up.
+// UndoWith is Undo with a timeout or a backoff of its own. It takes no Attempts, because an undo step is retried without a limit.
 func (w *Workflow) UndoWith(name string, o StepOptions, body func(*Context) error) {
 	if o.Attempts != 0 {
 		w.reject(fmt.Errorf("undo %q has Attempts, but an undo step is never given up; remove the option", name))

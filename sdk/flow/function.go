@@ -143,7 +143,7 @@ func (w *Workflow) abort(err error) {
 	runtime.Goexit()
 }
 
-// reject is abort for a fault that no retry helps. The job becomes a dead letter at once.
+// reject is abort for a fault that no retry can fix. The job becomes a dead letter at once.
 func (w *Workflow) reject(err error) {
 	w.mu.Lock()
 	if w.state == running {
@@ -202,7 +202,7 @@ func (w *Workflow) await(id uint32, name string) ([]byte, error) {
 	return outcome.Data, nil
 }
 
-// feed stores an outcome, and runs the function on if it waits for that one.
+// feed stores an outcome, and resumes the function if it waits for that one.
 func (w *Workflow) feed(ctx context.Context, outcome abi.Instruction) error {
 	w.mu.Lock()
 	w.clock = outcome.Time

@@ -21,7 +21,7 @@ func Handler[I, O any](function func(*Workflow, I) (O, error)) func(*sdk.Unit, s
 	}
 }
 
-// ofPlugin is shared by all workflows, because the host has any of them drop the functions of the others.
+// ofPlugin is shared by all workflows, because the host may tell any of them to drop another's suspended function.
 var ofPlugin = functions{suspended: map[uint32]*Workflow{}}
 
 // pluginHost is the Host behind the ABI.

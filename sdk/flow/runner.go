@@ -118,7 +118,7 @@ func (r *Runner) keep(handle uint32, w *Workflow) {
 		return
 	}
 	w.mu.Lock()
-	w.host = nil // it has the attempt's messages
+	w.host = nil // do not retain the attempt's messages
 	w.mu.Unlock()
 	r.mu.Lock()
 	defer r.mu.Unlock()

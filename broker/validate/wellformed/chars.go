@@ -45,7 +45,7 @@ func isReference(text string) bool {
 	return err == nil && n <= utf8.MaxRune && isChar(rune(n))
 }
 
-// xmlCharacters refuses the characters XML forbids everywhere, also in comments, where the decoder does not look.
+// xmlCharacters rejects the characters XML forbids everywhere, also in comments, where the decoder does not look.
 func xmlCharacters(body []byte) error {
 	for i := 0; i < len(body); {
 		r, size := rune(body[i]), 1

@@ -5,7 +5,7 @@
 // encoding/xml in strict mode; what that decoder lets through is checked here: exactly one root element and nothing but
 // comments, processing instructions and white space around it; an XML declaration only at the very start; no attribute
 // twice, by name or by namespace; white space between attributes; every namespace prefix declared; no character outside
-// XML's range, written out or as a reference; no byte that is not UTF-8. A document type declaration is refused whole,
+// XML's range, written out or as a reference; no byte that is not UTF-8. A document type declaration is rejected whole,
 // with or without an internal subset, so there are no entities but the five of XML itself and nothing can be expanded
 // (XML bombs) or fetched (external entities).
 //

@@ -80,7 +80,7 @@ func (d *document) endElement(t xml.EndElement) error {
 }
 
 // declare puts the prefixes that t declares into scope and returns the bindings that they shadow. A prefix declared
-// twice is an attribute that occurs twice, which names refuses.
+// twice is an attribute that occurs twice, which names rejects.
 func (d *document) declare(t xml.StartElement) (hidden []binding, err error) {
 	for _, a := range t.Attr {
 		prefix := ""

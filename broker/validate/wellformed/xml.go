@@ -105,7 +105,7 @@ func (d *document) token() (done bool, err error) {
 	return false, nil
 }
 
-// isDirective reports whether a document type declaration or the like begins here. It is refused before the decoder
+// isDirective reports whether a document type declaration or the like begins here. It is rejected before the decoder
 // reads it.
 func (d *document) isDirective() bool {
 	rest := d.body[d.start:]

@@ -77,7 +77,7 @@ const (
 	// inRegisters is how many locals a block may set before its end has a cost.
 	inRegisters = 32
 
-	// A non-leaf function is charged 1/frameShare of its cost beyond the first stretch on entry. That code may never run, but each of
-	// its values may take a stack slot in the frame. So recursion cannot use much stack between two checks.
+	// frameShare: a non-leaf function is charged 1/frameShare of its cost beyond the first stretch on entry. That code may never run,
+	// but each of its values may take a stack slot in the frame. So recursion cannot use much stack between two checks.
 	frameShare = 4
 )

@@ -12,7 +12,7 @@
 //   - One imported function [CheckpointModule].[CheckpointName] of type () -> (), the last of the imports.
 //   - Where there was a start function, the exported function [StartExport] in its place.
 //
-// The names lie in a reserved space: a module that uses an import module or export name "__rt" or "__rt.…" is refused, and so is every index
+// The names lie in a reserved space: a module that uses an import module or export name "__rt" or "__rt.…" is rejected, and so is every index
 // that is valid only after the rewriting. A guest can therefore neither read nor write its counter.
 //
 // # What the embedder does

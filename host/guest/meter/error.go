@@ -5,7 +5,7 @@ import (
 	"fmt"
 )
 
-// Why a module is refused; errors.Is finds them in the error of Rewrite.
+// Why a module is rejected; errors.Is finds them in the error of Rewrite.
 var (
 	// ErrMalformed: the bytes are not a valid WebAssembly module.
 	ErrMalformed = errors.New("malformed module")
@@ -21,7 +21,7 @@ var (
 	ErrCostly = errors.New("too costly to compile")
 )
 
-// Error says where and why a module was refused.
+// Error says where and why a module was rejected.
 type Error struct {
 	Kind    error  // one of the Err… values of this package
 	Section string // name of the section, or "header" outside any section

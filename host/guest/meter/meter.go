@@ -8,7 +8,7 @@ import (
 // Version changes whenever the same input and options would give other bytes or another count of units.
 const Version = 3
 
-// Names of what a rewritten module has in addition. Modules that use a reserved name themselves are refused.
+// Names of what a rewritten module has in addition. Modules that use a reserved name themselves are rejected.
 const (
 	CounterExport    = "__rt.counter"         // exported mutable i64 global: units left
 	StartExport      = "__rt.start"           // exported function () -> () in place of a start function; only where there was one
@@ -24,7 +24,7 @@ const DefaultTableElements = 1 << 20
 // Options configures Rewrite. Hosts set only DetachPassiveData.
 type Options struct {
 	// TableElements bounds the number of elements of all own tables of the module together, now and after any table.grow, because
-	// a memory limit does not count them. A module that declares more is refused; growth beyond it fails as the specification
+	// a memory limit does not count them. A module that declares more is rejected; growth beyond it fails as the specification
 	// allows (table.grow returns -1). Defaults to [DefaultTableElements].
 	TableElements uint32
 
@@ -54,11 +54,11 @@ func (o Options) CacheKey() string {
 	return key
 }
 
-// Rewrite decodes module completely and returns it with metering added. The same module and options always give the same
-// bytes. It is safe for concurrent use, keeps no reference to module and never needs more than a small multiple of its length.
+// Rewrite decodes module completely and returns it with metering added. The same module and options always give the same bytes.
+// It is safe for concurrent use, keeps no reference to module and never needs more than a small multiple of its length.
 //
 // Accepted is WebAssembly 1.0 and 2.0 (SIMD included) with tail calls and extended constant expressions. Everything else is
-// refused with an [*Error]. Types of operands are not checked: an ill-typed module stays ill-typed, and the runtime refuses it.
+// rejected with an [*Error]. Types of operands are not checked: an ill-typed module stays ill-typed, and the runtime rejects it.
 func Rewrite(module []byte, options Options) (Module, error) {
 	options = options.withDefaults()
 	d := newDecoder(module, options)

@@ -51,7 +51,7 @@ func (r *reader) u32() uint32 {
 	return uint32(r.unsigned(32))
 }
 
-// unsigned reads an LEB128 number of at most bits bits, and refuses longer encodings and set bits beyond, as the
+// unsigned reads an LEB128 number of at most bits bits, and rejects longer encodings and set bits beyond, as the
 // specification does: a lenient reader would make malformed modules valid by re-encoding them.
 func (r *reader) unsigned(bits int) uint64 {
 	start, v := r.pos, uint64(0)

@@ -301,7 +301,7 @@ func nowhere(r, use broker.Ref) error {
 	return e.With("%s refers to %s, which is neither in the file nor in the namespace", r, use)
 }
 
-// stillUsed refuses the removal of what others refer to, and names them.
+// stillUsed rejects the removal of what others refer to, and names them.
 func (p *plan) stillUsed() error {
 	users := map[broker.Ref][]string{}
 	all := p.was.Definitions()

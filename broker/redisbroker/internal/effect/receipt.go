@@ -41,7 +41,7 @@ func (en *Encoder) EncodeReceipt(ctx context.Context, queue string, unit *broker
 	}
 	stored := binary.AppendUvarint([]byte{receiptFormat}, uint64(count))
 	args := list.Effects
-	for range count { // only the limit on the state can follow them, and a receipt is never refused
+	for range count { // only the limit on the state can follow them, and a receipt is never rejected
 		end := 2 + storedArity[args[1].(string)]
 		for _, arg := range args[1:end] {
 			text, isBytes := arg.([]byte)

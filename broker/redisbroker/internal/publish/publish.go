@@ -34,7 +34,7 @@ func New(conn *conn.Client, dir *catalog.Directory) *Publisher {
 const (
 	MaxCopies     = 2000
 	MaxCopyBytes  = 8 << 20
-	rulesPatience = 5 * time.Second // how long a change of rules may take before a send is refused
+	rulesPatience = 5 * time.Second // how long a change of rules may take before a send is rejected
 )
 
 // Batch is the messages of one send to a topic, with the cost of storing them in copies and bytes.

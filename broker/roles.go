@@ -187,7 +187,7 @@ type ReceiveOptions struct {
 // Delivery is one message under a peek-lock. Messages of one group that were received together share the lock of the group until the last of
 // them is settled or its lock has expired; until then, no other message of the group is delivered.
 type Delivery struct {
-	Token       string // a UUID that names the lock (RM-2); whoever knows it may settle (RM-8)
+	Token       string // a UUID that names the lock (RM-2); any client that knows it may settle (RM-8)
 	LockedUntil time.Time
 	Unit        *Unit // of one message
 

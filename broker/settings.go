@@ -190,7 +190,7 @@ type Origin struct {
 	Prune    bool   // remove definitions that only this source defined and that it no longer lists
 	// Purge are queues that Prune may delete with their messages, as PlanPurge found them. Others are only deleted when they are empty.
 	Purge map[string]PurgePlan
-	// Relayed definitions are applied on behalf of somebody else. They do not replace those that this client restores after a data loss.
+	// Relayed definitions are applied on behalf of another client. They do not replace those that this client restores after a data loss.
 	Relayed bool
 	// Replaces is the highest revision of the same Source that these definitions may roll back. A revision that was rolled back
 	// then counts as a lower one.

@@ -39,7 +39,7 @@ type Place string
 
 // The places. The first five are those of messages that wait.
 const (
-	PlaceUnread    Place = "unread"    // arrived, not yet looked at by any reader
+	PlaceUnread    Place = "unread"    // arrived, not yet read by any reader
 	PlaceBacklog   Place = "backlog"   // in the backlog of its group
 	PlaceBack      Place = "back"      // a plain message that was returned and awaits redelivery
 	PlaceRetry     Place = "retry"     // in backoff; a group's message also stays in its group's backlog

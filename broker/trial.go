@@ -96,7 +96,7 @@ func (d Deployment) Promote() (Deployment, error) {
 	if !ok {
 		return d, ErrNoTrial.With("plugin %s has no canary and no shadow", d.Plugin)
 	}
-	v.Time, v.Client = time.Time{}, "" // now, by whoever promotes it
+	v.Time, v.Client = time.Time{}, "" // unset, so that the promotion's time and client are recorded
 	return d.Deploy(v), nil
 }
 

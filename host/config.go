@@ -60,7 +60,7 @@ type Config struct {
 	// IdleTimeout is how long an idle reader stays open. Defaults to 1 s, and is never more than half the lease, which an idle reader
 	// does not renew.
 	IdleTimeout time.Duration
-	// PollInterval is how often the host looks at idle queues, in case a wake-up was lost. Defaults to 5 s.
+	// PollInterval is how often the host polls idle queues, in case a wake-up was lost. Defaults to 5 s.
 	PollInterval time.Duration
 	// Observer sees every attempt. Defaults to none, which costs nothing.
 	Observer Observer

@@ -34,7 +34,7 @@ type step struct {
 	action      action
 	until       time.Time // the wait ends then at the latest
 	notifyOn    condition // the wait ends when the slots meet this condition
-	wakeAnother bool      // another reader must look at the queue meanwhile
+	wakeAnother bool      // another reader must poll the queue meanwhile
 }
 
 // decide returns the next step of a delivery. It holds every rule of the loop, and no clock, lock or call.

@@ -60,8 +60,8 @@ type Harness struct {
 	// Calm cancels the pending faults of the three above, and reports whether none of them had happened yet.
 	Calm func() (untouched bool)
 
-	// Hints(true) limits Broker's maintenance to work that was notified as due, as between a host's full scans; Hints(false) restores the
-	// scans. It returns once the client has received all notifications.
+	// Hints with alone set limits Broker's maintenance to work that was notified as due, as between a host's full scans; without it the scans
+	// resume. It returns once the client has received all notifications.
 	Hints func(alone bool)
 
 	// LoseEntry deletes the stored record of the waiting or held message ref behind the broker's back, as a foreign XDEL

@@ -298,7 +298,7 @@ func (msg *modelMessage) blocks() bool {
 	return slices.Contains(msg.queue.blocked[msg.lock()], msg)
 }
 
-// resubmit brings back a dead letter as number: in its old place when it held up its group, else at the tail.
+// resubmit resubmits a dead letter as number: at its old position if it parked its group, else at the tail.
 func (msg *modelMessage) resubmit(number int64) {
 	m := msg.queue.m
 	m.seen["resubmit"]++

@@ -17,7 +17,7 @@ type modelQueue struct {
 	m       *model
 	status  broker.QueueStatus
 	pauses  map[string]time.Time         // lock name → when its backoff ends
-	blocked map[string][]*modelMessage   // lock name → dead letters that hold it up
+	blocked map[string][]*modelMessage   // lock name → dead letters that park it
 	states  map[string]map[string]string // lock name → state of the group
 	once    map[string]int               // lock name → the group's best priority since it began waiting
 	readers []*modelReader               // registered, alive or not

@@ -126,8 +126,8 @@ const callTimeout = 30 * time.Second
 
 // The queries of eachQueue.
 const (
-	nextQueueSQL       = "SELECT parley.next_queue($1, $2)"        // with rows in the outbox, or else in the inbox
-	nextOutboxQueueSQL = "SELECT parley.next_outbox_queue($1, $2)" // with marked rows, or else with new ones
+	nextQueueSQL       = "SELECT parley.next_queue($1, $2)"        // the next queue with rows in the outbox if $1, else in the inbox
+	nextOutboxQueueSQL = "SELECT parley.next_outbox_queue($1, $2)" // the next queue with marked outbox rows if $1, else with new ones
 )
 
 // eachQueue calls do with each queue that nextSQL finds. which is its first argument.

@@ -14,8 +14,8 @@ const (
 	BackLane   = "back" // messages resubmitted to their old position
 )
 
-// Ref names a stored message: its stream id for the usual lane, else id/lane. In the system lane it is id/t (timer) or id/e (Error), in the back
-// lane id/b. A stream id is <sequence number>-0, in the back lane <sequence number>-<original number>.
+// Ref names a stored message: its stream id for the default lane, else id/lane. In the system lane it is id/t (timer) or id/e (Error), in the
+// back lane id/b. A stream id is <sequence number>-0, in the back lane <sequence number>-<original number>.
 type Ref struct {
 	ID    string // of the entry in the stream of its lane
 	Lane  string
@@ -58,7 +58,7 @@ func (r Ref) String() string {
 	return r.ID + "/" + r.Lane
 }
 
-// InUsualLane reports whether a reference, as text, is of the usual lane.
+// InUsualLane reports whether an encoded reference belongs to the default lane, that of priority 5.
 func InUsualLane(ref string) bool { return strings.IndexByte(ref, '/') < 0 }
 
 // SeqOf is the sequence number in a reference or a stream id.

@@ -49,7 +49,7 @@ func ParseUnlisted(records map[string]string) Unlisted {
 	return u
 }
 
-// Holder returns the reader of an entry of the usual lane, or "", and since when it holds the entry, if its record says so.
+// Holder returns the reader of an entry of the default lane, or "", and since when it holds the entry, if its record says so.
 func (u Unlisted) Holder(id string) (reader string, since time.Time) {
 	if reader, ok := u.byRef[id]; ok {
 		for _, r := range u.Windows[reader].Earlier {

@@ -9,7 +9,8 @@ import (
 	"parley/broker"
 )
 
-// attempts makes the attempts of one reader. Each slot runs one unit at a time, and neither a Runner nor an Observer keeps anything of what it is given.
+// attempts runs the attempts of one reader. Each slot runs one unit at a time, and neither a Runner nor an Observer retains its arguments, so they can
+// be reused.
 type attempts struct {
 	m       *monitor
 	reader  string
@@ -17,14 +18,14 @@ type attempts struct {
 	slots   []attemptSlot
 
 	currentName func() string       // of the reader, which changes when it recovers from a lost reply
-	outages     broker.OutageReader // the reader; nil if it is none
+	outages     broker.OutageReader // the reader, or nil if it is not an OutageReader
 }
 
-// attemptSlot is what the attempts in one slot use again and again.
+// attemptSlot holds the values that successive attempts in one slot reuse.
 type attemptSlot struct {
 	inv  Invocation
-	told Attempt // to the observer
-	ran  Result  // what it is shown
+	told Attempt // passed to the observer
+	ran  Result  // the result passed to the observer
 }
 
 func newAttempts(m *monitor, reader string, slots int) *attempts {
@@ -49,7 +50,8 @@ func (a *attempts) run(ctx context.Context, slot int, u *broker.Unit) finished {
 	return a.attempt(ctx, slot, u, m.runner.Load(), before, throttled)
 }
 
-// attempt is run once u is admitted. before is the breaker's openUntil from then, and throttled what admit said.
+// attempt runs u once the throttle has admitted it. before is the breaker's openUntil at that time, and throttled is
+// admit's counted result.
 func (a *attempts) attempt(ctx context.Context, slot int, u *broker.Unit, p *plugin, before int64, throttled bool) finished {
 	m := a.m
 	own := &a.slots[slot]
@@ -103,7 +105,7 @@ func (a *attempts) attempt(ctx context.Context, slot int, u *broker.Unit, p *plu
 	return f
 }
 
-// released is a unit that goes back without an attempt.
+// released returns the result that releases u without an attempt.
 func released(u *broker.Unit) finished {
 	return finished{settlement: broker.Settlement{Unit: u, Verdict: broker.VerdictRelease, Refund: true}}
 }
@@ -132,7 +134,7 @@ func (a *attempts) startSpan(own *attemptSlot) AttemptSpan {
 	return span
 }
 
-// attemptNumber counts attempts from 1: one more than any message of u has failed or was postponed.
+// attemptNumber returns the 1-based attempt number: one more than the highest count of failures and postponements among u's messages.
 func attemptNumber(u *broker.Unit) int {
 	n := 0
 	for i := range u.Messages {

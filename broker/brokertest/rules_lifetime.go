@@ -16,7 +16,7 @@ var lifetimeRules = []test{
 		h := e.dialog.target("m")
 		e.h.Advance(999 * time.Millisecond)
 		e.dialog.say(c, "n")
-		e.h.Advance(time.Millisecond) // without housekeeping
+		e.h.Advance(time.Millisecond) // without maintenance
 		for _, side := range []string{c, h} {
 			_, err := e.h.Broker.SendOn(e.ctx, side, message("late"))
 			e.wantErr("send after the lifetime", err, broker.ErrConversationEnded)
@@ -64,7 +64,7 @@ var lifetimeRules = []test{
 		e.dialog.say(c, "m")
 		h := e.dialog.target("m")
 		e.h.Advance(time.Minute)
-		e.dialog.end(h, 12) // nobody has told it yet that the time is over
+		e.dialog.end(h, 12) // it has not received the lifetime Error yet
 		e.keep()
 		e.equal("initiator", errorCodes(e, homeQueue), "[-8489]")
 		e.equal("target", e.drainAll(workQueue), "[]")

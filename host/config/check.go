@@ -14,14 +14,13 @@ import (
 	"parley/broker/cronspec"
 )
 
-// checker collects nothing: the first thing wrong ends it, as the first line to
-// repair.
+// checker validates a File. It keeps only the first error, which is the first line to fix.
 type checker struct {
 	f   *File
 	err error
 }
 
-// bad records what is wrong at path, unless something was wrong before.
+// bad records an error at path, unless there already is one.
 func (c *checker) bad(text string, path ...any) { c.refuse(errors.New(text), path...) }
 
 // refuse keeps the first error, with the line that path leads to.
@@ -31,13 +30,12 @@ func (c *checker) refuse(err error, path ...any) {
 	}
 }
 
-// queueName, serviceName and otherName refuse a missing or illegal name of an entry.
+// queueName, serviceName and otherName reject a missing or illegal name of an entry.
 func (c *checker) queueName(list string, i int, key, value string) {
 	c.name(list, i, key, value, broker.CheckQueueName)
 }
 
-// entityName refuses what is neither the name of a queue nor the path of a
-// subscription.
+// entityName rejects what is neither the name of a queue nor the path of a subscription.
 func (c *checker) entityName(list string, i int, key, value string) {
 	c.name(list, i, key, value, broker.CheckEntityName)
 }
@@ -47,12 +45,12 @@ func (c *checker) serviceName(list string, i int, key, value string) {
 	c.name(list, i, key, value, broker.CheckServiceName)
 }
 
-// otherName checks a name that is no service's.
+// otherName checks the name of anything but a service.
 func (c *checker) otherName(list string, i int, key, value string) {
 	c.name(list, i, key, value, func(name string) error { return broker.CheckTypeName(one(list), name) })
 }
 
-// name refuses an entry without a name, and one that check refuses.
+// name rejects an entry without a name, and one that check rejects.
 func (c *checker) name(list string, i int, key, value string, check func(string) error) {
 	if value == "" {
 		c.bad(fmt.Sprintf("%s: %s is missing", one(list), key), list, i)
@@ -61,7 +59,7 @@ func (c *checker) name(list string, i int, key, value string, check func(string)
 	c.refuse(check(value), list, i, key)
 }
 
-// unique refuses a name that the list had before.
+// unique rejects a name that the list had before.
 func (c *checker) unique(list string, i int, name string, seen map[string]bool) {
 	if seen[name] {
 		c.bad(fmt.Sprintf("%s %q is defined twice", one(list), name), list, i, "name")
@@ -69,15 +67,14 @@ func (c *checker) unique(list string, i int, name string, seen map[string]bool) 
 	seen[name] = true
 }
 
-// oneOf refuses value unless it is one of allowed; "" stands for a key that is
-// not stated.
+// oneOf rejects value unless it is one of allowed; "" stands for a key that is not stated.
 func (c *checker) oneOf(value string, allowed []string, path ...any) {
 	if value != "" && !slices.Contains(allowed, value) {
 		c.bad(fmt.Sprintf("%v must be one of %s, got %q", path[len(path)-1], strings.Join(allowed, ", "), value), path...)
 	}
 }
 
-// storageFormat accepts only the format that an operator turns on. A lower value would look like a pin, or a way back, and be neither.
+// storageFormat accepts only the format that an operator turns on. A lower value would look like a pin or a downgrade, and it is neither.
 func (c *checker) storageFormat() {
 	const supported = 4
 	switch format := c.f.StorageFormat; {
@@ -90,19 +87,19 @@ func (c *checker) storageFormat() {
 	}
 }
 
-// atLeast refuses a stated number below least, or too great for any use.
+// atLeast rejects a number below least, or unreasonably large. nil passes.
 func (c *checker) atLeast(v *int, least int, path ...any) {
 	c.between(v, least, math.MaxInt32, path...)
 }
 
-// between refuses a stated number outside of least to most.
+// between rejects a stated number outside of least to most.
 func (c *checker) between(v *int, least, most int, path ...any) {
 	if v != nil && (*v < least || *v > most) {
 		c.bad(fmt.Sprintf("%v must be a number from %d to %d, got %d", path[len(path)-1], least, most, *v), path...)
 	}
 }
 
-// address refuses a stated address to listen on that is none.
+// address rejects an invalid listen address. "" passes.
 func (c *checker) address(v string, path ...any) {
 	if v == "" {
 		return
@@ -208,7 +205,7 @@ func (c *checker) priorities() {
 	}
 }
 
-// later checks what depends on the rest of the file.
+// later runs the checks that depend on other parts of the file.
 func (c *checker) later() {
 	for i, n := range c.f.Notify {
 		c.entityName("event_notifications", i, "queue", n.Queue)
@@ -252,7 +249,7 @@ func (c *checker) scheduleTarget(i int, s Schedule) {
 	}
 }
 
-// cron refuses a schedule that is none, at the key that is wrong.
+// cron rejects an invalid cron spec or time zone, at the offending key.
 func (c *checker) cron(i int, s Schedule) {
 	if s.Cron == "" {
 		c.bad("schedule: cron is missing, such as 0 2 * * * for daily at 02:00", "schedules", i)
@@ -266,7 +263,7 @@ func (c *checker) cron(i int, s Schedule) {
 	c.refuse(err, "schedules", i, key)
 }
 
-// one is the name of one entry of a list.
+// one returns the singular of a list's name.
 func one(list string) string {
 	switch list {
 	case "priorities":

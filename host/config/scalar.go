@@ -50,8 +50,7 @@ func (s *Size) UnmarshalText(text []byte) (err error) {
 	return err
 }
 
-// String is the size in the greatest unit that leaves no rest, as the documents
-// spell it.
+// String formats the size in the largest unit that divides it evenly.
 func (s Size) String() string {
 	text := strconv.FormatInt(int64(s), 10)
 	for _, u := range sizeUnits {
@@ -70,8 +69,7 @@ var sizeUnits = []struct {
 	bytes  int64
 }{{"KiB", 1 << 10}, {"MiB", 1 << 20}, {"GiB", 1 << 30}, {"B", 1}}
 
-// ParseSize reads a size such as 64MiB, 512 KiB or 262144. It refuses a
-// negative one, a fraction, and any other unit.
+// ParseSize reads a size such as 64MiB, 512 KiB or 262144. It rejects a negative one, a fraction, and any other unit.
 func ParseSize(text string) (Size, error) {
 	digits, unit := text, int64(1)
 	for _, u := range sizeUnits {
@@ -115,8 +113,8 @@ func spanText(d time.Duration) string {
 	return text
 }
 
-// parseWhole reads a whole number: 1000000, 1_000_000 or 1e6. One that begins
-// with 0 is refused, since some read it as octal.
+// parseWhole reads a whole number: 1000000, 1_000_000 or 1e6. One that begins with 0 is rejected, since some read it as
+// octal.
 func parseWhole(text string) (int, error) {
 	digits := strings.TrimLeft(text, "+-")
 	if len(digits) < 2 || digits[0] != '0' || digits[1] < '0' || digits[1] > '9' {
@@ -139,7 +137,7 @@ func parseNumber(text string) (float64, error) {
 	return v, nil
 }
 
-// wanted says what a scalar of that type is.
+// wanted describes the expected form of a scalar of type t, for errors.
 func wanted(t reflect.Type) string {
 	switch t {
 	case reflect.TypeFor[Switch]():
@@ -160,7 +158,7 @@ func wanted(t reflect.Type) string {
 	return "a number"
 }
 
-// kindOf says what n is, in the words of YAML.
+// kindOf names n's YAML kind, for errors.
 func kindOf(n *yaml.Node) string {
 	switch n.Kind {
 	case yaml.SequenceNode:

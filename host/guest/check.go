@@ -18,12 +18,12 @@ const (
 
 var magic = []byte("\x00asm")
 
-// isComponent reports whether wasm is a component, of any version: where a module has the rest of its version, it says layer 1.
+// isComponent reports whether wasm is a component of any version, by the layer field 1 in the upper half of its version.
 func isComponent(wasm []byte) bool {
 	return len(wasm) >= 8 && bytes.HasPrefix(wasm, magic) && wasm[6] == 1 && wasm[7] == 0
 }
 
-// decode rewrites the module. What is not WebAssembly at all gets a plainer error than the decoder has.
+// decode decodes and rewrites the module. Input that is not WebAssembly at all gets a simpler error than the decoder's.
 func decode(wasm []byte) (meter.Module, error) {
 	switch {
 	case isComponent(wasm):
@@ -39,7 +39,7 @@ func decode(wasm []byte) (meter.Module, error) {
 	return module, nil
 }
 
-// check refuses a module that cannot be a handler under limits.
+// check rejects a module that cannot be a handler under limits.
 func check(m meter.Module, info Info, limits Limits) error {
 	if err := checkMemory(m, limits); err != nil {
 		return err
@@ -75,7 +75,7 @@ func shape(k meter.Kind, f meter.Signature) string {
 	return "a " + k.String()
 }
 
-// checkMemory refuses a module that has no memory of its own, or whose memory is beyond its limit from the start.
+// checkMemory rejects a module that has no memory of its own, or whose memory is beyond its limit from the start.
 func checkMemory(m meter.Module, limits Limits) error {
 	e, ok := m.Export(abi.Memory)
 	switch {
@@ -98,7 +98,7 @@ func mib(pages uint32) string {
 	return fmt.Sprintf("%d KiB", pages*64)
 }
 
-// checkImport refuses an import that no host function stands behind.
+// checkImport rejects an import that the host does not provide.
 func checkImport(i meter.Import) error {
 	want, known := importType(i)
 	switch {

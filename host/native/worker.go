@@ -16,7 +16,7 @@ import (
 // growing a new stack for each attempt costs a fifth of the CPU time of a typical JSON handler.
 type worker struct {
 	attempts chan *attempt // closed to end the goroutine
-	results  chan error    // holds one
+	results  chan error    // capacity 1
 }
 
 // workerPool holds the idle workers of a Runner.
@@ -73,7 +73,7 @@ func (w *worker) run(h Handler) {
 func handleAll(h Handler, a *attempt) error {
 	for i := range a.messages {
 		if err := h.Handle(a.ctx, &a.messages[i]); err != nil {
-			return classify(err) // here, because the methods of the handler's error can panic too
+			return classify(err) // classify on the worker, because the methods of the handler's error can panic too
 		}
 	}
 	return nil

@@ -35,7 +35,7 @@ func beginsName(name string) bool {
 	return r != '-' && r != '.' && r != 0xB7 && !unicode.In(r, unicode.Nd, unicode.M)
 }
 
-// isReference reports whether text, what stands between &# and ;, names a character of XML.
+// isReference reports whether text, the part between &# and ;, names a character of XML.
 func isReference(text string) bool {
 	base := 10
 	if hex, found := strings.CutPrefix(text, "x"); found {
@@ -45,7 +45,7 @@ func isReference(text string) bool {
 	return err == nil && n <= utf8.MaxRune && isChar(rune(n))
 }
 
-// xmlCharacters refuses the characters XML forbids everywhere, also in comments, where the decoder does not look.
+// xmlCharacters rejects the characters XML forbids everywhere, also in comments, where the decoder does not look.
 func xmlCharacters(body []byte) error {
 	for i := 0; i < len(body); {
 		r, size := rune(body[i]), 1

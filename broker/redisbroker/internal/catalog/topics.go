@@ -32,8 +32,8 @@ func (t Topics) Subscriptions(topic string) []broker.QueueSettings {
 	return subs
 }
 
-// RulesVersion tells whether two clients know the same of how a topic's messages are shared out: a digest of its settings and of its subscriptions with
-// their rules. The topic's meta has it too, so that nothing is stored by rules that have changed.
+// RulesVersion returns a digest of a topic's settings, subscriptions and rules, which shows whether two clients would fan out alike. The topic's meta
+// stores it too, so that nothing is stored under outdated rules.
 func RulesVersion(topic *broker.QueueSettings, subs []broker.QueueSettings) string {
 	sum := sha256.New()
 	w := json.NewEncoder(sum)
@@ -44,7 +44,7 @@ func RulesVersion(topic *broker.QueueSettings, subs []broker.QueueSettings) stri
 	return hex.EncodeToString(sum.Sum(nil)[:8])
 }
 
-// Readable returns the entry of a queue that somebody wants to receive from. A topic is none: ErrTopicReceive names what to receive from instead.
+// Readable returns the entry of a queue to receive from. For a topic it returns ErrTopicReceive, which names what to receive from instead.
 func (d *Directory) Readable(ctx context.Context, name string) (QueueEntry, error) {
 	e, err := d.QueueEntry(ctx, name)
 	if err != nil || e.Settings.Topic == nil {
@@ -61,7 +61,7 @@ func (d *Directory) Readable(ctx context.Context, name string) (QueueEntry, erro
 	return e, broker.ErrTopicReceive.With("%s is a topic: receive from one of its %d subscriptions, such as %s", name, len(subs), strings.Join(names, ", "))
 }
 
-// Sendable returns the entry of a queue or topic that somebody wants to send to. A subscription is none: ErrSubscriptionSend.
+// Sendable returns the entry of a queue or topic to send to. For a subscription it returns ErrSubscriptionSend.
 func (d *Directory) Sendable(ctx context.Context, name string) (QueueEntry, error) {
 	e, err := d.QueueEntry(ctx, name)
 	if err == nil && e.Settings.Subscription != nil {

@@ -13,7 +13,7 @@ import (
 )
 
 // receiptFormat is the first byte of stored effects. The number of effects follows, then the arguments of lazy/effects.lua without unit
-// numbers, each behind its length. Databases hold these across upgrades, so a change to an effect's arguments needs a new format.
+// numbers, each prefixed with its length. Databases hold these across upgrades, so a change to an effect's arguments needs a new format.
 const receiptFormat = 1
 
 // storedArity is the number of arguments of each kind of effect that a receipt can hold.
@@ -41,7 +41,7 @@ func (en *Encoder) EncodeReceipt(ctx context.Context, queue string, unit *broker
 	}
 	stored := binary.AppendUvarint([]byte{receiptFormat}, uint64(count))
 	args := list.Effects
-	for range count { // only the limit on the state can follow them, and a receipt is never refused
+	for range count { // only the limit on the state can follow them, and a receipt is never rejected
 		end := 2 + storedArity[args[1].(string)]
 		for _, arg := range args[1:end] {
 			text, isBytes := arg.([]byte)

@@ -25,7 +25,8 @@ func parseRange(text string) Range {
 	return Range{after, last, Time(since)}
 }
 
-// Unlisted tells which reader holds a plain message that is not in the pending list, as scripts/lazy/unlisted.lua does. The zero value knows none.
+// Unlisted tells which reader holds a plain message that is not in the pending list, as scripts/lazy/unlisted.lua does. The zero value has no
+// holders.
 type Unlisted struct {
 	Windows map[string]Window // by reader
 	byRef   map[string]string
@@ -48,7 +49,7 @@ func ParseUnlisted(records map[string]string) Unlisted {
 	return u
 }
 
-// Holder returns the reader of an entry of the usual lane, or "", and since when it holds the entry, if its record says so.
+// Holder returns the reader of an entry of the default lane, or "", and since when it holds the entry, if its record says so.
 func (u Unlisted) Holder(id string) (reader string, since time.Time) {
 	if reader, ok := u.byRef[id]; ok {
 		for _, r := range u.Windows[reader].Earlier {

@@ -7,17 +7,17 @@ import (
 	"parley/broker"
 )
 
-// identity is what the server knows a reader by: its queue and name, and the number of its last answered call. The server must have the same
-// number, or it has lost its last writes.
+// identity is how the server identifies a reader: its queue, its name, and the number of its last answered call. If the server has another
+// number, it has lost its last writes.
 type identity struct {
 	queue   string
 	mu      sync.Mutex // guards the fields up to freed: Renew may run beside a Turn that resumes
 	current string
 	next    string // the new name of a resume that has no answer yet
-	last    int64  // number of the last answered call that settled or handed out something
+	last    int64  // number of the last answered call that settled or delivered something
 	gone    bool
-	freed   bool  // what it held was given back, or somebody is at it
-	calls   int64 // how many were made
+	freed   bool  // its units were released, or a release is in progress
+	calls   int64 // number of calls made
 	// call is the number of the call whose outcome resume is to find out, "" when it was never sent.
 	call string
 }
@@ -35,8 +35,8 @@ func (id *identity) isGone() bool {
 	return id.gone
 }
 
-// leave ends the life under these names. It returns them, none when what they held was given back already: a resume that was not
-// answered may have given the new one.
+// leave ends the reader and returns the names to release, or none if that was already done. An unanswered resume may have
+// registered the new name, so that is included.
 func (id *identity) leave() []string {
 	id.mu.Lock()
 	defer id.mu.Unlock()
@@ -51,14 +51,14 @@ func (id *identity) leave() []string {
 	return []string{id.current}
 }
 
-// fail ends the life on this side alone.
+// fail ends the reader locally, without telling the server.
 func (id *identity) fail() {
 	id.mu.Lock()
 	defer id.mu.Unlock()
 	id.gone = true
 }
 
-// answered notes that the server has answered the call that was made, which settled or handed out something.
+// answered notes that the server has answered the call that was made, which settled or delivered something.
 func (id *identity) answered() {
 	id.mu.Lock()
 	defer id.mu.Unlock()
@@ -74,7 +74,7 @@ func (id *identity) callNumber() string {
 // lastNumber is what the scripts compare with the reader's record.
 func (id *identity) lastNumber() string { return strconv.FormatInt(id.last, 10) }
 
-// refusal is the error a turn's one-word answer stands for; nil for a reply.
+// refusal converts a turn's one-word reply to an error, or returns nil for a regular reply.
 func (id *identity) refusal(s string) error {
 	switch s {
 	case "FENCED", "EXISTS":

@@ -47,6 +47,10 @@ func TestCasesOfWorkflows(t *testing.T) {
   - name: assigned in a step
     steps:
       - {messages: [{body: assigned}], want: {outcome: dead_lettered, description: 'return had the data "true", and in a replay has "false"…'}}
+  - name: a step with attempts lacks a grant
+    capabilities: []
+    steps:
+      - {messages: [{body: limited}], want: {outcome: dead_lettered, description: "CapabilityDenied: …", timeline: [step mail failed]}}
   - name: no mock
     steps:
       - messages: [{body: children}]
@@ -62,7 +66,7 @@ func TestCasesOfWorkflows(t *testing.T) {
 	})
 	if diff := cmp.Diff([]string{
 		`unexpected failure: status: want no failure, got failed step "ship" failed: no such address`,
-		`InvalidValue: w.yaml:30: the workflow starts the child "part", which has no mock; add mocks: [{child: part, result: ...}] to the case`,
+		`InvalidValue: w.yaml:34: the workflow starts the child "part", which has no mock; add mocks: [{child: part, result: ...}] to the case`,
 	}, append(got, fmt.Sprint(err))); diff != "" {
 		t.Error(diff)
 	}

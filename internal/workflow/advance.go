@@ -125,7 +125,7 @@ func (c *Call) closeLostWait() bool {
 	}
 	n := f.lost[0]
 	f.lost = f.lost[1:]
-	deadline := strconv.AppendInt(nil, c.journal.command(n).number, 10)
+	deadline := strconv.AppendInt(nil, c.journal.command(n).deadline(), 10)
 	c.journal.add(entry{kind: kindRejected, command: n, at: c.now(), text: abi.RejectLost, data: deadline})
 	return true
 }

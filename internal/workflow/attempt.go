@@ -1,6 +1,7 @@
 package workflow
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -84,16 +85,14 @@ func (d *delivery) givenOutcome(step *entry) *entry {
 			return &entry{kind: kindResolved, data: []byte(result)}
 		}
 	}
-	failures := int64(d.Unit.Messages[0].DeliveryCount)
-	if step.kind != kindStep || failures == 0 {
+	failures := d.Unit.Messages[0].DeliveryCount
+	last := failedAttempt{step: step, class: classOfReason(d.lastReason), count: failures}
+	if failures == 0 || !last.consequence().throws {
 		return nil
 	}
-	failure, fatal := d.lastFailure(step)
-	if exhausted := step.number > 0 && failures >= step.number; !fatal && !exhausted {
-		return nil
-	}
-	failure.number = failures
-	return &failure
+	outcome := d.lastFailure(step)
+	outcome.number = int64(failures)
+	return &outcome
 }
 
 // settle decides what becomes of a call whose handler ended with s.
@@ -130,7 +129,7 @@ func (d *delivery) settle(ctx context.Context, call *Call, s broker.Settlement) 
 		d.engine.crowdedUntil.Store(d.began.Add(crowdedFor).UnixMilli())
 		s = broker.Settlement{Unit: d.Unit, Verdict: broker.VerdictRelease}
 	case call.inStep:
-		s = d.failStep(call, s)
+		s = d.settleFailedStep(call, s)
 	case s.Verdict == broker.VerdictRollback:
 		s.FailText = "outside a step, " + call.place() + ": " + s.FailText
 	}
@@ -143,15 +142,12 @@ func isPermanent(err error) bool {
 	return !broker.Unanswered(err) && !errors.Is(err, broker.ErrUnknownEntity) && errors.As(err, new(*broker.Error))
 }
 
-// rejectResult fails a step whose result cannot be stored. A retry would repeat its calls in vain, so it counts as the last attempt.
+// rejectResult fails a step whose result the broker has not accepted.
 func (d *delivery) rejectResult(call *Call, err error) broker.Settlement {
-	s := d.rollback(err)
 	if isPermanent(err) {
-		if call.fatal = d.journal.command(call.step).number > 0; !call.fatal {
-			s = d.deadLetter(&brokenRule{broker.ReasonInvalidResult, err.Error()})
-		}
+		call.failure = invalidResult
 	}
-	return d.failStep(call, s)
+	return d.settleFailedStep(call, d.rollback(err))
 }
 
 func unanswered(err error) error {
@@ -172,30 +168,32 @@ func (d *delivery) deadLetter(broken *brokenRule) broker.Settlement {
 	return broker.Settlement{Unit: d.Unit, Verdict: broker.VerdictDeadLetter, Reason: broken.reason, Description: broken.text}
 }
 
-// failStep names the step in s. A step with a limit of its own is exempt from the queue's, and its last failure is followed at once by the delivery
-// that records it.
-func (d *delivery) failStep(call *Call, s broker.Settlement) broker.Settlement {
+// settleFailedStep names the step in s, and makes s carry out the failure's consequence. A failing step always rolls back, so an error that is
+// to be thrown into the function is recorded by the next delivery, which follows at once.
+func (d *delivery) settleFailedStep(call *Call, s broker.Settlement) broker.Settlement {
 	step := d.journal.command(call.step)
-	switch s.Verdict {
-	case broker.VerdictDeadLetter:
+	if s.Verdict == broker.VerdictDeadLetter {
 		s.Description = fmt.Sprintf("%s: %s", step, s.Description)
-	case broker.VerdictRollback, broker.VerdictPostpone:
-		s.FailText = fmt.Sprintf("%s: %s", step, s.FailText)
-		d.applyBackoff(call, &s)
-		if s.Verdict == broker.VerdictRollback && step.number <= 0 && call.function.lostSteps[call.step] { // nothing awaits it, so it must not park the job
-			s.HasOwnLimit, call.fatal = true, call.fatal || call.attempt >= broker.DefaultMaxDelivery
-		}
-		switch {
-		case call.fatal && step.kind == kindUndo:
-			return d.deadLetter(&brokenRule{broker.ReasonFatalError, s.FailText})
-		case call.fatal:
-			s.Verdict, s.FailReason, s.HasOwnLimit, s.Pause = broker.VerdictRollback, broker.ReasonFatalError, true, 0
-			d.report.LastTry = true
-		case s.Verdict == broker.VerdictRollback && step.kind == kindStep && step.number > 0:
-			s.HasOwnLimit = true
-			if int64(call.attempt) >= step.number {
-				s.Pause, d.report.LastTry = 0, true
-			}
+	}
+	if s.Verdict != broker.VerdictRollback && s.Verdict != broker.VerdictPostpone {
+		return s
+	}
+	s.FailText = fmt.Sprintf("%s: %s", step, s.FailText)
+	d.applyBackoff(call, &s)
+	if s.Verdict == broker.VerdictPostpone && call.failure == ordinaryError {
+		return s
+	}
+	failed := call.failedAttempt(cmp.Or(call.failure, classOfReason(s.FailReason)))
+	next := failed.consequence()
+	if next.parkReason != "" {
+		return d.deadLetter(&brokenRule{next.parkReason, s.FailText})
+	}
+	s.HasOwnLimit = next.hasOwnLimit
+	if next.throws {
+		s.Verdict, s.Pause, d.report.LastTry = broker.VerdictRollback, 0, true
+		// The next delivery sees only the journal, the count and the reason. Where those would mean a retry, the reason must say otherwise.
+		if failed.class != ordinaryError || step.attemptLimit() == 0 {
+			s.FailReason = broker.ReasonFatalError
 		}
 	}
 	return s

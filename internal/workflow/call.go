@@ -36,8 +36,8 @@ type Call struct {
 	function  *function
 	shared    bool // the instance has other functions
 	inStep    bool
-	blockedAt int // the length of the journal when a worker's function last blocked
-	fatal     bool
+	blockedAt int             // the length of the journal when a worker's function last blocked
+	failure   failureClass    // of the step, if its SDK or its result has shown more than an ordinary error
 	options   options         // of the next command
 	ended     *endedStep      // nil until the step has its outcome
 	effects   []broker.Effect // of the step

@@ -103,11 +103,12 @@ func (d *delivery) requestChildren() (requests []broker.Effect, wake int64) {
 // request has the same id and uid every time. A child has its parent's priority and properties, and so its fairness key.
 func (d *delivery) request(n int) broker.Effect {
 	j, parent := d.journal, &d.Unit.Messages[0]
-	e := broker.Effect{Kind: broker.EffectChild, From: d.Queue, Queue: j.command(n).text, Text: broker.ChildCancel, UID: broker.DeriveUID(j.key(n), "child")}
+	e := broker.Effect{Kind: broker.EffectChild, From: d.Queue, Queue: j.command(n).queue(), Text: broker.ChildCancel, UID: broker.DeriveUID(j.key(n), "child")}
 	if e.Message.MessageID = j.childID(n); j.end != 0 || j.cancelled[n] {
 		return e
 	}
-	if e.Text, e.Message.Body = broker.ChildStart, j.command(n).data; j.command(n).number == 1 {
+	e.Text, e.Message.Body = broker.ChildStart, j.command(n).data
+	if j.command(n).awaitsRetry() {
 		e.Text = broker.ChildWait
 	}
 	e.Message.Properties, e.Message.PropertyTypes = map[string]string{}, parent.PropertyTypes

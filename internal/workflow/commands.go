@@ -27,7 +27,7 @@ func (c *Call) Do(command abi.Command, staged []broker.Effect) (uint32, error) {
 		c.endStep(entry{kind: kindResolved, number: int64(c.attempt), data: bytes.Clone(command.Data)})
 		return 0, nil
 	case k == abi.DoStepFatal && c.inStep:
-		c.fatal = true
+		c.failure = fatalError
 		return 0, nil
 	case k == abi.DoOptions:
 		var err error
@@ -94,7 +94,7 @@ func (c *Call) issue(e entry) (uint32, error) {
 func (c *Call) match(e *entry) (uint32, error) {
 	n := c.function.issued + 1
 	switch recorded := c.journal.command(n); {
-	case recorded.kind == e.kind && recorded.name == e.name && recorded.text == e.text:
+	case recorded.kind == e.kind && recorded.name == e.name && recorded.queue() == e.queue():
 		if c.test != nil && !bytes.Equal(recorded.data, e.data) {
 			return 0, c.breakRule(broker.ReasonJournalMismatch, "%s had the data %.100s, and in a replay has %.100s; outside steps, a workflow may depend only on its input "+
 				"and on what its steps return", e, recorded.data, e.data)

@@ -66,7 +66,7 @@ type entry struct {
 func (e *entry) String() string {
 	switch {
 	case e.kind == kindChild:
-		return fmt.Sprintf("child %q on queue %q", e.name, e.text)
+		return fmt.Sprintf("child %q on queue %q", e.name, e.queue())
 	case e.name == "":
 		return kindNames[e.kind]
 	}

@@ -36,17 +36,17 @@ func (j *Journal) taskSince(stamp string, fed int) Task {
 		event := TaskEvent{Call: e.command, Time: e.at}
 		switch {
 		case e.kind == kindStart:
-			event.Type, event.Seed, event.Data = "start", e.text, string(e.data)
-			if e.number == textInput {
+			event.Type, event.Seed, event.Data = "start", e.keySeed(), string(e.data)
+			if e.hasTextInput() {
 				event.Data = string(typedResult(&entry{name: textResult}, e.data))
 			}
 		case e.kind.isCommand():
 			calls++
-			event = TaskEvent{Type: "call", Call: calls, Kind: kindNames[e.kind], Name: e.name, Queue: e.text}
+			event = TaskEvent{Type: "call", Call: calls, Kind: kindNames[e.kind], Name: e.name, Queue: e.queue()}
 		case e.kind == kindResolved && e.command != fed:
 			event.Type, event.Data = "resolved", string(typedResult(e, j.result(e)))
 		case e.kind == kindRejected:
-			event.Type, event.Reason, event.Data, event.Cause = "rejected", e.text, string(e.data), e.name
+			event.Type, event.Reason, event.Data, event.Cause = "rejected", e.rejection(), string(e.data), e.name
 		default:
 			continue
 		}

@@ -142,7 +142,7 @@ func (j *Journal) add(e entry) {
 	case kindSignal:
 		if e.name != "" {
 			j.unread = append(j.unread, index)
-			j.noteSignal(e.text)
+			j.noteSignal(e.signalKey())
 		} else if j.entries[index-1].kind == kindChild {
 			put(&j.childOptions, n, e.data)
 		}
@@ -175,7 +175,7 @@ func (j *Journal) close(outcome int) {
 	case kindSleep, kindAwait:
 		j.round++
 		if j.waits = without(j.waits, e.command); k == kindAwait {
-			j.unread = without(j.unread, int(e.number))
+			j.unread = without(j.unread, e.signalIndex())
 		}
 	case kindChild:
 		j.round++
@@ -225,7 +225,7 @@ func (j *Journal) accepts(e *entry) bool {
 	case e.command < 1 || e.command > len(j.commands):
 		return false
 	}
-	return j.command(e.command).kind != kindAwait || e.number >= 0 && e.number < int64(len(j.entries))
+	return j.command(e.command).kind != kindAwait || e.signalIndex() >= 0 && e.signalIndex() < len(j.entries)
 }
 
 func (j *Journal) markStored(stamp uint64) {
@@ -246,7 +246,7 @@ func (j *Journal) seal(end int) []byte {
 // result is the data with which an outcome resolves its command.
 func (j *Journal) result(outcome *entry) []byte {
 	if outcome.kind == kindResolved && j.command(outcome.command).kind == kindAwait {
-		return j.entries[outcome.number].data
+		return j.entries[outcome.signalIndex()].data
 	}
 	return outcome.data
 }
@@ -260,7 +260,7 @@ func (j *Journal) restarted(now int64) *Journal {
 	keys := strings.Fields(strings.Replace(signalKeys, namedKeysMark, "", 1))
 	for i := range j.entries {
 		if j.entries[i].kind == kindSignal && j.entries[i].name != "" {
-			keys = append(keys, j.entries[i].text)
+			keys = append(keys, j.entries[i].signalKey())
 		}
 	}
 	keys = keys[max(len(keys)-keptSignalKeys, 0):]
@@ -270,7 +270,7 @@ func (j *Journal) restarted(now int64) *Journal {
 	next := newJournal(j.jobID)
 	next.add(entry{
 		kind: kindStart, at: now, name: withMessageType(messageType, strings.Join(keys, " ")),
-		text: broker.IdempotencyKey(j.entries[j.seed].text, "restart", signalsText(j.keys.signals)), data: j.entries[j.end].data,
+		text: broker.IdempotencyKey(j.entries[j.seed].keySeed(), "restart", signalsText(j.keys.signals)), data: j.entries[j.end].data,
 	})
 	for _, signal := range j.unread {
 		next.add(j.entries[signal])

@@ -119,7 +119,7 @@ func (j *Journal) noteOutcome(outcome int) {
 	k.isParallel = len(j.steps)+len(j.waits)+len(j.children) > 0
 	k.wasParallel = k.wasParallel || k.isParallel
 	if e := &j.entries[outcome]; k.isNamed && e.kind == kindResolved && j.command(n).kind == kindAwait {
-		k.signals += hashSignal(&j.entries[e.number])
+		k.signals += hashSignal(&j.entries[e.signalIndex()])
 	}
 	k.currentTwins = nil
 	if twins := j.commands[n-1].identity.twins; twins != nil {
@@ -152,5 +152,5 @@ func (j *Journal) key(n int) string {
 	if id := &c.identity; id.occurrence != 0 {
 		place = kindNames[e.kind] + " " + strconv.Itoa(id.occurrence) + " " + strconv.FormatUint(id.order, 36) + signalsText(id.signals)
 	}
-	return broker.IdempotencyKey(j.entries[c.seed].text, place, e.name)
+	return broker.IdempotencyKey(j.entries[c.seed].keySeed(), place, e.name)
 }

@@ -63,26 +63,32 @@ func (c *Call) describesValue(command abi.Command) bool {
 	return true
 }
 
-// rejectValue goes straight to where the retries would end: a step with a limit of its own fails into the function, and any other job is parked.
+// rejectValue fails the step or the function whose value the SDK cannot encode.
 func (c *Call) rejectValue(why []byte) {
-	if !c.inStep {
+	switch {
+	case !c.inStep:
 		_ = c.breakRule(broker.ReasonInvalidResult, "%s: %s", c.place(), why)
-	} else if step := c.journal.command(c.step); step.kind == kindStep && step.number > 0 {
-		c.fatal = true
-	} else {
-		_ = c.breakRule(broker.ReasonInvalidResult, "%s: %s", step, why)
+	case c.failedAttempt(invalidResult).consequence().throws:
+		c.failure = invalidResult
+	default:
+		_ = c.breakRule(broker.ReasonInvalidResult, "%s: %s", c.journal.command(c.step), why)
 	}
 }
 
-// lastFailure returns the error of the message's last attempt as the outcome of its step, and whether the step asked for no retry.
-func (d *delivery) lastFailure(step *entry) (outcome entry, fatal bool) {
+// failedAttempt describes the call's attempt at its step.
+func (c *Call) failedAttempt(class failureClass) failedAttempt {
+	return failedAttempt{step: c.journal.command(c.step), class: class, count: c.attempt, isLost: c.function.lostSteps[c.step]}
+}
+
+// lastFailure returns the error of the message's last attempt as the outcome of its step.
+func (d *delivery) lastFailure(step *entry) entry {
 	reason, cause := d.lastReason, d.lastCause
-	text := strings.TrimPrefix(d.lastText, step.String()+": ") // failStep names the step for operators, and the function knows it
+	text := strings.TrimPrefix(d.lastText, step.String()+": ") // settleFailedStep names the step for operators, and the function knows it
 	if reason != broker.ReasonFatalError && reason != broker.ReasonHandlerError {
 		cause = cmp.Or(cause, broker.CauseOfReason(reason, text))
 		text = reason + ": " + text
 	}
-	return entry{kind: kindRejected, text: abi.RejectStep, data: []byte(text), name: cause}, reason == broker.ReasonFatalError
+	return entry{kind: kindRejected, text: abi.RejectStep, data: []byte(text), name: cause}
 }
 
 // childOutcome returns the end of the child of command n as an entry.

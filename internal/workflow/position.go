@@ -57,8 +57,8 @@ func (p *position) encode(j *Journal) string {
 		position: *p, claimsBehind: !p.behind && len(j.childOptions) > 0, stepsCountAlone: j.stepsCountAlone(),
 		retries: j.retries, worker: j.worker,
 	}
-	if n := j.nextStep(); n != 0 && j.command(n).kind == kindStep {
-		stored.attemptLimit = max(j.command(n).number, 0)
+	if n := j.nextStep(); n != 0 {
+		stored.attemptLimit = int64(j.command(n).attemptLimit())
 	}
 	return stored.text()
 }

@@ -79,7 +79,7 @@ func (d *delivery) reportWaits() {
 			Start: time.UnixMilli(command.at), End: time.UnixMilli(max(e.at, command.at)),
 		}
 		if command.kind == kindAwait && e.kind == kindResolved {
-			wait.Sender = d.senderOf(&j.entries[e.number])
+			wait.Sender = d.senderOf(&j.entries[e.signalIndex()])
 		}
 		if wait.Status == string(broker.JobFailed) {
 			wait.Error = string(e.data)
@@ -115,7 +115,7 @@ func (d *delivery) senderOf(signal *entry) string {
 	if signal.kind != kindSignal {
 		return ""
 	}
-	if i := slices.IndexFunc(d.mail, func(m broker.JobMail) bool { return m.ID == signal.text }); i >= 0 {
+	if i := slices.IndexFunc(d.mail, func(m broker.JobMail) bool { return m.ID == signal.signalKey() }); i >= 0 {
 		return d.mail[i].Traceparent
 	}
 	return ""

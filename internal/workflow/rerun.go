@@ -121,11 +121,11 @@ func (j *Journal) endOfKept(from, target int) int {
 // outcome led to each call: a call that another branch's outcome led to may be part of that branch, or come after both.
 func (j *Journal) repeatedBeside(target, cut int) *entry {
 	outcome := j.commands[target-1].outcome
-	wasAbandoned := outcome == 0 || j.entries[outcome].text == abi.RejectLost
+	wasAbandoned := outcome == 0 || j.entries[outcome].rejection() == abi.RejectLost
 	follows, causeFollows, isFirstBatch, n := map[int]bool{target: true}, false, true, target
 	for i := j.commands[target-1].entry + 1; i < len(j.entries); i++ {
 		switch e := &j.entries[i]; {
-		case e.kind.isOutcome() && e.text != abi.RejectLost:
+		case e.kind.isOutcome() && e.rejection() != abi.RejectLost:
 			isTimeout := wasAbandoned && j.command(e.command).kind.isWait()
 			causeFollows, isFirstBatch = follows[e.command] || isTimeout, false
 		case e.kind.isCommand():
@@ -155,7 +155,7 @@ func (j *Journal) before(cut, target int, now time.Time) *Journal {
 	}
 	// A timeout that ran beside the step gets the time again that it had left then.
 	for _, n := range next.waits {
-		if wait := next.command(n); wait.number != 0 {
+		if wait := next.command(n); wait.deadline() != 0 {
 			wait.number += now.UnixMilli() - max(wait.at, j.command(target).at)
 		}
 	}
@@ -193,7 +193,7 @@ func (j *Journal) reseed(rerun int) {
 // forgetUnread makes a repeated wait need a new signal, even if the old one came before the wait began.
 func (j *Journal) forgetUnread() {
 	for _, signal := range j.unread {
-		delete(j.signalKeys, j.entries[signal].text)
+		delete(j.signalKeys, j.entries[signal].signalKey())
 	}
 	j.unread = nil
 }

@@ -33,8 +33,7 @@ func (j *Journal) countFailure(index int) {
 // its own, or has failed less often than the message. If the worker dies, the next delivery applies each step's limit.
 func (j *Journal) stepsCountAlone() bool {
 	followsMessage := func(n int) bool {
-		hasOwnLimit := j.command(n).kind == kindStep && j.command(n).number > 0
-		return !hasOwnLimit && j.failures[n].counted >= j.worker.deliveryCount
+		return j.command(n).attemptLimit() == 0 && j.failures[n].counted >= j.worker.deliveryCount
 	}
 	return len(j.worker.running) > 0 && !slices.ContainsFunc(j.worker.running, followsMessage)
 }
@@ -53,7 +52,7 @@ func (j *Journal) wantedSteps() []int {
 // retryAt returns the end of a step's backoff, or 0.
 func (j *Journal) retryAt(step int) int64 {
 	if last := j.failures[step].last; last != 0 {
-		return j.entries[last].number
+		return j.entries[last].retryTime()
 	}
 	return 0
 }
@@ -77,15 +76,40 @@ func (j *Journal) parkedBy() *entry {
 		return nil
 	}
 	for _, n := range j.wantedSteps() {
-		if last := j.failures[n].last; last != 0 && j.entries[last].text != "" {
+		if last := j.failures[n].last; last != 0 && j.entries[last].parkReason() != "" {
 			return &j.entries[last]
 		}
 	}
 	return nil
 }
 
-// failStep records a failed attempt. The step is retried, throws into the function, or parks the job.
-func (t *taskRound) failStep(r *TaskResult, own *backoff) {
+// class is for a failure that counts as an attempt.
+func (f *TaskFailure) class() failureClass {
+	switch f.Kind {
+	case failedFatally:
+		return fatalError
+	case failedInvalid:
+		return invalidResult
+	}
+	return classOfReason(f.Reason)
+}
+
+// consequenceOf decides what the failure of a worker's step leads to.
+func (t *taskRound) consequenceOf(r *TaskResult, count int) consequence {
+	switch r.Failure.Kind {
+	case failedPostponed:
+		return consequence{}
+	case failedDead:
+		return consequence{parkReason: cmp.Or(r.Failure.Reason, broker.ReasonHandlerError)}
+	}
+	return failedAttempt{
+		step: t.journal.command(r.Call), class: r.Failure.class(), count: count,
+		isLost: slices.Contains(t.reply.Lost, r.Call), queueLimit: t.Settings.MaxDelivery,
+	}.consequence()
+}
+
+// recordFailure adds a failed attempt and its consequence to the journal.
+func (t *taskRound) recordFailure(r *TaskResult, own *backoff) {
 	j, f := t.journal, r.Failure
 	step, earlierFailures := *j.command(r.Call), j.failures[r.Call]
 	count, reason := earlierFailures.counted+1, cmp.Or(f.Reason, broker.ReasonHandlerError)
@@ -93,51 +117,38 @@ func (t *taskRound) failStep(r *TaskResult, own *backoff) {
 	if f.Kind == failedWithError && f.Reason != "" {
 		message, cause = reason+": "+message, cmp.Or(cause, broker.CauseOfReason(reason, message))
 	}
-	var limit int64 // of its own
-	if step.kind == kindStep {
-		if limit = step.number; limit <= 0 && slices.Contains(t.reply.Lost, r.Call) { // nothing awaits it, so it must not park the job
-			limit = broker.DefaultMaxDelivery
-		}
-	}
+	isPostponed, next := f.Kind == failedPostponed, t.consequenceOf(r, count)
 	e := entry{kind: kindFailed, command: r.Call, at: t.now(), data: []byte(message), name: cause}
-	switch hasLimit := limit > 0; {
-	case f.Kind == failedPostponed:
+	if isPostponed {
 		e.kind, reason = kindPostponed, broker.ReasonRemoteUnavailable
-	case f.Kind == failedDead:
-		e.text = reason
-	case f.Kind == failedFatally && step.kind == kindUndo:
-		e.text = broker.ReasonFatalError
-	case f.Kind == failedFatally, f.Kind == failedInvalid && hasLimit:
-		e.kind, reason = kindRejected, broker.ReasonFatalError
-	case f.Kind == failedInvalid:
-		e.text = broker.ReasonInvalidResult
-	case hasLimit && int64(count) >= limit:
-		e.kind = kindRejected
-	case !hasLimit && count >= t.Settings.MaxDelivery:
-		e.text = broker.ReasonMaxDeliveryCount
 	}
+	isLastTry := true
 	switch {
-	case e.kind == kindRejected:
-		e.text, e.number, t.behind = abi.RejectStep, int64(count), true
-	case e.text != "":
+	case next.throws:
+		e.kind, e.text, e.number, t.behind = kindRejected, abi.RejectStep, int64(count), true
+		if f.Kind != failedWithError {
+			reason = broker.ReasonFatalError
+		}
+	case next.parkReason != "":
+		e.text = next.parkReason
 	case j.bytes > broker.MaxJournalBytes:
 		e.text, e.data = broker.ReasonJournalLimit, []byte("its failed attempts do not fit in the journal; the last: "+message)
 	default:
+		isLastTry = false
 		e.number = e.at + t.backoffAfter(f, earlierFailures, own).Milliseconds()
 		e.name, e.data = "", []byte(firstRunes(message, broker.MaxAttemptText))
 	}
 	j.add(e)
 
 	attempt := t.reportAttempt(r)
-	attempt.Reason, attempt.Error, attempt.Postponed, attempt.LastTry = reason, f.Message, e.kind == kindPostponed, e.text != ""
-	// The queue's poison rules apply while the message's count is the step's.
-	exempt := limit > 0 || e.kind == kindRejected || count != t.message().DeliveryCount+1
-	t.rollback = &broker.Settlement{
-		Verdict: broker.VerdictRollback, FailReason: reason, FailText: fmt.Sprintf("%s: %s", &step, f.Message), Cause: cause, HasOwnLimit: exempt,
+	attempt.Reason, attempt.Error, attempt.Postponed, attempt.LastTry = reason, f.Message, isPostponed, isLastTry
+	t.rollback = &broker.Settlement{Verdict: broker.VerdictRollback, FailReason: reason, FailText: fmt.Sprintf("%s: %s", &step, f.Message), Cause: cause}
+	if isPostponed {
+		t.rollback.Verdict = broker.VerdictPostpone
+		return
 	}
-	if attempt.Postponed {
-		t.rollback.Verdict, t.rollback.HasOwnLimit = broker.VerdictPostpone, false
-	}
+	// The queue's limits apply only while the message's count is the step's.
+	t.rollback.HasOwnLimit = next.hasOwnLimit || count != t.message().DeliveryCount+1
 }
 
 func (t *taskRound) backoffAfter(f *TaskFailure, before stepFailures, own *backoff) time.Duration {

@@ -116,7 +116,7 @@ func (t *taskRound) resume() {
 		failure := TaskFailure{Kind: failedWithError, Reason: t.lastReason, Message: t.lastText}
 		for _, n := range j.worker.running {
 			if slices.Contains(j.wantedSteps(), n) { // the message has had its backoff
-				t.failStep(&TaskResult{Call: n, Attempt: j.failures[n].tries + 1, Time: t.now(), Failure: &failure}, new(backoff))
+				t.recordFailure(&TaskResult{Call: n, Attempt: j.failures[n].tries + 1, Time: t.now(), Failure: &failure}, new(backoff))
 			}
 		}
 	case j.retries.interruptible && !hasOtherCause: // as by job retry

@@ -179,7 +179,7 @@ func (t *taskRound) takeResult(ctx context.Context, r *TaskResult) (err error) {
 		if err != nil { // new code may have changed the option of a recorded step
 			r.Failure = &TaskFailure{Kind: failedDead, Reason: broker.ReasonInvalidWorkflow, Message: err.Error()}
 		}
-		t.failStep(r, own)
+		t.recordFailure(r, own)
 		return nil
 	}
 	outcome := entry{kind: kindResolved, command: r.Call, at: r.Time, number: int64(r.Attempt), data: []byte(r.Data)}

@@ -178,10 +178,10 @@ func (t *taskRound) beginSteps() {
 // park leaves the last failure to the queue's own rules if they have counted all of them.
 func (t *taskRound) park(failure *entry) *broker.Settlement {
 	isOwn := t.rollback != nil && t.reply.Result.Call == failure.command
-	if isOwn && !t.rollback.HasOwnLimit && failure.text == broker.ReasonMaxDeliveryCount {
+	if isOwn && !t.rollback.HasOwnLimit && failure.parkReason() == broker.ReasonMaxDeliveryCount {
 		return t.rollback
 	}
-	s := t.deadLetter(&brokenRule{failure.text, fmt.Sprintf("%s: %s", t.journal.command(failure.command), failure.data)})
+	s := t.deadLetter(&brokenRule{failure.parkReason(), fmt.Sprintf("%s: %s", t.journal.command(failure.command), failure.data)})
 	s.Cause = failure.name
 	return &s
 }

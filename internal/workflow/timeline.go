@@ -51,16 +51,16 @@ func (j *Journal) describe(n int, job *broker.Job) api.JobStep {
 	case kindUndo:
 		step.StartedTime = api.Time{} // the entry has the time of its registration
 	case kindSleep, kindAwait:
-		step.DueTime = timeOf(e.number)
+		step.DueTime = timeOf(e.deadline())
 	case kindChild:
-		step.Child = &api.JobRef{Queue: e.text, ID: j.childID(n)}
+		step.Child = &api.JobRef{Queue: e.queue(), ID: j.childID(n)}
 	}
 	final := job.Status.Done() && !job.DeadLettered
 	switch index := j.commands[n-1].outcome; {
 	case index != 0:
 		outcome := &j.entries[index]
 		if step.FinishedTime = timeOf(outcome.at); isStep {
-			step.Attempts = int(outcome.number)
+			step.Attempts = outcome.attempts()
 		}
 		j.describeOutcome(&step, outcome)
 	case !final && j.isInWorker(n):
@@ -99,10 +99,10 @@ func (j *Journal) describeWorkerStep(step *api.JobStep, n int, job *broker.Job) 
 	switch {
 	case j.worker.runs(n):
 		step.Status, step.Attempts = string(job.Status), failures.tries+1
-	case last.text != "":
+	case last.parkReason() != "":
 		step.Status = string(broker.JobFailed)
 	default:
-		step.Status, step.DueTime = string(broker.JobRetrying), timeOf(last.number)
+		step.Status, step.DueTime = string(broker.JobRetrying), timeOf(last.retryTime())
 	}
 }
 
@@ -119,9 +119,9 @@ func statusOf(outcome *entry) string {
 	switch {
 	case outcome.kind == kindResolved:
 		return "completed"
-	case outcome.text == abi.RejectTimeout:
+	case outcome.rejection() == abi.RejectTimeout:
 		return "timed_out"
-	case outcome.text == abi.RejectCancelled || outcome.text == abi.RejectLost:
+	case outcome.rejection() == abi.RejectCancelled || outcome.rejection() == abi.RejectLost:
 		return "cancelled"
 	}
 	return "failed"

@@ -28,7 +28,7 @@ const mustBeRead = "must_"
 // returnUnread sends such signals to the job again as it ends, which makes dead letters of them.
 func (j *Journal) returnUnread(queue string) (effects []broker.Effect) {
 	for _, index := range j.unread {
-		if signal := &j.entries[index]; strings.HasPrefix(signal.text, mustBeRead) {
+		if signal := &j.entries[index]; strings.HasPrefix(signal.signalKey(), mustBeRead) {
 			message := broker.Outgoing{MessageID: j.jobID, Body: signal.data}
 			effects = append(effects, broker.Effect{Kind: broker.EffectSignal, Queue: queue, Text: signal.name, Message: message})
 		}
@@ -50,11 +50,11 @@ func (j *Journal) endChildren(outcomes []entry) {
 func (j *Journal) dueOutcome(seen int64, idle map[int]bool) (outcome entry, found bool) {
 	for _, n := range j.waits {
 		wait := j.command(n)
-		candidate := entry{kind: kindResolved, command: n, at: wait.number}
+		candidate := entry{kind: kindResolved, command: n, at: wait.deadline()}
 		switch signal := j.firstSignal(wait); {
 		case signal != 0:
 			candidate.number, candidate.at = int64(signal), j.entries[signal].at
-		case wait.number == 0 || wait.number > seen, idle[n] && j.holdsBack(wait):
+		case wait.deadline() == 0 || wait.deadline() > seen, idle[n] && j.holdsBack(wait):
 			continue
 		case wait.kind == kindAwait:
 			candidate.kind, candidate.text = kindRejected, abi.RejectTimeout
@@ -70,7 +70,7 @@ func (j *Journal) dueOutcome(seen int64, idle map[int]bool) (outcome entry, foun
 // deadline can then still take those that came in time. A step in backoff holds nothing back.
 func (j *Journal) holdsBack(sleep *entry) bool {
 	stepsRun := len(j.steps) > 0 && !j.retries.hasAside() && len(j.failures) == 0
-	cameInTime := len(j.unread) > 0 && j.entries[j.unread[0]].at <= sleep.number
+	cameInTime := len(j.unread) > 0 && j.entries[j.unread[0]].at <= sleep.deadline()
 	return sleep.kind == kindSleep && stepsRun && cameInTime
 }
 
@@ -80,7 +80,7 @@ func (j *Journal) firstSignal(wait *entry) int {
 		return 0
 	}
 	for _, index := range j.unread {
-		if signal := &j.entries[index]; signal.name == wait.name && (wait.number == 0 || signal.at <= wait.number) {
+		if signal := &j.entries[index]; signal.name == wait.name && (wait.deadline() == 0 || signal.at <= wait.deadline()) {
 			return index
 		}
 	}
@@ -110,7 +110,7 @@ func (j *Journal) nextDeadline(idle map[int]bool) (at int64) {
 	}
 	for _, n := range j.waits {
 		if wait := j.command(n); !idle[n] || !j.holdsBack(wait) {
-			at = earlier(at, wait.number)
+			at = earlier(at, wait.deadline())
 		}
 	}
 	return at

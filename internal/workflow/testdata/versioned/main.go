@@ -27,6 +27,10 @@ func run(w *flow.Workflow, input string) (string, error) {
 		}
 		return "", nil
 	}
+	if input == "limited" {
+		w.Undo("refund", func(*flow.Context) error { return nil })
+		return flow.Step(w, "mail", func(s *flow.Context) (string, error) { return "", s.Unit().Send("out", sdk.Outgoing{}) }, flow.Attempts(1))
+	}
 	first := "charge"
 	if version() >= "R" {
 		first = "renamed " + version()

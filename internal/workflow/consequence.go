@@ -1,0 +1,65 @@
+package workflow
+
+import "parley/broker"
+
+// failureClass is how an attempt at a step has failed.
+type failureClass uint8
+
+const (
+	ordinaryError failureClass = iota
+	fatalError                 // the step has asked for no retry
+	invalidResult              // its result cannot be stored, so a retry would repeat its calls in vain
+	missingGrant               // the configuration is at fault, and the step's own work has not failed
+)
+
+// classOfReason classifies a failure by the reason that the broker stores with it.
+func classOfReason(reason string) failureClass {
+	switch reason {
+	case broker.ReasonFatalError:
+		return fatalError
+	case broker.ReasonCapabilityDenied:
+		return missingGrant
+	}
+	return ordinaryError
+}
+
+// failedAttempt is all that decides what a step's failure leads to. Postponed attempts are no failures.
+type failedAttempt struct {
+	step   *entry
+	class  failureClass
+	count  int  // of the step's failures, with this one
+	isLost bool // the step has lost a race, so nothing awaits it
+	// queueLimit is the queue's max_delivery_count, or 0 if the broker counts the attempts and applies it.
+	queueLimit int
+}
+
+// consequence is what a failure leads to. The step is retried unless it throws or parks the job.
+type consequence struct {
+	throws      bool   // the function gets the error, and may catch it
+	parkReason  string // of the job's dead letter
+	hasOwnLimit bool   // the queue's limits do not apply to this failure
+}
+
+// consequence applies to plugins, native handlers and workers alike.
+func (a failedAttempt) consequence() consequence {
+	ownLimit := a.step.attemptLimit()
+	if ownLimit == 0 && a.isLost { // a step that nothing awaits must not park the job
+		ownLimit = broker.DefaultMaxDelivery
+	}
+	if a.class == missingGrant && !a.isLost { // the function would undo good work, where a grant and a retry can finish it
+		ownLimit = 0
+	}
+	switch {
+	case a.class == fatalError && a.step.kind == kindUndo: // no function is left to catch it
+		return consequence{parkReason: broker.ReasonFatalError}
+	case a.class == fatalError:
+		return consequence{throws: true, hasOwnLimit: true}
+	case ownLimit > 0:
+		return consequence{throws: a.class == invalidResult || a.count >= ownLimit, hasOwnLimit: true}
+	case a.class == invalidResult:
+		return consequence{parkReason: broker.ReasonInvalidResult}
+	case a.queueLimit > 0 && a.count >= a.queueLimit:
+		return consequence{parkReason: broker.ReasonMaxDeliveryCount}
+	}
+	return consequence{}
+}

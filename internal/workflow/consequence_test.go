@@ -1,0 +1,35 @@
+package workflow
+
+import (
+	"testing"
+
+	"parley/broker"
+)
+
+func TestWhatAFailureLeadsTo(t *testing.T) {
+	plain, limited, undo := &entry{kind: kindStep}, &entry{kind: kindStep, number: 2}, &entry{kind: kindUndo}
+	retried, retriedAlone, thrown := consequence{}, consequence{hasOwnLimit: true}, consequence{throws: true, hasOwnLimit: true}
+	parked := func(reason string) consequence { return consequence{parkReason: reason} }
+	for name, c := range map[string]struct {
+		attempt failedAttempt
+		want    consequence
+	}{
+		"an error":                        {failedAttempt{step: plain, count: 2, queueLimit: 3}, retried},
+		"the queue's last":                {failedAttempt{step: plain, count: 3, queueLimit: 3}, parked(broker.ReasonMaxDeliveryCount)},
+		"where the broker counts":         {failedAttempt{step: plain, count: 99}, retried},
+		"below its own limit":             {failedAttempt{step: limited, count: 1, queueLimit: 1}, retriedAlone},
+		"its own last":                    {failedAttempt{step: limited, count: 2}, thrown},
+		"a fatal error":                   {failedAttempt{step: plain, class: fatalError, count: 1}, thrown},
+		"a fatal error of an undo step":   {failedAttempt{step: undo, class: fatalError, count: 1}, parked(broker.ReasonFatalError)},
+		"an invalid result":               {failedAttempt{step: plain, class: invalidResult, count: 1}, parked(broker.ReasonInvalidResult)},
+		"an invalid result, with a limit": {failedAttempt{step: limited, class: invalidResult, count: 1}, thrown},
+		"a lost step":                     {failedAttempt{step: plain, isLost: true, count: 3, queueLimit: 3}, retriedAlone},
+		"a lost step's last":              {failedAttempt{step: plain, isLost: true, count: broker.DefaultMaxDelivery}, thrown},
+		"no grant, at its own limit":      {failedAttempt{step: limited, class: missingGrant, count: 2, queueLimit: 3}, retried},
+		"no grant, at the queue's":        {failedAttempt{step: limited, class: missingGrant, count: 3, queueLimit: 3}, parked(broker.ReasonMaxDeliveryCount)},
+	} {
+		if got := c.attempt.consequence(); got != c.want {
+			t.Errorf("%s: got %+v, want %+v", name, got, c.want)
+		}
+	}
+}

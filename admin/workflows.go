@@ -12,6 +12,7 @@ import (
 	"parley/host/guest"
 	"parley/host/native"
 	"parley/internal/workflow"
+	"parley/internal/workflow/journal"
 )
 
 // JobWithSteps is Job with the timeline of a workflow. The job's own sender may not see that, because the results of steps are internal.
@@ -171,11 +172,11 @@ func (a *Admin) eachWorkflow(ctx context.Context, req api.UpgradeRequest, visit 
 
 func (a *Admin) upgrade(ctx context.Context, req *api.UpgradeRequest, job *broker.Job, plugin *guest.Plugin) (api.JobUpgrade, error) {
 	upgrade := api.JobUpgrade{JobRef: api.JobRef{Queue: req.Queue, ID: job.ID, UID: job.UID}, From: job.Version, To: plugin.Digest(), Outcome: api.UpgradeReplays}
-	journal, err := workflow.Read(ctx, a.broker, req.Queue, job.ID, job.UID)
+	history, err := journal.Read(ctx, a.broker, req.Queue, job.ID, job.UID)
 	if err == nil {
 		unit := &broker.Unit{Messages: []broker.Message{{MessageID: job.ID, JobUID: job.UID, SessionID: job.ID, Kind: broker.KindApp, Type: broker.TypeDefault}}}
-		journal.RestoreType(&unit.Messages[0])
-		err = workflow.Replay(journal, nil, func(call *workflow.Call) broker.Settlement {
+		history.RestoreType(&unit.Messages[0])
+		err = workflow.Replay(history, nil, func(call *workflow.Call) broker.Settlement {
 			return plugin.Run(ctx, &host.Invocation{Queue: req.Queue, Unit: unit, Attempt: 1, Now: time.Now, Workflow: call}).Settlement
 		})
 	} else if !errors.Is(err, broker.ErrCorrupt) {
@@ -187,7 +188,7 @@ func (a *Admin) upgrade(ctx context.Context, req *api.UpgradeRequest, job *broke
 	case err != nil:
 		upgrade.Outcome, upgrade.Error = api.UpgradeStays, err.Error()
 	case !req.DryRun:
-		moved, err := a.broker.PinJob(ctx, req.Queue, job.UID, journal.Position(), upgrade.To)
+		moved, err := a.broker.PinJob(ctx, req.Queue, job.UID, history.Position(), upgrade.To)
 		if upgrade.Outcome = api.UpgradePending; moved {
 			upgrade.Outcome = api.UpgradeMoved
 		}

@@ -5,7 +5,7 @@ import (
 
 	"parley/api"
 	"parley/broker"
-	"parley/internal/workflow"
+	"parley/internal/workflow/journal"
 )
 
 // RerunJob starts a job that has ended again, with its id and its kept input, type, properties and priority. The new job runs the
@@ -25,9 +25,9 @@ func (c *Client) RerunJob(ctx context.Context, ref api.JobRef, opt api.RerunOpti
 	case opt.From != "" && old.Version+old.RerunFrom == "":
 		err = broker.ErrInvalid.With("job %q has no steps; rerun it as a whole", old.ID)
 	case opt.From != "":
-		var journal *workflow.Journal
-		if journal, err = workflow.Read(ctx, c.broker, ref.Queue, old.ID, old.UID); err == nil {
-			rerun.Journal, err = journal.RerunFrom(opt.From)
+		var history *journal.Journal
+		if history, err = journal.Read(ctx, c.broker, ref.Queue, old.ID, old.UID); err == nil {
+			rerun.Journal, err = history.RerunFrom(opt.From)
 		}
 	}
 	if err != nil {

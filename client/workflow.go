@@ -6,6 +6,7 @@ import (
 	"parley/api"
 	"parley/broker"
 	"parley/internal/workflow"
+	"parley/internal/workflow/journal"
 )
 
 // SignalJob gives a workflow a named value, which it keeps until it awaits it. It returns [broker.ErrJobStatus] if the job has ended.
@@ -42,11 +43,11 @@ func (c *Client) JobWithSteps(ctx context.Context, ref api.JobRef) (api.Job, err
 	if err != nil || job.Version+job.RerunFrom == "" {
 		return job, err
 	}
-	journal, err := workflow.Read(ctx, c.broker, job.Queue, job.ID, job.UID)
+	history, err := journal.Read(ctx, c.broker, job.Queue, job.ID, job.UID)
 	if err != nil {
 		return api.Job{}, err
 	}
-	job.Steps = journal.Timeline(job.Stored)
+	job.Steps = history.Timeline(job.Stored)
 	return job, nil
 }
 

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"parley/internal/workflow"
+	"parley/internal/workflow/journal"
 )
 
 // State is the state of a queue monitor (AC-6).
@@ -91,7 +92,7 @@ func newMonitor(h *Host, p *PluginConfig) *monitor {
 	if h.cfg.Recorder != nil {
 		m.recorder = h.cfg.Recorder(m.name, m.queue)
 	}
-	m.workflows.Store, _ = h.cfg.Readers.(workflow.Store)
+	m.workflows.Store, _ = h.cfg.Readers.(journal.Store)
 	m.workflows.Warn = h.cfg.Log.Warn
 	m.pinned = p.Pinned
 	m.breaker.base = time.Now()

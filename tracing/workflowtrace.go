@@ -8,6 +8,7 @@ import (
 	"parley/broker"
 	"parley/host"
 	"parley/internal/workflow"
+	"parley/internal/workflow/journal"
 )
 
 // Backends drop the spans of a trace beyond a few megabytes, so a long job goes on in linked traces.
@@ -17,7 +18,7 @@ const (
 	spansPerAttempt  = 3  // process, guest and settle
 )
 
-// workflowTrace is a parsed workflow.Trace.
+// workflowTrace is a parsed journal.Trace.
 type workflowTrace struct {
 	parent, signal trace.SpanContext
 	spans          int
@@ -30,7 +31,7 @@ func (at *attempt) joinWorkflow(head *broker.JournalHead) {
 	if head == nil {
 		return
 	}
-	stored := workflow.TraceIn(head.Position)
+	stored := journal.TraceIn(head.Position)
 	parent := parseTraceparent(stored.Parent).WithTraceState(at.lead.sender.TraceState())
 	if parent.IsValid() {
 		at.flow, at.links = &workflowTrace{parent, parseTraceparent(stored.Signal), stored.Spans}, nil
@@ -66,7 +67,7 @@ func (at *attempt) storeWorkflowTrace(res *host.Result) {
 		return
 	}
 	perAttempt := spansPerAttempt + len(res.Spans) + len(res.Calls) + len(res.Statements)
-	next := workflow.Trace{
+	next := journal.Trace{
 		Parent: traceparent(at.workflowParent()),
 		Spans:  at.earlierSpans + min(at.number, maxJobAttempts)*perAttempt + len(report.Waits) + len(at.sends)*(1+spansPerAttempt),
 	}

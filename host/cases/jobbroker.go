@@ -91,7 +91,7 @@ func (b *jobBroker) job(ctx context.Context) (broker.Job, error) {
 	return b.broker.Job(ctx, workflowQueue, workflowID, b.uid)
 }
 
-// ReadJournal implements workflow.Store.
+// ReadJournal implements journal.Store.
 func (b *jobBroker) ReadJournal(ctx context.Context, _, _ string, first int, mail bool) (broker.JournalPart, error) {
 	return b.broker.ReadJournal(ctx, workflowQueue, b.uid, first, mail)
 }

@@ -47,10 +47,6 @@ func TestCasesOfWorkflows(t *testing.T) {
   - name: assigned in a step
     steps:
       - {messages: [{body: assigned}], want: {outcome: dead_lettered, description: 'return had the data "true", and in a replay has "false"…'}}
-  - name: a step with attempts lacks a grant
-    capabilities: []
-    steps:
-      - {messages: [{body: limited}], want: {outcome: dead_lettered, description: "CapabilityDenied: …", timeline: [step mail failed]}}
   - name: no mock
     steps:
       - messages: [{body: children}]
@@ -66,28 +62,31 @@ func TestCasesOfWorkflows(t *testing.T) {
 	})
 	if diff := cmp.Diff([]string{
 		`unexpected failure: status: want no failure, got failed step "ship" failed: no such address`,
-		`InvalidValue: w.yaml:34: the workflow starts the child "part", which has no mock; add mocks: [{child: part, result: ...}] to the case`,
+		`InvalidValue: w.yaml:30: the workflow starts the child "part", which has no mock; add mocks: [{child: part, result: ...}] to the case`,
 	}, append(got, fmt.Sprint(err))); diff != "" {
 		t.Error(diff)
 	}
 }
 
-func TestCausesReachAWorkflowUnderTest(t *testing.T) {
+func TestAStepWithAttemptsThatLacksAGrantParksItsJob(t *testing.T) {
 	tier.Slow(t)
 	t.Parallel()
-	module := compiled.Plugin(t, "../../internal/workflow/testdata/causes")
-	r, err := Open(module, compiled.Dir(), func(*config.Plugin) (guest.Options, error) { return guest.Options{}, nil })
+	module := compiled.Plugin(t, "../../internal/workflow/testdata/versioned")
+	r, err := Open(module, compiled.Dir(), func(*config.Plugin) (guest.Options, error) { return guest.Options{Confined: true}, nil })
 	if err != nil {
 		t.Fatal(err)
 	}
 	defer r.Close()
-	f, err := Parse("w.yaml", []byte(`cases:
-  - name: returned
-    steps: [{messages: [{message_id: o}], want: {result: '"declined"'}}]
-  - name: mocked
-    mocks: [{step: charge, error: too old, cause: '{"name": "cardError", "code": "expired"}'}]
-    steps: [{messages: [{message_id: o}], want: {result: '"expired"'}}]
-`))
+	wantToPass(t, r, `cases:
+  - name: nothing is undone
+    steps:
+      - {messages: [{body: limited}], want: {outcome: dead_lettered, description: "CapabilityDenied: …", timeline: [step mail failed]}}
+`)
+}
+
+func wantToPass(t *testing.T, r *Runner, file string) {
+	t.Helper()
+	f, err := Parse("w.yaml", []byte(file))
 	if err == nil {
 		err = r.Each(t.Context(), f, func(string) bool { return true }, func(res *Result) {
 			if len(res.Differences) > 0 {
@@ -100,6 +99,24 @@ func TestCausesReachAWorkflowUnderTest(t *testing.T) {
 	}
 }
 
+func TestCausesReachAWorkflowUnderTest(t *testing.T) {
+	tier.Slow(t)
+	t.Parallel()
+	module := compiled.Plugin(t, "../../internal/workflow/testdata/causes")
+	r, err := Open(module, compiled.Dir(), func(*config.Plugin) (guest.Options, error) { return guest.Options{}, nil })
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer r.Close()
+	wantToPass(t, r, `cases:
+  - name: returned
+    steps: [{messages: [{message_id: o}], want: {result: '"declined"'}}]
+  - name: mocked
+    mocks: [{step: charge, error: too old, cause: '{"name": "cardError", "code": "expired"}'}]
+    steps: [{messages: [{message_id: o}], want: {result: '"expired"'}}]
+`)
+}
+
 func TestCasesOfWorkflowsBesidePlainHandlers(t *testing.T) {
 	tier.Slow(t)
 	t.Parallel()
@@ -109,7 +126,7 @@ func TestCasesOfWorkflowsBesidePlainHandlers(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer r.Close()
-	f, err := Parse("w.yaml", []byte(`cases:
+	wantToPass(t, r, `cases:
   - name: a job, an unknown type, a session's batch and a workflow
     steps:
       - {messages: [{message_type: echo, body: "1"}], want: {status: completed, result: "1"}}
@@ -117,15 +134,5 @@ func TestCasesOfWorkflowsBesidePlainHandlers(t *testing.T) {
       - {messages: [{message_type: echo, session_id: s}, {session_id: s}], want: {outcome: rolled_back, last_error: "HandlerError: ERR_NO_JOB…"}}
       - {messages: [{message_type: a/waiter, body: "1"}], want: {status: waiting}}
       - {signal: {name: go}, want: {result: '"a/waiter A"'}}
-`))
-	if err == nil {
-		err = r.Each(t.Context(), f, func(string) bool { return true }, func(res *Result) {
-			if len(res.Differences) > 0 {
-				t.Errorf("%+v", res.Differences)
-			}
-		})
-	}
-	if err != nil {
-		t.Fatal(err)
-	}
+`)
 }

@@ -13,6 +13,7 @@ import (
 	"parley/host"
 	"parley/host/guest"
 	"parley/internal/workflow"
+	"parley/internal/workflow/journal"
 )
 
 // maxDeliveries ends a step of a case whose workflow never waits.
@@ -34,7 +35,7 @@ type workflowJob struct {
 	children map[string]Mock
 
 	last          *broker.JournalCommit // nil before the first
-	journal       *workflow.Journal     // as of last
+	journal       *journal.Journal      // as of last
 	job           broker.Job
 	postponements int                // since last
 	stopped       *broker.Settlement // why the job gets no further delivery
@@ -272,7 +273,7 @@ func (j *workflowJob) commit(ctx context.Context, s broker.Settlement) error {
 	s.Effects = own
 	_, err := settle(ctx, j.broker.workflow, s)
 	if err == nil {
-		j.journal, err = workflow.Read(ctx, j.broker, workflowQueue, j.message.MessageID, j.broker.uid)
+		j.journal, err = journal.Read(ctx, j.broker, workflowQueue, j.message.MessageID, j.broker.uid)
 	}
 	if err == nil && len(requests) > 0 {
 		if err = j.mockChildren(requests, j.timeline()); err == nil {

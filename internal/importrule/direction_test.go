@@ -30,8 +30,9 @@ var layers = append([]layer{
 	{"broker/brokertest", brokerParts(), "the conformance suite must fit any broker"},
 	{"broker/redisbroker", append(brokerParts(), redisPackages()...), "an implementation knows the broker, never who uses it"},
 	{"internal/joboutput", []string{"broker"}, "hosts and clients write output alike"},
-	{"internal/workflow", []string{"api", "broker", "sdk"}, "the journal knows neither Redis nor a runner"},
-	{"host", []string{"broker", "internal/joboutput", "internal/workflow"}, "activation and delivery know no Redis and no wasm"},
+	{"internal/workflow/journal", []string{"api", "broker", "internal/english", "sdk"}, "the stored history knows nothing of the engine"},
+	{"internal/workflow", []string{"api", "broker", "internal/english", "internal/workflow/journal", "sdk"}, "the engine knows neither Redis nor a runner"},
+	{"host", []string{"broker", "internal/joboutput", "internal/workflow", "internal/workflow/journal"}, "activation and delivery know no Redis and no wasm"},
 	{"host/guest", []string{"broker", "host", "host/guest/meter", "host/guest/projection", "host/internal", "host/outbound", "host/redact", "internal/cgroup", "internal/workflow", "sdk"}, "a runner of plugins is given to the host; the ABI is shared with the SDK"},
 	{"host/native", []string{"broker", "broker/sbxml", "host", "host/guest/projection", "host/postgres", "internal/workflow", "sdk"}, "a runner of Go functions; it links no WebAssembly runtime"},
 	{"host/outbound", []string{"broker", "host", "sdk"}, "every kind of runner makes its HTTP calls by the same rules"},
@@ -46,7 +47,7 @@ var layers = append([]layer{
 	{"sdk", nil, "plugins' authors get the SDK alone"},
 	{"plugins", []string{"sdk"}, "a plugin sees the SDK alone"},
 	{"plugins/examples/internal", []string{"broker", "host", "host/guest", "sdk"}, "what the tests of the examples share runs plugins as a host does"},
-	{"tracing", []string{"broker", "host", "internal/workflow"}, "tracing watches the host; nothing watches tracing"},
+	{"tracing", []string{"broker", "host", "internal/workflow", "internal/workflow/journal"}, "tracing watches the host; nothing watches tracing"},
 	{"host/config", uses(hostParts(), []string{"internal/sso"}), "the config file describes hosts and their runners"},
 	{"host/manifest", uses(hostParts()), "a plugin's own description"},
 	{"host/signature", uses(), "signatures of modules"},
@@ -75,7 +76,7 @@ var layers = append([]layer{
 	{"cmd/internal/cli", uses(hostParts(), []string{"admin", "client", "cmd/runtime", "docs", "host/guest/meter", "cmd/internal/livedemo", "sdk", "server", "server/console", "tracing"}), "commands call use cases"},
 	{"cmd/parley", []string{"cmd/internal/cli"}, "main only starts the command line"},
 	{"cmd/runtime", uses(hostParts(), []string{"broker/redisbroker", "client", "cmd/internal/cli", "plugins", "sdk", "server", "server/health", "tracing"}), "the binary wires everything that is no test helper"},
-	{"internal/testkit/chaos/swarm", []string{"internal/workflow", ".", "api", "broker", "broker/redisbroker", "client", "host/config", "host/postgres", "sdk"}, "the swarm test is a user of the library"},
+	{"internal/testkit/chaos/swarm", []string{"internal/workflow", "internal/workflow/journal", ".", "api", "broker", "broker/redisbroker", "client", "host/config", "host/postgres", "sdk"}, "the swarm test is a user of the library"},
 	{"test", nil, "it has only tests"},
 	{"internal", append(brokerParts(), "host/postgres", "broker/redisbroker", "host", "host/guest", "host/guest/meter", "sdk", "tracing"), "test helpers know everything below the binary"},
 }, redisLayers()...)
@@ -92,7 +93,7 @@ func hostParts() []string {
 
 // uses returns the given layers and those that everything above the broker may import.
 func uses(layers ...[]string) []string {
-	return slices.Concat(brokerParts(), []string{"api", "internal/buildinfo", "internal/english", "internal/joboutput", "internal/workflow"}, slices.Concat(layers...))
+	return slices.Concat(brokerParts(), []string{"api", "internal/buildinfo", "internal/english", "internal/joboutput", "internal/workflow", "internal/workflow/journal"}, slices.Concat(layers...))
 }
 
 // testOnly are layers that no binary may contain.

@@ -5,12 +5,13 @@ import (
 	"time"
 
 	"parley/broker"
+	"parley/internal/workflow/journal"
 	"parley/sdk/abi"
 )
 
 // endedStep is the outcome of a call's step. The function cannot run beside a step, so it first catches up on what happened meanwhile.
 type endedStep struct {
-	outcome  entry
+	outcome  journal.Entry
 	recorded bool
 
 	clock    int64 // how far the function has caught up
@@ -44,10 +45,10 @@ func (c *Call) advance() abi.Instruction {
 			c.endStep(*c.given)
 		case stepIsDue:
 			c.inStep = true
-			return abi.Instruction{Kind: abi.NextRun, Command: uint32(c.step), Text: j.key(c.step)}
+			return abi.Instruction{Kind: abi.NextRun, Command: uint32(c.step), Text: j.Key(c.step)}
 		case c.addOutcome():
 			if c.ended != nil && c.ended.safe == 0 {
-				c.ended.safe = len(j.entries)
+				c.ended.safe = len(j.Entries)
 			}
 		case c.ended != nil && c.readMail(): // the function may await what came during the step
 		default:
@@ -60,25 +61,25 @@ func (c *Call) advance() abi.Instruction {
 // checkBlocked breaks a rule if nothing can ever continue the function.
 func (c *Call) checkBlocked() {
 	j := c.journal
-	if j.end == 0 && len(j.steps)+len(j.waits)+len(j.children) == 0 {
+	if j.End == 0 && len(j.Steps)+len(j.Waits)+len(j.Children) == 0 {
 		_ = c.breakRule(broker.ReasonInvalidWorkflow, "%s the workflow awaits something that is no step, sleep, signal or child; do that inside a step. "+
 			"If it is a limiter, lock or promise at module level, such as p-limit, other jobs share it; create it inside the workflow's function", c.place())
 	}
 }
 
-func (c *Call) endStep(outcome entry) {
-	outcome.command, outcome.at = c.step, c.clock()
+func (c *Call) endStep(outcome journal.Entry) {
+	outcome.Command, outcome.At = c.step, c.clock()
 	c.inStep, c.ended = false, &endedStep{outcome: outcome, clock: c.function.clock}
 	if !c.readMail() {
-		c.children = c.journal.addSignals(c.mail)
+		c.children = c.journal.AddSignals(c.mail)
 	}
 }
 
 // readMail adds the mail that came during the step, and reports whether it had to be read.
 func (c *Call) readMail() bool {
-	mail, seen, read := c.reread(c.ended.outcome.at)
+	mail, seen, read := c.reread(c.ended.outcome.At)
 	if read {
-		c.children, c.seen = c.journal.addSignals(mail), seen
+		c.children, c.seen = c.journal.AddSignals(mail), seen
 	}
 	return read
 }
@@ -86,33 +87,33 @@ func (c *Call) readMail() bool {
 // addOutcome records the next outcome, and reports whether there was one.
 func (c *Call) addOutcome() bool {
 	j := c.journal
-	var next entry
+	var next journal.Entry
 	var found bool
-	if j.end == 0 {
+	if j.End == 0 {
 		if c.closeLostWait() {
 			return true
 		}
-		next, found = j.dueOutcome(c.seen, c.function.idle)
+		next, found = j.DueOutcome(c.seen, c.function.idle)
 	}
-	isChild := len(c.children) > 0 && (!found || c.children[0].at <= next.at)
+	isChild := len(c.children) > 0 && (!found || c.children[0].At <= next.At)
 	if isChild {
 		next, found = c.children[0], true
 	}
 	if step := c.ended; c.catchingUp() {
-		if !found || next.at >= step.outcome.at {
+		if !found || next.At >= step.outcome.At {
 			step.recorded = true
-			j.add(step.outcome)
+			j.Add(step.outcome)
 			return true
 		}
-		step.clock, step.caughtUp = max(step.clock, next.at), step.caughtUp+1
+		step.clock, step.caughtUp = max(step.clock, next.At), step.caughtUp+1
 	}
 	switch {
 	case isChild:
-		j.endChildren(c.children[:1])
+		j.EndChildren(c.children[:1])
 		c.children = c.children[1:]
 	case found:
-		next.at = c.now()
-		j.add(next)
+		next.At = c.now()
+		j.Add(next)
 	}
 	return found
 }
@@ -125,8 +126,8 @@ func (c *Call) closeLostWait() bool {
 	}
 	n := f.lost[0]
 	f.lost = f.lost[1:]
-	deadline := strconv.AppendInt(nil, c.journal.command(n).deadline(), 10)
-	c.journal.add(entry{kind: kindRejected, command: n, at: c.now(), text: abi.RejectLost, data: deadline})
+	deadline := strconv.AppendInt(nil, c.journal.Command(n).Deadline(), 10)
+	c.journal.Add(journal.Entry{Kind: journal.KindRejected, Command: n, At: c.now(), Text: abi.RejectLost, Data: deadline})
 	return true
 }
 

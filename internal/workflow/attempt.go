@@ -11,11 +11,9 @@ import (
 	"time"
 
 	"parley/broker"
+	"parley/internal/workflow/journal"
 	"parley/sdk/abi"
 )
-
-// atOnce is a time of waking that has always passed.
-const atOnce = 1
 
 // run calls the handler, with the body of the call's step if it has one. Only a step that an earlier commit has recorded ever runs. So each of its
 // attempts sees the same state, and a cancel finds its undo step.
@@ -24,7 +22,7 @@ func (d *delivery) run(ctx context.Context, call *Call) (broker.Settlement, erro
 	call.clock, call.seen = d.now, d.seen
 	call.alone = d.began.UnixMilli() < d.engine.crowdedUntil.Load()
 	if d.journal == nil {
-		call.begin = func() *Journal { return d.begin(ctx) }
+		call.begin = func() *liveJournal { return d.begin(ctx) }
 	}
 	if call.step != 0 {
 		call.attempt = d.Unit.Messages[0].DeliveryCount + 1
@@ -43,18 +41,18 @@ func (d *delivery) run(ctx context.Context, call *Call) (broker.Settlement, erro
 		d.report = &Report{Began: d.began}
 	}
 	if call.given == nil && (call.inStep || call.ended != nil) {
-		ran := d.journal.command(call.step)
-		d.report.Kind, d.report.Step = kindNames[ran.kind], ran.name
+		ran := d.journal.Command(call.step)
+		d.report.Kind, d.report.Step = journal.KindNames[ran.Kind], ran.Name
 	}
 	if len(call.effects) > 0 {
-		d.stepKey = d.journal.key(call.step)
+		d.stepKey = d.journal.Key(call.step)
 	}
 	if s.Verdict == broker.VerdictCommit && !call.finished && call.broken == nil {
 		call.broken = errNoWorkflow
 	}
 	settled, err := d.settle(ctx, call, s)
 	if call.function != nil {
-		if j := call.journal; settled.Verdict == broker.VerdictCommit && call.finished && call.broken == nil && j == d.journal && j.stored == len(j.entries) {
+		if j := call.journal; settled.Verdict == broker.VerdictCommit && call.finished && call.broken == nil && j == d.journal && j.Stored == len(j.Entries) {
 			call.functions.suspend(d.job, call.function, j.weight())
 			j.home = call.functions
 		} else {
@@ -64,25 +62,25 @@ func (d *delivery) run(ctx context.Context, call *Call) (broker.Settlement, erro
 	return settled, err
 }
 
-func (d *delivery) begin(ctx context.Context) *Journal {
+func (d *delivery) begin(ctx context.Context) *liveJournal {
 	m := &d.Unit.Messages[0]
-	j := newJournal(m.MessageID)
-	j.add(entry{
-		kind: kindStart, at: d.now(), name: withMessageType(m.Type, d.engine.startMarks(ctx)),
-		text: broker.IdempotencyKey(d.Namespace, m.UID(d.Queue), "workflow"), data: m.Body, number: inputType(m),
+	j := newLiveJournal(journal.New(m.MessageID))
+	j.Add(journal.Entry{
+		Kind: journal.KindStart, At: d.now(), Name: journal.WithMessageType(m.Type, d.engine.startMarks(ctx)),
+		Text: broker.IdempotencyKey(d.Namespace, m.UID(d.Queue), "workflow"), Data: m.Body, Number: journal.InputType(m),
 	})
 	return j
 }
 
 // givenOutcome returns that of a step that is mocked or is not to be tried again, or nil. A failing step always rolls back, so its SQL and sends vanish,
 // and only the next delivery can record the failure.
-func (d *delivery) givenOutcome(step *entry) *entry {
+func (d *delivery) givenOutcome(step *journal.Entry) *journal.Entry {
 	if test := d.engine.Test; test != nil && test.Mock != nil {
-		switch result, failure, found := test.Mock(step.name); {
+		switch result, failure, found := test.Mock(step.Name); {
 		case failure != "":
-			return &entry{kind: kindRejected, text: abi.RejectStep, data: []byte(failure), name: broker.BoundCause(result)}
+			return &journal.Entry{Kind: journal.KindRejected, Text: abi.RejectStep, Data: []byte(failure), Name: broker.BoundCause(result)}
 		case found:
-			return &entry{kind: kindResolved, data: []byte(result)}
+			return &journal.Entry{Kind: journal.KindResolved, Data: []byte(result)}
 		}
 	}
 	failures := d.Unit.Messages[0].DeliveryCount
@@ -91,15 +89,15 @@ func (d *delivery) givenOutcome(step *entry) *entry {
 		return nil
 	}
 	outcome := d.lastFailure(step)
-	outcome.number = int64(failures)
+	outcome.Number = int64(failures)
 	return &outcome
 }
 
 // settle decides what becomes of a call whose handler ended with s.
 func (d *delivery) settle(ctx context.Context, call *Call, s broker.Settlement) (broker.Settlement, error) {
 	j := d.journal
-	if call.ended != nil && call.ended.outcome.kind == kindResolved && j.command(call.step).kind == kindStep {
-		if err := d.checkResult(ctx, call.ended.outcome.data); err != nil {
+	if call.ended != nil && call.ended.outcome.Kind == journal.KindResolved && j.Command(call.step).Kind == journal.KindStep {
+		if err := d.checkResult(ctx, call.ended.outcome.Data); err != nil {
 			return d.rejectResult(call, err), unanswered(err)
 		}
 	}
@@ -171,7 +169,7 @@ func (d *delivery) deadLetter(broken *brokenRule) broker.Settlement {
 // settleFailedStep names the step in s, and makes s carry out the failure's consequence. A failing step always rolls back, so an error that is
 // to be thrown into the function is recorded by the next delivery, which follows at once.
 func (d *delivery) settleFailedStep(call *Call, s broker.Settlement) broker.Settlement {
-	step := d.journal.command(call.step)
+	step := d.journal.Command(call.step)
 	if s.Verdict == broker.VerdictDeadLetter {
 		s.Description = fmt.Sprintf("%s: %s", step, s.Description)
 	}
@@ -192,7 +190,7 @@ func (d *delivery) settleFailedStep(call *Call, s broker.Settlement) broker.Sett
 	if next.throws {
 		s.Verdict, s.Pause, d.report.LastTry = broker.VerdictRollback, 0, true
 		// The next delivery sees only the journal, the count and the reason. Where those would mean a retry, the reason must say otherwise.
-		if failed.class != ordinaryError || step.attemptLimit() == 0 {
+		if failed.class != ordinaryError || step.AttemptLimit() == 0 {
 			s.FailReason = broker.ReasonFatalError
 		}
 	}
@@ -216,17 +214,7 @@ func (d *delivery) applyBackoff(call *Call, s *broker.Settlement) {
 
 // commitStepOnly saves a step after which the function has failed, so that a bug never repeats a step that succeeded. The next delivery meets the bug.
 func (d *delivery) commitStepOnly(ctx context.Context, call *Call) (broker.Settlement, error) {
-	failed := d.journal
-	j := newJournal(failed.jobID)
-	for _, e := range failed.entries[:max(call.ended.safe, failed.stored)] {
-		j.add(e)
-	}
-	if j.commands[call.step-1].outcome == 0 {
-		j.add(call.ended.outcome)
-	}
-	j.retries.aside = failed.retries.aside
-	j.stored, j.storedCommands, j.pages, j.stamp = failed.stored, failed.storedCommands, failed.pages, failed.stamp
-	d.journal, d.mail = j, nil
+	d.journal, d.mail = newLiveJournal(d.journal.WithOutcome(call.ended.safe, call.ended.outcome)), nil
 	s, err := d.commitAt(ctx, call.effects, true)
 	if b := call.broken; b != nil && s.Verdict == broker.VerdictCommit { // a replay may not break the rule again
 		s.Effects = append(s.Effects, broker.Effect{Kind: broker.EffectDeadLetter, Reason: b.reason, Text: b.text})
@@ -247,10 +235,10 @@ func (d *delivery) commitAt(ctx context.Context, effects []broker.Effect, behind
 		}
 	}
 	c, requests := d.prepareCommit(behind, func(behind bool, wake int64) int64 {
-		if behind && d.journal.end == 0 {
-			return atOnce
+		if behind && d.journal.End == 0 {
+			return journal.AtOnce
 		}
-		return d.journal.chooseStep(d.seen, wake)
+		return d.journal.ChooseStep(d.seen, wake)
 	})
 	d.keep()
 	return d.commitOf(effects, c, requests), nil
@@ -263,53 +251,53 @@ func (d *delivery) prepareCommit(behind bool, schedule func(behind bool, wake in
 	rejection := d.noteRejections()
 	forced := d.head.Cancel == broker.CancelAtOnce
 	if forced {
-		d.position.holdUntil = 0
+		d.position.HoldUntil = 0
 	}
 	requests, wake := d.requestChildren()
 	j := d.journal
 	c.Cause = j.thrown
 	d.reportWaits()
 	d.warnOfSharedName()
-	if j.end != 0 { // a cancel has nothing to add, and must not interrupt an undo step
+	if j.End != 0 { // a cancel has nothing to add, and must not interrupt an undo step
 		c.Heeded = max(c.Heeded, broker.CancelAndUndo)
 	}
-	finished := j.end != 0 && len(j.children) == 0 && j.nextStep() == 0
+	finished := j.End != 0 && len(j.Children) == 0 && j.NextStep() == 0
 	if until := j.awaitsStoppedSteps(); until > d.seen {
-		finished, wake = false, earlier(wake, until)
+		finished, wake = false, journal.Earlier(wake, until)
 	}
-	abandoned := forced && wake != atOnce
+	abandoned := forced && wake != journal.AtOnce
 	switch {
 	case !finished && !abandoned:
-	case j.ending() == kindRestart && !forced:
-		j, d.report.Restarts = j.restarted(d.now()), true
-		d.journal, d.position, behind, c.Upgrade, c.Heeded = j, position{}, true, true, broker.NotCancelled
-	case j.ending() == kindReturn && !forced:
-		c.Outcome, c.Result = broker.JobCompleted, j.entries[j.end].data
-	case j.ending() == kindThrow && !forced:
-		c.Outcome, c.Result = broker.JobFailed, j.entries[j.end].data
+	case j.Ending() == journal.KindRestart && !forced:
+		j, d.report.Restarts = newLiveJournal(j.Restarted(d.now())), true
+		d.journal, d.position, behind, c.Upgrade, c.Heeded = j, journal.Position{}, true, true, broker.NotCancelled
+	case j.Ending() == journal.KindReturn && !forced:
+		c.Outcome, c.Result = broker.JobCompleted, j.Entries[j.End].Data
+	case j.Ending() == journal.KindThrow && !forced:
+		c.Outcome, c.Result = broker.JobFailed, j.Entries[j.End].Data
 		d.report.Error = string(c.Result)
 	default:
 		c.Outcome = broker.JobCancelled
-		d.reportCancelled(slices.Sorted(maps.Values(j.children)))
+		d.reportCancelled(slices.Sorted(maps.Values(j.Children)))
 	}
-	if wake = schedule(behind, earlier(wake, j.nextDeadline(d.idle))); wake != 0 {
+	if wake = schedule(behind, journal.Earlier(wake, j.NextDeadline(d.idle))); wake != 0 {
 		c.Wake = time.UnixMilli(wake)
 	}
 	if d.receiptNeedsHistory() {
-		j.forgetPages()
+		j.ForgetPages()
 	}
-	c.Page = j.seal(len(j.entries))
-	d.position.stamp, d.position.behind = j.stamp, behind
-	c.Pages, c.Bytes, c.Position, c.Signals, c.Children = j.pages, j.bytes, d.position.encode(j), len(j.unread), len(j.children) > 0
-	_, trace := cutTrace(d.head.Position)
+	c.Page = j.Seal(len(j.Entries))
+	d.position.Stamp, d.position.Behind = j.Stamp, behind
+	c.Pages, c.Bytes, c.Position, c.Signals, c.Children = j.Pages, j.Bytes, d.position.Encode(j.Journal), len(j.Unread), len(j.Children) > 0
+	_, trace := journal.CutTrace(d.head.Position)
 	c.Position += trace
 	if c.Outcome != "" {
 		if d.journal = nil; !forced {
-			requests = append(requests, j.returnUnread(d.Queue)...)
+			requests = append(requests, j.ReturnUnread(d.Queue)...)
 		}
 		return c, requests
 	}
-	c.Pending, c.WaitsFor = j.pendingWork(), j.waitsFor()
+	c.Pending, c.WaitsFor = j.PendingWork(), j.WaitsFor()
 	if rejection != "" {
 		c.WaitsFor += " (" + rejection + ")"
 	}
@@ -320,4 +308,20 @@ func (d *delivery) commitOf(effects []broker.Effect, c *broker.JournalCommit, re
 	d.report.Outcome = c.Outcome
 	effects = append(append(effects, broker.Effect{Kind: broker.EffectJournal, Journal: c, Key: d.stepKey}), requests...)
 	return broker.Settlement{Unit: d.Unit, Verdict: broker.VerdictCommit, Effects: effects}
+}
+
+// startMarks returns the signal keys with which a new job starts. All hosts that may continue it must compute the same keys.
+func (e *Engine) startMarks(ctx context.Context) string {
+	store, ok := e.Store.(interface{ SupportsNamedKeys(context.Context) bool })
+	if ok && store.SupportsNamedKeys(ctx) {
+		return journal.NamedKeysMark
+	}
+	return ""
+}
+
+// receiptNeedsHistory reports whether this is the first commit of a rerun from a step, and has a database's receipt. Only Redis has
+// the history that the rerun kept, so the commit writes it again. The receipt can then restore the job like any other.
+func (d *delivery) receiptNeedsHistory() bool {
+	m := &d.Unit.Messages[0]
+	return m.Journal != nil && m.Journal.Digest == "" && m.JobOrigin != ""
 }

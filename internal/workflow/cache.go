@@ -77,7 +77,7 @@ type Functions struct {
 func NewFunctions(count, bytes int) *Functions { return &Functions{count: count, bytes: bytes} }
 
 // resume takes out the function that has followed j, or makes a new one. With alone, all others are dropped. It reports whether others remain.
-func (fs *Functions) resume(job string, j *Journal, alone bool) (f *function, shared bool) {
+func (fs *Functions) resume(job string, j *liveJournal, alone bool) (f *function, shared bool) {
 	fs.mu.Lock()
 	defer fs.mu.Unlock()
 	f, found := fs.suspended.take(job)

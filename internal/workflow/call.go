@@ -6,6 +6,7 @@ import (
 	"sync"
 
 	"parley/broker"
+	"parley/internal/workflow/journal"
 	"parley/sdk/abi"
 )
 
@@ -15,9 +16,9 @@ type Call struct {
 	mu   sync.Mutex
 	over bool
 
-	job     string   // names it in caches
-	journal *Journal // nil until a first delivery turns out to be a workflow
-	begin   func() *Journal
+	job     string       // names it in caches
+	journal *liveJournal // nil until a first delivery turns out to be a workflow
+	begin   func() *liveJournal
 	clock   func() int64
 	verify  bool // only replay
 	test    *Test
@@ -25,12 +26,12 @@ type Call struct {
 
 	mail     []broker.JobMail // is added once the step has ended
 	reread   func(stepEnd int64) (mail []broker.JobMail, seen int64, read bool)
-	children []entry // outcomes that are not yet in the journal, oldest first
-	seen     int64   // all signals until then are known, so earlier deadlines have passed
+	children []journal.Entry // outcomes that are not yet in the journal, oldest first
+	seen     int64           // all signals until then are known, so earlier deadlines have passed
 
-	step    int    // the command whose body is to run
-	attempt int    // of that step
-	given   *entry // its outcome, if it is to end without running
+	step    int            // the command whose body is to run
+	attempt int            // of that step
+	given   *journal.Entry // its outcome, if it is to end without running
 
 	functions *Functions
 	function  *function
@@ -103,7 +104,7 @@ func (c *Call) Replaying() bool {
 	if c.over || c.function == nil || c.inStep {
 		return false
 	}
-	return c.function.issued < c.journal.storedCommands || c.function.fed < c.journal.stored && c.journal.entries[c.function.fed].kind.isOutcome()
+	return c.function.issued < c.journal.StoredCommands || c.function.fed < c.journal.Stored && c.journal.Entries[c.function.fed].Kind.IsOutcome()
 }
 
 // StepName returns the name of the step that the call runs, or "".
@@ -116,7 +117,7 @@ func (c *Call) StepName() string {
 	if c.over || c.step == 0 {
 		return ""
 	}
-	return c.journal.command(c.step).name
+	return c.journal.Command(c.step).Name
 }
 
 // CheckEffect rejects an effect of a workflow outside its steps. what names the effect, such as "an HTTP call".
@@ -134,10 +135,10 @@ func (c *Call) CheckEffect(what string) error {
 
 // place says where the function is.
 func (c *Call) place() string {
-	if c.function == nil || c.function.issued == 0 || len(c.journal.commands) == 0 {
+	if c.function == nil || c.function.issued == 0 || len(c.journal.Commands) == 0 {
 		return "before its first step"
 	}
-	return "after " + c.journal.command(min(c.function.issued, len(c.journal.commands))).String()
+	return "after " + c.journal.Command(min(c.function.issued, len(c.journal.Commands))).String()
 }
 
 // Next returns the next instruction for the SDK whose suspended functions are fs. Its Kind is 0 when the handler is to return.
@@ -145,7 +146,7 @@ func (c *Call) Next(fs *Functions) (abi.Instruction, error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if c.inStep {
-		_ = c.breakRule(broker.ReasonInvalidWorkflow, "the SDK reported no result of %s", c.journal.command(c.step))
+		_ = c.breakRule(broker.ReasonInvalidWorkflow, "the SDK reported no result of %s", c.journal.Command(c.step))
 	}
 	if err := c.usable(); err != nil {
 		return abi.Instruction{}, err
@@ -172,27 +173,27 @@ const mismatchRemedy = "; run the code that it began with, or put the change beh
 // feed returns the next entry that the function has not seen as an instruction. The function must by then have made every command before it.
 func (c *Call) feed() abi.Instruction {
 	j, f := c.journal, c.function
-	for f.fed < len(j.entries) && (j.end == 0 || f.fed <= j.end) {
-		e := &j.entries[f.fed]
-		if f.issued < len(j.commands) && j.commands[f.issued].entry == f.fed {
+	for f.fed < len(j.Entries) && (j.End == 0 || f.fed <= j.End) {
+		e := &j.Entries[f.fed]
+		if f.issued < len(j.Commands) && j.Commands[f.issued].Entry == f.fed {
 			_ = c.breakRule(broker.ReasonJournalMismatch, "entry %d of the journal is %s, but the code does not get there%s", f.issued+1, e, mismatchRemedy)
 			break
 		}
 		f.fed++
-		next := abi.Instruction{Command: uint32(e.command), Text: e.text, Data: j.result(e)}
-		switch e.kind {
-		case kindStart:
+		next := abi.Instruction{Command: uint32(e.Command), Text: e.Text, Data: j.Result(e)}
+		switch e.Kind {
+		case journal.KindStart:
 			next.Kind = abi.NextStart
-		case kindResolved:
+		case journal.KindResolved:
 			next.Kind = abi.NextResolve
-		case kindRejected:
+		case journal.KindRejected:
 			next.Kind = abi.NextReject
 		default:
 			continue
 		}
 		f.addType(&next, e)
-		f.clock = max(f.clock, e.at)
-		delete(f.stepOptions, e.command)
+		f.clock = max(f.clock, e.At)
+		delete(f.stepOptions, e.Command)
 		return next
 	}
 	return abi.Instruction{}

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"parley/broker"
+	"parley/internal/workflow/journal"
 )
 
 // One commit sends this many requests to children, with about this many bytes. The next delivery follows at once.
@@ -43,14 +44,14 @@ const defaultPriority = 5
 
 func (d *delivery) childBackoff(least, most time.Duration) int64 {
 	now := d.now()
-	return now + min(max(now-d.journal.lastChildAt, least.Milliseconds()), most.Milliseconds())
+	return now + min(max(now-d.journal.LastChildAt, least.Milliseconds()), most.Milliseconds())
 }
 
 // noteRejections makes the round of requests go back to a child that its queue did not take, and returns the queue's words.
 func (d *delivery) noteRejections() (why string) {
 	for i := range d.mail {
-		if n := d.journal.children[d.mail[i].ID]; d.mail[i].Kind == broker.MailRejected && n != 0 {
-			d.position.sent, d.position.holdUntil, why = min(d.position.sent, n-1), d.childBackoff(minHold, maxHold), string(d.mail[i].Data)
+		if n := d.journal.Children[d.mail[i].ID]; d.mail[i].Kind == broker.MailRejected && n != 0 {
+			d.position.Sent, d.position.HoldUntil, why = min(d.position.Sent, n-1), d.childBackoff(minHold, maxHold), string(d.mail[i].Data)
 		}
 	}
 	return why
@@ -60,10 +61,10 @@ func (d *delivery) noteRejections() (why string) {
 func (d *delivery) cancelChildren(calls []int) {
 	j := d.journal
 	for _, n := range calls {
-		isOpenChild := n >= 1 && n <= len(j.commands) && j.command(n).kind == kindChild && j.commands[n-1].outcome == 0
-		if isOpenChild && !j.cancelled[n] {
-			j.add(entry{kind: kindCancelChild, command: n, at: d.now()})
-			d.position.sent, d.position.holdUntil = min(d.position.sent, n-1), 0
+		isOpenChild := n >= 1 && n <= len(j.Commands) && j.Command(n).Kind == journal.KindChild && j.IsOpen(n)
+		if isOpenChild && !j.Cancelled[n] {
+			j.Add(journal.Entry{Kind: journal.KindCancelChild, Command: n, At: d.now()})
+			d.position.Sent, d.position.HoldUntil = min(d.position.Sent, n-1), 0
 		}
 	}
 }
@@ -72,43 +73,43 @@ func (d *delivery) cancelChildren(calls []int) {
 func (d *delivery) requestChildren() (requests []broker.Effect, wake int64) {
 	j, p, now := d.journal, &d.position, d.now()
 	switch {
-	case len(j.children) == 0:
-		*p = position{sent: len(j.commands)}
+	case len(j.Children) == 0:
+		*p = journal.Position{Sent: len(j.Commands)}
 		return nil, 0
-	case j.end >= j.stored && j.end != 0:
-		p.sent, p.holdUntil = 0, 0
-	case p.repeatAt != 0 && p.repeatAt <= d.seen && p.sent == j.storedCommands:
-		p.sent, p.repeatAt = 0, 0
+	case j.End >= j.Stored && j.End != 0:
+		p.Sent, p.HoldUntil = 0, 0
+	case p.RepeatAt != 0 && p.RepeatAt <= d.seen && p.Sent == j.StoredCommands:
+		p.Sent, p.RepeatAt = 0, 0
 	}
-	if p.holdUntil > now {
-		return nil, p.holdUntil
+	if p.HoldUntil > now {
+		return nil, p.HoldUntil
 	}
-	for size := 0; p.sent < len(j.commands); p.sent++ {
+	for size := 0; p.Sent < len(j.Commands); p.Sent++ {
 		if len(requests) == requestsPerCommit || size >= requestBytes {
-			return requests, atOnce
+			return requests, journal.AtOnce
 		}
-		if n := p.sent + 1; j.command(n).kind == kindChild && j.commands[n-1].outcome == 0 {
-			requests, size = append(requests, d.request(n)), size+len(j.command(n).data)
+		if n := p.Sent + 1; j.Command(n).Kind == journal.KindChild && j.IsOpen(n) {
+			requests, size = append(requests, d.request(n)), size+len(j.Command(n).Data)
 		}
 	}
-	if p.holdUntil = 0; len(requests) > 0 || j.lastChildAt >= p.repeatAt-minRepeat.Milliseconds() {
-		p.repeatAt = d.childBackoff(minRepeat, maxRepeat)
+	if p.HoldUntil = 0; len(requests) > 0 || j.LastChildAt >= p.RepeatAt-minRepeat.Milliseconds() {
+		p.RepeatAt = d.childBackoff(minRepeat, maxRepeat)
 	}
 	if d.engine.Test != nil || repeatSuspensions.Load() > 0 {
 		return requests, 0
 	}
-	return requests, p.repeatAt
+	return requests, p.RepeatAt
 }
 
 // request has the same id and uid every time. A child has its parent's priority and properties, and so its fairness key.
 func (d *delivery) request(n int) broker.Effect {
 	j, parent := d.journal, &d.Unit.Messages[0]
-	e := broker.Effect{Kind: broker.EffectChild, From: d.Queue, Queue: j.command(n).queue(), Text: broker.ChildCancel, UID: broker.DeriveUID(j.key(n), "child")}
-	if e.Message.MessageID = j.childID(n); j.end != 0 || j.cancelled[n] {
+	e := broker.Effect{Kind: broker.EffectChild, From: d.Queue, Queue: j.Command(n).Queue(), Text: broker.ChildCancel, UID: broker.DeriveUID(j.Key(n), "child")}
+	if e.Message.MessageID = j.ChildID(n); j.End != 0 || j.Cancelled[n] {
 		return e
 	}
-	e.Text, e.Message.Body = broker.ChildStart, j.command(n).data
-	if j.command(n).awaitsRetry() {
+	e.Text, e.Message.Body = broker.ChildStart, j.Command(n).Data
+	if j.Command(n).AwaitsRetry() {
 		e.Text = broker.ChildWait
 	}
 	e.Message.Properties, e.Message.PropertyTypes = map[string]string{}, parent.PropertyTypes
@@ -120,13 +121,13 @@ func (d *delivery) request(n int) broker.Effect {
 	if parent.Priority != defaultPriority {
 		e.Message.Priority = parent.Priority
 	}
-	if data := j.childOptions[n]; data != nil {
+	if data := j.ChildOptions[n]; data != nil {
 		var o childOptions
 		_ = json.Unmarshal(data, &o) // record wrote it
 		o.applyTo(&e.Message)
 	}
-	if n <= j.storedCommands {
-		e.Message.Properties[sinceProperty] = strconv.FormatInt(j.command(n).at, 10)
+	if n <= j.StoredCommands {
+		e.Message.Properties[sinceProperty] = strconv.FormatInt(j.Command(n).At, 10)
 	}
 	return e
 }
@@ -140,7 +141,7 @@ func (o *childOptions) applyTo(m *broker.Outgoing) {
 		delete(m.PropertyTypes, name)
 		if typed := o.PropertyTypes[name]; typed != broker.PropertyText {
 			if parsed, err := typed.Value(value); err != nil || m.SetProperty(name, parsed) != nil {
-				put(&m.PropertyTypes, name, typed) // for the broker's check to reject
+				putLazily(&m.PropertyTypes, name, typed) // for the broker's check to reject
 			}
 		}
 	}
@@ -149,14 +150,14 @@ func (o *childOptions) applyTo(m *broker.Outgoing) {
 // checkCommands rejects new commands that the broker would never take: a child for a queue without jobs, or data above a queue's max_message_size.
 func (d *delivery) checkCommands(ctx context.Context) error {
 	j := d.journal
-	for n := j.storedCommands + 1; n <= len(j.commands); n++ {
+	for n := j.StoredCommands + 1; n <= len(j.Commands); n++ {
 		var err error
-		e := j.command(n)
+		e := j.Command(n)
 		switch {
-		case e.kind == kindChild && j.end == 0:
+		case e.Kind == journal.KindChild && j.End == 0:
 			err = d.Check(ctx, new(d.request(n)))
-		case e.kind == kindReturn || e.kind == kindRestart:
-			err = d.checkResult(ctx, e.data)
+		case e.Kind == journal.KindReturn || e.Kind == journal.KindRestart:
+			err = d.checkResult(ctx, e.Data)
 		}
 		if err != nil {
 			return fmt.Errorf("%s: %w", e, err)

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"parley/broker"
+	"parley/internal/workflow/journal"
 	"parley/sdk/abi"
 )
 
@@ -21,10 +22,10 @@ func (c *Call) Do(command abi.Command, staged []broker.Effect) (uint32, error) {
 	case c.describesValue(command):
 		return 0, c.usable()
 	case k >= abi.DoStep && k <= abi.DoRestart:
-		return c.issue(entry{kind: kind(k), name: command.Name, text: command.Queue, number: command.Number, data: command.Data})
+		return c.issue(journal.Entry{Kind: journal.Kind(k), Name: command.Name, Text: command.Queue, Number: command.Number, Data: command.Data})
 	case k == abi.DoStepResult && c.inStep:
 		c.effects = slices.Clone(staged)
-		c.endStep(entry{kind: kindResolved, number: int64(c.attempt), data: bytes.Clone(command.Data)})
+		c.endStep(journal.Entry{Kind: journal.KindResolved, Number: int64(c.attempt), Data: bytes.Clone(command.Data)})
 		return 0, nil
 	case k == abi.DoStepFatal && c.inStep:
 		c.failure = fatalError
@@ -37,7 +38,7 @@ func (c *Call) Do(command abi.Command, staged []broker.Effect) (uint32, error) {
 		return 0, nil
 	case k == abi.DoLose && command.Name == "idle":
 		if sleep := max(command.Number, -command.Number); sleep > 0 && sleep <= broker.MaxJournalEntries {
-			put(&c.function.idle, int(sleep), command.Number > 0)
+			putLazily(&c.function.idle, int(sleep), command.Number > 0)
 		}
 		return 0, nil
 	case k == abi.DoLose:
@@ -55,33 +56,33 @@ func (c *Call) Do(command abi.Command, staged []broker.Effect) (uint32, error) {
 // markLost only notes the wait, because in a replay the function may await it again before the journal ends.
 func (c *Call) markLost(wait int, lost bool) {
 	f := c.function
-	if _, isStep := slices.BinarySearch(c.journal.steps, wait); isStep {
-		put(&f.lostSteps, wait, lost)
+	if _, isStep := slices.BinarySearch(c.journal.Steps, wait); isStep {
+		putLazily(&f.lostSteps, wait, lost)
 	}
-	f.lost = without(f.lost, wait)
-	if _, isOpen := slices.BinarySearch(c.journal.waits, wait); isOpen && lost {
+	f.lost = slices.DeleteFunc(f.lost, func(n int) bool { return n == wait })
+	if _, isOpen := slices.BinarySearch(c.journal.Waits, wait); isOpen && lost {
 		i, _ := slices.BinarySearch(f.lost, wait)
 		f.lost = slices.Insert(f.lost, i, wait)
 	}
 }
 
 // issue matches or records a command that has an entry.
-func (c *Call) issue(e entry) (uint32, error) {
+func (c *Call) issue(e journal.Entry) (uint32, error) {
 	f, o := c.function, c.options
 	if c.options = (options{}); c.inStep {
-		return 0, c.breakRule(broker.ReasonInvalidWorkflow, "%s was begun inside %s; steps cannot be nested, so move it out, or make it a plain function", &e, c.journal.command(c.step))
+		return 0, c.breakRule(broker.ReasonInvalidWorkflow, "%s was begun inside %s; steps cannot be nested, so move it out, or make it a plain function", &e, c.journal.Command(c.step))
 	}
-	if err := o.check(e.kind); err != nil {
+	if err := o.check(e.Kind); err != nil {
 		return 0, c.breakRule(broker.ReasonInvalidWorkflow, "%s: %v", &e, err)
 	}
 	if o.stepOptions != (stepOptions{}) && f.issued < broker.MaxJournalEntries {
-		put(&f.stepOptions, f.issued+1, o.stepOptions)
+		putLazily(&f.stepOptions, f.issued+1, o.stepOptions)
 	}
-	if f.issued < len(c.journal.commands) {
+	if f.issued < len(c.journal.Commands) {
 		return c.match(&e)
 	}
-	if c.journal.end == 0 && !c.verify { // else the function only has to come as far as its journal
-		e.data = bytes.Clone(e.data)
+	if c.journal.End == 0 && !c.verify { // else the function only has to come as far as its journal
+		e.Data = bytes.Clone(e.Data)
 		if err := c.record(e, &o); err != nil {
 			return 0, err
 		}
@@ -91,17 +92,17 @@ func (c *Call) issue(e entry) (uint32, error) {
 }
 
 // match compares a command with the journal's by position and name. Inputs, durations and options may change.
-func (c *Call) match(e *entry) (uint32, error) {
+func (c *Call) match(e *journal.Entry) (uint32, error) {
 	n := c.function.issued + 1
-	switch recorded := c.journal.command(n); {
-	case recorded.kind == e.kind && recorded.name == e.name && recorded.queue() == e.queue():
-		if c.test != nil && !bytes.Equal(recorded.data, e.data) {
+	switch recorded := c.journal.Command(n); {
+	case recorded.Kind == e.Kind && recorded.Name == e.Name && recorded.Queue() == e.Queue():
+		if c.test != nil && !bytes.Equal(recorded.Data, e.Data) {
 			return 0, c.breakRule(broker.ReasonJournalMismatch, "%s had the data %.100s, and in a replay has %.100s; outside steps, a workflow may depend only on its input "+
-				"and on what its steps return", e, recorded.data, e.data)
+				"and on what its steps return", e, recorded.Data, e.Data)
 		}
 		c.function.issued = n
 		return uint32(n), nil
-	case e.kind == kindChanged:
+	case e.Kind == journal.KindChanged:
 		return 0, nil
 	default:
 		return 0, c.breakRule(broker.ReasonJournalMismatch, "entry %d of the journal is %s, but the code now has %s there%s", n, recorded, e, mismatchRemedy)
@@ -115,39 +116,39 @@ const (
 )
 
 // record adds a new command to the journal.
-func (c *Call) record(e entry, o *options) error {
+func (c *Call) record(e journal.Entry, o *options) error {
 	j := c.journal
-	e.at = c.now()
-	if e.kind.endsFunction() {
-		if step := j.unawaitedStep(c.blockedAt); step != nil && e.kind != kindThrow {
+	e.At = c.now()
+	if e.Kind.EndsFunction() {
+		if step := j.UnawaitedStep(c.blockedAt); step != nil && e.Kind != journal.KindThrow {
 			return c.breakRule(broker.ReasonInvalidWorkflow, "the workflow ended without awaiting %s, which would never run; await it", step)
 		}
-		j.add(e)
+		j.Add(e)
 		return nil
 	}
-	if err := broker.CheckID("name of a "+kindNames[e.kind], e.name, broker.MaxIDChars); err != nil {
+	if err := broker.CheckID("name of a "+journal.KindNames[e.Kind], e.Name, broker.MaxIDChars); err != nil {
 		return c.breakRule(broker.ReasonInvalidWorkflow, "%s: %v", c.place(), err)
 	}
-	if len(j.commands) >= broker.MaxJournalEntries || j.bytes+e.size() > broker.MaxJournalBytes {
+	if len(j.Commands) >= broker.MaxJournalEntries || j.Bytes+e.Size() > broker.MaxJournalBytes {
 		return c.breakRule(broker.ReasonJournalLimit, "%s does not fit in the journal, which has %d of %d entries and %d of %d bytes; deploy a version that calls restart "+
-			"here, or moves work to children, or returns less data, and then retry the job", &e, len(j.commands), broker.MaxJournalEntries, j.bytes, broker.MaxJournalBytes)
+			"here, or moves work to children, or returns less data, and then retry the job", &e, len(j.Commands), broker.MaxJournalEntries, j.Bytes, broker.MaxJournalBytes)
 	}
 	switch {
-	case !e.kind.isWait():
-	case o.Until != nil && *o.Until > e.at+maxWait:
+	case !e.Kind.IsWait():
+	case o.Until != nil && *o.Until > e.At+maxWait:
 		return c.breakRule(broker.ReasonInvalidWorkflow, "%s would end in more than %d years, at Unix millisecond %d", &e, maxWaitYears, *o.Until)
 	case o.Until != nil:
-		e.number = *o.Until
-	case e.kind == kindAwait && e.number < 0:
-		e.number = 0
-	case e.number > maxWait:
-		return c.breakRule(broker.ReasonInvalidWorkflow, "%s would last %d ms, and the limit is %d years; give a duration, not a date, or use sleepUntil", &e, e.number, maxWaitYears)
+		e.Number = *o.Until
+	case e.Kind == journal.KindAwait && e.Number < 0:
+		e.Number = 0
+	case e.Number > maxWait:
+		return c.breakRule(broker.ReasonInvalidWorkflow, "%s would last %d ms, and the limit is %d years; give a duration, not a date, or use sleepUntil", &e, e.Number, maxWaitYears)
 	default:
-		e.number = e.at + max(e.number, 0)
+		e.Number = e.At + max(e.Number, 0)
 	}
-	if j.add(e); o.isSet() { // as a signal, since a host of release cf3bcd95 takes a new kind of entry for damage
+	if j.Add(e); o.isSet() { // as a signal, since a host of release cf3bcd95 takes a new kind of entry for damage
 		data, _ := json.Marshal(o.childOptions) // strings and numbers
-		j.add(entry{kind: kindSignal, at: e.at, data: data})
+		j.Add(journal.Entry{Kind: journal.KindSignal, At: e.At, Data: data})
 	}
 	return nil
 }

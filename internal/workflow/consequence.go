@@ -1,6 +1,9 @@
 package workflow
 
-import "parley/broker"
+import (
+	"parley/broker"
+	"parley/internal/workflow/journal"
+)
 
 // failureClass is how an attempt at a step has failed.
 type failureClass uint8
@@ -25,7 +28,7 @@ func classOfReason(reason string) failureClass {
 
 // failedAttempt is all that decides what a step's failure leads to. Postponed attempts are no failures.
 type failedAttempt struct {
-	step   *entry
+	step   *journal.Entry
 	class  failureClass
 	count  int  // of the step's failures, with this one
 	isLost bool // the step has lost a race, so nothing awaits it
@@ -42,7 +45,7 @@ type consequence struct {
 
 // consequence applies to plugins, native handlers and workers alike.
 func (a failedAttempt) consequence() consequence {
-	ownLimit := a.step.attemptLimit()
+	ownLimit := a.step.AttemptLimit()
 	if ownLimit == 0 && a.isLost { // a step that nothing awaits must not park the job
 		ownLimit = broker.DefaultMaxDelivery
 	}
@@ -50,7 +53,7 @@ func (a failedAttempt) consequence() consequence {
 		ownLimit = 0
 	}
 	switch {
-	case a.class == fatalError && a.step.kind == kindUndo: // no function is left to catch it
+	case a.class == fatalError && a.step.Kind == journal.KindUndo: // no function is left to catch it
 		return consequence{parkReason: broker.ReasonFatalError}
 	case a.class == fatalError:
 		return consequence{throws: true, hasOwnLimit: true}

@@ -4,10 +4,11 @@ import (
 	"testing"
 
 	"parley/broker"
+	"parley/internal/workflow/journal"
 )
 
 func TestWhatAFailureLeadsTo(t *testing.T) {
-	plain, limited, undo := &entry{kind: kindStep}, &entry{kind: kindStep, number: 2}, &entry{kind: kindUndo}
+	plain, limited, undo := &journal.Entry{Kind: journal.KindStep}, &journal.Entry{Kind: journal.KindStep, Number: 2}, &journal.Entry{Kind: journal.KindUndo}
 	retried, retriedAlone, thrown := consequence{}, consequence{hasOwnLimit: true}, consequence{throws: true, hasOwnLimit: true}
 	parked := func(reason string) consequence { return consequence{parkReason: reason} }
 	for name, c := range map[string]struct {

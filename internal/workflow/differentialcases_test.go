@@ -25,7 +25,7 @@ import (
 	"parley/host/pluginbuild"
 	"parley/internal/testkit/compiled"
 	"parley/internal/testkit/redistest"
-	"parley/internal/workflow"
+	"parley/internal/workflow/journal"
 )
 
 // A program gets so many of its signals, and then a long time to finish.
@@ -196,13 +196,13 @@ func (j *hostedJob) rest() (job broker.Job, timeline []api.JobStep) {
 		j.check(err)
 		before, err := j.Job(j.ctx, "in", "job", "")
 		j.check(err)
-		journal, err := workflow.Read(j.ctx, j.Broker, "in", before.ID, before.UID)
+		history, err := journal.Read(j.ctx, j.Broker, "in", before.ID, before.UID)
 		if err != nil {
 			return false
 		}
 		job, err = j.Job(j.ctx, "in", "job", "")
 		j.check(err)
-		timeline = journal.Timeline(&job)
+		timeline = history.Timeline(&job)
 		hasChild := slices.ContainsFunc(timeline, func(s api.JobStep) bool { return s.Child != nil && s.Status == string(broker.JobWaiting) })
 		waits := job.Status == broker.JobWaiting || job.Status == broker.JobRetrying
 		isDue := !job.DueAt.IsZero() && job.DueAt.UnixMilli() <= j.clock.Load()

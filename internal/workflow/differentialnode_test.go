@@ -16,6 +16,7 @@ import (
 
 	"parley/broker"
 	"parley/internal/workflow"
+	"parley/internal/workflow/journal"
 )
 
 // TestDifferentialOnTheNodeWorker runs programs whose steps overlap and race, with a warm function and with a replay in every delivery.
@@ -132,9 +133,9 @@ func (w *simulatedWorker) nextEvent() int64 {
 	if len(w.mail) > 0 {
 		next = w.mail[0].At.UnixMilli()
 	}
-	journal, err := workflow.Read(w.x.ctx, w, "in", "job", "1")
+	history, err := journal.Read(w.x.ctx, w, "in", "job", "1")
 	w.x.check(err)
-	for _, step := range journal.Timeline(&broker.Job{}) {
+	for _, step := range history.Timeline(&broker.Job{}) {
 		if due := time.Time(step.DueTime); step.Status == "waiting" && due.After(w.now) {
 			next = min(next, due.UnixMilli())
 		}

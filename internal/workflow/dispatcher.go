@@ -11,11 +11,12 @@ import (
 
 	"parley/api"
 	"parley/broker"
+	"parley/internal/workflow/journal"
 )
 
 // TaskBroker is what a Dispatcher needs of *redisbroker.Broker.
 type TaskBroker interface {
-	Store
+	journal.Store
 	// Namespace is part of the seed of idempotency keys.
 	Namespace() string
 	// QueueClock dates the start of a journal, and a predicted round.
@@ -226,14 +227,14 @@ func (p *Dispatcher) listUnfinished(ctx context.Context, queue, cursor string) (
 func (p *Dispatcher) Histories(ctx context.Context, queue, cursor string) (tasks []Task, next string, err error) {
 	page, err := p.listUnfinished(ctx, queue, cursor)
 	for _, job := range page.Jobs {
-		j, err := Read(ctx, p.Broker, queue, job.ID, job.UID)
+		j, err := journal.Read(ctx, p.Broker, queue, job.ID, job.UID)
 		if errors.Is(err, broker.ErrUnknownJob) {
 			continue
 		} else if err != nil {
 			return nil, "", err
 		}
-		task := j.taskSince("", 0)
-		task.ID, task.UID, task.Type, task.Time = job.ID, job.UID, j.messageType(), j.head.Now.UnixMilli()
+		task := newLiveJournal(j).taskSince("", 0)
+		task.ID, task.UID, task.Type, task.Time = job.ID, job.UID, j.MessageType(), j.Head.Now.UnixMilli()
 		tasks = append(tasks, task)
 	}
 	return tasks, page.Next, err

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"parley/broker"
+	"parley/internal/workflow/journal"
 )
 
 // An Engine caches this many journals, with this many bytes.
@@ -22,13 +23,13 @@ const crowdedFor = 10 * time.Minute
 
 // Engine delivers the jobs of one queue. It is safe for concurrent use, and needs no closing.
 type Engine struct {
-	Store Store
+	Store journal.Store
 	Test  *Test // nil outside plugin tests
 	// Warn logs a likely mistake in a workflow's code, as slog.Warn does. It may be nil.
 	Warn func(message string, args ...any)
 
 	mu           sync.Mutex // guards journals
-	journals     cache[*Journal]
+	journals     cache[*liveJournal]
 	crowdedUntil atomic.Int64
 	warned       sync.Map // has the names of queues
 }
@@ -67,17 +68,18 @@ type delivery struct {
 	job    string
 	began  time.Time
 
-	head                            broker.JournalHead // zero on the first delivery
-	journal                         *Journal
-	position                        position
-	mail                            []broker.JobMail
-	seen                            int64  // see Call
-	reread                          bool   // the mail
 	lastReason, lastText, lastCause string // of the message's last failed attempt
-	digest                          string
-	stepKey                         string       // of the step whose effects are to commit
-	idle                            map[int]bool // as function.idle, from a worker's reply
-	report                          *Report      // nil unless the job is a workflow
+
+	head     broker.JournalHead // zero on the first delivery
+	journal  *liveJournal
+	position journal.Position
+	mail     []broker.JobMail
+	seen     int64 // see Call
+	reread   bool  // the mail
+	digest   string
+	stepKey  string       // of the step whose effects are to commit
+	idle     map[int]bool // as function.idle, from a worker's reply
+	report   *Report      // nil unless the job is a workflow
 }
 
 // now is never behind the broker's clock, which decides when a sleep ends. The host's clock covers the time that the unit waited here.
@@ -86,7 +88,7 @@ func (d *delivery) now() int64 {
 	return max(now.UnixMilli(), d.head.Now.UnixMilli()+now.Sub(d.began).Milliseconds())
 }
 
-func (j *Journal) weight() int { return j.bytes + entryMemory*len(j.entries) }
+func (j *liveJournal) weight() int { return j.Bytes + entryMemory*len(j.Entries) }
 
 // Deliver makes the attempt and returns its settlement. For a job that is no workflow, that is the handler's own, and there is no report. An error says that the broker
 // did not answer, and the unit is to be released.
@@ -107,26 +109,26 @@ func (d *delivery) deliver(ctx context.Context) (broker.Settlement, error) {
 	}
 	j := d.journal
 	j.RestoreType(m)
-	d.report.Began = time.UnixMilli(j.entries[j.seed].at)
+	d.report.Began = time.UnixMilli(j.Entries[j.Seed].At)
 	call := new(Call)
-	beginsUndo := d.head.Cancel != broker.NotCancelled && j.end == 0
-	catchesUp := d.position.behind && j.end == 0 // its new commands are checked before a step could commit them
-	if step := j.nextStep(); step != 0 && !beginsUndo && !catchesUp && d.head.Cancel != broker.CancelAtOnce {
-		if call.given = d.givenOutcome(j.command(step)); call.given != nil || !d.setAsideIfInterrupted(step) {
+	beginsUndo := d.head.Cancel != broker.NotCancelled && j.End == 0
+	catchesUp := d.position.Behind && j.End == 0 // its new commands are checked before a step could commit them
+	if step := j.NextStep(); step != 0 && !beginsUndo && !catchesUp && d.head.Cancel != broker.CancelAtOnce {
+		if call.given = d.givenOutcome(j.Command(step)); call.given != nil || !d.setAsideIfInterrupted(step) {
 			call.step = step
 		}
 	}
 	if call.step == 0 {
-		call.children = j.addSignals(d.mail)
+		call.children = j.AddSignals(d.mail)
 	}
-	if beginsUndo || j.end != 0 {
-		j.endChildren(call.children)
+	if beginsUndo || j.End != 0 {
+		j.EndChildren(call.children)
 	}
 	if beginsUndo {
-		j.add(entry{kind: kindCancel, at: d.now()})
+		j.Add(journal.Entry{Kind: journal.KindCancel, At: d.now()})
 	}
-	_, due := j.dueOutcome(d.seen, nil)
-	hasNews := j.end == 0 && (d.position.behind || due || len(call.children) > 0)
+	_, due := j.DueOutcome(d.seen, nil)
+	hasNews := j.End == 0 && (d.position.Behind || due || len(call.children) > 0)
 	needsFunction := call.step != 0 || hasNews
 	if needsFunction || d.head.Upgrade {
 		d.tryCurrentVersion(ctx)
@@ -156,22 +158,25 @@ func (d *delivery) load(ctx context.Context) error {
 	j, found := e.journals.take(d.job)
 	e.mu.Unlock()
 	if !found {
-		j = newJournal(m.MessageID)
+		j = newLiveJournal(journal.New(m.MessageID))
 	}
-	stored := parsePosition(d.head.Position)
-	d.journal, d.position, d.seen = j, stored.position, d.head.Now.UnixMilli()
-	if found && j.stamp == d.position.stamp && !d.head.HasMail && m.DeliveryCount == 0 {
-		j.readRetries(stored)
+	stored := journal.ParsePosition(d.head.Position)
+	d.journal, d.position, d.seen = j, stored.Position, d.head.Now.UnixMilli()
+	if found && j.Stamp == d.position.Stamp && !d.head.HasMail && m.DeliveryCount == 0 {
+		j.ReadRetries(stored)
 		return nil
 	}
-	j, part, err := catchUp(ctx, e.Store, j, d.Queue, d.job, true)
+	read, part, err := journal.CatchUp(ctx, e.Store, j.Journal, d.Queue, d.job, true)
 	if err != nil {
 		return err
 	}
 	if part.Position != d.head.Position {
 		return broker.ErrLockLost.With("another host has gone on with job %q", m.MessageID)
 	}
-	d.journal, d.lastReason, d.lastText, d.lastCause = j, part.LastReason, part.LastText, part.LastCause
+	if isOtherHistory := read != j.Journal; isOtherHistory {
+		d.journal = newLiveJournal(read)
+	}
+	d.lastReason, d.lastText, d.lastCause = part.LastReason, part.LastText, part.LastCause
 	d.takeMail(&part)
 	return nil
 }
@@ -194,18 +199,18 @@ const (
 // rereadMail reads the mail a second time if a step races against something that may have happened meanwhile, and reports whether it did.
 func (d *delivery) rereadMail(ctx context.Context, stepEnd int64) bool {
 	j := d.journal
-	if d.reread || len(j.steps) == 0 {
+	if d.reread || len(j.Steps) == 0 {
 		return false
 	}
-	deadline := j.nextDeadline(nil)
+	deadline := j.NextDeadline(nil)
 	deadlinePassed := deadline != 0 && deadline < stepEnd
-	mayHaveMail := stepEnd-d.seen > quickStep && j.awaitsMail()
+	mayHaveMail := stepEnd-d.seen > quickStep && j.AwaitsMail()
 	if d.reread = deadlinePassed || mayHaveMail; !d.reread {
 		return false
 	}
 	ctx, cancel := context.WithTimeout(ctx, mailTimeout)
 	defer cancel()
-	part, err := d.engine.Store.ReadJournal(ctx, d.Queue, d.job, j.pages, true)
+	part, err := d.engine.Store.ReadJournal(ctx, d.Queue, d.job, j.Pages, true)
 	if err != nil || part.Position != d.head.Position {
 		return false
 	}
@@ -215,7 +220,7 @@ func (d *delivery) rereadMail(ctx context.Context, stepEnd int64) bool {
 
 // keep caches the journal, if it has only what is stored or about to be.
 func (d *delivery) keep() {
-	if j, e := d.journal, d.engine; j != nil && j.pages > 0 && j.stored == len(j.entries) {
+	if j, e := d.journal, d.engine; j != nil && j.Pages > 0 && j.Stored == len(j.Entries) {
 		e.mu.Lock()
 		defer e.mu.Unlock()
 		e.journals.put(d.job, j, j.weight())
@@ -230,7 +235,7 @@ func (d *delivery) tryCurrentVersion(ctx context.Context) {
 	if current == d.digest || !asked && (!withdrawn || d.journal.mismatch == current) {
 		return
 	}
-	err := Replay(d.journal, nil, func(call *Call) broker.Settlement {
+	err := Replay(d.journal.Journal, nil, func(call *Call) broker.Settlement {
 		s, _ := d.Code.Run(ctx, current, call)
 		return s
 	})
@@ -242,8 +247,8 @@ func (d *delivery) tryCurrentVersion(ctx context.Context) {
 }
 
 // Replay checks that the code which run calls does what j records, without running a step. Commands beyond the journal are allowed.
-func Replay(j *Journal, test *Test, run func(*Call) broker.Settlement) error {
-	call := &Call{job: "replay", journal: j, verify: true, test: test}
+func Replay(j *journal.Journal, test *Test, run func(*Call) broker.Settlement) error {
+	call := &Call{job: "replay", journal: newLiveJournal(j), verify: true, test: test}
 	s := run(call)
 	if call.end(); call.function != nil {
 		call.functions.drop(call.function)
@@ -264,3 +269,14 @@ func Replay(j *Journal, test *Test, run func(*Call) broker.Settlement) error {
 }
 
 var errNoWorkflow = &brokenRule{broker.ReasonJournalMismatch, "the job has a journal, but the handler is no workflow; deploy the workflow again, and then retry the job"}
+
+// setAsideIfInterrupted reports whether the delivery is for something else than the retry of the step, which then keeps its backoff.
+func (d *delivery) setAsideIfInterrupted(step int) bool {
+	r := &d.journal.Retries
+	if d.head.RetryAt.IsZero() || !r.Interruptible {
+		return false
+	}
+	deadlinePassed := r.InterruptAt != 0 && r.InterruptAt <= d.seen
+	isInterrupted := len(d.mail) > 0 || deadlinePassed
+	return isInterrupted && r.SetAside(step, d.head.RetryAt.UnixMilli())
+}

@@ -1,11 +1,9 @@
 package workflow
 
 import (
-	"cmp"
-	"slices"
 	"strconv"
 
-	"parley/broker"
+	"parley/internal/workflow/journal"
 )
 
 func stampText(stamp uint64) string {
@@ -15,47 +13,31 @@ func stampText(stamp uint64) string {
 	return strconv.FormatUint(stamp, 36)
 }
 
-// seenAt returns the page end with that stamp, which is zero for the stamp of another history.
-func (j *Journal) seenAt(text string) pageEnd {
-	stamp, _ := strconv.ParseUint(text, 36, 64) // a malformed one matches no page
-	for _, end := range slices.Backward(j.pageEnds) {
-		if end.stamp == stamp {
-			return end
-		}
-	}
-	return pageEnd{}
-}
-
 // taskSince returns the events after a stamp, without the outcome of the step fed, which the function has already.
-func (j *Journal) taskSince(stamp string, fed int) Task {
-	seen := j.seenAt(stamp)
-	task := Task{Since: stampText(seen.stamp), Stamp: stampText(j.stamp)}
-	calls := seen.commands
-	for i := seen.entries; i < len(j.entries) && (j.end == 0 || i <= j.end); i++ {
-		e := &j.entries[i]
-		event := TaskEvent{Call: e.command, Time: e.at}
+func (j *liveJournal) taskSince(stamp string, fed int) Task {
+	seen := j.SeenAt(stamp)
+	task := Task{Since: stampText(seen.Stamp), Stamp: stampText(j.Stamp)}
+	calls := seen.Commands
+	for i := seen.Entries; i < len(j.Entries) && (j.End == 0 || i <= j.End); i++ {
+		e := &j.Entries[i]
+		event := TaskEvent{Call: e.Command, Time: e.At}
 		switch {
-		case e.kind == kindStart:
-			event.Type, event.Seed, event.Data = "start", e.keySeed(), string(e.data)
-			if e.hasTextInput() {
-				event.Data = string(typedResult(&entry{name: textResult}, e.data))
+		case e.Kind == journal.KindStart:
+			event.Type, event.Seed, event.Data = "start", e.KeySeed(), string(e.Data)
+			if e.HasTextInput() {
+				event.Data = string(journal.TypedResult(&journal.Entry{Name: journal.TextResult}, e.Data))
 			}
-		case e.kind.isCommand():
+		case e.Kind.IsCommand():
 			calls++
-			event = TaskEvent{Type: "call", Call: calls, Kind: kindNames[e.kind], Name: e.name, Queue: e.queue()}
-		case e.kind == kindResolved && e.command != fed:
-			event.Type, event.Data = "resolved", string(typedResult(e, j.result(e)))
-		case e.kind == kindRejected:
-			event.Type, event.Reason, event.Data, event.Cause = "rejected", e.rejection(), string(e.data), e.name
+			event = TaskEvent{Type: "call", Call: calls, Kind: journal.KindNames[e.Kind], Name: e.Name, Queue: e.Queue()}
+		case e.Kind == journal.KindResolved && e.Command != fed:
+			event.Type, event.Data = "resolved", string(journal.TypedResult(e, j.Result(e)))
+		case e.Kind == journal.KindRejected:
+			event.Type, event.Reason, event.Data, event.Cause = "rejected", e.Rejection(), string(e.Data), e.Name
 		default:
 			continue
 		}
 		task.Events = append(task.Events, event)
 	}
 	return task
-}
-
-func (j *Journal) messageType() string {
-	messageType, _ := j.splitStart()
-	return cmp.Or(messageType, broker.TypeDefault)
 }

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"parley/broker"
+	"parley/internal/workflow/journal"
 )
 
 // options are those of one command, as abi.DoOptions gives them. Times are in milliseconds.
@@ -56,11 +57,11 @@ func parseOptions(data []byte) (o options, err error) {
 const earliestDate = 100_000_000_000
 
 // check rejects options that would have no effect on a command of that kind, or not the intended one.
-func (o *options) check(k kind) error {
+func (o *options) check(k journal.Kind) error {
 	switch {
-	case o.stepOptions != stepOptions{} && k != kindStep && k != kindUndo,
-		o.isSet() && k != kindChild,
-		o.Until != nil && !k.isWait():
+	case o.stepOptions != stepOptions{} && k != journal.KindStep && k != journal.KindUndo,
+		o.isSet() && k != journal.KindChild,
+		o.Until != nil && !k.IsWait():
 		return errors.New("it has an option of another kind of call")
 	case o.Timeout < 0 || o.Timeout > maxWait:
 		return fmt.Errorf("its timeout of %d ms is out of range", o.Timeout)
@@ -107,7 +108,7 @@ func (c *Call) StepTimeout(limit time.Duration, setting string) (time.Duration, 
 	timeout := time.Duration(c.function.stepOptions[c.step].Timeout) * time.Millisecond
 	if timeout > limit {
 		return 0, c.breakRule(broker.ReasonInvalidWorkflow, "%s has a timeout of %v, but every attempt ends after %v; raise %s or lower the timeout, and then retry the job",
-			c.journal.command(c.step), timeout, limit, setting)
+			c.journal.Command(c.step), timeout, limit, setting)
 	}
 	return timeout, nil
 }

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"parley/broker"
+	"parley/internal/workflow/journal"
 )
 
 // Between two steps in a row, a job is usually just as this host's last checkpoint left it. So the Dispatcher does not read it for such a reply,
@@ -24,7 +25,7 @@ type prediction struct {
 // predictHead returns the journal's head after the checkpoint c, or nil unless one more step would just be checkpointed too.
 func (t *taskRound) predictHead(c *broker.JournalCommit) *broker.JournalHead {
 	j := t.journal
-	isUndisturbed := !t.head.HasMail && t.head.Cancel == broker.NotCancelled && !t.isPaused() && len(j.failures) == 0
+	isUndisturbed := !t.head.HasMail && t.head.Cancel == broker.NotCancelled && !t.isPaused() && len(j.Failures) == 0
 	keepsLock := t.ending == nil && !t.isPaced() && !t.hasOldCounts() && !j.nextPageEndsTurn()
 	if !isUndisturbed || !keepsLock || !j.mayFeed() || j.weight() > maxPredictedWeight {
 		return nil
@@ -40,9 +41,9 @@ func (r *TaskReply) onlyBeginsSteps() bool {
 	hasStep := false
 	for i := range r.Calls {
 		switch r.Calls[i].Kind {
-		case kindNames[kindStep]:
+		case journal.KindNames[journal.KindStep]:
 			hasStep = true
-		case kindNames[kindUndo], kindNames[kindChanged]:
+		case journal.KindNames[journal.KindUndo], journal.KindNames[journal.KindChanged]:
 		default:
 			return false
 		}

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"parley/broker"
+	"parley/internal/workflow/journal"
 )
 
 // Report describes a delivery of a workflow, for traces and metrics.
@@ -62,42 +63,42 @@ func (r *Report) Summary() string {
 // reportWaits adds the signals and waits of the entries that are about to be committed.
 func (d *delivery) reportWaits() {
 	j := d.journal
-	for i := j.stored; i < len(j.entries); i++ {
-		e := &j.entries[i]
+	for i := j.Stored; i < len(j.Entries); i++ {
+		e := &j.Entries[i]
 		if sender := d.senderOf(e); sender != "" {
 			d.report.Signals = append(d.report.Signals, sender)
 		}
-		if !e.kind.isOutcome() {
+		if !e.Kind.IsOutcome() {
 			continue
 		}
-		command := j.command(e.command)
-		if !command.kind.isWait() && command.kind != kindChild {
+		command := j.Command(e.Command)
+		if !command.Kind.IsWait() && command.Kind != journal.KindChild {
 			continue
 		}
 		wait := Wait{
-			Kind: kindNames[command.kind], Name: command.name, Status: statusOf(e),
-			Start: time.UnixMilli(command.at), End: time.UnixMilli(max(e.at, command.at)),
+			Kind: journal.KindNames[command.Kind], Name: command.Name, Status: journal.StatusOf(e),
+			Start: time.UnixMilli(command.At), End: time.UnixMilli(max(e.At, command.At)),
 		}
-		if command.kind == kindAwait && e.kind == kindResolved {
-			wait.Sender = d.senderOf(&j.entries[e.signalIndex()])
+		if command.Kind == journal.KindAwait && e.Kind == journal.KindResolved {
+			wait.Sender = d.senderOf(&j.Entries[e.SignalIndex()])
 		}
 		if wait.Status == string(broker.JobFailed) {
-			wait.Error = string(e.data)
+			wait.Error = string(e.Data)
 		}
 		d.report.Waits = append(d.report.Waits, wait)
 	}
-	if endsNow := j.end != 0 && j.end >= j.stored; endsNow { // open children still get an outcome
-		d.reportCancelled(j.waits)
+	if endsNow := j.End != 0 && j.End >= j.Stored; endsNow { // open children still get an outcome
+		d.reportCancelled(j.Waits)
 	}
 }
 
 // reportCancelled adds the waits of commands that will never have an outcome.
 func (d *delivery) reportCancelled(commands []int) {
 	for _, n := range commands {
-		command := d.journal.command(n)
+		command := d.journal.Command(n)
 		d.report.Waits = append(d.report.Waits, Wait{
-			Kind: kindNames[command.kind], Name: command.name, Status: string(broker.JobCancelled),
-			Start: time.UnixMilli(command.at), End: time.UnixMilli(max(d.now(), command.at)),
+			Kind: journal.KindNames[command.Kind], Name: command.Name, Status: string(broker.JobCancelled),
+			Start: time.UnixMilli(command.At), End: time.UnixMilli(max(d.now(), command.At)),
 		})
 	}
 }
@@ -107,15 +108,15 @@ func CrashReport(m *broker.Message) *Report {
 	if m.Journal == nil || m.Journal.Step.Kind == "" {
 		return nil
 	}
-	lastTry := parsePosition(m.Journal.Position).attemptLimit == int64(m.DeliveryCount)+1
+	lastTry := journal.ParsePosition(m.Journal.Position).AttemptLimit == int64(m.DeliveryCount)+1
 	return &Report{Kind: m.Journal.Step.Kind, Step: m.Journal.Step.Name, LastTry: lastTry}
 }
 
-func (d *delivery) senderOf(signal *entry) string {
-	if signal.kind != kindSignal {
+func (d *delivery) senderOf(signal *journal.Entry) string {
+	if signal.Kind != journal.KindSignal {
 		return ""
 	}
-	if i := slices.IndexFunc(d.mail, func(m broker.JobMail) bool { return m.ID == signal.signalKey() }); i >= 0 {
+	if i := slices.IndexFunc(d.mail, func(m broker.JobMail) bool { return m.ID == signal.SignalKey() }); i >= 0 {
 		return d.mail[i].Traceparent
 	}
 	return ""

@@ -14,7 +14,7 @@ import (
 	"parley/broker/redisbroker"
 	"parley/internal/testkit/redistest"
 	"parley/internal/testkit/testformat"
-	"parley/internal/workflow"
+	"parley/internal/workflow/journal"
 	"parley/sdk/flow"
 )
 
@@ -174,10 +174,10 @@ func (x *rig) timeline(id string) string {
 	x.Helper()
 	job, err := x.Job(x.ctx, "in", id, "")
 	x.check(err)
-	journal, err := workflow.Read(x.ctx, x, "in", id, job.UID)
+	history, err := journal.Read(x.ctx, x, "in", id, job.UID)
 	x.check(err)
 	var lines []string
-	for _, step := range journal.Timeline(&job) {
+	for _, step := range history.Timeline(&job) {
 		lines = append(lines, strings.TrimSpace(fmt.Sprintf("%s %s %s %s", step.Kind, step.Name, step.Status, step.Result)))
 	}
 	return strings.Join(lines, "; ")

@@ -9,79 +9,10 @@ import (
 	"time"
 
 	"parley/broker"
+	"parley/internal/english"
+	"parley/internal/workflow/journal"
 	"parley/sdk/abi"
 )
-
-// stepFailures counts the attempts at one step of a worker. Parallel steps share a message, so its count cannot serve.
-type stepFailures struct {
-	counted int
-	tries   int // with the postponed ones
-	last    int // the entry
-}
-
-func (j *Journal) countFailure(index int) {
-	e := &j.entries[index]
-	failures := j.failures[e.command]
-	failures.tries, failures.last = failures.tries+1, index
-	if e.kind == kindFailed {
-		failures.counted++
-	}
-	put(&j.failures, e.command, failures)
-}
-
-// stepsCountAlone reports whether a worker runs only steps for which the queue's limits on their message would be wrong: each has a limit of
-// its own, or has failed less often than the message. If the worker dies, the next delivery applies each step's limit.
-func (j *Journal) stepsCountAlone() bool {
-	followsMessage := func(n int) bool {
-		return j.command(n).attemptLimit() == 0 && j.failures[n].counted >= j.worker.deliveryCount
-	}
-	return len(j.worker.running) > 0 && !slices.ContainsFunc(j.worker.running, followsMessage)
-}
-
-// wantedSteps returns the open steps that are still to succeed. Undo steps run one at a time.
-func (j *Journal) wantedSteps() []int {
-	if j.end == 0 {
-		return j.steps
-	}
-	if undo := j.nextStep(); undo != 0 {
-		return []int{undo}
-	}
-	return nil
-}
-
-// retryAt returns the end of a step's backoff, or 0.
-func (j *Journal) retryAt(step int) int64 {
-	if last := j.failures[step].last; last != 0 {
-		return j.entries[last].retryTime()
-	}
-	return 0
-}
-
-// firstRetry returns the step whose backoff ends first and that time, or zeros.
-func (j *Journal) firstRetry() (step int, at int64) {
-	if len(j.failures) == 0 {
-		return 0, 0
-	}
-	for _, n := range j.wantedSteps() {
-		if first := earlier(at, j.retryAt(n)); first != at && !j.worker.runs(n) {
-			step, at = n, first
-		}
-	}
-	return step, at
-}
-
-// parkedBy returns the failure of a step that makes a dead letter of the job once no other step runs, or nil.
-func (j *Journal) parkedBy() *entry {
-	if len(j.failures) == 0 {
-		return nil
-	}
-	for _, n := range j.wantedSteps() {
-		if last := j.failures[n].last; last != 0 && j.entries[last].parkReason() != "" {
-			return &j.entries[last]
-		}
-	}
-	return nil
-}
 
 // class is for a failure that counts as an attempt.
 func (f *TaskFailure) class() failureClass {
@@ -103,7 +34,7 @@ func (t *taskRound) consequenceOf(r *TaskResult, count int) consequence {
 		return consequence{parkReason: cmp.Or(r.Failure.Reason, broker.ReasonHandlerError)}
 	}
 	return failedAttempt{
-		step: t.journal.command(r.Call), class: r.Failure.class(), count: count,
+		step: t.journal.Command(r.Call), class: r.Failure.class(), count: count,
 		isLost: slices.Contains(t.reply.Lost, r.Call), queueLimit: t.Settings.MaxDelivery,
 	}.consequence()
 }
@@ -111,34 +42,34 @@ func (t *taskRound) consequenceOf(r *TaskResult, count int) consequence {
 // recordFailure adds a failed attempt and its consequence to the journal.
 func (t *taskRound) recordFailure(r *TaskResult, own *backoff) {
 	j, f := t.journal, r.Failure
-	step, earlierFailures := *j.command(r.Call), j.failures[r.Call]
-	count, reason := earlierFailures.counted+1, cmp.Or(f.Reason, broker.ReasonHandlerError)
+	step, earlierFailures := *j.Command(r.Call), j.Failures[r.Call]
+	count, reason := earlierFailures.Counted+1, cmp.Or(f.Reason, broker.ReasonHandlerError)
 	message, cause := f.Message, broker.BoundCause(f.Cause)
 	if f.Kind == failedWithError && f.Reason != "" {
 		message, cause = reason+": "+message, cmp.Or(cause, broker.CauseOfReason(reason, message))
 	}
 	isPostponed, next := f.Kind == failedPostponed, t.consequenceOf(r, count)
-	e := entry{kind: kindFailed, command: r.Call, at: t.now(), data: []byte(message), name: cause}
+	e := journal.Entry{Kind: journal.KindFailed, Command: r.Call, At: t.now(), Data: []byte(message), Name: cause}
 	if isPostponed {
-		e.kind, reason = kindPostponed, broker.ReasonRemoteUnavailable
+		e.Kind, reason = journal.KindPostponed, broker.ReasonRemoteUnavailable
 	}
 	isLastTry := true
 	switch {
 	case next.throws:
-		e.kind, e.text, e.number, t.behind = kindRejected, abi.RejectStep, int64(count), true
+		e.Kind, e.Text, e.Number, t.behind = journal.KindRejected, abi.RejectStep, int64(count), true
 		if f.Kind != failedWithError {
 			reason = broker.ReasonFatalError
 		}
 	case next.parkReason != "":
-		e.text = next.parkReason
-	case j.bytes > broker.MaxJournalBytes:
-		e.text, e.data = broker.ReasonJournalLimit, []byte("its failed attempts do not fit in the journal; the last: "+message)
+		e.Text = next.parkReason
+	case j.Bytes > broker.MaxJournalBytes:
+		e.Text, e.Data = broker.ReasonJournalLimit, []byte("its failed attempts do not fit in the journal; the last: "+message)
 	default:
 		isLastTry = false
-		e.number = e.at + t.backoffAfter(f, earlierFailures, own).Milliseconds()
-		e.name, e.data = "", []byte(firstRunes(message, broker.MaxAttemptText))
+		e.Number = e.At + t.backoffAfter(f, earlierFailures, own).Milliseconds()
+		e.Name, e.Data = "", []byte(english.FirstRunes(message, broker.MaxAttemptText))
 	}
-	j.add(e)
+	j.Add(e)
 
 	attempt := t.reportAttempt(r)
 	attempt.Reason, attempt.Error, attempt.Postponed, attempt.LastTry = reason, f.Message, isPostponed, isLastTry
@@ -151,10 +82,10 @@ func (t *taskRound) recordFailure(r *TaskResult, own *backoff) {
 	t.rollback.HasOwnLimit = next.hasOwnLimit || count != t.message().DeliveryCount+1
 }
 
-func (t *taskRound) backoffAfter(f *TaskFailure, before stepFailures, own *backoff) time.Duration {
-	postponed, count := f.Kind == failedPostponed, before.counted
+func (t *taskRound) backoffAfter(f *TaskFailure, before journal.StepFailures, own *backoff) time.Duration {
+	postponed, count := f.Kind == failedPostponed, before.Counted
 	if postponed {
-		count = before.tries - before.counted
+		count = before.Tries - before.Counted
 	}
 	switch delay := f.delay(); {
 	case delay > 0, delay == 0 && !postponed:
@@ -177,10 +108,10 @@ func (f *TaskFailure) delay() time.Duration {
 }
 
 func (t *taskRound) reportAttempt(r *TaskResult) *StepAttempt {
-	step := t.journal.command(r.Call)
+	step := t.journal.Command(r.Call)
 	t.report.Attempts = append(t.report.Attempts, StepAttempt{
-		Kind: kindNames[step.kind], Name: step.name, Number: r.Attempt,
-		Start: time.UnixMilli(max(r.Time-r.Duration, step.at)), End: time.UnixMilli(max(r.Time, step.at)),
+		Kind: journal.KindNames[step.Kind], Name: step.Name, Number: r.Attempt,
+		Start: time.UnixMilli(max(r.Time-r.Duration, step.At)), End: time.UnixMilli(max(r.Time, step.At)),
 	})
 	return &t.report.Attempts[len(t.report.Attempts)-1]
 }

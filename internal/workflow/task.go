@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"parley/broker"
+	"parley/internal/workflow/journal"
 )
 
 // WorkerDigest stands for the version of a worker's code, which is not pinned. It is the SHA-256 of "worker".
@@ -61,7 +62,7 @@ func (e *Engine) newRound(l *Lease, reply *TaskReply) *taskRound {
 	}
 	t.began = t.head.Now
 	for _, sleep := range reply.Idle {
-		put(&t.idle, sleep, true)
+		putLazily(&t.idle, sleep, true)
 	}
 	t.Delivery = Delivery{Namespace: l.Namespace, Queue: l.Queue, Unit: l.Unit, Check: l.Check, Now: func() time.Time { return t.began }}
 	return t
@@ -79,19 +80,19 @@ func (e *Engine) Task(ctx context.Context, l Lease, parallel int) (Round, error)
 			return Round{Task: Task{Done: true}, Settlement: &s, Report: t.report}, err
 		}
 	}
-	if t.behind = t.position.behind; t.journal == nil || t.hasEditedInput() {
+	if t.behind = t.position.Behind; t.journal == nil || t.hasEditedInput() {
 		t.journal, t.behind = t.begin(ctx), true
 	}
 	j := t.journal
-	if len(j.commands) > 0 {
-		t.reply.Stamp = stampText(j.stamp)
+	if len(j.Commands) > 0 {
+		t.reply.Stamp = stampText(j.Stamp)
 	}
 	t.resume()
 	if t.head.Cancel == broker.CancelAtOnce {
 		t.behind = false // there is nothing to undo
 	}
 	t.addNews(0)
-	messageType := j.messageType()
+	messageType := j.MessageType()
 	round := t.finish(false)
 	round.Task.ID, round.Task.UID, round.Task.Type = m.MessageID, m.JobUID, messageType
 	return round, nil
@@ -100,29 +101,29 @@ func (e *Engine) Task(ctx context.Context, l Lease, parallel int) (Round, error)
 // hasEditedInput reports whether the job's dead letter got a new body before its function had made a call.
 func (t *taskRound) hasEditedInput() bool {
 	body := t.message().Body
-	return len(t.journal.entries) == 1 && len(body) > 0 && !bytes.Equal(body, t.journal.entries[0].data)
+	return len(t.journal.Entries) == 1 && len(body) > 0 && !bytes.Equal(body, t.journal.Entries[0].Data)
 }
 
 // resume accounts for how the job's last delivery ended.
 func (t *taskRound) resume() {
 	j, m := t.journal, t.message()
-	hasOtherCause := len(t.mail) > 0 || (j.retries.interruptAt != 0 && j.retries.interruptAt <= t.seen)
+	hasOtherCause := len(t.mail) > 0 || (j.Retries.InterruptAt != 0 && j.Retries.InterruptAt <= t.seen)
 	switch {
 	case m.ResubmitCount > 0 && m.DeliveryCount+m.Postponements() == 0:
-		if j.worker.mismatchSince = 0; len(j.failures) > 0 {
-			j.add(entry{kind: kindRetried, at: t.now()})
+		if j.Worker.MismatchSince = 0; len(j.Failures) > 0 {
+			j.Add(journal.Entry{Kind: journal.KindRetried, At: t.now()})
 		}
-	case len(j.worker.running) > 0 && m.DeliveryCount > j.worker.deliveryCount:
+	case len(j.Worker.Running) > 0 && m.DeliveryCount > j.Worker.DeliveryCount:
 		failure := TaskFailure{Kind: failedWithError, Reason: t.lastReason, Message: t.lastText}
-		for _, n := range j.worker.running {
-			if slices.Contains(j.wantedSteps(), n) { // the message has had its backoff
-				t.recordFailure(&TaskResult{Call: n, Attempt: j.failures[n].tries + 1, Time: t.now(), Failure: &failure}, new(backoff))
+		for _, n := range j.Worker.Running {
+			if slices.Contains(j.WantedSteps(), n) { // the message has had its backoff
+				t.recordFailure(&TaskResult{Call: n, Attempt: j.Failures[n].Tries + 1, Time: t.now(), Failure: &failure}, new(backoff))
 			}
 		}
-	case j.retries.interruptible && !hasOtherCause: // as by job retry
-		t.hurried, _ = j.firstRetry()
+	case j.Retries.Interruptible && !hasOtherCause: // as by job retry
+		t.hurried, _ = j.FirstRetry()
 	}
-	j.worker.running, j.retries, t.rollback = nil, retries{}, nil
+	j.Worker.Running, j.Retries, t.rollback = nil, journal.Retries{}, nil
 }
 
 // ErrStale rejects a reply to another than the latest task.
@@ -143,21 +144,21 @@ func (e *Engine) Complete(ctx context.Context, l Lease, reply *TaskReply) (Round
 		return Round{}, err
 	}
 	j := t.journal
-	interrupts := t.head.Cancel == broker.CancelAtOnce || (t.head.Cancel == broker.CancelAndUndo && j.end == 0)
+	interrupts := t.head.Cancel == broker.CancelAtOnce || (t.head.Cancel == broker.CancelAndUndo && j.End == 0)
 	switch {
-	case interrupts && len(j.worker.running) > 0:
+	case interrupts && len(j.Worker.Running) > 0:
 		return Round{}, broker.ErrJobCancelled
-	case reply.Stamp == stampText(j.stamp):
+	case reply.Stamp == stampText(j.Stamp):
 	case reply.Result != nil || reply.Failure != nil || len(reply.Calls) > 0:
 		t.keep()
 		return Round{}, ErrStale
 	default:
 		defer t.keep()
-		return Round{Task: t.task(atOnce)}, nil
+		return Round{Task: t.task(journal.AtOnce)}, nil
 	}
 	err := t.takeReply(ctx)
 	if broken, is := errors.AsType[*brokenRule](err); is {
-		if reply.Result != nil || len(j.worker.running) > 0 { // the steps must commit first
+		if reply.Result != nil || len(j.Worker.Running) > 0 { // the steps must commit first
 			return Round{}, broker.ErrInvalid.With("%s", broken.text)
 		}
 		return Round{Task: Task{Time: t.now(), Done: true}, Settlement: new(t.deadLetter(broken))}, nil
@@ -172,31 +173,31 @@ func (e *Engine) Complete(ctx context.Context, l Lease, reply *TaskReply) (Round
 // before is the end of a step that goes ahead of later news, or 0.
 func (t *taskRound) addNews(before int64) bool {
 	j := t.journal
-	if t.behind && j.end == 0 {
+	if t.behind && j.End == 0 {
 		t.mail = nil
 		return false
 	}
-	children := j.addSignals(t.mail)
-	if t.head.Cancel != broker.NotCancelled && j.end == 0 {
-		j.add(entry{kind: kindCancel, at: t.now()})
+	children := j.AddSignals(t.mail)
+	if t.head.Cancel != broker.NotCancelled && j.End == 0 {
+		j.Add(journal.Entry{Kind: journal.KindCancel, At: t.now()})
 	}
-	if j.end != 0 {
-		j.endChildren(children)
+	if j.End != 0 {
+		j.EndChildren(children)
 		return false
 	}
-	wait, isDue := j.dueOutcome(t.seen, t.idle)
-	if isDue = isDue && (before == 0 || wait.at < before); isDue {
-		before = wait.at + 1
+	wait, isDue := j.DueOutcome(t.seen, t.idle)
+	if isDue = isDue && (before == 0 || wait.At < before); isDue {
+		before = wait.At + 1
 	}
-	if later := slices.IndexFunc(children, func(e entry) bool { return before != 0 && e.at >= before }); later >= 0 {
+	if later := slices.IndexFunc(children, func(e journal.Entry) bool { return before != 0 && e.At >= before }); later >= 0 {
 		children = children[:later]
 	}
 	// A wait gets a round of its own, because the outcome before it may make it lose a race.
-	if j.endChildren(children); len(children) == 0 && isDue {
-		wait.at = t.now()
-		j.add(wait)
+	if j.EndChildren(children); len(children) == 0 && isDue {
+		wait.At = t.now()
+		j.Add(wait)
 	}
-	isUnrecorded := func(m broker.JobMail) bool { return broker.JobStatus(m.Kind).Done() && j.children[m.ID] != 0 }
+	isUnrecorded := func(m broker.JobMail) bool { return broker.JobStatus(m.Kind).Done() && j.Children[m.ID] != 0 }
 	if i := slices.IndexFunc(t.mail, isUnrecorded); i >= 0 {
 		t.mail = t.mail[:i]
 	}

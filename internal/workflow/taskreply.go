@@ -10,6 +10,8 @@ import (
 
 	"parley/api"
 	"parley/broker"
+	"parley/internal/english"
+	"parley/internal/workflow/journal"
 )
 
 // Limits of one reply.
@@ -55,13 +57,13 @@ func (f *TaskFailure) check(ownKinds ...string) error {
 	if f.Kind == failedPostponed {
 		f.Message = cmp.Or(f.Message, "it asked to be postponed")
 	}
-	f.Message, f.Reason = firstRunes(f.Message, broker.MaxErrorText), firstRunes(f.Reason, broker.MaxAttemptText)
+	f.Message, f.Reason = english.FirstRunes(f.Message, broker.MaxErrorText), english.FirstRunes(f.Reason, broker.MaxAttemptText)
 	return nil
 }
 
 // call returns a Call whose function has made all recorded commands.
 func (t *taskRound) call() *Call {
-	return &Call{journal: t.journal, clock: t.now, function: &function{issued: len(t.journal.commands)}}
+	return &Call{journal: t.journal, clock: t.now, function: &function{issued: len(t.journal.Commands)}}
 }
 
 // takeReply adds the reply to the journal in the order in which the function has seen things, and then what it is to see next.
@@ -69,7 +71,7 @@ func (t *taskRound) takeReply(ctx context.Context) error {
 	j, reply, result := t.journal, t.reply, t.reply.Result
 	if result != nil {
 		switch {
-		case !j.worker.runs(result.Call) || result.Attempt != j.failures[result.Call].tries+1:
+		case !j.Worker.Runs(result.Call) || result.Attempt != j.Failures[result.Call].Tries+1:
 			return broker.ErrJobStatus.With("attempt %d of call %d is not among the task's steps", result.Attempt, result.Call)
 		case result.Fed && (!j.mayFeed() || result.Time > t.now()+maxClockSkew):
 			return broker.ErrJobStatus.With("the function must get this result from an event; replay it, and send the result without fed")
@@ -80,7 +82,7 @@ func (t *taskRound) takeReply(ctx context.Context) error {
 		}
 	}
 	if reply.Failure == nil || reply.Failure.Kind != failedMismatch {
-		j.worker.mismatchSince = 0
+		j.Worker.MismatchSince = 0
 	}
 	if reply.Failure != nil {
 		t.behind = t.head.Cancel == broker.NotCancelled
@@ -92,7 +94,7 @@ func (t *taskRound) takeReply(ctx context.Context) error {
 		return nil
 	}
 	result.Time = min(max(result.Time, 1), t.now())
-	if t.addNews(result.Time); t.behind && j.end == 0 && reply.Failure == nil {
+	if t.addNews(result.Time); t.behind && j.End == 0 && reply.Failure == nil {
 		return nil // the worker repeats the result
 	}
 	return t.takeResult(ctx, result)
@@ -103,14 +105,14 @@ func (t *taskRound) takeCalls(ctx context.Context) error {
 	isCancelled := t.head.Cancel != broker.NotCancelled
 	for i := range t.reply.Calls {
 		made := &t.reply.Calls[i]
-		e := entry{kind: kindStep, name: made.Name, text: made.Queue, number: made.Number, data: []byte(made.Data)}
-		for e.kind.isCommand() && kindNames[e.kind] != made.Kind {
-			e.kind++
+		e := journal.Entry{Kind: journal.KindStep, Name: made.Name, Text: made.Queue, Number: made.Number, Data: []byte(made.Data)}
+		for e.Kind.IsCommand() && journal.KindNames[e.Kind] != made.Kind {
+			e.Kind++
 		}
-		if !e.kind.isCommand() || (made.Queue != "" && e.kind != kindChild) {
+		if !e.Kind.IsCommand() || (made.Queue != "" && e.Kind != journal.KindChild) {
 			return broker.ErrInvalid.With("call %d of the reply has an unknown kind, or a queue although it is no child", i+1)
 		}
-		if j.end != 0 || (isCancelled && e.kind.endsFunction()) {
+		if j.End != 0 || (isCancelled && e.Kind.EndsFunction()) {
 			break
 		}
 		if len(made.Options) > 0 {
@@ -120,12 +122,12 @@ func (t *taskRound) takeCalls(ctx context.Context) error {
 			}
 		}
 		if i == 0 || made.After != t.reply.Calls[i-1].After {
-			call.blockedAt = len(j.entries)
+			call.blockedAt = len(j.Entries)
 		}
-		if e.kind == kindThrow {
-			j.thrown, e.data = broker.BoundCause(made.Cause), []byte(firstRunes(made.Data, broker.MaxReasonChars))
+		if e.Kind == journal.KindThrow {
+			j.thrown, e.Data = broker.BoundCause(made.Cause), []byte(english.FirstRunes(made.Data, broker.MaxReasonChars))
 		}
-		if e.kind == kindChild { // also if the function ends at once, which sends it a cancel
+		if e.Kind == journal.KindChild { // also if the function ends at once, which sends it a cancel
 			if err := t.authorize(made.Queue); err != nil {
 				return err
 			}
@@ -139,7 +141,7 @@ func (t *taskRound) takeCalls(ctx context.Context) error {
 	} else if err != nil {
 		return asRejection(err)
 	}
-	if t.behind = t.reply.More; t.behind || j.end != 0 || isCancelled {
+	if t.behind = t.reply.More; t.behind || j.End != 0 || isCancelled {
 		return nil
 	}
 	call.checkBlocked()
@@ -163,8 +165,8 @@ func asRejection(err error) error {
 
 func (t *taskRound) takeResult(ctx context.Context, r *TaskResult) (err error) {
 	j := t.journal
-	isUnwanted := j.end != 0 && j.command(r.Call).kind == kindStep
-	j.worker.remove(r.Call)
+	isUnwanted := j.End != 0 && j.Command(r.Call).Kind == journal.KindStep
+	j.Worker.Remove(r.Call)
 	switch t.stepEnded = true; {
 	case r.Failure == nil:
 	case r.Failure.Kind == failedSkipped || isUnwanted:
@@ -182,20 +184,20 @@ func (t *taskRound) takeResult(ctx context.Context, r *TaskResult) (err error) {
 		t.recordFailure(r, own)
 		return nil
 	}
-	outcome := entry{kind: kindResolved, command: r.Call, at: r.Time, number: int64(r.Attempt), data: []byte(r.Data)}
-	if err := t.checkResult(ctx, outcome.data); err != nil {
-		if j.command(r.Call).kind == kindStep {
+	outcome := journal.Entry{Kind: journal.KindResolved, Command: r.Call, At: r.Time, Number: int64(r.Attempt), Data: []byte(r.Data)}
+	if err := t.checkResult(ctx, outcome.Data); err != nil {
+		if j.Command(r.Call).Kind == journal.KindStep {
 			return err
 		}
-		outcome.data = nil // only the timeline shows an undo step's
+		outcome.Data = nil // only the timeline shows an undo step's
 	}
 	if t.effects, err = t.checkEffects(ctx, r.Effects); err != nil {
 		return asRejection(err)
 	}
 	if len(t.effects) > 0 {
-		t.stepKey = j.key(r.Call)
+		t.stepKey = j.Key(r.Call)
 	}
-	j.add(outcome)
+	j.Add(outcome)
 	t.reportAttempt(r)
 	t.behind = true
 	return nil

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"parley/broker"
+	"parley/internal/workflow/journal"
 )
 
 // storedJob keeps what the rounds of one job commit.
@@ -58,7 +59,7 @@ func FuzzTaskReply(f *testing.F) {
 			if job.apply(round.Checkpoint); round.Settlement != nil {
 				job.apply(round.Settlement.Effects)
 			}
-			journal, err := Read(t.Context(), job, "q", "j", "1")
+			journal, err := journal.Read(t.Context(), job, "q", "j", "1")
 			if err != nil {
 				t.Fatal(err)
 			}

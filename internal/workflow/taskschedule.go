@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"parley/broker"
+	"parley/internal/workflow/journal"
 )
 
 const (
@@ -39,7 +40,7 @@ func (t *taskRound) hasOldCounts() bool {
 	return m.DeliveryCount > 0 || m.Postponements() > 0 || m.ResubmitCount > 0
 }
 
-func (j *Journal) nextPageEndsTurn() bool { return (j.pages+1)%stepsInARow == 0 }
+func (j *liveJournal) nextPageEndsTurn() bool { return (j.Pages+1)%stepsInARow == 0 }
 
 // yields reports whether no further step is to begin under this lock.
 func (t *taskRound) yields() bool {
@@ -47,7 +48,7 @@ func (t *taskRound) yields() bool {
 	switch {
 	case t.reply.Yield || t.isPaused():
 		return true
-	case len(j.worker.running) > 0 || j.stored == len(j.entries):
+	case len(j.Worker.Running) > 0 || j.Stored == len(j.Entries):
 		return false
 	}
 	turnIsOver := t.isPaced() || t.hasOldCounts() || t.age > longestTurn
@@ -56,17 +57,17 @@ func (t *taskRound) yields() bool {
 
 // finish decides whether the worker goes on, and seals the journal.
 func (t *taskRound) finish(yields bool) Round {
-	t.report.Began = time.UnixMilli(t.journal.entries[t.journal.seed].at)
+	t.report.Began = time.UnixMilli(t.journal.Entries[t.journal.Seed].At)
 	round := Round{Task: Task{Time: t.now(), Done: true}, Report: t.report}
 	if r := t.reply.Result; t.stepEnded && r.Output > 0 {
 		round.Output = "discard"
 		if r.Failure == nil {
-			round.Output, round.Seal = "commit", &broker.JobAppend{Sequence: r.Output + 1, Step: t.journal.command(r.Call).name, Commits: true}
+			round.Output, round.Seal = "commit", &broker.JobAppend{Sequence: r.Output + 1, Step: t.journal.Command(r.Call).Name, Commits: true}
 		}
 	}
 	var wake int64
 	var goesOn bool
-	c, requests := t.prepareCommit(t.behind && t.journal.end == 0, func(behind bool, otherWork int64) int64 {
+	c, requests := t.prepareCommit(t.behind && t.journal.End == 0, func(behind bool, otherWork int64) int64 {
 		wake, goesOn = t.schedule(behind, yields, otherWork)
 		return wake
 	})
@@ -95,67 +96,67 @@ func (t *taskRound) finish(yields bool) Round {
 // schedule begins steps, or chooses how the delivery ends. It returns when the workflow has work that is not running.
 func (t *taskRound) schedule(behind, yields bool, otherWork int64) (wake int64, goesOn bool) {
 	j := t.journal
-	parkedBy, failure := j.parkedBy(), t.reply.Failure
+	parkedBy, failure := j.ParkedBy(), t.reply.Failure
 	mayBegin := !behind && !yields && parkedBy == nil && failure == nil && t.head.Cancel != broker.CancelAtOnce
 	if mayBegin {
 		t.beginSteps()
 	}
 	if behind {
-		otherWork = atOnce
+		otherWork = journal.AtOnce
 	}
-	_, retryAt := j.firstRetry()
+	_, retryAt := j.FirstRetry()
 	switch {
-	case len(j.worker.running) == 0:
+	case len(j.Worker.Running) == 0:
 	case failure != nil:
 		return 0, true
 	default:
-		if mayBegin && len(j.worker.running) < t.parallel() {
-			otherWork = earlier(otherWork, retryAt)
+		if mayBegin && len(j.Worker.Running) < t.parallel() {
+			otherWork = journal.Earlier(otherWork, retryAt)
 		}
-		if j.awaitsMail() {
-			otherWork = earlier(otherWork, t.now()+mailInterval)
+		if j.AwaitsMail() {
+			otherWork = journal.Earlier(otherWork, t.now()+mailInterval)
 		}
 		return otherWork, true
 	}
-	for _, n := range j.wantedSteps() {
-		if j.retryAt(n) == 0 {
-			otherWork = atOnce
+	for _, n := range j.WantedSteps() {
+		if j.RetryAt(n) == 0 {
+			otherWork = journal.AtOnce
 		}
 	}
-	if _, isDue := j.dueOutcome(t.seen, t.idle); isDue && j.end == 0 {
-		otherWork = atOnce
+	if _, isDue := j.DueOutcome(t.seen, t.idle); isDue && j.End == 0 {
+		otherWork = journal.AtOnce
 	}
 	switch {
 	case t.head.Cancel == broker.CancelAtOnce:
-	case failure != nil && (j.end == 0 || j.nextStep() != 0):
+	case failure != nil && (j.End == 0 || j.NextStep() != 0):
 		t.ending = t.settleFailure(failure)
 	case parkedBy != nil && !(behind && t.head.Cancel != broker.NotCancelled):
 		t.ending = t.park(parkedBy)
 	case t.rollback != nil:
 		t.ending = t.rollback
 		t.ending.Pause = time.Millisecond
-		if otherWork != atOnce {
+		if otherWork != journal.AtOnce {
 			t.ending.Pause *= time.Duration(max(retryAt-t.now(), 1))
-			j.retries = retries{interruptible: true, interruptAt: otherWork}
+			j.Retries = journal.Retries{Interruptible: true, InterruptAt: otherWork}
 		} else if t.ending.Verdict == broker.VerdictRollback {
 			t.ending.Pause = 0
 		}
 	case behind && !yields:
-		return atOnce, true
+		return journal.AtOnce, true
 	}
-	return earlier(otherWork, retryAt), false
+	return journal.Earlier(otherWork, retryAt), false
 }
 
 // awaitsStoppedSteps returns until when a function that has thrown waits to record how its running steps end, or 0.
-func (j *Journal) awaitsStoppedSteps() int64 {
-	if j.ending() != kindThrow || len(j.worker.running) == 0 {
+func (j *liveJournal) awaitsStoppedSteps() int64 {
+	if j.Ending() != journal.KindThrow || len(j.Worker.Running) == 0 {
 		return 0
 	}
-	return j.entries[j.end].at + stopGrace
+	return j.Entries[j.End].At + stopGrace
 }
 
 func (t *taskRound) parallel() int {
-	if t.isPaced() || t.journal.end != 0 { // an undo waits for the steps that were running
+	if t.isPaced() || t.journal.End != 0 { // an undo waits for the steps that were running
 		return 1
 	}
 	return cmp.Or(t.reply.Parallel, defaultParallel)
@@ -163,26 +164,26 @@ func (t *taskRound) parallel() int {
 
 func (t *taskRound) beginSteps() {
 	j := t.journal
-	j.worker.deliveryCount = t.message().DeliveryCount
-	for _, n := range j.wantedSteps() {
-		if len(j.worker.running) >= t.parallel() {
+	j.Worker.DeliveryCount = t.message().DeliveryCount
+	for _, n := range j.WantedSteps() {
+		if len(j.Worker.Running) >= t.parallel() {
 			return
 		}
 		hasJustFailed := t.rollback != nil && n == t.reply.Result.Call
-		if isDue := j.retryAt(n) <= t.now() || n == t.hurried; isDue && !hasJustFailed && !j.worker.runs(n) {
-			j.worker.running = append(j.worker.running, n)
+		if isDue := j.RetryAt(n) <= t.now() || n == t.hurried; isDue && !hasJustFailed && !j.Worker.Runs(n) {
+			j.Worker.Running = append(j.Worker.Running, n)
 		}
 	}
 }
 
 // park leaves the last failure to the queue's own rules if they have counted all of them.
-func (t *taskRound) park(failure *entry) *broker.Settlement {
-	isOwn := t.rollback != nil && t.reply.Result.Call == failure.command
-	if isOwn && !t.rollback.HasOwnLimit && failure.parkReason() == broker.ReasonMaxDeliveryCount {
+func (t *taskRound) park(failure *journal.Entry) *broker.Settlement {
+	isOwn := t.rollback != nil && t.reply.Result.Call == failure.Command
+	if isOwn && !t.rollback.HasOwnLimit && failure.ParkReason() == broker.ReasonMaxDeliveryCount {
 		return t.rollback
 	}
-	s := t.deadLetter(&brokenRule{failure.parkReason(), fmt.Sprintf("%s: %s", t.journal.command(failure.command), failure.data)})
-	s.Cause = failure.name
+	s := t.deadLetter(&brokenRule{failure.ParkReason(), fmt.Sprintf("%s: %s", t.journal.Command(failure.Command), failure.Data)})
+	s.Cause = failure.Name
 	return &s
 }
 
@@ -210,12 +211,12 @@ func (t *taskRound) settleMismatch(f *TaskFailure) broker.Settlement {
 	if f.Reason == "" {
 		broken = brokenRule{broker.ReasonJournalMismatch, f.Message + mismatchRemedy}
 	}
-	state, grace := &t.journal.worker, f.delay()
+	state, grace := &t.journal.Worker, f.delay()
 	if grace < 0 {
 		grace = defaultMismatchGrace
 	}
-	state.mismatchSince = cmp.Or(state.mismatchSince, t.now())
-	waited := time.Duration(t.now()-state.mismatchSince) * time.Millisecond
+	state.MismatchSince = cmp.Or(state.MismatchSince, t.now())
+	waited := time.Duration(t.now()-state.MismatchSince) * time.Millisecond
 	if waited >= grace {
 		return t.deadLetter(&broken)
 	}
@@ -231,9 +232,9 @@ func (t *taskRound) task(wake int64) Task {
 	}
 	task := j.taskSince(t.reply.Stamp, fed)
 	task.Time, task.MayFeed = t.now(), j.mayFeed()
-	for _, n := range j.worker.running {
-		task.Steps = append(task.Steps, TaskStep{Call: n, Attempt: j.failures[n].tries + 1, Key: j.key(n)})
-		task.Stop = j.end != 0 && j.command(n).kind == kindStep
+	for _, n := range j.Worker.Running {
+		task.Steps = append(task.Steps, TaskStep{Call: n, Attempt: j.Failures[n].Tries + 1, Key: j.Key(n)})
+		task.Stop = j.End != 0 && j.Command(n).Kind == journal.KindStep
 	}
 	if wake != 0 {
 		task.ReplyAfter = new(max(wake-task.Time, 0))
@@ -242,4 +243,4 @@ func (t *taskRound) task(wake int64) Task {
 }
 
 // mayFeed reports whether nothing can have happened before the end of a step that its worker does not know of.
-func (j *Journal) mayFeed() bool { return j.end == 0 && len(j.waits)+len(j.children) == 0 }
+func (j *liveJournal) mayFeed() bool { return j.End == 0 && len(j.Waits)+len(j.Children) == 0 }

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"parley/broker"
-	"parley/internal/workflow"
+	"parley/internal/workflow/journal"
 )
 
 // checkLeftovers empties the sinks and lets the retention end. Before and after that, the audit must be clean and Redis must load its own snapshot.
@@ -46,7 +46,7 @@ func (w *world) checkJournals() (problems []string) {
 		page, err := w.broker.ListJobs(w.ctx, q.name, broker.JobCompleted, "", broker.MaxJobPage)
 		w.must(err)
 		for _, j := range page.Jobs {
-			if _, err := workflow.Read(w.ctx, w.broker, q.name, j.ID, j.UID); err != nil && !errors.Is(err, broker.ErrUnknownJob) {
+			if _, err := journal.Read(w.ctx, w.broker, q.name, j.ID, j.UID); err != nil && !errors.Is(err, broker.ErrUnknownJob) {
 				problems = append(problems, fmt.Sprintf("rule 2: the journal of the job %q of %q: %v", j.ID, q.name, err))
 			}
 		}

@@ -1,6 +1,7 @@
-package workflow
+package journal
 
 import (
+	"cmp"
 	"net/url"
 	"strings"
 
@@ -11,8 +12,8 @@ import (
 // takes it for the key of a signal that never comes.
 const typeKeyPrefix = "\x00type:"
 
-// withMessageType returns the name of a start entry.
-func withMessageType(messageType, signalKeys string) string {
+// WithMessageType returns the name of a start entry.
+func WithMessageType(messageType, signalKeys string) string {
 	if messageType == "" || messageType == broker.TypeDefault {
 		return signalKeys
 	}
@@ -21,10 +22,10 @@ func withMessageType(messageType, signalKeys string) string {
 
 // splitStart undoes withMessageType.
 func (j *Journal) splitStart() (messageType, signalKeys string) {
-	if len(j.entries) == 0 {
+	if len(j.Entries) == 0 {
 		return "", ""
 	}
-	rest, typed := strings.CutPrefix(j.entries[0].name, typeKeyPrefix)
+	rest, typed := strings.CutPrefix(j.Entries[0].Name, typeKeyPrefix)
 	if !typed {
 		return "", rest
 	}
@@ -38,4 +39,9 @@ func (j *Journal) RestoreType(m *broker.Message) {
 	if messageType, _ := j.splitStart(); messageType != "" && m.Type != messageType {
 		m.Type = messageType
 	}
+}
+
+func (j *Journal) MessageType() string {
+	messageType, _ := j.splitStart()
+	return cmp.Or(messageType, broker.TypeDefault)
 }

@@ -1,7 +1,6 @@
-package workflow
+package journal
 
 import (
-	"context"
 	"crypto/sha256"
 	"encoding/binary"
 	"math/bits"
@@ -15,17 +14,8 @@ import (
 // of all outcomes so far: the key then changes with that order, instead of passing to the other branch's work. A lost signal may be followed by
 // another, so a key also hashes the signals that the function has read.
 
-// namedKeysMark is among the signal keys of the start entry of a job that has such keys. Release 9b772af9 ignores it and hashes the number.
-const namedKeysMark = "\x00named-keys"
-
-// startMarks returns the signal keys with which a new job starts. All hosts that may continue it must compute the same keys.
-func (e *Engine) startMarks(ctx context.Context) string {
-	store, ok := e.Store.(interface{ SupportsNamedKeys(context.Context) bool })
-	if ok && store.SupportsNamedKeys(ctx) {
-		return namedKeysMark
-	}
-	return ""
-}
+// NamedKeysMark is among the signal keys of the start entry of a job that has such keys. Release 9b772af9 ignores it and hashes the number.
+const NamedKeysMark = "\x00named-keys"
 
 // keyState is what the keys of a journal's later calls depend on.
 type keyState struct {
@@ -42,7 +32,7 @@ type keyState struct {
 }
 
 type callName struct {
-	kind kind
+	kind Kind
 	name string
 }
 
@@ -67,11 +57,11 @@ type callIdentity struct {
 
 // identify gives the new command n its identity.
 func (j *Journal) identify(n int) {
-	k, e, id := &j.keys, j.command(n), &j.commands[n-1].identity
+	k, e, id := &j.keys, j.Command(n), &j.Commands[n-1].identity
 	if !k.isNamed {
 		return
 	}
-	name := callName{e.kind, e.name}
+	name := callName{e.Kind, e.Name}
 	earlier := k.names[name]
 	calls := namedCalls{count: earlier.count + 1, last: n, parallelSince: earlier.parallelSince}
 	if k.isParallel && calls.parallelSince == 0 {
@@ -80,18 +70,18 @@ func (j *Journal) identify(n int) {
 	put(&k.names, name, calls)
 
 	// After a downgrade, a child with another id would run twice. So children go by their numbers until branches or signals can change those.
-	if e.kind != kindChild || k.wasParallel || k.signals != 0 {
+	if e.Kind != KindChild || k.wasParallel || k.signals != 0 {
 		id.occurrence, id.signals = calls.count, k.signals
 	}
 	isUsedInParallel := calls.parallelSince != 0 && calls.parallelSince != k.cause
 	if isUsedInParallel || k.currentTwins != nil {
 		id.order = k.order
 	}
-	id.after, id.isRacing = j.entries[k.cause].command, k.isParallel && id.order == 0
+	id.after, id.isRacing = j.Entries[k.cause].Command, k.isParallel && id.order == 0
 	if calls.count == 2 && j.sharesFirstKey(earlier.last, n) {
 		k.sharedBy = n
 	}
-	if e.kind == kindStep || e.kind == kindChild || e.kind.isWait() {
+	if e.Kind == KindStep || e.Kind == KindChild || e.Kind.IsWait() {
 		j.joinTwins(id, earlier.last)
 	}
 }
@@ -99,8 +89,8 @@ func (j *Journal) identify(n int) {
 // joinTwins is for a call that is open. previous is the last call of its name, or 0.
 func (j *Journal) joinTwins(id *callIdentity, previous int) {
 	id.twins = j.keys.currentTwins
-	if hasOpenTwin := previous != 0 && j.commands[previous-1].outcome == 0; id.twins == nil && hasOpenTwin {
-		twin := &j.commands[previous-1].identity
+	if hasOpenTwin := previous != 0 && j.IsOpen(previous); id.twins == nil && hasOpenTwin {
+		twin := &j.Commands[previous-1].identity
 		if twin.twins == nil {
 			twin.twins = &twins{open: 1}
 		}
@@ -114,15 +104,15 @@ func (j *Journal) joinTwins(id *callIdentity, previous int) {
 // noteOutcome follows the closing of a command by that entry.
 func (j *Journal) noteOutcome(outcome int) {
 	const goldenRatio = 0x9e3779b97f4a7c15 // odd, with well mixed bits
-	k, n := &j.keys, j.entries[outcome].command
+	k, n := &j.keys, j.Entries[outcome].Command
 	k.cause, k.order = outcome, bits.RotateLeft64((k.order^uint64(n))*goldenRatio, 31)
-	k.isParallel = len(j.steps)+len(j.waits)+len(j.children) > 0
+	k.isParallel = len(j.Steps)+len(j.Waits)+len(j.Children) > 0
 	k.wasParallel = k.wasParallel || k.isParallel
-	if e := &j.entries[outcome]; k.isNamed && e.kind == kindResolved && j.command(n).kind == kindAwait {
-		k.signals += hashSignal(&j.entries[e.signalIndex()])
+	if e := &j.Entries[outcome]; k.isNamed && e.Kind == KindResolved && j.Command(n).Kind == KindAwait {
+		k.signals += hashSignal(&j.Entries[e.SignalIndex()])
 	}
 	k.currentTwins = nil
-	if twins := j.commands[n-1].identity.twins; twins != nil {
+	if twins := j.Commands[n-1].identity.twins; twins != nil {
 		if twins.open--; twins.open > 0 {
 			k.currentTwins = twins
 		}
@@ -130,10 +120,10 @@ func (j *Journal) noteOutcome(outcome int) {
 }
 
 // hashSignal leaves out the signal's own key, which differs when a sender repeats it.
-func hashSignal(signal *entry) uint64 {
+func hashSignal(signal *Entry) uint64 {
 	h := sha256.New()
-	h.Write([]byte(signal.name + "\x00"))
-	h.Write(signal.data)
+	h.Write([]byte(signal.Name + "\x00"))
+	h.Write(signal.Data)
 	return binary.BigEndian.Uint64(h.Sum(nil))
 }
 
@@ -145,12 +135,35 @@ func signalsText(sum uint64) string {
 	return " " + strconv.FormatUint(sum, 36)
 }
 
-// key is the idempotency key of command n. The seed differs for each job, restart and rerun.
-func (j *Journal) key(n int) string {
-	c, e := &j.commands[n-1], j.command(n)
+// Key is the idempotency key of command n. The seed differs for each job, restart and rerun.
+func (j *Journal) Key(n int) string {
+	c, e := &j.Commands[n-1], j.Command(n)
 	place := strconv.Itoa(n)
 	if id := &c.identity; id.occurrence != 0 {
-		place = kindNames[e.kind] + " " + strconv.Itoa(id.occurrence) + " " + strconv.FormatUint(id.order, 36) + signalsText(id.signals)
+		place = KindNames[e.Kind] + " " + strconv.Itoa(id.occurrence) + " " + strconv.FormatUint(id.order, 36) + signalsText(id.signals)
 	}
-	return broker.IdempotencyKey(j.entries[c.seed].keySeed(), place, e.name)
+	return broker.IdempotencyKey(j.Entries[c.seed].KeySeed(), place, e.Name)
+}
+
+// sharesFirstKey reports whether the first two calls of a name are in different branches, either of which could have got the first one's key.
+// That cannot be prevented: when "check a" ends and "charge" begins, the journal is the same as that of a pool which takes its next item,
+// and there the key must not depend on which call ended. Only the second call shows the difference.
+func (j *Journal) sharesFirstKey(first, second int) bool {
+	a, b := &j.Commands[first-1].identity, &j.Commands[second-1].identity
+	if k := j.Command(first).Kind; !a.isRacing || a.after == b.after || k.IsWait() || k == KindChanged {
+		return false
+	}
+	ancestor := b.after
+	for ancestor > first {
+		ancestor = j.Commands[ancestor-1].identity.after
+	}
+	return ancestor != first
+}
+
+// NewSharedName returns a call that is not yet stored and shares its name with another branch, so that their keys could be swapped. It may be nil.
+func (j *Journal) NewSharedName() *Entry {
+	if j.keys.sharedBy <= j.StoredCommands {
+		return nil
+	}
+	return j.Command(j.keys.sharedBy)
 }

@@ -1,4 +1,4 @@
-package workflow
+package journal
 
 import (
 	"fmt"
@@ -6,30 +6,30 @@ import (
 	"strings"
 )
 
-// position is the state of a workflow that changes without an entry, so that waiting and repeating requests do not fill the journal.
-type position struct {
-	stamp     uint64 // of the last page
-	sent      int    // children up to this command have got the current round of requests
-	holdUntil int64  // no request is sent before, because a queue has rejected one
-	repeatAt  int64  // when the next round begins
-	behind    bool   // the function has not been fed all outcomes
+// Position is the state of a workflow that changes without an entry, so that waiting and repeating requests do not fill the journal.
+type Position struct {
+	Stamp     uint64 // of the last page
+	Sent      int    // children up to this command have got the current round of requests
+	HoldUntil int64  // no request is sent before, because a queue has rejected one
+	RepeatAt  int64  // when the next round begins
+	Behind    bool   // the function has not been fed all outcomes
 }
 
-// storedPosition is all that broker.JournalCommit.Position holds before its Trace. The text has the five numbers of position, and then
+// StoredPosition is all that broker.JournalCommit.Position holds before its Trace. The text has the five numbers of position, and then
 // parts that begin with a capital letter. A dot follows each. Older hosts drop the parts that they do not know.
-type storedPosition struct {
-	position
+type StoredPosition struct {
+	Position
 
 	// claimsBehind stores the position as behind although it is not. That makes a host of release cf3bcd95 run the function, which
 	// postpones the job, before it would start a child without its options.
 	claimsBehind bool
-	// attemptLimit is the next step's own limit, or 0. It is here because a crash is reported without the journal.
-	attemptLimit int64
+	// AttemptLimit is the next step's own limit, or 0. It is here because a crash is reported without the journal.
+	AttemptLimit int64
 	// stepsCountAlone exempts the running delivery from the queue's limits.
 	stepsCountAlone bool
 
-	retries retries
-	worker  workerState
+	retries Retries
+	worker  WorkerState
 }
 
 // The letters of the parts, in their stored order. job/flow.lua reads E, I, S, R and T.
@@ -51,25 +51,25 @@ const (
 // asideFormat is the value of partAside: a slot, its step, and the end of that step's backoff.
 const asideFormat = "%dx%dx%d"
 
-// encode returns the position of a commit of j.
-func (p *position) encode(j *Journal) string {
-	stored := storedPosition{
-		position: *p, claimsBehind: !p.behind && len(j.childOptions) > 0, stepsCountAlone: j.stepsCountAlone(),
-		retries: j.retries, worker: j.worker,
+// Encode returns the position of a commit of j.
+func (p *Position) Encode(j *Journal) string {
+	stored := StoredPosition{
+		Position: *p, claimsBehind: !p.Behind && len(j.ChildOptions) > 0, stepsCountAlone: j.stepsCountAlone(),
+		retries: j.Retries, worker: j.Worker,
 	}
-	if n := j.nextStep(); n != 0 {
-		stored.attemptLimit = int64(j.command(n).attemptLimit())
+	if n := j.NextStep(); n != 0 {
+		stored.AttemptLimit = int64(j.Command(n).AttemptLimit())
 	}
 	return stored.text()
 }
 
-func (p *storedPosition) text() string {
+func (p *StoredPosition) text() string {
 	var behind uint64
-	if p.behind || p.claimsBehind {
+	if p.Behind || p.claimsBehind {
 		behind = 1
 	}
 	b := make([]byte, 0, 48)
-	for _, n := range [...]uint64{p.stamp, uint64(p.sent), uint64(p.holdUntil), uint64(p.repeatAt), behind} {
+	for _, n := range [...]uint64{p.Stamp, uint64(p.Sent), uint64(p.HoldUntil), uint64(p.RepeatAt), behind} {
 		b = append(strconv.AppendUint(b, n, 36), '.')
 	}
 	addIf := func(isSet bool, letter byte, value int64) {
@@ -81,28 +81,28 @@ func (p *storedPosition) text() string {
 	if p.claimsBehind {
 		b = append(b, partClaimsBehind, '.')
 	}
-	addIf(p.attemptLimit != 0, partAttemptLimit, p.attemptLimit)
-	addIf(p.stepsCountAlone, partStepsCountAlone, int64(w.deliveryCount))
+	addIf(p.AttemptLimit != 0, partAttemptLimit, p.AttemptLimit)
+	addIf(p.stepsCountAlone, partStepsCountAlone, int64(w.DeliveryCount))
 	for slot, paused := range r.aside {
 		if paused.step != 0 {
 			b = fmt.Appendf(append(b, partAside), asideFormat+".", slot, paused.step, paused.until)
 		}
 	}
-	addIf(r.interruptible, partInterruptAt, r.interruptAt)
+	addIf(r.Interruptible, partInterruptAt, r.InterruptAt)
 	addIf(r.current != 0, partCurrentStep, int64(r.current))
-	addIf(r.stored != 0, partStoredSlot, int64(r.stored))
+	addIf(r.Stored != 0, partStoredSlot, int64(r.Stored))
 	addIf(r.resumed != 0, partResumedSlot, int64(r.resumed))
-	for _, step := range w.running {
+	for _, step := range w.Running {
 		addIf(true, partRunningStep, int64(step))
 	}
-	addIf(len(w.running) > 0 && w.deliveryCount > 0, partDeliveryCount, int64(w.deliveryCount))
-	addIf(w.mismatchSince != 0, partMismatchSince, w.mismatchSince)
+	addIf(len(w.Running) > 0 && w.DeliveryCount > 0, partDeliveryCount, int64(w.DeliveryCount))
+	addIf(w.MismatchSince != 0, partMismatchSince, w.MismatchSince)
 	return string(b)
 }
 
-// parsePosition takes a damaged number for 0. That is safe, because a damaged stamp matches no page.
-func parsePosition(text string) (p storedPosition) {
-	text, _ = cutTrace(text)
+// ParsePosition takes a damaged number for 0. That is safe, because a damaged stamp matches no page.
+func ParsePosition(text string) (p StoredPosition) {
+	text, _ = CutTrace(text)
 	var n [5]uint64
 	for i := range n {
 		var digits string
@@ -114,17 +114,17 @@ func parsePosition(text string) (p storedPosition) {
 			p.readPart(part[0], part[1:])
 		}
 	}
-	p.position = position{stamp: n[0], sent: int(n[1]), holdUntil: int64(n[2]), repeatAt: int64(n[3]), behind: n[4] == 1 && !p.claimsBehind}
+	p.Position = Position{Stamp: n[0], Sent: int(n[1]), HoldUntil: int64(n[2]), RepeatAt: int64(n[3]), Behind: n[4] == 1 && !p.claimsBehind}
 	return p
 }
 
-func (p *storedPosition) readPart(letter byte, value string) {
+func (p *StoredPosition) readPart(letter byte, value string) {
 	number, _ := strconv.ParseInt(value, 10, 64)
 	switch letter {
 	case partClaimsBehind:
 		p.claimsBehind = true
 	case partAttemptLimit:
-		p.attemptLimit = number
+		p.AttemptLimit = number
 	case partStepsCountAlone:
 		p.stepsCountAlone = true
 	case partAside:
@@ -134,19 +134,19 @@ func (p *storedPosition) readPart(letter byte, value string) {
 			p.retries.aside[slot] = paused
 		}
 	case partInterruptAt:
-		p.retries.interruptible, p.retries.interruptAt = true, number
+		p.retries.Interruptible, p.retries.InterruptAt = true, number
 	case partCurrentStep:
 		p.retries.current = int(number)
 	case partStoredSlot:
-		p.retries.stored = int(number)
+		p.retries.Stored = int(number)
 	case partResumedSlot:
 		p.retries.resumed = int(number)
 	case partRunningStep:
-		p.worker.running = append(p.worker.running, int(number))
+		p.worker.Running = append(p.worker.Running, int(number))
 	case partDeliveryCount:
-		p.worker.deliveryCount = int(number)
+		p.worker.DeliveryCount = int(number)
 	case partMismatchSince:
-		p.worker.mismatchSince = number
+		p.worker.MismatchSince = number
 	}
 }
 
@@ -158,8 +158,8 @@ type Trace struct {
 	Spans  int    // about how many the trace has
 }
 
-// cutTrace splits a position before its Trace.
-func cutTrace(position string) (rest, trace string) {
+// CutTrace splits a position before its Trace.
+func CutTrace(position string) (rest, trace string) {
 	if i := strings.Index(position, "."+string(partTrace)); i >= 0 {
 		return position[:i+1], position[i+1:]
 	}
@@ -168,7 +168,7 @@ func cutTrace(position string) (rest, trace string) {
 
 // TraceIn returns the Trace of a position, which is zero without one.
 func TraceIn(position string) Trace {
-	_, part := cutTrace(position)
+	_, part := CutTrace(position)
 	var fields [3]string
 	copy(fields[:], strings.Split(strings.ReplaceAll(strings.Trim(part, string(partTrace)+"."), "x", "-"), "y"))
 	spans, _ := strconv.Atoi(fields[2])
@@ -177,6 +177,6 @@ func TraceIn(position string) Trace {
 
 // Into returns position with t in place of its Trace.
 func (t Trace) Into(position string) string {
-	rest, _ := cutTrace(position)
+	rest, _ := CutTrace(position)
 	return rest + string(partTrace) + strings.ReplaceAll(t.Parent+"y"+t.Signal, "-", "x") + "y" + strconv.Itoa(t.Spans) + "."
 }

@@ -1,4 +1,4 @@
-package workflow
+package journal
 
 import (
 	"context"
@@ -15,31 +15,31 @@ type Store interface {
 
 // Read returns the journal of a job. It fails with broker.ErrUnknownJob if the job has none.
 func Read(ctx context.Context, store Store, queue, id, uid string) (*Journal, error) {
-	j, _, err := catchUp(ctx, store, newJournal(id), queue, uid, false)
+	j, _, err := CatchUp(ctx, store, New(id), queue, uid, false)
 	return j, err
 }
 
 // maxRereads bounds how often a read begins again because the workflow has restarted meanwhile.
 const maxRereads = 5
 
-// catchUp adds the pages that j lacks, or replaces it if it is of another history. It returns the last part that it read.
-func catchUp(ctx context.Context, store Store, j *Journal, queue, uid string, mail bool) (*Journal, broker.JournalPart, error) {
+// CatchUp adds the pages that j lacks, or replaces it if it is of another history. It returns the last part that it read.
+func CatchUp(ctx context.Context, store Store, j *Journal, queue, uid string, mail bool) (*Journal, broker.JournalPart, error) {
 	for rereads := 0; rereads < maxRereads; {
-		part, err := store.ReadJournal(ctx, queue, uid, j.pages, mail)
+		part, err := store.ReadJournal(ctx, queue, uid, j.Pages, mail)
 		continues := true
 		for i := 0; err == nil && continues && i < len(part.Read); i++ {
 			continues, err = j.addPage(part.Read[i])
 		}
-		stored := parsePosition(part.Position)
+		stored := ParsePosition(part.Position)
 		switch {
 		case err != nil:
 			return nil, part, err
-		case continues && j.pages > 0 && j.stamp == stored.stamp:
-			j.head = part.JournalHead
-			j.readRetries(stored)
+		case continues && j.Pages > 0 && j.Stamp == stored.Stamp:
+			j.Head = part.JournalHead
+			j.ReadRetries(stored)
 			return j, part, nil
-		case !continues || len(part.Read) == 0 || j.pages >= part.Pages:
-			j, rereads = newJournal(j.jobID), rereads+1
+		case !continues || len(part.Read) == 0 || j.Pages >= part.Pages:
+			j, rereads = New(j.JobID), rereads+1
 		}
 	}
 	return nil, broker.JournalPart{}, fmt.Errorf("%w: its pages do not follow each other", errDamaged)

@@ -1,4 +1,4 @@
-package workflow
+package journal
 
 import (
 	"cmp"
@@ -22,9 +22,9 @@ func (j *Journal) RerunFrom(name string) (*broker.JournalCommit, error) {
 		return nil, err
 	}
 	for n := 1; n < from; n++ {
-		if undo := j.command(n); undo.kind == kindUndo && j.commands[n-1].outcome != 0 {
+		if undo := j.Command(n); undo.Kind == KindUndo && j.Commands[n-1].outcome != 0 {
 			return nil, broker.ErrJobStatus.With("%s has run, so a step before %q may have been undone; rerun the whole job, "+
-				"or from %q if that undoes only later steps", undo, name, undo.name)
+				"or from %q if that undoes only later steps", undo, name, undo.Name)
 		}
 	}
 	target := j.stepOf(from)
@@ -33,14 +33,14 @@ func (j *Journal) RerunFrom(name string) (*broker.JournalCommit, error) {
 		return nil, broker.ErrJobStatus.With("%s has finished, perhaps in a branch parallel to %q, and its result cannot be kept; "+
 			"to repeat it, rerun the whole job or from a step before the branches", call, name)
 	}
-	next := j.before(cut, target, j.head.Now)
-	if next.bytes > maxKeptBytes {
+	next := j.before(cut, target, j.Head.Now)
+	if next.Bytes > maxKeptBytes {
 		return nil, broker.ErrMessageSize.With("the history before %q has %d bytes, and a rerun keeps at most %d MiB; "+
-			"rerun the whole job or from an earlier step", name, next.bytes, maxKeptBytes>>20)
+			"rerun the whole job or from an earlier step", name, next.Bytes, maxKeptBytes>>20)
 	}
-	page := next.seal(len(next.entries))
-	at := position{stamp: next.stamp, behind: true}
-	return &broker.JournalCommit{Page: page, Pages: 1, Bytes: next.bytes, Position: at.encode(next)}, nil
+	page := next.Seal(len(next.Entries))
+	at := Position{Stamp: next.Stamp, Behind: true}
+	return &broker.JournalCommit{Page: page, Pages: 1, Bytes: next.Bytes, Position: at.Encode(next)}, nil
 }
 
 // commandNamed finds a command by its name, or by NAME#2 for the second of that name. Undo steps are not numbered: a name means the first.
@@ -48,23 +48,23 @@ func (j *Journal) commandNamed(name string) (int, error) {
 	var names []string
 	var firstUndo int
 	numbers := map[string][]int{}
-	for n := 1; n <= len(j.commands); n++ {
-		e := j.command(n)
-		if e.kind.endsFunction() || e.kind == kindChanged {
+	for n := 1; n <= len(j.Commands); n++ {
+		e := j.Command(n)
+		if e.Kind.EndsFunction() || e.Kind == KindChanged {
 			continue
 		}
-		if e.kind == kindUndo {
-			if e.name == name {
+		if e.Kind == KindUndo {
+			if e.Name == name {
 				firstUndo = cmp.Or(firstUndo, n)
 			}
 			continue
 		}
-		numbers[e.name] = append(numbers[e.name], n)
-		if fmt.Sprintf("%s#%d", e.name, len(numbers[e.name])) == name {
+		numbers[e.Name] = append(numbers[e.Name], n)
+		if fmt.Sprintf("%s#%d", e.Name, len(numbers[e.Name])) == name {
 			return n, nil
 		}
-		if len(numbers[e.name]) == 1 {
-			names = append(names, e.name)
+		if len(numbers[e.Name]) == 1 {
+			names = append(names, e.Name)
 		}
 	}
 	if firstUndo != 0 && len(numbers[name]) <= 1 {
@@ -82,7 +82,7 @@ func (j *Journal) commandNamed(name string) (int, error) {
 
 // stepOf returns the call that an undo step was registered for, and any other command itself.
 func (j *Journal) stepOf(n int) int {
-	for n < len(j.commands) && (j.command(n).kind == kindUndo || j.command(n).kind == kindChanged) {
+	for n < len(j.Commands) && (j.Command(n).Kind == KindUndo || j.Command(n).Kind == KindChanged) {
 		n++
 	}
 	return n
@@ -90,27 +90,27 @@ func (j *Journal) stepOf(n int) int {
 
 // hasResult reports whether command n is a step, undo step or child that has succeeded.
 func (j *Journal) hasResult(n int) bool {
-	return j.entries[j.commands[n-1].outcome].kind == kindResolved && !j.command(n).kind.isWait()
+	return j.Entries[j.Commands[n-1].outcome].Kind == KindResolved && !j.Command(n).Kind.IsWait()
 }
 
 func (j *Journal) isUndoThatRan(n int) bool {
-	return j.command(n).kind == kindUndo && j.commands[n-1].outcome != 0
+	return j.Command(n).Kind == KindUndo && j.Commands[n-1].outcome != 0
 }
 
 // endOfKept returns the first entry that a rerun does not copy. That is command from, unless later calls have succeeded that were
 // made before target ended, and so cannot depend on its result.
 func (j *Journal) endOfKept(from, target int) int {
-	cut, n := j.commands[from-1].entry, target
-	for i := j.commands[target-1].entry + 1; i < len(j.entries); i++ {
-		e := &j.entries[i]
-		if e.kind.isCommand() {
+	cut, n := j.Commands[from-1].Entry, target
+	for i := j.Commands[target-1].Entry + 1; i < len(j.Entries); i++ {
+		e := &j.Entries[i]
+		if e.Kind.IsCommand() {
 			n++
 		}
-		isRepeated := e.kind.isOutcome() && (e.command == target || !j.hasResult(e.command))
-		if isRepeated || e.kind.endsFunction() || j.isUndoThatRan(n) {
+		isRepeated := e.Kind.IsOutcome() && (e.Command == target || !j.hasResult(e.Command))
+		if isRepeated || e.Kind.EndsFunction() || j.isUndoThatRan(n) {
 			break
 		}
-		if e.kind.isCommand() && j.hasResult(n) {
+		if e.Kind.IsCommand() && j.hasResult(n) {
 			cut = i + 1
 		}
 	}
@@ -119,16 +119,16 @@ func (j *Journal) endOfKept(from, target int) int {
 
 // repeatedBeside returns a finished call after cut that may not follow from target, or nil. The journal records no branches, only which
 // outcome led to each call: a call that another branch's outcome led to may be part of that branch, or come after both.
-func (j *Journal) repeatedBeside(target, cut int) *entry {
-	outcome := j.commands[target-1].outcome
-	wasAbandoned := outcome == 0 || j.entries[outcome].rejection() == abi.RejectLost
+func (j *Journal) repeatedBeside(target, cut int) *Entry {
+	outcome := j.Commands[target-1].outcome
+	wasAbandoned := outcome == 0 || j.Entries[outcome].Rejection() == abi.RejectLost
 	follows, causeFollows, isFirstBatch, n := map[int]bool{target: true}, false, true, target
-	for i := j.commands[target-1].entry + 1; i < len(j.entries); i++ {
-		switch e := &j.entries[i]; {
-		case e.kind.isOutcome() && e.rejection() != abi.RejectLost:
-			isTimeout := wasAbandoned && j.command(e.command).kind.isWait()
-			causeFollows, isFirstBatch = follows[e.command] || isTimeout, false
-		case e.kind.isCommand():
+	for i := j.Commands[target-1].Entry + 1; i < len(j.Entries); i++ {
+		switch e := &j.Entries[i]; {
+		case e.Kind.IsOutcome() && e.Rejection() != abi.RejectLost:
+			isTimeout := wasAbandoned && j.Command(e.Command).Kind.IsWait()
+			causeFollows, isFirstBatch = follows[e.Command] || isTimeout, false
+		case e.Kind.IsCommand():
 			n++
 			// A step that was undone must run again. An undo step that a kept result led to may have undone that result.
 			wasUndone := isFirstBatch && (j.isUndoThatRan(n) || j.isUndoThatRan(n-1))
@@ -143,57 +143,45 @@ func (j *Journal) repeatedBeside(target, cut int) *entry {
 
 // before copies the entries before cut. Steps and children that ran beside target keep their results too, and otherwise run again.
 func (j *Journal) before(cut, target int, now time.Time) *Journal {
-	next := newJournal(j.jobID)
-	for _, e := range j.entries[:cut] {
-		next.add(e)
+	next := New(j.JobID)
+	for _, e := range j.Entries[:cut] {
+		next.Add(e)
 	}
-	for _, e := range j.entries[cut:] {
-		isKept := e.kind == kindResolved && e.command <= len(next.commands) && e.command != target
-		if isKept && j.hasResult(e.command) && !j.isUndoThatRan(e.command) {
-			next.add(e)
+	for _, e := range j.Entries[cut:] {
+		isKept := e.Kind == KindResolved && e.Command <= len(next.Commands) && e.Command != target
+		if isKept && j.hasResult(e.Command) && !j.isUndoThatRan(e.Command) {
+			next.Add(e)
 		}
 	}
 	// A timeout that ran beside the step gets the time again that it had left then.
-	for _, n := range next.waits {
-		if wait := next.command(n); wait.deadline() != 0 {
-			wait.number += now.UnixMilli() - max(wait.at, j.command(target).at)
+	for _, n := range next.Waits {
+		if wait := next.Command(n); wait.Deadline() != 0 {
+			wait.Number += now.UnixMilli() - max(wait.At, j.Command(target).At)
 		}
 	}
-	next.add(entry{kind: kindRerun, at: now.UnixMilli(), text: rand.Text()})
+	next.Add(Entry{Kind: KindRerun, At: now.UnixMilli(), Text: rand.Text()})
 	return next
-}
-
-// receiptNeedsHistory reports whether this is the first commit of a rerun from a step, and has a database's receipt. Only Redis has
-// the history that the rerun kept, so the commit writes it again. The receipt can then restore the job like any other.
-func (d *delivery) receiptNeedsHistory() bool {
-	m := &d.Unit.Messages[0]
-	return m.Journal != nil && m.Journal.Digest == "" && m.JobOrigin != ""
-}
-
-// forgetPages makes the next page the first, with all entries.
-func (j *Journal) forgetPages() {
-	j.pages, j.stamp, j.stored, j.pageEnds = 0, 0, 0, nil
 }
 
 // reseed gives the open and later commands new idempotency keys, and so their children new ids. The function's random numbers
 // keep the first seed, because the results that are kept may depend on them.
 func (j *Journal) reseed(rerun int) {
-	j.seed, j.children = rerun, nil
-	for i := range j.commands {
-		if j.commands[i].outcome != 0 {
+	j.Seed, j.Children = rerun, nil
+	for i := range j.Commands {
+		if j.Commands[i].outcome != 0 {
 			continue
 		}
-		if j.commands[i].seed = rerun; j.command(i+1).kind == kindChild {
-			put(&j.children, j.childID(i+1), i+1)
-			j.lastChildAt = j.entries[rerun].at
+		if j.Commands[i].seed = rerun; j.Command(i+1).Kind == KindChild {
+			put(&j.Children, j.ChildID(i+1), i+1)
+			j.LastChildAt = j.Entries[rerun].At
 		}
 	}
 }
 
 // forgetUnread makes a repeated wait need a new signal, even if the old one came before the wait began.
 func (j *Journal) forgetUnread() {
-	for _, signal := range j.unread {
-		delete(j.signalKeys, j.entries[signal].signalKey())
+	for _, signal := range j.Unread {
+		delete(j.signalKeys, j.Entries[signal].SignalKey())
 	}
-	j.unread = nil
+	j.Unread = nil
 }

@@ -1,0 +1,216 @@
+package journal
+
+import (
+	"slices"
+	"strings"
+
+	"parley/broker"
+	"parley/internal/english"
+)
+
+// Journal is the history of one run of a workflow, with indexes of what is still open. Entry 0 is its start, so the index 0 also stands for none.
+type Journal struct {
+	JobID    string
+	Entries  []Entry
+	Commands []Command // command n is at n-1
+	Bytes    int
+
+	Stored, StoredCommands int // how many are committed
+	Pages                  int
+	Stamp                  uint64 // of the last page
+	pageEnds               []PageEnd
+	Head                   broker.JournalHead
+
+	Steps, Waits []int          // open steps; open sleeps and waits for signals
+	undos        []int          // not yet run
+	Children     map[string]int // open, by job id
+	ChildOptions map[int][]byte // of open children, by command
+	Cancelled    map[int]bool   // children that the function has cancelled
+	Unread       []int          // entries of signals that no wait has taken
+	signalKeys   map[string]bool
+	LastChildAt  int64
+	End          int // the entry that ended the function
+	Seed         int // the start, or the latest rerun
+	round        int // how many sleeps, signals and children have ended
+	Retries      Retries
+	Failures     map[int]StepFailures // by open step
+	Worker       WorkerState
+	keys         keyState
+}
+
+type Command struct {
+	Entry, outcome, round int
+	seed                  int // the entry that has the seed of its key
+	identity              callIdentity
+}
+
+func New(jobID string) *Journal { return &Journal{JobID: jobID} }
+
+// Position identifies the commit up to which j was read, for broker.Workflows.PinJob.
+func (j *Journal) Position() string { return j.Head.Position }
+
+func (j *Journal) Command(n int) *Entry { return &j.Entries[j.Commands[n-1].Entry] }
+
+// Ending is the kind of the entry that ended the function, or 0.
+func (j *Journal) Ending() Kind {
+	if j.End == 0 {
+		return 0
+	}
+	return j.Entries[j.End].Kind
+}
+
+func (j *Journal) undoing() bool { return j.Ending() == KindThrow || j.Ending() == KindCancel }
+
+// NextStep is the step or undo step that is to run now, or 0.
+func (j *Journal) NextStep() int {
+	switch {
+	case j.End == 0 && (j.Retries.current != 0 || j.Retries.hasAside()):
+		return j.Retries.current
+	case j.End == 0 && len(j.Steps) > 0:
+		return j.Steps[0]
+	case j.undoing() && len(j.Children) == 0 && len(j.undos) > 0:
+		return j.undos[len(j.undos)-1]
+	}
+	return 0
+}
+
+// ChildID names the job of command n after its parent, and makes it unique by the command's key.
+func (j *Journal) ChildID(n int) string {
+	key := j.Key(n)
+	return english.FirstRunes(j.JobID, 64) + "." + english.FirstRunes(j.Command(n).Name, 32) + "." + key[len(key)-12:]
+}
+
+// Add appends an entry and updates the indexes.
+func (j *Journal) Add(e Entry) {
+	index := len(j.Entries)
+	j.Entries, j.Bytes = append(j.Entries, e), j.Bytes+e.Size()
+	if e.Kind.IsCommand() {
+		j.Commands = append(j.Commands, Command{Entry: index, round: j.round, seed: j.Seed})
+		j.identify(len(j.Commands))
+	}
+	if e.Kind.EndsFunction() && j.End == 0 {
+		j.End = index
+	}
+	switch n := len(j.Commands); e.Kind {
+	case KindStart:
+		for key := range strings.FieldsSeq(e.Name) {
+			if key == NamedKeysMark {
+				j.keys.isNamed = true
+			} else {
+				j.noteSignal(key)
+			}
+		}
+	case KindRerun:
+		j.reseed(index)
+		j.forgetUnread()
+		j.Failures = nil
+	case KindCancelChild:
+		put(&j.Cancelled, e.Command, true)
+	case KindRetried:
+		j.Failures = nil
+	case KindFailed, KindPostponed:
+		j.countFailure(index)
+	case KindStep:
+		j.Steps = append(j.Steps, n)
+	case KindUndo:
+		j.undos = append(j.undos, n)
+	case KindSleep, KindAwait:
+		j.Waits = append(j.Waits, n)
+	case KindChild:
+		put(&j.Children, j.ChildID(n), n)
+		j.LastChildAt = e.At
+	case KindSignal:
+		if e.Name != "" {
+			j.Unread = append(j.Unread, index)
+			j.noteSignal(e.SignalKey())
+		} else if j.Entries[index-1].Kind == KindChild {
+			put(&j.ChildOptions, n, e.Data)
+		}
+	case KindResolved, KindRejected:
+		j.close(index)
+		j.noteOutcome(index)
+	}
+}
+
+func (j *Journal) noteSignal(key string) { put(&j.signalKeys, key, true) }
+
+// put makes the map on first use, since most workflows need few of theirs.
+func put[K comparable, V any](m *map[K]V, key K, value V) {
+	if *m == nil {
+		*m = map[K]V{}
+	}
+	(*m)[key] = value
+}
+
+// close gives a command its outcome.
+func (j *Journal) close(outcome int) {
+	e := &j.Entries[outcome]
+	j.Commands[e.Command-1].outcome = outcome
+	delete(j.Failures, e.Command)
+	switch k := j.Command(e.Command).Kind; k {
+	case KindStep:
+		j.Steps = without(j.Steps, e.Command)
+	case KindUndo:
+		j.undos = without(j.undos, e.Command)
+	case KindSleep, KindAwait:
+		j.round++
+		if j.Waits = without(j.Waits, e.Command); k == KindAwait {
+			j.Unread = without(j.Unread, e.SignalIndex())
+		}
+	case KindChild:
+		j.round++
+		delete(j.Children, j.ChildID(e.Command))
+		delete(j.ChildOptions, e.Command)
+		j.LastChildAt = e.At
+	}
+}
+
+// without removes n from a sorted list. Mostly it is the first.
+func without(list []int, n int) []int {
+	switch i, found := slices.BinarySearch(list, n); {
+	case !found:
+		return list
+	case i == 0:
+		return list[1:]
+	default:
+		return slices.Delete(list, i, i+1)
+	}
+}
+
+// Result is the data with which an outcome resolves its command.
+func (j *Journal) Result(outcome *Entry) []byte {
+	if outcome.Kind == KindResolved && j.Command(outcome.Command).Kind == KindAwait {
+		return j.Entries[outcome.SignalIndex()].Data
+	}
+	return outcome.Data
+}
+
+// keptSignalKeys is how many keys of signals survive a restart, so that a sender's retry is still recognised.
+const keptSignalKeys = 100
+
+// Restarted returns the journal that follows j after its restart. Signals that were not awaited move to it.
+func (j *Journal) Restarted(now int64) *Journal {
+	messageType, signalKeys := j.splitStart()
+	keys := strings.Fields(strings.Replace(signalKeys, NamedKeysMark, "", 1))
+	for i := range j.Entries {
+		if j.Entries[i].Kind == KindSignal && j.Entries[i].Name != "" {
+			keys = append(keys, j.Entries[i].SignalKey())
+		}
+	}
+	keys = keys[max(len(keys)-keptSignalKeys, 0):]
+	if j.keys.isNamed {
+		keys = append(keys, NamedKeysMark)
+	}
+	next := New(j.JobID)
+	next.Add(Entry{
+		Kind: KindStart, At: now, Name: WithMessageType(messageType, strings.Join(keys, " ")),
+		Text: broker.IdempotencyKey(j.Entries[j.Seed].KeySeed(), "restart", signalsText(j.keys.signals)), Data: j.Entries[j.End].Data,
+	})
+	for _, signal := range j.Unread {
+		next.Add(j.Entries[signal])
+	}
+	return next
+}
+
+// IsOpen reports whether command n has no outcome yet.
+func (j *Journal) IsOpen(n int) bool { return j.Commands[n-1].outcome == 0 }

@@ -1,0 +1,46 @@
+package journal
+
+import (
+	"encoding/json"
+
+	"parley/broker"
+	"parley/sdk/abi"
+)
+
+// These mark a string that would otherwise read as another JSON value. Hosts of cf3bcd95 ignore them.
+const (
+	TextResult = "text" // the name of an outcome
+	textInput  = 1      // the number of a start
+)
+
+// InputType returns the number of the start entry of m.
+func InputType(m *broker.Message) int64 {
+	if broker.IsAmbiguousText(m.ContentType, m.Body) {
+		return textInput
+	}
+	return 0
+}
+
+// TypedResult returns the result of an outcome, as a JSON string if it is marked as text.
+func TypedResult(outcome *Entry, result []byte) []byte {
+	if outcome.Name == TextResult {
+		result, _ = json.Marshal(string(result)) // a string always encodes
+	}
+	return result
+}
+
+// childOutcome returns the end of the child of command n as an entry.
+func childOutcome(n int, m *broker.JobMail) Entry {
+	e := Entry{At: m.At.UnixMilli(), Command: n, Data: m.Data}
+	switch broker.JobStatus(m.Kind) {
+	case broker.JobCompleted:
+		if e.Kind = KindResolved; m.IsText {
+			e.Name = TextResult
+		}
+	case broker.JobCancelled:
+		e.Kind, e.Text, e.Data = KindRejected, abi.RejectCancelled, []byte("it was cancelled")
+	default:
+		e.Kind, e.Text, e.Name = KindRejected, abi.RejectChild, m.Cause
+	}
+	return e
+}

@@ -1,0 +1,128 @@
+package journal
+
+import (
+	"time"
+
+	"parley/api"
+	"parley/broker"
+	"parley/sdk/abi"
+)
+
+// Timeline describes the journal for people. job, as read at about the same time, says how the current step fares.
+func (j *Journal) Timeline(job *broker.Job) []api.JobStep {
+	var steps []api.JobStep
+	commands := 0
+	for i := range j.Entries {
+		switch e := &j.Entries[i]; {
+		case e.Kind == KindCancel || e.Kind == KindRerun:
+			steps = append(steps, api.JobStep{Kind: KindNames[e.Kind], Status: "completed", StartedTime: timeOf(e.At), FinishedTime: timeOf(e.At)})
+		case e.Kind.IsOutcome() && j.Command(e.Command).Kind == KindUndo: // it stands where it ran
+			steps = append(steps, j.describe(e.Command, job))
+		case e.Kind.IsCommand():
+			if commands++; e.Kind != KindUndo && e.Kind != KindChanged && !e.Kind.EndsFunction() {
+				steps = append(steps, j.describe(commands, job))
+			}
+		}
+	}
+	for i := len(j.undos) - 1; j.undoing() && i >= 0; i-- {
+		steps = append(steps, j.describe(j.undos[i], job))
+	}
+	for _, index := range j.Unread {
+		signal := &j.Entries[index]
+		step := api.JobStep{Kind: "signal", Name: signal.Name, Status: "unread", StartedTime: timeOf(signal.At)}
+		step.SetResult(signal.Data)
+		steps = append(steps, step)
+	}
+	return steps
+}
+
+func timeOf(ms int64) api.Time {
+	if ms == 0 {
+		return api.Time{}
+	}
+	return api.Time(time.UnixMilli(ms).UTC())
+}
+
+func (j *Journal) describe(n int, job *broker.Job) api.JobStep {
+	e := j.Command(n)
+	step := api.JobStep{Kind: KindNames[e.Kind], Name: e.Name, StartedTime: timeOf(e.At)}
+	isStep := e.Kind == KindStep || e.Kind == KindUndo
+	switch e.Kind {
+	case KindUndo:
+		step.StartedTime = api.Time{} // the entry has the time of its registration
+	case KindSleep, KindAwait:
+		step.DueTime = timeOf(e.Deadline())
+	case KindChild:
+		step.Child = &api.JobRef{Queue: e.Queue(), ID: j.ChildID(n)}
+	}
+	final := job.Status.Done() && !job.DeadLettered
+	switch index := j.Commands[n-1].outcome; {
+	case index != 0:
+		outcome := &j.Entries[index]
+		if step.FinishedTime = timeOf(outcome.At); isStep {
+			step.Attempts = outcome.attempts()
+		}
+		j.describeOutcome(&step, outcome)
+	case !final && j.isInWorker(n):
+		j.describeWorkerStep(&step, n, job)
+	case n == j.NextStep() && (!final || job.Status == broker.JobFailed):
+		step.Status, step.Attempts, step.Error = string(job.Status), job.Attempt, job.Error
+		if job.Status == broker.JobWaiting || job.Status == broker.JobScheduled {
+			step.Status = "queued"
+		}
+	case final || j.End != 0 && e.Kind != KindUndo && e.Kind != KindChild:
+		if step.Status = "cancelled"; j.Worker.Runs(n) {
+			step.Error = "it was still running when the workflow ended, and may have had its effect"
+		}
+	case j.Retries.slotOf(n) >= 0:
+		step.Status, step.DueTime = string(broker.JobRetrying), timeOf(j.Retries.aside[j.Retries.slotOf(n)].until)
+	case isStep:
+		step.Status = "queued"
+	default:
+		step.Status = "waiting"
+	}
+	return step
+}
+
+// isInWorker reports whether a worker runs step n, or is to retry it.
+func (j *Journal) isInWorker(n int) bool {
+	isStillWanted := j.End == 0 || j.Command(n).Kind == KindUndo
+	return j.Worker.Runs(n) || (isStillWanted && j.Failures[n].Tries > 0)
+}
+
+func (j *Journal) describeWorkerStep(step *api.JobStep, n int, job *broker.Job) {
+	failures := j.Failures[n]
+	last := &j.Entries[failures.last]
+	if step.Attempts = failures.Tries; failures.Tries > 0 {
+		step.Error = string(last.Data)
+	}
+	switch {
+	case j.Worker.Runs(n):
+		step.Status, step.Attempts = string(job.Status), failures.Tries+1
+	case last.ParkReason() != "":
+		step.Status = string(broker.JobFailed)
+	default:
+		step.Status, step.DueTime = string(broker.JobRetrying), timeOf(last.retryTime())
+	}
+}
+
+func (j *Journal) describeOutcome(step *api.JobStep, outcome *Entry) {
+	switch step.Status = StatusOf(outcome); step.Status {
+	case "completed":
+		step.SetResult(TypedResult(outcome, j.Result(outcome)))
+	case "failed":
+		step.Error = string(outcome.Data)
+	}
+}
+
+func StatusOf(outcome *Entry) string {
+	switch {
+	case outcome.Kind == KindResolved:
+		return "completed"
+	case outcome.Rejection() == abi.RejectTimeout:
+		return "timed_out"
+	case outcome.Rejection() == abi.RejectCancelled || outcome.Rejection() == abi.RejectLost:
+		return "cancelled"
+	}
+	return "failed"
+}

@@ -23,6 +23,8 @@ type checker struct {
 	heard     map[string]bool  // signals, by value
 	stranded  map[string]int64 // by queue: signals that are taken to wait for an evicted job
 	problems  []string
+
+	startedAfter map[string][]string // by the id that a program was drawn with; see noteStarted
 }
 
 // actionKey names an action that may commit once.
@@ -71,7 +73,7 @@ func check(p *plan, h *history, found *evidence) []string {
 	c := &checker{
 		plan: p, history: h, evidence: found, sightings: map[actionKey][]sighting{}, attempted: map[actionKey][]*program.Mark{},
 		rerunOf: map[string]*broker.Job{}, visited: map[actionKey]bool{}, results: map[string]bool{}, heard: map[string]bool{},
-		stranded: map[string]int64{},
+		stranded: map[string]int64{}, startedAfter: map[string][]string{},
 	}
 	h.forgetExcuses()
 	for _, e := range h.every(rerunJob) {
@@ -89,6 +91,12 @@ func check(p *plan, h *history, found *evidence) []string {
 	for i := range found.attempts {
 		key := c.actionOf(&found.attempts[i])
 		c.attempted[key] = append(c.attempted[key], &found.attempts[i])
+	}
+	for key := range c.attempted {
+		c.noteStarted(key.program)
+	}
+	for _, e := range h.every(completed) {
+		c.noteStarted(e.subject)
 	}
 	for _, client := range p.allClients() {
 		c.checkClient(client)
@@ -255,33 +263,13 @@ func (c *checker) checkAction(t task, call int, a *program.Action) (mark *progra
 	key := actionKey{t.ID, t.run, call}
 	c.visited[key] = true
 	c.checkAttempts(t, call, c.attempted[key])
-	sent := task{since: t.since, mayStartAgain: t.mayStartAgain}
 	if seen := c.sightings[key]; len(seen) > 0 {
 		mark = seen[0].Mark
 		t.arrived = time.UnixMicro(mark.At)
 		c.checkEffects(t, call, a, seen)
 		c.checkTiming(t, mark)
-		sent.started, sent.from = surely, mark.Attempt
 	}
-	if c.deletion(t) != nil {
-		sent.started, sent.doubt = maybe, deletedQueue.onlyIf(mark != nil)
-	}
-	for _, start := range a.Starts {
-		next := sent
-		next.Program, next.queue, next.jobID = start.Program, c.entity(start.Queue), start.Program.ID
-		if start.Repeatable {
-			next.from = ""
-		}
-		mayOutlastSender := !t.queue.database && next.queue.database && c.lostBetween(t.since, time.Time{})
-		if mark != nil && !mayOutlastSender {
-			next.since = t.arrived
-		}
-		if next.started == never && mayOutlastSender {
-			next.started = maybe
-			c.excused(lostSender.onlyIf(len(c.attemptsOf(next)) > 0), next.ID)
-		}
-		c.checkTask(next)
-	}
+	c.checkStarts(t, a, mark)
 	return mark
 }
 

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"fmt"
 	"slices"
 	"strings"
 	"testing"
@@ -45,9 +46,9 @@ func newExample() *example {
 	e.event(sendMessage, "m1", 10)
 	e.event(sendMessage, "m2", 11)
 	e.commit(1, program.Mark{Program: "order", Job: "o", Call: 1, Attempt: "charge", Outcomes: []program.Outcome{{}}})
-	e.commit(3, program.Mark{Program: "parcel", Job: "c", Attempt: "pack"})
-	shipped := e.commit(4, program.Mark{Program: "parcel", Job: "c", Call: 1, Attempt: "ship", Outcomes: []program.Outcome{{Value: "pack"}}})
-	closed := e.commit(5, program.Mark{Program: "order", Job: "o", Call: 5, Attempt: "close", Outcomes: []program.Outcome{{}, {Value: "charge"}, {Value: "s1"}, {}, {Value: "ship"}}})
+	e.commit(3, program.Mark{Program: "parcel+s1", Job: "c", Attempt: "pack"})
+	shipped := e.commit(4, program.Mark{Program: "parcel+s1", Job: "c", Call: 1, Attempt: "ship", Outcomes: []program.Outcome{{Value: "pack"}}})
+	closed := e.commit(5, program.Mark{Program: "order", Job: "o", Call: 5, Attempt: "close", Heard: "+s1", Outcomes: []program.Outcome{{}, {Value: "charge"}, {Value: "s1"}, {}, {Value: "ship"}}})
 	e.commit(12, program.Mark{Program: "m1", Attempt: "first", Session: "s", Count: 1})
 	e.commit(13, program.Mark{Program: "m2", Attempt: "second", Session: "s", Count: 2})
 	e.jobs = map[string][]broker.Job{"flows": {{ID: "o", Status: broker.JobCompleted, Result: closed}, {ID: "c", Status: broker.JobCompleted, Result: shipped}}}
@@ -94,6 +95,28 @@ func (e *example) cancel(undoAt int) {
 	}
 }
 
+// attempt logs one at a program's first action, which has a key of its own and did not commit.
+func (e *example) attempt(id string) {
+	e.attempts = append(e.attempts, program.Mark{Program: id, Key: "lost key of " + id})
+}
+
+// sendInvoice has the order's last step start the message "invoice", which starts "mail".
+func (e *example) sendInvoice(hasDatabase bool) {
+	starting := func(id string, action *program.Action) *program.Action {
+		start := program.Start{Queue: "messages", Program: &program.Program{ID: id, Action: action}, Repeatable: true}
+		return &program.Action{Sends: []string{"sink"}, SQL: true, Starts: []program.Start{start}}
+	}
+	e.plan.clients[0].messages[0].Calls[5].Action = starting("invoice", starting("mail", sendAndInsert))
+	e.plan.entity("messages").database = hasDatabase
+	e.commitInvoice(6, "+s1")
+}
+
+func (e *example) commitInvoice(at int, heard string) {
+	for _, id := range []string{"invoice" + heard, "mail" + heard} {
+		e.commit(at, program.Mark{Program: id, Attempt: fmt.Sprint(id, " at ", at)})
+	}
+}
+
 func (e *example) expect(t *testing.T, name, want string) {
 	t.Helper()
 	got := strings.Join(check(e.plan, &e.history, &e.evidence), "\n")
@@ -107,7 +130,11 @@ func TestChecker(t *testing.T) {
 	lose := func(e *example) { e.remove("second", "sink", sqlTable) }
 	timeOut := func(e *example, at int) {
 		e.change("close", func(m *program.Mark) { m.Outcomes[2] = program.Outcome{Failed: true, Deadline: second(at).UnixMilli()} })
+		for _, attempt := range []string{"pack", "ship"} {
+			e.change(attempt, func(m *program.Mark) { m.Program = "parcel" })
+		}
 	}
+	loseRun := func(e *example) { e.event(lostWrites, "Redis", 1) }
 	for _, tc := range []struct {
 		name string
 		edit func(*example)
@@ -125,17 +152,37 @@ func TestChecker(t *testing.T) {
 		{"lost before its expiry", func(e *example) { lose(e); e.expireAfter("5s"); e.event(sawEmpty, "messages", 14) }, "m2 was accepted"},
 		{"key changes", func(e *example) { e.attempts = []program.Mark{{Program: "m1", Key: "other"}} }, "has the key"},
 		{"key passes on", func(e *example) { e.change("second", func(m *program.Mark) { m.Key = "key of first" }) }, "has too"},
+		{"key of a child after other signals", func(e *example) { loseRun(e); e.attempt("parcel") }, ""},
+		{"key of a child after the same signals", func(e *example) { loseRun(e); e.attempt("parcel+s1") }, "has the key"},
+		{"child after other signals without a loss", func(e *example) { e.attempt("parcel") }, "none of its commits was lost"},
+		{"child after other signals despite receipts", func(e *example) {
+			loseRun(e)
+			e.attempt("parcel")
+			e.plan.entity("flows").database = true
+		}, "none of its commits was lost"},
+		{"effect of a lost child", func(e *example) { loseRun(e); e.commit(1, program.Mark{Program: "parcel", Attempt: "lost"}) }, "parcel was never started"},
+		{"key of a start after other signals", func(e *example) { loseRun(e); e.sendInvoice(false); e.attempt("invoice"); e.attempt("mail") }, ""},
+		{"key of a start after the same signals", func(e *example) { loseRun(e); e.sendInvoice(false); e.attempt("mail+s1") }, "has the key"},
+		{"start after other signals without a loss", func(e *example) { e.sendInvoice(false); e.attempt("mail") }, "none of its commits was lost"},
+		{"effect of a lost start", func(e *example) { loseRun(e); e.sendInvoice(false); e.commitInvoice(1, "") }, "invoice was never started"},
+		{"receipts of a start after other signals", func(e *example) { loseRun(e); e.sendInvoice(true); e.commitInvoice(1, "") }, ""},
+		{"receipts of a start after the same signals", func(e *example) { loseRun(e); e.sendInvoice(true); e.commitInvoice(1, "+s1") }, "committed twice"},
+		{"half of a start after other signals", func(e *example) {
+			loseRun(e)
+			e.sendInvoice(true)
+			e.commit(1, program.Mark{Program: "invoice", Attempt: "alone"})
+		}, "mail was accepted"},
 		{"last attempt", func(e *example) { e.limitAttempts(3); e.change("first", func(m *program.Mark) { m.Failures = 2 }) }, ""},
 		{"attempt too many", func(e *example) { e.limitAttempts(2); e.change("first", func(m *program.Mark) { m.Failures = 2 }) }, "may have 2 attempts"},
 		{"lost effect", func(e *example) { e.remove("charge", "sink") }, "lacks 1 effects"},
 		{"doubled effect", func(e *example) { e.marks["sink"] = append(e.marks["sink"], e.marks["sink"][0]) }, "too many"},
-		{"second commit", func(e *example) { e.commit(9, program.Mark{Program: "parcel", Attempt: "again"}) }, "committed twice"},
+		{"second commit", func(e *example) { e.commit(9, program.Mark{Program: "parcel+s1", Attempt: "again"}) }, "committed twice"},
 		{"effect of a failure", func(e *example) { e.change("first", func(m *program.Mark) { m.Doomed = true }) }, "failed, but has an effect"},
 		{"wrong sandbox", func(e *example) { e.change("first", func(m *program.Mark) { m.SandboxFault = "a leftover" }) }, "wrong sandbox"},
 		{"rejected, but run", func(e *example) { e.history.events[2].answer = rejected }, "m1 was never started"},
 		{"overtaken", func(e *example) { e.change("first", func(m *program.Mark) { m.At = second(14).UnixMicro() }) }, "m2 overtook m1"},
 		{"stale state", func(e *example) { e.change("second", func(m *program.Mark) { m.Count = 1 }) }, "saw the same state"},
-		{"half-run child", func(e *example) { e.remove("ship", "sink", sqlTable) }, "parcel is completed with the result"},
+		{"half-run child", func(e *example) { e.remove("ship", "sink", sqlTable) }, "parcel+s1 is completed with the result"},
 		{"lost result", func(e *example) { e.jobs["flows"][0].Result = nil }, "order is completed with the result"},
 		{"lost record", func(e *example) { e.jobs["flows"] = e.jobs["flows"][1:] }, "order has 0 records"},
 		{"wrong result of a child", func(e *example) { e.change("close", func(m *program.Mark) { m.Outcomes[4].Value = "" }) }, "went on with the result"},

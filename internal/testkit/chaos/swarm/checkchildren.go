@@ -11,24 +11,54 @@ import (
 func (w *trace) checkChildren() {
 	for i, call := range w.Calls {
 		if call.Kind == program.Child {
-			w.children[i] = w.checkChild(i)
+			w.children[i] = w.checkChildCall(i)
 		}
 	}
 }
 
-func (w *trace) checkChild(index int) *childTrace {
-	call := &w.Calls[index]
-	child := task{
-		Program: call.Child.Program, queue: w.entity(call.Child.Queue), started: maybe, stoppable: true,
+// checkChildCall checks the child of a call, and those that lost runs of the workflow had started there after other signals.
+func (w *trace) checkChildCall(index int) *childTrace {
+	var known []string
+	reported := min(index, len(w.outcomes))
+	if !slices.ContainsFunc(w.Calls[reported:index], func(c program.Call) bool { return c.Kind == program.Signal }) {
+		known = append(known, w.Heard(w.outcomes[:reported]))
+	}
+	all := w.heardAtStarts(w.task, w.Calls[index].Child, known...)
+	awaited := &childTrace{mayFail: true} // it stays so if no mark tells which child is that of the last run
+	for _, heard := range all {
+		child := w.childAfter(index, heard)
+		switch {
+		case len(all) == 1, slices.Contains(known, heard):
+			awaited = w.checkChild(index, child)
+			continue
+		case child.queue.database:
+			w.excused(lostRelative.onlyIf(len(w.attemptsOf(child)) > 0), child.ID)
+		case len(known) > 0:
+			child.started = never // Redis has lost it with its start
+		}
+		w.checkTask(child)
+	}
+	return awaited
+}
+
+// childAfter returns the child that a call starts after those signals, as far as the parent's marks play no part.
+func (w *trace) childAfter(index int, heard string) task {
+	start := w.Calls[index].Child.After(heard)
+	return task{
+		Program: start.Program, queue: w.entity(start.Queue), started: maybe, stoppable: true,
 		since: w.task.since, mayStartAgain: w.mayStartAgain, priority: w.priority,
 	}
+}
+
+func (w *trace) checkChild(index int, child task) *childTrace {
+	call := &w.Calls[index]
 	// After a loss, the one without a database runs again while the other keeps what it has committed.
 	mayDisagree := child.queue.database != w.queue.database && w.lostBetween(w.task.since, w.ended)
 	if mayDisagree {
 		w.excused(lostRelative.onlyIf(len(w.attemptsOf(child)) > 0), child.ID)
 		return &childTrace{w.checkTask(child), true, lostRelative}
 	}
-	child.since = w.lastStepBefore(index)
+	child.since = w.firstTimeAt(w.task, w.lastStepBefore(index))
 	isRemoved := w.removal(w.task) != nil
 	if !isRemoved {
 		child.givenUpAt = w.givesUpAt(index)

@@ -85,23 +85,24 @@ func (p *plan) isolate(q *entity) {
 
 // eachProgram visits the clients' programs, and then all that each of them starts.
 func (p *plan) eachProgram(visit func(queue string, drawn *program.Program, isChild bool)) {
-	var walk func(queue string, drawn *program.Program, isChild bool)
-	walk = func(queue string, drawn *program.Program, isChild bool) {
-		visit(queue, drawn, isChild)
-		for _, call := range append(slices.Clone(drawn.Calls), program.Call{Action: drawn.Action}) {
-			if call.Child != nil {
-				walk(call.Child.Queue, call.Child.Program, true)
-			}
-			if call.Action != nil {
-				for _, start := range call.Action.Starts {
-					walk(start.Queue, start.Program, false)
-				}
-			}
-		}
-	}
 	for _, c := range p.allClients() {
 		for _, m := range c.messages {
-			walk(c.queue.name, m.Program, false)
+			walkProgram(c.queue.name, m.Program, false, visit)
+		}
+	}
+}
+
+// walkProgram visits a program and its descendants.
+func walkProgram(queue string, drawn *program.Program, isChild bool, visit func(queue string, drawn *program.Program, isChild bool)) {
+	visit(queue, drawn, isChild)
+	for _, call := range append(slices.Clone(drawn.Calls), program.Call{Action: drawn.Action}) {
+		if call.Child != nil {
+			walkProgram(call.Child.Queue, call.Child.Program, true, visit)
+		}
+		if call.Action != nil {
+			for _, start := range call.Action.Starts {
+				walkProgram(start.Queue, start.Program, false, visit)
+			}
 		}
 	}
 }

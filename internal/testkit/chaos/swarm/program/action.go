@@ -132,7 +132,7 @@ func (a *Action) run(d *Delivery, mark *Mark, doomed bool) error {
 		errs = append(errs, d.Send(queue, "", d.Session, properties, text))
 	}
 	for _, start := range a.Starts {
-		next := *start.Program
+		next := *start.After(mark.Heard).Program
 		if !start.Repeatable {
 			next.From = d.Attempt
 		}

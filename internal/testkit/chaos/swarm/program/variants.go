@@ -24,11 +24,12 @@ func stepOptions(call *Call) flow.StepOptions {
 	return o
 }
 
-func childInput(call *Call) any {
+func childInput(call *Call, heard string) any {
+	child := call.Child.After(heard).Program
 	if call.Variant {
-		return flow.Message{Type: cmp.Or(call.Child.Program.Type, defaultType), Properties: map[string]any{"variant": true}, Input: call.Child.Program}
+		return flow.Message{Type: cmp.Or(child.Type, defaultType), Properties: map[string]any{"variant": true}, Input: child}
 	}
-	return call.Child.Program
+	return child
 }
 
 func (e *execution) sleepUntil(call *Call) (Outcome, error) {

@@ -84,13 +84,7 @@ func (p *Program) NameOf(version string, call int) string {
 func (e *execution) name() string { return e.program.NameOf(e.Version, len(e.outcomes)) }
 
 func (e *execution) newMark(call int) Mark {
-	mark := Mark{Program: e.program.ID, From: e.program.From, Call: call, Outcomes: slices.Clone(e.outcomes)}
-	for i, outcome := range e.outcomes {
-		if e.program.Calls[i].Kind == Signal && !outcome.Failed {
-			mark.Heard += outcome.Value + " "
-		}
-	}
-	return mark
+	return Mark{Program: e.program.ID, From: e.program.From, Call: call, Outcomes: slices.Clone(e.outcomes), Heard: e.program.Heard(e.outcomes)}
 }
 
 func (e *execution) body(call *Call) func(*flow.Context) (Mark, error) {
@@ -152,7 +146,7 @@ func (e *execution) child(call *Call) (Outcome, error) {
 	if call.AwaitRetry {
 		options = append(options, flow.AwaitRetry)
 	}
-	e.children[len(e.outcomes)] = flow.Child[Mark](e.Workflow, e.name(), call.Child.Queue, childInput(call), options...)
+	e.children[len(e.outcomes)] = flow.Child[Mark](e.Workflow, e.name(), call.Child.Queue, childInput(call, e.program.Heard(e.outcomes)), options...)
 	return Outcome{}, nil
 }
 

@@ -107,7 +107,9 @@ func check(p *plan, h *history, found *evidence) []string {
 		}
 	}
 	for _, s := range p.scenes {
-		s.check(c)
+		if s.check != nil {
+			s.check(c)
+		}
 	}
 	for key := range c.sightings {
 		if !c.visited[key] {

@@ -192,6 +192,11 @@ func TestChecker(t *testing.T) {
 		{"undone", func(e *example) { e.cancel(6) }, ""},
 		{"not undone", func(e *example) { e.cancel(0) }, "undo step 0 never ran"},
 		{"child outlives the undo", func(e *example) { e.cancel(3) }, "after its parent began to undo"},
+		{"child outlives a forced cancel", func(e *example) {
+			e.cancel(0)
+			e.history.events[4].verb, e.jobs["flows"][0].FinishedAt = forceCancel, second(5)
+			e.jobs["flows"][1] = broker.Job{ID: "c", Status: broker.JobWaiting, ParentQueue: "flows", ParentID: "o"}
+		}, `the child "c" of order is waiting`},
 		{"cancelled by nobody", func(e *example) { e.cancel(6); e.history.events = e.history.events[:4] }, "nobody cancelled it"},
 		{"undone before its cancel", func(e *example) { e.cancel(6); e.history.events[4].begin = second(7) }, "nothing failed or cancelled it"},
 		{"step after a cancel", func(e *example) { e.event(cancelJob, "order", 3) }, "but then committed"},

@@ -12,6 +12,17 @@ func (w *trace) checkChildren() {
 	for i, call := range w.Calls {
 		if call.Kind == program.Child {
 			w.children[i] = w.checkChildCall(i)
+			w.checkNotOutlived(w.entity(call.Child.Queue))
+		}
+	}
+}
+
+// checkNotOutlived checks that a workflow that has ended has no unfinished child in a queue.
+func (w *trace) checkNotOutlived(q *entity) {
+	for _, j := range w.jobs[q.name] {
+		isChild := j.ParentQueue == w.queue.name && j.ParentID == w.jobID
+		if isChild && !w.ended.IsZero() && !isFinal(&j) {
+			w.fail(2, "the child %q of %s is %s, although its parent ended at %s", j.ID, w.ID, j.Status, clock(w.ended))
 		}
 	}
 }

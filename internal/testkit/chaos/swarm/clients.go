@@ -93,12 +93,18 @@ func (w *world) runClient(b *redisbroker.Broker, c *client) {
 			break // the library would take the next send of that id for a repeat
 		}
 	}
+	if c.timer > 0 {
+		w.setTimer(c)
+	}
 	if sent, _ := w.sent(c, c.messages[0].ID); c.style != job || sent == never {
 		return
 	}
 	w.spawn(&w.background, func() { w.awaitEnd(c) })
 	if c.aimedAt != "" {
 		w.holdRequests(c)
+	}
+	if c.isBusy {
+		w.awaitFirstCommit(c)
 	}
 	started := time.Now()
 	for _, r := range c.requests {

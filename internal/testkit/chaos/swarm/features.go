@@ -88,10 +88,17 @@ var features = []feature{
 	// A workflow that begins again on another version has other steps, whose sends are no repeats.
 	{name: "some-databases", percent: 40, needs: needs("database"), excludes: []string{"deploy"}},
 
-	// See sceneDraws.
+	// See sceneDraws and lateSceneDraws.
 	{name: "job-batches", percent: 75},
 	{name: "carts", percent: 70, needs: needs("workflows")},
 	{name: "cancel-effects", percent: 60, excludes: []string{"plugin"}},
+	{name: "endless-children", percent: 70, needs: needs("child")},
+	{name: "busy-cancels", percent: 80, needs: needs("workflows", "cancel")},
+	{name: "polls", percent: 60, needs: needs("signal")},
+
+	// See drawDialogEvents.
+	{name: "dialog-timers", percent: 75, needs: needs("dialogs")},
+	{name: "dialog-errors", percent: 75, needs: needs("dialogs")},
 
 	{name: "faults", percent: 70},
 	{name: "aimed", percent: 85, needs: needs("faults", "signal")}, // see aim

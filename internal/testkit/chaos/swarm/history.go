@@ -23,6 +23,7 @@ const (
 	forceCancel verb = "force-cancel"
 	retryJob    verb = "retry"
 	rerunJob    verb = "rerun"
+	setTimer    verb = "set the timer of"
 	lateSignal  verb = "discard the late signal"
 	received    verb = "receive"             // with a lock token
 	abandoned   verb = "abandon"             // the same

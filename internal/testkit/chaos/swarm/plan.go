@@ -106,13 +106,15 @@ func drawPlan(seed uint64, forced narrowing) *plan {
 	p.drawInlets(d)
 	p.drawClients()
 	p.drawListeners(newDice(seed, "listeners"))
-	p.drawScenes()
+	p.drawScenes(sceneDraws)
 	p.drawSettings()
 	p.drawOperations()
 	for _, e := range p.entities {
 		e.initial = maps.Clone(e.settings)
 	}
 	p.drawFaults(newDice(seed, "schedule of faults"))
+	p.drawScenes(lateSceneDraws)
+	p.drawDialogEvents()
 	return p
 }
 

@@ -43,6 +43,10 @@ type client struct {
 	listener    *listener // if its job is one
 	startSignal *broker.JobSignal
 	aimedAt     string // a signal: the requests begin with the first fault, while the job awaits it
+	isBusy      bool   // the requests begin with the first step of its workflow
+
+	timer         int  // milliseconds; it sets one on its side of the dialog, after its last send
+	endsWithError bool // the far side of its dialog does, after the run has settled
 }
 
 type message struct {
@@ -68,6 +72,9 @@ func (c *client) sharesID() bool { return c.style == debounced || c.style == reu
 func (c *client) String() string {
 	text := fmt.Sprintf("client at %d ms: %s %q to %q, batch %t, inlet %t, outbox %t, requests %+v, aimed at %q",
 		c.at, c.style, c.name, c.queue.name, c.batch, c.viaInlet, c.outbox, c.requests, c.aimedAt)
+	if c.timer > 0 || c.endsWithError {
+		text += fmt.Sprintf(", timer %d, error %t", c.timer, c.endsWithError)
+	}
 	for _, m := range c.messages {
 		short := *m.Program
 		short.Pad = ""

@@ -15,24 +15,35 @@ type scene struct {
 	name    string
 	clients []*client
 	play    func(w *world, senders *redisbroker.Broker)
-	check   func(c *checker)
+	check   func(c *checker) // may be nil
+	help    func(w *world)   // while the run settles; may be nil
 }
 
-// sceneDraws have the queues that each kind of scene fits, and how many of them each queue gets.
-var sceneDraws = []struct {
+// sceneDraw has the queues that a kind of scene fits, and how many of them each queue gets.
+type sceneDraw struct {
 	feature     string
 	on          func(*plan) []*entity
 	least, most int
 	draw        func(*plan, dice, *entity) *scene
-}{
+}
+
+// sceneDraws come before the settings, whose limits then leave room for their programs.
+var sceneDraws = []sceneDraw{
 	{"job-batches", func(p *plan) []*entity { return p.all(jobQueue) }, 1, 1, (*plan).drawJobBatch},
 	{"carts", func(p *plan) []*entity { return p.all(workflowQueue) }, 1, 2, (*plan).drawCart},
 	{"cancel-effects", func(p *plan) []*entity { return p.handled(anyJobQueue) }, 1, 1, (*plan).drawCancelEffects},
 	{"rerun", func(p *plan) []*entity { return p.handled(anyJobQueue) }, 1, 2, (*plan).drawRerun},
 }
 
-func (p *plan) drawScenes() {
-	for _, kind := range sceneDraws {
+// lateSceneDraws come last, so they can depend on the settings and change nothing else in a plan. Their programs must fit in the headroom.
+var lateSceneDraws = []sceneDraw{
+	{"endless-children", (*plan).roomyLastingWorkflows, 1, 1, (*plan).drawEndlessChildren},
+	{"busy-cancels", func(p *plan) []*entity { return p.all(workflowQueue) }, 1, 1, (*plan).drawBusyCancel},
+	{"polls", func(p *plan) []*entity { return p.all(workflowQueue) }, 1, 1, (*plan).drawPolls},
+}
+
+func (p *plan) drawScenes(kinds []sceneDraw) {
+	for _, kind := range kinds {
 		for _, q := range kind.on(p) {
 			d := newDice(p.seed, "scenes "+kind.feature+" "+q.name)
 			for n := d.between(kind.least, kind.most); p.has[kind.feature] && n > 0; n-- {
@@ -62,6 +73,15 @@ func (w *world) startScenes(actors *sync.WaitGroup, senders *redisbroker.Broker)
 			w.spawn(&w.background, func() { w.watchForEmpty(q) })
 		}
 	}
+}
+
+// runClients runs them at once, and returns when all have ended.
+func (w *world) runClients(senders *redisbroker.Broker, clients []*client) {
+	var running sync.WaitGroup
+	for _, c := range clients {
+		w.spawn(&running, func() { w.runClient(senders, c) })
+	}
+	running.Wait()
 }
 
 // watchForEmpty records when a queue has no work. What it had accepted by then cannot be the victim of a later purge or expiry.

@@ -124,6 +124,11 @@ func (w *world) help(b *backlog) {
 			}
 		}
 	}
+	for _, s := range w.scenes {
+		if s.help != nil {
+			s.help(w)
+		}
+	}
 }
 
 func (w *world) evaluate(b *backlog) (problems []string, err error) {

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"sync"
 	"time"
@@ -292,7 +293,7 @@ func (w *world) run() []string {
 	if problems := w.settle(); len(problems) > 0 {
 		return problems
 	}
-	if problems := append(w.checkOutput(), w.checkReruns()...); len(problems) > 0 {
+	if problems := slices.Concat(w.checkOutput(), w.checkReruns(), w.checkDialogs()); len(problems) > 0 {
 		return problems
 	}
 	return append(w.loadBackups(stopBackups()), w.checkLeftovers()...)

@@ -72,7 +72,8 @@ end
 function receipt_handles(c, X, receipt, at, arity)
   local kind = ARGV[at + 1]
   if SETTLES[kind] then return false end
-  if receipt.skipped then return true end
+  -- The turn ends the job even if the sweep is to apply its receipt, and a parent or waiter must not find it without its result.
+  if receipt.skipped then return kind ~= 'J' or receipt.skipped == 'APPLIED' end
   if kind == 'A' then
     call('ZADD', receipt.key, int(X.now), receipt.number)
     return true

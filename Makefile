@@ -184,13 +184,13 @@ CHAOS ?=
 
 chaos: tools ## load under 35 kinds of faults, 40 s each, with a checker; CHAOS passes flags, such as CHAOS="-for 5s -only killed"
 	@.ci/tools postgresql pgbouncer
-	go run ./internal/testkit/chaos $(CHAOS)
+	go run ./test/chaos $(CHAOS)
 
 SWARM ?= -seeds 1-200
 
 swarm: tools ## random settings, programs and faults from seeds, with a checker; SWARM passes flags, such as SWARM="-seeds 7 -plan"
 	@.ci/tools git postgresql redis8 valkey npm pyclient
-	go run ./internal/testkit/chaos/swarm $(SWARM)
+	go run ./test/swarm $(SWARM)
 
 NATS ?= nats-server,/opt/nats-2.14/bin/nats-server
 

@@ -76,8 +76,7 @@ var layers = append([]layer{
 	{"cmd/internal/cli", uses(hostParts(), []string{"admin", "client", "cmd/runtime", "docs", "host/guest/meter", "cmd/internal/livedemo", "sdk", "server", "server/console", "tracing"}), "commands call use cases"},
 	{"cmd/parley", []string{"cmd/internal/cli"}, "main only starts the command line"},
 	{"cmd/runtime", uses(hostParts(), []string{"broker/redisbroker", "client", "cmd/internal/cli", "plugins", "sdk", "server", "server/health", "tracing"}), "the binary wires everything that is no test helper"},
-	{"internal/testkit/chaos/swarm", []string{"internal/workflow", "internal/workflow/journal", ".", "api", "broker", "broker/redisbroker", "client", "host/config", "host/postgres", "sdk"}, "the swarm test is a user of the library"},
-	{"test", nil, "it has only tests"},
+	{"test", []string{"internal/workflow", "internal/workflow/journal", ".", "api", "broker", "broker/redisbroker", "client", "host/config", "host/postgres", "sdk"}, "the fault tests are users of the library"},
 	{"internal", append(brokerParts(), "host/postgres", "broker/redisbroker", "host", "host/guest", "host/guest/meter", "sdk", "tracing"), "test helpers know everything below the binary"},
 }, redisLayers()...)
 
@@ -97,7 +96,7 @@ func uses(layers ...[]string) []string {
 }
 
 // testOnly are layers that no binary may contain.
-var testOnly = []string{"internal", "internal/testkit/chaos/swarm", "broker/brokertest", "plugins/examples/internal"}
+var testOnly = []string{"internal", "test", "broker/brokertest", "plugins/examples/internal"}
 
 // layerOf is the innermost layer that holds a folder.
 func layerOf(dir string) (layer, bool) {

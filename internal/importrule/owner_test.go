@@ -26,13 +26,13 @@ var dependencies = []dependency{
 	},
 	{
 		"github.com/jackc/pgx/v5",
-		[]string{"host/postgres", "internal/testkit/pgtest", "internal/testkit/chaos"},
+		[]string{"host/postgres", "internal/testkit/pgtest", "test/chaos", "test/swarm"},
 		nil,
 		"one package speaks to PostgreSQL",
 	},
 	{
 		"github.com/redis/go-redis/v9",
-		[]string{"broker/redisbroker", "internal/testkit/redistest", "internal/testkit/chaos"},
+		[]string{"broker/redisbroker", "internal/testkit/redistest", "test/chaos", "test/swarm"},
 		[]string{"internal", "cmd/internal", "admin", "client", "server"},
 		"one package speaks to Redis; tests of the whole look at the keyspace",
 	},

@@ -1,0 +1,97 @@
+// Command plugin is the swarm test's interpreter as a plugin.
+package main
+
+import (
+	"database/sql"
+	"encoding/hex"
+	"errors"
+	"time"
+
+	"parley/sdk"
+	"parley/sdk/flow"
+	_ "parley/sdk/sql"
+	"parley/test/swarm/internal/program"
+)
+
+var db, _ = sql.Open("parley", "app")
+
+// The test changes the last two letters in the module: M for messages or W for workflows, and the version.
+var variant = []byte("swarm variant MA")
+
+var version = string(variant[len(variant)-1:])
+
+func init() {
+	if variant[len(variant)-2] == 'M' {
+		sdk.Handle(handle)
+		return
+	}
+	ofStep := func(step *flow.Context) *program.Delivery {
+		return delivery(step.Unit(), step.Unit().Message(0), sandboxFault(step.Unit()))
+	}
+	workflows := sdk.ByType{}
+	for _, messageType := range program.Types {
+		workflows[messageType] = flow.Handler(program.Interpreter{Version: version, Delivery: ofStep}.Function(messageType))
+	}
+	sdk.Handle(workflows.Handle)
+}
+
+func main() {}
+
+func handle(u *sdk.Unit) error {
+	fault := sandboxFault(u)
+	for m := range u.Messages() {
+		if err := handleMessage(u, m, fault); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func handleMessage(u *sdk.Unit, m sdk.Message, sandboxFault string) error {
+	if m.Kind() != sdk.Application {
+		if u.Config("ends") == "true" {
+			return m.Conversation().End()
+		}
+		return nil
+	}
+	d, isJob := delivery(u, m, sandboxFault), u.Config("jobs") == "true"
+	if d.Key = m.Key(program.KeyLabel); !isJob {
+		d.Session = m.Session() + m.Group()
+	}
+	result, err := program.Handle(d, m.Body())
+	switch {
+	case errors.Is(err, program.ErrRejected):
+		return sdk.DeadLetter("Rejected", "on purpose")
+	case err == nil && isJob:
+		return u.SetResult(result)
+	}
+	return err
+}
+
+func delivery(u *sdk.Unit, m sdk.Message, sandboxFault string) *program.Delivery {
+	var random [5]byte
+	u.Random(random[:])
+	return &program.Delivery{
+		ID: m.ID(), Attempt: hex.EncodeToString(random[:]), Version: version, Failures: m.DeliveryCount(), Unit: unit{u, m},
+		Resubmitted: m.Property("parley.resubmit_count") != "", Run: m.Property("parley.planned"), Traceparent: u.Traceparent(),
+		SandboxFault: sandboxFault,
+	}
+}
+
+type unit struct {
+	*sdk.Unit
+	message sdk.Message
+}
+
+func (u unit) Send(queue, id, session string, properties map[string]string, body []byte) error {
+	return u.Unit.Send(queue, sdk.Outgoing{ID: id, Session: session, Properties: properties, Body: body})
+}
+
+func (u unit) Reply(body []byte) error { return u.message.Reply(sdk.Outgoing{Body: body}) }
+
+func (unit) Insert(mark string) error {
+	_, err := db.Exec(program.InsertMark, mark)
+	return err
+}
+
+func (unit) Work(d time.Duration) { time.Sleep(d) }

@@ -6,23 +6,24 @@
 GOTEST   := GOGC=400 go test -vet=off -p 2 -parallel 4 -timeout 25m
 FUZZTIME ?= 30s
 
-# These libraries compile a third faster without inlining, and no test spends much time in them.
-LARGE_LIBRARIES := go.opentelemetry.io google.golang.org github.com/redis github.com/jackc github.com/prometheus github.com/danielgtaylor \
-	github.com/grpc-ecosystem github.com/google/go-containerregistry github.com/riverqueue github.com/nats-io github.com/hibiken oras.land
-NO_INLINING := $(LARGE_LIBRARIES:%=-gcflags=%/...=-l)
-
 # Each package that imports go-redis compiles its generic wrappers, which takes a third of the time without inlining and debug
 # information. The variable is exported so that the binaries that tests build share these packages. Benchmarks do not use it,
-# and projection is inlined because a test counts its allocations.
-test test-slow test-libxml2 test-servers test-sdks test-console test-api test-clients test-bench test-deploy test-stack test-compat race lint fuzz chaos swarm compile compile-race: \
-	export GOFLAGS += -trimpath -ldflags=-w '-gcflags=parley/...=-l -dwarf=false' -gcflags=parley/host/guest/projection= $(NO_INLINING)
+# and projection is inlined because a test counts its allocations. Libraries get no flags, so that go run and go build share them too.
+test test-slow test-libxml2 test-servers test-sdks test-console test-api test-clients test-bench test-deploy test-stack test-compat race lint fuzz chaos swarm compile compile-race compile-other: \
+	export GOFLAGS += -ldflags=-w '-gcflags=parley/...=-l -dwarf=false' -gcflags=parley/host/guest/projection=
+
+# These targets compile the libraries again anyway: instrumented, for other systems, or in the versions of older releases. The large ones compile
+# a third faster without inlining, and no test spends much time in them.
+LARGE_LIBRARIES := go.opentelemetry.io google.golang.org github.com/redis github.com/jackc github.com/prometheus github.com/danielgtaylor \
+	github.com/grpc-ecosystem github.com/google/go-containerregistry github.com/riverqueue github.com/nats-io github.com/hibiken oras.land
+race compile-race compile-other test-compat: export GOFLAGS += -trimpath $(LARGE_LIBRARIES:%=-gcflags=%/...=-l)
 
 # Instrumented, the embedded server's Lua interpreter and wazero's code generator are ten times slower. Each works on data
 # that only its own goroutine sees. wazero's runtime stays instrumented.
 NOT_INSTRUMENTED := github.com/yuin/gopher-lua $(addprefix github.com/tetratelabs/wazero/internal/engine/wazevo/,ssa frontend backend)
 RACE             := -race $(NOT_INSTRUMENTED:%=-gcflags=%/...=-race=false)
 
-.PHONY: help build install dist reference tools compile compile-race test check test-long test-slow test-libxml2 race test-servers test-sdks test-api test-bench \
+.PHONY: help build install dist reference tools compile compile-race compile-other test check test-long test-slow test-libxml2 race test-servers test-sdks test-api test-bench \
 	test-clients test-frameworks test-console test-deploy test-compat lint fuzz test-install test-oci test-vendors test-jaeger test-stack random formats failovers chaos swarm bench bench-pages bench-postgres bench-guest bench-sdks
 
 help: ## list the targets
@@ -62,6 +63,9 @@ compile:
 
 compile-race:
 	go list -export -deps -test $(RACE) ./... >/dev/null
+
+compile-other: ## check that the binary compiles for macOS and Windows
+	for platform in $(filter-out linux/%,$(PLATFORMS)); do GOOS=$${platform%/*} GOARCH=$${platform#*/} go list -export ./cmd/parley >/dev/null || exit 1; done
 
 test: tools ## tier 1: the product's packages and the conformance suite on a real Redis
 	$(GOTEST) -short ./...

@@ -105,7 +105,7 @@ func prepare(ctx context.Context, dir string) (tools, error) {
 	if with.command, err = compiled.Parley(ctx); err != nil {
 		return with, err
 	}
-	plugins := filepath.Join(at, "internal", "testkit", "chaos", "testdata")
+	plugins := filepath.Join(at, "test", "chaos", "testdata")
 	return with, errors.Join(build.Build(ctx, filepath.Join(plugins, "ledger"), with.plugin), build.Build(ctx, filepath.Join(plugins, "bank"), with.bank))
 }
 

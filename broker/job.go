@@ -13,7 +13,7 @@ const (
 	DefaultJobMaxWait      = time.Hour
 
 	MaxFinishedJobBytes = 256 << 20 // of the finished jobs of one queue
-	MaxKeptInputBytes   = 64 << 20  // of those that are large, among the finished jobs of one queue
+	MaxKeptInputBytes   = 64 << 20  // of the large inputs that the finished jobs of one queue keep
 	MaxJobProgress      = 1 << 10
 
 	MaxCancelledLock = 10 * time.Minute // from a job's cancellation until renewals no longer keep its lock token
@@ -27,7 +27,7 @@ const PropertyCancelled = "parley.cancelled"
 type JobSettings struct {
 	Retention   time.Duration // of a finished job
 	MaxFinished int           // finished jobs that are kept
-	MaxWait     time.Duration // after its first start, a debounced job is put off no further
+	MaxWait     time.Duration // the longest that debouncing can delay a job after its first start
 	DropInput   bool          `json:",omitempty"` // a job keeps neither its input, nor its type and properties
 }
 
@@ -39,7 +39,7 @@ func DefaultJobs() JobSettings {
 // On reports whether the queue has jobs.
 func (s JobSettings) On() bool { return s != JobSettings{} }
 
-// JobStatus is where a job is in its life.
+// JobStatus is the stage of a job's lifecycle.
 type JobStatus string
 
 // The statuses of a job.
@@ -74,7 +74,7 @@ type Job struct {
 	Error    string // why it failed, or why its last attempt did while it is unfinished
 	Reason   string // of its dead letter
 
-	ResultIsText bool // Result is a string, although it reads as other JSON
+	ResultIsText bool // Result is a string, although it would parse as another JSON value
 
 	Attempt  int       // how often it was delivered; of a workflow, since its last commit
 	Attempts []Attempt // those that failed, oldest first
@@ -96,7 +96,7 @@ type Job struct {
 	Input    *Message // the type and properties of its start, or nil if they were not kept. Body is nil unless it was asked for and kept
 
 	RerunOf   string // the uid of the job that this one runs again
-	RerunFrom string // the step at which it took over from that job
+	RerunFrom string // the step from which this rerun began
 	RerunAs   string // the uid of this job's latest rerun
 
 	CreatedAt  time.Time
@@ -111,8 +111,8 @@ type JobPage struct {
 	Next   string              // the cursor of the next page; "" on the last
 	Counts map[JobStatus]int64 // of the whole queue; nil in a search
 
-	Examined    int              // by a search
-	NotKept     int              // of those, how many have no properties to match
+	Examined    int              // how many jobs a search examined
+	NotKept     int              // how many of those had no stored properties to match
 	Unavailable map[string]error // the queues that a search could not read
 }
 
@@ -138,7 +138,7 @@ type JobRerun struct {
 type JobReport struct {
 	Reader, ID string
 	Token      string
-	Progress   []byte     // nil: no news
+	Progress   []byte     // nil: unchanged
 	Output     *JobAppend // only in a call that reports nothing else
 }
 
@@ -154,8 +154,8 @@ type Jobs interface {
 	// WatchJob calls yield with the job and with each change that it sees, until the job is Done or yield returns false. It stays with that
 	// job when its id is used again, and outlasts an outage of the store.
 	WatchJob(ctx context.Context, queue, id, uid string, yield func(Job) bool) error
-	// CancelJob ends a job that nobody holds. Otherwise it returns the job as Cancelling: its attempt is interrupted, and can commit only if a
-	// database does so first. Cancelling again is no error. ErrJobStatus: the job has completed or finally failed.
+	// CancelJob ends a job that is not locked. A locked one is returned as Cancelling: its attempt is interrupted, and commits only if its database
+	// transaction commits first. Cancelling again is no error. It returns ErrJobStatus if the job has completed or finally failed.
 	CancelJob(ctx context.Context, queue, id, uid string) (Job, error)
 	// RetryJob resubmits the dead letter of a failed job, or ends the backoff of a retrying one. Otherwise it returns ErrJobStatus.
 	RetryJob(ctx context.Context, queue, id, uid string) (Job, error)

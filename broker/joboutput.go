@@ -26,7 +26,7 @@ type OutputType string
 const (
 	OutputAttempt   OutputType = "attempt"   // an attempt begins to write
 	OutputChunk     OutputType = "chunk"     // it wrote this
-	OutputDiscard   OutputType = "discard"   // it did not succeed, so its chunks are void
+	OutputDiscard   OutputType = "discard"   // the attempt did not succeed, so ignore its chunks
 	OutputTruncated OutputType = "truncated" // the rest of what it wrote is missing
 	OutputReset     OutputType = "reset"     // Redis lost events that the reader has, so the output starts over
 	OutputEnd       OutputType = "end"       // the job has ended

@@ -44,7 +44,7 @@ type QueueSettings struct {
 	LockDuration   time.Duration // of a peek-lock; 60 s, 1 s…5 min
 	Retention      bool
 	Archive        bool          // with Retention: END writes the rows to the archive stream
-	MaxMessageSize int           // bytes of body plus own properties; 262,144
+	MaxMessageSize int           // bytes of the body plus the sender's properties; default 262,144
 	DefaultTTL     time.Duration // 0: forever
 	DeadLetterTTL  bool          // dead_lettering_on_message_expiration
 	OnDeadLetter   string        // "continue", "park" or "end"

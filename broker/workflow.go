@@ -19,7 +19,7 @@ const (
 	ReasonJournalMismatch = "JournalMismatch"      // its code no longer does what its journal records
 	ReasonJournalLimit    = "JournalLimitExceeded" // its journal is full
 	ReasonOutsideStep     = "EffectOutsideStep"    // its function sent, called out or ran SQL outside a step
-	ReasonReceiptLost     = "ReceiptLost"          // the database has committed more of it than Redis still knows
+	ReasonReceiptLost     = "ReceiptLost"          // the database has commits of the workflow that Redis has lost
 	ReasonInvalidWorkflow = "InvalidWorkflow"      // its function broke another rule
 )
 
@@ -64,16 +64,16 @@ type PendingWork struct {
 // parts that begin with a capital letter (docs/internals/workflows.md).
 type JournalCommit struct {
 	Page     []byte // appended to the journal; nil: none. Page 1 replaces an earlier journal
-	Pages    int    // with Page
+	Pages    int    // the journal's page count, including Page
 	Bytes    int    // of all pages
 	Position string // letters, digits and dots
 	Digest   string
 	Upgrade  bool
-	Read     []JobMail // is removed
+	Read     []JobMail // mail that the commit has consumed, which the broker removes
 
-	Signals  int          // in the journal and not yet awaited
-	Children bool         // some have not ended
-	Heeded   Cancellation // that the workflow acts on
+	Signals  int          // how many signals are in the journal and not yet awaited
+	Children bool         // some children have not ended
+	Heeded   Cancellation // the level of cancellation that the workflow has acted on
 	WaitsFor string       // Pending in words, as in signal "approved"
 	Pending  *PendingWork // nil: the broker takes it from WaitsFor, as older releases do
 	Wake     time.Time    // when it is delivered next at the latest; zero: only for mail or a cancel
@@ -83,7 +83,7 @@ type JournalCommit struct {
 	Cause   string    // of the error that the function has thrown, as in Settlement; it is kept until the job ends
 }
 
-// JobMail is something that has reached a workflow and is not yet in its journal.
+// JobMail is a signal, or a reply concerning a child, that has reached a workflow and is not yet in its journal.
 type JobMail struct {
 	Kind string // MailSignal, MailRejected, or a child's final status
 	ID   string // a signal's key, or a child's id
@@ -100,13 +100,13 @@ type JobMail struct {
 // Kinds of JobMail.
 const (
 	MailSignal   = "signal"
-	MailRejected = "rejected" // the child's queue does not take it now
+	MailRejected = "rejected" // the child's queue rejects the request for now
 )
 
 // Requests of a workflow to a child, for EffectChild. Each may be repeated, and is answered by JobMail once the child has ended.
 const (
 	ChildStart  = "start"
-	ChildWait   = "wait" // a start; a dead letter of the child is not yet its end
+	ChildWait   = "wait" // like ChildStart, but if the child is dead-lettered, the parent waits for its retry
 	ChildCancel = "cancel"
 )
 
@@ -142,20 +142,21 @@ type HeldVersion struct {
 
 // Workflows stores the journals of workflows, and the versions that they are pinned to. Jobs are named as in Jobs.
 type Workflows interface {
-	// ReadJournal returns the pages of a job from index first on, and with mail also its oldest mail. ErrUnknownJob: it has no journal.
+	// ReadJournal returns a job's pages, starting at index first. If mail is true, it also returns the job's oldest mail. It returns ErrUnknownJob if
+	// the job has no journal.
 	ReadJournal(ctx context.Context, queue, uid string, first int, mail bool) (JournalPart, error)
-	// SignalJob keeps a signal until the job awaits it. ErrJobStatus: the job has ended. ErrJobDataSize: it has no room for the signal.
-	// ErrQuota: its queue has none.
+	// SignalJob stores a signal until the job awaits it. It returns ErrJobStatus if the job has ended, ErrJobDataSize if the job has no room for the
+	// signal, and ErrQuota if its queue has none.
 	SignalJob(ctx context.Context, queue, id, uid string, signal JobSignal) (Job, error)
 	// ForceCancelJob is Jobs.CancelJob without a workflow's undo steps.
 	ForceCancelJob(ctx context.Context, queue, id, uid string) (Job, error)
-	// PinJob moves a workflow to a held version, if it rests at position. Otherwise it reports false, and the job's next delivery tries the
-	// current version. ErrJobStatus: the job has ended.
+	// PinJob moves a workflow to a held version, if it is idle and still at position. Otherwise it reports false, and the job's next delivery tries the
+	// current version. It returns ErrJobStatus if the job has ended.
 	PinJob(ctx context.Context, queue, uid, position, digest string) (bool, error)
 	// HoldVersion keeps a stored module for an hour, and then for as long as workflows of its queue are pinned to it. ErrUnknownModule.
 	HoldVersion(ctx context.Context, version HeldVersion) error
 	// HeldVersions returns the held versions of all queues.
 	HeldVersions(ctx context.Context) ([]HeldVersion, error)
-	// ReleaseVersions ends the holds that are no longer needed. A module goes when nothing else keeps it.
+	// ReleaseVersions ends the holds that are no longer needed. A module is deleted once nothing else refers to it.
 	ReleaseVersions(ctx context.Context) error
 }

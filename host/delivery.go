@@ -12,8 +12,8 @@ import (
 // batchWindow is how long the loop waits, once there is something to settle, for units that should end soon.
 const batchWindow = time.Millisecond
 
-// batchExtension bounds what is added to batchWindow for the expected work of a fetch. A fetch that is settled as a whole is trimmed off its
-// stream, which costs Redis less than deleting each message.
+// batchExtension is the most by which batchWindow is extended to cover the expected run time of the fetched units. Waiting pays off because a fetch
+// that is settled as a whole is trimmed off its stream, which costs Redis less than deleting each message.
 const batchExtension = 3 * time.Millisecond
 
 // renewShare is the share of the lease after which a reader without a turn renews it.

@@ -14,8 +14,8 @@ import (
 
 // This file sends spans and metrics to the providers of an embedding program.
 //
-// A TracerProvider chooses ids and samples by itself. So a span whose id goes into a message or a handler's context is started when that happens, and
-// is completed later like all others. An attempt cannot link to the one before it, whose id is no longer derivable.
+// A TracerProvider chooses span ids and makes sampling decisions itself. So a span is started as soon as a message or a handler's context needs
+// its id, and is completed later like all others. An attempt cannot link to the previous attempt, because that span's id cannot be computed.
 
 var (
 	_ host.ContextCarrier = (*attempt)(nil)

@@ -9,7 +9,7 @@ import (
 
 const jobQueue = "jobs"
 
-// jobs is the part of an env for job queues.
+// jobs adds helpers for job queues to an env.
 type jobs struct {
 	part
 	broker.Jobs

@@ -86,7 +86,7 @@ func (c *comparison) bestFirst() error {
 	once, before := map[string]int{}, ""
 	for _, g := range c.snap.Ready {
 		once[g] = max(best[g], c.q.once[g])
-		if best[g] == 0 { // all its conversations have ended, so it is skipped wherever it is
+		if best[g] == 0 { // the group's conversations have all ended, so its place in the order does not matter
 			continue
 		}
 		if before != "" && best[before] != best[g] {

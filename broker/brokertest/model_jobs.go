@@ -7,9 +7,9 @@ import (
 	"parley/broker"
 )
 
-// modelJob is what docs/concepts/jobs.md says of one job.
+// modelJob is the expected state of one job, according to docs/concepts/jobs.md.
 type modelJob struct {
-	id, uid      string // uid is "" until the broker has shown the job
+	id, uid      string // uid is "" until the broker has reported the job
 	body, tenant string
 	status       broker.JobStatus
 	deadLetter   bool
@@ -26,7 +26,7 @@ type modelJob struct {
 	postponed          bool
 	progress, result   string
 
-	inDoubt   bool // a reader with an inbox took it, and has not said that the database lacks its commit
+	inDoubt   bool // a reader with an inbox received it, and has not confirmed that the database lacks its commit
 	committed bool // in the database
 	number    int64
 }
@@ -108,7 +108,7 @@ func (m *jobModel) cancel(job *modelJob) {
 	case job.holder != nil:
 	case !job.inDoubt:
 		m.end(job, broker.JobCancelled)
-	default: // only a delivery can ask the database
+	default: // the job is in doubt, and only a new delivery can check the database for its commit
 		m.seen["cancel in doubt"]++
 		m.requeue(job)
 	}
@@ -139,7 +139,7 @@ func (m *jobModel) fail(job *modelJob, pause time.Duration) {
 	}
 }
 
-// remove is for a message or dead letter that is deleted.
+// remove updates a job whose message or dead letter is deleted.
 func (m *jobModel) remove(job *modelJob) {
 	if job.inDoubt || job.deadLetter && !job.cancelling {
 		m.end(job, broker.JobFailed)
@@ -148,7 +148,7 @@ func (m *jobModel) remove(job *modelJob) {
 	}
 }
 
-// maintain does what is due.
+// maintain runs the model's maintenance that is due.
 func (m *jobModel) maintain() {
 	for _, job := range m.jobs {
 		switch {

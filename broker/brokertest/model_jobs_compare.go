@@ -17,7 +17,7 @@ const keptForWaiters = 2 * time.Second
 
 // compare checks every job, the counts and the audit against the model.
 func (r *jobRun) compare() {
-	got := r.env.queue(jobQueue).Counts // first, because it also does what is due
+	got := r.env.queue(jobQueue).Counts // read first, because the read also runs due maintenance
 	page, err := r.ListJobs(r.ctx, jobQueue, "", "", broker.MaxJobPage)
 	r.base.must(err)
 	shown := r.match(page.Jobs)
@@ -53,7 +53,7 @@ func (r *jobRun) compare() {
 	report, err := r.h.Broker.Audit(r.ctx, jobQueue)
 	r.equal("audit", []any{report.Differences, err}, "[[] <nil>]")
 	if len(r.m.where(func(j *modelJob) bool { return j.postponed && j.endedIn == 0 })) == 0 {
-		r.env.snapshot(jobQueue) // whose invariants take the record of a postponement for a leak
+		r.env.snapshot(jobQueue) // its invariants would mistake the record of a postponement for a leak
 	}
 }
 
@@ -71,7 +71,7 @@ func (r *jobRun) match(listed []broker.Job) map[*modelJob]broker.Job {
 	return shown
 }
 
-// compareEvictions takes the jobs that are gone out of the model. Of those that ended in one step, any may go first.
+// compareEvictions removes evicted jobs from the model. Jobs that ended in the same step may be evicted in any order.
 func (r *jobRun) compareEvictions(shown map[*modelJob]broker.Job) {
 	bounds := r.m.settings.Jobs
 	kept := r.m.where(func(j *modelJob) bool { return j.endedIn > 0 && shown[j].UID != "" })

@@ -21,7 +21,7 @@ const (
 // jobIDs are few, so that they repeat. One needs escaping.
 var jobIDs = []string{"a", "b", "c", "d", "e", "f|,& %"}
 
-// jobsMustHappen is what a hunt of randomSteps steps must have seen.
+// jobsMustHappen lists the situations that a randomised test of randomSteps steps must cover.
 var jobsMustHappen = []string{
 	"duplicate", "debounce", "follower", "scheduled to cancelled", "queued to cancelled", "running to cancelled", "retrying to cancelled",
 	"failed to cancelled", "failed to failed", "running to completed", "lock reclaimed", "late commit", "cancel in doubt", "cancelled by maintenance",
@@ -147,11 +147,11 @@ func (r *jobRun) advance(d time.Duration) {
 
 func (r *jobRun) maintain() {
 	r.env.keep()
-	r.env.keep() // for what the first pass made due
+	r.env.keep() // runs the work that the first pass made due
 	r.m.maintain()
 }
 
-// outgoing draws a start. Its body is unique, and long enough to be compressed.
+// outgoing returns a random message that starts a job. Its body is unique, and long enough to be compressed.
 func (r *jobRun) outgoing(mayWait bool) broker.Outgoing {
 	out := ofTenant(oneOf(r, "x", "y"), oneOf(r, jobIDs...))
 	out.Body = fmt.Appendf(nil, "%d%s", len(r.story), strings.Repeat(".", oneOf(r, 0, 2000)))
@@ -195,7 +195,7 @@ func (r *jobRun) startIndirectly() {
 
 func (r *jobRun) anyJob() *modelJob {
 	if open := r.m.where(func(j *modelJob) bool { return j.endedIn == 0 }); len(open) > 0 && r.rng.IntN(8) > 0 {
-		status := oneOf(r, open...).status // mostly, but not only, that of many jobs
+		status := oneOf(r, open...).status // favours the statuses that many jobs have, without excluding the others
 		return oneOf(r, r.m.withStatus(status, broker.JobRunning, broker.JobRetrying)...)
 	}
 	if len(r.m.jobs) == 0 {
@@ -249,7 +249,7 @@ func (r *jobRun) resubmit(job *modelJob) {
 	}
 }
 
-// operate does to a message or dead letter what an operator can, without naming its job.
+// operate applies an operator's action to a message or dead letter directly, not through its job.
 func (r *jobRun) operate() {
 	waiting := r.m.withStatus(broker.JobScheduled, broker.JobQueued, broker.JobRetrying, broker.JobFailed)
 	if len(waiting) == 0 {

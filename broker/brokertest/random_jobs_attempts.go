@@ -9,7 +9,7 @@ import (
 	"parley/broker"
 )
 
-// Leases of the hosts of a jobRun. The clock moves in whole seconds, so it never stands at the end of one.
+// Leases of the hosts of a jobRun. The clock moves in whole seconds, so it never stops exactly when a lease expires.
 const (
 	shortLease = 1500 * time.Millisecond
 	longLease  = 24 * time.Hour
@@ -98,7 +98,7 @@ func (r *jobRun) settleHeld() {
 	r.settle(job, oneOf(r, verdicts...))
 }
 
-// dying reports whether the job's host will never call again in time.
+// dying reports whether the job's host has crashed, so that its lease will expire.
 func (r *jobRun) dying(job *modelJob) bool {
 	return job.holder.host != nil && !slices.Contains(r.hosts, job.holder.host)
 }
@@ -109,7 +109,7 @@ func (r *jobRun) settle(job *modelJob, verdict broker.Verdict) {
 		return
 	}
 	if job.committed && verdict != broker.VerdictRelease {
-		verdict = broker.VerdictCommit // the inbox has it, so no handler runs
+		verdict = broker.VerdictCommit // the inbox has recorded the message, so no handler runs
 	}
 	st, value := failure(job.holder.unit), fmt.Sprint("result ", r.m.step)
 	st.Verdict, st.Reason = verdict, "Unwanted"

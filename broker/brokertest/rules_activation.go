@@ -220,7 +220,7 @@ func furtherReader(e *env) {
 	e.equal("another", calls(e, plainQueue), 2)
 	w.commit(u)
 	v := e.open(plainQueue, 3)
-	e.equal("the other", names(v.receive().Units), "[p1 p2]") // and finds nothing more for its third slot
+	e.equal("the other", names(v.receive().Units), "[p1 p2]") // this receive also finds the queue empty, for its third worker
 	e.advance(9 * time.Second)
 	e.equal("enough", calls(e, plainQueue), 2)
 }

@@ -91,7 +91,7 @@ var jobDoubtRules = []test{
 		js.releaseExternally("a")
 		js.is("a", broker.JobQueued)
 		w := js.inboxWorker()
-		w.commit(w.one("a")) // the inbox has it
+		w.commit(w.one("a")) // the inbox has recorded the message
 		js.is("a", broker.JobCompleted)
 		js.empty()
 	}},
@@ -117,7 +117,7 @@ var jobDoubtRules = []test{
 		e.equal("follows", js.debounce("a", "new", time.Hour).After, lost.UID)
 		e.equal("in doubt", js.cancel("a").Cancelling, true)
 		e.keep()
-		w.commit(w.one("old")) // the inbox has it
+		w.commit(w.one("old")) // the inbox has recorded the message
 		e.equal("the first", js.must(js.Job(e.ctx, jobQueue, "a", lost.UID)).Status, broker.JobCompleted)
 	}},
 	{"after a restart of the store, a cancel fails a follower whose delivery may be lost", func(e *env) {
@@ -131,13 +131,13 @@ var jobDoubtRules = []test{
 	}},
 }
 
-// releaseExternally has an external consumer receive a job, and let go of it.
+// releaseExternally has an external consumer receive a job and release it.
 func (js jobs) releaseExternally(id string) {
 	js.t.Helper()
 	js.env.token.settle(jobQueue, js.env.token.take(jobQueue, 1, id)[0].Token, release(nil), broker.Released)
 }
 
-// restart makes the store look like another server than the one that wrote the queue, after some time without maintenance.
+// restart advances the clock without maintenance, and then simulates a restart by changing the identity of the store's server.
 func (js jobs) restart(after time.Duration) {
 	js.h.Advance(after)
 	if js.h.Real {

@@ -158,7 +158,7 @@ func sessionLock(e *env) {
 	e.equal("it goes on, and the place is lost", e.drainAll(plainQueue), "[next m]")
 }
 
-// scheduledInSession also tests SC-1.
+// scheduledInSession tests scheduled messages in a session. It also covers rule SC-1 of rules.md: an enqueue time in the past means now.
 func scheduledInSession(e *env) {
 	now := e.queue(plainQueue).At
 	e.sendTo(plainQueue, broker.Outgoing{MessageID: "later", Body: []byte("later"), SessionID: "s", At: now.Add(time.Hour)})

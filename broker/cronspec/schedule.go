@@ -76,7 +76,7 @@ func (s Schedule) TooFar(armed, now time.Time) bool {
 // Interval returns the interval of an @every, or 0 for a calendar spec.
 func (s Schedule) Interval() time.Duration { return s.every }
 
-// nextInterval rounds up where the library rounds down, so that an interval armed inside a second is never early.
+// nextInterval rounds up to a whole second where the library rounds down, so that an interval that starts between two seconds never fires early.
 func (s Schedule) nextInterval(after time.Time) time.Time {
 	next := cron.ConstantDelaySchedule{Delay: s.every}.Next(after)
 	if next.Sub(after) < s.every {

@@ -183,7 +183,7 @@ func (b *Broker) DialogState(ctx context.Context, handle string) (broker.GroupSt
 	return b.dialogs.DialogState(ctx, handle)
 }
 
-// Retained implements broker.DialogVerbs.
+// Retained implements broker.Retainer.
 func (b *Broker) Retained(ctx context.Context, handle string) ([]broker.RetainedMessage, error) {
 	return b.conversations.Retained(ctx, handle)
 }

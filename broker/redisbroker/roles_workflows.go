@@ -64,9 +64,9 @@ func (b *Broker) ReceiveWorkflows(ctx context.Context, queue string, most int, w
 	return b.receiver.ReceiveWorkflows(ctx, queue, most, wait)
 }
 
-// Checkpoint applies the effects of a workflow's commit, and leaves its message locked. output is "commit" or "discard" to end the attempt
-// that writes the job's output. ErrLockLost; ErrJobCancelled and ErrJobStatus if the journal is no longer as d has it.
-// predicted says that d was not read: then mail, a cancel, an upgrade or a paused queue also give ErrJobStatus.
+// Checkpoint applies the effects of a workflow's commit, and leaves its message locked. output is "commit" or "discard" to end the attempt that
+// writes the job's output. It returns ErrLockLost if the lock is lost, and ErrJobCancelled or ErrJobStatus if the journal has changed since d.
+// predicted means that d was computed instead of read; then mail, a cancel, an upgrade or a paused queue also give ErrJobStatus.
 func (b *Broker) Checkpoint(ctx context.Context, queue string, d broker.Delivery, effects []broker.Effect, output string, predicted bool) error {
 	return b.receiver.Checkpoint(ctx, queue, d, effects, output, predicted)
 }

@@ -37,7 +37,8 @@ type leftover struct {
 	used uint64
 }
 
-// maxMemories is how many memories a plugin keeps. It equals the default number of slots, since all need a new instance when all fail.
+// maxMemories is how many memories a plugin keeps for reuse. It equals the default number of workers, because if every attempt fails, each worker
+// needs a new instance.
 const maxMemories = 4
 
 // maxSpare is the most that a memory may have used and still be recycled.

@@ -9,7 +9,7 @@ import (
 	"parley/broker"
 )
 
-// The bounds of one read. The rows that come after bytesPerRead are discarded, so a sweep reads fewer at a time while they are large.
+// Limits of one read of receipts. Rows beyond bytesPerRead are discarded, so a sweep requests fewer at a time while they are large.
 const (
 	receiptsPerRead = 256
 	bytesPerRead    = 4 << 20
@@ -17,7 +17,7 @@ const (
 
 // applyAll applies receipts in their order, and counts in queues those that must wait.
 func (s *sweeper) applyAll(ctx context.Context, source string, lacking []listedReceipt, queues map[string]*queueSweep) (failed error) {
-	var read []broker.QueueReceipt // the first of lacking
+	var read []broker.QueueReceipt // the leading receipts of lacking, with their effects
 	for most := receiptsPerRead; len(lacking) > 0; {
 		isHeld := s.recovery.Recovery != nil && s.recovery.isHeld
 		if len(read) == 0 && !isHeld {
@@ -41,7 +41,7 @@ func (s *sweeper) applyAll(ctx context.Context, source string, lacking []listedR
 	return failed
 }
 
-// applySome returns how many of the first receipts are applied or gone.
+// applySome applies one or more leading receipts, and returns how many are now applied or no longer exist.
 func (s *sweeper) applySome(ctx context.Context, receipts []broker.QueueReceipt, ordinal int64) (int, error) {
 	stored := 0
 	for stored < len(receipts) && receipts[stored].Effects != nil {
@@ -63,8 +63,8 @@ func (s *sweeper) applySome(ctx context.Context, receipts []broker.QueueReceipt,
 const readReceiptsSQL = `SELECT coalesce(r.grp, ''), r.effects, r.earlier
 	FROM unnest($1::bigint[]) WITH ORDINALITY wanted (n, place) LEFT JOIN LATERAL parley.read_receipt(wanted.n) r ON true ORDER BY wanted.place`
 
-// readReceipts reads at least the first of listed. One that another sweep has deleted has no effects. The deadlines are taken first, so they
-// have passed before Redis can forget a receipt that was deleted since.
+// readReceipts reads at least the first receipt of listed. A receipt that another sweep has deleted is returned without effects. Deadlines are
+// computed before the read, so that they expire before Redis can forget a receipt that is deleted after it.
 func (d *Database) readReceipts(ctx context.Context, source string, listed []listedReceipt) ([]broker.QueueReceipt, error) {
 	receipts, numbers := make([]broker.QueueReceipt, len(listed)), make([]int64, len(listed))
 	for i, l := range listed {
@@ -80,7 +80,7 @@ func (d *Database) readReceipts(ctx context.Context, source string, listed []lis
 		for size := 0; size < bytesPerRead && rows.Next(); count++ {
 			r := &receipts[count]
 			if err := rows.Scan(&r.Group, &r.Effects, &r.After); err != nil {
-				break // rows.Err has it
+				break // rows.Err returns the error
 			}
 			size += len(r.Effects)
 		}

@@ -161,7 +161,8 @@ func (in *Inbox) isBehindDatabase(ctx context.Context, tx *transaction) (bool, e
 	if m.Unjournaled || m.Journal != nil {
 		return m.Unjournaled, nil
 	}
-	// Its receipt would have ended it or begun a journal. Receipts of release cf3bcd95 need not have, so that alone is no proof.
+	// The job's receipt, if applied, would have ended the job or begun its journal, and neither has happened. That alone does not prove the receipt
+	// lost, because receipts of release cf3bcd95 did not always do so.
 	return in.db.hasLostReceipts(ctx, tx.queue)
 }
 

@@ -15,21 +15,22 @@ import (
 const (
 	sweepPage            = 2000
 	longestSweepInterval = 10 * time.Second
-	// sweepDelay lets the host give back the unit that asked for a sweep: a locked group gets no receipts. It also spaces such sweeps.
+	// sweepDelay gives the host time to release the unit that requested a sweep, because receipts are not applied to a locked group. It also limits how
+	// often such sweeps run.
 	sweepDelay = 200 * time.Millisecond
 )
 
-// sweeper applies the receipts that Redis lacks, and deletes those that it has had for a horizon. Each sweep reads all receipts,
+// sweeper applies the receipts that Redis lacks, and deletes those that were applied more than a horizon ago. Each sweep reads all receipts,
 // because Redis can lose one that an earlier sweep saw applied.
 type sweeper struct {
 	*Database
 	name  string
 	leads bool
 	began time.Time // of the current sweep
-	// recovery has no Recovery unless the current sweep lifts the fence.
+	// recovery.Recovery is nil unless the current sweep is to lift the recovery fence.
 	recovery recoverySweep
-	// forgettable says, for each queue, what Redis may forget once a horizon has passed. Until then somebody may still try to apply a
-	// receipt that was read before its deletion.
+	// forgettable records, for each queue, which applied receipts Redis may forget once a horizon has passed. Until then a host may still try to apply
+	// a receipt that it read before the deletion.
 	forgettable map[string]forgetting
 }
 
@@ -57,7 +58,7 @@ func (s *sweeper) run(ctx context.Context) {
 	tick := time.NewTicker(s.interval())
 	defer tick.Stop()
 	defer s.resign()
-	for hurried := true; ; { // after a restart, the lead may still be that of a host that crashed
+	for hurried := true; ; { // after a restart, a host that crashed may still hold the leader lease
 		if err := s.sweepIfDue(ctx, hurried); err != nil || s.leads || hurried { // a skipped sweep says nothing about an earlier failure
 			trouble.note(ctx, err)
 		}
@@ -72,7 +73,7 @@ func (s *sweeper) run(ctx context.Context) {
 	}
 }
 
-// resign lets another host lead at once.
+// resign releases the leader lease, so that another host can take over at once.
 func (s *sweeper) resign() {
 	ctx, cancel := context.WithTimeout(context.Background(), time.Second)
 	defer cancel()
@@ -83,7 +84,7 @@ func (s *sweeper) resign() {
 
 const leadSQL = "SELECT parley.lead_sweep($1, $2, $3)"
 
-// sweepIfDue sweeps if this host leads, or has met a waiting receipt, and publishes the result.
+// sweepIfDue sweeps if this host is the leader or has found an unapplied receipt, and publishes the result.
 func (s *sweeper) sweepIfDue(ctx context.Context, hurried bool) error {
 	step, cancel := context.WithTimeout(ctx, callTimeout)
 	defer cancel()
@@ -123,9 +124,9 @@ func (s *sweeper) sweep(ctx context.Context) (waiting int64, err error) {
 			return 0, s.recovery.holdOn(err)
 		}
 	}
-	var failed error // of single receipts
+	var failed error // the first error that concerns only some receipts
 	var source string
-	var last int64 // ordinal
+	var last int64 // the ordinal of the last receipt listed
 	for more := true; more; {
 		var page []listedReceipt
 		if page, source, err = s.list(ctx, last); err != nil {
@@ -194,11 +195,11 @@ func (s *sweeper) begin(ctx context.Context, queues map[string]*queueSweep, queu
 	return queues[queue], nil
 }
 
-// sweepQueue deletes the old ones among some receipts of one queue, and adds those that Redis lacks to lacking.
+// sweepQueue checks the receipts of one queue with the given numbers. It deletes the old ones, and adds those that Redis lacks to lacking.
 func (s *sweeper) sweepQueue(ctx context.Context, queues map[string]*queueSweep, source, queue string, numbers []int64, lacking map[int64]bool) error {
 	q, err := s.begin(ctx, queues, queue)
 	if err != nil {
-		queues[queue] = &queueSweep{} // nothing of it is deleted or forgotten in this sweep
+		queues[queue] = &queueSweep{} // none of this queue's receipts are deleted or forgotten in this sweep
 		return err
 	}
 	appliedAt, err := s.broker.AppliedAt(ctx, queue, source, numbers)
@@ -229,7 +230,7 @@ func (s *sweeper) sweepQueue(ctx context.Context, queues map[string]*queueSweep,
 	return nil
 }
 
-// forget lets Redis drop what an earlier sweep deleted, and notes what this one did.
+// forget removes Redis's record of the receipts that an earlier sweep deleted, and notes this sweep's deletions for a later call.
 func (s *sweeper) forget(ctx context.Context, source, queue string, q *queueSweep) error {
 	if !q.complete {
 		return nil

@@ -4,9 +4,9 @@ import "slices"
 
 // StepFailures counts the attempts at one step of a worker. Parallel steps share a message, so its count cannot serve.
 type StepFailures struct {
-	Counted int
-	Tries   int // with the postponed ones
-	last    int // the entry
+	Counted int // failed attempts, which count towards the step's limit
+	Tries   int // failed and postponed attempts
+	last    int // index of the latest such attempt's entry
 }
 
 func (j *Journal) countFailure(index int) {

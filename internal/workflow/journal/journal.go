@@ -10,45 +10,50 @@ import (
 
 // Journal is the history of one run of a workflow, with indexes of what is still open. Entry 0 is its start, so the index 0 also stands for none.
 type Journal struct {
-	JobID    string
-	Entries  []Entry
-	Commands []Command // command n is at n-1
-	Bytes    int
+	JobID    string    // the id of the workflow's job
+	Entries  []Entry   // all entries, oldest first
+	Commands []Command // the function's calls; command n is at index n-1
+	Bytes    int       // the total Size of the entries
 
-	Stored, StoredCommands int // how many are committed
-	Pages                  int
-	Stamp                  uint64 // of the last page
+	Stored, StoredCommands int    // how many entries and commands are committed
+	Pages                  int    // how many pages are committed
+	Stamp                  uint64 // the random id of the last page
 	pageEnds               []PageEnd
-	Head                   broker.JournalHead
+	Head                   broker.JournalHead // the broker's state of the job at the last CatchUp
 
-	Steps, Waits []int          // open steps; open sleeps and waits for signals
+	Steps, Waits []int          // command numbers of the open steps, and of the open sleeps and waits for signals
 	undos        []int          // not yet run
-	Children     map[string]int // open, by job id
-	ChildOptions map[int][]byte // of open children, by command
-	Cancelled    map[int]bool   // children that the function has cancelled
-	Unread       []int          // entries of signals that no wait has taken
+	Children     map[string]int // command numbers of the open children, by job id
+	ChildOptions map[int][]byte // JSON options of the open children, by command number
+	Cancelled    map[int]bool   // command numbers of the children that the function has cancelled
+	Unread       []int          // entry indexes of the signals that no wait has consumed
 	signalKeys   map[string]bool
-	LastChildAt  int64
-	End          int // the entry that ended the function
-	Seed         int // the start, or the latest rerun
-	round        int // how many sleeps, signals and children have ended
-	Retries      Retries
-	Failures     map[int]StepFailures // by open step
-	Worker       WorkerState
+	LastChildAt  int64                // when a child last started or ended, in Unix milliseconds
+	End          int                  // index of the entry that ended the function, or 0
+	Seed         int                  // index of the entry that seeds new idempotency keys: the start, or the latest rerun
+	round        int                  // how many sleeps, signals and children have ended
+	Retries      Retries              // the steps in backoff that were set aside, and the step to run next
+	Failures     map[int]StepFailures // failed attempts of a worker's open steps, by command number
+	Worker       WorkerState          // the state of the worker that runs the workflow, if any
 	keys         keyState
 }
 
+// Command indexes one call of the function.
 type Command struct {
+	// Entry and outcome are the indexes of the call's entry and of its outcome, which is 0 while the call is open. round is Journal.round at the time
+	// of the call.
 	Entry, outcome, round int
 	seed                  int // the entry that has the seed of its key
 	identity              callIdentity
 }
 
+// New returns an empty journal for a job.
 func New(jobID string) *Journal { return &Journal{JobID: jobID} }
 
 // Position identifies the commit up to which j was read, for broker.Workflows.PinJob.
 func (j *Journal) Position() string { return j.Head.Position }
 
+// Command returns the entry of command n, counted from 1.
 func (j *Journal) Command(n int) *Entry { return &j.Entries[j.Commands[n-1].Entry] }
 
 // Ending is the kind of the entry that ended the function, or 0.

@@ -20,7 +20,7 @@ func WithMessageType(messageType, signalKeys string) string {
 	return typeKeyPrefix + url.QueryEscape(messageType) + " " + signalKeys
 }
 
-// splitStart undoes withMessageType.
+// splitStart undoes WithMessageType.
 func (j *Journal) splitStart() (messageType, signalKeys string) {
 	if len(j.Entries) == 0 {
 		return "", ""
@@ -30,7 +30,7 @@ func (j *Journal) splitStart() (messageType, signalKeys string) {
 		return "", rest
 	}
 	escaped, signalKeys, _ := strings.Cut(rest, " ")
-	messageType, _ = url.QueryUnescape(escaped) // withMessageType wrote it
+	messageType, _ = url.QueryUnescape(escaped) // WithMessageType wrote it
 	return messageType, signalKeys
 }
 
@@ -41,6 +41,7 @@ func (j *Journal) RestoreType(m *broker.Message) {
 	}
 }
 
+// MessageType returns the message type with which the job began, or broker.TypeDefault.
 func (j *Journal) MessageType() string {
 	messageType, _ := j.splitStart()
 	return cmp.Or(messageType, broker.TypeDefault)

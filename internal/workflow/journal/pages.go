@@ -9,10 +9,10 @@ import (
 	"parley/broker"
 )
 
-// PageEnd says how much of a journal a function has seen that is at that stamp.
+// PageEnd marks the end of a stored page. A function that is at its stamp has seen the journal up to there.
 type PageEnd struct {
-	Stamp             uint64
-	Entries, Commands int
+	Stamp             uint64 // the page's random id
+	Entries, Commands int    // how many of each the journal has up to the end of the page
 }
 
 // addPage appends a stored page. It reports false, and changes nothing, if the page belongs to another history.

@@ -8,15 +8,15 @@ import (
 
 // Position is the state of a workflow that changes without an entry, so that waiting and repeating requests do not fill the journal.
 type Position struct {
-	Stamp     uint64 // of the last page
+	Stamp     uint64 // the random id of the journal's last page
 	Sent      int    // children up to this command have got the current round of requests
-	HoldUntil int64  // no request is sent before, because a queue has rejected one
-	RepeatAt  int64  // when the next round begins
+	HoldUntil int64  // no request to a child is sent before this time, because a queue has rejected one
+	RepeatAt  int64  // when the requests to open children are next repeated
 	Behind    bool   // the function has not been fed all outcomes
 }
 
-// StoredPosition is all that broker.JournalCommit.Position holds before its Trace. The text has the five numbers of position, and then
-// parts that begin with a capital letter. A dot follows each. Older hosts drop the parts that they do not know.
+// StoredPosition is all that broker.JournalCommit.Position holds before its Trace. The text has the five numbers of Position, and then parts that
+// begin with a capital letter. A dot follows each. Older hosts drop the parts that they do not know.
 type StoredPosition struct {
 	Position
 

@@ -9,8 +9,8 @@ import (
 
 // These mark a string that would otherwise read as another JSON value. Hosts of cf3bcd95 ignore them.
 const (
-	TextResult = "text" // the name of an outcome
-	textInput  = 1      // the number of a start
+	TextResult = "text" // the Name of an outcome whose result is such a string
+	textInput  = 1      // the Number of a start whose input is such a string
 )
 
 // InputType returns the number of the start entry of m.

@@ -8,10 +8,10 @@ type Retries struct {
 	aside   [retrySlots]pausedStep
 	current int // the step to run, unless that is simply the first
 
-	Interruptible bool  // the backoff of the step to run ends early for mail
-	InterruptAt   int64 // and at this time, unless it is 0
+	Interruptible bool  // a signal or a child's outcome ends the backoff of the next step early
+	InterruptAt   int64 // when a deadline or another step also ends that backoff, or 0
 
-	Stored, resumed int // the slots, from 1, that the commit fills and empties
+	Stored, resumed int // the slots, from 1, that the commit fills and empties; 0 for none
 }
 
 // retrySlots bounds the job's record. When they are full, the next failing step keeps the job for its backoff.

@@ -115,6 +115,7 @@ func (j *Journal) describeOutcome(step *api.JobStep, outcome *Entry) {
 	}
 }
 
+// StatusOf returns the timeline status of an outcome: completed, timed_out, cancelled or failed.
 func StatusOf(outcome *Entry) string {
 	switch {
 	case outcome.Kind == KindResolved:

@@ -25,7 +25,7 @@ func (j *Journal) AddSignals(mail []broker.JobMail) (children []Entry) {
 // mustBeRead begins the key of a signal from a handler, a webhook or a start; see job/jobsignal.lua.
 const mustBeRead = "must_"
 
-// ReturnUnread sends such signals to the job again as it ends, which makes dead letters of them.
+// ReturnUnread returns effects that resend the unread signals from handlers, webhooks and starts. The job is ending, so they become dead letters.
 func (j *Journal) ReturnUnread(queue string) (effects []broker.Effect) {
 	for _, index := range j.Unread {
 		if signal := &j.Entries[index]; strings.HasPrefix(signal.SignalKey(), mustBeRead) {
@@ -36,7 +36,7 @@ func (j *Journal) ReturnUnread(queue string) (effects []broker.Effect) {
 	return effects
 }
 
-// EndChildren records outcomes from addSignals. A child may have answered twice.
+// EndChildren records the outcomes of children that AddSignals returned. It skips a child's repeated answer.
 func (j *Journal) EndChildren(outcomes []Entry) {
 	for _, e := range outcomes {
 		if j.IsOpen(e.Command) {
@@ -140,7 +140,7 @@ func (j *Journal) PendingWork() *broker.PendingWork {
 	return &pending
 }
 
-// namedWaits is how many sleeps and signals waitsFor lists.
+// namedWaits is how many sleeps and signals WaitsFor lists.
 const namedWaits = 3
 
 // describeWaits names the first waits. While signals are unread it names every awaited one, because older releases

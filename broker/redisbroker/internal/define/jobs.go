@@ -18,7 +18,8 @@ func jobsField(s broker.JobSettings) string {
 	return fmt.Sprintf("%d %d %d", s.Retention.Milliseconds(), s.MaxFinished, s.MaxWait.Milliseconds())
 }
 
-// onDeadLetterField parks no session of a job queue: a failed job's record already holds its id, and nothing else waits in its session.
+// onDeadLetterField encodes on_dead_letter. A job queue never parks a session: a failed job's record already reserves its id, and the session has
+// no other messages.
 func onDeadLetterField(q *broker.QueueSettings) string {
 	if q.Jobs.On() {
 		return "continue"
@@ -26,7 +27,7 @@ func onDeadLetterField(q *broker.QueueSettings) string {
 	return q.OnDeadLetter
 }
 
-// checkJobQueues rejects the definitions that would bring a job queue messages which cannot be jobs. serving maps queues to a service of theirs.
+// checkJobQueues rejects definitions that would route messages to a job queue that cannot be jobs. serving maps each queue to one of its services.
 func checkJobQueues(queues map[string]broker.QueueSettings, serving map[string]string) (errs []error) {
 	for _, name := range slices.Sorted(maps.Keys(queues)) {
 		q := queues[name]

@@ -8,7 +8,7 @@ import (
 
 var errDeferJob = broker.ErrNotForJobs.With("a job cannot be deferred, because nothing would deliver it again; retry it after a delay instead")
 
-// checkJobStart rejects what the queue's kind rules out of a message: a job never expires and is its own session, and only a job can be debounced.
+// checkJobStart rejects message options that do not suit the queue: a job never expires and is its own session, and only a job can be debounced.
 func checkJobStart(m *broker.Outgoing, q *broker.QueueSettings) error {
 	switch jobs := q.Jobs.On(); {
 	case jobs && m.TTL != 0:
@@ -64,7 +64,7 @@ func encodeResult(unit *broker.Unit, e *broker.Effect) []any {
 // typeMark begins the uid of an effect J that holds the type of the result before it. No job has such a uid, so hosts of cf3bcd95 ignore it in a receipt.
 const typeMark = ":"
 
-// markText follows the effect of unit number u that encodeResult returned.
+// markText adds an effect that marks a result as text. It must follow result, the effect that encodeResult returned for unit number u.
 func (c *List) markText(u int, result []any) {
 	c.Effects = append(c.Effects, u, "J", typeMark+result[1].(string), "text")
 	c.Neffects++

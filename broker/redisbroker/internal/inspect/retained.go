@@ -13,7 +13,7 @@ import (
 	"parley/broker/redisbroker/internal/server"
 )
 
-// Retained implements broker.DialogVerbs.
+// Retained implements broker.Retainer.
 func (c *Conversations) Retained(ctx context.Context, handle string) ([]broker.RetainedMessage, error) {
 	q, err := c.dir.QueueOfHandle(ctx, handle)
 	if err != nil {

@@ -24,7 +24,7 @@ type Jobs struct {
 	deadletters *deadletter.DeadLetters
 }
 
-// New returns one for the queues that dir knows.
+// New returns the Jobs for the queues in the catalog dir.
 func New(conn *conn.Client, dir *catalog.Directory, hub *wake.Hub, replicas *catalog.Replicas, deadletters *deadletter.DeadLetters) *Jobs {
 	return &Jobs{conn: conn, dir: dir, hub: hub, replicas: replicas, deadletters: deadletters}
 }
@@ -32,7 +32,7 @@ func New(conn *conn.Client, dir *catalog.Directory, hub *wake.Hub, replicas *cat
 // metaOf returns the key that the scripts of a job queue take.
 func (js *Jobs) metaOf(ctx context.Context, queue string) (string, error) {
 	e, err := js.dir.QueueEntry(ctx, queue)
-	if err == nil && !e.Settings.Jobs.On() { // it may have become one just now
+	if err == nil && !e.Settings.Jobs.On() { // jobs may have been enabled since the catalog was loaded
 		if err = js.dir.Load(ctx); err == nil {
 			e, err = js.dir.QueueEntry(ctx, queue)
 		}
@@ -98,7 +98,7 @@ func (js *Jobs) ListJobs(ctx context.Context, queue string, status broker.JobSta
 	if err != nil {
 		return page, err
 	}
-	// One call looks at a bounded number of jobs, of which few may have the status.
+	// One script call examines a bounded number of jobs, and few of them may have the status.
 	for next := strconv.FormatUint(below, 10); ; next = page.Next {
 		v, err := js.conn.Repeat(ctx, "job_list", meta, js.conn.Now(), string(status), next, limit-len(page.Jobs))
 		if err != nil {

@@ -35,7 +35,7 @@ func (js *Jobs) appendOutput(ctx context.Context, meta string, r broker.JobRepor
 	return reportAnswers[reply[0]], nil
 }
 
-// position is a place in the output of one job. The stamp stands for all events up to there.
+// position is an offset in the output of one job. Its stamp is a hash of all events up to that offset.
 type position struct {
 	uid    string
 	events int

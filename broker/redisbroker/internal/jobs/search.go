@@ -29,11 +29,11 @@ type candidate struct {
 	created                time.Time
 }
 
-// scan goes through the jobs of one queue, newest first.
+// scan iterates over the jobs of one queue, newest first.
 type scan struct {
 	queue   string
-	below   uint64 // the jobs from this number up are done with; 0 at the start
-	next    uint64 // the same once unread is empty
+	below   uint64 // jobs with this number or a higher one have been examined; 0 at the start
+	next    uint64 // the value of below once unread is empty
 	unread  []candidate
 	size    int
 	atEnd   bool // nothing follows unread
@@ -73,7 +73,7 @@ func (js *Jobs) fill(ctx context.Context, s *scan, search *broker.JobSearch) {
 		isPastRange := len(s.unread) == largestScan && !slices.ContainsFunc(s.unread, isRecent)
 		s.next = uint64(record.Int(reply[0]))
 		s.atEnd = s.next == 0 || isPastRange
-		if !s.atEnd && s.size == largestScan { // Redis reads on while this page is matched
+		if !s.atEnd && s.size == largestScan { // prefetch the next page while this one is matched
 			s.ahead = js.beginScan(ctx, s, search.Status)
 		}
 	}
@@ -90,7 +90,7 @@ func (js *Jobs) beginScan(ctx context.Context, s *scan, status broker.JobStatus)
 		}
 		return js.conn.RepeatStrings(ctx, "job_scan", meta, js.conn.Now(), string(status), below, size)
 	})
-	go func() { _, _ = read() }() // the waiter gets both
+	go func() { _, _ = read() }() // the caller gets the reply and the error from its own call of read
 	return read
 }
 

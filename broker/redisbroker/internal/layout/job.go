@@ -15,7 +15,7 @@ const (
 	KeyUnheard        = "jobs:unheard"        // when each of those is sent again
 	KeyQuota          = "jobs:signals"        // the bytes of each job's signals and output that count towards max_size
 	KeyArrivals       = "jobs:arrivals"       // uids that other queues have transmitted
-	KeyUsed           = "jobs:used"           // uids that lost commits had acted on
+	KeyUsed           = "jobs:used"           // uids of messages that commits had consumed before Redis lost those commits
 	KeyEvictedCancels = "jobs:evictedcancels" // cancelled jobs that release 9b772af9 evicted after a failover
 	KeyEarly          = "early"               // signals and cancels that wait for their job, by number
 	KeyEarlyAll       = "early:all"           // those numbers in order
@@ -55,12 +55,12 @@ const (
 	FieldCause       = "cause"       // of the error that a workflow threw
 	FieldProgress    = "progress"    // as its handler last reported it
 	FieldResult      = "result"
-	FieldResultType  = "resulttype" // text for a string that reads as other JSON
+	FieldResultType  = "resulttype" // "text" for a string that would parse as another JSON value
 	FieldSize        = "size"       // the bytes of its result and errors
 
 	FieldHeader   = "header"   // the type and properties of its start
 	FieldInput    = "input"    // the body of its start
-	FieldLarge    = "large"    // the size of a body that is copied only when its message goes
+	FieldLarge    = "large"    // the size of a large body, which is copied to the record only when its message is removed
 	FieldCopied   = "copied"   // the size of that copy
 	FieldInputDue = "inputdue" // FieldDue when the input was stored, which reveals a debounce by an older release
 
@@ -72,16 +72,16 @@ const (
 	FieldAfter     = "after"     // the unfinished job that it follows
 	FieldDebounced = "debounced" // the time and uid of its last debounced start
 	FieldRerunOf   = "rerunof"   // the uid of the job that it runs again
-	FieldRerunFrom = "rerunfrom" // the step from which it does
+	FieldRerunFrom = "rerunfrom" // the step from which the rerun began
 	FieldRerun     = "rerun"     // the uid of its latest rerun
 
 	FieldCancel      = "cancel"      // when it was cancelled
 	FieldForce       = "force"       // the final state of a cancel without undo steps
 	FieldFailure     = "failure"     // the error with which it fails once a cancel has ended it
 	FieldCancelledBy = "cancelledby" // the uid of a handler's cancel
-	FieldTook        = "took"        // the uid of the follower that its cancel took
+	FieldTook        = "took"        // the uid of the debounced job that was cancelled with it
 	FieldUnchecked   = "unchecked"   // deliveries after its cancel to readers without a database
-	FieldTold        = "told"        // a delivery of the workflow has carried its cancel
+	FieldTold        = "told"        // a delivery has told the host that the workflow is cancelled
 
 	FieldFlow       = "flow"    // what scripts need of a workflow's last commit
 	FieldWaits      = "waits"   // what the workflow does next or awaits, in words
@@ -96,14 +96,14 @@ const (
 	FieldEnded      = "ended:"  // before a child's id: its outcome is in the mail
 	FieldHeard      = "heard:"  // before a child's id: a restored commit has read that it completed
 	FieldBackoff    = "backoff" // when the backoff of a step ends, if other waits may interrupt it
-	FieldHurried    = "hurried" // one backoff was skipped for them
+	FieldHurried    = "hurried" // a backoff was already skipped once for such a wait
 	FieldSlotCounts = "counts:" // before a slot: the attempts of a step that is set aside
 	FieldSlotErrors = "errors:" // before a slot: the errors of that step
 
 	FieldInbox    = "inbox"    // an attempt may have committed in a database
-	FieldFiled    = "filed"    // its pages when its message was filed, until a commit writes to the journal
-	FieldAdopted  = "adopted"  // the uid of the lost job whose receipts it takes
-	FieldRepeats  = "repeats"  // its own start was a duplicate of that job
+	FieldFiled    = "filed"    // the journal's page count when its message was queued; cleared when a commit writes to the journal
+	FieldAdopted  = "adopted"  // the uid of the lost job whose receipts are applied to this one
+	FieldRepeats  = "repeats"  // its start was a duplicate of that lost job's start
 	FieldRestored = "restored" // the starts of its id that receipts have restored
 )
 
@@ -124,10 +124,10 @@ const (
 	OutputTruncated = "truncated" // why its further chunks are dropped
 )
 
-// The fields of KeyQuota that are no job numbers.
+// The fields of KeyQuota other than job numbers.
 const (
 	QuotaTotal  = "total"  // the sum over all jobs
-	QuotaCursor = "cursor" // where a recount goes on
+	QuotaCursor = "cursor" // where a recount resumes
 )
 
 // The fields of a queue's hash meta that concern its jobs.
@@ -142,7 +142,7 @@ const (
 	MetaInbox          = "inbox"           // a reader with a database has registered
 	MetaWorkflows      = "workflows"       // such a reader has begun a workflow
 	MetaWorkflowFailed = "workflow_failed" // when a workflow last failed
-	MetaRewound        = "rewound"         // when Redis was last found to be another server
+	MetaRewound        = "rewound"         // when a change of Redis server was last detected, which may have lost writes
 )
 
 // The hidden properties of messages. Those from PropertyJournal on are added to a delivery, and never stored.

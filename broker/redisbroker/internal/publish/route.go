@@ -28,7 +28,7 @@ type Message struct {
 	shared *sharing // routing result under the latest known rules; nil: not evaluated yet
 }
 
-// size is what limits and rules count of m.
+// size is the message size that limits and rules see. It includes a body that was left out.
 func (m *Message) size() int { return m.Size() + m.omitted }
 
 // storedBytes is the body of each copy.

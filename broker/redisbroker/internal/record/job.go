@@ -9,7 +9,7 @@ import (
 	"parley/broker/redisbroker/internal/layout"
 )
 
-// WithJobOptions appends what start_job of job/jobstart.lua takes from a sender to the rest of a header. The uid must follow.
+// WithJobOptions appends the sender's options for start_job of job/jobstart.lua to the rest of a header. The caller must append the uid next.
 func WithJobOptions(rest string, m *broker.Outgoing, owner string) string {
 	add := func(name, value string) {
 		if rest[len(rest)-1] != '|' {
@@ -27,7 +27,7 @@ func WithJobOptions(rest string, m *broker.Outgoing, owner string) string {
 	return rest
 }
 
-// DecodeJobInput reads what kept_input of job/jobinput.lua returns. It returns nil without a header, and takes a nil body.
+// DecodeJobInput decodes what kept_input of job/jobinput.lua returns. It returns nil without a header. body may be nil.
 func DecodeJobInput(id, header string, body []byte) *broker.Message {
 	rest, ok := ParseRest(header)
 	if !ok {

@@ -215,7 +215,7 @@ func firstOfRow(vectors ...[]any) int64 {
 
 // verdict is a unit's settlement in the form that the turn and settle scripts take.
 type verdict struct {
-	kind                   string // C, F, or one of lazy/verdicts.lua
+	kind                   string // C: commit, F: defer, or a verdict letter listed in lazy/verdicts.lua
 	pause                  int64  // ms, −1: by the queue's settings
 	random                 string // 0…1, for the jitter of a pause
 	last, reason, describe string // the last error; of a dead letter, its reason and description

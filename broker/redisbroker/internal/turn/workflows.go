@@ -18,7 +18,7 @@ func (rc *Receiver) ReceiveWorkflows(ctx context.Context, queue string, most int
 	return rc.receive(ctx, queue, wanted{ReceiveOptions: broker.ReceiveOptions{Max: most, Wait: wait}, workflows: true})
 }
 
-// Checkpoint applies effects, of which one is an EffectJournal, if the journal is still as d has it.
+// Checkpoint applies effects, of which one is an EffectJournal, if the journal has not changed since d was read.
 func (rc *Receiver) Checkpoint(ctx context.Context, queue string, d broker.Delivery, effects []broker.Effect, output string, predicted bool) error {
 	journal := slices.IndexFunc(effects, func(e broker.Effect) bool { return e.Kind == broker.EffectJournal })
 	if journal < 0 {

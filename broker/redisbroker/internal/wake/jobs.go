@@ -7,7 +7,7 @@ import (
 
 type jobName struct{ prefix, number string }
 
-// WatchJob returns a channel that gets a value when that job has changed, and a function that ends it. Notifications can be lost.
+// WatchJob returns a channel that receives a value when the job changes, and a function that stops watching. Notifications can be lost.
 func (h *Hub) WatchJob(prefix, number string) (<-chan struct{}, func()) {
 	name, ch := jobName{prefix, number}, make(chan struct{}, 1)
 	h.mu.Lock()
@@ -23,7 +23,7 @@ func (h *Hub) WatchJob(prefix, number string) (<-chan struct{}, func()) {
 	}
 }
 
-// tellJobs takes a notification: the numbers of the jobs, joined by commas, and the prefix of their queue.
+// tellJobs wakes the watchers of the jobs in a notification, which has the job numbers, joined by commas, and the prefix of their queue.
 func (h *Hub) tellJobs(notification string) {
 	numbers, prefix, _ := strings.Cut(notification, " ")
 	h.mu.Lock()
@@ -33,7 +33,7 @@ func (h *Hub) tellJobs(notification string) {
 	}
 }
 
-// tellAllJobs is for a new subscription, before which any change may have been missed.
+// tellAllJobs wakes every watcher after a new subscription, because earlier notifications may have been missed.
 func (h *Hub) tellAllJobs() {
 	h.mu.Lock()
 	defer h.mu.Unlock()

@@ -80,7 +80,7 @@ func TestAStepWithAttemptsThatLacksAGrantParksItsJob(t *testing.T) {
 	wantToPass(t, r, `cases:
   - name: nothing is undone
     steps:
-      - {messages: [{body: limited}], want: {outcome: dead_lettered, description: "CapabilityDenied: …", timeline: [step mail failed]}}
+      - {messages: [{body: limited}], want: {outcome: dead_lettered, reason: CapabilityDenied, timeline: [step mail failed]}}
 `)
 }
 

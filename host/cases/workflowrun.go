@@ -4,7 +4,9 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 
@@ -197,6 +199,10 @@ func (j *workflowJob) deliver(ctx context.Context, unit *broker.Unit) error {
 	if m.Journal != nil {
 		m.Body = nil
 	}
+	if j.postponements > 0 { // they lengthen the next backoff
+		m.Properties = map[string]string{broker.PropertyPostponements: strconv.Itoa(j.postponements)}
+		maps.Copy(m.Properties, j.message.Properties)
+	}
 	s, _, err := j.attempt(ctx, m)
 	if err != nil {
 		return err
@@ -299,7 +305,7 @@ func (j *workflowJob) replayEnd(ctx context.Context) {
 		return replayed
 	})
 	if err != nil {
-		reason, text, _ := strings.Cut(err.Error(), ": ")
+		reason, text := workflow.ReasonOf(err)
 		j.stopped = &broker.Settlement{Verdict: broker.VerdictDeadLetter, Reason: reason, Description: text}
 	}
 }

@@ -1,7 +1,6 @@
 package workflow
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -84,7 +83,10 @@ func (d *delivery) givenOutcome(step *journal.Entry) *journal.Entry {
 		}
 	}
 	failures := d.Unit.Messages[0].DeliveryCount
-	last := failedAttempt{step: step, class: classOfReason(d.lastReason), count: failures}
+	last := failedAttempt{step: step, count: failures}
+	if d.lastReason == broker.ReasonFatalError {
+		last.class = fatalError
+	}
 	if failures == 0 || !last.consequence().throws {
 		return nil
 	}
@@ -181,7 +183,7 @@ func (d *delivery) settleFailedStep(call *Call, s broker.Settlement) broker.Sett
 	if s.Verdict == broker.VerdictPostpone && call.failure == ordinaryError {
 		return s
 	}
-	failed := call.failedAttempt(cmp.Or(call.failure, classOfReason(s.FailReason)))
+	failed := call.failedAttempt(call.failure)
 	next := failed.consequence()
 	if next.parkReason != "" {
 		return d.deadLetter(&brokenRule{next.parkReason, s.FailText})

@@ -15,17 +15,6 @@ const (
 	missingGrant               // the configuration is at fault, and the step's own work has not failed
 )
 
-// classOfReason classifies a failure by the reason that the broker stores with it.
-func classOfReason(reason string) failureClass {
-	switch reason {
-	case broker.ReasonFatalError:
-		return fatalError
-	case broker.ReasonCapabilityDenied:
-		return missingGrant
-	}
-	return ordinaryError
-}
-
 // failedAttempt is all that decides what a step's failure leads to. Postponed attempts are no failures.
 type failedAttempt struct {
 	step   *journal.Entry
@@ -49,14 +38,13 @@ func (a failedAttempt) consequence() consequence {
 	if ownLimit == 0 && a.isLost { // a step that nothing awaits must not park the job
 		ownLimit = broker.DefaultMaxDelivery
 	}
-	if a.class == missingGrant && !a.isLost { // the function would undo good work, where a grant and a retry can finish it
-		ownLimit = 0
-	}
 	switch {
 	case a.class == fatalError && a.step.Kind == journal.KindUndo: // no function is left to catch it
 		return consequence{parkReason: broker.ReasonFatalError}
 	case a.class == fatalError:
 		return consequence{throws: true, hasOwnLimit: true}
+	case a.class == missingGrant && ownLimit > 0 && !a.isLost: // a throw would undo good work, which a grant and a retry can finish
+		return consequence{parkReason: broker.ReasonCapabilityDenied}
 	case ownLimit > 0:
 		return consequence{throws: a.class == invalidResult || a.count >= ownLimit, hasOwnLimit: true}
 	case a.class == invalidResult:

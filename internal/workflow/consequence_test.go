@@ -26,8 +26,8 @@ func TestWhatAFailureLeadsTo(t *testing.T) {
 		"an invalid result, with a limit": {failedAttempt{step: limited, class: invalidResult, count: 1}, thrown},
 		"a lost step":                     {failedAttempt{step: plain, isLost: true, count: 3, queueLimit: 3}, retriedAlone},
 		"a lost step's last":              {failedAttempt{step: plain, isLost: true, count: broker.DefaultMaxDelivery}, thrown},
-		"no grant, at its own limit":      {failedAttempt{step: limited, class: missingGrant, count: 2, queueLimit: 3}, retried},
-		"no grant, at the queue's":        {failedAttempt{step: limited, class: missingGrant, count: 3, queueLimit: 3}, parked(broker.ReasonMaxDeliveryCount)},
+		"no grant, with a limit":          {failedAttempt{step: limited, class: missingGrant, count: 1}, parked(broker.ReasonCapabilityDenied)},
+		"no grant, without one":           {failedAttempt{step: plain, class: missingGrant, count: 1, queueLimit: 3}, retried},
 	} {
 		if got := c.attempt.consequence(); got != c.want {
 			t.Errorf("%s: got %+v, want %+v", name, got, c.want)

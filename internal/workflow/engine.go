@@ -268,6 +268,14 @@ func Replay(j *journal.Journal, test *Test, run func(*Call) broker.Settlement) e
 	return &brokenRule{s.FailReason, s.FailText}
 }
 
+// ReasonOf returns the dead letter's reason and description for an error of Replay.
+func ReasonOf(err error) (reason, description string) {
+	if broken, ok := errors.AsType[*brokenRule](err); ok {
+		return broken.reason, broken.text
+	}
+	return broker.ReasonHandlerError, err.Error()
+}
+
 var errNoWorkflow = &brokenRule{broker.ReasonJournalMismatch, "the job has a journal, but the handler is no workflow; deploy the workflow again, and then retry the job"}
 
 // setAsideIfInterrupted reports whether the delivery is for something else than the retry of the step, which then keeps its backoff.

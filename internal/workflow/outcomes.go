@@ -53,6 +53,18 @@ func (c *Call) rejectValue(why []byte) {
 	}
 }
 
+// LacksGrant notes that the step has failed because the plugin lacks a capability. It accepts a nil Call.
+func (c *Call) LacksGrant() {
+	if c == nil {
+		return
+	}
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if !c.over && c.failure == ordinaryError {
+		c.failure = missingGrant
+	}
+}
+
 // failedAttempt describes the call's attempt at its step.
 func (c *Call) failedAttempt(class failureClass) failedAttempt {
 	return failedAttempt{step: c.journal.Command(c.step), class: class, count: c.attempt, isLost: c.function.lostSteps[c.step]}

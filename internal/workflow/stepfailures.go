@@ -16,13 +16,15 @@ import (
 
 // class is for a failure that counts as an attempt.
 func (f *TaskFailure) class() failureClass {
-	switch f.Kind {
-	case failedFatally:
+	switch {
+	case f.Kind == failedFatally:
 		return fatalError
-	case failedInvalid:
+	case f.Kind == failedInvalid:
 		return invalidResult
+	case f.Reason == broker.ReasonCapabilityDenied:
+		return missingGrant
 	}
-	return classOfReason(f.Reason)
+	return ordinaryError
 }
 
 // consequenceOf decides what the failure of a worker's step leads to.

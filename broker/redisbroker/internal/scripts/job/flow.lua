@@ -1,6 +1,6 @@
 -- link: lazy
 -- flow: the one parser of the field flow, which record.Flow writes. Its values are separated by commas, and the last is the host's position:
--- five numbers and then parts that begin with a capital letter, each followed by a dot (internal/workflow/position.go).
+-- five numbers and then parts that begin with a capital letter, each followed by a dot (internal/workflow/journal/position.go).
 local VALUES = '^(%d*),(%a*),(%d),(%d),(%d+),(%d+),(%d+),(.*)'
 
 -- These parts of a position are for scripts. job/stepbackoff.lua explains the first four.

@@ -9,23 +9,23 @@ local START_BYTES = 9 -- the random part of a uid, and a space
 
 local function stored_origin(job)
   local created, debounced = unpack(read_fields(job, FIELD.created, FIELD.debounced))
-  return {created = created, debounced = debounced}
+  return {[FIELD.created] = created, [FIELD.debounced] = debounced}
 end
 
 -- last_start returns the time of a job's start or last debounce, and the random part of that message's uid.
 local function last_start(origin, uid)
-  local time, random = string.match(origin.debounced or '', '^(%d+) (.*)$')
-  return tonumber(time or origin.created), random or random_of(uid)
+  local time, random = string.match(origin[FIELD.debounced] or '', '^(%d+) (.*)$')
+  return tonumber(time or origin[FIELD.created]), random or random_of(uid)
 end
 
 -- is_job_of goes by random parts, since a start that comes again gets another number. A job that was debounced after the commit is another job.
 local function is_job_of(job, commit)
   if not job or job.id ~= commit.id then return false end
   local stored, has_uid = stored_origin(job), answers_to_uid(job, commit.uid)
-  if not commit.origin.created then return has_uid end
+  if not commit.origin[FIELD.created] then return has_uid end
   local time, start = last_start(stored, job.uid)
   local commit_time, commit_start = last_start(commit.origin, commit.uid)
-  return start == commit_start or has_uid and not (stored.debounced and time > commit_time)
+  return start == commit_start or has_uid and not (stored[FIELD.debounced] and time > commit_time)
 end
 
 local function find_job(c, commit)
@@ -37,7 +37,7 @@ local function find_job(c, commit)
 end
 
 local function is_older(job, commit)
-  return commit.origin.created and last_start(stored_origin(job), job.uid) <= last_start(commit.origin, commit.uid)
+  return commit.origin[FIELD.created] and last_start(stored_origin(job), job.uid) <= last_start(commit.origin, commit.uid)
 end
 
 -- take_message removes the message of a job that is not dead, and returns the rest of its header and its body. Nobody holds it.
@@ -71,8 +71,8 @@ local function new_record(c, commit, reused_number)
   local job = new_job(c, reused_number or number(c, nil))
   job.is_new = true
   move_job(c, job, 'active', FIELD.id, commit.id, FIELD.uid, job.number .. '-' .. random_of(commit.uid), FIELD.message, job.number,
-    FIELD.created, commit.origin.created or the_time_text)
-  remember(c, tonumber(commit.origin.created or the_time), {commit.id .. '|'}, {})
+    FIELD.created, commit.origin[FIELD.created] or the_time_text)
+  remember(c, tonumber(commit.origin[FIELD.created] or the_time), {commit.id .. '|'}, {})
   return job
 end
 
@@ -93,15 +93,15 @@ end
 local function note_start(c, commit)
   local current = job_with_id(c, commit.id)
   local _, start = last_start(commit.origin, commit.uid)
-  local starts = (current.restored or '') .. random_of(commit.uid) .. ' ' .. (commit.origin.debounced and start .. ' ' or '')
+  local starts = (current.restored or '') .. random_of(commit.uid) .. ' ' .. (commit.origin[FIELD.debounced] and start .. ' ' or '')
   note_used(c, commit.id, random_of(commit.uid)) -- this outlives the record
   write_job(current, FIELD.restored, sub(starts, -REMEMBERED_STARTS * START_BYTES))
 end
 
 -- is_duplicate reports whether duplicate detection would have dropped the start of job.
 local function is_duplicate(c, job, commit)
-  if not (find(c.gate, 'd', 1, true) and commit.origin.created) then return false end
-  return tonumber(stored_origin(job).created) - tonumber(commit.origin.created) < c.ddw
+  if not (find(c.gate, 'd', 1, true) and commit.origin[FIELD.created]) then return false end
+  return tonumber(stored_origin(job)[FIELD.created]) - tonumber(commit.origin[FIELD.created]) < c.ddw
 end
 
 -- repeating_job returns the job whose start came after the loss and would otherwise have been dropped. It has not run, because it waits for the receipt.
@@ -109,7 +109,7 @@ local function repeating_job(c, commit)
   local job = unfinished(job_with_id(c, commit.id))
   if not job or job.flow or is_older(job, commit) then return end
   if is_duplicate(c, job, commit) then return job end
-  local can_follow = not job.next and (job.state == 'scheduled' or stored_origin(job).debounced)
+  local can_follow = not job.next and (job.state == 'scheduled' or stored_origin(job)[FIELD.debounced])
   if commit.kind == 'begins' and not can_follow then
     write_job(job, FIELD.repeats, '1')
     return job
@@ -171,11 +171,11 @@ function job_for_receipt(c, id, kind, uid, origin, rest)
   if random_of(job.uid) ~= random_of(uid) then write_job(job, FIELD.adopted, random_of(uid)) end
   if job.is_new then
     if latest and latest.state == 'cancelled' and (is_cancelled_unseen or not is_older(latest, commit)) then inherit_cancel(job, latest) end
-    if commit.origin.created then inherit_cancel(job, evicted_cancel(c, id, tonumber(commit.origin.created))) end
+    if commit.origin[FIELD.created] then inherit_cancel(job, evicted_cancel(c, id, tonumber(commit.origin[FIELD.created]))) end
     name_by_id(c, job)
   end
   if is_restored then note_start(c, commit) end
-  if commit.origin.debounced then -- Redis may have lost only this start
+  if commit.origin[FIELD.debounced] then -- Redis may have lost only this start
     local _, start = last_start(commit.origin, uid)
     note_used(c, id, start)
   end

@@ -149,7 +149,7 @@ function store_result(c, X, uid, result)
   local field = FIELD.result
   if sub(uid, 1, 1) == ':' then field, uid = FIELD.result_type, sub(uid, 2) end
   local job = X.job or uid == '' and X.completed and X.completed[tonumber(X.applying)] or uid ~= '' and job_with_uid(c, uid)
-  local is_stored_by_turn = X.job and job.state == 'completed' and has_field(job, field) -- see receipt_handles
+  local is_stored_by_turn = X.job and job.state == 'completed' and (read_field(job, field) or '') ~= '' -- see receipt_handles
   if is_stored_by_turn then return end
   if job and (job.state == 'completed' or job.state == 'active' or job.state == 'scheduled' or job.state == 'dead' and may_have_committed(c, job)) then
     update_job(c, job, field, result, FIELD.size, grown_size(job, result))

@@ -43,6 +43,9 @@ func (j *Journal) taskSince(stamp string, fed int) Task {
 		case e.kind.isCommand():
 			calls++
 			event = TaskEvent{Type: "call", Call: calls, Kind: kindNames[e.kind], Name: e.name, Queue: e.text}
+			if e.kind == kindStep || e.kind == kindUndo {
+				event.Data = string(e.data) // the worker's fingerprint of what the step captures
+			}
 		case e.kind == kindResolved && e.command != fed:
 			event.Type, event.Data = "resolved", string(typedResult(e, j.result(e)))
 		case e.kind == kindRejected:

@@ -147,6 +147,8 @@ test-clients: tools ## the Node and Python clients: Biome, tsc, ruff, mypy, and 
 	@.ci/tools npm postgresql pyclient
 	cd clients/node && npm ci --ignore-scripts --no-audit --no-fund --silent && npm run --silent check
 	cd clients/python && export PATH=/opt/pyclient/bin:$$PATH && ruff check --quiet && ruff format --check --quiet && mypy
+	@.ci/tools pynewest
+	cd clients/python && for python in pyclient pynewest; do PYTHONPATH=src /opt/$$python/bin/pytest -q tests/test_properties.py || exit; done
 	$(GOTEST) -parallel 12 -count=1 -tags clients $(CLIENTS) ./internal/testkit/clients
 
 test-frameworks: tools ## the clients inside Django, SQLAlchemy, Jest, Prisma, Drizzle and other libraries, which it installs

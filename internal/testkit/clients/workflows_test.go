@@ -68,8 +68,14 @@ queues:
 	}
 	t.Run("python/edges", func(t *testing.T) {
 		env := []string{"PARLEY_URL=" + host.URL, "PARLEY_TOKEN=" + namespace.Token}
-		run(t, folder, env, "timeout", "300", pythonTools+"pytest", "-q", "--tb=short", "test_workflows.py")
+		run(t, folder, env, "timeout", "300", pythonTools+"pytest", "-q", "--tb=short", "test_workflows.py", "test_fidelity.py")
 	})
+	if !testing.Short() {
+		t.Run("python/newest", func(t *testing.T) {
+			env := []string{"PARLEY_URL=" + host.URL, "PARLEY_TOKEN=" + namespace.Token}
+			run(t, folder, env, "timeout", "300", "/opt/pynewest/bin/pytest", "-q", "--tb=short", "test_workflows.py")
+		})
+	}
 }
 
 func startNative(t *testing.T, options parley.Options) {

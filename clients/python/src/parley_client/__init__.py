@@ -11,7 +11,7 @@ from ._sync import Client, Job
 from ._wire import Job as JobState
 from ._wire import JobOutput, Receipt, Schedule
 from ._workflow.api import Workflow
-from ._workflow.failures import ChildCancelled, ChildFailed, StepFailed
+from ._workflow.recorded import ChildCancelled, ChildFailed, StepFailed
 from ._workflow.step import Step
 
 __all__ = [

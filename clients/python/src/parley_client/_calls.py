@@ -20,6 +20,7 @@ from ._json import JsonDefault, to_json
 from ._outgoing import JobOptions, Properties, as_batch_item, as_headers, header_value, outgoing
 from ._time import Duration, backoff, duration_text, seconds
 from ._trace import trace_headers
+from ._workflow import inputs
 from ._workflow.loop import WorkflowLoop
 
 LONG_POLL = 20  # seconds; below the read timeouts that proxies have by default
@@ -80,6 +81,7 @@ class Settings:
 
     def start_job(self, queue: str, body: object, options: Mapping[str, Any], key: str | None) -> Call:
         encoded, fields = outgoing(body, options, self.json_default, JobOptions)
+        inputs.check(body, self.json_default)
         if "message_id" in fields:
             segment(fields["message_id"])  # or the job could not be awaited
         return self._storing(Call("POST", queue_path(queue) + "/jobs", encoded, as_headers(fields)), key)
@@ -90,7 +92,7 @@ class Settings:
             raise ValueError("pass the job's id, as in id='cart-7'")
         path = f"{queue_path(queue)}/jobs/{segment(fields.pop('message_id'))}/signals/{segment(name)}/start"
         request = {"input": body} if value is None else {"input": body, "value": value}
-        return self._storing(Call("POST", path, to_json(request, self.json_default), as_headers(fields)), key)
+        return self._storing(Call("POST", path, inputs.encode(request, self.json_default), as_headers(fields)), key)
 
     def _storing(self, call: Call, key: str | None) -> Call:
         if key is None:
@@ -252,7 +254,7 @@ class JobHandle:
 
     def _signal_call(self, name: str, value: object, key: str | None, default: JsonDefault) -> Call:
         call = self._call("POST", "/signals/" + segment(name))
-        call.body = "" if value is None else to_json(value, default)
+        call.body = inputs.encode(value, default)
         return _keyed(call, key)
 
     def _seen(self, state: _wire.Job) -> _wire.Job:

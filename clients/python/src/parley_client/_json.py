@@ -15,6 +15,10 @@ JsonDefault = Callable[[Any], object] | None
 """Like the argument default of json.dumps: it converts a value, or raises TypeError."""
 
 
+def reject_constant(text: str) -> None:
+    raise ValueError(f"{text} is not JSON")
+
+
 def packages_of(value: object) -> set[str]:
     """Tells which libraries an object is from, without importing them."""
     return {kind.__module__.partition(".")[0] for kind in type(value).__mro__}
@@ -32,7 +36,7 @@ def convert_scalar(value: object) -> object:
     raise TypeError(f"Object of type {type(value).__name__} is not JSON serializable; convert it, or pass the option json_default")
 
 
-def _convert(value: Any, default: JsonDefault) -> object:
+def convert(value: Any, default: JsonDefault) -> object:
     if default:
         with contextlib.suppress(TypeError):
             return default(value)
@@ -58,11 +62,11 @@ def _with_plain_keys(value: object, default: JsonDefault) -> object:
         }
     if isinstance(value, list | tuple):
         return [_with_plain_keys(member, default) for member in value]
-    return value if isinstance(value, str | int | float | None) else _with_plain_keys(_convert(value, default), default)
+    return value if isinstance(value, str | int | float | None) else _with_plain_keys(convert(value, default), default)
 
 
 def to_json(value: object, default: JsonDefault = None) -> str:
-    encoder = json.JSONEncoder(separators=(",", ":"), allow_nan=False, ensure_ascii=False, default=lambda part: _convert(part, default))
+    encoder = json.JSONEncoder(separators=(",", ":"), allow_nan=False, ensure_ascii=False, default=lambda part: convert(part, default))
     try:
         return encoder.encode(value)
     except TypeError as error:

@@ -9,17 +9,13 @@ from typing_extensions import TypeVar
 
 from . import _wire, errors
 from ._exceptions import DeadLetter
-from ._json import JsonDefault, to_json
+from ._json import JsonDefault, reject_constant, to_json
 from ._locks import Lock
 
 Body = TypeVar("Body", default=Any)
 
 _MAX_PROGRESS_BYTES = 1024
 _JSON_TYPE = re.compile(r"application/([^;]*\+)?json\s*(;|$)")
-
-
-def reject_constant(text: str) -> None:
-    raise ValueError(f"{text} is not JSON")
 
 
 def _decode(raw: _wire.Message) -> Any:

@@ -1,3 +1,4 @@
+import math
 import queue
 import threading
 from collections.abc import Callable
@@ -10,7 +11,8 @@ from . import _django
 class Threads:
     """A growing pool. Unlike ThreadPoolExecutor's, its threads are daemons, so one that hangs cannot keep the process alive."""
 
-    def __init__(self) -> None:
+    def __init__(self, limit: float = math.inf) -> None:
+        self._limit = limit
         self._calls: queue.SimpleQueue[tuple[Callable[[], object], Future[Any]] | None] = queue.SimpleQueue()
         self._idle = threading.Semaphore(0)
         self._count = 0
@@ -21,7 +23,7 @@ class Threads:
         future.set_running_or_notify_cancel()
         if then:
             future.add_done_callback(then)
-        if not self._idle.acquire(blocking=False):
+        if not self._idle.acquire(blocking=False) and self._count < self._limit:
             self._count += 1
             threading.Thread(target=self._thread, name=f"parley handler {self._count}", daemon=True).start()
         self._calls.put((function, future))

@@ -4,7 +4,7 @@ from collections.abc import Iterator, Mapping
 from contextlib import contextmanager
 
 try:
-    from opentelemetry import context, propagate
+    from opentelemetry import context, propagate, trace
 
     _INSTALLED = True
 except ImportError:
@@ -29,6 +29,22 @@ def in_trace_of(properties: Mapping[str, object], traceparent: str | None) -> It
     if traceparent:
         properties = {**properties, "traceparent": traceparent}
     token = context.attach(propagate.extract({name: str(properties[name]) for name in _W3C_HEADERS if name in properties}))
+    try:
+        yield
+    finally:
+        context.detach(token)
+
+
+@contextmanager
+def in_trace_of_step(traceparent: str | None) -> Iterator[None]:
+    """Keeps the baggage of the workflow's function, and a span that it has opened. Otherwise it enters the span of the attempt."""
+    span = trace.get_current_span().get_span_context() if _INSTALLED else None
+    if not span or not traceparent or (span.is_valid and not span.is_remote):
+        yield
+        return
+    token = context.attach(
+        propagate.extract({"traceparent": traceparent, "tracestate": span.trace_state.to_header()}, context.get_current())
+    )
     try:
         yield
     finally:

@@ -2,6 +2,7 @@
 
 import contextlib
 import contextvars
+import functools
 import inspect
 import json
 import logging
@@ -17,7 +18,9 @@ from typing_extensions import Required, TypedDict, TypeVar, Unpack
 from .. import _wire
 from .._outgoing import Properties, outgoing
 from .._time import Duration
-from .closures import Closures
+from .advice import advise
+from .captures import Program
+from .closures import Closures, variables_of
 from .failures import milliseconds
 from .interest import Outcome
 from .run import NO_TIMEOUT, Run, describe
@@ -91,6 +94,24 @@ def _step_options(given: Mapping[str, Any]) -> dict[str, Any]:
     return options
 
 
+def _check_wrapped(wrapper: Any, given: int = 0) -> None:
+    """*args does not tell whether to pass the step. It is passed unless a function inside could take it for an optional argument."""
+    while isinstance(wrapper, functools.partial) or inspect.ismethod(wrapper):
+        if isinstance(wrapper, functools.partial):
+            wrapper, given = wrapper.func, given + len(wrapper.args)
+        else:
+            wrapper, given = wrapper.__func__, given + 1
+    functions, needs = [wrapper], []
+    for function in functions:
+        inner = [*variables_of(function).values(), *getattr(function, "__dict__", {}).values()]
+        functions += [each for each in inner if inspect.isroutine(each) and each not in functions]
+        if function is not wrapper and not inspect.isbuiltin(function):
+            positional = [each for each in signature_of(function).parameters.values() if each.kind < each.VAR_POSITIONAL]
+            needs.append([each.default is each.empty for each in positional[given : given + 1]])
+    if needs and ([False] in needs or [True] not in needs):
+        raise TypeError("a decorator hides whether the body takes the step; add functools.wraps to it, or write lambda: body()")
+
+
 def _inspect_body(body: Callable[..., object]) -> tuple[bool, Any]:
     """Returns whether it takes the step, and the type of its result. The parameter of lambda item=item: … is not for the step."""
     if inspect.iscoroutine(body):
@@ -102,10 +123,14 @@ def _inspect_body(body: Callable[..., object]) -> tuple[bool, Any]:
     except ValueError:  # a built-in, such as time.time
         return False, Any
     for arguments in (), (None,):
-        with contextlib.suppress(TypeError):
+        try:
             signature.bind(*arguments)
-            is_wrapper = any(parameter.kind is parameter.VAR_POSITIONAL for parameter in signature.parameters.values())
-            return bool(arguments) or is_wrapper, type_of(signature.return_annotation, body)
+        except TypeError:
+            continue
+        is_wrapper = any(parameter.kind is parameter.VAR_POSITIONAL for parameter in signature.parameters.values())
+        if is_wrapper and not arguments:
+            _check_wrapped(body)
+        return bool(arguments) or is_wrapper, type_of(signature.return_annotation, body)
     raise TypeError("the body takes only the step; bind other arguments with a lambda or functools.partial")
 
 
@@ -123,7 +148,7 @@ class Workflow:
     what it awaits. A call begins when it is made, and returns a future.
     """
 
-    def __init__(self, run: Run, id: str, message_type: str) -> None:
+    def __init__(self, run: Run, id: str, message_type: str, program: Program) -> None:
         self.id = id
         """The job's id."""
         self.type = message_type
@@ -132,6 +157,7 @@ class Workflow:
         """Drops the lines of a replay."""
         self.logger.run = self._run = run
         self._closures = Closures()
+        self._program = program
 
     @overload
     def step(self, name: str, body: _Body[Awaitable[_Value]], **options: Unpack[StepOptions]) -> Outcome[_Value]: ...
@@ -190,7 +216,7 @@ class Workflow:
                 "properties": properties | {key: json.dumps(value) for key, value in typed.items()},
                 "property_types": {key: _PROPERTY_TYPES[type(value)] for key, value in typed.items()},
             }
-        call["data"] = self._run.encode(input)
+        call["data"] = self._run.encode(input, is_input=True)
         return self._run.issue(call, returns)
 
     def changed(self, label: str) -> bool:
@@ -201,7 +227,7 @@ class Workflow:
     def restart(self, input: object = None) -> Outcome[NoReturn]:
         """Begins again with that input and an empty journal. Await it; it never returns."""
         self._run.check_caller()
-        return self._run.issue({"kind": "restart", "data": self._run.encode(input)})
+        return self._run.issue({"kind": "restart", "data": self._run.encode(input, is_input=True)})
 
     def now(self) -> datetime:
         """The time of the last outcome, in UTC. It is the same in every replay. Inside a step it is the real time."""
@@ -225,6 +251,7 @@ class Workflow:
             call["name"] = call["name"].encode().decode()  # of a str Enum, the value
             if "queue" in call:
                 call["queue"] = call["queue"].encode().decode()
+            advise(call["kind"])
             yield call
         except (TypeError, ValueError) as error:
             raise self._run.invalid(f"{describe(call)}: {error}") from None
@@ -240,6 +267,7 @@ class Workflow:
             call["options"] = _step_options(options)
             takes_step, annotated = _inspect_body(function)
             function = self._closures.bind(function, is_undo)
+        call["data"] = self._program.fingerprint(function, self.id)
         returns = options.get("returns") or annotated
         body = Body(call["name"], describe(call), function, takes_step, is_undo, returns, call["options"], contextvars.copy_context())
         return self._run.issue(call, returns, body)

@@ -12,9 +12,10 @@ from typing import Any
 from .. import _django, _wire
 from .._locks import clip, log
 from .._threads import Threads
-from .._trace import in_trace_of
+from .._trace import in_trace_of_step
 from . import results
 from .failures import failure_of
+from .recorded import timeout_cause
 from .step import Body, Step
 
 _CLEANUP_TIME = 1  # for an async body that has timed out
@@ -79,7 +80,8 @@ class StepAttempt:
         running = asyncio.create_task(self._run_body())
         await asyncio.wait([running], timeout=timeout and timeout / 1000)
         if not running.done():
-            self.abort({"kind": "error", "reason": "DeadlineExceeded", "message": f"the step took longer than its timeout of {timeout} ms"})
+            message = f"the step took longer than its timeout of {timeout} ms"
+            self.abort({"kind": "error", "reason": "DeadlineExceeded", "message": message, "cause": timeout_cause(message)})
             if self._is_async:
                 await asyncio.wait([running], timeout=_CLEANUP_TIME)
         self.step._has_ended = True
@@ -102,7 +104,7 @@ class StepAttempt:
         return self.body.function(self.step) if self.body.takes_step else self.body.function()
 
     def _in_trace(self) -> contextlib.AbstractContextManager[None]:
-        return in_trace_of(self._job.get("properties", {}), self._job.get("traceparent"))
+        return in_trace_of_step(self._job.get("traceparent"))
 
     def _call_in_thread(self) -> _Ending | Awaitable[object]:
         try:
@@ -145,7 +147,7 @@ class StepAttempt:
 
     def _returned(self, value: object) -> _Ending:
         try:
-            return results.encode(value, self.body.returns, self.step._json_default, self.body.description)
+            return results.encode(value, self.body.returns, self.step._json_default)
         except Exception as error:
             return "" if self.body.is_undo else {"kind": "invalid", "message": clip(error)}  # only the timeline shows an undo's result
 

@@ -7,8 +7,10 @@ from typing import Any, TypedDict
 
 from .. import _wire
 from .._json import JsonDefault
+from .._trace import in_trace_of
 from . import values
 from .api import Workflow
+from .captures import Program
 from .run import Run
 
 _Function = Callable[[Workflow, Any], Awaitable[object]] | Callable[[Workflow], Awaitable[object]]
@@ -39,6 +41,7 @@ class _Definition:
         except TypeError:
             raise TypeError(f"a workflow takes w and one input, but {function!r} takes {signature}") from None
         self._function = function
+        self.program = Program(function)
         self._input_type = values.type_of(positional[1].annotation, function) if len(positional) > 1 else Any
         self._has_default = len(positional) > 1 and positional[1].default is not signature.empty
 
@@ -46,7 +49,8 @@ class _Definition:
         if not self._takes_input or (self._has_default and data in ("", "null")):
             return self._function(w)
         try:
-            value = values.restore(values.parse(data, is_input=True), self._input_type)
+            with values.rejecting_ties(not run.is_replaying):
+                value = values.restore(values.parse(data, is_input=True), self._input_type)
         except Exception as error:
             raise run.invalid(f"the job's input does not fit the workflow: {error}; start the job again with a corrected body") from None
         return self._function(w, value)
@@ -64,9 +68,13 @@ class Definitions:
     def new_run(self, job: _wire.Task) -> Run:
         id, message_type = job["id"], job["type"]
         key = message_type if message_type in self._by_type else "*"
-        run = Run(
-            id, lambda run, data: self._by_type[key].start(run, Workflow(run, id, message_type), data), self._context, self._json_default
-        )
+
+        async def start(run: Run, data: str) -> object:
+            definition = self._by_type[key]
+            with in_trace_of(job.get("properties", {}), job.get("traceparent")):
+                return await definition.start(run, Workflow(run, id, message_type, definition.program), data)
+
+        run = Run(id, start, self._context, self._json_default)
         if key not in self._by_type:
             remedy = f"add one, or send one of these types: {', '.join(sorted(self._by_type))}"
             message = f'no handler for the message type "{message_type}"; {remedy}'

@@ -69,7 +69,7 @@ class Delivery:
 
     def drop_run(self) -> None:
         if self.run:
-            self._worker.executors.threads.submit(self.run.close)
+            self._worker.lanes.drop(self.run)
         self.run = None
 
     def _interrupted(self) -> None:
@@ -91,7 +91,7 @@ class Delivery:
         if all(event["type"] == "call" for event in task.get("events", [])):
             run.advance(task)  # none of the user's code runs
         else:
-            await self._worker.executors.in_thread(lambda: run.advance(task))
+            await self._worker.lanes.call(run, lambda: run.advance(task))
         if self._imposed_failure:
             run.fail(self._imposed_failure)
         return run
@@ -163,7 +163,7 @@ class Delivery:
             may_feed = self._task.get("may_feed") and run.stamp != self._rejected_stamp
             if may_feed and "failure" not in result and not run.failure and not run.unconfirmed:
                 event: _wire.TaskEvent = {"type": "resolved", "call": result["call"], "time": result["time"], "data": result["data"]}
-                await self._worker.executors.in_thread(lambda: run.feed(event))
+                await self._worker.lanes.call(run, lambda: run.feed(event))
                 result["fed"] = True
         if run.failure:
             reply["failure"] = run.failure.copy()

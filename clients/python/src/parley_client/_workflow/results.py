@@ -1,118 +1,124 @@
-"""A lambda has no annotation, so a step's result that is not plain JSON is stored with the names of its types.
+"""How a step's result is stored. Before it commits, it is decoded and compared with the original.
 
-A shape is None for plain JSON, the name of a class, or a container's kind followed by the shapes of its members, which repeat.
+    JSON                                                      read by the step's annotation, if it has one
+    {"$python":names,"value":JSON}                            without an annotation; a record is built by its constructor
+    {"$python":[shape, own JSON?],"$python":names,"value":JSON}   see shapes.py
+
+Workers of earlier releases accept only those two members, and of a repeated one they read the last. So they can share a job with this one.
 """
 
 import contextlib
-import dataclasses
-import functools
-import importlib
-import itertools
 import json
-import sys
+import types
 import typing
-from datetime import date, time, timedelta
-from decimal import Decimal
-from enum import Enum
-from pathlib import Path, PurePath
+from collections.abc import Iterator, Mapping
 from typing import Any
-from uuid import UUID
 
-from .._json import JsonDefault
-from .._locks import log
-from . import values
+from typing_extensions import is_typeddict
+
+from .._json import JsonDefault, to_json
+from . import shapes, values
+from .classes import aliased_by, is_data, name_of
+from .sameness import Comparison
 
 _PREFIX = '{"$python":'
-
-
-class MissingClass(Exception):
-    pass
+_DECODER = json.JSONDecoder()
 
 
 def _is_vague(kind: Any) -> bool:
     return kind in (Any, object, dict, list, tuple) or any(map(_is_vague, typing.get_args(kind)))
 
 
-def _is_data(kind: object) -> bool:
-    """A journal can construct only these."""
-    if not isinstance(kind, type):
-        return False
-    is_record = (
-        dataclasses.is_dataclass(kind) or hasattr(kind, "model_validate_json") or (issubclass(kind, tuple) and hasattr(kind, "_fields"))
-    )
-    return is_record or kind in (int, float, bool) or issubclass(kind, UUID | Decimal | PurePath | date | time | timedelta | Enum)
-
-
-def _main_module_name() -> str:
-    """The name by which a test imports the worker's script."""
-    main = sys.modules["__main__"]
-    return main.__spec__.name if main.__spec__ else Path(getattr(main, "__file__", "__main__")).stem
-
-
-def _name_of(value: object) -> str | None:
-    if isinstance(value, PurePath):  # its module differs between Python versions
-        return "pathlib:Path" if isinstance(value, Path) else "pathlib:PurePath"
-    kind = UUID if isinstance(value, UUID) else type(value)  # database drivers have their own
-    module = _main_module_name() if kind.__module__ == "__main__" else kind.__module__
-    return f"{module}:{kind.__qualname__}" if _is_data(kind) else None
-
-
-def _class_named(name: str) -> Any:
-    """Imports only parts of a package that the program has loaded, which a library may do lazily."""
-    module, _, path = name.partition(":")
-    found: object = sys.modules.get("__main__" if module == _main_module_name() else module)
-    with contextlib.suppress(ImportError, AttributeError):
-        if not found and module.partition(".")[0] in sys.modules and "__" not in module:
-            found = importlib.import_module(module)
-        if _is_data(kind := functools.reduce(getattr, path.split("."), found)):
-            return kind
-    raise MissingClass(f"the class {name} is not loaded; import it at the top of the module, or name the result's type with returns=")
-
-
-def _shape_of(value: object) -> Any:
+def _names_in(value: object) -> Any:
+    """The part of the shapes that earlier releases know."""
     members: list[Any]
     if value is None or type(value) in (str, int, float, bool):
         return None
     if isinstance(value, dict):
-        kind, members = "dict", [[_name_of(key), _shape_of(member)] for key, member in value.items()]
+        kind, members = "dict", [[name_of(type(key)), _names_in(member)] for key, member in value.items()]
     elif isinstance(value, list | tuple) and not hasattr(value, "_fields"):
-        kind, members = "list" if isinstance(value, list) else "tuple", [_shape_of(member) for member in value]
+        kind, members = "list" if isinstance(value, list) else "tuple", [_names_in(member) for member in value]
     else:
-        return _name_of(value)
+        return name_of(type(value))
     if kind != "tuple" and all(member in (None, [None, None]) for member in members):
         return None
     return [kind, *(members[:1] if all(member == members[0] for member in members) else members)]
 
 
-def _reshape(value: Any, shape: Any) -> Any:
-    if not isinstance(shape, list):
-        return values.restore(value, _class_named(shape)) if shape else value
-    kind, *members = shape
-    if kind == "dict":
-        return {
-            values.restore_key(key, key_name and _class_named(key_name)): _reshape(value[key], member)
-            for key, (key_name, member) in zip(value, itertools.cycle(members))
-        }
-    items = map(_reshape, value, itertools.cycle(members))
-    return tuple(items) if kind == "tuple" else list(items)
+def _fits(value: Any, kind: Any) -> bool:
+    """False if the annotation asks for a conversion, as returns=Order does for a dict. No class is converted into another."""
+    origin, arguments = typing.get_origin(kind) or kind, typing.get_args(kind)
+    if value is None or origin in (Any, object, int, float, bool):
+        return value is None or origin in (Any, object) or not isinstance(value, str | list | dict)
+    if origin in (typing.Union, types.UnionType):
+        return any(_fits(value, member) for member in arguments)
+    if origin is typing.Literal:
+        return value in arguments
+    if inner := arguments[0] if origin is typing.Annotated else aliased_by(kind):
+        return _fits(value, inner)
+    if is_typeddict(origin):
+        return isinstance(value, dict) and all(_fits(member, values.field_types(origin).get(key, Any)) for key, member in value.items())
+    if not isinstance(origin, type) or getattr(origin, "_is_protocol", False):
+        return True
+    if is_data(origin) or not isinstance(value, origin):
+        return is_data(origin) and is_data(type(value)) and type(value) not in (int, float, bool)
+    first, second, *_ = *arguments, Any, Any
+    if isinstance(value, Mapping):
+        return all(_fits(key, first) and _fits(member, second) for key, member in value.items())
+    if isinstance(value, tuple) and origin is tuple and arguments and ... not in arguments:
+        return all(map(_fits, value, arguments))
+    return not isinstance(value, list | tuple) or all(_fits(member, first) for member in value)
 
 
-def encode(value: object, declared: Any, default: JsonDefault, step: str) -> str:
+def _forms(value: object, default: JsonDefault, inferred: str, rest: str) -> Iterator[tuple[str, bool]]:
+    """Yields the ways to store the value, best first, each with whether it may convert a class."""
+    plain, shape = shapes.split(value, default)
+    shape_text = to_json(shape) if shape else "null"
+    has_records = '["record",' in shape_text
+    for converts in False, True:
+        if not has_records:
+            yield inferred, converts
+        yield f'{_PREFIX}[{shape_text}],"$python":{rest}', converts
+        yield f'{_PREFIX}[{shape_text},{to_json(plain)}],"$python":{rest}', converts
+        if has_records and not converts:
+            yield inferred, converts  # a constructor can rebuild what no shape describes, such as a private attribute
+
+
+def encode(value: object, declared: Any, default: JsonDefault) -> str:
     data = values.encode(value, default)
-    shape = _shape_of(value) if _is_vague(declared) else None
+    if not data:
+        return data
+    names = _names_in(value) if _is_vague(declared) else None
+    rest = f'{to_json(names) if names else "null"},"value":{data}}}'
+    inferred = _PREFIX + rest if names or data.startswith(_PREFIX) else data
+    if not _fits(value, declared):
+        with contextlib.suppress(Exception), values.rejecting_ties():
+            decode(inferred, declared)
+            return inferred
+    problem: Exception | None = None
     try:
-        if shape:
-            _reshape(json.loads(data), shape)
-    except Exception as error:  # the step's work is done, and the function may not need the value
-        log.warning("the workflow gets the result of %s as plain JSON: %s", step, error)
-        shape = None
-    return f'{_PREFIX}{json.dumps(shape, separators=(",", ":"))},"value":{data}}}' if shape or data.startswith(_PREFIX) else data
+        for form, converts in _forms(value, default, inferred, rest):
+            try:
+                Comparison(converts, default=default).check(value, decode(form, declared), "result")
+                return form
+            except Exception as error:
+                problem = error
+    except Exception as error:  # it has no shape, but its constructor may rebuild it
+        problem = error
+        with contextlib.suppress(Exception):
+            Comparison(True, default=default).check(value, decode(inferred, declared), "result")
+            return inferred
+    raise TypeError(f"{problem}; return plain data in its place")
 
 
 def decode(data: str, declared: Any) -> Any:
-    value, shape = values.parse(data), None
+    value, names = values.parse(data), None
     if data.startswith(_PREFIX):
-        shape, value = value.values()
-    if shape and _is_vague(declared):
-        return _reshape(value, shape)
+        names, value = value.values()
+        first, end = _DECODER.raw_decode(data, len(_PREFIX))
+        if data.startswith(',"$python":', end):
+            shape, *own = first
+            return shapes.join(own[0] if own else value, shape, declared)
+    if names and _is_vague(declared):
+        return shapes.join(value, names)
     return None if value is None else values.restore(value, declared)

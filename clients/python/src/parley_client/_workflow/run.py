@@ -11,13 +11,16 @@ from pathlib import Path
 from typing import Any
 
 from .. import _wire
+from .._cause import leaves
 from .._exceptions import DeadLetter
 from .._json import JsonDefault
-from .._locks import clip
-from . import results, values
-from .failures import encode_cause, failure_of, is_bug, leaves, milliseconds, recorded_failure
+from .._locks import clip, log
+from . import captures, inputs, results, values
+from .classes import MissingClass
+from .failures import encode_cause, failure_of, is_bug, milliseconds
 from .interest import ChildOutcome, Outcome, held_up_by, is_cancelling, is_lost
 from .loop import SHARED_STATE, WorkflowLoop
+from .recorded import recorded_failure
 from .step import Body
 
 NO_TIMEOUT = -1
@@ -156,9 +159,10 @@ class Run:
             return self._loop.create_future()
         return self.issue({"kind": "sleep", "name": "asyncio", "number": milliseconds("delay", max(delay, 0))})
 
-    def encode(self, value: object) -> str:
+    def encode(self, value: object, is_input: bool = False) -> str:
         try:
-            return values.encode(value, self.json_default)
+            encode = inputs.encode if is_input and not self.is_replaying else values.encode
+            return encode(value, self.json_default)
         except Exception as error:
             raise self.invalid(str(error), "InvalidResult") from error
 
@@ -206,6 +210,14 @@ class Run:
             self.fail(
                 {"kind": "mismatch", "message": f"call {recorded['call']} in the journal is {describe(recorded)}, but the code {now}"}
             )
+        elif made["kind"] in ("step", "undo") and (change := captures.change(recorded.get("data", ""), made["data"])):
+            message = (
+                f"call {recorded['call']}, {describe(made)}, captures other {change} than in the first run, although the code is the same"
+            )
+            if change == captures.TIMES:
+                log.warning("%s; use w.now(), or read the clock in a step", message)
+            else:
+                self.fail({"kind": "mismatch", "message": message + "; outside steps, sort a set, and use w.uuid() and w.random()"})
 
     def _begin(self, event: _wire.TaskEvent) -> None:
         self.random.seed(event["seed"])
@@ -246,9 +258,12 @@ class Run:
             if pending.call["kind"] == "step":
                 value = results.decode(data, pending.returns)
             elif (value := values.parse(data or ("true" if is_signal else ""))) is not None:
-                value = values.restore(value, pending.returns)
+                with values.rejecting_ties(not self.is_replaying):
+                    value = values.restore(value, pending.returns)
             pending.outcome.set_result(value)
-        except results.MissingClass as missing:
+        except values.Tie as tie:
+            self.fail({"kind": "invalid", "message": f"the value of {describe(pending.call)}: {tie}"})
+        except MissingClass as missing:
             self.fail({"kind": "mismatch", "message": f"the result of {describe(pending.call)}: {missing}"})
         except Exception as cause:
             error = TypeError(f"the value of {describe(pending.call)} does not fit {pending.returns}: {cause}")

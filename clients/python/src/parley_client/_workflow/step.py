@@ -13,6 +13,7 @@ from .._locks import Lock
 from .._message import set_progress
 from .._outgoing import MessageOptions, as_batch_item
 from .._output import OutputWriter
+from . import inputs
 from .values import encode
 
 
@@ -54,7 +55,7 @@ class Step:
 
     def signal(self, queue: str, id: str | UUID, name: str, value: object = None) -> None:
         """Signals a job. The signal waits an hour for a job that does not exist yet."""
-        self._add({"kind": "signal", "queue": queue, "id": str(id), "name": name, "data": encode(value, self._json_default)})
+        self._add({"kind": "signal", "queue": queue, "id": str(id), "name": name, "data": inputs.encode(value, self._json_default)})
 
     def cancel(self, queue: str, id: str | UUID) -> None:
         """Cancels a job."""

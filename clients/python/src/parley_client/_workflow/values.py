@@ -1,6 +1,7 @@
 """Values reach a workflow's function as JSON, in the first run as in a replay. Its annotations turn them back into objects."""
 
 import contextlib
+import contextvars
 import dataclasses
 import functools
 import inspect
@@ -9,7 +10,7 @@ import re
 import sys
 import types
 import typing
-from collections.abc import Awaitable, Callable, Collection, Coroutine, Mapping
+from collections.abc import Awaitable, Callable, Collection, Coroutine, Iterator, Mapping
 from datetime import date, time, timedelta
 from decimal import Decimal
 from enum import Enum
@@ -19,8 +20,8 @@ from uuid import UUID
 
 from typing_extensions import get_type_hints, is_typeddict
 
-from .._json import JsonDefault, to_json
-from .._message import reject_constant
+from .._json import JsonDefault, reject_constant, to_json
+from .classes import aliased_by, is_record
 
 _LOOKS_LIKE_JSON = re.compile(
     r"""\s*(?:(?:`{3,}|~{3,})\s*(?:json\w*|js|javascript)?\s*|["'`\u2018\u201c]|\ufffd*\0?)[\[{]""", re.IGNORECASE
@@ -29,6 +30,23 @@ _LOOKS_LIKE_JSON = re.compile(
 
 # From Python 3.14 on, reading annotations evaluates them, and only this format tolerates an undefined name.
 _FORWARD_REFERENCES: dict[str, Any] = {"format": 3} if sys.version_info >= (3, 14) else {}
+
+
+_rejects_ties = contextvars.ContextVar("rejects_ties", default=False)
+
+
+class Tie(Exception):
+    """A value fits two classes of a union equally well."""
+
+
+@contextlib.contextmanager
+def rejecting_ties(enabled: bool = True) -> Iterator[None]:
+    """Otherwise the first class wins, as it did when an older journal was written."""
+    token = _rejects_ties.set(enabled)
+    try:
+        yield
+    finally:
+        _rejects_ties.reset(token)
 
 
 def signature_of(function: Callable[..., object]) -> inspect.Signature:
@@ -70,7 +88,7 @@ def type_of(annotation: object, function: Callable[..., object]) -> Any:
 
 
 @functools.lru_cache(maxsize=1024)
-def _field_types(kind: type) -> dict[str, Any]:
+def field_types(kind: type) -> dict[str, Any]:
     return {
         name: _resolve(annotation, getattr(sys.modules.get(base.__module__), "__dict__", {}) | {base.__name__: base})
         for base in reversed(kind.__mro__)
@@ -97,7 +115,7 @@ def restore(value: Any, kind: Any, exact: bool = False) -> Any:
             raise ValueError(f"expected one of {arguments}")
         return choices[0] if choices else value
     if not isinstance(origin, type):
-        aliased = getattr(kind, "__supertype__", None) or getattr(kind, "__value__", None)
+        aliased = aliased_by(kind)
         return restore(value, aliased, exact) if aliased else value
     if origin in (str, int, float, bool, types.NoneType):
         return _expect(value, origin, int if origin is float else origin) if exact else value
@@ -109,13 +127,25 @@ def _restore_union(value: Any, members: tuple[Any, ...], exact: bool) -> Any:
         return value
 
     def unknown_fields(member: Any) -> int:
-        return len(value.keys() - _field_types(member).keys()) if isinstance(value, dict) and isinstance(member, type) else 0
+        return len(value.keys() - field_types(member).keys()) if isinstance(value, dict) and isinstance(member, type) else 0
 
     candidates = sorted((member for member in members if member is not types.NoneType), key=unknown_fields)
-    for member in candidates:
-        with contextlib.suppress(TypeError, ValueError, ArithmeticError):
-            return restore(value, member, exact=True)
+
+    def fitting() -> Iterator[Any]:
+        for member in candidates:
+            with contextlib.suppress(TypeError, ValueError, ArithmeticError):
+                yield restore(value, member, exact=True)
+
+    for first in (fits := fitting()):
+        for other in fits if _rejects_ties.get() and is_record(type(first)) else ():
+            if type(other) is not type(first) and is_record(type(other)) and _field_names(other) == _field_names(first):
+                raise Tie(f"it fits both {type(first).__name__} and {type(other).__name__}; add a Literal field to each")
+        return first
     return restore(value, candidates[0], exact)
+
+
+def _field_names(record: Any) -> set[str]:
+    return set(field_types(record.__class__))
 
 
 def _restore_instance(value: Any, kind: Any, arguments: tuple[Any, ...], exact: bool) -> Any:
@@ -132,7 +162,7 @@ def _restore_instance(value: Any, kind: Any, arguments: tuple[Any, ...], exact: 
     if issubclass(kind, timedelta):
         return kind(seconds=value)
     if issubclass(kind, tuple) and hasattr(kind, "_fields"):
-        kinds = [_field_types(kind).get(name, Any) for name in kind._fields]
+        kinds = [field_types(kind).get(name, Any) for name in kind._fields]
         return kind(*map(restore, _expect(value, list), kinds))
     if kind is tuple and arguments and arguments[-1] is not ...:
         return tuple(restore(item, each, exact) for item, each in zip(_expect(value, list), arguments, strict=True))
@@ -155,7 +185,7 @@ def _restore_record(value: dict[str, Any], kind: Any, arguments: tuple[Any, ...]
     """A dataclass ignores members that it no longer has, so that old journals replay."""
     variables = dict(zip(getattr(kind, "__parameters__", ()), arguments, strict=False))
     members = dict(value)
-    for name, field_type in _field_types(kind).items():
+    for name, field_type in field_types(kind).items():
         if variables and typing.get_origin(field_type) and (parameters := getattr(field_type, "__parameters__", ())):
             field_type = field_type[tuple(variables.get(parameter, Any) for parameter in parameters)]
         if value.get(name) is not None:

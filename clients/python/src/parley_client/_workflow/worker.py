@@ -1,5 +1,6 @@
 import asyncio
 import logging
+import sys
 from typing import Any
 
 from .. import _wire
@@ -13,10 +14,18 @@ from .clock import BrokerClock
 from .definitions import Definitions, Functions
 from .delivery import Delivery
 from .failures import milliseconds
+from .lanes import Lanes
 from .run import Run
 
 _MAX_PARALLEL_STEPS = 100
 _MAX_SUSPENDED = 1000
+
+
+def _reject_green_threads() -> None:
+    """asyncio has one running loop for each real thread, and the worker needs several."""
+    gevent, eventlet = sys.modules.get("gevent.monkey"), sys.modules.get("eventlet.patcher")
+    if (gevent and gevent.is_module_patched("threading")) or (eventlet and eventlet.is_monkey_patched("thread")):
+        raise RuntimeError("a workflow worker needs real threads; run it in a process that gevent or eventlet has not patched")
 
 
 class WorkflowWorker(Worker):
@@ -36,11 +45,13 @@ class WorkflowWorker(Worker):
         super().__init__(settings, queue, concurrency, drain_timeout)
         if type(parallel_steps) is not int or not 1 <= parallel_steps <= _MAX_PARALLEL_STEPS:
             raise ValueError(f"parallel_steps must be an integer from 1 to {_MAX_PARALLEL_STEPS}, got {parallel_steps!r}")
+        _reject_green_threads()
         self.parallel_steps = parallel_steps
         self.mismatch_grace = milliseconds("mismatch_grace", mismatch_grace)
         self.definitions = Definitions(functions, settings.json_default)
         self.clock = BrokerClock()
         self.executors = Executors(loop)
+        self.lanes = Lanes(concurrency)
         self._suspended: dict[str, Run] = {}  # by uid, oldest first
         self._deliveries: set[asyncio.Task[None]] = set()
 
@@ -58,7 +69,8 @@ class WorkflowWorker(Worker):
     def _close(self) -> None:
         self.executors.close()
         while self._suspended:
-            self._suspended.popitem()[1].close()
+            self.lanes.drop(self._suspended.popitem()[1])
+        self.lanes.close()
 
     async def _deliver(self, job: _wire.Task, lock: Lock) -> None:
         delivery = Delivery(self, job, lock, self._suspended.pop(job["uid"], None))
@@ -84,5 +96,5 @@ class WorkflowWorker(Worker):
         if len(self._suspended) >= _MAX_SUSPENDED:
             evicted = self._suspended.pop(next(iter(self._suspended)))
         if evicted:
-            self.executors.threads.submit(evicted.close)
+            self.lanes.drop(evicted)
         self._suspended[uid] = run

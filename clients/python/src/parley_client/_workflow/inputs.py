@@ -1,0 +1,34 @@
+"""An input or a signal is plain JSON, since any runtime may read it. So its sender checks that each record can be read back from that."""
+
+import contextlib
+import json
+from collections.abc import Mapping
+
+from .._json import JsonDefault, to_json
+from . import values
+from .classes import is_record
+from .sameness import Comparison
+
+
+def check(value: object, default: JsonDefault) -> None:
+    kind = type(value)
+    if isinstance(value, Mapping | list | tuple):
+        for member in value.values() if isinstance(value, Mapping) else value:
+            check(member, default)
+    elif is_record(kind):
+        if default:
+            with contextlib.suppress(TypeError):
+                default(value)
+                return  # the caller has chosen another form
+        plain = json.loads(to_json(value, default))
+        try:
+            got = values.restore(plain, kind)
+            Comparison(allows_conversions=True, is_input=True, default=default).check(value, got, kind.__name__)
+        except Exception as error:
+            raise TypeError(f"a {kind.__name__} does not survive JSON: {error}; change the field, or send a dict") from None
+
+
+def encode(value: object, default: JsonDefault) -> str:
+    data = values.encode(value, default)  # first, since it rejects a circular value
+    check(value, default)
+    return data

@@ -1,0 +1,34 @@
+//go:build compat
+
+package compat
+
+import (
+	"bytes"
+	"fmt"
+	"os"
+	"testing"
+)
+
+// TestPythonWorkersShareAJob passes one job between the workers of the release and the current ones, so that each replays what the other wrote.
+func TestPythonWorkersShareAJob(t *testing.T) {
+	t.Parallel()
+	old, now := pair(t, fifth)
+	old.apply("queues: [{name: orders, jobs: {}}]")
+	old.run("job start orders --id values --body {}")
+	token, want := old.run("token create app --role manage").get("token"), ""
+	for round, turn := range []struct {
+		client *build
+		host   cli
+	}{{fifth, old}, {current, old}, {fifth, now}, {current, now}} {
+		worker, address := clientProgram(t, "python", turn.client, "values"), freeAddress(t)
+		stop := turn.host.serve(fmt.Sprintf("host: {api: {listen: %q}}", address))
+		var stderr bytes.Buffer
+		worker.Env = append(os.Environ(), "PARLEY_URL=http://"+address, "PARLEY_TOKEN="+token, fmt.Sprint("ROUND=", round))
+		worker.Stderr = &stderr
+		out, err := worker.Output()
+		stop()
+		if want += fmt.Sprintln(round, "True True 3"); err != nil || string(out) != want {
+			t.Fatalf("the worker of %s printed %q, want %q: %v: %s", turn.client.name, out, want, err, &stderr)
+		}
+	}
+}

@@ -99,6 +99,11 @@ def test_a_result_that_would_change_names_its_field(name: str) -> None:
     assert "InvalidResult" in shown and f"result[0].{name}" in shown and "hunter2" not in shown
 
 
+def test_a_result_that_does_not_fit_its_annotation_is_rejected() -> None:
+    with pytest.raises(errors.JobFailed, match=r"InvalidResult.*does not fit"):
+        run(lambda w: w.step("a", lambda: {"cents": "many"}, returns=Price))
+
+
 def test_an_input_that_would_change_is_not_sent() -> None:
     job = start(Account())
     for name, value in {"cents": Price(cents=5), "name": Account(name="a"), "notes": Account(notes={"due": Decimal(1)})}.items():
@@ -313,6 +318,23 @@ def test_a_local_function_sees_its_own_item() -> None:
         return await asyncio.gather(*steps)
 
     assert run_and_replay(flow) == ["aa", "a", "a", "bb", "b", "b"]
+
+
+def test_local_functions_of_a_step_share_what_they_assign() -> None:
+    async def flow(w: Workflow) -> str:
+        token = ""
+
+        def log_in() -> str:
+            nonlocal token
+            token = "fresh"
+            return ""
+
+        def fetch() -> str:
+            return token
+
+        return await w.step("fetch", lambda: log_in() + fetch())
+
+    assert run(flow) == "fresh"
 
 
 def test_gevent_can_start_jobs_but_not_run_workflows() -> None:

@@ -23,9 +23,14 @@ def _last_assignments(code: CodeType) -> dict[str, int]:
     return offsets
 
 
-def _is_assigned_later(name: str, frame: FrameType) -> bool:
+def _is_assigned_inside(name: str, frame: FrameType) -> bool:
+    """Whether a local function assigns it."""
     inner = [code for code in frame.f_code.co_consts if isinstance(code, CodeType) and name in code.co_freevars]
-    return _last_assignments(frame.f_code).get(name, -1) > frame.f_lasti or any(name in _last_assignments(code) for code in inner)
+    return any(name in _last_assignments(code) for code in inner)
+
+
+def _is_assigned_later(name: str, frame: FrameType) -> bool:
+    return _last_assignments(frame.f_code).get(name, -1) > frame.f_lasti or _is_assigned_inside(name, frame)
 
 
 @functools.lru_cache(maxsize=4096)
@@ -83,11 +88,10 @@ class Closures:
         cells = dict(zip(code.co_freevars, body.__closure__ or (), strict=True))
         variables, live = variables_of(body), set(_last_assignments(code))
         for name, frame in _variables_of_callers(code):
-            if name in _last_assignments(code):
-                if not callers:
-                    raise TypeError(
-                        f"its body assigns the workflow's variable {name}, which a replay would not do; return the value instead"
-                    )
+            if callers and _is_assigned_inside(name, frame):  # local functions share it
+                live.add(name)
+            elif name in _last_assignments(code):
+                raise TypeError(f"its body assigns the workflow's variable {name}, which a replay would not do; return the value instead")
             elif is_undo and _is_assigned_later(name, frame):
                 self._share(callers[0] if callers else body, name, cells[name])
                 live.add(name)

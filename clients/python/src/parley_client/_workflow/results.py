@@ -91,10 +91,13 @@ def encode(value: object, declared: Any, default: JsonDefault) -> str:
     names = _names_in(value) if _is_vague(declared) else None
     rest = f'{to_json(names) if names else "null"},"value":{data}}}'
     inferred = _PREFIX + rest if names or data.startswith(_PREFIX) else data
-    if not _fits(value, declared):
-        with contextlib.suppress(Exception), values.rejecting_ties():
-            decode(inferred, declared)
-            return inferred
+    if not names and not _fits(value, declared):
+        try:
+            with values.rejecting_ties():
+                decode(inferred, declared)
+        except Exception as error:
+            raise TypeError(f"the result does not fit {declared}: {error}") from None
+        return inferred
     problem: Exception | None = None
     try:
         for form, converts in _forms(value, default, inferred, rest):

@@ -38,7 +38,7 @@ def in_trace_of(properties: Mapping[str, object], traceparent: str | None) -> It
 @contextmanager
 def in_trace_of_step(traceparent: str | None) -> Iterator[None]:
     """Keeps the baggage of the workflow's function, and a span that it has opened. Otherwise it enters the span of the attempt."""
-    span = trace.get_current_span().get_span_context() if _INSTALLED else None
+    span = trace.get_current_span().get_span_context() if _INSTALLED and traceparent else None
     if not span or not traceparent or (span.is_valid and not span.is_remote):
         yield
         return

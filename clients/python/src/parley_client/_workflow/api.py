@@ -10,6 +10,7 @@ import math
 from collections.abc import Awaitable, Callable, Iterator, Mapping
 from datetime import datetime, timedelta, timezone
 from random import SystemRandom
+from types import FunctionType
 from typing import Any, NoReturn, overload
 from uuid import UUID
 
@@ -114,6 +115,11 @@ def _check_wrapped(wrapper: Any, given: int = 0) -> None:
 
 def _inspect_body(body: Callable[..., object]) -> tuple[bool, Any]:
     """Returns whether it takes the step, and the type of its result. The parameter of lambda item=item: … is not for the step."""
+    if type(body) is FunctionType and body.__name__ == "<lambda>" and not vars(body):  # a signature is slow to build
+        code = body.__code__
+        required = code.co_argcount - len(body.__defaults__ or ())
+        if required <= 1 and not code.co_kwonlyargcount and not code.co_flags & (inspect.CO_VARARGS | inspect.CO_GENERATOR):
+            return required == 1, Any
     if inspect.iscoroutine(body):
         body.close()
     if not callable(body) or inspect.isgeneratorfunction(body) or inspect.isasyncgenfunction(body):

@@ -4,6 +4,7 @@ import dataclasses
 import functools
 import sys
 import typing
+from collections.abc import Callable
 from datetime import date, time, timedelta
 from decimal import Decimal
 from enum import Enum
@@ -40,12 +41,15 @@ def _main_module_name() -> str:
     return main.__spec__.name if main.__spec__ else Path(getattr(main, "__file__", "__main__")).stem
 
 
-def name_of(kind: type) -> str | None:
+def _name_of(kind: type) -> str | None:
     if issubclass(kind, PurePath):  # its module differs between Python versions
         return "pathlib:Path" if issubclass(kind, Path) else "pathlib:PurePath"
     kind = UUID if issubclass(kind, UUID) else kind  # database drivers have their own
     module = _main_module_name() if kind.__module__ == "__main__" else kind.__module__
     return f"{module}:{kind.__qualname__}" if is_data(kind) else None
+
+
+name_of: Callable[[type], str | None] = functools.lru_cache(maxsize=1024)(_name_of)
 
 
 def aliased_by(kind: Any) -> Any:
@@ -66,7 +70,7 @@ def class_named(name: str, annotation: Any) -> Any:
     found = sys.modules.get("__main__" if module == _main_module_name() else module)
     for part in path.split("."):
         found = getattr(found, "__dict__", {}).get(part)  # a module's __getattr__ could import
-    if is_data(found):
+    if isinstance(found, type) and name_of(found):
         return found
     annotated = _classes_in(annotation)
     candidates = [kind for kind in annotated if kind.__qualname__ == path] or annotated

@@ -47,9 +47,11 @@ def _names_in(value: object) -> Any:
 
 def _fits(value: Any, kind: Any) -> bool:
     """False if the annotation asks for a conversion, as returns=Order does for a dict. No class is converted into another."""
+    if value is None or kind in (Any, object):
+        return True
     origin, arguments = typing.get_origin(kind) or kind, typing.get_args(kind)
-    if value is None or origin in (Any, object, int, float, bool):
-        return value is None or origin in (Any, object) or not isinstance(value, str | list | dict)
+    if origin in (int, float, bool):
+        return not isinstance(value, str | list | dict)
     if origin in (typing.Union, types.UnionType):
         return any(_fits(value, member) for member in arguments)
     if origin is typing.Literal:
@@ -124,4 +126,4 @@ def decode(data: str, declared: Any) -> Any:
             return shapes.join(own[0] if own else value, shape, declared)
     if names and _is_vague(declared):
         return shapes.join(value, names)
-    return None if value is None else values.restore(value, declared)
+    return value if value is None or declared is Any else values.restore(value, declared)

@@ -32,6 +32,7 @@ _LOOKS_LIKE_JSON = re.compile(
 _FORWARD_REFERENCES: dict[str, Any] = {"format": 3} if sys.version_info >= (3, 14) else {}
 
 
+_DECODER = json.JSONDecoder(parse_constant=reject_constant)
 _rejects_ties = contextvars.ContextVar("rejects_ties", default=False)
 
 
@@ -62,7 +63,7 @@ def encode(value: object, default: JsonDefault) -> str:
 def parse(data: str, is_input: bool = False) -> Any:
     """Other senders need not write JSON, so other text is a string. An input that only looks like JSON is its sender's mistake."""
     try:
-        return json.loads(data.removeprefix("\ufeff"), parse_constant=reject_constant) if data else None
+        return _DECODER.decode(data.removeprefix("\ufeff")) if data else None
     except ValueError as error:
         if is_input and _LOOKS_LIKE_JSON.match(data):
             raise ValueError(f"it is malformed JSON ({error})") from None

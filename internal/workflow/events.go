@@ -30,6 +30,9 @@ func (j *liveJournal) taskSince(stamp string, fed int) Task {
 		case e.Kind.IsCommand():
 			calls++
 			event = TaskEvent{Type: "call", Call: calls, Kind: journal.KindNames[e.Kind], Name: e.Name, Queue: e.Queue()}
+			if e.Kind == journal.KindStep || e.Kind == journal.KindUndo {
+				event.Data = string(e.Data) // the worker's fingerprint of what the step captures
+			}
 		case e.Kind == journal.KindResolved && e.Command != fed:
 			event.Type, event.Data = "resolved", string(journal.TypedResult(e, j.Result(e)))
 		case e.Kind == journal.KindRejected:

@@ -44,7 +44,10 @@ func Step[T any](w *Workflow, name string, body func(*Context) (T, error), attem
 
 // StepWith is Step with a timeout or a backoff of its own.
 func StepWith[T any](w *Workflow, name string, o StepOptions, body func(*Context) (T, error)) (T, error) {
-	id := w.issueStep(abi.DoStep, name, o, func(s *Context) (any, error) { return body(s) })
+	id := w.issueStep(abi.DoStep, name, o, func(s *Context) (any, error) {
+		value, err := body(s)
+		return stepResult{value, new(T)}, err
+	})
 	var result T
 	data, err := w.await(id, name)
 	if err == nil {

@@ -240,8 +240,8 @@ func (w *Workflow) runStep(ctx context.Context, h Host, step abi.Instruction) er
 		return err
 	}
 	var result []byte
-	if value != nil {
-		if result, err = encodeValue(h, value, "its result"); err != nil {
+	if returned, _ := value.(stepResult); returned.value != nil {
+		if result, err = encodeValue(h, returned.value, returned.into, "its result"); err != nil {
 			return err
 		}
 	}

@@ -22,12 +22,16 @@ func requestTypes(h Host, start *abi.Instruction) {
 }
 
 // encodeValue is json.Marshal, except that it rejects what JSON would empty, and tells the host that no retry can help.
-func encodeValue(h Host, value any, what string) ([]byte, error) {
+// With into, it also checks that the value reads back as it was.
+func encodeValue(h Host, value, into any, what string) ([]byte, error) {
 	data, err := json.Marshal(value)
 	if err == nil && bytes.Contains(data, []byte("{}")) {
 		if path, t := findEmptied(reflect.ValueOf(value)); t != nil {
 			err = fmt.Errorf("value%s is a %s, which has no exported fields and would become {}; export them, give it a MarshalJSON method, or use its text", path, t)
 		}
+	}
+	if err == nil && into != nil {
+		err = checkRoundTrip(value, data, into)
 	}
 	if err == nil {
 		return data, nil
@@ -40,7 +44,7 @@ func encodeValue(h Host, value any, what string) ([]byte, error) {
 }
 
 func (w *Workflow) encode(value any, what string) []byte {
-	data, err := encodeValue(w.currentHost(), value, what)
+	data, err := encodeValue(w.currentHost(), value, nil, what)
 	if err != nil {
 		w.abort(err)
 	}

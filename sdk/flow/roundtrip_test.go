@@ -1,0 +1,70 @@
+package flow
+
+import (
+	"context"
+	"fmt"
+	"strings"
+	"testing"
+	"time"
+
+	"parley/sdk/abi"
+)
+
+// oneStep is a host that starts a function and has it run its first step.
+type oneStep struct {
+	instructions []abi.Instruction
+	commands     map[uint32]string
+}
+
+func (h *oneStep) Next() (next abi.Instruction, _ error) {
+	if len(h.instructions) > 0 {
+		next, h.instructions = h.instructions[0], h.instructions[1:]
+	}
+	return next, nil
+}
+
+func (h *oneStep) Do(c abi.Command) (uint32, error) {
+	h.commands[c.Kind] = string(c.Data)
+	return 1, nil
+}
+
+// rejectionOf returns why a step cannot return the value, or "".
+func rejectionOf[T any](t *testing.T, value T) string {
+	h := &oneStep{[]abi.Instruction{{Kind: abi.NextStart}, {Kind: abi.NextRun, Command: 1}}, map[uint32]string{}}
+	err := NewRunner(func(w *Workflow, _ any) (T, error) {
+		return Step(w, "s", func(*Context) (T, error) { return value, nil })
+	}).Run(context.Background(), "job", h)
+	if _, hasResult := h.commands[abi.DoStepResult]; hasResult != (err == nil) {
+		t.Errorf("%#v: the step has a result: %v, and the error %v", value, hasResult, err)
+	}
+	return h.commands[abi.DoInvalidValue]
+}
+
+func TestAStepResultIsCheckedBeforeItCommits(t *testing.T) {
+	t.Parallel()
+	type customer struct{ ID int }
+	type order struct {
+		customer
+		ID      int
+		At      time.Time
+		Items   []string `json:",omitempty"`
+		Note    *string
+		Extra   map[string]any
+		Skipped int `json:"-"`
+		cached  int
+	}
+	stated := order{ID: 1, At: time.Now(), Items: []string{}, Note: new(string), Extra: map[string]any{"n": 1, "c": customer{2}}, Skipped: 3, cached: 4}
+	if got := rejectionOf(t, stated) + rejectionOf[any](t, stated) + rejectionOf(t, []byte{0xff}); got != "" {
+		t.Errorf("a conversion that the manual states is rejected: %s", got)
+	}
+	for want, got := range map[string]string{
+		"value[0].customer.ID would be lost": rejectionOf(t, []*order{{customer: customer{7}, ID: 1}}),
+		`value.Extra["k"] is not UTF-8`:      rejectionOf(t, order{Extra: map[string]any{"k": "\xff"}}),
+		`value["\xff"] is not UTF-8`:         rejectionOf(t, map[string]int{"\xff": 1}),
+		"cannot be read back":                rejectionOf[fmt.Stringer](t, time.Second),
+	} {
+		if !strings.Contains(got, want) {
+			t.Errorf("got %q, want %q", got, want)
+		}
+	}
+}

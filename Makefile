@@ -144,12 +144,12 @@ test-api: tools ## clients that others wrote use the HTTP API: generated TypeScr
 
 # The scenarios mostly wait for locks to expire, so many run at once.
 test-clients: tools ## the Node and Python clients: Biome, tsc, ruff, mypy, and one list of scenarios against a real host; CLIENTS=-short runs most
-	@.ci/tools npm postgresql pyclient
+	@.ci/tools npm node20 node26 postgresql pyclient
 	cd clients/node && npm ci --ignore-scripts --no-audit --no-fund --silent && npm run --silent check
 	cd clients/python && export PATH=/opt/pyclient/bin:$$PATH && ruff check --quiet && ruff format --check --quiet && mypy
 	$(GOTEST) -parallel 12 -count=1 -tags clients $(CLIENTS) ./internal/testkit/clients
 
-test-frameworks: tools ## the clients inside Django, SQLAlchemy, Jest, Prisma, Drizzle and other libraries, which it installs
+test-frameworks: tools ## the clients inside Django, SQLAlchemy, Jest, Next.js, Prisma, Drizzle and other libraries, which it installs
 	@.ci/tools npm postgresql pyclient pyframeworks
 	$(GOTEST) -count=1 -tags 'clients long' -run '^TestFrameworks$$' ./internal/testkit/clients
 

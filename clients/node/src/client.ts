@@ -1,3 +1,4 @@
+import { noteBuild } from "./build.js";
 import { ParleyError } from "./errors.js";
 import { Job } from "./job.js";
 import { jsonOnly, stringify } from "./json.js";
@@ -59,23 +60,35 @@ function baseUrl(text: string | undefined): string {
   return url.origin + url.pathname.replace(/\/+$/, "");
 }
 
+function bearerToken(text = ""): string {
+  if (!/^[!-~]+$/.test(text.trim())) throw new TypeError("pass token or set PARLEY_TOKEN; parley token create makes one");
+  return text.trim();
+}
+
 /**
  * A client of one Parley namespace. It holds no connections of its own, so it needs no closing.
  *
  * `Queues` maps the names of queues and topics to the types of their bodies. The types are not checked at run time.
  */
 export class Client<Queues extends object = Record<string, unknown>> {
-  readonly #transport: Transport;
+  readonly #connect: () => Transport;
+  #connected: Transport | undefined;
 
   constructor(options: ClientOptions = {}) {
     if (typeof options !== "object") throw new TypeError("pass the URL as an option: new Client({ url, token })");
     const env = globalThis.process?.env ?? {};
-    const { url = env.PARLEY_URL, token = env.PARLEY_TOKEN ?? "", timeout = 30_000, fetch, ...rest } = options;
+    const { url = env.PARLEY_URL || undefined, token = env.PARLEY_TOKEN || undefined, timeout = 30_000, fetch, ...rest } = options;
     rejectUnknown(rest);
-    const base = baseUrl(url);
-    if (!/^[!-~]+$/.test(token.trim())) throw new TypeError("pass token or set PARLEY_TOKEN; parley token create makes one");
     if (checkMilliseconds("timeout", timeout) === 0) throw new TypeError("timeout must be above 0");
-    this.#transport = new Transport(base, token.trim(), timeout, fetch);
+    // A build such as Next.js's loads modules without the environment, so a missing setting fails only the first call.
+    if (url !== undefined) baseUrl(url);
+    if (token !== undefined) bearerToken(token);
+    this.#connect = () => new Transport(baseUrl(url), bearerToken(token), timeout, fetch);
+  }
+
+  get #transport(): Transport {
+    this.#connected ??= this.#connect();
+    return this.#connected;
   }
 
   /** Sends to a queue or a topic, and resolves once the message is stored. */
@@ -105,7 +118,7 @@ export class Client<Queues extends object = Record<string, unknown>> {
   ): Promise<Job<Result>> {
     const { idempotencyKey, signal, debounce, ...rest } = options;
     if (rest.id !== undefined) segment(rest.id); // or the job could not be awaited
-    const message = outgoing(body, rest);
+    const message = outgoing(body, rest, (input) => jsonOnly("the input of a job", input));
     const headers = asHeaders(message.fields);
     if (debounce !== undefined) headers["parley-debounce"] = duration("debounce", debounce);
     // fetch reads bytes at each attempt, and the caller may reuse the buffer meanwhile.
@@ -174,12 +187,14 @@ export class Client<Queues extends object = Record<string, unknown>> {
     concurrency: number | WorkOptions = {},
   ): Worker {
     if (typeof handler !== "function") throw new TypeError("the handler must be a function");
+    noteBuild(Client.prototype.work);
     const options = typeof concurrency === "object" ? concurrency : { concurrency };
     return new Worker(this.#transport, queue, handler as (message: Message) => unknown, options);
   }
 
   /** Starts a worker that runs the jobs of a queue as durable workflows. */
   workflow<Q extends keyof Queues & string>(queue: Q, workflows: Workflows<Queues[Q]>, options: number | WorkflowOptions = {}): Worker {
+    noteBuild(Client.prototype.workflow);
     const given: WorkflowOptions = typeof options === "object" ? options : { concurrency: options };
     const { concurrency = 10, parallelSteps = 10, mismatchGrace = 15 * 60_000, ...rest } = given;
     if (!Number.isInteger(parallelSteps) || parallelSteps < 1 || parallelSteps > 100) {
@@ -192,6 +207,7 @@ export class Client<Queues extends object = Record<string, unknown>> {
 
   /** Checks that this code can continue the queue's unfinished workflows, as before a deploy. It runs no step and changes nothing. */
   async replayWorkflows<Q extends keyof Queues & string>(queue: Q, workflows: Workflows<Queues[Q]>): Promise<ReplayReport> {
+    noteBuild(Client.prototype.replayWorkflows);
     return replayAll(this.#transport, queue, new Functions(workflows));
   }
 

@@ -1,5 +1,5 @@
 import { bytesOf } from "./bytes.js";
-import { describeLoss, findLoss } from "./lossy.js";
+import { describeLoss, findLoss, type Loss } from "./lossy.js";
 
 // JSON that keeps 64-bit integers. Node 20 can neither read a number's source text nor write one, so they pass through JSON as marked strings.
 
@@ -9,11 +9,14 @@ const mayHaveLargeInteger = /(?:^|[\s:,[-])\d{16}/;
 const stringOrNumber = /"[^"\\]*(?:\\.[^"\\]*)*"|-?\d[\d.eE+-]*/g;
 const integer = /^-?[1-9]\d*$/;
 
+/** No string of the value begins with it. It is no randomUUID, of which a workflow would be warned. */
+const newMark = () => `${crypto.getRandomValues(new BigUint64Array(2)).join("x")}x`;
+
 /** JSON.parse, except that an integer that a number cannot hold exactly becomes a bigint. */
 export function parse(text: string): unknown {
   const plain: unknown = JSON.parse(text); // the scan below takes linear time only on valid JSON
   if (!sixteenDigits.test(text) || !mayHaveLargeInteger.test(text)) return plain;
-  const mark = crypto.randomUUID();
+  const mark = newMark();
   const marked = text.replace(stringOrNumber, (token) =>
     integer.test(token) && !Number.isSafeInteger(Number(token)) ? `"${mark}${token}"` : token,
   );
@@ -25,22 +28,46 @@ export function parse(text: string): unknown {
  * JSON.stringify, except that it rejects a value that has no JSON, and writes a bigint as an integer. A number that parse would take for a
  * bigint gets an exponent.
  */
-export function stringify(value: unknown): string {
-  const loss = findLoss(value);
+export function stringify(value: unknown, isStrict = false): string {
+  const loss = findLoss(value, isStrict);
   if (loss) throw new TypeError(describeLoss(loss));
+  try {
+    const plain = JSON.stringify(value);
+    if (plain !== undefined && !sixteenDigits.test(plain)) return plain;
+  } catch {
+    // A replacer is slow, so only a value with a bigint or a large number gets one. Any other error is thrown again.
+  }
   let mark = "";
   const text = JSON.stringify(value, (_, member) => {
     const isLarge = Number.isInteger(member) && !Number.isSafeInteger(member);
     if (typeof member !== "bigint" && !isLarge) return member;
-    mark ||= crypto.randomUUID();
+    mark ||= newMark();
     return mark + (isLarge ? member.toExponential() : member);
   });
   if (text === undefined) throw new TypeError(`a value of type ${typeof value} cannot be written as JSON; use null for none`);
   return mark ? text.replace(new RegExp(`"${mark}([^"]+)"`, "g"), "$1") : text;
 }
 
-/** stringify where no content type can tell bytes from JSON. It would write them as an object. */
+/** Returns the path of the first difference, other than the conversions that docs/reference/values.md lists. */
+function findChange(sent: unknown, received: unknown): Loss["path"] | undefined {
+  if (sent === received || typeof (sent as { toJSON?: unknown } | null | undefined)?.toJSON === "function") return undefined;
+  if (sent === undefined || typeof sent === "function") return received === null || received === undefined ? undefined : "";
+  if (typeof sent === "bigint") return Number(sent) === received ? undefined : "";
+  if (typeof sent !== "object" || typeof received !== "object" || sent === null || received === null) return "";
+  const isArray = Array.isArray(sent);
+  if (isArray !== Array.isArray(received) || (isArray && sent.length !== (received as unknown[]).length)) return "";
+  for (const key of isArray ? sent.keys() : Object.keys(sent)) {
+    const path = findChange(Reflect.get(sent, key), Object.hasOwn(received, key) ? Reflect.get(received, key) : undefined);
+    if (path !== undefined) return (isArray ? `[${key}]` : `.${key}`) + path;
+  }
+  return undefined;
+}
+
+/** The JSON of a job's or workflow's value, checked by reading it back. No content type can tell bytes from it, so they are rejected. */
 export function jsonOnly(what: string, value: unknown): string {
   if (bytesOf(value)) throw new TypeError(`${what} must be a JSON value: encode bytes as base64`);
-  return stringify(value);
+  const json = stringify(value, true);
+  const path = typeof value === "object" ? findChange(value, parse(json)) : undefined;
+  if (path === undefined) return json;
+  throw new TypeError(describeLoss({ what: "a value that reads back as another", remedy: "copy its data into a plain object", path }));
 }

@@ -1,4 +1,5 @@
 // The rule for values that JSON would empty or change beyond use. The plugin runtime and the Node client have identical copies of this file.
+import { lineageOf } from "./classes.js";
 
 /** By class. JSON keeps nothing useful of these, even if they have properties. */
 const remedies: Record<string, string | undefined> = {
@@ -37,10 +38,31 @@ function lossOfInstance(value: object, prototype: object): Loss | undefined {
   return loss(withArticle(value.constructor?.name || tag), "it has no public properties, so copy its data into an object or an array");
 }
 
-function lossOfMembers(value: object, ancestors: object[]): Loss | undefined {
+/** Data that a reader of the value sees, and that JSON would leave out. Methods are no data. */
+function lossOfShape(value: object, prototype: object): Loss | undefined {
+  if (Array.isArray(value)) {
+    const last = Object.keys(value).pop() ?? "0"; // named properties follow the indexes
+    return /^\d+$/.test(last) ? undefined : loss(`the property ${last} of an array`, "copy the items with [...array], or use an object");
+  }
+  if (value instanceof Number || value instanceof String || value instanceof Boolean) return loss("a boxed primitive", "use its valueOf()");
+  for (let from = prototype; Object.getPrototypeOf(from) !== null; from = Object.getPrototypeOf(from)) {
+    for (const [key, member] of Object.entries(Object.getOwnPropertyDescriptors(from))) {
+      const isData = member.get !== undefined || (member.enumerable && member.value !== undefined && typeof member.value !== "function");
+      if (isData && !Object.hasOwn(value, key)) {
+        return loss(
+          `the ${member.get ? "getter" : "inherited property"} ${key}`,
+          "copy the data into a plain object, or add a toJSON method",
+        );
+      }
+    }
+  }
+  return undefined;
+}
+
+function lossOfMembers(value: object, isStrict: boolean, ancestors: object[]): Loss | undefined {
   if (Array.isArray(value)) {
     for (let i = 0; i < value.length; i++) {
-      const found = findLoss(value[i], ancestors);
+      const found = findLoss(value[i], isStrict, ancestors);
       if (found) return { ...found, path: `[${i}]${found.path}` };
     }
     return undefined;
@@ -51,14 +73,17 @@ function lossOfMembers(value: object, ancestors: object[]): Loss | undefined {
     const member = (value as Record<string, unknown>)[key];
     if (typeof member === "string" || typeof member === "boolean" || Number.isFinite(member)) continue;
     const isMethodBesideData = typeof member === "function" && Object.values(value).some((other) => typeof other !== "function");
-    const found = isMethodBesideData ? undefined : findLoss(member, ancestors);
+    const found = isMethodBesideData ? undefined : findLoss(member, isStrict, ancestors);
     if (found) return { ...found, path: `.${key}${found.path}` };
   }
   return undefined;
 }
 
-/** Returns the first part of a value that JSON cannot hold. An object with toJSON, such as a Date, chooses its own form. */
-export function findLoss(original: unknown, ancestors: object[] = []): Loss | undefined {
+/**
+ * Returns the first part of a value that JSON cannot hold. An object with toJSON, such as a Date, chooses its own form. `isStrict` is for
+ * the values of jobs and workflows, whose reader expects the value itself and not its JSON.
+ */
+export function findLoss(original: unknown, isStrict = false, ancestors: object[] = []): Loss | undefined {
   const convertible = original as { toJSON?: (key: string) => unknown } | null | undefined;
   const value = typeof convertible?.toJSON === "function" ? convertible.toJSON("") : original;
   if (typeof value === "number") return Number.isFinite(value) ? undefined : loss(String(value), "use null or a string");
@@ -70,7 +95,10 @@ export function findLoss(original: unknown, ancestors: object[] = []): Loss | un
   const prototype = Object.getPrototypeOf(value);
   const isInstance = prototype !== Object.prototype && prototype !== null && !Array.isArray(value);
   ancestors.push(original as object);
-  const found = (isInstance ? lossOfInstance(value, prototype) : undefined) ?? lossOfMembers(value, ancestors);
+  const found =
+    (isInstance ? lossOfInstance(value, prototype) : undefined) ??
+    (isStrict && value === original && (isInstance || Array.isArray(value)) ? lossOfShape(value, prototype) : undefined) ??
+    lossOfMembers(value, isStrict, ancestors);
   ancestors.pop();
   return found;
 }
@@ -94,7 +122,7 @@ const maxMessage = 2048;
 const maxDetails = 4096;
 
 /** HTTP and database libraries attach the whole call to an error under the last four, with its credentials. */
-const notDetails = ["name", "message", "stack", "cause", "config", "options", "request", "headers"];
+const notDetails = ["name", "message", "stack", "cause", "constructor", "config", "options", "request", "headers"];
 
 /** The headers of a response that a catch may need. None of them holds a credential. */
 function harmlessHeaders(headers: unknown): [string, unknown][] {
@@ -130,17 +158,19 @@ export function messageOf(error: { message?: unknown }): string {
 }
 
 /** `stringify` throws for a value that is no JSON. */
-export function causeOf(thrown: unknown, stringify: (value: unknown) => string, depth = maxCauses): Cause {
+export function causeOf(thrown: unknown, stringify: (value: unknown) => string, build: () => string, depth = maxCauses): Cause {
   if (typeof thrown !== "object" || thrown === null) return { name: "Error", message: String(thrown).slice(0, maxMessage) };
   const { name, code, cause } = thrown as Record<string, unknown>;
   const mayBeInherited = thrown instanceof Error && thrown.constructor !== Error && (name === "Error" || name === "Fatal");
   const className = mayBeInherited ? thrown.constructor.name : name;
+  const lineage = lineageOf(thrown, build);
   return {
     name: String(className || "Error"),
     message: messageOf(thrown).slice(0, maxMessage),
-    details: detailsOf(thrown, stringify),
+    // Hosts keep no other member, and older workers skip a detail that every error has already.
+    details: { ...detailsOf(thrown, stringify), ...(lineage && { constructor: lineage }) },
     ...((typeof code === "string" || typeof code === "number") && { code: String(code) }),
-    ...(cause !== undefined && cause !== null && depth > 1 && { cause: causeOf(cause, stringify, depth - 1) }),
+    ...(cause !== undefined && cause !== null && depth > 1 && { cause: causeOf(cause, stringify, build, depth - 1) }),
   };
 }
 

@@ -47,7 +47,7 @@ export function rejectUnknown(rest: object): void {
   if (name !== undefined) throw new TypeError(`there is no option ${name} here`);
 }
 
-export function outgoing(body: unknown, options: MessageOptions): Outgoing {
+export function outgoing(body: unknown, options: MessageOptions, encode: (body: unknown) => string = stringify): Outgoing {
   const { properties, delay, scheduledTime, timeToLive, priority, ...texts } = options;
   if (body instanceof Promise || body instanceof Blob)
     throw new TypeError("the body is a Promise or a Blob: await it, or its bytes, first");
@@ -70,7 +70,7 @@ export function outgoing(body: unknown, options: MessageOptions): Outgoing {
   if (delay !== undefined) fields.delay = duration("delay", delay);
   if (timeToLive !== undefined) fields.time_to_live = duration("timeToLive", timeToLive);
   if (scheduledTime !== undefined) fields.scheduled_time = scheduledTime.toISOString();
-  return { body: bytes ?? (isText ? body : stringify(body)), fields };
+  return { body: bytes ?? (isText ? body : encode(body)), fields };
 }
 
 export function asBatchItem({ body, fields }: Outgoing): wire.MessageInput {

@@ -29,10 +29,17 @@ function onSignal(signal: keyof typeof exitCodes): void {
   });
 }
 
+/** Next.js exits on a signal as soon as its own requests have ended. */
+function warnOfNextJs(): void {
+  if (process.env.NEXT_RUNTIME !== "nodejs" || process.env.NODE_ENV !== "production" || process.env.NEXT_MANUAL_SIG_HANDLE) return;
+  console.warn("parley: Next.js exits on SIGTERM before workers have drained; start it with NEXT_MANUAL_SIG_HANDLE=true");
+}
+
 /** Drains the worker on SIGTERM and SIGINT. Returns the function that unregisters it. */
 export function drainOnSignals(worker: Stoppable): () => void {
   if (!globalThis.process?.prependListener) return () => {};
   const signals = Object.keys(exitCodes) as (keyof typeof exitCodes)[];
+  if (workers.size === 0) warnOfNextJs();
   // Going first, it still counts the program's listeners that were added with once.
   if (workers.size === 0) for (const signal of signals) process.prependListener(signal, onSignal as NodeJS.SignalsListener);
   workers.add(worker);

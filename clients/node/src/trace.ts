@@ -29,6 +29,14 @@ export function traceHeaders(): Record<string, string> {
   return headers;
 }
 
+export const activeTrace = (): unknown => openTelemetry().context?.active();
+
+/** Runs a function in a context that activeTrace has returned. */
+export function inTrace<T>(trace: unknown, run: () => T): T {
+  const { context } = openTelemetry();
+  return context && trace ? context.with(trace, run) : run();
+}
+
 const getter = { keys: Object.keys, get: (carrier: Carrier, name: string) => carrier[name] };
 
 /** Runs a function in the span of its attempt, or without one in the context that the message's properties carry. */

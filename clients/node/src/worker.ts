@@ -1,3 +1,4 @@
+import { currentBuild } from "./build.js";
 import { DeadLetter, errorText, isDenied, isTransient, ParleyError, requestedSettlement, type Settlement } from "./errors.js";
 import { jsonOnly, stringify } from "./json.js";
 import { Lock, Locks, lockDuration, maxBatch } from "./locks.js";
@@ -5,6 +6,7 @@ import { causeOf } from "./lossy.js";
 import { Message } from "./message.js";
 import { rejectUnknown } from "./outgoing.js";
 import { OutputWriter } from "./output.js";
+import { inOwnScope } from "./scope.js";
 import { drainOnSignals } from "./shutdown.js";
 import { atMost, backoff, checkMilliseconds, nextTurn, now, sleep } from "./time.js";
 import { inTraceOf } from "./trace.js";
@@ -236,7 +238,7 @@ export class Worker {
     try {
       const decoded = new Message(raw, lock, append);
       message = decoded;
-      const result = await inTraceOf(raw.properties, raw.traceparent, () => handler(decoded));
+      const result = await inOwnScope(() => inTraceOf(raw.properties, raw.traceparent, () => handler(decoded)));
       settlement = lock.isJob && result !== undefined ? completionWith(result) : { action: "complete" };
     } catch (error) {
       const requested = requestedSettlement(error);
@@ -260,14 +262,14 @@ export class Worker {
   #report(error: unknown, message?: Message, subject = message ? `, message ${message.id}` : ""): void {
     const log = (error: unknown) => console.error("%s", `parley: ${this.#queue}${subject}:`, error);
     const onError = this.#onError ?? log;
-    (async () => onError(error, message))().catch(log);
+    inOwnScope(async () => onError(error, message)).catch(log);
   }
 }
 
 /** For the job's parent, if it has one. Reading a thrown value can throw. */
 function causeField(thrown: unknown): { cause?: string } {
   try {
-    return { cause: stringify(causeOf(thrown, stringify)) };
+    return { cause: stringify(causeOf(thrown, stringify, currentBuild)) };
   } catch {
     return {};
   }

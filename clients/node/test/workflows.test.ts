@@ -2,63 +2,10 @@
 import assert from "node:assert/strict";
 import { spawn } from "node:child_process";
 import { once } from "node:events";
-import { describe, type TestContext, test } from "node:test";
+import { describe, test } from "node:test";
 import { setTimeout as delay } from "node:timers/promises";
-import { Client, DeadLetter, Fatal, Postpone, RetryAfter, type Workflow, type WorkflowOptions } from "parley-client";
-
-const parley = new Client();
-const quiet = { onError() {}, handleSignals: false };
-let queues = 0;
-
-async function api(method: string, path: string, body: string | null = null) {
-  const headers = { authorization: `Bearer ${process.env.PARLEY_TOKEN}` };
-  const response = await fetch(`${process.env.PARLEY_URL}/v1/${path}`, { method, headers, body });
-  const text = await response.text();
-  assert.ok(response.ok, text);
-  return JSON.parse(text);
-}
-
-async function until(condition: () => unknown): Promise<void> {
-  while (!(await condition())) await delay(20);
-}
-
-type Definition = (w: Workflow, out: string) => unknown;
-
-/** Starts one job on a new queue. Its input is the name of a plain queue. */
-async function start(t: TestContext, definition: Definition, options: WorkflowOptions & { client?: Client; settings?: string } = {}) {
-  const { client = parley, settings = "", ...rest } = options;
-  const queue = `flows${++queues}`;
-  const out = `${queue}-out`;
-  await api(
-    "POST",
-    "apply",
-    `queues: [{name: ${queue}, jobs: {}, max_delivery_count: 3, retry: {initial: 1ms, max: 2ms}, ${settings}}, {name: ${out}}]`,
-  );
-  const serve = (code: Definition, own: WorkflowOptions = rest) => {
-    const worker = client.workflow(queue, code, { ...quiet, ...own });
-    t.after(() => worker.close());
-    return worker;
-  };
-  const job = await parley.startJob(queue, out, { id: "j" });
-  const show = () => api("GET", `queues/${queue}/jobs/j`);
-  return {
-    queue,
-    job,
-    serve,
-    show,
-    worker: serve(definition),
-    becomes: (status: string) => until(async () => (await show()).status === status),
-    retry: () => api("POST", `queues/${queue}/jobs/j/retry`),
-    sent: async () => (await api("GET", `queues/${out}/messages`)).items.map((m: { body: string }) => m.body),
-  };
-}
-
-/** A client whose replies to tasks go through intercept. */
-function intercepting(intercept: (send: () => Promise<Response>, body: string) => Promise<Response>): Client {
-  return new Client({
-    fetch: (url, init) => (`${url}`.includes("/tasks/") ? intercept(() => fetch(url, init), `${init?.body}`) : fetch(url, init)),
-  });
-}
+import { DeadLetter, Fatal, Postpone, RetryAfter, type Workflow } from "parley-client";
+import { api, type Definition, intercepting, parley, quiet, start, until } from "./jobs.js";
 
 describe("workflows", { concurrency: 4, timeout: 120_000 }, () => {
   test("a task that is slow in transit does not shorten the sleep after its step", async (t) => {

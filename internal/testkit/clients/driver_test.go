@@ -169,7 +169,7 @@ func install(t *testing.T) string {
 	run(t, folder, []string{"SOURCE=" + source}, "sh", "-ec", `
 		echo '{"type": "module"}' > package.json
 		npm install --offline --no-audit --no-fund ./parley-client-*.tgz
-		for name in pg esbuild @opentelemetry; do ln -s "$SOURCE/node/node_modules/$name" node_modules; done
+		for name in pg esbuild fast-check @opentelemetry; do ln -s "$SOURCE/node/node_modules/$name" node_modules; done
 		`+pythonTools+`pip install --quiet --no-index --no-deps --target . parley_client-*.whl
 		cp "$SOURCE"/node/test/build/*.js "$SOURCE"/python/tests/*.py .`)
 	return folder

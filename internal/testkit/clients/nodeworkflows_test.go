@@ -18,11 +18,17 @@ import (
 
 func TestNodeWorkflows(t *testing.T) {
 	folder := install(t)
+	namespace := apitest.NewNamespace(t, redistest.Shared(t).URL(), redistest.Namespace(t))
+	env := []string{"PARLEY_URL=" + namespace.Serve(anyPort).URL, "PARLEY_TOKEN=" + namespace.Token}
 	t.Run("edges", func(t *testing.T) {
-		namespace := apitest.NewNamespace(t, redistest.Shared(t).URL(), redistest.Namespace(t))
-		env := []string{"PARLEY_URL=" + namespace.Serve(anyPort).URL, "PARLEY_TOKEN=" + namespace.Token}
 		run(t, folder, env, "timeout", "150", "node", "--test-reporter=spec", "workflows.test.js")
 	})
+	for _, node := range []string{"node20", "node26"} { // the oldest and the newest, from .ci/tools
+		t.Run("fidelity/"+node, func(t *testing.T) {
+			t.Parallel()
+			run(t, folder, env, "timeout", "150", "/opt/"+node+"/bin/node", "--test-reporter=spec", "fidelity.test.js")
+		})
+	}
 	t.Run("kills", func(t *testing.T) { ordersSurviveKills(t, folder) })
 }
 

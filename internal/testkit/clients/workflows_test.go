@@ -26,8 +26,12 @@ func TestWorkflowScenarios(t *testing.T) {
 	folder := install(t)
 	typescript, err := filepath.Abs("testdata/workflows/typescript")
 	must(t, err)
-	run(t, folder, nil, "node_modules/esbuild/bin/esbuild", typescript+"/worker.ts", "--bundle", "--format=esm", "--outfile=flows.js",
-		"--alias:parley=parley-client", "--external:parley-client")
+	buildNode := func(flags ...string) {
+		run(t, folder, nil, append([]string{
+			"node_modules/esbuild/bin/esbuild", typescript + "/worker.ts", "--bundle", "--minify", "--format=esm", "--outfile=flows.js",
+		}, flags...)...)
+	}
+	buildNode("--alias:parley=parley-client", "--external:parley-client")
 	config := fmt.Sprintf(`host: {api: {listen: "127.0.0.1:0"}, cache: %q}
 plugins:
   - {name: go, queue: go, source: %q, capabilities: [clock, random, "queue:*", "signal:go"]}
@@ -57,6 +61,7 @@ queues:
 	}) {
 		return
 	}
+	buildNode("--alias:parley=parley-client", "--alias:parley-client=parley-client") // with the client inside, every name shifts
 	host := startRuntimes(t)
 	for _, queue := range runtimes {
 		for name, scenario := range workflowScenarios {

@@ -11,8 +11,8 @@ const exact = JSON as unknown as {
 };
 
 /** JSON.stringify, except that it rejects what JSON would empty or change beyond use, and writes a bigint as an integer. */
-export function stringify(value: unknown): string {
-  const loss = findLoss(value);
+export function stringify(value: unknown, isStrict = false): string {
+  const loss = findLoss(value, isStrict);
   if (loss) throw new NotJson(describeLoss(loss));
   let json: string | undefined;
   try {

@@ -1,4 +1,5 @@
 // How values and errors travel through a workflow's journal.
+import { lineageIn, lineages, wasInstance } from "./classes";
 import { DeadLetter, HostError, Postpone, RetryAfter } from "./errors";
 import { host } from "./host";
 import { NotJson, parse, stringify } from "./json";
@@ -23,7 +24,7 @@ export const rejectInStep = (error: NotJson): boolean => tellHost(DO_INVALID_VAL
 
 export function encodeValue(value: unknown): string | undefined {
   if (value === undefined) return undefined;
-  const json = stringify(value);
+  const json = stringify(value, true);
   if (host.contains(json, '{"type":"Buffer",')) JSON.stringify(value, rejectBuffer);
   return json;
 }
@@ -60,19 +61,18 @@ export function decodeValue(data: string): unknown {
 /** The failure of a step or a child. It is no TypeError even if its cause was, so it is not taken for a bug of the function. */
 class Failure extends Error {}
 
-/** The errors that come from a journal. */
-const recorded = new WeakSet<object>();
+/** A job is pinned to its module, and the bundler keeps the names of classes. */
+const build = () => "plugin";
 
-/** Makes instanceof go by name for a failure and its causes. Classes that decide how an attempt ends keep the usual rule. */
-function matchFailuresByName(): void {
+/** Makes instanceof answer for the originals of a failure and its causes. Classes that decide how an attempt ends keep the usual rule. */
+function matchFailures(): void {
   if (Object.hasOwn(Error, Symbol.hasInstance)) return;
   const isInstance = Function.prototype[Symbol.hasInstance];
   const decisive: unknown[] = [TypeError, ReferenceError, RangeError, HostError, DeadLetter, Postpone, RetryAfter, NotJson];
   function hasInstance(this: ErrorConstructor, value: Error): boolean {
     if (isInstance.call(this, value)) return true;
     const original = (isInstance.call(Failure, value) ? value.cause : value) as Error;
-    // The bundler puts _ before a class that names itself.
-    const matches = recorded.has(original) && [original.name, `_${original.name}`].includes(this.name) && !decisive.includes(this);
+    const matches = lineages.has(original) && !decisive.includes(this) && wasInstance(original, this, build);
     if (matches) restoreMembers(value, this.prototype);
     return matches;
   }
@@ -82,7 +82,7 @@ function matchFailuresByName(): void {
 /** Returns "" for a value that cannot be read. A failure that is passed on stands for its original. */
 export function encodeCause(thrown: unknown): string {
   try {
-    return stringify(causeOf((thrown instanceof Failure && thrown.cause) || thrown, stringify));
+    return stringify(causeOf((thrown instanceof Failure && thrown.cause) || thrown, stringify, build));
   } catch {
     return "";
   }
@@ -105,13 +105,13 @@ function rebuild(cause: Cause): Error {
   const error = new Error(cause.message, cause.cause && { cause: rebuild(cause.cause) });
   error.name = cause.name || "Error";
   addDetails(error, cause);
-  recorded.add(error);
+  lineages.set(error, lineageIn(cause.details));
   return error;
 }
 
 /** The error that a failed step or child throws into the function. text is the reason, and perhaps a line with the cause. */
 export function decodeFailure(description: string, text: string, message: string): Error {
-  matchFailuresByName();
+  matchFailures();
   const [reason, json] = text.split("\n");
   const cause = json ? (parse(json) as Cause) : undefined;
   const error = new Failure(`${description} failed: ${message}`, cause && { cause: rebuild(cause) });

@@ -3,6 +3,7 @@ import { asBatchItem, outgoing } from "../outgoing.js";
 import type { OutputWriter } from "../output.js";
 import { after, now } from "../time.js";
 import type * as wire from "../wire.js";
+import { adviseOnResult, isAdvising } from "./advice.js";
 import { optionalText } from "./arguments.js";
 import type { Body } from "./run.js";
 import type { Step, StepSendOptions } from "./types.js";
@@ -48,7 +49,9 @@ export class Attempt {
     try {
       const result = await run(this.#methods());
       hasReturned = true;
-      await this.#end({ data: encodeValue(result) ?? "", effects: this.#effects });
+      const data = encodeValue(result) ?? "";
+      if (!isUndo && isAdvising()) adviseOnResult(this.body.name, result);
+      await this.#end({ data, effects: this.#effects });
     } catch (thrown) {
       // Only the timeline shows what an undo step returns.
       if (isUndo && hasReturned) return this.#end({ effects: this.#effects });

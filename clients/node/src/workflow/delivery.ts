@@ -180,6 +180,7 @@ export class Delivery implements AttemptHost {
       const blame: wire.TaskFailure = {
         kind: [400, 413, 422].includes(error.status) ? "invalid" : "error",
         message: errorText(error.message),
+        ...(error.status === 403 && { reason: "CapabilityDenied" }), // it waits for a grant, whatever the step's attempts
       };
       this.report(error);
       if (attempt) attempt.fail(blame);

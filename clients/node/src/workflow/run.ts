@@ -1,22 +1,15 @@
 // One job's function: it is fed the events of tasks, and collects the calls that the host does not have yet.
 import { errorText } from "../errors.js";
+import { withCallersStores } from "../scope.js";
+import { activeTrace } from "../trace.js";
 import type * as wire from "../wire.js";
+import { adviseOnStep, isAdvising, watchUnrepeatable } from "./advice.js";
 import * as calls from "./calls.js";
 import type { Interest } from "./interest.js";
 import { interestIn, sourcePromise, untilBlocked } from "./promises.js";
 import { seededRandom, uuidFrom } from "./random.js";
 import type { Step, StepOptions, Workflow, WorkflowFunction } from "./types.js";
-import {
-  decodeFailure,
-  decodeValue,
-  encodeCause,
-  encodeValue,
-  failureOf,
-  isBug,
-  isInstanceByName,
-  messageOfThrown,
-  NotJson,
-} from "./values.js";
+import { decodeFailure, decodeValue, encodeCause, encodeValue, failureOf, isBug, isInstance, messageOfThrown, NotJson } from "./values.js";
 
 type Kind = wire.TaskCall["kind"];
 
@@ -71,6 +64,8 @@ export class Run {
   #isOwnTurn = false;
   #hasEnded = false;
   #hasFailures = false;
+  #traceAtStart: unknown;
+  readonly #isAdvising = isAdvising();
 
   constructor(
     private readonly definition: WorkflowFunction,
@@ -124,22 +119,39 @@ export class Run {
     this.#fed = event.call ?? 0;
     this.#hasFailures ||= event.cause !== undefined;
     this.weight += 200 + (event.data?.length ?? 0);
-    const matchesByName = this.#hasFailures && !Object.hasOwn(Error, Symbol.hasInstance);
+    const matchesFailures = this.#hasFailures && !Object.hasOwn(Error, Symbol.hasInstance);
+    let stopWatching: (() => void) | undefined;
     const begin = () => {
       this.#isOwnTurn = true;
-      if (matchesByName) Reflect.defineProperty(Error, Symbol.hasInstance, { value: isInstanceByName, configurable: true });
+      if (matchesFailures) Reflect.defineProperty(Error, Symbol.hasInstance, { value: this.#hasInstance(), configurable: true });
+      if (this.#isAdvising) stopWatching = watchUnrepeatable();
       if (event.type === "start") void this.#start(event);
       else this.#conclude(event);
     };
     return untilBlocked(begin, () => {
-      if (matchesByName) Reflect.deleteProperty(Error, Symbol.hasInstance);
+      if (matchesFailures) Reflect.deleteProperty(Error, Symbol.hasInstance);
+      stopWatching?.();
       this.#reopenWaits();
       this.#isOwnTurn = false;
     });
   }
 
+  /** If instanceof has no answer, the job is left to the workers of the build that threw the error. */
+  #hasInstance(): (this: ErrorConstructor, value: object) => boolean {
+    const leave = (thrown: unknown) => this.#fail({ kind: "mismatch", message: messageOfThrown(thrown) }, thrown);
+    return function (value) {
+      try {
+        return isInstance(value, this);
+      } catch (thrown) {
+        leave(thrown);
+        throw thrown;
+      }
+    };
+  }
+
   async #start({ seed = "", data = "" }: wire.TaskEvent): Promise<void> {
     const { definition } = this;
+    this.#traceAtStart = activeTrace();
     try {
       const result = await definition(
         this.#methods(seededRandom(seed)),
@@ -206,8 +218,9 @@ export class Run {
     return this.#issued;
   }
 
-  #issueBody(kind: "step" | "undo", name: string, run: Body["run"], options: StepOptions | undefined): number {
-    const call = this.#issue(kind, name, () => calls.stepCommand(kind, name, run, options));
+  #issueBody(kind: "step" | "undo", name: string, body: Body["run"], options: StepOptions | undefined): number {
+    const call = this.#issue(kind, name, () => calls.stepCommand(kind, name, body, options));
+    const run = withCallersStores(body, this.#traceAtStart);
     this.bodies.set(call, { name, run, isUndo: kind === "undo", ...(this.#unconfirmed.get(call)?.options as object) });
     return call;
   }
@@ -227,13 +240,17 @@ export class Run {
       this.#outcomeOf<Value>(kind, name, this.#issue(kind, name, command));
     // A replay skips the steps, so they must not draw from the function's sequence.
     const random = () => (this.#isOwnTurn ? seeded() : Math.random());
+    const step: Workflow["step"] = (name, body, options) => {
+      if (this.#isAdvising) adviseOnStep(step);
+      return this.#outcomeOf("step", name, this.#issueBody("step", name, body, options));
+    };
     return {
       id: this.id,
       type: this.type,
       now: () => (this.#isOwnTurn ? this.#now : Date.now()),
       random,
       uuid: () => uuidFrom(random),
-      step: (name, body, options) => this.#outcomeOf("step", name, this.#issueBody("step", name, body, options)),
+      step,
       undo: (name, body, options) => void this.#issueBody("undo", name, body, options),
       sleep: (name, duration, extra?: unknown) => call("sleep", name, () => calls.sleepCommand(name, duration, extra)),
       sleepUntil: (name, date, extra?: unknown) => call("sleep", name, () => calls.sleepUntilCommand(name, inUtc(date), extra)),

@@ -1,4 +1,6 @@
 // How values and errors travel through a workflow's journal.
+import { currentBuild } from "../build.js";
+import { lineageIn, lineages, wasInstance } from "../classes.js";
 import { errorText, isError, ParleyError, requestedFailure } from "../errors.js";
 import { jsonOnly, parse, stringify } from "../json.js";
 import { type Cause, causeOf, messageOf, restoreMembers } from "../lossy.js";
@@ -39,7 +41,7 @@ const originals = new WeakMap<object, Error>();
 /** Returns "" for a value that cannot be read. */
 export function encodeCause(thrown: unknown): string {
   try {
-    return stringify(causeOf(originals.get(thrown as object) ?? thrown, stringify));
+    return stringify(causeOf(originals.get(thrown as object) ?? thrown, stringify, currentBuild));
   } catch {
     return "";
   }
@@ -62,11 +64,12 @@ export function isBug(thrown: unknown): boolean {
   return requested === "dead-letter" || requested === "postpone" || bugs.some((kind) => thrown instanceof kind);
 }
 
-/** instanceof for a workflow's own code. A recorded error has lost its class, so it goes by its name. */
-export function isInstanceByName(this: ErrorConstructor, value: object): boolean {
-  if (Function.prototype[Symbol.hasInstance].call(this, value)) return true;
-  const matches = originals.get(value)?.name === this.name && !bugs.includes(this);
-  if (matches) restoreMembers(value, this.prototype);
+/** instanceof for a workflow's own code, where a recorded error stands for the original. It throws if the journal cannot tell. */
+export function isInstance(value: object, of: ErrorConstructor): boolean {
+  if (Function.prototype[Symbol.hasInstance].call(of, value)) return true;
+  const original = originals.get(value);
+  const matches = original !== undefined && !bugs.includes(of) && wasInstance(original, of, currentBuild);
+  if (matches) restoreMembers(value, of.prototype);
   return matches;
 }
 
@@ -81,6 +84,7 @@ function rebuild(cause: Cause): Error {
   error.name = cause.name || "Error";
   addDetails(error, cause);
   originals.set(error, error);
+  lineages.set(error, lineageIn(cause.details));
   return error;
 }
 

@@ -94,14 +94,15 @@ const scenarios: Record<string, (w: Workflow) => Promise<unknown>> = {
     return `went on after ${end}`;
   },
   async classes(w) {
-    class Declined extends Fatal {
+    class PaymentError extends Fatal {}
+    class Declined extends PaymentError {
       get isFinal() {
         return true;
       }
     }
     class Outage extends Error {}
     const error = await w.step("s", () => Promise.reject(new Declined("no"))).catch((thrown) => thrown);
-    return [error.cause.name, error.cause instanceof Declined, error instanceof Declined && error.isFinal, error instanceof Outage];
+    return [error.cause.name, error.cause instanceof PaymentError, error instanceof Declined && error.isFinal, error instanceof Outage];
   },
   headers(w) {
     const error = Object.assign(new Error("slow down"), { headers: new Headers({ "Retry-After": "3", Authorization: "hidden" }) });

@@ -27,6 +27,7 @@ const lossy = () => [
   ...[new Set([1]), new Map(), new WeakMap(), new CardError(), /a/, Promise.resolve(), new Response(""), new Headers(), new URLSearchParams("a=b")],
   ...[new Uint8Array(1), new ArrayBuffer(1), Buffer.from("a"), new Blob([]), new Hidden(), [1].values(), circular, Number.NaN, 1 / 0, new Date("")],
   ...[() => 1, Symbol("a"), { toJSON: () => new Set() }],
+  ...[Object.assign(new Hidden(), { id: 1 }), /a/.exec("a"), Object(1), Object.assign(Object.create({ inherited: 1 }), { id: 1 })],
 ];
 
 function describe(error: CardError & { cause: CardError & { cause: Error } }): string {

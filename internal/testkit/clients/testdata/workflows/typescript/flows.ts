@@ -4,6 +4,7 @@ import { Fatal, type Step, type Workflow } from "parley";
 const DAY = 86_400_000;
 
 class CardError extends Fatal {
+  override name = "CardError";
   code = "declined";
 }
 

@@ -1,0 +1,99 @@
+// Warns of code that does not do in a workflow what it seems to. It replaces globals and reads source files, so it is only for development.
+
+export const isAdvising = () => process.env.PARLEY_DEV === "1";
+
+interface Place {
+  file: string;
+  line: number;
+  column: number;
+}
+
+const warned = new Set<string>();
+
+function warnOnce(where: string, advice: string): void {
+  const text = `parley: ${where}: ${advice}`;
+  if (!warned.has(text)) console.warn("%s", text);
+  warned.add(text);
+}
+
+/** The callers of a function, innermost first. Those in Node itself and in packages are undefined. */
+function callersOf(called: (...args: never[]) => unknown): (Place | undefined)[] {
+  const trace = { stack: "" };
+  Error.captureStackTrace(trace, called);
+  return Array.from(trace.stack.matchAll(/^\s+at (?:async )?(?:.*? \()?(.+):(\d+):(\d+)\)?$/gm), ([, file = "", line, column]) =>
+    /^node:|[\\/]node_modules[\\/]/.test(file) ? undefined : { file, line: Number(line), column: Number(column) },
+  );
+}
+
+/** Until the returned function is called, warns of the values that differ in a replay. */
+export function watchUnrepeatable(): () => void {
+  const restorers: (() => void)[] = [];
+  const { syncBuiltinESMExports } = process.getBuiltinModule("node:module");
+  const watch = (owner: object, key: string, what: string, remedy: string) => {
+    const original = Reflect.get(owner, key);
+    const warn = (trap: (...args: never[]) => unknown) => {
+      const callers = callersOf(trap);
+      // Loggers read the time for themselves, whereas a package's random id is for its caller.
+      const place = remedy.includes("w.now") ? callers[0] : callers.find(Boolean);
+      if (place)
+        warnOnce(`${place.file}:${place.line}`, `${what} outside a step differs in a replay; use ${remedy}, or move it into a step`);
+    };
+    const apply: ProxyHandler<typeof original>["apply"] & object = (target, self, args) => {
+      warn(apply);
+      return Reflect.apply(target, self, args);
+    };
+    const construct: ProxyHandler<typeof original>["construct"] & object = (target, args, subclass) => {
+      if (args.length === 0) warn(construct);
+      return Reflect.construct(target, args, subclass);
+    };
+    Reflect.set(owner, key, new Proxy(original, { apply, construct }));
+    restorers.push(() => Reflect.set(owner, key, original));
+  };
+  watch(Date, "now", "Date.now()", "w.now()");
+  watch(globalThis, "Date", "new Date()", "new Date(w.now())");
+  watch(Math, "random", "Math.random()", "w.random()");
+  for (const owner of [crypto, process.getBuiltinModule("node:crypto")]) watch(owner, "randomUUID", "randomUUID()", "w.uuid()");
+  syncBuiltinESMExports();
+  return () => {
+    for (const restore of restorers) restore();
+    syncBuiltinESMExports();
+  };
+}
+
+function sourceBefore({ file, line, column }: Place): string {
+  try {
+    const lines = process
+      .getBuiltinModule("node:fs")
+      .readFileSync(file.startsWith("file:") ? new URL(file) : file, "utf8")
+      .split("\n");
+    return [...lines.slice(0, line - 1), lines[line - 1]?.slice(0, column - 1)].join("\n");
+  } catch {
+    return ""; // a bundler's stack may name no real file
+  }
+}
+
+/** Whether a bracket that follows `finally` is still open. The first alternatives skip comments and strings. */
+function isInFinally(place: Place): boolean {
+  const tokens = /\/\/.*|\/\*[\s\S]*?\*\/|(["'])(?:\\.|(?!\1).)*\1|`(?:\\.|[^`\\])*`|(\bfinally\s*)?([{(])|([})])/g;
+  const open: boolean[] = [];
+  for (const [, , afterFinally, opener, closer] of sourceBefore(place).matchAll(tokens)) {
+    if (opener) open.push(afterFinally !== undefined);
+    else if (closer) open.pop();
+  }
+  return open.includes(true);
+}
+
+export function adviseOnStep(step: (...args: never[]) => unknown): void {
+  const place = callersOf(step).find((caller) => caller && isInFinally(caller));
+  if (place) warnOnce(`${place.file}:${place.line}`, "a cancel skips this step, because it is in finally; register it with w.undo too");
+}
+
+export function adviseOnResult(step: string, result: unknown): void {
+  JSON.stringify(result, (_, member) => {
+    const name = typeof member === "object" && !Array.isArray(member) ? Object.getPrototypeOf(member ?? {})?.constructor?.name : undefined;
+    if (name && name !== "Object") {
+      warnOnce(`step "${step}"`, `its ${name} arrives as a plain object, for which instanceof is false; tell results apart by a field`);
+    }
+    return typeof member === "bigint" ? null : member;
+  });
+}

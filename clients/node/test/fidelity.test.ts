@@ -1,0 +1,212 @@
+// Values, errors and context arrive as they were, or are rejected. TestNodeWorkflows runs it against a host, on the oldest and newest Node.
+import assert from "node:assert/strict";
+import { AsyncLocalStorage } from "node:async_hooks";
+import { spawn } from "node:child_process";
+import { once } from "node:events";
+import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { describe, type TestContext, test } from "node:test";
+import { context, createContextKey, propagation, trace } from "@opentelemetry/api";
+import { AsyncLocalStorageContextManager } from "@opentelemetry/context-async-hooks";
+import { W3CTraceContextPropagator } from "@opentelemetry/core";
+import { transformSync } from "esbuild";
+import { Client, type Workflow } from "parley-client";
+import { generated } from "./generated.js";
+import { api, intercepting, parley, quiet, start, until } from "./jobs.js";
+
+/** Writes a program into a folder of its own, as a build does. */
+function deploy(t: TestContext, source: string): string {
+  const folder = mkdtempSync("build-");
+  t.after(() => rmSync(folder, { recursive: true }));
+  writeFileSync(`${folder}/main.js`, source);
+  return `${folder}/main.js`;
+}
+
+function launch(t: TestContext, file: string, env: object) {
+  const child = spawn(process.execPath, [file], { env: { ...process.env, ...env } });
+  const running = { printed: "", exited: once(child, "close"), stop: () => child.kill() && running.exited };
+  for (const stream of [child.stdout, child.stderr]) stream.on("data", (text) => (running.printed += text));
+  t.after(() => child.kill("SIGKILL"));
+  return running;
+}
+
+/** The order of the classes decides which letters they get. */
+function minifiedShop(order: string[], hasNames: boolean): string {
+  const declare = (name: string, base: string) => `class ${name} extends ${base} { ${hasNames ? `name = "${name}"` : ""} }`;
+  const source = `import { Client } from "parley-client";
+    ${declare("PaymentError", "Error")} ${order.map((name) => declare(name, "PaymentError")).join(" ")}
+    new Client().workflow(process.env.QUEUE, async (w) => {
+      const error = await w.step("charge", () => { throw new Declined(Fraud.length); }, { attempts: 1 }).catch((e) => e);
+      await w.signal("go");
+      return [error instanceof Fraud, error instanceof Declined, error instanceof PaymentError, error instanceof SyntaxError];
+    }, { mismatchGrace: 0 });`;
+  return transformSync(source, { minify: true, format: "esm" }).code;
+}
+
+/** One process records the declined card, and another decides what it was. */
+async function declineAcross(t: TestContext, first: string, second: string) {
+  const x = await start(t, undefined);
+  const earlier = launch(t, deploy(t, first), { QUEUE: x.queue });
+  await x.becomes("waiting");
+  await earlier.stop();
+  launch(t, deploy(t, second), { QUEUE: x.queue });
+  await x.job.signal("go");
+  return x.job.result();
+}
+
+describe("fidelity", { concurrency: 4, timeout: 120_000 }, () => {
+  test("generated values and errors arrive the same or are rejected, also in another process", async (t) => {
+    const x = await start(t, generated);
+    await Promise.race([x.becomes("waiting"), x.job.result()]);
+    await x.worker.close();
+    const source = `import { Client } from "parley-client"; import { generated } from "../generated.js";
+      new Client().workflow(process.env.QUEUE, generated, { mismatchGrace: 0 });`;
+    launch(t, deploy(t, source), { QUEUE: x.queue });
+    await x.job.signal("checked");
+    await assert.doesNotReject(x.job.result());
+  });
+
+  const [order, shifted] = [
+    ["Declined", "Fraud"],
+    ["Fraud", "Declined"],
+  ] as [string[], string[]];
+
+  test("minified classes with a name match across builds", async (t) => {
+    assert.deepEqual(await declineAcross(t, minifiedShop(order, true), minifiedShop(shifted, true)), [false, true, true, false]);
+  });
+
+  test("minified classes without a name match within a build", async (t) => {
+    assert.deepEqual(await declineAcross(t, minifiedShop(order, false), minifiedShop(order, false)), [false, true, true, false]);
+  });
+
+  for (const hasNames of [false, true]) {
+    test(`a made-up name is an error in the next build, ${hasNames ? "also with" : "without"} names there`, async (t) => {
+      await assert.rejects(declineAcross(t, minifiedShop(order, false), minifiedShop(shifted, hasNames)), /JournalMismatch.*set name/);
+    });
+  }
+
+  test("a result or an input that would arrive changed is rejected with its path", async (t) => {
+    let reads = 0;
+    const changing = {
+      get count() {
+        return ++reads;
+      },
+    };
+    const x = await start(t, (w) => w.step("s", () => [changing]));
+    await assert.rejects(x.job.result(), /InvalidResult.*at value\[0\]\.count/);
+    await assert.rejects(parley.startJob(x.queue, { match: /a/.exec("a") }), /groups of an array.*at value\.match/);
+    await assert.rejects(x.job.signal("x", changing), /at value\.count/);
+  });
+
+  test("a store that a handler enters does not reach the next message", async (t) => {
+    const queue = `tenants${process.pid}`;
+    await api("POST", "apply", `queues: [{name: ${queue}}]`);
+    await parley.sendBatch(queue, [{ body: "a" }, { body: "b" }, { body: "c" }]);
+    const tenant = new AsyncLocalStorage();
+    const seen: unknown[] = [];
+    const handle = ({ body }: { body: unknown }) => {
+      seen.push(tenant.getStore());
+      tenant.enterWith(body);
+    };
+    const worker = tenant.run("none", () => parley.work(queue, handle, { ...quiet, concurrency: 2 }));
+    t.after(() => worker.close());
+    await until(() => seen.length === 3);
+    assert.deepEqual(seen, ["none", "none", "none"]);
+  });
+
+  test("each attempt at a step has its caller's store, and keeps its own to itself", async (t) => {
+    const tenant = new AsyncLocalStorage();
+    const seen: unknown[] = [];
+    const body = ({ attempt }: { attempt: number }) => {
+      seen.push(tenant.getStore());
+      tenant.enterWith("leaked");
+      assert.equal(attempt, 2);
+    };
+    const x = await start(t, async (w) => {
+      await tenant.run("a", () => w.step("a", body));
+      await w.step("none", body);
+    });
+    await x.job.result();
+    assert.deepEqual(seen, ["a", "a", undefined, undefined]);
+  });
+
+  test("a step is in the trace context of its own delivery, unless its caller has set one", async (t) => {
+    context.setGlobalContextManager(new AsyncLocalStorageContextManager());
+    propagation.setGlobalPropagator(new W3CTraceContextPropagator());
+    let deliveries = 0;
+    const client = new Client({
+      async fetch(url, init) {
+        const response = await fetch(url, init);
+        if (!`${url}`.includes("/tasks?")) return response;
+        const tasks = (await response.json()) as { items: { traceparent: string }[] };
+        for (const task of tasks.items) task.traceparent = `00-${"a".repeat(32)}-${String(++deliveries).padStart(16, "0")}-01`;
+        return Response.json(tasks);
+      },
+    });
+    const key = createContextKey("own");
+    const definition = async (w: Workflow) => {
+      await w.signal("go");
+      const own = await context.with(context.active().setValue(key, "own"), () => w.step("own", () => context.active().getValue(key)));
+      return [own, await w.step("span", () => Number(trace.getSpanContext(context.active())?.spanId))];
+    };
+    const x = await start(t, definition, { client });
+    await x.becomes("waiting");
+    await x.job.signal("go");
+    assert.deepEqual(await x.job.result(), ["own", 2]);
+  });
+
+  test("a step whose reply is forbidden is reported as CapabilityDenied", async (t) => {
+    const failures: { kind: string; reason: string }[] = [];
+    const client = intercepting(async (send, body) => {
+      const { result } = JSON.parse(body);
+      if (result?.failure) failures.push(result.failure);
+      if (!result?.effects?.length) return send();
+      return Response.json({ type: "urn:parley:error:Forbidden", code: "Forbidden", status: 403, detail: "no scope" }, { status: 403 });
+    });
+    await start(t, (w, out) => w.step("s", (s) => s.send(out, 1), { attempts: 1 }), { client });
+    await until(() => failures.length > 0);
+    assert.deepEqual([failures[0]?.kind, failures[0]?.reason], ["error", "CapabilityDenied"]);
+  });
+
+  test("a client without its settings fails at its first call", async (t) => {
+    const source = `import { Client } from "parley-client";
+      const client = new Client();
+      await client.send("q", 1).catch((error) => console.log("send:", error.message));`;
+    const program = launch(t, deploy(t, source), { PARLEY_URL: undefined, PARLEY_TOKEN: undefined });
+    await program.exited;
+    assert.match(program.printed, /^send: pass url or set PARLEY_URL/);
+  });
+
+  const careless = `import { randomUUID } from "node:crypto"; import { Client } from "parley-client"; const real = Date; class Paid { cents = 1 }
+    const worker = new Client().workflow(process.env.QUEUE, async (w) => {
+      randomUUID();
+      crypto.randomUUID();
+      Date.now();
+      new Date();
+      Math.random();
+      try {
+        await w.step("fine", () => [randomUUID(), Date.now(), "} finally {", 2n ** 60n]); w.uuid(); new Date(w.now());
+      } finally {
+        await w.step("unlock", () => {});
+      }
+      await w.step("pay", () => new Paid());
+      return Date === real;
+    });`;
+  const warnings = [
+    "js:3: .*w.uuid",
+    "js:4: .*w.uuid",
+    "js:5: .*w.now",
+    "js:6: .*w.now",
+    "js:7: .*w.random",
+    "js:11: .*w.undo",
+    'step "pay": its Paid',
+  ];
+  for (const PARLEY_DEV of ["1", ""]) {
+    test(`with PARLEY_DEV=${PARLEY_DEV}, careless code ${PARLEY_DEV ? "gets warnings" : "has the real globals"}`, async (t) => {
+      const x = await start(t, undefined);
+      const program = launch(t, deploy(t, careless), { QUEUE: x.queue, PARLEY_DEV });
+      assert.equal(await x.job.result(), !PARLEY_DEV);
+      await program.stop();
+      assert.match(program.printed, new RegExp(`^${PARLEY_DEV && warnings.map((each) => `parley: .*${each}.*\n`).join("")}$`));
+    });
+  }
+});

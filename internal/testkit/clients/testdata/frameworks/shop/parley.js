@@ -1,0 +1,3 @@
+import { Client } from "parley-client";
+
+export const parley = new Client();

@@ -63,6 +63,19 @@ func TestWorkflowsThatBeginDuringAnUpgrade(t *testing.T) {
 	}
 }
 
+func TestNodeWorkersOfTheReleaseShareAJobWithCurrentOnes(t *testing.T) {
+	t.Parallel()
+	cmd, released := clientProgram(t, "node", current, "relay"), need(t, fifth.nodeProject) // before the host, whose time is limited
+	old, _ := pair(t, fifth)
+	token, address := old.run("token create app --role manage").get("token"), freeAddress(t)
+	defer old.serve(fmt.Sprintf("host: {api: {listen: %q}}\nqueues: [{name: relay, jobs: {}}]", address))()
+	cmd.Env = append(os.Environ(), "PARLEY_URL=http://"+address, "PARLEY_TOKEN="+token,
+		"RELEASED_CLIENT="+filepath.Join(released, "node_modules/parley-client/dist/index.js"))
+	if out, err := cmd.CombinedOutput(); err != nil || string(out) != "relayed\n" {
+		t.Fatalf("%v: %s", err, out)
+	}
+}
+
 // stepKeys has the idempotency key of each step that has run.
 type stepKeys map[string]string
 

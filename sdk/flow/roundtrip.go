@@ -25,7 +25,7 @@ func checkRoundTrip(value any, data []byte, into any) error {
 // findChanged returns the first difference other than the conversions that docs/reference/values.md lists. Inside an interface, where
 // JSON's own types replace Go's, got is invalid and only strings are checked.
 func findChanged(sent, got reflect.Value) (path, problem string) {
-	if !sent.IsValid() || sent.IsZero() || encodesItself(sent) {
+	if !sent.IsValid() || encodesItself(sent) {
 		return "", ""
 	}
 	if got.IsValid() && got.Type() != sent.Type() {
@@ -55,7 +55,7 @@ func findChanged(sent, got reflect.Value) (path, problem string) {
 		}
 	case reflect.Slice, reflect.Array:
 		if got.IsValid() && got.Len() != sent.Len() {
-			return "", lostField
+			return "", changed
 		}
 		for i := 0; i < sent.Len() && sent.Type().Elem().Kind() != reflect.Uint8; i++ {
 			if path, problem = part(func(v reflect.Value) reflect.Value { return v.Index(i) }); problem != "" {
@@ -72,17 +72,17 @@ func findChanged(sent, got reflect.Value) (path, problem string) {
 			}
 		}
 		if got.IsValid() && got.Len() != sent.Len() {
-			return "", lostField
+			return "", changed
 		}
 	default:
 		if sent.Kind() == reflect.String && !utf8.ValidString(sent.String()) {
 			return "", "is not UTF-8, so its bytes would change; use []byte, or strings.ToValidUTF8"
 		}
-		if got.IsValid() && !got.Equal(sent) {
-			return "", lostField
+		if got.IsValid() && sent.Comparable() && !got.Equal(sent) {
+			return "", changed
 		}
 	}
 	return "", ""
 }
 
-const lostField = `would be lost, as when two fields have one JSON name; give it a name of its own, or the tag json:"-"`
+const changed = "would read back as another value; give each field its own JSON name, and pair an UnmarshalJSON with a MarshalJSON"

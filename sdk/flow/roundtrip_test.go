@@ -40,6 +40,14 @@ func rejectionOf[T any](t *testing.T, value T) string {
 	return h.commands[abi.DoInvalidValue]
 }
 
+// price has a default that replaces a zero.
+type price struct{ Cents int }
+
+func (p *price) UnmarshalJSON([]byte) error {
+	p.Cents = 100
+	return nil
+}
+
 func TestAStepResultIsCheckedBeforeItCommits(t *testing.T) {
 	t.Parallel()
 	type customer struct{ ID int }
@@ -58,10 +66,11 @@ func TestAStepResultIsCheckedBeforeItCommits(t *testing.T) {
 		t.Errorf("a conversion that the manual states is rejected: %s", got)
 	}
 	for want, got := range map[string]string{
-		"value[0].customer.ID would be lost": rejectionOf(t, []*order{{customer: customer{7}, ID: 1}}),
-		`value.Extra["k"] is not UTF-8`:      rejectionOf(t, order{Extra: map[string]any{"k": "\xff"}}),
-		`value["\xff"] is not UTF-8`:         rejectionOf(t, map[string]int{"\xff": 1}),
-		"cannot be read back":                rejectionOf[fmt.Stringer](t, time.Second),
+		"value[0].customer.ID would read back": rejectionOf(t, []*order{{customer: customer{7}, ID: 1}}),
+		`value.Extra["k"] is not UTF-8`:        rejectionOf(t, order{Extra: map[string]any{"k": "\xff"}}),
+		`value["\xff"] is not UTF-8`:           rejectionOf(t, map[string]int{"\xff": 1}),
+		"value.Cents would read back":          rejectionOf(t, price{}),
+		"cannot be read back":                  rejectionOf[fmt.Stringer](t, time.Second),
 	} {
 		if !strings.Contains(got, want) {
 			t.Errorf("got %q, want %q", got, want)

@@ -73,7 +73,7 @@ test: tools ## tier 1: the product's packages and the conformance suite on a rea
 check: ## tier 2: make test and everything else that a change must pass
 	@.ci/run
 
-LONG := test-install test-deploy test-bench fuzz test-clients test-frameworks test-oci test-vendors test-jaeger test-stack random formats failovers chaos swarm
+LONG := test-install test-deploy test-bench fuzz test-servers test-clients test-frameworks test-oci test-vendors test-jaeger test-stack random formats failovers chaos swarm
 
 test-long: ## tier 3: packages, the image, the bench module, fuzzing, OCI tools, Jaeger, the Helm chart and Compose file, and the random, chaos and swarm tests at full length; run as root
 	$(MAKE) -k $(LONG)
@@ -114,9 +114,11 @@ race: tools ## every test under the race detector, except those marked with tier
 	@.ci/tools $(SLOW_TOOLS)
 	PARLEY_TEST_FORMAT=other GORACE=atexit_sleep_ms=0 $(GOTEST) $(RACE) -short ./...
 
-test-servers: tools ## the short conformance suite and doctor on Redis 8 and Valkey; installs them with micromamba
-	@.ci/tools redis8 valkey
-	@.ci/servers
+SERVERS ?= redis8 valkey
+
+test-servers: tools ## the short conformance suite and doctor on SERVERS, which are Redis 8 and Valkey; installs them with micromamba
+	@.ci/tools $(SERVERS)
+	@.ci/servers $(SERVERS)
 
 test-sdks: tools ## plugins in every language do the same; installs Rust, Zig and AssemblyScript
 	@.ci/tools clang wasm-ld wasi-libc rust-wasm zig asc npm postgresql

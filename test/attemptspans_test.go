@@ -213,6 +213,7 @@ func (x *attemptRig) wantOneOfEach(told []string) {
 }
 
 func TestEachAttemptHasOneSpanAndOneCount(t *testing.T) {
+	tier.Slow(t)
 	t.Parallel()
 	file := filepath.Join(t.TempDir(), "command.wasm")
 	command := sync.OnceValue(func() string {

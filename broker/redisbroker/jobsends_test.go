@@ -5,10 +5,12 @@ import (
 	"testing"
 
 	"parley/broker"
+	"parley/internal/testkit/tier"
 )
 
 // Lua orders the keys of a table by their hashes, so the names of the queues must vary.
 func TestAJobQueueWithMaxSizeDeliversWhatItsJobsSend(t *testing.T) {
+	tier.Slow(t)
 	t.Parallel()
 	x := newRig(t, nil)
 	x.configure("shipping", func(q *broker.QueueSettings) { q.Jobs, q.OnDeadLetter, q.MaxSize = broker.DefaultJobs(), "park", 1<<30 })

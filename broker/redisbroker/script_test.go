@@ -34,6 +34,7 @@ const scriptCases = "testdata/scripts"
 const rangeCases = "# Format 4\n"
 
 func TestScripts(t *testing.T) {
+	tier.Slow(t)
 	tier.NoRace(t)
 	t.Parallel()
 	for _, name := range scripts.Names {

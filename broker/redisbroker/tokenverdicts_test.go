@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"parley/broker"
+	"parley/internal/testkit/tier"
 )
 
 func (x *rig) attemptByToken(queue string, top int, s broker.Settlement) broker.SettleResult {
@@ -22,6 +23,7 @@ func (x *rig) attemptByToken(queue string, top int, s broker.Settlement) broker.
 }
 
 func TestTokensAndReadersSettleAlike(t *testing.T) {
+	tier.Slow(t)
 	t.Parallel()
 	const rollback, postpone = broker.VerdictRollback, broker.VerdictPostpone
 	rejected := []broker.Effect{{Kind: broker.EffectCancelTimer, Conversation: "00000001-0000-4000-8000-000000000000"}}

@@ -11,6 +11,7 @@ import (
 	"parley"
 	"parley/broker"
 	"parley/internal/testkit/redistest"
+	"parley/internal/testkit/tier"
 	"parley/sdk/flow"
 )
 
@@ -109,6 +110,7 @@ func TestARepairCancelsChildrenWithoutAParent(t *testing.T) {
 }
 
 func TestAnAuditOfLiveWorkflowsFindsNothing(t *testing.T) {
+	tier.Slow(t)
 	onBothTopologies(t, func(x *rig) {
 		x.host(parley.Workflow(func(w *flow.Workflow, n int) (any, error) {
 			flow.Children[any](w, "part", "kids", []int{n, 1000})

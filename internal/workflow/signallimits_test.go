@@ -7,6 +7,7 @@ import (
 
 	"parley"
 	"parley/broker"
+	"parley/internal/testkit/tier"
 	"parley/sdk/flow"
 )
 
@@ -27,6 +28,7 @@ func (x *rig) flood(id, body string, want error) (accepted int) {
 func jsonText(size int) string { return `"` + strings.Repeat("x", size-2) + `"` }
 
 func TestUnreadSignalsDoNotKeepOutTheAwaitedOne(t *testing.T) {
+	tier.Slow(t)
 	for name, body := range map[string]string{"many": "", "large": jsonText(200_000)} {
 		t.Run(name, func(t *testing.T) {
 			x := newRig(t)

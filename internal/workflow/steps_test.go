@@ -12,6 +12,7 @@ import (
 
 	"parley"
 	"parley/broker"
+	"parley/internal/testkit/tier"
 	"parley/sdk/flow"
 )
 
@@ -333,6 +334,7 @@ func TestMisuseNamesTheStepAndTheRemedy(t *testing.T) {
 }
 
 func TestStartedWorkflowsFinishFirstAndALongOneLetsOthersIn(t *testing.T) {
+	tier.Slow(t)
 	x := newRig(t)
 	x.host()
 	const jobs, steps = 500, 10

@@ -60,7 +60,7 @@ func TestTypeScriptValuesAndErrors(t *testing.T) {
 
 func TestPluginsAndTheNodeClientShareOneRule(t *testing.T) {
 	imports := regexp.MustCompile(`(?m)^(import .*)?\n`)
-	for _, name := range []string{"lossy.ts", "workflow/arguments.ts", "workflow/calls.ts", "workflow/interest.ts", "workflow/random.ts"} {
+	for _, name := range []string{"lossy.ts", "classes.ts", "workflow/arguments.ts", "workflow/calls.ts", "workflow/interest.ts", "workflow/random.ts"} {
 		plugin, _ := os.ReadFile("../../sdk/typescript/runtime/" + filepath.Base(name))
 		client, err := os.ReadFile("../../clients/node/src/" + name)
 		if err != nil || !bytes.Equal(imports.ReplaceAll(plugin, nil), imports.ReplaceAll(client, nil)) {

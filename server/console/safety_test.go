@@ -15,6 +15,7 @@ import (
 	"parley/api"
 	"parley/broker"
 	"parley/internal/testkit/redistest"
+	"parley/internal/testkit/tier"
 )
 
 // markup tries to leave every HTML context. It is a valid part of any name.
@@ -142,6 +143,7 @@ func (s *site) dump() string {
 }
 
 func TestMarkupStaysTextAndViewingChangesNothing(t *testing.T) {
+	tier.Slow(t)
 	t.Parallel()
 	s := withQueues(t)
 	shop := s.addShop(markup)
@@ -256,6 +258,7 @@ func TestAnOperatorSeesOnlyItsOwnControls(t *testing.T) {
 }
 
 func TestAScopeHidesAndProtectsOtherEntities(t *testing.T) {
+	tier.Slow(t)
 	t.Parallel()
 	s := withQueues(t)
 	own, foreign := s.addShop("own-"), s.addShop("secret-")

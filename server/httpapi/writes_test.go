@@ -11,6 +11,7 @@ import (
 	"testing"
 
 	"parley/api"
+	"parley/internal/testkit/tier"
 	"parley/server/console"
 	"parley/server/httpapi"
 )
@@ -80,6 +81,7 @@ func (x *rig) fill(line string) string {
 }
 
 func TestEveryWriteAgreesForEveryRoleAndScope(t *testing.T) {
+	tier.Slow(t)
 	t.Parallel()
 	x := newRig(t, httpapi.Options{})
 	x.want(200, "POST /v1/apply", `{name: more, queues: [{name: shop-later}]}`)

@@ -4,9 +4,11 @@ import (
 	"testing"
 
 	"parley/internal/testkit/redistest"
+	"parley/internal/testkit/tier"
 )
 
 func TestMetricsShowWhetherRedisIsUp(t *testing.T) {
+	tier.Slow(t)
 	t.Parallel() // metrics are cached for 5 s
 	server := redistest.Start(t)
 	p := cli{t, server.URL(), "shop"}.start("serve", "-f", writeFile(t, "f.yaml", "host: {http: '127.0.0.1:0'}\nqueues: [{name: q}]\n"))

@@ -10,6 +10,7 @@ import (
 
 	"parley/internal/testkit/compiled"
 	"parley/internal/testkit/redistest"
+	"parley/internal/testkit/tier"
 )
 
 // example is the folder of an example plugin.
@@ -30,6 +31,7 @@ func exampleModule(t *testing.T, name string) string {
 
 // TestServeTriagesWebhooks sends every webhook body we have through the plugin, built from source by serve itself.
 func TestServeTriagesWebhooks(t *testing.T) {
+	tier.Slow(t)
 	t.Parallel()
 	s := newCLI(t)
 	file := writeFile(t, "triage.yaml", `

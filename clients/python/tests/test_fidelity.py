@@ -14,6 +14,7 @@ from dataclasses import dataclass, field
 from datetime import datetime
 from decimal import Decimal
 from pathlib import Path
+from types import GenericAlias
 from typing import Annotated, Any
 from unittest.mock import patch
 from uuid import UUID, uuid4
@@ -113,6 +114,86 @@ def test_an_input_that_would_change_is_not_sent() -> None:
             job.signal("a", value)
     with pytest.raises(errors.JobFailed, match=r"InvalidResult.*Price\.cents"):
         run(lambda w: w.child("a", job.queue, Price(cents=5)))
+
+
+def read_child(result: object, returns: Any) -> Any:
+    """A plain job returns the result, and its parent reads it."""
+    queue, stop, got = new_queue(), threading.Event(), []
+
+    def handle(_: object) -> object:
+        stop.set()
+        return result
+
+    async def flow(w: Workflow) -> None:
+        got.append(await w.child("quote", queue, returns=returns))
+
+    with working(job := start(), flow):
+        parley.work(queue, handle, stop=stop)
+        job.result(60)
+    return got[0]
+
+
+@dataclass
+class Doubled:
+    count: int
+
+    def __post_init__(self) -> None:
+        self.count *= 2
+
+
+class SmallPrice(pydantic.BaseModel):
+    cents: Annotated[int, pydantic.Field(le=1000), pydantic.AfterValidator(lambda amount: amount * 100)]
+
+
+@pytest.mark.parametrize(
+    ("result", "name"), [(Price(cents=5), "cents"), (SmallPrice(cents=5), "cents"), (Doubled(1), "count"), (Account(name="a"), "Name")]
+)
+def test_a_result_that_its_reader_would_change_is_rejected(result: object, name: str) -> None:
+    with pytest.raises(errors.JobFailed, match=rf"InvalidResult.*result\[0\]\['{name}'\]"):
+        read_child([result], GenericAlias(list, type(result)))
+
+
+def test_a_result_stays_plain_json_for_other_readers() -> None:
+    async def quote(w: Workflow) -> Price:
+        return Price(cents=5)
+
+    with working(child := start(), quote):
+        assert child.result(60) == run(lambda w: w.child("quote", child.queue)) == {"cents": 500}
+        with pytest.raises(errors.JobFailed, match=r"InvalidResult.*cents"):
+            run(lambda w: w.child("quote", child.queue, returns=Price))
+
+
+def test_a_reader_may_parse_and_normalize_a_result() -> None:
+    class User(pydantic.BaseModel):
+        email: Annotated[str, pydantic.AfterValidator(str.lower)]
+        id: int = pydantic.Field(validation_alias="ID")
+        token: pydantic.SecretStr = pydantic.Field(min_length=12)
+        seen: datetime
+        groups: set[int]
+        note: str = ""
+
+    plain = {"email": "A@b.c", "ID": "7", "token": "t" * 12, "seen": "2030-01-01T00:00:00.000Z", "groups": [8, 0, 16], "other": 1}
+    assert read_child(plain, User) == User.model_validate(plain)
+
+    @dataclass
+    class Root:
+        name: str
+        parent: object = None
+
+        def __post_init__(self) -> None:
+            self.parent = self
+
+    assert read_child({"name": "a"}, Root).parent.name == "a"
+
+
+def test_a_job_that_has_already_used_a_changed_result_replays() -> None:
+    async def flow(returns: Any, w: Workflow) -> None:
+        await w.child("quote", child.queue, returns=returns)
+        await w.signal("never")
+
+    with working(child := start(), lambda w: w.step("a", lambda: {"cents": 5})), working(job := start(), functools.partial(flow, None)):
+        until(lambda: "never" in api.get(f"/v1/queues/{job.queue}/jobs/{job.id}?steps=true").text)
+    assert parley.replay_workflows(job.queue, functools.partial(flow, Price)) == {"replayed": 1, "failures": []}
 
 
 def test_an_input_that_fits_two_classes_is_rejected() -> None:

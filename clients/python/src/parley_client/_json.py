@@ -54,15 +54,15 @@ def convert(value: Any, default: JsonDefault) -> object:
     return convert_scalar(value)
 
 
-def _with_plain_keys(value: object, default: JsonDefault) -> object:
+def with_plain_keys(value: object, default: JsonDefault) -> object:
     if isinstance(value, dict):
         return {
-            _with_plain_keys(key, default) if not isinstance(key, tuple) else key: _with_plain_keys(member, default)
+            with_plain_keys(key, default) if not isinstance(key, tuple) else key: with_plain_keys(member, default)
             for key, member in value.items()
         }
     if isinstance(value, list | tuple):
-        return [_with_plain_keys(member, default) for member in value]
-    return value if isinstance(value, str | int | float | None) else _with_plain_keys(convert(value, default), default)
+        return [with_plain_keys(member, default) for member in value]
+    return value if isinstance(value, str | int | float | None) else with_plain_keys(convert(value, default), default)
 
 
 def to_json(value: object, default: JsonDefault = None) -> str:
@@ -72,4 +72,4 @@ def to_json(value: object, default: JsonDefault = None) -> str:
     except TypeError as error:
         if not str(error).startswith("keys must be"):  # json does not call default for keys
             raise
-    return encoder.encode(_with_plain_keys(value, default))
+    return encoder.encode(with_plain_keys(value, default))

@@ -15,12 +15,13 @@ from .._cause import leaves
 from .._exceptions import DeadLetter
 from .._json import JsonDefault
 from .._locks import clip, log
-from . import captures, inputs, results, values
+from . import captures, inputs, rebuilt, results, values
 from .classes import MissingClass
 from .failures import encode_cause, failure_of, is_bug, milliseconds
 from .interest import ChildOutcome, Outcome, held_up_by, is_cancelling, is_lost
 from .loop import SHARED_STATE, WorkflowLoop
 from .recorded import recorded_failure
+from .sameness import Changed
 from .step import Body
 
 NO_TIMEOUT = -1
@@ -259,10 +260,15 @@ class Run:
                 value = results.decode(data, pending.returns)
             elif (value := values.parse(data or ("true" if is_signal else ""))) is not None:
                 with values.rejecting_ties(not self.is_replaying):
-                    value = values.restore(value, pending.returns)
+                    plain, value = value, values.restore(value, pending.returns)
+                if value is not plain and not is_signal and not self.is_replaying:
+                    rebuilt.check(plain, value, pending.returns)
             pending.outcome.set_result(value)
         except values.Tie as tie:
             self.fail({"kind": "invalid", "message": f"the value of {describe(pending.call)}: {tie}"})
+        except Changed as changed:
+            message = f"returns= changes what {describe(pending.call)} returned: {changed}; change the field, or leave returns= out"
+            self.fail({"kind": "invalid", "reason": "InvalidResult", "message": clip(message)})
         except MissingClass as missing:
             self.fail({"kind": "mismatch", "message": f"the result of {describe(pending.call)}: {missing}"})
         except Exception as cause:

@@ -3,6 +3,7 @@
 import asyncio
 import contextvars
 import functools
+import json
 import os
 import subprocess
 import sys
@@ -19,13 +20,14 @@ from typing import Annotated, Any
 from unittest.mock import patch
 from uuid import UUID, uuid4
 
+import httpx
 import pydantic
 import pytest
 import tenacity
 from opentelemetry import baggage, context, trace
 from test_workflows import NO_TLS, api, new_queue, parley, run, run_and_replay, start, throw, until, until_waiting, working
 
-from parley_client import Client, Step, StepFailed, Workflow, errors
+from parley_client import Client, ParleyError, Step, StepFailed, Workflow, errors
 
 if sys.version_info < (3, 11):
     from exceptiongroup import ExceptionGroup
@@ -430,3 +432,18 @@ parley_client.Client().workflow(sys.argv[1], lambda w: w.step("a", int))
     assert ended.stdout == "sent\n" and "needs real threads" in ended.stderr
     with working(job := parley.job(queue, "sent"), lambda w: w.step("a", int)):
         assert job.result(60) == 0
+
+
+def test_a_reply_that_lacks_a_grant_is_reported_as_such() -> None:
+    failures = []
+
+    async def deny(request: httpx.Request) -> None:
+        if "/tasks/" in request.url.path and (result := json.loads(request.content).get("result")):
+            if "failure" not in result:
+                raise ParleyError("the token may not send there", "Forbidden", 403)
+            failures.append(result["failure"])
+
+    client = Client(httpx_options={**NO_TLS, "event_hooks": {"request": [deny]}})
+    with working(start(), lambda w: w.step("notify", int, attempts=1), client):
+        until(lambda: failures)
+    assert (failures[0]["kind"], failures[0].get("reason")) == ("error", "CapabilityDenied")

@@ -237,6 +237,8 @@ class Delivery:
             "kind": "invalid" if error.status in (400, 413, 422) else "error",
             "message": clip(f"{error.code}: {error}"),
         }
+        if error.status == 403:
+            failure["reason"] = "CapabilityDenied"  # the step waits for a grant, whatever its attempts
         if (result := reply.get("result")) and "failure" not in result:
             _fail(self._results[result["call"], result["attempt"]], failure)
         else:

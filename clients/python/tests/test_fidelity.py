@@ -28,6 +28,7 @@ from opentelemetry import baggage, context, trace
 from test_workflows import NO_TLS, api, new_queue, parley, run, run_and_replay, start, throw, until, until_waiting, working
 
 from parley_client import Client, ParleyError, Step, StepFailed, Workflow, errors
+from parley_client._workflow.definitions import Definitions, ReplayReport
 
 if sys.version_info < (3, 11):
     from exceptiongroup import ExceptionGroup
@@ -284,6 +285,32 @@ def test_a_replay_that_captures_other_ids_is_a_mismatch(caplog: pytest.LogCaptur
         caplog.clear()
         assert replay_error(now) == ""
         assert "other times" in caplog.text
+
+
+def child_replay_error(draw: Callable[[], object], version: str = "", is_recorded: bool = True) -> str:
+    """Replays a child's start. Its event has the fingerprint that the call had, unless an earlier worker or host was involved."""
+
+    async def flow(version: str, w: Workflow) -> None:
+        await w.child("invoice", "invoices", {"customer": draw()})
+
+    job: Any = {"id": "a", "uid": "a", "type": "a", "events": [{"type": "start", "seed": "a"}]}
+    first = Definitions(functools.partial(flow, ""), None).new_run(job)
+    first.advance(job)
+    first.close()
+    data = first.unconfirmed[1].get("cause", "") if is_recorded else ""
+    job["events"].append({"type": "call", "call": 1, "kind": "child", "name": "invoice", "queue": "invoices", "data": data})
+    report: ReplayReport = {"replayed": 0, "failures": []}
+    Definitions(functools.partial(flow, version), None).replay({"items": [job]}, report)
+    return "".join(failure["error"] for failure in report["failures"])
+
+
+def test_a_replay_that_gives_a_child_other_ids_is_a_mismatch(caplog: pytest.LogCaptureFixture) -> None:
+    for draw in uuid4, lambda: Paid(f"order-{uuid4()}"), [7, 8].pop:
+        assert 'child "invoice" on invoices, has other ids' in child_replay_error(draw)
+    assert child_replay_error(uuid4, "changed") == child_replay_error(uuid4, is_recorded=False) == child_replay_error(lambda: "ada") == ""
+    assert "other times" not in caplog.text
+    assert child_replay_error(datetime.now) == ""
+    assert "other times" in caplog.text
 
 
 def test_a_restart_does_not_swap_the_steps_of_a_set(tmp_path: Path) -> None:

@@ -223,6 +223,7 @@ class Workflow:
                 "property_types": {key: _PROPERTY_TYPES[type(value)] for key, value in typed.items()},
             }
         call["data"] = self._run.encode(input, is_input=True)
+        call["cause"] = self._program.fingerprint(input, self.id)  # data is taken, and earlier hosts reject a new member
         return self._run.issue(call, returns)
 
     def changed(self, label: str) -> bool:

@@ -1,4 +1,5 @@
-"""Steps are matched with the journal by position and name. So a step also records a fingerprint of the values that its body captures.
+"""Steps are matched with the journal by position and name. So a step also records a fingerprint of the values that its body captures,
+and a child one of its input.
 
 It has three checksums: of the code, of the ids and strings, and of the times. Other code may capture other values, and is not compared.
 """

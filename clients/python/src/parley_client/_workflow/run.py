@@ -211,9 +211,12 @@ class Run:
             self.fail(
                 {"kind": "mismatch", "message": f"call {recorded['call']} in the journal is {describe(recorded)}, but the code {now}"}
             )
-        elif made["kind"] in ("step", "undo") and (change := captures.change(recorded.get("data", ""), made["data"])):
+        elif made["kind"] in ("step", "undo", "child"):
+            verb, fingerprint = ("has", made["cause"]) if made["kind"] == "child" else ("captures", made["data"])
+            if not (change := captures.change(recorded.get("data", ""), fingerprint)):
+                return
             message = (
-                f"call {recorded['call']}, {describe(made)}, captures other {change} than in the first run, although the code is the same"
+                f"call {recorded['call']}, {describe(made)}, {verb} other {change} than in the first run, although the code is the same"
             )
             if change == captures.TIMES:
                 log.warning("%s; use w.now(), or read the clock in a step", message)

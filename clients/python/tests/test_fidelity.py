@@ -3,6 +3,7 @@
 import asyncio
 import contextvars
 import functools
+import json
 import os
 import subprocess
 import sys
@@ -14,17 +15,20 @@ from dataclasses import dataclass, field
 from datetime import datetime
 from decimal import Decimal
 from pathlib import Path
+from types import GenericAlias
 from typing import Annotated, Any
 from unittest.mock import patch
 from uuid import UUID, uuid4
 
+import httpx
 import pydantic
 import pytest
 import tenacity
 from opentelemetry import baggage, context, trace
 from test_workflows import NO_TLS, api, new_queue, parley, run, run_and_replay, start, throw, until, until_waiting, working
 
-from parley_client import Client, Step, StepFailed, Workflow, errors
+from parley_client import Client, ParleyError, Step, StepFailed, Workflow, errors
+from parley_client._workflow.definitions import Definitions, ReplayReport
 
 if sys.version_info < (3, 11):
     from exceptiongroup import ExceptionGroup
@@ -115,6 +119,86 @@ def test_an_input_that_would_change_is_not_sent() -> None:
         run(lambda w: w.child("a", job.queue, Price(cents=5)))
 
 
+def read_child(result: object, returns: Any) -> Any:
+    """A plain job returns the result, and its parent reads it."""
+    queue, stop, got = new_queue(), threading.Event(), []
+
+    def handle(_: object) -> object:
+        stop.set()
+        return result
+
+    async def flow(w: Workflow) -> None:
+        got.append(await w.child("quote", queue, returns=returns))
+
+    with working(job := start(), flow):
+        parley.work(queue, handle, stop=stop)
+        job.result(60)
+    return got[0]
+
+
+@dataclass
+class Doubled:
+    count: int
+
+    def __post_init__(self) -> None:
+        self.count *= 2
+
+
+class SmallPrice(pydantic.BaseModel):
+    cents: Annotated[int, pydantic.Field(le=1000), pydantic.AfterValidator(lambda amount: amount * 100)]
+
+
+@pytest.mark.parametrize(
+    ("result", "name"), [(Price(cents=5), "cents"), (SmallPrice(cents=5), "cents"), (Doubled(1), "count"), (Account(name="a"), "Name")]
+)
+def test_a_result_that_its_reader_would_change_is_rejected(result: object, name: str) -> None:
+    with pytest.raises(errors.JobFailed, match=rf"InvalidResult.*result\[0\]\['{name}'\]"):
+        read_child([result], GenericAlias(list, type(result)))
+
+
+def test_a_result_stays_plain_json_for_other_readers() -> None:
+    async def quote(w: Workflow) -> Price:
+        return Price(cents=5)
+
+    with working(child := start(), quote):
+        assert child.result(60) == run(lambda w: w.child("quote", child.queue)) == {"cents": 500}
+        with pytest.raises(errors.JobFailed, match=r"InvalidResult.*cents"):
+            run(lambda w: w.child("quote", child.queue, returns=Price))
+
+
+def test_a_reader_may_parse_and_normalize_a_result() -> None:
+    class User(pydantic.BaseModel):
+        email: Annotated[str, pydantic.AfterValidator(str.lower)]
+        id: int = pydantic.Field(validation_alias="ID")
+        token: pydantic.SecretStr = pydantic.Field(min_length=12)
+        seen: datetime
+        groups: set[int]
+        note: str = ""
+
+    plain = {"email": "A@b.c", "ID": "7", "token": "t" * 12, "seen": "2030-01-01T00:00:00.000Z", "groups": [8, 0, 16], "other": 1}
+    assert read_child(plain, User) == User.model_validate(plain)
+
+    @dataclass
+    class Root:
+        name: str
+        parent: object = None
+
+        def __post_init__(self) -> None:
+            self.parent = self
+
+    assert read_child({"name": "a"}, Root).parent.name == "a"
+
+
+def test_a_job_that_has_already_used_a_changed_result_replays() -> None:
+    async def flow(returns: Any, w: Workflow) -> None:
+        await w.child("quote", child.queue, returns=returns)
+        await w.signal("never")
+
+    with working(child := start(), lambda w: w.step("a", lambda: {"cents": 5})), working(job := start(), functools.partial(flow, None)):
+        until(lambda: "never" in api.get(f"/v1/queues/{job.queue}/jobs/{job.id}?steps=true").text)
+    assert parley.replay_workflows(job.queue, functools.partial(flow, Price)) == {"replayed": 1, "failures": []}
+
+
 def test_an_input_that_fits_two_classes_is_rejected() -> None:
     async def flow(w: Workflow, outcome: Paid | Refused) -> None: ...
 
@@ -201,6 +285,32 @@ def test_a_replay_that_captures_other_ids_is_a_mismatch(caplog: pytest.LogCaptur
         caplog.clear()
         assert replay_error(now) == ""
         assert "other times" in caplog.text
+
+
+def child_replay_error(draw: Callable[[], object], version: str = "", is_recorded: bool = True) -> str:
+    """Replays a child's start. Its event has the fingerprint that the call had, unless an earlier worker or host was involved."""
+
+    async def flow(version: str, w: Workflow) -> None:
+        await w.child("invoice", "invoices", {"customer": draw()})
+
+    job: Any = {"id": "a", "uid": "a", "type": "a", "events": [{"type": "start", "seed": "a"}]}
+    first = Definitions(functools.partial(flow, ""), None).new_run(job)
+    first.advance(job)
+    first.close()
+    data = first.unconfirmed[1].get("cause", "") if is_recorded else ""
+    job["events"].append({"type": "call", "call": 1, "kind": "child", "name": "invoice", "queue": "invoices", "data": data})
+    report: ReplayReport = {"replayed": 0, "failures": []}
+    Definitions(functools.partial(flow, version), None).replay({"items": [job]}, report)
+    return "".join(failure["error"] for failure in report["failures"])
+
+
+def test_a_replay_that_gives_a_child_other_ids_is_a_mismatch(caplog: pytest.LogCaptureFixture) -> None:
+    for draw in uuid4, lambda: Paid(f"order-{uuid4()}"), [7, 8].pop:
+        assert 'child "invoice" on invoices, has other ids' in child_replay_error(draw)
+    assert child_replay_error(uuid4, "changed") == child_replay_error(uuid4, is_recorded=False) == child_replay_error(lambda: "ada") == ""
+    assert "other times" not in caplog.text
+    assert child_replay_error(datetime.now) == ""
+    assert "other times" in caplog.text
 
 
 def test_a_restart_does_not_swap_the_steps_of_a_set(tmp_path: Path) -> None:
@@ -349,3 +459,18 @@ parley_client.Client().workflow(sys.argv[1], lambda w: w.step("a", int))
     assert ended.stdout == "sent\n" and "needs real threads" in ended.stderr
     with working(job := parley.job(queue, "sent"), lambda w: w.step("a", int)):
         assert job.result(60) == 0
+
+
+def test_a_reply_that_lacks_a_grant_is_reported_as_such() -> None:
+    failures = []
+
+    async def deny(request: httpx.Request) -> None:
+        if "/tasks/" in request.url.path and (result := json.loads(request.content).get("result")):
+            if "failure" not in result:
+                raise ParleyError("the token may not send there", "Forbidden", 403)
+            failures.append(result["failure"])
+
+    client = Client(httpx_options={**NO_TLS, "event_hooks": {"request": [deny]}})
+    with working(start(), lambda w: w.step("notify", int, attempts=1), client):
+        until(lambda: failures)
+    assert (failures[0]["kind"], failures[0].get("reason")) == ("error", "CapabilityDenied")

@@ -15,12 +15,13 @@ from .._cause import leaves
 from .._exceptions import DeadLetter
 from .._json import JsonDefault
 from .._locks import clip, log
-from . import captures, inputs, results, values
+from . import captures, inputs, rebuilt, results, values
 from .classes import MissingClass
 from .failures import encode_cause, failure_of, is_bug, milliseconds
 from .interest import ChildOutcome, Outcome, held_up_by, is_cancelling, is_lost
 from .loop import SHARED_STATE, WorkflowLoop
 from .recorded import recorded_failure
+from .sameness import Changed
 from .step import Body
 
 NO_TIMEOUT = -1
@@ -210,9 +211,12 @@ class Run:
             self.fail(
                 {"kind": "mismatch", "message": f"call {recorded['call']} in the journal is {describe(recorded)}, but the code {now}"}
             )
-        elif made["kind"] in ("step", "undo") and (change := captures.change(recorded.get("data", ""), made["data"])):
+        elif made["kind"] in ("step", "undo", "child"):
+            verb, fingerprint = ("has", made["cause"]) if made["kind"] == "child" else ("captures", made["data"])
+            if not (change := captures.change(recorded.get("data", ""), fingerprint)):
+                return
             message = (
-                f"call {recorded['call']}, {describe(made)}, captures other {change} than in the first run, although the code is the same"
+                f"call {recorded['call']}, {describe(made)}, {verb} other {change} than in the first run, although the code is the same"
             )
             if change == captures.TIMES:
                 log.warning("%s; use w.now(), or read the clock in a step", message)
@@ -259,10 +263,15 @@ class Run:
                 value = results.decode(data, pending.returns)
             elif (value := values.parse(data or ("true" if is_signal else ""))) is not None:
                 with values.rejecting_ties(not self.is_replaying):
-                    value = values.restore(value, pending.returns)
+                    plain, value = value, values.restore(value, pending.returns)
+                if value is not plain and not is_signal and not self.is_replaying:
+                    rebuilt.check(plain, value, pending.returns)
             pending.outcome.set_result(value)
         except values.Tie as tie:
             self.fail({"kind": "invalid", "message": f"the value of {describe(pending.call)}: {tie}"})
+        except Changed as changed:
+            message = f"returns= changes what {describe(pending.call)} returned: {changed}; change the field, or leave returns= out"
+            self.fail({"kind": "invalid", "reason": "InvalidResult", "message": clip(message)})
         except MissingClass as missing:
             self.fail({"kind": "mismatch", "message": f"the result of {describe(pending.call)}: {missing}"})
         except Exception as cause:

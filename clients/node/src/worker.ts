@@ -12,6 +12,7 @@ import { atMost, backoff, checkMilliseconds, nextTurn, now, sleep } from "./time
 import { inTraceOf } from "./trace.js";
 import { longPoll, queuePath, segment, type Transport } from "./transport.js";
 import type * as wire from "./wire.js";
+import { adviseOnBigint, isAdvising } from "./workflow/advice.js";
 import { Delivery, type WorkflowWorker } from "./workflow/delivery.js";
 
 export interface WorkOptions {
@@ -277,7 +278,9 @@ function causeField(thrown: unknown): { cause?: string } {
 
 function completionWith(result: unknown): Settlement {
   try {
-    return { action: "complete", result: jsonOnly("a job's result", result) };
+    const json = jsonOnly("a job's result", result);
+    if (isAdvising()) adviseOnBigint("a job's result", result);
+    return { action: "complete", result: json };
   } catch (error) {
     throw new DeadLetter("InvalidResult", errorText(error));
   }

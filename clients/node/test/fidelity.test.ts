@@ -5,6 +5,7 @@ import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { describe, type TestContext, test } from "node:test";
+import { inspect } from "node:util";
 import { context, createContextKey, propagation, trace } from "@opentelemetry/api";
 import { AsyncLocalStorageContextManager } from "@opentelemetry/context-async-hooks";
 import { W3CTraceContextPropagator } from "@opentelemetry/core";
@@ -53,7 +54,76 @@ async function declineAcross(t: TestContext, first: string, second: string) {
   return x.job.result();
 }
 
+const failureOf = (w: Workflow, thrown: unknown) => w.step("s", () => Promise.reject(thrown), { attempts: 1 }).catch((error) => error);
+
+class Private extends Error {
+  #status = 402;
+  get status() {
+    return this.#status;
+  }
+  isFinal() {
+    return this.#status < 500;
+  }
+}
+
 describe("fidelity", { concurrency: 4, timeout: 120_000 }, () => {
+  test("an error keeps its non-enumerable data and the errors in its arrays", async (t) => {
+    const invalid = Object.defineProperty(new Private("invalid"), "issues", { value: [{ path: "a" }] });
+    const x = await start(t, async (w) => {
+      const first = await failureOf(w, new AggregateError([invalid, "text"]));
+      const error = await failureOf(w, first); // passed on, as to a parent
+      const [member, text] = error.errors;
+      return [error instanceof AggregateError, member instanceof Private, member.issues, text, Object.keys(error)];
+    });
+    assert.deepEqual(await x.job.result(), [true, true, [{ path: "a" }], "text", ["name"]]);
+  });
+
+  test("an instanceof or a member that needs lost state fails with the remedy", async (t) => {
+    const brand = Symbol("brand");
+    class Branded extends Error {
+      [brand] = true;
+      static override [Symbol.hasInstance](value: object) {
+        return Reflect.get(value, brand) === true;
+      }
+    }
+    const Traits = Object.defineProperty(class {}, Symbol.hasInstance, { value: (e: { _own?: Set<string> }) => e._own?.has("a") });
+    const withTraits = Object.defineProperty(new Error(), "_own", { value: new Set(["a"]) });
+    const x = await start(t, async (w) => {
+      const thrown = [new Branded(), withTraits, new Private(), new Error("", { cause: withTraits })];
+      const [branded, traits, hidden, wrapper] = await Promise.all(thrown.map((each) => failureOf(w, each)));
+      assert.throws(() => branded instanceof Branded, /brand.* was not kept.*inside the step/);
+      assert.throws(() => traits instanceof Traits, /_own.* was not kept.*inside the step/);
+      assert.ok(hidden instanceof Private);
+      assert.throws(() => hidden.status, /status.* was not kept.*inside the step/);
+      assert.throws(() => hidden.isFinal(), /isFinal.* was not kept.*inside the step/);
+      assert.match(inspect(traits, { showHidden: true }) + JSON.stringify(traits, Object.getOwnPropertyNames(traits)), /StepFailed/);
+      return [wrapper instanceof Traits, hidden instanceof Branded];
+    });
+    assert.deepEqual(await x.job.result(), [false, false]);
+  });
+
+  test("reading a property that was not kept warns with the line, and logging does not", async (t) => {
+    const source = `import { Client } from "parley-client"; import { inspect } from "node:util";
+      const cause = Object.assign(new Error(), { cutByHost: "x".repeat(3000) });
+      const own = { response: new Set(), options: [1], large: "x".repeat(5000), fits: "x".repeat(3000), none: undefined, status: 1 };
+      new Client().workflow(process.env.QUEUE, async (w) => {
+        const first = await w.step("a", () => { throw Object.assign(new Error("e", { cause }), own); }, { attempts: 1 }).catch((e) => e);
+        const e = await w.step("b", () => { throw first; }, { attempts: 1 }).catch((e) => e);
+        inspect(e); JSON.stringify({ ...e }); JSON.stringify(e, Object.getOwnPropertyNames(e)); e.none; e.other; e.fits;
+        e.cause.options; e.large; e.cutByHost;
+        return [e.response?.status ?? 0, "response" in e, Object.keys(e)];
+      }, { onError() {} });`;
+    const x = await start(t, undefined);
+    const program = launch(t, deploy(t, source), { QUEUE: x.queue });
+    assert.deepEqual(await x.job.result(), [0, false, ["name", "fits", "status"]]);
+    await program.stop();
+    const lines = ["8: .*options", "8: .*large", "8: .*cutByHost", "9: .*response"];
+    assert.match(
+      program.printed,
+      new RegExp(`^${lines.map((each) => `parley: .*js:${each}.* was not kept.*inside the step.*\n`).join("")}$`),
+    );
+  });
+
   test("generated values and errors arrive the same or are rejected, also in another process", async (t) => {
     const x = await start(t, generated);
     await Promise.race([x.becomes("waiting"), x.job.result()]);
@@ -176,6 +246,17 @@ describe("fidelity", { concurrency: 4, timeout: 120_000 }, () => {
     assert.match(program.printed, /^send: pass url or set PARLEY_URL/);
   });
 
+  test("with PARLEY_DEV=1, a small bigint in the result of a job or a workflow gets a warning", async (t) => {
+    for (const method of ["work", "workflow"]) {
+      const x = await start(t, undefined);
+      const source = `import { Client } from "parley-client"; new Client().${method}(process.env.QUEUE, async () => ({ gas: 1n }));`;
+      const program = launch(t, deploy(t, source), { QUEUE: x.queue, PARLEY_DEV: "1" });
+      assert.deepEqual(await x.job.result(), { gas: 1 });
+      await program.stop();
+      assert.match(program.printed, /result: the bigint at value\.gas arrives as a number/);
+    }
+  });
+
   const careless = `import { randomUUID } from "node:crypto"; import { Client } from "parley-client"; const real = Date; class Paid { cents = 1 }
     const worker = new Client().workflow(process.env.QUEUE, async (w) => {
       randomUUID();
@@ -189,6 +270,7 @@ describe("fidelity", { concurrency: 4, timeout: 120_000 }, () => {
         await w.step("unlock", () => {});
       }
       await w.step("pay", () => new Paid());
+      await w.step("gas", () => ({ fees: [{ gas: 21000n }, { gas: 1n }] }));
       return Date === real;
     });`;
   const warnings = [
@@ -199,6 +281,7 @@ describe("fidelity", { concurrency: 4, timeout: 120_000 }, () => {
     "js:7: .*w.random",
     "js:11: .*w.undo",
     'step "pay": its Paid',
+    'step "gas": .*value.fees.0..gas.*string.*BigInt',
   ];
   for (const PARLEY_DEV of ["1", ""]) {
     test(`with PARLEY_DEV=${PARLEY_DEV}, careless code ${PARLEY_DEV ? "gets warnings" : "has the real globals"}`, async (t) => {

@@ -121,8 +121,21 @@ const maxCauses = 5;
 const maxMessage = 2048;
 const maxDetails = 4096;
 
-/** HTTP and database libraries attach the whole call to an error under the last four, with its credentials. */
-const notDetails = ["name", "message", "stack", "cause", "constructor", "config", "options", "request", "headers"];
+const notDetails = ["name", "message", "stack", "cause", "constructor", "hasOwnProperty"];
+
+/** HTTP and database libraries attach the whole call to an error under these, with its credentials. */
+const withCredentials = ["config", "options", "request", "headers"];
+
+/** Describes a property that is hidden, holds errors, or may be missing from the details. */
+type Note = [key: string, isEnumerable: boolean, ...indexesOfErrors: number[]];
+
+const maxNotes = 32;
+
+/** The host drops the largest details of a chain, so one of this size may not arrive. */
+const largeDetail = 256;
+
+/** Of the properties that the copy of an error lacks, for when it is passed on. */
+const missing = new WeakMap<object, Note[]>();
 
 /** The headers of a response that a catch may need. None of them holds a credential. */
 function harmlessHeaders(headers: unknown): [string, unknown][] {
@@ -131,28 +144,52 @@ function harmlessHeaders(headers: unknown): [string, unknown][] {
   return entries.filter(([name, value]) => typeof value === "string" && /^retry-after|request-?id$|rate-?limit/i.test(name));
 }
 
-function detailsOf(error: object, stringify: (value: unknown) => string): Record<string, unknown> {
+/** The getters and symbols of an error and its classes. A getter is not called, because a private field may hold a secret. */
+function unrecordedKeys(from: object | null): string[] {
+  if (!from || from === Error.prototype || from === Object.prototype) return [];
+  const keys = Reflect.ownKeys(from).filter((key) => typeof key === "symbol" || Object.getOwnPropertyDescriptor(from, key)?.get);
+  return [...keys.map(String).filter((key) => !/^Symbol\((parley|Symbol)\./.test(key)), ...unrecordedKeys(Object.getPrototypeOf(from))];
+}
+
+function detailsOf(error: object, stringify: (value: unknown) => string, nest?: (member: Error) => Cause): Record<string, unknown> {
   const details: Record<string, unknown> = {};
-  const headers = harmlessHeaders(Reflect.get(error, "headers"));
+  const notes = [...(missing.get(error) ?? [])];
   let room = maxDetails;
-  for (const key of Object.keys(error).filter((key) => !notDetails.includes(key))) {
+  const add = (key: string, isEnumerable: boolean) => {
+    const note: Note = [key, isEnumerable];
     try {
-      const value: unknown = Reflect.get(error, key);
-      const text = stringify(value);
-      if (key.length + text.length > room || /"(?:authorization|cookie|headers)":/i.test(text)) continue;
-      details[key] = value;
-      room -= key.length + text.length;
+      let value: unknown = Reflect.get(error, key);
+      if (value === undefined || notDetails.includes(key)) return;
+      if (nest && Array.isArray(value)) value = value.map((item, i) => (item instanceof Error && note.push(i) ? nest(item) : item));
+      const text = withCredentials.includes(key) ? undefined : stringify(value);
+      if (text && key.length + text.length <= room && !/"(?:authorization|cookie|headers)":/i.test(text)) {
+        details[key] = value;
+        room -= key.length + text.length;
+        if (isEnumerable && note.length === 2 && text.length < largeDetail) return;
+      }
     } catch {
       // One property that is no JSON must not cost the others.
     }
-  }
+    notes.push(key in details ? note : [key, isEnumerable]);
+  };
+  for (const key of Object.keys(error)) add(key, true);
+  const headers = "headers" in error ? harmlessHeaders(error.headers) : [];
   if (headers.length > 0 && stringify(headers).length <= room) details.headers = Object.fromEntries(headers);
-  return details;
+  for (const [key, { enumerable, value }] of Object.entries(Object.getOwnPropertyDescriptors(error))) {
+    if (!enumerable && value !== undefined && typeof value !== "function" && !(key in details)) add(key, false);
+  }
+  for (const key of unrecordedKeys(error)) {
+    if (!notDetails.includes(key) && !(key in details) && !notes.some(([noted]) => noted === key)) notes.push([key, true]);
+  }
+  // Older workers skip a detail that every error has already.
+  return notes.length > 0 ? Object.assign(details, { hasOwnProperty: notes.slice(0, maxNotes) }) : details;
 }
 
 /** The error of Promise.any says nothing by itself. */
 export function messageOf(error: { message?: unknown }): string {
-  const reasons: unknown[] = error instanceof AggregateError ? error.errors.slice(0, maxCauses) : [];
+  // instanceof would also match a copy, whose message has the reasons already.
+  const isAggregate = Object.prototype.isPrototypeOf.call(AggregateError.prototype, error);
+  const reasons: unknown[] = isAggregate ? (error as AggregateError).errors.slice(0, maxCauses) : [];
   const texts = reasons.map((reason) => (reason instanceof Error ? reason.message : String(reason)));
   return [String(error.message ?? ""), ...texts].filter(Boolean).join("; ");
 }
@@ -164,21 +201,84 @@ export function causeOf(thrown: unknown, stringify: (value: unknown) => string, 
   const mayBeInherited = thrown instanceof Error && thrown.constructor !== Error && (name === "Error" || name === "Fatal");
   const className = mayBeInherited ? thrown.constructor.name : name;
   const lineage = lineageOf(thrown, build);
+  // The low depth keeps a cycle through a long array cheap.
+  const nest = depth > 1 ? (member: Error) => causeOf(member, stringify, build, Math.min(depth - 1, 2)) : undefined;
   return {
     name: String(className || "Error"),
     message: messageOf(thrown).slice(0, maxMessage),
     // Hosts keep no other member, and older workers skip a detail that every error has already.
-    details: { ...detailsOf(thrown, stringify), ...(lineage && { constructor: lineage }) },
+    details: { ...detailsOf(thrown, stringify, nest), ...(lineage && { constructor: lineage }) },
     ...((typeof code === "string" || typeof code === "number") && { code: String(code) }),
     ...(cause !== undefined && cause !== null && depth > 1 && { cause: causeOf(cause, stringify, build, depth - 1) }),
   };
+}
+
+const notKept = (what: string) =>
+  `${what} was not kept when the error was recorded; catch the error inside the step, and return what you need`;
+
+/** The details of another language's error may have anything under the same key. */
+function notesIn({ details }: Cause): Note[] {
+  const notes: unknown = details?.hasOwnProperty;
+  return Array.isArray(notes) ? notes.filter(Array.isArray).map((note) => note as Note) : [];
+}
+
+export const chainOf = (cause: Cause | undefined): Cause[] => (cause ? [cause, ...chainOf(cause.cause)] : []);
+
+/**
+ * Gives the copy of an error the code and details of `links`, of which the first takes precedence. Reading a property that was not kept
+ * only warns, because code such as `error.response?.status ?? 0` must keep running.
+ */
+export function restoreDetails(copy: Error, links: Cause[], rebuild: (cause: Cause) => Error, warn: (text: string) => void): void {
+  for (const link of links) {
+    for (const [key, recorded] of Object.entries<unknown>({ code: link.code, ...link.details })) {
+      if (recorded === undefined || key in copy) continue;
+      const [, enumerable, ...errors] = notesIn(link).find(([noted]) => noted === key) ?? ([key, true] as Note);
+      const value = Array.isArray(recorded) ? recorded.map((item, i) => (errors.includes(i) ? rebuild(item) : item)) : recorded;
+      Reflect.defineProperty(copy, key, { value, enumerable, writable: true, configurable: true });
+    }
+  }
+  const [own = [], ...ofCauses] = links.map((link) => notesIn(link).filter(([key]) => !(key in copy)));
+  // Only libraries read symbols and hidden properties with an underscore, as a class does in its own Symbol.hasInstance.
+  const isInternal = ([key, isEnumerable]: Note) => /^Symbol\(/.test(key) || (!isEnumerable && /^_/.test(key));
+  const lacking = [...own, ...ofCauses.flat().filter((note) => !isInternal(note))];
+  if (lacking.length === 0) return;
+  missing.set(copy, lacking);
+  const get = (target: object, key: string | symbol, receiver: object) => {
+    const note = lacking.find(([noted]) => noted === String(key));
+    if (!note || key in target) return Reflect.get(target, key, receiver);
+    const text = notKept(`the property ${note[0]} of "${links[0]?.name}"`);
+    const error = new TypeError(`${text}; in place of instanceof, test the name of the failure's cause`);
+    const isForInstanceof = own.includes(note) && error.stack?.includes("[Symbol.hasInstance]");
+    if (isForInstanceof || (typeof key === "string" && isInternal(note))) throw error;
+    if (typeof key === "string") warn(text);
+    return undefined;
+  };
+  // Unlike getters, a proxy as the prototype is invisible to `in` and to loggers that list the properties.
+  Object.setPrototypeOf(copy, new Proxy(Object.create(Object.getPrototypeOf(copy)), { get }));
+}
+
+function explainingPrivate(key: string, member: () => unknown): () => unknown {
+  return new Proxy(member, {
+    apply(target, self, args) {
+      try {
+        return Reflect.apply(target, self, args);
+      } catch (cause) {
+        const isPrivate =
+          cause instanceof TypeError && /private (member|field|class|method)|Receiver must be|invalid brand/.test(cause.message);
+        throw isPrivate ? new TypeError(notKept(`the private field that ${key} reads`), { cause }) : cause;
+      }
+    },
+  });
 }
 
 /** Gives the copy of an error the methods and getters of its class, once instanceof has named that class. */
 export function restoreMembers(copy: object, prototype: object): void {
   for (let from = prototype; from && from !== Error.prototype; from = Object.getPrototypeOf(from)) {
     for (const [key, member] of Object.entries(Object.getOwnPropertyDescriptors(from))) {
-      if (!(key in copy)) Reflect.defineProperty(copy, key, member);
+      if (key in copy) continue;
+      if (member.get) member.get = explainingPrivate(key, member.get);
+      if (typeof member.value === "function") member.value = explainingPrivate(key, member.value);
+      Reflect.defineProperty(copy, key, member);
     }
   }
 }

@@ -1,9 +1,10 @@
 // How values and errors travel through a workflow's journal.
 import { lineageIn, lineages, wasInstance } from "./classes";
+import { console } from "./console";
 import { DeadLetter, HostError, Postpone, RetryAfter } from "./errors";
 import { host } from "./host";
 import { NotJson, parse, stringify } from "./json";
-import { type Cause, causeOf, messageOf, restoreMembers } from "./lossy";
+import { type Cause, causeOf, chainOf, messageOf, restoreDetails, restoreMembers } from "./lossy";
 
 const DO_TYPED_OUTCOMES = 20;
 const DO_CAUSE = 21;
@@ -94,17 +95,18 @@ export function encodeFailure(thrown: unknown): string {
   return thrown instanceof Error ? messageOf(thrown) : String(thrown);
 }
 
-/** Adds the details and the code that the error does not have yet. */
-function addDetails(error: Error, { code, details }: Cause): void {
-  for (const [key, value] of Object.entries({ code, ...details })) {
-    if (value !== undefined && !(key in error)) Reflect.set(error, key, value);
-  }
+const warned = new Set<string>();
+
+/** The console prints an error with its lines. */
+function warnCaller(text: string): void {
+  if (!warned.has(text)) console.warn(Object.assign(new Error(text), { name: "Warning" }));
+  warned.add(text);
 }
 
 function rebuild(cause: Cause): Error {
   const error = new Error(cause.message, cause.cause && { cause: rebuild(cause.cause) });
   error.name = cause.name || "Error";
-  addDetails(error, cause);
+  restoreDetails(error, [cause], rebuild, warnCaller);
   lineages.set(error, lineageIn(cause.details));
   return error;
 }
@@ -116,6 +118,6 @@ export function decodeFailure(description: string, text: string, message: string
   const cause = json ? (parse(json) as Cause) : undefined;
   const error = new Failure(`${description} failed: ${message}`, cause && { cause: rebuild(cause) });
   error.name = reason;
-  for (let link = cause; link; link = link.cause) addDetails(error, link);
+  restoreDetails(error, chainOf(cause), rebuild, warnCaller);
   return error;
 }

@@ -1,4 +1,4 @@
-// Warns of code that does not do in a workflow what it seems to. It replaces globals and reads source files, so it is only for development.
+// Warns of code that does not do in a workflow what it seems to. What replaces globals or reads files is only for development.
 
 export const isAdvising = () => process.env.PARLEY_DEV === "1";
 
@@ -23,6 +23,12 @@ function callersOf(called: (...args: never[]) => unknown): (Place | undefined)[]
   return Array.from(trace.stack.matchAll(/^\s+at (?:async )?(?:.*? \()?(.+):(\d+):(\d+)\)?$/gm), ([, file = "", line, column]) =>
     /^node:|[\\/]node_modules[\\/]/.test(file) ? undefined : { file, line: Number(line), column: Number(column) },
   );
+}
+
+/** Also in production, because the program has just got a wrong value. The first caller is this package. */
+export function warnCaller(advice: string): void {
+  const place = callersOf(warnCaller).slice(1).find(Boolean);
+  warnOnce(place ? `${place.file}:${place.line}` : "a workflow", advice);
 }
 
 /** Until the returned function is called, warns of the values that differ in a replay. */
@@ -88,7 +94,23 @@ export function adviseOnStep(step: (...args: never[]) => unknown): void {
   if (place) warnOnce(`${place.file}:${place.line}`, "a cancel skips this step, because it is in finally; register it with w.undo too");
 }
 
+/** Names only the first small bigint, because a list may have thousands. */
+export function adviseOnBigint(where: string, result: unknown): void {
+  const paths = new Map<unknown, string>();
+  let first: string | undefined;
+  JSON.stringify(result, function (key, member) {
+    const path = paths.has(this) ? paths.get(this) + (Array.isArray(this) ? `[${key}]` : `.${key}`) : "value";
+    if (typeof member === "object") paths.set(member, path);
+    if (typeof member !== "bigint") return member;
+    if (Number.isSafeInteger(Number(member))) first ??= path;
+    return null;
+  });
+  if (first)
+    warnOnce(where, `the bigint at ${first} arrives as a number; return a string, or wrap the value in BigInt() where you read it`);
+}
+
 export function adviseOnResult(step: string, result: unknown): void {
+  adviseOnBigint(`step "${step}"`, result);
   JSON.stringify(result, (_, member) => {
     const name = typeof member === "object" && !Array.isArray(member) ? Object.getPrototypeOf(member ?? {})?.constructor?.name : undefined;
     if (name && name !== "Object") {

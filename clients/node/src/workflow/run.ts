@@ -3,7 +3,7 @@ import { errorText } from "../errors.js";
 import { withCallersStores } from "../scope.js";
 import { activeTrace } from "../trace.js";
 import type * as wire from "../wire.js";
-import { adviseOnStep, isAdvising, watchUnrepeatable } from "./advice.js";
+import { adviseOnBigint, adviseOnStep, isAdvising, watchUnrepeatable } from "./advice.js";
 import * as calls from "./calls.js";
 import type { Interest } from "./interest.js";
 import { interestIn, sourcePromise, untilBlocked } from "./promises.js";
@@ -158,6 +158,7 @@ export class Run {
         this.#valid(() => calls.decodeInput(data)),
       );
       this.#issue("return", "", () => ({ data: encodeValue(result) }));
+      if (this.#isAdvising) adviseOnBigint("a workflow's result", result);
     } catch (thrown) {
       if (isBug(thrown)) this.#fail(failureOf(thrown), thrown);
       else this.#issue("throw", "", () => ({ data: messageOfThrown(thrown), cause: encodeCause(thrown) }));

@@ -3,8 +3,9 @@ import { currentBuild } from "../build.js";
 import { lineageIn, lineages, wasInstance } from "../classes.js";
 import { errorText, isError, ParleyError, requestedFailure } from "../errors.js";
 import { jsonOnly, parse, stringify } from "../json.js";
-import { type Cause, causeOf, messageOf, restoreMembers } from "../lossy.js";
+import { type Cause, causeOf, chainOf, messageOf, restoreDetails, restoreMembers } from "../lossy.js";
 import type * as wire from "../wire.js";
+import { warnCaller } from "./advice.js";
 
 /** No retry can help a value that JSON cannot hold. */
 export class NotJson extends TypeError {}
@@ -73,16 +74,10 @@ export function isInstance(value: object, of: ErrorConstructor): boolean {
   return matches;
 }
 
-function addDetails(error: Error, { code, details }: Cause): void {
-  for (const [key, value] of Object.entries({ code, ...details })) {
-    if (value !== undefined && !(key in error)) Reflect.set(error, key, value);
-  }
-}
-
 function rebuild(cause: Cause): Error {
   const error = new Error(cause.message, cause.cause && { cause: rebuild(cause.cause) });
   error.name = cause.name || "Error";
-  addDetails(error, cause);
+  restoreDetails(error, [cause], rebuild, warnCaller);
   originals.set(error, error);
   lineages.set(error, lineageIn(cause.details));
   return error;
@@ -95,6 +90,6 @@ export function decodeFailure(description: string, event: wire.TaskEvent): Error
   const error = new Error(`${description} failed: ${event.data ?? ""}`, original && { cause: original });
   error.name = event.reason ?? "";
   if (original) originals.set(error, original);
-  for (let link = cause; link; link = link.cause) addDetails(error, link);
+  restoreDetails(error, chainOf(cause), rebuild, warnCaller);
   return error;
 }

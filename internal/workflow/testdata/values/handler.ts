@@ -20,6 +20,24 @@ class Hidden {
   }
 }
 
+class Private extends Error {
+  #status = 402;
+  get status() {
+    return this.#status;
+  }
+}
+
+const Traits = Object.defineProperty(class {}, Symbol.hasInstance, { value: (error: { _own?: Set<string> }) => error._own?.has("a") });
+
+function isNotKept(read: () => unknown): boolean {
+  try {
+    read();
+    return false;
+  } catch (error) {
+    return /was not kept.*inside the step/.test(String(error));
+  }
+}
+
 const circular: Record<string, unknown> = {};
 circular.self = circular;
 
@@ -52,6 +70,14 @@ const scenarios: Record<string, (w: Workflow, input: unknown) => Promise<unknown
       if (!String(outcome).includes("cannot be written as JSON")) passed.push(i);
     }
     return passed;
+  },
+  async hidden(w) {
+    const member = Object.defineProperties(new Private(), { issues: { value: [1] }, _own: { value: new Set(["a"]) } });
+    const thrown = Object.assign(new AggregateError([member]), { response: new Set() });
+    const error = await w.step("any", () => Promise.reject(thrown), { attempts: 1 }).catch((error) => error);
+    const [copy] = error.errors;
+    const rejected = [isNotKept(() => copy instanceof Traits), copy instanceof Private && isNotKept(() => copy.status)];
+    return [copy.issues, ...rejected, error.response?.status ?? 0, "response" in error, Object.keys(error)];
   },
   harmless: (w) => w.step("value", () => ({ absent: undefined, method() {}, empty: new (class {})(), url: new URL("a:b") })),
   set: (w) => w.step("tags", () => ({ tags: new Set([1]) })),

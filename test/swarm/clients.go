@@ -32,6 +32,8 @@ func answerOf(v verb, err error) answer {
 		return accepted
 	case errors.Is(err, broker.ErrUnknownStored):
 		return unknown
+	case v == sendMessage && errors.Is(err, broker.ErrUnknownJob): // the API has started a job with that id, which is already evicted
+		return unknown
 	case isAny(err, passingRejections), isAny(err, finalRejections), v == sendMessage && errors.Is(err, broker.ErrUnreachable):
 		return rejected
 	}

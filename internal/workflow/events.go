@@ -1,6 +1,7 @@
 package workflow
 
 import (
+	"encoding/json"
 	"strconv"
 
 	"parley/internal/workflow/journal"
@@ -29,10 +30,7 @@ func (j *liveJournal) taskSince(stamp string, fed int) Task {
 			}
 		case e.Kind.IsCommand():
 			calls++
-			event = TaskEvent{Type: "call", Call: calls, Kind: journal.KindNames[e.Kind], Name: e.Name, Queue: e.Queue()}
-			if e.Kind == journal.KindStep || e.Kind == journal.KindUndo {
-				event.Data = string(e.Data) // the worker's fingerprint of what the step captures
-			}
+			event = TaskEvent{Type: "call", Call: calls, Kind: journal.KindNames[e.Kind], Name: e.Name, Queue: e.Queue(), Data: j.fingerprint(i)}
 		case e.Kind == journal.KindResolved && e.Command != fed:
 			event.Type, event.Data = "resolved", string(journal.TypedResult(e, j.Result(e)))
 		case e.Kind == journal.KindRejected:
@@ -43,4 +41,20 @@ func (j *liveJournal) taskSince(stamp string, fed int) Task {
 		task.Events = append(task.Events, event)
 	}
 	return task
+}
+
+// fingerprint returns a worker's checksum of what the step at an entry captures, or of that child's input. It is "" for other calls.
+func (j *liveJournal) fingerprint(index int) string {
+	call := &j.Entries[index]
+	if call.Kind == journal.KindStep || call.Kind == journal.KindUndo {
+		return string(call.Data)
+	}
+	if call.Kind != journal.KindChild || index+1 == len(j.Entries) {
+		return ""
+	}
+	var o childOptions
+	if next := &j.Entries[index+1]; next.Kind == journal.KindSignal && next.Name == "" { // the child's options
+		_ = json.Unmarshal(next.Data, &o) // record wrote it
+	}
+	return o.Fingerprint
 }

@@ -38,9 +38,12 @@ type childOptions struct {
 	Priority      int                            `json:"priority,omitempty"`
 	Properties    map[string]string              `json:"properties,omitempty"`
 	PropertyTypes map[string]broker.PropertyType `json:"property_types,omitempty"`
+	Fingerprint   string                         `json:"fingerprint,omitempty"` // a worker's, of the input
 }
 
-func (o *childOptions) isSet() bool { return o.Type != "" || o.Priority != 0 || len(o.Properties) > 0 }
+func (o *childOptions) isSet() bool {
+	return o.Type != "" || o.Priority != 0 || len(o.Properties) > 0 || o.Fingerprint != ""
+}
 
 const maxOptionsBytes = 256 << 10
 

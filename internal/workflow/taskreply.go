@@ -128,6 +128,7 @@ func (t *taskRound) takeCalls(ctx context.Context) error {
 			j.thrown, e.Data = broker.BoundCause(made.Cause), []byte(english.FirstRunes(made.Data, broker.MaxReasonChars))
 		}
 		if e.Kind == journal.KindChild { // also if the function ends at once, which sends it a cancel
+			call.options.Fingerprint = english.FirstRunes(made.Cause, broker.MaxIDChars)
 			if err := t.authorize(made.Queue); err != nil {
 				return err
 			}

@@ -156,6 +156,10 @@ def test_a_result_that_its_reader_would_change_is_rejected(result: object, name:
         read_child([result], GenericAlias(list, type(result)))
 
 
+def test_plain_data_from_a_child_is_validated_once() -> None:
+    assert read_child({"cents": 5}, Price).cents == 500
+
+
 def test_a_result_stays_plain_json_for_other_readers() -> None:
     async def quote(w: Workflow) -> Price:
         return Price(cents=5)
@@ -313,19 +317,23 @@ def test_a_replay_that_gives_a_child_other_ids_is_a_mismatch(caplog: pytest.LogC
     assert "other times" in caplog.text
 
 
-def test_a_restart_does_not_swap_the_steps_of_a_set(tmp_path: Path) -> None:
-    (program := tmp_path / "invoices.py").write_text("""
+@pytest.mark.parametrize("call", ['w.step("invoice", lambda: user)', 'w.child("invoice", sys.argv[2], user)'])
+def test_a_restart_does_not_swap_the_calls_of_a_set(call: str, tmp_path: Path) -> None:
+    (program := tmp_path / "invoices.py").write_text(f"""
 import asyncio, sys, threading, parley_client
 async def flow(w):
-    await asyncio.gather(*(w.step("invoice", lambda: user) for user in set("ada bob cy di eve".split())))
+    invoices = [{call} for user in set("ada bob cy di eve".split())]
+    await w.sleep("recorded", 0.01)
     stop.set()
+    await asyncio.gather(*invoices)
 stop = threading.Event()
 parley_client.Client().workflow(sys.argv[1], lambda w: asyncio.gather(flow(w), w.signal("go")), stop=stop, mismatch_grace=0)
 """)
     job, environment = start(), {**os.environ, "PYTHONPATH": os.pathsep.join(sys.path)}
-    subprocess.run([sys.executable, program, job.queue], env={**environment, "PYTHONHASHSEED": "1"}, check=True, timeout=60)
+    command = [sys.executable, str(program), job.queue, new_queue()]
+    subprocess.run(command, env={**environment, "PYTHONHASHSEED": "1"}, check=True, timeout=60)
     job.signal("go")
-    with subprocess.Popen([sys.executable, program, job.queue], env={**environment, "PYTHONHASHSEED": "2"}) as worker:
+    with subprocess.Popen(command, env={**environment, "PYTHONHASHSEED": "2"}) as worker:
         try:
             with pytest.raises(errors.JobFailed, match=r"JournalMismatch.*sort a set"):
                 job.result(60)

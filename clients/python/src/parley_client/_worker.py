@@ -20,6 +20,7 @@ from ._message import Message
 from ._output import OutputWriter
 from ._time import Duration, backoff, seconds
 from ._transport import AsyncTransport
+from ._workflow import inputs
 
 # A younger poll may be about to return messages. Cancelling it would leave them locked, and their expiry counts as a failure.
 _IDLE_POLL_AGE = 0.5
@@ -38,7 +39,8 @@ class Attempt:
         settlement: _wire.SettlementInput = {"lock_token": self.lock.token, "action": "complete"}
         if self.lock.is_job and result is not None:
             try:
-                settlement["result"] = to_json(result, self.message._json_default).encode().decode()  # which rejects unpaired surrogates
+                data = to_json(result, self.message._json_default).encode().decode()  # which rejects unpaired surrogates
+                settlement["result"] = inputs.mark_result(data, result, self.message._json_default)
             except Exception as error:
                 log.error("%s, message %s: the result is not JSON: %s", self._worker.queue, self.message.id, error)
                 settlement = self.lock.dead_letter("InvalidResult", error)

@@ -76,4 +76,6 @@ def class_named(name: str, annotation: Any) -> Any:
     candidates = [kind for kind in annotated if kind.__qualname__ == path] or annotated
     if len(candidates) == 1:
         return candidates[0]
+    if "[" in path:  # it exists only once some code has named its parameters, which a replay may skip
+        raise MissingClass(f"the generic class {name} cannot be found by name; annotate the step's function with it, or pass returns=")
     raise MissingClass(f"the class {name} is not loaded; define or import it at the top of a module, or name it with returns=")

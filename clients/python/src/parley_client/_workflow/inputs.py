@@ -9,6 +9,8 @@ from . import values
 from .classes import is_record
 from .sameness import Comparison
 
+NOT_REBUILDABLE = " \t"  # after a result; to every other reader it is white space in JSON
+
 
 def check(value: object, default: JsonDefault) -> None:
     kind = type(value)
@@ -31,4 +33,13 @@ def check(value: object, default: JsonDefault) -> None:
 def encode(value: object, default: JsonDefault) -> str:
     data = values.encode(value, default)  # first, since it rejects a circular value
     check(value, default)
+    return data
+
+
+def mark_result(data: str, value: object, default: JsonDefault) -> str:
+    """A job's result is never rejected for its readers' sake, since most want only the JSON. It says if its class would change it."""
+    try:
+        check(value, default)
+    except TypeError:
+        return data + NOT_REBUILDABLE
     return data

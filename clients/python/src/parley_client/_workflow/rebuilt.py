@@ -1,6 +1,6 @@
 """A child's result is plain JSON, and most readers want only that. So the parent that rebuilds a class from it makes the check.
 
-The JSON does not tell whether validators have run on it. That matters only if they change a value each time that they run.
+It does so only for a result that its writer has marked, since plain data is meant to be validated. The parent's class may be another one.
 """
 
 import json

@@ -237,7 +237,7 @@ class Run:
                 self.issue({"kind": "throw", "data": clip(message), "cause": encode_cause(error)})
         else:
             if not self._has_ended:
-                self.issue({"kind": "return", "data": self.encode(result)})
+                self.issue({"kind": "return", "data": inputs.mark_result(self.encode(result), result, self.json_default)})
 
     def _conclude(self, event: _wire.TaskEvent) -> None:
         self.bodies.pop(event["call"], None)
@@ -264,7 +264,7 @@ class Run:
             elif (value := values.parse(data or ("true" if is_signal else ""))) is not None:
                 with values.rejecting_ties(not self.is_replaying):
                     plain, value = value, values.restore(value, pending.returns)
-                if value is not plain and not is_signal and not self.is_replaying:
+                if value is not plain and data.endswith(inputs.NOT_REBUILDABLE) and not self.is_replaying:
                     rebuilt.check(plain, value, pending.returns)
             pending.outcome.set_result(value)
         except values.Tie as tie:

@@ -144,7 +144,7 @@ func (d Deployment) Meet(source DeployedVersion, starts bool) (met Deployment, c
 			return d.Sign(source.Digest, source.Signatures)
 		}
 		return d, false
-	case d.Source != "" && starts && source.Digest != d.Digest && d.keeps(source.Digest): // it was rolled back or replaced, or is on trial
+	case d.Source != "" && starts && source.Digest != d.Digest && d.keeps(source.Digest): // source was rolled back or replaced, or is on trial
 		d, _ = d.Sign(source.Digest, source.Signatures)
 		return d.withOtherSource(source.Digest), true
 	case d.Source != "" && starts:

@@ -2,7 +2,7 @@ package broker
 
 import "time"
 
-// State is the state of a conversation endpoint, in the documented two letters (spec ST).
+// State is the state of a conversation endpoint, as one of Service Broker's two-letter codes (ST-1).
 type State string
 
 // The states.

@@ -88,7 +88,7 @@ var (
 	ErrActivation = &Error{Number: 9718, Reason: "ActivationInside", Kind: ErrorInvalid, Exit: ExitUsage, Text: "queue_activation is only for queues without a plugin: hosts start plugins themselves"}
 	// ErrSendRetention is returned by a send from a service whose own queue is off and retains messages (RT-7).
 	ErrSendRetention = &Error{Number: 9618, Reason: "QueueDisabledRetention", Kind: ErrorConflict, Exit: ExitConflict, Text: "the sender's queue is off and has retention on: run parley queue enable", Hint: "run parley queue enable"}
-	// ErrConversationEnded is returned by a send on an endpoint that is not SO or CO (SN-2).
+	// ErrConversationEnded is returned by a send on a conversation that either side has ended, or that has failed (SN-2).
 	ErrConversationEnded = &Error{Number: 8429, Reason: "ConversationEnded", Kind: ErrorConflict, Exit: ExitConflict, Text: "cannot send: one side has ended the conversation"}
 	// ErrUnknownConversation is returned for a handle that names no endpoint, or one that has ended here (8426).
 	ErrUnknownConversation = &Error{Number: 8426, Reason: "ConversationNotFound", Kind: ErrorNotFound, Exit: ExitNotFound, Text: "no conversation has this handle, or it has ended", vague: true}
@@ -112,7 +112,7 @@ var (
 	ErrInitiatorOnly = &Error{Number: 8434, Reason: "InitiatorOnly", Kind: ErrorInvalid, Exit: ExitUsage, Text: "only the initiator may send this message type"}
 	// ErrContractEmpty is returned by apply for a contract without a type that the initiator may send (CT-2).
 	ErrContractEmpty = &Error{Number: 8492, Reason: "ContractNotUsable", Kind: ErrorInvalid, Exit: ExitUsage, Text: "a contract needs at least one message type that the initiator may send"}
-	// ErrContractDuplicate is returned for a file whose contract lists a type twice (CT-2); a Contract cannot.
+	// ErrContractDuplicate is returned for a config file whose contract lists a type twice (CT-2). The map in a Contract value cannot do that.
 	ErrContractDuplicate = &Error{Number: 8403, Reason: "ContractDuplicate", Kind: ErrorInvalid, Exit: ExitUsage, Text: "the contract lists the message type more than once"}
 	// ErrUnknownService is returned by BEGIN DIALOG when the FROM service does not exist (DG-1).
 	ErrUnknownService = &Error{Number: 8423, Reason: "ServiceNotFound", Kind: ErrorNotFound, Exit: ExitNotFound, Text: "the service was not found", vague: true}
@@ -124,7 +124,7 @@ var (
 	ErrLifetime = &Error{Number: 8411, Reason: "LifetimeOutOfRange", Kind: ErrorInvalid, Exit: ExitUsage, Text: "the dialog lifetime is out of range"}
 	// ErrTimerBeyondLifetime is returned for a timer that would fire after the conversation's lifetime (TM-6).
 	ErrTimerBeyondLifetime = &Error{Number: 8410, Reason: "TimerBeyondLifetime", Kind: ErrorConflict, Exit: ExitConflict, Text: "the timer would fire after the conversation's lifetime ends: use a shorter timeout"}
-	// ErrTimerState is returned for a timer on an endpoint in DO or CD (TM-7).
+	// ErrTimerState is returned for a timer on an endpoint whose own side has ended, that is in the state DO or CD (TM-7).
 	ErrTimerState = &Error{Number: 8458, Reason: "TimerState", Kind: ErrorConflict, Exit: ExitConflict, Text: "cannot set a timer: this side of the conversation has ended"}
 	// ErrTimerValue is returned for a timer that is negative, not a number, or above 2147483647 s.
 	ErrTimerValue = &Error{Reason: "TimerOutOfRange", Kind: ErrorInvalid, Exit: ExitUsage, Text: "the timer is out of range", vague: true}

@@ -25,9 +25,9 @@ type OutputType string
 // The types of events in a job's output.
 const (
 	OutputAttempt   OutputType = "attempt"   // an attempt begins to write
-	OutputChunk     OutputType = "chunk"     // it wrote this
+	OutputChunk     OutputType = "chunk"     // the attempt wrote a chunk
 	OutputDiscard   OutputType = "discard"   // the attempt did not succeed, so ignore its chunks
-	OutputTruncated OutputType = "truncated" // the rest of what it wrote is missing
+	OutputTruncated OutputType = "truncated" // the rest of what the attempt wrote is missing
 	OutputReset     OutputType = "reset"     // Redis lost events that the reader has, so the output starts over
 	OutputEnd       OutputType = "end"       // the job has ended
 )
@@ -51,6 +51,6 @@ type JobOutputRead struct {
 // JobOutputPage is a part of a job's output.
 type JobOutputPage struct {
 	Events   []JobOutput
-	Position string // after them
+	Position string // after the last of Events; pass it as JobOutputRead.After
 	More     bool   // further events are stored
 }

@@ -33,7 +33,7 @@ const (
 	StatusDeferred  Status = "deferred"   // received by sequence number only
 	StatusScheduled Status = "scheduled"  // waits for its enqueue time
 	StatusDead      Status = "dead"       // in a dead-letter queue
-	StatusRetained  Status = "retained"   // kept for audit (RT)
+	StatusRetained  Status = "retained"   // kept for audit by a queue with retention (the RT rules)
 	StatusInTransit Status = "in_transit" // in a transmission queue
 )
 
@@ -58,7 +58,7 @@ type Message struct {
 	Service        string            // the service the message is to; "" for a plain message
 	FarService     string            // the service at the other end; "" for a plain message
 	Contract       string            // contract of the conversation; "" for a plain message
-	Validation     string            // "N", "E" or "X" (MT-2)
+	Validation     string            // how its body is validated: "N" none or JSON, "E" empty, "X" XML (MT-2)
 	Priority       int               // 1 (low) to 10 (high); 5 for plain messages
 	Status         Status            // where it is
 	EnqueuedAt     time.Time         // Redis's clock, millisecond resolution

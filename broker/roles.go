@@ -161,7 +161,7 @@ type Receiver interface {
 	// SettleMany settles many deliveries independently, in linear time. Results are in input order, each with its own error such as ErrLockLost. If the
 	// call fails, only the first results are returned, and the outcome of the rest is unknown.
 	SettleMany(ctx context.Context, path string, many []TokenSettlement) ([]SettleResult, error)
-	// Renew sets the lock of token to now plus the queue's lock duration and returns when it ends. ErrLockLost as above. With ErrJobCancelled
+	// Renew sets the lock of token to now plus the queue's lock duration and returns when it ends. ErrLockLost is as for Settle. With ErrJobCancelled
 	// the lock is renewed too, but not beyond MaxCancelledLock after the cancellation.
 	Renew(ctx context.Context, path, token string) (time.Time, error)
 }
@@ -248,11 +248,11 @@ type MessageAdmin interface {
 
 // Dialogs provides the conversation operations for callers outside a handler. Each call is one unit of work of its own.
 type Dialogs interface {
-	// Begin creates the initiator's endpoint (DG-2). Errors: 8423, 8425, 8411, 8414, ErrName.
+	// Begin creates the initiator's endpoint (DG-2). Errors: ErrUnknownService, ErrUnknownContract, ErrLifetime, ErrGroupService, ErrName.
 	Begin(ctx context.Context, d Dialog) (Endpoint, error)
-	// SendOn sends on the conversation of handle. Errors: 8418, 8426, 8429, 8431, 8432, 8434, 9618, ErrMessageSize.
+	// SendOn sends on handle. Errors: those of CheckDirection, ErrHandleMissing, ErrUnknownConversation, ErrConversationEnded, ErrSendRetention, ErrMessageSize.
 	SendOn(ctx context.Context, handle string, m Outgoing) (Receipt, error)
-	// End ends this side (EC). Errors: 8419, 8422, 8424, 8426, 8427, ErrGroupLocked after waiting for wait.
+	// End ends this side (the EC rules). Errors: those of CheckEnding, ErrUnknownConversation, ErrConversationState, ErrGroupLocked after waiting for wait.
 	End(ctx context.Context, handle string, e Ending, wait time.Duration) error
 	// Endpoint returns one endpoint, closed ones included while they linger. ErrUnknownConversation.
 	Endpoint(ctx context.Context, handle string) (Endpoint, error)
@@ -264,10 +264,10 @@ type Dialogs interface {
 // group, then returns ErrGroupLocked.
 type DialogVerbs interface {
 	// Timer arms or re-arms the timer of this side: after a duration, or by a cron spec in a zone. after 0 without a spec
-	// cancels. Errors: 8426, 8458, 8410, ErrTimerValue.
+	// cancels. Errors: ErrUnknownConversation, ErrTimerState, ErrTimerBeyondLifetime, ErrTimerValue.
 	Timer(ctx context.Context, handle string, after time.Duration, cron, zone string, wait time.Duration) error
-	// Move moves the conversation to the group with that UUID, creating it when it does not exist. Errors: 8426, 8438, 8439,
-	// ErrParked.
+	// Move moves the conversation to the group with that UUID, creating it when it does not exist. Errors: ErrUnknownConversation,
+	// ErrMoveState, ErrMoveTarget, ErrParked.
 	Move(ctx context.Context, handle, group string, wait time.Duration) error
 	Retainer
 }
@@ -296,7 +296,7 @@ type DialogSide struct {
 
 // Retainer reads what retention keeps.
 type Retainer interface {
-	// Retained returns the messages kept of the conversation, oldest first (RT): received ones, waiting ones, sent ones. On a
+	// Retained returns the messages that retention (the RT rules) keeps of the conversation, oldest first: received ones, waiting ones, sent ones. On a
 	// queue without retention these are the waiting ones. ErrUnknownConversation.
 	Retained(ctx context.Context, handle string) ([]RetainedMessage, error)
 }
@@ -304,7 +304,7 @@ type Retainer interface {
 // RetainedMessage is one row of a conversation on a queue with retention.
 type RetainedMessage struct {
 	Message
-	RetainedStatus int // 0 received, 1 ready to receive, 3 sent (RT)
+	RetainedStatus int // retention status, as in Service Broker (the RT rules): 0 received, 1 ready to receive, 3 sent
 }
 
 // Dialog holds the arguments of BEGIN DIALOG.

@@ -20,10 +20,10 @@ func (s QueueStatus) CanReceive() bool { return s == QueueActive || s == QueueSe
 // CanSend reports whether messages may be stored while the status is s.
 func (s QueueStatus) CanSend() bool { return s == QueueActive || s == QueueReceiveDisabled }
 
-// Poison is the Service Broker rule of a queue (PM): consecutive rollbacks turn it OFF.
+// Poison configures a queue's poison message handling (the PM rules of brokertest/rules.md): as in Service Broker, consecutive rollbacks turn it OFF.
 type Poison struct {
 	On        bool
-	Rollbacks int    // the rollback that turns the queue OFF; 5
+	Rollbacks int    // consecutive rollbacks that turn the queue OFF; default 5
 	Scope     string // "message" (each message counts for itself) or "queue" (the literal queue-wide count)
 }
 
@@ -129,14 +129,14 @@ func DefaultQueue(name string, servesService bool) QueueSettings {
 // GreatestMessageSize is the upper bound of max_message_size: Redis's limit for one value.
 const GreatestMessageSize = 512 << 20
 
-// MessageType is a message type and how bodies of it are validated on arrival (MT).
+// MessageType is a message type and how bodies of it are validated on arrival (the MT rules of brokertest/rules.md).
 type MessageType struct {
 	Name       string
 	Validation string   // none, empty, well_formed_xml, valid_xml, well_formed_json, json_schema
 	Schemas    [][]byte // of valid_xml and json_schema
 }
 
-// Contract is a set of message types, each with the side that may send it (CT).
+// Contract is a set of message types, each with the side that may send it (the CT rules of brokertest/rules.md).
 type Contract struct {
 	Name     string
 	Messages map[string]Direction
@@ -152,14 +152,14 @@ const (
 	ByAny       Direction = "any"
 )
 
-// Service is a name that dialogs are addressed to, bound to one queue (SV).
+// Service is a name that dialogs are addressed to, bound to one queue (the SV rules of brokertest/rules.md).
 type Service struct {
 	Name      string
 	Queue     string
 	Contracts []string // contracts it may be a target of (SV-2)
 }
 
-// PriorityRule gives conversations a level; "" in a criterion means any (PR).
+// PriorityRule gives conversations a level; "" in a criterion means any (the PR rules of brokertest/rules.md).
 type PriorityRule struct {
 	Name                    string
 	Contract, Local, Remote string
@@ -279,7 +279,7 @@ type QueueInfo struct {
 	Oldest      time.Time     // enqueue time of the oldest waiting or locked message; zero: there is none
 	At          time.Time     // when this was read, by the same clock as Oldest
 	Created     time.Time     // when it was defined; zero: not recorded, as by an earlier build
-	Updated     time.Time     // when its settings were last changed, or else defined; zero as Created
+	Updated     time.Time     // when its settings were last changed, or else defined; zero: not recorded
 	Holders     []Holder      // lock holders, longest-held first; only Queue fills it in
 	DeadLetters Counts        // of the dead-letter queue itself: Ready, Locked, Retrying and Total
 	DeadReasons []ReasonCount // why there are dead letters, the most frequent first; only Queue fills it in, with at most MaxReasonCounts

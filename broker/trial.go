@@ -77,7 +77,7 @@ func (d Deployment) Try(v DeployedVersion, share float64) Deployment {
 		d.Canary = Canary{Digest: v.Digest, Share: share}
 	}
 	if same, known := d.Version(v.Digest); known {
-		v.Before = same.Before // rollbacks still lead through it
+		v.Before = same.Before // keep its predecessor, since rollbacks still lead through this version
 	}
 	return d.with(v)
 }

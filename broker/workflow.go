@@ -79,7 +79,7 @@ type JournalCommit struct {
 	Wake     time.Time    // when it is delivered next at the latest; zero: only for mail or a cancel
 
 	Outcome JobStatus // JobCompleted, JobFailed or JobCancelled end the job
-	Result  []byte    // or the error of a failed one
+	Result  []byte    // the result of a completed job, or the error of a failed one
 	Cause   string    // of the error that the function has thrown, as in Settlement; it is kept until the job ends
 }
 

@@ -6,8 +6,8 @@ import (
 	"time"
 )
 
-// Bounds of the backoff after an error. The minimum keeps the host from hammering a broken broker and flooding the log
-// (field case 1). The maximum lets delivery resume soon after the cause is gone.
+// Bounds of the backoff after an error. The minimum keeps the host from hammering a broken broker and flooding the log.
+// The maximum lets delivery resume soon after the cause is gone.
 const (
 	backoffFirst = 100 * time.Millisecond
 	backoffLast  = 2 * time.Second

@@ -17,7 +17,7 @@ const (
 	maxLinks  = 128
 )
 
-// system is messaging.system.
+// system is the span attribute messaging.system.
 var system = attr.System.String("parley")
 
 // emit makes the spans of at.

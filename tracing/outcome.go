@@ -64,7 +64,7 @@ func (at *attempt) workflowFailed() bool {
 	return at.result.Workflow != nil && at.settled.Consequence == broker.Committed && at.jobStatus() == broker.JobFailed
 }
 
-// errorType is the reason in parley trace. Metrics and the attempt's span count such a commit as a success.
+// errorType is the reason that parley trace shows. It names a committed workflow failure too, which metrics and the attempt's span count as a success.
 func (at *attempt) errorType() string {
 	if at.workflowFailed() {
 		return broker.ReasonWorkflowFailed

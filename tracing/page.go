@@ -16,7 +16,7 @@ import (
 )
 
 // servePage sets up the Prometheus endpoint and returns its reader, or nil if there is no endpoint. The endpoint includes the metrics of
-// the producer also.
+// the producer passed as also.
 func servePage(t *Telemetry, also sdkmetric.Producer) sdkmetric.Reader {
 	if t.opt.Prometheus == "" && t.opt.Page == nil {
 		return nil

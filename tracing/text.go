@@ -9,8 +9,8 @@ import (
 // error text or a log line.
 const maxText = 4096
 
-// clean makes s fit for an attribute: valid UTF-8, since one bad byte makes a collector reject the whole batch (field
-// case 39), and at most maxText bytes, cut between two characters.
+// clean makes s fit for an attribute: valid UTF-8, since one bad byte makes a collector reject the whole batch,
+// and at most maxText bytes, cut between two characters.
 func clean(s string) string {
 	const mark = "…"
 	if len(s) > maxText {

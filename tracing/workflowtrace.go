@@ -92,7 +92,7 @@ func (at *attempt) storeWorkflowTrace(res *host.Result) {
 	}
 }
 
-// addWorkflow links s, the attempt's span, to signals and to the trace before, and emits the spans of what it ended.
+// addWorkflow links s, the attempt's span, to signals and to the previous trace. After a commit it emits spans for the waits, and the workflow, that ended.
 func (at *attempt) addWorkflow(s *span) {
 	if at.flow != nil && !at.parent.IsValid() {
 		s.link("previous_trace", at.flow.parent)

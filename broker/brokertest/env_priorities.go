@@ -27,8 +27,8 @@ func (pr priorities) set(rules ...broker.PriorityRule) {
 	}
 }
 
-// twoLevels begins two dialogs whose initiators share a group: a has level 9 and b has level 2 on homeQueue. other is a dialog
-// of its own, of level 5. All targets can answer.
+// twoLevels begins three dialogs and returns their targets, which can all answer. The initiators of a (level 9 on homeQueue) and b (level 2)
+// share a group; that of other (level 5) has its own.
 func (pr priorities) twoLevels() (a, b, other string) { return pr.levelsBegun(0, 1) }
 
 // levelsBegun is twoLevels with a (0) and b (1) begun in that order: the second joins the group that is named after the first.

@@ -9,7 +9,7 @@ import (
 // retention has the helpers for dialogs on a queue with retention.
 type retention part
 
-// dialog begins a dialog with a target that retains: it has received m0, not m1, and sent r0.
+// dialog begins a dialog whose target queue has retention. The initiator has sent m0 and m1; the target has received only m0, and sent r0.
 func (rt retention) dialog() (initiator, target string) {
 	rt.t.Helper()
 	rt.env.alter(workQueue, func(q *broker.QueueSettings) { q.Retention = true })
@@ -33,7 +33,7 @@ func (rt retention) kept(handle string) []broker.RetainedMessage {
 	return rows
 }
 
-// rows is the retained rows of handle as name=status: first those with a number, by name, then the others.
+// rows returns the retained rows of handle as name=status: application messages first, then system messages, each sorted.
 func (rt retention) rows(handle string) []string {
 	rt.t.Helper()
 	var app, system []string

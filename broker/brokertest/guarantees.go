@@ -14,12 +14,12 @@ var guarantees = []test{
 	{"a unit of work is all or nothing (G1)", unitOfWork},
 	{"order of each conversation and direction (G2)", orderPerConversation},
 	{"one holder of a group (G3)", oneHolder},
-	{"whoever lost the lock settles nothing (G4)", fencing}, // also ATX-5
+	{"whoever lost the lock settles nothing (G4)", fencing}, // also ATX-5: a unit whose lock is lost before the commit has no effect
 	{"nothing is lost and nothing doubled (G5)", nothingLost},
 	{"timer, Error, then the sequence (G6)", receiveOrder},
 	{"the fifth rollback turns the queue OFF (G7)", fifthRollback},
 	{"dead letters arrive once, say why, and never expire (G8)", deadLetters},
-	{"only what reached a handler is counted (G9)", honestCounting}, // also DC-7
+	{"only what reached a handler is counted (G9)", honestCounting}, // also DC-7: a dead receiver's delivery counts when its lock expires
 	{"nothing happens before its time (G10)", nothingEarly},
 }
 
@@ -102,7 +102,7 @@ func oneHolder(e *env) {
 	e.sendSession(workQueue, "b", "b0")
 	w, v := e.open(workQueue, 1), e.openAt(e.h.Peer, workQueue, 2)
 	u := w.one("a0")
-	v.one("b0")                         // a is skipped, not waited for
+	v.one("b0")                         // the locked session a is skipped, not waited for
 	e.sendSession(workQueue, "a", "a2") // arrivals are never blocked
 	v.none()                            //
 	w.commit(u)                         // w offers no slot, so it does not get the group's next message

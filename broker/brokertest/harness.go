@@ -47,8 +47,8 @@ type Harness struct {
 	// starts at a whole second.
 	Advance func(d time.Duration)
 
-	// The next three inject faults into Broker's calls of scripts that may write. The first skip such calls pass
-	// untouched.
+	// LoseReply, LoseCall and HoldCall inject faults into Broker's calls of scripts that may write. Their argument skip is how many such
+	// calls pass untouched first.
 
 	// LoseReply lets n calls execute but drops their replies: the client sees a broken connection.
 	LoseReply func(skip, n int)
@@ -60,8 +60,8 @@ type Harness struct {
 	// Calm cancels the pending faults of the three above, and reports whether none of them had happened yet.
 	Calm func() (untouched bool)
 
-	// Hints with alone set limits Broker's maintenance to work that was notified as due, as between a host's full scans; without it the scans
-	// resume. It returns once the client has received all notifications.
+	// Hints with alone true limits Broker's maintenance to work that was notified as due, as between a host's full scans; with false, the
+	// scans resume. It returns once the client has received all notifications.
 	Hints func(alone bool)
 
 	// LoseEntry deletes the stored record of the waiting or held message ref behind the broker's back, as a foreign XDEL

@@ -128,7 +128,7 @@ func (c *comparison) tooLate() {
 	})
 }
 
-// match finds the message of each row, in order of arrival, and lets those arrive that were in transmission.
+// match pairs each stored row with its model message, in order of arrival. A message that the model has in transmission arrives now.
 func (c *comparison) match() (map[*modelMessage]broker.StoredMessage, error) {
 	rows := map[*modelMessage]broker.StoredMessage{}
 	stored := slices.Clone(c.snap.Messages)

@@ -17,7 +17,7 @@ func (msg *modelMessage) behindBacklog() bool {
 	return behind
 }
 
-// goOn forwards msg from a forwarding queue to the next one. If that rejects it, it becomes a dead letter of the first.
+// goOn forwards msg from a forwarding queue to the next one. If that queue rejects it, msg becomes a dead letter of the forwarding queue.
 func (msg *modelMessage) goOn() {
 	q := msg.queue
 	to, m := q.next(), q.m
@@ -40,10 +40,10 @@ func (msg *modelMessage) goOn() {
 // turnBack dead-letters the forwarded msg in the queue that forwarded it.
 func (msg *modelMessage) turnBack() {
 	msg.queue.m.seen["forwarded in vain"]++
-	msg.queue, msg.fate, msg.due = msg.from, dead, zeroTime // a new one, at which no handler has failed
+	msg.queue, msg.fate, msg.due = msg.from, dead, zeroTime // a new dead letter has no backoff, since no handler has failed on it
 }
 
-// follow accounts for finding msg in q: it was either forwarded there, or is found in the queue before because q rejected it.
+// follow updates the model after msg was found in q. Either msg was forwarded to q, or q forwarded it and the destination rejected it.
 func (msg *modelMessage) follow(q *modelQueue, isDead bool) {
 	switch {
 	case msg.forwarded && msg.from == q && isDead && msg.fate == flying && msg.queue.refuses():
@@ -64,7 +64,7 @@ func (c *comparison) forwards() {
 	}
 	c.q.all(func(o *modelMessage) {
 		row, stored := c.rows[o]
-		came := o.fate == scheduled && !o.due.After(c.m.now) // by the same maintenance
+		came := o.fate == scheduled && !o.due.After(c.m.now) // it became due in the maintenance pass that forwarded it
 		if o.to != nil || !came && (o.fate != waiting && o.fate != paused || o.expired()) || stored && row.Place != broker.PlaceDead {
 			return
 		}

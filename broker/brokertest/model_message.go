@@ -133,7 +133,7 @@ func (msg *modelMessage) launch() {
 	msg.fate = flying
 }
 
-// unseen is more than any sequence number.
+// unseen is greater than any sequence number.
 const unseen = 1 << 40
 
 // schedule has msg arrive at due.
@@ -164,7 +164,7 @@ func (msg *modelMessage) come() error {
 	return nil
 }
 
-// never is the sequence number of what will not be stored.
+// never stands in for the sequence number of a message that will not be stored.
 const never = -1
 
 // meet records what the model cannot predict from a delivered message: where it is stored, and its conversation handle.

@@ -24,7 +24,7 @@ type modelQueue struct {
 	arrived int64                        // messages that ever arrived
 	trips   int                          // times that poison turned it OFF
 	unsure  bool                         // several readers crashed, and the order of counting decides whether the queue is OFF
-	rolled  int                          // rollbacks since the last commit, for the scope queue
+	rolled  int                          // rollbacks since the last commit, for poison handling with scope: queue
 	reaped  bool                         // a crash has just turned it OFF; the same maintenance pass may have transmitted messages before that
 }
 

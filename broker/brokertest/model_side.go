@@ -70,10 +70,10 @@ func (s *modelSide) end(code int) {
 		return
 	}
 	if s.sent == 0 && s.initiator {
-		return // the far side never knew of it
+		return // the initiator sent nothing, so the far side never knew of the conversation
 	}
 	if s.over(m.now) {
-		return // the far side is told about that instead
+		return // the far side gets the Error for the expired lifetime instead
 	}
 	msg := &modelMessage{kind: broker.KindEndDialog, queue: s.far.queue, from: s.queue, to: s.far, seq: s.sent}
 	if s.sent++; code != 0 {
@@ -163,7 +163,7 @@ func (s *modelSide) beyond(after time.Duration) bool {
 // fire fires the timer of s, which was observed as got.
 func (s *modelSide) fire(got broker.Message) (*modelMessage, error) {
 	m := s.queue.m
-	if s.ended { // it fired just before a death or a dead letter ended the conversation
+	if s.ended { // the timer fired just before a host crash or a dead letter ended the conversation
 		msg := &modelMessage{kind: broker.KindDialogTimer, queue: s.queue, to: s, seq: -1, fate: dropped}
 		m.system = append(m.system, msg)
 		return msg, msg.meet(got, s.group)
@@ -175,7 +175,7 @@ func (s *modelSide) fire(got broker.Message) (*modelMessage, error) {
 		if !o.reaped {
 			return nil, fmt.Errorf("a second timer message waits on %q", s.handle)
 		}
-		o.fate = dropped // it was released after this one had fired
+		o.fate = dropped // the older timer message was released after this timer had fired
 	}
 	msg := &modelMessage{kind: broker.KindDialogTimer, queue: s.queue, to: s, seq: -1}
 	m.seen["timer fired"]++

@@ -18,7 +18,7 @@ type modelUnit struct {
 	trial  bool // its failure triggers no limit
 }
 
-// uncertain reports whether an earlier attempt may have died in u without being counted.
+// uncertain reports whether a message of u has an uncounted earlier attempt that may have crashed its host.
 func (u *modelUnit) uncertain() bool {
 	for _, m := range u.msgs {
 		if m.uncertain > 0 {
@@ -292,8 +292,8 @@ func (u *modelUnit) rollback(wait time.Duration) broker.Consequence {
 	return broker.RolledBack
 }
 
-// count adds one failure to every message of u, and those that were uncertain when convert is set. It returns how many
-// did not become dead letters, and whether one of those is at the limit. A unit of several messages triggers no limit.
+// count adds one failure to every message of u, plus its uncertain attempts if convert is above 0. It returns how many messages did not
+// become dead letters, and whether one of those is at the limit. A unit of several messages triggers no limit.
 func (u *modelUnit) count(convert int) (alive int, trip bool) {
 	m := u.reader.queue.m
 	q, several := u.reader.queue, len(u.msgs) > 1 || u.trial

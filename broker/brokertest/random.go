@@ -145,10 +145,10 @@ func newDriver(t testing.TB, r *rapid.T, open New, fair bool) *driver {
 		q.OnDeadLetter = rapid.SampledFrom([]string{"continue", "park", "end"}).Draw(r, "on dead letter of "+q.Name)
 		q.MaxDelivery = rapid.SampledFrom([]int{1, 2, 3, 10}).Draw(r, "delivery limit of "+q.Name)
 	}
-	for _, q := range []*broker.QueueSettings{&home, &sink} { // the others keep their fast paths
+	for _, q := range []*broker.QueueSettings{&home, &sink} { // the other two queues detect no duplicates, so they keep their fast paths
 		q.DetectDuplicates, q.DuplicateWindow = true, broker.LongestDuplicateWindow // longer than a run
 	}
-	if fair { // the other two may be set to forward, which a fair queue cannot
+	if fair { // only work and home: sink may be set to forward to plain, and a fair queue cannot forward
 		work.Fairness.Key, home.Fairness.Key = tenantKey, tenantKey
 	}
 	defs := broker.Definitions{

@@ -101,7 +101,7 @@ func (d clients) sendTo(q *modelQueue) {
 		switch {
 		case m.Delay > 0:
 			msg.ticket = number
-		case msg.queue != q: // that was its number here, and it was forwarded
+		case msg.queue != q: // msg was forwarded, so the receipt's number is not that of its current queue
 		default:
 			msg.number, msg.order = number, number
 		}
@@ -232,7 +232,7 @@ func (d clients) limit() {
 	d.m.seen["default time to live changed"]++
 }
 
-// off and on switch a queue.
+// off turns a random queue off; on turns one on.
 func (d clients) off() { d.set(d.queue("queue"), broker.QueueOff) }
 
 func (d clients) on() {

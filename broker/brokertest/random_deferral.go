@@ -87,8 +87,8 @@ func (d deferral) receive() {
 	d.take(wanted[0].queue, wanted, numbers, wrong)
 }
 
-// several draws some messages of one queue from of, with their numbers. In percent of the cases it adds a number that no message has, and sets
-// wrong.
+// several draws some messages of one queue from the list of, and returns them with their numbers. With a chance of percent in 100, it adds a
+// number that no message has, and sets wrong.
 func (d *driver) several(what string, of []*modelMessage, number func(*modelMessage) int64, percent int) (some []*modelMessage, numbers []int64, wrong bool) {
 	one := pick(d, what, of)
 	some = slices.DeleteFunc(of, func(o *modelMessage) bool { return o.queue != one.queue || o != one && d.chance("without", 50) })

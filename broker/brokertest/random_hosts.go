@@ -37,7 +37,7 @@ func (d hosts) kill() {
 	r := pick(d, "reader", d.awake())
 	d.note("kill %s", r.r.Name())
 	r.asleep = true
-	r.closed = true // never to wake
+	r.closed = true // so that no later step wakes it
 }
 
 // crashWithPrefetch kills a host that has prefetched, and gives its messages to another. Single random steps seldom get that far.
@@ -128,7 +128,7 @@ func (d hosts) lossy() int {
 	return n
 }
 
-// turn makes a turn of some reader: some of what runs ends, some slots ask for more.
+// turn makes one turn of a random reader: it settles some running units, and some slots ask for more.
 func (d hosts) turn(lost int) {
 	awake := d.awake()
 	r := pick(d, "reader", awake)

@@ -15,7 +15,7 @@ const (
 	effectQueue = "effects" // gets one message from each committed attempt at a job
 	jobRunSteps = 100
 
-	stepsPerJobRun = 300 // of PARLEY_RANDOM_STEPS, since each step here reads the whole queue
+	stepsPerJobRun = 300 // each run counts as this many of PARLEY_RANDOM_STEPS, since each step here reads the whole queue
 )
 
 // jobIDs are few, so that they repeat. One needs escaping.

@@ -12,7 +12,7 @@ import (
 	"parley/broker"
 )
 
-// orderCases is how many cases the two servers see together. The embedded one, whose Lua is slow, gets the smaller share.
+// orderCasesReal and orderCasesEmbedded are how many cases each server runs. The embedded one, whose Lua is slow, gets fewer.
 const (
 	orderCasesReal     = 4500
 	orderCasesEmbedded = 500
@@ -25,7 +25,7 @@ func huntOrder(t *testing.T, open New, cases int) {
 	t.Helper()
 	defer hunting(t)()
 	var p *orderPlay
-	failed := false // then rapid looks for a shorter case, however many were played
+	failed := false // after a failure rapid looks for a shorter case, however many were played
 	for n := 0; n < cases; {
 		rapid.Check(t, func(r *rapid.T) {
 			if failed = failed || p != nil && p.broken; n >= cases && !failed {
@@ -48,7 +48,7 @@ type talk struct {
 	due      time.Duration // of its timer, from the start of the case; 0: it has fired
 	timer    bool          // its DialogTimer waits
 	err      bool          // its Error waits
-	seq      []string      // what waits of the sequence
+	seq      []string      // the sequenced messages that wait
 	ended    bool          // the far side ended
 	held     *broker.Unit
 }

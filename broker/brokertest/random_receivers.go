@@ -13,7 +13,7 @@ type receivers struct{ *driver }
 
 // token is the holder of one message under a lock token: a reader of its own that takes nothing more and makes no turns.
 type token struct {
-	broker.Reader // none: it has a name only
+	broker.Reader // nil: only the method Name is implemented
 	id            string
 }
 

@@ -59,7 +59,7 @@ func (d single) takeOut() {
 	q.forgetPause(g)
 }
 
-// rests reports whether its group's backoff is due to msg itself.
+// rests reports whether msg itself is the cause of its group's backoff.
 func (d single) rests(msg *modelMessage) bool {
 	snap, err := d.h.Broker.Snapshot(d.ctx, msg.queue.Name)
 	if err != nil {

@@ -12,8 +12,8 @@ type news struct{ *driver }
 // redCopy is the suffix that a rule adds to the id of a copy.
 const redCopy = ".red"
 
-// newsSubscriptions are those of the topic: one gets every message, the other what is red, under an id of its own, since the model knows messages by
-// their ids.
+// newsSubscriptions returns the topic's subscriptions. One gets every message. The other gets those with the subject red, under a changed id,
+// since the model identifies messages by their ids.
 func newsSubscriptions() []broker.QueueSettings {
 	all, red := sub("all"), sub("red", broker.Rule{Name: "red", SQL: "sys.Label = 'red'", Action: "SET sys.MessageId = sys.MessageId + '" + redCopy + "'"})
 	all.MaxDelivery, red.MaxDelivery = 2, 3
@@ -30,7 +30,7 @@ func (d news) publish() {
 		msgs[i].Subject = pick(d.driver, "subject", []string{"red", "blue"})
 	}
 	late := d.chance("later", 10)
-	if late { // then all wait at the topic, from where they arrive as after a transmission
+	if late { // delayed messages wait at the topic, and reach the subscriptions as transmitted ones would
 		for i := range msgs {
 			msgs[i].Delay, msgs[i].TTL = time.Second, 0
 		}

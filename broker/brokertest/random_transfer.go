@@ -22,7 +22,7 @@ func (d transfer) letters() []*modelMessage {
 	return all
 }
 
-// disable disables a queue. It is turned on again as one that is off.
+// disable disables a queue. The step that turns on a queue that is off also enables it again.
 func (d transfer) disable() {
 	name := pick(d.driver, "queue", []string{sinkQueue, sinkQueue, plainQueue, workQueue})
 	d.clients.set(d.m.queues[name], broker.QueueDisabled)

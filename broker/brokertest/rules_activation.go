@@ -8,12 +8,12 @@ import (
 	"parley/broker"
 )
 
-// activationRules are the broker's part of activation (AC): what a host may start, how much there is to do for it, and the events of external
+// activationRules are the broker's part of activation (the AC rules): what a host may start, how much work there is for it, and the events of external
 // activation. The host's part is tested in package host.
 var activationRules = []test{
 	{"a thousand messages of one group keep one reader working (AC-13)", oneGroupOneReader},
 	{"readers of all hosts share the limit (AC-11)", sharedLimit},
-	// Covers AC-19.
+	// Also covers AC-19: with external activation, an event signals that another reader would have work.
 	{"one activation event until somebody receives (AC-20)", oneCall},
 	{"an activation event that nobody follows is sent again (AC-20)", toldAgain},
 	{"a receive that finds nothing keeps it quiet for 5 seconds (AC-10)", emptyKeepsQuiet},
@@ -34,7 +34,7 @@ var activationRules = []test{
 		calling(e, plainQueue)
 		e.keep()
 		e.equal("called", calls(e, plainQueue), 1)
-		calling(e, plainQueue) // the same again changes nothing
+		calling(e, plainQueue) // applying the same notification again changes nothing
 		e.keep()
 		e.equal("called", calls(e, plainQueue), 1)
 	}},
@@ -55,7 +55,7 @@ var activationRules = []test{
 		calling(e, workQueue)
 		e.parking.session("m0", "m1")
 		e.advance(2 * time.Minute)
-		e.equal("parked", calls(e, workQueue), 1) // for m0, when it came
+		e.equal("parked", calls(e, workQueue), 1) // the only event is from the arrival of m0
 		e.parking.resubmit(1)
 		e.equal("goes on", calls(e, workQueue), 2)
 	}},
@@ -74,7 +74,7 @@ func oneGroupOneReader(e *env) {
 		readers = append(readers, e.openAt([]Broker{e.h.Broker, e.h.Peer}[i%2], plainQueue, 2))
 	}
 	handled := 0
-	for round := range n / 20 { // each of them is the one that works, in turn
+	for round := range n / 20 { // the readers take turns at holding the group
 		w := readers[round%len(readers)]
 		u := w.one(fmt.Sprint("m", handled))
 		for _, o := range readers {
@@ -266,7 +266,7 @@ func dialogsCall(e *env) {
 	w.commit(u, arm(h, 20*time.Second))
 	e.advance(20 * time.Second)
 	e.equal("its timer", calls(e, workQueue), 2)
-	w = e.open(workQueue, 1) // the lease of the first is over
+	w = e.open(workQueue, 1) // the first reader's lease has expired
 	u = w.one("Timer")
 	e.advance(6 * time.Second)
 	w.fail(u)

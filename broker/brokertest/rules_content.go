@@ -177,7 +177,7 @@ func forgedMark(e *env) {
 	endOfAll(e, "m0")
 }
 
-// endOfAll receives the messages of the conversation of workQueue that has one named id, and ends it: nothing is left in the counters.
+// endOfAll drains workQueue, ends the conversation that had the message named id, and checks that nothing is left in the counters.
 func endOfAll(e *env, id string) {
 	e.t.Helper()
 	h := e.dialog.target(id)

@@ -7,7 +7,7 @@ import (
 	"parley/broker"
 )
 
-// contextRules are about the trace context of messages that the broker writes (TC).
+// contextRules are about the trace context of messages that the broker writes (the TC rules of rules.md).
 var contextRules = []test{
 	{"a timer, an Error and the end of a dialog bring the context of who caused them (TC-1)", causedContext},
 	{"a repeating timer brings its context each time, and a timer that is armed again the new one (TC-1)", timerContext},

@@ -23,7 +23,7 @@ var contractRules = []test{
 	}},
 	{"invalid XML comes back as an Error (MT-4)", invalidXML},
 	{"contracts that are refused (CT-2)", refusedContracts},
-	// Covers SM-4.
+	// Also covers SM-4: the code of an Error is above 0 from an application, and below 0 from the broker.
 	{"codes of every validation (MT-4)", validationCodes},
 	{"an invalid message of a handler comes back too (MT-4)", func(e *env) {
 		e.contract.define()
@@ -62,7 +62,7 @@ var contractRules = []test{
 		c := broker.Contract{Name: askContract, Messages: map[string]broker.Direction{askType: broker.ByAny}}
 		_, err := e.h.Broker.Apply(e.ctx, broker.Definitions{Contracts: []broker.Contract{c}}, false)
 		e.wantErr("altered contract", err, broker.ErrImmutable)
-		e.contract.define() // the same again is no change
+		e.contract.define() // applying the same contract again is no change
 	}},
 	{"a contract limits neither order nor count (CT-4)", func(e *env) {
 		c := e.contract.begin()

@@ -10,7 +10,7 @@ import (
 
 // deadLetterRules are about what becomes a dead letter, what it keeps, and the conversation that it ends.
 var deadLetterRules = []test{
-	{"reasons and errors that are too long are cut to valid text (ST-4)", longText}, // also DL-6
+	{"reasons and errors that are too long are cut to valid text (ST-4)", longText}, // also DL-6: overlong text never prevents dead-lettering
 	{"resubmitting again names the number that the first time gave (ST-6)", func(e *env) {
 		e.send(plainQueue, "m")
 		w := e.open(plainQueue, 1)
@@ -113,7 +113,7 @@ func severalEnd(e *env) {
 	e.alter(workQueue, func(q *broker.QueueSettings) { q.OnDeadLetter = "end" })
 	w := e.open(workQueue, 1)
 	w.top = 2
-	for _, far := range []int{0, 7} { // with an Error of the far side in front, too
+	for _, far := range []int{0, 7} { // with 7, the far side has ended with that code, so its Error leads the unit
 		e.dialog.begun("m0", "m1", "m2")
 		if far != 0 {
 			e.dialog.end(e.dialog.endpoint(e.dialog.target("m0")).FarHandle, far)

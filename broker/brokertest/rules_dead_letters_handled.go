@@ -124,7 +124,7 @@ func repairedDeadLetter(e *env) {
 	e.audit()
 }
 
-// handled has a handler of plainQueue's dead letters get m, and settles that.
+// handled receives the dead letter m of plainQueue as a host's handler would, and settles it with settlement.
 func handled(e *env, settlement func(u *broker.Unit) broker.Settlement) broker.SettleResult {
 	e.t.Helper()
 	w := e.open(deadPath, 1)

@@ -16,7 +16,7 @@ var singleDeadLetterRules = []test{
 	{"a dead letter ends its conversation after what its unit sends", endAfterSingles},
 	{"a refused unit dead-letters nothing (ST-4)", refusedSingles},
 	{"messages of the system are dead-lettered (ST-4)", systemSingles},
-	{"a commit whose reply is lost dead-letters once (ST-4)", lostSingles}, // also DL-7
+	{"a commit whose reply is lost dead-letters once (ST-4)", lostSingles}, // also DL-7: a message is never both queued and dead, nor neither
 	{"a dead letter is not dead-lettered again (DL-2)", tokenSingles},
 }
 
@@ -164,7 +164,7 @@ func endAfterSingles(e *env) {
 	e.equal("ended here", w.drain(), "[]")
 	e.equal("dead", reasons(e, workQueue), "[m0 Bad m1 Worse]")
 	far := e.drainAll(homeQueue)
-	slices.Sort(far) // an Error overtakes
+	slices.Sort(far) // an Error may overtake the reply
 	e.equal("at the far side", far, "[Error reply]")
 	e.audit()
 }

@@ -46,7 +46,7 @@ var toldDeadLetterRules = []test{
 			}
 			e.equal("events", len(e.events(plainQueue, broker.EventDeadLetters)), want)
 		}
-		die(105, 101) // the others are one
+		die(105, 101) // one event for each of the first 100 reasons, and one for all the rest
 		e.advance(10 * time.Minute)
 		die(2, 103)
 	}},

@@ -10,7 +10,7 @@ import (
 
 // deferralRules test deferred messages, which are received by their numbers.
 var deferralRules = []test{
-	{"a deferred message is received by its number only, and its neighbours go on (ST-8)", byNumberOnly}, // also AST-3
+	{"a deferred message is received by its number only, and its neighbours go on (ST-8)", byNumberOnly}, // also AST-3: it keeps its number and can be peeked
 	{"of several numbers all are received or none (ST-6)", allOrNone},
 	{"what was received by its number is deferred again unless it is settled (ST-7)", deferredAgain},
 	{"a deferred message that fails too often is a dead letter, and comes back to its session (DC-4)", deferredDies},
@@ -255,7 +255,7 @@ func deferredWithoutGroup(e *env) {
 	e.token.putAside(plainQueue, "p0")
 	e.token.putAside(plainQueue, "m0")
 	e.token.putAside(plainQueue, "m1")
-	e.token.recall(plainQueue, "m1", seqs[1]) // and is held when that happens
+	e.token.recall(plainQueue, "m1", seqs[1]) // so m1 is locked when the consumer group is lost
 	e.h.LoseGroup(plainQueue)
 	e.keep()
 	e.equal("counts", e.queue(plainQueue).Counts, broker.Counts{Ready: 2, Deferred: 3, Total: 5})

@@ -49,7 +49,7 @@ func (e *env) counted(n int) {
 	e.equal("failed deliveries", m[0].DeliveryCount, n)
 }
 
-// upToTheLimit also reads the reason and the description (DC-5).
+// upToTheLimit also checks the dead letter's reason, MaxDeliveryCountExceeded, and that its description names the limit (DC-5).
 func upToTheLimit(e *env) {
 	const limit = 3
 	e.limit(limit)
@@ -120,7 +120,7 @@ func countsNothing(e *env) {
 	if _, err := e.h.Broker.Renew(e.ctx, plainQueue, d.Token); err != nil {
 		e.t.Fatal(err)
 	}
-	e.counted(1) // by peeking
+	e.counted(1) // counted peeks, which must not count as a delivery either
 	e.token.settle(plainQueue, d.Token, release(nil), broker.Released)
 	e.counted(1)
 	d = e.token.take(plainQueue, 1, "m")[0]

@@ -23,7 +23,7 @@ var dialogRules = []test{
 		_, err = e.h.Broker.Begin(e.ctx, broker.Dialog{From: homeSvc, To: workSvc, Contract: "//t/None"})
 		e.wantErr("unknown contract", err, broker.ErrUnknownContract)
 	}},
-	// Covers DG-2 and DG-4.
+	// Also covers DG-2 (BEGIN creates only the initiator's endpoint) and DG-4 (the sides share a conversation id, but not a handle).
 	{"the states of both sides (ST-1)", states},
 }
 
@@ -129,7 +129,7 @@ func commitAll(e *env, queue, want string, effects ...broker.Effect) []string {
 func leftAfter(e *env, n int) (keys int, bytes int64) {
 	e.t.Helper()
 	e.h.Advance(30*time.Minute + time.Minute)
-	for range n/100 + 2 { // one pass removes some
+	for range n/100 + 2 { // one maintenance pass removes only some of the closed conversations
 		e.keep()
 	}
 	e.equal("endpoints", endpoints(e, "", ""), 0)

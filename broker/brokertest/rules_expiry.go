@@ -112,7 +112,7 @@ var expiryRules = []test{
 		d := e.dead(plainQueue)[0]
 		e.equal("dead letter", []any{d.DeliveryCount, d.Dead.LastError}, []any{2, "HandlerError: it broke"})
 	}},
-	{"messages of sessions expire alone, wherever they wait (TL-4)", expiredOfSessions}, // also TL-11
+	{"messages of sessions expire alone, wherever they wait (TL-4)", expiredOfSessions}, // also TL-11: by default they expire one by one
 	{"a thousand expire in one pass, large ones too (TL-4)", func(e *env) {
 		body := make([]byte, 50_000)
 		msgs := make([]broker.Outgoing, 1200)
@@ -187,7 +187,7 @@ func lives(e *env, queue string) []string {
 	return out
 }
 
-// ids names what is stored of a queue and not dead.
+// ids returns the ids of the snapshot's messages, except dead letters.
 func ids(s broker.Snapshot) []string {
 	var out []string
 	for i := range s.Messages {
@@ -239,7 +239,7 @@ func backTooLate(e *env) {
 		e.living(plainQueue, time.Second, id)
 		w := e.open(plainQueue, 1)
 		u := w.one(id)
-		e.advance(time.Second) // it is checked again in 2 s, not sooner
+		e.advance(time.Second) // the locked message expires; the broker checks it again in 2 s, not sooner
 		back(w, u)
 		e.equal("ready after "+id, e.peek(plainQueue), "[]")
 		e.equal("dead", len(e.dead(plainQueue)), i+1)

@@ -150,7 +150,7 @@ func (e *env) receive(queue string, opt broker.ReceiveOptions) []string {
 
 func keyIsTheProperty(e *env) {
 	e.fair(plainQueue, broker.Fairness{Key: "a.b-c"})
-	long := strings.Repeat("&", broker.MaxFairKeySize-1) // the cut would split the character behind it
+	long := strings.Repeat("&", broker.MaxFairKeySize-1) // cutting at MaxFairKeySize would split a two-byte character appended to this
 	for _, properties := range []map[string]string{
 		{"a.b-c": "7"}, {"a.b-c": "7", "0": "x", "z": "y"}, {"aXb-c": "7"}, {"a.b-cd": "7", "x": "a.b-c=7"}, {"a.b-c": long + "é1"}, {"a.b-c": long + "é2"},
 	} {

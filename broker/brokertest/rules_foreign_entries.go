@@ -214,7 +214,7 @@ func foreignInGaps(e *env) {
 	target := targetOf(e)
 	next := foreignEntry{"next", []string{header(0, target, 2, "1", 6, ""), "x"}}
 	write(e, workQueue, "s:5", "4-0", next.fields...)
-	for range 4 { // each takes a number of the lane sys
+	for range 4 { // each timer message uses up a sequence number in the system lane
 		if err := e.h.Broker.Timer(e.ctx, target, time.Second, "", "", 0); err != nil {
 			e.t.Fatal(err)
 		}
@@ -240,7 +240,7 @@ func foreignFarAway(e *env) {
 		kinds = append(kinds, k)
 		write(e, plainQueue, "s:5", id, k.fields...)
 		a, b := fmt.Sprint("a", i), fmt.Sprint("b", i)
-		if i == 1 { // read before anything is sent
+		if i == 1 { // this time, a reader sees the foreign entry before anything is sent
 			e.open(plainQueue, 1).none()
 		}
 		e.send(plainQueue, a, b)
@@ -326,7 +326,7 @@ func foreignResubmit(e *env) {
 	e.equal("exit code", broker.ExitCode(err), broker.ExitConflict)
 	wantForeignDead(e, plainQueue, []foreignEntry{{"foo", []string{"foo", "bar"}}})
 
-	// Any handler may use that reason, and its dead letter is still an ordinary message.
+	// A handler may use the reason MalformedEnvelope too, and its dead letter is still an ordinary message.
 	e.send(sinkQueue, "mine")
 	w := e.open(sinkQueue, 1)
 	u := w.one("mine")

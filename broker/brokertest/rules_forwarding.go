@@ -9,7 +9,7 @@ import (
 
 // forwardingRules are about queues that forward all that comes to them (FW).
 var forwardingRules = []test{
-	{"what comes to a forwarding queue is in the other one, in order and as new there (FW-1)", func(e *env) { // also FW-3
+	{"what comes to a forwarding queue is in the other one, in order and as new there (FW-1)", func(e *env) { // also FW-3: each source's order is kept
 		e.chain("a", "b")
 		numbers := e.sendSession("a", "s", "m0", "m1")
 		e.equal("numbers in the first queue", numbers, "[1 2]")

@@ -39,7 +39,7 @@ var jobRules = []test{
 		e.advance(2 * time.Second)
 		js.gone("a")
 		js.empty()
-		if after, _ := e.h.Usage(); after > keys+1 { // the sender's counter
+		if after, _ := e.h.Usage(); after > keys+1 { // one key may stay: the sender's call counter
 			e.t.Fatalf("%d keys before the job, and %d after its retention", keys, after)
 		}
 	}},

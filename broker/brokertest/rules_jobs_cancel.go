@@ -111,7 +111,7 @@ var jobCancelRules = []test{
 		e.equal("in doubt", []bool{js.cancel("committed").Cancelling, js.cancel("rolled back").Cancelling}, "[true true]")
 		e.advance(time.Second)
 		w := js.inboxWorker()
-		w.want(broker.Released, release(w.one("committed"))) // it did not get to ask the database
+		w.want(broker.Released, release(w.one("committed"))) // as a host that could not ask the database
 		u := w.one("committed")
 		e.equal("mark", u.Messages[0].Properties[broker.PropertyCancelled], "1")
 		w.commit(u)

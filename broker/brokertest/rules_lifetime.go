@@ -115,7 +115,7 @@ func lifetimeEnds(e *env) {
 	e.equal("heard", []any{e.drainAll(homeQueue), e.drainAll(workQueue)}, "[[] []]")
 }
 
-// withoutConversation returns the ids of the dead letters that have that reason.
+// withoutConversation returns the ids of the dead letters of path that have the reason ReasonNoConversation.
 func withoutConversation(e *env, path string) (ids []string) {
 	for _, m := range e.dead(path) {
 		if m.Dead.Reason == broker.ReasonNoConversation {
@@ -177,7 +177,7 @@ func lifetimeValues(e *env) {
 	e.equal("forever at the target", e.dialog.endpoint(e.dialog.target("m")).ExpiresAt.IsZero(), true)
 	short := e.dialog.beginFor(time.Hour)
 	e.h.Advance(time.Minute)
-	e.dialog.say(short, "n") // it counts from BEGIN DIALOG, on both sides
+	e.dialog.say(short, "n") // the lifetime counts from BEGIN DIALOG, on both sides
 	e.equal("target's end", e.dialog.endpoint(e.dialog.target("n")).ExpiresAt, e.dialog.endpoint(short).ExpiresAt)
 }
 

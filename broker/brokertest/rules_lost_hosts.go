@@ -120,7 +120,7 @@ func uncertainDeaths(e *env) {
 func readerNames(e *env) {
 	seen := map[string]bool{}
 	e.send(workQueue, "m")
-	e.open(workQueue, 1).one("m") // killed
+	e.open(workQueue, 1).one("m") // this reader is never used again, like that of a killed host
 	var alive *worker
 	for i := range 20 {
 		b := e.h.Broker
@@ -168,7 +168,7 @@ func severalDie(e *env) {
 	w.top = 3
 	u := w.one("m0")
 	e.equal("count", u.Messages[0].DeliveryCount, 1)
-	e.expire() // it was alone this time
+	e.expire() // m0 was alone in its unit this time, so the delivery limit applies
 	e.equal("dead letters", []any{len(e.dead(plainQueue)), string(e.dead(plainQueue)[0].Body)}, []any{1, "m0"})
 	w = e.open(plainQueue, 1)
 	w.top = 3

@@ -23,7 +23,7 @@ func (e *env) measured(queue string) broker.QueueMeasures {
 
 // measureRules test the metrics that Measure reports.
 var measureRules = []test{
-	{"a queue is measured as it is: what arrived, what waits for its time and what is late (BT-20)", func(e *env) { // also tests rule ACT-3 of rules.md: arrivals are reported separately from queue depth
+	{"a queue is measured as it is: what arrived, what waits for its time and what is late (BT-20)", func(e *env) { // also ACT-3: arrivals are not queue depth
 		is := func(what string, arrived, armed, late, ready int64) {
 			e.t.Helper()
 			q := e.measured(plainQueue)

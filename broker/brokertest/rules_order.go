@@ -113,7 +113,7 @@ func timerOvertakesOwn(e *env) {
 	e.dialog.timerScene()
 	e.dialog.say(e.dialog.begin(), "b0")
 	w := e.open(workQueue, 1)
-	w.want(broker.Released, release(w.one("b0"))) // so that a reader has seen it, as it has seen timers on arrival
+	w.want(broker.Released, release(w.one("b0"))) // so that a reader has seen b0; a timer counts as seen on arrival
 	e.advance(2 * time.Second)
 	e.equal("order of conversations", w.drain(), "[b0 Timer]")
 }

@@ -66,7 +66,7 @@ var parkedRules = []test{
 
 func nothingPasses(e *env) {
 	e.parking.session("m0", "m1")
-	e.sendSession(workQueue, "a", "m2") // arrives while it is parked
+	e.sendSession(workQueue, "a", "m2") // m2 arrives while its session is parked
 	e.sendSession(workQueue, "b", "other")
 	e.equal("other sessions go on", e.drainAll(workQueue), "[other]")
 	q := e.queue(workQueue)
@@ -218,7 +218,7 @@ func movedWhileParked(e *env) {
 	w.want(broker.DeadLettered, deadLetter(w.one("a0")))
 	const fresh = "00000000-0000-4000-8000-0000000000aa"
 	e.wantErr("move", e.h.Broker.Move(e.ctx, a, fresh, 0), broker.ErrParked)
-	if err := e.h.Broker.Move(e.ctx, b, fresh, 0); err != nil { // it has no dead letter: so it need not wait
+	if err := e.h.Broker.Move(e.ctx, b, fresh, 0); err != nil { // b has no dead letter, so it can leave the parked group
 		e.t.Fatal(err)
 	}
 	e.snapshot(homeQueue)

@@ -87,7 +87,7 @@ var poisonRules = []test{
 }
 
 func oneBadMessage(e *env) {
-	e.alter(workQueue, func(q *broker.QueueSettings) { q.MaxDelivery = 100 }) // the tenth delivery would be dead-lettered, not poison
+	e.alter(workQueue, func(q *broker.QueueSettings) { q.MaxDelivery = 100 }) // so that the default limit of 10 deliveries cannot dead-letter it first
 	c1, c2 := e.dialog.begin(), e.dialog.begin()
 	e.dialog.say(c1, "bad", "c1b")
 	calls, lastGood := 0, ""
@@ -114,7 +114,7 @@ func oneBadMessage(e *env) {
 		}
 	}
 	play()
-	e.dialog.say(c2, "good") // waits at the sender
+	e.dialog.say(c2, "good") // the queue is OFF, so this waits in the sender's transmission queue
 	e.equal("calls", calls, 5)
 	e.equal("events", len(e.events(workQueue, "queue_disabled")), 1)
 	e.status(workQueue, broker.QueueActive)
@@ -153,7 +153,7 @@ func noHandOverWhileOff(e *env) {
 	w := e.open(workQueue, 1)
 	u := w.one("m0")
 	e.status(workQueue, broker.QueueOff)
-	rep := w.settleTake(commit(u)) // it began before, so it may commit
+	rep := w.settleTake(commit(u)) // u was delivered before the queue went OFF, so it may commit
 	e.equal("consequence", rep.Results[0].Consequence, broker.Committed)
 	e.equal("handed out while off", names(rep.Units), "[]")
 	e.equal("told", rep.Off, true)

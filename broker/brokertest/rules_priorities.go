@@ -58,8 +58,8 @@ var priorityRules = []test{
 	{"ageing lets low priorities in (RC-10)", ageing},
 }
 
-// endedLiftsNobody ends a group's highest-priority conversation while it has waiting messages: once the one that the group is
-// named after, and once a guest.
+// endedLiftsNobody ends a group's highest-priority conversation while it has waiting messages. In one run that is the conversation which
+// the group is named after, and in the other one that joined the group later.
 func endedLiftsNobody(e *env) {
 	for _, order := range [][]int{{0, 1}, {1, 0}} {
 		a, b, other := e.priority.levelsBegun(order...)
@@ -91,7 +91,7 @@ func eightLevels(e *env) {
 		{Contract: "//t/None", Local: homeSvc, Remote: askSvc, Level: 1}, // matches nothing
 	}
 	for i, want := range []int{10, 9, 8, 7, 6, 4, 3, 2, 5} {
-		var left []broker.PriorityRule // in an order that must not matter
+		var left []broker.PriorityRule // filled in reverse, since the order of the rules must not matter
 		for k := len(rules) - 1; k >= i; k-- {
 			left = append(left, rules[k])
 		}
@@ -119,7 +119,7 @@ func bestWaiting(e *env) {
 	w.want(broker.Released, release(w.one("o0"))) // only level 2 waits in the shared group
 	e.dialog.sayTyped(a, noteType, "a0")          // and now level 9 does too
 	w.commit(w.one("a0"))
-	w.want(broker.Released, release(w.one("o0"))) // and no more
+	w.want(broker.Released, release(w.one("o0"))) // with a0 committed, the shared group is back at level 2
 	e.equal("then", w.drain(), "[o0 b0]")
 }
 

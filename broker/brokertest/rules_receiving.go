@@ -56,7 +56,7 @@ func endedUncertainHides(e *env) {
 	e.dialog.say(e.dialog.begin(), "c1")
 	w := e.open(workQueue, 1)
 	e.equal("window", names(w.window(0, 2)), "[c0 c1]")
-	e.expire() // both are uncertain now
+	e.expire() // the host dies with two units in one slot, so both attempts are uncertain
 	e.dialog.end(e.dialog.target("c0"), 0)
 	e.dialog.end(e.dialog.target("c1"), 0)
 	e.send(workQueue, "m")
@@ -85,7 +85,7 @@ func endedHides(e *env) {
 	e.send(workQueue, "p")
 	e.dialog.end(e.dialog.target("m0"), 0)
 	w := e.open(workQueue, 1)
-	w.one("p") // behind five dead entries, with one slot
+	w.one("p") // one slot suffices to get past the five messages of the ended conversation
 }
 
 func waitingHides(e *env) {
@@ -94,7 +94,7 @@ func waitingHides(e *env) {
 	w := e.open(workQueue, 1)
 	w.one("m0")
 	v := e.open(workQueue, 1)
-	v.one("p") // after five entries that go to backlogs, with one slot
+	v.one("p") // one slot suffices to get past five messages that move to backlogs
 }
 
 func timerAlone(e *env) {

@@ -105,7 +105,7 @@ func keptIsNoBacklog(e *env) {
 	counts := e.snapshot(workQueue).Counts
 	e.equal("counts", []int64{counts.Ready, counts.Total, counts.Retained}, "[0 0 3]")
 	e.equal("asleep", e.snapshot(workQueue).Asleep, true)
-	e.dialog.say(h, "r1") // its copy stays here
+	e.dialog.say(h, "r1") // the retained copy of r1 stays on this queue
 	got, err := e.h.Broker.Receive(e.ctx, workQueue, broker.ReceiveOptions{Max: 1, Top: 10, Conversation: h})
 	e.equal("received again", []any{len(got), err}, "[0 <nil>]")
 	e.equal("kept", e.queue(workQueue).Counts.Retained, 4)
@@ -144,7 +144,7 @@ func keptBesideRefused(e *env) {
 	for _, u := range units {
 		own := u.Messages[0].Conversation
 		st := commit(u, broker.Effect{Kind: broker.EffectSend, Conversation: own, Message: message("r1")})
-		if own == h { // an END of another queue's conversation
+		if own == h { // add an END of another queue's conversation, so that this commit is rejected
 			st.Effects = append(st.Effects, broker.Effect{Kind: broker.EffectEnd, Conversation: c})
 		}
 		settle = append(settle, st)

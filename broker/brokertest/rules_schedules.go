@@ -109,7 +109,7 @@ func severalHosts(e *env) {
 	for i := range 4 {
 		u := w.receive().Units[0]
 		got = append(got, u.Messages[0].MessageID)
-		if i == 1 { // tick 2 dies
+		if i == 1 { // the second run is dead-lettered
 			w.want(broker.DeadLettered, failure(u))
 			continue
 		}
@@ -117,7 +117,7 @@ func severalHosts(e *env) {
 	}
 	w.none()
 	w.close()
-	hosts = hosts[1:] // one is killed
+	hosts = hosts[1:] // one host is killed
 	minute()
 	got = append(got, e.schedule.runs()...)
 	var want []string

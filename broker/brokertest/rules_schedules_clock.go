@@ -14,7 +14,7 @@ var clockRules = []test{
 		e.schedule.apply("@every 5s")
 		var want []string
 		for i := range 6 {
-			e.advance(5300 * time.Millisecond) // late each time, and later each time
+			e.advance(5300 * time.Millisecond) // each 5 s run is promoted 300 ms later than the one before
 			want = append(want, e.schedule.planned(time.Duration(i+1)*5*time.Second))
 		}
 		e.equal("runs", e.schedule.runs(), want)

@@ -24,7 +24,7 @@ var sendingRules = []test{
 		}
 		e.equal(fmt.Sprintf("stored after %v and %v", err, lost), e.drainAll(workQueue), want)
 	}},
-	// Covers SN-1 and SE-6 and SE-8.
+	// Also covers the rejection of a send without a handle (SN-1), to an unknown queue (SE-6) and to a dead-letter queue (SE-8).
 	{"sends that are refused, and their numbers (SN-2)", refusedSends},
 	{"one bad send in a unit delivers none (SN-3)", func(e *env) {
 		e.dialog.say(e.dialog.begin(), "ended")

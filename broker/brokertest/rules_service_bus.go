@@ -46,7 +46,7 @@ func (e *env) oneInEachPlace() {
 	e.sendTo(plainQueue, broker.Outgoing{MessageID: "scheduled", Delay: time.Hour})
 }
 
-// batchNumbers also tests SE-10.
+// batchNumbers also tests SE-10: a batch is rejected as a whole, or gets consecutive sequence numbers.
 func batchNumbers(e *env) {
 	e.send(plainQueue, "first")
 	_, err := e.h.Broker.Send(e.ctx, plainQueue, message("fits"), broker.Outgoing{Body: make([]byte, 1<<20)})
@@ -59,7 +59,7 @@ func batchNumbers(e *env) {
 	e.equal("times", []any{m.EnqueuedAt.Sub(now), m.ExpiresAt.Sub(now)}, "[0s 1h0m0s]")
 }
 
-// keepsNumber also tests RM-3 and RM-4.
+// keepsNumber also tests that an external receive prefetches nothing (RM-3), and that the lowest sequence number comes first (RM-4).
 func keepsNumber(e *env) {
 	e.send(plainQueue, "m", "behind")
 	at := e.stored(plainQueue, "m").EnqueuedAt
@@ -84,7 +84,7 @@ func waitsForOne(e *env) {
 	e.equal("one of nine", []any{len(got), err, e.ctx.Err()}, "[1 <nil> <nil>]")
 }
 
-// forwardedAnew also tests TL-10.
+// forwardedAnew also tests TL-10: forwarding restarts the time to live, bounded by the destination's default.
 func forwardedAnew(e *env) {
 	e.send(sinkQueue, "before")
 	e.alter(sinkQueue, func(q *broker.QueueSettings) { q.DefaultTTL = 2 * time.Hour })
@@ -105,7 +105,7 @@ func forwardedAnew(e *env) {
 	e.equal("by that of the queue", e.peek(sinkQueue), "[]")
 }
 
-// sentVia also tests SC-5.
+// sentVia also tests SC-5: a unit of work can schedule a message, which is delivered once.
 func sentVia(e *env) {
 	later := sendOut("later")
 	later.Message.Delay = time.Hour
@@ -136,7 +136,7 @@ func allInScope(e *env) {
 	e.equal("none", []int64{c.Deferred, c.DeadLetter, c.Total}, "[1 1 5]")
 }
 
-// sessionLock also tests SS-6 and SS-7.
+// sessionLock also tests that lock expiry and abandon count as deliveries, unlike a release (SS-6), and that a session continues after a dead letter (SS-7).
 func sessionLock(e *env) {
 	e.alter(plainQueue, func(q *broker.QueueSettings) { q.LockDuration, q.MaxDelivery = time.Minute, 2 })
 	e.sendSession(plainQueue, "s", "m", "next")
@@ -170,7 +170,7 @@ func scheduledInSession(e *env) {
 	e.equal("then", e.drainAll(plainQueue), "[before later after]")
 }
 
-// peekShows also tests PK-2 and PK-3.
+// peekShows also tests that a peek shows each message's status and no dead letters (PK-2), and returns at most the requested number (PK-3).
 func peekShows(e *env) {
 	e.oneInEachPlace()
 	before := e.queue(plainQueue).Counts
@@ -189,7 +189,7 @@ func peekShows(e *env) {
 	e.equal("counts", e.queue(plainQueue).Counts, before)
 }
 
-// deadAtSubscription also tests RU-19.
+// deadAtSubscription also tests RU-19: a message is dead-lettered if a rule fails on it, but not if the rule merely does not match.
 func deadAtSubscription(e *env) {
 	e.topic(broker.Topic{}, sub("s", broker.Rule{Name: "r", SQL: "size > 8"}))
 	for range 3 {

@@ -90,7 +90,7 @@ func sessionChosen(e *env) {
 	e.sendSession(plainQueue, "b", "b0", "b1")
 	next := broker.ReceiveOptions{NextSession: true, Max: 9, Top: 2}
 	a := e.ofSession(plainQueue, "[a0 a1]", next)
-	e.ofSession(plainQueue, "[]", broker.ReceiveOptions{Session: "a"}) // it is locked
+	e.ofSession(plainQueue, "[]", broker.ReceiveOptions{Session: "a"}) // session a is locked
 	b := e.ofSession(plainQueue, "[b0]", broker.ReceiveOptions{Session: "b"})
 	e.ofSession(plainQueue, "[]", next)
 	e.ofSession(plainQueue, "[]", broker.ReceiveOptions{Session: "never was"})

@@ -109,7 +109,7 @@ func refusedLeavesNoTrace(e *env) {
 }
 
 func lostTurnReply(e *env) {
-	for lost := 1; lost <= 3; lost++ { // also the reply of the repair, and of its repetition
+	for lost := 1; lost <= 3; lost++ { // above 1, the replies to the reader's recovery call and to its retry are lost too
 		e.send(workQueue, "m")
 		w := e.open(workQueue, 1)
 		e.h.LoseReply(0, lost)
@@ -248,7 +248,7 @@ func aloneUntilSettled(e *env) {
 	w.want(broker.Released, release(w.one("m0")))
 	e.status(workQueue, broker.QueueOff)
 	e.status(workQueue, broker.QueueActive)   // rollbacks count from 0 again, the failed delivery is remembered
-	e.sendSession(workQueue, "a", "m2", "m3") // these would join the unit
+	e.sendSession(workQueue, "a", "m2", "m3") // these would join the unit if m0 did not have to be delivered alone
 	u := w.one("m0")
 	e.equal("counts", []int{u.Messages[0].DeliveryCount, u.Messages[0].PoisonCount}, "[1 0]")
 	w.close()

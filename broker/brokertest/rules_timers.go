@@ -88,7 +88,7 @@ var timerRules = []test{
 
 func timerLife(e *env) {
 	c := e.dialog.begin()
-	e.dialog.timer(c, time.Minute) // (a)
+	e.dialog.timer(c, time.Minute) // case a: setting the timer again replaces it
 	e.advance(5 * time.Second)
 	e.dialog.timer(c, 10*time.Second)
 	e.advance(9999 * time.Millisecond)
@@ -98,14 +98,14 @@ func timerLife(e *env) {
 	e.advance(2 * time.Minute)
 	e.equal("a: at 60 s", e.drainAll(homeQueue), "[]")
 
-	d := e.dialog.begin() // (b)
+	d := e.dialog.begin() // case b: END cancels the timer
 	e.dialog.timer(d, time.Second)
 	e.advance(500 * time.Millisecond)
 	e.dialog.end(d, 0)
 	e.advance(time.Minute)
 	e.equal("b", e.drainAll(homeQueue), "[]")
 
-	i, h := e.dialog.timerScene() // (c)
+	i, h := e.dialog.timerScene() // case c: the timer is received first, then the Error, then the rest
 	e.dialog.say(i, "app")
 	e.dialog.end(i, 12)
 	e.advance(time.Second)
@@ -117,7 +117,7 @@ func timerLife(e *env) {
 	w.commit(w.one("app"))
 	w.close()
 
-	e.dialog.timer(c, 5*time.Second) // (d)
+	e.dialog.timer(c, 5*time.Second) // case d: an overdue timer fires once
 	e.advance(3 * time.Second)
 	e.h.Advance(27 * time.Second) // all hosts are down
 	for range 3 {
@@ -126,7 +126,7 @@ func timerLife(e *env) {
 	}
 	e.equal("d", e.drainAll(homeQueue), "[Timer]")
 
-	for _, after := range []time.Duration{-time.Second, 2147483648 * time.Second} { // (e)
+	for _, after := range []time.Duration{-time.Second, 2147483648 * time.Second} { // case e: durations out of range are rejected
 		e.wantErr("e", e.h.Broker.Timer(e.ctx, c, after, "", "", 0), broker.ErrTimerValue)
 	}
 	e.dialog.timer(c, 0) // cancels
@@ -298,7 +298,7 @@ func timerStates(e *env) {
 	e.dialog.say(c, "m0")
 	h := e.dialog.target("m0")
 	e.dialog.end(c, 0)
-	e.dialog.timer(h, time.Second) // DI
+	e.dialog.timer(h, time.Second) // allowed in the state DI: the far side has ended
 	err := e.h.Broker.Timer(e.ctx, c, time.Second, "", "", 0)
 	e.wantErr("timer in DO", err, broker.ErrTimerState)
 	e.dialog.end(h, 0)
@@ -307,7 +307,7 @@ func timerStates(e *env) {
 	d := e.dialog.begin()
 	e.dialog.say(d, "n0")
 	e.dialog.end(e.dialog.target("n0"), 12)
-	e.dialog.timer(d, time.Second) // ER
+	e.dialog.timer(d, time.Second) // allowed in the state ER: an Error has arrived
 	e.advance(time.Second)
 	e.equal("received in ER", e.drainAll(homeQueue), "[Timer Error]")
 	err = e.h.Broker.Timer(e.ctx, d[:len(d)-1]+flip(d[len(d)-1]), time.Second, "", "", 0)

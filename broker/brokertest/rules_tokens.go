@@ -19,7 +19,7 @@ var tokenRules = []test{
 	{"a settlement whose reply is lost keeps the other tokens of its receive", lostTokenReply},
 	{"each message of a receive has a token (RM-2)", tokenEach},
 	{"a renewal is of one token (RM-6)", renewOne},
-	{"a used or unknown token is lost (RM-7)", usedToken}, // also AST-1
+	{"a used or unknown token is lost (RM-7)", usedToken}, // also AST-1: a message is completed only once
 	{"a token that ended is lost, and others are not (RM-7)", endedToken},
 	{"another client settles many, and each has its outcome (RM-8)", settleMany},
 	{"abandoning and expiry count once each (DC-1)", countOnce},

@@ -170,7 +170,7 @@ var topicRules = []test{
 		e.must(e.h.Broker.DeleteQueue(e.ctx, path("b")))
 		e.must(e.h.Broker.DeleteQueue(e.ctx, newsTopic))
 		after, _ := e.h.Usage()
-		e.equal("keys left", after-before <= 1, true) // the stream of events of the namespace
+		e.equal("keys left", after-before <= 1, true) // one key may stay: the namespace's event stream
 	}},
 }
 
@@ -282,7 +282,7 @@ func changedRules(e *env) {
 	send(e.h.Broker, "m0", 1)
 	send(e.h.Peer, "m1", 1)
 	e.apply(broker.Definitions{Queues: []broker.QueueSettings{sub("s", broker.Rule{Name: "r", SQL: "n = 2"}), sub("new")}})
-	send(e.h.Peer, "m2", 1) // it knows the old rules
+	send(e.h.Peer, "m2", 1) // the peer still has the old rules cached
 	send(e.h.Broker, "m3", 2)
 	send(e.h.Peer, "m4", 2)
 	e.equal("s", e.drainAll(path("s")), "[m0 m1 m3 m4]")

@@ -133,7 +133,7 @@ func transfers(e *env) []string {
 	return all
 }
 
-// messageIDs are the message ids of all.
+// messageIDs returns the id of each message.
 func messageIDs(all []broker.Message) []string {
 	list := []string{}
 	for i := range all {

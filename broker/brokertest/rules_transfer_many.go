@@ -24,7 +24,7 @@ var manyTransferRules = []test{
 		e.equal("sent again", []any{len(back), len(refused), err, job.Letters, job.Moved, job.Refused}, []any{2, 2, nil, 4, 2, 2})
 		e.transmitAll(plainQueue)
 		e.equal("received", e.drainAll(sinkQueue), "[m0 m2]")
-		left := e.dead(transferPath) // in an order of their own, where their targets are on other nodes
+		left := e.dead(transferPath) // sorted below, since their order varies when their targets are on other nodes
 		slices.SortFunc(left, func(a, b broker.Message) int { return strings.Compare(a.MessageID, b.MessageID) })
 		e.equal("left, with one that came later", messageIDs(left), "[m0 m1 m3]")
 		e.status("second", broker.QueueActive)
@@ -83,7 +83,7 @@ var manyTransferRules = []test{
 		e.refusedSends([]string{sinkQueue}, 3)
 		e.send("a", "m")
 		e.forwarded("a")
-		e.advance(23 * time.Hour) // what was forwarded took some time
+		e.advance(23 * time.Hour) // not quite a day, since waiting for the forward has advanced the clock too
 		e.equal("not before", []any{len(e.dead(transferPath)), len(e.dead("a"))}, "[3 1]")
 		e.h.Advance(time.Hour)
 		e.keep()

@@ -137,7 +137,7 @@ func unknownService(e *env) {
 	e.equal("why", []any{info[0].Target, info[0].Waiting, info[0].Status}, "[//t/Late 2 no queue serves //t/Late]")
 	e.equal("initiator hears", e.drainAll(homeQueue), "[]")
 	e.apply(broker.Definitions{Services: []broker.Service{{Name: "//t/Late", Queue: workQueue, Contracts: []string{broker.ContractDefault}}}})
-	e.keep() // it is tried at once
+	e.keep() // the new service makes the transmission due at once
 	e.equal("received", e.drainAll(workQueue), "[m0 m1]")
 	e.equal("in transmission", e.dialog.endpoint(c).InTransmission, 0)
 }

@@ -28,7 +28,7 @@ func transmitterDies(e *env) {
 	})
 }
 
-// waitingSends leaves three messages of a dialog in transmission to a queue that is on again, named after k.
+// waitingSends leaves three messages of a dialog in transmission to a queue that is on again. It returns their ids, which contain k.
 func waitingSends(e *env, k int) (ids []string) {
 	ids = numbered(fmt.Sprintf("k%d-", k), 3)
 	c := e.dialog.begin()

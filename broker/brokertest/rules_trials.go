@@ -6,7 +6,7 @@ import (
 	"parley/broker"
 )
 
-// countTrials has two hosts count for one trial, and then one for the next.
+// countTrials has two hosts report counts for one trial of a plugin version, and then one host report for the next trial.
 func countTrials(e *env) {
 	own := broker.TrialReport{Trial: broker.Trial{
 		Canary: broker.Tally{Units: 3, Failed: 1}, Current: broker.Tally{Units: 9},

@@ -79,7 +79,7 @@ var storeSubjects = []subject{
 	{"damage", damageRules},
 }
 
-// Run runs the whole suite, with subjects in parallel. Each calls on for its own store, which its tests may flush and fill.
+// Run runs the whole suite, with subjects in parallel. Each subject gets its own store from the function on, so its tests may flush and fill it.
 func Run(t *testing.T, on func(t testing.TB) New) {
 	h := on(t)(t)
 	subjects := slices.Concat(dialogSubjects, storeSubjects, optionalSubjects(h))
@@ -121,7 +121,7 @@ func runRandom(t *testing.T, on func(t testing.TB) New, h Harness, short bool) {
 	})
 }
 
-// RunDialogs runs the rules about dialogs alone, for one more kind of store. All subjects share that, since none flushes or fills it.
+// RunDialogs runs only the rules about dialogs, for one more kind of store. All subjects share one store, since none flushes or fills it.
 func RunDialogs(t *testing.T, open New) {
 	runSubjects(t, func(testing.TB) New { return open }, slices.Concat(dialogSubjects, optionalSubjects(open(t))))
 }

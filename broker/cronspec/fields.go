@@ -64,7 +64,7 @@ func checkWords(words []string) error {
 	return nil
 }
 
-// check checks one item of the list all.
+// check validates part, one item of the field's comma-separated list all.
 func (f *field) check(all, part string) error {
 	match := item.FindStringSubmatch(part)
 	if match == nil {

@@ -27,7 +27,7 @@ type Rest struct {
 	Pauses      []string        // lock names, and refs of plain messages, that have a backoff entry
 	DeadLetters map[int64]bool  // sequence numbers of dead letters; at least those that park groups
 	Counts      broker.Counts   // the entity's stored counters; 0 for places whose rows were not passed to Row
-	Counters    []Counter       // further ones
+	Counters    []Counter       // stored counters other than Counts, each with its actual count
 	Expiring    *int64          // messages in the expiry index; nil while it is being rebuilt
 	Index       *int64          // how many messages the index of a sub-queue lists; nil where there is none
 }

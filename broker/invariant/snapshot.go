@@ -156,14 +156,14 @@ func (w *wholeCheck) inBacklog(m *broker.StoredMessage, last map[string]int64) {
 		w.report(OwnGroup, aboutRow(m), g, m.LockName)
 	}
 	list := fmt.Sprintf("%s/%s/%c", m.LockName, m.Conversation, rank(m.Kind))
-	number := cmp.Or(m.OldNumber, m.SequenceNumber) // it may have been put back in its place
+	number := cmp.Or(m.OldNumber, m.SequenceNumber) // a resubmitted message may be back at its old position
 	if number < last[list] {
 		w.report(InOrder, aboutRow(m), number, last[list])
 	}
 	last[list] = number
 }
 
-// rank is the letter of the backlog list a kind belongs to (G6).
+// rank returns the kind whose backlog list holds messages of kind k: an EndDialog is in sequence with application messages (G6).
 func rank(k broker.Kind) broker.Kind {
 	if k == broker.KindEndDialog {
 		return broker.KindApp

@@ -101,7 +101,7 @@ func (b *Broker) End(ctx context.Context, handle string, e broker.Ending, wait t
 	return b.dialogs.End(ctx, handle, e, wait)
 }
 
-// Timer arms, re-arms or (with after 0 and no cron spec) cancels the timer of an endpoint (TM).
+// Timer arms, re-arms or (with after 0 and no cron spec) cancels the conversation timer of an endpoint (the TM rules of brokertest/rules.md).
 func (b *Broker) Timer(ctx context.Context, handle string, after time.Duration, cron, zone string, wait time.Duration) error {
 	return b.dialogs.Timer(ctx, handle, after, cron, zone, wait)
 }
@@ -251,7 +251,7 @@ func (b *Broker) PlanResubmit(ctx context.Context, path string) (broker.Resubmit
 // ResubmitMany implements broker.ManyDeadLetters.
 func (b *Broker) ResubmitMany(ctx context.Context, job *broker.ResubmitJob, o broker.ResubmitOptions, each func(seq int64, r broker.Receipt, err error)) error {
 	if o.Wanted != nil && job.Choice == "" {
-		// An empty Choice means all dead letters to a client that resumes the job. This one is not a stored filter, so admin rejects it.
+		// A client that resumes the job would take an empty Choice for all dead letters. This text is not a stored filter, so package admin rejects it.
 		job.Choice = "a function of the program that started the job"
 	}
 	return b.deadletters.ResubmitMany(ctx, job, o, each)

@@ -68,7 +68,7 @@ func (g *grammar) check(body []byte) *Error {
 	if len(body) > MaxXMLBytes {
 		return &Error{Kind: ValidXML, Reason: fmt.Sprintf("%d bytes, at most %d are checked against a schema", len(body), MaxXMLBytes)}
 	}
-	// First in Go: it knows columns, and it keeps document types and bad bytes away from libxml2.
+	// Check well-formedness in Go first: that reports columns, and keeps document types and bad bytes away from libxml2.
 	parts, err := wellformed.XMLParts(body)
 	if err != nil {
 		return malformed(ValidXML, err)

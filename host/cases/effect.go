@@ -110,7 +110,7 @@ func effectOf(e *broker.Effect) Effect {
 		out.Message = &e.Index
 	}
 	if e.Kind == broker.EffectEnd {
-		out.Reason = "" // of the automatic END, which a case cannot tell from the handler's own
+		out.Reason = "" // only the automatic END has a reason, and a case cannot tell it from the handler's own END
 	}
 	m := &e.Message
 	out.MessageID, out.SessionID, out.MessageType = m.MessageID, m.SessionID, typeSaid(m.Type)

@@ -10,7 +10,7 @@ import (
 	"parley/broker/redisbroker"
 )
 
-// A case's own names need not be valid for a broker, so the embedded one has these.
+// The names used on the embedded broker, because a case's own names need not be valid for a broker.
 const (
 	workflowQueue = "workflow"
 	childQueue    = "children"

@@ -36,10 +36,10 @@ type workflowJob struct {
 	message  broker.Message // as the case states it
 	children map[string]Mock
 
-	last          *broker.JournalCommit // nil before the first
-	journal       *journal.Journal      // as of last
+	last          *broker.JournalCommit // nil before the first commit
+	journal       *journal.Journal      // as of the last commit
 	job           broker.Job
-	postponements int                // since last
+	postponements int                // since the last commit
 	stopped       *broker.Settlement // why the job gets no further delivery
 
 	ran host.Result // what the current step of the case has logged and committed
@@ -150,7 +150,7 @@ func (j *workflowJob) endPlainJob(plain *host.Result) (Want, error) {
 // runUntil jumps the clock from one deadline to the next. With awaitsRetries it goes past end for as long as a step is in backoff.
 func (j *workflowJob) runUntil(ctx context.Context, end time.Time, awaitsRetries bool) error {
 	for n := 0; j.stopped == nil && !j.hasEnded(); n++ {
-		if n == 2*maxDeliveries { // each may follow a jump
+		if n == 2*maxDeliveries { // twice, because each delivery may need a clock jump first
 			return fmt.Errorf("the workflow is still busy after %d deliveries; give it a smaller input or less time", maxDeliveries)
 		}
 		unit, err := j.broker.next(ctx, j.broker.workflow)
@@ -170,7 +170,7 @@ func (j *workflowJob) runUntil(ctx context.Context, end time.Time, awaitsRetries
 	return nil
 }
 
-// jumpToDeadline reports whether the waiting job has one that runUntil is to reach.
+// jumpToDeadline moves the clock to the waiting job's deadline if runUntil should reach it, and reports whether it did.
 func (j *workflowJob) jumpToDeadline(end time.Time, awaitsRetries bool) bool {
 	due := j.job.DueAt
 	isInBackoff := j.job.Status == broker.JobRetrying || j.hasEntry(broker.JobRetrying)

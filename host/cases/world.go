@@ -39,7 +39,7 @@ type conversation struct {
 	state broker.State
 	due   time.Time // of its timer; zero: none
 	again cronspec.Schedule
-	cron  bool // the timer repeats on the schedule again
+	cron  bool // the timer repeats, on the schedule in the field again
 }
 
 func newWorld(c *Case, s *Setup) *world {

@@ -42,7 +42,7 @@ type jsonParser struct {
 
 func (p *jsonParser) value() (*yaml.Node, error) {
 	token, err := p.tokens.ReadToken()
-	if syntax, ok := errors.AsType[*jsontext.SyntacticError](err); ok { // encoding/json has checked all else
+	if syntax, ok := errors.AsType[*jsontext.SyntacticError](err); ok { // encoding/json has already found every other syntax error
 		return nil, refuse(p.name, p.lineAt(syntax.ByteOffset), `a string has half of a surrogate pair; write both \u escapes, or the character itself`)
 	}
 	if err != nil {

@@ -72,7 +72,7 @@ func ReadSecret(f *config.File, at config.Secret, getenv func(string) string) (s
 // Network returns how the plugins of a file reach other services. brokers gives the addresses that they must never dial.
 func Network(f *config.File, brokers func() []netip.AddrPort) (*outbound.Network, error) {
 	o, n := &f.Host.Outbound, &outbound.Network{Broker: brokers, ProxyFiltersAddresses: bool(f.Host.Outbound.ProxyFiltersAddresses)}
-	n.Proxy, _ = o.ProxyURL() // loading the file has checked all three
+	n.Proxy, _ = o.ProxyURL() // loading the file has validated the proxy and both network lists
 	n.Allowed, _ = o.Networks()
 	n.Denied, _ = o.DeniedNetworks()
 	var err error

@@ -228,7 +228,7 @@ func (mgr *Manager) startTrial(ctx context.Context, v *pluginState, d *broker.De
 	if err := t.exchange(ctx); err != nil { // first learn which groups fell back, since the canary must not get them
 		mgr.closeLater(v, next)
 		if errors.Is(err, broker.ErrDeployedMeanwhile) {
-			return nil // a notification follows
+			return nil // the deployment has changed, and a notification of that follows
 		}
 		return err
 	}

@@ -83,17 +83,17 @@ type clock struct {
 	calls          reflect.Value     // the call stack of the function that runs
 	parent         context.Context   // of the attempt
 	plugin         *Plugin
-	started        int64 // mono
+	started        int64 // by the clock mono, like the other timestamps here
 	resumed        int64 // mono: when the guest got its last slice
 	yielded        int64 // mono: when it returned from its last yield
 	yieldWait      int64 // how long that yield took
 	slice          int64 // size of the next slice; kept across attempts
-	deadline       int64 // mono
-	excess         int64 // how much longer than the allowance promptly the broker took to answer
+	deadline       int64 // by the clock mono
+	excess         int64 // time that the broker's answers took beyond the constant promptly
 	lazy           lazyContext
 	counted        bool        // it is counted in busy
 	processorSince int64       // mono: since when it has held a processor (see processors); 0: it holds none
-	startsOn       *processors // starters or growers, while it holds one of them
+	startsOn       *processors // the semaphore starters or growers, while it holds a place there
 	runningSince   int64       // mono: started, advanced by each wait
 	waited         int64       // time spent in block since started
 }

@@ -21,7 +21,7 @@ type Budget struct {
 	plugins   map[*Plugin]bool
 	code      int64 // estimated code size of the plugins
 	runtime   int64 // held by the Go runtime at sampledAt
-	sampledAt int64 // mono
+	sampledAt int64 // by the clock mono
 }
 
 const (

@@ -42,7 +42,7 @@ type instance struct {
 	secrets *secretSet // nil: none. They do not change during the instance's life
 
 	files            *memfs.FS
-	startUsedTmp     bool              // so the start depended on the limits of /tmp
+	startUsedTmp     bool              // its start used /tmp, and so depended on the limits of /tmp
 	environ          []string          // nil until the guest asks for it
 	messageVariables map[string]string // what a WASI command is told about its message
 

@@ -88,7 +88,7 @@ func (in *instance) settleError(res *host.Result, err error) {
 		res.Settlement.Verdict = broker.VerdictRelease
 	case errors.Is(err, errNoAnswer):
 		res.Settlement.Verdict, res.Fault = broker.VerdictRelease, in.noAnswer()
-	case errors.Is(err, meter.ErrDeadlineExceeded) && in.stepTimeout > 0: // it uses an attempt, also during an HTTP call
+	case errors.Is(err, meter.ErrDeadlineExceeded) && in.stepTimeout > 0: // a step timeout counts as an attempt, even during an HTTP call
 		in.rollback(res, broker.ReasonDeadlineExceeded, fmt.Sprintf("timed out after %v", in.stepTimeout))
 	case errors.Is(err, meter.ErrDeadlineExceeded):
 		text := fmt.Sprintf("stopped after its time limit of %v", limits.Time)

@@ -202,7 +202,7 @@ func (in *instance) happened(subs, events []byte, waited time.Duration) (n uint3
 	for ; len(subs) > 0; subs = subs[48:] {
 		kind := subs[8]
 		if kind == subscribeClock {
-			frozen := in.plugin.opts.timeless && binary.LittleEndian.Uint32(subs[16:]) == 0 // its deadline would never come
+			frozen := in.plugin.opts.timeless && binary.LittleEndian.Uint32(subs[16:]) == 0 // a frozen wall clock never reaches a deadline
 			relative := frozen || binary.LittleEndian.Uint16(subs[40:])&1 == 0
 			if d, _ := in.clockWait(subs); relative && d > waited || !relative && d > 0 {
 				continue

@@ -89,7 +89,7 @@ func (w *worker) await(a *attempt) error {
 		return err
 	case <-a.ctx.Done():
 	}
-	if errors.Is(context.Cause(a.ctx), broker.ErrJobCancelled) { // its id stays taken until the handler returns or its time is up
+	if errors.Is(context.Cause(a.ctx), broker.ErrJobCancelled) { // the job's id stays taken until the handler returns or its time is up
 		running, stop := host.WithoutJobCancel(a.ctx)
 		defer stop()
 		deadline, _ := a.ctx.Deadline()

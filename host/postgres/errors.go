@@ -34,8 +34,8 @@ func transient(err error) bool {
 	}
 	const protocolViolation, limitExceeded, lockTimeout, ioError = "08P01", "53400", "55P03", "58030"
 	switch class := failure.Code[:min(len(failure.Code), 2)]; {
-	case failure.Severity == "FATAL" || slices.Contains([]string{"FATAL", "PANIC"}, failure.SeverityUnlocalized): // PgBouncer sets only the first
-		return class != "25" // the attempt itself outlasted a transaction timeout
+	case failure.Severity == "FATAL" || slices.Contains([]string{"FATAL", "PANIC"}, failure.SeverityUnlocalized): // PgBouncer sets only Severity
+		return class != "25" // class 25 means that the attempt itself outlasted a transaction timeout
 	case failure.Code == protocolViolation || failure.Code == limitExceeded: // a wrong number of parameters; temp_file_limit
 		return false
 	default:

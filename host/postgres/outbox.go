@@ -10,7 +10,7 @@ import (
 
 const (
 	relayInterval = 100 * time.Millisecond
-	retryInterval = time.Second // between passes over the marked rows, and after an error
+	retryInterval = time.Second // between passes over the rows marked for retry, and after an error
 	// While any transaction stays open, PostgreSQL keeps the deleted rows, and each search passes them all. So an idle relay searches for
 	// at most a hundredth of its time, unless there has been an insert.
 	idleSearchFactor = 100
@@ -18,7 +18,7 @@ const (
 	insertCommitTime = time.Second // how long after an insert its commit is expected
 )
 
-// runRelay sends new rows. Marked ones have their own task, so that they cannot delay these.
+// runRelay sends new outbox rows. Rows that could not be sent are marked for retry and have their own task, so that they cannot delay new ones.
 func (d *Database) runRelay(ctx context.Context) {
 	pass := relayPass{d: d, marked: false, relay: d.relay, trouble: d.newTroubleLog("the outbox relay")}
 	var inserts int64
@@ -84,7 +84,7 @@ func (p *relayPass) run(ctx context.Context) (again bool) {
 	})
 	p.resting = resting
 	p.trouble.note(ctx, err)
-	if err != nil && len(resting) == 0 { // the database itself
+	if err != nil && len(resting) == 0 { // the error is the database's, not one queue's
 		pause(ctx, retryInterval)
 	}
 	return again

@@ -19,7 +19,7 @@ const (
 	relayBytes = 1 << 20
 )
 
-// relayRetry is how long a marked row waits at least.
+// relayRetry is the least time before a row that is marked for retry is tried again.
 const relayRetry = 5 * time.Second
 
 // relay handles the next batch of a queue's new rows, and reports whether there were any.
@@ -66,7 +66,7 @@ func (d *Database) catchUp(ctx context.Context, queue string) (bool, error) {
 	applied, err := d.apply(ctx, name.source, queue, name.number)
 	if applied {
 		d.unapplied.CompareAndDelete(queue, name)
-	} else if err == nil { // it waits for an earlier one
+	} else if err == nil { // the receipt waits for an earlier one
 		d.hurrySweep()
 	}
 	return applied, err
@@ -132,7 +132,7 @@ func (d *Database) check(ctx context.Context, queue string, rows []outboxRow) (b
 		return batch, err
 	}
 	used := q.QuotaBytes
-	blocked := map[string]bool{} // sessions
+	blocked := map[string]bool{} // by session id
 	for i := range rows {
 		row := &rows[i]
 		if row.held || blocked[row.message.SessionID] {

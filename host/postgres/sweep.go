@@ -98,7 +98,7 @@ func (s *sweeper) sweepIfDue(ctx context.Context, hurried bool) error {
 	report := broker.DatabaseReport{Name: s.opt.Name}
 	if err == nil {
 		var unchecked error
-		report.RewoundQueues, unchecked = s.checkWitnesses(ctx) // before the sweep replaces them
+		report.RewoundQueues, unchecked = s.checkWitnesses(ctx) // before the sweep replaces the witnesses
 		recovery, unknown := s.owedRecovery(ctx)
 		s.recovery.begin(recovery)
 		if report.PendingReceipts, err = s.sweep(ctx); recovery != nil {

@@ -21,7 +21,7 @@ type transaction struct {
 	inbox       *Inbox
 	pooled      *pgxpool.Conn
 	source      string
-	path, queue string // where the unit is from, and that entity
+	path, queue string // the unit's path, which may be a sub-queue, and the queue that it belongs to
 	unit        *broker.Unit
 	keys        []messageKey // of each message of unit
 	scopes      []int64
@@ -35,11 +35,11 @@ type transaction struct {
 	closed     bool       // the handler may no longer use the connection
 	inUse      bool       // a statement of the handler is running, or its rows are open
 	statements []host.SQLCall
-	anyFailed  bool  // of the handler's statements, if only in the client
+	anyFailed  bool  // a statement of the handler failed, even if only on the client side
 	dirty      bool  // the session may have state of the handler's
 	stale      bool  // the connection's prepared statements are outdated
-	lastError  error // of the handler's statements
-	outage     error // the last transient one
+	lastError  error // the last error of the handler's statements
+	outage     error // the last transient error
 	fatal      error // rules out a commit, whatever the handler does
 }
 
@@ -145,7 +145,7 @@ func ignoredFailure(err error) error {
 // The statuses of a connection.
 const (
 	noTransaction = 'I'
-	inTransaction = 'T' // that has not failed
+	inTransaction = 'T' // in a transaction that has not failed
 )
 
 func rollBackFor(s *broker.Settlement, err error) {

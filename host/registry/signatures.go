@@ -131,7 +131,7 @@ func (r *repository) sign(ctx context.Context, payload, made []byte) error {
 	}
 	layer.Annotations = map[string]string{signatureAnnotation: base64.StdEncoding.EncodeToString(made)}
 	layers = append(layers, layer)
-	about := ocispec.Image{RootFS: ocispec.RootFS{Type: "layers"}} // cosign adds to it
+	about := ocispec.Image{RootFS: ocispec.RootFS{Type: "layers"}} // the OCI config, which cosign extends when it adds a signature
 	for _, l := range layers {
 		about.RootFS.DiffIDs = append(about.RootFS.DiffIDs, l.Digest)
 	}

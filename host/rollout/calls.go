@@ -85,7 +85,7 @@ func (c *recordedCall) answer(ctx context.Context) (*host.HTTPResponse, error) {
 
 // differences names the request bodies that differ, and http or sql if the shadow made more or fewer calls.
 func (r *recording) differences() []string {
-	if r.stopped != "" { // it had no chance to make the others
+	if r.stopped != "" { // the shadow was stopped, so it had no chance to make its remaining calls
 		r.found.add(r.stopped)
 		return r.found.fields
 	}

@@ -74,7 +74,7 @@ func (d *decoder) readBody(f int, b *body) {
 	d.end = b.end
 	b.locals = d.readLocals(len(d.types[d.funcs[f]].Params))
 	b.code = d.pos
-	b.blocks = append(b.blocks, block{op: opBlock, label: int32(len(d.types[d.funcs[f]].Results))}) // its end is in the price of the call
+	b.blocks = append(b.blocks, block{op: opBlock, label: int32(len(d.types[d.funcs[f]].Results))}) // the function's end is in the price of the call
 	b.stretches = append(b.stretches, stretch{pos: b.code})
 	d.readInstructions(f, b)
 	if d.err == nil && d.pos != b.end {
@@ -104,7 +104,7 @@ func (d *decoder) readInstructions(f int, b *body) {
 		d.price(b, i)
 		if first && d.err == nil {
 			if i.prefix == 0 && i.code == opLoop {
-				stretches++ // follow accounts for its check
+				stretches++ // flow.follow accounts for the loop's check
 			}
 			if len(b.stretches) > stretches {
 				d.flow.check(d)

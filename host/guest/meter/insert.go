@@ -31,7 +31,7 @@ func (e *encoder) encodeBody(f int, b *body) {
 		e.add(1, byte(I32))
 	}
 	checks := b.stretches
-	if e.d.leaf[f] > 0 || checks[0].cost == 0 { // its callers pay
+	if e.d.leaf[f] > 0 || checks[0].cost == 0 { // no check on entry: the function's callers pay for it
 		checks = checks[1:]
 	}
 	e.d.pos = b.code

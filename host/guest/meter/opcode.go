@@ -70,7 +70,7 @@ const (
 	immTableInit // element segment and table
 	immElem      // element segment
 	immTwoTables // two tables
-	immShuffle   // 16 lanes of 32
+	immShuffle   // 16 lane indices, each below 32
 	immLane      // one lane
 	immAccessLn  // alignment, offset, lane
 )

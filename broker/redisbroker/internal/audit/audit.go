@@ -154,7 +154,7 @@ func (a *auditor) count(path string, l *look, settled bool) {
 			continue
 		}
 		f := fnv.New64a()
-		_, _ = f.Write([]byte(h[9:14] + h[15:])) // without the queue's number and the digit of its side
+		_, _ = f.Write([]byte(h[9:14] + h[15:])) // the handle without its queue number and role digit, so both sides hash alike
 		a.conversations[f.Sum64()] = struct{}{}
 	}
 	for _, f := range l.found {

@@ -98,7 +98,7 @@ type check struct {
 	dead     map[int64]bool // sequence numbers that park groups → whether that dead letter exists
 	noBody   []string       // scheduled numbers without a message
 	orphans  []string       // scheduled messages without a due time
-	index    int64          // entries of ix, in a sub-queue
+	index    int64          // entries in ix, a sub-queue's index by sequence number
 	indexed  bool
 }
 

@@ -88,7 +88,7 @@ func (au *Auditor) notAwaited(ctx context.Context, queue string, children []chil
 	for i, c := range children {
 		state, _ := parents[i].Val()[0].(string)
 		flow, _ := parents[i].Val()[1].(string)
-		hadCompleted := parents[i].Val()[2] != nil // it completed in writes that Redis lost, so it must finish and not be undone
+		hadCompleted := parents[i].Val()[2] != nil // the child completed in writes that Redis lost, so it must finish and not be undone
 		if !awaitsChildren(state, flow) && !hadCompleted && inTransit[i].Val() == 0 {
 			suspects = append(suspects, c)
 		}

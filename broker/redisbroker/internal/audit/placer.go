@@ -33,7 +33,7 @@ type placer struct {
 	r        *raw
 	add      func(m *broker.StoredMessage, at rowOrder)
 	inList   map[string][]listed // ref → the lists that it waits in; refs left at the end are dangling
-	inBP     map[string]int64    // ref → its position in bp; refs left at the end are dangling
+	inBP     map[string]int64    // ref → its position in bp, the plain messages awaiting redelivery; refs left at the end are dangling
 	resting  map[string]bool     // plain refs in retry
 	numbers  map[string]bool     // ref of a deferred message → whether it is receivable by number now; refs left at the end are dangling
 	gone     []goneEntry         // pending, but the entry is missing

@@ -283,7 +283,7 @@ func (st *Store) readLists(ctx context.Context, r *raw, names *keyNames) error {
 	return nil
 }
 
-// readLines reads group g's backlog: its own lists, and those of the guest conversations that bw names.
+// readLines reads group g's backlog: its own lists, and those of the further conversations in it ("guests"), which the sorted set bw:<group> names.
 func (st *Store) readLines(ctx context.Context, r *raw, g string) error {
 	lines := []string{g}
 	if record.IsDialogGroup(g) {

@@ -19,7 +19,7 @@ import (
 const (
 	pageBytes   = 2 << 20
 	firstPage   = 32  // elements of a key whose sizes are not known yet
-	firstBodies = 2   // the same, if each is a message
+	firstBodies = 2   // like firstPage, if each element is a message
 	largePage   = 64  // elements that may be message bodies, and keys that are read together
 	smallPage   = 512 // elements that are known to be small
 )

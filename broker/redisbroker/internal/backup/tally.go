@@ -22,7 +22,7 @@ type tally struct {
 	progress    Progress // may be nil
 	keys, bytes int64
 	tokens      int
-	digests     map[string]uint64 // by the name that an error gives
+	digests     map[string]uint64 // by owner, under the name that an error message shows
 
 	key, owner string // of the current key; no owner if it expires, which it may do between two passes
 	position   int    // in a list

@@ -76,7 +76,7 @@ func (d *DeadLetters) replace(ctx context.Context, queue string, seq int64, m *b
 	}
 	sentTo := queue
 	if topic, _, ok := broker.SplitSubscription(queue); ok {
-		sentTo = topic // it has the compression setting
+		sentTo = topic // a subscription takes its compression setting from its topic
 	}
 	body := d.dir.Now().StoredBody(sentTo, m.Body)
 	a, err := d.conn.RepeatStrings(ctx, "edit", d.conn.Keys().Prefix(queue)+"meta", d.conn.Now(), d.conn.CallNumber(), seq,

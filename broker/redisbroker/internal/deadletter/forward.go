@@ -8,11 +8,11 @@ import (
 	"parley/broker/redisbroker/internal/catalog"
 )
 
-// destination returns the queue that queue forwards to, queue itself if it is a topic, or nil. It returns an error if the destination would dead-letter every resubmitted message again. One that
-// is off accepts them later.
+// destination returns the queue that queue forwards to, queue itself if it is a topic, or nil. It returns an error if the destination would
+// dead-letter every resubmitted message again. A destination that is off is no error, since it accepts them later.
 func (d *DeadLetters) destination(ctx context.Context, queue string) (*broker.QueueSettings, error) {
 	from, err := d.dir.QueueEntry(ctx, queue)
-	if err == nil && from.Settings.Topic != nil { // its own rules decide
+	if err == nil && from.Settings.Topic != nil { // a topic's own rules decide whether it takes a message
 		return &from.Settings, nil
 	}
 	to := from.Settings.ForwardTo

@@ -12,7 +12,7 @@ import (
 // queues.
 func isTransfer(path string) bool { return broker.ParsePath(path).Sub == broker.SubTransfer }
 
-// resend sends the transfer dead letter seq of queue to the queue that rejected it. tell is as for resubmit.
+// resend sends the transfer dead letter seq of queue to the queue that rejected it. tell is the count that the event reports, or "" for no event.
 func (d *DeadLetters) resend(ctx context.Context, queue string, seq int64, tell string) (broker.Receipt, error) {
 	where := broker.FormatTransferDeadLetterPath(queue)
 	m, err := d.find(ctx, where, seq)

@@ -58,7 +58,7 @@ func (df *Definer) Apply(ctx context.Context, defs broker.Definitions, dryRun bo
 		return p.changes, df.retirer.weigh(ctx, p)
 	}
 	if df.conn.Emulated() {
-		defs.StorageFormat = 0 // or it would count as lost
+		defs.StorageFormat = 0 // the embedded server ignores the format, so Restore would take it for lost
 	}
 	if !defs.Origin.Relayed {
 		df.applied.set(defs)

@@ -17,7 +17,7 @@ const (
 	gateFairness   = "k" // fair: each message is indexed by its key as it arrives
 	gateJobs       = "j" // jobs: each message starts a job
 	gateNoInput    = "n" // jobs keep no input
-	gateSessions   = "x" // sessions expire as a whole; it needs nothing of senders, but being here saves other queues a read
+	gateSessions   = "x" // sessions expire as a whole; senders do nothing for it, but a flag here saves other queues a read
 )
 
 // Gate returns a queue's gate flags; actq is its meta field of that name. Most queues have none, so sends to them read no further settings.

@@ -27,7 +27,7 @@ func (df *Definer) configOf(name string, known *catalog.Known, services []string
 		"fwd", forwarding(&q, df.conn.Clustered()), "ndl", df.schedules.told(known, broker.EventDeadLetters, name), "said", string(q.Said),
 		"rate", rateField(q.RateLimit.Rate, q.RateLimit.Burst), "fair", fairField(q.Fairness), layout.MetaSettings, jobsField(q.Jobs),
 	}
-	if q.RequiresSession { // it is never altered
+	if q.RequiresSession { // requires_session is immutable, so the field never has to be cleared
 		set = append(set, "sess", "1")
 	}
 	if known.Format >= record.RangeFormat {

@@ -128,7 +128,7 @@ func (ds *Dialogs) End(ctx context.Context, handle string, e broker.Ending, wait
 	return ds.Verb(ctx, handle, eff, wait)
 }
 
-// Timer arms, re-arms or (with after 0 and no cron spec) cancels the timer of an endpoint (TM).
+// Timer arms, re-arms or (with after 0 and no cron spec) cancels the conversation timer of an endpoint (the TM rules of brokertest/rules.md).
 func (ds *Dialogs) Timer(ctx context.Context, handle string, after time.Duration, cron, zone string, wait time.Duration) error {
 	return ds.Verb(ctx, handle, broker.Effect{Kind: broker.EffectTimer, Conversation: handle, After: after, Cron: cron, Zone: zone}, wait)
 }
@@ -234,7 +234,7 @@ func (ds *Dialogs) lookupMany(ctx context.Context, queue string, handles []strin
 	return found, nil
 }
 
-// fillState fills in e from its stored record: cv for an open side, ed for an ended one. dc holds the conversation's two shared fields.
+// fillState fills in e from its stored record: cv for an open side, ed for an ended one. dc has the two fields that count its resolved messages.
 func fillState(e *broker.Endpoint, cv, ed string, dc []any) {
 	c, open := record.ParseConversation(cv)
 	if !open {

@@ -99,7 +99,7 @@ func (ds *Dialogs) fillPage(ctx context.Context, pg *page, queue string, at *pos
 		return false, err
 	case pg.room() == 0:
 		return true, nil
-	case size > scanCount && len(at.after) <= len(at.queue): // nothing of it has been listed yet
+	case size > scanCount && len(at.after) <= len(at.queue): // nothing of this queue has been listed yet
 		at.scanning = true
 		return ds.fillByScan(ctx, pg, queue, at, true)
 	}

@@ -35,7 +35,7 @@ func New(conn *conn.Client, dir *catalog.Directory, endpoints *catalog.Endpoints
 type List struct {
 	Effects  []any
 	Neffects int
-	Ids      []string // of the messages that they send
+	Ids      []string // of the messages that the effects send
 }
 
 // OnTrial marks unit number u as run by a canary. It must precede the unit's effects.
@@ -74,7 +74,7 @@ func (en *Encoder) EncodeEffects(ctx context.Context, c *List, u int, queue stri
 		if id := effects[i].Message.MessageID; id != "" {
 			c.Ids = append(c.Ids, id)
 		}
-		if effects[i].Kind == broker.EffectBegin { // later effects of this unit may be on it
+		if effects[i].Kind == broker.EffectBegin { // later effects of this unit may use the new dialog
 			info = withBegun(info, &effects[i])
 		}
 		args, err := en.encodeEffect(ctx, en.conn.Keys().Prefix(queue), &effects[i], unit, info, &ids)
@@ -144,7 +144,7 @@ func (en *Encoder) encodeEffect(ctx context.Context, prefix string, e *broker.Ef
 		}
 		mode := record.Flag(e.Cleanup)
 		if e.Reason == broker.ReasonNoConversation {
-			mode = "keep" // to older releases, a plain END
+			mode = "keep" // dead-letter the unread messages; older releases treat this mode as a plain END
 		}
 		return []any{"E", e.Conversation, code, strings.ToValidUTF8(e.Text, "\uFFFD"), mode, record.Context(&e.Message)}, nil
 	case broker.EffectTimer:

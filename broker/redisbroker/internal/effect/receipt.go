@@ -55,7 +55,7 @@ func (en *Encoder) EncodeReceipt(ctx context.Context, queue string, unit *broker
 	return stored, nil
 }
 
-// checkStateSize is the check L of lazy/effects.lua, made before the database commits.
+// checkStateSize enforces max_state_size before the database commits, as the effect L of lazy/effects.lua does in Redis.
 func (en *Encoder) checkStateSize(queue string, unit *broker.Unit, effects []broker.Effect) error {
 	q, _ := en.dir.Now().Queue(queue)
 	if q.Settings.MaxStateSize == 0 || unit == nil {

@@ -36,7 +36,7 @@ func Below(ctx context.Context, c *conn.Client, format int) ([]string, error) {
 func formatOf(monitor string) int {
 	var m struct {
 		Format     int     `json:"format"`
-		RecessEnds *string `json:"recess_ends"` // always written since eba9ce2, which states no format
+		RecessEnds *string `json:"recess_ends"` // always written since release eba9ce2, which does not write Format
 	}
 	if json.Unmarshal([]byte(monitor), &m) != nil || m.RecessEnds == nil {
 		return 0

@@ -49,7 +49,7 @@ func (qs *Queues) Queue(ctx context.Context, name string) (broker.QueueInfo, err
 	if err == nil && i.MaxSize > 0 {
 		err = qs.fillQuota(ctx, p, &i)
 	}
-	if err != nil || i.Topic != nil { // nobody holds messages there
+	if err != nil || i.Topic != nil { // a topic has no lock holders
 		return i, err
 	}
 	i.Services = qs.dir.Now().ServicesByQueue()[name]

@@ -102,7 +102,7 @@ func (c *Conversations) fillRetained(ctx context.Context, prefix, handle string,
 	for i := range rows {
 		m := &rows[i].Message
 		e.Describe(m)
-		if rows[i].RetainedStatus == 3 { // a sent copy is to the far side
+		if rows[i].RetainedStatus == 3 { // status 3 is the copy of a sent message, which is addressed to the far side
 			m.Service, m.FarService = e.FarService, e.Service
 		}
 	}

@@ -179,7 +179,7 @@ func cursorOf(open []*scan) string {
 	for _, s := range open {
 		positions[s.queue] = s.below
 	}
-	encoded, _ := json.Marshal(positions) // strings and numbers
+	encoded, _ := json.Marshal(positions) // cannot fail: it has only strings and numbers
 	return base64.RawURLEncoding.EncodeToString(encoded)
 }
 

@@ -12,7 +12,7 @@ const (
 	KeyFinished       = "jobs:finished"       // final jobs, in the order of their eviction
 	KeyInputs         = "jobs:inputs"         // the large inputs that final jobs keep
 	KeyAnswers        = "jobs:answers"        // outcomes of children that their parents have not confirmed
-	KeyUnheard        = "jobs:unheard"        // when each of those is sent again
+	KeyUnheard        = "jobs:unheard"        // when each outcome in KeyAnswers is sent again
 	KeyQuota          = "jobs:signals"        // the bytes of each job's signals and output that count towards max_size
 	KeyArrivals       = "jobs:arrivals"       // uids that other queues have transmitted
 	KeyUsed           = "jobs:used"           // uids of messages that commits had consumed before Redis lost those commits
@@ -42,7 +42,7 @@ const (
 	FieldTrace       = "trace"       // its trace id
 	FieldState       = "state"       // scheduled, active, waiting, dead, completed, failed or cancelled
 	FieldMessage     = "message"     // the sequence number of its message or dead letter
-	FieldRef         = "ref"         // the ref of its message, unless that is in lane 5
+	FieldRef         = "ref"         // the ref of its message, unless that is in the default lane (priority 5)
 	FieldPriority    = "priority"    // its lane
 	FieldCreated     = "created"     // a time in ms, as are the next three
 	FieldDue         = "due"         // when a scheduled job becomes active
@@ -116,7 +116,7 @@ const (
 	OutputWriter    = "writer"    // its name
 	OutputDelivery  = "delivery"  // the job's message and attempts when it began
 	OutputFlow      = "flow"      // FieldFlow when it began
-	OutputPhase     = "phase"     // unsealed, sealed or token; empty once it is closed
+	OutputPhase     = "phase"     // unsealed, then sealed just before its commit; token if no host will seal it; empty once closed
 	OutputSequence  = "sequence"  // the number of its last call
 	OutputDigest    = "digest"    // of that call's chunk
 	OutputFirst     = "first"     // the digest of the first chunk of a worker's step

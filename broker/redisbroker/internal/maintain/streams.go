@@ -11,7 +11,7 @@ import (
 	"parley/broker/redisbroker/internal/conn"
 )
 
-// The check is repeated, because a host of an earlier release can outlive this one's start.
+// EmptyNodes runs repeatedly, because a host of an earlier release may still be running after this host has started.
 const (
 	emptyNodesEvery = 5 * time.Minute
 	emptyNodesRetry = 5 * time.Second

@@ -17,8 +17,8 @@ type topic struct {
 	subs     []subscription // in the order of their names
 	rest     int            // index of the catch-all subscription; -1: there is none
 
-	azure       bool // filter_dialect
-	needsNumber bool // a rule may read a sequence number, which that dialect sets
+	azure       bool // filter_dialect is azure
+	needsNumber bool // a rule may read a sequence number, which the Azure dialect sets
 }
 
 // subscription is one of the subscriptions of a topic.
@@ -67,7 +67,7 @@ func newTopic(settings *broker.QueueSettings, subs []broker.QueueSettings, versi
 			for j, r := range of.Rules {
 				t.needsNumber = t.needsNumber || t.azure && strings.Contains(strings.ToLower(r.SQL+r.Action), "sequencenumber")
 				var err error
-				if s.rules[j], err = filter.Compile(r); err != nil { // it was valid for the later version that applied it
+				if s.rules[j], err = filter.Compile(r); err != nil { // a later Parley version applied a rule that this one cannot compile
 					return nil, broker.ErrNotAvailable.With("%s, rule %q: %v; send with the version that applied it", subs[i].Ref(), r.Name, err)
 				}
 			}

@@ -8,7 +8,7 @@ import (
 	"parley/broker"
 )
 
-// Conversation is a value of cv: the side of a conversation that has not ended.
+// Conversation is a value of the hash cv: the side of a conversation that has not ended.
 type Conversation struct {
 	Lock           string // name of its group's lock
 	Lane           string
@@ -71,7 +71,7 @@ func LockOf(v string) string {
 	return g
 }
 
-// Resolved counts a conversation's resolved messages from its two fields of dc: those up to a number, and those settled out of order.
+// Resolved counts a conversation's resolved messages from its two fields of the hash dc: those up to a number, and those settled out of order.
 func Resolved(upto, early string) int64 {
 	n := Int(upto)
 	done := n
@@ -83,7 +83,7 @@ func Resolved(upto, early string) int64 {
 	return done
 }
 
-// Endpoint is a value of ep: the part of an endpoint that never changes.
+// Endpoint is a value of the hash ep: the part of an endpoint that never changes.
 type Endpoint struct {
 	Role                string // I for the initiator, T for the target
 	Service, FarService string
@@ -120,7 +120,7 @@ func (e *Endpoint) Describe(m *broker.Message) {
 	m.Service, m.FarService, m.Contract, m.Priority = e.Service, e.FarService, e.Contract, e.Priority()
 }
 
-// ParseEnded reads a value of ed, state|since: an endpoint of which this side has ended.
+// ParseEnded reads a value of the hash ed, state|since, which describes an endpoint whose own side has ended.
 func ParseEnded(v string) (state broker.State, since time.Time) {
 	s, at, _ := strings.Cut(v, "|")
 	return broker.State(s), Time(at)

@@ -11,7 +11,7 @@ import (
 // JournalArgs returns the arguments of write_journal in job/workflow.lua, for a commit of m.
 func JournalArgs(m *broker.Message, c *broker.JournalCommit) []any {
 	var upgrade string
-	if c.Upgrade || m.Journal != nil && m.Journal.Upgrade { // a request that came after the delivery stays
+	if c.Upgrade || m.Journal != nil && m.Journal.Upgrade { // otherwise keep the field: an upgrade may have been requested since the delivery
 		upgrade = Flag(c.Upgrade)
 	}
 	var read strings.Builder

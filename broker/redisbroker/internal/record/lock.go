@@ -55,7 +55,7 @@ type Parking struct {
 	Owner  string // session or conversation, as in a header
 }
 
-// ParseParkings reads a value of pk: number:place:owner of each dead letter that blocks a group, separated by spaces.
+// ParseParkings reads a value of the hash pk: number:place:owner of each dead letter that blocks a group, separated by spaces.
 func ParseParkings(v string) []Parking {
 	var out []Parking
 	for one := range strings.FieldsSeq(v) {

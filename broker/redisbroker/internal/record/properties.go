@@ -55,7 +55,7 @@ func Properties(m *broker.Outgoing) string {
 	return s.String()
 }
 
-// RestOfForwarded is RestOf for a message that was forwarded. The forwarding properties come last, where the scripts look for it.
+// RestOfForwarded is RestOf for a message that was forwarded. The forwarding properties come last, where the scripts look for them.
 func RestOfForwarded(m broker.Outgoing, uid string) string {
 	var noted strings.Builder
 	m.Properties = maps.Clone(m.Properties)

@@ -7,7 +7,7 @@ import (
 	"parley/broker"
 )
 
-// ParseTransmission reads next try|refusals|status of a target, as kept in txs.
+// ParseTransmission reads a transmission target's value in the hash txs: next try|refusals|status.
 func ParseTransmission(v string) (next time.Time, status string) {
 	f := strings.Split(v, "|")
 	if len(f) >= 3 {

@@ -13,8 +13,8 @@ import (
 	"parley/broker/redisbroker/internal/server"
 )
 
-// A failover on a Cluster can lose a write on one side only. The registry and each queue therefore keep the sum of the digests of the
-// queue's schedules, which shows that without reading any of them.
+// A failover on a Cluster can lose a write to the registry but not to the queue, or the reverse. So both keep the sum of the digests of the
+// queue's schedules, which reveals such a loss without reading any schedule.
 
 // Mismatch is a queue whose checksum is not the registry's.
 type Mismatch struct{ Queue, Want, Got string }

@@ -6,12 +6,12 @@ import (
 	"strings"
 )
 
-// opening are the parts with which a function begins that holds all that follows. A closure takes what is outside of the
-// function that makes it in one step, but searches, one by one, for the locals of that function.
+// opening lists the parts before which the linker opens a nested Lua function that holds the rest of the script. Creating a closure captures a name
+// from outside the enclosing function in one step, but searches that function's own locals one by one.
 // Lua allows each such function 60 names from outside, and 200 of its own.
 var opening = []string{"base", "entry", "lock", "take", "fresh"}
 
-// noneLazy is where lib/base.lua is told which lazy part has which function.
+// noneLazy is the text in lib/base.lua that the linker replaces with the index of which lazy part has which function.
 const noneLazy = "lazy_parts, lazy_where = {}, ''"
 
 const endOfLazyPart = "end -- of a lazy part"

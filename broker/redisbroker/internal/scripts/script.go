@@ -53,7 +53,7 @@ func Source(name string) (string, error) {
 	return prune(l.source()), nil
 }
 
-// JoinParts puts the named parts in front of main, in their order, and those that main names at a place of its own there.
+// JoinParts puts the named parts in front of main, in their order. Parts that main names in a "parts here" line are inserted at that line.
 func JoinParts(parts []string, main string) (string, error) {
 	l, err := link(parts, "main", main)
 	if err != nil {
@@ -62,8 +62,8 @@ func JoinParts(parts []string, main string) (string, error) {
 	return l.source(), nil
 }
 
-// innerLine is where a script wants parts that it needs inside of one function only: what a turn that does not call it
-// never pays for.
+// innerLine matches the line at which a script includes parts that only one of its functions needs, so that a turn that does not call
+// that function never pays for them.
 var innerLine = regexp.MustCompile(`(?m)^ *-- parts here: (.*)\n`)
 
 // CutInner returns the parts that a script names inside of a function, and what stands before and behind that line.

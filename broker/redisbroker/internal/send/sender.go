@@ -37,7 +37,7 @@ type sender struct {
 
 // sendJob is one Send call.
 type sendJob struct {
-	args     []any         // six per message, as append takes them with flag t; in a fan-out job, the message and five empty ones
+	args     []any         // six per message, the append script's form with times (flag t); in a fan-out job, the message and five empty ones
 	timed    bool          // a message has times or a compressed body, so append's fast path, which counts stored sizes, cannot be used
 	bodies   []record.Body // as they are stored; only for a topic with compression
 	share    bool          // the messages are fanned out to a topic's subscriptions at once

@@ -26,7 +26,7 @@ const (
 type aofMaster struct {
 	client               *redis.Client
 	runID                string
-	rewritten, rewriting bool // since it started
+	rewritten, rewriting bool // its append-only file, since the server started
 }
 
 // aofMasters returns those that answer, and an error if another did not.

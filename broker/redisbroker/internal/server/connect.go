@@ -212,7 +212,7 @@ func askNode(ctx context.Context, s *Server, c *redis.Client, load func(context.
 	})
 	n.readHello(hello)
 	if n.err != nil {
-		if n.mode == "sentinel" { // it knows no scripts
+		if n.mode == "sentinel" { // a Sentinel runs no scripts, so its error is expected
 			n.err = nil
 		}
 		return n

@@ -144,7 +144,7 @@ func (t *Transmitter) takes(ctx context.Context, to *broker.QueueSettings, m *br
 	return broker.ErrNoSubscription.With("dead letter %d of %s stays where it is, since no subscription of topic %q wants it", m.SequenceNumber, m.Dead.Source, to.Name)
 }
 
-// adopt stores in the queue to the dead letters of the queue with that number. Without any, it only checks whether to would accept them.
+// adopt stores the dead letters got, from the queue with that number, in the queue named to. If got is empty, it only checks that they would be accepted.
 func (t *Transmitter) adopt(ctx context.Context, to, number string, got []broker.Delivery) error {
 	if _, err := t.dir.QueueEntry(ctx, to); err != nil {
 		return err

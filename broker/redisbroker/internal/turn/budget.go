@@ -82,7 +82,7 @@ func (r *Reader) turnInBatches(ctx context.Context, req broker.TurnRequest) (bro
 	for rest := req.Settle; len(rest) > 0; {
 		var cost batch
 		n := 0
-		for n < len(rest) && (cost.add(&rest[n]) || sameRun(rest, n)) { // the host bounds what a run stages
+		for n < len(rest) && (cost.add(&rest[n]) || sameRun(rest, n)) { // never split a run; the host bounds what one stages
 			n++
 		}
 		part := req

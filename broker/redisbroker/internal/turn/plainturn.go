@@ -10,8 +10,8 @@ import (
 	"parley/broker/redisbroker/internal/record"
 )
 
-// readsPlain reports whether a call may take the fast path. Before format 4 that needs a transaction, which a Cluster's client repeats by itself
-// when a connection breaks, and which cannot wait for replicas.
+// readsPlain reports whether a call may take the fast path. Before storage format 4 that path needs a MULTI transaction, which a Cluster's client repeats
+// by itself when a connection breaks, and which cannot wait for replicas.
 func readsPlain(ctx context.Context, r *Reader) bool {
 	return r.Plain && !r.NoPlain && (r.ranged || !r.readers.conn.Clustered() && conn.ConfirmationOf(ctx) == nil)
 }

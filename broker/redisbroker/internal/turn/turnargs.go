@@ -19,8 +19,8 @@ type Request struct {
 	Reader    string // its name
 	Now       string // overrides the server's clock; "": no override
 	Lease     int64  // ms, of the reader or of each token
-	Top       int    // messages of one group at most
-	Most      int    // groups and plain messages at most, by tokens
+	Top       int    // maximum messages of one group
+	Most      int    // maximum groups and plain messages, in a receive with lock tokens
 	Free      []any  // slots, or tokens, that may get a unit
 	Empty     int    // how many leading slots of Free hold no unit
 	Held      string // record of the units still held after the call

@@ -43,7 +43,7 @@ type held struct {
 	aside   bool          // its messages are malformed
 	follows bool          // another unit of its run comes before it
 	size    int           // of its messages
-	from    *record.Range // in which it came, or nil
+	from    *record.Range // the id range that delivered it, or nil
 	streak  *streak
 }
 

@@ -43,7 +43,7 @@ func (c *Census) HasOlder(ctx context.Context) bool {
 	c.refresh(ctx, time.Now())
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	isInGrace := c.takenAt.Before(c.trustedAt) // by the last count, so that an outage does not use it up
+	isInGrace := c.takenAt.Before(c.trustedAt) // measured at the last count, so that an outage does not use up olderGrace
 	return c.takenAt.IsZero() || c.foundOlder || isInGrace
 }
 

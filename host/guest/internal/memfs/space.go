@@ -48,7 +48,7 @@ const (
 // Report describes the use of a file system since its last Reset.
 type Report struct {
 	Peak     Space
-	Exceeded Limit  // the last one
+	Exceeded Limit  // the last limit that a call ran into
 	Missing  string // the last path that was not found
 	ReadOnly string // the last path that could not be changed
 }

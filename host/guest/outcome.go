@@ -43,7 +43,9 @@ func (in *instance) rollback(res *host.Result, reason, text string) {
 	s := &res.Settlement
 	if in.denied != "" && reason == broker.ReasonHandlerError {
 		reason, text = broker.ReasonCapabilityDenied, fmt.Sprintf("the plugin lacks the capability %s: %s", in.describeDenial(), text)
-		in.inv.Workflow.LacksGrant()
+		if in.inv != nil { // a module can also fail while it starts
+			in.inv.Workflow.LacksGrant()
+		}
 	}
 	if in.deniedAddress != "" && reason == broker.ReasonHandlerError {
 		if reason = broker.ReasonCapabilityDenied; !strings.Contains(text, in.deniedAddress) {

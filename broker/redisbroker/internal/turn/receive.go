@@ -176,7 +176,7 @@ func (rc *Receiver) receiveMany(ctx context.Context, prefix, path, group string,
 		n := min(messages, maxTokens)
 		d, reply, err := rc.receiveOnce(ctx, prefix, path, group, n, min(groups, n), measuring, opt)
 		rc.backlogs.observe(prefix, reply, promoted)
-		opt.promotedUntil = 0 // what becomes due from now on must not cut the batch short
+		opt.promotedUntil = 0 // otherwise a timer that comes due makes the next call answer DUE, which ends the batch
 		if err != nil && len(out) == 0 {
 			return nil, err
 		}

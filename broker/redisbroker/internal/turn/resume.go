@@ -24,7 +24,7 @@ func (r *Reader) resume(ctx context.Context, settle []broker.Settlement) (map[ui
 	for id := range r.held {
 		ids = append(ids, id)
 	}
-	sort.Slice(ids, func(i, j int) bool { return ids[i] > ids[j] }) // the record lists a run backwards (lazy/runs.lua)
+	sort.Slice(ids, func(i, j int) bool { return ids[i] > ids[j] }) // newest first, as Redis stores consecutive units of a session (lazy/runs.lua)
 	next := r.newName()
 	r.mu.Lock()
 	r.next = next

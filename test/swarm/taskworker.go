@@ -116,6 +116,7 @@ func (t *taskWorker) send(reply *workflow.TaskReply) error {
 	for _, event := range task.Events {
 		if event.Type == "call" {
 			t.recorded[event.Call] = event
+			checkFingerprint(t.job.ID, &event)
 		}
 	}
 	return nil
@@ -184,9 +185,11 @@ func (t *taskWorker) Do(c abi.Command) (uint32, error) {
 // call returns the number of the command, and adds it to the reply unless the journal has it.
 func (t *taskWorker) call(c abi.Command) int {
 	if t.names = append(t.names, c.Name); len(t.names) > len(t.recorded) {
-		t.reply.Calls = append(t.reply.Calls, workflow.TaskCall{
+		call := workflow.TaskCall{
 			Kind: callKinds[c.Kind], Name: c.Name, Queue: c.Queue, Data: string(c.Data), Number: c.Number, Options: t.options, After: t.after,
-		})
+		}
+		addFingerprint(&call, len(t.names))
+		t.reply.Calls = append(t.reply.Calls, call)
 	}
 	t.options = nil
 	return len(t.names)

@@ -37,17 +37,27 @@ func newDir(t testing.TB) string {
 	return dir
 }
 
-// freePort is below the ports of outgoing connections and of package redistest, so that a server that restarts finds it free.
-func freePort(t testing.TB) int {
+// reservePort returns a port below those of outgoing connections and of package redistest, and the function that releases it.
+//
+// A server binds its port late, and not at all while it is killed. A test that drew the same port would then use another test's
+// server. So the UDP port of the same number is held as a lock, which all processes see and the kernel releases.
+func reservePort(t testing.TB) (port int, release func()) {
 	t.Helper()
 	for range 100 {
-		port := 7000 + rand.IntN(900)
-		if l, err := net.Listen("tcp", "127.0.0.1:"+strconv.Itoa(port)); err == nil && l.Close() == nil {
-			return port
+		port = 7000 + rand.IntN(900)
+		addr := "127.0.0.1:" + strconv.Itoa(port)
+		lock, err := net.ListenPacket("udp", addr)
+		if err != nil {
+			continue
 		}
+		release = func() { _ = lock.Close() }
+		if l, err := net.Listen("tcp", addr); err == nil && l.Close() == nil {
+			return port, release
+		}
+		release()
 	}
 	t.Fatal("pgtest: found no free port")
-	return 0
+	return 0, nil
 }
 
 func command(dir, program string, args ...string) *exec.Cmd {
@@ -101,7 +111,9 @@ func (s *Server) StartBouncer(t testing.TB, d Database) string {
 func StartBouncerAt(t testing.TB, addr string, d Database, connections int, options string) string {
 	t.Helper()
 	_, serverPort, _ := net.SplitHostPort(addr)
-	dir, port := newDir(t), freePort(t)
+	port, releasePort := reservePort(t)
+	t.Cleanup(releasePort)
+	dir := newDir(t)
 	t.Cleanup(func() { _ = os.RemoveAll(dir) })
 	config := fmt.Sprintf(`[databases]
 %s = host=127.0.0.1 port=%s user=%[1]s %[5]s

@@ -21,11 +21,12 @@ import (
 
 // Server is a PostgreSQL server whose superuser postgres needs no password.
 type Server struct {
-	dir       string
-	port      int
-	settings  []string
-	process   *process
-	databases atomic.Int32
+	dir         string
+	port        int
+	releasePort func()
+	settings    []string
+	process     *process
+	databases   atomic.Int32
 }
 
 // Start starts a server for one test. settings such as "fsync=on" override the defaults, which favour speed.
@@ -57,7 +58,8 @@ func StopShared() { shared.server.remove() }
 
 func (s *Server) create(t testing.TB, settings []string) {
 	t.Helper()
-	s.dir, s.port = newDir(t), freePort(t)
+	s.port, s.releasePort = reservePort(t)
+	s.dir = newDir(t)
 	s.settings = append([]string{
 		"listen_addresses=127.0.0.1", "unix_socket_directories=", "fsync=off", "max_connections=200", "shared_buffers=64MB",
 		"dynamic_shared_memory_type=mmap", "port=" + strconv.Itoa(s.port),
@@ -135,6 +137,9 @@ func stateOf(pid int) (state string, parent int) {
 func (s *Server) remove() {
 	if s.process != nil {
 		s.process.stop(syscall.SIGQUIT)
+	}
+	if s.releasePort != nil {
+		s.releasePort()
 	}
 	_ = os.RemoveAll(s.dir)
 }

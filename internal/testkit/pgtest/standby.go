@@ -10,7 +10,8 @@ import (
 // Standby starts a read-only copy of s that receives nothing further, as a standby does whose replication has stalled.
 func (s *Server) Standby(t testing.TB) *Server {
 	t.Helper()
-	standby := &Server{dir: newDir(t), port: freePort(t), settings: s.settings}
+	standby := &Server{dir: newDir(t), settings: s.settings}
+	standby.port, standby.releasePort = reservePort(t)
 	t.Cleanup(standby.remove)
 	backup := command(standby.dir, Program(t, "pg_basebackup"), "--dbname", s.URL("postgres", "postgres"), "--checkpoint=fast", "--no-sync", "--no-manifest", "--pgdata=data")
 	if out, err := backup.CombinedOutput(); err != nil {

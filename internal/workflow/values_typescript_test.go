@@ -35,6 +35,7 @@ func TestTypeScriptValuesAndErrors(t *testing.T) {
 		"integers": `["bigint 9223372036854775807","number 100000000000000000000","number 1152921504606847000"]`,
 		"lossy":    "completed: []",
 		"hidden":   `[[1],true,true,0,false,["name"]]`,
+		"ownTest":  `[true,true,true,false]`,
 		"harmless": `{"empty":{},"url":"a:b"}`,
 		"set":      `InvalidResult: step "tags": a Set cannot be written as JSON; convert it to an array (at value.tags)`,
 		"result":   "InvalidResult: before its first step: a Map cannot",

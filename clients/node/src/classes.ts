@@ -30,7 +30,7 @@ function idOf(of: Class): ClassId {
   return [declared, `#${of.name}.${hash.toString(36)}`];
 }
 
-function classesOf(prototype: object | null): Class[] {
+export function classesOf(prototype: object | null): Class[] {
   if (!prototype || !(prototype instanceof Error)) return [];
   const own = Object.hasOwn(prototype, "constructor") ? [prototype.constructor as Class] : [];
   return [...classesOf(Object.getPrototypeOf(prototype)), ...own];

@@ -1,5 +1,5 @@
 // The rule for values that JSON would empty or change beyond use. The plugin runtime and the Node client have identical copies of this file.
-import { lineageOf } from "./classes.js";
+import { classesOf, lineageOf } from "./classes.js";
 
 /** By class. JSON keeps nothing useful of these, even if they have properties. */
 const remedies: Record<string, string | undefined> = {
@@ -203,7 +203,7 @@ export function causeOf(thrown: unknown, stringify: (value: unknown) => string, 
   const lineage = lineageOf(thrown, build);
   // The low depth keeps a cycle through a long array cheap.
   const nest = depth > 1 ? (member: Error) => causeOf(member, stringify, build, Math.min(depth - 1, 2)) : undefined;
-  return {
+  const recorded: Cause = {
     name: String(className || "Error"),
     message: messageOf(thrown).slice(0, maxMessage),
     // Hosts keep no other member, and older workers skip a detail that every error has already.
@@ -211,6 +211,43 @@ export function causeOf(thrown: unknown, stringify: (value: unknown) => string, 
     ...((typeof code === "string" || typeof code === "number") && { code: String(code) }),
     ...(cause !== undefined && cause !== null && depth > 1 && { cause: causeOf(cause, stringify, build, depth - 1) }),
   };
+  noteDenials(thrown, recorded);
+  return recorded;
+}
+
+/** Notes that say which copies the error's own class denies: the one in `cause`, and the failure around it, which has another name. */
+const deniedCause = "(denied cause)";
+const deniedFailure = "(denied failure)";
+
+/**
+ * A class with its own Symbol.hasInstance is asked directly, and a replay may not have the class before that. So it is asked here, about
+ * trial copies. If it wrongly denies one, the real copy will throw when a class inspects its prototypes.
+ */
+function noteDenials(thrown: object, recorded: Cause): void {
+  const deciders = classesOf(Object.getPrototypeOf(thrown)).filter(
+    (of) => Reflect.get(of, Symbol.hasInstance) !== Error[Symbol.hasInstance],
+  );
+  const findDenier = (name: string) =>
+    deciders.find((of) => {
+      const copy = Object.assign(new Error(recorded.message), { name });
+      restoreDetails(
+        copy,
+        [recorded],
+        () => new Error(),
+        () => {},
+      );
+      try {
+        return !(copy instanceof (of as ErrorConstructor));
+      } catch {
+        return false; // the workflow gets this error too
+      }
+    });
+  for (const [note, name] of Object.entries({ [deniedCause]: recorded.name, [deniedFailure]: "StepFailed" })) {
+    if (!findDenier(name)) continue;
+    Object.assign(recorded.details as object, { hasOwnProperty: [[note, true], ...notesIn(recorded)] });
+    const silent = note === deniedFailure ? findDenier(name) : undefined;
+    if (silent) console.warn(`parley: in a workflow, instanceof ${silent.name} is false for this error; test error.cause.name instead`);
+  }
 }
 
 const notKept = (what: string) =>
@@ -221,6 +258,9 @@ function notesIn({ details }: Cause): Note[] {
   const notes: unknown = details?.hasOwnProperty;
   return Array.isArray(notes) ? notes.filter(Array.isArray).map((note) => note as Note) : [];
 }
+
+/** A frame of a class's own Symbol.hasInstance, and not of the built-in one. */
+const classDecides = /\[Symbol\.hasInstance\] \((?!<anonymous>|native)/;
 
 export const chainOf = (cause: Cause | undefined): Cause[] => (cause ? [cause, ...chainOf(cause.cause)] : []);
 
@@ -242,6 +282,8 @@ export function restoreDetails(copy: Error, links: Cause[], rebuild: (cause: Cau
   const isInternal = ([key, isEnumerable]: Note) => /^Symbol\(/.test(key) || (!isEnumerable && /^_/.test(key));
   const lacking = [...own, ...ofCauses.flat().filter((note) => !isInternal(note))];
   if (lacking.length === 0) return;
+  const denial = copy.name === links[0]?.name ? deniedCause : deniedFailure;
+  const isDenied = own.some(([key]) => key === denial);
   missing.set(copy, lacking);
   const get = (target: object, key: string | symbol, receiver: object) => {
     const note = lacking.find(([noted]) => noted === String(key));
@@ -253,8 +295,16 @@ export function restoreDetails(copy: Error, links: Cause[], rebuild: (cause: Cau
     if (typeof key === "string") warn(text);
     return undefined;
   };
+  const getPrototypeOf = (target: object) => {
+    if (!isDenied) return Reflect.getPrototypeOf(target);
+    const error = new TypeError(
+      `${notKept(`the prototype of "${links[0]?.name}"`)}; in place of instanceof, test the name of the failure's cause`,
+    );
+    if (classDecides.test(error.stack ?? "")) throw error;
+    return Reflect.getPrototypeOf(target);
+  };
   // Unlike getters, a proxy as the prototype is invisible to `in` and to loggers that list the properties.
-  Object.setPrototypeOf(copy, new Proxy(Object.create(Object.getPrototypeOf(copy)), { get }));
+  Object.setPrototypeOf(copy, new Proxy(Object.create(Object.getPrototypeOf(copy)), { get, getPrototypeOf }));
 }
 
 function explainingPrivate(key: string, member: () => unknown): () => unknown {

@@ -102,6 +102,36 @@ describe("fidelity", { concurrency: 4, timeout: 120_000 }, () => {
     assert.deepEqual(await x.job.result(), [false, false]);
   });
 
+  test("an instanceof that its class would wrongly deny fails with the remedy", async (t) => {
+    class ByName extends Error {
+      override name = "ByName";
+      static override [Symbol.hasInstance](value: Error) {
+        return Object.prototype.isPrototypeOf.call(ByName.prototype, value) || value.name === "ByName";
+      }
+    }
+    class ByField extends Error {
+      isByField = true;
+      static override [Symbol.hasInstance](value: object) {
+        return value instanceof Error && "isByField" in value;
+      }
+    }
+    class ByPrivateField extends Error {
+      #brand = true;
+      static override [Symbol.hasInstance](value: object) {
+        return #brand in value && value.#brand;
+      }
+    }
+    const warn = t.mock.method(console, "warn", () => {});
+    const x = await start(t, async (w) => {
+      const [byName, byField] = await Promise.all([new ByName(), new ByField(), new ByPrivateField()].map((each) => failureOf(w, each)));
+      assert.throws(() => byName instanceof ByName, /prototype of "ByName" was not kept.*test the name/);
+      return [byName.cause instanceof ByName, byName instanceof Error, byName instanceof Private, byField instanceof ByField];
+    });
+    assert.deepEqual(await x.job.result(), [true, true, false, true]);
+    const warnings = warn.mock.calls.map((call) => String(call.arguments)).filter((text) => text.includes("instanceof"));
+    assert.match(warnings.join("\n"), /^parley: in a workflow, instanceof ByPrivateField is false.*$/);
+  });
+
   test("reading a property that was not kept warns with the line, and logging does not", async (t) => {
     const source = `import { Client } from "parley-client"; import { inspect } from "node:util";
       const cause = Object.assign(new Error(), { cutByHost: "x".repeat(3000) });

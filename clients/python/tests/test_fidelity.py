@@ -156,6 +156,28 @@ def test_a_result_that_its_reader_would_change_is_rejected(result: object, name:
         read_child([result], GenericAlias(list, type(result)))
 
 
+@pytest.mark.parametrize(
+    ("fields", "path"),
+    [({"password": "p"}, "password"), ({"token": "t"}, "token"), ({"notes": {"due": Decimal("1.10")}}, r"notes\['due'\]")],
+)
+def test_a_result_whose_json_lacks_a_field_is_rejected(fields: dict[str, Any], path: str) -> None:
+    types = {name: (Account.model_fields[name].annotation, Account.model_fields[name]) for name in fields}
+    model = pydantic.create_model("Part", **types)  # type: ignore[call-overload]
+    with pytest.raises(errors.JobFailed, match=rf"InvalidResult.*result\.{path}"):
+        read_child(model.model_validate(fields), model)
+
+
+def test_a_reader_without_the_lost_fields_gets_the_others() -> None:
+    class Notes(pydantic.BaseModel):
+        notes: dict[str, Any]
+
+    class Amounts(pydantic.BaseModel):
+        notes: dict[str, Decimal]
+
+    assert read_child(Account(password="p", notes={"a": "b"}), Notes).notes == {"a": "b"}
+    assert read_child(Account(notes={"due": Decimal("1.10")}), Amounts).notes == {"due": Decimal("1.10")}
+
+
 def test_plain_data_from_a_child_is_validated_once() -> None:
     assert read_child({"cents": 5}, Price).cents == 500
 

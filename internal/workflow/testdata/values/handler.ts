@@ -29,6 +29,13 @@ class Private extends Error {
 
 const Traits = Object.defineProperty(class {}, Symbol.hasInstance, { value: (error: { _own?: Set<string> }) => error._own?.has("a") });
 
+class ByName extends Error {
+  name = "ByName";
+  static [Symbol.hasInstance](error: Error) {
+    return ByName.prototype.isPrototypeOf(error) || error.name === "ByName";
+  }
+}
+
 function isNotKept(read: () => unknown): boolean {
   try {
     read();
@@ -78,6 +85,10 @@ const scenarios: Record<string, (w: Workflow, input: unknown) => Promise<unknown
     const [copy] = error.errors;
     const rejected = [isNotKept(() => copy instanceof Traits), copy instanceof Private && isNotKept(() => copy.status)];
     return [copy.issues, ...rejected, error.response?.status ?? 0, "response" in error, Object.keys(error)];
+  },
+  async ownTest(w) {
+    const error = await w.step("any", () => Promise.reject(new ByName()), { attempts: 1 }).catch((error) => error);
+    return [isNotKept(() => error instanceof ByName), error.cause instanceof ByName, error instanceof Error, error instanceof Private];
   },
   harmless: (w) => w.step("value", () => ({ absent: undefined, method() {}, empty: new (class {})(), url: new URL("a:b") })),
   set: (w) => w.step("tags", () => ({ tags: new Set([1]) })),

@@ -5,11 +5,12 @@ import json
 from collections.abc import Mapping
 
 from .._json import JsonDefault, to_json
-from . import values
+from . import losses, values
 from .classes import is_record
 from .sameness import Comparison
 
 NOT_REBUILDABLE = " \t"  # after a result; to every other reader it is white space in JSON
+LOSES_TYPES = "\t" + NOT_REBUILDABLE
 
 
 def check(value: object, default: JsonDefault) -> None:
@@ -41,5 +42,5 @@ def mark_result(data: str, value: object, default: JsonDefault) -> str:
     try:
         check(value, default)
     except TypeError:
-        return data + NOT_REBUILDABLE
+        return data + (LOSES_TYPES if losses.loses_types(value) else NOT_REBUILDABLE)
     return data

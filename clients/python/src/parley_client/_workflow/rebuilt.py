@@ -9,9 +9,8 @@ from typing import Any
 from .._json import convert, with_plain_keys
 from . import values
 from .classes import is_model
+from .losses import MASKED_SECRET
 from .sameness import Comparison
-
-_MASKED_SECRET = "*" * 10
 
 
 def _dump(value: object, exclude_unset: bool = False) -> Any:
@@ -35,7 +34,7 @@ def _updated(plain: Any, dumped: Any) -> Any:
         return {key: _updated(member, dumped.get(key)) for key, member in plain.items()}
     if isinstance(plain, list) and len(plain) == len(dumped):
         return plain if sorted(map(repr, plain)) == sorted(map(repr, dumped)) else list(map(_updated, plain, dumped))
-    return plain if dumped in (plain, _MASKED_SECRET) else dumped
+    return plain if dumped in (plain, MASKED_SECRET) else dumped
 
 
 def check(plain: object, rebuilt: object, kind: Any) -> None:

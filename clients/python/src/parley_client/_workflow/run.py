@@ -15,7 +15,7 @@ from .._cause import leaves
 from .._exceptions import DeadLetter
 from .._json import JsonDefault
 from .._locks import clip, log
-from . import captures, inputs, rebuilt, results, values
+from . import captures, inputs, losses, rebuilt, results, values
 from .classes import MissingClass
 from .failures import encode_cause, failure_of, is_bug, milliseconds
 from .interest import ChildOutcome, Outcome, held_up_by, is_cancelling, is_lost
@@ -266,6 +266,7 @@ class Run:
                     plain, value = value, values.restore(value, pending.returns)
                 if value is not plain and data.endswith(inputs.NOT_REBUILDABLE) and not self.is_replaying:
                     rebuilt.check(plain, value, pending.returns)
+                    losses.check(value, has_lost_types=data.endswith(inputs.LOSES_TYPES))
             pending.outcome.set_result(value)
         except values.Tie as tie:
             self.fail({"kind": "invalid", "message": f"the value of {describe(pending.call)}: {tie}"})

@@ -7,6 +7,7 @@ import (
 
 	"parley/api"
 	"parley/broker"
+	"parley/internal/bottleneck"
 	"parley/internal/english"
 )
 
@@ -22,8 +23,10 @@ func (a *Admin) describeQueues(ctx context.Context, infos ...broker.QueueInfo) (
 		return nil, err
 	}
 	serving, stalled := map[string][]string{}, map[string]string{}
+	monitors := map[string][]broker.MonitorReport{}
 	for _, h := range hosts {
 		for _, m := range h.Monitors {
+			monitors[m.Queue] = append(monitors[m.Queue], m)
 			if serving[m.Queue] = append(serving[m.Queue], h.Name); m.Recess != "" && stalled[m.Queue] == "" {
 				stalled[m.Queue] = "Plugin " + m.Plugin + " cannot run: " + m.Recess
 			}
@@ -35,6 +38,7 @@ func (a *Admin) describeQueues(ctx context.Context, infos ...broker.QueueInfo) (
 		q := &queues[i]
 		*q = api.NewQueue(&infos[i])
 		q.QueueState = api.NewQueueState(q.Info, serving)
+		q.HeldBack = (*api.HeldBack)(bottleneck.Find(q.Info, monitors[q.Name]))
 		if q.Counts.DeadLetter+q.Counts.TransferDeadLetter > 0 || q.ForwardDeadTo != "" || len(q.DeadBy) > 0 {
 			mayHaveFailed = append(mayHaveFailed, q.Name)
 		}

@@ -204,6 +204,15 @@ type QueueState struct {
 	Health       string `json:"health"`              // its worst trouble, or HealthOK
 	HealthDetail string `json:"health_detail"`       // what causes it
 	RecentDead   int64  `json:"recent_dead_letters"` // dead-lettered in the last five minutes
+
+	HeldBack *HeldBack `json:"held_back"` // null unless messages wait for a limit
+}
+
+// HeldBack is the limit that keeps a queue's messages waiting.
+type HeldBack struct {
+	Limit   string `json:"limit"`   // readers, memory, connections, rate, circuit or no_consumer
+	Setting string `json:"setting"` // that lifts it; empty if none does
+	Detail  string `json:"detail"`  // the cause and the remedy, for people
 }
 
 // The values of QueueState.Health, worst first.

@@ -58,6 +58,8 @@ type MonitorReport struct {
 	Breakers       string        `json:"breakers,omitempty"` // a JSON array of OpenBreakers, so that reports stay comparable; "": none is open
 
 	Compiling bool `json:"compiling,omitempty"` // a large version of the plugin is being compiled
+
+	WaitsFor string `json:"waits_for,omitempty"` // memory or connections, if the host lacks them for more attempts
 }
 
 // AttemptLimits are the limits of one attempt of a plugin. Zero is no limit.

@@ -25,6 +25,7 @@ type QueueMeasures struct {
 	OldestDead time.Time // when the oldest dead letter was dead-lettered; zero: there is none
 
 	JobCounts map[JobStatus]int64 // nil unless it is a job queue
+	Monitors  []MonitorReport     // of all hosts; nil if no message is ready or retrying
 }
 
 // MaxMeasuredReasons caps the dead-letter reasons that Measure reports per queue, because handlers can make up any number.

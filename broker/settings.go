@@ -290,8 +290,7 @@ type QueueInfo struct {
 
 	LargestKeys []KeyBacklog // fairness keys with the most messages, largest first; only Queue fills it in, with at most MaxLargestKeys
 	FairKeys    int64        // fairness keys with messages
-	// NextToken is when the next rate-limit token of the queue or of a key comes, while ready messages wait for one; else zero. Only Queue
-	// fills it in.
+	// NextToken is when the next rate-limit token of the queue or of a key comes, while ready messages wait for one; else zero.
 	NextToken time.Time
 
 	WaitingWorkflows int64     // their messages are part of Counts.Scheduled

@@ -66,6 +66,8 @@ type MonitorInfo struct {
 	LastError     string    // "" when the last call succeeded
 	LastActivated time.Time // zero: never
 	LastEmpty     time.Time // last fetch that found nothing; zero: never
+
+	waitsFor string
 }
 
 // Pooled is a Runner that keeps instances.
@@ -124,6 +126,10 @@ func (m *monitor) info() MonitorInfo {
 	if r, ok := p.runner.(Inspected); ok {
 		i.Inspection = new(r.Inspect())
 	}
+	m.mu.Lock()
+	maxReaders := m.max
+	m.mu.Unlock()
+	i.waitsFor = m.waitsFor(p, i.Running, maxReaders) // takes the locks of the runner and the database
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	i.Off, i.Paused, i.MaxReaders, i.Readers = m.off, m.paused, m.max, len(m.readers)

@@ -114,13 +114,15 @@ func (g *gauges) read(ctx context.Context, o metric.Observer) error {
 	g.m.mu.Lock()
 	monitors := g.m.monitors
 	g.m.mu.Unlock()
+	var infos []host.MonitorInfo
 	if monitors != nil {
-		for _, i := range monitors() {
-			g.readMonitor(&i, o)
-		}
+		infos = monitors()
+	}
+	for i := range infos {
+		g.readMonitor(&infos[i], o)
 	}
 	if g.t.opt.Measure != nil {
-		known := g.measure(ctx)
+		known := g.measure(ctx, infos)
 		for i := range known.Queues {
 			g.readQueue(&known.Queues[i], &g.m.reasons, o)
 		}

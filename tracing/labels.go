@@ -9,7 +9,7 @@ import (
 	"parley/broker"
 )
 
-// Cardinality limits for labels that handlers control, such as dead-letter reasons: each value is kept forever and sent with every scrape.
+// Cardinality limits for labels that handlers control, such as dead-letter reasons: each value is kept while its queue exists, and sent with every scrape.
 // Built-in reasons always get their own series.
 const (
 	maxLabel          = 128 // bytes of a value
@@ -31,7 +31,7 @@ func label(s string) string {
 	return cut(s, maxLabel-len(mark)) + mark
 }
 
-// reasonLimit decides which reasons get their own series. A reason never loses its series, so that no counter decreases.
+// reasonLimit decides which reasons get their own series. A reason keeps its series while its queue exists, so that no counter decreases.
 type reasonLimit struct {
 	mu      sync.Mutex // guards the rest
 	byQueue map[string]map[string]bool

@@ -9,12 +9,15 @@ import (
 	"go.opentelemetry.io/otel/metric"
 
 	"parley/broker"
+	"parley/host"
+	"parley/internal/bottleneck"
 )
 
 // queueGauges are the per-queue gauges, which any host can report.
 type queueGauges struct {
 	messages, conversations, off, queueReaders, transmission, blocked, fenced, timers, dead, jobs metric.Int64ObservableGauge
 	arrivals, deadAdded, deadReasons                                                              metric.Int64ObservableCounter
+	heldBack                                                                                      metric.Int64ObservableGauge
 	age, deadAge, rateLimit                                                                       metric.Float64ObservableGauge
 }
 
@@ -29,6 +32,7 @@ func makeQueueGauges(k *maker) queueGauges {
 		transmission:  k.gauge(metricNames.QueueTransmission, "Messages in the transmission queue, by the reason that blocks the first"),
 		blocked:       k.gauge(metricNames.QueueBlocked, "Maintenance tasks that cannot make progress; parley queue show has the reasons"),
 		fenced:        k.gauge(metricNames.QueueFenced, "1 while the queue waits for a database after Redis has restarted or failed over"),
+		heldBack:      k.gauge(metricNames.QueueHeldBack, "1 while messages wait for a limit, with the setting that lifts it"),
 		timers:        k.gauge(metricNames.QueueTimers, "Timers, schedules and scheduled messages that wait for their time, and those that are late"),
 		jobs:          k.gauge(metricNames.QueueJobs, "Jobs by status; finished ones while they are kept"),
 		rateLimit:     k.fraction(metricNames.QueueRateLimit, "Deliveries per second that the rate limit allows; absent without one"),
@@ -94,6 +98,9 @@ func (g *queueGauges) readQueue(q *broker.QueueMeasures, limit *reasonLimit, o m
 	o.ObserveInt64(g.timers, q.Late, metric.WithAttributes(name, attr.State.String("late")))
 	o.ObserveInt64(g.blocked, int64(len(q.Blocked)), set)
 	o.ObserveInt64(g.fenced, oneIf(q.IsFenced()), set)
+	if held := bottleneck.Find(&q.QueueInfo, q.Monitors); held != nil {
+		o.ObserveInt64(g.heldBack, 1, metric.WithAttributes(present(name, attr.Reason.String(held.Limit), attr.Setting.String(held.Setting))...))
+	}
 	waiting := map[string]int64{}
 	for _, t := range q.Transmit {
 		waiting[limit.label(q.Name, cmp.Or(t.Status, notTried))] += t.Waiting
@@ -177,7 +184,7 @@ func freshFor(took time.Duration, hosts int) time.Duration {
 }
 
 // measure returns the broker's measures, refreshing them when stale. After an error it returns the part that could be read.
-func (g *gauges) measure(ctx context.Context) reading {
+func (g *gauges) measure(ctx context.Context, monitors []host.MonitorInfo) reading {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	now := time.Now()
@@ -193,6 +200,8 @@ func (g *gauges) measure(ctx context.Context) reading {
 	if err != nil {
 		g.t.trouble.say("the counts of the queues could not be read", err)
 		g.stale = now.Add(freshFor(0, 0))
+	} else {
+		g.m.forgetDeletedQueues(known.Queues, monitors)
 	}
 	return g.known
 }

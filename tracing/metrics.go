@@ -22,7 +22,8 @@ type metrics struct {
 	reasons, destinations, sqlStates reasonLimit
 	found                            sync.Map // attemptKey → *attemptSeries; name of a script, jobKey, callKey or statementKey → *histogram
 
-	reloadFailed atomic.Bool
+	reloadFailed  atomic.Bool
+	missingQueues map[string]bool // see forgetDeletedQueues
 
 	mu       sync.Mutex // guards monitors
 	monitors func() []host.MonitorInfo

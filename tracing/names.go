@@ -11,7 +11,7 @@ import (
 var metricNames = struct {
 	Attempts, ProcessDuration, HandlerDuration, SettleDuration, Fuel, LeaseLosses              string
 	QueueMessages, QueueAge, QueueArrivals, QueueConversations, QueueOff, QueueReaders         string
-	QueueFenced                                                                                string
+	QueueFenced, QueueHeldBack                                                                 string
 	QueueTransmission, QueueBlocked, QueueTimers, DeadLetters, DeadAge, DeadAdded, DeadReasons string
 	QueueReady, Readers, ReadersMax, ReadersStarted, ReadersLimited, Running                   string
 	Turns, Activation, Instances, Spares, CompileDuration                                      string
@@ -39,6 +39,7 @@ var metricNames = struct {
 	QueueReaders:       "parley.queue.readers",
 	QueueTransmission:  "parley.queue.transmission",
 	QueueFenced:        "parley.queue.fenced",
+	QueueHeldBack:      "parley.queue.held_back",
 	QueueBlocked:       "parley.queue.maintenance.blocked",
 	QueueTimers:        "parley.queue.timers",
 	DeadLetters:        "parley.queue.dead_letters",
@@ -83,7 +84,7 @@ var attr = struct {
 	MessageID, Conversation, BatchCount, BodySize, ErrorType        attribute.Key
 	Namespace, SequenceNumber, SessionID, MessageType               attribute.Key
 	Outcome, Attempt, DeliveryCount, Uncertain, Error, Trap, Fuel   attribute.Key
-	Malformed, Step                                                 attribute.Key
+	Malformed, Step, Setting                                        attribute.Key
 	Reader, Plugin, PluginDigest, LinesLeftOut, Link, State, Reason attribute.Key
 	LogMessage, LogSeverity, LogStream                              attribute.Key
 	Server, Script, Version, Webhook                                attribute.Key
@@ -122,6 +123,7 @@ var attr = struct {
 	LinesLeftOut:     "parley.log_lines_left_out",
 	Link:             "parley.link",
 	State:            "parley.state",
+	Setting:          "parley.setting",
 	Reason:           "parley.reason",
 	Server:           semconv.ServerAddressKey,
 	Port:             semconv.ServerPortKey,

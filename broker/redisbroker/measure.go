@@ -12,13 +12,36 @@ import (
 func (b *Broker) Measure(ctx context.Context) (m broker.Measures, err error) {
 	masters := make(chan map[string]bool, 1)
 	go func() { masters <- b.conn.Masters(ctx) }() // a dead master can use up the time of the other calls
-	var errs [4]error
+	var errs [5]error
 	m.Queues, errs[0] = b.queues.Measure(ctx)
 	m.Hosts, errs[1] = b.hosts.Count(ctx)
 	m.Servers, errs[2] = b.conn.Memory(ctx)
 	m.Databases, errs[3] = b.hosts.Databases(ctx)
+	errs[4] = b.addMonitors(ctx, m.Queues)
 	m.Masters = <-masters
 	return m, errors.Join(errs[:]...)
+}
+
+// addMonitors reads the hosts' reports only if messages wait, because they are large.
+func (b *Broker) addMonitors(ctx context.Context, queues []broker.QueueMeasures) error {
+	waiting := map[string]*broker.QueueMeasures{}
+	for i := range queues {
+		if q := &queues[i]; q.Counts.Ready+q.Counts.Retrying > 0 {
+			waiting[q.Name] = q
+		}
+	}
+	if len(waiting) == 0 {
+		return nil
+	}
+	hosts, err := b.hosts.ListHosts(ctx)
+	for _, h := range hosts {
+		for _, m := range h.Monitors {
+			if q := waiting[m.Queue]; q != nil {
+				q.Monitors = append(q.Monitors, m)
+			}
+		}
+	}
+	return err
 }
 
 // ObserveScripts implements broker.Meter.

@@ -9,6 +9,9 @@ import (
 	"parley/broker/redisbroker/internal/record"
 )
 
+// tokenPickup is how long a due token may wait for a reader. At a high rate, the next token is nearly always due already.
+const tokenPickup = 100 * time.Millisecond
+
 // fillNextToken adds when ready messages that wait for a rate limit get their next token.
 func (qs *Queues) fillNextToken(ctx context.Context, prefix string, i *broker.QueueInfo) error {
 	var next int64
@@ -28,8 +31,8 @@ func (qs *Queues) fillNextToken(ctx context.Context, prefix string, i *broker.Qu
 			next = max(next, int64(first[0].Score))
 		}
 	}
-	if next > i.At.UnixMilli() {
-		i.NextToken = time.UnixMilli(next)
+	if next > i.At.Add(-tokenPickup).UnixMilli() {
+		i.NextToken = time.UnixMilli(max(next, i.At.UnixMilli()))
 	}
 	return nil
 }

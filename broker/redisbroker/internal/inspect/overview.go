@@ -116,7 +116,8 @@ func (qs *Queues) readOverview(ctx context.Context, name string, a conn.AnswerOf
 	if e.Updated > 0 {
 		q.Updated = time.UnixMilli(e.Updated)
 	}
-	return q, nil
+	err = qs.fillNextToken(ctx, qs.conn.Keys().Prefix(name), &q)
+	return q, qs.conn.Fault("read the rate limits of queue "+name, err)
 }
 
 // parseOverview reads a reply of overview; ok is false when there is no such queue.

@@ -61,9 +61,6 @@ func (qs *Queues) Queue(ctx context.Context, name string) (broker.QueueInfo, err
 			return i, qs.conn.Fault("count the messages of each key of queue "+name, err)
 		}
 	}
-	if err := qs.fillNextToken(ctx, p, &i); err != nil {
-		return i, qs.conn.Fault("read the rate limits of queue "+name, err)
-	}
 	i.DeadReasons, err = qs.reasons(ctx, p)
 	return i, err
 }

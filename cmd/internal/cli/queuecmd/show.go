@@ -195,6 +195,9 @@ func queueDetail(q *broker.QueueInfo, state *api.QueueState) []any {
 		pairs = append(pairs, "oldest message", age(q)+" old, enqueued "+term.Cell(q.Oldest))
 	}
 	pairs = append(pairs, "readers", ReadersText(q, state.Hosts))
+	if held := state.HeldBack; held != nil {
+		pairs = append(pairs, "held back by", held.Limit+": "+held.Detail)
+	}
 	if hosts := state.DeadBy; len(hosts) > 0 {
 		pairs = append(pairs, "dead letters", "handled by "+english.Plural(len(hosts), "host")+" ("+english.FirstFew(hosts)+")")
 	}

@@ -1,0 +1,48 @@
+package host
+
+import (
+	"testing"
+	"time"
+
+	"parley/broker"
+	"parley/internal/bottleneck"
+)
+
+type fitsOnly struct {
+	Runner
+	attempts int
+}
+
+func (f fitsOnly) MaxAttempts() int { return f.attempts }
+
+type busyPool struct{ Database }
+
+func (busyPool) WaitingForConnection() bool { return true }
+
+func TestAHostReportsTheResourceThatItLacks(t *testing.T) {
+	t.Parallel()
+	q := broker.QueueInfo{Status: broker.QueueActive, Counts: broker.Counts{Ready: 1}, At: time.Now(), Oldest: time.Now().Add(-time.Minute)}
+	for _, c := range []struct {
+		database     Database
+		fit, running int
+		want         string
+	}{
+		{nil, 0, 8, "max_queue_readers"},
+		{nil, 20, 8, "max_queue_readers"},
+		{nil, 5, 4, "memory_budget"},
+		{nil, 1, 2, "memory_budget"},
+		{nil, 5, 1, ""},
+		{busyPool{}, 20, 8, "max_connections"},
+		{busyPool{}, 20, 0, ""},
+	} {
+		m := monitor{database: c.database}
+		info := MonitorInfo{Running: c.running, MaxReaders: 8, waitsFor: m.waitsFor(&plugin{runner: fitsOnly{attempts: c.fit}}, c.running, 8)}
+		got := ""
+		if held := bottleneck.Find(&q, []broker.MonitorReport{newMonitorReport(&info)}); held != nil {
+			got = held.Setting
+		}
+		if got != c.want {
+			t.Errorf("%+v: got %q", c, got)
+		}
+	}
+}

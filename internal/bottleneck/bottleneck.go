@@ -1,0 +1,98 @@
+// Package bottleneck finds the limit that holds a queue's messages back. The CLI, the console and the metrics share its answer.
+package bottleneck
+
+import (
+	"encoding/json"
+	"fmt"
+	"time"
+
+	"parley/broker"
+	"parley/internal/english"
+)
+
+// The limits. A host reports Memory and Connections in broker.MonitorReport.WaitsFor, since only it knows of them.
+const (
+	NoConsumer  = "no_consumer"
+	Circuit     = "circuit"
+	Connections = "connections"
+	Memory      = "memory"
+	Readers     = "readers"
+	Rate        = "rate"
+)
+
+// minAge keeps messages that merely pass through from looking held back.
+const minAge = time.Second
+
+// Bottleneck is a limit that messages wait for.
+type Bottleneck struct {
+	Limit   string
+	Setting string // that lifts it; "": none does
+	Detail  string // the cause and the remedy, for people
+}
+
+// Find returns what holds q back, given the monitors that hosts have on it, or nil. A stopped queue has none, since its status says why.
+func Find(q *broker.QueueInfo, monitors []broker.MonitorReport) *Bottleneck {
+	delivers := q.Status.CanReceive() && !q.IsFenced() && q.ForwardTo == "" && q.Topic == nil
+	if !delivers {
+		return nil
+	}
+	if open := openCircuit(monitors); open != nil && q.Counts.Ready+q.Counts.Retrying > 0 {
+		return open
+	}
+	if q.Counts.Ready == 0 || q.At.Sub(q.Oldest) < minAge {
+		return nil
+	}
+	if busy := busyHosts(monitors); busy != nil {
+		return busy
+	}
+	// Ready messages of a session or a conversation may only wait for the one before them.
+	isOrdered := q.RequiresSession || q.Open > 0
+	switch f := q.Fairness; {
+	case !q.NextToken.IsZero() && q.RateLimit.Rate.Count > 0:
+		return &Bottleneck{Rate, "rate_limit", fmt.Sprintf("deliveries are limited to %v; raise the queue's rate_limit", q.RateLimit.Rate)}
+	case !q.NextToken.IsZero():
+		return &Bottleneck{Rate, "fairness.rate", fmt.Sprintf("deliveries are limited to %v per key; raise the queue's fairness.rate", f.Rate)}
+	case len(monitors) == 0 && q.Readers == 0 && q.Counts.Locked == 0:
+		return &Bottleneck{NoConsumer, "plugins", "nothing receives from it; add a plugin for the queue under plugins, or start a worker"}
+	case isOrdered:
+		return nil
+	case f.MaxConcurrency > 0 && q.Counts.Locked >= int64(f.MaxConcurrency):
+		return &Bottleneck{Readers, "fairness.max_concurrency", fmt.Sprintf("a key may have %d in flight; raise the queue's fairness.max_concurrency", f.MaxConcurrency)}
+	case len(monitors) == 0 && q.Counts.Locked > 0:
+		return &Bottleneck{Readers, "concurrency", "its workers hold " + english.Plural(q.Counts.Locked, "message") + " and take no more; raise their concurrency, or start more"}
+	}
+	return nil
+}
+
+func openCircuit(monitors []broker.MonitorReport) *Bottleneck {
+	for i := range monitors {
+		var open []broker.OpenBreakers
+		if json.Unmarshal([]byte(monitors[i].Breakers), &open) == nil && len(open) > 0 {
+			detail := fmt.Sprintf("the circuit breaker for %s is open (%s); it closes at the first answer", open[0].Destination, english.Truncate(open[0].Reason, 200))
+			return &Bottleneck{Limit: Circuit, Detail: detail}
+		}
+	}
+	return nil
+}
+
+// busyHosts returns why the hosts run no more attempts, if they could not.
+func busyHosts(monitors []broker.MonitorReport) *Bottleneck {
+	if len(monitors) == 0 {
+		return nil
+	}
+	running, allowed := 0, 0
+	for i := range monitors {
+		m := &monitors[i]
+		switch m.WaitsFor {
+		case Connections:
+			return &Bottleneck{Connections, "max_connections", "attempts of plugin " + m.Plugin + " wait for a database connection; raise the database's max_connections"}
+		case Memory:
+			return &Bottleneck{Memory, "memory_budget", fmt.Sprintf("no more instances of plugin %s fit in memory; raise host.memory_budget, or add hosts", m.Plugin)}
+		}
+		running, allowed = running+m.Running, max(allowed, m.MaxReaders)
+	}
+	if running < allowed {
+		return nil
+	}
+	return &Bottleneck{Readers, "max_queue_readers", fmt.Sprintf("plugin %s may run %s at once; raise its max_queue_readers", monitors[0].Plugin, english.Plural(allowed, "attempt"))}
+}

@@ -1,0 +1,66 @@
+package tracing
+
+import (
+	"maps"
+
+	"parley/broker"
+	"parley/host"
+)
+
+// forgetDeletedQueues removes the series of queues that two readings in a row lack, unless a plugin of this host still waits for them. One
+// reading would also lack a queue that was created just after it, and would leave no scrape for the last values. Calls must not overlap.
+func (m *metrics) forgetDeletedQueues(queues []broker.QueueMeasures, monitors []host.MonitorInfo) {
+	exists := make(map[string]bool, 3*len(queues))
+	for i := range queues {
+		name := queues[i].Name
+		exists[label(name)], exists[label(broker.FormatDeadLetterPath(name))], exists[label(broker.FormatTransferDeadLetterPath(name))] = true, true, true
+	}
+	for i := range monitors {
+		exists[label(monitors[i].Queue)] = true
+	}
+	missing, forgotAny := map[string]bool{}, false
+	isDeleted := func(queue string) bool {
+		if queue == "" || exists[queue] || exists[broker.ParsePath(queue).Entity] {
+			return false
+		}
+		missing[queue] = true
+		forgotAny = forgotAny || m.missingQueues[queue]
+		return m.missingQueues[queue]
+	}
+	for _, f := range m.counters() {
+		f.forget(isDeleted)
+	}
+	for _, f := range m.histograms() {
+		f.forget(isDeleted)
+	}
+	for _, l := range []*reasonLimit{&m.reasons, &m.destinations, &m.sqlStates} {
+		l.forget(isDeleted)
+	}
+	if forgotAny {
+		m.found.Clear()
+	}
+	m.missingQueues = missing
+}
+
+func (f *family[T]) forget(isDeleted func(queue string) bool) {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	for key, s := range f.all {
+		if queue, _ := s.set.Value(attr.Destination); isDeleted(queue.AsString()) {
+			delete(f.all, key)
+		}
+	}
+}
+
+// forget gives the allowance of deleted queues to the others.
+func (l *reasonLimit) forget(isDeleted func(queue string) bool) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	maps.DeleteFunc(l.byQueue, func(queue string, reasons map[string]bool) bool {
+		if !isDeleted(label(queue)) {
+			return false
+		}
+		l.all -= len(reasons)
+		return true
+	})
+}

@@ -24,7 +24,7 @@ NOT_INSTRUMENTED := github.com/yuin/gopher-lua $(addprefix github.com/tetratelab
 RACE             := -race $(NOT_INSTRUMENTED:%=-gcflags=%/...=-race=false)
 
 .PHONY: help build install dist reference tools compile compile-race compile-other test check test-long test-slow test-libxml2 race test-servers test-sdks test-api test-bench \
-	test-clients test-frameworks test-console test-deploy test-compat lint fuzz test-install test-oci test-vendors test-jaeger test-stack random formats failovers chaos swarm bench bench-pages bench-postgres bench-guest bench-sdks
+	test-clients test-frameworks test-console test-deploy test-compat lint fuzz test-install test-oci test-vendors test-jaeger test-stack random formats failovers chaos swarm soak bench bench-pages bench-postgres bench-guest bench-sdks
 
 help: ## list the targets
 	@awk -F ':.*## ' '/^[a-z0-9-]+:.*## / {printf "%-13s %s\n", $$1, $$2}' $(MAKEFILE_LIST)
@@ -73,7 +73,7 @@ test: tools ## tier 1: the product's packages and the conformance suite on a rea
 check: ## tier 2: make test and everything else that a change must pass
 	@.ci/run
 
-LONG := test-install test-deploy test-bench fuzz test-servers test-clients test-frameworks test-oci test-vendors test-jaeger test-stack random formats failovers chaos swarm
+LONG := test-install test-deploy test-bench fuzz test-servers test-clients test-frameworks test-oci test-vendors test-jaeger test-stack random formats failovers chaos swarm soak
 
 test-long: ## tier 3: packages, the image, the bench module, fuzzing, OCI tools, Jaeger, the Helm chart and Compose file, and the random, chaos and swarm tests at full length; run as root
 	$(MAKE) -k $(LONG)
@@ -199,6 +199,12 @@ SWARM ?= -seeds 1-200
 swarm: tools ## random settings, programs and faults from seeds, with a checker; SWARM passes flags, such as SWARM="-seeds 7 -plan"
 	@.ci/tools git postgresql redis8 valkey npm pyclient
 	go run ./test/swarm $(SWARM)
+
+SOAK ?= 20m
+
+soak: tools ## mixed work with deploys and queues that come and go, for SOAK; fails if memory, connections, series or the disk cache keep growing
+	@.ci/tools postgresql
+	go test -count=1 -timeout 0 -v -tags long -run '^TestSoak$$' ./test -soak $(SOAK)
 
 NATS ?= nats-server,/opt/nats-2.14/bin/nats-server
 

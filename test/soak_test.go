@@ -69,7 +69,8 @@ func TestSoak(t *testing.T) {
 	for round, end := 1, time.Now().Add(*soakTime); time.Now().Before(end); round++ {
 		pace := time.After(roundTime)
 		s.startWork(round)
-		s.run("plugin", "deploy", "orders", "--file", s.build(fmt.Sprint("version ", round), "next.wasm"))
+		s.run("plugin", "deploy", "plain", "--file", s.build(fmt.Sprint("version ", round), "next.wasm"))
+		s.run("plugin", "deploy", "orders", "--file", s.build(fmt.Sprint("workflow ", round%workflowVersions), "next.wasm"))
 		s.finishWork(round)
 		s.replaceTemporaryQueue(round)
 		<-pace
@@ -87,6 +88,9 @@ func TestSoak(t *testing.T) {
 const (
 	roundTime   = 10 * time.Second
 	jobsOfRound = 25 // of each kind
+
+	// A version that a workflow has used stays in Redis for an hour, which a shorter run would take for a leak. So these repeat.
+	workflowVersions = 4
 )
 
 func temporaryQueue(round int) string { return fmt.Sprint("temporary-", round) }

@@ -19,9 +19,10 @@ type Budget struct {
 
 	mu        sync.Mutex // guards everything below
 	plugins   map[*Plugin]bool
-	code      int64 // estimated code size of the plugins
-	runtime   int64 // held by the Go runtime at sampledAt
-	sampledAt int64 // by the clock mono
+	parts     map[any]sharedPart // by *program and *sharedCode
+	code      int64              // bytes of all parts
+	runtime   int64              // held by the Go runtime at sampledAt
+	sampledAt int64              // by the clock mono
 }
 
 const (
@@ -38,7 +39,7 @@ const MinBudget = 64 << 20
 
 // NewBudget returns a budget of that many bytes.
 func NewBudget(bytes int64) *Budget {
-	return &Budget{limit: bytes, freed: make(chan struct{}, 1), plugins: map[*Plugin]bool{}}
+	return &Budget{limit: bytes, freed: make(chan struct{}, 1), plugins: map[*Plugin]bool{}, parts: map[any]sharedPart{}}
 }
 
 // footprint is the share of one plugin in a Budget.
@@ -84,32 +85,51 @@ func (p *Plugin) instanceBytes() int64 {
 // committed is what the instances of all plugins have, or will have once the young ones have grown. The caller holds mu.
 func (b *Budget) committed() (bytes int64) {
 	for p := range b.plugins {
-		f := &p.footprint
-		bytes += max(f.bytes.Load(), (f.instances.Load()+int64(f.starting))*p.instanceBytes())
+		bytes += p.committed()
 	}
 	return bytes
 }
 
-// join adds p to the budget, or removes it, and counts the compiled code again. b may be nil.
+// committed is p's part of Budget.committed. The caller holds the budget's mu.
+func (p *Plugin) committed() int64 {
+	f := &p.footprint
+	return max(f.bytes.Load(), (f.instances.Load()+int64(f.starting))*p.instanceBytes())
+}
+
+// join adds p to the budget, counts its code again once that is compiled, or removes it. b may be nil.
 func (b *Budget) join(p *Plugin, member bool) {
 	if b == nil {
 		return
 	}
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	if b.plugins[p] = true; !member {
+	newUsers := 0
+	switch {
+	case member && !b.plugins[p]:
+		b.plugins[p], newUsers = true, 1
+	case !member && b.plugins[p]:
 		delete(b.plugins, p)
+		newUsers = -1
 	}
-	counted := map[*program]bool{}
-	b.code = 0
-	for other := range b.plugins {
-		if !counted[other.program] {
-			counted[other.program] = true
-			b.code += int64(other.program.data.size())
-			if other.Compilation() != nil {
-				b.code += other.program.module.Cost.MachineCode
-			}
-		}
+	b.countOnce(p.program, newUsers, int64(p.program.data.size()))
+	b.countOnce(p.program.sharedCode, newUsers, p.program.machineCode())
+}
+
+// sharedPart is memory that several plugins may use.
+type sharedPart struct {
+	users int
+	bytes int64
+}
+
+// countOnce sets the size of a part, which counts while it has users. The caller holds mu.
+func (b *Budget) countOnce(part any, newUsers int, bytes int64) {
+	was := b.parts[part]
+	b.code -= was.bytes
+	if users := was.users + newUsers; users > 0 {
+		b.parts[part] = sharedPart{users, bytes}
+		b.code += bytes
+	} else {
+		delete(b.parts, part)
 	}
 }
 
@@ -131,14 +151,19 @@ func (b *Budget) reserve(p *Plugin) (started func(), ok bool) {
 	}
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	size, f := p.instanceBytes(), &p.footprint
-	fits := func() bool { return b.overhead()+b.committed()+size <= b.limit/100*fillPercent }
+	f := &p.footprint
+	excess := b.overhead() + b.committed() + p.instanceBytes() - b.limit/100*fillPercent
 	for other := range b.plugins {
-		for other != p && other.pool.size() > 0 && !fits() {
-			other.CloseIdle(other.pool.size() - 1)
+		if excess <= 0 {
+			break
+		}
+		for other != p && excess > 0 && other.pool.size() > 0 {
+			before := other.committed()
+			other.CloseIdle(max(other.pool.size()-1, 0))
+			excess -= before - other.committed()
 		}
 	}
-	if !fits() && f.instances.Load()+int64(f.starting) > 0 {
+	if excess > 0 && f.instances.Load()+int64(f.starting) > 0 {
 		return nil, false
 	}
 	f.starting++

@@ -25,23 +25,23 @@ const features = api.CoreFeaturesV2 | experimental.CoreFeaturesTailCall | experi
 // Each module has its own folder in the cache, named by the digest of its bytes, so that a broken entry (a file cut short
 // by a full disk, say) can be thrown away without touching the others. A second host may share the directory: entries
 // appear by renaming a finished file.
-func (g *program) compileCached(ctx context.Context, o *Options) (cached bool, err error) {
-	if g.key.cacheDir == "" {
-		return false, g.compileWithinLimits(ctx, "", o)
+func (c *sharedCode) compileCached(ctx context.Context, o *Options) (cached bool, err error) {
+	if c.key.cacheDir == "" {
+		return false, c.compileWithinLimits(ctx, "", o)
 	}
-	if g.key.trustCache {
-		err = os.MkdirAll(g.key.cacheDir, 0o700)
+	if c.key.trustCache {
+		err = os.MkdirAll(c.key.cacheDir, 0o700)
 	} else {
-		err = secure(g.key.cacheDir, os.Geteuid())
+		err = secure(c.key.cacheDir, os.Geteuid())
 	}
 	if err != nil {
 		return false, err
 	}
-	sum := sha256.Sum256(g.wasm)
-	dir := filepath.Join(g.key.cacheDir, hex.EncodeToString(sum[:]))
+	dir := *c.folder.Load()
+	markUsed(dir)
 	damaged := !sealed(dir)
 	if !damaged {
-		err = g.loadCached(ctx, dir, o)
+		err = c.loadCached(ctx, dir, o)
 		if err == nil || ctx.Err() != nil || errors.Is(err, ErrCompileLimit) {
 			return err == nil, err
 		}
@@ -50,7 +50,8 @@ func (g *program) compileCached(ctx context.Context, o *Options) (cached bool, e
 	if damaged && os.RemoveAll(dir) != nil {
 		dir = ""
 	}
-	return false, g.compileWithinLimits(ctx, dir, o)
+	pruneCacheIfDue(c.key.cacheDir)
+	return false, c.compileWithinLimits(ctx, dir, o)
 }
 
 var errNotCached = errors.New("it is not in the compile cache")
@@ -59,23 +60,23 @@ var errNotCached = errors.New("it is not in the compile cache")
 var largeLoads sync.Mutex
 
 // loadCached loads the module's machine code from dir, and never compiles.
-func (g *program) loadCached(ctx context.Context, dir string, o *Options) error {
+func (c *sharedCode) loadCached(ctx context.Context, dir string, o *Options) error {
 	seals, _ := fs.Glob(os.DirFS(dir), "*/*"+sealSuffix) // the pattern is valid
 	if len(seals) == 0 {
 		return errNotCached
 	}
-	if g.module.Cost.Large {
+	if c.module.Cost.Large {
 		largeLoads.Lock()
 		defer largeLoads.Unlock()
 	}
-	if err := g.requireMemoryToLoad(o); err != nil {
+	if err := c.requireMemoryToLoad(o); err != nil {
 		return err
 	}
 	// The entry may be for another CPU or wazero version, and wazero has no API to ask. But it reads its cache before it checks the
 	// context, so a cancelled context loads without compiling.
 	cancelled, cancel := context.WithCancelCause(context.WithoutCancel(ctx))
 	cancel(errNotCached)
-	return g.compileIn(cancelled, dir, minWorkers)
+	return c.compileIn(cancelled, dir, minWorkers)
 }
 
 // secure creates the cache directory, and rejects one that another user could write to or replace: it holds code that this process

@@ -56,15 +56,15 @@ func childMain(dir, workersText, sizeText string) int {
 	if workersErr != nil || sizeErr != nil {
 		return 1
 	}
-	g := &program{wasm: make([]byte, size)}
-	if _, err := io.ReadFull(os.Stdin, g.wasm); err != nil {
+	code := &sharedCode{wasm: make([]byte, size)}
+	if _, err := io.ReadFull(os.Stdin, code.wasm); err != nil {
 		return 1
 	}
 	go func() {
 		_, _ = io.Copy(io.Discard, os.Stdin) // returns when the parent is gone, however it died
 		os.Exit(1)
 	}()
-	err := g.compileIn(context.Background(), dir, workers)
+	err := code.compileIn(context.Background(), dir, workers)
 	if err == nil {
 		return 0
 	}

@@ -36,8 +36,8 @@ func (m contextMutex) lock(ctx context.Context) error {
 func (m contextMutex) unlock() { <-m }
 
 // compileWithinLimits compiles a module that is not cached, into the cache folder dir unless that is "".
-func (g *program) compileWithinLimits(ctx context.Context, dir string, o *Options) error {
-	cost := g.module.Cost
+func (c *sharedCode) compileWithinLimits(ctx context.Context, dir string, o *Options) error {
+	cost := c.module.Cost
 	if err := o.requireTime(cost.Time); err != nil {
 		return err
 	}
@@ -51,60 +51,60 @@ func (g *program) compileWithinLimits(ctx context.Context, dir string, o *Option
 		}
 		defer turn.unlock()
 	}
-	mayNotFit := g.memoryInProcess(g.workers()) > tighter(o.compileHeadroom(), containerHeadroom()).free()
+	mayNotFit := c.memoryInProcess(c.workers()) > tighter(o.compileHeadroom(), containerHeadroom()).free()
 	if childProcesses.Load() && dir != "" && (cost.Large || mayNotFit) {
-		if err := g.compileInChild(ctx, dir, o); !errors.Is(err, errChildUnavailable) {
+		if err := c.compileInChild(ctx, dir, o); !errors.Is(err, errChildUnavailable) {
 			return err
 		}
 	}
-	return g.compileInProcess(ctx, dir, o)
+	return c.compileInProcess(ctx, dir, o)
 }
 
-func (g *program) compileInChild(ctx context.Context, dir string, o *Options) error {
+func (c *sharedCode) compileInChild(ctx context.Context, dir string, o *Options) error {
 	debug.FreeOSMemory() // garbage would count as used
-	room, need := tighter(o.compileHeadroom(), containerHeadroom()), g.memoryInChild(1)
+	room, need := tighter(o.compileHeadroom(), containerHeadroom()), c.memoryInChild(1)
 	// A small module is simply tried: that is cheap, and its estimate may be far too high.
-	if g.module.Cost.Large {
-		if err := cmp.Or(room.require("compiling", need), g.requireMemoryToLoad(o)); err != nil {
+	if c.module.Cost.Large {
+		if err := cmp.Or(room.require("compiling", need), c.requireMemoryToLoad(o)); err != nil {
 			return err
 		}
 	}
-	workers := workersWithin(room, 1, g.memoryInChild)
+	workers := workersWithin(room, 1, c.memoryInChild)
 	child := childCompilation{
-		wasm: g.wasm, dir: dir, workers: workers, memory: o.compileHeadroom(), cpuTime: o.compileTime(), estimate: need,
+		wasm: c.wasm, dir: dir, workers: workers, memory: o.compileHeadroom(), cpuTime: o.compileTime(), estimate: need,
 		// The last two copies of the code are single allocations, which the garbage collector cannot foresee.
-		heapTarget: min(room.free(), g.memoryInChild(workers)) - 2*g.module.Cost.MachineCode,
+		heapTarget: min(room.free(), c.memoryInChild(workers)) - 2*c.module.Cost.MachineCode,
 	}
 	if err := child.run(ctx); err != nil {
 		return err
 	}
 	seal(dir)
-	err := g.loadCached(ctx, dir, o)
+	err := c.loadCached(ctx, dir, o)
 	if errors.Is(err, errNotCached) { // the cache was emptied meanwhile
 		return errChildUnavailable
 	}
 	return err
 }
 
-func (g *program) compileInProcess(ctx context.Context, dir string, o *Options) error {
-	room, workers := o.compileHeadroom(), g.workers()
-	if g.module.Cost.Large {
+func (c *sharedCode) compileInProcess(ctx context.Context, dir string, o *Options) error {
+	room, workers := o.compileHeadroom(), c.workers()
+	if c.module.Cost.Large {
 		debug.FreeOSMemory() // garbage would count as used
 		room = tighter(room, o.processHeadroom())
-		workers = workersWithin(room, minWorkers, g.memoryInProcess)
-	} else if g.memoryInProcess(workers) > room.free() {
+		workers = workersWithin(room, minWorkers, c.memoryInProcess)
+	} else if c.memoryInProcess(workers) > room.free() {
 		workers = 1
 	}
-	if err := room.require("compiling", g.memoryInProcess(workers)); err != nil {
+	if err := room.require("compiling", c.memoryInProcess(workers)); err != nil {
 		return err
 	}
-	err := g.compileIn(ctx, dir, workers)
+	err := c.compileIn(ctx, dir, workers)
 	switch {
 	case dir == "":
 	case err == nil:
 		seal(dir)
 	case ctx.Err() == nil: // the disk may be full
-		return g.compileIn(ctx, "", workers)
+		return c.compileIn(ctx, "", workers)
 	}
 	return err
 }
@@ -120,21 +120,21 @@ func workersWithin(room headroom, least int, memory func(workers int) int64) int
 
 // memoryInChild estimates the peak of a child process. It holds the module as bytes and decoded, and the machine code by function, linked, and
 // serialized for the cache.
-func (g *program) memoryInChild(workers int) int64 {
-	cost := g.module.Cost
-	return 3*int64(len(g.wasm)) + 3*cost.MachineCode + int64(workers)*cost.FunctionMemory
+func (c *sharedCode) memoryInChild(workers int) int64 {
+	cost := c.module.Cost
+	return 3*int64(len(c.wasm)) + 3*cost.MachineCode + int64(workers)*cost.FunctionMemory
 }
 
 // memoryInProcess is higher, because a host's garbage collector has no memory limit.
-func (g *program) memoryInProcess(workers int) int64 { return g.memoryInChild(workers) * 5 / 4 }
+func (c *sharedCode) memoryInProcess(workers int) int64 { return c.memoryInChild(workers) * 5 / 4 }
 
 // requireMemoryToLoad returns an error unless this process can hold a large module's decoded form and machine code.
-func (g *program) requireMemoryToLoad(o *Options) error {
-	if !g.module.Cost.Large {
+func (c *sharedCode) requireMemoryToLoad(o *Options) error {
+	if !c.module.Cost.Large {
 		return nil
 	}
 	debug.FreeOSMemory() // garbage would count as used
-	return o.processHeadroom().require("loading", 2*int64(len(g.wasm))+g.module.Cost.MachineCode)
+	return o.processHeadroom().require("loading", 2*int64(len(c.wasm))+c.module.Cost.MachineCode)
 }
 
 // requireMemoryToDecode returns an error unless the container has room for the copies that rewriting a module makes.

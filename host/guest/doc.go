@@ -9,7 +9,10 @@
 //
 // # Parts
 //
-//	load, check, program, cache    from the bytes of a module to compiled code, which plugins share
+//	load, check, program           from the bytes of a module to its data, files and code
+//	code, shared                   compiled code, which modules share
+//	cache, prune                   compiled code on disk
+//	budget, keep                   the memory of all plugins together
 //	compile, compilelimits, child  where a module is compiled, and within which limits
 //	passive                        data that is kept out of the compiled code
 //	plugin, pool, instance         the instances that run attempts
@@ -28,7 +31,7 @@
 //
 // # Bounds
 //
-// Each Plugin has a wazero.Runtime of its own, because two plugins with the same bytes may have different limits. Work and time are bounded by the meter's
+// Plugins with the same code share a wazero.Runtime, so limits belong to instances. Work and time are bounded by the meter's
 // checkpoint, memory by an allocator that refuses to grow, everything else (host calls, effects, output) by counting. No timer and no goroutine is started for
 // an attempt.
 package guest

@@ -69,7 +69,10 @@ func (p *Plugin) Start(ctx context.Context) error {
 	return nil
 }
 
-// prepare compiles and starts the module. The first plugin of a module keeps its first instance. Others only verify that they
+// maxWarmModules is how many modules may share code and still keep their first instances. Beyond it, instances would be most of their memory.
+const maxWarmModules = 16
+
+// prepare compiles and starts the module. The first plugin of a module keeps its first instance, within maxWarmModules. Others only verify that they
 // start, unless that is already known, so that a thousand idle plugins cost neither memory nor time.
 func (p *Plugin) prepare(ctx context.Context) error {
 	first, err := p.program.compile(ctx, &p.opts)
@@ -83,7 +86,7 @@ func (p *Plugin) prepare(ctx context.Context) error {
 	if err := p.start(ctx); err != nil {
 		return err
 	}
-	if !first {
+	if !first || codes.users(p.program.sharedCode.key) > maxWarmModules {
 		p.CloseIdle(0)
 	}
 	return nil

@@ -2,6 +2,7 @@ package guest
 
 import (
 	"context"
+	"crypto/rand"
 	"os"
 	"path/filepath"
 	"testing"
@@ -34,7 +35,11 @@ func loadAs(t testing.TB, m mode, wasm []byte, opts Options) *Plugin {
 	if err != nil {
 		t.Fatal(err)
 	}
-	p := &Plugin{opts: opts, program: &program{files: memfs.NewTree(nil), users: 1}, logs: newLogSink(nil, ""), stop: make(chan struct{}), finished: make(chan struct{}, 1)}
+	g := &program{key: programKey{digest: rand.Text()}, files: memfs.NewTree(nil), sharedCode: &sharedCode{}}
+	g.sharedCode.key.cacheDir = g.key.digest
+	programs.acquire(g.key, func() *program { return g })
+	codes.acquire(g.sharedCode.key, func() *sharedCode { return g.sharedCode })
+	p := &Plugin{opts: opts, program: g, logs: newLogSink(nil, ""), stop: make(chan struct{}), finished: make(chan struct{}, 1)}
 	if p.program.cache, err = wazero.NewCompilationCacheWithDir(filepath.Join(built.dir, "cache-"+m.String())); err != nil {
 		t.Fatal(err)
 	}

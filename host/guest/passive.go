@@ -2,15 +2,19 @@ package guest
 
 import (
 	"context"
+	"encoding/binary"
+	"math"
 	"reflect"
+	"slices"
 	"sync"
+	"unicode/utf8"
 
 	"github.com/tetratelabs/wazero"
 	"github.com/tetratelabs/wazero/api"
 )
 
 // A module is compiled without the content of its passive data segments, and each instance gets that content before any of its code runs. Modules
-// that differ only there share an entry of the compile cache. That is true of TypeScript plugins, whose script is such a segment.
+// that differ only there share compiled code. That is true of TypeScript plugins, whose script is such a segment.
 
 // dataSegments returns the data segments of an instance, which memory.init reads. wazero has no API for them. The result is nil if its
 // implementation has changed.
@@ -38,11 +42,123 @@ var canAttachData = sync.OnceValue(func() bool {
 
 // attachData gives a new instance the passive segments. Instances share the bytes, which no instruction can change.
 func (g *program) attachData(m api.Module) {
-	if len(g.module.PassiveData) == 0 {
+	if len(g.passiveData) == 0 {
 		return
 	}
 	segments := *dataSegments(m)
-	for index, content := range g.module.PassiveData {
+	for index, content := range g.passiveData {
 		segments[index] = content
 	}
 }
+
+// maxPassiveSegments is as many as the meter detaches.
+const maxPassiveSegments = 64
+
+// cutPassiveData splits an unchecked module into copies of its passive segments, and the parts of a module without their content and without the custom
+// sections that the meter drops. There are no segments if the module is malformed or unusual.
+func cutPassiveData(wasm []byte) (rest [][]byte, passiveData map[int][]byte) {
+	r, hasDataCount := &uncheckedReader{rest: wasm}, false
+	rest = append(rest, r.next(8))
+	for len(r.rest) > 0 {
+		before := r.rest
+		id, content := r.byte(), &uncheckedReader{rest: r.sized()}
+		section := [][]byte{r.readSince(before)}
+		switch id {
+		case customSection:
+			name := content.sized()
+			if content.failed || !utf8.Valid(name) {
+				return nil, nil
+			}
+			if string(name) != "name" {
+				continue
+			}
+		case dataCountSection:
+			hasDataCount = true
+		case dataSection:
+			if !hasDataCount { // no instruction can read a segment
+				return nil, nil
+			}
+			if section, passiveData = cutPassiveSegments(content); section == nil {
+				return nil, nil
+			}
+		}
+		if rest = append(rest, section...); r.failed || len(rest) > maxParts {
+			return nil, nil
+		}
+	}
+	if r.failed {
+		return nil, nil
+	}
+	return rest, passiveData
+}
+
+// maxParts is more than a valid module with one name section needs. It bounds the memory for one of a million empty sections.
+const maxParts = 2*maxPassiveSegments + 32
+
+// cutPassiveSegments reads the content of a data section, and returns the parts of a whole one.
+func cutPassiveSegments(r *uncheckedReader) (section [][]byte, passiveData map[int][]byte) {
+	const active, passive = 0, 1
+	passiveData = map[int][]byte{}
+	uncopied := r.rest
+	for i, count := 0, r.u32(); i < int(count) && !r.failed; i++ {
+		switch flags := r.u32(); {
+		case flags == passive && len(passiveData) < maxPassiveSegments:
+			section = append(section, r.readSince(uncopied), []byte{0})
+			passiveData[i] = slices.Clone(r.sized())
+			uncopied = r.rest
+		case flags == active && r.byte() == opI32Const:
+			if r.u32(); r.byte() != opEnd {
+				return nil, nil
+			}
+			r.sized()
+		default:
+			return nil, nil
+		}
+	}
+	if r.failed {
+		return nil, nil
+	}
+	section = append(section, uncopied)
+	size := 0
+	for _, part := range section {
+		size += len(part)
+	}
+	return slices.Insert(section, 0, binary.AppendUvarint([]byte{dataSection}, uint64(size))), passiveData
+}
+
+// uncheckedReader reads a module that may be malformed. After a failure, nothing is left to read.
+type uncheckedReader struct {
+	rest   []byte
+	failed bool
+}
+
+func (r *uncheckedReader) next(n uint32) (b []byte) {
+	if uint64(n) > uint64(len(r.rest)) {
+		r.rest, r.failed = nil, true
+		return nil
+	}
+	b, r.rest = r.rest[:n], r.rest[n:]
+	return b
+}
+
+func (r *uncheckedReader) byte() byte {
+	if b := r.next(1); b != nil {
+		return b[0]
+	}
+	return 0
+}
+
+func (r *uncheckedReader) u32() uint32 {
+	value, n := binary.Uvarint(r.rest)
+	if n <= 0 || n > binary.MaxVarintLen32 || value > math.MaxUint32 {
+		r.rest, r.failed = nil, true
+		return 0
+	}
+	r.rest = r.rest[n:]
+	return uint32(value)
+}
+
+func (r *uncheckedReader) sized() []byte { return r.next(r.u32()) }
+
+// readSince returns what was read since before was the rest.
+func (r *uncheckedReader) readSince(before []byte) []byte { return before[:len(before)-len(r.rest)] }

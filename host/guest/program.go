@@ -4,16 +4,12 @@ import (
 	"context"
 	"crypto/sha256"
 	"encoding/hex"
-	"fmt"
-	"runtime"
-	"runtime/debug"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
 
-	"github.com/tetratelabs/wazero"
 	"github.com/tetratelabs/wazero/api"
-	"github.com/tetratelabs/wazero/experimental"
 
 	"parley/host"
 	"parley/host/guest/internal/memfs"
@@ -21,37 +17,28 @@ import (
 	"parley/host/internal/packed"
 )
 
-// program is a compiled module. All plugins of a process that run the same module share one, since compiled code dominates an idle
-// plugin's memory and compiling dominates its start. Limits apply per instance, not here.
+// program is a module: its own data and files, and code that other modules may share. All plugins of a process that run the same module share one.
+// Limits apply per instance, not here.
 type program struct {
-	key     programKey
-	users   int // protected by programs
-	making  sync.Mutex
-	made    bool         // it is compiled; protected by making
-	wasm    []byte       // the rewritten module until it is made; protected by making
-	module  meter.Module // without its bytes
-	data    *sharedData  // nil: it is still in the module
-	files   *memfs.Tree
-	took    atomic.Pointer[host.Compilation]
-	starts  uint32 // pages of memory with which it is known to start for any plugin; 0: unknown. Protected by making
-	runtime wazero.Runtime
-	cache   wazero.CompilationCache // nil without a cache directory
-	code    wazero.CompiledModule
+	key  programKey
+	took atomic.Pointer[host.Compilation]
 
-	compiling contextMutex // held for a whole compilation; its holder may read made and wasm
+	making      sync.Mutex     // held while the fields below are set
+	*sharedCode                // nil until the module is decoded
+	data        *sharedData    // nil: it is still in the module
+	passiveData map[int][]byte // by the index of the segment
+	files       *memfs.Tree
+	heapBytes   int64  // of passiveData and files
+	starts      uint32 // pages of memory with which it is known to start for any plugin; 0: unknown
 }
 
 // programKey is what two plugins must have in common to share a program.
 type programKey struct {
-	digest, cacheDir string
-	trustCache       bool
+	cacheSettings
+	digest string
 }
 
-// programs are those in use.
-var programs = struct {
-	sync.Mutex
-	byKey map[programKey]*program
-}{byKey: map[programKey]*program{}}
+var programs shared[programKey, *program]
 
 // largeToDecode is the size above which modules are decoded one at a time.
 const largeToDecode = 16 << 20
@@ -59,94 +46,114 @@ const largeToDecode = 16 << 20
 // programOf returns a module's shared program, decoded but not necessarily compiled. The caller must release it.
 func programOf(wasm []byte, cacheDir string, trustCache bool) (*program, error) {
 	sum := sha256.Sum256(wasm)
-	key := programKey{hex.EncodeToString(sum[:]), cacheDir, trustCache}
-	programs.Lock()
-	g := programs.byKey[key]
-	if g == nil {
-		g = &program{key: key, compiling: make(contextMutex, 1)}
-		programs.byKey[key] = g
-	}
-	g.users++
-	programs.Unlock()
-
+	key := programKey{cacheSettings{cacheDir, trustCache}, hex.EncodeToString(sum[:])}
+	g := programs.acquire(key, func() *program { return &program{key: key} })
 	g.making.Lock()
 	defer g.making.Unlock()
-	if g.made || g.wasm != nil {
+	if g.sharedCode != nil {
 		return g, nil
 	}
+	if err := g.decode(wasm); err != nil {
+		programs.release(key)
+		return nil, err
+	}
+	return g, nil
+}
+
+// decode splits the module into its files, its data and its code.
+func (g *program) decode(wasm []byte) error {
 	if len(wasm) > largeToDecode {
 		largeLoads.Lock()
 		defer largeLoads.Unlock()
 		if err := requireMemoryToDecode(wasm); err != nil {
-			_ = g.release() // nothing is in it yet
-			return nil, err
+			return err
 		}
 	}
 	files, err := packed.Files(wasm)
-	if err == nil {
-		g.module, err = decode(wasm)
+	if err == nil && !g.findCodeBeforeRewriting(wasm) {
+		err = g.findCodeAfterRewriting(wasm)
 	}
 	if err != nil {
-		_ = g.release() // nothing is in it yet
-		return nil, err
+		return err
 	}
-	g.data, g.files = shareData(&g.module), memfs.NewTree(files)
-	g.wasm, g.module.Bytes = g.module.Bytes, nil
-	return g, nil
+	g.heapBytes = detachSmallFiles(files, len(wasm))
+	g.files = memfs.NewTree(files)
+	for _, content := range g.passiveData {
+		g.heapBytes += int64(len(content))
+	}
+	return nil
 }
 
-// release ends one use. The last one frees the code and the data.
-func (g *program) release() error {
-	programs.Lock()
-	g.users--
-	last := g.users == 0
-	if last {
-		delete(programs.byKey, g.key)
+// detachSmallFiles copies files that are the lesser part of their module, which they would keep in memory. It returns the bytes that they keep.
+func detachSmallFiles(files []packed.Entry, moduleSize int) int64 {
+	size := 0
+	for _, file := range files {
+		size += len(file.Content)
 	}
-	programs.Unlock()
-	if !last {
-		return nil
+	if size > moduleSize/2 {
+		return int64(moduleSize)
 	}
-	g.data.close()
-	if g.runtime == nil {
-		return nil
+	for i := range files {
+		files[i].Content = append([]byte{}, files[i].Content...)
 	}
-	return g.free()
+	return int64(size)
 }
 
-func (g *program) free() error {
-	err := g.runtime.Close(context.Background()) // no attempt is running in it
-	if g.cache != nil {
-		if cerr := g.cache.Close(context.Background()); err == nil {
-			err = cerr
-		}
+// findCodeBeforeRewriting spares a module with passive data the rewriter, which takes longer than the rest of its start, if its code is known. It
+// reports false for other modules, and for invalid ones, whose errors must have offsets in the whole module.
+func (g *program) findCodeBeforeRewriting(wasm []byte) bool {
+	if len(wasm) > largeToDecode || !canAttachData() {
+		return false
 	}
-	g.runtime, g.cache, g.code = nil, nil, nil
+	rest, passiveData := cutPassiveData(wasm)
+	if len(passiveData) == 0 {
+		return false
+	}
+	hash := sha256.New()
+	for _, part := range rest {
+		hash.Write(part)
+	}
+	key := codeKey{cacheSettings: g.key.cacheSettings, hash: [sha256.Size]byte(hash.Sum(nil))}
+	code, err := codeOf(key, func() (meter.Module, error) { return decode(slices.Concat(rest...)) })
+	if err != nil {
+		return false
+	}
+	g.sharedCode, g.passiveData = code, passiveData
+	return true
+}
+
+func (g *program) findCodeAfterRewriting(wasm []byte) error {
+	module, err := decode(wasm)
+	if err != nil {
+		return err
+	}
+	g.data, g.passiveData = shareData(&module), module.PassiveData
+	key := codeKey{cacheSettings: g.key.cacheSettings, hash: sha256.Sum256(module.Bytes), rewritten: true}
+	g.sharedCode, err = codeOf(key, func() (meter.Module, error) { return module, nil })
 	return err
 }
 
-// compile compiles the module to native code, once. first reports whether this call did.
+// release ends one use. The last one frees the data, and the code unless another module has it.
+func (g *program) release() error {
+	if !programs.release(g.key) {
+		return nil
+	}
+	g.data.close()
+	return g.sharedCode.release()
+}
+
+// compile makes sure that the code is compiled. first reports whether no plugin of this module has done that before.
 func (g *program) compile(ctx context.Context, o *Options) (first bool, err error) {
-	if err := g.compiling.lock(ctx); err != nil {
-		return false, err
-	}
-	defer g.compiling.unlock()
-	if g.made {
-		return false, nil
-	}
 	start := time.Now()
-	cached, err := g.compileCached(ctx, o)
+	cached, err := g.sharedCode.compile(ctx, o)
 	if err != nil {
 		return false, err
 	}
-	g.took.Store(&host.Compilation{Took: time.Since(start), Cached: cached})
-	g.making.Lock()
-	g.made, g.wasm = true, nil
-	g.making.Unlock()
-	if g.module.Cost.Large {
-		debug.FreeOSMemory() // an idle host would keep the garbage for minutes, and its budget counts that
+	compilation := &host.Compilation{Took: time.Since(start), Cached: cached}
+	if first = g.took.CompareAndSwap(nil, compilation); !cached {
+		g.took.Store(compilation) // a plugin that waited for this one may have overtaken it
 	}
-	return true, nil
+	return first, nil
 }
 
 // started records that an instance started without any host call, so all others will start too, whatever their configuration.
@@ -166,31 +173,3 @@ func (g *program) startsWithin(limits Limits) bool {
 	defer g.making.Unlock()
 	return g.starts > 0 && g.starts <= limits.pages()
 }
-
-// compileIn compiles with a cache in dir, or without one. On an error nothing is left behind.
-func (g *program) compileIn(ctx context.Context, dir string, workers int) (err error) {
-	cfg := wazero.NewRuntimeConfig().WithCoreFeatures(features).WithDebugInfoEnabled(true)
-	if dir != "" {
-		if g.cache, err = wazero.NewCompilationCacheWithDir(dir); err != nil {
-			return fmt.Errorf("compile cache: %w", err)
-		}
-		cfg = cfg.WithCompilationCache(g.cache)
-	}
-	g.runtime = wazero.NewRuntimeWithConfig(ctx, cfg)
-	defer func() {
-		if err != nil {
-			_ = g.free() // report the other error instead
-		}
-	}()
-	if err := provide(ctx, g.runtime); err != nil {
-		return err
-	}
-	g.code, err = g.runtime.CompileModule(experimental.WithCompilationWorkers(ctx, workers), g.wasm)
-	if err != nil {
-		return fmt.Errorf("it does not compile: %w", err)
-	}
-	return nil
-}
-
-// workers is how many goroutines compile the module.
-func (g *program) workers() int { return min(runtime.GOMAXPROCS(0), g.module.CompileWorkers) }

@@ -37,7 +37,7 @@ func TestPluginsOfOneModuleShareItsCode(t *testing.T) {
 		wantCommit(t, attemptOf(t, p, "b"))
 		closed(t, p)
 	}
-	if programs.byKey[plugins[0].program.key] != nil || plugins[0].program.runtime != nil {
+	if programs.users(plugins[0].program.key) != 0 || plugins[0].program.runtime != nil {
 		t.Error("the code outlives its plugins")
 	}
 }

@@ -11,10 +11,12 @@ import (
 	"github.com/moby/sys/atomicwriter"
 
 	"parley/broker"
+	"parley/host/guest"
 )
 
 // moduleCache keeps modules on disk by digest, so that a restart or rollback needs no download. A damaged file is fetched from Redis again.
 type moduleCache struct {
+	root   string // of the compiled-code cache
 	dir    string // "": nowhere
 	mu     sync.Mutex
 	memory map[string][]byte // modules that could not be written to disk; guarded by mu
@@ -22,7 +24,7 @@ type moduleCache struct {
 
 // newModuleCache uses a subfolder of the compiled-code cache.
 func newModuleCache(cache string) *moduleCache {
-	m := &moduleCache{memory: map[string][]byte{}}
+	m := &moduleCache{root: cache, memory: map[string][]byte{}}
 	if cache != "" {
 		m.dir = filepath.Join(cache, "modules")
 	}
@@ -103,7 +105,7 @@ func (m *moduleCache) collect(used []string) {
 	}
 }
 
-// collectModules evicts old modules until ctx ends. It keeps running versions and the config file's sources, which Redis may not have.
+// collectModules evicts old modules and compiled code until ctx ends. It keeps running versions and the config file's sources, which Redis may not have.
 func (mgr *Manager) collectModules(ctx context.Context) {
 	for ctx.Err() == nil {
 		var used []string
@@ -114,6 +116,11 @@ func (mgr *Manager) collectModules(ctx context.Context) {
 		mgr.mu.Unlock()
 		mgr.cache.collect(used)
 		mgr.tendHolds(ctx)
+		select {
+		case <-mgr.startup.ended: // until then, it is not known which code this host needs
+			guest.PruneCache(mgr.cache.root)
+		case <-ctx.Done():
+		}
 		select {
 		case <-time.After(collectEvery):
 		case <-ctx.Done():

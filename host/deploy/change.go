@@ -24,7 +24,7 @@ func (mgr *Manager) Prepare(ctx context.Context, f *config.File, wanted func(i i
 	}
 	staged := &Manager{
 		Options: Options{File: f, Log: mgr.Log, Registries: mgr.Registries, Redact: mgr.Redact, Provide: provide},
-		cache:   mgr.cache, verifier: mgr.verifier, store: mgr.store, workflows: mgr.workflows, recheck: mgr.recheck, queues: map[string]*pluginState{},
+		cache:   mgr.cache, loaded: mgr.loaded, verifier: mgr.verifier, store: mgr.store, workflows: mgr.workflows, recheck: mgr.recheck, queues: map[string]*pluginState{},
 	}
 	c := &Change{mgr, staged}
 	err := staged.loadSources(ctx, wanted)

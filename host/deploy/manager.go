@@ -34,6 +34,7 @@ type Options struct {
 type Manager struct {
 	Options
 	cache    *moduleCache
+	loaded   *loadedVersions
 	verifier *verifier
 	store    broker.Deployments // set by Start
 	startup  *startup           // set by Start
@@ -86,6 +87,7 @@ type pluginState struct {
 func NewManager(o Options) *Manager {
 	mgr := &Manager{Options: o, cache: newModuleCache(CacheDir(o.File.Host.Cache)), queues: map[string]*pluginState{}, recheck: make(chan struct{}, 1)}
 	mgr.verifier, mgr.steps = &verifier{onNewSignature: mgr.reconsider}, make(chan func())
+	mgr.loaded = &loadedVersions{ready: map[*loadedVersion]bool{}}
 	return mgr
 }
 
@@ -95,7 +97,11 @@ func (mgr *Manager) Load(ctx context.Context) error {
 }
 
 func (mgr *Manager) loadSources(ctx context.Context, wanted func(i int) bool) error {
-	modules := map[string]Module{} // by source, which plugins may share
+	modules := map[string]Module{} // by source, while a later plugin has the same one
+	lastUser := map[string]int{}
+	for i := range mgr.File.Plugins {
+		lastUser[mgr.File.Path(mgr.File.Plugins[i].Source)] = i
+	}
 	for i := range mgr.File.Plugins {
 		p := &mgr.File.Plugins[i]
 		if p.Push != nil || !wanted(i) {
@@ -113,6 +119,9 @@ func (mgr *Manager) loadSources(ctx context.Context, wanted func(i int) bool) er
 				m.From = p.Source
 			}
 			modules[source] = m
+		}
+		if lastUser[source] == i {
+			delete(modules, source)
 		}
 		v, err := mgr.check(i, m)
 		if err != nil {

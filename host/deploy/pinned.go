@@ -3,7 +3,6 @@ package deploy
 import (
 	"context"
 	"errors"
-	"log/slog"
 	"slices"
 	"sync"
 	"sync/atomic"
@@ -15,16 +14,13 @@ import (
 )
 
 const (
-	maxLoaded   = 8                // earlier versions of one plugin
-	unloadAfter = 2 * time.Minute  // without an attempt
-	reloadAfter = 10 * time.Second // delay before retrying a failed load
-	holdEvery   = time.Minute      // far below the broker's one-hour hold expiry
-	holdMemory  = time.Hour        // a host repeats holds up to this age when it reconnects
+	holdEvery  = time.Minute // far below the broker's one-hour hold expiry
+	holdMemory = time.Hour   // a host repeats holds up to this age when it reconnects
 )
 
 // pinnedVersions loads the earlier versions of one plugin for its workflows, and unloads them when idle. It implements host.PinnedVersions.
 type pinnedVersions struct {
-	mgr        *Manager // use only what a reload leaves unchanged: its stores, cache, verifier and log
+	mgr        *Manager // use only what a reload leaves unchanged: its stores, caches, verifier and log
 	plugin     *pluginState
 	deployment atomic.Pointer[broker.Deployment]
 
@@ -34,13 +30,13 @@ type pinnedVersions struct {
 	holding sync.Mutex // guards held, and makes attempts wait for one upload
 	held    map[string]ownHold
 
-	mu     sync.Mutex       // guards the fields below
-	loaded []*loadedVersion // least recently used first
+	// Guarded by the mutex of mgr.loaded.
+	loaded map[string]*loadedVersion // by digest
 	closed bool
 }
 
 func newPinnedVersions(mgr *Manager, plugin *pluginState) *pinnedVersions {
-	p := &pinnedVersions{mgr: mgr, plugin: plugin, held: map[string]ownHold{}}
+	p := &pinnedVersions{mgr: mgr, plugin: plugin, held: map[string]ownHold{}, loaded: map[string]*loadedVersion{}}
 	p.largeLoads, p.cancelLargeLoads = context.WithCancel(context.Background())
 	return p
 }
@@ -49,14 +45,6 @@ func newPinnedVersions(mgr *Manager, plugin *pluginState) *pinnedVersions {
 type ownHold struct {
 	version broker.DeployedVersion
 	renewed time.Time
-}
-
-type loadedVersion struct {
-	digest string
-	ready  chan struct{} // closed once runner or err is set
-	runner *guest.Plugin
-	err    error
-	expiry *time.Timer
 }
 
 // Withdrawn implements host.PinnedVersions. A version is withdrawn if no series of rollbacks leads to it.
@@ -174,55 +162,6 @@ func (p *pinnedVersions) Load(ctx context.Context, digest string) (host.Runner, 
 	return version.runner, nil
 }
 
-// use returns a version that is loaded or loading, and marks it as the most recently used.
-func (p *pinnedVersions) use(digest string) *loadedVersion {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	if i := slices.IndexFunc(p.loaded, func(v *loadedVersion) bool { return v.digest == digest }); i >= 0 {
-		version := p.loaded[i]
-		p.loaded = append(slices.Delete(p.loaded, i, i+1), version)
-		if version.runner != nil {
-			version.expiry.Reset(unloadAfter)
-		}
-		return version
-	}
-	version := &loadedVersion{digest: digest, ready: make(chan struct{})}
-	p.loaded = append(p.loaded, version)
-	go p.load(version)
-	return version
-}
-
-// load loads a version in the background. It outlives the attempt that asked, because others may wait for the same version.
-func (p *pinnedVersions) load(version *loadedVersion) {
-	runner, err := p.compile(context.Background(), version.digest)
-	lasts, keep := unloadAfter, maxLoaded
-	switch {
-	case err != nil:
-		lasts, err = reloadAfter, errors.New(p.mgr.Redact(errorText(err)))
-	case runner.MaxAttempts() == 1: // the memory budget has no room left
-		keep = 1
-	}
-	if log := p.mgr.Log.With(slog.String("plugin", p.plugin.name), slog.String("sha256", version.digest)); err != nil {
-		log.Warn("cannot load an earlier version, so the workflows that are pinned to it wait", slog.Any("error", err))
-	} else {
-		log.Info("loaded an earlier version for the workflows that are pinned to it")
-	}
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	version.runner, version.err = runner, err
-	version.expiry = time.AfterFunc(lasts, func() {
-		p.mu.Lock()
-		defer p.mu.Unlock()
-		p.unload(version)
-	})
-	close(version.ready)
-	for _, other := range slices.Clone(p.loaded) {
-		if p.closed || len(p.loaded) > keep && other != version {
-			p.unload(other)
-		}
-	}
-}
-
 // compile checks the version's signature and grants as for a deploy, against the current config file.
 func (p *pinnedVersions) compile(ctx context.Context, digest string) (*guest.Plugin, error) {
 	held, err := p.mgr.workflows.HeldVersions(ctx)
@@ -246,26 +185,4 @@ func (p *pinnedVersions) compile(ctx context.Context, digest string) (*guest.Plu
 		return nil, errors.New("the host shut down while compiling it")
 	}
 	return runner, err
-}
-
-// unload frees a version once its attempts have ended, unless it is still loading. The caller holds mu.
-func (p *pinnedVersions) unload(version *loadedVersion) {
-	i := slices.Index(p.loaded, version)
-	if i < 0 || version.expiry == nil {
-		return
-	}
-	p.loaded = slices.Delete(p.loaded, i, i+1)
-	if version.expiry.Stop(); version.runner != nil {
-		go func() { _ = version.runner.Close(context.Background()) }() // nobody could act on a failure to free memory
-	}
-}
-
-func (p *pinnedVersions) close() {
-	p.cancelLargeLoads()
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	p.closed = true
-	for _, version := range slices.Clone(p.loaded) {
-		p.unload(version)
-	}
 }

@@ -170,3 +170,16 @@ func FuzzCutPassiveData(f *testing.F) {
 		}
 	})
 }
+
+func TestACacheKeepsOnlyWhatTheRestOfTheBudgetLeaves(t *testing.T) {
+	t.Parallel()
+	b := budgetFor(1 << 30)
+	plugins := []*Plugin{load(t, countingModule("kept 1"), Options{Budget: b}), load(t, countingModule("kept 2"), Options{Budget: b})}
+	if got := Keepable(plugins); got != 2 {
+		t.Errorf("an empty budget keeps %d of 2", got)
+	}
+	b.runtime += 1 << 30
+	if got := Keepable(plugins); got != 0 {
+		t.Errorf("a full budget keeps %d", got)
+	}
+}

@@ -7,11 +7,26 @@ import (
 	"parley/sdk/abi"
 )
 
-// How many suspended workflows an instance keeps, and what share of its memory their journals may take.
+// Suspended workflows may take these fractions of an instance's free memory, and their journals of limits.memory. The rest is for a step, and for a
+// garbage collector that doubles the heap.
 const (
-	suspendedWorkflows = 64
-	suspendedShare     = 16
+	suspendedMemoryShare  = 4
+	suspendedJournalShare = 16
+	suspendedRecordBytes  = 512 // the host's record of one
 )
+
+// shedWorkflows has the guest drop some suspended workflows when its memory has grown beyond their share. Memory never shrinks, and grows on until
+// the guest collects its garbage, so only growth by another quarter drops more.
+func (in *instance) shedWorkflows() {
+	switch size := in.memory.counted; {
+	case in.workflows == nil:
+	case in.shedAtMemory == 0:
+		in.shedAtMemory = size + (int64(in.memory.limit)-size)/suspendedMemoryShare
+	case size > in.shedAtMemory:
+		in.shedAtMemory = size + size/4
+		in.workflows.Shed()
+	}
+}
 
 // stepOnly names the effects of the functions that a workflow may call only inside a step.
 var stepOnly = map[string]string{
@@ -46,7 +61,7 @@ func workflowNext(in *instance, mem api.Memory, stack []uint64) int64 {
 	case in.inv.Workflow == nil:
 		return int64(abi.ErrNoJob)
 	case in.workflows == nil:
-		in.workflows = workflow.NewFunctions(suspendedWorkflows, int(in.memory.limit/suspendedShare))
+		in.workflows = workflow.NewFunctions(int(in.memory.limit/suspendedJournalShare), suspendedRecordBytes)
 	}
 	if in.instruction == nil {
 		next, err := in.inv.Workflow.Next(in.workflows)

@@ -50,8 +50,9 @@ type instance struct {
 	lastStartTicks int64
 	discard        bool // the guest asked not to be reused
 
-	workflows *workflow.Functions // the guest's suspended workflows; nil: none yet
-	wasQuick  bool                // its last attempt was a quickAttempt
+	workflows    *workflow.Functions // the guest's suspended workflows; nil: none yet
+	shedAtMemory int64               // the size of memory beyond which it drops some; 0: not set yet
+	wasQuick     bool                // its last attempt was a quickAttempt
 }
 
 // callContext is the context guests are called with: host functions find their instance in it. It is the instance's own,
@@ -277,6 +278,7 @@ func (in *instance) run(ctx context.Context, inv *host.Invocation, res *host.Res
 		keep = in.settle(res, int32(in.stack[0]))
 	}
 	in.collect(res)
+	in.shedWorkflows()
 	in.memory.report(res.Usage.TmpBytes)
 	in.files.Reset()
 	in.computed = nil

@@ -10,15 +10,15 @@ import (
 	"parley/sdk/flow"
 )
 
-// A handler keeps this many suspended workflows, each with a goroutine, and this many bytes of their journals.
+// A handler keeps suspended workflows in this much memory. Each counts as its journal and a goroutine.
 const (
-	suspendedWorkflows = 4096
-	suspendedBytes     = 64 << 20
+	suspendedBytes = 128 << 20
+	goroutineBytes = 16 << 10
 )
 
 // Workflow returns a Handler that runs function as a durable workflow. Its queue needs the setting jobs: {}.
 func Workflow[I, O any](function func(*flow.Workflow, I) (O, error)) Handler {
-	return &workflowHandler{flow.NewRunner(function), workflow.NewFunctions(suspendedWorkflows, suspendedBytes)}
+	return &workflowHandler{flow.NewRunner(function), workflow.NewFunctions(suspendedBytes, goroutineBytes)}
 }
 
 type messageKey struct{}

@@ -51,7 +51,9 @@ func (d *delivery) run(ctx context.Context, call *Call) (broker.Settlement, erro
 	}
 	settled, err := d.settle(ctx, call, s)
 	if call.function != nil {
-		if j := call.journal; settled.Verdict == broker.VerdictCommit && call.finished && call.broken == nil && j == d.journal && j.Stored == len(j.Entries) {
+		j := call.journal
+		committed := settled.Verdict == broker.VerdictCommit && call.finished && call.broken == nil
+		if committed && !d.endsJob && j == d.journal && j.Stored == len(j.Entries) {
 			call.functions.suspend(d.job, call.function, j.weight())
 			j.home = call.functions
 		} else {
@@ -242,7 +244,9 @@ func (d *delivery) commitAt(ctx context.Context, effects []broker.Effect, behind
 		}
 		return d.journal.ChooseStep(d.seen, wake)
 	})
-	d.keep()
+	if d.endsJob = c.Outcome != ""; !d.endsJob {
+		d.keep()
+	}
 	return d.commitOf(effects, c, requests), nil
 }
 

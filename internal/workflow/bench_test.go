@@ -1,6 +1,7 @@
 package workflow_test
 
 import (
+	"cmp"
 	"fmt"
 	"regexp"
 	"strconv"
@@ -53,6 +54,63 @@ func BenchmarkLongJournal(b *testing.B) {
 	}
 	b.ReportMetric(short/float64(b.N), "µs/step-of-50")
 	b.ReportMetric(long/short, "ratio")
+}
+
+// cpuPerWake signals polling jobs in turn, and returns the host's CPU time for each wake in µs. A first round warms the caches.
+func cpuPerWake(x *rig, jobs int) float64 {
+	const wakes = 3000
+	round := func() {
+		for i := range jobs {
+			x.signal(strconv.Itoa(i), "go", "true")
+		}
+		x.eventually("all to wait", func() bool { return x.jobs("in", broker.JobWaiting) == int64(jobs) })
+	}
+	round()
+	rounds := wakes / jobs
+	return float64(cputime.Of(x.TB, func() {
+		for range rounds {
+			round()
+		}
+	}).Microseconds()) / float64(rounds*jobs)
+}
+
+// benchWakes measures a wake at each size, and fails if one costs over twice as much as at the first.
+func benchWakes(b *testing.B, sizes []int, prepare func(x *rig, size int) (jobs int)) {
+	var least float64
+	for _, size := range sizes {
+		b.Run(strconv.Itoa(size), func(b *testing.B) {
+			x := rigOn(b, parley.Options{URL: redistest.Start(b).URL()})
+			cost := cpuPerWake(x, prepare(x, size))
+			least = cmp.Or(least, cost)
+			b.ReportMetric(cost, "µs/wake")
+			if b.ReportMetric(cost/least, "ratio"); cost > 2*least {
+				b.Errorf("a wake costs %.0f µs, against %.0f µs among %d", cost, least, sizes[0])
+			}
+		})
+	}
+}
+
+// BenchmarkPinnedVersions wakes 100 jobs that are pinned to earlier versions of a Go plugin, never the same twice in a row.
+func BenchmarkPinnedVersions(b *testing.B) {
+	const jobs = 100
+	benchWakes(b, []int{2, 10, 100}, func(x *rig, versions int) int {
+		pluginHost(x, 0)
+		for version := range versions {
+			for i := version; i < jobs; i += versions {
+				waiting(x, strconv.Itoa(i), "poll 0")
+			}
+			deploy(x, byte(version+1))
+		}
+		return jobs
+	})
+}
+
+// BenchmarkPollingJobs wakes jobs that share one instance.
+func BenchmarkPollingJobs(b *testing.B) {
+	benchWakes(b, []int{50, 80, 500}, func(x *rig, jobs int) int {
+		startPolling(x, jobs, 0)
+		return jobs
+	})
 }
 
 // BenchmarkSleepingJobs measures 100,000 jobs that sleep after a step. The limits are 2 KB each, and the CPU time of an idle host.

@@ -2,10 +2,11 @@ package workflow
 
 import (
 	"container/list"
+	"math"
 	"sync"
 )
 
-// cache keeps values by job, and evicts the least recently used beyond a number and a weight. A value that is in use is taken out of it.
+// cache keeps values by job, and evicts the least recently used beyond a weight. A value that is in use is taken out of it.
 type cache[V any] struct {
 	byJob  map[string]*list.Element
 	order  list.List // of cached[V], newest first
@@ -39,13 +40,17 @@ func (c *cache[V]) put(job string, value V, weight int) (replaced V, found bool)
 	return replaced, found
 }
 
-// shrink evicts values until the bounds hold, and returns them. The weight never evicts the last one, or a long workflow would replay at every step.
-func (c *cache[V]) shrink(count, weight int) (evicted []V) {
-	for c.order.Len() > count || c.weight > weight && c.order.Len() > 1 {
-		value, _ := c.take(c.order.Back().Value.(cached[V]).job)
-		evicted = append(evicted, value)
+// shrink evicts values beyond a weight, and returns them. It never evicts the last one, or a long workflow would replay at every step.
+func (c *cache[V]) shrink(weight int) (evicted []V) {
+	for c.weight > weight && c.order.Len() > 1 {
+		evicted = append(evicted, c.takeOldest())
 	}
 	return evicted
+}
+
+func (c *cache[V]) takeOldest() V {
+	value, _ := c.take(c.order.Back().Value.(cached[V]).job)
+	return value
 }
 
 // function is a workflow function that an SDK keeps suspended, and how far it has come in its journal.
@@ -65,16 +70,30 @@ type function struct {
 
 // Functions tracks the suspended functions of one instance of a plugin, or of one native handler. The host chooses which of them the SDK drops.
 type Functions struct {
-	count, bytes int
+	bytes, overhead int
 
 	mu        sync.Mutex // guards the fields below
+	count     int        // how many the SDK has memory for, as far as is known
 	suspended cache[*function]
 	dropped   []uint32 // the SDK has not been told yet
 	handles   uint32
 }
 
-// NewFunctions keeps at most count functions, whose journals have at most that many bytes.
-func NewFunctions(count, bytes int) *Functions { return &Functions{count: count, bytes: bytes} }
+// NewFunctions keeps functions within that many bytes. Each counts as its journal plus overhead.
+func NewFunctions(bytes, overhead int) *Functions {
+	return &Functions{bytes: bytes, overhead: overhead, count: math.MaxInt}
+}
+
+// minAfterShedding keeps a plugin whose memory is large for other reasons from replaying at every step.
+const minAfterShedding = 64
+
+// Shed is for an SDK that is short of memory. It drops the least recently used quarter of the functions, and keeps no more than the rest from now on.
+func (fs *Functions) Shed() {
+	fs.mu.Lock()
+	defer fs.mu.Unlock()
+	fs.count = max(fs.suspended.order.Len()*3/4, minAfterShedding)
+	fs.shrink(fs.count)
+}
 
 // resume takes out the function that has followed j, or makes a new one. With alone, all others are dropped. It reports whether others remain.
 func (fs *Functions) resume(job string, j *liveJournal, alone bool) (f *function, shared bool) {
@@ -98,15 +117,18 @@ func (fs *Functions) resume(job string, j *liveJournal, alone bool) (f *function
 func (fs *Functions) suspend(job string, f *function, weight int) {
 	fs.mu.Lock()
 	defer fs.mu.Unlock()
-	if replaced, found := fs.suspended.put(job, f, weight); found {
+	if replaced, found := fs.suspended.put(job, f, weight+fs.overhead); found {
 		fs.dropped = append(fs.dropped, replaced.handle)
 	}
 	fs.shrink(fs.count)
 }
 
 func (fs *Functions) shrink(count int) {
-	for _, f := range fs.suspended.shrink(count, fs.bytes) {
+	for _, f := range fs.suspended.shrink(fs.bytes) {
 		fs.dropped = append(fs.dropped, f.handle)
+	}
+	for fs.suspended.order.Len() > count {
+		fs.dropped = append(fs.dropped, fs.suspended.takeOldest().handle)
 	}
 }
 

@@ -11,11 +11,11 @@ import (
 	"parley/internal/workflow/journal"
 )
 
-// An Engine caches this many journals, with this many bytes.
+// An Engine caches journals in this much memory. A journal and an entry each take some beside their size.
 const (
-	cachedJournals = 4096
-	cachedBytes    = 32 << 20
-	entryMemory    = 128 // beside its size
+	cachedBytes   = 32 << 20
+	journalMemory = 1 << 10
+	entryMemory   = 128
 )
 
 // crowdedFor is how long instances keep only one function after one that had several ran out of memory.
@@ -76,6 +76,7 @@ type delivery struct {
 	mail     []broker.JobMail
 	seen     int64 // see Call
 	reread   bool  // the mail
+	endsJob  bool  // so nothing of it is worth caching
 	digest   string
 	stepKey  string       // of the step whose effects are to commit
 	idle     map[int]bool // as function.idle, from a worker's reply
@@ -223,8 +224,8 @@ func (d *delivery) keep() {
 	if j, e := d.journal, d.engine; j != nil && j.Pages > 0 && j.Stored == len(j.Entries) {
 		e.mu.Lock()
 		defer e.mu.Unlock()
-		e.journals.put(d.job, j, j.weight())
-		e.journals.shrink(cachedJournals, cachedBytes)
+		e.journals.put(d.job, j, j.weight()+journalMemory)
+		e.journals.shrink(cachedBytes)
 	}
 }
 

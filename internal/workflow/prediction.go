@@ -12,8 +12,8 @@ import (
 // and the next checkpoint verifies the prediction. A wrong one changes nothing, but the whole journal must then be read again.
 const (
 	maxPredictedWeight = 128 << 10 // of a journal
-	cachedLocks        = 4096
-	cachedLockBytes    = 8 << 20
+	cachedLockBytes    = 16 << 20
+	predictionMemory   = 2 << 10 // beside its message
 )
 
 // prediction is what Locked would return for a token if nothing has happened to its job.
@@ -59,14 +59,14 @@ func (p *Dispatcher) remember(queue string, d broker.Delivery, round *Round) {
 	m := d.Unit.Messages[0]
 	m.Journal = round.nextHead
 	d.Unit = &broker.Unit{Messages: []broker.Message{m}}
-	weight := len(m.Body)
+	weight := predictionMemory + len(m.Body)
 	for name, value := range m.Properties {
 		weight += len(name) + len(value)
 	}
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.predictions.put(d.Token, prediction{d, queue, round.Task.Stamp}, weight)
-	p.predictions.shrink(cachedLocks, cachedLockBytes)
+	p.predictions.shrink(cachedLockBytes)
 }
 
 // predict returns the token's delivery without a read, if that suits the reply.

@@ -22,11 +22,11 @@ func module(x *rig, version byte) []byte {
 	return code
 }
 
-// pluginHost starts a host whose config file has that version as its source.
-func pluginHost(x *rig, version byte) (stop func()) {
+// pluginHost starts a host whose config file has that version as its source. Each further key of the plugin begins with a comma.
+func pluginHost(x *rig, version byte, keys ...string) (stop func()) {
 	source := filepath.Join(x.TempDir(), "m.wasm")
 	x.check(os.WriteFile(source, module(x, version), 0o600))
-	x.config = queues + fmt.Sprintf("host: {cache: %q}\nplugins: [{name: p, queue: in, source: %q}]", compiled.Dir(), source)
+	x.config = queues + fmt.Sprintf("host: {cache: %q}\nplugins: [{name: p, queue: in, source: %q%s}]", compiled.Dir(), source, strings.Join(keys, ""))
 	return x.host()
 }
 

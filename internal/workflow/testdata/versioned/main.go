@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"math/rand/v2"
+	"runtime"
 	"strings"
 	"time"
 
@@ -16,7 +17,25 @@ var marker = []byte("workflow version A")
 
 func version() string { return string(marker[len(marker)-1:]) }
 
+var startsInInstance int
+
+// poll holds memory while it waits for signals. It returns how many functions its instance has started, replays included.
+func poll(w *flow.Workflow, kib int) (string, error) {
+	startsInInstance++
+	held := make([]byte, kib<<10)
+	defer runtime.KeepAlive(held)
+	for {
+		if again, err := flow.Signal[bool](w, "go", flow.Forever); err != nil || !again {
+			return fmt.Sprint(startsInInstance), err
+		}
+	}
+}
+
 func run(w *flow.Workflow, input string) (string, error) {
+	var kib int
+	if _, err := fmt.Sscanf(input, "poll %d", &kib); err == nil {
+		return poll(w, kib)
+	}
 	var steps int
 	if _, err := fmt.Sscanf(input, "steps %d", &steps); err == nil || strings.HasPrefix(input, "sleep") {
 		for range max(steps, 1) {

@@ -92,3 +92,17 @@ func TestTypeScriptHandlersByType(t *testing.T) {
 	x.config += fmt.Sprintf("host: {cache: %q}\nplugins: [{name: p, queue: in, source: %q}]", compiled.Dir(), source)
 	checkByType(x)
 }
+
+func TestATypeScriptInstanceDropsFunctionsBeforeItRunsOutOfMemory(t *testing.T) {
+	x := newRig(t)
+	source, err := filepath.Abs("testdata/polling-ts")
+	x.check(err)
+	x.config += fmt.Sprintf("host: {cache: %q}\nplugins: [{name: p, queue: in, source: %q, max_queue_readers: 1}]", compiled.Dir(), source)
+	x.host()
+	for i := range 300 { // 75 MiB, with a limit of 64
+		x.start(fmt.Sprint(i), "256")
+	}
+	x.await("299", "waiting")
+	x.equal("functions started in the first instance", functionsStarted(x, "299"), 300)
+	x.equal("and after a replay", functionsStarted(x, "0"), 301)
+}

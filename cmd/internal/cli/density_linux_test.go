@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"parley/host/pluginbuild"
+	"parley/internal/testkit/redistest"
 )
 
 // serveTypeScript starts a host with that many different TypeScript plugins and an empty cache. The first reads the queue q.
@@ -42,12 +43,14 @@ export default async () => { await (await fetch(config("url") ?? "")).text(); };
 func BenchmarkDensity(b *testing.B) {
 	for _, plugins := range []int{100, 1000} {
 		b.Run(strconv.Itoa(plugins), func(b *testing.B) {
-			host := newWaitingRig(b).serveTypeScript(plugins, "")
+			r := newWaitingRig(b)
+			host := r.serveTypeScript(plugins, "")
+			r.run("send", fmt.Sprintf("plugin-%04d", plugins-1), "--body", "x") // modules of one size start in order
+			redistest.Eventually(b, "the last plugin to run", func() bool { return r.answered[0].Load() > 0 })
 			seconds := cpuTicks(b, host.Process.Pid) / 100
 			<-time.After(waitingWindow)
 			idle := memoryMiB(b, host, "status", "VmRSS")
 			b.ReportMetric(seconds, "CPU-s-until-ready")
-			b.ReportMetric(cpuTicks(b, host.Process.Pid)/100-seconds, "CPU-s-after")
 			b.ReportMetric(idle, "idle-RSS-MiB")
 			b.ReportMetric(memoryMiB(b, host, "status", "VmHWM"), "peak-RSS-MiB")
 			if seconds > 30 || idle > 1024 {

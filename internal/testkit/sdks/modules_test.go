@@ -181,3 +181,33 @@ func TestTypeScriptSaysWhatIsMissing(t *testing.T) {
 		}
 	}
 }
+
+func TestTypeScriptPluginsShareTheEngineButNoState(t *testing.T) {
+	var plugins []*guest.Plugin
+	for _, name := range []string{"a", "b"} {
+		wasm, err := compileScript(t, map[string]string{"handler.js": `export default () => {
+			Object.prototype.seen = ({}.seen ?? "") + "` + name + `";
+			console.log("seen " + {}.seen + ".");
+		};`})
+		if err != nil {
+			t.Fatal(err)
+		}
+		p, err := guest.Load(t.Context(), wasm, guest.Options{}) // without a compile cache
+		if err != nil {
+			t.Fatal(err)
+		}
+		defer p.Close(t.Context())
+		plugins = append(plugins, p)
+	}
+	a, b := plugins[0], plugins[1]
+	if a.Compilation().Cached || !b.Compilation().Cached {
+		t.Errorf("got the compilations %+v and %+v, want the second to reuse the first", a.Compilation(), b.Compilation())
+	}
+	wantLogged(t, run(t, a, plain("", "")), "seen a.")
+	wantLogged(t, run(t, b, plain("", "")), "seen b.")
+	wantLogged(t, run(t, a, plain("", "")), "seen aa.")
+	if err := a.Close(t.Context()); err != nil {
+		t.Fatal(err)
+	}
+	wantLogged(t, run(t, b, plain("", "")), "seen bb.")
+}

@@ -1,6 +1,7 @@
 package deploy
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"log/slog"
@@ -19,14 +20,15 @@ const (
 
 // loadedVersions has the earlier versions of all plugins of a host, which share one allowance of memory.
 type loadedVersions struct {
-	mu    sync.Mutex // guards ready, the fields of each version, and those of pinnedVersions that say so
+	mu    sync.Mutex // guards the next two, the fields of each version, and those of pinnedVersions that say so
 	ready map[*loadedVersion]bool
+	uses  int64
 }
 
 type loadedVersion struct {
 	owner  *pinnedVersions
 	digest string
-	used   time.Time
+	used   int64         // loadedVersions.uses at its last use
 	ready  chan struct{} // closed once runner or err is set
 	runner *guest.Plugin
 	err    error
@@ -44,7 +46,8 @@ func (p *pinnedVersions) use(digest string) *loadedVersion {
 		p.loaded[digest] = version
 		go p.load(version)
 	}
-	if version.used = time.Now(); version.runner != nil {
+	all.uses++
+	if version.used = all.uses; version.runner != nil {
 		version.expiry.Reset(unloadAfter)
 	}
 	return version
@@ -64,7 +67,8 @@ func (p *pinnedVersions) load(version *loadedVersion) {
 	all.mu.Lock()
 	defer all.mu.Unlock()
 	defer close(version.ready)
-	version.runner, version.err, version.used = runner, err, time.Now()
+	all.uses++
+	version.runner, version.err, version.used = runner, err, all.uses
 	version.expiry = time.AfterFunc(lasts, func() {
 		all.mu.Lock()
 		defer all.mu.Unlock()
@@ -82,7 +86,7 @@ func (p *pinnedVersions) load(version *loadedVersion) {
 // evict unloads the least recently used versions that do not fit in memory. Each plugin keeps one, or a large one would be loaded for every step.
 // The caller holds mu.
 func (all *loadedVersions) evict() {
-	versions := slices.SortedFunc(maps.Keys(all.ready), func(a, b *loadedVersion) int { return b.used.Compare(a.used) })
+	versions := slices.SortedFunc(maps.Keys(all.ready), func(a, b *loadedVersion) int { return cmp.Compare(b.used, a.used) })
 	runners := make([]*guest.Plugin, len(versions))
 	for i, version := range versions {
 		runners[i] = version.runner

@@ -27,7 +27,7 @@ import (
 	"parley/test/internal/rig"
 )
 
-var soakTime = flag.Duration("soak", 0, "how long TestSoak runs; without it, the test is skipped")
+var soakTime = flag.Duration("soak", 20*time.Minute, "how long TestSoak runs")
 
 // soakConfig shortens each retention that has a setting, so that the run reaches a steady state.
 const soakConfig = `
@@ -61,9 +61,6 @@ type soak struct {
 
 // TestSoak runs mixed work in rounds. Each round deploys a new version, and replaces a queue and its plugin with others of a new name.
 func TestSoak(t *testing.T) {
-	if *soakTime == 0 {
-		t.Skip("run it with make soak")
-	}
 	s := startSoak(t)
 	var samples []sample
 	for round, end := 1, time.Now().Add(*soakTime); time.Now().Before(end); round++ {
@@ -73,6 +70,7 @@ func TestSoak(t *testing.T) {
 		s.run("plugin", "deploy", "orders", "--file", s.build(fmt.Sprint("workflow ", round%workflowVersions), "next.wasm"))
 		s.finishWork(round)
 		s.replaceTemporaryQueue(round)
+		s.ageCache()
 		<-pace
 		samples = append(samples, s.sample())
 		t.Logf("round %d: %v", round, samples[len(samples)-1])
@@ -188,6 +186,17 @@ func (s *soak) finishWork(round int) {
 		})
 		if job.Status != want {
 			s.t.Fatalf("job %s is %s: %v\nthe host's log ends:\n%s", id, job.Status, cmp.Or[any](err, job.Error), s.host.LastLines())
+		}
+	}
+}
+
+// ageCache lets a day pass for the disk cache, which keeps unused modules and code for a week.
+func (s *soak) ageCache() {
+	for _, pattern := range []string{"cache/*", "cache/modules/*"} {
+		for _, path := range must(filepath.Glob(filepath.Join(s.dir, pattern))) {
+			if info, err := os.Stat(path); err == nil { // or the host has just removed it
+				_ = os.Chtimes(path, time.Time{}, info.ModTime().Add(-24*time.Hour))
+			}
 		}
 	}
 }

@@ -26,7 +26,7 @@ type sample map[string]int64
 // soakGauges has what must not keep growing, with the growth that counts as noise.
 var soakGauges = map[string]int64{
 	"redis bytes": 1 << 20, "redis keys": 20, "heap bytes": 2 << 20, "goroutines": 10, "redis connections": 4,
-	"database connections": 4, "series": 50, "cache bytes": 256 << 10,
+	"database connections": 4, "series": 50, "cache bytes": 8 << 20,
 }
 
 func (s *soak) sample() sample {

@@ -20,11 +20,13 @@ type moduleCache struct {
 	dir    string // "": nowhere
 	mu     sync.Mutex
 	memory map[string][]byte // modules that could not be written to disk; guarded by mu
+
+	grew chan struct{} // capacity 1: a module was downloaded
 }
 
 // newModuleCache uses a subfolder of the compiled-code cache.
 func newModuleCache(cache string) *moduleCache {
-	m := &moduleCache{root: cache, memory: map[string][]byte{}}
+	m := &moduleCache{root: cache, memory: map[string][]byte{}, grew: make(chan struct{}, 1)}
 	if cache != "" {
 		m.dir = filepath.Join(cache, "modules")
 	}
@@ -50,6 +52,10 @@ func (m *moduleCache) get(ctx context.Context, d broker.Deployments, digest stri
 	code, err := d.Module(ctx, digest)
 	if err == nil {
 		m.write(digest, code) // on failure it is fetched again next time
+		select {
+		case m.grew <- struct{}{}:
+		default:
+		}
 	}
 	return code, err
 }
@@ -80,6 +86,7 @@ func (m *moduleCache) write(digest string, code []byte) bool {
 // Hosts of any namespace may share the folder, so each marks its modules as used through their modification time.
 const (
 	collectEvery = time.Hour
+	collectPause = time.Minute // the least, while the cache grows
 	moduleUnused = 7 * 24 * time.Hour
 )
 
@@ -122,7 +129,12 @@ func (mgr *Manager) collectModules(ctx context.Context) {
 		case <-ctx.Done():
 		}
 		select {
-		case <-time.After(collectEvery):
+		case <-time.After(collectPause):
+		case <-ctx.Done():
+		}
+		select {
+		case <-time.After(collectEvery - collectPause):
+		case <-mgr.cache.grew:
 		case <-ctx.Done():
 		}
 	}

@@ -33,7 +33,7 @@ var dependencies = []dependency{
 	{
 		"github.com/redis/go-redis/v9",
 		[]string{"broker/redisbroker", "internal/testkit/redistest", "test/chaos", "test/swarm"},
-		[]string{"internal", "cmd/internal", "admin", "client", "server"},
+		[]string{"internal", "cmd/internal", "admin", "client", "server", "test"},
 		"one package speaks to Redis; tests of the whole look at the keyspace",
 	},
 	{

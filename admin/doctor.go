@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"parley/api"
+	"parley/broker"
 	"parley/broker/redisbroker"
 	"parley/client"
 )
@@ -39,7 +40,6 @@ const (
 	slowLatency    = 2 * time.Millisecond
 	slowestLatency = 50 * time.Millisecond
 	streamNodeMax  = 4 << 10 // the default; at 16 times it, plain delivery was measured 30 % slower
-	fullShare      = 0.8
 )
 
 // diagnose judges what was found. It is pure.
@@ -146,8 +146,10 @@ func memoryFinding(s *redisbroker.ServerInfo) api.Finding {
 	case s.MaxMemory == 0:
 		f.Value, f.Level = fmt.Sprintf("%d MiB used, no limit", s.UsedMemory>>20), api.LevelWarning
 		f.Advice = "set maxmemory below the machine's memory: at the limit Redis rejects writes, but without one it may be OOM-killed"
-	case float64(s.UsedMemory) > fullShare*float64(s.MaxMemory):
-		f.Level, f.Advice = api.LevelWarning, "Redis is nearly full: raise maxmemory, or drain queues and dead letters"
+	default:
+		if warning := memoryWarning(broker.ServerMemory{Used: s.UsedMemory, Limit: s.MaxMemory}); warning != "" {
+			f.Level, f.Advice = api.LevelWarning, warning+"; "+memoryAdvice
+		}
 	}
 	return f
 }

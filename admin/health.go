@@ -49,14 +49,26 @@ func (a *Admin) describeQueues(ctx context.Context, infos ...broker.QueueInfo) (
 			return nil, err
 		}
 	}
+	memoryOf := a.memoryByQueue(ctx)
 	for i := range queues {
 		q := &queues[i]
 		for _, t := range recent.Queues[q.Name] {
 			q.RecentDead += t.DeadLettered
 		}
 		q.Health, q.HealthDetail = healthOf(q, stalled[q.Name])
+		addMemoryHealth(q, memoryOf(q.Name))
 	}
 	return queues, nil
+}
+
+// addMemoryHealth replaces the health of q if its server's memory is the worse trouble.
+func addMemoryHealth(q *api.Queue, memory broker.ServerMemory) {
+	switch warning := memoryWarning(memory); {
+	case isFull(memory) && q.Health != api.HealthOff && q.Health != api.HealthBlocked:
+		q.Health, q.HealthDetail = api.HealthBlocked, warning+"; "+memoryAdvice
+	case warning != "" && q.Health == api.HealthOK:
+		q.Health, q.HealthDetail = api.HealthLowMemory, warning+"; "+memoryAdvice
+	}
 }
 
 // healthOf returns the worst trouble of q. stalled says why its plugin cannot run, if so.

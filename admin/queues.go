@@ -69,6 +69,9 @@ func (a *Admin) Queue(ctx context.Context, name string) (api.Queue, error) {
 	}
 	q := described[0]
 	q.CreatedTime, q.UpdatedTime = api.Time(info.Created), api.Time(info.Updated)
+	if f := info.FinishedJobs; info.Jobs.On() {
+		q.FinishedJobs = &api.FinishedJobs{Count: f.Count, Bytes: f.Bytes, Oldest: api.Time(f.Oldest), EvictedEarly: f.EvictedEarly}
+	}
 	if info.MaxSize > 0 {
 		q.QuotaBytes = &info.QuotaBytes
 	}

@@ -192,13 +192,23 @@ type JobSettings struct {
 	MaxFinished int    `json:"max_finished"`
 	MaxWait     string `json:"max_wait"`
 	KeepInput   bool   `json:"keep_input"`
+
+	MaxFinishedBytes int `json:"max_finished_bytes"`
+}
+
+// FinishedJobs is the history that a job queue has now.
+type FinishedJobs struct {
+	Count        int64            `json:"count"`
+	Bytes        int64            `json:"bytes"`
+	Oldest       Time             `json:"oldest_finished_time"` // null: there is none
+	EvictedEarly map[string]int64 `json:"evicted_early"`        // jobs ever deleted before their retention, by the setting that caused it
 }
 
 func newJobSettings(s broker.JobSettings) *JobSettings {
 	if !s.On() {
 		return nil
 	}
-	return &JobSettings{s.Retention.String(), s.MaxFinished, s.MaxWait.String(), !s.DropInput}
+	return &JobSettings{s.Retention.String(), s.MaxFinished, s.MaxWait.String(), !s.DropInput, s.FinishedByteLimit()}
 }
 
 // JobOwner returns the SendOptions.JobOwner of the principal's sends. Only the role send has one, because it sees only the jobs that it started.

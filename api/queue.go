@@ -61,6 +61,7 @@ type Queue struct {
 	RateLimit      *RateLimit           `json:"rate_limit,omitempty"`
 	Fairness       *Fairness            `json:"fairness,omitempty"`
 	Jobs           *JobSettings         `json:"jobs,omitempty"`
+	FinishedJobs   *FinishedJobs        `json:"finished_jobs,omitempty"`   // queue show only
 	FairKeys       int64                `json:"fair_keys,omitempty"`       // fairness keys with messages
 	LargestKeys    []KeyBacklog         `json:"largest_keys,omitempty"`    // queue show only
 	NextToken      *Time                `json:"next_token_time,omitempty"` // queue show only, while ready messages wait for a rate limit
@@ -217,13 +218,14 @@ type HeldBack struct {
 
 // The values of QueueState.Health, worst first.
 const (
-	HealthOff      = "off"      // a poison message stopped it
-	HealthBlocked  = "blocked"  // maintenance cannot proceed, its plugin cannot run, or dead letters park a group
-	HealthDisabled = "disabled" // an operator stopped it, or its sends or receives
-	HealthNoHost   = "no_host"  // messages are ready, and nobody receives them
-	HealthLagging  = "lagging"  // its oldest message has waited a minute or more
-	HealthFailing  = "failing"  // it has recent dead letters
-	HealthOK       = "healthy"
+	HealthOff       = "off"        // a poison message stopped it
+	HealthBlocked   = "blocked"    // maintenance cannot proceed, Redis is full, its plugin cannot run, or dead letters park a group
+	HealthDisabled  = "disabled"   // an operator stopped it, or its sends or receives
+	HealthNoHost    = "no_host"    // messages are ready, and nobody receives them
+	HealthLagging   = "lagging"    // its oldest message has waited a minute or more
+	HealthFailing   = "failing"    // it has recent dead letters
+	HealthLowMemory = "low_memory" // its Redis server is nearly full
+	HealthOK        = "healthy"
 )
 
 // Disabled says since when and why a queue is not active. The message fields are null unless a poison message caused it.

@@ -1,6 +1,7 @@
 package broker
 
 import (
+	"cmp"
 	"context"
 	"strconv"
 	"time"
@@ -12,7 +13,7 @@ const (
 	DefaultMaxFinishedJobs = 100_000
 	DefaultJobMaxWait      = time.Hour
 
-	MaxFinishedJobBytes = 256 << 20 // of the finished jobs of one queue
+	MaxFinishedJobBytes = 256 << 20 // the default of JobSettings.MaxFinishedBytes
 	MaxKeptInputBytes   = 64 << 20  // of the large inputs that the finished jobs of one queue keep
 	MaxJobProgress      = 1 << 10
 
@@ -29,6 +30,21 @@ type JobSettings struct {
 	MaxFinished int           // finished jobs that are kept
 	MaxWait     time.Duration // the longest that debouncing can delay a job after its first start
 	DropInput   bool          `json:",omitempty"` // a job keeps neither its input, nor its type and properties
+
+	// MaxFinishedBytes bounds the results, errors, output and journals of the finished jobs. 0 means MaxFinishedJobBytes.
+	MaxFinishedBytes int `json:",omitempty"`
+}
+
+// FinishedByteLimit returns MaxFinishedBytes, or its default.
+func (s JobSettings) FinishedByteLimit() int { return cmp.Or(s.MaxFinishedBytes, MaxFinishedJobBytes) }
+
+// FinishedJobs describes the history that a job queue has now.
+type FinishedJobs struct {
+	Count, Bytes int64
+	Oldest       time.Time // when the oldest one finished; zero: there is none
+
+	// EvictedEarly counts the jobs ever deleted before their retention, by cause: max_finished, max_finished_bytes, max_size or maxmemory.
+	EvictedEarly map[string]int64
 }
 
 // DefaultJobs returns the settings of `jobs: {}`.
@@ -187,6 +203,7 @@ func (q *QueueSettings) CheckJobs() error {
 		{q.Topic != nil || q.Subscription != nil, "only a queue can have them; forward a subscription to a job queue with forward_to"},
 		{q.Jobs.Retention < time.Second, "retention must be at least 1s"},
 		{q.Jobs.MaxFinished < 1, "max_finished must be at least 1"},
+		{q.Jobs.MaxFinishedBytes < 0, "max_finished_bytes must not be negative"},
 		{q.Jobs.MaxWait < time.Millisecond, "max_wait must be at least 1ms"},
 		{q.DefaultTTL != 0, "default_message_time_to_live " + silentRemoval},
 		{q.DeadLetterTTL || q.ExpireSessions, "jobs never expire; remove dead_lettering_on_message_expiration and expire_whole_sessions"},
@@ -207,6 +224,9 @@ func (s JobSettings) words() []Setting {
 		return nil
 	}
 	words := []Setting{{"jobs.retention", spanText(s.Retention)}, {"jobs.max_finished", strconv.Itoa(s.MaxFinished)}, {"jobs.max_wait", spanText(s.MaxWait)}}
+	if s.MaxFinishedBytes > 0 {
+		words = append(words, Setting{"jobs.max_finished_bytes", sizeText(s.MaxFinishedBytes)})
+	}
 	if s.DropInput {
 		words = append(words, Setting{"jobs.keep_input", "off"})
 	}

@@ -41,6 +41,17 @@ type ServerMemory struct {
 	Limit int64 // bytes; 0: none
 }
 
+// QueueMemory estimates the bytes that a queue's own keys take in Redis.
+type QueueMemory struct {
+	Queue       string
+	Server      string // the address of its master; "" outside a Cluster
+	Backlog     int64  // messages and jobs that are ready, locked, scheduled or in transmission
+	Workflows   int64  // those that wait, with their journals
+	History     int64  // finished jobs, and the archive of conversations
+	DeadLetters int64
+	Logs        int64 // events and trace steps
+}
+
 // Meter provides metrics for monitoring.
 type Meter interface {
 	// Measure reads all queues and servers in a few round trips. Its cost grows with queues, not with messages. Unreadable ones are omitted and

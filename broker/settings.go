@@ -286,6 +286,8 @@ type QueueInfo struct {
 	Unrouted    int64         // for a topic: total messages that matched no subscription
 	Duplicates  int64         // messages dropped as duplicates; only Queue fills it in
 
+	FinishedJobs FinishedJobs // of a job queue; Queue fills it in, and Measure only its EvictedEarly
+
 	FilterErrors int64 // for a subscription with DropFailures: total messages on which a rule failed; only Queue fills it in
 
 	LargestKeys []KeyBacklog // fairness keys with the most messages, largest first; only Queue fills it in, with at most MaxLargestKeys

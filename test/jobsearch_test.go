@@ -144,12 +144,14 @@ func TestInputsGoWhenRedisIsFull(t *testing.T) {
 	d := newJobDesk(t, "[{name: in, jobs: {}}]")
 	ref := d.start(orderOf("a", "ada", strings.Repeat("x", 2000)))
 	d.complete()
-	startServer(t, parley.NewServer(d.client, parley.ServerOptions{Logger: quiet}))
 	d.equal("the input", d.input(ref)[:11], "order ada x")
 	redis := d.server.Client(t)
 	check(redis.ConfigSet(d.ctx, "maxmemory", "1").Err())
 	defer redis.ConfigSet(d.ctx, "maxmemory", "0")
-	redistest.Eventually(t, "the input has gone", func() bool { return d.input(ref) == "not kept" })
+	redistest.Eventually(t, "the input has gone", func() bool {
+		must(d.client.Broker().Queue(d.ctx, "in")) // it does what is due; a host would evict the whole job
+		return d.input(ref) == "not kept"
+	})
 }
 
 func TestKeepInputOffLeavesNothingInRedis(t *testing.T) {

@@ -40,9 +40,10 @@ func TestJobsAreMeasuredByHowTheyEnd(t *testing.T) {
 	b := setup(t, func(o *Options) {
 		o.Prometheus = "127.0.0.1:0"
 		o.Measure = func(context.Context) (broker.Measures, error) {
+			evicted := broker.FinishedJobs{EvictedEarly: map[string]int64{"maxmemory": 7}}
 			return broker.Measures{Queues: []broker.QueueMeasures{
 				{QueueInfo: broker.QueueInfo{QueueSettings: broker.QueueSettings{Name: "plain"}}},
-				{QueueInfo: broker.QueueInfo{QueueSettings: broker.QueueSettings{Name: "orders"}}, JobCounts: map[broker.JobStatus]int64{broker.JobQueued: 2, broker.JobFailed: 0}},
+				{QueueInfo: broker.QueueInfo{QueueSettings: broker.QueueSettings{Name: "orders"}, FinishedJobs: evicted}, JobCounts: map[broker.JobStatus]int64{broker.JobQueued: 2, broker.JobFailed: 0}},
 			}}, nil
 		}
 	})
@@ -62,6 +63,7 @@ func TestJobsAreMeasuredByHowTheyEnd(t *testing.T) {
 		want          []string
 	}{
 		{`^parley_queue_jobs\{`, "destination_name|parley_state", []string{"orders failed 0", "orders queued 2"}},
+		{`^parley_queue_jobs_evicted_total\{`, "destination_name|parley_reason", []string{"orders maxmemory 7"}},
 		{`^parley_attempts_total\{`, "error_type|parley_outcome", []string{"Trap dead_lettered 1", "cancelled 2", "committed 3", "released 1"}},
 		{`^parley_job_duration_seconds_count\{`, "parley_state", []string{"cancelled 2", "completed 1", "failed 2"}},
 		{`^parley_job_duration_seconds_bucket\{.*"completed".*le="(60|3600)(\.0)?"`, "parley_state", []string{"completed 0", "completed 1"}},

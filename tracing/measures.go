@@ -16,7 +16,7 @@ import (
 // queueGauges are the per-queue gauges, which any host can report.
 type queueGauges struct {
 	messages, conversations, off, queueReaders, transmission, blocked, fenced, timers, dead, jobs metric.Int64ObservableGauge
-	arrivals, deadAdded, deadReasons                                                              metric.Int64ObservableCounter
+	arrivals, deadAdded, deadReasons, jobsEvicted                                                 metric.Int64ObservableCounter
 	heldBack                                                                                      metric.Int64ObservableGauge
 	age, deadAge, rateLimit                                                                       metric.Float64ObservableGauge
 }
@@ -35,6 +35,7 @@ func makeQueueGauges(k *maker) queueGauges {
 		heldBack:      k.gauge(metricNames.QueueHeldBack, "1 while messages wait for a limit, with the setting that lifts it"),
 		timers:        k.gauge(metricNames.QueueTimers, "Timers, schedules and scheduled messages that wait for their time, and those that are late"),
 		jobs:          k.gauge(metricNames.QueueJobs, "Jobs by status; finished ones while they are kept"),
+		jobsEvicted:   k.counter(metricNames.JobsEvicted, "Finished jobs that were deleted before their retention, by the setting that caused it"),
 		rateLimit:     k.fraction(metricNames.QueueRateLimit, "Deliveries per second that the rate limit allows; absent without one"),
 		dead:          k.gauge(metricNames.DeadLetters, "Dead letters by reason"),
 		deadAge:       k.seconds(metricNames.DeadAge, "Age of the oldest dead letter, 0 without one"),
@@ -84,6 +85,9 @@ func (g *queueGauges) readQueue(q *broker.QueueMeasures, limit *reasonLimit, o m
 	}
 	for status, n := range q.JobCounts {
 		o.ObserveInt64(g.jobs, n, metric.WithAttributes(name, attr.State.String(string(status))))
+	}
+	for cause, n := range q.FinishedJobs.EvictedEarly {
+		o.ObserveInt64(g.jobsEvicted, n, metric.WithAttributes(name, attr.Reason.String(cause)))
 	}
 	if rate := q.RateLimit.Rate; rate.Per > 0 {
 		o.ObserveFloat64(g.rateLimit, float64(rate.Count)/rate.Per.Seconds(), set)

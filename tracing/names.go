@@ -19,7 +19,7 @@ var metricNames = struct {
 	DatabaseUp, PendingReceipts, OutboxLag, OutboxStuck, RewoundQueues                         string
 	RequestDuration, WebhookRejections, QueueJobs, JobDuration                                 string
 	QueueRateLimit, ReloadFailed                                                               string
-	CallDuration, StatementDuration, WorkflowSteps                                             string
+	CallDuration, StatementDuration, WorkflowSteps, JobsEvicted                                string
 }{
 	RequestDuration:    "http.server.request.duration",
 	CallDuration:       "http.client.request.duration",
@@ -48,6 +48,7 @@ var metricNames = struct {
 	DeadReasons:        "parley.queue.dead_letters.reasons",
 	QueueRateLimit:     "parley.queue.rate_limit",
 	ReloadFailed:       "parley.reload.failed",
+	JobsEvicted:        "parley.queue.jobs.evicted",
 	QueueJobs:          "parley.queue.jobs",
 	WorkflowSteps:      "parley.workflow.steps",
 	JobDuration:        "parley.job.duration",

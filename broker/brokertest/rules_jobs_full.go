@@ -35,10 +35,11 @@ var fullJobRules = []test{
 		e.must(e.h.Broker.DeleteMessage(e.ctx, jobQueue, js.is("deleted", broker.JobQueued).SequenceNumber))
 		_, err = e.h.Broker.Purge(e.ctx, broker.FormatDeadLetterPath(jobQueue))
 		e.must(err)
-		e.expire()
+		e.equal("cancelled", js.list(broker.JobCancelled, 10), "[scheduled deleted queued interrupted dead]")
+		e.expire() // from here on, the full store may evict those
+		js.is("lost host", broker.JobCancelled)
 		e.advance(time.Minute)
 		e.equal("what still ran", len(e.drainAll(jobQueue)), 2)
-		e.equal("cancelled", js.list(broker.JobCancelled, 10), "[scheduled deleted queued interrupted lost host dead]")
 		e.advance(broker.DefaultJobRetention + time.Second)
 		e.equal("after the retention", js.list("", 10), "[]")
 		js.empty()

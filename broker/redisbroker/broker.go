@@ -21,6 +21,7 @@ import (
 	"parley/broker/redisbroker/internal/promote"
 	"parley/broker/redisbroker/internal/publish"
 	"parley/broker/redisbroker/internal/receipts"
+	"parley/broker/redisbroker/internal/reclaim"
 	"parley/broker/redisbroker/internal/recovery"
 	"parley/broker/redisbroker/internal/schedule"
 	"parley/broker/redisbroker/internal/send"
@@ -127,9 +128,11 @@ func (b *Broker) administer() {
 	b.migrator, b.tokens = migrate.New(b.conn, b.dir, b.definer), migrate.Tokens{Receiver: b.receiver, Conn: b.conn}
 	reconciler := define.NewReconciler(b.definer)
 	b.maintainer.OnServerChange(reconciler.RunSoon)
+	reclaimer := reclaim.New(b.conn, b.dir)
+	b.conn.MakeRoom = reclaimer.MakeRoom
 	b.maintainer.SetNamespaceTasks(map[string]maintain.NamespaceTask{
 		"reconcile": reconciler, "migrate": b.migrator, "schedule changes": schedule.NewCompleter(b.registry),
-		"drop empty nodes": maintain.NewEmptyNodes(b.conn, b.dir),
+		"drop empty nodes": maintain.NewEmptyNodes(b.conn, b.dir), "evict finished jobs": reclaimer,
 	})
 	b.readers.OnPublished(b.maintainer.Published)
 	b.sweeper = maintain.NewSweeper(b.conn)

@@ -13,6 +13,8 @@ type Jobs struct {
 	MaxFinished *int      `yaml:"max_finished"`
 	MaxWait     *Duration `yaml:"max_wait"`
 	KeepInput   *Switch   `yaml:"keep_input"`
+
+	MaxFinishedBytes *Size `yaml:"max_finished_bytes"`
 }
 
 // applyTo turns jobs on in s, unless j is nil.
@@ -24,6 +26,9 @@ func (j *Jobs) applyTo(s *broker.QueueSettings) {
 	setDuration(&s.Jobs.Retention, j.Retention)
 	set(&s.Jobs.MaxFinished, j.MaxFinished)
 	setDuration(&s.Jobs.MaxWait, j.MaxWait)
+	if size := j.MaxFinishedBytes; size != nil && *size != broker.MaxFinishedJobBytes { // stating the default changes no definition
+		s.Jobs.MaxFinishedBytes = int(*size)
+	}
 	s.Jobs.DropInput = j.KeepInput != nil && !bool(*j.KeepInput)
 }
 
@@ -34,6 +39,9 @@ func (c *checker) jobs(q *Queue, filled *broker.QueueSettings, at ...any) {
 	}
 	at = append(slices.Clone(at), "jobs")
 	c.atLeast(q.Jobs.MaxFinished, 1, append(at, "max_finished")...)
+	if size := q.Jobs.MaxFinishedBytes; size != nil && *size == 0 {
+		c.bad("max_finished_bytes must be at least 1; omit it for the default of 256MiB", append(at, "max_finished_bytes")...)
+	}
 	c.refuse(filled.CheckJobs(), at...)
 	for i, p := range c.f.Plugins {
 		if p.Queue == q.Name && orZero(p.Top) > 1 {

@@ -37,6 +37,7 @@ type overview struct {
 	Backlog, Dead           int64
 	Off                     []*queueRow
 	Databases               []databaseRow
+	NearlyFull              []api.ServerMemory
 	Charts                  []view.Chart
 	Table                   queueTable
 }
@@ -48,7 +49,7 @@ func showOverview(v *visit) error {
 	}
 	rows := v.visibleQueues(s)
 	slices.SortStableFunc(rows, byTrouble)
-	o := overview{Queues: len(rows), Hosts: len(v.visibleHosts(s))}
+	o := overview{Queues: len(rows), Hosts: len(v.visibleHosts(s)), NearlyFull: v.memoryWarnings()}
 	scope := []string{}
 	for _, q := range rows {
 		o.Backlog, o.Dead, scope = o.Backlog+q.Backlog, o.Dead+q.Dead, append(scope, q.Name)

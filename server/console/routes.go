@@ -75,6 +75,7 @@ var routes = []route{
 	{"POST /plugin/promote", writer, promotePlugin},
 	{"POST /plugin/rollback", writer, rollBackPlugin},
 	{"GET /hosts", reader, showHosts},
+	{"GET /memory", reader, showMemory},
 	{"GET /events", reader, showEvents},
 	{"GET /trace", reader, showTrace},
 	{"POST /trace/search", reader, controlTrace},

@@ -40,7 +40,7 @@ var access = []struct {
 	{"read operate manage", rejectsForeign, "getQueue getTopic listRules testRules groupDeadLetters listResubmitJobs listSessions getSessionState getDialog listRetained getSchedule getBulkAction"},
 	{"read operate manage", filters, "listQueues listTopics listDialogs listSchedules listHosts getTrace listEvents streamEvents searchDeadLetters searchJobs previewBulkJobs listBulkActions"},
 	{"read operate manage", rejectsForeign, "getPlugin listPluginLogs streamPluginLogs"},
-	{"read operate manage", needsUnscoped, "listDefinitions listPlugins listPluginVersions getPluginTrial listDatabases audit"},
+	{"read operate manage", needsUnscoped, "listDefinitions listPlugins listPluginVersions getPluginTrial listDatabases getMemory audit"},
 	{"operate manage", rejectsForeign, "retryJob rerunJob resubmit startResubmitJob resumeResubmitJob startBulkResubmit startBulkJobs " +
 		"cancelBulkAction resumeBulkAction"},
 	{"manage", rejectsForeign, "deleteQueue setQueueStatus purge deleteMessage cancelMessage deadLetterMessage editMessage purgeDeadLetters deleteDeadLetter " +

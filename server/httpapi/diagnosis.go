@@ -35,6 +35,8 @@ func (h *Handler) diagnosisRoutes() {
 		func(ctx context.Context, _ *call, _ *none) (list[api.Database], error) {
 			return listOf(h.admin.Databases(ctx))
 		})
+	add(g, "GET /v1/memory", route{id: "getMemory", summary: "Show what fills Redis, for each queue", need: api.PermissionRead, scope: scopeNamespace},
+		func(ctx context.Context, _ *call, _ *none) (api.MemoryUsage, error) { return h.admin.MemoryUsage(ctx) })
 	add(g, "GET /v1/traces/{id}", route{id: "getTrace", summary: "Show what became of a message", need: api.PermissionRead, scope: scopeHandler},
 		func(ctx context.Context, c *call, in *traceInput) (list[api.TraceStep], error) {
 			return listOf(h.admin.Trace(ctx, api.TraceRequest{ID: c.param("id"), Queue: in.Queue, SequenceNumber: in.SequenceNumber}, nil))

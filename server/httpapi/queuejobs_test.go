@@ -54,7 +54,7 @@ func (x *rig) awaitWaiter() {
 func TestAJobFromStartToResult(t *testing.T) {
 	t.Parallel()
 	x := newJobRig(t, httpapi.Options{})
-	x.equal("settings", x.want(200, "GET"+reports, "").get("jobs"), `{"keep_input":true,"max_finished":50,"max_wait":"1h0m0s","retention":"24h0m0s"}`)
+	x.equal("settings", x.want(200, "GET"+reports, "").get("jobs"), `{"keep_input":true,"max_finished":50,"max_finished_bytes":268435456,"max_wait":"1h0m0s","retention":"24h0m0s"}`)
 	uid := x.startJob("a").get("uid")
 	again := x.want(200, "POST"+reportJobs, "other", "Parley-Message-Id: a")
 	x.equal("a repeat", again.get("duplicate")+again.get("uid"), "true"+uid)

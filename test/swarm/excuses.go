@@ -41,7 +41,7 @@ var (
 	expiredMessage  = newExcuse("ttl", "A message whose time to live has passed is dropped, unless the queue dead-letters it.")
 	forwardedLetter = newExcuse("forwarded-dead-letter", "`forward_dead_letters_to` moves dead letters to another queue, and `dead_letter_retention` deletes them.")
 	debouncedStart  = newExcuse("debounce", "A debounced start replaces the body of the job that waits.")
-	evictedJob      = newExcuse("evicted-job", "A finished job is evicted after `retention`, or earlier under `max_finished` or `max_size`.")
+	evictedJob      = newExcuse("evicted-job", "A finished job is evicted after `retention`, or earlier under `max_finished`, `max_finished_bytes` or `max_size`, or when Redis is nearly full.")
 	evictedInput    = newExcuse("evicted-input", "A job's input is not kept with `keep_input: off`, and is evicted when the queue or Redis is full.")
 	resubmitOrder   = newExcuse("resubmit-order", "A resubmitted dead letter loses its place in its session, unless it had parked the session.")
 	agedPriority    = newExcuse("priority-aging", "With `priority_aging`, a job that has waited can pass one of a higher priority.")

@@ -83,7 +83,7 @@ func (c *client) isRerunnable() bool {
 func (w *world) inputLoss(q *entity, j *broker.Job, size int) *excuse {
 	const alwaysKeptBytes = 512
 	isOff := slices.Contains(w.valuesOf(q, "jobs.keep_input"), any("off"))
-	isFull := w.hasTinyQuota(q) || w.has["fill-redis"] && size > alwaysKeptBytes
+	isFull := w.hasTinyQuota(q) || w.isShortOfMemory() && size > alwaysKeptBytes
 	created := j.CreatedAt
 	return cmp.Or(evictedInput.onlyIf(isOff || isFull), w.restoredRecord(q.name, created, created))
 }

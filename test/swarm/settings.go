@@ -92,6 +92,7 @@ var settings = []setting{
 	{key: "compression", of: anyQueue | topic, percent: 20, live: true, draw: when(noSubscription, "zstd")},
 	{key: "jobs.retention", of: anyJobQueue, percent: 20, draw: drawEviction("1s", "1h")},
 	{key: "jobs.max_finished", of: anyJobQueue, percent: 25, draw: drawEviction(1, 100000)},
+	{key: "jobs.max_finished_bytes", of: anyJobQueue, percent: 15, draw: drawEviction(200, "1GiB")},
 	{key: "jobs.keep_input", of: anyJobQueue, percent: 10, live: true, draw: oneOf("on", "off")},
 	{key: "jobs.max_wait", of: jobQueue, percent: 30, live: true, draw: oneOf("200ms", "1h")},
 	{key: "filter_dialect", of: topic, percent: 30, draw: oneOf("azure")},
@@ -119,6 +120,9 @@ var settings = []setting{
 }
 
 func (p *plan) drawSettings() {
+	for _, e := range p.all(anyJobQueue) {
+		e.evicts = p.isShortOfMemory()
+	}
 	for _, s := range settings {
 		if !p.has[s.feature()] {
 			continue

@@ -13,6 +13,7 @@ var setupFeatures = []feature{
 	{name: "namespace-node", percent: 35, needs: needs("node-rewind")}, // the namespace's own keys go back too
 	{name: "queue-apart", percent: 70, needs: needs("node-rewind", "database")},
 	{name: "keyed-retry", percent: 40, needs: needs("faults"), excludes: []string{"recreate"}}, // deleting a queue deletes its keys
+	{name: "small-memory", percent: 10, excludes: []string{"move"}},                            // see squeezeMemory
 
 	// These need one more host, and the clients a process each.
 	{name: "http-api", percent: 18},
@@ -37,4 +38,4 @@ func (p *plan) fitSetup() {
 const lastRelease = "9b772af9"
 
 // notWithRelease are the features that lastRelease lacks, and the losses, from which it does not always recover; see docs/upgrading.md.
-var notWithRelease = slices.Concat([]string{"one-host", "files", "typescript"}, losses)
+var notWithRelease = slices.Concat([]string{"one-host", "files", "typescript", "jobs.max_finished_bytes"}, losses)

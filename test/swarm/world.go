@@ -279,6 +279,10 @@ func (w *world) play() {
 	}
 	w.startScenes(&actors, senders)
 	w.spawn(&actors, w.injectFaults)
+	if w.has["small-memory"] {
+		w.spawn(&actors, w.squeezeMemory)
+		defer w.noteEvictions()
+	}
 	actors.Wait()
 	w.retryAfterFaults()
 }

@@ -342,6 +342,25 @@ tests:
       - {series: 'parley_redis_memory_bytes{server_address="redis:6379"}', values: '900x20'}
     alert_rule_test:
       - {eval_time: 8m, alertname: ParleyRedisMemory, exp_alerts: []}
+  - name: ParleyJobsEvicted fires
+    interval: 1m
+    input_series:
+      - {series: 'parley_queue_jobs_evicted_total{service_namespace="shop",messaging_destination_name="reports",parley_reason="maxmemory"}', values: '0+50x20'}
+    alert_rule_test:
+      - eval_time: 8m
+        alertname: ParleyJobsEvicted
+        exp_alerts:
+          - exp_labels: {service_namespace: shop, messaging_destination_name: reports, severity: warning}
+            exp_annotations:
+              summary: "Redis is nearly full, so queue reports loses finished jobs before their retention"
+              runbook: docs/operations/runbook.md#redis-is-full
+  - name: "ParleyJobsEvicted is silent: the queue's own limit evicts"
+    interval: 1m
+    input_series:
+      - {series: 'parley_queue_jobs_evicted_total{service_namespace="shop",messaging_destination_name="reports",parley_reason="max_finished"}', values: '0+50x20'}
+      - {series: 'parley_queue_jobs_evicted_total{service_namespace="shop",messaging_destination_name="reports",parley_reason="maxmemory"}', values: '7x20'}
+    alert_rule_test:
+      - {eval_time: 8m, alertname: ParleyJobsEvicted, exp_alerts: []}
   - name: ParleyRedisDown fires
     interval: 1m
     input_series:

@@ -97,6 +97,7 @@ const PAGES = {
   canary: "/plugin?name=shop",
   shadow: "/plugin?name=auditor",
   hosts: "/hosts",
+  memory: "/memory",
   events: "/events",
   login: "/login",
 };

@@ -65,6 +65,24 @@ func (s *Store) Append(ctx context.Context, name string, capBytes int64, entries
 	return stored, nil
 }
 
+// Sizes returns the bytes that each of the named activity logs costs.
+func (s *Store) Sizes(ctx context.Context, names []string) (map[string]int64, error) {
+	replies, err := s.conn.Redis().Pipelined(ctx, func(pipe redis.Pipeliner) error {
+		for _, name := range names {
+			pipe.HMGet(ctx, s.key(name)+":index", "")
+		}
+		return nil
+	})
+	if err != nil {
+		return nil, s.conn.Fault("read the sizes of the activity logs", err)
+	}
+	sizes := make(map[string]int64, len(names))
+	for i, reply := range replies {
+		sizes[names[i]] = record.Int(conn.ToStrings(reply.(*redis.SliceCmd).Val())[0])
+	}
+	return sizes, nil
+}
+
 // oldestID is the first id within the retention. Older entries stay until they are evicted or the key expires.
 func (s *Store) oldestID(ctx context.Context) (int64, error) {
 	now, err := s.Now(ctx)

@@ -15,9 +15,13 @@ import (
 func (cl *Client) CallNumber() string { return cl.boot + "/" + strconv.FormatInt(cl.callN.Add(1), 36) }
 
 // Run calls a script once. It falls back to sending the text when the server does not know it (restart, SCRIPT FLUSH).
-// A call that meets the recovery fence has done nothing, and is repeated for a few seconds.
+// A call that meets the recovery fence has done nothing, and is repeated for a few seconds. So is one that a full Redis rejects; see WithRoom.
 func (cl *Client) Run(ctx context.Context, name, key string, args ...any) (any, error) {
-	v, err := cl.runOnce(ctx, name, key, args)
+	var v any
+	err := cl.WithRoom(ctx, key, func() (err error) {
+		v, err = cl.runOnce(ctx, name, key, args)
+		return err
+	})
 	if _, fenced := fencedBy(err); fenced {
 		return cl.awaitFence(ctx, key, func() (any, error) { return cl.runOnce(ctx, name, key, args) })
 	}

@@ -18,6 +18,10 @@ type Clock struct {
 
 // Client calls the scripts on a server.
 type Client struct {
+	// MakeRoom frees memory on the node of a key, after it has rejected a call so many times, and reports whether to try again.
+	// It is set before the first call, and may be nil.
+	MakeRoom func(ctx context.Context, key string, rejections int) bool
+
 	*Clock
 	patch    func(name, source string) string // may change a script before it is loaded; tests only
 	build    string

@@ -27,16 +27,21 @@ func (ds *Deployments) StoreModule(ctx context.Context, code []byte) (digest str
 	}
 	rdb, key := ds.conn.Redis(), ds.conn.Keys().Key("module:"+digest)
 	// Register the upload first, so that a concurrent deployment change does not garbage-collect it.
-	err = rdb.ZAdd(ctx, ds.conn.Keys().Key("uploads"), redis.Z{Score: float64(now.UnixMilli()), Member: digest}).Err()
+	err = ds.conn.WithRoom(ctx, key, func() error {
+		return rdb.ZAdd(ctx, ds.conn.Keys().Key("uploads"), redis.Z{Score: float64(now.UnixMilli()), Member: digest}).Err()
+	})
+	store := func(field string, value any) error {
+		return ds.conn.WithRoom(ctx, key, func() error { return rdb.HSet(ctx, key, field, value).Err() })
+	}
 	chunks := 0
 	for chunk := range slices.Chunk(code, chunkBytes) {
 		if err == nil {
-			err = rdb.HSet(ctx, key, strconv.Itoa(chunks), chunk).Err()
+			err = store(strconv.Itoa(chunks), chunk)
 		}
 		chunks++
 	}
 	if err == nil {
-		err = rdb.HSet(ctx, key, "chunks", chunks).Err()
+		err = store("chunks", chunks)
 	}
 	return digest, ds.conn.Fault("store module "+broker.ShortDigest(digest), err)
 }

@@ -54,7 +54,10 @@ func parseMeasure(f []string, q broker.QueueInfo) (m broker.QueueMeasures, ok bo
 		return m, false
 	}
 	m = broker.QueueMeasures{QueueInfo: q, Arrived: record.Int(f[0]), Armed: record.Int(f[1]), Late: record.Int(f[2]), OldestDead: record.Time(f[3])}
-	m.JobCounts, f = jobCounts(f[len(f)-1], &q.Counts), f[:len(f)-1]
+	if jobs := strings.Split(f[len(f)-1], ","); len(jobs) == storedStatuses+len(evictionCauses) {
+		m.JobCounts, m.FinishedJobs.EvictedEarly = jobCounts(jobs, &q.Counts), evictionsByCause(jobs[storedStatuses:])
+	}
+	f = f[:len(f)-1]
 	there := 5 + int(record.Int(f[4]))
 	counts := map[string]*broker.ReasonCount{}
 	countReasons(counts, f[5:there], func(c *broker.ReasonCount, n int64) { c.Now = n })
@@ -63,12 +66,11 @@ func parseMeasure(f []string, q broker.QueueInfo) (m broker.QueueMeasures, ok bo
 	return m, true
 }
 
-// jobCounts joins the last field of a reply of measure with the statuses that the queue's own counters have.
-func jobCounts(field string, c *broker.Counts) map[broker.JobStatus]int64 {
-	n := strings.Split(field, ",")
-	if len(n) != 5 {
-		return nil
-	}
+// storedStatuses is how many statuses of jobs the script measure counts.
+const storedStatuses = 5
+
+// jobCounts joins those counts with the statuses that the queue's own counters have.
+func jobCounts(n []string, c *broker.Counts) map[broker.JobStatus]int64 {
 	return map[broker.JobStatus]int64{
 		broker.JobQueued: c.Ready, broker.JobRunning: c.Locked, broker.JobRetrying: c.Retrying,
 		broker.JobScheduled: record.Int(n[0]), broker.JobCompleted: record.Int(n[1]), broker.JobFailed: record.Int(n[2]), broker.JobCancelled: record.Int(n[3]),

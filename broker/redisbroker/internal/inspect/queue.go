@@ -49,6 +49,9 @@ func (qs *Queues) Queue(ctx context.Context, name string) (broker.QueueInfo, err
 	if err == nil && i.MaxSize > 0 {
 		err = qs.fillQuota(ctx, p, &i)
 	}
+	if err == nil && i.Jobs.On() {
+		i.FinishedJobs, err = qs.finishedJobs(ctx, name)
+	}
 	if err != nil || i.Topic != nil { // a topic has no lock holders
 		return i, err
 	}

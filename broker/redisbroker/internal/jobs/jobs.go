@@ -67,7 +67,7 @@ func (js *Jobs) show(ctx context.Context, queue, id, uid, sent string, watchMS i
 
 func unknown(queue, id string) error {
 	return broker.ErrUnknownJob.With("queue %q has no job %q: it has not arrived, or has finished and was evicted "+
-		"(jobs.retention, jobs.max_finished, max_size), or Redis lost it in a failover; "+
+		"(jobs.retention, jobs.max_finished, jobs.max_finished_bytes, max_size, or a nearly full Redis), or Redis lost it in a failover; "+
 		"if it had committed in a database, ask again when the hosts have restored it", queue, id)
 }
 

@@ -3,6 +3,7 @@ package jobs
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"regexp"
 	"strconv"
@@ -22,8 +23,14 @@ func (js *Jobs) appendOutput(ctx context.Context, meta string, r broker.JobRepor
 	if len(out.Chunk) > broker.MaxJobOutputChunk {
 		return nil, broker.ErrJobDataSize.With("the chunk has %d bytes, and the limit is %d; split it", len(out.Chunk), broker.MaxJobOutputChunk)
 	}
-	reply, err := js.conn.RepeatStrings(ctx, "job_append", meta, js.conn.Now(), cmp.Or(r.Reader, record.TokenReader(r.Token)),
-		record.Escape(r.ID), out.Attempt, out.Sequence, out.Step, string(out.Chunk), record.Flag(out.Commits), record.Flag(out.Failed))
+	call := func(needsRoom bool) ([]string, error) {
+		return js.conn.RepeatStrings(ctx, "job_append", meta, js.conn.Now(), cmp.Or(r.Reader, record.TokenReader(r.Token)), record.Escape(r.ID),
+			out.Attempt, out.Sequence, out.Step, string(out.Chunk), record.Flag(out.Commits), record.Flag(out.Failed), record.Flag(needsRoom))
+	}
+	reply, err := call(true)
+	if errors.Is(err, broker.ErrQuota) { // finished jobs could not make room, so record the truncation
+		reply, err = call(false)
+	}
 	switch {
 	case err != nil:
 		return nil, err
@@ -106,10 +113,11 @@ func (js *Jobs) readOutput(ctx context.Context, read broker.JobOutputRead, at *p
 		page.Events = append(page.Events, broker.JobOutput{Type: kind, Position: at.String(), Attempt: attempt, Data: data})
 	}
 	uid, status, total, skipped := reply[0], reply[1], reply[2], reply[3]
-	if at.uid = uid; skipped != strconv.Itoa(at.events) {
+	if skipped == "0" && at.events > 0 {
 		*at = position{uid: uid}
 		add(broker.OutputReset, 0, "")
 	}
+	at.uid, at.events = uid, int(record.Int(skipped)) // fewer than before, if the chunks were joined meanwhile
 	for _, stored := range reply[4:] {
 		parts := strings.SplitN(stored, " ", 4)
 		if len(parts) < 4 {

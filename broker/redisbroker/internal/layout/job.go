@@ -11,6 +11,7 @@ const (
 	KeyCancelling     = "jobs:cancelling"     // cancelled jobs that have not ended
 	KeyFinished       = "jobs:finished"       // final jobs, in the order of their eviction
 	KeyInputs         = "jobs:inputs"         // the large inputs that final jobs keep
+	KeyUnjoined       = "jobs:unjoined"       // final jobs, by when the chunks of their output are joined
 	KeyAnswers        = "jobs:answers"        // outcomes of children that their parents have not confirmed
 	KeyUnheard        = "jobs:unheard"        // when each outcome in KeyAnswers is sent again
 	KeyQuota          = "jobs:signals"        // the bytes of each job's signals and output that count towards max_size
@@ -112,6 +113,7 @@ const (
 	OutputCount     = "count"     // of events
 	OutputStamp     = "stamp"     // a hash of all events
 	OutputCapped    = "capped"    // the output has reached its limit
+	OutputJoined    = "joined"    // the lengths of the chunks that each event was joined from
 	OutputAttempt   = "attempt"   // its number
 	OutputWriter    = "writer"    // its name
 	OutputDelivery  = "delivery"  // the job's message and attempts when it began
@@ -135,6 +137,8 @@ const (
 	MetaSettings       = "jobs"            // retention, max_finished and max_wait
 	MetaSince          = "jobsince"        // since when the queue has jobs
 	MetaFinishedBytes  = "jobbytes"        // the size of the finished jobs
+	MetaByteLimit      = "jobbytelimit"    // max_finished_bytes; empty for the default
+	MetaEvicted        = "evicted:"        // before a cause: how many jobs it has evicted before their retention
 	MetaInputBytes     = "inputbytes"      // the size of their large inputs
 	MetaWatchedUntil   = "jobwatch"        // until when changes of jobs are published
 	MetaEarlyCount     = "early"           // the number of early signals

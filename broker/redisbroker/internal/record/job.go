@@ -43,3 +43,6 @@ func DecodeJobInput(id, header string, body []byte) *broker.Message {
 	delete(m.Properties, broker.PropertyTraceparent) // the job has its trace id
 	return m
 }
+
+// JobRecordBytes is about what Redis needs for a job's record and its index entries, without its result, input, output and journal.
+const JobRecordBytes = 800

@@ -54,6 +54,8 @@ local function anything()
     local rejection = signal and n == 2 and start_signal_rejection(c, rests[1], dropped[1], signal)
     if rejection then return {'REJECTED', rejection} end
     for i = 1, n do size = size + (dropped[i] and 0 or bytes_of(rests[i], ARGV[9 + each * (i - 1)])) end
+    local is_only_awaited_signal = signal and size == 0 and dropped[1]
+    if is_only_awaited_signal then call('HDEL', KEYS[1], '_') end -- a full Redis takes it too, as in job_signal
     local full = size > 0 and no_room(c, now, size)
     if full then return {'FULL', full, int(size)} end
     remember(c, now, rests, known)

@@ -1,5 +1,5 @@
 -- arrive: the target's side of a transmission: store a run of entries, each once, whoever sends it and however often.
--- lib: names base entry lock ids stored scheduled foreign waits notify park giveback dialog transmit reach gate fairindex arrivals
+-- lib: names base entry lock ids stored scheduled foreign waits notify park giveback dialog transmit reach gate fairindex arrivals runtimeschedule
 -- KEYS 1: meta of the target queue.
 -- ARGV 1: now in ms, '' for the server's  2: source (its prefix and stream)  3: number of the queue that is meant, '' any: one deleted and made
 --   anew since is another, and refuses  4: era (see txhead)  5: flags: 1 the first has waited since a gap was found, so what is missing will not come;
@@ -18,7 +18,17 @@ if not c then return {'1', 'NOENT'} end
 if ARGV[3] ~= '' and ARGV[3] ~= c.qn then return {'1', 'anew'} end
 if awaits_receipts(c) then return {'1', 'fenced'} end
 local P, src, FIRST, FIELDS = c.P, ARGV[2], 6, 14
-if find(ARGV[5], 'm', 1, true) then call('HDEL', P .. 'meta', '_') end
+
+-- message is the entry for a queue that begins at ARGV[i].
+local function message(i)
+  return {owner = ARGV[i + 3], ttl = ARGV[i + 4], delay = ARGV[i + 5], rest = ARGV[i + 11], body = ARGV[i + 12],
+    forwarded = find(ARGV[i + 11], '&parley.hops=', 1, true)}
+end
+
+local function needs_no_room(i) return c.jobs and ARGV[i + 2] == 'Q' and helps_job_end(c, message(i)) end
+local is_move = find(ARGV[5], 'm', 1, true)
+local is_despite_full = not is_move and needs_no_room(FIRST) and redis_is_full(c)
+if is_move or is_despite_full then call('HDEL', P .. 'meta', '_') end
 local name = ARGV[4] == '' and src or src .. '#' .. ARGV[4]
 local hw = call('HGET', P .. 'hw', name)
 local high, digest, first = string.match(hw or '', '^([^|]*)|?([^|]*)|?(.*)$') -- first: where the run of the last one began
@@ -41,12 +51,6 @@ local function passed()
   if name == src then return end
   local all = call('HGET', P .. 'hw', src)
   if not all or id_after(high, string.match(all, '^[^|]*')) then call('HSET', P .. 'hw', src, high .. '|-') end
-end
-
--- message is the entry for a queue that begins at ARGV[i].
-local function message(i)
-  return {owner = ARGV[i + 3], ttl = ARGV[i + 4], delay = ARGV[i + 5], rest = ARGV[i + 11], body = ARGV[i + 12],
-    forwarded = find(ARGV[i + 11], '&parley.hops=', 1, true)}
 end
 
 -- What this queue does not take is marked before the source makes dead letters of it: a transmitter that was believed dead may still bring it, when
@@ -90,6 +94,7 @@ local function take(i)
 end
 
 while at < #ARGV and ARGV[at + 2] ~= '' do
+  if is_despite_full and at > FIRST and not needs_no_room(at) then break end
   local is
   is, why, what = take(at)
   if is ~= 'stored' and is ~= 'known' and is ~= 'dropped' then

@@ -230,6 +230,7 @@ if c.jobs then
   for child in each_due(JOB_KEY.unheard) do answer_again(c, child) end
   if c.jobs.records then flush_jobs(c) end -- so that what ended here counts below
 end
+for number in each_due(JOB_KEY.unjoined) do join_output(c, number) end
 -- Hosts of cf3bcd95 evict jobs without their entries in jobs:inputs.
 local jobs_go = call('EXISTS', P .. JOB_KEY.finished, P .. JOB_KEY.inputs) > 0 and evict_finished(c, now) or 0
 if jobs_go > 0 and call('EXISTS', P .. JOB_KEY.inputs) == 1 then jobs_go = math.min(jobs_go, yield_inputs(c, full)) end
@@ -237,7 +238,7 @@ more = more or jobs_go == now
 local dead = dead_readers()
 if c.ready <= 0 then unblock(c, 'fan-out') end -- what waited at a topic may have expired or been purged
 local blocked, next_due = blocked_tasks(c)
-for _, k in ipairs({'retry', 'sch', 'tm', 'sd', 'lt', 'cl', 'rd', JOB_KEY.early_due, c.jobs and JOB_KEY.cancelling or nil, c.jobs and JOB_KEY.unheard or nil}) do
+for _, k in ipairs({'retry', 'sch', 'tm', 'sd', 'lt', 'cl', 'rd', JOB_KEY.early_due, JOB_KEY.unjoined, c.jobs and JOB_KEY.cancelling or nil, c.jobs and JOB_KEY.unheard or nil}) do
   if can_send(c) or k == 'retry' or sub(k, 1, 5) == JOB_KEY.index or k == 'cl' or k == 'rd' or k == JOB_KEY.early_due then
     local r = call('ZRANGE', P .. k, 0, 0, 'WITHSCORES')
     if r[2] then

@@ -46,7 +46,7 @@ if moved or calls or not none(meta[14]) or call('EXISTS', P .. 'gc', P .. 'block
 
 -- On an idle queue none of these keys is there.
 if call('EXISTS', P .. 'retry', P .. 'sch', P .. 'tm', P .. 'sd', P .. 'rsd', P .. 'lt', P .. 'ex', P .. 'xd', P .. 'cl', P .. 'rd', P .. 'txs', P .. 'win', P .. 'lock', P .. 'sl', P .. 'dd', P .. JOB_KEY.finished,
-  P .. JOB_KEY.inputs, P .. JOB_KEY.unheard, P .. JOB_KEY.early_due, P .. 'd:rd', P .. 'd:retry', P .. 'd:win', P .. 'd:lock', P .. 'd:sl', P .. 't:rd', P .. 't:retry', P .. 't:win', P .. 't:lock', P .. 't:sl') == 0 then
+  P .. JOB_KEY.inputs, P .. JOB_KEY.unjoined, P .. JOB_KEY.unheard, P .. JOB_KEY.early_due, P .. 'd:rd', P .. 'd:retry', P .. 'd:win', P .. 'd:lock', P .. 'd:sl', P .. 't:rd', P .. 't:retry', P .. 't:win', P .. 't:lock', P .. 't:sl') == 0 then
   if due == 0 and not ghosts then return 'IDLE' end
   return string.format('%d 0 0 0 %d', due, ghosts and 1 or 0)
 end
@@ -60,8 +60,10 @@ end
 if meta[1] == 'active' or meta[1] == 'receive_disabled' then due = when(due, P .. 'sch', P .. 'tm', P .. 'sd', P .. 'rsd', P .. 'lt') end
 due = when(due, P .. 'retry', P .. 'ex', P .. 'xd', P .. 'cl', P .. 'rd', P .. 'dd', P .. JOB_KEY.finished, P .. JOB_KEY.cancelling, P .. JOB_KEY.unheard)
 if call('EXISTS', P .. JOB_KEY.inputs) > call('EXISTS', P .. JOB_KEY.finished) then due = 1 end -- see due
-local early = tonumber(call('ZRANGE', P .. JOB_KEY.early_due, '0', '0', 'WITHSCORES')[2] or '') -- hosts of cf3bcd95 leave it out of nextdue
-if early and (due == 0 or early < due) then due = early end
+for _, key in ipairs({JOB_KEY.early_due, JOB_KEY.unjoined}) do -- older hosts leave these out of nextdue
+  local at = tonumber(call('ZRANGE', P .. key, '0', '0', 'WITHSCORES')[2] or '')
+  if at and (due == 0 or at < due) then due = at end
+end
 local dead = when(call('HGET', P .. 'd:meta', 'nextdue'), P .. 'd:rd', P .. 'd:retry')
 local transfer = when(call('HGET', P .. 't:meta', 'nextdue'), P .. 't:rd', P .. 't:retry')
 ghosts = ghosts or call('EXISTS', P .. 'win', P .. 'lock', P .. 'sl', P .. 'd:win', P .. 'd:lock', P .. 'd:sl', P .. 't:win', P .. 't:lock', P .. 't:sl') > 0

@@ -5,7 +5,7 @@
 -- RETURNS NOENT; or the last sequence number; how many timers, schedules and scheduled messages wait for their time, and how many of them are late;
 --   when the oldest dead letter died (ms, '' when there is none); how many texts follow of the dead letters that are there, by reason: each reason
 --   and its number, of about 100 reasons; these; then the same of those that ever were. Last, of a job queue, how many jobs are scheduled,
---   completed, failed and cancelled, with commas between them; '' of another queue.
+--   completed, failed, cancelled and waiting, and how many were evicted early for each cause, with commas between them; '' of another queue.
 local call, P = redis.call, string.sub(KEYS[1], 1, -5)
 local seq = call('HMGET', KEYS[1], 'name', 'seq', JOB_META.settings)
 if not seq[1] then return 'NOENT' end
@@ -30,6 +30,9 @@ local jobs = {}
 if seq[3] and seq[3] ~= '' then
   for i, status in ipairs({JOB_INDEX.scheduled, JOB_INDEX.completed, JOB_INDEX.failed, JOB_INDEX.cancelled, JOB_INDEX.waiting}) do
     jobs[i] = string.format('%d', call('ZCARD', P .. JOB_KEY.index .. status))
+  end
+  for _, cause in ipairs({'max_finished', 'max_finished_bytes', 'max_size', 'maxmemory'}) do
+    jobs[#jobs + 1] = call('HGET', KEYS[1], JOB_META.evicted .. cause) or '0'
   end
 end
 out[#out + 1] = table.concat(jobs, ',')

@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"net"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/redis/go-redis/v9"
@@ -25,8 +24,9 @@ func (s *Server) Fault(op string, err error) error {
 	}
 	msg := err.Error()
 	switch {
-	case strings.HasPrefix(msg, "OOM ") || strings.Contains(msg, "used memory > 'maxmemory'"):
-		return broker.ErrQuota.With("Redis at %s is full: raise its maxmemory, or free memory; receiving, purging, ending dialogs and deleting queues still work", redact(s.opt.URL))
+	case IsFull(err):
+		return broker.ErrQuota.With("Redis at %s is full, and evicting finished jobs cannot make room: raise its maxmemory, or remove what "+
+			"parley queue memory shows by receiving or purging messages and dead letters, or by ending workflows and dialogs", redact(s.opt.URL))
 	}
 	if e := s.remedied(op, msg); e != nil { // errors during connection setup arrive wrapped
 		return e

@@ -75,6 +75,7 @@ func Inspect(ctx context.Context, opt Options, ns record.Namespace) (Info, error
 	info.DeclaredKeysOnly = b.rejectsUndeclaredKeys(ctx)
 	if text, err := rdb.Info(ctx).Result(); err == nil { // otherwise these fields stay unknown
 		info.readInfo(parseInfo(text))
+		info.readFullestMaster(ctx, b)
 		for _, m := range mastersNeedingRewrite(ctx, b, false) {
 			info.NeedAOFRewrite = append(info.NeedAOFRewrite, m.client.Options().Addr)
 		}
@@ -134,6 +135,20 @@ func (s *Info) readInfo(m map[string]string) {
 	s.MaxMemory, s.UsedMemory = number(m["maxmemory"]), number(m["used_memory"])
 	s.AppendOnly = map[string]string{"1": "yes", "0": "no"}[m["aof_enabled"]]
 	s.LastWriteFailed = m["aof_last_write_status"] == "err" || m["rdb_last_bgsave_status"] == "err"
+}
+
+// readFullestMaster replaces the memory of an arbitrary master of a Cluster with that of the one nearest to its limit.
+func (s *Info) readFullestMaster(ctx context.Context, server *Server) {
+	if !server.cluster {
+		return
+	}
+	masters, _ := server.Memory(ctx) // the check of the nodes reports one that does not answer
+	fullest := 0.0
+	for _, m := range masters {
+		if share := float64(m.Used) / float64(m.Limit); m.Limit > 0 && share > fullest {
+			fullest, s.UsedMemory, s.MaxMemory = share, m.Used, m.Limit
+		}
+	}
 }
 
 func (s *Info) readConfig(ctx context.Context, rdb redis.Cmdable) {

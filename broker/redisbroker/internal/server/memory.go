@@ -35,3 +35,27 @@ func (s *Server) Memory(ctx context.Context) ([]broker.ServerMemory, error) {
 	slices.SortFunc(all, func(x, y broker.ServerMemory) int { return strings.Compare(x.Addr, y.Addr) })
 	return all, s.Fault("ask for the memory", err)
 }
+
+// IsFull reports whether Redis rejected a call at maxmemory. Such a call has changed nothing.
+func IsFull(err error) bool {
+	return err != nil && (strings.HasPrefix(err.Error(), "OOM ") || strings.Contains(err.Error(), "used memory > 'maxmemory'"))
+}
+
+// NodeMemory returns the memory of the node that has a prefix, without the buffers that Redis does not count towards maxmemory.
+// known is false if the node does not report it.
+func (s *Server) NodeMemory(ctx context.Context, prefix string) (memory broker.ServerMemory, known bool, err error) {
+	if s.noInfo.Load() {
+		return memory, false, nil
+	}
+	node, err := s.NodeOf(ctx, prefix+"meta")
+	if err != nil {
+		return memory, false, s.Fault("ask for the memory", err)
+	}
+	text, err := node.Info(ctx, "memory").Result()
+	if Infrastructure(err) {
+		return memory, false, s.Fault("ask for the memory", err)
+	}
+	m := parseInfo(text)
+	used := number(m["used_memory"])
+	return broker.ServerMemory{Used: used - max(0, number(m["mem_not_counted_for_evict"])), Limit: max(0, number(m["maxmemory"]))}, used >= 0, nil
+}

@@ -11,7 +11,7 @@ import (
 // command is the group "queue".
 func (g commands) command() *cobra.Command {
 	return cmdutil.Group("queue", "Inspect and manage queues",
-		g.list(), g.show(),
+		g.list(), g.show(), g.memory(),
 		g.enable(), g.disable(),
 		g.purge(), g.remove(),
 	)

@@ -31,7 +31,7 @@ READERS shows "idle" if a host has a plugin for the queue (or "fenced", or the s
 below the table say since when and why a queue is not active, and which queues have transfer dead letters.
 
 The JSON field health has the worst state of each, as the console shows it: off, blocked, disabled, no_host, lagging,
-failing or healthy.`,
+failing, low_memory or healthy.`,
 		Args: cmdutil.Exactly(),
 		RunE: g.Conn.Action(func(cmd *cobra.Command, c *cmdutil.Connection, _ []string) error {
 			queues, failed := c.Admin.Queues(cmd.Context())
@@ -79,6 +79,10 @@ func WriteNotes(cmd *cobra.Command, infos []broker.QueueInfo) error {
 			notes = append(notes, fmt.Sprintf("%s: %s; parley deadletter list '%s'", q.Name, english.Plural(n, "transfer dead letter"), path))
 		}
 	}
+	return printNotes(cmd, notes)
+}
+
+func printNotes(cmd *cobra.Command, notes []string) error {
 	format := "\n%s\n" // a blank line before the first note
 	for _, note := range notes {
 		if err := term.Printf(cmd.OutOrStdout(), format, note); err != nil {
@@ -230,9 +234,7 @@ func queueDetail(q *broker.QueueInfo, state *api.QueueState) []any {
 	if q.MaxStateSize > 0 {
 		pairs = append(pairs, "max state size", q.MaxStateSize)
 	}
-	if j := q.Jobs; j.On() {
-		pairs = append(pairs, "jobs", fmt.Sprintf("up to %d finished ones are kept for %v; a debounced one waits at most %v", j.MaxFinished, j.Retention, j.MaxWait))
-	}
+	pairs = append(pairs, jobPairs(q)...)
 	pairs = append(pairs, flowControlPairs(q)...)
 	if q.ValidateMessages {
 		pairs = append(pairs, "validate messages", "on")

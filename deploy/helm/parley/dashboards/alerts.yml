@@ -159,6 +159,12 @@ groups:
         annotations:
           summary: "Redis at {{ $labels.server_address }} uses {{ $value | humanizePercentage }} of its memory; when it is full, sends are refused"
           runbook: docs/operations/runbook.md#redis-is-full
+      - alert: ParleyJobsEvicted
+        expr: max by (service_namespace, messaging_destination_name) (increase(parley_queue_jobs_evicted_total{parley_reason="maxmemory"}[10m])) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: "Redis is nearly full, so queue {{ $labels.messaging_destination_name }} loses finished jobs before their retention"
+          runbook: docs/operations/runbook.md#redis-is-full
       # Other programs export this standard metric too. Only ours has the label parley_plugin.
       - alert: ParleyCircuitOpen
         expr: sum by (service_namespace, parley_plugin, server_address) (rate(http_client_request_duration_seconds_count{parley_plugin!="",error_type="circuit_open"}[10m])) > 0

@@ -3,7 +3,7 @@
 -- KEYS 1: meta of the queue.
 -- ARGV 1: now in ms, '' for the server's  2: the reader or lock token  3: the job's id, '' of a token  4: a name for the attempt, '' of a token
 --   5: the number of this call in the attempt, from 1  6: the step's name  7: the chunk  8: 1 if the attempt is about to commit
---   9: 1 if it has failed.
+--   9: 1 if it has failed  10: 1 to fail on a full Redis, so that the caller can make room first.
 -- RETURNS OK, LOST when the holder does not have the job, TRUNCATED when the chunk was dropped, or REUSED when another chunk had the number.
 local OUTPUT_BYTES = 4194304 -- MaxJobOutput in package broker
 clock(ARGV[1])
@@ -27,6 +27,7 @@ if out.writer == writer and out.phase == '' then return {'LOST'} end
 if out.writer ~= writer and out.capped ~= '' then return {'TRUNCATED'} end
 
 -- A full Redis rejects only a script's first write. It gets no chunks, but readers must learn that.
+if ARGV[10] == '1' and chunk ~= '' then store_fields(job, FIELD.output_state .. OUTPUT.count, out.count) end
 local is_redis_full = not try_store_field(job, FIELD.output_state .. OUTPUT.count, out.count)
 if is_redis_full then call('HDEL', KEYS[1], '_') end
 

@@ -21,10 +21,11 @@ local stored = tonumber(out.count)
 if is_attempt_decided(out, status == 'running') then close_attempt(out) end
 local function event_at(n) return out.added[n - stored] or read_field(job, FIELD.output_event .. int(n)) or '' end
 
-if seen > 0 and string.match(event_at(seen), '^%x+') ~= ARGV[6] then seen = 0 end
+local rest_of_next
+if seen > 0 and string.match(event_at(seen), '^%x+') ~= ARGV[6] then seen, rest_of_next = position_after_join(job, event_at, seen, ARGV[6]) end
 local reply, bytes = {job.uid, status, out.count, int(seen)}, 0
 for n = seen + 1, math.min(tonumber(out.count), seen + BUDGET_ENTRIES) do
-  reply[#reply + 1] = event_at(n)
+  reply[#reply + 1] = n == seen + 1 and rest_of_next or event_at(n)
   bytes = bytes + #reply[#reply]
   if bytes >= PAGE_TEXT then break end
 end

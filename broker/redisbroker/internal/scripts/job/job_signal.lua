@@ -13,6 +13,7 @@ local key, m = ARGV[3], {owner = '', ttl = '1', rest = ARGV[4], body = ARGV[5], 
 
 local function signal()
   if read_field(job, FIELD.last_signal) == key then -- also when that signal has ended the job
+    delete_fields(job, FIELD.last_signal) -- first, since a full Redis allows it
     store_fields(job, FIELD.last_signal, key) -- a WAIT behind a repeat waits only for its own writes
     return 'OK'
   end
@@ -20,6 +21,7 @@ local function signal()
   local exceeded, is_exempt = signal_limit(job, m)
   if exceeded then return exceeded end
   if not is_exempt and no_room(c, the_time, signal_size(m)) then return 'FULL' end
+  if is_exempt then call('HDEL', KEYS[1], '_') end -- a full Redis takes it too, or its waiting workflows could never end
   store_fields(job, FIELD.last_signal, key)
   if job.after then apply_signal(c, job, m) else deliver_signal(c, m) end -- the id does not name a follower yet
   return 'OK'

@@ -1,30 +1,32 @@
 -- link: lazy
 -- jobevict: the bounds on finished jobs. The list jobs:finished has "time number state size id" of each, oldest first, so that eviction reads no
 -- record. meta.jobbytes is the sum of the sizes, and meta.jobs has retention in ms, max_finished and max_wait in ms.
+-- Every finished job is deleted by evict, whatever the cause.
 -- lib: jobinput
-local FINISHED_BYTES = 268435456 -- MaxFinishedJobBytes in package broker
+local DEFAULT_BYTE_LIMIT = 268435456 -- MaxFinishedJobBytes in package broker
 local SLACK = 1000 -- ms that a job outlives its retention, so that many go at once
-local FOR_WAITERS = 2000 -- ms for which max_finished and max_size spare a job, so that those who wait for it can read its result
+local FOR_WAITERS = 2000 -- ms for which a job is spared, so that those who wait for it can read its result
 
 -- job_settings are all 0 on a queue that no longer has jobs, so its finished ones go at once.
 function job_settings(c)
-  local stated, bytes, input_bytes = unpack(call('HMGET', c.P .. 'meta', JOB_META.settings, JOB_META.finished_bytes, JOB_META.input_bytes))
+  local stated, bytes, input_bytes, max_bytes =
+    unpack(call('HMGET', c.P .. 'meta', JOB_META.settings, JOB_META.finished_bytes, JOB_META.input_bytes, JOB_META.byte_limit))
   local retention, max_finished, max_wait = string.match(stated or '', '^(%d+) (%d+) (%d+)$')
   return {
     retention = tonumber(retention or 0), max_finished = tonumber(max_finished or 0), max_wait = tonumber(max_wait or 0),
-    bytes = tonumber(bytes or 0), input_bytes = tonumber(input_bytes or 0),
+    bytes = tonumber(bytes or 0), input_bytes = tonumber(input_bytes or 0), max_bytes = tonumber(max_bytes or '') or DEFAULT_BYTE_LIMIT,
   }
 end
 
 -- Finished jobs get only the part of max_size that messages leave free.
-local function byte_limit(c)
-  if not find(c.gate or '', 'q', 1, true) then return FINISHED_BYTES end
-  return math.min(FINISHED_BYTES, c.maxsize - lazy.quota_used(c))
+local function byte_limit(c, settings)
+  if not find(c.gate or '', 'q', 1, true) then return settings.max_bytes end
+  return math.min(settings.max_bytes, c.maxsize - lazy.quota_used(c))
 end
 
 -- Large inputs get only the room that results leave. trim_inputs reports whether there may be more to drop.
 local function trim_inputs(c, settings, most)
-  return settings.input_bytes > 0 and lazy.drop_inputs(c, settings.input_bytes, byte_limit(c) - settings.bytes, most)
+  return settings.input_bytes > 0 and lazy.drop_inputs(c, settings.input_bytes, byte_limit(c, settings) - settings.bytes, most)
 end
 
 local function delete_jobs(c, jobs)
@@ -47,22 +49,33 @@ local function delete_jobs(c, jobs)
   hdel(c.P .. JOB_KEY.ids, unused, #unused)
 end
 
--- evict deletes, among the oldest most of count finished jobs, those that exceed a bound or ended by the time expired. It returns when to look
--- again, or 0 when none is left.
-local function evict(c, settings, count, most, expired)
-  local limit, jobs, again = byte_limit(c), {}, the_time
+-- exceeded_bound names the setting for which the oldest job has to go, if any.
+local function exceeded_bound(settings, count, limit)
+  if count > settings.max_finished then return 'max_finished' end
+  if settings.bytes > settings.max_bytes then return 'max_finished_bytes' end
+  return settings.bytes > limit and 'max_size'
+end
+
+-- evict deletes, among the oldest most of count finished jobs, those that exceed a bound, ended by the time expired, or ended by the time
+-- yield_until, which is set while Redis needs their memory. It returns when to look again, or 0 when none is left.
+local function evict(c, settings, count, most, expired, yield_until)
+  local limit, jobs, again, early = byte_limit(c, settings), {}, the_time, {}
   for _, entry in ipairs(call('LRANGE', c.P .. JOB_KEY.finished, '0', int(most - 1))) do
     local time, number, state, size, id = string.match(entry, '^(%d+) (%d+) (%a+) (%d+) (.*)$')
-    local fits = count <= settings.max_finished and settings.bytes <= limit
-    local kept_until = tonumber(time) + (fits and settings.retention + SLACK or FOR_WAITERS)
-    if tonumber(time) > expired and (fits or kept_until > the_time and settings.bytes <= FINISHED_BYTES) then
+    time = tonumber(time)
+    local cause = exceeded_bound(settings, count, limit) or time <= (yield_until or 0) and 'maxmemory'
+    local kept_until = time + (cause and FOR_WAITERS or settings.retention + SLACK)
+    local is_spared = kept_until > the_time and settings.bytes <= math.max(settings.max_bytes, DEFAULT_BYTE_LIMIT)
+    if time > expired and (not cause or is_spared) then
       again = kept_until
       break
     end
+    if cause and time + settings.retention > the_time then early[cause] = (early[cause] or 0) + 1 end
     jobs[#jobs + 1] = {number = number, key = record_key(c.P, number), state = state, id = id, size = tonumber(size)}
     count, settings.bytes = count - 1, settings.bytes - tonumber(size)
   end
   if #jobs > 0 then delete_jobs(c, jobs) end
+  for cause, n in pairs(early) do call('HINCRBY', c.P .. 'meta', JOB_META.evicted .. cause, int(n)) end
   return count > 0 and again or 0
 end
 
@@ -74,7 +87,7 @@ function keep_finished(c, entries, bytes)
   if count == 0 then return end
   settings.bytes = settings.bytes + bytes
   local again = the_time + settings.retention + SLACK
-  if count > settings.max_finished or settings.bytes > byte_limit(c) then
+  if count > settings.max_finished or settings.bytes > byte_limit(c, settings) then
     again = evict(c, settings, count, math.min(#entries + 16, BUDGET_ENTRIES), 0)
   end
   call('HSET', c.P .. 'meta', JOB_META.finished_bytes, int(settings.bytes))
@@ -88,9 +101,22 @@ function evict_finished(c, now)
   local oldest = tonumber(string.match(call('LINDEX', key, '0') or '', '^%d+') or now)
   local count, expired = call('LLEN', key), now - settings.retention
   local again = count > 0 and oldest + settings.retention + SLACK or 0
-  if oldest <= expired or count > settings.max_finished or settings.bytes > byte_limit(c) then
+  if oldest <= expired or count > settings.max_finished or settings.bytes > byte_limit(c, settings) then
     again = evict(c, settings, count, BUDGET_ENTRIES, expired)
     call('HSET', c.P .. 'meta', JOB_META.finished_bytes, int(settings.bytes))
   end
   return trim_inputs(c, settings, BUDGET_ENTRIES) and now or again
+end
+
+-- ms_until_evictable is 0 once the waiters of a job that ended at that time have had their chance.
+function ms_until_evictable(time) return math.max(0, time + FOR_WAITERS - the_time) end
+
+-- yield_finished frees memory by evicting the jobs that ended by that time.
+function yield_finished(c, time)
+  local settings = job_settings(c)
+  local count = call('LLEN', c.P .. JOB_KEY.finished)
+  if count == 0 then return end
+  evict(c, settings, count, BUDGET_ENTRIES, 0, time)
+  call('HSET', c.P .. 'meta', JOB_META.finished_bytes, int(settings.bytes))
+  if trim_inputs(c, settings, BUDGET_ENTRIES) then setdue(c, the_time) end
 end

@@ -143,6 +143,13 @@ function family_refusal(t, q, now, m)
   if full then return 'ForwardDestinationQuotaExceeded', 'the queue ' .. full end
 end
 
+-- helps_job_end reports whether m is an outcome, a cancel or an awaited signal. A full Redis must take those, or its workflows could never end.
+function helps_job_end(c, m)
+  if not is_family(m) then return is_signal(m) and signal_quota_needed(c, m) == 0 end
+  local what = parse(m.rest)
+  return what ~= 'start' and what ~= 'wait'
+end
+
 -- family_undelivered takes the place of a transfer dead letter. The parent hears of the first rejected request, and repeats from there.
 function family_undelivered(c, m, reason, text)
   local what, _, parent, child = parse(m.rest)

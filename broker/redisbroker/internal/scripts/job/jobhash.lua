@@ -16,6 +16,10 @@ function read_field(record, name) return call('HGET', record.key, name) end
 -- read_fields returns a list with the value of each name.
 function read_fields(record, ...) return call('HMGET', record.key, ...) end
 
+-- read_many_fields and delete_many_fields take a list of any length.
+function read_many_fields(record, names) return hmget(record.key, names, #names) end
+function delete_many_fields(record, names) hdel(record.key, names, #names) end
+
 -- store_fields takes names and values in turn.
 function store_fields(record, ...) call('HSET', record.key, ...) end
 

@@ -4,7 +4,7 @@
 -- else to its latest. A job's state is scheduled, active (queued, running or retrying, as its lock says), waiting (job/workflow.lua), dead
 -- (failed, with a dead letter) or final: completed, cancelled or failed. docs/internals/redis.md lists the fields.
 -- Scripts that only read jobs lack the parts for workflows, so those are called through lazy.
--- lib: jobhash flow jobevict jobinput
+-- lib: jobhash flow jobevict jobinput outputjoin
 local INDEX = {
   scheduled = JOB_INDEX.scheduled, active = JOB_INDEX.active, waiting = JOB_INDEX.waiting, dead = JOB_INDEX.failed,
   failed = JOB_INDEX.failed, completed = JOB_INDEX.completed, cancelled = JOB_INDEX.cancelled,
@@ -225,6 +225,7 @@ function flush_jobs(c)
   call_chunked('ZREM', c.P .. JOB_KEY.index .. JOB_INDEX.started, cache.completed, 1, #cache.completed)
   index_jobs(c, JOB_INDEX.completed, cache.completed)
   for i, job in ipairs(cache.ended) do
+    if job.output then plan_join(c, job) end
     local entry, size = finished_entry(job, the_time_text)
     entries[i], bytes = entry, bytes + size
     if c.hasstate and not job.after then call('DEL', c.P .. 'st:s:' .. job.id) end

@@ -25,7 +25,7 @@ function lacks_session(t, owner)
 end
 
 -- is_family reports whether a message is between a workflow and its child (job/jobfamily.lua).
-local function is_family(m) return find(m.rest, '|' .. PROPERTY.family .. '=', 1, true) or find(m.rest, '&' .. PROPERTY.family .. '=', 1, true) end
+function is_family(m) return find(m.rest, '|' .. PROPERTY.family .. '=', 1, true) or find(m.rest, '&' .. PROPERTY.family .. '=', 1, true) end
 
 -- is_signal reports whether a message is a signal or a cancel for a job (job/jobsignal.lua).
 function is_signal(m)

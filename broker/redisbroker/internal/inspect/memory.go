@@ -1,0 +1,70 @@
+package inspect
+
+import (
+	"cmp"
+	"context"
+	"strings"
+
+	"github.com/redis/go-redis/v9"
+
+	"parley/broker"
+	"parley/broker/redisbroker/internal/conn"
+	"parley/broker/redisbroker/internal/layout"
+	"parley/broker/redisbroker/internal/record"
+)
+
+// evictionCauses are those of job/jobevict.lua, in the order of the script measure.
+var evictionCauses = []string{"max_finished", "max_finished_bytes", "max_size", "maxmemory"}
+
+func evictionsByCause(counts []string) map[string]int64 {
+	byCause := map[string]int64{}
+	for i, cause := range evictionCauses {
+		byCause[cause] = record.Int(counts[i])
+	}
+	return byCause
+}
+
+func (qs *Queues) finishedJobs(ctx context.Context, queue string) (broker.FinishedJobs, error) {
+	prefix, fields := qs.conn.Keys().Prefix(queue), []string{layout.MetaFinishedBytes}
+	for _, cause := range evictionCauses {
+		fields = append(fields, layout.MetaEvicted+cause)
+	}
+	var meta *redis.SliceCmd
+	var count *redis.IntCmd
+	var first *redis.StringSliceCmd
+	_, err := qs.conn.Redis().Pipelined(ctx, func(pipe redis.Pipeliner) error {
+		meta = pipe.HMGet(ctx, prefix+"meta", fields...)
+		count, first = pipe.LLen(ctx, prefix+layout.KeyFinished), pipe.LRange(ctx, prefix+layout.KeyFinished, 0, 0)
+		return nil
+	})
+	if err != nil {
+		return broker.FinishedJobs{}, qs.conn.Fault("look at queue "+queue, err)
+	}
+	values := conn.ToStrings(meta.Val())
+	finished := broker.FinishedJobs{Count: count.Val(), Bytes: record.Int(values[0]), EvictedEarly: evictionsByCause(values[1:])}
+	for _, entry := range first.Val() {
+		ended, _, _ := strings.Cut(entry, " ")
+		finished.Oldest = record.Time(ended)
+	}
+	return finished, nil
+}
+
+// Memory estimates the memory of every queue. One that cannot be read is omitted and reported in the error.
+func (qs *Queues) Memory(ctx context.Context) (all []broker.QueueMemory, failed error) {
+	names, err := qs.dir.QueueNames(ctx)
+	if err != nil {
+		return nil, err
+	}
+	answers := qs.askEach(ctx, names, "usage", qs.conn.Now(), record.JobRecordBytes)
+	for _, name := range names {
+		prefix := qs.conn.Keys().Prefix(name)
+		failed = cmp.Or(failed, qs.conn.Fault("estimate the memory of queue "+name, answers[prefix].Err))
+		if bytes := conn.ToStrings(answers[prefix].Value); len(bytes) == 5 {
+			all = append(all, broker.QueueMemory{
+				Queue: name, Server: qs.conn.HomeOf(ctx, prefix), Backlog: record.Int(bytes[0]), Workflows: record.Int(bytes[1]),
+				History: record.Int(bytes[2]), DeadLetters: record.Int(bytes[3]), Logs: record.Int(bytes[4]),
+			})
+		}
+	}
+	return all, failed
+}

@@ -1,0 +1,29 @@
+package redisbroker
+
+import (
+	"context"
+
+	"parley/broker"
+	"parley/broker/redisbroker/internal/activitylog"
+)
+
+// ServerMemory returns the memory of the server, or of each master of a Cluster. One that does not report it is omitted.
+func (b *Broker) ServerMemory(ctx context.Context) ([]broker.ServerMemory, error) {
+	return b.conn.Memory(ctx)
+}
+
+// ServerOf returns the address of the master that has a queue, or "" outside a Cluster.
+func (b *Broker) ServerOf(ctx context.Context, queue string) string {
+	return b.conn.HomeOf(ctx, b.conn.Keys().Prefix(queue))
+}
+
+// QueueMemory estimates the memory of every queue. Its cost grows with queues, not with messages. Unreadable ones are omitted and reported
+// in the error.
+func (b *Broker) QueueMemory(ctx context.Context) ([]broker.QueueMemory, error) {
+	return b.queues.Memory(ctx)
+}
+
+// ActivitySizes returns the bytes that each of the named activity logs takes.
+func (b *Broker) ActivitySizes(ctx context.Context, names []string) (map[string]int64, error) {
+	return activitylog.New(b.conn).Sizes(ctx, names)
+}

@@ -1,0 +1,102 @@
+package queuecmd
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"parley/api"
+	"parley/broker"
+	"parley/cmd/internal/cli/cmdutil"
+	"parley/cmd/internal/cli/term"
+	"parley/internal/english"
+)
+
+func (g commands) memory() *cobra.Command {
+	return &cobra.Command{
+		Use:   "memory",
+		Short: "Show what fills Redis, for each queue",
+		Long: `Show what fills Redis, for each queue, largest first. The figures are estimates from counters and samples, so the
+command is cheap however long the queues are.
+
+BACKLOG is the messages and jobs that wait or run, WORKFLOWS the waiting workflows, HISTORY the finished jobs and archived
+conversations, and DEAD the dead letters. LOGS and MODULES include those of the queue's plugins; plugins that no live
+host runs are in the row "(no host)". Finished jobs are evicted when Redis needs the room; nothing else is.`,
+		Args: cmdutil.Exactly(),
+		RunE: g.Conn.Action(func(cmd *cobra.Command, c *cmdutil.Connection, _ []string) error {
+			usage, failed := c.Admin.MemoryUsage(cmd.Context())
+			if failed != nil && len(usage.Queues) == 0 {
+				return failed
+			}
+			if g.Settings.JSON() {
+				return cmp.Or(term.WriteJSON(cmd.OutOrStdout(), usage), failed)
+			}
+			return cmp.Or(g.printMemory(cmd, &usage), failed)
+		}),
+	}
+}
+
+func (g commands) printMemory(cmd *cobra.Command, usage *api.MemoryUsage) error {
+	head := []string{"NAME", "TOTAL", "BACKLOG", "WORKFLOWS", "HISTORY", "DEAD", "LOGS", "MODULES"}
+	isCluster := len(usage.Servers) > 1
+	if isCluster {
+		head = append(head, "SERVER")
+	}
+	p := g.Out.Rows(cmd, head...)
+	for _, q := range usage.Queues {
+		cells := []any{cmp.Or(q.Queue, "(no host)")}
+		for _, bytes := range []int64{q.TotalBytes, q.BacklogBytes, q.WorkflowBytes, q.HistoryBytes, q.DeadLetterBytes, q.LogBytes, q.ModuleBytes} {
+			cells = append(cells, sizeCell(bytes))
+		}
+		if isCluster {
+			cells = append(cells, q.Address)
+		}
+		p.Row(q, cells...)
+	}
+	if err := p.End("no queues"); err != nil || len(usage.Servers) == 0 {
+		return err
+	}
+	notes := []string{english.Bytes(usage.OtherBytes) + " more is Redis itself, its scripts and connections, other namespaces and other programs"}
+	for _, s := range usage.Servers {
+		limit := ", and has no maxmemory"
+		if s.LimitBytes > 0 {
+			limit = " of " + english.Bytes(s.LimitBytes)
+		}
+		notes = append(notes, strings.TrimSuffix(s.Address+" uses "+english.Bytes(s.UsedBytes)+limit+". "+s.Warning, ". "))
+	}
+	return printNotes(cmd, notes)
+}
+
+func sizeCell(bytes int64) string {
+	if bytes == 0 {
+		return "0"
+	}
+	return english.Bytes(bytes)
+}
+
+// jobPairs are the bounds on a job queue's history, and what it has in fact.
+func jobPairs(q *broker.QueueInfo) []any {
+	settings, finished := q.Jobs, q.FinishedJobs
+	if !settings.On() {
+		return nil
+	}
+	kept := "none"
+	if finished.Count > 0 {
+		kept = fmt.Sprintf("%d in %s; the oldest ended %s ago", finished.Count, english.Bytes(finished.Bytes), RoundDuration(q.At.Sub(finished.Oldest)))
+	}
+	var causes []string
+	for _, cause := range slices.Sorted(maps.Keys(finished.EvictedEarly)) {
+		if n := finished.EvictedEarly[cause]; n > 0 {
+			causes = append(causes, fmt.Sprintf("%d by %s", n, cause))
+		}
+	}
+	return []any{
+		"jobs", fmt.Sprintf("finished ones stay at most %v, within %d jobs, %s and Redis's free memory; a debounced one waits at most %v",
+			settings.Retention, settings.MaxFinished, english.Bytes(int64(settings.FinishedByteLimit())), settings.MaxWait),
+		"finished jobs", kept, "evicted early", cmp.Or(strings.Join(causes, ", "), "none"),
+	}
+}

@@ -1,6 +1,7 @@
 package admin
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"strings"
@@ -8,6 +9,7 @@ import (
 	"parley/api"
 	"parley/broker"
 	"parley/host/postgres"
+	"parley/internal/english"
 )
 
 // Databases returns the databases that hosts have reported in the last five minutes, by name.
@@ -44,7 +46,54 @@ func (a *Admin) LiftFence(ctx context.Context, database string) (api.FenceLifted
 
 // DiagnoseDatabase checks the version and schema of a database, and the privileges of the role that hosts connect as. It changes nothing.
 func DiagnoseDatabase(ctx context.Context, opt postgres.Options) []api.Finding {
-	d, check := postgres.Diagnose(ctx, opt.URL, opt.Namespace), "database "+opt.Name
+	return databaseFindings("database "+opt.Name, new(postgres.Diagnose(ctx, opt.URL, opt.Namespace)))
+}
+
+// DiagnoseDatabases is DiagnoseDatabase for the databases of a config file. It also compares the connections that so many hosts with
+// that file may open with the limits of PostgreSQL.
+func DiagnoseDatabases(ctx context.Context, databases []postgres.Options, hosts int) (findings []api.Finding) {
+	found := make([]postgres.Diagnosis, len(databases))
+	perHost := map[string]int{} // by server
+	for i, opt := range databases {
+		found[i] = postgres.Diagnose(ctx, opt.URL, opt.Namespace)
+		perHost[found[i].Server] += cmp.Or(opt.MaxConnections, postgres.DefaultMaxConnections)
+	}
+	for i, opt := range databases {
+		d, check := &found[i], "database "+opt.Name
+		if findings = append(findings, databaseFindings(check, d)...); d.Problem == nil {
+			own := cmp.Or(opt.MaxConnections, postgres.DefaultMaxConnections)
+			findings = append(findings, connectionsFinding(check, d, max(hosts, 1), perHost[d.Server], own))
+		}
+	}
+	return findings
+}
+
+// crowdedShare is the part of PostgreSQL's connections above which doctor warns.
+const crowdedShare = 0.8
+
+// connectionsFinding takes the connections of one host: to the whole server, and to this database.
+func connectionsFinding(check string, d *postgres.Diagnosis, hosts, toServer, toDatabase int) api.Finding {
+	f := api.Finding{Check: check + " connections", Level: api.LevelOK}
+	demand := func(each int) string {
+		return fmt.Sprintf("up to %d (%s with %d)", hosts*each, english.Plural(hosts, "host"), each)
+	}
+	const lower = "lower max_connections under databases in the config file, or "
+	switch {
+	case d.Pooled:
+		f.Value = demand(toServer) + ", to a pooler"
+	case d.OwnLimit >= 0 && hosts*toDatabase > d.OwnLimit:
+		f.Level, f.Value = api.LevelWarning, fmt.Sprintf("%s; the role or database allows %d", demand(toDatabase), d.OwnLimit)
+		f.Advice = "attempts will be postponed: " + lower + "raise the CONNECTION LIMIT"
+	default:
+		f.Value = fmt.Sprintf("%s of %d; other programs have %d", demand(toServer), d.ConnectionLimit, d.OtherConnections)
+		if float64(hosts*toServer+d.OtherConnections) > crowdedShare*float64(d.ConnectionLimit) {
+			f.Level, f.Advice = api.LevelWarning, "busy hosts can lock other programs out: "+lower+"raise PostgreSQL's max_connections, or use PgBouncer"
+		}
+	}
+	return f
+}
+
+func databaseFindings(check string, d *postgres.Diagnosis) []api.Finding {
 	if d.Problem != nil {
 		return []api.Finding{{Check: check, Level: api.LevelError, Value: "unusable", Advice: d.Problem.Error()}}
 	}

@@ -7,6 +7,7 @@ import (
 )
 
 // Database runs every attempt of a plugin inside a database transaction. Package postgres implements it.
+// It may also have the method WaitingForConnection() bool, which is true while one of the plugin's attempts waits for a connection.
 type Database interface {
 	// Begin starts the transaction and claims the messages of inv.Unit for reader. If the handler must not run, because the messages
 	// were handled before or the database is unavailable, it returns no transaction and the attempt's result.
@@ -39,6 +40,7 @@ func (a *attempts) runInTransaction(ctx context.Context, p *plugin, inv *Invocat
 		_ = a.m.pinned.Hold(ctx, journal.Digest)
 		a.m.preloadPinned(ctx, p, journal.Digest)
 	}
+	inv.Draining = a.retired
 	tx, skipped := a.m.database.Begin(ctx, inv, a.currentName())
 	if tx == nil {
 		*res = skipped

@@ -43,6 +43,9 @@ type Invocation struct {
 	Output    func([]byte)    // gets what AppendOutput accepts, one call at a time, and must not keep it; nil: it is dropped
 	Recorder  Recorder        // gets the handler's log lines; nil: only the host's log does
 	Workflow  *workflow.Call  // lets the handler of a job run as a workflow; nil: it cannot
+
+	// Draining is closed when the reader stops receiving. A Database then releases a unit that still waits for a connection. It may be nil.
+	Draining <-chan struct{}
 }
 
 // Key returns the idempotency key for an action of message i of the unit. See broker.IdempotencyKey.

@@ -18,6 +18,7 @@ type Database struct {
 	URL            Secret    `yaml:"url"`
 	Outbox         Switch    `yaml:"outbox"`
 	OutboxQueues   []string  `yaml:"outbox_queues"` // nil: all
+	MaxConnections *int      `yaml:"max_connections"`
 	Horizon        *Duration `yaml:"horizon"`
 	InboxRetention *Duration `yaml:"inbox_retention"`
 }
@@ -61,6 +62,8 @@ func checkDatabaseName(name string) error {
 	return nil
 }
 
+const fewestConnections, mostConnections = 4, 10_000
+
 func (c *checker) databases() {
 	seen := map[string]bool{}
 	for i, d := range c.f.Databases {
@@ -80,6 +83,10 @@ func (c *checker) databases() {
 				c.bad("outbox_queues has an empty name", "databases", i, "outbox_queues", j)
 			}
 			c.refuse(checkNamed(guest.ToQueue, pattern), "databases", i, "outbox_queues", j)
+		}
+		if n := d.MaxConnections; n != nil && (*n < fewestConnections || *n > mostConnections) {
+			c.bad(fmt.Sprintf("max_connections must be %d to %d: a host needs three for itself, and one for each concurrent attempt", fewestConnections, mostConnections),
+				"databases", i, "max_connections")
 		}
 		if shortest := c.f.shortestHorizon(); c.f.Horizon(i) < shortest {
 			c.bad(fmt.Sprintf("horizon must be at least %v, twice host.lease", Duration(shortest)), "databases", i, "horizon")

@@ -16,6 +16,8 @@ func TestDatabaseMistakesNameTheRemedy(t *testing.T) {
 		shop + `}, {name: shop, url: "env:DB"}]`:              "defined twice",
 		shop + `, outbox_queues: [a]}]`:                       "without outbox: on",
 		shop + `, outbox: on, outbox_queues: []}]`:            "remove the key to allow all",
+		shop + `, max_connections: 3}]`:                       "three for itself",
+		shop + `, max_connections: 0}]`:                       "must be 4 to",
 		shop + `, horizon: 1s}]`:                              "twice host.lease",
 		shop + `, inbox_retention: 1m}]`:                      "at least 2m",
 		shop + `}]` + plugin + `"database:shops"]}]`:          `did you mean "shop"`,

@@ -270,6 +270,7 @@ databases:
     url: env:SHOP_DB               # Required. Where its postgres:// URL is: env:VARIABLE or file:PATH. Reloaded on SIGHUP.
     outbox: on                     # Send the rows that applications insert into parley.outbox. Default: off.
     outbox_queues: [hooks, "mail*"]  # The queues and topics that those rows may go to; * ends a prefix. Default: all.
+    max_connections: 20            # Of one host, 4 to 10000. Its plugins share all but three. Default: 20.
     horizon: 1m                    # How many of its last writes Redis may lose; at least twice host.lease. Default: the longer of 1m and twice host.lease.
     inbox_retention: 7d            # How long a handled message is recognized; at least twice the horizon. Default: 7d.
 

@@ -24,7 +24,7 @@ func DatabaseOptions(f *config.File, i int, namespace string, getenv func(string
 	redactor.Add(password)
 	return postgres.Options{
 		Name: d.Name, URL: url, Namespace: namespace, Outbox: bool(d.Outbox), OutboxQueues: d.OutboxQueues,
-		Horizon: f.Horizon(i), InboxRetention: time.Duration(orZero(d.InboxRetention)),
+		MaxConnections: orZero(d.MaxConnections), Horizon: f.Horizon(i), InboxRetention: time.Duration(orZero(d.InboxRetention)),
 	}, nil
 }
 

@@ -69,6 +69,10 @@ type session struct {
 	resetSQL string // undoes what a handler did to the session
 	prepared map[string]*prepared
 	reused   []*prepared // by the running attempt
+
+	// tenant identifies the inbox whose statements are prepared; 0 on a new connection.
+	tenant     uint64
+	handedOver bool // the attempt before the running one had another tenant
 }
 
 const sessionKey = "parley"
@@ -76,15 +80,13 @@ const sessionKey = "parley"
 func sessionOf(conn *pgx.Conn) *session { return conn.PgConn().CustomData()[sessionKey].(*session) }
 
 // newPool returns a pool that connects on demand and checks the schema on each new connection.
-func (d *Database) newPool(size int, adjust func(*pgx.ConnConfig)) (*pgxpool.Pool, error) {
+func (d *Database) newPool(size int) (*pgxpool.Pool, error) {
 	config, err := parseURL(d.opt.URL)
 	if err != nil {
 		return nil, fmt.Errorf("database %s: %w", d.opt.Name, err)
 	}
-	config.MaxConns, config.MinConns, config.MaxConnIdleTime = int32(size), 0, 5*time.Minute
-	if adjust != nil {
-		adjust(config.ConnConfig)
-	}
+	config.MaxConns, config.MinConns, config.MaxConnIdleTime = int32(size), 0, d.opt.idleTime
+	config.HealthCheckPeriod = d.opt.idleTime / 4
 	config.AfterConnect = func(ctx context.Context, conn *pgx.Conn) error {
 		installed, err := describe(ctx, conn)
 		if err == nil {

@@ -5,6 +5,7 @@ import (
 	"context"
 	"log/slog"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/jackc/pgx/v5/pgxpool"
@@ -17,6 +18,7 @@ import (
 const (
 	DefaultHorizon        = time.Minute
 	DefaultInboxRetention = 7 * 24 * time.Hour
+	DefaultMaxConnections = 20
 )
 
 // Broker is what the protocol needs of the broker. *redisbroker.Broker implements it.
@@ -39,6 +41,10 @@ type Options struct {
 	Outbox       bool     // relay parley.outbox
 	OutboxQueues []string // the queues and topics that it may send to, each a name or a prefix with *; empty allows all
 
+	// MaxConnections bounds the connections of the Database and all its inboxes. Three of them are set aside for Run.
+	MaxConnections int
+	idleTime       time.Duration // after which an unused connection closes
+
 	// Horizon is how long a receipt is kept after Redis has applied it, and so how many of its last writes Redis may lose.
 	// It must be at least twice the hosts' lease.
 	Horizon time.Duration
@@ -57,20 +63,29 @@ type Database struct {
 	owner     ownership
 	unapplied sync.Map // by queue, the receiptName of the last outbox rows if it is not applied
 
-	mu         sync.Mutex
-	inboxPools []*pgxpool.Pool
+	attemptPool *pgxpool.Pool // for the inboxes
+	shares      shares        // of attemptPool
+	tenants     atomic.Uint64 // the last session.tenant
 }
 
-// maintenanceConnections are shared by the tasks of Run, each of which needs one for a short step at a time.
+// maintenanceConnections are shared by the tasks of Run, each of which needs one for a short step at a time. Attempts never get them.
 const maintenanceConnections = 3
 
 // Open returns a Database without connecting to it, so that a host can start during an outage.
 func Open(b Broker, opt Options) (*Database, error) {
 	opt.Horizon, opt.InboxRetention = cmp.Or(opt.Horizon, DefaultHorizon), cmp.Or(opt.InboxRetention, DefaultInboxRetention)
 	opt.Log = cmp.Or(opt.Log, slog.New(slog.DiscardHandler)).With("database", opt.Name)
-	d := &Database{opt: opt, broker: b, hurry: make(chan struct{}, 1)}
+	opt.MaxConnections, opt.idleTime = cmp.Or(opt.MaxConnections, DefaultMaxConnections), cmp.Or(opt.idleTime, time.Minute)
+	if opt.MaxConnections <= maintenanceConnections {
+		return nil, broker.ErrInvalid.With("database %s: MaxConnections is %d, and must be at least %d", opt.Name, opt.MaxConnections, maintenanceConnections+1)
+	}
+	d := &Database{opt: opt, broker: b, hurry: make(chan struct{}, 1), shares: shares{size: opt.MaxConnections - maintenanceConnections}}
 	var err error
-	if d.pool, err = d.newPool(maintenanceConnections, nil); err != nil {
+	if d.pool, err = d.newPool(maintenanceConnections); err != nil {
+		return nil, err
+	}
+	if d.attemptPool, err = d.newPool(d.shares.size); err != nil {
+		d.pool.Close()
 		return nil, err
 	}
 	return d, nil
@@ -96,11 +111,8 @@ func (d *Database) Run(ctx context.Context) {
 
 // Close closes all connections, including those of the inboxes. Run and all attempts must have ended.
 func (d *Database) Close() {
-	d.mu.Lock()
-	defer d.mu.Unlock()
-	for _, pool := range append(d.inboxPools, d.pool) {
-		pool.Close()
-	}
+	d.attemptPool.Close()
+	d.pool.Close()
 }
 
 // fillReceipt sets the effects and the deadline of r. It leaves both unset if no effect needs storing. unit may be nil.

@@ -33,7 +33,7 @@ func TestNewWorkArrivesAfterAStandbyIsPromoted(t *testing.T) {
 	standby.Promote(t)
 	address.LeadTo(standby)
 	r.db.pool.Reset()
-	r.inbox.pool.Reset()
+	r.db.attemptPool.Reset()
 	r.pg.OwnerURL = standby.URL("postgres", r.pg.Name)
 	work("new")
 	r.sweep()

@@ -13,6 +13,7 @@ import (
 const (
 	stateNoConnection        = "08006" // stands for every error that did not come from the server
 	stateReadOnly            = "25006"
+	stateUnknownStatement    = "26000"
 	stateInFailedTransaction = "25P02" // of every statement after a failed one
 )
 

@@ -7,15 +7,15 @@ import (
 	"encoding/binary"
 	"encoding/json"
 	"fmt"
-	"io"
 	"math/rand/v2"
 	"slices"
 	"strconv"
 	"strings"
+	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/jackc/pgx/v5"
-	"github.com/jackc/pgx/v5/pgproto3"
 	"github.com/jackc/pgx/v5/pgxpool"
 
 	"parley/broker"
@@ -24,46 +24,72 @@ import (
 
 // InboxOptions describes the plugin that an Inbox serves.
 type InboxOptions struct {
-	Connections int           // one per concurrent attempt; default host.DefaultMaxReaders
+	Connections int           // the most that it takes of Options.MaxConnections, one per concurrent attempt; default host.DefaultMaxReaders
 	TimeLimit   time.Duration // of an attempt; default 30 s
 	Native      bool          // the handler is Go code, so a row of a result may exceed host.MaxSQLResult
 }
 
 // Inbox runs the attempts of one plugin in transactions that claim their messages. It implements host.Database.
-// Each plugin has its own pool, so that a slow one cannot take the connections of the others.
+// The inboxes of a Database share its connections fairly.
 type Inbox struct {
 	db        *Database
-	pool      *pgxpool.Pool
+	share     *share
 	timeLimit time.Duration
+	maxRow    int            // in bytes; 0 for no limit
+	tenant    atomic.Uint64  // see session.tenant
+	open      sync.WaitGroup // transactions
 }
 
 // Inbox returns a new Inbox. Closing d closes it.
 func (d *Database) Inbox(opt InboxOptions) (*Inbox, error) {
-	pool, err := d.newPool(cmp.Or(max(opt.Connections, 0), host.DefaultMaxReaders), func(config *pgx.ConnConfig) {
-		if opt.Native {
-			return
-		}
-		config.BuildFrontend = func(r io.Reader, w io.Writer) *pgproto3.Frontend {
-			frontend := pgproto3.NewFrontend(r, w)
-			frontend.SetMaxBodyLen(host.MaxSQLResult)
-			return frontend
-		}
-	})
-	if err != nil {
-		return nil, err
+	in := &Inbox{db: d, share: d.shares.open(cmp.Or(max(opt.Connections, 0), host.DefaultMaxReaders)), timeLimit: cmp.Or(opt.TimeLimit, 30*time.Second)}
+	if !opt.Native {
+		in.maxRow = host.MaxSQLResult
 	}
-	d.mu.Lock()
-	defer d.mu.Unlock()
-	d.inboxPools = append(d.inboxPools, pool)
-	return &Inbox{db: d, pool: pool, timeLimit: cmp.Or(opt.TimeLimit, 30*time.Second)}, nil
+	in.forgetStatements()
+	return in, nil
 }
 
-// Close closes the connections of an Inbox that is no longer needed. It waits for open transactions.
+// Close leaves the share of an Inbox that is no longer needed to the others. It waits for open transactions.
 func (in *Inbox) Close() {
-	in.pool.Close()
-	in.db.mu.Lock()
-	defer in.db.mu.Unlock()
-	in.db.inboxPools = slices.DeleteFunc(in.db.inboxPools, func(p *pgxpool.Pool) bool { return p == in.pool })
+	in.open.Wait()
+	if isLast := in.db.shares.close(in.share); isLast {
+		in.db.attemptPool.Reset()
+	}
+}
+
+// WaitingForConnection reports whether an attempt is waiting because the connections that it may use are taken.
+func (in *Inbox) WaitingForConnection() bool { return in.db.shares.isWaiting(in.share) }
+
+// forgetStatements has each connection drop the statements that it has prepared for this plugin, before its next attempt.
+func (in *Inbox) forgetStatements() { in.tenant.Store(in.db.tenants.Add(1)) }
+
+// connect waits its turn without a time limit, since the wait is not the message's fault. If it returns no connection, it returns the
+// attempt's result.
+func (in *Inbox) connect(ctx context.Context, inv *host.Invocation) (*pgxpool.Conn, host.Result) {
+	if !in.db.shares.take(ctx, in.share, inv.Draining) {
+		return nil, host.Result{Settlement: broker.Settlement{Verdict: broker.VerdictRelease, Refund: true}}
+	}
+	connecting, cancel := context.WithTimeout(ctx, claimTimeout)
+	defer cancel()
+	var pooled *pgxpool.Conn
+	err := in.db.requireOwner(connecting)
+	if err == nil {
+		pooled, err = in.db.attemptPool.Acquire(connecting)
+	}
+	if err != nil {
+		in.db.shares.give(in.share)
+		return nil, in.unavailable(ctx, err)
+	}
+	in.open.Add(1)
+	pooled.Conn().PgConn().Frontend().SetMaxBodyLen(in.maxRow)
+	return pooled, host.Result{}
+}
+
+// disconnected ends the turn that connect began.
+func (in *Inbox) disconnected() {
+	in.db.shares.give(in.share)
+	in.open.Done()
 }
 
 // lockTimeout is below the time limit, so that waiting for a lock postpones an attempt and does not fail it.
@@ -78,22 +104,21 @@ const (
 	// READ COMMITTED lets the claim see the receipt of the transaction that it waited for.
 	beginSQL = "BEGIN ISOLATION LEVEL READ COMMITTED"
 	claimSQL = "SELECT token, earlier, handled FROM parley.claim($1, $2, $3, $4, $5, $6, $7)"
+	// No reset undoes a handler's setseed.
+	reseedSQL = "SELECT pg_catalog.setseed($1)"
 )
 
-// claimTimeout bounds connecting, claiming and the check in Redis.
+// claimTimeout bounds connecting, and then claiming with the check in Redis.
 const claimTimeout = 20 * time.Second
 
 // Begin implements host.Database. An empty reader claims a dead letter, whose group nobody may hold.
 func (in *Inbox) Begin(ctx context.Context, inv *host.Invocation, reader string) (host.Transaction, host.Result) {
+	pooled, skipped := in.connect(ctx, inv)
+	if pooled == nil {
+		return nil, skipped
+	}
 	claiming, cancel := context.WithTimeout(ctx, claimTimeout)
 	defer cancel()
-	if err := in.db.requireOwner(claiming); err != nil {
-		return nil, in.unavailable(ctx, err)
-	}
-	pooled, err := in.pool.Acquire(claiming)
-	if err != nil {
-		return nil, in.unavailable(ctx, err)
-	}
 	tx := newTransaction(in, pooled, inv)
 	result, proceed := in.begin(ctx, claiming, tx, reader)
 	if !proceed {
@@ -105,7 +130,15 @@ func (in *Inbox) Begin(ctx context.Context, inv *host.Invocation, reader string)
 
 // begin claims the unit, and returns the attempt's result if the handler must not run.
 func (in *Inbox) begin(attempt, ctx context.Context, tx *transaction, reader string) (result host.Result, proceed bool) {
+	if err := handOver(ctx, tx.pooled.Conn(), in.tenant.Load()); err != nil {
+		return in.unavailable(attempt, err), false
+	}
 	handled, err := in.claim(ctx, tx)
+	if err != nil && sqlState(err) == stateUnknownStatement { // an earlier handler has called a function that deallocates them
+		if err = forgetPrepared(ctx, tx.pooled.Conn()); err == nil {
+			handled, err = in.claim(ctx, tx)
+		}
+	}
 	if err != nil {
 		return in.unavailable(attempt, err), false
 	}
@@ -187,7 +220,7 @@ func reachedLimit(unit *broker.Unit) bool {
 // claim returns the fate of each message that an earlier transaction handled, by key.
 func (in *Inbox) claim(ctx context.Context, tx *transaction) (handled map[string]*fate, err error) {
 	conn := tx.pooled.Conn()
-	for _, text := range []string{beginSQL, claimSQL, sealSQL, commitSQL, sessionOf(conn).resetSQL} {
+	for _, text := range []string{beginSQL, claimSQL, sealSQL, commitSQL, reseedSQL, sessionOf(conn).resetSQL} {
 		if _, err := prepare(ctx, conn, text); err != nil {
 			return nil, err
 		}
@@ -206,6 +239,9 @@ func (in *Inbox) claim(ctx context.Context, tx *transaction) (handled map[string
 	batch.Queue(beginSQL)
 	batch.Queue(claimSQL, tx.path, keys, resubmits, tx.scopes, milliseconds(in.lockTimeout()), milliseconds(in.serverTimeout()), forwarded).
 		QueryRow(func(row pgx.Row) error { return row.Scan(&tx.token, &tx.earlier, &handledJSON) })
+	if sessionOf(conn).handedOver {
+		batch.Queue(reseedSQL, rand.Float64())
+	}
 	if err := conn.SendBatch(ctx, &batch).Close(); err != nil || handledJSON == nil {
 		return nil, err
 	}
@@ -230,7 +266,7 @@ func (in *Inbox) unavailable(attempt context.Context, err error) (result host.Re
 		result.Settlement.Verdict = broker.VerdictRelease
 		return result
 	}
-	leaveStandby(in.pool, err)
+	leaveStandby(in.db.attemptPool, err)
 	postpone(&result.Settlement, "database "+in.db.opt.Name+": "+oneLine(err))
 	result.CircuitOpen = strings.HasPrefix(sqlState(err), "08") // slows the plugin down to one attempt at a time
 	return result

@@ -16,8 +16,41 @@ const maxPrepared = 128
 // prepared is a named statement. PostgreSQL replans it when a table changes, but keeps the parameter types that it first inferred.
 type prepared struct {
 	*pgconn.StatementDescription
-	checked time.Time // when those types were last known to be current
-	used    bool      // by the running attempt
+	checked   time.Time // when those types were last known to be current
+	used      bool      // by the running attempt
+	ofHandler bool
+}
+
+// handOver gives a connection to a tenant. It drops the statements of the last one, which show its SQL and may have other parameter types.
+func handOver(ctx context.Context, conn *pgx.Conn, tenant uint64) error {
+	s := sessionOf(conn)
+	if s.handedOver = s.tenant != 0 && s.tenant != tenant; s.handedOver {
+		for text, p := range s.prepared {
+			if !p.ofHandler {
+				continue
+			}
+			if err := conn.Deallocate(ctx, text); err != nil {
+				_ = conn.Close(ctx)
+				return err
+			}
+			delete(s.prepared, text)
+		}
+	}
+	s.tenant = tenant
+	return nil
+}
+
+// forgetPrepared ends the connection's transaction, and drops all its statements.
+func forgetPrepared(ctx context.Context, conn *pgx.Conn) error {
+	clear(sessionOf(conn).prepared)
+	err := conn.PgConn().Exec(ctx, "ROLLBACK").Close()
+	if err == nil {
+		err = conn.DeallocateAll(ctx)
+	}
+	if err != nil {
+		_ = conn.Close(ctx)
+	}
+	return err
 }
 
 // prepare makes text a named statement, which pgx then uses by itself. It returns nil where that is not possible.
@@ -37,11 +70,15 @@ func prepare(ctx context.Context, conn *pgx.Conn, text string) (*prepared, error
 // prepareForHandler is prepare for a statement whose tables can change.
 func prepareForHandler(ctx context.Context, conn *pgx.Conn, text string) (*pgconn.StatementDescription, error) {
 	s := sessionOf(conn)
+	if s.handedOver { // while plugins take turns, preparing and dropping a statement costs more than it saves
+		return nil, nil
+	}
 	known := s.prepared[text] != nil
 	p, err := prepare(ctx, conn, text)
 	if p == nil {
 		return nil, err
 	}
+	p.ofHandler = p.ofHandler || !known
 	if known && !p.used && len(p.ParamOIDs) > 0 {
 		p.used, s.reused = true, append(s.reused, p)
 	}

@@ -42,16 +42,21 @@ const sessionState = `SELECT concat_ws(' ', pg_backend_pid(), current_user, null
 	(SELECT count(*) FROM pg_locks WHERE locktype = 'advisory' AND pid = pg_backend_pid()), (SELECT count(*) FROM pg_cursors WHERE is_holdable),
 	(SELECT count(*) FROM pg_prepared_statements WHERE from_sql), (SELECT count(*) FROM pg_listening_channels()))`
 
+// addLitter creates litter(), which changes all that sessionState shows.
+func (r *rig) addLitter() {
+	role := r.addTenantRole()
+	r.sql(`CREATE FUNCTION has_lastval() RETURNS boolean LANGUAGE plpgsql AS $$ BEGIN RETURN lastval() > 0; EXCEPTION WHEN others THEN RETURN false; END $$;
+		CREATE FUNCTION litter() RETURNS void LANGUAGE plpgsql AS $$ BEGIN
+			CREATE TEMP TABLE scratch (); LISTEN news; PREPARE kept AS SELECT 1; EXECUTE 'DECLARE held CURSOR WITH HOLD FOR SELECT 1';
+			PERFORM pg_advisory_lock(7), nextval('log_n_seq'); SET app.tenant = acme; SET TimeZone = 'Asia/Tokyo'; SET work_mem = 999; SET ROLE ` + role + `;
+		END $$`)
+}
+
 func TestNoSessionStateOutlivesAnAttempt(t *testing.T) {
 	tier.Slow(t)
 	onEachRoute(t, func(r *rig) {
-		role := r.addTenantRole()
-		r.sql(`ALTER TABLE log ADD UNIQUE (body) DEFERRABLE INITIALLY DEFERRED;
-			CREATE FUNCTION has_lastval() RETURNS boolean LANGUAGE plpgsql AS $$ BEGIN RETURN lastval() > 0; EXCEPTION WHEN others THEN RETURN false; END $$;
-			CREATE FUNCTION litter() RETURNS void LANGUAGE plpgsql AS $$ BEGIN
-				CREATE TEMP TABLE scratch (); LISTEN news; PREPARE kept AS SELECT 1; EXECUTE 'DECLARE held CURSOR WITH HOLD FOR SELECT 1';
-				PERFORM pg_advisory_lock(7), nextval('log_n_seq'); SET app.tenant = acme; SET TimeZone = 'Asia/Tokyo'; SET work_mem = 999; SET ROLE ` + role + `;
-			END $$`)
+		r.addLitter()
+		r.sql("ALTER TABLE log ADD UNIQUE (body) DEFERRABLE INITIALLY DEFERRED")
 		r.send("", "a", "b", "c", "d", "e")
 		var clean string
 		for _, c := range []struct {
@@ -170,7 +175,7 @@ func TestConnectionsDoNotStayOnAStandby(t *testing.T) {
 	}
 	setReadOnly("on")
 	r.receive(1).claim().wantSkipped(broker.VerdictPostpone).die()
-	redistest.Eventually(t, "the connections to close", func() bool { return r.inbox.pool.Stat().TotalConns() == 0 })
+	redistest.Eventually(t, "the connections to close", func() bool { return r.db.attemptPool.Stat().TotalConns() == 0 })
 }
 
 func TestACrashBehindPgBouncerPostpones(t *testing.T) {

@@ -234,6 +234,7 @@ func (tx *transaction) commit(ctx context.Context, r *broker.DatabaseReceipt, fa
 
 // rollBack ends the transaction if it is open, resets the session, and gives the connection up.
 func (tx *transaction) rollBack(ctx context.Context) {
+	defer tx.inbox.disconnected()
 	tx.mu.Lock()
 	tx.closed = true
 	abandoned := tx.inUse
@@ -245,7 +246,7 @@ func (tx *transaction) rollBack(ctx context.Context) {
 	defer tx.pooled.Release()
 	conn := tx.pooled.Conn()
 	if tx.stale { // the other connections have prepared the same statements
-		tx.inbox.pool.Reset()
+		tx.inbox.forgetStatements()
 	}
 	var statements string
 	if conn.PgConn().TxStatus() != noTransaction {

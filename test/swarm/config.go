@@ -49,7 +49,11 @@ func (p *plan) config(at site) []byte {
 		}
 	}
 	if p.has["database"] {
-		sections["databases"] = []any{map[string]any{"name": "app", "url": "file:database-url", "horizon": horizon.String(), "outbox": p.has["outbox"]}}
+		database := map[string]any{"name": "app", "url": "file:database-url", "horizon": horizon.String(), "outbox": p.has["outbox"]}
+		if p.has["few-connections"] {
+			database["max_connections"] = pick(newDice(p.seed, "connections"), 4, 5, 8)
+		}
+		sections["databases"] = []any{database}
 	}
 	var text bytes.Buffer
 	fmt.Fprintf(&text, "name: swarm\nnamespace: %q\nhost: {lease: %s, drain: 10s, cache: %q}\n", p.namespace, lease, at.cache)

@@ -55,6 +55,11 @@ func TestDatabaseFromMigrationToReplay(t *testing.T) {
 		return strings.Contains(s.run("deadletter", "list", "in").out, "enough_in_stock") && strings.Contains(s.run("database", "stuck").out, "nowhere")
 	})
 	wantContains(t, s.must("database", "list").out, `"stuck_rows":1`)
+	wantContains(t, s.must("doctor", "-f", file).out, "up to 20 (1 host with 20) of ")
+	s.start("serve", "-f", file, "--name", "second")
+	redistest.Eventually(t, "doctor to count both hosts", func() bool {
+		return strings.Contains(s.must("doctor", "-f", file).out, "up to 40 (2 hosts with 20) of ")
+	})
 
 	pgtest.Exec(t, pg.URL, "UPDATE parts SET in_stock = 20")
 	replay := []string{"plugin", "replay", "--deadletter", "in", "1", "--config", file}

@@ -2,6 +2,7 @@ package monitorcmd
 
 import (
 	"cmp"
+	"context"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -11,9 +12,10 @@ import (
 	"parley/cmd/internal/cli/cmdutil"
 	"parley/cmd/internal/cli/term"
 	"parley/host/config"
+	"parley/host/postgres"
 )
 
-// doctor opens no broker: a server that is not fit would refuse it.
+// doctor opens no broker before Redis has passed, because a broker rejects a server that is not fit.
 func (g commands) doctor() *cobra.Command {
 	var acl bool
 	var file string
@@ -25,7 +27,8 @@ latency. On a Cluster, every master is checked. It also shows the namespace's st
 if there is one. Nothing is changed.
 
 With -f, the server is the one of that config file, and its PostgreSQL databases are checked too: version, schema,
-durability, and whether the role is too powerful for a plugin.
+durability, whether the role is too powerful for a plugin, and whether the connections of the running hosts fit
+max_connections.
 
 --acl skips the checks and needs no Redis: it prints an ACL SETUSER command that grants the URL's user the minimum
 permissions for the namespace. Add the password yourself (>password, or a hash).
@@ -45,13 +48,19 @@ Exits with 0 if there are no errors (warnings are allowed), and with 2 if a sett
 			if err != nil {
 				return err
 			}
-			for i := range f.Databases {
-				database, err := g.Settings.Database(f, i, opt.Namespace)
-				if err != nil {
+			databases := make([]postgres.Options, len(f.Databases))
+			for i := range databases {
+				if databases[i], err = g.Settings.Database(f, i, opt.Namespace); err != nil {
 					return err
 				}
-				diagnosis.Findings = append(diagnosis.Findings, admin.DiagnoseDatabase(cmd.Context(), database)...)
 			}
+			hosts := 0
+			if len(databases) > 0 && diagnosis.Err() == nil {
+				if hosts, err = countHosts(cmd.Context(), opt); err != nil {
+					return err
+				}
+			}
+			diagnosis.Findings = append(diagnosis.Findings, admin.DiagnoseDatabases(cmd.Context(), databases, hosts)...)
 			p := g.Out.Rows(cmd, "CHECK", "LEVEL", "VALUE", "ADVICE")
 			for _, f := range diagnosis.Findings {
 				p.Row(f, f.Check, f.Level, f.Value, f.Advice)
@@ -62,6 +71,16 @@ Exits with 0 if there are no errors (warnings are allowed), and with 2 if a sett
 	cmd.Flags().BoolVar(&acl, "acl", false, "print an ACL SETUSER command with the minimum permissions that Parley needs")
 	cmd.Flags().StringVarP(&file, "file", "f", "", "config file whose Redis server and databases to check")
 	return cmd
+}
+
+func countHosts(ctx context.Context, opt cmdutil.ConnectOptions) (int, error) {
+	c, err := cmdutil.Connect(ctx, opt)
+	if err != nil {
+		return 0, err
+	}
+	defer func() { _ = c.Client.Close() }()
+	hosts, err := c.Admin.Hosts(ctx)
+	return len(hosts), err
 }
 
 func (g commands) doctorTarget(file string) (*config.File, cmdutil.ConnectOptions, error) {

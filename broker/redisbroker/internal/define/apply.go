@@ -38,6 +38,7 @@ func (df *Definer) Apply(ctx context.Context, defs broker.Definitions, dryRun bo
 		return nil, err
 	}
 	p, err := df.change(ctx, defs.Origin, dryRun, func(p *plan) error {
+		p.isApply = true
 		if err := df.findRuntimeNames(ctx, p, defs.Schedules); err != nil {
 			return err
 		}
@@ -66,6 +67,7 @@ func (df *Definer) Apply(ctx context.Context, defs broker.Definitions, dryRun bo
 	if err := df.carryOut(ctx, p, nil); err != nil {
 		return nil, err
 	}
+	df.endCreating(ctx, p.newQueues())
 	return p.changes, df.wakeTargets(ctx, defs)
 }
 
@@ -175,9 +177,6 @@ func (df *Definer) wakeTargets(ctx context.Context, defs broker.Definitions) err
 	}
 	for _, q := range defs.Queues {
 		targets = append(targets, "queue:"+record.Escape(q.Name))
-	}
-	if len(df.dir.Now().QueueNames())*len(targets) > 10_000 { // the transmitter finds them by its own back-off
-		return nil
 	}
 	return df.status.retryTransmissions(ctx, targets)
 }

@@ -91,6 +91,9 @@ func (df *Definer) define(ctx context.Context, p *plan) (done bool, err error) {
 	for _, e := range p.events {
 		args = append(append(args, len(e)), e...)
 	}
+	if p.isApply {
+		df.beginCreating(ctx, p.newQueues())
+	}
 	v, err := df.conn.Repeat(ctx, "define", df.conn.Keys().Key("version"), args...)
 	if v == "SCHEDULED" {
 		return false, broker.ErrInUse.With("a schedule was just set at run time, on a queue that this removes or with a name that it defines; nothing was changed")

@@ -35,6 +35,8 @@ type plan struct {
 	events [][]any
 	grows  bool // something is created
 
+	isApply bool // its new queues are not being restored after a loss
+
 	purge map[string]broker.PurgePlan // the messages that may be deleted with each removed queue; an unlisted queue must be empty
 	force bool                        // remove queues even if receivers hold their messages
 }

@@ -74,6 +74,10 @@ func (r *Restorer) restore(ctx context.Context, rep *broker.MaintenanceReport) (
 	if err := r.dir.Load(ctx); err != nil {
 		return nil, err
 	}
+	creating, err := r.beingCreated(ctx)
+	if err != nil {
+		return nil, err
+	}
 	lost, removed := r.applied.lost(r.dir.Now())
 	gone, err := r.withoutKeys(ctx, r.applied.queues(), removed)
 	if err == nil && lost.StorageFormat > 0 {
@@ -104,6 +108,9 @@ func (r *Restorer) restore(ctx context.Context, rep *broker.MaintenanceReport) (
 		return removed, err
 	}
 	for _, q := range gone {
+		if slices.Contains(creating, q) {
+			continue
+		}
 		rep.Repaired = append(rep.Repaired, q)
 		if err := r.TellLost(ctx, q); err != nil {
 			return removed, err

@@ -2,6 +2,7 @@ package define
 
 import (
 	"context"
+	"slices"
 
 	"parley/broker"
 	"parley/broker/redisbroker/internal/catalog"
@@ -57,16 +58,44 @@ func (st *Status) Enable(ctx context.Context, name string, s broker.QueueStatus,
 
 // retryTransmissions retries at once all transmissions that wait for targets, because a queue was turned on or a service was created.
 func (st *Status) retryTransmissions(ctx context.Context, targets []string) error {
+	if len(targets) == 0 {
+		return nil
+	}
+	reachable := map[string]bool{}
+	for _, t := range targets {
+		reachable[t] = true
+	}
+	var prefixes []string
 	for _, q := range st.dir.Now().QueueNames() {
-		p := st.conn.Keys().Prefix(q)
-		for _, t := range targets {
-			a, err := st.conn.RepeatStrings(ctx, "txnow", p+"meta", st.conn.Now(), t)
-			if err != nil {
-				return err
+		prefixes = append(prefixes, st.conn.Keys().Prefix(q))
+	}
+	for _, ofNode := range st.conn.ByNode(ctx, prefixes) {
+		for some := range slices.Chunk(ofNode, queuesPerPipeline) {
+			for i, awaited := range st.conn.CallMany(ctx, "txnow", some, st.conn.Now(), "") {
+				if awaited.Err != nil {
+					return st.conn.Fault("retry transmissions", awaited.Err)
+				}
+				ready := slices.DeleteFunc(conn.ToStrings(awaited.Value), func(t string) bool { return !reachable[t] })
+				if err := st.retryFrom(ctx, some[i], ready); err != nil {
+					return err
+				}
 			}
-			if a[0] == "1" {
-				st.hub.HintDue(p, promote.AtOnce)
-			}
+		}
+	}
+	return nil
+}
+
+// queuesPerPipeline keeps one round trip from delaying Redis's other clients.
+const queuesPerPipeline = 200
+
+func (st *Status) retryFrom(ctx context.Context, prefix string, targets []string) error {
+	for _, t := range targets {
+		a, err := st.conn.RepeatStrings(ctx, "txnow", prefix+"meta", st.conn.Now(), t)
+		if err != nil {
+			return err
+		}
+		if a[0] == "1" {
+			st.hub.HintDue(prefix, promote.AtOnce)
 		}
 	}
 	return nil

@@ -35,7 +35,8 @@ func (m *Maintainer) startRemake(ctx context.Context, prefix string) {
 	})
 }
 
-// remake configures a queue whose keys are gone although the directory has it: a master of a Cluster came back empty.
+// remake configures a queue whose keys are gone although the directory has it: a master of a Cluster came back empty, or an apply
+// has not reached it yet.
 func (m *Maintainer) remake(ctx context.Context, queue string, rep *broker.MaintenanceReport) error {
 	if err := m.dir.Load(ctx); err != nil { // it may have been deleted just now
 		return err
@@ -44,10 +45,14 @@ func (m *Maintainer) remake(ctx context.Context, queue string, rep *broker.Maint
 	if _, ok := known.Queue(queue); !ok {
 		return nil
 	}
+	isLost, err := m.restorer.IsLost(ctx, queue)
+	if err != nil {
+		return err
+	}
 	if err := m.definer.Configure(ctx, queue, known, known.ServicesByQueue()[queue]); err != nil {
 		return err
 	}
-	if err := m.schedules.RestoreQueueSchedules(ctx, queue); err != nil {
+	if err := m.schedules.RestoreQueueSchedules(ctx, queue); err != nil || !isLost {
 		return err
 	}
 	rep.Repaired = append(rep.Repaired, queue)

@@ -77,7 +77,13 @@ func (pr *Promoter) rearm(ctx context.Context, prefix string, now time.Time, fir
 func (pr *Promoter) nextRun(now time.Time, name, spec, planned string) string {
 	s, err := cronOf(spec, now)
 	if err == nil {
-		if next := s.Following(record.Time(strings.TrimPrefix(planned, "=")), now); !next.IsZero() {
+		at := record.Time(strings.TrimPrefix(planned, "="))
+		next := s.Following(at, now)
+		// arm_cron stores when it was set, if the client's first instant had passed. Its first run follows that, however late this call is.
+		if hasNotRun := s.Interval() == 0 && at.Nanosecond() != 0 && at.Before(now); hasNotRun {
+			next, _ = s.Next(at)
+		}
+		if !next.IsZero() {
 			return strconv.FormatInt(next.UnixMilli(), 10)
 		}
 	}

@@ -20,7 +20,7 @@ function arm_cron(c, kind, name, at)
   if at then
     call('HDEL', c.P .. kind .. 'n', name)
   else
-    call('HSET', c.P .. kind .. 'n', name, the_time_text)
+    call('HSET', c.P .. kind .. 'n', name, int(the_time % 1000 == 0 and the_time + 1 or the_time)) -- only a run that fired is on a whole second
   end
   note_planned(c)
   setdue(c, at or the_time)

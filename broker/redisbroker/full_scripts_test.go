@@ -20,8 +20,8 @@ var needsRoom = regexp.MustCompile(`^> (` + strings.Join([]string{
 	`plain `, // readers fall back on turn
 	`token .* send `,
 	`schedule_put .*" "" \d+ type `, `schedule_arm \S+ \S+ \d+ set \S+ \S+ \S+ \d`,
-	`due (?s:.*):rsdl\n`,     // a run-time schedule sends its message
-	`job_show .* [1-9]\d*\n`, // a waiter then only polls
+	`due (?s:.*):rsdl\n`,                           // a run-time schedule sends its message
+	`job_show .* [1-9]\d*\n`, `job_poll \S+ [1-9]`, // a waiter then only polls
 	`apply_effects .*\n\+ effect 1 [^EXZ]`,
 	`receipt .*\n\+ effect 1 A .* ""\n`, // of no group
 }, "|") + `)`)

@@ -22,11 +22,12 @@ type Jobs struct {
 	hub         *wake.Hub
 	replicas    *catalog.Replicas
 	deadletters *deadletter.DeadLetters
+	poller      *poller
 }
 
 // New returns the Jobs for the queues in the catalog dir.
 func New(conn *conn.Client, dir *catalog.Directory, hub *wake.Hub, replicas *catalog.Replicas, deadletters *deadletter.DeadLetters) *Jobs {
-	return &Jobs{conn: conn, dir: dir, hub: hub, replicas: replicas, deadletters: deadletters}
+	return &Jobs{conn: conn, dir: dir, hub: hub, replicas: replicas, deadletters: deadletters, poller: &poller{conn: conn, queues: map[string]map[*watch]bool{}}}
 }
 
 // metaOf returns the key that the scripts of a job queue take.

@@ -82,14 +82,18 @@ func (js *Jobs) JobOutput(ctx context.Context, read broker.JobOutputRead) (broke
 	defer stopChanges()
 	appended, stopAppends := js.hub.WatchJob(js.conn.Keys().Prefix(read.Queue), "o"+number)
 	defer stopAppends()
+	polled, stopPolls := js.poller.watch(js.conn.Keys().Prefix(read.Queue), at.uid)
+	defer stopPolls()
 	for timeout := time.After(read.Wait); ; {
 		if page, err = js.readOutput(ctx, read, &at, publishFor); err != nil || len(page.Events) > 0 {
 			return page, err
 		}
 		select {
 		case <-changed:
+			polled.doubt()
 		case <-appended:
-		case <-time.After(pollInterval):
+			polled.doubt()
+		case <-polled.stale:
 		case <-timeout:
 			return page, nil
 		case <-ctx.Done():

@@ -5,16 +5,8 @@ import (
 	"errors"
 	"reflect"
 	"strings"
-	"time"
 
 	"parley/broker"
-)
-
-const (
-	// pollInterval covers lost notifications, and the changes that only the queue's locks show, such as the start of a backoff.
-	pollInterval = time.Second
-	// publishFor is how long after a poll the scripts keep publishing changes. Without waiters they publish nothing.
-	publishFor = 10 * pollInterval
 )
 
 // WatchJob implements broker.Jobs.
@@ -26,21 +18,24 @@ func (js *Jobs) WatchJob(ctx context.Context, queue, id, uid string, yield func(
 	number, _, _ := strings.Cut(seen.UID, "-")
 	changed, stop := js.hub.WatchJob(js.conn.Keys().Prefix(queue), number)
 	defer stop()
-	poll := time.NewTicker(pollInterval)
-	defer poll.Stop()
+	polled, stopPolls := js.poller.watch(js.conn.Keys().Prefix(queue), seen.UID)
+	defer stopPolls()
 	for {
 		job, err := js.show(ctx, queue, id, seen.UID, "", publishFor.Milliseconds())
 		switch {
 		case err != nil && ctx.Err() == nil && !errors.Is(err, broker.ErrUnreachable):
 			return err
-		case err == nil && !reflect.DeepEqual(job, seen):
+		case err != nil:
+			polled.doubt()
+		case !reflect.DeepEqual(job, seen):
 			if seen = job; !yield(job) || job.Status.Done() {
 				return nil
 			}
 		}
 		select {
 		case <-changed:
-		case <-poll.C:
+			polled.doubt()
+		case <-polled.stale:
 		case <-ctx.Done():
 			return ctx.Err()
 		}

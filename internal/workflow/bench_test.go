@@ -2,8 +2,10 @@ package workflow_test
 
 import (
 	"cmp"
+	"context"
 	"fmt"
 	"regexp"
+	"slices"
 	"strconv"
 	"strings"
 	"testing"
@@ -15,6 +17,7 @@ import (
 	"parley/broker"
 	"parley/internal/cputime"
 	"parley/internal/testkit/redistest"
+	"parley/sdk/flow"
 )
 
 func benchRig(b *testing.B) (*rig, *redis.Client) {
@@ -135,4 +138,57 @@ func BenchmarkSleepingJobs(b *testing.B) {
 	x.eventually("all to sleep", func() bool { <-time.After(time.Second); return x.jobs("in", broker.JobWaiting) == jobs })
 	b.ReportMetric((redisInfo(x, c, "used_memory")-before)/jobs, "B/job")
 	b.ReportMetric(idle(), "%cpu-with")
+}
+
+// BenchmarkWakingTogether times jobs on another queue, from start to result, while many workflows wake at the same instant and end.
+// The limit is 10 times the idle median, until all have woken and until all have ended.
+func BenchmarkWakingTogether(b *testing.B) {
+	for _, workflows := range []int{5000, 50_000} {
+		b.Run(fmt.Sprint(workflows), func(b *testing.B) {
+			server := redistest.Start(b)
+			x, c := rigOn(b, parley.Options{URL: server.URL()}), server.Client(b)
+			wake := time.Now().Add(5*time.Second + time.Duration(workflows)*time.Millisecond)
+			x.host(parley.Workflow(func(w *flow.Workflow, _ any) (any, error) {
+				w.SleepUntil("morning", wake)
+				return nil, nil
+			}), parley.HandlerFunc(func(context.Context, *parley.Message) error { return nil }))
+			for range workflows / 1000 {
+				_, err := x.Send(x.ctx, "in", slices.Repeat([]broker.Outgoing{{Body: []byte("0")}}, 1000)...)
+				x.check(err)
+			}
+			count := func(index string) int { return int(c.ZCard(x.ctx, "{"+x.Namespace()+"/in}:jobs:"+index).Val()) }
+			x.eventually("all to sleep", func() bool { return count("waiting") == workflows || time.Now().After(wake) })
+			if time.Until(wake) < time.Second {
+				b.Fatal("the machine is too busy: the workflows were not asleep in time")
+			}
+			// Each sample stands for the time that it took, so that one long stall outweighs a few quick jobs.
+			sample := func(while func() bool) (took []time.Duration) {
+				for while() {
+					start := time.Now()
+					job, err := x.client.StartJob(x.ctx, "kids", parley.Outgoing{})
+					x.check(err)
+					_, err = x.client.WaitJob(x.ctx, job.JobRef)
+					x.check(err)
+					const every = 10 * time.Millisecond
+					elapsed := time.Since(start)
+					took = append(took, slices.Repeat([]time.Duration{elapsed}, 1+int(elapsed/every))...)
+					<-time.After(every - elapsed%every)
+				}
+				return took
+			}
+			median := func(all []time.Duration) float64 { return slices.Sorted(slices.Values(all))[len(all)/2].Seconds() }
+			<-time.After(time.Until(wake) - 2*time.Second)
+			idle := median(sample(func() bool { return time.Now().Before(wake) }))
+			before := redisInfo(x, c, "used_cpu_sys|used_cpu_user")
+			waking := sample(func() bool { return count("waiting") > 0 })
+			b.ReportMetric(time.Since(wake).Seconds(), "s-to-wake")
+			all := append(sample(func() bool { return count("completed") < workflows }), waking...)
+			b.ReportMetric(time.Since(wake).Seconds(), "s-to-end")
+			b.ReportMetric((redisInfo(x, c, "used_cpu_sys|used_cpu_user")-before)/float64(workflows)*1e6, "redis-µs/workflow")
+			b.ReportMetric(idle*1000, "ms-idle")
+			b.ReportMetric(median(waking)/idle, "ratio-waking")
+			b.ReportMetric(median(all)/idle, "ratio")
+			b.ReportMetric(0, "ns/op")
+		})
+	}
 }

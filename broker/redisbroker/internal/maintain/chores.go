@@ -3,6 +3,7 @@ package maintain
 import (
 	"context"
 	"errors"
+	"slices"
 	"time"
 
 	"parley/broker"
@@ -167,10 +168,10 @@ func (m *Maintainer) dueAnswered(ctx context.Context, prefix string, a conn.Answ
 	if d.Transmits {
 		m.startTransmissions(ctx, prefix)
 	}
-	switch {
-	case len(d.Dead)+len(d.Fired) > 0 || d.SetBack:
+	if len(d.Dead)+len(d.Fired) > 0 || d.SetBack {
 		m.followUp(ctx, prefix, &d)
-	case d.More:
+	}
+	if mustFollowUpFirst := len(d.Dead) > 0 || d.SetBack; d.More && !mustFollowUpFirst {
 		m.dueAgain(ctx, prefix)
 	}
 	return nil
@@ -190,7 +191,9 @@ func (m *Maintainer) dueAgain(ctx context.Context, prefix string) {
 	node := m.conn.HomeOf(ctx, prefix)
 	m.state.mu.Lock()
 	defer m.state.mu.Unlock()
-	m.state.node(node).todo[prefix] = true
+	if n := m.state.node(node); !slices.Contains(n.behind, prefix) {
+		n.behind = append(n.behind, prefix)
+	}
 }
 
 // AwaitChores waits for the chores that run.

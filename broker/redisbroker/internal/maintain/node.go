@@ -24,9 +24,12 @@ type nodeAgenda struct {
 	due     map[string]int64 // key prefix of a queue or sub-queue → when to call the due script, in ms of the node's clock
 	soonest int64            // no entry of due is sooner; 0: there is none
 	served  map[string]int64 // prefixes for which due was called in this pass → the time of that call
-	todo    map[string]bool  // prefixes for which due must be called now, as when it reported more work
+	todo    map[string]bool  // prefixes for which due must be called now
+	behind  []string         // prefixes for which due reported more work, in the order of their turns
 	unseen  []string         // queues to inspect, longest-waiting first
 	asked   bool             // the clock was read in this pass
+
+	pace promote.Pace // of the calls for behind; only the node's chore uses it, without the lock
 
 	identity string // of its server process, at the last inspection
 }
@@ -63,6 +66,9 @@ func (n *nodeAgenda) ripen(now int64) {
 
 // some returns any key prefix that may need a due call, or "" if there is none.
 func (n *nodeAgenda) some() string {
+	if len(n.behind) > 0 {
+		return n.behind[0]
+	}
 	for p := range n.todo {
 		return p
 	}
@@ -84,7 +90,7 @@ func (m *Maintainer) startNodes(ctx context.Context) bool {
 		if k.failed[name] != nil {
 			continue
 		}
-		if len(n.todo) > 0 || !n.asked && n.soonest != 0 {
+		if len(n.todo)+len(n.behind) > 0 || !n.asked && n.soonest != 0 {
 			n.asked = true
 			k.start(ctx, nil, "node "+name, func(ctx context.Context, _ *broker.MaintenanceReport) {
 				m.state.nodeDone(ctx, name, m.maintainNode(ctx, n))
@@ -109,29 +115,59 @@ func (m *Maintainer) maintainNode(ctx context.Context, n *nodeAgenda) error {
 	}
 	now, err := m.conn.TimeWithin(ctx, some, 0)
 	for err == nil && ctx.Err() == nil {
-		due := m.state.takeDue(n, now)
-		if len(due) == 0 {
+		fresh := m.state.takeDue(n, now)
+		if len(fresh) > 0 {
+			start, mayBeginBurst := time.Now(), !m.state.isBehind(n)
+			if err = m.dueSome(ctx, fresh, promote.DueAtOnce); mayBeginBurst {
+				n.pace.Took(time.Since(start))
+			}
+		}
+		if err == nil && m.state.isBehind(n) {
+			err = m.continueBurst(ctx, n, some)
+		} else if len(fresh) == 0 {
 			return nil
 		}
-		if err = m.dueSome(ctx, due); err == nil {
+		if err == nil {
 			now, err = m.conn.Time(ctx, some)
 		}
 	}
 	return err
 }
 
-// takeDue removes and returns the prefixes that are due at now.
+// continueBurst gives the next of the queues that are behind a turn. Together they get one call's limit.
+func (m *Maintainer) continueBurst(ctx context.Context, n *nodeAgenda, anyPrefix string) error {
+	n.pace.Yield(ctx, m.conn, anyPrefix)
+	m.state.mu.Lock()
+	count := min(len(n.behind), n.pace.Limit()/promote.DueLeast)
+	turn := n.behind[:count]
+	n.behind = n.behind[count:]
+	m.state.mu.Unlock()
+	start := time.Now()
+	defer func() { n.pace.Took(time.Since(start)) }()
+	return m.dueSome(ctx, turn, n.pace.Limit()/count)
+}
+
+func (k *agenda) isBehind(n *nodeAgenda) bool {
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	return len(n.behind) > 0
+}
+
+// takeDue removes and returns the prefixes that are due at now, except those that wait for their turn.
 func (k *agenda) takeDue(n *nodeAgenda, now time.Time) []string {
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	n.ripen(now.UnixMilli())
+	for _, p := range n.behind {
+		delete(n.todo, p)
+	}
 	due := slices.Sorted(maps.Keys(n.todo))
 	clear(n.todo)
 	return due
 }
 
 // dueSome calls the due script once per prefix, in concurrent pipelines. It returns an error when the node has failed.
-func (m *Maintainer) dueSome(ctx context.Context, prefixes []string) error {
+func (m *Maintainer) dueSome(ctx context.Context, prefixes []string, limit int) error {
 	var mu sync.Mutex // guards failed
 	var failed error
 	var calls sync.WaitGroup
@@ -140,7 +176,7 @@ func (m *Maintainer) dueSome(ctx context.Context, prefixes []string) error {
 		turns <- struct{}{}
 		calls.Go(func() {
 			defer func() { <-turns }()
-			most := min(max(dueInPipe/len(part), dueLeast), promote.DueAtOnce)
+			most := min(max(dueInPipe/len(part), dueLeast), limit)
 			for i, a := range m.conn.CallMany(ctx, "due", part, m.conn.Now(), m.conn.Direct(), most) {
 				if err := m.dueAnswered(ctx, part[i], a); err != nil {
 					m.planDue(part[i], promote.AtOnce)

@@ -23,6 +23,7 @@ var timeOfDay = map[string]string{
 	"broker/redisbroker/internal/server/whoanswers.go": "how long an answer may take",
 	"broker/redisbroker/internal/server/connect.go":    "how long a call may wait",
 	"broker/redisbroker/internal/server/ping.go":       "how long a call may wait",
+	"broker/redisbroker/internal/promote/pace.go":      "how long a call took",
 	"broker/redisbroker/internal/conn/clock.go":        "how long ago the server's clock was seen",
 	"broker/redisbroker/internal/conn/durable.go":      "how long an outage lasts",
 	"broker/redisbroker/internal/conn/outage.go":       "how long ago an outage was",

@@ -56,7 +56,7 @@ func TestDatabaseFromMigrationToReplay(t *testing.T) {
 	})
 	wantContains(t, s.must("database", "list").out, `"stuck_rows":1`)
 	wantContains(t, s.must("doctor", "-f", file).out, "up to 20 (1 host with 20) of ")
-	s.start("serve", "-f", file, "--name", "second")
+	s.start("serve", "-f", file)
 	redistest.Eventually(t, "doctor to count both hosts", func() bool {
 		return strings.Contains(s.must("doctor", "-f", file).out, "up to 40 (2 hosts with 20) of ")
 	})

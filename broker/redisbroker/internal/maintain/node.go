@@ -117,9 +117,9 @@ func (m *Maintainer) maintainNode(ctx context.Context, n *nodeAgenda) error {
 	for err == nil && ctx.Err() == nil {
 		fresh := m.state.takeDue(n, now)
 		if len(fresh) > 0 {
-			start, mayBeginBurst := time.Now(), !m.state.isBehind(n)
+			done, mayBeginBurst := n.pace.Measure(), !m.state.isBehind(n)
 			if err = m.dueSome(ctx, fresh, promote.DueAtOnce); mayBeginBurst {
-				n.pace.Took(time.Since(start))
+				done()
 			}
 		}
 		if err == nil && m.state.isBehind(n) {
@@ -142,8 +142,7 @@ func (m *Maintainer) continueBurst(ctx context.Context, n *nodeAgenda, anyPrefix
 	turn := n.behind[:count]
 	n.behind = n.behind[count:]
 	m.state.mu.Unlock()
-	start := time.Now()
-	defer func() { n.pace.Took(time.Since(start)) }()
+	defer n.pace.Measure()()
 	return m.dueSome(ctx, turn, n.pace.Limit()/count)
 }
 

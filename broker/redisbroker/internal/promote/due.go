@@ -80,9 +80,9 @@ func ParseDue(a []string) (d DueReply, ok bool) {
 // dueAll calls due until nothing more is due. It leaves a burst of run-time schedules to maintenance, since that may never end.
 func (pr *Promoter) dueAll(ctx context.Context, prefix string, rep *broker.MaintenanceReport) (next int64, promoted int, err error) {
 	for pace := new(Pace); ; pace.Yield(ctx, pr.conn, prefix) {
-		start := time.Now()
+		done := pace.Measure()
 		a, err := pr.conn.RepeatStrings(ctx, "due", prefix+"meta", pr.conn.Now(), pr.conn.Direct(), pace.Limit())
-		pace.Took(time.Since(start))
+		done()
 		if err != nil {
 			return 0, promoted, err
 		}

@@ -34,8 +34,11 @@ func (p *Pace) Limit() int {
 	return p.limit
 }
 
-// Took records the duration of a call.
-func (p *Pace) Took(elapsed time.Duration) { p.lastCall = elapsed }
+// Measure times a call, until done is called.
+func (p *Pace) Measure() (done func()) {
+	start := time.Now()
+	return func() { p.lastCall = time.Since(start) }
+}
 
 // Yield waits before a call that continues a burst on the server of prefix.
 func (p *Pace) Yield(ctx context.Context, c *conn.Client, prefix string) {

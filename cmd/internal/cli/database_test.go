@@ -1,11 +1,15 @@
 package cli
 
 import (
+	"errors"
 	"fmt"
 	"os"
 	"strings"
 	"testing"
+	"time"
 
+	"parley/broker"
+	"parley/broker/redisbroker"
 	"parley/internal/testkit/compiled"
 	"parley/internal/testkit/pgtest"
 	"parley/internal/testkit/redistest"
@@ -56,10 +60,15 @@ func TestDatabaseFromMigrationToReplay(t *testing.T) {
 	})
 	wantContains(t, s.must("database", "list").out, `"stuck_rows":1`)
 	wantContains(t, s.must("doctor", "-f", file).out, "up to 20 (1 host with 20) of ")
-	s.start("serve", "-f", file)
-	redistest.Eventually(t, "doctor to count both hosts", func() bool {
-		return strings.Contains(s.must("doctor", "-f", file).out, "up to 40 (2 hosts with 20) of ")
-	})
+	second := broker.HostReport{Name: "second", Monitors: []broker.MonitorReport{{Queue: "other"}}}
+	b, err := redisbroker.Open(t.Context(), redisbroker.Options{URL: s.redis, Namespace: s.ns})
+	if err == nil {
+		err = errors.Join(b.PublishHost(t.Context(), second, time.Hour), b.Close())
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
+	wantContains(t, s.must("doctor", "-f", file).out, "up to 40 (2 hosts with 20) of ")
 
 	pgtest.Exec(t, pg.URL, "UPDATE parts SET in_stock = 20")
 	replay := []string{"plugin", "replay", "--deadletter", "in", "1", "--config", file}

@@ -84,13 +84,15 @@ func TestARunAfterASetThatWasOvertakenByItsFirstRunIsSent(t *testing.T) {
 		x := newRigOn(t, server, nil)
 		minute := time.UnixMilli(x.clock.Load()).Truncate(time.Minute).Add(time.Minute).UnixMilli()
 		// The client reads the clock just before the minute, and the script runs just after it.
-		setter, err := Open(t.Context(), Options{URL: server.URL(), Namespace: x.b.Namespace(), Now: func() int64 { return minute - 1 },
+		setter, err := Open(t.Context(), Options{
+			URL: server.URL(), Namespace: x.b.Namespace(), Now: func() int64 { return minute - 1 },
 			PatchScript: func(name, source string) string {
 				if name != "schedule_arm" {
 					return source
 				}
 				return fmt.Sprintf("ARGV[1] = '%d'\n", minute+late) + source
-			}})
+			},
+		})
 		x.ok(err)
 		t.Cleanup(func() { _ = setter.Close() })
 		_, err = setter.SetSchedule(t.Context(), broker.RuntimeSchedule{Name: "a", Cron: "* * * * *", Queue: "q"}, nil)

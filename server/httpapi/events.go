@@ -5,6 +5,7 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
+	"net/http"
 	"strings"
 	"sync"
 	"time"
@@ -44,7 +45,7 @@ func (h *Handler) eventRoutes() {
 
 // addStream registers a route of server-sent events. prepare can fail while a status can still be sent, or returns what writes the stream.
 func addStream[I any](g group, pattern string, rt route, prepare func(ctx context.Context, c *call, in *I) (func(huma.Context), error)) {
-	rt.waits = true
+	rt.waits, rt.streams = true, true
 	op := g.operation(pattern, &rt)
 	op.Responses = map[string]*huma.Response{"200": {
 		Description: "The stream", Content: map[string]*huma.MediaType{"text/event-stream": {Schema: &huma.Schema{Type: huma.TypeString}}},
@@ -53,19 +54,40 @@ func addStream[I any](g group, pattern string, rt route, prepare func(ctx contex
 	huma.Register(g.api, op, func(ctx context.Context, in *I) (*huma.StreamResponse, error) {
 		c := callOf(ctx)
 		write, err := prepare(ctx, c, in)
-		if err != nil {
-			return nil, c.problem(err)
+		if err == nil {
+			return &huma.StreamResponse{Body: write}, nil
 		}
-		return &huma.StreamResponse{Body: write}, nil
+		p := c.problem(err)
+		if !c.shouldReconnect(p) {
+			return nil, p
+		}
+		return &huma.StreamResponse{Body: func(huma.Context) { c.askToReconnect(p) }}, nil
 	})
 	g.document(&rt)
+}
+
+// shouldReconnect reports whether an EventSource has met a problem that passes. It gives up for good at any status but 200.
+func (c *call) shouldReconnect(p *problem) bool {
+	isTemporary := p.Status == http.StatusServiceUnavailable || p.Status == http.StatusGatewayTimeout
+	return c.route.streams && isTemporary && strings.Contains(c.r.Header.Get("Accept"), "text/event-stream")
+}
+
+// askToReconnect answers with a stream that has no event, and ends.
+func (c *call) askToReconnect(p *problem) {
+	c.setStreamHeaders()
+	_, _ = fmt.Fprintf(c, "retry: 1000\n: %s\n\n", p.Code)
+}
+
+func (c *call) setStreamHeaders() {
+	c.Header().Set("Content-Type", "text/event-stream")
+	c.Header().Set("Cache-Control", "no-store, no-transform") // a proxy that compresses would buffer the events
+	c.Header().Set("X-Accel-Buffering", "no")                 // for nginx
 }
 
 // openStream starts a response of server-sent events. The context ends with Drain, a failed write, or the stream's close.
 func (h *Handler) openStream(ctx context.Context, c *call) (context.Context, *eventStream) {
 	ctx, cancel := h.untilDrained(ctx)
-	c.Header().Set("Content-Type", "text/event-stream")
-	c.Header().Set("X-Accel-Buffering", "no") // for nginx
+	c.setStreamHeaders()
 	return ctx, &eventStream{call: c, end: cancel}
 }
 

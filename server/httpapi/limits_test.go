@@ -164,3 +164,20 @@ func TestAnOutageIsA503ThatNamesNoServer(t *testing.T) {
 		}
 	}
 }
+
+func TestAnEventSourceIsToldToReconnectInAnOutage(t *testing.T) {
+	t.Parallel()
+	server := redistest.Start(t)
+	x := openRig(t, server.URL(), "outage", httpapi.Options{})
+	x.token = x.newToken("reader", api.RoleRead)
+	const stream, accept = "GET /v1/events/stream", "Accept: text/event-stream"
+	x.as("parley_guessed").want(401, stream, "", accept)
+	h, err := httpapi.New(httpapi.Options{Admin: x.admin})
+	must(t, err)
+	server.Kill(t)
+	w, r := httptest.NewRecorder(), httptest.NewRequest("GET", "/v1/events/stream", nil)
+	r.Header = http.Header{"Authorization": {"Bearer " + x.token}, "Accept": {"text/event-stream"}}
+	h.ServeHTTP(w, r)
+	x.equal("stream", fmt.Sprint(w.Code, w.Body, w.Header().Get("Cache-Control")), "200 retry: 1000\n: BrokerUnreachable\n\nno-store, no-transform")
+	x.want(503, stream, "")
+}

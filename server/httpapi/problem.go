@@ -128,6 +128,10 @@ func (c *call) describe(err error) *problem {
 // fail writes err as the response.
 func (c *call) fail(err error) {
 	p := c.problem(err)
+	if c.shouldReconnect(p) {
+		c.askToReconnect(p)
+		return
+	}
 	text, _ := json.Marshal(p) // it has only strings and numbers
 	text = append(text, '\n')
 	c.Header().Set("Content-Type", problemMediaType)

@@ -37,6 +37,7 @@ type route struct {
 	scope                    scope
 	status                   int  // on success; default 200
 	waits                    bool // it may stay open for long: it counts as a stream, and ends when its token is revoked
+	streams                  bool // its response is server-sent events
 	upload                   bool // its body is a plugin
 	format                   format
 

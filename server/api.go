@@ -100,6 +100,7 @@ func (s *Server) webhooks(ctx context.Context, f *config.File) ([]httpapi.Webhoo
 			Provider: w.Provider, Tolerance: time.Duration(stated(w.Tolerance)),
 			SignatureHeader: w.SignatureHeader, Algorithm: w.Algorithm, IDHeader: w.IDHeader, EventHeader: w.EventHeader,
 		}}
+		all[i].Events, all[i].EventField = stated(w.Events), w.EventField
 		if w.Signal != nil {
 			all[i].Signal = &httpapi.WebhookSignal{Name: w.Signal.Name, Job: w.Signal.Job, Wait: time.Duration(stated(w.Signal.Wait))}
 		}

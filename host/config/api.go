@@ -34,6 +34,7 @@ type Webhook struct {
 	KeepHeaders    *[]string `yaml:"keep_headers"` // a pointer keeps Webhook comparable
 	Status         *int      `yaml:"status"`
 
+	Events *[]string      `yaml:"events"`
 	Signal *WebhookSignal `yaml:"signal"`
 
 	// For the provider hmac only.
@@ -41,6 +42,11 @@ type Webhook struct {
 	Algorithm       string `yaml:"algorithm"`
 	IDHeader        string `yaml:"id_header"`
 	EventHeader     string `yaml:"event_header"`
+	EventField      string `yaml:"event_field"`
+}
+
+func (w *Webhook) hasEvents() bool {
+	return w.Provider != "hmac" || w.EventHeader != "" || w.EventField != ""
 }
 
 // WebhookSignal turns a webhook's deliveries into signals to jobs.
@@ -98,9 +104,32 @@ func (c *checker) webhooks() {
 			c.oneOf(strconv.Itoa(*w.Status), []string{"200", "201", "202", "204"}, "webhooks", i, "status")
 		}
 		c.keepHeaders(i, orZero(w.KeepHeaders))
+		c.webhookEvents(i, w)
 		if w.Signal != nil {
 			c.webhookSignal(i, w)
 		}
+	}
+}
+
+func isJSONPath(path string) bool {
+	return !slices.Contains(strings.Split(path, "."), "") && !strings.HasPrefix(path, "$.") && !strings.Contains(path, "[")
+}
+
+func (c *checker) webhookEvents(i int, w *Webhook) {
+	switch {
+	case w.EventField == "":
+	case w.Provider != "hmac" || w.EventHeader != "":
+		c.bad("event_field applies only to the provider hmac without event_header; remove it", "webhooks", i, "event_field")
+	case !isJSONPath(w.EventField):
+		c.bad("event_field says where the body has the event: write keys and indexes joined by dots, such as meta.type", "webhooks", i, "event_field")
+	}
+	isNoName := func(event string) bool { return event == "" || strings.Contains(event, "*") }
+	switch {
+	case w.Events == nil:
+	case len(*w.Events) == 0 || slices.ContainsFunc(*w.Events, isNoName):
+		c.bad("events must name each event in full; leave it out to take all", "webhooks", i, "events")
+	case !w.hasEvents():
+		c.bad("events needs event_field or event_header, which says where a delivery has its event", "webhooks", i, "events")
 	}
 }
 
@@ -109,7 +138,7 @@ const maxSignalWait = 7 * 24 * time.Hour
 func (c *checker) webhookSignal(i int, w *Webhook) {
 	s := w.Signal
 	c.refuse(broker.CheckID("signal name", s.Name, broker.MaxIDChars), "webhooks", i, "signal", "name")
-	if slices.Contains(strings.Split(s.Job, "."), "") || strings.HasPrefix(s.Job, "$.") || strings.Contains(s.Job, "[") {
+	if !isJSONPath(s.Job) {
 		c.bad("signal.job says where the body has the job's id: write keys and indexes joined by dots, such as data.items.0.order", "webhooks", i, "signal", "job")
 	}
 	if s.Wait != nil && (time.Duration(*s.Wait) < time.Second || time.Duration(*s.Wait) > maxSignalWait) {

@@ -43,6 +43,30 @@ func TestJSONKeepsItsMeaning(t *testing.T) {
 	}
 }
 
+func TestAccessAndEventsThatAreWiderThanMeant(t *testing.T) {
+	const hook = "host: {api: {listen: ':1'}}\nqueues: [{name: q, jobs: {}}]\nwebhooks: [{name: w, secret: 'env:S', queue: q, signal: {name: paid, job: id}, %s}]"
+	const rule = "host: {api: {listen: ':1'}, console: {oidc: {issuer: 'https://a', client_id: c, redirect_url: 'https://b/login/callback', allow: [{groups: [g], role: read, %s}]}}}"
+	for _, c := range []struct{ file, keys, want string }{
+		{hook, "provider: stripe", "every event of webhook w"},
+		{hook, "provider: stripe, events: [a]", ""},
+		{hook, "provider: stripe, events: ['a.*']", "in full"},
+		{hook, "provider: hmac, events: [a]", "needs event_field"},
+		{hook, "provider: hmac, events: [a], event_field: $.type", "joined by dots"},
+		{rule, "entities: ", "entities is blank"},
+		{rule, "entities: [q]", ""},
+	} {
+		var got string
+		if f, err := Parse("f.yaml", []byte(strings.Replace(c.file, "%s", c.keys, 1))); err != nil {
+			got = err.Error()
+		} else {
+			got = strings.Join(f.Warnings(), "\n")
+		}
+		if !strings.Contains(got, c.want) || c.want == "" && got != "" {
+			t.Errorf("%s: got %q", c.keys, got)
+		}
+	}
+}
+
 func TestSettingsThatHTTPSendersCannotMeetAreWarnings(t *testing.T) {
 	t.Parallel()
 	const hook = "\nwebhooks: [{name: w, provider: hmac, secret: 'env:S', queue: q, keep_headers: [X-Shop]}]"

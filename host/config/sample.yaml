@@ -67,7 +67,7 @@ host:
       scopes: []              # Scopes to request besides openid. Default: email, profile, and groups if the provider lists it.
       groups_claim: groups    # The claim with the groups: a name, or a path such as realm_access.roles. Default: groups.
       session_lifetime: 12h   # Time until a person must log in again, at most 30d. Default: 12h.
-      # Required. Who may log in. The strongest matching role counts.
+      # Required. Who may log in. The matching rules add up.
       allow:
         - groups: [support]           # Members of any of these groups. Default: none.
           emails: [ada@example.com]   # Also these verified addresses; *@example.com is a domain. Default: none.
@@ -290,6 +290,7 @@ webhooks:
     provider: stripe
     secret: file:stripe.secret
     queue: reports
+    events: [payment_intent.succeeded]   # Take only these events; others get 200 and are not stored. Default: all.
     # Each delivery is a signal to a job of the queue, with the body as its value. Repeats without an id are dropped by body. Default: none.
     signal:
       name: paid                   # Required. The signal's name.
@@ -304,6 +305,7 @@ webhooks:
     algorithm: sha256              # For hmac: sha256, sha512 or sha1. Default: sha256.
     id_header: X-Delivery          # For hmac: header with the delivery's id. Default: none.
     event_header: X-Event          # For hmac: header that becomes the property event. Default: none.
+    event_field: ""                # For hmac, in place of event_header: where the JSON body has the event, such as type. Default: none.
 
 # An event notification sends an event to a service as an ordinary message, for a plugin or your own program to handle.
 event_notifications:

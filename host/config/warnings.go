@@ -29,7 +29,17 @@ func (f *File) Warnings() (warnings []string) {
 				f.name, f.line("plugins", i, "env", "TZ")))
 		}
 	}
+	for i := range orZero(f.Host.Console.OIDC).Allow {
+		at := []any{"host", "console", "oidc", "allow", i, "entities"}
+		if n := f.node(at); n != nil && n.Tag == "!!null" {
+			warnings = append(warnings, fmt.Sprintf("%s:%d: entities is blank, so the rule covers every queue; list some, or remove the key if that is intended", f.name, f.line(at...)))
+		}
+	}
 	for i, w := range f.Webhooks {
+		if w.Signal != nil && w.Events == nil && w.hasEvents() {
+			warnings = append(warnings, fmt.Sprintf("%s:%d: every event of webhook %s becomes the signal %q, a failure too; list the right ones under events",
+				f.name, f.line("webhooks", i, "signal"), w.Name, w.Signal.Name))
+		}
 		if slices.ContainsFunc(f.Queues, func(q Queue) bool { return q.Name == w.Queue && q.settings(false).RequiresSession }) {
 			warnings = append(warnings, fmt.Sprintf("%s:%d: queue %q has requires_session, and webhook %s sets no session, so every delivery gets 422; use another queue",
 				f.name, f.line("webhooks", i, "queue"), w.Queue, w.Name))

@@ -10,6 +10,23 @@ import (
 	"parley/server/httpapi"
 )
 
+func TestAWebhookSignalsOnlyItsEvents(t *testing.T) {
+	t.Parallel()
+	x := newJobRig(t, httpapi.Options{Webhooks: []httpapi.Webhook{{
+		Name: "pay", Queue: "shop-reports", Signing: httpapi.Signing{Provider: "hmac", Secrets: []string{"key"}},
+		Signal: &httpapi.WebhookSignal{Name: "paid", Job: "order"}, Events: []string{"succeeded"}, EventField: "meta.type",
+	}}})
+	for body, status := range map[string]int{
+		`{"meta": {"type": "succeeded"}, "order": 1}`: 201, `{"meta": {"type": "failed"}, "order": 2}`: 200, `{"meta": {"type": "other"}}`: 200,
+		`{"order": 3}`: 422, `{"meta": {"type": 1}, "order": 4}`: 422,
+	} {
+		x.want(status, "POST /hooks/pay", body, "X-Signature: "+hex.EncodeToString(mac("key", body)))
+	}
+	if info, err := x.client.Broker().Queue(t.Context(), "shop-reports"); err != nil || info.Counts.Total != 1 {
+		t.Errorf("got %+v, %v, want one signal", info.Counts, err)
+	}
+}
+
 func TestAWebhookSignalsTheJobThatItsBodyNames(t *testing.T) {
 	t.Parallel()
 	x := newJobRig(t, httpapi.Options{Webhooks: []httpapi.Webhook{{

@@ -1,6 +1,7 @@
 package httpapi
 
 import (
+	"cmp"
 	"context"
 	"crypto/sha256"
 	"errors"
@@ -35,6 +36,10 @@ type Webhook struct {
 	Status int
 	// Signal makes each delivery a signal to a job of Queue, instead of a message.
 	Signal *WebhookSignal
+	// Events, if not empty, are the only events to store. Others are acknowledged.
+	Events []string
+	// EventField is where the JSON body has the event, for a sender whose signature scheme has none. See WebhookSignal.Job.
+	EventField string
 }
 
 var errNoWebhook = newProblem(http.StatusNotFound, "WebhookNotFound", "this host has no webhook with that name")
@@ -46,7 +51,7 @@ type endpoint struct {
 
 const configuredStatus = "The delivery is stored, and the webhook's config sets this status"
 
-var otherDeliveryStatuses = map[int]string{http.StatusOK: configuredStatus, http.StatusAccepted: configuredStatus, http.StatusNoContent: configuredStatus}
+var otherDeliveryStatuses = map[int]string{http.StatusOK: configuredStatus + "; or the webhook does not take its event", http.StatusAccepted: configuredStatus, http.StatusNoContent: configuredStatus}
 
 // PrepareWebhooks validates webhooks, and returns a function that serves them in place of the current ones.
 func (h *Handler) PrepareWebhooks(webhooks []Webhook) (serve func(), err error) {
@@ -131,6 +136,14 @@ func (h *Handler) deliver(ctx context.Context, c *call, _ *none) (api.Receipt, e
 			c.rejection.reason = invalid.Reason
 		}
 		return api.Receipt{}, broker.ErrUnauthenticated.With("%v", err)
+	}
+	delivery.Event = hook.eventOf(c.body, delivery.Event)
+	if taken, err := hook.takes(delivery.Event); err != nil {
+		c.rejection = rejection{verified: true, delivery: delivery.ID}
+		return api.Receipt{}, err
+	} else if !taken {
+		c.respondWith = cmp.Or(hook.Status, http.StatusOK)
+		return api.Receipt{}, nil
 	}
 	// A sender that has given up may never retry, so the delivery is stored even then.
 	sent, err := h.storeDelivery(context.WithoutCancel(ctx), c, hook, delivery)

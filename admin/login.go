@@ -25,7 +25,7 @@ func (a *Admin) BeginLogin(ctx context.Context, person api.Principal, lifetime t
 		return "", broker.ErrInvalid.With("a login needs a name that begins with %q, a role and a lifetime", api.UserPrefix)
 	}
 	secret = loginPrefix + base64.RawURLEncoding.EncodeToString([]byte(person.Name)) + "." + rand.Text()
-	session := broker.AccessToken{Name: person.Name, SHA256: hashSecret(secret), Role: string(person.Role), Scopes: person.Scopes}
+	session := broker.AccessToken{Name: person.Name, SHA256: hashSecret(secret), Role: string(person.Role), Scopes: person.Scopes, WeakerRoles: person.WeakerRoles}
 	return secret, a.broker.Logins().Begin(ctx, session, lifetime)
 }
 
@@ -41,7 +41,7 @@ func (a *Admin) AuthenticateLogin(ctx context.Context, secret string) (api.Princ
 	}
 	for _, s := range sessions {
 		if s.SHA256 == hashSecret(secret) {
-			return api.Principal{Name: s.Name, Role: api.Role(s.Role), Scopes: s.Scopes}, nil
+			return api.Principal{Name: s.Name, Role: api.Role(s.Role), Scopes: s.Scopes, WeakerRoles: s.WeakerRoles}, nil
 		}
 	}
 	return api.Principal{}, broker.ErrUnauthenticated.With("the session has ended")

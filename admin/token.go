@@ -90,7 +90,30 @@ func (a *Admin) RevokeToken(ctx context.Context, name string) error {
 		return err
 	}
 	if strings.HasPrefix(name, api.UserPrefix) {
-		return a.broker.Logins().End(ctx, name, "")
+		return a.endLoginsOf(ctx, name)
 	}
 	return a.broker.RevokeAccessToken(ctx, name)
+}
+
+// endLoginsOf ignores case, as a login does with an address.
+func (a *Admin) endLoginsOf(ctx context.Context, name string) error {
+	sessions, err := a.broker.Logins().All(ctx)
+	if err != nil {
+		return err
+	}
+	spellings := map[string]bool{}
+	for _, s := range sessions {
+		if strings.EqualFold(s.Name, name) {
+			spellings[s.Name] = true
+		}
+	}
+	if len(spellings) == 0 {
+		return a.broker.Logins().End(ctx, name, "") // which says that the person is not logged in
+	}
+	for spelling := range spellings {
+		if err := a.broker.Logins().End(ctx, spelling, ""); err != nil {
+			return err
+		}
+	}
+	return nil
 }

@@ -59,6 +59,8 @@ type Principal struct {
 	Scopes []string `json:"entities"`
 	// ID tells a token from earlier ones with its name. A principal with the role send needs one to own jobs.
 	ID string `json:"-"`
+	// WeakerRoles has the scopes of the roles that a person holds on more entities than Role. Only the console reads it.
+	WeakerRoles map[string][]string `json:"weaker_roles,omitempty"`
 }
 
 // UserPrefix begins the name of a person who has logged in by single sign-on. No access token has such a name.
@@ -174,7 +176,7 @@ type CreatedToken struct {
 
 // NewToken converts t. now is the broker's clock.
 func NewToken(t *broker.AccessToken, now time.Time) Token {
-	j := Token{Principal{Name: t.Name, Role: Role(t.Role), Scopes: append([]string{}, t.Scopes...)}, Time(t.CreatedAt), t.CreatedBy, Time(t.ExpiresAt), "active"}
+	j := Token{Principal{Name: t.Name, Role: Role(t.Role), Scopes: append([]string{}, t.Scopes...), WeakerRoles: t.WeakerRoles}, Time(t.CreatedAt), t.CreatedBy, Time(t.ExpiresAt), "active"}
 	if t.Expired(now) {
 		j.Status = "expired"
 	}

@@ -17,6 +17,8 @@ type AccessToken struct {
 	CreatedAt time.Time `json:"created_at"`
 	CreatedBy string    `json:"created_by"`
 	ExpiresAt time.Time `json:"expires_at,omitzero"` // by the broker's clock; zero: never
+
+	WeakerRoles map[string][]string `json:"weaker_roles,omitempty"` // of a login: the wider scopes of other roles
 }
 
 // AccessTokenSet is the tokens of a namespace at one moment.

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"crypto/sha256"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 
@@ -21,8 +22,8 @@ type person struct {
 	groupsProblem string // why groups is incomplete
 }
 
-// Admit returns the principal for the claims of a verified ID token, or broker.ErrForbidden. The person gets the strongest role among the
-// matching rules, on the entities of all of them that have this role. userInfo is called for what the token lacks.
+// Admit returns the principal for the claims of a verified ID token, or broker.ErrForbidden. The matching rules add up.
+// userInfo is called for what the token lacks.
 func (o *Options) Admit(token Claims, userInfo func() (Claims, error)) (api.Principal, error) {
 	who, err := o.identify(token, userInfo)
 	if err != nil {
@@ -45,29 +46,44 @@ func (o *Options) groupsCouldChange(granted api.Principal, who person) bool {
 		who.groups = append(who.groups, rule.Groups...)
 	}
 	most := o.grant(&who)
-	return most.Role != granted.Role || !slices.Equal(most.Scopes, granted.Scopes)
+	most.WeakerRoles = granted.WeakerRoles // seeing less than one might is no reason to be locked out
+	return !SameAccess(most, granted)
 }
 
 // grant returns no role if no rule matches.
-func (o *Options) grant(who *person) api.Principal {
+func (o *Options) grant(who *person) (granted api.Principal) {
+	var entities []string // of this role and the stronger ones
 	for _, role := range slices.Backward(roles) {
-		granted := api.Principal{Name: api.UserPrefix + who.name, Role: role}
-		var entities []string
+		before, coversAll := len(entities), false
 		for _, rule := range o.Allow {
-			if rule.Role != role || !rule.matches(who) {
-				continue
+			if rule.Role == role && rule.matches(who) {
+				entities, coversAll = slices.Concat(entities, rule.Entities), coversAll || len(rule.Entities) == 0
 			}
-			if len(rule.Entities) == 0 {
-				return granted
-			}
-			entities = append(entities, rule.Entities...)
 		}
-		if slices.Sort(entities); len(entities) > 0 {
-			granted.Scopes = slices.Compact(entities)
-			return granted
+		slices.Sort(entities)
+		if entities = slices.Compact(entities); coversAll {
+			entities = nil
+		} else if len(entities) == before {
+			continue
+		}
+		switch {
+		case granted.Role == "":
+			granted = api.Principal{Name: api.UserPrefix + who.name, Role: role, Scopes: entities}
+		case granted.WeakerRoles == nil:
+			granted.WeakerRoles = map[string][]string{string(role): entities}
+		default:
+			granted.WeakerRoles[string(role)] = entities
+		}
+		if coversAll {
+			break
 		}
 	}
-	return api.Principal{}
+	return granted
+}
+
+// SameAccess reports whether a and b have the same roles on the same entities.
+func SameAccess(a, b api.Principal) bool {
+	return a.Role == b.Role && slices.Equal(a.Scopes, b.Scopes) && maps.EqualFunc(a.WeakerRoles, b.WeakerRoles, slices.Equal)
 }
 
 func (o *Options) groupsClaim() string { return cmp.Or(o.GroupsClaim, "groups") }

@@ -16,8 +16,11 @@ func (c Claims) text(name string) string {
 	return text
 }
 
-// isTrue also accepts a string, as Cognito sends.
-func (c Claims) isTrue(name string) bool { return strings.EqualFold(fmt.Sprint(c[name]), "true") }
+// isTrue also accepts a string, as Cognito sends, and Entra's "1".
+func (c Claims) isTrue(name string) bool {
+	value := fmt.Sprint(c[name])
+	return strings.EqualFold(value, "true") || value == "1"
+}
 
 // find follows a path such as realm_access.roles. A name may itself have dots, as Auth0's https://example.com/groups does.
 func (c Claims) find(path string) any {

@@ -24,7 +24,10 @@ func TestAdmit(t *testing.T) {
 	const reader = `"email": "a@corp.example", "email_verified": true, `
 	const objects = `"groups": [{"id": "1", "name": "shop"}, {"id": "2"}, {"name": "bank"}]`
 	for _, c := range []struct{ claim, token, userInfo, want string }{
-		{token: `"groups": ["staff", "shop", "bank"]`, want: "operate [bank* shop*]"},
+		{token: `"groups": ["staff", "shop", "bank"]`, want: "operate [bank* shop*] map[read:[]]"},
+		{token: `"groups": ["shop"]`, want: "operate [shop*] map[] <nil>"},
+		{token: `"email": "kim@x.example", "xms_edov": "1", "groups": ["staff", "shop"]`, want: "manage [] map[] <nil>"},
+		{token: `"email": "kim@x.example", "xms_edov": "0"`, want: "no rule"},
 		{token: `"groups": "CN=a b,DC=c"`, want: "read []"},
 		{token: `"groups": [null, 42]`, want: "read []"},
 		{token: `"groups": {"staff": {"1": "org"}}`, want: "read []"},
@@ -78,7 +81,7 @@ func TestAdmit(t *testing.T) {
 			}
 			return parse(c.userInfo), nil
 		})
-		if got := fmt.Sprintln(p.Name, p.Role, p.Scopes, err); !strings.Contains(got, c.want) {
+		if got := fmt.Sprintln(p.Name, p.Role, p.Scopes, p.WeakerRoles, err); !strings.Contains(got, c.want) {
 			t.Errorf("%+v: got %s", c, got)
 		}
 	}

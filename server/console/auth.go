@@ -7,7 +7,6 @@ import (
 	"errors"
 	"net/http"
 
-	"parley/admin"
 	"parley/api"
 	"parley/broker"
 	"parley/server/console/internal/view"
@@ -69,7 +68,8 @@ func (v *visit) authenticate() error {
 		}
 		actor = user.Actor()
 	}
-	v.user, v.credential, v.local, v.ctx = &user, cookie.Value, local, broker.WithActor(admin.WithPrincipal(v.ctx, user), actor)
+	v.roles, v.credential, v.local, v.ctx = rolesOf(user), cookie.Value, local, broker.WithActor(v.ctx, actor)
+	v.actAs(user)
 	return nil
 }
 

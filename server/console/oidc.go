@@ -127,7 +127,7 @@ func (v *visit) beginSession(person api.Principal) error {
 	ctx := broker.WithActor(admin.WithPrincipal(v.ctx, api.Principal{Name: "console", Role: api.RoleManage}), person.Actor())
 	if cookie, err := v.r.Cookie(v.cookieName("session")); err == nil {
 		current, _ := v.admin.AuthenticateLogin(ctx, cookie.Value) // nobody, if it has ended
-		if current.Name == person.Name && current.Role == person.Role && slices.Equal(current.Scopes, person.Scopes) {
+		if current.Name == person.Name && sso.SameAccess(current, person) {
 			return nil
 		}
 		if err := v.admin.EndLogin(ctx, cookie.Value); err != nil {

@@ -29,6 +29,7 @@ func TestASignOnIsRejected(t *testing.T) {
 		"different provider":     {"iss": p.URL + "/other"},
 		"expected audience":      {"aud": "other"},
 		"another client":         {"aud": []string{"parley", "other"}, "azp": "other"},
+		"another audience":       {"aud": []string{"parley", "other"}},
 		"nonce of another login": {"nonce": "other"},
 		"has expired":            {"exp": time.Now().Add(-2 * time.Minute).Unix()},
 		"no subject":             {"sub": ""},
@@ -41,6 +42,7 @@ func TestASignOnIsRejected(t *testing.T) {
 	b.get(p.authorize(s.anonymous(), "", nil)).want(http.StatusUnauthorized, "did not begin in this browser")
 	b.get(p.authorize(b, "", nil)+"&iss=other").want(http.StatusUnauthorized, "different provider")
 	b.get(p.authorize(b, "", nil)+"&error=access_denied&error_description="+url.QueryEscape(markup)).want(http.StatusUnauthorized, markup)
+	b.get(p.authorize(b, "", nil)+"&error=invalid_scope").want(http.StatusUnauthorized, "host.console.oidc.scopes")
 	p.rotateKey()
 	withUnpublishedKey := p.authorize(b, "", nil)
 	p.rotateKey()
@@ -118,10 +120,28 @@ func TestASessionEndsAndIsNoToken(t *testing.T) {
 		}
 		phone.get("").want(http.StatusOK, "ada@example.com")
 		bulkAction, cancel := s.admin.WhileAuthenticated(s.ctx, phoneSecret)
-		s.ok(s.admin.RevokeToken(s.ctx, "user:ada@example.com"))
+		s.ok(s.admin.RevokeToken(s.ctx, "user:Ada@Example.com"))
 		phone.get("").want(http.StatusOK, signOnButton)
 		<-bulkAction.Done()
 		cancel()
+	}
+}
+
+func TestAPersonsRolesAddUp(t *testing.T) {
+	t.Parallel()
+	s, p := withProvider(t, redistest.Shared(t).URL(), 0)
+	ada, _ := p.signOn(claims{"groups": []string{"staff", "support", "owners"}})
+	for label, role := range map[string]api.Role{"own-": api.RoleManage, "shop-": api.RoleOperate, "bank-": api.RoleRead} {
+		changes := s.addShop(label).changes()
+		page := ada.get("queue/job?"+changes["queue/job/retry"].Encode()).want(http.StatusOK, label)
+		if offered := strings.Contains(page.body, `id="retry"`); offered != role.Allows(operator) {
+			t.Errorf("%s: a retry is offered: %t", label, offered)
+		}
+		for change, need := range map[string]api.Permission{"queue/job/retry": operator, "queue/status": writer} {
+			if denied := ada.post(change, changes[change]).StatusCode == http.StatusForbidden; denied == role.Allows(need) {
+				t.Errorf("%s: %s is denied: %t", label, change, denied)
+			}
+		}
 	}
 }
 

@@ -51,7 +51,11 @@ func withProvider(t *testing.T, redisURL string, lifetime time.Duration) (*site,
 	t.Cleanup(s.server.Close)
 	opt := &OIDC{
 		Issuer: p.URL + "/", ClientID: "parley", RedirectURL: s.server.URL + prefix + "/login/callback", RootCAs: x509.NewCertPool(),
-		SessionLifetime: lifetime, Allow: []OIDCRule{{Groups: []string{"support"}, Role: api.RoleOperate, Entities: []string{"shop*"}}},
+		SessionLifetime: lifetime, Allow: []OIDCRule{
+			{Groups: []string{"support"}, Role: api.RoleOperate, Entities: []string{"shop*"}},
+			{Groups: []string{"owners"}, Role: api.RoleManage, Entities: []string{"own*"}},
+			{Groups: []string{"staff"}, Role: api.RoleRead},
+		},
 	}
 	opt.RootCAs.AddCert(p.Certificate())
 	for range cap(hosts) {
@@ -130,7 +134,7 @@ func (p *provider) authorize(b *browser, back string, changed claims) string {
 // signOn returns a browser in which Ada is logged in, and the secret of its session.
 func (p *provider) signOn(changed claims) (*browser, string) {
 	b := p.site.anonymous()
-	r := b.get(p.authorize(b, "", changed)).want(http.StatusOK, "ada@example.com operate shop*")
+	r := b.get(p.authorize(b, "", changed)).want(http.StatusOK, "ada@example.com ", " operate ", " shop*")
 	b.csrf = r.form("logout").Get("csrf")
 	return b, b.http.Jar.Cookies(r.Request.URL)[0].Value
 }

@@ -104,7 +104,7 @@ func (h *Handler) newMux() *http.ServeMux {
 			defer v.releaseForm()
 			err := v.admit(rt.access)
 			if err == nil {
-				err = rt.serve(v)
+				err = v.serveInRole(rt)
 			}
 			if err != nil {
 				v.fail(err)

@@ -7,6 +7,9 @@ import (
 	"parley/api"
 )
 
+// Roles returns the user's roles, each with its entities.
+func (v *visit) Roles() []api.Principal { return v.roles }
+
 // User returns nil before login.
 func (v *visit) User() *api.Principal { return v.user }
 
@@ -20,10 +23,10 @@ func (v *visit) Unscoped() bool { return v.user.Unscoped() }
 func (v *visit) Sees(path string) bool { return v.user.InScope(path) }
 
 // Operates reports whether the user may act on jobs and resubmit dead letters.
-func (v *visit) Operates() bool { return v.user.Role.Allows(api.PermissionOperate) }
+func (v *visit) Operates() bool { return v.offers(api.PermissionOperate) }
 
 // Manages reports whether the user may change what is in scope.
-func (v *visit) Manages() bool { return v.user.Role.Allows(api.PermissionManage) }
+func (v *visit) Manages() bool { return v.offers(api.PermissionManage) }
 
 // ManagesAll reports whether the user may change what belongs to the whole namespace, such as plugins.
 func (v *visit) ManagesAll() bool { return v.user.Can(api.PermissionManage, "") }

@@ -22,10 +22,11 @@ type visit struct {
 	w   http.ResponseWriter
 	r   *http.Request
 
-	user       *api.Principal // nil before login
-	credential string         // from the session cookie
-	local      bool           // the credential is from a login link, not a token
-	largeForm  bool           // it counts towards maxLargeForms
+	user       *api.Principal  // nil before login
+	roles      []api.Principal // of which user is the one in use; see rolesOf
+	credential string          // from the session cookie
+	local      bool            // the credential is from a login link, not a token
+	largeForm  bool            // it counts towards maxLargeForms
 }
 
 // Param returns a value of the query or the posted form.

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"net/http"
 	"net/url"
+	"slices"
 	"time"
 
 	"github.com/coreos/go-oidc/v3/oidc"
@@ -43,6 +44,10 @@ func (p *Provider) Begin(ctx context.Context, askAgain bool) (Attempt, string, e
 
 // Finish takes the query of the callback that has the attempt's state, and returns who has logged in.
 func (p *Provider) Finish(ctx context.Context, a Attempt, query url.Values) (api.Principal, error) {
+	if query.Get("error") == "invalid_scope" { // Keycloak lists the scope groups of any client, and rejects it for the others
+		const remedy = "give the client that scope, or list only those that it has in host.console.oidc.scopes, such as [email, profile]"
+		return api.Principal{}, rejected("the provider rejected a scope: %.500s; %s", query.Get("error_description"), remedy)
+	}
 	if query.Has("error") || query.Get("code") == "" {
 		return api.Principal{}, rejected("the provider ended the login: %.100s %.500s", query.Get("error"), query.Get("error_description"))
 	}
@@ -109,6 +114,8 @@ func (p *Provider) verify(ctx context.Context, d *discovery, a Attempt, tokens *
 		return nil, rejected("the ID token has the nonce of another login")
 	case claims["azp"] != nil && claims["azp"] != p.opt.ClientID:
 		return nil, rejected("the ID token was issued to another client")
+	case claims["azp"] == nil && slices.ContainsFunc(token.Audience, func(audience string) bool { return audience != p.opt.ClientID }):
+		return nil, rejected("the ID token has another audience, and no azp that names this client: remove that audience at the provider")
 	case token.Subject == "":
 		return nil, rejected("the ID token has no subject")
 	}

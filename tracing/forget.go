@@ -4,19 +4,15 @@ import (
 	"maps"
 
 	"parley/broker"
-	"parley/host"
 )
 
-// forgetDeletedQueues removes the series of queues that two readings in a row lack, unless a plugin of this host still waits for them. One
-// reading would also lack a queue that was created just after it, and would leave no scrape for the last values. Calls must not overlap.
-func (m *metrics) forgetDeletedQueues(queues []broker.QueueMeasures, monitors []host.MonitorInfo) {
+// forgetDeletedQueues removes the series of queues that two readings in a row lack. One reading would also lack a queue that was created
+// just after it, and would leave no scrape for the last values. Calls must not overlap.
+func (m *metrics) forgetDeletedQueues(queues []broker.QueueMeasures) {
 	exists := make(map[string]bool, 3*len(queues))
 	for i := range queues {
 		name := queues[i].Name
 		exists[label(name)], exists[label(broker.FormatDeadLetterPath(name))], exists[label(broker.FormatTransferDeadLetterPath(name))] = true, true, true
-	}
-	for i := range monitors {
-		exists[label(monitors[i].Queue)] = true
 	}
 	missing, forgotAny := map[string]bool{}, false
 	isDeleted := func(queue string) bool {

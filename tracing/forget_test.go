@@ -8,7 +8,6 @@ import (
 	"go.opentelemetry.io/otel/attribute"
 
 	"parley/broker"
-	"parley/host"
 )
 
 func TestTheSeriesOfDeletedQueuesGo(t *testing.T) {
@@ -29,15 +28,15 @@ func TestTheSeriesOfDeletedQueuesGo(t *testing.T) {
 	}
 	queues := make([]broker.QueueMeasures, 1)
 	queues[0].Name = "kept"
-	read := func() { m.forgetDeletedQueues(queues, []host.MonitorInfo{{Queue: "awaited"}}) }
-	for _, queue := range []string{"awaited", "deleted", "kept", "kept/$DeadLetterQueue"} {
+	read := func() { m.forgetDeletedQueues(queues) }
+	for _, queue := range []string{"deleted", "kept", "kept/$DeadLetterQueue"} {
 		count(queue)
 	}
 	read()
-	wantSeries("awaited 1", "deleted 1", "kept 1", "kept/$DeadLetterQueue 1")
+	wantSeries("deleted 1", "kept 1", "kept/$DeadLetterQueue 1")
 	read()
-	wantSeries("awaited 1", "kept 1", "kept/$DeadLetterQueue 1")
+	wantSeries("kept 1", "kept/$DeadLetterQueue 1")
 	count("deleted")
 	count("kept")
-	wantSeries("awaited 1", "deleted 1", "kept 2", "kept/$DeadLetterQueue 1")
+	wantSeries("deleted 1", "kept 2", "kept/$DeadLetterQueue 1")
 }

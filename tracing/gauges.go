@@ -114,15 +114,13 @@ func (g *gauges) read(ctx context.Context, o metric.Observer) error {
 	g.m.mu.Lock()
 	monitors := g.m.monitors
 	g.m.mu.Unlock()
-	var infos []host.MonitorInfo
 	if monitors != nil {
-		infos = monitors()
-	}
-	for i := range infos {
-		g.readMonitor(&infos[i], o)
+		for _, i := range monitors() {
+			g.readMonitor(&i, o)
+		}
 	}
 	if g.t.opt.Measure != nil {
-		known := g.measure(ctx, infos)
+		known := g.measure(ctx)
 		for i := range known.Queues {
 			g.readQueue(&known.Queues[i], &g.m.reasons, o)
 		}

@@ -9,7 +9,6 @@ import (
 	"go.opentelemetry.io/otel/metric"
 
 	"parley/broker"
-	"parley/host"
 	"parley/internal/bottleneck"
 )
 
@@ -188,7 +187,7 @@ func freshFor(took time.Duration, hosts int) time.Duration {
 }
 
 // measure returns the broker's measures, refreshing them when stale. After an error it returns the part that could be read.
-func (g *gauges) measure(ctx context.Context, monitors []host.MonitorInfo) reading {
+func (g *gauges) measure(ctx context.Context) reading {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	now := time.Now()
@@ -205,7 +204,7 @@ func (g *gauges) measure(ctx context.Context, monitors []host.MonitorInfo) readi
 		g.t.trouble.say("the counts of the queues could not be read", err)
 		g.stale = now.Add(freshFor(0, 0))
 	} else {
-		g.m.forgetDeletedQueues(known.Queues, monitors)
+		g.m.forgetDeletedQueues(known.Queues)
 	}
 	return g.known
 }

@@ -22,11 +22,11 @@ func (b *Broker) Measure(ctx context.Context) (m broker.Measures, err error) {
 	return m, errors.Join(errs[:]...)
 }
 
-// addMonitors reads the hosts' reports only if messages wait, because they are large.
+// addMonitors reads the hosts' reports only if there are messages, because they are large.
 func (b *Broker) addMonitors(ctx context.Context, queues []broker.QueueMeasures) error {
 	waiting := map[string]*broker.QueueMeasures{}
 	for i := range queues {
-		if q := &queues[i]; q.Counts.Ready+q.Counts.Retrying > 0 {
+		if q := &queues[i]; q.Counts.Ready+q.Counts.Locked+q.Counts.Retrying > 0 {
 			waiting[q.Name] = q
 		}
 	}

@@ -137,7 +137,7 @@ queues:
     dead_lettering_on_message_expiration: off   # Dead-letter expired messages instead of dropping them. Default: off.
     expire_whole_sessions: off     # When one message of a session expires, expire them all. Default: off.
     # What happens to a conversation or session when one of its messages is dead-lettered. continue: delivery goes on. park: delivery
-    # stops until the dead letter is resubmitted or purged. end: the conversation ends with error 127. Default: continue.
+    # stops until the dead letter is resubmitted or purged. end: the conversation ends with error 127. Default: continue; park with jobs.
     on_dead_letter: continue
     auto_end: on                   # End this side of a conversation when the handler commits the other side's end message. Default: on.
     # Replicas that must acknowledge each send and commit within 1 s. An unacknowledged send fails with UnknownWhetherStored. Default: 0.

@@ -68,6 +68,9 @@ type Database struct {
 	tenants     atomic.Uint64 // the last session.tenant
 }
 
+// defaultIdleTime is short, because connections that a burst has left open can lock other clients out.
+const defaultIdleTime = 10 * time.Second
+
 // maintenanceConnections are shared by the tasks of Run, each of which needs one for a short step at a time. Attempts never get them.
 const maintenanceConnections = 3
 
@@ -75,7 +78,7 @@ const maintenanceConnections = 3
 func Open(b Broker, opt Options) (*Database, error) {
 	opt.Horizon, opt.InboxRetention = cmp.Or(opt.Horizon, DefaultHorizon), cmp.Or(opt.InboxRetention, DefaultInboxRetention)
 	opt.Log = cmp.Or(opt.Log, slog.New(slog.DiscardHandler)).With("database", opt.Name)
-	opt.MaxConnections, opt.idleTime = cmp.Or(opt.MaxConnections, DefaultMaxConnections), cmp.Or(opt.idleTime, time.Minute)
+	opt.MaxConnections, opt.idleTime = cmp.Or(opt.MaxConnections, DefaultMaxConnections), cmp.Or(opt.idleTime, defaultIdleTime)
 	if opt.MaxConnections <= maintenanceConnections {
 		return nil, broker.ErrInvalid.With("database %s: MaxConnections is %d, and must be at least %d", opt.Name, opt.MaxConnections, maintenanceConnections+1)
 	}

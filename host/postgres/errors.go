@@ -13,6 +13,7 @@ import (
 const (
 	stateNoConnection        = "08006" // stands for every error that did not come from the server
 	stateReadOnly            = "25006"
+	stateTooManyConnections  = "53300"
 	stateUnknownStatement    = "26000"
 	stateInFailedTransaction = "25P02" // of every statement after a failed one
 )
@@ -24,7 +25,14 @@ func sqlState(err error) string {
 	return stateNoConnection
 }
 
-func oneLine(err error) string { return strings.Join(strings.Fields(err.Error()), " ") }
+func oneLine(err error) string {
+	text := err.Error()
+	if failure, ok := errors.AsType[*pgconn.PgError](err); ok && failure.Code == stateTooManyConnections {
+		// The whole error also lists the ways of connecting that were tried first, such as TLS.
+		text = failure.Error() + "; lower max_connections under databases, or raise PostgreSQL's limit. parley doctor has the figures"
+	}
+	return strings.Join(strings.Fields(text), " ")
+}
 
 // transient reports whether an error after the claim is caused by the database and not by the message: a lost connection, a
 // shutdown, a deadlock, a lock timeout, or a server that is out of resources.

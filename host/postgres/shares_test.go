@@ -111,6 +111,16 @@ func TestPluginsThatTakeTurnsShareAConnectionWhichClosesWhenIdle(t *testing.T) {
 	redistest.Eventually(t, "the idle connections to close", func() bool { return r.connections() == "0" })
 }
 
+func TestAFullServerIsReportedWithTheRemedy(t *testing.T) {
+	t.Parallel()
+	pg := pgtest.Shared(t).NewDatabase(t, "")
+	pgtest.Exec(t, pg.OwnerURL, "ALTER ROLE "+pg.Name+" CONNECTION LIMIT 0")
+	_, err := connect(t.Context(), strings.Replace(pg.URL, "sslmode=disable", "sslmode=prefer", 1))
+	if err == nil || !strings.Contains(err.Error(), "lower max_connections") || strings.Contains(err.Error(), "TLS") {
+		t.Errorf("got %v", err)
+	}
+}
+
 func TestWaitingForAConnectionCostsNothingAndBlocksNoMaintenance(t *testing.T) {
 	tier.Slow(t)
 	r := newRig(t, withConnections(4))

@@ -4,6 +4,7 @@ package bottleneck
 import (
 	"encoding/json"
 	"fmt"
+	"slices"
 	"time"
 
 	"parley/broker"
@@ -39,10 +40,13 @@ func Find(q *broker.QueueInfo, monitors []broker.MonitorReport) *Bottleneck {
 	if open := openCircuit(monitors); open != nil && q.Counts.Ready+q.Counts.Retrying > 0 {
 		return open
 	}
-	if q.Counts.Ready == 0 || q.At.Sub(q.Oldest) < minAge {
+	if q.Oldest.IsZero() || q.At.Sub(q.Oldest) < minAge {
 		return nil
 	}
-	if busy := busyHosts(monitors); busy != nil {
+	if q.Counts.Ready == 0 && !waitsOnAHost(q, monitors) {
+		return nil
+	}
+	if busy := busyHosts(monitors); busy != nil || q.Counts.Ready == 0 {
 		return busy
 	}
 	// Ready messages of a session or a conversation may only wait for the one before them.
@@ -73,6 +77,13 @@ func openCircuit(monitors []broker.MonitorReport) *Bottleneck {
 		}
 	}
 	return nil
+}
+
+// waitsOnAHost reports whether some locked messages have not reached their handler.
+func waitsOnAHost(q *broker.QueueInfo, monitors []broker.MonitorReport) bool {
+	return q.Counts.Locked > 0 && slices.ContainsFunc(monitors, func(m broker.MonitorReport) bool {
+		return m.WaitsFor == Connections || m.WaitsFor == Memory && m.Running > 1
+	})
 }
 
 // busyHosts returns why the hosts run no more attempts, if they could not.

@@ -11,6 +11,7 @@ import (
 
 	"parley/api"
 	"parley/broker"
+	"parley/internal/english"
 )
 
 // bulkJobsPage is small, so that a job seldom changes between the search and the action.
@@ -32,6 +33,7 @@ func (a *Admin) PreviewBulkJobs(ctx context.Context, queue string, jobs api.Bulk
 		return api.BulkJobsPreview{}, err
 	}
 	preview := api.BulkJobsPreview{Sample: []api.Job{}, Until: api.Time(jobs.Filter.Until)}
+	var deadLetters, withoutInput int
 	for req := (api.JobSearchRequest{Queue: queue, Filter: jobs.Filter, Max: broker.MaxJobPage}); ; {
 		page, err := a.SearchJobs(ctx, req)
 		preview.Matched += int64(len(page.Jobs))
@@ -40,14 +42,31 @@ func (a *Admin) PreviewBulkJobs(ctx context.Context, queue string, jobs api.Bulk
 			if !eligibleFor[jobs.Action](&page.Jobs[i]) {
 				continue
 			}
+			if job := page.Jobs[i].Stored; jobs.Action == api.JobsCancel && job.DeadLettered {
+				if deadLetters++; job.Input == nil {
+					withoutInput++
+				}
+			}
 			if preview.Eligible++; len(preview.Sample) < maxBulkSample {
 				preview.Sample = append(preview.Sample, page.Jobs[i])
 			}
 		}
 		if req.Cursor = page.Next; err != nil || page.Next == "" {
+			preview.Warnings = cancelWarnings(deadLetters, withoutInput)
 			return preview, err
 		}
 	}
+}
+
+func cancelWarnings(deadLetters, withoutInput int) (warnings []string) {
+	if deadLetters > 0 {
+		warnings = append(warnings, "the cancel deletes "+english.Plural(deadLetters, "dead letter")+" of failed jobs, which then cannot be retried")
+	}
+	if withoutInput > 0 {
+		warnings = append(warnings, "the dead letter is the only copy of the input of "+english.Plural(withoutInput, "job")+
+			" (see jobs.keep_input), so that is gone for good and no rerun is possible; parley deadletter export saves it")
+	}
+	return warnings
 }
 
 // pinBulkJobs validates an action, and ends its time range now, so that it never covers later jobs.

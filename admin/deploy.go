@@ -143,7 +143,7 @@ func (d *rollout) replaceStable(ctx context.Context) (api.Rollout, error) {
 	}
 	deployed.Status = api.RolloutDeployed
 	result, err := d.awaitDeployed(ctx, deployed, d.req.Wait, d.progress)
-	result.Warnings = d.nameWarnings(ctx)
+	result.Warnings = append(d.nameWarnings(ctx), result.Warnings...)
 	return result, err
 }
 

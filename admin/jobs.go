@@ -54,14 +54,6 @@ func (a *Admin) RetryJob(ctx context.Context, ref api.JobRef) (api.Job, error) {
 	return a.client.RetryJob(ctx, ref)
 }
 
-// RerunJob is [client.Client.RerunJob]. It needs the role operate.
-func (a *Admin) RerunJob(ctx context.Context, ref api.JobRef, opt api.RerunOptions) (api.Job, error) {
-	if err := mayOperate(ctx, ref.Queue); err != nil {
-		return api.Job{}, err
-	}
-	return a.client.RerunJob(ctx, ref, opt)
-}
-
 // jobFor returns a job if the principal has the permission on its queue, or started it.
 func (a *Admin) jobFor(ctx context.Context, need api.Permission, ref api.JobRef) (api.Job, error) {
 	owner, err := mayUseJobs(ctx, need, ref.Queue)

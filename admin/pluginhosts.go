@@ -171,5 +171,5 @@ func (a *Admin) awaitDeployed(ctx context.Context, d api.Deployed, timeout time.
 	if err != nil {
 		err = fmt.Errorf("plugin %s: %w", d.Plugin, err)
 	}
-	return api.Rollout{Deployed: &d, Incomplete: incomplete}, err
+	return api.Rollout{Deployed: &d, Incomplete: incomplete, Warnings: a.pinnedWarnings(ctx, &d)}, err
 }

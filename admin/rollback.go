@@ -35,7 +35,7 @@ func (a *Admin) RollBackPlugin(ctx context.Context, req api.RollbackRequest, pro
 		deployed.Status = api.RolloutUnchanged
 	}
 	result, err := a.awaitDeployed(ctx, deployed, req.Wait, progress)
-	result.Warnings = warnings
+	result.Warnings = append(warnings, result.Warnings...)
 	return result, err
 }
 

@@ -3,6 +3,8 @@ package admin
 import (
 	"context"
 	"errors"
+	"fmt"
+	"maps"
 	"slices"
 	"time"
 
@@ -11,6 +13,7 @@ import (
 	"parley/host"
 	"parley/host/guest"
 	"parley/host/native"
+	"parley/internal/english"
 	"parley/internal/workflow"
 	"parley/internal/workflow/journal"
 )
@@ -195,6 +198,25 @@ func (a *Admin) upgrade(ctx context.Context, req *api.UpgradeRequest, job *broke
 		return upgrade, err
 	}
 	return upgrade, nil
+}
+
+// pinnedWarnings says for each queue how many workflows do not get the version that was deployed.
+func (a *Admin) pinnedWarnings(ctx context.Context, d *api.Deployed) (warnings []string) {
+	if d.Status == api.RolloutRefused {
+		return nil
+	}
+	held, _ := a.broker.HeldVersions(ctx) // the deployment has changed, so a failure here must not report the opposite
+	jobs, versions := map[string]int64{}, map[string][]string{}
+	for _, v := range held {
+		if v.Plugin == d.Plugin && v.Digest != d.SHA256 && v.Jobs > 0 {
+			jobs[v.Queue], versions[v.Queue] = jobs[v.Queue]+v.Jobs, append(versions[v.Queue], broker.ShortDigest(v.Digest))
+		}
+	}
+	for _, queue := range slices.Sorted(maps.Keys(jobs)) {
+		warnings = append(warnings, fmt.Sprintf("other code (version %s) is still pinned by %s; parley job upgrade %s moves those that replay on version %s",
+			english.FirstFew(versions[queue]), english.Plural(jobs[queue], "unfinished job"), english.ShellWord(queue), broker.ShortDigest(d.SHA256)))
+	}
+	return warnings
 }
 
 // withHeldVersions counts the jobs of each version of a plugin, and adds the versions that only workflows keep.

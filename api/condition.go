@@ -32,6 +32,8 @@ type Matcher struct {
 	where  *filter.Filter
 	dead   *DeadLetterFilter
 	ofJobs bool
+
+	usedDeadLetterFields []string // by a condition on jobs
 }
 
 // Compile validates c and prepares it for matching.
@@ -61,11 +63,7 @@ func (s *Matcher) Match(m *broker.Message) bool {
 	if s.where == nil {
 		return true
 	}
-	seen := filter.Of(m)
-	if s.ofJobs {
-		seen.CompareStrictly()
-	}
-	verdict, err := s.where.Evaluate(seen)
+	verdict, err := s.evaluate(m)
 	if err != nil {
 		if s.Skipped.Count++; s.Skipped.Count == 1 {
 			s.Skipped.First = fmt.Sprintf("message %d: %v", m.SequenceNumber, err)
@@ -75,6 +73,13 @@ func (s *Matcher) Match(m *broker.Message) bool {
 		}
 	}
 	return verdict == filter.True
+}
+
+func (s *Matcher) evaluate(m *broker.Message) (filter.Verdict, error) {
+	if s.ofJobs {
+		return s.evaluateJob(m)
+	}
+	return s.where.Evaluate(filter.Of(m))
 }
 
 // Func returns Match, or nil if every message matches, which lets the broker skip reading headers.

@@ -1,9 +1,12 @@
 package api
 
 import (
+	"fmt"
+	"slices"
 	"time"
 
 	"parley/broker"
+	"parley/broker/filter"
 )
 
 // JobFilter selects jobs. The zero value selects all.
@@ -32,12 +35,6 @@ type JobSearch struct {
 	Incomplete string `json:"incomplete,omitempty"` // why the page may lack jobs that match
 }
 
-// RerunOptions say how a finished job is started again.
-type RerunOptions struct {
-	From string // keep the results of the steps before this one; NAME#2 is the second of that name
-	Key  string // a repeat with this idempotency key returns the job's latest rerun, if that had the key
-}
-
 // What a bulk action can do to jobs.
 const (
 	JobsCancel = "cancel"
@@ -53,18 +50,60 @@ type BulkJobsRequest struct {
 
 // BulkJobsPreview says what a bulk action on jobs would do.
 type BulkJobsPreview struct {
-	Matched    int64  `json:"matched"`
-	Eligible   int64  `json:"eligible"`               // of those, how many the action applies to
-	Sample     []Job  `json:"items" nullable:"false"` // the newest 25 of these
-	Until      Time   `json:"until"`                  // give it to the action, so that it covers no newer job
-	Incomplete string `json:"incomplete,omitempty"`   // as in JobSearch
+	Matched    int64    `json:"matched"`
+	Eligible   int64    `json:"eligible"`               // of those, how many the action applies to
+	Sample     []Job    `json:"items" nullable:"false"` // the newest 25 of these
+	Until      Time     `json:"until"`                  // give it to the action, so that it covers no newer job
+	Incomplete string   `json:"incomplete,omitempty"`   // as in JobSearch
+	Warnings   []string `json:"warnings,omitempty"`     // what the action destroys
+}
+
+// unrecordedFields describe a message's current state. A search sees only how a job was started, and would read them as zero.
+var unrecordedFields = []struct {
+	field  filter.System
+	remedy string
+}{
+	{filter.DeliveryCount, "select by status, such as retrying or failed"},
+	{filter.State, "select by status"},
+	{filter.ScheduledEnqueueTimeUTC, "select the status scheduled"},
+	{filter.Size, "give jobs a property with their size"},
+}
+
+// deadLetterFields are known only of a job that was started by forwarding a dead letter, or whose sender has used such a name.
+var deadLetterFields = []string{
+	filter.DeadLetterReason, filter.DeadLetterErrorDescription, filter.DeadLetterLastError, filter.DeadLetterAttempts,
+	filter.DeadLetterPluginDigest, filter.DeadLetterTraceID, filter.ResubmitCount,
 }
 
 // Compile prepares f's condition for matching. It skips a job whose property has another type, so that order <> 7 never selects order '7'.
+// It rejects system properties that a search does not know of a job.
 func (f JobFilter) Compile() (*Matcher, error) {
 	matcher, err := f.Condition.Compile()
-	if err == nil {
-		matcher.ofJobs = true
+	if err != nil || matcher.where == nil {
+		return matcher, err
 	}
-	return matcher, err
+	for _, unrecorded := range unrecordedFields {
+		if matcher.where.UsesSystem(unrecorded.field) {
+			return nil, invalid("where: a job search has no sys.%s, because it reads only how a job was started; %s", unrecorded.field, unrecorded.remedy)
+		}
+	}
+	matcher.ofJobs = true
+	matcher.usedDeadLetterFields = slices.DeleteFunc(slices.Clone(deadLetterFields), func(name string) bool { return !matcher.where.Uses(name) })
+	return matcher, nil
+}
+
+// evaluateJob fails where a missing dead-letter property would pass for "this job has never failed".
+func (s *Matcher) evaluateJob(start *broker.Message) (filter.Verdict, error) {
+	const remedy = "a job search does not read a job's dead letter, so it has no %s; select the status failed, or search the dead letters"
+	seen := filter.Of(start)
+	seen.CompareStrictly()
+	for _, name := range s.usedDeadLetterFields {
+		if seen.Get(name).Kind() == filter.KindMissing {
+			return filter.Unknown, fmt.Errorf(remedy, name)
+		}
+	}
+	if start.Properties[broker.PropertyDeadLetterSource] == "" && s.where.UsesSystem(filter.DeadLetterSource) {
+		return filter.Unknown, fmt.Errorf(remedy, "sys.DeadLetterSource")
+	}
+	return s.where.Evaluate(seen)
 }

@@ -16,7 +16,7 @@ const (
 	RoleSend    Role = "send"    // enqueues
 	RoleListen  Role = "listen"  // receives, settles and peeks
 	RoleRead    Role = "read"    // views everything and changes nothing
-	RoleOperate Role = "operate" // reads; signals, retries, reruns and cancels jobs; resubmits dead letters
+	RoleOperate Role = "operate" // reads; signals, retries, reruns and cancels jobs, which deletes their dead letters; resubmits dead letters
 	RoleManage  Role = "manage"  // does everything
 )
 

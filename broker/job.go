@@ -148,6 +148,7 @@ type JobRerun struct {
 	Key     string         // a repeat with this key starts nothing; "" for none
 	From    string         // the step at which a workflow goes on, or ""
 	Journal *JournalCommit // with From, its history before that step
+	Input   *[]byte        // replaces the kept input; nil: unchanged
 }
 
 // JobReport is the heartbeat of one running job, by its reader and id or by its lock token.

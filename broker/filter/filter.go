@@ -86,6 +86,25 @@ func (f *Filter) Evaluate(m *Message) (Verdict, error) {
 	return v, nil
 }
 
+// Uses reports whether the filter names a sender's property, as name or as property('name').
+func (f *Filter) Uses(name string) bool {
+	return f.root.contains(func(n *node) bool {
+		if n.op == opNamed {
+			return n.parts[0].op == opConstant && strings.EqualFold(n.parts[0].value.text, name)
+		}
+		return n.op == opUser && strings.EqualFold(n.name, name)
+	})
+}
+
+// UsesSystem reports whether the filter names a system property.
+func (f *Filter) UsesSystem(s System) bool {
+	return f.root.contains(func(n *node) bool { return n.op == opSystem && n.system == s })
+}
+
+func (n *node) contains(wanted func(*node) bool) bool {
+	return wanted(n) || slices.ContainsFunc(n.parts, func(part *node) bool { return part.contains(wanted) })
+}
+
 // String is the filter as SQL, with parentheses where they are needed. It is not always the text that was compiled, and may be longer; it means the
 // same.
 func (f *Filter) String() string { return f.root.String() }

@@ -125,6 +125,7 @@ func (mgr *Manager) collectModules(ctx context.Context) {
 		mgr.tendHolds(ctx)
 		select {
 		case <-mgr.startup.ended: // until then, it is not known which code this host needs
+			mgr.warnOfPinnedJobs(ctx)
 			guest.PruneCache(mgr.cache.root)
 		case <-ctx.Done():
 		}

@@ -111,6 +111,7 @@ func (c *Change) swap(ctx context.Context, removeQueues []string, others []host.
 	mgr.requestRecheck() // to pick up shadows, rejections, and deployments made since Prepare
 	mgr.closing.Go(func() {
 		mgr.tendHolds(ctx)
+		mgr.warnOfPinnedJobs(ctx)
 		<-drained
 		for _, v := range removed {
 			if v.runner != nil {

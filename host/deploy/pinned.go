@@ -3,6 +3,7 @@ package deploy
 import (
 	"context"
 	"errors"
+	"log/slog"
 	"slices"
 	"sync"
 	"sync/atomic"
@@ -11,11 +12,14 @@ import (
 	"parley/broker"
 	"parley/host"
 	"parley/host/guest"
+	"parley/internal/english"
 )
 
 const (
 	holdEvery  = time.Minute // far below the broker's one-hour hold expiry
 	holdMemory = time.Hour   // a host repeats holds up to this age when it reconnects
+
+	pinnedCountTimeout = 2 * time.Second // a shutdown waits for the count
 )
 
 // pinnedVersions loads the earlier versions of one plugin for its workflows, and unloads them when idle. It implements host.PinnedVersions.
@@ -23,6 +27,7 @@ type pinnedVersions struct {
 	mgr        *Manager // use only what a reload leaves unchanged: its stores, caches, verifier and log
 	plugin     *pluginState
 	deployment atomic.Pointer[broker.Deployment]
+	warnedFor  atomic.Value // the digest that ran at the last warnOfOtherVersions
 
 	largeLoads       context.Context
 	cancelLargeLoads context.CancelFunc
@@ -127,6 +132,49 @@ func (p *pinnedVersions) offer(ctx context.Context, held []broker.HeldVersion, d
 	}
 }
 
+// warnOfOtherVersions logs how many workflows do not run this host's version, once for each version that it runs.
+func (p *pinnedVersions) warnOfOtherVersions(held []broker.HeldVersion, running string) {
+	var trial string
+	if d := p.deployment.Load(); d != nil {
+		trial = d.OnTrial()
+	}
+	var jobs int64
+	for _, v := range held {
+		if v.Queue == p.plugin.queue && v.Digest != running && v.Digest != trial {
+			jobs += v.Jobs
+		}
+	}
+	if jobs == 0 || p.warnedFor.Swap(running) == running {
+		return
+	}
+	p.plugin.log.Warn("unfinished jobs are pinned to other versions of the plugin, and go on with that code",
+		slog.String("plugin", p.plugin.name), slog.String("version", broker.ShortDigest(running)), slog.Int64("jobs", jobs),
+		slog.String("remedy", "parley job upgrade "+english.ShellWord(p.plugin.queue)))
+}
+
+// warnOfPinnedJobs follows a start, a reload or a switch of versions.
+func (mgr *Manager) warnOfPinnedJobs(ctx context.Context) {
+	if mgr.workflows == nil {
+		return
+	}
+	ctx, cancel := context.WithTimeout(ctx, pinnedCountTimeout)
+	defer cancel()
+	held, _ := mgr.workflows.HeldVersions(ctx) // collectModules tries again
+	for pinned, digest := range mgr.runningVersions() {
+		pinned.warnOfOtherVersions(held, digest)
+	}
+}
+
+func (mgr *Manager) runningVersions() map[*pinnedVersions]string {
+	mgr.mu.Lock()
+	defer mgr.mu.Unlock()
+	running := map[*pinnedVersions]string{}
+	for _, v := range mgr.plugins {
+		running[v.pinned] = v.runner.Digest()
+	}
+	return running
+}
+
 // tendHolds renews the holds of the running versions, and releases those that no workflow needs.
 func (mgr *Manager) tendHolds(ctx context.Context) {
 	if mgr.workflows == nil {
@@ -136,13 +184,7 @@ func (mgr *Manager) tendHolds(ctx context.Context) {
 	if len(held) == 0 {
 		return
 	}
-	mgr.mu.Lock()
-	running := map[*pinnedVersions]string{}
-	for _, v := range mgr.plugins {
-		running[v.pinned] = v.runner.Digest()
-	}
-	mgr.mu.Unlock()
-	for pinned, digest := range running {
+	for pinned, digest := range mgr.runningVersions() {
 		pinned.offer(ctx, held, digest)
 	}
 	_ = mgr.workflows.ReleaseVersions(ctx) // also retried next time

@@ -168,6 +168,7 @@ func (mgr *Manager) closeLater(v *pluginState, old *guest.Plugin) {
 		if err := old.Close(context.Background()); err != nil {
 			mgr.Log.Warn("failed to close a plugin version", slog.String("plugin", v.name), slog.Any("error", err))
 		}
+		mgr.warnOfPinnedJobs(context.Background())
 	})
 }
 

@@ -39,14 +39,33 @@ func (v *visit) openEditor() (*editorPage, error) {
 		return nil, broker.ErrLockedHeader.With("%s", reason)
 	}
 	p := &editorPage{Message: &m, Path: path, Properties: propertyLines(m.Stored.Properties, m.Stored.PropertyTypes)}
-	body := m.Bytes()
-	if p.Base64 = !utf8.Valid(body) || bytes.ContainsRune(body, 0) || hasMixedLineEndings(string(body)); p.Base64 {
-		p.Text = base64.StdEncoding.EncodeToString(body)
-	} else {
-		p.Text = unixLines(string(body))
+	if p.Text, p.Base64 = editableText(m.Bytes()); !p.Base64 {
 		_, p.IsJSON = view.IndentJSON(p.Text)
 	}
 	return p, nil
+}
+
+// editableText returns a body as the content of a textarea, in base64 if that would alter it.
+func editableText(body []byte) (text string, isBase64 bool) {
+	if !utf8.Valid(body) || bytes.ContainsRune(body, 0) || hasMixedLineEndings(string(body)) {
+		return base64.StdEncoding.EncodeToString(body), true
+	}
+	return unixLines(string(body)), false
+}
+
+// editedBody undoes editableText, with the line endings of the original.
+func editedBody(text string, isBase64 bool, original []byte) ([]byte, error) {
+	if isBase64 {
+		body, err := base64.StdEncoding.DecodeString(strings.Join(strings.Fields(text), ""))
+		if err != nil {
+			return nil, broker.ErrInvalid.With("the body is not valid base64: %v", err)
+		}
+		return body, nil
+	}
+	if bytes.Contains(original, []byte("\r\n")) {
+		text = strings.ReplaceAll(text, "\n", "\r\n")
+	}
+	return []byte(text), nil
 }
 
 // hasMixedLineEndings reports whether text has carriage returns, other than in a consistent CRLF.
@@ -110,14 +129,9 @@ func editMessage(v *visit) error {
 // request converts the content of the form.
 func (p *editorPage) request() (api.EditRequest, error) {
 	req := api.EditRequest{Path: p.Path, SequenceNumber: p.SequenceNumber}
-	body := []byte(p.Text)
-	if p.Base64 {
-		var err error
-		if body, err = base64.StdEncoding.DecodeString(strings.Join(strings.Fields(p.Text), "")); err != nil {
-			return req, broker.ErrInvalid.With("the body is not valid base64: %v", err)
-		}
-	} else if bytes.Contains(p.Bytes(), []byte("\r\n")) {
-		body = bytes.ReplaceAll(body, []byte("\n"), []byte("\r\n"))
+	body, err := editedBody(p.Text, p.Base64, p.Bytes())
+	if err != nil {
+		return req, err
 	}
 	var edited api.Outgoing
 	if err := parseProperties(&edited, p.Properties); err != nil {
@@ -132,19 +146,23 @@ func (p *editorPage) request() (api.EditRequest, error) {
 	return req, nil
 }
 
-// review fills in the diffs. JSON is compared indented, so that a change in a one-line document stands out.
 func (p *editorPage) review(req *api.EditRequest) {
-	before, after := string(p.Bytes()), string(*req.Body)
+	p.BodyDiff, p.Warning = diffBodies(p.Bytes(), *req.Body, p.Base64)
+	p.PropertiesDiff = view.Diff(propertyLines(p.Stored.Properties, p.Stored.PropertyTypes), propertyLines(req.Properties, req.PropertyTypes))
+}
+
+// diffBodies compares JSON indented, so that a change in a one-line document stands out.
+func diffBodies(original, edited []byte, isBinary bool) (diff []view.DiffLine, warning string) {
+	before, after := string(original), string(edited)
 	indentedBefore, wasJSON := view.IndentJSON(before)
 	indentedAfter, isJSON := view.IndentJSON(after)
 	switch {
-	case p.Base64:
-		before, after = view.HexLines(p.Bytes()), view.HexLines(*req.Body)
+	case isBinary:
+		before, after = view.HexLines(original), view.HexLines(edited)
 	case wasJSON && isJSON && indentedBefore != indentedAfter:
 		before, after = indentedBefore, indentedAfter
 	case wasJSON && !isJSON:
-		p.Warning = "The body was JSON, and no longer is."
+		warning = "The body was JSON, and no longer is."
 	}
-	p.BodyDiff = view.Diff(before, after)
-	p.PropertiesDiff = view.Diff(propertyLines(p.Stored.Properties, p.Stored.PropertyTypes), propertyLines(req.Properties, req.PropertyTypes))
+	return view.Diff(before, after), warning
 }

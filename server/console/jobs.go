@@ -150,15 +150,6 @@ func (v *visit) attach(name string, data []byte) error {
 	return nil
 }
 
-// rerunJob takes its idempotency key from the form, so that posting it twice starts one job.
-func rerunJob(v *visit) error {
-	job, err := v.admin.RerunJob(v.ctx, v.requestedJob(), api.RerunOptions{From: v.Param("step"), Key: v.Param("key")})
-	if err != nil {
-		return err
-	}
-	return v.done(v.jobURL(job.Queue, job.ID, job.UID), "The job has started again.")
-}
-
 func cancelJob(v *visit) error {
 	cancel := v.admin.CancelJob
 	if v.Param("force") != "" {

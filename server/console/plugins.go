@@ -144,5 +144,8 @@ func (v *visit) finishRollout(result api.Rollout, err error) error {
 	if result.Incomplete != "" {
 		text += " Not every host has switched: see the list of hosts below."
 	}
+	for _, warning := range result.Warnings {
+		text += " " + capitalized(warning) + "."
+	}
 	return v.done(v.url("plugin", "name", d.Plugin), text)
 }

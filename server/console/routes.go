@@ -36,6 +36,7 @@ var routes = []route{
 	{"GET /queue/job/result", reader, downloadResult},
 	{"GET /queue/job/input", reader, downloadInput},
 	{"GET /queue/job/output", reader, readJobOutput},
+	{"GET /queue/job/rerun", operator, confirmRerun},
 	{"POST /queue/job/rerun", operator, rerunJob},
 	{"POST /queue/job/cancel", operator, cancelJob},
 	{"POST /queue/job/retry", operator, retryJob},

@@ -1,8 +1,6 @@
 package console
 
 import (
-	"fmt"
-	"slices"
 	"time"
 
 	"parley/api"
@@ -18,10 +16,9 @@ const (
 
 // timeline is the entries of a workflow and of its children, on one time axis.
 type timeline struct {
-	Timeline   []timelineRow
-	Earlier    int           // entries that it leaves out
-	Span       time.Duration // of the axis
-	RerunSteps []string      // from which the job can be rerun
+	Timeline []timelineRow
+	Earlier  int           // entries that it leaves out
+	Span     time.Duration // of the axis
 }
 
 type timelineRow struct {
@@ -61,7 +58,6 @@ func (v *visit) timelineOf(job *api.Job) (t timeline, err error) {
 		end, err = v.admin.Client().QueueTime(v.ctx, job.Queue)
 	}
 	t.scale(end)
-	t.RerunSteps = rerunSteps(job.Steps)
 	return t, err
 }
 
@@ -92,26 +88,6 @@ func (t *timeline) scale(end time.Time) {
 			row.X, row.Width = percent(began), max(percent(ended)-percent(began), 0)+minBarWidth
 		}
 	}
-}
-
-// rerunSteps names the latest entries as api.RerunOptions does.
-func rerunSteps(steps []api.JobStep) (names []string) {
-	steps = slices.DeleteFunc(slices.Clone(steps), func(s api.JobStep) bool { return s.Name == "" || s.Status == "unread" })
-	total, seen := map[string]int{}, map[string]int{}
-	for _, step := range steps {
-		if step.Kind != "undo" {
-			total[step.Name]++
-		}
-	}
-	for _, step := range steps {
-		switch seen[step.Name]++; {
-		case total[step.Name] <= 1 && seen[step.Name] == 1:
-			names = append(names, step.Name)
-		case step.Kind != "undo":
-			names = append(names, fmt.Sprintf("%s#%d", step.Name, seen[step.Name]))
-		}
-	}
-	return names[max(len(names)-shownSteps, 0):]
 }
 
 // Series is the color of the row's bar.

@@ -1,8 +1,10 @@
 package httpapi
 
 import (
+	"bytes"
 	"context"
 	"net/http"
+	"slices"
 
 	"github.com/danielgtaylor/huma/v2"
 
@@ -26,9 +28,15 @@ type bulkJobsInput struct {
 	Rate   param.Rate `query:"rate" doc:"Such as 50/s or 100/m; default unlimited"`
 }
 
-type rerunJobInput struct {
+type planRerunInput struct {
 	param.Job
 	From string `query:"from" doc:"Keep the results of the workflow's steps before this one"`
+}
+
+type rerunJobInput struct {
+	param.Job
+	From         string `query:"from" doc:"Keep the results of the workflow's steps before this one"`
+	ReplaceInput bool   `query:"replace_input" doc:"The body is the corrected input; needs the role manage"`
 }
 
 // jobSearchRoutes find jobs, and act on those that have been found.
@@ -51,15 +59,26 @@ func (h *Handler) jobSearchRoutes(g group) {
 		jobs := &api.BulkJobsRequest{Action: in.Action, Filter: in.API()}
 		return c.inBackground(h.admin.StartBulkAction(ctx, api.BulkRequest{Queue: in.Queue, Jobs: jobs, Rate: in.Rate.PerSecond}))
 	})
+	add(g, "GET /v1/queues/{queue}/jobs/{job_id}/rerun", route{
+		id: "planRerun", summary: "Show what a rerun would keep and repeat, and its risks", need: api.PermissionRead, scope: scopeEntity,
+	}, func(ctx context.Context, c *call, in *planRerunInput) (api.RerunPlan, error) {
+		return h.admin.PlanRerun(ctx, c.job(in.UID), api.RerunOptions{From: in.From})
+	})
 	add(g, "POST /v1/queues/{queue}/jobs/{job_id}/rerun", route{
 		id: "rerunJob", summary: "Start a job that has ended again, from its kept input", need: api.PermissionOperate, scope: scopeEntity,
-		status:  http.StatusCreated,
+		status: http.StatusCreated, rawBody: anyBody,
 		headers: []*huma.Param{headerParameter(keyHeader.Name, "With uid: a repeat with this key starts nothing")},
 	}, func(ctx context.Context, c *call, in *rerunJobInput) (api.Job, error) {
 		key, err := c.idempotencyKey()
 		if err != nil {
 			return api.Job{}, err
 		}
-		return h.admin.RerunJob(ctx, c.job(in.UID), api.RerunOptions{From: in.From, Key: key})
+		opt := api.RerunOptions{From: in.From, Key: key}
+		if in.ReplaceInput {
+			opt.Input = &c.body
+		} else if !slices.Contains(emptyBodies, string(bytes.TrimSpace(c.body))) {
+			return api.Job{}, invalid("the body would be ignored: add replace_input=true to make it the job's input, and put other parameters into the query")
+		}
+		return h.admin.RerunJob(ctx, c.job(in.UID), opt)
 	})
 }

@@ -30,7 +30,7 @@ func (w *world) checkReruns() (problems []string) {
 		if len(results) == maxReruns || !c.isRerunnable() {
 			continue
 		}
-		if attempt, err := w.rerun(c); err != nil {
+		if attempt, err := w.rerun(c, len(results)%2 == 0); err != nil {
 			problems = append(problems, fmt.Sprintf("rule 2: the rerun of %s: %v", c.messages[0].ID, err))
 		} else if attempt != "" {
 			results[attempt] = true
@@ -88,8 +88,8 @@ func (w *world) inputLoss(q *entity, j *broker.Job, size int) *excuse {
 	return cmp.Or(evictedInput.onlyIf(isOff || isFull), w.restoredRecord(q.name, created, created))
 }
 
-// rerun returns the attempt that completed the new job, or "" if there is rightly none.
-func (w *world) rerun(c *client) (string, error) {
+// rerun returns the attempt that completed the new job, or "" if there is rightly none. A corrected input differs in From, which marks repeat.
+func (w *world) rerun(c *client, correctsInput bool) (string, error) {
 	ctx, cancel := context.WithTimeout(w.ctx, w.patience)
 	defer cancel()
 	old, err := w.broker.JobWithInput(ctx, c.queue.name, c.name, "")
@@ -108,6 +108,12 @@ func (w *world) rerun(c *client) (string, error) {
 	if old.Version != "" {
 		how.From = c.messages[0].NameOf(first.Version, first.Call)
 	}
+	corrected := *c.messages[0].Program
+	isRestart := func(call program.Call) bool { return call.Kind == program.Restart }
+	if correctsInput && !slices.ContainsFunc(corrected.Calls, isRestart) { // after a restart, the input no longer reaches the last step
+		corrected.From = "corrected"
+		how.Input = new(program.Encode(&corrected))
+	}
 	var again broker.Job
 	for range 2 {
 		var started api.Job
@@ -118,7 +124,8 @@ func (w *world) rerun(c *client) (string, error) {
 		err = w.broker.WatchJob(ctx, c.queue.name, started.ID, started.UID, func(j broker.Job) bool { again = j; return true })
 	}
 	second := resultOf(&again)
-	if again.Status != broker.JobCompleted || second.Key == first.Key || !slices.Equal(second.Outcomes, first.Outcomes) {
+	sawItsInput := second.From == corrected.From
+	if again.Status != broker.JobCompleted || second.Key == first.Key || !slices.Equal(second.Outcomes, first.Outcomes) || !sawItsInput {
 		return "", errors.Join(err, fmt.Errorf("it is %s (%s) with %s, after %s", again.Status, again.Error, again.Result, old.Result))
 	}
 	return second.Attempt, nil

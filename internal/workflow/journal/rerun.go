@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"slices"
 	"strings"
-	"time"
 
 	"parley/broker"
 	"parley/sdk/abi"
@@ -15,32 +14,43 @@ import (
 // maxKeptBytes bounds the history that a rerun keeps, because one script call stores it as one page.
 const maxKeptBytes = 4 << 20
 
-// RerunFrom returns the first commit of a job that has the history of j before the named step, sleep, signal, child or undo step.
-func (j *Journal) RerunFrom(name string) (*broker.JournalCommit, error) {
+// rerunPoint is a valid place at which a rerun takes over.
+type rerunPoint struct {
+	target int // the first call that is repeated
+	cut    int // the first entry that is not copied
+}
+
+// pointNamed checks that a rerun can begin at the named step, sleep, signal, child or undo step.
+func (j *Journal) pointNamed(name string) (rerunPoint, error) {
 	from, err := j.commandNamed(name)
 	if err != nil {
-		return nil, err
+		return rerunPoint{}, err
 	}
 	for n := 1; n < from; n++ {
-		if undo := j.Command(n); undo.Kind == KindUndo && j.Commands[n-1].outcome != 0 {
-			return nil, broker.ErrJobStatus.With("%s has run, so a step before %q may have been undone; rerun the whole job, "+
-				"or from %q if that undoes only later steps", undo, name, undo.Name)
+		if j.isUndoThatRan(n) {
+			return rerunPoint{}, broker.ErrJobStatus.With("%s has run, so a step before %q may have been undone; rerun the whole job, "+
+				"or from %q if that undoes only later steps", j.Command(n), name, j.Command(n).Name)
 		}
 	}
 	target := j.stepOf(from)
 	cut := j.endOfKept(from, target)
 	if call := j.repeatedBeside(target, cut); call != nil {
-		return nil, broker.ErrJobStatus.With("%s has finished, perhaps in a branch parallel to %q, and its result cannot be kept; "+
+		return rerunPoint{}, broker.ErrJobStatus.With("%s has finished, perhaps in a branch parallel to %q, and its result cannot be kept; "+
 			"to repeat it, rerun the whole job or from a step before the branches", call, name)
 	}
-	next := j.before(cut, target, j.Head.Now)
-	if next.Bytes > maxKeptBytes {
-		return nil, broker.ErrMessageSize.With("the history before %q has %d bytes, and a rerun keeps at most %d MiB; "+
-			"rerun the whole job or from an earlier step", name, next.Bytes, maxKeptBytes>>20)
+	size := 0
+	for i := range j.Entries[:cut] {
+		size += j.Entries[i].Size()
 	}
-	page := next.Seal(len(next.Entries))
-	at := Position{Stamp: next.Stamp, Behind: true}
-	return &broker.JournalCommit{Page: page, Pages: 1, Bytes: next.Bytes, Position: at.Encode(next)}, nil
+	return rerunPoint{target, cut}, checkKeptSize(name, size)
+}
+
+func checkKeptSize(name string, size int) error {
+	if size > maxKeptBytes {
+		return broker.ErrMessageSize.With("the history before %q has %d bytes, and a rerun keeps at most %d MiB; "+
+			"rerun the whole job or from an earlier step", name, size, maxKeptBytes>>20)
+	}
+	return nil
 }
 
 // commandNamed finds a command by its name, or by NAME#2 for the second of that name. Undo steps are not numbered: a name means the first.
@@ -141,10 +151,10 @@ func (j *Journal) repeatedBeside(target, cut int) *Entry {
 	return nil
 }
 
-// before copies the entries before cut. Steps and children that ran beside target keep their results too, and otherwise run again.
-func (j *Journal) before(cut, target int, now time.Time) *Journal {
-	next := New(j.JobID)
-	for _, e := range j.Entries[:cut] {
+// before begins a journal with kept, the entries before the cut. Steps and children that ran beside target keep their results too, and otherwise run again.
+func (j *Journal) before(at rerunPoint, kept []Entry) *Journal {
+	next, cut, target, now := New(j.JobID), at.cut, at.target, j.Head.Now
+	for _, e := range kept {
 		next.Add(e)
 	}
 	for _, e := range j.Entries[cut:] {
@@ -159,8 +169,36 @@ func (j *Journal) before(cut, target int, now time.Time) *Journal {
 			wait.Number += now.UnixMilli() - max(wait.At, j.Command(target).At)
 		}
 	}
+	signals := j.earlySignals(at, next.Unread)
 	next.Add(Entry{Kind: KindRerun, At: now.UnixMilli(), Text: rand.Text()})
+	for _, signal := range signals { // the entry of the rerun has dropped them, as it does on older hosts
+		if !next.signalKeys[signal.SignalKey()] {
+			next.Add(signal)
+		}
+	}
 	return next
+}
+
+// earlySignals returns the signals that no kept wait has read, and that a kept step may have caused. Nothing would send those again.
+// unread are the ones before the cut. A rerun from a wait asks for a new signal of that name.
+func (j *Journal) earlySignals(at rerunPoint, unread []int) (signals []Entry) {
+	target, targetEnd := j.Command(at.target), cmp.Or(j.Commands[at.target-1].outcome, len(j.Entries))
+	for _, index := range unread {
+		signals = append(signals, j.Entries[index])
+	}
+	for i := at.cut; i < len(j.Entries); i++ {
+		e := &j.Entries[i]
+		if e.Kind != KindSignal || e.Name == "" {
+			continue
+		}
+		// A step's signal arrives with the commit that records the next call, so it is journaled after that call and before its outcome.
+		// A child can send signals before its own outcome, and would send them again.
+		isFromKeptStep := i < targetEnd && strings.HasPrefix(e.SignalKey(), mustBeRead) && target.Kind != KindChild
+		if e.At < target.At || isFromKeptStep {
+			signals = append(signals, *e)
+		}
+	}
+	return slices.DeleteFunc(signals, func(e Entry) bool { return target.Kind == KindAwait && e.Name == target.Name })
 }
 
 // reseed gives the open and later commands new idempotency keys, and so their children new ids. The function's random numbers
@@ -178,7 +216,7 @@ func (j *Journal) reseed(rerun int) {
 	}
 }
 
-// forgetUnread makes a repeated wait need a new signal, even if the old one came before the wait began.
+// forgetUnread drops the signals of the copied history. Those that a rerun keeps follow its entry.
 func (j *Journal) forgetUnread() {
 	for _, signal := range j.Unread {
 		delete(j.signalKeys, j.Entries[signal].SignalKey())

@@ -27,6 +27,10 @@ func (j *Journal) Timeline(job *broker.Job) []api.JobStep {
 	for i := len(j.undos) - 1; j.undoing() && i >= 0; i-- {
 		steps = append(steps, j.describe(j.undos[i], job))
 	}
+	return append(steps, j.unreadSignals()...)
+}
+
+func (j *Journal) unreadSignals() (steps []api.JobStep) {
 	for _, index := range j.Unread {
 		signal := &j.Entries[index]
 		step := api.JobStep{Kind: "signal", Name: signal.Name, Status: "unread", StartedTime: timeOf(signal.At)}

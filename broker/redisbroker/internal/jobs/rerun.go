@@ -1,8 +1,10 @@
 package jobs
 
 import (
+	"bytes"
 	"cmp"
 	"context"
+	"strings"
 
 	"parley/broker"
 	"parley/broker/redisbroker/internal/conn"
@@ -49,6 +51,15 @@ func (js *Jobs) RerunJob(ctx context.Context, queue, id, uid string, rerun broke
 	args := []any{js.conn.Now(), uid, broker.DeriveUID(cmp.Or(rerun.Key, record.NewUID()), uid), record.Escape(js.conn.Actor(ctx))}
 	if rerun.Journal != nil {
 		args = append(args, rerun.From, record.Flow(rerun.Journal), rerun.Journal.Page)
+	} else if rerun.Input != nil {
+		args = append(args, "", "", "")
+	}
+	if rerun.Input != nil {
+		if err := js.checkInput(ctx, queue, id, uid, *rerun.Input); err != nil {
+			return broker.Job{}, err
+		}
+		body := js.dir.Now().StoredBody(queue, *rerun.Input)
+		args = append(args, body.Bytes, strings.TrimSuffix(body.Mark(""), "&"))
 	}
 	confirming, replicas := js.replicas.Confirming(ctx, queue)
 	reply, err := js.conn.RepeatStrings(confirming, "job_rerun", meta, args...)
@@ -61,7 +72,34 @@ func (js *Jobs) RerunJob(ctx context.Context, queue, id, uid string, rerun broke
 	if err != nil {
 		return broker.Job{}, err
 	}
-	return js.Job(ctx, queue, id, reply[1])
+	if rerun.Key == "" || rerun.Input == nil {
+		return js.Job(ctx, queue, id, reply[1])
+	}
+	job, err := js.JobWithInput(ctx, queue, id, reply[1])
+	if isKept := job.Input != nil && job.Input.Body != nil; isKept && !bytes.Equal(job.Input.Body, *rerun.Input) {
+		return broker.Job{}, broker.ErrIdempotencyKeyReused.With("job %q was already rerun with this key and another input, as uid %s", id, job.UID)
+	}
+	return job, err
+}
+
+// checkInput applies the queue's size limit and validation to a corrected input, as a send would.
+func (js *Jobs) checkInput(ctx context.Context, queue, id, uid string, input []byte) error {
+	e, err := js.dir.QueueEntry(ctx, queue)
+	if err != nil {
+		return err
+	}
+	old, err := js.JobWithInput(ctx, queue, id, uid)
+	if err != nil {
+		return err
+	}
+	if old.Input == nil {
+		return rerunError(queue, id, []string{"NO_INPUT"})
+	}
+	if old.Input.Body = input; old.Input.Size() > e.Settings.MaxMessageSize {
+		return broker.ErrMessageSize.With("the input and properties have %d bytes, and queue %q takes %d; shorten it, or raise max_message_size",
+			old.Input.Size(), queue, e.Settings.MaxMessageSize)
+	}
+	return js.dir.ValidatePlain(ctx, &e.Settings, &broker.Outgoing{Type: old.Input.Type, Body: input})
 }
 
 func rerunError(queue, id string, reply []string) error {

@@ -121,19 +121,6 @@ func startPairs(job *api.Job) []any {
 	return append(pairs, "input", job.Stored.Input.Body)
 }
 
-func (g commands) rerun() *cobra.Command {
-	var opt api.RerunOptions
-	cmd := g.onJob("rerun", "Start a job that has ended again, from its kept input", `
-
-The new job has the same id, type, properties and priority, and runs the current code. With --from, a workflow keeps the
-results of its earlier steps, and the others get new idempotency keys.`, func(a *admin.Admin, ctx context.Context, ref api.JobRef) (api.Job, error) {
-		return a.RerunJob(ctx, ref, opt)
-	})
-	cmd.Flags().StringVar(&opt.From, "from", "", "the first step to run again; NAME#2 is the second of that name")
-	cmd.PreRunE = func(cmd *cobra.Command, _ []string) error { return rejectEmpty(cmd, "from") }
-	return cmd
-}
-
 func dataPair(label string, data []byte) []any {
 	if data == nil {
 		return nil

@@ -186,6 +186,9 @@ The work runs in this process. The console and parley bulk can watch, cancel and
 			if preview.Incomplete != "" {
 				g.Out.Warn(preview.Incomplete)
 			}
+			for _, warning := range preview.Warnings {
+				g.Out.Warn(warning)
+			}
 			if skipped := preview.Matched - preview.Eligible; skipped > 0 {
 				g.Out.Warn(fmt.Sprintf("%s skips %s: %s", jobs.Action, english.Plural(skipped, "matching job"), whySkipped[jobs.Action]))
 			}

@@ -28,7 +28,8 @@ func (g commands) create() *cobra.Command {
 		Long: `Create a bearer token for the HTTP API and print it. Only its hash is stored, so it cannot be shown again.
 
 The role send enqueues; listen receives, settles and peeks; read views everything and changes nothing; operate also
-signals, retries, reruns and cancels jobs, and resubmits dead letters; manage does everything.
+signals, retries, reruns and cancels jobs, and resubmits dead letters; manage does everything. Cancelling a failed job
+deletes its dead letter, so with keep_input: off, operate can destroy the only copy of an input.
 
 --entity limits the token to some queues and topics, with their subscriptions and dead-letter queues. Apply,
 deploy and replay need a manage token without --entity.`,

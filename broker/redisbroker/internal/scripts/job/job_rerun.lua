@@ -2,14 +2,16 @@
 -- lib: names base entry lock stored scheduled foreign waits notify park giveback dialog transmit reach gate fairindex jobsettle
 -- KEYS 1: meta of the queue.
 -- ARGV 1: now in ms, '' for the server's  2: the job's uid  3: the uid of the new message  4: who asked
---   and to continue a workflow 5: the step's name  6: the field flow  7: the first page of the journal, of at most 4 MiB.
+--   and to continue a workflow 5: the step's name  6: the field flow  7: the first page of the journal, of at most 4 MiB. Otherwise ''.
+--   and to correct the input 8: the body as it is stored  9: the property that marks it as compressed, or ''.
 -- RETURNS OK and the new job's uid. Or GONE; UNFINISHED; NO_INPUT; LATER and the uid of a later job with its id; OFF and the status; FULL and why.
 local now = clock(ARGV[1])
 local c = open(sub(KEYS[1], 1, -5))
 if c and is_fenced(c) then return fence_error(c) end
 local old = c and c.jobs and job_with_uid(c, ARGV[2])
 if not old then return {'GONE'} end
-local message_uid, step, flow, page = ARGV[3], ARGV[5], ARGV[6], ARGV[7]
+local message_uid, step, flow, page = ARGV[3], ARGV[5] ~= '' and ARGV[5], ARGV[6], ARGV[7]
+local corrected_body, compression_mark = ARGV[8], ARGV[9]
 
 local last_rerun, owner = unpack(read_fields(old, FIELD.rerun, FIELD.owner))
 if last_rerun and sub(last_rerun, -8) == sub(message_uid, 1, 8) then
@@ -21,6 +23,7 @@ local latest = job_with_id(c, old.id)
 local may_have_undone_steps = step and latest and latest ~= old
 if unfinished(latest) or may_have_undone_steps then return {'LATER', latest.uid} end
 local header, body = kept_input(c, old)
+body = corrected_body or body
 if not (header and body) then return {'NO_INPUT'} end
 if not can_send(c) then return {'OFF', c.status} end
 
@@ -32,8 +35,9 @@ end
 
 local message_type, properties = string.match(header, '^|([^|]*)|(.*)$')
 local inherited = {}
+if corrected_body and compression_mark ~= '' then inherited[1] = compression_mark end
 for property, name in string.gmatch(properties, '(([^=&]*)=[^&]*)') do
-  if is_inherited(name) or name == 'parley.size,zstd' then inherited[#inherited + 1] = property end
+  if is_inherited(name) or name == 'parley.size,zstd' and not corrected_body then inherited[#inherited + 1] = property end
 end
 local rest = with_uid(old.id .. '|' .. message_type .. '|' .. table.concat(inherited, '&'), message_uid)
 local full = no_room(c, now, bytes_of(rest, body) + #(page or ''))

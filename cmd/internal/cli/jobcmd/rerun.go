@@ -1,0 +1,122 @@
+package jobcmd
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"io"
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"parley/admin"
+	"parley/api"
+	"parley/broker"
+	"parley/cmd/internal/cli/cmdutil"
+	"parley/cmd/internal/cli/term"
+)
+
+func (g commands) rerun() *cobra.Command {
+	var opt api.RerunOptions
+	var uid, body, file string
+	var dryRun bool
+	sure := cmdutil.Confirmation{Out: g.Out}
+	cmd := &cobra.Command{
+		Use:   "rerun QUEUE ID",
+		Short: "Start a job that has ended again, from its kept input",
+		Long: `Start a job that has ended again, from its kept input or a corrected one.
+
+The new job has the same id, type, properties and priority, and runs the current code. With --from, a workflow keeps the
+results of its earlier steps, and the others get new idempotency keys.
+
+It prints its plan and any risks to standard error. If there is a risk, it asks first on a terminal, and otherwise goes on.`,
+		Args: cmdutil.Exactly("QUEUE", "ID"),
+		PreRunE: func(cmd *cobra.Command, _ []string) error {
+			err := rejectEmpty(cmd, "from", "body", "body-file")
+			switch {
+			case err != nil:
+			case file != "" && body != "":
+				err = cmdutil.Usagef("both --body and --body-file are given: give one")
+			case file != "":
+				opt.Input = new([]byte)
+				*opt.Input, err = cmdutil.ReadInput(cmd, "body", file)
+			case body != "":
+				opt.Input = new([]byte(body))
+			}
+			return err
+		},
+		RunE: g.Conn.Action(func(cmd *cobra.Command, c *cmdutil.Connection, args []string) error {
+			plan, err := c.Admin.PlanRerun(cmd.Context(), api.JobRef{Queue: args[0], ID: args[1], UID: uid}, opt)
+			if err != nil {
+				return err
+			}
+			if err := g.printPlan(cmd, &plan, dryRun); err != nil || dryRun {
+				return err
+			}
+			if len(plan.Warnings) > 0 && g.Out.OnTerminal() {
+				if err := confirmRerun(cmd.Context(), c.Admin, &sure, &plan, opt); err != nil {
+					return err
+				}
+			}
+			job, err := c.Admin.RerunJob(cmd.Context(), plan.JobRef, opt)
+			if err != nil {
+				return err
+			}
+			return g.print(cmd, &job)
+		}),
+	}
+	f := cmd.Flags()
+	uidFlag(cmd, &uid)
+	f.StringVar(&opt.From, "from", "", "the first step to run again; NAME#2 is the second of that name")
+	f.StringVar(&body, "body", "", "a corrected input (default: the kept one)")
+	f.StringVar(&file, "body-file", "", `file with a corrected input; "-" is standard input`)
+	f.BoolVar(&dryRun, "dry-run", false, "only show the plan")
+	f.BoolVar(&sure.Yes, "yes", false, "do not ask on a terminal")
+	return cmd
+}
+
+// confirmRerun asks, and then checks that nobody else has rerun the job while it waited for the answer.
+func confirmRerun(ctx context.Context, a *admin.Admin, sure *cmdutil.Confirmation, plan *api.RerunPlan, opt api.RerunOptions) error {
+	if err := sure.Ask("will rerun job %q despite the warnings", plan.ID); err != nil {
+		return err
+	}
+	now, err := a.PlanRerun(ctx, plan.JobRef, opt)
+	if err == nil && !slices.Equal(now.Warnings, plan.Warnings) {
+		err = broker.ErrJobStatus.With("job %q was started again meanwhile; repeat the command to see the new plan", plan.ID)
+	}
+	return err
+}
+
+// printPlan keeps standard output for the new job, unless this is a dry run.
+func (g commands) printPlan(cmd *cobra.Command, plan *api.RerunPlan, dryRun bool) (err error) {
+	switch {
+	case dryRun:
+		err = g.Out.Object(cmd, plan, "id", plan.ID, "uid", plan.UID, "from", cmp.Or(plan.From, "the start"),
+			"keeps", stepNames(plan.Kept), "runs again", stepNames(plan.Repeated), "can start from", strings.Join(plan.StartingPoints, ", "))
+	case !g.Settings.JSON():
+		err = cmp.Or(printNames(g.Out.Stderr, "keeps", plan.Kept), printNames(g.Out.Stderr, "runs again", plan.Repeated))
+	}
+	for _, warning := range plan.Warnings {
+		g.Out.Warn(warning)
+	}
+	return err
+}
+
+func printNames(to io.Writer, label string, steps []api.JobStep) error {
+	if len(steps) == 0 {
+		return nil
+	}
+	return term.Printf(to, "%s: %s\n", label, stepNames(steps))
+}
+
+func stepNames(steps []api.JobStep) string {
+	var names []string
+	for _, step := range steps[:min(len(steps), shownSteps)] {
+		names = append(names, fmt.Sprintf("%s %q", step.Kind, step.Name))
+	}
+	if more := len(steps) - shownSteps; more > 0 {
+		names = append(names, fmt.Sprintf("and %d more", more))
+	}
+	return strings.Join(names, ", ")
+}

@@ -7,6 +7,7 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+	"time"
 
 	"parley/admin"
 	"parley/api"
@@ -91,6 +92,27 @@ func TestAJobKeepsItsVersionWhenAStepIsRenamed(t *testing.T) {
 	x.retry("bug")
 	x.await("bug", `completed: "AB"`)
 	x.equal("sent", x.sent(), []string{"old", "fatal", "bug", "new"})
+}
+
+func TestARestartADeployAndARollbackCountThePinnedJobs(t *testing.T) {
+	tier.Slow(t)
+	x := newRig(t)
+	stop := pluginHost(x, 'B')
+	waiting(x, "a", "")
+	stop()
+	pluginHost(x, 'A')
+	const logged = `jobs=1 remedy="parley job upgrade in"`
+	x.eventually("the host's warning", func() bool { return strings.Contains(x.logged(), logged) })
+
+	a := admin.New(x.client)
+	deployed, err := a.DeployPlugin(x.ctx, api.DeployRequest{Plugin: "p", Module: module(x, 'R'), Wait: time.Minute}, nil)
+	x.check(err)
+	x.mentions(fmt.Sprint(deployed.Warnings), "pinned by 1 unfinished job; parley job upgrade in")
+	x.eventually("its warning after the switch", func() bool { return strings.Count(x.logged(), logged) == 2 })
+	waiting(x, "b", "")
+	rolledBack, err := a.RollBackPlugin(x.ctx, api.RollbackRequest{Plugin: "p", Wait: time.Minute}, nil)
+	x.check(err)
+	x.mentions(fmt.Sprint(rolledBack.Warnings), "pinned by 2 unfinished jobs")
 }
 
 func TestEndingACanaryMovesOnlyTheJobsThatReplayOnTheStableVersion(t *testing.T) {

@@ -7,7 +7,6 @@ import (
 	"net/http"
 
 	"parley/api"
-	"parley/broker"
 	"parley/server/console/internal/view"
 )
 
@@ -22,18 +21,14 @@ type rerunPage struct {
 	InputWarning string
 	Reviewed     string // identifies the corrected input that Diff shows
 
-	job     api.Job
-	options api.RerunOptions
+	SeenRerun string // the uid of the job's latest rerun, which the user confirms along with the plan
+	options   api.RerunOptions
 }
 
 // planRerun reads the form. The idempotency key comes from there, so that two posts at once start one job.
-func (v *visit) planRerun() (*rerunPage, error) {
-	job, err := v.admin.Job(v.ctx, v.requestedJob())
-	if err != nil {
-		return nil, err
-	}
-	p := &rerunPage{job: job, options: api.RerunOptions{From: v.Param("step"), Key: v.Param("key")}}
-	var rejected error
+func (v *visit) planRerun(job api.Job) (*rerunPage, error) {
+	p := &rerunPage{SeenRerun: job.RerunAs, options: api.RerunOptions{From: v.Param("step"), Key: v.Param("key")}}
+	var rejected, err error
 	if *job.InputKept {
 		rejected = v.readCorrection(p, job.Stored.Input.Body)
 	}
@@ -56,9 +51,6 @@ func (v *visit) readCorrection(p *rerunPage, original []byte) error {
 	return err
 }
 
-// SeenRerun is the uid of the job's latest rerun, which the user confirms along with the plan.
-func (p *rerunPage) SeenRerun() string { return p.job.RerunAs }
-
 func (v *visit) renderRerun(p *rerunPage) error {
 	p.Earlier, p.Later = max(len(p.Kept)-shownSteps, 0), max(len(p.Repeated)-shownSteps, 0)
 	p.Kept, p.Repeated = p.Kept[p.Earlier:], p.Repeated[:len(p.Repeated)-p.Later]
@@ -70,7 +62,11 @@ func (v *visit) renderRerun(p *rerunPage) error {
 }
 
 func confirmRerun(v *visit) error {
-	p, err := v.planRerun()
+	job, err := v.admin.Job(v.ctx, v.requestedJob())
+	if err != nil {
+		return err
+	}
+	p, err := v.planRerun(job)
 	if err != nil {
 		return err
 	}
@@ -84,17 +80,21 @@ func rerunJob(v *visit) error {
 			return err
 		}
 	}
-	p, err := v.planRerun()
+	old, err := v.admin.Job(v.ctx, v.requestedJob())
 	if err != nil {
 		return err
 	}
-	if p.SeenRerun() != v.Param("seen") {
-		p.Problem = v.problem(broker.ErrJobStatus.With("the job was rerun after this page was loaded, so nothing more was started; check the plan again"))
+	if old.RerunAs != v.Param("seen") { // a double click, or somebody else was faster
+		return v.done(v.jobURL(old.Queue, old.ID, old.RerunAs), "The job was already rerun, so nothing more was started. This is that rerun.")
+	}
+	p, err := v.planRerun(old)
+	if err != nil {
+		return err
 	}
 	if p.Problem != nil || p.Reviewed != v.Param("reviewed") {
 		return v.renderRerun(p)
 	}
-	job, err := v.admin.RerunJob(v.ctx, v.requestedJob(), p.options)
+	job, err := v.admin.RerunJob(v.ctx, old.JobRef, p.options)
 	if err != nil {
 		p.Problem = v.problem(err)
 		return v.renderRerun(p)

@@ -34,7 +34,7 @@ var access = []struct {
 	{"send manage", rejectsForeign, "startJob startAndSignalJob"},
 	{"send operate manage", rejectsForeign, "cancelJob signalJob"},
 	{"send read operate manage", rejectsForeign, "getJob waitForJob streamJob getJobOutput streamJobOutput"},
-	{"read operate manage", rejectsForeign, "listJobs"},
+	{"read operate manage", rejectsForeign, "listJobs planRerun"},
 	{"listen manage", rejectsForeign, "completeJob reportProgress appendJobOutput"},
 	{"listen read operate manage", rejectsForeign, "peek listHistories getMessage listDeadLetters getDeadLetter"},
 	{"read operate manage", rejectsForeign, "getQueue getTopic listRules testRules groupDeadLetters listResubmitJobs listSessions getSessionState getDialog listRetained getSchedule getBulkAction"},

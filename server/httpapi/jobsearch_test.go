@@ -1,8 +1,10 @@
 package httpapi_test
 
 import (
+	"strings"
 	"testing"
 
+	"parley/api"
 	"parley/internal/testkit/redistest"
 	"parley/server/httpapi"
 )
@@ -38,4 +40,21 @@ func TestSearchRerunAndBulkActionsOfJobs(t *testing.T) {
 	x.equal("the rerun", first.get("rerun_of_uid")+" "+first.get("priority"), uid+" 9")
 	x.equal("its repeat", x.want(201, rerun, "", "Idempotency-Key: k").get("uid"), first.get("uid"))
 	x.want(409, rerun, "")
+
+	x.want(200, "POST"+jobs+"/a/cancel", "")
+	plan := x.want(200, "GET"+jobs+"/a/rerun?uid="+uid, "")
+	if !strings.Contains(plan.get("warnings"), "was cancelled") {
+		t.Errorf("the plan warns of %s", plan.get("warnings"))
+	}
+	x.rejects(422, "InvalidValue", "has no steps", "GET"+jobs+"/a/rerun?from=ship", "")
+	x.rejects(422, "InvalidValue", "replace_input=true", rerun, `{"item":"desk"}`)
+	operator, err := x.admin.CreateToken(t.Context(), api.CreateTokenRequest{Name: "operator", Role: api.RoleOperate})
+	must(t, err)
+	manager := x.token
+	x.token = operator.Secret
+	x.want(403, rerun+"&replace_input=true", `{"item":"desk"}`)
+	x.token = manager
+	corrected := x.want(201, rerun+"&replace_input=true", `{"item":"desk"}`)
+	x.equal("the rerun's warning", corrected.get("warnings"), plan.get("warnings"))
+	x.equal("the corrected input", x.want(200, "GET"+jobs+"/a", "").get("input"), `{"item":"desk"}`)
 }

@@ -250,7 +250,10 @@ test("a job is retried, and its page follows it to its end", async () => {
   stack.parley("receive", "reports");
   await shows("The handler set no result");
   await checkPage("job");
-  assert.deepEqual(await page.locator("[data-live], main form").evaluateAll((all) => all.map(({ id }) => id)), ["rerun"]);
+  assert.deepEqual(await page.locator("[data-live], main form").evaluateAll((all) => all.map(({ id }) => id)), []);
+  await link("Rerun…").click();
+  await shows("The job has completed");
+  await checkPage("rerun-job");
 });
 
 test("a canary is compared and rolled back", async () => {
@@ -371,8 +374,17 @@ test("one customer's failed workflow is found among 100,000 jobs, read and rerun
   await page.locator("#error").getByText("no truck for the piano").waitFor();
   await shows("sleep of the child");
   await checkPage("workflow-failed");
-  await page.getByLabel("First step of the rerun").selectOption("ship");
+  await link("Rerun…").click();
+  await link("ship", page.getByLabel("First step of the rerun")).click();
+  await page.getByRole("row", { name: /charge.*Kept/ }).waitFor();
+  await page.getByRole("row", { name: /ship.*Runs again/ }).waitFor();
+  await checkPage("rerun-plan");
+  await page.getByLabel("Input").fill('{"item": "flute"}');
   await button("Rerun").click();
+  await shows("came from the old input");
+  await checkPage("rerun-corrected");
+  await button("Rerun with these changes").click();
+  await page.locator("#error").getByText("no truck for the flute").waitFor();
   await shows("This is a rerun of an earlier job, from ship.");
   await page.locator("#rerun").waitFor();
 

@@ -57,6 +57,7 @@ export interface Job {
   uid: string;
   version?: string;
   waits_for?: string;
+  warnings?: Array<string> | null;
 }
 
 export interface JobError {

@@ -60,6 +60,7 @@ Job = TypedDict("Job", {
     "uid": 'str',
     "version": NotRequired['str'],
     "waits_for": NotRequired['str'],
+    "warnings": NotRequired['list[str] | None'],
 })
 
 JobError = TypedDict("JobError", {

@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"parley/api"
@@ -16,6 +17,13 @@ import (
 )
 
 const maxReruns = 5
+
+// correctedSender is the From of a program that a rerun has corrected.
+const correctedSender = "corrected"
+
+func isCorrectedInput(input string) bool {
+	return strings.Contains(input, `"From":"`+correctedSender+`"`)
+}
 
 // checkReruns follows a run that has settled. It reruns completed jobs, and workflows from their last step: that action must commit once
 // more, with the earlier results, and no other may.
@@ -111,7 +119,7 @@ func (w *world) rerun(c *client, correctsInput bool) (string, error) {
 	corrected := *c.messages[0].Program
 	isRestart := func(call program.Call) bool { return call.Kind == program.Restart }
 	if correctsInput && !slices.ContainsFunc(corrected.Calls, isRestart) { // after a restart, the input no longer reaches the last step
-		corrected.From = "corrected"
+		corrected.From = correctedSender
 		how.Input = new(program.Encode(&corrected))
 	}
 	var again broker.Job

@@ -42,6 +42,8 @@ type taskWorker struct {
 	running  *workflow.TaskResult
 	isFatal  bool
 	branches
+
+	isCorrected bool // the job is a rerun with a corrected input
 }
 
 func (h nativeHandler) pollTasks(ctx context.Context, c *parley.Client) {
@@ -114,9 +116,12 @@ func (t *taskWorker) send(reply *workflow.TaskReply) error {
 	}
 	t.dropUnlistedRuns()
 	for _, event := range task.Events {
+		if event.Type == "start" {
+			t.isCorrected = isCorrectedInput(event.Data)
+		}
 		if event.Type == "call" {
 			t.recorded[event.Call] = event
-			checkFingerprint(t.job.ID, &event)
+			checkFingerprint(t.job.ID, &event, t.isCorrected)
 		}
 	}
 	return nil
@@ -188,7 +193,7 @@ func (t *taskWorker) call(c abi.Command) int {
 		call := workflow.TaskCall{
 			Kind: callKinds[c.Kind], Name: c.Name, Queue: c.Queue, Data: string(c.Data), Number: c.Number, Options: t.options, After: t.after,
 		}
-		addFingerprint(&call, len(t.names))
+		addFingerprint(&call, len(t.names), t.isCorrected)
 		t.reply.Calls = append(t.reply.Calls, call)
 	}
 	t.options = nil

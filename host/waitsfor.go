@@ -2,10 +2,16 @@ package host
 
 import "parley/internal/bottleneck"
 
+// memoryWaiter is a Runner whose attempts may wait for memory.
+type memoryWaiter interface{ WaitingForMemory() bool }
+
 // waitsFor returns the resource of this host that keeps the plugin from running more attempts, or "".
 func (m *monitor) waitsFor(p *plugin, running, maxReaders int) string {
 	if running == 0 {
 		return ""
+	}
+	if r, ok := p.runner.(memoryWaiter); ok && r.WaitingForMemory() {
+		return bottleneck.Memory
 	}
 	if db, ok := m.database.(interface{ WaitingForConnection() bool }); ok && db.WaitingForConnection() {
 		return bottleneck.Connections

@@ -1,6 +1,7 @@
 package host
 
 import (
+	"context"
 	"testing"
 	"time"
 
@@ -50,5 +51,21 @@ func TestAHostReportsTheResourceThatItLacks(t *testing.T) {
 		if held := bottleneck.Find(&q, []broker.MonitorReport{{Running: 3, MaxReaders: 3, WaitsFor: waitsFor}}); (held != nil) != isHeld {
 			t.Errorf("with all messages locked and waiting for %q: got %+v", waitsFor, held)
 		}
+	}
+}
+
+type outOfMemory struct{ Runner }
+
+func (outOfMemory) WaitingForMemory() bool { return true }
+
+type twoVersions struct{ Wrapper }
+
+func (twoVersions) Run(context.Context, *Invocation) Result { return Result{} }
+
+func TestAnAttemptThatWaitsForMemoryIsReported(t *testing.T) {
+	t.Parallel()
+	var m monitor
+	if got := m.waitsFor(&plugin{runner: twoVersions{Wrapper{fitsOnly{attempts: 20}, outOfMemory{}}}}, 1, 8); got != bottleneck.Memory {
+		t.Errorf("got %q", got)
 	}
 }

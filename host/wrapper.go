@@ -73,6 +73,16 @@ func (w Wrapper) MaxAttempts() int {
 	return 0
 }
 
+// WaitingForMemory reports whether an attempt of any runner waits for room in the memory budget.
+func (w Wrapper) WaitingForMemory() bool {
+	for r := range wrapped[memoryWaiter](w) {
+		if r.WaitingForMemory() {
+			return true
+		}
+	}
+	return false
+}
+
 // CallsOut implements Caller: it reports whether any runner does.
 func (w Wrapper) CallsOut() bool {
 	for r := range wrapped[Caller](w) {

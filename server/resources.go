@@ -36,6 +36,7 @@ func newResources(opt *Options, log *slog.Logger) (r *resources, err error) {
 	opt.Redactor.AddURL(opt.Config.Host.Outbound.Proxy)
 	if bytes := memoryBudget(opt.Config.Host.MemoryBudget, os.DirFS("/"), log); bytes > 0 {
 		r.budget = guest.NewBudget(bytes)
+		r.budget.Log = log
 	}
 	r.network, err = deploy.Network(opt.Config, r.serverAddresses)
 	return r, err

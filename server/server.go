@@ -132,7 +132,11 @@ func (s *Server) connect(ctx context.Context) (err error) {
 }
 
 func (s *Server) compile(context.Context) error {
-	s.tasks = append(s.tasks, func(ctx context.Context) { s.plugins.Run(ctx, func() { s.probes.Meet(health.Compiled) }) })
+	compiled := func() {
+		s.probes.Meet(health.Compiled)
+		s.resources.budget.WarnIfTooSmall()
+	}
+	s.tasks = append(s.tasks, func(ctx context.Context) { s.plugins.Run(ctx, compiled) })
 	return s.plugins.Start(s.life, s.broker)
 }
 

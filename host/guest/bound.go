@@ -96,6 +96,7 @@ type clock struct {
 	startsOn       *processors // the semaphore starters or growers, while it holds a place there
 	runningSince   int64       // mono: started, advanced by each wait
 	waited         int64       // time spent in block since started
+	paused         int64       // time that did not count, by which started and deadline have moved
 }
 
 // busy counts the guests of this process that run.
@@ -109,7 +110,7 @@ func (c *clock) begin(ctx context.Context, fuel uint64, deadline int64) {
 		busy.Add(1)
 	}
 	c.parent = ctx
-	c.started, c.excess = mono(), 0
+	c.started, c.excess, c.paused = mono(), 0, 0
 	c.resumed, c.runningSince, c.waited = c.started, c.started, 0
 	if deadline == 0 {
 		deadline = c.started + int64(c.plugin.opts.Limits.Time)
@@ -282,6 +283,23 @@ func (c *clock) block(d time.Duration, woken <-chan struct{}) time.Duration {
 	return time.Duration(took)
 }
 
+// suspend stops the clock for a wait that is not the guest's fault. It returns the time, which resume needs.
+func (c *clock) suspend() int64 {
+	c.endStart()
+	busy.Add(-1)
+	return c.beginWait()
+}
+
+func (c *clock) resume(suspended int64) {
+	busy.Add(1)
+	took := mono() - suspended
+	c.started, c.resumed, c.runningSince, c.paused = c.started+took, c.resumed+took, c.runningSince+took, c.paused+took
+	c.lazy.mu.Lock()
+	defer c.lazy.mu.Unlock()
+	c.deadline += took
+	c.lazy.timed = nil // calls in flight keep the earlier deadline
+}
+
 // lazyContext is the context for host work on the guest's behalf. It ends at the guest's deadline, but creates its
 // timer only if a caller waits on it.
 type lazyContext struct {
@@ -298,14 +316,19 @@ func (l *lazyContext) context() context.Context {
 	defer l.mu.Unlock()
 	l.asked.Store(true)
 	if l.timed == nil {
-		deadline, _ := l.Deadline()
-		l.timed, l.cancel = context.WithDeadline(l.clock.parent, deadline)
+		earlier := l.cancel // from before the clock was suspended
+		timed, cancel := context.WithDeadline(l.clock.parent, epoch.Add(time.Duration(l.clock.deadline)))
+		if l.timed, l.cancel = timed, cancel; earlier != nil {
+			l.cancel = func() { earlier(); cancel() }
+		}
 	}
 	return l.timed
 }
 
 // Deadline implements context.Context.
 func (l *lazyContext) Deadline() (time.Time, bool) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
 	return epoch.Add(time.Duration(l.clock.deadline)), true
 }
 
@@ -317,6 +340,8 @@ func (l *lazyContext) Err() error {
 	if err := l.clock.parent.Err(); err != nil {
 		return err
 	}
+	l.mu.Lock()
+	defer l.mu.Unlock()
 	if mono() >= l.clock.deadline {
 		return context.DeadlineExceeded
 	}

@@ -1,36 +1,45 @@
 package guest
 
 import (
-	"context"
+	"fmt"
+	"log/slog"
+	"runtime/debug"
 	"runtime/metrics"
 	"sync"
 	"sync/atomic"
 	"time"
-
-	"parley/internal/workflow"
 )
 
 // Budget keeps a process within an amount of memory by limiting the instances of the plugins that share it. It counts their linear memories,
-// what the Go runtime holds, and an estimate for code. Each plugin can always have one instance. It is safe for concurrent use.
+// what the Go runtime holds, and an estimate for code. New instances and growth wait for room, but one attempt can always proceed.
+// It is safe for concurrent use.
 type Budget struct {
+	// Log gets one warning if the budget is too small to hold. It may be nil, and must be set before the budget is used.
+	Log *slog.Logger
+
+	warned atomic.Bool
 	limit  int64
 	linear atomic.Int64  // linear memory of all instances
 	freed  chan struct{} // capacity 1: an instance became idle or was closed
 
-	mu        sync.Mutex // guards everything below
-	plugins   map[*Plugin]bool
-	parts     map[any]sharedPart // by *program and *sharedCode
-	code      int64              // bytes of all parts
-	runtime   int64              // held by the Go runtime at sampledAt
-	sampledAt int64              // by the clock mono
+	mu          sync.Mutex // guards everything below
+	plugins     map[*Plugin]bool
+	parts       map[any]sharedPart // by *program and *sharedCode
+	code        int64              // bytes of all parts
+	runtime     int64              // held by the Go runtime at sampledAt
+	sampledAt   int64              // by the clock mono
+	collectedAt int64              // mono: when makeLastRoom last collected garbage
+	growing     []*memoryWaiter    // attempts whose instance waits to grow
+	firsts      []*memoryWaiter    // attempts that wait for their plugin's first instance, in order of arrival
 }
 
 const (
-	// Instances are added up to the first percentage of the budget and closed above the second. The rest is for growth during attempts.
+	// Instances are added up to the first percentage of the budget and grow up to the second. The rest is for what the estimates miss.
 	fillPercent, shedPercent = 85, 92
 
 	executableBytes  = 32 << 20  // the resident part of the program itself
 	instanceOverhead = 128 << 10 // what an attempt adds to the Go runtime before the next sample shows it
+	collectInterval  = time.Second
 	sampleInterval   = 20 * time.Millisecond
 )
 
@@ -49,6 +58,7 @@ type footprint struct {
 	starting  int          // instances that have a reservation; guarded by the budget's mu
 	bytes     atomic.Int64 // of their linear memories
 	typical   atomic.Int64 // moving average of an instance's memory after an attempt
+	waiting   atomic.Int64 // attempts that wait for memory
 }
 
 // resized records that a linear memory changed size; 0 means that it does not exist. f may be nil.
@@ -143,83 +153,61 @@ func (b *Budget) overhead() int64 {
 	return executableBytes + b.code + b.runtime
 }
 
-// reserve makes room for one more instance of p, if need be by closing idle ones of other plugins. The caller calls started once that instance has
-// its memory.
-func (b *Budget) reserve(p *Plugin) (started func(), ok bool) {
-	if b == nil {
-		return func() {}, true
-	}
-	b.mu.Lock()
-	defer b.mu.Unlock()
-	f := &p.footprint
-	excess := b.overhead() + b.committed() + p.instanceBytes() - b.limit/100*fillPercent
-	for other := range b.plugins {
+// closeIdle closes idle instances, except those of one plugin, until they have freed excess bytes by that measure. It returns what is still
+// missing. The caller holds mu.
+func (b *Budget) closeIdle(excess int64, except *Plugin, measure func(*Plugin) int64) int64 {
+	for p := range b.plugins {
 		if excess <= 0 {
 			break
 		}
-		for other != p && excess > 0 && other.pool.size() > 0 {
-			before := other.committed()
-			other.CloseIdle(max(other.pool.size()-1, 0))
-			excess -= before - other.committed()
+		for p != except && excess > 0 && p.pool.size() > 0 {
+			before := measure(p)
+			p.CloseIdle(max(p.pool.size()-1, 0))
+			excess -= before - measure(p)
 		}
 	}
-	if excess > 0 && f.instances.Load()+int64(f.starting) > 0 {
-		return nil, false
-	}
-	f.starting++
-	return func() {
-		b.mu.Lock()
-		defer b.mu.Unlock()
-		f.starting--
-	}, true
+	return excess
 }
 
-// sheds reports whether an instance of p should be closed after its attempt, because instances have grown beyond the budget. b may be nil.
-func (b *Budget) sheds(p *Plugin) bool {
-	if b == nil || p.footprint.instances.Load() <= 1 {
+// sheds reports whether an idle instance of p with that much memory should be closed: others wait for the room, or the budget is exceeded.
+// b may be nil.
+func (b *Budget) sheds(p *Plugin, bytes int64) bool {
+	if b == nil {
 		return false
 	}
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	return b.overhead()+b.linear.Load() > b.limit/100*shedPercent
+	othersWait := len(b.growing) > 0 || len(b.firsts) > 0 && b.firsts[0].plugin != p
+	linear := b.linear.Load()
+	isOnlyInstance := linear <= bytes
+	return othersWait || !isOnlyInstance && b.overhead()+linear > b.limit/100*shedPercent
 }
 
-// signal wakes one attempt that waits for memory. b may be nil.
-func (b *Budget) signal() {
+// WarnIfTooSmall logs a warning if the process exceeds the budget without any instance. Call it once plugins are loaded. b may be nil.
+func (b *Budget) WarnIfTooSmall() {
 	if b == nil {
 		return
 	}
-	select {
-	case b.freed <- struct{}{}:
-	default:
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	b.makeLastRoom(0)
+}
+
+// makeLastRoom is for a single instance of that size, which proceeds in any case. If it exceeds the budget, this collects garbage, and warns once if
+// that is not enough. The caller holds mu.
+func (b *Budget) makeLastRoom(instance int64) {
+	garbageMayBeTheCause := b.overhead()+instance > b.limit/100*shedPercent && executableBytes+b.code+instance < b.limit
+	if garbageMayBeTheCause && (b.collectedAt == 0 || mono()-b.collectedAt > int64(collectInterval)) {
+		debug.FreeOSMemory()
+		b.collectedAt, b.sampledAt = mono(), b.sampledAt-int64(sampleInterval)-1
+	}
+	if idle := b.overhead(); idle+instance > b.limit && b.Log != nil && !b.warned.Swap(true) {
+		b.Log.Warn("the host exceeds its memory budget even with one attempt at a time; raise host.memory_budget or the container's limit, or run fewer plugins",
+			slog.String("memory_budget", mebibytes(b.limit)), slog.String("needed", mebibytes(idle+instance)), slog.String("without_instances", mebibytes(idle)))
 	}
 }
 
-// awaitInstance returns an idle instance, or else a reservation for a new one. Both are nil when ctx ended or the plugin was stopped first.
-func (p *Plugin) awaitInstance(ctx context.Context, home *workflow.Functions) (idle *instance, started func()) {
-	if in := p.pool.awaitHome(home, homeWait); in != nil {
-		if in.secrets == p.opts.Secrets.current() {
-			return in, nil
-		}
-		in.close()
-	}
-	for b := p.opts.Budget; ; {
-		if idle = p.take(home); idle != nil {
-			return idle, nil
-		}
-		if started, ok := b.reserve(p); ok {
-			return nil, started
-		}
-		select {
-		case <-b.freed:
-		case <-time.After(sampleInterval): // the signal went to another plugin, or the runtime has shrunk
-		case <-ctx.Done():
-			return nil, nil
-		case <-p.stop:
-			return nil, nil
-		}
-	}
-}
+func mebibytes(bytes int64) string { return fmt.Sprintf("%d MiB", bytes>>20) }
 
 // MaxAttempts returns how many instances fit in the budget, after other plugins have taken what they need of their equal shares.
 // See host.Bounded.

@@ -2,6 +2,8 @@ package guest
 
 import (
 	"context"
+	"log/slog"
+	"strings"
 	"sync"
 	"sync/atomic"
 	"testing"
@@ -99,6 +101,115 @@ func TestAPluginAlwaysGetsOneInstance(t *testing.T) {
 	h.finish()
 	if p.Idle() != 1 || p.MaxAttempts() != 1 {
 		t.Errorf("%d instances, %d attempts fit", p.Idle(), p.MaxAttempts())
+	}
+}
+
+// waitingOrInside reports whether every attempt has reached its call or waits for memory.
+func waitingOrInside(plugins []*Plugin, attempts []*held) bool {
+	for i, p := range plugins {
+		if attempts[i].inside.Load() == 0 && !p.WaitingForMemory() {
+			return false
+		}
+	}
+	return true
+}
+
+func TestFirstInstancesAndGrowthWaitForRoom(t *testing.T) {
+	t.Parallel()
+	b := budgetFor(48 << 20)
+	plugins := []*Plugin{budgeted(t, b), budgeted(t, b), budgeted(t, b), budgeted(t, b)}
+	var attempts []*held
+	for _, p := range plugins {
+		attempts = append(attempts, hold(t, p, "ballast", 1))
+	}
+	redistest.Eventually(t, "all to run or wait", func() bool { return waitingOrInside(plugins, attempts) })
+	if used := b.linear.Load(); used > b.limit {
+		t.Errorf("instances have %d MiB of %d", used>>20, b.limit>>20)
+	}
+	for _, h := range attempts {
+		close(h.proceed)
+	}
+	for _, h := range attempts {
+		h.all.Wait()
+	}
+}
+
+func TestWaitingToGrowUsesNoTime(t *testing.T) {
+	t.Parallel()
+	b := budgetFor(32 << 20)
+	other, p := budgeted(t, b), budgeted(t, b)
+	blocker := hold(t, other, "ballast", 1)
+	blocker.await(t, 1)
+	in := p.newInstance(nil)
+	in.reset(calling("get", ""))
+	in.begin(t.Context(), 0, 0)
+	in.memory.count(pageSize)
+	defer in.memory.Free()
+	defer in.end()
+	deadline, earlier := in.deadline, in.lazy.context()
+	var growth sync.WaitGroup
+	growth.Go(func() { in.awaitGrowth(24 << 20) })
+	redistest.Eventually(t, "the growth to wait", func() bool {
+		b.mu.Lock()
+		defer b.mu.Unlock()
+		return len(b.growing) == 1
+	})
+	blocker.finish()
+	growth.Wait()
+	before, _ := earlier.Deadline()
+	after, _ := in.lazy.context().Deadline()
+	if moved := in.deadline - deadline; moved <= 0 || after.Sub(before) != time.Duration(moved) {
+		t.Errorf("the deadline moved by %d ns, and that of host calls by %v", moved, after.Sub(before))
+	}
+}
+
+func TestTheYoungestYieldsWhenAllWaitToGrow(t *testing.T) {
+	t.Parallel()
+	b := budgetFor(32 << 20)
+	p := budgeted(t, b)
+	p.CloseIdle(0)
+	b.runtime -= b.code // leave all the room to instances
+	older := &linear{footprint: &p.footprint}
+	older.count(18 << 20)
+	w := &memoryWaiter{plugin: p, holds: older.counted}
+	younger := make(chan host.Result)
+	go func() { younger <- p.Run(t.Context(), calling("ballast", "https://api.test")) }()
+	redistest.Eventually(t, "the younger to wait", func() bool { return p.WaitingForMemory() && p.footprint.instances.Load() == 2 })
+	if granted, mustYield := b.grow(older, 34<<20, w); granted || mustYield {
+		t.Errorf("the older one: granted %v, must yield %v", granted, mustYield)
+	}
+	if res := <-younger; res.Settlement.Verdict != broker.VerdictRelease || res.Fault != nil {
+		t.Errorf("the younger one got %+v", res)
+	}
+	if granted, _ := b.grow(older, 34<<20, w); !granted {
+		t.Error("the older one cannot grow alone")
+	}
+}
+
+func TestATooSmallBudgetWarnsOnceAndStarvesNoPlugin(t *testing.T) {
+	t.Parallel()
+	var log strings.Builder
+	b := budgetFor(1)
+	busy, rare := budgeted(t, b), budgeted(t, b)
+	b.Log = slog.New(slog.NewTextHandler(&log, nil))
+	busy.CloseIdle(0)
+	burst := hold(t, busy, "get", 3)
+	burst.await(t, 1)
+	one := hold(t, rare, "get", 1)
+	redistest.Eventually(t, "the rare plugin to queue", func() bool {
+		b.mu.Lock()
+		defer b.mu.Unlock()
+		return len(b.firsts) == 1 && b.firsts[0].plugin == rare
+	})
+	burst.proceed <- struct{}{}
+	one.await(t, 1)
+	if ran := burst.inside.Load(); ran != 1 {
+		t.Errorf("%d attempts of the busy plugin went first", ran)
+	}
+	one.finish()
+	burst.finish()
+	if got := log.String(); strings.Count(got, "host.memory_budget") != 1 || !strings.Contains(got, "needed=") {
+		t.Errorf("the log is %q", got)
 	}
 }
 

@@ -12,7 +12,7 @@
 //	load, check, program           from the bytes of a module to its data, files and code
 //	code, shared                   compiled code, which modules share
 //	cache, prune                   compiled code on disk
-//	budget, keep                   the memory of all plugins together
+//	budget, budgetwait, keep       the memory of all plugins together
 //	compile, compilelimits, child  where a module is compiled, and within which limits
 //	passive                        data that is kept out of the compiled code
 //	plugin, pool, instance         the instances that run attempts

@@ -140,7 +140,7 @@ func (p *Plugin) newInstance(messageVariables map[string]string) *instance {
 	if p.opts.Budget == nil {
 		in.memory.spare = &p.memory
 	} else { // a memory that is kept for reuse would stay resident
-		in.memory.footprint = &p.footprint
+		in.memory.footprint, in.memory.awaitRoom = &p.footprint, in.awaitGrowth
 	}
 	in.memory.data = p.program.data
 	in.memory.total = &p.memoryBytes
@@ -164,6 +164,7 @@ func (in *instance) start(ctx context.Context, inv *host.Invocation, deadline in
 	defer in.endBusy()
 	mod, err := p.program.runtime.InstantiateModule(experimental.WithMemoryAllocator(&in.call, &in.memory), p.program.code, p.moduleConfig(in))
 	if err != nil {
+		in.memory.Free() // others would wait for it for ever
 		return err
 	}
 	in.module = mod

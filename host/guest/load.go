@@ -86,7 +86,7 @@ func (p *Plugin) prepare(ctx context.Context) error {
 	if err := p.start(ctx); err != nil {
 		return err
 	}
-	if !first || codes.users(p.program.sharedCode.key) > maxWarmModules {
+	if !first || codes.users(p.program.sharedCode.key) > maxWarmModules || p.opts.Budget.sheds(p, p.memoryBytes.Load()) {
 		p.CloseIdle(0)
 	}
 	return nil

@@ -19,10 +19,11 @@ type linear struct {
 	mapped  bool
 	data    *sharedData // nil: the runtime places the module's data
 
-	footprint *footprint    // nil without a budget
-	total     *atomic.Int64 // of the plugin's instances; may be nil
-	counted   int64         // bytes already reported to footprint
-	peak      int64         // it outlasts Free, which an exit calls before the attempt ends
+	footprint *footprint       // nil without a budget
+	awaitRoom func(size int64) // nil without a budget
+	total     *atomic.Int64    // of the plugin's instances; may be nil
+	counted   int64            // bytes already reported to footprint
+	peak      int64            // it outlasts Free, which an exit calls before the attempt ends
 }
 
 // memories recycles the reserved memories of a plugin's closed instances. Clearing one is cheaper than faulting in new pages, which is otherwise most of
@@ -64,6 +65,9 @@ func (l *linear) Reallocate(size uint64) []byte {
 	if size > l.limit {
 		l.refused = true
 		return nil
+	}
+	if grows := l.counted > 0 && int64(size) > l.counted; grows && l.awaitRoom != nil { // the initial size has a reservation
+		l.awaitRoom(int64(size))
 	}
 	l.count(int64(size))
 	if l.mapped {

@@ -101,7 +101,7 @@ func (p *Plugin) putBack(in *instance, reusable bool) (lost bool) {
 		p.lostAt.Store(mono())
 		in.close()
 		return true
-	case p.opts.Budget.sheds(p):
+	case p.opts.Budget.sheds(p, in.memory.counted):
 		in.close()
 	case p.pool.passToWaiter(in):
 	default:

@@ -24,7 +24,7 @@ func (p *Plugin) MakeSpare(ctx context.Context) {
 			return // the instance limit is reached
 		}
 	}
-	started, fits := p.opts.Budget.reserve(p)
+	started, fits := p.opts.Budget.reserve(p, nil)
 	if !fits {
 		return
 	}

@@ -1,0 +1,197 @@
+package guest
+
+import (
+	"context"
+	"slices"
+	"time"
+
+	"parley/internal/workflow"
+)
+
+// Attempts wait for room in a Budget. Growth goes first, since those attempts hold memory that they free when they end. Plugins without an instance
+// come next, in order of arrival, and further instances last. While either of the first two kinds waits, instances are closed after their attempts, so
+// a busy plugin cannot keep the room.
+//
+// Nobody knows how far an attempt will grow, so all that have memory may come to wait for each other. Then the youngest is released uncounted. Keeping
+// limits.memory free instead would run attempts one at a time wherever that limit is generous.
+
+// memoryWaiter is an attempt that may have to wait for memory.
+type memoryWaiter struct {
+	plugin *Plugin
+	wake   chan struct{} // capacity 1
+	holds  int64         // bytes of the instance that waits to grow
+	began  int64         // mono: when that instance's attempt began
+}
+
+func without(waiters []*memoryWaiter, w *memoryWaiter) []*memoryWaiter {
+	return slices.DeleteFunc(waiters, func(other *memoryWaiter) bool { return other == w })
+}
+
+// signal wakes the attempts that are next to get memory. b may be nil.
+func (b *Budget) signal() {
+	if b == nil {
+		return
+	}
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	b.wakeNext()
+}
+
+// wakeNext is signal for a caller that holds mu.
+func (b *Budget) wakeNext() {
+	wake := func(c chan struct{}) {
+		select {
+		case c <- struct{}{}:
+		default:
+		}
+	}
+	for _, w := range b.growing {
+		wake(w.wake)
+	}
+	if len(b.firsts) > 0 {
+		wake(b.firsts[0].wake)
+	}
+	wake(b.freed)
+}
+
+// endWait removes a waiter, whether or not it got its memory.
+func (b *Budget) endWait(w *memoryWaiter) {
+	w.plugin.footprint.waiting.Add(-1)
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	b.growing, b.firsts = without(b.growing, w), without(b.firsts, w)
+	b.wakeNext()
+}
+
+// pause waits until there may be room, and reports whether the attempt is still wanted. freed may be nil.
+func (w *memoryWaiter) pause(ctx context.Context, freed <-chan struct{}) bool {
+	select {
+	case <-w.wake:
+	case <-freed:
+	case <-time.After(sampleInterval): // the signal went to another plugin, or the runtime has shrunk
+	case <-ctx.Done():
+		return false
+	case <-w.plugin.stop:
+		return false
+	}
+	return true
+}
+
+// WaitingForMemory reports whether an attempt waits for room in the Budget.
+func (p *Plugin) WaitingForMemory() bool { return p.footprint.waiting.Load() > 0 }
+
+// awaitInstance returns an idle instance, or else a reservation for a new one. Both are nil when ctx ended or the plugin was stopped first.
+func (p *Plugin) awaitInstance(ctx context.Context, home *workflow.Functions) (idle *instance, started func()) {
+	if in := p.pool.awaitHome(home, homeWait); in != nil {
+		if in.secrets == p.opts.Secrets.current() {
+			return in, nil
+		}
+		in.close()
+	}
+	b := p.opts.Budget
+	if idle, started = p.takeOrReserve(home, nil); idle != nil || started != nil {
+		return idle, started
+	}
+	w := &memoryWaiter{plugin: p, wake: make(chan struct{}, 1)}
+	p.footprint.waiting.Add(1)
+	defer b.endWait(w)
+	for {
+		if idle, started = p.takeOrReserve(home, w); idle != nil || started != nil || !w.pause(ctx, b.freed) {
+			return idle, started
+		}
+	}
+}
+
+func (p *Plugin) takeOrReserve(home *workflow.Functions, w *memoryWaiter) (idle *instance, started func()) {
+	if idle = p.take(home); idle == nil {
+		started, _ = p.opts.Budget.reserve(p, w)
+	}
+	return idle, started
+}
+
+// reserve makes room for one more instance of p, if need be by closing idle ones of other plugins. The caller calls started once that instance has
+// its memory. w is nil unless the caller will wait. b may be nil.
+func (b *Budget) reserve(p *Plugin, w *memoryWaiter) (started func(), ok bool) {
+	if b == nil {
+		return func() {}, true
+	}
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	f := &p.footprint
+	if hasInstance := f.instances.Load()+int64(f.starting) > 0; hasInstance {
+		b.firsts = without(b.firsts, w)
+	} else if w != nil && !slices.Contains(b.firsts, w) {
+		b.firsts = append(b.firsts, w)
+	}
+	if othersGoFirst := len(b.growing) > 0 || len(b.firsts) > 0 && b.firsts[0] != w; othersGoFirst {
+		return nil, false
+	}
+	excess := b.overhead() + b.committed() + p.instanceBytes() - b.limit/100*fillPercent
+	if b.closeIdle(excess, p, (*Plugin).committed) > 0 {
+		if b.committed() > 0 {
+			return nil, false
+		}
+		b.makeLastRoom(p.instanceBytes())
+	}
+	f.starting++
+	return func() {
+		b.mu.Lock()
+		defer b.mu.Unlock()
+		f.starting--
+	}, true
+}
+
+// awaitGrowth returns once the budget has counted the instance's memory at that size, or stops the guest. The wait does not use up the attempt's time.
+// Starts outside an attempt do not wait: they are small, and the instance is idle afterwards.
+func (in *instance) awaitGrowth(size int64) {
+	if in.inv == nil {
+		return
+	}
+	p, b := in.plugin, in.plugin.opts.Budget
+	if granted, _ := b.grow(&in.memory, size, nil); granted {
+		return
+	}
+	w := &memoryWaiter{plugin: p, wake: make(chan struct{}, 1), holds: in.memory.counted, began: in.started - in.paused}
+	p.footprint.observe(size)
+	p.footprint.waiting.Add(1)
+	defer b.endWait(w)
+	p.pool.dismissWaiters(in.workflows)
+	defer in.resume(in.suspend())
+	for {
+		granted, mustYield := b.grow(&in.memory, size, w)
+		if granted {
+			return
+		}
+		if mustYield || !w.pause(in.parent, nil) {
+			panic(errReleased)
+		}
+	}
+}
+
+// grow counts l at that size if it fits, or if no other instance exists. mustYield means that the attempt has to end so that an older one can
+// proceed. w is nil unless the caller will wait.
+func (b *Budget) grow(l *linear, size int64, w *memoryWaiter) (granted, mustYield bool) {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	excess := b.overhead() + b.linear.Load() + size - l.counted - b.limit/100*shedPercent
+	fits := b.closeIdle(excess, nil, func(p *Plugin) int64 { return p.footprint.bytes.Load() }) <= 0
+	if isAlone := b.linear.Load() == l.counted; fits || isAlone {
+		b.makeLastRoom(size)
+		b.growing = without(b.growing, w)
+		l.count(size)
+		return true, false
+	}
+	if w == nil {
+		return false, false
+	}
+	if !slices.Contains(b.growing, w) {
+		b.growing = append(b.growing, w)
+	}
+	youngest, stalled := w, int64(0)
+	for _, other := range b.growing {
+		if stalled += other.holds; other.began > youngest.began {
+			youngest = other
+		}
+	}
+	return false, youngest == w && len(b.growing) > 1 && stalled >= b.linear.Load()
+}

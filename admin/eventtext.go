@@ -43,6 +43,7 @@ var eventTexts = map[string]func(eventFields) string{
 	"plugin_deployed": func(f eventFields) string {
 		return "plugin " + f.text("plugin") + " runs version " + f.digest("digest") + f.by() + ", before " + f.digest("before")
 	},
+	"plugin_deleted": func(f eventFields) string { return "plugin " + f.text("plugin") + " deleted" + f.by() },
 	"plugin_tried": func(f eventFields) string {
 		as := "shadow"
 		if share, _ := strconv.ParseFloat(f.text("share"), 64); share > 0 {

@@ -169,6 +169,63 @@ func TestMaxFinishedBytesBoundsHistoryAndCountsEvictions(t *testing.T) {
 	}
 }
 
+func TestHistoryIncludesInputsAndCountsThoseDropped(t *testing.T) {
+	t.Parallel()
+	r := openSmallRedis(t, redistest.Start(t).URL(), "[{name: in, jobs: {max_finished_bytes: 350KiB}}]")
+	for i := range 8 {
+		must(r.Send(t.Context(), "in", broker.Outgoing{MessageID: fmt.Sprint(i), Body: make([]byte, 100_000)}))
+		r.complete("in", must(r.Receive(t.Context(), "in", broker.ReceiveOptions{Max: 1, Top: 1}))[0], nil)
+	}
+	if kept := r.history("in"); kept.Count != 8 || kept.Bytes/100_000 != 3 || kept.EvictedEarly["input_only"] != 5 {
+		t.Errorf("the history is %+v", kept)
+	}
+}
+
+func TestARejectionSaysThatAnotherNamespaceMayMakeRoom(t *testing.T) {
+	t.Parallel()
+	server := redistest.Start(t)
+	r := openSmallRedis(t, server.URL(), "[{name: in}]")
+	limitMemory(t, server, 1000)
+	if _, err := r.Send(t.Context(), "in", broker.Outgoing{}); !errors.Is(err, broker.ErrQuota) || !strings.Contains(err.Error(), "other namespaces share it, a retry") {
+		t.Errorf("the send got %v", err)
+	}
+}
+
+func TestDeletingAPluginFreesOnlyItsOwnModules(t *testing.T) {
+	t.Parallel()
+	server := redistest.Start(t)
+	c, ctx := openAt(t, server.URL()), t.Context()
+	a, b := admin.New(c), c.Broker()
+	store := func(code string) broker.DeployedVersion {
+		return broker.DeployedVersion{Digest: must(b.StoreModule(ctx, []byte(code)))}
+	}
+	own, shared, pinned := store("own"), store("shared"), store("pinned")
+	for name, history := range map[string][]broker.DeployedVersion{"old": {own, shared, pinned}, "other": {shared}} {
+		must(b.ChangeDeployment(ctx, broker.Deployment{Plugin: name}, broker.Deployment{Plugin: name, Digest: history[0].Digest, History: history}))
+	}
+	check(b.HoldVersion(ctx, broker.HeldVersion{Queue: "in", DeployedVersion: pinned}))
+	s := parley.NewServer(c, parley.ServerOptions{Logger: quiet, Config: "queues: [{name: in}]"})
+	s.HandleFunc("in", func(context.Context, *parley.Message) error { return nil })
+	startServer(t, s)
+	redistest.Eventually(t, "the host to report", func() bool { return len(must(a.Plugins(ctx))) == 3 })
+	if err := a.DeletePlugin(ctx, "in"); !errors.Is(err, broker.ErrInUse) {
+		t.Errorf("deleting a plugin that runs: %v", err)
+	}
+	if err := b.DeleteDeployment(ctx, broker.Deployment{Plugin: "old", Revision: 7}); !errors.Is(err, broker.ErrDeployedMeanwhile) {
+		t.Errorf("deleting another revision: %v", err)
+	}
+	limitMemory(t, server, 1000)
+	check(a.DeletePlugin(ctx, "old"))
+	for digest, stays := range map[string]bool{own.Digest: false, shared.Digest: true, pinned.Digest: true} {
+		if code, err := b.Module(ctx, digest); (err == nil) != stays {
+			t.Errorf("module %q: %v", code, err)
+		}
+	}
+	if err := a.DeletePlugin(ctx, "old"); !errors.Is(err, broker.ErrUnknownEntity) {
+		t.Errorf("deleting it again: %v", err)
+	}
+}
+
 func TestJoinedOutputIsSmallAndEveryEarlierPositionResumes(t *testing.T) {
 	t.Parallel()
 	for name, url := range map[string]string{"real": redistest.Start(t).URL(), "embedded": redistest.StartEmbedded(t).URL()} {

@@ -31,6 +31,11 @@ func (b *Broker) ChangeDeployment(ctx context.Context, was, to broker.Deployment
 	return b.deployments.ChangeDeployment(ctx, was, to)
 }
 
+// DeleteDeployment removes a plugin's record, unless it has changed since was was read. Modules that workflows hold or other plugins use stay.
+func (b *Broker) DeleteDeployment(ctx context.Context, was broker.Deployment) error {
+	return b.deployments.Delete(ctx, was)
+}
+
 // WatchDeployments implements broker.Deployments.
 func (b *Broker) WatchDeployments(ctx context.Context, changed func(plugin string)) error {
 	return b.deployments.WatchDeployments(ctx, changed)

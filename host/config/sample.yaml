@@ -168,7 +168,7 @@ queues:
     jobs:
       retention: 24h               # How long a finished job is kept if there is room, at least 1s. Default: 24h.
       max_finished: 100000         # Finished jobs that are kept; the oldest go first. Default: 100000.
-      max_finished_bytes: 256MiB   # The most that their results, errors, output and journals take. Default: 256MiB.
+      max_finished_bytes: 256MiB   # The most that their results, errors, output, journals and large inputs take. Inputs are dropped first, and such a job cannot be rerun. Default: 256MiB.
       max_wait: 1h                 # How long after its first start a debounced job may be put off. Default: 1h.
       keep_input: on               # Keep each job's input, type and properties, to show, search and rerun it. Default: on.
 

@@ -69,6 +69,7 @@ var commandExamples = map[string][]string{
 	"plugin signing-key": {"parley plugin signing-key webhooks https://customer.example.com/hooks -f parley.yaml"},
 	"plugin history":     {"parley plugin history orders"},
 	"plugin rollback":    {"parley plugin rollback orders", "parley plugin rollback orders --to 3f09a1c2d4"},
+	"plugin delete":      {"parley plugin delete orders --yes"},
 	"plugin replay":      {"parley plugin replay orders --deadletter orders 17 --digest 3f09a1c2d4", "parley plugin replay --deadletter orders 17 --file ./plugins/orders"},
 	"namespace export":   {"parley namespace export shop.parley --namespace shop"},
 	"namespace import":   {"parley namespace import shop.parley --namespace shop --redis redis://new.shop:6379"},

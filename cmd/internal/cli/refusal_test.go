@@ -132,6 +132,7 @@ func TestUnknownThings(t *testing.T) {
 	for line, want := range map[string]string{
 		"queue show none":                  "MessagingEntityNotFound",
 		"queue enable none":                "MessagingEntityNotFound",
+		"plugin delete none --yes":         "MessagingEntityNotFound",
 		"queue delete none --yes":          "MessagingEntityNotFound",
 		"queue purge none --yes":           "MessagingEntityNotFound",
 		"send none":                        "MessagingEntityNotFound",

@@ -98,6 +98,22 @@ func (ds *Deployments) ChangeDeployment(ctx context.Context, was, to broker.Depl
 	return to, nil
 }
 
+// Delete removes the record that was read, and the modules that nothing else uses.
+func (ds *Deployments) Delete(ctx context.Context, was broker.Deployment) error {
+	plugin := record.Escape(was.Plugin)
+	v, err := ds.conn.RepeatStrings(ctx, "deploy", ds.conn.Keys().Key("version"), ds.conn.Now(), plugin, was.Revision, ds.conn.CallNumber(), "", "",
+		"type", "plugin_deleted", "queue", "", "plugin", plugin, "client", record.Escape(ds.conn.Actor(ctx)))
+	if err != nil {
+		return err
+	}
+	if v[0] == "MOVED" {
+		return broker.ErrDeployedMeanwhile.With("plugin %s", was.Plugin)
+	}
+	ds.publish(ctx, "p "+was.Plugin)
+	ds.publish(ctx, "e "+ds.conn.Keys().Key("events"))
+	return nil
+}
+
 // sign sets the deployment time and client of each new version.
 func (ds *Deployments) sign(ctx context.Context, d *broker.Deployment, now time.Time) {
 	d.History = slices.Clone(d.History)

@@ -16,6 +16,9 @@ import (
 // evictionCauses are those of job/jobevict.lua, in the order of the script measure.
 var evictionCauses = []string{"max_finished", "max_finished_bytes", "max_size", "maxmemory"}
 
+// inputOnly counts the jobs that stayed but lost their input; see job/jobinput.lua.
+const inputOnly = "input_only"
+
 func evictionsByCause(counts []string) map[string]int64 {
 	byCause := map[string]int64{}
 	for i, cause := range evictionCauses {
@@ -25,7 +28,7 @@ func evictionsByCause(counts []string) map[string]int64 {
 }
 
 func (qs *Queues) finishedJobs(ctx context.Context, queue string) (broker.FinishedJobs, error) {
-	prefix, fields := qs.conn.Keys().Prefix(queue), []string{layout.MetaFinishedBytes}
+	prefix, fields := qs.conn.Keys().Prefix(queue), []string{layout.MetaFinishedBytes, layout.MetaInputBytes, layout.MetaEvicted + inputOnly}
 	for _, cause := range evictionCauses {
 		fields = append(fields, layout.MetaEvicted+cause)
 	}
@@ -41,7 +44,10 @@ func (qs *Queues) finishedJobs(ctx context.Context, queue string) (broker.Finish
 		return broker.FinishedJobs{}, qs.conn.Fault("look at queue "+queue, err)
 	}
 	values := conn.ToStrings(meta.Val())
-	finished := broker.FinishedJobs{Count: count.Val(), Bytes: record.Int(values[0]), EvictedEarly: evictionsByCause(values[1:])}
+	finished := broker.FinishedJobs{Count: count.Val(), Bytes: record.Int(values[0]) + record.Int(values[1]), EvictedEarly: evictionsByCause(values[3:])}
+	if dropped := record.Int(values[2]); dropped > 0 {
+		finished.EvictedEarly[inputOnly] = dropped
+	}
 	for _, entry := range first.Val() {
 		ended, _, _ := strings.Cut(entry, " ")
 		finished.Oldest = record.Time(ended)

@@ -111,7 +111,7 @@ func rerunError(queue, id string, reply []string) error {
 	case "LATER":
 		return broker.ErrJobStatus.With("job %q has been started again since, with the uid %s; rerun that one when it has ended", id, reply[1])
 	case "NO_INPUT":
-		return broker.ErrInvalid.With("no input was kept for job %q: jobs.keep_input is off, newer inputs took its room, "+
+		return broker.ErrInvalid.With("no input was kept for job %q: jobs.keep_input is off, it was dropped to stay within jobs.max_finished_bytes or another size limit, "+
 			"or an older release ran it; start it again with its body", id)
 	case "OFF":
 		return broker.ErrQueueDisabled.With("no job can start on %q, which is %s", queue, reply[1]).WithHint(": parley queue enable turns it on")

@@ -2,12 +2,14 @@
 -- lib: names base
 -- KEYS 1: version of the namespace.
 -- ARGV 1: now in ms, '' for the server's  2: plugin, escaped  3: revision that was read, 0 none  4: name of this call, which no other has
---   5: digests of all modules that the record names, joined by commas  6: the record, as JSON  7: words of the event in front of its time, or none.
+--   5: digests of all modules that the record names, joined by commas  6: the record, as JSON; '' deletes it
+--   7: words of the event in front of its time, or none.
 -- RETURNS DONE; MOVED, it has another revision; or LOST and a digest whose module is not there. After the last two nothing has changed.
 local now = clock(ARGV[1])
 local N = sub(KEYS[1], 1, -8)
 local revision, caller, named = string.match(call('HGET', N .. 'plugins', ARGV[2]) or '0|||', '^(%d+)|([^|]*)|([^|]*)|')
-if caller == ARGV[4] then return 'DONE' end -- a repeat
+local deletes = ARGV[6] == ''
+if caller == ARGV[4] or deletes and revision == '0' then return 'DONE' end -- a repeat
 if revision ~= ARGV[3] then return 'MOVED' end
 
 -- each calls f with the digests of a list that are not in another one.
@@ -29,7 +31,12 @@ each(ARGV[5], named, function(digest, key)
   call('HINCRBY', key, 'uses', '1')
   call('ZREM', N .. 'uploads', digest)
 end)
-call('HSET', N .. 'plugins', ARGV[2], int(tonumber(revision) + 1) .. '|' .. ARGV[4] .. '|' .. ARGV[5] .. '|' .. ARGV[6])
+if deletes then
+  call('HDEL', N .. 'plugins', ARGV[2])
+  call('UNLINK', N .. 'trial:' .. ARGV[2]) -- trial numbers start again
+else
+  call('HSET', N .. 'plugins', ARGV[2], int(tonumber(revision) + 1) .. '|' .. ARGV[4] .. '|' .. ARGV[5] .. '|' .. ARGV[6])
+end
 each(named, ARGV[5], function(digest, key)
   if call('HINCRBY', key, 'uses', '-1') > 0 then return end
   call('HDEL', key, 'uses')

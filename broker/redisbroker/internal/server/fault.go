@@ -25,7 +25,8 @@ func (s *Server) Fault(op string, err error) error {
 	msg := err.Error()
 	switch {
 	case IsFull(err):
-		return broker.ErrQuota.With("Redis at %s is full, and evicting finished jobs cannot make room: raise its maxmemory, or remove what "+
+		return broker.ErrQuota.With("Redis at %s is full, and evicting this namespace's finished jobs cannot make room. If other namespaces share it, "+
+			"a retry in a few seconds may succeed, since their hosts evict their own. Otherwise raise its maxmemory, or remove what "+
 			"parley queue memory shows by receiving or purging messages and dead letters, or by ending workflows and dialogs", redact(s.opt.URL))
 	}
 	if e := s.remedied(op, msg); e != nil { // errors during connection setup arrive wrapped

@@ -40,6 +40,7 @@ func (g commands) command() *cobra.Command {
 		g.rollback(),
 		g.promote(),
 		g.trial(),
+		g.remove(),
 	)
 }
 

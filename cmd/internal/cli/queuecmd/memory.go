@@ -25,7 +25,8 @@ command is cheap however long the queues are.
 
 BACKLOG is the messages and jobs that wait or run, WORKFLOWS the waiting workflows, HISTORY the finished jobs and archived
 conversations, and DEAD the dead letters. LOGS and MODULES include those of the queue's plugins; plugins that no live
-host runs are in the row "(no host)". Finished jobs are evicted when Redis needs the room; nothing else is.`,
+host runs are in the row "(no host)", and parley plugin delete frees their modules. Finished jobs are evicted when Redis
+needs the room; nothing else is.`,
 		Args: cmdutil.Exactly(),
 		RunE: g.Conn.Action(func(cmd *cobra.Command, c *cmdutil.Connection, _ []string) error {
 			usage, failed := c.Admin.MemoryUsage(cmd.Context())
@@ -61,6 +62,9 @@ func (g commands) printMemory(cmd *cobra.Command, usage *api.MemoryUsage) error 
 		return err
 	}
 	notes := []string{english.Bytes(usage.OtherBytes) + " more is Redis itself, its scripts and connections, other namespaces and other programs"}
+	if slices.ContainsFunc(usage.Queues, func(q api.QueueMemory) bool { return q.Queue == "" && q.ModuleBytes > 0 }) {
+		notes = append(notes, "(no host) has the plugins that no live host runs: parley plugin list shows them, and parley plugin delete frees their modules")
+	}
 	for _, s := range usage.Servers {
 		limit := ", and has no maxmemory"
 		if s.LimitBytes > 0 {
@@ -90,7 +94,9 @@ func jobPairs(q *broker.QueueInfo) []any {
 	}
 	var causes []string
 	for _, cause := range slices.Sorted(maps.Keys(finished.EvictedEarly)) {
-		if n := finished.EvictedEarly[cause]; n > 0 {
+		if n := finished.EvictedEarly[cause]; cause == "input_only" {
+			causes = append(causes, english.Plural(n, "input")+" of jobs that stayed (see max_finished_bytes)")
+		} else if n > 0 {
 			causes = append(causes, fmt.Sprintf("%d by %s", n, cause))
 		}
 	}

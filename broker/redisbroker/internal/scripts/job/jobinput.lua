@@ -69,7 +69,10 @@ function drop_inputs(c, bytes, room, most)
     local number, size = string.match(call('LINDEX', c.P .. JOB_KEY.inputs, '0') or '', '^(%d+) (%d+)$')
     if not number then return false end
     local record = record_of(c.P, number)
-    if bytes <= math.min(room, KEPT_BYTES) and has_record(record) then return false end
+    if has_record(record) then
+      if bytes <= math.min(room, KEPT_BYTES) then return false end
+      call('HINCRBY', c.P .. 'meta', JOB_META.evicted .. 'input_only', '1')
+    end
     local header_bytes = size - (read_field(record, FIELD.large) or size)
     delete_fields(record, FIELD.input, is_large_header(header_bytes) and FIELD.header or FIELD.input) -- a small one stays, for searches
     call('LPOP', c.P .. JOB_KEY.inputs)

@@ -23,7 +23,7 @@ func (m *monitor) waitsFor(p *plugin, running, maxReaders int) string {
 	fit := bounded.MaxAttempts()
 	affordable := max(fit-fit%maxReadersPerQueue, 1) // each reader gets an equal part
 	if fit > 0 && affordable < maxReaders && running >= affordable {
-		return bottleneck.Memory
+		return bottleneck.MemoryIsFull
 	}
 	return ""
 }

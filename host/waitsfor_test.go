@@ -47,7 +47,7 @@ func TestAHostReportsTheResourceThatItLacks(t *testing.T) {
 		}
 	}
 	q.Counts = broker.Counts{Locked: 3}
-	for waitsFor, isHeld := range map[string]bool{"": false, bottleneck.Connections: true, bottleneck.Memory: true} {
+	for waitsFor, isHeld := range map[string]bool{"": false, bottleneck.MemoryIsFull: false, bottleneck.Connections: true, bottleneck.Memory: true} {
 		if held := bottleneck.Find(&q, []broker.MonitorReport{{Running: 3, MaxReaders: 3, WaitsFor: waitsFor}}); (held != nil) != isHeld {
 			t.Errorf("with all messages locked and waiting for %q: got %+v", waitsFor, held)
 		}

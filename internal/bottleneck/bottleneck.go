@@ -21,6 +21,9 @@ const (
 	Rate        = "rate"
 )
 
+// MemoryIsFull is what a host reports if no attempt waits, because it takes no more messages than fit.
+const MemoryIsFull = "memory_is_full"
+
 // minAge keeps messages that merely pass through from looking held back.
 const minAge = time.Second
 
@@ -82,7 +85,7 @@ func openCircuit(monitors []broker.MonitorReport) *Bottleneck {
 // waitsOnAHost reports whether some locked messages have not reached their handler.
 func waitsOnAHost(q *broker.QueueInfo, monitors []broker.MonitorReport) bool {
 	return q.Counts.Locked > 0 && slices.ContainsFunc(monitors, func(m broker.MonitorReport) bool {
-		return m.WaitsFor == Connections || m.WaitsFor == Memory && m.Running > 1
+		return m.WaitsFor == Connections || m.WaitsFor == Memory
 	})
 }
 
@@ -97,7 +100,7 @@ func busyHosts(monitors []broker.MonitorReport) *Bottleneck {
 		switch m.WaitsFor {
 		case Connections:
 			return &Bottleneck{Connections, "max_connections", "attempts of plugin " + m.Plugin + " wait for a database connection; raise the database's max_connections"}
-		case Memory:
+		case Memory, MemoryIsFull:
 			return &Bottleneck{Memory, "memory_budget", fmt.Sprintf("no more instances of plugin %s fit in memory; raise host.memory_budget, or add hosts", m.Plugin)}
 		}
 		running, allowed = running+m.Running, max(allowed, m.MaxReaders)

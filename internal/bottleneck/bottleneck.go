@@ -43,6 +43,10 @@ func Find(q *broker.QueueInfo, monitors []broker.MonitorReport) *Bottleneck {
 	if open := openCircuit(monitors); open != nil && q.Counts.Ready+q.Counts.Retrying > 0 {
 		return open
 	}
+	hasConsumer := len(monitors) > 0 || q.Readers > 0 || q.Counts.Locked > 0 || !q.NextToken.IsZero()
+	if q.Counts.Ready > 0 && !hasConsumer {
+		return &Bottleneck{NoConsumer, "plugins", "nothing receives from it; add a plugin for the queue under plugins, or start a worker"}
+	}
 	if q.Oldest.IsZero() || q.At.Sub(q.Oldest) < minAge {
 		return nil
 	}
@@ -59,8 +63,6 @@ func Find(q *broker.QueueInfo, monitors []broker.MonitorReport) *Bottleneck {
 		return &Bottleneck{Rate, "rate_limit", fmt.Sprintf("deliveries are limited to %v; raise the queue's rate_limit", q.RateLimit.Rate)}
 	case !q.NextToken.IsZero():
 		return &Bottleneck{Rate, "fairness.rate", fmt.Sprintf("deliveries are limited to %v per key; raise the queue's fairness.rate", f.Rate)}
-	case len(monitors) == 0 && q.Readers == 0 && q.Counts.Locked == 0:
-		return &Bottleneck{NoConsumer, "plugins", "nothing receives from it; add a plugin for the queue under plugins, or start a worker"}
 	case isOrdered:
 		return nil
 	case f.MaxConcurrency > 0 && q.Counts.Locked >= int64(f.MaxConcurrency):

@@ -187,7 +187,10 @@ func TestOneNameForOneThing(t *testing.T) {
 		}
 		all = append(all, fieldsIn(file)...)
 	}
-	all = slices.DeleteFunc(all, func(f field) bool { return notPrinted.MatchString(f.object) || slices.Contains(twoTypes, f) })
+	all = slices.DeleteFunc(all, func(f field) bool {
+		isPrinted := !notPrinted.MatchString(f.object) || f.object == "RerunPlan" // by job rerun --dry-run
+		return !isPrinted || slices.Contains(twoTypes, f)
+	})
 	text, err := os.ReadFile("../../../docs/reference/json.md")
 	if err != nil {
 		t.Fatal(err)

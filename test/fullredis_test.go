@@ -107,6 +107,27 @@ func TestHistoryYieldsOldestFirstAcrossTheQueuesOfANode(t *testing.T) {
 	}
 }
 
+func TestAFloodOfResultsSparesAnotherQueuesFewJobs(t *testing.T) {
+	t.Parallel()
+	r := openSmallRedis(t, redistest.Start(t, redistest.MaxMemory("8mb")).URL(), "[{name: small, jobs: {}}, {name: big, jobs: {}}]")
+	r.complete("small", r.start("small", "keep"), []byte("1"))
+	r.finish("big", 100)
+	if small, big := r.history("small"), r.history("big"); small.Count != 1 || big.EvictedEarly["maxmemory"] == 0 {
+		t.Errorf("the small queue has %+v, and the big one %+v", small, big)
+	}
+}
+
+func TestAHostThatStartsOnAFullRedisIsListed(t *testing.T) {
+	t.Parallel()
+	server := redistest.Start(t)
+	r := openSmallRedis(t, server.URL(), "[{name: in}]")
+	limitMemory(t, server, 1000)
+	check(r.PublishHost(t.Context(), broker.HostReport{Name: "h", Monitors: []broker.MonitorReport{{Queue: "in", Plugin: "p"}}}, time.Minute))
+	if hosts := must(r.ListHosts(t.Context())); len(hosts) != 1 || len(hosts[0].Monitors) != 1 || hosts[0].Monitors[0].Plugin != "p" {
+		t.Errorf("got %+v", hosts)
+	}
+}
+
 func TestACallThatFindsRedisFullOfHistoryMakesRoom(t *testing.T) {
 	t.Parallel()
 	for name, permission := range map[string]string{"with INFO": "+info", "without": "-info"} {

@@ -13,6 +13,7 @@ import (
 	"parley/broker"
 	"parley/broker/redisbroker/internal/conn"
 	"parley/broker/redisbroker/internal/record"
+	"parley/broker/redisbroker/internal/server"
 )
 
 // Hosts stores the hosts' status reports, and detects hosts that vanished without unregistering.
@@ -78,6 +79,9 @@ func (hs *Hosts) PublishHost(ctx context.Context, h broker.HostReport, ttl time.
 		hasMonitors = pipe.PExpire(ctx, key, ttl)
 		return nil
 	})
+	if server.IsFull(err) {
+		return hs.conn.Fault("publish the monitors of host "+h.Name, hs.publishWhileFull(ctx, h.Name, fields, ttl))
+	}
 	if err == nil && !hasMonitors.Val() {
 		err = hs.publishPluginless(ctx, h.Name, ttl)
 	}
@@ -88,6 +92,24 @@ func (hs *Hosts) PublishHost(ctx context.Context, h broker.HostReport, ttl time.
 		return nil // the other hosts could not send heartbeats either
 	}
 	return hs.sweepHosts(ctx)
+}
+
+// storeMonitors works on a full Redis, which accepts every command of a script that has written once. KEYS 1: hosts  2: the hash of the host.
+// ARGV 1: name  2: ttl in ms, then queues and their monitors.
+const storeMonitors = `redis.call('HDEL', KEYS[2], '')
+redis.call('SADD', KEYS[1], ARGV[1])
+redis.call('HSET', KEYS[2], unpack(ARGV, 3))
+return redis.call('PEXPIRE', KEYS[2], ARGV[2])`
+
+// publishWhileFull keeps hosts visible when an operator needs them most. A report takes little memory, and mostly replaces an earlier one.
+func (hs *Hosts) publishWhileFull(ctx context.Context, name string, fields []any, ttl time.Duration) error {
+	keys := []string{hs.conn.Keys().Key("hosts"), hs.hostKey(name)}
+	for chunk := range slices.Chunk(fields, 200) {
+		if err := hs.conn.Redis().Eval(ctx, storeMonitors, keys, append([]any{name, ttl.Milliseconds()}, chunk...)...).Err(); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // sweepHosts removes hosts that vanished without unregistering, and emits an event for each.

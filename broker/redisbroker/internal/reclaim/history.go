@@ -80,6 +80,29 @@ func (h history) nextEvictable() (soonest time.Duration) {
 	return soonest
 }
 
+// nextToYield is oldest among the queues with much history, so that one queue's flood does not take the others' few jobs. Those go only if
+// the large queues have nothing to evict yet, and if that makes the room.
+func (h history) nextToYield(bytes int64) (until int64, prefixes []string) {
+	large, small, queues := history{}, history{}, int64(0)
+	for _, q := range h {
+		if q.bytes > 0 {
+			queues++
+		}
+	}
+	halfOfAverage := h.bytes() / max(2*queues, 1)
+	for prefix, q := range h {
+		if q.bytes >= halfOfAverage {
+			large[prefix] = q
+		} else {
+			small[prefix] = q
+		}
+	}
+	if until, prefixes = large.oldest(bytes); len(prefixes) > 0 || small.bytes() < bytes {
+		return until, prefixes
+	}
+	return small.oldest(bytes)
+}
+
 // oldest returns the time by which the oldest jobs with about so many bytes ended, and their queues. It stops at the end of a queue's list
 // if that queue has more, since those may be older than the other queues' next jobs.
 func (h history) oldest(bytes int64) (until int64, prefixes []string) {

@@ -193,7 +193,7 @@ func (r *Reclaimer) evictDownTo(ctx context.Context, prefixes []string, percent 
 		} else if memory.Limit == 0 { // it was lifted meanwhile
 			return outcome{hasRoom: true}, nil
 		}
-		until, oldest := h.oldest(excess)
+		until, oldest := h.nextToYield(excess)
 		if len(oldest) == 0 {
 			goal := memory.Limit
 			if hasRoom {

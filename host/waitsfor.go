@@ -7,6 +7,9 @@ type memoryWaiter interface{ WaitingForMemory() bool }
 
 // waitsFor returns the resource of this host that keeps the plugin from running more attempts, or "".
 func (m *monitor) waitsFor(p *plugin, running, maxReaders int) string {
+	if db, ok := m.database.(interface{ RefusedConnections() bool }); ok && db.RefusedConnections() {
+		return bottleneck.ConnectionsRefused
+	}
 	if running == 0 {
 		return ""
 	}

@@ -20,6 +20,10 @@ type busyPool struct{ Database }
 
 func (busyPool) WaitingForConnection() bool { return true }
 
+type fullServer struct{ Database }
+
+func (fullServer) RefusedConnections() bool { return true }
+
 func TestAHostReportsTheResourceThatItLacks(t *testing.T) {
 	t.Parallel()
 	q := broker.QueueInfo{Status: broker.QueueActive, Counts: broker.Counts{Ready: 1}, At: time.Now(), Oldest: time.Now().Add(-time.Minute)}
@@ -45,6 +49,11 @@ func TestAHostReportsTheResourceThatItLacks(t *testing.T) {
 		if got != c.want {
 			t.Errorf("%+v: got %q", c, got)
 		}
+	}
+	q.Counts = broker.Counts{Retrying: 1}
+	refused := broker.MonitorReport{WaitsFor: (&monitor{database: fullServer{}}).waitsFor(nil, 0, 8)}
+	if held := bottleneck.Find(&q, []broker.MonitorReport{refused}); held == nil || held.Limit != bottleneck.Connections {
+		t.Errorf("with PostgreSQL at its limit: got %+v", held)
 	}
 	q.Counts = broker.Counts{Locked: 3}
 	for waitsFor, isHeld := range map[string]bool{"": false, bottleneck.MemoryIsFull: false, bottleneck.Connections: true, bottleneck.Memory: true} {

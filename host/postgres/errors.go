@@ -29,7 +29,7 @@ func oneLine(err error) string {
 	text := err.Error()
 	if failure, ok := errors.AsType[*pgconn.PgError](err); ok && failure.Code == stateTooManyConnections {
 		// The whole error also lists the ways of connecting that were tried first, such as TLS.
-		text = failure.Error() + "; lower max_connections under databases, or raise PostgreSQL's limit. parley doctor has the figures"
+		text = failure.Error() + "; lower max_connections under databases, or raise PostgreSQL's limit for the server, role or database"
 	}
 	return strings.Join(strings.Fields(text), " ")
 }

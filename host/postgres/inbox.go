@@ -35,9 +35,11 @@ type Inbox struct {
 	db        *Database
 	share     *share
 	timeLimit time.Duration
-	maxRow    int            // in bytes; 0 for no limit
-	tenant    atomic.Uint64  // see session.tenant
-	open      sync.WaitGroup // transactions
+	maxRow    int                       // in bytes; 0 for no limit
+	tenant    atomic.Uint64             // see session.tenant
+	open      sync.WaitGroup            // transactions
+	refusedAt atomic.Pointer[time.Time] // when PostgreSQL last had no connection left for an attempt
+	isRefused atomic.Bool               // that was so for the last attempt
 }
 
 // Inbox returns a new Inbox. Closing d closes it.
@@ -61,6 +63,13 @@ func (in *Inbox) Close() {
 // WaitingForConnection reports whether an attempt is waiting because the connections that it may use are taken.
 func (in *Inbox) WaitingForConnection() bool { return in.db.shares.isWaiting(in.share) }
 
+// RefusedConnections reports whether PostgreSQL's own limit has postponed the last attempt, or another in the last seconds.
+func (in *Inbox) RefusedConnections() bool {
+	const recently = 10 * time.Second
+	last := in.refusedAt.Load()
+	return in.isRefused.Load() || last != nil && time.Since(*last) < recently
+}
+
 // forgetStatements has each connection drop the statements that it has prepared for this plugin, before its next attempt.
 func (in *Inbox) forgetStatements() { in.tenant.Store(in.db.tenants.Add(1)) }
 
@@ -76,6 +85,10 @@ func (in *Inbox) connect(ctx context.Context, inv *host.Invocation) (*pgxpool.Co
 	err := in.db.requireOwner(connecting)
 	if err == nil {
 		pooled, err = in.db.attemptPool.Acquire(connecting)
+	}
+	in.isRefused.Store(err != nil && sqlState(err) == stateTooManyConnections)
+	if in.isRefused.Load() {
+		in.refusedAt.Store(new(time.Now()))
 	}
 	if err != nil {
 		in.db.shares.give(in.share)

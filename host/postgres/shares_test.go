@@ -112,12 +112,22 @@ func TestPluginsThatTakeTurnsShareAConnectionWhichClosesWhenIdle(t *testing.T) {
 }
 
 func TestAFullServerIsReportedWithTheRemedy(t *testing.T) {
-	t.Parallel()
-	pg := pgtest.Shared(t).NewDatabase(t, "")
-	pgtest.Exec(t, pg.OwnerURL, "ALTER ROLE "+pg.Name+" CONNECTION LIMIT 0")
-	_, err := connect(t.Context(), strings.Replace(pg.URL, "sslmode=disable", "sslmode=prefer", 1))
+	tier.Slow(t)
+	r := newRig(t)
+	r.send("", "a")
+	r.receive(1).claim().commit().settle()
+	r.sql("ALTER ROLE " + r.pg.Name + " CONNECTION LIMIT 0")
+	_, err := connect(t.Context(), strings.Replace(r.pg.URL, "sslmode=disable", "sslmode=prefer", 1))
 	if err == nil || !strings.Contains(err.Error(), "lower max_connections") || strings.Contains(err.Error(), "TLS") {
 		t.Errorf("got %v", err)
+	}
+	r.db.attemptPool.Reset()
+	if r.inbox.RefusedConnections() {
+		t.Error("connections are refused before an attempt has asked for one")
+	}
+	r.send("", "b")
+	if r.receive(1).claim().wantSkipped(broker.VerdictPostpone); !r.inbox.RefusedConnections() {
+		t.Error("the refusal is not reported")
 	}
 }
 

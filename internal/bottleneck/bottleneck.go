@@ -21,8 +21,11 @@ const (
 	Rate        = "rate"
 )
 
-// MemoryIsFull is what a host reports if no attempt waits, because it takes no more messages than fit.
-const MemoryIsFull = "memory_is_full"
+// What else a host can report in WaitsFor.
+const (
+	MemoryIsFull       = "memory_is_full"      // no attempt waits, because the host takes no more messages than fit
+	ConnectionsRefused = "connections_refused" // by PostgreSQL, so attempts are postponed
+)
 
 // minAge keeps messages that merely pass through from looking held back.
 const minAge = time.Second
@@ -40,8 +43,8 @@ func Find(q *broker.QueueInfo, monitors []broker.MonitorReport) *Bottleneck {
 	if !delivers {
 		return nil
 	}
-	if open := openCircuit(monitors); open != nil && q.Counts.Ready+q.Counts.Retrying > 0 {
-		return open
+	if cause := postponedBy(monitors); cause != nil && q.Counts.Ready+q.Counts.Retrying > 0 {
+		return cause
 	}
 	hasConsumer := len(monitors) > 0 || q.Readers > 0 || q.Counts.Locked > 0 || !q.NextToken.IsZero()
 	if q.Counts.Ready > 0 && !hasConsumer {
@@ -73,8 +76,11 @@ func Find(q *broker.QueueInfo, monitors []broker.MonitorReport) *Bottleneck {
 	return nil
 }
 
-func openCircuit(monitors []broker.MonitorReport) *Bottleneck {
+func postponedBy(monitors []broker.MonitorReport) *Bottleneck {
 	for i := range monitors {
+		if monitors[i].WaitsFor == ConnectionsRefused {
+			return &Bottleneck{Connections, "max_connections", "PostgreSQL refuses further connections; lower the database's max_connections, or raise PostgreSQL's limit"}
+		}
 		var open []broker.OpenBreakers
 		if json.Unmarshal([]byte(monitors[i].Breakers), &open) == nil && len(open) > 0 {
 			detail := fmt.Sprintf("the circuit breaker for %s is open (%s); it closes at the first answer", open[0].Destination, english.Truncate(open[0].Reason, 200))

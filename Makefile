@@ -140,7 +140,7 @@ test-vendors: ## unmodified Go libraries and npm packages work inside a plugin, 
 	$(GOTEST) -count=1 -tags long -run '^TestGoFileTests$$' ./host/guest
 
 test-console: tools ## the web console in headless Chromium with axe-core, and type checks and lint for its JavaScript
-	@.ci/tools chromium npm
+	@.ci/tools chromium npm postgresql
 	GOGC=400 go build -o bin/parley-console-test ./cmd/parley
 	cd server/console/browsertest && npm ci --no-audit --no-fund --silent && npm run --silent check && PARLEY_BINARY='$(CURDIR)/bin/parley-console-test' npm test --silent
 

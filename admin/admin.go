@@ -9,6 +9,7 @@ package admin
 import (
 	"parley/broker/redisbroker"
 	"parley/client"
+	"parley/internal/jobhistory"
 )
 
 // Admin operates one namespace. It is safe for concurrent use.
@@ -17,6 +18,8 @@ type Admin struct {
 	broker *redisbroker.Broker
 	tokens cached[tokenIndex]
 	routes cached[routes]
+
+	histories map[string]jobhistory.Store // by database
 }
 
 // New returns an Admin that uses c's connections.

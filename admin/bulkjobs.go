@@ -35,7 +35,7 @@ func (a *Admin) PreviewBulkJobs(ctx context.Context, queue string, jobs api.Bulk
 	preview := api.BulkJobsPreview{Sample: []api.Job{}, Until: api.Time(jobs.Filter.Until)}
 	var deadLetters, withoutInput int
 	for req := (api.JobSearchRequest{Queue: queue, Filter: jobs.Filter, Max: broker.MaxJobPage}); ; {
-		page, err := a.SearchJobs(ctx, req)
+		page, err := a.searchJobs(ctx, req, false)
 		preview.Matched += int64(len(page.Jobs))
 		preview.Incomplete = cmp.Or(preview.Incomplete, page.Incomplete)
 		for i := range page.Jobs {
@@ -71,7 +71,7 @@ func cancelWarnings(deadLetters, withoutInput int) (warnings []string) {
 
 // pinBulkJobs validates an action, and ends its time range now, so that it never covers later jobs.
 func (a *Admin) pinBulkJobs(ctx context.Context, queue string, jobs *api.BulkJobsRequest) error {
-	if _, err := a.SearchJobs(ctx, api.JobSearchRequest{Queue: queue, Filter: api.JobFilter{Status: jobs.Filter.Status}, Max: 1}); err != nil {
+	if _, err := a.searchJobs(ctx, api.JobSearchRequest{Queue: queue, Filter: api.JobFilter{Status: jobs.Filter.Status}, Max: 1}, false); err != nil {
 		return err
 	}
 	if eligibleFor[jobs.Action] == nil {
@@ -109,7 +109,7 @@ func (r *bulkRun) prepareJobs(ctx context.Context) (err error) {
 func (r *bulkRun) actOnJobs(ctx context.Context, queue string) error {
 	req := api.JobSearchRequest{Queue: queue, Filter: r.req.Jobs.Filter, Cursor: strconv.FormatInt(r.record.After, 10), Max: bulkJobsPage}
 	for req.Cursor != "" {
-		page, err := r.SearchJobs(ctx, req)
+		page, err := r.searchJobs(ctx, req, false)
 		for i := 0; err == nil && i < len(page.Jobs); i++ {
 			if job := &page.Jobs[i]; eligibleFor[r.req.Jobs.Action](job) {
 				err = r.actOnJob(ctx, job)

@@ -14,7 +14,15 @@ func (a *Admin) Jobs(ctx context.Context, req api.JobsRequest) (api.JobPage, err
 	if err := mayRead(ctx, req.Queue); err != nil {
 		return api.JobPage{}, err
 	}
-	return a.client.Jobs(ctx, req)
+	if q, err := a.broker.QueueSettings(ctx, req.Queue); err != nil || q.Jobs.History.Database == "" {
+		return a.client.Jobs(ctx, req)
+	}
+	counted, err := a.client.Jobs(ctx, api.JobsRequest{Queue: req.Queue, Status: req.Status, Max: 1})
+	if err != nil {
+		return api.JobPage{}, err
+	}
+	found, err := a.SearchJobs(ctx, api.JobSearchRequest{Queue: req.Queue, Filter: api.JobFilter{Status: req.Status}, Cursor: req.Cursor, Max: req.Max})
+	return api.JobPage{Jobs: found.Jobs, Next: found.Next, Counts: counted.Counts, Incomplete: found.Incomplete}, err
 }
 
 // Job returns a job with its input and result. A principal with the role send finds only the jobs that it started.
@@ -31,6 +39,9 @@ func (a *Admin) JobOutput(ctx context.Context, req api.JobOutputRequest) (api.Jo
 	}
 	req.Owner = cmp.Or(owner, req.Owner)
 	page, err := a.client.JobOutput(ctx, req)
+	if err != nil {
+		page, err = a.archivedOutput(ctx, req, err)
+	}
 	if owner != "" && errors.Is(err, broker.ErrUnknownJob) {
 		err = errNoOwnJob(ctx, req.JobRef)
 	}
@@ -61,6 +72,9 @@ func (a *Admin) jobFor(ctx context.Context, need api.Permission, ref api.JobRef)
 		return api.Job{}, err
 	}
 	job, err := a.client.Job(ctx, ref)
+	if need == api.PermissionRead && err != nil { // a cancel or signal must not depend on the history's database
+		job, err = a.jobFromHistory(ctx, ref, false, err)
+	}
 	if owner != "" && (errors.Is(err, broker.ErrUnknownJob) || err == nil && job.Stored.Owner != owner) {
 		return api.Job{}, errNoOwnJob(ctx, ref)
 	}

@@ -5,16 +5,24 @@ import (
 	"context"
 	"fmt"
 	"maps"
+	"regexp"
 	"slices"
 	"strings"
+	"time"
 
 	"parley/api"
 	"parley/broker"
+	"parley/broker/redisbroker"
 	"parley/internal/english"
+	"parley/internal/jobhistory"
 )
 
-// SearchJobs returns one page of the jobs that match, on one queue or on all in the principal's scope.
+// SearchJobs returns one page of the jobs that match, on one queue or on all in the principal's scope. It includes their history.
 func (a *Admin) SearchJobs(ctx context.Context, req api.JobSearchRequest) (api.JobSearch, error) {
+	return a.searchJobs(ctx, req, true)
+}
+
+func (a *Admin) searchJobs(ctx context.Context, req api.JobSearchRequest, withHistory bool) (api.JobSearch, error) {
 	queues, err := a.jobQueues(ctx, req.Queue)
 	if err != nil {
 		return api.JobSearch{}, err
@@ -24,15 +32,64 @@ func (a *Admin) SearchJobs(ctx context.Context, req api.JobSearchRequest) (api.J
 		return api.JobSearch{}, err
 	}
 	search.Queues, search.Cursor, search.Limit = queues, req.Cursor, cmp.Or(req.Max, api.DefaultPageSize)
-	page, err := a.broker.SearchJobs(ctx, search)
+	both := redisbroker.HistorySearch{JobSearch: search, Implied: impliedWords(req.Filter.Where)}
+	if both.Words, err = jobhistory.ParseWords(req.Words); err != nil {
+		return api.JobSearch{}, err
+	}
+	gaps := a.addHistories(ctx, &both, withHistory)
+	page, unreadHistory, err := a.broker.JobHistory().Search(ctx, both)
+	for _, queue := range slices.Sorted(maps.Keys(unreadHistory)) {
+		gaps = append(gaps, fmt.Sprintf("the history of queue %q cannot be read: %s", queue, sharedText(unreadHistory[queue])))
+	}
 	if err = cmp.Or(err, page.Unavailable[req.Queue]); err != nil {
 		return api.JobSearch{}, err
 	}
-	found := api.JobSearch{Jobs: make([]api.Job, len(page.Jobs)), Next: page.Next, Examined: page.Examined, Incomplete: gapsIn(&page, skipped)}
+	found := api.JobSearch{Jobs: make([]api.Job, len(page.Jobs)), Next: page.Next, Examined: page.Examined, Incomplete: gapsIn(&page, skipped, gaps)}
+	found.SearchedSince = api.Time(page.Since)
 	for i := range page.Jobs {
 		found.Jobs[i] = api.NewJob(page.Jobs[i].Queue, &page.Jobs[i])
 	}
 	return found, nil
+}
+
+// addHistories gives a search the histories of its queues, if it is to read them, and returns what it will miss.
+func (a *Admin) addHistories(ctx context.Context, search *redisbroker.HistorySearch, isWanted bool) (gaps []string) {
+	if search.Status != "" && !search.Status.Done() {
+		return nil
+	}
+	search.History = map[string]jobhistory.Store{}
+	for _, queue := range search.Queues {
+		q, err := a.broker.QueueSettings(ctx, queue)
+		if err != nil || q.Jobs.History.Database == "" { // the search reports the error
+			continue
+		}
+		store, err := a.historyOf(&q)
+		switch {
+		case !isWanted:
+			gaps = append(gaps, fmt.Sprintf("a bulk action leaves out the jobs of queue %q that are only in its history", queue))
+		case err != nil:
+			gaps = append(gaps, fmt.Sprintf("the history of queue %q is in database %s, and %v", queue, q.Jobs.History.Database, errNoDatabase))
+		default:
+			search.History[queue] = store
+			if lost, until, _ := a.broker.JobHistory().HistoryGap(ctx, &q); lost > 0 && !until.Before(search.Since) {
+				gaps = append(gaps, fmt.Sprintf("the history of queue %q lacks %s that Redis had to evict before the copy, last at %s",
+					queue, english.Plural(lost, "job"), until.UTC().Format(time.RFC3339)))
+			}
+		}
+	}
+	return gaps
+}
+
+var propertyEqualsText = regexp.MustCompile(`^\s*[A-Za-z]\w*\s*=\s*'([^']+)'\s*$`)
+
+// impliedWords returns words that each job has which meets the condition. It knows only the commonest form, such as customer = 'ada'.
+func impliedWords(where string) jobhistory.Words {
+	parts := propertyEqualsText.FindStringSubmatch(where)
+	if parts == nil {
+		return nil
+	}
+	words, _ := jobhistory.ParseWords(parts[1]) // without them the search is only slower
+	return words
 }
 
 // jobQueues returns only, or without it the job queues that the principal may read.
@@ -69,8 +126,7 @@ func compileJobFilter(f api.JobFilter) (broker.JobSearch, *api.Skipped, error) {
 	return search, &matcher.Skipped, nil
 }
 
-func gapsIn(page *broker.JobPage, skipped *api.Skipped) string {
-	var gaps []string
+func gapsIn(page *broker.JobPage, skipped *api.Skipped, gaps []string) string {
 	if page.NotKept > 0 {
 		gaps = append(gaps, "skipped "+english.Plural(page.NotKept, "job")+" whose type and properties were not kept")
 	}

@@ -81,7 +81,7 @@ func TestEveryUseCaseAuthorizes(t *testing.T) {
 	operations := append(strings.Fields(`CancelJob RetryJob RerunJob SignalJob Resubmit PlanResubmit RunResubmit
 		StartBulkAction CancelBulkAction ResumeBulkAction RecordChange`), reads...)
 	for method, useCase := range reflect.ValueOf(a).Methods() {
-		if name := method.Name; name == "Client" || name == "EndLogin" || strings.HasPrefix(name, "Authorize") || strings.Contains(name, "Authenticate") {
+		if name := method.Name; name == "Client" || name == "WithHistory" || name == "EndLogin" || strings.HasPrefix(name, "Authorize") || strings.Contains(name, "Authenticate") {
 			continue
 		}
 		call := func(p api.Principal) (shown string, err error) {

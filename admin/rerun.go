@@ -1,6 +1,7 @@
 package admin
 
 import (
+	"bytes"
 	"cmp"
 	"context"
 	"errors"
@@ -9,6 +10,7 @@ import (
 
 	"parley/api"
 	"parley/broker"
+	"parley/broker/redisbroker"
 	"parley/internal/workflow/journal"
 )
 
@@ -18,15 +20,21 @@ type rerunSource struct {
 	history   *journal.Journal // nil if it has none that can be read
 	lastRerun *broker.Job      // nil if there was none, or it is gone
 	later     *broker.Job      // the latest job with its id, or nil if that is the job itself
+
+	archived *redisbroker.ArchivedJob // nil if the job is in Redis
 }
 
 // loadRerunSource is the only function that reads for a rerun. Only a rerun from a step needs the journal to be intact.
 func (a *Admin) loadRerunSource(ctx context.Context, ref api.JobRef, needsHistory bool) (s rerunSource, err error) {
+	var journals journal.Store = a.broker
 	if s.job, err = a.broker.JobWithInput(ctx, ref.Queue, ref.ID, ref.UID); err != nil {
-		return s, err
+		if s.archived, err = a.archivedJob(ctx, ref, "", err); err != nil {
+			return s, err
+		}
+		s.job, journals = s.archived.Job, s.archived
 	}
 	if journal.Exists(&s.job) && s.job.Status.Done() && !s.job.DeadLettered {
-		s.history, err = journal.Read(ctx, a.broker, ref.Queue, s.job.ID, s.job.UID)
+		s.history, err = journal.Read(ctx, journals, ref.Queue, s.job.ID, s.job.UID)
 		isUnreadable := errors.Is(err, broker.ErrCorrupt) || errors.Is(err, broker.ErrUnknownJob)
 		if err != nil && (needsHistory || !isUnreadable) {
 			return s, err
@@ -34,6 +42,12 @@ func (a *Admin) loadRerunSource(ctx context.Context, ref api.JobRef, needsHistor
 	}
 	other := func(uid string) (*broker.Job, error) {
 		job, err := a.broker.Job(ctx, ref.Queue, s.job.ID, uid)
+		if err != nil {
+			var archived *redisbroker.ArchivedJob
+			if archived, err = a.archivedJob(ctx, api.JobRef{Queue: ref.Queue, ID: s.job.ID, UID: uid}, "", err); err == nil {
+				job = archived.Job
+			}
+		}
 		if errors.Is(err, broker.ErrUnknownJob) || job.UID == s.job.UID {
 			return nil, nil
 		}
@@ -90,7 +104,7 @@ func (a *Admin) RerunJob(ctx context.Context, ref api.JobRef, opt api.RerunOptio
 	if err != nil {
 		return api.Job{}, err
 	}
-	started, err := a.broker.RerunJob(ctx, ref.Queue, source.job.ID, source.job.UID, rerun.Request)
+	started, err := a.startRerun(ctx, ref.Queue, &source, opt, rerun.Request)
 	if err != nil {
 		return api.Job{}, err
 	}
@@ -99,6 +113,26 @@ func (a *Admin) RerunJob(ctx context.Context, ref api.JobRef, opt api.RerunOptio
 		job.Warnings = source.warnings(rerun)
 	}
 	return job, nil
+}
+
+func (a *Admin) startRerun(ctx context.Context, queue string, s *rerunSource, opt api.RerunOptions, rerun broker.JobRerun) (broker.Job, error) {
+	if s.archived == nil {
+		return a.broker.RerunJob(ctx, queue, s.job.ID, s.job.UID, rerun)
+	}
+	if s.archived.IsLastRerun(opt.Key) {
+		last, err := a.findJob(ctx, api.JobRef{Queue: queue, ID: s.job.ID, UID: s.job.RerunAs}, false)
+		if err != nil {
+			return broker.Job{}, err
+		}
+		if opt.Input != nil && *last.InputKept && !bytes.Equal(last.Stored.Input.Body, *opt.Input) {
+			return broker.Job{}, broker.ErrIdempotencyKeyReused.With("job %q was already rerun with this key and another input, as uid %s", last.ID, last.UID)
+		}
+		return *last.Stored, nil
+	}
+	if err := s.obstacle(opt); err != nil { // Redis cannot check the later jobs that have left it too
+		return broker.Job{}, err
+	}
+	return a.broker.JobHistory().RerunArchived(ctx, queue, s.archived, rerun)
 }
 
 // obstacle foresees the rejections of the broker, which checks them again atomically.

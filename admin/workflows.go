@@ -23,7 +23,7 @@ func (a *Admin) JobWithSteps(ctx context.Context, ref api.JobRef) (api.Job, erro
 	if err := mayRead(ctx, ref.Queue); err != nil {
 		return api.Job{}, err
 	}
-	return a.client.JobWithSteps(ctx, ref)
+	return a.findJob(ctx, ref, true)
 }
 
 // SignalJob is [client.Client.SignalJob]. It needs the role operate, or the role send for a job that the principal started.

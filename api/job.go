@@ -25,6 +25,8 @@ type Job struct {
 	Status    broker.JobStatus `json:"status" enum:"scheduled,queued,running,retrying,waiting,completed,failed,cancelled"`
 	Duplicate bool             `json:"duplicate,omitempty"` // of a start: it was dropped, and this is the job that has the id
 
+	Archived bool `json:"is_archived,omitempty"` // it has left Redis, and was read from the history
+
 	Priority    int             `json:"priority"`
 	MessageType string          `json:"message_type,omitempty"`  // absent if it was not kept
 	Properties  map[string]any  `json:"properties,omitempty"`    // as in Message
@@ -96,6 +98,7 @@ func NewJob(queue string, j *broker.Job) Job {
 	if j.ParentID != "" {
 		job.Parent = &JobRef{Queue: j.ParentQueue, ID: j.ParentID}
 	}
+	job.Archived = j.Archived
 	job.Priority, job.RerunOf, job.RerunFrom, job.RerunAs = j.Priority, j.RerunOf, j.RerunFrom, j.RerunAs
 	if j.Input != nil {
 		var start Message
@@ -185,7 +188,16 @@ type JobsRequest struct {
 type JobPage struct {
 	Jobs   []Job                      `json:"items" nullable:"false"`
 	Next   string                     `json:"next_cursor,omitempty"` // absent on the last page
-	Counts map[broker.JobStatus]int64 `json:"job_counts"`            // of the whole queue
+	Counts map[broker.JobStatus]int64 `json:"job_counts"`            // of the whole queue, without its history
+
+	Incomplete string `json:"incomplete,omitempty"` // why the page may lack jobs of the history
+}
+
+// ForgottenJobs lists the jobs that were erased.
+type ForgottenJobs struct {
+	Queue string   `json:"queue"`
+	ID    string   `json:"id"`
+	UIDs  []string `json:"uids" nullable:"false"`
 }
 
 // JobSettings bounds how a job queue keeps and debounces its jobs.
@@ -194,6 +206,9 @@ type JobSettings struct {
 	MaxFinished int    `json:"max_finished"`
 	MaxWait     string `json:"max_wait"`
 	KeepInput   bool   `json:"keep_input"`
+
+	HistoryDatabase string `json:"history_database,omitempty"`
+	HistoryKeep     string `json:"history_keep,omitempty"`
 
 	MaxFinishedBytes int `json:"max_finished_bytes"`
 }
@@ -210,7 +225,11 @@ func newJobSettings(s broker.JobSettings) *JobSettings {
 	if !s.On() {
 		return nil
 	}
-	return &JobSettings{s.Retention.String(), s.MaxFinished, s.MaxWait.String(), !s.DropInput, s.FinishedByteLimit()}
+	settings := &JobSettings{Retention: s.Retention.String(), MaxFinished: s.MaxFinished, MaxWait: s.MaxWait.String(), KeepInput: !s.DropInput, MaxFinishedBytes: s.FinishedByteLimit()}
+	if s.History.Database != "" {
+		settings.HistoryDatabase, settings.HistoryKeep = s.History.Database, s.History.Keep.String()
+	}
+	return settings
 }
 
 // JobOwner returns the SendOptions.JobOwner of the principal's sends. Only the role send has one, because it sees only the jobs that it started.

@@ -23,16 +23,18 @@ type JobFilter struct {
 type JobSearchRequest struct {
 	Queue  string // default: all job queues in the scope
 	Filter JobFilter
+	Words  string // each must occur, ignoring case, in the job's id, type, properties, input or errors
 	Cursor string // Next of the previous page
 	Max    int    // default DefaultPageSize, at most broker.MaxJobPage
 }
 
 // JobSearch is one page of a search, newest first, without inputs and results. A short page need not be the last.
 type JobSearch struct {
-	Jobs       []Job  `json:"items" nullable:"false"`
-	Next       string `json:"next_cursor,omitempty"` // absent once the search has reached the oldest job
-	Examined   int    `json:"examined"`
-	Incomplete string `json:"incomplete,omitempty"` // why the page may lack jobs that match
+	Jobs          []Job  `json:"items" nullable:"false"`
+	Next          string `json:"next_cursor,omitempty"` // absent once the search has reached the oldest job
+	Examined      int    `json:"examined"`
+	Incomplete    string `json:"incomplete,omitempty"` // why the page may lack jobs that match
+	SearchedSince Time   `json:"searched_since"`       // how far back the page has looked, by creation time; null if it examined no job
 }
 
 // What a bulk action can do to jobs.

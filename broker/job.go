@@ -12,6 +12,7 @@ const (
 	DefaultJobRetention    = 24 * time.Hour
 	DefaultMaxFinishedJobs = 100_000
 	DefaultJobMaxWait      = time.Hour
+	DefaultJobHistoryKeep  = 90 * 24 * time.Hour
 
 	MaxFinishedJobBytes = 256 << 20 // the default of JobSettings.MaxFinishedBytes
 	MaxKeptInputBytes   = 64 << 20  // of the large inputs that the finished jobs of one queue keep
@@ -30,6 +31,7 @@ type JobSettings struct {
 	MaxFinished int           // finished jobs that are kept
 	MaxWait     time.Duration // the longest that debouncing can delay a job after its first start
 	DropInput   bool          `json:",omitempty"` // a job keeps neither its input, nor its type and properties
+	History     JobHistory    `json:",omitzero"`
 
 	// MaxFinishedBytes bounds the results, errors, output and journals of the finished jobs. 0 means MaxFinishedJobBytes.
 	MaxFinishedBytes int `json:",omitempty"`
@@ -45,6 +47,12 @@ type FinishedJobs struct {
 
 	// EvictedEarly counts the jobs ever deleted before their retention, by cause: max_finished, max_finished_bytes, max_size or maxmemory.
 	EvictedEarly map[string]int64
+}
+
+// JobHistory has hosts copy a queue's finished jobs to PostgreSQL. The zero value is off.
+type JobHistory struct {
+	Database string        // its name in the hosts' config file
+	Keep     time.Duration // from a job's end
 }
 
 // DefaultJobs returns the settings of `jobs: {}`.
@@ -107,6 +115,7 @@ type Job struct {
 	ParentQueue string // of the workflow that started it as a child
 	ParentID    string
 
+	Archived bool     // it has left Redis, and was read from the history
 	Queue    string   // only in the result of a search
 	Priority int      // 1 (last) to 10 (first)
 	Input    *Message // the type and properties of its start, or nil if they were not kept. Body is nil unless it was asked for and kept
@@ -128,6 +137,7 @@ type JobPage struct {
 	Counts map[JobStatus]int64 // of the whole queue; nil in a search
 
 	Examined    int              // how many jobs a search examined
+	Since       time.Time        // a search has examined the jobs that were created from this time on; zero if there are none
 	NotKept     int              // how many of those had no stored properties to match
 	Unavailable map[string]error // the queues that a search could not read
 }
@@ -206,6 +216,8 @@ func (q *QueueSettings) CheckJobs() error {
 		{q.Jobs.MaxFinished < 1, "max_finished must be at least 1"},
 		{q.Jobs.MaxFinishedBytes < 0, "max_finished_bytes must not be negative"},
 		{q.Jobs.MaxWait < time.Millisecond, "max_wait must be at least 1ms"},
+		{q.Jobs.History.Database == "" && q.Jobs.History.Keep != 0, "history needs a database"},
+		{q.Jobs.History.Database != "" && q.Jobs.History.Keep < time.Second, "history.keep must be at least 1s"},
 		{q.DefaultTTL != 0, "default_message_time_to_live " + silentRemoval},
 		{q.DeadLetterTTL || q.ExpireSessions, "jobs never expire; remove dead_lettering_on_message_expiration and expire_whole_sessions"},
 		{q.ForwardTo != "", "a queue with forward_to runs nothing; set jobs on the queue that it forwards to"},
@@ -230,6 +242,9 @@ func (s JobSettings) words() []Setting {
 	}
 	if s.DropInput {
 		words = append(words, Setting{"jobs.keep_input", "off"})
+	}
+	if s.History.Database != "" {
+		words = append(words, Setting{"jobs.history.database", s.History.Database}, Setting{"jobs.history.keep", spanText(s.History.Keep)})
 	}
 	return words
 }

@@ -94,5 +94,5 @@ func (s *Server) openDatabase(ctx context.Context, i int) (*postgres.Database, e
 	case err != nil:
 		s.log.Warn("the database is unavailable; messages of its plugins are postponed", slog.String("database", opt.Name), slog.String("error", s.opt.Redactor.Redact(err.Error())))
 	}
-	return db, nil
+	return db, s.copyHistory(ctx, db)
 }

@@ -9,12 +9,26 @@ import (
 
 // Jobs is the jobs of a queue. A field that is nil has its default.
 type Jobs struct {
-	Retention   *Duration `yaml:"retention"`
-	MaxFinished *int      `yaml:"max_finished"`
-	MaxWait     *Duration `yaml:"max_wait"`
-	KeepInput   *Switch   `yaml:"keep_input"`
+	Retention   *Duration   `yaml:"retention"`
+	MaxFinished *int        `yaml:"max_finished"`
+	MaxWait     *Duration   `yaml:"max_wait"`
+	KeepInput   *Switch     `yaml:"keep_input"`
+	History     *JobHistory `yaml:"history"`
 
 	MaxFinishedBytes *Size `yaml:"max_finished_bytes"`
+}
+
+// JobHistory is the jobs.history of a queue.
+type JobHistory struct {
+	Database string    `yaml:"database"`
+	Keep     *Duration `yaml:"keep"`
+}
+
+// HasHistoryIn reports whether a queue of f keeps its finished jobs in that database.
+func (f *File) HasHistoryIn(database string) bool {
+	return slices.ContainsFunc(f.Queues, func(q Queue) bool {
+		return q.Jobs != nil && q.Jobs.History != nil && q.Jobs.History.Database == database
+	})
 }
 
 // applyTo turns jobs on in s, unless j is nil.
@@ -30,6 +44,10 @@ func (j *Jobs) applyTo(s *broker.QueueSettings) {
 		s.Jobs.MaxFinishedBytes = int(*size)
 	}
 	s.Jobs.DropInput = j.KeepInput != nil && !bool(*j.KeepInput)
+	if j.History != nil {
+		s.Jobs.History = broker.JobHistory{Database: j.History.Database, Keep: broker.DefaultJobHistoryKeep}
+		setDuration(&s.Jobs.History.Keep, j.History.Keep)
+	}
 }
 
 // jobs reports, at the key jobs, the settings that a job queue does not allow.
@@ -43,6 +61,10 @@ func (c *checker) jobs(q *Queue, filled *broker.QueueSettings, at ...any) {
 		c.bad("max_finished_bytes must be at least 1; omit it for the default of 256MiB", append(at, "max_finished_bytes")...)
 	}
 	c.refuse(filled.CheckJobs(), at...)
+	if history := q.Jobs.History; history != nil && history.Database != "" {
+		_, err := c.f.FindDatabase(history.Database)
+		c.refuse(err, append(at, "history", "database")...)
+	}
 	for i, p := range c.f.Plugins {
 		if p.Queue == q.Name && orZero(p.Top) > 1 {
 			c.bad(fmt.Sprintf("top must be 1 on the job queue %q, because each job has a transaction of its own", q.Name), "plugins", i, "top")

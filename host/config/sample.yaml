@@ -171,6 +171,10 @@ queues:
       max_finished_bytes: 256MiB   # The most that their results, errors, output, journals and large inputs take. Inputs are dropped first, and such a job cannot be rerun. Default: 256MiB.
       max_wait: 1h                 # How long after its first start a debounced job may be put off. Default: 1h.
       keep_input: on               # Keep each job's input, type and properties, to show, search and rerun it. Default: on.
+      # Hosts copy finished jobs to PostgreSQL, where they can still be found and rerun. See parley docs job-history. Default: none.
+      history:
+        database: shop             # Required. One of databases; parley database migrate adds the tables.
+        keep: 90d                  # How long a job stays there after its end, at least 1s. Default: 90d.
 
 # A service is the address of one side of a dialog.
 services:

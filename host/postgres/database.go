@@ -60,6 +60,7 @@ type Database struct {
 	pool   *pgxpool.Pool // for sweeps, cleanup and the relay
 	hurry  chan struct{} // asks for a sweep now
 
+	history   *history
 	owner     ownership
 	unapplied sync.Map // by queue, the receiptName of the last outbox rows if it is not applied
 
@@ -83,6 +84,7 @@ func Open(b Broker, opt Options) (*Database, error) {
 		return nil, broker.ErrInvalid.With("database %s: MaxConnections is %d, and must be at least %d", opt.Name, opt.MaxConnections, maintenanceConnections+1)
 	}
 	d := &Database{opt: opt, broker: b, hurry: make(chan struct{}, 1), shares: shares{size: opt.MaxConnections - maintenanceConnections}}
+	d.history = newHistory(d)
 	var err error
 	if d.pool, err = d.newPool(maintenanceConnections); err != nil {
 		return nil, err

@@ -19,6 +19,9 @@ var schema1 string
 //go:embed schema2.sql
 var schema2 string
 
+//go:embed history.sql
+var historySchema string
+
 // migrations[i] upgrades the schema from version i. A released one never changes, and a later one must keep the functions that hosts
 // of earlier releases call.
 var migrations = []string{schema1, schema2}
@@ -31,6 +34,7 @@ type Migration struct {
 	Namespace string // the only one that may use the database
 	Role      string // that hosts connect as
 	From      int    // the current version; 0 if there is no schema
+	History   bool   // it also adds the tables of the job history
 }
 
 // SQL returns the script that performs m in one transaction. It is only a grant if the schema is up to date.
@@ -43,6 +47,9 @@ func (m Migration) SQL() string {
 	}
 	for _, step := range migrations[min(m.From, SchemaVersion):] {
 		script.WriteString("\n" + step + "\n")
+	}
+	if m.History {
+		script.WriteString("\n" + historySchema + "\n")
 	}
 	if m.From < SchemaVersion {
 		fmt.Fprintf(&script, "INSERT INTO parley.installation (version, namespace) VALUES (%d, %s)\n    ON CONFLICT (only_row) DO UPDATE SET version = excluded.version;\n",
@@ -68,7 +75,15 @@ func LoginOf(url string) (role, password string, err error) {
 
 // Migrate connects to ownerURL, creates or upgrades the schema, and lets role use it. With dryRun it only returns what it would do.
 func Migrate(ctx context.Context, ownerURL, namespace, role string, dryRun bool) (Migration, error) {
-	m := Migration{Namespace: namespace, Role: role}
+	return migrate(ctx, ownerURL, Migration{Namespace: namespace, Role: role}, dryRun)
+}
+
+// MigrateWithHistory is Migrate for a database that a queue names in jobs.history. Its tables do not change the schema's version.
+func MigrateWithHistory(ctx context.Context, ownerURL, namespace, role string, dryRun bool) (Migration, error) {
+	return migrate(ctx, ownerURL, Migration{Namespace: namespace, Role: role, History: true}, dryRun)
+}
+
+func migrate(ctx context.Context, ownerURL string, m Migration, dryRun bool) (Migration, error) {
 	conn, err := connect(ctx, ownerURL)
 	if err != nil {
 		return m, err
@@ -88,7 +103,10 @@ func Migrate(ctx context.Context, ownerURL, namespace, role string, dryRun bool)
 	if exists {
 		installed, err := describe(ctx, conn)
 		if m.From = installed.version; err == nil {
-			err = installed.checkNamespace(namespace)
+			err = installed.checkNamespace(m.Namespace)
+		}
+		if err == nil && m.History {
+			err = conn.QueryRow(ctx, "SELECT to_regclass('parley.job_history') IS NULL").Scan(&m.History)
 		}
 		if err != nil {
 			return m, err

@@ -38,7 +38,7 @@ var redisOrder = []struct{ name, imports, reason string }{
 	{"deadletter", "broker record conn catalog publish inspect", "people choose dead letters by what a view shows, and none goes to a topic that nobody would get it from"},
 	{"events", "broker record server conn wake catalog inspect", "events tell what queues did; no queue needs them to work"},
 	{"audit", "broker broker/invariant layout record server conn catalog inspect", "an audit judges what is stored, not how it came there"},
-	{"jobs", "broker layout record conn catalog wake deadletter", "a retry is a resubmit, and waiters are notified"},
+	{"jobs", "broker internal/jobhistory layout record conn catalog wake deadletter", "a retry is a resubmit, and waiters are notified"},
 	{"schedule", "broker broker/near record server conn catalog promote effect", "a run-time schedule is checked like a send, and changes no definition"},
 	{"define", "schedule broker broker/filter broker/near layout record server conn wake hosts catalog promote dialog inspect deadletter", "a change of definitions looks at queues, and empties those that go"},
 	{"migrate", "broker record server conn hosts catalog define", "old data is converted in one place, so that the other packages know one form only"},
@@ -54,7 +54,7 @@ func redisLayers() []layer {
 	for _, p := range redisOrder {
 		var imports []string
 		for _, name := range strings.Fields(p.imports) {
-			if !under(name, "broker") {
+			if !under(name, "broker") && !under(name, "internal") {
 				name = inRedis + name
 			}
 			imports = append(imports, name)
@@ -78,7 +78,7 @@ func TestRedisPackagesKnowThoseBeforeThem(t *testing.T) {
 	var before []string
 	for _, p := range redisOrder {
 		for _, name := range strings.Fields(p.imports) {
-			if !under(name, "broker") && !slices.Contains(before, name) {
+			if !under(name, "broker") && !under(name, "internal") && !slices.Contains(before, name) {
 				t.Errorf("%s may import %s, which does not stand before it", p.name, name)
 			}
 		}

@@ -15,9 +15,10 @@ import (
 
 type jobsPage struct {
 	queuePage
-	Statuses []stateTab
-	Rows     []jobRow
-	Cursor   string // of the next page; "" on the last
+	Statuses   []stateTab
+	Rows       []jobRow
+	Cursor     string // of the next page; "" on the last
+	Incomplete string
 }
 
 type jobRow struct {
@@ -40,7 +41,7 @@ func showJobs(v *visit) error {
 	if err != nil {
 		return err
 	}
-	p := jobsPage{queuePage: queuePage{queueRow: newQueueRow(&q, nil), Tab: "jobs"}, Statuses: []stateTab{{}}, Cursor: found.Next}
+	p := jobsPage{queuePage: queuePage{queueRow: newQueueRow(&q, nil), Tab: "jobs"}, Statuses: []stateTab{{}}, Cursor: found.Next, Incomplete: found.Incomplete}
 	for _, status := range broker.JobStatuses() {
 		p.Statuses = append(p.Statuses, stateTab{string(status), found.Counts[status]})
 		p.Statuses[0].Count += found.Counts[status]

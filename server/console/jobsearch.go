@@ -10,13 +10,26 @@ import (
 	"parley/broker"
 )
 
-// jobFilter reads the search form.
+// searchBox returns the text of the search box as words or as a filter. It is a filter if it is a valid one, unless the user has
+// said otherwise, or it is one plain word such as customer=ada.
+func (v *visit) searchBox() (words, where string) {
+	text := strings.TrimSpace(v.Param("q"))
+	if v.Param("as") != "words" && strings.ContainsAny(text, " '<>(") {
+		if _, err := (api.Condition{Where: text}).Compile(); err == nil {
+			return "", text
+		}
+	}
+	return text, ""
+}
+
+// jobFilter reads the search form, except for words.
 func (v *visit) jobFilter() (f api.JobFilter, err error) {
 	s, err := v.snapshot()
 	if err != nil {
 		return f, err
 	}
-	f.Where, f.Status = strings.TrimSpace(v.Param("where")), broker.JobStatus(v.Param("status"))
+	_, where := v.searchBox()
+	f.Where, f.Status = cmp.Or(where, strings.TrimSpace(v.Param("where"))), broker.JobStatus(v.Param("status"))
 	f.Type, f.IDPrefix = strings.TrimSpace(v.Param("type")), strings.TrimSpace(v.Param("prefix"))
 	if f.Since, err = api.ParseTime("since", v.Param("since"), s.at.UTC()); err == nil {
 		f.Until, err = api.ParseTime("until", v.Param("until"), s.at.UTC())
@@ -36,19 +49,36 @@ type jobSearchPage struct {
 	Rows     []jobRow
 	Statuses []broker.JobStatus
 	Problem  *problem
+
+	Words, Where string
+	NoFilter     string // why words that resemble a filter are none
 }
 
 func searchJobs(v *visit) error {
 	p := jobSearchPage{Statuses: broker.JobStatuses()}
 	filter, err := v.jobFilter()
+	p.Words, _ = v.searchBox()
+	if p.Where = filter.Where; strings.Contains(p.Words, " =") {
+		if _, err := (api.Condition{Where: p.Words}).Compile(); err != nil {
+			p.NoFilter = strings.TrimPrefix(err.Error(), "where: ")
+		}
+	}
 	if err == nil {
-		p.JobSearch, err = v.admin.SearchJobs(v.ctx, api.JobSearchRequest{Queue: v.Param("queue"), Filter: filter, Cursor: v.Param("from"), Max: pageSize})
+		p.JobSearch, err = v.admin.SearchJobs(v.ctx, api.JobSearchRequest{Queue: v.Param("queue"), Filter: filter, Words: p.Words, Cursor: v.Param("from"), Max: pageSize})
 	}
 	if p.Rows = jobRows(p.Jobs); err != nil { // the form stays, to be corrected
 		p.Problem = v.problem(err)
 		return v.renderStatus(p.Problem.Status, "jobsearch", "jobs", "Jobs", p)
 	}
 	return v.render("jobsearch", "jobs", "Jobs", p)
+}
+
+// bulkFilter rejects words, because ignoring them would widen the action.
+func (v *visit) bulkFilter() (api.JobFilter, error) {
+	if words, _ := v.searchBox(); words != "" {
+		return api.JobFilter{}, broker.ErrInvalid.With("a bulk action takes no words; select its jobs with a filter, such as customer = 'ada'")
+	}
+	return v.jobFilter()
 }
 
 const previewTimeout = time.Minute
@@ -61,7 +91,7 @@ type bulkJobsPage struct {
 }
 
 func confirmBulkJobs(v *visit) error {
-	filter, err := v.jobFilter()
+	filter, err := v.bulkFilter()
 	if err != nil {
 		return err
 	}
@@ -81,7 +111,7 @@ func confirmBulkJobs(v *visit) error {
 }
 
 func startBulkJobs(v *visit) error {
-	filter, filterErr := v.jobFilter()
+	filter, filterErr := v.bulkFilter()
 	rate, rateErr := v.rate()
 	if err := cmp.Or(filterErr, rateErr); err != nil {
 		return err

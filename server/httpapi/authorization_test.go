@@ -45,7 +45,7 @@ var access = []struct {
 		"cancelBulkAction resumeBulkAction"},
 	{"manage", rejectsForeign, "deleteQueue setQueueStatus purge deleteMessage cancelMessage deadLetterMessage editMessage purgeDeadLetters deleteDeadLetter " +
 		"editDeadLetter clearSessionState setSessionValue deleteSessionValue moveDialog pauseSchedule resumeSchedule " +
-		"setSchedule deleteSchedule startBulkPurge"},
+		"setSchedule deleteSchedule startBulkPurge forgetJob"},
 	{"manage", needsUnscoped, "plan apply removeDefinition deployPlugin rollBackPlugin promotePlugin replay repair"},
 	{"send listen read operate manage", filters, "whoami"},
 }

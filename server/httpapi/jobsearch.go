@@ -15,6 +15,7 @@ import (
 type searchJobsInput struct {
 	param.JobFilter
 	param.Page
+	Search string `query:"search" doc:"Words that must all occur, in any case, in the id, type, properties, input or errors"`
 }
 
 type previewJobsInput struct {
@@ -45,7 +46,7 @@ func (h *Handler) jobSearchRoutes(g group) {
 		id: "searchJobs", summary: "Search the jobs of all queues, newest first", need: api.PermissionRead, scope: scopeHandler, waits: true,
 		description: "One request examines a bounded number of jobs. Go on while there is a next_cursor, also after an empty page.",
 	}, func(ctx context.Context, _ *call, in *searchJobsInput) (api.JobSearch, error) {
-		return h.admin.SearchJobs(ctx, api.JobSearchRequest{Queue: in.Queue, Filter: in.API(), Cursor: in.Cursor, Max: in.Limit})
+		return h.admin.SearchJobs(ctx, api.JobSearchRequest{Queue: in.Queue, Filter: in.API(), Words: in.Search, Cursor: in.Cursor, Max: in.Limit})
 	})
 	add(g, "GET /v1/jobs/bulk", route{
 		id: "previewBulkJobs", summary: "Count the jobs that a bulk action would apply to", need: api.PermissionRead, scope: scopeHandler, waits: true,
@@ -58,6 +59,11 @@ func (h *Handler) jobSearchRoutes(g group) {
 	}, func(ctx context.Context, c *call, in *bulkJobsInput) (api.BulkAction, error) {
 		jobs := &api.BulkJobsRequest{Action: in.Action, Filter: in.API()}
 		return c.inBackground(h.admin.StartBulkAction(ctx, api.BulkRequest{Queue: in.Queue, Jobs: jobs, Rate: in.Rate.PerSecond}))
+	})
+	add(g, "POST /v1/queues/{queue}/jobs/{job_id}/forget", route{
+		id: "forgetJob", summary: "Erase the finished jobs with this id, or the one with the uid, from Redis and the history", need: api.PermissionManage, scope: scopeEntity,
+	}, func(ctx context.Context, c *call, in *param.Job) (api.ForgottenJobs, error) {
+		return h.admin.ForgetJob(ctx, c.job(in.UID))
 	})
 	add(g, "GET /v1/queues/{queue}/jobs/{job_id}/rerun", route{
 		id: "planRerun", summary: "Show what a rerun would keep and repeat, and its risks", need: api.PermissionRead, scope: scopeEntity,

@@ -58,3 +58,19 @@ func TestSearchRerunAndBulkActionsOfJobs(t *testing.T) {
 	x.equal("the rerun's warning", corrected.get("warnings"), plan.get("warnings"))
 	x.equal("the corrected input", x.want(200, "GET"+jobs+"/a", "").get("input"), `{"item":"desk"}`)
 }
+
+func TestWordsFindAJobUntilItIsForgotten(t *testing.T) {
+	t.Parallel()
+	x := newRig(t, httpapi.Options{})
+	x.want(200, "POST /v1/apply", `{name: jobs, queues: [{name: orders, jobs: {}}]}`)
+	const jobs, search = " /v1/queues/orders/jobs", "GET /v1/jobs?search=ADA@example.com+100%25"
+	created := x.want(201, "POST"+jobs, `{"email":"ada@example.com","off":"100%"}`, "Parley-Message-Id: a").get("created_time")
+	x.want(201, "POST"+jobs, `{"email":"ada@example.com","off":"1000"}`, "Parley-Message-Id: b")
+	found := x.want(200, search, "")
+	x.equal("found", found.column("id")+" "+found.get("searched_since"), "a "+created)
+	x.want(409, "POST"+jobs+"/a/forget", "")
+	x.want(200, "POST"+jobs+"/a/cancel", "")
+	x.want(200, "POST"+jobs+"/a/forget", "")
+	x.want(404, "POST"+jobs+"/a/forget", "")
+	x.equal("found afterwards", x.want(200, search, "").column("id"), "")
+}

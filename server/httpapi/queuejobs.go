@@ -246,14 +246,19 @@ func (h *Handler) jobStreamRoute(g group, pattern string) {
 		if ended && job.Status.Done() {
 			return func(huma.Context) { c.WriteHeader(http.StatusNoContent) }, err
 		}
-		return func(huma.Context) { h.streamJob(ctx, c, job.JobRef) }, err
+		return func(huma.Context) { h.streamJob(ctx, c, job) }, err
 	})
 }
 
-func (h *Handler) streamJob(ctx context.Context, c *call, ref api.JobRef) {
+func (h *Handler) streamJob(ctx context.Context, c *call, first api.Job) {
 	ctx, s := h.openStream(ctx, c)
 	defer s.close()
-	for job, err := range h.client.WatchJob(ctx, ref) {
+	changes := h.client.WatchJob(ctx, first.JobRef)
+	if first.Archived {
+		first.Input, first.InputBase64, first.InputKept = nil, nil, nil // as in a change
+		changes = func(yield func(api.Job, error) bool) { yield(first, nil) }
+	}
+	for job, err := range changes {
 		if err != nil { // the client reconnects, and then gets it with a status
 			return
 		}

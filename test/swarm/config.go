@@ -159,5 +159,8 @@ func nest(keys map[string]any) map[string]any {
 		}
 		nested[group].(map[string]any)[inner] = value
 	}
+	if jobs, isGroup := nested["jobs"].(map[string]any); isGroup { // for history
+		nested["jobs"] = nest(jobs)
+	}
 	return nested
 }

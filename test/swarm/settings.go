@@ -94,6 +94,8 @@ var settings = []setting{
 	{key: "jobs.max_finished", of: anyJobQueue, percent: 25, draw: drawEviction(1, 100000)},
 	{key: "jobs.max_finished_bytes", of: anyJobQueue, percent: 15, draw: drawEviction(200, "1GiB")},
 	{key: "jobs.keep_input", of: anyJobQueue, percent: 10, live: true, draw: oneOf("on", "off")},
+	{key: historyKey, of: anyJobQueue, draw: oneOf("app")},
+	{key: "jobs.history.keep", of: anyJobQueue, percent: 50, draw: when(with(historyKey), "1h", "90d")},
 	{key: "jobs.max_wait", of: jobQueue, percent: 30, live: true, draw: oneOf("200ms", "1h")},
 	{key: "filter_dialect", of: topic, percent: 30, draw: oneOf("azure")},
 	{key: "dead_lettering_on_filter_errors", of: sink | forwarder, percent: 30, draw: when(func(_ *plan, e *entity) bool { return e.topic != nil }, "off")},

@@ -22,6 +22,7 @@ var setupFeatures = []feature{
 	{name: "typescript", percent: 60, needs: needs("plugin"), excludes: []string{"files"}}, // for all but workflows
 
 	{name: "few-connections", percent: 50, needs: needs("database")}, // plugins wait for them, and take turns on each
+	{name: historyKey, percent: 40, needs: needs("database")},
 }
 
 // fitSetup changes the drawn queues and programs as the set-up requires.
@@ -40,4 +41,4 @@ func (p *plan) fitSetup() {
 const lastRelease = "9b772af9"
 
 // notWithRelease are the features that lastRelease lacks, and the losses, from which it does not always recover; see docs/upgrading.md.
-var notWithRelease = slices.Concat([]string{"one-host", "files", "typescript", "jobs.max_finished_bytes", "few-connections"}, losses)
+var notWithRelease = slices.Concat([]string{"one-host", "files", "typescript", "jobs.max_finished_bytes", "few-connections", historyKey}, losses)

@@ -182,7 +182,11 @@ func (w *world) startPostgres() {
 		w.postgres = pgtest.Start(w.t)
 	}
 	w.database = w.postgres.NewDatabase(w.t, "CREATE TABLE marks (serial bigserial, mark text)")
-	_, err := postgres.Migrate(w.ctx, w.database.OwnerURL, w.namespace, w.database.Name, false)
+	migrate := postgres.Migrate
+	if w.has["plugin"] || w.has[historyKey] { // a host of the last release must not mind the tables
+		migrate = postgres.MigrateWithHistory
+	}
+	_, err := migrate(w.ctx, w.database.OwnerURL, w.namespace, w.database.Name, false)
 	w.must(err)
 	url := w.database.URL
 	if w.has["cut-commits"] {

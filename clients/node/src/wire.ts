@@ -33,6 +33,7 @@ export interface Job {
   id: string;
   input?: unknown;
   input_base64?: string;
+  is_archived?: boolean;
   is_cancelling: boolean;
   is_input_kept?: boolean;
   is_retryable: boolean;

@@ -243,8 +243,9 @@ test("an edit shows its diff and keeps large numbers exact", async () => {
 test("a job is retried, and its page follows it to its end", async () => {
   await page.goto("/queue?name=reports");
   await link("Jobs", page.getByRole("main")).click();
-  await page.getByLabel("Open a job by its id").fill(MARKUP);
-  await button("Open").click();
+  await page.getByLabel("Words, or a condition").fill(MARKUP);
+  await button("Search").click();
+  await link(MARKUP).click();
   await button("Retry now").click();
   await page.getByRole("heading", { name: "queued" }).waitFor();
   stack.parley("receive", "reports");
@@ -363,9 +364,9 @@ test("one customer's failed workflow is found among 100,000 jobs, read and rerun
   stack.parley("send", "reports", "--count", "100000", "--prop", "customer=bob", "--body", "{}");
   await page.goto("/");
   await link("Jobs", page.getByRole("navigation")).click();
-  await page.getByLabel("Condition on properties").fill("customer = 'ada'");
+  await page.getByLabel("Words, or a condition").fill("customer = 'ada'");
   await button("Search").click();
-  await page.waitForURL(/where=/);
+  await page.waitForURL(/q=/);
   // On a busy machine one page does not get through all jobs.
   while (!(await link(/^o-2$/).isVisible())) await page.goto(await link("Older").getAttribute("href"));
   await checkPage("job-search");
@@ -393,6 +394,52 @@ test("one customer's failed workflow is found among 100,000 jobs, read and rerun
   await checkPage("job-bulk");
   await button("Rerun 1 job").click();
   await shows("Reran 1 of 1");
+});
+
+test("an e-mail address finds a failed order that has left Redis, which is read, corrected and rerun", async () => {
+  const url = await stack.serveHistory();
+  const id = "order-2026-11-0b6f3c1e-7a52-4d09-9c41-5e8d2f7a6b30";
+  const order = (zip) => JSON.stringify({ email: "ada@example.com", zip, note: `100% ${MARKUP}` });
+  stack.deadLetter("purchases", 1, "BadAddress", "no such zip code", "--id", id, "--type", "Order", "--body", order("0000"));
+  stack.deadLetter("purchases", 1, "Declined", "1000 is too much", "--id", "other", "--body", '{"email": "bob@example.com"}');
+  stack.parley("deadletter", "purge", "purchases", "--yes");
+  await eventually("the eviction", () => stack.parley("job", "list", "purchases").length === 0);
+  assert.equal(stack.parley("job", "show", "purchases", id, "-f", "history.yaml")[0].is_archived, true);
+
+  const firstPage = page;
+  const [{ token }] = stack.parley("token", "create", "support", "--role", "manage");
+  page = await (await newContext()).newPage();
+  await page.goto(url);
+  await page.getByLabel("Access token").fill(token);
+  await page.keyboard.press("Enter");
+  await link("Jobs", page.getByRole("navigation")).click();
+  await page.getByLabel("Queue", { exact: true }).fill("purchases");
+  for (const words of ["100%", "</textarea><xss a=1>", "sys.MessageId LIKE 'order%'", "Ada@example.com"]) {
+    await page.getByLabel("Words, or a condition").fill(words);
+    await button("Search").click();
+    await page.waitForURL((at) => at.searchParams.get("q") === words);
+    assert.deepEqual(await page.locator("#jobs tbody a").allTextContents(), [id], words);
+    assert.equal(await page.locator("xss").count(), 0);
+  }
+  await shows("Searched back to");
+  await checkPage("history-search");
+  await link(id).click();
+  await page.locator("#error").getByText("no such zip code").waitFor();
+  await page.locator("#input").getByText("ada@example.com").waitFor();
+  await checkPage("history-job");
+  await link("Rerun…").click();
+  await page.getByLabel("Input").fill(order("8001"));
+  await button("Rerun").click();
+  await button("Rerun with these changes").click();
+  await page.getByRole("heading", { name: "queued" }).waitFor();
+  assert.equal(stack.parley("job", "show", "purchases", id)[0].input.zip, "8001");
+  await page.goto(`${url}/queue/jobs?name=purchases`);
+  await checkPage("history-list");
+  assert.deepEqual(await page.locator("#jobs tbody a").allTextContents(), [id, "other", id]);
+  stack.parley("job", "forget", "purchases", "other", "--yes", "-f", "history.yaml");
+  assert.deepEqual(stack.parley("job", "list", "purchases", "--search", "bob@", "-f", "history.yaml"), []);
+  await page.close();
+  page = firstPage;
 });
 
 test("seven tabs all stay live", async () => {

@@ -1,10 +1,10 @@
 // Starts what the browser tests run against: a real Redis, and `parley serve` with the console on its API listener.
 import { execFileSync, spawn } from "node:child_process";
 import { once } from "node:events";
-import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { chmodSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { createServer } from "node:net";
 import { tmpdir } from "node:os";
-import { join } from "node:path";
+import { dirname, join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 
 /** Tries to leave every HTML context. If it ever does, the page gets an <xss> element. */
@@ -78,6 +78,7 @@ export class Stack {
   #env;
   #redisPort;
   #redis;
+  #stopPostgres;
 
   async start() {
     if (!this.#binary) throw new Error("PARLEY_BINARY must name the parley command: run make test-console");
@@ -108,6 +109,37 @@ export class Stack {
     writeFileSync(join(this.#dir, "console.yaml"), JSON.stringify({ name: "console", host: { api: { listen: `127.0.0.1:${port}` }, console: settings } }));
     const [, url] = await this.#spawn(this.#binary, ["serve", "-f", "console.yaml", "--log-format", "json"], /"api":"([^"]+)"/).match;
     return url;
+  }
+
+  /** Starts PostgreSQL, and a host whose queue purchases keeps its finished jobs there. Returns that host's URL. */
+  async serveHistory() {
+    writeFileSync(join(this.#dir, "database-url"), await this.#startPostgres());
+    const config = {
+      name: "history",
+      host: { api: { listen: "127.0.0.1:0" } },
+      databases: [{ name: "shop", url: "file:database-url" }],
+      queues: [{ name: "purchases", jobs: { retention: "1s", history: { database: "shop" } } }],
+    };
+    writeFileSync(join(this.#dir, "history.yaml"), JSON.stringify(config));
+    this.parley("database", "migrate", "-f", "history.yaml");
+    const [, url] = await this.#spawn(this.#binary, ["serve", "-f", "history.yaml", "--log-format", "json"], /"api":"([^"]+)"/).match;
+    return url;
+  }
+
+  async #startPostgres() {
+    const initdb = execFileSync("sh", ["-c", "command -v initdb || ls /usr/lib/postgresql/*/bin/initdb | tail -1"], { encoding: "utf8" }).trim();
+    const dir = mkdtempSync(join(tmpdir(), "parley-postgres-"));
+    chmodSync(dir, 0o777);
+    const user = process.getuid() === 0 ? { uid: 65534, gid: 65534 } : {}; // PostgreSQL does not run as root
+    const run = (program, ...args) => execFileSync(join(dirname(initdb), program), ["-D", "data", ...args], { cwd: dir, stdio: "ignore", ...user });
+    const port = await freePort();
+    run("initdb", "--username=postgres", "--auth=trust", "--no-sync", "--encoding=UTF8", "--locale=C");
+    run("pg_ctl", "start", "-o", `-p ${port} -h 127.0.0.1 -k '' -F`);
+    this.#stopPostgres = () => {
+      run("pg_ctl", "stop", "-m", "immediate");
+      rmSync(dir, { recursive: true, force: true });
+    };
+    return `postgres://postgres@127.0.0.1:${port}/postgres`;
   }
 
   async #servePlugin(name, queue, settings) {
@@ -169,6 +201,7 @@ export class Stack {
 
   async stop() {
     await Promise.all([...this.#children].map((child) => child.kill("SIGKILL") && once(child, "close")));
+    this.#stopPostgres?.();
     rmSync(this.#dir, { recursive: true, force: true });
   }
 }

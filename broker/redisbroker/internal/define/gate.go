@@ -17,6 +17,7 @@ const (
 	gateFairness   = "k" // fair: each message is indexed by its key as it arrives
 	gateJobs       = "j" // jobs: each message starts a job
 	gateNoInput    = "n" // jobs keep no input
+	gateHistory    = "h" // finished jobs are evicted only after their copy
 	gateSessions   = "x" // sessions expire as a whole; senders do nothing for it, but a flag here saves other queues a read
 )
 
@@ -49,6 +50,9 @@ func Gate(q *broker.QueueSettings, actq string) string {
 	}
 	if q.Jobs.DropInput {
 		g.WriteString(gateNoInput)
+	}
+	if q.Jobs.History.Database != "" {
+		g.WriteString(gateHistory)
 	}
 	return g.String()
 }

@@ -41,8 +41,9 @@ func (f fields) time(name string) time.Time {
 	return record.Time(strconv.FormatInt(int64(math.Ceil(ms)), 10))
 }
 
-func decode(reply []string) broker.Job {
-	f := fieldsOf(reply)
+func decode(reply []string) broker.Job { return fieldsOf(reply).job() }
+
+func (f fields) job() broker.Job {
 	job := broker.Job{
 		ID:             record.Unescape(f[layout.FieldID]),
 		UID:            f[layout.FieldUID],

@@ -4,10 +4,12 @@ import (
 	"bytes"
 	"cmp"
 	"context"
+	"regexp"
 	"strings"
 
 	"parley/broker"
 	"parley/broker/redisbroker/internal/conn"
+	"parley/broker/redisbroker/internal/layout"
 	"parley/broker/redisbroker/internal/record"
 )
 
@@ -44,6 +46,26 @@ func (js *Jobs) JobWithInput(ctx context.Context, queue, id, uid string) (broker
 
 // RerunJob starts the finished job with that uid again, and returns the new job.
 func (js *Jobs) RerunJob(ctx context.Context, queue, id, uid string, rerun broker.JobRerun) (broker.Job, error) {
+	return js.rerun(ctx, queue, id, uid, rerun, nil)
+}
+
+// RerunArchived is RerunJob for a job of the history.
+func (js *Jobs) RerunArchived(ctx context.Context, queue string, old *Archived, rerun broker.JobRerun) (broker.Job, error) {
+	if old.Job.Input == nil || old.Job.Input.Body == nil && rerun.Input == nil {
+		return broker.Job{}, rerunError(queue, old.Job.ID, []string{"NO_INPUT"})
+	}
+	return js.rerun(ctx, queue, old.Job.ID, old.Job.UID, rerun, old)
+}
+
+// IsLastRerun reports whether the job's last rerun was started with this key.
+func (a *Archived) IsLastRerun(key string) bool {
+	return key != "" && a.Job.RerunAs != "" && strings.HasPrefix(broker.DeriveUID(key, a.Job.UID), randomOf(a.Job.RerunAs))
+}
+
+var compressionMark = regexp.MustCompile(`parley\.size,zstd=\d+`)
+
+// rerun reads the job from Redis unless archived is given.
+func (js *Jobs) rerun(ctx context.Context, queue, id, uid string, rerun broker.JobRerun, archived *Archived) (broker.Job, error) {
 	meta, err := js.metaOf(ctx, queue)
 	if err != nil {
 		return broker.Job{}, err
@@ -51,15 +73,20 @@ func (js *Jobs) RerunJob(ctx context.Context, queue, id, uid string, rerun broke
 	args := []any{js.conn.Now(), uid, broker.DeriveUID(cmp.Or(rerun.Key, record.NewUID()), uid), record.Escape(js.conn.Actor(ctx))}
 	if rerun.Journal != nil {
 		args = append(args, rerun.From, record.Flow(rerun.Journal), rerun.Journal.Page)
-	} else if rerun.Input != nil {
+	} else if rerun.Input != nil || archived != nil {
 		args = append(args, "", "", "")
 	}
 	if rerun.Input != nil {
-		if err := js.checkInput(ctx, queue, id, uid, *rerun.Input); err != nil {
+		if err := js.checkInput(ctx, queue, id, uid, *rerun.Input, archived); err != nil {
 			return broker.Job{}, err
 		}
 		body := js.dir.Now().StoredBody(queue, *rerun.Input)
 		args = append(args, body.Bytes, strings.TrimSuffix(body.Mark(""), "&"))
+	} else if archived != nil {
+		args = append(args, archived.fields[layout.FieldInput], compressionMark.FindString(archived.fields[layout.FieldHeader]))
+	}
+	if archived != nil {
+		args = append(args, archived.fields[layout.FieldID], archived.fields[layout.FieldHeader], archived.fields[layout.FieldOwner])
 	}
 	confirming, replicas := js.replicas.Confirming(ctx, queue)
 	reply, err := js.conn.RepeatStrings(confirming, "job_rerun", meta, args...)
@@ -83,13 +110,15 @@ func (js *Jobs) RerunJob(ctx context.Context, queue, id, uid string, rerun broke
 }
 
 // checkInput applies the queue's size limit and validation to a corrected input, as a send would.
-func (js *Jobs) checkInput(ctx context.Context, queue, id, uid string, input []byte) error {
+func (js *Jobs) checkInput(ctx context.Context, queue, id, uid string, input []byte, archived *Archived) error {
 	e, err := js.dir.QueueEntry(ctx, queue)
 	if err != nil {
 		return err
 	}
-	old, err := js.JobWithInput(ctx, queue, id, uid)
-	if err != nil {
+	var old broker.Job
+	if archived != nil {
+		old.Input = new(*archived.Job.Input)
+	} else if old, err = js.JobWithInput(ctx, queue, id, uid); err != nil {
 		return err
 	}
 	if old.Input == nil {

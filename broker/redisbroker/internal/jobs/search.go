@@ -13,6 +13,7 @@ import (
 
 	"parley/broker"
 	"parley/broker/redisbroker/internal/record"
+	"parley/internal/jobhistory"
 )
 
 const (
@@ -23,10 +24,12 @@ const (
 	parallelScans = 16
 )
 
-// candidate is one job in a reply of job_scan.
+// candidate is one job in a reply of job_scan, or in the history.
 type candidate struct {
 	queue, uid, id, header string
 	created                time.Time
+	lacksWords, isGone     bool
+	archived               *broker.Job // its copy in the history
 }
 
 // scan iterates over the jobs of one queue, newest first.
@@ -39,6 +42,10 @@ type scan struct {
 	atEnd   bool // nothing follows unread
 	failure error
 	ahead   func() ([]string, error) // the next call, if it has begun
+
+	store   jobhistory.Store // nil for a scan of Redis
+	reached time.Time        // when the last candidate taken was created
+	oldest  time.Time        // of all jobs in store, once atEnd
 }
 
 func (s *scan) isDone() bool { return s.atEnd && len(s.unread) == 0 }
@@ -47,13 +54,19 @@ func (s *scan) isDone() bool { return s.atEnd && len(s.unread) == 0 }
 func (s *scan) take() candidate {
 	c := s.unread[0]
 	number, _, _ := strings.Cut(c.uid, "-")
-	s.unread, s.below = s.unread[1:], uint64(record.Int(number))
+	s.unread, s.below, s.reached = s.unread[1:], uint64(record.Int(number)), c.created
 	return c
 }
 
 // fill reads on until the scan has a candidate, has ended or has failed.
-func (js *Jobs) fill(ctx context.Context, s *scan, search *broker.JobSearch) {
+func (js *Jobs) fill(ctx context.Context, s *scan, search *Search) {
 	for len(s.unread) == 0 && !s.atEnd {
+		if s.store != nil {
+			if s.failure = js.fillFromHistory(ctx, s, search); s.failure != nil {
+				s.atEnd = true
+			}
+			return
+		}
 		if s.ahead == nil {
 			s.ahead = js.beginScan(ctx, s, search.Status)
 		}
@@ -66,7 +79,13 @@ func (js *Jobs) fill(ctx context.Context, s *scan, search *broker.JobSearch) {
 		s.unread = make([]candidate, 0, len(reply))
 		for _, line := range reply[1:] {
 			f := strings.SplitN(line, "|", 4)
-			s.unread = append(s.unread, candidate{s.queue, f[0], record.Unescape(f[1]), f[3], record.Time(f[2])})
+			s.unread = append(s.unread, candidate{queue: s.queue, uid: f[0], id: record.Unescape(f[1]), header: f[3], created: record.Time(f[2])})
+		}
+		if len(search.Words) > 0 {
+			if s.failure = js.markWithoutWords(ctx, s, search); s.failure != nil {
+				s.unread, s.atEnd = nil, true
+				return
+			}
 		}
 		// Numbers follow the time of creation, except for the few jobs that were restored after a loss.
 		isRecent := func(c candidate) bool { return !c.created.Before(search.Since) }
@@ -95,10 +114,16 @@ func (js *Jobs) beginScan(ctx context.Context, s *scan, status broker.JobStatus)
 }
 
 // SearchJobs returns one page of the jobs that match, newest first.
-func (js *Jobs) SearchJobs(ctx context.Context, search broker.JobSearch) (page broker.JobPage, err error) {
-	scans, err := scansAt(search.Cursor, search.Queues)
+func (js *Jobs) SearchJobs(ctx context.Context, search broker.JobSearch) (broker.JobPage, error) {
+	page, _, err := js.Search(ctx, Search{JobSearch: search})
+	return page, err
+}
+
+// Search is SearchJobs for both stores. It also returns, by queue, why a history could not be read.
+func (js *Jobs) Search(ctx context.Context, search Search) (page broker.JobPage, unreadHistory map[string]error, err error) {
+	scans, err := scansAt(&search)
 	if err = cmp.Or(err, checkPage(search.Status, search.Limit)); err != nil {
-		return page, err
+		return page, nil, err
 	}
 	for some := range slices.Chunk(scans, parallelScans) {
 		var started sync.WaitGroup
@@ -108,32 +133,39 @@ func (js *Jobs) SearchJobs(ctx context.Context, search broker.JobSearch) (page b
 		started.Wait()
 	}
 	var found []candidate
+	isFound := map[string]bool{}
 	open := slices.DeleteFunc(slices.Clone(scans), (*scan).isDone)
 	budget, cancel := context.WithTimeout(ctx, maxScanTime)
 	defer cancel()
 	isSpent := func() bool { return page.Examined == maxExamined || budget.Err() != nil }
 	for ; len(open) > 0 && len(found) < search.Limit && !isSpent(); page.Examined++ {
-		newest := slices.MaxFunc(open, func(a, b *scan) int { return a.unread[0].created.Compare(b.unread[0].created) })
-		if c := newest.take(); matches(&c, &search, &page) {
-			found = append(found, c)
+		newest := slices.MaxFunc(open, byNextCandidate)
+		c := newest.take()
+		if newest.store == nil && len(search.History) > 0 {
+			js.takeCopy(ctx, &c, open, &search)
 		}
-		if js.fill(ctx, newest, &search); newest.isDone() {
-			open = slices.DeleteFunc(open, (*scan).isDone)
+		if page.Since = c.created; matches(&c, &search.JobSearch, &page) && !(c.archived != nil && isFound[c.identity()]) {
+			found, isFound[c.identity()] = append(found, c), true
 		}
+		js.fill(ctx, newest, &search)
+		open = slices.DeleteFunc(open, (*scan).isDone)
 	}
-	page.Next, page.Unavailable = cursorOf(open), map[string]error{}
+	page.Next, page.Unavailable, unreadHistory = cursorOf(open), map[string]error{}, map[string]error{}
+	page.Since = searchedSince(scans, &search, page.Since, len(open) > 0)
 	for _, s := range scans {
-		if s.failure != nil {
+		if s.failure != nil && s.store != nil {
+			unreadHistory[s.queue] = s.failure
+		} else if s.failure != nil {
 			page.Unavailable[s.queue] = s.failure
 		}
 	}
 	page.Jobs, err = js.describe(ctx, found, search.Status)
-	return page, cmp.Or(ctx.Err(), err)
+	return page, unreadHistory, cmp.Or(ctx.Err(), err)
 }
 
 func matches(c *candidate, search *broker.JobSearch, page *broker.JobPage) bool {
 	isTooLate := !search.Until.IsZero() && !c.created.Before(search.Until)
-	if isTooLate || c.created.Before(search.Since) || !strings.HasPrefix(c.id, search.IDPrefix) {
+	if c.lacksWords || isTooLate || c.created.Before(search.Since) || !strings.HasPrefix(c.id, search.IDPrefix) {
 		return false
 	}
 	if search.Match == nil {
@@ -149,7 +181,7 @@ func matches(c *candidate, search *broker.JobSearch, page *broker.JobPage) bool 
 	return search.Match(input)
 }
 
-// describe reads the jobs in full, except those that have gone or left the status meanwhile.
+// describe reads the jobs in full, except those that have gone or left the status meanwhile. Redis is preferred to the history.
 func (js *Jobs) describe(ctx context.Context, found []candidate, status broker.JobStatus) (jobs []broker.Job, err error) {
 	uids, read := map[string][]string{}, map[string][]broker.Job{}
 	for _, c := range found {
@@ -162,6 +194,9 @@ func (js *Jobs) describe(ctx context.Context, found []candidate, status broker.J
 	}
 	for _, c := range found {
 		job := read[c.queue][0]
+		if job.UID == "" && c.archived != nil {
+			job = *c.archived
+		}
 		job.Queue, read[c.queue] = c.queue, read[c.queue][1:]
 		if job.UID != "" && (status == "" || job.Status == status) {
 			jobs = append(jobs, job)
@@ -177,14 +212,19 @@ func cursorOf(open []*scan) string {
 	}
 	positions := map[string]uint64{}
 	for _, s := range open {
-		positions[s.queue] = s.below
+		if s.store == nil {
+			positions[s.queue] = s.below
+		} else {
+			positions[s.queue+historyNumber], positions[s.queue+historyTime] = s.below, uint64(max(s.reached.UnixMilli(), 0))
+		}
 	}
 	encoded, _ := json.Marshal(positions) // cannot fail: it has only strings and numbers
 	return base64.RawURLEncoding.EncodeToString(encoded)
 }
 
 // scansAt decodes a cursor. For one queue, that may also be the number of a job, as in ListJobs.
-func scansAt(cursor string, queues []string) (scans []*scan, err error) {
+func scansAt(search *Search) (scans []*scan, err error) {
+	cursor, queues := search.Cursor, search.Queues
 	var positions map[string]uint64
 	if number, err := strconv.ParseUint(cursor, 10, 53); err == nil && len(queues) == 1 {
 		positions = map[string]uint64{queues[0]: number}
@@ -199,5 +239,5 @@ func scansAt(cursor string, queues []string) (scans []*scan, err error) {
 			scans = append(scans, &scan{queue: queue, below: below, next: below})
 		}
 	}
-	return scans, nil
+	return append(scans, historyScans(search, positions)...), nil
 }

@@ -140,6 +140,12 @@ const (
 	MetaByteLimit      = "jobbytelimit"    // max_finished_bytes; empty for the default
 	MetaEvicted        = "evicted:"        // before a cause: how many jobs it has evicted before their retention
 	MetaInputBytes     = "inputbytes"      // the size of their large inputs
+	MetaCopied         = "jobcopied"       // the mark: how many of the oldest entries of KeyFinished are in the history
+	MetaLastCopied     = "joblastcopied"   // the time and number in the last of those entries
+	MetaCopyDatabase   = "jobdatabase"     // the database that the mark is for
+	MetaCopier         = "jobcopier"       // until when, and to which host, the copy is left
+	MetaGap            = "jobgap"          // how many jobs were evicted before their copy
+	MetaGapUntil       = "jobgapuntil"     // when the last of them was
 	MetaWatchedUntil   = "jobwatch"        // until when changes of jobs are published
 	MetaEarlyCount     = "early"           // the number of early signals
 	MetaEarlyBytes     = "earlybytes"      // their size

@@ -58,7 +58,7 @@ func (c *Census) refresh(ctx context.Context, now time.Time) {
 	if !isDue {
 		return
 	}
-	foundOlder, err := c.findOlder(ctx)
+	foundOlder, err := FindOlder(ctx, c.conn)
 	if err != nil {
 		return
 	}
@@ -70,12 +70,13 @@ func (c *Census) refresh(ctx context.Context, now time.Time) {
 	c.takenAt, c.foundOlder = now, foundOlder
 }
 
-func (c *Census) findOlder(ctx context.Context) (bool, error) {
+// FindOlder reports whether an older client is connected now.
+func FindOlder(ctx context.Context, c *conn.Client) (bool, error) {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), censusTimeout)
 	defer cancel()
 	var found atomic.Bool
-	err := c.conn.EachMaster(ctx, func(node redis.Cmdable) error {
-		older, err := node.Eval(ctx, countOlder, nil, c.conn.Keys().Channel(), c.conn.Keys().CensusChannel()).Int()
+	err := c.EachMaster(ctx, func(node redis.Cmdable) error {
+		older, err := node.Eval(ctx, countOlder, nil, c.Keys().Channel(), c.Keys().CensusChannel()).Int()
 		if older > 0 {
 			found.Store(true)
 		}

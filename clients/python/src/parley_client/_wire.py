@@ -36,6 +36,7 @@ Job = TypedDict("Job", {
     "id": 'str',
     "input": NotRequired['Any'],
     "input_base64": NotRequired['str'],
+    "is_archived": NotRequired['bool'],
     "is_cancelling": 'bool',
     "is_input_kept": NotRequired['bool'],
     "is_retryable": 'bool',

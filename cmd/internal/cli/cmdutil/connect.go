@@ -22,7 +22,7 @@ type Connector struct {
 // acts and closes.
 func (c *Connector) Action(do func(cmd *cobra.Command, c *Connection, args []string) error) func(*cobra.Command, []string) error {
 	return func(cmd *cobra.Command, args []string) error {
-		opt, err := c.Settings.ConnectOptions(nil)
+		file, opt, err := c.optionsFor(cmd)
 		if err != nil {
 			return err
 		}
@@ -37,6 +37,11 @@ func (c *Connector) Action(do func(cmd *cobra.Command, c *Connection, args []str
 			return err
 		}
 		defer end()
+		closeHistory, err := c.openHistory(file, broker)
+		defer closeHistory()
+		if err != nil {
+			return err
+		}
 		// Whoever has the Redis credentials can change anything anyway.
 		cmd.SetContext(admin.WithPrincipal(cmd.Context(), api.Principal{Name: opt.name, Role: api.RoleManage}))
 		return do(cmd, broker, args)

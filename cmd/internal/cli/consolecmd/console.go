@@ -68,7 +68,7 @@ To share a console with a team, turn on host.api in the config file of parley se
 	l.PortFlag(cmd)
 	cmd.Flags().BoolVar(&l.readOnly, "read-only", false, "log in with the role read, which changes nothing")
 	cmd.Flags().StringVar(&l.traceURL, "trace-url", "", "link traces to Jaeger or Tempo: a URL that contains "+console.TraceIDPlaceholder)
-	return cmd
+	return cmdutil.WithHistoryFlag(cmd)
 }
 
 // listen opens the port, and returns the function that serves it and the login link.

@@ -15,6 +15,7 @@ import (
 	"parley/broker"
 	"parley/cmd/internal/cli/cmdutil"
 	"parley/cmd/internal/cli/term"
+	"parley/host/config"
 	"parley/host/postgres"
 )
 
@@ -31,6 +32,7 @@ type migration struct {
 	commands
 	file, ownerURL, role string
 	print                bool
+	config               *config.File
 }
 
 func (g commands) migrate() *cobra.Command {
@@ -39,7 +41,7 @@ func (g commands) migrate() *cobra.Command {
 		Use:   "migrate [NAME] -f FILE [--owner-url URL] [--db-role ROLE] [--print]",
 		Short: "Create or upgrade Parley's schema in the databases of a config file",
 		Long: `Create or upgrade the schema parley in each database of a config file, or in the one named. Running it again changes nothing.
-It needs no Redis.
+It needs no Redis. A database that a queue of the file names in jobs.history also gets the tables for that.
 
 Without --owner-url, the role that hosts connect as creates the schema and owns it, so a plugin's SQL could change Parley's
 tables. In production, pass the URL of another role. Its password can be in PGPASSWORD.
@@ -68,14 +70,23 @@ func (m *migration) run(cmd *cobra.Command, args []string) error {
 	p := m.Out.Rows(cmd, "DATABASE", "STATUS", "VERSION", "ROLE")
 	for _, d := range databases {
 		role := m.roleOf(d)
-		done, err := postgres.Migrate(cmd.Context(), cmp.Or(m.ownerURL, d.URL), d.Namespace, role, false)
+		done, err := m.migrate(cmd, d, false)
 		if err != nil {
 			return fmt.Errorf("database %s: %w", d.Name, err)
 		}
 		row := api.DatabaseMigration{Name: d.Name, FromVersion: done.From, Version: max(done.From, postgres.SchemaVersion), Role: role}
-		p.Row(row, d.Name, statusOf(&row), strconv.Itoa(row.Version), role)
+		p.Row(row, d.Name, statusOf(&row, done.History), strconv.Itoa(row.Version), role)
 	}
 	return p.End("")
+}
+
+// migrate adds the tables of the job history only if the config file uses them.
+func (m *migration) migrate(cmd *cobra.Command, d postgres.Options, dryRun bool) (postgres.Migration, error) {
+	migrate := postgres.Migrate
+	if m.config.HasHistoryIn(d.Name) {
+		migrate = postgres.MigrateWithHistory
+	}
+	return migrate(cmd.Context(), cmp.Or(m.ownerURL, d.URL), d.Namespace, m.roleOf(d), dryRun)
 }
 
 func (m *migration) roleOf(d postgres.Options) string {
@@ -83,11 +94,11 @@ func (m *migration) roleOf(d postgres.Options) string {
 	return cmp.Or(m.role, login)
 }
 
-func statusOf(m *api.DatabaseMigration) string {
-	switch m.FromVersion {
-	case m.Version:
+func statusOf(m *api.DatabaseMigration, addedHistory bool) string {
+	switch {
+	case m.FromVersion == m.Version && !addedHistory:
 		return "unchanged"
-	case 0:
+	case m.FromVersion == 0:
 		return "created"
 	}
 	return "upgraded"
@@ -99,6 +110,7 @@ func (m *migration) chosen(args []string) ([]postgres.Options, error) {
 	if err != nil {
 		return nil, err
 	}
+	m.config = f
 	var chosen []postgres.Options
 	if len(args) > 0 {
 		if _, err := f.FindDatabase(args[0]); err != nil {
@@ -126,7 +138,7 @@ func (m *migration) chosen(args []string) ([]postgres.Options, error) {
 
 func (m *migration) printSQL(cmd *cobra.Command, d postgres.Options) error {
 	role := m.roleOf(d)
-	planned, err := postgres.Migrate(cmd.Context(), cmp.Or(m.ownerURL, d.URL), d.Namespace, role, true)
+	planned, err := m.migrate(cmd, d, true)
 	if err != nil && !errors.Is(err, broker.ErrDatabaseUnreachable) {
 		return fmt.Errorf("database %s: %w", d.Name, err)
 	}

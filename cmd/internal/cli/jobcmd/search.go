@@ -91,10 +91,10 @@ func rejectEmpty(cmd *cobra.Command, flags ...string) error {
 // jobRows has a column for the queue unless the search names one.
 func (g commands) jobRows(cmd *cobra.Command, s *searchFlags) (*term.Printer, func([]api.Job)) {
 	first := min(len(s.queue), 1)
-	p := g.Out.Rows(cmd, []string{"QUEUE", "JOB ID", "STATUS", "ATTEMPTS", "CREATED", "PROGRESS", "WAITS FOR", "ERROR"}[first:]...)
+	p := g.Out.Rows(cmd, []string{"QUEUE", "JOB ID", "STATUS", "TYPE", "ATTEMPTS", "CREATED", "PROGRESS", "WAITS FOR", "ERROR"}[first:]...)
 	return p, func(jobs []api.Job) {
 		for _, job := range jobs {
-			cells := []any{job.Queue, job.ID, statusText(&job), job.Attempts, job.CreatedTime, job.Stored.Progress, job.WaitsFor, term.FirstFrame(job.Error.String())}
+			cells := []any{job.Queue, job.ID, statusText(&job), job.MessageType, job.Attempts, job.CreatedTime, job.Stored.Progress, job.WaitsFor, term.FirstFrame(job.Error.String())}
 			p.Row(job, cells[first:]...)
 		}
 	}
@@ -103,6 +103,7 @@ func (g commands) jobRows(cmd *cobra.Command, s *searchFlags) (*term.Printer, fu
 func (g commands) list() *cobra.Command {
 	var s searchFlags
 	var limit int
+	var words string
 	cmd := &cobra.Command{
 		Use:   "list [QUEUE]",
 		Short: "List or search the jobs of one queue or all, newest first",
@@ -115,7 +116,9 @@ func (g commands) list() *cobra.Command {
 				g.Out.Warn(problem + "; using the last") // not an error, because release cf3bcd95 accepts it
 			}
 			p, addRows := g.jobRows(cmd, &s)
-			req := api.JobSearchRequest{Queue: s.queue, Filter: s.filter}
+			req := api.JobSearchRequest{Queue: s.queue, Filter: s.filter, Words: words}
+			var searchedSince api.Time
+			var warned string
 			for left := limit; left > 0 && p.Err == nil; {
 				req.Max = min(left, broker.MaxJobPage)
 				page, err := c.Admin.SearchJobs(cmd.Context(), req)
@@ -123,20 +126,31 @@ func (g commands) list() *cobra.Command {
 					_ = p.Flush()
 					return err
 				}
-				if addRows(page.Jobs); page.Incomplete != "" {
+				if addRows(page.Jobs); page.Incomplete != "" && page.Incomplete != warned {
 					g.Out.Warn(page.Incomplete)
+					warned = page.Incomplete
 				}
+				searchedSince = cmp.Or(page.SearchedSince, searchedSince)
 				if left, req.Cursor = left-len(page.Jobs), page.Next; page.Next == "" {
 					break
 				}
 			}
-			if err := p.End(s.nothingFound()); err != nil || p.JSON || req.Cursor == "" {
+			if err := p.End(s.nothingFound()); err != nil || p.JSON {
 				return err
+			}
+			if isSearch := words+s.filter.Where != ""; isSearch && !searchedSince.Time().IsZero() {
+				if err := term.Printf(cmd.OutOrStdout(), "searched back to %s\n", searchedSince.Time().UTC().Format(time.RFC3339)); err != nil {
+					return err
+				}
+			}
+			if req.Cursor == "" {
+				return nil
 			}
 			return term.Printf(cmd.OutOrStdout(), "there may be more: raise --max\n")
 		}),
 	}
 	s.add(cmd)
+	cmd.Flags().StringVar(&words, "search", "", "only jobs that have all these words in their id, type, properties, input or errors, in any case")
 	cmd.Flags().IntVar(&limit, "max", api.DefaultPageSize, "maximum number of jobs")
 	return cmd
 }

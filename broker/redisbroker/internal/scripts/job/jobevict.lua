@@ -2,21 +2,48 @@
 -- jobevict: the bounds on finished jobs. The list jobs:finished has "time number state size id" of each, oldest first, so that eviction reads no
 -- record. meta.jobbytes is the sum of the sizes, and meta.jobs has retention in ms, max_finished and max_wait in ms.
 -- Every finished job is deleted by evict, whatever the cause.
+-- On a queue with a history (gate letter h), the mark meta.jobcopied counts the oldest entries that job_copy has confirmed. The others wait.
 -- lib: jobinput
 local DEFAULT_BYTE_LIMIT = 268435456 -- MaxFinishedJobBytes in package broker
 local SLACK = 1000 -- ms that a job outlives its retention, so that many go at once
 local FOR_WAITERS = 2000 -- ms for which a job is spared, so that those who wait for it can read its result
+local COPY_CHECK = 1000 -- ms after which eviction looks whether the copy has caught up
 
 -- job_settings are all 0 on a queue that no longer has jobs, so its finished ones go at once.
 function job_settings(c)
-  local stated, bytes, input_bytes, max_bytes =
-    unpack(call('HMGET', c.P .. 'meta', JOB_META.settings, JOB_META.finished_bytes, JOB_META.input_bytes, JOB_META.byte_limit))
+  local stated, bytes, input_bytes, max_bytes, copied =
+    unpack(call('HMGET', c.P .. 'meta', JOB_META.settings, JOB_META.finished_bytes, JOB_META.input_bytes, JOB_META.byte_limit, JOB_META.copied))
   local retention, max_finished, max_wait = string.match(stated or '', '^(%d+) (%d+) (%d+)$')
   return {
     retention = tonumber(retention or 0), max_finished = tonumber(max_finished or 0), max_wait = tonumber(max_wait or 0),
     bytes = tonumber(bytes or 0), input_bytes = tonumber(input_bytes or 0), max_bytes = tonumber(max_bytes or '') or DEFAULT_BYTE_LIMIT,
+    copied = tonumber(copied or 0),
   }
 end
+
+local function has_history(c) return find(c.gate or '', 'h', 1, true) end
+
+local function time_and_number_at(c, index) return string.match(call('LINDEX', c.P .. JOB_KEY.finished, int(index)) or '', '^%d+ %d+') end
+
+function set_mark(c, copied)
+  if copied <= 0 then return call('HDEL', c.P .. 'meta', JOB_META.copied, JOB_META.last_copied) end
+  call('HSET', c.P .. 'meta', JOB_META.copied, int(copied), JOB_META.last_copied, time_and_number_at(c, copied - 1) or '')
+end
+
+-- is_mark_in_place is false once an entry before the mark was removed without moving it, as an older release does.
+function is_mark_in_place(c, copied) return time_and_number_at(c, copied - 1) == call('HGET', c.P .. 'meta', JOB_META.last_copied) end
+
+-- unlist_finished removes an entry from the middle of the list, and reports whether it was there.
+function unlist_finished(c, entry, size)
+  if call('LREM', c.P .. JOB_KEY.finished, '-1', entry) == 0 then return false end
+  call('HINCRBY', c.P .. 'meta', JOB_META.finished_bytes, int(-size))
+  local copied = job_settings(c).copied
+  if copied > 0 and not is_mark_in_place(c, copied) then set_mark(c, copied - 1) end
+  return true
+end
+
+-- hard_limit is the size beyond which nothing spares a finished job.
+local function hard_limit(settings) return math.max(settings.max_bytes, DEFAULT_BYTE_LIMIT) end
 
 -- Finished jobs get only the part of max_size that messages leave free.
 local function byte_limit(c, settings)
@@ -26,7 +53,11 @@ end
 
 -- Large inputs get only the room that results leave. trim_inputs reports whether there may be more to drop.
 local function trim_inputs(c, settings, most)
-  return settings.input_bytes > 0 and lazy.drop_inputs(c, settings.input_bytes, byte_limit(c, settings) - settings.bytes, most)
+  if settings.input_bytes <= 0 then return false end
+  local waits_for_copy = has_history(c) and settings.input_bytes <= hard_limit(settings)
+  local first_uncopied = waits_for_copy and time_and_number_at(c, settings.copied)
+  local spared_from = first_uncopied and tonumber(string.match(first_uncopied, '^%d+'))
+  return lazy.drop_inputs(c, settings.input_bytes, byte_limit(c, settings) - settings.bytes, most, spared_from)
 end
 
 local function delete_jobs(c, jobs)
@@ -56,8 +87,22 @@ local function exceeded_bound(settings, count, limit)
   return settings.bytes > limit and 'max_size'
 end
 
+-- move_mark follows the eviction of that many jobs, and reports those that the history lacks.
+local function move_mark(c, settings, evicted)
+  local lost = evicted - settings.copied
+  if settings.copied > 0 then
+    settings.copied = math.max(-lost, 0)
+    if settings.copied > 0 then call('HSET', c.P .. 'meta', JOB_META.copied, int(settings.copied)) else set_mark(c, 0) end
+  end
+  if lost <= 0 or not has_history(c) then return end
+  call('HINCRBY', c.P .. 'meta', JOB_META.gap, int(lost))
+  call('HSET', c.P .. 'meta', JOB_META.gap_until, the_time_text)
+  event(c, the_time, 'history_gap', 'count', int(lost))
+end
+
 -- evict deletes, among the oldest most of count finished jobs, those that exceed a bound, ended by the time expired, or ended by the time
 -- yield_until, which is set while Redis needs their memory. It returns when to look again, or 0 when none is left.
+-- A job waits for its copy unless Redis needs its memory, or the finished jobs exceed the hard limit.
 local function evict(c, settings, count, most, expired, yield_until)
   local limit, jobs, again, early = byte_limit(c, settings), {}, the_time, {}
   for _, entry in ipairs(call('LRANGE', c.P .. JOB_KEY.finished, '0', int(most - 1))) do
@@ -65,16 +110,24 @@ local function evict(c, settings, count, most, expired, yield_until)
     time = tonumber(time)
     local cause = exceeded_bound(settings, count, limit) or time <= (yield_until or 0) and 'maxmemory'
     local kept_until = time + (cause and FOR_WAITERS or settings.retention + SLACK)
-    local is_spared = kept_until > the_time and settings.bytes <= math.max(settings.max_bytes, DEFAULT_BYTE_LIMIT)
+    local is_spared = kept_until > the_time and settings.bytes <= hard_limit(settings)
     if time > expired and (not cause or is_spared) then
       again = kept_until
+      break
+    end
+    local is_uncopied = #jobs >= settings.copied and has_history(c)
+    if is_uncopied and time > (yield_until or 0) and settings.bytes <= hard_limit(settings) then
+      again = the_time - the_time % COPY_CHECK + COPY_CHECK
       break
     end
     if cause and time + settings.retention > the_time then early[cause] = (early[cause] or 0) + 1 end
     jobs[#jobs + 1] = {number = number, key = record_key(c.P, number), state = state, id = id, size = tonumber(size)}
     count, settings.bytes = count - 1, settings.bytes - tonumber(size)
   end
-  if #jobs > 0 then delete_jobs(c, jobs) end
+  if #jobs > 0 then
+    delete_jobs(c, jobs)
+    move_mark(c, settings, #jobs)
+  end
   for cause, n in pairs(early) do call('HINCRBY', c.P .. 'meta', JOB_META.evicted .. cause, int(n)) end
   return count > 0 and again or 0
 end

@@ -64,13 +64,15 @@ function list_large_input(c, job)
 end
 
 -- drop_inputs deletes the oldest copies until they fit in room, and forgets those of evicted jobs. It reports whether it stopped after most.
-function drop_inputs(c, bytes, room, most)
+-- It spares the jobs that finished at or after the time spared_from, if that is given.
+function drop_inputs(c, bytes, room, most, spared_from)
   for _ = 1, most do
     local number, size = string.match(call('LINDEX', c.P .. JOB_KEY.inputs, '0') or '', '^(%d+) (%d+)$')
     if not number then return false end
     local record = record_of(c.P, number)
     if has_record(record) then
       if bytes <= math.min(room, KEPT_BYTES) then return false end
+      if spared_from and tonumber(read_field(record, FIELD.finished) or 0) >= spared_from then return false end
       call('HINCRBY', c.P .. 'meta', JOB_META.evicted .. 'input_only', '1')
     end
     local header_bytes = size - (read_field(record, FIELD.large) or size)

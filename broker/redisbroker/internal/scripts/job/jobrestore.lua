@@ -79,8 +79,7 @@ end
 -- replace_cancelled is new_record in place of a job that was cancelled after the loss, although it had committed.
 local function replace_cancelled(c, commit, cancelled)
   local entry, size = finished_entry(cancelled, read_field(cancelled, FIELD.finished))
-  if call('LREM', c.P .. JOB_KEY.finished, '-1', entry) == 0 then return end -- it is recent, so near the tail
-  call('HINCRBY', c.P .. 'meta', JOB_META.finished_bytes, int(-size))
+  if not unlist_finished(c, entry, size) then return end -- it is recent, so near the tail
   call('ZREM', c.P .. JOB_KEY.index .. JOB_INDEX.cancelled, cancelled.number)
   local restored = cancelled.restored -- this loads all its further fields while the record exists; inherit_cancel needs them too
   delete_records({cancelled})

@@ -1,0 +1,182 @@
+package admin
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"errors"
+	"slices"
+
+	"parley/api"
+	"parley/broker"
+	"parley/broker/redisbroker"
+	"parley/host/postgres"
+	"parley/internal/jobhistory"
+	"parley/internal/workflow/journal"
+)
+
+// WithHistory returns an Admin that also finds the jobs which queues keep in these databases with the setting jobs.history.
+func (a *Admin) WithHistory(databases ...*postgres.Database) *Admin {
+	with := New(a.client)
+	with.histories = map[string]jobhistory.Store{}
+	for _, db := range databases {
+		name, store := db.JobHistory()
+		with.histories[name] = store
+	}
+	return with
+}
+
+// errNoDatabase is the cause when a queue has a history that this process cannot read.
+var errNoDatabase = errors.New("this process has no URL for it: give it a config file that defines the database, with -f FILE")
+
+// historyOf returns nil if the queue has no history.
+func (a *Admin) historyOf(q *broker.QueueSettings) (jobhistory.Store, error) {
+	database := q.Jobs.History.Database
+	if store := a.histories[database]; store != nil || database == "" {
+		return store, nil
+	}
+	return nil, broker.ErrInvalid.With("queue %q keeps its history in database %s, and %v", q.Name, database, errNoDatabase)
+}
+
+// archivedJob looks in the history after Redis has answered with missing. after is a position in the job's output, or "".
+func (a *Admin) archivedJob(ctx context.Context, ref api.JobRef, after string, missing error) (*redisbroker.ArchivedJob, error) {
+	if !errors.Is(missing, broker.ErrUnknownJob) {
+		return nil, missing
+	}
+	q, err := a.broker.QueueSettings(ctx, ref.Queue)
+	if err != nil {
+		return nil, err
+	}
+	store, err := a.historyOf(&q)
+	switch {
+	case err != nil:
+		return nil, broker.ErrUnknownJob.With("queue %q has no job %q in Redis. Its history is in database %s, and %v", ref.Queue, ref.ID, q.Jobs.History.Database, errNoDatabase)
+	case store == nil:
+		return nil, missing
+	}
+	return a.broker.JobHistory().FindArchived(ctx, store, ref.Queue, ref.ID, ref.UID, after)
+}
+
+// findJob is the client's Job or JobWithSteps, for both stores.
+func (a *Admin) findJob(ctx context.Context, ref api.JobRef, withSteps bool) (api.Job, error) {
+	read := a.client.Job
+	if withSteps {
+		read = a.client.JobWithSteps
+	}
+	job, err := read(ctx, ref)
+	if err == nil {
+		return job, nil
+	}
+	return a.jobFromHistory(ctx, ref, withSteps, err)
+}
+
+// jobFromHistory is archivedJob in the form of findJob.
+func (a *Admin) jobFromHistory(ctx context.Context, ref api.JobRef, withSteps bool, missing error) (api.Job, error) {
+	archived, err := a.archivedJob(ctx, ref, "", missing)
+	if err != nil {
+		return api.Job{}, err
+	}
+	stored := &archived.Job
+	job := api.NewJob(ref.Queue, stored)
+	job.InputKept = new(stored.Input != nil && stored.Input.Body != nil)
+	if !withSteps || !journal.Exists(stored) {
+		return job, nil
+	}
+	if timeline := archived.Timeline(); timeline != nil {
+		err = json.Unmarshal(timeline, &job.Steps)
+		return job, err
+	}
+	history, err := journal.Read(ctx, archived, ref.Queue, stored.ID, stored.UID)
+	if err == nil {
+		job.Steps = history.Timeline(stored)
+	}
+	return job, err
+}
+
+// archivedOutput is archivedJob for a job's output.
+func (a *Admin) archivedOutput(ctx context.Context, req api.JobOutputRequest, missing error) (api.JobOutputPage, error) {
+	archived, err := a.archivedJob(ctx, req.JobRef, req.After, missing)
+	if err != nil {
+		return api.JobOutputPage{}, err
+	}
+	if req.Owner != "" {
+		// Without a uid the id means its current job, which Redis may have and another sender may own.
+		current, _ := a.broker.Job(ctx, req.Queue, req.ID, "")
+		if isSuperseded := req.UID+req.After == "" && current.UID != ""; isSuperseded || archived.Job.Owner != req.Owner {
+			return api.JobOutputPage{}, missing
+		}
+	}
+	return api.NewJobOutputPage(archived.Output(req.After)), nil
+}
+
+// ForgetJob erases finished jobs from Redis and from the history: the one with ref's uid, or else all that had the id. It needs the
+// role manage, and returns broker.ErrJobStatus if one of them has not ended or has a dead letter.
+func (a *Admin) ForgetJob(ctx context.Context, ref api.JobRef) (api.ForgottenJobs, error) {
+	if err := cmp.Or(mayManage(ctx, ref.Queue), broker.CheckID("job id", ref.ID, broker.MaxIDChars)); err != nil {
+		return api.ForgottenJobs{}, err
+	}
+	q, err := a.broker.QueueSettings(ctx, ref.Queue)
+	if err != nil {
+		return api.ForgottenJobs{}, err
+	}
+	store, err := a.historyOf(&q)
+	if err != nil {
+		return api.ForgottenJobs{}, err
+	}
+	uids, err := a.finishedInRedis(ctx, ref)
+	if err != nil {
+		return api.ForgottenJobs{}, err
+	}
+	// The history goes first. It then rejects a copy that is under way, and hosts finish the work in Redis if this call is interrupted.
+	var archived []string
+	if store != nil {
+		named := uids
+		if len(uids) == 0 && ref.UID != "" {
+			row, err := store.Find(ctx, ref.Queue, ref.ID, ref.UID)
+			if err != nil {
+				return api.ForgottenJobs{}, err
+			} else if row != nil {
+				named = []string{row.UID}
+			}
+		}
+		if archived, err = store.Forget(ctx, ref.Queue, ref.ID, named, ref.UID == ""); err != nil {
+			return api.ForgottenJobs{}, err
+		}
+	}
+	all := slices.Compact(slices.Sorted(slices.Values(slices.Concat(uids, archived))))
+	if len(all) == 0 {
+		return api.ForgottenJobs{}, broker.ErrUnknownJob.With("queue %q has no job %q, so there is nothing to forget", ref.Queue, ref.ID)
+	}
+	return api.ForgottenJobs{Queue: ref.Queue, ID: ref.ID, UIDs: all}, a.broker.JobHistory().Forget(ctx, ref.Queue, all)
+}
+
+// finishedInRedis returns the uids of the jobs that ForgetJob is to erase there. It scans, because Redis indexes only an id's current job.
+func (a *Admin) finishedInRedis(ctx context.Context, ref api.JobRef) (uids []string, err error) {
+	var jobs []broker.Job
+	if ref.UID != "" {
+		job, err := a.broker.Job(ctx, ref.Queue, ref.ID, ref.UID)
+		if err == nil {
+			jobs = append(jobs, job)
+		} else if !errors.Is(err, broker.ErrUnknownJob) {
+			return nil, err
+		}
+	}
+	for search, hasMore := (broker.JobSearch{Queues: []string{ref.Queue}, IDPrefix: ref.ID, Limit: broker.MaxJobPage}), ref.UID == ""; hasMore; {
+		page, err := a.broker.SearchJobs(ctx, search)
+		if err = cmp.Or(err, page.Unavailable[ref.Queue]); err != nil {
+			return nil, err
+		}
+		jobs = append(jobs, slices.DeleteFunc(page.Jobs, func(job broker.Job) bool { return job.ID != ref.ID })...)
+		search.Cursor, hasMore = page.Next, page.Next != ""
+	}
+	for i := range jobs {
+		switch job := &jobs[i]; {
+		case job.DeadLettered:
+			return nil, broker.ErrJobStatus.With("job %q has a dead letter; cancel the job first, which deletes that", job.ID)
+		case !job.Status.Done():
+			return nil, broker.ErrJobStatus.With("job %q is %s; wait for it or cancel it first, or name an earlier job by its uid", job.ID, job.Status)
+		}
+		uids = append(uids, jobs[i].UID)
+	}
+	return uids, nil
+}

@@ -1,0 +1,44 @@
+-- job_copy: confirm that a page of finished jobs is in the history, and list the next page. A repeated confirmation changes nothing.
+-- lib: names base entry lock stored scheduled foreign waits notify park giveback dialog transmit reach gate fairindex jobrecord
+-- KEYS 1: meta of the queue.
+-- ARGV 1: now in ms, '' for the server's  2: the database  3: the host that copies  4: how many jobs it has copied, 0 to list the next page
+--   5: the last of their entries in jobs:finished.
+-- RETURNS the time, how many jobs follow the page, and then its entries. Or an empty list.
+local PAGE_JOBS = 500
+local LEASE = 2000 -- ms for which other hosts leave the copy to this one. It only avoids duplicate work.
+clock(ARGV[1])
+local c = open(sub(KEYS[1], 1, -5))
+if not (c and c.jobs and find(c.gate, 'h', 1, true)) or is_fenced(c) then return {} end
+local database, host, confirmed, last_confirmed = ARGV[2], ARGV[3], tonumber(ARGV[4]), ARGV[5]
+local finished = c.P .. JOB_KEY.finished
+local lease, marked_for = unpack(call('HMGET', KEYS[1], JOB_META.copier, JOB_META.copy_database))
+local settings = job_settings(c)
+local copied = settings.copied
+if copied > 0 and (marked_for ~= database or not is_mark_in_place(c, copied)) then
+  copied = 0
+  set_mark(c, 0)
+end
+
+if confirmed > 0 then
+  if call('LINDEX', finished, int(copied + confirmed - 1)) ~= last_confirmed then return {} end -- the list has changed, so the page is copied again
+  call('HDEL', KEYS[1], '_') -- also on a full Redis
+  call('HSET', KEYS[1], JOB_META.copy_database, database)
+  set_mark(c, copied + confirmed)
+  return {}
+end
+
+local held_until, holder = string.match(lease or '', '^(%d+) (.*)$')
+if holder and holder ~= host and tonumber(held_until) > the_time then return {} end
+local reply = {the_time_text, '0'}
+for _, entry in ipairs(call('LRANGE', finished, int(copied), int(copied + PAGE_JOBS - 1))) do
+  reply[#reply + 1] = entry
+  local number, size = string.match(entry, '^%d+ (%d+) %a+ (%d+)')
+  local large_input = settings.input_bytes > 0 and read_field(record_of(c.P, number), FIELD.copied)
+  charge(1, size + (large_input or 0))
+  if exhausted() then break end
+end
+if #reply == 2 then return {} end
+reply[2] = int(call('LLEN', finished) - copied - (#reply - 2))
+call('HDEL', KEYS[1], '_')
+call('HSET', KEYS[1], JOB_META.copier, int(the_time + LEASE) .. ' ' .. host)
+return reply

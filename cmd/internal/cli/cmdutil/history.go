@@ -1,0 +1,53 @@
+package cmdutil
+
+import (
+	"github.com/spf13/cobra"
+
+	"parley/host/config"
+	"parley/host/postgres"
+)
+
+const historyAnnotation = "history"
+
+// WithHistoryFlag adds the flag with which Connector.Action also opens the job history.
+func WithHistoryFlag(cmd *cobra.Command) *cobra.Command {
+	cmd.Flags().StringP("file", "f", "", "config file that defines the database of jobs.history (default: only Redis is read)")
+	cmd.Flags().Lookup("file").Annotations = map[string][]string{historyAnnotation: nil}
+	return cmd
+}
+
+// optionsFor returns the config file of WithHistoryFlag, or nil, and the options of the connection.
+func (c *Connector) optionsFor(cmd *cobra.Command) (*config.File, ConnectOptions, error) {
+	if flag := cmd.Flags().Lookup("file"); flag != nil && flag.Changed {
+		if _, isForHistory := flag.Annotations[historyAnnotation]; isForHistory {
+			return c.Settings.Load(flag.Value.String())
+		}
+	}
+	opt, err := c.Settings.ConnectOptions(nil)
+	return nil, opt, err
+}
+
+// openHistory gives the connection's Admin the databases that f uses for history. It connects to none yet.
+func (c *Connector) openHistory(f *config.File, b *Connection) (closeAll func(), err error) {
+	var databases []*postgres.Database
+	closeAll = func() {
+		for _, db := range databases {
+			db.Close()
+		}
+	}
+	for i := 0; f != nil && i < len(f.Databases); i++ {
+		opt, err := c.Settings.Database(f, i, b.Client.Namespace())
+		if err != nil && !f.HasHistoryIn(f.Databases[i].Name) { // the user need not have the secrets of other databases
+			continue
+		} else if err != nil {
+			return closeAll, err
+		}
+		db, err := postgres.Open(b.Client.Broker(), opt)
+		if err != nil {
+			return closeAll, err
+		}
+		databases = append(databases, db)
+	}
+	b.Admin = b.Admin.WithHistory(databases...)
+	return closeAll, nil
+}

@@ -1,0 +1,41 @@
+package jobcmd
+
+import (
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"parley/api"
+	"parley/cmd/internal/cli/cmdutil"
+)
+
+func (g commands) forget() *cobra.Command {
+	var uid string
+	sure := cmdutil.Confirmation{Out: g.Out}
+	cmd := &cobra.Command{
+		Use:   "forget QUEUE ID",
+		Short: "Erase a finished job from Redis and from the history",
+		Long: `Erase the finished jobs that had an id, with their inputs, results, output and timelines, from Redis and from the history.
+A workflow's children are jobs of their own.`,
+		Args: cmdutil.Exactly("QUEUE", "ID"),
+		PreRunE: func(cmd *cobra.Command, _ []string) error {
+			if err := rejectEmpty(cmd, "uid"); err != nil {
+				return err
+			}
+			return sure.Require("erases jobs for good")
+		},
+		RunE: g.Conn.Action(func(cmd *cobra.Command, c *cmdutil.Connection, args []string) error {
+			if err := sure.Ask("will erase job %q of %s for good", args[1], args[0]); err != nil {
+				return err
+			}
+			forgotten, err := c.Admin.ForgetJob(cmd.Context(), api.JobRef{Queue: args[0], ID: args[1], UID: uid})
+			if err != nil {
+				return err
+			}
+			return g.Out.Object(cmd, forgotten, "id", forgotten.ID, "erased uids", strings.Join(forgotten.UIDs, ", "))
+		}),
+	}
+	cmd.Flags().StringVar(&uid, "uid", "", "only this one of the jobs that had the id (default: all)")
+	sure.Flag(cmd)
+	return cmd
+}

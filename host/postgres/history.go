@@ -1,0 +1,194 @@
+package postgres
+
+import (
+	"context"
+	"crypto/sha256"
+	"errors"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/jackc/pgx/v5"
+
+	"parley/broker"
+	"parley/internal/jobhistory"
+)
+
+// history implements jobhistory.Store with the functions of history.sql.
+type history struct {
+	*Database
+	calls, scans chan struct{} // semaphores: one connection stays free for recovery, and searches leave one for the copy and lookups
+}
+
+func newHistory(d *Database) *history {
+	return &history{Database: d, calls: make(chan struct{}, maintenanceConnections-1), scans: make(chan struct{}, 1)}
+}
+
+// JobHistory returns the database's name and its finished jobs, for the packages admin and server. The type of store is internal.
+func (d *Database) JobHistory() (name string, store jobhistory.Store) { return d.opt.Name, d.history }
+
+// holding runs do with a place in a semaphore.
+func holding(ctx context.Context, semaphore chan struct{}, do func() error) error {
+	select {
+	case semaphore <- struct{}{}:
+		defer func() { <-semaphore }()
+		return do()
+	case <-ctx.Done():
+		return ctx.Err()
+	}
+}
+
+// call bounds and classifies one use of the pool.
+func (h *history) call(parent context.Context, do func(context.Context) error) error {
+	ctx, cancel := context.WithTimeout(parent, callTimeout)
+	defer cancel()
+	err := holding(ctx, h.calls, func() error { return do(ctx) })
+	leaveStandby(h.pool, err)
+	const noFunction = "42883"
+	switch {
+	case err == nil || errors.Is(err, broker.ErrDatabaseSchema):
+		return err
+	case parent.Err() != nil:
+		return parent.Err()
+	case sqlState(err) == noFunction:
+		return broker.ErrDatabaseSchema.With("database %s has no tables for the job history", h.opt.Name).WithHint(": run parley database migrate")
+	}
+	return broker.ErrDatabaseUnreachable.With("the job history in database %s: %s", h.opt.Name, oneLine(err))
+}
+
+// queryValue scans the only value of a query into result, or discards it for nil.
+func (h *history) queryValue(ctx context.Context, result any, sql string, args ...any) error {
+	return h.call(ctx, func(ctx context.Context) error { return h.pool.QueryRow(ctx, sql, args...).Scan(result) })
+}
+
+func (h *history) queryRows(ctx context.Context, sql string, args ...any) (found []jobhistory.Row, err error) {
+	err = h.call(ctx, func(ctx context.Context) (err error) {
+		rows, _ := h.pool.Query(ctx, sql, args...) // CollectRows reports the error
+		found, err = pgx.CollectRows(rows, func(row pgx.CollectableRow) (r jobhistory.Row, err error) {
+			err = row.Scan(&r.UID, &r.Number, &r.Created, &r.RerunAs, &r.Summary, &r.Detail)
+			return r, err
+		})
+		return err
+	})
+	return found, err
+}
+
+// jobKey returns nil for no uid.
+func jobKey(queue, id, uid string) *[16]byte {
+	if uid == "" {
+		return nil
+	}
+	_, random, _ := strings.Cut(uid, "-")
+	sum := sha256.Sum256([]byte(queue + "\x00" + random + "\x00" + id))
+	return (*[16]byte)(sum[:16])
+}
+
+// storable replaces what PostgreSQL's text cannot hold. The summary has the exact id.
+func storable(id string) string {
+	return strings.ReplaceAll(strings.ToValidUTF8(id, "\uFFFD"), "\x00", "\uFFFD")
+}
+
+var likeEscaper = strings.NewReplacer(`\`, `\\`, `%`, `\%`, `_`, `\_`)
+
+func orNull[T comparable](value T) *T {
+	var zero T
+	if value == zero {
+		return nil
+	}
+	return &value
+}
+
+func columnOf[T any](rows []jobhistory.Row, value func(*jobhistory.Row) T) []T {
+	column := make([]T, len(rows))
+	for i := range rows {
+		column[i] = value(&rows[i])
+	}
+	return column
+}
+
+func (h *history) Check(ctx context.Context) error {
+	return h.queryValue(ctx, nil, "SELECT parley.history_check()")
+}
+
+func (h *history) Save(ctx context.Context, queue string, readAt time.Time, rows []jobhistory.Row) error {
+	if err := h.requireOwner(ctx); err != nil {
+		return err
+	}
+	type row = jobhistory.Row
+	// One statement cannot write a key twice, and a start that was repeated after its job had ended has the same key.
+	var latest []row
+	seen := map[[16]byte]bool{}
+	for _, r := range slices.Backward(rows) {
+		if key := *jobKey(queue, r.ID, r.UID); !seen[key] {
+			seen[key], latest = true, append(latest, r)
+		}
+	}
+	return h.queryValue(ctx, nil, "SELECT parley.history_save($1, $2, $3, $4, $5, $6, $7, $8, $9, $10, $11, $12, $13, $14, $15)", queue, readAt,
+		columnOf(latest, func(r *row) *[16]byte { return jobKey(queue, r.ID, r.UID) }),
+		columnOf(latest, func(r *row) string { return storable(r.ID) }),
+		columnOf(latest, func(r *row) string { return r.UID }),
+		columnOf(latest, func(r *row) int64 { return r.Number }),
+		columnOf(latest, func(r *row) string { return string(r.Status) }),
+		columnOf(latest, func(r *row) time.Time { return r.Created }),
+		columnOf(latest, func(r *row) time.Time { return r.Finished }),
+		columnOf(latest, func(r *row) string { return r.RerunAs }),
+		columnOf(latest, func(r *row) string { return r.Text }),
+		columnOf(latest, func(r *row) []byte { return r.Summary }),
+		columnOf(latest, func(r *row) []byte { return r.Detail }),
+		columnOf(latest, func(r *row) *[16]byte { return jobKey(queue, r.ID, r.RerunOf) }),
+		columnOf(latest, func(r *row) *[16]byte { return jobKey(queue, r.ID, r.Replaces) }))
+}
+
+func (h *history) Find(ctx context.Context, queue, id, uid string) (*jobhistory.Row, error) {
+	rows, err := h.queryRows(ctx, "SELECT * FROM parley.history_find($1, $2, $3)", queue, storable(id), jobKey(queue, id, uid))
+	if len(rows) == 0 {
+		return nil, err
+	}
+	return &rows[0], err
+}
+
+func (h *history) Scan(ctx context.Context, q jobhistory.Query) (rows []jobhistory.Row, err error) {
+	var idPattern string
+	if q.IDPrefix != "" {
+		idPattern = likeEscaper.Replace(storable(q.IDPrefix)) + "%"
+	}
+	var patterns []string
+	for _, word := range q.Words {
+		patterns = append(patterns, "%"+likeEscaper.Replace(word)+"%")
+	}
+	err = holding(ctx, h.scans, func() (err error) {
+		rows, err = h.queryRows(ctx, "SELECT * FROM parley.history_scan($1, $2, $3, $4, $5, $6, $7, $8, $9, $10)", q.Queue, orNull(q.After.Created), q.After.Number,
+			orNull(string(q.Status)), orNull(idPattern), orNull(q.Since.UTC()), orNull(q.Until.UTC()), patterns, q.HidesInput, q.Limit)
+		return err
+	})
+	return rows, err
+}
+
+func (h *history) Oldest(ctx context.Context, queue string) (time.Time, error) {
+	var oldest *time.Time
+	if err := h.queryValue(ctx, &oldest, "SELECT parley.history_oldest($1)", queue); oldest == nil {
+		return time.Time{}, err
+	}
+	return *oldest, nil
+}
+
+func (h *history) Forget(ctx context.Context, queue, id string, uids []string, wholeID bool) (erased []string, err error) {
+	keys := make([]*[16]byte, len(uids))
+	for i, uid := range uids {
+		keys[i] = jobKey(queue, id, uid)
+	}
+	err = h.queryValue(ctx, &erased, "SELECT parley.history_forget($1, $2, $3, $4, $5)", queue, storable(id), keys, uids, wholeID)
+	return erased, err
+}
+
+func (h *history) Forgotten(ctx context.Context, queue string) (uids []string, err error) {
+	err = h.queryValue(ctx, &uids, "SELECT parley.history_forgotten($1)", queue)
+	return uids, err
+}
+
+func (h *history) Prune(ctx context.Context, queue string, keep time.Duration) (hasMore bool, err error) {
+	if err = h.requireOwner(ctx); err == nil {
+		err = h.queryValue(ctx, &hasMore, "SELECT parley.history_prune($1, $2)", queue, keep.Milliseconds())
+	}
+	return hasMore, err
+}

@@ -1,0 +1,85 @@
+package jobhistory
+
+import (
+	"bytes"
+	"encoding/json"
+	"maps"
+	"slices"
+	"strings"
+
+	"parley/broker"
+)
+
+// Limits of a search for words.
+const (
+	maxSearchedInput = 16 << 10
+	maxWords         = 16
+	maxSearchBytes   = 1000
+)
+
+// inputMark precedes the part of a text that jobs.keep_input can hide. history.sql knows it too.
+const inputMark = "\x1f"
+
+// Words must all occur in a job's text. They are in lower case, and no character of theirs is special.
+type Words []string
+
+// ParseWords splits a search at its white space.
+func ParseWords(text string) (Words, error) {
+	words := strings.Fields(fold(text))
+	if len(words) > maxWords || len(text) > maxSearchBytes {
+		return nil, broker.ErrInvalid.With("a search has at most %d words and %d bytes; keep the most distinctive ones", maxWords, maxSearchBytes)
+	}
+	return words, nil
+}
+
+// Match reports whether a job, read with its input, has all words.
+func (w Words) Match(job *broker.Job) bool {
+	text := TextOf(job)
+	return !slices.ContainsFunc(w, func(word string) bool { return !strings.Contains(text, word) })
+}
+
+// TextOf returns what a search for words reads of a job, in either store.
+func TextOf(job *broker.Job) string {
+	always := []string{job.ID, job.UID, job.TraceID, job.Reason, job.Error}
+	for _, attempt := range job.Attempts {
+		always = append(always, attempt.Text)
+	}
+	var input []string
+	if m := job.Input; m != nil {
+		if m.Type != broker.TypeDefault {
+			input = append(input, m.Type)
+		}
+		for _, name := range slices.Sorted(maps.Keys(m.Properties)) {
+			if !strings.HasPrefix(name, "parley.") {
+				input = append(input, name+"="+m.Properties[name])
+			}
+		}
+		body := m.Body[:min(len(m.Body), maxSearchedInput)]
+		input = slices.Concat(input, []string{m.CorrelationID, m.Subject, string(body)}, unescapedStrings(body))
+	}
+	return fold(strings.Join(always, " ")) + inputMark + fold(strings.Join(input, " "))
+}
+
+// unescapedStrings returns the strings that JSON has escaped, so that "José" finds "Jos\u00e9".
+func unescapedStrings(body []byte) (found []string) {
+	if bytes.IndexByte(body, '\\') < 0 {
+		return nil
+	}
+	for tokens := json.NewDecoder(bytes.NewReader(body)); ; {
+		from := tokens.InputOffset()
+		token, err := tokens.Token()
+		if err != nil {
+			return found
+		}
+		if text, isString := token.(string); isString && bytes.IndexByte(body[from:tokens.InputOffset()], '\\') >= 0 {
+			found = append(found, text)
+		}
+	}
+}
+
+var separators = strings.NewReplacer("\x00", " ", inputMark, " ")
+
+// fold returns text that PostgreSQL can store, in lower case.
+func fold(text string) string {
+	return separators.Replace(strings.ToLower(strings.ToValidUTF8(text, " ")))
+}

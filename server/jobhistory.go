@@ -1,0 +1,140 @@
+package server
+
+import (
+	"context"
+	"crypto/rand"
+	"encoding/json"
+	"errors"
+	"log/slog"
+	"time"
+
+	"parley/broker"
+	"parley/broker/redisbroker"
+	"parley/host/postgres"
+	"parley/internal/jobhistory"
+	"parley/internal/workflow/journal"
+)
+
+const (
+	copyInterval = 500 * time.Millisecond
+	// copyBackoff is longer than the lease in job_copy.lua, so that a host which cannot reach the database leaves the copy to others.
+	copyBackoff = 3 * time.Second
+	// cleanupRounds is how many rounds of copying pass between two cleanups.
+	cleanupRounds = 10
+	// pagesPerRound keeps one busy queue from delaying the others.
+	pagesPerRound = 20
+)
+
+// historyCopier copies the finished jobs of the queues whose history is in one database. Any number of hosts may run one.
+type historyCopier struct {
+	broker   *redisbroker.Broker
+	database string
+	store    jobhistory.Store
+	name     string
+	log      *slog.Logger
+	redact   func(string) string
+}
+
+// copyHistory plans the copy to db. Missing tables stop the start if the config file needs them, but an outage does not.
+func (s *Server) copyHistory(ctx context.Context, db *postgres.Database) error {
+	c := &historyCopier{broker: s.broker, name: rand.Text(), log: s.log, redact: s.opt.Redactor.Redact}
+	c.database, c.store = db.JobHistory()
+	s.tasks = append(s.tasks, c.run)
+	if !s.opt.Config.HasHistoryIn(c.database) {
+		return nil
+	}
+	if err := c.store.Check(ctx); errors.Is(err, broker.ErrDatabaseSchema) {
+		return err
+	}
+	return nil
+}
+
+func (c *historyCopier) run(ctx context.Context) {
+	var wasFailing, needsCleanup bool
+	for round := 0; ; round++ {
+		hasMore, err := c.copyAll(ctx)
+		if err == nil && (needsCleanup || round%cleanupRounds == 0) {
+			needsCleanup, err = c.cleanUp(ctx)
+		}
+		wait := copyInterval
+		switch {
+		case ctx.Err() != nil:
+			return
+		case err != nil:
+			if wait = copyBackoff; !wasFailing {
+				c.log.Warn("copying the job history failed; finished jobs stay in Redis until it works again", "database", c.database, "error", c.redact(err.Error()))
+			}
+		case wasFailing:
+			c.log.Info("copying the job history works again", "database", c.database)
+		case hasMore || needsCleanup:
+			wait = 0
+		}
+		wasFailing = err != nil
+		select {
+		case <-time.After(wait):
+		case <-ctx.Done():
+			return
+		}
+	}
+}
+
+func (c *historyCopier) copyAll(ctx context.Context) (hasMore bool, failure error) {
+	for _, q := range c.broker.JobHistory().QueuesWithHistory(c.database) {
+		save := func(readAt time.Time, jobs []*redisbroker.ArchivedJob) error {
+			rows := make([]jobhistory.Row, len(jobs))
+			for i, a := range jobs {
+				if a.HidesInput && journal.Exists(&a.Job) {
+					a.ReplaceJournal(timelineWithoutData(ctx, q.Name, a))
+				} else if a.HidesInput {
+					a.ReplaceJournal(nil)
+				}
+				rows[i] = a.Row()
+			}
+			return c.store.Save(ctx, q.Name, readAt, rows)
+		}
+		for page := 1; ; page++ {
+			_, isBehind, err := c.broker.JobHistory().CopyPage(ctx, &q, c.name, save)
+			if errors.Is(err, broker.ErrDatabaseUnreachable) {
+				return false, err
+			}
+			if failure == nil {
+				failure = err // one failing queue must not starve the others
+			}
+			hasMore = hasMore || isBehind && page == pagesPerRound
+			if err != nil || !isBehind || page == pagesPerRound {
+				break
+			}
+		}
+	}
+	return hasMore, failure
+}
+
+// timelineWithoutData leaves out the results of steps and the bodies of signals, which often repeat the input.
+func timelineWithoutData(ctx context.Context, queue string, a *redisbroker.ArchivedJob) []byte {
+	history, err := journal.Read(ctx, a, queue, a.Job.ID, a.Job.UID)
+	if err != nil { // it is damaged, and the job is still worth keeping
+		return nil
+	}
+	steps := history.Timeline(&a.Job)
+	for i := range steps {
+		steps[i].Result = nil
+	}
+	timeline, _ := json.Marshal(steps) // without results it has only strings, numbers and times
+	return timeline
+}
+
+// cleanUp deletes expired jobs, and repeats each recent forget in Redis, where a failover or a crash may have undone it.
+func (c *historyCopier) cleanUp(ctx context.Context) (hasMore bool, err error) {
+	for _, q := range c.broker.JobHistory().QueuesWithHistory(c.database) {
+		isUnfinished, pruneErr := c.store.Prune(ctx, q.Name, q.Jobs.History.Keep)
+		if pruneErr != nil {
+			return false, pruneErr
+		}
+		uids, forgetErr := c.store.Forgotten(ctx, q.Name)
+		if forgetErr == nil {
+			forgetErr = c.broker.JobHistory().Forget(ctx, q.Name, uids)
+		}
+		hasMore, err = hasMore || isUnfinished, errors.Join(err, forgetErr)
+	}
+	return hasMore, err
+}

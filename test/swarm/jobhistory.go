@@ -1,0 +1,68 @@
+package main
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"parley/broker"
+	"parley/test/swarm/internal/program"
+)
+
+const historyKey = "jobs.history.database"
+
+// archivedJob is a row of the job history.
+type archivedJob struct{ ID, Random, Status string }
+
+func archivedAs(j *broker.Job) archivedJob {
+	_, random, _ := strings.Cut(j.UID, "-") // a job that was restored after a loss has another number
+	return archivedJob{j.ID, random, string(j.Status)}
+}
+
+// checkJobHistory checks that each finished job is in the history once, with its final state: those that Redis still has, and
+// those that it has evicted.
+func (w *world) checkJobHistory() (problems []string, err error) {
+	if !w.has[historyKey] {
+		return nil, nil
+	}
+	found, err := w.collect()
+	if err != nil {
+		return nil, err
+	}
+	for _, q := range w.all(anyJobQueue) {
+		if q.settings[historyKey] == nil {
+			continue
+		}
+		var rows []archivedJob
+		const query = `SELECT coalesce(json_agg(json_build_object('ID', id, 'Random', substr(uid, strpos(uid, '-') + 1), 'Status', status)), '[]')
+			FROM parley.job_history WHERE queue = $1`
+		if err := w.sql.QueryRow(w.ctx, query, q.name).Scan(&rows); err != nil {
+			return nil, err
+		}
+		for i := range found.jobs[q.name] {
+			want := archivedAs(&found.jobs[q.name][i])
+			copies := slices.DeleteFunc(slices.Clone(rows), func(row archivedJob) bool { return row.ID != want.ID || row.Random != want.Random })
+			if len(copies) != 1 || copies[0] != want {
+				problems = append(problems, fmt.Sprintf("rule 2: the history of %q has %v for the job %v", q.name, copies, want))
+			}
+		}
+		problems = append(problems, w.checkEvictedJobs(q, rows, found)...)
+	}
+	return problems, nil
+}
+
+// checkEvictedJobs finds the jobs that ran by their attempts, because Redis may have evicted them.
+func (w *world) checkEvictedJobs(q *entity, rows []archivedJob, found *evidence) (problems []string) {
+	mayLoseJobs := w.isShortOfMemory() || w.has["recreate"] || slices.ContainsFunc(losses, func(loss string) bool { return w.has[loss] })
+	if mayLoseJobs {
+		return nil
+	}
+	for _, c := range w.clients {
+		hasRun := func(m program.Mark) bool { return m.Job == c.name }
+		isArchived := func(row archivedJob) bool { return row.ID == c.name }
+		if c.queue == q && slices.ContainsFunc(found.attempts, hasRun) && !slices.ContainsFunc(rows, isArchived) {
+			problems = append(problems, fmt.Sprintf("rule 2: the job %q of %q has run, but is not in the history", c.name, q.name))
+		}
+	}
+	return problems
+}

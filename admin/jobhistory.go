@@ -57,6 +57,35 @@ func (a *Admin) archivedJob(ctx context.Context, ref api.JobRef, after string, m
 	return a.broker.JobHistory().FindArchived(ctx, store, ref.Queue, ref.ID, ref.UID, after)
 }
 
+// copyWithInput returns the history's copy of a finished job whose large input Redis has dropped, or nil if it cannot be had.
+func (a *Admin) copyWithInput(ctx context.Context, queue string, job *broker.Job) *redisbroker.ArchivedJob {
+	if hasInput(job) || !job.Status.Done() || job.DeadLettered || len(a.histories) == 0 {
+		return nil
+	}
+	if q, err := a.broker.QueueSettings(ctx, queue); err != nil || q.Jobs.DropInput {
+		return nil
+	}
+	archived, err := a.archivedJob(ctx, api.JobRef{Queue: queue, ID: job.ID, UID: job.UID}, "", broker.ErrUnknownJob)
+	if err != nil || !hasInput(&archived.Job) {
+		return nil
+	}
+	archived.Job.RerunAs = job.RerunAs
+	return archived
+}
+
+func hasInput(job *broker.Job) bool { return job.Input != nil && job.Input.Body != nil }
+
+func (a *Admin) withArchivedInput(ctx context.Context, job api.Job) api.Job {
+	archived := a.copyWithInput(ctx, job.Queue, job.Stored)
+	if archived == nil {
+		return job
+	}
+	job.Stored.Input = archived.Job.Input
+	whole := api.NewJob(job.Queue, job.Stored)
+	whole.InputKept, whole.Steps = new(true), job.Steps
+	return whole
+}
+
 // findJob is the client's Job or JobWithSteps, for both stores.
 func (a *Admin) findJob(ctx context.Context, ref api.JobRef, withSteps bool) (api.Job, error) {
 	read := a.client.Job
@@ -65,7 +94,7 @@ func (a *Admin) findJob(ctx context.Context, ref api.JobRef, withSteps bool) (ap
 	}
 	job, err := read(ctx, ref)
 	if err == nil {
-		return job, nil
+		return a.withArchivedInput(ctx, job), nil
 	}
 	return a.jobFromHistory(ctx, ref, withSteps, err)
 }
@@ -78,7 +107,7 @@ func (a *Admin) jobFromHistory(ctx context.Context, ref api.JobRef, withSteps bo
 	}
 	stored := &archived.Job
 	job := api.NewJob(ref.Queue, stored)
-	job.InputKept = new(stored.Input != nil && stored.Input.Body != nil)
+	job.InputKept = new(hasInput(stored))
 	if !withSteps || !journal.Exists(stored) {
 		return job, nil
 	}

@@ -71,9 +71,11 @@ func (a *Admin) jobFor(ctx context.Context, need api.Permission, ref api.JobRef)
 	if err != nil {
 		return api.Job{}, err
 	}
-	job, err := a.client.Job(ctx, ref)
-	if need == api.PermissionRead && err != nil { // a cancel or signal must not depend on the history's database
-		job, err = a.jobFromHistory(ctx, ref, false, err)
+	var job api.Job
+	if need == api.PermissionRead {
+		job, err = a.findJob(ctx, ref, false)
+	} else { // a cancel or signal must not depend on the history's database
+		job, err = a.client.Job(ctx, ref)
 	}
 	if owner != "" && (errors.Is(err, broker.ErrUnknownJob) || err == nil && job.Stored.Owner != owner) {
 		return api.Job{}, errNoOwnJob(ctx, ref)

@@ -21,7 +21,7 @@ type rerunSource struct {
 	lastRerun *broker.Job      // nil if there was none, or it is gone
 	later     *broker.Job      // the latest job with its id, or nil if that is the job itself
 
-	archived *redisbroker.ArchivedJob // nil if the job is in Redis
+	archived *redisbroker.ArchivedJob // nil if Redis has the job and its input
 }
 
 // loadRerunSource is the only function that reads for a rerun. Only a rerun from a step needs the journal to be intact.
@@ -32,6 +32,8 @@ func (a *Admin) loadRerunSource(ctx context.Context, ref api.JobRef, needsHistor
 			return s, err
 		}
 		s.job, journals = s.archived.Job, s.archived
+	} else if s.archived = a.copyWithInput(ctx, ref.Queue, &s.job); s.archived != nil {
+		s.job.Input = s.archived.Job.Input
 	}
 	if journal.Exists(&s.job) && s.job.Status.Done() && !s.job.DeadLettered {
 		s.history, err = journal.Read(ctx, journals, ref.Queue, s.job.ID, s.job.UID)

@@ -309,6 +309,14 @@ func TestJobHistory(t *testing.T) {
 		d.equal("the first page", d.copyPage(func() {}), 9)
 		d.equal("the second", d.copyPage(func() {}), jobs-9)
 		d.equal("inputs", pgtest.Exec(d, d.pg.OwnerURL, "SELECT count(*) FROM parley.job_history WHERE length(detail) > 250000"), jobs)
+
+		d.start(orderOf("next", "ada", "")) // its end drops the inputs that are copied
+		d.complete()
+		first := api.JobRef{Queue: "in", ID: "0"}
+		d.equal("in Redis", d.input(first), "not kept")
+		d.equal("shown", len(must(d.admin.Job(d.ctx, first)).Stored.Input.Body), 250_000)
+		must(d.admin.RerunJob(d.ctx, first, api.RerunOptions{}))
+		d.equal("rerun", len(d.receive().Stored.Body), 250_000)
 	})
 
 	run("a failover repeats the copy and the forget", withHistory, func(d historyDesk) {

@@ -52,7 +52,9 @@ BEGIN
     ON CONFLICT (key) DO UPDATE SET read_at = excluded.read_at, uid = excluded.uid, number = excluded.number, status = excluded.status,
         created_at = excluded.created_at, finished_at = excluded.finished_at, rerun_as = coalesce(nullif(excluded.rerun_as, ''), h.rerun_as),
         search = excluded.search, summary = excluded.summary, detail = excluded.detail
-    WHERE h.read_at <= excluded.read_at;
+    -- A repeated copy of the same end is smaller if Redis has dropped the job's large input since.
+    WHERE h.read_at <= excluded.read_at
+        AND NOT (h.uid = excluded.uid AND h.finished_at = excluded.finished_at AND length(h.detail) > length(excluded.detail));
 
     UPDATE parley.job_history h SET rerun_as = rerun.uid
     FROM (SELECT DISTINCT ON (original) original, uid FROM unnest(originals, uids, created) AS r (original, uid, at)

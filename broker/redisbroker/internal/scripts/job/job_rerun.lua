@@ -20,7 +20,7 @@ local last_rerun, owner, header, body
 if old then
   last_rerun, owner = unpack(read_fields(old, FIELD.rerun, FIELD.owner))
 else
-  last_rerun, owner, header = latest and latest.uid, ARGV[12] ~= '' and ARGV[12], ARGV[11]
+  last_rerun, owner = latest and latest.uid, ARGV[12] ~= '' and ARGV[12]
 end
 if last_rerun and sub(last_rerun, -8) == sub(message_uid, 1, 8) then
   if old then write_job(old, FIELD.rerun, last_rerun) else write_job(latest, FIELD.uid, last_rerun) end -- so that a WAIT has a write to wait for
@@ -30,6 +30,7 @@ if unfinished(old) then return {'UNFINISHED'} end
 local may_have_undone_steps = step and latest and latest ~= old
 if unfinished(latest) or may_have_undone_steps then return {'LATER', latest.uid} end
 if old then header, body = kept_input(c, old) end
+header = header or ARGV[11]
 body = corrected_body or body
 if not (header and body) then return {'NO_INPUT'} end
 if not can_send(c) then return {'OFF', c.status} end

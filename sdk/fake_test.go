@@ -272,3 +272,19 @@ func TestLongValues(t *testing.T) {
 		return nil
 	})
 }
+
+func TestAnUncaughtReplyOnAnEndedDialogIsADeadLetter(t *testing.T) {
+	m := FakeMessage{Conversation: "c"}
+	f := Fake{Messages: []FakeMessage{m}, Refuse: func(Effect) error { return abi.ErrConversationState }}
+	reply := func(u *Unit) error { return fmt.Errorf("reply: %w", u.Message(0).Reply(Outgoing{})) }
+	if out := f.Run(reply); out.Result != abi.DeadLetter || out.Reason != "ConversationEnded" {
+		t.Errorf("uncaught: %+v", out)
+	}
+	if out := f.Run(func(u *Unit) error { return RetryAfter(reply(u), time.Second) }); out.Result != abi.Rollback {
+		t.Errorf("with RetryAfter: %+v", out)
+	}
+	f.Messages = append(f.Messages, m)
+	if out := f.Run(reply); out.Result != abi.Rollback {
+		t.Errorf("in a batch: %+v", out)
+	}
+}

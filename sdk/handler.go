@@ -73,9 +73,19 @@ func run(u *Unit, h Handler) int32 {
 	if errors.As(err, &postponed) {
 		postponed.ask(u.host)
 	}
+	if retry == nil && postponed == nil && failedOnEndedDialog(u, err) {
+		u.host.deadLetter("ConversationEnded", err.Error())
+		return abi.DeadLetter
+	}
 	u.host.fail(abi.CausePrefix + cause.Encode(err))
 	u.host.fail(err.Error())
 	return abi.Rollback
+}
+
+// failedOnEndedDialog reports an error that no retry can fix, and whose rollbacks would turn the queue off. A batch is rolled back, so that
+// its messages come again one at a time.
+func failedOnEndedDialog(u *Unit, err error) bool {
+	return errors.Is(err, abi.ErrConversationState) && u.host.messageCount() == 1
 }
 
 func invoke(u *Unit, h Handler) error {

@@ -135,7 +135,8 @@ func (m Message) Conversation() Conversation {
 	return Conversation{m.unit, m.field(abi.FieldConversation)}
 }
 
-// Reply sends out on the conversation of m. Only Type, the properties and Body of out are used.
+// Reply sends out on the conversation of m. Only Type, the properties and Body of out are used. If the conversation has ended, it
+// returns abi.ErrConversationState; a handler that returns that error dead-letters m as ConversationEnded.
 func (m Message) Reply(out Outgoing) error { return m.Conversation().Send(out) }
 
 // DeadLetter stages moving m to the dead-letter queue. The commit does that atomically with consuming the unit's other messages

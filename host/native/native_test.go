@@ -310,3 +310,35 @@ func TestFivePanicsTurnAServiceQueueOff(t *testing.T) {
 		return q.Status == broker.QueueOff
 	})
 }
+
+func TestAReplyToAClientThatHasLeftIsADeadLetter(t *testing.T) {
+	ended := make(chan struct{})
+	b := serve(t, map[string]native.HandlerFunc{"back": func(_ context.Context, m *native.Message) error {
+		<-ended
+		if string(m.Body) != "request" {
+			return nil
+		}
+		return m.Reply(native.Outgoing{})
+	}})
+	e, err := b.Begin(t.Context(), broker.Dialog{From: "front", To: "back"})
+	for _, body := range []string{"hold", "request"} {
+		if err == nil {
+			_, err = b.SendOn(t.Context(), e.Handle, broker.Outgoing{Body: []byte(body)})
+		}
+	}
+	if err == nil {
+		err = b.End(t.Context(), e.Handle, broker.Ending{}, 0)
+	}
+	close(ended)
+	if err != nil {
+		t.Fatal(err)
+	}
+	var q broker.QueueInfo
+	redistest.Eventually(t, "a dead letter, or the queue to go off", func() bool {
+		q, _ = b.Queue(t.Context(), "back")
+		return q.Counts.DeadLetter == 1 || q.Status == broker.QueueOff
+	})
+	if q.Status != broker.QueueActive {
+		t.Errorf("the queue is %s", q.Status)
+	}
+}

@@ -37,7 +37,17 @@ func classify(err error) *handlerError {
 	if p, ok := errors.AsType[*postponement](err); ok {
 		e.postponed, e.pause = true, p.pause
 	}
+	if e.dead == nil && !e.postponed && e.pause < 0 && isDialogOver(err) {
+		e.dead = &deadLetter{broker.ErrConversationEnded.Reason, e.text}
+	}
 	return e
+}
+
+// isDialogOver reports an error that no retry can fix, and whose rollbacks would turn the queue off. These are the errors that a plugin sees as
+// ERR_CONVERSATION_STATE.
+func isDialogOver(err error) bool {
+	return errors.Is(err, broker.ErrConversationEnded) || errors.Is(err, broker.ErrConversationState) ||
+		errors.Is(err, broker.ErrTimerState) || errors.Is(err, broker.ErrMoveState)
 }
 
 // fail settles an attempt that does not commit. res starts as a release. err is nil if only staging failed.

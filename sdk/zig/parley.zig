@@ -35,6 +35,10 @@ pub fn run(comptime handler: anytype) i32 {
         error.Failed => return rollback,
         error.OutOfMemory => @panic("out of memory"), // the host knows whether the limit was reached
         else => {
+            if (err == error.ConversationState and messageCount() == 1) {
+                deadLetter("ConversationEnded", @errorName(err)); // no retry can fix it, and rollbacks would turn the queue off
+                return dead_letter;
+            }
             if (err != (refused orelse error.Failed)) fail(@errorName(err)); // of a refused call the host says more than its number
             return rollback;
         },

@@ -34,6 +34,9 @@ func (shop) CheckEffect(_ context.Context, _ *broker.Unit, e *broker.Effect) err
 	if e.Queue == "nowhere" {
 		return broker.ErrUnknownEntity.With("there is no queue nowhere")
 	}
+	if e.Kind == broker.EffectSend && string(e.Message.Body) == "too late" {
+		return broker.ErrConversationEnded
+	}
 	return nil
 }
 
@@ -147,6 +150,16 @@ func TestFailures(t *testing.T) {
 			if r := run(t, p, said("t", []byte("x"))); r.Settlement.Verdict != broker.VerdictCommit {
 				t.Errorf("after %s: %+v", c.verb, r.Settlement)
 			}
+		}
+	})
+}
+
+func TestAnUncaughtReplyOnAnEndedDialogIsADeadLetter(t *testing.T) {
+	each(t, func(t *testing.T, l *language, wasm []byte) {
+		sdkSeesErrors := !l.command && l.name != "c" && l.name != "assemblyscript"
+		s := run(t, load(t, wasm, guest.Options{}), said("t", []byte("too late"))).Settlement
+		if isDead := s.Verdict == broker.VerdictDeadLetter && s.Reason == "ConversationEnded"; isDead != sdkSeesErrors {
+			t.Errorf("got verdict %d, %q, %q", s.Verdict, s.Reason, s.FailText)
 		}
 	})
 }

@@ -82,6 +82,10 @@ pub fn run(handler: fn() -> Outcome) -> i32 {
         dead_letter(&dead.reason, &dead.description);
         return DEAD_LETTER;
     }
+    if error.downcast_ref() == Some(&ERR_CONVERSATION_STATE) && message_count() == 1 {
+        dead_letter("ConversationEnded", &error.to_string()); // no retry can fix it, and rollbacks would turn the queue off
+        return DEAD_LETTER;
+    }
     if let Some(RetryAfter(pause, _)) = error.downcast_ref() {
         let _ = retry_after(*pause); // below 0 it is the queue's own pause
     }

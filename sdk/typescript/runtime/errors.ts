@@ -3,6 +3,7 @@ import { milliseconds } from "./arguments";
 
 export const ERR_INDEX = -2;
 export const ERR_NOT_FOUND = -4;
+export const ERR_CONVERSATION_STATE = -9;
 export const ERR_TOO_LARGE = -14;
 export const ERR_NO_UNIT = -17;
 export const ERR_FORMAT = -18;

@@ -1,6 +1,6 @@
 // Reports to the host why an attempt failed.
 import { inspect } from "./console";
-import { DeadLetter, Postpone, RetryAfter } from "./errors";
+import { DeadLetter, ERR_CONVERSATION_STATE, HostError, Postpone, RetryAfter } from "./errors";
 import { host, LEVEL_ERROR } from "./host";
 import { NotJson } from "./json";
 import { messageOf } from "./lossy";
@@ -51,6 +51,11 @@ export function crash(prefix: string, thrown: unknown): never {
   return host.trap();
 }
 
+/** No retry can fix it, and rollbacks would turn the queue off. A batch is rolled back, so that its messages come again one at a time. */
+function failedOnEndedDialog(error: Error): boolean {
+  return error instanceof HostError && error.errno === ERR_CONVERSATION_STATE && host.message_count() === 1;
+}
+
 /** Returns the result of parley_handle for what a handler threw. */
 export function outcomeOf(thrown: unknown, prefix = ""): number {
   if (thrown instanceof RangeError && thrown.message === "Maximum call stack size exceeded") crash("stack overflow: ", thrown);
@@ -61,6 +66,10 @@ export function outcomeOf(thrown: unknown, prefix = ""): number {
     }
     if (error === thrown && error instanceof NotJson && !rejectInStep(error)) {
       host.dead_letter("InvalidValue", summaryOf(error));
+      return DEAD_LETTER;
+    }
+    if (failedOnEndedDialog(error)) {
+      host.dead_letter("ConversationEnded", summaryOf(thrown));
       return DEAD_LETTER;
     }
     if (error instanceof Postpone) {

@@ -249,8 +249,13 @@ func filterErrors(e *env) {
 	if !strings.Contains(d.Dead.Description, "bad") || !strings.Contains(d.Dead.Description, "size") {
 		e.t.Errorf("the description names neither rule nor property: %s", d.Dead.Description)
 	}
-	if _, err := e.h.Broker.Resubmit(e.ctx, path("s"), d.SequenceNumber); err != nil {
-		e.t.Fatal(err)
+	for _, sql := range []string{"size > 8", "size = '8'", "size = '9'"} {
+		e.apply(broker.Definitions{Queues: []broker.QueueSettings{sub("s", broker.Rule{Name: "bad", SQL: sql}, broker.Rule{Name: "good"})}})
+		if _, err := e.h.Broker.Resubmit(e.ctx, path("s"), d.SequenceNumber); sql == "size = '9'" {
+			e.must(err)
+		} else {
+			e.wantErr("resubmit under the rule "+sql, err, broker.ErrNoSubscription)
+		}
 	}
 	e.equal("resubmitted to its own subscription only (BT-4)", fmt.Sprint(e.drainAll(path("s")), e.drainAll(path("other"))), "[m] []")
 	e.audit()

@@ -73,10 +73,10 @@ func (d *DeadLetters) ResubmitMany(ctx context.Context, job *broker.ResubmitJob,
 		if m.Dead != nil && m.Dead.Reason == broker.ReasonEdited { // an edited message has replaced it
 			return true
 		}
-		if len(next.letters) > 0 && (len(next.letters) == most || next.bytes+m.Omitted > partBytes) && !move(false) {
+		if len(next.letters) > 0 && (len(next.letters) == most || next.bytes+resubmitBytes(queue, m) > partBytes) && !move(false) {
 			return false
 		}
-		next.letters, next.bytes = append(next.letters, m), next.bytes+m.Omitted
+		next.letters, next.bytes = append(next.letters, m), next.bytes+resubmitBytes(queue, m)
 		return true
 	})
 	if stopped != nil || err != nil {
@@ -115,7 +115,7 @@ func (d *DeadLetters) move(ctx context.Context, queue string, job *broker.Resubm
 	if last {
 		flags = "e"
 	}
-	stay, err := d.stay(ctx, job.Path, p.letters)
+	letters, stay, err := d.prepare(ctx, job.Path, p.letters)
 	if err != nil {
 		return err
 	}
@@ -127,12 +127,11 @@ func (d *DeadLetters) move(ctx context.Context, queue string, job *broker.Resubm
 	args := []any{
 		d.conn.Now(), flags, job.Name, d.conn.CallNumber(), from, to, job.Letters, job.Last, record.Escape(job.Choice), record.Escape(job.Client),
 	}
-	for i, m := range p.letters {
-		number := m.SequenceNumber
+	for i, letter := range letters {
 		if stay[i] != nil {
-			number = -number
+			letter = "-" + letter
 		}
-		args = append(args, number)
+		args = append(args, letter)
 	}
 	v, err := d.conn.RepeatStrings(ctx, "bulk", d.conn.Keys().Prefix(queue)+"meta", args...)
 	if err != nil {

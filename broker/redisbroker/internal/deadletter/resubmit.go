@@ -79,7 +79,7 @@ func (d *DeadLetters) resubmit(ctx context.Context, queue string, seq int64, tel
 	if err != nil {
 		return broker.Receipt{}, err
 	}
-	stay, err := d.stay(ctx, where, []*broker.Message{m})
+	letter, stay, err := d.prepare(ctx, where, []*broker.Message{m})
 	if err == nil {
 		err = stay[0]
 	}
@@ -89,7 +89,7 @@ func (d *DeadLetters) resubmit(ctx context.Context, queue string, seq int64, tel
 	if err := d.catchUp(ctx, queue, seq); err != nil {
 		return broker.Receipt{}, err
 	}
-	a, err := d.conn.RepeatStrings(ctx, "resubmit", d.conn.Keys().Prefix(queue)+"meta", d.conn.Now(), seq, tell, record.Escape(d.conn.Actor(ctx)))
+	a, err := d.conn.RepeatStrings(ctx, "resubmit", d.conn.Keys().Prefix(queue)+"meta", d.conn.Now(), letter[0], tell, record.Escape(d.conn.Actor(ctx)))
 	if err != nil {
 		return broker.Receipt{}, err
 	}

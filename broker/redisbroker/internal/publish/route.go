@@ -66,13 +66,7 @@ func (t *topic) share(m *Message) *sharing {
 		return m.shared
 	}
 	s := &sharing{version: t.version, forms: []form{t.form(m, &m.Outgoing, "")}}
-	seen := filter.Sent(&m.Outgoing, m.at)
-	if m.omitted > 0 {
-		seen.SetSystem(filter.Size, filter.Int(int64(m.size())))
-	}
-	if t.azure {
-		seen.UseAzureDialect(m.number)
-	}
+	seen := t.seenByRules(m)
 	for i := range t.subs {
 		copies, refused := filter.Route(t.subs[i].rules, seen)
 		for _, c := range copies {
@@ -95,7 +89,7 @@ func (t *topic) share(m *Message) *sharing {
 		}
 		for _, r := range refused {
 			f := t.form(m, &m.Outgoing, r.Rule)
-			f.reason, f.text = record.EscapeReason(r.Failure.Reason), record.EscapeReason("rule "+r.Rule+": "+r.Failure.Description)
+			f.reason, f.text = record.EscapeReason(r.Failure.Reason), record.EscapeReason(ruleFailure(r.Rule, r.Failure.Description))
 			s.add(f, i)
 		}
 	}
@@ -111,6 +105,17 @@ func (t *topic) share(m *Message) *sharing {
 	}
 	m.shared = s
 	return s
+}
+
+func (t *topic) seenByRules(m *Message) *filter.Message {
+	seen := filter.Sent(&m.Outgoing, m.at)
+	if m.omitted > 0 {
+		seen.SetSystem(filter.Size, filter.Int(int64(m.size())))
+	}
+	if t.azure {
+		seen.UseAzureDialect(m.number)
+	}
+	return seen
 }
 
 // Wants reports whether any subscription of a topic would get m, even as a dead letter, if it were sent now. The body may be missing.
@@ -182,6 +187,20 @@ func (t *topic) form(m *Message, out *broker.Outgoing, rule string) form {
 
 // changed returns the copy that a rule's action made. If that copy is invalid, the original message becomes a dead letter of the subscription.
 func (t *topic) changed(m *Message, seen *filter.Message, rule string) form {
+	out, err := t.applied(m, seen)
+	if err == nil {
+		return t.form(m, &out, rule)
+	}
+	f := t.form(m, &m.Outgoing, rule)
+	f.reason, f.text = filter.RuleActionException, record.EscapeReason(ruleFailure(rule, err.Error()))
+	if errors.Is(err, broker.ErrHeaderSize) || errors.Is(err, broker.ErrMessageSize) {
+		f.reason = headerSizeExceeded
+	}
+	return f
+}
+
+// applied returns m with the changes that an action made to seen.
+func (t *topic) applied(m *Message, seen *filter.Message) (broker.Outgoing, error) {
 	out, err := seen.Changed(&m.Outgoing)
 	if err == nil {
 		err = t.check(m, out)
@@ -189,15 +208,7 @@ func (t *topic) changed(m *Message, seen *filter.Message, rule string) form {
 	if err == nil && out.MessageID == "" { // an action has removed it
 		out.MessageID = m.MessageID
 	}
-	if err == nil {
-		return t.form(m, &out, rule)
-	}
-	f := t.form(m, &m.Outgoing, rule)
-	f.reason, f.text = filter.RuleActionException, record.EscapeReason(err.Error())
-	if errors.Is(err, broker.ErrHeaderSize) || errors.Is(err, broker.ErrMessageSize) {
-		f.reason = headerSizeExceeded
-	}
-	return f
+	return out, err
 }
 
 // check validates a changed copy of m as a send would. It ignores system properties that m already had, such as those from forwarding.

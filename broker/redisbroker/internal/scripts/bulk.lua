@@ -5,7 +5,8 @@
 -- ARGV 1: now in ms, '' for the server's  2: flags (e the last part of the job, t transfer dead letters, d direct writes)  3: name of the job  4: number of
 --   this call, never the same twice  5: number that the job has reached, '' when it begins  6: number that it reaches by this part  7: how many dead
 --   letters it is about  8: the greatest number that one of them has in the dead-letter queue itself  9: what chose them, for who goes on  10: who asked
---   11: the numbers that they had in their queue, ascending, each with a minus in front when the caller knows that it cannot go.
+--   11: the numbers that they had in their queue, ascending, each with a minus in front when the caller knows that it cannot go, or
+--   followed by a header as for resubmit.
 -- RETURNS OK and for each number the new one, or what resubmit or resend answers for it, joined by colons, or NO behind a minus; the same again when the
 --   call is repeated within a minute; ELSEWHERE when the job is not where the call says; OFF and the status, and nothing has happened; NOENT.
 local now = clock(ARGV[1])
@@ -30,18 +31,18 @@ if not job then
   for i = 1, #all, 2 do -- nobody goes on with these any more
     if tonumber(fields(all[i + 1])[7]) < now - 604800000 then call('HDEL', jobs, all[i]) end
   end
-  event(c, now, 'resubmitted', 'messages', ARGV[7], 'sequence_number', ARGV[11] or ARGV[6], 'client', ARGV[10])
+  event(c, now, 'resubmitted', 'messages', ARGV[7], 'sequence_number', string.match(ARGV[11] or ARGV[6], '^[^|]*'), 'client', ARGV[10])
 end
 local out, moved, leaving = {'OK'}, 0, {new = {}, reasons = {}}
 
 -- back_again brings the dead letter with that number back.
-local function back_again(number)
+local function back_again(number, action)
   if byte(number, 1) == 45 then return {'NO'} end
   if transfer then return send_again(c, now, direct, number) end
-  return bring_back(c, now, number, nil, leaving)
+  return bring_back(c, now, number, nil, leaving, action)
 end
 for i = 11, #ARGV do
-  local a = back_again(ARGV[i])
+  local a = back_again(string.match(ARGV[i], '^([^|]*)|?(.*)$'))
   if a[1] == 'OK' then moved = moved + 1 end
   out[#out + 1] = a[1] == 'OK' and a[2] or string.gsub(table.concat(a, ':'), '|', '%%7C')
 end

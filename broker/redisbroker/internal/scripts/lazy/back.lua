@@ -9,13 +9,29 @@ local function turned_away(c, now, rest, body)
   if reason then return {reason == 'ForwardDestinationQuotaExceeded' and 'FULL' or 'REFUSED', text} end
 end
 
+-- apply_action gives the dead letter with the fields f the header that a rule's action made: owner|ttl|id|type|properties. The system's
+-- properties stay, and the mark of a compressed body stays first.
+local function apply_action(f, header)
+  local new = fields(header)
+  local properties = {new[5] ~= '' and new[5] or nil}
+  for property in string.gmatch(f[9], '[^&]+') do
+    if find(property, '^parley%.size,') then
+      table.insert(properties, 1, property)
+    elseif find(property, '^parley%.') then
+      properties[#properties + 1] = property
+    end
+  end
+  f[4], f[7], f[8], f[9] = '+' .. new[2], new[3] .. string.match(f[7], '^[^,]*(.*)$'), new[4], table.concat(properties, '&')
+  f[10] = new[1]
+end
+
 -- bring_back puts the dead letter that had that number in c back to the tail of c, or, when it holds up its group (park), in its old place, once: new
 -- sequence number, counts from 0, reason and description gone, message id, session, properties and trace context kept, behind the message id the original number
 -- and, from the second time on, how often it came back. It returns what the script resubmit answers. Of an edit, change is the new message: rest, which
 -- is the rest of its header, body, and owner, for one that had none; it is stored whatever the status of c, and the dead letter stays, with the reason MessageEdited and the number of
 -- the new one. Such a dead letter goes back no more. Who brings many back in one call has them in leaving, which leave_together takes out in the end: that
--- is half the work.
-function bring_back(c, now, number, change, leaving)
+-- is half the work. action is a header for apply_action, or nil or '' for none.
+function bring_back(c, now, number, change, leaving, action)
   local d = open(c.P .. 'd:')
   local r = call('ZRANGEBYSCORE', d.P .. 'ix', number, number, 'LIMIT', '0', '1')
   if not r[1] then
@@ -32,6 +48,7 @@ function bring_back(c, now, number, change, leaving)
   local f = fields(h)
   if f[6] == 'M' or f[13] == 'MalformedEnvelope' and f[5] == '' then return {'MALFORMED'} end
   if f[13] == 'MessageEdited' then return {'DONE', call('ZRANGEBYSCORE', c.P .. 'rs', number, number, 'LIMIT', '0', '1')[1] or '0'} end
+  if action and action ~= '' then apply_action(f, action) end
   local owner, cseq, old = f[10], f[11], b
   if change then
     local r = fields(change.rest)

@@ -1,0 +1,46 @@
+package deadletter
+
+import (
+	"context"
+	"slices"
+	"strconv"
+
+	"parley/broker"
+	"parley/broker/redisbroker/internal/publish"
+)
+
+// prepare returns the argument that resubmits each dead letter, and for those that must stay, why. The argument is the letter's number, followed
+// by a new header if a subscription's rule failed on it and now has an action for it.
+func (d *DeadLetters) prepare(ctx context.Context, path string, letters []*broker.Message) (args []string, stay []error, err error) {
+	if stay, err = d.stay(ctx, path, letters); err != nil {
+		return nil, nil, err
+	}
+	_, queue := d.conn.Keys().DeadPrefix(path)
+	needsRule := func(m *broker.Message) bool { return !isTransfer(path) && publish.FailedInRule(queue, m) }
+	if slices.ContainsFunc(letters, needsRule) { // another process has probably just fixed the rule
+		if err := d.dir.Load(ctx); err != nil {
+			return nil, nil, err
+		}
+	}
+	args = make([]string, len(letters))
+	for i, m := range letters {
+		var header string
+		if stay[i] == nil && needsRule(m) {
+			if header, stay[i] = d.topics.Reroute(ctx, queue, m); broker.Unanswered(stay[i]) {
+				return nil, nil, stay[i]
+			}
+		}
+		if args[i] = strconv.FormatInt(m.SequenceNumber, 10); header != "" {
+			args[i] += "|" + header
+		}
+	}
+	return args, stay, nil
+}
+
+// resubmitBytes is the most that resubmitting m, whose body is left out, adds to a script call's work.
+func resubmitBytes(queue string, m *broker.Message) int {
+	if publish.FailedInRule(queue, m) {
+		return m.Omitted + broker.MaxHeaderSize
+	}
+	return m.Omitted
+}

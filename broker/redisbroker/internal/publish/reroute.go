@@ -1,0 +1,73 @@
+package publish
+
+import (
+	"context"
+	"maps"
+	"slices"
+	"strings"
+
+	"parley/broker"
+	"parley/broker/filter"
+	"parley/broker/redisbroker/internal/record"
+)
+
+// FailedInRule reports whether m became a dead letter of queue because one of that subscription's rules failed on it.
+func FailedInRule(queue string, m *broker.Message) bool {
+	if _, _, isSubscription := broker.SplitSubscription(queue); !isSubscription || m.Dead == nil || m.Dead.Source != queue {
+		return false
+	}
+	return m.Dead.Reason == filter.FilterException || m.Dead.Reason == filter.RuleActionException || m.Dead.Reason == headerSizeExceeded
+}
+
+// Reroute evaluates the current version of the rule that failed on the dead letter m, whose body may be missing. If that rule is gone, the first
+// copy that the subscription's rules make counts. It returns the header that an action gives the message, as owner|ttl|id|type|properties without
+// the system's properties, or "" if the message stays as it is. It returns an error if the rule still fails, or does not match.
+func (p *Publisher) Reroute(ctx context.Context, queue string, m *broker.Message) (header string, err error) {
+	topicName, name, _ := broker.SplitSubscription(queue)
+	t, err := p.topic(ctx, topicName)
+	if err != nil {
+		return "", err
+	}
+	i := slices.IndexFunc(t.subs, func(s subscription) bool { return s.name == name })
+	if i < 0 {
+		return "", broker.ErrUnknownEntity.With("there is no subscription %q any more", queue)
+	}
+	one := Message{Outgoing: outgoing(m), at: m.EnqueuedAt, number: m.SequenceNumber, ref: "dead letter"}
+	if one.TTL = m.Dead.TTL; m.Body == nil {
+		one.omitted = m.Omitted
+	}
+	stays := func(why string) error {
+		return broker.ErrNoSubscription.With("dead letter %d of %s stays where it is, since %s", m.SequenceNumber, broker.FormatDeadLetterPath(queue), why).
+			WithHint(": change the rule, or edit or delete the dead letter")
+	}
+	copies, refused := filter.Route(failedRule(t.subs[i].rules, m.Dead.Description), t.seenByRules(&one))
+	switch {
+	case len(copies) == 0 && len(refused) > 0:
+		return "", stays("rule " + refused[0].Rule + " fails on it: " + refused[0].Failure.Description)
+	case len(copies) == 0:
+		return "", stays("its rule does not match it")
+	case copies[0].Rule == "":
+		return "", nil
+	}
+	out, err := t.applied(&one, copies[0].Message)
+	if err != nil {
+		return "", stays("the action of rule " + copies[0].Rule + " fails on it: " + err.Error())
+	}
+	f := t.form(&one, &out, "")
+	out.Properties = maps.Clone(out.Properties)
+	maps.DeleteFunc(out.Properties, func(name, _ string) bool { return strings.HasPrefix(name, "parley.") })
+	return f.owner + "|" + f.ttl + "|" + record.RestOf(&out, out.MessageID), nil
+}
+
+// failedRule returns the rule that a dead letter's description names, or else all rules. The others have had the message already.
+func failedRule(rules []filter.Rule, description string) []filter.Rule {
+	for i := range rules {
+		if strings.HasPrefix(description, ruleFailure(rules[i].Name, "")) {
+			return rules[i : i+1]
+		}
+	}
+	return rules
+}
+
+// ruleFailure is the description of a dead letter that a rule made.
+func ruleFailure(rule, why string) string { return "rule " + rule + ": " + why }

@@ -19,6 +19,7 @@ func TestAWorkersWorkflowIsOneTraceAcrossHosts(t *testing.T) {
 	x.send("order", "", nil)
 	failure, send := &workflow.TaskFailure{Kind: "error", Message: "declined"}, workflow.TaskEffect{Kind: "send", Queue: "out", Message: []byte("{}")}
 	task, token := workflow.Task{Done: true}, ""
+	var given []string // the traceparents of the steps that the worker ran
 	for i, reply := range []workflow.TaskReply{
 		{Calls: []workflow.TaskCall{{Kind: "sleep", Name: "nap", Number: 1}}},
 		{Calls: []workflow.TaskCall{{Kind: "step", Name: "book"}, {Kind: "step", Name: "charge", Number: 2}}},
@@ -32,6 +33,11 @@ func TestAWorkersWorkflowIsOneTraceAcrossHosts(t *testing.T) {
 			check(err)
 			task, token = tasks[0], tasks[0].LockToken
 		}
+		for _, step := range task.Steps {
+			if reply.Result != nil && reply.Result.Call == step.Call {
+				given = append(given, step.Traceparent)
+			}
+		}
 		reply.Stamp = task.Stamp
 		task = must(hosts[i%2].Reply(t.Context(), "in", token, &reply, func(string) error { return nil }))
 	}
@@ -44,6 +50,10 @@ func TestAWorkersWorkflowIsOneTraceAcrossHosts(t *testing.T) {
 	for _, s := range spans {
 		if s.SpanContext.TraceID() != spans[0].SpanContext.TraceID() {
 			t.Errorf("%s is in another trace", s.Name)
+		}
+		isGiven := func(traceparent string) bool { return strings.Contains(traceparent, s.SpanContext.SpanID().String()) }
+		if strings.HasPrefix(s.Name, "step ") && !slices.ContainsFunc(given, isGiven) {
+			t.Errorf("%s is not among the parents that the worker was given: %q", s.Name, given)
 		}
 		if s.Status.Code == codes.Error {
 			s.Name += "!"

@@ -1,6 +1,8 @@
 package tracing
 
 import (
+	"crypto/sha256"
+	"fmt"
 	"time"
 
 	"go.opentelemetry.io/otel/trace"
@@ -25,6 +27,12 @@ func (t *Telemetry) Advancing(path string, d broker.Delivery, round *workflow.Ro
 	commits := round.Settlement != nil && round.Settlement.Verdict == broker.VerdictCommit
 	if commits {
 		effects = round.Settlement.Effects
+	}
+	if at.context.IsValid() && at.live == nil { // a TracerProvider chooses its own span ids
+		for i := range round.Task.Steps {
+			step := &round.Task.Steps[i]
+			step.Traceparent = traceparent(at.context.WithSpanID(stepSpanID(at.context, step.Call, step.Attempt)))
+		}
 	}
 	part := *at
 	part.ended, part.sends = time.Now(), nil
@@ -58,6 +66,12 @@ func (t *Telemetry) Advancing(path string, d broker.Delivery, round *workflow.Ro
 	}
 }
 
+// stepSpanID is derived, because one host gives it to the worker and another may report the span.
+func stepSpanID(delivery trace.SpanContext, call, attempt int) trace.SpanID {
+	sum := sha256.Sum256(fmt.Appendf(nil, "%s step %d %d", delivery.SpanID(), call, attempt))
+	return trace.SpanID(sum[:8])
+}
+
 func statusOfStep(step *workflow.StepAttempt) string {
 	switch {
 	case step.Postponed:
@@ -82,7 +96,7 @@ func (ts *taskSpans) emit() {
 	parent := &span{t: at.t, live: at.live, context: at.context}
 	for i := range ts.report.Attempts {
 		step := &ts.report.Attempts[i]
-		s := parent.below(at.commandName(step.Kind, step.Name), trace.SpanKindInternal, randomIDs().span, step.Start, step.End,
+		s := parent.below(at.commandName(step.Kind, step.Name), trace.SpanKindInternal, stepSpanID(at.context, step.Call, step.Number), step.Start, step.End,
 			attr.Destination.String(clean(at.queue)), attr.MessageID.String(clean(at.lead.id)),
 			attr.Step.String(clean(step.Name)), attr.Attempt.Int(step.Number), attr.State.String(statusOfStep(step)))
 		if step.LastTry {

@@ -26,7 +26,7 @@ type Report struct {
 // StepAttempt is one run of a step's body in a worker.
 type StepAttempt struct {
 	Kind, Name    string
-	Number        int
+	Call, Number  int
 	Start, End    time.Time
 	Reason, Error string // "" if it succeeded
 	Postponed     bool

@@ -112,7 +112,7 @@ func (f *TaskFailure) delay() time.Duration {
 func (t *taskRound) reportAttempt(r *TaskResult) *StepAttempt {
 	step := t.journal.Command(r.Call)
 	t.report.Attempts = append(t.report.Attempts, StepAttempt{
-		Kind: journal.KindNames[step.Kind], Name: step.Name, Number: r.Attempt,
+		Kind: journal.KindNames[step.Kind], Name: step.Name, Call: r.Call, Number: r.Attempt,
 		Start: time.UnixMilli(max(r.Time-r.Duration, step.At)), End: time.UnixMilli(max(r.Time, step.At)),
 	})
 	return &t.report.Attempts[len(t.report.Attempts)-1]

@@ -45,9 +45,10 @@ type TaskEvent struct {
 
 // TaskStep is an attempt at a step or an undo step.
 type TaskStep struct {
-	Call    int    `json:"call"`
-	Attempt int    `json:"attempt"`
-	Key     string `json:"key" doc:"The idempotency key"`
+	Call        int    `json:"call"`
+	Attempt     int    `json:"attempt"`
+	Key         string `json:"key" doc:"The idempotency key"`
+	Traceparent string `json:"traceparent,omitempty" doc:"Of this attempt's span, the parent for the body's spans"`
 }
 
 // TaskReply is what a worker has done since its last Task. The host trusts none of it.

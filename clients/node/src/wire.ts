@@ -441,6 +441,8 @@ export interface TaskStep {
   call: number;
   /** The idempotency key */
   key: string;
+  /** Of this attempt's span, the parent for the body's spans */
+  traceparent?: string;
 }
 
 export type ErrorCode =

@@ -254,6 +254,19 @@ describe("fidelity", { concurrency: 4, timeout: 120_000 }, () => {
     assert.deepEqual(await x.job.result(), ["own", 2]);
   });
 
+  test("parallel steps are each in the span that the host names", async (t) => {
+    context.setGlobalContextManager(new AsyncLocalStorageContextManager());
+    propagation.setGlobalPropagator(new W3CTraceContextPropagator());
+    const client = intercepting(async (send) => {
+      const task = (await (await send()).json()) as { steps?: { call: number; traceparent: string }[] };
+      for (const step of task.steps ?? []) step.traceparent = `00-${"a".repeat(32)}-${String(step.call).padStart(16, "0")}-01`;
+      return Response.json(task);
+    });
+    const span = () => Number(trace.getSpanContext(context.active())?.spanId);
+    const x = await start(t, (w: Workflow) => Promise.all([w.step("a", span), w.step("b", span)]), { client });
+    assert.deepEqual(await x.job.result(), [1, 2]);
+  });
+
   test("a step whose reply is forbidden is reported as CapabilityDenied", async (t) => {
     const failures: { kind: string; reason: string }[] = [];
     const client = intercepting(async (send, body) => {

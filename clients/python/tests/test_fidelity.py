@@ -28,6 +28,7 @@ from opentelemetry import baggage, context, trace
 from test_workflows import NO_TLS, api, new_queue, parley, run, run_and_replay, start, throw, until, until_waiting, working
 
 from parley_client import Client, ParleyError, Step, StepFailed, Workflow, errors
+from parley_client._transport import AsyncTransport
 from parley_client._workflow.definitions import Definitions, ReplayReport
 
 if sys.version_info < (3, 11):
@@ -426,6 +427,27 @@ def test_a_function_is_in_the_trace_of_its_job() -> None:
     context.detach(token)
     with working(job, flow):
         assert job.result(60) == [[77, {"tenant": "acme"}]] * 2 + [[77, {"tenant": "acme", "order": "7"}, 5]]
+
+
+def test_parallel_steps_are_each_in_the_span_that_the_host_names(monkeypatch: pytest.MonkeyPatch) -> None:
+    once = AsyncTransport.once
+
+    async def naming_spans(*args: Any, **kwargs: Any) -> Any:
+        answer = await once(*args, **kwargs)
+        for step in answer.get("steps", ()):
+            step["traceparent"] = f"00-{'a' * 32}-{step['call']:016x}-01"
+        return answer
+
+    def span() -> int:
+        return trace.get_current_span().get_span_context().span_id
+
+    async def flow(w: Workflow) -> object:
+        return await asyncio.gather(w.step("a", span), w.step("b", span))
+
+    monkeypatch.setattr(AsyncTransport, "once", naming_spans)
+    job = start()
+    with working(job, flow):
+        assert job.result(60) == [1, 2]
 
 
 def without_wraps(function: Callable[..., object]) -> Callable[..., object]:

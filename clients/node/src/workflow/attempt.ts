@@ -2,6 +2,7 @@ import { ParleyError } from "../errors.js";
 import { asBatchItem, outgoing } from "../outgoing.js";
 import type { OutputWriter } from "../output.js";
 import { after, now } from "../time.js";
+import { inTraceOf, traceHeaders } from "../trace.js";
 import type * as wire from "../wire.js";
 import { adviseOnResult, isAdvising } from "./advice.js";
 import { optionalText } from "./arguments.js";
@@ -47,7 +48,9 @@ export class Attempt {
     if (timeout) this.#stopTimer = after(timeout, () => this.#timeOut(timeout));
     let hasReturned = false;
     try {
-      const result = await run(this.#methods());
+      const { traceparent } = this.step;
+      const runBody = () => run(this.#methods());
+      const result = await (traceparent ? inTraceOf(traceHeaders(), traceparent, runBody) : runBody());
       hasReturned = true;
       const data = encodeValue(result) ?? "";
       if (!isUndo && isAdvising()) adviseOnResult(this.body.name, result);

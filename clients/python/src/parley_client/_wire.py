@@ -378,4 +378,5 @@ TaskStep = TypedDict("TaskStep", {
     "attempt": 'int',
     "call": 'int',
     "key": 'str',
+    "traceparent": NotRequired['str'],
 })

@@ -114,7 +114,10 @@ class Delivery:
                 continue
             step = Step(given, self._lock, self._worker.open_output(self._lock), run.json_default)
             step._output.step = run.bodies[given["call"]].name
-            attempt = StepAttempt(self._worker.executors, self._job, run.bodies[given["call"]], step, lambda: self._worker.is_stopping)
+            job = self._job.copy()
+            if "traceparent" in given:
+                job["traceparent"] = given["traceparent"]
+            attempt = StepAttempt(self._worker.executors, job, run.bodies[given["call"]], step, lambda: self._worker.is_stopping)
             self._running[key] = attempt, asyncio.create_task(self._run_step(key, attempt, result))
 
     async def _run_step(self, key: _Key, attempt: StepAttempt, result: _wire.TaskResult) -> None:

@@ -33,6 +33,7 @@ var eventTexts = map[string]func(eventFields) string{
 	"definition_removed": func(f eventFields) string { return f.text("kind") + " " + f.text("name") + " removed" + f.by() },
 	"schedule_paused":    func(f eventFields) string { return "schedule " + f.text("name") + " paused" + f.by() },
 	"schedule_resumed":   func(f eventFields) string { return "schedule " + f.text("name") + " resumed" + f.by() },
+	"schedule_run":       func(f eventFields) string { return "schedule " + f.text("name") + " run" + f.by() },
 	"token_created": func(f eventFields) string {
 		return "token " + f.text("name") + " created with role " + f.text("role") + f.by()
 	},

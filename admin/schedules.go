@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"fmt"
 	"slices"
 
 	"parley/api"
@@ -125,4 +126,24 @@ func (a *Admin) PauseSchedule(ctx context.Context, name string, paused bool) (ap
 		result.Status = "paused"
 	}
 	return result, a.broker.PauseSchedule(ctx, name, paused)
+}
+
+// RunSchedule sends one run of a schedule now, even if it is paused. Its next run stays. The scope must cover its queue, and everything that
+// this forwards to.
+func (a *Admin) RunSchedule(ctx context.Context, name string) (api.ScheduleRun, error) {
+	if err := principal(ctx).CheckRole(api.PermissionManage); err != nil {
+		return api.ScheduleRun{}, err
+	}
+	s, err := a.Schedule(ctx, name)
+	if err == nil {
+		err = a.AuthorizeEnqueue(ctx, principal(ctx), api.PermissionManage, s.Queue)
+	}
+	if err != nil {
+		return api.ScheduleRun{}, err
+	}
+	planned, err := a.broker.RunSchedule(ctx, s.Info)
+	if err != nil {
+		return api.ScheduleRun{}, err
+	}
+	return api.ScheduleRun{Name: s.Name, Queue: s.Queue, MessageID: fmt.Sprintf("%s@%d", s.Name, planned.UnixMilli())}, nil
 }

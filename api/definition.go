@@ -79,6 +79,13 @@ type SchedulesRequest struct {
 	Limit int    // default 100, at most 1000
 }
 
+// ScheduleRun is a run of a schedule that was started by hand.
+type ScheduleRun struct {
+	Name      string `json:"schedule"`
+	Queue     string `json:"queue"`
+	MessageID string `json:"message_id"` // on a job queue, also the job's id
+}
+
 // DefinitionRemoved is the result of removing a definition, or of pausing or resuming a schedule.
 type DefinitionRemoved struct {
 	Kind   string `json:"kind"`

@@ -2,6 +2,7 @@ package redisbroker
 
 import (
 	"context"
+	"time"
 
 	"parley/broker"
 )
@@ -27,4 +28,10 @@ func (b *Broker) Schedule(ctx context.Context, name string) (broker.ScheduleInfo
 // on the last page). include selects schedules by their queue; nil takes all.
 func (b *Broker) SchedulePage(ctx context.Context, after string, limit int, include func(queue string) bool) (page []broker.ScheduleInfo, next string, err error) {
 	return b.registry.Page(ctx, after, limit, include)
+}
+
+// RunSchedule sends one run of s, a result of Schedule, now, even if it is paused. Its next run stays. It returns the run's planned time.
+// Errors: broker.ErrQueueDisabled; broker.ErrUnknownEntity if the schedule has left s.Queue.
+func (b *Broker) RunSchedule(ctx context.Context, s *broker.ScheduleInfo) (planned time.Time, err error) {
+	return b.registry.Run(ctx, s)
 }

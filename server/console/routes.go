@@ -68,6 +68,7 @@ var routes = []route{
 	{"POST /conversation/end", writer, endConversation},
 	{"GET /schedules", reader, showSchedules},
 	{"POST /schedule/pause", writer, pauseSchedule},
+	{"POST /schedule/run", writer, runSchedule},
 	{"GET /topics", reader, showTopics},
 	{"GET /topic", reader, showTopic},
 	{"GET /plugins", reader, showPlugins},

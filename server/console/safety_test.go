@@ -123,6 +123,7 @@ func (shop shop) changes() map[string]url.Values {
 		"job/cancel":           {"id": {"0123456789"}},
 		"conversation/end":     {"handle": {shop.handle}, "code": {"1"}, "description": {"x"}},
 		"schedule/pause":       {"name": {shop.schedule}, "paused": {"true"}},
+		"schedule/run":         {"name": {shop.schedule}},
 		"plugin/promote":       {"name": {shop.plugin}},
 		"plugin/rollback":      {"name": {shop.plugin}},
 	}

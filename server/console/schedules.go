@@ -43,3 +43,11 @@ func pauseSchedule(v *visit) error {
 	}
 	return v.done(v.returnURL(), "Schedule "+schedule.Name+" is "+result.Status+".")
 }
+
+func runSchedule(v *visit) error {
+	run, err := v.admin.RunSchedule(v.ctx, v.Param("name"))
+	if err != nil {
+		return err
+	}
+	return v.done(v.returnURL(), "Schedule "+run.Name+" sent "+run.MessageID+" to "+run.Queue+".")
+}

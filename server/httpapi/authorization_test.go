@@ -44,7 +44,7 @@ var access = []struct {
 	{"operate manage", rejectsForeign, "retryJob rerunJob resubmit startResubmitJob resumeResubmitJob startBulkResubmit startBulkJobs " +
 		"cancelBulkAction resumeBulkAction"},
 	{"manage", rejectsForeign, "deleteQueue setQueueStatus purge deleteMessage cancelMessage deadLetterMessage editMessage purgeDeadLetters deleteDeadLetter " +
-		"editDeadLetter clearSessionState setSessionValue deleteSessionValue moveDialog pauseSchedule resumeSchedule " +
+		"editDeadLetter clearSessionState setSessionValue deleteSessionValue moveDialog pauseSchedule resumeSchedule runSchedule " +
 		"setSchedule deleteSchedule startBulkPurge forgetJob"},
 	{"manage", needsUnscoped, "plan apply removeDefinition deployPlugin rollBackPlugin promotePlugin replay repair"},
 	{"send listen read operate manage", filters, "whoami"},

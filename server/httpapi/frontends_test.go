@@ -82,6 +82,8 @@ func TestTheAPIAndTheConsoleEnforceTheSameScopes(t *testing.T) {
 		{false, "POST /v1/schedules/leaking/resume", "", "POST /schedule/pause?name=leaking&paused=false"},
 		{false, "POST /v1/schedules/interest/pause", "", "POST /schedule/pause?name=interest&paused=true"},
 		{false, "POST /v1/schedules/none/pause", "", "POST /schedule/pause?name=none&paused=true"},
+		{true, "POST /v1/schedules/nightly/run", "", "POST /schedule/run?name=nightly"},
+		{false, "POST /v1/schedules/leaking/run", "", "POST /schedule/run?name=leaking"},
 		{true, "POST /v1/queues/shop-inside/messages", "", "POST /queue/send?name=shop-inside"},
 		{false, "POST /v1/queues/shop-outside/messages", "", "POST /queue/send?name=shop-outside"},
 		{false, "POST /v1/topics/shop-leak/messages", "", "POST /queue/send?name=shop-leak"},

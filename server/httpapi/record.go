@@ -14,7 +14,7 @@ import (
 var notRecorded = []string{
 	"plan", "replay",
 	"deleteQueue", "setQueueStatus", "purge", "deleteMessage", "deadLetterMessage", "editMessage", "purgeDeadLetters", "deleteDeadLetter", "resubmit",
-	"editDeadLetter", "startResubmitJob", "removeDefinition", "pauseSchedule", "resumeSchedule", "setSchedule", "deleteSchedule", "deployPlugin", "cancelJob",
+	"editDeadLetter", "startResubmitJob", "removeDefinition", "pauseSchedule", "resumeSchedule", "runSchedule", "setSchedule", "deleteSchedule", "deployPlugin", "cancelJob",
 }
 
 func (c *call) isAdministrative() bool {

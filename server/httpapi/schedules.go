@@ -30,6 +30,12 @@ func (h *Handler) scheduleRoutes(g group) {
 	add(g, "GET /v1/schedules/{name}", route{id: "getSchedule", summary: "Show a schedule", need: api.PermissionRead, scope: scopeHandler}, h.getSchedule)
 	add(g, "POST /v1/schedules/{name}/pause", route{id: "pauseSchedule", summary: "Pause a schedule", need: api.PermissionManage, scope: scopeHandler}, h.pauseSchedule(true))
 	add(g, "POST /v1/schedules/{name}/resume", route{id: "resumeSchedule", summary: "Resume a schedule", need: api.PermissionManage, scope: scopeHandler}, h.pauseSchedule(false))
+	add(g, "POST /v1/schedules/{name}/run", route{
+		id: "runSchedule", summary: "Run a schedule now", need: api.PermissionManage, scope: scopeHandler,
+		description: "Each request sends one run, even if the schedule is paused. Its next run stays.",
+	}, func(ctx context.Context, c *call, _ *none) (api.ScheduleRun, error) {
+		return h.admin.RunSchedule(ctx, c.param("name"))
+	})
 	add(g, "PUT /v1/schedules/{name}", route{
 		id: "setSchedule", summary: "Create or replace a run-time schedule", need: api.PermissionManage, scope: scopeHandler,
 		description: "The next run stays as long as cron and time_zone do. The name of a config file's schedule gets 409.",

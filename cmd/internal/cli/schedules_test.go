@@ -28,3 +28,25 @@ func TestSchedulesAreSetAndDeletedAtRunTime(t *testing.T) {
 	s.refused(4, words("schedule delete a"), "parley schedule list")
 	s.must(words("queue delete other --yes")...)
 }
+
+func TestScheduleRunFiresNowAndKeepsTheNextRun(t *testing.T) {
+	t.Parallel()
+	s := newCLI(t)
+	s.apply("queues: [{name: reports, jobs: {}}]\nschedules: [{name: filed, cron: '@yearly', queue: reports}]\n")
+	s.must(words("schedule set own --cron @yearly --queue reports")...)
+	for _, name := range []string{"filed", "own"} {
+		next := s.must("schedule", "show", name).object(t)["next_run"]
+		first := s.must("schedule", "run", name).object(t)["message_id"].(string)
+		if got := s.must("schedule", "show", name).object(t); got["next_run"] != next || got["last_run"] == nil {
+			t.Errorf("got %v, want a last run, and the next at %v", got, next)
+		}
+		s.must("schedule", "pause", name)
+		second := s.must("schedule", "run", name).object(t)["message_id"].(string)
+		s.must("job", "show", "reports", first)
+		s.must("job", "show", "reports", second)
+	}
+	if jobs := s.must(words("job list reports")...).lines(t); len(jobs) != 4 {
+		t.Errorf("got %d jobs, want 4", len(jobs))
+	}
+	s.refused(4, words("schedule run fild"), "filed")
+}

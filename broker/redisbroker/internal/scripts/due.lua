@@ -1,6 +1,6 @@
 -- due: end what has expired; delete dead letters that are kept no longer; promote what is due: retries, timers, scheduled messages, lifetimes, closed endpoints; clean up ended conversations; call for a reader where that is due
 -- (external activation); name the readers whose lease ended.
--- lib: names base history entry lock stored foreign waits notify park attempt dead giveback lists dialog transmit instant lapse gate scheduled forget reach cleanup fairlimits fairrepair runtimeschedule jobcancel
+-- lib: names base history entry lock stored foreign waits notify park attempt dead giveback lists dialog transmit instant lapse gate scheduled forget reach cleanup fairlimits fairrepair runtimeschedule configschedule jobcancel
 -- KEYS 1: meta of the queue.
 -- ARGV 1: now in ms, '' for the server's  2: flags (d direct writes)  3: how many of each kind at most
 -- RETURNS next due ms (0: none), number promoted, 1 when more of it is due (2 when only run-time schedules are), number of expired readers, now, 1 when the clock was set
@@ -88,30 +88,6 @@ local function again_later(kind, name, record, planned)
   fired[#fired + 1] = kind; fired[#fired + 1] = name; fired[#fired + 1] = record; fired[#fired + 1] = planned
 end
 
--- run_schedule sends one planned run on the dialog that the schedule owns: its far side is the system (parley/schedule/<name>).
--- When the handler has ended that dialog, the next run begins another. A schedule without a service sends a plain message.
-local function run_schedule(name, planned)
-  local f = fields(call('HGET', P .. 'sdr', name))
-  local to, typ, serial = f[3], f[4], tonumber(call('HGET', P .. 'sdh', name) or 0)
-  local far = 'parley/schedule/' .. name
-  local rest = name .. '@' .. planned .. '|' .. typ .. '|parley.planned=' .. planned .. '&parley.schedule=' .. name
-  local body = plain_text(f[6] or '')
-  rest = with_uid(rest, derive_uid(far, planned))
-  charge(0, #body)
-  call('HSET', P .. 'sdl', name, planned)
-  if to == '' then -- forwarded: no sender has checked that the queue takes it, so it may become a transfer dead letter
-    return send_to(c, now, namespace(P), c.direct, c.name, {owner = '', ttl = '', delay = '', rest = rest, body = body, forwarded = true})
-  end
-  local function handle(n) return fmt('00000000-%04x-4%03x-8000-%s', n % 65536, floor(n / 65536) % 4096, f[5]) end
-  if call('HEXISTS', P .. 'ed', far_handle(c, handle(serial))) == 1 then
-    serial = serial + 1
-    call('HSET', P .. 'sdh', name, int(serial))
-  end
-  local h = handle(serial)
-  local conv = conv_get(c, far_handle(c, h))
-  arrive(c, now, {from = h, role = 'I', svc = far, to = to, toh = '', contract = 'DEFAULT', system = true, expires = '', seq = conv and conv.rcv or 0,
-    k = 'S', rest = rest, body = body})
-end
 if can_send(c) then
   for id in each_due('sch', true) do
     if c.jobs then
@@ -144,7 +120,7 @@ if can_send(c) then
     call('ZREM', P .. 'sd', name)
     if record then
       if not waits then
-        run_schedule(name, at)
+        run_schedule(c, now, name, at)
         promoted = promoted + 1
       end
       again_later('sd', name, record, waits or at)

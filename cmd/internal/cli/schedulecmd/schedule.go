@@ -14,8 +14,8 @@ import (
 )
 
 func (g commands) command() *cobra.Command {
-	return cmdutil.Group("schedule", "Set, inspect, pause, resume or remove schedules",
-		g.list(), g.show(), g.set(), g.remove(), g.pause("pause", true), g.pause("resume", false),
+	return cmdutil.Group("schedule", "Set, inspect, run, pause, resume or remove schedules",
+		g.list(), g.show(), g.set(), g.remove(), g.run(), g.pause("pause", true), g.pause("resume", false),
 	)
 }
 
@@ -87,6 +87,21 @@ func (g commands) print(cmd *cobra.Command, schedule api.Schedule) error {
 		pairs = append(pairs, "set", "at run time")
 	}
 	return g.Out.Object(cmd, schedule, pairs...)
+}
+
+func (g commands) run() *cobra.Command {
+	return &cobra.Command{
+		Use:   "run NAME",
+		Short: "Run a schedule now, even if it is paused; its next run stays",
+		Args:  cmdutil.Exactly("NAME"),
+		RunE: g.Conn.Action(func(cmd *cobra.Command, c *cmdutil.Connection, args []string) error {
+			run, err := c.Admin.RunSchedule(cmd.Context(), args[0])
+			if err != nil {
+				return err
+			}
+			return g.Out.Object(cmd, run, "schedule", run.Name, "queue", run.Queue, "message id", run.MessageID)
+		}),
+	}
 }
 
 // pause makes the commands pause and resume.

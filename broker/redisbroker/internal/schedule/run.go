@@ -1,0 +1,29 @@
+package schedule
+
+import (
+	"context"
+	"time"
+
+	"parley/broker"
+	"parley/broker/redisbroker/internal/record"
+)
+
+// Run sends one run of s now, and returns its planned time.
+func (r *Registry) Run(ctx context.Context, s *broker.ScheduleInfo) (time.Time, error) {
+	flags := r.conn.Direct()
+	if s.Runtime {
+		flags += "r"
+	}
+	answer, err := r.conn.RepeatStrings(ctx, "schedule_run", r.conn.Keys().Prefix(s.Queue)+"meta",
+		r.conn.Now(), flags, r.conn.CallNumber(), record.Escape(s.Name), record.Escape(r.conn.Actor(ctx)))
+	switch {
+	case err != nil:
+		return time.Time{}, err
+	case answer[0] == "OK":
+		return record.Time(answer[1]), nil
+	case answer[0] == "OFF":
+		return time.Time{}, broker.ErrQueueDisabled.With("schedule %q did not run, since queue %q is %s", s.Name, s.Queue, answer[1]).
+			WithHint(": turn it on with parley queue enable %s", s.Queue)
+	}
+	return time.Time{}, broker.ErrUnknownEntity.With("schedule %q did not run, since it is being changed or removed: try again", s.Name)
+}

@@ -22,6 +22,10 @@ func (a *Admin) describeQueues(ctx context.Context, infos ...broker.QueueInfo) (
 	if err != nil {
 		return nil, err
 	}
+	workers, err := a.workersByQueue(ctx)
+	if err != nil {
+		return nil, err
+	}
 	serving, stalled := map[string][]string{}, map[string]string{}
 	monitors := map[string][]broker.MonitorReport{}
 	for _, h := range hosts {
@@ -39,6 +43,9 @@ func (a *Admin) describeQueues(ctx context.Context, infos ...broker.QueueInfo) (
 		*q = api.NewQueue(&infos[i])
 		q.QueueState = api.NewQueueState(q.Info, serving)
 		q.HeldBack = (*api.HeldBack)(bottleneck.Find(q.Info, monitors[q.Name]))
+		if q.Workers = workers[q.Name]; len(q.Workers) > 0 && q.HeldBack != nil && q.HeldBack.Limit == bottleneck.NoConsumer {
+			q.HeldBack = nil
+		}
 		if q.Counts.DeadLetter+q.Counts.TransferDeadLetter > 0 || q.ForwardDeadTo != "" || len(q.DeadBy) > 0 {
 			mayHaveFailed = append(mayHaveFailed, q.Name)
 		}
@@ -89,7 +96,7 @@ func healthOf(q *api.Queue, stalled string) (health, detail string) {
 		return api.HealthDisabled, "Disabled by " + d.Client
 	case q.Info.Status != broker.QueueActive:
 		return api.HealthDisabled, "Disabled by an operator"
-	case q.Counts.Ready > 0 && q.Counts.Locked == 0 && len(q.Hosts)+q.Readers == 0 && q.ForwardTo == "" && q.Info.Topic == nil:
+	case q.Counts.Ready > 0 && q.Counts.Locked == 0 && len(q.Hosts)+len(q.Workers)+q.Readers == 0 && q.ForwardTo == "" && q.Info.Topic == nil:
 		return api.HealthNoHost, "Messages are ready, and no host has a plugin for this queue"
 	case !q.Info.Oldest.IsZero() && age >= lagThreshold:
 		return api.HealthLagging, "The oldest message has waited " + english.Duration(age)

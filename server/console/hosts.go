@@ -1,6 +1,8 @@
 package console
 
 import (
+	"slices"
+
 	"parley/api"
 )
 
@@ -8,6 +10,7 @@ type hostsPage struct {
 	Hosts     int
 	Monitors  []*api.HostMonitor
 	Pager     pager
+	Workers   []api.Worker
 	Databases []databaseRow
 }
 
@@ -28,6 +31,10 @@ func showHosts(v *visit) error {
 			}
 		}
 	}
+	if p.Workers, err = v.admin.Workers(v.ctx); err != nil {
+		return err
+	}
+	p.Workers = slices.DeleteFunc(p.Workers, func(w api.Worker) bool { return !v.matchesSearch(append([]string{w.Name, w.Client}, w.Queues...)...) })
 	if p.Databases, err = v.databases(); err != nil {
 		return err
 	}

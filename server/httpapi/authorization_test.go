@@ -38,7 +38,7 @@ var access = []struct {
 	{"listen manage", rejectsForeign, "completeJob reportProgress appendJobOutput"},
 	{"listen read operate manage", rejectsForeign, "peek listHistories getMessage listDeadLetters getDeadLetter"},
 	{"read operate manage", rejectsForeign, "getQueue getTopic listRules testRules groupDeadLetters listResubmitJobs listSessions getSessionState getDialog listRetained getSchedule getBulkAction"},
-	{"read operate manage", filters, "listQueues listTopics listDialogs listSchedules listHosts getTrace listEvents streamEvents searchDeadLetters searchJobs previewBulkJobs listBulkActions"},
+	{"read operate manage", filters, "listQueues listTopics listDialogs listSchedules listHosts listWorkers getTrace listEvents streamEvents searchDeadLetters searchJobs previewBulkJobs listBulkActions"},
 	{"read operate manage", rejectsForeign, "getPlugin listPluginLogs streamPluginLogs"},
 	{"read operate manage", needsUnscoped, "listDefinitions listPlugins listPluginVersions getPluginTrial listDatabases getMemory audit"},
 	{"operate manage", rejectsForeign, "retryJob rerunJob resubmit startResubmitJob resumeResubmitJob startBulkResubmit startBulkJobs " +
@@ -101,6 +101,8 @@ func TestEveryRouteEnforcesRolesAndScopes(t *testing.T) {
 	x.deadLetter("shop", "secret", "Bad")
 	x.want(200, "POST /v1/apply", "{name: jobs, queues: [{name: shop-jobs, jobs: {}}]}")
 	x.want(201, "POST /v1/queues/shop-jobs/jobs", "secret")
+	x.client.Broker().NoteWorker("shop-stock", "w", "node", 0, true, 5*time.Minute)
+	redistest.Eventually(t, "the worker", func() bool { return strings.Contains(x.do("GET /v1/workers", "").text, "shop") })
 	action := x.want(202, "POST /v1/deadletters/resubmit?queue=shop&reason=None", "").get("id")
 	fill := strings.NewReplacer("{action}", action, "{queue}", "shop", "{topic}", "shop-news", "{sequence_number}", "999", "{lock_token}", "none", "{handle}", handle,
 		"{session}", "s", "{key}", "k", "{job}", "j", "{job_id}", "j", "{kind}", "contract", "{name}", "nightly", "{plugin}", "p", "{id}", "m1")

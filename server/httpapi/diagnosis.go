@@ -31,6 +31,7 @@ func (h *Handler) diagnosisRoutes() {
 			return p, nil
 		})
 	add(g, "GET /v1/hosts", route{id: "listHosts", summary: "List the hosts that run plugins", need: api.PermissionRead, scope: scopeHandler}, h.listHosts)
+	add(g, "GET /v1/workers", route{id: "listWorkers", summary: "List the workers that poll for messages", need: api.PermissionRead, scope: scopeHandler}, h.listWorkers)
 	add(g, "GET /v1/databases", route{id: "listDatabases", summary: "List the PostgreSQL databases that hosts report", need: api.PermissionRead, scope: scopeNamespace},
 		func(ctx context.Context, _ *call, _ *none) (list[api.Database], error) {
 			return listOf(h.admin.Databases(ctx))

@@ -93,10 +93,13 @@ func (h *Handler) receive(ctx context.Context, c *call, in *receiveInput) (listM
 	}
 	poll, cancel := h.untilDrained(ctx)
 	defer cancel()
+	worker := c.worker(in.OnePerGroup)
+	worker.waits(wait)
 	messages, err := h.client.Receive(poll, api.ReceiveRequest{
 		Path: c.entity(), Max: in.Max, Wait: wait, Session: in.Session, NextSession: in.NextSession, Conversation: in.Conversation, Group: in.Group,
 		SequenceNumbers: in.SequenceNumbers, OnePerGroup: in.OnePerGroup,
 	})
+	worker.polled(len(messages), err)
 	switch {
 	case ctx.Err() != nil: // the client has gone, or its token was revoked
 		h.release(ctx, messages)

@@ -42,6 +42,7 @@ type settledItem struct {
 }
 
 func (h *Handler) settleBatch(ctx context.Context, c *call, in *body[settleBatchRequest]) (settledBatch, error) {
+	c.worker(false).note(false, 0)
 	items := in.Body.Items
 	settled, errs := make([]api.Settled, len(items)), make([]error, len(items))
 	mayDeadLetter := sync.OnceValue(func() error { return h.admin.AuthorizeDeadLetter(ctx, c.principal, api.PermissionListen, c.entity()) })

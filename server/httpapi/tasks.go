@@ -54,7 +54,10 @@ func (h taskRoutes) poll(ctx context.Context, c *call, in *tasksInput) (taskList
 	}
 	poll, cancel := h.untilDrained(ctx)
 	defer cancel()
+	worker := c.worker(true)
+	worker.waits(wait)
 	tasks, now, err := h.tasks.Receive(poll, c.entity(), in.Max, in.Parallel, wait)
+	worker.polled(len(tasks), err)
 	release := func() {
 		for i := range tasks {
 			h.tasks.Release(ctx, c.entity(), tasks[i].LockToken)

@@ -162,3 +162,25 @@ func TestAPostponementCountsNothingAndHoldsItsSession(t *testing.T) {
 		t.Errorf("the audit found %+v", audit.Differences)
 	}
 }
+
+func TestWorkersAreListedWithTheirQueues(t *testing.T) {
+	t.Parallel()
+	x := newRig(t, httpapi.Options{})
+	x.want(200, "POST /v1/apply", workerEntities)
+	x.want(200, "POST /v1/queues/shop/receive", "") // no worker
+	x.want(200, "POST /v1/queues/reports/receive?one_per_group=true", "", "User-Agent: node")
+	x.want(200, "POST /v1/queues/reports/receive", "", "X-Parley-Worker: name=%20web%7C1:7&client=node/9&running=0")
+	x.want(200, "POST /v1/queues/ordered/settle", `{"items":[{"lock_token":"x","action":"renew"}]}`, "X-Parley-Worker: name=%20web%7C1:7&client=node/9&running=2")
+	var workers *response
+	redistest.Eventually(t, "the workers", func() bool {
+		workers = x.want(200, "GET /v1/workers", "")
+		return strings.Contains(workers.get("items"), "ordered")
+	})
+	x.equal("clients", workers.column("client_version"), "node/9 node")
+	x.equal("name", workers.get("items", 0, "worker"), " web|1:7")
+	x.equal("queues", workers.get("items", 0, "polled_queues", 0)+" "+workers.get("items", 0, "polled_queues", 1), "ordered reports")
+	x.equal("running", workers.get("items", 0, "running"), "2")
+	workers.time(t, "items", 1, "last_poll_time")
+	x.want(201, "POST /v1/queues/ordered/messages", "", "Parley-Session-Id: s")
+	x.equal("health", x.want(200, "GET /v1/queues/ordered", "").get("health"), "healthy")
+}

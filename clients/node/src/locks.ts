@@ -79,6 +79,7 @@ export class Locks {
     private readonly path: string,
     private readonly report: (error: unknown) => void,
     private readonly onDenied: (error: ParleyError) => void,
+    private readonly headers: () => Record<string, string>,
   ) {
     this.#watchdog = new Watchdog(transport, path, report);
   }
@@ -192,6 +193,7 @@ export class Locks {
       answer = await this.transport.once({
         method: "POST",
         path: this.path,
+        headers: this.headers(),
         body: JSON.stringify({ items: batch.map(([, item]) => item) }),
         signal: this.#closed.signal,
         timeout: Math.min(this.transport.attemptTimeout, Math.max(this.#shortestLock(locks) / 3, 1000)),

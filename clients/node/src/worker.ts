@@ -1,5 +1,6 @@
 import { currentBuild } from "./build.js";
 import { DeadLetter, errorText, isDenied, isTransient, ParleyError, requestedSettlement, type Settlement } from "./errors.js";
+import { workerHeaders } from "./identity.js";
 import { jsonOnly, stringify } from "./json.js";
 import { Lock, Locks, lockDuration, maxBatch } from "./locks.js";
 import { causeOf } from "./lossy.js";
@@ -82,6 +83,7 @@ export class Worker {
       `${queuePath(queue)}/settle`,
       (error) => this.#report(error),
       (error) => this.#fail(error),
+      () => workerHeaders(this.#running),
     );
     const unregister = handleSignals
       ? drainOnSignals({
@@ -171,6 +173,7 @@ export class Worker {
         const received = await this.#transport.once<wire.ListMessage | wire.TaskList>({
           method: "POST",
           path: `${queuePath(this.#queue)}/${poll}&max=${this.#room()}&wait=${wait}ms`,
+          headers: workerHeaders(this.#running),
           signal: this.#poll.signal,
           timeout: wait + this.#transport.attemptTimeout,
         });

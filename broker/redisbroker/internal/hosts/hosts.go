@@ -21,6 +21,7 @@ type Hosts struct {
 	conn *conn.Client
 
 	hostSweep sometimes
+	workers   pendingWorkers
 }
 
 // New returns the hosts of the namespace of conn.

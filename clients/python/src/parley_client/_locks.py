@@ -102,7 +102,8 @@ class Changes:
 class Locks:
     """Renews and settles a worker's locks. One request is under way at a time, and takes all that became due during the previous one."""
 
-    def __init__(self, transport: AsyncTransport, queue: str, path: str) -> None:
+    def __init__(self, transport: AsyncTransport, queue: str, path: str, headers: Callable[[], dict[str, str]]) -> None:
+        self._headers = headers
         self.changes = Changes()
         self.held: set[Lock] = set()
         self._due: dict[Lock, None] = {}  # a set that keeps its order
@@ -177,7 +178,7 @@ class Locks:
         sent_at = time.monotonic()
         try:
             answer: _wire.SettledBatch = await self._transport.once(
-                Call("POST", self._path, json.dumps(request, ensure_ascii=False)), patience
+                Call("POST", self._path, json.dumps(request, ensure_ascii=False), self._headers()), patience
             )
         except ParleyError as error:
             return self._request_failed(batch, error)

@@ -14,6 +14,7 @@ from ._calls import LONG_POLL, Call, Settings, is_denied, is_transient, queue_pa
 from ._cause import cause_of, error_text
 from ._exceptions import DeadLetter, ParleyError, Postpone
 from ._exit import release_at_exit
+from ._identity import worker_headers
 from ._json import to_json
 from ._locks import MAX_BATCH, Lock, Locks, clip, lock_duration, log
 from ._message import Message
@@ -77,7 +78,7 @@ class Worker(abc.ABC):
         self._concurrency = concurrency
         self._drain_timeout = seconds("drain_timeout", drain_timeout)
         self.transport = AsyncTransport(settings)
-        self.locks = Locks(self.transport, queue, self.path + "/settle")
+        self.locks = Locks(self.transport, queue, self.path + "/settle", lambda: worker_headers(self._running))
         self._changes = self.locks.changes
         self._loop: asyncio.AbstractEventLoop | None = None
         self._receiving: asyncio.Task[None]
@@ -213,7 +214,7 @@ class Worker(abc.ABC):
     async def _poll(self, wait: int) -> _wire.ListMessage:
         self._polled_at, self._is_polling = time.monotonic(), True
         try:
-            call = Call("POST", f"{self.path}/{self._route()}&max={self._room()}&wait={wait}s")
+            call = Call("POST", f"{self.path}/{self._route()}&max={self._room()}&wait={wait}s", headers=worker_headers(self._running))
             received: _wire.ListMessage = await self.transport.once(call, wait + self.transport.settings.attempt_timeout)
             return received
         finally:

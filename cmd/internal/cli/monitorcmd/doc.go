@@ -1,2 +1,2 @@
-// Package monitorcmd has the commands events, monitor, trace, audit and doctor.
+// Package monitorcmd has the commands events, monitor, workers, trace, audit and doctor.
 package monitorcmd

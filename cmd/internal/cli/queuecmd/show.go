@@ -3,6 +3,7 @@ package queuecmd
 import (
 	"cmp"
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -27,7 +28,7 @@ func (g commands) listOf(what string, shown func(*broker.QueueInfo) bool) *cobra
 		Use:   "list",
 		Short: "List all " + what + " with their counts",
 		Long: "List all " + what + ` with their counts, the age of the oldest waiting or locked message, and their open readers. With no open reader,
-READERS shows "idle" if a host has a plugin for the queue (or "fenced", or the status that blocks it), and "no host" otherwise. Notes
+READERS shows "idle" if a host has a plugin for the queue or a worker polls it (or "fenced", or the status that blocks it), and "no host" otherwise. Notes
 below the table say since when and why a queue is not active, and which queues have transfer dead letters.
 
 The JSON field health has the worst state of each, as the console shows it: off, blocked, disabled, no_host, lagging,
@@ -52,7 +53,7 @@ failing, low_memory or healthy.`,
 			for _, q := range queues {
 				if n := q.Counts; shown(q.Info) {
 					listed = append(listed, *q.Info)
-					p.Row(q, q.Name, q.Status, n.Ready, n.Locked, n.Retrying, n.Scheduled, n.Deferred, n.DeadLetter, n.Transmission, age(q.Info), ReadersCell(q.Info, q.Hosts))
+					p.Row(q, q.Name, q.Status, n.Ready, n.Locked, n.Retrying, n.Scheduled, n.Deferred, n.DeadLetter, n.Transmission, age(q.Info), ReadersCell(q.Info, slices.Concat(q.Hosts, q.Workers)))
 				}
 			}
 			err := p.End("no " + what + " in namespace " + c.Opt.Namespace)
@@ -159,7 +160,7 @@ func RoundDuration(d time.Duration) string {
 	return fmt.Sprintf("%dd%dh", s/86400, s%86400/3600)
 }
 
-// ReadersCell is how many readers are open, or why none is.
+// ReadersCell is how many readers are open, or why none is. hosts includes workers.
 func ReadersCell(q *broker.QueueInfo, hosts []string) string {
 	switch {
 	case q.IsFenced():
@@ -198,7 +199,12 @@ func queueDetail(q *broker.QueueInfo, state *api.QueueState) []any {
 	if !q.Oldest.IsZero() {
 		pairs = append(pairs, "oldest message", age(q)+" old, enqueued "+term.Cell(q.Oldest))
 	}
-	pairs = append(pairs, "readers", ReadersText(q, state.Hosts))
+	if len(state.Hosts) > 0 || len(state.Workers) == 0 {
+		pairs = append(pairs, "readers", ReadersText(q, state.Hosts))
+	}
+	if len(state.Workers) > 0 {
+		pairs = append(pairs, "workers", english.FirstFew(state.Workers))
+	}
 	if held := state.HeldBack; held != nil {
 		pairs = append(pairs, "held back by", held.Limit+": "+held.Detail)
 	}

@@ -1,0 +1,10 @@
+package api
+
+// Worker is a process that receives over the HTTP API, such as a Node or Python program.
+type Worker struct {
+	Name     string   `json:"worker"`         // HOST:PID; for an older client, its token's name and its address
+	Client   string   `json:"client_version"` // the client library and its version; for an older one, its User-Agent
+	Queues   []string `json:"polled_queues"`
+	LastPoll Time     `json:"last_poll_time"`
+	Running  *int     `json:"running"` // attempts; null for an older client
+}

@@ -1,0 +1,34 @@
+package monitorcmd
+
+import (
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"parley/cmd/internal/cli/cmdutil"
+	"parley/cmd/internal/cli/term"
+)
+
+func (g commands) workers() *cobra.Command {
+	return &cobra.Command{
+		Use:   "workers",
+		Short: "List the Node and Python workers that poll for messages",
+		Args:  cmdutil.Exactly(),
+		RunE: g.Conn.Action(func(cmd *cobra.Command, c *cmdutil.Connection, _ []string) error {
+			workers, err := c.Admin.Workers(cmd.Context())
+			if err != nil {
+				return err
+			}
+			p := g.Out.Rows(cmd, "NAME", "CLIENT", "QUEUES", "RUNNING", "LAST POLL")
+			for _, w := range workers {
+				var running any = "unknown"
+				if w.Running != nil {
+					running = *w.Running
+				}
+				p.Row(w, w.Name, w.Client, strings.Join(w.Queues, ", "), running, term.OrNever(time.Time(w.LastPoll)))
+			}
+			return p.End("no workers in namespace " + c.Opt.Namespace)
+		}),
+	}
+}

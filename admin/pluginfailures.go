@@ -25,6 +25,20 @@ func (a *Admin) MessageFailures(ctx context.Context, path string, m *broker.Mess
 	return a.findFailures(ctx, path, m.UID(path))
 }
 
+// RecordFailure stores a failed attempt at the message with that UID for MessageFailures, and evicts the queue's oldest beyond capBytes.
+// The HTTP API calls it for workers.
+func (a *Admin) RecordFailure(ctx context.Context, uid string, f api.PluginFailure, capBytes int64) error {
+	if err := mayManage(ctx, wholeNamespace); err != nil {
+		return err
+	}
+	data, err := json.Marshal(f)
+	if err == nil {
+		entry := broker.ActivityEntry{Keys: []string{uid, activity.StepKey(f.MessageID, f.SequenceNumber)}, Data: data}
+		_, err = a.broker.Activity().Append(ctx, activity.FailureLog(f.Queue), capBytes, []broker.ActivityEntry{entry})
+	}
+	return err
+}
+
 func (a *Admin) findFailures(ctx context.Context, path, key string) (failures []api.PluginFailure, err error) {
 	entries, err := a.broker.Activity().Find(ctx, activity.FailureLog(path), key)
 	for _, e := range entries {

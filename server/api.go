@@ -57,7 +57,8 @@ func (s *Server) newAPI(ctx context.Context) error {
 	a := &s.opt.Config.Host.API
 	opt := httpapi.Options{
 		Admin: admin.New(s.client).WithHistory(s.databases...), Webhooks: webhooks, Observer: s.telemetry, Logger: s.log, IdempotencyWindow: time.Duration(stated(a.IdempotencyWindow)),
-		Limits: httpapi.Limits{MaxBody: int64(stated(a.MaxBody)), MaxRequests: stated(a.MaxRequests), MaxStreams: stated(a.MaxStreams)},
+		LogStorage: s.logStorage(),
+		Limits:     httpapi.Limits{MaxBody: int64(stated(a.MaxBody)), MaxRequests: stated(a.MaxRequests), MaxStreams: stated(a.MaxStreams)},
 	}
 	if err := s.mountConsole(&opt); err != nil {
 		return err

@@ -12,10 +12,7 @@ const lastRecordTimeout = time.Second
 
 // startRecorder starts what stores the statistics, logs and failures of the host's plugins.
 func (s *Server) startRecorder() *activity.Recorder {
-	o := activity.Options{Store: s.broker.Activity(), Host: s.opt.Name, Storage: activity.DefaultStorage, Redact: s.opt.Redactor.Redact, Log: s.log}
-	if size := s.opt.Config.Host.LogStorage; size != nil {
-		o.Storage = int64(*size)
-	}
+	o := activity.Options{Store: s.broker.Activity(), Host: s.opt.Name, Storage: s.logStorage(), Redact: s.opt.Redactor.Redact, Log: s.log}
 	recorder := activity.Start(o)
 	s.onClose(func(ctx context.Context) {
 		ctx, cancel := context.WithTimeout(ctx, lastRecordTimeout)
@@ -23,4 +20,11 @@ func (s *Server) startRecorder() *activity.Recorder {
 		recorder.Close(ctx)
 	})
 	return recorder
+}
+
+func (s *Server) logStorage() int64 {
+	if size := s.opt.Config.Host.LogStorage; size != nil {
+		return int64(*size)
+	}
+	return activity.DefaultStorage
 }

@@ -49,6 +49,9 @@ type Options struct {
 	Logger            *slog.Logger // gets failures that are not the caller's fault; nil discards them
 	// Fallback serves every path outside /v1, /hooks and /openapi.json. It must do its own authentication.
 	Fallback http.Handler
+
+	// LogStorage is host.log_storage in bytes. Half of it bounds the stack traces of a queue's workers; 0 keeps none.
+	LogStorage int64
 }
 
 // Limits protects a host from its clients. A zero field has its default.

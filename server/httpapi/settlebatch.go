@@ -68,6 +68,11 @@ func (h *Handler) settleBatch(ctx context.Context, c *call, in *body[settleBatch
 		}
 	}
 	renewals.Wait()
+	stacks := stackTraces{}
+	for _, r := range requests {
+		stacks.add(r.LockToken, r.Settlement.Cause)
+	}
+	defer h.keepStacks(ctx, c, stacks)()
 	results, failures := h.client.SettleMany(ctx, requests)
 	for k, i := range places {
 		settled[i], errs[i] = results[k], failures[k]

@@ -76,9 +76,22 @@ func (h taskRoutes) poll(ctx context.Context, c *call, in *tasksInput) (taskList
 }
 
 func (h taskRoutes) reply(ctx context.Context, c *call, in *body[workflow.TaskReply]) (workflow.Task, error) {
-	return h.tasks.Reply(ctx, c.entity(), c.param("lock_token"), &in.Body, func(queue string) error {
+	stacks := stackTraces{}
+	if f := in.Body.Failure; f != nil {
+		stacks.add(c.param("lock_token"), f.Cause)
+	}
+	if r := in.Body.Result; r != nil && r.Failure != nil {
+		stacks.add(c.param("lock_token"), r.Failure.Cause)
+	}
+	defer h.keepStacks(ctx, c, stacks)()
+	task, err := h.tasks.Reply(ctx, c.entity(), c.param("lock_token"), &in.Body, func(queue string) error {
 		return h.admin.AuthorizeEnqueue(ctx, c.principal, api.PermissionListen, queue)
 	})
+	if worker := c.worker(false); task.Done && worker.running > 0 { // its open poll still counts this task
+		worker.running--
+		worker.note(false, 0)
+	}
+	return task, err
 }
 
 func (h taskRoutes) histories(ctx context.Context, c *call, in *historiesInput) (taskList, error) {

@@ -184,3 +184,15 @@ func TestWorkersAreListedWithTheirQueues(t *testing.T) {
 	x.want(201, "POST /v1/queues/ordered/messages", "", "Parley-Session-Id: s")
 	x.equal("health", x.want(200, "GET /v1/queues/ordered", "").get("health"), "healthy")
 }
+
+func TestAWorkersStackTraceIsKept(t *testing.T) {
+	t.Parallel()
+	x := newRig(t, httpapi.Options{LogStorage: 1 << 20})
+	x.want(200, "POST /v1/apply", workerEntities)
+	x.want(201, "POST /v1/queues/reports/jobs", "{}")
+	locked := x.want(200, "POST /v1/queues/reports/receive", "")
+	x.settleBatch("reports", locked, `"action":"dead-letter","cause":"{\"message\":\"boom\",\"stack\":\"at charge (shop.js:7)\"}"`)
+	if dead := x.want(200, "GET /v1/queues/reports/deadletters/1", "").get(); !strings.Contains(dead, "shop.js:7") {
+		t.Errorf("no stack trace in %s", dead)
+	}
+}

@@ -126,6 +126,11 @@ export function errorText(thrown: unknown): string {
   }
 }
 
+/** The member of a cause in which the host looks for a stack trace. */
+export function stackOf(thrown: unknown): { stack?: string } {
+  return isError(thrown) && typeof thrown.stack === "string" ? { stack: thrown.stack.slice(0, 4000).toWellFormed() } : {};
+}
+
 /** Under Jest, Node's own errors are no instances of the test's Error. */
 export function isError(value: unknown): value is Error {
   return value instanceof Error || Object.prototype.toString.call(value) === "[object Error]";

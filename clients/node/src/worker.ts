@@ -1,5 +1,5 @@
 import { currentBuild } from "./build.js";
-import { DeadLetter, errorText, isDenied, isTransient, ParleyError, requestedSettlement, type Settlement } from "./errors.js";
+import { DeadLetter, errorText, isDenied, isTransient, ParleyError, requestedSettlement, type Settlement, stackOf } from "./errors.js";
 import { workerHeaders } from "./identity.js";
 import { jsonOnly, stringify } from "./json.js";
 import { Lock, Locks, lockDuration, maxBatch } from "./locks.js";
@@ -216,8 +216,9 @@ export class Worker {
   async #runWorkflow(code: Exclude<Code, Handler>, task: wire.Task, lock: Lock): Promise<void> {
     this.#running++;
     const report = (error: unknown, id: string) => this.#report(error, undefined, `, job ${id}`);
+    const headers = () => workerHeaders(this.#running);
     const worker = { ...code, transport: this.#transport, queue: this.#queue, locks: this.#locks, stopping: this.#stopping.signal, report };
-    const isDone = await inTraceOf(task.properties ?? {}, task.traceparent, () => new Delivery(worker, task, lock).run());
+    const isDone = await inTraceOf(task.properties ?? {}, task.traceparent, () => new Delivery({ ...worker, headers }, task, lock).run());
     if (this.#stopping.signal.aborted && !isDone) await this.#receiving;
     this.#running--;
     if (isDone) this.#locks.drop(lock);
@@ -270,10 +271,10 @@ export class Worker {
   }
 }
 
-/** For the job's parent, if it has one. Reading a thrown value can throw. */
+/** For the job's parent, if it has one, and for its stack trace. Reading a thrown value can throw. */
 function causeField(thrown: unknown): { cause?: string } {
   try {
-    return { cause: stringify(causeOf(thrown, stringify, currentBuild)) };
+    return { cause: stringify({ ...causeOf(thrown, stringify, currentBuild), ...stackOf(thrown) }) };
   } catch {
     return {};
   }

@@ -24,6 +24,7 @@ export interface WorkflowWorker {
   readonly parallelSteps: number;
   readonly mismatchGrace: number;
   report(error: unknown, jobId: string): void;
+  headers(): Record<string, string>;
 }
 
 export class Delivery implements AttemptHost {
@@ -157,7 +158,7 @@ export class Delivery implements AttemptHost {
     const body = encode({ ...reply, parallel: parallelSteps, yield: stopping.aborted });
     for (let failures = 1; !this.lock.interruption; failures++) {
       try {
-        const task = await transport.once<wire.Task>({ method: "POST", path, body });
+        const task = await transport.once<wire.Task>({ method: "POST", path, body, headers: this.worker.headers() });
         this.lock.inDoubt = false;
         return task;
       } catch (error) {

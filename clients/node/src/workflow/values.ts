@@ -1,7 +1,7 @@
 // How values and errors travel through a workflow's journal.
 import { currentBuild } from "../build.js";
 import { lineageIn, lineages, wasInstance } from "../classes.js";
-import { errorText, isError, ParleyError, requestedFailure } from "../errors.js";
+import { errorText, isError, ParleyError, requestedFailure, stackOf } from "../errors.js";
 import { jsonOnly, parse, stringify } from "../json.js";
 import { type Cause, causeOf, chainOf, messageOf, restoreDetails, restoreMembers } from "../lossy.js";
 import type * as wire from "../wire.js";
@@ -40,9 +40,10 @@ export function decodeValue(data: string): unknown {
 const originals = new WeakMap<object, Error>();
 
 /** Returns "" for a value that cannot be read. */
-export function encodeCause(thrown: unknown): string {
+export function encodeCause(thrown: unknown, withStack = false): string {
   try {
-    return stringify(causeOf(originals.get(thrown as object) ?? thrown, stringify, currentBuild));
+    const cause = causeOf(originals.get(thrown as object) ?? thrown, stringify, currentBuild);
+    return stringify({ ...cause, ...(withStack && stackOf(thrown)) });
   } catch {
     return "";
   }
@@ -54,7 +55,7 @@ export function messageOfThrown(thrown: unknown): string {
 
 export function failureOf(thrown: unknown): wire.TaskFailure {
   if (thrown instanceof NotJson) return { kind: "invalid", reason: "InvalidResult", message: thrown.message.toWellFormed() };
-  return { kind: "error", message: errorText(thrown), cause: encodeCause(thrown), ...requestedFailure(thrown) };
+  return { kind: "error", message: errorText(thrown), cause: encodeCause(thrown, true), ...requestedFailure(thrown) };
 }
 
 const bugs: (new (...args: never[]) => Error)[] = [TypeError, ReferenceError, RangeError, ParleyError, NotJson];

@@ -12,6 +12,7 @@ The details are for every runtime. Their member _python, which earlier releases 
 import contextlib
 import json
 import re
+import traceback
 import types
 from typing import Any
 
@@ -23,6 +24,7 @@ from ._workflow.sameness import Comparison
 PYTHON_DETAIL = "_python"
 
 _MAX_CAUSES = 5
+_MAX_STACK = 4000
 _MAX_DETAILS = 4000  # the host drops the largest details above 4 KiB
 _MAX_FIELD = 1000  # args repeat the message, and must leave room for the details of inner causes
 _MAX_MEMBER_DETAILS = 700
@@ -53,6 +55,12 @@ def leaves(error: BaseException) -> list[BaseException]:
 
 def _size(value: object) -> int:
     return len(to_json(value).encode())
+
+
+def cause_with_stack(error: BaseException) -> dict[str, Any]:
+    """The host keeps the stack trace apart from the cause. Its end has the innermost frames."""
+    stack = "".join(traceback.format_exception(error))[-_MAX_STACK:]
+    return {**cause_of(error), "stack": stack.encode(errors="replace").decode()}
 
 
 def cause_of(error: BaseException, depth: int = _MAX_CAUSES, room: int = _MAX_DETAILS) -> dict[str, Any]:

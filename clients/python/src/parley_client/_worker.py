@@ -11,7 +11,7 @@ from typing import Any
 
 from . import _wire, errors
 from ._calls import LONG_POLL, Call, Settings, is_denied, is_transient, queue_path
-from ._cause import cause_of, error_text
+from ._cause import cause_with_stack, error_text
 from ._exceptions import DeadLetter, ParleyError, Postpone
 from ._exit import release_at_exit
 from ._identity import worker_headers
@@ -52,7 +52,7 @@ class Attempt:
         with contextlib.suppress(Exception):  # str of an exception can raise
             settlement = self._settlement_for(error)
             if self.lock.is_job and settlement["action"] == "abandon":
-                settlement["cause"] = to_json(cause_of(error))
+                settlement["cause"] = to_json(cause_with_stack(error))
         if settlement["action"] == "abandon" and not self.lock.interrupted.is_set():
             log.error("%s, message %s: the handler failed", self._worker.queue, self.message.id, exc_info=error)
         self._worker.finish(self.lock, settlement)
@@ -78,7 +78,7 @@ class Worker(abc.ABC):
         self._concurrency = concurrency
         self._drain_timeout = seconds("drain_timeout", drain_timeout)
         self.transport = AsyncTransport(settings)
-        self.locks = Locks(self.transport, queue, self.path + "/settle", lambda: worker_headers(self._running))
+        self.locks = Locks(self.transport, queue, self.path + "/settle", self.headers)
         self._changes = self.locks.changes
         self._loop: asyncio.AbstractEventLoop | None = None
         self._receiving: asyncio.Task[None]
@@ -129,6 +129,9 @@ class Worker(abc.ABC):
             self.locks.settle(lock, outcome)
 
         self._soon(settle)
+
+    def headers(self) -> dict[str, str]:
+        return worker_headers(self._running)
 
     def open_output(self, lock: Lock) -> OutputWriter:
         return OutputWriter(self.transport, self.path, lock, self._soon)
@@ -214,7 +217,7 @@ class Worker(abc.ABC):
     async def _poll(self, wait: int) -> _wire.ListMessage:
         self._polled_at, self._is_polling = time.monotonic(), True
         try:
-            call = Call("POST", f"{self.path}/{self._route()}&max={self._room()}&wait={wait}s", headers=worker_headers(self._running))
+            call = Call("POST", f"{self.path}/{self._route()}&max={self._room()}&wait={wait}s", headers=self.headers())
             received: _wire.ListMessage = await self.transport.once(call, wait + self.transport.settings.attempt_timeout)
             return received
         finally:

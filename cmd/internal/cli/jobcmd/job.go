@@ -44,7 +44,10 @@ func (g commands) onJob(verb, short, more string, do func(*admin.Admin, context.
 			if err != nil {
 				return err
 			}
-			return g.print(cmd, &job)
+			if err := g.print(cmd, &job); err != nil || verb != "show" {
+				return err
+			}
+			return g.printLastOutput(cmd, c.Admin, &job)
 		}),
 	}
 	uidFlag(cmd, &uid)

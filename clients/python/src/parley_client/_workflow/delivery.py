@@ -208,7 +208,7 @@ class Delivery:
         """Retries for as long as the lock is held."""
         transport = self._worker.transport
         body = json.dumps(reply, ensure_ascii=False, separators=(",", ":")).encode(errors="replace")
-        call = Call("POST", f"{self._worker.path}/tasks/{segment(self._lock.token)}", body)
+        call = Call("POST", f"{self._worker.path}/tasks/{segment(self._lock.token)}", body, self._worker.headers())
         failures = 0
         while True:
             try:

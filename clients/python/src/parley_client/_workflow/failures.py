@@ -4,7 +4,7 @@ import contextlib
 import math
 
 from .. import _wire
-from .._cause import cause_of, error_text, leaves
+from .._cause import cause_of, cause_with_stack, error_text, leaves
 from .._exceptions import DeadLetter, Fatal, Postpone, RetryAfter
 from .._json import to_json
 from .._locks import clip
@@ -36,6 +36,7 @@ def failure_of(error: BaseException, in_step: bool) -> _wire.TaskFailure:
     failure: _wire.TaskFailure = {"kind": "error", "message": type(error).__name__, "cause": encode_cause(error)}
     with contextlib.suppress(Exception):
         failure["message"] = clip(error_text(error))
+        failure["cause"] = to_json(cause_with_stack(error))
     for leaf in leaves(error):
         if isinstance(leaf, DeadLetter):
             return {"kind": "dead-letter", "reason": clip(leaf.reason), "message": clip(leaf.description)}

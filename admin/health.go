@@ -42,10 +42,8 @@ func (a *Admin) describeQueues(ctx context.Context, infos ...broker.QueueInfo) (
 		q := &queues[i]
 		*q = api.NewQueue(&infos[i])
 		q.QueueState = api.NewQueueState(q.Info, serving)
-		q.HeldBack = (*api.HeldBack)(bottleneck.Find(q.Info, monitors[q.Name]))
-		if q.Workers = workers[q.Name]; len(q.Workers) > 0 && q.HeldBack != nil && q.HeldBack.Limit == bottleneck.NoConsumer {
-			q.HeldBack = nil
-		}
+		q.Workers = workers[q.Name]
+		q.HeldBack = (*api.HeldBack)(bottleneck.Find(q.Info, monitors[q.Name], len(q.Workers) > 0))
 		if q.Counts.DeadLetter+q.Counts.TransferDeadLetter > 0 || q.ForwardDeadTo != "" || len(q.DeadBy) > 0 {
 			mayHaveFailed = append(mayHaveFailed, q.Name)
 		}

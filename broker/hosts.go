@@ -59,7 +59,7 @@ type MonitorReport struct {
 
 	Compiling bool `json:"compiling,omitempty"` // a large version of the plugin is being compiled
 
-	WaitsFor string `json:"waits_for,omitempty"` // memory or connections, if the host lacks them for more attempts
+	WaitsFor string `json:"waits_for,omitempty"` // what the host lacks for more attempts, such as memory or connections
 }
 
 // AttemptLimits are the limits of one attempt of a plugin. Zero is no limit.

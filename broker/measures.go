@@ -25,7 +25,8 @@ type QueueMeasures struct {
 	OldestDead time.Time // when the oldest dead letter was dead-lettered; zero: there is none
 
 	JobCounts map[JobStatus]int64 // nil unless it is a job queue
-	Monitors  []MonitorReport     // of all hosts; nil if no message is ready or retrying
+	Monitors  []MonitorReport     // of all hosts; nil if no message is ready, locked or retrying
+	IsPolled  bool                // by a Node or Python worker; set like Monitors
 }
 
 // MaxMeasuredReasons caps the dead-letter reasons that Measure reports per queue, because handlers can make up any number.

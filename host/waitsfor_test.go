@@ -43,21 +43,24 @@ func TestAHostReportsTheResourceThatItLacks(t *testing.T) {
 		m := monitor{database: c.database}
 		info := MonitorInfo{Running: c.running, MaxReaders: 8, waitsFor: m.waitsFor(&plugin{runner: fitsOnly{attempts: c.fit}}, c.running, 8)}
 		got := ""
-		if held := bottleneck.Find(&q, []broker.MonitorReport{newMonitorReport(&info)}); held != nil {
+		if held := bottleneck.Find(&q, []broker.MonitorReport{newMonitorReport(&info)}, false); held != nil {
 			got = held.Setting
 		}
 		if got != c.want {
 			t.Errorf("%+v: got %q", c, got)
 		}
 	}
+	if bottleneck.Find(&q, nil, true) != nil || bottleneck.Find(&q, nil, false) == nil {
+		t.Error("only a queue that no worker polls lacks a consumer")
+	}
 	q.Counts = broker.Counts{Retrying: 1}
 	refused := broker.MonitorReport{WaitsFor: (&monitor{database: fullServer{}}).waitsFor(nil, 0, 8)}
-	if held := bottleneck.Find(&q, []broker.MonitorReport{refused}); held == nil || held.Limit != bottleneck.Connections {
+	if held := bottleneck.Find(&q, []broker.MonitorReport{refused}, false); held == nil || held.Limit != bottleneck.Connections {
 		t.Errorf("with PostgreSQL at its limit: got %+v", held)
 	}
 	q.Counts = broker.Counts{Locked: 3}
 	for waitsFor, isHeld := range map[string]bool{"": false, bottleneck.MemoryIsFull: false, bottleneck.Connections: true, bottleneck.Memory: true} {
-		if held := bottleneck.Find(&q, []broker.MonitorReport{{Running: 3, MaxReaders: 3, WaitsFor: waitsFor}}); (held != nil) != isHeld {
+		if held := bottleneck.Find(&q, []broker.MonitorReport{{Running: 3, MaxReaders: 3, WaitsFor: waitsFor}}, false); (held != nil) != isHeld {
 			t.Errorf("with all messages locked and waiting for %q: got %+v", waitsFor, held)
 		}
 	}

@@ -40,7 +40,7 @@ func TestAQueueNamesTheLimitThatHoldsItBack(t *testing.T) {
 			})
 			redistest.Eventually(t, "the measures to name it too", func() bool {
 				measures, _ := x.broker.Measure(t.Context())
-				held := bottleneck.Find(&measures.Queues[1].QueueInfo, measures.Queues[1].Monitors)
+				held := bottleneck.Find(&measures.Queues[1].QueueInfo, measures.Queues[1].Monitors, false)
 				return held != nil && held.Limit == c.limit && held.Setting == c.setting
 			})
 		})

@@ -101,7 +101,7 @@ func (g *queueGauges) readQueue(q *broker.QueueMeasures, limit *reasonLimit, o m
 	o.ObserveInt64(g.timers, q.Late, metric.WithAttributes(name, attr.State.String("late")))
 	o.ObserveInt64(g.blocked, int64(len(q.Blocked)), set)
 	o.ObserveInt64(g.fenced, oneIf(q.IsFenced()), set)
-	if held := bottleneck.Find(&q.QueueInfo, q.Monitors); held != nil {
+	if held := bottleneck.Find(&q.QueueInfo, q.Monitors, q.IsPolled); held != nil {
 		o.ObserveInt64(g.heldBack, 1, metric.WithAttributes(name, attr.Reason.String(held.Limit), attr.Setting.String(held.Setting)))
 	}
 	waiting := map[string]int64{}

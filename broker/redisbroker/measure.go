@@ -17,13 +17,13 @@ func (b *Broker) Measure(ctx context.Context) (m broker.Measures, err error) {
 	m.Hosts, errs[1] = b.hosts.Count(ctx)
 	m.Servers, errs[2] = b.conn.Memory(ctx)
 	m.Databases, errs[3] = b.hosts.Databases(ctx)
-	errs[4] = b.addMonitors(ctx, m.Queues)
+	errs[4] = b.addConsumers(ctx, m.Queues)
 	m.Masters = <-masters
 	return m, errors.Join(errs[:]...)
 }
 
-// addMonitors reads the hosts' reports only if there are messages, because they are large.
-func (b *Broker) addMonitors(ctx context.Context, queues []broker.QueueMeasures) error {
+// addConsumers reads the reports of hosts and workers only if there are messages, because they are large.
+func (b *Broker) addConsumers(ctx context.Context, queues []broker.QueueMeasures) error {
 	waiting := map[string]*broker.QueueMeasures{}
 	for i := range queues {
 		if q := &queues[i]; q.Counts.Ready+q.Counts.Locked+q.Counts.Retrying > 0 {
@@ -41,7 +41,13 @@ func (b *Broker) addMonitors(ctx context.Context, queues []broker.QueueMeasures)
 			}
 		}
 	}
-	return err
+	workers, workersErr := b.hosts.ListWorkers(ctx)
+	for _, w := range workers {
+		if q := waiting[w.Queue]; q != nil {
+			q.IsPolled = true
+		}
+	}
+	return errors.Join(err, workersErr)
 }
 
 // ObserveScripts implements broker.Meter.

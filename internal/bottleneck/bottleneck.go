@@ -37,8 +37,9 @@ type Bottleneck struct {
 	Detail  string // the cause and the remedy, for people
 }
 
-// Find returns what holds q back, given the monitors that hosts have on it, or nil. A stopped queue has none, since its status says why.
-func Find(q *broker.QueueInfo, monitors []broker.MonitorReport) *Bottleneck {
+// Find returns what holds q back, given the monitors that hosts have on it and whether a worker polls it, or nil.
+// A stopped queue has none, since its status says why.
+func Find(q *broker.QueueInfo, monitors []broker.MonitorReport, isPolled bool) *Bottleneck {
 	delivers := q.Status.CanReceive() && !q.IsFenced() && q.ForwardTo == "" && q.Topic == nil
 	if !delivers {
 		return nil
@@ -46,7 +47,7 @@ func Find(q *broker.QueueInfo, monitors []broker.MonitorReport) *Bottleneck {
 	if cause := postponedBy(monitors); cause != nil && q.Counts.Ready+q.Counts.Retrying > 0 {
 		return cause
 	}
-	hasConsumer := len(monitors) > 0 || q.Readers > 0 || q.Counts.Locked > 0 || !q.NextToken.IsZero()
+	hasConsumer := isPolled || len(monitors) > 0 || q.Readers > 0 || q.Counts.Locked > 0 || !q.NextToken.IsZero()
 	if q.Counts.Ready > 0 && !hasConsumer {
 		return &Bottleneck{NoConsumer, "plugins", "nothing receives from it; add a plugin for the queue under plugins, or start a worker"}
 	}

@@ -106,5 +106,9 @@ func databaseFindings(check string, d *postgres.Diagnosis) []api.Finding {
 		role.Level, role.Value = api.LevelWarning, fmt.Sprintf("%s can reach parley.%s", d.Role, strings.Join(d.Exposed, ", parley."))
 		role.Advice = "a plugin's SQL could forge receipts or send past its grants: let hosts connect as a role that is no superuser and has no privilege on these tables, and migrate with --owner-url"
 	}
-	return []api.Finding{server, role}
+	findings := []api.Finding{server, role}
+	if d.SlowSearch != "" {
+		findings = append(findings, api.Finding{Check: check + " history", Level: api.LevelWarning, Value: "no text index", Advice: d.SlowSearch})
+	}
+	return findings
 }

@@ -57,26 +57,31 @@ func (a *Admin) archivedJob(ctx context.Context, ref api.JobRef, after string, m
 	return a.broker.JobHistory().FindArchived(ctx, store, ref.Queue, ref.ID, ref.UID, after)
 }
 
-// copyWithInput returns the history's copy of a finished job whose large input Redis has dropped, or nil if it cannot be had.
-func (a *Admin) copyWithInput(ctx context.Context, queue string, job *broker.Job) *redisbroker.ArchivedJob {
+// copyWithInput returns the history's copy of a finished job whose large input Redis has dropped, or nil if there is none.
+func (a *Admin) copyWithInput(ctx context.Context, queue string, job *broker.Job) (*redisbroker.ArchivedJob, error) {
 	if hasInput(job) || !job.Status.Done() || job.DeadLettered || len(a.histories) == 0 {
-		return nil
+		return nil, nil
 	}
 	if q, err := a.broker.QueueSettings(ctx, queue); err != nil || q.Jobs.DropInput {
-		return nil
+		return nil, err
 	}
 	archived, err := a.archivedJob(ctx, api.JobRef{Queue: queue, ID: job.ID, UID: job.UID}, "", broker.ErrUnknownJob)
-	if err != nil || !hasInput(&archived.Job) {
-		return nil
+	if errors.Is(err, broker.ErrUnknownJob) || err == nil && !hasInput(&archived.Job) {
+		return nil, nil
+	} else if err != nil {
+		return nil, err
 	}
 	archived.Job.RerunAs = job.RerunAs
-	return archived
+	return archived, nil
 }
 
 func hasInput(job *broker.Job) bool { return job.Input != nil && job.Input.Body != nil }
 
 func (a *Admin) withArchivedInput(ctx context.Context, job api.Job) api.Job {
-	archived := a.copyWithInput(ctx, job.Queue, job.Stored)
+	archived, err := a.copyWithInput(ctx, job.Queue, job.Stored)
+	if err != nil {
+		job.Warnings = append(job.Warnings, "the history may have the input, but cannot be read: "+sharedText(err))
+	}
 	if archived == nil {
 		return job
 	}
@@ -144,39 +149,72 @@ func (a *Admin) ForgetJob(ctx context.Context, ref api.JobRef) (api.ForgottenJob
 	if err := cmp.Or(mayManage(ctx, ref.Queue), broker.CheckID("job id", ref.ID, broker.MaxIDChars)); err != nil {
 		return api.ForgottenJobs{}, err
 	}
-	q, err := a.broker.QueueSettings(ctx, ref.Queue)
-	if err != nil {
-		return api.ForgottenJobs{}, err
+	q, queueErr := a.broker.QueueSettings(ctx, ref.Queue)
+	isDeleted := errors.Is(queueErr, broker.ErrUnknownEntity)
+	if isDeleted {
+		q = broker.QueueSettings{Name: ref.Queue}
+	} else if queueErr != nil {
+		return api.ForgottenJobs{}, queueErr
 	}
-	store, err := a.historyOf(&q)
-	if err != nil {
-		return api.ForgottenJobs{}, err
+	stores, err := a.historiesWithRows(ctx, &q)
+	var uids []string
+	if err == nil && !isDeleted {
+		uids, err = a.finishedInRedis(ctx, ref)
 	}
-	uids, err := a.finishedInRedis(ctx, ref)
 	if err != nil {
 		return api.ForgottenJobs{}, err
 	}
 	// The history goes first. It then rejects a copy that is under way, and hosts finish the work in Redis if this call is interrupted.
 	var archived []string
-	if store != nil {
-		named := uids
-		if len(uids) == 0 && ref.UID != "" {
-			row, err := store.Find(ctx, ref.Queue, ref.ID, ref.UID)
-			if err != nil {
-				return api.ForgottenJobs{}, err
-			} else if row != nil {
-				named = []string{row.UID}
-			}
-		}
-		if archived, err = store.Forget(ctx, ref.Queue, ref.ID, named, ref.UID == ""); err != nil {
+	for _, store := range stores {
+		erased, err := forgetIn(ctx, store, ref, uids)
+		if err != nil {
 			return api.ForgottenJobs{}, err
 		}
+		archived = append(archived, erased...)
 	}
 	all := slices.Compact(slices.Sorted(slices.Values(slices.Concat(uids, archived))))
-	if len(all) == 0 {
+	switch {
+	case len(all) == 0 && isDeleted:
+		return api.ForgottenJobs{}, queueErr
+	case len(all) == 0:
 		return api.ForgottenJobs{}, broker.ErrUnknownJob.With("queue %q has no job %q, so there is nothing to forget", ref.Queue, ref.ID)
+	case !isDeleted:
+		err = a.broker.JobHistory().Forget(ctx, ref.Queue, all)
 	}
-	return api.ForgottenJobs{Queue: ref.Queue, ID: ref.ID, UIDs: all}, a.broker.JobHistory().Forget(ctx, ref.Queue, all)
+	return api.ForgottenJobs{Queue: ref.Queue, ID: ref.ID, UIDs: all}, err
+}
+
+// historiesWithRows returns the queue's history, and those that still have rows from an earlier setting.
+func (a *Admin) historiesWithRows(ctx context.Context, q *broker.QueueSettings) (stores []jobhistory.Store, err error) {
+	current, err := a.historyOf(q)
+	if err != nil {
+		return nil, err
+	}
+	for _, store := range a.histories {
+		if store != current {
+			keeps, err := store.Keeps(ctx)
+			if err != nil && !errors.Is(err, broker.ErrDatabaseSchema) { // without the schema it has no rows
+				return nil, err
+			} else if _, hasRows := keeps[q.Name]; !hasRows {
+				continue
+			}
+		}
+		stores = append(stores, store)
+	}
+	return stores, nil
+}
+
+// forgetIn erases ref from one history. uids are those of its jobs in Redis.
+func forgetIn(ctx context.Context, store jobhistory.Store, ref api.JobRef, uids []string) ([]string, error) {
+	if len(uids) == 0 && ref.UID != "" {
+		row, err := store.Find(ctx, ref.Queue, ref.ID, ref.UID)
+		if row == nil {
+			return nil, err
+		}
+		uids = []string{row.UID}
+	}
+	return store.Forget(ctx, ref.Queue, ref.ID, uids, ref.UID == "")
 }
 
 // finishedInRedis returns the uids of the jobs that ForgetJob is to erase there. It scans, because Redis indexes only an id's current job.

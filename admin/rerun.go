@@ -21,7 +21,8 @@ type rerunSource struct {
 	lastRerun *broker.Job      // nil if there was none, or it is gone
 	later     *broker.Job      // the latest job with its id, or nil if that is the job itself
 
-	archived *redisbroker.ArchivedJob // nil if Redis has the job and its input
+	archived    *redisbroker.ArchivedJob // nil if Redis has the job and its input
+	unreadInput error                    // why the history, which may have the input, cannot be read
 }
 
 // loadRerunSource is the only function that reads for a rerun. Only a rerun from a step needs the journal to be intact.
@@ -32,7 +33,7 @@ func (a *Admin) loadRerunSource(ctx context.Context, ref api.JobRef, needsHistor
 			return s, err
 		}
 		s.job, journals = s.archived.Job, s.archived
-	} else if s.archived = a.copyWithInput(ctx, ref.Queue, &s.job); s.archived != nil {
+	} else if s.archived, s.unreadInput = a.copyWithInput(ctx, ref.Queue, &s.job); s.archived != nil {
 		s.job.Input = s.archived.Job.Input
 	}
 	if journal.Exists(&s.job) && s.job.Status.Done() && !s.job.DeadLettered {
@@ -118,6 +119,9 @@ func (a *Admin) RerunJob(ctx context.Context, ref api.JobRef, opt api.RerunOptio
 }
 
 func (a *Admin) startRerun(ctx context.Context, queue string, s *rerunSource, opt api.RerunOptions, rerun broker.JobRerun) (broker.Job, error) {
+	if s.unreadInput != nil && opt.Input == nil {
+		return broker.Job{}, s.unreadInput
+	}
 	if s.archived == nil {
 		return a.broker.RerunJob(ctx, queue, s.job.ID, s.job.UID, rerun)
 	}
@@ -143,6 +147,8 @@ func (s *rerunSource) obstacle(opt api.RerunOptions) error {
 	switch {
 	case isIDInUse, s.later != nil && opt.From != "":
 		return broker.ErrJobStatus.With("job %q has been started again since, with the uid %s; rerun that one when it has ended", s.job.ID, s.later.UID)
+	case s.unreadInput != nil && opt.Input == nil:
+		return s.unreadInput
 	case s.job.Input == nil, s.job.Input.Body == nil && opt.Input == nil:
 		return broker.ErrInvalid.With("no input was kept for job %q: jobs.keep_input is off, newer inputs took its room, "+
 			"or an older release ran it; start it again with its body", s.job.ID)

@@ -27,17 +27,18 @@ const (
 
 // historyCopier copies the finished jobs of the queues whose history is in one database. Any number of hosts may run one.
 type historyCopier struct {
-	broker   *redisbroker.Broker
-	database string
-	store    jobhistory.Store
-	name     string
-	log      *slog.Logger
-	redact   func(string) string
+	broker        *redisbroker.Broker
+	database      string
+	store         jobhistory.Store
+	name          string
+	log           *slog.Logger
+	redact        func(string) string
+	recordedKeeps map[string]time.Duration // by queue
 }
 
 // copyHistory plans the copy to db. Missing tables stop the start if the config file needs them, but an outage does not.
 func (s *Server) copyHistory(ctx context.Context, db *postgres.Database) error {
-	c := &historyCopier{broker: s.broker, name: rand.Text(), log: s.log, redact: s.opt.Redactor.Redact}
+	c := &historyCopier{broker: s.broker, name: rand.Text(), log: s.log, redact: s.opt.Redactor.Redact, recordedKeeps: map[string]time.Duration{}}
 	c.database, c.store = db.JobHistory()
 	s.tasks = append(s.tasks, c.run)
 	if !s.opt.Config.HasHistoryIn(c.database) {
@@ -80,6 +81,12 @@ func (c *historyCopier) run(ctx context.Context) {
 
 func (c *historyCopier) copyAll(ctx context.Context) (hasMore bool, failure error) {
 	for _, q := range c.broker.JobHistory().QueuesWithHistory(c.database) {
+		if keep := q.Jobs.History.Keep; c.recordedKeeps[q.Name] != keep { // before the first row, so that none lacks a keep
+			if err := c.store.SetKeep(ctx, q.Name, keep); err != nil {
+				return false, err
+			}
+			c.recordedKeeps[q.Name] = keep
+		}
 		save := func(readAt time.Time, jobs []*redisbroker.ArchivedJob) error {
 			rows := make([]jobhistory.Row, len(jobs))
 			for i, a := range jobs {
@@ -125,16 +132,32 @@ func timelineWithoutData(ctx context.Context, queue string, a *redisbroker.Archi
 
 // cleanUp deletes expired jobs, and repeats each recent forget in Redis, where a failover or a crash may have undone it.
 func (c *historyCopier) cleanUp(ctx context.Context) (hasMore bool, err error) {
-	for _, q := range c.broker.JobHistory().QueuesWithHistory(c.database) {
-		isUnfinished, pruneErr := c.store.Prune(ctx, q.Name, q.Jobs.History.Keep)
-		if pruneErr != nil {
-			return false, pruneErr
+	queues := c.broker.JobHistory().QueuesWithHistory(c.database)
+	keeps, err := c.store.Keeps(ctx)    // it includes the queues that were deleted, or no longer have a history here
+	if err != nil && len(queues) == 0 { // the database's other tasks log an outage
+		return false, nil
+	} else if err != nil {
+		return false, err
+	}
+	for _, q := range queues {
+		if keeps[q.Name] != q.Jobs.History.Keep { // the database may have lost it
+			delete(c.recordedKeeps, q.Name)
 		}
+		keeps[q.Name] = q.Jobs.History.Keep
+	}
+	for queue, keep := range keeps {
+		isUnfinished, err := c.store.Prune(ctx, queue, keep)
+		if err != nil {
+			return false, err
+		}
+		hasMore = hasMore || isUnfinished
+	}
+	for _, q := range queues {
 		uids, forgetErr := c.store.Forgotten(ctx, q.Name)
 		if forgetErr == nil {
 			forgetErr = c.broker.JobHistory().Forget(ctx, q.Name, uids)
 		}
-		hasMore, err = hasMore || isUnfinished, errors.Join(err, forgetErr)
+		err = errors.Join(err, forgetErr)
 	}
 	return hasMore, err
 }

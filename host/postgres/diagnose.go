@@ -12,6 +12,7 @@ type Diagnosis struct {
 	Problem       error    // why hosts cannot use the database; nil if they can
 	Exposed       []string // Parley's tables that the role could read or change directly, and so a plugin could too
 	AsyncCommit   bool     // a crash of PostgreSQL can lose commits
+	SlowSearch    string   // the remedy, if the job history lacks its text index
 
 	Server           string // its address
 	Pooled           bool   // a pooler is in between, so the figures below do not limit the hosts
@@ -57,6 +58,9 @@ func Diagnose(ctx context.Context, url, namespace string) (d Diagnosis) {
 	}
 	if err == nil {
 		err = conn.QueryRow(ctx, "SELECT 'off' IN (current_setting('synchronous_commit'), current_setting('fsync'))").Scan(&d.AsyncCommit)
+	}
+	if err == nil {
+		d.SlowSearch, err = slowSearchWarning(ctx, conn)
 	}
 	if err == nil {
 		var backend uint32

@@ -4,11 +4,13 @@ import (
 	"context"
 	"crypto/sha256"
 	"errors"
+	"net"
 	"slices"
 	"strings"
 	"time"
 
 	"github.com/jackc/pgx/v5"
+	"github.com/jackc/pgx/v5/pgconn"
 
 	"parley/broker"
 	"parley/internal/jobhistory"
@@ -38,11 +40,17 @@ func holding(ctx context.Context, semaphore chan struct{}, do func() error) erro
 	}
 }
 
-// call bounds and classifies one use of the pool.
-func (h *history) call(parent context.Context, do func(context.Context) error) error {
-	ctx, cancel := context.WithTimeout(parent, callTimeout)
+// Somebody waits for a read, so it gives up on a silent database sooner than the copy does.
+const (
+	readTimeout       = 5 * time.Second
+	wordSearchTimeout = 10 * time.Second
+)
+
+// call bounds and classifies one use of the pool. The timeout includes the wait for a place in the semaphores.
+func (h *history) call(parent context.Context, timeout time.Duration, do func(context.Context) error) error {
+	ctx, cancel := context.WithTimeout(parent, timeout)
 	defer cancel()
-	err := holding(ctx, h.calls, func() error { return do(ctx) })
+	err := do(ctx)
 	leaveStandby(h.pool, err)
 	const noFunction = "42883"
 	switch {
@@ -50,19 +58,30 @@ func (h *history) call(parent context.Context, do func(context.Context) error) e
 		return err
 	case parent.Err() != nil:
 		return parent.Err()
+	case ctx.Err() != nil:
+		return broker.ErrDatabaseUnreachable.With("the job history in database %s did not answer within %v", h.opt.Name, timeout)
+	case isConnectionFailure(err): // its text has the address and the role, which a scoped token must not see
+		return broker.ErrDatabaseUnreachable.With("the connection to database %s failed", h.opt.Name).WithHint(": parley doctor -f FILE shows why")
 	case sqlState(err) == noFunction:
 		return broker.ErrDatabaseSchema.With("database %s has no tables for the job history", h.opt.Name).WithHint(": run parley database migrate")
 	}
 	return broker.ErrDatabaseUnreachable.With("the job history in database %s: %s", h.opt.Name, oneLine(err))
 }
 
-// queryValue scans the only value of a query into result, or discards it for nil.
-func (h *history) queryValue(ctx context.Context, result any, sql string, args ...any) error {
-	return h.call(ctx, func(ctx context.Context) error { return h.pool.QueryRow(ctx, sql, args...).Scan(result) })
+func isConnectionFailure(err error) bool {
+	return errors.As(err, new(*pgconn.ConnectError)) || errors.As(err, new(*net.OpError))
 }
 
+// queryValue scans the only value of a query into result, or discards it for nil.
+func (h *history) queryValue(ctx context.Context, timeout time.Duration, result any, sql string, args ...any) error {
+	return h.call(ctx, timeout, func(ctx context.Context) error {
+		return holding(ctx, h.calls, func() error { return h.pool.QueryRow(ctx, sql, args...).Scan(result) })
+	})
+}
+
+// queryRows runs inside call.
 func (h *history) queryRows(ctx context.Context, sql string, args ...any) (found []jobhistory.Row, err error) {
-	err = h.call(ctx, func(ctx context.Context) (err error) {
+	err = holding(ctx, h.calls, func() (err error) {
 		rows, _ := h.pool.Query(ctx, sql, args...) // CollectRows reports the error
 		found, err = pgx.CollectRows(rows, func(row pgx.CollectableRow) (r jobhistory.Row, err error) {
 			err = row.Scan(&r.UID, &r.Number, &r.Created, &r.RerunAs, &r.Summary, &r.Detail)
@@ -107,7 +126,7 @@ func columnOf[T any](rows []jobhistory.Row, value func(*jobhistory.Row) T) []T {
 }
 
 func (h *history) Check(ctx context.Context) error {
-	return h.queryValue(ctx, nil, "SELECT parley.history_check()")
+	return h.queryValue(ctx, readTimeout, nil, "SELECT parley.history_check()")
 }
 
 func (h *history) Save(ctx context.Context, queue string, readAt time.Time, rows []jobhistory.Row) error {
@@ -123,7 +142,7 @@ func (h *history) Save(ctx context.Context, queue string, readAt time.Time, rows
 			seen[key], latest = true, append(latest, r)
 		}
 	}
-	return h.queryValue(ctx, nil, "SELECT parley.history_save($1, $2, $3, $4, $5, $6, $7, $8, $9, $10, $11, $12, $13, $14, $15)", queue, readAt,
+	return h.queryValue(ctx, callTimeout, nil, "SELECT parley.history_save($1, $2, $3, $4, $5, $6, $7, $8, $9, $10, $11, $12, $13, $14, $15)", queue, readAt,
 		columnOf(latest, func(r *row) *[16]byte { return jobKey(queue, r.ID, r.UID) }),
 		columnOf(latest, func(r *row) string { return storable(r.ID) }),
 		columnOf(latest, func(r *row) string { return r.UID }),
@@ -140,7 +159,11 @@ func (h *history) Save(ctx context.Context, queue string, readAt time.Time, rows
 }
 
 func (h *history) Find(ctx context.Context, queue, id, uid string) (*jobhistory.Row, error) {
-	rows, err := h.queryRows(ctx, "SELECT * FROM parley.history_find($1, $2, $3)", queue, storable(id), jobKey(queue, id, uid))
+	var rows []jobhistory.Row
+	err := h.call(ctx, readTimeout, func(ctx context.Context) (err error) {
+		rows, err = h.queryRows(ctx, "SELECT * FROM parley.history_find($1, $2, $3)", queue, storable(id), jobKey(queue, id, uid))
+		return err
+	})
 	if len(rows) == 0 {
 		return nil, err
 	}
@@ -156,17 +179,23 @@ func (h *history) Scan(ctx context.Context, q jobhistory.Query) (rows []jobhisto
 	for _, word := range q.Words {
 		patterns = append(patterns, "%"+likeEscaper.Replace(word)+"%")
 	}
-	err = holding(ctx, h.scans, func() (err error) {
-		rows, err = h.queryRows(ctx, "SELECT * FROM parley.history_scan($1, $2, $3, $4, $5, $6, $7, $8, $9, $10)", q.Queue, orNull(q.After.Created), q.After.Number,
-			orNull(string(q.Status)), orNull(idPattern), orNull(q.Since.UTC()), orNull(q.Until.UTC()), patterns, q.HidesInput, q.Limit)
-		return err
+	timeout := readTimeout
+	if len(patterns) > 0 {
+		timeout = wordSearchTimeout
+	}
+	err = h.call(ctx, timeout, func(ctx context.Context) error {
+		return holding(ctx, h.scans, func() (err error) {
+			rows, err = h.queryRows(ctx, "SELECT * FROM parley.history_scan($1, $2, $3, $4, $5, $6, $7, $8, $9, $10)", q.Queue, orNull(q.After.Created), q.After.Number,
+				orNull(string(q.Status)), orNull(idPattern), orNull(q.Since.UTC()), orNull(q.Until.UTC()), patterns, q.HidesInput, q.Limit)
+			return err
+		})
 	})
 	return rows, err
 }
 
 func (h *history) Oldest(ctx context.Context, queue string) (time.Time, error) {
 	var oldest *time.Time
-	if err := h.queryValue(ctx, &oldest, "SELECT parley.history_oldest($1)", queue); oldest == nil {
+	if err := h.queryValue(ctx, readTimeout, &oldest, "SELECT parley.history_oldest($1)", queue); oldest == nil {
 		return time.Time{}, err
 	}
 	return *oldest, nil
@@ -177,18 +206,39 @@ func (h *history) Forget(ctx context.Context, queue, id string, uids []string, w
 	for i, uid := range uids {
 		keys[i] = jobKey(queue, id, uid)
 	}
-	err = h.queryValue(ctx, &erased, "SELECT parley.history_forget($1, $2, $3, $4, $5)", queue, storable(id), keys, uids, wholeID)
+	err = h.queryValue(ctx, callTimeout, &erased, "SELECT parley.history_forget($1, $2, $3, $4, $5)", queue, storable(id), keys, uids, wholeID)
 	return erased, err
 }
 
 func (h *history) Forgotten(ctx context.Context, queue string) (uids []string, err error) {
-	err = h.queryValue(ctx, &uids, "SELECT parley.history_forgotten($1)", queue)
+	err = h.queryValue(ctx, callTimeout, &uids, "SELECT parley.history_forgotten($1)", queue)
 	return uids, err
+}
+
+func (h *history) SetKeep(ctx context.Context, queue string, keep time.Duration) error {
+	if err := h.requireOwner(ctx); err != nil {
+		return err
+	}
+	return h.queryValue(ctx, callTimeout, nil, "SELECT parley.history_set_keep($1, $2)", queue, keep.Milliseconds())
+}
+
+func (h *history) Keeps(ctx context.Context) (map[string]time.Duration, error) {
+	var hasTables bool // a failed call would be in the log of each database that has no history
+	if err := h.queryValue(ctx, readTimeout, &hasTables, "SELECT to_regclass('parley.job_history_keep') IS NOT NULL"); !hasTables {
+		return map[string]time.Duration{}, err
+	}
+	var inMilliseconds map[string]int64
+	err := h.queryValue(ctx, readTimeout, &inMilliseconds, "SELECT parley.history_keeps()")
+	keeps := map[string]time.Duration{}
+	for queue, ms := range inMilliseconds {
+		keeps[queue] = time.Duration(ms) * time.Millisecond
+	}
+	return keeps, err
 }
 
 func (h *history) Prune(ctx context.Context, queue string, keep time.Duration) (hasMore bool, err error) {
 	if err = h.requireOwner(ctx); err == nil {
-		err = h.queryValue(ctx, &hasMore, "SELECT parley.history_prune($1, $2)", queue, keep.Milliseconds())
+		err = h.queryValue(ctx, callTimeout, &hasMore, "SELECT parley.history_prune($1, $2)", queue, keep.Milliseconds())
 	}
 	return hasMore, err
 }

@@ -23,6 +23,12 @@ CREATE INDEX IF NOT EXISTS job_history_by_id ON parley.job_history (queue, id);
 CREATE INDEX IF NOT EXISTS job_history_unusual ON parley.job_history (queue, status, created_at, number) WHERE status <> 'completed';
 CREATE INDEX IF NOT EXISTS job_history_forgotten ON parley.job_history (queue, created_at) WHERE id IS NULL;
 
+-- The last jobs.history.keep of each queue. It still applies once the queue or its setting is gone.
+CREATE TABLE IF NOT EXISTS parley.job_history_keep (
+    queue   text COLLATE "C" PRIMARY KEY,
+    keep_ms bigint NOT NULL
+);
+
 -- Without this index a search gives the same answers, but reads every row.
 DO $$
 BEGIN
@@ -125,6 +131,24 @@ BEGIN
     PERFORM parley.history_check();
     RETURN ARRAY(SELECT uid FROM parley.job_history WHERE queue = of_queue AND id IS NULL AND created_at > now() - interval '1 hour'
         ORDER BY created_at DESC LIMIT 1000);
+END $$;
+
+CREATE OR REPLACE FUNCTION parley.history_set_keep(of_queue text, ms bigint) RETURNS void
+LANGUAGE plpgsql SECURITY DEFINER SET search_path = pg_catalog, pg_temp AS $$
+BEGIN
+    PERFORM parley.history_check();
+    INSERT INTO parley.job_history_keep SELECT of_queue, ms
+    WHERE NOT EXISTS (SELECT FROM parley.job_history_keep WHERE queue = of_queue AND keep_ms = ms)
+    ON CONFLICT (queue) DO UPDATE SET keep_ms = excluded.keep_ms;
+END $$;
+
+CREATE OR REPLACE FUNCTION parley.history_keeps() RETURNS jsonb
+LANGUAGE plpgsql SECURITY DEFINER SET search_path = pg_catalog, pg_temp SET enable_seqscan = off SET jit = off AS $$
+BEGIN
+    PERFORM parley.history_check();
+    -- The subquery probes the index once for each queue, where a join could read all rows.
+    RETURN (SELECT jsonb_object_agg(k.queue, k.keep_ms) FROM parley.job_history_keep k
+        WHERE (SELECT true FROM parley.job_history h WHERE h.queue = k.queue LIMIT 1));
 END $$;
 
 CREATE OR REPLACE FUNCTION parley.history_prune(of_queue text, keep_ms bigint) RETURNS boolean

@@ -35,6 +35,7 @@ type Migration struct {
 	Role      string // that hosts connect as
 	From      int    // the current version; 0 if there is no schema
 	History   bool   // it also adds the tables of the job history
+	Warning   string // what is still wrong after it, with the remedy
 }
 
 // SQL returns the script that performs m in one transaction. It is only a grant if the schema is up to date.
@@ -96,6 +97,7 @@ func migrate(ctx context.Context, ownerURL string, m Migration, dryRun bool) (Mi
 	if _, err := conn.Exec(ctx, "BEGIN; SELECT pg_advisory_xact_lock(hashtext('parley.migrate'))"); err != nil {
 		return m, err
 	}
+	wantsHistory := m.History
 	var exists bool
 	if err := conn.QueryRow(ctx, "SELECT EXISTS (SELECT FROM pg_tables WHERE schemaname = 'parley' AND tablename = 'installation')").Scan(&exists); err != nil {
 		return m, err
@@ -106,7 +108,7 @@ func migrate(ctx context.Context, ownerURL string, m Migration, dryRun bool) (Mi
 			err = installed.checkNamespace(m.Namespace)
 		}
 		if err == nil && m.History {
-			err = conn.QueryRow(ctx, "SELECT to_regclass('parley.job_history') IS NULL").Scan(&m.History)
+			err = conn.QueryRow(ctx, historyIsIncompleteSQL).Scan(&m.History)
 		}
 		if err != nil {
 			return m, err
@@ -118,7 +120,25 @@ func migrate(ctx context.Context, ownerURL string, m Migration, dryRun bool) (Mi
 	if _, err := conn.Exec(ctx, m.SQL()); err != nil {
 		return m, fmt.Errorf("the migration failed and changed nothing%s: %w", migrationAdvice[sqlState(err)], err)
 	}
-	return m, nil
+	if wantsHistory {
+		m.Warning, err = slowSearchWarning(ctx, conn)
+	}
+	return m, err
+}
+
+// historyIsIncompleteSQL is also true if pg_trgm was created after the tables.
+const historyIsIncompleteSQL = `SELECT to_regclass('parley.job_history_keep') IS NULL OR
+	to_regclass('parley.job_history_by_text') IS NULL AND EXISTS (SELECT FROM pg_extension WHERE extname = 'pg_trgm')`
+
+// slowSearchWarning returns "" unless the database has a job history without its text index.
+func slowSearchWarning(ctx context.Context, conn *pgx.Conn) (string, error) {
+	const query = "SELECT to_regclass('parley.job_history') IS NOT NULL AND to_regclass('parley.job_history_by_text') IS NULL"
+	var lacksIndex bool
+	if err := conn.QueryRow(ctx, query).Scan(&lacksIndex); !lacksIndex {
+		return "", err
+	}
+	return "searches of the job history read every row and may time out: " +
+		"have a superuser run CREATE EXTENSION pg_trgm in the database, then run parley database migrate again", nil
 }
 
 var migrationAdvice = map[string]string{

@@ -58,6 +58,10 @@ type Store interface {
 	Forget(ctx context.Context, queue, id string, uids []string, wholeID bool) ([]string, error)
 	// Forgotten returns the uids of the jobs that were forgotten lately.
 	Forgotten(ctx context.Context, queue string) ([]string, error)
+	// SetKeep records a queue's keep, which must outlive the queue and its setting.
+	SetKeep(ctx context.Context, queue string, keep time.Duration) error
+	// Keeps returns the recorded keep of each queue that has rows. A database without the history tables has none.
+	Keeps(ctx context.Context) (map[string]time.Duration, error)
 	// Prune deletes some of the jobs that finished more than keep ago, and reports whether more may be left.
 	Prune(ctx context.Context, queue string, keep time.Duration) (bool, error)
 }

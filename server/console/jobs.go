@@ -138,7 +138,9 @@ func downloadInput(v *visit) error {
 	if err != nil {
 		return err
 	}
-	if !*job.InputKept {
+	if len(job.Warnings) > 0 { // the history cannot be read
+		return broker.ErrDatabaseUnreachable.With("%s", job.Warnings[0])
+	} else if !*job.InputKept {
 		return broker.ErrJobStatus.With("no input was kept for the job")
 	}
 	return v.attach("input.bin", job.Stored.Input.Body)

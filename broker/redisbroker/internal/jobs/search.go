@@ -98,6 +98,27 @@ func (js *Jobs) fill(ctx context.Context, s *scan, search *Search) {
 	}
 }
 
+// fillAll starts all scans of histories at once, so that the timeouts of a silent database do not add up. Each store limits its own calls.
+func (js *Jobs) fillAll(ctx context.Context, scans []*scan, search *Search) {
+	var ofHistories sync.WaitGroup
+	var ofRedis []*scan
+	for _, s := range scans {
+		if s.store == nil {
+			ofRedis = append(ofRedis, s)
+		} else {
+			ofHistories.Go(func() { js.fill(ctx, s, search) })
+		}
+	}
+	for some := range slices.Chunk(ofRedis, parallelScans) {
+		var started sync.WaitGroup
+		for _, s := range some {
+			started.Go(func() { js.fill(ctx, s, search) })
+		}
+		started.Wait()
+	}
+	ofHistories.Wait()
+}
+
 // beginScan starts the next call of s, and returns the function that waits for its reply.
 func (js *Jobs) beginScan(ctx context.Context, s *scan, status broker.JobStatus) func() ([]string, error) {
 	s.size = min(cmp.Or(4*s.size, firstScan), largestScan)
@@ -125,13 +146,7 @@ func (js *Jobs) Search(ctx context.Context, search Search) (page broker.JobPage,
 	if err = cmp.Or(err, checkPage(search.Status, search.Limit)); err != nil {
 		return page, nil, err
 	}
-	for some := range slices.Chunk(scans, parallelScans) {
-		var started sync.WaitGroup
-		for _, s := range some {
-			started.Go(func() { js.fill(ctx, s, &search) })
-		}
-		started.Wait()
-	}
+	js.fillAll(ctx, scans, &search)
 	var found []candidate
 	isFound := map[string]bool{}
 	open := slices.DeleteFunc(slices.Clone(scans), (*scan).isDone)

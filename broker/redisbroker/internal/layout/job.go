@@ -142,6 +142,7 @@ const (
 	MetaInputBytes     = "inputbytes"      // the size of their large inputs
 	MetaCopied         = "jobcopied"       // the mark: how many of the oldest entries of KeyFinished are in the history
 	MetaLastCopied     = "joblastcopied"   // the time and number in the last of those entries
+	MetaListed         = "joblisted"       // the length of KeyFinished and the time and number in its last entry, which reveal evictions by an older release
 	MetaCopyDatabase   = "jobdatabase"     // the database that the mark is for
 	MetaCopier         = "jobcopier"       // until when, and to which host, the copy is left
 	MetaGap            = "jobgap"          // how many jobs were evicted before their copy

@@ -74,6 +74,9 @@ func (m *migration) run(cmd *cobra.Command, args []string) error {
 		if err != nil {
 			return fmt.Errorf("database %s: %w", d.Name, err)
 		}
+		if done.Warning != "" {
+			m.Out.Warn("database " + d.Name + ": " + done.Warning)
+		}
 		row := api.DatabaseMigration{Name: d.Name, FromVersion: done.From, Version: max(done.From, postgres.SchemaVersion), Role: role}
 		p.Row(row, d.Name, statusOf(&row, done.History), strconv.Itoa(row.Version), role)
 	}

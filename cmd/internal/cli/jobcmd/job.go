@@ -118,7 +118,9 @@ func startPairs(job *api.Job) []any {
 			pairs = append(pairs, "property", name+"="+job.Stored.Input.Properties[name])
 		}
 	}
-	if !*job.InputKept {
+	if !*job.InputKept && len(job.Warnings) > 0 { // the history cannot be read
+		return append(pairs, "input", "("+job.Warnings[0]+")")
+	} else if !*job.InputKept {
 		return append(pairs, "input", "(no input was kept)")
 	}
 	return append(pairs, "input", job.Stored.Input.Body)

@@ -12,7 +12,10 @@ if not (c and c.jobs and find(c.gate, 'h', 1, true)) or is_fenced(c) then return
 local database, host, confirmed, last_confirmed = ARGV[2], ARGV[3], tonumber(ARGV[4]), ARGV[5]
 local finished = c.P .. JOB_KEY.finished
 local lease, marked_for = unpack(call('HMGET', KEYS[1], JOB_META.copier, JOB_META.copy_database))
-local settings = job_settings(c)
+call('HDEL', KEYS[1], '_') -- also on a full Redis
+local settings = reconciled_settings(c)
+note_listed(c, settings, call('LLEN', finished)) -- an older release adds entries without it
+flush()
 local copied = settings.copied
 if copied > 0 and (marked_for ~= database or not is_mark_in_place(c, copied)) then
   copied = 0
@@ -21,7 +24,6 @@ end
 
 if confirmed > 0 then
   if call('LINDEX', finished, int(copied + confirmed - 1)) ~= last_confirmed then return {} end -- the list has changed, so the page is copied again
-  call('HDEL', KEYS[1], '_') -- also on a full Redis
   call('HSET', KEYS[1], JOB_META.copy_database, database)
   set_mark(c, copied + confirmed)
   return {}
@@ -39,6 +41,5 @@ for _, entry in ipairs(call('LRANGE', finished, int(copied), int(copied + PAGE_J
 end
 if #reply == 2 then return {} end
 reply[2] = int(call('LLEN', finished) - copied - (#reply - 2))
-call('HDEL', KEYS[1], '_')
 call('HSET', KEYS[1], JOB_META.copier, int(the_time + LEASE) .. ' ' .. host)
 return reply

@@ -11,13 +11,13 @@ local COPY_CHECK = 1000 -- ms after which eviction looks whether the copy has ca
 
 -- job_settings are all 0 on a queue that no longer has jobs, so its finished ones go at once.
 function job_settings(c)
-  local stated, bytes, input_bytes, max_bytes, copied =
-    unpack(call('HMGET', c.P .. 'meta', JOB_META.settings, JOB_META.finished_bytes, JOB_META.input_bytes, JOB_META.byte_limit, JOB_META.copied))
+  local stated, bytes, input_bytes, max_bytes, copied, listed = unpack(call('HMGET', c.P .. 'meta',
+    JOB_META.settings, JOB_META.finished_bytes, JOB_META.input_bytes, JOB_META.byte_limit, JOB_META.copied, JOB_META.listed))
   local retention, max_finished, max_wait = string.match(stated or '', '^(%d+) (%d+) (%d+)$')
   return {
     retention = tonumber(retention or 0), max_finished = tonumber(max_finished or 0), max_wait = tonumber(max_wait or 0),
     bytes = tonumber(bytes or 0), input_bytes = tonumber(input_bytes or 0), max_bytes = tonumber(max_bytes or '') or DEFAULT_BYTE_LIMIT,
-    copied = tonumber(copied or 0),
+    copied = tonumber(copied or 0), listed = listed,
   }
 end
 
@@ -33,11 +33,58 @@ end
 -- is_mark_in_place is false once an entry before the mark was removed without moving it, as an older release does.
 function is_mark_in_place(c, copied) return time_and_number_at(c, copied - 1) == call('HGET', c.P .. 'meta', JOB_META.last_copied) end
 
+-- move_mark follows the eviction of that many jobs, and reports those that the history lacks.
+local function move_mark(c, settings, evicted)
+  local lost = evicted - settings.copied
+  if settings.copied > 0 then
+    settings.copied = math.max(-lost, 0)
+    if settings.copied > 0 then call('HSET', c.P .. 'meta', JOB_META.copied, int(settings.copied)) else set_mark(c, 0) end
+  end
+  if lost <= 0 or not has_history(c) then return end
+  call('HINCRBY', c.P .. 'meta', JOB_META.gap, int(lost))
+  call('HSET', c.P .. 'meta', JOB_META.gap_until, the_time_text)
+  event(c, the_time, 'history_gap', 'count', int(lost))
+end
+
+-- note_listed records the length and the last entry of the list, for reconciled_settings.
+function note_listed(c, settings, count)
+  local listed = count > 0 and has_history(c) and int(count) .. ' ' .. time_and_number_at(c, -1) or false
+  if listed == settings.listed then return end
+  settings.listed = listed
+  if listed then call('HSET', c.P .. 'meta', JOB_META.listed, listed) else call('HDEL', c.P .. 'meta', JOB_META.listed) end
+end
+
+-- count_ended_by returns how many of the oldest most entries ended by that time.
+local function count_ended_by(c, time, most)
+  local least = 0
+  while least < most do
+    local middle = math.floor((least + most) / 2)
+    local ended = tonumber(string.match(time_and_number_at(c, middle) or '', '^%d+') or '')
+    if ended and ended <= time then least = middle + 1 else most = middle end
+  end
+  return least
+end
+
+-- reconciled_settings is job_settings, after the mark has followed what an older release evicted since note_listed.
+function reconciled_settings(c)
+  local settings = job_settings(c)
+  if not settings.listed then return settings end
+  local count, last, time = string.match(settings.listed, '^(%d+) ((%d+) %d+)$')
+  count = tonumber(count)
+  if time_and_number_at(c, count - 1) == last then return settings end
+  call('HDEL', c.P .. 'meta', '_') -- also on a full Redis
+  move_mark(c, settings, count - count_ended_by(c, tonumber(time), count))
+  note_listed(c, settings, call('LLEN', c.P .. JOB_KEY.finished))
+  return settings
+end
+
 -- unlist_finished removes an entry from the middle of the list, and reports whether it was there.
 function unlist_finished(c, entry, size)
+  local settings = reconciled_settings(c)
   if call('LREM', c.P .. JOB_KEY.finished, '-1', entry) == 0 then return false end
   call('HINCRBY', c.P .. 'meta', JOB_META.finished_bytes, int(-size))
-  local copied = job_settings(c).copied
+  note_listed(c, settings, call('LLEN', c.P .. JOB_KEY.finished))
+  local copied = settings.copied
   if copied > 0 and not is_mark_in_place(c, copied) then set_mark(c, copied - 1) end
   return true
 end
@@ -87,19 +134,6 @@ local function exceeded_bound(settings, count, limit)
   return settings.bytes > limit and 'max_size'
 end
 
--- move_mark follows the eviction of that many jobs, and reports those that the history lacks.
-local function move_mark(c, settings, evicted)
-  local lost = evicted - settings.copied
-  if settings.copied > 0 then
-    settings.copied = math.max(-lost, 0)
-    if settings.copied > 0 then call('HSET', c.P .. 'meta', JOB_META.copied, int(settings.copied)) else set_mark(c, 0) end
-  end
-  if lost <= 0 or not has_history(c) then return end
-  call('HINCRBY', c.P .. 'meta', JOB_META.gap, int(lost))
-  call('HSET', c.P .. 'meta', JOB_META.gap_until, the_time_text)
-  event(c, the_time, 'history_gap', 'count', int(lost))
-end
-
 -- evict deletes, among the oldest most of count finished jobs, those that exceed a bound, ended by the time expired, or ended by the time
 -- yield_until, which is set while Redis needs their memory. It returns when to look again, or 0 when none is left.
 -- A job waits for its copy unless Redis needs its memory, or the finished jobs exceed the hard limit.
@@ -127,6 +161,7 @@ local function evict(c, settings, count, most, expired, yield_until)
   if #jobs > 0 then
     delete_jobs(c, jobs)
     move_mark(c, settings, #jobs)
+    note_listed(c, settings, count)
   end
   for cause, n in pairs(early) do call('HINCRBY', c.P .. 'meta', JOB_META.evicted .. cause, int(n)) end
   return count > 0 and again or 0
@@ -134,10 +169,11 @@ end
 
 -- keep_finished adds entries of that many bytes to the finished jobs, and evicts about as many if a bound is exceeded. due does the rest.
 function keep_finished(c, entries, bytes)
-  local key, settings = c.P .. JOB_KEY.finished, job_settings(c)
+  local key, settings = c.P .. JOB_KEY.finished, reconciled_settings(c)
   call_chunked('RPUSH', key, entries, 1, #entries)
   local count = call('LLEN', key)
   if count == 0 then return end
+  note_listed(c, settings, count)
   settings.bytes = settings.bytes + bytes
   local again = the_time + settings.retention + SLACK
   if count > settings.max_finished or settings.bytes > byte_limit(c, settings) then
@@ -150,7 +186,7 @@ end
 
 -- evict_finished is the maintenance task. It returns when to look again, 0 for never.
 function evict_finished(c, now)
-  local settings, key = job_settings(c), c.P .. JOB_KEY.finished
+  local settings, key = reconciled_settings(c), c.P .. JOB_KEY.finished
   local oldest = tonumber(string.match(call('LINDEX', key, '0') or '', '^%d+') or now)
   local count, expired = call('LLEN', key), now - settings.retention
   local again = count > 0 and oldest + settings.retention + SLACK or 0
@@ -166,7 +202,7 @@ function ms_until_evictable(time) return math.max(0, time + FOR_WAITERS - the_ti
 
 -- yield_finished frees memory by evicting the jobs that ended by that time.
 function yield_finished(c, time)
-  local settings = job_settings(c)
+  local settings = reconciled_settings(c)
   local count = call('LLEN', c.P .. JOB_KEY.finished)
   if count == 0 then return end
   evict(c, settings, count, BUDGET_ENTRIES, 0, time)

@@ -137,6 +137,7 @@ local JOB_META = {
   input_bytes = 'inputbytes',
   copied = 'jobcopied',
   last_copied = 'joblastcopied',
+  listed = 'joblisted',
   copy_database = 'jobdatabase',
   copier = 'jobcopier',
   gap = 'jobgap',

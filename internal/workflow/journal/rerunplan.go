@@ -30,6 +30,8 @@ func NewRerun(job *broker.Job, history *Journal, opt api.RerunOptions) (*Rerun, 
 		return nil, broker.ErrJobStatus.With("job %q has a dead letter, so it can go on: retry it, or cancel it and then rerun it", job.ID)
 	case !job.Status.Done():
 		return nil, broker.ErrJobStatus.With("job %q is %s; wait for it or cancel it first", job.ID, job.Status)
+	case opt.Input != nil && Exists(job) && breaksJSON(job.Input, *opt.Input):
+		return nil, broker.ErrInvalid.With("the input of workflow %q is JSON, and the corrected one is not: check its quotes, commas and brackets", job.ID)
 	case opt.From == "":
 		return r, nil
 	case history == nil:
@@ -60,6 +62,16 @@ func NewRerun(job *broker.Job, history *Journal, opt api.RerunOptions) (*Rerun, 
 	r.next = next
 	r.Request.Journal = &broker.JournalCommit{Page: page, Pages: 1, Bytes: next.Bytes, Signals: len(next.Unread), Position: position.Encode(next)}
 	return r, nil
+}
+
+// breaksJSON finds a typing error in a correction. The rerun would fail before its first step, and yet replace the job as the one to rerun.
+func breaksJSON(old *broker.Message, corrected []byte) bool {
+	if old == nil {
+		return false
+	}
+	body := bytes.TrimSpace(old.Body)
+	isObjectOrArray := len(body) > 0 && (body[0] == '{' || body[0] == '[') && json.Valid(body)
+	return isObjectOrArray && !json.Valid(bytes.TrimPrefix(corrected, []byte("\uFEFF")))
 }
 
 // withInput copies entries for another input. It drops the workers' fingerprints of what calls have captured, since a replay would find them changed.

@@ -34,3 +34,21 @@ func TestACorrectedInputDropsWhatCameFromTheOldOne(t *testing.T) {
 		t.Error("the open child would start again with the old input")
 	}
 }
+
+func TestACorrectionThatBreaksAWorkflowsJSONIsRejected(t *testing.T) {
+	for _, c := range []struct {
+		old, corrected string
+		isRejected     bool
+	}{
+		{`{"zip": 1}`, `{"zip": 2`, true},
+		{` [1]`, `[1,]`, true},
+		{`{"zip": 1}`, "\uFEFF{\"zip\": 2}\n", false},
+		{`123`, `Paris`, false},
+		{`{draft`, `{final`, false},
+	} {
+		job := broker.Job{Status: broker.JobCompleted, Version: "v", Input: &broker.Message{Body: []byte(c.old)}}
+		if _, err := NewRerun(&job, nil, api.RerunOptions{Input: new([]byte(c.corrected))}); (err != nil) != c.isRejected {
+			t.Errorf("%+v: got %v", c, err)
+		}
+	}
+}

@@ -98,7 +98,7 @@ plugins:
 	if err := server.Client(t).ConfigSet(t.Context(), "maxmemory", "1").Err(); err != nil {
 		t.Fatal(err)
 	}
-	s.refused(1, []string{"send", "triaged", "--body", "x"}, "QuotaExceeded", "free memory")
+	s.refused(1, []string{"send", "triaged", "--body", "x"}, "QuotaExceeded", "raise its maxmemory", "parley queue memory")
 	p := s.start("serve", "-f", file)
 	p.ready()
 	redistest.Eventually(t, "the queue to be handled", func() bool { return s.counts("hooks")["dead_letter"] == 20.0 })

@@ -19,7 +19,7 @@ type Admin struct {
 	tokens cached[tokenIndex]
 	routes cached[routes]
 
-	histories map[string]jobhistory.Store // by database
+	histories *map[string]jobhistory.Store // by database; a pointer keeps Admin comparable
 }
 
 // New returns an Admin that uses c's connections.

@@ -18,12 +18,20 @@ import (
 // WithHistory returns an Admin that also finds the jobs which queues keep in these databases with the setting jobs.history.
 func (a *Admin) WithHistory(databases ...*postgres.Database) *Admin {
 	with := New(a.client)
-	with.histories = map[string]jobhistory.Store{}
+	stores := map[string]jobhistory.Store{}
 	for _, db := range databases {
 		name, store := db.JobHistory()
-		with.histories[name] = store
+		stores[name] = store
 	}
+	with.histories = &stores
 	return with
+}
+
+func (a *Admin) historyStores() map[string]jobhistory.Store {
+	if a.histories == nil {
+		return nil
+	}
+	return *a.histories
 }
 
 // errNoDatabase is the cause when a queue has a history that this process cannot read.
@@ -32,7 +40,7 @@ var errNoDatabase = errors.New("this process has no URL for it: give it a config
 // historyOf returns nil if the queue has no history.
 func (a *Admin) historyOf(q *broker.QueueSettings) (jobhistory.Store, error) {
 	database := q.Jobs.History.Database
-	if store := a.histories[database]; store != nil || database == "" {
+	if store := a.historyStores()[database]; store != nil || database == "" {
 		return store, nil
 	}
 	return nil, broker.ErrInvalid.With("queue %q keeps its history in database %s, and %v", q.Name, database, errNoDatabase)
@@ -59,7 +67,7 @@ func (a *Admin) archivedJob(ctx context.Context, ref api.JobRef, after string, m
 
 // copyWithInput returns the history's copy of a finished job whose large input Redis has dropped, or nil if there is none.
 func (a *Admin) copyWithInput(ctx context.Context, queue string, job *broker.Job) (*redisbroker.ArchivedJob, error) {
-	if hasInput(job) || !job.Status.Done() || job.DeadLettered || len(a.histories) == 0 {
+	if hasInput(job) || !job.Status.Done() || job.DeadLettered || len(a.historyStores()) == 0 {
 		return nil, nil
 	}
 	if q, err := a.broker.QueueSettings(ctx, queue); err != nil || q.Jobs.DropInput {
@@ -191,7 +199,7 @@ func (a *Admin) historiesWithRows(ctx context.Context, q *broker.QueueSettings) 
 	if err != nil {
 		return nil, err
 	}
-	for _, store := range a.histories {
+	for _, store := range a.historyStores() {
 		if store != current {
 			keeps, err := store.Keeps(ctx)
 			if err != nil && !errors.Is(err, broker.ErrDatabaseSchema) { // without the schema it has no rows

@@ -33,7 +33,7 @@ type Matcher struct {
 	dead   *DeadLetterFilter
 	ofJobs bool
 
-	usedDeadLetterFields []string // by a condition on jobs
+	usedDeadLetterFields *[]string // set with ofJobs; a pointer keeps Matcher comparable
 }
 
 // Compile validates c and prepares it for matching.

@@ -32,7 +32,7 @@ const Traits = Object.defineProperty(class {}, Symbol.hasInstance, { value: (err
 class ByName extends Error {
   name = "ByName";
   static [Symbol.hasInstance](error: Error) {
-    return ByName.prototype.isPrototypeOf(error) || error.name === "ByName";
+    return Object.prototype.isPrototypeOf.call(ByName.prototype, error) || error.name === "ByName";
   }
 }
 

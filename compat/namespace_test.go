@@ -7,7 +7,6 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
-	"net"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -148,10 +147,9 @@ func (c cli) serve(yaml string) (stop func()) {
 }
 
 func freeAddress(t *testing.T) string {
-	free, err := net.Listen("tcp", "127.0.0.1:0")
+	port, err := redistest.FreePort()
 	check(t, err)
-	check(t, free.Close())
-	return free.Addr().String()
+	return fmt.Sprint("127.0.0.1:", port)
 }
 
 // forwarding configures a host whose plugin, built with the SDK of a release, sends every message of the queue in to the queue out.

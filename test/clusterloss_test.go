@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"net"
 	"net/http"
 	"strings"
 	"testing"
@@ -25,20 +24,18 @@ func TestADeadMasterIsNamedAndThatOfTheTokensFailsReadiness(t *testing.T) {
 	cluster := redistest.StartCluster(t, redistest.Config("cluster-require-full-coverage no"))
 	_, home := cluster.Owner(t, "{default}:tokens")
 	other := (home + 1) % len(cluster.Nodes)
-	free := must(net.Listen("tcp", "127.0.0.1:0"))
-	freeForAPI := must(net.Listen("tcp", "127.0.0.1:0"))
-	check(free.Close())
-	check(freeForAPI.Close())
+	// A port that the kernel chose could go to an outgoing connection before the host binds it.
+	probes, apiAddr := fmt.Sprint("127.0.0.1:", must(redistest.FreePort())), fmt.Sprint("127.0.0.1:", must(redistest.FreePort()))
 	x := newTracedHosts(t)
 	x.redis = parley.Options{URL: "redis-cluster://" + strings.Join(cluster.Addrs(), ",")}
 	const config = `
 host: {http: "%s", api: {listen: "%s"}}
 queues: [{name: a}, {name: b}, {name: c}, {name: d}]`
-	c := x.start(fmt.Sprintf(config, free.Addr(), freeForAPI.Addr())).Client()
+	c := x.start(fmt.Sprintf(config, probes, apiAddr)).Client()
 	defer x.stop()
 	awaitReadiness := func(want string) {
 		redistest.Eventually(t, want, func() bool {
-			response := must(http.Get("http://" + free.Addr().String() + "/readyz"))
+			response := must(http.Get("http://" + probes + "/readyz"))
 			defer response.Body.Close()
 			return strings.HasPrefix(string(must(io.ReadAll(response.Body))), want)
 		})
@@ -68,7 +65,7 @@ queues: [{name: a}, {name: b}, {name: c}, {name: d}]`
 	_, err = parley.Open(t.Context(), x.redis)
 	wantNamed(err, home)
 	awaitReadiness("not ready: the API cannot read its tokens")
-	request := must(http.NewRequestWithContext(t.Context(), http.MethodGet, "http://"+freeForAPI.Addr().String()+"/v1/queues", nil))
+	request := must(http.NewRequestWithContext(t.Context(), http.MethodGet, "http://"+apiAddr+"/v1/queues", nil))
 	request.Header.Set("Authorization", "Bearer parley_unknown")
 	response := must(http.DefaultClient.Do(request))
 	defer response.Body.Close()

@@ -70,6 +70,7 @@ func TestWordsFindAJobUntilItIsForgotten(t *testing.T) {
 	x.equal("found", found.column("id")+" "+found.get("searched_since"), "a "+created)
 	x.want(409, "POST"+jobs+"/a/forget", "")
 	x.want(200, "POST"+jobs+"/a/cancel", "")
+	x.want(404, "POST"+jobs+"/a/forget?uid="+x.want(200, "POST"+jobs+"/b/cancel", "").get("uid"), "")
 	x.want(200, "POST"+jobs+"/a/forget", "")
 	x.want(404, "POST"+jobs+"/a/forget", "")
 	x.equal("found afterwards", x.want(200, search, "").column("id"), "")

@@ -34,10 +34,11 @@ var prerequisites = map[string]string{
 var unprobed = regexp.MustCompile(`^(deployPlugin|rollBackPlugin|promotePlugin|replay|listPlugins|listHosts|streamEvents)\.|ResubmitJob\.rate$|^resumeResubmitJob\.wait$` +
 	`|^startBulk|\.in_bodies$` + // TestSearchAndBulkActions has them
 	`|^(startJob|listJobs|getJob|waitForJob|streamJob|cancelJob|signalJob|startAndSignalJob|retryJob)\.` + // they need a job queue; queuejobs_test.go has them
-	`|^(searchJobs|previewBulkJobs|planRerun|rerunJob)\.` + // jobsearch_test.go has them
+	`|^(searchJobs|previewBulkJobs|planRerun|rerunJob|forgetJob)\.` + // jobsearch_test.go has them
 	`|^(receiveTasks|listHistories)\.` + // tasks_test.go has them
 	`|JobOutput\.` + // joboutput_test.go has them
 	`|\.Parley-Idempotency-Window$|^receive\.one_per_group$` + // workers_test.go has them
+	`|^listWorkers\.` + // TestWorkersAreListedWithTheirQueues has them
 	`|^(getPlugin|listPluginLogs|streamPluginLogs)\.` + // pluginactivity_test.go has them
 	`|^getTrace\.sequence_number$` + // it needs a long queue
 	`|^testRules\.(Parley-(Message-Type|Delay|Scheduled-Time)|trace|baggage)`) // the verdict is that of a real send, whose rules do not see these

@@ -47,6 +47,7 @@ var writes = []struct{ reach, api, body, console string }{
 	{across, "POST /v1/dialogs/{//bank/Ledger}/end", `{"error_code":1,"description":"d"}`, "/conversation/end?code=1&description=d&handle={//bank/Ledger}"},
 	{inside, "POST /v1/schedules/leaking/pause", "", "/schedule/pause?name=leaking&paused=true"},
 	{across, "POST /v1/schedules/leaking/resume", "", "/schedule/pause?name=leaking&paused=false"},
+	{across, "POST /v1/schedules/leaking/run", "", "/schedule/run?name=leaking"},
 	{"", "POST /v1/plugins/p/promote", "", "/plugin/promote?name=p"},
 	{"", "POST /v1/plugins/p/rollback", "", "/plugin/rollback?name=p"},
 }

@@ -28,8 +28,9 @@ func TestBuildOf(t *testing.T) {
 }
 
 // TestMakeStampsTheVersion: make build sets what --version says.
+//
+// It is not parallel, because it changes the version that every other command reads.
 func TestMakeStampsTheVersion(t *testing.T) {
-	t.Parallel()
 	text, err := os.ReadFile("../../../Makefile")
 	if err != nil {
 		t.Fatal(err)

@@ -54,7 +54,7 @@ func ReadSecret(f *config.File, at config.Secret, getenv func(string) string) (s
 	if at.Variable != "" {
 		value := getenv(at.Variable)
 		if value == "" {
-			return "", fmt.Errorf("is missing: set the variable %s for this process", at.Variable)
+			return "", fmt.Errorf("is missing: set the variable %s for this process, or in .env, which only parley dev reads", at.Variable)
 		}
 		return value, nil
 	}

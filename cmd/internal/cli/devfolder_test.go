@@ -48,6 +48,15 @@ func TestDevProvidesWhatTheManifestNeeds(t *testing.T) {
 	a.wantCount("invoices", "ready", 1)
 }
 
+func TestDevFollowsTheDotenvOfAFolder(t *testing.T) {
+	tier.Slow(t)
+	t.Parallel()
+	a := devOnFolder(t, "name: shop\ncapabilities: ['secret:SHOP_KEY']")
+	wantContains(t, a.builds(1)["text"].(string), "SHOP_KEY", ".env")
+	wantContains(t, a.reconfigure(".env", "SHOP_KEY=sesame"), "reloaded")
+	a.wantHandled("shop")
+}
+
 func TestDevNamesWhatOnlyTheAuthorCanProvide(t *testing.T) {
 	tier.Slow(t)
 	t.Parallel()

@@ -78,6 +78,16 @@ func TestDevFollowsTheConfigFile(t *testing.T) {
 
 func TestDevFollowsSecrets(t *testing.T) {
 	t.Parallel()
+	wantSecretFollowed(t, "file:key", "key", "")
+}
+
+func TestDevFollowsDotenv(t *testing.T) {
+	t.Parallel()
+	wantSecretFollowed(t, "env:SHOP_KEY", ".env", "SHOP_KEY=")
+}
+
+func wantSecretFollowed(t *testing.T, source, file, prefix string) {
+	t.Helper()
 	var sent atomic.Value
 	remote := httptest.NewServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) { sent.Store(r.Header.Get("X-Key")) }))
 	defer remote.Close()
@@ -85,9 +95,9 @@ func TestDevFollowsSecrets(t *testing.T) {
 	wantContains(t, a.reconfigure("shop.yaml", fmt.Sprintf(`
 host: {outbound: {allow_networks: [127.0.0.1/32]}}
 queues: [{name: q}]
-plugins: [{name: p, queue: q, secrets: {KEY: "file:key"}, push: {url: %q, headers: {X-Key: "${KEY}"}}}]`, remote.URL)), "KEY")
-	for _, secret := range []string{"the first value", "the second value"} {
-		wantContains(t, a.reconfigure("key", secret), "reloaded")
+plugins: [{name: p, queue: q, secrets: {KEY: %q}, push: {url: %q, headers: {X-Key: "${KEY}"}}}]`, source, remote.URL)), "KEY")
+	for _, secret := range []string{"the first value", "the $ECOND#value"} {
+		wantContains(t, a.reconfigure(file, prefix+secret), "reloaded")
 		if a.wantHandled("q"); sent.Load() != secret {
 			t.Errorf("the push has the key %q, want %q", sent.Load(), secret)
 		}

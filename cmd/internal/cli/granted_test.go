@@ -43,7 +43,7 @@ func TestWhatIsNotGranted(t *testing.T) {
 
 	grants := writeFile(t, "grants.yaml", entry+module+", capabilities: ['queue:*'], secrets: {TOKEN: env:NO_SUCH_VARIABLE}}\n")
 	s.must("apply", "-f", grants) // the host has the secret, not who applies
-	s.refused(2, []string{"serve", "-f", grants}, "grants.yaml:3: the secret TOKEN of plugin p is missing: set the variable NO_SUCH_VARIABLE for this process")
+	s.refused(2, []string{"serve", "-f", grants}, "grants.yaml:3: the secret TOKEN of plugin p is missing: set the variable NO_SUCH_VARIABLE for this process, or in .env, which only parley dev reads")
 	m := s.must("plugin", "inspect", module, "-f", grants).object(t)["manifest"].(map[string]any)
 	if m["name"] != "leaky" || len(m["capabilities"].([]any)) != 2 {
 		t.Errorf("inspect shows the manifest %v", m)

@@ -1,7 +1,6 @@
 package hostcmd
 
 import (
-	"fmt"
 	"io/fs"
 	"log/slog"
 	"os"
@@ -40,6 +39,9 @@ Each attempt prints a line with its effects or its error. A plugin is rebuilt wh
 or went into its build. It is swapped in between attempts, so no message is lost, and running workflows go on with the
 new code. A change to the config file, or to a secret file that it names, is applied too. After a failed build, the previous
 version keeps running. A warning names each key that has no effect in dev.
+
+Secrets from environment variables can also be in .env, beside the config file or in DIR. The real environment wins,
+and an edit is applied.
 
 With --data, the data, the ports and the token survive a restart. That needs redis-server or valkey-server on PATH,
 which dev starts and stops.
@@ -107,7 +109,8 @@ func (d *developer) firstConfig(args []string) (*config.File, error) {
 	if err := broker.CheckQueueName(name); err != nil {
 		return nil, cmdutil.Usagef("the folder name %s is not a valid queue name: %v; rename the folder, or name the queue in a config file and use -f", dir, err)
 	}
-	return config.Parse(filepath.Join(dir, "dev"), fmt.Appendf(nil, "queues: [{name: %[3]q}]\nplugins: [{name: %[1]q, source: %[2]q, queue: %[3]q}]\n", name, dir, devQueue(dir, name)))
+	d.folder = dir
+	return d.loadConfig()
 }
 
 func fileExists(path string) bool {

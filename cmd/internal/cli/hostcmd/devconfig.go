@@ -1,8 +1,10 @@
 package hostcmd
 
 import (
+	"cmp"
 	"context"
 	"fmt"
+	"path/filepath"
 	"slices"
 	"time"
 
@@ -12,10 +14,13 @@ import (
 	"parley/host/config"
 )
 
-// loadConfig reads the file of -f, prints the warnings that are new, and watches the files that it names.
+// loadConfig reads the file of -f and the .env beside it, prints the warnings that are new, and watches the files that it names.
 func (d *developer) loadConfig() (*config.File, error) {
+	if d.configPath == "" {
+		return d.folderConfig()
+	}
 	if d.file == nil { // before the first read, so that no edit is missed
-		d.configFiles.Set([]string{d.configPath}, time.Time{})
+		d.configFiles.Set([]string{d.configPath, d.dotenvPath()}, time.Time{})
 	}
 	f, err := config.Load(d.configPath)
 	switch {
@@ -26,15 +31,38 @@ func (d *developer) loadConfig() (*config.File, error) {
 	case d.client != nil && d.namespaceOf(f) != d.client.Namespace():
 		return nil, cmdutil.Usagef("%s changes the namespace, which needs a restart of parley dev", d.configPath)
 	}
-	warnings := append(f.Warnings(), dropUnusedKeys(f, d.dataDir == "")...)
+	d.warnOnce(slices.Concat(f.Warnings(), dropUnusedKeys(f, d.dataDir == ""), d.loadDotenv()))
+	d.configFiles.Set(append(configFiles(f), d.dotenvPath()), time.Time{})
+	return f, nil
+}
+
+// folderConfig gives the plugin in a folder a queue of its name, and reads and watches the folder's .env.
+func (d *developer) folderConfig() (*config.File, error) {
+	d.configFiles.Set([]string{d.dotenvPath()}, time.Time{})
+	d.warnOnce(d.loadDotenv())
+	name := filepath.Base(d.folder)
+	const text = "queues: [{name: %[3]q}]\nplugins: [{name: %[1]q, source: %[2]q, queue: %[3]q}]\n"
+	return config.Parse(filepath.Join(d.folder, "dev"), fmt.Appendf(nil, text, name, d.folder, devQueue(d.folder, name)))
+}
+
+func (d *developer) dotenvPath() string {
+	return filepath.Join(cmp.Or(d.folder, filepath.Dir(d.configPath)), dotenvFile)
+}
+
+// loadDotenv sets the variables of the next server.
+func (d *developer) loadDotenv() (warnings []string) {
+	d.env, warnings = readDotenv(d.dotenvPath(), d.Settings.Getenv)
+	return warnings
+}
+
+// warnOnce prints the warnings that the previous config did not have.
+func (d *developer) warnOnce(warnings []string) {
 	for _, text := range warnings {
 		if !slices.Contains(d.warned, text) {
 			d.Out.Warn(text)
 		}
 	}
 	d.warned = warnings
-	d.configFiles.Set(configFiles(f), time.Time{})
-	return f, nil
 }
 
 // configFiles returns all files that a server reads for f, except the sources of plugins.
@@ -75,7 +103,7 @@ func (d *developer) replaceServer(ctx context.Context, next *config.File) bool {
 	for ; next != nil; next = d.awaitConfig(ctx) {
 		switch err := d.openServer(ctx, next); {
 		case err == nil:
-			d.tell.reloaded(d.configPath, d.loginURL())
+			d.tell.reloaded(cmp.Or(d.configPath, d.dotenvPath()), d.loginURL())
 			return true
 		case ctx.Err() != nil:
 		case d.openServer(ctx, d.file) == nil:

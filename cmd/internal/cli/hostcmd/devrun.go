@@ -27,6 +27,7 @@ import (
 type developer struct {
 	cmdutil.Deps
 	configPath string            // -f; "": the plugin gets whatever it asks for
+	folder     string            // DIR, if it is a plugin
 	dataDir    string            // --data
 	apiAddress string            // --api, and from the first server on with its port
 	clocked    bool              // --clock
@@ -37,6 +38,7 @@ type developer struct {
 	client      *client.Client
 	store       *devstore.Store // nil without --data
 	configFiles watch.List
+	env         dotenv
 	warned      []string        // about the current config
 	provided    map[string]bool // capabilities whose targets were dealt with
 	ahead       atomic.Int64    // of the machine's clock, in nanoseconds
@@ -114,7 +116,7 @@ func (d *developer) token(ctx context.Context) (string, error) {
 func (d *developer) openServer(ctx context.Context, f *config.File) error {
 	f.Host.API.Listen, f.Host.Drain = d.apiAddress, cmp.Or(f.Host.Drain, new(config.Duration(devDrain)))
 	o := serverOptions(d.Settings, f, d.log)
-	o.Client, o.Runners, o.ManualModules = d.client, placeholders(f), true
+	o.Client, o.Runners, o.ManualModules, o.Getenv = d.client, placeholders(f), true, d.env.getenv
 	o.Observer, o.PluginLogger = d.tell, slog.New(slog.DiscardHandler) // each attempt prints its own log lines
 	o.NoHeartbeat = d.clocked                                          // a jump of the clock would expire it
 	opened, err := server.Open(ctx, o)

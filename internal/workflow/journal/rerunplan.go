@@ -169,33 +169,3 @@ func (r *Rerun) Warnings() (warnings []string) {
 	warnIf(r.next != nil, "the rerun waits again for %s; send that again, unless a repeated step causes it", awaited)
 	return warnings
 }
-
-// maxStartingPoints bounds the work for a long journal, because each point is checked against all of it.
-const maxStartingPoints = 100
-
-// StartingPoints returns the names from which the job can be rerun, among its latest calls and the undo steps that have run.
-func (j *Journal) StartingPoints() []string {
-	total, seen, isListed := map[string]int{}, map[string]int{}, map[string]bool{}
-	for n := 1; n <= len(j.Commands); n++ {
-		if j.isCall(n) {
-			total[j.Command(n).Name]++
-		}
-	}
-	names := []string{}
-	for n := 1; n <= len(j.Commands); n++ {
-		switch name := j.Command(n).Name; {
-		case name == "" || !j.isCall(n) && !j.isUndoThatRan(n):
-		case total[name] <= 1 || !j.isCall(n):
-			if !isListed[name] {
-				names, isListed[name] = append(names, name), true
-			}
-		default:
-			seen[name]++
-			names = append(names, fmt.Sprintf("%s#%d", name, seen[name]))
-		}
-	}
-	return slices.DeleteFunc(names[max(len(names)-maxStartingPoints, 0):], func(name string) bool {
-		_, err := j.pointNamed(name)
-		return err != nil
-	})
-}

@@ -167,8 +167,13 @@ func (c *Call) Next(fs *Functions) (abi.Instruction, error) {
 	return next, c.usable()
 }
 
-const mismatchRemedy = "; run the code that it began with, or put the change behind changed(), and then retry the job. " +
-	"Outside steps, a workflow may depend only on its input and on earlier results"
+func mismatchRemedy(j *liveJournal) string {
+	if j.HasOnlyKeptCalls() {
+		return "; this rerun kept that entry, and its input or the current code leads elsewhere. Cancel the job with force, and rerun it from that step"
+	}
+	return "; run the code that it began with, or put the change behind changed(), and then retry the job. " +
+		"Outside steps, a workflow may depend only on its input and on earlier results"
+}
 
 // feed returns the next entry that the function has not seen as an instruction. The function must by then have made every command before it.
 func (c *Call) feed() abi.Instruction {
@@ -176,7 +181,7 @@ func (c *Call) feed() abi.Instruction {
 	for f.fed < len(j.Entries) && (j.End == 0 || f.fed <= j.End) {
 		e := &j.Entries[f.fed]
 		if f.issued < len(j.Commands) && j.Commands[f.issued].Entry == f.fed {
-			_ = c.breakRule(broker.ReasonJournalMismatch, "entry %d of the journal is %s, but the code does not get there%s", f.issued+1, e, mismatchRemedy)
+			_ = c.breakRule(broker.ReasonJournalMismatch, "entry %d of the journal is %s, but the code does not get there%s", f.issued+1, e, mismatchRemedy(j))
 			break
 		}
 		f.fed++

@@ -105,7 +105,7 @@ func (c *Call) match(e *journal.Entry) (uint32, error) {
 	case e.Kind == journal.KindChanged:
 		return 0, nil
 	default:
-		return 0, c.breakRule(broker.ReasonJournalMismatch, "entry %d of the journal is %s, but the code now has %s there%s", n, recorded, e, mismatchRemedy)
+		return 0, c.breakRule(broker.ReasonJournalMismatch, "entry %d of the journal is %s, but the code now has %s there%s", n, recorded, e, mismatchRemedy(c.journal))
 	}
 }
 

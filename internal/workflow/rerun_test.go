@@ -171,6 +171,14 @@ func TestARerunRejectsRepeatingAParallelBranch(t *testing.T) {
 	x.signal("a", "approve", "")
 	x.await("a", "shipped")
 	x.rejects(x.rerun("", "ship"), `step "charge" has finished, perhaps in a branch parallel to "ship"`)
+	x.rejects(x.rerun("", "ship"), `rerun from "ship+charge"`)
+	x.rejects(x.rerun("", "ship+prepare"), "did not get to")
+	summary, _ := x.plan(jobA, api.RerunOptions{From: "ship+charge"})
+	x.equal("plan", summary, "prepare | ship approve charge | prepare ship+charge approve charge")
+	x.check(x.rerun("", "ship+charge"))
+	x.signal("a", "approve", "")
+	x.await("a", "shipped")
+	x.equal("steps", x.noted(), "prepare charge charge")
 	x.check(x.rerun("", "prepare"))
 }
 

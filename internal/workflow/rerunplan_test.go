@@ -56,10 +56,10 @@ func TestARerunWarnsOfAKeptStepThatMayHaveBeenUndone(t *testing.T) {
 	first := jobA
 	first.UID = x.await("a", "failed: ").UID
 	summary, warnings := x.plan(jobA, api.RerunOptions{From: "refund"})
-	x.equal("plan", summary, "look look charge | ship | look#1 look#2 charge refund")
+	x.equal("plan", summary, "look#1 look#2 charge | ship | look#1 look#2 charge refund")
 	x.mentions(warnings, `undo "refund" has run and may have undone step "charge"`, `new idempotency keys: step "ship"`)
 	summary, warnings = x.plan(jobA, api.RerunOptions{})
-	x.equal("the whole plan", summary, "| look look charge ship | look#1 look#2 charge refund")
+	x.equal("the whole plan", summary, "| look#1 look#2 charge ship | look#1 look#2 charge refund")
 	x.equal("warns of an undo", strings.Contains(warnings, "undone"), false)
 
 	fixed.Store(true)
@@ -68,7 +68,7 @@ func TestARerunWarnsOfAKeptStepThatMayHaveBeenUndone(t *testing.T) {
 	x.mentions(fmt.Sprint(job.Warnings), `may have undone step "charge"`)
 	x.await("a", "shipped")
 	summary, warnings = x.plan(first, api.RerunOptions{})
-	x.equal("the plan of an earlier job", summary, "| look look charge ship | ")
+	x.equal("the plan of an earlier job", summary, "| look#1 look#2 charge ship | ")
 	x.mentions(warnings, "rerun before, and that rerun (uid "+job.UID+") has completed")
 	_, warnings = x.plan(jobA, api.RerunOptions{})
 	x.mentions(warnings, "is itself a rerun and has completed")
@@ -134,4 +134,85 @@ func TestARerunFromAStepTakesACorrectedInput(t *testing.T) {
 	x.await("a", "Rome to Rome")
 	_, err = x.client.RerunJob(x.ctx, jobA, correction)
 	x.rejects(err, "it has restarted")
+}
+
+func TestARerunThatFailsBetweenStepsCanGoOnWithoutRepeatingOne(t *testing.T) {
+	x := newRig(t)
+	x.host(parley.Workflow(func(w *flow.Workflow, city string) (string, error) {
+		if x.step(w, "charge"); city == "" {
+			return "", errors.New("no city")
+		}
+		return flow.Step(w, "ship", func(*flow.Context) (string, error) {
+			if city != "Paris" {
+				return "", errors.New("unknown city")
+			}
+			return "shipped", nil
+		}, flow.Attempts(1))
+	}))
+	correct := func(from, city string) error {
+		_, err := x.client.RerunJob(x.ctx, jobA, api.RerunOptions{From: from, Input: new(fmt.Appendf(nil, "%q", city))})
+		return err
+	}
+	x.start("a", `""`)
+	x.await("a", "failed: ")
+	summary, warnings := x.plan(jobA, api.RerunOptions{From: "#end"})
+	x.equal("plan", summary+warnings, "charge | | charge #end")
+	x.rejects(correct("ship", "Pariss"), `"#end" keeps them all`)
+	x.check(correct("#end", "Pariss"))
+	x.await("a", "failed: ")
+	x.rejects(correct("#end", "Paris"), `step "ship" did not succeed`)
+	x.check(correct("ship", ""))
+	x.await("a", "failed: ")
+	x.check(correct("ship", "Paris"))
+	x.await("a", "shipped")
+	x.rejects(correct("#end", "Paris"), "has returned")
+	x.equal("steps", x.noted(), "charge")
+}
+
+func TestACorrectionThatChangesKeptCallsNamesARemedyThatWorks(t *testing.T) {
+	x := newRig(t)
+	x.host(parley.Workflow(func(w *flow.Workflow, items int) (string, error) {
+		x.undo(w, "refund")
+		x.step(w, "charge")
+		for range items {
+			x.step(w, "pick")
+		}
+		x.step(w, "ship")
+		return fmt.Sprint("shipped ", items), nil
+	}))
+	x.start("a", "2")
+	x.await("a", "shipped 2")
+	correction := api.RerunOptions{From: "ship", Input: new([]byte("1"))}
+	_, err := x.client.RerunJob(x.ctx, jobA, correction)
+	x.check(err)
+	x.mentions(x.await("a", "failed: ").Error, "Cancel the job with force, and rerun it from that step")
+	correction.From = "pick#2"
+	_, err = x.client.RerunJob(x.ctx, jobA, correction)
+	x.rejects(err, "To correct its input, cancel it")
+	_, err = x.client.ForceCancelJob(x.ctx, jobA)
+	x.check(err)
+	x.check(x.rerun("", "#end"))
+	x.await("a", "failed: ")
+	_, err = x.client.ForceCancelJob(x.ctx, jobA)
+	x.check(err)
+	x.check(x.rerun("", "pick#2"))
+	x.await("a", "shipped 1")
+	x.equal("steps", x.noted(), "charge pick pick ship ship")
+}
+
+func TestARerunWarnsOfAnUnreadSignalThatItDrops(t *testing.T) {
+	x := newRig(t)
+	x.host(parley.Workflow(func(w *flow.Workflow, _ any) (string, error) {
+		x.step(w, "ship")
+		return "", errors.New(awaitSignal(w, "stop"))
+	}))
+	x.start("a", "")
+	x.await("a", "waiting")
+	x.signal("a", "paid", "")
+	x.signal("a", "stop", "")
+	x.await("a", "failed: ")
+	_, warnings := x.plan(jobA, api.RerunOptions{From: "ship"})
+	x.mentions(warnings, `does not keep signal "paid"`)
+	summary, warnings := x.plan(jobA, api.RerunOptions{From: "#end"})
+	x.equal("plan", summary+warnings, "ship stop paid | | ship stop #end")
 }

@@ -209,7 +209,7 @@ func (t *taskRound) settleFailure(f *TaskFailure) *broker.Settlement {
 func (t *taskRound) settleMismatch(f *TaskFailure) broker.Settlement {
 	broken := brokenRule{f.Reason, f.Message}
 	if f.Reason == "" {
-		broken = brokenRule{broker.ReasonJournalMismatch, f.Message + mismatchRemedy}
+		broken = brokenRule{broker.ReasonJournalMismatch, f.Message + mismatchRemedy(t.journal)}
 	}
 	state, grace := &t.journal.Worker, f.delay()
 	if grace < 0 {

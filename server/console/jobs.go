@@ -84,7 +84,7 @@ func showJob(v *visit) error {
 		p.MessagePath = job.Queue
 	}
 	p.Cancellable = !job.Cancelling && (!job.Status.Done() || stored.DeadLettered)
-	p.Forcible = job.Version != "" && job.Cancelling
+	p.Forcible = job.Version != "" && (job.Cancelling || stored.DeadLettered)
 	if *job.InputKept {
 		p.InputView, p.Rerunnable = view.NewBody(stored.Input.Body, v.Param("view")), job.Status.Done() && !stored.DeadLettered
 	}

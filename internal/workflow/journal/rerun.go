@@ -20,7 +20,7 @@ func (j *Journal) before(at rerunPoint, kept []Entry) *Journal {
 		}
 	}
 	// A timeout that ran beside the step gets the time again that it had left then.
-	for _, n := range next.Waits {
+	for _, n := range next.Waits { // none is open if target is 0
 		if wait := next.Command(n); wait.Deadline() != 0 {
 			wait.Number += now.UnixMilli() - max(wait.At, j.Command(target).At)
 		}
@@ -38,10 +38,16 @@ func (j *Journal) before(at rerunPoint, kept []Entry) *Journal {
 // earlySignals returns the signals that no kept wait has read, and that a kept step may have caused. Nothing would send those again.
 // unread are the ones before the cut. A rerun from a wait asks for a new signal of that name.
 func (j *Journal) earlySignals(at rerunPoint, unread []int) (signals []Entry) {
-	target, targetEnd := j.Command(at.target), cmp.Or(j.Commands[at.target-1].outcome, len(j.Entries))
+	if at.target == 0 {
+		unread = j.Unread
+	}
 	for _, index := range unread {
 		signals = append(signals, j.Entries[index])
 	}
+	if at.target == 0 {
+		return signals
+	}
+	target, targetEnd := j.Command(at.target), cmp.Or(j.Commands[at.target-1].outcome, len(j.Entries))
 	for i := at.cut; i < len(j.Entries); i++ {
 		e := &j.Entries[i]
 		if e.Kind != KindSignal || e.Name == "" {
@@ -55,6 +61,12 @@ func (j *Journal) earlySignals(at rerunPoint, unread []int) (signals []Entry) {
 		}
 	}
 	return slices.DeleteFunc(signals, func(e Entry) bool { return target.Kind == KindAwait && e.Name == target.Name })
+}
+
+// HasOnlyKeptCalls reports whether the job is a rerun from a step, and its function has made no new call.
+func (j *Journal) HasOnlyKeptCalls() bool {
+	isNewCall := func(e Entry) bool { return e.Kind.IsCommand() && !e.Kind.EndsFunction() }
+	return j.Seed != 0 && !slices.ContainsFunc(j.Entries[j.Seed:], isNewCall)
 }
 
 // reseed gives the open and later commands new idempotency keys, and so their children new ids. The function's random numbers

@@ -2,7 +2,9 @@ package journal
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"slices"
 
@@ -26,6 +28,11 @@ func Exists(job *broker.Job) bool { return job.Version+job.RerunFrom != "" }
 func NewRerun(job *broker.Job, history *Journal, opt api.RerunOptions) (*Rerun, error) {
 	r := &Rerun{Request: broker.JobRerun{Key: opt.Key, From: opt.From, Input: opt.Input}, job: job, old: history}
 	switch {
+	case job.DeadLettered && opt.Input != nil && Exists(job):
+		return nil, broker.ErrJobStatus.With("job %q has a dead letter. To correct its input, cancel it and repeat this; "+
+			"if the rerun is to keep steps, cancel with force, so that they are not undone", job.ID)
+	case job.DeadLettered && opt.Input != nil:
+		return nil, broker.ErrJobStatus.With("job %q has a dead letter. To correct its input, cancel it and repeat this", job.ID)
 	case job.DeadLettered:
 		return nil, broker.ErrJobStatus.With("job %q has a dead letter, so it can go on: retry it, or cancel it and then rerun it", job.ID)
 	case !job.Status.Done():
@@ -38,6 +45,9 @@ func NewRerun(job *broker.Job, history *Journal, opt api.RerunOptions) (*Rerun, 
 		return nil, broker.ErrInvalid.With("job %q has no steps; rerun it as a whole", job.ID)
 	}
 	at, err := history.pointNamed(opt.From)
+	if endedBeforeItsStep := errors.Is(err, broker.ErrInvalid) && opt.From == job.RerunFrom && history.HasOnlyKeptCalls(); endedBeforeItsStep {
+		at, err = history.pointNamed(afterLastCall)
+	}
 	if err != nil {
 		return nil, err
 	}
@@ -112,13 +122,19 @@ func (r *Rerun) keeps(n int) bool {
 // Steps divides the job's calls into those that the new job keeps, followed by its unread signals, and those that it makes again.
 func (r *Rerun) Steps() (kept, repeated []api.JobStep) {
 	kept, repeated = []api.JobStep{}, []api.JobStep{}
-	for n := 1; r.old != nil && n <= len(r.old.Commands); n++ {
-		switch {
-		case !r.old.isCall(n):
-		case r.keeps(n):
-			kept = append(kept, r.old.describe(n, r.job))
-		default:
-			repeated = append(repeated, r.old.describe(n, r.job))
+	if r.old == nil {
+		return kept, repeated
+	}
+	names := r.old.callNames()
+	for n := 1; n <= len(r.old.Commands); n++ {
+		if !r.old.isCall(n) {
+			continue
+		}
+		step := r.old.describe(n, r.job)
+		if step.Name = names[n]; r.keeps(n) {
+			kept = append(kept, step)
+		} else {
+			repeated = append(repeated, step)
 		}
 	}
 	if r.next != nil {
@@ -132,14 +148,17 @@ func (r *Rerun) Warnings() (warnings []string) {
 	if r.old == nil {
 		return nil
 	}
-	var undone, kept, repeated, awaited []string
+	var undone, kept, repeated, awaited, dropped []string
 	unread := map[string]int{}
 	for i := 0; r.next != nil && i < len(r.next.Unread); i++ {
 		unread[r.next.Entries[r.next.Unread[i]].Name]++
 	}
+	names := r.old.callNames()
 	for n := 1; n <= len(r.old.Commands); n++ {
-		call := r.old.Command(n)
+		call := *r.old.Command(n)
 		wasSignalled := call.Kind == KindAwait && r.old.Entries[r.old.Commands[n-1].outcome].Kind == KindResolved
+		signal := call.Name
+		call.Name = cmp.Or(names[n], call.Name)
 		switch {
 		case r.old.isUndoThatRan(n):
 			undone = append(undone, call.String())
@@ -148,9 +167,15 @@ func (r *Rerun) Warnings() (warnings []string) {
 		case r.old.hasResult(n):
 			repeated = append(repeated, call.String())
 		case wasSignalled && !r.keeps(n):
-			if unread[call.Name]--; unread[call.Name] < 0 {
+			if unread[signal]--; unread[signal] < 0 {
 				awaited = append(awaited, call.String())
 			}
+		}
+	}
+	for _, index := range r.old.Unread {
+		name := r.old.Entries[index].Name
+		if unread[name]--; unread[name] < 0 {
+			dropped = append(dropped, fmt.Sprintf("signal %q", name))
 		}
 	}
 	slices.Reverse(kept) // an undo step most likely belongs to the last of them
@@ -167,5 +192,6 @@ func (r *Rerun) Warnings() (warnings []string) {
 	warnIf(true, "the rerun repeats what has already succeeded, with new idempotency keys: %s", repeated)
 	warnIf(r.Request.Input != nil, "the rerun keeps results that came from the old input: %s", kept)
 	warnIf(r.next != nil, "the rerun waits again for %s; send that again, unless a repeated step causes it", awaited)
+	warnIf(r.next != nil, "the rerun does not keep %s, which the job had not read; send that again, unless a repeated step causes it", dropped)
 	return warnings
 }

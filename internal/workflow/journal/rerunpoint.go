@@ -13,35 +13,104 @@ import (
 // maxKeptBytes bounds the history that a rerun keeps, because one script call stores it as one page.
 const maxKeptBytes = 4 << 20
 
+// afterLastCall is the starting point that keeps every call. A job that failed between two steps has no other that repeats nothing.
+const afterLastCall = "#end"
+
+// maxJoined bounds the calls that a starting point names after its first, as in label+ship.
+const maxJoined = 8
+
 // rerunPoint is a valid place at which a rerun takes over.
 type rerunPoint struct {
-	target int // the first call that is repeated
-	cut    int // the first entry that is not copied
+	target int   // the first call that is repeated, or 0 if none is
+	cut    int   // the first entry that is not copied
+	beside []int // finished calls that are repeated although they may be part of another branch
 }
 
-// pointNamed checks that a rerun can begin at the named step, sleep, signal, child or undo step.
+// pointNamed checks that a rerun can begin at the named step, sleep, signal, child or undo step. The name must list the calls beside it.
 func (j *Journal) pointNamed(name string) (rerunPoint, error) {
+	at, err := j.pointAt(name)
+	if err == nil && len(at.beside) > 0 {
+		remedy := "rerun the whole job or from a step before the branches"
+		if len(at.beside) <= maxJoined {
+			remedy = fmt.Sprintf("rerun from %q", joinedName(name, at, j.callNames()))
+		}
+		return rerunPoint{}, broker.ErrJobStatus.With("%s has finished, perhaps in a branch parallel to %q, and its result cannot be kept; to repeat it too, %s",
+			j.Command(at.beside[0]), name, remedy)
+	}
+	if err == nil || !strings.Contains(name, "+") {
+		return at, err
+	}
+	names := j.callNames()
+	for n := 1; n <= len(j.Commands); n++ {
+		if first := names[n]; first != "" && strings.HasPrefix(name, first+"+") {
+			if joined, err := j.pointAt(first); err == nil && len(joined.beside) <= maxJoined && joinedName(first, joined, names) == name {
+				return joined, nil
+			}
+		}
+	}
+	return at, err
+}
+
+func joinedName(first string, at rerunPoint, names map[int]string) string {
+	for _, n := range at.beside {
+		first += "+" + cmp.Or(names[n], "undo")
+	}
+	return first
+}
+
+// pointAt finds the point for a single name.
+func (j *Journal) pointAt(name string) (at rerunPoint, err error) {
 	from, err := j.commandNamed(name)
+	keepsAll := err != nil && name == afterLastCall
+	if keepsAll {
+		from, err = len(j.Commands)+1, nil
+	}
 	if err != nil {
-		return rerunPoint{}, err
+		return at, err
 	}
 	for n := 1; n < from; n++ {
 		if j.isUndoThatRan(n) {
-			return rerunPoint{}, broker.ErrJobStatus.With("%s has run, so a step before %q may have been undone; rerun the whole job, "+
+			return at, broker.ErrJobStatus.With("%s has run, so a step before %q may have been undone; rerun the whole job, "+
 				"or from %q if that undoes only later steps", j.Command(n), name, j.Command(n).Name)
 		}
 	}
-	target := j.stepOf(from)
-	cut := j.endOfKept(from, target)
-	if call := j.repeatedBeside(target, cut); call != nil {
-		return rerunPoint{}, broker.ErrJobStatus.With("%s has finished, perhaps in a branch parallel to %q, and its result cannot be kept; "+
-			"to repeat it, rerun the whole job or from a step before the branches", call, name)
+	if keepsAll {
+		at.cut = cmp.Or(j.End, len(j.Entries))
+		if err := j.checkNothingToRepeat(at.cut); err != nil {
+			return at, err
+		}
+	} else {
+		at.target = j.stepOf(from)
+		at.cut = j.endOfKept(from, at.target)
+		at.beside = j.repeatedBeside(at.target, at.cut)
 	}
 	size := 0
-	for i := range j.Entries[:cut] {
+	for i := range j.Entries[:at.cut] {
 		size += j.Entries[i].Size()
 	}
-	return rerunPoint{target, cut}, checkKeptSize(name, size)
+	return at, checkKeptSize(name, size)
+}
+
+// checkNothingToRepeat rejects afterLastCall for a function that had returned, or that a call had stopped before the entry end.
+func (j *Journal) checkNothingToRepeat(end int) error {
+	if j.Ending() == KindReturn {
+		return broker.ErrJobStatus.With("the workflow has returned, so nothing follows its last step; rerun it from a step")
+	}
+	lastOutcome := 0
+	for n := 1; n <= len(j.Commands); n++ {
+		outcome := j.Commands[n-1].outcome
+		switch {
+		case !j.isCall(n):
+		case outcome == 0 || outcome >= end:
+			return broker.ErrJobStatus.With("%s had not finished; rerun from there", j.Command(n))
+		case j.Entries[outcome].Rejection() != abi.RejectLost:
+			lastOutcome = max(lastOutcome, outcome)
+		}
+	}
+	if last := &j.Entries[lastOutcome]; last.Kind == KindRejected {
+		return broker.ErrJobStatus.With("%s did not succeed; rerun from there", j.Command(last.Command))
+	}
+	return nil
 }
 
 func checkKeptSize(name string, size int) error {
@@ -81,7 +150,8 @@ func (j *Journal) commandNamed(name string) (int, error) {
 	}
 	switch count := len(numbers[name]); count {
 	case 0:
-		return 0, broker.ErrInvalid.With("the job did not get to a step %.200q; it has: %.500s", name, strings.Join(names, ", "))
+		return 0, broker.ErrInvalid.With("the job did not get to a step %.200q; it has: %.500s. %q keeps them all and goes on",
+			name, strings.Join(names, ", "), afterLastCall)
 	case 1:
 		return numbers[name][0], nil
 	default:
@@ -126,9 +196,9 @@ func (j *Journal) endOfKept(from, target int) int {
 	return cut
 }
 
-// repeatedBeside returns a finished call after cut that may not follow from target, or nil. The journal records no branches, only which
-// outcome led to each call: a call that another branch's outcome led to may be part of that branch, or come after both.
-func (j *Journal) repeatedBeside(target, cut int) *Entry {
+// repeatedBeside returns the finished calls after cut that may follow neither from target nor from each other. The journal records no branches,
+// only which outcome led to each call: a call that another branch's outcome led to may be part of that branch, or come after both.
+func (j *Journal) repeatedBeside(target, cut int) (beside []int) {
 	outcome := j.Commands[target-1].outcome
 	wasAbandoned := outcome == 0 || j.Entries[outcome].Rejection() == abi.RejectLost
 	follows, causeFollows, isFirstBatch, n := map[int]bool{target: true}, false, true, target
@@ -143,11 +213,11 @@ func (j *Journal) repeatedBeside(target, cut int) *Entry {
 			wasUndone := isFirstBatch && (j.isUndoThatRan(n) || j.isUndoThatRan(n-1))
 			follows[n] = causeFollows || wasUndone
 			if i >= cut && !follows[n] && j.hasResult(n) {
-				return e
+				beside, follows[n] = append(beside, n), true
 			}
 		}
 	}
-	return nil
+	return beside
 }
 
 // maxStartingPoints bounds the work for a long journal, because each point is checked against all of it.
@@ -155,27 +225,44 @@ const maxStartingPoints = 100
 
 // StartingPoints returns the names from which the job can be rerun, among its latest calls and the undo steps that have run.
 func (j *Journal) StartingPoints() []string {
-	total, seen, isListed := map[string]int{}, map[string]int{}, map[string]bool{}
-	for n := 1; n <= len(j.Commands); n++ {
-		if j.isCall(n) {
-			total[j.Command(n).Name]++
+	names, isListed := j.callNames(), map[string]bool{"": true}
+	var candidates []string
+	list := func(name string) {
+		if !isListed[name] {
+			candidates, isListed[name] = append(candidates, name), true
 		}
 	}
-	names := []string{}
 	for n := 1; n <= len(j.Commands); n++ {
-		switch name := j.Command(n).Name; {
-		case name == "" || !j.isCall(n) && !j.isUndoThatRan(n):
-		case total[name] <= 1 || !j.isCall(n):
-			if !isListed[name] {
-				names, isListed[name] = append(names, name), true
+		if list(names[n]); j.isUndoThatRan(n) {
+			list(j.Command(n).Name)
+		}
+	}
+	if len(candidates) > 0 {
+		list(afterLastCall)
+	}
+	points := []string{}
+	for _, name := range candidates[max(len(candidates)-maxStartingPoints, 0):] {
+		if at, err := j.pointAt(name); err == nil && len(at.beside) <= maxJoined {
+			points = append(points, joinedName(name, at, names))
+		}
+	}
+	return points
+}
+
+// callNames returns the name of each call by its number, as commandNamed takes it.
+func (j *Journal) callNames() map[int]string {
+	numbers, names := map[string][]int{}, map[int]string{}
+	for n := 1; n <= len(j.Commands); n++ {
+		if name := j.Command(n).Name; j.isCall(n) && name != "" {
+			numbers[name] = append(numbers[name], n)
+		}
+	}
+	for name, calls := range numbers {
+		for i, n := range calls {
+			if names[n] = name; len(calls) > 1 {
+				names[n] = fmt.Sprintf("%s#%d", name, i+1)
 			}
-		default:
-			seen[name]++
-			names = append(names, fmt.Sprintf("%s#%d", name, seen[name]))
 		}
 	}
-	return slices.DeleteFunc(names[max(len(names)-maxStartingPoints, 0):], func(name string) bool {
-		_, err := j.pointNamed(name)
-		return err != nil
-	})
+	return names
 }

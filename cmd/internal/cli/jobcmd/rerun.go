@@ -68,7 +68,7 @@ It prints its plan and any risks to standard error. If there is a risk, it asks 
 	}
 	f := cmd.Flags()
 	uidFlag(cmd, &uid)
-	f.StringVar(&opt.From, "from", "", "the first step to run again; NAME#2 is the second of that name")
+	f.StringVar(&opt.From, "from", "", "the first step to run again; NAME#2 is the second of that name, and #end keeps all")
 	f.StringVar(&body, "body", "", "a corrected input (default: the kept one)")
 	f.StringVar(&file, "body-file", "", `file with a corrected input; "-" is standard input`)
 	f.BoolVar(&dryRun, "dry-run", false, "only show the plan")
@@ -96,6 +96,9 @@ func (g commands) printPlan(cmd *cobra.Command, plan *api.RerunPlan, dryRun bool
 			"keeps", stepNames(plan.Kept), "runs again", stepNames(plan.Repeated), "can start from", strings.Join(plan.StartingPoints, ", "))
 	case !g.Settings.JSON():
 		err = cmp.Or(printNames(g.Out.Stderr, "keeps", plan.Kept), printNames(g.Out.Stderr, "runs again", plan.Repeated))
+		if hasSteps := len(plan.Kept)+len(plan.Repeated) > 0; hasSteps && err == nil {
+			err = term.Printf(g.Out.Stderr, "then: any step that it had not reached\n")
+		}
 	}
 	for _, warning := range plan.Warnings {
 		g.Out.Warn(warning)

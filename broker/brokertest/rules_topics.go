@@ -258,6 +258,22 @@ func filterErrors(e *env) {
 		}
 	}
 	e.equal("resubmitted to its own subscription only (BT-4)", fmt.Sprint(e.drainAll(path("s")), e.drainAll(path("other"))), "[m] []")
+
+	e.apply(broker.Definitions{Queues: []broker.QueueSettings{sub("s", broker.Rule{Name: "bad", SQL: "size > 8", Action: "REMOVE secret"})}})
+	e.sendTo(newsTopic, m)
+	d = e.dead(path("s"))[0]
+	for _, size := range []any{"9", 8, 9} {
+		edited := broker.Outgoing{Properties: map[string]string{"secret": "x"}}
+		e.must(edited.SetProperty("size", size))
+		if _, err := e.h.Broker.EditMessage(e.ctx, broker.FormatDeadLetterPath(path("s")), d.SequenceNumber, edited); size == 9 {
+			e.must(err)
+		} else {
+			e.wantErr(fmt.Sprintf("an edit to the size %#v", size), err, broker.ErrNoSubscription)
+		}
+	}
+	waiting, err := e.h.Broker.Peek(e.ctx, path("s"), 0, 9)
+	e.must(err)
+	e.equal("edited, after the action", fmt.Sprint(len(waiting), " ", waiting[0].Properties["size"], waiting[0].Properties["secret"]), "1 9")
 	e.audit()
 }
 

@@ -6,6 +6,7 @@ import (
 	"crypto/rand"
 
 	"parley/broker"
+	"parley/broker/redisbroker/internal/publish"
 	"parley/broker/redisbroker/internal/record"
 )
 
@@ -42,7 +43,16 @@ func (d *DeadLetters) EditMessage(ctx context.Context, path string, seq int64, m
 			return broker.Receipt{}, err
 		}
 	}
-	return d.replace(ctx, queue, seq, &m)
+	var action string
+	if publish.FailedInRule(queue, &list[0]) {
+		if err := d.dir.Load(ctx); err != nil { // another process may just have fixed the rule
+			return broker.Receipt{}, err
+		}
+		if m, action, err = d.topics.RerouteEdited(ctx, queue, &list[0], m); err != nil {
+			return broker.Receipt{}, err
+		}
+	}
+	return d.replace(ctx, queue, seq, &m, action)
 }
 
 // unlocked rejects an edit of old to m that changes a header that cannot be edited.
@@ -65,8 +75,8 @@ func unlocked(path string, old *broker.Message, m *broker.Outgoing) error {
 	return nil
 }
 
-// replace stores m in the place of a dead letter.
-func (d *DeadLetters) replace(ctx context.Context, queue string, seq int64, m *broker.Outgoing) (broker.Receipt, error) {
+// replace stores m in the place of a dead letter. action is the header that a rule's action gave m, or empty.
+func (d *DeadLetters) replace(ctx context.Context, queue string, seq int64, m *broker.Outgoing, action string) (broker.Receipt, error) {
 	if err := d.catchUp(ctx, queue, seq); err != nil {
 		return broker.Receipt{}, err
 	}
@@ -80,7 +90,7 @@ func (d *DeadLetters) replace(ctx context.Context, queue string, seq int64, m *b
 	}
 	body := d.dir.Now().StoredBody(sentTo, m.Body)
 	a, err := d.conn.RepeatStrings(ctx, "edit", d.conn.Keys().Prefix(queue)+"meta", d.conn.Now(), d.conn.CallNumber(), seq,
-		body.Mark(record.WithUID(record.RestOf(m, id), record.NewUID())), body.Bytes, record.Escape(d.conn.Actor(ctx)), owner)
+		body.Mark(record.WithUID(record.RestOf(m, id), record.NewUID())), body.Bytes, record.Escape(d.conn.Actor(ctx)), owner, action)
 	if err != nil {
 		return broker.Receipt{}, err
 	}

@@ -7,15 +7,29 @@ import (
 	"time"
 
 	"go.opentelemetry.io/otel/codes"
+	sdktrace "go.opentelemetry.io/otel/sdk/trace"
 
 	"parley/internal/workflow"
 )
 
 func TestAWorkersWorkflowIsOneTraceAcrossHosts(t *testing.T) {
 	t.Parallel()
-	const queues = "queues: [{name: in, jobs: {}, retry: {initial: 0s}}, {name: out}]"
+	testWorkflowSpans(t, newTracedHosts(t), 2)
+}
+
+func TestAWorkersStepsHaveTheSpansOfATracerProvider(t *testing.T) {
+	t.Parallel()
 	x := newTracedHosts(t)
-	hosts := []*workflow.Dispatcher{x.start(queues).Client().WorkflowTasks(), x.start(queues).Client().WorkflowTasks()}
+	x.telemetry.Exporter, x.telemetry.TracerProvider = nil, sdktrace.NewTracerProvider(sdktrace.WithSyncer(x))
+	testWorkflowSpans(t, x, 1)
+}
+
+func testWorkflowSpans(t *testing.T, x *tracedHosts, hostCount int) {
+	const queues = "queues: [{name: in, jobs: {}, retry: {initial: 0s}}, {name: out}]"
+	var hosts []*workflow.Dispatcher
+	for range hostCount {
+		hosts = append(hosts, x.start(queues).Client().WorkflowTasks())
+	}
 	x.send("order", "", nil)
 	failure, send := &workflow.TaskFailure{Kind: "error", Message: "declined"}, workflow.TaskEffect{Kind: "send", Queue: "out", Message: []byte("{}")}
 	task, token := workflow.Task{Done: true}, ""
@@ -39,7 +53,7 @@ func TestAWorkersWorkflowIsOneTraceAcrossHosts(t *testing.T) {
 			}
 		}
 		reply.Stamp = task.Stamp
-		task = must(hosts[i%2].Reply(t.Context(), "in", token, &reply, func(string) error { return nil }))
+		task = must(hosts[i%hostCount].Reply(t.Context(), "in", token, &reply, func(string) error { return nil }))
 	}
 	if failed, all := x.count("parley_workflow_steps_total", "failed"), x.count("parley_workflow_steps_total", ""); failed != 2 || all != 3 {
 		t.Errorf("%d of %d steps count as failed, want 2 of 3", failed, all)

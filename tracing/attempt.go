@@ -44,6 +44,8 @@ type attempt struct {
 
 	flow         *workflowTrace // nil unless an earlier delivery of its workflow was traced
 	earlierSpans int            // of the steps that a worker has run in this attempt
+
+	liveSteps map[stepAttempt]trace.Span // of Options.TracerProvider, for the steps that a worker was given
 }
 
 // lead holds the fields needed of the message that identifies an attempt. Keeping the message itself would retain all its properties.

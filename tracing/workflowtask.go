@@ -28,11 +28,15 @@ func (t *Telemetry) Advancing(path string, d broker.Delivery, round *workflow.Ro
 	if commits {
 		effects = round.Settlement.Effects
 	}
-	if at.context.IsValid() && at.live == nil { // a TracerProvider chooses its own span ids
+	if at.context.IsValid() {
 		for i := range round.Task.Steps {
 			step := &round.Task.Steps[i]
-			step.Traceparent = traceparent(at.context.WithSpanID(stepSpanID(at.context, step.Call, step.Attempt)))
+			step.Traceparent = traceparent(at.stepContext(step.Call, step.Attempt))
 		}
+	}
+	liveSteps := make([]trace.Span, len(report.Attempts))
+	for i, step := range report.Attempts {
+		liveSteps[i] = at.liveSteps[stepAttempt{step.Call, step.Number}]
 	}
 	part := *at
 	part.ended, part.sends = time.Now(), nil
@@ -61,9 +65,26 @@ func (t *Telemetry) Advancing(path string, d broker.Delivery, round *workflow.Ro
 			}
 		}
 		if part.traced {
-			t.queue(&taskSpans{&part, report, !commits})
+			t.queue(&taskSpans{&part, report, liveSteps, !commits})
 		}
 	}
+}
+
+type stepAttempt struct{ call, number int }
+
+// stepContext returns the parent for a worker's spans. A TracerProvider chooses its own ids, so its span starts now, and gets its name at its end.
+func (at *attempt) stepContext(call, number int) trace.SpanContext {
+	if at.live == nil {
+		return at.context.WithSpanID(stepSpanID(at.context, call, number))
+	}
+	if at.liveSteps == nil {
+		at.liveSteps = map[stepAttempt]trace.Span{}
+	}
+	key := stepAttempt{call, number}
+	if at.liveSteps[key] == nil {
+		at.liveSteps[key] = at.t.startLive(at.context, "step", trace.SpanKindInternal, time.Now())
+	}
+	return at.liveSteps[key].SpanContext()
 }
 
 // stepSpanID is derived, because one host gives it to the worker and another may report the span.
@@ -86,7 +107,8 @@ func statusOfStep(step *workflow.StepAttempt) string {
 type taskSpans struct {
 	at        *attempt
 	report    *workflow.Report
-	withWaits bool // include the spans of waits; on a commit they are emitted with the attempt's span instead
+	liveSteps []trace.Span // for each of the report's attempts; nil if no TracerProvider has started it
+	withWaits bool         // include the spans of waits; on a commit they are emitted with the attempt's span instead
 }
 
 func (*taskSpans) free() {}
@@ -96,8 +118,13 @@ func (ts *taskSpans) emit() {
 	parent := &span{t: at.t, live: at.live, context: at.context}
 	for i := range ts.report.Attempts {
 		step := &ts.report.Attempts[i]
-		s := parent.below(at.commandName(step.Kind, step.Name), trace.SpanKindInternal, stepSpanID(at.context, step.Call, step.Number), step.Start, step.End,
-			attr.Destination.String(clean(at.queue)), attr.MessageID.String(clean(at.lead.id)),
+		var s *span
+		if name, live := at.commandName(step.Kind, step.Name), ts.liveSteps[i]; live != nil {
+			s = parent.child(live, name, trace.SpanKindInternal, live.SpanContext().SpanID(), step.Start, at.ended)
+		} else {
+			s = parent.below(name, trace.SpanKindInternal, stepSpanID(at.context, step.Call, step.Number), step.Start, step.End)
+		}
+		s.attributes = append(s.attributes, attr.Destination.String(clean(at.queue)), attr.MessageID.String(clean(at.lead.id)),
 			attr.Step.String(clean(step.Name)), attr.Attempt.Int(step.Number), attr.State.String(statusOfStep(step)))
 		if step.LastTry {
 			s.failAs(clean(step.Reason), step.Error)

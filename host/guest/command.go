@@ -100,6 +100,9 @@ func (in *instance) reply(res *host.Result, m *broker.Message) {
 	switch {
 	case stop != nil:
 		in.settleError(res, stop)
+	case abi.Errno(n) == abi.ErrConversationState && len(in.inv.Unit.Messages) == 1: // no retry can fix it, and rollbacks would turn the queue off
+		s := &res.Settlement
+		s.Verdict, s.Reason, s.Description = broker.VerdictDeadLetter, broker.ErrConversationEnded.Reason, "the reply was rejected: "+in.said
 	case n < 0:
 		in.rollback(res, broker.ReasonHandlerError, fmt.Sprintf("the reply was rejected: %s", in.said))
 	}

@@ -41,10 +41,16 @@ static inline int parley_same(parley_bytes a, parley_bytes b) {
 	return i == a.len && i == b.len;
 }
 
-// PARLEY_TRY ends the handler when a call was refused. The message's last error then names the call and why.
-#define PARLEY_TRY(call)                                \
-	do {                                                \
-		if ((call) < 0) return PARLEY_ROLLBACK;         \
+// PARLEY_TRY ends the handler when a call was refused. The message's last error then names the call and why. If a single message's dialog has
+// ended, it becomes a dead letter instead: no retry can fix that, and rollbacks would turn the queue off.
+#define PARLEY_TRY(call)                                                                                 \
+	do {                                                                                                 \
+		int64_t parley_answer = (call);                                                                  \
+		if (parley_answer == PARLEY_ERR_CONVERSATION_STATE && parley_message_count() == 1) {             \
+			parley_dead_letter(PARLEY_TEXT("ConversationEnded"), PARLEY_TEXT("the dialog has ended"));   \
+			return PARLEY_DEAD_LETTER;                                                                   \
+		}                                                                                                \
+		if (parley_answer < 0) return PARLEY_ROLLBACK;                                                   \
 	} while (0)
 
 // PARLEY_HANDLER makes a function of yours, int32_t handle(void), the handler of the plugin.

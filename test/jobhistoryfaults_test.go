@@ -39,7 +39,7 @@ func (d historyDesk) evictAsOlderHost(count int) {
 		redis.call('DEL', P .. 'job:' .. number)
 		redis.call('ZREM', P .. 'jobs:completed', number)
 		redis.call('HDEL', P .. 'jobs:ids', id)
-		return redis.call('HINCRBY', P .. 'meta', 'jobbytes', '-' .. size)`
+		return redis.call('HINCRBY', P .. 'meta', 'jobbytes', 0 - size)`
 	for range count {
 		check(redis.Eval(d.ctx, evict, []string{list}, prefix).Err())
 	}
@@ -78,6 +78,39 @@ func TestJobHistoryFaults(t *testing.T) {
 		d.evictAsOlderHost(2)
 		d.equal("copied from an empty list", d.copyPage(func() {}), 0)
 		d.says("the list", d.missed(), "lacks 3 jobs")
+	})
+
+	run("what only older hosts have ended and evicted is a gap", withHistory, func(d historyDesk) {
+		d.copyPage(func() {})
+		d.finish("a", "b", "c")
+		redis := d.server.Client(d)
+		meta := strings.TrimSuffix(must(redis.Keys(d.ctx, "*jobs:finished").Result())[0], "jobs:finished") + "meta"
+		check(redis.HDel(d.ctx, meta, "joblisted").Err()) // which they do not write
+		d.evictAsOlderHost(3)
+		d.start(orderOf("unfinished", "ada", ""))
+		d.copyPage(func() {})
+		d.copyPage(func() {})
+		d.says("the list", d.missed(), "lacks 3 jobs")
+	})
+
+	run("a forget scans no list, and its repetition runs no script", withHistory, func(d historyDesk) {
+		first := d.finish("first")
+		for i := range 600 {
+			d.finish(fmt.Sprint(i))
+		}
+		redis := d.server.Client(d)
+		for _, unwanted := range []string{"cmdstat_lrem", "cmdstat_eval"} {
+			check(redis.ConfigResetStat(d.ctx).Err())
+			check(d.client.Broker().JobHistory().Forget(d.ctx, "in", []string{first.UID}))
+			d.equal(unwanted, strings.Contains(redis.Info(d.ctx, "commandstats").Val(), unwanted), false)
+		}
+		d.equal("in Redis", d.isInRedis(first), false)
+		for d.copyPage(func() {}) > 0 {
+		}
+		d.equal("rows", pgtest.Exec(d, d.pg.OwnerURL, "SELECT count(*) FROM parley.job_history"), "600")
+		d.evictAsOlderHost(1)
+		d.equal("copied again", d.copyPage(func() {}), 0)
+		d.equal("missed", d.missed(), "")
 	})
 
 	run("a forget after an older host's eviction skips no job", withHistory, func(d historyDesk) {

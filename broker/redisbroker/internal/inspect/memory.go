@@ -3,7 +3,6 @@ package inspect
 import (
 	"cmp"
 	"context"
-	"strings"
 
 	"github.com/redis/go-redis/v9"
 
@@ -49,8 +48,7 @@ func (qs *Queues) finishedJobs(ctx context.Context, queue string) (broker.Finish
 		finished.EvictedEarly[inputOnly] = dropped
 	}
 	for _, entry := range first.Val() {
-		ended, _, _ := strings.Cut(entry, " ")
-		finished.Oldest = record.Time(ended)
+		finished.Oldest, _ = record.ParseFinished(entry)
 	}
 	return finished, nil
 }

@@ -25,13 +25,6 @@ func randomOf(uid string) string {
 	return random
 }
 
-// numberInEntry returns the job's number in an entry of jobs:finished.
-func numberInEntry(entry string) string {
-	_, rest, _ := strings.Cut(entry, " ")
-	number, _, _ := strings.Cut(rest, " ")
-	return number
-}
-
 // CopyPage gives the oldest finished jobs that the history lacks to save, and then lets them be evicted. It returns how many it has
 // passed, and whether more were waiting. host is any name that is unique to the caller.
 func (js *Jobs) CopyPage(ctx context.Context, q *broker.QueueSettings, host string, save func(readAt time.Time, jobs []*Archived) error) (copied int, hasMore bool, err error) {
@@ -46,7 +39,8 @@ func (js *Jobs) CopyPage(ctx context.Context, q *broker.QueueSettings, host stri
 	var gate *redis.StringCmd
 	_, err = js.conn.Redis().Pipelined(ctx, func(pipe redis.Pipeliner) error {
 		for i, entry := range entries {
-			records[i] = pipe.HGetAll(ctx, prefix+layout.KeyRecord+numberInEntry(entry))
+			_, number := record.ParseFinished(entry)
+			records[i] = pipe.HGetAll(ctx, prefix+layout.KeyRecord+number)
 		}
 		gate = pipe.HGet(ctx, prefix+"meta", "gate")
 		return nil

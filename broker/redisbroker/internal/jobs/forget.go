@@ -2,32 +2,49 @@ package jobs
 
 import (
 	"context"
-	"slices"
 	"strconv"
+
+	"github.com/redis/go-redis/v9"
 
 	"parley/broker"
 	"parley/broker/redisbroker/internal/layout"
 	"parley/broker/redisbroker/internal/record"
 )
 
-// Forget deletes those of the jobs with these uids that are in Redis and have finished.
+// Forget deletes those of the jobs with these uids that are in Redis and have finished. Hosts repeat it, so a job that is gone costs no script.
 func (js *Jobs) Forget(ctx context.Context, queue string, uids []string) error {
-	jobs, err := js.read(ctx, queue, false, uids...)
-	for i := 0; err == nil && i < len(jobs); i++ {
-		if job := &jobs[i]; job.Status.Done() && !job.DeadLettered {
-			err = js.forget(ctx, queue, job)
+	stored := make([]*redis.SliceCmd, len(uids))
+	_, err := js.conn.Redis().Pipelined(ctx, func(pipe redis.Pipeliner) error {
+		for i, uid := range uids {
+			stored[i] = pipe.HMGet(ctx, js.conn.Keys().Prefix(queue)+layout.KeyRecord+strconv.FormatInt(numberOf(uid), 10), layout.FieldUID)
+		}
+		return nil
+	})
+	if err != nil {
+		return js.conn.Fault("read the jobs of "+queue, err)
+	}
+	for i, uid := range uids {
+		if stored[i].Val()[0] != uid {
+			continue
+		}
+		jobs, err := js.read(ctx, queue, false, uid)
+		if err == nil && jobs[0].Status.Done() && !jobs[0].DeadLettered {
+			err = js.forget(ctx, queue, &jobs[0])
+		}
+		if err != nil {
+			return err
 		}
 	}
-	return err
+	return nil
 }
 
 func (js *Jobs) forget(ctx context.Context, queue string, job *broker.Job) error {
-	entry, err := js.finishedEntry(ctx, queue, job.UID)
+	entry, latest, err := js.finishedEntry(ctx, queue, job.UID)
 	if err != nil {
 		return err
 	}
 	confirming, replicas := js.replicas.Confirming(ctx, queue)
-	reply, err := js.conn.RepeatStrings(confirming, "job_forget", js.conn.Keys().Prefix(queue)+"meta", js.conn.Now(), job.UID, entry, record.Escape(js.conn.Actor(ctx)))
+	reply, err := js.conn.RepeatStrings(confirming, "job_forget", js.conn.Keys().Prefix(queue)+"meta", js.conn.Now(), job.UID, entry, record.Escape(js.conn.Actor(ctx)), latest)
 	switch {
 	case err != nil:
 		return err
@@ -39,18 +56,26 @@ func (js *Jobs) forget(ctx context.Context, queue string, job *broker.Job) error
 	return nil
 }
 
-// finishedEntry returns a job's entry in jobs:finished, or "". It reads from the newest, so that new entries make it repeat some, and
-// evictions make it skip none.
-func (js *Jobs) finishedEntry(ctx context.Context, queue, uid string) (string, error) {
-	const pageSize = 1000
-	number := strconv.FormatInt(numberOf(uid), 10)
+// finishedEntry returns a job's entry in jobs:finished, or "", and the highest index that it can have. It reads from the newest, so that new
+// entries make it repeat some, and evictions make it skip none.
+func (js *Jobs) finishedEntry(ctx context.Context, queue, uid string) (entry string, latest int64, err error) {
+	const pageSize = 500
+	key, wanted := js.conn.Keys().Prefix(queue)+layout.KeyFinished, strconv.FormatInt(numberOf(uid), 10)
 	for last := int64(-1); ; last -= pageSize {
-		entries, err := js.conn.Redis().LRange(ctx, js.conn.Keys().Prefix(queue)+layout.KeyFinished, last-pageSize+1, last).Result()
-		if i := slices.IndexFunc(entries, func(entry string) bool { return numberInEntry(entry) == number }); i >= 0 {
-			return entries[i], nil
+		var page *redis.StringSliceCmd
+		var count *redis.IntCmd
+		_, err := js.conn.Redis().Pipelined(ctx, func(pipe redis.Pipeliner) error {
+			page, count = pipe.LRange(ctx, key, last-pageSize+1, last), pipe.LLen(ctx, key)
+			return nil
+		})
+		entries := page.Val()
+		for i, entry := range entries {
+			if _, number := record.ParseFinished(entry); number == wanted {
+				return entry, count.Val() + last - int64(len(entries)-1-i), nil
+			}
 		}
 		if len(entries) < pageSize {
-			return "", js.conn.Fault("find a finished job of "+queue, err)
+			return "", 0, js.conn.Fault("find a finished job of "+queue, err)
 		}
 	}
 }

@@ -147,6 +147,8 @@ const (
 	MetaCopier         = "jobcopier"       // until when, and to which host, the copy is left
 	MetaGap            = "jobgap"          // how many jobs were evicted before their copy
 	MetaGapUntil       = "jobgapuntil"     // when the last of them was
+	MetaSuspectGap     = "jobsuspect"      // set while an older release may have ended and evicted jobs since the last copy
+	MetaBalance        = "jobbalance"      // at the last copy, how many numbers belonged neither to an uncopied job nor to the gap
 	MetaWatchedUntil   = "jobwatch"        // until when changes of jobs are published
 	MetaEarlyCount     = "early"           // the number of early signals
 	MetaEarlyBytes     = "earlybytes"      // their size

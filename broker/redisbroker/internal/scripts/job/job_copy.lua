@@ -11,21 +11,47 @@ local c = open(sub(KEYS[1], 1, -5))
 if not (c and c.jobs and find(c.gate, 'h', 1, true)) or is_fenced(c) then return {} end
 local database, host, confirmed, last_confirmed = ARGV[2], ARGV[3], tonumber(ARGV[4]), ARGV[5]
 local finished = c.P .. JOB_KEY.finished
-local lease, marked_for = unpack(call('HMGET', KEYS[1], JOB_META.copier, JOB_META.copy_database))
 call('HDEL', KEYS[1], '_') -- also on a full Redis
 local settings = reconciled_settings(c)
 note_listed(c, settings, call('LLEN', finished)) -- an older release adds entries without it
+if settings.has_bytes and not settings.listed then store_bytes(c, settings) end
+local lease, marked_for, last_balance, is_gap_suspected = unpack(call('HMGET', KEYS[1],
+  JOB_META.copier, JOB_META.copy_database, JOB_META.balance, JOB_META.suspect_gap))
+
+-- balance counts the queue's numbers that belong neither to a job that awaits its copy nor to the gap. Between two calls of this script it grows by
+-- the jobs that vanished unseen, and by numbers that began no job, as that of a resubmitted dead letter. So it may overstate a gap.
+local function balance()
+  local copied, gap = unpack(call('HMGET', KEYS[1], JOB_META.copied, JOB_META.gap))
+  local rest = c.seq + (copied or 0) - (gap or 0)
+  for _, index in ipairs({JOB_INDEX.scheduled, JOB_INDEX.active, JOB_INDEX.waiting, JOB_INDEX.completed, JOB_INDEX.cancelled, JOB_INDEX.failed}) do
+    rest = rest - call('ZCARD', c.P .. JOB_KEY.index .. index)
+  end
+  return rest
+end
+
+local function store_balance()
+  local current = int(balance())
+  if current ~= last_balance then call('HSET', KEYS[1], JOB_META.balance, current) end
+  last_balance = current
+end
+
+if is_gap_suspected then
+  if last_balance then report_gap(c, balance() - last_balance) end
+  call('HDEL', KEYS[1], JOB_META.suspect_gap)
+end
 flush()
 local copied = settings.copied
 if copied > 0 and (marked_for ~= database or not is_mark_in_place(c, copied)) then
   copied = 0
   set_mark(c, 0)
 end
+store_balance()
 
 if confirmed > 0 then
   if call('LINDEX', finished, int(copied + confirmed - 1)) ~= last_confirmed then return {} end -- the list has changed, so the page is copied again
   call('HSET', KEYS[1], JOB_META.copy_database, database)
   set_mark(c, copied + confirmed)
+  store_balance()
   return {}
 end
 
@@ -34,7 +60,7 @@ if holder and holder ~= host and tonumber(held_until) > the_time then return {} 
 local reply = {the_time_text, '0'}
 for _, entry in ipairs(call('LRANGE', finished, int(copied), int(copied + PAGE_JOBS - 1))) do
   reply[#reply + 1] = entry
-  local number, size = string.match(entry, '^%d+ (%d+) %a+ (%d+)')
+  local _, number, _, size = parse_finished(entry)
   local large_input = settings.input_bytes > 0 and read_field(record_of(c.P, number), FIELD.copied)
   charge(1, size + (large_input or 0))
   if exhausted() then break end

@@ -16,13 +16,13 @@ end
 local key, most, settings = c.P .. JOB_KEY.finished, tonumber(ARGV[3]), job_settings(c)
 local reply = {int(call('LLEN', key)), int(settings.bytes), int(settings.input_bytes), '-1'}
 for i, entry in ipairs(call('LRANGE', key, '0', int(most))) do
-  local time, size = string.match(entry, '^(%d+) %d+ %a+ (%d+) ')
-  local wait = ms_until_evictable(tonumber(time))
+  local time, _, _, size = parse_finished(entry)
+  local wait = ms_until_evictable(time)
   if wait > 0 or i > most then
     reply[4] = int(wait)
     break
   end
-  reply[#reply + 1] = time
-  reply[#reply + 1] = size
+  reply[#reply + 1] = int(time)
+  reply[#reply + 1] = int(size)
 end
 return reply

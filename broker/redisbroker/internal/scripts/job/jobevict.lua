@@ -1,13 +1,23 @@
 -- link: lazy
 -- jobevict: the bounds on finished jobs. The list jobs:finished has "time number state size id" of each, oldest first, so that eviction reads no
 -- record. meta.jobbytes is the sum of the sizes, and meta.jobs has retention in ms, max_finished and max_wait in ms.
--- Every finished job is deleted by evict, whatever the cause.
+-- evict deletes from the head. A list has no bounded way to lose an entry in the middle, so unlist_finished leaves a placeholder there, with the
+-- state gone and a number that names no record. Older releases evict that like any other entry.
 -- On a queue with a history (gate letter h), the mark meta.jobcopied counts the oldest entries that job_copy has confirmed. The others wait.
 -- lib: jobinput
 local DEFAULT_BYTE_LIMIT = 268435456 -- MaxFinishedJobBytes in package broker
 local SLACK = 1000 -- ms that a job outlives its retention, so that many go at once
 local FOR_WAITERS = 2000 -- ms for which a job is spared, so that those who wait for it can read its result
 local COPY_CHECK = 1000 -- ms after which eviction looks whether the copy has caught up
+local SEARCHED = 256 -- entries that are read to find one
+
+-- parse_finished returns the time, number, state, size and id in an entry of jobs:finished, or nothing.
+function parse_finished(entry)
+  local time, number, state, size, id = string.match(entry or '', '^(%d+) (%d+) (%a+) (%d+) (.*)$')
+  if time then return tonumber(time), number, state, tonumber(size), id end
+end
+
+local function finished_at(c, index) return parse_finished(call('LINDEX', c.P .. JOB_KEY.finished, int(index))) end
 
 -- job_settings are all 0 on a queue that no longer has jobs, so its finished ones go at once.
 function job_settings(c)
@@ -17,13 +27,22 @@ function job_settings(c)
   return {
     retention = tonumber(retention or 0), max_finished = tonumber(max_finished or 0), max_wait = tonumber(max_wait or 0),
     bytes = tonumber(bytes or 0), input_bytes = tonumber(input_bytes or 0), max_bytes = tonumber(max_bytes or '') or DEFAULT_BYTE_LIMIT,
-    copied = tonumber(copied or 0), listed = listed,
+    copied = tonumber(copied or 0), listed = listed, has_bytes = bytes and true,
   }
 end
 
 local function has_history(c) return find(c.gate or '', 'h', 1, true) end
 
-local function time_and_number_at(c, index) return string.match(call('LINDEX', c.P .. JOB_KEY.finished, int(index)) or '', '^%d+ %d+') end
+local function time_and_number_at(c, index)
+  local time, number = finished_at(c, index)
+  return time and int(time) .. ' ' .. number
+end
+
+-- store_bytes leaves no field for an empty list with a history. So if there is one, an older release has ended jobs since.
+function store_bytes(c, settings)
+  if has_history(c) and not settings.listed then return call('HDEL', c.P .. 'meta', JOB_META.finished_bytes) end
+  call('HSET', c.P .. 'meta', JOB_META.finished_bytes, int(settings.bytes))
+end
 
 function set_mark(c, copied)
   if copied <= 0 then return call('HDEL', c.P .. 'meta', JOB_META.copied, JOB_META.last_copied) end
@@ -33,17 +52,21 @@ end
 -- is_mark_in_place is false once an entry before the mark was removed without moving it, as an older release does.
 function is_mark_in_place(c, copied) return time_and_number_at(c, copied - 1) == call('HGET', c.P .. 'meta', JOB_META.last_copied) end
 
--- move_mark follows the eviction of that many jobs, and reports those that the history lacks.
-local function move_mark(c, settings, evicted)
-  local lost = evicted - settings.copied
-  if settings.copied > 0 then
-    settings.copied = math.max(-lost, 0)
-    if settings.copied > 0 then call('HSET', c.P .. 'meta', JOB_META.copied, int(settings.copied)) else set_mark(c, 0) end
-  end
+function report_gap(c, lost)
   if lost <= 0 or not has_history(c) then return end
   call('HINCRBY', c.P .. 'meta', JOB_META.gap, int(lost))
   call('HSET', c.P .. 'meta', JOB_META.gap_until, the_time_text)
   event(c, the_time, 'history_gap', 'count', int(lost))
+end
+
+-- move_mark follows the eviction of that many entries, and reports the jobs that the history lacks. placeholders are those after the mark.
+local function move_mark(c, settings, evicted, placeholders)
+  local uncopied = evicted - settings.copied
+  if settings.copied > 0 then
+    settings.copied = math.max(-uncopied, 0)
+    if settings.copied > 0 then call('HSET', c.P .. 'meta', JOB_META.copied, int(settings.copied)) else set_mark(c, 0) end
+  end
+  report_gap(c, uncopied - placeholders)
 end
 
 -- note_listed records the length and the last entry of the list, for reconciled_settings.
@@ -59,33 +82,56 @@ local function count_ended_by(c, time, most)
   local least = 0
   while least < most do
     local middle = math.floor((least + most) / 2)
-    local ended = tonumber(string.match(time_and_number_at(c, middle) or '', '^%d+') or '')
+    local ended = finished_at(c, middle)
     if ended and ended <= time then least = middle + 1 else most = middle end
   end
   return least
 end
 
+-- suspect_gap tells job_copy that an older release may have evicted entries which note_listed never saw.
+local function suspect_gap(c)
+  call('HDEL', c.P .. 'meta', '_') -- also on a full Redis
+  call('HSET', c.P .. 'meta', JOB_META.suspect_gap, '1')
+end
+
 -- reconciled_settings is job_settings, after the mark has followed what an older release evicted since note_listed.
 function reconciled_settings(c)
   local settings = job_settings(c)
-  if not settings.listed then return settings end
+  if not settings.listed then
+    if settings.has_bytes and has_history(c) then suspect_gap(c) end
+    return settings
+  end
   local count, last, time = string.match(settings.listed, '^(%d+) ((%d+) %d+)$')
   count = tonumber(count)
   if time_and_number_at(c, count - 1) == last then return settings end
   call('HDEL', c.P .. 'meta', '_') -- also on a full Redis
-  move_mark(c, settings, count - count_ended_by(c, tonumber(time), count))
+  local remaining = count_ended_by(c, tonumber(time), count)
+  if remaining == 0 then suspect_gap(c) end
+  move_mark(c, settings, count - remaining, 0)
   note_listed(c, settings, call('LLEN', c.P .. JOB_KEY.finished))
   return settings
 end
 
--- unlist_finished removes an entry from the middle of the list, and reports whether it was there.
-function unlist_finished(c, entry, size)
-  local settings = reconciled_settings(c)
-  if call('LREM', c.P .. JOB_KEY.finished, '-1', entry) == 0 then return false end
+-- index_of finds an entry at the index latest or shortly before it.
+local function index_of(c, entry, latest)
+  local first = math.max(latest - SEARCHED + 1, 0)
+  for i, other in ipairs(call('LRANGE', c.P .. JOB_KEY.finished, int(first), int(math.max(latest, 0)))) do
+    if other == entry then return first + i - 1 end
+  end
+end
+
+-- unlist_finished replaces an entry with a placeholder, and reports whether it found it. latest is the highest index that it can have; without
+-- one, it is looked for at the tail and by its time.
+function unlist_finished(c, entry, latest)
+  local key, settings = c.P .. JOB_KEY.finished, reconciled_settings(c)
+  local count, time, number, _, size = call('LLEN', key), parse_finished(entry)
+  local index = index_of(c, entry, latest or count - 1) or index_of(c, entry, count_ended_by(c, time, count) - 1)
+  if not index then return false end
   call('HINCRBY', c.P .. 'meta', JOB_META.finished_bytes, int(-size))
-  note_listed(c, settings, call('LLEN', c.P .. JOB_KEY.finished))
-  local copied = settings.copied
-  if copied > 0 and not is_mark_in_place(c, copied) then set_mark(c, copied - 1) end
+  local is_at_mark = index == settings.copied - 1 and is_mark_in_place(c, settings.copied)
+  call('LSET', key, int(index), int(time) .. ' 0' .. number .. ' gone 0 ')
+  note_listed(c, settings, count)
+  if is_at_mark then set_mark(c, settings.copied) end
   return true
 end
 
@@ -102,8 +148,7 @@ end
 local function trim_inputs(c, settings, most)
   if settings.input_bytes <= 0 then return false end
   local waits_for_copy = has_history(c) and settings.input_bytes <= hard_limit(settings)
-  local first_uncopied = waits_for_copy and time_and_number_at(c, settings.copied)
-  local spared_from = first_uncopied and tonumber(string.match(first_uncopied, '^%d+'))
+  local spared_from = waits_for_copy and finished_at(c, settings.copied)
   return lazy.drop_inputs(c, settings.input_bytes, byte_limit(c, settings) - settings.bytes, most, spared_from)
 end
 
@@ -138,10 +183,9 @@ end
 -- yield_until, which is set while Redis needs their memory. It returns when to look again, or 0 when none is left.
 -- A job waits for its copy unless Redis needs its memory, or the finished jobs exceed the hard limit.
 local function evict(c, settings, count, most, expired, yield_until)
-  local limit, jobs, again, early = byte_limit(c, settings), {}, the_time, {}
+  local limit, jobs, again, early, placeholders = byte_limit(c, settings), {}, the_time, {}, 0
   for _, entry in ipairs(call('LRANGE', c.P .. JOB_KEY.finished, '0', int(most - 1))) do
-    local time, number, state, size, id = string.match(entry, '^(%d+) (%d+) (%a+) (%d+) (.*)$')
-    time = tonumber(time)
+    local time, number, state, size, id = parse_finished(entry)
     local cause = exceeded_bound(settings, count, limit) or time <= (yield_until or 0) and 'maxmemory'
     local kept_until = time + (cause and FOR_WAITERS or settings.retention + SLACK)
     local is_spared = kept_until > the_time and settings.bytes <= hard_limit(settings)
@@ -154,13 +198,17 @@ local function evict(c, settings, count, most, expired, yield_until)
       again = the_time - the_time % COPY_CHECK + COPY_CHECK
       break
     end
-    if cause and time + settings.retention > the_time then early[cause] = (early[cause] or 0) + 1 end
-    jobs[#jobs + 1] = {number = number, key = record_key(c.P, number), state = state, id = id, size = tonumber(size)}
-    count, settings.bytes = count - 1, settings.bytes - tonumber(size)
+    if state == 'gone' then
+      placeholders = placeholders + (is_uncopied and 1 or 0)
+    elseif cause and time + settings.retention > the_time then
+      early[cause] = (early[cause] or 0) + 1
+    end
+    jobs[#jobs + 1] = {number = number, key = record_key(c.P, number), state = state, id = id, size = size}
+    count, settings.bytes = count - 1, settings.bytes - size
   end
   if #jobs > 0 then
     delete_jobs(c, jobs)
-    move_mark(c, settings, #jobs)
+    move_mark(c, settings, #jobs, placeholders)
     note_listed(c, settings, count)
   end
   for cause, n in pairs(early) do call('HINCRBY', c.P .. 'meta', JOB_META.evicted .. cause, int(n)) end
@@ -179,7 +227,7 @@ function keep_finished(c, entries, bytes)
   if count > settings.max_finished or settings.bytes > byte_limit(c, settings) then
     again = evict(c, settings, count, math.min(#entries + 16, BUDGET_ENTRIES), 0)
   end
-  call('HSET', c.P .. 'meta', JOB_META.finished_bytes, int(settings.bytes))
+  store_bytes(c, settings)
   if trim_inputs(c, settings, #entries + 16) then again = the_time end
   if again > 0 then setdue(c, again) end
 end
@@ -187,12 +235,12 @@ end
 -- evict_finished is the maintenance task. It returns when to look again, 0 for never.
 function evict_finished(c, now)
   local settings, key = reconciled_settings(c), c.P .. JOB_KEY.finished
-  local oldest = tonumber(string.match(call('LINDEX', key, '0') or '', '^%d+') or now)
+  local oldest = finished_at(c, 0) or now
   local count, expired = call('LLEN', key), now - settings.retention
   local again = count > 0 and oldest + settings.retention + SLACK or 0
   if oldest <= expired or count > settings.max_finished or settings.bytes > byte_limit(c, settings) then
     again = evict(c, settings, count, BUDGET_ENTRIES, expired)
-    call('HSET', c.P .. 'meta', JOB_META.finished_bytes, int(settings.bytes))
+    store_bytes(c, settings)
   end
   return trim_inputs(c, settings, BUDGET_ENTRIES) and now or again
 end
@@ -206,6 +254,6 @@ function yield_finished(c, time)
   local count = call('LLEN', c.P .. JOB_KEY.finished)
   if count == 0 then return end
   evict(c, settings, count, BUDGET_ENTRIES, 0, time)
-  call('HSET', c.P .. 'meta', JOB_META.finished_bytes, int(settings.bytes))
+  store_bytes(c, settings)
   if trim_inputs(c, settings, BUDGET_ENTRIES) then setdue(c, the_time) end
 end

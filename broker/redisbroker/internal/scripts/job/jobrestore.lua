@@ -78,8 +78,8 @@ end
 
 -- replace_cancelled is new_record in place of a job that was cancelled after the loss, although it had committed.
 local function replace_cancelled(c, commit, cancelled)
-  local entry, size = finished_entry(cancelled, read_field(cancelled, FIELD.finished))
-  if not unlist_finished(c, entry, size) then return end -- it is recent, so near the tail
+  local entry = finished_entry(cancelled, read_field(cancelled, FIELD.finished))
+  if not unlist_finished(c, entry) then return end
   call('ZREM', c.P .. JOB_KEY.index .. JOB_INDEX.cancelled, cancelled.number)
   local restored = cancelled.restored -- this loads all its further fields while the record exists; inherit_cancel needs them too
   delete_records({cancelled})

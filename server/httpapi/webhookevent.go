@@ -3,7 +3,6 @@ package httpapi
 import (
 	"encoding/json"
 	"slices"
-	"strings"
 )
 
 // eventOf returns a delivery's event: that of its provider, or the string at EventField.
@@ -11,10 +10,7 @@ func (w *Webhook) eventOf(body []byte, ofProvider string) string {
 	if w.EventField == "" {
 		return ofProvider
 	}
-	value := json.RawMessage(body)
-	for key := range strings.SplitSeq(w.EventField, ".") {
-		value = jsonMember(value, key)
-	}
+	value, _ := jsonAt(body, w.EventField)
 	var event string
 	_ = json.Unmarshal(value, &event) // a body without that string has no event
 	return event

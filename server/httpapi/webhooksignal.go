@@ -22,11 +22,9 @@ func jobIDAt(body []byte, path string) (string, error) {
 	if !json.Valid(body) {
 		return "", invalid("this webhook signals a job, so its body must be JSON; set the sender's content type to application/json")
 	}
-	value := json.RawMessage(body)
-	for key := range strings.SplitSeq(path, ".") {
-		if value = jsonMember(value, key); value == nil {
-			return "", invalid("the body has no job id at %s, because it lacks %q; correct signal.job, or send only events that have it", path, key)
-		}
+	value, missingKey := jsonAt(body, path)
+	if value == nil {
+		return "", invalid("the body has no job id at %s, because it lacks %q; correct signal.job, or send only events that have it", path, missingKey)
 	}
 	if jsonInteger.Match(value) {
 		return string(value), nil
@@ -36,6 +34,16 @@ func jobIDAt(body []byte, path string) (string, error) {
 		return "", invalid("the job id at %s must be an integer or a string that is not empty", path)
 	}
 	return id, nil
+}
+
+// jsonAt returns the value at path, or nil and the first key that is missing.
+func jsonAt(value json.RawMessage, path string) (found json.RawMessage, missingKey string) {
+	for key := range strings.SplitSeq(path, ".") {
+		if value = jsonMember(value, key); value == nil {
+			return nil, key
+		}
+	}
+	return value, ""
 }
 
 // jsonMember returns a member of an object or an element of an array, or nil.

@@ -66,51 +66,48 @@ func (hs *Hosts) PublishHost(ctx context.Context, h broker.HostReport, ttl time.
 		fields = append(fields, h.Monitors[i].Queue, v)
 	}
 	key := hs.hostKey(h.Name)
-	added, hasMonitors := new(redis.IntCmd), new(redis.BoolCmd)
-	_, err := hs.conn.Redis().Pipelined(ctx, func(pipe redis.Pipeliner) error {
-		if len(fields) > 0 { // else a host without plugins, which has no hash, would be taken for lost
-			added = pipe.SAdd(ctx, hs.conn.Keys().Key("hosts"), h.Name)
+	isNew, hasMonitors, err := hs.storeMonitors(ctx, h.Name, ttl, fields, h.Removed)
+	if err == nil && !hasMonitors {
+		if err = hs.publishPluginless(ctx, h.Name, ttl); server.IsFull(err) {
+			return nil
 		}
-		for chunk := range slices.Chunk(fields, 2000) {
-			pipe.HSet(ctx, key, chunk...)
-		}
-		for chunk := range slices.Chunk(h.Removed, 1000) {
-			pipe.HDel(ctx, key, chunk...)
-		}
-		hasMonitors = pipe.PExpire(ctx, key, ttl)
-		return nil
-	})
-	if server.IsFull(err) {
-		return hs.conn.Fault("publish the monitors of host "+h.Name, hs.publishWhileFull(ctx, h.Name, fields, ttl))
 	}
-	if err == nil && !hasMonitors.Val() {
-		err = hs.publishPluginless(ctx, h.Name, ttl)
-	}
-	if err != nil || added.Val() == 0 && !hs.hostSweep.due(time.Now()) {
+	if err != nil || !isNew && !hs.hostSweep.due(time.Now()) {
 		return hs.conn.Fault("publish the monitors of host "+h.Name, err)
 	}
 	if o, ok := hs.conn.LastOutage(key); ok && time.Since(o.To) < ttl {
 		return nil // the other hosts could not send heartbeats either
 	}
-	return hs.sweepHosts(ctx)
-}
-
-// storeMonitors works on a full Redis, which accepts every command of a script that has written once. KEYS 1: hosts  2: the hash of the host.
-// ARGV 1: name  2: ttl in ms, then queues and their monitors.
-const storeMonitors = `redis.call('HDEL', KEYS[2], '')
-redis.call('SADD', KEYS[1], ARGV[1])
-redis.call('HSET', KEYS[2], unpack(ARGV, 3))
-return redis.call('PEXPIRE', KEYS[2], ARGV[2])`
-
-// publishWhileFull keeps hosts visible when an operator needs them most. A report takes little memory, and mostly replaces an earlier one.
-func (hs *Hosts) publishWhileFull(ctx context.Context, name string, fields []any, ttl time.Duration) error {
-	keys := []string{hs.conn.Keys().Key("hosts"), hs.hostKey(name)}
-	for chunk := range slices.Chunk(fields, 200) {
-		if err := hs.conn.Redis().Eval(ctx, storeMonitors, keys, append([]any{name, ttl.Milliseconds()}, chunk...)...).Err(); err != nil {
-			return err
-		}
+	if err := hs.sweepHosts(ctx); !server.IsFull(err) {
+		return err
 	}
 	return nil
+}
+
+// writeMonitors keeps hosts visible on a full Redis, which accepts every command of a script that has written once. A host without plugins has
+// no hash, and stays out of the set, where it would be taken for lost. KEYS 1: hosts  2: the hash of the host.
+// ARGV 1: name  2: ttl in ms, then queues and their monitors. It returns 1 if the host is new.
+const writeMonitors = `redis.call('HDEL', KEYS[2], '')
+redis.call('HSET', KEYS[2], unpack(ARGV, 3))
+redis.call('PEXPIRE', KEYS[2], ARGV[2])
+return redis.call('SADD', KEYS[1], ARGV[1])`
+
+func (hs *Hosts) storeMonitors(ctx context.Context, name string, ttl time.Duration, fields []any, removed []string) (isNew, hasMonitors bool, err error) {
+	const fieldsPerWrite = 200
+	keys := []string{hs.conn.Keys().Key("hosts"), hs.hostKey(name)}
+	var writes []*redis.Cmd
+	var exists *redis.BoolCmd
+	_, err = hs.conn.Redis().Pipelined(ctx, func(pipe redis.Pipeliner) error {
+		for chunk := range slices.Chunk(fields, fieldsPerWrite) {
+			writes = append(writes, pipe.Eval(ctx, writeMonitors, keys, append([]any{name, ttl.Milliseconds()}, chunk...)...))
+		}
+		for chunk := range slices.Chunk(removed, 1000) {
+			pipe.HDel(ctx, keys[1], chunk...)
+		}
+		exists = pipe.PExpire(ctx, keys[1], ttl)
+		return nil
+	})
+	return slices.ContainsFunc(writes, func(w *redis.Cmd) bool { return w.Val() == int64(1) }), exists.Val(), err
 }
 
 // sweepHosts removes hosts that vanished without unregistering, and emits an event for each.

@@ -209,6 +209,7 @@ func (c *checker) checkSchedule(t task) {
 	if ran == surely && len(runs)+len(external) == 0 && !wasDisabled && !c.excused(c.vanishing(t), t.ID) {
 		c.fail(1, "the schedule of %s reports a run, which has no effect", t.ID)
 	}
+	c.checkRunsOnDemand(t, len(runs))
 	for t.run = range runs {
 		t.started, t.doubt = maybe, nil
 		c.checkTask(t)

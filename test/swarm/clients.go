@@ -173,7 +173,7 @@ func (w *world) send(b *redisbroker.Broker, c *client, messages ...message) {
 		case c.style == dialog:
 			_, err = b.SendOn(w.ctx, w.dialogs[c], out[0])
 		case c.style == scheduled:
-			_, err = b.SetSchedule(w.ctx, broker.RuntimeSchedule{Name: c.name, Cron: "* * * * * *", Queue: c.queue.name, Type: out[0].Type, Body: string(out[0].Body)}, nil)
+			_, err = b.SetSchedule(w.ctx, broker.RuntimeSchedule{Name: c.name, Cron: w.cron(), Queue: c.queue.name, Type: out[0].Type, Body: string(out[0].Body)}, nil)
 		default:
 			var result broker.SendResult
 			if result, err = b.SendWith(w.ctx, c.target(), options, out...); err == nil && c.style == reusedID && result.Receipts[0].Duplicate {
@@ -185,6 +185,9 @@ func (w *world) send(b *redisbroker.Broker, c *client, messages ...message) {
 	begin := time.Now()
 	if err := w.persist(sendMessage, call, ids...); answerOf(sendMessage, err) == rejected {
 		return
+	}
+	if c.style == scheduled && w.has["schedule-run"] {
+		w.runSchedule(b, c)
 	}
 	if repeats {
 		_ = w.record("repeat", call, ids...) // it must change nothing

@@ -49,6 +49,7 @@ var features = []feature{
 	{name: "workflows", percent: 65},
 	{name: "delays", percent: 25},
 	{name: "schedule", percent: 12},
+	{name: "schedule-run", percent: 50, needs: needs("schedule")}, // it runs only on demand
 	{name: "outbox", percent: 30, needs: needs("database")},
 	{name: "topics", percent: 20},
 	{name: "forwarding", percent: 15},

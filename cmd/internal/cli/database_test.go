@@ -108,3 +108,20 @@ cases:
 	wrong := s.written("wrong.yaml", `cases: [{name: n, steps: [{messages: [{body: '{"part": "bolt", "quantity": 6}'}], sql: [{text: INSERT …, params: [bolt, 7]}, {text: UPDATE …}]}]}]`)
 	wantContains(t, s.run("plugin", "test", module, "--cases", wrong).out, "sql[0].params[1]")
 }
+
+func TestJobWaitReadsTheHistory(t *testing.T) {
+	tier.Slow(t)
+	s := newCLI(t)
+	pg := pgtest.Start(t).NewDatabase(t, "SELECT 1")
+	file := s.written("shop.yaml", fmt.Sprintf(`
+databases: [{name: shop, url: "file:%s"}]
+queues: [{name: in, jobs: {retention: 1s, history: {database: shop}}}]
+`, s.written("url", pg.URL)))
+	s.must("database", "migrate", "-f", file, "--owner-url", pg.OwnerURL)
+	s.must("apply", "-f", file)
+	s.must("job", "start", "in", "--body", "{}", "--id", "order")
+	s.must("receive", "in")
+	s.start("serve", "-f", file)
+	redistest.Eventually(t, "the eviction", func() bool { return !strings.Contains(s.run("job", "show", "in", "order").out, "completed") })
+	wantContains(t, s.must("job", "wait", "in", "order", "-f", file).out, `"status":"completed"`, `"is_archived":true`)
+}

@@ -22,7 +22,11 @@ func (a *Admin) describeQueues(ctx context.Context, infos ...broker.QueueInfo) (
 	if err != nil {
 		return nil, err
 	}
-	workers, err := a.workersByQueue(ctx)
+	names := make([]string, len(infos))
+	for i := range infos {
+		names[i] = infos[i].Name
+	}
+	workers, err := a.broker.WorkersOf(ctx, names)
 	if err != nil {
 		return nil, err
 	}

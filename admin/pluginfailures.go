@@ -3,6 +3,7 @@ package admin
 import (
 	"context"
 	"encoding/json"
+	"errors"
 	"slices"
 	"time"
 
@@ -23,6 +24,51 @@ func (a *Admin) MessageFailures(ctx context.Context, path string, m *broker.Mess
 		return nil, err
 	}
 	return a.findFailures(ctx, path, m.UID(path))
+}
+
+// JobFailures returns the failed attempts that explain a job's error, oldest first, if their output or stack trace is still kept. job must have
+// its steps.
+func (a *Admin) JobFailures(ctx context.Context, job *api.Job) ([]api.PluginFailure, error) {
+	if err := mayRead(ctx, job.Queue); err != nil || job.Error == nil {
+		return nil, err
+	}
+	failures, err := a.failuresOfMessage(ctx, job)
+	// A workflow keeps one message for all steps, so failures before its last progress are dropped. Undo steps follow the failure that ends it.
+	hasEnded := job.Status.Done() && !job.Stored.DeadLettered
+	var since time.Time
+	for _, step := range job.Steps {
+		if hasEnded && step.Kind == "step" && step.Status == "failed" {
+			since = time.Time{}
+			break
+		}
+		isProgress := step.Kind == "step" || step.Kind == "undo" && !hasEnded
+		if finished := step.FinishedTime.Time(); isProgress && finished.After(since) {
+			since = finished
+		}
+	}
+	return slices.DeleteFunc(failures, func(f api.PluginFailure) bool {
+		return len(f.Output) == 0 && f.Stack == "" || f.Time.Time().Before(since)
+	}), err
+}
+
+// failuresOfMessage also works once the job's message is gone, but then only back to its last resubmission.
+func (a *Admin) failuresOfMessage(ctx context.Context, job *api.Job) ([]api.PluginFailure, error) {
+	path := job.Queue
+	if job.Stored.DeadLettered {
+		path = api.DeadLetterPath(job.Queue)
+	}
+	if job.Stored.DeadLettered || !job.Status.Done() {
+		m, err := a.Client().Message(ctx, path, job.SequenceNumber)
+		if err == nil {
+			return a.findFailures(ctx, path, m.Stored.UID(path))
+		} else if !errors.Is(err, broker.ErrUnknownMessage) {
+			return nil, err
+		}
+	}
+	failures, err := a.findFailures(ctx, path, activity.StepKey(job.ID, job.SequenceNumber))
+	const clockSkew = time.Minute
+	isOfEarlierQueue := func(f api.PluginFailure) bool { return f.Time.Time().Before(job.Stored.CreatedAt.Add(-clockSkew)) }
+	return slices.DeleteFunc(failures, isOfEarlierQueue), err
 }
 
 // RecordFailure stores a failed attempt at the message with that UID for MessageFailures, and evicts the queue's oldest beyond capBytes.

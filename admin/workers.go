@@ -1,6 +1,7 @@
 package admin
 
 import (
+	"cmp"
 	"context"
 	"maps"
 	"slices"
@@ -26,7 +27,13 @@ func (a *Admin) Workers(ctx context.Context) ([]api.Worker, error) {
 		if r.LastPoll.After(time.Time(w.LastPoll)) {
 			w.LastPoll = api.Time(r.LastPoll)
 		}
-		if r.Running >= 0 {
+		if r.LastSeen.After(time.Time(w.LastSeen)) {
+			w.LastSeen = api.Time(r.LastSeen)
+		}
+		if w.Status = cmp.Or(w.Status, api.WorkerUnresponsive); r.IsOnline {
+			w.Status = api.WorkerOnline
+		}
+		if r.IsOnline && r.Running >= 0 {
 			if w.Running == nil {
 				w.Running = new(0)
 			}
@@ -37,13 +44,4 @@ func (a *Admin) Workers(ctx context.Context) ([]api.Worker, error) {
 	workers := slices.AppendSeq([]api.Worker{}, maps.Values(byName))
 	slices.SortFunc(workers, func(a, b api.Worker) int { return strings.Compare(a.Name, b.Name) })
 	return workers, err
-}
-
-func (a *Admin) workersByQueue(ctx context.Context) (map[string][]string, error) {
-	reports, err := a.broker.ListWorkers(ctx)
-	names := map[string][]string{}
-	for _, r := range reports {
-		names[r.Queue] = append(names[r.Queue], r.Name)
-	}
-	return names, err
 }

@@ -64,7 +64,7 @@ type Job struct {
 	Parent   *JobRef   `json:"parent,omitempty"`    // the workflow that started it; without a uid
 	Steps    []JobStep `json:"steps,omitempty"`     // the timeline of a workflow, if it was asked for
 
-	Warnings []string `json:"warnings,omitempty"` // of a rerun: those of its plan
+	Warnings []string `json:"warnings,omitempty"` // of a rerun, those of its plan; otherwise why the history's input cannot be read
 
 	Replayed bool        `json:"-"` // of a start: its idempotency key was known
 	Stored   *broker.Job `json:"-"`

@@ -200,7 +200,7 @@ type QueueState struct {
 	Oldest   Time      `json:"oldest_enqueued_time"` // enqueue time of the oldest waiting or locked message; null if empty
 	Hosts    []string  `json:"hosts"`                // hosts with a plugin on it, even idle ones
 	DeadBy   []string  `json:"dead_letter_hosts"`    // hosts with a plugin on its dead-letter queue
-	Workers  []string  `json:"polled_by,omitempty"`  // Node and Python workers that poll it
+	Workers  []string  `json:"polled_by,omitempty"`  // up to five of the Node and Python workers that poll it
 	HeldBy   []Holder  `json:"holders"`              // always empty in queue list
 
 	Health       string `json:"health"`              // its worst trouble, or HealthOK

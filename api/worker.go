@@ -4,7 +4,15 @@ package api
 type Worker struct {
 	Name     string   `json:"worker"`         // HOST:PID; for an older client, its token's name and its address
 	Client   string   `json:"client_version"` // the client library and its version; for an older one, its User-Agent
+	Status   string   `json:"status"`         // WorkerOnline or WorkerUnresponsive
 	Queues   []string `json:"polled_queues"`
 	LastPoll Time     `json:"last_poll_time"`
-	Running  *int     `json:"running"` // attempts; null for an older client
+	LastSeen Time     `json:"last_seen_time"` // its last poll, lock renewal or settlement
+	Running  *int     `json:"running"`        // attempts; null for an older client, and while it is unresponsive
 }
+
+// The values of Worker.Status.
+const (
+	WorkerOnline       = "online"
+	WorkerUnresponsive = "unresponsive" // its next poll or lock renewal is overdue
+)

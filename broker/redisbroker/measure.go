@@ -3,6 +3,8 @@ package redisbroker
 import (
 	"context"
 	"errors"
+	"maps"
+	"slices"
 	"time"
 
 	"parley/broker"
@@ -41,11 +43,9 @@ func (b *Broker) addConsumers(ctx context.Context, queues []broker.QueueMeasures
 			}
 		}
 	}
-	workers, workersErr := b.hosts.ListWorkers(ctx)
-	for _, w := range workers {
-		if q := waiting[w.Queue]; q != nil {
-			q.IsPolled = true
-		}
+	workers, workersErr := b.hosts.WorkersOf(ctx, slices.Collect(maps.Keys(waiting)))
+	for queue := range workers {
+		waiting[queue].IsPolled = true
 	}
 	return errors.Join(err, workersErr)
 }

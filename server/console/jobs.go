@@ -1,7 +1,6 @@
 package console
 
 import (
-	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -91,35 +90,14 @@ func showJob(v *visit) error {
 	if p.timeline, err = v.timelineOf(&job); err != nil {
 		return err
 	}
-	if p.Outputs, err = v.failedOutputs(&p); err != nil {
+	if p.Outputs, err = v.admin.JobFailures(v.ctx, &job); err != nil {
 		return err
 	}
+	slices.Reverse(p.Outputs)
 	if !stored.StartedAt.IsZero() && !stored.FinishedAt.IsZero() {
 		p.Took = stored.FinishedAt.Sub(stored.StartedAt)
 	}
 	return v.render("job", "jobs", fmt.Sprintf("Job %s of %s", job.ID, job.Queue), p)
-}
-
-// failedOutputs returns what a job that is failing wrote. A workflow keeps one message for all steps, so failures before the current one are dropped.
-func (v *visit) failedOutputs(p *jobPage) ([]api.PluginFailure, error) {
-	if p.Error == nil || p.MessagePath == "" {
-		return nil, nil
-	}
-	m, err := v.admin.Client().Message(v.ctx, p.MessagePath, p.SequenceNumber)
-	if errors.Is(err, broker.ErrUnknownMessage) { // it has moved on since the job was read
-		return nil, nil
-	} else if err != nil {
-		return nil, err
-	}
-	failures, err := v.admin.MessageFailures(v.ctx, p.MessagePath, m.Stored)
-	failures = slices.DeleteFunc(failures, func(f api.PluginFailure) bool { return len(f.Output) == 0 && f.Stack == "" })
-	for _, step := range p.Steps {
-		if step.Kind == "step" || step.Kind == "undo" {
-			failures = slices.DeleteFunc(failures, func(f api.PluginFailure) bool { return f.Time.Time().Before(step.FinishedTime.Time()) })
-		}
-	}
-	slices.Reverse(failures)
-	return failures, err
 }
 
 func downloadResult(v *visit) error {

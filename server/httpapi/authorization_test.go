@@ -11,6 +11,7 @@ import (
 
 	"parley/api"
 	"parley/broker"
+	"parley/broker/redisbroker"
 	"parley/internal/testkit/redistest"
 	"parley/server/httpapi"
 )
@@ -30,7 +31,7 @@ var access = []struct {
 }{
 	{"send manage", rejectsForeign, "sendToQueue sendToTopic sendBatchToQueue sendBatchToTopic sendCloudEventsToQueue sendCloudEventsToTopic " +
 		"call beginDialog sendOnDialog endDialog setTimer cancelTimer"},
-	{"listen manage", rejectsForeign, "receive complete abandon deadLetter defer release renew postpone settleBatch receiveTasks replyToTask"},
+	{"listen manage", rejectsForeign, "receive complete abandon deadLetter defer release renew postpone settleBatch removeWorker receiveTasks replyToTask"},
 	{"send manage", rejectsForeign, "startJob startAndSignalJob"},
 	{"send operate manage", rejectsForeign, "cancelJob signalJob"},
 	{"send read operate manage", rejectsForeign, "getJob waitForJob streamJob getJobOutput streamJobOutput"},
@@ -101,7 +102,7 @@ func TestEveryRouteEnforcesRolesAndScopes(t *testing.T) {
 	x.deadLetter("shop", "secret", "Bad")
 	x.want(200, "POST /v1/apply", "{name: jobs, queues: [{name: shop-jobs, jobs: {}}]}")
 	x.want(201, "POST /v1/queues/shop-jobs/jobs", "secret")
-	x.client.Broker().NoteWorker("shop-stock", "w", "node", 0, true, 5*time.Minute)
+	x.client.Broker().NoteWorker(redisbroker.WorkerNote{Queue: "shop-stock", Name: "w", IsPoll: true, Wait: 5 * time.Minute})
 	redistest.Eventually(t, "the worker", func() bool { return strings.Contains(x.do("GET /v1/workers", "").text, "shop") })
 	action := x.want(202, "POST /v1/deadletters/resubmit?queue=shop&reason=None", "").get("id")
 	fill := strings.NewReplacer("{action}", action, "{queue}", "shop", "{topic}", "shop-news", "{sequence_number}", "999", "{lock_token}", "none", "{handle}", handle,

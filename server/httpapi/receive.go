@@ -84,6 +84,9 @@ func (h *Handler) receiveRoutes() {
 		id: "settleBatch", summary: "Settle or renew several locks", need: api.PermissionListen, scope: scopeEntity,
 		description: "Each item succeeds or fails by itself, and the answer has them in the same order. Renewals are applied first.",
 	}, h.settleBatch)
+	add(g, "DELETE /v1/queues/{queue}/worker", route{
+		id: "removeWorker", summary: "Take the calling worker off the list of workers", need: api.PermissionListen, scope: scopeEntity,
+	}, h.removeWorker)
 }
 
 func (h *Handler) receive(ctx context.Context, c *call, in *receiveInput) (listMessage, error) {
@@ -94,12 +97,12 @@ func (h *Handler) receive(ctx context.Context, c *call, in *receiveInput) (listM
 	poll, cancel := h.untilDrained(ctx)
 	defer cancel()
 	worker := c.worker(in.OnePerGroup)
-	worker.waits(wait)
+	worker.waits(ctx, wait)
 	messages, err := h.client.Receive(poll, api.ReceiveRequest{
 		Path: c.entity(), Max: in.Max, Wait: wait, Session: in.Session, NextSession: in.NextSession, Conversation: in.Conversation, Group: in.Group,
 		SequenceNumbers: in.SequenceNumbers, OnePerGroup: in.OnePerGroup,
 	})
-	worker.polled(len(messages), err)
+	worker.polled(ctx, len(messages), err)
 	switch {
 	case ctx.Err() != nil: // the client has gone, or its token was revoked
 		h.release(ctx, messages)

@@ -7,6 +7,7 @@ import (
 	"sync"
 
 	"parley/api"
+	"parley/broker/redisbroker"
 )
 
 const (
@@ -42,7 +43,7 @@ type settledItem struct {
 }
 
 func (h *Handler) settleBatch(ctx context.Context, c *call, in *body[settleBatchRequest]) (settledBatch, error) {
-	c.worker(false).note(false, 0)
+	c.worker(true).note(ctx, redisbroker.WorkerNote{})
 	items := in.Body.Items
 	settled, errs := make([]api.Settled, len(items)), make([]error, len(items))
 	mayDeadLetter := sync.OnceValue(func() error { return h.admin.AuthorizeDeadLetter(ctx, c.principal, api.PermissionListen, c.entity()) })

@@ -5,6 +5,7 @@ import (
 	"errors"
 
 	"parley/api"
+	"parley/broker/redisbroker"
 	"parley/internal/workflow"
 	"parley/server/httpapi/internal/param"
 )
@@ -55,9 +56,9 @@ func (h taskRoutes) poll(ctx context.Context, c *call, in *tasksInput) (taskList
 	poll, cancel := h.untilDrained(ctx)
 	defer cancel()
 	worker := c.worker(true)
-	worker.waits(wait)
+	worker.waits(ctx, wait)
 	tasks, now, err := h.tasks.Receive(poll, c.entity(), in.Max, in.Parallel, wait)
-	worker.polled(len(tasks), err)
+	worker.polled(ctx, len(tasks), err)
 	release := func() {
 		for i := range tasks {
 			h.tasks.Release(ctx, c.entity(), tasks[i].LockToken)
@@ -83,14 +84,20 @@ func (h taskRoutes) reply(ctx context.Context, c *call, in *body[workflow.TaskRe
 	if r := in.Body.Result; r != nil && r.Failure != nil {
 		stacks.add(c.param("lock_token"), r.Failure.Cause)
 	}
+	for i := range in.Body.Calls {
+		if made := &in.Body.Calls[i]; made.Kind == "throw" {
+			stacks.add(c.param("lock_token"), made.Cause)
+		}
+	}
 	defer h.keepStacks(ctx, c, stacks)()
 	task, err := h.tasks.Reply(ctx, c.entity(), c.param("lock_token"), &in.Body, func(queue string) error {
 		return h.admin.AuthorizeEnqueue(ctx, c.principal, api.PermissionListen, queue)
 	})
-	if worker := c.worker(false); task.Done && worker.running > 0 { // its open poll still counts this task
+	worker := c.worker(true)
+	if task.Done && worker.running > 0 { // its open poll still counts this task
 		worker.running--
-		worker.note(false, 0)
 	}
+	worker.note(ctx, redisbroker.WorkerNote{})
 	return task, err
 }
 

@@ -9,6 +9,8 @@ import (
 	"time"
 
 	"parley/api"
+	"parley/broker"
+	"parley/broker/redisbroker"
 )
 
 const (
@@ -16,8 +18,9 @@ const (
 	workerHeader = "X-Parley-Worker"
 
 	maxWorkerText = 100 // bytes of a name or a client
-	idleWorkerTTL = time.Minute
-	busyWorkerTTL = 3 * time.Minute // a worker without room does not poll, and may only renew its locks
+	// workerGrace is how late a worker's request may be. It covers the second between the renewals of a job's lock, and the second until a
+	// host writes its notes.
+	workerGrace = 5 * time.Second
 )
 
 // worker is the sender of a request.
@@ -25,6 +28,7 @@ type worker struct {
 	call         *call
 	name, client string // no name: the request is not a worker's
 	running      int    // negative: unknown
+	hasWaited    bool
 }
 
 // worker identifies the caller. Older clients send no header, so they are known only by how they poll.
@@ -46,32 +50,51 @@ func (c *call) worker(pollsLikeWorker bool) worker {
 func workerText(s string) string { return strings.ToValidUTF8(s[:min(len(s), maxWorkerText)], "") }
 
 // waits lists the worker during a long poll. Without a wait, polled is soon enough, and knows that the queue exists.
-func (w worker) waits(wait time.Duration) {
-	if wait > 0 {
-		w.note(true, wait)
+func (w *worker) waits(ctx context.Context, wait time.Duration) {
+	if w.hasWaited = wait > 0; w.hasWaited {
+		w.note(ctx, redisbroker.WorkerNote{IsPoll: true, Wait: wait + workerGrace})
 	}
 }
 
 // polled records a poll that has ended with so many items.
-func (w worker) polled(items int, err error) {
-	// After an empty long poll, the count that it began with is older than those of the settlements since.
-	if err != nil || items == 0 && w.running > 0 {
-		return
+func (w worker) polled(ctx context.Context, items int, err error) {
+	hasHungUp := ctx.Err() != nil
+	switch {
+	case hasHungUp && w.running < 0: // an older client does not say that it leaves
+		w.note(ctx, redisbroker.WorkerNote{HasLeft: true})
+	case hasHungUp: // the count that the poll began with is older than those of the settlements since
+		w.note(context.WithoutCancel(ctx), redisbroker.WorkerNote{IsPoll: true, IsRunningStale: true})
+	case w.hasWaited && items == 0: // this is no sign of life
+	case err == nil:
+		if w.running >= 0 {
+			w.running += items
+		}
+		w.note(ctx, redisbroker.WorkerNote{IsPoll: true})
 	}
-	if w.running >= 0 {
-		w.running += items
-	}
-	w.note(true, 0)
 }
 
-func (w worker) note(polled bool, wait time.Duration) {
-	ttl := idleWorkerTTL
-	if w.running > 0 {
-		ttl = busyWorkerTTL
+func (w worker) note(ctx context.Context, note redisbroker.WorkerNote) {
+	if w.name == "" {
+		return
 	}
-	if w.name != "" {
-		w.call.h.client.Broker().NoteWorker(w.call.entity(), w.name, w.client, w.running, polled, ttl+wait)
+	b := w.call.h.client.Broker()
+	note.Queue, note.Name, note.Client, note.Running, note.Silence = w.call.entity(), w.name, w.client, w.running, workerGrace
+	if w.running != 0 && !note.HasLeft { // the lock of a message that is no job is renewed by half of its duration
+		if q, err := b.QueueSettings(ctx, broker.ParsePath(note.Queue).Entity); err != nil || !q.Jobs.On() || note.Queue != q.Name {
+			note.Silence += q.LockDuration / 2
+		}
 	}
+	b.NoteWorker(note)
+}
+
+type workerRemoved struct {
+	Name string `json:"worker"`
+}
+
+func (h *Handler) removeWorker(ctx context.Context, c *call, _ *none) (workerRemoved, error) {
+	w := c.worker(true)
+	w.note(ctx, redisbroker.WorkerNote{HasLeft: true})
+	return workerRemoved{w.name}, nil
 }
 
 func (h *Handler) listWorkers(ctx context.Context, _ *call, in *pageInput) (page[api.Worker], error) {

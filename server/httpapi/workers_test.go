@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"parley/api"
+	"parley/broker/redisbroker"
 	"parley/internal/testkit/redistest"
 	"parley/server/httpapi"
 )
@@ -186,6 +187,92 @@ func TestWorkersAreListedWithTheirQueues(t *testing.T) {
 	workers.time(t, "items", 1, "last_poll_time")
 	x.want(201, "POST /v1/queues/ordered/messages", "", "Parley-Session-Id: s")
 	x.equal("health", x.want(200, "GET /v1/queues/ordered", "").get("health"), "healthy")
+}
+
+func TestAWorkerThatHasDiedOrLeft(t *testing.T) {
+	t.Parallel()
+	x := newRig(t, httpapi.Options{})
+	x.want(200, "POST /v1/apply", workerEntities)
+	await := func(want string) *response {
+		t.Helper()
+		var workers *response
+		redistest.Eventually(t, "the workers "+want, func() bool {
+			workers = x.want(200, "GET /v1/workers", "")
+			return workers.column("client_version")+" "+workers.column("status") == want
+		})
+		return workers
+	}
+	longPoll := func(header string) net.Conn {
+		conn, err := net.Dial("tcp", x.listener.Addr().String())
+		must(t, err)
+		t.Cleanup(func() { _ = conn.Close() })
+		_, err = fmt.Fprintf(conn, "POST /v1/queues/reports/receive?one_per_group=true&wait=1m HTTP/1.1\r\nHost: h\r\nAuthorization: Bearer %s\r\n%s\r\n\r\n", x.token, header)
+		must(t, err)
+		return conn
+	}
+	const tidy, renewal = "X-Parley-Worker: name=b&client=tidy&running=1", `{"items":[{"lock_token":"x","action":"renew"}]}`
+	killed, older := longPoll("X-Parley-Worker: name=a&client=killed&running=1"), longPoll("User-Agent: older")
+	longPoll(tidy)
+	x.want(200, "POST /v1/queues/shop/settle", renewal) // no worker
+	await("killed tidy older online online online")
+	must(t, killed.Close())
+	must(t, older.Close())
+	workers := await("killed tidy unresponsive online")
+	x.equal("running", workers.get("items", 0, "running"), "null")
+	x.equal("polled by", x.want(200, "GET /v1/queues/reports", "").get("polled_by"), `["b"]`)
+
+	x.want(200, "DELETE /v1/queues/reports/worker", "", tidy)
+	x.want(200, "POST /v1/queues/reports/settle", renewal, tidy) // as another host may report it late
+	x.want(200, "POST /v1/queues/reports/settle", renewal, "X-Parley-Worker: name=a&client=back&running=1")
+	if workers = await("back online"); !workers.time(t, "items", 0, "last_seen_time").After(workers.time(t, "items", 0, "last_poll_time")) {
+		t.Errorf("a renewal does not count as seen: %s", workers.get())
+	}
+}
+
+func TestAQueueNamesOnlyFiveWorkers(t *testing.T) {
+	t.Parallel()
+	x := newRig(t, httpapi.Options{})
+	for i := range 250 {
+		x.client.Broker().NoteWorker(redisbroker.WorkerNote{Queue: "shop", Name: fmt.Sprint(i), IsPoll: true, Wait: time.Minute})
+	}
+	redistest.Eventually(t, "all workers", func() bool {
+		workers, _ := x.admin.Workers(t.Context())
+		return len(workers) == 250
+	})
+	q, err := x.admin.Queue(t.Context(), "shop")
+	must(t, err)
+	x.equal("names", fmt.Sprint(len(q.Workers)), "5")
+}
+
+func TestAWorkflowThatHasEndedKeepsItsStackTraces(t *testing.T) {
+	t.Parallel()
+	x := newRig(t, httpapi.Options{LogStorage: 1 << 20})
+	x.want(200, "POST /v1/apply", "queues: [{name: flows, jobs: {}, retry: {initial: 0s}}]")
+	id := x.want(201, "POST /v1/queues/flows/jobs", "{}").get("id")
+	const failure = `"result":{"call":1,"attempt":%d,"time":0,"failure":{"kind":"error","message":"boom","cause":"{\"message\":\"boom\",\"stack\":\"step.js:%[1]d\"}"}}`
+	var token, stamp string
+	for _, reply := range []string{
+		`"calls":[{"kind":"step","name":"ship","number":2}]`, fmt.Sprintf(failure, 1), fmt.Sprintf(failure, 2),
+		`"calls":[{"kind":"throw","data":"no","cause":"{\"message\":\"no\",\"stack\":\"flow.js:9\"}"}]`,
+	} {
+		if token == "" {
+			tasks := x.want(200, "POST /v1/queues/flows/tasks?wait=1m", "")
+			token, stamp = tasks.get("items", 0, "lock_token"), tasks.get("items", 0, "stamp")
+		}
+		task := x.want(200, "POST /v1/queues/flows/tasks/"+token, fmt.Sprintf(`{"stamp":%q,%s}`, stamp, reply))
+		if stamp = task.get("stamp"); task.get("done") == "true" {
+			token = ""
+		}
+	}
+	job, err := x.admin.JobWithSteps(t.Context(), api.JobRef{Queue: "flows", ID: id})
+	must(t, err)
+	failures, err := x.admin.JobFailures(t.Context(), &job)
+	must(t, err)
+	got := job.Error.Code
+	for _, f := range failures {
+		got += " " + f.Stack
+	}
+	x.equal("stacks", got, "WorkflowFailed step.js:1 step.js:2 flow.js:9")
 }
 
 func TestAWorkersStackTraceIsKept(t *testing.T) {

@@ -126,9 +126,31 @@ export function errorText(thrown: unknown): string {
   }
 }
 
-/** The member of a cause in which the host looks for a stack trace. */
+const maxStack = 7500;
+const maxStackedErrors = 10;
+
+/** The member of a cause in which the host looks for a stack trace. It includes those of an error's causes and an AggregateError's members. */
 export function stackOf(thrown: unknown): { stack?: string } {
-  return isError(thrown) && typeof thrown.stack === "string" ? { stack: thrown.stack.slice(0, 4000).toWellFormed() } : {};
+  const traces = new Map<Error, string>();
+  const visit = (error: unknown, label: string) => {
+    if (!isError(error) || traces.has(error) || traces.size === maxStackedErrors) return;
+    traces.set(error, label + (typeof error.stack === "string" ? error.stack : errorText(error)));
+    visit(error.cause, "Caused by: ");
+    const { errors } = error as Partial<AggregateError>;
+    const members: unknown[] = Array.isArray(errors) ? errors : [];
+    for (const [i, member] of members.slice(0, maxStackedErrors).entries()) visit(member, `Error ${i + 1} of ${members.length}: `);
+  };
+  visit(thrown, "");
+  const share = Math.floor(maxStack / traces.size);
+  const stack = [...traces.values()].map((trace) => clipTrace(trace, share)).join("\n");
+  return stack ? { stack: stack.toWellFormed() } : {};
+}
+
+/** A long message must not displace the frames. */
+function clipTrace(trace: string, most: number): string {
+  const framesAt = trace.indexOf("\n    at ");
+  if (trace.length <= most || framesAt <= most / 2) return trace.slice(0, most);
+  return `${trace.slice(0, most / 2)}…${trace.slice(framesAt)}`.slice(0, most);
 }
 
 /** Under Jest, Node's own errors are no instances of the test's Error. */

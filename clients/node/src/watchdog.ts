@@ -1,11 +1,12 @@
 import type { Worker as Thread } from "node:worker_threads";
+import { workerHeaders } from "./identity.js";
 import type { Lock } from "./locks.js";
 import type { Transport } from "./transport.js";
 
 // The thread's program is a string, so that a bundler neither rewrites it nor has a second file to find. It renews each lock that the main thread
 // has not renewed for half of its duration. Its first renewal comes sooner, because the first fetch of a thread takes long to load.
 const program = `
-const { parentPort, workerData: { url, authorization, lastRenewal } } = process.getBuiltinModule("node:worker_threads");
+const { parentPort, workerData: { url, authorization, worker, lastRenewal } } = process.getBuiltinModule("node:worker_threads");
 const now = () => performance.timeOrigin + performance.now();
 const locks = new Map();
 let timer;
@@ -19,7 +20,7 @@ async function renew(batch) {
   const sentAt = now();
   const response = await fetch(url, {
     method: "POST",
-    headers: { authorization },
+    headers: { authorization, "x-parley-worker": worker.replace(/running=0/, "running=" + locks.size) },
     body: JSON.stringify({ items: batch.map(({ token }) => ({ lock_token: token, action: "renew" })) }),
     signal: AbortSignal.timeout(Math.ceil(Math.max(batch[0].duration / 4, 1000))),
   });
@@ -57,7 +58,8 @@ export class Watchdog {
     if (!threads || transport.customFetch) return;
     try {
       this.#lastRenewal = new Float64Array(new SharedArrayBuffer(8));
-      const workerData = { url: transport.url + path, authorization: transport.authorization, lastRenewal: this.#lastRenewal };
+      const worker = workerHeaders(0)["x-parley-worker"];
+      const workerData = { url: transport.url + path, authorization: transport.authorization, worker, lastRenewal: this.#lastRenewal };
       this.#thread = new threads.Worker(program, { eval: true, workerData, execArgv: [] }).on("error", failed);
       this.#thread.unref();
     } catch (cause) {

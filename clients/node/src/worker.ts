@@ -60,6 +60,7 @@ export class Worker {
   readonly #impatient = new AbortController();
   readonly #poll = new AbortController();
   #receiving: Promise<void> | undefined;
+  #hasConnected = false;
   #polledAt = 0;
   #running = 0;
   #fatal: unknown;
@@ -140,6 +141,13 @@ export class Worker {
     this.#unfinished = this.#locks.unsettled;
     this.#locks.close();
     if (this.#fatal !== undefined) throw this.#fatal;
+    if (this.#hasConnected) await this.#leave();
+  }
+
+  /** If this fails, as on an older host, the worker only stays listed for longer. */
+  async #leave(): Promise<void> {
+    const path = `${queuePath(this.#queue)}/worker`;
+    await this.#transport.once({ method: "DELETE", path, headers: workerHeaders(0), timeout: exitReleaseTimeout }).catch(() => {});
   }
 
   #releaseUnfinished(): Promise<unknown> {
@@ -160,14 +168,13 @@ export class Worker {
   async #receive(): Promise<void> {
     const { signal: stopping } = this.#stopping;
     const poll = typeof this.#code === "function" ? "receive?one_per_group=true" : `tasks?parallel=${this.#code.parallelSteps}`;
-    let hasConnected = false;
     let lastFailure = "";
     for (let failures = 0; ; ) {
       await this.#locks.changes.until(() => this.#room() > 0 || stopping.aborted);
       await nextTurn();
       if (stopping.aborted) return;
       // The first poll returns at once, to tell a wrong queue name from one that is deleted later.
-      const wait: number = hasConnected ? longPoll : 0;
+      const wait: number = this.#hasConnected ? longPoll : 0;
       this.#polledAt = now();
       try {
         const received = await this.#transport.once<wire.ListMessage | wire.TaskList>({
@@ -178,12 +185,12 @@ export class Worker {
           timeout: wait + this.#transport.attemptTimeout,
         });
         const isCutShort = received.items.length === 0 && now() - this.#polledAt < wait / 2; // by a host that shuts down
-        [hasConnected, lastFailure, failures] = [true, "", isCutShort ? failures + 1 : 0];
+        [this.#hasConnected, lastFailure, failures] = [true, "", isCutShort ? failures + 1 : 0];
         await this.#start(received);
       } catch (error) {
         if (this.#poll.signal.aborted) return;
         if (!(error instanceof ParleyError) || isDenied(error)) throw error;
-        if (!hasConnected && !isTransient(error) && error.code !== "QueueDisabled") throw error;
+        if (!this.#hasConnected && !isTransient(error) && error.code !== "QueueDisabled") throw error;
         if (error.code !== lastFailure) this.#report(error);
         [lastFailure, failures] = [error.code, now() - this.#polledAt > longPoll / 4 ? 1 : failures + 1];
       }

@@ -192,3 +192,25 @@ test("requests use the global dispatcher, and a replaced global fetch", async (t
   });
   assert.equal(replacement.mock.callCount(), 1);
 });
+
+test("a failure has the stack traces of its causes and members, and a worker that stops leaves the list", async () => {
+  const requests: string[] = [];
+  const client = new Client({
+    fetch: (url, init) => {
+      requests.push(`${init?.method} ${url} ${init?.body}`);
+      return fetch(url, init);
+    },
+  });
+  const deepCause = () => new Error("x".repeat(9000));
+  const secondMember = () => new Error("second");
+  const job = await client.startJob("edge-jobs", 1);
+  let attempts = 0;
+  const failOnce = () => {
+    if (attempts++ === 0) throw new AggregateError([new Error("first", { cause: deepCause() }), secondMember()]);
+  };
+  const worker = client.work("edge-jobs", failOnce, { onError: () => {} });
+  await job.result();
+  await worker.close();
+  assert.match(requests.join(" "), /Caused by: .*at deepCause.*Error 2 of 2: .*at secondMember/);
+  assert.match(requests.at(-1) ?? "", /^DELETE .*edge-jobs\/worker /);
+});

@@ -11,10 +11,12 @@ from collections.abc import Iterator
 from typing import Any
 
 import pytest
+from exceptiongroup import ExceptionGroup
 from hypothesis import HealthCheck, Phase, given, settings
 from hypothesis import strategies as st
 
 from parley_client import _wire
+from parley_client._cause import cause_with_stack
 from parley_client._workflow import results
 from parley_client._workflow.definitions import Definitions
 from parley_client._workflow.failures import failure_of
@@ -176,3 +178,21 @@ def test_errors(journals: list[Any]) -> None:
 if __name__ == "__main__":
     for source, annotation, outcome, first in json.load(sys.stdin):
         assert receive(load(source), annotation, outcome) == first, (source, outcome)
+
+
+def test_a_long_stack_trace_keeps_its_causes_and_members() -> None:
+    def descend(depth: int) -> None:
+        if depth:
+            (lambda: descend(depth - 1))()
+        try:
+            raise KeyError("the cause")
+        except KeyError as cause:
+            raise ValueError("x" * 9000) from cause
+
+    try:
+        descend(100)
+    except ValueError as error:
+        stack = cause_with_stack(ExceptionGroup("both", [error, OSError("the other")]))["stack"]
+    assert len(stack) < 8000
+    for text in ('raise KeyError("the cause")', "raise ValueError(", "OSError: the other"):
+        assert text in stack

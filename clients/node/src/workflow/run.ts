@@ -9,7 +9,7 @@ import type { Interest } from "./interest.js";
 import { interestIn, sourcePromise, untilBlocked } from "./promises.js";
 import { seededRandom, uuidFrom } from "./random.js";
 import type { Step, StepOptions, Workflow, WorkflowFunction } from "./types.js";
-import { decodeFailure, decodeValue, encodeCause, encodeValue, failureOf, isBug, isInstance, messageOfThrown, NotJson } from "./values.js";
+import { decodeFailure, decodeValue, encodeThrown, encodeValue, failureOf, isBug, isInstance, messageOfThrown, NotJson } from "./values.js";
 
 type Kind = wire.TaskCall["kind"];
 
@@ -161,7 +161,7 @@ export class Run {
       if (this.#isAdvising) adviseOnBigint("a workflow's result", result);
     } catch (thrown) {
       if (isBug(thrown)) this.#fail(failureOf(thrown), thrown);
-      else this.#issue("throw", "", () => ({ data: messageOfThrown(thrown), cause: encodeCause(thrown) }));
+      else this.#issue("throw", "", () => ({ data: messageOfThrown(thrown), cause: encodeThrown(thrown) }));
     }
   }
 

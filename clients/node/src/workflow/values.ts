@@ -40,13 +40,18 @@ export function decodeValue(data: string): unknown {
 const originals = new WeakMap<object, Error>();
 
 /** Returns "" for a value that cannot be read. */
-export function encodeCause(thrown: unknown, withStack = false): string {
+function encodeCause(thrown: unknown, withStack = false): string {
   try {
     const cause = causeOf(originals.get(thrown as object) ?? thrown, stringify, currentBuild);
     return stringify({ ...cause, ...(withStack && stackOf(thrown)) });
   } catch {
     return "";
   }
+}
+
+/** An error from the journal has no stack trace of its own, and must not hide that of its step. */
+export function encodeThrown(thrown: unknown): string {
+  return encodeCause(thrown, !originals.has(thrown as object));
 }
 
 export function messageOfThrown(thrown: unknown): string {

@@ -24,7 +24,8 @@ from ._workflow.sameness import Comparison
 PYTHON_DETAIL = "_python"
 
 _MAX_CAUSES = 5
-_MAX_STACK = 4000
+_MAX_STACK = 7500
+_MAX_STACK_PART = 500  # a frame or a message
 _MAX_DETAILS = 4000  # the host drops the largest details above 4 KiB
 _MAX_FIELD = 1000  # args repeat the message, and must leave room for the details of inner causes
 _MAX_MEMBER_DETAILS = 700
@@ -57,10 +58,21 @@ def _size(value: object) -> int:
     return len(to_json(value).encode())
 
 
-def cause_with_stack(error: BaseException) -> dict[str, Any]:
-    """The host keeps the stack trace apart from the cause. Its end has the innermost frames."""
-    stack = "".join(traceback.format_exception(error))[-_MAX_STACK:]
-    return {**cause_of(error), "stack": stack.encode(errors="replace").decode()}
+def stack_of(error: BaseException) -> str:
+    """Includes causes and the members of groups. Outer frames are dropped until they all fit."""
+    for limit in (None, -10, -3, -1):
+        parts = traceback.format_exception(error, limit=limit)
+        stack = "".join(part if len(part) <= _MAX_STACK_PART else part[:_MAX_STACK_PART] + "…\n" for part in parts)
+        if len(stack) <= _MAX_STACK:
+            break
+    else:
+        stack = stack[: _MAX_STACK // 2] + "\n…\n" + stack[-_MAX_STACK // 2 :]
+    return stack.encode(errors="replace").decode()
+
+
+def cause_with_stack(error: BaseException, within: BaseException | None = None) -> dict[str, Any]:
+    """The host keeps the stack trace apart from the cause. within is the group that error is a member of."""
+    return {**cause_of(error), "stack": stack_of(within or error)}
 
 
 def cause_of(error: BaseException, depth: int = _MAX_CAUSES, room: int = _MAX_DETAILS) -> dict[str, Any]:

@@ -26,6 +26,7 @@ from ._workflow import inputs
 # A younger poll may be about to return messages. Cancelling it would leave them locked, and their expiry counts as a failure.
 _IDLE_POLL_AGE = 0.5
 _INTERRUPT_GRACE = 2  # for interrupted handlers to return, and for their messages to be released
+_LEAVE_TIMEOUT = 1
 
 
 class Attempt:
@@ -83,6 +84,7 @@ class Worker(abc.ABC):
         self._loop: asyncio.AbstractEventLoop | None = None
         self._receiving: asyncio.Task[None]
         self._running = 0
+        self._has_connected = False
         self._polled_at = 0.0
         self._is_polling = False
         self.is_stopping = False
@@ -181,6 +183,9 @@ class Worker(abc.ABC):
                     "%s: %d unfinished messages will be delivered again when the process exits or their locks expire", self.queue, left
                 )
                 release_at_exit(self.transport.settings, self.path + "/settle", [lock for lock in self.locks.held if not lock.settlement])
+            if self._has_connected:
+                with contextlib.suppress(ParleyError):  # then, as on an older host, the worker only stays listed for longer
+                    await self.transport.once(Call("DELETE", self.path + "/worker", headers=self.headers()), _LEAVE_TIMEOUT)
         finally:
             while pending := [task for task in tasks if task.cancel()]:
                 await asyncio.wait(pending, timeout=0.1)
@@ -191,25 +196,24 @@ class Worker(abc.ABC):
         return min(self._concurrency - self._running, 2 * self._concurrency - len(self.locks.held), MAX_BATCH)
 
     async def _receive(self) -> None:
-        has_connected, last_failure, failures = False, "", 0
+        last_failure, failures = "", 0
         while True:
             await self._changes.until(lambda: self._room() > 0 or self.is_stopping)
             if self.is_stopping:
                 return
-            wait = (
-                LONG_POLL if has_connected else 0
-            )  # the first poll returns at once, to tell a wrong queue name from one that is deleted later
+            # The first poll returns at once, to tell a wrong queue name from one that is deleted later.
+            wait = LONG_POLL if self._has_connected else 0
             try:
                 received = await self._poll(wait)
             except ParleyError as error:
-                if is_denied(error) or not (has_connected or is_transient(error) or isinstance(error, errors.QueueDisabled)):
+                if is_denied(error) or not (self._has_connected or is_transient(error) or isinstance(error, errors.QueueDisabled)):
                     raise
                 if error.code != last_failure:
                     log.warning("%s: receiving failed, and is retried: %s: %s", self.queue, error.code, error)
                 last_failure, failures = error.code, 1 if time.monotonic() - self._polled_at > LONG_POLL / 4 else failures + 1
             else:
                 is_cut_short = not received["items"] and time.monotonic() - self._polled_at < wait / 2  # by a host that shuts down
-                has_connected, last_failure, failures = True, "", failures + 1 if is_cut_short else 0
+                self._has_connected, last_failure, failures = True, "", failures + 1 if is_cut_short else 0
                 await self._start(received)
             if failures:
                 await at_most(backoff(failures), self._changes.until(lambda: self.is_stopping))

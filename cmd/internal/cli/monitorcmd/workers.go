@@ -20,13 +20,13 @@ func (g commands) workers() *cobra.Command {
 			if err != nil {
 				return err
 			}
-			p := g.Out.Rows(cmd, "NAME", "CLIENT", "QUEUES", "RUNNING", "LAST POLL")
+			p := g.Out.Rows(cmd, "NAME", "STATUS", "CLIENT", "QUEUES", "RUNNING", "LAST SEEN")
 			for _, w := range workers {
 				var running any = "unknown"
 				if w.Running != nil {
 					running = *w.Running
 				}
-				p.Row(w, w.Name, w.Client, strings.Join(w.Queues, ", "), running, term.OrNever(time.Time(w.LastPoll)))
+				p.Row(w, w.Name, w.Status, w.Client, strings.Join(w.Queues, ", "), running, term.OrNever(time.Time(w.LastSeen)))
 			}
 			return p.End("no workers in namespace " + c.Opt.Namespace)
 		}),

@@ -203,7 +203,7 @@ func queueDetail(q *broker.QueueInfo, state *api.QueueState) []any {
 		pairs = append(pairs, "readers", ReadersText(q, state.Hosts))
 	}
 	if len(state.Workers) > 0 {
-		pairs = append(pairs, "workers", english.FirstFew(state.Workers))
+		pairs = append(pairs, "workers", strings.Join(state.Workers, ", ")+" (parley workers lists all)")
 	}
 	if held := state.HeldBack; held != nil {
 		pairs = append(pairs, "held back by", held.Limit+": "+held.Detail)

@@ -9,6 +9,7 @@ from .._exceptions import DeadLetter, Fatal, Postpone, RetryAfter
 from .._json import to_json
 from .._locks import clip
 from .._time import Duration, seconds
+from .recorded import ChildFailed, StepFailed
 
 _BUGS = (
     *(TypeError, NameError, AttributeError, LookupError, ArithmeticError, AssertionError),
@@ -32,11 +33,19 @@ def encode_cause(error: BaseException) -> str:
     return ""
 
 
-def failure_of(error: BaseException, in_step: bool) -> _wire.TaskFailure:
+def encode_thrown(error: BaseException) -> str:
+    """An error from the journal has no stack trace of its own, and must not hide that of its step."""
+    if not all(isinstance(leaf, StepFailed | ChildFailed) for leaf in leaves(error)):
+        with contextlib.suppress(Exception):
+            return to_json(cause_with_stack(error))
+    return encode_cause(error)
+
+
+def failure_of(error: BaseException, in_step: bool, within: BaseException | None = None) -> _wire.TaskFailure:
     failure: _wire.TaskFailure = {"kind": "error", "message": type(error).__name__, "cause": encode_cause(error)}
     with contextlib.suppress(Exception):
         failure["message"] = clip(error_text(error))
-        failure["cause"] = to_json(cause_with_stack(error))
+        failure["cause"] = to_json(cause_with_stack(error, within))
     for leaf in leaves(error):
         if isinstance(leaf, DeadLetter):
             return {"kind": "dead-letter", "reason": clip(leaf.reason), "message": clip(leaf.description)}

@@ -17,7 +17,7 @@ from .._json import JsonDefault
 from .._locks import clip, log
 from . import captures, inputs, losses, rebuilt, results, values
 from .classes import MissingClass
-from .failures import encode_cause, failure_of, is_bug, milliseconds
+from .failures import encode_thrown, failure_of, is_bug, milliseconds
 from .interest import ChildOutcome, Outcome, held_up_by, is_cancelling, is_lost
 from .loop import SHARED_STATE, WorkflowLoop
 from .recorded import recorded_failure
@@ -180,7 +180,7 @@ class Run:
             elif type(leaf) is RuntimeError and any(words in str(leaf) for words in ("a different loop", "a different event loop")):
                 self.invalid(SHARED_STATE)
             elif is_bug(leaf):
-                failure = failure_of(leaf, in_step=False)
+                failure = failure_of(leaf, in_step=False, within=error)
                 if failure["kind"] == "error":
                     lost_its_class = isinstance(leaf, AttributeError) and type(leaf.obj) in (dict, str, list)
                     failure["message"] += _place(traceback.extract_tb(leaf.__traceback__)) + (_JSON_HINT if lost_its_class else "")
@@ -234,7 +234,7 @@ class Run:
             if not self._has_ended:
                 self.unhandled(error)
                 message = "; ".join(str(leaf) or type(leaf).__name__ for leaf in leaves(error))
-                self.issue({"kind": "throw", "data": clip(message), "cause": encode_cause(error)})
+                self.issue({"kind": "throw", "data": clip(message), "cause": encode_thrown(error)})
         else:
             if not self._has_ended:
                 self.issue({"kind": "return", "data": inputs.mark_result(self.encode(result), result, self.json_default)})

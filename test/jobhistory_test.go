@@ -291,11 +291,11 @@ func TestJobHistory(t *testing.T) {
 	run("a copy that is under way brings back no forgotten job, and skips no other", withHistory, func(d historyDesk) {
 		refs := d.startSearchedJobs()
 		d.copyPage(func() { must(d.admin.ForgetJob(d.ctx, refs[1])) })
-		d.equal("copied again", d.copyPage(func() {}), 3)
+		d.equal("copied again", d.copyPage(func() {}), 0)
 		d.start(orderOf("late", "ada", ""))
 		d.complete()
 		must(d.admin.ForgetJob(d.ctx, refs[0]))
-		d.equal("copied after the mark has moved", d.copyPage(func() {}), 1)
+		d.equal("copied after a forget before the mark", d.copyPage(func() {}), 1)
 		d.equal("rows", d.rows(), "a_b completed, axb completed, late completed")
 	})
 

@@ -3,18 +3,15 @@ package redisbroker
 import (
 	"context"
 
+	"parley/broker"
 	"parley/broker/redisbroker/internal/hosts"
 )
 
-type (
-	// WorkerNote is what one request says about an external worker on one queue.
-	WorkerNote = hosts.WorkerNote
-	// WorkerReport is what the hosts know of one external worker on one queue.
-	WorkerReport = hosts.WorkerReport
-)
+// WorkerReport is what the hosts know of one external worker on one queue.
+type WorkerReport = hosts.WorkerReport
 
 // NoteWorker records a worker's request. It does not wait for Redis: notes are written in the background, once a second.
-func (b *Broker) NoteWorker(note WorkerNote) { b.hosts.NoteWorker(note) }
+func (b *Broker) NoteWorker(note broker.WorkerNote) { b.hosts.NoteWorker(note) }
 
 // ListWorkers returns what NoteWorker has recorded on any host, by queue and name.
 func (b *Broker) ListWorkers(ctx context.Context) ([]WorkerReport, error) {

@@ -5,7 +5,7 @@ import (
 	"errors"
 
 	"parley/api"
-	"parley/broker/redisbroker"
+	"parley/broker"
 	"parley/internal/workflow"
 	"parley/server/httpapi/internal/param"
 )
@@ -97,7 +97,7 @@ func (h taskRoutes) reply(ctx context.Context, c *call, in *body[workflow.TaskRe
 	if task.Done && worker.running > 0 { // its open poll still counts this task
 		worker.running--
 	}
-	worker.note(ctx, redisbroker.WorkerNote{})
+	worker.note(ctx, broker.WorkerNote{})
 	return task, err
 }
 

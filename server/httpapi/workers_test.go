@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"parley/api"
-	"parley/broker/redisbroker"
+	"parley/broker"
 	"parley/internal/testkit/redistest"
 	"parley/server/httpapi"
 )
@@ -233,7 +233,7 @@ func TestAQueueNamesOnlyFiveWorkers(t *testing.T) {
 	t.Parallel()
 	x := newRig(t, httpapi.Options{})
 	for i := range 250 {
-		x.client.Broker().NoteWorker(redisbroker.WorkerNote{Queue: "shop", Name: fmt.Sprint(i), IsPoll: true, Wait: time.Minute})
+		x.client.Broker().NoteWorker(broker.WorkerNote{Queue: "shop", Name: fmt.Sprint(i), IsPoll: true, Wait: time.Minute})
 	}
 	redistest.Eventually(t, "all workers", func() bool {
 		workers, _ := x.admin.Workers(t.Context())

@@ -8,19 +8,9 @@ import (
 	"sync"
 	"time"
 
+	"parley/broker"
 	"parley/broker/redisbroker/internal/record"
 )
-
-// WorkerNote is what one request says about an external worker on one queue.
-type WorkerNote struct {
-	Queue, Name, Client string
-	Running             int           // negative if the worker does not say
-	IsRunningStale      bool          // an earlier note's count stays
-	IsPoll              bool          // a poll begins or has ended
-	Wait                time.Duration // of a poll that begins
-	Silence             time.Duration // for how long a healthy worker may send nothing, outside a poll
-	HasLeft             bool
-}
 
 const (
 	maxWorkers      = 2000 // reports per namespace, and unwritten ones per host; further ones are dropped
@@ -39,7 +29,7 @@ type pendingWorkers struct {
 
 // pendingWorker is the sum of a worker's notes. IsPoll, Wait and polledAt are those of the last poll.
 type pendingWorker struct {
-	WorkerNote
+	broker.WorkerNote
 	seenAt, polledAt time.Time
 }
 
@@ -49,7 +39,7 @@ func (hs *Hosts) workerKeys() (expiries, reports, byQueue string) {
 }
 
 // NoteWorker does not wait for Redis.
-func (hs *Hosts) NoteWorker(note WorkerNote) {
+func (hs *Hosts) NoteWorker(note broker.WorkerNote) {
 	id, pending, now := record.Escape(note.Queue)+"|"+record.Escape(note.Name), &hs.workers, time.Now()
 	pending.mu.Lock()
 	defer pending.mu.Unlock()
@@ -151,7 +141,7 @@ func (hs *Hosts) flushWorkers() {
 	}
 }
 
-func (n *WorkerNote) flags() (letters string) {
+func (n *pendingWorker) flags() (letters string) {
 	if n.IsPoll {
 		letters += "p"
 	}

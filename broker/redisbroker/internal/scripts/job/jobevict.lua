@@ -127,6 +127,7 @@ function unlist_finished(c, entry, latest)
   local count, time, number, _, size = call('LLEN', key), parse_finished(entry)
   local index = index_of(c, entry, latest or count - 1) or index_of(c, entry, count_ended_by(c, time, count) - 1)
   if not index then return false end
+  call('HDEL', c.P .. 'meta', '_') -- also on a full Redis
   call('HINCRBY', c.P .. 'meta', JOB_META.finished_bytes, int(-size))
   local is_at_mark = index == settings.copied - 1 and is_mark_in_place(c, settings.copied)
   call('LSET', key, int(index), int(time) .. ' 0' .. number .. ' gone 0 ')

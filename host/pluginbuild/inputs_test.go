@@ -19,6 +19,14 @@ func TestInputsOfAFailedBuild(t *testing.T) {
 			map[string]string{"p/handler.ts": `import "../my lib/a"`, "my lib/a.ts": `import "../new/b"; import "zod"`, "tsconfig.json": "{}"},
 			[]string{"my lib/a.ts", "new", "node_modules/zod", "tsconfig.json"},
 		},
+		"TypeScript settings": {
+			map[string]string{
+				"p/handler.ts":     `import "./missing"`,
+				"p/tsconfig.json":  "{\n// \"extends\": \"./old\",\n\"x\": \"@/*\", \"extends\": /* a */ [\"../my config/a\", \"@team/base\",], }",
+				"my config/a.json": `{"extends": "./new.json"}`, "node_modules/@team/base/tsconfig.json": `{"extends": "./strict"}`,
+			},
+			[]string{"my config/a.json", "my config/new.json", "node_modules/@team/base/strict.json", "tsconfig.json"},
+		},
 		"Go": {
 			map[string]string{"go.mod": "module m\ngo 1.24", "p/main.go": `package main; import (_ "m/lib"; _ "parley/sdk")`, "lib/a.go": `package lib; import _ "m/new"`},
 			[]string{"go.mod", "lib", "lib/a.go", "new"},

@@ -4,10 +4,12 @@ import (
 	"fmt"
 	"net/http"
 	"net/http/httptest"
+	"net/url"
 	"os"
 	"path/filepath"
 	"strings"
 	"sync/atomic"
+	"syscall"
 	"testing"
 
 	"parley/internal/testkit/pgtest"
@@ -136,11 +138,32 @@ func TestDevKeepsDataPortsAndToken(t *testing.T) {
 	wantTokenAccepted(t, second)
 	warnings := a.dev.end().err
 	for _, key := range []string{"redis", "api", "token"} {
-		_, address, isURL := strings.Cut(first[key].(string), "://")
-		takenByAnotherTest := isURL && strings.Contains(warnings, "has taken "+address)
+		address, _ := url.Parse(first[key].(string))
+		takenByAnotherTest := address.Host != "" && strings.Contains(warnings, "has taken "+address.Host)
 		if first[key] != second[key] && !takenByAnotherTest {
 			t.Errorf("%s was %v and is %v", key, first[key], second[key])
 		}
+	}
+}
+
+func TestDevGuardsItsRedisAndStopsItOnHangup(t *testing.T) {
+	t.Parallel()
+	cmd, out, errs := command(t, "dev", "-f", writeFile(t, "shop.yaml", "queues: [{name: q}]"), "--data", t.TempDir(), "-o", "json")
+	if err := cmd.Start(); err != nil {
+		t.Fatal(err)
+	}
+	defer func() { _ = cmd.Process.Kill() }()
+	ended := make(chan error, 1)
+	go func() { ended <- cmd.Wait() }()
+	await(t, out, "}\n", ended)
+	address, _ := url.Parse(result{out: out.String()}.lines(t)[0]["redis"].(string))
+	address.User = nil
+	cli{t, address.String(), "shop"}.refused(5, []string{"queue", "list"}, "password")
+	if err := cmd.Process.Signal(syscall.SIGHUP); err != nil {
+		t.Fatal(err)
+	}
+	if err := <-ended; err != nil {
+		t.Errorf("it ended with %v: %s", err, errs)
 	}
 }
 

@@ -1,6 +1,7 @@
 // Lists what a build has read or looked for, also when it fails, so that `parley dev` can watch it.
-import { readdirSync } from "node:fs";
-import { dirname, join, resolve } from "node:path";
+import { readFileSync } from "node:fs";
+import { createRequire } from "node:module";
+import { dirname, isAbsolute, join, resolve } from "node:path";
 
 /** @type {Set<string>} */
 const loaded = new Set();
@@ -19,13 +20,52 @@ export const recordInputs = {
   },
 };
 
-/** @param {string} folder */
-function settingsIn(folder) {
+/**
+ * Reads JSON with comments and trailing commas. The bundler reports a file that it needs and cannot read.
+ * @param {string} file
+ * @returns {{ extends?: unknown, tsconfig?: unknown }}
+ */
+function readSettings(file) {
   try {
-    return readdirSync(folder).filter((name) => /^(?:package|[jt]sconfig.*)\.json$/.test(name));
+    const text = readFileSync(file, "utf8").replace(/("(?:[^"\\]|\\.)*")|\/\/.*|\/\*[\s\S]*?\*\/|^\uFEFF/g, "$1");
+    return JSON.parse(text.replace(/("(?:[^"\\]|\\.)*")|,(?=\s*[\]}])/g, "$1")) ?? {};
   } catch {
-    return []; // the bundler cannot read it either
+    return {};
   }
+}
+
+/**
+ * Returns the files that `extends` may mean by a name, whether they exist or not.
+ * @param {string} name
+ * @param {string} file the one that extends it
+ */
+function extendedFiles(name, file) {
+  if (name.startsWith(".") || isAbsolute(name)) return [name, `${name}.json`, `${name}/tsconfig.json`].map((path) => resolve(dirname(file), path));
+  const { resolve: resolvePackage } = createRequire(file);
+  const files = (resolvePackage.paths(name) ?? []).flatMap((modules) => {
+    const { tsconfig } = readSettings(join(modules, name, "package.json"));
+    return [name, `${name}.json`, `${name}/${tsconfig ?? "tsconfig.json"}`].map((path) => join(modules, path));
+  });
+  try {
+    return [...files, resolvePackage(name)];
+  } catch {
+    return files; // the package has no exports
+  }
+}
+
+/**
+ * Returns the files that configure the bundler for a folder. Outside packages it includes those that do not exist yet.
+ * @param {string} folder
+ */
+function settingsIn(folder) {
+  if (/[\\/]node_modules\b/.test(folder)) return [join(folder, "package.json")];
+  const files = new Set([join(folder, "tsconfig.json"), join(folder, "jsconfig.json")]);
+  for (const file of files) {
+    for (const name of [readSettings(file).extends].flat()) {
+      if (typeof name === "string") for (const base of extendedFiles(name, file)) files.add(base);
+    }
+  }
+  return [join(folder, "package.json"), ...files];
 }
 
 /**
@@ -39,7 +79,7 @@ export function listInputs(dir) {
   for (const file of loaded) {
     for (let folder = dirname(file); !ancestors.has(folder); folder = dirname(folder)) ancestors.add(folder);
   }
-  for (const folder of ancestors) inputs.push(...settingsIn(folder).map((name) => join(folder, name)));
+  for (const folder of ancestors) inputs.push(...settingsIn(folder));
   for (const { text, location } of errors) {
     const file = resolve(dir, location?.file ?? ".");
     const missing = /^Could not resolve "(.*)"/.exec(text)?.[1];

@@ -1,9 +1,11 @@
-// Package devstore runs an installed Redis or Valkey on the folder of dev --data, and remembers its ports and token.
+// Package devstore runs an installed Redis or Valkey on the folder of dev --data, and remembers its ports, password and token.
 package devstore
 
 import (
 	"bufio"
+	"cmp"
 	"context"
+	"crypto/rand"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -31,6 +33,8 @@ type State struct {
 	Redis   string // host:port
 	API     string // host:port
 	Token   string
+	// Password keeps other local users from the server, which can write files as its owner.
+	Password string
 }
 
 // Store is a running server.
@@ -57,6 +61,9 @@ func Start(ctx context.Context, dir string, warn func(string, ...any)) (*Store, 
 	}
 	return s, nil
 }
+
+// URL returns the address of the server, with its password.
+func (s *Store) URL() string { return "redis://:" + s.Password + "@" + s.Redis }
 
 func (s *Store) stateFile() string { return filepath.Join(s.dir, "dev.json") }
 
@@ -132,7 +139,9 @@ func (s *Store) start(ctx context.Context, warn func(string, ...any)) (err error
 		return err
 	}
 	host, port, _ := strings.Cut(s.Redis, ":")
-	cmd := exec.Command(s.Program, "--bind", host, "--port", port, "--appendonly", "yes", "--save", "")
+	s.Password = cmp.Or(s.Password, rand.Text())
+	cmd := exec.Command(s.Program, "-") // other users can read arguments
+	cmd.Stdin = strings.NewReader(fmt.Sprintf("bind %s\nport %s\nappendonly yes\nsave \"\"\nrequirepass %q\n", host, port, s.Password))
 	cmd.Dir, cmd.SysProcAttr = s.dir, processAttributes()
 	cmd.ExtraFiles = []*os.File{s.lock} // the folder stays locked if the server outlives this process
 	log, err := cmd.StdoutPipe()

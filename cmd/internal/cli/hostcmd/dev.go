@@ -66,7 +66,9 @@ plugins. With -o json, the first line has the API's URL and a token for such a w
 			}
 			d.tell = &devPrinter{out: g.Out, w: cmd.OutOrStdout(), now: d.now}
 			d.log = slog.New(term.LogHandler(cmd.ErrOrStderr(), slog.LevelError, g.Settings.JSON()))
-			return d.run(cmd.Context(), f)
+			ctx, stop := untilHangup(cmd.Context())
+			defer stop()
+			return d.run(ctx, f)
 		},
 	}
 	cmdutil.FileFlag(cmd, &d.configPath)

@@ -65,7 +65,7 @@ func (d *developer) run(ctx context.Context, f *config.File) (err error) {
 		if d.apiAddress == devstore.AnyPort {
 			d.apiAddress = d.store.API
 		}
-		open, opt.URL = client.Open, "redis://"+d.store.Redis
+		open, opt.URL = client.Open, d.store.URL()
 	}
 	if d.client, err = open(ctx, opt.Client()); err != nil {
 		return err

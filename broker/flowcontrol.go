@@ -13,7 +13,7 @@ const (
 	MaxRateCount   = 1_000_000 // of Rate.Count, of a burst, and of the messages per second that a Rate amounts to
 	MinRatePer     = time.Millisecond
 	MaxRatePer     = 24 * time.Hour
-	MaxFairKeySize = 256 // bytes of a fairness key's value; a longer one is cut to this size
+	MaxFairKeySize = 256 // bytes of a fairness key's value; a longer one is cut, and ends in its hash
 	MaxLargestKeys = 10  // entries of QueueInfo.LargestKeys
 )
 

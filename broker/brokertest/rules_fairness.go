@@ -150,14 +150,20 @@ func (e *env) receive(queue string, opt broker.ReceiveOptions) []string {
 
 func keyIsTheProperty(e *env) {
 	e.fair(plainQueue, broker.Fairness{Key: "a.b-c"})
-	long := strings.Repeat("&", broker.MaxFairKeySize-1) // cutting at MaxFairKeySize would split a two-byte character appended to this
+	long := strings.Repeat("&", broker.MaxFairKeySize-18) // the cut before the hash would split a two-byte character appended to this
+	tail := "é" + strings.Repeat("x", 20)
 	for _, properties := range []map[string]string{
-		{"a.b-c": "7"}, {"a.b-c": "7", "0": "x", "z": "y"}, {"aXb-c": "7"}, {"a.b-cd": "7", "x": "a.b-c=7"}, {"a.b-c": long + "é1"}, {"a.b-c": long + "é2"},
+		{"a.b-c": "7"}, {"a.b-c": "7", "0": "x", "z": "y"}, {"aXb-c": "7"}, {"a.b-cd": "7", "x": "a.b-c=7"}, {"a.b-c": long + tail + "1"}, {"a.b-c": long + tail + "2"},
 	} {
 		e.sendAll(plainQueue, broker.Outgoing{Properties: properties})
 	}
 	e.sendAll(plainQueue, broker.Outgoing{Properties: map[string]string{"a.b-c": "7"}, PropertyTypes: map[string]broker.PropertyType{"a.b-c": broker.PropertyInteger}})
-	e.equal("keys", e.queue(plainQueue).LargestKeys, []broker.KeyBacklog{{Key: "7", Waiting: 3}, {Key: "", Waiting: 2}, {Key: long, Waiting: 2}})
+	keys := e.queue(plainQueue).LargestKeys
+	e.equal("how many keys", len(keys), 4)
+	e.equal("keys", keys[:2], []broker.KeyBacklog{{Key: "7", Waiting: 3}, {Key: "", Waiting: 2}})
+	for _, k := range keys[2:] {
+		e.equal("a long key", []any{strings.HasPrefix(k.Key, long+"~"), len(k.Key) <= broker.MaxFairKeySize, k.Waiting}, "[true true 1]")
+	}
 }
 
 func fairDialogs(e *env) {

@@ -21,7 +21,11 @@ func (r *Reader) FairKey(ctx context.Context, u *broker.Unit) string {
 		return ""
 	}
 	value := u.Messages[0].Properties[property]
-	return property + "=" + value[:min(len(value), broker.MaxFairKeySize)]
+	if len(value) > broker.MaxFairKeySize {
+		hash := "~" + broker.DeriveUID(property, value)
+		value = value[:broker.MaxFairKeySize-len(hash)] + hash
+	}
+	return property + "=" + value
 }
 
 // EndBackoffs implements broker.OutageReader.

@@ -7,6 +7,7 @@
 -- So such an item waits in the flow UNKEYED, which is never in the ring, until index_unkeyed reads it within the budget.
 -- lib: lock stored foreign giveback fairfile fairslots
 local KEY_BYTES = 256 -- MaxFairKeySize in package broker
+local HASH_BYTES = 16 -- hex digits that end a longer key, so that keys with one prefix stay apart
 local FIRST_RANK = 97 -- the letter of priority 10
 local RANK_SCORE = 1e14
 local UNKEYED = '?'
@@ -29,9 +30,14 @@ local function escape_byte(b) return fmt('%%%02X', byte(b)) end
 local function key_in(settings, header)
   local key = string.match(header, settings.text) or string.match(header, settings.typed) or ''
   if #key <= KEY_BYTES then return key end
-  local text, length = plain_text(key), KEY_BYTES
-  while length > KEY_BYTES - 3 and floor((byte(text, length + 1) or 0) / 64) == 2 do length = length - 1 end -- not inside a UTF-8 character
-  return (string.gsub(sub(text, 1, length), '[%c %%|&=,{}]', escape_byte))
+  local text = plain_text(key)
+  if #text > KEY_BYTES then
+    local most = KEY_BYTES - HASH_BYTES - 1
+    local length = most
+    while length > most - 3 and floor(byte(text, length + 1) / 64) == 2 do length = length - 1 end -- not inside a UTF-8 character
+    text = sub(text, 1, length) .. '~' .. sub(redis.sha1hex(text), 1, HASH_BYTES)
+  end
+  return (string.gsub(text, '[%c %%|&=,{}]', escape_byte))
 end
 
 function flow_name(priority, key) return string.char(FIRST_RANK + 10 - priority) .. key end

@@ -104,7 +104,7 @@ var jobDoubtRules = []test{
 		for range 3 {
 			js.releaseExternally("a")
 		}
-		e.equal("reason", js.is("a", broker.JobFailed).Reason, "MessageDeleted")
+		e.equal("reason", js.is("a", broker.JobFailed).Reason, "OutcomeUnknown")
 		js.empty()
 	}},
 	{"after a restart of the store, a debounce does not replace a job whose delivery may be lost", func(e *env) {
@@ -127,7 +127,7 @@ var jobDoubtRules = []test{
 		follower := js.debounce("a", "new", time.Second)
 		js.restart(time.Second)
 		js.cancel("a")
-		e.equal("the follower", js.must(js.Job(e.ctx, jobQueue, "a", follower.UID)).Status, broker.JobFailed)
+		e.equal("the follower", js.must(js.Job(e.ctx, jobQueue, "a", follower.UID)).Reason, "OutcomeUnknown")
 	}},
 }
 

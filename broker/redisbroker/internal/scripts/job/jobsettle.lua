@@ -36,7 +36,8 @@ end
 
 -- fail_for_doubt has a job that is about to be cancelled fail instead, because nobody can ask the database.
 function fail_for_doubt(job)
-  write_job(job, FIELD.failure, 'MessageDeleted|its last attempt may have committed in the database|')
+  local why = 'it was cancelled, but its last attempt may have committed in the database; check there before you start it again'
+  write_job(job, FIELD.failure, 'OutcomeUnknown|' .. why .. '|')
 end
 
 -- fail_for_lost_receipt does the same for the job of g, which has committed.
@@ -196,7 +197,7 @@ function job_deleted(c, header)
   if not job then return end
   if abandon_workflow(c, job, header, 'cancelled') then return true end
   keep_errors(c, job)
-  if may_have_committed(c, job) then fail_for_doubt(job) end
+  if may_have_committed(c, job) then write_job(job, FIELD.failure, 'MessageDeleted|its last attempt may have committed in the database|') end
   job.is_deleted = true
   end_job(c, job, 'cancelled')
 end

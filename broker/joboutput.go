@@ -4,7 +4,7 @@ import "time"
 
 // Limits of a job's output.
 const (
-	MaxJobOutput      = 4 << 20   // of all its attempts; each event also counts 64 bytes
+	MaxJobOutput      = 4 << 20   // of its attempts that were not discarded, and ten times that of all; each event also counts 64 bytes
 	MaxJobOutputChunk = 256 << 10 // of one JobAppend
 )
 

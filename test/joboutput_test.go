@@ -13,6 +13,7 @@ import (
 	"parley/api"
 	"parley/broker"
 	"parley/internal/testkit/redistest"
+	"parley/internal/testkit/tier"
 	"parley/sdk/flow"
 )
 
@@ -164,6 +165,38 @@ func TestOutputIsCapped(t *testing.T) {
 		break
 	}
 	wantOutput(t, c, "", "<attempt 1>first<truncated 1limit><end 0completed>")
+}
+
+func TestFailedAttemptsDoNotUseUpTheOutput(t *testing.T) {
+	t.Parallel()
+	wantOutputAfterFullAttempts(t, 2, "<attempt 3>whole")
+}
+
+func TestDiscardedOutputIsCappedToo(t *testing.T) {
+	tier.Slow(t)
+	tier.NoRace(t)
+	wantOutputAfterFullAttempts(t, 11, "<attempt 12><truncated 12limit>")
+}
+
+func wantOutputAfterFullAttempts(t *testing.T, failures int, lastAttempt string) {
+	c := openOwnRedis(t)
+	startWritingJob(t, c, "jobs: {}, max_delivery_count: 20", nil)
+	const chunksToTheLimit = broker.MaxJobOutput / broker.MaxJobOutputChunk
+	attempt := func(chunks int64, end api.Action) {
+		w := lockWritingJob(t, c)
+		for n := range chunks {
+			check(w.write(n+1, strings.Repeat(".", broker.MaxJobOutputChunk)))
+		}
+		check(w.write(chunks+1, "whole"))
+		w.settle(end)
+	}
+	var want string
+	for n := range failures {
+		attempt(chunksToTheLimit, api.ActionAbandon)
+		want += fmt.Sprintf("<attempt %[1]d><truncated %[1]dlimit><discard %[1]d>", n+1)
+	}
+	attempt(chunksToTheLimit-1, api.ActionComplete)
+	wantOutput(t, c, "", want+lastAttempt+"<end 0completed>")
 }
 
 func TestOutputCountsTowardsMaxSizeAndGoesWithItsJob(t *testing.T) {

@@ -113,6 +113,7 @@ const (
 	OutputCount     = "count"     // of events
 	OutputStamp     = "stamp"     // a hash of all events
 	OutputCapped    = "capped"    // the output has reached its limit
+	OutputDiscarded = "discarded" // "attempt size bytes": when that attempt began, the size of the output, and how much of it was discarded
 	OutputJoined    = "joined"    // the lengths of the chunks that each event was joined from
 	OutputAttempt   = "attempt"   // its number
 	OutputWriter    = "writer"    // its name

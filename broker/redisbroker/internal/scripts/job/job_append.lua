@@ -6,6 +6,7 @@
 --   9: 1 if it has failed  10: 1 to fail on a full Redis, so that the caller can make room first.
 -- RETURNS OK, LOST when the holder does not have the job, TRUNCATED when the chunk was dropped, or REUSED when another chunk had the number.
 local OUTPUT_BYTES = 4194304 -- MaxJobOutput in package broker
+local STORED_BYTES = 10 * OUTPUT_BYTES -- with discarded attempts, which stay because readers have positions in them
 clock(ARGV[1])
 local c = open(sub(KEYS[1], 1, -5))
 local holder, id, sequence, step, chunk = ARGV[2], ARGV[3], tonumber(ARGV[5]), ARGV[6], ARGV[7]
@@ -24,7 +25,20 @@ if out.writer == writer and sequence <= tonumber(out.sequence) then
   return sequence == tonumber(out.sequence) and digest ~= out.digest and {'REUSED'} or answer()
 end
 if out.writer == writer and out.phase == '' then return {'LOST'} end
-if out.writer ~= writer and out.capped ~= '' then return {'TRUNCATED'} end
+
+-- An attempt that an older host began has no note, and counts as kept.
+local size, discarded_field = tonumber(job.output or 0), FIELD.output_state .. OUTPUT.discarded
+local noted_attempt, size_at_start, discarded = string.match(read_field(job, discarded_field) or '', '^(%d+) (%d+) (%d+)$')
+discarded = tonumber(discarded or 0)
+if out.writer ~= writer then
+  close_attempt(out)
+  local last_event = out.added[#out.added] or read_field(job, FIELD.output_event .. out.count) or ''
+  if noted_attempt == out.attempt and find(last_event, '^%x+ discard ') then
+    discarded = discarded + math.max(size + out.bytes - size_at_start, 0)
+    if size < STORED_BYTES then out.capped = '' end
+  end
+  if out.capped ~= '' then return {'TRUNCATED'} end
+end
 
 -- A full Redis rejects only a script's first write. It gets no chunks, but readers must learn that.
 if ARGV[10] == '1' and chunk ~= '' then store_fields(job, FIELD.output_state .. OUTPUT.count, out.count) end
@@ -32,7 +46,7 @@ local is_redis_full = not try_store_field(job, FIELD.output_state .. OUTPUT.coun
 if is_redis_full then call('HDEL', KEYS[1], '_') end
 
 local function open_attempt()
-  close_attempt(out)
+  store_fields(job, discarded_field, int(out.attempt + 1) .. ' ' .. int(size + out.bytes) .. ' ' .. int(discarded))
   out.attempt, out.writer, out.delivery, out.flow = int(out.attempt + 1), writer, delivery_of(job), job.flow or ''
   local will_be_sealed = id ~= '' or step ~= '' -- by a host, also for a worker's step
   out.phase, out.sequence, out.tail, out.truncated = will_be_sealed and 'unsealed' or 'token', '0', '', ''
@@ -40,7 +54,7 @@ local function open_attempt()
 end
 
 local function reason_to_truncate()
-  if chunk ~= '' and (job.output or 0) + #chunk > OUTPUT_BYTES then return 'limit' end
+  if chunk ~= '' and size + #chunk > math.min(discarded + OUTPUT_BYTES, STORED_BYTES) then return 'limit' end
   if sequence > out.sequence + 1 then return 'lost' end
   if chunk == '' then return end
   if is_redis_full then return 'memory' end

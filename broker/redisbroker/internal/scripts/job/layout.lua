@@ -108,6 +108,7 @@ local OUTPUT = {
   count = 'count',
   stamp = 'stamp',
   capped = 'capped',
+  discarded = 'discarded',
   joined = 'joined',
   attempt = 'attempt',
   writer = 'writer',

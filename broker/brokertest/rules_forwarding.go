@@ -138,6 +138,7 @@ var forwardingRules = []test{
 		e.audit()
 	}},
 	{"dead letters are forwarded, and stay readable until the other queue has them (BT-17)", forwardedDead},
+	{"forwarded dead letters outlive the other queue's default time to live (BT-17)", forwardedDeadStay},
 	{"dead letters cannot be forwarded and park (BT-17)", func(e *env) {
 		q := e.queue(plainQueue).QueueSettings
 		q.OnDeadLetter, q.ForwardDeadTo = "park", sinkQueue
@@ -185,5 +186,22 @@ func forwardedDead(e *env) {
 		m.Properties[broker.PropertyEnqueuedNumber], m.SessionID,
 	}, "[plain Bad because 1 s]")
 	e.equal("received", e.drainAll(sinkQueue), "[m0 m1]")
+	e.audit()
+}
+
+func forwardedDeadStay(e *env) {
+	e.alter(plainQueue, func(q *broker.QueueSettings) { q.ForwardDeadTo = sinkQueue })
+	e.alter(sinkQueue, func(q *broker.QueueSettings) { q.DefaultTTL = time.Minute })
+	e.send(plainQueue, "dead")
+	w := e.open(plainQueue, 1)
+	w.want(broker.DeadLettered, broker.Settlement{Unit: w.one("dead"), Verdict: broker.VerdictDeadLetter, Reason: "Bad"})
+	e.send(sinkQueue, "ordinary")
+	e.keepFor(10 * time.Second)
+	e.equal("it never expires", e.stored(sinkQueue, "dead").ExpiresAt.IsZero(), true)
+	e.audit()
+	e.alter(sinkQueue, func(q *broker.QueueSettings) { q.DefaultTTL = 30 * time.Second })
+	e.advance(time.Hour)
+	e.keep()
+	e.equal("received", e.drainAll(sinkQueue), "[dead]")
 	e.audit()
 }

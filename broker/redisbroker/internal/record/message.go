@@ -67,7 +67,11 @@ func decodeHeader(m *broker.Message, ref, head string, size int) (mark string, o
 
 // Expire shortens m's expiry to the queue's default time to live, if that ends sooner.
 func Expire(m *broker.Message, queue time.Duration) {
-	if m.Conversation == "" && m.Dead == nil && !m.EnqueuedAt.IsZero() {
+	if queue == 0 {
+		return
+	}
+	isDeadLetter := m.Dead != nil || m.Properties[broker.PropertyDeadLetterSource] != ""
+	if m.Conversation == "" && !isDeadLetter && !m.EnqueuedAt.IsZero() {
 		m.ExpiresAt = broker.Expiry(m.EnqueuedAt, m.ExpiresAt, queue)
 	}
 }

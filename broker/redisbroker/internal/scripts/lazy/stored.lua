@@ -204,12 +204,13 @@ function fields(h)
   end
 end
 
--- expiry_of is when a message with header h expires in a queue with that default, nil for never (Expiry in package broker).
+-- expiry_of is when a message with header h expires in a queue with that default, nil for never (Expiry in package broker). The default does not
+-- apply to a forwarded dead letter, which would not have expired where it came from.
 function expiry_of(h, ttl)
   local owner, own, at = string.match(h, '^([^|]*)|%d+|[^|]*|(%d*)|(%d+)|')
   if not owner or owner ~= '' and byte(owner, 2) ~= 58 then return nil end -- a dialog has a lifetime
   local till = tonumber(own)
-  if ttl > 0 and (not till or tonumber(at) + ttl < till) then till = tonumber(at) + ttl end
+  if ttl > 0 and not find(h, '[|&]parley%.dead_letter_source=') and (not till or tonumber(at) + ttl < till) then till = tonumber(at) + ttl end
   return till
 end
 

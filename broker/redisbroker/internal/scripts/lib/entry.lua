@@ -87,7 +87,7 @@ local function append_plain(c, now, owner, ttl, rest, body)
   local t = ttl ~= '' and tonumber(ttl) or 0
   local exp = t > 0 and int(now + t) or ''
   local id = put(c, '5', owner .. (starts[#body] or start_of(#body)) .. '|' .. exp .. '|' .. the_time_text .. '|S|' .. rest, body)
-  if c.ttl > 0 and (t == 0 or c.ttl < t) then t = c.ttl end
+  if c.ttl > 0 and (t == 0 or c.ttl < t) and not find(rest, '[|&]parley%.dead_letter_source=') then t = c.ttl end -- as in expiry_of
   if t > 0 then expires(c, id .. '-0', now + t) end
   c.ready = c.ready + 1
   if c.asleep or c.actq then wake(c) end

@@ -264,6 +264,9 @@ func (d *delivery) prepareCommit(behind bool, schedule func(behind bool, wake in
 	c.Cause = j.thrown
 	d.reportWaits()
 	d.warnOfSharedName()
+	if j.Stored == 0 {
+		d.warnOfCommentedInput(j.Entries[0].Data)
+	}
 	if j.End != 0 { // a cancel has nothing to add, and must not interrupt an undo step
 		c.Heeded = max(c.Heeded, broker.CancelAndUndo)
 	}

@@ -31,7 +31,7 @@ type Engine struct {
 	mu           sync.Mutex // guards journals
 	journals     cache[*liveJournal]
 	crowdedUntil atomic.Int64
-	warned       sync.Map // has the names of queues
+	warned       sync.Map // has the queue and the text of each warning
 }
 
 // Test makes a replay also compare the data of commands, which shows a function that is not deterministic.

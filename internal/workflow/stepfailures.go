@@ -89,7 +89,7 @@ func (t *taskRound) backoffAfter(f *TaskFailure, before journal.StepFailures, ow
 	if postponed {
 		count = before.Tries - before.Counted
 	}
-	switch delay := f.delay(); {
+	switch delay := t.delay(f); {
 	case delay > 0, delay == 0 && !postponed:
 		return delay
 	case own != nil:
@@ -102,9 +102,12 @@ func (t *taskRound) backoffAfter(f *TaskFailure, before journal.StepFailures, ow
 }
 
 // delay is negative if the failure has none.
-func (f *TaskFailure) delay() time.Duration {
+func (t *taskRound) delay(f *TaskFailure) time.Duration {
 	if f.Delay == nil {
 		return -1
+	}
+	if *f.Delay > broker.MaxAskedPause.Milliseconds() {
+		t.warnOnce("a workflow's requested delay was capped at a day; to wait longer, sleep")
 	}
 	return time.Duration(min(*f.Delay, broker.MaxAskedPause.Milliseconds())) * time.Millisecond
 }

@@ -189,7 +189,7 @@ func (t *taskRound) park(failure *journal.Entry) *broker.Settlement {
 
 // settleFailure ends a delivery whose function has failed outside its steps.
 func (t *taskRound) settleFailure(f *TaskFailure) *broker.Settlement {
-	s := broker.Settlement{Verdict: broker.VerdictPostpone, FailReason: broker.ReasonRemoteUnavailable, FailText: f.Message, Pause: f.delay()}
+	s := broker.Settlement{Verdict: broker.VerdictPostpone, FailReason: broker.ReasonRemoteUnavailable, FailText: f.Message, Pause: t.delay(f)}
 	switch place := t.call().place(); f.Kind {
 	case failedPostponed:
 	case failedMismatch:
@@ -211,7 +211,7 @@ func (t *taskRound) settleMismatch(f *TaskFailure) broker.Settlement {
 	if f.Reason == "" {
 		broken = brokenRule{broker.ReasonJournalMismatch, f.Message + mismatchRemedy(t.journal)}
 	}
-	state, grace := &t.journal.Worker, f.delay()
+	state, grace := &t.journal.Worker, t.delay(f)
 	if grace < 0 {
 		grace = defaultMismatchGrace
 	}

@@ -33,7 +33,8 @@ type Readers struct {
 	readerN atomic.Int64
 	owed    owed
 
-	largeState sync.Map // queues that warnOfLargeState has warned about
+	largeState  sync.Map // queues that warnOfLargeState has warned about
+	cappedDelay sync.Map // the same for warnOfCappedDelay
 }
 
 // NewReaders returns a Readers with no open reader.
@@ -155,6 +156,9 @@ func (r *Reader) Turn(ctx context.Context, req broker.TurnRequest) (broker.TurnR
 		return s.Verdict == broker.VerdictDefer || len(s.Properties)+len(s.Removed) > 0
 	}) {
 		return broker.TurnReply{}, broker.ErrInvalid.With("VerdictDefer and changed properties are for lock tokens; a reader defers messages by EffectDefer")
+	}
+	for i := range req.Settle {
+		r.readers.warnOfCappedDelay(r.queue, &req.Settle[i])
 	}
 	sctx, sure := r.readers.replicas.Confirming(ctx, r.entity)
 	asked := req.Settle

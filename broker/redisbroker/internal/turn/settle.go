@@ -106,6 +106,7 @@ func (rc *Receiver) settleTokens(ctx context.Context, serverName, prefix, queue 
 	}
 	for i := range many {
 		q.token(&many[i])
+		rc.readers.warnOfCappedDelay(queue, &many[i].Settlement)
 		s := many[i].Settlement
 		if broker.Defers(&s) || broker.Buries(&s) { // a deferred message keeps its number, so nothing else tells such commits apart
 			s.Effects = effect.WithNewUIDs(s.Effects)

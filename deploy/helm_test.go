@@ -202,6 +202,10 @@ func (c cluster) checkUpgrades(config string) {
 	if strings.Contains(string(c.files("configmap", "shop-parley")["parley.yaml"]), "unknown") {
 		c.Error("an invalid config reached the hosts")
 	}
+	const lacksSecret = "  - {name: bad, queue: unserved, source: m.wasm, secrets: {KEY: 'env:NOT_SET'}}\n"
+	if out, err := c.release(c.withConfig(config + lacksSecret)...); err == nil || !strings.Contains(out, "NOT_SET") {
+		c.Errorf("a plugin that cannot start: %v\n%s", err, out)
+	}
 	withOutbox := c.withConfig(strings.Replace(config, `database-url"`, `database-url", outbox: on`, 1))
 	for i, args := range [][]string{withOutbox, append([]string{"--set=host.lease=20s"}, withOutbox...)} {
 		_, err := c.release(args...)

@@ -1,6 +1,7 @@
 package deploy
 
 import (
+	"cmp"
 	"context"
 	"log/slog"
 	"slices"
@@ -213,6 +214,16 @@ func (mgr *Manager) Start(ctx context.Context, store broker.Deployments) error {
 		return err
 	}
 	return mgr.startupError(mgr.startup.wait(startupWait))
+}
+
+// TryStart takes the place of Start in a check of the config file. It starts and closes the file's modules one at a time, and needs no broker.
+func (mgr *Manager) TryStart(ctx context.Context) error {
+	for _, v := range mgr.plugins {
+		if err := cmp.Or(v.runner.Start(ctx), v.runner.Close(ctx)); err != nil {
+			return mgr.File.Refuse(err, "plugins", v.index, "source")
+		}
+	}
+	return nil
 }
 
 func (mgr *Manager) beginStartup(ctx context.Context) error {

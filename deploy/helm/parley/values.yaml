@@ -70,7 +70,7 @@ ingress:
 # Runs parley apply --allow-rollback after each install, upgrade and rollback. Skipped with noApply.
 applyConfig: true
 
-# Runs parley apply --dry-run before each install and upgrade, so that an invalid config fails the release. Skipped with noApply.
+# Runs parley apply --dry-run --check-plugins before each install and upgrade, so that an invalid config or plugin fails the release. Skipped with noApply.
 checkConfig: true
 
 # Runs parley database migrate at the same time, if the config has databases.

@@ -21,7 +21,7 @@ import (
 func (g commands) apply() *cobra.Command {
 	p := &applying{Deps: cmdutil.Deps(g), sure: cmdutil.Confirmation{Out: g.Out}}
 	cmd := &cobra.Command{
-		Use:   "apply -f FILE [--dry-run] [--strict] [--allow-rollback] [--prune [--yes]]",
+		Use:   "apply -f FILE [--dry-run] [--strict] [--check-plugins] [--allow-rollback] [--prune [--yes]]",
 		Short: "Create and update entities from a config file; only --prune removes any",
 		Long: `Create and update entities from a config file, and print the changes.
 
@@ -41,6 +41,7 @@ key, or else by its path. Without --allow-rollback, a file never overwrites sett
 	cmd.Flags().BoolVar(&p.dryRun, "dry-run", false, "print the plan and change nothing")
 	cmd.Flags().BoolVar(&p.prune, "prune", false, "remove entities that this file defined earlier and no longer lists")
 	cmd.Flags().BoolVar(&p.strict, "strict", false, "treat warnings about the file as errors: change nothing and exit with 2")
+	cmd.Flags().BoolVar(&p.checkPlugins, "check-plugins", false, "first load and start every plugin with its secrets, as serve would")
 	cmd.Flags().BoolVar(&p.allowRollback, "allow-rollback", false, "replace a higher revision of this file, and return plugins to its earlier sources")
 	g.Settings.RegistryFlags(cmd.Flags())
 	p.sure.Flag(cmd)
@@ -55,6 +56,8 @@ type applying struct {
 	dryRun, prune bool
 	strict        bool
 	allowRollback bool
+	checkPlugins  bool
+	warnings      int // about the file
 }
 
 // run reads the file, connects where it belongs, and applies it.
@@ -63,7 +66,7 @@ func (p *applying) run(cmd *cobra.Command, _ []string) error {
 	if err != nil {
 		return err
 	}
-	if err := p.check(f); err != nil {
+	if err := p.check(cmd, f); err != nil {
 		return err
 	}
 	opt.Log = p.Out.Warn
@@ -72,6 +75,9 @@ func (p *applying) run(cmd *cobra.Command, _ []string) error {
 		return err
 	}
 	defer c.Close()
+	if err := p.checkQueues(cmd.Context(), c, f); err != nil {
+		return err
+	}
 	defs, err := c.Admin.ResolveDefinitions(cmd.Context(), f)
 	if err != nil {
 		return err
@@ -115,22 +121,6 @@ func warnOfEarlierSources(ctx context.Context, store broker.Deployments, f *conf
 			warn("the source of plugin " + plugin.Name + " is an earlier version; to run it, apply with --allow-rollback")
 		}
 	}
-}
-
-// check prints the warnings about the file, and with --strict rejects a file that has any.
-func (p *applying) check(f *config.File) error {
-	warnings := 0
-	warn := func(text string, args ...any) {
-		warnings++
-		p.Out.Warn(text, args...)
-	}
-	for _, text := range f.Warnings() {
-		warn(text)
-	}
-	if err := deploy.CheckGrants(f, warn); err != nil || !p.strict || warnings == 0 {
-		return err
-	}
-	return cmdutil.Usagef("%s has %s, so nothing was applied; fix the file, or leave out --strict", p.file, english.Plural(warnings, "warning"))
 }
 
 // changeRows says which namespace was meant, on standard error, and prints a row for each change. The caller ends the table.

@@ -8,6 +8,8 @@
         - name: check
           args: [apply, --file=/etc/parley/parley.yaml, --allow-rollback, --dry-run]
           {{- include "parley.container" . | nindent 10 }}
+            {{- /* An older image would reject the flag, and ignores its variable. */}}
+            - {name: PARLEY_CHECK_PLUGINS, value: "true"}
         {{- end }}
         {{- range $i, $database := $databases }}
         {{- if not (kindIs "string" .name) }}

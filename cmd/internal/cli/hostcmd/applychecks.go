@@ -1,0 +1,77 @@
+package hostcmd
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"log/slog"
+	"slices"
+
+	"github.com/spf13/cobra"
+
+	"parley/broker"
+	"parley/broker/near"
+	"parley/cmd/internal/cli/cmdutil"
+	"parley/cmd/internal/cli/term"
+	"parley/host/config"
+	"parley/host/deploy"
+	"parley/internal/english"
+	"parley/server"
+)
+
+func (p *applying) warn(text string, args ...any) {
+	p.warnings++
+	p.Out.Warn(text, args...)
+}
+
+func (p *applying) rejectWarningsIfStrict() error {
+	if !p.strict || p.warnings == 0 {
+		return nil
+	}
+	return cmdutil.Usagef("%s has %s, so nothing was applied; fix the file, or leave out --strict", p.file, english.Plural(p.warnings, "warning"))
+}
+
+// check finds the mistakes in the file that need no broker.
+func (p *applying) check(cmd *cobra.Command, f *config.File) error {
+	for _, text := range f.Warnings() {
+		p.warn(text)
+	}
+	err := deploy.CheckGrants(f, p.warn)
+	if err == nil && p.checkPlugins {
+		log := slog.New(term.LogHandler(cmd.ErrOrStderr(), slog.LevelError, p.Settings.JSON()))
+		err = server.CheckPlugins(cmd.Context(), serverOptions(p.Settings, f, log))
+	}
+	if err != nil {
+		return err
+	}
+	return p.rejectWarningsIfStrict()
+}
+
+// checkQueues only warns of a plugin's or webhook's missing queue, because another file may define it before a host starts.
+func (p *applying) checkQueues(ctx context.Context, c *cmdutil.Connection, f *config.File) (err error) {
+	defined := f.QueueNames()
+	for _, t := range f.Topics {
+		defined = append(defined, t.Name)
+	}
+	check := func(path string, key ...any) {
+		queue := broker.ParsePath(path).Entity
+		if err != nil || slices.Contains(defined, queue) {
+			return
+		}
+		if _, err = c.Client.Broker().Queue(ctx, queue); errors.Is(err, broker.ErrUnknownEntity) {
+			const text = "queue %q is neither in this file nor in the namespace, so a host would not start; %s"
+			p.warn(textOf(f.Refuse(fmt.Errorf(text, queue, near.Hint(queue, defined, "define it in the file")), key...)))
+			err = nil
+		}
+	}
+	for i := range f.Plugins {
+		check(f.Plugins[i].Queue, "plugins", i, "queue")
+	}
+	for i := range f.Webhooks {
+		check(f.Webhooks[i].Queue, "webhooks", i, "queue")
+	}
+	if err != nil {
+		return err
+	}
+	return p.rejectWarningsIfStrict()
+}

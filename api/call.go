@@ -9,6 +9,9 @@ import (
 // SendOptions adds an idempotency key to a send, or stores it in a queue that is off.
 type SendOptions = broker.SendOptions
 
+// CancelOptions changes how scheduled messages are cancelled.
+type CancelOptions = broker.CancelOptions
+
 // Sent is the result of a send with options.
 type Sent struct {
 	Receipts []Receipt `json:"receipts"`

@@ -21,15 +21,27 @@ type SendOptions struct {
 	// AnyContent accepts a repeat whose messages differ from those of the first send. Otherwise that is ErrIdempotencyKeyReused.
 	// Trace context is never compared.
 	AnyContent bool
+	// MessageKeys has a further idempotency key for each message, so that one which was sent before, alone or in another batch, is dropped as a
+	// duplicate. It needs IdempotencyKey and AnyContent. It is a pointer to keep SendOptions comparable.
+	MessageKeys *[]string
 	// StoreWhileOff stores the messages in a queue that is off, where they wait. A queue that is disabled for sends still rejects them.
 	StoreWhileOff bool
-	// JobOwner is recorded in the jobs that the send starts, for access checks. A send with an owner debounces only that owner's jobs.
+	// JobOwner is recorded in the jobs that the send starts and the messages that it schedules, for access checks.
+	// A send with an owner debounces only that owner's jobs.
 	JobOwner string
 	// Signal goes to the job that the send's one message starts, or else to the unfinished job with its id. Both happen, or neither.
 	Signal *JobSignal
 	// AsSignal makes the send's one message a signal with this name, for the job whose id is its MessageID. It starts no job, but waits
 	// for one: for its TTL, or else for DefaultSignalWait. Then, or if the job has ended, it becomes a transfer dead letter of the queue.
 	AsSignal string
+}
+
+// CancelOptions changes how scheduled messages are cancelled.
+type CancelOptions struct {
+	// Owner, if set, finds only the messages that were sent with this SendOptions.JobOwner.
+	Owner string
+	// IdempotencyKey makes a repeat within a minute succeed again, from any client.
+	IdempotencyKey string
 }
 
 // SendResult is the result of a send with options.

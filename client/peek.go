@@ -76,7 +76,12 @@ func (c *Client) Message(ctx context.Context, path string, seq int64) (api.Messa
 
 // CancelScheduled deletes scheduled messages by the sequence numbers of their receipts, all or none.
 func (c *Client) CancelScheduled(ctx context.Context, queue string, seqs ...int64) ([]api.MessageRemoved, error) {
-	if err := c.broker.Cancel(ctx, queue, seqs...); err != nil {
+	return c.CancelScheduledWith(ctx, queue, api.CancelOptions{}, seqs...)
+}
+
+// CancelScheduledWith is CancelScheduled with options.
+func (c *Client) CancelScheduledWith(ctx context.Context, queue string, opt api.CancelOptions, seqs ...int64) ([]api.MessageRemoved, error) {
+	if err := c.broker.CancelWith(ctx, queue, opt, seqs...); err != nil {
 		return nil, err
 	}
 	removed := make([]api.MessageRemoved, len(seqs))

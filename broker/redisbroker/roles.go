@@ -205,7 +205,12 @@ func (b *Broker) Purge(ctx context.Context, path string) (int64, error) {
 
 // Cancel implements broker.MessageAdmin.
 func (b *Broker) Cancel(ctx context.Context, queue string, seqs ...int64) error {
-	return b.deadletters.Cancel(ctx, queue, seqs...)
+	return b.CancelWith(ctx, queue, broker.CancelOptions{}, seqs...)
+}
+
+// CancelWith is Cancel with options.
+func (b *Broker) CancelWith(ctx context.Context, queue string, opt broker.CancelOptions, seqs ...int64) error {
+	return b.deadletters.Cancel(ctx, queue, opt, seqs...)
 }
 
 // DeadLetterMessage implements broker.MessageAdmin.

@@ -1,6 +1,7 @@
 package config
 
 import (
+	"cmp"
 	"fmt"
 	"regexp"
 	"slices"
@@ -36,6 +37,9 @@ type Webhook struct {
 
 	Events *[]string      `yaml:"events"`
 	Signal *WebhookSignal `yaml:"signal"`
+
+	Type          string `yaml:"type"`
+	TypeFromEvent Switch `yaml:"type_from_event"`
 
 	// For the provider hmac only.
 	SignatureHeader string `yaml:"signature_header"`
@@ -105,6 +109,7 @@ func (c *checker) webhooks() {
 		}
 		c.keepHeaders(i, orZero(w.KeepHeaders))
 		c.webhookEvents(i, w)
+		c.webhookType(i, w)
 		if w.Signal != nil {
 			c.webhookSignal(i, w)
 		}
@@ -130,6 +135,26 @@ func (c *checker) webhookEvents(i int, w *Webhook) {
 		c.bad("events must name each event in full; leave it out to take all", "webhooks", i, "events")
 	case !w.hasEvents():
 		c.bad("events needs event_field or event_header, which says where a delivery has its event", "webhooks", i, "events")
+	}
+}
+
+func (c *checker) webhookType(i int, w *Webhook) {
+	key, fromEvent := "type", bool(w.TypeFromEvent)
+	if fromEvent {
+		key = "type_from_event"
+	}
+	switch {
+	case w.Type == "" && !fromEvent:
+	case w.Signal != nil:
+		c.bad("a signal has no type; remove "+key, "webhooks", i, key)
+	case w.Type != "" && fromEvent:
+		c.bad("set type or type_from_event, not both", "webhooks", i, key)
+	case fromEvent && !w.hasEvents():
+		c.bad("type_from_event needs event_field or event_header, which says where a delivery has its event", "webhooks", i, key)
+	case strings.Contains(w.Type, "{event}"):
+		c.bad("type is a fixed name; to use each delivery's event, write type_from_event: on", "webhooks", i, key)
+	case !fromEvent:
+		c.refuse(cmp.Or(broker.CheckPlainType(w.Type), broker.CheckOutgoing(&broker.Outgoing{Type: w.Type}, broker.DefaultMaxMessageSize)), "webhooks", i, key)
 	}
 }
 

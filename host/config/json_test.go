@@ -45,6 +45,7 @@ func TestJSONKeepsItsMeaning(t *testing.T) {
 
 func TestAccessAndEventsThatAreWiderThanMeant(t *testing.T) {
 	const hook = "host: {api: {listen: ':1'}}\nqueues: [{name: q, jobs: {}}]\nwebhooks: [{name: w, secret: 'env:S', queue: q, signal: {name: paid, job: id}, %s}]"
+	const typed = "host: {api: {listen: ':1'}}\nwebhooks: [{name: w, secret: 'env:S', queue: q, %s}]"
 	const rule = "host: {api: {listen: ':1'}, console: {oidc: {issuer: 'https://a', client_id: c, redirect_url: 'https://b/login/callback', allow: [{groups: [g], role: read, %s}]}}}"
 	for _, c := range []struct{ file, keys, want string }{
 		{hook, "provider: stripe", "every event of webhook w"},
@@ -52,6 +53,12 @@ func TestAccessAndEventsThatAreWiderThanMeant(t *testing.T) {
 		{hook, "provider: stripe, events: ['a.*']", "in full"},
 		{hook, "provider: hmac, events: [a]", "needs event_field"},
 		{hook, "provider: hmac, events: [a], event_field: $.type", "joined by dots"},
+		{hook, "provider: stripe, type: paid", "a signal has no type"},
+		{typed, "provider: stripe, type: order", ""},
+		{typed, "provider: stripe, type_from_event: on", ""},
+		{typed, "provider: stripe, type: order, type_from_event: on", "not both"},
+		{typed, "provider: hmac, type_from_event: on", "needs event_field"},
+		{typed, "provider: stripe, type: '${event}'", "write type_from_event: on"},
 		{rule, "entities: ", "entities is blank"},
 		{rule, "entities: [q]", ""},
 	} {

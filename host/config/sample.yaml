@@ -290,6 +290,8 @@ webhooks:
     # Request headers to store as properties, under the names as written here. One can be the fairness key. Default: none.
     keep_headers: [X-GitHub-Hook-ID]
     status: 201                    # HTTP status of a stored or repeated delivery: 200, 201, 202 or 204. Default: 201.
+    type: ""                       # The type of its messages, as for byType. Default: DEFAULT.
+    type_from_event: on            # In place of type: each delivery's event is its type. Default: off.
   - name: payments
     provider: stripe
     secret: file:stripe.secret

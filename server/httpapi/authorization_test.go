@@ -31,7 +31,7 @@ var access = []struct {
 	{"send manage", rejectsForeign, "sendToQueue sendToTopic sendBatchToQueue sendBatchToTopic sendCloudEventsToQueue sendCloudEventsToTopic " +
 		"call beginDialog sendOnDialog endDialog setTimer cancelTimer"},
 	{"listen manage", rejectsForeign, "receive complete abandon deadLetter defer release renew postpone settleBatch removeWorker receiveTasks replyToTask"},
-	{"send manage", rejectsForeign, "startJob startAndSignalJob"},
+	{"send manage", rejectsForeign, "startJob startAndSignalJob cancelMessage"},
 	{"send operate manage", rejectsForeign, "cancelJob signalJob"},
 	{"send read operate manage", rejectsForeign, "getJob waitForJob streamJob getJobOutput streamJobOutput"},
 	{"read operate manage", rejectsForeign, "listJobs planRerun"},
@@ -43,7 +43,7 @@ var access = []struct {
 	{"read operate manage", needsUnscoped, "listDefinitions listPlugins listPluginVersions getPluginTrial listDatabases getMemory audit"},
 	{"operate manage", rejectsForeign, "retryJob rerunJob resubmit startResubmitJob resumeResubmitJob startBulkResubmit startBulkJobs " +
 		"cancelBulkAction resumeBulkAction"},
-	{"manage", rejectsForeign, "deleteQueue setQueueStatus purge deleteMessage cancelMessage deadLetterMessage editMessage purgeDeadLetters deleteDeadLetter " +
+	{"manage", rejectsForeign, "deleteQueue setQueueStatus purge deleteMessage deadLetterMessage editMessage purgeDeadLetters deleteDeadLetter " +
 		"editDeadLetter clearSessionState setSessionValue deleteSessionValue moveDialog pauseSchedule resumeSchedule runSchedule " +
 		"setSchedule deleteSchedule startBulkPurge forgetJob"},
 	{"manage", needsUnscoped, "plan apply removeDefinition deployPlugin rollBackPlugin promotePlugin replay repair"},

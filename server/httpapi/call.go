@@ -69,7 +69,7 @@ func (c *call) flush() bool {
 }
 
 // param returns a segment of the path.
-func (c *call) param(name string) string { return c.r.PathValue(name) }
+func (c *call) param(name string) string { return unmarkSegment(c.r.PathValue(name)) }
 
 // entity returns the queue, topic, subscription or dead-letter queue in the path, in its canonical form.
 func (c *call) entity() string {

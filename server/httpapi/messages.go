@@ -4,6 +4,8 @@ import (
 	"context"
 	"encoding/json"
 
+	"github.com/danielgtaylor/huma/v2"
+
 	"parley/api"
 	"parley/broker"
 	"parley/server/httpapi/internal/param"
@@ -44,7 +46,10 @@ func (h *Handler) messageRoutes() {
 		func(ctx context.Context, c *call, _ *none) (api.MessageRemoved, error) {
 			return h.admin.DeleteMessage(ctx, c.entity(), c.sequenceNumber())
 		})
-	add(g, "POST"+message+"/cancel", route{id: "cancelMessage", summary: "Delete a message if it is still scheduled", need: api.PermissionManage, scope: scopeEntity}, h.cancel)
+	add(g, "POST"+message+"/cancel", route{
+		id: "cancelMessage", summary: "Delete a message if it is still scheduled", need: api.PermissionManage, orOwner: true, scope: scopeEntity,
+		description: "With an Idempotency-Key, a repeat within a minute succeeds again.", headers: []*huma.Param{keyHeader},
+	}, h.cancel)
 	add(g, "POST"+message+"/dead-letter", route{id: "deadLetterMessage", summary: "Dead-letter a waiting message", need: api.PermissionManage, scope: scopeDeadLetter},
 		func(ctx context.Context, c *call, in *optionalBody[deadLetterRequest]) (api.MessageRemoved, error) {
 			return h.admin.DeadLetterMessage(ctx, api.DeadLetterMessageRequest{
@@ -64,7 +69,11 @@ func (h *Handler) peek(ctx context.Context, c *call, in *peekInput) (messagePage
 }
 
 func (h *Handler) cancel(ctx context.Context, c *call, _ *none) (api.MessageRemoved, error) {
-	removed, err := h.client.CancelScheduled(ctx, c.entity(), c.sequenceNumber())
+	key, err := c.idempotencyKey()
+	if err != nil {
+		return api.MessageRemoved{}, err
+	}
+	removed, err := h.client.CancelScheduledWith(ctx, c.entity(), api.CancelOptions{Owner: c.principal.JobOwner(), IdempotencyKey: key}, c.sequenceNumber())
 	if err != nil {
 		return api.MessageRemoved{}, err
 	}

@@ -168,7 +168,7 @@ func documentAccess(op *huma.Operation, rt *route) {
 		access += ", and an unscoped token"
 	}
 	if rt.orOwner {
-		access += ". A send token finds only the jobs that it started"
+		access += ". A send token finds only the jobs and messages that it sent"
 	}
 	op.Description = strings.TrimSpace(op.Description + "\n\n" + access + ".")
 }

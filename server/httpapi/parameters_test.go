@@ -19,7 +19,7 @@ var probes = map[string]string{
 	"traceparent": "00-0af7651916cd43dd8448eb211c80319c-b7ad6b7169203331-01", "tracestate": "probe=1", "baggage": "probe=1",
 	"limit": "1", "cursor": "OTk5OTk5", "where": "n = 1", "param": "n:=2", "since": "2100-01-01T00:00:00Z", "until": "2000-01-01T00:00:00Z",
 	"dry_run": "true", "max": "2", "next_session": "true", "sequence_number": "7", "queue": "bank", "state": "ER", "type": "purged",
-	"Prefer": "reply", "force": "true", "prune": "true", "from": "//not/There", "call.to": "//shop/Web", "call.contract": "none", "access_token": "parley_wrong",
+	"Prefer": "reply", "type_from_event": "true", "force": "true", "prune": "true", "from": "//not/There", "call.to": "//shop/Web", "call.contract": "none", "access_token": "parley_wrong",
 	"listEvents.cursor": "OTk5OTk5OTk5OTk5OS0w", "listQueues.cursor": "fg", "listTopics.cursor": "fg", "listSchedules.cursor": "fg",
 	"listSessions.cursor": "fg", "listDefinitions.cursor": "fg", "getTrace.queue": "shop-small",
 	"wait": "6m", // past the limit: no test waits for a duration
@@ -38,6 +38,7 @@ var unprobed = regexp.MustCompile(`^(deployPlugin|rollBackPlugin|promotePlugin|r
 	`|^(receiveTasks|listHistories)\.` + // tasks_test.go has them
 	`|JobOutput\.` + // joboutput_test.go has them
 	`|\.Parley-Idempotency-Window$|^receive\.one_per_group$` + // workers_test.go has them
+	`|^cancelMessage\.Idempotency-Key$` + // cancel_test.go has it
 	`|^listWorkers\.` + // TestWorkersAreListedWithTheirQueues has them
 	`|^(getPlugin|listPluginLogs|streamPluginLogs)\.` + // pluginactivity_test.go has them
 	`|^getTrace\.sequence_number$` + // it needs a long queue

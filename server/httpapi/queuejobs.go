@@ -202,14 +202,6 @@ func (h *Handler) startJobWith(ctx context.Context, c *call, m api.Outgoing, sig
 	return job, nil
 }
 
-// escapeSegment also escapes the names . and .., which a path would lose.
-func escapeSegment(name string) string {
-	if name == "." || name == ".." {
-		return strings.Repeat("%2E", len(name))
-	}
-	return url.PathEscape(name)
-}
-
 func (h *Handler) waitForJob(ctx context.Context, c *call, in *waitJobInput) (api.Job, error) {
 	wait, err := waitOf(in.Wait, defaultJobPoll)
 	if err != nil {

@@ -123,13 +123,15 @@ func TestStartingJobs(t *testing.T) {
 func TestAnyJobIDWorksInAPath(t *testing.T) {
 	t.Parallel()
 	x := newJobRig(t, httpapi.Options{})
-	for _, id := range []string{"a/b", "a/../b/", "a b+c", "v1.2", ".", "..", "Müller 日本", "100%", "a?b#c", "wait", "a/wait", "//"} {
+	for _, id := range []string{"a/b", "a/../b/", "a b+c", "v1.2", ".", "..", "Müller 日本", "100%", "a?b#c", "wait", "a/wait", "//", "/"} {
 		location := x.startJob(id).Header.Get("Location")
 		x.equal(location, x.want(200, "GET "+location, "").get("id"), id)
 		path, _, _ := strings.Cut(location, "?")
-		if id != "." && id != ".." {
-			x.equal("path", " "+path, reportJobs+"/"+url.PathEscape(id))
+		want := url.PathEscape(id)
+		if id == "." || id == ".." || id == "/" {
+			want = "%09" + want
 		}
+		x.equal("path", " "+path, reportJobs+"/"+want)
 		x.equal("cancel of "+id, x.want(200, "POST "+path+"/cancel", "").get("id"), id)
 	}
 }

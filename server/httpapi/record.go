@@ -23,7 +23,8 @@ func (c *call) isAdministrative() bool {
 
 // recordIfAdministrative records who made a request that has succeeded. By default that is every such request, so a new route is covered.
 func (c *call) recordIfAdministrative() {
-	if c.isAdministrative() && c.r.Method != http.MethodGet && !slices.Contains(notRecorded, c.route.id) {
+	isSendersOwnMessage := c.route.id == "cancelMessage" && c.principal.JobOwner() != ""
+	if c.isAdministrative() && c.r.Method != http.MethodGet && !isSendersOwnMessage && !slices.Contains(notRecorded, c.route.id) {
 		c.record()
 	}
 }

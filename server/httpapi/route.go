@@ -33,7 +33,7 @@ type route struct {
 	id, summary, description string
 	method, path, tag        string
 	need                     api.Permission
-	orOwner                  bool // the role send may also call it, on the jobs that it started
+	orOwner                  bool // the role send may also call it, on the jobs and messages that it sent
 	scope                    scope
 	status                   int  // on success; default 200
 	waits                    bool // it may stay open for long: it counts as a stream, and ends when its token is revoked

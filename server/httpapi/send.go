@@ -124,6 +124,8 @@ func splitBatch(body []byte) (messages []json.RawMessage, err error) {
 type cloudEventsInput struct {
 	AccessToken string `query:"access_token" doc:"The token, for a sender that cannot set the header Authorization"`
 	Prefer      string `header:"Prefer" doc:"With reply, as Knative sends it, the answer is 204, because that sender takes a body for a reply event"`
+
+	TypeFromEvent bool `query:"type_from_event" doc:"Each event's type is also its message type"`
 }
 
 func (h *Handler) sendCloudEvents(ctx context.Context, c *call, in *cloudEventsInput) (api.Sent, error) {
@@ -137,14 +139,26 @@ func (h *Handler) sendCloudEvents(ctx context.Context, c *call, in *cloudEventsI
 	if strings.EqualFold(in.Prefer, "reply") {
 		c.respondWith = http.StatusNoContent
 	}
-	key := []byte("cloudevents/")
+	const keyPrefix = "cloudevents/"
+	key, eventKeys := []byte(keyPrefix), make([]string, len(messages))
 	for i := range messages {
 		if err := readMessageHeaders(c.r.Header, &messages[i]); err != nil {
 			return api.Sent{}, err
 		}
-		key = append(key, cloudevent.Identity(&messages[i])...)
+		if in.TypeFromEvent {
+			if messages[i].Type != "" {
+				return api.Sent{}, invalid("send Parley-Message-Type or type_from_event, not both")
+			}
+			messages[i].Type = messages[i].Properties["event"]
+		}
+		identity := cloudevent.Identity(&messages[i])
+		key, eventKeys[i] = append(key, identity...), keyPrefix+string(identity)
 	}
-	return h.storeWithKey(ctx, c, api.SendOptions{IdempotencyKey: string(key), AnyContent: true}, messages...)
+	opt := api.SendOptions{IdempotencyKey: string(key), AnyContent: true}
+	if len(messages) > 1 {
+		opt.MessageKeys = &eventKeys
+	}
+	return h.storeWithKey(ctx, c, opt, messages...)
 }
 
 // storeWithKey sends to the entity in the path.

@@ -18,8 +18,8 @@ func (w *Webhook) eventOf(body []byte, ofProvider string) string {
 
 // takes reports whether Events lets a delivery through. One without an event is an error, or a wrong setting would drop them all in silence.
 func (w *Webhook) takes(event string) (bool, error) {
-	if len(w.Events) > 0 && event == "" {
-		return false, invalid("the delivery names no event, and this webhook has events; correct its event_field or event_header")
+	if needsEvent := len(w.Events) > 0 || w.TypeFromEvent; needsEvent && event == "" {
+		return false, invalid("the delivery names no event, and this webhook has events or type_from_event; correct its event_field or event_header")
 	}
 	return len(w.Events) == 0 || slices.Contains(w.Events, event), nil
 }

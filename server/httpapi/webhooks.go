@@ -40,6 +40,9 @@ type Webhook struct {
 	Events []string
 	// EventField is where the JSON body has the event, for a sender whose signature scheme has none. See WebhookSignal.Job.
 	EventField string
+	// Type is the type of its messages. With TypeFromEvent, that is each delivery's event instead.
+	Type          string
+	TypeFromEvent bool
 }
 
 var errNoWebhook = newProblem(http.StatusNotFound, "WebhookNotFound", "this host has no webhook with that name")
@@ -167,7 +170,10 @@ func (h *Handler) storeDelivery(ctx context.Context, c *call, hook *endpoint, de
 		sum := sha256.Sum256(c.body)
 		opt.IdempotencyKey = "webhook/" + hook.Name + "/body/" + string(sum[:])
 	}
-	m := api.Outgoing{Body: c.body, Properties: map[string]string{}}
+	m := api.Outgoing{Type: hook.Type, Body: c.body, Properties: map[string]string{}}
+	if hook.TypeFromEvent {
+		m.Type = delivery.Event
+	}
 	for _, name := range hook.KeepHeaders {
 		if values := c.r.Header.Values(name); values != nil {
 			m.Properties[name] = strings.Join(values, ", ")

@@ -132,3 +132,36 @@ func TestCloudEvents(t *testing.T) {
 	m := x.want(200, "GET /v1/queues/shop/messages/2", "")
 	x.equal("message", m.get("content_type")+m.get("properties"), `application/json{"ce_id":"2","ce_size":7,"ce_source":"/a b","ce_specversion":"1.0","ce_type":"t","event":"t"}`)
 }
+
+func TestACloudEventIsStoredOnceInAnyBatch(t *testing.T) {
+	t.Parallel()
+	x := newRig(t, httpapi.Options{})
+	send := func(path string, ids ...string) *response {
+		for i, id := range ids {
+			ids[i] = `{"specversion":"1.0","source":"s","type":"t","id":"` + id + `","data":` + id + `}`
+		}
+		return x.want(201, "POST /v1/"+path+"/cloudevents", "["+strings.Join(ids, ",")+"]", "Content-Type: application/cloudevents-batch+json")
+	}
+	for path, queue := range map[string]string{"queues/shop": "shop", "topics/shop-news": "shop-news%2FSubscriptions%2Fall"} {
+		send(path, "1")
+		first, second := send(path, "1", "2", "3"), send(path, "4", "3", "4", "5")
+		x.equal("replayed", first.get("replayed")+second.get("replayed"), "falsefalse")
+		x.equal("repeats", first.get("receipts", 0, "duplicate")+second.get("receipts", 1, "duplicate")+second.get("receipts", 2, "duplicate"), "truetruetrue")
+		again := send(path, "4", "3", "4", "5")
+		x.equal("the same batch", again.get("replayed")+again.get("receipts"), "true"+second.get("receipts"))
+		x.equal("alone", send(path, "5").get("receipts", 0), second.get("receipts", 3))
+		x.equal("stored", x.bodies(queue), "1 2 3 4 5")
+	}
+}
+
+func TestAWebhookCanSetTheMessageType(t *testing.T) {
+	t.Parallel()
+	opt := hooks()
+	opt.Webhooks[0].TypeFromEvent, opt.Webhooks[1].Type = true, "delivery"
+	x := newRig(t, opt)
+	x.want(201, "POST /hooks/gh", "a", github("new", "d1", "a")...)
+	x.want(201, "POST /hooks/gh-body", "b", github("new", "d2", "b")...)
+	x.rejects(422, "InvalidValue", "names no event", "POST /hooks/gh", "c", github("new", "d3", "c")[:2]...)
+	x.want(201, sendCloudEvent+"?type_from_event=true", "d", cloudEvent("1")...)
+	x.equal("types", x.want(200, "GET /v1/queues/shop/messages", "").column("message_type"), "push delivery t")
+}

@@ -110,6 +110,12 @@ export class Client<Queues extends object = Record<string, unknown>> {
     return (await this.#store<wire.Sent>({ method: "POST", path: `${queuePath(queue)}/batch`, body }, options)).receipts ?? [];
   }
 
+  /** Cancels a delayed message by the sequence number in its receipt. It fails with MessageNotFound if that is due, cancelled or another token's. */
+  async cancelScheduled(queue: keyof Queues & string, sequenceNumber: wire.Receipt["sequence_number"]): Promise<void> {
+    const path = `${queuePath(queue)}/messages/${segment(String(sequenceNumber))}/cancel`;
+    await this.#transport.retrying({ method: "POST", path, headers: { "idempotency-key": crypto.randomUUID() } });
+  }
+
   /** Starts a job. If an unfinished job has the id, it returns that one, with `duplicate` set. */
   async startJob<Result = unknown, Q extends keyof Queues & string = keyof Queues & string>(
     queue: Q,

@@ -19,10 +19,11 @@ export interface Call {
 
 /** Percent-encodes a name for a path. */
 export function segment(name: string): string {
-  if (typeof name !== "string" || ["", ".", "..", "/"].includes(name)) {
+  if (typeof name !== "string" || name === "") {
     throw new TypeError(`${JSON.stringify(name)} cannot be a name or an id, because a URL cannot carry it`);
   }
-  return encodeURIComponent(name);
+  // A path would lose these. The host drops the tab, which no id can have.
+  return encodeURIComponent([".", "..", "/"].includes(name) ? `\t${name}` : name);
 }
 
 export function queuePath(queue: string): string {

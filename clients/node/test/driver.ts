@@ -115,6 +115,8 @@ async function perform(order: Order): Promise<unknown> {
       return null;
     case "set_schedule":
       return client.setSchedule(name, queue, body, options);
+    case "cancel_scheduled":
+      return client.cancelScheduled(queue, body);
     case "delete_schedule":
       return client.deleteSchedule(name);
     case "verify":

@@ -119,6 +119,8 @@ def start(client: Any, order: dict[str, Any]) -> Any:
             return client.job(queue, name, order.get("uid")).signal(order["signal"], body, **options)
         case "set_schedule":
             return client.set_schedule(name, queue, body, **options)
+        case "cancel_scheduled":
+            return client.cancel_scheduled(queue, body)
         case "delete_schedule":
             return client.delete_schedule(name)
         case "verify":

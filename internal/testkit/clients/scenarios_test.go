@@ -102,6 +102,9 @@ func sendOptions(s *session) {
 	s.fails("Rejected", "no option dealy", "send", object{"body": 5, "options": object{"dealy": 1}})
 	s.fails("Rejected", "delay must be", "send", object{"body": 6, "options": object{"delay": -1}})
 	s.equal("stored", s.stored("messages", "body"), "a 1 2")
+	s.do("cancel_scheduled", object{"body": field(first, "sequence_number")})
+	s.fails("MessageNotFound", "", "cancel_scheduled", object{"body": field(first, "sequence_number")})
+	s.equal("after the cancel", s.stored("messages", "body"), "1 2")
 }
 
 func topicsAndSchedules(s *session) {
@@ -315,7 +318,10 @@ func jobs(s *session) {
 	s.equal("its priority", urgent.Priority, 9)
 	s.fails("Rejected", "from 1 to 10", "start_job", object{"body": 1, "options": object{"priority": 0}})
 	s.fails("JobNotFound", "", "result", object{"name": "none"})
-	s.fails("Rejected", "URL cannot carry", "start_job", withProperties("..", 1, nil))
+	for _, id := range []string{".", "..", "/"} {
+		s.do("start_job", object{"body": 1, "options": object{"id": id, "delay": forever}})
+		s.equal("the cancelled job", field(s.do("cancel", object{"name": id}), "id"), id)
+	}
 	s.fails("Rejected", "surrounding spaces", "start_job", withProperties("a ", 1, nil))
 	s.equal("reported errors", s.events("error"), "[]")
 }

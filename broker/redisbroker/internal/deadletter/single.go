@@ -2,6 +2,7 @@ package deadletter
 
 import (
 	"context"
+	"fmt"
 	"slices"
 	"strings"
 
@@ -32,7 +33,7 @@ func (d *DeadLetters) DeleteMessage(ctx context.Context, path string, seq int64)
 const maxCancel = 1000
 
 // Cancel implements broker.MessageAdmin.
-func (d *DeadLetters) Cancel(ctx context.Context, queue string, seqs ...int64) error {
+func (d *DeadLetters) Cancel(ctx context.Context, queue string, opt broker.CancelOptions, seqs ...int64) error {
 	if broker.ParsePath(queue).Sub != broker.SubNone {
 		return broker.ErrInvalid.With("%s has no scheduled messages: they are those of its queue", queue)
 	}
@@ -44,8 +45,15 @@ func (d *DeadLetters) Cancel(ctx context.Context, queue string, seqs ...int64) e
 		return broker.ErrInvalid.With("%d numbers to cancel: %d at most, since all are cancelled or none", len(seqs), maxCancel)
 	}
 	args := []any{d.conn.Now(), d.conn.CallNumber()}
+	if opt.IdempotencyKey != "" {
+		args[1] = broker.DeriveUID(opt.IdempotencyKey, fmt.Sprintf("%q %d", opt.Owner, seqs))
+	}
 	for _, seq := range seqs {
 		args = append(args, seq)
+	}
+	byWhom := ""
+	if opt.Owner != "" {
+		args, byWhom = append(args, "by "+record.Escape(opt.Owner)), " by this token"
 	}
 	a, err := d.conn.RepeatStrings(ctx, "cancel", d.conn.Keys().Prefix(queue)+"meta", args...)
 	if err != nil || a[0] == "OK" {
@@ -54,7 +62,7 @@ func (d *DeadLetters) Cancel(ctx context.Context, queue string, seqs ...int64) e
 	if a[0] == "NOENT" {
 		return broker.ErrUnknownEntity.With("queue %q is gone from Redis", queue)
 	}
-	return broker.ErrUnknownMessage.With("nothing was cancelled, since these are not scheduled on %s (any more): %s", queue, strings.Join(a[1:], ", ")).WithHint("; parley peek shows what is")
+	return broker.ErrUnknownMessage.With("nothing was cancelled, since these are not scheduled on %s%s (any more): %s", queue, byWhom, strings.Join(a[1:], ", ")).WithHint("; parley peek shows what is")
 }
 
 // takeOut calls the takeout script. After a lost reply it repeats the call, which then returns the earlier result.

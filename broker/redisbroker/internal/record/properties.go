@@ -136,6 +136,9 @@ func decodeProperties(m *broker.Message, list string) (originalSize string) {
 			m.Unjournaled = true
 			continue
 		}
+		if k == senderProperty {
+			continue
+		}
 		if k == compressedMark {
 			originalSize = v
 			continue

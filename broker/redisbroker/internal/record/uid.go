@@ -25,3 +25,14 @@ func WithUID(rest, uid string) string {
 	}
 	return rest + "&" + uidProperty + "=" + uid
 }
+
+// senderProperty has the owner of a scheduled message, for cancel.lua. Older hosts preserve it, and show it as a system property.
+const senderProperty = "parley.sender"
+
+// WithSender appends the owner of a scheduled message to the rest of a header. The caller must append the uid next.
+func WithSender(rest, owner string) string {
+	if !strings.HasSuffix(rest, "|") {
+		rest += "&"
+	}
+	return rest + senderProperty + "=" + Escape(owner)
+}

@@ -78,7 +78,7 @@ func (ss *Senders) sendWith(ctx context.Context, queue string, opt broker.SendOp
 			return broker.SendResult{}, fmt.Errorf("%w: %w", unknown, ctx.Err())
 		}
 		return broker.SendResult{}, unknown
-	case err == nil && job.replay != "":
+	case err == nil && job.replay != "" && !key.isOfPart(job.replay):
 		return key.replay(queue, job.replay, msgs)
 	}
 	return broker.SendResult{Receipts: receipts}, err
@@ -151,6 +151,8 @@ func (ss *Senders) encodeOutgoing(job *sendJob, m *broker.Outgoing, q *broker.Qu
 	rest := record.RestOf(m, r.MessageID)
 	if q.Jobs.On() {
 		rest = record.WithJobOptions(rest, m, job.owner)
+	} else if isScheduled := m.Delay > 0 || !m.At.IsZero(); isScheduled && job.owner != "" {
+		rest = record.WithSender(rest, job.owner)
 	}
 	if job.key != nil {
 		rest = record.WithUID(rest, job.key.uid(len(job.ids)))

@@ -170,6 +170,10 @@ class AsyncClient:
             ),
         )
 
+    async def cancel_scheduled(self, queue: str, sequence_number: int) -> None:
+        """Cancels a delayed message by the number in its receipt. Raises MessageNotFound if that is due, cancelled or another token's."""
+        await self._transport.retrying(_calls.cancel_scheduled(queue, sequence_number))
+
     async def delete_schedule(self, name: str) -> None:
         """Deletes a schedule, if it exists."""
         with contextlib.suppress(errors.MessagingEntityNotFound):

@@ -111,9 +111,10 @@ def split_batch(messages: Iterable[Mapping[str, Any]]) -> list[tuple[object, Map
 
 
 def segment(name: str) -> str:
-    if name in ("", ".", "..", "/"):
+    if name == "":
         raise ValueError(f"{name!r} cannot be a name or an id, because a URL cannot carry it")
-    return quote(name, safe="")
+    # A path would lose these. The host drops the tab, which no id can have.
+    return quote("\t" + name if name in (".", "..", "/") else name, safe="")
 
 
 def queue_path(queue: str) -> str:
@@ -126,6 +127,11 @@ def set_schedule(
     request: _wire.ScheduleRequest = {"cron": cron, "queue": queue, "time_zone": time_zone, "type": type, "body": to_json(body, default)}
     request["properties"] = json.loads(to_json(properties or {}, default))
     return Call("PUT", "/v1/schedules/" + segment(name), to_json(request))
+
+
+def cancel_scheduled(queue: str, sequence_number: int) -> Call:
+    path = f"{queue_path(queue)}/messages/{segment(str(sequence_number))}/cancel"
+    return Call("POST", path, headers={"idempotency-key": str(uuid.uuid4())})
 
 
 def delete_schedule(name: str) -> Call:

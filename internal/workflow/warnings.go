@@ -2,13 +2,19 @@ package workflow
 
 import "regexp"
 
+// WarningKey is an attribute of every warning of an Engine, and has the job's id. By it, dev tells them from those for operators.
+const WarningKey = "workflow"
+
+func (d *delivery) warn(message string, args ...any) {
+	if d.engine.Warn != nil {
+		d.engine.Warn(message, append([]any{"queue", d.Queue, WarningKey, d.Unit.Messages[0].MessageID}, args...)...)
+	}
+}
+
 // warnOnce logs a message once per queue, since all its jobs probably run the same code.
 func (d *delivery) warnOnce(message string, args ...any) {
-	if d.engine.Warn == nil {
-		return
-	}
 	if _, hasWarned := d.engine.warned.LoadOrStore([2]string{d.Queue, message}, true); !hasWarned {
-		d.engine.Warn(message, append([]any{"queue", d.Queue, "job", d.Unit.Messages[0].MessageID}, args...)...)
+		d.warn(message, args...)
 	}
 }
 
@@ -25,7 +31,7 @@ var commentedJSON = regexp.MustCompile(`^\x{FEFF}?\s*(?:(?:(?://|#|--).*\n|(?s:/
 // warnOfCommentedInput names the job each time, because the mistake is its sender's.
 func (d *delivery) warnOfCommentedInput(input []byte) {
 	const searched = 16 << 10
-	if d.engine.Warn != nil && commentedJSON.Match(input[:min(len(input), searched)]) {
-		d.engine.Warn("a workflow's input has a comment before its JSON, so it is one string; remove the comment, and start the job again", "queue", d.Queue, "job", d.journal.JobID)
+	if commentedJSON.Match(input[:min(len(input), searched)]) {
+		d.warn("a workflow's input has a comment before its JSON, so it is one string; remove the comment, and start the job again")
 	}
 }

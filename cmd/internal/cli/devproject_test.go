@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"encoding/json"
 	"fmt"
 	"net/http"
 	"net/http/httptest"
@@ -104,6 +105,29 @@ plugins: [{name: p, queue: q, secrets: {KEY: %q}, push: {url: %q, headers: {X-Ke
 			t.Errorf("the push has the key %q, want %q", sent.Load(), secret)
 		}
 	}
+}
+
+func TestDevShowsWarningsAboutWorkflows(t *testing.T) {
+	t.Parallel()
+	a := &author{cli: cli{t, "", redistest.Namespace(t)}}
+	ready := a.runDev("-f", writeFile(t, "shop.yaml", "queues: [{name: q, jobs: {}}]"))
+	a.must("job", "start", "q", "--body", "// an order\n{}")
+	post := func(path, body string) (answer struct{ Items []map[string]any }) {
+		req, _ := http.NewRequestWithContext(t.Context(), http.MethodPost, fmt.Sprint(ready["api"], "/v1/queues/q/tasks", path), strings.NewReader(body))
+		req.Header.Set("Authorization", fmt.Sprint("Bearer ", ready["token"]))
+		res, err := http.DefaultClient.Do(req)
+		if err != nil {
+			t.Fatal(err)
+		}
+		defer res.Body.Close()
+		if err := json.NewDecoder(res.Body).Decode(&answer); err != nil || res.StatusCode != http.StatusOK {
+			t.Fatal(res.Status, err)
+		}
+		return answer
+	}
+	task := post("?wait=1m", "").Items[0]
+	post(fmt.Sprint("/", task["lock_token"]), fmt.Sprintf(`{"stamp": %q, "calls": [{"kind": "step", "name": "a"}]}`, task["stamp"]))
+	wantContains(t, a.dev.end().err, "has a comment before its JSON", "queue q")
 }
 
 func TestDevGivesAPluginItsDatabase(t *testing.T) {

@@ -115,7 +115,7 @@ func (d *developer) token(ctx context.Context) (string, error) {
 // openServer makes a server for f, whose plugins wait for their modules.
 func (d *developer) openServer(ctx context.Context, f *config.File) error {
 	f.Host.API.Listen, f.Host.Drain = d.apiAddress, cmp.Or(f.Host.Drain, new(config.Duration(devDrain)))
-	o := serverOptions(d.Settings, f, d.log)
+	o := serverOptions(d.Settings, f, slog.New(workflowWarnings{d.log.Handler(), d.Out.Warn}))
 	o.Client, o.Runners, o.ManualModules, o.Getenv = d.client, placeholders(f), true, d.env.getenv
 	o.Observer, o.PluginLogger = d.tell, slog.New(slog.DiscardHandler) // each attempt prints its own log lines
 	o.NoHeartbeat = d.clocked                                          // a jump of the clock would expire it

@@ -1,6 +1,7 @@
 package redisbroker
 
 import (
+	"cmp"
 	"context"
 	"crypto/rand"
 	goflag "flag"
@@ -13,6 +14,7 @@ import (
 	"github.com/redis/go-redis/v9"
 
 	"parley/broker/brokertest"
+	"parley/broker/redisbroker/internal/conn"
 	"parley/internal/testkit/redistest"
 	"parley/internal/testkit/tier"
 )
@@ -138,7 +140,9 @@ func harness(t testing.TB, fx *fixture) (brokertest.Harness, *fixture) {
 
 func (fx *fixture) open(t testing.TB) *Broker {
 	t.Helper()
-	b, err := Open(t.Context(), fx.opt)
+	opt := fx.opt
+	opt.functions = cmp.Or(opt.functions, conn.FunctionsNever) // a load in the background would take a fault that is meant for another call
+	b, err := Open(t.Context(), opt)
 	if err != nil {
 		t.Fatalf("open: %v", err)
 	}

@@ -177,6 +177,9 @@ func monitorWords(line string) []string {
 		if err != nil {
 			return out
 		}
+		if len(out) == 0 && s == "fcall" { // the same script, by the same digest
+			s = "evalsha"
+		}
 		out, line = append(out, s), strings.TrimPrefix(line[len(q):], " ")
 	}
 	return out

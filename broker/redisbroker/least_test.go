@@ -2,12 +2,14 @@ package redisbroker
 
 import (
 	"context"
+	"hash/crc32"
 	"strings"
 	"testing"
 
 	"github.com/redis/go-redis/v9"
 
 	"parley/broker/brokertest"
+	"parley/broker/redisbroker/internal/conn"
 	"parley/broker/redisbroker/internal/server"
 	"parley/internal/testkit/redistest"
 )
@@ -38,7 +40,15 @@ func leastHarness(t testing.TB, on ...*redistest.Server) (brokertest.Harness, *f
 	ns := redistest.Namespace(t)
 	fx := &fixture{opt: Options{Namespace: ns, PatchScript: failOnReindex}}
 	fx.opt.URL, _ = least(t, ns, on...)
+	// Half of the tests call functions, and on the other storage format the other half does.
+	usesFunctions := (crc32.ChecksumIEEE([]byte(t.Name()))>>8%2 == 0) == (wantedFormat(t) == "latest")
 	for _, s := range on {
+		if usesFunctions {
+			fx.opt.functions = conn.FunctionsAtOnce
+			if err := s.Client(t).Do(t.Context(), "ACL", "SETUSER", ns, "+fcall", "+function|list", "+function|load", "+function|delete").Err(); err != nil {
+				t.Fatal(err)
+			}
+		}
 		t.Cleanup(func() { wantNothingRefused(t, s, ns) })
 	}
 	if len(on) == 1 {

@@ -16,7 +16,7 @@ import (
 
 // scriptCalls returns how many scripts the server has run.
 func (x *rig) scriptCalls() (sum int) {
-	for _, found := range regexp.MustCompile(`cmdstat_eval\w*:calls=(\d+)`).FindAllStringSubmatch(x.server().Info(x.t.Context(), "commandstats").Val(), -1) {
+	for _, found := range regexp.MustCompile(`cmdstat_(?:eval\w*|fcall):calls=(\d+)`).FindAllStringSubmatch(x.server().Info(x.t.Context(), "commandstats").Val(), -1) {
 		n, _ := strconv.Atoi(found[1])
 		sum += n
 	}

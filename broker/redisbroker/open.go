@@ -41,6 +41,7 @@ type Options struct {
 	PatchScript func(name, source string) string
 
 	embedded   bool // the server is the one of OpenEmbedded
+	functions  conn.FunctionUse
 	checkLogin func(context.Context) error
 }
 
@@ -98,7 +99,7 @@ func openConn(ctx context.Context, opt Options, rdb redis.UniversalClient, clust
 		opt.ClientName, _ = os.Hostname()
 	}
 	s := server.New(serverOptions(opt), record.Namespace(opt.Namespace), rdb, cluster)
-	return conn.Open(ctx, s, opt.ClientName, conn.Options{Build: opt.Build, Now: opt.Now, Patch: opt.PatchScript})
+	return conn.Open(ctx, s, opt.ClientName, conn.Options{Build: opt.Build, Now: opt.Now, Patch: opt.PatchScript, Functions: opt.functions})
 }
 
 func start(ctx context.Context, opt Options, rdb redis.UniversalClient, cluster bool) (*Broker, error) {

@@ -134,7 +134,8 @@ func (w *wire) ProcessHook(next redis.ProcessHook) redis.ProcessHook {
 // send makes a call, with the script's text when the server does not know it yet: to a test that is one call, not two.
 func (w *wire) send(ctx context.Context, next redis.ProcessHook, cmd redis.Cmder) error {
 	err := next(ctx, cmd)
-	if !redis.HasErrorPrefix(err, "NOSCRIPT") {
+	isRejectedFunction := cmd.Name() == "fcall" && redis.HasErrorPrefix(err, "OOM")
+	if !redis.HasErrorPrefix(err, "NOSCRIPT") && !isRejectedFunction {
 		return err
 	}
 	cmd.SetErr(nil)
@@ -181,7 +182,9 @@ func (w *wire) byText(cmd redis.Cmder) redis.Cmder {
 	return cmd
 }
 
-func isScript(cmd redis.Cmder) bool { return strings.HasPrefix(strings.ToLower(cmd.Name()), "eval") }
+func isScript(cmd redis.Cmder) bool {
+	return strings.HasPrefix(strings.ToLower(cmd.Name()), "eval") || cmd.Name() == "fcall"
+}
 
 // again is the same command, to be sent later.
 func again(cmd redis.Cmder) redis.Cmder {

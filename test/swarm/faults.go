@@ -2,7 +2,6 @@ package main
 
 import (
 	"slices"
-	"strings"
 	"sync"
 	"syscall"
 	"time"
@@ -34,7 +33,7 @@ var injections = []struct {
 	{"kill-redis", (*world).killRedis},
 	{"freeze-redis", (*world).freezeRedis},
 	{"fill-redis", (*world).fillRedis},
-	{"flush-scripts", func(w *world, f fault) { w.command(w.node(f), "SCRIPT", "FLUSH") }},
+	{"flush-scripts", (*world).flushScripts},
 	{"kill-clients", (*world).killClients},
 	{"cut-replies", (*world).cutReplies},
 	{"cut-commits", (*world).cutCommits},
@@ -130,6 +129,12 @@ func (w *world) fillRedis(f fault) {
 	w.command(w.node(f), "CONFIG", "SET", "maxmemory", 0)
 }
 
+// flushScripts also deletes the functions. Hosts call a script until it is hot, so every run uses both.
+func (w *world) flushScripts(f fault) {
+	w.command(w.node(f), "SCRIPT", "FLUSH")
+	_ = w.node(f).Client(w.t).FunctionFlush(w.ctx).Err() // unlike SCRIPT FLUSH it is a write, which a replica rejects
+}
+
 func (w *world) killClients(f fault) {
 	w.command(w.node(f), "CLIENT", "KILL", "TYPE", "normal")
 	w.command(w.node(f), "CLIENT", "KILL", "TYPE", "pubsub")
@@ -137,7 +142,7 @@ func (w *world) killClients(f fault) {
 
 // cutReplies loses the replies of some of the next scripts.
 func (w *world) cutReplies(f fault) {
-	isScript := func(words []string) bool { return strings.EqualFold(words[0], "EVALSHA") }
+	isScript := redistest.Command("EVALSHA")
 	for range 8 {
 		select {
 		case <-w.proxy.CutReply(redistest.Nth(1+f.victim, isScript)).Hit():

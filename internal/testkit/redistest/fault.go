@@ -13,9 +13,12 @@ import (
 type Match func(words []string) bool
 
 // Command matches commands that begin with these words, the case ignored:
-// Command("XADD"), Command("EVALSHA", script.Hash()).
+// Command("XADD"), Command("EVALSHA", script.Hash()). EVALSHA also matches FCALL, by which a busy client calls the same script.
 func Command(words ...string) Match {
 	return func(got []string) bool {
+		if len(got) > 0 && strings.EqualFold(got[0], "FCALL") {
+			got = append([]string{"EVALSHA"}, got[1:]...)
+		}
 		return len(got) >= len(words) &&
 			slices.EqualFunc(got[:len(words)], words, strings.EqualFold)
 	}

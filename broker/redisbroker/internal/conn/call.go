@@ -32,6 +32,8 @@ func (cl *Client) runOnce(ctx context.Context, name, key string, args []any) (an
 	s := cl.scripts[name]()
 	if cl.mustPack(ctx, key, args) {
 		s, args = newScript(unpackArguments+s.source), pack(args)
+	} else if v, wasCalled, err := cl.callFunction(ctx, name, key, args); wasCalled {
+		return v, Locate(name, err)
 	}
 	v, err := cl.eval(ctx, "evalsha", s.sha, key, args)
 	if err != nil && redis.HasErrorPrefix(err, "NOSCRIPT") {

@@ -23,14 +23,15 @@ type Client struct {
 	MakeRoom func(ctx context.Context, key string, rejections int) bool
 
 	*Clock
-	patch    func(name, source string) string // may change a script before it is loaded; tests only
-	build    string
-	boot     string
-	producer string
-	scripts  map[string]func() script // each is linked when first used
-	callN    atomic.Int64
-	life     context.Context
-	end      context.CancelFunc
+	patch     func(name, source string) string // may change a script before it is loaded; tests only
+	build     string
+	boot      string
+	producer  string
+	scripts   map[string]func() script // each is linked when first used
+	functions map[string]*function     // of the hot scripts
+	callN     atomic.Int64
+	life      context.Context
+	end       context.CancelFunc
 
 	limitsArguments atomic.Pointer[bool] // nil until a call needs to know
 }
@@ -40,6 +41,8 @@ type Options struct {
 	Build string                           // which build of Parley this is; defaults to "(devel)"
 	Now   func() int64                     // the time in ms in place of the server's; 0 is the server's. Tests only
 	Patch func(name, source string) string // may change the text of a script before it is loaded. Tests only
+
+	Functions FunctionUse
 }
 
 // Open connects to a server and loads the scripts that run in pipelines. name is the client's display name.
@@ -49,6 +52,9 @@ func Open(ctx context.Context, s *server.Server, name string, opt Options) (*Cli
 		return nil, err
 	}
 	if err := c.loadScripts(ctx); err != nil {
+		return nil, err
+	}
+	if err := c.setUpFunctions(ctx, opt.Functions); err != nil {
 		return nil, err
 	}
 	c.boot = record.ProcessName(server.CleanName(name), server.RandomName())

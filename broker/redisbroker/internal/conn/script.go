@@ -69,7 +69,7 @@ func (cl *Client) LoadScript(ctx context.Context, server redis.Cmdable, name str
 }
 
 // scriptLine is how Redis, and the embedded server, name the line of a joined script in an error.
-var scriptLine = regexp.MustCompile(`(?:user_script|<string>):(\d+)`)
+var scriptLine = regexp.MustCompile(`(user_script|user_function|<string>):(\d+)`)
 
 // Locate adds the source file and line to an error that the named script raised. Errors that are about the server's state stay as they are.
 func Locate(name string, err error) error {
@@ -80,6 +80,9 @@ func Locate(name string, err error) error {
 	if at == nil {
 		return err
 	}
-	line, _ := strconv.Atoi(at[1])
+	line, _ := strconv.Atoi(at[2])
+	if at[1] == "user_function" {
+		return fmt.Errorf("%w (at %s)", err, scripts.LocateInLibrary(name, line))
+	}
 	return fmt.Errorf("%w (at %s)", err, scripts.Locate(name, line))
 }

@@ -26,7 +26,7 @@ type scriptTimes struct {
 // nameOf is the name of the script that cmd calls, "" when it calls none.
 func (h scriptTimes) nameOf(cmd redis.Cmder) string {
 	args := cmd.Args()
-	if len(args) < 2 || args[0] != "evalsha" {
+	if len(args) < 2 || args[0] != "evalsha" && args[0] != "fcall" {
 		return ""
 	}
 	digest, _ := args[1].(string)

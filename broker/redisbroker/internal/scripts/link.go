@@ -118,7 +118,14 @@ func (l *linker) source() string {
 // Locate returns the source file and line, such as "lazy/dead.lua:12", of a line of a joined script, or "" when there is none.
 func Locate(name string, line int) string {
 	l, err := linkScript(name)
-	if err != nil || line > l.lines {
+	if err != nil {
+		return ""
+	}
+	return l.locate(line)
+}
+
+func (l *linker) locate(line int) string {
+	if line > l.lines {
 		return ""
 	}
 	for _, s := range slices.Backward(l.segments) {

@@ -10,7 +10,7 @@ import (
 	"parley/internal/english"
 )
 
-// jobRows returns a row for each job that has the id. A job's record outlasts its message.
+// jobRows returns a row for each job that has the id. A job's record outlasts its message, and its history outlasts that.
 func (t *trace) jobRows(ctx context.Context) (rows []api.TraceStep, err error) {
 	if broker.CheckID("job id", t.id, broker.MaxIDChars) != nil {
 		return nil, nil
@@ -24,12 +24,13 @@ func (t *trace) jobRows(ctx context.Context) (rows []api.TraceStep, err error) {
 		if !q.Jobs.On() || !t.visible(q.Name) || t.only != "" && t.only != q.Name {
 			continue
 		}
-		job, err := t.broker.Job(ctx, q.Name, t.id, "")
+		found, err := t.findJob(ctx, api.JobRef{Queue: q.Name, ID: t.id}, false)
 		if errors.Is(err, broker.ErrUnknownJob) || errors.Is(err, broker.ErrUnknownEntity) {
 			continue
 		} else if err != nil {
 			return nil, err
 		}
+		job := found.Stored
 		rows = append(rows, api.TraceStep{
 			Step: "message", Time: api.Time(job.CreatedAt), Queue: q.Name, ID: job.ID, Status: string(job.Status), Text: job.Error, TraceID: job.TraceID,
 			Summary: fmt.Sprintf("job %s on %s", job.ID, q.Name), Command: "parley job show " + english.ShellWord(q.Name) + " " + english.ShellWord(job.ID),

@@ -198,6 +198,8 @@ type ForgottenJobs struct {
 	Queue string   `json:"queue"`
 	ID    string   `json:"id"`
 	UIDs  []string `json:"uids" nullable:"false"`
+
+	Related []JobRef `json:"related_jobs,omitempty"` // their parents and children, which were not erased and may hold the same data
 }
 
 // JobSettings bounds how a job queue keeps and debounces its jobs.

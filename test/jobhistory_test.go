@@ -251,6 +251,7 @@ func TestJobHistory(t *testing.T) {
 		d.serve()
 		d.awaitEviction(first)
 		d.equal("output", must(d.admin.JobOutput(d.ctx, api.JobOutputRequest{JobRef: first})), output)
+		d.equal("trace", must(d.admin.Trace(d.ctx, api.TraceRequest{ID: "a"}, nil))[0].ID, "a")
 		rest := must(d.admin.JobOutput(d.ctx, api.JobOutputRequest{JobRef: first, After: output.Events[0].Position}))
 		d.equal("resumed output", rest.Events, output.Events[1:])
 
@@ -265,6 +266,7 @@ func TestJobHistory(t *testing.T) {
 		d.equal("a late repeat", must(d.admin.RerunJob(d.ctx, first, once)).UID, second.UID)
 		d.equal("the plan", must(d.admin.PlanRerun(d.ctx, first, api.RerunOptions{})).LastRerun.UID, second.UID)
 		d.equal("rows", d.rows(), "a completed, a failed")
+		d.equal("the rerun in a list", must(d.admin.Jobs(d.ctx, api.JobsRequest{Queue: "in"})).Jobs[1].RerunAs, second.UID)
 		d.equal("the id's latest", must(d.admin.Job(d.ctx, api.JobRef{Queue: "in", ID: "a"})).UID, second.UID)
 		must(d.admin.ForgetJob(d.ctx, second))
 		d.equal("rows after forgetting one", d.rows(), "a completed")

@@ -216,3 +216,21 @@ func TestARerunWarnsOfAnUnreadSignalThatItDrops(t *testing.T) {
 	summary, warnings := x.plan(jobA, api.RerunOptions{From: "#end"})
 	x.equal("plan", summary+warnings, "ship stop paid | | ship stop #end")
 }
+
+func TestForgettingAJobNamesItsRelatives(t *testing.T) {
+	x := newRig(t)
+	x.host(parley.Workflow(func(w *flow.Workflow, _ any) (string, error) {
+		return flow.Child[string](w, "part", "kids", nil).Wait()
+	}), parley.Workflow(func(*flow.Workflow, any) (string, error) { return "made", nil }))
+	x.start("a", "")
+	x.await("a", "made")
+	x.check(x.rerun("", ""))
+	x.await("a", "made")
+	parent, err := admin.New(x.client).ForgetJob(x.ctx, jobA)
+	if x.check(err); len(parent.Related) != 2 {
+		t.Fatalf("two runs with a child each left %v", parent.Related)
+	}
+	child, err := admin.New(x.client).ForgetJob(x.ctx, parent.Related[0])
+	x.check(err)
+	x.equal("the child's relatives", child.Related, []api.JobRef{jobA})
+}

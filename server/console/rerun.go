@@ -91,7 +91,7 @@ func rerunJob(v *visit) error {
 	if err != nil {
 		return err
 	}
-	if p.Problem != nil || p.Reviewed != v.Param("reviewed") {
+	if p.Problem != nil || v.Param("preview") != "" || p.Reviewed != v.Param("reviewed") {
 		return v.renderRerun(p)
 	}
 	job, err := v.admin.RerunJob(v.ctx, old.JobRef, p.options)

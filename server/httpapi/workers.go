@@ -17,8 +17,7 @@ const (
 	workerHeader = "X-Parley-Worker"
 
 	maxWorkerText = 100 // bytes of a name or a client
-	// workerGrace is how late a worker's request may be. It covers the second between the renewals of a job's lock, and the second until a
-	// host writes its notes.
+	// workerGrace is how late a worker's request may be. It covers the second until a host writes its notes.
 	workerGrace = 5 * time.Second
 )
 
@@ -78,8 +77,8 @@ func (w worker) note(ctx context.Context, note broker.WorkerNote) {
 	}
 	b := w.call.h.client.Broker()
 	note.Queue, note.Name, note.Client, note.Running, note.Silence = w.call.entity(), w.name, w.client, w.running, workerGrace
-	if w.running != 0 && !note.HasLeft { // the lock of a message that is no job is renewed by half of its duration
-		if q, err := b.QueueSettings(ctx, broker.ParsePath(note.Queue).Entity); err != nil || !q.Jobs.On() || note.Queue != q.Name {
+	if w.running != 0 && !note.HasLeft { // a lock is renewed by half of its duration, also while a handler blocks Node's event loop
+		if q, err := b.QueueSettings(ctx, broker.ParsePath(note.Queue).Entity); err == nil {
 			note.Silence += q.LockDuration / 2
 		}
 	}

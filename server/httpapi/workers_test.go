@@ -211,10 +211,11 @@ func TestAWorkerThatHasDiedOrLeft(t *testing.T) {
 		return conn
 	}
 	const tidy, renewal = "X-Parley-Worker: name=b&client=tidy&running=1", `{"items":[{"lock_token":"x","action":"renew"}]}`
-	killed, older := longPoll("X-Parley-Worker: name=a&client=killed&running=1"), longPoll("User-Agent: older")
-	longPoll(tidy)
+	killed, older := longPoll("X-Parley-Worker: name=a&client=killed&running=0"), longPoll("User-Agent: older")
+	blocked := longPoll(tidy)
 	x.want(200, "POST /v1/queues/shop/settle", renewal) // no worker
 	await("killed tidy older online online online")
+	must(t, blocked.Close()) // its next renewal is not yet due
 	must(t, killed.Close())
 	must(t, older.Close())
 	workers := await("killed tidy unresponsive online")

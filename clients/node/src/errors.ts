@@ -1,3 +1,4 @@
+import { messageText } from "./lossy.js";
 import { duration } from "./time.js";
 import type * as wire from "./wire.js";
 
@@ -164,7 +165,8 @@ function isAggregate(value: unknown): value is AggregateError {
 
 /** The limits of depth and width end a cycle. */
 function nestedText(thrown: unknown, depth: number): string {
-  const text = String(thrown);
+  const hasObjectAsMessage = isError(thrown) && typeof thrown.message === "object";
+  const text = hasObjectAsMessage ? `${thrown.name}: ${messageText(thrown.message)}` : String(thrown);
   if (text === "[object Object]") return JSON.stringify(thrown);
   const inner: unknown[] = isAggregate(thrown) ? thrown.errors.slice(0, 20) : [];
   if (isError(thrown) && isError(thrown.cause)) inner.push(thrown.cause);

@@ -80,6 +80,11 @@ test("a value that JSON would lose is rejected", async () => {
   }
 });
 
+test("a job's error has a message that is an object", async () => {
+  const declined = Object.assign(new Error(), { message: { code: "E42" } });
+  assert.match(await failureOf(() => Promise.reject(declined)), /Error: \{"code":"E42"\}/);
+});
+
 test("a job's error has the inner errors of an AggregateError", async () => {
   const all = new AggregateError([new RangeError("first"), new Error("second", { cause: new AggregateError(["third"]) })], "all failed");
   all.errors.push(all);

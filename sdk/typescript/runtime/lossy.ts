@@ -191,7 +191,17 @@ export function messageOf(error: { message?: unknown }): string {
   const isAggregate = Object.prototype.isPrototypeOf.call(AggregateError.prototype, error);
   const reasons: unknown[] = isAggregate ? (error as AggregateError).errors.slice(0, maxCauses) : [];
   const texts = reasons.map((reason) => (reason instanceof Error ? reason.message : String(reason)));
-  return [String(error.message ?? ""), ...texts].filter(Boolean).join("; ");
+  return [messageText(error.message), ...texts].filter(Boolean).join("; ");
+}
+
+/** Some libraries put a response's body into message. */
+export function messageText(message: unknown): string {
+  if (typeof message !== "object" || message === null) return String(message ?? "");
+  try {
+    return JSON.stringify(message) ?? "";
+  } catch {
+    return "a message that has no text";
+  }
 }
 
 /** `stringify` throws for a value that is no JSON. */

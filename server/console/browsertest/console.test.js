@@ -376,12 +376,15 @@ test("one customer's failed workflow is found among 100,000 jobs, read and rerun
   await shows("sleep of the child");
   await checkPage("workflow-failed");
   await link("Rerun…").click();
-  await link("ship", page.getByLabel("First step of the rerun")).click();
+  await checkPage("rerun-plan");
+  await page.getByLabel("Input").fill('{"item": "lute"}');
+  await button("ship").click();
   await page.getByRole("row", { name: /charge.*Kept/ }).waitFor();
   await page.getByRole("row", { name: /ship.*Runs again/ }).waitFor();
-  await checkPage("rerun-plan");
+  assert.equal(await page.getByLabel("Input").inputValue(), '{"item": "lute"}');
   await page.getByLabel("Input").fill('{"item": "flute"}');
-  await button("Rerun").click();
+  await button("Rerun with these changes").click(); // not the changes that it shows, so it asks again
+  await page.locator(".diff").getByText("flute").waitFor();
   await shows("came from the old input");
   await checkPage("rerun-corrected");
   await button("Rerun with these changes").click();

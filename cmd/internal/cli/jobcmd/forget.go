@@ -7,6 +7,7 @@ import (
 
 	"parley/api"
 	"parley/cmd/internal/cli/cmdutil"
+	"parley/internal/english"
 )
 
 func (g commands) forget() *cobra.Command {
@@ -16,7 +17,7 @@ func (g commands) forget() *cobra.Command {
 		Use:   "forget QUEUE ID",
 		Short: "Erase a finished job from Redis and from the history",
 		Long: `Erase the finished jobs that had an id, with their inputs, results, output and timelines, from Redis and from the history.
-A workflow's children are jobs of their own.`,
+It names their parents and children, which are jobs of their own and stay.`,
 		Args: cmdutil.Exactly("QUEUE", "ID"),
 		PreRunE: func(cmd *cobra.Command, _ []string) error {
 			if err := rejectEmpty(cmd, "uid"); err != nil {
@@ -31,6 +32,9 @@ A workflow's children are jobs of their own.`,
 			forgotten, err := c.Admin.ForgetJob(cmd.Context(), api.JobRef{Queue: args[0], ID: args[1], UID: uid})
 			if err != nil {
 				return err
+			}
+			for _, other := range forgotten.Related {
+				g.Out.Warn("a parent or child may hold the same data: parley job forget " + english.ShellWord(other.Queue) + " " + english.ShellWord(other.ID))
 			}
 			return g.Out.Object(cmd, forgotten, "id", forgotten.ID, "erased uids", strings.Join(forgotten.UIDs, ", "))
 		}),

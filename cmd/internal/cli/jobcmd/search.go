@@ -94,7 +94,11 @@ func (g commands) jobRows(cmd *cobra.Command, s *searchFlags) (*term.Printer, fu
 	p := g.Out.Rows(cmd, []string{"QUEUE", "JOB ID", "STATUS", "TYPE", "ATTEMPTS", "CREATED", "PROGRESS", "WAITS FOR", "ERROR"}[first:]...)
 	return p, func(jobs []api.Job) {
 		for _, job := range jobs {
-			cells := []any{job.Queue, job.ID, statusText(&job), job.MessageType, job.Attempts, job.CreatedTime, job.Stored.Progress, job.WaitsFor, term.FirstFrame(job.Error.String())}
+			status := statusText(&job)
+			if job.RerunAs != "" {
+				status += " (was rerun)"
+			}
+			cells := []any{job.Queue, job.ID, status, job.MessageType, job.Attempts, job.CreatedTime, job.Stored.Progress, job.WaitsFor, term.FirstFrame(job.Error.String())}
 			p.Row(job, cells[first:]...)
 		}
 	}

@@ -4,9 +4,11 @@ import (
 	"context"
 	"fmt"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/alicebob/miniredis/v2"
+	wire "github.com/alicebob/miniredis/v2/server"
 	"github.com/redis/go-redis/v9"
 
 	"parley/broker/redisbroker/internal/server"
@@ -39,6 +41,8 @@ type embedded struct {
 	tasks  sync.WaitGroup
 	moving sync.Once
 
+	arrivals atomic.Int64 // entries added to any stream
+
 	mu        sync.Mutex // guards the fields below
 	ahead     time.Duration
 	expiredAt time.Time // by the server's clock
@@ -47,6 +51,12 @@ type embedded struct {
 func newEmbedded(m *miniredis.Miniredis) *embedded {
 	e := &embedded{server: m, expiredAt: time.Now()}
 	e.life, e.end = context.WithCancel(context.Background())
+	m.Server().SetPreHook(func(_ *wire.Peer, command string, _ ...string) bool {
+		if command == "XADD" {
+			e.arrivals.Add(1)
+		}
+		return false
+	})
 	e.tasks.Go(e.keepExpiring)
 	return e
 }

@@ -60,6 +60,8 @@ var timeOfDay = map[string]string{
 	"cmd/internal/cli/cmdutil/deadletterfilter.go":     "which instant somebody means who says how long ago",
 	"cmd/internal/cli/hostcmd/devbuild.go":             "how long a build takes, to be shown",
 	"cmd/internal/cli/hostcmd/devclock.go":             "what the embedded server's clock shows, which is the broker's",
+	"cmd/internal/cli/hostcmd/devidle.go":              "how long work has waited for a consumer",
+	"cmd/internal/cli/hostcmd/devfixture.go":           "how long a test has waited for an attempt",
 	"cmd/internal/cli/monitorcmd/events.go":            "which day a time of day is of, that somebody asks for",
 	"host/deploy/follow.go":                            "backoff between starts of a plugin",
 	"host/deploy/startretry.go":                        "backoff between starts of a plugin",

@@ -21,7 +21,7 @@ func (g commands) dev() *cobra.Command {
 	d := &developer{Deps: cmdutil.Deps(g), provided: map[string]bool{}, sources: map[string]*devSource{}}
 	var pairs []string
 	cmd := &cobra.Command{
-		Use:   "dev [DIR [--config KEY=VALUE]… | -f FILE] [--clock | --data DIR] [--api ADDRESS]",
+		Use:   "dev [DIR [--config KEY=VALUE]… | -f FILE] [--clock | --fixture | --data DIR] [--api ADDRESS]",
 		Short: "Run a plugin with live reload on an embedded broker; needs no Redis",
 		Long: `Run a plugin with live reload on an embedded in-memory broker. No Redis is needed.
 
@@ -38,7 +38,7 @@ one.
 Each attempt prints a line with its effects or its error. A plugin is rebuilt when a file changes that is in its folder
 or went into its build. It is swapped in between attempts, so no message is lost, and running workflows go on with the
 new code. A change to the config file, or to a secret file that it names, is applied too. After a failed build, the previous
-version keeps running. A warning names each key that has no effect in dev.
+version keeps running. A warning names each key that has no effect in dev, except host.api.listen and storage_format.
 
 Secrets from environment variables can also be in .env, beside the config file or in DIR. The real environment wins,
 and an edit is applied.
@@ -48,11 +48,16 @@ which dev starts and stops.
 
 With --clock, whenever the broker is idle its clock jumps to the next timer, retry, schedule or scheduled message.
 Handlers see the same clock. It does not jump while a Node or Python worker holds a message, and the config file needs no
-plugins. With -o json, the first line has the API's URL and a token for such a worker.`,
+plugins. With -o json, the first line has the API's URL and a token for such a worker. Finished jobs are kept,
+unless the queue sets a retention.
+
+--fixture is what the test fixtures start; see parley docs testing. Each line of stdin is a duration by which to advance
+the clock. It is answered by a JSON line, with the API's URL and token, once everything that became due has happened.
+Logs and failed attempts go to stderr. The end of stdin, or a failed build, ends the command.`,
 		Args: cmdutil.Between(0, "DIR"),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			if d.clocked && d.dataDir != "" {
-				return cmdutil.Usagef("--clock cannot be combined with --data, because only the embedded server's clock can be set")
+			if err := d.checkClockFlags(); err != nil {
+				return err
 			}
 			f, err := d.firstConfig(args)
 			if err != nil {
@@ -64,10 +69,17 @@ plugins. With -o json, the first line has the API's URL and a token for such a w
 			if d.configPath != "" && len(d.values) > 0 {
 				return cmdutil.Usagef("--config is for dev DIR: with -f, write config: under the plugin in %s", d.configPath)
 			}
-			d.tell = &devPrinter{out: g.Out, w: cmd.OutOrStdout(), now: d.now}
-			d.log = slog.New(term.LogHandler(cmd.ErrOrStderr(), slog.LevelError, g.Settings.JSON()))
 			ctx, stop := untilHangup(cmd.Context())
 			defer stop()
+			stdout, stderr := newBacklog(cmd.OutOrStdout(), g.Out.Warn), newBacklog(cmd.ErrOrStderr(), g.Out.Warn)
+			defer stdout.close()
+			defer stderr.close()
+			d.tell = &devPrinter{out: g.Out, w: stdout, now: d.now}
+			d.log = slog.New(term.LogHandler(stderr, slog.LevelError, g.Settings.JSON()))
+			if d.fixture {
+				d.tell.w = stderr
+				return d.runFixture(ctx, f, cmd.InOrStdin(), cmd.OutOrStdout())
+			}
 			return d.run(ctx, f)
 		},
 	}
@@ -77,6 +89,9 @@ plugins. With -o json, the first line has the API's URL and a token for such a w
 	_ = cmd.Flags().SetAnnotation("config", cmdutil.NoVariable, []string{}) // PARLEY_CONFIG names a file
 	cmd.Flags().StringVar(&d.apiAddress, "api", devstore.AnyPort, "listen address of the HTTP API; port 0 picks a free one")
 	cmd.Flags().BoolVar(&d.clocked, "clock", false, "when idle, advance the clock to the next timer, retry or schedule")
+	cmd.Flags().BoolVar(&d.fixture, "fixture", false, "run for a test fixture, which advances the clock through stdin")
+	cmd.Flags().BoolVar(&d.noSchedules, "no-schedules", false, "with --clock or --fixture, pause all schedules")
+	cmd.Flags().StringArrayVar(&d.mocks, "mock", nil, "replace an API's origin in the plugins' config and grants, as ORIGIN=ORIGIN; may be repeated")
 	cmd.Flags().StringVar(&d.dataDir, "data", "", "keep data, ports and token in this folder; needs an installed Redis or Valkey")
 	return cmd
 }

@@ -2,168 +2,172 @@ package hostcmd
 
 import (
 	"context"
-	"errors"
 	"time"
 
 	"parley/broker"
+	"parley/broker/redisbroker"
+	"parley/cmd/internal/cli/cmdutil"
+	"parley/host/config"
 	"parley/internal/workflow"
 )
 
 const (
-	devSkipLook  = 250 * time.Millisecond
-	devLeastSkip = time.Second     // what is due sooner is waited for
-	devStuck     = 5 * time.Second // what was due so long ago stands still for another reason, such as a queue that is OFF
-	devPeeked    = 1000            // messages of a queue that are looked at for the next that is due
+	idleClockPoll = 250 * time.Millisecond
+	busyClockPoll = time.Millisecond
+	shortestJump  = time.Second // of --clock: what is due sooner is waited for
+
+	maxAhead = 100 * 365 * 24 * time.Hour
+	endless  = config.Duration(2 * maxAhead)
 )
 
 // now is what the broker's clock shows.
 func (d *developer) now() time.Time { return time.Now().Add(time.Duration(d.ahead.Load())) }
 
-// skip has the clock jump to what is due next whenever nothing runs, until ctx ends. No reader may be open then: its lease would end with the
-// jump. An idle one closes after a second, so that there is a jump every other second at most.
-func (d *developer) skip(ctx context.Context) {
+func (d *developer) checkClockFlags() error {
+	switch {
+	case d.clocked && d.fixture:
+		return cmdutil.Usagef("--clock cannot be combined with --fixture, whose clock jumps only on request")
+	case (d.clocked || d.fixture) && d.dataDir != "":
+		return cmdutil.Usagef("--clock and --fixture cannot be combined with --data, because only the embedded server's clock can be set")
+	case d.noSchedules && !d.clocked && !d.fixture:
+		return cmdutil.Usagef("--no-schedules needs --clock or --fixture; otherwise use parley schedule pause")
+	}
+	d.clocked = d.clocked || d.fixture
+	return nil
+}
+
+// adaptToClock keeps jumps from expiring the host's readers, and from evicting a job before its result is read.
+func (d *developer) adaptToClock(f *config.File) {
+	if !d.clocked {
+		return
+	}
+	f.Host.Lease = new(endless)
+	for i := range f.Queues {
+		if jobs := f.Queues[i].Jobs; jobs != nil && jobs.Retention == nil {
+			jobs.Retention = new(endless)
+		}
+	}
+}
+
+// pauseSchedules covers those that were set at run time too.
+func (d *developer) pauseSchedules(ctx context.Context) error {
+	const pageSize = 1000
+	b := d.client.Broker()
+	for cursor, more := "", d.noSchedules; more; more = cursor != "" {
+		var page []broker.ScheduleInfo
+		var err error
+		if page, cursor, err = b.SchedulePage(ctx, cursor, pageSize, nil); err != nil {
+			return err
+		}
+		for i := range page {
+			if !page[i].Paused {
+				if err := b.PauseSchedule(ctx, page[i].Name, true); err != nil {
+					return err
+				}
+			}
+		}
+	}
+	return nil
+}
+
+// runClock moves the clock until ctx ends.
+func (d *developer) runClock(ctx context.Context) {
 	defer workflow.SuspendRepeats()()
-	tick := time.NewTicker(devSkipLook)
-	defer tick.Stop()
-	var workers workerActivity
-	for {
-		select {
-		case <-ctx.Done():
-			return
-		case <-tick.C:
-		}
-		if !d.idle() {
-			continue
-		}
-		next, err := d.nextDue(ctx)
-		if err == nil {
-			err = workers.observe(ctx, d, next)
-		}
-		if err != nil {
-			if ctx.Err() == nil {
-				d.log.Error("cannot advance the clock: " + err.Error())
+	idle := newIdleness(d.file, d.fixture)
+	if d.fixture {
+		d.serveAdvances(ctx, idle)
+	} else {
+		d.skipIdleTime(ctx, idle)
+	}
+}
+
+// skipIdleTime jumps from timer to timer. After a pause it waits one poll more, so that a signal can follow the start of its job.
+func (d *developer) skipIdleTime(ctx context.Context, idle *idleness) {
+	pause, mayJump := idleClockPoll, false
+	for sleep(ctx, pause) {
+		var next time.Time
+		step, err := d.stepClock(ctx, idle, func(work []redisbroker.PendingWork) time.Duration {
+			next = idle.nextStop(work, d.now())
+			by := next.Sub(d.now())
+			if by > maxAhead-time.Duration(d.ahead.Load()) {
+				next = time.Time{}
 			}
-			continue
-		}
-		if by := next.Sub(d.now()); by >= devLeastSkip && workers.areIdle && d.idle() {
-			ahead := d.ahead.Add(int64(by + time.Millisecond))
-			d.server.Client().Broker().SetClockAhead(time.Duration(ahead))
-			d.tell.jumped(by, next)
-		}
-	}
-}
-
-// idle reports whether no plugin has anything to do.
-func (d *developer) idle() bool {
-	for _, m := range d.server.Host().Monitors() {
-		if m.Readers > 0 || m.Running > 0 || m.Paused {
-			return false
-		}
-	}
-	return true
-}
-
-// workerActivity follows the workers outside this process, which show only in the counts of their queues.
-type workerActivity struct {
-	areIdle   bool
-	next      time.Time
-	readyJobs int64
-	changedAt time.Time // of readyJobs, by the machine's clock
-	wasQuiet  bool
-}
-
-// observe needs two quiet polls with the same next timer, because a job can move between queues while they are read.
-// Jobs that stay ready have no worker, and delay the clock only once.
-func (w *workerActivity) observe(ctx context.Context, d *developer, next time.Time) error {
-	queues, err := d.queues(ctx)
-	var locked, readyJobs int64
-	for i := range queues {
-		if locked += queues[i].Counts.Locked; queues[i].Jobs != (broker.JobSettings{}) {
-			readyJobs += queues[i].Counts.Ready + queues[i].Counts.Transmission
-		}
-	}
-	if readyJobs != w.readyJobs {
-		w.readyJobs, w.changedAt = readyJobs, time.Now()
-	}
-	awaitsWorker := readyJobs > 0 && time.Since(w.changedAt) < devStuck
-	isQuiet := locked == 0 && !awaitsWorker
-	w.areIdle = isQuiet && w.wasQuiet && next.Equal(w.next)
-	w.wasQuiet, w.next = isQuiet, next
-	return err
-}
-
-// nextDue is when the next timer, retry, schedule or scheduled message is due; the zero time when there is none. Lifetimes do not count:
-// nobody waits for the end of one.
-func (d *developer) nextDue(ctx context.Context) (next time.Time, err error) {
-	b := d.server.Client().Broker()
-	stuck := d.now().Add(-devStuck)
-	sooner := func(at time.Time) {
-		if at.After(stuck) && (next.IsZero() || at.Before(next)) {
-			next = at
-		}
-	}
-	if err := b.Endpoints(ctx, "", "", func(e broker.Endpoint) bool { sooner(e.TimerDue); return true }); err != nil {
-		return next, err
-	}
-	schedules, _, err := b.SchedulePage(ctx, "", devPeeked, nil)
-	if err != nil {
-		return next, err
-	}
-	for i := range schedules {
-		sooner(schedules[i].Next)
-	}
-	paths, err := d.waiting(ctx)
-	if err != nil {
-		return next, err
-	}
-	for _, path := range paths {
-		err := b.PeekEach(ctx, path, 0, devPeeked, func(m *broker.Message) bool {
-			if m.Status == broker.StatusScheduled || m.Status == broker.StatusRetrying {
-				sooner(m.ScheduledAt)
+			if next.IsZero() || by < shortestJump || !mayJump {
+				return 0
 			}
-			return true
+			return by
 		})
-		if err != nil {
-			return next, err
+		switch {
+		case err != nil && ctx.Err() == nil:
+			d.log.Error("cannot advance the clock: " + err.Error())
+			pause = idleClockPoll
+		case step.jumped > 0:
+			d.tell.jumped(step.jumped, next)
+			pause = 0
+		case step.waitsFor != "":
+			pause = min(pause+busyClockPoll, idleClockPoll)
+		default:
+			pause, mayJump = idleClockPoll, !next.IsZero()
 		}
 	}
-	return next, nil
 }
 
-func (d *developer) queues(ctx context.Context) (all []broker.QueueInfo, err error) {
-	b := d.server.Client().Broker()
-	names, err := b.Queues(ctx)
-	if err != nil {
-		return nil, err
-	}
-	for _, name := range names {
-		q, err := b.Queue(ctx, name)
-		if errors.Is(err, broker.ErrUnknownEntity) {
-			continue // it went meanwhile
-		}
-		if err != nil {
-			return nil, err
-		}
-		all = append(all, q)
-	}
-	return all, nil
+// clockStep is the result of one try to move the clock.
+type clockStep struct {
+	jumped   time.Duration
+	waitsFor string // "": nothing is running or due
 }
 
-// waiting are the queues with messages that wait for a time, and the dead-letter queues that plugins serve.
-func (d *developer) waiting(ctx context.Context) (paths []string, err error) {
-	queues, err := d.queues(ctx)
-	if err != nil {
-		return nil, err
+// stepClock jumps as far as choose says if nothing is running or due. Otherwise it does the maintenance that is due, which the host would
+// notice only within a second.
+func (d *developer) stepClock(ctx context.Context, idle *idleness, choose func([]redisbroker.PendingWork) time.Duration) (step clockStep, err error) {
+	if d.isBuilding() {
+		return clockStep{waitsFor: waitsForBuild}, nil
 	}
-	for i := range queues {
-		if q := &queues[i]; q.Counts.Scheduled+q.Counts.Retrying > 0 {
-			paths = append(paths, q.Name)
+	if err := d.pauseSchedules(ctx); err != nil {
+		return step, err
+	}
+	b := d.client.Broker()
+	var by time.Duration
+	var needsMaintenance bool
+	jumped, err := b.JumpClock(ctx, func(work []redisbroker.PendingWork) time.Duration {
+		if step.waitsFor, needsMaintenance = idle.check(work, d.now()); step.waitsFor != "" {
+			return 0
+		}
+		if by = choose(work); by <= 0 {
+			return 0
+		}
+		return time.Duration(d.ahead.Load()) + by
+	})
+	switch {
+	case jumped:
+		d.ahead.Add(int64(by))
+		step.jumped = by
+	case by > 0:
+		step.waitsFor = "new messages keep arriving"
+	}
+	if err == nil && (jumped || needsMaintenance) {
+		_, err = b.Maintain(ctx)
+	}
+	return step, err
+}
+
+const waitsForBuild = "a plugin is not built"
+
+func (d *developer) isBuilding() bool {
+	for _, m := range d.server.Host().Monitors() {
+		if m.Paused {
+			return true
 		}
 	}
-	for _, p := range d.file.Plugins {
-		if path := broker.ParsePath(p.Queue); path.String() != path.Entity {
-			paths = append(paths, path.String())
-		}
+	return false
+}
+
+// sleep reports false when ctx ends.
+func sleep(ctx context.Context, duration time.Duration) bool {
+	select {
+	case <-ctx.Done():
+	case <-time.After(duration):
 	}
-	return paths, nil
+	return ctx.Err() == nil
 }

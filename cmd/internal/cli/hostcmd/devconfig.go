@@ -23,6 +23,9 @@ func (d *developer) loadConfig() (*config.File, error) {
 		d.configFiles.Set([]string{d.configPath, d.dotenvPath()}, time.Time{})
 	}
 	f, err := config.Load(d.configPath)
+	if err == nil {
+		err = applyMocks(f, d.mocks)
+	}
 	switch {
 	case err != nil:
 		return nil, err

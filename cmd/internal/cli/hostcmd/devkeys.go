@@ -35,7 +35,6 @@ func dropUnusedKeys(f *config.File, embedded bool) (warnings []string) {
 		"host.redis_sentinel_password_file": unset(&h.RedisSentinelPasswordFile),
 	})
 	report("serves plain HTTP on the address of --api", map[string]bool{
-		"host.api.listen":   unset(&h.API.Listen),
 		"host.api.tls_cert": unset(&h.API.TLSCert),
 		"host.api.tls_key":  unset(&h.API.TLSKey),
 	})
@@ -46,7 +45,11 @@ func dropUnusedKeys(f *config.File, embedded bool) (warnings []string) {
 	report("always serves the console", map[string]bool{"host.console.enabled": unset(&h.Console.Enabled)})
 	report("logs in by a link", map[string]bool{"host.console.oidc": unset(&h.Console.OIDC)})
 	report("has no replicas", map[string]bool{"durable": unsetDurable(f)})
-	report("needs --data for it", map[string]bool{"storage_format": embedded && unset(&f.StorageFormat)})
+	// Every file that is ready for serve has these two, and a program cannot tell that they are replaced. So they get no warning.
+	h.API.Listen = ""
+	if embedded {
+		unset(&f.StorageFormat)
+	}
 	slices.Sort(warnings)
 	return warnings
 }

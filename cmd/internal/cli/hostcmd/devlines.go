@@ -21,7 +21,7 @@ import (
 
 // DevJSON is one line of dev.
 type DevJSON struct {
-	Step     string   `json:"step"` // ready, build, compile, config, attempt or clock
+	Step     string   `json:"step"` // ready, build, compile, config, attempt, clock or advanced
 	Time     api.Time `json:"time"`
 	Redis    string   `json:"redis"`
 	Plugin   string   `json:"plugin"`
@@ -40,16 +40,22 @@ type DevJSON struct {
 	Type     string   `json:"message_type,omitempty"` // of an attempt, unless it is the default
 }
 
-// devPrinter prints what happens in dev, and observes its attempts. Who holds up the terminal holds up the plugins, as with any program that prints.
+// devPrinter prints what happens in dev, and observes its attempts.
 type devPrinter struct {
 	out *term.Console
 	w   io.Writer
 	now func() time.Time // the broker's clock
 	mu  sync.Mutex       // held while a line is written
+
+	isQuiet       bool             // print only logs and failures
+	onFailedBuild func(*devSource) // nil: dev goes on
 }
 
 // line writes j as JSON, or what people read, behind the time.
 func (p *devPrinter) line(j *DevJSON, text string) {
+	if isNotable := len(j.Logs) > 0 || j.Outcome != "" && j.Text != ""; p.isQuiet && !isNotable {
+		return
+	}
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if p.out.Settings.JSON() {
@@ -106,6 +112,10 @@ func (p *devPrinter) built(s *devSource, how string) {
 
 // failed tells why a source cannot run.
 func (p *devPrinter) failed(s *devSource) {
+	if p.onFailedBuild != nil {
+		p.onFailedBuild(s)
+		return
+	}
 	still := "nothing runs yet, and messages wait"
 	if s.digest != "" {
 		still = fmt.Sprintf("version %.12s keeps running", s.digest)

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"io"
 	"log/slog"
 	"strings"
 	"sync"
@@ -32,6 +33,13 @@ type developer struct {
 	apiAddress string            // --api, and from the first server on with its port
 	clocked    bool              // --clock
 	values     map[string]string // --config
+
+	fixture     bool        // --fixture
+	noSchedules bool        // --no-schedules
+	mocks       []string    // --mock
+	advances    chan string // the requests of a fixture
+	replies     io.Writer   // to those
+	apiToken    string
 
 	log         *slog.Logger
 	tell        *devPrinter
@@ -79,7 +87,9 @@ func (d *developer) run(ctx context.Context, f *config.File) (err error) {
 	if err := d.openServer(ctx, f); err != nil {
 		return err
 	}
-	d.tell.ready(opt, f, d.server.APIURL(), token, d.loginURL())
+	if d.apiToken = token; !d.fixture {
+		d.tell.ready(opt, f, d.server.APIURL(), token, d.loginURL())
+	}
 	if err = d.serve(ctx); !errors.Is(err, host.ErrAbandoned) { // closing its plugin would wait for the attempt
 		d.closeSources()
 	}
@@ -115,6 +125,7 @@ func (d *developer) token(ctx context.Context) (string, error) {
 // openServer makes a server for f, whose plugins wait for their modules.
 func (d *developer) openServer(ctx context.Context, f *config.File) error {
 	f.Host.API.Listen, f.Host.Drain = d.apiAddress, cmp.Or(f.Host.Drain, new(config.Duration(devDrain)))
+	d.adaptToClock(f)
 	o := serverOptions(d.Settings, f, slog.New(workflowWarnings{d.log.Handler(), d.Out.Warn}))
 	o.Client, o.Runners, o.ManualModules, o.Getenv = d.client, placeholders(f), true, d.env.getenv
 	o.Observer, o.PluginLogger = d.tell, slog.New(slog.DiscardHandler) // each attempt prints its own log lines
@@ -129,7 +140,7 @@ func (d *developer) openServer(ctx context.Context, f *config.File) error {
 	}
 	d.assignSources()
 	d.prune(ctx)
-	return nil
+	return d.pauseSchedules(ctx)
 }
 
 func withPortOf(address, url string) string {
@@ -166,7 +177,7 @@ func (d *developer) runServer(ctx context.Context) (next *config.File, err error
 		d.finishAttempts(ctx)
 	})
 	if d.clocked {
-		others.Go(func() { d.skip(ctx) })
+		others.Go(func() { d.runClock(ctx) })
 	}
 	var crashed error
 	if d.store != nil {

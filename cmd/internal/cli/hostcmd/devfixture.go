@@ -1,0 +1,113 @@
+package hostcmd
+
+import (
+	"bufio"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"strings"
+	"time"
+
+	"parley/api"
+	"parley/broker/redisbroker"
+	"parley/cmd/internal/cli/cmdutil"
+	"parley/cmd/internal/cli/term"
+	"parley/host/config"
+)
+
+// advanceTimeout is how long one stop of the clock may last before the request fails.
+const advanceTimeout = time.Minute
+
+// runFixture runs until stdin ends, which also happens when the test's process is killed.
+func (d *developer) runFixture(ctx context.Context, f *config.File, stdin io.Reader, replies io.Writer) error {
+	ctx, end := context.WithCancel(ctx)
+	defer end()
+	failure := make(chan error, 1)
+	d.tell.isQuiet = true
+	d.tell.onFailedBuild = func(s *devSource) {
+		select {
+		case failure <- cmdutil.Usagef("plugin %s: %s", s.plugins[0].Name, s.failure):
+		default:
+		}
+		end()
+	}
+	d.advances, d.replies = make(chan string), replies
+	go d.readAdvances(ctx, stdin, end)
+	err := d.run(ctx, f)
+	select {
+	case err = <-failure:
+	default:
+	}
+	return err
+}
+
+// readAdvances never waits for a request to be taken, so that it sees the end of stdin at once.
+func (d *developer) readAdvances(ctx context.Context, stdin io.Reader, atEnd func()) {
+	defer atEnd()
+	previous := make(chan struct{})
+	close(previous)
+	for lines := bufio.NewScanner(stdin); lines.Scan(); {
+		request, before, taken := lines.Text(), previous, make(chan struct{})
+		previous = taken
+		go func() {
+			defer close(taken)
+			<-before
+			select {
+			case d.advances <- request:
+			case <-ctx.Done():
+			}
+		}()
+	}
+}
+
+func (d *developer) serveAdvances(ctx context.Context, idle *idleness) {
+	for {
+		select {
+		case <-ctx.Done():
+			return
+		case request := <-d.advances:
+			reply := DevJSON{Step: "advanced", API: d.server.APIURL(), Token: d.apiToken, Redis: d.client.Options().URL}
+			if err := d.advance(ctx, idle, request); err != nil {
+				reply.Outcome, reply.Text = "failed", "cannot advance the clock: "+err.Error()
+			}
+			if ctx.Err() != nil && d.isBuilding() { // the build's error follows, and says more
+				return
+			}
+			reply.Time = api.Time(d.now())
+			_ = term.WriteJSON(d.replies, &reply)
+		}
+	}
+}
+
+// advance stops at each timer on the way, until its work is done. The jumps add up to the request, and real time passes besides.
+// Otherwise 365 days would not be enough for 365 daily sleeps, each of which begins a moment after the last.
+func (d *developer) advance(ctx context.Context, idle *idleness, request string) error {
+	left, err := time.ParseDuration(strings.TrimSpace(request))
+	if err != nil || left < 0 || left > maxAhead-time.Duration(d.ahead.Load()) {
+		return fmt.Errorf("give a duration of 0 or more, such as 24h, and at most 100 years in all; got %.40q", request)
+	}
+	stoppedAt := time.Now()
+	for pause := time.Duration(0); sleep(ctx, pause); {
+		step, err := d.stepClock(ctx, idle, func(work []redisbroker.PendingWork) time.Duration {
+			if next := idle.nextStop(work, d.now()); !next.IsZero() {
+				return min(left, max(next.Sub(d.now()), 1))
+			}
+			return left
+		})
+		pause = busyClockPoll + time.Since(stoppedAt)/20
+		switch {
+		case err != nil:
+			return err
+		case step.jumped > 0:
+			left, stoppedAt, pause = left-step.jumped, time.Now(), 0
+		case step.waitsFor == "":
+			return nil
+		case step.waitsFor == waitsForBuild:
+			stoppedAt, pause = time.Now(), 10*busyClockPoll
+		case time.Since(stoppedAt) > advanceTimeout:
+			return fmt.Errorf("%s after %v; a jump would expire its lock or skip its turn", step.waitsFor, advanceTimeout)
+		}
+	}
+	return errors.New("dev has stopped, or its config file has changed")
+}

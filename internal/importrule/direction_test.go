@@ -45,6 +45,8 @@ var layers = append([]layer{
 	{"host/rollout", []string{"broker", "host", "host/jsondiff", "host/outbound"}, "it shares work between runners, whatever they run and whoever adds up what it counts"},
 	{"host/guest/meter", nil, "a rewriter of modules is pure: bytes in, bytes out"},
 	{"host/guest/projection", nil, "what is cut out of a document is a pure rule: bytes in, bytes out"},
+	{"clients", nil, "it only embeds the sources of the Node and Python clients"},
+	{"cmd/internal/clientpackage", []string{"clients", "internal/buildinfo"}, "it only packs the embedded clients"},
 	{"docs", nil, "it only embeds the manual"},
 	{"sdk", nil, "plugins' authors get the SDK alone"},
 	{"plugins", []string{"sdk"}, "a plugin sees the SDK alone"},
@@ -77,7 +79,7 @@ var layers = append([]layer{
 	{"internal/buildinfo", []string{"api"}, "it only identifies the build"},
 	{"cmd/internal/cli", uses(hostParts(), []string{"admin", "client", "cmd/runtime", "docs", "host/guest/meter", "cmd/internal/livedemo", "sdk", "server", "server/console", "tracing"}), "commands call use cases"},
 	{"cmd/parley", []string{"cmd/internal/cli"}, "main only starts the command line"},
-	{"cmd/runtime", uses(hostParts(), []string{"broker/redisbroker", "client", "cmd/internal/cli", "plugins", "sdk", "server", "server/health", "tracing"}), "the binary wires everything that is no test helper"},
+	{"cmd/runtime", uses(hostParts(), []string{"broker/redisbroker", "client", "cmd/internal/cli", "cmd/internal/clientpackage", "plugins", "sdk", "server", "server/health", "tracing"}), "the binary wires everything that is no test helper"},
 	{"test", []string{"internal/workflow", "internal/workflow/journal", ".", "api", "broker", "broker/redisbroker", "client", "host/config", "host/postgres", "sdk"}, "the fault tests are users of the library"},
 	{"internal", append(brokerParts(), "host/postgres", "broker/redisbroker", "host", "host/guest", "host/guest/meter", "sdk", "tracing"), "test helpers know everything below the binary"},
 }, redisLayers()...)

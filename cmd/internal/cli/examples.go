@@ -11,7 +11,8 @@ import (
 // words. A test reads each line as the command would.
 var commandExamples = map[string][]string{
 	"":               {"parley demo", "parley serve -f shop.yaml", "parley send orders --body hello"},
-	"init":           {"parley init", "parley init shop --lang go"},
+	"init":           {"parley init", "parley init shop --lang python"},
+	"sdk":            {"parley sdk", "parley sdk shop --lang node"},
 	"dev":            {"parley dev", "parley dev orders --clock", "parley dev -f shop.yaml --data .parley"},
 	"apply":          {"parley apply -f shop.yaml --dry-run", "parley apply -f shop.yaml --prune --yes"},
 	"upgrade-format": {"parley upgrade-format --dry-run", "parley upgrade-format --namespace shop --yes"},

@@ -1,12 +1,15 @@
 package plugintemplate
 
 import (
+	"context"
 	"embed"
 	"errors"
+	"io/fs"
 	"maps"
 	"os"
 	"path"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -16,41 +19,113 @@ import (
 //go:embed project
 var projects embed.FS
 
-// NewProject writes a project in TypeScript or Go into dir, which may have other files. It overwrites none, and after an error it
-// leaves none of its own. It returns their paths as New does. Errors are broker.ErrInvalid.
+// projectKind is what a project in one language has besides the files of its template.
+type projectKind struct {
+	isPlugin bool
+	ignored  []string // lines of .gitignore
+}
+
+var projectKinds = map[string]projectKind{
+	"typescript": {true, []string{"*.wasm", "/node_modules"}},
+	"go":         {true, []string{"*.wasm"}},
+	"node":       {false, []string{"/node_modules"}},
+	"python":     {false, []string{"/.venv", "__pycache__/"}},
+}
+
+func kindOf(lang string) (projectKind, error) {
+	kind, isKnown := projectKinds[lang]
+	if !isKnown {
+		return kind, broker.ErrInvalid.With("there is no project for the language %q: use typescript, go, node or python, or parley plugin new", lang)
+	}
+	return kind, nil
+}
+
+// NewProject writes a project in typescript, go, node or python into dir, which may have other files. It overwrites none, but adds lines
+// to .gitignore and .env. It returns the paths of the new files as New does. Errors are broker.ErrInvalid.
 func NewProject(dir, lang string) ([]string, error) {
-	own, err := files(projects, "project/common", "shop")
+	kind, err := kindOf(lang)
 	if err != nil {
 		return nil, err
 	}
-	var all map[string][]byte
-	var settings []string // taken from the template of a plugin
-	switch lang {
-	case "go":
-		all, settings = goSDK(), []string{"go.mod", ".gitignore"}
-	case "typescript":
-		all = map[string][]byte{"worker/parley.d.ts": fileSDK(lang, "parley.d.ts")()["parley.d.ts"]}
-		settings = []string{"package.json", ".gitignore", "worker/tsconfig.json"}
-	default:
-		return nil, broker.ErrInvalid.With("there is no project for the language %q: use typescript or go, or parley plugin new", lang)
-	}
-	code, codeErr := files(projects, "project/"+lang, "shop")
-	plugin, pluginErr := files(templates, lang, "shop")
-	if err := errors.Join(codeErr, pluginErr); err != nil {
+	own, err := projectFiles(lang, kind)
+	if err != nil {
 		return nil, err
 	}
-	maps.Copy(own, code)
-	for _, name := range settings {
-		anyWillDo := name == "package.json" || name == ".gitignore"
-		if !anyWillDo || !exists(dir, name) {
-			own[name] = plugin[path.Base(name)]
+	for _, anyWillDo := range []string{"package.json", "tsconfig.json", "requirements.txt"} {
+		if exists(dir, anyWillDo) {
+			delete(own, anyWillDo)
 		}
+	}
+	if err := checkUnused(dir, own); err != nil { // before the slow build of a client
+		return nil, err
+	}
+	all, err := suppliedFiles(context.Background(), lang)
+	if err != nil {
+		return nil, err
 	}
 	maps.Copy(all, own)
 	if err := addFiles(dir, all); err != nil {
 		return nil, err
 	}
+	variables := []string{"SHIPPING_KEY=change-me"}
+	if !kind.isPlugin {
+		variables = append(variables, "SHIPPING_URL=https://api.example.com")
+	}
+	for name, lines := range map[string][]string{".gitignore": append(kind.ignored, ".env"), ".env": variables} {
+		if !exists(dir, name) {
+			own[name] = nil
+		}
+		if err := addLines(filepath.Join(dir, name), lines); err != nil {
+			return nil, broker.ErrInvalid.With("the project is written, but %s lacks the lines %q: %v", name, lines, err)
+		}
+	}
 	return slices.Sorted(maps.Keys(own)), nil
+}
+
+func projectFiles(lang string, kind projectKind) (map[string][]byte, error) {
+	base := "project/worker"
+	if kind.isPlugin {
+		base = "project/plugin"
+	}
+	own, baseErr := files(projects, base, "shop")
+	code, codeErr := files(projects, "project/"+lang, "shop")
+	maps.Copy(own, code)
+	for _, name := range dependencyFiles {
+		if text, has := own[name]; has {
+			own[name] = withCurrentClients(text)
+		}
+	}
+	var pluginErr error
+	if name := map[string]string{"go": "go.mod", "typescript": "worker/tsconfig.json"}[lang]; name != "" {
+		var plugin map[string][]byte
+		plugin, pluginErr = files(templates, lang, "shop")
+		own[name] = plugin[path.Base(name)]
+	}
+	return own, errors.Join(baseErr, codeErr, pluginErr)
+}
+
+// addLines appends the lines that a file lacks. A line NAME=VALUE counts as present if the file sets that name.
+func addLines(file string, lines []string) error {
+	old, err := os.ReadFile(file)
+	if err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return err
+	}
+	text := string(old)
+	for _, line := range lines {
+		name, _, _ := strings.Cut(line, "=")
+		if regexp.MustCompile(`(?m)^(export +)?` + regexp.QuoteMeta(name) + `\s*(=|$)`).MatchString(text) {
+			continue
+		}
+		if text != "" && !strings.HasSuffix(text, "\n") {
+			text += "\n"
+		}
+		text += line + "\n"
+	}
+	mode := fs.FileMode(0o644)
+	if filepath.Base(file) == ".env" {
+		mode = 0o600
+	}
+	return os.WriteFile(file, []byte(text), mode)
 }
 
 func exists(dir, name string) bool {
@@ -58,12 +133,20 @@ func exists(dir, name string) bool {
 	return err == nil
 }
 
-func addFiles(dir string, all map[string][]byte) error {
-	names := slices.Sorted(maps.Keys(all))
-	if taken := slices.DeleteFunc(slices.Clone(names), func(name string) bool { return !exists(dir, name) }); len(taken) > 0 {
+func checkUnused(dir string, all map[string][]byte) error {
+	if taken := slices.DeleteFunc(slices.Sorted(maps.Keys(all)), func(name string) bool { return !exists(dir, name) }); len(taken) > 0 {
 		shown := strings.Join(taken[:min(len(taken), 2)], " and ")
 		return broker.ErrInvalid.With("the folder already has %s, so nothing was written: name a new folder, as in parley init shop", shown)
 	}
+	return nil
+}
+
+// addFiles writes all files or none.
+func addFiles(dir string, all map[string][]byte) error {
+	if err := checkUnused(dir, all); err != nil {
+		return err
+	}
+	names := slices.Sorted(maps.Keys(all))
 	for i, name := range names {
 		to := filepath.Join(dir, name)
 		err := os.MkdirAll(filepath.Dir(to), 0o755)

@@ -9,9 +9,9 @@ import (
 // commands are the commands that take a config file.
 type commands cmdutil.Deps
 
-// DevelopCommands returns the commands demo, init and dev.
+// DevelopCommands returns the commands demo, init, sdk and dev.
 func DevelopCommands(d cmdutil.Deps) []*cobra.Command {
-	return []*cobra.Command{demoCommand(), commands(d).initProject(), commands(d).dev()}
+	return []*cobra.Command{demoCommand(), commands(d).initProject(), commands(d).sdk(), commands(d).dev()}
 }
 
 // RunCommands returns the commands serve, apply and upgrade-format.

@@ -1,6 +1,7 @@
 package hostcmd
 
 import (
+	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -22,9 +23,12 @@ func (g commands) initProject() *cobra.Command {
 	var lang string
 	cmd := &cobra.Command{
 		Use:   "init [DIR] [--lang LANGUAGE]",
-		Short: "Create a project with a config file, a workflow, a job and their tests",
-		Long: `Create a project in DIR (default: the current directory): parley.yaml, the plugin "worker" with a workflow, a job and
-their tests, and a folder of shared code. Nothing is downloaded, and no file is overwritten.`,
+		Short: "Create a project with a config file, workflows and their tests",
+		Long: `Create a project in DIR (default: the current directory): parley.yaml, workflows, their tests, and a .env that git ignores.
+No file is overwritten.
+
+With typescript or go, the code is a WebAssembly plugin. With node or python it is an ordinary program, and the project
+gets this version's client. Only node downloads something: npm fetches the compiler that builds the client.`,
 		Args: cmdutil.Between(0, "DIR"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			dir := append(args, ".")[0]
@@ -39,14 +43,66 @@ their tests, and a folder of shared code. Nothing is downloaded, and no file is 
 			if dir != "." {
 				text += "  cd " + english.ShellWord(dir) + "\n"
 			}
-			return term.WriteText(cmd.OutOrStdout(), text+`  parley plugin test worker
-  parley dev -f parley.yaml
-
-Then, in another terminal with the export line that dev prints:
-  parley job start shop --type checkout --body '{"email": "ada@example.com", "cents": 2500}' --wait 1m
-`)
+			return term.WriteText(cmd.OutOrStdout(), text+nextSteps(lang, files))
 		},
 	}
-	cmd.Flags().StringVar(&lang, "lang", "typescript", "language of the project: typescript or go")
+	cmd.Flags().StringVar(&lang, "lang", "typescript", "language of the project: typescript, go, node or python")
+	return cmd
+}
+
+func nextSteps(lang string, created []string) string {
+	npm, pip := "npm install && npm test", "pip install -r requirements.txt"
+	if !slices.Contains(created, "package.json") {
+		npm = plugintemplate.InstallCommand(lang) + " && node --test"
+		if lang == "typescript" {
+			npm = plugintemplate.InstallCommand(lang) + " vitest && npx vitest run"
+		}
+	}
+	if !slices.Contains(created, "requirements.txt") {
+		pip = plugintemplate.InstallCommand(lang) + " python-dotenv pytest"
+	}
+	test := map[string]string{"typescript": npm, "node": npm, "go": "go test ./...", "python": "python3 -m venv .venv && . .venv/bin/activate\n  " + pip + " && pytest"}
+	worker := map[string]string{"node": "  node worker.mjs &\n", "python": "  .venv/bin/python worker.py &\n"}
+	return "  " + test[lang] + "\n  parley dev\n\nThen, in another terminal, after each export line that dev prints:\n" + worker[lang] +
+		`  parley job start shop --type checkout --body '{"email": "ada@example.com", "cents": 2500}' --wait 1m` + "\n"
+}
+
+// SDKJSON is the output of sdk.
+type SDKJSON struct {
+	Folder    string   `json:"folder"`
+	Languages []string `json:"languages"`
+	Changed   []string `json:"changed"`
+}
+
+func (g commands) sdk() *cobra.Command {
+	var lang string
+	cmd := &cobra.Command{
+		Use:   "sdk [DIR] [--lang LANGUAGE]",
+		Short: "Add this version's client or SDK to a project, or update it",
+		Long: `Update the clients and SDKs of the project in DIR (default: the current directory) to this version of parley, or add one
+with --lang. Packages for npm and pip go into the folder parley-sdk; commit it. Their file names in package.json,
+requirements.txt and pyproject.toml are updated too, and the command that installs them is printed.`,
+		Args: cmdutil.Between(0, "DIR"),
+		RunE: func(cmd *cobra.Command, args []string) error {
+			dir := append(args, ".")[0]
+			langs, changed, err := plugintemplate.UpdateProject(cmd.Context(), dir, lang)
+			switch {
+			case err != nil:
+				return err
+			case g.Settings.JSON():
+				return term.WriteJSON(cmd.OutOrStdout(), SDKJSON{dir, langs, append([]string{}, changed...)})
+			case len(changed) == 0:
+				return term.WriteText(cmd.OutOrStdout(), "The project is up to date.\n")
+			}
+			text := "Changed:\n  " + strings.Join(changed, "\n  ") + "\n"
+			for _, lang := range langs {
+				if install := plugintemplate.InstallCommand(lang); install != "" {
+					text += "\nInstall it in the project's folder:\n  " + install + "\n"
+				}
+			}
+			return term.WriteText(cmd.OutOrStdout(), text)
+		},
+	}
+	cmd.Flags().StringVar(&lang, "lang", "", "typescript or go for plugins, node or python for a client (default: those that the project has)")
 	return cmd
 }

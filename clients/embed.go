@@ -1,0 +1,11 @@
+// Package clients embeds the sources of the Node and Python clients, so that the parley command can supply them.
+package clients
+
+import "embed"
+
+// Sources holds what the packages are built from, in the folders node and python.
+//
+//go:embed node/README.md node/build.mjs node/package.json node/package-lock.json node/tsconfig.json node/src
+//go:embed python/README.md python/pyproject.toml python/src/parley_client/py.typed
+//go:embed python/src/parley_client/*.py python/src/parley_client/*/*.py
+var Sources embed.FS

@@ -1,0 +1,110 @@
+// Runs workers in any test runner, against a private `parley dev` with a clock that the test advances.
+import { type ChildProcessWithoutNullStreams, spawn } from "node:child_process";
+import { createInterface } from "node:readline";
+import { Client } from "./client.js";
+import { rejectUnknown } from "./outgoing.js";
+import { duration } from "./time.js";
+import type { Worker } from "./worker.js";
+
+export interface DevOptions {
+  /** The config file; default parley.yaml. */
+  config?: string | undefined;
+  /** For the plugins of the config file. It wins over the environment and .env. */
+  env?: Record<string, string> | undefined;
+  /** For those plugins: from an origin in the config file to that of its mock. */
+  mocks?: Record<string, string> | undefined;
+  /** False pauses all schedules. */
+  schedules?: boolean | undefined;
+}
+
+/** A client of a broker of its own. */
+export interface Dev<Queues extends object = Record<string, unknown>> extends Client<Queues> {
+  /** For other clients. */
+  readonly url: string;
+  readonly token: string;
+  /** Moves the clock by so many milliseconds, and resolves once everything that became due has happened. With 0 it only waits for that. */
+  advance(milliseconds: number): Promise<void>;
+  /** Stops this client's workers and the broker. The end of the test's process stops the broker too. */
+  close(): Promise<void>;
+}
+
+interface Reply {
+  api: string;
+  token: string;
+  outcome: string;
+  text: string;
+}
+
+class DevProcess {
+  readonly #child: ChildProcessWithoutNullStreams;
+  readonly #replies: AsyncIterator<string>;
+  /** Resolves with the reason. */
+  readonly #ended: Promise<string>;
+
+  constructor({ config = "parley.yaml", env = {}, mocks = {}, schedules = true, ...rest }: DevOptions) {
+    rejectUnknown(rest);
+    const args = ["dev", "--fixture", "--api", "127.0.0.1:0", "-f", config, `--no-schedules=${!schedules}`];
+    for (const [origin, mock] of Object.entries(mocks)) args.push("--mock", `${origin}=${mock}`);
+    const child = spawn(process.env.PARLEY_BINARY || "parley", args, { env: { ...process.env, ...env } });
+    let lastLog = "";
+    createInterface(child.stderr).on("line", (line) => {
+      lastLog = line;
+      process.stderr.write(`${line}\n`);
+    });
+    child.stdin.on("error", () => {}); // the end of the process says why
+    this.#child = child;
+    this.#replies = createInterface(child.stdout)[Symbol.asyncIterator]();
+    this.#ended = new Promise((resolve) => {
+      child.on("error", (error) => resolve(`cannot start parley; put it on PATH, or its path in PARLEY_BINARY: ${error.message}`));
+      child.on("close", () => resolve(`parley dev has ended: ${lastLog}`));
+    });
+  }
+
+  async advance(milliseconds: number): Promise<Reply> {
+    this.#child.stdin.write(`${duration("the time to advance by", milliseconds)}\n`);
+    const line = await Promise.race([this.#replies.next(), this.#ended]);
+    if (typeof line === "string" || line.done) throw new Error(await this.#ended);
+    const reply: Reply = JSON.parse(line.value);
+    if (reply.outcome === "failed") throw new Error(reply.text);
+    return reply;
+  }
+
+  async close(): Promise<void> {
+    this.#child.stdin.end();
+    await this.#ended;
+  }
+}
+
+/** Resolves once the broker runs. It needs the parley command on PATH, or its path in PARLEY_BINARY. */
+export async function startDev<Queues extends object = Record<string, unknown>>(options: DevOptions = {}): Promise<Dev<Queues>> {
+  const dev = new DevProcess(options);
+  const { api: url, token } = await dev.advance(0).catch((error) => dev.close().then(() => Promise.reject(error)));
+  const client = new Client<Queues>({ url, token });
+  const workers: Worker[] = [];
+  let failure: unknown;
+
+  /** A test's worker leaves the signals to the test runner, and does not delay the test's end. */
+  const tracked = <Start extends (queue: never, code: never, options: object) => Worker>(start: Start) =>
+    ((queue: never, code: never, given: number | object = {}) => {
+      const own = typeof given === "object" ? given : { concurrency: given };
+      const worker = start.call(client, queue, code, { handleSignals: false, drainTimeout: 1000, ...own });
+      worker.done.catch((error) => (failure ??= error));
+      workers.push(worker);
+      return worker;
+    }) as unknown as Start;
+
+  return Object.assign(client, {
+    url,
+    token,
+    work: tracked(client.work),
+    workflow: tracked(client.workflow),
+    async advance(milliseconds: number) {
+      await dev.advance(milliseconds);
+      if (failure !== undefined) throw failure;
+    },
+    async close() {
+      await Promise.all(workers.map((worker) => worker.close()));
+      await dev.close();
+    },
+  });
+}

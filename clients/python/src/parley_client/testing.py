@@ -1,0 +1,122 @@
+"""Runs workers in any test runner, against a private "parley dev" with a clock that the test advances."""
+
+import contextlib
+import json
+import os
+import subprocess
+import sys
+import threading
+from collections.abc import Callable, Mapping
+from typing import Any
+
+from ._sync import Client
+from ._time import Duration, duration_text
+
+__all__ = ["Dev"]
+
+
+class Dev(Client):
+    """A client of a broker of its own, which ends with close, a with block or this process.
+
+    It needs the parley command on PATH, or its path in PARLEY_BINARY. schedules=False pauses all schedules. env and mocks are for the
+    plugins of the config file: env wins over the environment and .env, and mocks maps an origin in that file to that of its mock.
+    Other options are those of Client.
+    """
+
+    url: str
+    token: str
+
+    def __init__(
+        self,
+        config: str | os.PathLike[str] = "parley.yaml",
+        *,
+        env: Mapping[str, str] | None = None,
+        mocks: Mapping[str, str] | None = None,
+        schedules: bool = True,
+        **options: Any,
+    ) -> None:
+        command = [os.environ.get("PARLEY_BINARY") or "parley", "dev", "--fixture", "--api", "127.0.0.1:0", "-f", os.fspath(config)]
+        command += [f"--no-schedules={not schedules}", *(f"--mock={origin}={mock}" for origin, mock in (mocks or {}).items())]
+        pipe = subprocess.PIPE
+        try:
+            self._process = subprocess.Popen(
+                command, stdin=pipe, stdout=pipe, stderr=pipe, env={**os.environ, **(env or {})}, encoding="utf-8", errors="replace"
+            )
+        except OSError as error:
+            raise RuntimeError(f"cannot start parley; put it on PATH, or its path in PARLEY_BINARY: {error}") from None
+        self._requesting = threading.Lock()
+        self._unanswered = 0
+        self._stop = threading.Event()
+        self._workers: list[threading.Thread] = []
+        self._failures: list[Exception] = []
+        self._last_log = ""
+        self._logger = threading.Thread(target=self._forward_logs, daemon=True)
+        self._logger.start()
+        try:
+            ready = self._request("0s")
+            self.url, self.token = ready["api"], ready["token"]
+            super().__init__(self.url, self.token, **options)
+        except BaseException:
+            self._end_process()
+            raise
+
+    def start_worker(self, run: Callable[..., None], *args: Any, **options: Any) -> None:
+        """Calls work or workflow in a thread until close, as in dev.start_worker(dev.workflow, "orders", checkout)."""
+
+        def serve() -> None:
+            try:
+                run(*args, **{"drain_timeout": 1, **options}, handle_signals=False, stop=self._stop)
+            except Exception as error:
+                self._failures.append(error)
+
+        self._workers.append(threading.Thread(target=serve, daemon=True))
+        self._workers[-1].start()
+
+    def advance(self, duration: Duration) -> None:
+        """Moves the clock by seconds or a timedelta, and returns once everything that became due has happened. 0 only waits for that."""
+        self._request(duration_text("duration", duration))
+        self._raise_failure()
+
+    def close(self) -> None:
+        """Stops the workers and the broker."""
+        try:
+            self._stop.set()
+            for worker in self._workers:
+                worker.join()
+            super().close()
+        finally:
+            self._end_process()
+        self._raise_failure()
+
+    def _raise_failure(self) -> None:
+        if self._failures:
+            raise self._failures.pop(0)
+
+    def _request(self, duration: str) -> dict[str, str]:
+        assert self._process.stdin and self._process.stdout
+        line = ""
+        with self._requesting, contextlib.suppress(OSError, ValueError):  # the last log line says why the pipes are closed
+            print(duration, file=self._process.stdin, flush=True)
+            self._unanswered += 1
+            while self._unanswered:  # more than one if a test's timeout has interrupted a call
+                line = self._process.stdout.readline()
+                self._unanswered -= 1
+        if not line:
+            self._end_process()
+            raise RuntimeError(f"parley dev has ended: {self._last_log}")
+        reply: dict[str, str] = json.loads(line)
+        if reply["outcome"] == "failed":
+            raise RuntimeError(reply["text"])
+        return reply
+
+    def _forward_logs(self) -> None:
+        for line in self._process.stderr or ():
+            self._last_log = line.rstrip()
+            with contextlib.suppress(OSError, ValueError):  # a test runner may have closed its capture
+                sys.stderr.write(line)
+
+    def _end_process(self) -> None:
+        self._process.terminate()  # a forked child may hold stdin open
+        self._logger.join()
+        with contextlib.suppress(OSError), self._process:
+            pass

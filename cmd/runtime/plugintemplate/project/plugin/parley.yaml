@@ -1,0 +1,17 @@
+# Run this with "parley dev", and in production with "parley serve -f parley.yaml". "parley docs config" lists every key.
+storage_format: 4
+
+host:
+  api: {listen: "127.0.0.1:8080"} # the HTTP API and the web console; "parley token create" makes a token for both
+
+queues:
+  - name: shop
+    jobs: {}
+
+plugins:
+  - name: worker
+    source: worker
+    queue: shop
+    capabilities: [clock, random, "queue:shop", "http:https://api.example.com"]
+    config: {shipping_url: "https://api.example.com"}
+    secrets: {SHIPPING_KEY: "env:SHIPPING_KEY"} # dev also reads .env

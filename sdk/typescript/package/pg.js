@@ -1,0 +1,3 @@
+import { onlyInPlugin } from "./outside.js";
+
+export const pool = onlyInPlugin("SQL");

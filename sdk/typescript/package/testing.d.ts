@@ -1,0 +1,46 @@
+// Runs a project's plugins in any test runner, on a private `parley dev` with a clock that the test advances.
+
+export interface DevOptions {
+  /** The config file; default parley.yaml. */
+  config?: string;
+  /** Wins over the environment and .env. */
+  env?: Record<string, string>;
+  /** From an origin in the config file to that of its mock. */
+  mocks?: Record<string, string>;
+  /** False pauses all schedules. */
+  schedules?: boolean;
+}
+
+/** A broker with its plugins. */
+export interface Dev {
+  /** Of the HTTP API. */
+  readonly url: string;
+  readonly token: string;
+  /** Starts a job with the input as JSON. */
+  startJob<Result = unknown>(queue: string, input: unknown, options?: { type?: string; id?: string }): Promise<Job<Result>>;
+  /** Moves the clock by so many milliseconds, and resolves once everything that became due has happened. With 0 it only waits for that. */
+  advance(milliseconds: number): Promise<void>;
+  /** The end of the test's process does this too. */
+  close(): Promise<void>;
+}
+
+export interface Job<Result = unknown> {
+  readonly id: string;
+  signal(name: string, value?: unknown): Promise<void>;
+  cancel(): Promise<void>;
+  /** The job as the HTTP API shows it, once nothing more happens without a jump of the clock. */
+  state(): Promise<JobState<Result>>;
+  /** The result of that state. It rejects unless the job has completed. */
+  result(): Promise<Result>;
+}
+
+export interface JobState<Result = unknown> {
+  status: "scheduled" | "queued" | "running" | "retrying" | "waiting" | "completed" | "failed" | "cancelled";
+  result: Result | null;
+  error: { code: string; message: string } | null;
+  waits_for?: string;
+  [field: string]: unknown;
+}
+
+/** Resolves once the plugins are built. It needs the parley command on PATH, or its path in PARLEY_BINARY. Logs and failed attempts go to stderr. */
+export function startDev(options?: DevOptions): Promise<Dev>;

@@ -205,7 +205,7 @@ func TestInitOverwritesNothing(t *testing.T) {
 		t.Errorf("package.json has become %s", text)
 	}
 	s.refused(2, []string{"init", filepath.Dir(own)}, "already has parley.yaml")
-	s.refused(2, []string{"init", t.TempDir(), "--lang", "rust"}, "use typescript or go")
+	s.refused(2, []string{"init", t.TempDir(), "--lang", "rust"}, "use typescript, go, node or python")
 }
 
 func TestDevFollowsTheSharedCodeOfAGoProject(t *testing.T) {

@@ -127,7 +127,7 @@ func text(v any) string {
 	return string(encoded)
 }
 
-func run(t *testing.T, folder string, env []string, command ...string) {
+func run(t testing.TB, folder string, env []string, command ...string) {
 	t.Helper()
 	cmd := exec.CommandContext(t.Context(), command[0], command[1:]...)
 	cmd.Dir, cmd.Env = folder, append(os.Environ(), env...)

@@ -14,6 +14,7 @@ import (
 
 	"parley"
 	"parley/admin"
+	"parley/sdk/flow"
 )
 
 var (
@@ -282,4 +283,27 @@ func Example_jobs() {
 	check(job.DecodeResult(&square))
 	fmt.Println(job.ID, job.Status, square)
 	// Output: seven completed 49
+}
+
+// A test moves the clock once the workflow waits.
+func ExampleWorkflow() {
+	c := must(parley.OpenEmbedded(ctx, parley.Options{}))
+	defer c.Close()
+	s := parley.NewServer(c, parley.ServerOptions{Config: "queues: [{name: trials, jobs: {}}]", Logger: quiet})
+	s.Handle("trials", parley.Workflow(func(w *flow.Workflow, _ any) (string, error) {
+		w.Sleep("trial", 72*time.Hour)
+		return "ended", nil
+	}))
+	check(s.Start(ctx))
+	defer s.Shutdown(ctx)
+
+	job := must(c.StartJob(ctx, "trials", parley.Outgoing{}))
+	for state, err := range c.WatchJob(ctx, job.JobRef) {
+		if check(err); state.Status == "waiting" {
+			c.Broker().SetClockAhead(72 * time.Hour)
+		}
+		job = state
+	}
+	fmt.Println(job.Status, string(job.Result))
+	// Output: completed "ended"
 }

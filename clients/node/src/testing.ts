@@ -60,8 +60,8 @@ class DevProcess {
     });
   }
 
-  async advance(milliseconds: number): Promise<Reply> {
-    this.#child.stdin.write(`${duration("the time to advance by", milliseconds)}\n`);
+  async advance(milliseconds: number, workedQueues: string[] = []): Promise<Reply> {
+    this.#child.stdin.write(`${duration("the time to advance by", milliseconds)} ${JSON.stringify(workedQueues)}\n`);
     const line = await Promise.race([this.#replies.next(), this.#ended]);
     if (typeof line === "string" || line.done) throw new Error(await this.#ended);
     const reply: Reply = JSON.parse(line.value);
@@ -80,7 +80,7 @@ export async function startDev<Queues extends object = Record<string, unknown>>(
   const dev = new DevProcess(options);
   const { api: url, token } = await dev.advance(0).catch((error) => dev.close().then(() => Promise.reject(error)));
   const client = new Client<Queues>({ url, token });
-  const workers: Worker[] = [];
+  const workers = new Map<Worker, string>();
   let failure: unknown;
 
   /** A test's worker leaves the signals to the test runner, and does not delay the test's end. */
@@ -88,8 +88,14 @@ export async function startDev<Queues extends object = Record<string, unknown>>(
     ((queue: never, code: never, given: number | object = {}) => {
       const own = typeof given === "object" ? given : { concurrency: given };
       const worker = start.call(client, queue, code, { handleSignals: false, drainTimeout: 1000, ...own });
-      worker.done.catch((error) => (failure ??= error));
-      workers.push(worker);
+      workers.set(worker, queue);
+      worker.done.then(
+        () => workers.delete(worker),
+        (error) => {
+          workers.delete(worker);
+          failure ??= error;
+        },
+      );
       return worker;
     }) as unknown as Start;
 
@@ -99,11 +105,11 @@ export async function startDev<Queues extends object = Record<string, unknown>>(
     work: tracked(client.work),
     workflow: tracked(client.workflow),
     async advance(milliseconds: number) {
-      await dev.advance(milliseconds);
+      await dev.advance(milliseconds, [...workers.values()]);
       if (failure !== undefined) throw failure;
     },
     async close() {
-      await Promise.all(workers.map((worker) => worker.close()));
+      await Promise.all([...workers.keys()].map((worker) => worker.close()));
       await dev.close();
     },
   });

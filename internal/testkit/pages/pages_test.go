@@ -4,7 +4,6 @@ import (
 	"flag"
 	"io/fs"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"regexp"
 	"slices"
@@ -57,9 +56,8 @@ func TestPages(t *testing.T) {
 				if strings.Contains(read(t, path), "$SHOP_DB") {
 					servers = append(servers, "SHOP_DB="+pgtest.Start(t).URL("postgres", "postgres"))
 				}
-				if strings.Contains(read(t, path), "$PARLEY_DIST") {
-					language, _, _ := strings.Cut(strings.TrimSuffix(filepath.Base(path), ".md"), "-")
-					servers = append(servers, clientPackage(t, tree, language)...)
+				if strings.Contains(read(t, path), "parley sdk --lang python") { // the Python of .ci/tools has the client's dependencies
+					servers = append(servers, "PIP_NO_INDEX=1", "PATH="+build(t, tree)+":/opt/pyclient/bin:"+os.Getenv("PATH"))
 				}
 				follow(t, p, startShell(t, folder(t, tree, name), slices.Concat(env, servers)...))
 			})
@@ -82,17 +80,6 @@ func build(t *testing.T, tree string) string {
 		t.Fatal(err)
 	}
 	return filepath.Dir(binary)
-}
-
-// clientPackage builds the package of a language's client, and returns the environment of its tutorial. The Python of .ci/tools has the client's
-// dependencies, so nothing is downloaded.
-func clientPackage(t *testing.T, tree, language string) []string {
-	t.Helper()
-	dist := t.TempDir()
-	if out, err := exec.CommandContext(t.Context(), filepath.Join(tree, "clients/dist"), dist, language).CombinedOutput(); err != nil {
-		t.Fatalf("clients/dist: %v\n%s", err, out)
-	}
-	return []string{"PARLEY_DIST=" + dist, "PIP_NO_INDEX=1", "PATH=" + build(t, tree) + ":/opt/pyclient/bin:" + os.Getenv("PATH")}
 }
 
 func documents(t *testing.T, tree string) []string {

@@ -47,7 +47,7 @@ class Dev(Client):
         self._requesting = threading.Lock()
         self._unanswered = 0
         self._stop = threading.Event()
-        self._workers: list[threading.Thread] = []
+        self._workers: dict[threading.Thread, str] = {}
         self._failures: list[Exception] = []
         self._last_log = ""
         self._logger = threading.Thread(target=self._forward_logs, daemon=True)
@@ -60,21 +60,23 @@ class Dev(Client):
             self._end_process()
             raise
 
-    def start_worker(self, run: Callable[..., None], *args: Any, **options: Any) -> None:
+    def start_worker(self, run: Callable[..., None], queue: str, *args: Any, **options: Any) -> None:
         """Calls work or workflow in a thread until close, as in dev.start_worker(dev.workflow, "orders", checkout)."""
 
         def serve() -> None:
             try:
-                run(*args, **{"drain_timeout": 1, **options}, handle_signals=False, stop=self._stop)
+                run(queue, *args, **{"drain_timeout": 1, **options}, handle_signals=False, stop=self._stop)
             except Exception as error:
                 self._failures.append(error)
 
-        self._workers.append(threading.Thread(target=serve, daemon=True))
-        self._workers[-1].start()
+        worker = threading.Thread(target=serve, daemon=True)
+        self._workers[worker] = queue
+        worker.start()
 
     def advance(self, duration: Duration) -> None:
         """Moves the clock by seconds or a timedelta, and returns once everything that became due has happened. 0 only waits for that."""
-        self._request(duration_text("duration", duration))
+        worked_queues = [queue for worker, queue in self._workers.items() if worker.is_alive()]
+        self._request(f"{duration_text('duration', duration)} {json.dumps(worked_queues)}")
         self._raise_failure()
 
     def close(self) -> None:
@@ -92,11 +94,11 @@ class Dev(Client):
         if self._failures:
             raise self._failures.pop(0)
 
-    def _request(self, duration: str) -> dict[str, str]:
+    def _request(self, request: str) -> dict[str, str]:
         assert self._process.stdin and self._process.stdout
         line = ""
         with self._requesting, contextlib.suppress(OSError, ValueError):  # the last log line says why the pipes are closed
-            print(duration, file=self._process.stdin, flush=True)
+            print(request, file=self._process.stdin, flush=True)
             self._unanswered += 1
             while self._unanswered:  # more than one if a test's timeout has interrupted a call
                 line = self._process.stdout.readline()

@@ -52,8 +52,9 @@ plugins. With -o json, the first line has the API's URL and a token for such a w
 unless the queue sets a retention.
 
 --fixture is what the test fixtures start; see parley docs testing. Each line of stdin is a duration by which to advance
-the clock. It is answered by a JSON line, with the API's URL and token, once everything that became due has happened.
-Logs and failed attempts go to stderr. The end of stdin, or a failed build, ends the command.`,
+the clock, and optionally a JSON array of the queues that have workers. A JSON line with the API's URL and token answers it
+once everything that became due has happened. Logs and failed attempts go to stderr. The end of stdin, or
+a failed build, ends the command.`,
 		Args: cmdutil.Between(0, "DIR"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if err := d.checkClockFlags(); err != nil {

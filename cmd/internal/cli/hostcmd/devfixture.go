@@ -2,7 +2,9 @@ package hostcmd
 
 import (
 	"bufio"
+	"cmp"
 	"context"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
@@ -83,7 +85,13 @@ func (d *developer) serveAdvances(ctx context.Context, idle *idleness) {
 // advance stops at each timer on the way, until its work is done. The jumps add up to the request, and real time passes besides.
 // Otherwise 365 days would not be enough for 365 daily sleeps, each of which begins a moment after the last.
 func (d *developer) advance(ctx context.Context, idle *idleness, request string) error {
-	left, err := time.ParseDuration(strings.TrimSpace(request))
+	by, workers, _ := strings.Cut(strings.TrimSpace(request), " ")
+	var queues []string
+	if err := json.Unmarshal([]byte(cmp.Or(workers, "[]")), &queues); err != nil {
+		return fmt.Errorf("the queues of the test's workers must be a JSON array: %w", err)
+	}
+	idle.expectWorkers(queues)
+	left, err := time.ParseDuration(by)
 	if err != nil || left < 0 || left > maxAhead-time.Duration(d.ahead.Load()) {
 		return fmt.Errorf("give a duration of 0 or more, such as 24h, and at most 100 years in all; got %.40q", request)
 	}

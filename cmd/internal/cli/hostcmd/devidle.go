@@ -17,8 +17,9 @@ const (
 
 // idleness decides whether the clock may jump. Workers outside this process show only in the state of their queues.
 type idleness struct {
-	isExact     bool            // for a test: stop at expiries too, and never go on without a plugin
+	isExact     bool            // for a test: stop at expiries too, and never go on without a plugin or a worker of the test
 	hasPlugin   map[string]bool // by path
+	hasWorker   map[string]bool
 	hasConsumer map[string]bool
 	backlogs    map[string]stall
 }
@@ -43,6 +44,14 @@ func newIdleness(f *config.File, isExact bool) *idleness {
 	return idle
 }
 
+// expectWorkers names the queues of a test's workers, which may not have polled yet.
+func (idle *idleness) expectWorkers(queues []string) {
+	idle.hasWorker = map[string]bool{}
+	for _, queue := range queues {
+		idle.hasWorker[broker.ParsePath(queue).String()] = true
+	}
+}
+
 // check returns what the clock has to wait for, or "".
 func (idle *idleness) check(work []redisbroker.PendingWork, now time.Time) (waitsFor string, needsMaintenance bool) {
 	for _, w := range work {
@@ -52,7 +61,7 @@ func (idle *idleness) check(work []redisbroker.PendingWork, now time.Time) (wait
 		}
 		patience := unreadAfter
 		switch {
-		case idle.isExact && idle.hasPlugin[w.Path]:
+		case idle.isExact && idle.hasPlugin[w.Path], idle.hasWorker[w.Path]:
 			patience = maxAhead
 		case idle.hasConsumer[w.Path]:
 			patience = stuckAfter

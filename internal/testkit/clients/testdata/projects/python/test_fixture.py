@@ -21,7 +21,7 @@ def test_mistakes_are_named(monkeypatch: pytest.MonkeyPatch) -> None:
         Dev("missing.yaml")
     with pytest.raises(ParleyError, match="typo"), Dev() as dev:
         dev.start_worker(dev.work, "typo", print)
-        dev._workers[0].join()
+        next(iter(dev._workers)).join()
     monkeypatch.setenv("PARLEY_BINARY", "./missing")
     with pytest.raises(RuntimeError, match="put it on PATH"):
         Dev()

@@ -9,22 +9,12 @@ import (
 	"github.com/redis/go-redis/v9"
 
 	"parley/broker"
+	"parley/internal/pending"
 )
-
-// PendingWork is what a queue or a dead-letter queue has to do, now and later.
-type PendingWork struct {
-	Path         string
-	Locked       int64
-	Deliverable  int64     // ready messages, unless a receive has found that none of them can be delivered
-	Transmitting int64     // messages on their way to other queues
-	IsPolled     bool      // a consumer waits for the next message
-	NextTimer    time.Time // of a retry, scheduled message, timer, schedule or rate limit; zero: none
-	NextExpiry   time.Time // of a message or a dialog; zero: none
-}
 
 // JumpClock shows choose the pending work of all queues at one moment. If it returns a positive duration, JumpClock calls SetClockAhead with that and
 // reports true, unless a message has arrived meanwhile, whose lock the jump could expire. It needs the embedded server.
-func (b *Broker) JumpClock(ctx context.Context, choose func([]PendingWork) (ahead time.Duration)) (jumped bool, err error) {
+func (b *Broker) JumpClock(ctx context.Context, choose func([]pending.Work) (ahead time.Duration)) (jumped bool, err error) {
 	if b.embedded == nil {
 		return false, broker.ErrNotAvailable.With("only the embedded server's clock can be set")
 	}
@@ -42,13 +32,13 @@ func (b *Broker) JumpClock(ctx context.Context, choose func([]PendingWork) (ahea
 }
 
 // pendingWork reads in a transaction, which the embedded server runs many times faster than a script.
-func (b *Broker) pendingWork(ctx context.Context) ([]PendingWork, error) {
+func (b *Broker) pendingWork(ctx context.Context) ([]pending.Work, error) {
 	names, err := b.Queues(ctx)
 	if err != nil {
 		return nil, err
 	}
 	pipe := b.conn.Redis().TxPipeline()
-	var parsers []func() PendingWork
+	var parsers []func() pending.Work
 	for _, name := range names {
 		prefix := b.conn.Keys().Prefix(name)
 		for _, p := range []string{prefix, prefix + "d:", prefix + "t:"} {
@@ -58,7 +48,7 @@ func (b *Broker) pendingWork(ctx context.Context) ([]PendingWork, error) {
 	if _, err := pipe.Exec(ctx); err != nil {
 		return nil, err
 	}
-	work := make([]PendingWork, len(parsers))
+	work := make([]pending.Work, len(parsers))
 	for i, parse := range parsers {
 		work[i] = parse()
 	}
@@ -66,7 +56,7 @@ func (b *Broker) pendingWork(ctx context.Context) ([]PendingWork, error) {
 }
 
 // readPendingWork adds its reads to pipe. Call parse once that has run.
-func readPendingWork(ctx context.Context, pipe redis.Pipeliner, prefix, path string, isMain bool) (parse func() PendingWork) {
+func readPendingWork(ctx context.Context, pipe redis.Pipeliner, prefix, path string, isMain bool) (parse func() pending.Work) {
 	fields := []string{"status", "locked", "ready", "tx", "asleep", "minexp", "nextdue", "rate", "fair"}
 	meta := pipe.HMGet(ctx, prefix+"meta", fields...)
 	sets := []string{"retry"}
@@ -85,8 +75,8 @@ func readPendingWork(ctx context.Context, pipe redis.Pipeliner, prefix, path str
 		n, _ := strconv.ParseInt(text(field), 10, 64) // an absent field is 0
 		return n
 	}
-	return func() PendingWork {
-		w := PendingWork{Path: path, Locked: number("locked"), Transmitting: number("tx"), IsPolled: number("asleep") == 1}
+	return func() pending.Work {
+		w := pending.Work{Path: path, Locked: number("locked"), Transmitting: number("tx"), IsPolled: number("asleep") == 1}
 		status := text("status")
 		canReceive, canSend := status == "active" || status == "send_disabled", status == "active" || status == "receive_disabled"
 		if canReceive && !w.IsPolled {

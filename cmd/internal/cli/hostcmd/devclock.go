@@ -5,9 +5,9 @@ import (
 	"time"
 
 	"parley/broker"
-	"parley/broker/redisbroker"
 	"parley/cmd/internal/cli/cmdutil"
 	"parley/host/config"
+	"parley/internal/pending"
 	"parley/internal/workflow"
 )
 
@@ -86,7 +86,7 @@ func (d *developer) skipIdleTime(ctx context.Context, idle *idleness) {
 	pause, mayJump := idleClockPoll, false
 	for sleep(ctx, pause) {
 		var next time.Time
-		step, err := d.stepClock(ctx, idle, func(work []redisbroker.PendingWork) time.Duration {
+		step, err := d.stepClock(ctx, idle, func(work []pending.Work) time.Duration {
 			next = idle.nextStop(work, d.now())
 			by := next.Sub(d.now())
 			if by > maxAhead-time.Duration(d.ahead.Load()) {
@@ -120,7 +120,7 @@ type clockStep struct {
 
 // stepClock jumps as far as choose says if nothing is running or due. Otherwise it does the maintenance that is due, which the host would
 // notice only within a second.
-func (d *developer) stepClock(ctx context.Context, idle *idleness, choose func([]redisbroker.PendingWork) time.Duration) (step clockStep, err error) {
+func (d *developer) stepClock(ctx context.Context, idle *idleness, choose func([]pending.Work) time.Duration) (step clockStep, err error) {
 	if d.isBuilding() {
 		return clockStep{waitsFor: waitsForBuild}, nil
 	}
@@ -130,7 +130,7 @@ func (d *developer) stepClock(ctx context.Context, idle *idleness, choose func([
 	b := d.client.Broker()
 	var by time.Duration
 	var needsMaintenance bool
-	jumped, err := b.JumpClock(ctx, func(work []redisbroker.PendingWork) time.Duration {
+	jumped, err := b.JumpClock(ctx, func(work []pending.Work) time.Duration {
 		if step.waitsFor, needsMaintenance = idle.check(work, d.now()); step.waitsFor != "" {
 			return 0
 		}

@@ -12,10 +12,10 @@ import (
 	"time"
 
 	"parley/api"
-	"parley/broker/redisbroker"
 	"parley/cmd/internal/cli/cmdutil"
 	"parley/cmd/internal/cli/term"
 	"parley/host/config"
+	"parley/internal/pending"
 )
 
 // advanceTimeout is how long one stop of the clock may last before the request fails.
@@ -97,7 +97,7 @@ func (d *developer) advance(ctx context.Context, idle *idleness, request string)
 	}
 	stoppedAt := time.Now()
 	for pause := time.Duration(0); sleep(ctx, pause); {
-		step, err := d.stepClock(ctx, idle, func(work []redisbroker.PendingWork) time.Duration {
+		step, err := d.stepClock(ctx, idle, func(work []pending.Work) time.Duration {
 			if next := idle.nextStop(work, d.now()); !next.IsZero() {
 				return min(left, max(next.Sub(d.now()), 1))
 			}

@@ -4,8 +4,8 @@ import (
 	"time"
 
 	"parley/broker"
-	"parley/broker/redisbroker"
 	"parley/host/config"
+	"parley/internal/pending"
 )
 
 const (
@@ -53,7 +53,7 @@ func (idle *idleness) expectWorkers(queues []string) {
 }
 
 // check returns what the clock has to wait for, or "".
-func (idle *idleness) check(work []redisbroker.PendingWork, now time.Time) (waitsFor string, needsMaintenance bool) {
+func (idle *idleness) check(work []pending.Work, now time.Time) (waitsFor string, needsMaintenance bool) {
 	for _, w := range work {
 		if w.IsPolled || w.Locked > 0 {
 			idle.hasConsumer[w.Path] = true
@@ -97,7 +97,7 @@ func (idle *idleness) isWorthWaiting(name string, size int64, timeout time.Durat
 }
 
 // nextStop returns when something is due next, or the zero time. It leaves out what has long been due, and so waits for something else.
-func (idle *idleness) nextStop(work []redisbroker.PendingWork, now time.Time) (next time.Time) {
+func (idle *idleness) nextStop(work []pending.Work, now time.Time) (next time.Time) {
 	consider := func(at time.Time) {
 		if at.After(now.Add(-stuckAfter)) && (next.IsZero() || at.Before(next)) {
 			next = at

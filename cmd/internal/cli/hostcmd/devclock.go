@@ -2,6 +2,7 @@ package hostcmd
 
 import (
 	"context"
+	"runtime"
 	"time"
 
 	"parley/broker"
@@ -15,6 +16,9 @@ const (
 	idleClockPoll = 250 * time.Millisecond
 	busyClockPoll = time.Millisecond
 	shortestJump  = time.Second // of --clock: what is due sooner is waited for
+
+	// Each script on the embedded server leaves a Lua state as garbage. A larger heap makes collections rare.
+	ballastBytes = 64 << 20
 
 	maxAhead = 100 * 365 * 24 * time.Hour
 	endless  = config.Duration(2 * maxAhead)
@@ -73,6 +77,7 @@ func (d *developer) pauseSchedules(ctx context.Context) error {
 // runClock moves the clock until ctx ends.
 func (d *developer) runClock(ctx context.Context) {
 	defer workflow.SuspendRepeats()()
+	defer runtime.KeepAlive(make([]byte, ballastBytes))
 	idle := newIdleness(d.file, d.fixture)
 	if d.fixture {
 		d.serveAdvances(ctx, idle)

@@ -60,7 +60,9 @@ func readPendingWork(ctx context.Context, pipe redis.Pipeliner, prefix, path str
 	fields := []string{"status", "locked", "ready", "tx", "asleep", "minexp", "nextdue", "rate", "fair"}
 	meta := pipe.HMGet(ctx, prefix+"meta", fields...)
 	sets := []string{"retry"}
+	var rearming []*redis.IntCmd
 	if isMain {
+		rearming = append(rearming, pipe.HLen(ctx, prefix+"tmn"), pipe.HLen(ctx, prefix+"sdn"), pipe.HLen(ctx, prefix+"rsdn"))
 		sets = append(sets, "sch", "tm", "sd", "rsd", "lt")
 	}
 	firsts := map[string]*redis.ZSliceCmd{}
@@ -77,6 +79,9 @@ func readPendingWork(ctx context.Context, pipe redis.Pipeliner, prefix, path str
 	}
 	return func() pending.Work {
 		w := pending.Work{Path: path, Locked: number("locked"), Transmitting: number("tx"), IsPolled: number("asleep") == 1}
+		for _, count := range rearming {
+			w.Rearming += count.Val()
+		}
 		status := text("status")
 		canReceive, canSend := status == "active" || status == "send_disabled", status == "active" || status == "receive_disabled"
 		if canReceive && !w.IsPolled {

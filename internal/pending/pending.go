@@ -9,6 +9,7 @@ type Work struct {
 	Locked       int64
 	Deliverable  int64     // ready messages, unless a receive has found that none of them can be delivered
 	Transmitting int64     // messages on their way to other queues
+	Rearming     int64     // schedules and repeating timers that have fired, and whose next time is not stored yet
 	IsPolled     bool      // a consumer waits for the next message
 	NextTimer    time.Time // of a retry, scheduled message, timer, schedule or rate limit; zero: none
 	NextExpiry   time.Time // of a message or a dialog; zero: none

@@ -95,13 +95,19 @@ func (d *developer) advance(ctx context.Context, idle *idleness, request string)
 	if err != nil || left < 0 || left > maxAhead-time.Duration(d.ahead.Load()) {
 		return fmt.Errorf("give a duration of 0 or more, such as 24h, and at most 100 years in all; got %.40q", request)
 	}
-	stoppedAt := time.Now()
+	stoppedAt, mayRoundUp := time.Now(), left > 0
 	for pause := time.Duration(0); sleep(ctx, pause); {
 		step, err := d.stepClock(ctx, idle, func(work []pending.Work) time.Duration {
-			if next := idle.nextStop(work, d.now()); !next.IsZero() {
-				return min(left, max(next.Sub(d.now()), 1))
+			next := idle.nextStop(work, d.now())
+			if next.IsZero() {
+				return left
 			}
-			return left
+			untilNext := max(next.Sub(d.now()), 1)
+			// "@every 1h" rounds its first run up to a whole second, and an advance of one hour should include that.
+			if isRoundedUp := next.Nanosecond() == 0 && untilNext < time.Second; left == 0 && mayRoundUp && isRoundedUp {
+				left, mayRoundUp = untilNext, false
+			}
+			return min(left, untilNext)
 		})
 		pause = busyClockPoll + time.Since(stoppedAt)/20
 		switch {

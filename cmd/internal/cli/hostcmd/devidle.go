@@ -69,8 +69,11 @@ func (idle *idleness) check(work []pending.Work, now time.Time) (waitsFor string
 		if idle.isWorthWaiting(w.Path, w.Deliverable, patience) {
 			waitsFor = "nothing receives the messages of queue " + w.Path
 		}
-		if idle.isWorthWaiting("\x00"+w.Path, w.Transmitting, stuckAfter) {
+		if idle.isWorthWaiting("transmissions\x00"+w.Path, w.Transmitting, stuckAfter) {
 			waitsFor, needsMaintenance = "queue "+w.Path+" is still transmitting", true
+		}
+		if idle.isWorthWaiting("rearming\x00"+w.Path, w.Rearming, stuckAfter) {
+			waitsFor = "a schedule of queue " + w.Path + " has no next run"
 		}
 		if w.Locked > 0 {
 			waitsFor = "a handler or step on queue " + w.Path + " is still running"

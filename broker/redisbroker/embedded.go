@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"github.com/alicebob/miniredis/v2"
-	wire "github.com/alicebob/miniredis/v2/server"
+	miniserver "github.com/alicebob/miniredis/v2/server"
 	"github.com/redis/go-redis/v9"
 
 	"parley/broker/redisbroker/internal/server"
@@ -51,7 +51,7 @@ type embedded struct {
 func newEmbedded(m *miniredis.Miniredis) *embedded {
 	e := &embedded{server: m, expiredAt: time.Now()}
 	e.life, e.end = context.WithCancel(context.Background())
-	m.Server().SetPreHook(func(_ *wire.Peer, command string, _ ...string) bool {
+	m.Server().SetPreHook(func(_ *miniserver.Peer, command string, _ ...string) bool {
 		if command == "XADD" {
 			e.arrivals.Add(1)
 		}

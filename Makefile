@@ -29,9 +29,9 @@ RACE             := -race $(NOT_INSTRUMENTED:%=-gcflags=%/...=-race=false)
 help: ## list the targets
 	@awk -F ':.*## ' '/^[a-z0-9-]+:.*## / {printf "%-13s %s\n", $$1, $$2}' $(MAKEFILE_LIST)
 
-# What parley --version says; without git it is what the toolchain knows.
-VERSION ?= $(shell git describe --tags --always --dirty 2>/dev/null)
-COMMIT  ?= $(shell git rev-parse HEAD 2>/dev/null)
+# What parley version prints. VERSION is for prereleases and your own builds, such as 1.2.0-rc1.
+VERSION ?= $(shell sed -n 's/^const Release = "\(.*\)"$$/\1/p' internal/buildinfo/buildinfo.go)
+COMMIT  ?= $(shell git describe --always --abbrev=40 --dirty --exclude='*' 2>/dev/null)
 
 # Without the tag the binary is pure Go and refuses valid_xml.
 build: ## build the binary that is released, bin/parley, with XML Schema by libxml2

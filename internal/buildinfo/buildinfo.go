@@ -19,16 +19,27 @@ func Current() api.Build {
 	return From(Version, Commit, info)
 }
 
-// From is what was stamped, or else what the toolchain noted (nil:
-// nothing): the version, the commit and the version of Go.
+// From describes a build. The version defaults to Release, and the commit to the one that the toolchain recorded in info, which may be nil.
+// The main module's version is not used: it is a pseudo-version, or that of a program that embeds Parley.
 func From(version, commit string, info *debug.BuildInfo) api.Build {
 	if info == nil {
 		info = &debug.BuildInfo{}
 	}
+	return api.Build{Version: cmp.Or(version, Release), Commit: cmp.Or(commit, recordedCommit(info), "unknown"), Go: cmp.Or(info.GoVersion, "unknown Go")}
+}
+
+func recordedCommit(info *debug.BuildInfo) string {
+	var revision, suffix string
 	for _, s := range info.Settings {
-		if s.Key == "vcs.revision" {
-			commit = cmp.Or(commit, s.Value)
+		switch {
+		case s.Key == "vcs.revision":
+			revision = s.Value
+		case s.Key == "vcs.modified" && s.Value == "true":
+			suffix = "-dirty"
 		}
 	}
-	return api.Build{Version: cmp.Or(version, info.Main.Version, "(devel)"), Commit: cmp.Or(commit, "unknown"), Go: cmp.Or(info.GoVersion, "unknown Go")}
+	if revision == "" {
+		return ""
+	}
+	return revision + suffix
 }

@@ -74,7 +74,7 @@ or denies access. After waiting for a job: 6 it failed; 7 it was cancelled; 8 it
 	addSection(root, "Queues and topics", append([]*cobra.Command{queuecmd.Command(d), sessioncmd.Command(d)}, topiccmd.Commands(d)...)...)
 	addSection(root, "Dialogs and schedules", append([]*cobra.Command{dialogcmd.Command(d), schedulecmd.Command(d)}, definitioncmd.Commands(d)...)...)
 	addSection(root, "Monitor and diagnose", append([]*cobra.Command{consolecmd.Command(d)}, monitorcmd.Commands(d)...)...)
-	addSection(root, helpSection, docsCommand())
+	addSection(root, helpSection, docsCommand(), versionCommand(d))
 	root.SetHelpCommandGroupID(helpSection)
 	root.SetCompletionCommandGroupID(helpSection)
 	addExamples(root)

@@ -45,7 +45,7 @@ func TestEveryUseCaseSelectsTheSameDeadLetters(t *testing.T) {
 			t.Errorf("%+v: listed %d, would purge %d and resubmit %d; want %d", c.filter, len(page.Messages), purge.Messages, job.Letters, c.want)
 		}
 		if json.Valid([]byte(job.Stored.Choice)) {
-			t.Errorf("release eba9ce2 would resume the job %s without its filter", job.Stored.Choice)
+			t.Errorf("release 0.2 would resume the job %s without its filter", job.Stored.Choice)
 		}
 	}
 

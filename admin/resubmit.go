@@ -114,7 +114,7 @@ func newResubmitJob(job broker.ResubmitJob) api.ResubmitJob {
 	}
 }
 
-// extendedFilterMark makes a stored filter invalid JSON, so that release eba9ce2 refuses to resume its job instead of ignoring some fields.
+// extendedFilterMark makes a stored filter invalid JSON, so that release 0.2 refuses to resume its job instead of ignoring some fields.
 const extendedFilterMark = "v2 "
 
 // storedFilter decodes a job's filter. It rejects unknown fields, because ignoring one would resubmit too much.

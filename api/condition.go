@@ -92,7 +92,7 @@ func (s *Matcher) Func() func(*broker.Message) bool {
 
 // DeadLetterFilter selects dead letters. The zero value selects all.
 //
-// A resubmit job stores its filter as JSON, and release eba9ce2 ignores fields that it does not know. Add a new field to Extended, which selects
+// A resubmit job stores its filter as JSON, and release 0.2 ignores fields that it does not know. Add a new field to Extended, which selects
 // a stored form that the release rejects.
 type DeadLetterFilter struct {
 	Condition
@@ -114,7 +114,7 @@ type DeadLetterFilter struct {
 // NoValue stands for an empty field in a DeadLetterFilter, where "" means any value.
 const NoValue = "-"
 
-// Extended reports whether f uses a field that release eba9ce2 does not know.
+// Extended reports whether f uses a field that release 0.2 does not know.
 func (f DeadLetterFilter) Extended() bool {
 	return cmp.Or(f.Reason, f.Type, f.SHA256, f.Error, f.Text) != ""
 }

@@ -17,7 +17,7 @@ import (
 // schemaOf has the version of the PostgreSQL schema that each release creates.
 var schemaOf = map[*build]string{third: "1", fourth: "2", fifth: "2"}
 
-// bank runs the transfer plugin of release bcae6ed7. It books each message in a table, and sends its number to the queue done.
+// bank runs the transfer plugin of release 0.3. It books each message in a table, and sends its number to the queue done.
 type bank struct {
 	t         *testing.T
 	old, now  cli

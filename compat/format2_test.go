@@ -15,7 +15,7 @@ import (
 	"testing"
 )
 
-// format2Kinds came with release bcae6ed7.
+// format2Kinds came with release 0.3.
 var format2Kinds = map[string]kind{"fair queues": fairQueues, "compression": compression, "tokens and idempotency keys": tokensAndKeys}
 
 func fairQueues(w cli) func(cli) {
@@ -150,7 +150,7 @@ func (c cli) routeNames() map[string]bool {
 	return names
 }
 
-// ignoredByThird reports whether bcae6ed7 listed a parameter that had no effect, and is now rejected.
+// ignoredByThird reports whether 0.3 listed a parameter that had no effect, and is now rejected.
 func ignoredByThird(path, parameter string) bool {
 	return (strings.HasPrefix(path, "/v1/dialogs") || strings.HasPrefix(path, "/v1/calls")) &&
 		slices.Contains([]string{"Parley-Delay", "Parley-Scheduled-Time", "Parley-Ttl", "Parley-Session-Id"}, parameter)

@@ -7,7 +7,7 @@ import (
 	"strings"
 )
 
-// format3Kinds came with release cf3bcd95.
+// format3Kinds came with release 0.4.
 var format3Kinds = map[string]kind{"jobs": jobs, "run-time schedules": runtimeSchedules}
 
 func jobs(w cli) func(cli) {

@@ -78,7 +78,7 @@ func (u *Unit) SQL(text string, params ...SQLParam) (*SQLResult, error) {
 	var outcome []byte
 	count := u.call(func(h host) int32 {
 		count := h.sqlRun(text, paramList(params, true))
-		// Hosts of release bcae6ed7 do not support variants, and variants can push a large list over the size limit.
+		// Hosts of release 0.3 do not support variants, and variants can push a large list over the size limit.
 		if no := abi.Errno(count); no == abi.ErrInvalid || no == abi.ErrTooLarge {
 			count = h.sqlRun(text, paramList(params, false))
 		}

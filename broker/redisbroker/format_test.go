@@ -42,7 +42,7 @@ func TestAnotherFormatIsRefused(t *testing.T) {
 	t.Cleanup(func() { _ = db.Close() })
 	key := "{" + ns + "}:version"
 	if err := db.Incr(t.Context(), key).Err(); err != nil {
-		t.Fatalf("release 0b9ef68 cannot increment the version of a catalog in format 1: %v", err)
+		t.Fatalf("release 0.1 cannot increment the version of a catalog in format 1: %v", err)
 	}
 	if err := db.Set(t.Context(), key, "7|99|v2.0.0", 0).Err(); err != nil {
 		t.Fatal(err)

@@ -28,7 +28,7 @@ func TestAJobQueueWithMaxSizeDeliversWhatItsJobsSend(t *testing.T) {
 	x.audit()
 }
 
-// loseCounters has change store messages in a queue as release cf3bcd95 could: without writing its meta.
+// loseCounters has change store messages in a queue as release 0.4 could: without writing its meta.
 func loseCounters(x *rig, queue string, change func()) {
 	key, redis := x.b.conn.Keys().Prefix(queue)+"meta", x.server()
 	before := redis.HGetAll(x.t.Context(), key).Val()

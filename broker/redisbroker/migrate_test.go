@@ -10,7 +10,7 @@ import (
 	"parley/broker"
 )
 
-// The tests with the real release 0b9ef68 are in the module compat. These cover what its command line cannot produce.
+// The tests with the real release 0.1 are in the module compat. These cover what its command line cannot produce.
 
 func TestHostRecountsAfterAnOldSender(t *testing.T) {
 	clients(t, func(t *testing.T, open func() *Broker) {

@@ -52,7 +52,7 @@ type line interface {
 }
 
 // Open connects to a server, checks that it can be used (version, role, ACL permissions, eviction policy; on a Cluster of each master) and loads the scripts that run in pipelines. It writes nothing except
-// to migrate data of release 0b9ef68, and waits while the server is loading its data.
+// to migrate data of release 0.1, and waits while the server is loading its data.
 //
 // Errors: broker.ErrUnreachable when it does not answer, rejects the credentials (the password is never part of the text) or is not what the URL says, with the remedy; broker.ErrFormat when another
 // version of Parley has the namespace; broker.ErrRights, broker.ErrEviction, broker.ErrInvalid for a URL or namespace that cannot be understood or a version that is too old.

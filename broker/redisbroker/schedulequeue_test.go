@@ -25,7 +25,7 @@ func TestAScheduleSendsItsBodyToAQueueATopicOrAService(t *testing.T) {
 	}, false)
 	x.ok(err)
 	if last := plan[len(plan)-1]; !strings.Contains(last.Detail, "format 1 → 2") {
-		t.Errorf("eba9ce2 would drop the body, yet the plan ends with %+v", last)
+		t.Errorf("0.2 would drop the body, yet the plan ends with %+v", last)
 	}
 	for range 2 {
 		x.after(61 * time.Second)

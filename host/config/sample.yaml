@@ -282,7 +282,7 @@ databases:
 webhooks:
   - name: gh                       # Required. Letters, digits and . _ -.
     provider: github               # Required. github, stripe, standard-webhooks (also for Svix) or hmac.
-    secret: env:GH_SECRET          # Required. The signing secret, as env:VARIABLE or file:PATH. Read when the host starts.
+    secret: env:GH_SECRET          # Required. The signing secret, as env:VARIABLE or file:PATH. Reloaded on SIGHUP.
     previous_secret: env:GH_OLD    # Also accepted, while you rotate the secret. Default: none.
     queue: hooks                   # Required. A queue or topic.
     # Drop repeats for 72 hours by the delivery's id, by a hash of its body, or not at all: id, body or off. Default: id, if there is one.

@@ -237,7 +237,7 @@ func TestOnlyPluginsThatCallOutImportTheNewFunctions(t *testing.T) {
 	}
 	for _, i := range info.Imports {
 		if strings.HasPrefix(i.Name, "http_") || strings.HasPrefix(i.Name, "job_") || i.Name == "postpone" || i.Name == "message_key" {
-			t.Errorf("a plugin that does not use %s imports it, and so cannot run on hosts of eba9ce2", i.Name)
+			t.Errorf("a plugin that does not use %s imports it, and so cannot run on hosts of 0.2", i.Name)
 		}
 	}
 }

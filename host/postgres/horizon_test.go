@@ -59,7 +59,7 @@ func TestAJobWhoseEffectsAreLostDoesNotComplete(t *testing.T) {
 	}
 }
 
-// Hosts of cf3bcd95 store no receipt for a job without effects.
+// Hosts of 0.4 store no receipt for a job without effects.
 func TestAJobWithoutAReceiptCompletesIfRedisLostNothing(t *testing.T) {
 	tier.Slow(t)
 	r := newJobRig(t, "")

@@ -208,7 +208,7 @@ func (in *Inbox) isBehindDatabase(ctx context.Context, tx *transaction) (bool, e
 		return m.Unjournaled, nil
 	}
 	// The job's receipt, if applied, would have ended the job or begun its journal, and neither has happened. That alone does not prove the receipt
-	// lost, because receipts of release cf3bcd95 did not always do so.
+	// lost, because receipts of release 0.4 did not always do so.
 	return in.db.hasLostReceipts(ctx, tx.queue)
 }
 

@@ -83,7 +83,7 @@ func (w *Workflow) setChildOptions(name string, input any) any {
 	return m.Input
 }
 
-// leaveToNewerHost turns the rejection of a command that release cf3bcd95 lacks into a postponement.
+// leaveToNewerHost turns the rejection of a command that release 0.4 lacks into a postponement.
 func leaveToNewerHost(command abi.Command, err error) error {
 	isNew := command.Kind == abi.DoOptions || command.Kind == abi.DoLose
 	if isNew && errors.Is(err, abi.ErrInvalid) {

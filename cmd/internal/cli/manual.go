@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"cmp"
 	"io"
 	"io/fs"
 	"path"
@@ -77,11 +78,15 @@ func manualNames() []string {
 // hiddenText matches the HTML comments that hold a page's checks.
 var hiddenText = regexp.MustCompile(`(?ms)^<!--.*?-->\n| <!--.*?-->`)
 
+// movedPages maps the pages that a release had to where their text is now.
+var movedPages = map[string]string{"upgrading-early": "upgrading"}
+
 // manualPage finds a page by its name, its path, or a link to it copied from another page.
 func manualPage(name string) (string, error) {
 	wanted, _, _ := strings.Cut(name, "#")
 	wanted = strings.TrimPrefix(path.Join("/", strings.TrimSuffix(wanted, ".md")), "/") // drops a leading ../
 	wanted = strings.TrimPrefix(wanted, "docs/")
+	wanted = cmp.Or(movedPages[strings.ToLower(wanted)], wanted)
 	var found []string
 	for _, page := range manualPaths() {
 		if strings.EqualFold(page, wanted) {

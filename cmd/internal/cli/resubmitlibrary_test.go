@@ -70,7 +70,7 @@ func TestAResubmitFilteredByAGoFunctionIsNotResumedForAll(t *testing.T) {
 	s.wantCount("hooks", "dead_letter", 20-int(job.Moved))
 }
 
-// Release eba9ce2 stored a job's filter with Go's field names.
+// Release 0.2 stored a job's filter with Go's field names.
 func TestAResubmitFilterOfTheLastReleaseIsRead(t *testing.T) {
 	t.Parallel()
 	s, c := twentyDeadLetters(t)

@@ -28,7 +28,7 @@ export default workflow((w, input) => w.child("work", w.id.split(" ")[0], input)
 	s.equal("an error", s.do("result", object{"name": children + " error"}), []any{"CardError", "declined", 2, "below zero"})
 }
 
-// hostWithoutCauses renames the field, so that the host rejects it as cf3bcd95 does.
+// hostWithoutCauses renames the field, so that the host rejects it as 0.4 does.
 func hostWithoutCauses(s *session) {
 	s.ownHost(fmt.Sprintf("queues: [{name: %s, jobs: {}, max_delivery_count: 1}]", s.queue))
 	s.behindProxy(func(w http.ResponseWriter, r *http.Request, host http.Handler) {

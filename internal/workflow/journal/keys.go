@@ -14,7 +14,7 @@ import (
 // of all outcomes so far: the key then changes with that order, instead of passing to the other branch's work. A lost signal may be followed by
 // another, so a key also hashes the signals that the function has read.
 
-// NamedKeysMark is among the signal keys of the start entry of a job that has such keys. Release 9b772af9 ignores it and hashes the number.
+// NamedKeysMark is among the signal keys of the start entry of a job that has such keys. Release 0.5 ignores it and hashes the number.
 const NamedKeysMark = "\x00named-keys"
 
 // keyState is what the keys of a journal's later calls depend on.

@@ -20,7 +20,7 @@ type Position struct {
 type StoredPosition struct {
 	Position
 
-	// claimsBehind stores the position as behind although it is not. That makes a host of release cf3bcd95 run the function, which
+	// claimsBehind stores the position as behind although it is not. That makes a host of release 0.4 run the function, which
 	// postpones the job, before it would start a child without its options.
 	claimsBehind bool
 	// AttemptLimit is the next step's own limit, or 0. It is here because a crash is reported without the journal.

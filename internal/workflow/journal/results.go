@@ -7,7 +7,7 @@ import (
 	"parley/sdk/abi"
 )
 
-// These mark a string that would otherwise read as another JSON value. Hosts of cf3bcd95 ignore them.
+// These mark a string that would otherwise read as another JSON value. Hosts of 0.4 ignore them.
 const (
 	TextResult = "text" // the Name of an outcome whose result is such a string
 	textInput  = 1      // the Number of a start whose input is such a string

@@ -115,7 +115,7 @@ func (df *Definer) planFormat(ctx context.Context, p *plan, dryRun bool) error {
 	return nil
 }
 
-// checkFirstRelease rejects definitions that are unsafe beside a live host of release 0b9ef68, which predates formats.
+// checkFirstRelease rejects definitions that are unsafe beside a live host of release 0.1, which predates formats.
 func (df *Definer) checkFirstRelease(ctx context.Context, defs *broker.Definitions) error {
 	old, err := hosts.FindFirstRelease(ctx, df.conn)
 	if err != nil {

@@ -10,7 +10,7 @@ import (
 	"parley/broker/redisbroker/internal/record"
 )
 
-// A receipt describes its job in a job-result effect (J) whose uid begins with descriptionMark. No job has such a uid, so hosts of release cf3bcd95
+// A receipt describes its job in a job-result effect (J) whose uid begins with descriptionMark. No job has such a uid, so hosts of release 0.4
 // ignore the effect. The job's uid and origin follow the mark, and the result is the rest of a workflow's first header.
 const descriptionMark = "*"
 
@@ -37,7 +37,7 @@ func describesJob(stored []any) bool {
 	return string(stored[0].([]byte)) == "J" && bytes.HasPrefix(stored[1].([]byte), []byte(descriptionMark))
 }
 
-// JobOfReceipt returns the arguments of job_for_receipt in job/jobrestore.lua, or none if r is not a job's. Release cf3bcd95 wrote no job description.
+// JobOfReceipt returns the arguments of job_for_receipt in job/jobrestore.lua, or none if r is not a job's. Release 0.4 wrote no job description.
 func JobOfReceipt(r *broker.DatabaseReceipt) []any {
 	effects, _ := decodeEffects(r.Effects)
 	var kind, uid, origin, rest string

@@ -10,13 +10,13 @@ import (
 	"parley/broker/redisbroker/internal/server"
 )
 
-// FirstRelease describes the traces of release 0b9ef68 in a namespace.
+// FirstRelease describes the traces of release 0.1 in a namespace.
 type FirstRelease struct {
 	Connects string   // how many of its clients have ever connected; "" for none
 	Hosts    []string // its live hosts
 }
 
-// FindFirstRelease costs one GET in a namespace that 0b9ef68 never used.
+// FindFirstRelease costs one GET in a namespace that 0.1 never used.
 func FindFirstRelease(ctx context.Context, c *conn.Client) (FirstRelease, error) {
 	boot, err := c.Redis().Get(ctx, c.Keys().Key("boot")).Result()
 	if err != nil && !server.IsNil(err) {
@@ -30,7 +30,7 @@ func FindFirstRelease(ctx context.Context, c *conn.Client) (FirstRelease, error)
 	return old, err
 }
 
-// CheckMix rejects definitions that are unsafe beside the live hosts of 0b9ef68. Those hosts would strand the messages of a dialog that a
+// CheckMix rejects definitions that are unsafe beside the live hosts of 0.1. Those hosts would strand the messages of a dialog that a
 // later build has moved to a backlog, cannot read its transmission records, which a Cluster needs for every handler's send, and bypass
 // newer settings.
 func (old FirstRelease) CheckMix(defs []broker.Definition, clustered bool) error {
@@ -43,7 +43,7 @@ func (old FirstRelease) CheckMix(defs []broker.Definition, clustered bool) error
 			cause = "a Redis Cluster"
 		}
 		if cause != "" {
-			return broker.ErrFormat.With("%s uses %s, which is unsafe while hosts of release 0b9ef68 run beside this build. Stop these hosts first: %s",
+			return broker.ErrFormat.With("%s uses %s, which is unsafe while hosts of release 0.1 run beside this build. Stop these hosts first: %s",
 				d.Ref(), cause, strings.Join(old.Hosts, ", ")).WithHint(". See parley docs upgrading")
 		}
 	}

@@ -16,7 +16,7 @@ type storedMonitor struct {
 	Format int `json:"format"` // the latest storage format that the host supports
 }
 
-// Below returns the sorted names of the live hosts that do not support a format. Hosts of release 0b9ef68 predate formats, and count as
+// Below returns the sorted names of the live hosts that do not support a format. Hosts of release 0.1 predate formats, and count as
 // below record.FirstFormat.
 func Below(ctx context.Context, c *conn.Client, format int) ([]string, error) {
 	names, monitors, err := New(c).hostHashes(ctx)
@@ -36,7 +36,7 @@ func Below(ctx context.Context, c *conn.Client, format int) ([]string, error) {
 func formatOf(monitor string) int {
 	var m struct {
 		Format     int     `json:"format"`
-		RecessEnds *string `json:"recess_ends"` // always written since release eba9ce2, which does not write Format
+		RecessEnds *string `json:"recess_ends"` // always written since release 0.2, which does not write Format
 	}
 	if json.Unmarshal([]byte(monitor), &m) != nil || m.RecessEnds == nil {
 		return 0

@@ -17,7 +17,7 @@ const (
 	KeyQuota          = "jobs:signals"        // the bytes of each job's signals and output that count towards max_size
 	KeyArrivals       = "jobs:arrivals"       // uids that other queues have transmitted
 	KeyUsed           = "jobs:used"           // uids of messages that commits had consumed before Redis lost those commits
-	KeyEvictedCancels = "jobs:evictedcancels" // cancelled jobs that release 9b772af9 evicted after a failover
+	KeyEvictedCancels = "jobs:evictedcancels" // cancelled jobs that release 0.5 evicted after a failover
 	KeyEarly          = "early"               // signals and cancels that wait for their job, by number
 	KeyEarlyAll       = "early:all"           // those numbers in order
 	KeyEarlyDue       = "early:due"           // those numbers by their next check

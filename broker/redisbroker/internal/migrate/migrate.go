@@ -49,7 +49,7 @@ func (m *Migrator) AtConnect(ctx context.Context) error {
 	if err == nil || errors.Is(err, broker.ErrFormat) || ctx.Err() != nil {
 		return err
 	}
-	m.conn.Log("cannot finish checking for and migrating data of release 0b9ef68; hosts will retry", "error", err)
+	m.conn.Log("cannot finish checking for and migrating data of release 0.1; hosts will retry", "error", err)
 	return nil
 }
 
@@ -149,7 +149,7 @@ func (m *Migrator) migrate(ctx context.Context, prefix, generation string, force
 			return nil
 		}
 		if step == slowSteps && !force {
-			m.conn.Log("migrating a large queue of release 0b9ef68; this is safe to interrupt", "queue", path)
+			m.conn.Log("migrating a large queue of release 0.1; this is safe to interrupt", "queue", path)
 		}
 	}
 }

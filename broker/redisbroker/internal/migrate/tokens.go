@@ -10,7 +10,7 @@ import (
 	"parley/broker/redisbroker/internal/conn"
 )
 
-// Tokens is a receiver that also settles and renews the lock tokens of release 0b9ef68. It converts one when it is presented, and not in
+// Tokens is a receiver that also settles and renews the lock tokens of release 0.1. It converts one when it is presented, and not in
 // advance, so that an old client can still settle its own.
 type Tokens struct {
 	broker.Receiver
@@ -55,7 +55,7 @@ func (t Tokens) Settle(ctx context.Context, path, token string, s broker.Settlem
 		many = append(many, broker.TokenSettlement{Token: token, Settlement: s})
 	}
 	if len(s.Effects) > 0 { // a rejected effect would roll back one message and commit the others
-		return broker.SettleResult{}, broker.ErrInvalid.With("token %s of release 0b9ef68 holds %d messages and cannot be settled with effects: abandon it and receive again", token, len(tokens))
+		return broker.SettleResult{}, broker.ErrInvalid.With("token %s of release 0.1 holds %d messages and cannot be settled with effects: abandon it and receive again", token, len(tokens))
 	}
 	results, err := t.Receiver.SettleMany(ctx, path, many)
 	if err != nil {

@@ -36,7 +36,7 @@ func TestOnlyWorthwhileBodiesAreCompressed(t *testing.T) {
 	}
 }
 
-// Release 0b9ef68 stored any property name, so the mark must be safe without the check for reserved names.
+// Release 0.1 stored any property name, so the mark must be safe without the check for reserved names.
 func TestPropertiesCannotForgeTheMark(t *testing.T) {
 	frame := Compress(make([]byte, 1000)).Bytes
 	out := broker.Outgoing{Properties: map[string]string{compressedMark: "1000", "a": "&" + compressedMark + "=1000"}}

@@ -16,7 +16,7 @@ const (
 const RangeFormat = 4
 
 // Stamp encodes the version of a catalog: a number that it never had, the format, and the build that wrote it.
-// In FirstFormat it is the bare number, because release 0b9ef68 runs INCR on it after it has stored its change.
+// In FirstFormat it is the bare number, because release 0.1 runs INCR on it after it has stored its change.
 func Stamp(number int64, format int, build string) string {
 	version := strconv.FormatInt(number, 10)
 	if format == FirstFormat {

@@ -92,7 +92,7 @@ func (ns Namespace) Key(name string) string { return "{" + string(ns) + "}:" + n
 // Channel is the pub/sub channel for notifications.
 func (ns Namespace) Channel() string { return "parley:" + string(ns) + ":wake" }
 
-// CensusChannel carries no messages. Releases after 9b772af9 subscribe to it along with Channel, so that older ones can be counted.
+// CensusChannel carries no messages. Releases after 0.5 subscribe to it along with Channel, so that older ones can be counted.
 func (ns Namespace) CensusChannel() string { return "parley:" + string(ns) + ":census" }
 
 // QueueOf returns the name of the queue whose keys have that prefix, also when it is one of its sub-queues; "" when it is none.

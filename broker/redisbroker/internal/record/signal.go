@@ -23,7 +23,7 @@ func WithSignal(rest, name string) string {
 // SignalKey is the uid of a signal with an idempotency key. It is short, and one key may serve several names.
 func SignalKey(signal *broker.JobSignal) string { return broker.DeriveUID(signal.Name, signal.Key) }
 
-// SignalWait is the time to live of a signal. A signal always has one: a host of release cf3bcd95 then makes a transfer dead letter
+// SignalWait is the time to live of a signal. A signal always has one: a host of release 0.4 then makes a transfer dead letter
 // of it, where it would otherwise start a job.
 func SignalWait(m *broker.Outgoing) string { return Duration(cmp.Or(m.TTL, broker.DefaultSignalWait)) }
 

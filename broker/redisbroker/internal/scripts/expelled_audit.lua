@@ -22,7 +22,7 @@ end
 
 -- A resubmit that the queue rejects leaves an ordinary dead letter.
 local function resubmit(number, header, body)
-  local why = 'release cf3bcd95 took this message for that of another program; resubmit it'
+  local why = 'release 0.4 took this message for that of another program; resubmit it'
   local id = put(d, '5', dead_header(header, number, 'MalformedEnvelope', why, the_time_text, 0, 0, '', '', c.name), body)
   list_dead(d, number, id .. '-0', 'MalformedEnvelope')
   d.ready = d.ready + 1

@@ -22,7 +22,7 @@ const (
 // payload. PUBSUB NUMSUB would need a permission that existing ACL users lack.
 const countOlder = `return redis.call('PUBLISH', ARGV[1], '') - redis.call('PUBLISH', ARGV[2], '')`
 
-// Census finds clients of release 9b772af9 and earlier by their subscriptions, because their hosts have no heartbeat without a plugin.
+// Census finds clients of release 0.5 and earlier by their subscriptions, because their hosts have no heartbeat without a plugin.
 type Census struct {
 	conn  *conn.Client
 	first sync.Once

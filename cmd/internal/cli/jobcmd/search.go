@@ -117,7 +117,7 @@ func (g commands) list() *cobra.Command {
 		},
 		RunE: g.Conn.Action(func(cmd *cobra.Command, c *cmdutil.Connection, _ []string) error {
 			if problem := s.repeated(); problem != "" {
-				g.Out.Warn(problem + "; using the last") // not an error, because release cf3bcd95 accepts it
+				g.Out.Warn(problem + "; using the last") // not an error, because release 0.4 accepts it
 			}
 			p, addRows := g.jobRows(cmd, &s)
 			req := api.JobSearchRequest{Queue: s.queue, Filter: s.filter, Words: words}

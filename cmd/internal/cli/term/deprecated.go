@@ -2,7 +2,7 @@ package term
 
 import "parley/api"
 
-// JSON fields of release 0b9ef68 that have another name now. Commands print both; docs/upgrading.md lists them.
+// JSON fields of release 0.1 that have another name now. Commands print both; docs/reference/compatibility.md lists them.
 // Each type embeds the current object and adds the old names. Where a nested object has old names, a field of the same name replaces it.
 
 // withDeprecatedFields returns v with the old names added, or v itself if it has none.

@@ -61,6 +61,13 @@ func TestEverythingNamesTheSameRelease(t *testing.T) {
 		{"deploy/helm/example-values.yaml", "tag: %q"},
 		{"deploy/helm/parley/Chart.yaml", "\nversion: %s\n"},
 		{"deploy/helm/parley/Chart.yaml", "\nappVersion: %q"},
+		{"docs/operations/install.md", "parley_%s_amd64.deb"},
+		{"docs/operations/install.md", "parley_%s_linux_amd64.tar.gz"},
+		{"clients/node/package.json", `"version": %q`},
+		{"clients/node/package-lock.json", `"version": %q`},
+		{"clients/node/src/identity.ts", "version = %q"},
+		{"clients/python/pyproject.toml", "version = %q"},
+		{"sdk/typescript/package/package.json", `"version": %q`},
 		{"sdk/rust/Cargo.toml", "version = %q"},
 		{"sdk/rust/Cargo.lock", "version = %q"},
 	} {

@@ -13,7 +13,6 @@ import (
 	"testing"
 	"time"
 
-	"parley/internal/buildinfo"
 	"parley/internal/testkit/compiled"
 )
 
@@ -100,20 +99,5 @@ func BenchmarkYearOfSleeps(b *testing.B) {
 				b.Errorf("the test takes %v, want at most %v", each, target)
 			}
 		})
-	}
-}
-
-func TestPackagesHaveTheReleasesVersion(t *testing.T) {
-	t.Parallel()
-	for file, format := range map[string]string{
-		"clients/node/package.json":           `"version": %q`,
-		"clients/node/package-lock.json":      `"version": %q`,
-		"clients/node/src/identity.ts":        `version = %q`,
-		"clients/python/pyproject.toml":       `version = %q`,
-		"sdk/typescript/package/package.json": `"version": %q`,
-	} {
-		if want := fmt.Sprintf(format, buildinfo.Release); !strings.Contains(read(t, root+file), want) {
-			t.Errorf("%s lacks %s", file, want)
-		}
 	}
 }

@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"os"
 	"slices"
-	"strconv"
 	"strings"
 
 	"parley/host/config"
@@ -24,8 +23,11 @@ func denialRemedy(f *config.File, i int, m *manifest.Manifest) func(guest.Capabi
 		if m.Lists() && !requests(m, denied) {
 			steps = append(steps, fmt.Sprintf("add %q to capabilities in its %s", denied, manifest.File))
 		}
-		line := grantingLine(&entry, denied)
-		if line != "" {
+		switch line := grantingLine(&entry, denied); {
+		case line == "":
+		case strings.HasPrefix(line, "capabilities:") && len(entry.Capabilities) > 0: // dev --mock has changed the list, so it is not quoted
+			steps = append(steps, fmt.Sprintf("add %q to the capabilities of %s", denied, place))
+		default:
 			steps = append(steps, fmt.Sprintf("give %s the line `%s`", place, line))
 		}
 		return strings.Join(steps, ", and ")
@@ -41,7 +43,7 @@ func covers(capabilities []string, c guest.Capability) bool {
 	return slices.ContainsFunc(capabilities, func(listed string) bool { return guest.Capability(listed).Grants(c) })
 }
 
-// grantingLine returns the line of a config entry that grants c along with what it grants now, or "" if it has c already.
+// grantingLine returns the line of a config entry that grants c, along with its other secrets if c is one, or "" if it has c already.
 func grantingLine(entry *config.Plugin, c guest.Capability) string {
 	name, isSecret := strings.CutPrefix(string(c), string(guest.SecretOf))
 	_, hasSecret := entry.Secrets[name]
@@ -56,9 +58,5 @@ func grantingLine(entry *config.Plugin, c guest.Capability) string {
 		slices.Sort(sources)
 		return "secrets: {" + strings.Join(sources, ", ") + "}"
 	}
-	var quoted []string
-	for _, capability := range append(slices.Clone(entry.Capabilities), string(c)) {
-		quoted = append(quoted, strconv.Quote(capability))
-	}
-	return "capabilities: [" + strings.Join(quoted, ", ") + "]"
+	return fmt.Sprintf("capabilities: [%q]", c)
 }

@@ -34,12 +34,16 @@ func TestADenialNamesTheLineToAdd(t *testing.T) {
 	}{
 		{nil, "secret:OTHER", give + "`secrets: {KEY: file:key, OTHER: env:OTHER}`"},
 		{listing, "secret:KEY", `add "secret:KEY" to capabilities in its plugin.yaml`},
-		{listing, "http:https://a.test", give + "`" + `capabilities: ["queue_peek", "http:https://a.test"]` + "`"},
-		{listing, "clock", `add "clock" to capabilities in its plugin.yaml, and ` + give + "`" + `capabilities: ["queue_peek", "clock"]` + "`"},
+		{listing, "http:https://a.test", `add "http:https://a.test" to the capabilities of plugin p at ` + path + ":3"},
+		{listing, "clock", `add "clock" to capabilities in its plugin.yaml, and add "clock" to the capabilities of plugin p at ` + path + ":3"},
 	} {
 		if got := denialRemedy(f, 0, c.manifest)(c.denied); got != c.want {
 			t.Errorf("got  %s\nwant %s", got, c.want)
 		}
+	}
+	f.Plugins[0].Capabilities = nil
+	if got := denialRemedy(f, 0, nil)("clock"); got != give+"`capabilities: [\"clock\"]`" {
+		t.Errorf("without a list: %s", got)
 	}
 }
 

@@ -106,7 +106,7 @@ func (d *developer) replaceServer(ctx context.Context, next *config.File) bool {
 	for ; next != nil; next = d.awaitConfig(ctx) {
 		switch err := d.openServer(ctx, next); {
 		case err == nil:
-			d.tell.reloaded(cmp.Or(d.configPath, d.dotenvPath()), d.loginURL())
+			d.tell.reloaded(d.loginURL())
 			return true
 		case ctx.Err() != nil:
 		case d.openServer(ctx, d.file) == nil:

@@ -125,8 +125,8 @@ func (p *devPrinter) failed(s *devSource) {
 	}
 }
 
-func (p *devPrinter) reloaded(file, consoleURL string) {
-	p.config(&DevJSON{Text: "reloaded", Console: consoleURL}, file+": reloaded")
+func (p *devPrinter) reloaded(consoleURL string) {
+	p.config(&DevJSON{Text: "reloaded", Console: consoleURL}, "config and secrets reloaded")
 }
 
 func (p *devPrinter) configFailed(why, consequence, consoleURL string) {
@@ -230,7 +230,7 @@ var devOutcomes = [...]string{
 	broker.Released:     "released",
 	broker.Refused:      "effects were rejected, will retry",
 	broker.Lost:         "timed out, will retry",
-	broker.Postponed:    "postponed, will retry",
+	broker.Postponed:    "postponed, which counts only with on_unavailable: fail",
 }
 
 // why is the reason of an attempt that did not commit.

@@ -39,7 +39,13 @@ gets this version's client. Only node downloads something: npm fetches the compi
 			if g.Settings.JSON() {
 				return term.WriteJSON(cmd.OutOrStdout(), InitJSON{lang, dir, files})
 			}
-			text := "Created:\n  " + strings.Join(files, "\n  ") + "\n\nNext:\n"
+			text := "Created:\n  " + strings.Join(files, "\n  ") + "\n"
+			for _, name := range []string{".env", ".gitignore"} {
+				if !slices.Contains(files, name) {
+					text += "Added the lines that " + name + " lacked.\n"
+				}
+			}
+			text += "\nNext:\n"
 			if dir != "." {
 				text += "  cd " + english.ShellWord(dir) + "\n"
 			}

@@ -9,7 +9,7 @@ end
 -- limit is 0. So does one with max_unanswered attempts whose call got no response; that is nil unless this attempt is one of them.
 -- Returns 'postponed', or 'bury' when nothing is left of the unit.
 function postpone(c, now, g, refs, why, pause, limit, max_unanswered)
-  local description = 'the destination was unavailable for longer than max_postponement'
+  local description = 'the destination was unavailable for longer than max_postponement; with on_unavailable: fail, such attempts count as failures'
   local counts, errors = hmget(c.P .. 'att', refs, #refs), errors_of(c, refs)
   local keep, sets, gone_refs, dead, text = {}, {}, {}, {}, error_in(why)
   if c.kind ~= 'q' then pause = math.max(pause, rest_dead(c, now, refs, -1)) end -- a dead letter keeps no count to back off by

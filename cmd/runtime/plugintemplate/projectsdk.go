@@ -70,10 +70,11 @@ func typeScriptTypes() []byte { return fileSDK("typescript", "parley.d.ts")()["p
 
 // InstallCommand returns the command that makes npm or pip use the supplied package of a language, or "" if none is needed.
 func InstallCommand(lang string) string {
+	wheel := "./" + packageFolder + "/" + clientpackage.WheelName
 	return map[string]string{
 		"typescript": "npm install --save-dev ./" + packageFolder + "/parley",
 		"node":       "npm install ./" + packageFolder + "/" + clientpackage.TarballName,
-		"python":     "pip install --force-reinstall ./" + packageFolder + "/" + clientpackage.WheelName,
+		"python":     "pip install --force-reinstall --no-deps " + wheel + " && pip install " + wheel, // pip skips a version that it has
 	}[lang]
 }
 

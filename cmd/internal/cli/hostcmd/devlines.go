@@ -126,7 +126,7 @@ func (p *devPrinter) failed(s *devSource) {
 }
 
 func (p *devPrinter) reloaded(consoleURL string) {
-	p.config(&DevJSON{Text: "reloaded", Console: consoleURL}, "config and secrets reloaded")
+	p.config(&DevJSON{Text: "reloaded", Console: consoleURL}, "config and plugins reloaded (other workers read .env only when they start)")
 }
 
 func (p *devPrinter) configFailed(why, consequence, consoleURL string) {

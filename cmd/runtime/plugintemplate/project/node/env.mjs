@@ -1,8 +1,13 @@
 import { existsSync, readFileSync } from "node:fs";
 import { parseEnv } from "node:util";
 
-// Node cuts an unquoted value at any #, and expands no variable. parley dev and most other tools do the opposite.
-const ambiguous = /^\s*(?:export\s+)?(\w+)\s*=[ \t]*(?:[^'"\s#]+#|(?!['\s])[^#\n]*\$\{)/m;
+// Node reads these values differently from parley dev and most other tools.
+const misread = [
+  /[^'"\s#]+#/, // it cuts an unquoted value at any #
+  /"(?:[^"\\]|\\n)*\\[^n]/, // it knows no escape but \n
+  /(?:"[^"]*|[^'"\s#][^#\n]*)?\$\{/, // it expands no variable
+];
+const ambiguous = new RegExp(`^\\s*(?:export\\s+)?(\\w+)\\s*=[ \\t]*(?:${misread.map((value) => value.source).join("|")})`, "m");
 
 /** Reads .env. The real environment wins. */
 export function loadEnv() {

@@ -17,5 +17,6 @@ test(".env gives the value that parley dev reads, or an error", (t) => {
   };
   for (const text of ["\uFEFFKEY=a", '\uFEFF# keys\r\nKEY="a"\r\n', "KEY=a # note", "export KEY=a"]) assert.equal(read(text), "a");
   assert.equal(read("KEY='a#b' # note"), "a#b");
-  for (const text of ["KEY=a#b", `A=a\nKEY=$\{A}`, `KEY="$\{A}"`]) assert.throws(() => read(text), /misread KEY/);
+  assert.equal(read('KEY="a\\nb"\nOTHER=c:\\d'), "a\nb");
+  for (const text of ["KEY=a#b", 'KEY="{\n\\"k\\": 1}"', `A=a\nKEY=$\{A}`, `KEY="$\{A}"`]) assert.throws(() => read(text), /misread KEY/);
 });

@@ -169,6 +169,7 @@ func TestWordsFindJobsAndAForgottenOneIsGone(t *testing.T) {
 	_, err := d.admin.ForgetJob(d.ctx, ref)
 	d.equal("forgetting an unfinished job", errors.Is(err, broker.ErrJobStatus), true)
 	d.complete()
+	check(d.server.Client(t).Do(d.ctx, "ACL", "SETUSER", "default", "-lset").Err()) // an optional permission
 	d.equal("forgotten", len(must(d.admin.ForgetJob(d.ctx, ref)).UIDs), 2)
 	d.equal("left", d.find("", api.JobFilter{}), "[axb a_b 100%]")
 	d.equal("Redis has its input", strings.Contains(redistest.Dump(t, d.server.Client(t), "*job*"), "Example.com"), false)

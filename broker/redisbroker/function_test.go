@@ -98,8 +98,10 @@ func TestABusyClientCallsFunctionsWhileTheServerHasThem(t *testing.T) {
 	}
 
 	x.do("ACL", "SETUSER", "default", "-fcall")
-	if x.send() || x.send() {
-		t.Error("a denied function was called")
+	for range 2 {
+		if x.send() {
+			t.Error("a denied function was called")
+		}
 	}
 }
 

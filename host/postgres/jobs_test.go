@@ -3,6 +3,7 @@ package postgres
 import (
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -98,7 +99,9 @@ func (r *rig) wantOneRecord() {
 	if jobs := must(r.b.ListJobs(r.Context(), "work", "", "", 10)).Jobs; len(jobs) != 1 {
 		r.Errorf("the queue lists %+v", jobs)
 	}
-	if finished := r.redis.Client(r).LRange(r.Context(), "{shop/work}:jobs:finished", 0, -1).Val(); len(finished) != 1 {
+	finished := r.redis.Client(r).LRange(r.Context(), "{shop/work}:jobs:finished", 0, -1).Val()
+	isPlaceholder := func(entry string) bool { return strings.HasSuffix(entry, " gone 0 ") } // it names no record
+	if finished = slices.DeleteFunc(finished, isPlaceholder); len(finished) != 1 {
 		r.Errorf("eviction knows of %q", finished)
 	}
 }

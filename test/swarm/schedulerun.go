@@ -2,10 +2,9 @@ package main
 
 import "parley/broker/redisbroker"
 
-const (
-	runOnDemand  verb = "run a schedule"
-	runsOnDemand      = 2
-)
+const runOnDemand verb = "run a schedule"
+
+const runsOnDemand = 2
 
 // cron is that of every schedule. One that runs on demand is never due by itself, so its runs can be counted.
 func (w *world) cron() string {

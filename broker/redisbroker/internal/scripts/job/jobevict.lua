@@ -130,7 +130,11 @@ function unlist_finished(c, entry, latest)
   call('HDEL', c.P .. 'meta', '_') -- also on a full Redis
   call('HINCRBY', c.P .. 'meta', JOB_META.finished_bytes, int(-size))
   local is_at_mark = index == settings.copied - 1 and is_mark_in_place(c, settings.copied)
-  call('LSET', key, int(index), int(time) .. ' 0' .. number .. ' gone 0 ')
+  local placeholder = int(time) .. ' 0' .. number .. ' gone 0 '
+  if pcall_('LSET', key, int(index), placeholder).err then -- the ACL need not allow it; these two scan the list
+    call('LINSERT', key, 'BEFORE', entry, placeholder)
+    call('LREM', key, '-1', entry)
+  end
   note_listed(c, settings, count)
   if is_at_mark then set_mark(c, settings.copied) end
   return true

@@ -85,6 +85,25 @@ func TestDeletionTakesTheKeysThatAppearMeanwhile(t *testing.T) {
 	}
 }
 
+// Such a commit or receipt can make a dead letter, and would abort halfway without the sub-queue.
+func TestDeletionLeavesNoQueueWithoutItsSubQueues(t *testing.T) {
+	t.Parallel()
+	n := newSharedNamespace(t)
+	b := n.open(redisbroker.Options{PatchScript: func(name, source string) string {
+		if name != "drop" {
+			return source
+		}
+		return `local P = string.sub(KEYS[1], 1, -5)
+if redis.call('EXISTS', P .. 'meta') == 1 and redis.call('EXISTS', P .. 'd:meta', P .. 't:meta') < 2 then error(P .. ' lacks a sub-queue') end
+` + source
+	}})
+	n.apply(b, broker.Definitions{Queues: []broker.QueueSettings{broker.DefaultQueue("work", false)}})
+	n.check(b.DeleteQueue(t.Context(), "work"))
+	if keys := n.db.Keys(t.Context(), "{"+n.name+"/work}:*").Val(); len(keys) > 0 {
+		t.Errorf("the deleted queue has %v", keys)
+	}
+}
+
 func TestInterruptedChangeIsCompleted(t *testing.T) {
 	tier.Slow(t)
 	t.Parallel()

@@ -4,6 +4,7 @@ import (
 	"context"
 	"regexp"
 	"slices"
+	"strings"
 
 	"parley/broker"
 )
@@ -11,6 +12,8 @@ import (
 // appliedReceipts matches the keys that outlive their queue or subscription. Without them, a database would apply its latest receipts
 // again. Its sweep empties them.
 var appliedReceipts = regexp.MustCompile(`^(s/.*:)?ap:[0-9a-f]{12}$`)
+
+const keysPerDrop = 500
 
 // dropRemoved deletes the keys of a queue as long as the catalog has it as removed. meta is deleted last, so that an interrupted deletion is found.
 func (df *Definer) dropRemoved(ctx context.Context, name string) error {
@@ -36,10 +39,24 @@ func (df *Definer) dropRemoved(ctx context.Context, name string) error {
 	dropOthers := func(keys []string) error {
 		return drop(slices.DeleteFunc(keys, func(key string) bool { return key == prefix+"meta" || appliedReceipts.MatchString(key[len(prefix):]) })...)
 	}
-	if err := df.conn.EachKey(ctx, prefix, dropOthers); err != nil {
+	// While a queue or subscription has its meta, a commit or receipt can still make a dead letter, which needs the meta of a sub-queue.
+	var ofSubscriptions []string
+	isSpared := func(key string) bool {
+		isOfSubQueue := strings.HasSuffix(key, ":d:meta") || strings.HasSuffix(key, ":t:meta")
+		if isOfSubQueue && strings.HasPrefix(key, prefix+"s/") {
+			ofSubscriptions = append(ofSubscriptions, key)
+		}
+		return isOfSubQueue
+	}
+	if err := df.conn.EachKey(ctx, prefix, func(keys []string) error { return dropOthers(slices.DeleteFunc(keys, isSpared)) }); err != nil {
 		return err
 	}
-	if err := drop(prefix + "meta"); err != nil {
+	for keys := range slices.Chunk(ofSubscriptions, keysPerDrop) {
+		if err := drop(keys...); err != nil {
+			return err
+		}
+	}
+	if err := drop(prefix+"meta", prefix+"d:meta", prefix+"t:meta"); err != nil {
 		return err
 	}
 	return df.conn.EachKey(ctx, prefix, dropOthers) // until meta was deleted, commits and receipts could add keys

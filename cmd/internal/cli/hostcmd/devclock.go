@@ -107,7 +107,6 @@ func (d *developer) skipIdleTime(ctx context.Context, idle *idleness) {
 			d.log.Error("cannot advance the clock: " + err.Error())
 			pause = idleClockPoll
 		case step.jumped > 0:
-			d.tell.jumped(step.jumped, next)
 			pause = 0
 		case step.waitsFor != "":
 			pause = min(pause+busyClockPoll, idleClockPoll)
@@ -148,6 +147,9 @@ func (d *developer) stepClock(ctx context.Context, idle *idleness, choose func([
 	case jumped:
 		d.ahead.Add(int64(by))
 		step.jumped = by
+		if !d.fixture { // before maintenance, or the attempts that the jump causes could be printed first
+			d.tell.jumped(by, d.now())
+		}
 	case by > 0:
 		step.waitsFor = "new messages keep arriving"
 	}

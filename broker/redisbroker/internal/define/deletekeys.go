@@ -43,7 +43,7 @@ func (df *Definer) dropRemoved(ctx context.Context, name string) error {
 	var ofSubscriptions []string
 	isSpared := func(key string) bool {
 		isOfSubQueue := strings.HasSuffix(key, ":d:meta") || strings.HasSuffix(key, ":t:meta")
-		if isOfSubQueue && strings.HasPrefix(key, prefix+"s/") {
+		if isOwn := key == prefix+"d:meta" || key == prefix+"t:meta"; isOfSubQueue && !isOwn {
 			ofSubscriptions = append(ofSubscriptions, key)
 		}
 		return isOfSubQueue

@@ -36,8 +36,13 @@ const (
 )
 
 // mayUseFunctions asks first, because each denied command adds an entry to the ACL LOG. It fails on a server that lacks a command.
+// Libraries count towards maxmemory, so it also wants 16 MiB to spare: a load must not take the room that an eviction has just made.
 const mayUseFunctions = `local may = redis.acl_check_cmd
-return may and may('FCALL', 'f', '0') and may('FUNCTION', 'LIST') and may('FUNCTION', 'LOAD', 'f') and may('FUNCTION', 'DELETE', 'f') and 1 or 0`
+local is_allowed = may and may('FCALL', 'f', '0') and may('FUNCTION', 'LIST') and may('FUNCTION', 'LOAD', 'f') and may('FUNCTION', 'DELETE', 'f')
+if not (is_allowed and may('INFO')) then return 0 end
+local memory = redis.call('INFO', 'memory')
+local used, limit = tonumber(string.match(memory, 'used_memory:(%d+)')), tonumber(string.match(memory, 'maxmemory:(%d+)'))
+return (limit == 0 or limit - used > 16 * 1024 * 1024) and 1 or 0`
 
 // function is a hot script as a Redis Function, which is named by the script's digest. It is only an optimization: a call uses EVALSHA
 // until a load in the background has succeeded, and whenever the server rejects FCALL before it runs.

@@ -9,10 +9,10 @@ import (
 // if any queue on the forwarding path has compression.
 func (d *Known) StoredBody(queue string, body []byte) record.Body {
 	for hops := 0; len(body) >= record.MinCompressed && queue != "" && hops <= broker.MaxHops; hops++ {
-		if d.queues[queue].Settings.Compression != "" {
+		if d.queues.of(queue).Settings.Compression != "" {
 			return record.Compress(body)
 		}
-		queue = d.queues[queue].Settings.ForwardTo
+		queue = d.queues.of(queue).Settings.ForwardTo
 	}
 	return record.Body{Bytes: body}
 }

@@ -24,7 +24,7 @@ func (d *Directory) DecodeInto(m *broker.Message, ref, head string, body []byte)
 func (d *Directory) DecodeOf(queue string, m *broker.Message, ref, head string, body []byte) bool {
 	ok := d.DecodeInto(m, ref, head, body)
 	if ok {
-		record.Expire(m, d.Now().queues[queue].Settings.DefaultTTL)
+		record.Expire(m, d.Now().queues.of(queue).Settings.DefaultTTL)
 	}
 	return ok
 }

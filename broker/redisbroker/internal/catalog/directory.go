@@ -169,10 +169,16 @@ func seek[T any](ctx context.Context, d *Directory, find func(*Known) (T, bool))
 
 // QueueEntry returns a queue's entry. Errors: broker.ErrUnknownEntity, and those of a Redis call.
 func (d *Directory) QueueEntry(ctx context.Context, name string) (QueueEntry, error) {
+	e, err := d.sharedEntry(ctx, name)
+	return *e, err
+}
+
+// sharedEntry is QueueEntry without the copy. It never returns nil.
+func (d *Directory) sharedEntry(ctx context.Context, name string) (*QueueEntry, error) {
 	if err := d.Fresh(ctx); err != nil {
-		return QueueEntry{}, err
+		return &noQueue, err
 	}
-	e, ok, err := seek(ctx, d, func(k *Known) (QueueEntry, bool) { return k.Queue(name) })
+	e, ok, err := seek(ctx, d, func(k *Known) (*QueueEntry, bool) { return k.sharedQueue(name) })
 	if err == nil && !ok {
 		err = d.NotFound(broker.ErrUnknownEntity, broker.KindQueue, name)
 	}

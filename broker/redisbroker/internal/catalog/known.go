@@ -20,6 +20,14 @@ type QueueEntry struct {
 	Updated  int64 `json:",omitempty"` // ms, when its settings were last changed
 }
 
+// queueEntries has pointers, because copying an entry's settings at each send makes the sender's stack grow.
+type queueEntries map[string]*QueueEntry
+
+var noQueue QueueEntry
+
+// of returns an empty entry for an unknown name.
+func (q queueEntries) of(name string) *QueueEntry { return cmp.Or(q[name], &noQueue) }
+
 // Mark is the directory's metadata about a definition. It outlives the definition as a tombstone, so that no host recreates what
 // was removed.
 type Mark struct {
@@ -38,7 +46,7 @@ type Known struct {
 	Version  string
 	Format   int // storage format
 	Topics   Topics
-	queues   map[string]QueueEntry
+	queues   queueEntries
 	byNumber map[string]string
 	services map[string]broker.Service
 	types    map[string]broker.MessageType
@@ -52,7 +60,7 @@ type Known struct {
 }
 
 func newKnown(version string) *Known {
-	queues := map[string]QueueEntry{}
+	queues := queueEntries{}
 	format, _ := record.Stamped(version)
 	return &Known{
 		Version: version, Format: format, Topics: Topics{queues},
@@ -97,7 +105,7 @@ func (d *Known) add(entry string, v []byte) error {
 		if err := json.Unmarshal(v, &e); err != nil {
 			return err
 		}
-		d.queues[name] = e
+		d.queues[name] = &e
 		d.byNumber[e.Number] = name
 	case "s":
 		return put(d.services, name, v)
@@ -171,11 +179,17 @@ func (d *Known) IsRead() bool { return d.queues != nil }
 
 // Queue returns what the directory holds of a queue.
 func (d *Known) Queue(name string) (QueueEntry, bool) {
-	e, ok := d.queues[name]
-	if !ok {
-		e, ok = d.queues[broker.EntityName(name)]
+	e, ok := d.sharedQueue(name)
+	return *e, ok
+}
+
+// sharedQueue is Queue without the copy. The caller must not change the entry.
+func (d *Known) sharedQueue(name string) (*QueueEntry, bool) {
+	if e, ok := d.queues[name]; ok {
+		return e, true
 	}
-	return e, ok
+	e := d.queues.of(broker.EntityName(name))
+	return e, e != &noQueue
 }
 
 // queueNumbered returns the queue whose handles begin with number.
@@ -322,4 +336,4 @@ func (d *Known) QueueArming(schedule string) string {
 }
 
 // NumberOf is the number of a queue, "" when there is none.
-func (d *Known) NumberOf(queue string) string { return d.queues[queue].Number }
+func (d *Known) NumberOf(queue string) string { return d.queues.of(queue).Number }

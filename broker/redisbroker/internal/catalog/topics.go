@@ -13,11 +13,11 @@ import (
 
 // Topics is what the directory knows of topics.
 type Topics struct {
-	queues map[string]QueueEntry // all queues; a topic is one of them, and so is each subscription
+	queues queueEntries // all queues; a topic is one of them, and so is each subscription
 }
 
 // Is reports whether a queue is a topic.
-func (t Topics) Is(name string) bool { return t.queues[name].Settings.Topic != nil }
+func (t Topics) Is(name string) bool { return t.queues.of(name).Settings.Topic != nil }
 
 // Subscriptions are the subscriptions of a topic, in the order of their names.
 func (t Topics) Subscriptions(topic string) []broker.QueueSettings {
@@ -61,9 +61,10 @@ func (d *Directory) Readable(ctx context.Context, name string) (QueueEntry, erro
 	return e, broker.ErrTopicReceive.With("%s is a topic: receive from one of its %d subscriptions, such as %s", name, len(subs), strings.Join(names, ", "))
 }
 
-// Sendable returns the entry of a queue or topic to send to. For a subscription it returns ErrSubscriptionSend.
-func (d *Directory) Sendable(ctx context.Context, name string) (QueueEntry, error) {
-	e, err := d.QueueEntry(ctx, name)
+// Sendable returns the entry of a queue or topic to send to. For a subscription it returns ErrSubscriptionSend. The caller must not
+// change the entry.
+func (d *Directory) Sendable(ctx context.Context, name string) (*QueueEntry, error) {
+	e, err := d.sharedEntry(ctx, name)
 	if err == nil && e.Settings.Subscription != nil {
 		topic, _, _ := broker.SplitSubscription(name)
 		err = broker.ErrSubscriptionSend.With("%s gets what its topic gets, by its rules: send to %s", e.Settings.Name, topic)

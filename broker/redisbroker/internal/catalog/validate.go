@@ -32,12 +32,12 @@ func (d *Directory) ValidatePlain(ctx context.Context, q *broker.QueueSettings, 
 
 // validatingQueue returns the first queue with validate_messages on the forwarding path from q, or "".
 func (d *Known) validatingQueue(q *broker.QueueSettings) string {
-	at := *q
+	at := q
 	for range broker.MaxHops + 1 {
 		if at.ValidateMessages {
 			return at.Name
 		}
-		at = d.queues[at.ForwardTo].Settings
+		at = &d.queues.of(at.ForwardTo).Settings
 	}
 	return ""
 }

@@ -94,7 +94,7 @@ func (ss *Senders) send(ctx context.Context, queue string, job *sendJob, msgs []
 		return nil, err
 	}
 	if job.key != nil {
-		job.key.derive(&e, time.Now())
+		job.key.derive(e, time.Now())
 	}
 	job.done, job.args, job.ids, job.n = make(chan struct{}), make([]any, 0, 6*len(msgs)), make([]string, 0, len(msgs)), len(msgs)
 	out := make([]broker.Receipt, len(msgs))

@@ -27,6 +27,7 @@ var timeOfDay = map[string]string{
 	"broker/redisbroker/internal/conn/clock.go":        "how long ago the server's clock was seen",
 	"broker/redisbroker/internal/conn/durable.go":      "how long an outage lasts",
 	"broker/redisbroker/internal/conn/function.go":     "when to try again to load a function",
+	"broker/redisbroker/internal/send/gather.go":       "how long a sender waits for its callers",
 	"broker/redisbroker/internal/conn/outage.go":       "how long ago an outage was",
 	"broker/redisbroker/internal/server/outage.go":     "how long an outage lasts",
 	"broker/redisbroker/internal/conn/recovering.go":   "how long a call may wait",

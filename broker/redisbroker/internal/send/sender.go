@@ -159,9 +159,13 @@ func (s *sender) run() {
 			p = server.Pauses{}
 		}
 		a, err := s.call(open)
+		waiting := s.Waiting()
 		if s.finish(open, a, err) {
 			if errors.Is(err, conn.ErrFenced) { // otherwise each further call would make its callers wait again
 				s.reject(err)
+			}
+			if err == nil {
+				s.gather(len(open.jobs), waiting)
 			}
 			open = nil
 			continue

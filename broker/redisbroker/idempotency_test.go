@@ -53,6 +53,22 @@ func TestAnIdempotencyKeyReplaysTheFirstReceipts(t *testing.T) {
 	})
 }
 
+// A client's first send takes append's general path, and its later ones the fast path.
+func TestEveryKeyOfAClientIsRecorded(t *testing.T) {
+	x := newRig(t, nil)
+	for _, key := range []string{"first", "second", "third"} {
+		msgs := []broker.Outgoing{plainMessage(key), withID(key)}
+		first, err := x.b.SendWith(t.Context(), "q", keyed(key), msgs...)
+		x.ok(err)
+		again, err := x.b.SendWith(t.Context(), "q", keyed(key), msgs...)
+		if err != nil || first.Replayed || !again.Replayed || !slices.Equal(again.Receipts, first.Receipts) {
+			t.Errorf("key %s: %+v, then %+v, %v", key, first, again, err)
+		}
+	}
+	wantReadyCount(t, x.b, "q", 6)
+	x.audit()
+}
+
 func TestConcurrentSendsStoreEachKeyOnce(t *testing.T) {
 	proxied(t, func(t *testing.T, b *Broker, _ *redistest.Proxy) {
 		const keys = 40

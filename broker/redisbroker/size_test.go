@@ -47,7 +47,7 @@ func TestScriptsSayTheSizeThatGoSays(t *testing.T) {
 			}
 			head := "|" + strconv.Itoa(len(m.Body)) + "|||1000|S|" + record.RestOf(&m, "m")
 			dead := head + "|s:x||7|Mine|a=b%26|1000|0|0|e=f||q"
-			for _, h := range []string{head, dead} {
+			for _, h := range []string{head, dead, record.WithUID(head, "0123456789abcdef")} {
 				stored, ok := b.dir.Decode("1-0", h, m.Body)
 				got, err := b.conn.Redis().Eval(t.Context(), source, []string{b.conn.Keys().Key("size")}, h, m.Body).Int()
 				if err != nil || !ok || got != m.Size() || stored.Size() != m.Size() {

@@ -1,12 +1,12 @@
 -- append: store messages of one producer in one queue, in order, all or none.
--- lib: chunks budget
+-- lib: chunks budget idempotency
 -- KEYS 1: meta of the queue.
 -- ARGV 1: now in ms, '' for the server's  2: producer name  3: counter of the first message of this call  4: number of messages
---   5: size of the senders' own properties of all  6: t when a message has times or an idempotency key, o to store while the queue is off, else '';
+--   5: size of the senders' own properties of all  6: t when a message has times, o to store while the queue is off, else '';
 --   then for each: owner ('' or s:<session>), rest, body, and with t or o also ttl ms or '', delay ms or '', absolute due ms or ''. Then for each
 --   send with an idempotency key: its digest, window ms, a note to keep with it, place of its first message (from 0), number of its messages.
 -- RETURNS OK and the sequence number of the first that is stored, behind it a comma and the place (from 0) of each that was dropped as a duplicate,
---   then &place=record for each send whose idempotency key is known (its messages count as dropped; see lazy/idempotency.lua),
+--   then &place=record for each send whose idempotency key is known (its messages count as dropped; see lib/idempotency.lua),
 --   and 'behind' when a queue that forwards has kept them behind its backlog; for a
 --   repeat SAME and the same again; OFF; FULL, a text and the size of the messages; NOENT; DUP when the counter
 --   is older than the last call of this producer.
@@ -19,7 +19,7 @@ local P, producer, first, n = string.sub(KEYS[1], 1, -5), ARGV[2], tonumber(ARGV
 
 -- anything does any call.
 local function anything()
-  -- parts here: names base entry lock producers stored scheduled foreign waits notify park giveback dialog transmit reach gate idempotency fairindex
+  -- parts here: names base entry lock producers stored scheduled foreign waits notify park giveback dialog transmit reach gate fairindex
   local now = clock(ARGV[1])
   local c = open(P)
   if not c then return {'NOENT'} end
@@ -34,7 +34,7 @@ local function anything()
   end
   if c.jobs and is_fenced(c) then return fence_error(c) end
   local each, dropped = ARGV[6] ~= '' and 6 or 3, {}
-  local keyed = #ARGV > 6 + each * n and keyed_sends(c, now, 7 + each * n, dropped)
+  local keyed = #ARGV > 6 + each * n and keyed_sends(P, now, 7 + each * n, dropped)
   if not can_send(c) and not (ARGV[6] == 'o' and c.status == 'off') then
     for i = 1, n do
       if not dropped[i] then return {'OFF', c.status} end -- repeats are answered whatever the status
@@ -86,7 +86,8 @@ local function anything()
   return {'OK', answer, c.gate and c.fwd and c.ready > c.ready_was and 'behind' or nil}
 end
 
--- The usual call is a new one of a known producer to an active queue without a gate (see lib/base.lua), of messages without times.
+-- The usual call is a new one of a known producer to an active queue without a gate (see lib/base.lua), of messages without times
+-- whose idempotency keys are new.
 -- The queue may have a time to live, when housekeeping knows of something that expires no later (see lazy/lapse.lua).
 local meta = call('HMGET', KEYS[1], 'status', 'seq', 'ready', 'bytes', 'chg', 'asleep', 'ttl', 'gate', 'plain', 'tops', 'minexp', 'largest', 'state')
 local last = call('HGET', P .. 'pc', producer)
@@ -102,7 +103,10 @@ if not now then
 end
 local lapse = meta[7] ~= '0' and now + meta[7]
 if lapse and (not meta[11] or meta[11] == '0' or lapse < tonumber(meta[11])) then return anything() end
-local time = fmt('%d', now)
+local repeated = {}
+local keyed = #ARGV > 6 + 3 * n and keyed_sends(P, now, 7 + 3 * n, repeated)
+if next(repeated) then return anything() end
+local time, numbers = fmt('%d', now), {}
 local from, bytes, key, starts, sessions = meta[2] + 1, meta[4] + ARGV[5], P .. 's:5', {}, false
 local xadd, largest_was = redis.pcall, tonumber(meta[12] or 0)
 local largest = math.min(largest_was, tonumber(meta[4]))
@@ -115,7 +119,9 @@ for i = 0, n - 1 do
     starts[#body] = start
     largest = math.max(largest, #body + #ARGV[at + 1])
   end
-  local r = xadd('XADD', key, fmt('%d', from + i), owner .. start .. ARGV[at + 1], body)
+  local id = fmt('%d', from + i)
+  if keyed then numbers[i + 1] = id end
+  local r = xadd('XADD', key, id, owner .. start .. ARGV[at + 1], body)
   if type(r) == 'table' then -- somebody else wrote to the stream, or the server is full: the first is refused, and nothing is written
     if i > 0 then error(r.err, 0) end
     return anything()
@@ -128,6 +134,7 @@ if lapse then
   for i = 0, n - 1 do ex[2 * i + 1] = till; ex[2 * i + 2] = fmt('%d-0', from + i) end
   call_chunked('ZADD', P .. 'ex', ex, 1, 2 * n)
 end
+if keyed then record_keys(keyed, now, numbers) end
 local number = fmt('%d', from)
 call('HSET', P .. 'pc', producer, fmt('%d|', first) .. number .. '|' .. time)
 call('HSET', KEYS[1], 'chg', fmt('%d', meta[5] + 1), 'seq', fmt('%d', from + n - 1), 'ready', fmt('%d', meta[3] + n),

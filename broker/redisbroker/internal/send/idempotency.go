@@ -15,7 +15,7 @@ import (
 	"parley/broker/redisbroker/internal/record"
 )
 
-// idempotency is the idempotency key of a job, as scripts/lazy/idempotency.lua takes it.
+// idempotency is the idempotency key of a job, as scripts/lib/idempotency.lua takes it.
 type idempotency struct {
 	digest      string
 	window      time.Duration
@@ -159,7 +159,7 @@ func flags(jobs []*sendJob) string {
 	switch {
 	case jobs[0].whileOff:
 		return "o"
-	case slices.ContainsFunc(jobs, func(j *sendJob) bool { return j.timed || j.key != nil }):
+	case slices.ContainsFunc(jobs, func(j *sendJob) bool { return j.timed }):
 		return "t"
 	}
 	return ""

@@ -37,8 +37,8 @@ end
 -- the system. A compressed body counts with its original size, which its mark holds (record/body.go), so reads are sized by what they expand to.
 local function size_of(h, b)
   if find(h, '|parley.uid=', -28, true) or byte(h, -1) == 124 then return #b end -- no property but a uid of 16 characters
-  local job_at = find(h, '|' .. PROPERTY.job .. '=', 1, true)
-  if job_at and find(h, '^[^&|]*&parley%.uid=[^&|]*$', job_at + 1) then return #b end -- or only that and its job
+  local free_at = find(h, '|' .. PROPERTY.job .. '=', 1, true) or find(h, '|$', 1, true)
+  if free_at and find(h, '^[^&|]*&parley%.uid=[^&|]*$', free_at + 1) then return #b end -- or only that, and its job or one standard property
   local n, props = #b, string.match(h, '^[^|]*|[^|]*|[^|]*|[^|]*|[^|]*|[^|]*|[^|]*|[^|]*|([^|]*)') or ''
   local escaped = find(props, '%', 1, true)
   for k, v in string.gmatch(props, '([^=&]+)=([^&]*)') do

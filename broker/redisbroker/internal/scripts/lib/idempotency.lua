@@ -1,14 +1,14 @@
--- link: lazy
 -- idempotency: sends with an idempotency key. ik:<digest> holds the end of the key's window, the sender's note, and the answer of the first send.
 -- Redis expires the key; its end is compared as well, because the embedded server expires nothing.
+-- It uses nothing of lib/base.lua, which the usual call of append does without.
 
 -- keyed_sends reads the keyed sends of a call from ARGV[at] on, and marks the messages of each repeat in dropped. It only reads.
-function keyed_sends(c, now, at, dropped)
+local function keyed_sends(prefix, now, at, dropped)
   local sends, seen = {}, {}
   for i = at, #ARGV, 5 do
-    local s = {key = c.P .. 'ik:' .. ARGV[i], window = tonumber(ARGV[i + 1]), note = ARGV[i + 2], from = tonumber(ARGV[i + 3]) + 1}
+    local s = {key = prefix .. 'ik:' .. ARGV[i], window = ARGV[i + 1], note = ARGV[i + 2], from = tonumber(ARGV[i + 3]) + 1}
     s.to = s.from + tonumber(ARGV[i + 4]) - 1
-    local stored = seen[s.key] or call('GET', s.key)
+    local stored = seen[s.key] or redis.call('GET', s.key)
     s.repeated = stored == true or stored and tonumber(string.match(stored, '^%d+')) > now
     seen[s.key] = true
     if s.repeated then
@@ -21,18 +21,18 @@ end
 
 -- record_keys stores the keys of the first sends; numbers has the sequence number of each stored message. It returns what the repeats add to
 -- the call's answer: &<place>=<record> for each.
-function record_keys(sends, now, numbers)
+local function record_keys(sends, now, numbers)
   local repeats = ''
   for _, s in ipairs(sends) do
     if s.repeated then
-      repeats = repeats .. '&' .. int(s.from - 1) .. '=' .. call('GET', s.key)
+      repeats = repeats .. string.format('&%d=', s.from - 1) .. redis.call('GET', s.key)
     else
       local first, places = nil, ''
       for place = s.from, s.to do
         first = first or numbers[place]
-        if not numbers[place] then places = places .. ',' .. int(place - s.from) end
+        if not numbers[place] then places = places .. string.format(',%d', place - s.from) end
       end
-      call('SET', s.key, int(now + s.window) .. ' ' .. s.note .. ' ' .. (first or '0') .. places, 'PX', int(s.window))
+      redis.call('SET', s.key, string.format('%d ', now + s.window) .. s.note .. ' ' .. (first or '0') .. places, 'PX', s.window)
     end
   end
   return repeats

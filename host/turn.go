@@ -66,7 +66,7 @@ func (d *delivery) applyReply(reply *broker.TurnReply, now time.Time) {
 	}
 	d.alone = reply.Alone
 	if offered > 0 {
-		d.widest = widest(d.rd.Slots(), offered, reply.Units)
+		d.widest = widest(d.rd.Slots(), offered, reply.Units, reply.Waiting)
 		if d.sharer != nil && d.backlog.observe(got > 0 && reply.Waiting > 0 && m.host.sharesEarly(), now) {
 			s.shareAt = now.Add(firstSharePause)
 		}

@@ -15,6 +15,8 @@ const (
 
 	wideTurn = 256     // a window above windowUsual must keep a turn within this many units
 	wideUnit = 1 << 10 // and needs bodies of at most this many bytes on average
+
+	spareOffer = 16 // the room that a reader offers to an empty queue
 )
 
 // window returns how many announced units a slot may hold, going by the speed of the handler alone.
@@ -35,13 +37,15 @@ func (m *monitor) window() int {
 	return m.latency.window()
 }
 
-// widest returns the upper bound on a reader's prefetch window, after a turn that offered room for offered units and got units.
+// widest returns the upper bound on a reader's prefetch window, after a turn that offered room for offered units, got units, and left messages waiting.
 //
 // A turn that gets fewer has found the queue empty, or messages of locked groups. Redis must move those to backlogs, which costs several times
-// as much, and a wider window would lock more groups. Large bodies gain nothing from a larger turn.
-func widest(slots, offered int, units []*broker.Unit) int {
-	if countUnits(units) < offered {
-		return windowUsual
+// as much, and a wider window would lock more groups. Each offered place costs Redis time even if it stays empty, so the next turn
+// offers only about twice what there was. Large bodies gain nothing from a larger turn.
+func widest(slots, offered int, units []*broker.Unit, waiting int64) int {
+	if got := countUnits(units); got < offered {
+		expected := 2*(got+int(min(waiting, int64(slots*windowUsual)))) + spareOffer
+		return min((expected+slots-1)/slots, windowUsual)
 	}
 	bytes := 0
 	for _, u := range units {

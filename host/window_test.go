@@ -10,17 +10,20 @@ import (
 )
 
 func TestWidest(t *testing.T) {
-	for name, c := range map[string]struct{ slots, offered, got, body, want int }{
-		"a full turn of small messages": {8, 128, 128, 1024, 32},
-		"a turn that falls short":       {8, 128, 127, 1, 16},
-		"an empty queue":                {8, 128, 0, 0, 16},
-		"large bodies":                  {8, 128, 128, 1025, 16},
-		"one slot":                      {1, 16, 16, 1, 32},
-		"a turn grows to 256 units":     {10, 160, 160, 1, 25},
-		"a larger one does not grow":    {64, 1024, 1024, 1, 16},
+	for name, c := range map[string]struct{ slots, offered, got, body, waiting, want int }{
+		"a full turn of small messages": {8, 128, 128, 1024, 0, 32},
+		"a turn that falls short":       {8, 128, 127, 1, 0, 16},
+		"an empty queue":                {8, 128, 0, 0, 0, 2},
+		"a few messages":                {8, 128, 5, 1, 0, 4},
+		"messages of locked groups":     {8, 128, 1, 1, 1 << 30, 16},
+		"many slots and no work":        {64, 1024, 0, 0, 0, 1},
+		"large bodies":                  {8, 128, 128, 1025, 0, 16},
+		"one slot":                      {1, 16, 16, 1, 0, 32},
+		"a turn grows to 256 units":     {10, 160, 160, 1, 0, 25},
+		"a larger one does not grow":    {64, 1024, 1024, 1, 0, 16},
 	} {
 		unit := &broker.Unit{Messages: []broker.Message{{Body: make([]byte, c.body)}}}
-		if got := widest(c.slots, c.offered, slices.Repeat([]*broker.Unit{unit}, c.got)); got != c.want {
+		if got := widest(c.slots, c.offered, slices.Repeat([]*broker.Unit{unit}, c.got), int64(c.waiting)); got != c.want {
 			t.Errorf("%s: got %d, want %d", name, got, c.want)
 		}
 	}

@@ -72,7 +72,7 @@ func TestABusyClientCallsFunctionsWhileTheServerHasThem(t *testing.T) {
 	t.Parallel()
 	s := redistest.Start(t)
 	x := newSender(t, s, Options{URL: s.URL()})
-	for range 20 {
+	for range 5 {
 		x.send()
 	}
 	if x.libraries() != 0 {
@@ -93,9 +93,15 @@ func TestABusyClientCallsFunctionsWhileTheServerHasThem(t *testing.T) {
 	if x.send() {
 		t.Error("a function that is gone was called")
 	}
-	if x.sendUntilByFunction(); x.libraries() != 1 {
-		t.Errorf("after four other releases there are %d libraries", x.libraries())
-	}
+	redistest.Eventually(t, "that call alone to replace the four other releases", func() bool { return x.libraries() == 1 })
+	x.sendUntilByFunction()
+
+	digest := x.b.conn.DigestOf("append")
+	x.do("FUNCTION", "LOAD", "REPLACE", fmt.Sprintf("#!lua name=parley_append_%[1]s\nredis.register_function('%[1]s', function() return {'OK', '1'} end)", digest))
+	upgraded := newSender(t, s, Options{URL: s.URL()}) // an earlier release had the same script, and linked it otherwise
+	upgraded.sent = x.sent
+	upgraded.sendUntilByFunction()
+	x.sent = upgraded.sent
 
 	x.do("ACL", "SETUSER", "default", "-fcall")
 	for range 2 {

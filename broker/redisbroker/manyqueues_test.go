@@ -155,8 +155,11 @@ func BenchmarkIdleWaiters(b *testing.B) {
 			<-time.After(3 * time.Second)
 			x.ok(x.server().ConfigResetStat(b.Context()).Err())
 			<-time.After(watched)
-			spent := regexp.MustCompile(`cmdstat_evalsha:calls=\d+,usec=(\d+)`).FindStringSubmatch(x.server().Info(b.Context(), "commandstats").Val())
-			microseconds, _ := strconv.ParseFloat(spent[1], 64)
+			stats, microseconds := x.server().Info(b.Context(), "commandstats").Val(), 0.0
+			for _, spent := range regexp.MustCompile(`cmdstat_(?:evalsha|fcall):calls=\d+,usec=(\d+)`).FindAllStringSubmatch(stats, -1) {
+				part, _ := strconv.ParseFloat(spent[1], 64)
+				microseconds += part
+			}
 			b.ReportMetric(float64(x.scriptCalls())/watched.Seconds(), "scripts/s")
 			b.ReportMetric(microseconds/1000/watched.Seconds(), "redis-ms/s")
 			b.ReportMetric(0, "ns/op")

@@ -129,7 +129,7 @@ func (w *world) fillRedis(f fault) {
 	w.command(w.node(f), "CONFIG", "SET", "maxmemory", 0)
 }
 
-// flushScripts also deletes the functions. Hosts call a script until it is hot, so every run uses both.
+// flushScripts also deletes the functions. Hosts call a script until it is hot, and again until its function is back.
 func (w *world) flushScripts(f fault) {
 	w.command(w.node(f), "SCRIPT", "FLUSH")
 	_ = w.node(f).Client(w.t).FunctionFlush(w.ctx).Err() // unlike SCRIPT FLUSH it is a write, which a replica rejects

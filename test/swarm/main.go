@@ -14,6 +14,7 @@ import (
 	"strconv"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"syscall"
 	"time"
 
@@ -44,10 +45,13 @@ type swarm struct {
 	patience  time.Duration
 	narrowing string // the flags that repeat a seed
 	verbose   bool
+	isForced  bool // every seed has the features of -with
 
 	mu     sync.Mutex // guards the fields below
 	out    io.Writer
 	failed []uint64
+
+	withFunctions atomic.Int64 // seeds that called Redis Functions
 }
 
 func run(ctx context.Context, args []string, out io.Writer) error {
@@ -75,7 +79,7 @@ func run(ctx context.Context, args []string, out io.Writer) error {
 	if err := errors.Join(badSeeds, badFeatures); err != nil {
 		return err
 	}
-	if len(forced) > 0 {
+	if s.isForced = *with != ""; len(forced) > 0 {
 		s.narrowing = fmt.Sprintf(" -with=%s -without=%s", *with, *without)
 	}
 	var plans []*plan
@@ -134,10 +138,14 @@ func (s *swarm) runAll(ctx context.Context, plans []*plan, parallel int) (err er
 	if slices.Sort(s.failed); len(s.failed) > 0 {
 		return fmt.Errorf("%d of %d seeds failed: %v", len(s.failed), len(plans), s.failed)
 	}
-	if ctx.Err() == nil {
-		_, _ = fmt.Fprintf(s.out, "%d seeds passed in %.0f s\n", len(plans), time.Since(begin).Seconds())
+	if ctx.Err() != nil {
+		return ctx.Err()
 	}
-	return ctx.Err()
+	if !s.isForced && len(plans) >= seedsForFunctions && s.withFunctions.Load() == 0 {
+		return errors.New("no seed called a Redis Function, so only EVALSHA was tested")
+	}
+	_, _ = fmt.Fprintf(s.out, "%d seeds passed in %.0f s; %d called Redis Functions\n", len(plans), time.Since(begin).Seconds(), s.withFunctions.Load())
+	return nil
 }
 
 func (s *swarm) runSeed(parent context.Context, p *plan) {
@@ -151,7 +159,9 @@ func (s *swarm) runSeed(parent context.Context, p *plan) {
 		var err error
 		w.t.Dir, err = os.MkdirTemp("", fmt.Sprintf("parley-swarm-%d-", p.seed))
 		w.must(err)
-		problems = w.run()
+		if problems = w.run(); w.hasCalledFunctions() {
+			s.withFunctions.Add(1)
+		}
 	})
 	if err := context.Cause(ctx); err != nil {
 		problems = []string{"the run broke off: " + err.Error()}

@@ -4,6 +4,7 @@ import (
 	"context"
 	"slices"
 	"strings"
+	"sync"
 	"sync/atomic"
 	"time"
 
@@ -25,7 +26,7 @@ const (
 
 const (
 	// warmCalls is how often a client calls a script before it loads its function, so that a single command leaves no library behind.
-	warmCalls = 100
+	warmCalls = 10
 
 	// keptLibraries is how many versions of one script a server may have, for releases that run side by side. Redis persists them.
 	keptLibraries = 4
@@ -79,9 +80,8 @@ func (cl *Client) callFunction(ctx context.Context, name, key string, args []any
 		return nil, false, nil
 	}
 	if !f.isLoaded.Load() {
-		isDue := f.calls.Add(1) > warmCalls && time.Now().UnixNano() >= f.nextLoad.Load()
-		if isDue && f.isLoading.CompareAndSwap(false, true) {
-			go cl.loadFunction(f, name, key)
+		if f.calls.Add(1) > warmCalls {
+			cl.startLoading(f, name, key)
 		}
 		return nil, false, nil
 	}
@@ -89,6 +89,7 @@ func (cl *Client) callFunction(ctx context.Context, name, key string, args []any
 	switch {
 	case rejectedWith(err, "ERR Function not found"): // another node, a restart or FUNCTION FLUSH
 		f.isLoaded.Store(false)
+		cl.startLoading(f, name, key) // the next call may be for a node that has it
 	case rejectedWith(err, "NOPERM", "ERR unknown command"):
 		f.pause(pauseAfterDenial)
 	case rejectedWith(err, "OOM", "READONLY", "MISCONF", "NOREPLICAS"): // a script may still read, and on a full Redis free memory
@@ -107,6 +108,12 @@ func rejectedWith(err error, prefixes ...string) bool {
 func (f *function) pause(d time.Duration) {
 	f.nextLoad.Store(time.Now().Add(d).UnixNano())
 	f.isLoaded.Store(false)
+}
+
+func (cl *Client) startLoading(f *function, name, key string) {
+	if time.Now().UnixNano() >= f.nextLoad.Load() && f.isLoading.CompareAndSwap(false, true) {
+		go cl.loadFunction(f, name, key)
+	}
 }
 
 // loadFunction loads a script's library into the node of key.
@@ -134,8 +141,16 @@ func (cl *Client) loadFunction(f *function, name, key string) {
 
 func (cl *Client) loadLibrary(ctx context.Context, node redis.Cmdable, name string) error {
 	prefix, digest := "parley_"+name+"_", cl.DigestOf(name)
-	versions, err := node.FunctionList(ctx, redis.FunctionListQuery{LibraryNamePattern: prefix + "*"}).Result()
-	if err != nil || slices.ContainsFunc(versions, func(l redis.Library) bool { return l.Name == prefix+digest }) {
+	library, err := libraryOf(name, prefix, digest)
+	if err != nil {
+		return err
+	}
+	if cl.patch != nil {
+		library = cl.patch(prefix, library)
+	}
+	// The code is compared, because another release may have made a different library of the same script.
+	versions, err := node.FunctionList(ctx, redis.FunctionListQuery{LibraryNamePattern: prefix + "*", WithCode: true}).Result()
+	if err != nil || slices.ContainsFunc(versions, func(l redis.Library) bool { return l.Code == library }) {
 		return err
 	}
 	if len(versions) >= keptLibraries {
@@ -143,12 +158,19 @@ func (cl *Client) loadLibrary(ctx context.Context, node redis.Cmdable, name stri
 			_ = node.FunctionDelete(ctx, version.Name).Err()
 		}
 	}
-	library, err := scripts.Library(name, prefix+digest, digest)
-	if err != nil {
-		return err
-	}
-	if cl.patch != nil {
-		library = cl.patch(prefix, library)
-	}
 	return node.FunctionLoadReplace(ctx, library).Err() // another client may have loaded it meanwhile
+}
+
+// libraries has the source of each library by its script's digest. Linking one takes tens of milliseconds.
+var libraries sync.Map
+
+func libraryOf(name, prefix, digest string) (string, error) {
+	if library, ok := libraries.Load(digest); ok {
+		return library.(string), nil
+	}
+	library, err := scripts.Library(name, prefix+digest, digest)
+	if err == nil {
+		libraries.Store(digest, library)
+	}
+	return library, err
 }

@@ -1,4 +1,5 @@
 // Package clients embeds the sources of the Node and Python clients, so that the parley command can supply them.
+// It is not for other programs; it would be internal if go:embed could reach a parent folder.
 package clients
 
 import "embed"

@@ -14,6 +14,7 @@ import (
 
 // JumpClock shows choose the pending work of all queues at one moment. If it returns a positive duration, JumpClock calls SetClockAhead with that and
 // reports true, unless a message has arrived meanwhile, whose lock the jump could expire. It needs the embedded server.
+// It is for parley dev; other modules cannot name its argument.
 func (b *Broker) JumpClock(ctx context.Context, choose func([]pending.Work) (ahead time.Duration)) (jumped bool, err error) {
 	if b.embedded == nil {
 		return false, broker.ErrNotAvailable.With("only the embedded server's clock can be set")

@@ -3,15 +3,16 @@ package redisbroker
 import (
 	"context"
 
-	"parley/broker"
 	"parley/broker/redisbroker/internal/hosts"
+	"parley/internal/workernote"
 )
 
 // WorkerReport is what the hosts know of one external worker on one queue.
 type WorkerReport = hosts.WorkerReport
 
 // NoteWorker records a worker's request. It does not wait for Redis: notes are written in the background, once a second.
-func (b *Broker) NoteWorker(note broker.WorkerNote) { b.hosts.NoteWorker(note) }
+// It is for the HTTP API; other modules cannot name its argument.
+func (b *Broker) NoteWorker(note workernote.Note) { b.hosts.NoteWorker(note) }
 
 // ListWorkers returns what NoteWorker has recorded on any host, by queue and name.
 func (b *Broker) ListWorkers(ctx context.Context) ([]WorkerReport, error) {

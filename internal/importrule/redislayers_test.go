@@ -18,7 +18,7 @@ var redisOrder = []struct{ name, imports, reason string }{
 	{"server", "broker record", "a server is known by how it answers; of what is stored, only where a key is"},
 	{"conn", "broker record scripts server", "a call carries scripts and arguments, whatever they are about"},
 	{"wake", "conn server", "a hint says that there is something, never what"},
-	{"hosts", "broker conn record server", "hosts report what no queue depends on"},
+	{"hosts", "broker internal/workernote conn record server", "hosts report what no queue depends on"},
 	{"backup", "broker conn layout record server hosts", "a namespace is copied key by key, whatever the keys mean"},
 	{"deployment", "broker conn layout record server wake", "modules and their versions are what hosts run: no queue is touched by them"},
 	{"access", "broker conn record server", "tokens are checked by front ends: no queue depends on them"},

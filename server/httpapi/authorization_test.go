@@ -12,6 +12,7 @@ import (
 	"parley/api"
 	"parley/broker"
 	"parley/internal/testkit/redistest"
+	"parley/internal/workernote"
 	"parley/server/httpapi"
 )
 
@@ -101,7 +102,7 @@ func TestEveryRouteEnforcesRolesAndScopes(t *testing.T) {
 	x.deadLetter("shop", "secret", "Bad")
 	x.want(200, "POST /v1/apply", "{name: jobs, queues: [{name: shop-jobs, jobs: {}}]}")
 	x.want(201, "POST /v1/queues/shop-jobs/jobs", "secret")
-	x.client.Broker().NoteWorker(broker.WorkerNote{Queue: "shop-stock", Name: "w", IsPoll: true, Wait: 5 * time.Minute})
+	x.client.Broker().NoteWorker(workernote.Note{Queue: "shop-stock", Name: "w", IsPoll: true, Wait: 5 * time.Minute})
 	redistest.Eventually(t, "the worker", func() bool { return strings.Contains(x.do("GET /v1/workers", "").text, "shop") })
 	action := x.want(202, "POST /v1/deadletters/resubmit?queue=shop&reason=None", "").get("id")
 	fill := strings.NewReplacer("{action}", action, "{queue}", "shop", "{topic}", "shop-news", "{sequence_number}", "999", "{lock_token}", "none", "{handle}", handle,

@@ -7,7 +7,7 @@ import (
 	"sync"
 
 	"parley/api"
-	"parley/broker"
+	"parley/internal/workernote"
 )
 
 const (
@@ -43,7 +43,7 @@ type settledItem struct {
 }
 
 func (h *Handler) settleBatch(ctx context.Context, c *call, in *body[settleBatchRequest]) (settledBatch, error) {
-	c.worker(true).note(ctx, broker.WorkerNote{})
+	c.worker(true).note(ctx, workernote.Note{})
 	items := in.Body.Items
 	settled, errs := make([]api.Settled, len(items)), make([]error, len(items))
 	mayDeadLetter := sync.OnceValue(func() error { return h.admin.AuthorizeDeadLetter(ctx, c.principal, api.PermissionListen, c.entity()) })

@@ -5,7 +5,7 @@ import (
 	"errors"
 
 	"parley/api"
-	"parley/broker"
+	"parley/internal/workernote"
 	"parley/internal/workflow"
 	"parley/server/httpapi/internal/param"
 )
@@ -97,7 +97,7 @@ func (h taskRoutes) reply(ctx context.Context, c *call, in *body[workflow.TaskRe
 	if task.Done && worker.running > 0 { // its open poll still counts this task
 		worker.running--
 	}
-	worker.note(ctx, broker.WorkerNote{})
+	worker.note(ctx, workernote.Note{})
 	return task, err
 }
 

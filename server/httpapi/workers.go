@@ -10,6 +10,7 @@ import (
 
 	"parley/api"
 	"parley/broker"
+	"parley/internal/workernote"
 )
 
 const (
@@ -50,7 +51,7 @@ func workerText(s string) string { return strings.ToValidUTF8(s[:min(len(s), max
 // waits lists the worker during a long poll. Without a wait, polled is soon enough, and knows that the queue exists.
 func (w *worker) waits(ctx context.Context, wait time.Duration) {
 	if w.hasWaited = wait > 0; w.hasWaited {
-		w.note(ctx, broker.WorkerNote{IsPoll: true, Wait: wait + workerGrace})
+		w.note(ctx, workernote.Note{IsPoll: true, Wait: wait + workerGrace})
 	}
 }
 
@@ -59,19 +60,19 @@ func (w worker) polled(ctx context.Context, items int, err error) {
 	hasHungUp := ctx.Err() != nil
 	switch {
 	case hasHungUp && w.running < 0: // an older client does not say that it leaves
-		w.note(ctx, broker.WorkerNote{HasLeft: true})
+		w.note(ctx, workernote.Note{HasLeft: true})
 	case hasHungUp: // the count that the poll began with is older than those of the settlements since
-		w.note(context.WithoutCancel(ctx), broker.WorkerNote{IsPoll: true, IsRunningStale: true})
+		w.note(context.WithoutCancel(ctx), workernote.Note{IsPoll: true, IsRunningStale: true})
 	case w.hasWaited && items == 0: // this is no sign of life
 	case err == nil:
 		if w.running >= 0 {
 			w.running += items
 		}
-		w.note(ctx, broker.WorkerNote{IsPoll: true})
+		w.note(ctx, workernote.Note{IsPoll: true})
 	}
 }
 
-func (w worker) note(ctx context.Context, note broker.WorkerNote) {
+func (w worker) note(ctx context.Context, note workernote.Note) {
 	if w.name == "" {
 		return
 	}
@@ -91,7 +92,7 @@ type workerRemoved struct {
 
 func (h *Handler) removeWorker(ctx context.Context, c *call, _ *none) (workerRemoved, error) {
 	w := c.worker(true)
-	w.note(ctx, broker.WorkerNote{HasLeft: true})
+	w.note(ctx, workernote.Note{HasLeft: true})
 	return workerRemoved{w.name}, nil
 }
 

@@ -10,8 +10,8 @@ import (
 	"time"
 
 	"parley/api"
-	"parley/broker"
 	"parley/internal/testkit/redistest"
+	"parley/internal/workernote"
 	"parley/server/httpapi"
 )
 
@@ -234,7 +234,7 @@ func TestAQueueNamesOnlyFiveWorkers(t *testing.T) {
 	t.Parallel()
 	x := newRig(t, httpapi.Options{})
 	for i := range 250 {
-		x.client.Broker().NoteWorker(broker.WorkerNote{Queue: "shop", Name: fmt.Sprint(i), IsPoll: true, Wait: time.Minute})
+		x.client.Broker().NoteWorker(workernote.Note{Queue: "shop", Name: fmt.Sprint(i), IsPoll: true, Wait: time.Minute})
 	}
 	redistest.Eventually(t, "all workers", func() bool {
 		workers, _ := x.admin.Workers(t.Context())

@@ -8,8 +8,8 @@ import (
 	"sync"
 	"time"
 
-	"parley/broker"
 	"parley/broker/redisbroker/internal/record"
+	"parley/internal/workernote"
 )
 
 const (
@@ -29,7 +29,7 @@ type pendingWorkers struct {
 
 // pendingWorker is the sum of a worker's notes. IsPoll, Wait and polledAt are those of the last poll.
 type pendingWorker struct {
-	broker.WorkerNote
+	workernote.Note
 	seenAt, polledAt time.Time
 }
 
@@ -39,7 +39,7 @@ func (hs *Hosts) workerKeys() (expiries, reports, byQueue string) {
 }
 
 // NoteWorker does not wait for Redis.
-func (hs *Hosts) NoteWorker(note broker.WorkerNote) {
+func (hs *Hosts) NoteWorker(note workernote.Note) {
 	id, pending, now := record.Escape(note.Queue)+"|"+record.Escape(note.Name), &hs.workers, time.Now()
 	pending.mu.Lock()
 	defer pending.mu.Unlock()

@@ -1,9 +1,10 @@
-package broker
+// Package workernote has what the HTTP API tells the broker about external workers.
+package workernote
 
 import "time"
 
-// WorkerNote is what one request says about an external worker on one queue.
-type WorkerNote struct {
+// Note is what one request says about an external worker on one queue.
+type Note struct {
 	Queue, Name, Client string
 	Running             int           // negative if the worker does not say
 	IsRunningStale      bool          // an earlier note's count stays

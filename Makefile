@@ -206,14 +206,14 @@ soak: tools ## mixed work with deploys and queues that come and go, for SOAK; fa
 	@.ci/tools postgresql
 	go test -count=1 -timeout 0 -v -tags long -run '^TestSoak$$' ./test -soak $(SOAK)
 
-NATS ?= nats-server,/opt/nats-2.14/bin/nats-server
+NATS ?= /opt/nats-2.15/bin/nats-server
 
 bench: tools ## the table of speeds against peers; BENCH passes flags, such as BENCH="-o json"
-	@.ci/tools clang wasm-ld nats-server nats2.14
+	@.ci/tools clang wasm-ld $(if $(findstring nats-2.15,$(NATS)),nats2.15,nats-server)
 	cd bench && go run . -nats-servers $(NATS) $(BENCH)
 
 bench-pages: tools ## measure ROUNDS rounds (7), and rewrite the performance and sizing pages, the chart and the README's figures
-	@.ci/tools clang wasm-ld npm postgresql nats-server $(if $(findstring nats-2.14,$(NATS)),nats2.14)
+	@.ci/tools clang wasm-ld npm postgresql $(if $(findstring nats-2.15,$(NATS)),nats2.15,nats-server)
 	cd bench && ./with-postgres go run . -pages .. -save pages/report.json -rounds $(or $(ROUNDS),7) -messages 50000 -limit 1m \
 		-nats-servers $(NATS) $(BENCH)
 

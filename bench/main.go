@@ -124,6 +124,11 @@ func run(ctx context.Context, o options, out, progress io.Writer) (err error) {
 	} else {
 		r, err = measureAll(ctx, o, progress)
 	}
+	if err == nil && o.pages != "" && o.from == "" {
+		if r.Density, err = measureDensity(ctx, o.pages); err == nil {
+			err = saveReport(o.save, r)
+		}
+	}
 	if err == nil {
 		err = write(out, o.output, r)
 	}
@@ -192,6 +197,7 @@ func workloads(o options, node *contenders.Node, guests *contenders.Guests) (wor
 			contenders.TypeScript(o.messages, guests, node), contenders.Jobs(o.messages, node), contenders.Steady(o.messages, guests, nats),
 			contenders.Sweep(o.messages, node, nats), contenders.Workflows(o.messages, guests, node, o.redisServer), contenders.NodeClient(o.messages, node),
 			contenders.ScaleOut(o.messages, guests, o.redisServer, measure.AOF(o.aof)...), contenders.EndToEnd(o.messages, guests, node, nats),
+			contenders.Calls(o.messages, guests),
 		) {
 			if o.pages != "" {
 				work.Count = pageCount(work, o.messages)

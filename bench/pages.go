@@ -82,7 +82,7 @@ func writePages(root string, r report) error {
 
 func (r report) pageFuncs() template.FuncMap {
 	return template.FuncMap{
-		"of": r.workload, "natsVersions": r.natsVersions, "losses": r.losses, "peer": peerName,
+		"of": r.workload, "natsVersions": r.natsVersions, "losses": r.losses, "peer": peerName, "density": r.Density.metric,
 		"number": number, "withUnit": withUnit, "ceil": math.Ceil,
 		"median": func(workload string, version ...string) (string, error) {
 			s, err := r.workload(workload, version...)
@@ -131,7 +131,7 @@ func (r report) losses() (lost []comparison) {
 // peerName returns the product that a workload measures, or "" for Parley and raw Redis commands.
 func peerName(workload string) string {
 	_, version, _ := strings.Cut(workload, ":")
-	for _, product := range []string{"JetStream", "asynq", "BullMQ", "GroupMQ", "Watermill", "DBOS", "River"} {
+	for _, product := range []string{"JetStream", "asynq", "BullMQ", "GroupMQ", "Watermill", "DBOS", "River", "Extism"} {
 		if strings.HasPrefix(workload, strings.ToLower(product)) {
 			return strings.TrimSpace(product + " " + version)
 		}

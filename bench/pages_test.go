@@ -14,6 +14,13 @@ import (
 
 const readmeBefore = "# Parley\n\n## Performance\n\nstale\n\n## Limits\n\nkept\n\n## More\n"
 
+const densityOutput = `cpu: any
+BenchmarkDensity/100-2   	       1	8e9 ns/op	         2.500 CPU-s-until-ready	        99.00 idle-RSS-MiB
+BenchmarkDensity/1000         	       1	2e10 ns/op	        16.20 CPU-s-until-ready	       600.0 idle-RSS-MiB
+BenchmarkDensity/one-busy-of-40-in-512MiB-2 	       1	9e9 ns/op	       300.0 peak-RSS-MiB	       100.0 peak-calls
+PASS
+`
+
 // renderSaved runs -pages on a saved report, whose figures are 1,000 unless values has them. A negative one is left out.
 func renderSaved(t *testing.T, values map[string]float64) (read func(path string) string, err error) {
 	t.Helper()
@@ -35,7 +42,9 @@ func renderSaved(t *testing.T, values map[string]float64) (read func(path string
 			m.results = append(m.results, measure.Result{Workload: work.Name, Kind: work.Kind, Value: value, Count: 600, Seconds: 2, RedisUS: 10, HostUS: 4})
 		}
 	}
-	must(saveReport(o.from, build(o, "7.0.0", works, m)))
+	saved := build(o, "7.0.0", works, m)
+	saved.Density = parseDensity(densityOutput)
+	must(saveReport(o.from, saved))
 	return func(path string) string {
 		content, err := os.ReadFile(filepath.Join(root, path))
 		must(err)
@@ -56,6 +65,7 @@ func TestPagesShowTheSavedReport(t *testing.T) {
 			"---|\n| end to end, 16 senders | JetStream 2.9.1 | 2,000 per second | 1,000 per second |\n" +
 				"| latency of one workflow, appendfsync always | DBOS | 1 ms | 2.5 ms |\n\n",
 			"| 300 | 1,000 | 10 µs | 4 µs | 2.5 ms |",
+			"| 100 | 2.5 s | 99 MiB |\n| 1,000 | 16 s | 600 MiB |",
 		},
 		"docs/operations/sizing.md":  {"| 20 µs | 50,000 |", "| 10 µs | 100,000 |", "34 masters", "7 cores", "About 680", "60 GB"},
 		"docs/images/throughput.svg": {">43,300<"},

@@ -14,6 +14,7 @@ type report struct {
 	Rows       []comparison     `json:"rows"`
 	Workloads  []summary        `json:"workloads"`
 	Results    []measure.Result `json:"results"`
+	Density    density          `json:"density,omitempty"`
 	Failures   []string         `json:"failures,omitempty"`
 }
 

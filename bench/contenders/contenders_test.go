@@ -108,6 +108,16 @@ func workload(t *testing.T, name string) measure.Workload {
 	return measure.Workload{}
 }
 
+func TestCallsRun(t *testing.T) {
+	server, guests := startServer(t), &Guests{}
+	t.Cleanup(func() { _ = guests.Close() })
+	for _, work := range Calls(100, guests) {
+		if result, err := measure.Run(t.Context(), server, work, time.Minute); err != nil || result.Value <= 0 {
+			t.Errorf("%s: %+v, %v", work.Name, result, err)
+		}
+	}
+}
+
 func TestSteadyAndClusterRun(t *testing.T) {
 	server, guests := startServer(t), &Guests{}
 	t.Cleanup(func() { _ = guests.Close() })

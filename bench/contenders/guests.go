@@ -47,6 +47,16 @@ func (g *Guests) load(ctx context.Context, name string) (*guest.Plugin, error) {
 
 // loadWith loads a plugin, compiled at its first use.
 func (g *Guests) loadWith(ctx context.Context, name string, options guest.Options) (*guest.Plugin, error) {
+	wasm, err := g.module(ctx, name)
+	if err != nil {
+		return nil, err
+	}
+	options.Name, options.CacheDir = name, filepath.Join(g.folder, "cache")
+	return guest.Load(ctx, wasm, options)
+}
+
+// module returns a plugin's WebAssembly, which it builds once.
+func (g *Guests) module(ctx context.Context, name string) ([]byte, error) {
 	if g.folder == "" {
 		folder, err := os.MkdirTemp("", "parley-guests-")
 		if err != nil {
@@ -61,8 +71,7 @@ func (g *Guests) loadWith(ctx context.Context, name string, options guest.Option
 		}
 		g.built[name] = wasm
 	}
-	options.Name, options.CacheDir = name, filepath.Join(g.folder, "cache")
-	return guest.Load(ctx, g.built[name], options)
+	return g.built[name], nil
 }
 
 // build needs the working folder to be inside this module.

@@ -201,9 +201,9 @@ func openSyncedWorkflows(redisServer string, load workflowLoad) opener {
 	}
 }
 
-// Prepare runs one workflow, which loads the scripts that the shared server already has.
+// Prepare runs a few workflows, which load the scripts and functions that the shared server already has.
 func (s syncedWorkflows) Prepare(ctx context.Context, steps int) error {
-	if err := s.parleyWorkflows.Prepare(ctx, workflowSteps); err != nil {
+	if err := s.parleyWorkflows.Prepare(ctx, 20*workflowSteps); err != nil {
 		return err
 	}
 	err := s.Run(ctx)

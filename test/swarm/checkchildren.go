@@ -88,6 +88,10 @@ func (w *trace) checkChild(index int, child task) *childTrace {
 	case (index > w.barrier() || w.started == never) && w.deletion(w.task) == nil:
 		child.started = never
 	}
+	hasFailed := join >= 0 && (join == w.failedAt || join < len(w.outcomes) && w.outcomes[join].Failed)
+	if hasFailed && w.mayBeAbsentAfter(child.queue.name, child.since) {
+		child.started, child.doubt = maybe, absentQueue
+	}
 	ends := w.checkTask(child)
 	return &childTrace{ends, len(ends) == 0 || failsByChance, w.deletion(child)}
 }

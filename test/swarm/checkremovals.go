@@ -27,6 +27,16 @@ func (c *checker) deletion(t task) *excuse {
 	return deletedQueue.onlyIf(c.mayHaveMet(t, deleteQueue, t.queue.name, time.Time{}))
 }
 
+// mayBeAbsentAfter reports whether a queue was deleted, and not known to exist again by that time.
+func (h *history) mayBeAbsentAfter(queue string, at time.Time) bool {
+	return slices.ContainsFunc(h.find(deleteQueue, queue), func(deleted event) bool {
+		isRecreated := slices.ContainsFunc(h.every("apply"), func(e event) bool {
+			return e.answer == accepted && e.begin.After(deleted.end) && e.end.Before(at)
+		})
+		return deleted.answer != rejected && !isRecreated
+	})
+}
+
 // removal excuses a task that an operator may have removed without running any code.
 func (c *checker) removal(t task) *excuse {
 	return cmp.Or(

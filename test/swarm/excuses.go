@@ -37,6 +37,7 @@ var (
 var (
 	purgedQueue     = newExcuse("purge", "A purge removes the messages and jobs that wait at that moment, and runs no undo steps.")
 	deletedQueue    = newExcuse("delete", "Deleting a queue removes its messages, jobs and state, and the sends that still wait in its transmission queue.")
+	absentQueue     = newExcuse("absent-queue", "A child fails if its queue does not exist.")
 	forcedCancel    = newExcuse("force-cancel", "`job cancel --force` ends a workflow without its undo steps.")
 	expiredMessage  = newExcuse("ttl", "A message whose time to live has passed is dropped, unless the queue dead-letters it.")
 	forwardedLetter = newExcuse("forwarded-dead-letter", "`forward_dead_letters_to` moves dead letters to another queue, and `dead_letter_retention` deletes them.")

@@ -4,6 +4,7 @@ import (
 	"os"
 	"strings"
 	"testing"
+	"time"
 )
 
 func TestEachExcuseQuotesTheGuarantees(t *testing.T) {
@@ -31,5 +32,20 @@ func TestExcusesAreCountedOncePerSubject(t *testing.T) {
 	}
 	if got, want := strings.TrimSpace(used.excuseCounts()), "excused: purge 2"; got != want {
 		t.Errorf("got %q, want %q", got, want)
+	}
+}
+
+func TestADeletedQueueIsAbsentUntilTheNextApply(t *testing.T) {
+	at := func(second int64) time.Time { return time.Unix(second, 0) }
+	h := &history{events: []event{
+		{verb: "apply", begin: at(1), end: at(2), answer: accepted},
+		{verb: deleteQueue, subject: "q", begin: at(3), end: at(4), answer: accepted},
+		{verb: deleteQueue, subject: "kept", begin: at(3), end: at(4), answer: rejected},
+		{verb: "apply", begin: at(6), end: at(8), answer: accepted},
+	}}
+	for second, want := range map[int64]bool{5: true, 7: true, 9: false} {
+		if h.mayBeAbsentAfter("q", at(second)) != want || h.mayBeAbsentAfter("kept", at(second)) {
+			t.Errorf("second %d: want q absent: %t, and the other queue present", second, want)
+		}
 	}
 }

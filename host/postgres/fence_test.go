@@ -409,8 +409,10 @@ func TestAnIDAloneMarksARepeatWhereDuplicatesAreDetected(t *testing.T) {
 }
 
 // commitWithoutDatabase handles the next message of the queue in.
-func (r *rig) commitWithoutDatabase(effects ...broker.Effect) {
-	reader := must(r.b.OpenReader(r.Context(), "in", broker.ReaderOptions{Slots: 1, Limit: 10, Lease: r.lease}))
+func (r *rig) commitWithoutDatabase(effects ...broker.Effect) { r.commitOn("in", effects...) }
+
+func (r *rig) commitOn(queue string, effects ...broker.Effect) {
+	reader := must(r.b.OpenReader(r.Context(), queue, broker.ReaderOptions{Slots: 1, Limit: 10, Lease: r.lease}))
 	unit := must(reader.Turn(r.Context(), broker.TurnRequest{Free: []int{0}, Empty: 1, Top: 1})).Units[0]
 	d := delivery{rig: r, reader: reader}
 	d.result.Settlement = broker.Settlement{Unit: unit, Verdict: broker.VerdictCommit, Effects: effects}
@@ -451,6 +453,38 @@ func TestAStartThatComesAgainIsDroppedAfterItsJobWasEvicted(t *testing.T) {
 	r.messages("work")
 	r.commitWithoutDatabase(start)
 	r.wantNoMessage()
+}
+
+// A second job would find its message in the inbox, and complete without a result.
+func TestAChildThatIsStartedAgainAfterItsEvictionGivesNoEmptyResult(t *testing.T) {
+	tier.Slow(t)
+	r := newFencedRig(t, "{name: parents, jobs: {}}")
+	r.apply("queues: [{name: work, jobs: {max_finished: 1}}]")
+	parent := must(r.b.StartedJob(t.Context(), "parents", must(r.b.Send(t.Context(), "parents", broker.Outgoing{MessageID: "parent"}))[0]))
+	written := r.redis.Written(t)
+	page := broker.Effect{Kind: broker.EffectJournal, Journal: &broker.JournalCommit{Page: []byte("start"), Pages: 1, Digest: "v1", Children: true}}
+	child := broker.Effect{
+		Kind: broker.EffectChild, From: "parents", Queue: "work", Text: broker.ChildStart, UID: "0123456789abcdef",
+		Message: broker.Outgoing{MessageID: "kid", Body: []byte("one")},
+	}
+	r.commitOn("parents", page, child)
+	r.runJob().settle()
+	r.start("evicts it", "two")
+	r.runJob().settle()
+	r.loseWrites(written)
+	r.recover()
+	redistest.Eventually(t, "the child's eviction", func() bool {
+		r.messages("work")
+		_, err := r.b.Job(t.Context(), "work", "kid", "")
+		return errors.Is(err, broker.ErrUnknownJob)
+	})
+	r.commitOn("parents", page, child)
+	r.messages("work")
+	r.wantNoMessage()
+	mail := must(r.b.ReadJournal(t.Context(), "parents", parent.UID, 0, true)).Mail
+	if len(mail) != 1 || mail[0].Kind != string(broker.JobFailed) || !strings.Contains(string(mail[0].Data), "has committed") {
+		t.Errorf("the parent was told %+v", mail)
+	}
 }
 
 func TestADebounceThatComesAgainRunsNoSecondJob(t *testing.T) {

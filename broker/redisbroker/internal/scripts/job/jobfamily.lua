@@ -61,6 +61,9 @@ end
 local function outcome_of(c, job)
   if job.state == 'cancelled' then return 'cancelled', '' end
   if job.state == 'deleted' then return 'failed', 'MessageLost|the queue ' .. c.name .. ' was deleted, and the child may have run before that|' end
+  if job.state == 'evicted' then
+    return 'failed', 'MessageLost|the child has committed in its database, but Redis lost writes and has evicted its outcome; check there|'
+  end
   if job.state == 'completed' then
     local result, result_type = unpack(read_fields(job, FIELD.result, FIELD.result_type))
     return 'completed', result or '', result_type
@@ -182,6 +185,7 @@ function deliver_family(c, now, m)
     if send_answer(c, child) then return end
     if what == 'cancel' then return report_to_parent(c, {id = child, parent = link, state = 'cancelled'}) end
     if was_deleted(c, m) then return report_to_parent(c, {id = child, parent = link, state = 'deleted'}) end
+    if was_restored(c, child, m.rest) then return report_to_parent(c, {id = child, parent = link, state = 'evicted'}) end
     local rest = string.gsub(m.rest, '([|&])' .. PATTERN.family .. '=[^&]*&', '%1')
     start_job(c, now, false, (string.gsub(rest, '([|&])' .. PATTERN.since .. '=%d+&', '%1')), m.body)
     return write_job(job_with_id(c, child), FIELD.parent, link)

@@ -29,7 +29,7 @@ end
 local function uid_in(rest) return property_in(rest, 'parley.uid=', '[|&]parley%.uid=([^&]*)') end
 
 -- was_restored reports whether a start has run already, as a receipt has shown after Redis lost it.
-local function was_restored(c, id, rest)
+function was_restored(c, id, rest)
   local latest = job_with_id(c, id)
   local restored = latest and latest.restored
   if c.jobs.has_used == nil then c.jobs.has_used = c.swept and call('EXISTS', c.P .. JOB_KEY.used) == 1 end

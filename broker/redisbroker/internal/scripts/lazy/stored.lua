@@ -126,6 +126,7 @@ end
 -- consume removes refs t[i..j] for good. Counters are the caller's. reasons: as for unlist, or nil.
 function consume(c, t, i, j, reasons)
   if i > j then return end
+  if c.expiries then flush_expiries(c) end -- this call may have stored one of these messages
   if c.minexp > 0 then call_chunked('ZREM', c.P .. 'ex', t, i, j) end
   if c.deferred then call_chunked('ZREM', c.P .. 'df', t, i, j) end
   if c.fair then lazy.unregister_keys(c, t, i, j) end

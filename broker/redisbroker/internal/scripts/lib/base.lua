@@ -216,6 +216,11 @@ local function flush_conversations(c)
   c.cvd = {}
 end
 
+local function flush_expiries(c)
+  call_chunked('ZADD', c.P .. 'ex', c.expiries, 1, #c.expiries)
+  c.expiries = false
+end
+
 -- flush_counters writes the counters that changed, and that something did.
 local function flush_counters(c)
   local t, n = {'chg', int(tonumber(c.chg) + 1)}, 2
@@ -265,10 +270,7 @@ local function flush()
   if before_flush then before_flush() end
   for _, c in ipairs(ctxs) do -- flush_jobs can open more, which pairs does not allow
     if c.jobs and c.jobs.records then lazy.flush_jobs(c) end
-    if c.expiries then
-      call_chunked('ZADD', c.P .. 'ex', c.expiries, 1, #c.expiries)
-      c.expiries = false
-    end
+    if c.expiries then flush_expiries(c) end
     if c.nlockd > 0 then flush_locks(c) end
     if next(c.cvd) then flush_conversations(c); c.dirty = true end
     if c.dirty then

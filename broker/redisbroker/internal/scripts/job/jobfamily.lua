@@ -4,7 +4,7 @@
 -- completed, failed or cancelled. All may be repeated, and the parent repeats its requests until it has an answer.
 -- A repeated start must not run a child again whose record was evicted. So the parent's queue sends no request once it has the outcome, and says
 -- heard, which travels behind all earlier requests. Until then the child's queue keeps the answer in jobs:answers.
--- lib: reach gate workflow jobsignal
+-- lib: reach gate workflow jobsignal jobuid used
 local REQUESTS = {start = true, wait = true, cancel = true}
 local PERMANENT = {ForwardDestinationNotFound = true, NotAJobQueue = true}
 local SMALL_OUTCOME = 256 -- bytes that a full journal still takes, so that every child can end
@@ -113,6 +113,12 @@ function answer_again(c, child)
   if not send_answer(c, child, true) then forget_answer(c, child) end
 end
 
+-- note_committed_child is for a parent whose node may go back alone, and repeat the start after the child's eviction. A second job would
+-- find its message in the database's inbox, and complete without a result.
+local function note_committed_child(c, job)
+  if job.state == 'completed' and call('HEXISTS', c.P .. 'meta', JOB_META.inbox) == 1 then note_used(c, job.id, random_of(job.uid)) end
+end
+
 function send_reports()
   for _, report in ipairs(reports) do
     local c, job = report.c, report.job
@@ -127,6 +133,7 @@ function send_reports()
       if detail then rest = rest .. '&' .. PROPERTY.detail .. '=' .. detail end
       call('HSET', c.P .. JOB_KEY.answers, job.id, rest .. '\n' .. body)
       send_answer(c, job.id)
+      note_committed_child(c, job)
     end
   end
   reports = nil
@@ -185,7 +192,7 @@ function deliver_family(c, now, m)
     if send_answer(c, child) then return end
     if what == 'cancel' then return report_to_parent(c, {id = child, parent = link, state = 'cancelled'}) end
     if was_deleted(c, m) then return report_to_parent(c, {id = child, parent = link, state = 'deleted'}) end
-    if was_restored(c, child, m.rest) then return report_to_parent(c, {id = child, parent = link, state = 'evicted'}) end
+    if has_run_before(c, child, m.rest) then return report_to_parent(c, {id = child, parent = link, state = 'evicted'}) end
     local rest = string.gsub(m.rest, '([|&])' .. PATTERN.family .. '=[^&]*&', '%1')
     start_job(c, now, false, (string.gsub(rest, '([|&])' .. PATTERN.since .. '=%d+&', '%1')), m.body)
     return write_job(job_with_id(c, child), FIELD.parent, link)

@@ -28,8 +28,8 @@ end
 
 local function uid_in(rest) return property_in(rest, 'parley.uid=', '[|&]parley%.uid=([^&]*)') end
 
--- was_restored reports whether a start has run already, as a receipt has shown after Redis lost it.
-function was_restored(c, id, rest)
+-- has_run_before reports whether a start has committed in a database, and comes again because its sender has lost writes.
+function has_run_before(c, id, rest)
   local latest = job_with_id(c, id)
   local restored = latest and latest.restored
   if c.jobs.has_used == nil then c.jobs.has_used = c.swept and call('EXISTS', c.P .. JOB_KEY.used) == 1 end
@@ -44,7 +44,7 @@ function mark_repeated_jobs(c, rests, dropped)
   local owners = {} -- of the unfinished jobs, by id
   for i, rest in ipairs(rests) do
     local id = id_in(rest)
-    if id and was_restored(c, id, rest) then
+    if id and has_run_before(c, id, rest) then
       dropped[i] = true
     elseif id then
       local job = not owners[id] and unfinished(job_with_id(c, id))

@@ -89,7 +89,7 @@ func (w *trace) checkChild(index int, child task) *childTrace {
 		child.started = never
 	}
 	hasFailed := join >= 0 && (join == w.failedAt || join < len(w.outcomes) && w.outcomes[join].Failed)
-	if hasFailed && w.mayBeAbsentAfter(child.queue.name, child.since) {
+	if hasFailed && w.mayBeAbsentBetween(child.queue.name, child.since, w.firstStepAfter(join)) {
 		child.started, child.doubt = maybe, absentQueue
 	}
 	ends := w.checkTask(child)
@@ -113,6 +113,16 @@ func (w *trace) lastStepBefore(index int) time.Time {
 		}
 	}
 	return at
+}
+
+// firstStepAfter returns a time at which the workflow had passed a call, or zero.
+func (w *trace) firstStepAfter(index int) time.Time {
+	for _, mark := range w.marksOf(program.Step) {
+		if mark.Call > index {
+			return time.UnixMicro(mark.At)
+		}
+	}
+	return w.ended
 }
 
 // givesUpAt returns a time by which the child of a call must have ended, in Unix microseconds, or 0.

@@ -27,13 +27,14 @@ func (c *checker) deletion(t task) *excuse {
 	return deletedQueue.onlyIf(c.mayHaveMet(t, deleteQueue, t.queue.name, time.Time{}))
 }
 
-// mayBeAbsentAfter reports whether a queue was deleted, and not known to exist again by that time.
-func (h *history) mayBeAbsentAfter(queue string, at time.Time) bool {
+// mayBeAbsentBetween reports whether a queue was deleted before until, which may be zero, and not known to exist again at since.
+func (h *history) mayBeAbsentBetween(queue string, since, until time.Time) bool {
 	return slices.ContainsFunc(h.find(deleteQueue, queue), func(deleted event) bool {
 		isRecreated := slices.ContainsFunc(h.every("apply"), func(e event) bool {
-			return e.answer == accepted && e.begin.After(deleted.end) && e.end.Before(at)
+			return e.answer == accepted && e.begin.After(deleted.end) && e.end.Before(since)
 		})
-		return deleted.answer != rejected && !isRecreated
+		isTooLate := !until.IsZero() && until.Before(deleted.begin)
+		return deleted.answer != rejected && !isRecreated && !isTooLate
 	})
 }
 

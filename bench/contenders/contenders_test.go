@@ -108,10 +108,13 @@ func workload(t *testing.T, name string) measure.Workload {
 	return measure.Workload{}
 }
 
-func TestCallsRun(t *testing.T) {
+func TestCallsRun(t *testing.T) { wantResults(t, Calls, 100) }
+
+// wantResults runs each workload with that many messages.
+func wantResults(t *testing.T, workloads func(int, *Guests) []measure.Workload, messages int) {
 	server, guests := startServer(t), &Guests{}
 	t.Cleanup(func() { _ = guests.Close() })
-	for _, work := range Calls(100, guests) {
+	for _, work := range workloads(messages, guests) {
 		if result, err := measure.Run(t.Context(), server, work, time.Minute); err != nil || result.Value <= 0 {
 			t.Errorf("%s: %+v, %v", work.Name, result, err)
 		}

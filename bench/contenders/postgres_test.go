@@ -9,15 +9,7 @@ import (
 )
 
 // TestPostgresWorkloadsRun needs the server of bench/with-postgres, which make test-bench starts.
-func TestPostgresWorkloadsRun(t *testing.T) {
-	server, guests := startServer(t), &Guests{}
-	t.Cleanup(func() { _ = guests.Close() })
-	for _, work := range Postgres(500, guests) {
-		if result, err := measure.Run(t.Context(), server, work, time.Minute); err != nil || result.Value <= 0 {
-			t.Errorf("%s: %+v, %v", work.Name, result, err)
-		}
-	}
-}
+func TestPostgresWorkloadsRun(t *testing.T) { wantResults(t, Postgres, 500) }
 
 func TestWorkflowLatencyIsSampled(t *testing.T) {
 	server := startServer(t)

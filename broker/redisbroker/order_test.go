@@ -55,12 +55,11 @@ func TestANewMessageIsForwardedAfterTheBacklog(t *testing.T) {
 // One script call stores the due message behind the backlog, and then forwards both.
 func TestAMessageThatIsForwardedWhenDueLeavesNoExpiry(t *testing.T) {
 	x := newRig(t, nil)
-	x.configure("to", func(*broker.QueueSettings) {})
 	x.send("q", 1, broker.Outgoing{MessageID: "waiting"})
 	x.send("q", 1, broker.Outgoing{MessageID: "due", Delay: time.Second, TTL: time.Hour})
-	x.configure("q", func(q *broker.QueueSettings) { q.ForwardTo = "to" })
+	x.configure("q", forwardToOut)
 	x.after(2 * time.Second)
-	x.wantOrder("to", "waiting", "due")
+	x.wantOrder("out", "waiting", "due")
 	x.audit()
 }
 

@@ -44,8 +44,11 @@ func TestADeletedQueueIsAbsentUntilTheNextApply(t *testing.T) {
 		{verb: "apply", begin: at(6), end: at(8), answer: accepted},
 	}}
 	for second, want := range map[int64]bool{5: true, 7: true, 9: false} {
-		if h.mayBeAbsentAfter("q", at(second)) != want || h.mayBeAbsentAfter("kept", at(second)) {
+		if h.mayBeAbsentBetween("q", at(second), time.Time{}) != want || h.mayBeAbsentBetween("kept", at(second), time.Time{}) {
 			t.Errorf("second %d: want q absent: %t, and the other queue present", second, want)
 		}
+	}
+	if h.mayBeAbsentBetween("q", at(1), at(2)) || !h.mayBeAbsentBetween("q", at(1), at(4)) {
+		t.Error("want q present until its deletion begins, and absent then")
 	}
 }

@@ -487,6 +487,32 @@ func TestAChildThatIsStartedAgainAfterItsEvictionGivesNoEmptyResult(t *testing.T
 	}
 }
 
+// Its parent's node may be restored long after Redis has forgotten the start.
+func TestAChildWhoseMessageAnEarlierJobHasCommittedIsParked(t *testing.T) {
+	tier.Slow(t)
+	r := newFencedRig(t, "{name: parents, jobs: {}}")
+	r.apply("queues: [{name: work, jobs: {max_finished: 1}}]")
+	startChild := func(parent string) {
+		must(r.b.Send(t.Context(), "parents", broker.Outgoing{MessageID: parent}))
+		page := broker.Effect{Kind: broker.EffectJournal, Journal: &broker.JournalCommit{Page: []byte("start"), Pages: 1, Digest: "v1", Outcome: broker.JobCompleted}}
+		r.commitOn("parents", page, broker.Effect{
+			Kind: broker.EffectChild, From: "parents", Queue: "work", Text: broker.ChildStart, UID: "0123456789abcdef",
+			Message: broker.Outgoing{MessageID: "kid", Body: []byte("one")},
+		})
+	}
+	startChild("first")
+	r.runJob().settle()
+	r.start("evicts it", "two")
+	r.runJob().settle()
+	redistest.Eventually(t, "the child's eviction", func() bool {
+		r.messages("work")
+		_, err := r.b.Job(t.Context(), "work", "kid", "")
+		return errors.Is(err, broker.ErrUnknownJob)
+	})
+	startChild("stands for its repeat")
+	r.wantReceiptLost("kid")
+}
+
 func TestADebounceThatComesAgainRunsNoSecondJob(t *testing.T) {
 	tier.Slow(t)
 	r := newFencedRig(t, "")

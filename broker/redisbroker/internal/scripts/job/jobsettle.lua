@@ -49,6 +49,8 @@ end
 -- is_unjournaled reports whether a commit of the job's message would have reached its journal by now, and none has.
 local function is_unjournaled(c, job)
   if job.flow then return tonumber(job.filed or '') == flow_of(job).pages end
+  -- If the inbox has the message of such a child, an earlier job has committed it, and its parent would get an empty result.
+  if job.parent and not may_have_committed(c, job) then return true end
   return job.filed or call('HEXISTS', c.P .. 'meta', JOB_META.workflows) == 1
 end
 
@@ -64,8 +66,8 @@ local function note_attempt(c, job, inbox)
   end
   local properties = ''
   if inbox then
-    write_job(job, FIELD.inbox, '1')
     properties = job_origin(job) .. (is_unjournaled(c, job) and '&' .. PROPERTY.unjournaled .. '=1' or '')
+    write_job(job, FIELD.inbox, '1')
   end
   if not job.flow then return job.cancel and properties .. '&' .. PROPERTY.cancelled .. '=1' or properties end
   if job.cancel then write_job(job, FIELD.told, '1') end

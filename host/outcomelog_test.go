@@ -32,7 +32,7 @@ func TestManyDeadLettersLogLittle(t *testing.T) {
 		b.send("q", "", 1000)
 		r.until(5*time.Second, "all are settled", func() bool { return r.info("q").Settled[broker.DeadLettered] == 1000 })
 		lines(1, 1)
-		time.Sleep(outcomeInterval)
+		time.Sleep(outcomeInterval * 3 / 2) // halfway between two summaries, so that nothing below races with one
 		lines(1, 2)
 		if r.log.count("queue=q plugin=p reason=Bad more=999") != 1 {
 			t.Error("the summary does not tell of 999 more")

@@ -116,13 +116,14 @@ func (r *running) info(queue string) MonitorInfo {
 // until polls cond, in the time of the test, and fails after limit. It returns when the host has done all else of that instant.
 func (r *running) until(limit time.Duration, what string, cond func() bool) {
 	r.t.Helper()
-	for end := time.Now().Add(limit); !cond(); {
+	end := time.Now().Add(limit)
+	// cond sees only a host at rest. Otherwise the scheduler would decide whether the clock advances, and so which timers fire next.
+	for synctest.Wait(); !cond(); synctest.Wait() {
 		if time.Now().After(end) {
 			r.t.Fatalf("after %v still not: %s\n%+v", limit, what, r.host.Monitors())
 		}
 		time.Sleep(max(time.Millisecond, limit/2000))
 	}
-	synctest.Wait()
 }
 
 // one is a configuration of one plugin on queue q.

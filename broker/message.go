@@ -48,7 +48,7 @@ type Message struct {
 	JobUID         string            // of its job, on a job queue; see IsJob
 	Journal        *JournalHead      // of its workflow, as a reader gets it; nil before the workflow's first commit
 	JobOrigin      string            // the fields of its job that a database receipt restores, each as name:value and a comma
-	Unjournaled    bool              // of a workflow, for a reader with a database: no receipt of this message has reached its journal
+	Unjournaled    bool              // of a job, for a reader with a database: no receipt of this message has reached its record or journal
 	SessionID      string            // "" without a session
 	Kind           Kind              // application or one of the system kinds
 	Type           string            // message type name; TypeDefault when the sender named none

@@ -5,46 +5,48 @@ import (
 	"errors"
 	"fmt"
 	"strings"
+	"sync/atomic"
 	"testing"
 
 	"parley"
 	"parley/broker"
-	"parley/host/postgres"
-	"parley/internal/testkit/pgtest"
 	"parley/internal/testkit/redistest"
-	"parley/internal/testkit/testformat"
 	"parley/internal/testkit/tier"
 	"parley/sdk/flow"
 )
 
-// A second job would find its message in the inbox, and complete without a result.
-func TestAnEvictedChildGivesNoEmptyResultAfterItsParentsNodeWentBack(t *testing.T) {
+func TestAnEvictedChildDoesNotRunAgainAfterItsParentsNodeWentBack(t *testing.T) {
 	tier.Slow(t)
 	t.Parallel()
-	ctx, cluster := t.Context(), redistest.StartCluster(t, redistest.Persistent())
-	pg := pgtest.Start(t).NewDatabase(t, "CREATE TABLE log (n serial)")
-	c := must(parley.Open(ctx, parley.Options{URL: "redis-cluster://" + strings.Join(cluster.Addrs(), ",")}))
-	t.Cleanup(func() { _ = c.Close() })
-	b, namespace := c.Broker(), c.Namespace()
-	testformat.Set(t, b)
-	must(postgres.Migrate(ctx, pg.OwnerURL, namespace, pg.Name, false))
-	parents, node := queueOnAnotherNode(t, cluster, namespace, "{"+namespace+"}", "{"+namespace+"/kids}")
-	s := parley.NewServer(c, parley.ServerOptions{Logger: quiet, Config: fmt.Sprintf(`
-databases: [{name: shop, url: "file:%s"}]
-queues: [{name: %s, jobs: {}}, {name: kids, jobs: {max_finished: 1}}]`, fileWith(t, pg.URL), parents)})
+	for name, hasDatabase := range map[string]bool{"with a database": true, "without": false} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			loseAnEvictedChildsOutcome(t, hasDatabase)
+		})
+	}
+}
+
+func loseAnEvictedChildsOutcome(t *testing.T, hasDatabase bool) {
+	ctx, n := t.Context(), newSplitNamespace(t)
+	b, parents := n.Broker(), n.sender
+	config := fmt.Sprintf("queues: [{name: %s, jobs: {}}, {name: jobs, jobs: {max_finished: 1}}]", parents)
+	var options []parley.HandlerOption
+	if hasDatabase {
+		config, options = n.addDatabase(t)+config, append(options, parley.Database("shop"))
+	}
+	s := parley.NewServer(n.Client, parley.ServerOptions{Logger: quiet, Config: config})
 	s.Handle(parents, parley.Workflow(func(w *flow.Workflow, _ struct{}) (string, error) {
-		result, err := flow.Child[string](w, "pay", "kids", nil).Wait()
+		result, err := flow.Child[string](w, "pay", "jobs", nil).Wait()
 		if err != nil {
 			return err.Error(), nil
 		}
 		return result, nil
 	}))
-	s.HandleFunc("kids", func(ctx context.Context, m *parley.Message) error {
-		if _, err := m.Tx().Exec(ctx, "INSERT INTO log DEFAULT VALUES"); err != nil {
-			return err
-		}
+	var runs atomic.Int64
+	s.HandleFunc("jobs", func(_ context.Context, m *parley.Message) error {
+		runs.Add(1)
 		return m.SetResult([]byte(`"paid"`))
-	}, parley.Database("shop"))
+	}, options...)
 	check(s.Start(ctx))
 	t.Cleanup(func() { check(s.Shutdown(context.Background())) })
 
@@ -59,23 +61,23 @@ queues: [{name: %s, jobs: {}}, {name: kids, jobs: {max_finished: 1}}]`, fileWith
 	}
 	check(b.SetStatus(ctx, parents, broker.QueueReceiveDisabled))
 	must(b.Send(ctx, parents, broker.Outgoing{MessageID: "order", Body: []byte("{}")}))
-	written := node.Written(t)
+	written := n.node.Written(t)
 	if got := runParent(); got != `"paid"` {
 		t.Fatalf("the parent's first result is %s", got)
 	}
-	child := must(b.ListJobs(ctx, "kids", "", "", 1)).Jobs[0]
-	must(b.Send(ctx, "kids", broker.Outgoing{MessageID: "evicts it"}))
-	redistest.Eventually(t, "the child's eviction", func() bool {
-		_, err := b.Job(ctx, "kids", child.ID, "")
-		return errors.Is(err, broker.ErrUnknownJob)
+	child := must(b.ListJobs(ctx, "jobs", "", "", 1)).Jobs[0]
+	must(b.Send(ctx, "jobs", broker.Outgoing{MessageID: "evicts it"}))
+	redistest.Eventually(t, "the child's eviction, and the word that its answer was heard", func() bool {
+		_, err := b.Job(ctx, "jobs", child.ID, "")
+		return errors.Is(err, broker.ErrUnknownJob) && must(b.Queue(ctx, parents)).Counts == broker.Counts{}
 	})
 
-	node.Lose(t, written)
-	cluster.AwaitUsable(t)
-	if got := runParent(); !strings.Contains(got, "has committed in its database") {
+	runsBefore := runs.Load()
+	n.takeSenderBack(t, written)
+	if got := runParent(); !strings.Contains(got, "the child has run") {
 		t.Errorf("the parent was told %s", got)
 	}
-	if rows := pgtest.Exec(t, pg.OwnerURL, "SELECT count(*) FROM log"); rows != "2" {
-		t.Errorf("two jobs have written %s rows", rows)
+	if again := runs.Load() - runsBefore; again > 0 {
+		t.Errorf("the child ran %d more times", again)
 	}
 }

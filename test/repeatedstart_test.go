@@ -33,20 +33,43 @@ func queueOnAnotherNode(t *testing.T, cluster *redistest.Cluster, namespace stri
 	}
 }
 
+// splitNamespace is a namespace on a Cluster, in which the queue sender has a node that can go back without the queue jobs.
+type splitNamespace struct {
+	*parley.Client
+	cluster *redistest.Cluster
+	sender  string
+	node    *redistest.Server // of sender
+}
+
+func newSplitNamespace(t *testing.T) *splitNamespace {
+	n := &splitNamespace{cluster: redistest.StartCluster(t, redistest.Persistent())}
+	n.Client = must(parley.Open(t.Context(), parley.Options{URL: "redis-cluster://" + strings.Join(n.cluster.Addrs(), ",")}))
+	t.Cleanup(func() { _ = n.Close() })
+	testformat.Set(t, n.Broker())
+	name := n.Namespace()
+	n.sender, n.node = queueOnAnotherNode(t, n.cluster, name, "{"+name+"}", "{"+name+"/jobs}")
+	return n
+}
+
+// addDatabase returns the config file's line for a new database shop, which has a table log.
+func (n *splitNamespace) addDatabase(t *testing.T) string {
+	pg := pgtest.Start(t).NewDatabase(t, "CREATE TABLE log (n serial, entry text)")
+	must(postgres.Migrate(t.Context(), pg.OwnerURL, n.Namespace(), pg.Name, false))
+	return fmt.Sprintf("databases: [{name: shop, url: \"file:%s\"}]\n", fileWith(t, pg.URL))
+}
+
+func (n *splitNamespace) takeSenderBack(t *testing.T, written int64) {
+	n.node.Lose(t, written)
+	n.cluster.AwaitUsable(t)
+}
+
 func TestAJobQueueDropsWhatASenderOnAnotherNodeRepeats(t *testing.T) {
 	tier.Slow(t)
 	t.Parallel()
-	ctx, cluster := t.Context(), redistest.StartCluster(t, redistest.Persistent())
-	pg := pgtest.Start(t).NewDatabase(t, "CREATE TABLE log (n serial, entry text)")
-	c := must(parley.Open(ctx, parley.Options{URL: "redis-cluster://" + strings.Join(cluster.Addrs(), ",")}))
-	t.Cleanup(func() { _ = c.Close() })
-	b, namespace := c.Broker(), c.Namespace()
-	testformat.Set(t, b)
-	must(postgres.Migrate(ctx, pg.OwnerURL, namespace, pg.Name, false))
-	in, node := queueOnAnotherNode(t, cluster, namespace, "{"+namespace+"}", "{"+namespace+"/jobs}")
-	s := parley.NewServer(c, parley.ServerOptions{Logger: quiet, Config: fmt.Sprintf(`
-databases: [{name: shop, url: "file:%s"}]
-queues: [{name: %s}, {name: jobs, jobs: {}}]`, fileWith(t, pg.URL), in)})
+	ctx, n := t.Context(), newSplitNamespace(t)
+	b, in := n.Broker(), n.sender
+	config := n.addDatabase(t) + fmt.Sprintf("queues: [{name: %s}, {name: jobs, jobs: {}}]", in)
+	s := parley.NewServer(n.Client, parley.ServerOptions{Logger: quiet, Config: config})
 	var isRepeat atomic.Bool
 	s.HandleFunc(in, func(_ context.Context, m *parley.Message) error {
 		id, body, _ := strings.Cut(string(m.Body), ":")
@@ -74,7 +97,7 @@ queues: [{name: %s}, {name: jobs, jobs: {}}]`, fileWith(t, pg.URL), in)})
 	for _, body := range []string{"a:named", ":unnamed", "b:debounced", "later:cancel", "c:changing"} {
 		must(b.Send(ctx, in, broker.Outgoing{Body: []byte(body)}))
 	}
-	written := node.Written(t)
+	written := n.node.Written(t)
 	handleAll := func(completed int64) {
 		redistest.Eventually(t, "the queue to be enabled", func() bool { return b.SetStatus(ctx, in, broker.QueueActive) == nil })
 		redistest.Eventually(t, "the jobs to end", func() bool {
@@ -89,8 +112,7 @@ queues: [{name: %s}, {name: jobs, jobs: {}}]`, fileWith(t, pg.URL), in)})
 	handleAll(4)
 	redistest.Eventually(t, "the cancel", func() bool { return must(b.Job(ctx, "jobs", "later", "")).Status == broker.JobCancelled })
 	startLater()
-	node.Lose(t, written)
-	cluster.AwaitUsable(t)
+	n.takeSenderBack(t, written)
 	isRepeat.Store(true)
 	handleAll(5)
 

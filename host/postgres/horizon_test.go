@@ -59,6 +59,11 @@ func TestAJobWhoseEffectsAreLostDoesNotComplete(t *testing.T) {
 	}
 }
 
+// actAsOlderRelease writes what 0.4 and 0.5 do whenever they deliver a job to a reader with a database.
+func (r *rig) actAsOlderRelease() {
+	r.check(r.redis.Client(r).HSet(r.Context(), "{shop/work}:meta", "inbox", "1").Err())
+}
+
 // Hosts of 0.4 store no receipt for a job without effects.
 func TestAJobWithoutAReceiptCompletesIfRedisLostNothing(t *testing.T) {
 	tier.Slow(t)
@@ -69,6 +74,7 @@ func TestAJobWithoutAReceiptCompletesIfRedisLostNothing(t *testing.T) {
 	r.start("a", "")
 	r.receive(1).claim().end(broker.Settlement{Verdict: broker.VerdictCommit}).die()
 	r.sql("DELETE FROM parley.pending")
+	r.actAsOlderRelease()
 	r.receive(1).claim().wantSkipped(broker.VerdictCommit).settle()
 	r.wantJob("a", "", "completed")
 }

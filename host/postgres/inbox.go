@@ -207,19 +207,20 @@ func (in *Inbox) isBehindDatabase(ctx context.Context, tx *transaction) (bool, e
 	if m.Unjournaled || m.Journal != nil {
 		return m.Unjournaled, nil
 	}
-	// The job's receipt, if applied, would have ended the job or begun its journal, and neither has happened. That alone does not prove the receipt
-	// lost, because receipts of release 0.4 did not always do so.
+	// A host of release 0.4 may have committed the job, and its receipts did not always end it or begin its journal.
 	return in.db.hasLostReceipts(ctx, tx.queue)
 }
 
 // lostReceipt parks a job whose commit the database has but Redis has lost. A plain job would complete without its
 // sends and result. A workflow's next messages would be new to the inbox, and repeat their steps.
 func lostReceipt(m *broker.Message) broker.Settlement {
+	cause := "Redis went back further than the database's horizon, and this job has committed since"
 	remedy := "delete its dead letter, or retry it to repeat the steps that its journal lacks"
 	if m.Journal == nil {
-		remedy = "repeat its sends, which are lost, and delete its dead letter"
+		cause += ", or its sender has repeated the start of a job that had committed"
+		remedy = "repeat those of its sends that are missing, and delete its dead letter"
 	}
-	text := "Redis went back further than the database's horizon, and this job has committed since; check its work in the database, and then " + remedy
+	text := cause + "; check its work in the database, and then " + remedy
 	return broker.Settlement{Verdict: broker.VerdictDeadLetter, Reason: broker.ReasonReceiptLost, Description: text}
 }
 

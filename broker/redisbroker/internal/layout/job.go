@@ -103,6 +103,7 @@ const (
 
 	FieldInbox    = "inbox"    // an attempt may have committed in a database
 	FieldFiled    = "filed"    // the journal's page count when its message was queued; cleared when a commit writes to the journal
+	FieldApplied  = "applied"  // a receipt was applied while it had a dead letter, so its next delivery catches up
 	FieldAdopted  = "adopted"  // the uid of the lost job whose receipts are applied to this one
 	FieldRepeats  = "repeats"  // its start was a duplicate of that lost job's start
 	FieldRestored = "restored" // the starts of its id that receipts have restored
@@ -153,7 +154,7 @@ const (
 	MetaWatchedUntil   = "jobwatch"        // until when changes of jobs are published
 	MetaEarlyCount     = "early"           // the number of early signals
 	MetaEarlyBytes     = "earlybytes"      // their size
-	MetaInbox          = "inbox"           // a reader with a database has registered
+	MetaInbox          = "inbox"           // a reader with a database has registered; until when one of 0.4 or 0.5 may have delivered
 	MetaWorkflows      = "workflows"       // such a reader has begun a workflow
 	MetaWorkflowFailed = "workflow_failed" // when a workflow last failed
 	MetaRewound        = "rewound"         // when a change of Redis server was last detected, which may have lost writes
@@ -174,7 +175,7 @@ const (
 
 	PropertyJournal     = "parley.journal"     // the head of a workflow's journal
 	PropertyOrigin      = "parley.origin"      // the fields that a receipt needs to restore the record
-	PropertyUnjournaled = "parley.unjournaled" // no commit of the message has reached the journal
+	PropertyUnjournaled = "parley.unjournaled" // no commit of the message has reached the job's record
 	PropertyCancelled   = "parley.cancelled"   // broker.PropertyCancelled
 	PropertyPaused      = "parley.paused"      // the queue delivers nothing; the engine reads it
 	PropertyStep        = "parley.step"        // the step of FieldPending, in the report of a crash

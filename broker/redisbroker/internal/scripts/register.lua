@@ -21,7 +21,7 @@ if n <= 0 then return '0' end
 call('HDEL', c.P .. 'meta', '_') -- a full Redis lets readers in: they make room
 call('ZADD', c.P .. 'rd', int(now + tonumber(ARGV[3])), ARGV[2])
 call('HSET', c.P .. 'sl', ARGV[2], int(n))
-if c.kind == 'q' and has_inbox(ARGV[2]) then call('HSET', c.P .. 'meta', JOB_META.inbox, '1') end
+if c.kind == 'q' and has_inbox(ARGV[2]) then note_inbox_reader(c) end
 setdue(c, now + tonumber(ARGV[3]))
 c.dirty = true
 flush()

@@ -62,7 +62,7 @@ local function outcome_of(c, job)
   if job.state == 'cancelled' then return 'cancelled', '' end
   if job.state == 'deleted' then return 'failed', 'MessageLost|the queue ' .. c.name .. ' was deleted, and the child may have run before that|' end
   if job.state == 'evicted' then
-    return 'failed', 'MessageLost|the child has committed in its database, but Redis lost writes and has evicted its outcome; check there|'
+    return 'failed', 'MessageLost|the child has run, but Redis lost writes and has evicted its outcome; check its work|'
   end
   if job.state == 'completed' then
     local result, result_type = unpack(read_fields(job, FIELD.result, FIELD.result_type))
@@ -113,12 +113,6 @@ function answer_again(c, child)
   if not send_answer(c, child, true) then forget_answer(c, child) end
 end
 
--- note_committed_child is for a parent whose node may go back alone, and repeat the start after the child's eviction. A second job would
--- find its message in the database's inbox, and complete without a result.
-local function note_committed_child(c, job)
-  if job.state == 'completed' and call('HEXISTS', c.P .. 'meta', JOB_META.inbox) == 1 then note_used(c, job.id, random_of(job.uid)) end
-end
-
 function send_reports()
   for _, report in ipairs(reports) do
     local c, job = report.c, report.job
@@ -133,7 +127,7 @@ function send_reports()
       if detail then rest = rest .. '&' .. PROPERTY.detail .. '=' .. detail end
       call('HSET', c.P .. JOB_KEY.answers, job.id, rest .. '\n' .. body)
       send_answer(c, job.id)
-      note_committed_child(c, job)
+      if job.uid then note_used(c, job.id, random_of(job.uid)) end -- the parent's node may go back alone, after it has said heard
     end
   end
   reports = nil
@@ -192,7 +186,7 @@ function deliver_family(c, now, m)
     if send_answer(c, child) then return end
     if what == 'cancel' then return report_to_parent(c, {id = child, parent = link, state = 'cancelled'}) end
     if was_deleted(c, m) then return report_to_parent(c, {id = child, parent = link, state = 'deleted'}) end
-    if has_run_before(c, child, m.rest) then return report_to_parent(c, {id = child, parent = link, state = 'evicted'}) end
+    if is_used_start(c, child, m.rest) then return report_to_parent(c, {id = child, parent = link, state = 'evicted'}) end
     local rest = string.gsub(m.rest, '([|&])' .. PATTERN.family .. '=[^&]*&', '%1')
     start_job(c, now, false, (string.gsub(rest, '([|&])' .. PATTERN.since .. '=%d+&', '%1')), m.body)
     return write_job(job_with_id(c, child), FIELD.parent, link)

@@ -46,12 +46,14 @@ function fail_for_lost_receipt(c, g, description)
   if not job.flow then write_job(job, FIELD.failure, 'ReceiptLost|' .. description .. '|') end
 end
 
--- is_unjournaled reports whether a commit of the job's message would have reached its journal by now, and none has.
+-- is_unjournaled reports whether a commit of the job's message would have reached its record by now, and none has. If the inbox has the
+-- message all the same, its receipt is lost or an earlier job has committed it. Only 0.4 commits a plain job without a receipt that ends it.
 local function is_unjournaled(c, job)
   if job.flow then return tonumber(job.filed or '') == flow_of(job).pages end
-  -- If the inbox has the message of such a child, an earlier job has committed it, and its parent would get an empty result.
-  if job.parent and not may_have_committed(c, job) then return true end
-  return job.filed or call('HEXISTS', c.P .. 'meta', JOB_META.workflows) == 1
+  if job.inbox and has_field(job, FIELD.applied) then return false end
+  local older_until = c.jobs.older_release_until
+  local may_lack_receipt = older_until > 0 and tonumber(read_field(job, FIELD.created)) <= older_until
+  return not may_lack_receipt or job.filed or call('HEXISTS', c.P .. 'meta', JOB_META.workflows) == 1
 end
 
 -- note_attempt records a delivery of the job, and returns the properties that its message gets for it.
@@ -77,6 +79,7 @@ end
 -- deliver_jobs notes an attempt of each job that H hands out.
 function deliver_jobs(H)
   local c, started, inbox = H.c, {}, has_inbox(H.me)
+  if inbox then c.jobs.older_release_until = note_inbox_reader(c) end
   for i = 4, H.nr, 2 do
     local number = job_number_in(H.reply[i])
     if number and not inbox and note_first_attempt(c, number) then
@@ -88,7 +91,6 @@ function deliver_jobs(H)
     end
   end
   index_jobs(c, JOB_INDEX.started, started)
-  if inbox then call('HSET', c.P .. 'meta', JOB_META.inbox, '1') end
 end
 
 -- After these kinds of settlement (see lazy/verdicts.lua), a reader with an inbox knows that no transaction has committed the message.

@@ -28,15 +28,19 @@ end
 
 local function uid_in(rest) return property_in(rest, 'parley.uid=', '[|&]parley%.uid=([^&]*)') end
 
+-- is_used_start reports whether jobs:used has a start (job/used.lua).
+function is_used_start(c, id, rest)
+  local uid = uid_in(rest)
+  return uid and call('ZSCORE', c.P .. JOB_KEY.used, id .. '|' .. sub(uid, 1, 8))
+end
+
 -- has_run_before reports whether a start has committed in a database, and comes again because its sender has lost writes.
-function has_run_before(c, id, rest)
+local function has_run_before(c, id, rest)
   local latest = job_with_id(c, id)
-  local restored = latest and latest.restored
+  local uid = latest and latest.restored and uid_in(rest)
+  if uid and find(latest.restored, sub(uid, 1, 8) .. ' ', 1, true) then return true end
   if c.jobs.has_used == nil then c.jobs.has_used = c.swept and call('EXISTS', c.P .. JOB_KEY.used) == 1 end
-  local uid = (restored or c.jobs.has_used) and uid_in(rest)
-  if not uid then return false end
-  local random = sub(uid, 1, 8)
-  return restored and find(restored, random .. ' ', 1, true) or c.jobs.has_used and call('ZSCORE', c.P .. JOB_KEY.used, id .. '|' .. random)
+  return c.jobs.has_used and is_used_start(c, id, rest)
 end
 
 -- mark_repeated_jobs sets dropped[i] if rests[i] has the id of an unfinished job and may not debounce it, or has run already. It only reads.

@@ -98,6 +98,7 @@ local FIELD = {
   slot_errors = 'errors:',
   inbox = 'inbox',
   filed = 'filed',
+  applied = 'applied',
   adopted = 'adopted',
   repeats = 'repeats',
   restored = 'restored',

@@ -1,7 +1,7 @@
 -- link: lazy
 -- used: the starts, signals and cancels that lost commits had acted on. Their sender may have lost its commit too, and then sends them again with
 -- the same uids. By then their job may have ended or been evicted, and another may have its id. jobs:used has "job id|uid" of each, scored by
--- when a receipt named it. Of a start it has only the part of the uid that its job's uid has. It also has the starts of committed children that
+-- when a receipt named it. Of a start it has only the part of the uid that its job's uid has. It also has the starts of children that
 -- answered through transmission (job/jobfamily.lua).
 -- lib: recent
 

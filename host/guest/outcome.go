@@ -114,6 +114,8 @@ func (in *instance) settleError(res *host.Result, err error) {
 	case errors.As(err, &exit) && exit.ExitCode() == 0:
 		in.flushOutput()
 		res.Settlement.Verdict, res.Settlement.Effects = broker.VerdictCommit, in.effects
+	case exit != nil && exit.ExitCode() == uint32(abi.DeadLetter) && in.reason != "": // without a reason, 2 is a Go panic
+		res.Settlement.Verdict, res.Settlement.Reason, res.Settlement.Description = broker.VerdictDeadLetter, in.reason, in.description
 	case in.memory.refused:
 		res.Trap = trapText(err)
 		in.rollback(res, broker.ReasonMemoryLimit, fmt.Sprintf("it needs more memory than its limit of %s: %s", mib(limits.pages()), firstLine(res.Trap)))

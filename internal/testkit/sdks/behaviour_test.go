@@ -156,9 +156,8 @@ func TestFailures(t *testing.T) {
 
 func TestAnUncaughtReplyOnAnEndedDialogIsADeadLetter(t *testing.T) {
 	each(t, func(t *testing.T, l *language, wasm []byte) {
-		sdkSeesErrors := l.name != "assemblyscript" // it can stop a handler only by proc_exit, which is a rollback
 		s := run(t, load(t, wasm, guest.Options{}), said("t", []byte("too late"))).Settlement
-		if isDead := s.Verdict == broker.VerdictDeadLetter && s.Reason == "ConversationEnded"; isDead != sdkSeesErrors {
+		if s.Verdict != broker.VerdictDeadLetter || s.Reason != "ConversationEnded" {
 			t.Errorf("got verdict %d, %q, %q", s.Verdict, s.Reason, s.FailText)
 		}
 	})

@@ -20,7 +20,8 @@
 // COMMIT, in one step with the consumption of the messages, or never.
 //
 // AssemblyScript cannot catch errors. So a call that the host refuses ends the attempt at once: nothing has happened, the messages come again,
-// and the message's last error names the call and why. A handler that wants to go on calls `attempt` first.
+// and the message's last error names the call and why. If a single message's dialog has ended, it becomes a dead letter instead. A handler that
+// wants to go on calls `attempt` first.
 
 /**
  * Makes one attempt with the handler. What the attempts before it left behind is collected first, so that the runtime can be "minimal"
@@ -137,6 +138,10 @@ let refused: i32 = 0;
 declare function exit(code: i32): void;
 
 function check(answer: i32): i32 {
+  if (answer == ERR_CONVERSATION_STATE && !tolerant && messageCount() == 1) {
+    deadLetter("ConversationEnded", "the dialog has ended"); // no retry can fix it, and rollbacks would turn the queue off
+    exit(DEAD_LETTER);
+  }
   if (answer < 0 && !tolerant) exit(1); // the host knows which call it was
   if (tolerant) refused = min(answer, 0);
   tolerant = false;

@@ -145,7 +145,7 @@ func rerunError(queue, id string, reply []string) error {
 	case "OFF":
 		return broker.ErrQueueDisabled.With("no job can start on %q, which is %s", queue, reply[1]).WithHint(": parley queue enable turns it on")
 	case "FULL":
-		return broker.ErrQuota.With("queue %s; wait for it to drain, or raise its max_size", reply[1])
+		return broker.ErrQuota.With("queue %s; wait for it to drain, or raise its max_size", record.Unescape(reply[1]))
 	}
 	return unknown(queue, id)
 }

@@ -139,8 +139,19 @@ func returned(mark string) bool {
 	return digits(number) && (!more || digits(times))
 }
 
+// escapeFullQueue mends a dead letter of release 0.5 or older, which left the name of a full queue unescaped in the description.
+func escapeFullQueue(dead string) string {
+	const before = "|" + broker.ReasonForwardQuota + "|the queue "
+	head, description, found := strings.Cut(dead, before)
+	end := strings.Index(description, " is full: ")
+	if !found || end < 0 {
+		return dead
+	}
+	return head + before + strings.ReplaceAll(description[:end], "|", "%7C") + description[end:]
+}
+
 func parseDead(s string) *Dead {
-	f := strings.Split(s, "|")
+	f := strings.Split(escapeFullQueue(s), "|")
 	if len(f) < 11 {
 		return nil
 	}

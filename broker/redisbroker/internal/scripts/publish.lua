@@ -62,7 +62,7 @@ end
 local refused = bounded and full()
 if producer == '' then
   call('HDEL', P .. 'meta', '_') -- accepted messages reach their subscribers on a full Redis too
-  if refused and n == 1 then block(c, 'fan-out', refused[2]:gsub('%%', '%%25') .. '; receive from it or raise its max_size') end
+  if refused and n == 1 then block(c, 'fan-out', refused[2] .. '; receive from it or raise its max_size') end
   if refused then flush() else unblock(c, 'fan-out') end
 end
 if refused then return refused end

@@ -24,7 +24,7 @@ function send_again(c, now, direct, number)
   if not h then return {'GONE'} end
   local at, handed = dead_at(t, id)
   if not at then return {'LOCKED'} end
-  local f = fields(h)
+  local f = dead_fields(h)
   local q = string.match(f[19] or '', '^queue:(.+)$')
   local function remove()
     consume(t, {id}, 1, 1, {[id] = f[13]})

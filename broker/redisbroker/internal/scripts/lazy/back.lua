@@ -45,7 +45,7 @@ function bring_back(c, now, number, change, leaving, action)
   if not h then return {'GONE'} end
   local at, handed = dead_at(d, id)
   if not at then return {'LOCKED'} end
-  local f = fields(h)
+  local f = dead_fields(h)
   if f[6] == 'M' or f[13] == 'MalformedEnvelope' and f[5] == '' then return {'MALFORMED'} end
   if f[13] == 'MessageEdited' then return {'DONE', call('ZRANGEBYSCORE', c.P .. 'rs', number, number, 'LIMIT', '0', '1')[1] or '0'} end
   if action and action ~= '' then apply_action(f, action) end

@@ -7,7 +7,7 @@ local LOCKED = 2000 -- ms until locked dead letters are checked again
 local function forget_in(c, d, now)
   local ids, reasons, again = {}, {}, 0
   local more, locked = scan(d, TASK, '5', function(id, h, b)
-    local f = fields(h)
+    local f = dead_fields(h)
     local died = tonumber(f[15])
     if not died then return end -- others wrote it, and it is no dead letter
     if died + c.keep > now then

@@ -61,6 +61,7 @@ function quota_used(c)
 end
 
 -- no_room says why a queue cannot take so many bytes more; it returns nothing when it can. Whoever may be refused for another reason asks that first.
+-- The name in the text stays escaped, because the text can become a field of a dead letter's header.
 function no_room(c, now, size)
   if not c.gate or not find(c.gate, 'q', 1, true) then return end
   local has = quota_used(c)
@@ -68,7 +69,7 @@ function no_room(c, now, size)
     recount_signals(c)
     has = quota_used(c)
   end
-  if has + size > c.maxsize then return fmt('%s is full: it has %d of %d bytes', plain_text(c.name), has, c.maxsize) end
+  if has + size > c.maxsize then return fmt('%s is full: it has %d of %d bytes', c.name, has, c.maxsize) end
   local nearly = NEARLY * c.maxsize
   if has < nearly and has + size >= nearly and not c.told then
     c.told = true -- who asks twice in a call hears it once

@@ -260,6 +260,14 @@ function dead_header(h, number, reason, desc, at, d, p, last, group, source)
   return table.concat(f, '|', 1, 9) .. '|' .. table.concat({owner, seq, number, reason, desc, at, int(d), int(p), last, group, source}, '|')
 end
 
+local FULL_QUEUE = '(|ForwardDestinationQuotaExceeded|the queue )(.-)( is full: )'
+
+-- dead_fields is fields for a dead letter. Releases up to 0.5 left the name of a full queue unescaped, so a | in it shifts the later fields.
+function dead_fields(h)
+  local function escape_name(before, name, after) return before .. string.gsub(name, '|', '%%7C') .. after end
+  return fields((string.gsub(h, FULL_QUEUE, escape_name, 1)))
+end
+
 -- What forwarding writes down stands behind all other properties: the number that the message had in the first queue, and how often it went on.
 local FORWARDED = '&?parley%.enqueued_sequence_number=(%d+)&parley%.hops=(%d+)$'
 

@@ -74,7 +74,7 @@ func loseAnEvictedChildsOutcome(t *testing.T, hasDatabase bool) {
 
 	runsBefore := runs.Load()
 	n.takeSenderBack(t, written)
-	if got := runParent(); !strings.Contains(got, "the child has run") {
+	if got := runParent(); !strings.Contains(got, "the child has ended") {
 		t.Errorf("the parent was told %s", got)
 	}
 	if again := runs.Load() - runsBefore; again > 0 {

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"strings"
 	"testing"
+	"time"
 
 	"parley/broker"
 	"parley/internal/testkit/redistest"
@@ -41,6 +42,11 @@ func (r *rig) startKid(page broker.JournalCommit) {
 	})
 }
 
+func (r *rig) startKidOfNewParent() {
+	must(r.b.Send(r.Context(), "parents", broker.Outgoing{}))
+	r.startKid(broker.JournalCommit{Outcome: broker.JobCompleted})
+}
+
 func TestAStartThatComesAgainIsDroppedAfterItsJobWasEvicted(t *testing.T) {
 	tier.Slow(t)
 	r := newEvictingRig(t)
@@ -70,7 +76,7 @@ func TestAChildThatIsStartedAgainAfterItsEvictionGivesNoEmptyResult(t *testing.T
 	r.messages("work")
 	r.wantNoMessage()
 	mail := must(r.b.ReadJournal(t.Context(), "parents", parent.UID, 0, true)).Mail
-	if len(mail) != 1 || mail[0].Kind != string(broker.JobFailed) || !strings.Contains(string(mail[0].Data), "the child has run") {
+	if len(mail) != 1 || mail[0].Kind != string(broker.JobFailed) || !strings.Contains(string(mail[0].Data), "the child has ended") {
 		t.Errorf("the parent was told %+v", mail)
 	}
 }
@@ -79,10 +85,7 @@ func TestAChildThatIsStartedAgainAfterItsEvictionGivesNoEmptyResult(t *testing.T
 func TestAJobWhoseMessageAnEarlierJobHasCommittedIsParked(t *testing.T) {
 	tier.Slow(t)
 	starts := map[string]func(*rig){
-		"a child": func(r *rig) {
-			must(r.b.Send(r.Context(), "parents", broker.Outgoing{}))
-			r.startKid(broker.JournalCommit{Outcome: broker.JobCompleted})
-		},
+		"a child": (*rig).startKidOfNewParent,
 		"a plain job": func(r *rig) {
 			r.send("", "upstream")
 			r.commitWithoutDatabase(broker.Effect{
@@ -102,7 +105,7 @@ func TestAJobWhoseMessageAnEarlierJobHasCommittedIsParked(t *testing.T) {
 		for when, happen := range beforeTheClaim {
 			t.Run(kind+" "+when, func(t *testing.T) {
 				r := newEvictingRig(t)
-				r.actAsOlderRelease() // an upgrade in the queue's past changes nothing
+				r.noteOlderRelease(time.Now().Add(-25 * time.Hour).UnixMilli())
 				start(r)
 				r.runJobAndAnother()
 				r.awaitEviction("kid")
@@ -113,6 +116,17 @@ func TestAJobWhoseMessageAnEarlierJobHasCommittedIsParked(t *testing.T) {
 			})
 		}
 	}
+}
+
+func TestARepeatedChildIsParkedBesideAnOlderRelease(t *testing.T) {
+	tier.Slow(t)
+	r := newEvictingRig(t)
+	r.startKidOfNewParent()
+	r.runJobAndAnother()
+	r.awaitEviction("kid")
+	r.actAsOlderRelease()
+	r.startKidOfNewParent()
+	r.wantReceiptLost("kid")
 }
 
 // The receipt cannot resubmit the job, so a later delivery has to end it.

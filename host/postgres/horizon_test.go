@@ -60,8 +60,29 @@ func TestAJobWhoseEffectsAreLostDoesNotComplete(t *testing.T) {
 }
 
 // actAsOlderRelease writes what 0.4 and 0.5 do whenever they deliver a job to a reader with a database.
-func (r *rig) actAsOlderRelease() {
-	r.check(r.redis.Client(r).HSet(r.Context(), "{shop/work}:meta", "inbox", "1").Err())
+func (r *rig) actAsOlderRelease() { r.noteOlderRelease(1) }
+
+func (r *rig) noteOlderRelease(until int64) {
+	r.check(r.redis.Client(r).HSet(r.Context(), "{shop/work}:meta", "inbox", until).Err())
+}
+
+// A sweep of 0.4 stores a job's result, and leaves the job to its next delivery.
+func TestAJobThatAnOlderReleaseHasSweptCompletes(t *testing.T) {
+	tier.Slow(t)
+	for name, result := range map[string]string{"with a result": "one", "without a result, an hour after that release's last delivery": ""} {
+		t.Run(name, func(t *testing.T) {
+			r := newJobRig(t, "")
+			if result == "" {
+				r.noteOlderRelease(time.Now().Add(-time.Hour).UnixMilli())
+			}
+			number, _, _ := strings.Cut(r.start("a", result).UID, "-")
+			r.runJob().die()
+			r.sql("DELETE FROM parley.pending")
+			r.check(r.redis.Client(t).HSet(t.Context(), "{shop/work}:job:"+number, "result", result).Err())
+			r.receive(1).claim().wantSkipped(broker.VerdictCommit).settle()
+			r.wantJob("a", "", strings.TrimSpace("completed "+result))
+		})
+	}
 }
 
 // Hosts of 0.4 store no receipt for a job without effects.

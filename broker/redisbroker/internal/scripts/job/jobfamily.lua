@@ -62,7 +62,7 @@ local function outcome_of(c, job)
   if job.state == 'cancelled' then return 'cancelled', '' end
   if job.state == 'deleted' then return 'failed', 'MessageLost|the queue ' .. c.name .. ' was deleted, and the child may have run before that|' end
   if job.state == 'evicted' then
-    return 'failed', 'MessageLost|the child has run, but Redis lost writes and has evicted its outcome; check its work|'
+    return 'failed', 'MessageLost|the child has ended, but Redis lost writes and has evicted its outcome; check its work|'
   end
   if job.state == 'completed' then
     local result, result_type = unpack(read_fields(job, FIELD.result, FIELD.result_type))

@@ -46,14 +46,19 @@ function fail_for_lost_receipt(c, g, description)
   if not job.flow then write_job(job, FIELD.failure, 'ReceiptLost|' .. description .. '|') end
 end
 
+-- A host of 0.4 can sweep without delivering, and a failover can lose the note of its delivery. So it is assumed to be there for this long, in ms.
+local OLDER_RELEASE_STAYS = 86400000
+
 -- is_unjournaled reports whether a commit of the job's message would have reached its record by now, and none has. If the inbox has the
--- message all the same, its receipt is lost or an earlier job has committed it. Only 0.4 commits a plain job without a receipt that ends it.
+-- message all the same, its receipt is lost or an earlier job has committed it.
 local function is_unjournaled(c, job)
   if job.flow then return tonumber(job.filed or '') == flow_of(job).pages end
-  if job.inbox and has_field(job, FIELD.applied) then return false end
-  local older_until = c.jobs.older_release_until
-  local may_lack_receipt = older_until > 0 and tonumber(read_field(job, FIELD.created)) <= older_until
-  return not may_lack_receipt or job.filed or call('HEXISTS', c.P .. 'meta', JOB_META.workflows) == 1
+  local applied, result, created = unpack(read_fields(job, FIELD.applied, FIELD.result, FIELD.created))
+  if applied or result and result ~= '' then return false end
+  if job.filed or tonumber(created) > c.jobs.older_release_until + OLDER_RELEASE_STAYS then return true end
+  -- 0.4 commits a job and applies its receipt without ending it. So the host asks its witness, unless a mistake would mislead a workflow.
+  if job.parent and not may_have_committed(c, job) then return true end
+  return call('HEXISTS', c.P .. 'meta', JOB_META.workflows) == 1
 end
 
 -- note_attempt records a delivery of the job, and returns the properties that its message gets for it.

@@ -148,18 +148,24 @@ func (w *world) deploy(o operation) {
 	}
 	code, err := os.ReadFile(w.tools.module(o.queue.variant("B")))
 	w.must(err)
-	_ = w.record(deployVersion, func() error {
-		return change(func(was broker.Deployment) (broker.Deployment, error) {
-			digest, err := w.broker.StoreModule(w.ctx, code)
-			return was.Deploy(broker.DeployedVersion{Digest: digest}), err
-		})
-	}, "version B")
+	deployB := func() error {
+		return w.record(deployVersion, func() error {
+			return change(func(was broker.Deployment) (broker.Deployment, error) {
+				digest, err := w.broker.StoreModule(w.ctx, code)
+				return was.Deploy(broker.DeployedVersion{Digest: digest}), err
+			})
+		}, "version B")
+	}
 	if w.has["revert-config"] {
+		w.insist("deploy version B", deployB) // a full Redis rejects it
 		w.awaitSource(o.queue, "A", "B")
 		w.reloadSource(o.queue, "B")
 		w.sleep(time.Second + millis(o.millis))
 		w.reloadSource(o.queue, "A")
-	} else if w.has["roll-back"] && w.sleep(time.Second+millis(o.millis)) {
+		return
+	}
+	_ = deployB() // restoreService repeats one that has failed
+	if w.has["roll-back"] && w.sleep(time.Second+millis(o.millis)) {
 		_ = w.record("roll back", func() error {
 			return change(func(was broker.Deployment) (broker.Deployment, error) { return was.RollBack("") })
 		}, "version B")

@@ -203,6 +203,7 @@ func TestCallsThatDependOnAJobWaitForTheSweep(t *testing.T) {
 			return second(r.b.SignalJob(ctx, "work", "a", "", broker.JobSignal{Name: "go"}))
 		},
 		"purge":    func() error { return second(r.b.Purge(ctx, "work")) },
+		"delete":   func() error { return r.b.DeleteQueue(ctx, "work") }, // the sweep would pass over its receipts
 		"resubmit": func() error { return second(r.b.Resubmit(ctx, "work", 1)) },
 	})
 	r.send("", "a plain send goes on")

@@ -1,5 +1,5 @@
 -- retire: disable a queue that is about to be deleted, unless it got messages since somebody looked, or a receiver holds some.
--- lib: names base stored
+-- lib: names base stored recovery
 -- KEYS 1: meta of the queue.
 -- ARGV 1: now in ms, '' for the server's  2: the greatest number that it had then (see purge), '' whatever came since  3: f also while
 --   receivers hold messages
@@ -7,6 +7,7 @@
 clock(ARGV[1])
 local c = open(sub(KEYS[1], 1, -5))
 if not c then return {'NOENT'} end
+if is_fenced(c) then return fence_error(c) end -- its receipts may have effects on other queues, and a sweep passes over those of a deleted queue
 if ARGV[3] ~= 'f' and c.locked > 0 then return {'HELD'} end
 if ARGV[2] ~= '' and last_number(c) > tonumber(ARGV[2]) then return {'NEWS'} end
 call('HDEL', c.P .. 'meta', '_') -- deleting makes room on a full Redis

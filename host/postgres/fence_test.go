@@ -222,6 +222,20 @@ func TestCallsThatDependOnAJobWaitForTheSweep(t *testing.T) {
 	r.wantLogged("one")
 }
 
+// No sweep lifts the fence of a queue that is no longer defined.
+func TestTheFenceSparesWhatAnInterruptedDeletionHasLeft(t *testing.T) {
+	tier.Slow(t)
+	r := newFencedRig(t, "{name: kids, jobs: {}}")
+	const meta = "{shop/kids}:meta"
+	left := must(r.redis.Client(t).HGetAll(t.Context(), meta).Result())
+	r.check(r.b.DeleteQueue(t.Context(), "kids"))
+	r.check(r.redis.Client(t).HSet(t.Context(), meta, left).Err())
+	r.loseWrites(r.redis.Written(t))
+	r.recover()
+	r.apply("queues: [{name: kids, jobs: {}}]")
+	must(r.b.Send(t.Context(), "kids", broker.Outgoing{MessageID: "a"}))
+}
+
 func second[T any](_ T, err error) error { return err }
 
 func TestARepairBehindTheFenceUndoesNoChild(t *testing.T) {

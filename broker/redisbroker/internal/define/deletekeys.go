@@ -22,7 +22,7 @@ func (df *Definer) dropRemoved(ctx context.Context, name string) error {
 		return err
 	}
 	// A client that lost the reply to its catalog write has enabled the queue again.
-	if _, err := df.conn.Repeat(ctx, "retire", prefix+"meta", df.conn.Now(), "", "f"); err != nil {
+	if _, err := df.conn.Repeat(ctx, "retire", prefix+"meta", df.conn.Now(), "", "f", "r"); err != nil {
 		return df.conn.Fault("delete queue "+name, err)
 	}
 	drop := func(keys ...string) error {

@@ -2,12 +2,13 @@
 -- lib: names base stored recovery
 -- KEYS 1: meta of the queue.
 -- ARGV 1: now in ms, '' for the server's  2: the greatest number that it had then (see purge), '' whatever came since  3: f also while
---   receivers hold messages
+--   receivers hold messages  4: r the queue has left the catalog, so no sweep will lift its fence
 -- RETURNS DONE and the status before; NEWS or HELD, and nothing has changed; NOENT.
 clock(ARGV[1])
 local c = open(sub(KEYS[1], 1, -5))
 if not c then return {'NOENT'} end
-if is_fenced(c) then return fence_error(c) end -- its receipts may have effects on other queues, and a sweep passes over those of a deleted queue
+-- Its receipts may have effects on other queues, and a sweep passes over those of a deleted queue.
+if ARGV[4] ~= 'r' and is_fenced(c) then return fence_error(c) end
 if ARGV[3] ~= 'f' and c.locked > 0 then return {'HELD'} end
 if ARGV[2] ~= '' and last_number(c) > tonumber(ARGV[2]) then return {'NEWS'} end
 call('HDEL', c.P .. 'meta', '_') -- deleting makes room on a full Redis

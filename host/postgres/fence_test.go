@@ -222,6 +222,24 @@ func TestCallsThatDependOnAJobWaitForTheSweep(t *testing.T) {
 	r.wantLogged("one")
 }
 
+func TestAQueueThatWasLostWholeComesBackFenced(t *testing.T) {
+	tier.Slow(t)
+	r := newRig(t)
+	r.register()
+	written := r.redis.Written(t)
+	r.apply("queues: [{name: work, jobs: {}}]")
+	r.register()
+	r.queue = "work"
+	started := r.start("a", "one")
+	r.runJob().settle()
+	r.loseWrites(written)
+	must(r.db.owedRecovery(t.Context())) // the host notices the change while the queue is missing
+	r.check(r.b.Restore(t.Context()))
+	r.wantNoJobShown()
+	r.recover()
+	r.wantJob("a", started.UID, "completed one")
+}
+
 // No sweep lifts the fence of a queue that is no longer defined.
 func TestTheFenceSparesWhatAnInterruptedDeletionHasLeft(t *testing.T) {
 	tier.Slow(t)

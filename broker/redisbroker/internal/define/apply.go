@@ -22,6 +22,9 @@ type Definer struct {
 	status    *Status
 	schedules *Schedules
 	retirer   *Retirer
+
+	// RaisedFence returns the meta.swept of a queue that waits for this client's databases. It must be set before the first use.
+	RaisedFence func() string
 }
 
 // NewDefiner returns a Definer that records what it applies in applied.
@@ -108,7 +111,11 @@ func (df *Definer) carryOut(ctx context.Context, p *plan, only []string) error {
 			}
 		}
 	}
-	if err := df.configureQueues(ctx, only); err != nil {
+	fence := ""
+	if !p.isApply {
+		fence = df.RaisedFence()
+	}
+	if err := df.configureQueues(ctx, only, fence); err != nil {
 		return err
 	}
 	if err := df.schedules.armSchedules(ctx, len(p.gone) > 0, only); err != nil {
@@ -126,14 +133,14 @@ func (df *Definer) carryOut(ctx context.Context, p *plan, only []string) error {
 
 // configureQueues writes every queue's settings, services and priority rules into its own slot, or only those of some. It is repeated whole,
 // so an apply that was cut short is completed by the next.
-func (df *Definer) configureQueues(ctx context.Context, only []string) error {
+func (df *Definer) configureQueues(ctx context.Context, only []string, fence string) error {
 	known := df.dir.Now()
 	services := known.ServicesByQueue()
 	for _, n := range topicsLast(known) {
 		if only != nil && !slices.Contains(only, n) {
 			continue
 		}
-		if err := df.Configure(ctx, n, known, services[n]); err != nil {
+		if err := df.configure(ctx, n, known, services[n], fence); err != nil {
 			return err
 		}
 	}

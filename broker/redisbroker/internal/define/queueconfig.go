@@ -47,14 +47,20 @@ func (df *Definer) configOf(name string, known *catalog.Known, services []string
 	return c
 }
 
-// Configure writes a queue's configuration from the catalog into its own hash slot.
+// Configure writes a queue's configuration from the catalog into its own hash slot. If Redis has lost the queue, it comes back behind the
+// recovery fence.
 func (df *Definer) Configure(ctx context.Context, name string, known *catalog.Known, services []string) error {
+	return df.configure(ctx, name, known, services, df.RaisedFence())
+}
+
+// configure gives the queue fence as its meta.swept if it has to create it.
+func (df *Definer) configure(ctx context.Context, name string, known *catalog.Known, services []string, fence string) error {
 	e, _ := known.Queue(name)
 	c, args := df.configOf(name, known, services), []any{df.conn.Now(), e.Number}
 	for _, pairs := range [][]any{c.settings, c.services, c.priorities} {
 		args = append(append(args, len(pairs)/2), pairs...)
 	}
-	args = append(args, record.Escape(df.conn.Actor(ctx)))
+	args = append(args, record.Escape(df.conn.Actor(ctx)), fence)
 	_, err := df.conn.Repeat(ctx, "configure", df.conn.Keys().Prefix(name)+"meta", args...)
 	return df.conn.Fault("configure queue "+name, err)
 }

@@ -30,6 +30,9 @@ const (
 // recheckInterval is how often all queues are checked although nothing seems to have changed, as after an operator removed the marks.
 const recheckInterval = 10 * time.Second
 
+// sweptFor is how long after its last Recovery this client is taken to sweep a database. It outlasts a call that times out.
+const sweptFor = time.Minute
+
 // Fences keeps the marks of this client's databases on all queues.
 type Fences struct {
 	conn        *conn.Client
@@ -39,7 +42,8 @@ type Fences struct {
 	published   func(topic string)
 
 	mu      sync.Mutex
-	checked map[string]check // by database
+	checked map[string]check     // by database
+	askedAt map[string]time.Time // by database: when Recovery was last called, even in vain
 }
 
 // check is the result of checking all queues.
@@ -52,7 +56,25 @@ type check struct {
 
 // New returns the fences of the namespace of conn. published is called when a receipt has left messages at a topic.
 func New(conn *conn.Client, dir *catalog.Directory, receipts *receipts.Receipts, transmitter *transmit.Transmitter, published func(topic string)) *Fences {
-	return &Fences{conn: conn, dir: dir, receipts: receipts, transmitter: transmitter, published: published, checked: map[string]check{}}
+	return &Fences{conn: conn, dir: dir, receipts: receipts, transmitter: transmitter, published: published,
+		checked: map[string]check{}, askedAt: map[string]time.Time{}}
+}
+
+// Raised returns the meta.swept of a queue that waits for each database that this client sweeps. A queue that Redis has lost has no marks
+// left from which a script could tell that. The next Recovery checks all queues.
+func (f *Fences) Raised() (marks string) {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	for database, at := range f.askedAt {
+		if time.Since(at) > sweptFor {
+			continue
+		}
+		marks += record.Escape(database) + "=,"
+		last := f.checked[database]
+		last.isClear = false
+		f.checked[database] = last
+	}
+	return marks
 }
 
 // mark is an answer of recovery_mark.
@@ -64,6 +86,9 @@ type mark struct {
 
 // Recovery implements the method of that name of redisbroker.Broker. While nothing changes it makes one call per node.
 func (f *Fences) Recovery(ctx context.Context, database string) (broker.Recovery, error) {
+	f.mu.Lock()
+	f.askedAt[database] = time.Now()
+	f.mu.Unlock()
 	if err := f.dir.Fresh(ctx); err != nil {
 		return nil, err
 	}

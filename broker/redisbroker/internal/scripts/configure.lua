@@ -2,7 +2,8 @@
 -- lib: names base history relist switch fairreset
 -- KEYS 1: meta of the queue.
 -- ARGV 1: now in ms, '' for the server's  2: queue number, 8 hex digits  3: number of settings, then name and value of each
---   then number of services, name and contracts of each (each contract between commas); number of priority rules, key and level of each; who asked.
+--   then number of services, name and contracts of each (each contract between commas); number of priority rules, key and level of each; who asked;
+--   meta.swept for a queue that has to be created (lib/swept.lua), or ''.
 -- RETURNS created or altered.
 local now = clock(ARGV[1])
 local P = sub(KEYS[1], 1, -5)
@@ -47,6 +48,7 @@ for _ = 1, ns do call('HSET', P .. 'svc', ARGV[at], ARGV[at + 1]); at = at + 2 e
 local np = tonumber(ARGV[at]); at = at + 1
 call('DEL', P .. 'pr')
 for _ = 1, np do call('HSET', P .. 'pr', ARGV[at], ARGV[at + 1]); at = at + 2 end
+if new and ARGV[at + 1] ~= '' then call('HSET', P .. 'meta', 'swept', ARGV[at + 1]) end
 local function group(key) pcall_('XGROUP', 'CREATE', key, 'w', '0', 'MKSTREAM') end
 local lanes = call('HGET', P .. 'meta', 'lanes') or '5'
 for lane in string.gmatch('sys,' .. lanes, '[^,]+') do group(P .. 's:' .. lane) end

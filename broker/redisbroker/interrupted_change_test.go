@@ -1,6 +1,7 @@
 package redisbroker_test
 
 import (
+	"fmt"
 	"slices"
 	"strings"
 	"testing"
@@ -101,6 +102,30 @@ if redis.call('EXISTS', P .. 'meta') == 1 and redis.call('EXISTS', P .. 'd:meta'
 	n.check(b.DeleteQueue(t.Context(), "work"))
 	if keys := n.db.Keys(t.Context(), "{"+n.name+"/work}:*").Val(); len(keys) > 0 {
 		t.Errorf("the deleted queue has %v", keys)
+	}
+}
+
+// The client has seen the queue leave the catalog, and then repeats its next call on a server that has not.
+func TestDeletionSparesAQueueWhoseRemovalAFailoverHasLost(t *testing.T) {
+	t.Parallel()
+	n := newSharedNamespace(t)
+	eachKey := fmt.Sprintf("for _, key in ipairs({'{%[1]s}:entities', '{%[1]s}:version', '{%[1]s/work}:meta'}) do ", n.name)
+	b := n.open(redisbroker.Options{PatchScript: func(name, source string) string {
+		return map[string]string{
+			"define": eachKey + "redis.call('COPY', key, key .. ':replica', 'REPLACE') end\n",
+			"drop":   eachKey + "redis.pcall('RENAME', key .. ':replica', key) end\n",
+		}[name] + source
+	}})
+	ctx := t.Context()
+	n.apply(b, broker.Definitions{Queues: []broker.QueueSettings{broker.DefaultQueue("work", false)}})
+	_, err := b.Send(ctx, "work", broker.Outgoing{})
+	n.check(err)
+	n.check(b.DeleteQueue(ctx, "work"))
+	n.check(b.SetStatus(ctx, "work", broker.QueueActive))
+	left, err := b.Peek(ctx, "work", 0, 10)
+	n.check(err)
+	if damaged := n.queuesWithDifferences(b); len(left) != 1 || damaged != "" {
+		t.Errorf("the queue has %d messages, and the audit has findings for %q", len(left), damaged)
 	}
 }
 

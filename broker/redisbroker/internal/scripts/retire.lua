@@ -14,4 +14,5 @@ if ARGV[2] ~= '' and last_number(c) > tonumber(ARGV[2]) then return {'NEWS'} end
 call('HDEL', c.P .. 'meta', '_') -- deleting makes room on a full Redis
 local before = c.status
 set_status(c, 'disabled')
+if ARGV[4] == 'r' then call('HSET', c.P .. 'meta', 'removed', '1') end -- see drop
 return {'DONE', before}

@@ -1,6 +1,7 @@
 package postgres
 
 import (
+	"strings"
 	"testing"
 
 	"parley/broker"
@@ -29,5 +30,24 @@ func TestAnUnreadSignalBecomesADeadLetterHoweverItsWorkflowEnds(t *testing.T) {
 			end(r)
 			r.wantBodies("work/$Transfer/$DeadLetterQueue", "1")
 		})
+	}
+}
+
+// The workflow's last commit returns the signals of its journal, which the queue has accepted before.
+func TestAnUnreadSignalSaysThatItsJobHasEndedOnAFullQueueToo(t *testing.T) {
+	tier.Slow(t)
+	r := newJobRig(t, ", max_size: 1000, max_message_size: 1000")
+	r.start("a", "")
+	d := r.receive(1).claim()
+	r.start("fills the queue", strings.Repeat("x", 900))
+	last := &broker.JournalCommit{Page: []byte("last"), Pages: 1, Digest: "v1", Outcome: broker.JobCompleted}
+	unread := broker.Outgoing{MessageID: "a", Body: []byte(strings.Repeat("1", 200))}
+	d.commit(broker.Effect{Kind: broker.EffectJournal, Journal: last}, broker.Effect{Kind: broker.EffectSignal, Queue: "work", Text: "paid", Message: unread}).settle()
+	letters := r.messages(broker.FormatTransferDeadLetterPath("work"))
+	if len(letters) != 1 {
+		t.Fatalf("the dead letters are %+v", letters)
+	}
+	if letters[0].Dead.Reason != broker.ReasonJobEnded {
+		t.Errorf("the reason is %s", letters[0].Dead.Reason)
 	}
 }

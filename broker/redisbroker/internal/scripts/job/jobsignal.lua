@@ -51,6 +51,7 @@ function signal_size(m) return #(signal_name(m) or 'cancel') + #m.body end
 function signal_quota_needed(c, m)
   local job = unfinished(job_with_id(c, signal_job_id(m)))
   if not job then return signal_size(m) end
+  if job.flow and flow_of(job).outcome then return 0 end -- its last commit returns the unread ones, which were accepted before
   local _, is_exempt = signal_limit(job, m)
   return is_exempt and 0 or signal_size(m)
 end

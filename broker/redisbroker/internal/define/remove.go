@@ -135,7 +135,7 @@ func (rt *Retirer) retireOne(ctx context.Context, p *plan, q *broker.QueueInfo, 
 		}
 		last = strconv.FormatInt(now.Last, 10)
 	}
-	a, err := rt.conn.RepeatStrings(ctx, "retire", rt.conn.Keys().Prefix(name)+"meta", rt.conn.Now(), last, force)
+	a, err := rt.conn.RepeatStrings(ctx, "retire", rt.conn.Keys().Prefix(name)+"meta", rt.conn.Now(), last, force, "")
 	switch {
 	case err != nil:
 		return err

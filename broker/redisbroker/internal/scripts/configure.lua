@@ -48,7 +48,8 @@ for _ = 1, ns do call('HSET', P .. 'svc', ARGV[at], ARGV[at + 1]); at = at + 2 e
 local np = tonumber(ARGV[at]); at = at + 1
 call('DEL', P .. 'pr')
 for _ = 1, np do call('HSET', P .. 'pr', ARGV[at], ARGV[at + 1]); at = at + 2 end
-if new and ARGV[at + 1] ~= '' then call('HSET', P .. 'meta', 'swept', ARGV[at + 1]) end
+local fence = ARGV[at + 1] or ''
+if new and fence ~= '' then call('HSET', P .. 'meta', 'swept', fence) end
 local function group(key) pcall_('XGROUP', 'CREATE', key, 'w', '0', 'MKSTREAM') end
 local lanes = call('HGET', P .. 'meta', 'lanes') or '5'
 for lane in string.gmatch('sys,' .. lanes, '[^,]+') do group(P .. 's:' .. lane) end

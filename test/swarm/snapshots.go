@@ -49,12 +49,15 @@ func (w *world) startBackups() (stop func() []string) {
 func (w *world) backUp(ctx context.Context, node *redistest.Server) (folder string, err error) {
 	c := node.Client(w.t)
 	defer func() { _ = c.Close() }()
-	if err := c.Save(ctx).Err(); err != nil {
+	pipe := c.Pipeline()
+	pipe.Save(ctx)
+	config := pipe.ConfigGet(ctx, "dir") // a failover changes the node's folder, so ask the server that has saved
+	if _, err := pipe.Exec(ctx); err != nil {
 		return "", err
 	}
 	folder, err = os.MkdirTemp(w.t.Dir, "backup-")
 	w.must(err)
-	w.must(os.Link(filepath.Join(node.Dir(), snapshotFile), filepath.Join(folder, snapshotFile)))
+	w.must(os.Link(filepath.Join(config.Val()["dir"], snapshotFile), filepath.Join(folder, snapshotFile)))
 	return folder, nil
 }
 

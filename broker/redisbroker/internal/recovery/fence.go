@@ -56,8 +56,10 @@ type check struct {
 
 // New returns the fences of the namespace of conn. published is called when a receipt has left messages at a topic.
 func New(conn *conn.Client, dir *catalog.Directory, receipts *receipts.Receipts, transmitter *transmit.Transmitter, published func(topic string)) *Fences {
-	return &Fences{conn: conn, dir: dir, receipts: receipts, transmitter: transmitter, published: published,
-		checked: map[string]check{}, askedAt: map[string]time.Time{}}
+	return &Fences{
+		conn: conn, dir: dir, receipts: receipts, transmitter: transmitter, published: published,
+		checked: map[string]check{}, askedAt: map[string]time.Time{},
+	}
 }
 
 // Raised returns the meta.swept of a queue that waits for each database that this client sweeps. A queue that Redis has lost has no marks

@@ -1,33 +1,30 @@
 # Tests come in three tiers: make test while you work, make check before a merge, make test-long before a release.
 # Each target installs what it needs when it runs as root, and otherwise says what is missing.
 
-# GOGC: the compiler takes most of a cold run, and much less CPU with fewer collections. -vet=off: make lint vets everything.
+# -vet=off: make lint vets everything.
 # Two packages at a time, because their tests start servers and compile plugins; four tests of each, because many of them wait.
-GOTEST   := GOGC=400 go test -vet=off -p 2 -parallel 4 -timeout 25m
+GOTEST   := go test -vet=off -p 2 -parallel 4 -timeout 25m
 FUZZTIME ?= 30s
 
-# Each package that imports go-redis compiles its generic wrappers, which takes a third of the time without inlining and debug
-# information. The variable is exported so that the binaries that tests build share these packages. Benchmarks do not use it,
-# and projection is inlined because a test counts its allocations. Libraries get no flags, so that go run and go build share them too.
-test test-slow test-libxml2 test-servers test-sdks test-console test-api test-clients test-bench test-deploy test-stack test-compat race lint fuzz chaos swarm compile compile-race compile-other: \
-	export GOFLAGS += -ldflags=-w '-gcflags=parley/...=-l -dwarf=false' -gcflags=parley/host/guest/projection=
-
-# These targets compile the libraries again anyway: instrumented, for other systems, or in the versions of older releases. The large ones compile
-# a third faster without inlining, and no test spends much time in them.
-LARGE_LIBRARIES := go.opentelemetry.io google.golang.org github.com/redis github.com/jackc github.com/prometheus github.com/danielgtaylor \
-	github.com/grpc-ecosystem github.com/google/go-containerregistry github.com/riverqueue github.com/nats-io github.com/hibiken oras.land
-race compile-race compile-other test-compat: export GOFLAGS += -trimpath $(LARGE_LIBRARIES:%=-gcflags=%/...=-l)
+# These targets share their compiled packages.
+CHECKS := demo test test-slow test-libxml2 test-servers test-sdks test-console test-api test-clients test-frameworks test-bench test-deploy \
+	test-stack test-compat race lint fuzz chaos swarm compile compile-race compile-other reference
+$(CHECKS): export GOFLAGS := $(shell . ./.ci/goenv && echo "$$GOFLAGS")
+$(CHECKS): export GOGC := $(shell . ./.ci/goenv && echo "$$GOGC")
 
 # Instrumented, the embedded server's Lua interpreter and wazero's code generator are ten times slower. Each works on data
 # that only its own goroutine sees. wazero's runtime stays instrumented.
 NOT_INSTRUMENTED := github.com/yuin/gopher-lua $(addprefix github.com/tetratelabs/wazero/internal/engine/wazevo/,ssa frontend backend)
 RACE             := -race $(NOT_INSTRUMENTED:%=-gcflags=%/...=-race=false)
 
-.PHONY: help build install dist reference tools compile compile-race compile-other test check test-long test-slow test-libxml2 race test-servers test-sdks test-api test-bench \
+.PHONY: help demo build install dist reference tools compile compile-race compile-other test check test-long test-slow test-libxml2 race test-servers test-sdks test-api test-bench \
 	test-clients test-frameworks test-console test-deploy test-compat lint fuzz test-install test-oci test-vendors test-jaeger test-stack random formats failovers chaos swarm soak bench bench-pages bench-postgres bench-guest bench-sdks
 
 help: ## list the targets
 	@awk -F ':.*## ' '/^[a-z0-9-]+:.*## / {printf "%-13s %s\n", $$1, $$2}' $(MAKEFILE_LIST)
+
+demo: ## run a short demo on an embedded broker; DEMO=--console shows live traffic in the web console
+	go run ./cmd/runtime demo $(DEMO)
 
 # What parley version prints. VERSION is for prereleases and your own builds, such as 1.2.0-rc1.
 VERSION ?= $(shell sed -n 's/^const Release = "\(.*\)"$$/\1/p' internal/buildinfo/buildinfo.go)
@@ -141,7 +138,7 @@ test-vendors: ## unmodified Go libraries and npm packages work inside a plugin, 
 
 test-console: tools ## the web console in headless Chromium with axe-core, and type checks and lint for its JavaScript
 	@.ci/tools chromium npm postgresql
-	GOGC=400 go build -o bin/parley-console-test ./cmd/parley
+	go build -o bin/parley-console-test ./cmd/parley
 	cd server/console/browsertest && npm ci --no-audit --no-fund --silent && npm run --silent check && PARLEY_BINARY='$(CURDIR)/bin/parley-console-test' npm test --silent
 
 test-api: tools ## clients that others wrote use the HTTP API: generated TypeScript, CloudEvents, webhook signers, SSE behind nginx
@@ -179,11 +176,11 @@ test-stack: tools ## the Helm chart on a kube-apiserver, and the Compose file's 
 # -count=1: the test cache does not know that these tests build the working tree.
 test-compat: tools ## stored data, Go API, flags, JSON, config keys and metrics against each release, built from git history
 	@.ci/tools git npm postgresql pgbouncer pyclient
-	cd compat && $(GOTEST) -count=1 -tags compat .
+	cd compat && ../.ci/workspace $(GOTEST) -count=1 -tags compat . $(COMPAT)
 
 lint: ## gofumpt, vet, staticcheck, shellcheck and luacheck; LINTERS="shell lua" runs only those checks of .ci/lint
 	@.ci/tools git libxml2 shellcheck luacheck
-	@GOGC=400 .ci/lint $(LINTERS)
+	@.ci/lint $(LINTERS)
 
 fuzz: tools ## each fuzz target for FUZZTIME
 	@.ci/fuzz $(FUZZTIME)

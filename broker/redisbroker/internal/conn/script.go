@@ -48,13 +48,26 @@ func (cl *Client) loadScripts(ctx context.Context) error {
 		cl.scripts = make(map[string]func() script, len(linked))
 		for name, original := range linked {
 			patched := cl.patch(name, original().source) // eagerly, because callers learn the digests from it
-			cl.scripts[name] = sync.OnceValue(func() script { return newScript(patched) })
+			cl.scripts[name] = sync.OnceValue(func() script { return patchedScript(name, patched) })
 		}
 	}
 	if err := cl.LoadScript(ctx, cl.Redis(), piped); err != nil && !(cl.Clustered() && server.Infrastructure(err)) { // an unreachable node loads it with its first turn
 		return cl.Fault("load script "+piped, err)
 	}
 	return nil
+}
+
+// lastPatched has the latest patched script of each name. A test suite opens thousands of clients with the same patch, and would
+// otherwise hash megabytes for each.
+var lastPatched sync.Map
+
+func patchedScript(name, source string) script {
+	if last, ok := lastPatched.Load(name); ok && last.(script).source == source {
+		return last.(script)
+	}
+	patched := newScript(source)
+	lastPatched.Store(name, patched)
+	return patched
 }
 
 // DigestOf returns a script's SHA for EVALSHA.

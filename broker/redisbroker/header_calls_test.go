@@ -14,6 +14,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"sync"
 	"testing"
 
 	"parley/broker/redisbroker/internal/scripts"
@@ -124,16 +125,25 @@ func TestAScriptStaysInTheSlotOfItsKey(t *testing.T) {
 	}
 }
 
-// writesDirectly reports whether a call, of the script with that digest or text, may write to other queues.
-func writesDirectly(script string, args []string) bool {
+// directArguments has the position of the argument direct_writes, by the text and by the digest of each script that takes one.
+var directArguments = sync.OnceValue(func() map[string]int {
+	positions := map[string]int{}
 	for _, name := range []string{"turn", "receive", "settle"} {
 		source, _ := scripts.Source(name)
-		if script == source || script == fmt.Sprintf("%x", sha1.Sum([]byte(source))) {
-			position, _ := strconv.Atoi(regexp.MustCompile(`direct_writes = ARGV\[(\d+)`).FindStringSubmatch(source)[1])
-			return args[position-1] == "1"
-		}
+		position, _ := strconv.Atoi(regexp.MustCompile(`direct_writes = ARGV\[(\d+)`).FindStringSubmatch(source)[1])
+		positions[source], positions[fmt.Sprintf("%x", sha1.Sum([]byte(source)))] = position, position
 	}
-	return slices.ContainsFunc(args[:min(len(args), 5)], regexp.MustCompile(`^[dsrleot]*d[dsrleot]*$`).MatchString)
+	return positions
+})
+
+var directFlag = regexp.MustCompile(`^[dsrleot]*d[dsrleot]*$`)
+
+// writesDirectly reports whether a call, of the script with that digest or text, may write to other queues.
+func writesDirectly(script string, args []string) bool {
+	if position, ok := directArguments()[script]; ok {
+		return args[position-1] == "1"
+	}
+	return slices.ContainsFunc(args[:min(len(args), 5)], directFlag.MatchString)
 }
 
 func namespaceOf(tag string) string {

@@ -8,10 +8,10 @@ import (
 	"testing"
 
 	lua "github.com/yuin/gopher-lua"
+	"github.com/yuin/gopher-lua/ast"
 	"github.com/yuin/gopher-lua/parse"
 
 	"parley/broker/redisbroker/internal/scripts"
-	"parley/internal/testkit/tier"
 )
 
 // scriptHeader is the contract in the first lines of a script.
@@ -113,14 +113,16 @@ var perhaps = regexp.MustCompile(`\blazy\.(\w+)`)
 // TestEveryPartOfAScriptIsNeeded leaves out one part at a time: then a name must be missing that another part, or the script itself,
 // uses.
 func TestEveryPartOfAScriptIsNeeded(t *testing.T) {
-	tier.Slow(t)
-	tier.NoRace(t)
+	files := map[string]fileNames{}
+	for _, name := range slices.Concat(scripts.Names, scripts.PartNames) {
+		files[name] = namesOfFile(t, name)
+	}
 	for _, name := range scripts.Names {
 		parts := readHeader(t, name).libs
-		all := undefined(t, name, parts)
+		all := undefined(files, name, parts)
 		for _, part := range parts {
 			less := slices.DeleteFunc(slices.Clone(parts), func(p string) bool { return p == part })
-			fresh := slices.DeleteFunc(undefined(t, name, less), func(g string) bool { return slices.Contains(all, g) })
+			fresh := slices.DeleteFunc(undefined(files, name, less), func(g string) bool { return slices.Contains(all, g) })
 			if len(fresh) == 0 {
 				t.Errorf("%s lists the part %s and needs nothing of it", name, part)
 			}
@@ -148,22 +150,50 @@ func TestEveryPartBelongsToAScript(t *testing.T) {
 	}
 }
 
-// undefined lists the names that a script and these parts use and none of them defines.
-func undefined(t *testing.T, name string, parts []string) []string {
+// fileNames are the names that a Lua file reads and sets without declaring them, and the locals that it declares for later files.
+type fileNames struct{ read, set, declared []string }
+
+func namesOfFile(t *testing.T, name string) (names fileNames) {
 	t.Helper()
-	var src strings.Builder
-	for _, part := range append(parts[:len(parts):len(parts)], name) {
-		text, err := scripts.Text(part)
-		if scripts.IsLazy(text) {
-			text = "do\n" + text + "\nend" // as when it is linked, its locals are its own
-		}
-		if err != nil {
-			t.Fatal(err)
-		}
-		src.WriteString(perhaps.ReplaceAllString(text, "$1") + "\n")
+	text, err := scripts.Text(name)
+	if err != nil {
+		t.Fatal(err)
 	}
-	read, set := globals(compileLua(t, name, src.String()))
-	return slices.DeleteFunc(read, func(g string) bool { return slices.Contains(set, g) || slices.Contains(luaNames, g) })
+	names.read, names.set = globals(compileLua(t, name, perhaps.ReplaceAllString(text, "$1")))
+	if scripts.IsLazy(text) { // when it is linked, its locals are its own
+		return names
+	}
+	statements, err := parse.Parse(strings.NewReader(text), name)
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, statement := range statements {
+		if local, ok := statement.(*ast.LocalAssignStmt); ok {
+			names.declared = append(names.declared, local.Names...)
+		}
+	}
+	return names
+}
+
+// undefined lists the names that a script and these parts use and none of them defines.
+func undefined(files map[string]fileNames, script string, parts []string) (read []string) {
+	isLocal, isSet := map[string]bool{}, map[string]bool{}
+	for _, file := range append(slices.Clip(parts), script) {
+		for _, name := range files[file].read {
+			if !isLocal[name] {
+				read = append(read, name)
+			}
+		}
+		for _, name := range files[file].set {
+			if !isLocal[name] {
+				isSet[name] = true
+			}
+		}
+		for _, name := range files[file].declared {
+			isLocal[name] = true
+		}
+	}
+	return slices.DeleteFunc(read, func(name string) bool { return isSet[name] || slices.Contains(luaNames, name) })
 }
 
 // luaNames are the globals of Redis's Lua that scripts use.

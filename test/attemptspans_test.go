@@ -218,7 +218,7 @@ func TestEachAttemptHasOneSpanAndOneCount(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "command.wasm")
 	command := sync.OnceValue(func() string {
 		build := exec.Command("go", "build", "-o", file, "../host/guest/testdata/command")
-		build.Env = append(build.Environ(), "GOOS=wasip1", "GOARCH=wasm")
+		build.Env = append(build.Environ(), "GOOS=wasip1", "GOARCH=wasm", "GOFLAGS=-trimpath -buildvcs=false")
 		check(build.Run())
 		return file
 	})

@@ -88,7 +88,7 @@ func (g *Guests) build(ctx context.Context, name string) ([]byte, error) {
 		source = triagePackage
 	}
 	build := exec.CommandContext(ctx, "go", "build", "-buildmode=c-shared", "-trimpath", "-buildvcs=false", "-o", out, source)
-	build.Env = append(os.Environ(), "GOOS=wasip1", "GOARCH=wasm")
+	build.Env = append(os.Environ(), "GOOS=wasip1", "GOARCH=wasm", "GOFLAGS=")
 	if text, err := build.CombinedOutput(); err != nil {
 		return nil, fmt.Errorf("build plugin %s: %w: %s", name, err, text)
 	}

@@ -18,8 +18,8 @@ import (
 
 var command = sync.OnceValues(func() ([]byte, error) {
 	out := filepath.Join(built.dir, "command.wasm")
-	cmd := exec.Command("go", "build", "-trimpath", "-o", out, "./testdata/command") // as plugins are built, so the standard library is compiled once
-	cmd.Env = append(os.Environ(), "GOOS=wasip1", "GOARCH=wasm")
+	cmd := exec.Command("go", "build", "-o", out, "./testdata/command") // as plugins are built, so the standard library is compiled once
+	cmd.Env = append(os.Environ(), "GOOS=wasip1", "GOARCH=wasm", "GOFLAGS=-trimpath -buildvcs=false")
 	if said, err := cmd.CombinedOutput(); err != nil {
 		return said, err
 	}

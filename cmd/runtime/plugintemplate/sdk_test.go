@@ -57,7 +57,7 @@ func TestAPluginBecomesAModule(t *testing.T) {
 		t.Fatalf("it changed %q, %v", changed, err)
 	}
 	cmd := exec.Command("go", "vet", ".")
-	cmd.Dir, cmd.Env = dir, append(os.Environ(), "GOPROXY=off", "GOFLAGS=", "GOWORK=off")
+	cmd.Dir, cmd.Env = dir, append(os.Environ(), "GOPROXY=off", "GOWORK=off")
 	if out, err := cmd.CombinedOutput(); err != nil {
 		t.Errorf("go vet: %v\n%s", err, out)
 	}

@@ -44,7 +44,7 @@ func (shop) CheckEffect(_ context.Context, _ *broker.Unit, e *broker.Effect) err
 func buildCommand(dir string) ([]byte, error) {
 	out := filepath.Join(built, "command.wasm")
 	cmd := exec.Command("go", "build", "-o", out, "./"+dir)
-	cmd.Env = append(os.Environ(), "GOOS=wasip1", "GOARCH=wasm")
+	cmd.Env = append(os.Environ(), "GOOS=wasip1", "GOARCH=wasm", "GOFLAGS=-trimpath -buildvcs=false")
 	if said, err := cmd.CombinedOutput(); err != nil {
 		return nil, broker.ErrInvalid.With("%s: %v", said, err)
 	}

@@ -1,24 +1,27 @@
-# Tests come in three tiers: make test while you work, make check before a merge, make test-long before a release.
+# Tests come in four tiers: make test while you work, make check before a merge, make matrix after a feature, make test-long before a release.
 # Each target installs what it needs when it runs as root, and otherwise says what is missing.
 
-# -vet=off: make lint vets everything.
+# -vet=off: make lint vets everything. -count=1: Go's result cache cannot see the servers and binaries that tests start.
 # Two packages at a time, because their tests start servers and compile plugins; four tests of each, because many of them wait.
-GOTEST   := go test -vet=off -p 2 -parallel 4 -timeout 25m
+GOTEST   := go test -vet=off -count=1 -p 2 -parallel 4 -timeout 25m $(TESTFLAGS)
 FUZZTIME ?= 30s
 
 # These targets share their compiled packages.
-CHECKS := demo test test-slow test-libxml2 test-servers test-sdks test-console test-api test-clients test-frameworks test-bench test-deploy \
-	test-stack test-compat race lint fuzz chaos swarm compile compile-race compile-other reference
+CHECKS := demo test test-rules test-slow test-variants test-libxml2 test-servers test-sdks test-console test-api test-clients test-frameworks test-bench test-deploy \
+	test-stack test-compat race lint lint-format fuzz chaos swarm compile-other reference
 $(CHECKS): export GOFLAGS := $(shell . ./.ci/goenv && echo "$$GOFLAGS")
 $(CHECKS): export GOGC := $(shell . ./.ci/goenv && echo "$$GOGC")
+
+# With a fixed seed, a property test fails only because of a change. make matrix sets a new one.
+$(CHECKS): export RAPID_SEED ?= 7
 
 # Instrumented, the embedded server's Lua interpreter and wazero's code generator are ten times slower. Each works on data
 # that only its own goroutine sees. wazero's runtime stays instrumented.
 NOT_INSTRUMENTED := github.com/yuin/gopher-lua $(addprefix github.com/tetratelabs/wazero/internal/engine/wazevo/,ssa frontend backend)
-RACE             := -race $(NOT_INSTRUMENTED:%=-gcflags=%/...=-race=false)
+RACE             := -race $(NOT_INSTRUMENTED:%='-gcflags=%/...=-race=false -dwarf=false')
 
-.PHONY: help demo build install dist reference tools compile compile-race compile-other test check test-long test-slow test-libxml2 race test-servers test-sdks test-api test-bench \
-	test-clients test-frameworks test-console test-deploy test-compat lint fuzz test-install test-oci test-vendors test-jaeger test-stack random formats failovers chaos swarm soak bench bench-pages bench-postgres bench-guest bench-sdks
+.PHONY: help demo build install dist reference tools compile-other test check matrix test-long test-rules test-slow test-variants test-libxml2 race test-servers test-sdks test-api test-bench \
+	test-clients test-frameworks test-console test-deploy test-compat lint lint-format lint-types fuzz test-install test-oci test-vendors test-jaeger test-stack random formats failovers chaos swarm soak bench bench-pages bench-postgres bench-guest bench-sdks
 
 help: ## list the targets
 	@awk -F ':.*## ' '/^[a-z0-9-]+:.*## / {printf "%-13s %s\n", $$1, $$2}' $(MAKEFILE_LIST)
@@ -54,12 +57,12 @@ test-install: ## the .deb, the Linux archive and make install of HEAD each work 
 tools: ## install what make test needs: Redis, git and a C compiler
 	@.ci/tools redis-server git gcc
 
-# These only fill the build cache, so that .ci/run can compile while other steps wait.
-compile:
-	go list -export -deps -test ./... >/dev/null
+# Named as a prerequisite, FOLDER/$(NPM) installs the folder's packages once.
+NPM := node_modules/.package-lock.json
 
-compile-race:
-	go list -export -deps -test $(RACE) ./... >/dev/null
+%/$(NPM): %/package-lock.json %/package.json
+	@.ci/tools npm
+	cd $* && npm ci --ignore-scripts --no-audit --no-fund --loglevel=error
 
 compile-other: ## check that the binary compiles for macOS and Windows
 	for platform in $(filter-out linux/%,$(PLATFORMS)); do GOOS=$${platform%/*} GOARCH=$${platform#*/} go list -export ./cmd/parley >/dev/null || exit 1; done
@@ -67,27 +70,36 @@ compile-other: ## check that the binary compiles for macOS and Windows
 test: tools ## tier 1: the product's packages and the conformance suite on a real Redis
 	$(GOTEST) -short ./...
 
-check: ## tier 2: make test and everything else that a change must pass
-	@.ci/run
+check: ## tier 2: make test and everything else that a change must pass; STEPS="format lint" runs only those
+	@.ci/run $(STEPS)
 
-LONG := test-install test-deploy test-bench fuzz test-servers test-clients test-frameworks test-oci test-vendors test-jaeger test-stack random formats failovers chaos swarm soak
+matrix: ## tier 3: other servers, releases and systems, the race detector, chaos and new seeds; STEPS=race runs only that
+	@.ci/matrix $(STEPS)
 
-test-long: ## tier 3: packages, the image, the bench module, fuzzing, OCI tools, Jaeger, the Helm chart and Compose file, and the random, chaos and swarm tests at full length; run as root
+LONG := test-install test-deploy test-bench fuzz test-clients test-frameworks test-oci test-vendors test-jaeger test-stack random formats failovers chaos swarm soak
+
+test-long: ## tier 4: packages, the image, the bench module, fuzzing, OCI tools, Jaeger, the Helm chart and Compose file, and the random, chaos and swarm tests at full length; run as root
 	$(MAKE) -k $(LONG)
 
-SLOW       ?= slow
 SLOW_TOOLS := wat2wasm clang wasm-ld promtool curl openssl npm python3 postgresql pgbouncer pyclient redis8 valkey
 
-# SLOW=unraced leaves out the tests that make race runs in full. -short scales down two parts of the conformance suite, and
-# ALSO runs them at full size.
-test-slow: tools ## the tests that make test skips: those marked with tier.Slow
+test-rules: ## import rules, links and generated tables: the part of make test that most often fails
+	$(GOTEST) -short ./internal/importrule ./internal/testkit/pages ./internal/testkit/clients ./internal/testkit/sdks
+	$(GOTEST) -run '^TestReferencePages$$' ./cmd/internal/cli
+
+test-slow: tools ## the tests marked with tier.Slow, among them PostgreSQL and the manual's commands
 	@.ci/tools $(SLOW_TOOLS)
-	@ALSO='^TestConformanceReal$$/^Random$$|^TestConformanceReal$$/^dialogs$$/never_ended' .ci/select $(SLOW) env $(GOTEST)
+	@.ci/select slow $(GOTEST)
+
+# -short scales down two parts of the conformance suite, and ALSO runs them at full size.
+test-variants: tools ## the tests marked with tier.Matrix, among them the conformance suite on a Cluster and on the embedded server
+	@.ci/tools $(SLOW_TOOLS)
+	@ALSO='^TestConformanceReal$$/^Random$$|^TestConformanceReal$$/^dialogs$$/never_ended' .ci/select matrix $(GOTEST)
 
 test-libxml2: tools ## XML Schema validation, which only the build with libxml2 has
 	@.ci/tools libxml2
 	$(GOTEST) -tags libxml2 ./broker/validate
-	@PACKAGES=./cmd/internal/cli/... .ci/select libxml2 env $(GOTEST)
+	@PACKAGES=./cmd/internal/cli/... .ci/select libxml2 $(GOTEST)
 
 random: tools ## the random tests at their full length: 10,000 steps on each server, 2,000 with losses of its last writes
 	PARLEY_RANDOM_STEPS=10000 go test -timeout 60m -run '^TestConformance(Real|Embedded)$$/^Random$$' ./broker/redisbroker
@@ -97,8 +109,8 @@ random: tools ## the random tests at their full length: 10,000 steps on each ser
 formats: tools ## the conformance suite, the random tests at full length, the data of each release and every chaos scenario on the latest storage format
 	PARLEY_TEST_FORMAT=latest PARLEY_RANDOM_STEPS=10000 go test -count=1 -timeout 60m -run '^TestConformance(Real|Cluster)$$' ./broker/redisbroker
 	PARLEY_TEST_FORMAT=first go test -count=1 -run '^TestConformanceCluster$$' ./broker/redisbroker
-	PARLEY_TEST_FORMAT=first go test -count=1 -timeout 60m ./test ./host/postgres ./internal/workflow
-	cd compat && for format in first latest; do PARLEY_TEST_FORMAT=$$format go test -count=1 -timeout 60m -tags compat -run '^TestStoredData$$//full_stop' . || exit 1; done
+	PARLEY_TEST_FORMAT=first go test -count=1 -timeout 60m ./test ./host/postgres ./internal/workflow/...
+	cd compat && for format in first latest; do PARLEY_TEST_FORMAT=$$format go test -count=1 -timeout 60m -tags compat -run '^TestStoredData$$//full_stop' . -releases=all || exit 1; done
 	$(MAKE) chaos CHAOS='-upgraded $(CHAOS)'
 	$(MAKE) chaos CHAOS='-upgraded -plain $(CHAOS)'
 
@@ -117,10 +129,9 @@ test-servers: tools ## the short conformance suite and doctor on SERVERS, which 
 	@.ci/tools $(SERVERS)
 	@.ci/servers $(SERVERS)
 
-test-sdks: tools ## plugins in every language do the same; installs Rust, Zig and AssemblyScript
+test-sdks: tools sdk/typescript/$(NPM) ## plugins in every language do the same; installs Rust, Zig and AssemblyScript
 	@.ci/tools clang wasm-ld wasi-libc rust-wasm zig asc npm postgresql
-	cd sdk/typescript && npm ci --ignore-scripts --no-audit --no-fund --silent && npm run --silent check
-	@.ci/select sdks env $(GOTEST)
+	@.ci/select sdks $(GOTEST)
 
 bench-sdks: ## what a handler costs in each language: the table of bench/README.md
 	@.ci/tools clang wasm-ld rust-wasm zig asc
@@ -128,39 +139,36 @@ bench-sdks: ## what a handler costs in each language: the table of bench/README.
 
 test-oci: ## oras and cosign push, pull, sign and check what parley does, and the reverse; builds them first, which takes long
 	@.ci/tools registry oras cosign
-	@.ci/select oci env $(GOTEST)
+	@.ci/select oci $(GOTEST)
 
-test-vendors: ## unmodified Go libraries and npm packages work inside a plugin, net/http does with other Go versions, and Intl agrees with Node in more locales
+test-vendors: ## unmodified Go libraries and npm packages work inside a plugin, net/http does with the next Go version, and Intl agrees with Node in more locales
 	@.ci/tools npm
-	$(GOTEST) -count=1 -tags 'sdks long' -run '^TestTypeScript(Vendors|ConfiguredVendors|Locales)$$' ./internal/testkit/sdks
-	cd sdk/http/vendortest && GOOS=wasip1 GOARCH=wasm go vet ./plugin && $(GOTEST) -count=1 -timeout 60m -tags long .
-	$(GOTEST) -count=1 -tags long -run '^TestGoFileTests$$' ./host/guest
+	$(GOTEST) -tags 'sdks long' -run '^TestTypeScript(Vendors|ConfiguredVendors|Locales)$$' ./internal/testkit/sdks
+	cd sdk/http/vendortest && GOOS=wasip1 GOARCH=wasm go vet ./plugin && $(GOTEST) -timeout 60m -tags long .
+	$(GOTEST) -tags long -run '^TestGoFileTests$$' ./host/guest
 
-test-console: tools ## the web console in headless Chromium with axe-core, and type checks and lint for its JavaScript
+test-console: tools server/console/browsertest/$(NPM) ## the web console in headless Chromium with axe-core
 	@.ci/tools chromium npm postgresql
 	go build -o bin/parley-console-test ./cmd/parley
-	cd server/console/browsertest && npm ci --no-audit --no-fund --silent && npm run --silent check && PARLEY_BINARY='$(CURDIR)/bin/parley-console-test' npm test --silent
+	cd server/console/browsertest && PARLEY_BINARY='$(CURDIR)/bin/parley-console-test' npm test --silent
 
-test-api: tools ## clients that others wrote use the HTTP API: generated TypeScript, CloudEvents, webhook signers, SSE behind nginx
+test-api: tools server/httpapi/clienttest/$(NPM) ## clients that others wrote use the HTTP API: generated TypeScript, CloudEvents, webhook signers, SSE behind nginx
 	@.ci/tools npm nginx
-	cd server/httpapi/clienttest && npm ci --ignore-scripts --no-audit --no-fund && $(GOTEST) -count=1 .
+	cd server/httpapi/clienttest && ../../../.ci/workspace $(GOTEST) .
 
 # The scenarios mostly wait for locks to expire, so many run at once.
-test-clients: tools ## the Node and Python clients: Biome, tsc, ruff, mypy, and one list of scenarios against a real host; CLIENTS=-short runs most
-	@.ci/tools npm node20 node26 postgresql pyclient
-	cd clients/node && npm ci --ignore-scripts --no-audit --no-fund --silent && npm run --silent check
-	cd clients/python && export PATH=/opt/pyclient/bin:$$PATH && ruff check --quiet && ruff format --check --quiet && mypy
-	@.ci/tools pynewest
+test-clients: tools clients/node/$(NPM) ## the Node and Python clients: one list of scenarios against a real host; CLIENTS=-short runs most
+	@.ci/tools npm node20 node26 postgresql pyclient pynewest
 	cd clients/python && for python in pyclient pynewest; do PYTHONPATH=src /opt/$$python/bin/pytest -q tests/test_properties.py || exit; done
-	$(GOTEST) -parallel 12 -count=1 -tags clients $(CLIENTS) ./internal/testkit/clients
+	$(GOTEST) -parallel 12 -tags clients $(CLIENTS) ./internal/testkit/clients
 
 test-frameworks: tools ## the clients inside Django, SQLAlchemy, Jest, Next.js, Prisma, Drizzle and other libraries, which it installs
 	@.ci/tools npm postgresql pyclient pyframeworks
-	$(GOTEST) -count=1 -tags 'clients long' -run '^TestFrameworks$$' ./internal/testkit/clients
+	$(GOTEST) -tags 'clients long' -run '^TestFrameworks$$' ./internal/testkit/clients
 
 test-bench: tools ## tests of the bench module
 	@.ci/tools clang wasm-ld postgresql nats-server
-	cd bench && ../.ci/workspace ./with-postgres env $(GOTEST) ./...
+	cd bench && ../.ci/workspace ./with-postgres $(GOTEST) ./...
 
 test-deploy: ## the image, put together as the Dockerfile says and run, and the unit of systemd; as root
 	@.ci/tools redis-server systemd-analyze
@@ -171,12 +179,24 @@ test-jaeger: tools ## a real Jaeger, which takes minutes to build, has the trace
 
 test-stack: tools ## the Helm chart on a kube-apiserver, and the Compose file's services as processes; as root
 	@.ci/tools ip openssl postgresql promtool kubernetes operator-crds jaeger
-	cd deploy && $(GOTEST) -count=1 -tags long -run '^Test(Chart|Compose)' .
+	cd deploy && $(GOTEST) -tags long -run '^Test(Chart|Compose)' .
 
-# -count=1: the test cache does not know that these tests build the working tree.
-test-compat: tools ## stored data, Go API, flags, JSON, config keys and metrics against each release, built from git history
+test-compat: tools ## stored data, Go API, flags, JSON, config keys and metrics against the last release, built from git history; COMPAT=-releases=all
 	@.ci/tools git npm postgresql pgbouncer pyclient
-	cd compat && ../.ci/workspace $(GOTEST) -count=1 -tags compat . $(COMPAT)
+	cd compat && $(GOTEST) -tags compat . $(COMPAT)
+
+lint-format: clients/node/$(NPM) ## the formatting of Go, TypeScript and Python
+	@.ci/lint format
+	cd clients/node && node_modules/.bin/biome format .
+	@.ci/tools pyclient
+	cd clients/python && /opt/pyclient/bin/ruff format --check
+
+NPM_CHECKED := clients/node sdk/typescript server/console/browsertest
+
+lint-types: $(NPM_CHECKED:%=%/$(NPM)) ## tsc and Biome for TypeScript and JavaScript, mypy and ruff for Python
+	@.ci/tools pyclient
+	for folder in $(NPM_CHECKED); do (cd $$folder && npm run --silent check) || exit; done
+	cd clients/python && export PATH=/opt/pyclient/bin:$$PATH && ruff check --quiet && mypy
 
 lint: ## gofumpt, vet, staticcheck, shellcheck and luacheck; LINTERS="shell lua" runs only those checks of .ci/lint
 	@.ci/tools git libxml2 shellcheck luacheck

@@ -15,7 +15,7 @@ import (
 // On a Cluster every queue has a slot of its own, so all dialogs go through the transmission queue. Apart from that they are the
 // same: the rules hold when a host moves on what waits, as soon as it waits.
 func TestConformanceCluster(t *testing.T) {
-	tier.Slow(t)
+	tier.Matrix(t)
 	tier.NoRace(t)
 	t.Parallel()
 	c := redistest.StartCluster(t)

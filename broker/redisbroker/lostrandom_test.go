@@ -22,7 +22,7 @@ import (
 // An odd seed plays on the latest storage format. PARLEY_LOSS_SEED plays one seed again,
 // PARLEY_RANDOM_STEPS says how many steps a seed has.
 func TestRandomLosses(t *testing.T) {
-	tier.Slow(t)
+	tier.Matrix(t)
 	steps := 250
 	if v := os.Getenv("PARLEY_RANDOM_STEPS"); v != "" {
 		n, err := strconv.Atoi(v)

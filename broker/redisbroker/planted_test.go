@@ -103,7 +103,7 @@ var planted = map[string]struct {
 const plantedSteps = 10_000
 
 func TestPlantedFaultsAreFound(t *testing.T) {
-	tier.Slow(t)
+	tier.Matrix(t)
 	tier.NoRace(t)
 	t.Parallel() // with the conformance suites
 	server := redistest.Start(t)

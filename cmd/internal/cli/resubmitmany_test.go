@@ -48,11 +48,12 @@ func TestResubmitMany(t *testing.T) {
 func TestResubmitThatIsKilledGoesOn(t *testing.T) {
 	tier.Slow(t)
 	tier.NoRace(t)
+	random := rand.New(rand.NewPCG(1, 0))
 	const many = 1000
 	f := newDeadScale(t, 0)
 	for range 10 {
 		f.die(many)
-		at := 1 + rand.IntN(many-100)
+		at := 1 + random.IntN(many-100)
 		cmd, _, errs := command(t, "deadletter", "resubmit", "hooks", "--all", "--yes", "--rate", "4000/s", "--redis", f.s.redis, "--namespace", f.s.ns)
 		if err := cmd.Start(); err != nil {
 			t.Fatal(err)
@@ -122,6 +123,7 @@ func (f *deadScale) wantAll(queue string, n int) {
 func TestTransferDeadLettersAreSentAgainOnce(t *testing.T) {
 	tier.Slow(t)
 	tier.NoRace(t)
+	random := rand.New(rand.NewPCG(1, 0))
 	const many, path = 400, "hooks/$Transfer/$DeadLetterQueue"
 	f := newDeadScale(t, 0)
 	other := func() int64 {
@@ -139,7 +141,7 @@ func TestTransferDeadLettersAreSentAgainOnce(t *testing.T) {
 		}
 		f.s.refused(3, []string{"deadletter", "resubmit", path, "--all", "--yes"}, "0 of 400", "400 rejected")
 		f.s.must("queue", "enable", "other")
-		at := 1 + rand.Int64N(many-100)
+		at := 1 + random.Int64N(many-100)
 		cmd, _, errs := command(t, "deadletter", "resubmit", path, "--all", "--yes", "--rate", "2000/s", "--redis", f.s.redis, "--namespace", f.s.ns)
 		if err := cmd.Start(); err != nil {
 			t.Fatal(err)

@@ -31,7 +31,7 @@ var seedFound = regexp.MustCompile(`seed \d+[^\n]{0,200}`)
 
 // TestPlantedFaultsAreFound builds this package with each fault, and has FuzzDifferential fail on its seeds.
 func TestPlantedFaultsAreFound(t *testing.T) {
-	tier.Slow(t)
+	tier.Matrix(t)
 	tier.NoRace(t)
 	for name, f := range planted {
 		t.Run(name, func(t *testing.T) {

@@ -8,20 +8,17 @@ import (
 	"testing"
 
 	"parley/broker"
-	"parley/internal/testkit/tier"
 )
 
 // IsLatest reports whether t runs on the latest format, which is the default. The value first stands for the lowest that its settings need.
-// The race run sets other, which is first too, except for the slow tests, since no earlier step of make check has run those.
+// The race run sets other, which asks each suite for the format that is not its default.
 func IsLatest(t testing.TB) bool {
 	t.Helper()
 	switch format := os.Getenv("PARLEY_TEST_FORMAT"); format {
 	case "", "latest":
 		return true
-	case "first":
+	case "first", "other":
 		return false
-	case "other":
-		return tier.IsSlow(t)
 	default:
 		t.Fatalf("PARLEY_TEST_FORMAT is %q: set it to first, latest or other", format)
 		return false

@@ -3,7 +3,6 @@ package tier
 
 import (
 	"strings"
-	"sync"
 	"testing"
 )
 
@@ -16,16 +15,13 @@ func Slow(t *testing.T) {
 	if testing.Short() && !race {
 		t.Skip("slow: runs without -short")
 	}
-	slowTests.Store(t.Name(), true)
 }
 
-var slowTests sync.Map // by name
-
-// IsSlow reports whether the top-level test of t has called Slow.
-func IsSlow(t testing.TB) bool {
-	name, _, _ := strings.Cut(t.Name(), "/")
-	_, isSlow := slowTests.Load(name)
-	return isSlow
+// Matrix moves a test to make matrix. Use it for a random search, or for a repeat of other tests on another server or at a larger size.
+// Call it where you would call Slow.
+func Matrix(t *testing.T) {
+	t.Helper()
+	Slow(t)
 }
 
 // NoRace leaves a test out of the race run. Use it only for an expensive test of sequential code, or of code that cheaper tests

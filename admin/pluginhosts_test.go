@@ -10,7 +10,7 @@ import (
 )
 
 func TestOnlyTheDefaultWaitOutlastsACompilation(t *testing.T) {
-	a := connect(t, redistest.Start(t).URL(), "wait")
+	a := connect(t, redistest.Borrow(t).URL(), "wait")
 	extendableWait = 2 * hostPollInterval
 	defer func() { extendableWait = api.DefaultRolloutWait }()
 	for _, c := range []struct {

@@ -127,7 +127,7 @@ func (x *activityRig) deadLetter(seq int64, failures int) (m api.Message) {
 
 func TestAFailureKeepsItsOutputAndStack(t *testing.T) {
 	t.Parallel()
-	for name, url := range map[string]string{"redis": redistest.Start(t).URL(), "embedded": redistest.StartEmbedded(t).URL()} {
+	for name, url := range map[string]string{"redis": redistest.Borrow(t).URL(), "embedded": redistest.StartEmbedded(t).URL()} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			x := startActivityRig(t, url, failsTwice+pluginAt(loggingModule(t, "charging", 1, traps)))
@@ -167,7 +167,7 @@ func TestAFailureKeepsItsOutputAndStack(t *testing.T) {
 
 func TestHostsAddUpAndFollowersSeeThemAll(t *testing.T) {
 	t.Parallel()
-	url, yaml := redistest.Start(t).URL(), failsTwice+pluginAt(loggingModule(t, "hello", 1, commits))
+	url, yaml := redistest.Borrow(t).URL(), failsTwice+pluginAt(loggingModule(t, "hello", 1, commits))
 	x := startActivityRig(t, url, yaml)
 	followed, ctx := make(chan api.PluginLogLine, 2), t.Context()
 	go x.admin.PluginLogs(ctx, api.PluginLogsRequest{Plugin: "p", Last: 5, Follow: true}, func(l api.PluginLogLine) bool {
@@ -193,7 +193,7 @@ func TestHostsAddUpAndFollowersSeeThemAll(t *testing.T) {
 func TestALogFloodStaysWithinItsStorageAndIsCounted(t *testing.T) {
 	t.Parallel()
 	const messages, linesEach, storage = 50, 100, 256 << 10 // 40 MB in two attempts each
-	server := redistest.Start(t)
+	server := redistest.Borrow(t)
 	x := startActivityRig(t, server.URL(), "host: {log_storage: 256KiB}\n"+failsTwice+pluginAt(loggingModule(t, strings.Repeat("x", 4000), linesEach, rollsBack)))
 	for i := range messages {
 		x.send(fmt.Sprint("m", i), "")
@@ -225,7 +225,7 @@ func activityBytes(t testing.TB, server *redistest.Server) (used int64) {
 
 func TestNoStorageKeepsOnlyStatistics(t *testing.T) {
 	t.Parallel()
-	server := redistest.Start(t)
+	server := redistest.Borrow(t)
 	x := startActivityRig(t, server.URL(), "host: {log_storage: 0}\n"+failsTwice+pluginAt(loggingModule(t, "private", 1, rollsBack)))
 	x.send("m1", "")
 	x.detail("both attempts", func(d *api.PluginDetail) bool { return d.Total.Failed == 2 })
@@ -246,7 +246,7 @@ func TestAGoHandlersPanicAndRejectedEffectsAreFailures(t *testing.T) {
 		value := make([]byte, 600) // each fits in the state, so only the commit finds that both do not
 		return cmp.Or(m.Put("a", value), m.Put("b", value))
 	})
-	x := startActivityRig(t, redistest.Start(t).URL(), strings.Replace(failsTwice, "q,", "q, max_state_size: 1000,", 1), Handler{Name: "p", Queue: "q", Handler: handler})
+	x := startActivityRig(t, redistest.Borrow(t).URL(), strings.Replace(failsTwice, "q,", "q, max_state_size: 1000,", 1), Handler{Name: "p", Queue: "q", Handler: handler})
 	x.send("panics", "")
 	if f := x.deadLetter(1, 2).Failures[0]; !strings.Contains(f.Stack, "activity_test.go") {
 		t.Errorf("got %+v", f)
@@ -276,7 +276,7 @@ func TestDestinationsShowTheirBreakers(t *testing.T) {
 func TestNoSecretReachesTheRecords(t *testing.T) {
 	tier.Slow(t)
 	t.Parallel()
-	server := redistest.Start(t)
+	server := redistest.Borrow(t)
 	module, err := manifest.Embed(compiled.Plugin(t, "../host/guest/testdata/leaky"), &manifest.Manifest{Name: "p", ABI: 1, Capabilities: []string{"secret:TOKEN"}})
 	noError(t, err)
 	source := filepath.Join(t.TempDir(), "p.wasm")

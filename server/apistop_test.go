@@ -26,7 +26,7 @@ func TestALockThatExpiresWhileTheAPIIsStopped(t *testing.T) {
 		{"counts if it needed no host", []string{"receive directly", "restart", "expire"}, 1},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			ctx, redis := t.Context(), client.Options{URL: redistest.Start(t).URL()}
+			ctx, redis := t.Context(), client.Options{URL: redistest.Borrow(t).URL()}
 			x := newReloadRig(t).start(yaml, Options{Redis: redis})
 			token, err := admin.New(x.client).CreateToken(ctx, api.CreateTokenRequest{Name: "worker", Role: api.RoleManage})
 			x.must(err)

@@ -49,7 +49,7 @@ func newPushRig(t testing.TB, yaml string, answer func(body string, h http.Heade
 	if err != nil {
 		t.Fatal(err)
 	}
-	x.Server, err = Open(t.Context(), Options{Config: f, Redis: client.Options{URL: redistest.Start(t).URL()}, Logger: slog.New(slog.NewTextHandler(x, nil))})
+	x.Server, err = Open(t.Context(), Options{Config: f, Redis: client.Options{URL: redistest.Borrow(t).URL()}, Logger: slog.New(slog.NewTextHandler(x, nil))})
 	if err != nil {
 		t.Fatal(err)
 	}

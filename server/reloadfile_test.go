@@ -119,7 +119,7 @@ func TestReloadValidatesAgainstTheRunningHostSettings(t *testing.T) {
 
 func TestReloadWithNoApply(t *testing.T) {
 	t.Parallel()
-	redis := client.Options{URL: redistest.Start(t).URL()}
+	redis := client.Options{URL: redistest.Borrow(t).URL()}
 	newReloadRig(t).start("queues: [{name: q}]", Options{Redis: redis})
 	x := newReloadRig(t).start("plugins: []", Options{Redis: redis, NoApply: true})
 	if err := x.reloadWith("queues: [{name: r}]\nplugins: [{name: p, queue: r, source: m.wasm}]"); err == nil {
@@ -243,7 +243,7 @@ func TestReloadRequiresSignatures(t *testing.T) {
 
 func TestReloadRaisesTheStorageFormatUnlessNothingIsApplied(t *testing.T) {
 	t.Parallel()
-	redis := client.Options{URL: redistest.Start(t).URL()}
+	redis := client.Options{URL: redistest.Borrow(t).URL()}
 	applying := newReloadRig(t).start(onePlugin, Options{Redis: redis})
 	other := newReloadRig(t).start("plugins: []", Options{Redis: redis, NoApply: true})
 	wantFormat := func(want int) {

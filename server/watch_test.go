@@ -84,7 +84,7 @@ func TestWatchReconnectsOnlyForNewRedisCredentials(t *testing.T) {
 	t.Parallel()
 	const host = "host: {redis_password_file: password}\n"
 	var refreshes atomic.Int64
-	redis := client.Options{URL: redistest.Start(t).URL()}
+	redis := client.Options{URL: redistest.Borrow(t).URL()}
 	x := newReloadRig(t)
 	x.write("password", "first")
 	x.start(host+onePlugin, Options{Watch: true, Redis: redis, RefreshRedis: func() (client.Options, error) {

@@ -38,7 +38,7 @@ func fileWith(t *testing.T, line string) string {
 
 func startShop(t *testing.T, pg pgtest.Database, url, plugins string, register func(*parley.Server)) shop {
 	t.Helper()
-	c := must(parley.Open(t.Context(), parley.Options{URL: redistest.Start(t).URL()}))
+	c := must(parley.Open(t.Context(), parley.Options{URL: redistest.Borrow(t).URL()}))
 	testformat.Set(t, c.Broker())
 	t.Cleanup(func() { _ = c.Close() })
 	must(postgres.Migrate(t.Context(), pg.OwnerURL, c.Namespace(), pg.Name, false))

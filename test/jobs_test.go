@@ -31,7 +31,7 @@ func runJobs(t *testing.T, c *parley.Client, config string, h parley.HandlerFunc
 	}
 }
 
-func openOwnRedis(t *testing.T) *parley.Client { return openAt(t, redistest.Start(t).URL()) }
+func openOwnRedis(t *testing.T) *parley.Client { return openAt(t, redistest.Borrow(t).URL()) }
 
 func openAt(t testing.TB, url string) *parley.Client {
 	c := must(parley.Open(t.Context(), parley.Options{URL: url}))

@@ -27,7 +27,7 @@ type jobDesk struct {
 
 func newJobDesk(t *testing.T, queues string) jobDesk {
 	t.Parallel()
-	server := redistest.Start(t)
+	server := redistest.Borrow(t)
 	c := openAt(t, server.URL())
 	d := jobDesk{t, context.Background(), c, admin.New(c), server}
 	must(c.Broker().Apply(d.ctx, must(must(config.Parse("test", []byte("queues: "+queues))).Definitions(func(string) bool { return false })), false))

@@ -83,7 +83,7 @@ func TestAnotherModuleEmbedsAFullHost(t *testing.T) {
 	tier.NoRace(t)
 	cli := must(compiled.Parley(t.Context()))
 	sh := buildShop(t)
-	sh.env = []string{"PARLEY_REDIS=" + redistest.Start(t).URL(), "PARLEY_NAMESPACE=shop"}
+	sh.env = []string{"PARLEY_REDIS=" + redistest.Borrow(t).URL(), "PARLEY_NAMESPACE=shop"}
 	sh.write("parley.yaml", "host: {cache: cache}\nqueues: [{name: sink, max_delivery_count: 1}]\nplugins: [{name: sink, queue: sink, source: commits.wasm}]")
 	sh.write("commits.wasm", committingModule)
 	sh.write("fails.wasm", strings.TrimSuffix(committingModule, "\x00\x0b")+"\x01\x0b")

@@ -142,7 +142,7 @@ func TestAHandlerKeepsTheSettingsOfAnExistingQueue(t *testing.T) {
 }
 
 func TestTheConfigIsRestoredAfterTheProgramCreatedAQueue(t *testing.T) {
-	redis := redistest.Start(t)
+	redis := redistest.Borrow(t)
 	c := must(parley.Open(t.Context(), parley.Options{URL: redis.URL()}))
 	defer c.Close()
 	s := parley.NewServer(c, parley.ServerOptions{Config: "queues: [{name: q}]", Logger: quiet})
@@ -173,7 +173,7 @@ func TestAServerChangesNoProcessWideState(t *testing.T) {
 
 func TestTheStorageFormatOfAConfigIsAppliedAndRestored(t *testing.T) {
 	t.Parallel()
-	redis := redistest.Start(t)
+	redis := redistest.Borrow(t)
 	c := must(parley.Open(t.Context(), parley.Options{URL: redis.URL()}))
 	defer c.Close()
 	s := parley.NewServer(c, parley.ServerOptions{Config: "storage_format: 4\nqueues: [{name: q}]", Logger: quiet})

@@ -17,8 +17,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/redis/go-redis/v9"
-
 	"parley/broker"
 	"parley/broker/redisbroker"
 	"parley/internal/testkit/compiled"
@@ -55,7 +53,7 @@ type soak struct {
 	redis          *redistest.Server
 	postgres       pgtest.Database
 	broker         *redisbroker.Broker
-	raw            *redis.Client
+	raw            redistest.Client
 	host           *rig.Host
 }
 

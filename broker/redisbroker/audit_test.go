@@ -310,7 +310,7 @@ func TestAuditOfNothing(t *testing.T) {
 // ownServer starts a server that nobody shares, so that its statistics are this test's, with a queue q.
 func ownServer(t *testing.T) (*redistest.Server, *Broker) {
 	t.Helper()
-	s := redistest.Start(t)
+	s := redistest.Borrow(t)
 	b, err := Open(t.Context(), Options{URL: s.URL(), Namespace: "n"})
 	if err != nil {
 		t.Fatal(err)

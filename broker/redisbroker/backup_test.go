@@ -10,7 +10,6 @@ import (
 	"time"
 
 	"github.com/google/go-cmp/cmp"
-	"github.com/redis/go-redis/v9"
 
 	"parley/broker"
 	"parley/internal/testkit/redistest"
@@ -20,7 +19,7 @@ import (
 type backupRig struct {
 	*testing.T
 	source   *Broker
-	from, to *redis.Client
+	from, to redistest.Client
 	server   *redistest.Server
 	target   Options
 }
@@ -32,7 +31,7 @@ const (
 
 func newBackupRig(t *testing.T) *backupRig {
 	t.Parallel()
-	from, to := redistest.Start(t), redistest.Start(t)
+	from, to := redistest.Borrow(t), redistest.Borrow(t)
 	x := &backupRig{T: t, from: from.Client(t), to: to.Client(t), server: to, target: Options{URL: leastUser(t, to), Namespace: backupNamespace}}
 	x.source = x.open(Options{URL: leastUser(t, from), Namespace: backupNamespace})
 	applyDefinitions(t, x.source, broker.Definitions{Queues: []broker.QueueSettings{rigQueue("q")}})

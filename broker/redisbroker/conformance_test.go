@@ -31,16 +31,16 @@ func TestConformanceReal(t *testing.T) {
 		t.Parallel()
 		ranges := wantRanges(t)
 		brokertest.Run(t, func(t testing.TB) brokertest.New {
-			s := redistest.Start(t)
+			s := redistest.Borrow(t)
 			return upgraded(t, ranges, openReal(s, nil), s)
 		})
 		return
 	}
-	conforms(t, func(t testing.TB, plain *atomic.Int64) brokertest.New { return openReal(redistest.Start(t), plain) })
+	conforms(t, func(t testing.TB, plain *atomic.Int64) brokertest.New { return openReal(redistest.Borrow(t), plain) })
 }
 
 func TestConformanceEmbedded(t *testing.T) {
-	tier.Slow(t)
+	tier.Matrix(t)
 	tier.NoRace(t)
 	conforms(t, func(_ testing.TB, plain *atomic.Int64) brokertest.New { return openEmbedded(plain) })
 }
@@ -88,8 +88,8 @@ type fixture struct {
 	opt   Options
 	b     *Broker
 	clock atomic.Int64
-	wire  *wire                 // under b
-	admin redis.UniversalClient // may do all; nil when b may
+	wire  *wire            // under b
+	admin redistest.Client // may do all; nil when b may
 
 	advance func(time.Duration) // moves the clock of a fixture that another one made
 }
@@ -151,11 +151,11 @@ func (fx *fixture) open(t testing.TB) *Broker {
 }
 
 // server is a client that may do what an operator may.
-func (fx *fixture) server() redis.UniversalClient {
+func (fx *fixture) server() redistest.Client {
 	if fx.admin != nil {
 		return fx.admin
 	}
-	return fx.b.conn.Redis().(redis.UniversalClient)
+	return fx.b.conn.Redis().(redistest.Client)
 }
 
 func (fx *fixture) do(t testing.TB, args ...any) {

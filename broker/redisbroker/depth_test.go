@@ -32,7 +32,7 @@ local call, pcall_, sub, find, byte, fmt = counting(redis.call), counting(redis.
 // TestATurnReadsNoBacklog: what a turn reads does not depend on how much waits in the group that it takes a message from.
 func TestATurnReadsNoBacklog(t *testing.T) {
 	tier.Slow(t)
-	for server, url := range map[string]string{"real": redistest.Start(t).URL(), "embedded": redistest.StartEmbedded(t).URL()} {
+	for server, url := range map[string]string{"real": redistest.Borrow(t).URL(), "embedded": redistest.StartEmbedded(t).URL()} {
 		t.Run(server, func(t *testing.T) {
 			tier.NoRaceIfEmbedded(t)
 			few, many := readsOfTurns(t, url, 20), readsOfTurns(t, url, 1500)

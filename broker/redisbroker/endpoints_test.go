@@ -11,7 +11,7 @@ import (
 // behindProxy is a client of its own whose commands pass a proxy, and another one that sees all.
 func behindProxy(t *testing.T) (p *redistest.Proxy, b func() *Broker, fx *fixture) {
 	t.Helper()
-	s := redistest.Start(t)
+	s := redistest.Borrow(t)
 	fx = &fixture{opt: Options{URL: s.URL(), Namespace: "r"}}
 	fx.b = fx.open(t)
 	services := []broker.Service{{Name: "//A", Queue: "qa", Contracts: []string{"DEFAULT"}}, {Name: "//B", Queue: "qb", Contracts: []string{"DEFAULT"}}}

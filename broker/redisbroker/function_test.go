@@ -17,7 +17,7 @@ import (
 type sender struct {
 	*testing.T
 	b     *Broker
-	admin *redis.Client
+	admin redistest.Client
 	sent  int64
 }
 

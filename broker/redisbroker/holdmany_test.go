@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"parley/broker"
+	"parley/internal/testkit/redistest"
 	"parley/internal/testkit/tier"
 )
 
@@ -78,7 +79,7 @@ func TestAReaderThatHoldsManyLosesNone(t *testing.T) {
 	for shape, c := range map[string]struct{ sessions, top int }{"plain": {0, 1}, "many units": {101, 100}, "one unit": {1, manyHeld}} {
 		for name, way := range lettingGo {
 			t.Run(shape+", "+name, func(t *testing.T) {
-				x := newLost(t)
+				x := newLostOn(t, redistest.Borrow(t))
 				x.sendMany(c.sessions)
 				r, units := x.takeMany(c.top)
 				if err := way.end(x, r, units); err != nil {

@@ -20,8 +20,9 @@ type lost struct {
 	s *redistest.Server
 }
 
-func newLost(t *testing.T) *lost {
-	s := redistest.Start(t, redistest.Persistent())
+func newLost(t *testing.T) *lost { return newLostOn(t, redistest.Start(t, redistest.Persistent())) }
+
+func newLostOn(t *testing.T, s *redistest.Server) *lost {
 	_, fx := newHarness(t, s.URL(), nil)
 	x := &lost{fixture: fx, t: t, s: s}
 	applyDefinitions(t, fx.b, broker.Definitions{Queues: []broker.QueueSettings{broker.DefaultQueue("q", false), broker.DefaultQueue("did", false)}})

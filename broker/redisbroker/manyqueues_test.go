@@ -44,7 +44,7 @@ func TestAnApplyCostsCallsLinearInItsQueues(t *testing.T) {
 
 func TestAQueueThatIsBeingCreatedIsNotReportedLost(t *testing.T) {
 	t.Parallel()
-	server := redistest.Start(t)
+	server := redistest.Borrow(t)
 	proxy := redistest.NewProxy(t, server.Addr())
 	_, applier := newHarness(t, proxy.URL(), nil)
 	other, err := Open(t.Context(), Options{URL: server.URL(), Namespace: applier.b.Namespace(), Now: applier.clock.Load})
@@ -80,7 +80,7 @@ func TestAQueueThatIsBeingCreatedIsNotReportedLost(t *testing.T) {
 func TestARunAfterASetThatWasOvertakenByItsFirstRunIsSent(t *testing.T) {
 	t.Parallel()
 	for _, late := range []int64{0, 3} {
-		server := redistest.Start(t)
+		server := redistest.Borrow(t)
 		x := newRigOn(t, server, nil)
 		minute := time.UnixMilli(x.clock.Load()).Truncate(time.Minute).Add(time.Minute).UnixMilli()
 		// The client reads the clock just before the minute, and the script runs just after it.
@@ -171,7 +171,7 @@ func TestABurstOfDueWorkComesInShorterCalls(t *testing.T) {
 	t.Parallel()
 	const burst = 1000
 	// Each call on q is slow, as one that wakes workflows is, and records its limit.
-	b, err := Open(t.Context(), Options{URL: redistest.Start(t).URL(), Namespace: "n", PatchScript: func(name, source string) string {
+	b, err := Open(t.Context(), Options{URL: redistest.Borrow(t).URL(), Namespace: "n", PatchScript: func(name, source string) string {
 		if name != "due" {
 			return source
 		}

@@ -15,7 +15,7 @@ import (
 
 // onBothFixtures runs f on a real server of its own and on the embedded one, with a queue q.
 func onBothFixtures(t *testing.T, f func(t *testing.T, fx *fixture)) {
-	for name, url := range map[string]string{"real": redistest.Start(t).URL(), "embedded": redistest.StartEmbedded(t).URL()} {
+	for name, url := range map[string]string{"real": redistest.Borrow(t).URL(), "embedded": redistest.StartEmbedded(t).URL()} {
 		t.Run(name, func(t *testing.T) {
 			tier.NoRaceIfEmbedded(t)
 			_, fx := newHarness(t, url, nil)

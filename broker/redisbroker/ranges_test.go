@@ -168,7 +168,7 @@ func TestARangeSurvivesAFaultBetweenItsSteps(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			x := newRanged(t, redistest.Start(t).URL())
+			x := newRanged(t, redistest.Borrow(t).URL())
 			x.send(messagesFrom(1, 4*rangeSize)...)
 			units := x.turn(rangeSize)
 			fault(x)

@@ -19,7 +19,7 @@ type rig struct {
 }
 
 func newRig(t testing.TB, patch func(name, source string) string) *rig {
-	return newRigOn(t, redistest.Start(t), patch)
+	return newRigOn(t, redistest.Borrow(t), patch)
 }
 
 func newRigOn(t testing.TB, s *redistest.Server, patch func(name, source string) string) *rig {

@@ -123,10 +123,10 @@ func TestTheScriptsBackOffAsGoDoes(t *testing.T) {
 
 // onBoth runs f on the real server and on the embedded one.
 func onBoth(t *testing.T, f func(t *testing.T, c *redis.Client)) {
-	t.Run("real", func(t *testing.T) { f(t, redistest.Shared(t).Client(t)) })
+	t.Run("real", func(t *testing.T) { f(t, redistest.Shared(t).Client(t).(*redis.Client)) })
 	t.Run("embedded", func(t *testing.T) {
 		tier.NoRace(t)
-		f(t, redistest.StartEmbedded(t).Client(t))
+		f(t, redistest.StartEmbedded(t).Client(t).(*redis.Client))
 	})
 }
 

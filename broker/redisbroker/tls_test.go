@@ -189,7 +189,7 @@ func TestThePasswordOfSentinelsIsRenewed(t *testing.T) {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { _ = b.Close() })
-	do := func(c *redis.Client, command ...any) {
+	do := func(c redistest.Client, command ...any) {
 		t.Helper()
 		if err := c.Do(t.Context(), command...).Err(); err != nil {
 			t.Fatalf("%v: %v", command, err)

@@ -14,7 +14,7 @@ import (
 
 // meteredRig has a Redis server of its own. output returns how many bytes that has sent during a function.
 func meteredRig(t *testing.T) (x *rig, output func(func()) int) {
-	server := redistest.Start(t)
+	server := redistest.Borrow(t)
 	x = openRig(t, server.URL(), "cost", httpapi.Options{})
 	x.token = x.newToken("root", api.RoleManage)
 	x.want(200, "POST /v1/apply", entities)

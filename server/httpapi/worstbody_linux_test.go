@@ -108,7 +108,7 @@ func TestEveryRouteSurvivesItsWorstBodies(t *testing.T) {
 	tier.NoRace(t)
 	schema := filepath.Join(t.TempDir(), "list.json")
 	must(t, os.WriteFile(schema, []byte(`{"type":"array","items":{"type":"object"}}`), 0o600))
-	h := apitest.NewNamespace(t, redistest.Start(t).URL(), "worst", "SECRET=key", "GOGC=100").Serve(`
+	h := apitest.NewNamespace(t, redistest.Borrow(t).URL(), "worst", "SECRET=key", "GOGC=100").Serve(`
 host: {api: {listen: "127.0.0.1:0"}}
 message_types: [{name: list, validation: json_schema, schemas: [` + schema + `]}]
 contracts: [{name: lists, messages: {list: any}}]

@@ -8,8 +8,6 @@ import (
 	"strings"
 	"sync"
 	"time"
-
-	"github.com/redis/go-redis/v9"
 )
 
 // onlyPlain replaces the conversations of a load by plain messages, because one session takes a queue off the fast path. The delayed
@@ -36,7 +34,7 @@ func (w *world) watchRanges(s *scenario) (judge func(*verdict)) {
 	if !s.upgraded || s.shape.plain == 0 {
 		return func(*verdict) {}
 	}
-	var db redis.UniversalClient
+	var db redistest.Client
 	switch {
 	case w.cluster != nil:
 		db = w.cluster.Client(w.t)

@@ -7,8 +7,6 @@ import (
 	"path/filepath"
 	"time"
 
-	"github.com/redis/go-redis/v9"
-
 	"parley/broker/redisbroker"
 	"parley/internal/testkit/redistest"
 	"parley/test/internal/rig"
@@ -27,7 +25,7 @@ type world struct {
 	server   *redistest.Server  // nil on a Cluster
 	cluster  *redistest.Cluster // nil on a single server
 	proxy    *redistest.Proxy   // in front of the server: hosts and producers go through it; nil on a Cluster
-	admin    *redis.Client      // straight to the server
+	admin    redistest.Client   // straight to the server
 	b        *redisbroker.Broker
 	check    *redisbroker.Broker // straight to the server
 	hosts    []*rig.Host

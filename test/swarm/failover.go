@@ -5,6 +5,8 @@ import (
 	"strings"
 	"time"
 
+	"github.com/redis/go-redis/v9"
+
 	"parley/internal/testkit/redistest"
 )
 
@@ -28,7 +30,7 @@ func (w *world) startReplica() {
 func (w *world) awaitReplication() (replicated time.Time) {
 	c := w.nodes[0].Client(w.t)
 	w.insist("wait for the replica", func() error {
-		conn := c.Conn() // WAIT covers the writes up to its connection's last
+		conn := c.(*redis.Client).Conn() // WAIT covers the writes up to its connection's last
 		defer func() { _ = conn.Close() }()
 		replicated = time.Now()
 		if err := conn.Publish(w.ctx, "swarm", "").Err(); err != nil {

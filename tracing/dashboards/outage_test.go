@@ -12,6 +12,8 @@ import (
 	"sync/atomic"
 	"testing"
 
+	"github.com/redis/go-redis/v9"
+
 	"parley/internal/testkit/compiled"
 	"parley/internal/testkit/redistest"
 	"parley/internal/testkit/tier"
@@ -53,7 +55,7 @@ func TestAKilledMasterFiresAnAlertAndAnotherProgramNone(t *testing.T) {
 	}
 	await(`sum(parley_redis_master_up) == 3 and count(http_client_request_duration_seconds_count > 3) unless count(ALERTS)`)
 
-	catalog, err := cluster.Client(t).MasterForKey(t.Context(), "{default}")
+	catalog, err := cluster.Client(t).(*redis.ClusterClient).MasterForKey(t.Context(), "{default}")
 	if err != nil {
 		t.Fatal(err)
 	}

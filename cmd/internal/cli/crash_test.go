@@ -33,14 +33,14 @@ type hostPair struct {
 }
 
 func newHostPair(t *testing.T, sessions, each int) *hostPair {
-	f := &hostPair{t: t, s: cli{t, redistest.Start(t).URL(), "crash"}, sessions: sessions, each: each}
+	f := &hostPair{t: t, s: cli{t, redistest.Borrow(t).URL(), "crash"}, sessions: sessions, each: each}
 	dir := t.TempDir()
 	if err := os.WriteFile(filepath.Join(dir, "forward.wasm"), compiled.Plugin(t, filepath.Join("testdata", "forward")), 0o600); err != nil {
 		t.Fatal(err)
 	}
 	f.file = filepath.Join(dir, "f.yaml")
 	yaml := `
-host: {lease: 1s, drain: 5s, cache: ` + dir + `}
+host: {lease: 1s, drain: 5s, cache: ` + compiled.Dir() + `}
 queues:
   - {name: in, max_delivery_count: 100, retry: {initial: 0s, max: 0s}}
   - {name: out}
@@ -178,16 +178,17 @@ func TestHostsThatAreKilled(t *testing.T) {
 	tier.NoRace(t)
 	const sessions, each = 200, 100
 	f := newHostPair(t, sessions, each)
+	random := rand.New(rand.NewPCG(1, 0))
 	moments := make([]int, 10)
 	for i := range moments {
-		moments[i] = rand.IntN(sessions * each)
+		moments[i] = random.IntN(sessions * each)
 	}
 	slices.Sort(moments)
 	t.Logf("kills after %v messages", moments)
 	fed := f.feed()
 	for _, moment := range moments {
 		f.await(moment)
-		i := rand.IntN(len(f.hosts))
+		i := random.IntN(len(f.hosts))
 		if err := f.hosts[i].Process.Kill(); err != nil {
 			t.Fatal(err)
 		}

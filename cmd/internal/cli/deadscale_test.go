@@ -34,7 +34,7 @@ type deadScale struct {
 }
 
 func newDeadScale(t *testing.T, n int) *deadScale {
-	server := redistest.Start(t)
+	server := redistest.Borrow(t)
 	f := &deadScale{t: t, s: cli{t, server.URL(), "scale"}, server: server, n: n}
 	f.s.apply(plainQueues)
 	b, err := redisbroker.Open(t.Context(), redisbroker.Options{URL: f.s.redis, Namespace: f.s.ns})

@@ -86,7 +86,7 @@ func TestASecretLeavesNoTrace(t *testing.T) {
 	collector := &received{}
 	otel := httptest.NewServer(collector)
 	t.Cleanup(otel.Close)
-	server := redistest.Start(t)
+	server := redistest.Borrow(t)
 	s := cli{t, server.URL(), "shop"}
 	const first, second = "hunter2-rabbit", "another-long-word"
 	token := writeFile(t, "token", first+"\n")

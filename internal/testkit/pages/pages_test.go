@@ -52,7 +52,7 @@ func TestPages(t *testing.T) {
 		if name, _ := filepath.Rel(tree, path); len(p.steps) > 0 {
 			t.Run(name, func(t *testing.T) {
 				t.Parallel()
-				servers := []string{"PARLEY_REDIS=" + redistest.Start(t).URL()}
+				servers := []string{"PARLEY_REDIS=" + redistest.Borrow(t).URL()}
 				if strings.Contains(read(t, path), "$SHOP_DB") {
 					servers = append(servers, "SHOP_DB="+pgtest.Start(t).URL("postgres", "postgres"))
 				}

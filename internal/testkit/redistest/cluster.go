@@ -66,7 +66,7 @@ func (c *Cluster) form(t testing.TB, owner func(slot int) int) {
 }
 
 // join gives node i its share of the slots and introduces it to the first one.
-func (c *Cluster) join(ctx context.Context, node *redis.Client, i int, share []int) error {
+func (c *Cluster) join(ctx context.Context, node Client, i int, share []int) error {
 	// Without an epoch of their own the nodes would settle it among themselves,
 	// one gossip round after the other.
 	if err := node.Do(ctx, "CLUSTER", "SET-CONFIG-EPOCH", i+1).Err(); err != nil {
@@ -132,7 +132,7 @@ func (c *Cluster) URL() string {
 
 // Client connects to the cluster and closes with the test. It follows
 // redirections, as every cluster client must, and retries nothing else.
-func (c *Cluster) Client(t testing.TB) *redis.ClusterClient {
+func (c *Cluster) Client(t testing.TB) Client {
 	t.Helper()
 	one := clientOptions("", c.Nodes[0].proc.opts.password)
 	client := redis.NewClusterClient(&redis.ClusterOptions{

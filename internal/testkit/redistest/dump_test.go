@@ -5,11 +5,10 @@ import (
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
-	"github.com/redis/go-redis/v9"
 )
 
 // fill writes one key of each type under ns.
-func fill(t *testing.T, c redis.UniversalClient, ns string) {
+func fill(t *testing.T, c Client, ns string) {
 	t.Helper()
 	for _, cmd := range [][]any{
 		{"SET", ns + ":text", "two words", "PX", 100000},
@@ -62,10 +61,10 @@ zset {n}:zset
   -1 early
   1.5 late
 `
-	for name, client := range map[string]func(*testing.T) redis.UniversalClient{
-		"real server":       func(t *testing.T) redis.UniversalClient { return Start(t).Client(t) },
-		"in-process server": func(t *testing.T) redis.UniversalClient { return StartEmbedded(t).Client(t) },
-		"cluster":           func(t *testing.T) redis.UniversalClient { return StartCluster(t).Client(t) },
+	for name, client := range map[string]func(*testing.T) Client{
+		"real server":       func(t *testing.T) Client { return Start(t).Client(t) },
+		"in-process server": func(t *testing.T) Client { return StartEmbedded(t).Client(t) },
+		"cluster":           func(t *testing.T) Client { return StartCluster(t).Client(t) },
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()

@@ -23,7 +23,7 @@ func (e Embedded) URL() string { return "redis://" + e.Addr() }
 
 // Client connects to the server and closes with the test; like
 // [Server.Client] it never retries.
-func (e Embedded) Client(t testing.TB) *redis.Client {
+func (e Embedded) Client(t testing.TB) Client {
 	t.Helper()
 	c := redis.NewClient(clientOptions(e.Addr(), ""))
 	t.Cleanup(func() { _ = c.Close() })

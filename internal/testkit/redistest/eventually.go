@@ -13,13 +13,11 @@ const EventuallyTimeout = time.Minute
 // give no signal; where there is one, wait for that.
 func Eventually(t testing.TB, what string, holds func() bool) {
 	t.Helper()
-	deadline := time.Now().Add(EventuallyTimeout)
-	tick := time.NewTicker(5 * time.Millisecond)
-	defer tick.Stop()
-	for !holds() {
-		if time.Now().After(deadline) {
+	for began := time.Now(); !holds(); {
+		waited := time.Since(began)
+		if waited > EventuallyTimeout {
 			t.Fatalf("waited %v for %s", EventuallyTimeout, what)
 		}
-		<-tick.C
+		<-time.After(min(max(waited/20, 5*time.Millisecond), 50*time.Millisecond)) // a poll can be a whole command, so a long wait backs off
 	}
 }

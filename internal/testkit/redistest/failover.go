@@ -7,6 +7,8 @@ import (
 	"path/filepath"
 	"testing"
 	"time"
+
+	"github.com/redis/go-redis/v9"
 )
 
 // Succeed makes a replica the master, with all that its master did in the last lag unknown to it. With cluster it takes over its
@@ -31,7 +33,7 @@ func (s *Server) Succeed(t testing.TB, lag time.Duration, cluster bool) {
 func (s *Server) ReplaceWith(t testing.TB, replica *Server) {
 	t.Helper()
 	s.proc.stop()
-	c := replica.Client(t).Conn() // it outlasts the change of port
+	c := replica.Client(t).(*redis.Client).Conn() // it outlasts the change of port
 	defer func() { _ = c.Close() }()
 	if err := c.Do(t.Context(), "REPLICAOF", "NO", "ONE").Err(); err != nil {
 		t.Fatalf("redistest: failover: %v", err)

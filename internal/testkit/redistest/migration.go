@@ -3,8 +3,6 @@ package redistest
 import (
 	"slices"
 	"testing"
-
-	"github.com/redis/go-redis/v9"
 )
 
 // Migration moves one hash slot to another master step by step, so that a test can act between the steps.
@@ -14,7 +12,7 @@ type Migration struct {
 
 	cluster  *Cluster
 	slot     int
-	from, to *redis.Client
+	from, to Client
 }
 
 // NodeID returns the server's id in its cluster.
@@ -74,7 +72,7 @@ func (m *Migration) Cancel(t testing.TB) {
 	mustDo(t, m.to, "CLUSTER", "SETSLOT", m.slot, "STABLE")
 }
 
-func mustDo(t testing.TB, c *redis.Client, command ...any) any {
+func mustDo(t testing.TB, c Client, command ...any) any {
 	t.Helper()
 	v, err := c.Do(t.Context(), command...).Result()
 	if err != nil {

@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"strings"
 	"testing"
+
+	"github.com/redis/go-redis/v9"
 )
 
 // StartReplica runs a server that follows s for the rest of the test, and returns when it has all that s holds and gets what s takes.
@@ -29,7 +31,7 @@ func (s *Server) AwaitReplica(t testing.TB) {
 // the master waits for its first word.
 func (s *Server) awaitFlow(t testing.TB) {
 	t.Helper()
-	one := s.Client(t).Conn() // WAIT is about the writes of its connection
+	one := s.Client(t).(*redis.Client).Conn() // WAIT is about the writes of its connection
 	defer func() { _ = one.Close() }()
 	if err := one.Publish(t.Context(), "parley-test", "").Err(); err != nil { // replicated, and leaves nothing behind
 		t.Fatalf("redistest: %v", err)

@@ -91,7 +91,7 @@ func (s *Server) Log() string { return s.proc.log.String() }
 
 // Client connects to the server and closes with the test. It never retries a
 // command, so a test sees every failure.
-func (s *Server) Client(t testing.TB) *redis.Client {
+func (s *Server) Client(t testing.TB) Client {
 	t.Helper()
 	c := redis.NewClient(clientOptions(s.Addr(), s.proc.opts.password))
 	t.Cleanup(func() { _ = c.Close() })

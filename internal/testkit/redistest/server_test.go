@@ -132,7 +132,7 @@ func TestMissingServerNamesTheRemedy(t *testing.T) {
 const childVariable = "REDISTEST_CHILD"
 
 func childMain() {
-	s, err := startShared()
+	s, err := startWithoutFiles(Config(sharedRights))
 	if err != nil {
 		_, _ = os.Stdout.WriteString(err.Error())
 		os.Exit(1)

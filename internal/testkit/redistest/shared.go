@@ -24,7 +24,7 @@ func Shared(t testing.TB) *Server {
 	shared.mu.Lock()
 	defer shared.mu.Unlock()
 	if shared.server == nil && shared.err == nil {
-		shared.server, shared.err = startShared()
+		shared.server, shared.err = startWithoutFiles(Config(sharedRights))
 	}
 	if shared.err != nil {
 		t.Fatalf("redistest: %v", shared.err)
@@ -38,20 +38,20 @@ func Shared(t testing.TB) *Server {
 // sharedRights keeps a test from doing to the server what all others would feel.
 const sharedRights = "user default on nopass ~* &* +@all -flushall -flushdb -swapdb -shutdown -debug -script|flush -function|flush -config|set"
 
-// startShared gives the server a folder that is already gone from the file
+// startWithoutFiles gives the server a folder that is already gone from the file
 // system when it runs, so that a killed test process leaves nothing behind.
-func startShared() (*Server, error) {
+func startWithoutFiles(opts ...Option) (*Server, error) {
 	dir, err := os.MkdirTemp("", "parley-redis-")
 	if err != nil {
 		return nil, fmt.Errorf("folder for redis-server: %w", err)
 	}
 	defer func() { _ = os.RemoveAll(dir) }()
-	return newServer(dir, []Option{Config(sharedRights)})
+	return newServer(dir, opts)
 }
 
-// Main runs the tests of a package and then ends the shared server by its
+// Main runs the tests of a package and then ends the shared and idle servers by
 // process id. Use it as the body of TestMain; on Linux it may be left out, since
-// the kernel ends the server with the test process.
+// the kernel ends them with the test process.
 func Main(m *testing.M) {
 	logging.Disable() // tests stop servers on purpose, and go-redis would log every failed dial
 	code := m.Run()
@@ -60,5 +60,8 @@ func Main(m *testing.M) {
 		shared.server.proc.stop()
 	}
 	shared.mu.Unlock()
+	for l := takeIdle(); l != nil; l = takeIdle() {
+		l.proc.stop()
+	}
 	os.Exit(code)
 }

@@ -1,4 +1,4 @@
-package workflow_test
+package hosttest
 
 import (
 	"fmt"
@@ -14,7 +14,7 @@ import (
 func TestConsecutiveStepsBypassTheBacklog(t *testing.T) {
 	t.Parallel()
 	const steps = 40
-	server := redistest.Start(t)
+	server := redistest.Borrow(t)
 	x := rigOn(t, parley.Options{URL: server.URL()})
 	x.host(parley.Workflow(func(w *flow.Workflow, _ any) (string, error) {
 		for range steps {

@@ -1,6 +1,6 @@
 //go:build sdks
 
-package workflow_test
+package hosttest
 
 import (
 	"context"
@@ -43,7 +43,7 @@ type generatedCase struct {
 // generateCases returns the folder of the programs. Their steps are serial, parallel or retried.
 func generateCases(t *testing.T, steps string, count int) (string, []generatedCase) {
 	x, dir := &rig{TB: t}, t.TempDir()
-	x.check(os.CopyFS(dir, os.DirFS("testdata/differential")))
+	x.check(os.CopyFS(dir, os.DirFS("../testdata/differential")))
 	node := exec.CommandContext(t.Context(), "node", "generate.mjs", strconv.Itoa(*firstSeed), strconv.Itoa(count), steps)
 	node.Dir, node.Stderr = dir, t.Output()
 	out, err := node.Output()

@@ -1,6 +1,6 @@
 //go:build sdks
 
-package workflow_test
+package hosttest
 
 import (
 	"fmt"
@@ -13,7 +13,7 @@ import (
 
 func TestTypeScriptWorkflows(t *testing.T) {
 	x := newRig(t)
-	source, err := filepath.Abs("testdata/typescript")
+	source, err := filepath.Abs("../testdata/typescript")
 	x.check(err)
 	x.config += fmt.Sprintf("host: {cache: %q}\nplugins: [{name: p, queue: in, source: %q}]", compiled.Dir(), source)
 	stop := x.host()
@@ -87,7 +87,7 @@ func TestTypeScriptWorkflows(t *testing.T) {
 
 func TestTypeScriptHandlersByType(t *testing.T) {
 	x := newRig(t)
-	source, err := filepath.Abs("testdata/bytype-ts")
+	source, err := filepath.Abs("../testdata/bytype-ts")
 	x.check(err)
 	x.config += fmt.Sprintf("host: {cache: %q}\nplugins: [{name: p, queue: in, source: %q}]", compiled.Dir(), source)
 	checkByType(x)
@@ -95,7 +95,7 @@ func TestTypeScriptHandlersByType(t *testing.T) {
 
 func TestATypeScriptInstanceDropsFunctionsBeforeItRunsOutOfMemory(t *testing.T) {
 	x := newRig(t)
-	source, err := filepath.Abs("testdata/polling-ts")
+	source, err := filepath.Abs("../testdata/polling-ts")
 	x.check(err)
 	x.config += fmt.Sprintf("host: {cache: %q}\nplugins: [{name: p, queue: in, source: %q, max_queue_readers: 1}]", compiled.Dir(), source)
 	x.host()

@@ -1,4 +1,4 @@
-package workflow_test
+package hosttest
 
 import (
 	"maps"
@@ -183,7 +183,7 @@ func TestAStepKeepsItsKeyAfterALoopOfAnotherLength(t *testing.T) {
 
 func TestAJobThatBeginsBesideAnOlderHostHasItsKeys(t *testing.T) {
 	t.Parallel()
-	redis := redistest.Start(t)
+	redis := redistest.Borrow(t)
 	x := &lossRig{rig: rigOn(t, parley.Options{URL: redis.URL()})}
 	older := redis.Client(t).Subscribe(x.ctx, "parley:"+x.Namespace()+":wake")
 	defer func() { _ = older.Close() }()

@@ -1,12 +1,10 @@
-package workflow_test
+package hosttest
 
 import (
 	"fmt"
 	"strings"
 	"testing"
 	"time"
-
-	"github.com/redis/go-redis/v9"
 
 	"parley"
 	"parley/broker"
@@ -19,12 +17,12 @@ import (
 func damageable(t *testing.T, cluster bool) (*rig, func(command ...any)) {
 	t.Parallel()
 	var url string
-	var client redis.UniversalClient
+	var client redistest.Client
 	if cluster {
 		c := redistest.StartCluster(t)
 		url, client = "redis-cluster://"+c.Addrs()[0], c.Client(t)
 	} else {
-		s := redistest.Start(t)
+		s := redistest.Borrow(t)
 		url, client = s.URL(), s.Client(t)
 	}
 	x := rigOn(t, parley.Options{URL: url})

@@ -1,4 +1,4 @@
-package workflow_test
+package hosttest
 
 import (
 	"bytes"
@@ -17,7 +17,7 @@ import (
 )
 
 func module(x *rig, version byte) []byte {
-	code := bytes.Clone(compiled.Plugin(x.TB, "testdata/versioned"))
+	code := bytes.Clone(compiled.Plugin(x.TB, "../testdata/versioned"))
 	marker := []byte("workflow version ")
 	code[bytes.Index(code, marker)+len(marker)] = version
 	return code

@@ -1,4 +1,4 @@
-package workflow_test
+package hosttest
 
 import (
 	"cmp"
@@ -11,8 +11,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/redis/go-redis/v9"
-
 	"parley"
 	"parley/broker"
 	"parley/internal/cputime"
@@ -20,14 +18,14 @@ import (
 	"parley/sdk/flow"
 )
 
-func benchRig(b *testing.B) (*rig, *redis.Client) {
+func benchRig(b *testing.B) (*rig, redistest.Client) {
 	server := redistest.Start(b)
 	x := rigOn(b, parley.Options{URL: server.URL()})
 	pluginHost(x, 'A')
 	return x, server.Client(b)
 }
 
-func redisInfo(x *rig, c *redis.Client, fields string) (sum float64) {
+func redisInfo(x *rig, c redistest.Client, fields string) (sum float64) {
 	for _, found := range regexp.MustCompile(`(?m)^(?:`+fields+`):([\d.]+)`).FindAllStringSubmatch(c.Info(x.ctx).Val(), -1) {
 		n, _ := strconv.ParseFloat(found[1], 64)
 		sum += n

@@ -1,6 +1,6 @@
 //go:build sdks
 
-package workflow_test
+package hosttest
 
 import (
 	"bytes"
@@ -18,7 +18,7 @@ import (
 
 func TestTypeScriptValuesAndErrors(t *testing.T) {
 	x := newRig(t)
-	source, err := filepath.Abs("testdata/values")
+	source, err := filepath.Abs("../testdata/values")
 	x.check(err)
 	secret := filepath.Join(t.TempDir(), "key")
 	x.check(os.WriteFile(secret, []byte("a secret value"), 0o600))
@@ -63,8 +63,8 @@ func TestTypeScriptValuesAndErrors(t *testing.T) {
 func TestPluginsAndTheNodeClientShareOneRule(t *testing.T) {
 	imports := regexp.MustCompile(`(?m)^(import .*)?\n`)
 	for _, name := range []string{"lossy.ts", "classes.ts", "workflow/arguments.ts", "workflow/calls.ts", "workflow/interest.ts", "workflow/random.ts"} {
-		plugin, _ := os.ReadFile("../../sdk/typescript/runtime/" + filepath.Base(name))
-		client, err := os.ReadFile("../../clients/node/src/" + name)
+		plugin, _ := os.ReadFile("../../../sdk/typescript/runtime/" + filepath.Base(name))
+		client, err := os.ReadFile("../../../clients/node/src/" + name)
 		if err != nil || !bytes.Equal(imports.ReplaceAll(plugin, nil), imports.ReplaceAll(client, nil)) {
 			t.Errorf("the copies of %s differ (%v)", name, err)
 		}

@@ -1,4 +1,4 @@
-package workflow_test
+package hosttest
 
 import (
 	"context"
@@ -167,7 +167,7 @@ func TestAParentWaitsForTheParkedUndoOfItsChild(t *testing.T) {
 // Earlier releases told the parent of a child's dead letter and left it in the DLQ.
 func TestAResubmitOnlyUndoesAChildThatAnEarlierReleaseLeft(t *testing.T) {
 	t.Parallel()
-	server := redistest.Start(t)
+	server := redistest.Borrow(t)
 	x := rigOn(t, parley.Options{URL: server.URL()})
 	var fixed atomic.Bool
 	x.host(order(x, false), shipping(x, func() error {

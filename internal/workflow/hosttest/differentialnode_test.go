@@ -1,6 +1,6 @@
 //go:build sdks
 
-package workflow_test
+package hosttest
 
 import (
 	"cmp"
@@ -25,7 +25,7 @@ func TestDifferentialOnTheNodeWorker(t *testing.T) {
 	x := &rig{TB: t, ctx: t.Context()}
 	dir, cases := generateCases(t, "parallel", *programs)
 	module := filepath.Join(dir, "run.mjs")
-	x.check(exec.CommandContext(x.ctx, "../../sdk/typescript/node_modules/.bin/esbuild", "../../clients/node/src/workflow/run.ts",
+	x.check(exec.CommandContext(x.ctx, "../../../sdk/typescript/node_modules/.bin/esbuild", "../../../clients/node/src/workflow/run.ts",
 		"--bundle", "--format=esm", "--outfile="+module).Run())
 	node := exec.CommandContext(x.ctx, "node", "worker.mjs", module)
 	node.Dir, node.Stderr = dir, t.Output()

@@ -1,4 +1,4 @@
-package workflow_test
+package hosttest
 
 import (
 	"context"
@@ -40,7 +40,7 @@ type rig struct {
 
 func newRig(t *testing.T) *rig {
 	t.Parallel()
-	return rigOn(t, parley.Options{URL: redistest.Start(t).URL()})
+	return rigOn(t, parley.Options{URL: redistest.Borrow(t).URL()})
 }
 
 func newEmbeddedRig(t *testing.T) *rig {

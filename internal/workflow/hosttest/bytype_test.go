@@ -1,4 +1,4 @@
-package workflow_test
+package hosttest
 
 import (
 	"bytes"
@@ -59,13 +59,13 @@ func TestNativeHandlersByType(t *testing.T) {
 func TestGoHandlersByTypeArePinnedAndUpgraded(t *testing.T) {
 	tier.Slow(t)
 	x := newRig(t)
-	x.config += fmt.Sprintf("host: {cache: %q}\nplugins: [{name: p, queue: in, source: %q}]", compiled.Dir(), compiled.PluginFile(t, "testdata/bytype"))
+	x.config += fmt.Sprintf("host: {cache: %q}\nplugins: [{name: p, queue: in, source: %q}]", compiled.Dir(), compiled.PluginFile(t, "../testdata/bytype"))
 	checkByType(x)
 	for _, id := range []string{"pinned", "upgraded"} {
 		x.startType("a/waiter", id, "1")
 		x.await(id, `signal "go"`)
 	}
-	next := store(x, bytes.Replace(compiled.Plugin(t, "testdata/bytype"), []byte("workflow version A"), []byte("workflow version B"), 1))
+	next := store(x, bytes.Replace(compiled.Plugin(t, "../testdata/bytype"), []byte("workflow version A"), []byte("workflow version B"), 1))
 	change(x, "switched versions", func(d broker.Deployment) broker.Deployment { return d.Deploy(next) })
 	manager := admin.WithPrincipal(x.ctx, api.Principal{Role: api.RoleManage})
 	var upgrade api.JobUpgrade

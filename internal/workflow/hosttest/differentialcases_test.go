@@ -1,6 +1,6 @@
 //go:build sdks
 
-package workflow_test
+package hosttest
 
 import (
 	"context"
@@ -52,7 +52,7 @@ func TestProgramsWithRetriesEndAlikeInACaseAndOnAHost(t *testing.T) {
 	plugin, err := guest.Load(t.Context(), wasm, guest.Options{CacheDir: compiled.Dir()})
 	x.check(err)
 	defer func() { _ = plugin.Close(t.Context()) }()
-	runner, redis := openCases(t, wasm), redistest.Start(t)
+	runner, redis := openCases(t, wasm), redistest.Borrow(t)
 
 	finished := 0
 	for _, g := range generated {
@@ -73,7 +73,7 @@ func TestProgramsWithRetriesEndAlikeInACaseAndOnAHost(t *testing.T) {
 func TestInACaseASleepCanEndDuringABackoff(t *testing.T) {
 	t.Parallel()
 	x := &rig{TB: t}
-	wasm, err := pluginbuild.Compile(t.Context(), "testdata/typescript")
+	wasm, err := pluginbuild.Compile(t.Context(), "../testdata/typescript")
 	x.check(err)
 	runner := openCases(t, wasm)
 	for id, want := range map[string]string{"inBackoff": `"fallback 1"`, "queuesBackoff": `["the sleep",2000]`} {

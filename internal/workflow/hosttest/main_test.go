@@ -1,0 +1,9 @@
+package hosttest
+
+import (
+	"testing"
+
+	"parley/internal/testkit/redistest"
+)
+
+func TestMain(m *testing.M) { redistest.Main(m) }

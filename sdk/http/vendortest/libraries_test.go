@@ -97,11 +97,11 @@ func TestLibraries(t *testing.T) {
 	}
 }
 
-// TestACommandWithEachToolchain has Go download other versions of itself into the module cache.
+// TestACommandWithEachToolchain has Go download its next version into the module cache, where an overlay may not replace files.
 func TestACommandWithEachToolchain(t *testing.T) {
-	dir := t.TempDir() // outside this module, which needs a later version than the SDK
+	dir := t.TempDir() // outside this module, as a user's plugin is
 	check(t, os.CopyFS(dir, os.DirFS("command")))
-	for _, toolchain := range []string{"local", "go1.24.9", "go1.27.1"} {
+	for _, toolchain := range []string{"local", "go1.27.3"} {
 		t.Run(toolchain, func(t *testing.T) {
 			t.Setenv("GOTOOLCHAIN", toolchain)
 			plugin, api := load(t, dir, defaultMemory)

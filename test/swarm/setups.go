@@ -1,7 +1,5 @@
 package main
 
-import "slices"
-
 // setupFeatures choose servers, their failures and the front ends that clients use. They are drawn after features.
 var setupFeatures = []feature{
 	// Like rewind, the losses exclude repeats, since one that follows a loss changes the order of its session.
@@ -37,8 +35,8 @@ func (p *plan) fitSetup() {
 	}
 }
 
-// lastRelease is a commit.
-const lastRelease = "9b772af9"
+// lastRelease is a commit, spelled as in compat so that both use one binary.
+const lastRelease = "3539b80c"
 
-// notWithRelease are the features that lastRelease lacks, and the losses, from which it does not always recover; see docs/upgrading.md.
-var notWithRelease = slices.Concat([]string{"one-host", "files", "typescript", "jobs.max_finished_bytes", "few-connections", historyKey}, losses)
+// notWithRelease are the features that lastRelease lacks, and one-host, because it runs as the second host.
+var notWithRelease = []string{"one-host"}

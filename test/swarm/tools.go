@@ -75,12 +75,12 @@ func (w *tools) prepare(t *rig.TB, plans []*plan) (err error) {
 	if err := w.buildModules(t, variants); err != nil {
 		return err
 	}
-	if anyHas("release") {
-		err = w.compileModules(t, w.release, variants)
-	}
 	if anyHas("typescript") {
 		output(t, w.source, w.parley, "plugin", "build", "testdata/typescript", "--out", w.module(typeScript))
 		variants = append(variants, typeScript)
+	}
+	if anyHas("release") {
+		err = w.compileModules(t, w.release, variants)
 	}
 	return errors.Join(err, w.compileModules(t, w.parley, variants))
 }

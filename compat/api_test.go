@@ -22,21 +22,35 @@ func packagesOf(t *testing.T, b *build) map[string]*types.Package {
 	need(t, b.binary) // compiles most of them, once
 	dir := need(t, b.source)
 	load, _ := loadedPackages.LoadOrStore(b, sync.OnceValues(func() ([]*packages.Package, error) {
-		return packages.Load(&packages.Config{Dir: dir, Mode: packages.NeedName | packages.NeedTypes, BuildFlags: []string{"-buildvcs=false"}}, "./...")
+		return loadPublicPackages(dir)
 	}))
 	loaded, err := load.(func() ([]*packages.Package, error))()
 	check(t, err)
 	public := map[string]*types.Package{}
 	for _, p := range loaded {
-		if p.Name == "main" || strings.Contains(p.PkgPath+"/", "/internal/") {
-			continue
-		}
 		if len(p.Errors) > 0 {
 			t.Fatalf("%s of %s: %v", p.PkgPath, b.name, p.Errors)
 		}
 		public[p.PkgPath] = p.Types
 	}
 	return public
+}
+
+// loadPublicPackages lists the names first, because loading a package's types compiles it.
+func loadPublicPackages(dir string) ([]*packages.Package, error) {
+	config := &packages.Config{Dir: dir, Mode: packages.NeedName, BuildFlags: []string{"-buildvcs=false"}}
+	all, err := packages.Load(config, "./...")
+	if err != nil {
+		return nil, err
+	}
+	var public []string
+	for _, p := range all {
+		if p.Name != "main" && !strings.Contains(p.PkgPath+"/", "/internal/") {
+			public = append(public, p.PkgPath)
+		}
+	}
+	config.Mode |= packages.NeedTypes
+	return packages.Load(config, public...)
 }
 
 func TestGoAPI(t *testing.T) {

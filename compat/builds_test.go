@@ -3,40 +3,35 @@
 package compat
 
 import (
+	"context"
 	"errors"
 	"flag"
 	"fmt"
 	"os"
 	"os/exec"
 	"path/filepath"
-	"slices"
 	"sync"
 	"testing"
+
+	"parley/internal/testkit/compiled"
 )
 
 var candidate = flag.String("candidate", "", "test this commit instead of the working tree")
 
 // build is one version of Parley, checked out and compiled on first use.
 type build struct {
-	name                                                      string
-	format                                                    int // the latest storage format that a release supports
-	source, binary, plugin, sqlPlugin, connected, nodeProject func() (string, error)
+	name                                                                      string
+	format                                                                    int  // the latest storage format that a release supports
+	isExcluded                                                                bool // by the flag -releases
+	source, binary, plugin, sqlPlugin, workflowPlugin, connected, nodeProject func() (string, error)
 }
 
-// To add a release, name its commit here.
-var (
-	first    = release("0b9ef68", 1)
-	third    = release("bcae6ed7", 2)
-	fourth   = release("cf3bcd95", 4)
-	fifth    = release("9b772af9", 4)
-	releases = []*build{first, release("eba9ce2", 1), third, fourth, fifth}
-	current  = newBuild("current", func() (string, error) {
-		if *candidate != "" {
-			return checkOut(*candidate)
-		}
-		return filepath.Abs("..")
-	})
-)
+var current = newBuild("current", func() (string, error) {
+	if *candidate != "" {
+		return checkOut(*candidate)
+	}
+	return filepath.Abs("..")
+})
 
 func release(commit string, format int) *build {
 	b := newBuild(commit, func() (string, error) { return checkOut(commit) })
@@ -47,8 +42,14 @@ func release(commit string, format int) *build {
 func (b *build) isRelease() bool { return b.format > 0 }
 
 func newBuild(name string, source func() (string, error)) *build {
-	b := &build{name: name, source: sync.OnceValues(source)}
-	b.binary = sync.OnceValues(func() (string, error) { return b.compile("parley", "go", "build", "-buildvcs=false", "./cmd/runtime") })
+	b := &build{name: name}
+	b.source = sync.OnceValues(func() (string, error) {
+		if b.isExcluded {
+			return "", fmt.Errorf("the test needs release %s, which -releases=%s excludes", name, *selection)
+		}
+		return source()
+	})
+	b.binary = sync.OnceValues(b.compileParley)
 	b.nodeProject = sync.OnceValues(b.installNodeClient)
 	b.connected = sync.OnceValues(func() (string, error) {
 		source, err := filepath.Abs("testdata/connected/main.go")
@@ -57,7 +58,7 @@ func newBuild(name string, source func() (string, error)) *build {
 		}
 		return b.compile("connected", "go", "build", "-buildvcs=false", source)
 	})
-	b.sqlPlugin = sync.OnceValues(func() (string, error) { return b.compilePlugin("bank.wasm", "./internal/chaos/testdata/bank") })
+	b.sqlPlugin, b.workflowPlugin = b.testdataPlugin("bank"), b.testdataPlugin("workflow")
 	b.plugin = sync.OnceValues(func() (string, error) {
 		testdata, err := b.cliTestdata()
 		if err != nil {
@@ -68,8 +69,34 @@ func newBuild(name string, source func() (string, error)) *build {
 	return b
 }
 
+// compileParley shares its binaries with the other suites and the swarm.
+func (b *build) compileParley() (string, error) {
+	switch _, err := b.source(); {
+	case err != nil:
+		return "", err
+	case b.isRelease():
+		return compiled.Release(context.Background(), b.name)
+	case *candidate != "":
+		return compiled.Release(context.Background(), *candidate)
+	}
+	return compiled.Parley(context.Background())
+}
+
+// testdataPlugin compiles a program of testdata with the SDK of b, on first use.
+func (b *build) testdataPlugin(name string) func() (string, error) {
+	return sync.OnceValues(func() (string, error) {
+		source, err := filepath.Abs(filepath.Join("testdata", name, "main.go"))
+		if err != nil {
+			return "", err
+		}
+		return b.compilePlugin(name+".wasm", source)
+	})
+}
+
+// compilePlugin uses the flags of sdk/build, so that the standard library is compiled for WebAssembly only once.
 func (b *build) compilePlugin(name, path string) (string, error) {
-	return b.compile(name, "env", "GOOS=wasip1", "GOARCH=wasm", "go", "build", "-buildvcs=false", "-buildmode=c-shared", path)
+	return b.compile(name, "env", "GOOS=wasip1", "GOARCH=wasm", "CGO_ENABLED=0", "GOFLAGS=",
+		"go", "build", "-buildvcs=false", "-buildmode=c-shared", "-trimpath", "-ldflags=-w", path)
 }
 
 // compile runs a go build command that ends with a package. The output stays in the source tree, so that the next run skips the link.
@@ -82,7 +109,7 @@ func (b *build) compile(name string, command ...string) (string, error) {
 	return out, runIn(dir, append(command[:last:last], "-o", out, command[last])...)
 }
 
-// checkOut extracts a commit, always to the same folder: the path is part of the keys of Go's build cache.
+// checkOut extracts a commit, always to the same folder, where later runs find what was built from it.
 func checkOut(commit string) (string, error) {
 	cache, err := os.UserCacheDir()
 	if err != nil {
@@ -137,23 +164,6 @@ func readFile(t *testing.T, path string) []byte {
 	return content
 }
 
-func eachRelease(t *testing.T, test func(t *testing.T, old *build)) { eachOf(t, releases, test) }
-
-// eachReleaseBelow is for the releases that lack a storage format.
-func eachReleaseBelow(t *testing.T, format int, test func(t *testing.T, old *build)) {
-	eachOf(t, slices.DeleteFunc(slices.Clone(releases), func(b *build) bool { return b.format >= format }), test)
-}
-
-func eachOf(t *testing.T, builds []*build, test func(t *testing.T, old *build)) {
-	t.Parallel()
-	for _, old := range builds {
-		t.Run(old.name, func(t *testing.T) {
-			t.Parallel()
-			test(t, old)
-		})
-	}
-}
-
 // cliTestdata is the testdata folder of the command line, relative to the source. Releases have had it in three places.
 func (b *build) cliTestdata() (string, error) {
 	dir, err := b.source()
@@ -163,4 +173,9 @@ func (b *build) cliTestdata() (string, error) {
 		}
 	}
 	return "./cmd/runtime/testdata", err
+}
+
+// codeCache is where hosts keep the machine code of a release's modules.
+func (b *build) codeCache(t *testing.T) string {
+	return filepath.Join(need(t, b.source), "bin", "compat", "cache")
 }

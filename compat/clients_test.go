@@ -48,7 +48,7 @@ func clientProgram(t *testing.T, language string, b *build, name string) *exec.C
 }
 
 func TestTheClientsOfTheReleaseWorkWithTheCurrentHost(t *testing.T) {
-	eachOf(t, []*build{fourth, fifth}, clientsWorkWithTheCurrentHost)
+	eachOf(t, since(fourth), clientsWorkWithTheCurrentHost)
 }
 
 func clientsWorkWithTheCurrentHost(t *testing.T, release *build) {

@@ -3,6 +3,8 @@
 package compat
 
 import (
+	"os"
+	"path/filepath"
 	"strings"
 	"testing"
 )
@@ -278,9 +280,12 @@ func deferralAndState(w cli) func(cli) {
 }
 
 func deployments(w cli) func(cli) {
-	config := forwarding(w.t, first, "")
+	const emptyCustomSection = "\x00\x02\x01x" // gives the same code another digest
+	oldest, deployed := oldestSelected(releases), filepath.Join(w.t.TempDir(), "deployed.wasm")
+	check(w.t, os.WriteFile(deployed, append(readFile(w.t, need(w.t, oldest.plugin)), emptyCustomSection...), 0o600))
+	config := forwarding(w.t, oldest, "")
 	stop := w.serve(config)
-	digest := w.run("plugin deploy forward --wait 2m --file", need(w.t, releases[1].plugin)).get("sha256")
+	digest := w.run("plugin deploy forward --wait 2m --file", deployed).get("sha256")
 	stop()
 	return func(r cli) {
 		defer r.serve(config)()

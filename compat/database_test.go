@@ -15,9 +15,9 @@ import (
 )
 
 // schemaOf has the version of the PostgreSQL schema that each release creates.
-var schemaOf = map[*build]string{third: "1", fourth: "2", fifth: "2"}
+var schemaOf = map[*build]string{third: "1", fourth: "2", fifth: "2", sixth: "2"}
 
-// bank runs the transfer plugin of release 0.3. It books each message in a table, and sends its number to the queue done.
+// bank runs the plugin testdata/bank. It books each message in a table, and sends its number to the queue done.
 type bank struct {
 	t         *testing.T
 	old, now  cli
@@ -26,10 +26,10 @@ type bank struct {
 	transfers int
 }
 
-func newBank(t *testing.T, release *build) *bank {
-	plugin := need(t, third.sqlPlugin)
-	b := &bank{t: t, pg: pgtest.Start(t).NewDatabase(t, "CREATE TABLE accounts (id int, balance int); CREATE TABLE booked (id int, previous int)")}
-	b.old, b.now = pair(t, release)
+func newBank(t *testing.T, release *build, server *redistest.Server) *bank {
+	plugin := need(t, oldestSelected(since(third)).sqlPlugin)
+	b := &bank{t: t, pg: pgtest.Shared(t).NewDatabase(t, "CREATE TABLE accounts (id int, balance int); CREATE TABLE booked (id int, previous int)")}
+	b.old, b.now = pairOn(t, release, server)
 	b.config = fmt.Sprintf(`host: {cache: %q, lease: 5s}
 databases: [{name: bank, url: "file:%s", outbox: on, horizon: 10s}]
 queues: [{name: in}, {name: done}]
@@ -55,7 +55,7 @@ func (b *bank) request(n int) {
 
 func (b *bank) awaitFollowUps() {
 	b.t.Helper()
-	redistest.Eventually(b.t, "all follow-ups", func() bool {
+	eventually(b.t, "all follow-ups", func() bool {
 		ready, _ := strconv.Atoi(b.now.run("queue show done").get("counts.ready"))
 		return ready >= b.transfers
 	})
@@ -78,12 +78,12 @@ func (b *bank) checkBooks() {
 
 // TestTheSchemaIsUpgradedUnderRunningHosts ends with both releases sweeping, until they have deleted every receipt.
 func TestTheSchemaIsUpgradedUnderRunningHosts(t *testing.T) {
-	t.Parallel()
-	b := newBank(t, third)
+	onlyWith(t, third)
+	b := newBank(t, third, redistest.Shared(t))
 	stopOld := b.old.serve(b.config)
 	b.now.wantFailure("run parley database migrate", "serve -f", b.now.file(b.config))
 	b.request(600)
-	redistest.Eventually(t, "receipts", func() bool { return b.sql("SELECT count(*) > 20 FROM parley.pending") == "t" })
+	eventually(t, "receipts", func() bool { return b.sql("SELECT count(*) > 20 FROM parley.pending") == "t" })
 	b.migrate(b.now, "1")
 	b.request(100)
 	b.sql("INSERT INTO parley.outbox (queue, scheduled_time) VALUES ('in', now() + interval '1 day')")
@@ -99,7 +99,7 @@ func TestTheSchemaIsUpgradedUnderRunningHosts(t *testing.T) {
 	defer b.old.serve(b.config)()
 	defer stopNew()
 	since := b.sql("SELECT now() + interval '5 s'") // the end of a lease that began now
-	redistest.Eventually(t, "both releases to sweep, and the receipts to go", func() bool {
+	eventually(t, "both releases to sweep, and the receipts to go", func() bool {
 		return b.sql("SELECT old.until > '"+since+"' AND new.until > '"+since+"' AND NOT EXISTS (SELECT FROM parley.pending) FROM parley.sweeper old, parley.sweepers new") == "t"
 	})
 	b.checkBooks()
@@ -109,13 +109,16 @@ func TestTheSchemaIsUpgradedUnderRunningHosts(t *testing.T) {
 
 // TestHostsOfSchema2RunBesideCurrentOnes holds whether or not the current build has a later schema.
 func TestHostsOfSchema2RunBesideCurrentOnes(t *testing.T) {
-	t.Parallel()
-	b := newBank(t, fourth)
+	eachOf(t, append(since(sixth), fourth), hostsOfSchema2RunBesideCurrentOnes)
+}
+
+func hostsOfSchema2RunBesideCurrentOnes(t *testing.T, release *build) {
+	b := newBank(t, release, redistest.Shared(t))
 	b.old.upgradeFormat()
 	stopOld := b.old.serve(b.config)
 	b.request(300)
-	redistest.Eventually(t, "receipts", func() bool { return b.sql("SELECT count(*) > 20 FROM parley.pending") == "t" })
-	b.migrate(b.now, schemaOf[fourth])
+	eventually(t, "receipts", func() bool { return b.sql("SELECT count(*) > 20 FROM parley.pending") == "t" })
+	b.migrate(b.now, schemaOf[release])
 	defer b.now.serve(b.config)()
 	b.request(300)
 	b.awaitFollowUps()
@@ -123,17 +126,17 @@ func TestHostsOfSchema2RunBesideCurrentOnes(t *testing.T) {
 	b.request(100)
 	b.awaitFollowUps()
 	defer b.old.serve(b.config)()
-	redistest.Eventually(t, "the receipts to go", func() bool { return b.sql("SELECT count(*) FROM parley.pending") == "0" })
+	eventually(t, "the receipts to go", func() bool { return b.sql("SELECT count(*) FROM parley.pending") == "0" })
 	b.checkBooks()
 	b.now.want("database list", "rewound_queues", "0")
 }
 
 func TestPendingReceiptsAndOutboxRowsSurviveTheUpgrade(t *testing.T) {
-	eachOf(t, []*build{third, fourth, fifth}, pendingReceiptsAndOutboxRows)
+	eachOf(t, since(third), pendingReceiptsAndOutboxRows)
 }
 
 func pendingReceiptsAndOutboxRows(t *testing.T, release *build) {
-	b := newBank(t, release)
+	b := newBank(t, release, redistest.Start(t))
 	b.config = strings.Replace(b.config, "horizon: 10s", "horizon: 1h", 1)
 	stop := b.old.serve(b.config)
 	b.sql(`INSERT INTO parley.outbox (queue, session_id, body) VALUES ('later', 's', '1'), ('later', 's', '2')`)

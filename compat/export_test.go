@@ -6,11 +6,14 @@ import (
 	"maps"
 	"path/filepath"
 	"testing"
+
+	"parley/internal/testkit/redistest"
 )
 
 // TestExportFiles continues with each kind of data on another server, from a file that the release has exported.
 func TestExportFiles(t *testing.T) {
-	eachOf(t, []*build{fifth}, func(t *testing.T, release *build) {
+	eachOf(t, since(fifth), func(t *testing.T, release *build) {
+		destination := redistest.Start(t)
 		all := maps.Clone(kinds)
 		for _, more := range []map[string]kind{laterKinds, format2Kinds, format3Kinds} {
 			maps.Copy(all, more)
@@ -22,7 +25,7 @@ func TestExportFiles(t *testing.T) {
 				old.apply(definitions)
 				old.chooseFormat(release)
 				resume := store(old)
-				now := imported(t, current, old.export())
+				now := old.as(current).importedOn(destination, old.export())
 				resume(now)
 				now.run("audit")
 			})
@@ -36,9 +39,9 @@ func (c cli) export() (file string) {
 	return file
 }
 
-// imported returns the command line of a build that has imported a file into a new server.
-func imported(t *testing.T, b *build, file string) cli {
-	c, _ := pair(t, b)
+// importedOn imports a file into another server under the same namespace, and returns the command line for that copy.
+func (c cli) importedOn(server *redistest.Server, file string) cli {
+	c.server = server
 	c.run("namespace import", file)
 	return c
 }

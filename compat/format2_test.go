@@ -102,7 +102,7 @@ func TestAnOlderHostRejectsAnOperateToken(t *testing.T) {
 
 // TestHTTPRoutes compares the OpenAPI documents: operations, their parameters and statuses, and the fields of all schemas.
 func TestHTTPRoutes(t *testing.T) {
-	eachOf(t, []*build{third, fourth, fifth}, func(t *testing.T, release *build) {
+	eachOf(t, since(third), func(t *testing.T, release *build) {
 		old, now := pair(t, release)
 		was, is := old.routeNames(), now.routeNames()
 		if len(was) < 100 {
@@ -157,8 +157,11 @@ func ignoredByThird(path, parameter string) bool {
 }
 
 func TestATypeScriptPluginOfTheRelease(t *testing.T) {
-	t.Parallel()
-	old, now := pair(t, third)
+	eachOf(t, append(since(sixth), third), typeScriptPluginOfTheRelease)
+}
+
+func typeScriptPluginOfTheRelease(t *testing.T, release *build) {
+	old, now := pair(t, release)
 	dir := filepath.Join(t.TempDir(), "shout")
 	module := dir + ".wasm"
 	old.run("plugin new shout --lang typescript --dir", dir)

@@ -61,9 +61,12 @@ func TestUpgradeFormatWaitsForOlderHosts(t *testing.T) {
 
 // TestRangesOfTheRelease raises the format with the config key under a host of the release. A reader of the release then dies holding a range.
 func TestRangesOfTheRelease(t *testing.T) {
-	t.Parallel()
-	old, now := pair(t, fourth)
-	config := forwarding(t, fourth, "")
+	eachOf(t, append(since(sixth), fourth), rangesOfTheRelease)
+}
+
+func rangesOfTheRelease(t *testing.T, release *build) {
+	old, now := pair(t, release)
+	config := forwarding(t, release, "")
 	stop := old.serve(config)
 	now.apply("storage_format: 4")
 	old.run("send in --body x --count 500")
@@ -73,7 +76,7 @@ func TestRangesOfTheRelease(t *testing.T) {
 	old.run("send in --body x --count 20")
 	client := connect(old)
 	client.must("open reader", "fetch")
-	if records := old.server.Client(t).HVals(t.Context(), "{ns/in}:win").Val(); !strings.Contains(strings.Join(records, ""), "\n>") {
+	if records := old.server.Client(t).HVals(t.Context(), old.queueKey("in", ":win")).Val(); !strings.Contains(strings.Join(records, ""), "\n>") {
 		t.Errorf("no reader holds a range: %q", records)
 	}
 	check(t, client.process.Kill())
@@ -85,6 +88,10 @@ func TestRangesOfTheRelease(t *testing.T) {
 	old.run("audit")
 }
 
+func (c cli) queueKey(queue, suffix string) string {
+	return "{" + c.namespace + "/" + queue + "}" + suffix
+}
+
 // connected is the program testdata/connected, built with a release or the current source.
 type connected struct {
 	t       *testing.T
@@ -92,9 +99,11 @@ type connected struct {
 	call    func(name string) (answer string)
 }
 
-func connect(c cli) connected {
+func connect(c cli) connected { return connectProgram(c, need(c.t, c.build.connected)) }
+
+func connectProgram(c cli, program string) connected {
 	t := c.t
-	cmd := exec.CommandContext(t.Context(), need(t, c.build.connected), c.server.URL(), "ns")
+	cmd := exec.CommandContext(t.Context(), program, c.server.URL(), c.namespace)
 	cmd.Stderr = os.Stderr
 	stdin, err := cmd.StdinPipe()
 	check(t, err)
@@ -144,20 +153,21 @@ func TestOldClientThatIsStillConnected(t *testing.T) {
 
 		// The client is stopped while the new stamp is visible, so it has missed the upgrade however long the test takes.
 		check(t, client.process.Signal(syscall.SIGSTOP))
-		oldStamp := db.Get(ctx, "{ns}:version").Val()
+		stampKey := "{" + old.namespace + "}:version"
+		oldStamp := db.Get(ctx, stampKey).Val()
 		now.upgradeFormat()
 		connect(now).must("open reader", "fetch")
-		if records := db.HVals(ctx, "{ns/in}:win").Val(); !strings.Contains(strings.Join(records, ""), "\n>") {
+		if records := db.HVals(ctx, old.queueKey("in", ":win")).Val(); !strings.Contains(strings.Join(records, ""), "\n>") {
 			t.Errorf("no reader holds a range: %q", records)
 		}
-		newStamp := db.Get(ctx, "{ns}:version").Val()
-		check(t, db.Set(ctx, "{ns}:version", oldStamp, 0).Err())
+		newStamp := db.Get(ctx, stampKey).Val()
+		check(t, db.Set(ctx, stampKey, oldStamp, 0).Err())
 		check(t, client.process.Signal(syscall.SIGCONT))
 
-		before := redistest.Dump(t, db, "{ns/in}*")
+		before := redistest.Dump(t, db, old.queueKey("in", "*"))
 		wantUnchanged := func(by string) {
 			t.Helper()
-			if after := redistest.Dump(t, db, "{ns/in}*"); after != before {
+			if after := redistest.Dump(t, db, old.queueKey("in", "*")); after != before {
 				t.Errorf("%s changed the queue, to have the lines %q", by, slices.DeleteFunc(strings.Split(after, "\n"), func(line string) bool {
 					return strings.Contains(before, line+"\n")
 				}))
@@ -175,10 +185,10 @@ func TestOldClientThatIsStillConnected(t *testing.T) {
 
 		// Renewal checks only the lease. It delays the redelivery of what the client held before the upgrade, and cannot settle it.
 		client.must("renew lock")
-		before = redistest.Dump(t, db, "{ns/in}*")
+		before = redistest.Dump(t, db, old.queueKey("in", "*"))
 
 		// These read the stamp before they configure a queue.
-		check(t, db.Set(ctx, "{ns}:version", newStamp, 0).Err())
+		check(t, db.Set(ctx, stampKey, newStamp, 0).Err())
 		for _, name := range []string{"maintain after the leases", "apply"} {
 			t.Logf("%s: %s", name, client.call(name))
 			wantUnchanged(name)

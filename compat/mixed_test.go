@@ -95,7 +95,7 @@ func TestFormatGate(t *testing.T) {
 }
 
 func TestUnsafeMixIsRejected(t *testing.T) {
-	t.Parallel()
+	onlyWith(t, first)
 	old, now := pair(t, first)
 	stop := old.serve(forwarding(t, first, ""))
 	now.wantFailure("Stop these hosts", "apply -f", now.file("topics: [{name: news}]"))
@@ -108,9 +108,9 @@ func TestUnsafeMixIsRejected(t *testing.T) {
 // TestGroupBacklogOfBothReleases has a backlog that takes several steps to migrate, and a later message that the second release has
 // already filed in the new place.
 func TestGroupBacklogOfBothReleases(t *testing.T) {
-	t.Parallel()
+	onlyWith(t, first)
 	old, now := pair(t, first)
-	second := cli{t, releases[1], old.server}
+	between := old.as(second)
 	old.apply(definitions)
 	one, farOne := old.converse("")
 	two, farTwo := old.converse("--group " + one)
@@ -120,8 +120,8 @@ func TestGroupBacklogOfBothReleases(t *testing.T) {
 		old.run("dialog send --body-file", large, farTwo)
 	}
 	old.run("dialog receive home --handle " + one + " --rollback")
-	second.run("dialog send --body last", farTwo)
-	second.run("dialog receive home --handle " + two + " --rollback")
+	between.run("dialog send --body last", farTwo)
+	between.run("dialog receive home --handle " + two + " --rollback")
 	for want := range 7 {
 		now.want("dialog receive home --handle "+two, "message_sequence_number", strconv.Itoa(want))
 	}

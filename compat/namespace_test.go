@@ -18,19 +18,30 @@ import (
 	"parley/internal/testkit/redistest"
 )
 
-// cli runs the commands of one build on a Redis server of the test's own.
+// cli runs the commands of one build in a namespace of the test's own.
 type cli struct {
-	t      *testing.T
-	build  *build
-	server *redistest.Server
+	t         *testing.T
+	build     *build
+	server    *redistest.Server
+	namespace string
 }
 
 // pair returns the command lines of a release and of the current build, for the same empty namespace.
 func pair(t *testing.T, release *build) (old, now cli) {
+	return pairOn(t, release, redistest.Shared(t))
+}
+
+func pairOn(t *testing.T, release *build, server *redistest.Server) (old, now cli) {
 	need(t, release.binary) // before any lock starts to expire
 	need(t, current.binary)
-	server := redistest.Start(t)
-	return cli{t, release, server}, cli{t, current, server}
+	old = cli{t, release, server, redistest.Namespace(t)}
+	return old, old.as(current)
+}
+
+// as returns the command line of another build for the same namespace.
+func (c cli) as(b *build) cli {
+	c.build = b
+	return c
 }
 
 // command splits line at blanks; each of more is one argument.
@@ -38,7 +49,7 @@ func (c cli) command(line string, more ...string) *exec.Cmd {
 	binary := need(c.t, c.build.binary)
 	ctx, cancel := context.WithTimeout(c.t.Context(), 3*time.Minute)
 	c.t.Cleanup(cancel)
-	return exec.CommandContext(ctx, binary, append(append(strings.Fields(line), more...), "--redis", c.server.URL(), "--namespace", "ns")...)
+	return exec.CommandContext(ctx, binary, append(append(strings.Fields(line), more...), "--redis", c.server.URL(), "--namespace", c.namespace)...)
 }
 
 // rows are the JSON lines that a command printed.
@@ -102,7 +113,18 @@ func (c cli) want(line, path, want string) {
 
 func (c cli) await(line, path, want string) {
 	c.t.Helper()
-	redistest.Eventually(c.t, line+" to show "+path+" "+want, func() bool { return c.run(line).get(path) == want })
+	eventually(c.t, line+" to show "+path+" "+want, func() bool { return c.run(line).get(path) == want })
+}
+
+// eventually polls less often than redistest.Eventually, for conditions that start a process or a PostgreSQL session.
+func eventually(t *testing.T, what string, holds func() bool) {
+	t.Helper()
+	pause := 10 * time.Millisecond
+	redistest.Eventually(t, what, func() bool {
+		time.Sleep(pause)
+		pause = min(2*pause, 300*time.Millisecond)
+		return holds()
+	})
 }
 
 func (c cli) wantFailure(text, line string, more ...string) {
@@ -156,5 +178,5 @@ func freeAddress(t *testing.T) string {
 func forwarding(t *testing.T, release *build, hostSettings string) string {
 	plugin := need(t, release.plugin)
 	return fmt.Sprintf("host: {cache: %q, %s}\nqueues: [{name: in}, {name: out}]\nplugins: [{name: forward, source: %q, queue: in}]\n",
-		filepath.Join(filepath.Dir(plugin), "cache"), hostSettings, plugin)
+		release.codeCache(t), hostSettings, plugin)
 }

@@ -119,9 +119,10 @@ var (
 func TestMetrics(t *testing.T) {
 	compareNames(t, "metric", func(t *testing.T, b *build) (names []string) {
 		c, _ := pair(t, b)
-		need(t, first.plugin)
+		oldest := oldestSelected(releases)
+		need(t, oldest.plugin)
 		address := freeAddress(t)
-		defer c.serve(forwarding(t, first, fmt.Sprintf("telemetry: {prometheus: %q}", address)))()
+		defer c.serve(forwarding(t, oldest, fmt.Sprintf("telemetry: {prometheus: %q}", address)))()
 		for range 2 { // the first attempt is counted before the second commits
 			c.run("send in --body x --session s")
 			c.want("receive out --wait 1m", "body", "x")

@@ -11,15 +11,18 @@ import (
 
 // TestPythonWorkersShareAJob passes one job between the workers of the release and the current ones, so that each replays what the other wrote.
 func TestPythonWorkersShareAJob(t *testing.T) {
-	t.Parallel()
-	old, now := pair(t, fifth)
+	eachOf(t, since(fifth), pythonWorkersShareAJob)
+}
+
+func pythonWorkersShareAJob(t *testing.T, release *build) {
+	old, now := pair(t, release)
 	old.apply("queues: [{name: orders, jobs: {}}]")
 	old.run("job start orders --id values --body {}")
 	token, want := old.run("token create app --role manage").get("token"), ""
 	for round, turn := range []struct {
 		client *build
 		host   cli
-	}{{fifth, old}, {current, old}, {fifth, now}, {current, now}} {
+	}{{release, old}, {current, old}, {release, now}, {current, now}} {
 		worker, address := clientProgram(t, "python", turn.client, "values"), freeAddress(t)
 		stop := turn.host.serve(fmt.Sprintf("host: {api: {listen: %q}}", address))
 		var stderr bytes.Buffer

@@ -18,25 +18,28 @@ import (
 // TestHalfRunWorkerWorkflows stops the release while parallel steps are being retried. Their provider has seen their idempotency keys, so
 // the current host must give them the same ones. The release finishes a copy of the job to show the keys of later steps too.
 func TestHalfRunWorkerWorkflows(t *testing.T) {
-	t.Parallel()
+	eachOf(t, since(fifth), halfRunWorkerWorkflows)
+}
+
+func halfRunWorkerWorkflows(t *testing.T, release *build) {
 	for _, language := range languages {
 		t.Run(language, func(t *testing.T) {
 			t.Parallel()
-			old, now := pair(t, fifth)
+			old, now := pair(t, release)
 			old.apply("queues: [{name: orders, jobs: {}, max_delivery_count: 1000, retry: {initial: 500ms, max: 500ms}}]")
 			old.run("job start orders --id order --body {}")
-			seen := old.runWorker(language, fifth, "OUTAGE=1", func(keys func() stepKeys) {
+			seen := old.runWorker(language, release, "OUTAGE=1", func(keys func() stepKeys) {
 				redistest.Eventually(t, "the parallel steps to run", func() bool { return len(keys()) == 4 })
 			})
-			export := old.export()
+			export := old.export() // each copy needs a server, because another namespace would give the steps other keys
 
-			want := imported(t, fifth, export).finishOrder(language, fifth)
+			want := old.importedOn(redistest.Start(t), export).finishOrder(language, release)
 			for _, step := range []string{"charge-a", "charge-b", "mail"} {
 				if want[step] != seen[step] {
 					t.Fatalf("the copy has the keys %v, and the original %v", want, seen)
 				}
 			}
-			for client, host := range map[*build]cli{fifth: now, current: imported(t, current, export)} {
+			for client, host := range map[*build]cli{release: now, current: now.importedOn(redistest.Start(t), export)} {
 				if got := host.finishOrder(language, client); !maps.Equal(got, want) {
 					t.Errorf("with the client of %s, the steps ran with the keys %v, want %v", client.name, got, want)
 				}
@@ -47,15 +50,18 @@ func TestHalfRunWorkerWorkflows(t *testing.T) {
 
 // TestWorkflowsThatBeginDuringAnUpgrade has the release finish a job that the current host began. The release's host has no plugin, and so no heartbeat.
 func TestWorkflowsThatBeginDuringAnUpgrade(t *testing.T) {
-	t.Parallel()
-	old, now := pair(t, fifth)
+	eachOf(t, since(fifth), workflowsThatBeginDuringAnUpgrade)
+}
+
+func workflowsThatBeginDuringAnUpgrade(t *testing.T, release *build) {
+	old, now := pair(t, release)
 	old.apply("queues: [{name: orders, jobs: {}, max_delivery_count: 1000, retry: {initial: 500ms, max: 500ms}}]")
 	defer old.serve(fmt.Sprintf("host: {api: {listen: %q}}", freeAddress(t)))()
 	old.run("job start orders --id order --body {}")
-	seen := now.runWorker("python", fifth, "OUTAGE=1", func(keys func() stepKeys) {
+	seen := now.runWorker("python", release, "OUTAGE=1", func(keys func() stepKeys) {
 		redistest.Eventually(t, "the parallel steps to run", func() bool { return len(keys()) == 4 })
 	})
-	got := old.finishOrder("python", fifth)
+	got := old.finishOrder("python", release)
 	for _, step := range []string{"charge-a", "charge-b", "mail"} {
 		if got[step] != seen[step] {
 			t.Errorf("the key of %s was %s, and on the release's host is %s", step, seen[step], got[step])
@@ -64,9 +70,12 @@ func TestWorkflowsThatBeginDuringAnUpgrade(t *testing.T) {
 }
 
 func TestNodeWorkersOfTheReleaseShareAJobWithCurrentOnes(t *testing.T) {
-	t.Parallel()
-	cmd, released := clientProgram(t, "node", current, "relay"), need(t, fifth.nodeProject) // before the host, whose time is limited
-	old, _ := pair(t, fifth)
+	eachOf(t, since(fifth), nodeWorkersShareAJob)
+}
+
+func nodeWorkersShareAJob(t *testing.T, release *build) {
+	cmd, released := clientProgram(t, "node", current, "relay"), need(t, release.nodeProject) // before the host, whose time is limited
+	old, _ := pair(t, release)
 	token, address := old.run("token create app --role manage").get("token"), freeAddress(t)
 	defer old.serve(fmt.Sprintf("host: {api: {listen: %q}}\nqueues: [{name: relay, jobs: {}}]", address))()
 	cmd.Env = append(os.Environ(), "PARLEY_URL=http://"+address, "PARLEY_TOKEN="+token,

@@ -14,7 +14,7 @@ import (
 
 // TestHalfRunWorkflows stops a host of the release while its workflows wait. The current build must finish them on the module that began
 // them, although its config file has another one, which cannot replay their journals.
-func TestHalfRunWorkflows(t *testing.T) { eachOf(t, []*build{fourth, fifth}, halfRunWorkflows) }
+func TestHalfRunWorkflows(t *testing.T) { eachOf(t, since(fourth), halfRunWorkflows) }
 
 func halfRunWorkflows(t *testing.T, release *build) {
 	for language, modules := range map[string]func(*testing.T, *build) (versionA, versionB string){"Go": goWorkflows, "TypeScript": typeScriptWorkflows} {
@@ -36,10 +36,7 @@ func halfRunWorkflows(t *testing.T, release *build) {
 }
 
 func goWorkflows(t *testing.T, release *build) (versionA, versionB string) {
-	source, err := filepath.Abs("testdata/workflow/main.go")
-	check(t, err)
-	versionA, err = release.compilePlugin("workflow.wasm", source)
-	check(t, err)
+	versionA = need(t, release.workflowPlugin)
 	versionB = filepath.Join(t.TempDir(), "b.wasm")
 	check(t, os.WriteFile(versionB, bytes.Replace(readFile(t, versionA), []byte("workflow version A"), []byte("workflow version B"), 1), 0o600))
 	return versionA, versionB
@@ -61,7 +58,7 @@ func (c cli) buildTypeScript(source []byte) (module string) {
 
 // TestJournalsWithRaces moves a journal of the release to rebuilt code, and gives a host of the release a journal with new entries.
 func TestJournalsWithRaces(t *testing.T) {
-	t.Parallel()
+	onlyWith(t, fourth)
 	old, now := pair(t, fourth)
 	source := readFile(t, "testdata/workflow/races.ts")
 	begin := func(c cli, role string) {
@@ -96,11 +93,32 @@ func TestJournalsWithRaces(t *testing.T) {
 	now.run("audit")
 }
 
+// TestAJournalMovesToRebuiltCode has the current SDK replay a race and a typed child that the SDK of the release has recorded.
+func TestAJournalMovesToRebuiltCode(t *testing.T) {
+	eachOf(t, since(sixth), func(t *testing.T, release *build) {
+		old, now := pair(t, release)
+		source := readFile(t, "testdata/workflow/races.ts")
+		stop := old.serveWorkflows(old.buildTypeScript(source))
+		old.run("job start flows --id typed --body typed")
+		old.run("job signal flows typed first --body 1")
+		old.await("job show flows typed", "waits_for", `signal "kept"`)
+		old.run("job signal flows typed kept --body 2")
+		old.await("job show flows typed", "waits_for", `signal "last"`)
+		stop()
+
+		defer now.serveWorkflows(now.buildTypeScript(bytes.Replace(source, []byte(`join(" ")`), []byte(`join("+")`), 1)))()
+		now.run("job upgrade flows")
+		now.run("job signal flows typed last --body 3")
+		now.want("job wait flows typed --wait 2m", "result", "1+ship+2+3")
+		now.run("audit")
+	})
+}
+
 func (c cli) serveWorkflows(module string) (stop func()) {
 	return c.serve(fmt.Sprintf(`host: {cache: %q}
 queues: [{name: flows, jobs: {}}, {name: out}]
 plugins: [{name: flows, source: %q, queue: flows, capabilities: ["queue:flows", "queue:out"]}]
-`, filepath.Join(need(c.t, fourth.source), "bin", "compat", "cache"), module))
+`, oldestSelected(releases).codeCache(c.t), module))
 }
 
 // beginWorkflows leaves two parents that each have one finished child and one that awaits a signal, a sleeper, and a job that has not begun.

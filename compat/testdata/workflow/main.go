@@ -1,8 +1,9 @@
-// Command workflow is a plugin for the SDK of a release. handler.ts does the same.
+// Command workflow is a plugin for the SDK of a release. handler.ts does the same, except for the role reader.
 package main
 
 import (
 	"fmt"
+	"os"
 	"time"
 
 	"parley/sdk"
@@ -33,6 +34,11 @@ func run(w *flow.Workflow, in input) (string, error) {
 	switch in.Role {
 	case "quick":
 		return first, nil
+	case "reader":
+		return flow.Step(w, "read", func(*flow.Context) (string, error) {
+			text, err := os.ReadFile("texts/greeting")
+			return string(text), err
+		})
 	case "sleeper":
 		w.Sleep("nap", 5*time.Second)
 		return first + " woke " + version, nil

@@ -1,0 +1,36 @@
+//go:build compat
+
+package compat
+
+import (
+	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"testing"
+)
+
+// TestTheFixturesOfTheReleaseDriveTheCurrentBinary runs the tests of each project that the release's init writes, with its copy of the
+// SDK or client. A script stands in for the TypeScript project's tests, which would have to install Vitest.
+func TestTheFixturesOfTheReleaseDriveTheCurrentBinary(t *testing.T) {
+	eachOf(t, since(sixth), func(t *testing.T, release *build) {
+		testdata, err := filepath.Abs("testdata")
+		check(t, err)
+		for _, project := range []struct{ language, script, passed string }{
+			{"go", "go test -vet=off -count=1 -v ./worker", `--- PASS`},
+			{"typescript", `mkdir node_modules; cp -r parley-sdk/parley node_modules; cp "$TESTDATA/fixture.mjs" .; node fixture.mjs`, `(?m)^passed$`},
+			{"node", "npm install --offline --no-audit --no-fund; node --test", `pass [1-9]`},
+			{"python", "PYTHONPATH=$(echo parley-sdk/*.whl) /opt/pyclient/bin/python -m pytest", `[1-9]\d* passed`},
+		} {
+			t.Run(project.language, func(t *testing.T) {
+				t.Parallel()
+				cmd := exec.CommandContext(t.Context(), "timeout", "600", "sh", "-ec", project.script)
+				cmd.Dir, cmd.Env = t.TempDir(), append(os.Environ(), "PARLEY_BINARY="+need(t, current.binary), "TESTDATA="+testdata)
+				check(t, runIn(cmd.Dir, need(t, release.binary), "init", "--lang", project.language))
+				if out, err := cmd.CombinedOutput(); err != nil || !regexp.MustCompile(project.passed).Match(out) {
+					t.Errorf("want output that matches %s: %v: %s", project.passed, err, out)
+				}
+			})
+		}
+	})
+}

@@ -54,7 +54,7 @@ func functionsSideBySide(t *testing.T, release *build, currentProgram string) (a
 }
 
 // loadLibraries keeps the client busy until it calls functions. It returns the code of the server's libraries by name.
-func (c connected) loadLibraries(db *redis.Client) map[string]string {
+func (c connected) loadLibraries(db redistest.Client) map[string]string {
 	redistest.Eventually(c.t, "the client to call functions", func() bool { return passesByFunctions(db, c, c) })
 	libraries, err := db.FunctionList(c.t.Context(), redis.FunctionListQuery{WithCode: true}).Result()
 	check(c.t, err)
@@ -66,12 +66,12 @@ func (c connected) loadLibraries(db *redis.Client) map[string]string {
 }
 
 // passesByFunctions sends, receives and settles a message, and reports whether each of the three ran a function.
-func passesByFunctions(db *redis.Client, sender, receiver connected) bool {
+func passesByFunctions(db redistest.Client, sender, receiver connected) bool {
 	sent, received, settled := sender.runsFunction(db, "send"), receiver.runsFunction(db, "receive"), receiver.runsFunction(db, "settle")
 	return sent && received && settled
 }
 
-func (c connected) runsFunction(db *redis.Client, call string) bool {
+func (c connected) runsFunction(db redistest.Client, call string) bool {
 	check(c.t, db.ConfigResetStat(c.t.Context()).Err())
 	c.must(call)
 	stats := db.InfoMap(c.t.Context(), "commandstats")

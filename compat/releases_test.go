@@ -5,7 +5,6 @@ package compat
 import (
 	"flag"
 	"log"
-	"os"
 	"slices"
 	"testing"
 
@@ -34,10 +33,6 @@ func TestMain(m *testing.M) {
 	}
 	for _, b := range releases {
 		b.isExcluded = !slices.Contains(chosen, b)
-	}
-	// The workspace that compiled these tests does not contain the releases, or the projects that they write.
-	if err := os.Setenv("GOWORK", "off"); err != nil {
-		log.Fatal(err)
 	}
 	defer pgtest.StopShared()
 	m.Run()

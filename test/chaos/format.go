@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"parley/internal/testkit/redistest"
 	"slices"
 	"strings"
 	"sync"

@@ -25,7 +25,7 @@ func TestClusterSpreadsKeysAndHealsAfterARestart(t *testing.T) {
 	}
 	var mu sync.Mutex
 	var sizes []int64
-	if err := c.ForEachMaster(t.Context(), func(ctx context.Context, node *redis.Client) error {
+	if err := c.(*redis.ClusterClient).ForEachMaster(t.Context(), func(ctx context.Context, node *redis.Client) error {
 		mu.Lock()
 		defer mu.Unlock()
 		sizes = append(sizes, node.DBSize(ctx).Val())

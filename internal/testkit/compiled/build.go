@@ -8,8 +8,6 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
-	"runtime"
-	"slices"
 	"testing"
 
 	"parley/sdk/build"
@@ -74,8 +72,8 @@ func Release(ctx context.Context, commit string) (string, error) {
 	return binary, os.Rename(binary+".partial", binary)
 }
 
-// PluginFile returns the path of the module built from a Go plugin folder of this checkout. It is rebuilt when the folder, the SDK or
-// the toolchain changes. Do not write to it or beside it.
+// PluginFile returns the path of the module built from a Go plugin folder of this checkout. It is rebuilt when the folder, a package that it
+// imports or the toolchain changes. Do not write to it or beside it.
 func PluginFile(t testing.TB, folder string) string {
 	t.Helper()
 	key, err := pluginKey(folder)
@@ -107,39 +105,6 @@ func Plugin(t testing.TB, folder string) []byte {
 		t.Fatal(err)
 	}
 	return wasm
-}
-
-// pluginKey hashes everything that a plugin is built from. Reading the files also tells go test's result cache about them.
-func pluginKey(folder string) (key [sha256.Size]byte, err error) {
-	root, err := checkout()
-	if err != nil {
-		return key, err
-	}
-	if folder, err = filepath.Abs(folder); err != nil {
-		return key, err
-	}
-	inputs := fmt.Appendln(nil, runtime.Version(), os.Getenv("GOEXPERIMENT"), folder)
-	dirs := []string{folder, root}
-	for _, part := range []string{"", "abi", "build", "flow", "http", "sql", "internal/attempt", "internal/cause", "internal/current"} {
-		dirs = append(dirs, filepath.Join(root, "sdk", part))
-	}
-	for _, dir := range dirs {
-		entries, err := os.ReadDir(dir)
-		if err != nil {
-			return key, err
-		}
-		for _, entry := range entries {
-			if !slices.Contains([]string{".go", ".s", ".mod"}, filepath.Ext(entry.Name())) {
-				continue
-			}
-			text, err := os.ReadFile(filepath.Join(dir, entry.Name()))
-			if err != nil {
-				return key, err
-			}
-			inputs = fmt.Appendf(inputs, "%s %x\n", entry.Name(), sha256.Sum256(text))
-		}
-	}
-	return sha256.Sum256(inputs), nil
 }
 
 // cachePath creates the folder for a key and returns the path of a file in it.

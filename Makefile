@@ -7,7 +7,7 @@ GOTEST   := go test -vet=off -count=1 -p 2 -parallel 4 -timeout 25m $(TESTFLAGS)
 FUZZTIME ?= 30s
 
 # These targets share their compiled packages.
-CHECKS := demo test test-rules test-slow test-variants test-libxml2 test-servers test-sdks test-console test-api test-clients test-frameworks test-bench test-deploy \
+CHECKS := demo test test-rules test-slow test-variants test-heavy test-libxml2 test-servers test-sdks test-console test-api test-clients test-frameworks test-bench test-deploy \
 	test-stack test-compat race lint lint-format fuzz chaos swarm compile-other reference
 $(CHECKS): export GOFLAGS := $(shell . ./.ci/goenv && echo "$$GOFLAGS")
 $(CHECKS): export GOGC := $(shell . ./.ci/goenv && echo "$$GOGC")
@@ -15,12 +15,15 @@ $(CHECKS): export GOGC := $(shell . ./.ci/goenv && echo "$$GOGC")
 # With a fixed seed, a property test fails only because of a change. make matrix sets a new one.
 $(CHECKS): export RAPID_SEED ?= 7
 
+# Tests install the same packages many times, and npm would ask the registry about each again.
+$(CHECKS) lint-types: export npm_config_prefer_offline := true
+
 # Instrumented, the embedded server's Lua interpreter and wazero's code generator are ten times slower. Each works on data
 # that only its own goroutine sees. wazero's runtime stays instrumented.
 NOT_INSTRUMENTED := github.com/yuin/gopher-lua $(addprefix github.com/tetratelabs/wazero/internal/engine/wazevo/,ssa frontend backend)
 RACE             := -race $(NOT_INSTRUMENTED:%='-gcflags=%/...=-race=false -dwarf=false')
 
-.PHONY: help demo build install dist reference tools compile-other test check matrix test-long test-rules test-slow test-variants test-libxml2 race test-servers test-sdks test-api test-bench \
+.PHONY: help demo build install dist reference tools node-client compile-other test check matrix test-long test-rules test-slow test-variants test-heavy test-libxml2 race test-servers test-sdks test-api test-bench \
 	test-clients test-frameworks test-console test-deploy test-compat lint lint-format lint-types fuzz test-install test-oci test-vendors test-jaeger test-stack random formats failovers chaos swarm soak bench bench-pages bench-postgres bench-guest bench-sdks
 
 help: ## list the targets
@@ -68,7 +71,7 @@ compile-other: ## check that the binary compiles for macOS and Windows
 	for platform in $(filter-out linux/%,$(PLATFORMS)); do GOOS=$${platform%/*} GOARCH=$${platform#*/} go list -export ./cmd/parley >/dev/null || exit 1; done
 
 test: tools ## tier 1: the product's packages and the conformance suite on a real Redis
-	$(GOTEST) -short ./...
+	$(GOTEST) -short -skip '^TestConformanceReal$$/^Random$$' ./...
 
 check: ## tier 2: make test and everything else that a change must pass; STEPS="format lint" runs only those
 	@.ci/run $(STEPS)
@@ -76,7 +79,7 @@ check: ## tier 2: make test and everything else that a change must pass; STEPS="
 matrix: ## tier 3: other servers, releases and systems, the race detector, chaos and new seeds; STEPS=race runs only that
 	@.ci/matrix $(STEPS)
 
-LONG := test-install test-deploy test-bench fuzz test-clients test-frameworks test-oci test-vendors test-jaeger test-stack random formats failovers chaos swarm soak
+LONG := test-heavy test-install test-deploy test-bench fuzz test-clients test-frameworks test-oci test-vendors test-jaeger test-stack random formats failovers chaos swarm soak
 
 test-long: ## tier 4: packages, the image, the bench module, fuzzing, OCI tools, Jaeger, the Helm chart and Compose file, and the random, chaos and swarm tests at full length; run as root
 	$(MAKE) -k $(LONG)
@@ -91,10 +94,14 @@ test-slow: tools ## the tests marked with tier.Slow, among them PostgreSQL and t
 	@.ci/tools $(SLOW_TOOLS)
 	@.ci/select slow $(GOTEST)
 
-# -short scales down two parts of the conformance suite, and ALSO runs them at full size.
+# ALSO has the conformance suite's random part, which make test skips, and the test that -short scales down.
 test-variants: tools ## the tests marked with tier.Matrix, among them the conformance suite on a Cluster and on the embedded server
 	@.ci/tools $(SLOW_TOOLS)
 	@ALSO='^TestConformanceReal$$/^Random$$|^TestConformanceReal$$/^dialogs$$/never_ended' .ci/select matrix $(GOTEST)
+
+test-heavy: tools ## the tests marked with tier.Long
+	@.ci/tools $(SLOW_TOOLS)
+	@.ci/select heavy $(GOTEST)
 
 test-libxml2: tools ## XML Schema validation, which only the build with libxml2 has
 	@.ci/tools libxml2
@@ -156,13 +163,17 @@ test-api: tools server/httpapi/clienttest/$(NPM) ## clients that others wrote us
 	@.ci/tools npm nginx
 	cd server/httpapi/clienttest && ../../../.ci/workspace $(GOTEST) .
 
+# make lint-types checks the types.
+node-client: clients/node/$(NPM)
+	cd clients/node && node_modules/.bin/tsc -p . --noCheck && node_modules/.bin/tsc -p test --noCheck
+
 # The scenarios mostly wait for locks to expire, so many run at once.
-test-clients: tools clients/node/$(NPM) ## the Node and Python clients: one list of scenarios against a real host; CLIENTS=-short runs most
+test-clients: tools node-client ## the Node and Python clients: one list of scenarios against a real host; CLIENTS=-short runs most
 	@.ci/tools npm node20 node26 postgresql pyclient pynewest
 	cd clients/python && for python in pyclient pynewest; do PYTHONPATH=src /opt/$$python/bin/pytest -q tests/test_properties.py || exit; done
 	$(GOTEST) -parallel 12 -tags clients $(CLIENTS) ./internal/testkit/clients
 
-test-frameworks: tools ## the clients inside Django, SQLAlchemy, Jest, Next.js, Prisma, Drizzle and other libraries, which it installs
+test-frameworks: tools node-client ## the clients inside Django, SQLAlchemy, Jest, Next.js, Prisma, Drizzle and other libraries, which it installs
 	@.ci/tools npm postgresql pyclient pyframeworks
 	$(GOTEST) -tags 'clients long' -run '^TestFrameworks$$' ./internal/testkit/clients
 
@@ -185,8 +196,9 @@ test-compat: tools ## stored data, Go API, flags, JSON, config keys and metrics 
 	@.ci/tools git npm postgresql pgbouncer pyclient
 	cd compat && $(GOTEST) -tags compat . $(COMPAT)
 
-lint-format: clients/node/$(NPM) ## the formatting of Go, TypeScript and Python
+lint-format: ## the formatting of Go, TypeScript and Python
 	@.ci/lint format
+	@$(MAKE) --silent clients/node/$(NPM)
 	cd clients/node && node_modules/.bin/biome format .
 	@.ci/tools pyclient
 	cd clients/python && /opt/pyclient/bin/ruff format --check

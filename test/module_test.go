@@ -79,8 +79,7 @@ func buildShop(t *testing.T) shell {
 }
 
 func TestAnotherModuleEmbedsAFullHost(t *testing.T) {
-	tier.Slow(t)
-	tier.NoRace(t)
+	tier.Long(t)
 	cli := must(compiled.Parley(t.Context()))
 	sh := buildShop(t)
 	sh.env = []string{"PARLEY_REDIS=" + redistest.Borrow(t).URL(), "PARLEY_NAMESPACE=shop"}

@@ -6,6 +6,8 @@ import (
 	"fmt"
 	"strings"
 	"testing"
+
+	"parley/internal/testkit/tier"
 )
 
 // tree is a tree with two shapes of a node, both of which lead to the next level: each level doubles the ways to try.
@@ -25,6 +27,7 @@ func nested(levels int, open, leaf, end string) string {
 }
 
 func TestJSONSchemaGivesUp(t *testing.T) {
+	tier.Slow(t)
 	long := strings.Repeat("a", 100_000)
 	tests := []struct{ name, schema, body string }{
 		{"two ways at each level", fmt.Sprintf(tree, "anyOf", late), nested(20, `{"kids":[`, `5`, `]}`)},

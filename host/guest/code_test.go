@@ -10,6 +10,7 @@ import (
 	"parley/broker"
 	"parley/host/guest/meter"
 	"parley/host/internal/packed"
+	"parley/internal/testkit/tier"
 	"parley/sdk/abi"
 )
 
@@ -45,6 +46,7 @@ func wantSameCode(t *testing.T, a, b *Plugin) {
 }
 
 func TestModulesWithTheSameCodeShareNoState(t *testing.T) {
+	tier.Slow(t)
 	t.Parallel()
 	t.Run("globals, memory, tables and data", func(t *testing.T) {
 		opts := Options{CacheDir: t.TempDir()}

@@ -46,6 +46,7 @@ func TestEndlessGuestsAreStopped(t *testing.T) {
 
 // TestManySpinningGuests: guests that spin, many more than there are processors, are all stopped by their limit.
 func TestManySpinningGuests(t *testing.T) {
+	tier.Slow(t)
 	p := load(t, benchGuest(t, "c"), Options{Limits: endlessLimits(200 * time.Millisecond)})
 	var wg sync.WaitGroup
 	for range 16 {
@@ -62,6 +63,7 @@ func TestManySpinningGuests(t *testing.T) {
 // TestGarbageCollectionBesideSpinningGuests: the host collects garbage although every processor has a guest that spins.
 // With guests that give no turn this would not return.
 func TestGarbageCollectionBesideSpinningGuests(t *testing.T) {
+	tier.Slow(t)
 	p := load(t, benchGuest(t, "c"), Options{Limits: Limits{Time: time.Hour}})
 	ctx, cancel := context.WithCancel(t.Context())
 	end := spinning(t, ctx, p, max(2, runtime.GOMAXPROCS(0)))

@@ -9,6 +9,7 @@ import (
 	"parley/host/guest/internal/memfs"
 	"parley/host/internal/packed"
 	"parley/internal/testkit/compiled"
+	"parley/internal/testkit/tier"
 )
 
 func withFiles(t testing.TB, module []byte, entries ...packed.Entry) []byte {
@@ -39,6 +40,7 @@ func wantPrinted(t *testing.T, p *Plugin, steps, want string) {
 }
 
 func TestFiles(t *testing.T) {
+	tier.Slow(t)
 	t.Parallel()
 	module := filesModule(t)
 	p := load(t, module, Options{Limits: Limits{TmpBytes: 3 << 20, TmpFiles: 300}})
@@ -137,6 +139,7 @@ func TestFileParametersAreBounded(t *testing.T) {
 }
 
 func TestArgumentsAndEnvironment(t *testing.T) {
+	tier.Slow(t)
 	t.Parallel()
 	module := filesModule(t)
 	wantPrinted(t, load(t, module, Options{}), "start", `["plugin"] []`)

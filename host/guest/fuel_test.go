@@ -61,6 +61,7 @@ func TestFuelIsDeterministic(t *testing.T) {
 // TestFuelOfReusedInstances: guests without a runtime of their own use the same fuel when an instance is used again. Go
 // guests do not, which docs/internals/metering.md says.
 func TestFuelOfReusedInstances(t *testing.T) {
+	tier.Slow(t)
 	text, err := os.ReadFile(payload)
 	if err != nil {
 		t.Fatal(err)

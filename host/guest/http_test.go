@@ -230,6 +230,7 @@ func TestNetHTTPInAPlugin(t *testing.T) {
 }
 
 func TestOnlyPluginsThatCallOutImportTheNewFunctions(t *testing.T) {
+	tier.Slow(t)
 	t.Parallel()
 	info, err := Inspect(goGuest(t, "testdata/noop"), Limits{})
 	if err != nil {

@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"parley/broker"
+	"parley/internal/testkit/tier"
 	"parley/sdk/abi"
 )
 
@@ -64,6 +65,7 @@ func TestRestagedBytes(t *testing.T) {
 // TestLeftoverGoroutine: what a goroutine that the handler of one unit left behind asks for in the next one is refused, in an
 // instance that is used again; what starts an instance is refused as well.
 func TestLeftoverGoroutine(t *testing.T) {
+	tier.Slow(t)
 	p := load(t, goGuest(t, "testdata/leftover"), Options{})
 	wantCommit(t, attemptOf(t, p, "leave"))
 	r := attemptOf(t, p, "look")
@@ -78,6 +80,7 @@ func TestLeftoverGoroutine(t *testing.T) {
 
 // TestSDKDeadLettersOfOne: a handler takes single messages out and commits the rest.
 func TestSDKDeadLettersOfOne(t *testing.T) {
+	tier.Slow(t)
 	p := load(t, goGuest(t, "testdata/leftover"), Options{})
 	r := p.Run(t.Context(), invocation(plain("sort"), plain("bad"), plain("good")))
 	wantCommit(t, r)

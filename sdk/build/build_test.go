@@ -58,6 +58,7 @@ func build(t *testing.T, dir string) []byte {
 // TestOutside: a folder outside of this module is built with the embedded SDK, with or without a go.mod, always to the
 // same bytes, and is left as it was.
 func TestOutside(t *testing.T) {
+	tier.Slow(t)
 	tier.NoRace(t)
 	loose := files(t, map[string]string{"main.go": source, "extra.go": extra})
 	if !bytes.Equal(build(t, loose), build(t, files(t, map[string]string{"main.go": source, "extra.go": extra}))) {

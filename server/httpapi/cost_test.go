@@ -9,6 +9,7 @@ import (
 
 	"parley/api"
 	"parley/internal/testkit/redistest"
+	"parley/internal/testkit/tier"
 	"parley/server/httpapi"
 )
 
@@ -46,6 +47,7 @@ func (x *rig) allPages(line, field string, between func()) map[string]int {
 }
 
 func TestAPageOfDialogsReadsLittle(t *testing.T) {
+	tier.Slow(t)
 	t.Parallel()
 	x, output := meteredRig(t)
 	var handles []string
@@ -86,6 +88,7 @@ func (x *rig) sendMany(n int, message func(i int) api.Outgoing) {
 }
 
 func TestListingSessionsReadsTheQueueOnce(t *testing.T) {
+	tier.Slow(t)
 	t.Parallel()
 	x, output := meteredRig(t)
 	x.sendMany(1000, func(i int) api.Outgoing { return api.Outgoing{SessionID: fmt.Sprint("s", i)} })

@@ -4,11 +4,12 @@ import (
 	"cmp"
 	"context"
 	"fmt"
-	"parley/internal/testkit/redistest"
 	"slices"
 	"strings"
 	"sync"
 	"time"
+
+	"parley/internal/testkit/redistest"
 )
 
 // onlyPlain replaces the conversations of a load by plain messages, because one session takes a queue off the fast path. The delayed

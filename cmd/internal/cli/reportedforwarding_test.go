@@ -78,6 +78,7 @@ queues:
 // TestWhatAHandlerSendsInVain: what a handler sent to a queue that did not take it was in a place that nobody had written down. Here it is a transfer dead letter of the queue
 // that the handler works for.
 func TestWhatAHandlerSendsInVain(t *testing.T) {
+	tier.Slow(t)
 	t.Parallel()
 	s := newCLI(t)
 	s.witness()

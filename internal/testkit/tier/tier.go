@@ -24,6 +24,14 @@ func Matrix(t *testing.T) {
 	Slow(t)
 }
 
+// Long moves a test to make test-long, and out of the race run. Use it for a test that takes about a CPU-minute or more and cannot be made
+// cheaper. Call it where you would call Slow.
+func Long(t *testing.T) {
+	t.Helper()
+	Slow(t)
+	NoRace(t)
+}
+
 // NoRace leaves a test out of the race run. Use it only for an expensive test of sequential code, or of code that cheaper tests
 // already run concurrently.
 func NoRace(t *testing.T) {

@@ -9,6 +9,7 @@ import (
 	"os"
 	"path"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"strings"
 	"testing"
@@ -81,9 +82,20 @@ func root(t *testing.T) string {
 	}
 }
 
+// parsedTree is filled by the first call of tree. No test of this package is parallel.
+var parsedTree []source
+
 // tree is every Go file of this module: no testdata, and nothing of modules that
 // lie inside it, such as bench.
 func tree(t *testing.T) []source {
+	t.Helper()
+	if parsedTree == nil {
+		parsedTree = parseTree(t)
+	}
+	return slices.Clone(parsedTree)
+}
+
+func parseTree(t *testing.T) []source {
 	t.Helper()
 	top := root(t)
 	var files []source

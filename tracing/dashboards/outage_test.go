@@ -12,8 +12,6 @@ import (
 	"sync/atomic"
 	"testing"
 
-	"github.com/redis/go-redis/v9"
-
 	"parley/internal/testkit/compiled"
 	"parley/internal/testkit/redistest"
 	"parley/internal/testkit/tier"
@@ -55,14 +53,8 @@ func TestAKilledMasterFiresAnAlertAndAnotherProgramNone(t *testing.T) {
 	}
 	await(`sum(parley_redis_master_up) == 3 and count(http_client_request_duration_seconds_count > 3) unless count(ALERTS)`)
 
-	catalog, err := cluster.Client(t).(*redis.ClusterClient).MasterForKey(t.Context(), "{default}")
-	if err != nil {
-		t.Fatal(err)
-	}
-	victim := cluster.Nodes[0] // the loss of the catalog's master would be noticed anyway
-	if victim.Addr() == catalog.Options().Addr {
-		victim = cluster.Nodes[1]
-	}
+	_, catalog := cluster.Owner(t, "{default}")
+	victim := cluster.Nodes[(catalog+1)%len(cluster.Nodes)] // the loss of the catalog's master would be noticed anyway
 	victim.Kill(t)
 	await(fmt.Sprintf(`ALERTS{alertname="ParleyRedisDown",alertstate="firing",server_address=%q} and on () count(ALERTS) == 1`, victim.Addr()))
 	await(`parley_redis_up == 0 and on () count(parley_queue_off) < 4`)

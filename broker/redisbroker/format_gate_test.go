@@ -18,7 +18,7 @@ import (
 type sharedNamespace struct {
 	t    *testing.T
 	name string
-	db   *redis.Client
+	db   redistest.Client
 }
 
 func newSharedNamespace(t *testing.T) sharedNamespace {
@@ -29,7 +29,7 @@ func newSharedNamespace(t *testing.T) sharedNamespace {
 
 func (n sharedNamespace) open(opt redisbroker.Options) *redisbroker.Broker {
 	n.t.Helper()
-	opt.URL, opt.Namespace = "redis://"+n.db.Options().Addr, n.name
+	opt.URL, opt.Namespace = "redis://"+n.db.(*redis.Client).Options().Addr, n.name
 	b, err := redisbroker.Open(n.t.Context(), opt)
 	n.check(err)
 	n.t.Cleanup(func() { _ = b.Close() })

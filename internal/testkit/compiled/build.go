@@ -29,7 +29,7 @@ func Parley(ctx context.Context) (string, error) {
 	}
 	defer unlock()
 	cmd := exec.CommandContext(ctx, "go", "build", "-buildvcs=false", "-o", binary, "./cmd/runtime")
-	cmd.Dir = root
+	cmd.Dir, cmd.Env = root, append(os.Environ(), "GOWORK=off") // a caller's workspace would replace the binary that other tests run
 	if out, err := cmd.CombinedOutput(); err != nil {
 		return "", fmt.Errorf("build parley: %w\n%s", err, out)
 	}

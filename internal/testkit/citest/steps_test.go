@@ -1,0 +1,36 @@
+package citest
+
+import (
+	"os/exec"
+	"regexp"
+	"testing"
+)
+
+func TestSteps(t *testing.T) {
+	for name, c := range map[string]struct {
+		script         string
+		exitCode       int
+		want, unwanted string
+	}{
+		"all pass":               {"step a 9 true; paired_step b 9 echo 'x  y'; run_steps stop", 0, `x  y.*CPU of +9 +ok\nall green`, "warning"},
+		"over budget":            {"step a -1 true; run_steps stop", 0, "warning: over budget\nall green", "FAILED"},
+		"a failure stops":        {"step a 9 false; step b 9 true; paired_step c 9 true; run_steps stop", 1, "what failed: gate a\n", "== [bc]"},
+		"it ends the other step": {"paired_step a 9 sleep 3600; paired_step b 9 false; step c 9 true; run_steps stop", 1, "gate b\n", "== c"},
+		"the last step fails":    {"paired_step a 9 true; paired_step b 9 false; run_steps stop", 1, "gate b\n", "green"},
+		"the matrix goes on":     {"SEED=5; paired_step a 9 false; step b 9 false; step c 9 true; run_steps continue", 1, "== c.*SEED=5 gate a b\n", "green"},
+		"one step alone":         {"step a 9 false; paired_step b 9 true; run_steps stop b", 0, "== b.*all green", "== a"},
+		"an unknown step":        {"step a 9 true; run_steps stop a z", 2, "no step 'z'; choose from: a", "== a"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			cmd := exec.CommandContext(t.Context(), "bash", "-uc", "unset SEED; . ../../../.ci/steps; "+c.script, "gate")
+			out, err := cmd.CombinedOutput()
+			if cmd.ProcessState.ExitCode() != c.exitCode {
+				t.Errorf("got %v, want exit code %d", err, c.exitCode)
+			}
+			if !regexp.MustCompile("(?s)"+c.want).Match(out) || regexp.MustCompile(c.unwanted).Match(out) {
+				t.Errorf("want %q and no %q in:\n%s", c.want, c.unwanted, out)
+			}
+		})
+	}
+}

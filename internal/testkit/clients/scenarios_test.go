@@ -46,8 +46,8 @@ var scenarios = []struct {
 	{name: "kill -9 of the host", run: killedHost},
 	{name: "kill -9 of the worker", run: killedWorker},
 	{name: "SIGTERM", run: terminatedWorker},
-	{name: "outbox", run: outbox, long: true},
-	{name: "push signatures", run: pushSignatures, long: true},
+	{name: "outbox", run: outbox},
+	{name: "push signatures", run: pushSignatures},
 	{name: "values and errors of children", run: childOutcomes, long: true},
 	{name: "a host without causes", run: hostWithoutCauses, long: true},
 	{name: "signals to a workflow", run: workflowSignals, long: true},
@@ -212,7 +212,7 @@ plugins: [{name: p, queue: %[1]s, secrets: {A: "env:KEY_A", B: "env:KEY_B"}, pus
 	s.fails("Rejected", "base64", "verify", verify("", request["body"]))
 	headers["Webhook-Signature"] = "v1,é v1, v1"
 	s.fails("InvalidSignature", "matches", "verify", verify(current, request["body"]))
-	for _, timestamp := range []string{"1700000000", "NaN"} {
+	for _, timestamp := range []string{"1700000000", "9999999999", "NaN"} {
 		headers["Webhook-Timestamp"] = timestamp
 		s.fails("InvalidSignature", "five minutes", "verify", verify(current, request["body"]))
 	}

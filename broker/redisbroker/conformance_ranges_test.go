@@ -5,7 +5,6 @@ import (
 	"hash/crc32"
 	"os"
 	"regexp"
-	"strings"
 	"sync/atomic"
 	"testing"
 
@@ -78,7 +77,7 @@ func wantRanges(t *testing.T) *atomic.Int64 {
 	var ranges atomic.Int64
 	t.Cleanup(func() { // after all that runs in parallel
 		t.Logf("%d ranges were delivered", ranges.Load())
-		if ranges.Load() < 10 && !t.Failed() && !strings.Contains(flagOf("test.run"), "/") && flagOf("test.skip") == "" {
+		if ranges.Load() < 10 && !t.Failed() && runsEverySubject() {
 			t.Error("too few ranges were delivered")
 		}
 	})

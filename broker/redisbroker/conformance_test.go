@@ -50,11 +50,17 @@ func conforms(t *testing.T, on func(t testing.TB, plain *atomic.Int64) brokertes
 	t.Parallel()
 	var plain atomic.Int64
 	t.Cleanup(func() { // after all that runs in parallel
-		if n := plain.Load(); n < 50 && !t.Failed() && flagOf("test.run")+flagOf("test.skip") == "" {
+		if n := plain.Load(); n < 50 && !t.Failed() && runsEverySubject() {
 			t.Errorf("%d turns of plain messages were made: the suite says nothing about them", n)
 		}
 	})
 	brokertest.Run(t, func(t testing.TB) brokertest.New { return on(t, &plain) })
+}
+
+// runsEverySubject reports whether the flags leave out no part of a conformance suite, except for the random one as make test does.
+func runsEverySubject() bool {
+	skipped := flagOf("test.skip")
+	return !strings.Contains(flagOf("test.run"), "/") && (skipped == "" || strings.HasSuffix(skipped, "/^Random$"))
 }
 
 // flagOf is the value of a flag of the test binary.

@@ -1,6 +1,7 @@
 package redisbroker
 
 import (
+	"errors"
 	"strconv"
 	"testing"
 	"time"
@@ -85,7 +86,13 @@ func TestAReaderThatHoldsManyLosesNone(t *testing.T) {
 				if err := way.end(x, r, units); err != nil {
 					t.Fatal(err)
 				}
-				if q, err := x.b.Queue(t.Context(), "q"); err != nil || q.Counts.Ready != way.ready || q.Counts.Locked != 0 {
+				var q broker.QueueInfo
+				var err error
+				redistest.Eventually(t, "Redis to answer", func() bool { // on a busy machine, a script for so large a unit outlasts a call's timeout
+					q, err = x.b.Queue(t.Context(), "q")
+					return !errors.Is(err, broker.ErrUnreachable)
+				})
+				if err != nil || q.Counts.Ready != way.ready || q.Counts.Locked != 0 {
 					t.Errorf("the queue has %+v, %v; want %d ready and none locked", q.Counts, err, way.ready)
 				}
 				x.clean()

@@ -31,7 +31,11 @@ func TestRandomLosses(t *testing.T) {
 		}
 		steps = n
 	}
-	seeds := []uint64{2 * rand.Uint64N(5e5), 2*rand.Uint64N(5e5) + 1}
+	first, _ := strconv.ParseUint(flagOf("rapid.seed"), 10, 64) // that of the other random tests, if the run has one
+	if first == 0 {
+		first = rand.Uint64N(1e6)
+	}
+	seeds := []uint64{first, first + 1}
 	if v := os.Getenv("PARLEY_LOSS_SEED"); v != "" {
 		n, err := strconv.ParseUint(v, 10, 64)
 		if err != nil {

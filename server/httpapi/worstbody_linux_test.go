@@ -104,7 +104,8 @@ func send(t *testing.T, h *apitest.Host, line string, bodies []string, headers .
 }
 
 func TestEveryRouteSurvivesItsWorstBodies(t *testing.T) {
-	tier.Long(t)
+	tier.Matrix(t)
+	tier.NoRace(t)
 	schema := filepath.Join(t.TempDir(), "list.json")
 	must(t, os.WriteFile(schema, []byte(`{"type":"array","items":{"type":"object"}}`), 0o600))
 	h := apitest.NewNamespace(t, redistest.Borrow(t).URL(), "worst", "SECRET=key", "GOGC=100").Serve(`

@@ -14,6 +14,7 @@ import (
 // sourcesFormat makes go list print a line for each source file outside the standard library: its package, folder and name. The ignored
 // files count too, because sdk/build chooses its own build tags.
 const sourcesFormat = `{{define "package"}}{{.ImportPath}}|{{.Dir}}{{end}}{{if not .Standard}}
+{{- with .Module}}{{if .Main}}{{.Path}}|{{.Dir}}|{{println "go.mod"}}{{end}}{{end}}
 {{- range .GoFiles}}{{template "package" $}}|{{println .}}{{end}}
 {{- range .IgnoredGoFiles}}{{template "package" $}}|{{println .}}{{end}}
 {{- range .SFiles}}{{template "package" $}}|{{println .}}{{end}}

@@ -25,9 +25,13 @@ var idle struct {
 
 // Borrow returns an empty server that no other test uses until t ends. It is much cheaper than [Start], because the server
 // keeps the scripts and functions that earlier tests have loaded. Use [Start] if those or the server's memory matter, and for
-// restarts, replicas and DEBUG. A server that the test has stopped or left reconfigured is not lent again.
+// restarts, replicas and DEBUG. A server that the test has stopped or left reconfigured is not lent again. A benchmark gets a new one,
+// so that its figures do not depend on what ran before.
 func Borrow(t testing.TB) *Server {
 	t.Helper()
+	if _, isBenchmark := t.(*testing.B); isBenchmark {
+		return Start(t)
+	}
 	l := takeIdle()
 	if l == nil {
 		s, err := startWithoutFiles(Config("enable-debug-command no"))
@@ -88,6 +92,7 @@ func (l *lendable) reset() error {
 		}
 		p.FlushAll(ctx)
 		p.ACLLogReset(ctx)
+		p.SlowLogReset(ctx)
 		return nil
 	})
 	if err != nil {

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"strconv"
 	"sync"
 	"testing"
 
@@ -82,21 +81,16 @@ func (l *lendable) reset() error {
 	if err != nil {
 		return err
 	}
-	_, err = c.Pipelined(ctx, func(p redis.Pipeliner) error {
-		p.ConfigSet(ctx, "port", strconv.Itoa(port))
-		p.ClientKillByFilter(ctx, "SKIPME", "yes")
-		for _, user := range users {
-			if user != "default" {
-				p.ACLDelUser(ctx, user)
-			}
+	commands := [][]any{{"CONFIG", "SET", "port", port}, {"CLIENT", "KILL", "SKIPME", "yes"}, {"FLUSHALL"}, {"ACL", "LOG", "RESET"}, {"SLOWLOG", "RESET"}}
+	for _, user := range users {
+		if user != "default" {
+			commands = append(commands, []any{"ACL", "DELUSER", user})
 		}
-		p.FlushAll(ctx)
-		p.ACLLogReset(ctx)
-		p.SlowLogReset(ctx)
-		return nil
-	})
-	if err != nil {
-		return err
+	}
+	for _, command := range commands { // a pipeline would take a second connection, and kill this one
+		if err := c.Do(ctx, command...).Err(); err != nil {
+			return err
+		}
 	}
 	if settings, err := settingsOf(c); err != nil || settings != l.settings {
 		return errors.Join(errors.New("the test has reconfigured the server"), err)

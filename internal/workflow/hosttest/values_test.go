@@ -128,7 +128,7 @@ func TestValuesThatJSONWouldLose(t *testing.T) {
 		value any
 		want  string
 	}{
-		"hidden":   {map[string][]*hidden{"a": {nil, {1}}}, `InvalidResult: step "value": its result is not JSON: value["a"][1] is a workflow_test.hidden`},
+		"hidden":   {map[string][]*hidden{"a": {nil, {1}}}, `InvalidResult: step "value": its result is not JSON: value["a"][1] is a hosttest.hidden`},
 		"error":    {struct{ Err error }{errBelowZero}, "value.Err is a errors.errorString"},
 		"by value": {*big.NewInt(1), "value is a big.Int"},
 		"NaN":      {math.NaN(), "InvalidResult"},

@@ -248,6 +248,7 @@ func TestDeletingAPluginFreesOnlyItsOwnModules(t *testing.T) {
 }
 
 func TestJoinedOutputIsSmallAndEveryEarlierPositionResumes(t *testing.T) {
+	tier.Slow(t)
 	t.Parallel()
 	for name, url := range map[string]string{"real": redistest.Start(t).URL(), "embedded": redistest.StartEmbedded(t).URL()} {
 		t.Run(name, func(t *testing.T) {

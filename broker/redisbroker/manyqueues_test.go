@@ -12,6 +12,7 @@ import (
 
 	"parley/broker"
 	"parley/internal/testkit/redistest"
+	"parley/internal/testkit/tier"
 )
 
 // scriptCalls returns how many scripts the server has run.
@@ -168,6 +169,7 @@ func BenchmarkIdleWaiters(b *testing.B) {
 }
 
 func TestABurstOfDueWorkComesInShorterCalls(t *testing.T) {
+	tier.Slow(t)
 	t.Parallel()
 	const burst = 1000
 	// Each call on q is slow, as one that wakes workflows is, and records its limit.

@@ -13,6 +13,7 @@ import (
 	"github.com/redis/go-redis/v9"
 
 	"parley/broker"
+	"parley/internal/testkit/tier"
 )
 
 func everyMinute(name, queue string) broker.RuntimeSchedule {
@@ -324,6 +325,7 @@ func TestRuntimeSchedulesOnAQueueThatTakesNothing(t *testing.T) {
 }
 
 func TestABurstOfSchedulesDelaysNothingElse(t *testing.T) {
+	tier.Slow(t)
 	t.Parallel()
 	const n = 700
 	x := newRig(t, metered)

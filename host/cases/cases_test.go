@@ -15,6 +15,7 @@ import (
 	"parley/host/config"
 	"parley/host/guest"
 	"parley/internal/testkit/compiled"
+	"parley/internal/testkit/tier"
 	"parley/sdk/build"
 )
 
@@ -54,6 +55,7 @@ func outcome(t *testing.T, f *File) (results []*Result, lines []string) {
 }
 
 func TestCasesThatHold(t *testing.T) {
+	tier.Slow(t)
 	f, err := Load("testdata/holds.yaml")
 	if err != nil {
 		t.Fatal(err)
@@ -90,6 +92,7 @@ const wrong = `cases:
 `
 
 func TestDifferencesNameTheField(t *testing.T) {
+	tier.Slow(t)
 	f, err := Parse("wrong.yaml", []byte(wrong))
 	if err != nil {
 		t.Fatal(err)
@@ -113,6 +116,7 @@ func TestDifferencesNameTheField(t *testing.T) {
 
 // TestUpdate: what was written anew holds, and what did not have to change is as it was.
 func TestUpdate(t *testing.T) {
+	tier.Slow(t)
 	text := strings.Replace(wrong, "cases:", "# kept\ncases:\n  - name: new\n    steps:\n    - messages: [{body: print x}] # kept\n\n  - name: held\n    steps: [{messages: [{body: print y}], want: {logs: [stderr y]}}]\n", 1)
 	f, err := Parse("wrong.yaml", []byte(text))
 	if err != nil {
@@ -202,6 +206,7 @@ func TestFind(t *testing.T) {
 
 // TestTimerThatIsNotThere: a case that waits for it is a mistake of its author.
 func TestTimerThatIsNotThere(t *testing.T) {
+	tier.Slow(t)
 	f, err := Parse("f.yaml", []byte("cases:\n- name: a\n  steps:\n  - timer: c\n"))
 	if err != nil {
 		t.Fatal(err)

@@ -3,9 +3,12 @@ package cases
 import (
 	"slices"
 	"testing"
+
+	"parley/internal/testkit/tier"
 )
 
 func TestCasesOfJobs(t *testing.T) {
+	tier.Slow(t)
 	f, err := Parse("jobs.yaml", []byte(`cases:
   - name: job
     jobs: true

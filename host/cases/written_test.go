@@ -7,6 +7,7 @@ import (
 
 	"parley/broker"
 	"parley/host/config"
+	"parley/internal/testkit/tier"
 )
 
 // TestWrittenTextsAreReadAsTheyWere: bodies are anybody's, and a case that is made of a dead letter has to have the same.
@@ -35,6 +36,7 @@ func TestWrittenTextsAreReadAsTheyWere(t *testing.T) {
 
 // TestUpdateFindsTheEnd of what it replaces, however that is laid out.
 func TestUpdateFindsTheEnd(t *testing.T) {
+	tier.Slow(t)
 	const a, b = "cases:\n- name: a\n  steps:\n  - messages: [{body: print x}]\n", "- name: b\n  steps:\n  - messages: [{body: print x}]\n    want: {logs: [stderr x]}\n"
 	for name, text := range map[string]string{
 		"a bracket that closes below its key":  a + "    want: {\n      logs: [\n        stderr y,\n      ],\n    }\n" + b,
@@ -68,6 +70,7 @@ func TestUpdateFindsTheEnd(t *testing.T) {
 
 // TestUpdateBreaksNoFile: what it cannot place it refuses, and the file stays.
 func TestUpdateBreaksNoFile(t *testing.T) {
+	tier.Slow(t)
 	f, err := Parse("f.yaml", []byte("cases:\n- name: a\n  steps:\n  - messages: [{body: print x}]\n    want: {logs: ['stderr\n y']}\n"))
 	if err != nil {
 		t.Fatal(err)

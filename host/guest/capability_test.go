@@ -4,6 +4,7 @@ import (
 	"testing"
 
 	"parley/broker"
+	"parley/internal/testkit/tier"
 	"parley/sdk/abi"
 )
 
@@ -75,6 +76,7 @@ func TestConfined(t *testing.T) {
 
 // TestNoClockAndNoChance: who may not know the time or have random bytes is stopped where it asks; what runtimes do for themselves goes on.
 func TestNoClockAndNoChance(t *testing.T) {
+	tier.Slow(t)
 	code := goGuest(t, "testdata/leaky")
 	p := load(t, code, Options{Confined: true})
 	wantRollback(t, attemptOf(t, p, "now"), broker.ReasonCapabilityDenied, "the plugin lacks the capability clock: it was stopped there")

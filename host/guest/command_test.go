@@ -43,6 +43,7 @@ func dialogMessage(body string) broker.Message {
 
 // TestCommandReplies: a WASI command needs no SDK: stdin is the body, stdout the reply.
 func TestCommandReplies(t *testing.T) {
+	tier.Slow(t)
 	tier.NoRace(t)
 	p := loadCommand(t, Options{Config: map[string]string{"reply_type": "//t/Answer"}})
 	r := p.Run(t.Context(), invocation(dialogMessage("hello"), dialogMessage("exit0")))
@@ -64,6 +65,7 @@ func TestCommandReplies(t *testing.T) {
 
 // TestCommandWithoutConversation: what a command prints for a plain message or for the end of a dialog is a diagnostic.
 func TestCommandWithoutConversation(t *testing.T) {
+	tier.Slow(t)
 	p := loadCommand(t, Options{})
 	end := dialogMessage("end")
 	end.Kind = broker.KindEndDialog
@@ -77,6 +79,7 @@ func TestCommandWithoutConversation(t *testing.T) {
 }
 
 func TestCommandEnvironment(t *testing.T) {
+	tier.Slow(t)
 	p := loadCommand(t, Options{Config: map[string]string{"stock": "gear=4"}})
 	inv := dialogInvocation()
 	inv.Unit.Messages = inv.Unit.Messages[:1]
@@ -133,6 +136,7 @@ func TestCommandWithManyProperties(t *testing.T) {
 
 // TestCommandFails: any exit but 0 rolls the whole unit back, with the end of stderr as the error.
 func TestCommandFails(t *testing.T) {
+	tier.Slow(t)
 	roomy, short := loadCommand(t, Options{}), loadCommand(t, Options{Limits: Limits{Time: 500 * time.Millisecond}})
 	for _, c := range []struct{ body, reason, text string }{
 		{"exit", broker.ReasonHandlerError, "exit code 3: the stock is gone"},
@@ -155,6 +159,7 @@ func TestCommandFails(t *testing.T) {
 
 // TestCommandReplyRefused: a reply the broker refuses is a rollback with the broker's words.
 func TestCommandReplyRefused(t *testing.T) {
+	tier.Slow(t)
 	p := loadCommand(t, Options{})
 	inv := invocation(dialogMessage("hello"))
 	inv.Effects = effects{check: func(context.Context, *broker.Effect) error { return broker.ErrTypeNotInContract }}
@@ -166,6 +171,7 @@ func TestCommandReplyRefused(t *testing.T) {
 }
 
 func TestACommandReportsItsMemoryAfterItExits(t *testing.T) {
+	tier.Slow(t)
 	p := loadCommand(t, Options{})
 	if got, least := attemptOf(t, p, "exit0").Usage.Memory, int64(p.info.Memory.Min)*pageSize; got < least {
 		t.Errorf("got %d bytes, want at least %d", got, least)

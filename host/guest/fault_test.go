@@ -36,6 +36,7 @@ func at(ns int64, messages ...broker.Message) *host.Invocation {
 // TestWhatFailsBeforeTheHandlerCountsNothing, in both modes of instances and for a command; the next attempt runs again when the
 // cause has gone.
 func TestWhatFailsBeforeTheHandlerCountsNothing(t *testing.T) {
+	tier.Slow(t)
 	// A busy machine takes half a second to fill the stack.
 	limits := Limits{Time: 3 * time.Second, Memory: 1 << 20}
 	reasons := []string{"unreachable", "DeadlineExceeded", "exits with code 0", "exit code 3", "stack overflow", "MemoryLimitExceeded"}

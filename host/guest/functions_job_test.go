@@ -6,6 +6,7 @@ import (
 
 	"parley/broker"
 	"parley/host"
+	"parley/internal/testkit/tier"
 	"parley/sdk/abi"
 )
 
@@ -33,6 +34,7 @@ func TestAJobStagesItsResultAndReportsProgress(t *testing.T) {
 }
 
 func TestTheOutputOfACommandIsTheResultOfItsJob(t *testing.T) {
+	tier.Slow(t)
 	inv := invocation(job("hello"))
 	r := loadCommand(t, Options{}).Run(t.Context(), inv)
 	wantCommit(t, r)

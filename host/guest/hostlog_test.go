@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"parley/broker"
+	"parley/internal/testkit/tier"
 )
 
 // peekerFunc is a Peeker of one function.
@@ -55,6 +56,7 @@ func TestLinesAppearWhileTheAttemptRuns(t *testing.T) {
 
 // TestRepliesAreNoLines: what a command writes to stdout for a conversation is its reply, and not logged; what it says for a plain message is.
 func TestRepliesAreNoLines(t *testing.T) {
+	tier.Slow(t)
 	var log bytes.Buffer
 	p := loadCommand(t, Options{Log: slog.New(slog.NewTextHandler(&log, nil))})
 	wantCommit(t, p.Run(t.Context(), invocation(dialogMessage("fine"))))

@@ -11,6 +11,7 @@ import (
 
 	"parley/broker"
 	"parley/host"
+	"parley/internal/testkit/tier"
 	"parley/sdk/abi"
 )
 
@@ -44,6 +45,7 @@ func wantHidden(t *testing.T, said string) {
 
 // TestNoTextHoldsASecret: however a handler ends, what it says leaves without its secret, and with all else.
 func TestNoTextHoldsASecret(t *testing.T) {
+	tier.Slow(t)
 	var log bytes.Buffer
 	secrets := NewSecrets(map[string]string{"TOKEN": token})
 	p := load(t, goGuest(t, "testdata/leaky"), Options{
@@ -151,6 +153,7 @@ func TestCutSecrets(t *testing.T) {
 
 // TestCommandSecrets: a command finds its secrets among its variables.
 func TestCommandSecrets(t *testing.T) {
+	tier.Slow(t)
 	p := loadCommand(t, Options{Capabilities: []Capability{SecretOf + "API_KEY"}, Secrets: NewSecrets(map[string]string{"API_KEY": "0123456789", "OTHER": "9876543210"})})
 	r := p.Run(t.Context(), invocation(dialogMessage("environment")))
 	wantCommit(t, r)

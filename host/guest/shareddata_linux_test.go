@@ -16,6 +16,7 @@ import (
 
 	"parley/broker"
 	"parley/internal/testkit/compiled"
+	"parley/internal/testkit/tier"
 	"parley/sdk/abi"
 )
 
@@ -187,6 +188,7 @@ func TestSharedDataIsSealed(t *testing.T) {
 }
 
 func TestInstancesThatShareDataHaveTheirOwnSeeds(t *testing.T) {
+	tier.Slow(t)
 	t.Parallel()
 	p := load(t, goGuest(t, "testdata/leaky"), Options{Instances: PerAttempt})
 	if p.program.data == nil {

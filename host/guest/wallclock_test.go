@@ -5,9 +5,12 @@ import (
 	"strconv"
 	"testing"
 	"time"
+
+	"parley/internal/testkit/tier"
 )
 
 func TestWithoutClockTheTimeIsThatOfTheAttemptsStart(t *testing.T) {
+	tier.Slow(t)
 	p := load(t, goGuest(t, "testdata/leaky"), Options{Confined: true})
 	for _, year := range []int{2031, 2045} { // the second attempt reuses the instance
 		inv := invocation(plain("year"))

@@ -223,6 +223,7 @@ func TestEveryRouteChecksSessionRoleAndCSRF(t *testing.T) {
 }
 
 func TestAReadTokenSeesNoWriteControls(t *testing.T) {
+	tier.Slow(t)
 	t.Parallel()
 	s := withQueues(t)
 	shop := s.addShop("shop-")
@@ -240,6 +241,7 @@ func TestAReadTokenSeesNoWriteControls(t *testing.T) {
 }
 
 func TestAnOperatorSeesOnlyItsOwnControls(t *testing.T) {
+	tier.Slow(t)
 	t.Parallel()
 	s := withQueues(t)
 	forms := map[string]bool{}

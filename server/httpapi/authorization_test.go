@@ -12,6 +12,7 @@ import (
 	"parley/api"
 	"parley/broker"
 	"parley/internal/testkit/redistest"
+	"parley/internal/testkit/tier"
 	"parley/internal/workernote"
 	"parley/server/httpapi"
 )
@@ -92,6 +93,7 @@ func (x *rig) operations() map[string]operation {
 }
 
 func TestEveryRouteEnforcesRolesAndScopes(t *testing.T) {
+	tier.Slow(t)
 	t.Parallel()
 	x := newRig(t, httpapi.Options{})
 	x.want(201, "POST /v1/queues/shop/messages", "secret", "Parley-Message-Id: m1")

@@ -103,6 +103,7 @@ func TestListingSessionsReadsTheQueueOnce(t *testing.T) {
 }
 
 func TestATraceSearchesTheEndsOfALongQueue(t *testing.T) {
+	tier.Slow(t)
 	t.Parallel()
 	x, output := meteredRig(t)
 	x.sendMany(9000, func(i int) api.Outgoing {

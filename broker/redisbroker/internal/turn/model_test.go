@@ -230,6 +230,7 @@ func (m *model) check(w *world) {
 }
 
 func TestTheModelKeepsTheGuarantees(t *testing.T) {
+	tier.Slow(t)
 	tier.NoRace(t)
 	searches := map[string]int8{"pp_p": 1, "pss": 1, "sps": 1, "sss": 1, "pp": 2, "ss": 2}
 	if os.Getenv("PARLEY_MODEL") == "full" {

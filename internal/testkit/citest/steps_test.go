@@ -4,16 +4,20 @@ import (
 	"os/exec"
 	"regexp"
 	"testing"
+
+	"parley/internal/testkit/tier"
 )
 
 func TestSteps(t *testing.T) {
+	tier.Slow(t)
 	for name, c := range map[string]struct {
 		script         string
 		exitCode       int
 		want, unwanted string
 	}{
 		"all pass":               {"step a 9 true; paired_step b 9 echo 'x  y'; run_steps stop", 0, `x  y.*CPU of +9 +ok\nall green`, "warning"},
-		"over budget":            {"step a -1 true; run_steps stop", 0, "warning: over budget\nall green", "FAILED"},
+		"time is measured":       {"step a 9 sleep 1; run_steps stop", 0, `== a +[1-9]\d* s wall`, "FAILED"},
+		"over budget":            {"step a 0 sh -c 'ulimit -t 2; (while :; do :; done); true'; run_steps stop", 0, "warning: over budget\nall green", "FAILED"},
 		"a failure stops":        {"step a 9 false; step b 9 true; paired_step c 9 true; run_steps stop", 1, "what failed: gate a\n", "== [bc]"},
 		"it ends the other step": {"paired_step a 9 sleep 3600; paired_step b 9 false; step c 9 true; run_steps stop", 1, "gate b\n", "== c"},
 		"the last step fails":    {"paired_step a 9 true; paired_step b 9 false; run_steps stop", 1, "gate b\n", "green"},

@@ -3,6 +3,7 @@
 package scripts
 
 import (
+	"crypto/sha256"
 	"errors"
 	"fmt"
 	"maps"
@@ -10,9 +11,11 @@ import (
 	"os/exec"
 	"path/filepath"
 	"regexp"
+	"runtime"
 	"slices"
 	"strconv"
 	"strings"
+	"sync"
 	"testing"
 )
 
@@ -42,16 +45,13 @@ func (w warning) comesFromJoining() bool {
 // TestLuacheck lints the scripts as Redis runs them, joined with their parts, so a name is defined only if the script includes its part.
 // A part serves many scripts, so a name in it is unused only if none of them uses it. make lint runs this test.
 func TestLuacheck(t *testing.T) {
-	dir := t.TempDir()
-	includedBy := map[string]int{}
+	includedBy, linkers := map[string]int{}, map[string]*linker{}
 	for _, name := range Names {
 		linked, err := linkScript(name)
 		if err != nil {
 			t.Fatal(err)
 		}
-		if err := os.WriteFile(filepath.Join(dir, name+".lua"), []byte(linked.source()), 0o600); err != nil {
-			t.Fatal(err)
-		}
+		linkers[name] = linked
 		for _, segment := range linked.segments {
 			if segment.skipped == 0 {
 				includedBy[segment.file]++
@@ -69,7 +69,7 @@ func TestLuacheck(t *testing.T) {
 		t.Fatal(err)
 	}
 	var findings []string
-	for w, scripts := range luacheck(t, dir) {
+	for w, scripts := range luacheck(t, linkers) {
 		if w.comesFromJoining() || w.meansUnused() && len(scripts) < includedBy[w.file] {
 			continue
 		}
@@ -84,21 +84,53 @@ func TestLuacheck(t *testing.T) {
 	}
 }
 
-// luacheck checks the joined scripts in dir, and returns for each warning the scripts that have it.
-func luacheck(t *testing.T, dir string) map[warning]map[string]bool {
-	config, err := filepath.Abs(checkout + "/.luacheckrc")
-	if err != nil {
-		t.Fatal(err)
+// luacheckOutput returns what luacheck prints for a joined script. All scripts together take it two minutes, so the output is cached
+// by everything that it depends on.
+func luacheckOutput(name, source string) ([]byte, error) {
+	const configFile = checkout + "/.luacheckrc"
+	cmd := exec.Command("luacheck", "--config", configFile, "--formatter", "plain", "--codes", "--filename", name+".lua", "-")
+	version, versionErr := exec.Command("luacheck", "--version").Output()
+	config, configErr := os.ReadFile(configFile)
+	cache, cacheErr := os.UserCacheDir()
+	if err := errors.Join(versionErr, configErr, cacheErr); err != nil {
+		return nil, err
 	}
-	cmd := exec.CommandContext(t.Context(), "luacheck", "--config", config, "--formatter", "plain", "--codes", ".")
-	cmd.Dir = dir
+	key := sha256.Sum256(fmt.Appendf(nil, "%q %q %q %q", cmd.Args, version, config, source))
+	cached := filepath.Join(cache, "parley-luacheck", fmt.Sprintf("%x", key))
+	if out, err := os.ReadFile(cached); err == nil {
+		return out, nil
+	}
+	cmd.Stdin = strings.NewReader(source)
 	out, err := cmd.CombinedOutput()
 	const hasWarnings, hasErrors = 1, 2
-	if exit, ok := errors.AsType[*exec.ExitError](err); err != nil && (!ok || exit.ExitCode() != hasWarnings && exit.ExitCode() != hasErrors) {
-		t.Fatalf("luacheck: %v\n%s", err, out)
+	if code := cmd.ProcessState.ExitCode(); err != nil && code != hasWarnings && code != hasErrors {
+		return nil, fmt.Errorf("%w\n%s", err, out)
+	}
+	partial := fmt.Sprint(cached, ".", os.Getpid())
+	if err := errors.Join(os.MkdirAll(filepath.Dir(cached), 0o700), os.WriteFile(partial, out, 0o600)); err != nil {
+		return nil, err
+	}
+	return out, os.Rename(partial, cached)
+}
+
+// luacheck checks the joined scripts, and returns for each warning the scripts that have it.
+func luacheck(t *testing.T, linkers map[string]*linker) map[warning]map[string]bool {
+	outputs, errs := make([][]byte, len(Names)), make([]error, len(Names))
+	var checks sync.WaitGroup
+	cores := make(chan struct{}, runtime.GOMAXPROCS(0))
+	for i, name := range Names {
+		cores <- struct{}{}
+		checks.Go(func() {
+			outputs[i], errs[i] = luacheckOutput(name, linkers[name].source())
+			<-cores
+		})
+	}
+	checks.Wait()
+	if err := errors.Join(errs...); err != nil {
+		t.Fatalf("luacheck: %v", err)
 	}
 	warnings := map[warning]map[string]bool{}
-	for line := range strings.Lines(string(out)) {
+	for line := range strings.Lines(string(slices.Concat(outputs...))) {
 		found := warningLine.FindStringSubmatch(strings.TrimSpace(line))
 		if found == nil {
 			t.Fatalf("luacheck printed %q", line)
@@ -106,7 +138,7 @@ func luacheck(t *testing.T, dir string) map[warning]map[string]bool {
 		script, code := found[1], found[3]
 		locate := func(joinedLine string) string {
 			n, _ := strconv.Atoi(joinedLine) // the patterns match only digits
-			return Locate(script, n)
+			return linkers[script].locate(n)
 		}
 		if code[0] == 'E' { // a syntax error hides all other findings, so no file is exempt from it
 			t.Fatalf("syntax error in script %s, at %s: %s", script, locate(found[2]), found[4])

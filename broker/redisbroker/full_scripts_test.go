@@ -31,9 +31,9 @@ func TestScriptsThatFreeMemoryWorkOnAFullServer(t *testing.T) {
 	tier.Slow(t)
 	tier.NoRace(t)
 	t.Parallel()
-	server := redistest.Start(t)
 	for _, name := range scripts.Names {
 		t.Run(name, func(t *testing.T) {
+			server := redistest.Borrow(t)
 			defer server.Client(t).ConfigSet(context.Background(), "maxmemory", "0")
 			cases, err := os.ReadFile(filepath.Join(scriptCases, name+".txt"))
 			if err != nil {

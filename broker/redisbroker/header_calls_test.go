@@ -94,7 +94,8 @@ func TestAScriptStaysInTheSlotOfItsKey(t *testing.T) {
 				t.Error(err)
 				continue
 			}
-			playCases(t, s.URL(), string(text))
+			t.Run(name, func(t *testing.T) { playCases(t, s.URL(), string(text)) })
+			s.Client(t).FlushAll(t.Context())
 		}
 	})
 	own, direct, calls, forwards := "", false, 0, map[string]bool{}

@@ -45,13 +45,13 @@ func TestScripts(t *testing.T) {
 				t.Fatalf("every script has a file of cases: %v", err)
 			}
 			if *update {
-				got := playCases(t, redistest.Shared(t).URL(), string(text))
+				got := playCases(t, redistest.Borrow(t).URL(), string(text))
 				if err := os.WriteFile(path, []byte(got), 0o644); err != nil {
 					t.Fatal(err)
 				}
 				text = []byte(got)
 			}
-			compareCases(t, "the real server", playCases(t, redistest.Shared(t).URL(), string(text)), string(text))
+			compareCases(t, "the real server", playCases(t, redistest.Borrow(t).URL(), string(text)), string(text))
 			older, _, _ := strings.Cut(string(text), rangeCases)
 			compareCases(t, "the embedded server", playCases(t, redistest.StartEmbedded(t).URL(), older), older)
 		})
@@ -65,7 +65,7 @@ func compareCases(t *testing.T, server, got, want string) {
 	}
 }
 
-// playCases returns the text with the answers a server gives now.
+// playCases returns the text with the answers a server gives now. Each step scans all keys, so begin with an empty server.
 func playCases(t *testing.T, url, text string) string {
 	var out strings.Builder
 	var p *play

@@ -64,7 +64,7 @@ func (r *rig) wantNoDelivery(queue string) {
 	if got := must(r.b.Receive(r.Context(), queue, broker.ReceiveOptions{Max: 1})); len(got) > 0 {
 		r.Errorf("a lock token got a message of %s", queue)
 	}
-	reader := must(r.b.OpenReader(r.Context(), queue, broker.ReaderOptions{Slots: 1, Limit: 100, Lease: r.lease}))
+	reader := must(r.b.OpenReader(r.Context(), queue, broker.ReaderOptions{Slots: 1, Limit: 100, Lease: time.Minute}))
 	for range 2 { // only one of the calls takes the fast path
 		if units := must(reader.Turn(r.Context(), broker.TurnRequest{Free: []int{0}, Empty: 1, Top: 1})).Units; len(units) > 0 {
 			r.Errorf("a reader got %s of %s", units[0].Messages[0].MessageID, queue)
@@ -351,7 +351,7 @@ func TestASecondFailoverDuringTheSweepKeepsTheFence(t *testing.T) {
 func TestACancelAfterTheFenceHidesNoCommitOfAnOpenTransaction(t *testing.T) {
 	tier.Slow(t)
 	r := newFencedRig(t, "")
-	r.check(must(r.b.OpenReader(t.Context(), "work", broker.ReaderOptions{Slots: 1, Limit: 1, Lease: r.lease, Inbox: true})).Close(t.Context()))
+	r.check(must(r.b.OpenReader(t.Context(), "work", broker.ReaderOptions{Slots: 1, Limit: 1, Lease: time.Minute, Inbox: true})).Close(t.Context()))
 	r.start("a", "one")
 	written := r.redis.Written(t)
 	d := r.receive(1).claim()
@@ -445,7 +445,7 @@ func TestAnIDAloneMarksARepeatWhereDuplicatesAreDetected(t *testing.T) {
 func (r *rig) commitWithoutDatabase(effects ...broker.Effect) { r.commitOn("in", effects...) }
 
 func (r *rig) commitOn(queue string, effects ...broker.Effect) {
-	reader := must(r.b.OpenReader(r.Context(), queue, broker.ReaderOptions{Slots: 1, Limit: 10, Lease: r.lease}))
+	reader := must(r.b.OpenReader(r.Context(), queue, broker.ReaderOptions{Slots: 1, Limit: 10, Lease: time.Minute}))
 	unit := must(reader.Turn(r.Context(), broker.TurnRequest{Free: []int{0}, Empty: 1, Top: 1})).Units[0]
 	d := delivery{rig: r, reader: reader}
 	d.result.Settlement = broker.Settlement{Unit: unit, Verdict: broker.VerdictCommit, Effects: effects}

@@ -426,7 +426,7 @@ func TestACancelBeforeTheSweepHidesNoCommit(t *testing.T) {
 		t.Run("with "+before+" before the snapshot", func(t *testing.T) {
 			r := newJobRig(t, "")
 			if before == "an idle reader" {
-				options := broker.ReaderOptions{Slots: 1, Limit: 1, Lease: r.lease, Inbox: true}
+				options := broker.ReaderOptions{Slots: 1, Limit: 1, Lease: time.Minute, Inbox: true}
 				r.check(must(r.b.OpenReader(t.Context(), "work", options)).Close(t.Context()))
 			}
 			started := r.start("a", "one")

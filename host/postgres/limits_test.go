@@ -10,12 +10,14 @@ import (
 	"parley/internal/testkit/tier"
 )
 
-// crash lets the lease of a host end that has received a message, and has committed it or not.
+// crash ends the lease of a host that has received a message, and has committed it or not. On a busy machine, a short lease would end too soon.
 func (r *rig) crash(committed bool) {
-	r.lease = time.Second
 	d := r.receive(1)
-	if r.lease = time.Minute; committed {
+	if committed {
 		d.claim().commit()
+	}
+	if must(r.redis.Client(r).Do(r.Context(), "ZADD", "{shop/in}:rd", "XX", "CH", time.Now().UnixMilli(), d.reader.Name()).Int()) != 1 {
+		r.Fatal("the reader has no lease")
 	}
 	redistest.Eventually(r, "the crash to be counted", func() bool {
 		_, _ = r.b.Maintain(r.Context())

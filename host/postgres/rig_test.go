@@ -37,8 +37,7 @@ type rig struct {
 	pg    pgtest.Database
 	db    *Database
 	inbox *Inbox
-	queue string        // that receive takes from
-	lease time.Duration // of its readers
+	queue string // that receive takes from
 }
 
 func newRig(t *testing.T, adjust ...func(*Options, pgtest.Database)) *rig {
@@ -57,7 +56,7 @@ func newRigOn(t testing.TB, server *pgtest.Server, adjust ...func(*Options, pgte
 // newRedisFor starts a Redis whose hosts use pg.
 func newRedisFor(t testing.TB, pg pgtest.Database, adjust ...func(*Options, pgtest.Database)) *rig {
 	t.Helper()
-	r := &rig{TB: t, redis: redistest.Start(t, redistest.Persistent()), pg: pg, queue: "in", lease: time.Minute}
+	r := &rig{TB: t, redis: redistest.Start(t, redistest.Persistent()), pg: pg, queue: "in"}
 	r.b = must(redisbroker.Open(t.Context(), redisbroker.Options{URL: r.redis.URL(), Namespace: "shop"}))
 	t.Cleanup(func() { _ = r.b.Close() })
 	testformat.Set(t, r.b)
@@ -124,7 +123,7 @@ func (r *rig) receive(top int) *delivery {
 	d := &delivery{rig: r}
 	redistest.Eventually(r, "a message", func() bool {
 		_, _ = r.b.Maintain(r.Context())
-		reader, err := r.b.OpenReader(r.Context(), r.queue, broker.ReaderOptions{Slots: 1, Limit: 100, Lease: r.lease, Inbox: true})
+		reader, err := r.b.OpenReader(r.Context(), r.queue, broker.ReaderOptions{Slots: 1, Limit: 100, Lease: time.Minute, Inbox: true})
 		if err != nil { // Redis may be restarting
 			return false
 		}

@@ -84,7 +84,7 @@ var hostCalls = []call{
 // TestNoFailureOfTheInfrastructureIsTheHandlers: every call that a host makes, failing in every way: nothing counts for a message, every message is
 // handled exactly once, in order, and no queue goes OFF. What a failed call held is given back, since no lease ends while a run lasts.
 func TestNoFailureOfTheInfrastructureIsTheHandlers(t *testing.T) {
-	tier.Slow(t)
+	tier.Matrix(t)
 	for _, f := range faults {
 		t.Run(f.name, func(t *testing.T) {
 			t.Parallel()

@@ -25,7 +25,7 @@ import (
 // TestTwentyReloadsUnderLoad changes one plugin with every reload, adds and removes a second, and leaves a third alone. Each forwards its
 // messages to a handler that counts them. It is not parallel, because it counts goroutines.
 func TestTwentyReloadsUnderLoad(t *testing.T) {
-	tier.Slow(t)
+	tier.Matrix(t)
 	receiver := httptest.NewServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) {}))
 	defer receiver.Close()
 	const base = "host: {cache: CACHE, memory_budget: 4GiB}\n" +

@@ -62,7 +62,7 @@ func storeEveryKind(ctx context.Context, b *redisbroker.Broker) (token string) {
 }
 
 func TestANamespaceMovesThroughEveryKindOfServer(t *testing.T) {
-	tier.Slow(t)
+	tier.Matrix(t)
 	tier.NoRace(t)
 	t.Parallel()
 	ctx, pg := t.Context(), pgtest.Start(t).NewDatabase(t, "CREATE TABLE log (n serial, entry text)")

@@ -98,7 +98,7 @@ func (fx *fixture) killTransmitter(t *testing.T, before string) {
 // A transmitter is a process that kill -9 ends between its two writes, on two masters: at the target, and at the source. A dialog's
 // message has a sequence number, by which a repeat would be known too; a plain one has not.
 func TestClusterTransmitterIsKilled(t *testing.T) {
-	tier.Slow(t)
+	tier.Matrix(t)
 	c := redistest.StartCluster(t)
 	for _, x := range []struct{ name, before, target, arrived string }{
 		{"before its write at the target", "arrive", "//t/Work", "[]"},

@@ -76,7 +76,7 @@ var lettingGo = map[string]struct {
 }
 
 func TestAReaderThatHoldsManyLosesNone(t *testing.T) {
-	tier.Slow(t)
+	tier.Matrix(t)
 	for shape, c := range map[string]struct{ sessions, top int }{"plain": {0, 1}, "many units": {101, 100}, "one unit": {1, manyHeld}} {
 		for name, way := range lettingGo {
 			t.Run(shape+", "+name, func(t *testing.T) {

@@ -305,7 +305,7 @@ func (m *model) checkRecovery(w world) {
 }
 
 func TestTheModelKeepsTheGuarantee(t *testing.T) {
-	tier.Slow(t)
+	tier.Matrix(t)
 	searches := []string{"loss, expiry, cleanup", "fate, cleanup", "dead letter, cleanup, end", "move, expiry", "promotion", "recreate", "second Redis"}
 	if os.Getenv("PARLEY_MODEL") == "full" { // ten million states more
 		searches = append(searches, "loss, move", "loss, fate", "promotion, recreate")

@@ -105,7 +105,7 @@ plugins: [{name: triage, source: ` + compiled.PluginFile(t, triage) + `, queue: 
 
 // Each round kills a host with SIGKILL while 32 clients send to it. They repeat what got no answer on another host.
 func TestEachKeyIsStoredOnceWhenAHostIsKilled(t *testing.T) {
-	tier.Slow(t)
+	tier.Matrix(t)
 	t.Parallel()
 	const config, rounds, perRound = `{host: {api: {listen: "127.0.0.1:0"}}, queues: [{name: q}]}`, 5, 1000
 	namespace := apitest.NewNamespace(t, redistest.Shared(t).URL(), redistest.Namespace(t))

@@ -174,7 +174,7 @@ func (f *hostPair) check() {
 
 // TestHostsThatAreKilled kills a host at random moments, ten times, while two of them work.
 func TestHostsThatAreKilled(t *testing.T) {
-	tier.Slow(t)
+	tier.Matrix(t)
 	tier.NoRace(t)
 	const sessions, each = 200, 100
 	f := newHostPair(t, sessions, each)

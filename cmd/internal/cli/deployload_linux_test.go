@@ -35,7 +35,7 @@ func wantedLoad(t *testing.T) deployLoad {
 // TestDeploysUnderLoad: versions come and go while two hosts work, bad ones and identical ones among them, and one host is killed in the middle. Nothing is
 // rolled back or lost, order is kept, and the host that lives takes no more memory at the end.
 func TestDeploysUnderLoad(t *testing.T) {
-	tier.Slow(t)
+	tier.Matrix(t)
 	tier.NoRace(t)
 	const sessions = 50
 	load := wantedLoad(t)

@@ -46,7 +46,7 @@ func TestResubmitMany(t *testing.T) {
 // TestResubmitThatIsKilledGoesOn kills the command anywhere on its way, ten times: with --resume all have come back, each once and in order, and what died
 // since stays.
 func TestResubmitThatIsKilledGoesOn(t *testing.T) {
-	tier.Slow(t)
+	tier.Matrix(t)
 	tier.NoRace(t)
 	random := rand.New(rand.NewPCG(1, 0))
 	const many = 1000

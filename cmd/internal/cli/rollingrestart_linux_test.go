@@ -10,7 +10,7 @@ import (
 
 // TestRollingRestart replaces both hosts twice while messages arrive. Every message is handled once and in order.
 func TestRollingRestart(t *testing.T) {
-	tier.Slow(t)
+	tier.Matrix(t)
 	tier.NoRace(t)
 	const sessions = 50
 	f := &deploying{hostPair: newHostPair(t, sessions, 0)}

@@ -17,7 +17,7 @@ import (
 // TestMachineCodeIsNotUnderestimated: for every instruction that computes, and for each costly shape. What a module is refused for would
 // otherwise come true: some instructions are fifty times as long in machine code as others.
 func TestMachineCodeIsNotUnderestimated(t *testing.T) {
-	tier.Slow(t)
+	tier.Matrix(t)
 	tier.NoRace(t)
 	empty := machineCode(t, computes(0, "i>i", nil))
 	for _, o := range operations {

@@ -108,7 +108,7 @@ func TestARepairCancelsChildrenWithoutAParent(t *testing.T) {
 }
 
 func TestAnAuditOfLiveWorkflowsFindsNothing(t *testing.T) {
-	tier.Slow(t)
+	tier.Matrix(t)
 	onBothTopologies(t, func(x *rig) {
 		x.host(parley.Workflow(func(w *flow.Workflow, n int) (any, error) {
 			flow.Children[any](w, "part", "kids", []int{n, 1000})

@@ -145,6 +145,16 @@ test("a read token gets no write controls", async () => {
   await tab.context().close();
 });
 
+/** Ends the session when the page logs out, but holds the answer until a live update has found the session gone. */
+function delayLogoutPastLiveUpdate() {
+  return page.route("**/logout", async (route) => {
+    const response = await route.fetch({ maxRedirects: 0 });
+    await page.waitForResponse((update) => update.status() === 401);
+    await page.waitForRequest(page.url()); // the next update, or a reload
+    await route.fulfill({ response });
+  });
+}
+
 for (const prefix of ["", "/ops/parley"]) {
   test(`single sign-on at ${prefix}/`, async (t) => {
     const port = await freePort();
@@ -185,6 +195,7 @@ for (const prefix of ["", "/ops/parley"]) {
     assert.equal(await link(/Delete|Edit/).count(), 0);
     if (prefix) await checkPage("sso-operator");
 
+    if (!prefix) await delayLogoutPastLiveUpdate();
     await button("Log out").click();
     await signOn("ada");
     await page.getByRole("heading", { name: "Overview" }).waitFor();

@@ -13,6 +13,15 @@ document.addEventListener("pointermove", (event) => {
   pointerMovedAt = event.timeStamp;
 });
 
+// A reload cancels a navigation that is under way, such as the one that logs out. A download begins like one, and never leaves.
+let navigationBeganAt = -Infinity;
+const isNavigating = () => performance.now() - navigationBeganAt < TIMEOUT_MS;
+for (const type of ["submit", "beforeunload"]) {
+  addEventListener(type, (event) => {
+    navigationBeganAt = event.timeStamp;
+  });
+}
+
 /**
  * @template {Element} T
  * @param {string} selector
@@ -82,7 +91,7 @@ async function refresh() {
     return;
   }
   if (response.status === 401 || (response.ok && document.querySelector("[data-retry]"))) {
-    location.reload();
+    if (!isNavigating()) location.reload();
     return;
   }
   if (!response.ok) {

@@ -7,7 +7,7 @@ GOTEST   := go test -vet=off -count=1 -p 2 -parallel 4 -timeout 25m $(TESTFLAGS)
 FUZZTIME ?= 30s
 
 # These targets share their compiled packages.
-CHECKS := demo test test-rules test-slow test-variants test-heavy test-libxml2 test-servers test-sdks test-console test-api test-clients test-frameworks test-bench test-deploy \
+CHECKS := demo test test-rules test-slow test-variants test-libxml2 test-servers test-sdks test-console test-api test-clients test-frameworks test-bench test-deploy \
 	test-stack test-compat race lint lint-format fuzz chaos swarm compile-other reference
 $(CHECKS): export GOFLAGS := $(shell . ./.ci/goenv && echo "$$GOFLAGS")
 $(CHECKS): export GOGC := $(shell . ./.ci/goenv && echo "$$GOGC")
@@ -23,7 +23,7 @@ $(CHECKS) lint-types: export npm_config_prefer_offline := true
 NOT_INSTRUMENTED := github.com/yuin/gopher-lua $(addprefix github.com/tetratelabs/wazero/internal/engine/wazevo/,ssa frontend backend)
 RACE             := -race $(NOT_INSTRUMENTED:%='-gcflags=%/...=-race=false -dwarf=false')
 
-.PHONY: help demo build install dist reference tools node-client compile-other test check matrix test-long test-rules test-slow test-variants test-heavy test-libxml2 race test-servers test-sdks test-api test-bench \
+.PHONY: help demo build install dist reference tools node-client compile-other test check matrix test-long test-rules test-slow test-variants test-libxml2 race test-servers test-sdks test-api test-bench \
 	test-clients test-frameworks test-console test-deploy test-compat lint lint-format lint-types fuzz test-install test-oci test-vendors test-jaeger test-stack random formats failovers chaos swarm soak bench bench-pages bench-postgres bench-guest bench-sdks
 
 help: ## list the targets
@@ -79,7 +79,7 @@ check: ## tier 2: make test and everything else that a change must pass; STEPS="
 matrix: ## tier 3: other servers, releases and systems, the race detector, chaos and new seeds; STEPS=race runs only that
 	@.ci/matrix $(STEPS)
 
-LONG := test-heavy test-install test-deploy test-bench fuzz test-clients test-frameworks test-oci test-vendors test-jaeger test-stack random formats failovers chaos swarm soak
+LONG := test-install test-deploy test-bench fuzz test-clients test-frameworks test-oci test-vendors test-jaeger test-stack random formats failovers chaos swarm soak
 
 test-long: ## tier 4: packages, the image, the bench module, fuzzing, OCI tools, Jaeger, the Helm chart and Compose file, and the random, chaos and swarm tests at full length; run as root
 	$(MAKE) -k $(LONG)
@@ -98,10 +98,6 @@ test-slow: tools ## the tests marked with tier.Slow, among them PostgreSQL and t
 test-variants: tools ## the tests marked with tier.Matrix, among them the conformance suite on a Cluster and on the embedded server
 	@.ci/tools $(SLOW_TOOLS)
 	@ALSO='^TestConformanceReal$$/^Random$$|^TestConformanceReal$$/^dialogs$$/never_ended' .ci/select matrix $(GOTEST)
-
-test-heavy: tools ## the tests marked with tier.Long
-	@.ci/tools $(SLOW_TOOLS)
-	@.ci/select heavy $(GOTEST)
 
 test-libxml2: tools ## XML Schema validation, which only the build with libxml2 has
 	@.ci/tools libxml2

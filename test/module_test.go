@@ -79,7 +79,8 @@ func buildShop(t *testing.T) shell {
 }
 
 func TestAnotherModuleEmbedsAFullHost(t *testing.T) {
-	tier.Long(t)
+	tier.Matrix(t)
+	tier.NoRace(t)
 	cli := must(compiled.Parley(t.Context()))
 	sh := buildShop(t)
 	sh.env = []string{"PARLEY_REDIS=" + redistest.Borrow(t).URL(), "PARLEY_NAMESPACE=shop"}

@@ -17,19 +17,11 @@ func Slow(t *testing.T) {
 	}
 }
 
-// Matrix moves a test to make matrix. Use it for a random search, or for a repeat of other tests on another server or at a larger size.
-// Call it where you would call Slow.
+// Matrix moves a test to make matrix. Use it for a random search, for a repeat of other tests on another server or at a larger size,
+// or for a test of about a CPU-minute that cannot be made cheaper. Call it where you would call Slow.
 func Matrix(t *testing.T) {
 	t.Helper()
 	Slow(t)
-}
-
-// Long moves a test to make test-long, and out of the race run. Use it for a test that takes about a CPU-minute or more and cannot be made
-// cheaper. Call it where you would call Slow.
-func Long(t *testing.T) {
-	t.Helper()
-	Slow(t)
-	NoRace(t)
 }
 
 // NoRace leaves a test out of the race run. Use it only for an expensive test of sequential code, or of code that cheaper tests

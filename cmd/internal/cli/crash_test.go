@@ -172,13 +172,23 @@ func (f *hostPair) check() {
 	f.s.must("audit")
 }
 
+// seededRandom has the seed of the property tests, which is fixed in the gate and new in each run of the matrix.
+func seededRandom(t *testing.T) *rand.Rand {
+	seed, err := strconv.ParseUint(os.Getenv("RAPID_SEED"), 10, 64)
+	if err != nil {
+		seed = rand.Uint64()
+	}
+	t.Logf("RAPID_SEED=%d", seed)
+	return rand.New(rand.NewPCG(seed, 0))
+}
+
 // TestHostsThatAreKilled kills a host at random moments, ten times, while two of them work.
 func TestHostsThatAreKilled(t *testing.T) {
 	tier.Matrix(t)
 	tier.NoRace(t)
 	const sessions, each = 200, 100
 	f := newHostPair(t, sessions, each)
-	random := rand.New(rand.NewPCG(1, 0))
+	random := seededRandom(t)
 	moments := make([]int, 10)
 	for i := range moments {
 		moments[i] = random.IntN(sessions * each)

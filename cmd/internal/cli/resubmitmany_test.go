@@ -2,7 +2,6 @@ package cli
 
 import (
 	"fmt"
-	"math/rand/v2"
 	"strings"
 	"testing"
 
@@ -48,7 +47,7 @@ func TestResubmitMany(t *testing.T) {
 func TestResubmitThatIsKilledGoesOn(t *testing.T) {
 	tier.Matrix(t)
 	tier.NoRace(t)
-	random := rand.New(rand.NewPCG(1, 0))
+	random := seededRandom(t)
 	const many = 1000
 	f := newDeadScale(t, 0)
 	for range 10 {
@@ -123,7 +122,7 @@ func (f *deadScale) wantAll(queue string, n int) {
 func TestTransferDeadLettersAreSentAgainOnce(t *testing.T) {
 	tier.Slow(t)
 	tier.NoRace(t)
-	random := rand.New(rand.NewPCG(1, 0))
+	random := seededRandom(t)
 	const many, path = 400, "hooks/$Transfer/$DeadLetterQueue"
 	f := newDeadScale(t, 0)
 	other := func() int64 {

@@ -19,7 +19,7 @@ func TestSteps(t *testing.T) {
 		"time is measured":       {"step a 9 sleep 1; run_steps stop", 0, `== a +[1-9]\d* s wall`, "FAILED"},
 		"over budget":            {"step a 0 sh -c 'ulimit -t 2; (while :; do :; done); true'; run_steps stop", 0, "warning: over budget\nall green", "FAILED"},
 		"a failure stops":        {"step a 9 false; step b 9 true; paired_step c 9 true; run_steps stop", 1, "what failed: gate a\n", "== [bc]"},
-		"it ends the other step": {"paired_step a 9 sleep 3600; paired_step b 9 false; step c 9 true; run_steps stop", 1, "gate b\n", "== c"},
+		"it ends the other step": {"paired_step a 9 sleep 3600; paired_step b 9 false; step c 9 true; run_steps stop", 1, "a was stopped\n.*gate b\n", "== c"},
 		"the last step fails":    {"paired_step a 9 true; paired_step b 9 false; run_steps stop", 1, "gate b\n", "green"},
 		"the matrix goes on":     {"SEED=5; paired_step a 9 false; step b 9 false; step c 9 true; run_steps continue", 1, "== c.*SEED=5 gate a b\n", "green"},
 		"one step alone":         {"step a 9 false; paired_step b 9 true; run_steps stop b", 0, "== b.*all green", "== a"},

@@ -3,7 +3,7 @@ import { execFileSync, spawn } from "node:child_process";
 import { once } from "node:events";
 import { chmodSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { createServer } from "node:net";
-import { tmpdir } from "node:os";
+import { homedir, tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 
@@ -11,6 +11,9 @@ import { setTimeout as sleep } from "node:timers/promises";
 export const MARKUP = `"'></textarea><xss a=1>`;
 
 export const API_KEY = "sk-test-4242424242";
+
+/** The Go tests' cache, which already has the native code of the TypeScript engine. */
+const SHARED_CACHE = join(process.env.XDG_CACHE_HOME || join(homedir(), ".cache"), "parley-tests");
 
 const CONFIG = `
 host:
@@ -145,7 +148,7 @@ export class Stack {
   async #servePlugin(name, queue, settings) {
     // The build keeps this process's environment, to find its engine in the user's cache.
     execFileSync(this.#binary, ["plugin", "build", join(import.meta.dirname, name), "--out", join(this.#dir, `${name}.wasm`)], { stdio: "pipe" });
-    const config = { name, host: { cache: "cache" }, queues: [queue], plugins: [{ name, source: `${name}.wasm`, queue: queue.name, ...settings }] };
+    const config = { name, host: { cache: SHARED_CACHE }, queues: [queue], plugins: [{ name, source: `${name}.wasm`, queue: queue.name, ...settings }] };
     writeFileSync(join(this.#dir, `${name}.yaml`), JSON.stringify(config));
     await this.#spawn(this.#binary, ["serve", "-f", `${name}.yaml`, "-o", "json"], /"status":"ready"/).match;
   }

@@ -1,12 +1,13 @@
 // Builds dist as ES modules, and dist/cjs as CommonJS for loaders that cannot require those, such as Jest's.
+// It checks no types, since parley init runs it for each new project: npm run check does.
 import { execFileSync } from "node:child_process";
 import { rmSync, writeFileSync } from "node:fs";
 import { createRequire } from "node:module";
 
 const compiler = createRequire(import.meta.url).resolve("typescript/bin/tsc");
-const compile = (...flags) => execFileSync(process.execPath, [compiler, "-p", ".", ...flags], { stdio: "inherit" });
+const compile = (...flags) => execFileSync(process.execPath, [compiler, "-p", ".", "--noCheck", ...flags], { stdio: "inherit" });
 
 rmSync("dist", { recursive: true, force: true });
 compile();
-compile("--outDir", "dist/cjs", "--module", "commonjs", "--verbatimModuleSyntax", "false", "--noCheck");
+compile("--outDir", "dist/cjs", "--module", "commonjs", "--verbatimModuleSyntax", "false");
 writeFileSync("dist/cjs/package.json", '{ "type": "commonjs" }\n');

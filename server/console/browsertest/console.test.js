@@ -55,7 +55,7 @@ before(async () => {
   await eventually("the poison message", () => stack.queue("inventory").status === "off");
 
   const executablePath = execFileSync("sh", ["-c", "command -v chromium"], { encoding: "utf8" }).trim();
-  browser = await chromium.launch({ executablePath });
+  browser = await chromium.launch({ executablePath, args: ["--disable-gpu"] }); // emulating one only costs CPU time
   page = await logIn("manage");
 });
 

@@ -3,6 +3,7 @@
 
 # -vet=off: make lint vets everything. -count=1: Go's result cache cannot see the servers and binaries that tests start.
 # Two packages at a time, because their tests start servers and compile plugins; four tests of each, because many of them wait.
+# The targets with many packages add a third, or a core would idle while two of them wait.
 GOTEST   := go test -vet=off -count=1 -p 2 -parallel 4 -timeout 25m $(TESTFLAGS)
 FUZZTIME ?= 30s
 
@@ -71,7 +72,7 @@ compile-other: ## check that the binary compiles for macOS and Windows
 	for platform in $(filter-out linux/%,$(PLATFORMS)); do GOOS=$${platform%/*} GOARCH=$${platform#*/} go list -export ./cmd/parley >/dev/null || exit 1; done
 
 test: tools ## tier 1: the product's packages and the conformance suite on a real Redis
-	$(GOTEST) -short -skip '^TestConformanceReal$$/^Random$$' ./...
+	$(GOTEST) -p 3 -short -skip '^TestConformanceReal$$/^Random$$' ./...
 
 check: ## tier 2: make test and everything else that a change must pass; STEPS="format lint" runs only those
 	@.ci/run $(STEPS)
@@ -92,7 +93,7 @@ test-rules: ## import rules, links and generated tables: the part of make test t
 
 test-slow: tools ## the tests marked with tier.Slow, among them PostgreSQL and the manual's commands
 	@.ci/tools $(SLOW_TOOLS)
-	@.ci/select slow $(GOTEST)
+	@.ci/select slow $(GOTEST) -p 3
 
 # ALSO has the conformance suite's random part, which make test skips, and the test that -short scales down.
 test-variants: tools ## the tests marked with tier.Matrix, among them the conformance suite on a Cluster and on the embedded server

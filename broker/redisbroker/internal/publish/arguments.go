@@ -1,6 +1,8 @@
 package publish
 
 import (
+	"crypto/sha1"
+	"fmt"
 	"slices"
 	"strconv"
 	"strings"
@@ -41,7 +43,7 @@ func (c *call) add(p part) {
 		return
 	}
 	at := len(c.parts) + 5
-	c.parts = append(c.parts, p.ref, p.done, p.next, record.Flag(s.unrouted && p.done == ""), p.storedBytes(), 0)
+	c.parts = append(c.parts, p.entry(), p.done, p.next, record.Flag(s.unrouted && p.done == ""), p.storedBytes(), 0)
 	forms := 0
 	for i := range s.forms {
 		f := &s.forms[i]
@@ -56,6 +58,14 @@ func (c *call) add(p part) {
 		forms++
 	}
 	c.parts[at] = forms
+}
+
+// entry identifies a message that waits at the topic, and is "" for any other. A reference alone repeats after Redis has lost writes.
+func (m *Message) entry() string {
+	if m.ref == "" {
+		return ""
+	}
+	return fmt.Sprintf("%s:%x", m.ref, sha1.Sum([]byte(m.header)))
 }
 
 // topicItself is the subscription index that means the topic itself.

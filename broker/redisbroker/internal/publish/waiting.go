@@ -97,7 +97,7 @@ func (p *Publisher) waiting(ctx context.Context, name string, list []redis.XMess
 			out.TTL = max(m.ExpiresAt.Sub(now), time.Millisecond)
 		}
 		header, _ := record.ParseHeader(head)
-		msgs = append(msgs, &Message{Outgoing: out, Stored: stored, omitted: omitted, at: m.EnqueuedAt, Unnamed: header.Again != "", UID: m.UID(name), number: m.SequenceNumber, ref: x.ID})
+		msgs = append(msgs, &Message{Outgoing: out, Stored: stored, omitted: omitted, at: m.EnqueuedAt, Unnamed: header.Again != "", UID: m.UID(name), number: m.SequenceNumber, ref: x.ID, header: head})
 	}
 	return msgs, p.progress(ctx, name, msgs)
 }

@@ -3,8 +3,9 @@
 -- lib: names base entry lock producers stored scheduled foreign waits notify park giveback dialog transmit reach gate fairindex
 -- KEYS 1: meta of the topic; its subscriptions are in the same slot.
 -- ARGV 1: now in ms, '' for the server's  2: producer name, '' when the messages waited at the topic  3: counter of the call  4: number of messages
---   5: version of the rules  6: number up to which the caller has fanned out what waited at the topic, 0 none  7: number of subscriptions, then the name of each; then for each message: where it waited (its reference) or '', the last
---   subscription that had its copy or '', the one that has it after this call or '' when all have, 1 when no subscription wanted it, body, number of
+--   5: version of the rules  6: number up to which the caller has fanned out what waited at the topic, 0 none  7: number of subscriptions, then the name of each; then for each message:
+--   where it waited (its reference, a colon and the SHA-1 of its header) or '', the last subscription that had its copy or '',
+--   the one that has it after this call or '' when all have, 1 when no subscription wanted it, body, number of
 --   forms; for each form: owner ('' or s:<session>), rest, ttl ms or '', reason of a dead letter or '', its description, and the places in the list
 --   of the subscriptions that get it, joined by blanks. Or '=', rest and body only, of one that never waited and whose one form has the owner, ttl and
 --   subscriptions of the form before. The place 0 is the topic itself, for a dead letter. The reason - only counts a filter error.
@@ -79,9 +80,12 @@ local function dead_letters()
 end
 
 -- leaves takes a message out of where it waited, once all have their copies, and tells whether it was there: another client may have been quicker.
-local function leaves(ref, done, next)
+-- After the server has lost its last writes, another message can have the same reference.
+local function leaves(entry, done, next)
+  local ref, header_digest = string.match(entry, '^(.*):(%x+)$')
   local h, b = read(c, ref)
-  if not h or (call('HGET', P .. 'pp', ref) or '') ~= done then return false end
+  if not h or redis.sha1hex(h) ~= header_digest then return false end
+  if (call('HGET', P .. 'pp', ref) or '') ~= done then return false end
   if next ~= '' then
     call('HSET', P .. 'pp', ref, next)
     return true
@@ -133,13 +137,13 @@ if producer ~= '' then
 end
 local to, owner, ttl -- of the latest form
 for _ = 1, n do
-  local ref = ARGV[at]
-  if ref == '=' then
+  local entry = ARGV[at]
+  if entry == '=' then
     copy(to, owner, ARGV[at + 1], ttl, ARGV[at + 2])
     at = at + 3
   else
     local body, forms = ARGV[at + 4], tonumber(ARGV[at + 5])
-    local here = ref == '' or leaves(ref, ARGV[at + 1], ARGV[at + 2])
+    local here = entry == '' or leaves(entry, ARGV[at + 1], ARGV[at + 2])
     if here and ARGV[at + 3] == '1' then unrouted = unrouted + 1 end
     at = at + 6
     for _ = 1, forms do

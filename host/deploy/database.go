@@ -2,6 +2,7 @@ package deploy
 
 import (
 	"fmt"
+	"os"
 	"time"
 
 	"parley/host/config"
@@ -12,20 +13,31 @@ import (
 // DatabaseOptions reads the URL of database i of f, registers its password with redactor, and returns the options for postgres.Open.
 func DatabaseOptions(f *config.File, i int, namespace string, getenv func(string) string, redactor *redact.Redactor) (postgres.Options, error) {
 	d := &f.Databases[i]
-	url, err := ReadSecret(f, d.URL, getenv)
-	if err != nil {
-		return postgres.Options{}, f.Refuse(fmt.Errorf("the URL of database %s %w", d.Name, err), "databases", i, "url")
+	readURL := func() (string, error) {
+		url, err := ReadSecret(f, d.URL, getenv)
+		if err != nil {
+			return "", fmt.Errorf("the URL of database %s %w", d.Name, err)
+		}
+		_, password, err := postgres.LoginOf(url)
+		if err != nil {
+			return "", err
+		}
+		redactor.AddURL(url)
+		redactor.Add(password)
+		return url, nil
 	}
-	_, password, err := postgres.LoginOf(url)
+	url, err := readURL()
 	if err != nil {
 		return postgres.Options{}, f.Refuse(err, "databases", i, "url")
 	}
-	redactor.AddURL(url)
-	redactor.Add(password)
-	return postgres.Options{
+	opt := postgres.Options{
 		Name: d.Name, URL: url, Namespace: namespace, Outbox: bool(d.Outbox), OutboxQueues: d.OutboxQueues,
 		MaxConnections: orZero(d.MaxConnections), Horizon: f.Horizon(i), InboxRetention: time.Duration(orZero(d.InboxRetention)),
-	}, nil
+	}
+	if info, err := os.Stat(f.Path(d.URL.File)); d.URL.File != "" && err == nil && info.Mode().IsRegular() { // a pipe can be read only once
+		opt.ReadURL = readURL
+	}
+	return opt, nil
 }
 
 // InboxOptions returns the options of a plugin's transactions.

@@ -87,6 +87,9 @@ func (d *Database) newPool(size int) (*pgxpool.Pool, error) {
 	}
 	config.MaxConns, config.MinConns, config.MaxConnIdleTime = int32(size), 0, d.opt.idleTime
 	config.HealthCheckPeriod = d.opt.idleTime / 4
+	if d.opt.ReadURL != nil {
+		config.BeforeConnect = d.useCurrentLogin
+	}
 	config.AfterConnect = func(ctx context.Context, conn *pgx.Conn) error {
 		installed, err := describe(ctx, conn)
 		if err == nil {

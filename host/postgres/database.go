@@ -37,6 +37,8 @@ type Options struct {
 	Name      string
 	URL       string
 	Namespace string
+	// ReadURL, if set, returns the current URL for each new connection, so that a password can be rotated. It must name the same database.
+	ReadURL func() (string, error)
 
 	Outbox       bool     // relay parley.outbox
 	OutboxQueues []string // the queues and topics that it may send to, each a name or a prefix with *; empty allows all
@@ -62,6 +64,7 @@ type Database struct {
 
 	history   *history
 	owner     ownership
+	login     login
 	unapplied sync.Map // by queue, the receiptName of the last outbox rows if it is not applied
 
 	attemptPool *pgxpool.Pool // for the inboxes

@@ -71,7 +71,7 @@ function asked_pause(ask, max) return math.min(ask, math.max(max, 86400000)) end
 function rest_dead(c, now, refs, ask)
   if c.kind == 'q' or ask >= 0 then return ask end
   local h = read(c, refs[1])
-  return math.max(1000, math.min(now - (tonumber(h and fields(h)[15]) or now), 300000))
+  return math.max(1000, math.min(now - (tonumber(h and dead_fields(h)[15]) or now), 300000))
 end
 
 -- forget_counts drops counts and last errors of messages that are gone.

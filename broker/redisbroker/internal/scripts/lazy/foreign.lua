@@ -278,8 +278,8 @@ function expel_some(c)
     end
   end
   for _, k in ipairs({'d:', 't:'}) do
-    local e = call('XREVRANGE', c.P .. k .. 's:5', '+', '-', 'COUNT', '1')
-    if e[1] and number_in(e[1][1]) > tonumber(call('HGET', c.P .. k .. 'meta', 'seq') or 0) then
+    local last_issued = tonumber(call('HGET', c.P .. k .. 'meta', 'seq') or 0)
+    if #call('XRANGE', c.P .. k .. 's:5', int(last_issued + 1), '+', 'COUNT', '1') > 0 then
       local s = open(c.P .. k)
       if s then -- this script may have counted on
         read_tops(s)

@@ -73,7 +73,7 @@ function park()
     if not c or not c.parked then return end
     for k = i, j do
       local h = c.parked > 0 and read(d, ids[k])
-      local f = h and fields(h)
+      local f = h and dead_fields(h)
       if f and f[19] and f[19] ~= '' then p.drop(c, f[19], f[12], nil) end
     end
   end

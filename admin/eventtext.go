@@ -80,7 +80,7 @@ var eventTexts = map[string]func(eventFields) string{
 	"job_rerun":     func(f eventFields) string { return "job " + f.text("message_id") + " rerun" + f.by() },
 	"job_forgotten": func(f eventFields) string { return "the job with the uid " + f.text("job_uid") + " erased" + f.by() },
 	"history_gap": func(f eventFields) string {
-		return fmt.Sprintf("finished jobs evicted before their copy to the history: %d", f.number("count"))
+		return fmt.Sprintf("finished jobs that the history lacks: %d", f.number("count"))
 	},
 	"job_cancelled":       func(f eventFields) string { return "job " + f.text("message_id") + " cancelled" + f.by() },
 	"maintenance_blocked": func(f eventFields) string { return f.text("task") + " is blocked: " + f.text("reason") },

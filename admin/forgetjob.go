@@ -51,7 +51,11 @@ func (a *Admin) ForgetJob(ctx context.Context, ref api.JobRef) (api.ForgottenJob
 	case !isDeleted:
 		err = a.broker.JobHistory().Forget(ctx, ref.Queue, all)
 	}
-	return api.ForgottenJobs{Queue: ref.Queue, ID: ref.ID, UIDs: all, Related: related}, err
+	forgotten := api.ForgottenJobs{Queue: ref.Queue, ID: ref.ID, UIDs: all, Related: related}
+	if err == nil && !isDeleted {
+		forgotten.Left = slices.Concat(a.unreachedHistory(ctx, ref), a.unreadSignals(ctx, ref))
+	}
+	return forgotten, err
 }
 
 // historiesWithRows returns the queue's history, and those that still have rows from an earlier setting.

@@ -200,6 +200,7 @@ type ForgottenJobs struct {
 	UIDs  []string `json:"uids" nullable:"false"`
 
 	Related []JobRef `json:"related_jobs,omitempty"` // their parents and children, which were not erased and may hold the same data
+	Left    []string `json:"left,omitempty"`         // what else of them was not erased, each with its remedy
 }
 
 // JobSettings bounds how a job queue keeps and debounces its jobs.

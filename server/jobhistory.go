@@ -88,16 +88,7 @@ func (c *historyCopier) copyAll(ctx context.Context) (hasMore bool, failure erro
 			c.recordedKeeps[q.Name] = keep
 		}
 		save := func(readAt time.Time, jobs []*redisbroker.ArchivedJob) error {
-			rows := make([]jobhistory.Row, len(jobs))
-			for i, a := range jobs {
-				if a.HidesInput && journal.Exists(&a.Job) {
-					a.ReplaceJournal(timelineWithoutData(ctx, q.Name, a))
-				} else if a.HidesInput {
-					a.ReplaceJournal(nil)
-				}
-				rows[i] = a.Row()
-			}
-			return c.store.Save(ctx, q.Name, readAt, rows)
+			return c.save(ctx, q.Name, readAt, jobs)
 		}
 		for page := 1; ; page++ {
 			_, isBehind, err := c.broker.JobHistory().CopyPage(ctx, &q, c.name, save)
@@ -114,6 +105,27 @@ func (c *historyCopier) copyAll(ctx context.Context) (hasMore bool, failure erro
 		}
 	}
 	return hasMore, failure
+}
+
+func (c *historyCopier) save(ctx context.Context, queue string, readAt time.Time, jobs []*redisbroker.ArchivedJob) error {
+	rows := make([]jobhistory.Row, len(jobs))
+	for i, a := range jobs {
+		if err := a.CompleteFrom(ctx, c.store, queue); err != nil {
+			return err
+		}
+		if a.HidesInput && journal.Exists(&a.Job) {
+			a.ReplaceJournal(timelineWithoutData(ctx, queue, a))
+		} else if a.HidesInput {
+			a.ReplaceJournal(nil)
+		}
+		rows[i] = a.Row()
+	}
+	err := c.store.Save(ctx, queue, readAt, rows)
+	if rejected, ok := errors.AsType[*jobhistory.RejectedRows](err); ok {
+		c.log.Error("the database rejects some jobs, so the history will lack them", "database", c.database, "queue", queue,
+			"jobs", len(rejected.IDs), "first", rejected.IDs[0], "error", c.redact(rejected.Cause))
+	}
+	return err
 }
 
 // timelineWithoutData leaves out the results of steps and the bodies of signals, which often repeat the input.

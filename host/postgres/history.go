@@ -5,8 +5,8 @@ import (
 	"crypto/sha256"
 	"errors"
 	"net"
-	"slices"
 	"strings"
+	"sync"
 	"time"
 
 	"github.com/jackc/pgx/v5"
@@ -20,6 +20,8 @@ import (
 type history struct {
 	*Database
 	calls, scans chan struct{} // semaphores: one connection stays free for recovery, and searches leave one for the copy and lookups
+
+	saidOnlyASCII sync.Once
 }
 
 func newHistory(d *Database) *history {
@@ -62,6 +64,8 @@ func (h *history) call(parent context.Context, timeout time.Duration, do func(co
 		return broker.ErrDatabaseUnreachable.With("the job history in database %s did not answer within %v", h.opt.Name, timeout)
 	case isConnectionFailure(err): // its text has the address and the role, which a scoped token must not see
 		return broker.ErrDatabaseUnreachable.With("the connection to database %s failed", h.opt.Name).WithHint(": parley doctor -f FILE shows why")
+	case isAboutData(err):
+		return &rejectedData{broker.ErrDatabaseUnreachable.With("the job history in database %s: %s", h.opt.Name, oneLine(err)), oneLine(err)}
 	case sqlState(err) == noFunction:
 		return broker.ErrDatabaseSchema.With("database %s has no tables for the job history", h.opt.Name).WithHint(": run parley database migrate")
 	}
@@ -117,45 +121,8 @@ func orNull[T comparable](value T) *T {
 	return &value
 }
 
-func columnOf[T any](rows []jobhistory.Row, value func(*jobhistory.Row) T) []T {
-	column := make([]T, len(rows))
-	for i := range rows {
-		column[i] = value(&rows[i])
-	}
-	return column
-}
-
 func (h *history) Check(ctx context.Context) error {
 	return h.queryValue(ctx, readTimeout, nil, "SELECT parley.history_check()")
-}
-
-func (h *history) Save(ctx context.Context, queue string, readAt time.Time, rows []jobhistory.Row) error {
-	if err := h.requireOwner(ctx); err != nil {
-		return err
-	}
-	type row = jobhistory.Row
-	// One statement cannot write a key twice, and a start that was repeated after its job had ended has the same key.
-	var latest []row
-	seen := map[[16]byte]bool{}
-	for _, r := range slices.Backward(rows) {
-		if key := *jobKey(queue, r.ID, r.UID); !seen[key] {
-			seen[key], latest = true, append(latest, r)
-		}
-	}
-	return h.queryValue(ctx, callTimeout, nil, "SELECT parley.history_save($1, $2, $3, $4, $5, $6, $7, $8, $9, $10, $11, $12, $13, $14, $15)", queue, readAt,
-		columnOf(latest, func(r *row) *[16]byte { return jobKey(queue, r.ID, r.UID) }),
-		columnOf(latest, func(r *row) string { return storable(r.ID) }),
-		columnOf(latest, func(r *row) string { return r.UID }),
-		columnOf(latest, func(r *row) int64 { return r.Number }),
-		columnOf(latest, func(r *row) string { return string(r.Status) }),
-		columnOf(latest, func(r *row) time.Time { return r.Created }),
-		columnOf(latest, func(r *row) time.Time { return r.Finished }),
-		columnOf(latest, func(r *row) string { return r.RerunAs }),
-		columnOf(latest, func(r *row) string { return r.Text }),
-		columnOf(latest, func(r *row) []byte { return r.Summary }),
-		columnOf(latest, func(r *row) []byte { return r.Detail }),
-		columnOf(latest, func(r *row) *[16]byte { return jobKey(queue, r.ID, r.RerunOf) }),
-		columnOf(latest, func(r *row) *[16]byte { return jobKey(queue, r.ID, r.Replaces) }))
 }
 
 func (h *history) Find(ctx context.Context, queue, id, uid string) (*jobhistory.Row, error) {
@@ -164,7 +131,9 @@ func (h *history) Find(ctx context.Context, queue, id, uid string) (*jobhistory.
 		rows, err = h.queryRows(ctx, "SELECT * FROM parley.history_find($1, $2, $3)", queue, storable(id), jobKey(queue, id, uid))
 		return err
 	})
-	if len(rows) == 0 {
+	if errors.As(err, new(*rejectedData)) { // no row can have an id that the database cannot encode
+		return nil, nil
+	} else if len(rows) == 0 {
 		return nil, err
 	}
 	return &rows[0], err

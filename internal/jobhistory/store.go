@@ -4,6 +4,7 @@ package jobhistory
 
 import (
 	"context"
+	"fmt"
 	"time"
 
 	"parley/broker"
@@ -20,6 +21,17 @@ type Row struct {
 	Text              string // see TextOf
 	Summary           []byte // what a list shows
 	Detail            []byte // the input, result, output and journal; a scan leaves it out
+}
+
+// RejectedRows is the error of a Save that has stored all other rows.
+type RejectedRows struct {
+	IDs   []string
+	Cause string // why the database rejected the first
+}
+
+// Error names the first job.
+func (r *RejectedRows) Error() string {
+	return fmt.Sprintf("the database rejects job %q: %s", r.IDs[0], r.Cause)
 }
 
 // Position is a place in a queue's history, which is ordered by creation and then by number. The zero value precedes the newest job.
@@ -46,6 +58,7 @@ type Store interface {
 	// Check returns broker.ErrDatabaseSchema if the database lacks the history tables.
 	Check(ctx context.Context) error
 	// Save adds or replaces rows. It keeps those that were read from Redis after readAt, and never brings back a forgotten job.
+	// If the database rejects only some rows, it returns *RejectedRows.
 	Save(ctx context.Context, queue string, readAt time.Time, rows []Row) error
 	// Find returns the job with that uid, or the id's latest for "", or nil.
 	Find(ctx context.Context, queue, id, uid string) (*Row, error)

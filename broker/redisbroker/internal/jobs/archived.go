@@ -60,6 +60,30 @@ func archivedFrom(row *jobhistory.Row, hidesInput bool) *Archived {
 	return a
 }
 
+// CompleteFrom gives a job that a receipt has restored or ended what an earlier copy has of it. Receipts have no input and no output.
+func (a *Archived) CompleteFrom(ctx context.Context, store jobhistory.Store, queue string) error {
+	if a.fields[layout.FieldApplied] == "" && a.fields[layout.FieldRestored] == "" {
+		return nil
+	}
+	row, err := store.Find(ctx, queue, a.Job.ID, a.Job.UID)
+	if row == nil {
+		return err
+	}
+	earlier := archivedFrom(row, a.HidesInput).fields
+	if _, hasInput := a.fields[layout.FieldInput]; !hasInput {
+		for _, name := range []string{layout.FieldHeader, layout.FieldInput} {
+			if value, isSet := earlier[name]; isSet {
+				a.fields[name] = value
+			}
+		}
+	}
+	if len(earlier[archivedEvents]) > len(a.fields[archivedEvents]) {
+		a.fields[archivedEvents] = earlier[archivedEvents]
+	}
+	a.Job = a.fields.job()
+	return nil
+}
+
 // Row encodes the job.
 func (a *Archived) Row() jobhistory.Row {
 	job := &a.Job

@@ -13,6 +13,7 @@ import (
 	"parley/broker"
 	"parley/broker/redisbroker/internal/layout"
 	"parley/broker/redisbroker/internal/record"
+	"parley/internal/jobhistory"
 )
 
 func numberOf(uid string) int64 {
@@ -26,7 +27,8 @@ func randomOf(uid string) string {
 }
 
 // CopyPage gives the oldest finished jobs that the history lacks to save, and then lets them be evicted. It returns how many it has
-// passed, and whether more were waiting. host is any name that is unique to the caller.
+// passed, and whether more were waiting. host is any name that is unique to the caller. The jobs of a *jobhistory.RejectedRows from save
+// count as a gap.
 func (js *Jobs) CopyPage(ctx context.Context, q *broker.QueueSettings, host string, save func(readAt time.Time, jobs []*Archived) error) (copied int, hasMore bool, err error) {
 	prefix, database := js.conn.Keys().Prefix(q.Name), q.Jobs.History.Database
 	reply, err := js.conn.RepeatStrings(ctx, "job_copy", prefix+"meta", js.conn.Now(), database, host, 0, "")
@@ -59,10 +61,14 @@ func (js *Jobs) CopyPage(ctx context.Context, q *broker.QueueSettings, host stri
 			jobs = append(jobs, a)
 		}
 	}
-	if err := save(record.Time(reply[0]), jobs); err != nil {
+	lost := 0
+	err = save(record.Time(reply[0]), jobs)
+	if rejected, ok := errors.AsType[*jobhistory.RejectedRows](err); ok {
+		lost = len(rejected.IDs)
+	} else if err != nil {
 		return 0, false, err
 	}
-	_, err = js.conn.RepeatStrings(ctx, "job_copy", prefix+"meta", js.conn.Now(), database, host, len(entries), entries[len(entries)-1])
+	_, err = js.conn.RepeatStrings(ctx, "job_copy", prefix+"meta", js.conn.Now(), database, host, len(entries), entries[len(entries)-1], lost)
 	return len(entries), reply[1] != "0", err
 }
 
@@ -141,6 +147,15 @@ func (js *Jobs) HistoryGap(ctx context.Context, q *broker.QueueSettings) (jobs i
 		return 0, until, err
 	}
 	return record.Int(count), until, nil
+}
+
+// LastDatabase returns the database to which a queue's jobs were last copied, or "". It outlasts the setting.
+func (js *Jobs) LastDatabase(ctx context.Context, queue string) (string, error) {
+	database, err := js.conn.Redis().HGet(ctx, js.conn.Keys().Prefix(queue)+"meta", layout.MetaCopyDatabase).Result()
+	if errors.Is(err, redis.Nil) {
+		return "", nil
+	}
+	return database, js.conn.Fault("read the history's database of "+queue, err)
 }
 
 // QueuesWithHistory returns the queues of the cached catalog whose history is in a database.

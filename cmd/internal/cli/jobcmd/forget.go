@@ -36,6 +36,9 @@ It names their parents and children, which are jobs of their own and stay.`,
 			for _, other := range forgotten.Related {
 				g.Out.Warn("a parent or child may hold the same data: parley job forget " + english.ShellWord(other.Queue) + " " + english.ShellWord(other.ID))
 			}
+			for _, left := range forgotten.Left {
+				g.Out.Warn(left)
+			}
 			return g.Out.Object(cmd, forgotten, "id", forgotten.ID, "erased uids", strings.Join(forgotten.UIDs, ", "))
 		}),
 	}

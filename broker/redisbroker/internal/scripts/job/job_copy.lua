@@ -2,7 +2,7 @@
 -- lib: names base entry lock stored scheduled foreign waits notify park giveback dialog transmit reach gate fairindex jobrecord
 -- KEYS 1: meta of the queue.
 -- ARGV 1: now in ms, '' for the server's  2: the database  3: the host that copies  4: how many jobs it has copied, 0 to list the next page
---   5: the last of their entries in jobs:finished.
+--   5: the last of their entries in jobs:finished  6: how many of them the database has rejected.
 -- RETURNS the time, how many jobs follow the page, and then its entries. Or an empty list.
 local PAGE_JOBS = 500
 local LEASE = 2000 -- ms for which other hosts leave the copy to this one. It only avoids duplicate work.
@@ -51,7 +51,9 @@ if confirmed > 0 then
   if call('LINDEX', finished, int(copied + confirmed - 1)) ~= last_confirmed then return {} end -- the list has changed, so the page is copied again
   call('HSET', KEYS[1], JOB_META.copy_database, database)
   set_mark(c, copied + confirmed)
+  report_gap(c, tonumber(ARGV[6] or 0))
   store_balance()
+  flush()
   return {}
 end
 

@@ -61,6 +61,7 @@ end
 
 local function finish(c, job, state, ...)
   if job.state == 'active' then keep_errors(c, job) end
+  if find(c.gate, 'h', 1, true) then write_job(job, FIELD.applied, '1') end -- its copy in the history must not replace a fuller one
   if not job.is_new then take_message(c, job) end
   if not job.attempts or job.attempts == '0' then write_job(job, FIELD.attempts, '1', FIELD.started, job.started or the_time_text) end
   end_job(c, job, state, ...)

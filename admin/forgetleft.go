@@ -1,0 +1,49 @@
+package admin
+
+import (
+	"context"
+	"fmt"
+
+	"parley/api"
+	"parley/broker"
+	"parley/internal/english"
+)
+
+// A search for a forgotten job's signals reads dead letters with their bodies, so it is bounded.
+const (
+	deadSignalsPage    = 20
+	maxDeadSignalsRead = 2000
+)
+
+// unreachedHistory names the database to which the queue last copied jobs, if this process cannot erase them there.
+func (a *Admin) unreachedHistory(ctx context.Context, ref api.JobRef) []string {
+	database, err := a.broker.JobHistory().LastDatabase(ctx, ref.Queue)
+	switch {
+	case err != nil:
+		return []string{"an earlier history of the queue may have the job: " + err.Error()}
+	case database == "" || a.historyStores()[database] != nil:
+		return nil
+	}
+	return []string{fmt.Sprintf("the queue's earlier history in database %s may still have the job, and %v", database, errNoDatabase)}
+}
+
+// unreadSignals names the dead letters of signals that a job with ref's id never awaited. They do not say which job had the id.
+func (a *Admin) unreadSignals(ctx context.Context, ref api.JobRef) (left []string) {
+	path := broker.FormatTransferDeadLetterPath(ref.Queue)
+	unchecked := []string{"signals that the job never awaited may be dead letters: parley peek " + english.ShellWord(path)}
+	for from, read := int64(0), 0; read < maxDeadSignalsRead; read += deadSignalsPage {
+		page, err := a.broker.List(ctx, path, from, deadSignalsPage)
+		if err != nil {
+			break
+		} else if len(page) == 0 {
+			return left
+		}
+		for i := range page {
+			m := &page[i]
+			if from = m.SequenceNumber + 1; m.MessageID == ref.ID && m.Dead != nil && m.Dead.Reason == broker.ReasonJobEnded {
+				left = append(left, fmt.Sprintf("a signal that the job never awaited is dead letter %d of %s; delete it there", m.SequenceNumber, path))
+			}
+		}
+	}
+	return append(left, unchecked...)
+}
